@@ -51,7 +51,8 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 		c.Flags |= command.ClientUnixSocket
 	}
 	if c.tls != nil {
-		s.initTLS(c)
+		c.Flags |= command.ClientTLS
+		s.applyCertificate(c)
 	}
 	s.clients.byID.add(c)
 }

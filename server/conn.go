@@ -184,6 +184,9 @@ func (w *worker) checkQuery(c *conn) {
 // answered, but a paused or blocked client is disconnected.
 func (w *worker) inputEnds(c *conn) {
 	c.ended = true
+	if c.parked == parkOffload {
+		w.s.net.fanout.Disconnected(c.ID)
+	}
 	if c.parked == parkPause || c.parked == parkBlocked {
 		w.hangUp(c)
 	}

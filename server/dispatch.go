@@ -282,7 +282,7 @@ func (w *worker) checked(c *conn, spec *command.Spec) verdict {
 			return tooLong
 		}
 	case spec.Blocks && !w.inGate:
-		w.callOutside(c, spec)
+		w.callOutside(c, func() { w.call(c, spec) })
 	case spec.Lock == command.LockScan && !w.inGate:
 		w.call(c, spec)
 		w.serveUnlocked(c)
@@ -418,8 +418,8 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	if w.s.obs.monitors.any() {
 		given := slices.Clone(args) // the handler may replace arguments
 		w.runHandler(&c.Client, spec, args)
-		if !w.cx.GaveUp {
-			w.tellMonitors(c, spec, given)
+		if !w.cx.GaveUp && !spec.Is(command.SkipMonitor|command.Admin) {
+			w.feedMonitors(c, spec, given)
 		}
 	} else {
 		w.runHandler(&c.Client, spec, args)
@@ -455,22 +455,22 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	return true
 }
 
-// callOutside is call for a handler that may wait. It leaves the keyspace and unlocks the connection,
+// callOutside runs a handler that may wait. It leaves the keyspace and unlocks the connection,
 // so that it delays neither the global lock nor commands such as CLIENT LIST. A connection with its
 // own goroutines counts as offloaded meanwhile.
-func (w *worker) callOutside(c *conn, spec *command.Spec) {
+func (w *worker) callOutside(c *conn, call func()) {
 	w.x.Leave()
 	if k, ok := c.tr.(*stream); ok {
 		c.frozen, c.parked = c.viewRunning(w.s, w.cx.Args), parkOffload
 		w.weigh(c)
 		k.mu.Unlock()
-		w.call(c, spec)
+		call()
 		k.mu.Lock() // lock before entering the keyspace, as in stream.drive
 		w.x.Enter()
 		c.frozen, c.parked = nil, notParked
 		w.takeLater(c)
 	} else {
-		w.call(c, spec)
+		call()
 		w.x.Enter()
 	}
 	w.serveUnlocked(c)

@@ -83,15 +83,6 @@ func monitorMay(spec *command.Spec) bool {
 	return !spec.Is(command.Write | command.ReadOnly | command.MayReplicate)
 }
 
-// tellMonitors shows a command that ran to the monitors. It comes behind the
-// commands that ran within it, and what is secret is left out. Its slots are
-// still locked, so that monitors see the commands of a slot in their order.
-func (w *worker) tellMonitors(c *conn, spec *command.Spec, args [][]byte) {
-	if !spec.Is(command.SkipMonitor | command.Admin) {
-		w.feedMonitors(c, spec, args)
-	}
-}
-
 // feedMonitors shows a command to the monitors, whatever its flags.
 func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
 	list := w.s.obs.monitors.list.Load()

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/command"
+	"clusternode/internal/fanout"
 	"clusternode/internal/observe/activity"
 )
 
@@ -24,15 +25,22 @@ type pool struct {
 	// long bounds how many long commands run at once; waiting ones (Blocks)
 	// have their own bound, so that CLUSTER INFO answers during ten LCS.
 	long, waiting chan struct{}
+	// queries may wait for other nodes, whose requests therefore have places of their own.
+	queries, requests chan struct{}
 }
 
 const (
-	maxLong    = 8
-	maxWaiting = 64
+	maxLong     = 8
+	maxWaiting  = 64
+	maxQueries  = 32
+	maxRequests = 256
 )
 
 func newPool(s *Server) *pool {
-	return &pool{s: s, counted: newTotals(s), long: make(chan struct{}, maxLong), waiting: make(chan struct{}, maxWaiting)}
+	return &pool{
+		s: s, counted: newTotals(s), long: make(chan struct{}, maxLong), waiting: make(chan struct{}, maxWaiting),
+		queries: make(chan struct{}, maxQueries), requests: make(chan struct{}, maxRequests),
+	}
 }
 
 // use lends f a worker that has entered the keyspace.
@@ -118,10 +126,16 @@ func (w *worker) offload(c *conn, args [][]byte) {
 // run executes one offloaded command and sends its owner the reply.
 func (p *pool) run(c *conn, args [][]byte) {
 	limit := p.long
-	if s, _ := p.s.env.Table.Resolve(args); s != nil && (s.Blocks || s.Lock == command.LockGate) { // the latter changes shared libraries
+	spec, _ := p.s.env.Table.Resolve(args)
+	switch tenant := p.s.scripting.tenants.Of(&c.Client); {
+	case fanout.IsRequest(args):
+		limit = p.requests
+	case spec != nil && !spec.QueriesDB && (spec.Blocks || spec.Lock == command.LockGate): // the latter changes shared libraries
 		limit = p.waiting
-	} else if t := p.s.scripting.tenants.Of(&c.Client); t != nil {
-		limit = t.Places
+	case tenant != nil:
+		limit = tenant.Places
+	case spec != nil && spec.QueriesDB:
+		limit = p.queries
 	}
 	limit <- struct{}{}
 	w := p.get()

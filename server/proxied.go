@@ -4,18 +4,22 @@ import (
 	"strconv"
 
 	"clusternode/command"
+	"clusternode/internal/fanout"
 	"clusternode/slots"
 )
 
 // A proxied connection carries the commands of one proxy client. When the node refuses one that the proxy will repeat,
 // it skips all later ones until the proxy resumes it. Otherwise a command could run after its successor.
 
-// control executes the proxy's control command, and reports whether args are one. It is not in the command table, so
-// that no permission, transaction or state of the node applies to it.
+// control executes the proxy's control command or a fan-out request, and reports whether args are one. They are not in
+// the command table, so no permission, transaction or state of the node applies to them by itself.
 func (w *worker) control(c *conn, args [][]byte) bool {
 	const otherRoles = command.ClientPrimary | command.ClientReplica | command.ClientImports | command.ClientMonitor
 	name, number := command.ProxyControl(args), ""
 	switch {
+	case fanout.IsRequest(args):
+		w.serveFanout(c, args)
+		return true
 	case name == "begin" && w.s.bus != nil && !c.Has(otherRoles):
 		if !c.Has(command.ClientProxied) {
 			c.Flags |= command.ClientProxied
@@ -104,17 +108,13 @@ func (w *worker) framed(c *conn, spec *command.Spec, text string) bool {
 	case c.Has(command.ClientProxied) && command.ProxyRepeats(spec, text):
 		w.meter.perCmd[spec.ID()].rejected++
 		c.lastCmd, w.batch.n = spec, 0 // the rest of a batch is parsed again
-		w.beginSkipping(c, text)
+		w.discard(c)
+		c.Flags |= command.ClientSkipping
+		command.WriteFrame(&w.w, text)
+		w.countError(text)
 	default:
 		return false
 	}
 	w.tick()
 	return true
-}
-
-func (w *worker) beginSkipping(c *conn, text string) {
-	w.discard(c)
-	c.Flags |= command.ClientSkipping
-	command.WriteFrame(&w.w, text)
-	w.countError(text)
 }

@@ -10,6 +10,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/acl"
+	"clusternode/internal/fanout"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/netx/reserve"
@@ -115,6 +116,7 @@ type network struct {
 	dialControl func(network, address string, c syscall.RawConn) error
 	proxy       *proxy.Proxy // nil without a proxy port
 	sessions    *proxy.Group // its clients, if goroutines serve them
+	fanout      *fanout.Node // runs commands on all shards
 	page        web.Server   // serves the metrics and the dashboard
 	tls         *tlsstate.State
 	handshakes  *netx.Handshakes
@@ -155,6 +157,7 @@ func New(o Options) (*Server, error) {
 	s.scripting.replicator = store.NewReplicator(&s.scripting.cache, s.scriptPeers)
 	s.scripting.tenants = store.NewTenants(&s.env.Tenants, s.scripting.replicator)
 	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping, SetStaleAOFAside: s.aof.SetStaleAside})
+	s.net.fanout = fanout.New(fanout.Dependencies{Host: fanoutHost{proxyHost{s: s}}, Config: s.cfg, Env: &s.env, Access: &s.access, Repl: &s.repl.State})
 	s.pause.Freeze = s.holdExpiry
 	s.keyMoves.Init(transferHost{s}, &s.repl.State, s.life.stopping)
 	ks, err := keyspace.New(s.initDatabases(o.TenantData))
@@ -198,6 +201,7 @@ func (s *Server) buildCommands() error {
 	if s.cfg.Bool("cluster-enabled") {
 		isolation.Install(isolation.Options{Env: &s.env, Users: s.access.Users, Host: aclHost{s}, Change: s.shared.ChangeTenant, Version: Version})
 		s.obs.latency.FollowTenants(&s.env)
+		s.net.fanout.Install()
 	}
 	s.env.Config = configStore{s.cfg, s}
 	s.hub = newHub()
@@ -328,6 +332,7 @@ func (s *Server) teardown() {
 	s.repl.link.Stop()
 	s.snaps.Stop()
 	s.net.page.Close()
+	s.net.fanout.Close()
 	s.closeBus()
 	s.net.listeners.Close()
 	s.net.reserve.Close()

@@ -5,7 +5,6 @@ import (
 	"runtime"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/acl"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/openfiles"
@@ -58,13 +57,6 @@ func (s *Server) acceptTLS(nc net.Conn, from *listener) {
 			s.serveOnLoop(secure, from)
 		}
 	})
-}
-
-// initTLS finishes a new connection that has a TLS session, and applies tls-auth-clients-user.
-// A client whose certificate names no enabled user stays the default user, as in Redis.
-func (s *Server) initTLS(c *conn) {
-	c.Flags |= command.ClientTLS
-	s.applyCertificate(c)
 }
 
 // applyCertificate reports false if the certificate may name a shared user, and those are not confirmed yet. The client is

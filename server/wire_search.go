@@ -9,6 +9,7 @@ import (
 func newSearch(s *Server) *search.Service {
 	return search.New(search.Options{
 		Config: s.cfg, Log: s.log, FS: s.fs, KS: s.ks, Env: &s.env, Stopping: s.life.stopping,
+		Fanout: s.net.fanout,
 	})
 }
 

@@ -85,6 +85,9 @@ func (n *Node) Register(name string, h Handler) { n.services[name] = h }
 func (n *Node) Install() {
 	for _, name := range []string{"migrate", "cluster|setslot"} {
 		spec := n.deps.Env.Table.Original(name)
+		if spec == nil { // a sentinel
+			continue
+		}
 		handler := spec.Handler
 		spec.Handler = func(x *command.Ctx) {
 			if !holdsLocks(x) {

@@ -122,7 +122,7 @@ func (n *Node) Disconnected(clientID int64) {
 func (n *Node) actFor(x *command.Ctx, m *message) (restore func(), err error) {
 	c := m.client
 	spec := n.commands()[c.command]
-	if spec == nil || !Coordinates(spec) {
+	if spec == nil || len(spec.Keys) > 0 || spec.FindKeys != nil { // only commands without keys fan out
 		return nil, needsUpgrade(m.node)
 	}
 	account, err := n.accountOf(c)
@@ -145,11 +145,6 @@ func (n *Node) actFor(x *command.Ctx, m *message) (restore func(), err error) {
 		x.C.SetTenant(0)
 		x.C.User, x.C.DB = user, db
 	}, nil
-}
-
-// Coordinates reports whether a command can use Run and Call: it may wait, and names no key.
-func Coordinates(spec *command.Spec) bool {
-	return spec.Blocks && len(spec.Keys) == 0 && spec.FindKeys == nil && spec.Is(command.ReadOnly|command.Write)
 }
 
 func (n *Node) accountOf(c client) (*acl.Account, error) {

@@ -3,6 +3,7 @@ package search
 import (
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/fanout"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/settings"
 	"clusternode/internal/vfs"
@@ -15,6 +16,7 @@ type Options struct {
 	Log    *redislog.Logger
 	FS     vfs.FS
 	KS     *keyspace.Keyspace
+	Fanout *fanout.Node
 	// Env is complete only when the node starts.
 	Env      *command.Env
 	Stopping <-chan struct{}

@@ -157,14 +157,17 @@ func (x *slotSender) run() error {
 		if err := x.catchUp(); err != nil {
 			return err
 		}
+		endTurn := x.s.awaitTurn()
 		release, err := x.pauseWrites()
-		if err != nil {
-			return err
-		}
 		if release != nil {
+			defer endTurn()
 			defer release()
 			stopRegulating()
 			return x.handOver()
+		}
+		endTurn()
+		if err != nil {
+			return err
 		}
 	}
 	return errMoveSlow

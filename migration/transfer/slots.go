@@ -55,7 +55,7 @@ type SourceConn interface {
 	Close()
 }
 
-// Options are the dependencies of Slots. All but Libraries are required.
+// Options are the dependencies of Slots. All but Libraries and AwaitTurn are required.
 type Options struct {
 	Keyspace  *keyspace.Keyspace
 	Config    *config.Config
@@ -66,6 +66,8 @@ type Options struct {
 	Node      *gossip.Node
 	Host      SlotHost
 	Libraries LibrarySource
+	// AwaitTurn is called before slots change their owner, and done afterwards. It may wait for a few seconds.
+	AwaitTurn func() (done func())
 	// Tasks counts the goroutines of migrations. Wait for it after closing Stopping, before closing the keyspace.
 	Tasks    *sync.WaitGroup
 	Stopping <-chan struct{}
@@ -85,6 +87,7 @@ type Slots struct {
 	node      *gossip.Node
 	host      SlotHost
 	libraries LibrarySource
+	awaitTurn func() (done func())
 	tasks     *sync.WaitGroup
 	stopping  <-chan struct{}
 
@@ -96,6 +99,9 @@ type Slots struct {
 
 // Init prepares s for commands.
 func (s *Slots) Init(o Options) {
+	if s.awaitTurn = o.AwaitTurn; s.awaitTurn == nil {
+		s.awaitTurn = func() func() { return func() {} }
+	}
 	s.ks, s.cfg, s.log, s.commands, s.repl = o.Keyspace, o.Config, o.Log, o.Commands, o.Repl
 	s.snaps, s.node, s.host, s.tasks, s.stopping = o.Snapshots, o.Node, o.Host, o.Tasks, o.Stopping
 	s.timeout, s.libraries = replstate.NewTimeout(o.Config), o.Libraries
