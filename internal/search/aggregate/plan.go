@@ -37,6 +37,8 @@ type Input struct {
 	Kind  InputKind
 	Name  string
 	Field int // the position in the schema of a Field
+	// Implicit is set if no LOAD asks for the value.
+	Implicit bool
 }
 
 // Plan is a pipeline whose properties are resolved to columns. It is immutable.
@@ -164,6 +166,7 @@ func (p *planner) resolve(property string) (int, error) {
 	case in.Kind == Path && p.stage.columns.allFields == noColumn:
 		return 0, propertyError(name, "not loaded nor in schema")
 	}
+	in.Implicit = p.stage.columns.allFields == noColumn
 	return p.load(in, name), nil
 }
 

@@ -1,0 +1,212 @@
+package cursor
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+)
+
+// randomBits and the 16 bits of a tag keep IDs below 1e14, which Lua prints without an exponent.
+const randomBits = 30
+
+// The bytes of bookkeeping for a cursor and for each of its rows.
+const (
+	cursorOverhead = 320
+	rowOverhead    = 32
+)
+
+// The errors of Open.
+var (
+	ErrTooMany  = errors.New("too many cursors are open for this index (search-index-cursor-limit). Read them to the end, or use FT.CURSOR DEL")
+	ErrTooLarge = errors.New("the cursors of this database need too much memory (search-max-query-memory, maxmemory). Load fewer fields, or use FT.CURSOR DEL")
+)
+
+// Tag returns the tag of the node that has the cursor.
+func Tag(id uint64) uint16 { return uint16(id >> randomBits) }
+
+// Owner says who may use a cursor.
+type Owner struct {
+	DB          int
+	Index, User string
+}
+
+// Options describe a new cursor, and the limits that apply to it.
+type Options struct {
+	Owner
+	Tag     uint16
+	Total   int // reported with every batch
+	Count   int // the rows in a batch
+	MaxIdle time.Duration
+
+	MaxCursors int   // of the index
+	MaxBytes   int64 // of all cursors of the database
+}
+
+// Batch is the result of a read.
+type Batch struct {
+	Total int
+	Rows  [][]byte
+	More  bool
+}
+
+type cursor struct {
+	Options
+	rows  [][]byte
+	bytes int64
+	used  time.Time
+	timer *time.Timer
+}
+
+// Table holds the cursors of a node. It is safe for concurrent use.
+type Table struct {
+	charge func(db int, bytes int64)
+	fits   func(db int, bytes int64) bool
+
+	mu        sync.Mutex
+	databases map[int]map[uint64]*cursor
+}
+
+// NewTable returns an empty table. It calls charge with each change in the memory of a database,
+// and asks fits whether the cursors of a database may grow to a size.
+func NewTable(charge func(db int, bytes int64), fits func(db int, bytes int64) bool) *Table {
+	return &Table{charge: charge, fits: fits, databases: map[int]map[uint64]*cursor{}}
+}
+
+// size returns the memory of rows in a cursor.
+func size(rows [][]byte) (bytes int64) {
+	for _, row := range rows {
+		bytes += int64(len(row) + rowOverhead)
+	}
+	return bytes
+}
+
+// Open makes a cursor that owns rows, and returns its ID, which is not 0.
+func (t *Table) Open(o Options, rows [][]byte) (uint64, error) {
+	c := &cursor{Options: o, rows: rows, bytes: cursorOverhead + size(rows), used: time.Now()}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch count, bytes := t.usage(o.DB, o.Index); {
+	case count >= o.MaxCursors:
+		return 0, ErrTooMany
+	case bytes+c.bytes > o.MaxBytes || !t.fits(o.DB, bytes+c.bytes):
+		return 0, ErrTooLarge
+	}
+	if t.databases[o.DB] == nil {
+		t.databases[o.DB] = map[uint64]*cursor{}
+	}
+	var id uint64
+	for id == 0 || t.databases[o.DB][id] != nil {
+		id = uint64(o.Tag)<<randomBits | rand.Uint64N(1<<randomBits)
+	}
+	t.databases[o.DB][id] = c
+	t.charge(o.DB, c.bytes)
+	c.timer = time.AfterFunc(o.MaxIdle, func() { t.expire(id, c) })
+	return id, nil
+}
+
+func (t *Table) usage(db int, index string) (ofIndex int, bytesOfDatabase int64) {
+	for _, c := range t.databases[db] {
+		bytesOfDatabase += c.bytes
+		if c.Index == index {
+			ofIndex++
+		}
+	}
+	return ofIndex, bytesOfDatabase
+}
+
+func (t *Table) expire(id uint64, c *cursor) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.databases[c.DB][id] != c {
+		return
+	}
+	if left := c.MaxIdle - time.Since(c.used); left > 0 {
+		c.timer.Reset(left)
+		return
+	}
+	t.remove(id, c)
+}
+
+func (t *Table) remove(id uint64, c *cursor) {
+	c.timer.Stop()
+	c.rows = nil // a stopped timer may refer to the cursor for a while
+	t.charge(c.DB, -c.bytes)
+	delete(t.databases[c.DB], id)
+	if len(t.databases[c.DB]) == 0 {
+		delete(t.databases, c.DB)
+	}
+}
+
+// Read takes the next rows of a cursor. A count above 0 also applies to later reads.
+func (t *Table) Read(owner Owner, id uint64, count int) (b Batch, found bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := t.databases[owner.DB][id]
+	if c == nil || c.Owner != owner {
+		return Batch{}, false
+	}
+	if count > 0 {
+		c.Count = count
+	}
+	if c.Count >= len(c.rows) {
+		b = Batch{Total: c.Total, Rows: c.rows}
+		t.remove(id, c)
+		return b, true
+	}
+	b = Batch{Total: c.Total, Rows: slices.Clone(c.rows[:c.Count]), More: true}
+	clear(c.rows[:c.Count])
+	c.rows = c.rows[c.Count:]
+	c.used = time.Now()
+	released := size(b.Rows)
+	c.bytes -= released
+	t.charge(c.DB, -released)
+	return b, true
+}
+
+// Delete removes a cursor, and reports whether the owner had it.
+func (t *Table) Delete(owner Owner, id uint64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	c := t.databases[owner.DB][id]
+	if c == nil || c.Owner != owner {
+		return false
+	}
+	t.remove(id, c)
+	return true
+}
+
+// Retain removes the cursors of the indexes for which keep returns false.
+func (t *Table) Retain(keep func(db int, index string) bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for db, cursors := range t.databases {
+		for id, c := range cursors {
+			if !keep(db, c.Index) {
+				t.remove(id, c)
+			}
+		}
+	}
+}
+
+// Totals returns the number and the memory of all cursors.
+func (t *Table) Totals() (count, bytes int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, cursors := range t.databases {
+		for _, c := range cursors {
+			count++
+			bytes += c.bytes
+		}
+	}
+	return count, bytes
+}
+
+// Count returns the number of cursors of an index, and of its database.
+func (t *Table) Count(db int, index string) (ofIndex, ofDatabase int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	ofIndex, _ = t.usage(db, index)
+	return ofIndex, len(t.databases[db])
+}
