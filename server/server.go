@@ -25,7 +25,6 @@ import (
 	"clusternode/internal/sharedstate/sharing"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"
-	"clusternode/internal/sys/wallclock"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
@@ -71,7 +70,7 @@ type Server struct {
 
 	// Commands read these fields all the time, and they rarely change. Keep counters out of their cache lines.
 	table atomic.Pointer[slots.Table] // routes commands; nil without cluster support
-	clock wallclock.Clock
+	clock osproc.WallClock
 
 	access  acl.Store
 	shared  *sharing.Service

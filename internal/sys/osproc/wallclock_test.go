@@ -1,4 +1,4 @@
-package wallclock
+package osproc
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 
 // machine has two clocks. Its thread is preempted for delay before it reads the wall clock.
 type machine struct {
-	Clock
+	WallClock
 	up, booted, delay time.Duration
 	wallReads         int
 }
@@ -57,7 +57,7 @@ func TestWallClockIsReadOncePerMillisecond(t *testing.T) {
 }
 
 func TestSystemClock(t *testing.T) {
-	var c Clock
+	var c WallClock
 	start := time.Now()
 	c.Init(func() int64 { return int64(time.Since(start)) })
 	assert.InDelta(t, start.UnixMilli(), c.UnixMillis(0), float64(time.Minute.Milliseconds()))

@@ -1,4 +1,4 @@
-package wallclock
+package osproc
 
 import (
 	"sync/atomic"
@@ -12,8 +12,10 @@ const (
 	precision = int64(100 * time.Microsecond)
 )
 
-// Clock is safe for concurrent use after Init.
-type Clock struct {
+// WallClock derives the wall clock from readings of the monotonic clock, which cost half as much and which workers take
+// anyway. It keeps the offset between the two. The first conversion in each millisecond checks that, so a step of the
+// system clock is noticed without a timer, also on an idle node. It is safe for concurrent use after Init.
+type WallClock struct {
 	monotonic, wall func() int64 // ns
 
 	offset atomic.Int64 // wall minus monotonic
@@ -21,12 +23,12 @@ type Clock struct {
 }
 
 // Init sets the monotonic clock, in nanoseconds.
-func (c *Clock) Init(monotonic func() int64) {
+func (c *WallClock) Init(monotonic func() int64) {
 	c.monotonic, c.wall = monotonic, func() int64 { return time.Now().UnixNano() }
 }
 
 // UnixMillis converts a recent reading of the monotonic clock.
-func (c *Clock) UnixMillis(reading int64) int64 {
+func (c *WallClock) UnixMillis(reading int64) int64 {
 	if reading >= c.due.Load() {
 		c.compare()
 	}
@@ -35,7 +37,7 @@ func (c *Clock) UnixMillis(reading int64) int64 {
 
 // compare corrects the offset. A thread that is preempted between two readings cannot tell
 // when it read the wall clock, so it only moves the offset into the range that is certain.
-func (c *Clock) compare() {
+func (c *WallClock) compare() {
 	before, wall, after := c.monotonic(), c.wall(), c.monotonic()
 	old := c.offset.Load()
 	if certain := min(max(old, wall-after), wall-before); certain-old > precision || old-certain > precision {
