@@ -1,0 +1,114 @@
+package source
+
+import (
+	"encoding/binary"
+	"math"
+
+	"github.com/zeebo/xxh3"
+
+	"clusternode/internal/search/expr"
+	"clusternode/internal/search/index"
+	"clusternode/internal/search/text"
+)
+
+// FieldError says why the value of an attribute cannot be indexed.
+type FieldError struct {
+	Field string
+	Err   error
+}
+
+func (e *FieldError) Error() string { return e.Err.Error() }
+
+// Document returns what the index stores of the key, or nil if its FILTER excludes the key. One
+// invalid attribute keeps the whole key out of the index.
+func (r *Record) Document() (*index.Document, error) {
+	if !r.passesFilter() {
+		return nil, r.Err()
+	}
+	def, doc := r.source.def, &r.doc
+	doc.Key, doc.Slot, doc.Deadline = r.key, r.slot, r.deadline
+	doc.Score, doc.Language = r.score(), r.language()
+	if doc.Values == nil {
+		doc.Values = make([]index.Value, len(def.Fields))
+	}
+	for i := range def.Fields {
+		if err := r.extract(i); err != nil {
+			return nil, &FieldError{Field: def.Fields[i].Name, Err: err}
+		}
+	}
+	r.digested = appendContent(r.digested[:0], doc)
+	doc.Digest = xxh3.Hash(r.digested)
+	return doc, nil
+}
+
+func (r *Record) extract(i int) error {
+	field, selector, to := &r.source.def.Fields[i], r.source.fields[i], &r.doc.Values[i]
+	*to = index.Value{Strings: to.Strings[:0], Numbers: to.Numbers[:0], Points: to.Points[:0], Vectors: to.Vectors[:0]}
+	if r.json != nil {
+		return r.json.extract(to, field, selector)
+	}
+	value, ok := r.hash.get(selector.name)
+	if !ok {
+		return nil
+	}
+	to.Present = true
+	return addString(to, field, value)
+}
+
+// passesFilter is false also if the expression fails, for example because a field is missing.
+func (r *Record) passesFilter() bool {
+	s := r.source
+	if s.filter == nil {
+		return true
+	}
+	row := make([]expr.Value, len(s.filterInputs))
+	for i, input := range s.filterInputs {
+		row[i] = r.Value(input, 1)
+	}
+	result, err := s.filter.Eval(row)
+	return err == nil && result.True()
+}
+
+func (r *Record) score() float64 {
+	if value, ok := r.Get(r.source.score, 1); ok {
+		if score, ok := parseNumber(value); ok && score >= 0 && score <= math.MaxFloat32 {
+			return score
+		}
+	}
+	return r.source.def.Score
+}
+
+func (r *Record) language() string {
+	if value, ok := r.Get(r.source.language, 1); ok && text.KnownLanguage(string(value)) {
+		return text.Fold(string(value))
+	}
+	return r.source.def.Language
+}
+
+// appendContent appends an unambiguous summary of what Document.Digest covers.
+func appendContent(b []byte, doc *index.Document) []byte {
+	word := binary.LittleEndian.AppendUint64
+	b = word(b, math.Float64bits(doc.Score))
+	b = word(b, xxh3.HashString(doc.Language))
+	for i := range doc.Values {
+		v := &doc.Values[i]
+		if !v.Present {
+			b = append(b, 0)
+			continue
+		}
+		b = binary.AppendUvarint(b, uint64(1+len(v.Strings)+len(v.Numbers)+len(v.Points)+len(v.Vectors)))
+		for _, s := range v.Strings {
+			b = word(b, xxh3.Hash(s))
+		}
+		for _, n := range v.Numbers {
+			b = word(b, math.Float64bits(n))
+		}
+		for _, p := range v.Points {
+			b = word(word(b, math.Float64bits(p.Lon)), math.Float64bits(p.Lat))
+		}
+		for _, blob := range v.Vectors {
+			b = word(b, xxh3.Hash(blob))
+		}
+	}
+	return b
+}
