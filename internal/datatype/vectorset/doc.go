@@ -12,5 +12,5 @@
 // set.go has the layout, and vector.go quantization and distances. search.go reads the graph,
 // graph.go changes it, and edit.go adds and removes elements. format.go has the RDB format, and
 // rewrite.go the commands that recreate a set. commands.go is the command table. The expressions of
-// FILTER are in package vecfilter.
+// FILTER are in package vecfilter, and the algorithms that search indexes share in package hnsw.
 package vectorset

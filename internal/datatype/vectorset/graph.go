@@ -1,28 +1,20 @@
 package vectorset
 
 import (
-	"math/bits"
 	"slices"
 
 	"clusternode/internal/encoding/hll"
+	"clusternode/internal/encoding/hnsw"
 )
 
 // Each change of a link updates both of its ends or neither, so the graph stays valid if memory runs
 // out. A link that is missing then costs recall, and no content.
 
 // maxLevel is the highest layer that is kept.
-const maxLevel = 16
+const maxLevel = hnsw.MaxLevel
 
 // levelOf puts one in m of the elements of a layer into the next.
-func (s *set) levelOf(name []byte) (level int) {
-	for h := hll.Murmur64A(name, 0x9e3779b9); level < maxLevel; level++ {
-		var carry uint64
-		if carry, h = bits.Mul64(h, uint64(s.m)); carry != 0 {
-			break
-		}
-	}
-	return level
-}
+func (s *set) levelOf(name []byte) int { return hnsw.Level(hll.Murmur64A(name, 0x9e3779b9), int(s.m)) }
 
 func (l *links) add(e element) {
 	l.count++
@@ -87,28 +79,19 @@ func (s *set) splice(roomy, full *links) error {
 	return nil
 }
 
-// choose selects neighbors among candidates, which are sorted by their distance. It prefers those that
-// lie in different directions: a candidate that is nearer to a chosen one is reached through that one.
+// choose selects neighbors among candidates, which are sorted by their distance.
 func (s *set) choose(candidates []match) []element {
-	chosen := make([]element, 0, s.m)
-	var vectors []vector
-	for _, c := range candidates {
-		v := s.vectors.At(c.element())
-		if !slices.ContainsFunc(vectors, func(other vector) bool { return s.distance(v, other) < c.distance() || s.same(v, other) }) {
-			if chosen, vectors = append(chosen, c.element()), append(vectors, v); len(chosen) == int(s.m) {
-				return chosen
+	vectors := make([]vector, 0, defaultM) // of the chosen elements
+	return hnsw.Select(make([]element, 0, s.m), candidates, int(s.m)/2, int(s.m), func(c match, _ []element) bool {
+		v, distance := s.vectors.At(c.Node()), c.Distance()
+		for _, other := range vectors {
+			if s.distance(v, other) < distance || s.same(v, other) {
+				return true
 			}
 		}
-	}
-	for _, c := range candidates {
-		if len(chosen) >= int(s.m)/2 {
-			break
-		}
-		if !slices.Contains(chosen, c.element()) {
-			chosen = append(chosen, c.element())
-		}
-	}
-	return chosen
+		vectors = append(vectors, v)
+		return false
+	})
 }
 
 // same reports whether two vectors have the same direction and quantization.
@@ -129,7 +112,7 @@ func (s *set) plan(v vector, self element, level, ef int) [][]element {
 	for layer := len(planned) - 1; layer >= 0; layer-- {
 		found := r.explore(start, layer, max(ef, 2))
 		start = found[0]
-		planned[layer] = s.choose(slices.DeleteFunc(found, func(m match) bool { return m.element() == self }))
+		planned[layer] = s.choose(slices.DeleteFunc(found, func(m match) bool { return m.Node() == self }))
 	}
 	return planned
 }
@@ -201,7 +184,7 @@ func (s *set) mend(lists []*links) {
 			if a.has(b.owner) {
 				unite(i, j)
 			} else {
-				pairs = append(pairs, newMatch(s.distance(s.vectors.At(a.owner), s.vectors.At(b.owner)), element(i<<8|j)))
+				pairs = append(pairs, hnsw.NewMatch(s.distance(s.vectors.At(a.owner), s.vectors.At(b.owner)), element(i<<8|j)))
 			}
 		}
 	}
@@ -209,7 +192,7 @@ func (s *set) mend(lists []*links) {
 	mended := make([]bool, len(lists))
 	for _, reconnect := range []bool{true, false} {
 		for _, p := range pairs {
-			i, j := int(p.element()>>8), int(p.element()&0xff)
+			i, j := int(p.Node()>>8), int(p.Node()&0xff)
 			a, b := lists[i], lists[j]
 			switch {
 			case reconnect && part[i] == part[j], !reconnect && (mended[i] || mended[j] || a.has(b.owner)):

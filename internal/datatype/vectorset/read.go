@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/encoding/hnsw"
 	"clusternode/resp"
 )
 
@@ -119,7 +120,7 @@ func vlinks(c *command.Ctx) {
 	for layer := s.level(e); layer >= 0; layer-- {
 		var neighbors []match
 		for _, other := range s.links(e, layer).neighbors() {
-			neighbors = append(neighbors, newMatch(s.distance(s.vectors.At(e), s.vectors.At(other)), other))
+			neighbors = append(neighbors, hnsw.NewMatch(s.distance(s.vectors.At(e), s.vectors.At(other)), other))
 		}
 		s.replyMatches(c, neighbors, scores, false)
 	}

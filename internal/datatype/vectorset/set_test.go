@@ -162,9 +162,9 @@ func recall(s *set, next func() []float32) float64 {
 	hits := 0
 	for range queries {
 		r := s.newSearcher(s.quantize(next()))
-		worst := r.scan(10)[9].distance()
+		worst := r.scan(10)[9].Distance()
 		for _, m := range r.nearest(10, 50) {
-			if m.distance() <= worst {
+			if m.Distance() <= worst {
 				hits++
 			}
 		}
@@ -219,7 +219,7 @@ func TestSearchLeavesCopies(t *testing.T) {
 		}
 		for e := element(copies); e < size; e++ {
 			r := s.newSearcher(s.vectors.At(e))
-			require.Equal(t, e, r.nearest(1, 20)[0].element())
+			require.Equal(t, e, r.nearest(1, 20)[0].Node())
 			r.release()
 		}
 	}
@@ -234,9 +234,9 @@ func TestSearchFindsElementsWithoutLinks(t *testing.T) {
 	r := s.newSearcher(s.quantize([]float32{0, 1}))
 	defer r.release()
 	found := r.nearest(2, 2)
-	require.Equal(t, []element{199, 198}, []element{found[0].element(), found[1].element()})
+	require.Equal(t, []element{199, 198}, []element{found[0].Node(), found[1].Node()})
 
-	r.effort = 1 // FILTER-EF runs out with the entry, which is still a result
+	r.search.Effort = 1 // FILTER-EF runs out with the entry, which is still a result
 	require.Len(t, r.nearest(2, 2), 1)
 }
 

@@ -146,15 +146,15 @@ func (r *searcher) run(q *query) (found []match, err error) {
 		if err != nil {
 			return nil, err
 		}
-		r.effort = q.filterEF
-		r.accept = func(e element) bool {
+		r.search.Effort = q.filterEF
+		r.search.Accept = func(e element) bool {
 			_, attributes := r.describe(e)
 			if len(attributes) == 0 || steps > maxSteps {
 				return false
 			}
 			matches, taken := filter.Match(attributes, maxSteps)
 			if steps += max(taken-freeSteps, 0); steps > maxSteps {
-				r.effort = 0
+				r.search.Effort = 0
 			}
 			return matches
 		}
@@ -167,7 +167,7 @@ func (r *searcher) run(q *query) (found []match, err error) {
 	if steps > maxSteps {
 		return nil, errExpensiveFilter
 	}
-	for len(found) > 0 && float64(found[len(found)-1].distance())/2 > q.epsilon {
+	for len(found) > 0 && float64(found[len(found)-1].Distance())/2 > q.epsilon {
 		found = found[:len(found)-1]
 	}
 	return found, nil
@@ -184,13 +184,13 @@ func (s *set) replyMatches(c *command.Ctx, found []match, scores, attributes boo
 		c.W.Array(len(found))
 	}
 	for _, m := range found {
-		name, text := s.describe(m.element())
+		name, text := s.describe(m.Node())
 		c.W.Bulk(name)
 		if scores && attributes && c.W.Proto == 3 {
 			c.W.Array(2)
 		}
 		if scores {
-			c.W.Double(similarity(m.distance()))
+			c.W.Double(similarity(m.Distance()))
 		}
 		if attributes {
 			replyAttributes(c, text)
