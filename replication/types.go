@@ -37,6 +37,8 @@ func (r *Replconf) HasType(t *datatype.Type, foreign string) bool {
 		return true
 	case r.redisRDB:
 		return r.types[t.Number()]
+	case t.OwnFormat:
+		return false
 	}
 	for name := range strings.FieldsSeq(foreign) {
 		if name == t.Name || name == "auto" && r.rdbChannel { // only Redis 8 has that capability

@@ -33,6 +33,13 @@ func TestReplicasThatLackAType(t *testing.T) {
 	}
 }
 
+func TestRedisReplicaLacksATypeWithOurOwnFormat(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, !haveLoops, "--repl-diskless-sync-delay", "0")
+	n.attach("capa", "rdb-channel-repl")
+	require.Contains(t, n.dial().doLine("FT.SUGADD words hello 1"), "does not support the data type trietype0")
+}
+
 func TestOldReplicaCannotResumeAcrossANewType(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, !haveLoops, "--repl-diskless-sync-delay", "0")

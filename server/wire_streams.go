@@ -30,6 +30,8 @@ func capabilityOf(t *datatype.Type) cluster.Capabilities {
 	switch t.Name {
 	case "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE":
 		return cluster.CapSketches
+	case "trietype0":
+		return cluster.CapSearch
 	}
 	return cluster.CapDataTypes
 }

@@ -12,6 +12,8 @@ type Type struct {
 	Trees []*object.Shape
 	// Formats are the RDB formats that can be read.
 	Formats []Format
+	// OwnFormat says that Redis and Valkey cannot load the formats, even if they have the commands.
+	OwnFormat bool
 	// FormatOf returns the index of the format in which a value is written. If it is nil, that is the first.
 	FormatOf func(v Value) int
 	// Rewrite writes commands that create the value under a key that does not exist. They may name no other key.

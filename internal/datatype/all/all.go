@@ -8,6 +8,7 @@ import (
 	"clusternode/internal/datatype/cms"
 	"clusternode/internal/datatype/cuckoo"
 	"clusternode/internal/datatype/json"
+	"clusternode/internal/datatype/suggest"
 	"clusternode/internal/datatype/tdigest"
 	"clusternode/internal/datatype/topk"
 	"clusternode/internal/datatype/vectorset"
@@ -29,6 +30,7 @@ var shipped = []Entry{
 	{cms.Type, cms.Family},
 	{topk.Type, topk.Family},
 	{tdigest.Type, tdigest.Family},
+	{suggest.Type, suggest.Family},
 }
 
 func init() { Register(shipped...) }

@@ -75,6 +75,7 @@ var samples = map[string]sample{
 	"vectorset":      vectorSetSample,
 	"ReJSON-RL":      jsonSample,
 	"array":          arraySample,
+	"trietype0":      suggestSample,
 	rows.Module.Name: rowsSample(rows.Module.Name),
 	rows.Coded.Name:  rowsSample(rows.Coded.Name),
 }
