@@ -129,6 +129,10 @@ var families = []family{
 		"TOPK.RESERVE key 3 [2 2 0.9]", "TOPK.ADD key value member...", "TOPK.INCRBY key member count member count", "TOPK.QUERY key member...",
 		"TOPK.COUNT key member...", "TOPK.LIST key [WITHCOUNT]", "TOPK.INFO key",
 	}},
+	{weight: 8, kind: "suggest", templates: []string{
+		"FT.SUGADD key member count [INCR] [PAYLOAD value]", "FT.SUGGET key member [FUZZY] [WITHSCORES] [WITHPAYLOADS] [MAX 2]",
+		"FT.SUGDEL key member", "FT.SUGLEN key",
+	}},
 	{weight: 15, kind: "tdigest", templates: []string{
 		"TDIGEST.CREATE key [COMPRESSION count]", "TDIGEST.ADD key offset...", "TDIGEST.MERGE key 1 twin [OVERRIDE]", "TDIGEST.RESET key",
 		"TDIGEST.MIN key", "TDIGEST.MAX key", "TDIGEST.QUANTILE key 0.5", "TDIGEST.CDF key offset", "TDIGEST.RANK key offset", "TDIGEST.INFO key",
