@@ -1,0 +1,90 @@
+package match
+
+import (
+	"math"
+	"slices"
+	"strings"
+)
+
+// Scorer is a scoring function.
+type Scorer uint8
+
+// The values of SCORER.
+const (
+	BM25Std Scorer = iota
+	BM25StdTanh
+	BM25
+	TFIDF
+	TFIDFDocNorm
+	DisMax
+	DocScore
+)
+
+var scorerNames = [...]string{"BM25STD", "BM25STD.TANH", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE"}
+
+func (s Scorer) String() string { return scorerNames[s] }
+
+// ParseScorer returns the scorer with a name, in any case.
+func ParseScorer(name string) (Scorer, bool) {
+	i := slices.Index(scorerNames[:], strings.ToUpper(name))
+	return Scorer(max(i, 0)), i >= 0
+}
+
+// UsesStatistics reports whether scores depend on other documents.
+func (s Scorer) UsesStatistics() bool { return s != DisMax && s != DocScore }
+
+func (s Scorer) isStandard() bool { return s == BM25Std || s == BM25StdTanh }
+
+// The parameters k1 and b of Okapi BM25. Redis' scores show that its k1 has single precision.
+const (
+	saturation   = float64(float32(1.2))
+	lengthEffect = 0.75
+)
+
+// rarity is the inverse document frequency.
+func (s Scorer) rarity(frequency, documents float64) float64 {
+	switch {
+	case s.isStandard():
+		return math.Log(1 + (documents-frequency+0.5)/(frequency+0.5))
+	case s.UsesStatistics():
+		return math.Logb(1 + (documents+1)/frequency)
+	}
+	return 1
+}
+
+// relevance is what a term's weighted frequency in a document contributes, before its rarity.
+func (p *Plan) relevance(frequency float64, doc uint32) float64 {
+	switch p.options.Scorer {
+	case BM25Std, BM25StdTanh:
+		relativeLength := float64(int64(p.part.Length(doc))) / p.averageLength
+		return frequency * (saturation + 1) / (frequency + saturation*(1-lengthEffect+lengthEffect*relativeLength))
+	case BM25:
+		return frequency / (frequency + saturation*(0.5+0.5*p.averageLength))
+	}
+	return frequency
+}
+
+// relevanceBound bounds the relevance in BM25STD, given bounds of the frequency and of its ratio to the length.
+func (p *Plan) relevanceBound(frequency, density float64) float64 {
+	return (saturation + 1) / (1 + saturation*((1-lengthEffect)/frequency+lengthEffect/(density*p.averageLength)))
+}
+
+// finalScore turns the sum over the terms into the score of a document.
+func (p *Plan) finalScore(sum float64, doc uint32) float64 {
+	part := p.part
+	switch p.options.Scorer {
+	case BM25Std:
+		return sum * part.Score(doc)
+	case BM25StdTanh:
+		return math.Tanh(sum * part.Score(doc) / p.options.TanhFactor)
+	case BM25:
+		return sum * part.Score(doc) / p.spread(doc)
+	case TFIDF:
+		return sum * part.Score(doc) / float64(max(1, part.TopFrequency(doc))) / p.spread(doc)
+	case TFIDFDocNorm:
+		return sum * part.Score(doc) / float64(max(1, part.Length(doc))) / p.spread(doc)
+	case DocScore:
+		return part.Score(doc)
+	}
+	return sum
+}

@@ -1,0 +1,194 @@
+package match
+
+import (
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+)
+
+const (
+	// A count is remembered if it took at least minRemembered postings.
+	minRemembered = 256
+	// maxCountedDocs bounds the lists that a plan keeps from counting.
+	maxCountedDocs = 1 << 20
+)
+
+// Statistics describe the live documents for one query. The zero value describes no documents.
+type Statistics struct {
+	Documents, Length int64
+	// Frequencies has the number of documents for each term.
+	Frequencies map[string]int64
+	// Expansions has the words that each pattern selects.
+	Expansions map[string][]string
+}
+
+func (s *Statistics) makeMaps() {
+	if s.Frequencies == nil {
+		s.Frequencies = map[string]int64{}
+	}
+	if s.Expansions == nil {
+		s.Expansions = map[string][]string{}
+	}
+}
+
+// Add includes the statistics of other documents.
+func (s *Statistics) Add(other *Statistics) {
+	s.makeMaps()
+	s.Documents += other.Documents
+	s.Length += other.Length
+	for name, n := range other.Frequencies {
+		s.Frequencies[name] += n
+	}
+	for name, words := range other.Expansions {
+		words = slices.Concat(words, s.Expansions[name])
+		slices.Sort(words)
+		s.Expansions[name] = slices.Compact(words)
+	}
+}
+
+func appendString(dst []byte, s string) []byte {
+	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
+}
+
+// MarshalBinary implements encoding.BinaryMarshaler.
+func (s *Statistics) MarshalBinary() ([]byte, error) {
+	out := binary.AppendUvarint(nil, uint64(s.Documents))
+	out = binary.AppendUvarint(out, uint64(s.Length))
+	out = binary.AppendUvarint(out, uint64(len(s.Frequencies)))
+	for name, n := range s.Frequencies {
+		out = binary.AppendUvarint(appendString(out, name), uint64(n))
+	}
+	out = binary.AppendUvarint(out, uint64(len(s.Expansions)))
+	for name, words := range s.Expansions {
+		out = binary.AppendUvarint(appendString(out, name), uint64(len(words)))
+		for _, word := range words {
+			out = appendString(out, word)
+		}
+	}
+	return out, nil
+}
+
+// UnmarshalBinary implements encoding.BinaryUnmarshaler.
+func (s *Statistics) UnmarshalBinary(data []byte) error {
+	d := decoder{rest: data}
+	*s = Statistics{Documents: d.number(), Length: d.number()}
+	s.makeMaps()
+	for n := d.number(); n > 0 && !d.failed; n-- {
+		name := d.text()
+		s.Frequencies[name] = d.number()
+	}
+	for n := d.number(); n > 0 && !d.failed; n-- {
+		name := d.text()
+		for words := d.number(); words > 0 && !d.failed; words-- {
+			s.Expansions[name] = append(s.Expansions[name], d.text())
+		}
+	}
+	if d.failed || len(d.rest) > 0 {
+		return errors.New("invalid term statistics")
+	}
+	return nil
+}
+
+type decoder struct {
+	rest   []byte
+	failed bool
+}
+
+func (d *decoder) number() int64 {
+	n, size := binary.Uvarint(d.rest)
+	if size <= 0 || n > math.MaxInt64 {
+		d.failed = true
+		return 0
+	}
+	d.rest = d.rest[size:]
+	return int64(n)
+}
+
+func (d *decoder) text() string {
+	n := d.number()
+	if n > int64(len(d.rest)) {
+		d.failed = true
+		return ""
+	}
+	s := string(d.rest[:n])
+	d.rest = d.rest[n:]
+	return s
+}
+
+// Statistics describes the corpus. Frequencies are needed only for scores.
+func (p *Plan) Statistics(withFrequencies bool) *Statistics {
+	s := new(Statistics)
+	s.makeMaps()
+	for _, part := range p.corpus.Parts {
+		s.Documents += int64(part.Live())
+		s.Length += part.LiveLength
+	}
+	for i, e := range p.expansions {
+		s.Expansions[strconv.Itoa(i)] = e.words
+	}
+	for _, t := range p.scored {
+		if _, known := s.Frequencies[t.name]; known || !withFrequencies {
+			continue
+		}
+		count := 0
+		for part := 0; part < len(p.corpus.Parts) && p.spend(len(t.lists)); part++ {
+			p.enter(part)
+			count += t.countLive()
+		}
+		s.Frequencies[t.name] = int64(count)
+	}
+	return s
+}
+
+func (t *term) countLive() int {
+	p, total := t.plan, t.bind()
+	if total == 0 || len(t.current) == 1 && p.part.Live() == p.part.Docs {
+		return total
+	}
+	live, gone, recalled := 0, []uint32(nil), false
+	if total >= minRemembered {
+		live, gone, recalled = p.part.RecallCount(t.name, total/16)
+	}
+	switch {
+	case recalled && len(gone) == 0:
+		return live
+	case recalled:
+		live -= len(t.keep(gone))
+	default:
+		docs := p.part.KeepLive(t.all())
+		live = len(docs)
+		t.keepCounted(docs)
+	}
+	if total >= minRemembered && p.err == nil {
+		p.part.RememberCount(t.name, live)
+	}
+	return live
+}
+
+func (t *term) keepCounted(docs []uint32) {
+	p := t.plan
+	if p.countedDocs += cap(docs); p.countedDocs > maxCountedDocs {
+		p.recycle(docs)
+		return
+	}
+	if t.counted == nil {
+		t.counted = make([][]uint32, len(p.corpus.Parts))
+	}
+	t.counted[p.partNumber] = docs
+}
+
+// Use sets the statistics for scores, and applies the limit on expansions to them.
+func (p *Plan) Use(s *Statistics) {
+	for i, e := range p.expansions {
+		p.checkExpansion(e.pattern, len(s.Expansions[strconv.Itoa(i)]))
+	}
+	// A document may have been written after the statistics were collected.
+	documents := max(1, s.Documents)
+	p.averageLength = float64(max(1, s.Length)) / float64(documents)
+	for _, t := range p.scored {
+		frequency := min(max(1, s.Frequencies[t.name]), documents)
+		t.factor = t.weight * p.options.Scorer.rarity(float64(frequency), float64(documents))
+	}
+}

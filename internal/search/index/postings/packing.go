@@ -1,0 +1,73 @@
+package postings
+
+import (
+	"encoding/binary"
+	"math/bits"
+)
+
+// Padding is the number of bytes that must be readable after a list, because values are read by
+// loading 64 bits.
+const Padding = 8
+
+var le = binary.LittleEndian
+
+func packedSize(n int, width uint) int { return int((uint(n)*width + 7) / 8) }
+
+// pack appends values with the least width that fits all of them.
+func pack(dst []byte, values []uint32) (_ []byte, width uint) {
+	var all uint32
+	for _, v := range values {
+		all |= v
+	}
+	if all == 0 {
+		return dst, 0
+	}
+	width = uint(bits.Len32(all))
+	var pending uint64
+	var used uint
+	for _, v := range values {
+		pending |= uint64(v) << (used & 63)
+		if used += width; used >= 32 {
+			dst = le.AppendUint32(dst, uint32(pending))
+			pending >>= 32
+			used -= 32
+		}
+	}
+	for range (used + 7) / 8 {
+		dst = append(dst, byte(pending))
+		pending >>= 8
+	}
+	return dst, width
+}
+
+// load returns at least 57 bits from a bit offset.
+func load(src []byte, bit uint) uint64 { return le.Uint64(src[bit/8:bit/8+8]) >> (bit % 8) }
+
+// unpackSums fills dst with an ascending sequence. Each element exceeds the previous one by a packed
+// value plus one.
+func unpackSums(dst []uint32, src []byte, width uint, previous uint32) {
+	width &= 31
+	mask, bit := uint32(1)<<width-1, uint(0)
+	if width <= 14 {
+		for ; len(dst) >= 4; dst = dst[4:] {
+			word := load(src, bit)
+			bit += 4 * width
+			previous += uint32(word)&mask + 1
+			dst[0] = previous
+			word >>= width
+			previous += uint32(word)&mask + 1
+			dst[1] = previous
+			word >>= width
+			previous += uint32(word)&mask + 1
+			dst[2] = previous
+			word >>= width
+			previous += uint32(word)&mask + 1
+			dst[3] = previous
+		}
+	}
+	for i := range dst {
+		previous += uint32(load(src, bit))&mask + 1
+		dst[i] = previous
+		bit += width
+	}
+}
