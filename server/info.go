@@ -6,6 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/gossip/member"
 	"clusternode/internal/proxy"
+	"clusternode/internal/search"
 	"clusternode/internal/sharedstate/sharing"
 	"clusternode/metrics"
 )
@@ -38,6 +39,7 @@ var figures = metrics.New("redis",
 	}},
 	section{Title: "Proxy", Shown: metrics.IfFilled, Items: []item{metrics.From(func(r *reading) *proxy.Proxy { return r.s.net.proxy }, proxy.Metrics()...), linkedClients}},
 	archiveSection,
+	section{Title: "Search", Shown: metrics.ByName, Items: []item{metrics.From(func(r *reading) *search.Info { return r.s.search.Info() }, search.Metrics()...)}},
 	section{Title: "Tenants", Shown: metrics.ByName, Items: []item{metrics.From(func(r *reading) *sharing.Service {
 		if !r.clustered() { // also for every client of the proxy
 			return nil

@@ -88,7 +88,7 @@ func (p *pool) takeLocked() (w *worker) {
 // put leaves and gives the worker back; what it counted becomes the pool's.
 func (p *pool) put(w *worker) {
 	w.announce()
-	w.repl.needs.exactFor = nil
+	w.repl.needs.exactFor, w.cx.Backlog = nil, nil
 	w.lease.needed = false // set by routing a blocked client, whose reply this worker does not send
 	w.x.Leave()
 	p.mu.Lock()
@@ -194,7 +194,11 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 		}
 	} // else c is whoever's ends the wait
 	w.w.Buf, w.blocked.waits = nil, nil
+	backlog := w.cx.Backlog
 	p.put(w)
+	if backlog != nil {
+		awaitBacklog(backlog, limit)
+	}
 	return answer
 }
 

@@ -31,7 +31,7 @@ func (r *reading) health() *health.Report {
 		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0, GoodReplicas: s.repl.primary.GoodReplicas(),
 		RDBFailed: s.snaps.Stats().Failed, AOFRewriteFailed: r.append().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
 		Replica: r.isReplica(), Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(), RefusedReplica: s.repl.primary.TypeRefusal(),
-		Archive: r.archive().Health(),
+		Archive: r.archive().Health(), Search: s.search.Info().Health(),
 	}
 	if d&denyAppend != 0 {
 		f.AOFError = *s.aof.refusal.Load()

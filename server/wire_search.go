@@ -8,7 +8,7 @@ import (
 // newSearch creates the service behind the FT commands.
 func newSearch(s *Server) *search.Service {
 	return search.New(search.Options{
-		Config: s.cfg, Log: s.log, FS: s.fs, KS: s.ks, Env: &s.env, Stopping: s.life.stopping,
+		Config: s.cfg, Log: s.log, FS: s.fs, KS: s.ks, Env: &s.env, Stopping: s.life.stopping, Loaded: s.life.loaded,
 		Fanout: s.net.fanout,
 	})
 }
@@ -17,4 +17,14 @@ func newSearch(s *Server) *search.Service {
 func postAfterBacklog(backlog keyspace.Backlog, owner connOwner, m message) {
 	<-backlog
 	owner.post(m)
+}
+
+// awaitBacklog delays the reply of an offloaded write. The command gives up its place in limit
+// meanwhile, unless that is nil.
+func awaitBacklog(backlog keyspace.Backlog, limit chan struct{}) {
+	if limit != nil {
+		<-limit
+		defer func() { limit <- struct{}{} }()
+	}
+	<-backlog
 }

@@ -5,6 +5,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/fanout"
 	"clusternode/internal/redislog"
+	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/settings"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
@@ -20,11 +21,14 @@ type Options struct {
 	// Env is complete only when the node starts.
 	Env      *command.Env
 	Stopping <-chan struct{}
+	// Loaded is closed when the node has loaded its data.
+	Loaded <-chan struct{}
 }
 
 // Service is the search of one node.
 type Service struct {
 	Settings *settings.Settings
+	Indexer  *indexer.Indexer
 
 	options  Options
 	handlers map[string]command.Handler
@@ -33,12 +37,31 @@ type Service struct {
 // New creates the service.
 func New(o Options) *Service {
 	s := &Service{Settings: settings.New(o.Config), options: o, handlers: map[string]command.Handler{}}
+	s.Indexer = indexer.New(indexer.Options{
+		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded,
+		Graphs: &indexer.GraphFiles{FS: o.FS, Config: o.Config, Log: o.Log},
+	})
 	return s
 }
 
 // Handlers returns the handlers of the FT commands by their full names.
 func (s *Service) Handlers() map[string]command.Handler { return s.handlers }
 
+// Fits reports whether some bytes are at most half of maxmemory, and of the limit of a database's tenant.
+// Memory that eviction cannot free must leave room for the keys.
+func (s *Service) Fits(db int, bytes int64) bool {
+	env := s.options.Env
+	within := func(limit int64) bool { return limit <= 0 || bytes <= limit/2 }
+	if t := env.Tenants.OfDB(db); t != nil && !within(env.TenantLimit(t.Definition())) {
+		return false
+	}
+	return within(env.Settings.MaxMemory.Load())
+}
+
 // Close releases all indexes. No command may be running.
 func (s *Service) Close() {
+	if s.options.Config.Bool("appendonly") { // otherwise the final save has asked for it
+		s.Indexer.SaveGraphs()
+	}
+	s.Indexer.Close()
 }

@@ -111,6 +111,9 @@ func (run *snapshotRun) take() {
 	run.over = true
 	files := run.files
 	run.mu.Unlock()
+	if run.form.Base == BaseRDB || run.form.Base == BaseCommands {
+		s.reportPersisted()
+	}
 	if run.form.Base == NoBase {
 		s.snapshotEnded(run)
 	}

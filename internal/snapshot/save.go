@@ -73,12 +73,19 @@ func (s *Service) snapshotEnded(run *snapshotRun) {
 	s.saves.queued.Store(run.peak.Load())
 }
 
+func (s *Service) reportPersisted() {
+	if s.persisted != nil {
+		s.persisted()
+	}
+}
+
 // fileEnded notes how a dump file ended.
 func (s *Service) fileEnded(m *image, err error, background bool) {
 	v := &s.saves
 	given := errors.Is(err, ErrCanceled) || errors.Is(err, errtext.ErrStopping)
 	switch {
 	case err == nil:
+		s.reportPersisted()
 		v.base.Store(m.changes)
 		v.last.Store(time.Now().Unix())
 		v.failed.Store(false)

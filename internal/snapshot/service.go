@@ -64,6 +64,8 @@ type Options struct {
 	Stopping <-chan struct{}
 	// Started is what LASTSAVE reports until the first save.
 	Started time.Time
+	// Persisted, if not nil, is called when an RDB file or the base of an AOF has been written. It must not wait.
+	Persisted func()
 	// TenantPolicy returns the eviction policy of a tenant's database. Only a keyspace with tenants needs it.
 	TenantPolicy func(db int) string
 }
@@ -71,16 +73,17 @@ type Options struct {
 // Service takes the snapshots of one keyspace, and saves and loads its RDB files.
 type Service struct {
 	// Constant after New.
-	ks       *keyspace.Keyspace
-	cfg      *config.Config
-	log      *redislog.Logger
-	fs       vfs.FS
-	repl     *replstate.State
-	settings *command.Settings
-	debug    *command.DebugState
-	host     Host
-	tasks    *sync.WaitGroup
-	stopping <-chan struct{}
+	persisted func()
+	ks        *keyspace.Keyspace
+	cfg       *config.Config
+	log       *redislog.Logger
+	fs        vfs.FS
+	repl      *replstate.State
+	settings  *command.Settings
+	debug     *command.DebugState
+	host      Host
+	tasks     *sync.WaitGroup
+	stopping  <-chan struct{}
 
 	tenantPolicy func(db int) string
 
@@ -92,7 +95,7 @@ type Service struct {
 // New returns an idle service that follows changes to the configuration.
 func New(o Options) *Service {
 	s := &Service{
-		ks: o.Keyspace, cfg: o.Config, log: o.Log, fs: o.FS, repl: o.Repl, settings: o.Settings, debug: o.Debug,
+		ks: o.Keyspace, persisted: o.Persisted, cfg: o.Config, log: o.Log, fs: o.FS, repl: o.Repl, settings: o.Settings, debug: o.Debug,
 		host: o.Host, tasks: o.Tasks, stopping: o.Stopping, tenantPolicy: o.TenantPolicy,
 	}
 	s.bindSaving(o.Config, o.Started)

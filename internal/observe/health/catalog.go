@@ -101,6 +101,13 @@ const (
 	ArchiveDiffers           Kind = "archive-differs"
 )
 
+// The states of search indexes.
+const (
+	SearchBuilding   Kind = "search-building"
+	SearchBehind     Kind = "search-behind"
+	SearchSaveFailed Kind = "search-save-failed"
+)
+
 // The alerts for the states that have no alert of their own.
 const (
 	ProblemAlert = "ClusternodeProblem"
@@ -170,6 +177,10 @@ var Catalog = []State{
 	{Kind: TenantsOvercommitted, Warning: true, Alert: WarningAlert},
 	{Kind: TenantFull, Warning: true, Alert: WarningAlert},
 	{Kind: TenantUnknown, Warning: true, Alert: WarningAlert},
+
+	{Kind: SearchBuilding, Warning: true, Alert: WarningAlert},
+	{Kind: SearchBehind, Warning: true, Alert: WarningAlert},
+	{Kind: SearchSaveFailed, Warning: true, Alert: WarningAlert},
 
 	{Kind: RDBSaveFailed, Alert: "ClusternodeRDBSaveFailed"},
 	{Kind: AOFWriteFailed, Alert: "ClusternodeAOFWriteFailed"},

@@ -43,6 +43,7 @@ type Facts struct {
 	Shared                 Shared
 	Tenants                Tenants
 	Archive                Archive
+	Search                 Search
 	Layout                 *Layout // of the cluster; may be nil
 	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing
 	MovingKeys, BusExposed bool    // a MIGRATE is running; only the bus lacks authentication

@@ -65,6 +65,10 @@ var examples = map[Kind]Facts{
 	ArchiveStarting:          {Archive: Archive{Starting: true, Age: time.Hour}},
 	ArchiveMaintenanceFailed: {Archive: Archive{MaintenanceError: "Access Denied."}},
 
+	SearchBuilding:   {Search: Search{LongestBuild: time.Minute}},
+	SearchBehind:     {Search: Search{LongestQueue: 1 << 20}},
+	SearchSaveFailed: {Search: Search{GraphError: "no space left on device"}},
+
 	TenantsUnprotected:   {Tenants: Tenants{Unprotected: true}},
 	TenantsOvercommitted: {MaxMemory: 1000, Tenants: Tenants{Promised: 1001}},
 	TenantFull:           {Tenants: Tenants{Full: strings.Fields("a b c d e f")}},

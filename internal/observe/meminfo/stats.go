@@ -32,6 +32,9 @@ func (m *Usage) memoryFields(ks *keyspace.Keyspace) []memoryField {
 		{"lua.caches", m.Scripts.Bytes},
 		{"functions.caches", m.FunctionCode},
 	}
+	if m.IndexBytes > 0 {
+		out = append(out, memoryField{"search.indexes", m.IndexBytes})
+	}
 	for db := range ks.AllDBs() {
 		if of := ks.MemoryOf(db); of.Keys > 0 {
 			out = append(out, memoryField{fmt.Sprintf("db.%d", db), []memoryField{
@@ -92,8 +95,9 @@ func MallocStats(ks *keyspace.Keyspace) string {
 	out.WriteString("___ Arena: keys, values and hash tables ___\n")
 	line("blocks of entries", m.EntryBytes)
 	line("blocks of tables", m.TableBytes)
+	line("search indexes", m.IndexBytes)
 	line("pages in use", m.HeldBytes)
-	line("free within pages", m.HeldBytes-m.EntryBytes-m.TableBytes)
+	line("free within pages", max(m.HeldBytes-m.EntryBytes-m.TableBytes-m.IndexBytes, 0))
 	line("spare pages", m.SpareBytes)
 	line("reserved addresses", m.ReservedBytes)
 	line("blocks moved", house.Moved)

@@ -33,6 +33,9 @@ type Usage struct {
 
 // blocks, pages and held are the three layers of the arenas: blocks in use, the
 // pages that they lie in, and those with the pages kept for reuse.
-func (m *Usage) blocks() int64 { return m.EntryBytes + m.TableBytes }
+func (m *Usage) blocks() int64 {
+	data := m.EntryBytes + m.TableBytes
+	return data + min(m.IndexBytes, max(m.HeldBytes-data, 0)) // a part of an index is on the Go heap
+}
 func (m *Usage) pages() int64  { return m.HeldBytes }
 func (m *Usage) held() int64   { return m.HeldBytes + m.SpareBytes }

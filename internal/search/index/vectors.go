@@ -88,7 +88,12 @@ func (ix *Index) SaveGraphs(w io.Writer) error {
 		return errors.New("the index is closed")
 	}
 	defer view.Release()
-	fields := view.corpus.Layers[0].Vectors
+	return view.SaveGraphs(w)
+}
+
+// SaveGraphs writes the HNSW graphs of a view from Acquire.
+func (v *View) SaveGraphs(w io.Writer) error {
+	fields := v.corpus.Layers[0].Vectors
 	err := binary.Write(w, binary.LittleEndian, uint32(len(fields)))
 	for _, field := range fields {
 		if field != nil && err == nil {

@@ -160,6 +160,8 @@ type Info struct {
 	Terms, Records, Positions int64
 
 	PostingBytes, DocumentBytes, ValueBytes, KeyTableBytes, VectorBytes int64
+	// LiveVectorBytes is VectorBytes without removed vectors and unused room.
+	LiveVectorBytes int64
 }
 
 // Info returns the sizes of the view.
@@ -175,6 +177,11 @@ func (v *View) Info() Info {
 		info.DocumentBytes += part.Sizes.DocumentBytes + part.HeapBytes()
 		info.ValueBytes += part.Sizes.ValueBytes
 		info.KeyTableBytes += part.Sizes.TableBytes
+	}
+	for _, field := range v.corpus.Layers[0].Vectors {
+		if field != nil {
+			info.LiveVectorBytes += field.Bytes()
+		}
 	}
 	return info
 }

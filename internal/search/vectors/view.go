@@ -11,6 +11,12 @@ type View struct {
 	holders atomic.Int64
 }
 
+// Bytes is the memory of the view's vectors and of their links in the lowest layer.
+func (v *View) Bytes() int64 {
+	rows := &v.store.rows
+	return int64(v.count) * int64(rows.vectorSize+rows.recordSize)
+}
+
 // Retain adds a reference. The caller must already hold one.
 func (v *View) Retain() { v.holders.Add(1) }
 

@@ -1,0 +1,31 @@
+package health
+
+import "time"
+
+// Search describes the search indexes of one node. The zero value has none.
+type Search struct {
+	LongestBuild time.Duration // of the builds that are running
+	LongestQueue int64         // keys that wait for one index
+	GraphError   string
+}
+
+const (
+	// maxBuildTime is the default of search-timeout. Queries outlast a shorter build.
+	maxBuildTime = 10 * time.Second
+	// maxQueuedKeys is far above the length at which clients are delayed.
+	maxQueuedKeys = 100_000
+)
+
+func (s *Search) judge(l *findings) {
+	if s.LongestBuild > maxBuildTime {
+		l.add(SearchBuilding, "", "has been building a search index for %v. Its queries wait, and fail at their timeout. FT.INFO shows the progress.",
+			s.LongestBuild.Round(time.Second))
+	}
+	if s.LongestQueue > maxQueuedKeys {
+		l.add(SearchBehind, "", "has %d changed keys that a search index has not read yet. Its queries wait for them. Reduce the writes, or give the node more CPUs.", s.LongestQueue)
+	}
+	if s.GraphError != "" {
+		l.add(SearchSaveFailed, "", "could not save the graphs of a vector index (%s), so vector queries will be slow after a restart. "+
+			"Check the disk. The next save or AOF rewrite tries again.", s.GraphError)
+	}
+}

@@ -1,0 +1,187 @@
+package indexer
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"clusternode/internal/search/index"
+	"clusternode/internal/search/memory"
+	"clusternode/internal/search/schema"
+	"clusternode/internal/search/source"
+	"clusternode/keyspace"
+	"clusternode/slots"
+)
+
+// maxQueued is the length of a queue at which its clients wait, until half of it is left. It bounds
+// how long a query waits for earlier writes.
+const maxQueued = 2048
+
+// liveIndex is what commands, queries and the writer share of one index.
+type liveIndex struct {
+	owner  *Indexer
+	db     int
+	source *source.Source
+	arena  *memory.Arena
+
+	hurry  chan struct{} // tells the writer not to wait for more changes
+	closed chan struct{} // closed under mu when the index is dropped or redefined
+	writes atomic.Uint64 // counts all reports from the keyspace; changed under mu
+	uses   atomic.Int64
+
+	mu  sync.Mutex
+	def *schema.Definition // only its synonyms change, and Indexer.mu is held then too
+	// index is nil before the first build. Only the writer changes or replaces it.
+	index *index.Index
+	queue queue
+	todo  tasks
+	build build
+	// seed is a view of the index that this one replaces. Its graphs are reused.
+	seed *index.View
+
+	tidy     bool          // an old view was released, so maintenance may free memory
+	writing  bool          // the writer's goroutine exists
+	progress chan struct{} // closed at the next publication; nil if no query waits
+	backlog  chan struct{} // closed when the queue is short; nil if no client waits
+
+	usage    usage
+	failures failures
+	// version counts the steps in which the writer changed the index. saved is that of the graph file.
+	version, saved uint64
+}
+
+// tasks are what the writer must do before the index can be queried again.
+type tasks struct {
+	rebuild  bool       // changes are not queued meanwhile, because the scan will find their keys
+	cleared  *slots.Set // slots whose documents must be deleted, or nil
+	synonyms bool
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// changed queues a key. hasType says that it now has the index's type. Otherwise it is of interest only
+// if removed has queued it.
+func (l *liveIndex) changed(c keyspace.Change, hasType bool) keyspace.Backlog {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !hasType && l.queue.pending[string(c.Key)] == nil {
+		return nil
+	}
+	queued := l.addLocked(c.Slot(), c.Key)
+	if queued == nil {
+		return nil
+	}
+	if c.Unit.Writer != nil {
+		l.queue.join(queued, c.Unit)
+	}
+	if l.queue.length < maxQueued {
+		return nil
+	}
+	if l.backlog == nil {
+		l.backlog = make(chan struct{})
+		l.owner.counters.writeDelays.Add(1)
+		l.hurryWriter()
+	}
+	return l.backlog
+}
+
+func (l *liveIndex) removed(slot slots.Slot, key []byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if queued := l.addLocked(slot, key); queued != nil {
+		l.queue.markRemoval(queued)
+		l.accountLocked()
+	}
+}
+
+// addLocked queues a key. It returns nil if that is not necessary.
+func (l *liveIndex) addLocked(slot slots.Slot, key []byte) *change {
+	l.writes.Add(1)
+	if l.todo.rebuild {
+		return nil
+	}
+	l.startWriterLocked()
+	return l.queue.add(slot, key)
+}
+
+func (l *liveIndex) cleared(slot slots.Slot) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.writes.Add(1)
+	if l.todo.cleared == nil {
+		l.todo.cleared = new(slots.Set)
+	}
+	l.todo.cleared.Add(slot)
+	l.startWriterLocked()
+}
+
+func (l *liveIndex) replaced() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.discardLocked()
+}
+
+// discardLocked gives up the contents of the index. The writer frees them.
+func (l *liveIndex) discardLocked() {
+	l.writes.Add(1)
+	l.todo.rebuild = true
+	l.accountLocked()
+	l.announceLocked()
+	l.startWriterLocked()
+	l.hurryWriter()
+}
+
+// close ends the index. Its readers stay valid.
+func (l *liveIndex) close() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	close(l.closed)
+	l.discardLocked()
+}
+
+// releaseView releases a view that was acquired at some version.
+func (l *liveIndex) releaseView(v *index.View, version uint64) {
+	v.Release()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.version != version {
+		l.tidy = true
+		l.startWriterLocked()
+	}
+}
+
+// startWriterLocked makes sure that a writer runs. The last one leaves writing set.
+func (l *liveIndex) startWriterLocked() {
+	if !l.writing {
+		l.writing = true
+		l.owner.tasks.Go(func() { runWriter(l) })
+	}
+}
+
+func (l *liveIndex) hurryWriter() {
+	select {
+	case l.hurry <- struct{}{}:
+	default:
+	}
+}
+
+// announceLocked wakes the queries and clients that may be able to continue.
+func (l *liveIndex) announceLocked() {
+	if l.progress != nil {
+		close(l.progress)
+		l.progress = nil
+	}
+	if l.backlog != nil && (l.queue.length <= maxQueued/2 || l.todo.rebuild) {
+		close(l.backlog)
+		l.backlog = nil
+	}
+}
+
+// completeLocked reports whether the published index and the queue together account for every key.
+func (l *liveIndex) completeLocked() bool { return l.todo == tasks{} && !l.build.running }

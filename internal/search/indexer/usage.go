@@ -1,0 +1,63 @@
+package indexer
+
+import (
+	"clusternode/internal/search/index"
+	"clusternode/keyspace"
+)
+
+// usage decides how much of an index's memory counts toward maxmemory and a tenant's limit.
+//
+// Evicting a key frees its part of the index only later, at a merge, and a merge needs memory for a
+// while. If all that counted, eviction would go on until no key is left. So only the share of the live
+// documents counts, and a removal takes effect as soon as it is queued.
+type usage struct {
+	account     *keyspace.IndexAccount // nil once the index is released
+	documents   int64
+	perDocument float64 // bytes
+}
+
+func (u *usage) measure(info index.Info) {
+	segments := info.PostingBytes + info.DocumentBytes + info.ValueBytes + info.KeyTableBytes
+	u.documents = info.Documents
+	u.perDocument = float64(segments) / float64(max(info.Documents+info.Deleted, 1))
+	u.perDocument += float64(info.LiveVectorBytes) / float64(max(info.Documents, 1))
+}
+
+// accountLocked reports the index's memory to the keyspace.
+func (l *liveIndex) accountLocked() {
+	u := &l.usage
+	if u.account == nil {
+		return
+	}
+	used, counted := l.memoryLocked(), int64(0)
+	if !l.todo.rebuild {
+		counted = int64(u.perDocument * float64(max(u.documents-int64(l.queue.removals), 0)))
+	}
+	u.account.Set(used, max(used-counted, 0))
+}
+
+func (l *liveIndex) memoryLocked() int64 { return l.arena.Used() + l.queue.bytes }
+
+// charge is the memory of a database that belongs to no index.
+type charge struct {
+	account *keyspace.IndexAccount
+	bytes   int64
+}
+
+// Charge counts n bytes, such as those of a cursor, as search memory of a database. A negative n
+// releases them.
+func (in *Indexer) Charge(db int, n int64) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	c := in.charges[db]
+	if c == nil {
+		c = &charge{account: in.options.KS.NewIndexAccount(db)}
+		in.charges[db] = c
+	}
+	c.bytes += n
+	c.account.Set(c.bytes, 0)
+	if c.bytes == 0 {
+		c.account.Close()
+		delete(in.charges, db)
+	}
+}

@@ -1,0 +1,49 @@
+package search
+
+import (
+	"clusternode/internal/fanout"
+	"clusternode/internal/observe/health"
+	"clusternode/internal/search/indexer"
+	"clusternode/metrics"
+)
+
+// Info is one reading of the metrics of search.
+type Info struct {
+	indexes indexer.Totals
+	fanout  fanout.Stats
+}
+
+// Info takes no lock of the keyspace.
+func (s *Service) Info() *Info {
+	return &Info{indexes: s.Indexer.Totals(), fanout: s.options.Fanout.Stats()}
+}
+
+// Health returns what the health checks judge.
+func (i *Info) Health() health.Search {
+	return health.Search{LongestBuild: i.indexes.LongestBuild, LongestQueue: i.indexes.LongestQueue, GraphError: i.indexes.GraphError}
+}
+
+// Metrics are the fields of INFO search. A node without indexes has only the first.
+func Metrics() []metrics.Item[*Info] {
+	used := func(i *Info) bool { return i.indexes.Indexes > 0 }
+	gauge := func(name, series string, read func(*Info) int64) *metrics.Figure[*Info] {
+		return metrics.Gauge("search_"+name, read).As("search_" + series).When(used)
+	}
+	counter := func(name, series string, read func(*Info) int64) *metrics.Figure[*Info] {
+		return metrics.Counter("search_"+name, read).As("search_" + series + "_total").When(used)
+	}
+	return []metrics.Item[*Info]{
+		metrics.Gauge("search_number_of_indexes", func(i *Info) int64 { return i.indexes.Indexes }).As("search_number_of_indexes"),
+		gauge("indexes_building", "indexes_building", func(i *Info) int64 { return i.indexes.Building }),
+		gauge("documents", "documents", func(i *Info) int64 { return i.indexes.Documents }),
+		gauge("queued_keys", "queued_keys", func(i *Info) int64 { return i.indexes.Queued }),
+		gauge("used_memory_indexes", "used_memory_indexes_bytes", func(i *Info) int64 { return i.indexes.Memory }).In(metrics.Bytes),
+		counter("errors_indexing_failures", "indexing_failures", func(i *Info) int64 { return i.indexes.Failures }),
+		counter("write_delays", "write_delays", func(i *Info) int64 { return i.indexes.WriteDelays }),
+		counter("graphs_saved", "graphs_saved", func(i *Info) int64 { return i.indexes.GraphsSaved }),
+		counter("graphs_loaded", "graphs_loaded", func(i *Info) int64 { return i.indexes.GraphsLoaded }),
+		counter("fanout_repeats", "fanout_repeats", func(i *Info) int64 { return i.fanout.Repeats }),
+		counter("fanout_failures", "fanout_failures", func(i *Info) int64 { return i.fanout.Failures }),
+		counter("fanout_peer_errors", "fanout_peer_errors", func(i *Info) int64 { return i.fanout.PeerErrors }),
+	}
+}
