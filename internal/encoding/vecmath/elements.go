@@ -15,9 +15,18 @@ const (
 	Uint8
 )
 
-// A Kernel compares the vectors a and b. Meanwhile it may prefetch the vector next.
-// Sums of floats have single precision, except for Float64.
-type Kernel func(a, b, next unsafe.Pointer, size int) float64
+// A Kernel compares vectors. Sums of floats have single precision, except for Float64.
+type Kernel struct {
+	One func(a, b unsafe.Pointer, size int) float64
+	// Four has the same results as four calls of One. It is faster, because its cache misses overlap.
+	Four func(a, b0, b1, b2, b3 unsafe.Pointer, size int) (r0, r1, r2, r3 float64)
+}
+
+func kernelOf(one func(a, b unsafe.Pointer, size int) float64) Kernel {
+	return Kernel{one, func(a, b0, b1, b2, b3 unsafe.Pointer, size int) (r0, r1, r2, r3 float64) {
+		return one(a, b0, size), one(a, b1, size), one(a, b2, size), one(a, b3, size)
+	}}
+}
 
 // Kernels are the kernels of one element type.
 type Kernels struct {
@@ -28,22 +37,22 @@ type Kernels struct {
 func (e Element) portable() Kernels {
 	switch e {
 	case Float32:
-		return Kernels{products[float32, float32], squares[float32, float32]}
+		return Kernels{kernelOf(products[float32, float32]), kernelOf(squares[float32, float32])}
 	case Float64:
-		return Kernels{products[float64, float64], squares[float64, float64]}
+		return Kernels{kernelOf(products[float64, float64]), kernelOf(squares[float64, float64])}
 	case Int8:
-		return Kernels{products[int8, int32], squares[int8, int32]}
+		return Kernels{kernelOf(products[int8, int32]), kernelOf(squares[int8, int32])}
 	case Uint8:
-		return Kernels{products[uint8, int32], squares[uint8, int32]}
+		return Kernels{kernelOf(products[uint8, int32]), kernelOf(squares[uint8, int32])}
 	}
-	return Kernels{e.halfProducts, e.halfSquares}
+	return Kernels{kernelOf(e.halfProducts), kernelOf(e.halfSquares)}
 }
 
 type number interface {
 	float32 | float64 | int8 | uint8 | int32
 }
 
-func products[E, Sum number](a, b, _ unsafe.Pointer, size int) float64 {
+func products[E, Sum number](a, b unsafe.Pointer, size int) float64 {
 	var s0, s1, s2, s3 Sum
 	for at := 0; at < size; at += 4 * int(unsafe.Sizeof(E(0))) {
 		x, y := (*[4]E)(unsafe.Add(a, at)), (*[4]E)(unsafe.Add(b, at))
@@ -55,7 +64,7 @@ func products[E, Sum number](a, b, _ unsafe.Pointer, size int) float64 {
 	return float64((s0 + s1) + (s2 + s3))
 }
 
-func squares[E, Sum number](a, b, _ unsafe.Pointer, size int) float64 {
+func squares[E, Sum number](a, b unsafe.Pointer, size int) float64 {
 	var s0, s1, s2, s3 Sum
 	for at := 0; at < size; at += 4 * int(unsafe.Sizeof(E(0))) {
 		x, y := (*[4]E)(unsafe.Add(a, at)), (*[4]E)(unsafe.Add(b, at))
@@ -78,7 +87,7 @@ func (e Element) half(vector unsafe.Pointer, at int) float32 {
 	return fromBFloat16(h)
 }
 
-func (e Element) halfProducts(a, b, _ unsafe.Pointer, size int) float64 {
+func (e Element) halfProducts(a, b unsafe.Pointer, size int) float64 {
 	var sum float32
 	for at := 0; at < size; at += 2 {
 		sum += e.half(a, at) * e.half(b, at)
@@ -86,7 +95,7 @@ func (e Element) halfProducts(a, b, _ unsafe.Pointer, size int) float64 {
 	return float64(sum)
 }
 
-func (e Element) halfSquares(a, b, _ unsafe.Pointer, size int) float64 {
+func (e Element) halfSquares(a, b unsafe.Pointer, size int) float64 {
 	var sum float32
 	for at := 0; at < size; at += 2 {
 		d := e.half(a, at) - e.half(b, at)

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"unsafe"
 
 	"github.com/stretchr/testify/require"
 )
@@ -35,8 +36,8 @@ func TestKernelsOfEveryElement(t *testing.T) {
 				continue
 			}
 			for _, k := range []Kernels{e.Kernels(), e.portable()} {
-				require.Equal(t, dot, k.Dot(address(a), address(b), address(b), len(a)), e)
-				require.Equal(t, l2, k.SquaredL2(address(a), address(b), address(b), len(a)), e)
+				require.Equal(t, dot, k.Dot.One(address(a), address(b), len(a)), e)
+				require.Equal(t, l2, k.SquaredL2.One(address(a), address(b), len(a)), e)
 			}
 		}
 	}
@@ -45,8 +46,8 @@ func TestKernelsOfEveryElement(t *testing.T) {
 func TestLongestIntegerVectorsDoNotOverflow(t *testing.T) {
 	const size = 32768
 	of := func(b byte) []byte { return slices.Repeat([]byte{b}, size) }
-	require.EqualValues(t, size*255*255, Uint8.Kernels().Dot(address(of(255)), address(of(255)), nil, size))
-	require.EqualValues(t, size*255*255, Int8.Kernels().SquaredL2(address(of(127)), address(of(128)), nil, size))
+	require.EqualValues(t, size*255*255, Uint8.Kernels().Dot.One(address(of(255)), address(of(255)), size))
+	require.EqualValues(t, size*255*255, Int8.Kernels().SquaredL2.One(address(of(127)), address(of(128)), size))
 }
 
 func TestHalvesRoundToNearestEven(t *testing.T) {
@@ -62,6 +63,28 @@ func TestHalvesRoundToNearestEven(t *testing.T) {
 			middle := (f + float64(c.from(h+1))) / 2
 			if c.to(f) != h || c.to(-f) != h|0x8000 || c.to(middle) != h+h&1 {
 				t.Fatalf("%#x is not converted correctly", h)
+			}
+		}
+	}
+}
+
+func TestFourEqualsOne(t *testing.T) {
+	random := rand.New(rand.NewPCG(3, 4))
+	var v [5]unsafe.Pointer
+	for i := range v {
+		vector := make([]byte, 9*Block)
+		for j := range vector {
+			vector[j] = byte(random.Uint32())&0xbf | 0x38 // finite in every type
+		}
+		v[i] = address(vector)
+	}
+	for e := range Uint8 + 1 {
+		for _, k := range []Kernel{e.Kernels().Dot, e.Kernels().SquaredL2} {
+			for size := Block; size <= 9*Block; size += Block {
+				r0, r1, r2, r3 := k.Four(v[4], v[0], v[1], v[2], v[3], size)
+				for i, r := range []float64{r0, r1, r2, r3} {
+					require.Equal(t, k.One(v[4], v[i], size), r)
+				}
 			}
 		}
 	}

@@ -194,7 +194,7 @@ func (g *graph) covered(candidate hnsw.Match, chosen []Ref) bool {
 	v, distance := g.rows.vector(candidate.Node()), candidate.Distance()
 	for _, other := range chosen {
 		g.walker.measured++
-		if float32(g.distance(v, g.rows.vector(other), v)) < distance {
+		if float32(g.distance(v, g.rows.vector(other))) < distance {
 			return true
 		}
 	}
@@ -204,7 +204,7 @@ func (g *graph) covered(candidate hnsw.Match, chosen []Ref) bool {
 // findEqual returns the node among the nearest that has the same vector as ref, or noRef.
 func (g *graph) findEqual(ref Ref, nearest []hnsw.Match) Ref {
 	v := g.rows.vector(ref)
-	own := float32(g.distance(v, v, v))
+	own := float32(g.distance(v, v))
 	for _, m := range nearest {
 		if m.Distance() == own && g.same(v, g.rows.vector(m.Node())) {
 			return m.Node()

@@ -41,8 +41,7 @@ type Query struct {
 
 // Distance returns the distance of a vector of the view.
 func (q *Query) Distance(ref Ref) float64 {
-	v := q.store.rows.vector(ref)
-	return q.store.distance(q.target, v, v)
+	return q.store.distance(q.target, q.store.rows.vector(ref))
 }
 
 // Nearest returns the k nearest vectors and those that tie with the last of them, nearest first.

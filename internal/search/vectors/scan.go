@@ -77,8 +77,10 @@ func (s *selection) measure(batch []Ref) {
 		}
 	}
 	s.matches = slices.Grow(s.matches, n)
-	for i, v := range vectors[:n] {
-		if d := s.store.distance(s.target, v, vectors[min(i+lookahead, n-1)]); d <= s.radius {
+	var distances [batchSize]float64
+	s.store.distances(s.target, vectors[:n], distances[:])
+	for i, d := range distances[:n] {
+		if d <= s.radius {
 			s.matches = append(s.matches, Match{refs[i], d})
 		}
 	}

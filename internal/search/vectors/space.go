@@ -58,7 +58,7 @@ func (s *space) encode(v vector, blob []byte) {
 	switch {
 	case s.Metric != schema.Cosine:
 	case s.hasNorm:
-		*s.squaredNorm(v) = s.kernel(v, v, v, s.padded)
+		*s.squaredNorm(v) = s.kernel.One(v, v, s.padded)
 	case s.Type == schema.Float32:
 		normalize(unsafe.Slice((*float32)(v), s.Dim))
 	default:
@@ -93,9 +93,30 @@ func divide[F float32 | float64](x []F, by F) {
 	}
 }
 
-// distance compares a with b, and prefetches next. It is never NaN.
-func (s *space) distance(a, b, next vector) float64 {
-	d := s.kernel(a, b, next, s.padded)
+// distance is never NaN.
+func (s *space) distance(a, b vector) float64 { return s.finish(s.kernel.One(a, b, s.padded), a, b) }
+
+// distances sets out[i] to the distance between a and others[i].
+//
+// It reads the four quarters of the list side by side. In a scan these are four sequential streams,
+// which the processor fetches almost twice as fast as one.
+func (s *space) distances(a vector, others []vector, out []float64) {
+	// Three vectors at the end are still worth a call for four, which then computes one twice.
+	quarter := (len(others) + 1) / 4
+	for i := range quarter {
+		j, k, l := i+quarter, i+2*quarter, min(i+3*quarter, len(others)-1)
+		out[i], out[j], out[k], out[l] = s.kernel.Four(a, others[i], others[j], others[k], others[l], s.padded)
+	}
+	for i := 4 * quarter; i < len(others); i++ {
+		out[i] = s.kernel.One(a, others[i], s.padded)
+	}
+	for i, b := range others {
+		out[i] = s.finish(out[i], a, b)
+	}
+}
+
+// finish turns the result of the kernel into a distance.
+func (s *space) finish(d float64, a, b vector) float64 {
 	if s.hasNorm {
 		if norms := *s.squaredNorm(a) * *s.squaredNorm(b); norms > 0 {
 			d /= math.Sqrt(norms)

@@ -1,16 +1,14 @@
 package vectors
 
 import (
+	"slices"
+
 	"clusternode/internal/encoding/hnsw"
 	"clusternode/internal/encoding/vecmath"
 )
 
-const (
-	// prefetched is how many bytes of each vector in a batch are requested before the first is read.
-	prefetched = 128
-	// lookahead is how many vectors ahead a kernel prefetches the rest.
-	lookahead = 2
-)
+// prefetched is how many bytes of each vector in a batch are requested before the first is read.
+const prefetched = 128
 
 // walker searches the graph for one target. It implements hnsw.Graph.
 type walker struct {
@@ -19,8 +17,9 @@ type walker struct {
 	target   vector
 	measured int // the distances that it has computed
 
-	links []Ref
-	batch []vector
+	links   []Ref
+	batch   []vector
+	results []float64
 }
 
 func newWalker(l *layout) *walker {
@@ -47,9 +46,10 @@ func (w *walker) Measure(refs []Ref, matches []hnsw.Match) {
 		vecmath.Prefetch(v, min(w.size, prefetched))
 		batch = append(batch, v)
 	}
-	for i, v := range batch {
-		next := batch[min(i+lookahead, len(batch)-1)]
-		matches[i] = hnsw.NewMatch(float32(w.distance(w.target, v, next)), refs[i])
+	w.results = slices.Grow(w.results[:0], len(refs))[:len(refs)]
+	w.distances(w.target, batch, w.results)
+	for i, d := range w.results {
+		matches[i] = hnsw.NewMatch(float32(d), refs[i])
 	}
 	w.batch = batch
 	w.measured += len(refs)
