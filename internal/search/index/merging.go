@@ -48,30 +48,33 @@ func liveBytes(parts ...*segment.Part) (sum float64) {
 	return sum
 }
 
-// choose returns the sources of the next merge, or nil. It reorders parts.
+// choose returns the sources of the next merge, or nil. It overwrites parts.
 func (policy mergePolicy) choose(parts []*segment.Part) []*segment.Part {
 	slices.SortFunc(parts, func(a, b *segment.Part) int { return cmp.Compare(liveBytes(a), liveBytes(b)) })
-	var chosen []*segment.Part
+	small := fitting(parts)
+	growth := policy.growth
+	if len(small) < len(parts) && liveBytes(small...) >= liveBytes(parts[len(small)]) {
+		growth = min(growth, 2) // the result is near the limits, so waiting for more segments gains nothing
+	}
+	for n := len(small); n > 1; n-- {
+		if liveBytes(small[:n]...) >= growth*liveBytes(small[n-1]) {
+			return small[:n]
+		}
+	}
+	return fitting(slices.DeleteFunc(parts, func(part *segment.Part) bool { return part.Waste() <= policy.maxWaste }))
+}
+
+// fitting returns the first parts, as many as fit into one segment.
+func fitting(parts []*segment.Part) []*segment.Part {
 	docs, size := 0, 0.0
 	for i, part := range parts {
 		docs += part.Live()
 		size += liveBytes(part)
-		if docs > segment.MaxDocs || size > maxMergedBytes {
-			// No larger merge is possible, so waiting for more segments would gain nothing.
-			if i > 2 && liveBytes(parts[:i]...) >= max(2*liveBytes(parts[i-1]), liveBytes(part)) {
-				chosen = parts[:i]
-			}
-			break
-		}
-		if size >= policy.growth*liveBytes(part) {
-			chosen = parts[:i+1]
+		if i > 0 && (docs > segment.MaxDocs || size > maxMergedBytes) {
+			return parts[:i]
 		}
 	}
-	wasteful := slices.IndexFunc(parts, func(part *segment.Part) bool { return part.Waste() > policy.maxWaste })
-	if chosen == nil && wasteful >= 0 {
-		return parts[wasteful : wasteful+1]
-	}
-	return chosen
+	return parts
 }
 
 // keepPace makes writes pay for merges, so that those keep up however rarely Maintain is called.
