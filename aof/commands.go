@@ -49,6 +49,12 @@ func (w *CommandWriter) Function(code []byte) error {
 	return w.err
 }
 
+// Command writes a command that belongs to no database. Call it before the first key.
+func (w *CommandWriter) Command(words ...string) error {
+	w.command(len(words), words...)
+	return w.err
+}
+
 // SelectDB begins a database.
 func (w *CommandWriter) SelectDB(db int) error {
 	w.endGroup()

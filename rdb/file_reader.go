@@ -99,7 +99,7 @@ const (
 	ItemKey                            // a key; its value is read by Value
 	ItemFunction                       // a library of functions
 	ItemSlot                           // how much is in a slot that follows
-	ItemModuleAux                      // data of a module; unless it is Empty, only after PassModules
+	ItemModuleAux                      // data of a module; unless it is Empty or IsSearchRecord, only after PassModules
 	ItemSlotImport                     // some keys are incomplete copies from another node, only after PassModules
 )
 
@@ -391,14 +391,15 @@ func (r *FileReader) aux() (Item, error) {
 	return Item{Kind: ItemAux, Name: r.key, Text: text}, err
 }
 
-// moduleAux skips a record of a module. It refuses one that has data, unless PassModules was called.
+// moduleAux skips a record of a module. It refuses one that has data, unless that is about search indexes or
+// PassModules was called.
 func (r *FileReader) moduleAux() (Item, error) {
 	id, err := r.in.number()
 	if err != nil {
 		return Item{}, err
 	}
 	empty, err := r.in.skipModuleAux()
-	if err == nil && !empty && !r.modules {
+	if err == nil && !empty && !r.modules && !IsSearchRecord(moduleName(id)) {
 		return Item{}, &ModuleError{Name: moduleName(id), Aux: true}
 	}
 	return Item{Kind: ItemModuleAux, Name: []byte(moduleName(id)), Empty: empty}, err

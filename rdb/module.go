@@ -21,6 +21,10 @@ func (e *ModuleError) Error() string {
 // Unwrap makes it an ErrCorrupt: it is no value that can be.
 func (e *ModuleError) Unwrap() error { return ErrCorrupt }
 
+// IsSearchRecord reports whether the name of an ItemModuleAux is one under which Redis saves the definitions of
+// search indexes, or spelling dictionaries. The keys of the file are complete without such a record.
+func IsSearchRecord(name string) bool { return name == "ft_index0" || name == "scdtype00" }
+
 // nameLetters are what the names of module types consist of, six bits each.
 const nameLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 

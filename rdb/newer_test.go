@@ -161,8 +161,9 @@ func TestNewerEncodingsAreRefusedByName(t *testing.T) {
 }
 
 func TestEmptyModuleAuxIsSkipped(t *testing.T) {
+	name := "someother"
 	aux := func(values ...uint64) error {
-		h := newHand(9).op(opModuleAux, moduleID("ft_index0", 20)).op(moduleUint, 1)
+		h := newHand(9).op(opModuleAux, moduleID(name, 20)).op(moduleUint, 1)
 		for _, v := range values {
 			h.op(moduleUint, v)
 		}
@@ -170,7 +171,9 @@ func TestEmptyModuleAuxIsSkipped(t *testing.T) {
 	}
 	require.NoError(t, aux())
 	require.NoError(t, aux(0))
-	require.ErrorContains(t, aux(0, 1), "no matching module 'ft_index0'")
+	require.ErrorContains(t, aux(0, 1), "no matching module 'someother'")
+	name = "ft_index0"
+	require.NoError(t, aux(1, 7), "the keys are complete without the indexes")
 }
 
 func TestShortBacklensOfRedis88(t *testing.T) {

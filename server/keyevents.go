@@ -21,6 +21,7 @@ func (e keyEvents) Changed(x *command.Ctx, k *command.Key) {
 // Flushed implements command.Events.
 func (e keyEvents) Flushed(x *command.Ctx) {
 	e.s.repl.archive.Flushing()
+	e.s.search.Definitions.Flushed(x)
 	e.s.trackingFlushed(workerOf(x), connOf(x))
 	if x.FlushesTenant() {
 		return

@@ -197,6 +197,8 @@ func (s *Server) buildCommands() error {
 		return err
 	}
 	s.env.Access = s
+	s.search.Definitions.FollowStream(table)
+	s.snaps.KeepIndexes(s.search.Definitions)
 	if s.cfg.Bool("cluster-enabled") {
 		isolation.Install(isolation.Options{Env: &s.env, Users: s.access.Users, Host: aclHost{s}, Change: s.shared.ChangeTenant, Version: Version})
 		s.obs.latency.FollowTenants(&s.env)

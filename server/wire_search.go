@@ -9,7 +9,7 @@ import (
 func newSearch(s *Server) *search.Service {
 	return search.New(search.Options{
 		Config: s.cfg, Log: s.log, FS: s.fs, KS: s.ks, Env: &s.env, Stopping: s.life.stopping, Loaded: s.life.loaded,
-		Fanout: s.net.fanout,
+		Fanout: s.net.fanout, CatalogHost: catalogHost{},
 	})
 }
 

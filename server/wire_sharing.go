@@ -33,5 +33,6 @@ func (s *Server) connectSharing() *sharing.Functions {
 	s.WatchRole(func(bool) { s.shared.Reapply() })
 	functions := sharing.NewFunctions(s.shared, s.scripting.functions, functionsHost{s})
 	s.routes = sharing.NewRoutes(s.env.Table, sharing.NewUsers(s.shared, &s.access, aclHost{s}), functions)
+	s.search.Definitions.JoinCluster(s.shared, s.routes)
 	return functions
 }

@@ -47,7 +47,8 @@ func (s sharedState) update(n *Node, keys string) sharedState {
 		return s
 	}
 	s = sharedState{state: n.Shared, keys: keys}
-	if n.Shared.UsesTenants() || n.Shared.Len(sharedstate.Setting)+n.Shared.Len(sharedstate.User)+n.Shared.Len(sharedstate.Library) > 0 {
+	entries := n.Shared.Len(sharedstate.Setting) + n.Shared.Len(sharedstate.User) + n.Shared.Len(sharedstate.Library)
+	if entries > 0 || n.Shared.UsesTenants() || n.Shared.UsesSearch() {
 		s.encoded = n.Shared.Encode()
 		s.id = digest(n.SharedVersion, len(s.encoded), keys)
 	}

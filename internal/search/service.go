@@ -6,6 +6,7 @@ import (
 	"clusternode/internal/fanout"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/indexer"
+	"clusternode/internal/search/manage"
 	"clusternode/internal/search/settings"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
@@ -13,11 +14,12 @@ import (
 
 // Options are what search needs from its node.
 type Options struct {
-	Config *config.Config
-	Log    *redislog.Logger
-	FS     vfs.FS
-	KS     *keyspace.Keyspace
-	Fanout *fanout.Node
+	Config      *config.Config
+	Log         *redislog.Logger
+	FS          vfs.FS
+	KS          *keyspace.Keyspace
+	Fanout      *fanout.Node
+	CatalogHost manage.Host
 	// Env is complete only when the node starts.
 	Env      *command.Env
 	Stopping <-chan struct{}
@@ -27,8 +29,9 @@ type Options struct {
 
 // Service is the search of one node.
 type Service struct {
-	Settings *settings.Settings
-	Indexer  *indexer.Indexer
+	Settings    *settings.Settings
+	Indexer     *indexer.Indexer
+	Definitions *manage.Manager
 
 	options  Options
 	handlers map[string]command.Handler
@@ -41,6 +44,7 @@ func New(o Options) *Service {
 		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded,
 		Graphs: &indexer.GraphFiles{FS: o.FS, Config: o.Config, Log: o.Log},
 	})
+	s.wireCatalog()
 	return s
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
+	"clusternode/internal/search/catalog"
 	"clusternode/keyspace"
 	"clusternode/rdb"
 	"clusternode/slots"
@@ -27,6 +28,7 @@ type image struct {
 	extended  bool   // streams may have idempotency state or NACKed entries
 	coded     bool   // there are values that only RDB version 14 has
 	libraries [][]byte
+	indexes string // the definitions of the search indexes
 
 	each func(emit func(*keyspace.Record) error) error
 	size func(db int) (keys, expires int)
@@ -46,6 +48,7 @@ func (s *Service) newImage() image {
 		extended:  s.ks.HasExtendedStreams(),
 		coded:     s.ks.HasCodedValues(),
 		fieldTTLs: s.ks.HasFieldTTLs(), libraries: s.host.Functions().Code(),
+indexes: s.indexes.Saved(),
 	}
 }
 
@@ -136,6 +139,9 @@ func (m *image) beginFile(w *aof.CommandWriter) error {
 			return err
 		}
 	}
+	if m.indexes != "" {
+		return w.Command(catalog.Carrier, m.indexes)
+	}
 	return nil
 }
 
@@ -159,6 +165,9 @@ func (m *image) facts() []rdb.Aux {
 		{Name: "redis-bits", Value: "64"},
 		{Name: "ctime", Value: strconv.FormatInt(m.began.Unix(), 10)},
 		{Name: "used-mem", Value: strconv.FormatInt(m.s.host.UsedMemory(), 10)},
+	}
+	if m.indexes != "" && !m.form.NoKeys {
+		aux = append(aux, rdb.Aux{Name: catalog.AuxName, Value: m.indexes})
 	}
 	if m.form.Base == BaseRDB {
 		return append(aux, rdb.Aux{Name: "aof-base", Value: "1"})

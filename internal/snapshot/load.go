@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
+	"clusternode/internal/search/catalog"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -46,6 +47,7 @@ type LoadResult struct {
 	StreamDB      int             // -1: none
 	Dialect       dialect.Dialect // of the JSON commands of the server that wrote it
 	Libraries     []script.StoredLibrary
+	Indexes string // for SetIndexes
 	Rest          []byte // was read behind the end
 }
 
@@ -166,7 +168,11 @@ func (l *loader) items() error {
 		case rdb.ItemAux:
 			l.fact(string(it.Name), string(it.Text))
 		case rdb.ItemModuleAux:
-			l.s.log.Warning("Skipped an AUX record of the module '%s', which holds no data", it.Name)
+			if it.Empty {
+				l.s.log.Warning("Skipped an AUX record of the module '%s', which holds no data", it.Name)
+			} else {
+				l.s.log.Warning("Skipped the search indexes or dictionaries of Redis ('%s'). All keys are loaded. Create the indexes again with FT.CREATE", it.Name)
+			}
 		case rdb.ItemDB:
 			if err = l.s.CheckDB(it.DB); err == nil {
 				l.usePolicyOf(it.DB)
@@ -230,6 +236,8 @@ func (l *loader) fact(name, text string) {
 		}
 	case "repl-offset":
 		l.res.ReplOffset = wholeNumber(text)
+	case catalog.AuxName:
+		l.res.Indexes = text
 	case "lua":
 		l.s.host.CacheScript([]byte(text))
 	case "redis-ver":

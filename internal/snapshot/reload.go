@@ -94,6 +94,7 @@ func (s *Service) Reload(flush, merge bool) error {
 	} else {
 		s.host.SetFunctions(s.host.Functions().With(result.Libraries...))
 	}
+	s.indexes.Loaded(result.Indexes, !flush)
 	s.log.Notice("DB reloaded by DEBUG RELOAD")
 	return nil
 }

@@ -86,6 +86,7 @@ type Service struct {
 	stopping  <-chan struct{}
 
 	tenantPolicy func(db int) string
+	indexes      Indexes
 
 	snaps snapshots
 	saves saving
@@ -96,7 +97,7 @@ type Service struct {
 func New(o Options) *Service {
 	s := &Service{
 		ks: o.Keyspace, persisted: o.Persisted, cfg: o.Config, log: o.Log, fs: o.FS, repl: o.Repl, settings: o.Settings, debug: o.Debug,
-		host: o.Host, tasks: o.Tasks, stopping: o.Stopping, tenantPolicy: o.TenantPolicy,
+		host: o.Host, tasks: o.Tasks, stopping: o.Stopping, tenantPolicy: o.TenantPolicy, indexes: noIndexes{},
 	}
 	s.bindSaving(o.Config, o.Started)
 	return s

@@ -11,6 +11,7 @@ import (
 	"clusternode/arena"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/object"
+	"clusternode/internal/search/catalog"
 	"clusternode/rdb"
 )
 
@@ -92,13 +93,19 @@ func (c *fileCheck) item() error {
 	c.doing = "read-type"
 	switch it.Kind {
 	case rdb.ItemAux:
-		c.say("AUX FIELD %s = '%s'", it.Name, it.Text)
+		if string(it.Name) == catalog.AuxName {
+			c.searchIndexes(string(it.Text))
+		} else {
+			c.say("AUX FIELD %s = '%s'", it.Name, it.Text)
+		}
 	case rdb.ItemDB:
 		c.say("Selecting DB ID %d", it.DB)
 	case rdb.ItemModuleAux:
 		c.say("MODULE AUX for: %s", it.Name)
-		if !it.Empty {
-			c.say("This record holds data, such as a search index, so clusternode cannot load the file")
+		if !it.Empty && rdb.IsSearchRecord(string(it.Name)) {
+			c.say("clusternode skips this record of Redis' search module. Create the indexes again with FT.CREATE")
+		} else if !it.Empty {
+			c.say("This record holds data, so clusternode cannot load the file")
 		}
 	case rdb.ItemSlotImport:
 		c.say("%v", rdb.ErrSlotImport)
@@ -108,6 +115,20 @@ func (c *fileCheck) item() error {
 		return c.value(it)
 	}
 	return nil
+}
+
+// searchIndexes names the indexes of an AUX field. A server loads the keys even if it cannot read that.
+func (c *fileCheck) searchIndexes(saved string) {
+	set, err := catalog.Decode(saved)
+	if err != nil {
+		c.say("AUX FIELD %s is skipped: %v", catalog.AuxName, err)
+	}
+	for _, x := range set.All() {
+		c.say("SEARCH INDEX '%s' in DB %d", x.Name, x.DB)
+	}
+	for _, problem := range set.Invalid() {
+		c.say("clusternode cannot use %s", problem)
+	}
 }
 
 // maxUnsupportedShown is how many keys of unsupported types are named.

@@ -160,14 +160,19 @@ func (s *Set) entries() iter.Seq2[key, string] {
 	}
 }
 
-// Clear returns the changes that remove everything from the databases that match.
-func (s *Set) Clear(match func(db int) bool) (changes []sharedstate.Change) {
+// Without returns the set without anything of the databases that match.
+func (s *Set) Without(match func(db int) bool) *Set {
+	var changes []sharedstate.Change
 	for k := range s.entries() {
 		if match(k.db) {
 			changes = append(changes, k.delete())
 		}
 	}
-	return changes
+	if len(changes) == 0 {
+		return s
+	}
+	rest, _ := s.With(changes...) // deletions exceed no limit
+	return rest
 }
 
 // Includes reports whether the changes would leave the set as it is.

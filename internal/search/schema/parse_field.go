@@ -35,6 +35,9 @@ func readField(a *arguments, on KeyType) Field {
 	}
 	for !beginsField(a) && f.readOption(a, on) {
 	}
+	if f.Type == Numeric { // numbers are never normalized, and FT.INFO says so
+		f.Unnormalized = f.Sortable
+	}
 	return f
 }
 

@@ -100,7 +100,9 @@ func (s *Service) restore(x *command.Ctx, payload []byte) error {
 			err = s.checkLocalLibraries(end, state)
 		}
 		// The keys on the nodes depend on the tenants' numbers, so only CLUSTER TENANT changes them.
-		return slices.DeleteFunc(sharedstate.Diff(current, state), catalog.Concerns), err
+		// Search indexes have such numbers too, and are restored with the keys.
+		stays := func(c sharedstate.Change) bool { return catalog.Concerns(c) || c.Kind == sharedstate.Search }
+		return slices.DeleteFunc(sharedstate.Diff(current, state), stays), err
 	})
 }
 

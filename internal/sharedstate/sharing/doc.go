@@ -1,4 +1,5 @@
-// Package sharing applies the settings, users, function libraries and tenants that a cluster shares, and changes them.
+// Package sharing applies the settings, users, function libraries, tenants and search indexes that a cluster shares,
+// and changes them.
 //
 // Package cluster commits and distributes the shared state. A [Service] follows it on one goroutine, and hands each new
 // state to its parts. Commands never change the node directly: they commit a new state with [Service.Update], and wait
@@ -6,7 +7,7 @@
 //
 // # Words
 //
-//   - part: applies one kind of entry. Settings and tenants are built in; users and libraries implement [Part].
+//   - part: applies one kind of entry. Settings, tenants and indexes are built in; users and libraries implement [Part].
 //   - switch: the setting that turns a part on for the whole cluster. It is pending while a configuration file asks for
 //     it, but the shared state has no value for it yet.
 //   - inventory: what a node would share. A survey collects those of all nodes before a switch is turned on.

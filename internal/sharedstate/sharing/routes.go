@@ -18,11 +18,11 @@ type sharedCommands interface {
 }
 
 type route struct {
-	part   sharedCommands
+	part   sharedCommands // nil if every call changes the shared state
 	shared *command.Spec
 }
 
-// Routes tells which calls of ACL and FUNCTION change the shared state. The nil Routes knows none.
+// Routes tells which calls of ACL, FUNCTION and the FT commands change the shared state. The nil Routes knows none.
 type Routes map[*command.Spec]route
 
 // NewRoutes also changes handlers of the table, which must not be in use yet: the local ones refuse what is shared, and
@@ -64,7 +64,7 @@ func (r Routes) add(spec *command.Spec, part sharedCommands) {
 // Shared returns the spec to run instead if a call changes the shared state, or nil. That spec blocks and takes no lock,
 // so it cannot be part of a transaction. Commands from the primary and the AOF stay local.
 func (r Routes) Shared(c *command.Client, spec *command.Spec, args [][]byte) *command.Spec {
-	if to, ok := r[spec]; ok && !c.Has(command.ClientPrimary) && to.part.concerns(spec, args) {
+	if to, ok := r[spec]; ok && !c.Has(command.ClientPrimary) && (to.part == nil || to.part.concerns(spec, args)) {
 		return to.shared
 	}
 	return nil

@@ -62,6 +62,7 @@ type Service struct {
 	settings settings
 	switches []*partSwitch
 	tenants  *tenants
+	indexes *indexes
 	adopt    command.Handler
 
 	wake     chan struct{} // the view has changed; capacity 1
@@ -169,7 +170,7 @@ func withoutStatus(s cluster.Shared) cluster.Shared {
 
 // apply gives a state to the parts, and reports whether there are problems.
 func (s *Service) apply(shared cluster.Shared, joined bool) (again bool) {
-	problems := append(s.settings.apply(shared), s.tenants.apply(shared)...)
+	problems := slices.Concat(s.settings.apply(shared), s.tenants.apply(shared), s.indexes.apply(shared))
 	for _, sw := range s.switches {
 		if sw.part != nil {
 			problems = append(problems, sw.part.Apply(shared)...)

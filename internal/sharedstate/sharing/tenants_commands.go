@@ -145,7 +145,7 @@ func (t *tenants) retire(name string) error {
 
 func (t *tenants) remove(name string) error {
 	err := t.update(name, func(c *catalog.Catalog, d tenant.Definition) ([]sharedstate.Change, error) {
-		return c.Remove(d, t.service.bus.View().MemberIDs()), nil
+		return append(c.Remove(d, t.service.bus.View().MemberIDs()), dropIndexesOf(c.State(), d.Number)...), nil
 	})
 	if err == nil {
 		t.service.o.Log.Notice("Removed the tenant %s", name)

@@ -82,3 +82,6 @@ func Store(d tenant.Definition) sharedstate.Change {
 func Concerns(c sharedstate.Change) bool {
 	return c.Kind == sharedstate.Tenant || c.Kind == sharedstate.TenantRecord
 }
+
+// State returns the state that the catalog was read from.
+func (c *Catalog) State() *sharedstate.State { return c.state }

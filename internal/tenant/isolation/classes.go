@@ -23,16 +23,19 @@ var classes = index(map[Class]string{
 	Refused: `acl|* asking bgrewriteaof bgsave client|import-source client|no-evict client|pause client|unpause cluster|*
 		clusterscan commandlog|* config|resetstat config|rewrite debug debug|* failover fcall fcall_ro function|* hotkeys|*
 		latency|* memory|doctor memory|malloc-stats memory|purge migrate module|* monitor pfdebug pfselftest psync readonly
-		readwrite replconf replicaof restore-asking save script|debug shutdown slaveof sync trimslots`,
+		readwrite replconf replicaof restore-asking save script|debug shutdown slaveof sync trimslots ft.config|set`,
 	Scoped: `client|kill client|list client|tracking client|unblock config|get config|set copy dbsize eval eval_ro evalsha
 		evalsha_ro flushall flushdb info keys memory|stats move psubscribe publish pubsub|channels pubsub|numpat pubsub|numsub
 		pubsub|shardchannels pubsub|shardnumsub punsubscribe randomkey role scan script|exists script|flush script|kill
 		script|load script|show select slowlog|get slowlog|len slowlog|reset spublish ssubscribe subscribe sunsubscribe swapdb
-		unsubscribe`,
+		unsubscribe
+		ft._aliasaddifnx ft._aliasdelifx ft._alterifnx ft._createifnx ft._dropifx ft._dropindexifx ft._list ft.aggregate
+		ft.aliasadd ft.aliasdel ft.aliaslist ft.aliasupdate ft.alter ft.create ft.cursor|del ft.cursor|read ft.drop ft.dropindex
+		ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.syndump ft.synupdate ft.tagvals`,
 	Neutral: `acl|whoami auth client|caching client|capa client|getname client|getredir client|id client|info client|no-touch
 		client|reply client|setinfo client|setname client|trackinginfo command command|count command|docs command|getkeys
 		command|getkeysandflags command|info command|list discard echo exec hello lastsave lolwut module|list multi ping quit
-		reset time unwatch wait waitaof`,
+		reset time unwatch wait waitaof ft.config|get ft.dictadd ft.dictdel ft.dictdump ft.spellcheck`,
 })
 
 func index(lists map[Class]string) map[string]Class {

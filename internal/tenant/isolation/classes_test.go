@@ -9,6 +9,7 @@ import (
 
 	"clusternode/command"
 	_ "clusternode/internal/datatype/all"
+	_ "clusternode/internal/search"
 )
 
 func TestEveryCommandIsClassified(t *testing.T) {

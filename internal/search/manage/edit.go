@@ -1,0 +1,102 @@
+package manage
+
+import (
+	"strings"
+
+	"clusternode/command"
+	"clusternode/internal/errtext"
+	"clusternode/internal/redislog"
+	"clusternode/internal/search/catalog"
+	"clusternode/internal/search/schema"
+	"clusternode/internal/search/source"
+	"clusternode/internal/search/text"
+	"clusternode/internal/sharedstate/sharing"
+)
+
+// handleEdit runs every command that changes definitions.
+func (m *Manager) handleEdit(x *command.Ctx) {
+	switch e, err := editOf(x); {
+	case err != nil:
+		reply(x, err)
+	case e.Foreign:
+		reply(x, m.replay(x, e))
+	case m.shared == nil:
+		reply(x, m.editStandalone(x, e))
+	case sharing.MayWait(x):
+		reply(x, m.editCluster(x, e))
+	default:
+		x.W.Error("ERR In a cluster, " + strings.ToUpper(e.Name) + " cannot run in a transaction or a script")
+	}
+}
+
+func editOf(x *command.Ctx) (catalog.Edit, error) {
+	e := catalog.Edit{DB: x.C.DB, Name: x.Spec.FullName(), Foreign: x.C.Has(command.ClientPrimary)}
+	size := 0
+	for _, arg := range x.Args[1:] {
+		if size += len(arg) + 1; size > schema.MaxSize+schema.MaxName+1 {
+			return e, errtext.Phrase("ERR The arguments of %s are limited to %d bytes", strings.ToUpper(e.Name), schema.MaxSize)
+		}
+		e.Args = append(e.Args, string(arg))
+	}
+	return e, nil
+}
+
+// plan is Edit.Plan with the checks of permissions, expressions and limits.
+func (m *Manager) plan(x *command.Ctx, e catalog.Edit, set *catalog.Set) (catalog.Plan, error) {
+	p, err := e.Plan(set)
+	if err != nil {
+		return p, err
+	}
+	use := command.KeyAccess
+	if p.Emptied != nil {
+		use |= command.KeyDelete
+	}
+	for _, d := range p.Touched {
+		if err := m.permit(x, d, use); err != nil {
+			return p, err
+		}
+	}
+	if p.Defined != nil {
+		if err := validate(p.Defined); err != nil {
+			return p, err
+		}
+	}
+	return p, set.CheckLimits(e.DB, p.Changes)
+}
+
+// validate makes the checks that package schema leaves out.
+func validate(d *schema.Definition) error {
+	if !text.KnownLanguage(d.Language) {
+		return errtext.Phrase("ERR The language %.100q is not supported", d.Language)
+	}
+	if _, err := source.New(d); err != nil {
+		return errtext.Wording("ERR " + strings.TrimPrefix(err.Error(), "ERR "))
+	}
+	return nil
+}
+
+// emptyFirst deletes the documents for a drop with DD, and returns the drop that remains to be done.
+// The index goes last, so that the command can be repeated after any failure.
+func (m *Manager) emptyFirst(x *command.Ctx, e catalog.Edit) (catalog.Edit, error) {
+	p, err := m.plan(x, e, m.Indexes())
+	if err != nil || p.Emptied == nil {
+		return catalog.Edit{}, err
+	}
+	return catalog.Edit{DB: e.DB, Name: "ft._dropindexifx", Args: []string{p.Emptied.Name}}, m.deleteDocuments(x, p.Emptied)
+}
+
+// replay runs a command of a Redis primary, or from its AOF. An error marks the replica as diverged,
+// so it is returned only if the keys may differ.
+func (m *Manager) replay(x *command.Ctx, e catalog.Edit) error {
+	var err error = errtext.Wording("a cluster takes its indexes from the shared state")
+	if m.shared == nil {
+		err = m.commitStandalone(x, e)
+	}
+	if err != nil {
+		m.o.Log.Warning("Skipped %s %.100q from the primary or the AOF: %s", strings.ToUpper(e.Name), e.Args[0], redislog.UserData(err.Error()))
+	}
+	if e.DeletesDocuments() {
+		return errtext.Wording("ERR The documents were not deleted: it is not known which keys the index had in Redis")
+	}
+	return nil
+}

@@ -1,0 +1,108 @@
+package manage
+
+import (
+	"strings"
+
+	"clusternode/command"
+	"clusternode/internal/search/catalog"
+	"clusternode/internal/sharedstate/sharing"
+	"clusternode/slots"
+)
+
+func (m *Manager) editStandalone(x *command.Ctx, e catalog.Edit) (err error) {
+	if e.DeletesDocuments() {
+		if e, err = m.emptyFirst(x, e); err != nil || e.Name == "" {
+			return err
+		}
+	}
+	return m.commitStandalone(x, e)
+}
+
+// commitStandalone changes the definitions while no other command runs, so that snapshots and the
+// replication stream have the changes in the same order.
+func (m *Manager) commitStandalone(x *command.Ctx, e catalog.Edit) error {
+	commit := func() error {
+		p, err := m.plan(x, e, m.Indexes())
+		if err != nil || len(p.Changes) == 0 {
+			return err
+		}
+		next, err := m.Indexes().With(p.Changes...)
+		if err != nil {
+			return err
+		}
+		if p.Unsupported != nil {
+			m.o.Log.Warning("Ignored an option of the search index %q: %s", p.Defined.Name, strings.TrimPrefix(p.Unsupported.Error(), "ERR "))
+		}
+		m.install(next)
+		x.Stats.Dirty++
+		x.PropagateNothing()
+		x.Propagate(e.DB, []byte(catalog.Carrier), []byte(catalog.Message(p.Changes)))
+		return nil
+	}
+	if sharing.MayWait(x) {
+		return m.o.Host.Exclusive(x, commit)
+	}
+	return commit()
+}
+
+// FollowStream makes a standalone server apply the changes that its primary and its AOF carry.
+// The table must not be in use yet.
+func (m *Manager) FollowStream(table *command.Table) {
+	spec := table.Original(catalog.Carrier)
+	ping := spec.Handler
+	spec.Handler = func(x *command.Ctx) {
+		if len(x.Args) == 2 && x.C.Has(command.ClientPrimary) && catalog.IsMessage(x.Args[1]) {
+			m.applyMessage(m.Indexes(), string(x.Args[1]))
+			x.Stats.Dirty++
+		}
+		ping(x)
+	}
+}
+
+// Flushed drops the indexes of the databases that the running FLUSHDB or FLUSHALL has emptied. In a
+// cluster they stay, because a flush empties only one shard.
+func (m *Manager) Flushed(x *command.Ctx) {
+	if m.shared != nil || m.Indexes() == nil {
+		return
+	}
+	all := x.Spec.FullName() == "flushall"
+	m.install(m.Indexes().Without(func(db int) bool { return all || db == x.C.DB }))
+	x.Stats.Dirty++
+}
+
+// Saved returns the definitions for a snapshot. The caller holds the gate.
+func (m *Manager) Saved() string { return m.Indexes().Encode() }
+
+// Loaded takes the definitions of data that was loaded, in the form of Saved. They replace the current
+// ones unless merge is set. The caller holds the gate.
+func (m *Manager) Loaded(saved string, merge bool) {
+	if merge {
+		m.applyMessage(m.Indexes(), saved)
+	} else {
+		m.applyMessage(nil, saved)
+	}
+}
+
+// applyMessage never fails, because the keys are usable without their indexes.
+func (m *Manager) applyMessage(base *catalog.Set, message string) {
+	next, err := base.Apply(message)
+	if err != nil {
+		m.o.Log.Warning("Some search indexes must be created again: %v", err)
+		next = base
+	}
+	if m.shared != nil {
+		m.reportIgnored(next)
+		return
+	}
+	for _, problem := range next.Invalid() {
+		m.o.Log.Warning("This server cannot use %s", problem)
+	}
+	ks := m.o.Env.KS
+	m.install(next.Without(func(db int) bool {
+		exists := db < ks.Databases() || slots.TenantOf(db) != 0 && ks.AcceptsTenants()
+		if !exists {
+			m.o.Log.Warning("Skipped a search index, alias or synonym group of database %d, which this server does not have", db)
+		}
+		return !exists
+	}))
+}

@@ -1,0 +1,87 @@
+package manage
+
+import (
+	"strings"
+
+	"clusternode/command"
+)
+
+// moduleVersion is that of Redis 8.4, the first with FT.HYBRID.
+const moduleVersion = 80400
+
+// Family has the commands whose handlers a Manager supplies. Like the queries, they have neither keys nor
+// a request policy, so a cluster client sends them to any one node.
+var Family = &command.Family{
+	Group: "search", Category: "search", Module: "search", ModuleVersion: moduleVersion, Docs: docs,
+	Specs: []*command.Spec{
+		adding("ft.create", -5),
+		adding("ft.alter", -6),
+		adding("ft.aliasadd", 3),
+		adding("ft.aliasupdate", 3),
+		adding("ft.synupdate", -4),
+		{Name: "ft.aliasdel", Arity: 2, Flags: command.Write, Lock: command.LockGate},
+		dropping("ft.dropindex"),
+		dropping("ft.drop"),
+
+		querying("ft.info", 2),
+		querying("ft._list", 1),
+		querying("ft.aliaslist", 2),
+		querying("ft.syndump", 2),
+		{Name: "ft.config", Arity: -2, Subs: []*command.Spec{
+			{Name: "get", Arity: 3, Flags: configFlags, Handler: configGet},
+			{Name: "set", Arity: 4, Flags: configFlags, Blocks: true, Handler: configSet},
+			{Name: "help", Arity: -2, Flags: command.Loading | command.Stale, Handler: configHelp},
+		}},
+
+		// A Redis primary sends these to its replicas.
+		adding("ft._createifnx", -5),
+		adding("ft._alterifnx", -6),
+		adding("ft._aliasaddifnx", 3),
+		{Name: "ft._aliasdelifx", Arity: 2, Flags: command.Write, Lock: command.LockGate},
+		dropping("ft._dropindexifx"),
+		dropping("ft._dropifx"),
+
+		{Name: "ft.spellcheck", Arity: -3, Flags: command.ReadOnly, Handler: refuseSpelling},
+		{Name: "ft.dictadd", Arity: -3, Flags: command.Write, Handler: refuseSpelling},
+		{Name: "ft.dictdel", Arity: -3, Flags: command.Write, Handler: refuseSpelling},
+		{Name: "ft.dictdump", Arity: 2, Flags: command.ReadOnly, Handler: refuseSpelling},
+	},
+}
+
+// Queries has the commands whose handlers package execute supplies.
+var Queries = &command.Family{
+	Group: "search", Category: "search", Module: "search", Docs: docs,
+	Specs: []*command.Spec{
+		querying("ft.search", -3),
+		querying("ft.aggregate", -3),
+		querying("ft.hybrid", -7),
+		querying("ft.profile", -5),
+		querying("ft.explain", -3),
+		querying("ft.explaincli", -3),
+		querying("ft.tagvals", 3),
+		{Name: "ft.cursor", Arity: -2, Subs: []*command.Spec{querying("read", -4), querying("del", 4)}},
+	},
+}
+
+const configFlags = command.Admin | command.NoScript | command.Loading | command.Stale
+
+func adding(name string, arity int) *command.Spec {
+	return &command.Spec{Name: name, Arity: arity, Flags: command.Write | command.DenyOOM, Lock: command.LockGate}
+}
+
+// dropping commands take the gate themselves, after they have deleted the documents.
+func dropping(name string) *command.Spec {
+	return &command.Spec{Name: name, Arity: -2, Flags: command.Write, Cats: command.CatDangerous, Blocks: true}
+}
+
+func querying(name string, arity int) *command.Spec {
+	return &command.Spec{Name: name, Arity: arity, Flags: command.ReadOnly, Blocks: true, QueriesDB: true}
+}
+
+func refuseSpelling(x *command.Ctx) {
+	if x.C.Has(command.ClientPrimary) { // dictionaries are not keys, so the data has not diverged
+		x.W.OK()
+		return
+	}
+	x.W.Error("ERR " + strings.ToUpper(x.Spec.Name) + " is not supported: there is no spell checking. A fuzzy term, such as %word%, matches misspellings")
+}

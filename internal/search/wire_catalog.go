@@ -1,0 +1,21 @@
+package search
+
+import (
+	"maps"
+
+	"clusternode/command"
+	"clusternode/internal/search/manage"
+)
+
+func init() { command.RegisterFamily(manage.Family) }
+
+// wireCatalog adds the commands that manage indexes.
+func (s *Service) wireCatalog() {
+	o := s.options
+	s.Definitions = manage.New(manage.Options{
+		Env: o.Env, Log: o.Log, Host: o.CatalogHost, Indexer: s.Indexer, Fanout: o.Fanout,
+		// Only the private server of a restore has tenants' keys outside a cluster.
+		BuildNothing: o.KS.AcceptsTenants() && !o.Config.Bool("cluster-enabled"),
+	})
+	maps.Copy(s.handlers, s.Definitions.Handlers())
+}

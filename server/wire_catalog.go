@@ -1,0 +1,47 @@
+package server
+
+import (
+	"errors"
+	"strings"
+
+	"clusternode/command"
+	"clusternode/internal/acl"
+)
+
+// catalogHost implements manage.Host.
+type catalogHost struct{}
+
+func (catalogHost) AllowsPrefixes(x *command.Ctx, prefixes []string, use command.KeyFlags, log bool) bool {
+	w, c := workerOf(x), connOf(x)
+	u := c.restricted()
+	if u == nil || w.checker.AllowsPrefixes(u, x, prefixes, use) {
+		return true
+	}
+	if log {
+		w.s.logDenial(c, acl.Event{Reason: acl.DeniedKey, Context: aclContext(x.C), Object: strings.Join(prefixes, "* ") + "*", User: u.Name()}, x.Args)
+	}
+	return false
+}
+
+func (catalogHost) Exclusive(x *command.Ctx, f func() error) (err error) {
+	w, c := workerOf(x), connOf(x)
+	w.x.Enter()
+	defer w.x.Leave()
+	w.exclusive(func() {
+		switch text := w.deniesWrites(c, x.Spec, denial(w.s.denials.Load())); {
+		case text != "":
+			err = errors.New(text)
+		case w.repl.applies && w.repl.primary.Over():
+			w.repl.primary.Ran = w.repl.primary.Done
+		case !w.repl.applies && w.s.pause.holds(w.unixMillis(), x.Spec, c):
+			err = errors.New("TRYAGAIN Writes were paused before the index was dropped. Repeat the command")
+		default:
+			x.Effects.Begin(w.propagates()) // a replica may have connected since the command began
+			x.PropagateNothing()
+			err = f()
+			w.noteCommand(x.Spec, x.Effects.Any())
+			x.Effects.EndUnit()
+		}
+	})
+	return err
+}
