@@ -14,7 +14,9 @@ import (
 var compareSubcommand = subcommand{
 	name: "compare", args: "SOURCE TARGET", least: 2, most: 2,
 	summary: "Compare the data of two clusters or servers",
-	description: `Compares keys, types, values and TTLs in all databases, and function libraries.
+	description: `Compares keys, types, values and TTLs in all databases, function libraries, and
+the definitions of search indexes.
+
 Values are compared by content, with hash field TTLs and the consumer groups of
 streams. Each side is a cluster or a standalone primary of clusternode, Redis
 7.0 or later, or Valkey. The --from-* options apply to SOURCE, and the other

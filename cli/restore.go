@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
+	"clusternode/rdb"
 	"clusternode/slots"
 )
 
@@ -237,7 +238,12 @@ func (s *session) leftOut(r *backup.RestoreResult) error {
 	add(len(r.Reduced), "the idempotency state and NACK marks of "+errtext.Count(len(r.Reduced), "stream")+", which these nodes do not support: "+backup.SomeOf(r.Reduced))
 	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+backup.SomeOf(r.Libraries))
 	add(len(r.SharedLeftOut), "shared values that the cluster has as local users, or got during the restore: "+backup.SomeOf(r.SharedLeftOut))
-	add(len(r.Modules), "auxiliary data of modules: "+backup.SomeOf(r.Modules))
+	add(len(r.IndexesLeftOut), "search indexes "+strings.Join(r.IndexesLeftOut, ", "))
+	modules := "auxiliary data of modules: " + backup.SomeOf(r.Modules)
+	if slices.ContainsFunc(r.Modules, rdb.IsSearchRecord) {
+		modules += " (if Redis had search indexes, create them again with FT.CREATE)"
+	}
+	add(len(r.Modules), modules)
 	for _, name := range slices.Sorted(maps.Keys(r.Evicted)) {
 		what = append(what, fmt.Sprintf("up to %s, which tenant %s has evicted meanwhile (raise its maxmemory or that of the nodes, and restore again with --missing-only)",
 			errtext.Count(int(r.Evicted[name]), "key"), name))

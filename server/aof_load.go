@@ -147,7 +147,7 @@ func (l *aofLoad) LoadRDB(in io.Reader, size int64) (rest []byte, err error) {
 	l.s.ks.Gate(func() {
 		l.s.ks.Install(st)
 		l.s.scripting.functions.Set(result.Libraries)
-l.s.snaps.SetIndexes(result.Indexes)
+		l.s.snaps.SetIndexes(result.Indexes)
 	})
 	if !l.load.Sealed() {
 		l.foreign = result

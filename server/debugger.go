@@ -60,7 +60,7 @@ func (s *Server) reloadAOF() error {
 	s.ks.Gate(func() {
 		s.ks.Install(s.ks.Stage())
 		s.scripting.functions.Set(nil)
-s.snaps.SetIndexes("")
+		s.snaps.SetIndexes("")
 		s.trackingFlushed(nil, nil)
 	})
 	if err = l.files(); err == nil {

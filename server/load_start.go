@@ -97,7 +97,7 @@ func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
 	s.ks.Gate(func() {
 		s.ks.Install(st)
 		s.scripting.functions.Set(result.Libraries)
-s.snaps.SetIndexes(result.Indexes)
+		s.snaps.SetIndexes(result.Indexes)
 		if s.discardForeignData(retained.RDB, s.cfg.String("dbfilename"), result.ReplID) {
 			result = snapshot.LoadResult{}
 		}

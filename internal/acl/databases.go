@@ -34,7 +34,7 @@ func databaseUseOf(spec *command.Spec) databaseUse {
 		return usesMoveTarget
 	case "copy":
 		return usesCopyTarget
-	case "flushall", "trimslots", "cluster|flushslot", "cluster|migrateslots", "cluster|cancelslotmigrations", "cluster|migration":
+	case "flushall", "ft._dump", "trimslots", "cluster|flushslot", "cluster|migrateslots", "cluster|cancelslotmigrations", "cluster|migration":
 		return usesAll
 	case "cluster|getkeysinslot", "cluster|countkeysinslot":
 		return usesSelected

@@ -28,7 +28,7 @@ type image struct {
 	extended  bool   // streams may have idempotency state or NACKed entries
 	coded     bool   // there are values that only RDB version 14 has
 	libraries [][]byte
-	indexes string // the definitions of the search indexes
+	indexes   string // the definitions of the search indexes
 
 	each func(emit func(*keyspace.Record) error) error
 	size func(db int) (keys, expires int)
@@ -48,7 +48,7 @@ func (s *Service) newImage() image {
 		extended:  s.ks.HasExtendedStreams(),
 		coded:     s.ks.HasCodedValues(),
 		fieldTTLs: s.ks.HasFieldTTLs(), libraries: s.host.Functions().Code(),
-indexes: s.indexes.Saved(),
+		indexes: s.indexes.Saved(),
 	}
 }
 

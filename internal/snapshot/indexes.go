@@ -11,7 +11,7 @@ type Indexes interface {
 // noIndexes stands in until KeepIndexes is called.
 type noIndexes struct{}
 
-func (noIndexes) Saved() string { return "" }
+func (noIndexes) Saved() string       { return "" }
 func (noIndexes) Loaded(string, bool) {}
 
 // KeepIndexes makes the definitions part of each snapshot. Call it before anything is saved or loaded.

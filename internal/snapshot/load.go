@@ -47,7 +47,7 @@ type LoadResult struct {
 	StreamDB      int             // -1: none
 	Dialect       dialect.Dialect // of the JSON commands of the server that wrote it
 	Libraries     []script.StoredLibrary
-	Indexes string // for SetIndexes
+	Indexes       string // for SetIndexes
 	Rest          []byte // was read behind the end
 }
 

@@ -187,7 +187,7 @@ func (f *follower) giveUpData() bool {
 		l.data.SetHollow(true)
 		l.replaceData(empty)
 		l.data.SetLibraries(nil)
-l.snaps.SetIndexes("")
+		l.snaps.SetIndexes("")
 		l.repl.Stream.Reset(l.repl.Stream.Offset())
 		l.node.SetIdentity(replication.NewIdentity(replstate.RandomID())) // nobody can go on from here, should the new data not come
 	})
@@ -205,7 +205,7 @@ func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a rep
 		l.data.SetHollow(false)
 		l.replaceData(st)
 		l.data.SetLibraries(result.Libraries)
-l.snaps.SetIndexes(result.Indexes)
+		l.snaps.SetIndexes(result.Indexes)
 		l.repl.Stream.Reset(a.Offset)
 		l.node.SetIdentity(replication.NewIdentity(a.ID)) // from that offset on
 		l.repl.Stream.SetDB(max(result.StreamDB, 0))

@@ -86,6 +86,7 @@ type recovered struct {
 	shared    *sharedstate.State
 	hasShared bool          // even if it was not read
 	tenants   sourceTenants // set only without recovery.choose
+	indexes   savedIndexes  // of a cluster
 }
 
 // run writes its files to dir. After a missing or damaged object, it looks for another route to the point.
@@ -132,6 +133,9 @@ func (r *recovery) attempt(dir string) (*recovered, error) {
 		if result.shared, err = r.readShared(r.ctx, plan.Shared); err != nil {
 			return nil, fmt.Errorf("cannot read the shared state, which --no-shared leaves out: %w", err)
 		}
+	}
+	if result.hasShared {
+		result.indexes = indexesOfState(r.readShared(r.ctx, plan.Shared))
 	}
 	if r.choose == nil {
 		result.tenants, err = r.tenantsOf(r.ctx, r.lineage, plan)

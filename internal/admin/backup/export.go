@@ -33,8 +33,9 @@ type export struct {
 	topology.TenantRef
 	dir string
 
-	mu    sync.Mutex // guards parts
-	parts []exportPart
+	mu      sync.Mutex // guards what follows
+	parts   []exportPart
+	indexes []byte // the AUX field with the search indexes, or nil
 }
 
 type exportPart struct {
@@ -72,6 +73,9 @@ func (e *export) addPart(snapshot io.Reader, counts func(rdb.Item) bool, counted
 	in.PassModules()
 	keys, part := dumpconv.NewKeyCopier(out), exportPart{name: file.Name()}
 	for it, err := in.Next(); err != io.EOF; it, err = in.Next() {
+		if err == nil && isIndexes(it) {
+			err = e.addIndexes(it)
+		}
 		if err != nil {
 			return err
 		}
@@ -117,6 +121,7 @@ func (e *export) join(to io.Writer, index *Index) error {
 	sum, crc := sha256.New(), new(crcWriter)
 	out := bufio.NewWriterSize(io.MultiWriter(to, sum, crc), 64<<10) // It keeps the first error.
 	out.Write(dumpconv.AppendAux(dumpconv.Signature(version), "ctime", strconv.FormatInt(index.Time.Unix(), 10)))
+	out.Write(e.indexes)
 	for _, p := range e.parts {
 		file, err := os.Open(p.name)
 		if err != nil {

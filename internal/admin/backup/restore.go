@@ -17,7 +17,7 @@ import (
 // RestoreOptions are those of [Restore].
 type RestoreOptions struct {
 	From       string // a backup, a node's directory, an AOF directory, or one RDB or AOF file
-	Replace    bool   // overwrite existing keys, function libraries, and shared settings and users
+	Replace    bool   // overwrite existing keys, function libraries, search indexes, and shared settings and users
 	NoShared   bool   // leave out the backup's shared state
 	NoSettings bool   // leave out its settings, but not its users and libraries
 	Selection
@@ -79,6 +79,9 @@ type RestoreResult struct {
 	Lineage string  `json:"lineage,omitempty"`
 	Points  []Point `json:"points,omitempty"`
 
+	Indexes        int      `json:"indexes_restored,omitempty"`
+	IndexesLeftOut []string `json:"indexes_left_out,omitempty"`
+
 	SharedRestored bool     `json:"shared_restored,omitempty"`
 	SharedLeftOut  []string `json:"shared_left_out,omitempty"`
 
@@ -92,6 +95,7 @@ type restoreRun struct {
 	RestoreOptions
 	dataMemory int64 // what MaxMemory leaves for keys and values, or 0
 	source     sourceTenants
+	indexes    savedIndexes
 }
 
 // Restore loads RDB files, an AOF or an archive, and tells a.Note, which must be set, about its steps. The result is nil if
@@ -229,7 +233,11 @@ func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) 
 	}
 	if s.partial() {
 		found.libraries = nil
-		s.Note("Only keys are restored. Function libraries, users and settings stay as they are.")
+		what := "keys"
+		if s.restoresIndexes() && s.indexes.set != nil {
+			what = "keys and their search indexes"
+		}
+		s.Note("Only %s are restored. Function libraries, users and settings stay as they are.", what)
 	}
 	if err := s.Confirm(v, found.keys[keyWanted], files); err != nil {
 		return nil, err
@@ -278,6 +286,9 @@ func (s *restoreRun) write(dumps []dump, tenants *tenantRestore, shared *sharedR
 	}
 	if err == nil && s.DeleteExtra && !deleteFirst {
 		result.Deleted, err = s.deleteExtra(dumps, found)
+	}
+	if err == nil {
+		err = s.restoreIndexes(found, result)
 	}
 	if err == nil && shared.backup != nil {
 		if result.SharedLeftOut, err = shared.finish(); err != nil {

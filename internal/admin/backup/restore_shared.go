@@ -33,9 +33,9 @@ func withoutShared(err error) error {
 	return fmt.Errorf("cannot restore the shared state: %w\nNothing was changed. To restore only keys and function libraries, use --no-shared", err)
 }
 
-// portable returns a state without tenants and the archive-* settings, or nil if nothing remains. With these, a copy would write to
-// the source's store, and a backup could decide where the target sends its data. With noSettings, only the two
-// switches remain of the settings.
+// portable returns a state without tenants, search indexes and the archive-* settings, or nil if nothing remains.
+// With those settings, a copy would write to the source's store, and a backup could decide where the target sends
+// its data. With noSettings, only the two switches remain of the settings.
 func portable(s *sharedstate.State, noSettings bool) (*sharedstate.State, error) {
 	var changes []sharedstate.Change
 	for name := range s.All(sharedstate.Setting) {
@@ -48,7 +48,7 @@ func portable(s *sharedstate.State, noSettings bool) (*sharedstate.State, error)
 		return nil, nil
 	}
 	for _, c := range sharedstate.Diff(s, nil) {
-		if catalog.Concerns(c) { // The target gives tenants its own numbers.
+		if catalog.Concerns(c) || c.Kind == sharedstate.Search { // The target gives tenants its own numbers.
 			changes = append(changes, c)
 		}
 	}

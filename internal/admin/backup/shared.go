@@ -71,6 +71,9 @@ func (s *backupRun) writeShared(state *sharedstate.State) error {
 	for name := range state.All(sharedstate.TenantRecord) {
 		records = append(records, sharedstate.Change{Kind: sharedstate.TenantRecord, Name: name, Delete: true})
 	}
+	for name := range state.All(sharedstate.Search) { // The RDB files have these.
+		records = append(records, sharedstate.Change{Kind: sharedstate.Search, Name: name, Delete: true})
+	}
 	state, err := state.With(records...)
 	if err != nil {
 		return err

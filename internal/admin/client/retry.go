@@ -191,6 +191,8 @@ func repeatable(args []string) bool {
 	switch args[0] {
 	case "PING", "INFO", "ROLE", "DBSIZE", "COMMAND", "CONFIG", "SELECT", "ASKING", "SCAN", "EXISTS", "DUMP", "PEXPIRETIME", "PUBSUB":
 		return true
+	case "FT._DUMP", "FT._LIST", "FT.INFO", "FT.SYNDUMP", "FT.SYNUPDATE", "FT.ALIASLIST", "FT.ALIASUPDATE":
+		return true
 	case "SET", "DEL":
 		return args[1] == ProbeKey
 	case "RESTORE": // only with an invalid payload

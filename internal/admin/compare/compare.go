@@ -40,7 +40,7 @@ type Result struct {
 	Differences []Difference `json:"differences"`
 }
 
-// Difference is a key or a function library that is not the same on both sides.
+// Difference is a key, a function library or a search index that is not the same on both sides.
 type Difference struct {
 	Kind      DifferenceKind `json:"kind"`
 	Tenant    string         `json:"tenant,omitempty"`
@@ -48,6 +48,7 @@ type Difference struct {
 	Key       *string        `json:"key,omitempty"`
 	KeyBase64 string         `json:"key_base64,omitempty"` // only if the key is not UTF-8, and Key is therefore escaped
 	Library   string         `json:"library,omitempty"`
+	Index     string         `json:"index,omitempty"`
 	Detail    string         `json:"detail"`
 }
 
@@ -114,6 +115,7 @@ func Run(a topology.Access, o Options) (*Result, error) {
 
 func (c *comparison) run() error {
 	for _, c.db = range c.pairs {
+		c.compareIndexes()
 		if err := errors.Join(c.source.selectDB(c.db.source), c.target.selectDB(c.db.target)); err != nil {
 			return err
 		}
@@ -246,11 +248,7 @@ func (c *comparison) reportKey(key string, kind DifferenceKind, detail string) {
 	if !utf8.ValidString(key) {
 		d.Key, d.KeyBase64 = new(safetext.Line(key)), base64.StdEncoding.EncodeToString([]byte(key))
 	}
-	subject := fmt.Sprintf("db %d key %q", c.db.shown, key)
-	if d.Tenant != "" {
-		subject = "tenant " + d.Tenant + " " + subject
-	}
-	c.report(d, subject)
+	c.report(d, fmt.Sprintf("db %d key %q", c.db.shown, key))
 }
 
 func (c *comparison) report(d Difference, subject string) {
@@ -258,6 +256,9 @@ func (c *comparison) report(d Difference, subject string) {
 		return
 	}
 	c.result.Differences = append(c.result.Differences, d)
+	if d.Tenant != "" {
+		subject = "tenant " + d.Tenant + " " + subject
+	}
 	c.o.Found(subject + ": " + d.Detail)
 }
 

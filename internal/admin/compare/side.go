@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/indexes"
 	"clusternode/internal/admin/topology"
 	"clusternode/slots"
 )
@@ -22,6 +23,7 @@ type compareSide struct {
 	shards     []*compareShard
 	owners     [slots.Count]*compareShard
 	keys       map[int]int // by database; 0 is always listed
+	indexes    indexes.Found
 	tenants    topology.TenantRefs
 	pinning    slots.Pinning
 	db         int // selected
@@ -56,6 +58,10 @@ func openCompareSide(s topology.Access, addr string, who client.Credentials) (*c
 			v.Close()
 			return nil, err
 		}
+	}
+	if err := side.readIndexes(); err != nil {
+		v.Close()
+		return nil, err
 	}
 	return side, nil
 }

@@ -22,6 +22,7 @@ const (
 	DiffersChanging    DifferenceKind = "changing"
 	differsUnsupported DifferenceKind = "unsupported"
 	DiffersFunction    DifferenceKind = "function"
+	DiffersIndex       DifferenceKind = "index"
 )
 
 // contentHash is a 128-bit hash of a multiset of tuples. The order in which they are added does not matter.

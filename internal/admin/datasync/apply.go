@@ -44,6 +44,7 @@ func (a *applier) run(in *receiver) error {
 		return err
 	}
 	a.host.FunctionsChanged()
+	a.host.IndexesChanged()
 	return a.applyStream(in.stream, in.start)
 }
 
@@ -69,7 +70,7 @@ func (a *applier) applySnapshot(from *spool) error {
 			a.dialect.NoteAux(string(it.Name), string(it.Text))
 		case it.Kind == rdb.ItemSlotImport:
 			return ErrResharded
-		case it.Kind == rdb.ItemModuleAux:
+		case it.Kind == rdb.ItemModuleAux && !rdb.IsSearchRecord(string(it.Name)):
 			a.host.Notice(fmt.Sprintf("the auxiliary data of module %q is not copied", it.Name))
 		case it.Kind == rdb.ItemKey && a.target.Layout.omission(int64(it.DB)) != nil:
 			return a.target.Layout.omission(int64(it.DB))

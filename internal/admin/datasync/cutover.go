@@ -32,7 +32,7 @@ type sourcePause struct {
 
 // drain pauses writes on the source and waits until the target has all of them. After an error the source is not paused.
 func (y *Syncer) drain() (_ *sourcePause, err error) {
-	if err := y.syncFunctions(true); err != nil { // This fails before the pause if it can.
+	if err := y.syncDefinitions(true); err != nil { // This fails before the pause if it can.
 		return nil, err
 	}
 	replicas := y.source.replicas(y.ctx)
@@ -59,7 +59,7 @@ func (y *Syncer) drain() (_ *sourcePause, err error) {
 	if err := y.pause(p, replicas); err != nil {
 		y.report.Notice(fmt.Sprintf("A replica of the source is not paused, and would accept writes after a failover: %v", err))
 	}
-	if err := y.syncFunctions(true); err != nil {
+	if err := y.syncDefinitions(true); err != nil {
 		return nil, err
 	}
 	for { // The drain is complete when another look finds no more writes.

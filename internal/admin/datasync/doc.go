@@ -4,7 +4,7 @@
 // A [Syncer] checks both sides (check.go, preflight.go) and runs a Shard for each shard of the source. Its main loop
 // (sync.go) polls both sides (side.go) to notice failovers and resharding. host.go connects the shards, target.go
 // changes and restores the target's settings, and cutover.go ends the synchronization. recopy.go then copies the keys
-// that commands cannot reproduce.
+// that commands cannot reproduce. functions.go and indexes.go copy function libraries and search indexes.
 //
 // # Exactly once
 //

@@ -40,6 +40,8 @@ type Host interface {
 	CaughtUp()
 	// FunctionsChanged says that the function libraries of the source and the target may differ.
 	FunctionsChanged()
+	// IndexesChanged says the same of the search indexes.
+	IndexesChanged()
 	// Notice tells the user about an event that the shard handles.
 	Notice(text string)
 	// Differs reports a key that may differ on the target. It is called concurrently.

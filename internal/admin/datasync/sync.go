@@ -61,11 +61,13 @@ type Syncer struct {
 	running    sync.WaitGroup
 	wake       chan struct{} // ends the wait for the next look
 	staleFuncs atomic.Bool   // the function libraries have to be compared
+	indexes    indexCopy
 }
 
 // New returns a Syncer that reaches the target through a. It describes both sides to a.Note, which must be set.
 func New(a *topology.Access, o Options, report Reporter) *Syncer {
 	y := &Syncer{s: a, o: o, report: report, wake: make(chan struct{}, 1)}
+	y.indexes.warned = map[string]bool{}
 	y.ctx, y.fail = context.WithCancelCause(client.WithRetries(a.Ctx, &client.RetryPolicy{})) // Polls must not wait for a node.
 	return y
 }
@@ -132,7 +134,7 @@ func (y *Syncer) replicate() (*sourcePause, error) {
 		}
 		_, err := y.poll()
 		if err == nil {
-			err = y.syncFunctions(false)
+			err = y.syncDefinitions(false)
 		}
 		if err != nil && !IsTransient(err) {
 			return nil, err

@@ -48,6 +48,9 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 			return err
 		}
 	}
+	if name := searchCommand(name); name != "" {
+		return a.applySearch(name, in)
+	}
 	switch name {
 	case "function":
 		a.host.FunctionsChanged()
@@ -209,6 +212,7 @@ func (a *applier) clear(db int64, only *slots.Set) error {
 	if err := a.out.wait(); err != nil {
 		return err
 	}
+	defer a.host.IndexesChanged() // A flush may drop them on either side.
 	return a.host.Clear(a.ctx, db, only)
 }
 

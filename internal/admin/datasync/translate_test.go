@@ -44,6 +44,7 @@ func (r *recorder) Differs(why Difference, _ []byte) {
 }
 
 func (r *recorder) FunctionsChanged() {}
+func (r *recorder) IndexesChanged()   {}
 
 func (r *recorder) serve(c net.Conn) {
 	replies := make(chan string, 4*batchCommands)

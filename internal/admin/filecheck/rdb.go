@@ -10,8 +10,8 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/object"
 	"clusternode/internal/search/catalog"
+	"clusternode/object"
 	"clusternode/rdb"
 )
 

@@ -46,6 +46,9 @@ func (c *localCluster) form() error {
 	if err == nil {
 		err = c.addTenants(v)
 	}
+	if err == nil && c.o.search {
+		err = c.o.savePasswords()
+	}
 	for _, n := range v.Nodes {
 		c.roles = append(c.roles, n.Line)
 	}

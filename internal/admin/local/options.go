@@ -35,6 +35,7 @@ type localOptions struct {
 	proxyPort int // of the first node
 
 	tenants   []string // of --tenant
+	search    bool
 	passwords passwords
 
 	// Derived from the directives by applyDirectives.
@@ -75,6 +76,9 @@ in use, a free one is taken. When the node stops, another serves the same URL.
 and --cluster-voters 3, and generates a password for the default user unless one
 is given. With --dir, the generated passwords are kept in passwords.json.
 
+--search prepares the cluster for FT.CREATE. It implies --cluster-voters 3, and
+generates a cluster-secret unless there is one or a password.
+
 With --proxy, non-cluster clients connect to port 6379 of the first node, or to
 the following ports of the others. Database 0 is sharded, and 1 to 15 are
 pinned, unless --cluster-databases or --cluster-pinned-from is given. A --dir
@@ -93,7 +97,7 @@ sentinels instead of a cluster. The sentinels share the nodes' address,
 password, TLS and log settings, and take the next metrics ports. Other
 directives apply only to the nodes, and cluster and dashboard directives are
 refused. With --dir, the last primary is the primary again after a restart.`,
-		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --tenant jobs --tenant cache\nclusternode local --proxy\nclusternode local --sentinel",
+		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --tenant jobs --tenant cache\nclusternode local --search\nclusternode local --proxy\nclusternode local --sentinel",
 	}
 	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
 	return c
@@ -111,6 +115,7 @@ func localFlags(o *localOptions) *flag.FlagSet {
 	f.IntVar(&o.sentinelPort, "sentinel-port", 26379, "`PORT` of the first sentinel")
 	f.BoolVar(&o.proxy, "proxy", false, "also serve non-cluster clients, with one sharded and 15 pinned databases")
 	f.IntVar(&o.proxyPort, "proxy-port", 6379, "proxy `PORT` of the first node; implies --proxy")
+	f.BoolVar(&o.search, "search", false, "set up the fixed voters and the secret that search needs")
 	f.Func("tenant", "add the tenant `NAME` and print its URL; may be repeated", o.addTenant)
 	f.StringVar(&o.logLevel, "loglevel", "warning", "log `LEVEL`: debug, verbose, notice, warning or nothing")
 	return f
@@ -144,6 +149,9 @@ func parseLocal(args []string) (o localOptions, err error) {
 	}
 	if err == nil {
 		err = o.prepareTenants()
+	}
+	if err == nil {
+		err = o.prepareSearch()
 	}
 	if o.proxy = o.proxy || given["proxy-port"]; err == nil {
 		err = o.checkProxyOptions()
@@ -260,7 +268,7 @@ func (o *localOptions) nodeConfig(port int, dir string, extra ...string) (cfg *c
 	if o.password != "" && !o.sentinel { // A password alone would leave the cluster bus open.
 		args = append(args, "--cluster-secret", o.password)
 	}
-	args = slices.Concat(args, o.tlsDirectives(port), o.proxyDefaults(), o.tenantDefaults(), o.proxyDirectives(port), o.directives, extra)
+	args = slices.Concat(args, o.tlsDirectives(port), o.proxyDefaults(), o.tenantDefaults(), o.searchDefaults(), o.proxyDirectives(port), o.directives, extra)
 	if o.password != "" {
 		args = append(args, "--masterauth", o.password)
 	}
@@ -342,6 +350,8 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 		return fmt.Errorf("protected mode refuses connections to %s; add --requirepass or --protected-mode no", ip)
 	case o.hasTenants() && o.voters == 0:
 		return errors.New("tenants need fixed voters; remove --cluster-voters 0")
+	case o.search && o.voters == 0:
+		return errors.New("search needs fixed voters; remove --cluster-voters 0")
 	case o.voters > o.nodes():
 		return fmt.Errorf("--cluster-voters %d needs at least %[1]d nodes, but the cluster would have %d; raise --replicas or --primaries", o.voters, o.nodes())
 	case o.metricsPort+o.nodes()+o.sentinels() > 65536:

@@ -25,6 +25,7 @@ const passwordsFile = "passwords.json"
 type passwords struct {
 	Default string            `json:"default,omitempty"` // the default user's, if no directive sets one
 	Tenants map[string]string `json:"tenants"`
+	Secret  string            `json:"cluster_secret,omitempty"` // of --search
 }
 
 // addTenant takes a value of --tenant.

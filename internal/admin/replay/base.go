@@ -6,6 +6,7 @@ import (
 	"io"
 	"strconv"
 
+	"clusternode/internal/search/catalog"
 	"clusternode/object"
 	"clusternode/rdb"
 	"clusternode/slots"
@@ -56,6 +57,9 @@ func (j *job) readBase() (err error) {
 	for err == nil && j.ctx.Err() == nil {
 		var it rdb.Item
 		if it, err = in.Next(); err == io.EOF {
+			if j.Standalone {
+				unused.buf = j.indexes.appendAux(unused.buf)
+			}
 			return unused.finish(in.Version())
 		}
 		switch {
@@ -64,6 +68,8 @@ func (j *job) readBase() (err error) {
 			err = fmt.Errorf("database %d is out of range", it.DB)
 		case it.Kind == rdb.ItemDB:
 			db, survives = j.origins.destination(it.DB)
+		case it.Kind == rdb.ItemAux && string(it.Name) == catalog.AuxName:
+			j.indexes.base = string(it.Text)
 		case it.Kind == rdb.ItemFunction:
 			w := j.begin("FUNCTION", 2)
 			w.BulkString("LOAD")

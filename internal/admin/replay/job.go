@@ -28,6 +28,7 @@ type job struct {
 	tenants  *journal // its changes of tenants' keys, which FLUSHALL does not undo
 	code     *journal // its changes of libraries
 	origins  origins
+	indexes  indexChanges
 	files    []string // the result
 
 	// These fields belong to readStream and readBase.

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"clusternode/command"
+	"clusternode/internal/search/catalog"
 	"clusternode/resp"
 )
 
@@ -78,7 +79,12 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 		return errMalformed
 	}
 	switch spec.FullName() {
-	case "ping", "replconf", "publish", "spublish", "script|load", "script|flush":
+	case catalog.Carrier:
+		if len(args) == 2 && catalog.IsMessage(args[1]) {
+			j.indexes.steps = append(j.indexes.steps, indexStep{message: string(args[1])})
+		}
+		return nil
+	case "replconf", "publish", "spublish", "script|load", "script|flush":
 		return nil
 	case "multi", "exec":
 		j.inMulti = spec.Name == "multi"
@@ -90,6 +96,7 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 		return j.code.add(record{unit: functionsUnit}, raw)
 	case "flushall":
 		j.origins.flushed = true
+		j.indexes = indexChanges{flushed: true}
 		if j.writes.size > 0 && j.tenants.size == 0 {
 			*j.groups = groups{}
 		}
@@ -99,6 +106,7 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 			return nil
 		}
 		j.origins.changed[j.db] = noOrigin
+		j.indexes.steps = append(j.indexes.steps, indexStep{db: j.db})
 		return j.addWrite(record{unit: everyUnit}, raw)
 	case "swapdb":
 		a, errA := parseDB(args[1])

@@ -175,6 +175,18 @@ func (s *Set) Without(match func(db int) bool) *Set {
 	return rest
 }
 
+// Renumber moves everything to other databases, and leaves out those for which target reports false.
+func (s *Set) Renumber(target func(db int) (int, bool)) (*Set, error) {
+	var changes []sharedstate.Change
+	for k, value := range s.entries() {
+		if db, ok := target(k.db); ok {
+			k.db = db
+			changes = append(changes, sharedstate.Change{Kind: sharedstate.Search, Name: k.encode(), Value: value})
+		}
+	}
+	return (*Set)(nil).With(changes...)
+}
+
 // Includes reports whether the changes would leave the set as it is.
 func (s *Set) Includes(changes []sharedstate.Change) bool {
 	return !slices.ContainsFunc(changes, func(c sharedstate.Change) bool {

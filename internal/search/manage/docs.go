@@ -47,6 +47,7 @@ var docs = map[string]command.Doc{
 	"ft.syndump":     {Since: "1.2.0", Complexity: byDefinitions, Summary: "Lists the synonyms of an index, with their groups.", Args: "index"},
 	"ft.info":        {Since: "1.0.0", Summary: "Returns the definition and the statistics of an index.", Args: "index"},
 	"ft._list":       {Since: "2.0.0", Complexity: byDefinitions, Summary: "Lists the indexes of the database."},
+	"ft._dump":       {Since: "8.4.0", Complexity: byDefinitions, Summary: "Returns the serialized definitions of all databases, for the tools of clusternode."},
 	"ft.config":      {Since: "1.0.0", Complexity: bySubcommand, Summary: "The search directives under their earlier names."},
 	"ft.config|get":  {Since: "1.0.0", Summary: "Returns the search options that match a pattern.", Args: "option"},
 	"ft.config|set":  {Since: "1.0.0", Summary: "Changes a search option of this node.", Args: "option value"},

@@ -27,7 +27,9 @@ type object struct {
 
 func objectOf(properties []property) object { return object{properties: properties} }
 
-func (o *object) add(name string, value any) { o.properties = append(o.properties, property{name, value}) }
+func (o *object) add(name string, value any) {
+	o.properties = append(o.properties, property{name, value})
+}
 
 func (o object) write(w *resp.Writer) {
 	if w.Proto == 3 && o.flags != nil {

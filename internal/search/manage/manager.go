@@ -70,6 +70,7 @@ func (m *Manager) TrackCursors(c Cursors) { m.cursors = c }
 func (m *Manager) Handlers() map[string]command.Handler {
 	handlers := map[string]command.Handler{
 		"ft.info": m.handleInfo, "ft._list": m.handleList, "ft.aliaslist": m.handleAliasList, "ft.syndump": m.handleSynDump,
+		"ft._dump": func(x *command.Ctx) { x.W.BulkString(m.Indexes().Encode()) },
 	}
 	for _, spec := range Family.Specs {
 		if catalog.IsEdit(spec.Name) {

@@ -27,6 +27,7 @@ var Family = &command.Family{
 		querying("ft._list", 1),
 		querying("ft.aliaslist", 2),
 		querying("ft.syndump", 2),
+		{Name: "ft._dump", Arity: 1, Flags: command.Admin | command.NoScript, Blocks: true},
 		{Name: "ft.config", Arity: -2, Subs: []*command.Spec{
 			{Name: "get", Arity: 3, Flags: configFlags, Handler: configGet},
 			{Name: "set", Arity: 4, Flags: configFlags, Blocks: true, Handler: configSet},

@@ -38,7 +38,7 @@ func (p *indexes) apply(s cluster.Shared) (problems []string) {
 }
 
 // LacksVoters reports whether the cluster cannot share anything, because it has no fixed voters.
-func (s *Service) LacksVoters() bool { return s.bus.View().Voters().Wanted == 0 }
+func (s *Service) LacksVoters() bool { return s.bus.View().Voters().State == "off" }
 
 // UpdateIndexes is Update for the search indexes of a database.
 func (s *Service) UpdateIndexes(db int, edit func(*sharedstate.State) []sharedstate.Change) error {

@@ -62,7 +62,7 @@ type Service struct {
 	settings settings
 	switches []*partSwitch
 	tenants  *tenants
-	indexes *indexes
+	indexes  *indexes
 	adopt    command.Handler
 
 	wake     chan struct{} // the view has changed; capacity 1

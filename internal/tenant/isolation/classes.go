@@ -23,7 +23,7 @@ var classes = index(map[Class]string{
 	Refused: `acl|* asking bgrewriteaof bgsave client|import-source client|no-evict client|pause client|unpause cluster|*
 		clusterscan commandlog|* config|resetstat config|rewrite debug debug|* failover fcall fcall_ro function|* hotkeys|*
 		latency|* memory|doctor memory|malloc-stats memory|purge migrate module|* monitor pfdebug pfselftest psync readonly
-		readwrite replconf replicaof restore-asking save script|debug shutdown slaveof sync trimslots ft.config|set`,
+		readwrite replconf replicaof restore-asking save script|debug shutdown slaveof sync trimslots ft._dump ft.config|set`,
 	Scoped: `client|kill client|list client|tracking client|unblock config|get config|set copy dbsize eval eval_ro evalsha
 		evalsha_ro flushall flushdb info keys memory|stats move psubscribe publish pubsub|channels pubsub|numpat pubsub|numsub
 		pubsub|shardchannels pubsub|shardnumsub punsubscribe randomkey role scan script|exists script|flush script|kill

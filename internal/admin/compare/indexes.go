@@ -1,0 +1,70 @@
+package compare
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"clusternode/internal/admin/indexes"
+)
+
+// readIndexes also lists the databases that have indexes but no keys. Database 0 must be selected.
+func (side *compareSide) readIndexes() (err error) {
+	side.indexes, err = indexes.Read(side.shards[0].Conn)
+	for _, x := range side.indexes.Set.All() {
+		side.keys[x.DB] += 0
+	}
+	return err
+}
+
+// indexNames returns the names of a database's search indexes.
+func (side *compareSide) indexNames(db int) (names []string) {
+	if db == 0 {
+		names = slices.Collect(maps.Keys(side.indexes.Unsupported))
+	}
+	for _, x := range side.indexes.Set.All() {
+		if x.DB == db {
+			names = append(names, x.Name)
+		}
+	}
+	return names
+}
+
+// compareIndexes compares the definitions of the current databases, as they were at the start.
+func (c *comparison) compareIndexes() {
+	from, to := c.source.indexNames(c.db.source), c.target.indexNames(c.db.target)
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(from, to)))) {
+		d := Difference{Kind: DiffersIndex, Tenant: c.db.tenant, DB: new(c.db.shown), Index: name}
+		switch {
+		case !slices.Contains(to, name):
+			d.Detail = "missing on the target"
+		case !slices.Contains(from, name):
+			d.Detail = "only on the target"
+		default:
+			d.Detail = c.indexDifference(name)
+		}
+		if d.Detail != "" {
+			c.report(d, fmt.Sprintf("db %d search index %q", c.db.shown, name))
+		}
+	}
+}
+
+// indexDifference describes how an index that both sides have differs, or returns "".
+func (c *comparison) indexDifference(name string) string {
+	source, target := c.source.indexes, c.target.indexes
+	a, b := source.Set.Get(c.db.source, name), target.Set.Get(c.db.target, name)
+	switch {
+	case a == nil:
+		return "cannot be compared: " + source.Unsupported[name]
+	case b == nil:
+		return "cannot be compared: " + target.Unsupported[name]
+	case !indexes.SameSchema(a, b, source.Foreign || target.Foreign):
+		return "the definitions differ; see FT.INFO"
+	case !maps.EqualFunc(a.Synonyms, b.Synonyms, slices.Equal):
+		return "the synonyms differ; see FT.SYNDUMP"
+	case source.AliasesUnknown || target.AliasesUnknown:
+	case !slices.Equal(source.Set.Aliases(a), target.Set.Aliases(b)):
+		return "the aliases differ; see FT.ALIASLIST"
+	}
+	return ""
+}

@@ -1,0 +1,165 @@
+package indexes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/search/catalog"
+	"clusternode/internal/search/schema"
+	"clusternode/slots"
+)
+
+// Copy gives a target some indexes, and leaves its others alone. It never deletes a key.
+type Copy struct {
+	// Wanted has the target's database numbers.
+	Wanted *catalog.Set
+	// Previous is Wanted of an earlier copy, or nil. What only that has is removed.
+	Previous *catalog.Set
+	// Replace allows an index with another definition to be created again, and an alias to be moved.
+	Replace bool
+	// Foreign means that Wanted is from Redis.
+	Foreign bool
+}
+
+// Label names an index in a message.
+func Label(x *catalog.Index) string {
+	if db := slots.ShownDB(x.DB); db != 0 {
+		return fmt.Sprintf("%.100q of database %d", x.Name, db)
+	}
+	return fmt.Sprintf("%.100q", x.Name)
+}
+
+// SameSchema compares two definitions without their synonyms. If one is from Redis, it leaves out what FT.INFO may omit.
+func SameSchema(a, b *catalog.Index, foreign bool) bool {
+	if !foreign {
+		return a.Layout == b.Layout
+	}
+	return slices.Equal(reported(*a.Definition), reported(*b.Definition))
+}
+
+func reported(d schema.Definition) []string {
+	d.StopWords = slices.Compact(slices.Sorted(slices.Values(d.StopWords)))
+	d.Fields = slices.Clone(d.Fields)
+	for i := range d.Fields {
+		v := &d.Fields[i].Vector
+		v.EFRuntime, v.Epsilon = 0, 0
+	}
+	return d.Arguments()
+}
+
+// Conflict says what the target has in the place of a wanted index, or returns "".
+func (c Copy) Conflict(target Found, x *catalog.Index) string {
+	if old := target.Set.Get(x.DB, x.Name); old != nil && !SameSchema(old, x, c.Foreign || target.Foreign) {
+		return "the target has another definition with this name"
+	}
+	for _, alias := range c.Wanted.Aliases(x) {
+		if old := target.Set.Aliased(x.DB, alias); old != nil && old.Name != x.Name {
+			return fmt.Sprintf("its alias %.100q belongs to another index of the target", alias)
+		}
+	}
+	return ""
+}
+
+// To runs the copy through a primary. leftOut describes each index that the target has refused.
+// It can be repeated after an error.
+func (c Copy) To(conn *client.Conn) (leftOut []string, err error) {
+	if c.Wanted == nil && c.Previous == nil {
+		return nil, nil
+	}
+	target, err := Read(conn)
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range c.Previous.All() {
+		if err := run(conn, x.DB, c.removals(target.Set, x)); err != nil {
+			return nil, fmt.Errorf("cannot remove the search index %s or its alias: %w", Label(x), err)
+		}
+	}
+	for _, x := range c.Wanted.All() {
+		refusal, err := c.create(conn, target, x)
+		if err != nil {
+			return leftOut, fmt.Errorf("cannot create the search index %s: %w", Label(x), err)
+		}
+		if refusal != "" {
+			leftOut = append(leftOut, Label(x)+" ("+refusal+")")
+		}
+	}
+	return leftOut, nil
+}
+
+// removals returns the commands for an index of the previous copy.
+func (c Copy) removals(target *catalog.Set, x *catalog.Index) (commands [][]string) {
+	for _, alias := range c.Previous.Aliases(x) {
+		if owner := target.Aliased(x.DB, alias); owner != nil && owner.Name == x.Name && c.Wanted.Aliased(x.DB, alias) == nil {
+			commands = append(commands, []string{"FT.ALIASDEL", alias})
+		}
+	}
+	if c.Wanted.Get(x.DB, x.Name) == nil && target.Get(x.DB, x.Name) != nil {
+		commands = append(commands, []string{"FT.DROPINDEX", x.Name})
+	}
+	return commands
+}
+
+func (c Copy) create(conn *client.Conn, target Found, x *catalog.Index) (refusal string, err error) {
+	if !target.HasSearch {
+		return "the target does not support search", nil
+	}
+	if conflict := c.Conflict(target, x); conflict != "" && !c.Replace {
+		return conflict + "; use --replace", nil
+	}
+	err = run(conn, x.DB, c.additions(target, x))
+	if reply := client.ErrorReply(err); reply != "" && !client.IsTransientReply(reply) {
+		return strings.TrimPrefix(reply, "ERR "), nil
+	}
+	return "", err
+}
+
+// additions returns the commands that the target needs for a wanted index.
+func (c Copy) additions(target Found, x *catalog.Index) [][]string {
+	commands := c.Wanted.Commands(x)
+	old := target.Set.Get(x.DB, x.Name)
+	if old == nil {
+		return commands
+	}
+	if !SameSchema(old, x, c.Foreign || target.Foreign) || c.Replace && !hasSynonyms(x, old) { // No command removes a synonym.
+		commands = slices.Insert(commands, 0, []string{"FT.DROPINDEX", x.Name})
+		for _, alias := range target.Set.Aliases(old) {
+			if isTargetsOwn := c.Previous.Aliased(x.DB, alias) == nil && c.Wanted.Aliased(x.DB, alias) == nil; isTargetsOwn {
+				commands = append(commands, []string{"FT.ALIASUPDATE", alias, x.Name})
+			}
+		}
+		return commands
+	}
+	done := map[string]bool{}
+	for _, command := range target.Set.Commands(old) {
+		done[string(client.EncodeCommands(command))] = true
+	}
+	return slices.DeleteFunc(commands[1:], func(command []string) bool { return done[string(client.EncodeCommands(command))] })
+}
+
+// hasSynonyms reports whether x has all synonyms of another index.
+func hasSynonyms(x, other *catalog.Index) bool {
+	for term, groups := range other.Synonyms {
+		if slices.ContainsFunc(groups, func(id string) bool { return !slices.Contains(x.Synonyms[term], id) }) {
+			return false
+		}
+	}
+	return true
+}
+
+func run(conn *client.Conn, db int, commands [][]string) error {
+	if len(commands) == 0 {
+		return nil
+	}
+	return (&topology.Node{Conn: conn}).InDatabase(db, func() error {
+		for _, command := range commands {
+			if _, err := conn.Do(command...); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
