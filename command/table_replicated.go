@@ -9,6 +9,11 @@ func (t *Table) LookupReplicated(c *Client, args [][]byte) *Spec {
 	if !c.Has(ClientPrimary | ClientImports) {
 		return nil
 	}
+	if name := args[0]; len(name) > 4 && equalFold(name[:4], "_ft.") { // the internal names of Redis' search module
+		if s := t.Lookup(name[1:]); s != nil && s.replicated(c, args) {
+			return s
+		}
+	}
 	for _, s := range t.renamed {
 		if equalFold(args[0], s.Name) && s.replicated(c, args) {
 			return s

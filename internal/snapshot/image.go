@@ -67,7 +67,11 @@ func (m *image) write(out io.Writer) error {
 		ExtendedStreams: m.extended, CodedValues: m.coded && !m.form.NoKeys,
 		Compress: s.saves.compress.True() && m.form.Base != BaseArchive, Checksum: s.saves.checksum.True(),
 	})
-	if err := w.Header(m.facts()); err != nil {
+	aux := m.facts()
+	if m.indexes != "" && !m.form.NoKeys { // last, because it may be long, and tools read only the start for the others
+		aux = append(aux, rdb.Aux{Name: catalog.AuxName, Value: m.indexes})
+	}
+	if err := w.Header(aux); err != nil {
 		return err
 	}
 	if err := m.writeLibraries(w); err != nil {
@@ -165,9 +169,6 @@ func (m *image) facts() []rdb.Aux {
 		{Name: "redis-bits", Value: "64"},
 		{Name: "ctime", Value: strconv.FormatInt(m.began.Unix(), 10)},
 		{Name: "used-mem", Value: strconv.FormatInt(m.s.host.UsedMemory(), 10)},
-	}
-	if m.indexes != "" && !m.form.NoKeys {
-		aux = append(aux, rdb.Aux{Name: catalog.AuxName, Value: m.indexes})
 	}
 	if m.form.Base == BaseRDB {
 		return append(aux, rdb.Aux{Name: "aof-base", Value: "1"})

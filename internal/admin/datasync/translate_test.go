@@ -245,3 +245,10 @@ func FuzzTranslate(f *testing.F) {
 		_, _ = skipReply(bufio.NewReader(strings.NewReader(string(stream))), 0) // It must not panic.
 	})
 }
+
+func TestTranslateSearchCommands(t *testing.T) {
+	r := new(recorder)
+	require.NoError(t, r.translate(encode("FT._CREATEIFNX i SCHEMA t TEXT; _FT.SYNUPDATE i g a; FT.DICTADD d w; FT._DROPINDEXIFX i; INCR a"), true))
+	require.Equal(t, []string{"incr a"}, r.commands)
+	require.True(t, IsTransient(r.translate(encode("FT._DROPINDEXIFX i DD"), true)))
+}

@@ -255,7 +255,7 @@ func (s *Set) Commands(x *Index) [][]string {
 	commands := [][]string{append([]string{"FT.CREATE", x.Name}, x.Arguments()...)}
 	for _, g := range x.groups {
 		terms := decodeValue(g.stored)
-		if terms[0] == "skipinitialscan" { // it would be taken for the option
+		if strings.EqualFold(terms[0], "SKIPINITIALSCAN") { // it would be taken for the option
 			terms = slices.Insert(terms, 0, "SKIPINITIALSCAN")
 		}
 		commands = append(commands, append([]string{"FT.SYNUPDATE", x.Name, g.id}, terms...))

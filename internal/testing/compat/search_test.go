@@ -1,0 +1,92 @@
+//go:build release
+
+package compat
+
+import (
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+)
+
+func createIndex(name string) []string { return []string{"FT.CREATE", name, "SCHEMA", "t", "TEXT"} }
+
+func TestSearchNeedsTheUpgradeOfEveryNode(t *testing.T) {
+	t.Parallel()
+	args := []string{"--cluster-voters", "3", "--cluster-secret", strings.Repeat("s", 32), "--appendonly", "yes"}
+	released := testserver.StartNodes(t, thirdRelease.binary(t), 2, args...)
+	old, outsider := released[0], released[1]
+	nodes := append(testserver.StartNodes(t, current(t), 2, args...), old)
+	first := nodes[0]
+	do(t, old, "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
+	for _, n := range nodes[1:] {
+		do(t, first, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(n.Port))
+	}
+	require.NoError(t, testserver.AwaitCluster(nodes, 3))
+	for _, n := range nodes {
+		await(t, "the voters", func() bool { return info(t, n, "cluster_voters_state") == "on" })
+	}
+	requireError(t, first, "Upgrade, start or remove: "+nodeID(t, old), createIndex("i")...)
+
+	replaceOld := func(with testserver.Binary) {
+		require.NoError(t, old.Stop(deadline))
+		require.NoError(t, old.RestartAs(with))
+		require.NoError(t, testserver.AwaitCluster(nodes, 3))
+	}
+	awaitReply := func(s *testserver.Server, args ...string) {
+		await(t, strings.Join(args, " "), func() bool {
+			_, err := s.Do(args...)
+			return err == nil
+		})
+	}
+	awaitFormat := func(format string) {
+		for _, n := range nodes {
+			await(t, "format "+format, func() bool { return strings.Contains(readFile(t, filepath.Join(n.Dir, "nodes.conf")), " node-format "+format) })
+		}
+	}
+	replaceOld(current(t))
+	awaitReply(first, "FT._CREATEIFNX", "i", "SCHEMA", "t", "TEXT") // once the voters have a leader again
+	awaitReply(old, "HSET", "k", "t", "v")
+	awaitFormat("4")
+	awaitReply(old, "FT.INFO", "i")
+	do(t, old, "BGREWRITEAOF")
+	awaitAOF(t, old)
+	out, _ := exec.Command(current(t).Path, "cluster", "add-node", outsider.Addr, first.Addr).CombinedOutput()
+	require.Contains(t, string(out), "the cluster has search indexes")
+	do(t, outsider, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first.Port))
+	await(t, "the refusal", func() bool { return strings.Contains(first.Log(), "this cluster has search indexes") })
+	outsider.Kill()
+
+	// The rollback of docs/upgrading.md.
+	do(t, first, "FT.DROPINDEX", "i")
+	awaitFormat("2")
+	replaceOld(thirdRelease.binary(t))
+	awaitReply(old, "HGET", "k", "t")
+	require.Equal(t, "v", do(t, old, "HGET", "k", "t").Str)
+}
+
+func TestOlderReleaseIgnoresStandaloneIndexes(t *testing.T) {
+	t.Parallel()
+	primary := testserver.Start(t, current(t), testserver.Options{Args: []string{"--appendonly", "yes", "--repl-diskless-sync-delay", "0"}})
+	c := dial(t, primary)
+	c.do(createIndex("in the snapshot")...)
+	replica := testserver.Start(t, thirdRelease.binary(t), testserver.Options{Args: []string{"--replicaof", "127.0.0.1", strconv.Itoa(primary.Port)}})
+	c.do("WAIT", "1", "0")
+	c.do(createIndex("in the stream")...)
+	c.do("MULTI")
+	c.do(createIndex("in a transaction")...)
+	c.do("SET", "k", "v")
+	c.do("EXEC")
+	c.do("WAIT", "1", "0")
+	require.Equal(t, "v", do(t, replica, "GET", "k").Str)
+	require.NotContains(t, replica.Log(), "CRITICAL")
+
+	require.NoError(t, primary.Stop(deadline))
+	require.NoError(t, primary.RestartAs(thirdRelease.binary(t)))
+	require.Equal(t, "v", do(t, primary, "GET", "k").Str)
+}
