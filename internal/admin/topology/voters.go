@@ -132,11 +132,17 @@ func (v *View) MarkWitnesses() {
 	}
 }
 
-// CheckJoiner returns an error if the cluster has fixed voters or tenants, and the new node does not support them.
+// CheckJoiner returns an error if the cluster has fixed voters, tenants or search indexes, and the new node does not
+// support them.
 func (v *View) CheckJoiner(n *Node) error {
 	if v.Shared().Tenants > 0 {
 		if _, err := n.Conn.Do("CLUSTER", "TENANT", "LIST"); strings.Contains(strings.ToLower(client.ErrorReply(err)), "unknown subcommand") {
 			return fmt.Errorf("%s cannot join: the cluster has tenants, and that node runs a release without them. Upgrade it first", n.Addr)
+		}
+	}
+	if v.Shared().Version > 0 && client.InfoNumber(v.SharingNode().infoSection("search"), "search_number_of_indexes") > 0 {
+		if modules, err := n.Conn.Text("INFO", "modules"); err == nil && !strings.Contains(modules, "module:name=search,") {
+			return fmt.Errorf("%s cannot join: the cluster has search indexes, and that node runs a release without them. Upgrade it first", n.Addr)
 		}
 	}
 	if !v.Voters().Fixed() || n.Voters.State != "" {

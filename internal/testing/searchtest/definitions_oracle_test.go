@@ -12,7 +12,7 @@ import (
 
 func TestRedisReplicaIgnoresDefinitions(t *testing.T) {
 	t.Parallel()
-	redis, err := testserver.Oracle("redis-7.2")
+	redis, err := testserver.Oracle("redis72")
 	require.NoError(t, err)
 	primary := startNode(t)
 	primary.script(defineBooks + "; HSET book:1 title a")
