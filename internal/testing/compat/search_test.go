@@ -46,7 +46,9 @@ func TestSearchNeedsTheUpgradeOfEveryNode(t *testing.T) {
 	}
 	awaitFormat := func(format string) {
 		for _, n := range nodes {
-			await(t, "format "+format, func() bool { return strings.Contains(readFile(t, filepath.Join(n.Dir, "nodes.conf")), " node-format "+format) })
+			await(t, "format "+format, func() bool {
+				return strings.Contains(readFile(t, filepath.Join(n.Dir, "nodes.conf")), " node-format "+format)
+			})
 		}
 	}
 	replaceOld(current(t))
