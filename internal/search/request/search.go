@@ -6,7 +6,7 @@ const DefaultLimit = 10
 // Search is FT.SEARCH.
 type Search struct {
 	Common
-	NoContent, WithScores, WithPayloads, WithSortKeys bool
+	NoContent, WithScores, ExplainScore, WithPayloads, WithSortKeys bool
 
 	Filters    []Filter
 	GeoFilters []GeoFilter
@@ -49,6 +49,9 @@ func ParseSearch(args [][]byte) (*Search, error) {
 	for s.more() {
 		r.option(s)
 	}
+	if r.ExplainScore && !r.WithScores {
+		s.fail("EXPLAINSCORE must be accompanied with WITHSCORES")
+	}
 	return r, s.err
 }
 
@@ -71,6 +74,8 @@ func (r *Search) option(s *scanner) {
 		r.NoContent = true
 	case s.accept("WITHSCORES"):
 		r.WithScores = true
+	case s.accept("EXPLAINSCORE"):
+		r.ExplainScore = true
 	case s.accept("WITHPAYLOADS"):
 		r.WithPayloads = true
 	case s.accept("WITHSORTKEYS"):

@@ -1,0 +1,133 @@
+package execute
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"clusternode/command"
+	"clusternode/internal/fanout"
+	"clusternode/internal/search/catalog"
+	"clusternode/internal/search/plan"
+	"clusternode/internal/search/reply"
+	"clusternode/internal/search/request"
+	"clusternode/internal/search/settings"
+	"clusternode/internal/search/shard"
+)
+
+// partialGrace is the time after a timeout in which a partial result may be merged and loaded.
+const partialGrace = time.Second
+
+// A call is one query on its coordinator.
+type call struct {
+	executor *Executor
+	x        *command.Ctx
+	settings *settings.Values
+	start    time.Time
+	command  plan.Command
+	profile  *reply.Profile // nil unless the command is FT.PROFILE
+
+	index *catalog.Index
+	plan  *plan.Plan
+	result
+}
+
+// result is what one round yields. The kind of the command decides which fields are set.
+type result struct {
+	page     shard.Page
+	rows     [2]reply.Rows // only FT.HYBRID with WITHCURSOR has some at plan.Similar
+	tags     []string
+	warnings []string
+}
+
+func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*call, error) {
+	s := e.options.Settings.Load()
+	c := &call{executor: e, x: x, settings: s, start: time.Now(), command: plan.Command{
+		Kind: kind, Args: args, Dialect: s.Dialect, Scorer: s.Scorer,
+		MinPrefix: s.MinPrefix, MaxExpansions: s.MaxExpansions,
+		MaxResults: s.MaxSearchResults, MaxRows: s.MaxAggregateResults, MaxBytes: s.MaxQueryMemory,
+	}}
+	return c, c.prepare()
+}
+
+// prepare makes the plan for the current definition of the index.
+func (c *call) prepare() error {
+	ix, err := c.executor.lookup(c.x, string(c.x.Args[1]))
+	if err != nil || ix == c.index {
+		return err
+	}
+	p, err := plan.New(c.command, ix.Definition)
+	if err != nil {
+		return err
+	}
+	c.index = ix
+	c.plan = p
+	return nil
+}
+
+// run sets the result.
+func (c *call) run() error {
+	timeout := c.settings.Timeout
+	if c.plan.Timeout != nil {
+		timeout = *c.plan.Timeout
+	}
+	options := shard.Options{Profile: c.profile != nil}
+	mayBePartial := timeout > 0 && c.settings.PartialOnTimeout && c.plan.Kind != request.KindTagValues
+	if mayBePartial {
+		options.PartialAt = c.start.Add(timeout)
+		timeout += partialGrace
+	}
+	ctx, cancel := c.executor.context(timeout)
+	defer cancel()
+	rounds := 0
+	err := c.executor.options.Fanout.Run(ctx, c.x, fanout.Options{}, func(round *fanout.Round) error {
+		if rounds++; rounds > 1 {
+			if err := c.prepare(); err != nil {
+				return err
+			}
+		}
+		return c.runRound(ctx, round, options)
+	})
+	if c.profile != nil {
+		c.profile.Rounds = rounds
+	}
+	timedOut := errors.Is(err, context.DeadlineExceeded)
+	if timedOut || c.warnings != nil {
+		c.executor.timeouts.Add(1)
+	}
+	if timedOut && mayBePartial {
+		c.result = result{warnings: []string{timeoutText}}
+		return nil
+	}
+	return err
+}
+
+func (c *call) runRound(ctx context.Context, round *fanout.Round, options shard.Options) error {
+	evaluate := func(shards shard.Evaluator) error {
+		c.result = result{}
+		err := c.evaluate(ctx, shards)
+		if c.profile != nil {
+			c.profile.Shards = nil
+			for i, steps := range shards.Profile() {
+				c.profile.Shards = append(c.profile.Shards, reply.ShardProfile{NodeID: round.NodeID(i), Steps: steps})
+			}
+		}
+		return err
+	}
+	ran, err := round.Local(func(r *fanout.Request) error {
+		reader, err := c.executor.open(ctx, r, c.index)
+		if err != nil {
+			return err
+		}
+		defer reader.Close()
+		local, err := shard.NewLocal(c.plan, reader, options)
+		if err != nil {
+			return err
+		}
+		return evaluate(local)
+	})
+	if ran || err != nil {
+		return err
+	}
+	return evaluate(shard.NewGroup(c.plan, c.index.Version, round, options))
+}

@@ -1,0 +1,185 @@
+package execute
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+
+	"clusternode/command"
+	"clusternode/internal/fanout"
+	"clusternode/internal/search/aggregate"
+	"clusternode/internal/search/cursor"
+	"clusternode/internal/search/expr"
+	"clusternode/internal/search/plan"
+	"clusternode/internal/search/reply"
+	"clusternode/internal/search/request"
+	"clusternode/internal/search/shard"
+)
+
+// Cursors returns how many cursors this node has for an index, and for its database.
+func (e *Executor) Cursors(db int, index string) (ofIndex, ofDatabase int) {
+	return e.cursors.Count(db, index)
+}
+
+// DropCursors removes the cursors of an index.
+func (e *Executor) DropCursors(db int, index string) {
+	e.cursors.Retain(func(otherDB int, other string) bool { return otherDB != db || other != index })
+}
+
+func ownerOf(x *command.Ctx, index string) cursor.Owner {
+	return cursor.Owner{DB: x.C.DB, Index: index, User: cmp.Or(x.C.User, "default")}
+}
+
+func (c *call) batchSize() int { return cmp.Or(c.plan.Cursor.Count, c.settings.CursorReadSize) }
+
+func (c *call) writeWithCursor() error {
+	if c.plan.Hybrid != nil {
+		return c.writeHybridCursors()
+	}
+	first := c.rows[plan.Main]
+	var id uint64
+	if first.Count > c.batchSize() {
+		first.Count = c.batchSize()
+		var err error
+		if id, err = c.openCursor(c.rows[plan.Main], first.Count); err != nil {
+			return err
+		}
+	}
+	reply.Cursor(c.x.W, first, c.warnings, id)
+	return nil
+}
+
+func (c *call) writeHybridCursors() error {
+	text, err := c.openCursor(c.rows[plan.Main], 0)
+	if err != nil {
+		return err
+	}
+	similar, err := c.openCursor(c.rows[plan.Similar], 0)
+	if err != nil {
+		c.executor.cursors.Delete(ownerOf(c.x, c.index.Name), text)
+		return err
+	}
+	reply.HybridCursors(c.x.W, text, similar, c.warnings)
+	return nil
+}
+
+// openCursor stores the rows from a position on, each as a list of names and values.
+func (c *call) openCursor(rows reply.Rows, from int) (uint64, error) {
+	encoded := make([][]byte, 0, rows.Count-from)
+	var pairs []expr.Value
+	var buffer []byte
+	room := c.settings.MaxQueryMemory
+	for i := from; i < rows.Count; i++ {
+		pairs = pairs[:0]
+		for _, property := range rows.Row(i) {
+			pairs = append(pairs, expr.Str(property.Name), property.Value)
+		}
+		buffer = aggregate.AppendRow(buffer[:0], aggregate.Row{Values: pairs})
+		if room -= int64(len(buffer)); room < 0 {
+			return 0, cursor.ErrTooLarge
+		}
+		encoded = append(encoded, bytes.Clone(buffer))
+	}
+	idleLimit := c.settings.CursorMaxIdle
+	return c.executor.cursors.Open(cursor.Options{
+		Owner:      ownerOf(c.x, c.index.Name),
+		Tag:        c.executor.options.Fanout.Tag(),
+		Total:      rows.Total,
+		Count:      c.batchSize(),
+		MaxIdle:    min(cmp.Or(c.plan.Cursor.MaxIdle, idleLimit), idleLimit),
+		MaxCursors: c.settings.MaxCursors,
+		MaxBytes:   c.settings.MaxQueryMemory,
+	}, encoded)
+}
+
+func decodeBatch(batch cursor.Batch) (reply.Rows, error) {
+	rows := make([][]aggregate.Property, len(batch.Rows))
+	for i, encoded := range batch.Rows {
+		row, _, err := aggregate.ReadRow(encoded)
+		if err != nil {
+			return reply.Rows{}, err
+		}
+		rows[i] = make([]aggregate.Property, len(row.Values)/2)
+		for j := range rows[i] {
+			rows[i][j] = aggregate.Property{Name: row.Values[2*j].Str, Value: row.Values[2*j+1]}
+		}
+	}
+	return reply.Rows{Total: batch.Total, Count: len(rows), Row: func(i int) []aggregate.Property { return rows[i] }}, nil
+}
+
+func (e *Executor) cursorCommand(x *command.Ctx) error {
+	r, err := request.ParseCursor(x.Args[1:])
+	if err != nil {
+		return err
+	}
+	q := shard.CursorQuestion(r)
+	a, err := e.useCursor(x, &q)
+	if err == nil && !a.Found {
+		a, err = e.forwardCursor(x, &q)
+	}
+	switch {
+	case err != nil:
+		return err
+	case !a.Found && q.Delete:
+		return fanout.ReplyError("ERR Cursor does not exist")
+	case !a.Found:
+		return fanout.ReplyError(fmt.Sprintf("ERR Cursor not found, id: %d", q.ID))
+	case q.Delete:
+		x.W.OK()
+		return nil
+	}
+	rows, err := decodeBatch(a.Batch)
+	if err != nil {
+		return err
+	}
+	var next uint64
+	if a.More {
+		next = q.ID
+	}
+	reply.Cursor(x.W, rows, nil, next)
+	return nil
+}
+
+// useCursor reads or deletes a cursor of this node.
+func (e *Executor) useCursor(x *command.Ctx, q *shard.CursorQuestion) (a shard.CursorAnswer, err error) {
+	ix, err := e.lookup(x, q.Index)
+	switch {
+	case err != nil:
+	case q.Delete:
+		a.Found = e.cursors.Delete(ownerOf(x, ix.Name), q.ID)
+	default:
+		a.Batch, a.Found = e.cursors.Read(ownerOf(x, ix.Name), q.ID, q.Count)
+	}
+	return a, err
+}
+
+// forwardCursor asks the nodes whose tag is in the cursor's ID.
+func (e *Executor) forwardCursor(x *command.Ctx, q *shard.CursorQuestion) (shard.CursorAnswer, error) {
+	ctx, cancel := e.context(e.options.Settings.Load().Timeout)
+	defer cancel()
+	var failure error
+	for _, node := range e.options.Fanout.Tagged(cursor.Tag(q.ID)) {
+		var a shard.CursorAnswer
+		encoded, err := e.options.Fanout.Call(ctx, x, node, shard.CursorService, shard.Encode(q))
+		if err == nil {
+			err = shard.Decode(encoded, &a)
+		}
+		if err != nil {
+			// Not TRYAGAIN or CLUSTERDOWN: a client that repeated the read could silently skip rows.
+			failure = fmt.Errorf("cannot use the cursor on node %s (%v). Run the query again", node, err)
+		} else if a.Found {
+			return a, nil
+		}
+	}
+	return shard.CursorAnswer{}, failure
+}
+
+func (e *Executor) answerCursor(_ context.Context, r *fanout.Request) ([]byte, error) {
+	var q shard.CursorQuestion
+	if err := shard.Decode(r.Payload, &q); err != nil {
+		return nil, err
+	}
+	a, err := e.useCursor(r.Caller, &q)
+	return shard.Encode(&a), err
+}

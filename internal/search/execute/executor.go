@@ -1,0 +1,174 @@
+package execute
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"clusternode/command"
+	"clusternode/internal/fanout"
+	"clusternode/internal/search/catalog"
+	"clusternode/internal/search/cursor"
+	"clusternode/internal/search/indexer"
+	"clusternode/internal/search/settings"
+	"clusternode/internal/search/shard"
+)
+
+// Catalog has the definitions of the indexes.
+type Catalog interface {
+	Indexes() *catalog.Set
+	// Lookup resolves a name or an alias, and checks the user's permission. Its error is a reply.
+	Lookup(x *command.Ctx, name string) (*catalog.Index, error)
+}
+
+// Options are what an Executor needs.
+type Options struct {
+	Catalog  Catalog
+	Indexer  *indexer.Indexer
+	Fanout   *fanout.Node
+	Settings *settings.Settings
+	// Fits reports whether the memory limits of a database permit cursors of this size.
+	Fits     func(db int, bytes int64) bool
+	Stopping <-chan struct{}
+}
+
+// Executor runs the query commands of a node.
+type Executor struct {
+	options Options
+	cursors *cursor.Table
+
+	running      context.Context
+	stop         context.CancelFunc
+	watchingStop sync.Once
+
+	queries, failures, timeouts, nanoseconds atomic.Int64
+}
+
+// New returns an Executor, and registers its services with the fanout node.
+func New(o Options) *Executor {
+	e := &Executor{options: o, cursors: cursor.NewTable(o.Indexer.Charge, o.Fits)}
+	e.running, e.stop = context.WithCancel(context.Background())
+	o.Fanout.Register(shard.QueryService, withReplyErrors(e.answerQuery))
+	o.Fanout.Register(shard.CursorService, withReplyErrors(e.answerCursor))
+	return e
+}
+
+// Close ends all queries and cursors.
+func (e *Executor) Close() {
+	e.stop()
+	e.cursors.Retain(func(int, string) bool { return false })
+}
+
+// Stats describe the queries that this node has coordinated, and its open cursors.
+type Stats struct {
+	Queries, Errors, Timeouts int64
+	Time                      time.Duration
+	Cursors, CursorBytes      int64
+}
+
+// Stats returns the current values.
+func (e *Executor) Stats() Stats {
+	s := Stats{Queries: e.queries.Load(), Errors: e.failures.Load(), Timeouts: e.timeouts.Load(), Time: time.Duration(e.nanoseconds.Load())}
+	s.Cursors, s.CursorBytes = e.cursors.Totals()
+	return s
+}
+
+// context returns a context that ends when the node stops, or after a timeout other than 0.
+func (e *Executor) context(timeout time.Duration) (context.Context, context.CancelFunc) {
+	e.watchingStop.Do(func() { // not in New, so that a node without indexes has no goroutine
+		go func() {
+			select {
+			case <-e.options.Stopping:
+				e.stop()
+			case <-e.running.Done():
+			}
+		}()
+	})
+	if timeout == 0 {
+		return context.WithCancel(e.running)
+	}
+	return context.WithTimeout(e.running, timeout)
+}
+
+func (e *Executor) lookup(x *command.Ctx, name string) (*catalog.Index, error) {
+	ix, err := e.options.Catalog.Lookup(x, name)
+	if err != nil {
+		return nil, fanout.ReplyError(err.Error())
+	}
+	return ix, nil
+}
+
+var errOtherDefinition = fmt.Errorf("%w: the nodes do not have the same definition of the index", fanout.ErrRetry)
+
+func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, error) {
+	var q shard.Question
+	if err := shard.Decode(r.Payload, &q); err != nil {
+		return nil, err
+	}
+	ix := e.options.Catalog.Indexes().Get(r.DB, q.Index)
+	if ix == nil || ix.Version != q.Version {
+		return nil, errOtherDefinition
+	}
+	switch permitted, err := e.lookup(r.Caller, q.Index); {
+	case err != nil:
+		return nil, err
+	case permitted != ix:
+		return nil, errOtherDefinition
+	}
+	reader, err := e.open(ctx, r, ix)
+	if err != nil {
+		return nil, err
+	}
+	defer reader.Close()
+	q.Command.MaxBytes = e.options.Settings.Load().MaxQueryMemory
+	return q.Answer(ctx, reader)
+}
+
+// open returns a reader for the request's slots that has exactly the given definition.
+func (e *Executor) open(ctx context.Context, r *fanout.Request, ix *catalog.Index) (*indexer.Reader, error) {
+	scope := indexer.Scope{DB: r.DB, Slots: r.Slots, InUnit: indexer.InUnit(r.Caller)}
+	if scope.InUnit {
+		scope.Now = r.Caller.Now
+	}
+	reader, err := e.options.Indexer.Open(ctx, scope, ix.Name)
+	switch {
+	case errors.Is(err, indexer.ErrNoIndex):
+		return nil, errOtherDefinition
+	case err != nil:
+		return nil, err
+	case reader.Definition() != ix.Definition && !reflect.DeepEqual(reader.Definition(), ix.Definition):
+		reader.Close()
+		return nil, errOtherDefinition
+	}
+	return reader, nil
+}
+
+// withReplyErrors gives an error code to the errors that fanout passes on as text.
+func withReplyErrors(h fanout.Handler) fanout.Handler {
+	return func(ctx context.Context, r *fanout.Request) ([]byte, error) {
+		answer, err := h(ctx, r)
+		if err == nil || ctx.Err() != nil || errors.Is(err, fanout.ErrRetry) {
+			return answer, err
+		}
+		return nil, fanout.ReplyError(errorReply(err))
+	}
+}
+
+const timeoutText = "Timeout limit was reached"
+
+func errorReply(err error) string {
+	if complete, ok := errors.AsType[fanout.ReplyError](err); ok {
+		return string(complete)
+	}
+	switch {
+	case err == context.DeadlineExceeded:
+		return "ERR " + timeoutText + ". Narrow the query, or raise TIMEOUT or search-timeout"
+	case errors.Is(err, context.Canceled):
+		return "ERR the query was canceled"
+	}
+	return "ERR " + err.Error()
+}

@@ -1,0 +1,139 @@
+package execute
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"clusternode/command"
+	"clusternode/internal/search/plan"
+	"clusternode/internal/search/query"
+	"clusternode/internal/search/reply"
+	"clusternode/internal/search/request"
+	"clusternode/internal/search/text"
+	"clusternode/resp"
+)
+
+// Handlers returns the handlers of the query commands by their full names.
+func (e *Executor) Handlers() map[string]command.Handler {
+	return map[string]command.Handler{
+		"ft.search":      e.counted(e.query(request.KindSearch)),
+		"ft.aggregate":   e.counted(e.query(request.KindAggregate)),
+		"ft.hybrid":      e.counted(e.query(request.KindHybrid)),
+		"ft.tagvals":     e.counted(e.query(request.KindTagValues)),
+		"ft.profile":     e.counted(e.profile),
+		"ft.explain":     replying(e.explain((*resp.Writer).BulkString)),
+		"ft.explaincli":  replying(e.explain(writeLines)),
+		"ft.cursor|read": replying(e.cursorCommand),
+		"ft.cursor|del":  replying(e.cursorCommand),
+	}
+}
+
+// A handler either writes a reply or returns an error.
+type handler func(*command.Ctx) error
+
+func replying(h handler) command.Handler {
+	return func(x *command.Ctx) {
+		if err := h(x); err != nil {
+			x.W.Error(errorReply(err))
+		}
+	}
+}
+
+func (e *Executor) counted(h handler) command.Handler {
+	return replying(func(x *command.Ctx) error {
+		start := time.Now()
+		err := h(x)
+		e.queries.Add(1)
+		e.nanoseconds.Add(int64(time.Since(start)))
+		if err != nil {
+			e.failures.Add(1)
+		}
+		return err
+	})
+}
+
+func (e *Executor) query(kind request.Kind) handler {
+	return func(x *command.Ctx) error {
+		c, err := e.newCall(x, kind, x.Args[2:])
+		if err != nil {
+			return err
+		}
+		if err := c.run(); err != nil {
+			return err
+		}
+		if c.plan.Cursor != nil {
+			return c.writeWithCursor()
+		}
+		c.write()
+		return nil
+	}
+}
+
+func (c *call) write() {
+	w := c.x.W
+	switch c.plan.Kind {
+	case request.KindSearch:
+		reply.Search(w, c.plan, c.page, c.warnings)
+	case request.KindAggregate:
+		reply.Aggregate(w, c.rows[plan.Main], c.warnings)
+	case request.KindHybrid:
+		reply.Hybrid(w, c.rows[plan.Main], c.warnings, time.Since(c.start))
+	case request.KindTagValues:
+		w.Set(len(c.tags))
+		for _, tag := range c.tags {
+			w.BulkString(tag)
+		}
+	}
+}
+
+func (e *Executor) profile(x *command.Ctx) error {
+	r, err := request.ParseProfile(x.Args[2:])
+	if err != nil {
+		return err
+	}
+	c, err := e.newCall(x, r.Kind, r.Args)
+	if err != nil {
+		return err
+	}
+	if c.plan.Cursor != nil {
+		return errors.New("FT.PROFILE does not support WITHCURSOR")
+	}
+	c.profile = &reply.Profile{Parsing: time.Since(c.start)}
+	if err := c.run(); err != nil {
+		return err
+	}
+	c.profile.Total = time.Since(c.start)
+	if !r.Limited {
+		c.profile.Plan = explanation(c.plan)
+	}
+	c.profile.Write(x.W, c.write)
+	return nil
+}
+
+// explain accepts the options of FT.SEARCH or FT.AGGREGATE, because clients send whole requests.
+func (e *Executor) explain(write func(*resp.Writer, string)) handler {
+	return func(x *command.Ctx) error {
+		kind, args := request.KindSearch, x.Args[2:]
+		if _, err := request.ParseSearch(args); err != nil {
+			kind = request.KindAggregate
+		}
+		c, err := e.newCall(x, kind, args)
+		if err == nil {
+			write(x.W, explanation(c.plan))
+		}
+		return err
+	}
+}
+
+func explanation(p *plan.Plan) string {
+	s := &p.Selections[plan.Main]
+	return query.Explain(s.Query, p.Def, func(word string) string { return text.Stem(s.Language, word) })
+}
+
+func writeLines(w *resp.Writer, text string) {
+	w.Array(strings.Count(text, "\n") + 1)
+	for line := range strings.SplitSeq(text, "\n") {
+		w.SimpleString(strings.ReplaceAll(line, "\r", " "))
+	}
+}

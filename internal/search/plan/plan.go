@@ -1,0 +1,213 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"clusternode/internal/search/aggregate"
+	"clusternode/internal/search/expr"
+	"clusternode/internal/search/highlight"
+	"clusternode/internal/search/index"
+	"clusternode/internal/search/query"
+	"clusternode/internal/search/request"
+	"clusternode/internal/search/schema"
+	"clusternode/internal/search/text"
+)
+
+// Command is a query command with the coordinator's defaults and limits.
+type Command struct {
+	Kind request.Kind
+	Args [][]byte // after the index
+
+	Dialect                  int
+	Scorer                   string
+	MinPrefix, MaxExpansions int
+	MaxResults, MaxRows      int
+	MaxBytes                 int64
+}
+
+// Plan says how to answer a command. It is for one goroutine.
+type Plan struct {
+	Command
+	Def     *schema.Definition
+	Timeout *time.Duration // nil means the default
+
+	// Selections are at the positions Main and Similar. If Normalized is set, the last one selects
+	// the document by whose score those of Main are divided.
+	Selections []Selection
+	Normalized bool
+	Columns    []Column
+
+	Search *request.Search
+	// Styles format TEXT fields by their name in the reply.
+	Styles map[string]*highlight.Style
+
+	Pipeline *aggregate.Plan
+	Cursor   *request.WithCursor
+	Hybrid   *request.Hybrid
+
+	TagField int // for FT.TAGVALS
+}
+
+// Positions in Plan.Selections.
+const (
+	Main    = 0
+	Similar = 1 // the VSIM clause of FT.HYBRID
+)
+
+// Selection is a range of the documents that match a query.
+type Selection struct {
+	index.Request
+	Offset, Count int
+	// Loads says whether the keys of the documents must be read.
+	Loads bool
+	// Hamming is the payload with which the scorer HAMMING compares, or nil for other scorers.
+	Hamming *string
+}
+
+// Origin says where the value of a column comes from.
+type Origin uint8
+
+// The origins. Those from Text on need the content of the key.
+const (
+	Key       Origin = iota
+	Score            // of the selection Main
+	Distance         // Index is a position in the query's distances
+	Fused            // a score of FT.HYBRID
+	Text             // a field as FT.SEARCH returns it
+	Value            // a field as a pipeline sees it
+	Indexed          // a Value that the index has too; Index is the field
+	AllFields        // a list of names and values
+	Payload
+	Explanation // of the score
+)
+
+// Column is a value that is needed from each document.
+type Column struct {
+	Origin     Origin
+	Name       string
+	Identifier string // an attribute, a hash field or a JSON path
+	Index      int
+}
+
+// Stored reports whether the value comes from the key.
+func (c Column) Stored() bool { return c.Origin >= Text }
+
+// OfHit returns the value of a column that is not stored.
+func (c *Column) OfHit(hit *index.Hit) expr.Value {
+	switch {
+	case c.Origin == Key:
+		return expr.Str(hit.Key)
+	case c.Origin == Score:
+		return expr.Num(hit.Score)
+	case c.Origin == Distance && !math.IsNaN(hit.Distances[c.Index]):
+		return expr.Num(hit.Distances[c.Index])
+	}
+	return expr.Value{}
+}
+
+// New makes the plan for a command.
+func New(c Command, def *schema.Definition) (*Plan, error) {
+	p := &Plan{Command: c, Def: def}
+	var err error
+	switch c.Kind {
+	case request.KindSearch:
+		err = p.search()
+	case request.KindAggregate:
+		err = p.aggregate()
+	case request.KindHybrid:
+		err = p.hybrid()
+	case request.KindTagValues:
+		err = p.tagValues()
+	default:
+		err = errors.New("unknown kind of query")
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i := range p.Selections {
+		p.Selections[i].Loads = slices.ContainsFunc(p.Columns, Column.Stored)
+	}
+	p.Normalized = p.Normalized && p.Selections[Main].Scores
+	if p.Normalized {
+		best := Selection{Request: p.Selections[Main].Request, Count: 1}
+		best.Sort = index.Sort{By: index.ByScore}
+		p.Selections = append(p.Selections, best)
+	}
+	return p, nil
+}
+
+// ColumnOf returns the position of the first column with an origin, or -1.
+func (p *Plan) ColumnOf(origin Origin) int {
+	return slices.IndexFunc(p.Columns, func(c Column) bool { return c.Origin == origin })
+}
+
+// Normalize returns a score of BM25STD.NORM, given the best score of BM25STD. A document that has
+// changed since may be better still.
+func Normalize(score, best float64) float64 {
+	if best <= 0 {
+		return 0
+	}
+	return min(1, score/best)
+}
+
+// selectMain adds the selection Main, without its order and range.
+func (p *Plan) selectMain(r *request.Common) (*Selection, error) {
+	p.Timeout = r.Timeout
+	p.Dialect = cmp.Or(r.Dialect, p.Dialect)
+	if r.Language != "" && !text.KnownLanguage(r.Language) {
+		return nil, fmt.Errorf("LANGUAGE %s is not supported", r.Language)
+	}
+	q, err := query.Parse(r.Query, p.Def, query.Options{
+		Dialect: p.Dialect, Params: r.Params, MinPrefix: p.MinPrefix, InFields: r.InFields,
+		Verbatim: r.Verbatim, NoStopWords: r.NoStopWords, InOrder: r.InOrder, Slop: r.Slop,
+	})
+	if err != nil {
+		return nil, err
+	}
+	if r.InKeys != nil {
+		restrict(q, &query.Keys{Keys: r.InKeys})
+	}
+	s := Selection{Request: index.Request{
+		Query: q, Language: cmp.Or(r.Language, p.Def.Language),
+		TanhFactor: float64(r.TanhFactor), MaxExpansions: p.MaxExpansions,
+	}}
+	switch name := cmp.Or(r.Scorer, p.Scorer); name {
+	case "BM25STD.NORM":
+		p.Normalized = true
+	case "HAMMING":
+		s.Hamming = &r.Payload
+	default:
+		var known bool
+		if s.Scorer, known = index.ParseScorer(name); !known {
+			return nil, fmt.Errorf("SCORER %s is not supported", name)
+		}
+	}
+	p.Selections = append(p.Selections, s)
+	return &p.Selections[Main], nil
+}
+
+// restrict adds conditions to a query.
+func restrict(q *query.Query, conditions ...query.Node) {
+	if len(conditions) > 0 {
+		q.Root = &query.And{Children: append([]query.Node{q.Root}, conditions...), Slop: query.AnySlop}
+	}
+}
+
+func (p *Plan) tagValues() error {
+	if len(p.Args) != 1 {
+		return errors.New("FT.TAGVALS needs one field")
+	}
+	p.TagField = p.Def.FieldIndex(string(p.Args[0]))
+	if p.TagField < 0 {
+		return errors.New("No such field") //lint:ignore ST1005 Redis' words
+	}
+	if p.Def.Fields[p.TagField].Type != schema.Tag {
+		return errors.New("Not a tag field") //lint:ignore ST1005 Redis' words
+	}
+	return nil
+}

@@ -1,0 +1,132 @@
+package reply
+
+import (
+	"time"
+
+	"clusternode/internal/search/aggregate"
+	"clusternode/internal/search/expr"
+	"clusternode/resp"
+)
+
+// Rows are the results of a pipeline.
+type Rows struct {
+	Total, Count int
+	Row          func(i int) []aggregate.Property
+}
+
+// Aggregate writes the reply of FT.AGGREGATE without a cursor.
+func Aggregate(w *resp.Writer, rows Rows, warnings []string) {
+	beginResults(w, rows.Total, rows.Count, 1)
+	for i := range rows.Count {
+		beginResult(w, 1)
+		label(w, "extra_attributes")
+		properties(w, rows.Row(i))
+		endResult(w)
+	}
+	endResults(w, rows.Total, warnings)
+}
+
+// Cursor writes rows, and the ID of the cursor that has the next ones, or 0.
+func Cursor(w *resp.Writer, rows Rows, warnings []string, id uint64) {
+	w.Array(2)
+	Aggregate(w, rows, warnings)
+	w.Int(int64(id))
+}
+
+// Hybrid writes the reply of FT.HYBRID.
+func Hybrid(w *resp.Writer, rows Rows, warnings []string, elapsed time.Duration) {
+	w.Map(4)
+	w.SimpleString("total_results")
+	w.Int(int64(rows.Total))
+	w.SimpleString("results")
+	w.Array(rows.Count)
+	for i := range rows.Count {
+		properties(w, rows.Row(i))
+	}
+	w.SimpleString("warnings")
+	w.Strings(warnings)
+	milliseconds(w, "execution_time", elapsed)
+}
+
+// HybridCursors writes the reply of FT.HYBRID with WITHCURSOR.
+func HybridCursors(w *resp.Writer, search, similar uint64, warnings []string) {
+	w.Map(3)
+	w.SimpleString("SEARCH")
+	w.Int(int64(search))
+	w.SimpleString("VSIM")
+	w.Int(int64(similar))
+	w.SimpleString("warnings")
+	w.Strings(warnings)
+}
+
+func milliseconds(w *resp.Writer, name string, d time.Duration) {
+	w.SimpleString(name)
+	w.Double(float64(d) / float64(time.Millisecond))
+}
+
+// beginResults starts a list of count results that have the same number of parts.
+func beginResults(w *resp.Writer, total, count, parts int) {
+	if w.Proto != 3 {
+		w.Array(1 + count*parts)
+		w.Int(int64(total))
+		return
+	}
+	w.Map(5)
+	w.SimpleString("attributes")
+	w.Array(0)
+	w.SimpleString("format")
+	w.SimpleString("STRING")
+	w.SimpleString("results")
+	w.Array(count)
+}
+
+func endResults(w *resp.Writer, total int, warnings []string) {
+	if w.Proto == 3 {
+		w.SimpleString("total_results")
+		w.Int(int64(total))
+		w.SimpleString("warning")
+		w.Strings(warnings)
+	}
+}
+
+func beginResult(w *resp.Writer, parts int) {
+	if w.Proto == 3 {
+		w.Map(parts + 1)
+	}
+}
+
+func endResult(w *resp.Writer) {
+	if w.Proto == 3 {
+		w.SimpleString("values")
+		w.Array(0)
+	}
+}
+
+// label names the next part of a result. In RESP2, only its position identifies it.
+func label(w *resp.Writer, name string) {
+	if w.Proto == 3 {
+		w.SimpleString(name)
+	}
+}
+
+func properties(w *resp.Writer, list []aggregate.Property) {
+	w.Map(len(list))
+	for i := range list {
+		w.BulkString(list[i].Name)
+		value(w, list[i].Value)
+	}
+}
+
+func value(w *resp.Writer, v expr.Value) {
+	switch {
+	case v.Absent():
+		w.Null()
+	case v.Kind == expr.Array:
+		w.Array(len(v.List))
+		for _, element := range v.List {
+			value(w, element)
+		}
+	default:
+		w.BulkString(v.Text())
+	}
+}

@@ -1,0 +1,89 @@
+package shard
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"clusternode/internal/search/aggregate"
+	"clusternode/internal/search/expr"
+	"clusternode/internal/search/index"
+	"clusternode/internal/search/plan"
+	"clusternode/internal/search/schema"
+	"clusternode/internal/search/text"
+)
+
+// Aggregate implements Evaluator. It reads no keys if the index has all values of the pipeline.
+func (l *Local) Aggregate(ctx context.Context, bestScore float64) (parts [][]byte, partial bool, err error) {
+	start := time.Now()
+	l.ownHits = true
+	r, err := l.request(ctx, plan.Main, l.reader.Load)
+	if err != nil {
+		return nil, false, err
+	}
+	columns := l.plan.Columns
+	loads := slices.ContainsFunc(columns, func(c plan.Column) bool { return c.Stored() && c.Origin != plan.Indexed })
+	pipeline := l.plan.Pipeline.Shard()
+	d := Document{Values: make([]expr.Value, len(columns))}
+	rows := 0
+	add := func(hit *index.Hit) error {
+		rows++
+		if pipeline.Skip(hit.Key) {
+			return nil
+		}
+		d.Hit = *hit
+		if loads {
+			l.budget = budget(l.plan.MaxBytes) // the pipeline counts what it keeps
+			if err := l.loadDocument(ctx, plan.Main, &d); err != nil || d.state == gone {
+				return err
+			}
+		}
+		if l.plan.Normalized {
+			d.Score = plan.Normalize(d.Score, bestScore)
+		}
+		for i := range columns {
+			switch column := &columns[i]; {
+			case !column.Stored():
+				d.Values[i] = column.OfHit(&d.Hit)
+			case column.Origin == plan.Indexed && d.state != changed:
+				d.Values[i] = scalarValue(hit.Column(column.Index))
+			}
+		}
+		return pipeline.Add(aggregate.Row{Key: d.Key, Values: d.Values})
+	}
+	partial, err = l.untilPartial(ctx, func(ctx context.Context) error {
+		var failure error
+		err := l.reader.View().Each(ctx, r, func(hit *index.Hit) bool {
+			failure = cmp.Or(add(hit), ctx.Err())
+			return failure == nil
+		})
+		return cmp.Or(failure, err)
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	defer l.record("Pipeline", start, rows)
+	return [][]byte{pipeline.Encode()}, partial, nil
+}
+
+func scalarValue(s index.Scalar) expr.Value {
+	switch s.Kind {
+	case index.Number:
+		return expr.Num(s.Number)
+	case index.String:
+		return expr.Str(s.Text)
+	}
+	return expr.Value{}
+}
+
+// asIndexed converts the stored value of a field to the one in the index.
+func asIndexed(field *schema.Field, v expr.Value) expr.Value {
+	if v.Kind == expr.Null {
+		return expr.Value{}
+	}
+	if v.Kind == expr.String && plan.Folded(field) {
+		return expr.Str(text.Fold(v.Str))
+	}
+	return v
+}

@@ -1,0 +1,143 @@
+package shard
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+	"unsafe"
+
+	"clusternode/internal/search/expr"
+	"clusternode/internal/search/plan"
+	"clusternode/internal/search/schema"
+	"clusternode/internal/search/source"
+)
+
+// ErrTooLarge means that a result exceeds the plan's MaxBytes.
+var ErrTooLarge = errors.New("the result needs too much memory (search-max-query-memory). Ask for fewer documents or fields")
+
+const (
+	documentSize = int(unsafe.Sizeof(Document{}))
+	valueSize    = int(unsafe.Sizeof(expr.Value{}))
+)
+
+// A budget is the memory that a result may still take.
+type budget int64
+
+func (b *budget) spend(bytes int) error {
+	if *b -= budget(bytes); *b < 0 {
+		return ErrTooLarge
+	}
+	return nil
+}
+
+func (l *Local) load(ctx context.Context, selection int, documents []*Document) error {
+	defer l.record("Loader", time.Now(), len(documents))
+	width := len(l.plan.Columns)
+	if err := l.budget.spend(len(documents) * width * valueSize); err != nil {
+		return err
+	}
+	values := make([]expr.Value, len(documents)*width)
+	for i, d := range documents {
+		d.Values = values[i*width:][:width:width]
+		if err := l.loadDocument(ctx, selection, d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// loadDocument sets the state of a document, and its stored values unless it is gone.
+func (l *Local) loadDocument(ctx context.Context, selection int, d *Document) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	d.state = gone
+	record, err := l.reader.Load(ctx, d.Key, d.Slot)
+	if record == nil {
+		return err
+	}
+	if d.state, err = l.verify(ctx, selection, &d.Hit, record); d.state == gone {
+		return err
+	}
+	for i, column := range l.plan.Columns {
+		if !column.Stored() {
+			continue
+		}
+		if d.Values[i], err = l.storedValue(ctx, record, i); err != nil {
+			return err
+		}
+		if err := l.budget.spend(len(column.Name) + len(d.Values[i].Str)); err != nil {
+			return err
+		}
+	}
+	return record.Err()
+}
+
+func (l *Local) storedValue(ctx context.Context, record *source.Record, i int) (expr.Value, error) {
+	switch column := &l.plan.Columns[i]; column.Origin {
+	case plan.Text:
+		if value, ok := record.Get(l.selectors[i], l.plan.Dialect); ok {
+			return l.formatted(ctx, column.Name, value)
+		}
+	case plan.Value:
+		return record.Value(l.selectors[i], l.plan.Dialect), nil
+	case plan.Indexed:
+		return asIndexed(&l.plan.Def.Fields[column.Index], record.Value(l.selectors[i], firstValue)), nil
+	case plan.AllFields:
+		return l.allFields(ctx, record)
+	case plan.Explanation:
+		return l.explainScore(ctx, record)
+	case plan.Payload:
+		if payload, ok := record.Payload(); ok {
+			return expr.Str(string(payload)), nil
+		}
+	}
+	return expr.Value{}, nil
+}
+
+func (l *Local) formatted(ctx context.Context, name string, value []byte) (expr.Value, error) {
+	if style := l.plan.Styles[name]; style != nil {
+		text, err := style.Format(ctx, value, int64(l.budget))
+		return expr.Str(text), err
+	}
+	return expr.Str(string(value)), nil
+}
+
+// allFields returns the names and values of a key, which share one allocation.
+func (l *Local) allFields(ctx context.Context, record *source.Record) (expr.Value, error) {
+	var text strings.Builder
+	var list []expr.Value
+	if l.plan.Def.On == schema.Hash { // JSON has one field, which is costly to produce
+		count, size := 0, 0
+		record.All(l.plan.Dialect, func(name, value []byte) {
+			count += 2
+			size += len(name) + len(value)
+		})
+		if budget(size+count*valueSize) > l.budget {
+			return expr.Value{}, ErrTooLarge
+		}
+		text.Grow(size)
+		list = slices.Grow(list, count)
+	}
+	record.All(l.plan.Dialect, func(name, value []byte) {
+		at := text.Len()
+		text.Write(name)
+		text.Write(value)
+		pair := text.String()[at:]
+		list = append(list, expr.Str(pair[:len(name)]), expr.Str(pair[len(name):]))
+	})
+	for i := 0; i < len(list); i += 2 {
+		if name := list[i].Str; l.plan.Styles[name] != nil {
+			var err error
+			if list[i+1], err = l.formatted(ctx, name, []byte(list[i+1].Str)); err != nil {
+				return expr.Value{}, err
+			}
+		}
+		if err := l.budget.spend(2*valueSize + len(list[i].Str) + len(list[i+1].Str)); err != nil {
+			return expr.Value{}, err
+		}
+	}
+	return expr.List(list), nil
+}
