@@ -5,6 +5,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/fanout"
 	"clusternode/internal/redislog"
+	"clusternode/internal/search/execute"
 	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/manage"
 	"clusternode/internal/search/settings"
@@ -31,6 +32,7 @@ type Options struct {
 type Service struct {
 	Settings    *settings.Settings
 	Indexer     *indexer.Indexer
+	Executor    *execute.Executor
 	Definitions *manage.Manager
 
 	options  Options
@@ -45,6 +47,7 @@ func New(o Options) *Service {
 		Graphs: &indexer.GraphFiles{FS: o.FS, Config: o.Config, Log: o.Log},
 	})
 	s.wireCatalog()
+	s.wireExecute()
 	return s
 }
 
@@ -64,6 +67,7 @@ func (s *Service) Fits(db int, bytes int64) bool {
 
 // Close releases all indexes. No command may be running.
 func (s *Service) Close() {
+	s.Executor.Close()
 	if s.options.Config.Bool("appendonly") { // otherwise the final save has asked for it
 		s.Indexer.SaveGraphs()
 	}

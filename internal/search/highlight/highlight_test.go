@@ -1,0 +1,51 @@
+package highlight
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func style(fragments, words int) *Style {
+	return &Style{Matches: func(w string) bool { return w == "x" || w == "é" }, Open: "<", Close: ">", Fragments: fragments, Words: words, Separator: "|"}
+}
+
+func TestFormat(t *testing.T) {
+	for _, c := range []struct {
+		fragments, words int
+		value, want      string
+	}{
+		{0, 0, " X, xx É!", " <X>, xx <É>!"},
+		{3, 3, "a b x c d e x f g", "b <x> c|e <x> f|"},
+		{1, 4, "x a b c d x é e f", "d <x> <é> e|"},
+		{3, 3, "a x b", "a <x> |"},
+		{3, 0, "a x x", "<x>|<x>|"},
+		{2, 1, "a b c", "a b"},
+		{1 << 40, 1 << 40, "a b c", "a b c"},
+		{3, 3, "", ""},
+	} {
+		got, err := style(c.fragments, c.words).Format(t.Context(), []byte(c.value), 1000)
+		require.NoError(t, err)
+		require.Equal(t, c.want, got)
+	}
+}
+
+func TestLongTagsMeetTheLimit(t *testing.T) {
+	s := style(0, 0)
+	s.Open = strings.Repeat("<", 400)
+	_, err := s.Format(t.Context(), []byte("x x x"), 1000)
+	require.ErrorIs(t, err, ErrTooLarge)
+}
+
+func FuzzFormat(f *testing.F) {
+	f.Add("a x\\ b x é c", uint8(2), uint8(3))
+	f.Fuzz(func(t *testing.T, value string, fragments, words uint8) {
+		s := style(int(fragments), int(words))
+		s.Open, s.Close, s.Separator = "", "", ""
+		got, err := s.Format(t.Context(), []byte(value), 1<<30)
+		if err != nil || len(got) > len(value) || fragments == 0 && got != value {
+			t.Fatalf("got %q, %v", got, err)
+		}
+	})
+}

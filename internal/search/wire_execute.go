@@ -1,0 +1,24 @@
+package search
+
+import (
+	"maps"
+
+	"clusternode/command"
+	"clusternode/internal/search/execute"
+	"clusternode/internal/search/manage"
+)
+
+func init() { command.RegisterFamily(manage.Queries) }
+
+func (s *Service) wireExecute() {
+	s.Executor = execute.New(execute.Options{
+		Catalog:  s.Definitions,
+		Indexer:  s.Indexer,
+		Fanout:   s.options.Fanout,
+		Settings: s.Settings,
+		Fits:     s.Fits,
+		Stopping: s.options.Stopping,
+	})
+	s.Definitions.TrackCursors(s.Executor)
+	maps.Copy(s.handlers, s.Executor.Handlers())
+}
