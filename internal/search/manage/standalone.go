@@ -62,10 +62,11 @@ func (m *Manager) FollowStream(table *command.Table) {
 // Flushed drops the indexes of the databases that the running FLUSHDB or FLUSHALL has emptied. In a
 // cluster they stay, because a flush empties only one shard.
 func (m *Manager) Flushed(x *command.Ctx) {
-	if m.shared != nil || m.Indexes() == nil {
+	all := x.Spec.FullName() == "flushall"
+	isFlush := all || x.Spec.FullName() == "flushdb" // DEBUG RELOAD reports a flush too
+	if !isFlush || m.shared != nil || m.Indexes() == nil {
 		return
 	}
-	all := x.Spec.FullName() == "flushall"
 	m.install(m.Indexes().Without(func(db int) bool { return all || db == x.C.DB }))
 	x.Stats.Dirty++
 }
