@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 	"sync"
 
 	"clusternode/internal/encoding/hnsw"
@@ -90,6 +91,10 @@ type selection struct {
 	radius  float64 // shrinks once there are k matches
 	matches []Match
 	trimmed int // the length of matches after the last trim
+
+	// checkEach is set once many nodes have turned out not to be in the view. Until then a search
+	// without a filter checks only its results, which saves a cache miss for each other candidate.
+	checkEach bool
 }
 
 // run searches the graph with more and more candidates, until it has more than needed says it must
@@ -173,7 +178,9 @@ func (s *selection) explore(ctx context.Context, ef int, needed func([]hnsw.Matc
 	defer w.release()
 	w.layout, w.target = &s.store.layout, s.target
 	search := &w.search
-	search.Accept = s.allowsAnyTwin
+	if s.Allow != nil || s.checkEach {
+		search.Accept = s.allowsAnyTwin
+	}
 	search.Begin(ef)
 	search.StartAt(w.descend(entry, 0))
 	for done := false; !done; done = search.Expand(0) {
@@ -187,7 +194,11 @@ func (s *selection) explore(ctx context.Context, ef int, needed func([]hnsw.Matc
 	if !search.Full() {
 		return nil, failed
 	}
-	found := search.Finish()
+	found := slices.DeleteFunc(search.Finish(), func(m hnsw.Match) bool { return !s.allowsAnyTwin(m.Node()) })
+	if len(found) < ef*3/4 && search.Accept == nil {
+		s.checkEach = true
+		return s.explore(ctx, ef, needed)
+	}
 	n := needed(found)
 	if n >= len(found) {
 		return nil, tooNarrow

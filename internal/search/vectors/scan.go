@@ -76,7 +76,7 @@ func (s *selection) measure(batch []Ref) {
 			n++
 		}
 	}
-	s.matches = slices.Grow(s.matches, n)
+	s.matches = slices.Grow(s.matches, min(n, s.k))
 	var distances [batchSize]float64
 	s.store.distances(s.target, vectors[:n], distances[:])
 	for i, d := range distances[:n] {
