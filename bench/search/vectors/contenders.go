@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"strconv"
 
+	"clusternode/arena"
 	"clusternode/internal/search/memory"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/vectors"
@@ -36,13 +37,15 @@ func cpuSeconds(f func()) float64 {
 type ours struct {
 	*vectors.Store
 	*dataset
-	memory memory.Heap
+	pool   *arena.Pool
+	memory *memory.Arena
 }
 
 func newOurs(d *dataset, algorithm schema.Algorithm) *ours {
-	o := &ours{dataset: d}
+	pool := arena.NewPool(arena.PoolOptions{})
+	o := &ours{dataset: d, pool: pool, memory: memory.NewArena(pool)}
 	options := schema.VectorOptions{Algorithm: algorithm, Metric: schema.Cosine, Dim: d.dim, M: m, EFConstruction: efConstruction, EFRuntime: 10}
-	o.Store = vectors.New(options, &o.memory)
+	o.Store = vectors.New(options, o.memory)
 	return o
 }
 

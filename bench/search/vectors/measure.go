@@ -14,7 +14,7 @@ import (
 const (
 	rounds = 9
 	// sample is the number of queries where each needs a scan of our own as its reference.
-	sample = 300
+	sample = 200
 )
 
 func (r result) recall(exact result) float64 {
@@ -53,9 +53,10 @@ func compareQueries(contenders []contender, efs []int, queries int) {
 }
 
 func compareFlat(d *dataset, peers *python) (exact result) {
-	const queries = 40
+	const queries = 25
 	fmt.Println("FLAT [clusternode faiss]")
 	flat := newOurs(d, schema.Flat)
+	defer flat.pool.Close()
 	contenders := []contender{flat, peer{peers, "flat"}}
 	for _, c := range contenders {
 		c.add(0, len(d.blobs))
@@ -143,6 +144,7 @@ func measureRestart(old *ours, buildSeconds float64) {
 			o.settle()
 		})
 		fmt.Printf("  restart with %d%% deleted: %.2f s, ratio %.3f, %s\n", percent, seconds, seconds/buildSeconds, o.quality(nil))
+		o.pool.Close()
 	}
 }
 

@@ -68,8 +68,8 @@ func (s *Store) Add(blob []byte) (Ref, error) {
 // makeRoom keeps the store from growing under updates that leave no time for Maintain.
 func (s *Store) makeRoom() {
 	s.expire(4)
-	if s.graph != nil && s.graph.garbage() > s.live/4 {
-		s.graph.sweepSome(s.live)
+	if s.graph != nil && s.graph.overrun(s.live) {
+		s.graph.startOver()
 	}
 	s.reclaimer.collect()
 }

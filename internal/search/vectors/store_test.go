@@ -17,7 +17,7 @@ import (
 
 func TestReplacementsKeepSizeAndRecall(t *testing.T) {
 	count := testrun.Count(600, 5000)
-	for _, maintained := range []bool{true, false} {
+	for _, maintainEvery := range []int{1, 30, count} {
 		f := newFixture(t, smallGraph)
 		f.fill(count)
 		f.settle()
@@ -27,7 +27,7 @@ func TestReplacementsKeepSizeAndRecall(t *testing.T) {
 			for _, i := range f.random.Perm(count) {
 				f.Remove(f.refs[i])
 				f.refs[i] = must(f.Add(f.randomBlob()))
-				if maintained {
+				if i%maintainEvery == 0 {
 					f.Maintain()
 				}
 			}

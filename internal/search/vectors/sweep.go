@@ -24,6 +24,10 @@ func (s *sweep) running() bool { return len(s.doomed) > 0 }
 
 func (g *graph) garbage() int { return len(g.sweep.dead) + len(g.sweep.doomed) }
 
+// overrun reports whether updates are far ahead of maintenance. Catching up would then cost almost as
+// much as starting over, which frees the dead vectors at once.
+func (g *graph) overrun(live int) bool { return g.garbage() > live*3/10 && g.backlog > live/5 }
+
 // remove takes a vector that no view contains.
 func (g *graph) remove(ref Ref) {
 	n := g.node(ref)
@@ -51,7 +55,7 @@ func (g *graph) sweepSome(live int) (more bool) {
 	s := &g.sweep
 	return g.work(func() bool {
 		switch {
-		case s.deadNodes > 3*(g.nodes-s.deadNodes):
+		case s.deadNodes > 3*(g.nodes-s.deadNodes): // linking the few others costs less than repairs
 			g.startOver()
 		case s.running():
 			g.continueSweep()
@@ -64,7 +68,7 @@ func (g *graph) sweepSome(live int) (more bool) {
 	})
 }
 
-// startOver discards all links and queues the live vectors. If few are left, that costs less than repairs.
+// startOver discards all links and queues the live vectors.
 func (g *graph) startOver() {
 	g.entry.Store(noRef) // new queries scan
 	g.discard(g.sweep.dead...)

@@ -2,13 +2,11 @@ package vectors
 
 import (
 	"slices"
+	"unsafe"
 
 	"clusternode/internal/encoding/hnsw"
 	"clusternode/internal/encoding/vecmath"
 )
-
-// prefetched is how many bytes of each vector in a batch are requested before the first is read.
-const prefetched = 128
 
 // walker searches the graph for one target. It implements hnsw.Graph.
 type walker struct {
@@ -42,10 +40,9 @@ func (w *walker) Prefetch(ref Ref) { vecmath.Prefetch(w.rows.record(ref), 3*64) 
 func (w *walker) Measure(refs []Ref, matches []hnsw.Match) {
 	batch := w.batch[:0]
 	for _, ref := range refs {
-		v := w.rows.vector(ref)
-		vecmath.Prefetch(v, min(w.size, prefetched))
-		batch = append(batch, v)
+		batch = append(batch, w.rows.vector(ref))
 	}
+	touch(batch, w.size)
 	w.results = slices.Grow(w.results[:0], len(refs))[:len(refs)]
 	w.distances(w.target, batch, w.results)
 	for i, d := range w.results {
@@ -53,6 +50,18 @@ func (w *walker) Measure(refs []Ref, matches []hnsw.Match) {
 	}
 	w.batch = batch
 	w.measured += len(refs)
+}
+
+// touch reads both ends of each vector. In a loop this short, all the TLB misses overlap, which
+// makes a search faster than prefetch instructions do. The result only keeps the compiler from
+// removing the loads.
+//
+//go:noinline
+func touch(batch []vector, size int) (sum byte) {
+	for _, v := range batch {
+		sum += *(*byte)(v) + *(*byte)(unsafe.Add(v, size-1))
+	}
+	return sum
 }
 
 // descend returns the node at which the search of a layer starts.
