@@ -37,9 +37,17 @@ var operators = []operator{
 	{"+", sum, arithmetic(func(x, y float64) float64 { return x + y })},
 	{"-", sum, arithmetic(func(x, y float64) float64 { return x - y })},
 	{"*", product, arithmetic(func(x, y float64) float64 { return x * y })},
-	{"/", product, arithmetic(func(x, y float64) float64 { return x / y })},
+	{"/", product, arithmetic(divide)},
 	{"%", product, arithmetic(math.Mod)},
 	{"^", power, arithmetic(math.Pow)},
+}
+
+// divide gives NaN for any division by zero, as Redis does.
+func divide(x, y float64) float64 {
+	if y == 0 {
+		return math.NaN()
+	}
+	return x / y
 }
 
 func operatorAt(text string) *operator {

@@ -46,6 +46,9 @@ func substring(s string, args []Value) (Value, error) {
 	if offset < 0 {
 		offset += float64(len(s))
 	}
+	if offset < 0 {
+		return Str(""), nil
+	}
 	s = s[clamp(offset, len(s)):]
 	if count == -1 {
 		return Str(s), nil
