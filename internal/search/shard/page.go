@@ -119,7 +119,7 @@ func (c *candidates) page() (page Page, following []*Document) {
 	last := min(first+c.selection.Count, end)
 	page.Documents = ordered[first:last]
 	if last < end {
-		following = ordered[last:]
+		following = append(ordered[last:], following...)
 	}
 	return page, following
 }
