@@ -34,7 +34,7 @@ func startSharing(t *testing.T, directives ...string) (nodes []*node) {
 	await(t, "the replica", func() bool { return nodes[2].info("replication", "master_link_status") == "up" })
 	for _, n := range nodes {
 		await(t, "the voters", func() bool {
-			return strings.Contains(n.line("CLUSTER INFO").Str, "cluster_voters_state:on") && !n.try("CLUSTER", "SHARED", "DUMP").IsError()
+			return n.info("cluster", "cluster_voters_state") == "on" && !n.try("CLUSTER", "SHARED", "DUMP").IsError()
 		})
 	}
 	return nodes
@@ -130,6 +130,6 @@ func TestTenantsHaveTheirOwnIndexes(t *testing.T) {
 	b.line("FT.DROPINDEX books DD")
 	require.Equal(t, "0", b.line("DBSIZE").Str)
 	a.requireDocuments("shelf", 10)
-	admin.line("CLUSTER TENANT REMOVE a")
+	admin.line("CLUSTER TENANT REMOVE a DELETE-KEYS")
 	awaitDefinitions("", nodes...)
 }
