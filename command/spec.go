@@ -57,6 +57,8 @@ type Spec struct {
 	// InnerSubs means that Subs only select the handler and the lock. Clients, permissions and
 	// statistics see a single command. An unknown subcommand goes to the command's own handler.
 	InnerSubs bool
+	// OnlyCats means that Flags imply no ACL category, as for some commands of Redis' modules.
+	OnlyCats bool
 
 	alias  string // a second name of a subcommand, which COMMAND does not list
 	parent *Spec
@@ -202,6 +204,9 @@ func (c Categories) Names() []string {
 // AllCategories returns Cats and the categories that the flags imply.
 func (s *Spec) AllCategories() Categories {
 	c := s.Cats
+	if s.OnlyCats {
+		return c
+	}
 	if s.Is(Write) {
 		c |= CatWrite
 	}

@@ -40,7 +40,8 @@ func databaseUseOf(spec *command.Spec) databaseUse {
 		return usesSelected
 	}
 	hasKeys := (len(spec.Keys) > 0 || spec.FindKeys != nil) && !spec.Is(command.PubSub)
-	if hasKeys || spec.AllCategories()&(command.CatKeyspace|command.CatRead|command.CatWrite) != 0 {
+	usesIndex := spec.OnlyCats && spec.Is(command.ReadOnly|command.Write)
+	if hasKeys || usesIndex || spec.AllCategories()&(command.CatKeyspace|command.CatRead|command.CatWrite) != 0 {
 		return usesSelected
 	}
 	return usesNone

@@ -14,7 +14,7 @@ const moduleVersion = 80400
 var Family = &command.Family{
 	Group: "search", Category: "search", Module: "search", ModuleVersion: moduleVersion, Docs: docs,
 	Specs: []*command.Spec{
-		adding("ft.create", -5),
+		only(0, adding("ft.create", -5)),
 		adding("ft.alter", -6),
 		adding("ft.aliasadd", 3),
 		adding("ft.aliasupdate", 3),
@@ -23,8 +23,8 @@ var Family = &command.Family{
 		dropping("ft.dropindex"),
 		dropping("ft.drop"),
 
-		querying("ft.info", 2),
-		querying("ft._list", 1),
+		only(0, querying("ft.info", 2)),
+		only(command.CatAdmin|command.CatSlow, querying("ft._list", 1)),
 		querying("ft.aliaslist", 2),
 		querying("ft.syndump", 2),
 		{Name: "ft._dump", Arity: 1, Flags: command.Admin | command.NoScript, Blocks: true},
@@ -35,7 +35,7 @@ var Family = &command.Family{
 		}},
 
 		// A Redis primary sends these to its replicas.
-		adding("ft._createifnx", -5),
+		only(0, adding("ft._createifnx", -5)),
 		adding("ft._alterifnx", -6),
 		adding("ft._aliasaddifnx", 3),
 		{Name: "ft._aliasdelifx", Arity: 2, Flags: command.Write, Lock: command.LockGate},
@@ -77,6 +77,13 @@ func dropping(name string) *command.Spec {
 
 func querying(name string, arity int) *command.Spec {
 	return &command.Spec{Name: name, Arity: arity, Flags: command.ReadOnly, Blocks: true, QueriesDB: true}
+}
+
+// only gives a command these ACL categories beside @search, as in Redis, and not those that its flags imply.
+func only(cats command.Categories, spec *command.Spec) *command.Spec {
+	spec.Cats = cats
+	spec.OnlyCats = true
+	return spec
 }
 
 func refuseSpelling(x *command.Ctx) {

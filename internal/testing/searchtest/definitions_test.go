@@ -132,6 +132,11 @@ func TestIndexesNeedPermissionForTheirPrefixes(t *testing.T) {
 	}
 	require.Contains(t, n.line("ACL LOG 1").String(), "boo*")
 	n.session("SELECT 1; AUTH u any").rejects("FT._LIST", "NOPERM")
+	n.session("SELECT 1; AUTH u any").rejects("FT.CREATE own PREFIX 1 own: SCHEMA a TAG", "NOPERM")
+	application := n.session("ACL SETUSER app on nopass ~* +@read +@write; AUTH app any; FT.SEARCH books *")
+	for _, command := range []string{"FT.INFO books", "FT.CREATE x SCHEMA a TAG", "FT._LIST"} {
+		application.rejects(command, "NOPERM")
+	}
 	u.line("FT.DROPINDEX own DD")
 	n.requireDocuments("books", 1)
 }
