@@ -32,7 +32,7 @@ func (p *parser) resolve(f fieldName, want schema.FieldType) int {
 	case i < 0:
 		p.unknownField(f)
 	default:
-		p.failAt(f.pos, "Expected a "+want.String()+" field", "its type is "+p.def.Fields[i].Type.String())
+		p.failAt(f.pos, "Syntax error: Expected a "+want.String()+" field", "its type is "+p.def.Fields[i].Type.String())
 	}
 	return -1
 }

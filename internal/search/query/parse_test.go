@@ -87,7 +87,7 @@ func TestErrors(t *testing.T) {
 		`x "y`:                   "offset 2",
 		`x |`:                    "offset 3",
 		`x @nope:y`:              "Unknown field at offset 2",
-		`@t:{x}`:                 "Expected a TAG field at offset 0",
+		`@t:{x}`:                 "Syntax error: Expected a TAG field at offset 0",
 		`@tag:{}`:                "offset 6",
 		`@tag:{""}`:              "INDEXEMPTY",
 		`ismissing(@t)`:          "INDEXMISSING",
