@@ -3,6 +3,7 @@ package search
 import (
 	"clusternode/internal/fanout"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/search/execute"
 	"clusternode/internal/search/indexer"
 	"clusternode/metrics"
 )
@@ -10,12 +11,13 @@ import (
 // Info is one reading of the metrics of search.
 type Info struct {
 	indexes indexer.Totals
+	queries execute.Stats
 	fanout  fanout.Stats
 }
 
 // Info takes no lock of the keyspace.
 func (s *Service) Info() *Info {
-	return &Info{indexes: s.Indexer.Totals(), fanout: s.options.Fanout.Stats()}
+	return &Info{indexes: s.Indexer.Totals(), queries: s.Executor.Stats(), fanout: s.options.Fanout.Stats()}
 }
 
 // Health returns what the health checks judge.
@@ -42,6 +44,12 @@ func Metrics() []metrics.Item[*Info] {
 		counter("write_delays", "write_delays", func(i *Info) int64 { return i.indexes.WriteDelays }),
 		counter("graphs_saved", "graphs_saved", func(i *Info) int64 { return i.indexes.GraphsSaved }),
 		counter("graphs_loaded", "graphs_loaded", func(i *Info) int64 { return i.indexes.GraphsLoaded }),
+		counter("total_query_commands", "query_commands", func(i *Info) int64 { return i.queries.Queries }),
+		counter("total_query_execution_time_ms", "query_duration_seconds", func(i *Info) int64 { return i.queries.Time.Milliseconds() }).Times(0.001),
+		counter("query_errors", "query_errors", func(i *Info) int64 { return i.queries.Errors }),
+		counter("query_timeouts", "query_timeouts", func(i *Info) int64 { return i.queries.Timeouts }),
+		gauge("cursors", "cursors", func(i *Info) int64 { return i.queries.Cursors }),
+		gauge("used_memory_cursors", "used_memory_cursors_bytes", func(i *Info) int64 { return i.queries.CursorBytes }).In(metrics.Bytes),
 		counter("fanout_repeats", "fanout_repeats", func(i *Info) int64 { return i.fanout.Repeats }),
 		counter("fanout_failures", "fanout_failures", func(i *Info) int64 { return i.fanout.Failures }),
 		counter("fanout_peer_errors", "fanout_peer_errors", func(i *Info) int64 { return i.fanout.PeerErrors }),
