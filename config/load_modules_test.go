@@ -25,3 +25,12 @@ func TestBuiltInModules(t *testing.T) {
 		require.Error(t, err, line)
 	}
 }
+
+func TestSearchModuleIsBuiltIn(t *testing.T) {
+	c := New()
+	warnings, err := c.Load([]string{"-"}, strings.NewReader("loadmodule /m/redisearch.so NOGC TIMEOUT 7 ON_TIMEOUT RETURN\nsearch-workers 4\n"))
+	require.NoError(t, err)
+	require.Len(t, warnings, 3)
+	require.Contains(t, warnings[0], "search is built in")
+	require.ElementsMatch(t, []Pair{{"search-timeout", "7"}, {"search-on-timeout", "return"}}, c.Get("search-*timeout"))
+}

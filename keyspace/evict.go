@@ -219,9 +219,7 @@ func (v *Evictor) remove(d *database, p *Part, t view, hash uint64, e Entry, at 
 	if e.hasTrees() {
 		e = p.own(e, at) // before it is made another one
 		v.dead = v.ks.house.pendingTrees(d, e.detach(p.space))
-		p.countTrees(true, false)
-		p.countCoded(e, -1)
-		e.forget()
+		p.forgetTrees(e)
 	}
 	p.removeAt(t, hash, e, at)
 	p.shrink(hash)

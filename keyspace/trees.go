@@ -114,19 +114,19 @@ func (p *Part) Move(hash uint64, key []byte, to *Part, toHash uint64, toKey []by
 	}
 	e, at := p.view(hash).find(p.arena, hash, key) // Put may have moved the table
 	if e.hasTrees() {
-		p.reportRemoval(e) // while it still has its type
 		e = p.own(e, at)
-		p.countTrees(true, false)
-		p.countCoded(e, -1)
-		e.forget()
+		p.forgetTrees(e)
 	}
 	p.removeAt(p.view(hash), hash, e, at)
 	p.shrink(hash)
 	return nil
 }
 
-// forget makes an entry one without trees, which belong to somebody else now.
-func (e Entry) forget() {
+// forgetTrees turns an entry that is about to be removed into a string. Its trees belong to somebody else now.
+func (p *Part) forgetTrees(e Entry) {
+	p.reportRemoval(e) // while it still has its type
+	p.countTrees(true, false)
+	p.countCoded(e, -1)
 	e.setHeader(e.header()&^(7|7<<encShift) | uint64(TypeString) | EncRaw.Bits()<<encShift)
 }
 

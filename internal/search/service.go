@@ -43,7 +43,7 @@ type Service struct {
 func New(o Options) *Service {
 	s := &Service{Settings: settings.New(o.Config), options: o, handlers: map[string]command.Handler{}}
 	s.Indexer = indexer.New(indexer.Options{
-		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded,
+		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded, Overfull: s.overfull,
 		Graphs: &indexer.GraphFiles{FS: o.FS, Config: o.Config, Log: o.Log},
 	})
 	s.wireCatalog()
@@ -63,6 +63,19 @@ func (s *Service) Fits(db int, bytes int64) bool {
 		return false
 	}
 	return within(env.Settings.MaxMemory.Load())
+}
+
+// overfull reports whether memory exceeds a limit by half. The margin lets a full node rebuild its indexes.
+func (s *Service) overfull(db int) bool {
+	env, ks := s.options.Env, s.options.KS
+	if t := env.Tenants.OfDB(db); t != nil {
+		def := t.Definition()
+		if limit := env.TenantLimit(def); limit > 0 && ks.TenantMemory(def.Number)-limit > limit/2 {
+			return true
+		}
+	}
+	limit := env.Settings.MaxMemory.Load()
+	return limit > 0 && !env.Node.Replica() && ks.UsedMemory()-ks.PendingFree()-limit > limit/2
 }
 
 // Close releases all indexes. No command may be running.

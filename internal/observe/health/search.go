@@ -18,7 +18,8 @@ const (
 
 func (s *Search) judge(l *findings) {
 	if s.LongestBuild > maxBuildTime {
-		l.add(SearchBuilding, "", "has been building a search index for %v. Its queries wait, and fail at their timeout. FT.INFO shows the progress.",
+		l.add(SearchBuilding, "", "has been building a search index for %v. Its queries wait, and fail at their timeout. FT.INFO shows the progress. "+
+			"A build pauses while memory is far above its limit.",
 			s.LongestBuild.Round(time.Second))
 	}
 	if s.LongestQueue > maxQueuedKeys {

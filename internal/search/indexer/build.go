@@ -17,7 +17,8 @@ const (
 // build is the progress of the work that queries must wait for.
 type build struct {
 	running       bool
-	visited, keys int // of the database
+	scanning      bool // it is filling a new index
+	visited, keys int  // of the database
 	began         time.Time
 	took          time.Duration // of the last complete build
 }
@@ -27,6 +28,7 @@ type scan struct {
 	slots       []slots.Slot // those that are left
 	cursor      uint64       // in the first of them
 	lastQueued  uint64       // the build ends when this change is published
+	paused      bool         // for lack of memory
 	loadsGraphs bool         // the index is new, and has had no maintenance
 }
 
@@ -76,7 +78,9 @@ func (w *writer) takeTasks() bool {
 func (w *writer) continueScan() {
 	l, s := w.live, &w.scan
 	l.mu.Lock()
-	due := l.queue.passed(s.lastQueued)
+	l.build.scanning = s.loadsGraphs && len(s.slots) > 0
+	s.paused = l.pausedLocked()
+	due := !s.paused && l.queue.passed(s.lastQueued)
 	l.mu.Unlock()
 	if !due {
 		return
@@ -109,6 +113,13 @@ func (w *writer) continueScan() {
 	}
 }
 
+// pausedLocked reports whether a build lacks memory. Limits stop only writes, so without the pause,
+// new indexes of existing keys could take all memory of the machine.
+func (l *liveIndex) pausedLocked() bool {
+	overfull := l.owner.options.Overfull
+	return l.build.scanning && overfull != nil && overfull(l.db)
+}
+
 // finishBuild opens the index to queries.
 func (w *writer) finishBuild(documents int64) {
 	l, isNew := w.live, w.scan.loadsGraphs
@@ -123,7 +134,7 @@ func (w *writer) finishBuild(documents int64) {
 	if isNew {
 		l.build.took = time.Since(l.build.began)
 	}
-	l.build.running = false
+	l.build.running, l.build.scanning = false, false
 	l.announceLocked()
 }
 

@@ -18,6 +18,9 @@ type Options struct {
 	Settings *settings.Settings
 	// Loaded is closed when the node has loaded its data. No index is built before. It may be nil.
 	Loaded <-chan struct{}
+	// Overfull reports whether a database is so far above a memory limit that builds must pause. It must
+	// not wait, and may be nil.
+	Overfull func(db int) bool
 	// Graphs stores the graphs of vector fields. If it is nil, they are not saved.
 	Graphs *GraphFiles
 }

@@ -20,6 +20,8 @@ var ErrNoIndex = errors.New("no such index")
 // errRedefined means that an index was dropped or redefined while a query opened it.
 var errRedefined = errors.New("the index has changed")
 
+var errBuildPaused = errors.New("the index cannot be built, because memory is far above maxmemory. Raise the limit, delete keys or drop an index")
+
 // WaitError says what a query was waiting for when its context ended. It wraps the context's error.
 type WaitError struct {
 	reason string
@@ -139,6 +141,9 @@ func (r *Reader) awaitChanges(ctx context.Context) error {
 	for newest := l.queue.seq; !l.completeLocked() || !l.queue.passed(newest); {
 		if isClosed(l.closed) {
 			return errRedefined
+		}
+		if !l.todo.rebuild && l.pausedLocked() {
+			return errBuildPaused
 		}
 		if err := ctx.Err(); err != nil {
 			return &WaitError{l.delayLocked(), err}

@@ -14,6 +14,8 @@ import (
 const (
 	// linger is how long an idle writer collects changes, unless a query waits for them.
 	linger = 2 * time.Millisecond
+	// pauseLength is how long a build that lacks memory waits before it checks again.
+	pauseLength = 100 * time.Millisecond
 	// patience is how long a writer waits for a slot before it turns to others.
 	patience = 2 * time.Millisecond
 	// turnLength is how long a writer computes before it lets other indexes and commands run.
@@ -49,7 +51,11 @@ func runWriter(l *liveIndex) {
 	defer timer.Stop()
 	for more := false; !isClosed(l.closed); {
 		if !more {
-			timer.Reset(linger)
+			if w.scan.paused {
+				timer.Reset(pauseLength)
+			} else {
+				timer.Reset(linger)
+			}
 			select {
 			case <-timer.C:
 			case <-l.hurry:
@@ -86,7 +92,7 @@ func (w *writer) step() (more bool) {
 	}
 	w.publish()
 	if w.scan.loadsGraphs { // maintenance would link the vectors anew
-		return true
+		return !w.scan.paused || len(w.batch.taken) > 0
 	}
 	more = l.index.Maintain()
 	info := infoOf(l.index)

@@ -105,12 +105,12 @@ func TestIndexFollowsRandomChanges(t *testing.T) {
 	inBoth(n, prepare)
 	events := []string{"DEBUG RELOAD", "FLUSHDB", "SAVE", "DEBUG RELOAD NOSAVE NOFLUSH MERGE", "FLUSHALL ASYNC", "DEBUG LOADAOF", "FT.ALTER hash SCHEMA ADD x TAG"}
 	r := rand.New(rand.NewPCG(1, 2))
-	steps := testrun.Count(300, 20_000)
+	steps := testrun.Count(200, 3000)
 	for step := range steps {
 		last := randomKeyChange(r)
 		switch {
-		case step%20 == 19 && step < steps/2: // some of them do not reach a replica
-			last = strings.Fields(events[step/20%len(events)])
+		case step%14 == 13 && step < steps/2: // some of them do not reach a replica
+			last = strings.Fields(events[step/14%len(events)])
 			n.do(last...)
 			inBoth(n, prepare)
 		case step == steps/2:

@@ -43,6 +43,18 @@ func TestEvictionCountsIndexes(t *testing.T) {
 	await(t, "the memory to be freed", func() bool { return infoNumber(n, "memory", "used_memory") < 2*keys*dim })
 }
 
+func TestBuildPausesWithoutMemory(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.line("FT.CREATE hash SCHEMA n NUMERIC")
+	n.line("HSET k n 1")
+	n.line("CONFIG SET maxmemory 1")
+	n.line("DEBUG RELOAD")
+	require.Contains(t, n.try("FT.SEARCH", "hash", "*").Str, "far above maxmemory")
+	n.line("CONFIG SET maxmemory 0")
+	require.Equal(t, "1", n.line("FT.SEARCH hash *").Elems[0].Str)
+}
+
 func TestGraphFiles(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, "appendonly yes", "appendfsync no")
