@@ -23,6 +23,7 @@ func (s *Spec) preparePinned() {
 		locked := *s
 		locked.Blocks, locked.Tries, locked.wholeDB = false, false, true
 		locked.Cost = func(*Ctx) int64 { return int64(time.Second) }
+		locked.Handler = func(c *Ctx) { s.Handler(c) } // NewTable sets it later
 		s.pinned = &locked
 	}
 	switch s.full {
