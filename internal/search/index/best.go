@@ -2,8 +2,10 @@ package index
 
 import (
 	"math"
+	"slices"
 
 	"clusternode/internal/search/index/match"
+	"clusternode/internal/search/index/segment"
 )
 
 // candidate is a match that has not yet become a Hit.
@@ -19,12 +21,10 @@ type best struct {
 	sort   Sort
 	limit  int
 	heap   []candidate // the last of them is at the root
-	// minScore is the lowest score that can still be among them.
-	minScore float64
 }
 
 func newBest(corpus *match.Corpus, sort Sort, limit int) best {
-	return best{corpus: corpus, sort: sort, limit: limit, heap: make([]candidate, 0, min(limit, 16)), minScore: math.Inf(-1)}
+	return best{corpus: corpus, sort: sort, limit: limit, heap: make([]candidate, 0, min(limit, 16))}
 }
 
 func (b *best) before(x, y *candidate) bool {
@@ -44,9 +44,6 @@ func (b *best) offer(c *candidate) {
 		b.heap[at] = *c
 	} else if b.before(c, &b.heap[0]) {
 		b.replaceRoot(c)
-	}
-	if len(b.heap) == b.limit && b.sort.By == ByScore {
-		b.minScore = b.heap[0].score
 	}
 }
 
@@ -72,4 +69,74 @@ func (b *best) pop() candidate {
 		b.replaceRoot(&leaf)
 	}
 	return root
+}
+
+// ranking is a match.Collector in front of best. Ties are common and comparing keys misses the cache, so it
+// holds candidates back until most of them have been outscored.
+type ranking struct {
+	best    *best
+	part    int       // of the documents that Collect gets
+	scores  []float64 // a heap of the highest, with the lowest of them at the root
+	pending []scored
+}
+
+type scored struct {
+	segment.Address
+	score float64
+}
+
+func (r *ranking) MinScore() float64 {
+	if len(r.scores) < r.best.limit {
+		return math.Inf(-1)
+	}
+	return r.scores[0]
+}
+
+func (r *ranking) Collect(doc uint32, score float64) {
+	if len(r.scores) < r.best.limit {
+		if r.scores = append(r.scores, score); len(r.scores) == r.best.limit {
+			slices.Sort(r.scores) // a sorted list is a heap
+		}
+	} else if score > r.scores[0] {
+		r.replaceLowest(score)
+	}
+	if len(r.pending) == cap(r.pending) {
+		if r.dropOutscored(); len(r.pending) > cap(r.pending)*3/4 {
+			r.flush()
+		}
+	}
+	r.pending = append(r.pending, scored{segment.Address{Part: r.part, Doc: doc}, score})
+}
+
+func newRanking(b *best) *ranking {
+	return &ranking{best: b, scores: make([]float64, 0, cap(b.heap)), pending: make([]scored, 0, 64)}
+}
+
+func (r *ranking) replaceLowest(score float64) {
+	heap, at := r.scores, 0
+	for child := 1; child < len(heap); child = 2*at + 1 {
+		if child+1 < len(heap) && heap[child+1] < heap[child] {
+			child++
+		}
+		if score <= heap[child] {
+			break
+		}
+		heap[at] = heap[child]
+		at = child
+	}
+	heap[at] = score
+}
+
+func (r *ranking) dropOutscored() {
+	least := r.MinScore()
+	r.pending = slices.DeleteFunc(r.pending, func(s scored) bool { return s.score < least })
+}
+
+// flush passes the pending candidates to best.
+func (r *ranking) flush() {
+	r.dropOutscored()
+	for _, s := range r.pending {
+		r.best.offer(&candidate{Neighbor: match.Neighbor{Address: s.Address}, score: s.score})
+	}
+	r.pending = r.pending[:0]
 }

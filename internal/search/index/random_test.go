@@ -153,6 +153,10 @@ func (g generator) request() *Request {
 		Query: &query.Query{Root: g.node(g.IntN(4))}, Language: pick(g, "english", "english", "german"),
 		Scores: true, Limit: pick(g, 0, 1, 3, 10, 50), MaxExpansions: 1000,
 	}
+	if g.IntN(4) == 0 { // plain words have their own code paths
+		words := []query.Node{&query.Term{Word: g.word()}, &query.Term{Word: g.word()}, &query.Term{Word: g.word()}}[g.IntN(2):]
+		r.Query.Root = pick[query.Node](g, &query.Or{Children: words}, &query.And{Children: words, Slop: g.IntN(3) - 1, InOrder: g.IntN(2) == 0})
+	}
 	if g.IntN(6) == 0 {
 		r.Query.KNN = &query.KNN{Field: vectorField, Vector: g.vector(), K: g.IntN(30)}
 	}

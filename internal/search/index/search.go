@@ -107,10 +107,13 @@ func (s *search) compile(ctx context.Context) (err error) {
 	return nil
 }
 
-// run counts all matches, and visits those that reach s.best.minScore.
+// run counts all matches, and visits them. Those of a ranked search go directly to s.best instead.
 func (s *search) run(ctx context.Context, visit func(candidate) error) error {
 	if s.request.Query.KNN != nil {
 		return s.runNearest(ctx, visit)
+	}
+	if s.best.limit > 0 && s.best.sort.By == ByScore && s.request.ScoreOf == nil {
+		return s.runRanked()
 	}
 	for part := 0; part < len(s.view.corpus.Parts) && s.plan.Err() == nil; part++ {
 		s.plan.Bind(part)
@@ -127,19 +130,23 @@ func (s *search) run(ctx context.Context, visit func(candidate) error) error {
 	return s.plan.Err()
 }
 
-func (s *search) runBatch(ctx context.Context, part int, docs []uint32, visit func(candidate) error) error {
-	mayPrune := s.best.minScore > 0 && s.request.ScoreOf == nil
-	if mayPrune && s.plan.Bound(docs) < s.best.minScore {
-		return nil
+func (s *search) runRanked() error {
+	r := newRanking(&s.best)
+	for ; r.part < len(s.view.corpus.Parts) && s.plan.Err() == nil; r.part++ {
+		s.plan.Bind(r.part)
+		s.total += s.plan.Top(r)
 	}
+	r.flush()
+	return s.plan.Err()
+}
+
+func (s *search) runBatch(ctx context.Context, part int, docs []uint32, visit func(candidate) error) error {
 	scores, err := s.score(part, docs)
 	for i := 0; i < len(docs) && err == nil; i++ {
 		if i%128 == 127 && ctx.Err() != nil {
 			break
 		}
-		if scores[i] >= s.best.minScore {
-			err = visit(candidate{Neighbor: match.Neighbor{Address: segment.Address{Part: part, Doc: docs[i]}}, score: scores[i]})
-		}
+		err = visit(candidate{Neighbor: match.Neighbor{Address: segment.Address{Part: part, Doc: docs[i]}}, score: scores[i]})
 	}
 	return err
 }

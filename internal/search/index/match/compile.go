@@ -81,6 +81,7 @@ func (p *Plan) compileAnd(n *query.And, s scope) matcher {
 	if len(c.children) == 0 {
 		return &everything{plan: p}
 	}
+	c.located = make([][]uint32, len(c.children))
 	positional := 0
 	for _, child := range n.Children {
 		if hasPositions(child) {

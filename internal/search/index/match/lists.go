@@ -16,9 +16,13 @@ type scratch struct {
 
 	cursors      []*postings.Cursor
 	usedCursors  int
+	heads        [maxPlainLists]listHead
+	table        [maxPlainTerms][tableRows]float64 // the frequency of each term in some documents
+	room         postings.Room
 	sharedCursor postings.Cursor
 
 	scores      []float64
+	lengths     []float64 // of the documents that are being scored
 	frequencies []float64 // zero between uses
 }
 
@@ -39,6 +43,13 @@ func (s *scratch) recycle(list []uint32) {
 	}
 }
 
+// reserve makes room for scoring n documents.
+func (s *scratch) reserve(n int) {
+	if len(s.scores) < n {
+		s.scores, s.lengths, s.frequencies = make([]float64, 2*n), make([]float64, 2*n), make([]float64, 2*n)
+	}
+}
+
 func (s *scratch) copyOf(list []uint32) []uint32 { return append(s.newList(len(list)), list...) }
 
 func (s *scratch) zeros(n int) []uint32 {
@@ -55,27 +66,11 @@ func (p *Plan) everyDoc() []uint32 {
 	return docs
 }
 
-// advance returns the first position from i on whose document is at least target.
-func advance(docs []uint32, i int, target uint32) int {
-	for step := 8; step >= 8; {
-		if i+step < len(docs) && docs[i+step] < target {
-			i += step
-			step *= 2
-		} else {
-			step /= 4
-		}
-	}
-	for i < len(docs) && docs[i] < target {
-		i++
-	}
-	return i
-}
-
 // intersect keeps the documents that other also has, in place.
 func intersect(docs, other []uint32) []uint32 {
 	kept, at := docs[:0], 0
 	for _, doc := range docs {
-		if at = advance(other, at, doc); at == len(other) {
+		if at = postings.Search(other, at, doc); at == len(other) {
 			break
 		}
 		if other[at] == doc {

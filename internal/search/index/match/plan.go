@@ -55,9 +55,11 @@ type Plan struct {
 	ranges     []*vectorRange
 
 	// These count what the plan holds in memory.
-	lists, positions, countedDocs, inRanges int
+	lists, positions, inRanges int
 
-	averageLength float64
+	averageLength, dampingPerLength float64
+	maxFrequency                    uint32
+	overlaps                        []overlap // by part; see keepOverlap
 
 	part       *segment.Part
 	partNumber int
@@ -82,11 +84,6 @@ func Compile(ctx context.Context, corpus *Corpus, q *query.Query, options Option
 // Close releases the plan's memory.
 func (p *Plan) Close() {
 	p.recycle(p.matches)
-	for _, t := range p.scored {
-		for _, docs := range t.counted {
-			p.recycle(docs)
-		}
-	}
 	scratches.Put(p.scratch)
 	p.scratch = nil
 }
@@ -103,17 +100,24 @@ func (p *Plan) fail(err error) {
 // spend counts work, in postings, and reports whether the query may go on.
 func (p *Plan) spend(work int) bool {
 	if p.work += work + 1; p.work > 1<<14 {
-		p.work = 0
-		p.fail(p.ctx.Err())
+		p.checkContext()
 	}
 	return p.err == nil
+}
+
+// checkContext is separate so that spend is inlined.
+//
+//go:noinline
+func (p *Plan) checkContext() {
+	p.work = 0
+	p.fail(p.ctx.Err())
 }
 
 func (p *Plan) enter(part int) {
 	p.part, p.partNumber, p.usedCursors = p.corpus.Parts[part], part, 0
 }
 
-// Bind selects the part for Matches, Scores and Bound.
+// Bind selects the part for Matches, Scores and Top.
 func (p *Plan) Bind(part int) {
 	p.enter(part)
 	p.root.bind()

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"clusternode/internal/search/index/postings"
 	"clusternode/internal/search/query"
 )
 
@@ -69,27 +70,31 @@ func (c *conjunction) locate(dst []uint32, doc uint32) ([]uint32, bool) {
 
 // locateChildren fills c.located, and reports whether the document matches.
 func (c *conjunction) locateChildren(doc uint32, childrenMatch bool) bool {
-	p := c.plan
-	if c.located == nil {
-		c.located = make([][]uint32, len(c.children))
-	}
 	c.windows = c.windows[:0]
 	for i, child := range c.children {
-		positions, ok := p.locate(child, c.located[i][:0], doc, childrenMatch)
-		if p.positions += cap(positions) - cap(c.located[i]); p.positions > maxPositions {
-			p.fail(errTooManyPositions)
-		}
-		c.located[i] = positions
-		if !ok {
+		positions, ok := c.plan.locate(child, c.located[i][:0], doc, childrenMatch)
+		if c.setPositions(i, positions); !ok {
 			return false
 		}
-		if len(positions) > 1 {
-			slices.Sort(positions)
-		}
-		if len(positions) > 0 {
-			c.windows = append(c.windows, positions)
-		}
 	}
+	return c.fits()
+}
+
+func (c *conjunction) setPositions(child int, positions []uint32) {
+	if c.plan.positions += cap(positions) - cap(c.located[child]); c.plan.positions > maxPositions {
+		c.plan.fail(errTooManyPositions)
+	}
+	c.located[child] = positions
+	if !slices.IsSorted(positions) {
+		slices.Sort(positions)
+	}
+	if len(positions) > 0 {
+		c.windows = append(c.windows, positions)
+	}
+}
+
+// fits reports whether the positions in c.windows are close enough, and consumes them.
+func (c *conjunction) fits() bool {
 	switch {
 	case len(c.windows) < 2 || !c.needsPositions():
 		return true
@@ -107,7 +112,7 @@ func (c *conjunction) fitsInOrder(lists [][]uint32) bool {
 	for _, first := range lists[0] {
 		last := first
 		for i := 1; i < len(lists); i++ {
-			if lists[i] = lists[i][advance(lists[i], 0, last+1):]; len(lists[i]) == 0 {
+			if lists[i] = lists[i][postings.Search(lists[i], 0, last+1):]; len(lists[i]) == 0 {
 				return false
 			}
 			last = lists[i][0]

@@ -1,8 +1,6 @@
 package match
 
 import (
-	"math"
-
 	"clusternode/internal/search/index/postings"
 )
 
@@ -11,7 +9,7 @@ const (
 	largeBatch = 1 << 14
 )
 
-// BatchSize returns how many documents to pass to Scores and Bound. With many terms, a bound rarely
+// BatchSize returns how many documents to pass to Scores. With many terms, a bound rarely
 // excludes a batch, and visiting each term for each batch would cost more than the scoring.
 func (p *Plan) BatchSize() int {
 	if len(p.scored) > 8 {
@@ -31,9 +29,7 @@ type ranker interface {
 
 // Scores returns the scores of sorted matches. They are valid until the next call.
 func (p *Plan) Scores(docs []uint32) []float64 {
-	if len(p.scores) < len(docs) {
-		p.scores, p.frequencies = make([]float64, 2*len(docs)), make([]float64, 2*len(docs))
-	}
+	p.reserve(len(docs))
 	scores := p.scores[:len(docs)]
 	clear(scores)
 	if p.options.Scorer != DocScore {
@@ -43,19 +39,6 @@ func (p *Plan) Scores(docs []uint32) []float64 {
 		scores[i] = p.finalScore(scores[i], doc)
 	}
 	return scores
-}
-
-// Bound is at least the highest of the Scores of docs.
-func (p *Plan) Bound(docs []uint32) float64 {
-	if !p.options.Scorer.isStandard() || len(docs) != smallBatch {
-		return math.Inf(1)
-	}
-	const roundingMargin = 1 + 1e-6
-	bound := sumBounds(docs[0], docs[len(docs)-1], p.root) * p.part.MaxScore * roundingMargin
-	if p.options.Scorer == BM25StdTanh {
-		return math.Tanh(bound / p.options.TanhFactor)
-	}
-	return bound
 }
 
 func (p *Plan) addScores(docs []uint32, sums []float64, allMatch bool, matchers ...matcher) {
@@ -75,30 +58,34 @@ func sumBounds(first, last uint32, matchers ...matcher) (sum float64) {
 	return sum
 }
 
-func (t *term) addScores(docs []uint32, sums []float64, _ bool) {
+// addFrequencies adds the weighted frequency in each document. It returns the indexes of those that have
+// the term, some of them repeatedly.
+func (t *term) addFrequencies(docs []uint32, frequencies []float64) []uint32 {
 	p := t.plan
-	found, noFreqs := p.newList(0), p.corpus.Definition.NoFreqs
+	found := p.newList(0)
 	for l := range t.current {
 		cursor, weight := p.cursor(&t.current[l]), t.current[l].weight
 		for i := 0; i < len(docs); {
-			if doc := cursor.Seek(docs[i]); doc != docs[i] {
-				i = advance(docs, i+1, doc)
-				continue
+			hits, next := cursor.Join(docs, i, &p.room)
+			for _, hit := range hits {
+				frequencies[hit.Index] += weight * float64(min(cursor.FrequencyOf(hit), p.maxFrequency))
+				found = append(found, hit.Index)
 			}
-			frequency := uint32(1)
-			if !noFreqs {
-				frequency = cursor.Frequency()
-			}
-			p.frequencies[i] += weight * float64(frequency)
-			found = append(found, uint32(i))
-			i++
+			i = next
 		}
 	}
+	return found
+}
+
+func (t *term) addScores(docs []uint32, sums []float64, _ bool) {
+	p := t.plan
+	found := t.addFrequencies(docs, p.frequencies)
+	for _, i := range found { // a loop of its own, so that the cache misses overlap
+		p.lengths[i] = float64(int64(p.part.Length(docs[i])))
+	}
 	for _, i := range found {
-		if frequency := p.frequencies[i]; frequency > 0 {
-			sums[i] += t.factor * p.relevance(frequency, docs[i])
-			p.frequencies[i] = 0
-		}
+		sums[i] += float64(t.factor * p.relevance(p.frequencies[i], p.lengths[i]))
+		p.frequencies[i] = 0
 	}
 	p.recycle(found)
 }
@@ -165,7 +152,7 @@ func (c *conjunction) addScores(docs []uint32, sums []float64, allMatch bool) {
 	p.addScores(matches, own, true, c.children...)
 	at := 0
 	for i, doc := range matches {
-		at = advance(docs, at, doc)
+		at = postings.Search(docs, at, doc)
 		sums[at] += own[i]
 	}
 	p.recycle(matches)

@@ -52,12 +52,12 @@ func (s Scorer) rarity(frequency, documents float64) float64 {
 	return 1
 }
 
-// relevance is what a term's weighted frequency in a document contributes, before its rarity.
-func (p *Plan) relevance(frequency float64, doc uint32) float64 {
+// relevance is what a term's weighted frequency in a document contributes, before its rarity. Here and
+// in sums of scores, a conversion prevents a fused multiply-add, so that all code paths round alike.
+func (p *Plan) relevance(frequency, length float64) float64 {
 	switch p.options.Scorer {
 	case BM25Std, BM25StdTanh:
-		relativeLength := float64(int64(p.part.Length(doc))) / p.averageLength
-		return frequency * (saturation + 1) / (frequency + saturation*(1-lengthEffect+lengthEffect*relativeLength))
+		return frequency * (saturation + 1) / (frequency + saturation*(1-lengthEffect) + float64(p.dampingPerLength*length))
 	case BM25:
 		return frequency / (frequency + saturation*(0.5+0.5*p.averageLength))
 	}
@@ -87,4 +87,19 @@ func (p *Plan) finalScore(sum float64, doc uint32) float64 {
 		return part.Score(doc)
 	}
 	return sum
+}
+
+// need is the condition that BM25STD reaches a value for one term, in a form without a division.
+type need struct{ perOccurrence, perLength, fixed float64 }
+
+func (p *Plan) needFor(sum, factor, fieldWeight float64) need {
+	return need{
+		perOccurrence: fieldWeight * (factor*(saturation+1) - sum),
+		perLength:     sum * p.dampingPerLength,
+		fixed:         sum * saturation * (1 - lengthEffect),
+	}
+}
+
+func (n need) metBy(frequency uint32, length float64) bool {
+	return n.perOccurrence*float64(frequency) >= n.fixed+n.perLength*length
 }

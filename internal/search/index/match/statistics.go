@@ -8,12 +8,8 @@ import (
 	"strconv"
 )
 
-const (
-	// A count is remembered if it took at least minRemembered postings.
-	minRemembered = 256
-	// maxCountedDocs bounds the lists that a plan keeps from counting.
-	maxCountedDocs = 1 << 20
-)
+// A count is remembered if it took at least minRemembered postings.
+const minRemembered = 256
 
 // Statistics describe the live documents for one query. The zero value describes no documents.
 type Statistics struct {
@@ -157,9 +153,9 @@ func (t *term) countLive() int {
 	case recalled:
 		live -= len(t.keep(gone))
 	default:
-		docs := p.part.KeepLive(t.all())
-		live = len(docs)
-		t.keepCounted(docs)
+		o := p.findOverlap(t)
+		live = o.total
+		t.keepOverlap(o)
 	}
 	if total >= minRemembered && p.err == nil {
 		p.part.RememberCount(t.name, live)
@@ -167,16 +163,17 @@ func (t *term) countLive() int {
 	return live
 }
 
-func (t *term) keepCounted(docs []uint32) {
+// keepOverlap saves Top from finding it again, if the query is just this term.
+func (t *term) keepOverlap(o overlap) {
 	p := t.plan
-	if p.countedDocs += cap(docs); p.countedDocs > maxCountedDocs {
-		p.recycle(docs)
+	if p.root != t {
+		p.recycle(o.shared)
 		return
 	}
-	if t.counted == nil {
-		t.counted = make([][]uint32, len(p.corpus.Parts))
+	if p.overlaps == nil {
+		p.overlaps = make([]overlap, len(p.corpus.Parts))
 	}
-	t.counted[p.partNumber] = docs
+	p.overlaps[p.partNumber] = o
 }
 
 // Use sets the statistics for scores, and applies the limit on expansions to them.
@@ -187,6 +184,11 @@ func (p *Plan) Use(s *Statistics) {
 	// A document may have been written after the statistics were collected.
 	documents := max(1, s.Documents)
 	p.averageLength = float64(max(1, s.Length)) / float64(documents)
+	p.dampingPerLength = saturation * lengthEffect / p.averageLength
+	p.maxFrequency = math.MaxUint32
+	if p.corpus.Definition.NoFreqs {
+		p.maxFrequency = 1
+	}
 	for _, t := range p.scored {
 		frequency := min(max(1, s.Frequencies[t.name]), documents)
 		t.factor = t.weight * p.options.Scorer.rarity(float64(frequency), float64(documents))

@@ -90,12 +90,11 @@ func (a *anyList) keep(docs []uint32) []uint32 {
 	for l := 0; l < len(a.current) && p.spend(len(docs)); l++ {
 		cursor := p.cursor(&a.current[l])
 		for i := 0; i < len(docs); {
-			if doc := cursor.Seek(docs[i]); doc == docs[i] {
-				found[i] = 1
-				i++
-			} else {
-				i = advance(docs, i+1, doc)
+			hits, next := cursor.Join(docs, i, &p.room)
+			for _, hit := range hits {
+				found[hit.Index] = 1
 			}
+			i = next
 		}
 	}
 	n := uint32(0)
@@ -113,15 +112,4 @@ type term struct {
 	name   string  // identifies the set on all nodes
 	weight float64 // from the query
 	factor float64 // the weight times the inverse document frequency
-	// counted has, by part, the live documents if the statistics had to list them.
-	counted [][]uint32
-}
-
-func (t *term) all() []uint32 {
-	if part := t.plan.partNumber; t.counted != nil && t.counted[part] != nil {
-		docs := t.counted[part]
-		t.counted[part] = nil
-		return docs
-	}
-	return t.anyList.all()
 }

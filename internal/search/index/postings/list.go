@@ -35,7 +35,16 @@ func (i *Impact) Include(frequency uint32, length uint64) {
 	}
 }
 
-func (l List) blocks() int { return (l.Count + BlockSize - 1) / BlockSize }
+// BlockImpact bounds the documents of a block. It fails for a list of one block.
+func (l List) BlockImpact(block int) (Impact, bool) {
+	if l.Count <= BlockSize {
+		return Impact{}, false
+	}
+	return l.skips().impact(block), true
+}
+
+// Blocks returns the number of blocks.
+func (l List) Blocks() int { return (l.Count + BlockSize - 1) / BlockSize }
 
 // skipTable is empty for a list of one block.
 type skipTable []byte
@@ -44,7 +53,7 @@ func (l List) skips() skipTable {
 	if l.Count <= BlockSize {
 		return nil
 	}
-	return l.Data[len(l.Data)-l.blocks()*skipSize:]
+	return l.Data[len(l.Data)-l.Blocks()*skipSize:]
 }
 
 func (s skipTable) last(block int) uint32 { return le.Uint32(s[block*skipSize:]) }
@@ -82,7 +91,7 @@ func (s skipTable) find(low int, doc uint32) int {
 func (l List) AppendDocs(dst []uint32) []uint32 {
 	dst = slices.Grow(dst, l.Count)
 	skips := l.skips()
-	for block := range l.blocks() {
+	for block := range l.Blocks() {
 		offset, previous := skips.start(block)
 		data, n := l.Data[offset:], min(BlockSize, l.Count-block*BlockSize)
 		unpackSums(dst[len(dst):len(dst)+n], data[headerSize:], uint(data[0]&31), previous)

@@ -3,6 +3,7 @@ package postings
 import (
 	"encoding/binary"
 	"math/bits"
+	"unsafe"
 )
 
 // Padding is the number of bytes that must be readable after a list, because values are read by
@@ -48,26 +49,32 @@ func load(src []byte, bit uint) uint64 { return le.Uint64(src[bit/8:bit/8+8]) >>
 func unpackSums(dst []uint32, src []byte, width uint, previous uint32) {
 	width &= 31
 	mask, bit := uint32(1)<<width-1, uint(0)
-	if width <= 14 {
-		for ; len(dst) >= 4; dst = dst[4:] {
-			word := load(src, bit)
-			bit += 4 * width
-			previous += uint32(word)&mask + 1
-			dst[0] = previous
-			word >>= width
-			previous += uint32(word)&mask + 1
-			dst[1] = previous
-			word >>= width
-			previous += uint32(word)&mask + 1
-			dst[2] = previous
-			word >>= width
-			previous += uint32(word)&mask + 1
-			dst[3] = previous
-		}
+	// This check covers all loads below, which are the innermost loop of queries.
+	start := unsafe.Pointer(unsafe.SliceData(src[:packedSize(len(dst), width)+Padding]))
+	next := func(values uint) uint64 {
+		word := le.Uint64((*[8]byte)(unsafe.Add(start, bit/8))[:]) >> (bit % 8)
+		bit += values * width
+		return word
+	}
+	four := func(out *[4]uint32, word uint64) uint64 {
+		a := previous + (uint32(word)&mask + 1)
+		word >>= width
+		b := a + (uint32(word)&mask + 1)
+		word >>= width
+		c := b + (uint32(word)&mask + 1)
+		word >>= width
+		previous = c + (uint32(word)&mask + 1)
+		out[0], out[1], out[2], out[3] = a, b, c, previous
+		return word >> width
+	}
+	for ; width <= 8 && len(dst) >= 8; dst = dst[8:] {
+		four((*[4]uint32)(dst[4:8]), four((*[4]uint32)(dst), next(8)))
+	}
+	for ; width <= 16 && len(dst) >= 4; dst = dst[4:] {
+		four((*[4]uint32)(dst), next(4))
 	}
 	for i := range dst {
-		previous += uint32(load(src, bit))&mask + 1
+		previous += uint32(next(1))&mask + 1
 		dst[i] = previous
-		bit += width
 	}
 }

@@ -8,6 +8,24 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+func checkJoin(t *testing.T, c *Cursor, docs, candidates []uint32) {
+	var want, got []uint32
+	for _, doc := range candidates {
+		if _, ok := slices.BinarySearch(docs, doc); ok {
+			want = append(want, doc)
+		}
+	}
+	var room Room
+	for i := 0; i < len(candidates); {
+		hits, next := c.Join(candidates, i, &room)
+		for _, hit := range hits {
+			got = append(got, candidates[hit.Index])
+		}
+		i = next
+	}
+	require.Equal(t, want, got)
+}
+
 func TestRoundTrip(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	ascending := func(n, width int) (values []uint32) {
@@ -32,6 +50,8 @@ func TestRoundTrip(t *testing.T) {
 
 			var c Cursor
 			c.Reset(list)
+			checkJoin(t, &c, docs, ascending(3000, max(0, width-random.IntN(5)-2)))
+			checkJoin(t, &c, docs, slices.DeleteFunc(slices.Clone(docs), func(uint32) bool { return random.IntN(1+width) > 0 }))
 			docs = append(docs, End)
 			for range 60 {
 				target := docs[random.IntN(count)] + random.Uint32N(2)

@@ -68,6 +68,16 @@ func (s *Segment) Score(doc uint32) float64 { return math.Float64frombits(s.ints
 // Length returns the sum of the weights of a document's words, rounded up.
 func (s *Segment) Length(doc uint32) uint64 { return s.ints[lengthColumn].at(doc) }
 
+// Lengths stores the Length of each document in dst. It is faster, because its cache misses overlap.
+func (s *Segment) Lengths(dst []float64, docs []uint32) {
+	c := &s.ints[lengthColumn]
+	data, width, mask, base := c.data, c.width, c.mask, c.base
+	for i, doc := range docs {
+		offset := uint(doc) * width
+		dst[i] = float64(int64(le.Uint64(data[offset:offset+8])&mask + base))
+	}
+}
+
 // TopFrequency returns the weighted frequency of a document's most frequent word, rounded up.
 func (s *Segment) TopFrequency(doc uint32) uint64 { return s.ints[topFrequencyColumn].at(doc) }
 
