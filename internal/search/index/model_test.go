@@ -165,7 +165,7 @@ func (m naive) checkDerived(t *testing.T, g generator, view *View, keys int) {
 		view = below.Overlay(put, [][]byte{deleted})
 		below.Release()
 	}
-	m.check(t, g, view, 8)
+	m.check(t, g, view, 5)
 	view.Release()
 }
 

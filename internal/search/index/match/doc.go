@@ -5,8 +5,7 @@
 // In a conjunction, the rarest child lists its documents, and the others remove what they do not match.
 //
 // Scoring is a second pass over batches of matches (score.go), because a reply needs the exact number of
-// matches but only the best scores. Top skips blocks whose bound is too low (top.go).
-// A score depends only on
+// matches but only the best scores. Top skips the batches whose bound is too low. A score depends only on
 // the document and on Statistics, which count live documents and can be added up over shards.
 //
 // The most common ranked queries have faster paths with identical scores: unions of words in top.go, and

@@ -121,47 +121,28 @@ func (p *Part) Without(docs []uint32) *Part {
 	return &rest
 }
 
-// occupancy has the slots of the documents below docs that were live after some deletions.
+// occupancy records that, after some deletions, the live documents below docs were all in these slots.
 type occupancy struct {
-	slots           slots.Set
+	slots           *slots.Set
 	docs, deletions int
 }
 
 // Restrict returns a snapshot like p in which the documents of other slots are hidden.
 func (p *Part) Restrict(allowed *slots.Set) *Part {
-	var seen occupancy
-	if known := p.occupied.Load(); known != nil && known.deletions <= len(p.deleted) && isSubset(&known.slots, allowed) {
-		if known.docs >= p.Docs {
-			return p
-		}
-		seen = *known
+	known := p.occupied.Load()
+	if known == nil || known.deletions > len(p.deleted) || *known.slots != *allowed {
+		known = &occupancy{slots: new(*allowed)}
 	}
 	var outside []uint32
-	for doc := uint32(seen.docs); int(doc) < p.Docs; doc++ {
-		if p.IsLive(doc) {
-			slot := p.Slot(doc)
-			seen.slots.Add(slot)
-			if !allowed.Has(slot) {
-				outside = append(outside, doc)
-			}
+	for doc := uint32(known.docs); int(doc) < p.Docs; doc++ {
+		if !allowed.Has(p.Slot(doc)) && p.IsLive(doc) {
+			outside = append(outside, doc)
 		}
 	}
-	if len(p.hidden) == 0 {
-		p.occupied.Store(&occupancy{seen.slots, p.Docs, len(p.deleted)})
+	if known.docs < p.Docs && len(outside) == 0 && len(p.hidden) == 0 {
+		p.occupied.Store(&occupancy{known.slots, p.Docs, len(p.deleted)})
 	}
 	return p.Without(outside)
-}
-
-func isSubset(a, b *slots.Set) bool {
-	var bitsA, bitsB [slots.SetBytes]byte
-	a.AppendBitmap(bitsA[:0])
-	b.AppendBitmap(bitsB[:0])
-	for i := 0; i < slots.SetBytes; i += 8 {
-		if le.Uint64(bitsA[i:])&^le.Uint64(bitsB[i:]) != 0 {
-			return false
-		}
-	}
-	return true
 }
 
 // SetDeadline changes the deadline of a document, where 0 means none.
@@ -214,7 +195,7 @@ type Address struct {
 func FindKey(parts []*Part, key []byte) (Address, bool) {
 	hash := hashBytes(key)
 	for i, p := range parts {
-		if doc, ok := p.find(hash, func(doc uint32) bool { return p.IsLive(doc) && bytes.Equal(p.Key(doc), key) }); ok {
+		if doc, ok := p.find(hash, func(doc uint32) bool { return bytes.Equal(p.Key(doc), key) }); ok && p.IsLive(doc) {
 			return Address{i, doc}, true
 		}
 	}
@@ -225,7 +206,7 @@ func FindKey(parts []*Part, key []byte) (Address, bool) {
 func FindRef(parts []*Part, field int, ref uint32) (Address, bool) {
 	hash := hashRef(field, ref)
 	for i, p := range parts {
-		if doc, ok := p.find(hash, func(doc uint32) bool { return p.IsLive(doc) && p.Value(field, doc).hasRef(ref) }); ok {
+		if doc, ok := p.find(hash, func(doc uint32) bool { return p.Value(field, doc).hasRef(ref) }); ok && p.IsLive(doc) {
 			return Address{i, doc}, true
 		}
 	}

@@ -28,7 +28,8 @@ func (s *Segment) appendHashes(dst []uint32, def *schema.Definition, doc uint32)
 	return append(dst, hashBytes(s.Key(doc)))
 }
 
-// find returns a document with this hash that accept confirms.
+// find returns the newest document with this hash that accept confirms. Older ones with the same key or
+// vector have been deleted, and exist only in a buffer.
 func (s *Segment) find(hash uint32, accept func(doc uint32) bool) (uint32, bool) {
 	if s.Sealed() {
 		return s.table.find(hash, accept)
