@@ -33,7 +33,7 @@ func cpuSeconds(f func()) float64 {
 	return sys + user - sysBefore - userBefore
 }
 
-// ours is a store with Redis' default options.
+// ours is a store in the memory that a node would give it.
 type ours struct {
 	*vectors.Store
 	*dataset
@@ -44,7 +44,7 @@ type ours struct {
 func newOurs(d *dataset, algorithm schema.Algorithm) *ours {
 	pool := arena.NewPool(arena.PoolOptions{})
 	o := &ours{dataset: d, pool: pool, memory: memory.NewArena(pool)}
-	options := schema.VectorOptions{Algorithm: algorithm, Metric: schema.Cosine, Dim: d.dim, M: m, EFConstruction: efConstruction, EFRuntime: 10}
+	options := schema.VectorOptions{Algorithm: algorithm, Metric: schema.Cosine, Dim: d.dim, M: m, EFConstruction: *efConstruction, EFRuntime: 10}
 	o.Store = vectors.New(options, o.memory)
 	return o
 }
@@ -92,7 +92,7 @@ type python struct {
 
 func startPython(program string, d *dataset) *python {
 	cmd := exec.Command(program, "-c", peersScript, d.path)
-	for _, n := range []int{d.dim, len(d.blobs), queryCount, k, m, efConstruction} {
+	for _, n := range []int{d.dim, len(d.blobs), queryCount, k, m, *efConstruction} {
 		cmd.Args = append(cmd.Args, strconv.Itoa(n))
 	}
 	cmd.Env = append(os.Environ(), "OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1")

@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	queryCount     = 1000
-	k              = 10
-	m              = 16
-	efConstruction = 200
-	targetRecall   = 0.95
+	queryCount   = 1000
+	k            = 10
+	m            = 16
+	targetRecall = 0.95
 )
+
+var efConstruction = flag.Int("ef-construction", 200, "EF_CONSTRUCTION of all graphs")
 
 type dataset struct {
 	path           string
