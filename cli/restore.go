@@ -11,7 +11,6 @@ import (
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
-	"clusternode/rdb"
 	"clusternode/slots"
 )
 
@@ -240,7 +239,7 @@ func (s *session) leftOut(r *backup.RestoreResult) error {
 	add(len(r.SharedLeftOut), "shared values that the cluster has as local users, or got during the restore: "+backup.SomeOf(r.SharedLeftOut))
 	add(len(r.IndexesLeftOut), "search indexes "+strings.Join(r.IndexesLeftOut, ", "))
 	modules := "auxiliary data of modules: " + backup.SomeOf(r.Modules)
-	if slices.ContainsFunc(r.Modules, rdb.IsSearchRecord) {
+	if r.SkippedRedisSearch() {
 		modules += " (if Redis had search indexes, create them again with FT.CREATE)"
 	}
 	add(len(r.Modules), modules)

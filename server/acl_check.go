@@ -14,6 +14,9 @@ import (
 // restricted returns the connection's user, or nil if it may do everything.
 func (c *conn) restricted() *acl.User { return c.account.Load().Restricted() }
 
+// restrictedUser is conn.restricted for a handler.
+func restrictedUser(x *command.Ctx) *acl.User { return connOf(x).restricted() }
+
 // forbids rejects a command that the user may not run, and reports whether it did.
 func (w *worker) forbids(c *conn, u *acl.User, spec *command.Spec, args [][]byte) bool {
 	db := c.DB
@@ -96,7 +99,7 @@ func (c *conn) mayRestore(spec *command.Spec) bool {
 
 // ReadsAllKeys implements command.AccessControl.
 func (s *Server) ReadsAllKeys(x *command.Ctx) bool {
-	u := connOf(x).restricted()
+	u := restrictedUser(x)
 	return u == nil || workerOf(x).checker.ReadsAllKeys(u, x.Spec, x.Args, x.C.DB)
 }
 

@@ -12,13 +12,12 @@ import (
 type catalogHost struct{}
 
 func (catalogHost) AllowsPrefixes(x *command.Ctx, prefixes []string, use command.KeyFlags, log bool) bool {
-	w, c := workerOf(x), connOf(x)
-	u := c.restricted()
+	w, u := workerOf(x), restrictedUser(x)
 	if u == nil || w.checker.AllowsPrefixes(u, x, prefixes, use) {
 		return true
 	}
 	if log {
-		w.s.logDenial(c, acl.Event{Reason: acl.DeniedKey, Context: aclContext(x.C), Object: strings.Join(prefixes, "* ") + "*", User: u.Name()}, x.Args)
+		w.s.logDenial(connOf(x), acl.Event{Reason: acl.DeniedKey, Context: aclContext(x.C), Object: strings.Join(prefixes, "* ") + "*", User: u.Name()}, x.Args)
 	}
 	return false
 }

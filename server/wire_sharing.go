@@ -16,10 +16,9 @@ func (h sharingHost) Loading() bool {
 func (sharingHost) Local(x *command.Ctx) bool { return connOf(x).local() }
 
 func (h sharingHost) Denial(x *command.Ctx, spec *command.Spec, args [][]byte) string {
-	c := connOf(x)
-	if u := c.restricted(); u != nil {
-		if v := workerOf(x).checker.Check(u, spec, args, c.DB); v.Reason != acl.Allowed {
-			h.s.logDenial(c, denialEvent(v, u, acl.TopLevel, spec, args), x.Args)
+	if u := restrictedUser(x); u != nil {
+		if v := workerOf(x).checker.Check(u, spec, args, x.C.DB); v.Reason != acl.Allowed {
+			h.s.logDenial(connOf(x), denialEvent(v, u, acl.TopLevel, spec, args), x.Args)
 			return "NOPERM " + v.Message(u, spec)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"filippo.io/age"
 	"golang.org/x/sync/errgroup"
 
+	"clusternode/internal/admin/indexes"
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/store"
@@ -86,7 +87,7 @@ type recovered struct {
 	shared    *sharedstate.State
 	hasShared bool          // even if it was not read
 	tenants   sourceTenants // set only without recovery.choose
-	indexes   savedIndexes  // of a cluster
+	indexes   indexes.Saved // of a cluster
 }
 
 // run writes its files to dir. After a missing or damaged object, it looks for another route to the point.
@@ -135,7 +136,7 @@ func (r *recovery) attempt(dir string) (*recovered, error) {
 		}
 	}
 	if result.hasShared {
-		result.indexes = indexesOfState(r.readShared(r.ctx, plan.Shared))
+		result.indexes = indexes.InState(r.readShared(r.ctx, plan.Shared))
 	}
 	if r.choose == nil {
 		result.tenants, err = r.tenantsOf(r.ctx, r.lineage, plan)

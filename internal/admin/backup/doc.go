@@ -17,7 +17,7 @@
 // `clusternode cluster archive`.
 //
 // A cluster's shared settings, users and libraries have a file of their own (shared.go, restore_shared.go).
-// The definitions of search indexes are in the RDB files (indexes.go).
+// The definitions of search indexes are in the RDB files (restore_indexes.go).
 //
 // Data files have only the numbers of tenants, which differ between clusters. tenants.go records and reads whose they
 // are, and restore_tenants.go maps them to the target's by ID. export.go writes the backup of one tenant.

@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/admin/indexes"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/sharedstate"
@@ -33,14 +34,14 @@ type export struct {
 	topology.TenantRef
 	dir string
 
-	mu      sync.Mutex // guards what follows
-	parts   []exportPart
-	indexes []byte // the AUX field with the search indexes, or nil
+	mu    sync.Mutex // guards parts
+	parts []exportPart
 }
 
 type exportPart struct {
 	name    string
-	version int // that its values need; other tenants' values may have raised that of the snapshot
+	version int    // that its values need; other tenants' values may have raised that of the snapshot
+	indexes []byte // the AUX field with the search indexes, or nil
 }
 
 // slotsOf returns the slots in which a tenant can have keys.
@@ -73,8 +74,8 @@ func (e *export) addPart(snapshot io.Reader, counts func(rdb.Item) bool, counted
 	in.PassModules()
 	keys, part := dumpconv.NewKeyCopier(out), exportPart{name: file.Name()}
 	for it, err := in.Next(); err != io.EOF; it, err = in.Next() {
-		if err == nil && isIndexes(it) {
-			err = e.addIndexes(it)
+		if err == nil && indexes.IsField(it) {
+			part.indexes, err = indexes.Export(it, e.Number)
 		}
 		if err != nil {
 			return err
@@ -121,7 +122,7 @@ func (e *export) join(to io.Writer, index *Index) error {
 	sum, crc := sha256.New(), new(crcWriter)
 	out := bufio.NewWriterSize(io.MultiWriter(to, sum, crc), 64<<10) // It keeps the first error.
 	out.Write(dumpconv.AppendAux(dumpconv.Signature(version), "ctime", strconv.FormatInt(index.Time.Unix(), 10)))
-	out.Write(e.indexes)
+	out.Write(e.parts[len(e.parts)-1].indexes) // Each shard has all of them.
 	for _, p := range e.parts {
 		file, err := os.Open(p.name)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/admin/indexes"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/sharedstate"
 )
@@ -95,7 +96,7 @@ type restoreRun struct {
 	RestoreOptions
 	dataMemory int64 // what MaxMemory leaves for keys and values, or 0
 	source     sourceTenants
-	indexes    savedIndexes
+	indexes    indexes.Saved
 }
 
 // Restore loads RDB files, an AOF or an archive, and tells a.Note, which must be set, about its steps. The result is nil if
@@ -234,7 +235,7 @@ func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) 
 	if s.partial() {
 		found.libraries = nil
 		what := "keys"
-		if s.restoresIndexes() && s.indexes.set != nil {
+		if s.restoresIndexes() && s.indexes.Set != nil {
 			what = "keys and their search indexes"
 		}
 		s.Note("Only %s are restored. Function libraries, users and settings stay as they are.", what)

@@ -107,10 +107,10 @@ func (s *restoreRun) restoreArchive() (*RestoreResult, error) {
 		return nil, fmt.Errorf("%w\nNothing was changed", err)
 	}
 	s.dataMemory = r.data
-	if err := point.indexes.unreadable; err != nil {
+	if err := point.indexes.Unreadable; err != nil {
 		s.Note("Search indexes, if the cluster had any, are not restored: %v", err)
 	}
-	s.indexes.set = point.indexes.set
+	s.indexes.Set = point.indexes.Set
 	if point.hasShared && point.shared == nil && !s.NoShared && !s.partial() {
 		s.Note("The target is in use, so its settings and users stay as they are. To restore them too, use --shared.")
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/admin/indexes"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/script"
 	"clusternode/rdb"
@@ -140,8 +141,8 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 		var libraries []script.StoredLibrary
 		err := s.read(d, !d.replayed, func(in *rdb.FileReader, it rdb.Item) error {
 			switch {
-			case isIndexes(it):
-				s.indexes.add(it, d.exported)
+			case indexes.IsField(it):
+				s.indexes.Add(it, d.exported)
 			case it.Kind == rdb.ItemFunction:
 				libraries = append(libraries, script.StoredLibrary{Name: script.LibraryName(it.Text), Code: slices.Clone(it.Text)})
 			case it.Kind == rdb.ItemModuleAux && !slices.Contains(found.modules, string(it.Name)):

@@ -51,10 +51,6 @@ func configSet(x *command.Ctx) {
 		x.W.Error(fmt.Sprintf("ERR The search option %.100q is not supported. FT.CONFIG GET * lists the options", x.Args[2]))
 		return
 	}
-	if x.C.Has(command.ClientProxied) {
-		x.W.Error("ERR FT.CONFIG SET would change only one node. Use CLUSTER CONFIG SET " + options[i].directive + " on a node's own port")
-		return
-	}
 	switch err := x.Env.Config.Set(x, []config.Pair{{Name: options[i].directive, Value: string(x.Args[3])}}); err {
 	case nil, config.ErrLoading:
 		reply(x, err)

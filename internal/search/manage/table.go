@@ -29,8 +29,8 @@ var Family = &command.Family{
 		querying("ft.syndump", 2),
 		{Name: "ft._dump", Arity: 1, Flags: command.Admin | command.NoScript, Blocks: true},
 		{Name: "ft.config", Arity: -2, Subs: []*command.Spec{
-			{Name: "get", Arity: 3, Flags: configFlags, Handler: configGet},
-			{Name: "set", Arity: 4, Flags: configFlags, Blocks: true, Handler: configSet},
+			{Name: "get", Arity: 3, Flags: configFlags, Cats: command.CatAdmin, Handler: configGet},
+			{Name: "set", Arity: 4, Flags: configFlags | command.Admin, Blocks: true, Handler: configSet},
 			{Name: "help", Arity: -2, Flags: command.Loading | command.Stale, Handler: configHelp},
 		}},
 
@@ -64,7 +64,7 @@ var Queries = &command.Family{
 	},
 }
 
-const configFlags = command.Admin | command.NoScript | command.Loading | command.Stale
+const configFlags = command.NoScript | command.Loading | command.Stale
 
 func adding(name string, arity int) *command.Spec {
 	return &command.Spec{Name: name, Arity: arity, Flags: command.Write | command.DenyOOM, Lock: command.LockGate}

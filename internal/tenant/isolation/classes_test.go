@@ -9,7 +9,6 @@ import (
 
 	"clusternode/command"
 	_ "clusternode/internal/datatype/all"
-	_ "clusternode/internal/search"
 )
 
 func TestEveryCommandIsClassified(t *testing.T) {

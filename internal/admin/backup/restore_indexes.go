@@ -1,0 +1,53 @@
+package backup
+
+import (
+	"slices"
+
+	"clusternode/internal/admin/indexes"
+	"clusternode/internal/admin/topology"
+	"clusternode/rdb"
+)
+
+// restoresIndexes reports whether whole databases are restored, and therefore their indexes.
+func (s *restoreRun) restoresIndexes() bool { return s.Slots == nil && s.Patterns == nil }
+
+// restoreIndexes follows the keys, which are written faster without indexes.
+func (s *restoreRun) restoreIndexes(found *surveyed, result *RestoreResult) error {
+	if !s.restoresIndexes() {
+		return nil
+	}
+	if err := s.indexes.Unreadable; err != nil {
+		result.IndexesLeftOut = append(result.IndexesLeftOut, "of unknown names ("+err.Error()+")")
+	}
+	wanted, err := s.indexes.Set.Renumber(func(source int) (int, bool) {
+		db, placed := found.target(source)
+		return db, placed && found.hasDatabase(source)
+	})
+	if err != nil || wanted == nil {
+		return err
+	}
+	v, err := s.NewView() // The primaries may have changed while the keys were written.
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	leftOut, err := indexes.Copy{Wanted: wanted, Replace: s.Replace}.To(anyPrimary(v).Conn)
+	if err == nil {
+		result.Indexes = len(wanted.All()) - len(leftOut)
+	}
+	result.IndexesLeftOut = slices.Concat(result.IndexesLeftOut, wanted.Invalid(), leftOut)
+	if result.Indexes > 0 {
+		s.Note("Search indexes restored: %d. The nodes build them in the background; FT.INFO shows the progress.", result.Indexes)
+	}
+	return err
+}
+
+// anyPrimary needs a view in which every slot is served.
+func anyPrimary(v *topology.View) *topology.Node {
+	return v.Filter(func(n *topology.Node) bool { return n.Conn != nil && !n.Replica() && !n.Slots.Empty() })[0]
+}
+
+// SkippedRedisSearch reports whether Modules includes a record of Redis' search module.
+func (r *RestoreResult) SkippedRedisSearch() bool {
+	return slices.ContainsFunc(r.Modules, rdb.IsSearchRecord)
+}

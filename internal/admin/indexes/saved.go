@@ -1,0 +1,54 @@
+package indexes
+
+import (
+	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/search/catalog"
+	"clusternode/internal/sharedstate"
+	"clusternode/rdb"
+	"clusternode/slots"
+)
+
+// Saved are the definitions in a backup. Every RDB file has all of them, also in a cluster. Only the
+// archive of a cluster takes them from its shared state, because their changes are not in its streams.
+type Saved struct {
+	Set *catalog.Set
+	// Unreadable says why some are missing. That must not keep the keys from being restored.
+	Unreadable error
+}
+
+// InState returns the definitions of a shared state, or notes why that could not be read.
+func InState(state *sharedstate.State, unreadable error) Saved {
+	return Saved{catalog.Read(state, nil), unreadable}
+}
+
+// IsField reports whether an item of an RDB file has the definitions.
+func IsField(it rdb.Item) bool { return it.Kind == rdb.ItemAux && string(it.Name) == catalog.AuxName }
+
+// Add adds the definitions of a field. exported is the tenant whose databases 0 to 15 the file has, or 0.
+func (s *Saved) Add(field rdb.Item, exported slots.Tenant) {
+	set, err := catalog.Decode(string(field.Text))
+	if err == nil && exported != 0 {
+		set, err = set.Renumber(func(db int) (int, bool) { return exported.DB(db), db < slots.TenantDatabases })
+	}
+	if err == nil {
+		set, err = s.Set.With(catalog.Diff(nil, set)...)
+	}
+	if err != nil {
+		s.Unreadable = err
+		return
+	}
+	s.Set = set
+}
+
+// Export encodes a field with only one tenant's definitions, in the databases 0 to 15. It is nil if there are none.
+func Export(field rdb.Item, tenant slots.Tenant) ([]byte, error) {
+	all, err := catalog.Decode(string(field.Text))
+	if err != nil {
+		return nil, err
+	}
+	own, err := all.Renumber(func(db int) (int, bool) { return slots.ShownDB(db), slots.TenantOf(db) == tenant })
+	if own == nil {
+		return nil, err
+	}
+	return dumpconv.AppendAux(nil, catalog.AuxName, own.Encode()), nil
+}
