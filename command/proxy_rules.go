@@ -62,7 +62,7 @@ func spokenName(spec *Spec) string { return strings.ToUpper(strings.ReplaceAll(s
 // decides about changes of users, which may be shared.
 func adminThroughProxy(spec *Spec) bool {
 	switch spec.full {
-	case "config|get", "role", "lastsave", "module|list", "pfdebug", "pfselftest",
+	case "config|get", "ft.config|get", "role", "lastsave", "module|list", "pfdebug", "pfselftest",
 		"client|list", "client|kill", "client|unblock", "client|no-evict",
 		"acl|dryrun", "acl|getuser", "acl|list", "acl|log", "acl|users", "acl|setuser", "acl|deluser",
 		"slowlog|get", "slowlog|len", "commandlog|get", "commandlog|len",

@@ -39,6 +39,8 @@
 // scenes with slot migrations (proxy_scenes.go). Tenants (tenants.go) join that load with equal key and channel names
 // (proxy_channel.go).
 //
+// A searchLoad (search_load_test.go) compares random queries with package searchmodel during writes, expiry, faults and reshards.
+//
 // An archiveTrial (archive_restores.go) writes transactions (archive_load.go) during faults, destroys the nodes, and restores random
 // times from their archive. archive_judge.go compares each slot with the clients' record.
 //

@@ -29,6 +29,8 @@
 // go-redis and redis-py fill JSON documents, Bloom filters, vector sets and arrays through a failover and slot
 // migrations, directly and through the proxy (catalog_test.go).
 //
+// RedisVL and Redis OM write and query through a failover and a reshard (search_test.go).
+//
 // The secured cluster (secured_test.go) has only TLS ports and the least-privilege users of docs/acl.md. Every subcommand of
 // `clusternode cluster` runs on it, and redis-py, Jedis and go-redis write to it through failovers and slot migrations.
 //

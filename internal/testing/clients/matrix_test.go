@@ -72,6 +72,7 @@ func prepareMatrix(t *testing.T) []string {
 // TestClientsBuild installs and builds every client and application. .ci/run runs it early, which fills the caches for the other tests.
 func TestClientsBuild(t *testing.T) {
 	prepareMatrix(t)
+	redisVL.prepare(t)
 	for _, a := range apps {
 		a.prepare(t)
 	}
