@@ -5,7 +5,7 @@ import sys
 
 os.environ["REDIS_OM_URL"] = sys.argv[1]  # the import reads it
 
-from redis_om import EmbeddedJsonModel, Field, HashModel, JsonModel, Migrator
+from redis_om import EmbeddedJsonModel, Field, HashModel, JsonModel, SchemaDetector
 
 from rounds import expect, insist, run
 
@@ -44,5 +44,5 @@ def play(n):
     expect(numbers(Order.find((Order.items << ["item0"]) & (Order.number >= n))), [i for i in range(n, count) if i % 4 == 0])
 
 
-insist(lambda: Migrator().run())
+insist(lambda: SchemaDetector().run())
 run(play)
