@@ -32,6 +32,8 @@ func (n *Node) handle(ctx context.Context, x *command.Ctx, m *message) ([]byte, 
 	switch m.op {
 	case opSurvey, opSurveyAndBrake:
 		return n.beginSurvey(ctx, x, m)
+	case opAwaitTurn:
+		return nil, n.brake.awaitRoundsTurn(ctx)
 	case opConfirm:
 		return n.confirmSurvey(x, m)
 	}

@@ -11,8 +11,8 @@ const (
 	maxHold = 2 * time.Second
 	// roundsTurn is the total delay after which migrations get a turn.
 	roundsTurn = 40 * time.Millisecond
-	// migrationsTurn is how long rounds cannot hold the brake then.
-	migrationsTurn = 40 * time.Millisecond
+	// maxMigrationsTurn limits that turn, which is otherwise as long as the delay was.
+	maxMigrationsTurn = time.Second
 )
 
 const errMigrationsTurn = temporary("TRYAGAIN The command needs slots that are moving to another node")
@@ -21,7 +21,7 @@ const errMigrationsTurn = temporary("TRYAGAIN The command needs slots that are m
 // would otherwise never be consistent. No result depends on the brake.
 //
 // A round waits only for steps that are running, and those wait for no round. During the turn of migrations, a round
-// is refused instead, and releases the brakes of the other nodes. So there is no deadlock between nodes.
+// is refused instead, and releases the brakes of all nodes before it waits. So there is no deadlock between nodes.
 type brake struct {
 	mu      sync.Mutex
 	changed chan struct{} // closed when holds or running reaches 0; nil if nobody waits
@@ -40,8 +40,8 @@ type brake struct {
 // hold waits for the running steps, and delays new ones until release, which may be called again.
 func (b *brake) hold(ctx context.Context) (release func(), err error) {
 	b.mu.Lock()
-	due := b.waiting > 0 && b.delay+time.Since(b.waitingSince) >= roundsTurn
-	if due && b.early == 0 || time.Now().Before(b.turnEnds) {
+	due, refuses := b.migrationsTurn()
+	if refuses {
 		b.mu.Unlock()
 		return nil, errMigrationsTurn
 	}
@@ -71,6 +71,33 @@ func (b *brake) hold(ctx context.Context) (release func(), err error) {
 	return release, nil
 }
 
+// migrationsTurn reports whether steps have waited long enough, and whether new holds are refused. It needs mu.
+func (b *brake) migrationsTurn() (due, refuses bool) {
+	due = b.waiting > 0 && b.delay+time.Since(b.waitingSince) >= roundsTurn
+	return due, due && b.early == 0 || time.Now().Before(b.turnEnds)
+}
+
+// awaitRoundsTurn waits until a hold would be accepted.
+func (b *brake) awaitRoundsTurn(ctx context.Context) error {
+	for {
+		b.mu.Lock()
+		_, refuses := b.migrationsTurn()
+		left := time.Until(b.turnEnds)
+		b.mu.Unlock()
+		if !refuses {
+			return nil
+		}
+		if left <= 0 { // the turn begins when the last hold ends
+			left = roundsTurn
+		}
+		select {
+		case <-time.After(left):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
 // step waits until no round holds the brake, or ctx ends.
 func (b *brake) step(ctx context.Context) (done func()) {
 	b.mu.Lock()
@@ -84,8 +111,8 @@ func (b *brake) step(ctx context.Context) (done func()) {
 			b.delay += time.Since(b.waitingSince)
 		}
 		if b.delay >= roundsTurn {
+			b.turnEnds = time.Now().Add(min(b.delay, maxMigrationsTurn))
 			b.delay = 0
-			b.turnEnds = time.Now().Add(migrationsTurn)
 		}
 	}
 	b.running++

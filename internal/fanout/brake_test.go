@@ -50,7 +50,7 @@ func TestRoundsAndMigrationsTakeTurns(t *testing.T) {
 				for ctx.Err() == nil {
 					release, err := b.hold(ctx)
 					if err != nil {
-						time.Sleep(maxPause)
+						_ = b.awaitRoundsTurn(ctx)
 						continue
 					}
 					before := steps.Load()
@@ -69,7 +69,7 @@ func TestRoundsAndMigrationsTakeTurns(t *testing.T) {
 		}
 		all.Wait()
 		require.Zero(t, disturbed.Load())
-		require.Greater(t, steps.Load(), int64(2500))
+		require.Greater(t, steps.Load(), int64(4000))
 		for _, n := range rounds {
 			require.Greater(t, n, 100)
 		}

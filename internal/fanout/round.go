@@ -3,6 +3,7 @@ package fanout
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -23,6 +24,7 @@ type Round struct {
 	shards   []shard
 	token    string   // identifies the survey; "" in a direct round
 	surveyed []string // the nodes that may still keep the survey
+	failedAt string   // the node whose error ended the last exchange
 }
 
 // Shards returns the number of shards.
@@ -118,6 +120,11 @@ func (r *Round) runSurveyed(v *cluster.View, needed slots.Range, f func(*Round) 
 	var set slots.Set
 	set.AddRange(needed)
 	reports, err := r.survey(&set)
+	if errors.Is(err, errMigrationsTurn) {
+		// Further attempts during that turn would only delay the migration on the other nodes.
+		r.release()
+		_, _ = r.exchange([]*message{r.message(opAwaitTurn, r.failedAt, &set)}) // the next round reports a failure
+	}
 	if err != nil {
 		return err
 	}
@@ -202,6 +209,7 @@ func (r *Round) release() {
 			_, _ = n.send(ctx, m) // the survey also expires
 		}()
 	}
+	r.surveyed = nil
 }
 
 // cancelDelay is how long the other requests of a phase continue after one has failed. Canceling a request costs its
@@ -218,7 +226,7 @@ func (r *Round) exchange(messages []*message) ([][]byte, error) {
 	finish := func(i int, answer []byte, err error) {
 		if answers[i] = answer; err != nil {
 			failed.Do(func() {
-				failure = err
+				failure, r.failedAt = err, messages[i].node
 				time.AfterFunc(cancelDelay, cancel)
 			})
 		}

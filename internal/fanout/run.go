@@ -54,7 +54,7 @@ type Options struct {
 const (
 	// defaultPatience is how long rounds are repeated for a command without a deadline.
 	defaultPatience = 10 * time.Second
-	// maxPause is the longest time between rounds. It is below roundsTurn, so that no command misses that turn.
+	// maxPause is the longest time between rounds.
 	maxPause = 20 * time.Millisecond
 )
 
@@ -81,6 +81,9 @@ func (n *Node) Run(ctx context.Context, x *command.Ctx, o Options, f func(*Round
 			}
 		}
 		pause := min(time.Duration(attempt)*time.Millisecond, maxPause)
+		if errors.Is(obstacle, errMigrationsTurn) { // the round has waited already
+			pause = 0
+		}
 		if holdsLocks(x) || time.Now().After(giveUp) || n.sleep(ctx, pause) != nil {
 			n.failures.Add(1)
 			return lastReply(obstacle)

@@ -36,6 +36,7 @@ const (
 	opSurveyAndBrake
 	opConfirm // the payload has the split slots
 	opRelease
+	opAwaitTurn
 	operations
 )
 

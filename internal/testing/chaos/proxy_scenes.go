@@ -42,12 +42,16 @@ func (c *Cluster) migrateKeys(slot slots.Slot, to *Node) {
 	to.Do("CLUSTER", "SETSLOT", number, "IMPORTING", from.Do("CLUSTER", "MYID").Str)
 	from.Do("CLUSTER", "SETSLOT", number, "MIGRATING", id)
 	host, port := to.endpoint()
+	migrate := []string{"MIGRATE", host, port, "", "0", strconv.FormatInt(Patience.Milliseconds(), 10)}
+	if c.Tenants {
+		migrate = append(migrate, "AUTH", Password)
+	}
 	for {
 		keys := from.Do("CLUSTER", "GETKEYSINSLOT", number, "1").Elems
 		if len(keys) == 0 {
 			break
 		}
-		from.Do("MIGRATE", host, port, "", "0", strconv.FormatInt(Patience.Milliseconds(), 10), "KEYS", keys[0].Str)
+		from.Do(append(migrate, "KEYS", keys[0].Str)...)
 		time.Sleep(10 * time.Millisecond)
 	}
 	to.Do("CLUSTER", "SETSLOT", number, "NODE", id)

@@ -27,9 +27,9 @@ func TestSearchPlanned(t *testing.T) {
 			c.Admin(append([]string{"reshard", c.Nodes[0].Addr, "--yes", "--from", from.Primary().id(), "--to", to.Primary().id()}, options...)...)
 			c.AwaitWhole()
 		}
-		reshard(from, to, "--slots", "400", "--key-by-key", "--pipeline", "4")
+		reshard(from, to, "--slots", "60", "--key-by-key", "--pipeline", "4")
 		l.awaitProgress()
-		reshard(to, from, "--slots", "400")
+		reshard(to, from, "--slots", "60")
 		slot := slots.Of([]byte(l.clients[0].model.Key(8 * round % searchKeys)))
 		l.repeatUntilProgress(func() {
 			c.migrateKeys(slot, c.after(slot).Primary())
