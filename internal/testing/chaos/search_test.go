@@ -77,3 +77,28 @@ func TestSearchFaults(t *testing.T) {
 		}
 	}
 }
+
+// TestSearchWaitsForCommit checks that another node's query does not reveal a write that a failover could lose.
+func TestSearchWaitsForCommit(t *testing.T) {
+	// With this timeout, the isolated replica stays in the in-sync set.
+	c := Start(t, Plan{Server: server(t), Primaries: 2, Replicas: 1, Timeout: 20 * time.Second, Apart: true, Synchronous: true, Proxy: true, Tenants: true, Voters: 3})
+	coordinator, primary, replica := c.Shards[0].Primary(), c.Shards[1].Primary(), c.Shards[1].Replica()
+	coordinator.Do("FT.CREATE", "all", "SCHEMA", "n", "NUMERIC")
+	coordinator.Do("FT.SEARCH", "all", "*")
+	writer, err := c.dial(primary.Addr, Tenant{}, Patience)
+	require.NoError(t, err)
+	defer writer.Close()
+
+	c.Isolate(replica)
+	require.NoError(t, writer.Send("HSET", c.Shards[1].key("document"), "n", "1"))
+	c.until("the write", func() string {
+		if infoField(primary.Do("INFO", "keyspace").Str, "db0") == "" {
+			return "it has not run"
+		}
+		return ""
+	})
+	_, err = coordinator.ask(Patience, "FT.SEARCH", "all", "*", "TIMEOUT", "300")
+	require.ErrorContains(t, err, "Timeout")
+	c.Heal()
+	require.Equal(t, "1", coordinator.Do("FT.SEARCH", "all", "*").Elems[0].Str)
+}

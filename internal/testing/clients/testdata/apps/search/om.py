@@ -18,7 +18,7 @@ class Customer(HashModel, index=True):
     bio: str = Field(index=True, full_text_search=True)
 
 
-class Address(EmbeddedJsonModel):
+class Address(EmbeddedJsonModel, index=True):
     city: str = Field(index=True)
 
 

@@ -20,7 +20,10 @@ SCHEMA = {
         {"name": "embedding", "type": "vector", "attrs": {"dims": 2, "algorithm": "flat", "distance_metric": "l2"}},
     ],
 }
-client = (RedisCluster if sys.argv[2] == "cluster" else Redis).from_url(sys.argv[1])
+if sys.argv[2] == "cluster":
+    client = RedisCluster.from_url(sys.argv[1], protocol=2)  # RedisVL cannot read a cluster's FT.INFO in RESP3
+else:
+    client = Redis.from_url(sys.argv[1])
 index = SearchIndex.from_dict(SCHEMA, redis_client=client)
 
 
