@@ -55,6 +55,13 @@ func newFixture(t testing.TB, o schema.VectorOptions) *fixture {
 	return f
 }
 
+// skipIfShort keeps a test without concurrency out of the run with the race detector.
+func skipIfShort(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it builds a large graph")
+	}
+}
+
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(err)

@@ -172,19 +172,28 @@ func (g *graph) plan(ref Ref) (planned [][]Ref, nearest []hnsw.Match) {
 		search.Accept = func(other Ref) bool { return other != ref && !g.node(other).doomed }
 	}
 	planned = g.planned[:min(g.level(ref), g.level(entry))+1]
-	start := g.walker.descend(entry, len(planned)-1)
-	for layer := len(planned) - 1; layer >= 0; layer-- {
-		search.Begin(max(g.EFConstruction, g.M))
+	top := g.walker.descend(entry, hnsw.MaxLevel)
+	start := top
+	for layer := g.level(entry); layer >= 0; layer-- {
+		// The layers above the vector's own get more than the usual single candidate. A greedy descent
+		// can miss a tight cluster, and the vector would begin a second part of it with no link to the first.
+		ef := g.M
+		if layer < len(planned) {
+			ef = max(g.EFConstruction, g.M)
+		}
+		search.Begin(ef)
 		search.StartAt(start)
 		search.Expand(layer)
 		if !search.Full() && !search.Visited(entry) { // the start is cut off from the rest
-			search.StartAt(g.walker.descend(entry, hnsw.MaxLevel))
+			search.StartAt(top)
 			search.Expand(layer)
 		}
 		if nearest = search.Finish(); len(nearest) > 0 {
 			start = nearest[0]
 		}
-		planned[layer] = hnsw.Select(planned[layer][:0], nearest, g.M/2, g.M, g.covered)
+		if layer < len(planned) {
+			planned[layer] = hnsw.Select(planned[layer][:0], nearest, g.M/2, g.M, g.covered)
+		}
 	}
 	return planned, nearest
 }

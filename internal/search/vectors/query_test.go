@@ -88,6 +88,7 @@ func TestInvalidAndExtremeValues(t *testing.T) {
 }
 
 func TestFiltersAndRanges(t *testing.T) {
+	skipIfShort(t)
 	f := newFixture(t, smallGraph)
 	f.fill(5000)
 	f.settle()
@@ -127,6 +128,7 @@ func TestFiltersAndRanges(t *testing.T) {
 }
 
 func TestDuplicatesAndZeroVectors(t *testing.T) {
+	skipIfShort(t)
 	o := smallGraph
 	for o.Metric = range schema.Cosine + 1 {
 		f := newFixture(t, o)

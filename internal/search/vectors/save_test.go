@@ -21,6 +21,7 @@ func (f *fixture) save() []byte {
 }
 
 func TestSavedGraph(t *testing.T) {
+	skipIfShort(t)
 	old := newFixture(t, smallGraph)
 	old.fill(1500)
 	old.add(old.blobs[:100]...)

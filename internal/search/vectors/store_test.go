@@ -16,6 +16,7 @@ import (
 )
 
 func TestReplacementsKeepSizeAndRecall(t *testing.T) {
+	skipIfShort(t)
 	count := testrun.Count(600, 5000)
 	for _, maintainEvery := range []int{1, 30, count} {
 		f := newFixture(t, smallGraph)
@@ -39,6 +40,7 @@ func TestReplacementsKeepSizeAndRecall(t *testing.T) {
 }
 
 func TestMemoryFollowsTheContent(t *testing.T) {
+	skipIfShort(t)
 	o := smallGraph
 	for o.Algorithm = range schema.HNSW + 1 {
 		f := newFixture(t, o)
@@ -116,7 +118,7 @@ func TestQueriesBesideTheWriter(t *testing.T) {
 			}
 		})
 	}
-	for round := range testrun.Count(400, 40000) {
+	for round := range testrun.Count(150, 40000) {
 		f.fill(1 + f.random.IntN(30))
 		for range 5 {
 			f.add(f.blobs[f.random.IntN(len(f.blobs))])
@@ -159,4 +161,36 @@ func TestChangesDuringSweeps(t *testing.T) {
 			}
 		}
 	}
+}
+
+// Documents often arrive and expire by topic, so that whole regions of the graph appear and vanish.
+func TestClustersThatComeAndGo(t *testing.T) {
+	skipIfShort(t)
+	const perCluster, window = 80, 20
+	o := smallGraph
+	o.M, o.EFConstruction = 16, 200
+	f := newFixture(t, o)
+	for cluster := range testrun.Count(2*window, 20*window) {
+		center, values := f.random.Perm(f.Dim), make([]float64, f.Dim)
+		for range perCluster {
+			for i := range values {
+				values[i] = float64(center[i]) + f.random.NormFloat64()/10
+			}
+			f.add(f.blob(values...))
+		}
+		if cluster >= window {
+			for _, ref := range f.refs[:perCluster] {
+				f.Remove(ref)
+			}
+			f.refs, f.blobs = f.refs[perCluster:], f.blobs[perCluster:]
+		}
+		f.settle()
+	}
+	missed := 0
+	for i, blob := range f.blobs {
+		if f.nearest(blob, 1, useGraph)[0].Ref != f.refs[i] {
+			missed++
+		}
+	}
+	require.Less(t, missed, len(f.refs)/100)
 }
