@@ -1,0 +1,44 @@
+//go:build integration
+
+package searchtest_test
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestIndexesOfAFullTenant(t *testing.T) {
+	t.Parallel()
+	const password, writes = "password-of-the-full-tenant", 2000
+	c := startShards(t, nil)
+	requireDocuments := func(want int) {
+		await(t, "the documents", func() bool {
+			total := 0
+			for _, n := range c.nodes {
+				total += infoNumber(n.node, "search", "search_documents")
+			}
+			return total == want
+		})
+	}
+	c.nodes[0].line("CLUSTER TENANT ADD full PASSWORD " + password)
+	c.nodes[0].line("CLUSTER TENANT SET full maxmemory 2mb maxmemory-policy allkeys-lru")
+	n := c.connect(c.nodes[0].proxyAddr, password)
+	const field = " VECTOR FLAT 6 TYPE UINT8 DIM 1000 DISTANCE_METRIC L2 "
+	n.line("FT.CREATE i SCHEMA v" + field + "v AS w" + field + "v AS x" + field)
+	require.Zero(t, pipelineWrites(n, writes, func(i int) []string { return []string{"HSET", fmt.Sprint("k", i), "v", seededBytes(i, 1000)} }))
+	await(t, "eviction to make room for the index", func() bool {
+		keys, _ := strconv.Atoi(n.do("DBSIZE").Str)
+		require.Greater(t, keys, 100)
+		return keys < 550 && n.line("FT.SEARCH i * LIMIT 0 0").Elems[0].Str == strconv.Itoa(keys)
+	})
+
+	n.do("FLUSHALL")
+	const script = "redis.call('HSET', 'k', 'f', 'v'); return redis.call('FT.SEARCH', 'i', '*')[1]"
+	require.Equal(t, "1", n.do("EVAL", script, "0").Str)
+	requireDocuments(1)
+	c.nodes[0].line("CLUSTER TENANT REMOVE full DELETE-KEYS")
+	requireDocuments(0)
+}
