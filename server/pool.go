@@ -138,12 +138,24 @@ func (p *pool) run(c *conn, args [][]byte) {
 		limit = p.queries
 	}
 	limit <- struct{}{}
+	if limit == p.requests || spec != nil && spec.QueriesDB {
+		growStack(0)
+	}
 	w := p.get()
 	w.w.Buf, w.w.Proto, w.mark = nil, c.Proto, 0
 	w.current = c
 	answer := p.complete(w, c, args, w.execute(c, args), limit)
 	<-limit
 	c.owner.post(answer)
+}
+
+// growStack grows a new goroutine's stack to 16 KiB while it has few frames to copy. A search would
+// otherwise double it several times, deep in its calls. The index keeps the frame from being optimized away.
+//
+//go:noinline
+func growStack(index int) byte {
+	var frame [10 << 10]byte
+	return frame[index]
 }
 
 // finishHandOff ends a command during which the loop moved to another goroutine. It does
