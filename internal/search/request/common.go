@@ -54,6 +54,9 @@ func (c *Common) option(s *scanner) {
 	case s.accept("LANGUAGE"):
 		c.Language = strings.ToLower(s.name())
 	case s.accept("SCORER"):
+		if s.atInteger() {
+			s.fail("SCORER with parameters is not supported")
+		}
 		c.Scorer = strings.ToUpper(s.name())
 	case s.accept("BM25STD_TANH_FACTOR"):
 		c.TanhFactor = s.integer(1)

@@ -63,7 +63,10 @@ func selectPage(ctx context.Context, m matcher, p *plan.Plan, selection int) (Pa
 		c := newCandidates(s, page, needed, needed+spare)
 		for ahead := spare; c.suffice(); ahead = 2*ahead + 4 {
 			page, following := c.page()
-			if !s.Loads || !slices.ContainsFunc(page.Documents, notLoaded) {
+			if !s.Loads {
+				return page, checkSize(p, page)
+			}
+			if !slices.ContainsFunc(page.Documents, notLoaded) {
 				return page, nil
 			}
 			batch := slices.Concat(page.Documents, following[:min(ahead, len(following))])
@@ -77,6 +80,12 @@ func selectPage(ctx context.Context, m matcher, p *plan.Plan, selection int) (Pa
 			c.revise()
 		}
 	}
+}
+
+// checkSize applies the memory limit to a page that is not loaded, but may have many columns.
+func checkSize(p *plan.Plan, page Page) error {
+	room := budget(p.MaxBytes)
+	return room.spend(len(page.Documents) * len(p.Columns) * valueSize)
 }
 
 func notLoaded(d *Document) bool { return d.state == matched }

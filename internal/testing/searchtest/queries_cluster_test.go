@@ -3,8 +3,11 @@
 package searchtest_test
 
 import (
+	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 )
 
 func TestQueryCommandsInACluster(t *testing.T) {
@@ -20,5 +23,17 @@ func TestQueryCommandsInACluster(t *testing.T) {
 		FT.CURSOR READ shop ID COUNT 2 -> [[4 [v b] [v c]] ID]
 		FT.CURSOR DEL shop ID -> OK
 		FT.CURSOR READ shop ID -> ERR Cursor not found~`, "ID", id))
+
+	// The nodes apply each new definition at slightly different times.
+	definer := nodes[0].dial()
+	for i := range 5 {
+		require.NoError(t, definer.Send("FT.ALTER", "shop", "SCHEMA", "ADD", "extra"+strconv.Itoa(i), "TAG"))
+		for range 20 {
+			expectReplies(nodes[1], "FT.SEARCH shop red RETURN 1 v -> [3 p:2 [v b] p:1 [v a] p:3 [v c]]")
+		}
+		reply, err := definer.Receive()
+		require.NoError(t, err)
+		require.Equal(t, "OK", reply.Str)
+	}
 	expectReplies(nodes[1], shopReplies)
 }

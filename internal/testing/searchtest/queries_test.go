@@ -197,6 +197,20 @@ func TestCursorCommands(t *testing.T) {
 		FT.CURSOR READ shop ID -> ERR Cursor not found~`)
 }
 
+func TestCursorsCountAsMemory(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	expectReplies(n, shopData)
+	const size = 4 << 20
+	n.line("HSET p:4 long", strings.Repeat("x", size))
+	const open = "FT.AGGREGATE shop * LOAD 1 long WITHCURSOR COUNT 1"
+	id := n.line(open).Elems[1].Str
+	withCursor := infoNumber(n, "memory", "used_memory")
+	n.line("FT.CURSOR DEL shop", id)
+	require.Greater(t, withCursor-infoNumber(n, "memory", "used_memory"), size/2)
+	expectReplies(n, "CONFIG SET maxmemory 7mb\n"+open+" -> ERR the cursors ~maxmemory~")
+}
+
 func TestQueryMemoryLimit(t *testing.T) {
 	t.Parallel()
 	expectReplies(startNode(t, "search-max-query-memory 4kb"), shopData+`
@@ -207,7 +221,7 @@ func TestQueryMemoryLimit(t *testing.T) {
 		FT.SEARCH shop hat RETURN 1 v -> [1 p:4 [v d]]`)
 }
 
-// The query would take minutes, so the test does not depend on the speed of the machine.
+// The query would convert 10 GB of text, so the test does not depend on the speed of the machine.
 func TestQueryTimeout(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -221,6 +235,14 @@ func TestQueryTimeout(t *testing.T) {
 		CONFIG SET search-on-timeout return
 		HELLO 3
 		`+slow+` -> {~ warning [Timeout limit was reached]}`)
+
+	// Without a timeout, it delays neither other commands nor the shutdown.
+	require.NoError(t, n.dial().Send(quotedWords(slow+" TIMEOUT 0")...))
+	await(t, "the slow query", func() bool { return strings.Contains(n.line("CLIENT LIST").Str, "cmd=ft.aggregate") })
+	expectReplies(n, `
+		HSET 1 n -1
+		FT.SEARCH i '@n:[-1 0]' -> {~ total_results 1 warning []}
+		FLUSHALL`)
 }
 
 // Ten documents always match although their values change, and ten others come and go.
