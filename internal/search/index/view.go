@@ -61,6 +61,9 @@ func (v *View) Definition() *schema.Definition { return v.corpus.Definition }
 
 // Restrict returns a view of the documents in some slots. It is cheap if there are no others.
 func (v *View) Restrict(set *slots.Set) *View {
+	if set.Len() == slots.Count {
+		return v.retain()
+	}
 	derived := v.derive()
 	for i, part := range v.corpus.Parts {
 		derived.corpus.Parts[i] = part.Restrict(set)
