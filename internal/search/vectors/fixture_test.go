@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/search/memory"
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/schema"
+	"clusternode/internal/testing/testrun"
 
 	"github.com/stretchr/testify/require"
 )
@@ -119,7 +120,7 @@ func (f *fixture) nearest(blob []byte, k int, o Options) []Match {
 
 func (f *fixture) recall(o Options) float64 {
 	hits, total := 0, 0
-	for range 50 {
+	for range testrun.Count(50, 2000) {
 		blob := f.randomBlob()
 		exact, found := f.nearest(blob, 10, Options{Policy: query.Scan, Allow: o.Allow}), f.nearest(blob, 10, o)
 		require.GreaterOrEqual(f.t, len(found), min(10, len(exact)))
