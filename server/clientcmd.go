@@ -128,5 +128,6 @@ func (s *Server) kill(c *conn) {
 	}
 	s.obs.monitors.remove(c)
 	s.repl.primary.CutOff(c.ID)
+	s.search.Executor.Cancel(c.ID)
 	c.owner.post(message{kind: messageHangUp, c: c})
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"clusternode/command"
 	"clusternode/internal/search"
 	"clusternode/keyspace"
 )
@@ -10,6 +11,7 @@ func newSearch(s *Server) *search.Service {
 	return search.New(search.Options{
 		Config: s.cfg, Log: s.log, FS: s.fs, KS: s.ks, Env: &s.env, Stopping: s.life.stopping, Loaded: s.life.loaded,
 		Fanout: s.net.fanout, CatalogHost: catalogHost{},
+		Killed: func(x *command.Ctx) bool { return connOf(x).killed.Load() },
 	})
 }
 

@@ -24,6 +24,8 @@ type Options struct {
 	// Env is complete only when the node starts.
 	Env      *command.Env
 	Stopping <-chan struct{}
+	// Killed reports whether the client of a command has been killed.
+	Killed func(*command.Ctx) bool
 	// Loaded is closed when the node has loaded its data.
 	Loaded <-chan struct{}
 }

@@ -17,7 +17,7 @@ func (s *Service) wireExecute() {
 		Fanout:   s.options.Fanout,
 		Settings: s.Settings,
 		Fits:     s.Fits,
-		Stopping: s.options.Stopping,
+		Killed:   s.options.Killed, Stopping: s.options.Stopping,
 	})
 	s.Definitions.TrackCursors(s.Executor)
 	maps.Copy(s.handlers, s.Executor.Handlers())

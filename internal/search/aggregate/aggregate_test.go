@@ -51,7 +51,7 @@ func partsOf(p *Plan, shards int) (parts [][]byte, err error) {
 		partial := p.Shard()
 		for i := shard; i < documents && err == nil; i += shards {
 			if row := document(p, order[i]); !partial.Skip(row.Key) {
-				err = partial.Add(row)
+				err = partial.Add(context.Background(), row)
 			}
 		}
 		parts = append(parts, partial.Encode())
@@ -163,4 +163,15 @@ func FuzzMerge(f *testing.F) {
 			require.LessOrEqual(t, len(result.Rows), 50, show(p, result))
 		}
 	})
+}
+
+// A single row with long values or many groups can take minutes.
+func TestCancelWithinRow(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, pipeline := range []string{"APPLY upper(@parity) AS p", "FILTER @parity<@n", "GROUPBY 1 @parity"} {
+		p, err := planOf(pipeline)
+		require.NoError(t, err)
+		assert.Equal(t, context.Canceled, p.Shard().Add(ctx, document(p, 1)), pipeline)
+	}
 }

@@ -50,7 +50,7 @@ func (a *arranger) beyondEnd(row *Row) bool {
 	return a.end == a.offset || a.trimmed && a.compare(row, &a.rows[a.end-1]) > 0
 }
 
-func (a *arranger) add(row *Row) error {
+func (a *arranger) add(_ context.Context, row *Row) error {
 	if a.beyondEnd(row) {
 		return nil
 	}

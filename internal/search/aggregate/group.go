@@ -60,7 +60,7 @@ func (g *grouper) current() *group {
 }
 
 // add puts a row with arrays into one group for each combination of their elements.
-func (g *grouper) add(row *Row) error {
+func (g *grouper) add(ctx context.Context, row *Row) error {
 	combinations := 1
 	for _, column := range g.by {
 		if combinations *= max(1, len(row.Values[column].List)); combinations > maxGroupsPerRow {
@@ -72,7 +72,7 @@ func (g *grouper) add(row *Row) error {
 		for i, s := range g.current().states {
 			g.budget.used += s.add(g.reducers[i].operand(row), row)
 		}
-		if err := g.budget.check(0); err != nil {
+		if err := cmp.Or(ctx.Err(), g.budget.check(0)); err != nil {
 			return err
 		}
 	}

@@ -44,7 +44,7 @@ type Result struct {
 // A sink ends a stage.
 type sink interface {
 	// add copies what it keeps of the row.
-	add(row *Row) error
+	add(ctx context.Context, row *Row) error
 	// encode appends the state, which merge adds to that of another sink.
 	encode(dst []byte) []byte
 	merge(ctx context.Context, d *decoder) error
@@ -102,7 +102,7 @@ func (r *Partial) Skip(key string) bool {
 }
 
 // Add passes a document with the values of Plan.Inputs through the stage. It copies the slice.
-func (r *Partial) Add(row Row) error {
+func (r *Partial) Add(ctx context.Context, row Row) error {
 	if len(row.Values) != len(r.plan.inputColumns) {
 		return errCorrupt
 	}
@@ -111,13 +111,13 @@ func (r *Partial) Add(row Row) error {
 		r.row.Values[column] = row.Values[i]
 	}
 	r.row.Key, r.row.rank = row.Key, row.rank
-	return r.process()
+	return r.process(ctx)
 }
 
-func (r *Partial) process() error {
+func (r *Partial) process(ctx context.Context) error {
 	var computed int64
 	for _, op := range r.stage.operations {
-		v, err := op.expression.Eval(r.row.Values)
+		v, err := op.expression.Eval(ctx, r.row.Values)
 		if err != nil {
 			return err
 		}
@@ -134,7 +134,7 @@ func (r *Partial) process() error {
 		}
 	}
 	r.passed++
-	return r.sink.add(&r.row)
+	return r.sink.add(ctx, &r.row)
 }
 
 // Encode returns the shard's part for Plan.Merge.
@@ -159,7 +159,7 @@ func (p *Plan) Run(ctx context.Context, rows []Row) (*Result, error) {
 	r := p.Shard()
 	for i, row := range rows {
 		row.rank = i
-		if err := cmp.Or(ctx.Err(), r.Add(row)); err != nil {
+		if err := cmp.Or(ctx.Err(), r.Add(ctx, row)); err != nil {
 			return nil, err
 		}
 	}
@@ -175,7 +175,7 @@ func (p *Plan) finish(ctx context.Context, r *Partial) (*Result, error) {
 		for rank, row := range result.Rows {
 			clear(r.row.Values[copy(r.row.Values, row.Values):])
 			r.row.Key, r.row.rank = row.Key, rank
-			if err := cmp.Or(ctx.Err(), r.process()); err != nil {
+			if err := cmp.Or(ctx.Err(), r.process(ctx)); err != nil {
 				return nil, err
 			}
 			result.Rows[rank] = Row{}

@@ -8,6 +8,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/fanout"
 	"clusternode/internal/search/catalog"
+	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/plan"
 	"clusternode/internal/search/reply"
 	"clusternode/internal/search/request"
@@ -79,6 +80,13 @@ func (c *call) run() error {
 	}
 	ctx, cancel := c.executor.context(timeout)
 	defer cancel()
+	if !indexer.InUnit(c.x) { // CLIENT KILL must not abort a script between its writes
+		c.executor.cancels.Store(c.x.C.ID, cancel)
+		defer c.executor.cancels.Delete(c.x.C.ID)
+		if c.executor.options.Killed(c.x) { // while the query waited for its turn, or was parsed
+			return context.Canceled
+		}
+	}
 	rounds := 0
 	err := c.executor.options.Fanout.Run(ctx, c.x, fanout.Options{}, func(round *fanout.Round) error {
 		if rounds++; rounds > 1 {

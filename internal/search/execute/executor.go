@@ -34,6 +34,8 @@ type Options struct {
 	// Fits reports whether the memory limits of a database permit cursors of this size.
 	Fits     func(db int, bytes int64) bool
 	Stopping <-chan struct{}
+	// Killed reports whether the client of a command has been killed.
+	Killed func(*command.Ctx) bool
 }
 
 // Executor runs the query commands of a node.
@@ -44,6 +46,7 @@ type Executor struct {
 	running      context.Context
 	stop         context.CancelFunc
 	watchingStop sync.Once
+	cancels      sync.Map // a client's ID -> the context.CancelFunc of its query
 
 	queries, failures, timeouts, nanoseconds atomic.Int64
 }
@@ -61,6 +64,13 @@ func New(o Options) *Executor {
 func (e *Executor) Close() {
 	e.stop()
 	e.cursors.Retain(func(int, string) bool { return false })
+}
+
+// Cancel ends the running query of a client, for which Options.Killed must already be true.
+func (e *Executor) Cancel(clientID int64) {
+	if cancel, ok := e.cancels.Load(clientID); ok {
+		cancel.(context.CancelFunc)()
+	}
 }
 
 // Stats describe the queries that this node has coordinated, and its open cursors.

@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -13,13 +14,13 @@ const (
 )
 
 // evaluator computes a part of an expression for a row.
-type evaluator func(row []Value) (Value, error)
+type evaluator func(ctx context.Context, row []Value) (Value, error)
 
 // Expr is a compiled expression.
 type Expr struct{ eval evaluator }
 
 // Eval computes the expression for a row, which has the columns that Compile resolved.
-func (e *Expr) Eval(row []Value) (Value, error) { return e.eval(row) }
+func (e *Expr) Eval(ctx context.Context, row []Value) (Value, error) { return e.eval(ctx, row) }
 
 // Compile parses an expression. It calls resolve for each @property, in order.
 func Compile(text string, resolve func(name string) (column int, err error), params map[string]string) (*Expr, error) {
@@ -97,7 +98,9 @@ func (c *compiler) expression(least precedence) evaluator {
 	}
 }
 
-func constant(v Value) evaluator { return func([]Value) (Value, error) { return v, nil } }
+func constant(v Value) evaluator {
+	return func(context.Context, []Value) (Value, error) { return v, nil }
+}
 
 func (c *compiler) operand() evaluator {
 	if c.operands++; c.operands > maxOperands {
@@ -204,7 +207,7 @@ func (c *compiler) property() evaluator {
 	if err != nil {
 		c.stop(err)
 	}
-	return func(row []Value) (Value, error) { return row[column], nil }
+	return func(_ context.Context, row []Value) (Value, error) { return row[column], nil }
 }
 
 // call parses what follows the opening parenthesis of a function call.

@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ func evaluate(text string) (Value, error) {
 	if err != nil {
 		return null, err
 	}
-	return e.Eval([]Value{Num(3), Str("Hello"), {}, Str("1517417144")})
+	return e.Eval(context.Background(), []Value{Num(3), Str("Hello"), {}, Str("1517417144")})
 }
 
 var results = map[string]Value{

@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"strings"
@@ -65,17 +66,20 @@ func (f function) bind(name string, args []evaluator) evaluator {
 	if f.lazy != nil {
 		return f.lazy(args)
 	}
-	return func(row []Value) (result Value, err error) {
+	return func(ctx context.Context, row []Value) (result Value, err error) {
 		values := make([]Value, len(args))
 		var size int64
 		for i, arg := range args {
 			if size > maxResult {
 				return null, fmt.Errorf("%s: %w", name, errTooLarge)
 			}
-			if values[i], err = arg(row); err != nil {
+			if values[i], err = arg(ctx, row); err != nil {
 				return null, err
 			}
 			size += values[i].Size()
+		}
+		if err := ctx.Err(); err != nil {
+			return null, err
 		}
 		if result, err = f.apply(values); err != nil {
 			return null, fmt.Errorf("%s: %w", name, err)
@@ -85,15 +89,15 @@ func (f function) bind(name string, args []evaluator) evaluator {
 }
 
 func choose(args []evaluator) evaluator {
-	return func(row []Value) (Value, error) {
-		condition, err := args[0](row)
+	return func(ctx context.Context, row []Value) (Value, error) {
+		condition, err := args[0](ctx, row)
 		switch {
 		case err != nil:
 			return null, err
 		case condition.True():
-			return args[1](row)
+			return args[1](ctx, row)
 		}
-		return args[2](row)
+		return args[2](ctx, row)
 	}
 }
 

@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"strings"
@@ -60,8 +61,8 @@ func operatorAt(text string) *operator {
 }
 
 func not(operand evaluator) evaluator {
-	return func(row []Value) (Value, error) {
-		v, err := operand(row)
+	return func(ctx context.Context, row []Value) (Value, error) {
+		v, err := operand(ctx, row)
 		return boolean(!v.True()), err
 	}
 }
@@ -69,10 +70,10 @@ func not(operand evaluator) evaluator {
 // logical skips the right operand if the truth of the left one is decisive.
 func logical(decisive bool) func(left, right evaluator) evaluator {
 	return func(left, right evaluator) evaluator {
-		return func(row []Value) (Value, error) {
-			v, err := left(row)
+		return func(ctx context.Context, row []Value) (Value, error) {
+			v, err := left(ctx, row)
 			if err == nil && v.True() != decisive {
-				v, err = right(row)
+				v, err = right(ctx, row)
 			}
 			return boolean(v.True()), err
 		}
@@ -81,12 +82,15 @@ func logical(decisive bool) func(left, right evaluator) evaluator {
 
 func binary(apply func(a, b Value) (Value, error)) func(left, right evaluator) evaluator {
 	return func(left, right evaluator) evaluator {
-		return func(row []Value) (Value, error) {
-			a, err := left(row)
+		return func(ctx context.Context, row []Value) (Value, error) {
+			a, err := left(ctx, row)
 			if err != nil {
 				return null, err
 			}
-			b, err := right(row)
+			if err := ctx.Err(); err != nil {
+				return null, err
+			}
+			b, err := right(ctx, row)
 			if err != nil {
 				return null, err
 			}

@@ -50,7 +50,7 @@ func (l *Local) Aggregate(ctx context.Context, bestScore float64) (parts [][]byt
 				d.Values[i] = scalarValue(hit.Column(column.Index))
 			}
 		}
-		return pipeline.Add(aggregate.Row{Key: d.Key, Values: d.Values})
+		return pipeline.Add(ctx, aggregate.Row{Key: d.Key, Values: d.Values})
 	}
 	partial, err = l.untilPartial(ctx, func(ctx context.Context) error {
 		var failure error

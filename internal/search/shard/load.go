@@ -1,6 +1,7 @@
 package shard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -68,7 +69,7 @@ func (l *Local) loadDocument(ctx context.Context, selection int, d *Document) er
 		if d.Values[i], err = l.storedValue(ctx, record, i); err != nil {
 			return err
 		}
-		if err := l.budget.spend(len(column.Name) + len(d.Values[i].Str)); err != nil {
+		if err := cmp.Or(ctx.Err(), l.budget.spend(len(column.Name)+len(d.Values[i].Str))); err != nil {
 			return err
 		}
 	}

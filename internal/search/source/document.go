@@ -1,6 +1,7 @@
 package source
 
 import (
+	"context"
 	"encoding/binary"
 	"math"
 
@@ -65,7 +66,7 @@ func (r *Record) passesFilter() bool {
 	for i, input := range s.filterInputs {
 		row[i] = r.Value(input, 1)
 	}
-	result, err := s.filter.Eval(row)
+	result, err := s.filter.Eval(context.Background(), row)
 	return err == nil && result.True()
 }
 
