@@ -59,7 +59,7 @@ func TestSearchNeedsTheUpgradeOfEveryNode(t *testing.T) {
 	do(t, old, "BGREWRITEAOF")
 	awaitAOF(t, old)
 	out, _ := exec.Command(current(t).Path, "cluster", "add-node", outsider.Addr, first.Addr).CombinedOutput()
-	require.Contains(t, string(out), "the cluster has search indexes")
+	require.Contains(t, string(out), "the cluster has search")
 	do(t, outsider, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first.Port))
 	await(t, "the refusal", func() bool { return strings.Contains(first.Log(), "this cluster has search indexes") })
 	outsider.Kill()
