@@ -171,6 +171,9 @@ func (s *restoreRun) fitOptions(src source) (err error) {
 	if err != nil {
 		return err
 	}
+	if hasAOF && tenants.nodeState != nil {
+		s.indexes = indexes.InState(tenants.nodeState, nil)
+	}
 	s.dataMemory, err = memoryBound(s.MaxMemory).forData()
 	return err
 }

@@ -23,6 +23,7 @@ type sourceTenants struct {
 	refs        topology.TenantRefs
 	definitions []tenant.Definition     // empty without the shared state
 	removed     func(slots.Tenant) bool // may be nil
+	nodeState   *sharedstate.State      // the committed state in a node's directory, or nil
 	standalone  bool                    // nothing shows that the source was a cluster
 	exported    bool                    // it is the export of refs[0]
 	unreadable  error                   // why refs is incomplete; it matters only if a tenant has keys
@@ -90,6 +91,7 @@ func tenantsOfHeld(states []sharedstate.Held) (sourceTenants, error) {
 		}
 	}
 	t, err := tenantsOfState(committed.State)
+	t.nodeState = committed.State
 	for _, h := range states {
 		for _, d := range catalog.Read(h.State, nil).Tenants {
 			if _, known := t.refs.Named(d.Name); !known && h.Version > committed.Version {

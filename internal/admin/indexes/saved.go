@@ -9,16 +9,18 @@ import (
 )
 
 // Saved are the definitions in a backup. Every RDB file has all of them, also in a cluster. Only the
-// archive of a cluster takes them from its shared state, because their changes are not in its streams.
+// archive and the AOFs of a cluster need its shared state, because they lack the later changes.
 type Saved struct {
 	Set *catalog.Set
 	// Unreadable says why some are missing. That must not keep the keys from being restored.
 	Unreadable error
+
+	fromState bool // the fields of files are older, and are ignored
 }
 
 // InState returns the definitions of a shared state, or notes why that could not be read.
 func InState(state *sharedstate.State, unreadable error) Saved {
-	return Saved{catalog.Read(state, nil), unreadable}
+	return Saved{Set: catalog.Read(state, nil), Unreadable: unreadable, fromState: true}
 }
 
 // IsField reports whether an item of an RDB file has the definitions.
@@ -26,6 +28,9 @@ func IsField(it rdb.Item) bool { return it.Kind == rdb.ItemAux && string(it.Name
 
 // Add adds the definitions of a field. exported is the tenant whose databases 0 to 15 the file has, or 0.
 func (s *Saved) Add(field rdb.Item, exported slots.Tenant) {
+	if s.fromState {
+		return
+	}
 	set, err := catalog.Decode(string(field.Text))
 	if err == nil && exported != 0 {
 		set, err = set.Renumber(func(db int) (int, bool) { return exported.DB(db), db < slots.TenantDatabases })

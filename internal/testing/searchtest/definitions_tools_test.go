@@ -7,6 +7,8 @@ import (
 	"context"
 	"io"
 	"net"
+	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -16,6 +18,8 @@ import (
 
 	"clusternode/cli"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/search/catalog"
+	"clusternode/internal/sharedstate"
 	"clusternode/resp"
 )
 
@@ -217,4 +221,23 @@ func TestSyncReadsDefinitionsOfRedis(t *testing.T) {
 		$.v AS v VECTOR HNSW 10 TYPE FLOAT32 DIM 4 DISTANCE_METRIC COSINE M 8 EF_CONSTRUCTION 50 INDEXMISSING;
 		FT.SYNUPDATE products a boy child; FT.SYNUPDATE products b child; FT.ALIASADD shop products`)
 	require.Equal(t, target.definitions(), copied)
+}
+
+func TestRestoreFromTheAOFOfAClusterNode(t *testing.T) {
+	t.Parallel()
+	source, target := startSharing(t)[1], startNode(t)
+	source.script("FT.CREATE dropped SCHEMA a TAG; SET a v; CONFIG SET appendonly yes")
+	await(t, "the AOF", func() bool {
+		return source.info("persistence", "aof_rewrite_scheduled") == "0" && source.info("persistence", "aof_rewrite_in_progress") == "0"
+	})
+	source.script("FT.DROPINDEX dropped; " + defineBooks)
+	want := source.definitions()
+	await(t, "the saved commit", func() bool {
+		content, _ := os.ReadFile(source.Dir + "/nodes.conf.shared")
+		states, _ := sharedstate.ParseFile(content)
+		return slices.ContainsFunc(states, func(h sharedstate.Held) bool { return h.Committed && catalog.Read(h.State, nil).Encode() == want })
+	})
+	source.stop()
+	requireTool(t, "restore "+target.Addr+" --yes --from "+source.Dir)
+	require.Equal(t, want, target.definitions())
 }
