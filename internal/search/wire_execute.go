@@ -16,7 +16,7 @@ func (s *Service) wireExecute() {
 		Indexer:  s.Indexer,
 		Fanout:   s.options.Fanout,
 		Settings: s.Settings,
-		Fits:     s.Fits,
+		Fits:     s.cursorsFit,
 		Killed:   s.options.Killed, Stopping: s.options.Stopping,
 	})
 	s.Definitions.TrackCursors(s.Executor)

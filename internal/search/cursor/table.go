@@ -20,7 +20,7 @@ const (
 // The errors of Open.
 var (
 	ErrTooMany  = errors.New("too many cursors are open for this index (search-index-cursor-limit). Read them to the end, or use FT.CURSOR DEL")
-	ErrTooLarge = errors.New("the cursors of this database need too much memory (search-max-query-memory, maxmemory). Load fewer fields, or use FT.CURSOR DEL")
+	ErrTooLarge = errors.New("the cursors on this node need too much memory (search-max-query-memory, maxmemory). Load fewer fields, or use FT.CURSOR DEL")
 )
 
 // Tag returns the tag of the node that has the cursor.
@@ -59,18 +59,20 @@ type cursor struct {
 	timer *time.Timer
 }
 
+// Fits reports whether db may have a new cursor. sizes has the bytes of each database, including that cursor.
+type Fits func(db int, sizes map[int]int64) bool
+
 // Table holds the cursors of a node. It is safe for concurrent use.
 type Table struct {
 	charge func(db int, bytes int64)
-	fits   func(db int, bytes int64) bool
+	fits   Fits
 
 	mu        sync.Mutex
 	databases map[int]map[uint64]*cursor
 }
 
-// NewTable returns an empty table. It calls charge with each change in the memory of a database,
-// and asks fits whether the cursors of a database may grow to a size.
-func NewTable(charge func(db int, bytes int64), fits func(db int, bytes int64) bool) *Table {
+// NewTable returns an empty table. It calls charge with each change in the memory of a database.
+func NewTable(charge func(db int, bytes int64), fits Fits) *Table {
 	return &Table{charge: charge, fits: fits, databases: map[int]map[uint64]*cursor{}}
 }
 
@@ -87,10 +89,12 @@ func (t *Table) Open(o Options, rows [][]byte) (uint64, error) {
 	c := &cursor{Options: o, rows: rows, bytes: cursorOverhead + size(rows), used: time.Now()}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch count, bytes := t.usage(o.DB, o.Index); {
-	case count >= o.MaxCursors:
+	sizes := t.sizes()
+	sizes[o.DB] += c.bytes
+	switch {
+	case t.count(o.DB, o.Index) >= o.MaxCursors:
 		return 0, ErrTooMany
-	case bytes+c.bytes > o.MaxBytes || !t.fits(o.DB, bytes+c.bytes):
+	case sizes[o.DB] > o.MaxBytes || !t.fits(o.DB, sizes):
 		return 0, ErrTooLarge
 	}
 	if t.databases[o.DB] == nil {
@@ -106,14 +110,23 @@ func (t *Table) Open(o Options, rows [][]byte) (uint64, error) {
 	return id, nil
 }
 
-func (t *Table) usage(db int, index string) (ofIndex int, bytesOfDatabase int64) {
+func (t *Table) sizes() map[int]int64 {
+	sizes := map[int]int64{}
+	for db, cursors := range t.databases {
+		for _, c := range cursors {
+			sizes[db] += c.bytes
+		}
+	}
+	return sizes
+}
+
+func (t *Table) count(db int, index string) (ofIndex int) {
 	for _, c := range t.databases[db] {
-		bytesOfDatabase += c.bytes
 		if c.Index == index {
 			ofIndex++
 		}
 	}
-	return ofIndex, bytesOfDatabase
+	return ofIndex
 }
 
 func (t *Table) expire(id uint64, c *cursor) {
@@ -207,6 +220,5 @@ func (t *Table) Totals() (count, bytes int64) {
 func (t *Table) Count(db int, index string) (ofIndex, ofDatabase int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	ofIndex, _ = t.usage(db, index)
-	return ofIndex, len(t.databases[db])
+	return t.count(db, index), len(t.databases[db])
 }

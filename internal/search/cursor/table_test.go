@@ -21,7 +21,7 @@ func newTable(t *testing.T) *Table {
 			t.Errorf("%d bytes are still charged", n)
 		}
 	})
-	return NewTable(func(_ int, n int64) { charged.Add(n) }, func(db int, _ int64) bool { return db != 3 })
+	return NewTable(func(_ int, n int64) { charged.Add(n) }, func(db int, _ map[int]int64) bool { return db != 3 })
 }
 
 func TestOnlyTheOwnerReads(t *testing.T) {

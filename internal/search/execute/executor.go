@@ -31,8 +31,7 @@ type Options struct {
 	Indexer  *indexer.Indexer
 	Fanout   *fanout.Node
 	Settings *settings.Settings
-	// Fits reports whether the memory limits of a database permit cursors of this size.
-	Fits     func(db int, bytes int64) bool
+	Fits     cursor.Fits
 	Stopping <-chan struct{}
 	// Killed reports whether the client of a command has been killed.
 	Killed func(*command.Ctx) bool
@@ -119,8 +118,9 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 	if err := shard.Decode(r.Payload, &q); err != nil {
 		return nil, err
 	}
-	ix := e.options.Catalog.Indexes().Get(r.DB, q.Index)
-	if ix == nil || ix.Version != q.Version {
+	// The client's name is resolved again, because the coordinator may have missed the change of an alias.
+	ix := e.options.Catalog.Indexes().Resolve(r.DB, string(r.Caller.Args[1]))
+	if ix == nil || ix.Name != q.Index || ix.Version != q.Version {
 		return nil, errOtherDefinition
 	}
 	switch permitted, err := e.lookup(r.Caller, q.Index); {

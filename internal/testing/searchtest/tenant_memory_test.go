@@ -5,6 +5,7 @@ package searchtest_test
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -41,4 +42,33 @@ func TestIndexesOfAFullTenant(t *testing.T) {
 	requireDocuments(1)
 	c.nodes[0].line("CLUSTER TENANT REMOVE full DELETE-KEYS")
 	requireDocuments(0)
+}
+
+func TestCursorsOfAllDatabasesShareTheLimits(t *testing.T) {
+	t.Parallel()
+	const password, open = "password-of-the-small-tenant", "FT.AGGREGATE i * LOAD 1 long WITHCURSOR COUNT 1"
+	fill := func(n *node) {
+		for db := range 2 {
+			n.script(fmt.Sprintf("SELECT %d; FT.CREATE i SCHEMA t TAG; HSET a t x", db))
+			n.line("HSET b t x long", strings.Repeat("x", 1<<20))
+		}
+	}
+	exceed := func(n *node) {
+		n.script("SELECT 0; " + open + "; " + open + "; SELECT 1; " + open)
+		n.rejects(open, "too much memory")
+	}
+	standalone := startNode(t, "maxmemory 8mb")
+	fill(standalone)
+	exceed(standalone)
+
+	nodes := startSharing(t)
+	for _, n := range nodes {
+		n.line("CONFIG SET masterauth " + adminPassword + " requirepass " + adminPassword)
+	}
+	nodes[0].line("CLUSTER TENANT ADD small PASSWORD " + password + " maxmemory 8mb")
+	fill(nodes[0].proxySession("AUTH " + password))
+	awaitDefinitions(nodes[0].definitions(), nodes...)
+	for _, n := range nodes {
+		exceed(n.proxySession("AUTH " + password))
+	}
 }
