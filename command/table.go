@@ -36,9 +36,6 @@ func NewTable(handlers map[string]Handler, families ...[]*Spec) *Table {
 		if s.Handler == nil {
 			s.Handler = handlers[s.full]
 		}
-		if s.QueriesDB {
-			s.pinned.Handler = s.Handler
-		}
 	}
 	t.index()
 	t.infos, t.docs = make([]encodedReply, len(t.all)), make([]encodedReply, len(t.all))
