@@ -146,7 +146,8 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		var err error
 		n.proxyPort, err = testserver.FreePort()
 		c.must(err)
-		opts.Args = append(opts.Args, "--proxy-port", strconv.Itoa(n.proxyPort), "--cluster-databases", "16", "--cluster-pinned-from", "1")
+		proxyArgs := []string{"--proxy-port", strconv.Itoa(n.proxyPort), "--cluster-databases", "16", "--cluster-pinned-from", "1"}
+		opts.Args = append(proxyArgs, opts.Args...) // Plan.Args can override them
 	}
 	server, ok := c.Releases[name]
 	if !ok {
