@@ -66,12 +66,23 @@ func (c *call) prepare() error {
 	return nil
 }
 
+// timeout returns the query's time limit, or 0. A transaction or script delays other commands, so
+// there TIMEOUT can only shorten search-timeout.
+func (c *call) timeout() time.Duration {
+	usual, own := c.settings.Timeout, c.plan.Timeout
+	if own == nil {
+		return usual
+	}
+	longer := usual > 0 && (*own == 0 || *own > usual)
+	if longer && indexer.InUnit(c.x) {
+		return usual
+	}
+	return *own
+}
+
 // run sets the result.
 func (c *call) run() error {
-	timeout := c.settings.Timeout
-	if c.plan.Timeout != nil {
-		timeout = *c.plan.Timeout
-	}
+	timeout := c.timeout()
 	options := shard.Options{Profile: c.profile != nil}
 	mayBePartial := timeout > 0 && c.settings.PartialOnTimeout && c.plan.Kind != request.KindTagValues
 	if mayBePartial {
@@ -113,7 +124,7 @@ func (c *call) run() error {
 func (c *call) runRound(ctx context.Context, round *fanout.Round, options shard.Options) error {
 	evaluate := func(shards shard.Evaluator) error {
 		c.result = result{}
-		err := c.evaluate(ctx, shards)
+		err := c.evaluate(paced(ctx, c.x), shards)
 		if c.profile != nil {
 			c.profile.Shards = nil
 			for i, steps := range shards.Profile() {

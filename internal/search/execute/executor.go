@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/settings"
 	"clusternode/internal/search/shard"
+	"clusternode/internal/sys/cpus"
 )
 
 // Catalog has the definitions of the indexes.
@@ -135,7 +136,15 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 	}
 	defer reader.Close()
 	q.Command.MaxBytes = e.options.Settings.Load().MaxQueryMemory
-	return q.Answer(ctx, reader)
+	return q.Answer(paced(ctx, r.Caller), reader)
+}
+
+// paced makes a long query take turns with others, unless it holds the locks of a transaction or script.
+func paced(ctx context.Context, x *command.Ctx) context.Context {
+	if indexer.InUnit(x) {
+		return ctx
+	}
+	return cpus.Pace(ctx)
 }
 
 // open returns a reader for the request's slots that has exactly the given definition.
@@ -178,7 +187,7 @@ func errorReply(err error) string {
 	case err == context.DeadlineExceeded:
 		return "ERR " + timeoutText + ". Narrow the query, or raise TIMEOUT or search-timeout"
 	case errors.Is(err, context.Canceled):
-		return "ERR the query was canceled"
+		return "TRYAGAIN the query was canceled"
 	}
 	return "ERR " + err.Error()
 }

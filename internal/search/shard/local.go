@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/plan"
 	"clusternode/internal/search/source"
+	"clusternode/internal/sys/cpus"
 	"clusternode/slots"
 )
 
@@ -140,7 +141,7 @@ func (l *Local) untilPartial(ctx context.Context, match func(context.Context) er
 	}
 	limited, cancel := context.WithDeadline(ctx, l.options.PartialAt)
 	defer cancel()
-	err = match(limited)
+	err = match(cpus.PaceLike(ctx, limited))
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		return true, nil
 	}

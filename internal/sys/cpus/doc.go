@@ -1,5 +1,5 @@
 // Package cpus tells how many CPUs the process may use, and sizes the Go scheduler for the event
-// loops.
+// loops. Pace keeps long queries from using all of them.
 //
 // runtime.NumCPU counts the CPUs in the affinity mask, which in a container is usually every CPU of
 // the host. The initial GOMAXPROCS also reflects the cgroup CPU quota and the GOMAXPROCS environment
