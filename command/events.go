@@ -102,6 +102,18 @@ func (c *Ctx) Signal(k *Key) {
 	}
 }
 
+// ChangedUnindexed is Changed for a change that no keyspace.Observer needs, such as a new sample of a
+// time series. The key existed before, and keeps its type and TTL.
+func (c *Ctx) ChangedUnindexed(k *Key) {
+	if k.Part.Changed(k.Hash, k.Bytes) {
+		c.ready(k)
+	}
+	if Attention(c.Env.Attention.Load())&AttendTracking != 0 {
+		c.Env.Events.Changed(c, k)
+	}
+	c.Stats.Dirty++
+}
+
 // report tells the observers of a key's database that it has changed.
 func (c *Ctx) report(k *Key) {
 	var unit keyspace.Unit

@@ -1,6 +1,8 @@
 package keyspace
 
 import (
+	"maps"
+	"slices"
 	"sync"
 
 	"clusternode/internal/datatype"
@@ -76,6 +78,27 @@ func (ks *Keyspace) HasCodedValues() bool {
 // HasValuesOf reports whether any value has a registered type.
 func (ks *Keyspace) HasValuesOf(want *datatype.Type) bool {
 	return ks.hasValues(func(t *datatype.Type) bool { return t == want })
+}
+
+// SlotsWith lists the slots in which a database has values of a registered type, including hidden
+// ones, in no order. It needs no lock.
+func (ks *Keyspace) SlotsWith(db int, t *datatype.Type) (list []slots.Slot) {
+	if d := ks.dbs.get(db); d != nil {
+		for _, sh := range d.allShards() {
+			sh.coded.mu.Lock()
+			list = slices.AppendSeq(list, maps.Keys(sh.coded.byType[t]))
+			sh.coded.mu.Unlock()
+		}
+	}
+	return list
+}
+
+// ValueOf returns the value of an entry if it exists and has the registered type t.
+func (p *Part) ValueOf(e Entry, t *datatype.Type) (v datatype.Value, ok bool) {
+	if !e.Exists() || e.Type() != object.TypeRegistered || datatype.Of(e.Type(), e.Value()) != t {
+		return v, false
+	}
+	return datatype.ValueOf(p.space, e.Encoding(), e.Value()), true
 }
 
 func (ks *Keyspace) hasValues(match func(*datatype.Type) bool) bool {

@@ -3,11 +3,13 @@ package keyspace
 import (
 	"slices"
 
+	"clusternode/internal/datatype"
 	"clusternode/slots"
 )
 
 // An Observer is told of every change of one database, whatever its cause, so that it can maintain
-// an index. It belongs to the database's number, and stays when the data is flushed or swapped.
+// an index. Commands may omit changes of content that no index covers. An observer belongs to the
+// database's number, and stays when the data is flushed or swapped.
 //
 // Its methods are called with the slot locked or under the gate, perhaps in the middle of a change.
 // They must not wait or use the keyspace, and must copy a key that they keep. To see the result,
@@ -40,6 +42,11 @@ func (c Change) Slot() slots.Slot { return c.part.slot }
 func (c Change) HasType(t Type) bool {
 	e := c.part.Find(c.hash, c.Key)
 	return e.Exists() && e.Type() == t
+}
+
+// Value returns the key's new value if it has the registered type t. It is valid during the call.
+func (c Change) Value(t *datatype.Type) (datatype.Value, bool) {
+	return c.part.ValueOf(c.part.Find(c.hash, c.Key), t)
 }
 
 // Unit identifies changes that are atomic together, such as those of a transaction. Consecutive

@@ -5,6 +5,7 @@ import (
 	"unsafe"
 
 	"clusternode/arena"
+	"clusternode/internal/datatype"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -65,7 +66,7 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 		}
 		return e, err
 	}
-	if e.Type() != t {
+	if e.Type() != t || t == object.TypeRegistered && datatype.Of(t, e.Value()) != datatype.Of(t, value) {
 		p.reportRemoval(e)
 	}
 	if e.hasTrees() {
