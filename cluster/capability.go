@@ -33,10 +33,12 @@ const (
 	CapTenants
 	// CapSearch: the node builds the search indexes of the shared state, and answers other nodes' queries.
 	CapSearch
+	// CapTimeSeries: the node applies time series from its primary, and answers other nodes' queries for them.
+	CapTimeSeries
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"clusternode/config"
 	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -94,6 +95,8 @@ type Settings struct {
 	KeepExpired atomic.Bool
 	// ImportMode disables the expiration and eviction of keys and hash fields (import-mode).
 	ImportMode atomic.Bool
+	// CompactionPolicy is ts-compaction-policy, or nil if that is empty.
+	CompactionPolicy atomic.Pointer[config.CompactionPolicy]
 	PackedLimits
 }
 
@@ -114,6 +117,9 @@ type PackedLimits struct {
 	CuckooInitialSize, CuckooExpansion           atomic.Int64 // cf-initial-size, cf-expansion-factor
 	CuckooBucketSize, CuckooMaxIterations        atomic.Int64 // cf-bucket-size, cf-max-iterations
 	CuckooMaxExpansions                          atomic.Int64 // cf-max-expansions
+	SeriesChunkSize, SeriesRetention             atomic.Int64 // ts-chunk-size-bytes, ts-retention-policy
+	SeriesDuplicatePolicy, SeriesEncoding        atomic.Int64 // ts-duplicate-policy, ts-encoding: positions among their choices
+	SeriesIgnoreTime, SeriesIgnoreValue          atomic.Int64 // ts-ignore-max-time-diff; ts-ignore-max-val-diff, the bits of a float64
 	MaxMemory                                    atomic.Int64 // maxmemory, for commands that allocate much more than their arguments
 }
 
@@ -131,6 +137,9 @@ func (p *PackedLimits) Limits() map[string]*atomic.Int64 {
 		"bf-initial-size": &p.BloomInitialSize, "bf-expansion-factor": &p.BloomExpansion, "bf-error-rate": &p.BloomErrorRate,
 		"cf-initial-size": &p.CuckooInitialSize, "cf-expansion-factor": &p.CuckooExpansion, "cf-bucket-size": &p.CuckooBucketSize,
 		"cf-max-iterations": &p.CuckooMaxIterations, "cf-max-expansions": &p.CuckooMaxExpansions,
+		"ts-chunk-size-bytes": &p.SeriesChunkSize, "ts-retention-policy": &p.SeriesRetention,
+		"ts-duplicate-policy": &p.SeriesDuplicatePolicy, "ts-encoding": &p.SeriesEncoding,
+		"ts-ignore-max-time-diff": &p.SeriesIgnoreTime, "ts-ignore-max-val-diff": &p.SeriesIgnoreValue,
 		"maxmemory": &p.MaxMemory,
 	}
 }
@@ -197,6 +206,7 @@ type Ctx struct {
 	opened   int
 	scratch  []byte
 	setMaker object.SetBuilder // reused by SADD, so that creating a set produces no garbage
+	links    linkState
 }
 
 // OnLoop reports whether a handler with Spec.Tries is running on an event loop, where it must not

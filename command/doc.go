@@ -59,7 +59,7 @@
 //   - docs_*.go hold the data of COMMAND DOCS, in a notation that docs.go defines.
 //   - proxy_rules.go refuses commands on the proxy port.
 //   - family.go and registered.go support the data types under internal/datatype, which have their
-//     own handlers.
+//     own handlers. linked.go finds the keys that their values name.
 //
 // The tests replay commands and replies of redis-server from testdata/dialogues; see
 // dialogue_test.go. testdata/effects holds what real servers replicate.

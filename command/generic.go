@@ -17,8 +17,8 @@ var GenericSpecs = slices.Concat([]*Spec{
 	{Name: "exists", Arity: -2, Flags: ReadOnly | Fast, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRO)}, Tips: sumOverShards, Cost: costOfKeys, Handler: exists},
 	{Name: "touch", Arity: -2, Flags: ReadOnly | Fast, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRO)}, Tips: sumOverShards, Cost: costOfKeys, Handler: touch},
 	{Name: "type", Arity: 2, Flags: ReadOnly | Fast, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyRO)}, Handler: typeOf},
-	{Name: "rename", Arity: 3, Flags: Write, Cats: CatKeyspace, Keys: renameKeys(KeyUpdate), Cost: costOfMove, Handler: func(c *Ctx) { rename(c, false) }},
-	{Name: "renamenx", Arity: 3, Flags: Write | Fast, Cats: CatKeyspace, Keys: renameKeys(KeyInsert), Cost: costOfMove, Handler: func(c *Ctx) { rename(c, true) }},
+	{Name: "rename", Arity: 3, Flags: Write, Cats: CatKeyspace, Keys: renameKeys(KeyUpdate), Links: &Links{}, Cost: costOfMove, Handler: func(c *Ctx) { rename(c, false) }},
+	{Name: "renamenx", Arity: 3, Flags: Write | Fast, Cats: CatKeyspace, Keys: renameKeys(KeyInsert), Links: &Links{}, Cost: costOfMove, Handler: func(c *Ctx) { rename(c, true) }},
 	{Name: "copy", Arity: -3, Flags: Write | DenyOOM, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyRO|KeyAccess), One(2, KeyOW|KeyUpdate)}, Cost: costOfCopy, Handler: copyKey},
 	{Name: "move", Arity: 3, Flags: Write | Fast, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Cost: costOfMove, Handler: move},
 	objectSpec,
@@ -136,10 +136,12 @@ func costOfMove(c *Ctx) int64 {
 
 func rename(c *Ctx, onlyNew bool) {
 	from, to := &c.Keys[0], &c.Keys[1]
-	if !c.Write(from).Exists() {
+	e := c.Write(from)
+	if !e.Exists() {
 		c.W.Error(resp.ErrNoSuchKey)
 		return
 	}
+	linking := linkingType(e) != nil
 	same := string(from.Bytes) == string(to.Bytes)
 	if onlyNew && (same || c.live(to).Exists()) {
 		c.W.Int(0)
@@ -150,6 +152,9 @@ func rename(c *Ctx, onlyNew bool) {
 		old := c.beforeOverwrite(to)
 		if !c.moveTo(to, from) {
 			return
+		}
+		if linking {
+			c.renameLinks(to, from.Bytes)
 		}
 		c.Notify(NotifyNew, "new", to) // even if it was there: Redis removes it before
 		c.Notify(NotifyGeneric, "rename_from", from)
@@ -219,6 +224,7 @@ func copyKey(c *Ctx) {
 	if !c.copyTo(&to, from, c.NewLRU()) {
 		return
 	}
+	c.dropLinks(&to)
 	c.Changed(&to)
 	c.Notify(NotifyNew, "new", &to)
 	c.Notify(NotifyGeneric, "copy_to", &to)

@@ -42,6 +42,8 @@ type Spec struct {
 	// SORT with BY or GET does. Outside cluster mode those keys may be in any slot, so the call
 	// runs with LockGate.
 	Roams func(args [][]byte) bool
+	// Links, if not nil, means that the command also uses the keys that the values of its keys name.
+	Links *Links
 	// Blocks means that the handler may wait for the disk or another goroutine. It runs on a worker
 	// goroutine, outside the keyspace and with no slot locked. Inside EXEC, it is treated like
 	// LockGate.

@@ -119,7 +119,7 @@ func buildTable() ([]*Directive, map[string]*Directive) {
 	var all []*Directive
 	for _, group := range [][]row{
 		netTable, tlsTable, processTable, memoryTable, encodingTable,
-		persistenceTable, replicationTable, archiveTable, clusterTable, observeTable, bloomTable, searchTable, newerTable,
+		persistenceTable, replicationTable, archiveTable, clusterTable, observeTable, bloomTable, searchTable, timeSeriesTable, newerTable,
 	} {
 		for _, r := range group {
 			all = append(all, r.Directive)

@@ -12,6 +12,7 @@ var builtInModules = map[string]string{
 	"redisbloom":      "Bloom filters and the other sketches are",
 	"libvalkey_bloom": "Bloom filters are",
 	"redisearch":      "search is", "libsearch": "search is",
+	"redistimeseries": "time series are",
 }
 
 // moduleSettings maps the arguments of those modules, and Valkey's directives for them, to directives.
@@ -22,6 +23,9 @@ var moduleSettings = map[string]string{
 	"minprefix": "search-min-prefix", "maxexpansions": "search-max-prefix-expansions", "maxprefixexpansions": "search-max-prefix-expansions",
 	"maxsearchresults": "search-max-search-results", "maxaggregateresults": "search-max-aggregate-results",
 	"cursor_max_idle": "search-cursor-max-idle", "index_cursor_limit": "search-index-cursor-limit",
+	"compaction_policy": "ts-compaction-policy", "retention_policy": "ts-retention-policy", "duplicate_policy": "ts-duplicate-policy",
+	"chunk_size_bytes": "ts-chunk-size-bytes", "encoding": "ts-encoding", "chunk_type": "ts-encoding",
+	"ignore_max_time_diff": "ts-ignore-max-time-diff", "ignore_max_val_diff": "ts-ignore-max-val-diff",
 }
 
 // loadModule reads a loadmodule line.

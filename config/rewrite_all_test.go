@@ -35,6 +35,9 @@ var others = map[string]string{
 	"save":                              "60 1 30 2",
 	"shutdown-on-sigint":                "save force",
 	"shutdown-on-sigterm":               "nosave now",
+	"ts-chunk-size-bytes":               "128",
+	"ts-compaction-policy":              "max:1M:1h;avg:10s:0d:3m",
+	"ts-ignore-max-val-diff":            "0.5",
 	"unixsocketperm":                    "700",
 }
 

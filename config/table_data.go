@@ -65,4 +65,4 @@ var replicationTable = []row{
 }
 
 // foreignTypes are the data types that a Redis or Valkey replica may have, by their names in TYPE.
-var foreignTypes = enumCodec{names: []string{"none", "auto", "ReJSON-RL", "MBbloom--", "vectorset", "array", "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE"}, many: true}
+var foreignTypes = enumCodec{names: []string{"none", "auto", "ReJSON-RL", "MBbloom--", "vectorset", "array", "MBbloomCF", "CMSk-TYPE", "TopK-TYPE", "TDIS-TYPE", "TSDB-TYPE"}, many: true}

@@ -61,6 +61,9 @@ func (w *worker) batchable(args [][]byte) (*command.Spec, []byte) {
 	if !ok || w.s.env.Pinning > 0 && spec.Is(command.PubSub) { // a shard channel may not have its database's slot
 		return nil, nil
 	}
+	if w.repl.applies && spec.LocksLinks(w.cx.Env, args) { // the applier cannot run a step alone
+		return nil, nil
+	}
 	return spec, key
 }
 
@@ -141,7 +144,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	for i := 0; i < b.n; i++ { // a frame ends the batch: see framed
 		st := &steps[i]
 		w.bindStep(&c.Client, st)
-		if !st.locked || w.stepIsLong(st) || w.tight() {
+		if !st.locked || w.stepIsLong(st) || w.tight() || st.spec.Links != nil && linksOtherSlots(&w.cx) {
 			w.unlockSteps(steps) // whoever may wait holds nothing
 		}
 		if !st.locked || st.spec != steps[b.run.from].spec || each {

@@ -64,7 +64,8 @@ func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
 	}
 	// The commands of a transaction or a script are noted one by one.
 	wraps := spec == w.s.specs.exec || runsScript(spec)
-	keyed := !wraps && len(w.cx.Keys) > 0 && !spec.Blocks && spec.Lock != command.LockScan && spec.Lock != command.LockGate && spec.Roams == nil
+	keyed := !wraps && len(w.cx.Keys) > 0 && !spec.Blocks && spec.Lock != command.LockScan && spec.Lock != command.LockGate && spec.Roams == nil &&
+		(spec.Links == nil || w.cx.Env.Cluster != nil)
 	switch {
 	case wrote && keyed:
 		n.exactFor = nil

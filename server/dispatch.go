@@ -160,8 +160,18 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 		}
 	}
 	w.collectSlots(c, spec)
-	if v, locked := w.lockFor(c, spec); !locked {
-		return v
+	for complete := false; !complete; {
+		if v, locked := w.lockFor(c, spec); !locked {
+			return v
+		}
+		if spec.Links == nil || c.Has(command.ClientMulti) || !spec.LocksLinks(w.cx.Env, args) {
+			break
+		}
+		w.slots, complete = lockLinked(&w.cx, w.slots)
+	}
+	if runsOthers && spec == w.s.specs.exec && mayLockLinks(&w.cx, c.multi) {
+		w.unlock()
+		return w.placeScripts(c, spec, args)
 	}
 	v := w.checked(c, spec)
 	w.unlock()

@@ -101,6 +101,7 @@ func (s *Server) bindLimits(c *config.Config) {
 		s.env.Settings.Version.Store(new(c.String("reported-redis-version")))
 		return nil
 	}, "reported-redis-version")
+	s.apply(func() error { s.env.Settings.CompactionPolicy.Store(c.CompactionPolicy()); return nil }, "ts-compaction-policy")
 	for name, limit := range s.env.Settings.Limits() {
 		s.apply(func() error { limit.Store(c.Int(name)); return nil }, name)
 	}

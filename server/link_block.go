@@ -51,7 +51,7 @@ func (a *applier) readBlock(from int) (end int) {
 		case spec == w.s.specs.exec:
 			return at
 		case !spec.ArityOK(len(args)) || spec.Blocks || runsScript(spec) || spec.Is(command.Protected|command.NoMulti|command.Immediate) ||
-			spec.LockFor(w.cx.Env, args) != command.LockKeys:
+			spec.LockFor(w.cx.Env, args) != command.LockKeys || spec.LocksLinks(w.cx.Env, args):
 			return 0
 		}
 		b.cmds = append(b.cmds, blockCommand{spec, args})

@@ -68,7 +68,11 @@ func (w *worker) countKeys() (existing, missing int) {
 	}
 	w.cx.BindParts()
 	for i := range w.cx.Keys {
-		if k := &w.cx.Keys[i]; w.alive(k.Part.Find(k.Hash, k.Bytes)) || w.s.keyMoves.InFlight(k.DB, k.Bytes) {
+		k := &w.cx.Keys[i]
+		if linksSeparated(&w.cx, &w.s.keyMoves, w.cx.Spec, w.cx.Args, k) {
+			return someKeysMissing()
+		}
+		if w.alive(k.Part.Find(k.Hash, k.Bytes)) || w.s.keyMoves.InFlight(k.DB, k.Bytes) {
 			existing++
 		} else {
 			missing++
@@ -109,7 +113,12 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 			db = w.s.env.DBAfter(&c.Client, q.spec, q.args, db)
 			pos, _ = q.spec.KeyPositions(q.args, pos[:0])
 			for _, p := range pos {
-				if key := q.args[p.Arg]; w.alive(w.s.ks.Part(db, r.Slot).Find(w.s.ks.Hash(key), key)) || w.s.keyMoves.InFlight(db, key) {
+				key := q.args[p.Arg]
+				k := command.Key{Bytes: key, Slot: r.Slot, Hash: w.s.ks.Hash(key), DB: db, Part: w.s.ks.Part(db, r.Slot)}
+				if linksSeparated(&w.cx, &w.s.keyMoves, q.spec, q.args, &k) {
+					return someKeysMissing()
+				}
+				if w.alive(k.Part.Find(k.Hash, key)) || w.s.keyMoves.InFlight(db, key) {
 					existing++
 				} else {
 					missing++

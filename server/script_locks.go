@@ -75,6 +75,13 @@ func (w *worker) acquireFor(spec *command.Spec) error {
 			return err
 		}
 	}
+	if spec.LocksLinks(w.cx.Env, w.cx.Args) {
+		for _, s := range w.cx.LinkedSlots() {
+			if err := w.acquire(s); err != nil {
+				return err
+			}
+		}
+	}
 	return nil
 }
 

@@ -11,7 +11,7 @@ import (
 	"clusternode/slots"
 )
 
-// A script unit is one EVAL or FCALL, or an EXEC that contains some. It starts with the
+// A script unit is one EVAL or FCALL, or an EXEC that contains some or uses linked keys. It starts with the
 // slots of its declared keys, locks more on demand (script_locks.go), and holds them all
 // until its effects are in the replication stream. That makes it atomic.
 

@@ -32,6 +32,8 @@ func capabilityOf(t *datatype.Type) cluster.Capabilities {
 		return cluster.CapSketches
 	case "trietype0":
 		return cluster.CapSearch
+	case "TSDB-TYPE":
+		return cluster.CapTimeSeries
 	}
 	return cluster.CapDataTypes
 }

@@ -103,7 +103,7 @@ func (t *Table) onTheMove(r Request, owner NodeIndex, keys Missing) (v Verdict, 
 		return TryAgain, NoNode, true
 	case migrating && missing > 0:
 		return Ask, target, true
-	case importing && r.Several && missing > 0:
+	case importing && (r.Several || existing > 0) && missing > 0:
 		return TryAgain, NoNode, true
 	}
 	return Serve, t.myself, true
