@@ -194,7 +194,11 @@ func (w *FileWriter) Key(e Entry) error {
 	}
 	w.w.byte(byte(k))
 	w.w.string(e.Key)
-	w.w.body(e.Space, e.Value, k)
+	if k == kindModule {
+		w.w.registered(e.Space, e.Value, e.Key)
+	} else {
+		w.w.body(e.Space, e.Value, k)
+	}
 	return w.done()
 }
 

@@ -57,15 +57,15 @@ func codeVersion(k kind) int {
 	return 0
 }
 
-// registered writes a value that has none of the types of package object.
-func (w *Writer) registered(sp *object.Space, v Value) {
+// registered writes a value that has none of the types of package object. A payload has no key.
+func (w *Writer) registered(sp *object.Space, v Value, key []byte) {
 	f := formatOf(sp, v)
 	if f == nil {
 		w.fail(ErrUnknownType)
 		return
 	}
 	// w is copied because a pointer in an interface would move every Writer to the heap.
-	out := &fieldWriter{w: *w, tagged: f.Module != ""}
+	out := &fieldWriter{w: *w, key: key, tagged: f.Module != ""}
 	if out.tagged {
 		out.w.length(idOfFormat(f))
 	}

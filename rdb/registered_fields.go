@@ -76,8 +76,11 @@ func (f *fieldReader) Corrupt(format string, args ...any) error { return f.r.cor
 // fieldWriter implements datatype.Writer.
 type fieldWriter struct {
 	w      Writer
+	key    []byte
 	tagged bool
 }
+
+func (f *fieldWriter) Key() []byte { return f.key }
 
 func (f *fieldWriter) tag(opcode uint64) {
 	if f.tagged {

@@ -63,7 +63,7 @@ func (w *Writer) body(sp *object.Space, v Value, k kind) {
 	case object.TypeStream:
 		w.stream(sp, v, k)
 	default:
-		w.registered(sp, v)
+		w.registered(sp, v, nil)
 	}
 }
 

@@ -40,6 +40,8 @@ type Reader interface {
 // Bytes, Piece and More pass the output on, and may release the slot's lock meanwhile. If they return false, the
 // value may have been freed, and Format.Write must return without reading it again.
 type Writer interface {
+	// Key is the name of the key in a file, and empty in a payload. Write it before any other string.
+	Key() []byte
 	Uint(n uint64)
 	Int(n int64)
 	Float(f float32)
