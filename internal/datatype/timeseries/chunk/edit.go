@@ -1,0 +1,77 @@
+package chunk
+
+import (
+	"math"
+	"slices"
+)
+
+// MaxSize is the largest capacity that Load accepts. Late samples make a chunk grow beyond its initial size.
+const MaxSize = 2 << 20
+
+// compressedStep is how many bytes a full compressed chunk grows by.
+const compressedStep = 32
+
+// Add is Append for a chunk on the Go heap. It raises the capacity as needed.
+func (c *Chunk) Add(t int64, v float64) {
+	words := slices.Grow(c.Words, MaxGrowth)
+	for !c.Append(words[:cap(words)], t, v) {
+		if c.Uncompressed {
+			c.Size += SampleSize
+		} else {
+			c.Size += compressedStep
+		}
+	}
+	c.Words = words[:c.WordBytes()]
+}
+
+// With returns a copy of c in which the timestamp t has the value v.
+func (d *Decoder) With(c *Chunk, t int64, v float64) Chunk {
+	edited := d.before(c, t)
+	edited.Add(t, v)
+	d.copyAfter(&edited, t, math.MaxInt)
+	return edited
+}
+
+// Without returns a copy of c without the samples in an inclusive range.
+func (d *Decoder) Without(c *Chunk, from, to int64) Chunk {
+	edited := d.before(c, from)
+	d.copyAfter(&edited, to, math.MaxInt)
+	return edited
+}
+
+// Split returns the halves of a chunk of at least two samples. They have no spare capacity.
+func (d *Decoder) Split(c *Chunk) []Chunk {
+	d.Reset(c)
+	halves := make([]Chunk, 2)
+	for i := range halves {
+		half := New(c.Size, c.Uncompressed)
+		d.copyAfter(&half, -1, int(c.Count+1)/2)
+		half.Size = uint32(len(half.Words)) + 8
+		halves[i] = half
+	}
+	return halves
+}
+
+// before copies the samples of c before t without encoding them again, and moves past them.
+func (d *Decoder) before(c *Chunk, t int64) Chunk {
+	d.Reset(c)
+	d.SkipBefore(t)
+	prefix := d.consumed()
+	prefix.Words = append(make([]byte, 0, len(c.Words)+3*MaxGrowth), prefix.Words...)
+	return prefix
+}
+
+// copyAfter reads up to limit samples, and adds those after t to c.
+func (d *Decoder) copyAfter(c *Chunk, t int64, limit int) {
+	var times [batchSize]int64
+	var values [batchSize]float64
+	for limit > 0 && d.Left() > 0 {
+		n := d.Read(times[:min(limit, batchSize)], values[:])
+		for i := range n {
+			if times[i] > t {
+				c.Add(times[i], values[i])
+			}
+		}
+		limit -= n
+	}
+}
