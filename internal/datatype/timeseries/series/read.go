@@ -112,6 +112,20 @@ func (s Series) Get(t int64) (float64, bool) {
 	return 0, false
 }
 
+// Estimate counts the samples of the chunks that overlap an inclusive range, until it reaches limit.
+func (s Series) Estimate(from, to int64, limit int) (samples int) {
+	for i, tail := s.find(from), s.tailIndex(); i <= tail && samples < limit; i++ {
+		h := s.head(i)
+		if h.First > to {
+			break
+		}
+		if h.Last >= from {
+			samples += int(h.Count)
+		}
+	}
+	return samples
+}
+
 // Retained returns the number of samples within the retention, and the first of their timestamps or 0.
 func (s Series) Retained() (count int, first int64) {
 	count, first = s.Len(), s.head(0).First
