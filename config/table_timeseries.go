@@ -22,6 +22,8 @@ var timeSeriesTable = []row{
 		extension("The first argument of IGNORE for a series that is created without it."),
 	special("ts-ignore-max-val-diff", differenceCodec{}, Value{}).shared().
 		extension("The second argument of IGNORE for such a series."),
+	memory("ts-max-query-memory", 512<<20, 1<<10, 512<<20).shared().
+		extension("The most memory for the result of a time series query by labels on a node."),
 	integer("ts-retention-policy", 0, 0, math.MaxInt64).shared().
 		extension("The RETENTION of a series that is created without one, in milliseconds; 0 keeps all samples."),
 }

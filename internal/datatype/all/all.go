@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/datatype/json"
 	"clusternode/internal/datatype/suggest"
 	"clusternode/internal/datatype/tdigest"
+	"clusternode/internal/datatype/timeseries"
 	"clusternode/internal/datatype/topk"
 	"clusternode/internal/datatype/vectorset"
 )
@@ -31,6 +32,7 @@ var shipped = []Entry{
 	{topk.Type, topk.Family},
 	{tdigest.Type, tdigest.Family},
 	{suggest.Type, suggest.Family},
+	{timeseries.Type, timeseries.Family},
 }
 
 func init() { Register(shipped...) }

@@ -36,6 +36,7 @@ var Type = &datatype.Type{
 		{Module: typeName, Version: versionAlignment, Read: loadVersion(versionAlignment)},
 	},
 	Rewrite: sketch.Restore, // no other command can set an open bucket
+	Links:   linker{},
 	Digest:  digest,
 }
 

@@ -1,0 +1,100 @@
+package timeseries
+
+import (
+	"clusternode/command"
+	"clusternode/internal/datatype/sketch"
+	"clusternode/internal/datatype/timeseries/series"
+	"clusternode/internal/errtext"
+	"clusternode/resp"
+)
+
+// Type is the type of a time series.
+var Type = series.Type
+
+var (
+	usesRules    = &command.Links{}
+	createsRules = &command.Links{Creates: true}
+
+	// A rule discloses the source's data, so it needs the permission to read it.
+	ruleKeys   = []command.KeySpec{sketch.CountsInKey[0], command.One(2, command.KeyRW|command.KeyUpdate)}
+	sampleKeys = []command.KeySpec{command.Range(1, -1, 3, command.KeyRW|command.KeyInsert)}
+	deleteKey  = []command.KeySpec{command.One(1, command.KeyRW|command.KeyDelete)}
+)
+
+// Family has the TS.* commands.
+var Family = &command.Family{
+	Group: "module", Category: "timeseries", Module: "timeseries", ModuleVersion: 80800,
+	Specs: specs,
+	Docs:  docs,
+}
+
+var specs = []*command.Spec{
+	{Name: "ts.create", Arity: -2, Flags: sketch.Writes | command.Fast, Keys: sketch.InsertsKey, Handler: handler(create)},
+	{Name: "ts.alter", Arity: -2, Flags: sketch.Writes, Keys: sketch.UpdatesKey, Handler: handler(alter)},
+	{Name: "ts.add", Arity: -4, Flags: sketch.Writes, Keys: sketch.InsertsKey, Links: createsRules, Cost: addCost, Handler: handler(add)},
+	{Name: "ts.madd", Arity: -4, Flags: sketch.Writes, Keys: sampleKeys, Links: usesRules, Cost: addCost, Handler: handler(addMany)},
+	{Name: "ts.incrby", Arity: -3, Flags: sketch.Writes, Keys: sketch.UpdatesKey, Links: createsRules, Cost: incrementCost, Handler: handler(increment)},
+	{Name: "ts.decrby", Arity: -3, Flags: sketch.Writes, Keys: sketch.UpdatesKey, Links: createsRules, Cost: incrementCost, Handler: handler(increment)},
+	{Name: "ts.del", Arity: 4, Flags: command.Write, Keys: deleteKey, Links: usesRules, Cost: deleteCost, Handler: handler(deleteSamples)},
+	{Name: "ts.createrule", Arity: -5, Flags: command.Write | command.Fast, Keys: ruleKeys, Links: usesRules, Handler: handler(createRule)},
+	{Name: "ts.deleterule", Arity: 3, Flags: command.Write | command.Fast, Keys: ruleKeys, Handler: handler(deleteRule)},
+	{Name: "ts.info", Arity: -2, Flags: sketch.Reads | command.Fast, Keys: sketch.ReadsKey, Links: usesRules, Cost: infoCost, Handler: handler(info)},
+}
+
+const (
+	settingArgs   = " [RETENTION=retention:int] [CHUNK_SIZE=size:int] [DUPLICATE_POLICY=policy] [IGNORE=ignore{max_time_diff:int max_value_diff:dbl}]"
+	labelArgs     = " [LABELS=labels{label value}...]"
+	createArgs    = settingArgs + " [ENCODING=encoding]" + labelArgs
+	incrementArgs = "key:key0 value:dbl [TIMESTAMP=timestamp]" + createArgs
+	perRule       = "O(R) for each sample, R the compaction rules"
+)
+
+var docs = map[string]command.Doc{
+	"ts.create": {Since: "1.0.0", Summary: "Creates an empty time series.", Args: "key:key0" + createArgs},
+	"ts.alter":  {Since: "1.0.0", Complexity: "O(N), N the labels", Summary: "Changes the settings or labels of a time series.", Args: "key:key0" + settingArgs + labelArgs},
+	"ts.add": {Since: "1.0.0", Complexity: perRule, Summary: "Adds a sample, and creates the time series if needed.",
+		Args: "key:key0 timestamp value:dbl [ON_DUPLICATE=override]" + createArgs},
+	"ts.madd":   {Since: "1.0.0", Complexity: perRule, Summary: "Adds samples to existing time series.", Args: "sample{key:key0 timestamp value:dbl}..."},
+	"ts.incrby": {Since: "1.0.0", Complexity: perRule, Summary: "Stores the newest value plus a number as a sample.", Args: incrementArgs},
+	"ts.decrby": {Since: "1.0.0", Complexity: perRule, Summary: "Stores the newest value minus a number as a sample.", Args: incrementArgs},
+	"ts.del":    {Since: "1.6.0", Complexity: "O(N), N the deleted samples", Summary: "Deletes the samples of a time range.", Args: "key:key0 from to"},
+	"ts.createrule": {Since: "1.0.0", Summary: "Creates a compaction rule.",
+		Args: "source:key0 destination:key1 AGGREGATION=aggregator duration:int [alignment:int]"},
+	"ts.deleterule": {Since: "1.0.0", Summary: "Deletes a compaction rule.", Args: "source:key0 destination:key1"},
+	"ts.info":       {Since: "1.0.0", Summary: "The settings, rules and size of a time series.", Args: "key:key0 [DEBUG]"},
+}
+
+const (
+	errPrefix    errtext.Wording = "ERR TSDB: "
+	errMissing                   = errPrefix + "the key does not exist"
+	errWrongType errtext.Wording = "ERR " + resp.ErrWrongType
+	// errReplied means that the error is already in the reply.
+	errReplied errtext.Wording = ""
+)
+
+// handler replies the error that f returns.
+func handler(f func(*command.Ctx) error) command.Handler {
+	return func(c *command.Ctx) {
+		if err := f(c); err != nil && err != errReplied {
+			sketch.Fail(c, err)
+		}
+	}
+}
+
+// open opens a series for changes, until another key is opened. It fails with errMissing or errWrongType.
+func open(c *command.Ctx, k *command.Key) (series.Editor, error) {
+	b, exists, ok := c.TryOpenValue(k, Type)
+	switch {
+	case ok:
+		return series.Edit(b), nil
+	case exists:
+		return series.Editor{}, errWrongType
+	}
+	return series.Editor{}, errMissing
+}
+
+// changed reports the change of a key, with its keyspace event.
+func changed(c *command.Ctx, k *command.Key, event string) {
+	c.Changed(k)
+	c.Notify(command.NotifyModule, event, k)
+}

@@ -1,0 +1,162 @@
+package timeseries
+
+import (
+	"cmp"
+	"math"
+	"sync"
+
+	"clusternode/command"
+	"clusternode/internal/datatype/timeseries/aggregator"
+	"clusternode/internal/datatype/timeseries/series"
+)
+
+// action is what a rule does to its destination.
+type action uint8
+
+const (
+	closeBucket   action = iota // stores a sample, with a keyspace event
+	correctBucket               // stores a sample
+	deleteBuckets
+)
+
+// update is one change of a destination.
+type update struct {
+	action   action
+	dest     []byte
+	from, to int64 // a sample is stored at from
+	value    float64
+}
+
+// updates collects changes while the source is open.
+type updates struct {
+	list  []update
+	names []byte // holds the names in list
+	// key is the destination that is being changed. As a local variable, it would be allocated each time.
+	key command.Key
+}
+
+var updatesPool = sync.Pool{New: func() any { return new(updates) }}
+
+// with adds an update to u, which may be nil.
+func (u *updates) with(up update) *updates {
+	if u == nil {
+		u = updatesPool.Get().(*updates)
+	}
+	u.names = append(u.names, up.dest...)
+	up.dest = u.names[len(u.names)-len(up.dest):]
+	u.list = append(u.list, up)
+	return u
+}
+
+// apply changes the destinations of a source, and releases u, which may be nil.
+func (u *updates) apply(c *command.Ctx, source *command.Key) (err error) {
+	if u == nil {
+		return nil
+	}
+	for _, up := range u.list {
+		if dest, ok := openDestination(c, source, up.dest, &u.key); ok {
+			err = cmp.Or(err, up.apply(c, &u.key, &dest))
+		} else {
+			removeRule(c, source, up.dest)
+		}
+	}
+	*u = updates{list: u.list[:0], names: u.names[:0]}
+	updatesPool.Put(u)
+	return err
+}
+
+func (up update) apply(c *command.Ctx, k *command.Key, dest *series.Editor) error {
+	if up.action == deleteBuckets {
+		n, err := dest.Delete(up.from, up.to)
+		if n > 0 {
+			c.Signal(k)
+		}
+		return err
+	}
+	if err := dest.Put(up.from, up.value); err != nil {
+		return err
+	}
+	c.Signal(k)
+	if up.action == closeBucket {
+		c.Notify(command.NotifyModule, "ts.add:dest", k)
+	}
+	return nil
+}
+
+func bucketStart(r *series.Rule, t int64) int64 {
+	start, _ := aggregator.Bucket(t, r.Duration, r.Align)
+	return start
+}
+
+// compactSample runs the rules of an open series for a sample that it has just stored.
+func compactSample(c *command.Ctx, k *command.Key, source series.Series, s series.Sample, late bool) error {
+	var u *updates
+	last, _ := source.Last()
+	for i := range source.RuleCount() {
+		dest, r := source.Rule(i)
+		start, end := aggregator.Bucket(s.Time, r.Duration, r.Align)
+		switch {
+		case late && start == bucketStart(r, last.Time):
+			reopen(source, r, start)
+			continue
+		case late:
+			state, _ := recompute(source, r, start)
+			u = u.with(update{action: correctBucket, dest: dest, from: start, value: correctedValue(&state)})
+			continue
+		case r.Start == series.NoBucket:
+			r.State.SetBucket(start, end, false)
+		case start != r.Start:
+			if r.State.AddNext(s.Time, s.Value); r.State.Filled() {
+				u = u.with(update{action: closeBucket, dest: dest, from: r.Start, value: r.State.Value()})
+			}
+			r.State.Advance(start, end)
+		}
+		r.Start = start
+		r.State.Add(s.Time, s.Value)
+	}
+	return u.apply(c, k)
+}
+
+// correctedValue is the result of a recomputed bucket. As in Redis, even a sum or count of no samples is NaN.
+func correctedValue(state *aggregator.State) float64 {
+	if !state.Filled() {
+		return math.Float64frombits(quietNaN)
+	}
+	return state.Value()
+}
+
+// reopen makes the bucket of the newest sample the open one, and computes its state again.
+func reopen(source series.Series, r *series.Rule, start int64) {
+	r.State, _ = recompute(source, r, start)
+	r.Start = start
+}
+
+// recompute aggregates the retained samples of a bucket, and counts them.
+func recompute(source series.Series, r *series.Rule, start int64) (state aggregator.State, samples int) {
+	_, end := aggregator.Bucket(start, r.Duration, r.Align)
+	last := end - 1
+	if bucketStart(r, end) == start { // the end was clamped to the highest timestamp
+		last = end
+	}
+	state = aggregator.New(r.Kind)
+	state.SetBucket(start, end, false)
+	if r.Kind == aggregator.TWA {
+		state.SetPrevious(firstSample(source, source.Horizon(), start-1, true))
+	}
+	for times, values := range source.Batches(max(start, source.Horizon()), last, false) {
+		state.AddBatch(times, values)
+		samples += len(times)
+	}
+	if r.Kind == aggregator.TWA && last < end {
+		state.AddNext(firstSample(source, end, math.MaxInt64, false))
+	}
+	return state, samples
+}
+
+// firstSample returns the first sample of a range. If there is none, the value is NaN.
+func firstSample(s series.Series, from, to int64, reverse bool) (t int64, value float64) {
+	for times, values := range s.Batches(from, to, reverse) {
+		return times[0], values[0]
+	}
+	return 0, math.NaN()
+}
