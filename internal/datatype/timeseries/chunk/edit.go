@@ -39,14 +39,17 @@ func (d *Decoder) Without(c *Chunk, from, to int64) Chunk {
 	return edited
 }
 
-// Split returns the halves of a chunk of at least two samples. They have no spare capacity.
+// Split returns the halves of a chunk of at least two samples. Their capacities are those that Redis chooses.
 func (d *Decoder) Split(c *Chunk) []Chunk {
 	d.Reset(c)
 	halves := make([]Chunk, 2)
 	for i := range halves {
 		half := New(c.Size, c.Uncompressed)
 		d.copyAfter(&half, -1, int(c.Count+1)/2)
-		half.Size = uint32(len(half.Words)) + 8
+		half.Size = (half.Bits + 7) / 8
+		if !c.Uncompressed {
+			half.Size = (half.Size+1)&^7 + 8
+		}
 		halves[i] = half
 	}
 	return halves
