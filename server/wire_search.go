@@ -6,12 +6,13 @@ import (
 	"clusternode/keyspace"
 )
 
-// newSearch creates the service behind the FT commands.
+// newSearch creates the service behind the FT commands, and the TS commands that filter by labels.
 func newSearch(s *Server) *search.Service {
 	return search.New(search.Options{
 		Config: s.cfg, Log: s.log, FS: s.fs, KS: s.ks, Env: &s.env, Stopping: s.life.stopping, Loaded: s.life.loaded,
 		Fanout: s.net.fanout, CatalogHost: catalogHost{},
-		Killed: func(x *command.Ctx) bool { return connOf(x).killed.Load() },
+		KeyspaceExecutor: func(x *command.Ctx) *keyspace.Executor { return workerOf(x).x },
+		Killed:           func(x *command.Ctx) bool { return connOf(x).killed.Load() },
 	})
 }
 

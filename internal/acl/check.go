@@ -69,8 +69,12 @@ func (c *Checker) ReadsAllKeys(u *User, spec *command.Spec, args [][]byte, db in
 	return false
 }
 
+func (s *Selector) checksDatabases(spec *command.Spec, db int) bool {
+	return s.limitsDatabases || !s.ofTenant && (db >= slots.FirstTenantDB || s.catalog.databaseUse[spec.ID()] >= usesArguments)
+}
+
 func (c *Checker) checkSelector(s *Selector, spec *command.Spec, args [][]byte, db int) Verdict {
-	if s.limitsDatabases || !s.ofTenant && (db >= slots.FirstTenantDB || s.catalog.databaseUse[spec.ID()] >= usesArguments) {
+	if s.checksDatabases(spec, db) {
 		if v := s.checkDatabases(spec, args, db); v.Reason != Allowed {
 			return v
 		}
@@ -145,6 +149,17 @@ func (s *Selector) allowsChannel(name []byte, isPattern bool) bool {
 		}
 	}
 	return s.allChannels
+}
+
+// MayRead reports whether any selector for the command's database allows reading a key that the command
+// does not name. As for the modules of Redis, another selector may have allowed the command.
+func (u *User) MayRead(x *command.Ctx, key []byte) bool {
+	return slices.ContainsFunc(u.selectors, func(s *Selector) bool {
+		if s.checksDatabases(x.Spec, x.C.DB) && s.checkDatabases(x.Spec, x.Args, x.C.DB).Reason != Allowed {
+			return false
+		}
+		return s.allKeys || s.allowsKey(key, accessFor(command.KeyAccess))
+	})
 }
 
 // MayListen reports whether a subscription to a channel or pattern may continue.

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/sys/cpus"
 	"clusternode/slots"
 )
 
@@ -25,6 +26,29 @@ type Request struct {
 
 	node    *Node
 	message *message
+}
+
+// MayRead reports whether the client's user may read a key.
+func (r *Request) MayRead(key []byte) bool {
+	account := r.node.deps.Host.Account(r.Caller).Load()
+	if account == nil {
+		return true
+	}
+	u := account.Restricted()
+	return u == nil || u.MayRead(r.Caller, key)
+}
+
+// HasAllKeys reports whether no other shard has keys of a slot, as it may during a key-by-key migration.
+func (r *Request) HasAllKeys(slot slots.Slot) bool {
+	return r.node.view() == nil || r.node.topology.coverage().whole.Has(slot)
+}
+
+// Paced makes a long query take turns with others, unless it holds the locks of a transaction or script.
+func Paced(ctx context.Context, x *command.Ctx) context.Context {
+	if holdsLocks(x) {
+		return ctx
+	}
+	return cpus.Pace(ctx)
 }
 
 // handle executes a message for this node.

@@ -1,5 +1,5 @@
 // Package search connects the parts of search with each other and with a node. It is the only one of
-// them that package server imports.
+// them that package server imports. It also connects the search for time series by labels.
 //
 // An index is derived data. It is never replicated, and can always be rebuilt from the keys. Each
 // node indexes its own keys, and any node coordinates a query. While there is no index, the service

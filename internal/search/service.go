@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/datatype/timeseries/bylabel"
 	"clusternode/internal/fanout"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/execute"
@@ -28,6 +29,8 @@ type Options struct {
 	Stopping <-chan struct{}
 	// Killed reports whether the client of a command has been killed.
 	Killed func(*command.Ctx) bool
+	// KeyspaceExecutor returns that of the worker which runs a command.
+	KeyspaceExecutor func(*command.Ctx) *keyspace.Executor
 	// Loaded is closed when the node has loaded its data.
 	Loaded <-chan struct{}
 }
@@ -40,6 +43,7 @@ type Service struct {
 	Definitions *manage.Manager
 
 	options  Options
+	series   *bylabel.Service
 	handlers map[string]command.Handler
 }
 
@@ -52,10 +56,11 @@ func New(o Options) *Service {
 	})
 	s.wireCatalog()
 	s.wireExecute()
+	s.wireSeries()
 	return s
 }
 
-// Handlers returns the handlers of the FT commands by their full names.
+// Handlers returns the handlers of the commands by their full names.
 func (s *Service) Handlers() map[string]command.Handler { return s.handlers }
 
 // cursorsFit limits all cursors to half of maxmemory, and those of a tenant to half of its limit.
@@ -97,6 +102,7 @@ func (s *Service) overfull(db int) bool {
 // Close releases all indexes. No command may be running.
 func (s *Service) Close() {
 	s.Executor.Close()
+	s.series.Close()
 	if s.options.Config.Bool("appendonly") { // otherwise the final save has asked for it
 		s.Indexer.SaveGraphs()
 	}

@@ -89,14 +89,10 @@ func (c *call) run() error {
 		options.PartialAt = c.start.Add(timeout)
 		timeout += partialGrace
 	}
-	ctx, cancel := c.executor.context(timeout)
+	ctx, cancel := c.executor.QueryContext(c.x, timeout)
 	defer cancel()
-	if !indexer.InUnit(c.x) { // CLIENT KILL must not abort a script between its writes
-		c.executor.cancels.Store(c.x.C.ID, cancel)
-		defer c.executor.cancels.Delete(c.x.C.ID)
-		if c.executor.options.Killed(c.x) { // while the query waited for its turn, or was parsed
-			return context.Canceled
-		}
+	if err := ctx.Err(); errors.Is(err, context.Canceled) {
+		return err
 	}
 	rounds := 0
 	err := c.executor.options.Fanout.Run(ctx, c.x, fanout.Options{}, func(round *fanout.Round) error {
@@ -124,7 +120,7 @@ func (c *call) run() error {
 func (c *call) runRound(ctx context.Context, round *fanout.Round, options shard.Options) error {
 	evaluate := func(shards shard.Evaluator) error {
 		c.result = result{}
-		err := c.evaluate(paced(ctx, c.x), shards)
+		err := c.evaluate(fanout.Paced(ctx, c.x), shards)
 		if c.profile != nil {
 			c.profile.Shards = nil
 			for i, steps := range shards.Profile() {

@@ -16,7 +16,6 @@ import (
 	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/settings"
 	"clusternode/internal/search/shard"
-	"clusternode/internal/sys/cpus"
 )
 
 // Catalog has the definitions of the indexes.
@@ -104,6 +103,23 @@ func (e *Executor) context(timeout time.Duration) (context.Context, context.Canc
 	return context.WithTimeout(e.running, timeout)
 }
 
+// QueryContext returns a context that ends when the client is killed, when the node stops, or after a
+// timeout other than 0.
+func (e *Executor) QueryContext(x *command.Ctx, timeout time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := e.context(timeout)
+	if indexer.InUnit(x) { // CLIENT KILL must not abort a script between its writes
+		return ctx, cancel
+	}
+	e.cancels.Store(x.C.ID, cancel)
+	if e.options.Killed(x) { // while the query waited for its turn, or was parsed
+		cancel()
+	}
+	return ctx, func() {
+		e.cancels.Delete(x.C.ID)
+		cancel()
+	}
+}
+
 func (e *Executor) lookup(x *command.Ctx, name string) (*catalog.Index, error) {
 	ix, err := e.options.Catalog.Lookup(x, name)
 	if err != nil {
@@ -136,15 +152,7 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 	}
 	defer reader.Close()
 	q.Command.MaxBytes = e.options.Settings.Load().MaxQueryMemory
-	return q.Answer(paced(ctx, r.Caller), reader)
-}
-
-// paced makes a long query take turns with others, unless it holds the locks of a transaction or script.
-func paced(ctx context.Context, x *command.Ctx) context.Context {
-	if indexer.InUnit(x) {
-		return ctx
-	}
-	return cpus.Pace(ctx)
+	return q.Answer(fanout.Paced(ctx, r.Caller), reader)
 }
 
 // open returns a reader for the request's slots that has exactly the given definition.

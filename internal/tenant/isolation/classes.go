@@ -31,7 +31,8 @@ var classes = index(map[Class]string{
 		unsubscribe
 		ft._aliasaddifnx ft._aliasdelifx ft._alterifnx ft._createifnx ft._dropifx ft._dropindexifx ft._list ft.aggregate
 		ft.aliasadd ft.aliasdel ft.aliaslist ft.aliasupdate ft.alter ft.create ft.cursor|del ft.cursor|read ft.drop ft.dropindex
-		ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.syndump ft.synupdate ft.tagvals`,
+		ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.syndump ft.synupdate ft.tagvals
+		ts.mget ts.mrange ts.mrevrange ts.queryindex`,
 	Neutral: `acl|whoami auth client|caching client|capa client|getname client|getredir client|id client|info client|no-touch
 		client|reply client|setinfo client|setname client|trackinginfo command command|count command|docs command|getkeys
 		command|getkeysandflags command|info command|list discard echo exec hello lastsave lolwut module|list multi ping quit

@@ -1,0 +1,114 @@
+package bylabel
+
+import (
+	"context"
+	"errors"
+
+	"clusternode/command"
+	"clusternode/config"
+	"clusternode/internal/datatype/timeseries/labels"
+	"clusternode/internal/datatype/timeseries/query"
+	"clusternode/internal/datatype/timeseries/ranges"
+	"clusternode/internal/fanout"
+	"clusternode/internal/sys/bufpool"
+	"clusternode/keyspace"
+)
+
+// Options are what the commands need from their node.
+type Options struct {
+	Config *config.Config
+	KS     *keyspace.Keyspace
+	Fanout *fanout.Node
+	// Executor returns that of the worker which runs a command.
+	Executor func(*command.Ctx) *keyspace.Executor
+	// Context returns a context that ends when the client is killed or the node stops.
+	Context func(*command.Ctx) (context.Context, context.CancelFunc)
+	// Overfull reports whether a database is far above a memory limit.
+	Overfull func(db int) bool
+}
+
+// Service runs the commands on one node.
+type Service struct {
+	options Options
+	indexes labels.Indexes
+}
+
+// New returns a Service, and registers it with the fanout node. It starts no goroutine.
+func New(o Options) *Service {
+	s := &Service{options: o, indexes: labels.Indexes{KS: o.KS, Overfull: o.Overfull}}
+	o.Fanout.Register(serviceName, s.answer)
+	return s
+}
+
+// Close releases the indexes. No command may be running.
+func (s *Service) Close() { s.indexes.Close() }
+
+// Handlers returns the handlers by the names of their commands.
+func (s *Service) Handlers() map[string]command.Handler {
+	return map[string]command.Handler{queryIndex: s.handle, mget: s.handle, mrange: s.handle, mrevrange: s.handle}
+}
+
+func (s *Service) maxBytes() int { return int(s.options.Config.Int("ts-max-query-memory")) }
+
+func (s *Service) handle(x *command.Ctx) {
+	start := len(x.W.Buf)
+	err := s.coordinate(x)
+	if errors.Is(err, context.Canceled) {
+		err = errors.New("TRYAGAIN the query was canceled")
+	}
+	if err != nil {
+		x.W.Buf = x.W.Buf[:start]
+		query.Fail(x, err)
+	}
+}
+
+func (s *Service) coordinate(x *command.Ctx) error {
+	q, err := parse(x.Spec.FullName(), x.Args[1:])
+	if err != nil {
+		return err
+	}
+	ctx, cancel := s.options.Context(x)
+	defer cancel()
+	var answers [][]byte
+	var isLocal bool
+	err = s.options.Fanout.Run(ctx, x, fanout.Options{}, func(round *fanout.Round) (err error) {
+		isLocal, err = round.Local(func(r *fanout.Request) error {
+			answer, err := s.evaluate(ctx, r, q, x.W.Proto)
+			answers = [][]byte{answer}
+			return err
+		})
+		if !isLocal {
+			answers, err = round.All(serviceName, encodeQuestion(x.W.Proto, x.Args[1:]))
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if isLocal {
+		defer bufpool.Put(answers[0])
+	}
+	return q.merge(fanout.Paced(ctx, x), x.W, answers, s.maxBytes())
+}
+
+// answer is the fanout.Handler.
+func (s *Service) answer(ctx context.Context, r *fanout.Request) ([]byte, error) {
+	q, proto, err := decodeQuestion(r.Caller.Spec.FullName(), r.Payload)
+	if err != nil {
+		return nil, err
+	}
+	return s.evaluate(ctx, r, q, proto)
+}
+
+// budget is the memory that a result may still use, in bytes.
+type budget int
+
+func (b *budget) spend(bytes int) error {
+	if *b -= budget(bytes); *b < 0 {
+		return ranges.ErrTooLarge
+	}
+	return nil
+}
+
+// MaxOutput implements resp.Limiter.
+func (b budget) MaxOutput(int) int { return int(b) }

@@ -1,0 +1,128 @@
+package bylabel
+
+import (
+	"context"
+	"time"
+
+	"clusternode/command"
+	"clusternode/internal/datatype/timeseries/labels"
+	"clusternode/internal/datatype/timeseries/ranges"
+	"clusternode/internal/datatype/timeseries/series"
+	"clusternode/internal/fanout"
+	"clusternode/resp"
+)
+
+const errNoPermission = fanout.ReplyError("NOPERM TSDB: current user doesn't have read permission to one or more keys that match the specified filter")
+
+// shard computes this node's answer to a request.
+type shard struct {
+	q        *request
+	access   access
+	reader   *ranges.Reader
+	maxBytes int
+
+	answer resp.Writer // without GROUPBY
+	groups *groups     // with GROUPBY
+
+	// Buffers for the current series.
+	key    command.Key
+	labels []series.Label
+}
+
+func (s *Service) evaluate(ctx context.Context, r *fanout.Request, q *request, proto int) ([]byte, error) {
+	ctx = fanout.Paced(ctx, r.Caller)
+	sh := &shard{q: q, access: access{ctx: ctx, request: r}, reader: ranges.NewReader(&q.options), maxBytes: s.maxBytes()}
+	defer sh.reader.Close()
+	sh.answer = resp.Writer{Proto: proto, Limit: budget(sh.maxBytes)}
+	if q.grouped() {
+		sh.groups = newGroups(q.reducer, sh.maxBytes)
+	}
+	if !r.Caller.C.Has(command.ClientInExec) {
+		sh.access.executor = s.options.Executor(r.Caller)
+	}
+	keys, err := s.indexes.Find(ctx, &sh.access, r.DB, r.Slots, q.filter)
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range keys {
+		if err := sh.visit(key); err != nil {
+			return nil, err
+		}
+	}
+	if q.grouped() {
+		return sh.groups.encode(), nil
+	}
+	return sh.answer.Buf, nil
+}
+
+// visit adds a series to the answer, if it still exists and matches.
+func (sh *shard) visit(key labels.Key) error {
+	q, r := sh.q, sh.access.request
+	sh.key = command.Key{Bytes: append(sh.key.Bytes[:0], key.Name...), Slot: key.Slot}
+	in, exists, err := sh.access.open(&sh.key, q.options.Latest)
+	if !exists {
+		return err
+	}
+	defer sh.access.Unlock()
+	if !q.filter.Matches(in.Series) {
+		return nil
+	}
+	if q.command != queryIndex { // which, like KEYS, needs no permission for names
+		if !r.MayRead(sh.key.Bytes) {
+			return errNoPermission
+		}
+		r.Caller.Read(&sh.key) // records the access
+		if q.command != mget && q.options.Cost(in.Series) > int64(time.Millisecond) {
+			sh.access.pin()
+		}
+	}
+	if !q.grouped() {
+		return sh.addSeries(&in)
+	}
+	value, ok := in.Series.Label(q.groupBy)
+	if !ok {
+		return nil
+	}
+	g, err := sh.groups.join(value, key.Name)
+	if err != nil {
+		return err
+	}
+	return sh.reader.Read(&in, g)
+}
+
+func (sh *shard) addSeries(in *ranges.Input) error {
+	w := &sh.answer
+	w.Raw(appendLength(appendField(make([]byte, 0, 128), sh.key.Bytes), 0))
+	start := len(w.Buf)
+	if err := sh.writeSeries(w, in); err != nil {
+		return err
+	}
+	if w.Dropped > 0 || len(w.Buf) > sh.maxBytes {
+		return ranges.ErrTooLarge
+	}
+	endField(w.Buf, start)
+	return nil
+}
+
+// writeSeries writes the part of the reply that follows the key.
+func (sh *shard) writeSeries(w *resp.Writer, in *ranges.Input) error {
+	q := sh.q
+	if q.command == queryIndex {
+		return nil
+	}
+	sh.labels = sh.labels[:0]
+	if q.withLabels || q.selected != nil {
+		for name, value := range in.Series.Labels() {
+			sh.labels = append(sh.labels, series.Label{Name: name, Value: value})
+		}
+	}
+	q.writeLabels(w, sh.labels)
+	if q.command == mget {
+		ranges.WriteLast(w, in)
+		return nil
+	}
+	if w.Proto >= 3 {
+		writeKinds(w, "aggregators", q.options.Aggregators...)
+	}
+	return sh.reader.Write(w, in)
+}

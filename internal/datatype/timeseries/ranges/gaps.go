@@ -1,0 +1,57 @@
+package ranges
+
+import (
+	"math"
+
+	"clusternode/internal/datatype/timeseries/aggregator"
+)
+
+// maxEmptyValues limits the empty buckets of a query, multiplied by its aggregators.
+const maxEmptyValues = 10_000_000
+
+const errTooManyEmpty = Error("EMPTY would add more than 10000000 values. Use a shorter range, a longer bucketDuration or COUNT")
+
+// outerBuckets returns the buckets at both ends of the range, in the query's direction.
+func (o *Options) outerBuckets() (first, final bucket) {
+	if o.Reverse {
+		return o.bucketOf(o.To), o.bucketOf(o.From)
+	}
+	return o.bucketOf(o.From), o.bucketOf(o.To)
+}
+
+// distance returns the number of steps from one bucket to another.
+func (o *Options) distance(a, b bucket) uint64 {
+	return uint64(max(a.start, b.start)-min(a.start, b.start)) / uint64(o.duration)
+}
+
+// fill emits empty buckets, starting with b. With twa, it does so only between two samples.
+func (r *Reader) fill(b bucket, count uint64) {
+	n := int64(min(count, uint64(r.left)))
+	if n == 0 {
+		return
+	}
+	var around neighbors
+	if r.weighted {
+		if around = r.neighborsOf(b); math.IsNaN(around.before.Value) || math.IsNaN(around.after.Value) {
+			return
+		}
+	}
+	if n > r.emptyLeft {
+		r.err, r.left = errTooManyEmpty, 0
+		return
+	}
+	r.emptyLeft -= n
+	for r.emit(b, &around); n > 1 && r.left > 0; n-- {
+		b = r.options.next(b)
+		r.emit(b, &around)
+	}
+}
+
+// neighbors are two stored samples with only NaN between them. A missing one has the value NaN.
+type neighbors struct{ before, after aggregator.Point }
+
+// neighborsOf returns the samples on both sides of the start of a bucket.
+func (r *Reader) neighborsOf(b bucket) neighbors {
+	start, _ := r.options.edges(b)
+	return r.finder.around(start)
+}
