@@ -1,8 +1,12 @@
 package timeseries
 
 import (
+	"maps"
+	"slices"
+
 	"clusternode/command"
 	"clusternode/internal/datatype/sketch"
+	"clusternode/internal/datatype/timeseries/query"
 	"clusternode/internal/datatype/timeseries/series"
 	"clusternode/internal/errtext"
 	"clusternode/resp"
@@ -24,8 +28,14 @@ var (
 // Family has the TS.* commands.
 var Family = &command.Family{
 	Group: "module", Category: "timeseries", Module: "timeseries", ModuleVersion: 80800,
-	Specs: specs,
-	Docs:  docs,
+	Specs: slices.Concat(specs, query.Specs),
+	Docs:  allDocs(),
+}
+
+func allDocs() map[string]command.Doc {
+	all := maps.Clone(docs)
+	maps.Copy(all, query.Docs)
+	return all
 }
 
 var specs = []*command.Spec{

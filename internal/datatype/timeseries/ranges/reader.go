@@ -1,7 +1,6 @@
 package ranges
 
 import (
-	"bytes"
 	"slices"
 	"sync"
 
@@ -25,11 +24,10 @@ type Input struct {
 
 // AddOpenBucket sets Open, if the source has a rule for the series' key.
 func (in *Input) AddOpenBucket(source series.Series, key []byte) {
-	for i := range source.RuleCount() {
-		if dest, rule := source.Rule(i); bytes.Equal(dest, key) && rule.Start != series.NoBucket {
-			in.Open, in.HasOpen = series.Sample{Time: rule.Start, Value: rule.State.Value()}, true
-			return
-		}
+	if i := source.RuleFor(key); i >= 0 {
+		_, rule := source.Rule(i)
+		in.Open = series.Sample{Time: rule.Start, Value: rule.State.Value()}
+		in.HasOpen = rule.Start != series.NoBucket
 	}
 }
 
