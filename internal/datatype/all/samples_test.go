@@ -76,6 +76,7 @@ var samples = map[string]sample{
 	"ReJSON-RL":      jsonSample,
 	"array":          arraySample,
 	"trietype0":      suggestSample,
+	"TSDB-TYPE":      timeSeriesSample,
 	rows.Module.Name: rowsSample(rows.Module.Name),
 	rows.Coded.Name:  rowsSample(rows.Coded.Name),
 }
