@@ -191,7 +191,7 @@ func TestRestoreReadsAllOfItsSourceOrNothing(t *testing.T) {
 		"missing increment":   {changed: files{first: ""}, says: "no such file"},
 		"torn in the middle":  {changed: files{first: "*2\r\n"}, says: "not the last file"},
 		"damaged":             {changed: files{last: "junk\r\n" + aof("INCR a")}, says: "check-aof"},
-		"unknown command":     {changed: files{last: aof("TS.ADD t 1 1")}, says: "TS.ADD"},
+		"unknown command":     {changed: files{last: aof("GRAPH.DELETE t")}, says: "GRAPH.DELETE"},
 		"failing command":     {changed: files{last: aof("MULTI", "LPUSH a x", "EXEC")}, says: "WRONGTYPE"},
 		"two AOFs":            {changed: files{"y.aof": aof("SET a 7")}, says: "several data sets"},
 	} {

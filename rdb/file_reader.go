@@ -128,6 +128,8 @@ type Item struct {
 	Metadata bool
 	// Empty reports that an ItemModuleAux holds no data.
 	Empty bool
+	// MayLink reports that the value has a type that can name other keys, as a time series does.
+	MayLink bool
 }
 
 // forget prepares for what is said of another key.
@@ -245,6 +247,7 @@ func (r *FileReader) keyItem(k kind) (Item, error) {
 			return it, err
 		case registered != nil:
 			it.Type, it.Module, r.waiting = object.TypeRegistered, false, true
+			it.MayLink = registered.Links != nil
 			return it, nil
 		}
 		r.unreadable = true

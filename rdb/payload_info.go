@@ -29,6 +29,17 @@ func InspectPayload(in io.ReaderAt, size int64) (PayloadInfo, error) {
 	return PayloadInfo{Version: int(binary.LittleEndian.Uint16(b[1:])), kind: kind(b[0]), in: in, size: size}, nil
 }
 
+// MayLink reports whether the value has a type that can name other keys, as a time series does.
+func (p PayloadInfo) MayLink() bool {
+	if p.kind != kindModule {
+		return false
+	}
+	var id [9]byte
+	n, _ := p.in.ReadAt(id[:], 1) // a short ID has no type
+	t, _, _ := NewReader(id[:n], p.Version).registered(p.kind)
+	return t != nil && t.Links != nil
+}
+
 // HasFieldTTLs reports whether the value is a hash in a form that has field TTLs.
 func (p PayloadInfo) HasFieldTTLs() bool { return p.kind >= kindHashTTLOld && p.kind <= kindPackTTL }
 

@@ -19,7 +19,7 @@ func checkRDBCommand() *cobra.Command {
 counts. For a corrupt file, it prints the offset, key and type at which decoding
 failed. It holds one value in memory at a time and skips module data.
 
-It names keys whose type is not supported, such as time series.
+It names keys whose type is not supported, such as those of other modules.
 The exit status is 0 if the file is valid and has no such key, and 1 otherwise.`,
 	}
 }

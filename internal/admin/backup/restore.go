@@ -64,6 +64,8 @@ type RestoreResult struct {
 	Strays    int      `json:"keys_of_other_shards"`
 	Refused   []string `json:"keys_left_out"`
 	Reduced   []string `json:"streams_reduced,omitempty"`
+	// Unlinked are time series whose compaction rules cannot work, because their keys are in different slots.
+	Unlinked  []string `json:"rules_across_slots,omitempty"`
 	Libraries []string `json:"functions_left_out"`
 
 	Existing   int   `json:"keys_existing,omitempty"`

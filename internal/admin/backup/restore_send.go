@@ -43,6 +43,7 @@ type restorer struct {
 	mu        sync.Mutex // guards what follows
 	refused   []string   // keys
 	reduced   []string   // keys, see dumpconv.Converter.Fit
+	unlinked  []string   // keys, see RestoreResult.Unlinked
 	libraries []string   // names
 }
 
@@ -216,6 +217,13 @@ func (r *dealer) add(it rdb.Item, payload []byte) error {
 		r.reduced = append(r.reduced, string(it.Name))
 		r.mu.Unlock()
 	}
+	if it.MayLink && !to.to.Standalone() && !r.found.pinning.Pins(it.DB) {
+		if across, _ := r.converter.LinksAcrossSlots(it.Name, payload); across { // The node refuses a damaged payload.
+			r.mu.Lock()
+			r.unlinked = append(r.unlinked, string(it.Name))
+			r.mu.Unlock()
+		}
+	}
 	if r.next[to.index].db != it.DB {
 		if err := r.hand(to); err != nil {
 			return err
@@ -330,6 +338,6 @@ func (r *restorer) report() *RestoreResult {
 	return &RestoreResult{
 		Keys: int(r.progress.done.Load() - r.existing.Load()), Existing: int(r.existing.Load()), Unselected: r.found.keys[keyUnselected],
 		Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray], Unmatched: r.found.keys[keyUnmatched],
-		OfRemoved: r.found.keys[keyRemoved], Refused: r.refused, Reduced: r.reduced, Libraries: r.libraries, Types: r.found.unsupported, Modules: r.found.modules,
+		OfRemoved: r.found.keys[keyRemoved], Refused: r.refused, Reduced: r.reduced, Unlinked: r.unlinked, Libraries: r.libraries, Types: r.found.unsupported, Modules: r.found.modules,
 	}
 }

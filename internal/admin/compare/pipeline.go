@@ -103,7 +103,7 @@ func (p *readPipeline) receive(r readRequest) error {
 		return nil
 	}
 	switch code, _, _ := strings.Cut(v.Str, " "); {
-	case code == "WRONGTYPE", code == "NOGROUP", strings.HasPrefix(v.Str, "ERR no such key"):
+	case code == "WRONGTYPE", code == "NOGROUP", strings.HasPrefix(v.Str, "ERR no such key"), strings.HasPrefix(v.Str, "ERR TSDB: the key"):
 		r.sum.torn = true
 		return nil
 	case code == "MOVED", code == "ASK":

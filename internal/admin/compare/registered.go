@@ -3,6 +3,7 @@ package compare
 import (
 	"errors"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/datatype"
 	"clusternode/rdb"
@@ -28,6 +29,18 @@ func (r *keyReader) readRegistered(want *datatype.Type) {
 			return err
 		case got != want:
 			r.sum.torn = true
+		case got.Name == "TSDB-TYPE":
+			r.readRules()
+		}
+		return nil
+	})
+}
+
+// readRules adds the compaction rules of a time series, which the DUMP payloads of Redis lack.
+func (r *keyReader) readRules() {
+	r.request(1, keepAll, []string{"TS.INFO", r.key}, func(v resp.Value, _ int) error {
+		for _, rule := range client.ParseSeriesLinks(v).Rules {
+			r.sum.value.add(-1, rule.Destination, rule.Aggregator, rule.Duration, rule.Alignment)
 		}
 		return nil
 	})

@@ -10,24 +10,27 @@ import (
 	"clusternode/internal/admin/client"
 )
 
-// filterDefaults returns a node's bf-* and cf-* directives. A node that refuses CONFIG has none.
-func (n syncNode) filterDefaults() map[string]float64 {
-	values := map[string]float64{}
-	reply, err := n.Conn.Do("CONFIG", "GET", "[bc]f-*")
+// filterDefaults returns a node's defaults for new filters and time series. A node that refuses CONFIG has none.
+func (n syncNode) filterDefaults() map[string]string {
+	values := map[string]string{}
+	reply, err := n.Conn.Do("CONFIG", "GET", "[bc]f-*", "ts-*-policy", "ts-ignore-*", "ts-encoding", "ts-chunk-size-bytes")
 	for i := 0; err == nil && i+1 < len(reply.Elems); i += 2 {
-		if value, err := strconv.ParseFloat(reply.Elems[i+1].Str, 64); err == nil {
-			values[reply.Elems[i].Str] = value
+		value := strings.ToLower(reply.Elems[i+1].Str)
+		if number, err := strconv.ParseFloat(value, 64); err == nil {
+			value = fmt.Sprint(number)
 		}
+		values[reply.Elems[i].Str] = value
 	}
 	return values
 }
 
-// warnOfFilterDefaults names the directives that differ between the sides. Redis replicates BF.ADD and CF.ADD
-// unchanged, so the target would create other filters.
+// warnOfFilterDefaults names the directives that differ between the sides. Redis replicates BF.ADD, CF.ADD and
+// TS.ADD without them, so the target would create other values.
 func (y *Syncer) warnOfFilterDefaults(sources, targets []syncNode) {
-	var from, to []map[string]float64
+	var from, to []map[string]string
 	for _, n := range sources {
-		if client.InfoField(n.info, "clusternode_version") == "" && strings.Contains(n.info, "module:name=bf,") {
+		hasDefaults := strings.Contains(n.info, "module:name=bf,") || strings.Contains(n.info, "module:name=timeseries,")
+		if hasDefaults && client.InfoField(n.info, "clusternode_version") == "" {
 			from = append(from, n.filterDefaults())
 		}
 	}
@@ -35,11 +38,11 @@ func (y *Syncer) warnOfFilterDefaults(sources, targets []syncNode) {
 		to = append(to, targets[i].filterDefaults())
 	}
 	for _, name := range differingNames(from, to) {
-		y.report.Warning(fmt.Sprintf("%s differs between the source and the target. Give all nodes the same value, or filters that are created or expanded during the sync will differ.", name))
+		y.report.Warning(fmt.Sprintf("%s differs between the source and the target. Give all nodes the same value, or filters and time series that are created or expanded during the sync will differ.", name))
 	}
 }
 
-func differingNames(from, to []map[string]float64) []string {
+func differingNames(from, to []map[string]string) []string {
 	names := map[string]bool{}
 	for _, source := range from {
 		for _, target := range to {

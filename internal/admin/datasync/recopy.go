@@ -14,8 +14,8 @@ import (
 )
 
 // Replaying the commands of Redis does not reproduce a top-k sketch, which uses random numbers, or a t-digest, which
-// reads change too. Nor does it reproduce the rounding in JSON arrays that Redis packs in 16 or 32 bits.
-// Such keys are copied again during the cutover.
+// reads change too. Nor does it reproduce the rounding in JSON arrays that Redis packs in 16 or 32 bits, or the
+// automatic timestamps of TS.INCRBY. Such keys are copied again during the cutover.
 
 const jsonType = "ReJSON-RL"
 
@@ -32,9 +32,10 @@ const (
 
 // inexactKeys has the names of the keys to copy again. They apply to all databases, which covers MOVE and SWAPDB.
 type inexactKeys struct {
-	names map[string]bool
-	bytes int
-	scan  bool // the names are incomplete
+	names  map[string]bool
+	bytes  int
+	scan   bool // the names are incomplete
+	series bool // some are time series
 }
 
 func (k *inexactKeys) add(key []byte) {
@@ -75,7 +76,11 @@ func (k *inexactKeys) pages(c *client.Conn, f func(keys []string) error) error {
 	if err := f(slices.Collect(maps.Keys(k.names))); err != nil || !k.scan {
 		return err
 	}
-	for _, name := range inexactTypes {
+	types := inexactTypes
+	if k.series {
+		types = append(slices.Clip(types), seriesType)
+	}
+	for _, name := range types {
 		if err := scanAll(c, []string{"SCAN"}, []string{"TYPE", name}, f); err != nil {
 			return err
 		}
@@ -92,7 +97,7 @@ func (y *Syncer) recopyInexact(ctx context.Context, p *sourcePause) {
 		}
 		r := recopier{syncShard: sh, deadline: p.ends.Add(-y.o.Pause / 2), targets: map[string]*client.Conn{}}
 		if err := r.run(ctx); err != nil {
-			y.report.Notice(fmt.Sprintf("Cannot copy the top-k, t-digest and JSON keys of slots %s again: %v", shortSlots(&sh.slots), err))
+			y.report.Notice(fmt.Sprintf("Cannot copy the top-k, t-digest, JSON and time series keys of slots %s again: %v", shortSlots(&sh.slots), err))
 			for name := range sh.engine.inexact.names {
 				sh.Differs(inexactSketch, []byte(name))
 			}
@@ -146,8 +151,8 @@ func (r *recopier) copyKeys(source *client.Conn, keys []string, fromDB, toDB int
 	}
 }
 
-// fetch returns a RESTORE command for each key that has an inexact type.
-func (r *recopier) fetch(source *client.Conn, keys []string) (restores [][]string, err error) {
+// fetch returns the commands that replace those of the keys that have an inexact type.
+func (r *recopier) fetch(source *client.Conn, keys []string) ([][]string, error) {
 	var reads [][]string
 	for _, key := range keys {
 		reads = append(reads, []string{"TYPE", key})
@@ -156,11 +161,30 @@ func (r *recopier) fetch(source *client.Conn, keys []string) (restores [][]strin
 	if err != nil {
 		return nil, err
 	}
-	reads = nil
+	var inexact []string
+	var relink [][]string
 	for i, key := range keys {
-		if slices.Contains(inexactTypes, types[i].Str) || types[i].Str == jsonType {
-			reads = append(reads, []string{"DUMP", key}, []string{"PEXPIRETIME", key})
+		switch name := types[i].Str; {
+		case slices.Contains(inexactTypes, name), name == jsonType:
+			inexact = append(inexact, key)
+		case name == seriesType && r.engine.inexact.series && !slices.Contains(inexact, key):
+			linked, commands, err := linkedSeries(source, key)
+			if err != nil {
+				return nil, err
+			}
+			inexact = append(inexact, linked...)
+			relink = append(relink, commands...)
 		}
+	}
+	restores, err := r.dump(source, inexact)
+	return append(restores, relink...), err
+}
+
+// dump returns a RESTORE command for each key.
+func (r *recopier) dump(source *client.Conn, keys []string) (restores [][]string, err error) {
+	var reads [][]string
+	for _, key := range keys {
+		reads = append(reads, []string{"DUMP", key}, []string{"PEXPIRETIME", key})
 	}
 	replies, err := source.All(reads...)
 	if err != nil {

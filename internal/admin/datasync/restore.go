@@ -39,6 +39,11 @@ func (a *applier) restore(meta keyMetadata) error {
 	if a.value.size > a.target.MaxArgument {
 		return fmt.Errorf("the serialized value has %d bytes: raise proto-max-bulk-len and client-query-buffer-limit on the target above that", a.value.size)
 	}
+	if payload.MayLink() {
+		if err := a.requireLinksInSlot(); err != nil {
+			return err
+		}
+	}
 	options := dumpconv.Options{Replace: true, Idle: meta.idle, Freq: meta.freq}
 	if meta.expireAt != 0 {
 		a.noteExpiry(a.key, KeyTTL)

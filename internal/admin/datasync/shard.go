@@ -69,6 +69,8 @@ type Target struct {
 	Converter *dumpconv.Converter
 	// Layout says where the keys go.
 	Layout Layout
+	// Standalone says that the target is not a cluster.
+	Standalone bool
 
 	converting sync.Mutex // also bounds the memory of conversions
 	fieldTTLs  atomic.Bool

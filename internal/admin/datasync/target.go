@@ -36,7 +36,7 @@ type setting struct{ name, original, runID string }
 type targetClient struct{ runID, id string }
 
 func newSyncTarget(d *side, log *topology.SettingLog, warn func(string)) *syncTarget {
-	return &syncTarget{side: d, accepts: Target{Converter: dumpconv.NewConverter()}, log: log, warn: warn, changed: map[string]setting{}, guarded: map[string]bool{}}
+	return &syncTarget{side: d, accepts: Target{Converter: dumpconv.NewConverter(), Standalone: d.standalone}, log: log, warn: warn, changed: map[string]setting{}, guarded: map[string]bool{}}
 }
 
 func (t *syncTarget) close() {

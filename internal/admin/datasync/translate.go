@@ -71,6 +71,8 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 		return a.delete("del", in, 1)
 	case "mset", "msetnx":
 		return a.atomically(in.left > 2, func() error { return a.setPairs(in, setExpiry{}) })
+	case "ts.madd":
+		return a.atomically(in.left > 3, func() error { return a.addSamples(in) })
 	case "msetex":
 		return a.atomically(true, func() error { return a.msetex(in) })
 	case "expire", "pexpire", "expireat", "setex", "psetex", "getex", "increx", "hexpire", "hpexpire", "hexpireat", "hgetex":
@@ -134,6 +136,8 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 		return a.xtrim(in)
 	case "copy":
 		return a.copyKey(in)
+	case "ts.incrby", "ts.decrby":
+		return a.incrementSeries(name, in)
 	case "topk.add", "topk.incrby", "tdigest.add", "tdigest.merge":
 		a.inexact.add(a.key)
 	case "json.arrappend", "json.arrinsert", "json.numincrby", "json.nummultby", "json.numpowby":

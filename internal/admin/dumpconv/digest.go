@@ -7,19 +7,27 @@ import (
 
 // Digest decodes a payload and returns its registered type, or nil if it has another. It passes the content of
 // a registered type to d.
-func (f *Converter) Digest(payload []byte, d datatype.Digest) (*datatype.Type, error) {
+func (f *Converter) Digest(payload []byte, d datatype.Digest) (found *datatype.Type, err error) {
+	err = f.decode(payload, func(t *datatype.Type, v datatype.Value) {
+		found = t
+		t.Digest(d, v)
+	})
+	return found, err
+}
+
+// decode calls use with the value in a payload, if that has a registered type.
+func (f *Converter) decode(payload []byte, use func(*datatype.Type, datatype.Value)) error {
 	r, err := rdb.OpenPayload(payload, false)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	v, err := r.Value(f.space, &rdb.DefaultLimits)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer v.Free(f.space)
-	t := datatype.Of(v.Type, v.Bytes)
-	if t != nil {
-		t.Digest(d, datatype.ValueOf(f.space, v.Enc, v.Bytes))
+	if t := datatype.Of(v.Type, v.Bytes); t != nil {
+		use(t, datatype.ValueOf(f.space, v.Enc, v.Bytes))
 	}
-	return t, nil
+	return nil
 }

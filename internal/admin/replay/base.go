@@ -77,7 +77,7 @@ func (j *job) readBase() (err error) {
 			err = j.snapshot.add(record{unit: functionsUnit}, w.Buf)
 		case it.Kind == rdb.ItemKey && j.covers(it.DB) && (!j.origins.flushed || slots.TenantOf(it.DB) != 0):
 			k := identify(j.Pinning, it.DB, it.Name)
-			replayed := j.LoadAll || j.groups.uses(k)
+			replayed := j.LoadAll || j.groups.uses(k) || j.linking && it.MayLink
 			if !j.Slots.Has(k.slot) || !replayed && !survives {
 				continue
 			}
@@ -112,6 +112,11 @@ var restoreEnd = []byte("\r\n$6\r\nABSTTL\r\n")
 
 // recreate writes the RESTORE command for a key of the base.
 func (j *job) recreate(k keyID, it rdb.Item, payload []byte) error {
+	if it.MayLink {
+		if err := j.joinLinked(k, it.DB, payload); err != nil {
+			return err
+		}
+	}
 	w := j.begin("RESTORE", 4)
 	w.Bulk(it.Name)
 	if it.HasExpire {

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/admin/backup"
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -36,6 +37,9 @@ type job struct {
 	inMulti bool
 	keys    []command.KeyPos
 	scratch resp.Writer
+	// linking means that the stream has a command that can use the keys that a value links to.
+	linking   bool
+	converter *dumpconv.Converter
 }
 
 // Replay implements backup.Loader.
@@ -48,8 +52,9 @@ func (l Loader) Replay(ctx context.Context, what backup.ReplayJob) (files []stri
 	j := &job{
 		ReplayJob: what, ctx: ctx, batchMemory: cmp.Or(what.Memory, l.BatchMemory, defaultBatchMemory), maxValue: math.MaxInt / 4,
 		groups: new(groups), snapshot: all[0], writes: all[1], tenants: all[2], code: all[3],
-		origins: origins{changed: map[int]int{}}, db: what.DB,
+		origins: origins{changed: map[int]int{}}, db: what.DB, converter: dumpconv.NewConverter(),
 	}
+	defer j.converter.Close()
 	if what.Memory > 0 {
 		j.maxValue = int(min(what.Memory/backup.ValueCopies, int64(j.maxValue)))
 	}

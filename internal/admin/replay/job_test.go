@@ -37,7 +37,10 @@ func replayed(t *testing.T, l Loader, job backup.ReplayJob, base map[string]stri
 	}
 	require.NoError(t, w.Close())
 	var left atomic.Int64
-	job.Base, job.Stream = &file, iotest.HalfReader(bytes.NewReader(commands))
+	if job.Base == nil {
+		job.Base = &file
+	}
+	job.Stream = iotest.HalfReader(bytes.NewReader(commands))
 	job.Slots, job.Dir = slots.Full(), t.TempDir()
 	job.Progress = func(done, found int64) { left.Add(found - done) }
 	files, err := l.Replay(t.Context(), job)

@@ -117,6 +117,9 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 		return j.eachKey("DEL", args[1:], 1)
 	case "mset", "msetnx": // MSETNX is replicated only if it has set its keys.
 		return j.eachKey("SET", args[1:], 2)
+	case "ts.madd":
+		j.linking = true
+		return j.eachKey(string(args[0]), args[1:], 3)
 	}
 	// Some reads are replicated too: PFCOUNT stores its result in the value.
 	usesKeys := spec.Is(command.Write|command.ReadOnly) && len(spec.Keys) > 0
@@ -204,6 +207,12 @@ func (j *job) write(spec *command.Spec, args [][]byte, raw []byte) error {
 		return nil
 	}
 	j.groups.use(first)
+	j.linking = j.linking || spec.Links != nil
+	if strings.HasPrefix(spec.Name, "restore") {
+		if err := j.joinLinked(first, j.db, args[3]); err != nil {
+			return err
+		}
+	}
 	if spec.Roams != nil && spec.Roams(args) { // SORT with BY or GET reads keys that it does not name.
 		j.groups.useSlot(first.slot)
 		j.groups.all = j.Standalone

@@ -37,5 +37,5 @@ func (m *Usage) blocks() int64 {
 	data := m.EntryBytes + m.TableBytes
 	return data + min(m.IndexBytes, max(m.HeldBytes-data, 0)) // a part of an index is on the Go heap
 }
-func (m *Usage) pages() int64  { return m.HeldBytes }
-func (m *Usage) held() int64   { return m.HeldBytes + m.SpareBytes }
+func (m *Usage) pages() int64 { return m.HeldBytes }
+func (m *Usage) held() int64  { return m.HeldBytes + m.SpareBytes }

@@ -1,0 +1,37 @@
+package cli
+
+import (
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestTimeSeriesFromStandaloneToCluster(t *testing.T) {
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 3, 0)
+	on := func(commands string) { source.on(source.servers[0], commands) }
+	on("TS.CREATE a; TS.CREATE b; TS.CREATE sums; TS.CREATERULE a sums AGGREGATION sum 10; TS.ADD a 1 1")
+
+	dir := filepath.Join(t.TempDir(), "backup")
+	require.Zero(t, run(t, "backup", source.addr(), "--to", dir).status)
+	got := run(t, "restore", target.addr(), "--from", dir, "--yes")
+	require.NotZero(t, got.status, got)
+	require.Contains(t, got.out+got.err, "compaction rules of time series in different slots")
+	got = run(t, "sync", target.addr(), "--from", source.addr(), "--replace", "--cutover", "--yes")
+	require.NotZero(t, got.status, got)
+	require.Contains(t, got.out+got.err, "share a hash tag")
+
+	on("RENAME sums {a}sums")
+	r := startSync(t, target, source, "--cutover", "--replace")
+	r.sayYes()
+	r.await("synced", "")
+	on("TS.MADD a 2 2 b 2 2 a 11 4; TS.INCRBY b 1")
+	r.sayYes()
+	r.await("cutover", "")
+	require.Zero(t, r.wait())
+	requireSameData(t, source, target)
+
+	on("CLIENT UNPAUSE; TS.DELETERULE a {a}sums")
+	require.Equal(t, exitProblems, run(t, "compare", source.addr(), target.addr()).status, "only the rule differs")
+}
