@@ -43,16 +43,17 @@ type Settings struct {
 	Uncompressed bool // cannot change while there are samples
 }
 
-// header is the start of a body.
+// header is the start of a body. The fields that a write reads first come first, where a key lookup prefetches them.
 type header struct {
 	heads, words [object.RootSize]byte
-	sealed       int64 // samples in the trees
-	settings     Settings
-	tail         chunk.Head
 
 	rules, labels              uint32 // counts
 	sourceAt, labelsAt, tailAt uint32 // offsets from the end of the header
 	hasSource                  bool
+
+	tail     chunk.Head
+	settings Settings
+	sealed   int64 // samples in the trees
 }
 
 // EmptySize is the length of a new body. It consists of zeros, and needs Editor.SetSettings.
