@@ -114,10 +114,10 @@ func (q *request) writeGroup(ctx context.Context, w *resp.Writer, value string, 
 		w.Strings(g.sources)
 	}
 	samples := g.samples()
-	if q.options.Reverse {
+	if q.descending {
 		slices.Reverse(samples)
 	}
-	samples = samples[:min(int64(len(samples)), q.options.Count)]
+	samples = samples[:min(int64(len(samples)), q.count)]
 	w.Array(len(samples))
 	for batch := range slices.Chunk(samples, rowsPerCheck) {
 		if err := ctx.Err(); err != nil {

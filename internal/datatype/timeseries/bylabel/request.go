@@ -1,6 +1,8 @@
 package bylabel
 
 import (
+	"math"
+
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/aggregator"
 	"clusternode/internal/datatype/timeseries/labels"
@@ -24,8 +26,11 @@ type request struct {
 	options    ranges.Options // TS.MGET uses only Latest
 	withLabels bool
 	selected   [][]byte
+
 	groupBy    []byte
 	reducer    aggregator.Kind // 0 without GROUPBY
+	descending bool
+	count      int64 // the most rows of a group
 }
 
 func (q *request) grouped() bool { return q.reducer != 0 }
@@ -100,6 +105,10 @@ func (q *request) parseRange(args [][]byte) (err error) {
 	}
 	if q.options.Width() > 1 {
 		return ranges.Error("GROUPBY is not allowed when multiple aggregators are specified")
+	}
+	q.descending, q.count = q.options.Reverse, q.options.Count
+	if q.descending && q.options.Aggregators != nil { // Redis aggregates the members of a group in ascending order
+		q.options.Reverse, q.options.Count = false, math.MaxInt64
 	}
 	return nil
 }

@@ -99,11 +99,7 @@ func (ix *index) Removed(_ slots.Slot, key []byte, t keyspace.Type) {
 }
 
 func (ix *index) Cleared(slot slots.Slot) {
-	ix.update(func() {
-		for e := ix.table.bySlot[slot]; e != nil; e = e.next {
-			ix.table.remove(e)
-		}
-	})
+	ix.update(func() { ix.table.clearSlot(slot) })
 }
 
 func (ix *index) Replaced() {

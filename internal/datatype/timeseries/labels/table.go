@@ -122,6 +122,12 @@ func (t *table) leave(p *posting, e *entry) {
 	}
 }
 
+func (t *table) clearSlot(slot slots.Slot) {
+	for e := t.bySlot[slot]; e != nil; e = e.next {
+		t.remove(e)
+	}
+}
+
 func (t *table) remove(e *entry) {
 	for _, p := range e.postings {
 		t.leave(p, e)

@@ -158,8 +158,7 @@ func (r *Reader) emit(b bucket, around *neighbors) {
 		s := &r.states[i]
 		value := s.Value()
 		if s.Kind() == aggregator.TWA && !s.Filled() {
-			start, end := r.options.edges(b)
-			value = aggregator.MeanBetween(around.before, around.after, start, end)
+			value = around.mean(r.options.edges(b))
 		}
 		r.values = append(r.values, value)
 	}

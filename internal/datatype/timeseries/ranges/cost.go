@@ -1,6 +1,10 @@
 package ranges
 
-import "clusternode/internal/datatype/timeseries/series"
+import (
+	"math"
+
+	"clusternode/internal/datatype/timeseries/series"
+)
 
 // Estimates in nanoseconds.
 const (
@@ -15,13 +19,16 @@ const manySamples = 200_000
 // Cost estimates the nanoseconds of a query. It is too low for one that takes many milliseconds.
 func (o *Options) Cost(s series.Series) int64 {
 	from, to := o.bounds(s)
+	if o.filters() && o.weighted() { // twa may search the whole series for a sample that passes
+		from, to = 0, math.MaxInt64
+	}
 	samples := int64(s.Len())
 	if samples > 2000 { // otherwise the estimate would cost more than it can save
 		samples = int64(s.Estimate(from, to, manySamples))
 	}
 	rows := samples
 	switch {
-	case o.Aggregators == nil && !o.byValue && o.timestamps == nil:
+	case o.Aggregators == nil && !o.filters():
 		samples = min(samples, o.Count)
 	case o.empty:
 		rows = o.buckets(s)
@@ -35,12 +42,11 @@ func (o *Options) Cost(s series.Series) int64 {
 // buckets estimates the number of buckets, including empty ones.
 func (o *Options) buckets(s series.Series) int64 {
 	from, to := o.From, o.To
-	// The open bucket may be far from the samples, and twa continues beyond samples that a filter drops.
-	if exceedsSamples := o.empty && (o.Latest || o.byValue || o.timestamps != nil); !exceedsSamples {
-		for chunk := range s.Chunks() {
-			from = max(from, chunk.First)
-			break
-		}
+	for chunk := range s.Chunks() {
+		from = max(from, chunk.First)
+		break
+	}
+	if !o.empty || !o.Latest { // the open bucket may be far from the samples
 		last, _ := s.Last()
 		to = min(to, last.Time)
 	}

@@ -12,13 +12,13 @@ import (
 // maxWindow limits the samples that a finder reads ahead.
 const maxWindow = 1 << 16
 
-// A finder looks up the stored samples between which twa interpolates, whatever the range and the
-// filters. Each lookup in the series decodes a chunk, so it reads further ahead the more it is used.
+// A finder looks up the stored samples between which twa interpolates, also outside the
+// range. Each lookup in the series decodes a chunk, so it reads further ahead the more it is used.
 type finder struct {
 	series  series.Series
-	reverse bool
+	options *Options
 	ahead   int
-	// window has consecutive samples other than NaN, ascending. A NaN marks an end of the series.
+	// window has consecutive samples that pass the filters, ascending. A NaN marks an end of the series.
 	window []aggregator.Point
 }
 
@@ -26,8 +26,8 @@ type finder struct {
 func (f *finder) around(t int64) neighbors {
 	if n := len(f.window); n == 0 || t <= f.window[0].Time || t > f.window[n-1].Time {
 		f.ahead = min(4*f.ahead+1, maxWindow)
-		before, after := 1, f.ahead
-		if f.reverse {
+		before, after := 2, 1+f.ahead
+		if f.options.Reverse {
 			before, after = after, before
 		}
 		f.window = f.window[:0]
@@ -36,7 +36,15 @@ func (f *finder) around(t int64) neighbors {
 		f.read(t, math.MaxInt64, false, after)
 	}
 	i, _ := slices.BinarySearchFunc(f.window, t, func(p aggregator.Point, t int64) int { return cmp.Compare(p.Time, t) })
-	return neighbors{f.window[i-1], f.window[i]}
+	found := neighbors{before: f.window[i-1], after: f.window[i]}
+	switch n := len(f.window); {
+	case n < 4 && math.IsNaN(f.window[0].Value) && math.IsNaN(f.window[n-1].Value): // the series has at most one sample
+	case math.IsNaN(found.before.Value):
+		found.reach = (f.window[2].Time - f.window[1].Time) / 2
+	case math.IsNaN(found.after.Value):
+		found.reach = (f.window[n-2].Time - f.window[n-3].Time) / 2
+	}
+	return found
 }
 
 // nearest returns the sample before or after a timestamp.
@@ -59,7 +67,7 @@ func (f *finder) nearest(t int64, before bool) aggregator.Point {
 func (f *finder) read(from, to int64, reverse bool, n int) {
 	if from = max(from, f.series.Horizon()); from <= to {
 		for timestamps, values := range f.series.Batches(from, to, reverse) {
-			for i, v := range values {
+			for i, v := range values[:f.options.filter(timestamps, values)] {
 				if math.IsNaN(v) {
 					continue
 				}

@@ -48,7 +48,22 @@ func (r *Reader) fill(b bucket, count uint64) {
 }
 
 // neighbors are two stored samples with only NaN between them. A missing one has the value NaN.
-type neighbors struct{ before, after aggregator.Point }
+type neighbors struct {
+	before, after aggregator.Point
+	// reach is how far the first or last value of the series extends: half the distance to the adjacent sample.
+	reach int64
+}
+
+// mean returns the twa of an empty bucket.
+func (n *neighbors) mean(start, end int64) float64 {
+	switch {
+	case math.IsNaN(n.before.Value) && n.after.Time-end < n.reach:
+		return n.after.Value
+	case math.IsNaN(n.after.Value) && start-n.before.Time < n.reach:
+		return n.before.Value
+	}
+	return aggregator.MeanBetween(n.before, n.after, start, end)
+}
 
 // neighborsOf returns the samples on both sides of the start of a bucket.
 func (r *Reader) neighborsOf(b bucket) neighbors {

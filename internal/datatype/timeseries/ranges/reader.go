@@ -67,7 +67,7 @@ var readers = sync.Pool{New: func() any { return new(Reader) }}
 func NewReader(o *Options) *Reader {
 	r := readers.Get().(*Reader)
 	r.options = *o
-	r.weighted = slices.Contains(o.Aggregators, aggregator.TWA)
+	r.weighted = o.weighted()
 	r.emptyLeft = maxEmptyValues / int64(o.Width())
 	return r
 }
@@ -77,6 +77,8 @@ func (r *Reader) Close() {
 	*r = Reader{states: r.states, timestamps: r.timestamps, values: r.values}
 	readers.Put(r)
 }
+
+func (o *Options) weighted() bool { return slices.Contains(o.Aggregators, aggregator.TWA) }
 
 // bounds returns the timestamps between which samples must be read.
 func (o *Options) bounds(s series.Series) (from, to int64) {
@@ -93,7 +95,7 @@ func (r *Reader) Read(in *Input, sink Sink) error {
 	if o.From > o.To {
 		return nil
 	}
-	r.finder = finder{series: in.Series, reverse: o.Reverse, window: r.finder.window[:0]}
+	r.finder = finder{series: in.Series, options: o, window: r.finder.window[:0]}
 	r.sink = sink
 	r.left, r.err, r.begun = o.Count, nil, false
 	r.states = r.states[:0]
@@ -141,9 +143,11 @@ func (r *Reader) send(timestamps []int64, values []float64) {
 	}
 }
 
+func (o *Options) filters() bool { return o.byValue || o.timestamps != nil }
+
 // filter moves the samples that pass to the front, and returns their number.
 func (o *Options) filter(timestamps []int64, values []float64) (n int) {
-	if !o.byValue && o.timestamps == nil {
+	if !o.filters() {
 		return len(timestamps)
 	}
 	for i, t := range timestamps {
