@@ -157,7 +157,7 @@ func (g readScript) next() string {
 
 func TestRandomReadsAgreeWithModule(t *testing.T) {
 	p := newPair(t, "reads")
-	seeds, failures := 8, 0
+	seeds := 8
 	if os.Getenv("ORACLE_MODULES") != "" && !*record {
 		seeds = *rounds
 	}
@@ -168,11 +168,8 @@ func TestRandomReadsAgreeWithModule(t *testing.T) {
 			lines = append(lines, g.next())
 		}
 		for _, line := range lines {
-			if args := strings.Fields(line); !p.both(args...) {
-				t.Logf("seed %d: %s", seed, flatten(p.try("TS.RANGE", args[1], "-", "+", "LATEST")))
-				if failures++; failures == 25 {
-					return
-				}
+			if !p.both(strings.Fields(line)...) {
+				t.Fatalf("seed %d", seed)
 			}
 		}
 	}

@@ -36,6 +36,7 @@ func TestReadLimits(t *testing.T) {
 		require.Contains(t, n.run(query), "EMPTY would add", query)
 	}
 	require.Equal(t, "0 1 1 0", n.run("TS.RANGE far - + COUNT 2 AGGREGATION sum 1 EMPTY"))
+	require.Len(t, n.do(strings.Fields("TS.MRANGE - + COUNT 150000 AGGREGATION sum 1 EMPTY FILTER a=b")...).Elems[0].Elems[2].Elems, 150000)
 	n.run("CONFIG SET ts-max-query-memory 100kb")
 	for _, grouping := range []string{"", " GROUPBY a REDUCE sum"} {
 		require.Contains(t, n.run("TS.MRANGE - + COUNT 9000000 AGGREGATION sum 1 EMPTY FILTER a=b"+grouping), "ts-max-query-memory")

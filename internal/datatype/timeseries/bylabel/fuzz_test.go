@@ -15,7 +15,7 @@ func groupAnswer(t testing.TB, key string, timestamps []int64, values ...float64
 	g, err := gs.join([]byte("b"), key)
 	require.NoError(t, err)
 	require.NoError(t, g.Rows(timestamps, values))
-	return gs.encode()
+	return gs.appendAnswer(nil)
 }
 
 func TestMergeOfAveragesThatOverflow(t *testing.T) {

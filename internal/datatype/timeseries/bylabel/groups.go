@@ -94,8 +94,8 @@ func (g *group) position(t int64) int {
 	return len(g.rows) - 1
 }
 
-// encode returns a shard's answer.
-func (gs *groups) encode() (b []byte) {
+// appendAnswer encodes a shard's answer.
+func (gs *groups) appendAnswer(b []byte) []byte {
 	words := len(gs.reducer.Layout())
 	for value, g := range gs.byValue {
 		b = appendLength(appendField(b, value), 0)

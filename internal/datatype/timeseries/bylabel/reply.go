@@ -63,17 +63,26 @@ func (q *request) mergeSeries(w *resp.Writer, answers [][]byte, memory budget) (
 	} else {
 		beginPairs(w, len(parts))
 	}
+	batch := newScratch(w.Proto) // so that the reply usually grows only once
+	defer releaseScratch(batch)
 	for _, p := range parts {
 		switch q.command {
 		case queryIndex:
-			w.Bulk(p.key)
+			batch.Bulk(p.key)
 		case mget:
-			beginSeries(w, p.key, 2)
+			beginSeries(batch, p.key, 2)
 		default:
-			beginSeries(w, p.key, 3)
+			beginSeries(batch, p.key, 3)
 		}
+		if len(batch.Buf)+len(p.reply) <= maxScratch/2 {
+			batch.Raw(p.reply)
+			continue
+		}
+		w.Raw(batch.Buf)
 		w.Raw(p.reply)
+		batch.Buf = batch.Buf[:0]
 	}
+	w.Raw(batch.Buf)
 	return nil
 }
 

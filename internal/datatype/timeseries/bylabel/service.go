@@ -1,6 +1,7 @@
 package bylabel
 
 import (
+	"bytes"
 	"context"
 	"errors"
 
@@ -8,9 +9,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/datatype/timeseries/labels"
 	"clusternode/internal/datatype/timeseries/query"
-	"clusternode/internal/datatype/timeseries/ranges"
 	"clusternode/internal/fanout"
-	"clusternode/internal/sys/bufpool"
 	"clusternode/keyspace"
 )
 
@@ -70,11 +69,12 @@ func (s *Service) coordinate(x *command.Ctx) error {
 	ctx, cancel := s.options.Context(x)
 	defer cancel()
 	var answers [][]byte
-	var isLocal bool
-	err = s.options.Fanout.Run(ctx, x, fanout.Options{}, func(round *fanout.Round) (err error) {
-		isLocal, err = round.Local(func(r *fanout.Request) error {
-			answer, err := s.evaluate(ctx, r, q, x.W.Proto)
-			answers = [][]byte{answer}
+	local := newScratch(x.W.Proto)
+	defer releaseScratch(local)
+	err = s.options.Fanout.Run(ctx, x, fanout.Options{}, func(round *fanout.Round) error {
+		isLocal, err := round.Local(func(r *fanout.Request) error {
+			err := s.evaluate(ctx, r, q, local)
+			answers = [][]byte{local.Buf}
 			return err
 		})
 		if !isLocal {
@@ -85,9 +85,6 @@ func (s *Service) coordinate(x *command.Ctx) error {
 	if err != nil {
 		return err
 	}
-	if isLocal {
-		defer bufpool.Put(answers[0])
-	}
 	return q.merge(fanout.Paced(ctx, x), x.W, answers, s.maxBytes())
 }
 
@@ -97,18 +94,13 @@ func (s *Service) answer(ctx context.Context, r *fanout.Request) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	return s.evaluate(ctx, r, q, proto)
-}
-
-// budget is the memory that a result may still use, in bytes.
-type budget int
-
-func (b *budget) spend(bytes int) error {
-	if *b -= budget(bytes); *b < 0 {
-		return ranges.ErrTooLarge
+	w := newScratch(proto)
+	defer releaseScratch(w)
+	if err := s.evaluate(ctx, r, q, w); err != nil {
+		return nil, err
 	}
-	return nil
+	if cap(w.Buf) > maxScratch {
+		return w.Buf, nil
+	}
+	return bytes.Clone(w.Buf), nil
 }
-
-// MaxOutput implements resp.Limiter.
-func (b budget) MaxOutput(int) int { return int(b) }

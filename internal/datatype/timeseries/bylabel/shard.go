@@ -21,19 +21,21 @@ type shard struct {
 	reader   *ranges.Reader
 	maxBytes int
 
-	answer resp.Writer // without GROUPBY
-	groups *groups     // with GROUPBY
+	answer *resp.Writer
+	groups *groups // with GROUPBY
 
 	// Buffers for the current series.
 	key    command.Key
 	labels []series.Label
 }
 
-func (s *Service) evaluate(ctx context.Context, r *fanout.Request, q *request, proto int) ([]byte, error) {
+// evaluate replaces the contents of w with the answer.
+func (s *Service) evaluate(ctx context.Context, r *fanout.Request, q *request, w *resp.Writer) error {
 	ctx = fanout.Paced(ctx, r.Caller)
 	sh := &shard{q: q, access: access{ctx: ctx, request: r}, reader: ranges.NewReader(&q.options), maxBytes: s.maxBytes()}
 	defer sh.reader.Close()
-	sh.answer = resp.Writer{Proto: proto, Limit: budget(sh.maxBytes)}
+	*w = resp.Writer{Buf: w.Buf[:0], Proto: w.Proto, Limit: budget(sh.maxBytes)}
+	sh.answer = w
 	if q.grouped() {
 		sh.groups = newGroups(q.reducer, sh.maxBytes)
 	}
@@ -42,17 +44,17 @@ func (s *Service) evaluate(ctx context.Context, r *fanout.Request, q *request, p
 	}
 	keys, err := s.indexes.Find(ctx, &sh.access, r.DB, r.Slots, q.filter)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, key := range keys {
 		if err := sh.visit(key); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if q.grouped() {
-		return sh.groups.encode(), nil
+		w.Buf = sh.groups.appendAnswer(w.Buf)
 	}
-	return sh.answer.Buf, nil
+	return nil
 }
 
 // visit adds a series to the answer, if it still exists and matches.
@@ -91,7 +93,7 @@ func (sh *shard) visit(key labels.Key) error {
 }
 
 func (sh *shard) addSeries(in *ranges.Input) error {
-	w := &sh.answer
+	w := sh.answer
 	w.Raw(appendLength(appendField(make([]byte, 0, 128), sh.key.Bytes), 0))
 	start := len(w.Buf)
 	if err := sh.writeSeries(w, in); err != nil {
