@@ -133,7 +133,7 @@ func (q *request) writeGroup(ctx context.Context, w *resp.Writer, value string, 
 			return err
 		}
 		for _, s := range batch {
-			ranges.WriteRow(w, s.Time, s.Value)
+			ranges.WriteSample(w, s)
 		}
 	}
 	return nil

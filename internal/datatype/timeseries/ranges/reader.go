@@ -74,7 +74,7 @@ func NewReader(o *Options) *Reader {
 
 // Close releases the buffers.
 func (r *Reader) Close() {
-	*r = Reader{states: r.states, timestamps: r.timestamps, values: r.values}
+	*r = Reader{states: r.states, timestamps: r.timestamps, values: r.values, reply: replySink{batch: r.reply.batch}}
 	readers.Put(r)
 }
 
