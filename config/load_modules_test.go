@@ -34,3 +34,14 @@ func TestSearchModuleIsBuiltIn(t *testing.T) {
 	require.Contains(t, warnings[0], "search is built in")
 	require.ElementsMatch(t, []Pair{{"search-timeout", "7"}, {"search-on-timeout", "return"}}, c.Get("search-*timeout"))
 }
+
+func TestTimeSeriesModuleArguments(t *testing.T) {
+	c := New()
+	_, err := c.Load([]string{"-"}, strings.NewReader("loadmodule redistimeseries.so COMPACTION_POLICY max:1M:2h;std.p:5s:1d:3m DUPLICATE_POLICY LAST\nts-num-threads 2\n"))
+	require.NoError(t, err)
+	require.Equal(t, "last", c.String("ts-duplicate-policy"))
+	require.Equal(t, &CompactionPolicy{{"MAX", 60_000, 7_200_000, 0}, {"STD.P", 5000, 86_400_000, 3}}, c.CompactionPolicy())
+	for _, text := range []string{"max:1s", "max:1:1", "max:0s:1s", "most:1s:1s", "max:1s:-1s", "max:1s:", "max:1s:1s:1s:1s", "max:999999999999999d:1s"} {
+		require.Error(t, c.Set([]Pair{{"ts-compaction-policy", text}}, true), text)
+	}
+}

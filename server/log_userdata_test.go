@@ -26,7 +26,7 @@ func TestHideUserDataFromLog(t *testing.T) {
 	l := p.accept()
 	l.handshake()
 	l.full(0, dumpOf(t, "k", "v"))
-	l.send(encode("TS.ADD", "private-key", "private-value"))
+	l.send(encode("GRAPH.QUERY", "private-key", "private-value"))
 	until(t, "the failure is logged", func() bool { return log.count("This replica is sending an error to its master") == 1 })
 	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))
 	require.Equal(t, 1, log.count("MASTER MODE enabled (user request"))

@@ -103,8 +103,8 @@ func open(c *command.Ctx, k *command.Key) (series.Editor, error) {
 	return series.Editor{}, errMissing
 }
 
-// changed reports the change of a key, with its keyspace event.
+// changed reports a change of samples or rules, with its keyspace event. The label index is not told.
 func changed(c *command.Ctx, k *command.Key, event string) {
-	c.Changed(k)
+	c.ChangedUnindexed(k)
 	c.Notify(command.NotifyModule, event, k)
 }

@@ -69,14 +69,14 @@ func (up update) apply(c *command.Ctx, k *command.Key, dest *series.Editor) erro
 	if up.action == deleteBuckets {
 		n, err := dest.Delete(up.from, up.to)
 		if n > 0 {
-			c.Signal(k)
+			c.ChangedUnindexed(k)
 		}
 		return err
 	}
 	if err := dest.Put(up.from, up.value); err != nil {
 		return err
 	}
-	c.Signal(k)
+	c.ChangedUnindexed(k)
 	if up.action == closeBucket {
 		c.Notify(command.NotifyModule, "ts.add:dest", k)
 	}
@@ -100,8 +100,7 @@ func compactSample(c *command.Ctx, k *command.Key, source series.Series, s serie
 			reopen(source, r, start)
 			continue
 		case late:
-			state, _ := recompute(source, r, start)
-			u = u.with(update{action: correctBucket, dest: dest, from: start, value: correctedValue(&state)})
+			u = u.with(correction(source, r, dest, start))
 			continue
 		case r.Start == series.NoBucket:
 			r.State.SetBucket(start, end, false)
@@ -117,40 +116,40 @@ func compactSample(c *command.Ctx, k *command.Key, source series.Series, s serie
 	return u.apply(c, k)
 }
 
-// correctedValue is the result of a recomputed bucket. As in Redis, even a sum or count of no samples is NaN.
-func correctedValue(state *aggregator.State) float64 {
+// correction returns the update for a closed bucket whose samples have changed.
+func correction(source series.Series, r *series.Rule, dest []byte, start int64) update {
+	state := recompute(source, r, start)
 	if !state.Filled() {
-		return math.Float64frombits(quietNaN)
+		return update{action: deleteBuckets, dest: dest, from: start, to: start}
 	}
-	return state.Value()
+	return update{action: correctBucket, dest: dest, from: start, value: state.Value()}
 }
 
 // reopen makes the bucket of the newest sample the open one, and computes its state again.
 func reopen(source series.Series, r *series.Rule, start int64) {
-	r.State, _ = recompute(source, r, start)
+	r.State = recompute(source, r, start)
 	r.Start = start
 }
 
-// recompute aggregates the retained samples of a bucket, and counts them.
-func recompute(source series.Series, r *series.Rule, start int64) (state aggregator.State, samples int) {
+// recompute aggregates the retained samples of a bucket.
+func recompute(source series.Series, r *series.Rule, start int64) aggregator.State {
 	_, end := aggregator.Bucket(start, r.Duration, r.Align)
 	last := end - 1
 	if bucketStart(r, end) == start { // the end was clamped to the highest timestamp
 		last = end
 	}
-	state = aggregator.New(r.Kind)
+	state := aggregator.New(r.Kind)
 	state.SetBucket(start, end, false)
 	if r.Kind == aggregator.TWA {
 		state.SetPrevious(firstSample(source, source.Horizon(), start-1, true))
 	}
 	for times, values := range source.Batches(max(start, source.Horizon()), last, false) {
 		state.AddBatch(times, values)
-		samples += len(times)
 	}
 	if r.Kind == aggregator.TWA && last < end {
 		state.AddNext(firstSample(source, end, math.MaxInt64, false))
 	}
-	return state, samples
+	return state
 }
 
 // firstSample returns the first sample of a range. If there is none, the value is NaN.

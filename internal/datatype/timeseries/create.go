@@ -136,7 +136,8 @@ func alter(c *command.Ctx) error {
 	}
 	o.Uncompressed = old.Uncompressed // Redis accepts ENCODING here, but never changes it
 	e.SetSettings(o.Settings)
-	changed(c, k, "ts.alter")
+	c.Changed(k)
+	c.Notify(command.NotifyModule, "ts.alter", k)
 	c.W.OK()
 	return nil
 }

@@ -35,7 +35,7 @@ func deleteSamples(c *command.Ctx) error {
 		return err
 	}
 	var u *updates
-	for i := 0; i < e.RuleCount() && from <= to; i++ {
+	for i := range e.RuleCount() {
 		u = u.withDeletion(e.Series, i, from, to, last.Time)
 	}
 	err = u.apply(c, k)
@@ -65,13 +65,11 @@ func (u *updates) withDeletion(source series.Series, i int, from, to, oldLast in
 		u = u.with(update{action: deleteBuckets, dest: dest, from: first, to: min(final, oldStart-1)})
 	}
 	// The buckets at the edges of the range may have other samples.
-	for j, start := range [...]int64{first, final} {
-		if repeated := j > 0 && start == first; repeated || start >= openStart {
-			break
-		}
-		if state, samples := recompute(source, r, start); samples > 0 {
-			u = u.with(update{action: correctBucket, dest: dest, from: start, value: correctedValue(&state)})
-		}
+	if first < openStart {
+		u = u.with(correction(source, r, dest, first))
+	}
+	if first != final && final < openStart {
+		u = u.with(correction(source, r, dest, final))
 	}
 	switch {
 	case !hasLast:
@@ -79,7 +77,7 @@ func (u *updates) withDeletion(source series.Series, i int, from, to, oldLast in
 	case openStart != oldStart:
 		u = u.with(update{action: deleteBuckets, dest: dest, from: openStart, to: openStart})
 		reopen(source, r, openStart)
-	case final >= openStart:
+	case max(first, final) >= openStart:
 		reopen(source, r, openStart)
 	}
 	return u

@@ -93,7 +93,7 @@ func TestReleaseGetsNoSketches(t *testing.T) {
 			require.Error(t, err)
 			return strings.Contains(err.Error(), id)
 		})
-		for _, command := range []string{"CF.ADD k x", "CMS.INITBYDIM k 5 5", "TOPK.RESERVE k 5", "TDIGEST.CREATE k", "FT.SUGADD k x 1"} {
+		for _, command := range []string{"CF.ADD k x", "CMS.INITBYDIM k 5 5", "TOPK.RESERVE k 5", "TDIGEST.CREATE k", "FT.SUGADD k x 1", "TS.ADD k 1 1"} {
 			requireError(t, primary, "does not support the data type", strings.Fields(command)...)
 		}
 		do(t, primary, "BF.ADD", "k", "x")

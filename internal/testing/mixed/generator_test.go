@@ -40,7 +40,7 @@ return out`
 
 var (
 	tags  = []string{"{a}", "{a}", "{b}"}
-	kinds = []string{"string", "number", "hash", "list", "set", "zset", "geo", "hll", "stream", "array", "bloom", "vectors", "cuckoo", "cms", "topk", "tdigest", "suggest"}
+	kinds = []string{"string", "number", "hash", "list", "set", "zset", "geo", "hll", "stream", "array", "bloom", "vectors", "cuckoo", "cms", "topk", "tdigest", "suggest", "timeseries"}
 )
 
 // expansion is a compiled template.

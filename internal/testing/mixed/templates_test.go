@@ -133,6 +133,14 @@ var families = []family{
 		"FT.SUGADD key member count [INCR] [PAYLOAD value]", "FT.SUGGET key member [FUZZY] [WITHSCORES] [WITHPAYLOADS] [MAX 2]",
 		"FT.SUGDEL key member", "FT.SUGLEN key",
 	}},
+	{weight: 40, kind: "timeseries", templates: []string{
+		"TS.CREATE key [RETENTION offset] [CHUNK_SIZE 48] [UNCOMPRESSED] [DUPLICATE_POLICY (LAST | SUM)] [LABELS L member]",
+		"TS.ALTER key [RETENTION offset] [IGNORE offset count] [LABELS L member]", "TS.ADD key offset (score | NAN) [ON_DUPLICATE MAX]",
+		"TS.ADD key (offset | *) score", "TS.MADD (key offset score)...", "TS.INCRBY key score [TIMESTAMP offset]", "TS.DECRBY key score TIMESTAMP offset",
+		"TS.DEL key offset (offset | +)", "TS.CREATERULE key twin AGGREGATION (AVG | TWA | LAST) (1 | 100) [count]", "TS.DELETERULE key twin",
+		"TS.INFO key [DEBUG]", "TS.GET key [LATEST]", "TS.RANGE key - + [LATEST] [AGGREGATION MAX 100]", "TS.REVRANGE key - + [LATEST] COUNT count",
+		"TS.MGET [LATEST] FILTER 'L=m0'", "TS.MRANGE - + [LATEST] FILTER 'L=m1'", "TS.MREVRANGE - + FILTER 'L=m2'", "TS.QUERYINDEX 'L=m0'",
+	}},
 	{weight: 15, kind: "tdigest", templates: []string{
 		"TDIGEST.CREATE key [COMPRESSION count]", "TDIGEST.ADD key offset...", "TDIGEST.MERGE key 1 twin [OVERRIDE]", "TDIGEST.RESET key",
 		"TDIGEST.MIN key", "TDIGEST.MAX key", "TDIGEST.QUANTILE key 0.5", "TDIGEST.CDF key offset", "TDIGEST.RANK key offset", "TDIGEST.INFO key",

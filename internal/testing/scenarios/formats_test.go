@@ -210,9 +210,9 @@ func TestFullBloomFilterIsNoDivergence(t *testing.T) {
 func TestUnsupportedTypesAreNamed(t *testing.T) {
 	t.Parallel()
 	const (
-		value = "\x81\x4d\x20\xc1\xf9\x36\x0f\x10\x00\x00" // the module ID of a time series, and the end of its data
+		value = "\x81\x82\xb6\xa9\x85\xd6\xad\x68\x00\x00" // the module ID of a graph, and the end of its data
 		file  = "REDIS0011\xfe\x00\x07\x01k" + value + "\xff\x00\x00\x00\x00\x00\x00\x00\x00"
-		want  = `key "k" has the unsupported module type 'TSDB-TYPE'`
+		want  = `key "k" has the unsupported module type 'graphdata'`
 	)
 	n := start(t, binary(t, ours))
 	n.do("SET", "old", "kept")
@@ -224,9 +224,9 @@ func TestUnsupportedTypesAreNamed(t *testing.T) {
 	// No oracle has such a module. This is what its MIGRATE would send in a cluster.
 	require.Contains(t, n.text("RESTORE-ASKING", "k", "0", string(payload), "REPLACE"), want)
 
-	streamed := replicaOfStream(t, []string{"RESTORE", "k", "0", string(payload)}, []string{"TS.ADD", "k", "1", "1"})
+	streamed := replicaOfStream(t, []string{"RESTORE", "k", "0", string(payload)}, []string{"GRAPH.QUERY", "k", "1", "1"})
 	streamed.logs(want)
-	streamed.logs("unknown command 'TS.ADD'")
+	streamed.logs("unknown command 'GRAPH.QUERY'")
 	streamed.logs("This replica has diverged")
 
 	primary := newImpostor(t, func(g *guest) {
@@ -250,10 +250,10 @@ func TestUnsupportedTypesAreNamed(t *testing.T) {
 	target.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	target.until("cluster_state:ok", func() bool { return strings.Contains(target.text("CLUSTER", "INFO"), "cluster_state:ok") })
 	for _, c := range []struct{ verb, from, want string }{
-		{"restore", filepath.Join(dir, "dump.rdb"), `cannot store: "k" (type TSDB-TYPE)`},
-		{"sync", sourceOfStream(t, file), `key "k": sync cannot copy values of type TSDB-TYPE`},
-		{"sync", sourceOfStream(t, emptyRDB, []string{"RESTORE", "k", "0", string(payload)}), "TSDB-TYPE"},
-		{"sync", sourceOfStream(t, emptyRDB, []string{"TS.ADD", "k", "1", "1"}), "TS.ADD"},
+		{"restore", filepath.Join(dir, "dump.rdb"), `cannot store: "k" (type graphdata)`},
+		{"sync", sourceOfStream(t, file), `key "k": sync cannot copy values of type graphdata`},
+		{"sync", sourceOfStream(t, emptyRDB, []string{"RESTORE", "k", "0", string(payload)}), "graphdata"},
+		{"sync", sourceOfStream(t, emptyRDB, []string{"GRAPH.QUERY", "k", "1", "1"}), "GRAPH.QUERY"},
 	} {
 		output, err := runTool(t, "cluster", c.verb, target.Addr, "--from", c.from, "--replace", "--yes")
 		require.Error(t, err, output)
