@@ -170,7 +170,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 		w.slots, complete = lockLinked(&w.cx, w.slots)
 	}
 	if runsOthers && spec == w.s.specs.exec && mayLockLinks(&w.cx, c.multi) {
-		w.unlock()
+		w.s.ks.UnlockMany(w.slots) // not unlock, with which a replica would count the transaction as applied
 		return w.placeScripts(c, spec, args)
 	}
 	v := w.checked(c, spec)

@@ -73,6 +73,11 @@ func (up update) apply(c *command.Ctx, k *command.Key, dest *series.Editor) erro
 		}
 		return err
 	}
+	if math.IsNaN(up.value) { // as with the duplicate policy LAST, it replaces nothing
+		if _, exists := dest.Get(up.from); exists {
+			return nil
+		}
+	}
 	if err := dest.Put(up.from, up.value); err != nil {
 		return err
 	}
@@ -118,7 +123,7 @@ func compactSample(c *command.Ctx, k *command.Key, source series.Series, s serie
 
 // correction returns the update for a closed bucket whose samples have changed.
 func correction(source series.Series, r *series.Rule, dest []byte, start int64) update {
-	state := recompute(source, r, start)
+	state, _ := recompute(source, r, start)
 	if !state.Filled() {
 		return update{action: deleteBuckets, dest: dest, from: start, to: start}
 	}
@@ -127,35 +132,42 @@ func correction(source series.Series, r *series.Rule, dest []byte, start int64) 
 
 // reopen makes the bucket of the newest sample the open one, and computes its state again.
 func reopen(source series.Series, r *series.Rule, start int64) {
-	r.State = recompute(source, r, start)
-	r.Start = start
+	state, accepted := recompute(source, r, start)
+	if accepted == 0 && !r.State.Filled() {
+		state.MarkUnfilled()
+	}
+	r.Start, r.State = start, state
 }
 
-// recompute aggregates the retained samples of a bucket.
-func recompute(source series.Series, r *series.Rule, start int64) aggregator.State {
+// recompute aggregates the retained samples of a bucket, and counts those that the aggregator accepts.
+func recompute(source series.Series, r *series.Rule, start int64) (state aggregator.State, accepted int) {
 	_, end := aggregator.Bucket(start, r.Duration, r.Align)
 	last := end - 1
 	if bucketStart(r, end) == start { // the end was clamped to the highest timestamp
 		last = end
 	}
-	state := aggregator.New(r.Kind)
+	state = aggregator.New(r.Kind)
 	state.SetBucket(start, end, false)
 	if r.Kind == aggregator.TWA {
-		state.SetPrevious(firstSample(source, source.Horizon(), start-1, true))
+		if previous, ok := firstSample(source, source.Horizon(), start-1, true); ok {
+			state.SetPreviousUnfiltered(previous)
+		}
 	}
 	for times, values := range source.Batches(max(start, source.Horizon()), last, false) {
-		state.AddBatch(times, values)
+		accepted += state.AddUnfiltered(times, values)
 	}
 	if r.Kind == aggregator.TWA && last < end {
-		state.AddNext(firstSample(source, end, math.MaxInt64, false))
+		if next, ok := firstSample(source, end, math.MaxInt64, false); ok {
+			state.AddNextUnfiltered(next)
+		}
 	}
-	return state
+	return state, accepted
 }
 
-// firstSample returns the first sample of a range. If there is none, the value is NaN.
-func firstSample(s series.Series, from, to int64, reverse bool) (t int64, value float64) {
+// firstSample returns the first sample of a range.
+func firstSample(s series.Series, from, to int64, reverse bool) (series.Sample, bool) {
 	for times, values := range s.Batches(from, to, reverse) {
-		return times[0], values[0]
+		return series.Sample{Time: times[0], Value: values[0]}, true
 	}
-	return 0, math.NaN()
+	return series.Sample{}, false
 }

@@ -22,7 +22,7 @@ func peek(k *command.Key) (s series.Series, ok bool) {
 }
 
 func addCost(c *command.Ctx) (cost int64) {
-	if len(c.Keys) > 1 {
+	if c.Env.Cluster != nil { // otherwise LinkedSlots has done it
 		command.PrefetchKeys(c.Keys)
 	}
 	for i := range min(len(c.Keys), len(c.Args)/3) {

@@ -35,7 +35,7 @@ func deleteSamples(c *command.Ctx) error {
 		return err
 	}
 	var u *updates
-	for i := range e.RuleCount() {
+	for i := 0; i < e.RuleCount() && from <= to; i++ {
 		u = u.withDeletion(e.Series, i, from, to, last.Time)
 	}
 	err = u.apply(c, k)
@@ -61,14 +61,14 @@ func (u *updates) withDeletion(source series.Series, i int, from, to, oldLast in
 	first, final := bucketStart(r, from), bucketStart(r, to)
 	last, hasLast := source.Last()
 	openStart, oldStart := bucketStart(r, last.Time), bucketStart(r, oldLast)
-	if first < oldStart {
-		u = u.with(update{action: deleteBuckets, dest: dest, from: first, to: min(final, oldStart-1)})
+	if end := min(final, oldStart); first < end {
+		u = u.with(update{action: deleteBuckets, dest: dest, from: first + 1, to: end - 1})
 	}
 	// The buckets at the edges of the range may have other samples.
-	if first < openStart {
+	if first < oldStart {
 		u = u.with(correction(source, r, dest, first))
 	}
-	if first != final && final < openStart {
+	if first < final && final < oldStart {
 		u = u.with(correction(source, r, dest, final))
 	}
 	switch {
@@ -77,7 +77,7 @@ func (u *updates) withDeletion(source series.Series, i int, from, to, oldLast in
 	case openStart != oldStart:
 		u = u.with(update{action: deleteBuckets, dest: dest, from: openStart, to: openStart})
 		reopen(source, r, openStart)
-	case max(first, final) >= openStart:
+	case final >= openStart:
 		reopen(source, r, openStart)
 	}
 	return u

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"clusternode/resp"
+
 	"github.com/stretchr/testify/require"
 )
 
@@ -22,6 +24,10 @@ func (n *node) content() map[string]string {
 	for _, key := range n.do("KEYS", "*").Elems {
 		info := n.try("TS.INFO", key.Str)
 		withoutMemory([]string{"TS.INFO"}, &info)
+		if !info.IsError() { // Redis reverses the rules when it loads them
+			slices.SortFunc(info.Elems[23].Elems, func(a, b resp.Value) int { return strings.Compare(flatten(a), flatten(b)) })
+			info.Elems[7].Str = "" // lastTimestamp, which it may not update
+		}
 		all[key.Str] = flatten(info) + " " + n.run("TS.RANGE "+key.Str+" - + LATEST")
 	}
 	return all

@@ -14,9 +14,12 @@ import (
 type writer struct {
 	*rand.Rand
 	clock int
+	twa   bool // a rule may use it
 }
 
-func newWriter(seed int) *writer { return &writer{Rand: rand.New(rand.NewPCG(uint64(seed), 0))} }
+func newWriter(seed int) *writer {
+	return &writer{Rand: rand.New(rand.NewPCG(uint64(seed), 0)), clock: 1000}
+}
 
 func (w *writer) pick(choices string) string {
 	list := strings.Fields(choices)
@@ -37,14 +40,23 @@ func (w *writer) command(templates ...string) []string {
 		case "later":
 			w.clock += 1 + w.IntN(9)
 			word = strconv.Itoa(w.clock)
+		case "earlier":
+			word = strconv.Itoa(w.clock - 10 - w.IntN(40))
+		case "span", "oldspan":
+			to := w.clock + 2 - w.IntN(1<<w.IntN(7)) - 12*strings.Count(word, "old")
+			if w.twa { // the module computes nonsense if a deletion begins in a closed bucket and ends in the open one
+				return []string{strconv.Itoa(to), strconv.Itoa(to)}
+			}
+			return []string{strconv.Itoa(to - w.IntN(1<<w.IntN(7))), strconv.Itoa(to)}
 		case "past":
-			word = strconv.Itoa(max(0, w.clock+2-w.IntN(1<<w.IntN(9))))
+			word = strconv.Itoa(w.clock + 2 - w.IntN(1<<w.IntN(9)))
 		case "value":
 			word = w.pick("1 2 3 -4 0.25 17.125 1e3 0 5")
 		case "policy":
 			word = w.pick("block first last last min max sum")
 		case "kind":
 			word = w.pick("min max sum avg count first last range std.p std.s var.p var.s twa twa countall")
+			w.twa = w.twa || word == "twa"
 		case "odd":
 			word = w.pick("-1 0 1 64 0.5 x 01 .5 1e nan a,b")
 		}
@@ -61,11 +73,13 @@ var (
 	}
 	sampleWrites = []string{
 		"TS.ADD a next value", "TS.ADD a next value", "TS.ADD a past value [ON_DUPLICATE policy]", "TS.MADD (a (next | past) value)...",
-		"(TS.INCRBY | TS.DECRBY) a value TIMESTAMP (next | past)", "TS.DEL a past (past | past | past | +)",
+		"(TS.INCRBY | TS.DECRBY) a value TIMESTAMP (next | past)", "TS.DEL a (span | span | span | past +)",
 		"TS.ALTER a [DUPLICATE_POLICY policy] [CHUNK_SIZE 4096] [IGNORE 2 2] [LABELS [p q]]",
 	}
-	// The module mishandles NaN when it recomputes a bucket, so only d gets late samples.
-	nanWrites = []string{
+	// The module can lose a bucket whose samples were all NaN when they arrived in order. So a gets NaN either only in order,
+	// or only late.
+	lateNaNWrites = []string{"TS.ADD a later value", "TS.MADD a later 77 a later 99 a earlier (value | NAN)", "TS.DEL a oldspan"}
+	nanWrites     = []string{
 		"TS.ADD a later (value | NAN)", "TS.ADD a later (value | NAN)", "TS.ADD d past (value | NAN) ON_DUPLICATE policy",
 		"TS.INCRBY d 1 TIMESTAMP past", "(TS.ALTER b RETENTION 60 | TS.DELETERULE a c | TS.CREATERULE a c AGGREGATION COUNTNAN 20)",
 	}
@@ -96,10 +110,11 @@ func TestWritesMatchTheModule(t *testing.T) {
 		checks    string // after each write
 	}{
 		// The module does not update the lastTimestamp of a destination for a late sample.
-		"samples": {sampleWrites, "TS.INFO a; TS.RANGE a - +; TS.RANGE b - + LATEST; TS.RANGE c - +"},
-		"nan":     {nanWrites, "TS.INFO b DEBUG; TS.RANGE b - +; TS.RANGE c - +; TS.RANGE d - +"},
-		"links":   {linkWrites, "TS.INFO a; TS.INFO b; TS.INFO c; TS.INFO d; TS.RANGE b - +"},
-		"errors":  {doubtfulWrites, "TS.INFO d; TS.INFO n; DEL n"},
+		"samples":  {sampleWrites, "TS.INFO a; TS.RANGE a - +; TS.RANGE b - + LATEST; TS.RANGE c - +"},
+		"nan":      {nanWrites, "TS.INFO b DEBUG; TS.RANGE b - +; TS.RANGE c - +; TS.RANGE d - +"},
+		"late-nan": {lateNaNWrites, "TS.RANGE b - +; TS.RANGE c - +"},
+		"links":    {linkWrites, "TS.INFO a; TS.INFO b; TS.INFO c; TS.INFO d; TS.RANGE b - +"},
+		"errors":   {doubtfulWrites, "TS.INFO d; TS.INFO n; DEL n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPair(t, "write-"+name)
