@@ -171,6 +171,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	}
 	if runsOthers && spec == w.s.specs.exec && mayLockLinks(&w.cx, c.multi) {
 		w.s.ks.UnlockMany(w.slots) // not unlock, with which a replica would count the transaction as applied
+		w.x.Unpin()                // after placeLong; a unit pins itself
 		return w.placeScripts(c, spec, args)
 	}
 	v := w.checked(c, spec)

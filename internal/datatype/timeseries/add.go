@@ -155,7 +155,7 @@ func addSample(c *command.Ctx, k *command.Key, e *series.Editor, s series.Sample
 		policy = ownPolicy(c, k, e)
 	}
 	last, hasLast := e.Last()
-	if hasLast && policy == series.PolicyLast && ignores(c, k, e.Series, last, s) {
+	if hasLast && policy == series.PolicyLast && ignores(e.Series, last, s) {
 		c.Notify(command.NotifyModule, event, k)
 		c.W.Int(last.Time)
 		return false
@@ -199,13 +199,12 @@ func ownPolicy(c *command.Ctx, k *command.Key, e *series.Editor) series.Policy {
 }
 
 // ignores reports whether IGNORE drops a sample because it is close to the newest one.
-func ignores(c *command.Ctx, k *command.Key, in series.Series, last, s series.Sample) bool {
+func ignores(in series.Series, last, s series.Sample) bool {
 	settings := in.Settings()
 	if s.Time < last.Time || s.Time-last.Time > settings.IgnoreTime {
 		return false
 	}
-	_, isCompaction := liveSource(c, k, in)
-	return !isCompaction && math.Abs(s.Value-last.Value) <= settings.IgnoreValue
+	return math.Abs(s.Value-last.Value) <= settings.IgnoreValue
 }
 
 // lateValue returns the value to store for a sample that is not after the newest one.

@@ -14,7 +14,7 @@ import (
 type action uint8
 
 const (
-	closeBucket   action = iota // stores a sample, with a keyspace event
+	closeBucket   action = iota // stores a sample as TS.ADD does
 	correctBucket               // stores a sample
 	deleteBuckets
 )
@@ -73,10 +73,8 @@ func (up update) apply(c *command.Ctx, k *command.Key, dest *series.Editor) erro
 		}
 		return err
 	}
-	if math.IsNaN(up.value) { // as with the duplicate policy LAST, it replaces nothing
-		if _, exists := dest.Get(up.from); exists {
-			return nil
-		}
+	if up.droppedBy(dest.Series) {
+		return nil
 	}
 	if err := dest.Put(up.from, up.value); err != nil {
 		return err
@@ -86,6 +84,20 @@ func (up update) apply(c *command.Ctx, k *command.Key, dest *series.Editor) erro
 		c.Notify(command.NotifyModule, "ts.add:dest", k)
 	}
 	return nil
+}
+
+// droppedBy reports whether a destination does not take the sample of an update.
+func (up update) droppedBy(dest series.Series) bool {
+	if last, ok := dest.Last(); ok && up.action == closeBucket {
+		if up.from < dest.Horizon() || ignores(dest, last, series.Sample{Time: up.from, Value: up.value}) {
+			return true
+		}
+	}
+	if !math.IsNaN(up.value) {
+		return false
+	}
+	_, exists := dest.Get(up.from) // as with the duplicate policy LAST, NaN replaces nothing
+	return exists
 }
 
 func bucketStart(r *series.Rule, t int64) int64 {

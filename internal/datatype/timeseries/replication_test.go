@@ -94,13 +94,15 @@ func TestReplicationWithTheModule(t *testing.T) {
 		t.Run(direction, func(t *testing.T) {
 			primary, replica, scratch := startModule(t), start(t), start(t)
 			templates := slices.Concat(sampleWrites, automaticWrites)
+			defaults := unusualDefaults
 			if direction == "to" {
 				primary, replica = replica, primary
 			} else { // Redis replicates neither its defaults nor the time of TS.INCRBY
-				replica.run(unusualDefaults)
+				defaults += "; CONFIG SET ts-ignore-max-time-diff 0" // it sends a second reply if a destination ignores a sample
+				replica.run(defaults)
 				templates = templates[:len(templates)-1]
 			}
-			primary.run(unusualDefaults)
+			primary.run(defaults)
 			digest := func(n *node, key string) string {
 				scratch.do("RESTORE", key, "0", n.do("DUMP", key).Str, "REPLACE")
 				return scratch.run("DEBUG DIGEST-VALUE " + key)

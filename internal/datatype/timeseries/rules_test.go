@@ -54,6 +54,7 @@ func TestRecomputedBuckets(t *testing.T) {
 		"TS.ADD s 11 nan; TS.ADD s 21 1; TS.ADD s 2 nan; TS.ADD s 12 nan":                      "0 5 10 NaN 20 1",
 		"TS.ADD s 12 nan; TS.ADD s 12 3 ON_DUPLICATE LAST; TS.ADD s 21 1":                      "0 5 10 3 20 1",
 		"TS.ADD s 12 nan; TS.ADD s 21 1; TS.DEL s 21 21; TS.ADD s 31 1":                        "0 5 10 NaN 30 1",
+		"TS.ALTER d IGNORE 10 1; TS.MADD s 11 6 s 21 6 s 31 9":                                 "0 5 20 6 30 9",
 		"TS.DELETERULE s d; TS.CREATERULE s d AGGREGATION sum 10; TS.ADD s 0 1; TS.ADD s 21 1": "0 6 20 1",
 		"TS.ADD s " + highest + " 1; TS.INCRBY s 1 TIMESTAMP " + highest:                       "0 5 9223372036854775800 2",
 	} {
