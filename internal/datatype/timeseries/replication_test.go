@@ -94,11 +94,11 @@ func TestReplicationWithTheModule(t *testing.T) {
 		t.Run(direction, func(t *testing.T) {
 			primary, replica, scratch := startModule(t), start(t), start(t)
 			templates := slices.Concat(sampleWrites, automaticWrites)
-			defaults := unusualDefaults
+			// With IGNORE on a destination, the module sends extra replies, and may compare with an outdated sample.
+			const defaults = unusualDefaults + "; CONFIG SET ts-ignore-max-time-diff 0"
 			if direction == "to" {
 				primary, replica = replica, primary
 			} else { // Redis replicates neither its defaults nor the time of TS.INCRBY
-				defaults += "; CONFIG SET ts-ignore-max-time-diff 0" // it sends a second reply if a destination ignores a sample
 				replica.run(defaults)
 				templates = templates[:len(templates)-1]
 			}
