@@ -55,7 +55,13 @@ type SourceConn interface {
 	Close()
 }
 
-// Options are the dependencies of Slots. All but Libraries and AwaitTurn are required.
+// A Brake lets queries of all shards take turns with migrations.
+type Brake interface {
+	// MigrationStep is called before slots change their owner, and done afterwards. It may wait for a few seconds.
+	MigrationStep() (done func())
+}
+
+// Options are the dependencies of Slots. All but Libraries and Brake are required.
 type Options struct {
 	Keyspace  *keyspace.Keyspace
 	Config    *config.Config
@@ -66,8 +72,7 @@ type Options struct {
 	Node      *gossip.Node
 	Host      SlotHost
 	Libraries LibrarySource
-	// AwaitTurn is called before slots change their owner, and done afterwards. It may wait for a few seconds.
-	AwaitTurn func() (done func())
+	Brake     Brake
 	// Tasks counts the goroutines of migrations. Wait for it after closing Stopping, before closing the keyspace.
 	Tasks    *sync.WaitGroup
 	Stopping <-chan struct{}
@@ -99,8 +104,9 @@ type Slots struct {
 
 // Init prepares s for commands.
 func (s *Slots) Init(o Options) {
-	if s.awaitTurn = o.AwaitTurn; s.awaitTurn == nil {
-		s.awaitTurn = func() func() { return func() {} }
+	s.awaitTurn = func() func() { return func() {} }
+	if o.Brake != nil {
+		s.awaitTurn = o.Brake.MigrationStep
 	}
 	s.ks, s.cfg, s.log, s.commands, s.repl = o.Keyspace, o.Config, o.Log, o.Commands, o.Repl
 	s.snaps, s.node, s.host, s.tasks, s.stopping = o.Snapshots, o.Node, o.Host, o.Tasks, o.Stopping
