@@ -35,7 +35,7 @@ const (
 		TS.ADD new# * 1 RETENTION 9000000 LABELS room b; TS.INCRBY counter 2`
 )
 
-// TestEveryTypeMoves moves a running cluster here and back. With ORACLE_MODULES, the other side is Redis 8.8 with
+// TestEveryTypeMoves moves a running cluster here, back, and on to its own kind. With ORACLE_MODULES, the other side is Redis 8.8 with
 // the modules from that directory. No package has them, so otherwise it is clusternode too.
 func TestEveryTypeMoves(t *testing.T) {
 	t.Parallel()
@@ -63,7 +63,7 @@ func TestEveryTypeMoves(t *testing.T) {
 		writeAll(d, round+1, changeEveryType)
 		writeVectorsAndArrays(d, round)
 	}
-	for i, way := range [][2]*syncSide{{theirs, mine}, {mine, theirs}} {
+	for i, way := range [][2]*syncSide{{theirs, mine}, {mine, theirs}, {theirs, start(other, modules...)}} {
 		source, target := way[0], way[1]
 		write(source, 2*i) // copied with the snapshot
 		r := startSync(t, target, source, "--cutover", "--replace")

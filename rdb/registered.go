@@ -134,3 +134,11 @@ func (s *lazyShell) Space() *object.Space {
 	}
 	return s.sp
 }
+
+// Edit lets change modify a value of a registered type that no key holds. The value stays valid after an error.
+func (v *Value) Edit(sp *object.Space, change func(datatype.Body) error) error {
+	host := shell{sp, v.Type, v.Enc, v.Bytes}
+	err := change(datatype.Open(&host))
+	*v = host.value()
+	return err
+}

@@ -151,7 +151,7 @@ func (r *recopier) copyKeys(source *client.Conn, keys []string, fromDB, toDB int
 	}
 }
 
-// fetch returns the commands that replace those of the keys that have an inexact type.
+// fetch returns a RESTORE command for each key that has an inexact type, and for the destinations of series.
 func (r *recopier) fetch(source *client.Conn, keys []string) ([][]string, error) {
 	var reads [][]string
 	for _, key := range keys {
@@ -162,26 +162,22 @@ func (r *recopier) fetch(source *client.Conn, keys []string) ([][]string, error)
 		return nil, err
 	}
 	var inexact []string
-	var relink [][]string
+	series := map[string]client.SeriesLinks{}
 	for i, key := range keys {
 		switch name := types[i].Str; {
 		case slices.Contains(inexactTypes, name), name == jsonType:
 			inexact = append(inexact, key)
-		case name == seriesType && r.engine.inexact.series && !slices.Contains(inexact, key):
-			linked, commands, err := linkedSeries(source, key)
-			if err != nil {
+		case name == seriesType && r.engine.inexact.series:
+			if err := addLinkedSeries(source, key, series); err != nil {
 				return nil, err
 			}
-			inexact = append(inexact, linked...)
-			relink = append(relink, commands...)
 		}
 	}
-	restores, err := r.dump(source, inexact)
-	return append(restores, relink...), err
+	return r.dump(source, slices.AppendSeq(inexact, maps.Keys(series)), series)
 }
 
 // dump returns a RESTORE command for each key.
-func (r *recopier) dump(source *client.Conn, keys []string) (restores [][]string, err error) {
+func (r *recopier) dump(source *client.Conn, keys []string, series map[string]client.SeriesLinks) (restores [][]string, err error) {
 	var reads [][]string
 	for _, key := range keys {
 		reads = append(reads, []string{"DUMP", key}, []string{"PEXPIRETIME", key})
@@ -202,8 +198,13 @@ func (r *recopier) dump(source *client.Conn, keys []string) (restores [][]string
 				return nil, err
 			}
 		}
-		payload, _ := target.Converter.Fit([]byte(replies[i].Str), target.Versions)
-		if payload == nil {
+		payload := []byte(replies[i].Str)
+		if links := series[key]; links.HasSource || len(links.Rules) > 0 {
+			if payload, err = target.Converter.LinkSeries(payload, links); err != nil {
+				return nil, keyError([]byte(key), err)
+			}
+		}
+		if payload, _ = target.Converter.Fit(payload, target.Versions); payload == nil {
 			return nil, keyError([]byte(key), errors.New("the target cannot read its RDB version"))
 		}
 		restores = append(restores, []string{"RESTORE", key, strconv.FormatInt(max(at, 0), 10), string(payload), "REPLACE", "ABSTTL"})

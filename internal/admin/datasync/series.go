@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"slices"
 
 	"clusternode/internal/admin/client"
 	"clusternode/slots"
@@ -76,34 +75,18 @@ func (a *applier) incrementSeries(name string, in *commandReader) error {
 	return nil
 }
 
-// linkedSeries returns a series with all that rules link it to, and the commands that link them
-// again. The DUMP payloads of Redis have no rules.
-func linkedSeries(source *client.Conn, key string) (keys []string, relink [][]string, err error) {
-	links, err := readSeriesLinks(source, key)
-	if err == nil && links.HasSource {
-		key = links.Source
-		links, err = readSeriesLinks(source, key)
+// addLinkedSeries adds a series and its destinations to found.
+func addLinkedSeries(source *client.Conn, key string, found map[string]client.SeriesLinks) error {
+	if _, known := found[key]; known {
+		return nil
 	}
-	keys = []string{key}
-	if err != nil || len(links.Rules) == 0 {
-		return keys, nil, err
-	}
-	for _, r := range links.Rules {
-		keys = append(keys, r.Destination)
-		relink = append(relink, []string{"TS.CREATERULE", key, r.Destination, "AGGREGATION", r.Aggregator, r.Duration, r.Alignment})
-	}
-	last, err := source.Do("TS.GET", key)
-	if err != nil || len(last.Elems) != 2 {
-		return keys, relink, err
-	}
-	// A new rule has no open bucket. Appending a sample opens one, and repeating that sample computes
-	// the bucket from all its samples.
-	at := last.Elems[0].Str
-	add := []string{"TS.ADD", key, at, last.Elems[1].Str, "ON_DUPLICATE", "FIRST"}
-	return keys, slices.Concat([][]string{{"TS.DEL", key, at, at}}, relink, [][]string{add, add}), nil
-}
-
-func readSeriesLinks(source *client.Conn, key string) (client.SeriesLinks, error) {
 	info, err := source.Do("TS.INFO", key)
-	return client.ParseSeriesLinks(info), err
+	if err != nil {
+		return err
+	}
+	found[key] = client.ParseSeriesLinks(info)
+	for _, rule := range found[key].Rules {
+		found[rule.Destination] = client.SeriesLinks{Source: key, HasSource: true}
+	}
+	return nil
 }

@@ -112,6 +112,9 @@ func TestCanceledQueryFails(t *testing.T) {
 }
 
 func TestReplacementsDoNotGrowTheIndex(t *testing.T) {
+	if testing.Short() {
+		t.Skip("one goroutine, and slow with the race detector")
+	}
 	const docs = 2500
 	g := newGenerator(3)
 	ix, heap := newIndex(t, testDefinition())
