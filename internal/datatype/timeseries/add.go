@@ -163,9 +163,8 @@ func addSample(c *command.Ctx, k *command.Key, e *series.Editor, s series.Sample
 	var err error
 	late := hasLast && s.Time <= last.Time
 	if late {
-		s.Value, err = lateValue(e.Series, s, policy)
-	}
-	if err == nil {
+		err = putLate(e, s, policy)
+	} else {
 		err = e.Put(s.Time, s.Value)
 	}
 	if stored = err == nil; stored {
@@ -207,15 +206,16 @@ func ignores(in series.Series, last, s series.Sample) bool {
 	return math.Abs(s.Value-last.Value) <= settings.IgnoreValue
 }
 
-// lateValue returns the value to store for a sample that is not after the newest one.
-func lateValue(in series.Series, s series.Sample, policy series.Policy) (float64, error) {
-	if s.Time < in.Horizon() {
-		return 0, errPrefix + "Timestamp is older than retention"
+// putLate stores a sample that is not after the newest one.
+func putLate(e *series.Editor, s series.Sample, policy series.Policy) error {
+	if s.Time < e.Horizon() {
+		return errPrefix + "Timestamp is older than retention"
 	}
-	old, exists := in.Get(s.Time)
-	if !exists {
-		return s.Value, nil
-	}
+	return e.PutLate(s.Time, s.Value, func(old float64) (float64, error) { return duplicateValue(old, s, policy) })
+}
+
+// duplicateValue returns the value to store for a sample whose timestamp already has one.
+func duplicateValue(old float64, s series.Sample, policy series.Policy) (float64, error) {
 	var keepOld bool
 	switch oldNaN, newNaN := math.IsNaN(old), math.IsNaN(s.Value); {
 	case policy == series.PolicyFirst:

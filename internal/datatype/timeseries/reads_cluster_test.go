@@ -164,7 +164,8 @@ func TestLabelQueriesRespectUsersAndTenants(t *testing.T) {
 	}
 	for _, port := range []string{nodes[0].port, nodes[1].port, n.proxyPort} {
 		user := n.login(port, "u secret")
-		require.Equal(t, "a b c", user.run("TS.QUERYINDEX l=1"))
+		require.Equal(t, "a b", user.run("TS.QUERYINDEX key=(a,b)"))
+		require.Regexp(t, "^NOPERM TSDB", user.run("TS.QUERYINDEX l=1"))
 		require.Len(t, user.do("TS.MGET", "FILTER", "key=(a,b)").Elems, 2)
 		require.Regexp(t, "^NOPERM TSDB", user.run("TS.MRANGE - + FILTER l=1"))
 	}

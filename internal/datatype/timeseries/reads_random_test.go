@@ -203,6 +203,6 @@ func TestReadSyntaxAgreesWithModule(t *testing.T) {
 	each("TS.MRANGE - +", `x=1; filter; filter x=1 count 1; filter groupby x reduce sum; groupby x reduce sum filter x=1;
 		aggregation min,max 10 filter x=1 groupby x reduce sum; selected_labels __source__ __reducer__ y filter x=1 groupby d reduce sum`)
 	each("TS.MRANGE - + filter x=1 groupby", "; x; x reduce; x foo sum; x reduce foo; x reduce first; x reduce twa; x reduce sum x; X reduce SUM")
-	each("", `ACL SETUSER u on nopass +@all %R~a %W~b; AUTH u x; TS.QUERYINDEX x=1; TS.MGET FILTER x=1; TS.MGET FILTER y=p;
+	each("", `ACL SETUSER u on nopass +@all %R~a %W~b; AUTH u x; TS.MGET FILTER x=1; TS.MGET FILTER y=p;
 		TS.MRANGE - + FILTER x=1; TS.MRANGE - + FILTER y=p; TS.MREVRANGE - + FILTER x=1 GROUPBY none REDUCE sum`)
 }

@@ -69,10 +69,10 @@ func (sh *shard) visit(key labels.Key) error {
 	if !q.filter.Matches(in.Series) {
 		return nil
 	}
-	if q.command != queryIndex { // which, like KEYS, needs no permission for names
-		if !r.MayRead(sh.key.Bytes) {
-			return errNoPermission
-		}
+	if !r.MayRead(sh.key.Bytes) { // also for TS.QUERYINDEX, whose result reveals labels
+		return errNoPermission
+	}
+	if q.command != queryIndex {
 		r.Caller.Read(&sh.key) // records the access
 		if q.command != mget && q.options.Cost(in.Series) > int64(time.Millisecond) {
 			sh.access.pin()

@@ -24,12 +24,26 @@ func (c *Chunk) Add(t int64, v float64) {
 	c.Words = words[:c.WordBytes()]
 }
 
-// With returns a copy of c in which the timestamp t has the value v.
-func (d *Decoder) With(c *Chunk, t int64, v float64) Chunk {
-	edited := d.before(c, t)
+// A Resolver returns the value for a timestamp that already has one.
+type Resolver func(old float64) (float64, error)
+
+// With returns a copy of c in which the timestamp t has the value v, or that of resolve if c has t.
+func (d *Decoder) With(c *Chunk, t int64, v float64, resolve Resolver) (edited Chunk, err error) {
+	edited = d.before(c, t)
+	var next [1]int64
+	var nextValue [1]float64
+	hasNext := d.Left() > 0 && d.Read(next[:], nextValue[:]) == 1
+	if hasNext && next[0] == t {
+		if v, err = resolve(nextValue[0]); err != nil {
+			return Chunk{}, err
+		}
+	}
 	edited.Add(t, v)
+	if hasNext && next[0] > t {
+		edited.Add(next[0], nextValue[0])
+	}
 	d.copyAfter(&edited, t, math.MaxInt)
-	return edited
+	return edited, nil
 }
 
 // Without returns a copy of c without the samples in an inclusive range.

@@ -7,7 +7,7 @@ import "clusternode/internal/datatype/timeseries/chunk"
 func (e *Editor) Put(t int64, v float64) error {
 	h := e.header()
 	if t <= h.tail.Last && h.tail.Count > 0 {
-		return e.upsert(t, v)
+		return e.PutLate(t, v, func(float64) (float64, error) { return v, nil })
 	}
 	tailAt := int(h.tailAt)
 	if len(e.rest()) < tailAt+h.tail.WordBytes()+chunk.MaxGrowth {
@@ -39,7 +39,8 @@ func (e *Editor) startChunk(t int64, v float64) error {
 	return nil
 }
 
-func (e *Editor) upsert(t int64, v float64) error {
+// PutLate is Put for a sample that is not after the newest one. An error of resolve changes nothing.
+func (e *Editor) PutLate(t int64, v float64, resolve chunk.Resolver) (err error) {
 	r := newReader()
 	defer r.release()
 	i := e.find(t)
@@ -51,7 +52,9 @@ func (e *Editor) upsert(t int64, v float64) error {
 			target = &parts[0]
 		}
 	}
-	*target = r.With(target, t, v)
+	if *target, err = r.With(target, t, v, resolve); err != nil {
+		return err
+	}
 	return e.replace(i, i, storable(parts...))
 }
 
