@@ -236,6 +236,7 @@ func (s *session) leftOut(r *backup.RestoreResult) error {
 	add(len(r.Refused), errtext.Count(len(r.Refused), "key")+" with values that these nodes cannot store: "+backup.SomeWithTypes(r.Refused, r.Types))
 	add(len(r.Reduced), "the idempotency state and NACK marks of "+errtext.Count(len(r.Reduced), "stream")+", which these nodes do not support: "+backup.SomeOf(r.Reduced))
 	add(len(r.Unlinked), "the compaction rules of time series in different slots (create destinations with the hash tag of their source, or restore into a pinned database): "+backup.SomeOf(r.Unlinked))
+	add(len(r.LostRules), "compaction rules whose keys clients have changed (use TS.CREATERULE, or stop the writers and restore both keys with --replace; --json lists all): "+backup.SomeOf(r.LostRules))
 	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+backup.SomeOf(r.Libraries))
 	add(len(r.SharedLeftOut), "shared values that the cluster has as local users, or got during the restore: "+backup.SomeOf(r.SharedLeftOut))
 	add(len(r.IndexesLeftOut), "search indexes "+strings.Join(r.IndexesLeftOut, ", "))

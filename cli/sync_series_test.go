@@ -2,6 +2,7 @@ package cli
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -34,4 +35,25 @@ func TestTimeSeriesFromStandaloneToCluster(t *testing.T) {
 
 	on("CLIENT UNPAUSE; TS.DELETERULE a {a}sums")
 	require.Equal(t, exitProblems, run(t, "compare", source.addr(), target.addr()).status, "only the rule differs")
+}
+
+func TestRestoreReportsLostCompactionRules(t *testing.T) {
+	t.Parallel()
+	side := startSyncSide(t, 0, 0)
+	on := func(commands string) { side.on(side.servers[0], commands) }
+	for _, key := range []string{"lost", "intact", "stale", "ended"} {
+		on(strings.ReplaceAll("TS.CREATE #; TS.CREATE #:sum; TS.CREATERULE # #:sum AGGREGATION sum 10", "#", key))
+	}
+	on("DEL stale:sum; TS.CREATE stale:sum")
+	dir := filepath.Join(t.TempDir(), "backup")
+	require.Zero(t, run(t, "backup", side.addr(), "--to", dir).status)
+
+	on("DEL lost lost:sum intact intact:sum stale stale:sum; TS.ADD lost 1 1; TS.DELETERULE ended ended:sum")
+	got := run(t, "restore", side.addr(), "--from", dir, "--missing-only", "--yes")
+	require.Equal(t, exitProblems, got.status, got)
+	require.Contains(t, got.err, `"lost:sum"`)
+	require.NotRegexp(t, `"(intact|stale|ended)`, got.err)
+
+	got = run(t, "restore", side.addr(), "--from", dir, "--replace", "--yes")
+	require.Zero(t, got.status, got)
 }

@@ -67,6 +67,8 @@ type RestoreResult struct {
 	// Unlinked are time series whose compaction rules cannot work, because their keys are in different slots.
 	Unlinked  []string `json:"rules_across_slots,omitempty"`
 	Libraries []string `json:"functions_left_out"`
+	// LostRules are restored time series that lack a saved rule, because clients have changed one of its keys.
+	LostRules []string `json:"rules_lost,omitempty"`
 
 	Existing   int   `json:"keys_existing,omitempty"`
 	Unselected int   `json:"keys_in_other_slots,omitempty"`
@@ -286,6 +288,7 @@ func (s *restoreRun) write(dumps []dump, tenants *tenantRestore, shared *sharedR
 	result := r.report()
 	result.Deleted, result.TenantsCreated = deleted, tenants.missingNames()
 	if err == nil {
+		result.LostRules = r.lostRules()
 		result.Evicted, err = tenants.finish()
 	} else {
 		err = tenants.explain(err)

@@ -45,6 +45,7 @@ type restorer struct {
 	reduced   []string   // keys, see dumpconv.Converter.Fit
 	unlinked  []string   // keys, see RestoreResult.Unlinked
 	libraries []string   // names
+	linked    map[seriesKey]*linkedSeries
 }
 
 // sender is the way to a primary.
@@ -80,6 +81,7 @@ func (b *batch) long() bool { return len(b.w.Buf) > 2*batchBytes }
 
 func (s *restoreRun) newRestorer(v *topology.View, found *surveyed) (*restorer, error) {
 	r := &restorer{s: s, found: found, progress: s.Progress.start(found.keys[keyWanted]), refused: []string{}, libraries: []string{}}
+	r.linked = map[seriesKey]*linkedSeries{}
 	r.ctx, r.fail = context.WithCancelCause(s.Ctx)
 	var some *sender // that has slots
 	for _, n := range v.Primaries() {
@@ -217,12 +219,8 @@ func (r *dealer) add(it rdb.Item, payload []byte) error {
 		r.reduced = append(r.reduced, string(it.Name))
 		r.mu.Unlock()
 	}
-	if it.MayLink && !to.to.Standalone() && !r.found.pinning.Pins(it.DB) {
-		if across, _ := r.converter.LinksAcrossSlots(it.Name, payload); across { // The node refuses a damaged payload.
-			r.mu.Lock()
-			r.unlinked = append(r.unlinked, string(it.Name))
-			r.mu.Unlock()
-		}
+	if it.MayLink {
+		r.noteLinks(it, payload, !to.to.Standalone() && !r.found.pinning.Pins(it.DB))
 	}
 	if r.next[to.index].db != it.DB {
 		if err := r.hand(to); err != nil {
@@ -290,7 +288,7 @@ func (r *restorer) send(to *sender) {
 func (r *restorer) sendBatch(to *topology.Node, b *batch, unsure map[string]bool, moved *batch) error {
 	return to.Conn.Retry(func() error {
 		replies, err := to.Conn.Send(restoreLimit, b.w.Buf, len(b.keys))
-		rest, done := new(batch), 0
+		rest, done := &batch{db: b.db}, 0
 		var failed error
 		for i := range b.keys {
 			if i >= len(replies) {
@@ -300,7 +298,7 @@ func (r *restorer) sendBatch(to *topology.Node, b *batch, unsure map[string]bool
 			}
 			switch v := replies[i]; {
 			case r.s.MissingOnly && strings.HasPrefix(v.Str, "BUSYKEY"):
-				r.existing.Add(1)
+				r.noteKept(b.db, b.key(i))
 				done++
 			case !v.IsError(), unsure[b.key(i)] && strings.HasPrefix(v.Str, "BUSYKEY"):
 				done++
