@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"clusternode/internal/datatype"
-	"clusternode/internal/datatype/sketch"
 	"clusternode/object"
 )
 
@@ -65,7 +64,7 @@ func (f *filter) writeBitmap(w datatype.Writer, prefix []byte, first int, s sub)
 }
 
 // fields reads until the first error.
-type fields struct{ sketch.Fields }
+type fields struct{ datatype.Fields }
 
 // uint32 reads a number of at most 32 bits.
 func (f *fields) uint32() uint32 {
@@ -114,7 +113,7 @@ func writeRedis(w datatype.Writer, v datatype.Value) {
 }
 
 func readRedis(r datatype.Reader, b datatype.Body) error {
-	in := &fields{sketch.Fields{Reader: r, Name: "Bloom filter"}}
+	in := &fields{datatype.Fields{Reader: r, Name: "Bloom filter"}}
 	items := in.Uint()
 	n := builder{body: b, count: in.count()}
 	l := newLayout(in.uint32(), in.uint32(), nil)
@@ -171,7 +170,7 @@ func writeValkey(w datatype.Writer, v datatype.Value) {
 }
 
 func readValkey(r datatype.Reader, b datatype.Body) error {
-	in := &fields{sketch.Fields{Reader: r, Name: "Bloom filter"}}
+	in := &fields{datatype.Fields{Reader: r, Name: "Bloom filter"}}
 	n := builder{body: b, count: in.count()}
 	options, expansion := uint32(optionsRedis), in.uint32()
 	if expansion == 0 {

@@ -12,7 +12,7 @@ import (
 var Type = &datatype.Type{
 	Name: "CMSk-TYPE", FlatName: "raw", TreesName: "raw", Trees: sketch.Trees,
 	Formats: []datatype.Format{{Module: "CMSk-TYPE", Read: read, Write: write}},
-	Rewrite: sketch.Restore,
+	Rewrite: datatype.RewriteAsRestore,
 	Digest:  digest,
 }
 
@@ -87,7 +87,7 @@ func write(w datatype.Writer, v datatype.Value) {
 }
 
 func read(r datatype.Reader, b datatype.Body) error {
-	in := sketch.Fields{Reader: r, Name: "count-min sketch"}
+	in := datatype.Fields{Reader: r, Name: "count-min sketch"}
 	width := in.Between(1, sketch.MaxSize, "width")
 	depth := in.Between(1, sketch.MaxSize, "depth")
 	total := in.Uint()

@@ -40,7 +40,7 @@ func write(w datatype.Writer, v datatype.Value) {
 }
 
 func read(r datatype.Reader, b datatype.Body) error {
-	in := sketch.Fields{Reader: r, Name: "cuckoo filter"}
+	in := datatype.Fields{Reader: r, Name: "cuckoo filter"}
 	filters := in.Between(1, maxFilters, "number of sub-filters")
 	buckets := in.Between(1, sketch.MaxSize, "number of buckets")
 	items, deletions := in.Uint(), in.Uint()

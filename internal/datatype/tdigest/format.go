@@ -5,14 +5,13 @@ import (
 	"math"
 
 	"clusternode/internal/datatype"
-	"clusternode/internal/datatype/sketch"
 )
 
 // Type is the t-digest.
 var Type = &datatype.Type{
 	Name: "TDIS-TYPE", FlatName: "raw",
 	Formats: []datatype.Format{{Module: "TDIS-TYPE", Read: read, Write: write}},
-	Rewrite: sketch.Restore,
+	Rewrite: datatype.RewriteAsRestore,
 	Digest:  mix,
 }
 
@@ -60,7 +59,7 @@ func write(w datatype.Writer, v datatype.Value) {
 func isCount(f, most float64) bool { return f >= 1 && f <= most && f == math.Trunc(f) }
 
 func read(r datatype.Reader, b datatype.Body) error {
-	in := sketch.Fields{Reader: r, Name: "t-digest"}
+	in := datatype.Fields{Reader: r, Name: "t-digest"}
 	compression := in.Double()
 	if !in.Require(isCount(compression, maxCompression), "invalid compression") {
 		return in.Err
@@ -85,7 +84,7 @@ func read(r datatype.Reader, b datatype.Body) error {
 	return d.store(b)
 }
 
-func (d *digest) readCentroids(in *sketch.Fields, count int) {
+func (d *digest) readCentroids(in *datatype.Fields, count int) {
 	for len(d.centroids) < count && in.Err == nil {
 		mean := in.Double()
 		in.Require(isFinite(mean), "invalid mean")

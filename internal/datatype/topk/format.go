@@ -11,7 +11,7 @@ import (
 var Type = &datatype.Type{
 	Name: "TopK-TYPE", FlatName: "raw", TreesName: "raw", Trees: sketch.Trees,
 	Formats: []datatype.Format{{Module: "TopK-TYPE", Read: read, Write: write}},
-	Rewrite: sketch.Restore,
+	Rewrite: datatype.RewriteAsRestore,
 	Digest:  digest,
 }
 
@@ -66,7 +66,7 @@ func write(w datatype.Writer, v datatype.Value) {
 }
 
 func read(r datatype.Reader, b datatype.Body) error {
-	in := sketch.Fields{Reader: r, Name: "top-k"}
+	in := datatype.Fields{Reader: r, Name: "top-k"}
 	d := dimensions{in.Between(1, sketch.MaxSize, "k"), in.Between(1, sketch.MaxSize, "width"), in.Between(1, sketch.MaxSize, "depth")}
 	t := keeper{dimensions: d}
 	decay := in.Double()
@@ -82,7 +82,7 @@ func read(r datatype.Reader, b datatype.Body) error {
 	return t.readHeap(&in, b)
 }
 
-func (t *keeper) readHeap(in *sketch.Fields, b datatype.Body) error {
+func (t *keeper) readHeap(in *datatype.Fields, b datatype.Body) error {
 	saved := in.Bytes()
 	if !in.Require(len(saved) == t.k*savedEntrySize, "invalid size of the heap") {
 		return in.Err

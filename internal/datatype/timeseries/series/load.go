@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"clusternode/internal/datatype"
-	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/aggregator"
 	"clusternode/internal/datatype/timeseries/chunk"
 	"clusternode/object"
@@ -13,13 +12,13 @@ import (
 
 // loader reads an untrusted value. It allocates memory only for input that has arrived.
 type loader struct {
-	sketch.Fields
+	datatype.Fields
 	version int
 }
 
 func loadVersion(version int) func(datatype.Reader, datatype.Body) error {
 	return func(r datatype.Reader, b datatype.Body) error {
-		l := loader{sketch.Fields{Reader: r, Name: "time series"}, version}
+		l := loader{datatype.Fields{Reader: r, Name: "time series"}, version}
 		return l.load(b)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"clusternode/internal/datatype"
-	"clusternode/internal/datatype/sketch"
 	"clusternode/object"
 )
 
@@ -35,7 +34,7 @@ var Type = &datatype.Type{
 		{Module: typeName, Version: versionShortState, Read: loadVersion(versionShortState)},
 		{Module: typeName, Version: versionAlignment, Read: loadVersion(versionAlignment)},
 	},
-	Rewrite: sketch.Restore, // no other command can set an open bucket
+	Rewrite: datatype.RewriteAsRestore, // no other command can set an open bucket
 	Links:   linker{},
 	Digest:  digest,
 }

@@ -1,15 +1,13 @@
-package sketch
-
-import "clusternode/internal/datatype"
+package datatype
 
 // Fields reads the fields of a value. After the first error, its methods return zero values.
 type Fields struct {
-	Reader datatype.Reader
+	Reader Reader
 	Name   string // of the type, for errors
 	Err    error
 }
 
-func next[T any](f *Fields, read func() (T, error)) (v T) {
+func nextField[T any](f *Fields, read func() (T, error)) (v T) {
 	if f.Err == nil {
 		v, f.Err = read()
 	}
@@ -17,13 +15,13 @@ func next[T any](f *Fields, read func() (T, error)) (v T) {
 }
 
 // Uint reads an integer.
-func (f *Fields) Uint() uint64 { return next(f, f.Reader.Uint) }
+func (f *Fields) Uint() uint64 { return nextField(f, f.Reader.Uint) }
 
 // Double reads a number that may be NaN.
-func (f *Fields) Double() float64 { return next(f, f.Reader.Double) }
+func (f *Fields) Double() float64 { return nextField(f, f.Reader.Double) }
 
 // Bytes reads a string, which is valid until the next read.
-func (f *Fields) Bytes() []byte { return next(f, f.Reader.Bytes) }
+func (f *Fields) Bytes() []byte { return nextField(f, f.Reader.Bytes) }
 
 // Between reads an integer within inclusive bounds.
 func (f *Fields) Between(least, most int, what string) int {
@@ -41,5 +39,5 @@ func (f *Fields) Require(ok bool, problem string) bool {
 	return f.Err == nil
 }
 
-// Restore is the datatype.Type.Rewrite of a type whose commands cannot recreate a value.
-func Restore(w datatype.CommandWriter, _ []byte, _ datatype.Value) { w.Restore() }
+// RewriteAsRestore is the Type.Rewrite of a type whose commands cannot recreate a value.
+func RewriteAsRestore(w CommandWriter, _ []byte, _ Value) { w.Restore() }
