@@ -28,13 +28,14 @@ type Options struct {
 
 // Service runs the commands on one node.
 type Service struct {
-	options Options
-	indexes labels.Indexes
+	maxMemory config.Var
+	options   Options
+	indexes   labels.Indexes
 }
 
 // New returns a Service, and registers it with the fanout node. It starts no goroutine.
 func New(o Options) *Service {
-	s := &Service{options: o, indexes: labels.Indexes{KS: o.KS, Overfull: o.Overfull}}
+	s := &Service{maxMemory: o.Config.Var("ts-max-query-memory"), options: o, indexes: labels.Indexes{KS: o.KS, Overfull: o.Overfull}}
 	o.Fanout.Register(serviceName, s.answer)
 	return s
 }
@@ -47,7 +48,7 @@ func (s *Service) Handlers() map[string]command.Handler {
 	return map[string]command.Handler{queryIndex: s.handle, mget: s.handle, mrange: s.handle, mrevrange: s.handle}
 }
 
-func (s *Service) maxBytes() int { return int(s.options.Config.Int("ts-max-query-memory")) }
+func (s *Service) maxBytes() int { return int(s.maxMemory.Load()) }
 
 func (s *Service) handle(x *command.Ctx) {
 	start := len(x.W.Buf)
