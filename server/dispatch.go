@@ -429,6 +429,7 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	if w.s.obs.monitors.any() {
 		given := slices.Clone(args) // the handler may replace arguments
 		w.runHandler(&c.Client, spec, args)
+		// The slots are still locked, so monitors see the commands of a slot in order.
 		if !w.cx.GaveUp && !spec.Is(command.SkipMonitor|command.Admin) {
 			w.feedMonitors(c, spec, given)
 		}

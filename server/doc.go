@@ -72,6 +72,7 @@
 //	denials.go       errors such as LOADING, READONLY and MISCONF
 //	evict.go         maxmemory
 //	multi.go         MULTI, EXEC and WATCH
+//	linked_keys.go   locks and routing for keys that a value names, such as compaction destinations
 //	blocked.go       blocking commands; in ready.go, the writer of a key serves its blocked clients
 //	script_*.go      running Lua scripts, their locks, and BUSY
 //	pubsub*.go       pub/sub (type hub), with an ordered delivery queue per loop
@@ -86,6 +87,7 @@
 //	link.go          role changes; link_apply.go runs the primary's commands on a replica
 //	route.go         MOVED, ASK, CROSSSLOT and CLUSTERDOWN
 //	bus.go           the cluster bus; cluster_*.go apply its leases, slot tables and roles
+//	wire_fanout.go   requests of a node that queries all shards; wire_search.go creates the search service
 //	slotmove_*.go    atomic slot migration: the source's connection, and commands that wait for the switch
 //
 // Monitoring:

@@ -59,7 +59,10 @@ func (s *Server) acceptTLS(nc net.Conn, from *listener) {
 	})
 }
 
-// applyCertificate reports false if the certificate may name a shared user, and those are not confirmed yet. The client is
+// applyCertificate applies tls-auth-clients-user. A client whose certificate names no enabled user stays the default
+// user, as in Redis.
+//
+// It reports false if the certificate may name a shared user, and those are not confirmed yet. The client is
 // then nobody, and its next command tries again. An unknown name does not keep it from a default user without a password.
 func (s *Server) applyCertificate(c *conn) bool {
 	s.logOut(c)

@@ -2,7 +2,7 @@
 //
 // [Accepted] finds the versions of DUMP payloads that a node reads, a [Converter] encodes a payload in one of them,
 // and [Options] chooses the arguments that follow the payload. A payload that the node reads is sent unchanged, so
-// only a conversion decodes the value in memory.
+// a value is decoded in memory only for a conversion, a digest, or the rules of a time series (links.go, series.go).
 //
 // A [KeyCopier] copies keys between RDB files, also without decoding them.
 package dumpconv
