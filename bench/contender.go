@@ -3,9 +3,11 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"clusternode/bench/load"
@@ -76,22 +78,44 @@ func (r *running) ownSlots(args []string) error {
 
 // startAll starts every contender.
 func startAll(cs []contender, more ...string) ([]*running, error) {
-	var rs []*running
-	for _, c := range cs {
-		r, err := c.start(more...)
-		if err != nil {
-			killAll(rs)
-			return nil, err
-		}
-		rs = append(rs, r)
+	rs := make([]*running, len(cs))
+	err := inParallel(len(cs), func(i int) (err error) {
+		rs[i], err = cs[i].start(more...)
+		return err
+	})
+	if err != nil {
+		killAll(rs)
+		return nil, err
+	}
+	return rs, nil
+}
+
+// startFilled starts every contender, and then stores the data of all at the same time and on all CPUs.
+func (c *config) startFilled(cs []contender, fill func(*running) error, more ...string) ([]*running, error) {
+	rs, err := startAll(cs, more...)
+	if err != nil {
+		return nil, err
+	}
+	var pids []int
+	for _, r := range rs {
+		pids = append(pids, r.PID())
+	}
+	err = errors.Join(c.cpus.release(pids...), inParallel(len(rs), func(i int) error { return fill(rs[i]) }), c.cpus.bind(pids...))
+	if err != nil {
+		killAll(rs)
+		return nil, err
 	}
 	return rs, nil
 }
 
 func killAll(rs []*running) {
+	var wg sync.WaitGroup
 	for _, r := range rs {
-		r.Kill()
+		if r != nil {
+			wg.Go(r.Kill)
+		}
 	}
+	wg.Wait()
 }
 
 // do sends one command and wants no error.
@@ -117,7 +141,7 @@ func (r *running) fill(keys uint64, valueSize int, more ...string) error {
 // fillWith is fill with one value for all keys.
 func (r *running) fillWith(keys uint64, value string, more ...string) error {
 	args := append([]string{"SET", "KEY", value}, more...)
-	pipeline := 64
+	pipeline := 256
 	if len(value) > 1000 {
 		pipeline = 8
 	}

@@ -21,9 +21,15 @@ func (c *config) empty() error {
 		}
 		s.add("start", ct.bin.Name, float64(time.Since(begun)-settle)/1e6)
 		s.add("resident", ct.bin.Name, float64(r.empty)/mib)
+		anonymous, err := statusField(r.PID(), "RssAnon:")
 		r.Kill()
+		if err != nil {
+			return err
+		}
+		s.add("anonymous", ct.bin.Name, float64(anonymous)/mib)
 	}
 	c.report.add(Row{Section: "empty node", Case: "resident", Unit: "MiB", Values: s["resident"], Less: true})
+	c.report.add(Row{Section: "empty node", Case: "resident, anonymous", Unit: "MiB", Values: s["anonymous"], Less: true})
 	c.report.add(Row{Section: "empty node", Case: "start to first PONG", Unit: "ms", Values: s["start"], Less: true})
 	return nil
 }

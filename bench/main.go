@@ -37,9 +37,10 @@ type config struct {
 	only       *regexp.Regexp // names of the cases to run
 
 	report *Report
-	cpus   placement // of the current section
-	round  int       // of the current section, from 0
-	seed   uint64    // of the latest load
+	cpus   placement  // of the current section
+	round  int        // of the current section, from 0
+	seed   uint64     // of the latest load
+	kept   []*running // servers that last for all rounds of the current section
 }
 
 // section is one kind of measurement.
@@ -67,6 +68,7 @@ var sections = []section{
 	{"memory", (*config).memory, oneRound},
 	{"memory-limit", (*config).memoryLimit, unbound},
 	{"paced", (*config).paced, bound},
+	{"mixes", (*config).mixes, bound},
 	{"collections", (*config).collections, bound},
 	{"collection-memory", (*config).collectionMemory, unbound},
 	{"waits", (*config).waits, unbound},
@@ -105,10 +107,14 @@ func main() {
 }
 
 func run() error {
+	if len(os.Args) > 1 && os.Args[1] == floorName {
+		return runFloor(os.Args[2:])
+	}
 	var (
 		names     = flag.String("sections", summarySections, "which sections, with commas, or all: "+sectionNames())
 		against   = flag.String("against", "redis88,valkey91", "servers to compare with, with commas: self, the path of a clusternode binary, redis72, redis88, valkey91, "+strings.Join(testserver.OracleNames, ", "))
 		ours      = flag.String("ours", "clusternode", "the server to measure: clusternode, the path of a clusternode binary, or a reference server")
+		baseline  = flag.String("baseline", "", "the path of an earlier clusternode binary, which gets its own ratio and does not count as a peer")
 		quick     = flag.Bool("quick", false, "small and short: a smoke test, not a measurement")
 		rounds    = flag.Int("rounds", minRounds, "rounds per case, each with new server processes; fewer than the default give no confidence interval")
 		turn      = flag.Duration("turn", 25*time.Millisecond, "how long a server is loaded before the next one has its turn")
@@ -122,7 +128,7 @@ func run() error {
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
 		stall     = flag.Duration("stall", 5*time.Second, "how long a replica reads nothing in the sync section")
-		only      = flag.String("only", "", "cases of the ops, sweep, occasional, collections, pubsub, scripts and archive sections, a regular expression")
+		only      = flag.String("only", "", "cases of the ops, paced, mixes, scaling, sweep, occasional, collections, pubsub, scripts and archive sections, a regular expression")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
 		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg, -record and -update")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")
@@ -175,7 +181,7 @@ func run() error {
 	if *cluster {
 		extra = append(extra, "--cluster-enabled", "yes")
 	}
-	if err := c.find(*ours, *against, extra); err != nil {
+	if err := c.find(*ours, *against, *baseline, extra); err != nil {
 		return err
 	}
 	var cpus placement
@@ -231,7 +237,7 @@ func sectionNames() string {
 }
 
 // find finds the executables.
-func (c *config) find(ours, against string, extra []string) error {
+func (c *config) find(ours, against, baseline string, extra []string) error {
 	for _, name := range append([]string{ours}, strings.Split(against, ",")...) {
 		if name == "self" {
 			name = ours
@@ -240,12 +246,26 @@ func (c *config) find(ours, against string, extra []string) error {
 		if err != nil {
 			return err
 		}
-		for slices.ContainsFunc(c.contenders, func(other contender) bool { return other.bin.Name == ct.bin.Name }) {
+		for slices.Contains(yardsticks, ct.bin.Name) || slices.ContainsFunc(c.contenders, func(other contender) bool { return other.bin.Name == ct.bin.Name }) {
 			ct.bin.Name += "'"
 		}
 		ct.args = extra
 		c.contenders = append(c.contenders, ct)
 	}
+	if baseline == "" {
+		return nil
+	}
+	path, err := filepath.Abs(baseline)
+	if err != nil {
+		return err
+	}
+	ct, err := findContender(path)
+	if err != nil {
+		return fmt.Errorf("-baseline: %w", err)
+	}
+	ct.bin.Name = baselineName
+	ct.args = extra
+	c.contenders = append(c.contenders, ct)
 	return nil
 }
 
@@ -278,7 +298,9 @@ func (c *config) introduce() error {
 		}
 		text := fmt.Sprintf("version %s, io-threads %s", r.version(), r.ioThreads())
 		r.Kill()
-		c.report.Order = append(c.report.Order, ct.bin.Name)
+		if ct.bin.Name != baselineName {
+			c.report.Order = append(c.report.Order, ct.bin.Name)
+		}
 		c.report.Servers[ct.bin.Name] = text
 		fmt.Printf("%s: %s\n", ct.bin.Name, text)
 	}
@@ -309,6 +331,10 @@ func (c *config) playSection(s section, cpus placement) error {
 	c.report.Placement[s.name] = cpus.String()
 	fmt.Fprintf(c.report.out, "\n%s: %s\n", s.name, cpus)
 	defer c.report.finishSection()
+	defer func() {
+		killAll(c.kept)
+		c.kept = nil
+	}()
 	return c.placed(cpus, func() error {
 		for c.round = range rounds {
 			begun := time.Now()

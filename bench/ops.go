@@ -50,13 +50,26 @@ func (c *config) opsOf(d deployment) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
-		s, err := c.alternate(sides, c.each/2, w.warmUp)
+		s, err := c.compare(sides, w)
 		if err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
 		}
 		c.report.addOps(d.title(w), s)
 	}
 	return nil
+}
+
+// compare measures a workload on the sides, and on the floor if the workload has one.
+func (c *config) compare(sides []*side, w workload) (samples, error) {
+	if w.floorReply != "" {
+		floor, err := c.startFloor(sides[0].plan, w.floorReply)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", floorName, err)
+		}
+		defer floor.Kill()
+		sides = append(sides, floor.side(sides[0].plan))
+	}
+	return c.alternate(sides, c.each/2, w.warmUp)
 }
 
 // prepare makes the targets ready for a workload. Storing the data takes much of a round, so it uses all CPUs.

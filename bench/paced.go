@@ -5,21 +5,34 @@ package main
 import (
 	"errors"
 	"fmt"
+	"math/rand/v2"
+	"runtime/debug"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"clusternode/bench/load"
-	"clusternode/internal/testing/testserver"
 )
 
-// pacedRate is the open loop of the latency figures, requests per second.
-const pacedRate = 20_000
+const (
+	// pacedRate is the rate of the open loops, in requests per second.
+	pacedRate = 20_000
+	// pacedTurn is the longest turn of an open loop. It includes the work that a server does once a second.
+	pacedTurn = time.Second
+)
+
+// openLoop is a load at pacedRate.
+type openLoop struct {
+	traffic load.Filler
+	leadIn  time.Duration // unmeasured load before each turn, in which a resumed server catches up
+	length  time.Duration // of all turns of a server
+}
 
 // paced measures the latency of the cache workload in an open loop, with -keys and with -pace-keys keys.
 func (c *config) paced() error {
 	for _, keys := range slices.Compact([]uint64{c.keys, c.paceKeys}) {
+		if !c.only.MatchString("Cache with TTLs, " + count(keys)) {
+			continue
+		}
 		if err := c.pacedOver(keys); err != nil {
 			return fmt.Errorf("%s: %w", count(keys), err)
 		}
@@ -27,138 +40,102 @@ func (c *config) paced() error {
 	return nil
 }
 
-func (c *config) pacedOver(keys uint64) error {
-	rs, err := startAll(c.variants())
-	if err != nil {
-		return err
-	}
-	defer killAll(rs)
-	s := samples{}
-	for _, r := range rs {
-		if err := r.fill(keys, valueSize, "EX", "3600"); err != nil {
+func (c *config) pacedOver(keys uint64) (err error) {
+	// Storing the large data set takes longer than all of its rounds, so they share their processes.
+	large := keys > c.keys
+	rs := c.kept
+	if !large || rs == nil {
+		rs, err = c.startFilled(c.variants(), func(r *running) error {
+			return errors.Join(r.fill(keys, valueSize, "EX", "3600"), r.finishRehashing(keys))
+		})
+		if err != nil {
 			return err
 		}
+	}
+	loop := openLoop{traffic: cacheTraffic(keys), leadIn: shortTTL, length: 5 * c.each}
+	if large {
+		c.kept = rs
+		loop.length /= 2
+	} else {
+		defer killAll(rs)
+	}
+	perKey := map[string]float64{}
+	for _, r := range rs {
 		rss, err := resident(r.PID())
 		if err != nil {
 			return err
 		}
-		s.add("resident", r.Binary.Name, float64(rss-r.empty)/float64(keys))
+		perKey[r.Binary.Name] = float64(rss-r.empty) / float64(keys)
 	}
 	section := fmt.Sprintf("paced: cache at %d/s", pacedRate)
-	c.report.add(Row{Section: section, Case: "resident per key, " + count(keys), Unit: "B", Values: s["resident"], Less: true})
-	plan := load.Plan{Conns: c.conns, Pipeline: 1, Rate: pacedRate, Fill: cacheTraffic(keys), For: 3 * c.each}
-	for _, r := range balanced(rs, c.round) {
-		plan.Addr, plan.Seed = r.Addr, uint64(c.round)
-		if err := measure(s, r, plan); err != nil {
+	c.report.add(Row{Section: section, Case: "resident per key, " + count(keys), Unit: "B", Values: perKey, Less: true})
+	return c.pace(rs, loop, section, count(keys))
+}
+
+// finishRehashing looks up keys, which advances an incremental rehash that a fill has begun. Redis and Valkey would
+// otherwise continue it in the background, at a cost to their tail latency that a steady state does not have.
+func (r *running) finishRehashing(keys uint64) error {
+	_, err := load.Run(load.Plan{Addr: r.Addr, Conns: 4, Pipeline: 256, Count: int64(keys/8 + 1), Fill: load.NewCommand(keys, false, "TTL", "KEY")})
+	return err
+}
+
+// pace measures an open loop on the servers in turns, and reports CPU time and latency.
+func (c *config) pace(rs []*running, loop openLoop, section, name string) error {
+	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection in the generator would count as latency
+	c.seed++
+	sessions := map[*running]*load.Session{}
+	defer func() {
+		for _, session := range sessions {
+			session.Close()
+		}
+	}()
+	s, cpu := samples{}, map[*running]time.Duration{}
+	turns := (loop.length + pacedTurn - 1) / pacedTurn
+	requests := render(loop.traffic, int(1.1*pacedRate*(loop.length+turns*loop.leadIn).Seconds()), c.seed)
+	debug.FreeOSMemory() // so that the generator's runtime has no work left
+	takeTurn := func(r *running) error {
+		if sessions[r] == nil {
+			session, err := load.Open(load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 1, Rate: pacedRate, Fill: replay(requests)})
+			if err != nil {
+				return err
+			}
+			sessions[r] = session
+		}
+		if err := sessions[r].Warm(loop.leadIn); err != nil {
+			return err
+		}
+		before, errBefore := settledCPU(r.PID())
+		total, errLoad := sessions[r].Run(loop.length / turns)
+		after, errAfter := settledCPU(r.PID())
+		cpu[r] += after - before
+		s.addLoad(r.Binary.Name, &total, cpu[r])
+		return errors.Join(errBefore, errLoad, errAfter)
+	}
+	for pass := range int(turns) {
+		if err := exclusively(rs, c.round+pass*len(rs), takeTurn); err != nil {
 			return err
 		}
 	}
 	for _, f := range opsFigures[1:] {
-		c.report.add(Row{Section: section, Case: f.name + ", " + count(keys), Unit: f.unit, Values: s[f.name], Less: true, Load: largest(s["load"])})
+		c.report.add(Row{Section: section, Case: f.name + ", " + name, Unit: f.unit, Values: s[f.name], Less: true, Load: largest(s["load"])})
 	}
 	return nil
 }
 
-// slow measures GETs on other slots while one connection runs a transaction of about two seconds on one slot.
-func (c *config) slow() error {
-	s := samples{}
-	for _, ct := range balanced(c.contenders, c.round) {
-		if err := c.slowOf(s, ct); err != nil {
-			return err
-		}
+// render builds requests in advance, so that the generator does not allocate memory while it measures latency.
+func render(traffic load.Filler, n int, seed uint64) [][]byte {
+	rng := rand.New(rand.NewPCG(seed, 0))
+	requests := make([][]byte, n)
+	for i := range requests {
+		requests[i] = traffic.Fill(nil, 1, rng)
 	}
-	for _, figure := range []string{"EXEC", "p50 idle", "p99 idle", "p50 beside it", "p99 beside it", "max beside it"} {
-		unit := "us"
-		if figure == "EXEC" {
-			unit = "s"
-		}
-		c.report.add(Row{Section: "slow: GET at 2000/s on other slots beside a long EXEC", Case: figure, Unit: unit, Values: s[figure], Less: true, Single: figure == "EXEC"})
-	}
-	return nil
+	return requests
 }
 
-// slowOf counts the bits of one large value again and again inside EXEC.
-func (c *config) slowOf(s samples, ct contender) error {
-	const want = 2 * time.Second
-	r, err := ct.start()
-	if err != nil {
-		return err
-	}
-	defer r.Kill()
-	name := r.Binary.Name
-	if err := r.fill(1000, valueSize); err != nil {
-		return err
-	}
-	if _, err := r.do("SETBIT", "{slow}", strconv.Itoa(1<<31-1), "1"); err != nil { // 256 MiB
-		return err
-	}
-	var once time.Duration
-	for range 2 { // the first one meets pages that nobody has touched
-		begun := time.Now()
-		if _, err := r.do("BITCOUNT", "{slow}"); err != nil {
-			return err
-		}
-		once = time.Since(begun)
-	}
-	plan := load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 1, Rate: 2000, Fill: load.NewCommand(1000, false, "GET", "KEY"), For: time.Second}
-	idle, err := load.Run(plan)
-	if err != nil {
-		return err
-	}
-	type outcome struct {
-		took time.Duration
-		err  error
-	}
-	ended := make(chan outcome, 1)
-	go func() {
-		begun := time.Now()
-		err := r.longExec(int(want/once) + 1)
-		ended <- outcome{time.Since(begun), err}
-	}()
-	plan.For = want
-	busy, err := load.Run(plan)
-	long := <-ended
-	if err := errors.Join(err, long.err); err != nil {
-		return err
-	}
-	s.add("EXEC", name, long.took.Seconds())
-	s.add("p50 idle", name, micros(idle.Latency.Quantile(0.5)))
-	s.add("p99 idle", name, micros(idle.Latency.Quantile(0.99)))
-	s.add("p50 beside it", name, micros(busy.Latency.Quantile(0.5)))
-	s.add("p99 beside it", name, micros(busy.Latency.Quantile(0.99)))
-	s.add("max beside it", name, micros(busy.Latency.Max()))
-	return nil
-}
-
-func (r *running) longExec(times int) error {
-	c, err := testserver.Dial(r.Addr)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	c.Timeout = time.Minute
-	cmds := [][]string{{"MULTI"}}
-	for range times {
-		cmds = append(cmds, []string{"BITCOUNT", "{slow}"})
-	}
-	for _, cmd := range append(cmds, []string{"EXEC"}) {
-		if v, err := c.Do(cmd...); err != nil || v.IsError() {
-			return fmt.Errorf("%q: %v %s", cmd, err, v.Str)
-		}
-	}
-	return nil
-}
-
-// infoInt reads a number of INFO.
-func infoInt(text, name string) int64 {
-	for line := range strings.Lines(text) {
-		if rest, ok := strings.CutPrefix(line, name); ok {
-			n, err := strconv.ParseInt(strings.TrimSpace(rest), 10, 64)
-			if err != nil {
-				return 0
-			}
-			return n
-		}
-	}
-	return 0
+func replay(requests [][]byte) load.Filler {
+	at := -1
+	return load.FillFunc(func(dst []byte, _ *rand.Rand) []byte {
+		at = (at + 1) % len(requests)
+		return append(dst, requests[at]...)
+	})
 }

@@ -82,11 +82,17 @@ func (r *Report) print(title string, rows []Row) {
 		if row.Load > 0 {
 			share = fmt.Sprintf("%.0f%%", row.Load*100)
 		}
-		fmt.Fprintf(r.out, " %5s  %s\n", share, row.comparison())
+		fmt.Fprintf(r.out, " %5s  %s", share, row.comparison())
+		for _, name := range yardsticks {
+			if other := row.against(name); other.Ratio > 0 {
+				fmt.Fprintf(r.out, "; to the %s %s", name, other.comparison())
+			}
+		}
+		fmt.Fprintln(r.out)
 	}
 }
 
-// columns names the contenders that have a value in some row, followed by a section's own baselines.
+// columns names the contenders that have a value in some row, followed by the yardsticks and a section's own columns.
 func (r *Report) columns(rows []Row) []string {
 	measured := map[string]float64{}
 	for _, row := range rows {

@@ -4,8 +4,23 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
+
+// A yardstick is measured like a contender, but has its own ratio and never counts as a peer.
+const (
+	floorName    = "floor"    // see floorServer
+	baselineName = "baseline" // the binary of -baseline
+)
+
+var yardsticks = []string{floorName, baselineName}
+
+// Estimate is ours divided by a yardstick.
+type Estimate struct {
+	Ratio    float64   `json:"ratio"`
+	Interval *Interval `json:"interval,omitempty"`
+}
 
 // Row is one metric of one case. A section reports the Values of one round, and estimate combines the rounds.
 type Row struct {
@@ -24,6 +39,15 @@ type Row struct {
 	Load float64 `json:"load_share,omitempty"`
 	// Rounds has the value of each round, by contender or variant. Reports of versions up to 0.3.0 lack it.
 	Rounds map[string][]float64 `json:"rounds,omitempty"`
+	// Yardsticks has the ratios to the floor and the baseline, where they were measured.
+	Yardsticks map[string]Estimate `json:"yardsticks,omitempty"`
+}
+
+// against returns the row with the ratio to a yardstick in place of that to the peers. It is 0 if there is none.
+func (row Row) against(yardstick string) Row {
+	row.Ratio = row.Yardsticks[yardstick].Ratio
+	row.Interval = row.Yardsticks[yardstick].Interval
+	return row
 }
 
 func (row Row) sameMetric(other Row) bool {
@@ -31,7 +55,7 @@ func (row Row) sameMetric(other Row) bool {
 }
 
 // estimate computes Values, Ratio and Interval from Rounds. The ratio and each end of the interval are the least
-// favorable among all other contenders and their variants, so a win is a win against each of them.
+// favorable among all peers and their variants, so a win is a win against each of them.
 func (row *Row) estimate(ours string) {
 	worse := func(a, b float64) float64 {
 		if row.Less {
@@ -40,6 +64,7 @@ func (row *Row) estimate(ours string) {
 		return min(a, b)
 	}
 	row.Values = map[string]float64{}
+	row.Yardsticks = map[string]Estimate{}
 	first := true
 	for variant, rounds := range row.Rounds {
 		name, _, _ := strings.Cut(variant, variantMark)
@@ -51,6 +76,10 @@ func (row *Row) estimate(ours string) {
 			continue
 		}
 		ratio, interval := pairedRatio(row.Rounds[ours], rounds)
+		if slices.Contains(yardsticks, name) {
+			row.Yardsticks[name] = Estimate{ratio, interval}
+			continue
+		}
 		if first {
 			row.Ratio, row.Interval = ratio, interval
 			first = false

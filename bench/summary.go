@@ -14,7 +14,7 @@ import (
 )
 
 // summarySections are the sections that the summary needs, and that run by default.
-const summarySections = "ops,occasional,slow,idle,memory-limit,paced,collection-memory,handover,publish,scripts,sync,snapshot,load,move-idle"
+const summarySections = "empty,ops,occasional,slow,idle,memory-limit,paced,mixes,collection-memory,handover,publish,scripts,sync,snapshot,load,move-idle"
 
 // summaryRow selects results for the summary. Less is better in all of them.
 type summaryRow struct {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 	"time"
 
 	"clusternode/bench/load"
@@ -20,6 +21,22 @@ func balanced[T any](items []T, n int) []T {
 		slices.Reverse(out)
 	}
 	return out
+}
+
+// exclusively calls f for each server in balanced order, while the others are suspended. Their background work, such as
+// expiration, would otherwise take its CPU and appear in its tail latency. All servers remain suspended afterwards.
+func exclusively(rs []*running, pass int, f func(*running) error) error {
+	for _, r := range rs {
+		if err := r.Signal(syscall.SIGSTOP); err != nil {
+			return fmt.Errorf("%s: %w", r.Binary.Name, err)
+		}
+	}
+	for _, r := range balanced(rs, pass) {
+		if err := errors.Join(r.Signal(syscall.SIGCONT), f(r), r.Signal(syscall.SIGSTOP)); err != nil {
+			return fmt.Errorf("%s: %w", r.Binary.Name, err)
+		}
+	}
+	return nil
 }
 
 // side is one server in a comparison, with the load that it gets.

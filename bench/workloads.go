@@ -22,18 +22,26 @@ const largeData = 128 * mib
 
 // workload is one kind of traffic.
 type workload struct {
-	name     string
-	pipeline int
-	conns    int // 0: the value of -conns
-	data     dataset
-	warmUp   time.Duration // the least time until the server is in a steady state
-	requests func(*running) (load.Filler, error)
+	name       string
+	pipeline   int
+	conns      int // 0: the value of -conns
+	data       dataset
+	warmUp     time.Duration // the least time until the server is in a steady state
+	floorReply string        // if set, the floor takes turns too and sends this reply
+	requests   func(*running) (load.Filler, error)
 }
 
 func (w workload) pipelined() workload {
 	w.pipeline = 16
 	return w
 }
+
+func (w workload) withFloor(reply string) workload {
+	w.floorReply = reply
+	return w
+}
+
+const okReply = "+OK\r\n"
 
 // fixed makes a workload whose requests do not depend on the server.
 func fixed(name string, data dataset, fill load.Filler) workload {
@@ -82,9 +90,11 @@ func smallValues(d dataset) []workload {
 	transaction := load.Sequence(load.NewPattern("MULTI"), load.NewPattern("GET", key), load.NewPattern("SET", key, value), load.NewPattern("EXEC"))
 	cached := dataset{keys: d.keys, size: d.size, ttl: true}
 	cache := fixed("Cache with TTLs", cached, cacheTraffic(d.keys))
-	cache.warmUp = 500 * time.Millisecond // until the first keys expire
+	cache.warmUp = shortTTL // until the first keys expire
+	set := setOf(d).withFloor(okReply)
+	get := getOf(d).withFloor(fmt.Sprintf("$%d\r\n%s\r\n", d.size, value))
 	return []workload{
-		setOf(d).pipelined(), getOf(d).pipelined(), setOf(d), getOf(d),
+		set.pipelined(), get.pipelined(), set, get,
 		fixed("MSET of 10", d, load.NewPattern(mset...)).pipelined(),
 		fixed("MGET of 10", d, load.NewPattern(mget...)).pipelined(),
 		fixed("MULTI, GET, SET, EXEC", d, transaction).pipelined(),
@@ -94,13 +104,15 @@ func smallValues(d dataset) []workload {
 	}
 }
 
-// cacheTraffic is eight GETs, a SET with a long TTL and a SET whose key expires within a second.
+const shortTTL = 500 * time.Millisecond
+
+// cacheTraffic is eight GETs, a SET with a long TTL and a SET whose key expires after shortTTL.
 func cacheTraffic(keys uint64) load.Filler {
 	key, value := keyBelow(keys), strings.Repeat("x", valueSize)
 	gets := slices.Repeat([]load.Filler{load.NewPattern("GET", key)}, 4)
 	return load.Sequence(slices.Concat(
 		gets, []load.Filler{load.NewPattern("SET", key, value, "EX", "3600")},
-		gets, []load.Filler{load.NewPattern("SET", "short:"+key, value, "PX", "500")})...)
+		gets, []load.Filler{load.NewPattern("SET", "short:"+key, value, "PX", fmt.Sprint(shortTTL.Milliseconds()))})...)
 }
 
 func otherSizes(keys uint64) []workload {
@@ -111,6 +123,8 @@ func otherSizes(keys uint64) []workload {
 		set, get := setOf(d), getOf(d)
 		if size > mib {
 			set.conns, get.conns = 4, 4
+		} else if size >= 100<<10 {
+			set = set.withFloor(okReply)
 		}
 		out = append(out, set, get)
 	}
