@@ -174,6 +174,7 @@ func (n *node) serve() error {
 			}()
 		}
 	}
+	daemon.ReleaseImage()
 	n.announceReady()
 	return n.await(s, signals)
 }
