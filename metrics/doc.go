@@ -33,14 +33,16 @@
 // rows have the same labels, Prometheus gets the first.
 //
 // A [Registry] is immutable, and [New] panics on a duplicate name. Each source belongs to the call
-// that created it. Read functions are called in declaration order, on one goroutine.
+// that created it. Read functions are called in declaration order, on one goroutine. The exception
+// is a [Figure.Constant], which the first INFO reads in advance.
 //
 // # Where to start
 //
 // Start with figure.go, then registry.go, which selects and prints the INFO sections.
 //
 //   - family.go has families, value.go formats values, and page.go serves Prometheus.
-//   - from.go embeds a component's metrics in a larger table.
+//   - from.go embeds a component's metrics in a larger table, and groups metrics under a condition.
+//   - layout.go prints a list of metrics with their fixed text prepared in advance.
 //   - meter.go, peak.go and recent.go compute rates and maxima from samples. [Meter] and [Peak] are
 //     safe for concurrent use, but [RecentPeaks] is not.
 package metrics

@@ -15,8 +15,14 @@ type Family[S any] struct {
 	Rows   func(src S, yield func(*Row))
 	Series []Series
 
-	descs []*prometheus.Desc
+	descs    []*prometheus.Desc
+	constant bool
 }
+
+// Constant is like [Figure.Constant], for all rows.
+func (f *Family[S]) Constant() *Family[S] { f.constant = true; return f }
+
+func (f *Family[S]) isConstant() bool { return f.constant }
 
 // Row is one of a family: a line of INFO, "name:field=value,field=value", and
 // one sample for each series whose field it has.

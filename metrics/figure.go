@@ -34,6 +34,8 @@ const (
 type Item[S any] interface {
 	// info appends its lines of INFO.
 	info(b []byte, src S) []byte
+	// isConstant reports whether those lines are always the same.
+	isConstant() bool
 	// collect sends its samples.
 	collect(src S, out chan<- prometheus.Metric)
 	// register makes its descriptions and books its names.
@@ -43,12 +45,12 @@ type Item[S any] interface {
 // Figure is one line of INFO and at most one series. Make it with Gauge,
 // Counter, Label or Of, and say the rest by its methods.
 type Figure[S any] struct {
-	// What INFO needs comes first, in as few cache lines as possible.
-	when  func(S) bool  // nil: always
-	whole func(S) int64 // read without a Value, if the figure is an integer
-	read  func(S) Value
-	human bool
-	key   key
+	when     func(S) bool // nil: always
+	read     func(S) Value
+	whole    func(S) int64  // read without a Value, if the figure is an integer
+	word     func(S) string // the same for a text
+	human    bool
+	constant bool
 
 	name   string
 	kind   Kind
@@ -69,7 +71,7 @@ type Series struct {
 
 // Of is a figure of any form.
 func Of[S any](name string, kind Kind, read func(S) Value) *Figure[S] {
-	return &Figure[S]{key: keyOf(name), name: name, kind: kind, read: read}
+	return &Figure[S]{name: name, kind: kind, read: read}
 }
 
 // Gauge is a whole number that goes up and down.
@@ -90,14 +92,16 @@ func integer[S any](name string, kind Kind, read func(S) int64) *Figure[S] {
 
 // Label is a text.
 func Label[S any](name string, read func(S) string) *Figure[S] {
-	return Of(name, Word, func(src S) Value { return Text(read(src)) })
+	f := Of(name, Word, func(src S) Value { return Text(read(src)) })
+	f.word = read
+	return f
 }
 
 // Zeros are figures of what the server does not do: monitoring looks for them.
 func Zeros[S any](kind Kind, names ...string) []Item[S] {
 	out := make([]Item[S], len(names))
 	for i, name := range names {
-		out[i] = integer(name, kind, func(S) int64 { return 0 })
+		out[i] = integer(name, kind, func(S) int64 { return 0 }).Constant()
 	}
 	return out
 }
@@ -110,6 +114,10 @@ func (f *Figure[S]) ForPeople() *Figure[S] { f.unit, f.human = Bytes, true; retu
 
 // When says that the figure exists only under a condition.
 func (f *Figure[S]) When(on func(S) bool) *Figure[S] { f.when = on; return f }
+
+// Constant says that the value never changes and does not depend on the source. INFO may then read it only once,
+// from the zero source.
+func (f *Figure[S]) Constant() *Figure[S] { f.constant = true; return f }
 
 // As names the series, of the figure's kind.
 func (f *Figure[S]) As(series string) *Figure[S] {
@@ -156,41 +164,19 @@ func (f *Figure[S]) info(b []byte, src S) []byte {
 	if f.when != nil && !f.when(src) {
 		return b
 	}
-	if f.key.size > 0 {
-		b = f.key.append(b)
-	} else {
-		b = append(append(b, f.name...), ':')
-	}
-	var n int64
-	if f.whole == nil {
-		v := f.read(src)
-		b, n = v.Append(b), v.n
-	} else if n = f.whole(src); uint64(n) < 10 {
-		b = append(b, '0'+byte(n))
-	} else {
-		b = appendInt(b, n)
-	}
+	v := f.read(src)
+	b = v.Append(append(append(b, f.name...), ':'))
 	b = append(b, "\r\n"...)
 	if f.human {
 		b = append(b, f.name...)
 		b = append(b, "_human:"...)
-		b = appendHuman(b, n)
+		b = appendHuman(b, v.n)
 		b = append(b, "\r\n"...)
 	}
 	return b
 }
 
-// appendItems appends the lines of items. Most are figures, which it calls directly.
-func appendItems[S any](b []byte, items []Item[S], src S) []byte {
-	for _, item := range items {
-		if f, ok := item.(*Figure[S]); ok {
-			b = f.info(b, src)
-		} else {
-			b = item.info(b, src)
-		}
-	}
-	return b
-}
+func (f *Figure[S]) isConstant() bool { return f.constant && f.when == nil }
 
 func (f *Figure[S]) collect(src S, out chan<- prometheus.Metric) {
 	if f.desc == nil || f.when != nil && !f.when(src) {

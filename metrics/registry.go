@@ -28,6 +28,7 @@ type Section[S any] struct {
 type Registry[S any] struct {
 	namespace string
 	sections  []Section[S]
+	layouts   []layout[S] // one for each section
 	descs     []*prometheus.Desc
 	lines     map[string][]string // of INFO, by section in lower case
 }
@@ -37,7 +38,9 @@ type Registry[S any] struct {
 func New[S any](namespace string, sections ...Section[S]) *Registry[S] {
 	r := &Registry[S]{namespace: namespace, sections: sections, lines: make(map[string][]string)}
 	b := &book{namespace: namespace, seen: make(map[string]bool)}
-	for _, sec := range sections {
+	r.layouts = make([]layout[S], len(sections))
+	for i, sec := range sections {
+		r.layouts[i].items = sec.Items
 		b.title = strings.ToLower(sec.Title)
 		b.names = nil
 		for _, item := range sec.Items {
@@ -98,7 +101,8 @@ func (r *Registry[S]) Info(b []byte, src S, names ...string) []byte {
 	usual := len(names) == 0 || asked("default")
 	all := asked("all") || asked("everything")
 	start := len(b)
-	for _, sec := range r.sections {
+	for i := range r.sections {
+		sec := &r.sections[i]
 		if sec.Title == "" || !(all && sec.Shown != ByName || usual && (sec.Shown == Usually || sec.Shown == IfFilled) || asked(sec.Title)) {
 			continue
 		}
@@ -110,7 +114,7 @@ func (r *Registry[S]) Info(b []byte, src S, names ...string) []byte {
 		b = append(b, sec.Title...)
 		b = append(b, "\r\n"...)
 		empty := len(b)
-		b = appendItems(b, sec.Items, src)
+		b = r.layouts[i].append(b, src)
 		if len(b) == empty && sec.Shown == IfFilled {
 			b = b[:before]
 		}

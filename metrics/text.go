@@ -6,38 +6,14 @@ import (
 	"strconv"
 )
 
-// key is "name:" in an array, because a copy of constant size needs no call. Its size is 0 if the name is too long.
-type key struct {
-	size uint8
-	text [keyRoom]byte
-}
-
-const keyRoom = 48
-
-func keyOf(name string) (k key) {
-	if len(name) < keyRoom {
-		k.size = uint8(copy(k.text[:], name+":"))
-	}
-	return k
-}
-
-func (k *key) append(b []byte) []byte {
-	at := len(b)
-	if cap(b)-at < keyRoom {
-		return append(b, k.text[:k.size]...)
-	}
-	to := b[at : at+keyRoom]
-	*(*[16]byte)(to) = [16]byte(k.text[:])
-	*(*[16]byte)(to[16:]) = [16]byte(k.text[16:])
-	*(*[16]byte)(to[32:]) = [16]byte(k.text[32:])
-	return b[:at+int(k.size)]
-}
-
 var powersOfTen = [...]uint64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18}
 
 // appendInt is strconv.AppendInt in base 10, without its copy from a buffer.
 func appendInt(b []byte, n int64) []byte {
-	if n <= 0 {
+	if uint64(n) < 10 {
+		return append(b, '0'+byte(n))
+	}
+	if n < 0 {
 		return strconv.AppendInt(b, n, 10)
 	}
 	u := uint64(n)

@@ -23,11 +23,11 @@ func TestAppendInt(t *testing.T) {
 }
 
 func TestNamesOfAnyLength(t *testing.T) {
-	for size := range 2 * keyRoom {
+	for size := range 2 * shortText {
 		name := strings.Repeat("n", size)
-		figure := Gauge(name, func(n int64) int64 { return n })
-		for _, room := range []int{0, keyRoom, 200} {
-			require.Equal(t, "x"+name+":42\r\n", string(figure.info(append(make([]byte, 0, room), 'x'), 42)))
+		l := layout[int64]{items: []Item[int64]{Gauge(name, func(n int64) int64 { return n })}}
+		for _, room := range []int{0, shortText, 200} {
+			require.Equal(t, "x"+name+":42\r\n", string(l.append(append(make([]byte, 0, room), 'x'), 42)))
 		}
 	}
 }

@@ -69,14 +69,18 @@ func (v Value) Append(b []byte) []byte {
 	case percent:
 		return append(appendFixed(b, v.f, 2), '%')
 	}
-	if plain(v.s) {
-		return append(b, v.s...)
+	return appendWord(b, v.s)
+}
+
+func appendWord(b []byte, s string) []byte {
+	if plain(s) {
+		return append(b, s...)
 	}
 	// Clients parse a value that has both separators as a list of fields.
-	if strings.Contains(v.s, ",") && strings.Contains(v.s, "=") {
-		return append(b, safetext.Field(v.s)...)
+	if strings.Contains(s, ",") && strings.Contains(s, "=") {
+		return append(b, safetext.Field(s)...)
 	}
-	return append(b, safetext.Line(v.s)...)
+	return append(b, safetext.Line(s)...)
 }
 
 // appendField appends the value as one field of a row.
@@ -117,6 +121,9 @@ func appendHuman(b []byte, n int64) []byte {
 func appendFixed(b []byte, f float64, decimals int) []byte {
 	if decimals < 1 || decimals > 6 {
 		return strconv.AppendFloat(b, f, 'f', decimals, 64)
+	}
+	if math.Float64bits(f) == 0 {
+		return append(b, "0.000000"[:2+decimals]...)
 	}
 	scale := math.Pow10(decimals)
 	scaled := f * scale // below 1e12, its error is less than 0.001

@@ -26,7 +26,7 @@ var figures = metrics.New("redis",
 	replicationSection,
 	cpuSection,
 	hotkeysSection,
-	section{Title: "Modules", Items: []item{&family{Rows: command.ModuleRows[*reading]}}},
+	section{Title: "Modules", Items: []item{(&family{Rows: command.ModuleRows[*reading]}).Constant()}},
 	metrics.Section[*reading]{Title: "Commandstats", Shown: metrics.ByAll, Items: []metrics.Item[*reading]{commandFamily}},
 	metrics.Section[*reading]{Title: "Errorstats", Items: []metrics.Item[*reading]{errorFamily}},
 	metrics.Section[*reading]{Title: "Latencystats", Shown: metrics.ByAll, Items: []metrics.Item[*reading]{latencyFamily}},
@@ -34,8 +34,8 @@ var figures = metrics.New("redis",
 		metrics.Of("cluster_enabled", metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(r.clustered()) }).As("cluster_enabled"),
 		level("cluster_pinned_from", func(r *reading) int64 { return int64(r.s.env.Pinning) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 && !r.proxied() }),
 		level("cluster_pinned_databases", func(r *reading) int64 { return int64(r.s.env.ClusterDatabases - int(r.s.env.Pinning)) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 }),
-		metrics.From((*reading).voting, append(member.VotingMetrics(), member.AutopilotMetrics()...)...),
-		metrics.From(func(r *reading) *sharing.Status { return r.s.shared.Status() }, sharing.Metrics()...),
+		metrics.If((*reading).clustered, metrics.From((*reading).voting, append(member.VotingMetrics(), member.AutopilotMetrics()...)...)),
+		metrics.If((*reading).hasBus, metrics.From(func(r *reading) *sharing.Status { return r.s.shared.Status() }, sharing.Metrics()...)),
 	}},
 	section{Title: "Proxy", Shown: metrics.IfFilled, Items: []item{metrics.From(func(r *reading) *proxy.Proxy { return r.s.net.proxy }, proxy.Metrics()...), linkedClients}},
 	archiveSection,
@@ -52,29 +52,22 @@ var figures = metrics.New("redis",
 	pageSection,
 )
 
-// voting is nil outside cluster mode.
-func (r *reading) voting() *member.Voting {
-	if !r.clustered() {
-		return nil
-	}
-	return r.s.bus.Voting()
-}
+func (r *reading) hasBus() bool           { return r.s.bus != nil }
+func (r *reading) voting() *member.Voting { return r.s.bus.Voting() }
 
 // handleInfo replies INFO [section ...].
 func (s *Server) handleInfo(x *command.Ctx) {
-	names := make([]string, 0, len(x.Args))
+	names := make([]string, 0, len(x.Args)-1)
 	for _, a := range x.Args[1:] {
 		names = append(names, string(a))
 	}
 	r := s.readingOf(x)
+	defer r.release()
 	if len(names) == 0 && !r.readPublished() && r.givesUp() { // the default sections need all loops
 		return
 	}
 	at := len(x.W.Buf)
-	x.W.Buf = s.figures().Info(slices.Grow(x.W.Buf, 6<<10), r, names...)
-	if r.sum != nil && !r.published {
-		spareTotals.Put(r.sum)
-	}
+	x.W.Buf = s.figures().Info(slices.Grow(x.W.Buf, 7<<10), r, names...)
 	x.W.WrapText(at, s.sentinel == nil) // Redis Sentinel sends a bulk string in RESP3 too.
 }
 
@@ -102,7 +95,12 @@ func fixed(name string, decimals int, read func(r *reading) float64) *figure {
 
 // yes is 1 or 0.
 func yes(name string, read func(r *reading) bool) *figure {
-	return metrics.Of(name, metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(read(r)) })
+	return level(name, func(r *reading) int64 {
+		if read(r) {
+			return 1
+		}
+		return 0
+	})
 }
 
 // setting is a directive with a whole number.
@@ -111,10 +109,12 @@ func setting(name, directive string) *figure {
 }
 
 // none is a level of something that this server does not have (yet), always n.
-func none(name string, n int64) *figure { return level(name, func(*reading) int64 { return n }) }
+func none(name string, n int64) *figure {
+	return level(name, func(*reading) int64 { return n }).Constant()
+}
 
 // unbuilt is a counter of something that this server does not do (yet).
-func unbuilt(name string) *figure { return count(name, func(*reading) int64 { return 0 }) }
+func unbuilt(name string) *figure { return count(name, func(*reading) int64 { return 0 }).Constant() }
 
 // ratio is a/b, 0 for an empty b.
 func ratio(a, b int64) float64 {

@@ -9,10 +9,10 @@ import (
 
 // commitItems are the fields of INFO replication about synchronous replication. An asynchronous shard has none.
 var commitItems = []item{
-	label("cluster_durability", func(r *reading) string { return r.durability().Mode }).When((*reading).isSynchronous),
-	yes("in_sync_member", func(r *reading) bool { return r.durability().Member }).When((*reading).isSynchronous).As("in_sync_member"),
-	level("in_sync_replicas", func(r *reading) int64 { return int64(len(r.durability().Replicas)) }).When((*reading).isSynchronous).As("in_sync_replicas"),
-	label("in_sync_replica_ids", func(r *reading) string { return strings.Join(r.durability().Replicas, ",") }).When((*reading).isSynchronous),
+	label("cluster_durability", func(r *reading) string { return r.durability().Mode }),
+	yes("in_sync_member", func(r *reading) bool { return r.durability().Member }).As("in_sync_member"),
+	level("in_sync_replicas", func(r *reading) int64 { return int64(len(r.durability().Replicas)) }).As("in_sync_replicas"),
+	label("in_sync_replica_ids", func(r *reading) string { return strings.Join(r.durability().Replicas, ",") }),
 	yes("in_sync_single_copy", func(r *reading) bool { return len(r.durability().Replicas) == 0 }).When((*reading).commits).As("in_sync_single_copy"),
 	level("commit_offset", (*reading).commitOffset).When((*reading).commits).As("commit_offset"),
 	level("commit_lag_bytes", (*reading).commitLag).In(metrics.Bytes).When((*reading).commits).As("commit_lag_bytes"),

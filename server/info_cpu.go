@@ -26,7 +26,7 @@ type cpuReading struct {
 
 func (r *reading) processor() *cpuReading {
 	if r.cpu == nil {
-		t := &cpuReading{}
+		t := &r.room.cpu
 		if w := r.w; w != nil && w.l != nil && !w.stopped() && !r.published && !r.givesUp() { // the only loop
 			w.meter.thread = w.meter.threadBase.Plus(osproc.ThreadTimes())
 			t.loops = w.meter.thread

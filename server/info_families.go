@@ -31,13 +31,13 @@ func (r *reading) commands(yield func(*metrics.Row)) {
 			per = micros / float64(st.calls)
 		}
 		name := r.s.env.Table.ByID(i).FullName()
-		yield(&metrics.Row{Name: "cmdstat_" + name, Labels: []string{name}, Fields: []metrics.Field{
+		yield(r.row("cmdstat_"+name, name, []metrics.Field{
 			{Name: "calls", Value: metrics.Int(st.calls)},
 			{Name: "usec", Value: metrics.Int(int64(micros))},
 			{Name: "usec_per_call", Value: metrics.Float(per, 2)},
 			{Name: "rejected_calls", Value: metrics.Int(st.rejected)},
 			{Name: "failed_calls", Value: metrics.Int(st.failed)},
-		}})
+		}...))
 	}
 }
 
@@ -57,7 +57,7 @@ func (r *reading) errors(yield func(*metrics.Row)) {
 	}
 	sort.Strings(names)
 	for _, name := range names {
-		yield(&metrics.Row{Name: "errorstat_" + name, Labels: []string{name}, Fields: []metrics.Field{{Name: "count", Value: metrics.Int(counts[name])}}})
+		yield(r.row("errorstat_"+name, name, metrics.Field{Name: "count", Value: metrics.Int(counts[name])}))
 	}
 }
 
@@ -72,29 +72,35 @@ var keyspaceFamily = &family{
 }
 
 func (r *reading) databases(yield func(*metrics.Row)) {
-	dbs := r.s.ks.AllDBs()
-	if r.w == nil { // the metrics have all ordinary databases, and tenants have metrics of their own
-		dbs = func(next func(int) bool) {
-			for db := 0; db < r.s.ks.Databases() && next(db); db++ {
-			}
+	switch {
+	case r.w == nil: // the metrics have all ordinary databases, and tenants have metrics of their own
+		for db := range r.s.ks.Databases() {
+			r.database(db, yield)
 		}
-	} else if r.proxied() {
-		dbs = r.s.ks.TenantDBs(0)
+	case r.proxied():
+		for db := range r.s.ks.TenantDBs(0) {
+			r.database(db, yield)
+		}
+	default:
+		for db := range r.s.ks.AllDBs() {
+			r.database(db, yield)
+		}
 	}
-	for db := range dbs {
-		n, expires := r.s.ks.Visible(db)
-		if n == 0 && r.w != nil { // INFO shows no empty database
-			continue
-		}
-		name := "db" + strconv.Itoa(db)
-		row := metrics.Row{Name: name, Labels: []string{name}, Fields: []metrics.Field{
-			{Name: "keys", Value: metrics.Int(int64(n))},
-			{Name: "expires", Value: metrics.Int(int64(expires))},
-			{Name: "avg_ttl", Value: metrics.Int(r.s.ks.AvgTTL(db))},
-		}}
-		if n == 0 {
-			row.Name, row.Fields = "", row.Fields[:2]
-		}
-		yield(&row)
+}
+
+func (r *reading) database(db int, yield func(*metrics.Row)) {
+	n, expires := r.s.ks.Visible(db)
+	if n == 0 && r.w != nil { // INFO shows no empty database
+		return
 	}
+	name := "db" + strconv.Itoa(db)
+	row := r.row(name, name,
+		metrics.Field{Name: "keys", Value: metrics.Int(int64(n))},
+		metrics.Field{Name: "expires", Value: metrics.Int(int64(expires))},
+		metrics.Field{Name: "avg_ttl", Value: metrics.Int(r.s.ks.AvgTTL(db))},
+	)
+	if n == 0 {
+		row.Name, row.Fields = "", row.Fields[:2]
+	}
+	yield(row)
 }

@@ -60,7 +60,7 @@ func clusterFigures() []item {
 		{"total_cluster_links_buffer_limit_exceeded", "total_cluster_links_buffer_limit_exceeded"},
 	} {
 		out = append(out, level("", func(r *reading) int64 { return r.clusterInfo()[c.line] }).
-			When(func(r *reading) bool { return r.s.bus != nil }).As(c.series).Saying(c.line+" from CLUSTER INFO."))
+			When((*reading).hasBus).As(c.series).Saying(c.line+" from CLUSTER INFO."))
 	}
 	return out
 }

@@ -43,27 +43,33 @@ var persistenceSection = section{Title: "Persistence", Items: []item{
 	none("aof_last_cow_size", 0).As("aof_last_cow_size_bytes"),
 	none("module_fork_in_progress", 0).As("module_fork_in_progress"),
 	none("module_fork_last_cow_size", 0).As("module_fork_last_cow_size"),
-	level("aof_current_size", func(r *reading) int64 { return r.append().Size }).In(metrics.Bytes).When((*reading).appends).As("aof_current_size_bytes"),
-	level("aof_base_size", func(r *reading) int64 { return r.append().BaseSize }).In(metrics.Bytes).When((*reading).appends).As("aof_base_size_bytes"),
-	yes("aof_pending_rewrite", func(r *reading) bool { return r.append().Scheduled }).When((*reading).appends).As("aof_pending_rewrite"),
-	level("aof_buffer_length", func(r *reading) int64 { return r.s.aof.Lag() }).In(metrics.Bytes).When((*reading).appends).As("aof_buffer_length"),
-	yes("aof_pending_bio_fsync", func(r *reading) bool { return r.append().Syncing }).When((*reading).appends).As("aof_pending_bio_fsync"),
-	count("aof_delayed_fsync", func(r *reading) int64 { return r.append().Delayed }).When((*reading).appends).AsGauge("aof_delayed_fsync"),
-	level("retained_files_size", func(r *reading) int64 { return r.retained().Bytes }).In(metrics.Bytes).When((*reading).retains).As("retained_files_size_bytes"),
-	level("retained_files_expire_time", func(r *reading) int64 { return r.retained().Expires.Unix() }).In(metrics.UnixSeconds).When((*reading).retains),
-	label("retained_files_reason", func(r *reading) string { return r.retained().Reason }).When((*reading).retains),
-	level("loading_start_time", func(r *reading) int64 { return r.load().Began.Unix() }).In(metrics.UnixSeconds).When((*reading).loads),
-	level("loading_total_bytes", func(r *reading) int64 { return max(r.load().Size, 0) }).In(metrics.Bytes).When((*reading).loads),
-	level("loading_rdb_used_mem", func(r *reading) int64 { return r.load().UsedMemory() }).In(metrics.Bytes).When((*reading).loads),
-	level("loading_loaded_bytes", func(r *reading) int64 { return r.load().LoadedBytes() }).In(metrics.Bytes).When((*reading).loads),
-	fixed("loading_loaded_perc", 2, func(r *reading) float64 { percent, _ := r.load().Estimate(); return percent }).When((*reading).loads),
-	level("loading_eta_seconds", func(r *reading) int64 { _, eta := r.load().Estimate(); return eta }).When((*reading).loads),
+	metrics.If((*reading).appends,
+		level("aof_current_size", func(r *reading) int64 { return r.append().Size }).In(metrics.Bytes).As("aof_current_size_bytes"),
+		level("aof_base_size", func(r *reading) int64 { return r.append().BaseSize }).In(metrics.Bytes).As("aof_base_size_bytes"),
+		yes("aof_pending_rewrite", func(r *reading) bool { return r.append().Scheduled }).As("aof_pending_rewrite"),
+		level("aof_buffer_length", func(r *reading) int64 { return r.s.aof.Lag() }).In(metrics.Bytes).As("aof_buffer_length"),
+		yes("aof_pending_bio_fsync", func(r *reading) bool { return r.append().Syncing }).As("aof_pending_bio_fsync"),
+		count("aof_delayed_fsync", func(r *reading) int64 { return r.append().Delayed }).AsGauge("aof_delayed_fsync"),
+	),
+	metrics.If((*reading).retains,
+		level("retained_files_size", func(r *reading) int64 { return r.retained().Bytes }).In(metrics.Bytes).As("retained_files_size_bytes"),
+		level("retained_files_expire_time", func(r *reading) int64 { return r.retained().Expires.Unix() }).In(metrics.UnixSeconds),
+		label("retained_files_reason", func(r *reading) string { return r.retained().Reason }),
+	),
+	metrics.If((*reading).loads,
+		level("loading_start_time", func(r *reading) int64 { return r.load().Began.Unix() }).In(metrics.UnixSeconds),
+		level("loading_total_bytes", func(r *reading) int64 { return max(r.load().Size, 0) }).In(metrics.Bytes),
+		level("loading_rdb_used_mem", func(r *reading) int64 { return r.load().UsedMemory() }).In(metrics.Bytes),
+		level("loading_loaded_bytes", func(r *reading) int64 { return r.load().LoadedBytes() }).In(metrics.Bytes),
+		fixed("loading_loaded_perc", 2, func(r *reading) float64 { percent, _ := r.load().Estimate(); return percent }),
+		level("loading_eta_seconds", func(r *reading) int64 { _, eta := r.load().Estimate(); return eta }),
+	),
 }}
 
 func (r *reading) append() *appendonly.Stats {
 	if r.aofStats == nil {
-		stats := r.s.aof.Stats()
-		r.aofStats = &stats
+		r.room.aof = r.s.aof.Stats()
+		r.aofStats = &r.room.aof
 	}
 	return r.aofStats
 }
@@ -81,8 +87,8 @@ func (r *reading) appends() bool { return r.append().On }
 // snapshot is how far the snapshot is that is being taken.
 func (r *reading) snapshot() *snapshot.Progress {
 	if r.snap == nil {
-		p, _ := r.s.snaps.Progress()
-		r.snap = &p
+		r.room.snap, _ = r.s.snaps.Progress()
+		r.snap = &r.room.snap
 	}
 	return r.snap
 }

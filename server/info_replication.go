@@ -1,7 +1,6 @@
 package server
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -13,26 +12,32 @@ import (
 
 // replicationSection is INFO replication. Whom a node follows in a cluster may
 // have no known address yet: then it is a replica without a link.
-var replicationSection = section{Title: "Replication", Items: slices.Concat([]item{
+var replicationSection = section{Title: "Replication", Items: []item{
 	label("role", (*reading).role),
-	label("master_host", func(r *reading) string { return r.primary().Host }).When((*reading).isReplica),
-	level("master_port", func(r *reading) int64 { return int64(r.primary().Port) }).When((*reading).isReplica),
-	label("master_link_status", (*reading).linkStatus).When((*reading).isReplica),
-	level("master_last_io_seconds_ago", func(r *reading) int64 { return r.primary().LastIO }).When((*reading).isReplica),
-	yes("master_sync_in_progress", func(r *reading) bool { return r.primary().Syncing }).When((*reading).isReplica),
-	level("slave_read_repl_offset", func(r *reading) int64 { return r.primary().ReadOffset }).When((*reading).isReplica),
-	level("slave_repl_offset", func(r *reading) int64 { return r.primary().Offset }).When((*reading).isReplica),
-	level("master_sync_total_bytes", func(r *reading) int64 { return r.primary().SyncTotal }).In(metrics.Bytes).When((*reading).isSyncing),
-	level("master_sync_read_bytes", func(r *reading) int64 { return r.primary().SyncRead }).In(metrics.Bytes).When((*reading).isSyncing),
-	level("master_sync_left_bytes", func(r *reading) int64 { return r.primary().SyncLeft }).In(metrics.Bytes).When((*reading).isSyncing),
-	fixed("master_sync_perc", 2, func(r *reading) float64 { return 100 * ratio(r.primary().SyncRead, r.primary().SyncTotal) }).When((*reading).isSyncing),
-	level("master_sync_last_io_seconds_ago", func(r *reading) int64 { return r.primary().SyncLastIO }).When((*reading).isSyncing),
-	level("master_link_down_since_seconds", func(r *reading) int64 { return r.primary().DownSince }).When((*reading).isCutOff),
-	level("slave_priority", (*reading).replicaPriority).When((*reading).isReplica).As("slave_priority"),
-	yes("slave_read_only", func(r *reading) bool { return r.s.cfg.Bool("replica-read-only") }).When((*reading).isReplica),
-	yes("replica_announced", func(r *reading) bool { return r.s.cfg.Bool("replica-announced") }).When((*reading).isReplica),
-	yes("replica_diverged", (*reading).hasDiverged).When((*reading).hasDiverged).As("replica_diverged"),
-	label("replica_diverged_command", func(r *reading) string { return r.s.repl.link.Diverged() }).When((*reading).hasDiverged),
+	metrics.If((*reading).isReplica,
+		label("master_host", func(r *reading) string { return r.primary().Host }),
+		level("master_port", func(r *reading) int64 { return int64(r.primary().Port) }),
+		label("master_link_status", (*reading).linkStatus),
+		level("master_last_io_seconds_ago", func(r *reading) int64 { return r.primary().LastIO }),
+		yes("master_sync_in_progress", func(r *reading) bool { return r.primary().Syncing }),
+		level("slave_read_repl_offset", func(r *reading) int64 { return r.primary().ReadOffset }),
+		level("slave_repl_offset", func(r *reading) int64 { return r.primary().Offset }),
+		metrics.If((*reading).isSyncing,
+			level("master_sync_total_bytes", func(r *reading) int64 { return r.primary().SyncTotal }).In(metrics.Bytes),
+			level("master_sync_read_bytes", func(r *reading) int64 { return r.primary().SyncRead }).In(metrics.Bytes),
+			level("master_sync_left_bytes", func(r *reading) int64 { return r.primary().SyncLeft }).In(metrics.Bytes),
+			fixed("master_sync_perc", 2, func(r *reading) float64 { return 100 * ratio(r.primary().SyncRead, r.primary().SyncTotal) }),
+			level("master_sync_last_io_seconds_ago", func(r *reading) int64 { return r.primary().SyncLastIO }),
+		),
+		level("master_link_down_since_seconds", func(r *reading) int64 { return r.primary().DownSince }).When((*reading).isCutOff),
+		level("slave_priority", (*reading).replicaPriority).As("slave_priority"),
+		yes("slave_read_only", func(r *reading) bool { return r.s.cfg.Bool("replica-read-only") }),
+		yes("replica_announced", func(r *reading) bool { return r.s.cfg.Bool("replica-announced") }),
+	),
+	metrics.If((*reading).hasDiverged,
+		yes("replica_diverged", (*reading).hasDiverged).As("replica_diverged"),
+		label("replica_diverged_command", func(r *reading) string { return r.s.repl.link.Diverged() }),
+	),
 	level("connected_slaves", func(r *reading) int64 { return int64(len(r.replicas())) }).As("connected_slaves"),
 	level("min_slaves_good_slaves", func(r *reading) int64 { return r.s.repl.primary.GoodReplicas() }).When((*reading).wantsReplicas),
 	replicaFamily,
@@ -45,7 +50,8 @@ var replicationSection = section{Title: "Replication", Items: slices.Concat([]it
 	setting("repl_backlog_size", "repl-backlog-size").As("replication_backlog_bytes"),
 	level("repl_backlog_first_byte_offset", func(r *reading) int64 { return r.s.repl.Stream.Backlog().First }).As("repl_backlog_first_byte_offset"),
 	level("repl_backlog_histlen", func(r *reading) int64 { return r.s.repl.Stream.Backlog().HistLen }).As("repl_backlog_history_bytes"),
-}, commitItems)}
+	metrics.If((*reading).isSynchronous, commitItems...),
+}}
 
 // replicaFamily are the replicas, one line each.
 var replicaFamily = &family{
@@ -88,20 +94,21 @@ func (r *reading) wantsReplicas() bool {
 
 func (r *reading) primary() *replica.Stats {
 	if r.above == nil {
-		r.above = r.s.primaryView()
+		r.room.above = r.s.primaryView()
+		r.above = &r.room.above
 	}
 	return r.above
 }
 
 // primaryView is whom the node follows. In a cluster that may not have been tried
 // yet.
-func (s *Server) primaryView() *replica.Stats {
+func (s *Server) primaryView() replica.Stats {
 	v := s.repl.link.Stats()
 	if !v.Follows {
 		v = replica.Stats{State: replica.Connect, LastIO: -1, DownSince: -1}
 		v.Host, v.Port, v.Follows = s.busPrimary()
 	}
-	return &v
+	return v
 }
 
 // isReplica: a node that was told to follow one whose address it does not know

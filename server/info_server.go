@@ -3,7 +3,6 @@ package server
 import (
 	"os"
 	"runtime"
-	"strconv"
 	"time"
 
 	"clusternode/command"
@@ -19,41 +18,43 @@ var processID = os.Getpid()
 // serverSection is INFO server.
 var serverSection = section{Title: "Server", Items: []item{
 	label("redis_version", func(r *reading) string { return r.s.env.Settings.ReportedVersion() }),
-	label("server_name", func(*reading) string { return "clusternode" }),
-	label("clusternode_version", func(*reading) string { return Version }),
-	label("redis_git_sha1", func(*reading) string { short, _ := osproc.BuildRevision(); return short }),
-	yes("redis_git_dirty", func(*reading) bool { _, dirty := osproc.BuildRevision(); return dirty }),
-	label("redis_build_id", func(*reading) string { return osproc.BuildID() }),
+	label("server_name", func(*reading) string { return "clusternode" }).Constant(),
+	label("clusternode_version", func(*reading) string { return Version }).Constant(),
+	label("redis_git_sha1", func(*reading) string { short, _ := osproc.BuildRevision(); return short }).Constant(),
+	yes("redis_git_dirty", func(*reading) bool { _, dirty := osproc.BuildRevision(); return dirty }).Constant(),
+	label("redis_build_id", func(*reading) string { return osproc.BuildID() }).Constant(),
 	label("redis_mode", (*reading).mode),
-	label("os", func(*reading) string { return osproc.OSName() }),
+	label("os", func(*reading) string { return osproc.OSName() }).Constant(),
 	none("arch_bits", 32<<(^uint(0)>>63)),
-	label("monotonic_clock", func(*reading) string { return "Go runtime" }),
+	label("monotonic_clock", func(*reading) string { return "Go runtime" }).Constant(),
 	label("multiplexing_api", func(r *reading) string {
 		if r.s.net.goroutines {
 			return "goroutines"
 		}
 		return "epoll"
 	}),
-	label("atomicvar_api", func(*reading) string { return "sync/atomic" }),
-	label("gcc_version", func(*reading) string { return "0.0.0" }), // as Redis prints it for another compiler
-	label("go_version", func(*reading) string { return runtime.Version() }),
-	level("process_id", func(*reading) int64 { return int64(processID) }).As("process_id"),
+	label("atomicvar_api", func(*reading) string { return "sync/atomic" }).Constant(),
+	label("gcc_version", func(*reading) string { return "0.0.0" }).Constant(), // as Redis prints it for another compiler
+	label("go_version", func(*reading) string { return runtime.Version() }).Constant(),
+	level("process_id", func(*reading) int64 { return int64(processID) }).Constant().As("process_id"),
 	label("process_supervised", func(r *reading) string { return r.s.cfg.String("supervised") }),
 	label("run_id", func(r *reading) string { return r.s.start.runID }),
 	level("tcp_port", func(r *reading) int64 { return int64(r.s.net.listeners.ServicePort()) }),
-	level("server_time_usec", func(*reading) int64 { return time.Now().UnixMicro() }),
-	level("uptime_in_seconds", func(r *reading) int64 { return int64(time.Since(r.s.start.time) / time.Second) }).In(metrics.Seconds).As("uptime_in_seconds"),
-	level("uptime_in_days", func(r *reading) int64 { return int64(time.Since(r.s.start.time) / (24 * time.Hour)) }),
+	level("server_time_usec", func(r *reading) int64 { return r.clock().UnixMicro() }),
+	level("uptime_in_seconds", func(r *reading) int64 { return int64(r.clock().Sub(r.s.start.time) / time.Second) }).In(metrics.Seconds).As("uptime_in_seconds"),
+	level("uptime_in_days", func(r *reading) int64 { return int64(r.clock().Sub(r.s.start.time) / (24 * time.Hour)) }),
 	setting("hz", "hz"),
 	setting("configured_hz", "hz"),
 	level("lru_clock", func(r *reading) int64 { return r.now / 1000 & (1<<24 - 1) }),
-	label("executable", func(*reading) string { return executable }),
+	label("executable", func(*reading) string { return executable }).Constant(),
 	label("config_file", func(r *reading) string { return r.s.cfg.ConfigFile() }),
 	yes("io_threads_active", (*reading).threaded).As("io_threads_active"),
 	label("availability_zone", func(r *reading) string { return r.s.cfg.String("availability-zone") }),
 	level("shutdown_in_milliseconds", func(r *reading) int64 { return r.s.life.leaving.millisLeft() }).When(func(r *reading) bool { return r.s.life.leaving.underWay() }),
-	yes("execution_stalled", (*reading).stalled).When((*reading).stalled),
-	label("execution_stalled_reason", func(r *reading) string { return r.s.stall() }).When((*reading).stalled),
+	metrics.If((*reading).stalled,
+		yes("execution_stalled", (*reading).stalled),
+		label("execution_stalled_reason", func(r *reading) string { return r.s.stall() }),
+	),
 	&family{Rows: (*reading).listeners},
 }}
 
@@ -79,7 +80,7 @@ func (r *reading) threaded() bool { return r.hasLoops() && r.s.cfg.Int("io-threa
 func (r *reading) listeners(yield func(*metrics.Row)) {
 	n := 0
 	line := func(fields []metrics.Field) {
-		yield(&metrics.Row{Name: "listener" + strconv.Itoa(n), Fields: fields})
+		yield(r.row([...]string{"listener0", "listener1", "listener2"}[n], "", fields...))
 		n++
 	}
 	network := func(name string, port int64) {
@@ -87,7 +88,7 @@ func (r *reading) listeners(yield func(*metrics.Row)) {
 			return
 		}
 		binds := r.s.cfg.Strings("bind")
-		fields := append(make([]metrics.Field, 0, len(binds)+2), metrics.Field{Name: "name", Value: metrics.Text(name)})
+		fields := append(r.room.fields[:0], metrics.Field{Name: "name", Value: metrics.Text(name)})
 		for _, a := range binds {
 			fields = append(fields, metrics.Field{Name: "bind", Value: metrics.Text(a)})
 		}

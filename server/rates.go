@@ -84,20 +84,20 @@ func (p *published) addTo(t *totals, u *clientUsage, now int64) {
 	u.maxIn, u.maxOut = max(u.maxIn, in), max(u.maxOut, out)
 }
 
-// publishedTotals sums what the loops and the pool published last. It has no counters per command.
-func (s *Server) publishedTotals() (*totals, *clientUsage) {
-	t, u, now := &totals{workerStats: workerStats{errors: map[string]int64{}}}, &clientUsage{}, s.sinceStart()
+// addPublished adds what the loops and the pool published last. That has no counters per command.
+func (s *Server) addPublished(t *totals, u *clientUsage) {
+	now := s.sinceStart()
 	for _, l := range s.loops {
 		l.published.addTo(t, u, now)
 	}
 	s.pool.published.addTo(t, u, now)
-	return t, u
 }
 
 // sampleRates feeds the meters. It reports whether something has happened
 // lately.
 func (s *Server) sampleRates() bool {
-	t, _ := s.publishedTotals()
+	var t totals
+	s.addPublished(&t, new(clientUsage))
 	now := time.Now()
 	s.rates.commands.Sample(t.commands, now)
 	s.rates.keyUses.Sample(t.keys.Dirty+t.keys.Hits+t.keys.Misses, now)

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"clusternode/internal/appendonly"
+	"clusternode/internal/archive"
 	"clusternode/internal/observe/meminfo"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
 	"clusternode/keyspace"
+	"clusternode/metrics"
 	"clusternode/replication/primary"
 	"clusternode/replication/replica"
 )
@@ -38,7 +40,53 @@ type reading struct {
 	status    *sentinel.Status
 	loadNow   *snapshot.Loading // valid if looked
 	looked    bool
-	published bool // sum and usage come from readPublished
+	published bool      // sum and usage come from readPublished
+	wall      time.Time // see clock
+
+	// room is what the pointers above and the current row point to, so that INFO leaves no garbage.
+	room struct {
+		sum     totals
+		usage   clientUsage
+		mem     meminfo.Usage
+		cpu     cpuReading
+		house   keyspace.HouseStats
+		above   replica.Stats
+		aof     appendonly.Stats
+		snap    snapshot.Progress
+		archive archive.Info
+		row     metrics.Row
+		labels  [1]string
+		fields  [5]metrics.Field
+	}
+}
+
+var spareReadings = sync.Pool{New: func() any { return new(reading) }}
+
+// release lets another command reuse the reading and everything that its methods returned. Calling it is optional.
+func (r *reading) release() {
+	if r.sum != nil && !r.published {
+		spareTotals.Put(r.sum)
+	}
+	errors := r.room.sum.errors
+	clear(errors)
+	*r = reading{}
+	r.room.sum.errors = errors
+	spareReadings.Put(r)
+}
+
+// row returns a row with one label. It is valid until the next call.
+func (r *reading) row(name, label string, fields ...metrics.Field) *metrics.Row {
+	r.room.labels[0] = label
+	r.room.row = metrics.Row{Name: name, Labels: r.room.labels[:], Fields: append(r.room.fields[:0], fields...)}
+	return &r.room.row
+}
+
+// clock is the exact time of its first call.
+func (r *reading) clock() time.Time {
+	if r.wall.IsZero() {
+		r.wall = time.Now()
+	}
+	return r.wall
 }
 
 // look begins a reading that no command asks for.
@@ -58,7 +106,8 @@ func (r *reading) readPublished() bool {
 		return false
 	}
 	r.w.publishAll()
-	r.sum, r.usage = r.s.publishedTotals()
+	r.sum, r.usage = &r.room.sum, &r.room.usage
+	r.s.addPublished(r.sum, r.usage)
 	r.w.l.some(usageSlice, r.usage.add)
 	r.published = true
 	return true
@@ -70,7 +119,7 @@ func (r *reading) readPublished() bool {
 // some connections hold now; a loop with thousands is not to stop for them.
 func (r *reading) askLoops() {
 	var mu sync.Mutex
-	t, u := borrowTotals(r.s), &clientUsage{}
+	t, u := borrowTotals(r.s), &r.room.usage
 	r.onLoops(func(l *loop) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -151,7 +200,8 @@ func (r *reading) housekeeping() *keyspace.HouseStats {
 		if base := r.s.counters.houseBase.Load(); base != nil {
 			h = h.Since(*base)
 		}
-		r.house = &h
+		r.room.house = h
+		r.house = &r.room.house
 	}
 	return r.house
 }

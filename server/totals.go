@@ -1,7 +1,6 @@
 package server
 
 import (
-	"maps"
 	"sync"
 
 	"clusternode/command"
@@ -59,6 +58,9 @@ func (t *totals) addStats(st *workerStats, keys *command.Stats, perCmd []cmdStat
 	t.cycleNanos += st.cycleNanos
 	t.commandNanos += st.commandNanos
 	t.errorsOver = t.errorsOver || st.errorsOver
+	if t.errors == nil && len(st.errors) > 0 {
+		t.errors = make(map[string]int64)
+	}
 	for prefix, n := range st.errors {
 		t.errors[prefix] += n
 	}
@@ -84,12 +86,12 @@ func (t *totals) addStats(st *workerStats, keys *command.Stats, perCmd []cmdStat
 // different errors: as Redis 7.2, until CONFIG RESETSTAT.
 const errorsDisabled = "ERRORSTATS_DISABLED"
 
-// errorCounts is what INFO errorstats shows.
+// errorCounts is what INFO errorstats shows. The caller must not change it.
 func (t *totals) errorCounts() map[string]int64 {
 	if t.errorsOver || len(t.errors) > maxErrorPrefixes {
 		return map[string]int64{errorsDisabled: 1}
 	}
-	return maps.Clone(t.errors)
+	return t.errors
 }
 
 // resetStat starts all statistics anew, but not the count of changes since the

@@ -18,7 +18,8 @@ var (
 var archiveSection = section{Title: "Archive", Shown: metrics.IfFilled, Items: []item{metrics.From((*reading).archive, archive.Metrics()...)}}
 
 func (r *reading) archive() *archive.Info {
-	return &archive.Info{Status: r.s.repl.archive.Status(), Config: r.s.cfg}
+	r.room.archive = archive.Info{Status: r.s.repl.archive.Status(), Config: r.s.cfg}
+	return &r.room.archive
 }
 
 // health judges the node. It takes no slot lock and asks no event loop, so that it works during a stall.

@@ -15,19 +15,20 @@ var memorySection = section{Title: "Memory", Items: []item{metrics.From((*readin
 func (r *reading) memory() *meminfo.Usage {
 	if r.mem == nil {
 		process := osproc.RecentMemory()
-		m := &meminfo.Usage{MemoryStats: r.s.ks.Memory(), Clients: r.s.clientMemory(), RSS: process.Resident, System: process.System}
+		m := &r.room.mem
+		*m = meminfo.Usage{MemoryStats: r.s.ks.Memory(), Clients: r.s.clientMemory(), RSS: process.Resident, System: process.System}
 		if w := r.w; w != nil && w.l != nil && !w.inGate { // an offloaded command's arguments count, too
 			m.Clients += int64(lengthOf(w.cx.Args))
 		}
-		m.Replicas = r.s.repl.primary.BufferBytes() - r.s.repl.primary.BacklogBytes()
+		m.ReplBuffers = r.s.repl.primary.BufferBytes()
+		m.Backlog = r.s.repl.primary.BacklogBytes()
+		m.Replicas = m.ReplBuffers - m.Backlog
 		m.Total = m.Used() + m.Clients + r.s.notesMemory()
 		r.s.counters.peak.Raise(m.Total)
 		m.Peak = r.s.counters.peak.Load()
 		m.GoObjects, m.GoMapped = process.GoObjects, process.GoMapped
 		m.Startup = r.s.start.memory
 		m.NotCounted = r.s.uncountedMemory()
-		m.Backlog = r.s.repl.primary.BacklogBytes()
-		m.ReplBuffers = r.s.repl.primary.BufferBytes()
 		m.ClusterLinks = int64(r.s.busStats().LinkBytes)
 		m.AOFBuffer = r.s.aof.Lag()
 		m.FunctionVM = r.s.scripting.functions.VMMemory()
@@ -44,7 +45,9 @@ func (r *reading) memory() *meminfo.Usage {
 
 // readingOf is a look at the server for a command that waits.
 func (s *Server) readingOf(x *command.Ctx) *reading {
-	return &reading{s: s, w: workerOf(x), self: connOf(x), now: x.Now}
+	r := spareReadings.Get().(*reading)
+	r.s, r.w, r.self, r.now = s, workerOf(x), connOf(x), x.Now
+	return r
 }
 
 func (s *Server) handleMemoryStats(x *command.Ctx) { s.readingOf(x).memory().WriteStats(x.W, s.ks) }

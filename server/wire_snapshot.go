@@ -64,7 +64,8 @@ func (d dumpFiles) Reload(flush, merge bool) error {
 
 // changesNow is how many changes there were, as the workers published it last.
 func (s *Server) changesNow() int64 {
-	t, _ := s.publishedTotals()
+	var t totals
+	s.addPublished(&t, new(clientUsage))
 	return t.keys.Dirty
 }
 

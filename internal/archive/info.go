@@ -58,20 +58,19 @@ func shortDigest(text string) string {
 
 // Metrics returns the fields of INFO archive and their series. There are none while the archive is off.
 func Metrics() []metrics.Item[*Info] {
-	on := (*Info).on
 	// Some clients take a value with "=" for a list of fields.
 	text := func(name string, read func(*Info) string) metrics.Item[*Info] {
 		return metrics.Label(name, func(i *Info) string { return strings.ReplaceAll(read(i), "=", "%3D") }).
-			When(func(i *Info) bool { return i.on() && read(i) != "" })
+			When(func(i *Info) bool { return read(i) != "" })
 	}
 	moment := func(name, series string, read func(*Info) time.Time) metrics.Item[*Info] {
 		return metrics.Gauge(name, func(i *Info) int64 { return read(i).UnixMilli() }).As(series).Times(0.001).
-			When(func(i *Info) bool { return i.on() && !read(i).IsZero() })
+			When(func(i *Info) bool { return !read(i).IsZero() })
 	}
 	counter := func(name string, read func(*Info) int64) metrics.Item[*Info] {
-		return metrics.Counter(name, read).As(name + "_total").When(on)
+		return metrics.Counter(name, read).As(name + "_total")
 	}
-	return []metrics.Item[*Info]{
+	return []metrics.Item[*Info]{metrics.If((*Info).on,
 		text("archive_state", func(i *Info) string { return string(i.State) }),
 		text("archive_url", (*Info).url),
 		text("archive_encryption", (*Info).keys),
@@ -79,15 +78,15 @@ func Metrics() []metrics.Item[*Info] {
 		moment("archive_restore_point_ms", "archive_restore_point_timestamp_seconds", func(i *Info) time.Time { return i.LatestPoint }),
 		metrics.Gauge("archive_restore_point_age_ms", func(i *Info) int64 { return i.Age.Milliseconds() }).
 			As("archive_restore_point_age_seconds").Times(0.001).
-			When(func(i *Info) bool { return i.on() && i.State != Idle && i.State != Standby }),
+			When(func(i *Info) bool { return i.State != Idle && i.State != Standby }),
 		moment("archive_last_base_ms", "archive_last_base_timestamp_seconds", func(i *Info) time.Time { return i.LastBase }),
 		metrics.Of("archive_base_in_progress", metrics.Level, func(i *Info) metrics.Value { return metrics.Flag(i.BaseInProgress) }).
-			As("archive_base_in_progress").When(on),
-		metrics.Gauge("archive_pending_bytes", func(i *Info) int64 { return i.PendingBytes }).As("archive_pending_bytes").When(on),
+			As("archive_base_in_progress"),
+		metrics.Gauge("archive_pending_bytes", func(i *Info) int64 { return i.PendingBytes }).As("archive_pending_bytes"),
 		counter("archive_uploaded_bytes", func(i *Info) int64 { return i.UploadedBytes }),
 		counter("archive_failures", func(i *Info) int64 { return i.Failures }),
 		counter("archive_gaps", func(i *Info) int64 { return i.Gaps }),
 		text("archive_error", func(i *Info) string { return i.Error }),
 		text("archive_maintenance_error", func(i *Info) string { return i.MaintenanceError }),
-	}
+	)}
 }

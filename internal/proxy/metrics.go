@@ -29,16 +29,16 @@ func Metrics() []metrics.Item[*Proxy] {
 	on := func(p *Proxy) bool { return p != nil }
 	items := []metrics.Item[*Proxy]{
 		metrics.Gauge("proxy_clients", func(p *Proxy) int64 { return p.Stats.Clients.Load() }).
-			When(on).As("proxy_clients").Saying("Clients connected to the proxy ports."),
+			As("proxy_clients").Saying("Clients connected to the proxy ports."),
 		metrics.Gauge("proxy_backends", func(p *Proxy) int64 { return p.Stats.Backends.Load() }).
-			When(on).As("proxy_backends").Saying("Connections of proxy clients on other nodes."),
+			As("proxy_backends").Saying("Connections of proxy clients on other nodes."),
 		metrics.Gauge("proxy_links", func(p *Proxy) int64 { return p.Stats.Links.Load() }).
-			When(on).As("proxy_links").Saying("Links that carry proxy clients to other nodes."),
+			As("proxy_links").Saying("Links that carry proxy clients to other nodes."),
 	}
 	for _, t := range totals {
-		items = append(items, metrics.Counter(t.name, func(p *Proxy) int64 { return t.of(&p.Stats).Load() }).When(on).As(t.name+"_total").Saying(t.help))
+		items = append(items, metrics.Counter(t.name, func(p *Proxy) int64 { return t.of(&p.Stats).Load() }).As(t.name+"_total").Saying(t.help))
 	}
-	return items
+	return []metrics.Item[*Proxy]{metrics.If(on, items...)}
 }
 
 // ResetStats zeroes the counters, for CONFIG RESETSTAT. p may be nil.
