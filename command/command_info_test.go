@@ -36,6 +36,7 @@ func TestParseDocArgs(t *testing.T) {
 	}, parseDocArgs("key:key1... [unit@7.0.0(BYTE@7.1.0|BIT=bits:int)] GET=get-block{addr<ip:port>!2.8.12}...+"))
 	for _, bad := range []string{"[x", "x]", "x(a", "x:nope", "x@", "(a)", "a{b"} {
 		require.Panics(t, func() { parseDocArgs(bad) }, bad)
+		require.Panics(t, func() { checkDocArgs(bad) }, bad)
 	}
 }
 

@@ -82,17 +82,24 @@ var docByName = sync.OnceValue(func() map[string]doc {
 //
 // It panics on bad syntax: the tables are constants, and a test reads all.
 func parseDocArgs(text string) []docArg {
-	p := docParser{text: text}
+	return (&docParser{text: text}).all()
+}
+
+// checkDocArgs panics like parseDocArgs, but builds no tree.
+func checkDocArgs(text string) { (&docParser{text: text, discard: true}).all() }
+
+func (p *docParser) all() []docArg {
 	args := p.list(0)
-	if p.at < len(text) {
+	if p.at < len(p.text) {
 		p.fail()
 	}
 	return args
 }
 
 type docParser struct {
-	text string
-	at   int
+	text    string
+	at      int
+	discard bool // lists stay empty
 }
 
 func (p *docParser) fail() { panic(fmt.Sprintf("command: docs: %q at %d", p.text, p.at)) }
@@ -107,6 +114,8 @@ func (p *docParser) list(end byte) (out []docArg) {
 		case c == end:
 			p.at++
 			return out
+		case p.discard:
+			p.arg()
 		default:
 			out = append(out, p.arg())
 		}

@@ -54,7 +54,7 @@ func (f *Family) adopt(specs []*Spec, prefix string, cat Categories, docs map[st
 		if d.Since == "" || d.Summary == "" {
 			panic(fmt.Sprintf("command: %q is not documented", name))
 		}
-		parseDocArgs(d.Args) // panics now, and not in COMMAND DOCS
+		checkDocArgs(d.Args) // panics now, and not in COMMAND DOCS
 		docs[name] = doc{since: d.Since, complexity: d.Complexity, summary: d.Summary, args: d.Args, module: f.Module}
 		c := *s
 		c.Cats |= cat

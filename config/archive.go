@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 
@@ -18,9 +19,9 @@ import (
 const maxArchiveURL = 512
 
 var (
-	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{1,61}[a-z0-9]$`)
+	bucketName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{1,61}[a-z0-9]$`) })
 	// A region becomes one label of a host name.
-	regionName = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$`)
+	regionName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$`) })
 	hostName   = regexp.MustCompile(`^[\w.:-]+$`)
 )
 
@@ -57,7 +58,7 @@ func checkArchiveURL(v Value) error {
 	switch {
 	case u.Scheme != "s3" && !isDirectory:
 		return wording(form)
-	case u.Scheme == "s3" && (!bucketName.MatchString(u.Host) || strings.Contains(u.Host, "..")):
+	case u.Scheme == "s3" && (!bucketName().MatchString(u.Host) || strings.Contains(u.Host, "..")):
 		return wording("the bucket name must have 3 to 63 lowercase letters, digits, dots or hyphens; a server's address belongs in archive-endpoint")
 	case slices.ContainsFunc(elements, func(e string) bool { return e == "" || e == "." || e == ".." }):
 		return wording("the path must not have empty, '.' or '..' elements")
@@ -86,7 +87,7 @@ func checkArchiveEndpoint(v Value) error {
 }
 
 func checkArchiveRegion(v Value) error {
-	if v.str != "" && !regionName.MatchString(v.str) {
+	if v.str != "" && !regionName().MatchString(v.str) {
 		return wording("argument must have up to 63 letters, digits and hyphens, such as eu-west-1")
 	}
 	return nil

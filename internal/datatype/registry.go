@@ -69,7 +69,7 @@ func (f *Format) check() error {
 		if f.Code < FirstCode || f.Code > lastCode || f.Version < 1 || f.Version > CodesVersion || f.Skip == nil {
 			return fmt.Errorf("without a Module it needs a Code from %d to %d, a Version up to %d, and Skip", FirstCode, lastCode, CodesVersion)
 		}
-	case f.Code != 0 || !regexp.MustCompile(`^[\w-]{9}$`).MatchString(f.Module) || f.Version < 0 || f.Version > maxModuleVersion:
+	case f.Code != 0 || !moduleName.MatchString(f.Module) || f.Version < 0 || f.Version > maxModuleVersion:
 		return fmt.Errorf("a Module needs nine letters, digits, '-' or '_', a Version up to %d, and no Code", maxModuleVersion)
 	}
 	return nil
@@ -142,3 +142,5 @@ func findFormat(match func(*Format) bool) (*Type, *Format) {
 	}
 	return nil, nil
 }
+
+var moduleName = regexp.MustCompile(`^[\w-]{9}$`)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"sync"
 
 	"clusternode/slots"
 )
@@ -29,12 +30,12 @@ func New(name string, number slots.Tenant) Definition {
 }
 
 // Such a name needs no quoting in a URL, in INFO or in a label.
-var validName = regexp.MustCompile(`^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$`)
+var validName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[a-z0-9]([a-z0-9_-]{0,61}[a-z0-9])?$`) })
 
 // CheckName returns the reason why a tenant cannot have a name.
 func CheckName(name string) error {
 	switch {
-	case !validName.MatchString(name):
+	case !validName().MatchString(name):
 		return fmt.Errorf("invalid tenant name %.80q: use 1 to 63 lower-case letters, digits, '-' and '_', and begin and end with a letter or digit", name)
 	case name == "default":
 		return errors.New(`invalid tenant name "default": it is the name of the default user`)

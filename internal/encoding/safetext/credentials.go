@@ -18,11 +18,18 @@ var (
 // HideCredentials removes passwords from an error message. They appear in URLs, and in the reply of a server on which
 // a command that takes a password is renamed or missing: "unknown command" repeats the arguments.
 func HideCredentials(message string) string {
-	return urlUserinfo.ReplaceAllString(HideArguments(message), "://"+Redacted+"@")
+	message = HideArguments(message)
+	if !strings.Contains(message, "://") { // a match allocates 37 KB, and every log line comes here
+		return message
+	}
+	return urlUserinfo.ReplaceAllString(message, "://"+Redacted+"@")
 }
 
 // HideArguments is the part of HideCredentials that concerns the "unknown command" reply.
 func HideArguments(reply string) string {
+	if !strings.Contains(reply, "unknown command ") {
+		return reply
+	}
 	// Other calls, such as CONFIG GET port, keep the reply that Redis gives.
 	if call := echoedArguments.FindString(reply); !SuggestsSecret(call) && !strings.Contains(strings.ToLower(call), "setuser") {
 		return reply

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"clusternode/internal/errtext"
@@ -25,8 +26,8 @@ type addition struct {
 const maxPasswords = 8
 
 var (
-	validID   = regexp.MustCompile(`^[A-Za-z0-9]{1,64}$`)
-	validHash = regexp.MustCompile(`^[0-9a-f]{64}$`)
+	validID   = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9]{1,64}$`) })
+	validHash = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9a-f]{64}$`) })
 )
 
 func parseAddition(name string, words []string) (*addition, error) {
@@ -58,12 +59,12 @@ func (a *addition) set(option, value string) error {
 	case "password":
 		return addPassword(&a.Definition, tenant.HashPassword(value))
 	case "hash":
-		if !validHash.MatchString(value) {
+		if !validHash().MatchString(value) {
 			return errtext.Wording("ERR HASH must be the SHA-256 hash of a password, as 64 lower-case hexadecimal digits")
 		}
 		return addPassword(&a.Definition, value)
 	case "id":
-		if a.ID = value; !validID.MatchString(value) {
+		if a.ID = value; !validID().MatchString(value) {
 			return errtext.Wording("ERR ID must have 1 to 64 letters and digits")
 		}
 	case "slot":
