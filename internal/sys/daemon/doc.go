@@ -1,6 +1,7 @@
 // Package daemon is what the process owes the system it runs on: going into
 // the background, telling a supervisor how it is, the pid file, its title, its
-// score for the out of memory killer.
+// score for the out of memory killer, and the pages of the executable that only
+// startup needed.
 //
 // # Going into the background
 //
