@@ -8,7 +8,7 @@
 //   - Witness: an ordinary client that sends commands all the time. None of its commands may fail or be wrong.
 //   - Bound: how much resident memory a test may cost, far above what is needed and far below what the guilty ask for.
 //
-// Every test starts a process of its own, reads VmRSS from /proc, and ends with the server as it was: same process, empty
+// Every test starts a process of its own, reads RssAnon from /proc, and ends with the server as it was: same process, empty
 // of connections, answering. Nothing asserts a time. The tests have the build tag integration.
 //
 // Start reading at hostile_test.go.

@@ -122,11 +122,12 @@ func (x *target) end(bound int64) {
 	}
 }
 
+// resident leaves out the pages of the executable, which are mapped as its code first runs.
 func (x *target) resident() (total int64) {
 	for _, s := range x.processes() {
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.PID()))
 		require.NoError(x.t, err)
-		_, rest, _ := strings.Cut(string(text), "VmRSS:")
+		_, rest, _ := strings.Cut(string(text), "RssAnon:")
 		kb, err := strconv.ParseInt(strings.Fields(rest)[0], 10, 64)
 		require.NoError(x.t, err)
 		total += kb << 10
