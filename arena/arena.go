@@ -34,21 +34,25 @@ type Arena struct {
 
 	pool *Pool // constant
 
+	// mu guards all fields below. These two rarely change, so they may share the cache line
+	// of table, which every lookup reads.
+	pages []page           // by index; 0 is none
+	addrs []unsafe.Pointer // what table points to
+
+	// Every allocation writes this cache line.
 	mu      sync.Mutex
-	pages   []page           // by index; 0 is none
-	chunks  []*chunk         // by index: what the page is a run of
-	addrs   []unsafe.Pointer // what table points to
-	idle    uint32           // head of the list of free indices, through page.next
-	classes *[numClasses]class
-	borrows int             // blocks that it may still borrow; see borrow.go
-	held    int64           // bytes of pages and large blocks, atomic
 	used    [numKinds]int64 // bytes of live blocks, atomic
 	summed  bool            // they are part of pool.sum
 	retired bool            // they never are again
+	idle    uint32          // head of the list of free indices, through page.next
 	account *atomic.Int64   // see ChargeTo; may be nil
+	classes *[numClasses]class
+	borrows int   // blocks that it may still borrow; see borrow.go
+	held    int64 // bytes of pages and large blocks, atomic
 
-	// Evacuation; see evacuate.go.
-	leaving []uint64
+	chunks  []*chunk // by index: what the page is a run of
+	leaving []uint64 // see evacuate.go
+	_       [16]byte // Go aligns an object of three cache lines to a line
 }
 
 // page is the book of one page, or of a large block.

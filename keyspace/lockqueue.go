@@ -70,13 +70,13 @@ func (t *lockTable) take(s slots.Slot, refused uint32) bool {
 	}
 }
 
-// spin is take that tries for a moment. On a single processor the holder
+// spin is take that tries for a moment. On a single CPU the holder
 // cannot run meanwhile, so there it tries once.
 func (t *lockTable) spin(s slots.Slot, refused uint32) bool {
 	if t.take(s, refused) {
 		return true
 	}
-	if runtime.GOMAXPROCS(0) == 1 || t.words[s].Load()&refused&lockReserved != 0 {
+	if runtime.NumCPU() == 1 || t.words[s].Load()&refused&lockReserved != 0 {
 		return false
 	}
 	start := time.Now()
