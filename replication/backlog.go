@@ -12,13 +12,16 @@ type Backlog struct {
 func (s *Stream) Backlog() Backlog {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	b := Backlog{On: s.on, Size: s.size}
-	if s.on {
+	b := Backlog{On: s.on.Load(), Size: s.size}
+	if s.on.Load() {
 		b.First = s.first
 		b.HistLen = s.offset.Load() + 1 - s.first
 	}
 	return b
 }
+
+// HasBacklog is Backlog().On without a lock.
+func (s *Stream) HasBacklog() bool { return s.on.Load() }
 
 // Begin starts to keep a backlog of at least size bytes: its first byte is the
 // next one. If there is one already, only its size changes.
@@ -26,8 +29,8 @@ func (s *Stream) Begin(size int64) {
 	s.mu.Lock()
 	defer s.unlock()
 	s.size = size
-	if !s.on {
-		s.on = true
+	if !s.on.Load() {
+		s.on.Store(true)
 		s.first = s.offset.Load() + 1
 		s.active.Store(true)
 	}
@@ -38,7 +41,7 @@ func (s *Stream) Begin(size int64) {
 func (s *Stream) End() {
 	s.mu.Lock()
 	defer s.unlock()
-	s.on = false
+	s.on.Store(false)
 	s.settle()
 }
 
@@ -54,7 +57,7 @@ func (s *Stream) SetSize(size int64) {
 // settle frees what nobody needs after a reader or the backlog went away.
 func (s *Stream) settle() {
 	s.trim(s.blocks.n)
-	if s.on || len(s.cursors) > 0 {
+	if s.on.Load() || len(s.readers()) > 0 {
 		return
 	}
 	s.active.Store(false)
@@ -73,7 +76,7 @@ func (s *Stream) clear() {
 			s.freeBlock(b)
 		}
 	}
-	s.base = s.offset.Load()
+	s.base, s.room = s.offset.Load(), nil
 }
 
 // Reset begins another history at an offset, as a replica does after a full
@@ -82,15 +85,15 @@ func (s *Stream) clear() {
 func (s *Stream) Reset(offset int64) {
 	s.mu.Lock()
 	defer s.unlock()
-	for _, c := range s.cursors {
+	for _, c := range s.readers() {
 		c.lost.Store(true)
 		c.fire()
 	}
-	s.cursors = nil
+	s.setReaders(nil)
 	s.clear()
 	s.offset.Store(offset)
 	s.base, s.first, s.db = offset, offset+1, -1
-	if !s.on {
+	if !s.on.Load() {
 		s.settle()
 	}
 }
@@ -104,7 +107,8 @@ func (s *Stream) SetOffset(offset int64) {
 	s.offset.Store(offset)
 	s.base += move
 	s.first += move
-	for _, c := range s.cursors {
+	for _, c := range s.readers() {
 		c.offset.Add(move)
 	}
+	s.Wake() // a concurrent call may have compared an old offset with a new one
 }

@@ -2,7 +2,6 @@ package replication
 
 import (
 	"slices"
-	"sync/atomic"
 	"time"
 )
 
@@ -21,11 +20,11 @@ const (
 
 // block is a part of the stream. All blocks but the last are full.
 type block struct {
-	buf    []byte       // blockSize bytes
-	n      atomic.Int32 // how many are filled; what is filled never changes
-	mapped bool         // buf is to be given back
-	refs   int          // cursors that stand in it or gather it; guarded by Stream.mu
-	lost   bool         // not part of the stream any more, but a cursor may still read it
+	buf    []byte // blockSize bytes; what is filled never changes
+	start  int64  // the number of bytes ever stored before it; unlike an offset, it is never renumbered
+	mapped bool   // buf is to be given back
+	refs   int    // cursors that stand in it or gather it; guarded by Stream.mu
+	lost   bool   // not part of the stream any more, but a cursor may still read it
 }
 
 // ring is a queue of blocks, the oldest first. The zero value is empty.
@@ -36,13 +35,6 @@ type ring struct {
 }
 
 func (r *ring) at(i int) *block { return r.slots[(r.head+i)&(len(r.slots)-1)] }
-
-func (r *ring) last() *block {
-	if r.n == 0 {
-		return nil
-	}
-	return r.at(r.n - 1)
-}
 
 func (r *ring) push(b *block) {
 	if r.n == len(r.slots) {
@@ -97,7 +89,6 @@ func (b *block) giveBack() {
 func (s *Stream) freeBlock(b *block) {
 	s.bytes.Add(-blockCost)
 	if len(s.spare) < burstBlocks && s.active.Load() {
-		b.n.Store(0)
 		b.lost = false
 		s.spare = append(s.spare, b)
 		return

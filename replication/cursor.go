@@ -1,6 +1,8 @@
 package replication
 
 import (
+	"math"
+	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -35,7 +37,7 @@ func (s *Stream) CursorAt(offset int64) (*Cursor, bool) {
 	s.mu.Lock()
 	defer s.unlock()
 	end := s.offset.Load()
-	if offset != end && (!s.on || offset < s.first-1 || offset > end) {
+	if offset != end && (!s.on.Load() || offset < s.first-1 || offset > end) {
 		return nil, false
 	}
 	if s.blocks.n == 0 {
@@ -46,10 +48,21 @@ func (s *Stream) CursorAt(offset int64) (*Cursor, bool) {
 	c.pos = int(offset - s.base - int64(i)*blockSize)
 	c.offset.Store(offset)
 	c.block.refs++
-	s.cursors = append(s.cursors, c)
+	s.setReaders(append(slices.Clone(s.readers()), c))
 	s.active.Store(true)
 	return c, true
 }
+
+// readers returns the open cursors. It needs no lock, and the slice must not be changed.
+func (s *Stream) readers() []*Cursor {
+	if list := s.cursors.Load(); list != nil {
+		return *list
+	}
+	return nil
+}
+
+// setReaders replaces the open cursors. The caller holds mu.
+func (s *Stream) setReaders(list []*Cursor) { s.cursors.Store(&list) }
 
 // Next returns bytes that follow, as they lie in a block: at most 64 KiB. They are
 // valid until the next call of Next or Close, and
@@ -102,7 +115,7 @@ func (c *Cursor) Gather(vec *[GatherBlocks][]byte, use func([][]byte) int) (offe
 		return offered, used
 	}
 	s := c.s
-	s.mu.Lock()
+	s.lock()
 	defer s.unlock()
 	c.Advance(used)
 	for _, b := range more {
@@ -122,7 +135,7 @@ const GatherBlocks = 8
 // vec. It takes a reference to each, because Reset frees the blocks that have none.
 func (c *Cursor) holdFollowing(list []*block, vec [][]byte) []*block {
 	s := c.s
-	s.mu.Lock()
+	s.lock()
 	defer s.mu.Unlock()
 	if c.lost.Load() { // checked under the lock, so that nothing appended after Part is offered
 		return list
@@ -130,7 +143,7 @@ func (c *Cursor) holdFollowing(list []*block, vec [][]byte) []*block {
 	for i := int((c.offset.Load()-s.base)/blockSize) + 1; i < s.blocks.n && len(list) < len(vec); i++ {
 		b := s.blocks.at(i)
 		b.refs++
-		vec[len(list)] = b.buf[:b.n.Load()]
+		vec[len(list)] = b.buf[:s.filled(b)]
 		list = append(list, b)
 	}
 	return list
@@ -157,7 +170,7 @@ func (c *Cursor) next() []byte {
 	if c.pos == blockSize && !c.step() {
 		return nil
 	}
-	n := int(c.block.n.Load())
+	n := c.s.filled(c.block)
 	if c.pos == n || c.lost.Load() { // lost before more was appended
 		return nil
 	}
@@ -167,7 +180,7 @@ func (c *Cursor) next() []byte {
 // step goes on to the following block, if there is one.
 func (c *Cursor) step() bool {
 	s := c.s
-	s.mu.Lock()
+	s.lock()
 	defer s.unlock()
 	if c.lost.Load() {
 		return false
@@ -246,12 +259,7 @@ func (c *Cursor) Close() {
 	b := c.block
 	c.block = nil
 	s.release(b)
-	for i, other := range s.cursors {
-		if other == c {
-			s.cursors = append(s.cursors[:i], s.cursors[i+1:]...)
-			break
-		}
-	}
+	s.setReaders(slices.DeleteFunc(slices.Clone(s.readers()), func(other *Cursor) bool { return other == c }))
 	s.settle()
 }
 
@@ -266,15 +274,16 @@ func (c *Cursor) fire() {
 
 // Wake wakes the readers that wait and have not got everything. Called when the locks
 // under which it was appended are given back; if nobody waits it costs one atomic
-// load.
-func (s *Stream) Wake() {
+// load. It takes no lock, because waking a goroutine may need a system call.
+func (s *Stream) Wake() { s.WakeBehind(math.MaxInt64) }
+
+// WakeBehind is Wake for the readers that have not reached offset. Whoever appends later bytes wakes the others.
+func (s *Stream) WakeBehind(offset int64) {
 	if s.sleepers.Load() == 0 {
 		return
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range s.cursors {
-		if c.sleeping.Load() && c.Lag() > 0 {
+	for _, c := range s.readers() {
+		if c.sleeping.Load() && c.Offset() < offset && c.Lag() > 0 {
 			c.fire()
 		}
 	}
@@ -283,9 +292,7 @@ func (s *Stream) Wake() {
 // Hurry wakes all readers and ends their rest: somebody waits for an answer to what was
 // appended.
 func (s *Stream) Hurry() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, c := range s.cursors {
+	for _, c := range s.readers() {
 		if c.pace.Swap(hurried) == resting {
 			wakeWord(&c.pace)
 		}

@@ -23,9 +23,7 @@ func (r *Run) Write(b []byte) (int, error) {
 			r.s.bytes.Add(blockCost)
 		}
 		last := r.blocks[len(r.blocks)-1]
-		at := last.n.Load()
-		n := copy(last.buf[at:], left)
-		last.n.Store(at + int32(n))
+		n := copy(last.buf[r.bytes%blockSize:], left)
 		r.bytes += int64(n)
 		left = left[n:]
 	}
@@ -49,17 +47,14 @@ func (s *Stream) AppendRun(firstDB, lastDB int, head []byte, r *Run, tail []byte
 		return s.offset.Load()
 	}
 	start, head := s.enter(firstDB, head)
-	fill := 0
-	if last := s.blocks.last(); last != nil {
-		fill = int(last.n.Load())
-	}
+	fill := blockSize - len(s.room)
 	s.write(ping((2*blockSize - fill - (len(start)+len(head))%blockSize) % blockSize))
 	s.write(start)
 	s.write(head)
-	for _, b := range r.blocks {
-		s.blocks.push(b)
+	for i, b := range r.blocks {
+		s.link(b)
+		s.publish(int(min(r.bytes-int64(i)*blockSize, blockSize)))
 	}
-	s.offset.Add(r.bytes)
 	r.blocks = nil
 	s.write(tail)
 	if lastDB >= 0 {

@@ -2,6 +2,7 @@ package replication
 
 import (
 	"bytes"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -11,26 +12,32 @@ import (
 // Stream is the replication stream: all writes in order, as commands in RESP. It keeps the bytes
 // that the backlog or a reader's Cursor still needs. It is safe for concurrent use.
 type Stream struct {
-	active   atomic.Bool
-	_        [60]byte     // separates active, which every command reads, from the fields that appends write
-	offset   atomic.Int64 // offset of the last byte
-	bytes    atomic.Int64
-	sleepers atomic.Int32 // cursors that wait for bytes
+	// Commands read these fields without the mutex. They change at most once per block.
+	active  atomic.Bool
+	on      atomic.Bool // there is a backlog; changed under mu
+	bytes   atomic.Int64
+	cursors atomic.Pointer[[]*Cursor] // immutable; replaced under mu
+	_       [40]byte
 
-	mu      sync.Mutex
-	db      int  // the selected database, or -1 if unknown
-	selects bool // the next command needs a SELECT even if db matches
+	// An append writes only this cache line and the data.
+	mu       sync.Mutex
+	offset   atomic.Int64 // offset of the last byte
+	stored   atomic.Int64 // the position of the end; see block.start
+	sleepers atomic.Int32 // cursors that wait for bytes
+	selects  bool         // the next command needs a SELECT even if db matches
+	db       int          // the selected database, or -1 if unknown
+	room     []byte       // the unused part of the last block
+
+	// Guarded by mu, as are selects, db and room.
 	blocks  ring
 	base    int64 // offset before the first byte of the first block
 	spare   []*block
 	unused  int // minimum of len(spare) since the time in checked
 	checked time.Time
 	dead    []*block // blocks whose memory unlock releases
-	cursors []*Cursor
-	on      bool  // there is a backlog
-	size    int64 // configured size of the backlog
-	first   int64 // offset of the backlog's first byte, if there is a backlog
-	words   [64]byte
+	size    int64    // configured size of the backlog
+	first   int64    // offset of the backlog's first byte, if there is a backlog
+	words   [48]byte // room for MULTI and SELECT
 }
 
 // defaultBacklog is the default of repl-backlog-size.
@@ -48,7 +55,7 @@ func (s *Stream) Offset() int64 { return s.offset.Load() }
 // Boundary is like Offset, but waits for an append that is in progress. Unlike Offset, it never
 // falls inside the commands that were passed to one call of Append.
 func (s *Stream) Boundary() int64 {
-	s.mu.Lock()
+	s.lock()
 	defer s.mu.Unlock()
 	return s.offset.Load()
 }
@@ -65,7 +72,7 @@ var multi = []byte("*1\r\n$5\r\nMULTI\r\n")
 // the database that is selected after the last command. Negative values mean that the commands need
 // no particular database and select none.
 func (s *Stream) Append(firstDB, lastDB int, b []byte) int64 {
-	s.mu.Lock()
+	s.lock()
 	if s.active.Load() && len(b) > 0 {
 		start, b := s.enter(firstDB, b)
 		s.write(start)
@@ -77,6 +84,23 @@ func (s *Stream) Append(firstDB, lastDB int, b []byte) int64 {
 	offset := s.offset.Load()
 	s.unlock()
 	return offset
+}
+
+// spinTime is how long lock tries before it sleeps. It covers a page fault of the holder.
+const spinTime = 20 * time.Microsecond
+
+// lock acquires mu for an event loop. sync.Mutex sleeps after four attempts at most, and waking a loop's
+// locked thread takes far longer than an append. Its slots stay locked meanwhile.
+func (s *Stream) lock() {
+	if s.mu.TryLock() {
+		return
+	}
+	for start := time.Now(); runtime.NumCPU() > 1 && time.Since(start) < spinTime; {
+		if s.mu.TryLock() {
+			return
+		}
+	}
+	s.mu.Lock()
 }
 
 // enter selects db for the commands in b. The caller, which holds mu, must write start and then
@@ -150,27 +174,38 @@ func AppendSelect(b []byte, db int) []byte {
 // write adds bytes at the end. The caller holds mu.
 func (s *Stream) write(b []byte) {
 	for len(b) > 0 {
-		last := s.blocks.last()
-		if last == nil || last.n.Load() == blockSize {
-			last = s.extend()
+		if len(s.room) == 0 {
+			s.extend()
 		}
-		at := last.n.Load()
-		n := copy(last.buf[at:], b)
-		last.n.Store(at + int32(n))
-		s.offset.Add(int64(n))
+		n := copy(s.room, b)
+		s.publish(n)
 		b = b[n:]
 	}
 }
 
+// publish shows the readers the first n bytes of room. They are readable before the offset includes them.
+func (s *Stream) publish(n int) {
+	s.room = s.room[n:]
+	s.stored.Add(int64(n))
+	s.offset.Add(int64(n))
+}
+
+// link makes b the last block. The one before it is full.
+func (s *Stream) link(b *block) {
+	b.start, s.room = s.stored.Load(), b.buf
+	s.blocks.push(b)
+}
+
+// filled returns the number of readable bytes in a block. It is not valid for a lost block.
+func (s *Stream) filled(b *block) int { return int(min(s.stored.Load()-b.start, blockSize)) }
+
 // extend adds an empty block, and frees those that are not needed any more.
-func (s *Stream) extend() *block {
+func (s *Stream) extend() {
 	if s.blocks.n == 0 {
 		s.base = s.offset.Load()
 	}
-	b := s.newBlock()
-	s.blocks.push(b)
+	s.link(s.newBlock())
 	s.trim(trimStep)
-	return b
 }
 
 // trim frees the oldest blocks, up to the number in most. It stops at a block that a cursor uses or
@@ -178,7 +213,7 @@ func (s *Stream) extend() *block {
 func (s *Stream) trim(most int) {
 	for ; most > 0 && s.blocks.n > 1 && s.blocks.at(0).refs == 0; most-- {
 		end := s.base + blockSize
-		if s.on && end >= s.first && s.offset.Load()-end < s.size {
+		if s.on.Load() && end >= s.first && s.offset.Load()-end < s.size {
 			return
 		}
 		s.freeBlock(s.blocks.pop())

@@ -50,6 +50,9 @@ func (b *barrier) advanced() {
 // clearedOffset returns the stream offset up to which replies may be sent, or noBarrier if all may.
 // noBarrier also releases replies that were held before a full resynchronization lowered the offset.
 func (s *Server) clearedOffset() int64 {
+	if !s.aof.HoldsReplies() && len(s.repl.primary.Senders()) == 0 {
+		return noBarrier // reading the offset would take its cache line from the writers
+	}
 	end := s.repl.Stream.Offset()
 	cleared := s.aof.ClearedOffset()
 	for _, r := range s.repl.primary.Senders() {
@@ -90,6 +93,7 @@ func (w *worker) forwardStream() {
 	}
 	w.repl.wakes = false
 	s := w.s
+	end := s.repl.Stream.Offset() // other workers forward what they append meanwhile
 	for _, r := range s.repl.primary.Senders() {
 		r.TrySend()
 	}
@@ -99,5 +103,5 @@ func (w *worker) forwardStream() {
 			file.WriteHere()
 		}
 	}
-	s.repl.Stream.Wake()
+	s.repl.Stream.WakeBehind(end)
 }

@@ -3,7 +3,10 @@ package appendonly
 import (
 	"os"
 	"path/filepath"
+	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -35,6 +38,31 @@ func TestClearedWritesAreInTheFile(t *testing.T) {
 		require.Equal(t, 1, n.rdbs)
 		require.True(t, n.replayed(set("a")))
 	}
+}
+
+// Nothing else wakes the writer with appendfsync no, so bytes that all workers leave behind would stop the test.
+func TestParallelWorkersLeaveNothingUnwritten(t *testing.T) {
+	t.Parallel()
+	const workers, writes = 3, 200
+	dir := t.TempDir()
+	n := startNode(t, vfs.OS, dir, "appendfsync", "no")
+	stream := n.AOF.repl.Stream
+	for range writes {
+		var done sync.WaitGroup
+		for range workers {
+			done.Go(func() {
+				end := stream.Append(0, 0, []byte(set("a")))
+				n.Current().WriteHere()
+				stream.WakeBehind(end)
+			})
+		}
+		for done.Wait(); n.ClearedOffset() < stream.Offset(); {
+			time.Sleep(50 * time.Microsecond)
+		}
+	}
+	text, err := os.ReadFile(firstIncrement(dir))
+	require.NoError(t, err)
+	require.Equal(t, workers*writes, strings.Count(string(text), set("a")))
 }
 
 func TestAlwaysWaitsForFsync(t *testing.T) {

@@ -110,6 +110,7 @@ func (w *Writer) behindFsync() (done func()) {
 
 // WriteHere lets a worker write, and with appendfsync always fsync, in place of the
 // writer goroutine. It does nothing if that is busy or the I/O is likely to be slow.
+// The caller wakes the stream's readers afterwards, in case bytes are left.
 func (w *Writer) WriteHere() {
 	if !w.mu.TryLock() {
 		return
@@ -126,8 +127,8 @@ func (w *Writer) WriteHere() {
 	if err != nil {
 		w.fail(err)
 	}
-	// Next re-arms the cursor. The first unsynced write must start the everysec timer.
-	if err != nil || w.c == nil || w.c.Next() != nil || wasSynced && w.unsynced {
+	// The first unsynced write must start the everysec timer.
+	if err != nil || w.c == nil || wasSynced && w.unsynced {
 		w.ring()
 	}
 }

@@ -219,7 +219,7 @@ func (w *Writer) take() (some bool, err error) {
 	if r := w.turns.Load(); r != nil && !r.fresh && r.at.Offset == from {
 		w.turn(r)
 	}
-	if w.c.Next() == nil {
+	if w.c.Peek() == nil && w.c.Next() == nil { // Peek leaves a waiting writer's cursor armed; see WriteHere
 		return false, nil
 	}
 	end := w.a.repl.Stream.Boundary()
@@ -249,7 +249,7 @@ func (w *Writer) take() (some bool, err error) {
 	}
 	w.mark()
 	for w.c.Offset() < end {
-		b := w.c.Next()
+		b := w.c.Peek()
 		if b == nil { // it is lost
 			w.l.Abandon()
 			return false, nil

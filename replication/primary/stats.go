@@ -36,7 +36,7 @@ func (p *Primary) BacklogSize() int64 { return p.backlogSize.Load() }
 
 // BacklogBytes is the part of BufferBytes that is the backlog's.
 func (p *Primary) BacklogBytes() int64 {
-	if !p.repl.Stream.Backlog().On {
+	if !p.repl.Stream.HasBacklog() {
 		return 0
 	}
 	return min(p.repl.Stream.Bytes(), p.backlogSize.Load())
