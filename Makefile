@@ -8,9 +8,9 @@ MIXEDTIME ?= 5m
 TRIALS ?= 10
 COMMIT ?= $(shell packaging/commit)
 
-.PHONY: help build image dist test integration race soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench docs lint run
+.PHONY: help build image dist test integration race soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench bench-scaling docs lint run
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z]+:.*## / {printf "  %-11s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build the static binary bin/clusternode
 	CGO_ENABLED=0 go build -trimpath -ldflags='-X clusternode/internal/sys/osproc.commit=$(COMMIT)' -o bin/clusternode ./cmd/clusternode
@@ -83,6 +83,9 @@ compat: ## test the Go API, files and rolling upgrade against the supported rele
 
 bench: ## compare speed and memory use with Redis 8.8 and Valkey 9.1; accepts BENCHFLAGS
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench $(BENCHFLAGS)
+
+bench-scaling: ## measure throughput on 1, 2, 4, ... CPUs against the same servers; accepts BENCHFLAGS
+	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench -sections scaling $(BENCHFLAGS)
 
 docs: ## regenerate docs/directives.md, docs/cli.md and the Helm chart's list of directives
 	go test -count=1 ./config ./cmd/clusternode -run TestReferenceIsCurrent -update

@@ -19,11 +19,15 @@ var queues = []struct{ waiters, batch int }{{1, 1}, {100, 1}, {100, 50}, {1000, 
 func (c *config) handover() error {
 	const section = "handover: BLPOP workers, one pusher"
 	for _, q := range queues {
+		rs, err := startAll(c.contenders)
+		if err != nil {
+			return err
+		}
 		s := samples{}
-		for _, ct := range balanced(c.contenders, c.round) {
-			if err := c.handoverOf(s, ct, q.waiters, q.batch); err != nil {
-				return err
-			}
+		err = exclusively(rs, c.round, func(r *running) error { return c.handoverOf(s, r, q.waiters, q.batch) })
+		killAll(rs)
+		if err != nil {
+			return err
 		}
 		name := fmt.Sprintf("%d waiting, %d pushes in a write", q.waiters, q.batch)
 		share := largest(s["load"])
@@ -33,25 +37,20 @@ func (c *config) handover() error {
 	return c.blockedConns()
 }
 
-func (c *config) handoverOf(s samples, ct contender, waiters, batch int) error {
-	r, err := ct.start()
-	if err != nil {
-		return err
-	}
-	defer r.Kill()
+func (c *config) handoverOf(s samples, r *running, waiters, batch int) error {
 	before, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}
-	res, err := load.Handover{Addr: r.Addr, Waiters: waiters, Batch: batch, For: c.each}.Run()
+	res, err := load.Handover{Addr: r.Addr, Waiters: waiters, Batch: batch, For: c.each / 2}.Run()
 	if err != nil {
-		return fmt.Errorf("%s: %w", ct.bin.Name, err)
+		return err
 	}
 	after, err := settledCPU(r.PID())
 	if err != nil {
 		return err
 	}
-	name := ct.bin.Name
+	name := r.Binary.Name
 	s.add("rate", name, float64(res.Requests)/res.Elapsed.Seconds())
 	s.add("cpu", name, micros(after-before)/float64(res.Requests))
 	s.add("load", name, float64(res.CPU)/float64(res.Elapsed))
@@ -60,14 +59,9 @@ func (c *config) handoverOf(s samples, ct contender, waiters, batch int) error {
 
 // blockedConns measures what clients cost that wait for something.
 func (c *config) blockedConns() error {
-	if err := c.allowFiles(); err != nil {
+	s, err := c.withIdleClients(c.block, c.serveAll)
+	if err != nil {
 		return err
-	}
-	s := samples{}
-	for _, ct := range balanced(c.contenders, c.round) {
-		if err := c.blockedOf(s, ct); err != nil {
-			return err
-		}
 	}
 	section := fmt.Sprintf("%d clients that wait in BLPOP", c.idle)
 	c.report.add(Row{Section: section, Case: "threads", Unit: "", Values: s["threads"], Less: true, Single: true})
@@ -77,43 +71,8 @@ func (c *config) blockedConns() error {
 	return nil
 }
 
-func (c *config) blockedOf(s samples, ct contender) error {
-	r, err := ct.start()
-	if err != nil {
-		return err
-	}
-	defer r.Kill()
-	conns, err := c.block(r)
-	defer func() {
-		for _, nc := range conns {
-			nc.Close()
-		}
-	}()
-	if err != nil {
-		return fmt.Errorf("%s: %w", ct.bin.Name, err)
-	}
-	time.Sleep(time.Second)
-	rss, err := resident(r.PID())
-	if err != nil {
-		return err
-	}
-	threads, err := statusNumber(r.PID(), "Threads:")
-	if err != nil {
-		return err
-	}
-	before, err := settledCPU(r.PID())
-	if err != nil {
-		return err
-	}
-	time.Sleep(time.Second)
-	after, err := settledCPU(r.PID())
-	if err != nil {
-		return err
-	}
-	name := ct.bin.Name
-	s.add("threads", name, float64(threads))
-	s.add("each", name, float64(rss-r.empty)/float64(c.idle))
-	s.add("cpu", name, float64(after-before)/1e6)
+// serveAll measures one push that serves all blocked clients.
+func (c *config) serveAll(s samples, r *running, conns []net.Conn) error {
 	begun := time.Now()
 	if _, err := r.do(append([]string{"RPUSH", "queue"}, strings.Split(strings.Repeat("x", c.idle), "")...)...); err != nil {
 		return err
@@ -124,7 +83,7 @@ func (c *config) blockedOf(s samples, ct contender) error {
 			return err
 		}
 	}
-	s.add("served", name, float64(time.Since(begun))/1e6)
+	s.add("served", r.Binary.Name, float64(time.Since(begun))/1e6)
 	return nil
 }
 

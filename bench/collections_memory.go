@@ -15,12 +15,20 @@ type footprint struct {
 	fill  filling
 }
 
-// footprints are the cases for `keys` elements in the largest collections.
+// footprints are the cases for `keys` elements in the largest collection.
 func footprints(keys uint64) []footprint {
 	tenth := keys / 10
-	each := func(n int, one string) string { return strings.Repeat(one+" ", n) }
+	each := func(n int, word string) string { return strings.Repeat(word+" ", n) }
 	many := func(n uint64, name, text string) footprint {
 		return footprint{name, n, filling{n, strings.Fields(text)}}
+	}
+	// one is a single collection of keys/2 elements, of which each command adds ten.
+	one := func(name, command, element string) footprint {
+		commands, args := keys/20, []string{command, "one"}
+		for i := range 10 {
+			args = append(args, words(element, i, commands)...)
+		}
+		return footprint{name, 10 * commands, filling{commands, args}}
 	}
 	fields := ""
 	for i := range 10 {
@@ -35,14 +43,14 @@ func footprints(keys uint64) []footprint {
 		zset += fmt.Sprintf("%d member:%d ", i*7%100, i)
 	}
 	return []footprint{
-		many(keys, "hash of 10 fields of 2 + 20 B", fmt.Sprintf("HSET key:{%d+} %s", keys, fields)),
+		many(keys/8, "hash of 10 fields of 2 + 20 B", fmt.Sprintf("HSET key:{%d+} %s", keys/8, fields)),
 		many(tenth, "list of 20 x 10 B", "RPUSH "+key+" "+each(20, "abcdefghij")),
 		many(tenth, "set of 20 integers", "SADD "+key+" "+integers),
 		many(tenth, "set of 10 x 12 B", "SADD "+key+" "+strings.Join([]string{"aaaaaaaaaaa1", "aaaaaaaaaaa2", "aaaaaaaaaaa3", "aaaaaaaaaaa4", "aaaaaaaaaaa5", "aaaaaaaaaaa6", "aaaaaaaaaaa7", "aaaaaaaaaaa8", "aaaaaaaaaaa9", "aaaaaaaaaaa0"}, " ")),
 		many(keys/100, "sorted set of 100", fmt.Sprintf("ZADD key:{%d+} %s", keys/100, zset)),
-		{"one sorted set, per member", keys, filling{keys, words("ZADD one {1000000} member:{%d+}", keys)}},
-		{"one hash, per field", keys, filling{keys, words("HSET one field:{%d+} vvvvvvvvvvvvvvvvvvvv", keys)}},
-		{"one set, per member", keys, filling{keys, words("SADD one member:{%d+}", keys)}},
+		one("one sorted set, per member", "ZADD", "{1000000} member%d{%d+}"),
+		one("one hash, per field", "HSET", "field%d{%d+} vvvvvvvvvvvvvvvvvvvv"),
+		one("one set, per member", "SADD", "member%d{%d+}"),
 		{"one stream of 2 fields, per entry", keys, filling{keys, words("XADD one * field {%d+} other vvvvvvvvvv", keys)}},
 	}
 }
@@ -50,13 +58,9 @@ func footprints(keys uint64) []footprint {
 // collectionMemory measures the resident bytes of collections.
 func (c *config) collectionMemory() error {
 	for _, f := range footprints(c.keys) {
-		values := map[string]float64{}
-		for _, ct := range balanced(c.contenders, c.round) {
-			v, err := footprintOf(ct, f)
-			if err != nil {
-				return fmt.Errorf("%s: %w", f.name, err)
-			}
-			values[ct.bin.Name] = v
+		values, err := c.together(func(ct contender) (float64, error) { return footprintOf(ct, f) })
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.name, err)
 		}
 		c.report.add(Row{Section: "memory of collections", Case: f.name, Unit: "B", Values: values, Less: true})
 	}
@@ -65,7 +69,7 @@ func (c *config) collectionMemory() error {
 
 // footprintOf is the resident bytes of one collection or element.
 func footprintOf(ct contender, f footprint) (float64, error) {
-	r, err := ct.start()
+	r, err := ct.startNow()
 	if err != nil {
 		return 0, err
 	}
@@ -77,8 +81,7 @@ func footprintOf(ct contender, f footprint) (float64, error) {
 		return 0, err
 	}
 	time.Sleep(settle)
-	loaded, err := resident(r.PID())
-	return float64(loaded-r.empty) / float64(f.count), err
+	return r.bytesPer(f.count)
 }
 
 // warm makes the server hold what any load makes it hold, buffers and the pages of its program that run the commands, so that no
@@ -89,8 +92,6 @@ func (r *running) warm(with filling) error {
 			return err
 		}
 	}
-	time.Sleep(settle)
-	var err error
-	r.empty, err = resident(r.PID())
-	return err
+	time.Sleep(settle / 3)
+	return r.noteEmpty()
 }

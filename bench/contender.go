@@ -40,13 +40,43 @@ var directives = []string{"--appendonly", "no", "--maxclients", "20000", "--enab
 // running is a started contender.
 type running struct {
 	*testserver.Server
-	empty int64 // resident bytes before anything was stored
+	empty          int64 // resident bytes before anything was stored
+	emptyAnonymous int64 // the anonymous part of them
 }
 
 // settle is how long a fresh server is left alone before its empty size is read.
 const settle = 300 * time.Millisecond
 
+// start starts a server, lets it settle and reads its empty size.
 func (c contender) start(more ...string) (*running, error) {
+	r, err := c.startNow(more...)
+	if err != nil {
+		return nil, err
+	}
+	time.Sleep(settle)
+	if err := r.noteEmpty(); err != nil {
+		r.Kill()
+		return nil, err
+	}
+	return r, nil
+}
+
+// noteEmpty takes the server's current size as its empty size.
+func (r *running) noteEmpty() (err error) {
+	if r.empty, err = resident(r.PID()); err == nil {
+		r.emptyAnonymous, err = anonymous(r.PID())
+	}
+	return err
+}
+
+// bytesPer divides the growth of anonymous memory among n keys or clients. Pages of code are not a cost per key.
+func (r *running) bytesPer(n uint64) (float64, error) {
+	now, err := anonymous(r.PID())
+	return float64(now-r.emptyAnonymous) / float64(n), err
+}
+
+// startNow is start for measurements that need no empty size and have their own warm-up.
+func (c contender) startNow(more ...string) (*running, error) {
 	args := append(append(append([]string{}, directives...), c.args...), more...)
 	s, err := c.launch(testserver.Options{Args: args})
 	if err != nil {
@@ -57,12 +87,18 @@ func (c contender) start(more ...string) (*running, error) {
 		s.Kill()
 		return nil, err
 	}
-	time.Sleep(settle)
-	if r.empty, err = resident(s.PID()); err != nil {
-		s.Kill()
-		return nil, err
-	}
 	return r, nil
+}
+
+// knows reports whether the server has a directive.
+func (c contender) knows(directive string) (bool, error) {
+	r, err := c.startNow()
+	if err != nil {
+		return false, err
+	}
+	defer r.Kill()
+	v, err := r.do("CONFIG", "GET", directive)
+	return len(v.Elems) > 0, err
 }
 
 // ownSlots gives a server in cluster mode every slot and waits until it serves them.
@@ -160,7 +196,7 @@ func (r *running) version() string {
 	if err != nil {
 		return err.Error()
 	}
-	for _, field := range []string{"valkey_version:", "redis_version:"} {
+	for _, field := range []string{"clusternode_version:", "valkey_version:", "redis_version:"} {
 		for line := range strings.Lines(v.Str) {
 			if rest, ok := strings.CutPrefix(line, field); ok {
 				return strings.TrimSpace(rest)

@@ -20,6 +20,7 @@ import (
 type deployment struct {
 	name      string // empty for a plain standalone server
 	args      []string
+	ifKnown   [2]string // a directive and its value, for the builds of clusternode that have it
 	replica   bool
 	tls       bool
 	workloads []workload
@@ -54,6 +55,15 @@ func (d deployment) start(ct contender) (_ *target, err error) {
 		}
 	}()
 	args := slices.Clone(d.args)
+	if name, value := d.ifKnown[0], d.ifKnown[1]; name != "" && ct.clusternode {
+		known, err := ct.knows(name)
+		if err != nil {
+			return nil, err
+		}
+		if known {
+			args = append(args, "--"+name, value)
+		}
+	}
 	if d.tls {
 		if args, err = t.prepareTLS(args); err != nil {
 			return nil, err
@@ -62,7 +72,7 @@ func (d deployment) start(ct contender) (_ *target, err error) {
 	if d.replica {
 		args = append(args, "--repl-diskless-sync-delay", "0", "--client-output-buffer-limit", "replica 0 0 0")
 	}
-	if t.running, err = ct.start(args...); err != nil {
+	if t.running, err = ct.startNow(args...); err != nil {
 		return nil, err
 	}
 	if !d.tls {
@@ -71,7 +81,7 @@ func (d deployment) start(ct contender) (_ *target, err error) {
 	if !d.replica {
 		return t, nil
 	}
-	if t.replica, err = ct.start(); err != nil {
+	if t.replica, err = ct.startNow(); err != nil {
 		return nil, err
 	}
 	if err := t.replica.follows(t.running); err != nil {
@@ -121,6 +131,14 @@ func (t *target) close() {
 	}
 	if t.certs != "" {
 		os.RemoveAll(t.certs)
+	}
+}
+
+func closeAll(targets []*target) {
+	for _, t := range targets {
+		if t != nil {
+			t.close()
+		}
 	}
 }
 

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -21,12 +22,8 @@ func (c *config) empty() error {
 		}
 		s.add("start", ct.bin.Name, float64(time.Since(begun)-settle)/1e6)
 		s.add("resident", ct.bin.Name, float64(r.empty)/mib)
-		anonymous, err := statusField(r.PID(), "RssAnon:")
+		s.add("anonymous", ct.bin.Name, float64(r.emptyAnonymous)/mib)
 		r.Kill()
-		if err != nil {
-			return err
-		}
-		s.add("anonymous", ct.bin.Name, float64(anonymous)/mib)
 	}
 	c.report.add(Row{Section: "empty node", Case: "resident", Unit: "MiB", Values: s["resident"], Less: true})
 	c.report.add(Row{Section: "empty node", Case: "resident, anonymous", Unit: "MiB", Values: s["anonymous"], Less: true})
@@ -36,14 +33,9 @@ func (c *config) empty() error {
 
 // idleConns measures what connections cost that do nothing: right after their first PING and unused.
 func (c *config) idleConns() error {
-	if err := c.allowFiles(); err != nil {
+	s, err := c.withIdleClients(c.pingOnce, nil)
+	if err != nil {
 		return err
-	}
-	s := samples{}
-	for _, ct := range balanced(c.contenders, c.round) {
-		if err := c.idleOf(s, ct); err != nil {
-			return err
-		}
 	}
 	section := fmt.Sprintf("%d idle connections", c.idle)
 	c.report.add(Row{Section: section, Case: "resident, all of the process", Unit: "MiB", Values: s["resident"], Less: true})
@@ -55,7 +47,8 @@ func (c *config) idleConns() error {
 // allowFiles raises the limit of open files: both ends of each connection need descriptors, here and in the server, which inherits
 // the limit.
 func (c *config) allowFiles() error {
-	limit := unix.Rlimit{Cur: uint64(c.idle) + 1000, Max: uint64(c.idle) + 1000}
+	files := uint64(c.idle) + 1000
+	limit := unix.Rlimit{Cur: files, Max: files}
 	var have unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &have); err != nil {
 		return err
@@ -68,49 +61,67 @@ func (c *config) allowFiles() error {
 	return nil
 }
 
-func (c *config) idleOf(s samples, ct contender) error {
-	r, err := ct.start()
-	if err != nil {
-		return err
-	}
-	defer r.Kill()
+// pingOnce opens connections that have each run one command.
+func (c *config) pingOnce(r *running) ([]net.Conn, error) {
 	var conns []net.Conn
-	defer func() {
-		for _, nc := range conns {
-			nc.Close()
-		}
-	}()
 	buf := make([]byte, 7)
 	for range c.idle {
 		nc, err := net.Dial("tcp", r.Addr)
 		if err != nil {
-			return fmt.Errorf("%s, connection %d: %w", ct.bin.Name, len(conns), err)
+			return conns, err
 		}
 		conns = append(conns, nc)
 		if _, err := nc.Write([]byte("PING\r\n")); err != nil {
-			return err
+			return conns, err
 		}
 		if _, err := nc.Read(buf); err != nil {
-			return fmt.Errorf("%s, connection %d: %w", ct.bin.Name, len(conns), err)
+			return conns, err
 		}
 	}
+	return conns, nil
+}
+
+// withIdleClients connects clients to each contender, and measures what they cost while nothing happens. It then calls
+// last, unless that is nil.
+func (c *config) withIdleClients(connect func(*running) ([]net.Conn, error), last func(samples, *running, []net.Conn) error) (samples, error) {
+	if err := c.allowFiles(); err != nil {
+		return nil, err
+	}
+	rs, err := startAll(c.contenders)
+	if err != nil {
+		return nil, err
+	}
+	defer killAll(rs)
+	s := samples{}
+	return s, exclusively(rs, c.round, func(r *running) error {
+		conns, err := connect(r)
+		defer func() {
+			for _, nc := range conns {
+				_ = nc.(*net.TCPConn).SetLinger(0) // sockets in TIME_WAIT would slow later connects
+				nc.Close()
+			}
+		}()
+		if err != nil {
+			return fmt.Errorf("connection %d: %w", len(conns), err)
+		}
+		if err := c.idleSecond(s, r); err != nil || last == nil {
+			return err
+		}
+		return last(s, r, conns)
+	})
+}
+
+func (c *config) idleSecond(s samples, r *running) error {
+	pid, name := r.PID(), r.Binary.Name
+	before, errBefore := settledCPU(pid)
 	time.Sleep(time.Second)
-	rss, err := resident(r.PID())
-	if err != nil {
-		return err
-	}
-	before, err := processCPU(r.PID())
-	if err != nil {
-		return err
-	}
-	time.Sleep(time.Second)
-	after, err := processCPU(r.PID())
-	if err != nil {
-		return err
-	}
-	name := ct.bin.Name
+	after, errAfter := settledCPU(pid)
+	rss, errRSS := resident(pid)
+	each, errEach := r.bytesPer(uint64(c.idle))
+	threads, errThreads := statusNumber(pid, "Threads:")
 	s.add("resident", name, float64(rss)/mib)
-	s.add("each", name, float64(rss-r.empty)/float64(c.idle))
+	s.add("each", name, each)
+	s.add("threads", name, float64(threads))
 	s.add("cpu", name, float64(after-before)/1e6)
-	return nil
+	return errors.Join(errBefore, errAfter, errRSS, errEach, errThreads)
 }

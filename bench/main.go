@@ -56,11 +56,13 @@ const (
 	bound    sectionMode = iota // the servers and the load have separate CPUs
 	unbound                     // all CPUs are shared: the section measures memory, parallel work or several nodes
 	oneRound                    // unbound, and too slow for more than one round
+	stepwise                    // bound, in placements that the section chooses
 )
 
 var sections = []section{
 	{"empty", (*config).empty, unbound},
 	{"ops", (*config).ops, bound},
+	{"scaling", (*config).scaling, stepwise},
 	{"sweep", (*config).sweep, bound},
 	{"occasional", (*config).occasional, bound},
 	{"slow", (*config).slow, unbound},
@@ -121,18 +123,18 @@ func run() error {
 		bind      = flag.Bool("bind", true, "bind the servers and the load to separate CPUs")
 		each      = flag.Duration("each", 400*time.Millisecond, "length of one measurement in a round; sections scale it, and ops uses half")
 		conns     = flag.Int("conns", 50, "connections")
-		keys      = flag.Uint64("keys", 1_000_000, "keys of the random cases")
+		keys      = flag.Uint64("keys", 1_000_000, "keys of the random cases; sync, snapshot and move-idle use half")
 		sizes     = flag.String("sizes", "500000,1000000,1900000,10000000", "numbers of keys of the memory section")
 		paceKeys  = flag.Uint64("pace-keys", 10_000_000, "keys of the paced section")
 		idle      = flag.Int("idle", 10_000, "idle connections")
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
-		stall     = flag.Duration("stall", 5*time.Second, "how long a replica reads nothing in the sync section")
+		stall     = flag.Duration("stall", time.Second, "how long a replica reads nothing in the sync section")
 		only      = flag.String("only", "", "cases of the ops, paced, mixes, scaling, sweep, occasional, collections, pubsub, scripts and archive sections, a regular expression")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
 		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg, -record and -update")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")
-		jsonPath  = flag.String("json", "", "write the results as JSON")
+		jsonPath  = flag.String("json", "", "write the results as JSON after each section; -record and -update default to a temporary file")
 		svgPath   = flag.String("svg", "", "write a chart")
 		record    = flag.Bool("record", false, "replace the results in bench/, docs/benchmarks.md and README.md")
 		update    = flag.Bool("update", false, "like -record, but keep the recorded rows that this run does not measure")
@@ -143,7 +145,7 @@ func run() error {
 		if err != nil {
 			return err
 		}
-		return r.write("", *svgPath, *record, *update)
+		return r.write(*svgPath, *record, *update)
 	}
 	if *quick {
 		if err := quicken(); err != nil {
@@ -194,14 +196,30 @@ func run() error {
 	if err := c.placed(cpus, c.introduce); err != nil {
 		return err
 	}
-	c.play(wanted, cpus)
+	if *jsonPath == "" && (*record || *update) {
+		dir, err := os.MkdirTemp("", "bench-results-*")
+		if err != nil {
+			return err
+		}
+		*jsonPath = filepath.Join(dir, "results.json")
+		fmt.Println("results are saved after each section to", *jsonPath)
+	}
+	if err := c.play(wanted, cpus, *jsonPath); err != nil {
+		return err
+	}
+	if n := len(c.report.Failures); n > 0 {
+		if *record || *update {
+			fmt.Printf("\nNothing was recorded. To record the rest, add -draw %s. Then repeat the failed sections with -update.\n", *jsonPath)
+		}
+		return errors.Join(fmt.Errorf("%d sections failed", n), c.report.write(*svgPath, false, false))
+	}
 	if len(c.contenders) == 2 && c.contenders[0].bin.Path == c.contenders[1].bin.Path {
 		// Noise fails only a run that asks for this check, and never a smoke test.
 		if noise := c.report.checkNoise(); *against == "self" && !*quick {
 			err = noise
 		}
 	}
-	return errors.Join(err, c.report.write(*jsonPath, *svgPath, *record, *update))
+	return errors.Join(err, c.report.write(*svgPath, *record, *update))
 }
 
 func readReport(path string) (*Report, error) {
@@ -218,7 +236,7 @@ func readReport(path string) (*Report, error) {
 
 // quicken gives small values to the flags that were not given.
 func quicken() error {
-	small := map[string]string{"rounds": "1", "each": "300ms", "keys": "100000", "sizes": "100000,500000", "pace-keys": "500000", "idle": "1000", "flush-wait": "5s", "rest": "2s", "stall": "3s"}
+	small := map[string]string{"rounds": "1", "each": "300ms", "keys": "100000", "sizes": "100000,500000", "pace-keys": "500000", "idle": "1000", "flush-wait": "5s", "rest": "2s"}
 	flag.Visit(func(f *flag.Flag) { delete(small, f.Name) })
 	for name, value := range small {
 		if err := flag.Set(name, value); err != nil {
@@ -308,7 +326,7 @@ func (c *config) introduce() error {
 }
 
 // play runs the wanted sections; one that fails does not stop the others.
-func (c *config) play(wanted []string, cpus placement) {
+func (c *config) play(wanted []string, cpus placement, jsonPath string) error {
 	for _, s := range sections {
 		if !slices.Contains(wanted, s.name) {
 			continue
@@ -316,7 +334,14 @@ func (c *config) play(wanted []string, cpus placement) {
 		if err := c.playSection(s, cpus); err != nil {
 			c.report.fail(s.name, err)
 		}
+		if jsonPath == "" {
+			continue
+		}
+		if err := c.report.writeJSON(jsonPath); err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 // playSection runs the rounds of a section and prints its results, including those before an error.
@@ -325,11 +350,15 @@ func (c *config) playSection(s section, cpus placement) error {
 	if s.mode == oneRound {
 		rounds = 1
 	}
-	if s.mode != bound {
+	if s.mode == unbound || s.mode == oneRound {
 		cpus = placement{}
 	}
-	c.report.Placement[s.name] = cpus.String()
-	fmt.Fprintf(c.report.out, "\n%s: %s\n", s.name, cpus)
+	where := cpus.String()
+	if s.mode == stepwise && cpus.all != nil {
+		where = "each step has its own placement"
+	}
+	c.report.Placement[s.name] = where
+	fmt.Fprintf(c.report.out, "\n%s: %s\n", s.name, where)
 	defer c.report.finishSection()
 	defer func() {
 		killAll(c.kept)
@@ -365,19 +394,11 @@ func (c *config) placed(cpus placement, f func() error) error {
 	return errors.Join(err, apply(previous))
 }
 
-func (r *Report) write(jsonPath, svgPath string, record, update bool) error {
-	if jsonPath != "" {
-		if err := r.writeJSON(jsonPath); err != nil {
-			return err
-		}
-	}
+func (r *Report) write(svgPath string, record, update bool) error {
 	if svgPath != "" {
 		if err := os.WriteFile(svgPath, []byte(r.chart()), 0o644); err != nil {
 			return err
 		}
-	}
-	if n := len(r.Failures); n > 0 {
-		return fmt.Errorf("%d sections failed", n)
 	}
 	if !record && !update {
 		return nil

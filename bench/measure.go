@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"clusternode/bench/load"
@@ -62,3 +63,35 @@ func (s samples) addLoad(name string, res *load.Result, cpu time.Duration) {
 }
 
 func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
+
+// together measures one value on all contenders at the same time. It is for memory, which does not depend on their speed.
+func (c *config) together(f func(contender) (float64, error)) (map[string]float64, error) {
+	var mu sync.Mutex
+	values := map[string]float64{}
+	err := inParallel(len(c.contenders), func(i int) error {
+		name := c.contenders[i].bin.Name
+		v, err := f(c.contenders[i])
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		values[name] = v
+		return nil
+	})
+	return values, err
+}
+
+// copiedKeys is the size of the data set in the sections that copy all of it several times per round.
+func (c *config) copiedKeys() uint64 { return max(c.keys/2, 1) }
+
+// eachFilled starts the contenders with copiedKeys keys, and measures one after the other.
+func (c *config) eachFilled(f func(samples, contender, *running) error, args ...string) (samples, error) {
+	rs, err := c.startFilled(c.contenders, func(r *running) error { return r.fillWith(c.copiedKeys(), storedValue) }, args...)
+	if err != nil {
+		return nil, err
+	}
+	defer killAll(rs)
+	s := samples{}
+	return s, exclusively(rs, c.round, func(r *running) error { return f(s, c.contenders[slices.Index(rs, r)], r) })
+}

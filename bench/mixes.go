@@ -32,7 +32,7 @@ func (c *config) mixes() error {
 		}
 		rs, err := c.startFilled(c.variants(), m.fill)
 		if err == nil {
-			err = c.pace(rs, openLoop{m.traffic, mixLeadIn, 5 * c.each / 2}, fmt.Sprintf("mixes at %d/s", pacedRate), m.name)
+			err = c.pace(rs, openLoop{traffic: m.traffic, leadIn: mixLeadIn, length: 5 * c.each / 2}, fmt.Sprintf("mixes at %d/s", pacedRate), m.name)
 			killAll(rs)
 		}
 		if err != nil {

@@ -13,7 +13,7 @@ import (
 const (
 	occasionalSection = "occasional: server CPU"
 	restoredElements  = 1000
-	watchedKeys       = 30_000
+	watchedKeys       = 10_000
 )
 
 // compactLimits keep collections of restoredElements in their compact encodings.
@@ -81,7 +81,7 @@ func watchOf(perCommand int) occasionalCase {
 		requests = append(requests, load.NewPattern(args...))
 	}
 	requests = append(requests, load.NewPattern("MULTI"), load.NewPattern("SET", "watched:0", "v"), load.NewPattern("EXEC"))
-	name := "WATCH of 30,000 keys and EXEC"
+	name := "WATCH of 10,000 keys and EXEC"
 	if perCommand < watchedKeys {
 		name += fmt.Sprintf(", %d keys per command", perCommand)
 	}

@@ -31,13 +31,7 @@ func (c *config) ops() error {
 func (c *config) opsOf(d deployment) error {
 	variants := c.variants()
 	targets := make([]*target, len(variants))
-	defer func() {
-		for _, t := range targets {
-			if t != nil {
-				t.close()
-			}
-		}
-	}()
+	defer closeAll(targets)
 	err := inParallel(len(targets), func(i int) (err error) {
 		targets[i], err = d.start(variants[i])
 		return err

@@ -25,6 +25,7 @@ type openLoop struct {
 	traffic load.Filler
 	leadIn  time.Duration // unmeasured load before each turn, in which a resumed server catches up
 	length  time.Duration // of all turns of a server
+	floor   bool          // the floor takes turns with plain GETs, and shows the latency of the machine itself
 }
 
 // paced measures the latency of the cache workload in an open loop, with -keys and with -pace-keys keys.
@@ -52,7 +53,7 @@ func (c *config) pacedOver(keys uint64) (err error) {
 			return err
 		}
 	}
-	loop := openLoop{traffic: cacheTraffic(keys), leadIn: shortTTL, length: 5 * c.each}
+	loop := openLoop{traffic: cacheTraffic(keys), leadIn: shortTTL, length: 5 * c.each, floor: !large}
 	if large {
 		c.kept = rs
 		loop.length /= 2
@@ -61,11 +62,9 @@ func (c *config) pacedOver(keys uint64) (err error) {
 	}
 	perKey := map[string]float64{}
 	for _, r := range rs {
-		rss, err := resident(r.PID())
-		if err != nil {
+		if perKey[r.Binary.Name], err = r.bytesPer(keys); err != nil {
 			return err
 		}
-		perKey[r.Binary.Name] = float64(rss-r.empty) / float64(keys)
 	}
 	section := fmt.Sprintf("paced: cache at %d/s", pacedRate)
 	c.report.add(Row{Section: section, Case: "resident per key, " + count(keys), Unit: "B", Values: perKey, Less: true})
@@ -82,6 +81,15 @@ func (r *running) finishRehashing(keys uint64) error {
 // pace measures an open loop on the servers in turns, and reports CPU time and latency.
 func (c *config) pace(rs []*running, loop openLoop, section, name string) error {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a collection in the generator would count as latency
+	get := load.NewCommand(1, false, "GET", "KEY")
+	if loop.floor {
+		floor, err := c.startFloor(load.Plan{Fill: get}, bulkReply(storedValue))
+		if err != nil {
+			return err
+		}
+		defer floor.Kill()
+		rs = append(slices.Clone(rs), floor)
+	}
 	c.seed++
 	sessions := map[*running]*load.Session{}
 	defer func() {
@@ -94,14 +102,19 @@ func (c *config) pace(rs []*running, loop openLoop, section, name string) error 
 	requests := render(loop.traffic, int(1.1*pacedRate*(loop.length+turns*loop.leadIn).Seconds()), c.seed)
 	debug.FreeOSMemory() // so that the generator's runtime has no work left
 	takeTurn := func(r *running) error {
+		fill, leadIn := replay(requests), loop.leadIn
+		if r.Binary.Name == floorName {
+			fill = get
+			leadIn = min(leadIn, mixLeadIn)
+		}
 		if sessions[r] == nil {
-			session, err := load.Open(load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 1, Rate: pacedRate, Fill: replay(requests)})
+			session, err := load.Open(load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 1, Rate: pacedRate, Fill: fill})
 			if err != nil {
 				return err
 			}
 			sessions[r] = session
 		}
-		if err := sessions[r].Warm(loop.leadIn); err != nil {
+		if err := sessions[r].Warm(leadIn); err != nil {
 			return err
 		}
 		before, errBefore := settledCPU(r.PID())

@@ -55,7 +55,7 @@ func (p placement) String() string {
 	if p.all == nil {
 		return "nothing is bound to a CPU"
 	}
-	return fmt.Sprintf("servers bound to CPUs %v, load to CPU %d", p.server, p.load[0])
+	return fmt.Sprintf("servers bound to CPUs %v, load to CPUs %v", p.server, p.load)
 }
 
 // spawn calls start on a thread that is bound to the servers' CPUs. A child process inherits the binding, so it covers

@@ -80,6 +80,9 @@ func threadIDs(pids ...int) ([]int, error) {
 // resident is VmRSS of the process in bytes.
 func resident(pid int) (int64, error) { return statusField(pid, "VmRSS:") }
 
+// anonymous is the resident memory without the pages of the executable and its libraries, in bytes.
+func anonymous(pid int) (int64, error) { return statusField(pid, "RssAnon:") }
+
 // statusField reads a field in kB of /proc/PID/status.
 func statusField(pid int, name string) (int64, error) {
 	kb, err := statusNumber(pid, name)

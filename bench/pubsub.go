@@ -94,7 +94,7 @@ func (c *config) talk(s samples, ct contender, tc talkCase) error {
 			return err
 		}
 	}
-	plan := load.Plan{Addr: r.Addr, Conns: tc.conns, Pipeline: tc.pipeline, For: c.each / 4,
+	plan := load.Plan{Addr: r.Addr, Conns: tc.conns, Pipeline: tc.pipeline, For: c.each / 8,
 		Fill: load.NewPattern(tc.publish, "news", strings.Repeat("x", valueSize))}
 	res, err := load.Run(plan) // warm
 	if err != nil {
@@ -108,7 +108,7 @@ func (c *config) talk(s samples, ct contender, tc talkCase) error {
 	if err != nil {
 		return err
 	}
-	plan.For = c.each
+	plan.For = c.each / 2
 	begun := time.Now()
 	if res, err = load.Run(plan); err != nil {
 		return err
@@ -138,7 +138,7 @@ func (c contender) startFor(tc talkCase) (r, there *running, err error) {
 	if tc.across {
 		return c.startPair(unlimited...)
 	}
-	r, err = c.start(unlimited...)
+	r, err = c.startNow(unlimited...)
 	return r, r, err
 }
 

@@ -15,6 +15,7 @@ import (
 // The recorded run, relative to the module's root.
 const (
 	resultsJSON  = "bench/results.json"
+	resultsPage  = "bench/results.md"
 	resultsChart = "bench/results.svg"
 )
 
@@ -26,7 +27,7 @@ const (
 
 // recordedFiles returns, by path, what the chart and the pages that show the report must contain.
 func (r *Report) recordedFiles(root string) (map[string]string, error) {
-	files := map[string]string{filepath.Join(root, resultsChart): r.chart()}
+	files := map[string]string{filepath.Join(root, resultsChart): r.chart(), filepath.Join(root, resultsPage): r.page()}
 	for page, text := range map[string]string{"docs/benchmarks.md": r.table(), "README.md": r.headline()} {
 		path := filepath.Join(root, page)
 		old, err := os.ReadFile(path)
@@ -68,7 +69,15 @@ func (r *Report) update(newer *Report) error {
 	}
 	r.Since = cmp.Or(r.Since, r.When)
 	r.When = newer.When
-	r.Servers = newer.Servers
+	if r.Servers == nil {
+		r.Servers = map[string]string{}
+	}
+	maps.Copy(r.Servers, newer.Servers)
+	r.Failures = slices.DeleteFunc(r.Failures, func(failure string) bool {
+		section, _, _ := strings.Cut(failure, ":")
+		return newer.Placement[section] != ""
+	})
+	r.Failures = append(r.Failures, newer.Failures...)
 	if r.Placement == nil {
 		r.Placement = map[string]string{}
 	}

@@ -25,14 +25,12 @@ const longest = 10 * time.Minute
 // sync measures a full synchronization between two servers of one kind: how long it takes, and what the primary's clients
 // feel of it.
 func (c *config) sync() error {
-	s := samples{}
-	for _, ct := range balanced(c.contenders, c.round) {
-		if err := c.syncOf(s, ct); err != nil {
-			return fmt.Errorf("%s: %w", ct.bin.Name, err)
-		}
+	s, err := c.eachFilled(c.syncOf, "--repl-diskless-sync-delay", "0")
+	if err != nil {
+		return err
 	}
-	section := fmt.Sprintf("sync: %s of 16+64 B to a replica of the same kind", count(c.keys))
-	c.report.add(Row{Section: section, Case: "from REPLICAOF until the link is up", Unit: "s", Values: s["time"], Less: true})
+	section := fmt.Sprintf("sync: %s of 16+64 B to a replica of the same kind", count(c.copiedKeys()))
+	c.report.add(Row{Section: section, Case: "from REPLICAOF until the link is up, " + count(c.copiedKeys()), Unit: "s", Values: s["time"], Less: true})
 	c.report.add(Row{Section: section, Case: "the same beside SETs", Unit: "s", Values: s["time beside"], Less: true})
 	for _, figure := range []string{"p99 before", "p99 during", "p99 during / before", "max during"} {
 		unit := "us"
@@ -47,17 +45,9 @@ func (c *config) sync() error {
 	return c.stalled(diskBased)
 }
 
-func (c *config) syncOf(s samples, ct contender) error {
-	primary, err := ct.start("--repl-diskless-sync-delay", "0")
-	if err != nil {
-		return err
-	}
-	defer primary.Kill()
-	if err := primary.fillWith(c.keys, storedValue); err != nil {
-		return err
-	}
+func (c *config) syncOf(s samples, ct contender, primary *running) error {
 	name := ct.bin.Name
-	plan := load.Plan{Addr: primary.Addr, Conns: c.conns, Pipeline: 1, Rate: syncRate, Fill: load.NewCommand(c.keys, false, "SET", "KEY", storedValue), For: 2 * c.each}
+	plan := load.Plan{Addr: primary.Addr, Conns: c.conns, Pipeline: 1, Rate: syncRate, Fill: load.NewCommand(c.copiedKeys(), false, "SET", "KEY", storedValue), For: c.each}
 	before, err := load.Run(plan)
 	if err != nil {
 		return err
@@ -83,7 +73,7 @@ func (c *config) syncOf(s samples, ct contender) error {
 
 // syncOnce gives the primary a fresh replica and takes it away again, with a load on the primary from the start.
 func (c *config) syncOnce(ct contender, primary *running, plan *load.Plan) (took time.Duration, during load.Result, err error) {
-	replica, err := ct.start()
+	replica, err := ct.startNow()
 	if err != nil {
 		return 0, during, err
 	}
@@ -106,8 +96,8 @@ func (c *config) syncOnce(ct contender, primary *running, plan *load.Plan) (took
 		return 0, during, err
 	}
 	v, err := replica.do("DBSIZE")
-	if err == nil && v.Str != fmt.Sprint(c.keys) {
-		err = fmt.Errorf("the replica has %s keys of %d", v.Str, c.keys)
+	if err == nil && v.Str != fmt.Sprint(c.copiedKeys()) {
+		err = fmt.Errorf("the replica has %s keys of %d", v.Str, c.copiedKeys())
 	}
 	return took, during, err
 }
@@ -228,13 +218,12 @@ const (
 
 // stalled measures what a replica costs that asks for everything and then reads nothing for a long time.
 func (c *config) stalled(mode syncMode) error {
-	s := samples{}
-	for _, ct := range balanced(c.contenders, c.round) {
-		if err := c.stalledOf(s, ct, mode); err != nil {
-			return fmt.Errorf("%s: %w", ct.bin.Name, err)
-		}
+	s, err := c.eachFilled(func(s samples, _ contender, r *running) error { return c.stalledOf(s, r, mode) },
+		"--repl-diskless-sync-delay", "0", "--client-output-buffer-limit", "replica "+stallLimit+" 0 0")
+	if err != nil {
+		return err
 	}
-	section := fmt.Sprintf("sync: a %s replica that reads nothing for %s, limit %s, %s", mode, c.stall, stallLimit, count(c.keys))
+	section := fmt.Sprintf("sync: a %s replica that reads nothing for %s, limit %s, %s", mode, c.stall, stallLimit, count(c.copiedKeys()))
 	for _, figure := range []string{"p99 before", "p99 during", "max during"} {
 		c.report.add(Row{Section: section, Case: fmt.Sprintf("SET at %d/s: %s", syncRate, figure), Unit: "us", Values: s[figure], Less: true})
 	}
@@ -242,17 +231,9 @@ func (c *config) stalled(mode syncMode) error {
 	return nil
 }
 
-func (c *config) stalledOf(s samples, ct contender, mode syncMode) error {
-	r, err := ct.start("--repl-diskless-sync-delay", "0", "--client-output-buffer-limit", "replica "+stallLimit+" 0 0")
-	if err != nil {
-		return err
-	}
-	defer r.Kill()
-	if err := r.fillWith(c.keys, storedValue); err != nil {
-		return err
-	}
-	name := ct.bin.Name
-	plan := load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 1, Rate: syncRate, Fill: load.NewCommand(c.keys, false, "SET", "KEY", storedValue), For: 2 * c.each}
+func (c *config) stalledOf(s samples, r *running, mode syncMode) error {
+	name := r.Binary.Name
+	plan := load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 1, Rate: syncRate, Fill: load.NewCommand(c.copiedKeys(), false, "SET", "KEY", storedValue), For: c.each / 2}
 	before, err := load.Run(plan)
 	if err != nil {
 		return err
@@ -290,5 +271,7 @@ func (c *config) stalledOf(s samples, ct contender, mode syncMode) error {
 	s.add("p99 during", name, micros(during.Latency.Quantile(0.99)))
 	s.add("max during", name, micros(during.Latency.Max()))
 	s.add("rise", name, float64(top-rested)/mib)
-	return nil
+	// A forked child must not run into the next server's turn.
+	sink.Close()
+	return r.awaitInfo("persistence", bgsave.idle)
 }

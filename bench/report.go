@@ -50,20 +50,28 @@ func (r *Report) add(row Row) {
 
 // finishSection combines the rounds of the current section, and prints a table for each Row.Section.
 func (r *Report) finishSection() {
-	var titles []string
-	tables := map[string][]Row{}
-	for _, row := range r.pending {
-		row.estimate(r.Order[0])
-		r.Rows = append(r.Rows, row)
-		if tables[row.Section] == nil {
-			titles = append(titles, row.Section)
-		}
-		tables[row.Section] = append(tables[row.Section], row)
+	for i := range r.pending {
+		r.pending[i].estimate(r.Order[0])
 	}
+	for _, rows := range bySection(r.pending) {
+		r.print(rows[0].Section, rows)
+	}
+	r.Rows = append(r.Rows, r.pending...)
 	r.pending = nil
-	for _, title := range titles {
-		r.print(title, tables[title])
+}
+
+// bySection groups rows by Row.Section, in the order of first appearance.
+func bySection(rows []Row) [][]Row {
+	var groups [][]Row
+	for _, row := range rows {
+		at := slices.IndexFunc(groups, func(group []Row) bool { return group[0].Section == row.Section })
+		if at < 0 {
+			at = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[at] = append(groups[at], row)
 	}
+	return groups
 }
 
 func (r *Report) print(title string, rows []Row) {
@@ -87,6 +95,9 @@ func (r *Report) print(title string, rows []Row) {
 			if other := row.against(name); other.Ratio > 0 {
 				fmt.Fprintf(r.out, "; to the %s %s", name, other.comparison())
 			}
+		}
+		if row.generatorLimited() {
+			fmt.Fprint(r.out, "; limited by the generator")
 		}
 		fmt.Fprintln(r.out)
 	}
@@ -144,6 +155,7 @@ var opsFigures = []struct {
 
 // addOps records the metrics of one round of a closed loop.
 func (r *Report) addOps(name string, s samples) {
+	delete(s["load"], floorName) // the floor is as fast as the generator
 	share := largest(s["load"])
 	for _, f := range opsFigures {
 		r.add(Row{Section: "ops: " + f.name, Case: name, Unit: f.unit, Values: s[f.name], Less: f.less, Load: share})
@@ -206,4 +218,11 @@ func count(n uint64) string {
 		return strings.TrimSuffix(fmt.Sprintf("%.1f", float64(n)/1e3), ".0") + "k keys"
 	}
 	return fmt.Sprintf("%d keys", n)
+}
+
+func plural(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
 }

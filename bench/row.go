@@ -109,6 +109,9 @@ func (row Row) verdict() string {
 	return loss
 }
 
+// generatorLimited reports that the row is a rate, and that the fastest server may be capable of more.
+func (row Row) generatorLimited() bool { return !row.Less && row.Load > 0.95 }
+
 // comparison formats the ratio, the interval and the verdict for the terminal.
 func (row Row) comparison() string {
 	switch {

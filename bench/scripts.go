@@ -113,10 +113,10 @@ func (c *config) scriptRound(rs []*running, sc scriptCase, pipeline int) (sample
 	plan := load.Plan{Conns: cmp.Or(sc.conns, c.conns), Pipeline: pipeline}
 	if sc.held == "" {
 		plan.Fill = load.NewCommand(scriptKeys, false, call...)
-		return c.alternate(sidesOf(rs, plan), c.each, 0)
+		return c.alternate(sidesOf(rs, plan), c.each/4, 0)
 	}
 	// Each call deletes a key, so the load is a fixed number of calls in one turn.
-	plan.Count = roundUp(int64(c.each/typicalRelease)+1, int64(pipeline))
+	plan.Count = roundUp(int64(c.each/2/typicalRelease)+1, int64(pipeline))
 	s := samples{}
 	for _, r := range balanced(rs, c.round) {
 		plan.Addr, plan.Fill = r.Addr, load.NewCommand(uint64(plan.Count), true, call...)

@@ -34,7 +34,7 @@ func (c *config) slow() error {
 // slowOf counts the bits of one large value again and again inside EXEC.
 func (c *config) slowOf(s samples, ct contender) error {
 	const want = 2 * time.Second
-	r, err := ct.start()
+	r, err := ct.startNow()
 	if err != nil {
 		return err
 	}
@@ -54,7 +54,7 @@ func (c *config) slowOf(s samples, ct contender) error {
 		}
 		once = time.Since(begun)
 	}
-	plan := load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 1, Rate: 2000, Fill: load.NewCommand(1000, false, "GET", "KEY"), For: time.Second}
+	plan := load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 1, Rate: 2000, Fill: load.NewCommand(1000, false, "GET", "KEY"), For: c.each}
 	idle, err := load.Run(plan)
 	if err != nil {
 		return err

@@ -19,13 +19,11 @@ const chunk = 100 * time.Millisecond
 // snapshot measures BGSAVE under a load that overwrites every key in turn: how long it takes, what it costs in memory and
 // what the SETs keep of their rate.
 func (c *config) snapshot() error {
-	s := samples{}
-	for _, ct := range balanced(c.contenders, c.round) {
-		if err := c.snapshotOf(s, ct); err != nil {
-			return fmt.Errorf("%s: %w", ct.bin.Name, err)
-		}
+	s, err := c.eachFilled(c.snapshotOf)
+	if err != nil {
+		return err
 	}
-	section := fmt.Sprintf("snapshot: BGSAVE of %s of 16+64 B", count(c.keys))
+	section := fmt.Sprintf("snapshot: BGSAVE of %s of 16+64 B", count(c.copiedKeys()))
 	for _, f := range []struct {
 		figure, unit string
 		less         bool
@@ -40,15 +38,7 @@ func (c *config) snapshot() error {
 	return nil
 }
 
-func (c *config) snapshotOf(s samples, ct contender) error {
-	r, err := ct.start()
-	if err != nil {
-		return err
-	}
-	defer r.Kill()
-	if err := r.fillWith(c.keys, storedValue); err != nil {
-		return err
-	}
+func (c *config) snapshotOf(s samples, ct contender, r *running) error {
 	name := ct.bin.Name
 	took, rise, err := r.background(bgsave, func() error { return r.awaitInfo("persistence", bgsave.idle) })
 	if err != nil {
@@ -60,7 +50,7 @@ func (c *config) snapshotOf(s samples, ct contender) error {
 		s.add("file", name, float64(st.Size())/mib)
 	}
 
-	plan := load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 16, Fill: load.NewCommand(c.keys, true, "SET", "KEY", storedValue), For: c.each}
+	plan := load.Plan{Addr: r.Addr, Conns: c.conns, Pipeline: 16, Fill: load.NewCommand(c.copiedKeys(), true, "SET", "KEY", storedValue), For: c.each / 2}
 	before, err := load.Run(plan)
 	if err != nil {
 		return err
@@ -170,7 +160,7 @@ func (c *config) load() error {
 
 // writtenBy is the file that a contender writes.
 func (c *config) writtenBy(ct contender, args ...string) ([]byte, error) {
-	r, err := ct.start(args...)
+	r, err := ct.startNow(args...)
 	if err != nil {
 		return nil, err
 	}

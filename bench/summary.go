@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// summarySections are the sections that the summary needs, and that run by default.
+// summarySections run by default.
 const summarySections = "empty,ops,occasional,slow,idle,memory-limit,paced,mixes,collection-memory,handover,publish,scripts,sync,snapshot,load,move-idle"
 
 // summaryRow selects results for the summary. Less is better in all of them.
@@ -21,7 +21,6 @@ type summaryRow struct {
 	section string // a pattern for its beginning
 	pattern string // matches the whole case
 	label   string // may refer to the groups of the pattern
-	unit    string // empty: that of the result
 }
 
 var summaryGroups = []struct {
@@ -29,45 +28,36 @@ var summaryGroups = []struct {
 	rows  []summaryRow
 }{
 	{"Server CPU time per request", []summaryRow{
-		{"ops: server CPU", `(.*)`, "$1", ""},
-		{occasionalSection, `(.*)`, "$1", ""},
-		{"scripts", `lock release, pipeline 16: server CPU`, "EVALSHA lock release, pipeline 16", "us"},
-		{"scripts", `(Lua .*), pipeline 1: server CPU`, "$1", "us"},
-		{"handover", `100 waiting, 1 pushes in a write: server CPU`, "Push to 100 clients in BLPOP", ""},
-		{"pubsub", `PUBLISH to 1(, pipeline 16)?: CPU per PUBLISH`, "PUBLISH to 1 subscriber$1", ""},
-		{"pubsub", `PUBLISH to 1,000(, pipeline 16)?: CPU per PUBLISH`, "PUBLISH to 1,000 subscribers$1", ""},
+		{"ops: server CPU", `((?:without io_uring: )?[GS]ET 64 B)`, "$1"},
+		{"ops: server CPU", `((?:[GS]ET 64 B|MGET of 10), pipeline 16)`, "$1"},
+		{"ops: server CPU", `(SET 100 KiB|[GS]ET 1 MiB)`, "$1"},
+		{"ops: server CPU", `(INFO|EVALSHA token bucket)`, "$1"},
 	}},
 	{"Latency at a fixed rate", []summaryRow{
-		{"paced", `(p99|p99\.9), (.*)`, "Cache with TTLs, $2, $1", ""},
-		{"slow", `p99 beside it`, "GET during a 2-second transaction on another slot, p99", ""},
-		{`sync: \d`, `SET at .*: p99 during`, "SET during a full resynchronization, p99", ""},
-		{"sync: a diskless replica", `SET at .*: p99 during`, "SET while a replica reads nothing, diskless, p99", ""},
-		{"sync: a disk-based replica", `SET at .*: p99 during`, "SET while a replica reads nothing, disk-based, p99", ""},
+		{"paced", `p99, (1M keys)`, "Cache with TTLs, $1, p99"},
+		{"mixes", `p99, (.*)`, "$1, p99"},
+		{"slow", `p99 beside it`, "GET during a 2-second transaction on another slot, p99"},
 	}},
-	{"Memory", []summaryRow{
-		{"paced", `resident per key, (.*)`, "String with a TTL, $1", ""},
-		{"memory of collections", `(.*)`, "$1", ""},
-		{limitSection, `(.*)`, "Peak with maxmemory 100mb, $1", ""},
-		{"", `resident, all of the process`, "Process with 10,000 idle connections", ""},
+	{"Resident memory", []summaryRow{
+		{"empty node", `resident`, "Empty node"},
+		{"paced", `resident per key, (1M keys)`, "String with a TTL, $1"},
+		{limitSection, `(4 KiB values)`, "Peak with maxmemory 100mb, $1"},
 	}},
-	{"Elapsed time for 1 million keys", []summaryRow{
-		{"move-idle", `.*`, "Atomic slot migration, idle cluster", ""},
-		{"sync", `from REPLICAOF.*`, "Full resynchronization", ""},
-		{"snapshot", `time, no load`, "BGSAVE", ""},
-		{"snapshot", `time, under SETs`, "BGSAVE under pipelined SETs", ""},
-		{"load", `start until it serves.*`, "Start from an RDB file", ""},
+	{"Elapsed time", []summaryRow{
+		{"move-idle", `.* with (.* keys) .*`, "Atomic slot migration, $1"},
+		{"sync", `from REPLICAOF[^,]*(.*)`, "Full resynchronization$1"},
 	}},
 }
 
 // headlines are the rows of the summary that the README repeats, with the labels that they have there.
 var headlines = [][2]string{
-	{"SET 64 B, pipeline 16", "CPU per SET, pipeline 16"},
 	{"SET 64 B", "CPU per SET, no pipelining"},
-	{"MGET of 10, pipeline 16", "CPU per MGET of 10 keys, pipeline 16"},
-	{"SET 1 MiB", "CPU per SET of 1 MiB"},
-	{"Lua arithmetic", "CPU per Lua arithmetic loop"},
-	{"String with a TTL, 10M keys", "Memory per key of 16 + 64 bytes with a TTL"},
+	{"SET 64 B, pipeline 16", "CPU per SET, pipeline 16"},
+	{"GET 1 MiB", "CPU per GET of 1 MiB"},
+	{"Cache with TTLs, 1M keys, p99", "Cache p99 at 20,000 requests/s"},
 	{"GET during a 2-second transaction on another slot, p99", "GET p99 during a 2-second transaction"},
+	{"String with a TTL, 1M keys", "Memory per key of 16 + 64 bytes with a TTL"},
+	{"Peak with maxmemory 100mb, 4 KiB values", "Peak memory with `maxmemory 100mb`"},
 }
 
 // summaryGroup is results under one title, with their labels as cases.
@@ -89,7 +79,6 @@ func (r *Report) summary() []summaryGroup {
 				}
 				label := pattern.ReplaceAllString(row.Case, want.label)
 				row.Case = strings.ToUpper(label[:1]) + label[1:]
-				row.Unit = strings.Replace(cmp.Or(want.unit, row.Unit), "us", "µs", 1)
 				group.rows = append(group.rows, row)
 			}
 		}
@@ -104,17 +93,18 @@ func (r *Report) summary() []summaryGroup {
 func (r *Report) table() string {
 	var b strings.Builder
 	b.WriteString(r.provenance() + "\n\n")
-	r.tableHead(&b, "Ratio", "Throughput ratio")
+	tableHead(&b, r.Order, "Ratio", "Ratio to the floor")
+	shown := 0
 	for _, group := range r.summary() {
 		fmt.Fprintf(&b, "| *%s* |%s\n", group.title, strings.Repeat(" |", len(r.Order)+3))
 		for _, row := range group.rows {
-			throughput := ""
-			isRate := func(o Row) bool { return o.Section == "ops: requests/s" && strings.EqualFold(o.Case, row.Case) }
-			if i := slices.IndexFunc(r.Rows, isRate); i >= 0 {
-				throughput = ratioText(r.Rows[i])
-			}
-			r.tableRow(&b, row, ratioText(row), throughput)
+			tableRow(&b, row, r.Order, ratioText(row), yardstickText(row, floorName))
 		}
+		shown += len(losses(group.rows))
+	}
+	fmt.Fprintf(&b, "\nLosses that this table does not show: [%d](../%s#losses). %s\n", len(losses(r.Rows))-shown, resultsPage, tally(r.Rows))
+	if rows := r.againstBaseline(); len(rows) > 0 {
+		fmt.Fprintf(&b, "\nThe [baseline](../%s#losses-to-the-baseline) is clusternode %s. %s\n", resultsPage, r.baselineVersion(), tally(rows))
 	}
 	return b.String()
 }
@@ -128,7 +118,10 @@ func (r *Report) provenance() string {
 	}
 	text := fmt.Sprintf("Measured %s, on %d CPUs (%s).", when, r.CPUs, r.Processor)
 	if slices.ContainsFunc(r.Rows, func(row Row) bool { return row.Rounds == nil }) {
-		text += " Rows without an interval come from a [less precise method](#results-without-an-interval)."
+		text += " Rows without an interval come from the less precise method of version 0.3.0."
+	}
+	if n := len(r.Failures); n > 0 {
+		text += fmt.Sprintf(" The run is incomplete: %s failed.", plural(n, "section"))
 	}
 	return text
 }
@@ -136,33 +129,37 @@ func (r *Report) provenance() string {
 // headline renders the README's part of the summary.
 func (r *Report) headline() string {
 	var b strings.Builder
-	r.tableHead(&b)
+	tableHead(&b, r.Order, "Ratio (95% interval)")
 	summary := r.summary()
 	for _, h := range headlines {
 		for _, group := range summary {
 			if i := slices.IndexFunc(group.rows, func(row Row) bool { return row.Case == h[0] }); i >= 0 {
 				row := group.rows[i]
 				row.Case = h[1]
-				r.tableRow(&b, row)
+				tableRow(&b, row, r.Order, ratioText(row))
 			}
 		}
 	}
 	return b.String()
 }
 
-func (r *Report) tableHead(b *strings.Builder, more ...string) {
+func tableHead(b *strings.Builder, servers []string, more ...string) {
 	var columns []string
-	for _, name := range r.Order {
+	for _, name := range servers {
 		columns = append(columns, displayName(name))
 	}
 	columns = append(columns, more...)
 	fmt.Fprintf(b, "| Measurement | Unit | %s |\n| --- | --- |%s\n", strings.Join(columns, " | "), strings.Repeat(" ---: |", len(columns)))
 }
 
-func (r *Report) tableRow(b *strings.Builder, row Row, more ...string) {
-	cells := []string{row.Case, row.Unit}
-	for _, name := range r.Order {
-		cells = append(cells, threeDigits(row.Values[name]))
+func tableRow(b *strings.Builder, row Row, servers []string, more ...string) {
+	cells := []string{row.Case, strings.Replace(row.Unit, "us", "µs", 1)}
+	for _, name := range servers {
+		text := ""
+		if v, ok := row.Values[name]; ok {
+			text = threeDigits(v)
+		}
+		cells = append(cells, text)
 	}
 	fmt.Fprintf(b, "| %s |\n", strings.Join(append(cells, more...), " | "))
 }
@@ -173,10 +170,22 @@ func displayName(contender string) string {
 
 // ratioText formats a ratio and its interval in Markdown. A win is italic and a loss is bold.
 func ratioText(row Row) string {
+	if row.Ratio <= 0 {
+		return ""
+	}
 	mark := map[string]string{win: "*", loss: "**"}[row.verdict()]
 	text := mark + twoDecimals(row.Ratio) + mark
 	if row.Interval != nil {
 		text += fmt.Sprintf(" (%.2f–%.2f)", row.Interval.Low, row.Interval.High)
+	}
+	return text
+}
+
+// yardstickText is ratioText for a yardstick. A ratio to the floor has no mark, because the floor is not a competitor.
+func yardstickText(row Row, yardstick string) string {
+	text := ratioText(row.against(yardstick))
+	if yardstick == floorName {
+		return strings.ReplaceAll(text, "*", "")
 	}
 	return text
 }

@@ -32,7 +32,7 @@ func exclusively(rs []*running, pass int, f func(*running) error) error {
 		}
 	}
 	for _, r := range balanced(rs, pass) {
-		if err := errors.Join(r.Signal(syscall.SIGCONT), f(r), r.Signal(syscall.SIGSTOP)); err != nil {
+		if err := errors.Join(r.Signal(syscall.SIGCONT), awaitIdle(r.PID()), f(r), r.Signal(syscall.SIGSTOP)); err != nil {
 			return fmt.Errorf("%s: %w", r.Binary.Name, err)
 		}
 	}
@@ -80,13 +80,20 @@ func (c *config) alternate(sides []*side, each, minWarmUp time.Duration) (sample
 			return nil, fmt.Errorf("%s: %w", sd.name, err)
 		}
 		defer sd.session.Close()
+		if sd.uncounted, err = settledCPU(sd.pids...); err != nil {
+			return nil, err
+		}
 	}
 	if err := c.takeTurns(sides, max(each/8, minWarmUp/time.Duration(len(sides)))); err != nil {
 		return nil, err
 	}
 	for _, sd := range sides {
+		if sd.result.Latency.Quantile(0) > max(4*each, time.Second/4) {
+			continue // a warm-up means nothing to such a request, so it serves as the measurement
+		}
 		sd.session.Reset()
 		sd.leadsIn = sd.result.Latency.Quantile(0.5) < each // otherwise one request outweighs the cost of resuming
+		sd.result = load.Result{}
 		var err error
 		if sd.uncounted, err = settledCPU(sd.pids...); err != nil {
 			return nil, err
@@ -111,7 +118,7 @@ func (c *config) takeTurns(sides []*side, each time.Duration) error {
 	for pass, done := 0, false; !done; pass++ {
 		done = true
 		for _, sd := range balanced(sides, c.round+pass) {
-			if pass > 0 && sd.result.Elapsed > 4*each {
+			if sd.result.Elapsed > 4*each {
 				continue // a turn cannot end within a request, and this server's requests take very long
 			}
 			if err := sd.takeTurn(min(c.turn, each)); err != nil {

@@ -43,6 +43,8 @@ func (w workload) withFloor(reply string) workload {
 
 const okReply = "+OK\r\n"
 
+func bulkReply(value string) string { return fmt.Sprintf("$%d\r\n%s\r\n", len(value), value) }
+
 // fixed makes a workload whose requests do not depend on the server.
 func fixed(name string, data dataset, fill load.Filler) workload {
 	return workload{name: name, pipeline: 1, data: data, requests: func(*running) (load.Filler, error) { return fill, nil }}
@@ -71,6 +73,7 @@ func deployments(keys uint64) []deployment {
 	groups, value := max(keys/keysPerCommand, 1), strings.Repeat("x", valueSize)
 	return []deployment{
 		{workloads: slices.Concat(smallValues(small), otherSizes(keys), otherTypes(keys), scripted(keys))},
+		{name: "without io_uring", ifKnown: [2]string{"io-uring", "no"}, workloads: []workload{set.withFloor(okReply), get.withFloor(bulkReply(value))}},
 		{name: "cluster", args: []string{"--cluster-enabled", "yes"}, workloads: []workload{
 			set.pipelined(), get.pipelined(), set, scanOf(small),
 			fixed("MSET of 10", tagged, sameSlot("MSET", groups, false, value)).pipelined(),
@@ -92,7 +95,7 @@ func smallValues(d dataset) []workload {
 	cache := fixed("Cache with TTLs", cached, cacheTraffic(d.keys))
 	cache.warmUp = shortTTL // until the first keys expire
 	set := setOf(d).withFloor(okReply)
-	get := getOf(d).withFloor(fmt.Sprintf("$%d\r\n%s\r\n", d.size, value))
+	get := getOf(d).withFloor(bulkReply(value))
 	return []workload{
 		set.pipelined(), get.pipelined(), set, get,
 		fixed("MSET of 10", d, load.NewPattern(mset...)).pipelined(),

@@ -105,6 +105,13 @@ func prefer() (end func()) {
 	return func() { _ = unix.SchedSetAttr(0, usual, 0) }
 }
 
+// exactTimers keeps the kernel from delaying the thread's timers, by default for up to 50 microseconds, which an open loop
+// would count as latency. The function that it returns ends that.
+func exactTimers() (end func()) {
+	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)                   // a failure adds the same delay for all servers
+	return func() { _ = unix.Prctl(unix.PR_SET_TIMERSLACK, 0, 0, 0, 0) } // 0 restores the default
+}
+
 func (r *runner) loop() error {
 	if r.plan.Rate == 0 {
 		for _, c := range r.conns {

@@ -30,6 +30,7 @@ func (s *Session) Run(d time.Duration) (Result, error) {
 	defer runtime.UnlockOSThread()
 	if r.plan.Rate > 0 {
 		defer prefer()()
+		defer exactTimers()()
 	}
 	r.plan.For = d
 	r.sent = 0
