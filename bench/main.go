@@ -121,7 +121,7 @@ func run() error {
 		rounds    = flag.Int("rounds", minRounds, "rounds per case, each with new server processes; fewer than the default give no confidence interval")
 		turn      = flag.Duration("turn", 25*time.Millisecond, "how long a server is loaded before the next one has its turn")
 		bind      = flag.Bool("bind", true, "bind the servers and the load to separate CPUs")
-		each      = flag.Duration("each", 400*time.Millisecond, "length of one measurement in a round; sections scale it, and ops uses half")
+		each      = flag.Duration("each", 400*time.Millisecond, "length of one measurement in a round; sections scale it, and ops uses half or a quarter")
 		conns     = flag.Int("conns", 50, "connections")
 		keys      = flag.Uint64("keys", 1_000_000, "keys of the random cases; sync, snapshot and move-idle use half")
 		sizes     = flag.String("sizes", "500000,1000000,1900000,10000000", "numbers of keys of the memory section")

@@ -63,7 +63,11 @@ func (c *config) compare(sides []*side, w workload) (samples, error) {
 		defer floor.Kill()
 		sides = append(sides, floor.side(sides[0].plan))
 	}
-	return c.alternate(sides, c.each/2, w.warmUp)
+	each := c.each / 2
+	if w.pipeline > 1 && w.floorReply == "" && w.warmUp == 0 {
+		each /= 2 // pipelines complete more requests in less time
+	}
+	return c.alternate(sides, each, w.warmUp)
 }
 
 // prepare makes the targets ready for a workload. Storing the data takes much of a round, so it uses all CPUs.
