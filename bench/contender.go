@@ -177,10 +177,7 @@ func (r *running) fill(keys uint64, valueSize int, more ...string) error {
 // fillWith is fill with one value for all keys.
 func (r *running) fillWith(keys uint64, value string, more ...string) error {
 	args := append([]string{"SET", "KEY", value}, more...)
-	pipeline := 256
-	if len(value) > 1000 {
-		pipeline = 8
-	}
+	pipeline := min(64<<10/(len(value)+1)+1, 256)
 	_, err := load.Run(load.Plan{Addr: r.Addr, Conns: 8, Pipeline: pipeline, Count: roundUp(int64(keys), int64(pipeline)), Fill: load.NewCommand(keys, true, args...)})
 	if err != nil {
 		return fmt.Errorf("fill %s: %w", r.Binary.Name, err)

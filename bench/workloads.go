@@ -119,7 +119,7 @@ func cacheTraffic(keys uint64) load.Filler {
 }
 
 func otherSizes(keys uint64) []workload {
-	tiny := dataset{keys: keys, size: 16}
+	tiny := dataset{keys: max(keys/10, 1), size: 16}
 	out := []workload{setOf(tiny).pipelined(), getOf(tiny).pipelined()}
 	for _, size := range []int{4 << 10, 100 << 10, mib, 8 * mib} {
 		d := dataset{keys: min(keys, uint64(largeData/size)), size: size}
@@ -171,7 +171,10 @@ func scripted(keys uint64) []workload {
 	return []workload{w.pipelined(), w}
 }
 
-// scanOf records the cursors of one full iteration, and then repeats its calls.
+// scanCalls cover more keys than a CPU cache holds.
+const scanCalls = 4000
+
+// scanOf records the cursors of an iteration, up to scanCalls, and then repeats its calls.
 func scanOf(d dataset) workload {
 	return workload{name: "SCAN COUNT 100", pipeline: 1, data: d, requests: func(r *running) (load.Filler, error) {
 		c, err := testserver.Dial(r.Addr)
@@ -180,7 +183,7 @@ func scanOf(d dataset) workload {
 		}
 		defer c.Close()
 		var calls []load.Filler
-		for cursor := "0"; len(calls) == 0 || cursor != "0"; {
+		for cursor := "0"; len(calls) == 0 || cursor != "0" && len(calls) < scanCalls; {
 			args := []string{"SCAN", cursor, "COUNT", "100"}
 			v, err := c.Do(args...)
 			if err != nil {
