@@ -91,6 +91,7 @@ func (h *housekeeper) evacuate(x *Executor, period time.Duration) {
 			continue
 		}
 		h.evacuateSlice(x)
+		h.burst.Yield()
 		if time.Since(start) > period*time.Duration(h.evac.share())/100 {
 			return
 		}
