@@ -26,6 +26,45 @@ func (ks *Keyspace) WarmSlot(db int, s slots.Slot) {
 	}
 }
 
+// Hint identifies a key that will probably be looked up soon.
+type Hint struct {
+	DB   int
+	Slot slots.Slot
+	Hash uint64
+
+	locked *Part
+}
+
+// WarmKeys fetches the buckets and entries of keys, after WarmSlot. It locks their slots meanwhile,
+// and skips those that are locked or awaited. It creates no database or partition. The caller has
+// entered.
+func (ks *Keyspace) WarmKeys(keys []Hint) {
+	for i := range keys {
+		k := &keys[i]
+		if d := ks.dbs.get(k.DB); d != nil {
+			if p := d.existing(k.Slot); p != nil && ks.locks.words[k.Slot].CompareAndSwap(0, lockHeld) {
+				k.locked = p
+			}
+		}
+	}
+	for i := range keys {
+		if k := &keys[i]; k.locked != nil {
+			k.locked.WarmTable(k.Hash)
+		}
+	}
+	for i := range keys {
+		if k := &keys[i]; k.locked != nil {
+			k.locked.WarmEntry(k.Hash)
+		}
+	}
+	for i := range keys {
+		if k := &keys[i]; k.locked != nil {
+			k.locked = nil
+			ks.Unlock(k.Slot)
+		}
+	}
+}
+
 // WarmPart fetches what WarmTable needs.
 func (p *Part) WarmPart() { prefetch.Line(unsafe.Pointer(p)) }
 

@@ -34,6 +34,7 @@ func (l *loop) passBarrier() {
 	}
 	cleared := l.s.cleared()
 	still := l.held.list[:0]
+	l.late = l.w.last + replyWithin
 	for _, k := range l.held.list {
 		if k.closed {
 			continue
@@ -45,6 +46,7 @@ func (l *loop) passBarrier() {
 	}
 	clear(l.held.list[len(still):])
 	l.held.list = still
+	l.sendWet()
 	if len(still) > 0 && !l.held.awaiting {
 		l.held.awaiting = true
 		l.s.barrier.await(l, message{kind: messageCall, call: func() { l.held.awaiting = false }})

@@ -169,7 +169,7 @@ func TestPushedWhileAPooledWorkerBlocks(t *testing.T) {
 	c.block.Store(b)
 	w.deliver(message{kind: messageBlocked, c: c, wait: b})
 	require.Equal(t, "+message\r\n", string(m.sent))
-	require.Zero(t, w.s.clients.outBytes.Load())
+	require.Zero(t, c.unread()+len(c.later))
 	require.Equal(t, parkBlocked, c.parked)
 	c.block.Store(nil)
 }

@@ -310,7 +310,7 @@ func TestSoftOutputLimit(t *testing.T) {
 		eventually(t, func() bool {
 			return strings.Contains(other.do("INFO", "stats"), "client_output_buffer_limit_disconnections:1\\r")
 		})
-		eventually(t, func() bool { return n.s.counters.clients.Load() == 1 && n.s.clients.outBytes.Load() == 0 })
+		eventually(t, func() bool { return n.s.counters.clients.Load() == 1 && n.unsentBytes() == 0 })
 	})
 }
 

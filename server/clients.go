@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/netx/sendq"
 	"clusternode/internal/proxy"
 )
 
@@ -13,7 +14,6 @@ import (
 type clientSet struct {
 	limit       clientLimit
 	accounting  clientAccounting // of connections with goroutines; each loop has its own
-	outBytes    busyCounter      // unread replies of all clients
 	nextID      atomic.Int64
 	proxyIDs    proxy.IDSource
 	subscribers atomic.Int64 // connections with subscriptions
@@ -21,14 +21,6 @@ type clientSet struct {
 	links       linkSet
 	byID        clientIDs
 	blocked     atomic.Int64 // connections in a blocking command
-}
-
-// busyCounter is a counter that all loops change for every reply. The padding keeps it
-// out of the cache lines of fields that they read for every command.
-type busyCounter struct {
-	_ [56]byte
-	atomic.Int64
-	_ [56]byte
 }
 
 // initConn initializes and registers a new connection.
@@ -72,7 +64,8 @@ func (s *Server) release(c *conn) {
 	if c.imports != nil {
 		s.slotMoves.EndImport(c.imports, "the connection to the source was lost")
 	}
-	s.clients.dropOut(c)
+	c.out, c.held, c.later = sendq.Queue{}, held{}, nil
+	c.outputDropped = true
 	c.leaveHub()
 	c.in, c.multi, c.queue = nil, nil, nil
 	s.ks.Pool().FreeBuffer(&c.inBuf)

@@ -132,9 +132,9 @@ func TestHeldRepliesAreBounded(t *testing.T) {
 	const reads = 3 * maxUncommitted >> 20
 	c := sendHeld(t, p, []string{"SET", "{a}", "1"})
 	c.raw(strings.Repeat(encode("GET", "b"), reads))
-	until(t, "the limit", func() bool { return p.s.clients.outBytes.Load() > maxUncommitted })
+	until(t, "the limit", func() bool { return p.unsentBytes() > maxUncommitted })
 	require.True(t, c.quiet())
-	require.Less(t, p.s.clients.outBytes.Load(), int64(maxUncommitted+18<<20), "the limit and one batch")
+	require.Less(t, p.unsentBytes(), int64(maxUncommitted+18<<20), "the limit and one batch")
 	resume()
 	require.Equal(t, "+OK", c.read())
 	for range reads {

@@ -157,14 +157,6 @@ func (w *worker) feed(c *conn, data []byte) {
 	w.checkQuery(c)
 }
 
-// fed is feed for n bytes that were read straight into c.in.
-func (w *worker) fed(c *conn, n int) {
-	c.active = w.tick()
-	w.meter.countInput(c, n)
-	w.pump(c)
-	w.checkQuery(c)
-}
-
 // checkQuery closes a client whose unfinished command and queued transaction
 // together exceed the query buffer limit, as Redis does.
 func (w *worker) checkQuery(c *conn) {
@@ -413,7 +405,8 @@ func (w *worker) replied(c *conn, reply []byte) {
 // hangUp closes the connection and discards its pending output.
 func (w *worker) hangUp(c *conn) {
 	c.closing = true
-	w.s.clients.dropOut(c)
+	c.out, c.held, c.later = sendq.Queue{}, held{}, nil
+	c.outputDropped = true
 }
 
 // review periodically applies the output limit and the timeouts to a connection, and shrinks its idle

@@ -117,7 +117,7 @@ func TestSlowReader(t *testing.T) {
 		w.drain(c)
 	}
 	require.Equal(t, "$5\r\nhello\r\n+PONG\r\n$5\r\nworld\r\n", string(m.sent))
-	require.Zero(t, w.s.clients.outBytes.Load())
+	require.Zero(t, c.unread()+len(c.later))
 }
 
 // TestSlotsOfWatches: in a cluster, WATCH of keys of one slot locks that slot

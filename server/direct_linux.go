@@ -36,7 +36,6 @@ func (w *worker) SendBulk(header, value []byte) bool {
 			c.out.AddCopy(rest)
 		}
 	}
-	w.s.clients.outBytes.Add(int64(c.out.Len()))
 	w.sentDirectly += total
 	c.netOut += int64(total)
 	w.meter.stats.netOut += int64(total)

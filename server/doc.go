@@ -53,6 +53,7 @@
 //
 //	accept_linux.go  accepting; also tls_accept.go
 //	loop_linux.go    the event loop; gopath.go has the goroutines, detach_linux.go the move to them
+//	loop_phases_linux.go  its reads and writes of many sockets at once
 //	conn.go          the state of a connection, parsing, the query buffer limit, the idle timeout
 //	clients.go       registering and releasing connections
 //	input.go         query buffers; receive.go streams large RESTORE payloads

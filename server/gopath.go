@@ -345,7 +345,6 @@ func (k *stream) writeOne(b []byte, end time.Time) {
 	_ = k.nc.SetWriteDeadline(end)                        // fails on a closed connection: so will the write
 	n, err := k.nc.Write(b[:min(len(b), sendq.MaxChunk)]) // in pieces, so that timeout sees progress
 	k.drive(func(w *worker) {
-		w.s.clients.outBytes.Add(-int64(min(n, k.out.Len())))
 		k.out.Drop(n)
 		if n > 0 {
 			k.active = w.last
@@ -359,7 +358,9 @@ func (k *stream) writeOne(b []byte, end time.Time) {
 		case err != nil:
 			w.hangUp(&k.conn)
 		}
-		w.drained(&k.conn)
+		if k.softSince != 0 {
+			w.checkOutput(&k.conn)
+		}
 	})
 }
 

@@ -161,3 +161,11 @@ func (c *testClient) closed() bool {
 
 // serves reports whether a cluster node accepts commands for its slots. The lease is published just after the table.
 func (n *testNode) serves() bool { return !n.s.table.Load().Down() && n.s.bus.node.Leased() > 0 }
+
+// unsentBytes returns the output that waits in all connections.
+func (n *testNode) unsentBytes() (sum int64) {
+	for _, v := range n.s.views(nil, nil) {
+		sum += int64(v.OMem)
+	}
+	return sum
+}

@@ -67,7 +67,6 @@ func (w *worker) holdsFor(c *conn, committed int64) bool {
 // offset. It reports true if it kept b itself instead of a copy.
 func (w *worker) hold(c *conn, b []byte, committed int64) (kept bool) {
 	first, until := c.held.n == 0, barrierMark{w.s.repl.Stream.Offset(), committed}
-	w.s.clients.outBytes.Add(int64(len(b)))
 	kept = c.held.add(w, b, until, c.losses)
 	w.repl.wakes = true // the worker that appended may be busy for a long time
 	switch {
@@ -87,7 +86,7 @@ func (w *worker) releaseHeld(c *conn, cleared barrierMark) (waits bool) {
 		w.hangUp(c)
 	}
 	stopped := c.held.size > maxUncommitted
-	if c.held.release(cleared, &c.out); c.out.Len() > 0 {
+	if c.held.release(cleared, &c.out); c.out.Len() > 0 && !w.l.sendsLater(c, 0) {
 		w.drain(c)
 	}
 	if stopped && c.held.size <= maxUncommitted && c.parked == parkCrowded {

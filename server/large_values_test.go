@@ -225,7 +225,7 @@ func TestLargeGetIsIsolatedFromLaterWrites(t *testing.T) {
 			require.Equal(t, ":"+strconv.Itoa(i+1), c.read())
 		}
 		require.Contains(t, writer.do("COMMANDLOG", "GET", "1", "LARGE-REPLY"), `"GET"`)
-		waitUntil(t, "no output is left", func() bool { return n.s.clients.outBytes.Load() == 0 })
+		waitUntil(t, "no output is left", func() bool { return n.unsentBytes() == 0 })
 	})
 }
 

@@ -20,14 +20,14 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 	w.meter.stats.offloaded++
 	c.frozen, c.parked = c.viewRunning(l.s, args), parkOffload
 	w.handOff.argsBuf = l.s.takeInput(c, w.handOff.unparsed)
-	l.buf = make([]byte, readChunk) // the arguments may be in the old one
+	l.buf, l.phases.buffers = make([]byte, readChunk), nil // the arguments may be in the old ones
 
 	next := l.s.pool.exchange(w)
 	next.takeLoopFrom(w)
 	next.w.Buf = slices.Clone(w.w.Buf[:w.mark]) // replies to the client's earlier commands
 	l.w, l.mail = next, true
 	l.s.tasks.Add(1)
-	// Events that the round has not handled yet are reported again by epoll.
+	// Events that the round has not read yet are reported again by epoll.
 	go func() {
 		activity.Command(func() {
 			next.x.Enter()

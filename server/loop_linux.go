@@ -49,19 +49,21 @@ type loop struct {
 	tasks    *reactor.Poller
 	sessions *proxy.Group // nil unless it is one of the proxy's loops; see proxy_linux.go
 
-	conns     []*sock // by the index in the epoll event; nil entries are free
-	gens      []uint32
-	free      []int32
-	listeners []*listener
-	unread    []message // taken from the box and not handled yet
-	nextTick  int64
-	unrung    bool    // the last wait returned no events
-	linger    uintptr // see lingerTime
-	reviewed  int     // the index of the connection that cron reviewed last
-	buf       []byte
-	events    [loopEvents]unix.EpollEvent
-	stopping  atomic.Bool
-	exited    chan struct{}
+	conns       []*sock // by the index in the epoll event; nil entries are free
+	gens        []uint32
+	free        []int32
+	listeners   []*listener
+	unread      []message // taken from the box and not handled yet
+	nextTick    int64
+	outputUntil int64   // until then, cron assumes that a connection has unsent output
+	unrung      bool    // the last wait returned no events
+	linger      uintptr // see lingerTime
+	reviewed    int     // the index of the connection that cron reviewed last
+	buf         []byte
+	phases      phases
+	events      [loopEvents]unix.EpollEvent
+	stopping    atomic.Bool
+	exited      chan struct{}
 
 	// Other goroutines read these to detect that the loop is stuck.
 	idle  atomic.Bool
@@ -89,8 +91,10 @@ type sock struct {
 	sysfd    int // -1 if the connection has a pipe
 	index    int32
 	gen      uint32
+	written  int32   // bytes at the start of out that writeGroup has sent
 	writable bool    // EPOLLOUT is armed
 	wet      bool    // in l.wet
+	bulky    bool    // its last input was too long for readGroup
 	long     bool    // the next read is probably the start of a long request
 	moved    *stream // its new transport after it has left the loop, or nil
 }
@@ -155,6 +159,9 @@ func (l *loop) round(n int) {
 	l.since.Store(began)
 	l.idle.Store(false)
 	l.tasks.Awake(l.events[:n])
+	for l.phases.hasInput() { // left by handOff
+		l.serveGrouped()
+	}
 	l.readMessages()
 	l.serveAll(l.events[:n])
 	for _, passes := range [...]int{taskPasses, 1} { // messages and the barrier wake more tasks
@@ -218,7 +225,11 @@ func (l *loop) serveAll(events []unix.EpollEvent) {
 		if !ends && l.late == 0 {
 			l.late = l.w.last + replyWithin
 		}
-		l.serve(&events[i])
+		if l.phases.hasInput() || !ends && l.readGroup(events[i:]) {
+			l.serveGrouped()
+		} else {
+			l.serve(&events[i])
+		}
 		if ends || l.w.last > l.late || l.hasMuchToForward() {
 			l.sendWet()
 			if !ends && !l.s.aof.Strict() { // one fsync serves the whole round
@@ -304,7 +315,10 @@ func (l *loop) readOnce(k *sock) (more bool) {
 		n := l.rawRead(k, dst)
 		if n > 0 {
 			c.in = c.in[:len(c.in)+n]
-			l.w.fed(c, n)
+			c.active = l.w.tick()
+			l.w.meter.countInput(c, n)
+			l.w.pump(c)
+			l.w.checkQuery(c)
 		}
 		return n == len(dst)
 	}
@@ -313,6 +327,7 @@ func (l *loop) readOnce(k *sock) (more bool) {
 		buf, k.long = buf[:smallInput+inputSlack], false
 	}
 	n := l.rawRead(k, buf)
+	k.bulky = len(c.in)+n >= groupedInput
 	if n > 0 {
 		l.w.feed(c, buf[:n])
 	}
@@ -338,6 +353,10 @@ func (l *loop) rawRead(k *sock, dst []byte) int {
 
 // send implements transport.
 func (k *sock) send(b []byte) (int, error) {
+	if n := int(k.written); n > 0 {
+		k.written = 0
+		return n, nil
+	}
 	if p := k.proxy.pipe; p != nil {
 		return p.Write(b)
 	}
@@ -496,6 +515,7 @@ func (l *loop) shutdown() {
 	l.endSessions()
 	l.w.x.Close()
 	openLoops.Add(-1)
+	l.phases.io.Close()
 	unix.Close(l.bell)
 	unix.Close(l.ep)
 }
@@ -527,7 +547,7 @@ func (l *loop) busySince() int64 {
 func (l *loop) cron(busy bool) {
 	l.nextTick = l.w.last + int64(tickEvery)
 	share := len(l.conns)/reviewShare + 1
-	if !busy && l.s.clients.outBytes.Load() == 0 {
+	if !busy && l.w.last >= l.outputUntil {
 		l.nextTick = l.w.last + int64(idleTick)
 		share = len(l.conns)
 	}
@@ -542,6 +562,10 @@ func (l *loop) cron(busy bool) {
 		k := l.conns[l.reviewed]
 		if k == nil {
 			continue
+		}
+		if k.unread()+len(k.later) > 0 { // soft limits and commit timeouts need regular ticks
+			l.nextTick = l.w.last + int64(tickEvery)
+			l.outputUntil = l.w.last + 2*reviewShare*int64(tickEvery)
 		}
 		session := k.proxy.usage()
 		l.w.meter.recent.Note(l.w.last, len(k.in)+session.Input, k.out.Len()+session.Output)
@@ -572,13 +596,4 @@ func (l *loop) slice(at, n int, f func(*conn)) (next int) {
 		}
 	}
 	return next
-}
-
-// some is each for the first n indexes.
-func (l *loop) some(n int, f func(*conn)) {
-	for _, k := range l.conns[:min(n, len(l.conns))] {
-		if k != nil {
-			f(&k.conn)
-		}
-	}
 }

@@ -55,9 +55,9 @@ func TestGoneWithUnreadReplies(t *testing.T) {
 	c := n.dial()
 	require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 1_000_000)))
 	c.raw(strings.Repeat(encode("GET", "k"), 10))
-	eventually(t, func() bool { return n.s.clients.outBytes.Load() > 0 })
+	eventually(t, func() bool { return n.unsentBytes() > 0 })
 	require.NoError(t, c.nc.Close())
-	eventually(t, func() bool { return n.s.counters.clients.Load() == 0 && n.s.clients.outBytes.Load() == 0 })
+	eventually(t, func() bool { return n.s.counters.clients.Load() == 0 && n.unsentBytes() == 0 })
 	eventually(t, n.s.loops[0].quiet)
 }
 
@@ -96,6 +96,6 @@ func TestRepliesOfOneRound(t *testing.T) {
 	require.Equal(t, "+PONG", reader.read())
 	require.Equal(t, ":1", publisher.read())
 	require.ElementsMatch(t, []string{`*[$"message" $"news" $"hello"]`, `*[$"pong" $""]`}, []string{listener.read(), listener.read()})
-	eventually(t, func() bool { return n.s.counters.clients.Load() == 4 && n.s.clients.outBytes.Load() == 0 })
+	eventually(t, func() bool { return n.s.counters.clients.Load() == 4 && n.unsentBytes() == 0 })
 	eventually(t, n.s.loops[0].quiet)
 }

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/internal/netx"
 	"clusternode/internal/proxy"
+	"clusternode/internal/redislog"
 )
 
 // haveLoops: event loops exist on Linux only; elsewhere every connection has a
@@ -28,6 +29,8 @@ type loop struct {
 
 func newLoop(*Server, int) (*loop, error) { return nil, errors.New("no event loops on this system") }
 
+func useRings([]*loop, string, *redislog.Logger) error { return nil }
+
 func (s *Server) serveOnLoop(*netx.TLSConn, *listener) {}
 
 func (l *loop) listenOn(*listener) error { return nil }
@@ -47,8 +50,6 @@ func (l *loop) sendsLater(*conn, int) bool { return false }
 func (l *loop) serveProxy(*proxy.Proxy)            {}
 func (l *loop) adoptPipe(*pipeEnd)                 {}
 func (l *loop) taskOf(*conn, func(*worker)) func() { return nil }
-
-func (l *loop) some(int, func(*conn)) {}
 
 func (l *loop) slice(int, int, func(*conn)) int { return -1 }
 

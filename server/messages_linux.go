@@ -4,6 +4,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/netx/reactor"
 )
 
 func (l *loop) ringBell() {
@@ -59,11 +61,18 @@ func (l *loop) wets(k *sock) {
 // sendWet sends what connections have to send.
 func (l *loop) sendWet() {
 	l.late = 0
+	if len(l.wet) > 0 {
+		l.w.publish()
+	}
 	for i, k := range l.wet {
+		if i%reactor.MaxBatch == 0 {
+			l.phases.writeGroup(l.wet[i:min(i+reactor.MaxBatch, len(l.wet))])
+		}
 		l.wet[i] = nil
 		k.wet = false
 		if !k.closed {
 			l.w.drain(&k.conn)
+			k.written = 0 // the output may have been discarded
 			l.settle(k)
 		}
 	}

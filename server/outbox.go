@@ -139,7 +139,6 @@ func (w *worker) pushed(c *conn, data []byte) {
 	case c.closed || c.closing || c.overflowed():
 	case c.parked == parkOffload:
 		c.later = bufpool.Append(c.later, data)
-		w.s.clients.outBytes.Add(int64(len(data)))
 		w.checkOutput(c)
 	case c.Has(command.ClientMonitor) && c.Has(command.ClientReplyOff) && data[0] == '+':
 		// CLIENT REPLY OFF also suppresses MONITOR lines.
@@ -163,7 +162,6 @@ func (w *worker) queueOut(c *conn, data []byte) {
 		w.hold(c, data[:len(data):len(data)], committed)
 		return
 	}
-	w.s.clients.outBytes.Add(int64(len(data)))
 	w.spare.lendChunk(&c.out, len(data))
 	c.out.Add(data[:len(data):len(data)])
 	w.checkOutput(c)
@@ -181,7 +179,6 @@ func (s *spares) lendChunk(u *sendq.Queue, n int) {
 func (w *worker) takeLater(c *conn) {
 	if later := c.later; later != nil {
 		c.later = nil
-		w.s.clients.outBytes.Add(-int64(len(later)))
 		w.w.Buf = append(w.w.Buf, later...)
 	}
 }

@@ -2,8 +2,6 @@ package server
 
 import (
 	"clusternode/internal/sys/bufpool"
-
-	"clusternode/internal/netx/sendq"
 )
 
 const (
@@ -59,7 +57,10 @@ func (w *worker) flush(c *conn) {
 	}
 	c.netOut += int64(len(b))
 	w.meter.stats.netOut += int64(len(b))
-	w.publish()
+	later := !holds && c.out.Len() == 0 && w.l.sendsLater(c, len(b))
+	if !holds && !later { // otherwise sendWet does it once for all
+		w.publish()
+	}
 	switch {
 	case holds:
 		if w.hold(c, b, committed) {
@@ -69,7 +70,7 @@ func (w *worker) flush(c *conn) {
 			w.w.Buf = nil
 		}
 		b = nil
-	case c.out.Len() == 0 && w.l.sendsLater(c, len(b)):
+	case later:
 		w.spare.lendChunk(&c.out, len(b))
 	case c.out.Len() == 0:
 		w.meter.stats.writes++
@@ -84,7 +85,6 @@ func (w *worker) flush(c *conn) {
 		b = b[n:]
 	}
 	if len(b) > 0 {
-		w.s.clients.outBytes.Add(int64(len(b)))
 		if c.out.Add(b) {
 			c.out.Own(w.w.Buf)
 			w.w.Buf = nil
@@ -106,13 +106,6 @@ func (w *worker) resetReplies() {
 	}
 }
 
-// dropOut forgets the unsent replies.
-func (cs *clientSet) dropOut(c *conn) {
-	cs.outBytes.Add(-int64(c.unread() + len(c.later)))
-	c.out, c.held, c.later = sendq.Queue{}, held{}, nil
-	c.outputDropped = true
-}
-
 // drain sends what waited in c.out, when the transport is writable again.
 func (w *worker) drain(c *conn) {
 	w.meter.stats.writes++
@@ -121,21 +114,14 @@ func (w *worker) drain(c *conn) {
 	if spare != nil && len(w.spare.chunks) < keptChunks {
 		w.spare.chunks = append(w.spare.chunks, spare)
 	}
-	w.s.clients.outBytes.Add(int64(c.out.Len() - before))
 	if err != nil {
-		c.closing = true
-		w.s.clients.dropOut(c)
+		w.hangUp(c)
 		return
 	}
 	if c.out.Len() < before {
 		c.active = w.last
 	}
-	w.drained(c)
-}
-
-// drained restarts the soft limit's clock for a client that has read enough.
-func (w *worker) drained(c *conn) {
-	if c.softSince != 0 {
+	if c.softSince != 0 { // a client that has read enough is within the soft limit again
 		w.checkOutput(c)
 	}
 }

@@ -102,7 +102,6 @@ func (l *incomingLink) flush(w *worker) {
 		n, err := c.tr.send(frames)
 		if n < len(frames) {
 			c.out.AddCopy(frames[n:])
-			w.s.clients.outBytes.Add(int64(len(frames) - n))
 		}
 		return len(frames), err
 	})

@@ -108,7 +108,7 @@ func (r *reading) readPublished() bool {
 	r.w.publishAll()
 	r.sum, r.usage = &r.room.sum, &r.room.usage
 	r.s.addPublished(r.sum, r.usage)
-	r.w.l.some(usageSlice, r.usage.add)
+	r.w.l.slice(0, usageSlice, r.usage.add)
 	r.published = true
 	return true
 }
@@ -132,7 +132,7 @@ func (r *reading) askLoops() {
 		t.thread.User += w.meter.thread.User
 		in, out := w.meter.recent.Longest(w.last)
 		u.maxIn, u.maxOut = max(u.maxIn, in), max(u.maxOut, out)
-		l.some(usageSlice, u.add)
+		l.slice(0, usageSlice, u.add)
 	})
 	r.s.pool.mu.Lock()
 	t.addTotals(r.s.pool.counted)

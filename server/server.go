@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -259,6 +260,10 @@ func (s *Server) openNetwork() error {
 
 // makeLoops creates the event loops and gives the listeners to the first one.
 func (s *Server) makeLoops() error {
+	ring := s.cfg.String("io-uring")
+	if s.net.goroutines && ring == "yes" {
+		return errors.New("io-uring yes needs event loops, which exist only on Linux; set io-uring to auto or no")
+	}
 	if s.net.goroutines {
 		return nil
 	}
@@ -268,6 +273,9 @@ func (s *Server) makeLoops() error {
 			return err
 		}
 		s.loops = append(s.loops, l)
+	}
+	if err := useRings(s.loops, ring, s.log); err != nil {
+		return err
 	}
 	for _, ln := range s.net.listeners.All() {
 		if ln.NeedsGoroutine() {

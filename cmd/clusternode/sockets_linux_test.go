@@ -90,13 +90,13 @@ func TestMaxClientsFitsTheSystem(t *testing.T) {
 		cmd.Path = "/bin/sh"
 	})
 	p.prints("Ready to accept connections tcp")
-	require.Contains(t, p.output(), "# You requested maxclients of 10000 requiring at least 10069 max file descriptors.")
-	require.Contains(t, p.output(), "# Current maximum open files is 100. maxclients has been reduced to 31 to compensate for low ulimit.")
+	require.Contains(t, p.output(), "# You requested maxclients of 10000 requiring at least 10071 max file descriptors.")
+	require.Contains(t, p.output(), "# Current maximum open files is 100. maxclients has been reduced to 29 to compensate for low ulimit.")
 	c := dial(t, port)
-	require.Equal(t, `*[$"maxclients" $"31"]`, c.do("CONFIG", "GET", "maxclients"))
+	require.Equal(t, `*[$"maxclients" $"29"]`, c.do("CONFIG", "GET", "maxclients"))
 	require.Equal(t, "-ERR CONFIG SET failed (possibly related to argument 'maxclients') - "+
-		"The operating system is not able to handle the specified number of clients, try with 31", c.do("CONFIG", "SET", "maxclients", "32"))
-	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxclients", "30"))
+		"The operating system is not able to handle the specified number of clients, try with 29", c.do("CONFIG", "SET", "maxclients", "30"))
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxclients", "28"))
 
 	p = launch(t, func(cmd *exec.Cmd) {
 		cmd.Args = []string{"sh", "-c", `ulimit -n 32; exec "$0" "$@"`, cmd.Path, "--port", strconv.Itoa(freePort(t))}

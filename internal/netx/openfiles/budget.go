@@ -19,8 +19,8 @@ const (
 	// snapshot and configuration files that can be open together (13), the unix socket, the link to
 	// the primary, and connections that are being rejected or handed to a goroutine.
 	baseFiles = 32
-	// loopFiles are the epoll set and the eventfd of an event loop.
-	loopFiles = 2
+	// loopFiles are the epoll set, the eventfd and the io_uring instance of an event loop.
+	loopFiles = 3
 	// MigrateFiles are for MIGRATE, which caches more connections only if descriptors are left over.
 	MigrateFiles = 8
 	// clusterFiles covers nodes.conf and its lock, a slot migration, and bus handshakes.

@@ -24,8 +24,9 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 	for _, clients := range []int{1, 50} {
 		for kill := range envNumber(t, "KILLS", 4) {
 			loops := strconv.Itoa(1 + kill%2*3)
+			ring := []string{"auto", "no"}[kill/2%2]
 			t.Run(fmt.Sprintf("replica/clients=%d/%d", clients, kill), func(t *testing.T) {
-				primary := start(t, bin, "--io-threads", loops)
+				primary := start(t, bin, "--io-threads", loops, "--io-uring", ring)
 				replica := start(t, bin, "--replicaof", "127.0.0.1", primary.port())
 				replica.await("master_link_status", "up")
 				primary.do("SET", "n", "0")
@@ -36,7 +37,7 @@ func TestKillLosesNoAcknowledgedWrite(t *testing.T) {
 				require.GreaterOrEqual(t, replica.number("INCRBY", "n", "0"), acked)
 			})
 			t.Run(fmt.Sprintf("everysec/clients=%d/%d", clients, kill), func(t *testing.T) {
-				n := startLogged(t, bin, "", "--appendfsync", "everysec", "--io-threads", loops)
+				n := startLogged(t, bin, "", "--appendfsync", "everysec", "--io-threads", loops, "--io-uring", ring)
 				acked := incrementUntilKilled(t, n, clients)
 				n.comesBack()
 				require.GreaterOrEqual(t, n.number("INCRBY", "n", "0"), acked)
