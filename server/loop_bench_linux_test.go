@@ -48,7 +48,7 @@ type loopLoad struct {
 	replica, aof     bool
 	unpipelined      bool
 	resizes          bool // values have random sizes, so that writes allocate
-	evicts           bool // maxmemory is what the node uses at the start
+	evicts           bool // maxmemory is just above what the node uses at the start
 }
 
 const (
@@ -68,7 +68,7 @@ func (o loopLoad) run(b *testing.B, nodes, loops int) {
 		admin := n.dial()
 		o.populate(n)
 		if o.evicts {
-			require.Equal(b, "+OK", admin.do("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", fmt.Sprint(n.s.usedMemory())))
+			require.Equal(b, "+OK", admin.do("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", fmt.Sprint(n.s.usedMemory()+4096)))
 		}
 		if o.backlog {
 			n.beginBacklog()
