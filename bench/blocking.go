@@ -59,7 +59,7 @@ func (c *config) handoverOf(s samples, r *running, waiters, batch int) error {
 
 // blockedConns measures what clients cost that wait for something.
 func (c *config) blockedConns() error {
-	s, err := c.withIdleClients(c.block, c.serveAll)
+	s, err := c.idleCost(idleClients{connect: c.block, last: c.serveAll})
 	if err != nil {
 		return err
 	}

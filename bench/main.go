@@ -126,7 +126,7 @@ func run() error {
 		keys      = flag.Uint64("keys", 1_000_000, "keys of the random cases; sync, snapshot and move-idle use half")
 		sizes     = flag.String("sizes", "500000,1000000,1900000,10000000", "numbers of keys of the memory section")
 		paceKeys  = flag.Uint64("pace-keys", 10_000_000, "keys of the paced section")
-		idle      = flag.Int("idle", 10_000, "idle connections")
+		idle      = flag.Int("idle", 4000, "idle connections")
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
 		stall     = flag.Duration("stall", time.Second, "how long a replica reads nothing in the sync section")

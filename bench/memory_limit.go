@@ -43,7 +43,7 @@ func limitedPeak(ct contender, size int) (int64, error) {
 		return 0, err
 	}
 	defer r.Kill()
-	writes := int64(3 * limitedMemory / (size + load.KeyLength + overheadAllowed))
+	writes := int64(2 * limitedMemory / (size + load.KeyLength + overheadAllowed))
 	fill := load.NewCommand(uint64(writes), true, "SET", "KEY", strings.Repeat("x", size))
 	plan := load.Plan{Addr: r.Addr, Conns: limitedWriters, Pipeline: 1, Count: writes, Fill: fill}
 	if size == tinyValue {

@@ -58,28 +58,30 @@ func skewedIndex(keys uint64, rng *rand.Rand) uint64 {
 	return rank * prime % keys
 }
 
-func keyName(n uint64) string { return string(load.AppendKey(nil, n)) }
+func keyName(n uint64) string { return string(load.AppendKey(make([]byte, 0, load.KeyLength), n)) }
 
 // skewedCache is 90% GET and 10% SET with a TTL. Each SET draws a new size.
 func skewedCache(keys uint64) mix {
-	set := func(n uint64, rng *rand.Rand) []string {
-		return []string{"SET", keyName(n), skewedValue(rng), "EX", "3600"}
+	set := func(dst []byte, n uint64, rng *rand.Rand) []byte {
+		return load.AppendArgs(dst, "SET", keyName(n), skewedValue(rng), "EX", "3600")
 	}
-	request := func(_ uint64, rng *rand.Rand) [][]string {
+	fill := func(r *running) error {
+		var n uint64
+		next := func(dst []byte, rng *rand.Rand) []byte {
+			n++
+			return set(dst, n%keys, rng)
+		}
+		_, err := load.Run(load.Plan{Addr: r.Addr, Conns: 8, Pipeline: 256, Count: int64(keys), Fill: load.FillFunc(next)})
+		return errors.Join(err, r.finishRehashing(keys))
+	}
+	request := func(dst []byte, rng *rand.Rand) []byte {
 		n := skewedIndex(keys, rng)
 		if rng.IntN(10) == 0 {
-			return [][]string{set(n, rng)}
+			return set(dst, n, rng)
 		}
-		return [][]string{{"GET", keyName(n)}}
+		return load.AppendArgs(dst, "GET", keyName(n))
 	}
-	return mix{
-		name: "Skewed cache",
-		fill: func(r *running) error {
-			store := func(n uint64, rng *rand.Rand) [][]string { return [][]string{set(n, rng)} }
-			return errors.Join(r.perform(store, keys), r.finishRehashing(keys))
-		},
-		traffic: action(request).from(0),
-	}
+	return mix{name: "Skewed cache", fill: fill, traffic: load.FillFunc(request)}
 }
 
 // sessionStore keeps sessions in hashes with a sliding TTL. Of the page views, 75% read a session, 20% also change it,

@@ -64,8 +64,8 @@ func (c *config) compare(sides []*side, w workload) (samples, error) {
 		sides = append(sides, floor.side(sides[0].plan))
 	}
 	each := c.each / 2
-	if w.pipeline > 1 && w.floorReply == "" && w.warmUp == 0 {
-		each /= 2 // pipelines complete more requests in less time
+	if w.brief() {
+		each /= 2
 	}
 	return c.alternate(sides, each, w.warmUp)
 }

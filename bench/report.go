@@ -84,7 +84,11 @@ func (r *Report) print(title string, rows []Row) {
 	for _, row := range rows {
 		fmt.Fprintf(r.out, "  %-60s %-10s", row.Case, row.Unit)
 		for _, name := range columns {
-			fmt.Fprintf(r.out, " %12s", number(row.Values[name]))
+			text := "-"
+			if v, ok := row.Values[name]; ok {
+				text = number(v)
+			}
+			fmt.Fprintf(r.out, " %12s", text)
 		}
 		share := ""
 		if row.Load > 0 {

@@ -39,7 +39,7 @@ var summaryGroups = []struct {
 		{"slow", `p99 beside it`, "GET during a 2-second transaction on another slot, p99"},
 	}},
 	{"Resident memory", []summaryRow{
-		{"empty node", `resident`, "Empty node"},
+		{"empty node", `resident(, after some traffic)?`, "Empty node$1"},
 		{"paced", `resident per key, (1M keys)`, "String with a TTL, $1"},
 		{limitSection, `(4 KiB values)`, "Peak with maxmemory 100mb, $1"},
 	}},

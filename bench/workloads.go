@@ -36,6 +36,9 @@ func (w workload) pipelined() workload {
 	return w
 }
 
+// brief reports that half of the time is enough: the values are small, nothing expires, and the floor takes no part.
+func (w workload) brief() bool { return w.data.size <= 4<<10 && w.warmUp == 0 && w.floorReply == "" }
+
 func (w workload) withFloor(reply string) workload {
 	w.floorReply = reply
 	return w
