@@ -82,9 +82,9 @@ type conn struct {
 	closing    bool                     // no more commands; the transport closes it
 	ended      bool                     // the client has closed its side, but may still read
 	closed     bool
-	killed     atomic.Bool // set by CLIENT KILL
 	readPaused bool
-	softSince  int64 // when out first exceeded the soft limit, in ns; 0 while it is within the limit
+	killed     atomic.Bool // set by CLIENT KILL
+	softSince  int64       // when out first exceeded the soft limit, in ns; 0 while it is within the limit
 
 	outputDropped bool        // replies were discarded, so no later one may be sent
 	losses        uint32      // commit.Tracker.Losses() when its last commands began

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unsafe"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
@@ -47,6 +48,12 @@ func TestGoneWhileItsCommandRuns(t *testing.T) {
 			eventually(t, func() bool { return n.s.counters.clients.Load() == 0 })
 		})
 	}
+}
+
+// One more word would cost every connection 128 bytes, in the next size class of Go's allocator.
+func TestConnectionFitsItsSizeClass(t *testing.T) {
+	const sizeClass, header = 1152, 8
+	require.LessOrEqual(t, int(unsafe.Sizeof(sock{})), sizeClass-header)
 }
 
 // TestGoneWithUnreadReplies: closing with a full output buffer.
