@@ -91,7 +91,6 @@ func (h *housekeeper) evacuate(x *Executor, period time.Duration) {
 			continue
 		}
 		h.evacuateSlice(x)
-		h.burst.Yield()
 		if time.Since(start) > period*time.Duration(h.evac.share())/100 {
 			return
 		}

@@ -129,7 +129,6 @@ func (h *housekeeper) expireDB(x *Executor, db int, at *expirePoint, now int64, 
 				*at, wrapped = expirePoint{}, true
 			}
 			around = around || wrapped && !at.before(start)
-			h.burst.Yield()
 			if time.Now().After(deadline) || !h.expires() {
 				sum.add(round)
 				return sum, false

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"clusternode/internal/observe/activity"
-	"clusternode/internal/sys/osproc"
 	"clusternode/slots"
 )
 
@@ -70,7 +69,6 @@ type housekeeper struct {
 	sweep expireCursor
 	evac  evacuation
 	hold  hold
-	burst osproc.Burst
 
 	mu      sync.Mutex // guards the lists: what was discarded
 	dbs     []*database
@@ -146,8 +144,6 @@ func (h *housekeeper) run() {
 func (h *housekeeper) tick(x *Executor, period time.Duration) {
 	h.turn.Lock()
 	defer h.turn.Unlock()
-	h.burst.Begin()
-	defer h.burst.End()
 	if h.expires() {
 		share := 25 + 2*time.Duration(h.effort.Load()-1)
 		start := time.Now()
