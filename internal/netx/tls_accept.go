@@ -11,9 +11,11 @@ import (
 
 // HandshakeLimits bound the handshakes of accepted connections.
 type HandshakeLimits struct {
-	Count      func() int    // how many may be in progress
-	Processors int           // how many may compute at a time
-	Timeout    time.Duration // for one handshake
+	Count      func() int // how many may be in progress
+	Processors int        // how many may compute at a time
+	// Timeout is how long a handshake may wait for its peer in total. Waiting for the CPU does not
+	// count: the handshakes of a burst advance together, so all would fail, and then be repeated.
+	Timeout time.Duration
 	// Grace is how long a handshake may wait for its peer in total before a new connection can
 	// take its place. Waiting for the CPU does not count, so a burst of clients evicts nobody.
 	Grace time.Duration
@@ -47,7 +49,7 @@ func NewHandshakes(limits HandshakeLimits) *Handshakes {
 // Start waits for a free place and begins a handshake. done gets the result on another goroutine;
 // after an error nc is closed. Once Close has been called, Start only closes nc.
 func (h *Handshakes) Start(nc net.Conn, cfg *tls.Config, done func(*TLSConn, error)) {
-	p := &pacedConn{Conn: nc, turns: h.turns, start: time.Now()}
+	p := &pacedConn{Conn: nc, turns: h.turns, timeout: h.limits.Timeout, start: time.Now()}
 	for {
 		admitted, closed := h.admit(p)
 		if closed {
@@ -101,7 +103,6 @@ func (h *Handshakes) evict() bool {
 
 func (h *Handshakes) run(p *pacedConn, cfg *tls.Config) (*TLSConn, error) {
 	c := newTLSConn(p, tls.Server, cfg)
-	_ = p.SetDeadline(time.Now().Add(h.limits.Timeout)) // on a closed connection the handshake fails too
 	h.turns <- struct{}{}
 	err := c.session.Handshake()
 	<-h.turns
@@ -141,10 +142,11 @@ func (h *Handshakes) Close() {
 // pacedConn gives up a handshake's turn during I/O and measures how long the I/O takes.
 type pacedConn struct {
 	net.Conn
-	turns chan struct{}
-	start time.Time
-	total atomic.Int64 // ns spent in completed calls
-	since atomic.Int64 // ns after start at which the current call began; 0: there is none
+	turns   chan struct{}
+	timeout time.Duration // for all calls together
+	start   time.Time
+	total   atomic.Int64 // ns spent in completed calls
+	since   atomic.Int64 // ns after start at which the current call began; 0: there is none
 }
 
 func (p *pacedConn) Read(b []byte) (int, error)  { return p.yield(p.Conn.Read, b) }
@@ -153,6 +155,7 @@ func (p *pacedConn) Write(b []byte) (int, error) { return p.yield(p.Conn.Write, 
 func (p *pacedConn) yield(call func([]byte) (int, error), b []byte) (int, error) {
 	<-p.turns
 	p.since.Store(max(int64(time.Since(p.start)), 1))
+	_ = p.SetDeadline(time.Now().Add(p.timeout - time.Duration(p.total.Load()))) // on a closed connection the call fails too
 	n, err := call(b)
 	p.total.Add(int64(time.Since(p.start)) - p.since.Swap(0))
 	p.turns <- struct{}{}
