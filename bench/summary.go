@@ -28,7 +28,7 @@ var summaryGroups = []struct {
 	rows  []summaryRow
 }{
 	{"Server CPU time per request", []summaryRow{
-		{"ops: server CPU", `((?:without io_uring: )?[GS]ET 64 B)`, "$1"},
+		{"ops: server CPU", `((?:with io_uring: )?[GS]ET 64 B)`, "$1"},
 		{"ops: server CPU", `((?:[GS]ET 64 B|MGET of 10), pipeline 16)`, "$1"},
 		{"ops: server CPU", `(SET 100 KiB|[GS]ET 1 MiB)`, "$1"},
 		{"ops: server CPU", `(INFO|EVALSHA token bucket)`, "$1"},

@@ -76,7 +76,7 @@ func deployments(keys uint64) []deployment {
 	groups, value := max(keys/keysPerCommand, 1), strings.Repeat("x", valueSize)
 	return []deployment{
 		{workloads: slices.Concat(smallValues(small), otherSizes(keys), otherTypes(keys), scripted(keys))},
-		{name: "without io_uring", ifKnown: [2]string{"io-uring", "no"}, workloads: []workload{set.withFloor(okReply), get.withFloor(bulkReply(value))}},
+		{name: "with io_uring", ifKnown: [2]string{"io-uring", "auto"}, workloads: []workload{set.withFloor(okReply), set.withFloor(okReply).pipelined(), get.withFloor(bulkReply(value))}},
 		{name: "cluster", args: []string{"--cluster-enabled", "yes"}, workloads: []workload{
 			set.pipelined(), get.pipelined(), set, scanOf(small),
 			fixed("MSET of 10", tagged, sameSlot("MSET", groups, false, value)).pipelined(),

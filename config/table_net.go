@@ -35,7 +35,7 @@ var netTable = []row{
 	special("maxmemory-clients", intCodec{min: -100, max: maxInt64, unit: unitPercent}, Value{}).shared(),
 	memory("proto-max-bulk-len", 512*mib, mib, maxInt64).shared(),
 	special("io-threads", intCodec{min: 1, max: 128}, Value{num: defaultIOThreads()}).fixed(),
-	choice("io-uring", "auto", "auto", "yes", "no").fixed().
+	choice("io-uring", "no", "auto", "yes", "no").fixed().
 		extension("Whether event loops read and write many sockets with one system call. `auto` does so if the kernel allows it and the process has no seccomp filter. With `yes`, the node does not start without io_uring."),
 	yesNo("io-threads-do-reads", false).fixed().without("every I/O thread always reads and parses its own connections"),
 	optional("requirepass").flag(sensitive).local(),

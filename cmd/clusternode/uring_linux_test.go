@@ -36,11 +36,11 @@ func withArgs(port int, args ...string) func(*exec.Cmd) {
 func TestStartsWhereIOUringIsFatal(t *testing.T) {
 	forbidRing(t, unix.SECCOMP_RET_KILL_PROCESS)
 	port := freePort(t)
-	p := launch(t, withArgs(port))
+	p := launch(t, withArgs(port, "--io-uring", "auto"))
 	p.prints("Ready to accept connections tcp")
 	require.Contains(t, p.output(), "io_uring is not used")
 	require.Equal(t, "+PONG", dial(t, port).do("PING"))
-	launch(t, withArgs(freePort(t), "--io-uring", "no")).prints("Ready to accept connections tcp")
+	launch(t, withArgs(freePort(t))).prints("Ready to accept connections tcp")
 }
 
 func TestRequiredIOUringIsRefused(t *testing.T) {

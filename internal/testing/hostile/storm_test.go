@@ -71,7 +71,7 @@ func TestWorldStoppersAmongTransactions(t *testing.T) {
 		t.Run("io-threads "+threads, func(t *testing.T) {
 			bin, err := testserver.Ours()
 			require.NoError(t, err)
-			server := testserver.Start(t, bin, testserver.Options{Args: []string{"--enable-debug-command", "yes", "--io-threads", threads}})
+			server := testserver.Start(t, bin, testserver.Options{Args: []string{"--enable-debug-command", "yes", "--io-threads", threads, "--io-uring", "auto"}})
 			s := &storm{addr: server.Addr, until: time.Now().Add(time.Second), errs: make(chan error, 1)}
 			s.writersAndReaders()
 			s.stoppers()
