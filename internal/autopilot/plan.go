@@ -49,6 +49,8 @@ func (l *layout) lastChecks() Step {
 			return l.wait("another node to take the vote of " + label(n))
 		case l.retiring(n) && (n.Primary != "" || !n.Slots.Empty() || n.Migrating):
 			return l.wait("the retiring node " + label(n) + " to give up its role")
+		case l.Filling && n.Reachable && n.Migrating: // the last source has not deleted its keys yet
+			return l.wait("the slot migration of " + label(n) + " to end")
 		}
 	}
 	if len(l.shards) != l.Goal.Shards || slices.ContainsFunc(l.shards, func(h *shard) bool { return len(h.replicas) != l.Goal.Replicas }) {

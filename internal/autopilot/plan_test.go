@@ -380,3 +380,12 @@ func TestNewShardGetsOneOfThreeSmallTenants(t *testing.T) {
 		require.Equal(t, 15<<20, l.memoryOf(h))
 	}
 }
+
+func TestScalingOutEndsAfterTheSourceHasDeletedItsKeys(t *testing.T) {
+	s := formed(t, 2, 1, "aabb")
+	source := newLayout(s).shards[0].primary
+	s.Filling, source.Migrating = true, true
+	require.Contains(t, Next(s).WaitsFor, "the slot migration of")
+	source.Migrating = false
+	require.Equal(t, Plan{}, Next(s))
+}
