@@ -13,7 +13,7 @@ help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build the static binary bin/clusternode
-	CGO_ENABLED=0 go build -trimpath -ldflags='-X clusternode/internal/sys/osproc.commit=$(COMMIT)' -o bin/clusternode ./cmd/clusternode
+	CGO_ENABLED=0 go build -trimpath -ldflags='-funcalign=64 -X clusternode/internal/sys/osproc.commit=$(COMMIT)' -o bin/clusternode ./cmd/clusternode
 
 image: ## build the Docker image clusternode
 	docker build --build-arg COMMIT=$(COMMIT) -t clusternode .

@@ -117,7 +117,7 @@ func sameBinary(t *testing.T) {
 	root, err := testserver.ModuleRoot()
 	require.NoError(t, err)
 	dir := t.TempDir()
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -X clusternode/internal/sys/osproc.commit="+imageCommit, "-o", filepath.Join(dir, "ours"), "./cmd/clusternode")
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -funcalign=64 -X clusternode/internal/sys/osproc.commit="+imageCommit, "-o", filepath.Join(dir, "ours"), "./cmd/clusternode")
 	build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0")
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
