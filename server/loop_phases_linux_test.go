@@ -13,7 +13,7 @@ import (
 
 // withGroups gives f more clients of one loop than fit in a group.
 func withGroups(t *testing.T, f func(t *testing.T, n *testNode, clients []*testClient)) {
-	for _, directives := range []string{"--io-uring no", "--io-uring auto", "--io-uring auto --appendonly yes"} {
+	for _, directives := range []string{"--io-uring no", "--io-uring auto", "--appendonly yes", "--io-uring auto --appendonly yes"} {
 		t.Run(directives, func(t *testing.T) {
 			n := startNode(t, false, strings.Fields("--io-threads 1 "+directives)...)
 			clients := make([]*testClient, reactor.MaxBatch+6)

@@ -31,7 +31,7 @@ func TestStorm(t *testing.T) {
 	forPairs(t, []string{"clusternode>clusternode", "redis>clusternode", "clusternode>redis8", "clusternode>valkey"}, func(t *testing.T, p pair) {
 		var threads []string
 		if p.primary.Name == ours {
-			threads = []string{"--io-threads", "4", "--io-uring", "auto"}
+			threads = []string{"--io-threads", "4"}
 		}
 		primary := p.startPrimary(t, threads...)
 		first, second := p.startReplica(t), p.startReplica(t)
