@@ -101,7 +101,7 @@ func (n *testNode) own(first, last int) {
 
 func (n *testNode) ok(known int) bool {
 	v := n.View()
-	return v.OK() && v.KnownNodes() == known && v.Table.Assigned() == slots.Count
+	return v.OK() && v.KnownNodes() == known && len(v.MemberIDs()) == known && v.Table.Assigned() == slots.Count
 }
 
 // ownerOf returns "" for an unassigned slot. A node may learn that the old owner has become a replica before it learns of the new one.
@@ -201,7 +201,7 @@ func TestForgetHolds(t *testing.T) {
 	extra := startNode(t, "extra")
 	extra.meet(nodes[0])
 	for _, n := range append([]*testNode{extra}, nodes...) {
-		eventually(t, "four nodes", func() bool { return n.View().KnownNodes() == 4 })
+		eventually(t, "four nodes", func() bool { return len(n.View().MemberIDs()) == 4 })
 	}
 	id := extra.id()
 	require.NoError(t, nodes[2].Do(func(m *cluster.Machine, now time.Duration) error { return m.Forget(now, id) }))
@@ -215,7 +215,7 @@ func TestForgetHolds(t *testing.T) {
 	}
 	extra.meet(nodes[1])
 	for _, n := range append([]*testNode{extra}, nodes...) {
-		eventually(t, "four nodes", func() bool { return n.View().KnownNodes() == 4 })
+		eventually(t, "four nodes", func() bool { return len(n.View().MemberIDs()) == 4 })
 	}
 }
 
@@ -224,7 +224,7 @@ func TestResetHardGivesANewName(t *testing.T) {
 	extra := startNode(t, "extra")
 	extra.meet(nodes[0])
 	for _, n := range append([]*testNode{extra}, nodes...) {
-		eventually(t, "four nodes", func() bool { return n.View().KnownNodes() == 4 })
+		eventually(t, "four nodes", func() bool { return len(n.View().MemberIDs()) == 4 })
 	}
 	old := extra.id()
 	require.NoError(t, extra.Do(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, true, true) }))
@@ -236,7 +236,7 @@ func TestResetHardGivesANewName(t *testing.T) {
 	for _, n := range append([]*testNode{extra}, nodes...) {
 		eventually(t, "the new name everywhere", func() bool {
 			text := string(n.View().AppendNodes(nil, cluster.Entrance{}))
-			return n.View().KnownNodes() == 4 && strings.Contains(text, extra.id()) && !strings.Contains(text, old)
+			return len(n.View().MemberIDs()) == 4 && strings.Contains(text, extra.id()) && !strings.Contains(text, old)
 		})
 	}
 }
@@ -294,7 +294,7 @@ func TestSourceAddress(t *testing.T) {
 	a := startNode(t, "a")
 	b := startNode(t, "b", func(c *Config) { c.SourceAddr = "127.0.0.9" })
 	b.meet(a)
-	eventually(t, "both", func() bool { return a.View().KnownNodes() == 2 && b.View().KnownNodes() == 2 })
+	eventually(t, "both", func() bool { return len(a.View().MemberIDs()) == 2 && len(b.View().MemberIDs()) == 2 })
 	dialsFrom := func(n *testNode, ip string) {
 		conn, _, err := n.d.mesh.connect(address(cluster.Address{Host: "127.0.0.1", Port: a.BusPort()}), controlLink, a.id())
 		require.NoError(t, err)
@@ -314,7 +314,7 @@ func TestSourceAddress(t *testing.T) {
 	for _, n := range []*testNode{c, d, e} {
 		n.meet(a)
 	}
-	eventually(t, "all", func() bool { return a.View().KnownNodes() == 5 })
+	eventually(t, "all", func() bool { return len(a.View().MemberIDs()) == 5 })
 	dialsFrom(c, "127.0.0.8")
 	_, err := Start(Config{Dir: t.TempDir(), File: "nodes.conf", Bind: []string{"127.0.0.1"}, SourceAddr: "nowhere", Log: discard{}})
 	require.ErrorContains(t, err, "bind-source-addr")
@@ -527,7 +527,7 @@ func TestSoftResetLeavesOldNewsBehind(t *testing.T) {
 	time.Sleep(50 * time.Millisecond)
 	require.NoError(t, leaver.Do(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, false, true) }))
 	leaver.meet(next)
-	eventually(t, "the new cluster", func() bool { return leaver.View().KnownNodes() > 1 && next.View().KnownNodes() > 1 })
+	eventually(t, "the new cluster", func() bool { return len(leaver.View().MemberIDs()) > 1 && len(next.View().MemberIDs()) > 1 })
 	time.Sleep(2 * time.Second)
 	require.Equal(t, 2, leaver.View().KnownNodes())
 	require.Equal(t, 2, next.View().KnownNodes())

@@ -235,7 +235,7 @@ func TestShardMessagesStayInTheShard(t *testing.T) {
 		c.Message = b.message
 	})
 	replica.meet(nodes[0])
-	eventually(t, "the fourth node", func() bool { return nodes[0].View().KnownNodes() == 4 && replica.View().KnownNodes() == 4 })
+	eventually(t, "the fourth node", func() bool { return len(nodes[0].View().MemberIDs()) == 4 && len(replica.View().MemberIDs()) == 4 })
 	replica.Listen(InShard)
 	require.NoError(t, replica.Do(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, nodes[0].id(), true) }))
 	eventually(t, "the shard", func() bool { return slices.Equal(nodes[0].View().ShardMates(), []string{replica.id()}) })

@@ -101,7 +101,7 @@ func TestNewLinksUseReloadedCertificate(t *testing.T) {
 	a.meet(b)
 	eventually(t, "a refusal", func() bool { return a.log.contains("has expired") })
 	current.Store(tlsConfig(t, ca, ca, time.Time{}))
-	eventually(t, "a link", func() bool { return b.View().KnownNodes() == 2 })
+	eventually(t, "a link", func() bool { return len(b.View().MemberIDs()) == 2 })
 	require.Equal(t, "tls", a.Authentication())
 }
 

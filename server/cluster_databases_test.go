@@ -37,7 +37,7 @@ func startDBCluster(t *testing.T, databases ...int) (nodes []dbNode) {
 		nodes[0].expect("CLUSTER MEET 127.0.0.1 "+n.port, "+OK")
 	}
 	for _, n := range nodes {
-		eventually(t, func() bool { return n.serves() && n.s.bus.node.View().KnownNodes() == len(nodes) })
+		eventually(t, func() bool { return n.serves() && len(n.s.bus.node.View().MemberIDs()) == len(nodes) })
 	}
 	return nodes
 }

@@ -32,7 +32,7 @@ func startTwoShards(t *testing.T, count int, directives ...string) (nodes []*res
 		require.Equal(t, "+OK", nodes[0].do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port+i)))
 	}
 	for _, n := range nodes {
-		until(t, "the cluster is up", func() bool { return n.serves() && n.s.bus.node.View().KnownNodes() == count })
+		until(t, "the cluster is up", func() bool { return n.serves() && len(n.s.bus.node.View().MemberIDs()) == count })
 	}
 	return nodes
 }

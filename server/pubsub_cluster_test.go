@@ -32,7 +32,7 @@ func startCluster(t *testing.T, n int, goroutines bool) []*testNode {
 	for _, node := range nodes {
 		eventually(t, func() bool {
 			t := node.s.table.Load()
-			return node.serves() && t.Assigned() == slots.Count && node.s.bus.node.View().KnownNodes() == n
+			return node.serves() && t.Assigned() == slots.Count && len(node.s.bus.node.View().MemberIDs()) == n
 		})
 	}
 	return nodes

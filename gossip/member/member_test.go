@@ -76,7 +76,7 @@ func TestJoinsThroughSeeds(t *testing.T) {
 	require.False(t, first.Joins())
 	require.True(t, second.Joins())
 	second.tasks.Go(second.FollowSeeds)
-	require.Eventually(t, func() bool { return first.Node().View().KnownNodes() == 3 && first.Stats().Links > 0 }, time.Minute, 10*time.Millisecond)
+	require.Eventually(t, func() bool { return len(first.Node().View().MemberIDs()) == 3 && first.Stats().Links > 0 }, time.Minute, 10*time.Millisecond)
 	require.Contains(t, log(), "Skipping an entry of cluster-seeds")
 }
 

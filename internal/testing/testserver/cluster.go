@@ -62,7 +62,7 @@ func logViews(t TB, nodes []*Server) {
 	}
 }
 
-// AwaitCluster waits until every node is ok and knows as many nodes.
+// AwaitCluster waits until every node is ok, knows as many nodes, and has finished its handshakes.
 func AwaitCluster(nodes []*Server, known int) error {
 	var addrs []string
 	for _, s := range nodes {
@@ -73,25 +73,35 @@ func AwaitCluster(nodes []*Server, known int) error {
 
 // AwaitAddrs is AwaitCluster for nodes by address.
 func AwaitAddrs(addrs []string, known int) error {
-	var last string
+	var err error
 	for deadline := time.Now().Add(DefaultTimeout); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		ready := 0
-		for _, addr := range addrs {
-			v, err := Do(addr, "CLUSTER", "INFO")
-			if err != nil {
-				last = err.Error()
-				break
-			}
-			last = v.Str
-			if strings.Contains(v.Str, "cluster_state:ok\r\n") && strings.Contains(v.Str, fmt.Sprintf("cluster_known_nodes:%d\r\n", known)) {
-				ready++
-			}
-		}
-		if ready == len(addrs) {
+		if err = checkCluster(addrs, known); err == nil {
 			return nil
 		}
 	}
-	return fmt.Errorf("the cluster is not ok within %s; a node says: %s", DefaultTimeout, last)
+	return fmt.Errorf("the cluster is not ok within %s: %w", DefaultTimeout, err)
+}
+
+// checkCluster returns what AwaitAddrs still waits for. It cannot use cluster_known_nodes, which counts handshakes:
+// commands do not accept the ID of such a node yet, and nodes.conf does not list it.
+func checkCluster(addrs []string, known int) error {
+	for _, addr := range addrs {
+		nodes, err := Do(addr, "CLUSTER", "NODES")
+		if err != nil {
+			return err
+		}
+		if strings.Count(nodes.Str, "\n") != known || strings.Contains(nodes.Str, "handshake") {
+			return fmt.Errorf("%s does not have %d members:\n%s", addr, known, nodes.Str)
+		}
+		info, err := Do(addr, "CLUSTER", "INFO")
+		if err != nil {
+			return err
+		}
+		if !strings.Contains(info.Str, "cluster_state:ok\r\n") {
+			return fmt.Errorf("%s reports:\n%s", addr, info.Str)
+		}
+	}
+	return nil
 }
 
 // Do sends one command on a connection of its own; an error reply is an error.
