@@ -78,6 +78,7 @@ func TestVerdictNeedsAnIntervalThatExcludesOne(t *testing.T) {
 		"**1.20** (1.10–1.30)": {Ratio: 1.2, Less: true, Interval: &Interval{1.1, 1.3}},
 		"*1.20* (1.10–1.30)":   {Ratio: 1.2, Interval: &Interval{1.1, 1.3}},
 		"*0.80* (0.70–0.90)":   {Ratio: 0.8, Less: true, Interval: &Interval{0.7, 0.9}},
+		"*< 0.01*":             {Ratio: 0.002, Less: true, Interval: &Interval{0.001, 0.003}},
 		"**0.80** (0.70–0.90)": {Ratio: 0.8, Interval: &Interval{0.7, 0.9}},
 	} {
 		require.Equal(t, want, ratioText(row))

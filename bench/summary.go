@@ -175,7 +175,7 @@ func ratioText(row Row) string {
 	}
 	mark := map[string]string{win: "*", loss: "**"}[row.verdict()]
 	text := mark + twoDecimals(row.Ratio) + mark
-	if row.Interval != nil {
+	if row.Interval != nil && row.Interval.High >= smallestRatio {
 		text += fmt.Sprintf(" (%.2f–%.2f)", row.Interval.Low, row.Interval.High)
 	}
 	return text
@@ -190,8 +190,11 @@ func yardstickText(row Row, yardstick string) string {
 	return text
 }
 
+// smallestRatio is the smallest ratio that two decimals do not round to zero.
+const smallestRatio = 0.005
+
 func twoDecimals(ratio float64) string {
-	if ratio < 0.005 {
+	if ratio < smallestRatio {
 		return "< 0.01"
 	}
 	return fmt.Sprintf("%.2f", ratio)
