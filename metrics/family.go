@@ -15,7 +15,6 @@ type Family[S any] struct {
 	Rows   func(src S, yield func(*Row))
 	Series []Series
 
-	descs    []*prometheus.Desc
 	constant bool
 }
 
@@ -49,9 +48,8 @@ type Spread struct {
 }
 
 func (f *Family[S]) register(b *book) {
-	f.descs = make([]*prometheus.Desc, len(f.Series))
 	for i := range f.Series {
-		f.descs[i] = b.describe(f.Series[i])
+		b.series(&f.Series[i], "", Plain)
 	}
 }
 
@@ -97,7 +95,7 @@ func (p *rowPrinter) print(r *Row) {
 	p.b = append(b, "\r\n"...)
 }
 
-func (f *Family[S]) collect(src S, out chan<- prometheus.Metric) {
+func (f *Family[S]) collect(src S, descs descriptions, out chan<- prometheus.Metric) {
 	if len(f.Series) == 0 {
 		return
 	}
@@ -118,7 +116,7 @@ func (f *Family[S]) collect(src S, out chan<- prometheus.Metric) {
 		}
 		seen[id] = true
 		for i := range f.Series {
-			f.sample(&f.Series[i], f.descs[i], &row, out)
+			f.sample(&f.Series[i], descs[f.Series[i].Name], &row, out)
 		}
 	})
 }

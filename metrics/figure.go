@@ -37,8 +37,8 @@ type Item[S any] interface {
 	// isConstant reports whether those lines are always the same.
 	isConstant() bool
 	// collect sends its samples.
-	collect(src S, out chan<- prometheus.Metric)
-	// register makes its descriptions and books its names.
+	collect(src S, descs descriptions, out chan<- prometheus.Metric)
+	// register books its names. It does not change the item, which several registries may share.
 	register(b *book)
 }
 
@@ -56,7 +56,6 @@ type Figure[S any] struct {
 	kind   Kind
 	unit   Unit
 	series Series
-	desc   *prometheus.Desc
 }
 
 // Series is a name of the Prometheus page.
@@ -148,16 +147,9 @@ func (f *Figure[S]) register(b *book) {
 	if b.title != "" {
 		b.lines(lines...)
 	}
-	if f.series.Name == "" {
-		return
+	if f.series.Name != "" {
+		b.series(&f.series, f.name, f.unit)
 	}
-	if f.series.Help == "" {
-		f.series.Help = f.name + " of INFO " + b.title
-		if f.unit != "" && f.series.Scale == 0 {
-			f.series.Help += ", " + string(f.unit)
-		}
-	}
-	f.desc = b.describe(f.series)
 }
 
 func (f *Figure[S]) info(b []byte, src S) []byte {
@@ -178,11 +170,11 @@ func (f *Figure[S]) info(b []byte, src S) []byte {
 
 func (f *Figure[S]) isConstant() bool { return f.constant && f.when == nil }
 
-func (f *Figure[S]) collect(src S, out chan<- prometheus.Metric) {
-	if f.desc == nil || f.when != nil && !f.when(src) {
+func (f *Figure[S]) collect(src S, descs descriptions, out chan<- prometheus.Metric) {
+	if f.series.Name == "" || f.when != nil && !f.when(src) {
 		return
 	}
-	out <- f.series.sample(f.desc, f.read(src).Number(), nil)
+	out <- f.series.sample(descs[f.series.Name], f.read(src).Number(), nil)
 }
 
 // sample is one number of a series.

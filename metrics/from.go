@@ -35,12 +35,12 @@ func (n *nested[S, T]) info(b []byte, src S) []byte {
 	return n.append(b, n.part(src))
 }
 
-func (n *nested[S, T]) collect(src S, out chan<- prometheus.Metric) {
+func (n *nested[S, T]) collect(src S, descs descriptions, out chan<- prometheus.Metric) {
 	if n.when != nil && !n.when(src) {
 		return
 	}
 	part := n.part(src)
 	for _, item := range n.items {
-		item.collect(part, out)
+		item.collect(part, descs, out)
 	}
 }

@@ -17,18 +17,21 @@ const maxScrapes = 4
 // _total, and dashboards know them by the names they have.
 func Handler[S any](r *Registry[S], look func() S) http.Handler {
 	page := prometheus.NewRegistry()
-	page.MustRegister(&collector[S]{r, look})
+	descs := make(descriptions)
+	r.register(descs)
+	page.MustRegister(&collector[S]{r, descs, look})
 	return promhttp.HandlerFor(page, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes})
 }
 
 // collector implements prometheus.Collector.
 type collector[S any] struct {
-	r    *Registry[S]
-	look func() S
+	r     *Registry[S]
+	descs descriptions
+	look  func() S
 }
 
 func (c *collector[S]) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range c.r.descs {
+	for _, d := range c.descs {
 		out <- d
 	}
 }
@@ -37,7 +40,7 @@ func (c *collector[S]) Collect(out chan<- prometheus.Metric) {
 	src := c.look()
 	for _, sec := range c.r.sections {
 		for _, item := range sec.Items {
-			item.collect(src, out)
+			item.collect(src, c.descs, out)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -28,63 +29,79 @@ type Section[S any] struct {
 type Registry[S any] struct {
 	namespace string
 	sections  []Section[S]
-	layouts   []layout[S] // one for each section
-	descs     []*prometheus.Desc
+	layouts   []layout[S]         // one for each section
 	lines     map[string][]string // of INFO, by section in lower case
 }
 
 // New makes a registry whose series begin with namespace and an underscore. A
 // name that stands in the table twice is a mistake of the program: it panics.
 func New[S any](namespace string, sections ...Section[S]) *Registry[S] {
-	r := &Registry[S]{namespace: namespace, sections: sections, lines: make(map[string][]string)}
-	b := &book{namespace: namespace, seen: make(map[string]bool)}
-	r.layouts = make([]layout[S], len(sections))
+	r := &Registry[S]{namespace: namespace, sections: sections, layouts: make([]layout[S], len(sections))}
 	for i, sec := range sections {
 		r.layouts[i].items = sec.Items
-		b.title = strings.ToLower(sec.Title)
-		b.names = nil
-		for _, item := range sec.Items {
-			item.register(b)
-		}
-		if sec.Title != "" {
-			r.lines[b.title] = b.names
-		}
 	}
-	r.descs = b.descs
+	b := r.register(nil)
+	r.lines = b.sections
+	mustBeUnique("INFO", slices.Concat(slices.Collect(maps.Values(b.sections))...))
+	mustBeUnique("series", b.seriesNames)
 	return r
 }
 
-// book is what New knows of the names so far.
+// register books all items. It also describes their series in descs, unless that is nil.
+func (r *Registry[S]) register(descs descriptions) *book {
+	b := &book{namespace: r.namespace, sections: make(map[string][]string), descs: descs}
+	for _, sec := range r.sections {
+		b.title = strings.ToLower(sec.Title)
+		for _, item := range sec.Items {
+			item.register(b)
+		}
+	}
+	return b
+}
+
+// mustBeUnique sorts names, and panics if one is repeated.
+func mustBeUnique(kind string, names []string) {
+	slices.Sort(names)
+	for i := 1; i < len(names); i++ {
+		if names[i] == names[i-1] {
+			panic("metrics: twice in the registry: " + kind + " " + names[i])
+		}
+	}
+}
+
+// descriptions has the description of each series by its name. Only a Prometheus page needs them.
+type descriptions map[string]*prometheus.Desc
+
+// book collects the names of a registry.
 type book struct {
-	namespace string
-	title     string // of the section, in lower case
-	names     []string
-	descs     []*prometheus.Desc
-	seen      map[string]bool
+	namespace   string
+	title       string              // of the current section, in lower case
+	sections    map[string][]string // names of INFO lines, by title
+	seriesNames []string
+	descs       descriptions
 }
 
 func (b *book) lines(names ...string) {
-	for _, name := range names {
-		b.claim("INFO " + name)
-	}
-	b.names = append(b.names, names...)
+	b.sections[b.title] = append(b.sections[b.title], names...)
 }
 
-func (b *book) claim(name string) {
-	if b.seen[name] {
-		panic("metrics: twice in the registry: " + name)
+// series books a series. line and unit are those of its figure, and are empty for a family.
+func (b *book) series(s *Series, line string, unit Unit) {
+	b.seriesNames = append(b.seriesNames, s.Name)
+	if b.descs == nil {
+		return
 	}
-	b.seen[name] = true
-}
-
-func (b *book) describe(s Series) *prometheus.Desc {
-	b.claim("series " + s.Name)
-	if s.Help == "" {
-		s.Help = s.Name + ", from INFO " + b.title
+	help := s.Help
+	switch {
+	case help != "":
+	case line == "":
+		help = s.Name + ", from INFO " + b.title
+	case unit != Plain && s.Scale == 0:
+		help = line + " of INFO " + b.title + ", " + string(unit)
+	default:
+		help = line + " of INFO " + b.title
 	}
-	d := prometheus.NewDesc(b.namespace+"_"+s.Name, s.Help, s.Labels, nil)
-	b.descs = append(b.descs, d)
-	return d
+	b.descs[s.Name] = prometheus.NewDesc(b.namespace+"_"+s.Name, help, s.Labels, nil)
 }
 
 // Lines are the names of a section's figures in INFO's order, without those of

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"crypto/tls"
 	"net"
+	"net/http"
+	"sync"
 
 	"clusternode/internal/admin/monitor"
 	"clusternode/internal/netx/listen"
@@ -14,7 +16,10 @@ import (
 
 // openHTTP opens the sockets of metrics-port and dashboard-port; Start serves them.
 func (s *Server) openHTTP() error {
-	if err := s.net.page.Open(s.cfg, s.log, webHost{s}, metrics.Handler(s.figures(), s.look)); err != nil {
+	// The Prometheus page takes about 200 KiB, so the first scrape builds it.
+	page := sync.OnceValue(func() http.Handler { return metrics.Handler(s.figures(), s.look) })
+	scrape := func(w http.ResponseWriter, r *http.Request) { page().ServeHTTP(w, r) }
+	if err := s.net.page.Open(s.cfg, s.log, webHost{s}, http.HandlerFunc(scrape)); err != nil {
 		return err
 	}
 	s.net.page.AddProbes(func() string { return (&health.Facts{Stall: s.stall()}).NotLive() }, s.notReady)
