@@ -26,7 +26,7 @@ func main() {
 
 // run executes a command line and returns the exit status.
 func run(args []string) int {
-	if len(args) == 0 {
+	if len(args) == 0 || isNodeArgument(args[0]) { // a node does not need the command tree
 		return runNode(newConfig(os.Args[0]), args)
 	}
 	status := 0
@@ -40,8 +40,7 @@ func run(args []string) int {
 		return runNode(newConfig(os.Args[0]), args)
 	case first == cobra.ShellCompRequestCmd || first == cobra.ShellCompNoDescRequestCmd:
 	case !slices.ContainsFunc(root.Commands(), func(c *cobra.Command) bool { return c.Name() == first }):
-		// A word that looks like a path, a pattern or a directive gets the error message of Redis.
-		if hint := suggestion(root, first); hint != "" && !strings.ContainsAny(first, "/.*?[") && first[0] != '-' && !isFile(first) {
+		if hint := suggestion(root, first); hint != "" && !isFile(first) {
 			fmt.Fprintf(os.Stderr, "clusternode: %q is not a subcommand or a configuration file.\n%s", first, hint)
 			return 1
 		}
@@ -52,6 +51,16 @@ func run(args []string) int {
 		return 2
 	}
 	return status
+}
+
+// isNodeArgument reports whether the first argument looks like a path, a pattern or a directive.
+// If it is wrong, it gets the error message of Redis, and no suggested subcommand.
+func isNodeArgument(word string) bool {
+	switch word {
+	case "-v", "--version", "-h", "--help":
+		return false
+	}
+	return strings.HasPrefix(word, "-") || strings.ContainsAny(word, "/.*?[")
 }
 
 // newConfig returns the defaults for the name under which the program runs.
