@@ -5,13 +5,14 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
 var (
 	// A shorter number is more likely a date or a duration, and a longer one milliseconds.
-	unixSeconds = regexp.MustCompile(`^\d{10}(\.\d{1,9})?$`)
-	timeAgo     = regexp.MustCompile(`^(?:(\d{1,4})d)?(\d.*)?$`)
+	unixSeconds = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d{10}(\.\d{1,9})?$`) })
+	timeAgo     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:(\d{1,4})d)?(\d.*)?$`) })
 )
 
 // parseTime reads a time of an archive. It never assumes a time zone.
@@ -19,7 +20,7 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 	if text == "now" {
 		return now, nil
 	}
-	if unixSeconds.MatchString(text) {
+	if unixSeconds().MatchString(text) {
 		if d, err := time.ParseDuration(text + "s"); err == nil {
 			return time.Unix(0, 0).Add(d), nil
 		}
@@ -44,7 +45,7 @@ func parseAge(text string) (age time.Duration, ok bool) {
 	if !ok {
 		amount, ok = strings.CutSuffix(text, " ago")
 	}
-	m := timeAgo.FindStringSubmatch(amount)
+	m := timeAgo().FindStringSubmatch(amount)
 	if !ok || amount == "" || m == nil {
 		return 0, false
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // KeyPairFiles are a certificate chain and its private key.
@@ -113,12 +114,12 @@ func loadAuthorities(file, dir string) (*Authorities, error) {
 }
 
 // hashedName matches the only files that OpenSSL trusts in a directory.
-var hashedName = regexp.MustCompile(`^[0-9a-f]{8}\.[0-9]+$`)
+var hashedName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[0-9a-f]{8}\.[0-9]+$`) })
 
 func hashedFiles(dir string) (paths []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
-		if hashedName.MatchString(e.Name()) {
+		if hashedName().MatchString(e.Name()) {
 			paths = append(paths, filepath.Join(dir, e.Name()))
 		}
 	}

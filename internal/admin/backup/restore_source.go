@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"clusternode/aof"
 	"clusternode/internal/vfs"
@@ -24,11 +25,11 @@ const (
 
 var (
 	// aofPart matches the files of an AOF directory.
-	aofPart = regexp.MustCompile(`^(.+)\.\d+\.(base\.rdb|base\.aof|incr\.aof)$`)
+	aofPart = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(.+)\.\d+\.(base\.rdb|base\.aof|incr\.aof)$`) })
 	// temporary matches the files that a server was still writing.
-	temporary = regexp.MustCompile(`^temp-([a-z-]*[\d.]+\.rdb|.*\.(aof|manifest))$`)
+	temporary = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^temp-([a-z-]*[\d.]+\.rdb|.*\.(aof|manifest))$`) })
 	// setAside matches the subdirectories in which a node keeps data that is no longer its own.
-	setAside = regexp.MustCompile(`^(retained.*|forgotten-.*|.*\.outdated)$`)
+	setAside = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(retained.*|forgotten-.*|.*\.outdated)$`) })
 )
 
 // source is what --from names: RDB files, an AOF, or the AOF and the RDB file of one node.
@@ -101,7 +102,7 @@ func fileSource(path string) (source, error) {
 		return source{aofs: []aofFiles{a}}, err
 	}
 	// After an upgrade from Redis 6, the base file has the name of the whole AOF.
-	if _, err := os.Stat(aof.ManifestName(path)); err == nil || aofPart.MatchString(path) {
+	if _, err := os.Stat(aof.ManifestName(path)); err == nil || aofPart().MatchString(path) {
 		return source{}, fmt.Errorf("%s is only one part of an AOF. Specify its directory with --from. "+
 			"To restore this part alone, copy it to a name such as part%s", path, filepath.Ext(path))
 	}
@@ -134,7 +135,7 @@ func dirSource(dir string) (src source, err error) {
 		info, err := os.Stat(path)
 		isDir := err == nil && info.IsDir()
 		switch {
-		case isDir && setAside.MatchString(name):
+		case isDir && setAside().MatchString(name):
 			src.others = append(src.others, path)
 		case isDir:
 			found, err := manifestsIn(path)
@@ -142,7 +143,7 @@ func dirSource(dir string) (src source, err error) {
 				return src, err
 			}
 			src.aofs = append(src.aofs, found...)
-		case temporary.MatchString(name), aofPart.MatchString(name):
+		case temporary().MatchString(name), aofPart().MatchString(name):
 		case slices.ContainsFunc(own, func(a aofFiles) bool { return a.lists(name) }):
 		case strings.HasSuffix(name, aofSuffix):
 			src.aofs = append(src.aofs, singleAOF(path))
@@ -160,8 +161,8 @@ func manifestsIn(dir string) (found []aofFiles, err error) {
 		return nil, err
 	}
 	for _, name := range names {
-		switch part := aofPart.FindStringSubmatch(name); {
-		case temporary.MatchString(name):
+		switch part := aofPart().FindStringSubmatch(name); {
+		case temporary().MatchString(name):
 		case part != nil && !slices.Contains(names, aof.ManifestName(part[1])):
 			return nil, fmt.Errorf("%s is part of an AOF whose manifest is missing: copy %s into that directory, or specify an RDB file with --from",
 				filepath.Join(dir, name), aof.ManifestName(part[1]))

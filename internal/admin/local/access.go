@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"sync"
 
 	"clusternode/config"
 	"clusternode/internal/admin/client"
@@ -98,9 +99,11 @@ func (o *localOptions) dial(node int) (*client.Conn, error) {
 	return cl, nil
 }
 
-var accessErrors = regexp.MustCompile(`\b(NOAUTH|WRONGPASS|NOPERM) |without any password configured`)
+var accessErrors = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`\b(NOAUTH|WRONGPASS|NOPERM) |without any password configured`)
+})
 
-func deniesAccess(err error) bool { return err != nil && accessErrors.MatchString(err.Error()) }
+func deniesAccess(err error) bool { return err != nil && accessErrors().MatchString(err.Error()) }
 
 // sentinelUserRules are the ACL rules of a user that replicates and that the sentinels use.
 const sentinelUserRules = "+psync +replconf +ping +info +role +multi +exec +slaveof +failover +config|rewrite +client|setname +client|kill +script|kill " +

@@ -9,8 +9,8 @@ import (
 
 // As in Redis, the loader continues after a failed command or an incomplete last write, and reports them only in its log.
 var (
-	failedLine    = regexp.MustCompile(`sending an error to its AOF-loading-client: (.+)`)
-	truncatedLine = regexp.MustCompile(`Truncating the AOF .* at offset (\d+) !!!`)
+	failedLine    = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`sending an error to its AOF-loading-client: (.+)`) })
+	truncatedLine = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`Truncating the AOF .* at offset (\d+) !!!`) })
 )
 
 // loadReport is what the warnings of a server say.
@@ -32,10 +32,10 @@ func (l *loadLog) Write(entry []byte) (int, error) {
 	defer l.mu.Unlock()
 	_, text, _ := strings.Cut(strings.TrimSpace(string(entry)), " # ")
 	l.found.last = text
-	if m := failedLine.FindStringSubmatch(text); m != nil && l.found.failure == "" {
+	if m := failedLine().FindStringSubmatch(text); m != nil && l.found.failure == "" {
 		l.found.failure = m[1]
 	}
-	if m := truncatedLine.FindStringSubmatch(text); m != nil {
+	if m := truncatedLine().FindStringSubmatch(text); m != nil {
 		l.found.truncated = true
 		l.found.validBytes, _ = strconv.ParseInt(m[1], 10, 64) // The server has printed an int64.
 	}

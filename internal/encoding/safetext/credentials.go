@@ -3,6 +3,7 @@ package safetext
 import (
 	"regexp"
 	"strings"
+	"sync"
 )
 
 // Redacted replaces a secret, as in Redis' SLOWLOG and MONITOR.
@@ -10,9 +11,11 @@ const Redacted = "(redacted)"
 
 var (
 	// Redis before 7.0 quotes with backticks.
-	echoedArguments = regexp.MustCompile("(unknown command ['`](?i:auth|hello|migrate|config|acl|sentinel)['`], with args beginning with: ).+")
-	urlUserinfo     = regexp.MustCompile(`://\S*@`)
-	secretName      = regexp.MustCompile(`(?i)pass|auth|secret`)
+	echoedArguments = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile("(unknown command ['`](?i:auth|hello|migrate|config|acl|sentinel)['`], with args beginning with: ).+")
+	})
+	urlUserinfo = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://\S*@`) })
+	secretName  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)pass|auth|secret`) })
 )
 
 // HideCredentials removes passwords from an error message. They appear in URLs, and in the reply of a server on which
@@ -22,7 +25,7 @@ func HideCredentials(message string) string {
 	if !strings.Contains(message, "://") { // a match allocates 37 KB, and every log line comes here
 		return message
 	}
-	return urlUserinfo.ReplaceAllString(message, "://"+Redacted+"@")
+	return urlUserinfo().ReplaceAllString(message, "://"+Redacted+"@")
 }
 
 // HideArguments is the part of HideCredentials that concerns the "unknown command" reply.
@@ -31,12 +34,12 @@ func HideArguments(reply string) string {
 		return reply
 	}
 	// Other calls, such as CONFIG GET port, keep the reply that Redis gives.
-	if call := echoedArguments.FindString(reply); !SuggestsSecret(call) && !strings.Contains(strings.ToLower(call), "setuser") {
+	if call := echoedArguments().FindString(reply); !SuggestsSecret(call) && !strings.Contains(strings.ToLower(call), "setuser") {
 		return reply
 	}
-	return echoedArguments.ReplaceAllString(reply, "${1}"+Redacted)
+	return echoedArguments().ReplaceAllString(reply, "${1}"+Redacted)
 }
 
 // SuggestsSecret reports whether an unknown setting probably holds a password, because it is a misspelled requirepass,
 // for example.
-func SuggestsSecret(name string) bool { return secretName.MatchString(name) }
+func SuggestsSecret(name string) bool { return secretName().MatchString(name) }
