@@ -49,14 +49,15 @@ func TestRandom(t *testing.T) {
 	playRandom(t, mode, chaosTime(t, 20*time.Second))
 }
 
-func TestSynchronous(t *testing.T) { playRandom(t, "sync", 12*time.Second) }
+// TestSynchronous also covers io_uring, where the kernel allows it.
+func TestSynchronous(t *testing.T) { playRandom(t, "sync", 12*time.Second, "--io-uring", "auto") }
 
-func playRandom(t *testing.T, mode string, length time.Duration) {
+func playRandom(t *testing.T, mode string, length time.Duration, args ...string) {
 	seed := fromEnv(t, "SEED", 72)
 	t.Logf("SEED=%d", seed)
 	c := Start(t, Plan{
 		Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true, Eviction: true,
-		Args: []string{"--appendonly", "yes"}, Synchronous: mode == "sync", Plain: mode != "",
+		Args: append(args, "--appendonly", "yes"), Synchronous: mode == "sync", Plain: mode != "",
 	})
 	c.playScript(NewScript(seed), length)
 }

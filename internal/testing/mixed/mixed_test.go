@@ -31,7 +31,14 @@ var setups = []struct {
 	cluster bool
 	pinned  bool
 	loops   int
-}{{"standalone-1", false, false, 1}, {"cluster-3", true, false, 3}, {"standalone-3", false, false, 3}, {"cluster-1", true, false, 1}, {"pinned-3", true, true, 3}}
+	ring    string // io-uring
+}{
+	{"standalone-1", false, false, 1, "no"},
+	{"cluster-3", true, false, 3, "no"},
+	{"standalone-3", false, false, 3, "auto"},
+	{"cluster-1", true, false, 1, "auto"},
+	{"pinned-3", true, true, 3, "no"},
+}
 
 func TestMain(m *testing.M) { testrun.Main(m, 1) }
 
@@ -58,7 +65,7 @@ func TestMixedCommands(t *testing.T) {
 		for i, setup := range setups {
 			ok := t.Run(fmt.Sprintf("%s/seed-%d", setup.name, seed+pass), func(t *testing.T) {
 				end := time.Now().Add(perSetup / passes)
-				run(startNodes(t, setup.cluster, setup.pinned, setup.loops), (seed+pass)*uint64(len(setups))+uint64(i), end)
+				run(startNodes(t, setup.cluster, setup.pinned, setup.loops, setup.ring), (seed+pass)*uint64(len(setups))+uint64(i), end)
 			})
 			if !ok {
 				return

@@ -32,11 +32,11 @@ type nodes struct {
 	primary, replica *testserver.Server
 }
 
-func startNodes(t *testing.T, cluster, pinned bool, loops int) *nodes {
+func startNodes(t *testing.T, cluster, pinned bool, loops int, ring string) *nodes {
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	n := &nodes{t: t, bin: bin, target: target{cluster: cluster, pinned: pinned, id: strings.Repeat("0", 40)}}
-	args := append(slices.Clone(commonArgs), "--io-threads", strconv.Itoa(loops))
+	args := append(slices.Clone(commonArgs), "--io-threads", strconv.Itoa(loops), "--io-uring", ring)
 	if cluster {
 		args = append(args, "--cluster-enabled", "yes", "--cluster-databases", "16", "--cluster-node-timeout", "60000")
 	}
