@@ -3,6 +3,7 @@ package chaos
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -172,7 +173,9 @@ func (c *Cluster) form() {
 	}
 	c.until("acquaintance of all nodes", func() string {
 		for _, n := range c.Nodes {
-			if members, err := n.members(); err != nil || len(members) != len(c.Nodes) {
+			members, err := n.members()
+			members = slices.DeleteFunc(members, func(m member) bool { return m.is("handshake") })
+			if err != nil || len(members) != len(c.Nodes) {
 				return fmt.Sprintf("%s knows %d nodes: %v", n, len(members), err)
 			}
 		}
