@@ -79,8 +79,8 @@ func (m *Machine) SetData(d Data) {
 	}
 	if !m.self.primary() {
 		m.noteReplicaHistory(&d)
-	} else if !m.recovery.on { // in a crash loop, unused replication IDs would push out those that have data
-		m.noteHistory(d.Next)
+	} else {
+		m.notePrimaryHistory(&d)
 	}
 	m.trackValidity()
 	m.trackUnsaved()

@@ -36,6 +36,7 @@ type provenance struct {
 	unsaved bool            // this primary was promoted with Data.Unsaved, and its AOF is not complete yet
 
 	replicated bool // the stream of a primary has reached this incarnation; not saved
+	releasing  bool // this replica was made a spare, and its server has not stopped replicating yet; not saved
 
 	directory directoryState
 }
@@ -45,6 +46,10 @@ type formerHistory struct{ shard, id uint32 }
 
 // shardTag is short for a shard ID.
 func shardTag(id string) uint32 { return uint32(hash64([]byte(id))) }
+
+func (p *provenance) isFormer(id uint32) bool {
+	return slices.ContainsFunc(p.former, func(h formerHistory) bool { return h.id == id })
+}
 
 // forget takes a history off the list of former ones.
 func (p *provenance) forget(id uint32) {
@@ -69,6 +74,15 @@ func lastOf[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }
 func (m *Machine) noteReplicaHistory(d *Data) {
 	m.files.replicated = m.files.replicated || d.FromPrimary
 	if !m.dataset.foreign && d.Synced && !d.Loading && (d.FromPrimary || m.stage(d.Next) == 0) {
+		m.noteHistory(d.Next)
+	}
+}
+
+// notePrimaryHistory is noteHistory for a primary. In a crash loop, unused replication IDs would push out those that
+// have data. A new spare still reports the ID of its former shard, whose files must stay invalid.
+func (m *Machine) notePrimaryHistory(d *Data) {
+	formerShard := m.files.releasing && m.files.isFormer(d.Next)
+	if !m.recovery.on && !formerShard {
 		m.noteHistory(d.Next)
 	}
 }
@@ -160,7 +174,7 @@ func (m *Machine) AcceptsFile(history uint32, filled *slots.Set) bool {
 	case len(m.order) == 1 && m.self.owned == 0: // as in Redis, a node that was reset takes any file
 		m.files.forget(history)
 		return true
-	case slices.ContainsFunc(m.files.former, func(h formerHistory) bool { return h.id == history }):
+	case m.files.isFormer(history):
 		return false
 	}
 	// The nodes.conf of an older release does not say which histories were another shard's. The keys do.
@@ -213,6 +227,11 @@ func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slo
 func (m *Machine) ReconcileInherited(now time.Duration, filled *slots.Set) {
 	m.at(now)
 	m.sync.historySaved()
+	released := m.files.releasing
+	m.files.releasing = false
+	if released && !m.self.rec.sync.on() { // Ready.Emptied deletes the keys, and a restart must not keep them
+		return
+	}
 	stray := m.straySlots(filled)
 	for s := range stray.All() {
 		if m.bound[s] == nil {

@@ -93,6 +93,42 @@ func TestFilesAfterResetAndReturn(t *testing.T) {
 	require.False(t, restarted(t, m).AcceptsFile(40, slotSet(2)))
 }
 
+// The server stops replicating and deletes its keys only after nodes.conf is saved. It may crash at any point between.
+func TestFilesOfAReleasedReplica(t *testing.T) {
+	released := func(t *testing.T) *Machine {
+		m := twoShards()
+		require.NoError(t, m.Replicate(0, id40("2"), true))
+		m.SetData(replicated(20, 0))
+		m.Ready()
+		m.release()
+		return m
+	}
+	t.Run("the server still replicates", func(t *testing.T) {
+		m := released(t)
+		m.SetData(replicated(20, 0))
+		require.False(t, restarted(t, m).AcceptsFile(20, slotSet(2)))
+	})
+	t.Run("the keys have a new replication ID", func(t *testing.T) {
+		m := released(t)
+		m.SetData(Data{Offset: 100, History: 20, Next: 40, Previous: 20})
+		m.ReconcileInherited(0, slotSet(2))
+		m = restarted(t, m)
+		require.Equal(t, []uint32{40}, m.dataset.histories)
+		require.NoError(t, m.ReconcileLoaded(0, 40, slotSet(2)))
+		require.Empty(t, m.importing)
+	})
+	t.Run("a later promotion keeps its keys", func(t *testing.T) {
+		m := released(t)
+		require.NoError(t, m.Replicate(0, id40("3"), true))
+		m.SetData(replicated(30, 0))
+		m.becomePrimary()
+		m.ReconcileInherited(0, slotSet(2))
+		m = restarted(t, m)
+		require.NoError(t, m.ReconcileLoaded(0, 30, slotSet(2)))
+		require.Len(t, m.importing, 1)
+	})
+}
+
 // The nodes.conf of a release has the histories of both shards in one list.
 func TestFilesOfAFormerShardWithReleasedConf(t *testing.T) {
 	m := twoShards()

@@ -67,7 +67,7 @@ func (m *Machine) becomeReplica(of *node) {
 	m.followOpenSlots(of)
 	m.sync.stayInSet()
 	m.setRefusal(false)
-	m.files.directory.ordered = false
+	m.files.directory.ordered, m.files.releasing = false, false
 	m.sync.reset()
 	r.Primary, r.WantsReplica = of.id, false
 	m.joinShard(of.rec.Shard)
@@ -95,6 +95,7 @@ func (m *Machine) release() {
 	m.endManualFailover()
 	m.sync.stayInSet()
 	m.changeShardHistories("")
+	m.files.releasing = true
 	m.becomePrimary()
 	m.election, m.dataset.foreign = election{}, false
 	m.sync.reset()
