@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -30,6 +31,7 @@ import (
 //	node-lease     for how many ms the answers of this node may give others a lease
 //	node-foreign   1: this replica may still have the data of another shard
 //	node-unsaved   1: the AOF of this primary lacks data that it has taken over
+//	node-promoted  offset at which a replication ID begins that node-past lacks: see files_promotion.go
 //	node-stale     1: this replica's data is older than cluster-replica-validity-factor allows
 //	node-incoming  slots,... that have keys which are not the node's: they come in (migration.go) or are being deleted
 //	node-trial     id: this node has a provisional claim to some of those, which that node has released
@@ -76,6 +78,7 @@ const (
 
 	varFormerHistories = "node-former-ids"
 	varFormerSlots     = "node-former-slots"
+	varPromoted        = "node-promoted"
 )
 
 // conf renders nodes.conf.
@@ -395,7 +398,8 @@ func (m *Machine) restore(s *Saved) {
 	if m.self.rec.Shard == "" {
 		m.self.rec.Shard = randomID(m.rand)
 	}
-	m.recovery.on = m.self.owner() && (m.hasReplica(m.self) || m.self.rec.sync.on() || m.files.unsaved || m.lacksHistories())
+	replicated := m.hasReplica(m.self) || slices.ContainsFunc(m.order, m.mayFollow)
+	m.recovery.on = m.self.owner() && (replicated || m.self.rec.sync.on() || m.files.unsaved || m.lacksHistories())
 	m.logf(LogNotice, "Node configuration loaded, I'm %s", m.self.id)
 }
 

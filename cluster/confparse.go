@@ -100,6 +100,10 @@ func (s *Saved) parseVars(words []string) error {
 			err = s.parseFormerHistories(value)
 		case name == varFormerSlots:
 			s.files.slots, err = parseConfSlots(value)
+		case name == varPromoted:
+			var offset uint64
+			offset, err = strconv.ParseUint(value, 10, 63)
+			s.files.promotion.firstOffset = int64(offset)
 		case name == varWants:
 			s.Wants = value == "1"
 		case name == varForeign:

@@ -379,6 +379,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	m.self.rec.Primary = ""
 	m.self.rec.fence = epochFence{replaced: p.id, replacedAt: epoch}
 	m.trackUnsaved()
+	m.beginPromotion(p)
 	m.sync.inheritSet(p, epoch)
 	m.wantReplica(true)
 	stray := p.rec.Incoming // slots that may have keys here, although the primary did not own them

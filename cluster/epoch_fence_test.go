@@ -69,6 +69,8 @@ func TestDeposedPrimaryCannotOutbid(t *testing.T) {
 				s.call(old, func(m *Machine) { raise(s, m) })
 				s.until(10*time.Second, "failover", func() bool { return s.primaryOf(0) == successor })
 				if seed&2 != 0 {
+					// This model has one replication ID per shard, so only an offset can make the successor's data newer.
+					s.until(10*time.Second, "writes", func() bool { return successor.m.data.Offset > old.m.data.Offset })
 					s.reboot(s.nodes...)
 				}
 				clear(s.cut)

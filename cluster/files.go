@@ -38,6 +38,7 @@ type provenance struct {
 	replicated bool // the stream of a primary has reached this incarnation; not saved
 	releasing  bool // this replica was made a spare, and its server has not stopped replicating yet; not saved
 
+	promotion pendingPromotion
 	directory directoryState
 }
 
@@ -84,6 +85,7 @@ func (m *Machine) notePrimaryHistory(d *Data) {
 	formerShard := m.files.releasing && m.files.isFormer(d.Next)
 	if !m.recovery.on && !formerShard {
 		m.noteHistory(d.Next)
+		m.endPromotion(d)
 	}
 }
 
@@ -136,7 +138,7 @@ func (m *Machine) awaitsPredecessor(best *node) bool {
 	if !m.files.unsaved || m.self.rec.sync.on() || p == nil || p.rec.Shard != m.self.rec.Shard || m.reportsData(p) {
 		return false
 	}
-	if best != nil && m.stage(best.history) >= max(len(m.dataset.histories)-1, 1) { // that of this node, or of its predecessor
+	if best != nil && m.stageAt(best.history, best.pulse.offset.Load()) >= max(len(m.dataset.histories)-1, 1) { // that of this node, or of its predecessor
 		return false
 	}
 	if !m.recovery.warned {
@@ -281,6 +283,9 @@ func (m *Machine) appendConfProvenance(b []byte) []byte {
 	sep = " " + varFormerHistories + " "
 	for _, h := range m.files.former {
 		b, sep = fmt.Appendf(b, "%s%d:%d", sep, h.shard, h.id), ","
+	}
+	if first := m.files.promotion.firstOffset; first != 0 {
+		b = fmt.Appendf(b, " %s %d", varPromoted, first)
 	}
 	former := m.files.slots
 	if p := m.shardPrimary(); p != nil {

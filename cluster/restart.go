@@ -75,7 +75,7 @@ func (m *Machine) tickRestartRecovery() {
 		m.logf(LogWarning, "No replica was promoted: resuming as primary with the local dataset")
 	}
 	m.recovery = restartRecovery{}
-	m.noteHistory(m.data.Next)
+	m.notePrimaryHistory(&m.data)
 	m.dirty.state = true
 }
 
@@ -102,6 +102,7 @@ func (m *Machine) askHeir(n *node) {
 func (m *Machine) richest() (best *node, unknown, loading bool) {
 	for _, n := range m.order {
 		if n.rec.Primary != m.self.id {
+			unknown = unknown || m.mayFollow(n)
 			continue
 		}
 		switch offset, answers := n.pulse.offset.Load(), n.link && !m.silent(n); {
@@ -116,6 +117,12 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 	return best, unknown, loading
 }
 
+// mayFollow reports whether a node may have become a replica of this one since nodes.conf was saved. After a failover,
+// the old primary and its other replicas do. A synchronous shard knows them from its in-sync set.
+func (m *Machine) mayFollow(n *node) bool {
+	return n != m.self && n.rec.Shard == m.self.rec.Shard && n.owned == 0 && !m.self.rec.sync.on()
+}
+
 // SetStalled names the members whose bus port accepts connections, although they complete no handshake.
 func (m *Machine) SetStalled(ids []string) { m.recovery.stalled = ids }
 
@@ -127,14 +134,14 @@ func (m *Machine) isStalled(n *node) bool {
 // hasMore reports whether a replica has newer data than this node. That of a history which this node does not remember is not
 // compared: the file may have been put here, to be restored.
 func (m *Machine) hasMore(n *node) bool {
-	d := &m.data
+	d, offset := &m.data, n.pulse.offset.Load()
 	switch {
 	case d.Offset == 0:
 		return true
-	case n.history != d.History && !m.lacksHistories() && (m.stage(n.history) == 0 || m.stage(d.History) == 0):
+	case n.history != d.History && !m.lacksHistories() && (m.stageAt(n.history, offset) == 0 || m.stage(d.History) == 0):
 		return false
 	}
-	return m.laterData(n.history, n.pulse.offset.Load(), d.History, d.Offset)
+	return m.laterData(n.history, offset, d.History, d.Offset)
 }
 
 // laterData compares two sets of data of this shard. A history that this node does not remember may be very old, or so
@@ -143,7 +150,7 @@ func (m *Machine) laterData(history uint32, offset int64, than uint32, thanOffse
 	if history == than || m.lacksHistories() || m.self.rec.sync.on() && (m.stage(history) == 0 || m.stage(than) == 0) {
 		return offset > thanOffset
 	}
-	return m.stage(history) > m.stage(than)
+	return m.stageAt(history, offset) > m.stageAt(than, thanOffset)
 }
 
 func (m *Machine) recovering() bool { return m.recovery.on }

@@ -148,3 +148,42 @@ func TestReturnWithoutABaseWaitsForThePredecessor(t *testing.T) {
 		}
 	}
 }
+
+// A replica is elected, and restarts from an old file before it has saved its new replication ID, 8. It does not know
+// either that the old primary has become its replica.
+func TestRestartRightAfterAPromotion(t *testing.T) {
+	for name, c := range map[string]struct {
+		saved     bool // the new ID
+		file      Data
+		replica   Position
+		handsOver bool
+	}{
+		"the replica has the new ID":          {false, Data{History: 7, Offset: 50}, Position{8, 120}, true},
+		"the replica has the old ID":          {false, Data{History: 7, Offset: 50}, Position{7, 100}, true},
+		"the replica has a forgotten ID":      {false, Data{History: 7, Offset: 50}, Position{3, 60}, false},
+		"the replica is on another branch":    {true, Data{History: 8, Offset: 110}, Position{5, 120}, false},
+		"the file was put here for a restore": {false, Data{History: 99, Offset: 50}, Position{8, 120}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newManualFailoverShard(t)
+			old, heir := h.primary, h.replica
+			h.crash(old.i)
+			h.expectServes(heir)
+			if c.saved {
+				h.call(heir, func(m *Machine) { m.SetData(Data{History: 8, Next: 8, Offset: 110}) })
+			}
+			h.crash(heir.i)
+			heir.kept, heir.kept.Next = c.file, 9
+			h.start(heir.i)
+			h.run(heir.cfg.recoveryWait() / 2)
+			old.kept = Data{History: c.replica.History, Next: c.replica.History, Offset: c.replica.Offset, Synced: true}
+			h.start(old.i)
+			winner := heir
+			if c.handsOver {
+				winner = old
+			}
+			h.expectServes(winner)
+			require.NotContains(t, string(heir.m.conf()), "node-promoted")
+		})
+	}
+}

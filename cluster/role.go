@@ -67,7 +67,7 @@ func (m *Machine) becomeReplica(of *node) {
 	m.followOpenSlots(of)
 	m.sync.stayInSet()
 	m.setRefusal(false)
-	m.files.directory.ordered, m.files.releasing = false, false
+	m.files.directory.ordered, m.files.releasing, m.files.promotion = false, false, pendingPromotion{}
 	m.sync.reset()
 	r.Primary, r.WantsReplica = of.id, false
 	m.joinShard(of.rec.Shard)
