@@ -172,3 +172,17 @@ func TestMeetOutlastsSlowSave(t *testing.T) {
 		})
 	}
 }
+
+// A replica publishes its view before the save, so the backlog never sees it as a new one.
+func TestShardMessagesFollowTheViewDuringSlowSave(t *testing.T) {
+	t.Parallel()
+	nodes, replica := startWithReplica(t)
+	resume, next := replica.hang(), nodes[1].id()
+	done := replica.begin(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, next, true) })
+	eventually(t, "the new shard", func() bool { return replica.View().MyPrimaryID() == next })
+	shard := replica.d.pubsub.targets.Load().shard
+	require.Len(t, shard, 1)
+	require.Equal(t, next, shard[0].id)
+	resume()
+	require.NoError(t, <-done)
+}

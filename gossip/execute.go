@@ -32,6 +32,9 @@ func (d *driver) execute() error {
 	before := d.lastSave
 	err := d.saveOrJournal(&r)
 	if errors.Is(err, errSlowSave) {
+		if early { // the backlog will not publish it again
+			d.pubsub.auditMembers(nil, r.View)
+		}
 		d.beginBacklog(&r, before)
 		return nil
 	}
@@ -84,6 +87,7 @@ func (d *driver) show(v *cluster.View) {
 	if was := d.view.Load(); was != nil && !was.OK() && v.OK() {
 		d.opening.Store(int64(clock()))
 	}
+	d.pubsub.setShard(v)
 	d.view.Store(v)
 	if d.cfg.Published != nil {
 		d.cfg.Published(v)

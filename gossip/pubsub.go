@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"encoding/binary"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -79,11 +80,7 @@ func newPubsubState(m *mesh, deliver func(sharded bool, channel, message []byte)
 // setTargets follows the membership; the driver calls it.
 func (t *pubsubState) setTargets(peers []cluster.Peer, v *cluster.View) {
 	defer t.auditMembers(t.targets.Load().all, v)
-	next := &targets{}
-	mates := make(map[string]bool)
-	for _, id := range v.ShardMates() {
-		mates[id] = true
-	}
+	var all []*pubsubPeer
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	members := make(map[string]*pubsubPeer, len(peers))
@@ -93,13 +90,23 @@ func (t *pubsubState) setTargets(peers []cluster.Peer, v *cluster.View) {
 			o = &pubsubPeer{id: p.ID}
 		}
 		members[p.ID] = o
-		next.all = append(next.all, o)
-		if mates[p.ID] {
-			next.shard = append(next.shard, o)
-		}
+		all = append(all, o)
 	}
 	t.peers = members
-	t.targets.Store(next)
+	t.targets.Store(newTargets(all, v))
+}
+
+// setShard follows the shard of a view. The driver calls it before clients can see that view.
+func (t *pubsubState) setShard(v *cluster.View) { t.targets.Store(newTargets(t.targets.Load().all, v)) }
+
+func newTargets(all []*pubsubPeer, v *cluster.View) *targets {
+	next, mates := &targets{all: all}, v.ShardMates()
+	for _, p := range all {
+		if slices.Contains(mates, p.id) {
+			next.shard = append(next.shard, p)
+		}
+	}
+	return next
 }
 
 // publish sends a message to all nodes, or to those of this shard. It never waits. some: there are any that want it.
