@@ -110,7 +110,9 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 			unknown, loading = true, true
 		case offset == 0: // whoever had failed before this life may be starting, too
 			unknown = true
-		case answers && m.hasMore(n) && m.betterHeir(n, best):
+		case !answers: // a new link may be replacing the one on which it has reported
+			unknown = true
+		case m.hasMore(n) && m.betterHeir(n, best):
 			best = n
 		}
 	}

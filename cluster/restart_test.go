@@ -187,3 +187,18 @@ func TestRestartRightAfterAPromotion(t *testing.T) {
 		})
 	}
 }
+
+// After a restart both nodes dial, and one link replaces the other. The replica may have reported on the first.
+func TestRestartWaitsForAReplicaBetweenTwoLinks(t *testing.T) {
+	h := newManualFailoverShard(t)
+	h.restart(Data{Loading: true})
+	h.until(time.Second, "the offset", func() bool { return h.primary.m.nodes[h.replica.id()].pulse.offset.Load() == 100 })
+	h.call(h.primary, func(m *Machine) {
+		m.SetData(Data{History: 7, Next: 9, Offset: 50})
+		m.LinkDown(h.now, h.replica.id())
+		m.Tick(h.now)
+		require.True(t, m.recovering())
+	})
+	h.reboot(h.replica) // makes a new link
+	h.expectServes(h.replica)
+}
