@@ -226,7 +226,7 @@ func (r *Round) exchange(messages []*message) ([][]byte, error) {
 	finish := func(i int, answer []byte, err error) {
 		if answers[i] = answer; err != nil {
 			failed.Do(func() {
-				failure, r.failedAt = err, messages[i].node
+				failure, r.failedAt = orTimeout(r.ctx, err), messages[i].node
 				time.AfterFunc(cancelDelay, cancel)
 			})
 		}

@@ -28,6 +28,15 @@ type temporary string
 func (e temporary) Error() string      { return string(e) }
 func (temporary) Is(target error) bool { return target == ErrRetry }
 
+// orTimeout replaces an ErrRetry that was caused by the deadline, which also ends dials and surveys. Their timers can
+// fire before that of ctx. Call it as soon as the error is known.
+func orTimeout(ctx context.Context, err error) error {
+	if deadline, limited := ctx.Deadline(); limited && errors.Is(err, ErrRetry) && !time.Now().Before(deadline) {
+		return context.DeadlineExceeded
+	}
+	return err
+}
+
 func nodeDown(id, why string) error {
 	return temporary("CLUSTERDOWN The command needs node " + id + ", which " + why)
 }
@@ -115,7 +124,7 @@ func (n *Node) Call(ctx context.Context, x *command.Ctx, nodeID, service string,
 	default:
 		answer, err = n.send(ctx, m)
 	}
-	if errors.Is(err, ErrRetry) {
+	if err = orTimeout(ctx, err); errors.Is(err, ErrRetry) {
 		return nil, lastReply(err)
 	}
 	return answer, err

@@ -43,6 +43,34 @@ func TestRunRepeatsOnlyWhatIsTemporary(t *testing.T) {
 	})
 }
 
+// The deadline also ends dials and surveys, whose errors would blame a healthy node.
+func TestFailureAtTheDeadlineIsATimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, x := Standalone(), &command.Ctx{C: new(command.Client)}
+		limited := func(obstacles ...error) context.Context {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			t.Cleanup(cancel)
+			n.Register("test", func(ctx context.Context, _ *Request) (_ []byte, err error) {
+				if len(obstacles) > 0 {
+					err, obstacles = obstacles[0], obstacles[1:]
+					return nil, err
+				}
+				<-ctx.Done()
+				return nil, nodeDown("n", "has restarted or waited too long")
+			})
+			return ctx
+		}
+		ask := func(r *Round) error {
+			_, err := r.All("test", nil)
+			return err
+		}
+		require.Equal(t, context.DeadlineExceeded, n.Run(limited(), x, Options{}, ask))
+		require.Equal(t, ReplyError(errDuplicateKey), n.Run(limited(errDuplicateKey), x, Options{}, ask))
+		_, err := n.Call(limited(), x, n.id(), "test", nil)
+		require.Equal(t, context.DeadlineExceeded, err)
+	})
+}
+
 func TestOlderNodeIsNamed(t *testing.T) {
 	refusal := resp.UnknownCommand([][]byte{[]byte(requestName), []byte("payload")})
 	require.Equal(t, needsUpgrade("n"), refusedBy(&message{node: "n"}, refusal))
