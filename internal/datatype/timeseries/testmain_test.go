@@ -6,4 +6,4 @@ import (
 	"clusternode/internal/testing/testrun"
 )
 
-func TestMain(m *testing.M) { testrun.Main(m, 1) }
+func TestMain(m *testing.M) { testrun.Main(testrun.WithLoops{Tests: m, Loops: 8}, 1) }

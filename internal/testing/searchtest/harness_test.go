@@ -16,7 +16,9 @@ import (
 	"clusternode/server"
 )
 
-func TestMain(m *testing.M) { testrun.Main(testserver.RaceDetection{Tests: m}, 4) }
+func TestMain(m *testing.M) {
+	testrun.Main(testrun.WithLoops{Tests: testserver.RaceDetection{Tests: m}, Loops: 16}, 4)
+}
 
 // node is a server in the test's process. Its methods share one connection.
 type node struct {

@@ -7,6 +7,8 @@ import (
 	"runtime/debug"
 	"strconv"
 	"testing"
+
+	"clusternode/internal/sys/cpus"
 )
 
 // Main runs the tests and exits. Unless -parallel is given, at least parallel tests may run at the same time.
@@ -25,6 +27,19 @@ func Main(m interface{ Run() int }, parallel int) {
 		debug.SetGCPercent(400)
 	}
 	os.Exit(m.Run())
+}
+
+// WithLoops reserves scheduler processors for servers in the test's process, as the binary does for its own event loops.
+// A loop keeps its processor while it polls, so with two processors every round trip waits for the loops of other tests.
+type WithLoops struct {
+	Tests interface{ Run() int }
+	Loops int // of all tests that run at the same time
+}
+
+// Run runs the tests and returns the exit status.
+func (w WithLoops) Run() int {
+	cpus.Reserve(w.Loops)
+	return w.Tests.Run()
 }
 
 // Count returns the number of repetitions: soak if $SOAK is set, otherwise usual.
