@@ -99,15 +99,11 @@ func TestShardsWithAnOpenSlot(t *testing.T) {
 	awaitRefusal(c.nodes[0].node, "CLUSTERDOWN The command needs node "+c.nodes[2].id)
 }
 
-// awaitRefusal expects only errors. A refused query takes its whole timeout, and finds the reason in its second round.
-// The duration of a round depends on the machine, so the timeout starts small and doubles.
+// awaitRefusal expects only errors. A query may time out before it has found the reason.
 func awaitRefusal(n *node, reason string) {
 	n.t.Helper()
-	timeout := 25
 	await(n.t, reason, func() bool {
-		reply := n.try("FT.SEARCH", searchmodel.Index, "*", "TIMEOUT", strconv.Itoa(timeout))
-		n.t.Logf("with TIMEOUT %d: %s", timeout, reply.Str)
-		timeout *= 2
+		reply := n.try("FT.SEARCH", searchmodel.Index, "*", "TIMEOUT", "100")
 		require.True(n.t, reply.IsError())
 		return strings.Contains(reply.Str, reason)
 	})
