@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 
 	"clusternode/command"
@@ -164,6 +165,9 @@ func (e *Executor) forwardCursor(x *command.Ctx, q *shard.CursorQuestion) (shard
 		encoded, err := e.options.Fanout.Call(ctx, x, node, shard.CursorService, shard.Encode(q))
 		if err == nil {
 			err = shard.Decode(encoded, &a)
+		}
+		if errors.Is(err, context.DeadlineExceeded) {
+			err = errors.New("no reply within search-timeout")
 		}
 		if err != nil {
 			// Not TRYAGAIN or CLUSTERDOWN: a client that repeated the read could silently skip rows.
