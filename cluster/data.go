@@ -28,6 +28,8 @@ type Data struct {
 	// FromPrimary: the stream of the primary that the last view names has reached the
 	// node.
 	FromPrimary bool
+	// Edited means that the data comes from a file that does not match its checksums. It never beats an intact copy.
+	Edited bool
 }
 
 // Position is a place in the stream of replication. All data has the zero value.

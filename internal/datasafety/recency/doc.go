@@ -1,0 +1,4 @@
+// Package recency decides which of two copies of a shard's data is newer. Elections, restart recovery and the failover
+// before a shutdown all use [Compare]. It is a pure function: package cluster collects the facts, and decides who may be
+// elected. docs/internals/cluster.md lists the rules.
+package recency
