@@ -104,6 +104,12 @@ var adviceCases = []adviceCase{
 		p.follow("unreachable")
 		p.follow("unreachable")
 	}},
+	{"slots taken without their keys", []string{"restore $0 --from * --missing-only"}, func(p *patient) {
+		p.form(2, 0, "")
+		p.do(1, "CLUSTER SETSLOT "+p.do(1, "CLUSTER KEYSLOT 3")+" NODE "+p.id(1))
+		p.follow("data-retained")
+		p.requireKeys()
+	}},
 	{"lost primary without a majority", []string{"failover $1 --takeover", removeNode}, func(p *patient) {
 		p.form(1, 1, "")
 		p.crash(0)

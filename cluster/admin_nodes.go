@@ -126,6 +126,7 @@ func (m *Machine) reset(hard bool) {
 	m.lease.carried, m.lease.carriedAt = 0, 0
 	m.resetPinning()
 	if !m.self.primary() {
+		m.noteShardRedundant() // the command asks for the deletion
 		m.out.Emptied = true
 		m.self.rec.Primary = ""
 		m.self.rec.Shard = randomID(m.rand)

@@ -235,6 +235,9 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 	if keys == 0 {
 		delete(m.migrating, s)
 	}
+	if wasMine && n != m.self { // it has no keys left, but a data file may
+		m.files.redundant.slots.Add(s)
+	}
 	reassigned := m.slotRepl.assigned[s] != nil
 	m.bind(s, n)
 	if n == m.self {

@@ -150,6 +150,9 @@ func (m *Machine) acceptsClaim(r *rebinding, s slots.Slot, n *node) bool {
 
 // applyClaim binds a slot to n, and notes what this node's shard loses by that.
 func (m *Machine) applyClaim(r *rebinding, s slots.Slot, n *node) {
+	if m.bound[s] == r.primary && m.migration.tookByMigration(n, r.primary, s) {
+		m.files.redundant.slots.Add(s)
+	}
 	switch owner := m.bound[s]; {
 	case owner == m.self && owner.claimsProvisionally(s) && !m.migration.reclaiming():
 		r.lostProvisional = true

@@ -100,6 +100,8 @@ func (s *Saved) parseVars(words []string) error {
 			err = s.parseFormerHistories(value)
 		case name == varFormerSlots:
 			s.files.slots, err = parseConfSlots(value)
+		case name == varRedundantSlots:
+			s.files.redundant.slots, err = parseConfSlots(value)
 		case name == varPromoted:
 			var offset uint64
 			offset, err = strconv.ParseUint(value, 10, 63)

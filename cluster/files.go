@@ -40,6 +40,7 @@ type provenance struct {
 
 	promotion pendingPromotion
 	directory directoryState
+	redundant redundancy
 }
 
 // formerHistory is a history of a shard that the node has left.
@@ -116,6 +117,7 @@ func (m *Machine) restoreHistories(shard uint32) {
 // what the node had last, as when only the shard ID has changed, its files are still good.
 func (m *Machine) adoptShardData(d *Data) {
 	m.dataset.foreign = false
+	m.dirty.view = true
 	m.save(true) // if the primary is gone after a restart, nobody else can say so
 	if last := lastOf(m.files.former, 1); len(last) == 1 && slices.Contains([]uint32{d.History, d.Next, d.Previous}, last[0].id) {
 		m.restoreHistories(last[0].shard)
@@ -294,7 +296,7 @@ func (m *Machine) appendConfProvenance(b []byte) []byte {
 	if !former.Empty() {
 		b = fmt.Appendf(b, " %s %s", varFormerSlots, confSlots(&former))
 	}
-	return b
+	return m.files.redundant.appendConf(b)
 }
 
 // parseFormerHistories reads the value of node-former-ids.

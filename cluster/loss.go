@@ -62,6 +62,11 @@ func (m *Machine) Deleted(now time.Duration, set *slots.Set) {
 	gone := *set
 	gone.Subtract(&m.loss.slots) // these were regained and lost again meanwhile
 	gone.Subtract(&m.loss.next)
+	for s := range gone.All() {
+		if m.doomed.Has(s) && !m.self.rolledBack() { // an older data file need not be retained again
+			m.files.redundant.slots.Add(s)
+		}
+	}
 	m.doomed.Subtract(&gone)
 	m.files.directory.oldKeys = m.files.directory.oldKeys && !m.doomed.Empty()
 	m.dirty.record, m.dirty.view, m.dirty.tellPrimaries = true, true, m.dirty.tellPrimaries || m.piloted()
@@ -93,6 +98,7 @@ func (m *Machine) provisionalClaimEnded(n *node, old *Record) {
 		}
 	}
 	if !theirs.Empty() {
+		m.files.redundant.slots.Union(&theirs)
 		m.loseKeys(&theirs)
 	}
 	if !back.Empty() {

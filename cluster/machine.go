@@ -260,6 +260,9 @@ func (m *Machine) Ready() Ready {
 		m.dirty.peers = false
 		m.out.Peers, m.out.PeersChanged = m.peers(), true
 	}
+	if m.dirty.view || m.dirty.save {
+		m.trackRedundancy()
+	}
 	if m.sharing.show(); m.dirty.view {
 		m.dirty.view = false
 		m.out.View = m.view()

@@ -29,6 +29,7 @@ func wentBack(old, next *Record) bool {
 func (m *Machine) watchPrimary(p *node, old *Record) {
 	if old.Version.Boot != p.rec.Version.Boot {
 		m.files.directory.ordered = false
+		m.files.redundant.primaryRestarted = old.Version != Version{}
 	}
 	switch {
 	case p.rolledBack(): // it knows, and has resumed its last role

@@ -58,6 +58,10 @@ func (m *Machine) becomeReplica(of *node) {
 	if r.Primary == of.id {
 		return
 	}
+	if of.rec.Shard != r.Shard && m.primaryHasData() {
+		m.noteShardRedundant()
+	}
+	m.files.redundant.primaryRestarted = false
 	if !m.doc.votes(m.self.id) { // a fixed voter stays one
 		m.endVotes(func(o *openVote) bool { return o.place == m.self.id })
 	}
@@ -92,6 +96,9 @@ func (m *Machine) becomePrimary() {
 
 // release makes this replica a spare, without data.
 func (m *Machine) release() {
+	if m.primaryHasData() {
+		m.noteShardRedundant()
+	}
 	m.endManualFailover()
 	m.sync.stayInSet()
 	m.changeShardHistories("")
@@ -125,7 +132,7 @@ func (m *Machine) joinShard(id string) {
 		m.changeShardHistories(id)
 		m.self.rec.Shard = id
 		m.self.rec.sync.forgetSet()
-		m.dataset.foreign, m.dirty.record = true, true
+		m.dataset.foreign, m.dirty.record, m.dirty.view = true, true, true
 		m.data.FromPrimary = false
 		m.SetData(m.data)
 	}

@@ -31,6 +31,8 @@ type View struct {
 
 	directory directoryRecord
 	oldKeys   bool
+	foreign   bool
+	redundant slots.Set
 
 	cluster      string
 	ok           bool
@@ -86,6 +88,7 @@ func (m *Machine) view() *View {
 	m.sync.viewDurability(v)
 	v.voters, v.autopilot, v.shared = m.voters.view(), m.pilot.view(), m.sharing.view()
 	v.directory, v.oldKeys = m.self.rec.directory, m.files.directory.oldKeys
+	v.foreign, v.redundant = m.dataset.foreign, m.files.redundant.slots
 	v.Held = m.migration.heldSlots()
 	in := m.migration.incomingSlots()
 	if !in.Empty() {

@@ -8,7 +8,6 @@ import (
 	"clusternode/cluster"
 	"clusternode/gossip"
 	"clusternode/gossip/member"
-	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/netx/pausing"
 	"clusternode/slots"
@@ -23,6 +22,7 @@ type bus struct {
 	latest   atomic.Pointer[cluster.View]
 	started  atomic.Pointer[member.Member] // Member, for the driver, which runs before Start returns
 	applying sync.Mutex                    // held while a table takes effect
+	lost     lostSlots
 }
 
 // openBus starts the cluster bus if cluster support is enabled.
@@ -119,75 +119,9 @@ func (b *bus) empty() {
 	b.s.tasks.Go(func() {
 		b.s.followNobody("the node was reset")
 		b.s.ks.Gate(func() { b.s.dropLibraries(replicated) })
-		if b.dropNow(slots.Full()) {
+		b.lost.add(slots.Full())
+		if b.dropPending() {
 			b.s.snaps.SaveAfterReset()
-		}
-	})
-}
-
-// drop deletes the keys of slots that this node does not serve any more. The driver calls it:
-// it must not wait, so a goroutine does the work. While data is loaded at the start there
-// is nothing to delete yet, and the append-only file would not hear of it.
-func (b *bus) drop(set *slots.Set) {
-	copied := *set
-	b.s.tasks.Go(func() { b.dropNow(&copied) })
-}
-
-// dropNow does the work of drop. It reports false if the node stopped first.
-func (b *bus) dropNow(set *slots.Set) bool {
-	if !b.s.awaitRecovery() {
-		return false
-	}
-	if b.s.AwaitPromotion(); b.s.ending() { // as a replica it would delete nothing
-		return false
-	}
-	if b.s.judgeSlot(false).Action == discard.Retain {
-		b.s.repl.link.RetainSlots(set)
-	}
-	b.s.clearSlots(set, b.isLost)
-	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-		m.Deleted(now, set)
-		return nil
-	}) // fails when the node ends: its next start does it again
-	return true
-}
-
-// isLost reports whether the keys of a slot, which is locked, have to go. It may have come back,
-// or its keys come again. A replica has the keys of its primary's slots, and is told what
-// to delete.
-func (b *bus) isLost(s slots.Slot) bool {
-	t, v := b.s.table.Load(), b.latest.Load()
-	if t == nil {
-		return true
-	}
-	needed := v != nil && (v.IsReplica() || v.Incoming != nil && v.Incoming.Has(s) || v.Table.Owner(s) == v.Table.Myself())
-	return t.Owner(s) != t.Myself() && t.Importing(s) == slots.NoNode && !b.s.repl.Replica.Load() && !needed
-}
-
-// judgeSlot decides about the keys of a slot.
-func (s *Server) judgeSlot(needed bool) discard.Verdict {
-	e := discard.Evidence{Path: discard.Slot, Needed: needed}
-	if s.bus != nil {
-		v := s.bus.latest.Load()
-		e.RolledBack, e.OldKeys = v.RolledBack(), v.HasOldKeys()
-	}
-	return discard.Decide(e)
-}
-
-// clearSlots deletes the keys of slots if that is right when the slot is locked.
-func (s *Server) clearSlots(set *slots.Set, right func(slots.Slot) bool) {
-	s.pool.use(func(w *worker) {
-		for slot := range set.All() {
-			w.locker.Lock(slot)
-			if s.judgeSlot(!right(slot)).Allows() {
-				s.repl.archive.SlotLost(slot)
-				for db, p := range s.ks.SlotParts(slot) {
-					s.slotLost(db, p)
-					s.propagateCleared(db, p)
-					p.Clear()
-				}
-			}
-			w.locker.Unlock(slot)
 		}
 	})
 }

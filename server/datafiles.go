@@ -50,18 +50,19 @@ func (s *Server) discardForeignData(format retained.Format, file, replID string)
 	return verdict.Allows()
 }
 
-// servedElsewhere reports whether other shards own the slots of all keys that the node has.
+// servedElsewhere reports whether running nodes of other shards have all keys that the node has.
 func (s *Server) servedElsewhere() bool {
 	if s.bus == nil {
 		return false
 	}
-	own, table := s.shardSlots(), s.bus.node.View().Table
-	for slot := range slots.Slot(slots.Count) {
-		if s.ks.SlotSize(slot) > 0 && (own.Has(slot) || table.Owner(slot) == 0) {
+	v := s.bus.node.View()
+	for slot := range s.filledSlots().All() {
+		owner := v.Table.Owner(slot)
+		if !v.Redundant(slot) || owner == slots.NoNode || v.Failed(v.Table.Node(owner).ID) {
 			return false
 		}
 	}
-	return true
+	return !v.RolledBack()
 }
 
 // reconcileLoaded deals with loaded keys of slots that the node does not own. The caller holds the gate.

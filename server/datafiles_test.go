@@ -68,8 +68,7 @@ func TestReplicaIgnoresFilesOfItsFormerShard(t *testing.T) {
 				conf, err := os.ReadFile(r.dir() + "/nodes.conf")
 				return err == nil && strings.Contains(string(conf), "node-former-ids") && !strings.Contains(string(conf), "node-foreign")
 			})
-			require.Zero(t, r.s.repl.link.Retained().Current().Rank, "the former shard has these keys")
-			require.NoError(t, os.RemoveAll(r.dir()+"/retained"))
+			require.Empty(t, r.s.repl.link.Retained().Sets(), "the former shard has these keys")
 			b.s.Close()
 			for range 2 {
 				r.s.Close()

@@ -5,6 +5,7 @@ import (
 
 	"clusternode/internal/appendonly"
 	"clusternode/internal/datasafety/retained"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/snapshot"
 	"clusternode/metrics"
 )
@@ -52,9 +53,10 @@ var persistenceSection = section{Title: "Persistence", Items: []item{
 		count("aof_delayed_fsync", func(r *reading) int64 { return r.append().Delayed }).AsGauge("aof_delayed_fsync"),
 	),
 	metrics.If((*reading).retains,
-		level("retained_files_size", func(r *reading) int64 { return r.retained().Bytes }).In(metrics.Bytes).As("retained_files_size_bytes"),
+		level("retained_files_size", func(r *reading) int64 { return r.s.repl.link.Retained().Size() }).In(metrics.Bytes).As("retained_files_size_bytes"),
 		level("retained_files_expire_time", func(r *reading) int64 { return r.retained().Expires.Unix() }).In(metrics.UnixSeconds),
 		label("retained_files_reason", func(r *reading) string { return r.retained().Reason }),
+		label("retained_files_dirs", func(r *reading) string { return health.FormatRetainedDirs(r.s.repl.link.Retained().Dirs()) }),
 	),
 	metrics.If((*reading).loads,
 		level("loading_start_time", func(r *reading) int64 { return r.load().Began.Unix() }).In(metrics.UnixSeconds),

@@ -126,7 +126,7 @@ func TestSlotLeaves(t *testing.T) {
 		n.route(func(b *slots.Builder) { b.SetOwner(slots.One(lost), peerNode) })
 		var set slots.Set
 		set.Add(lost)
-		n.s.clearSlots(&set, (&bus{s: n.s}).isLost)
+		n.s.clearRedundant(&set, (&bus{s: n.s}).isLost, false)
 		require.Equal(t, `>[$"invalidate" *[$"a"]]`, c.read())
 		require.Equal(t, "+PONG", c.do("PING"))
 		require.Eventually(t, func() bool { return c.do("DBSIZE") == ":0" }, 10*time.Second, time.Millisecond)

@@ -84,3 +84,22 @@ func TestFilesThatAppendonlyIgnoresAreRetained(t *testing.T) {
 		require.Equal(t, ":1", n.retainedKeys(t, writes))
 	}
 }
+
+func TestResynchronizationRetainsUnsavedWrites(t *testing.T) {
+	t.Parallel()
+	port, err := testserver.FreePort()
+	require.NoError(t, err)
+	p := new(restartable)
+	p.start(t, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0")
+	p.do("MSET", "a", "1", "b", "2", "c", "3")
+	for _, load := range []string{"disabled", "swapdb"} {
+		r := &restartable{args: []string{"--dir", t.TempDir(), "--repl-diskless-load", load}}
+		r.start(t)
+		r.do("SET", "saved", "v")
+		r.do("SAVE")
+		r.do("SET", "unsaved", "v")
+		r.do("REPLICAOF", "127.0.0.1", strconv.Itoa(port))
+		r.eventually(t, ":3", "DBSIZE")
+		require.Equal(t, ":2", r.retainedKeys(t, "no"))
+	}
+}

@@ -34,6 +34,9 @@ func (r *reading) health() *health.Report {
 		Replica: r.isReplica(), Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(), RefusedReplica: s.repl.primary.TypeRefusal(),
 		Archive: r.archive().Health(), Search: s.search.Info().Health(),
 	}
+	for _, set := range s.repl.link.Retained().Sets() {
+		f.Retained.Sets = append(f.Retained.Sets, health.RetainedSet{Reason: set.Reason, Expires: set.Expires})
+	}
 	if d&denyAppend != 0 {
 		f.AOFError = *s.aof.refusal.Load()
 	}
@@ -47,6 +50,9 @@ func (r *reading) health() *health.Report {
 	f.RefusesOwnMasterauth = !s.access.Users.AcceptsReplica(s.cfg.String("masteruser"), s.cfg.String("masterauth"))
 	if s.bus == nil {
 		return &health.Report{Findings: f.Findings()}
+	}
+	if why := s.bus.lost.failure.Load(); why != nil {
+		f.Retained.Failure = *why
 	}
 	f.ProxyUnreachable = s.net.proxy.Unreachable()
 	f.MovingKeys, f.Shared = s.keyMoves.Moving(), s.shared.Status().Shared

@@ -28,7 +28,7 @@ func (h transferHost) HoldWrites(set *slots.Set) func() { return h.s.slotMoves.h
 func (h transferHost) SlotTable() *slots.Table                     { return h.s.table.Load() }
 func (h transferHost) PublishedView() *cluster.View                { return h.s.bus.latest.Load() }
 func (h transferHost) MaxMemory() int64                            { return h.s.lim.maxMemory.Load() }
-func (h transferHost) ClearLostSlots(set *slots.Set)               { h.s.clearSlots(set, h.s.bus.isLost) }
+func (h transferHost) ClearLostSlots(set *slots.Set)               { h.s.clearRedundant(set, h.s.bus.isLost, false) }
 func (h transferHost) AwaitReplicas(x *command.Ctx, end time.Time) { h.s.awaitCopies(workerOf(x), end) }
 
 // AwaitCommit also waits for the AOF, and for a second longer: the source is about to delete its copy.
@@ -36,10 +36,7 @@ func (h transferHost) AwaitCommit(end time.Time) bool {
 	return h.s.awaitCommit(end) && h.s.aof.AwaitSync(end.Add(time.Second))
 }
 
-func (h transferHost) ClearSlots(set *slots.Set) {
-	t := h.PublishedView().Table
-	h.s.clearSlots(set, func(s slots.Slot) bool { return t.Owner(s) != t.Myself() })
-}
+func (h transferHost) ClearSlots(set *slots.Set) { h.s.bus.clearForImport(set) }
 
 func (h transferHost) MaxLag() int64 {
 	if hard, _, _ := h.s.lim.output(outlimit.Replica); hard > 0 {

@@ -173,7 +173,7 @@ func (m *image) facts() []rdb.Aux {
 	if m.form.Base == BaseRDB {
 		return append(aux, rdb.Aux{Name: "aof-base", Value: "1"})
 	}
-	if m.known {
+	if m.known && m.form.Slots == nil { // replication cannot continue from a part of the data
 		aux = append(aux,
 			rdb.Aux{Name: "repl-stream-db", Value: strconv.Itoa(m.at.DB)},
 			rdb.Aux{Name: "repl-id", Value: m.fileID},

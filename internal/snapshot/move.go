@@ -6,16 +6,18 @@ import (
 	"path/filepath"
 )
 
-// MoveFile moves the RDB file into another directory, if there is one. A node with save rules first saves its keys, as it
-// does when it shuts down. The caller holds the gate.
+// MoveFile moves the RDB file into another directory, if there is one. The node first saves its keys if it has save rules,
+// or if that file is all that it has on disk. The caller holds the gate.
 func (s *Service) MoveFile(to string) error {
 	s.CancelSave("Canceling the RDB save in progress because the data files are being moved")
-	if s.HasSaveRules() && !s.ks.Empty() {
+	path := s.cfg.Path("dbfilename")
+	_, missing := s.fs.Size(path)
+	onlyFile := missing == nil && !s.cfg.Bool("appendonly")
+	if (s.HasSaveRules() || onlyFile) && !s.ks.Empty() {
 		if err := s.SaveUnderGate(); err != nil {
 			return err
 		}
 	}
-	path := s.cfg.Path("dbfilename")
 	switch err := s.fs.Rename(path, filepath.Join(to, filepath.Base(path))); {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil

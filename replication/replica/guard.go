@@ -35,6 +35,7 @@ func (f *follower) judge(continues bool) discard.Verdict {
 		if l.cluster != nil && (!e.Empty || l.cluster.RefusesPrimary()) {
 			e.Sender = new(l.cluster.Sender(since))
 		}
+		e.Redundant = !e.Empty && l.servedElsewhere != nil && l.servedElsewhere()
 		v := discard.Decide(e)
 		if v.Action != discard.Wait || time.Since(since) > verdictPatience || f.ctx.Err() != nil {
 			f.noteVerdict(v)

@@ -36,8 +36,10 @@ type Options struct {
 	Stopping  <-chan struct{} // closed when shutdown begins
 	Started   time.Time       // when the node started
 
-	// ServedElsewhere reports whether other shards own the slots of all keys that the node has. It may be nil.
+	// ServedElsewhere reports whether other shards are known to have all keys that the node has. It may be nil.
 	ServedElsewhere func() bool
+	// LeftShard reports whether the keys are those of a shard that the node has left. It may be nil.
+	LeftShard func() bool
 }
 
 // Host is what a Link needs from the server to connect and to report its progress.

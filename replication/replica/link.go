@@ -66,6 +66,7 @@ type Link struct {
 	// For retain.go; constant after Init.
 	retained        *retained.Store
 	servedElsewhere func() bool
+	leftShard       func() bool
 
 	// resumes: data, identity and the stream's offset fit together, so that a
 	// primary may be asked to go on from there. Changed under the gate.
@@ -115,6 +116,7 @@ func (l *Link) Init(o Options) {
 	l.aof, l.aofStats = o.AOF, o.AOFStats
 	l.retained = retained.Open(o.Config, o.Log)
 	l.servedElsewhere = o.ServedElsewhere
+	l.leftShard = o.LeftShard
 	l.loadMarker()
 	l.RetryEvery = time.Second // as Redis
 	l.ignoresDisk, l.minds = l.cfg.Var("replica-ignore-disk-write-errors"), l.cfg.Var("propagation-error-behavior")

@@ -38,7 +38,7 @@ const (
 
 // node is a replica without a server. The test plays its primary, over pipes.
 type node struct {
-	snapshot.Host // loading needs only the Refuse methods
+	snapshot.Host // loading needs only the Refuse methods, and the node retains nothing
 
 	t       *testing.T
 	link    Link
@@ -127,7 +127,7 @@ func newNode(t *testing.T, disklessLoad string) *node {
 	require.NoError(t, err)
 	n := &node{t: t, ks: ks, dir: t.TempDir(), dialed: make(chan net.Conn)}
 	cfg := config.New()
-	_, err = cfg.Load([]string{"--dir", n.dir, "--repl-diskless-load", disklessLoad}, nil)
+	_, err = cfg.Load([]string{"--dir", n.dir, "--retain-replaced-files", "no", "--repl-diskless-load", disklessLoad}, nil)
 	require.NoError(t, err)
 	n.repl.Init()
 	n.repl.Replica.Store(true)

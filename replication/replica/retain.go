@@ -1,62 +1,106 @@
 package replica
 
 import (
+	"context"
 	"fmt"
+	"io"
 
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/datasafety/retained"
+	"clusternode/internal/observe/activity"
+	"clusternode/internal/snapshot"
+	"clusternode/rdb"
 	"clusternode/slots"
 )
 
 // beforeReplace is called when a valid snapshot with newKeys keys has arrived, before it replaces any file or key.
 func (f *follower) beforeReplace(newKeys int) error {
 	if f.verdict.Action == discard.Retain {
-		f.link.retainFiles(newKeys)
+		activity.File(func() { f.retainData(newKeys) })
 	}
-	if f.over.Load() { // the node may have been promoted during a save
+	if f.over.Load() { // the node may have been promoted meanwhile
 		return ErrHalted
 	}
-	return nil
+	return f.ctx.Err()
 }
 
-// retainFiles keeps the files of the node's data, which newKeys keys are about to replace. The caller holds no lock.
-func (l *Link) retainFiles(newKeys int) {
-	oldKeys := 0
+// retainData keeps the node's data, which newKeys keys are about to replace. A failure is only logged, because the shard
+// needs its replica. The caller holds no lock.
+func (f *follower) retainData(newKeys int) {
+	l, oldKeys := f.link, 0
 	for db := range l.ks.AllDBs() {
 		oldKeys += int(l.ks.DBSize(db))
 	}
-	d := retained.Data{Reason: fmt.Sprintf("a full resynchronization replaced %d keys with %d keys that may not include them", oldKeys, newKeys)}
-	if l.servedElsewhere == nil || !l.servedElsewhere() {
-		d.Rank = retained.Replaced(oldKeys, newKeys)
-		d.MustSave = newKeys <= oldKeys/2
+	d := retained.Data{
+		Rank:   retained.Replaced(oldKeys, newKeys),
+		Reason: fmt.Sprintf("a full resynchronization replaced %d keys with %d keys that may not include them", oldKeys, newKeys),
 	}
 	_, noDump := l.fs.Size(l.cfg.Path("dbfilename"))
-	switch {
-	case l.aof != nil && l.aof.HoldsReplies() && l.aof.Covers(0):
-		d.Format = retained.AOF
-	case l.cfg.Bool("appendonly"): // the AOF is failing, or has no base yet
-		d.Save = l.snaps.Save
-		d.MustSave = true
-	case l.snaps.HasSaveRules() || noDump == nil:
-		d.Save = l.snaps.Save
-	default: // the node keeps no data on disk
+	if l.leftShard != nil && l.leftShard() { // the snapshot has none of the keys
+		d.Rank = retained.Replaced(oldKeys, 0)
+	} else if !l.persists() && noDump != nil {
 		return
 	}
-	l.retained.Keep(d)
+	if l.aof != nil && l.aof.HoldsReplies() && l.aof.Covers(0) {
+		d.Format = retained.AOF
+		if l.retained.Link(d) == nil {
+			return
+		}
+	}
+	if err := f.retainMemory(d); err != nil && f.ctx.Err() == nil {
+		l.log.Warning("Cannot save the data set in order to retain it: %v", err)
+		d.Reason += ", and only the last save could be kept"
+		l.retained.Keep(d)
+	}
+}
+
+// retainMemory retains a snapshot of all keys. Meanwhile the node can be promoted, which cancels the snapshot.
+func (f *follower) retainMemory(d retained.Data) error {
+	l := f.link
+	if loading := l.snaps.CurrentLoad(); loading != nil && !loading.Async { // a node that replies LOADING is not elected
+		loading.End()
+	}
+	_, err := l.retainSnapshot(f.ctx, d, nil)
+	return err
+}
+
+func (l *Link) persists() bool { return l.cfg.Bool("appendonly") || l.snaps.HasSaveRules() }
+
+// retainSnapshot retains the keys in memory of some slots, or of all if set is nil. dir is "" if the directives forbid that.
+func (l *Link) retainSnapshot(ctx context.Context, d retained.Data, set *slots.Set) (dir string, err error) {
+	if l.cfg.Bool("rdb-del-sync-files") && !l.persists() { // the operator wants no data on the disk
+		return "", nil
+	}
+	return l.retained.Write(d, func(file io.Writer) error {
+		done := make(chan error, 1)
+		form := snapshot.Form{Version: rdb.Version, Slots: set} // another rdb-version may omit hash field TTLs
+		r := &snapshot.Request{Form: form, Sink: file, Done: func(err error) { done <- err }}
+		l.snaps.Request(r)
+		defer context.AfterFunc(ctx, func() { l.snaps.Cancel(r) })()
+		return <-done
+	})
 }
 
 // Retained returns the store of the node's retained files. The owner of the link runs it.
 func (l *Link) Retained() *retained.Store { return l.retained }
 
-// RetainSlots saves and retains the data set if it has keys in these slots, which are about to be deleted. It uses an
-// RDB file, because the deletions will be appended to the AOF.
+// RetainSlots is TryRetainSlots, but only logs a failure.
 func (l *Link) RetainSlots(set *slots.Set) {
+	if err := l.TryRetainSlots(set); err != nil {
+		l.log.Warning("Cannot retain the keys of %d slots: %v", set.Len(), err)
+	}
+}
+
+// TryRetainSlots retains the keys of slots, which are about to be deleted. The caller holds no lock.
+func (l *Link) TryRetainSlots(set *slots.Set) (err error) {
 	keys := 0
 	for slot := range set.All() {
 		keys += int(l.ks.SlotSize(slot))
 	}
-	if keys > 0 {
-		reason := fmt.Sprintf("the old copy of the directory had %d keys in slots that have since moved to other nodes", keys)
-		l.retained.Keep(retained.Data{Format: retained.RDB, Rank: retained.Replaced(keys, 0), Reason: reason, Save: l.snaps.Save, MustSave: true})
+	if keys == 0 {
+		return nil
 	}
+	d := retained.Data{Rank: retained.Replaced(keys, 0), Reason: fmt.Sprintf("the node lost slots with %d keys that their new owners may not have", keys)}
+	activity.File(func() { _, err = l.retainSnapshot(context.Background(), d, set) }) // a shutdown ends all snapshots
+	return err
 }

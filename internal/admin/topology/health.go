@@ -235,6 +235,9 @@ func (v *View) describeFinding(f health.Finding, nodes ...*Node) Problem {
 	if len(nodes) > 1 {
 		text = "each of " + text
 	}
+	if f.Kind == health.DataRetained {
+		return Problem{f.Kind, text + v.restoreRetained(nodes)}
+	}
 	if f.Kind == health.MaxClients && nodes[0].Conn != nil && len(v.Nodes) > 1 { // redis-cli gets no reserved connection
 		return Problem{f.Kind, text + v.Command("call", strings.Fields(f.Command)...)}
 	}

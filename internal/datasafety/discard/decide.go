@@ -22,6 +22,8 @@ type Evidence struct {
 	RolledBack bool
 	// OldKeys means that the keys of a slot are from such a copy. Their present owner may have been rolled back too.
 	OldKeys bool
+	// Redundant means that there is evidence of another copy of all these keys, as after a slot migration.
+	Redundant bool
 	// Needed means that the node has a role that requires the data: it serves the slot, or is still a member.
 	Needed bool
 	// Continues means that the snapshot is a later state of this node's data.
@@ -46,7 +48,7 @@ type Action int
 const (
 	Refuse  Action = iota // keep it
 	Wait                  // keep it, and ask again soon
-	Retain                // give it up, but keep its files
+	Retain                // give it up, but keep a copy on disk
 	Discard               // give it up
 )
 
@@ -74,10 +76,11 @@ func Decide(e Evidence) Verdict {
 		if e.RolledBack {
 			return Verdict{Wait, "this node was started from an old copy of its directory"}
 		}
-		if e.OldKeys {
-			return Verdict{Action: Retain}
+		requested := e.Path == Tenant // an operator has removed it
+		if (e.Redundant || requested) && !e.OldKeys {
+			return Verdict{Action: Discard}
 		}
-		return Verdict{Action: Discard}
+		return Verdict{Action: Retain}
 	case IgnoredFile, StartOver:
 		return Verdict{Action: Retain}
 	}
@@ -100,7 +103,7 @@ func decideSnapshot(e Evidence) Verdict {
 	case s.Unconfirmed:
 		return Verdict{Wait, "the voters have not confirmed its primary as a member of the in-sync set"}
 	}
-	if e.Continues {
+	if e.Continues || e.Redundant {
 		return Verdict{Action: Discard}
 	}
 	return Verdict{Action: Retain}

@@ -1,12 +1,13 @@
-// Package retained keeps the RDB file or the AOF of a data set that a node is about to replace and that may be the last
-// copy. The caller decides whether data is worth keeping, and calls [Store.Keep] before the files are overwritten.
+// Package retained keeps data that a node is about to replace or delete and that may be the last copy. The caller decides
+// whether data is worth keeping. [Store.Keep] makes hard links to the node's RDB file or AOF, and [Store.Write] stores a
+// snapshot of data that is only in memory.
 //
-// The files are hard links in the subdirectory "retained" of dir, which is laid out like dir itself. There is one set.
-// It is deleted after a day, or when the disk is short of space. Until then, only a set with a higher [Rank] replaces it.
+// Each set of files is a subdirectory of dir, which is laid out like dir itself: "retained", "retained.2" and so on. A set
+// never replaces another. It is deleted after a day, or when the disk is short of space.
 //
 // A set is built in "retained.new" and then renamed. Its description, retained.json, is written last and deleted last.
-// A crash therefore leaves the old set or the new one, and a directory that the node has not made is never emptied.
+// A crash therefore leaves no partial set, and a directory that the node has not made is never emptied.
 //
-// store.go has the policy, set.go the directory, and files.go finds a node's data files. The package uses the operating
-// system directly, because vfs.FS has no hard links.
+// store.go adds sets, space.go limits and deletes them, set.go has the directory, and files.go finds a node's data files.
+// The package uses the operating system directly, because vfs.FS has no hard links.
 package retained

@@ -63,6 +63,46 @@ func (s *Store) find(format Format) (f files, err error) {
 
 func (f files) path(name string) string { return filepath.Join(f.dir, name) }
 
+// linkInto links the files into dir, and returns their size.
+func (f files) linkInto(dir string) (bytes int64, err error) {
+	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, f.names[0])), 0o755); err != nil {
+		return 0, err
+	}
+	for _, name := range f.names {
+		source, err := filepath.EvalSymlinks(f.path(name))
+		if err != nil {
+			return 0, err
+		}
+		size, err := vfs.OS.Size(source)
+		if err != nil {
+			return 0, err
+		}
+		if err := os.Link(source, filepath.Join(dir, name)); err != nil {
+			return 0, err
+		}
+		bytes += size
+	}
+	if f.manifest != nil { // not a link: a rewrite may have replaced it since it was read
+		err = writeFile(filepath.Join(dir, f.manifestName), f.manifest)
+	}
+	return bytes, err
+}
+
+// linkedIn reports whether a set has these very files.
+func (f files) linkedIn(set *Set) bool {
+	return !slices.ContainsFunc(f.names, func(name string) bool {
+		live, _ := os.Stat(f.path(name)) // nil is the same as no file
+		kept, _ := os.Stat(filepath.Join(set.Dir, name))
+		return !os.SameFile(live, kept)
+	})
+}
+
+// linkSharedState adds the file from which restore learns the tenants of the keys.
+func (s *Store) linkSharedState(dir string) {
+	path := s.cfg.Path("cluster-config-file") + ".shared"
+	_ = os.Link(path, filepath.Join(dir, filepath.Base(path))) // most nodes have none, and restore says what to do without it
+}
+
 // empty reports whether the files certainly have no key and no command.
 func (f files) empty() bool {
 	var empty bool
@@ -107,7 +147,7 @@ func (f files) modified() (last time.Time) {
 	return last
 }
 
-// nextSnapshotSize estimates the space that the next save or AOF rewrite needs. A file that is in the retained set
+// nextSnapshotSize estimates the space that the next save or AOF rewrite needs. A file that is in a retained set
 // says nothing about the present data.
 func (s *Store) nextSnapshotSize() (size int64) {
 	for _, format := range []Format{RDB, AOF} {
@@ -115,8 +155,8 @@ func (s *Store) nextSnapshotSize() (size int64) {
 		if err != nil || f.snapshot == "" {
 			continue
 		}
-		kept, _ := os.Stat(filepath.Join(f.dir, DirName, f.snapshot)) // nil is the same as no file
-		if live, err := os.Stat(f.path(f.snapshot)); err == nil && !os.SameFile(live, kept) {
+		f.names = []string{f.snapshot}
+		if live, err := os.Stat(f.path(f.snapshot)); err == nil && !slices.ContainsFunc(s.Sets(), f.linkedIn) {
 			size = max(size, live.Size())
 		}
 	}

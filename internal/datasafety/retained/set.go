@@ -6,13 +6,16 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"clusternode/internal/vfs"
 )
 
 const (
-	// DirName is the subdirectory of dir that has the retained files.
+	// DirName is the subdirectory of dir that has the first set. Further ones have the suffixes .2, .3 and so on.
 	DirName = "retained"
 
 	stagingSuffix   = ".new"
@@ -40,35 +43,25 @@ func readSet(dir string) *Set {
 	return set
 }
 
-// stage links the files into the staging directory.
-func (set Set) stage(f files) error {
-	dir := set.Dir + stagingSuffix
-	if err := os.RemoveAll(dir); err != nil {
-		return err
-	}
-	fileDir := filepath.Dir(filepath.Join(dir, f.names[0]))
-	if err := os.MkdirAll(fileDir, 0o755); err != nil {
-		return err
-	}
-	for _, name := range f.names {
-		source, err := filepath.EvalSymlinks(f.path(name))
-		if err != nil {
-			return err
+// readSets returns the sets in a node's dir, the oldest first.
+func readSets(dir string) (sets []*Set) {
+	names, _ := vfs.OS.List(dir) // loading the data reports an unreadable dir
+	for _, name := range names {
+		suffix, found := strings.CutPrefix(name, DirName+".")
+		_, err := strconv.ParseUint(suffix, 10, 16) // a longer number, such as a date, is an operator's
+		if numbered := found && err == nil; !numbered && name != DirName {
+			continue
 		}
-		size, err := vfs.OS.Size(source)
-		if err != nil {
-			return err
-		}
-		if err := os.Link(source, filepath.Join(dir, name)); err != nil {
-			return err
-		}
-		set.Bytes += size
-	}
-	if f.manifest != nil { // not a link: a rewrite may have replaced it since it was read
-		if err := writeFile(filepath.Join(dir, f.manifestName), f.manifest); err != nil {
-			return err
+		if set := readSet(filepath.Join(dir, name)); set != nil {
+			sets = append(sets, set)
 		}
 	}
+	slices.SortStableFunc(sets, func(a, b *Set) int { return a.Expires.Compare(b.Expires) })
+	return sets
+}
+
+// describe writes the description into the staging directory, which completes the set.
+func (set *Set) describe(dir string) error {
 	text, err := json.Marshal(set)
 	if err != nil {
 		return err
@@ -80,22 +73,28 @@ func writeFile(path string, text []byte) error {
 	return vfs.Replace(vfs.OS, filepath.Dir(path), path+".tmp", path, text)
 }
 
-// install replaces the set in dir with the staged one if that is complete, and deletes the staged one otherwise.
-func install(dir string) error {
-	staged := dir + stagingSuffix
-	if _, err := os.Lstat(staged); err != nil {
-		return nil
+// install gives the staged set the first unused name and returns it. It deletes an incomplete one.
+func install(first string) (dir string, err error) {
+	staged := first + stagingSuffix
+	if !exists(staged) {
+		return "", nil
 	}
 	if readSet(staged) == nil {
-		return os.RemoveAll(staged)
+		return "", os.RemoveAll(staged)
 	}
-	if err := remove(dir); err != nil {
-		return errors.Join(err, os.RemoveAll(staged))
+	dir = first
+	for n := 2; exists(dir); n++ {
+		dir = first + "." + strconv.Itoa(n)
 	}
 	if err := os.Rename(staged, dir); err != nil {
-		return err
+		return "", err
 	}
-	return vfs.OS.SyncDir(filepath.Dir(dir))
+	return dir, vfs.OS.SyncDir(filepath.Dir(dir))
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
 }
 
 // remove deletes a set, and needs no free space for that. It fails for any other directory that has files.

@@ -2,9 +2,11 @@ package retained
 
 import (
 	"errors"
-	"fmt"
+	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,9 +18,6 @@ import (
 
 const (
 	lifetime = 24 * time.Hour
-	// The disk is short if the next snapshot would leave less than a twentieth of it free, and less than maxReserve.
-	reserveDivisor = 20
-	maxReserve     = 1 << 30
 	// linkAttempts allows for AOF rewrites that end while the files are linked.
 	linkAttempts = 3
 )
@@ -39,9 +38,9 @@ type Data struct {
 	Rank   Rank
 	Reason string // completes "because ..." in the log
 
-	// Save brings the files up to date; nil if they are. That takes time, so Keep calls it only with MustSave, or
-	// before the files replace a retained set: Rank does not describe outdated files.
-	Save     func() error
+	// Save brings the files up to date; nil if they are. Keep calls it only with MustSave.
+	Save func() error
+	// MustSave also exempts the data from the limit on the number of sets.
 	MustSave bool
 }
 
@@ -53,92 +52,156 @@ type Store struct {
 	now     func() time.Time
 	space   func(dir string) (free, total int64)
 
-	mu          sync.Mutex          // held while the directory changes
-	current     atomic.Pointer[Set] // changed under mu
-	undeletable bool                // guarded by mu: the failure has been logged
+	staging sync.Mutex // held while a set is built; it comes before mu
+
+	mu          sync.Mutex             // held while a set is installed or deleted
+	sets        atomic.Pointer[[]*Set] // the oldest first; replaced under mu
+	undeletable bool                   // guarded by mu: the failure has been logged
 }
 
-// Open finds the set that an earlier process has left, and deletes it if that is due.
+// Open finds the sets that an earlier process has left, and deletes those that are due.
 func Open(cfg *config.Config, log *redislog.Logger) *Store {
 	s := &Store{cfg: cfg, log: log, enabled: cfg.Var("retain-replaced-files"), now: time.Now, space: vfs.DiskSpace}
+	s.sets.Store(new([]*Set))
 	if cfg.Sentinel() {
 		return s
 	}
-	if err := install(s.dir()); err != nil {
+	if _, err := install(s.dir()); err != nil {
 		log.Warning("Cannot finish retaining data files in %s: %v", s.dir(), err)
 	}
-	s.current.Store(readSet(s.dir()))
+	s.sets.Store(new(readSets(cfg.String("dir"))))
 	s.sweep()
-	s.announce()
+	for _, set := range s.Sets() {
+		s.announce(set)
+	}
 	return s
 }
 
 func (s *Store) dir() string { return filepath.Join(s.cfg.String("dir"), DirName) }
 
-// Current returns the retained set, or nil. It does no I/O.
-func (s *Store) Current() *Set { return s.current.Load() }
+// Sets returns the retained sets, the oldest first. It does no I/O, and the result must not be modified.
+func (s *Store) Sets() []*Set { return *s.sets.Load() }
 
-func (s *Store) announce() {
-	if set := s.Current(); set != nil {
-		s.log.Warning("Earlier data files are retained in %s until %s, because %s. If keys are missing, load them with "+
-			"'clusternode cluster restore HOST:PORT --from %[1]s --missing-only'", set.Dir, set.Expires.Format(time.RFC3339), set.Reason)
-	}
-}
-
-// Keep retains the files of d, unless they are empty or the present set ranks at least as high. A failure is only logged:
-// a node that cannot make hard links must still be able to replicate.
-func (s *Store) Keep(d Data) {
-	if !s.enabled.True() {
-		return
-	}
-	s.sweep()
-	present := s.Current()
-	if present != nil && present.Rank >= d.Rank {
-		s.log.Notice("Not retaining the data files although %s: the earlier files in %s take precedence", d.Reason, present.Dir)
-		return
-	}
-	if d.Save != nil && (d.MustSave || present != nil) {
-		if err := d.Save(); err != nil {
-			s.log.Warning("Cannot save the data set in order to retain it: %v", err)
-			d.Rank = Leftover
+// Current returns the oldest set with the highest rank, or nil. It does no I/O.
+func (s *Store) Current() (best *Set) {
+	for _, set := range s.Sets() {
+		if best == nil || set.Rank > best.Rank {
+			best = set
 		}
 	}
-	if err := s.link(d); err != nil {
+	return best
+}
+
+// Dirs returns the directories of the sets, the newest first. In that order, restores of missing keys prefer newer values.
+func (s *Store) Dirs() (dirs []string) {
+	for _, set := range slices.Backward(s.Sets()) {
+		dirs = append(dirs, set.Dir)
+	}
+	return dirs
+}
+
+// Size returns the bytes of all sets.
+func (s *Store) Size() (bytes int64) {
+	for _, set := range s.Sets() {
+		bytes += set.Bytes
+	}
+	return bytes
+}
+
+func (s *Store) announce(set *Set) {
+	s.log.Warning("Earlier data files are retained in %s until %s, because %s. If keys are missing, load them with "+
+		"'clusternode cluster restore HOST:PORT --from %[1]s --missing-only'", set.Dir, set.Expires.Format(time.RFC3339), set.Reason)
+}
+
+// Keep is Link for a caller that continues after a failure, which is only logged.
+func (s *Store) Keep(d Data) {
+	if d.Save != nil && d.MustSave && s.enabled.True() {
+		if err := d.Save(); err != nil {
+			s.log.Warning("Cannot save the data set in order to retain it: %v", err)
+		}
+	}
+	if err := s.Link(d); err != nil {
 		s.log.Warning("Cannot retain the data files in %s although %s: %v", s.dir(), d.Reason, err)
 	}
 }
 
-func (s *Store) link(d Data) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	set := Set{Reason: d.Reason, Rank: d.Rank, Expires: s.now().Add(lifetime).UTC().Truncate(time.Second), Dir: s.dir()}
-	present := s.Current()
-	for _, other := range []*Set{present, readSet(set.Dir)} { // they differ after CONFIG SET dir, or if nodes share dir
-		if other != nil && other.Rank >= d.Rank && s.now().Before(other.Expires) {
-			return nil
-		}
-	}
-	for attempt := 1; ; attempt++ {
+// Link retains the files of d, unless they are empty or already retained.
+func (s *Store) Link(d Data) error {
+	for attempt := 1; s.enabled.True(); attempt++ {
 		f, err := s.find(d.Format)
-		if errors.Is(err, fs.ErrNotExist) || err == nil && f.empty() {
+		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		if err == nil {
-			err = errors.Join(set.stage(f), install(set.Dir))
+		if err != nil || f.empty() || slices.ContainsFunc(s.Sets(), f.linkedIn) {
+			return err
 		}
-		if err == nil {
-			break
-		}
+		_, err = s.add(d, func(dir string) (int64, error) {
+			size, err := f.linkInto(dir)
+			if err != nil {
+				return 0, err
+			}
+			return size, s.checkLinks(dir, size)
+		})
 		if !errors.Is(err, fs.ErrNotExist) || attempt == linkAttempts {
 			return err
 		}
 	}
-	if present != nil && present.Dir != set.Dir {
-		s.delete(present, "another set replaces them")
-	}
-	s.current.Store(readSet(set.Dir))
-	s.announce()
 	return nil
+}
+
+// Write retains the RDB file that snapshot writes, and returns its directory, or "" with retain-replaced-files no. The
+// writer fails before the disk is short of space.
+func (s *Store) Write(d Data, snapshot func(io.Writer) error) (string, error) {
+	if !s.enabled.True() {
+		return "", nil
+	}
+	name := s.cfg.String("dbfilename")
+	if filepath.Ext(name) != ".rdb" { // restore would not find it
+		name += ".rdb"
+	}
+	return s.add(d, func(dir string) (int64, error) {
+		path := filepath.Join(dir, name)
+		w := &limitedWriter{store: s, dir: dir, nextSnapshot: s.nextSnapshotSize()}
+		err := vfs.ReplaceBy(vfs.OS, dir, path+".tmp", path, func(file io.Writer) error {
+			w.file = file
+			return snapshot(w)
+		})
+		return w.size, err
+	})
+}
+
+// add makes a set of the files that fill puts into an empty directory.
+func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ string, err error) {
+	s.staging.Lock()
+	defer s.staging.Unlock()
+	s.sweep()
+	if err := s.checkCount(d); err != nil {
+		return "", err
+	}
+	first := s.dir()
+	dir := first + stagingSuffix
+	defer os.RemoveAll(dir) // after a failure
+	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o755)); err != nil {
+		return "", err
+	}
+	set := &Set{Reason: d.Reason, Rank: d.Rank}
+	if set.Bytes, err = fill(dir); err != nil {
+		return "", err
+	}
+	s.linkSharedState(dir)
+	set.Expires = s.now().Add(lifetime).UTC()
+	if err := set.describe(dir); err != nil {
+		return "", err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if set.Dir, err = install(first); err != nil {
+		return "", err
+	}
+	others := slices.DeleteFunc(slices.Clone(s.Sets()), func(o *Set) bool { return o.Dir == set.Dir }) // an operator has just moved it
+	s.sets.Store(new(append(others, set)))
+	s.announce(set)
+	return set.Dir, nil
 }
 
 // KeepUnloaded is called at startup for the format that appendonly has kept the node from loading. A later save or
@@ -155,54 +218,4 @@ func (s *Store) KeepUnloaded(format Format, empty bool) {
 	case format == AOF && (empty || f.modified().After(dump.modified())):
 		s.Keep(Data{Format: AOF, Reason: "the node started with appendonly no and ignored the AOF"})
 	}
-}
-
-// Run deletes the set when it expires or the disk is short, until stop is closed.
-func (s *Store) Run(stop <-chan struct{}) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			s.sweep()
-		case <-stop:
-			return
-		}
-	}
-}
-
-func (s *Store) sweep() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	set := s.Current()
-	if set == nil {
-		return
-	}
-	if gone(set.Dir) {
-		s.current.Store(nil)
-		return
-	}
-	if stored := readSet(set.Dir); stored != nil { // a node with the same dir may have replaced it
-		set = stored
-		s.current.Store(set)
-	}
-	free, total := s.space(set.Dir)
-	switch needed := s.nextSnapshotSize() + min(total/reserveDivisor, maxReserve); {
-	case !s.now().Before(set.Expires):
-		s.delete(set, "they have expired")
-	case total > 0 && free < needed:
-		s.delete(set, fmt.Sprintf("the disk has %d bytes free, and the node needs %d", free, needed))
-	}
-}
-
-func (s *Store) delete(set *Set, why string) {
-	err := remove(set.Dir)
-	switch {
-	case err == nil:
-		s.current.Store(nil)
-		s.log.Warning("Deleted the retained data files in %s: %s", set.Dir, why)
-	case !s.undeletable:
-		s.log.Warning("Cannot delete the retained data files in %s although %s: %v", set.Dir, why, err)
-	}
-	s.undeletable = err != nil
 }

@@ -3,6 +3,7 @@ package retained
 import (
 	"bytes"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -55,23 +56,60 @@ func emptyRDB(t *testing.T) string {
 	return b.String()
 }
 
-func TestOnlyAHigherRankReplacesTheSet(t *testing.T) {
+// all returns the RDB files of the sets, the oldest first.
+func (f *fixture) all() (texts []string) {
+	for _, set := range f.Sets() {
+		text, err := os.ReadFile(filepath.Join(set.Dir, "dump.rdb"))
+		require.NoError(f.t, err)
+		texts = append(texts, string(text))
+	}
+	return texts
+}
+
+func (f *fixture) snapshot(text string, rank Rank) error {
+	_, err := f.Write(Data{Rank: rank}, func(w io.Writer) error {
+		_, err := io.WriteString(w, text)
+		return err
+	})
+	return err
+}
+
+func TestNoSetDisplacesAnEarlierLastCopy(t *testing.T) {
 	f := open(t, t.TempDir())
 	f.keep("former shard", Data{})
-	f.keep("failover", Data{Rank: Replaced(5000, 5000)})
-	require.Equal(t, "failover", f.kept())
-	f.keep("wiped", Data{Rank: Replaced(1000, 0)})
+	f.keep("small", Data{Rank: Replaced(3, 0)})
+	f.Keep(Data{}) // the same file
+	f.keep(emptyRDB(t), Data{Rank: Replaced(9000, 0)})
+	require.NoError(t, f.snapshot("large", Replaced(9000, 0)))
 
 	f = open(t, f.root)
-	f.keep("wiped again", Data{Rank: Replaced(3, 0)})
-	f.keep("failover", Data{Rank: Replaced(5000, 4990)})
-	f.keep("former shard", Data{})
-	f.keep(emptyRDB(t), Data{Rank: Replaced(9000, 0)})
-	f.keep("outdated", Data{Rank: Replaced(9000, 0), Save: func() error { return errors.New("no room") }})
-	require.Equal(t, "wiped", f.kept())
+	require.Equal(t, []string{"former shard", "small", "large"}, f.all())
+	require.Equal(t, f.dir()+".3", f.Current().Dir)
+	f.space = func(string) (free, total int64) { return 0, 1000 }
+	f.sweep()
+	f.sweep()
+	require.Equal(t, []string{"small"}, f.all())
+}
 
-	f.keep("outdated", Data{Rank: Replaced(9000, 0), Save: func() error { f.write("dump.rdb", "saved"); return nil }})
-	require.Equal(t, "saved", f.kept())
+func TestFailoversAddFewSets(t *testing.T) {
+	f := open(t, t.TempDir())
+	for range maxRoutineSets {
+		require.NoError(t, f.snapshot("failover", Replaced(5, 5)))
+	}
+	require.ErrorContains(t, f.snapshot("failover", Replaced(5, 5)), "retained already")
+	require.NoError(t, f.snapshot("wiped", Replaced(5, 0)))
+}
+
+func TestNewSetsLeaveSpace(t *testing.T) {
+	f := open(t, t.TempDir())
+	f.space = func(string) (free, total int64) { return 200, 1000 }
+	f.write("dump.rdb", strings.Repeat("x", 100))
+	require.ErrorContains(t, f.snapshot(strings.Repeat("x", 51), 9), "200 bytes free")
+	require.NoDirExists(t, f.dir()+stagingSuffix)
+	require.NoError(t, f.snapshot(strings.Repeat("x", 50), 9))
+	require.Error(t, f.snapshot("x", 99))
+	require.Error(t, f.Link(Data{Rank: 99}))
+	require.EqualValues(t, 50, f.Size())
 }
 
 func TestAOFIsLinked(t *testing.T) {
@@ -118,19 +156,16 @@ func TestShortDisk(t *testing.T) {
 	require.NoDirExists(t, f.dir())
 }
 
-func TestCrashDuringReplacement(t *testing.T) {
+func TestCrashWhileStaging(t *testing.T) {
 	f := open(t, t.TempDir())
 	f.keep("old", Data{})
 	f.write("retained.new/dump.rdb", "incomplete")
 	require.Equal(t, "old", open(t, f.root).kept())
 	require.NoDirExists(t, f.dir()+stagingSuffix)
 
-	f.write("dump.rdb", "new")
-	dump, err := f.find(RDB)
-	require.NoError(t, err)
-	require.NoError(t, f.Current().stage(dump))
-	require.NoError(t, os.Remove(filepath.Join(f.dir(), "dump.rdb")))
-	require.Equal(t, "new", open(t, f.root).kept())
+	f.write("retained.new/dump.rdb", "new")
+	require.NoError(t, f.Current().describe(f.dir()+stagingSuffix))
+	require.Equal(t, []string{"old", "new"}, open(t, f.root).all())
 }
 
 func TestOperatorsFilesStay(t *testing.T) {
@@ -138,7 +173,7 @@ func TestOperatorsFilesStay(t *testing.T) {
 		f := open(t, t.TempDir())
 		f.write(name, "mine")
 		f.keep("data", Data{})
-		require.Contains(t, f.logged.String(), "Cannot retain")
+		require.Equal(t, []string{"data"}, f.all())
 		require.FileExists(t, filepath.Join(f.root, name))
 	}
 }

@@ -189,6 +189,8 @@ var Catalog = []State{
 	{Kind: NodesConfFailed, Alert: ProblemAlert},
 	{Kind: RolledBack, Alert: ProblemAlert},
 	{Kind: DuplicateID, Alert: ProblemAlert},
+	{Kind: DataRetained, Warning: true, Alert: WarningAlert},
+	{Kind: RetainFailed, Alert: ProblemAlert},
 
 	{Kind: ArchiveStoreFailing, Alert: ProblemAlert},
 	{Kind: ArchiveBehind, Alert: "ClusternodeArchiveBehind"},

@@ -43,6 +43,7 @@ type Facts struct {
 	Shared                 Shared
 	Tenants                Tenants
 	Archive                Archive
+	Retained               Retained
 	Search                 Search
 	Layout                 *Layout // of the cluster; may be nil
 	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing

@@ -45,6 +45,7 @@ func (f *Facts) Findings() []Finding {
 	}
 	f.judgeCluster(&l)
 	f.Archive.judge(&l)
+	f.Retained.judge(&l)
 	f.Search.judge(&l)
 	f.Tenants.judge(&l, f.MaxMemory)
 	f.Shared.judge(&l)

@@ -74,6 +74,9 @@ var examples = map[Kind]Facts{
 	TenantFull:           {Tenants: Tenants{Full: strings.Fields("a b c d e f")}},
 	TenantUnknown:        {Tenants: Tenants{Unknown: []int{1 << 30}}},
 
+	DataRetained: {Retained: Retained{Sets: []RetainedSet{{Reason: "a reason"}}}},
+	RetainFailed: {Retained: Retained{Failure: "no space"}},
+
 	SharedLagging:     {Shared: Shared{State: "fetching", Version: 2, Applied: 1, Behind: 2 * maxSharedLag}},
 	SharedWaiting:     {Shared: Shared{State: "starting", WaitsFor: "the fixed voters to start"}},
 	SharedApplyFailed: {Shared: Shared{State: "current", Behind: maxSharedLag, Problems: []string{"a setting", "a user"}}},

@@ -1,0 +1,116 @@
+package server
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// seize claims a slot without its keys. The node must have the greatest configEpoch.
+func (n *restartable) seize(t *testing.T, slot string) {
+	require.Equal(t, "+OK", n.do("CLUSTER", "SETSLOT", slot, "NODE", n.id()))
+}
+
+func (n *restartable) awaitDeletion(t *testing.T) {
+	until(t, "the keys of slot 3300 are deleted", func() bool { return n.s.ks.SlotSize(3300) == 0 && n.s.bus.node.View().Hidden == nil })
+}
+
+func (n *restartable) replicateUntilListed(t *testing.T, p *restartable) {
+	require.Equal(t, "+OK", n.do("CLUSTER", "REPLICATE", p.id()))
+	n.eventually(t, "master_link_status:up", "INFO")
+	p.eventually(t, "+OK", "MSET", "{b}1", "v", "{b}2", "v")
+	n.eventually(t, ":2", "DBSIZE")
+	p.eventually(t, n.id(), "CLUSTER", "SLOTS")
+}
+
+func TestSeizedSlotsAreRetainedOnce(t *testing.T) {
+	t.Parallel()
+	nodes := startTwoShards(t, 2)
+	a, b := nodes[0], nodes[1]
+	a.eventually(t, "+OK", "SET", "{b}saved", "v")
+	a.do("SET", "c", "in slot 7365")
+	a.do("SAVE")
+	a.do("SET", "{b}unsaved", "v")
+	b.seize(t, "3300")
+	a.awaitDeletion(t)
+	require.Contains(t, a.do("INFO", "health"), "warning_data_retained")
+
+	a.s.Close()
+	a.start(t)
+	a.awaitDeletion(t)
+	require.Len(t, a.s.repl.link.Retained().Sets(), 1)
+	b.seize(t, "7365")
+	a.eventually(t, "retained.2", "INFO", "persistence")
+	require.Equal(t, ":2", a.retainedKeys(t, "no"))
+}
+
+func TestKeysStayWhileTheyCannotBeRetained(t *testing.T) {
+	t.Parallel()
+	for _, remedy := range []string{"repair", "give up"} {
+		t.Run(remedy, func(t *testing.T) {
+			t.Parallel()
+			nodes := startTwoShards(t, 2, "--enable-protected-configs", "yes")
+			a, b := nodes[0], nodes[1]
+			a.eventually(t, "+OK", "SET", "b", "v")
+			require.Equal(t, "+OK", a.do("CONFIG", "SET", "dbfilename", strings.Repeat("x", 250)+".rdb")) // too long for a temporary name
+			b.seize(t, "3300")
+			a.eventually(t, "problem_retain_failed", "INFO", "health")
+			require.EqualValues(t, 1, a.s.ks.SlotSize(3300))
+			if remedy == "repair" {
+				a.do("CONFIG", "SET", "dbfilename", "dump.rdb")
+			} else {
+				a.do("CONFIG", "SET", "retain-replaced-files", "no")
+			}
+			a.awaitDeletion(t)
+			until(t, "the problem ends", func() bool { return !strings.Contains(a.do("INFO", "health"), "retain_failed") })
+			_, err := os.Stat(a.dir() + "/retained/dump.rdb")
+			require.Equal(t, remedy == "repair", err == nil)
+		})
+	}
+}
+
+func TestDrainedShardRetainsNothing(t *testing.T) {
+	t.Parallel()
+	nodes := startTwoShards(t, 3, "--cluster-allow-replica-migration", "yes", "--save", "3600 1")
+	a, b, r := nodes[0], nodes[1], nodes[2]
+	r.replicateUntilListed(t, a)
+	b.eventually(t, "+OK", "SET", "a", "v")
+	require.Equal(t, "+OK", a.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "8191", "NODE", b.id()))
+	for _, n := range nodes {
+		n.eventually(t, ":3", "DBSIZE")
+		require.Empty(t, n.s.repl.link.Retained().Sets())
+	}
+}
+
+func TestEvidenceEndsWhenASlotReturns(t *testing.T) {
+	t.Parallel()
+	nodes := startTwoShards(t, 2)
+	a, b := nodes[0], nodes[1]
+	a.eventually(t, "+OK", "SET", "b", "v")
+	a.moveSlot(t, "3300", b)
+	a.awaitDeletion(t)
+	b.moveSlot(t, "3300", a)
+	b.awaitDeletion(t)
+	require.Empty(t, a.s.repl.link.Retained().Sets())
+	require.Empty(t, b.s.repl.link.Retained().Sets())
+
+	b.do("CLUSTER", "BUMPEPOCH")
+	b.seize(t, "3300")
+	a.awaitDeletion(t)
+	require.Equal(t, ":1", a.retainedKeys(t, "no"))
+}
+
+func TestReplicaOfAFailedPrimaryRetainsItsKeys(t *testing.T) {
+	t.Parallel()
+	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb")
+	a, b, r := nodes[0], nodes[1], nodes[2]
+	r.replicateUntilListed(t, a)
+	b.eventually(t, "+OK", "MSET", "{a}1", "v", "{a}2", "v", "{a}3", "v")
+	a.s.Close()
+	r.eventually(t, "disconnected", "CLUSTER", "NODES")
+	require.Equal(t, "+OK", r.do("CLUSTER", "REPLICATE", b.id()))
+	r.eventually(t, ":3", "DBSIZE")
+	require.Equal(t, ":2", r.retainedKeys(t, "no"))
+}
