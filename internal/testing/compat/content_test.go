@@ -71,6 +71,18 @@ func (c client) value(typ, key string) string {
 		return render(c.do("JSON.GET", key))
 	case "MBbloom--":
 		return render(c.do("BF.INFO", key)) + render(c.do("BF.MEXISTS", key, "item0", "item29", "absent"))
+	case "MBbloomCF":
+		return render(c.do("CF.COUNT", key, "item0")) + render(c.do("CF.MEXISTS", key, "item1", "item29", "absent"))
+	case "CMSk-TYPE":
+		return render(c.do("CMS.INFO", key)) + render(c.do("CMS.QUERY", key, "item0", "item29", "absent"))
+	case "TopK-TYPE":
+		return render(c.do("TOPK.INFO", key)) + render(c.do("TOPK.LIST", key, "WITHCOUNT"))
+	case "TDIS-TYPE":
+		return render(c.do("TDIGEST.QUANTILE", key, "0", "0.3", "0.9", "1"))
+	case "trietype0":
+		return render(c.do("FT.SUGGET", key, "he", "WITHSCORES", "WITHPAYLOADS"))
+	case "TSDB-TYPE": // LATEST includes the open bucket of a compaction rule
+		return render(c.do("TS.INFO", key)) + render(c.do("TS.RANGE", key, "-", "+", "LATEST"))
 	case "array":
 		return render(c.do("ARSCAN", key, "0", "9999999"))
 	case "vectorset":
@@ -84,8 +96,8 @@ func (c client) value(typ, key string) string {
 	}
 }
 
-// ignoredFields are the fields of XINFO STREAM that are computed or that depend on when the commands ran.
-var ignoredFields = []string{"radix-tree-keys", "radix-tree-nodes", "lag", "seen-time", "active-time"}
+// ignoredFields are the fields of XINFO STREAM and TS.INFO that are computed or that depend on when the commands ran.
+var ignoredFields = []string{"radix-tree-keys", "radix-tree-nodes", "lag", "seen-time", "active-time", "memoryUsage"}
 
 func render(v testserver.Value) string {
 	if v.Null {

@@ -96,6 +96,22 @@ func (c client) fillNewTypes(prefix string) {
 	}
 }
 
+// fillSketches writes cuckoo filters, count-min sketches, top-k, t-digests, suggestion dictionaries and time series.
+func (c client) fillSketches(prefix string) {
+	for _, command := range []string{
+		"CF.RESERVE @cuckoo 8 EXPANSION 2", "CF.INSERT @cuckoo ITEMS item0 " + series("item%d", 30), "CF.DEL @cuckoo item1",
+		"CMS.INITBYDIM @cms 20 3", "CMS.INCRBY @cms item0 5 item29 70000",
+		"TOPK.RESERVE @topk 3 50 4 0.9", "TOPK.INCRBY @topk a 9 b 5 c 3 d 1",
+		"TDIGEST.CREATE @tdigest", "TDIGEST.ADD @tdigest " + series("%d.5", 40),
+		"FT.SUGADD @suggestions hello 2 PAYLOAD greeting", "FT.SUGADD @suggestions help 1",
+		"TS.CREATE @series CHUNK_SIZE 48 RETENTION 100000 DUPLICATE_POLICY SUM LABELS room hall",
+		"TS.CREATE @series:avg ENCODING UNCOMPRESSED", "TS.CREATERULE @series @series:avg AGGREGATION avg 100",
+		"TS.MADD " + series("@series 1%02d0 %[1]d.25", 45), "TS.DEL @series 1020 1030",
+	} {
+		c.do(strings.Fields(strings.ReplaceAll(command, "@", prefix))...)
+	}
+}
+
 // loadLibrary loads a function library with one function of the same name.
 func (c client) loadLibrary(name string) {
 	c.do("FUNCTION", "LOAD", fmt.Sprintf("#!lua name=%s\nredis.register_function{function_name='%[1]s', callback=function() return 1 end, flags={'no-writes'}}", name))

@@ -30,6 +30,7 @@ func TestReleasedFilesLoad(t *testing.T) {
 var loaders = map[string]func(t *testing.T, bin testserver.Binary, dir, want string){
 	"rdb": loadRDB, "aof": loadAOF, "backup": loadBackup, "cluster": loadCluster, "config": loadConfig, "sentinel": loadSentinel,
 	"piloted": loadPiloted, "sharedbackup": loadSharedBackup,
+	"indexes": loadIndexes, "tenants": loadTenants, "tenantbackup": loadTenantBackup, "archive": loadArchive,
 }
 
 var leadingLetters = regexp.MustCompile(`^[a-z]+`)

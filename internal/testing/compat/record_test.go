@@ -59,6 +59,12 @@ func recordDataFiles(t *testing.T, bin testserver.Binary, root string, r release
 		recordPiloted(t, bin, filepath.Join(root, "piloted"))
 		recordPiloted(t, bin, filepath.Join(root, "piloted-pinned"))
 	}
+	if r.hasTenants() {
+		recordIndexes(t, bin, filepath.Join(root, "indexes-rdb"))
+		recordIndexes(t, bin, filepath.Join(root, "indexes-aof"))
+		recordTenants(t, bin, filepath.Join(root, "tenants"))
+		recordArchive(t, bin, filepath.Join(root, "archive"))
+	}
 }
 
 // recordBus copies the release's golden files, which its own tests compared with what it sends and parses.
@@ -109,6 +115,9 @@ func recordRDBs(t *testing.T, bin testserver.Binary, root string, r release) {
 		if r.piloted() {
 			c.fillNewTypes("")
 		}
+		if r.hasTenants() {
+			c.fillSketches("")
+		}
 		save("14")
 	}
 }
@@ -130,6 +139,9 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, r rele
 	if r.piloted() {
 		c.fillNewTypes("base:")
 	}
+	if r.hasTenants() {
+		c.fillSketches("base:")
+	}
 	await(t, "the first base file", idle)
 	c.do("BGREWRITEAOF")
 	await(t, "the AOF rewrite", idle)
@@ -145,6 +157,9 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, r rele
 	}
 	if r.piloted() {
 		c.fillNewTypes("incr:")
+	}
+	if r.hasTenants() {
+		c.fillSketches("incr:")
 	}
 	writeFile(t, dir+".txt", content(t, s))
 	require.NoError(t, s.Stop(deadline))

@@ -20,9 +20,10 @@ const (
 	firstRelease  release = "55b95d2"
 	secondRelease release = "659f774"
 	thirdRelease  release = "9836570"
+	fourthRelease release = "1b10aad"
 )
 
-var releases = []release{firstRelease, secondRelease, thirdRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease}
 
 // extended reports whether the release has functions, extended streams, numbered databases in a cluster, synchronous
 // replication, ACL files and Sentinel.
@@ -31,6 +32,9 @@ func (r release) extended() bool { return r != firstRelease }
 // piloted reports whether the release has the autopilot, fixed voters, the shared state, pinned databases, the journal of
 // nodes.conf, and the data types of fillNewTypes.
 func (r release) piloted() bool { return r.extended() && r != secondRelease }
+
+// hasTenants reports whether the release has tenants, search, the archive, and the data types of fillSketches.
+func (r release) hasTenants() bool { return r.piloted() && r != thirdRelease }
 
 func (r release) binary(t *testing.T) testserver.Binary {
 	dir := os.Getenv("RELEASES")

@@ -17,9 +17,17 @@ import (
 // TestRollingUpgradeWithAutopilot upgrades a synchronous cluster with the autopilot, fixed voters and a shared state, under
 // writes. No node may lose its ID, and no acknowledged write may be lost.
 func TestRollingUpgradeWithAutopilot(t *testing.T) {
-	t.Parallel()
-	oldBin, newBin := thirdRelease.binary(t), current(t)
+	forEach(t, []release{thirdRelease, fourthRelease}, rollingUpgradeWithAutopilot)
+}
+
+func rollingUpgradeWithAutopilot(t *testing.T, r release) {
+	oldBin, newBin := r.binary(t), current(t)
 	u := startPilotedUpgrade(t, oldBin)
+	if r.hasTenants() {
+		c := dial(t, u.owner("{b}"))
+		c.fillSketches("{b}static:")
+		c.do(createIndex("kept")...)
+	}
 	before := staticContent(t, u.primaries...)
 
 	voter := u.replicaWithVote()
@@ -49,6 +57,7 @@ func TestRollingUpgradeWithAutopilot(t *testing.T) {
 	require.Equal(t, before, staticContent(t, u.primaries...))
 	for _, s := range u.nodes {
 		require.Contains(t, sharedState(t, s), "user app on")
+		require.Equal(t, r.hasTenants(), slices.Contains(texts(do(t, s, "FT._LIST")), "kept"))
 		setAside, err := filepath.Glob(filepath.Join(s.Dir, "forgotten-*"))
 		require.NoError(t, err)
 		require.Empty(t, setAside)
