@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/sharedstate/raftdoc"
 )
@@ -120,8 +121,15 @@ func (s *Saved) loadRaft(content []byte, exists bool) error {
 		return unusable("the Raft file of this voter is missing")
 	}
 	end := len(content) - 4
-	if end < len(raftMagic) || string(content[:len(raftMagic)]) != raftMagic || binary.BigEndian.Uint32(content[end:]) != crc32.Checksum(content[:end], castagnoli) {
-		return unusable("the Raft file is corrupt")
+	if end < len(raftMagic) || string(content[:len(raftMagic)]) != raftMagic {
+		return unusable("the Raft file is corrupt: wrong signature at offset 0")
+	}
+	if difference := binary.BigEndian.Uint32(content[end:]) ^ crc32.Checksum(content[:end], castagnoli); difference != 0 {
+		offset, mask := filesum.FlippedBit(difference, int64(end))
+		if mask == 0 {
+			offset = int64(end)
+		}
+		return unusable(fmt.Sprintf("the Raft file is corrupt: checksum mismatch at offset %d", offset))
 	}
 	r := reader{b: content[len(raftMagic):end]}
 	if format := r.byte(); format != raftFormat {

@@ -28,6 +28,7 @@ const (
 	journalIdle     = 100 * time.Millisecond
 	journalLifetime = time.Second
 	maxJournal      = 16 << 20
+	maxDigits       = 8 // of maxJournal
 )
 
 var errJournalClosed = errors.New("the journal takes no more records")
@@ -86,7 +87,7 @@ func (s *store) appendJournal(text []byte, sync bool) (err error) {
 			return err
 		}
 	}
-	record := fmt.Appendf(nil, "%d %s%s", len(text), noteHead(j.base, text), text)
+	record := encodeRecord(j.base, text)
 	if j.size += len(record); j.file == nil || j.size > maxJournal {
 		return errJournalClosed
 	}
@@ -100,6 +101,10 @@ func (s *store) appendJournal(text []byte, sync bool) (err error) {
 		j.close()
 	}
 	return err
+}
+
+func encodeRecord(base, text []byte) []byte {
+	return fmt.Appendf(nil, "%d %s%s", len(text), noteHead(base, text), text)
 }
 
 func (s *store) createJournal() error {
@@ -134,7 +139,9 @@ func (s *store) readJournal(base []byte) (last []byte, err error) {
 	s.journal.exists = true
 	mark, _, _ := bytes.Cut(noteHead(base, nil), []byte(":"))
 	mark = append([]byte(" "), mark...)
-	valid := 0 // bytes
+	head := 1 + len(noteHead(nil, nil)) // what is between a record's length and its content
+	valid := 0                          // bytes
+	end := 0                            // of the last valid record
 	for at := 0; ; at++ {
 		skip := bytes.Index(rest[at:], mark)
 		if skip < 0 {
@@ -143,6 +150,14 @@ func (s *store) readJournal(base []byte) (last []byte, err error) {
 		at += skip
 		if text, size := journalRecord(rest, at, base); text != nil {
 			last, valid = text, valid+size
+			end = at + head + len(text)
+		}
+	}
+	// The last record may hold a synced vote, so a flipped bit must not make it pass for a torn write.
+	encode := func(text []byte) []byte { return encodeRecord(base, text) }
+	for digits := 1; digits <= maxDigits; digits++ {
+		if text := s.repairRecord(s.journalPath(), rest[end:], digits+head, encode); text != nil {
+			last, valid = text, valid+len(rest)-end
 		}
 	}
 	s.journal.ignored = len(rest) - valid
@@ -151,7 +166,6 @@ func (s *store) readJournal(base []byte) (last []byte, err error) {
 
 // journalRecord returns the content and the size of the record whose length ends at journal[at], or nil if it is invalid.
 func journalRecord(journal []byte, at int, base []byte) (text []byte, size int) {
-	const maxDigits = 8 // of maxJournal
 	record := journal[at+1:]
 	start := bytes.IndexByte(record, '\n') + 1
 	for digits := min(at, maxDigits); digits > 0; digits-- { // after damage, it is not known where the length begins
@@ -166,10 +180,13 @@ func journalRecord(journal []byte, at int, base []byte) (text []byte, size int) 
 	return nil, 0
 }
 
-// warnOfJournal logs what load has ignored.
+// warnOfJournal logs what load has ignored, and keeps a copy of such a journal.
 func (s *store) warnOfJournal(log logger) {
 	if n := s.journal.ignored; n > 0 {
 		log.warnf("Ignoring %d bytes of %s that are damaged, incomplete or outdated. A power loss can cause this. "+
 			"This node may have lost its latest slot changes: run 'clusternode cluster check'.", n, s.journalPath())
+		if err := keepDamaged(s.files, s.journalPath(), maxJournal); err != nil {
+			log.warnf("Could not keep a copy of %s: %v", s.journalPath(), err)
+		}
 	}
 }

@@ -107,7 +107,7 @@ func Start(cfg Config) (*Node, error) {
 			return nil, err
 		}
 	}
-	st.warnOfJournal(log)
+	st.logWarnings(log)
 	secret, others, err := Secrets{cfg.Secret, cfg.AlternateSecret, cfg.SecretOptional}.stretch()
 	if err != nil {
 		st.close()

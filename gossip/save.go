@@ -38,7 +38,7 @@ func (w *write) run(s *store) {
 	if w.raft != nil {
 		s.raft = w.raft
 	}
-	text := w.save.Text
+	text := withChecksum(w.save.Text)
 	switch {
 	case w.journal && s.appendJournal(text, w.sync) == nil:
 	case w.awaited && !w.sync && !w.journal: // a journal would hide the note

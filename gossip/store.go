@@ -30,6 +30,8 @@ type store struct {
 
 	journal journal
 	burst   burst
+
+	warnings []string // of load
 }
 
 // openStore locks the file and reads it; saved is nil if there is none yet.
@@ -89,7 +91,7 @@ func (s *store) load() (*cluster.Saved, error) {
 		text, err = textfile.Decode(text)
 	}
 	if err == nil {
-		saved, err = cluster.ParseConf(text)
+		saved, err = s.parseConf(text)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("unrecoverable error: corrupted cluster config file %s: %w", s.path, err)
@@ -147,6 +149,10 @@ func (s *store) noted(text []byte) []byte {
 	if end := bytes.IndexByte(note, '\n') + 1; bytes.Equal(note[:end], noteHead(text, note[end:])) {
 		return note[end:]
 	}
+	encode := func(content []byte) []byte { return append(noteHead(text, content), content...) }
+	if repaired := s.repairRecord(s.notePath(), note, len(noteHead(nil, nil)), encode); repaired != nil {
+		return repaired
+	}
 	return text
 }
 
@@ -156,4 +162,21 @@ func (s *store) notePath() string { return s.path + ".new" }
 func (s *store) close() {
 	s.journal.close()
 	_ = s.lock.Close()
+}
+
+// keepDamaged copies a file of at most limit bytes to PATH.damaged, before the node replaces it.
+func keepDamaged(files vfs.FS, path string, limit int64) error {
+	content, err := vfs.ReadFile(files, path, limit)
+	if err != nil {
+		return err
+	}
+	return replacePrivate(files, path+".damaged", content)
+}
+
+// logWarnings reports what openStore has found.
+func (s *store) logWarnings(log logger) {
+	for _, warning := range s.warnings {
+		log.warnf("%s", warning)
+	}
+	s.warnOfJournal(log)
 }

@@ -56,7 +56,7 @@ func TestRaftFileAndCut(t *testing.T) {
 				for n := begin; n <= end; n++ {
 					for story, left := range disk.States(n) {
 						may := []string{"2"}
-						if n < end && d.store.read(t, left) == string(first) {
+						if n < end && d.store.read(t, left) == string(withChecksum(first)) {
 							may = append(may, "1")
 						}
 						require.Contains(t, may, d.store.raftOn(t, left), "after %d operations, with %s", n, story)
@@ -74,7 +74,7 @@ func TestRaftFileSurvivesLaterSaveInTheQueue(t *testing.T) {
 	}
 	require.NoError(t, d.awaitWrites(nil))
 	require.Equal(t, "2", d.store.raftOn(t, disk))
-	require.Equal(t, string(second), d.store.read(t, disk))
+	require.Equal(t, string(withChecksum(second)), d.store.read(t, disk))
 }
 
 func TestVoterNeedsItsRaftFile(t *testing.T) {

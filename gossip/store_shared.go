@@ -29,7 +29,13 @@ func (f *sharedFile) load(saved *cluster.Saved) error {
 	case err == nil && saved == nil:
 		err = f.files.Rename(f.path, f.path+".old")
 	case err == nil:
+		if _, err := sharedstate.ParseFile(content); errors.Is(err, sharedstate.ErrCorrupt) {
+			_ = keepDamaged(f.files, f.path, sharedstate.MaxFile) // a full disk must not prevent the repair by other nodes
+		}
 		err = saved.LoadShared(content)
+	}
+	if errors.Is(err, sharedstate.ErrNewer) {
+		err = fmt.Errorf("%w. If no newer release has run here, the byte at offset 8 is damaged: move the file away, and other nodes will supply the state", err)
 	}
 	if err != nil {
 		return fmt.Errorf("unrecoverable error: cannot use %s: %w", f.path, err)
@@ -39,7 +45,7 @@ func (f *sharedFile) load(saved *cluster.Saved) error {
 
 func (f *sharedFile) save(list []sharedstate.Held) (err error) {
 	if b, replace := f.writer.Next(list); replace {
-		err = f.replace(b)
+		err = replacePrivate(f.files, f.path, b)
 	} else {
 		err = f.append(b)
 	}
@@ -49,8 +55,9 @@ func (f *sharedFile) save(list []sharedstate.Held) (err error) {
 	return err
 }
 
-func (f *sharedFile) replace(b []byte) error {
-	return vfs.ReplaceBy(f.files, filepath.Dir(f.path), f.path+".tmp", f.path, func(w io.Writer) error {
+// replacePrivate atomically writes a file that only its owner can read.
+func replacePrivate(files vfs.FS, path string, b []byte) error {
+	return vfs.ReplaceBy(files, filepath.Dir(path), path+".tmp", path, func(w io.Writer) error {
 		if file, ok := w.(interface{ Chmod(fs.FileMode) error }); ok {
 			_ = file.Chmod(0o600) // it has password hashes, but some file systems have no modes
 		}

@@ -43,7 +43,9 @@ func (s *Service) RestoreSettings() error {
 	}
 	var state *sharedstate.State
 	if err == nil {
-		state, err = sharedstate.Decode(content)
+		if state, err = sharedstate.Decode(content); err != nil {
+			err = fmt.Errorf("between offset 0 and offset %d: %w", len(content), err) // one hash covers the file
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("cannot read the shared settings in %s: %w. To start without them, remove the file, "+
