@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -145,7 +146,7 @@ func sentinelKey(words []string) string {
 }
 
 // CheckSentinelFile returns an error unless there is a writable configuration file, in which a
-// sentinel can save its state.
+// sentinel can save its state, and the state in it is not damaged.
 func (c *Config) CheckSentinelFile() error {
 	if c.file == "" {
 		return wording("Sentinel needs config file on disk to save state. Exiting...")
@@ -154,5 +155,5 @@ func (c *Config) CheckSentinelFile() error {
 	if err != nil {
 		return wordingf("Sentinel config file %s is not writable: %v. Exiting...", c.file, Reason(err))
 	}
-	return f.Close()
+	return errors.Join(f.Close(), verifySentinelState(c.file))
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 
+	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/encoding/textfile"
 	"clusternode/resp"
 )
@@ -47,10 +48,13 @@ func (c *Config) RewriteSentinel(current func() []string) (notAtomic, err error)
 	c.rewriteUsers(p)
 	p.replaceSentinelLines(current(), c.sentinel.included)
 	text := p.text()
-	err = replaceFileAs(c.file, text, c.sentinel.mode)
-	if errors.Is(err, syscall.EBUSY) || errors.Is(err, syscall.EROFS) || errors.Is(err, fs.ErrPermission) {
-		notAtomic, err = Reason(err), overwriteFile(c.file, text)
-	}
+	err = filesum.WithCompanion(c.file, text, func() error {
+		err := replaceFileAs(c.file, text, c.sentinel.mode)
+		if errors.Is(err, syscall.EBUSY) || errors.Is(err, syscall.EROFS) || errors.Is(err, fs.ErrPermission) {
+			notAtomic, err = Reason(err), overwriteFile(c.file, text)
+		}
+		return err
+	})
 	if err != nil {
 		return nil, Reason(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/config"
 	"clusternode/internal/encoding/textfile"
 )
 
@@ -249,7 +248,7 @@ func (s *Store) RemoveFromACLFile(names []string) error {
 		if info, err := os.Stat(s.file); err == nil && info.Mode()&0o200 == 0 {
 			return os.ErrPermission
 		}
-		if err := config.ReplaceFile(s.file, kept.String()); err != nil {
+		if err := s.writeACLFile(kept.String()); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
 )
@@ -51,7 +52,11 @@ func (s *Store) Open(cfg *config.Config, log *redislog.Logger, table *command.Ta
 		return nil
 	}, "requirepass")
 	if s.file != "" {
-		if err := s.loadACLFile(); err != nil {
+		_, err := filesum.CheckCompanion(s.file)
+		if err == nil {
+			err = s.loadACLFile()
+		}
+		if err != nil {
 			return errtext.Phrase("Aborting Redis startup because of ACL errors: %s", err)
 		}
 		return nil
@@ -139,14 +144,21 @@ func (s *Store) loadACLFile() error {
 	if err != nil {
 		return err
 	}
+	if r, _ := filesum.CheckCompanion(s.file); r.State != filesum.Intact { // the next start must accept this edit too
+		filesum.RemoveCompanion(s.file)
+	}
 	return s.replaceUsers(users)
+}
+
+func (s *Store) writeACLFile(text string) error {
+	return filesum.WithCompanion(s.file, text, func() error { return config.ReplaceFile(s.file, text) })
 }
 
 func (s *Store) saveACLFile() error {
 	s.fileMu.Lock()
 	defer s.fileMu.Unlock()
 	users := s.Users.LocalUsers()
-	err := config.ReplaceFile(s.file, FormatFile(users))
+	err := s.writeACLFile(FormatFile(users))
 	if err == nil {
 		s.Users.noteSaved(users)
 	}
