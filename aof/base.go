@@ -3,6 +3,7 @@ package aof
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 
 	"clusternode/internal/vfs"
@@ -19,6 +20,9 @@ type Base struct {
 	size   int64
 	synced int64
 	isRDB  bool
+
+	sum     uint32 // see readPrefix
+	trailer string // the last bytes of an RDB
 }
 
 // syncEvery is how much of a base comes to the disk at once.
@@ -40,11 +44,22 @@ func (l *Log) NewBase(isRDB bool) (*Base, error) {
 func (b *Base) Write(p []byte) (int, error) {
 	n, err := b.f.Write(p)
 	b.size += int64(n)
+	b.updateSum(p[:n])
 	if err == nil && b.Gradual && b.size-b.synced >= syncEvery {
 		b.synced = b.size
 		err = b.f.Sync()
 	}
 	return n, err
+}
+
+func (b *Base) updateSum(p []byte) {
+	if !b.isRDB {
+		b.sum = crc32.Update(b.sum, castagnoli, p)
+		return
+	}
+	b.trailer += string(p[max(len(p)-rdbTrailer, 0):])
+	b.trailer = b.trailer[max(len(b.trailer)-rdbTrailer, 0):]
+	b.sum = crc32.Checksum([]byte(b.trailer), castagnoli)
 }
 
 // Finish brings the base to the disk, or removes it if err is not nil. It returns why
@@ -83,6 +98,7 @@ func (l *Log) Adopt(b *Base, from int64) error {
 	if err := l.fs.SyncDir(l.dir); err != nil {
 		return err
 	}
+	l.prefixes[base.Name] = prefix{b.size, b.sum}
 	m := Manifest{Base: &base, History: l.m.History, Seals: l.m.Seals}
 	if !l.listed { // the increment is new
 		m.Seals.From = 0
@@ -114,6 +130,7 @@ func (l *Log) Sweep() error {
 	var errs error
 	for _, f := range l.m.History {
 		delete(l.sizes, f.Name)
+		delete(l.prefixes, f.Name)
 		if err := l.removeLazily(l.path(f.Name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = errors.Join(errs, err)
 		}

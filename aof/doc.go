@@ -24,10 +24,11 @@
 //     "#TS:" holds a Unix time in seconds (aof-timestamp-enabled), "#REPL:" a place, and "#CRC:" a
 //     seal.
 //   - Place: the replication ID and offset at which the following commands start. A clean shutdown
-//     ends the file with one.
+//     ends the file with a place and a seal.
 //   - Seal: a checksum of the bytes since the previous seal, written before every sync and
 //     periodically in between. The manifest records where the node began to write seals. After a
 //     power failure, a loader uses both to distinguish synced data from torn writes.
+//   - Prefix: the beginning of a file, whose length and checksum are in the manifest.
 //   - Marker: an empty file that stays in the manifest until another server, which writes no seals,
 //     uses the directory.
 //
@@ -54,6 +55,8 @@
 //     single-file AOF of Redis 6.
 //   - reader.go splits a file into commands and reports how much of it is valid, for the loader and
 //     check-aof. tail.go detects torn writes. errors.go has Redis' log messages for bad files.
+//   - verify.go tells damage from edits, with seal_scan.go and prefix.go. cut.go copies a tail
+//     before it is truncated.
 //   - commands.go and commands_*.go write a base as commands. [CommandWriter] accepts keys as
 //     rdb.FileWriter does and emits the same commands as Redis. The repository's testdata/aof has
 //     the output of real servers for the files in testdata/rdb. slot_commands.go writes a more

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"path/filepath"
@@ -39,6 +40,8 @@ type Log struct {
 	m     Manifest // as it is on the disk
 	doubt bool     // the disk may have another one, see settle
 	sizes map[string]int64
+
+	prefixes map[string]prefix // for the next manifest
 
 	dirSafe atomic.Bool // the folder's name is on the disk
 
@@ -80,7 +83,7 @@ var ErrBroken = errors.New("an earlier fsync of the append only file failed")
 // without files; but if there is a file of the name beside the folder, as Redis 6 wrote
 // it, that is moved there and becomes the base.
 func Open(f vfs.FS, dir, name string) (*Log, error) {
-	l := &Log{fs: f, dir: dir, name: name, sizes: map[string]int64{}, secret: 1 + rand.Uint64N(math.MaxUint64)}
+	l := &Log{fs: f, dir: dir, name: name, sizes: map[string]int64{}, prefixes: map[string]prefix{}, secret: 1 + rand.Uint64N(math.MaxUint64)}
 	names, err := f.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -131,6 +134,9 @@ func (l *Log) readManifest() error {
 		return err
 	}
 	l.m = *m
+	if m.Seals.Secret != 0 { // otherwise nothing verifies them
+		maps.Copy(l.prefixes, m.prefixes)
+	}
 	l.secret = cmp.Or(m.Seals.Secret, l.secret)
 	return nil
 }
@@ -184,6 +190,7 @@ func (l *Log) makeDir() error {
 // save makes m the manifest. After an error nobody knows which one is on the disk.
 func (l *Log) save(m Manifest) error {
 	m.Seals.Secret = l.secret
+	m.prefixes, m.edited = maps.Clone(l.prefixes), false
 	name := ManifestName(l.name)
 	if err := l.createMarker(); err != nil {
 		return err
@@ -221,6 +228,9 @@ func (l *Log) settle() error {
 // there is none it begins one. The files have been loaded, and fit to the data.
 func (l *Log) Continue(size int64) error {
 	if len(l.m.Incrs) == 0 {
+		if err := l.recordPrefixes(); err != nil {
+			return err
+		}
 		return l.Rotate(true)
 	}
 	last := l.m.Incrs[len(l.m.Incrs)-1]
@@ -230,7 +240,10 @@ func (l *Log) Continue(size int64) error {
 	}
 	m := l.m
 	m.Seals.From = size
-	if err := l.save(m); err != nil {
+	if err = l.recordPrefixes(); err == nil {
+		err = l.save(m)
+	}
+	if err != nil {
 		f.Close()
 		return err
 	}
@@ -257,6 +270,9 @@ func (l *Log) resume() error {
 
 // cut opens a file to write behind its first size bytes, which are on the disk then: a process that was killed may have left some that are not.
 func (l *Log) cut(file File, size int64) (vfs.File, error) {
+	if err := l.keepTail(file, size); err != nil {
+		return nil, err
+	}
 	f, err := l.fs.Append(l.path(file.Name))
 	if err != nil {
 		return nil, err
@@ -307,6 +323,7 @@ func (l *Log) Rotate(listed bool) error {
 	if err != nil {
 		return err
 	}
+	l.prefixes[next.Name] = prefix{}
 	// What an earlier try has left in a file of this name must not come back.
 	if err = errors.Join(f.Sync(), l.fs.SyncDir(l.dir)); err == nil && listed {
 		m := l.m
@@ -334,6 +351,7 @@ func (l *Log) closeFile() {
 		l.sizes[l.incr.Name] = l.size
 	} else {
 		_ = l.fs.Remove(l.path(l.incr.Name))
+		delete(l.prefixes, l.incr.Name)
 	}
 	l.f, l.buf = nil, l.buf[:0]
 }
@@ -368,10 +386,22 @@ func (l *Log) Abandon() { l.torn = true }
 
 // seal adds a seal if something came since the last.
 func (l *Log) seal() {
-	if at := l.end(); at > l.sealed && !l.torn {
-		l.collect(seal{sum: l.sum, at: at, synced: l.synced, secret: l.secret}.append(nil))
+	if l.end() > l.sealed {
+		l.appendSeal()
+	}
+}
+
+func (l *Log) appendSeal() {
+	if !l.torn {
+		l.collect(seal{sum: l.sum, at: l.end(), synced: l.synced, secret: l.secret}.append(nil))
 		l.sealed, l.sum, l.hollow = l.end(), 0, false
 	}
+}
+
+// Seal is like Flush, but also writes a checksum for the commands that have none yet.
+func (l *Log) Seal() error {
+	l.seal()
+	return l.Flush()
 }
 
 // Stamp adds the time of what follows, in unix seconds (aof-timestamp-enabled).
@@ -442,12 +472,13 @@ func (l *Log) End(p Place) error {
 	if l.f == nil {
 		return nil
 	}
+	if p.ID != "" {
+		l.Mark(p)
+	}
 	err := l.Sync()
-	if err == nil && p.ID != "" {
-		l.buf = appendPlace(l.buf, p)
-		if err = l.Flush(); err == nil {
-			err = l.f.Sync()
-		}
+	if err == nil && l.end() > l.prefixes[l.incr.Name].size {
+		l.appendSeal() // it records that all commands are synced, so that no damage passes for a torn write
+		err = l.Sync()
 	}
 	l.closeFile()
 	return err

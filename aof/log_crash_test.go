@@ -148,10 +148,11 @@ func (h *history) load(d *vfs.Disk) (l *Log, units int, size int64, err error) {
 			}
 			continue
 		}
-		r := fileOf(string(b)) // nothing may be missing, but at the end of the last
-		if i == len(files)-1 {
-			r = NewReader(strings.NewReader(string(b)), 0, tailOf(h.t, b, l.Seals()))
+		v, err := l.Verify(f, strings.NewReader(string(b)), int64(len(b)))
+		if err != nil || v.Edited || v.Mismatch != nil {
+			return nil, 0, 0, fmt.Errorf("%s does not match its checksums: %+v, %v", f.Name, v, err)
 		}
+		r := NewReader(strings.NewReader(string(b)), 0, v.Tail)
 		_, err = readAll(r)
 		var d *Damage
 		if err != nil && (!errors.As(err, &d) || !d.Truncated || i < len(files)-1) {

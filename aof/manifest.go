@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"clusternode/config"
+	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/encoding/textfile"
 	"clusternode/resp"
 )
@@ -45,6 +46,9 @@ type Manifest struct {
 	Base    *File // nil: there is none
 	Incrs   []File
 	History []File
+
+	prefixes map[string]prefix // by file name; see prefix.go
+	edited   bool              // the text had prefixes, but no matching checksum
 }
 
 const (
@@ -68,6 +72,10 @@ func ParseManifest(text []byte) (*Manifest, error) {
 	if err != nil {
 		return nil, &manifestError{err: err}
 	}
+	verified := filesum.Verify(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), checksumLabel)
+	if err := verified.Err(); err != nil {
+		return nil, &manifestError{err: fmt.Errorf("%w. Restore the manifest, or correct it and delete the word 'checksum' and its value", err)}
+	}
 	m := new(Manifest)
 	if len(bytes.TrimSpace(text)) == 0 {
 		return nil, &manifestError{err: errEmptyManifest}
@@ -88,7 +96,7 @@ func ParseManifest(text []byte) (*Manifest, error) {
 		if len(line) >= maxManifestLine {
 			return nil, &manifestError{line: n, err: errLongLine}
 		}
-		f, err := parseLine(line)
+		f, err := m.parseLine(line)
 		if err == nil {
 			err = m.add(f, &lastIncr)
 		}
@@ -97,11 +105,12 @@ func ParseManifest(text []byte) (*Manifest, error) {
 		}
 	}
 	m.takeMarker()
+	m.edited = m.prefixes != nil && verified.State != filesum.Intact
 	return m, nil
 }
 
-// parseLine reads "file NAME seq N type T", with pairs that are not known passed over.
-func parseLine(line []byte) (f File, err error) {
+// parseLine reads "file NAME seq N type T", with pairs that are not known passed over. It records the file's prefix.
+func (m *Manifest) parseLine(line []byte) (f File, err error) {
 	words, ok := resp.SplitWords(line, nil)
 	if !ok || len(words) < 6 || len(words)%2 != 0 {
 		return f, errFormat
@@ -117,6 +126,10 @@ func parseLine(line []byte) (f File, err error) {
 		case "seq":
 			if f.Seq, err = strconv.ParseInt(value, 10, 64); err != nil {
 				return f, fmt.Errorf("invalid sequence number %q", value)
+			}
+		case prefixWord:
+			if p, ok := parsePrefix(value); ok {
+				m.setPrefix(f, p)
 			}
 		case "type":
 			if len(value) == 1 {
@@ -162,29 +175,36 @@ func (m *Manifest) Text() []byte { return m.text("") }
 func (m *Manifest) text(markerPrefix string) []byte {
 	var b []byte
 	if m.Base != nil {
-		b = m.Base.line(b)
+		b = m.appendLine(b, *m.Base)
 	}
 	if m.Seals.Secret != 0 {
-		marker := m.Seals.marker(markerPrefix)
-		b = marker.line(b)
+		b = m.appendLine(b, m.Seals.marker(markerPrefix))
 	}
 	for _, list := range [][]File{m.History, m.Incrs} {
 		for i := range list {
-			b = list[i].line(b)
+			b = m.appendLine(b, list[i])
 		}
 	}
 	if len(b) == 0 {
 		return []byte("# no files\n") // an empty file counts as damaged, for Redis as well
 	}
-	return b
+	return filesum.Fill(b, checksumLabel)
 }
 
-func (f *File) line(b []byte) []byte {
+// appendLine appends the line of a file. The first line with a prefix also gets the space for the manifest's checksum.
+func (m *Manifest) appendLine(b []byte, f File) []byte {
 	name := f.Name
 	if strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' || r == '"' || r == '\\' || r == '\'' }) {
-		name = config.Quote(name)
+		name = strings.ReplaceAll(config.Quote(name), checksumLabel, `\x20`+checksumLabel[1:]) // not to be taken for the label
 	}
-	return fmt.Appendf(b, "file %s seq %d type %c\n", name, f.Seq, f.Kind)
+	b = fmt.Appendf(b, "file %s seq %d type %c", name, f.Seq, f.Kind)
+	if p, ok := m.prefixes[f.Name]; ok && f.Kind != KindHistory {
+		b = fmt.Appendf(b, " %s %v", prefixWord, p)
+		if !bytes.Contains(b, []byte(checksumLabel+filesum.Blank)) {
+			b = append(b, checksumLabel+filesum.Blank...)
+		}
+	}
+	return append(b, '\n')
 }
 
 // Files are those that are loaded, in their order.

@@ -54,6 +54,7 @@ func TestManifestErrors(t *testing.T) {
 func FuzzManifest(f *testing.F) {
 	f.Add([]byte("file appendonly.aof.2.base.rdb seq 2 type b\nfile x seq 1 type i\n"))
 	f.Add([]byte("#\n"))
+	f.Add([]byte("file x seq 1 type b prefix edited\nfile y seq 1 type i prefix 5:ff checksum 0000000000000000\n"))
 	f.Add([]byte("# seal 0 5\nfile x seq 1 type i\n"))
 	f.Add([]byte("file a.seal-00000000000000ff seq 6 type h\nfile seal-00000000000000fe seq 1 type h\n"))
 	f.Add([]byte("# seal 1 9223372036854775807\nfile seal-00000000000000fe seq 1 type h\n"))
@@ -65,6 +66,8 @@ func FuzzManifest(f *testing.F) {
 		}
 		again, err := ParseManifest(m.Text())
 		require.NoError(t, err)
+		require.Equal(t, m.Text(), again.Text())
+		m.prefixes, m.edited = again.prefixes, false // Text omits unused prefixes, and renews the checksum
 		require.Equal(t, m, again)
 	})
 }

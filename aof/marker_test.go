@@ -12,7 +12,7 @@ import (
 
 func markerName(l *Log) string { return l.Seals().marker(l.markerPrefix()).Name }
 
-var plainEntry = regexp.MustCompile(`^file (\S+) seq [1-9]\d* type [bih]\n$`)
+var plainEntry = regexp.MustCompile(`^file (\S+) seq [1-9]\d* type [bih]( prefix \S+)?( checksum \S+)?\n$`)
 
 // requireOnlyRealFiles checks what a backup script relies on.
 func requireOnlyRealFiles(t *testing.T, dir string) {

@@ -88,6 +88,9 @@ func (l *aofLoad) serve() error {
 		return l.load.CreateBase()
 	}
 	s.repl.link.Retained().KeepUnloaded(retained.RDB, s.ks.Empty())
+	if l.load.Edited() {
+		s.repl.link.NoteEdited()
+	}
 	if l.marked {
 		return l.serveRewritten()
 	}

@@ -85,7 +85,7 @@ func (b *bus) apply() {
 func (s *Server) clusterData() cluster.Data {
 	loading := !s.life.isLoaded() || denial(s.denials.Load())&denyLoading != 0 // first: the end of a load changes ID and offset
 	id := s.repl.Identity()
-	d := cluster.Data{Offset: s.repl.Stream.Offset(), Loading: loading}
+	d := cluster.Data{Offset: s.repl.Stream.Offset(), Loading: loading, Edited: s.repl.link.Edited()}
 	d.History, d.Next, d.Previous = historyOf(lastWrittenID(id, d.Offset)), historyOf(id.ID), historyOf(id.ID2)
 	if !s.repl.Replica.Load() {
 		d.Unsaved = !s.aof.Covers(id.Second - 1) // what it had when it was promoted
@@ -93,7 +93,7 @@ func (s *Server) clusterData() cluster.Data {
 	}
 	d.Unsaved = !s.aof.Covers(d.Offset)
 	joined := s.repl.link.Joined()
-	d.Diverged = s.repl.link.Diverged() != ""
+	d.Diverged = s.repl.link.Diverged() != "" && !d.Edited
 	d.Synced = s.repl.link.Resumes() && (d.Offset > 0 || joined)
 	if host, port, ok := s.repl.link.Primary(); ok && joined {
 		d.FromPrimary = s.bus != nil && s.bus.IsPrimaryAddress(host, port)

@@ -66,6 +66,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 			}
 			if err != nil {
 				s.log.Warning("Error reading %s (the file is not changed): %v", filepath.Base(path), err)
+				s.log.Warning("%s", errtext.DamagedDataRemedy)
 				s.fail(errtext.Wording("Fatal error loading the DB, check server logs. Exiting."))
 				return
 			}
@@ -129,9 +130,30 @@ func (s *Server) startServing() {
 	if s.bus != nil {
 		s.bus.AcceptPinning()
 	}
+	s.acceptEditedData()
 	s.net.listeners.AnnounceReady()
 	close(s.life.loaded)
 	s.repl.link.Start()
+}
+
+// acceptEditedData makes the data of an edited file authoritative, if the node is still a primary after restart recovery.
+func (s *Server) acceptEditedData() {
+	accept := func() {
+		if !s.repl.Replica.Load() && !s.busReplica() {
+			s.repl.link.AcceptEditedData()
+		}
+	}
+	switch {
+	case !s.repl.link.Edited():
+	case !s.recovering():
+		s.ks.Gate(accept)
+	default:
+		s.tasks.Go(func() {
+			if s.awaitRecovery() {
+				s.ks.Gate(accept)
+			}
+		})
+	}
 }
 
 // Loaded is closed when the start's load is over and the node serves.

@@ -57,7 +57,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 	switch {
 	case s.repl.failover.State() == failover.InProgress:
 		return "NOMASTERLINK Can't SYNC while failing over"
-	case s.recovering(): // it may have less than the replica
+	case s.recovering(), s.repl.link.Edited() && !s.repl.Replica.Load(): // it may have less than the replica
 		return resp.ErrLoading
 	case s.repl.Replica.Load() && (!s.repl.link.Up() || s.followsClient(c)):
 		return "NOMASTERLINK Can't SYNC while not connected with my master"

@@ -64,7 +64,7 @@ func (s *Server) ailment() string {
 	case s.sentinel != nil:
 		return sentinel.Health(s.sentinel.Status())
 	case s.repl.link.Diverged() != "":
-		return "replica_diverged: could not apply '" + s.repl.link.Diverged() + "' and needs a full resynchronization"
+		return health.DivergedReason(s.repl.link.Diverged())
 	case s.bus == nil:
 		return ""
 	case !s.bus.node.View().OK():

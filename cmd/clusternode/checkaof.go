@@ -20,7 +20,8 @@ func checkAOFCommand() *cobra.Command {
 		Short: "validate or truncate an append-only file",
 		Long: `Validates an append-only file, or all files of a manifest, as redis-check-aof
 does, and prints the offset up to which each file is valid. Commands are parsed
-but not executed. An RDB preamble is validated as by check-rdb.
+but not executed. An RDB preamble is validated as by check-rdb. The checksums
+that clusternode writes are verified too.
 
 Stop the node before truncating its files. The exit status is 0 if the files are
 valid or were repaired, and 1 otherwise.`,
@@ -59,6 +60,7 @@ func runCheckAOF(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 func checkAOFFlags(o *filecheck.AOFOptions) *flag.FlagSet {
 	f := flag.NewFlagSet("check-aof", flag.ContinueOnError)
 	f.BoolVar(&o.Fix, "fix", false, "truncate the last file at the first error, after confirmation")
+	f.BoolVar(&o.AcceptEdits, "accept-edits", false, "let a node load files whose checksums fail because you have edited them")
 	f.Int64Var(&o.Until, "truncate-to-timestamp", 0,
 		"remove writes after the Unix time `SECONDS`, without confirmation; requires aof-timestamp-enabled")
 	return f

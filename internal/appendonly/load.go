@@ -36,6 +36,7 @@ type Load struct {
 	read    int64 // bytes of the files before
 	place   aof.Place
 	good    int64 // how much of the last file counts
+	edited  bool
 	noRoom  error // why Continue could not open the last increment yet
 }
 
@@ -55,6 +56,9 @@ func (l *Load) Empty() bool { return len(l.log.Files()) == 0 }
 
 // Sealed reports whether this server, and not Redis or Valkey, was the last to write the files.
 func (l *Load) Sealed() bool { return l.log.Seals().Secret != 0 }
+
+// Edited reports whether Read has loaded a file that does not match its checksums.
+func (l *Load) Edited() bool { return l.edited }
 
 // Size is the number of bytes to read.
 func (l *Load) Size() int64 { return l.size }
@@ -178,11 +182,9 @@ func (l *Load) file(f aof.File, last bool) error {
 		return err
 	}
 	size := info.Size()
-	tail := aof.Tail{Synced: size, End: size}
-	if last && f.Kind == aof.KindIncr {
-		if tail, err = aof.ReadTail(file, size, l.log.Seals()); err != nil {
-			return errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
-		}
+	tail, err := l.verify(f, file, size)
+	if err != nil {
+		return err
 	}
 	from, in, err := l.base(f, file, size)
 	if err != nil || in == nil {
@@ -197,6 +199,25 @@ func (l *Load) file(f aof.File, last bool) error {
 	return l.judge(f, r, last, tail.End < size, err)
 }
 
+// verify compares a file with its checksums, before any of its commands is executed.
+func (l *Load) verify(f aof.File, file vfs.File, size int64) (aof.Tail, error) {
+	v, err := l.log.Verify(f, file, size)
+	switch {
+	case err != nil:
+		return v.Tail, errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
+	case v.Mismatch != nil && !v.Edited:
+		return v.Tail, errtext.Phrase("Bad file format reading the append only file %s (%v). %s "+
+			"To drop the writes from that offset on, make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>. "+
+			"If you have edited the file, use clusternode check-aof --accept-edits <filename.manifest>", f.Name, v.Mismatch, errtext.DamagedDataRemedy)
+	case v.Mismatch != nil:
+		l.a.log.Warning("The AOF file %s was edited or is damaged (%v). Loading it anyway, as the release that wrote it would", f.Name, v.Mismatch)
+	case v.Edited:
+		l.a.log.Warning("The AOF file %s or its manifest was edited, and does not match its checksums. Loading it anyway", f.Name)
+	}
+	l.edited = l.edited || v.Edited
+	return v.Tail, nil
+}
+
 // base loads the RDB at the file's beginning, if there is one. It returns what follows,
 // nil if nothing may.
 func (l *Load) base(f aof.File, file vfs.File, size int64) (from int64, rest io.Reader, err error) {
@@ -208,7 +229,7 @@ func (l *Load) base(f aof.File, file vfs.File, size int64) (from int64, rest io.
 	isRDB := strings.HasSuffix(f.Name, ".rdb")
 	if !rdb.HasSignature(head[:n]) {
 		if isRDB {
-			return 0, nil, errtext.Phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature", f.Name)
+			return 0, nil, errtext.Phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature at offset 0. %s", f.Name, errtext.DamagedDataRemedy)
 		}
 		return 0, file, nil
 	}
@@ -228,7 +249,7 @@ func (l *Load) base(f aof.File, file vfs.File, size int64) (from int64, rest io.
 		if errors.Is(err, io.ErrUnexpectedEOF) {
 			l.a.log.Warning("Short read or OOM loading DB. Unrecoverable error, aborting now.")
 		}
-		return 0, nil, errtext.Phrase("Error reading the RDB %s %s, AOF loading aborted: %v", part, f.Name, err)
+		return 0, nil, errtext.Phrase("Error reading the RDB %s %s, AOF loading aborted: %v. %s", part, f.Name, err, errtext.DamagedDataRemedy)
 	}
 	if !isRDB {
 		l.a.log.Notice("Reading the remaining AOF tail...")
@@ -265,7 +286,7 @@ func (l *Load) judge(f aof.File, r *aof.Reader, last, torn bool, err error) erro
 		log.Warning("Revert incomplete MULTI/EXEC transaction in AOF file %s", f.Name)
 	}
 	if d.Truncated && !last && l.a.settings.truncated.True() { // Redis truncates the file first; here it stays as it is
-		return errtext.Phrase("Fatal error: the truncated file is not the last file (%s, at offset %d: %s)", f.Name, d.Offset, d.Reason)
+		return errtext.Phrase("Fatal error: the truncated file is not the last file (%s, at offset %d: %s). %s", f.Name, d.Offset, d.Reason, errtext.DamagedDataRemedy)
 	}
 	if !d.Truncated {
 		return errtext.Phrase("Bad file format reading the append only file %s: make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest> (at offset %d: %s)", f.Name, d.Offset, d.Reason)
@@ -280,6 +301,7 @@ func (l *Load) judge(f aof.File, r *aof.Reader, last, torn bool, err error) erro
 			return errtext.Phrase("Error truncating the AOF file %s: %v", f.Name, config.Reason(err))
 		}
 	} // an increment is cut when it is gone on with
+	log.Notice("The truncated bytes are kept in %s.cut-%d-*", f.Name, d.Good)
 	log.Warning("AOF %s loaded anyway because aof-load-truncated is enabled", f.Name)
 	return nil
 }

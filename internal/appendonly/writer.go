@@ -42,6 +42,7 @@ type Writer struct {
 	place    aof.Place       // of the next commands; ID "": that of the last ones goes on
 	stamped  int64
 	unsynced bool          // there is something to sync
+	sealedAt time.Time     // see sealIfDue
 	syncedAt time.Time     // when the last fsync began
 	syncTook time.Duration // the last one
 	triedAt  time.Time     // when something failed last
@@ -69,6 +70,7 @@ func (a *AOF) newAOFWriter(l *aof.Log, c *replication.Cursor) *Writer {
 	w.quit, w.done = make(chan struct{}), make(chan struct{})
 	w.follow(c)
 	w.syncedAt = time.Now()
+	w.sealedAt = w.syncedAt
 	w.a.failing.Store(false)
 	w.judge() // clients may write before the goroutine runs
 	w.count()
@@ -110,6 +112,7 @@ func (w *Writer) run() {
 	defer timer.Stop()
 	for {
 		more := w.step()
+		w.sealIfDue()
 		ready, rest := w.next()
 		if more {
 			rest = 0 // but serve calls first: under load there is always more
@@ -159,6 +162,9 @@ func (w *Writer) next() (ready <-chan struct{}, rest time.Duration) {
 			return w.c.Ready(), aofQuiet
 		}
 		return w.c.Ready(), rest
+	}
+	if w.policy() == syncNever {
+		return w.c.Ready(), time.Second // for sealIfDue
 	}
 	return w.c.Ready(), time.Hour
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/vfs"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
@@ -66,9 +67,12 @@ func (a *archiver) suspend() stop {
 }
 
 // resume sets the fork of a node that has just loaded its files. A primary has a new replication ID by then.
-func (a *archiver) resume() {
+func (a *archiver) resume(diverged bool) {
 	id, at := a.repl.Identity(), a.lastStop
 	a.replID = id.ID
+	if diverged { // the archive has other data at this offset
+		return
+	}
 	loaded, offset := id.ID2, id.Second-1
 	if loaded == replication.NoID {
 		loaded, offset = id.ID, a.repl.Stream.Offset()
@@ -103,6 +107,9 @@ func readSaved(dir string) (s saved, err error) {
 		return s, nil
 	}
 	if err == nil {
+		text, err = filesum.RepairJSON(text)
+	}
+	if err == nil {
 		err = json.Unmarshal(text, &s)
 	}
 	if next := (format.Layout{Branch: format.Branch{Folder: s.Folder, Generation: s.Generation + 1}}); err == nil && !next.Valid() {
@@ -120,5 +127,5 @@ func (s saved) write(dir string) error {
 	}
 	text, _ := json.Marshal(s) // no field can fail
 	path := filepath.Join(dir, savedName)
-	return vfs.Replace(vfs.OS, dir, path+".tmp", path, append(text, '\n'))
+	return vfs.Replace(vfs.OS, dir, path+".tmp", path, filesum.AddToJSON(text))
 }

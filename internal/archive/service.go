@@ -160,8 +160,9 @@ func (s *Service) Run(loaded, stopping <-chan struct{}) {
 		return
 	}
 	if a := s.open(nil); a != nil {
+		diverged := s.host.Node().Diverged
 		s.host.InKeyspace(func() {
-			a.resume()
+			a.resume(diverged)
 			s.running.Store(a)
 		})
 	}

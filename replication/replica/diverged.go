@@ -64,6 +64,10 @@ func (l *Link) loadMarker() {
 	name := printableName(string(text))
 	l.diverged.marker = path
 	l.diverged.command.Store(&name)
+	if l.Edited() {
+		l.warnOfEdit(path)
+		return
+	}
 	l.log.Warning("The data on disk is that of a replica that could not apply '%s' (see %s)", name, filepath.Base(path))
 }
 
@@ -170,6 +174,7 @@ func (l *Link) replaceDump() (done bool) {
 // It gets a replication ID without a predecessor, so that no other node continues from its own copy.
 // The caller holds the gate.
 func (l *Link) AcceptDivergedData() {
+	l.AcceptEditedData()
 	remove, was := l.clearDivergence()
 	if !was {
 		return

@@ -161,7 +161,7 @@ func (l *Link) Primary() (host string, port int, ok bool) {
 // has ended.
 func (l *Link) Start() {
 	l.ks.Gate(func() {
-		if !l.repl.Replica.Load() {
+		if !l.repl.Replica.Load() && !l.Edited() { // edited data waits for the end of restart recovery
 			l.AcceptDivergedData()
 		}
 		if host, port, ok := l.Primary(); ok && l.follower == nil {

@@ -26,6 +26,11 @@ func (s *restoreRun) replay(src source, work string) (d dump, torn int64, err er
 	a := src.aofs[0]
 	d = dump{name: filepath.Join(work, "replayed.rdb"), replayed: true}
 	s.Note("Replaying %s ...", a.path)
+	for _, f := range a.manifest.Files() {
+		if err := s.verifyAOF(a, f); err != nil {
+			return d, 0, fmt.Errorf("cannot replay %s: %w", a.path, err)
+		}
+	}
 	if torn, err = s.Loader.Convert(s.Ctx, filepath.Dir(a.path), a.manifest, d.name); err != nil {
 		return d, 0, fmt.Errorf("cannot replay %s: %w", a.path, err)
 	}
@@ -41,6 +46,30 @@ func (s *restoreRun) replay(src source, work string) (d dump, torn int64, err er
 		s.Note("%s is not restored, because the AOF takes precedence.", other.name)
 	}
 	return d, torn, nil
+}
+
+// verifyAOF refuses a damaged file of an AOF, and warns of an edited one.
+func (s *restoreRun) verifyAOF(a aofFiles, f aof.File) error {
+	file, err := os.Open(filepath.Join(filepath.Dir(a.path), f.Name))
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	switch v, err := a.manifest.Verify(f, file, info.Size()); {
+	case err != nil:
+		return err
+	case v.Mismatch != nil && !v.Edited:
+		return fmt.Errorf("%s is damaged %w. Use another copy, or run clusternode check-aof on the manifest", f.Name, v.Mismatch)
+	case v.Mismatch != nil:
+		s.Note("Warning: %s was edited or is damaged %v.", f.Name, v.Mismatch)
+	case v.Edited:
+		s.Note("Warning: %s or its manifest was edited, and does not match its checksums.", f.Name)
+	}
+	return nil
 }
 
 // endsBefore reports whether the snapshot in an RDB file began after the last write to the AOF.

@@ -19,6 +19,8 @@ type AOFOptions struct {
 	Fix     bool        // truncate at the first error
 	Confirm func() bool // asked before Fix truncates, at most once
 	Until   int64       // remove the writes after this Unix time in seconds, unless it is 0
+
+	AcceptEdits bool // record in the manifest that checksum mismatches are edits
 }
 
 // AOF validates an append-only file, or all files of a manifest, and reports whether they are valid or were repaired.
@@ -62,7 +64,11 @@ func (c *logCheck) run(path string) (good bool) {
 		return c.manifest(path, text)
 	}
 	c.say("Start checking Old-Style AOF")
-	return c.file(logFile{path: path, name: path, last: true})
+	listed := findListing(path)
+	if c.AcceptEdits && listed.manifest == nil {
+		return c.fail("--accept-edits needs the manifest that lists %s", path)
+	}
+	return c.file(logFile{path: path, name: path, last: true, listing: listed})
 }
 
 func (c *logCheck) open(path string) (f *os.File, ok bool) {
@@ -101,14 +107,14 @@ func (c *logCheck) manifest(path string, text []byte) (good bool) {
 		return false
 	}
 	dir := filepath.Dir(path)
-	if m.Base != nil && !c.file(logFile{filepath.Join(dir, m.Base.Name), m.Base.Name, "BASE ", len(m.Incrs) == 0, aof.Seals{}}) {
+	if m.Base != nil && !c.file(logFile{filepath.Join(dir, m.Base.Name), m.Base.Name, "BASE ", len(m.Incrs) == 0, listing{m, path, *m.Base}}) {
 		return false
 	}
 	if len(m.Incrs) > 0 {
 		c.say("Start to check INCR files.")
 	}
 	for i, f := range m.Incrs {
-		if !c.file(logFile{filepath.Join(dir, f.Name), f.Name, "INCR ", i == len(m.Incrs)-1, m.Seals}) {
+		if !c.file(logFile{filepath.Join(dir, f.Name), f.Name, "INCR ", i == len(m.Incrs)-1, listing{m, path, f}}) {
 			return false
 		}
 	}

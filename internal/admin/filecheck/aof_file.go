@@ -15,7 +15,7 @@ type logFile struct {
 	path, name string
 	role       string // "BASE " or "INCR "; "": there is no manifest
 	last       bool   // nothing is loaded after it
-	seals      aof.Seals
+	listing
 }
 
 // file checks a file, and cuts it if that is asked for and possible.
@@ -69,16 +69,18 @@ type extent struct {
 	good int64 // offset behind it
 	line int   // that begins there, counted from the first command's
 	late bool  // what follows was written too late
+
+	mismatch bool // the file does not match its checksums
 }
 
 // commands takes a file apart from start on.
 func (c *logCheck) commands(l logFile, f io.ReaderAt, start, size int64) (e extent, err error) {
-	tail := aof.Tail{Synced: size, End: size}
-	if l.last && l.role != "BASE " && start == 0 { // as a server does
-		if tail, err = aof.ReadTail(f, size, l.seals); err != nil {
-			return e, err
-		}
+	verdict, err := c.verify(l, f, size)
+	if err != nil {
+		return e, err
 	}
+	tail := verdict.Tail
+	tail.End = max(tail.End, start) // an RDB preamble has passed its own checksum
 	in := lineCounter{in: io.NewSectionReader(f, start, size-start)}
 	r := aof.NewReader(&in, start, tail)
 	if c.Until != 0 {
@@ -89,6 +91,7 @@ func (c *logCheck) commands(l logFile, f io.ReaderAt, start, size int64) (e exte
 	}
 	var damage *aof.Damage
 	switch {
+	case verdict.Mismatch != nil && (err == io.EOF || errors.As(err, &damage)): // verify has reported it
 	case errors.As(err, &damage):
 		c.say("0x%16x: %s", damage.Offset, damage.Reason)
 	case err != io.EOF:
@@ -97,6 +100,7 @@ func (c *logCheck) commands(l logFile, f io.ReaderAt, start, size int64) (e exte
 		c.say("0x%16x: bytes are missing that did not get to the disk", tail.End)
 	}
 	e.good = r.Good()
+	e.mismatch = verdict.Mismatch != nil
 	ahead := lineCounter{in: io.NewSectionReader(f, e.good, start+in.bytes-e.good)} // what was read behind it
 	_, err = io.Copy(io.Discard, &ahead)
 	e.line = 1 + in.lines - ahead.lines
@@ -128,7 +132,7 @@ func (c *logCheck) judge(l logFile, size int64, e extent) (good bool) {
 		c.say("AOF analyzed: filename=%s, size=%d, ok_up_to=%d, ok_up_to_line=%d, diff=%d", l.name, size, e.good, e.line, size-e.good)
 	}
 	switch {
-	case e.good == size:
+	case e.good == size && !e.mismatch:
 		c.say("%sAOF %s is valid", l.role, l.name)
 		return true
 	case !c.Fix:

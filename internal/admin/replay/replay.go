@@ -86,7 +86,8 @@ func stage(from string, m *aof.Manifest, to string) (size int64, err error) {
 	if err := os.Mkdir(to, 0o700); err != nil {
 		return 0, err
 	}
-	listed := aof.Manifest{Seals: m.Seals, Base: m.Base, Incrs: m.Incrs}
+	listed := *m
+	listed.History = nil
 	if err := os.WriteFile(filepath.Join(to, aof.ManifestName("appendonly.aof")), listed.Text(), 0o600); err != nil {
 		return 0, err
 	}

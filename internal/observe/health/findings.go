@@ -149,6 +149,8 @@ func (f *Facts) judgeReplica(l *findings) {
 	switch link := f.Link; {
 	case link.Refusal != "":
 		f.judgeRefusal(l)
+	case link.Diverged == EditedFile:
+		l.add(Diverged, "", "has loaded a file that does not match its checksums. A full resynchronization replaces that data when the primary is reachable.")
 	case link.Diverged != "":
 		l.add(Diverged, "CLIENT KILL TYPE master", "could not apply %q from its primary, and will not be promoted automatically. "+
 			"Remove the cause that its log names. Then start a full resynchronization:", link.Diverged)

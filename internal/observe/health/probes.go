@@ -30,11 +30,22 @@ func (f *Facts) NotReady() string {
 	case !f.Replica:
 		return ""
 	case f.Link.Diverged != "":
-		return "replica_diverged: could not apply '" + f.Link.Diverged + "' and needs a full resynchronization"
+		return DivergedReason(f.Link.Diverged)
 	case !f.Link.Up:
 		return "replica_not_synchronized: " + cmp.Or(f.Link.Failure, "the synchronization with its primary is not complete")
 	case f.Synchronous && !f.InSync:
 		return "replica_not_in_sync: its primary has not added it to the in-sync set"
 	}
 	return ""
+}
+
+// EditedFile is the value of Link.Diverged for data that comes from an edited file.
+const EditedFile = "edited-file"
+
+// DivergedReason says why a node with this value of Link.Diverged is not ready.
+func DivergedReason(command string) string {
+	if command == EditedFile {
+		return "replica_diverged: loaded an edited file and needs a full resynchronization"
+	}
+	return "replica_diverged: could not apply '" + command + "' and needs a full resynchronization"
 }
