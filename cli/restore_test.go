@@ -190,6 +190,7 @@ func TestRestoreReadsAllOfItsSourceOrNothing(t *testing.T) {
 		"empty manifest":      {changed: files{manifest: "# nothing\n"}, says: "no data files"},
 		"missing increment":   {changed: files{first: ""}, says: "no such file"},
 		"torn in the middle":  {changed: files{first: "*2\r\n"}, says: "not the last file"},
+		"wrong checksum":      {changed: files{manifest: "file x.seal-0000000000000007 seq 6 type h\nfile x.1.incr.aof seq 1 type i prefix 5:0\n"}, says: "checksum mismatch"},
 		"damaged":             {changed: files{last: "junk\r\n" + aof("INCR a")}, says: "check-aof"},
 		"unknown command":     {changed: files{last: aof("GRAPH.DELETE t")}, says: "GRAPH.DELETE"},
 		"failing command":     {changed: files{last: aof("MULTI", "LPUSH a x", "EXEC")}, says: "WRONGTYPE"},

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/vfs"
 )
 
@@ -37,6 +38,7 @@ type Set struct {
 func readSet(dir string) *Set {
 	set := &Set{Dir: dir}
 	text, err := vfs.ReadFile(vfs.OS, filepath.Join(dir, descriptionName), maxDescription)
+	text, _ = filesum.RepairJSON(text) // a larger change may be an operator's, such as a later expiration
 	if err != nil || json.Unmarshal(text, set) != nil || set.Expires.IsZero() {
 		return nil
 	}
@@ -66,7 +68,7 @@ func (set *Set) describe(dir string) error {
 	if err != nil {
 		return err
 	}
-	return writeFile(filepath.Join(dir, descriptionName), append(text, '\n'))
+	return writeFile(filepath.Join(dir, descriptionName), filesum.AddToJSON(text))
 }
 
 func writeFile(path string, text []byte) error {
