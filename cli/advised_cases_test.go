@@ -110,6 +110,14 @@ var adviceCases = []adviceCase{
 		p.follow("data-retained")
 		p.requireKeys()
 	}},
+	{"lost primary of a restarted replica", []string{"failover $3 --force", removeNode}, func(p *patient) {
+		p.form(3, 1, " --appendonly yes --cluster-replica-validity-factor 1000")
+		p.crash(3, 0)
+		require.NoError(p.t, p.nodes[3].Restart())
+		require.Contains(p.t, p.advice("replica-awaits-primary"), "Start the primary")
+		p.follow("unreachable")
+		p.follow("unreachable")
+	}},
 	{"lost primary without a majority", []string{"failover $1 --takeover", removeNode}, func(p *patient) {
 		p.form(1, 1, "")
 		p.crash(0)

@@ -32,6 +32,8 @@ import (
 //	node-foreign   1: this replica may still have the data of another shard
 //	node-unsaved   1: the AOF of this primary lacks data that it has taken over
 //	node-promoted  offset at which a replication ID begins that node-past lacks: see files_promotion.go
+//	node-origins   id:epoch:boot:resumed:offset,... where those of node-past began: see historyOrigin
+//	node-final-save id:offset of a node that has saved more at its shutdown: see copies_saved.go
 //	node-stale     1: this replica's data is older than cluster-replica-validity-factor allows
 //	node-incoming  slots,... that have keys which are not the node's: they come in (migration.go) or are being deleted
 //	node-trial     id: this node has a provisional claim to some of those, which that node has released
@@ -78,6 +80,8 @@ const (
 
 	varFormerHistories = "node-former-ids"
 	varFormerSlots     = "node-former-slots"
+	varOrigins         = "node-origins"
+	varFinalSave       = "node-final-save"
 	varPromoted        = "node-promoted"
 )
 

@@ -106,6 +106,10 @@ func (s *Saved) parseVars(words []string) error {
 			var offset uint64
 			offset, err = strconv.ParseUint(value, 10, 63)
 			s.files.promotion.firstOffset = int64(offset)
+		case name == varFinalSave:
+			s.files.finalSave, err = parseFinalSave(value)
+		case name == varOrigins:
+			s.files.origins, err = parseOrigins(value)
 		case name == varWants:
 			s.Wants = value == "1"
 		case name == varForeign:

@@ -30,6 +30,10 @@ type Data struct {
 	FromPrimary bool
 	// Edited means that the data comes from a file that does not match its checksums. It never beats an intact copy.
 	Edited bool
+	// Dirty means that the node relies on its save rules, and has changes that its RDB file lacks.
+	Dirty bool
+	// DiskWait is how long the oldest unfinished write or fsync of the AOF or of nodes.conf has taken.
+	DiskWait time.Duration
 }
 
 // Position is a place in the stream of replication. All data has the zero value.
@@ -80,11 +84,13 @@ func (m *Machine) SetData(d Data) {
 		m.divergenceChanged()
 	}
 	if !m.self.primary() {
-		m.noteReplicaHistory(&d)
+		m.copies().noteReplicaHistory(&d)
 	} else {
 		m.notePrimaryHistory(&d)
 	}
 	m.trackValidity()
+	m.copies().trackFinalSave()
+	m.copies().watchPrimaryAddress()
 	m.trackUnsaved()
 	m.self.pulse.offset.Store(d.Offset)
 }

@@ -27,5 +27,5 @@ func (m *Machine) betterHeir(n, best *node) bool {
 	case n.rec.Diverged != best.rec.Diverged:
 		return best.rec.Diverged
 	}
-	return m.laterData(n.history, n.pulse.offset.Load(), best.history, best.pulse.offset.Load())
+	return m.copies().newer(n, best)
 }

@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"clusternode/internal/datasafety/recency"
 )
 
 // A replica whose primary has failed requests votes for the next epoch. Each voter votes once per epoch. The best
@@ -53,6 +55,7 @@ const (
 
 // tickElection starts or advances an election. It runs at each tick, and when this node's primary fails.
 func (m *Machine) tickElection() {
+	m.tickVacancy()
 	if m.self.owner() {
 		m.tickOwnPlace()
 		return
@@ -87,7 +90,7 @@ func (m *Machine) tickElection() {
 func (m *Machine) goOn(p *node) {
 	e := &m.election
 	switch {
-	case e.epoch == 0 && m.now >= e.start && !m.awaitsRival(p):
+	case e.epoch == 0 && m.now >= e.start && !m.awaitsRival(p) && !m.defers(p):
 		m.stand(p)
 	case e.epoch != 0 && !m.counting():
 		m.logf(LogNotice, "Failover attempt expired.")
@@ -98,6 +101,15 @@ func (m *Machine) goOn(p *node) {
 			m.tally()
 		}
 	}
+}
+
+// defers reports whether this replica leaves p's slots to a node with newer data, although its own turn has come. The wait
+// is limited, because that node may be unable to reach the voters.
+func (m *Machine) defers(p *node) bool {
+	if p == m.self || p.rec.sync.on() || m.failover.manual.stage == manualForced || !p.fail {
+		return false
+	}
+	return m.now-m.election.start < 2*m.cfg.NodeTimeout+2*slowest && m.copies().hasNewerRival(p)
 }
 
 // counting reports whether a vote that arrives now still counts.
@@ -131,9 +143,28 @@ func (m *Machine) hindrance(p *node) string {
 	if !m.sync.electable(p) {
 		return "This replica is not in the in-sync set of its master, so it may lack acknowledged writes."
 	}
-	if m.failover.manual.elects() && !m.dataset.foreign || m.pilot.revives(p) {
+	// A manual failover that has not reached the primary's offset yet cannot do so once that primary has failed.
+	requested := m.failover.manual.stage == manualForced || m.failover.manual.stage == manualVoting && !p.fail
+	if requested && !m.dataset.foreign || m.pilot.revives(p) {
 		return ""
 	}
+	switch why := m.whyIneligible(p); {
+	case why != "":
+		return why
+	case m.copies().awaitsPrimary(p):
+		return onlyFilesLoaded
+	case m.size < 3 && m.doc.joint() && m.primariesVote():
+		return "Fixed voters are being turned on or off, which needs a majority of the masters too. Use CLUSTER FAILOVER TAKEOVER."
+	case m.size < 3 && m.primariesVote():
+		return "With fewer than 3 masters, the remaining masters cannot form a majority. Use CLUSTER FAILOVER TAKEOVER, and cluster-voters to avoid this."
+	case !m.quorate((*node).reachable, nil):
+		return noMajorityYet
+	}
+	return ""
+}
+
+// whyIneligible is the part of hindrance that the other replicas cannot work out, so heartbeats announce it.
+func (m *Machine) whyIneligible(p *node) string {
 	d := &m.data
 	switch {
 	case m.cfg.ReplicaNoFailover:
@@ -144,12 +175,6 @@ func (m *Machine) hindrance(p *node) string {
 		return "This replica never completed a synchronization with its master."
 	case m.tooStale() && !p.rec.sync.on(): // a member has every committed write, however old its data is
 		return "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
-	case m.size < 3 && m.doc.joint() && m.primariesVote():
-		return "Fixed voters are being turned on or off, which needs a majority of the masters too. Use CLUSTER FAILOVER TAKEOVER."
-	case m.size < 3 && m.primariesVote():
-		return "With fewer than 3 masters, the remaining masters cannot form a majority. Use CLUSTER FAILOVER TAKEOVER, and cluster-voters to avoid this."
-	case !m.quorate((*node).reachable, nil):
-		return noMajorityYet
 	}
 	return ""
 }
@@ -168,7 +193,7 @@ func (m *Machine) plan(p *node) {
 	delay := time.Duration(rank)*m.cfg.NodeTimeout/rankDelay + time.Duration(others)*m.cfg.NodeTimeout/shardDelay
 	m.election = election{start: m.now + delay, wants: p.id}
 	m.logf(LogNotice, "Start of election delayed for %d milliseconds (rank #%d, offset %d).", delay.Milliseconds(), rank, m.data.Offset)
-	if delay == 0 {
+	if delay == 0 && !m.defers(p) {
 		m.stand(p)
 	}
 }
@@ -179,20 +204,20 @@ func (m *Machine) rankFor(p *node) (rank int) {
 		return 0
 	}
 	for _, n := range m.order {
-		if n.rec.Primary == p.id && n != m.self && !n.fail && !n.pfail && !n.rec.NoFailover && m.sync.mayReplace(n.incarnation(), p) && m.better(n) {
+		if n.rec.Primary == p.id && n != m.self && n.stands() && m.sync.mayReplace(n.incarnation(), p) && m.better(n) {
 			rank++
 		}
 	}
 	return rank
 }
 
-// better reports whether another replica of this shard has more data, or the same data and wins the tie.
+// better reports whether another replica of this shard has newer data, or the same data and wins the tie.
 func (m *Machine) better(n *node) bool {
-	offset := n.pulse.offset.Load()
-	if n.history != m.data.History { // offsets of different replication IDs cannot be compared
-		return offset != 0 && m.winsTie(n)
+	order := m.copies().rank(n)
+	if order == recency.Same && n.copy.fromFiles == m.copies().running() { // the one with files may not stand
+		return !n.copy.fromFiles
 	}
-	return offset > m.data.Offset || offset == m.data.Offset && m.winsTie(n)
+	return order == recency.Newer || order == recency.Same && m.winsTie(n)
 }
 
 // winsTie prefers the replica whose zone has fewer working primaries, and then the smaller id.

@@ -25,10 +25,11 @@ import (
 type manualFailoverStep byte
 
 const (
-	stepTake   manualFailoverStep = iota + 1 // take my place
-	stepPause                                // hold your writes back
-	stepPaused                               // they are
-	stepResume                               // go on, I gave up
+	stepTake      manualFailoverStep = iota + 1 // take my place
+	stepPause                                   // hold your writes back
+	stepPaused                                  // they are
+	stepResume                                  // go on, I gave up
+	stepFinalSave                               // the sender shuts down and saves, see copies_saved.go
 )
 
 // takeOnShutdown marks the stepTake of a primary that shuts down, which cluster-replica-no-failover declines. The request of
@@ -170,7 +171,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 		if n.rec.Primary != m.self.id || n.fail || n.pfail || !n.link || n.rec.NoFailover || n.pulse.offset.Load() == 0 || !m.sync.mayReplace(n.incarnation(), m.self) {
 			continue
 		}
-		if best == nil || n.pulse.offset.Load() > best.pulse.offset.Load() {
+		if m.copies().newer(n, best) {
 			best = n
 		}
 	}
@@ -199,12 +200,17 @@ func (m *Machine) tellManualFailover(to *node, h manualFailoverMessage) {
 func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 	mine, its := from.id == m.self.rec.Primary, from.rec.Primary == m.self.id
 	switch held := m.failover.yielding.to[from.id]; {
+	case h.step == stepFinalSave:
+		m.copies().noteFinalSave(from, h.end.Offset)
 	case its && held != nil && h.attempt < held.attempt: // it was overtaken
 	case h.step == stepPause && held != nil && h.attempt == held.attempt: // or repeated
 	case h.step == stepTake && mine && h.attempt == takeOnShutdown && m.cfg.ReplicaNoFailover:
 		m.logf(LogNotice, "Ignoring the failover request of the master that is shutting down: cluster-replica-no-failover is set.")
 		m.dirty.tellAll = true // the primary has an outdated record of this node
 	case h.step == stepTake && mine:
+		if requestCause(from, h) == causeRestart {
+			m.files.wait.invitedUntil = m.now + m.cfg.NodeTimeout/2 // the primary repeats its request
+		}
 		if m.failover.manual.stage == manualNone && !from.fail && !m.data.Diverged && m.sync.electable(from) {
 			m.logf(LogNotice, "Manual failover requested by the master.")
 			m.beginManualFailover(from, requestCause(from, h))

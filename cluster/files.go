@@ -15,12 +15,11 @@ import (
 // nodes.conf is newer, so it decides what a file is worth. This file enforces the invariant:
 //
 //  1. Shard. Loaded data counts only if it belongs to the node's present shard (AcceptsFile).
-//  2. History. Two data sets are compared only by the replication IDs of that shard, in the order in which this node
-//     saw them (noteHistory, laterData).
+//  2. History. Two data sets are compared only by the replication IDs of that shard (noteHistory, copies.go).
 //  3. Slots. A primary keeps loaded or inherited keys only for slots that it owns or imports (ReconcileLoaded,
 //     ReconcileInherited). It deletes the others only if another node claims their slots (confirmLosses).
 //  4. Durability. While a node's AOF lacks data that it has replicated, it lets no other copy go (Data.Unsaved,
-//     awaitsPredecessor).
+//     awaitsAbsentCopy).
 
 const (
 	// maxPast bounds the histories of the present shard that a node remembers. Released versions read no more.
@@ -31,9 +30,15 @@ const (
 
 // provenance is what a node remembers in order to judge its data files.
 type provenance struct {
-	former  []formerHistory // the oldest first
-	slots   slots.Set       // that its shard has owned or received: a file may have their keys
-	unsaved bool            // this primary was promoted with Data.Unsaved, and its AOF is not complete yet
+	former    []formerHistory // the oldest first
+	slots     slots.Set       // that its shard has owned or received: a file may have their keys
+	unsaved   bool            // this primary was promoted with Data.Unsaved, and its AOF is not complete yet
+	origins   historyOrigins
+	finalSave finalSave
+
+	loaded loadedFile // not saved
+	live   bool       // see shardCopies.running; not saved
+	wait   primaryWait
 
 	replicated bool // the stream of a primary has reached this incarnation; not saved
 	releasing  bool // this replica was made a spare, and its server has not stopped replicating yet; not saved
@@ -60,23 +65,30 @@ func (p *provenance) forget(id uint32) {
 
 // noteHistory remembers that this node's data has reached a replication ID. Each start of a primary and each failover
 // begins one. It is on disk before a write belongs to it after a start, or before one is committed after a failover.
-func (m *Machine) noteHistory(id uint32) {
-	if id == 0 || len(m.dataset.histories) > 0 && m.dataset.histories[len(m.dataset.histories)-1] == id {
+func (c shardCopies) noteHistory(id uint32) {
+	if id == 0 || len(c.dataset.histories) > 0 && c.dataset.histories[len(c.dataset.histories)-1] == id {
 		return
 	}
-	m.files.forget(id)
-	m.dataset.histories = lastOf(append(slices.DeleteFunc(m.dataset.histories, func(h uint32) bool { return h == id }), id), maxPast)
-	m.save(true)
+	c.files.forget(id)
+	c.dataset.histories = lastOf(append(slices.DeleteFunc(c.dataset.histories, func(h uint32) bool { return h == id }), id), maxPast)
+	c.save(true)
 }
 
 func lastOf[T any](list []T, n int) []T { return list[max(0, len(list)-n):] }
 
 // noteReplicaHistory is noteHistory for a replica. An old file that it has loaded must not make its ID the latest, and
 // the random ID of a replica without data must not push out one that a file has.
-func (m *Machine) noteReplicaHistory(d *Data) {
-	m.files.replicated = m.files.replicated || d.FromPrimary
-	if !m.dataset.foreign && d.Synced && !d.Loading && (d.FromPrimary || m.stage(d.Next) == 0) {
-		m.noteHistory(d.Next)
+func (c shardCopies) noteReplicaHistory(d *Data) {
+	c.files.replicated = c.files.replicated || d.FromPrimary
+	switch {
+	case c.dataset.foreign || !d.Synced || d.Loading:
+	case d.FromPrimary:
+		c.noteHistory(d.Next)
+		c.noteLoaded()
+		c.noteOrigin(c.shardPrimary(), d)
+		c.files.live = true
+	case c.stage(d.Next) == 0:
+		c.noteHistory(d.Next)
 	}
 }
 
@@ -84,14 +96,21 @@ func (m *Machine) noteReplicaHistory(d *Data) {
 // have data. A new spare still reports the ID of its former shard, whose files must stay invalid.
 func (m *Machine) notePrimaryHistory(d *Data) {
 	formerShard := m.files.releasing && m.files.isFormer(d.Next)
-	if !m.recovery.on && !formerShard {
-		m.noteHistory(d.Next)
-		m.endPromotion(d)
+	if m.recovery.on || formerShard {
+		return
 	}
+	c := m.copies()
+	c.noteLoaded()
+	c.noteHistory(d.Next)
+	if !d.Synced { // otherwise its server still has the ID of its predecessor
+		c.noteOrigin(m.self, d)
+	}
+	m.files.live = m.files.live || m.self.owner() && m.leased() && !d.Loading
+	m.endPromotion(d)
 }
 
 // stage is how late in the life of this node's data a history came; 0: it is none of those that it remembers.
-func (m *Machine) stage(history uint32) int { return slices.Index(m.dataset.histories, history) + 1 }
+func (c *core) stage(history uint32) int { return slices.Index(c.dataset.histories, history) + 1 }
 
 // changeShardHistories sets the histories of the node's shard aside, and takes up those that it remembers of the next.
 func (m *Machine) changeShardHistories(next string) {
@@ -132,27 +151,38 @@ func (m *Machine) trackUnsaved() {
 	}
 }
 
-// awaitsPredecessor reports whether restart recovery in an asynchronous shard has to wait for the primary that this
-// node replaced. It would otherwise serve an incomplete AOF, and overwrite what may be the only copy. best is the
-// replica with the newest data, or nil.
-func (m *Machine) awaitsPredecessor(best *node) bool {
-	p := m.nodes[m.self.rec.fence.replaced]
-	if !m.files.unsaved || m.self.rec.sync.on() || p == nil || p.rec.Shard != m.self.rec.Shard || m.reportsData(p) {
-		return false
+// awaitsAbsentCopy reports whether restart recovery in an asynchronous shard has to wait for a node whose files are known
+// to have more. This node would otherwise overwrite what may be the only copy. best is the replica with the newest data, or nil.
+func (m *Machine) awaitsAbsentCopy(best *node) bool {
+	c := m.copies()
+	absent := func(n *node) bool {
+		return n != nil && n.rec.Shard == m.self.rec.Shard && !m.reportsData(n) && !m.self.rec.sync.on()
 	}
-	if best != nil && m.stageAt(best.history, best.pulse.offset.Load()) >= max(len(m.dataset.histories)-1, 1) { // that of this node, or of its predecessor
+	newest := c.local()
+	if best != nil {
+		newest = c.of(best)
+	}
+	recentReplica := best != nil && newest.Seen >= max(len(m.dataset.histories)-1, 1) // the ID of this node, or of its predecessor
+	oldSnapshot := newest.Offset < m.files.finalSave.offset && (newest.Empty || !newest.Restored)
+	predecessor, stopped := m.nodes[m.self.rec.fence.replaced], m.nodes[m.files.finalSave.by]
+	var why string
+	switch {
+	case m.files.unsaved && absent(predecessor) && !recentReplica:
+		why = "This node restarted before its AOF had the data that it took over. Waiting for its former master " + m.describe(predecessor.id)
+	case oldSnapshot && absent(stopped) && !m.cfg.Autopilot.AcceptDataLoss && !c.replacedByEmptyNode(stopped):
+		why = "This node's RDB file is older than the one that another node saved at its shutdown. Waiting for node " + m.describe(stopped.id)
+	default:
 		return false
 	}
 	if !m.recovery.warned {
 		m.recovery.warned = true
-		m.logf(LogWarning, "This node restarted before its AOF had the data that it took over. Waiting for its former master %s: "+
-			"bring it back, or accept the loss with CLUSTER FORGET", m.describe(p.id))
+		m.logf(LogWarning, "%s: bring it back, or accept the loss with CLUSTER FORGET", why)
 	}
 	return true
 }
 
 // shardPrimary is this node or its primary; nil if that is unknown.
-func (m *Machine) shardPrimary() *node { return m.nodes[cmp.Or(m.self.rec.Primary, m.self.id)] }
+func (c *core) shardPrimary() *node { return c.nodes[cmp.Or(c.self.rec.Primary, c.self.id)] }
 
 // trackSlots brings provenance.slots up to date, before nodes.conf is written. Keys that were imported key by key may
 // be the only copy, also after the import was abandoned, so their slots are left out.
@@ -194,6 +224,10 @@ func (m *Machine) AcceptsFile(history uint32, filled *slots.Set) bool {
 // it claims an unassigned slot, and marks the slot of another node as importing.
 func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slots.Set) error {
 	m.at(now)
+	m.files.loaded = loadedFile{history: history}
+	if !filled.Empty() {
+		m.files.loaded = loadedFile{history: cmp.Or(history, anonymousHistory), hasKeys: true}
+	}
 	var outdated, kept slots.Set
 	for s := range m.straySlots(filled).All() {
 		owner := m.bound[s]
@@ -289,6 +323,10 @@ func (m *Machine) appendConfProvenance(b []byte) []byte {
 	if first := m.files.promotion.firstOffset; first != 0 {
 		b = fmt.Appendf(b, " %s %d", varPromoted, first)
 	}
+	if f := m.files.finalSave; f.by != "" {
+		b = fmt.Appendf(b, " %s %s:%d", varFinalSave, f.by, f.offset)
+	}
+	b = m.files.origins.appendConf(b)
 	former := m.files.slots
 	if p := m.shardPrimary(); p != nil {
 		former.Subtract(&p.slots)

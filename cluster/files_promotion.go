@@ -26,10 +26,10 @@ func (m *Machine) endPromotion(d *Data) {
 }
 
 // stageAt is stage for data that ends at an offset. It takes the missing ID of a promotion for the latest.
-func (m *Machine) stageAt(history uint32, offset int64) int {
-	stage, first := m.stage(history), m.files.promotion.firstOffset
+func (c shardCopies) stageAt(history uint32, offset int64) int {
+	stage, first := c.stage(history), c.files.promotion.firstOffset
 	if stage == 0 && first != 0 && offset >= first {
-		return len(m.dataset.histories) + 1
+		return len(c.dataset.histories) + 1
 	}
 	return stage
 }

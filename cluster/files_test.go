@@ -164,13 +164,18 @@ func TestRestartsOfAReplicaKeepTheOrderOfHistories(t *testing.T) {
 // A synchronous primary whose file is older than all that it remembers must not win against its members.
 func TestUnknownHistoriesCompareByOffset(t *testing.T) {
 	m := lone(nil)
+	n := withPeer(m, "2", func(r *Record) { r.Primary = m.ID() })
 	m.dataset.histories = []uint32{20, 21}
-	require.True(t, m.laterData(20, 10, 99, 500))
-	m.self.rec.sync.members = listOf([]incarnation{m.incarnation()})
-	require.True(t, m.laterData(21, 10, 20, 500))
-	require.True(t, m.laterData(21, 500, 99, 10))
-	require.True(t, m.laterData(99, 500, 21, 10))
-	require.False(t, m.laterData(99, 10, 21, 500))
+	m.self.rec.sync.members = listOf([]incarnation{m.incarnation(), n.incarnation()})
+	hasMore := func(replica, own Position) bool {
+		n.history, m.data = replica.History, Data{History: own.History, Offset: own.Offset}
+		n.pulse.offset.Store(replica.Offset)
+		return m.hasMore(n)
+	}
+	require.True(t, hasMore(Position{21, 10}, Position{20, 500}))
+	require.True(t, hasMore(Position{21, 500}, Position{99, 10}))
+	require.True(t, hasMore(Position{99, 500}, Position{21, 10}))
+	require.False(t, hasMore(Position{99, 10}, Position{21, 500}))
 }
 
 func TestReconcileLoaded(t *testing.T) {

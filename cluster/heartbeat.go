@@ -69,6 +69,9 @@ func (m *Machine) pingInterval(n *node) time.Duration {
 
 // ping sends the outstanding heartbeat again, or a new one.
 func (m *Machine) ping(n *node) {
+	if m.steppingDown() {
+		return
+	}
 	every := m.pingInterval(n)
 	n.nextPing = m.now + every*3/4 + time.Duration(m.rand.Int64N(int64(every/2)+1))
 	if n.since == 0 {
@@ -80,6 +83,7 @@ func (m *Machine) ping(n *node) {
 		return // LinkUp sends it
 	}
 	m.showOwnRecord(n)
+	m.copies().sendOrigin(n)
 	h := m.heartbeat()
 	h.token, h.clear, h.voted = n.token, m.self.owner() && m.leased(), m.hasOpenVote(n)
 	m.send(n.id, kindPing, h.append(nil, kindPing))
@@ -94,10 +98,12 @@ func (m *Machine) Suspect(now time.Duration, id string) {
 }
 
 func (m *Machine) heartbeat() heartbeat {
+	p := m.nodes[m.self.rec.Primary]
 	return heartbeat{
 		knowledge: m.knowledge(), epoch: m.told().epoch, record: m.self.rec.Version, promise: m.told().promise,
 		offset: m.data.Offset, history: m.data.History, loading: m.data.Loading || !m.dataset.known && m.sync.shardSync().on(),
-		diskFailing: m.self.diskFailedAt != 0,
+		diskFailing: m.diskUnusable(),
+		copy:        copyFlags{fromFiles: !m.copies().running(), edited: m.data.Edited, ineligible: p != nil && m.whyIneligible(p) != ""},
 	}
 }
 
@@ -106,6 +112,7 @@ func (m *Machine) stepHeartbeat(n *node, k kind, h heartbeat) {
 	m.sawEpoch(h.epoch)
 	n.pulse.offset.Store(h.offset)
 	n.history, n.loading, n.dataBoot = h.history, h.loading, m.ends[n.id].boot
+	n.copy = h.copy
 	m.noteDisk(n, h.diskFailing)
 	if k == kindPing {
 		if h.clear && n.owner() {
@@ -125,6 +132,10 @@ func (m *Machine) answer(n *node, h heartbeat) {
 	} else if h.record.Less(n.rec.Version) && n.rec.Version.Boot != h.record.Boot {
 		m.sendRecords(n.id, []string{n.id}) // it started from an old nodes.conf: outlived
 	}
+	if m.steppingDown() {
+		return
+	}
+	m.copies().sendOrigin(n)
 	answer := m.heartbeat()
 	answer.token, answer.record = h.token, n.rec.Version
 	answer.clear, answer.contested = m.clear(n, h.knowledge), m.contestedVoters()

@@ -171,6 +171,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.at(now)
 	m.wakeUp()
 	m.tickMeets()
+	m.tickDiskHang()
 	m.tickHeartbeats()
 	m.tickFailures()
 	m.observeMajority()

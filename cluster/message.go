@@ -34,6 +34,7 @@ const (
 	kindAutopilot                      // see pilot_wire.go
 	kindShared                         // see shared_wire.go
 	kindRollback                       // see rollback.go
+	kindOrigin                         // see copies.go
 	kinds
 )
 
@@ -44,7 +45,7 @@ var kindNames = [kinds]string{
 	kindAsk: "auth-req", kindVote: "auth-ack", kindManualFailover: "mfstart", kindMove: "slotmove",
 	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
 	kindDocument: "document", kindRaft: "raft", kindVoters: "voters", kindAutopilot: "autopilot", kindShared: "shared",
-	kindRollback: "rollback",
+	kindRollback: "rollback", kindOrigin: "origin",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.
@@ -74,6 +75,7 @@ type heartbeat struct {
 	saved   bool    // pong: the in-sync set of that record is on the sender's disk
 
 	diskFailing bool // the sender cannot write nodes.conf
+	copy        copyFlags
 
 	// While it is not known how elections ended, see openVote.
 	voted     bool     // ping: the sender has voted for the receiver, which shall say what it won; pong: it does
@@ -87,6 +89,9 @@ const (
 	heartbeatLoading
 	heartbeatSaved
 	heartbeatDiskFailing
+	heartbeatFromFiles
+	heartbeatEdited
+	heartbeatIneligible
 )
 
 // heartbeatFlagsAt is the position of the flags in a heartbeat with its kind.
@@ -118,6 +123,15 @@ func (h *heartbeat) append(b []byte, k kind) []byte {
 	if h.diskFailing {
 		flags |= heartbeatDiskFailing
 	}
+	if h.copy.fromFiles {
+		flags |= heartbeatFromFiles
+	}
+	if h.copy.edited {
+		flags |= heartbeatEdited
+	}
+	if h.copy.ineligible {
+		flags |= heartbeatIneligible
+	}
 	b = append(b, flags)
 	if h.voted {
 		b = binary.BigEndian.AppendUint64(b, h.won)
@@ -136,6 +150,7 @@ func parseHeartbeat(body []byte) (h heartbeat, err error) {
 	h.clear, h.voted, h.loading = flags&heartbeatClear != 0, flags&heartbeatVoted != 0, flags&heartbeatLoading != 0
 	h.saved = flags&heartbeatSaved != 0
 	h.diskFailing = flags&heartbeatDiskFailing != 0
+	h.copy = copyFlags{flags&heartbeatFromFiles != 0, flags&heartbeatEdited != 0, flags&heartbeatIneligible != 0}
 	if h.voted {
 		h.won = r.u64()
 	}

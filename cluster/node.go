@@ -36,6 +36,8 @@ type node struct {
 
 	history   uint32        // of its data, see Data
 	loading   bool          // the same
+	copy      copyFlags     // the same
+	origin    originMessage // the last one that it has sent
 	toldClear time.Duration // when this node answered it "clear" last; 0: never
 	leads     time.Duration // since when this node knows it as a primary; 0: it is none
 	heirOf    string        // whose place it took as a replica of that one; "": nobody's

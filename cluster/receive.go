@@ -106,6 +106,12 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 		return m.sharing.step(n, body)
 	case kindVoters:
 		return m.voters.step(n, body)
+	case kindOrigin:
+		o, err := parseOrigin(body)
+		if err == nil {
+			n.origin = o
+		}
+		return err
 	case kindRollback:
 		return m.stepRollback(body)
 	case kindMove:

@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"clusternode/internal/datasafety/recency"
 )
 
 // A primary that starts again may have less than its replicas: what it had not written
@@ -20,7 +22,8 @@ type restartRecovery struct {
 	asked time.Duration // when it was last
 
 	waitsFor string   // see inSync
-	warned   bool     // see awaitsPredecessor
+	warned   bool     // see awaitsAbsentCopy
+	rival    string   // see awaitsDecision
 	stalled  []string // see SetStalled
 }
 
@@ -56,7 +59,7 @@ func (m *Machine) tickRestartRecovery() {
 	if m.self.rec.sync.on() {
 		best = m.newestCopy()
 	}
-	if m.awaitsPredecessor(best) {
+	if m.awaitsAbsentCopy(best) {
 		b.until = 0
 		return
 	}
@@ -68,6 +71,8 @@ func (m *Machine) tickRestartRecovery() {
 		return
 	case best != nil:
 		m.askHeir(best)
+		return
+	case m.awaitsDecision():
 		return
 	case b.heir != "" && m.now-b.asked < manualFailoverTimeout:
 		return
@@ -110,7 +115,7 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 			unknown, loading = true, true
 		case offset == 0: // whoever had failed before this life may be starting, too
 			unknown = true
-		case !answers: // a new link may be replacing the one on which it has reported
+		case !m.copies().answers(n): // a new link may be replacing the one on which it has reported
 			unknown = true
 		case m.hasMore(n) && m.betterHeir(n, best):
 			best = n
@@ -133,26 +138,24 @@ func (m *Machine) isStalled(n *node) bool {
 	return n.answered == 0 && !m.silent(n) && (n.link || slices.Contains(m.recovery.stalled, n.id))
 }
 
-// hasMore reports whether a replica has newer data than this node. That of a history which this node does not remember is not
-// compared: the file may have been put here, to be restored.
-func (m *Machine) hasMore(n *node) bool {
-	d, offset := &m.data, n.pulse.offset.Load()
-	switch {
-	case d.Offset == 0:
-		return true
-	case n.history != d.History && !m.lacksHistories() && (m.stageAt(n.history, offset) == 0 || m.stage(d.History) == 0):
-		return false
-	}
-	return m.laterData(n.history, offset, d.History, d.Offset)
-}
+// hasMore reports whether a replica has newer data than this node.
+func (m *Machine) hasMore(n *node) bool { return m.copies().compare(n) == recency.Newer }
 
-// laterData compares two sets of data of this shard. A history that this node does not remember may be very old, or so
-// new that it was not saved. A synchronous shard must find it in the second case, and offsets grow across histories.
-func (m *Machine) laterData(history uint32, offset int64, than uint32, thanOffset int64) bool {
-	if history == than || m.lacksHistories() || m.self.rec.sync.on() && (m.stage(history) == 0 || m.stage(than) == 0) {
-		return offset > thanOffset
+// awaitsDecision reports whether a replica has data that cannot be compared with this node's. Both then keep theirs.
+func (m *Machine) awaitsDecision() bool {
+	c, rival := m.copies(), ""
+	for _, n := range m.order {
+		if m.reportsData(n) && c.compare(n) == recency.Undecided && !m.cfg.Autopilot.AcceptDataLoss {
+			rival = m.describe(n.id)
+		}
 	}
-	return m.stageAt(history, offset) > m.stageAt(than, thanOffset)
+	if rival != m.recovery.rival && rival != "" {
+		m.logf(LogWarning, "Cannot tell whether this node or replica %s has the newer data. Both keep their data, and neither serves it. "+
+			"Run 'clusternode cluster check' for the remedy.", rival)
+	}
+	m.dirty.view = m.dirty.view || rival != m.recovery.rival
+	m.recovery.rival = rival
+	return rival != ""
 }
 
 func (m *Machine) recovering() bool { return m.recovery.on }

@@ -18,7 +18,7 @@ func (m *Machine) surveyMembers() (intact *node, missing string) {
 		case !m.reportsData(n):
 			missing = i.id
 		case n.incarnation() == i && s.members.has(i) && (!n.rec.Diverged || n.pulse.offset.Load() == 0): // 0: it cannot be compared
-			if intact == nil || n.pulse.offset.Load() > intact.pulse.offset.Load() {
+			if m.copies().newer(n, intact) {
 				intact = n
 			}
 		}
@@ -28,8 +28,7 @@ func (m *Machine) surveyMembers() (intact *node, missing string) {
 
 // reportsData reports whether a node replicates this one, and its current incarnation has said what data it has.
 func (m *Machine) reportsData(n *node) bool {
-	return n != nil && n.rec.Primary == m.self.id && n.link && !m.silent(n) && !n.loading &&
-		n.dataBoot == n.rec.Version.Boot && n.dataBoot == m.ends[n.id].boot
+	return n != nil && n.rec.Primary == m.self.id && m.copies().answers(n) && n.dataBoot == n.rec.Version.Boot
 }
 
 // awaitsMembers reports whether restart recovery has to go on because of the in-sync set.
@@ -61,7 +60,7 @@ func (m *Machine) newestCopy() (best *node) {
 			if !members && best != nil && m.stage(n.history) == 0 {
 				continue
 			}
-			if (members && m.laterData(n.history, its, m.data.History, m.data.Offset) || m.hasMore(n)) && m.betterHeir(n, best) {
+			if m.hasMore(n) && m.betterHeir(n, best) {
 				best, offset = n, its
 			}
 		}

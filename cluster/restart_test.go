@@ -30,7 +30,7 @@ func TestHasMore(t *testing.T) {
 		{"the file is older than the last start", 12, 13, 50, 60, true},
 		{"and the replica has left its history early", 12, 13, 50, 40, true},
 		{"the replica was away since an earlier start", 12, 10, 50, 90, false},
-		{"the file comes from elsewhere, to be restored", 99, 13, 50, 60, false},
+		{"the file comes from elsewhere, and the replica has kept running", 99, 13, 50, 60, true},
 		{"the replica was another shard's", 12, 99, 50, 60, false},
 	} {
 		m.SetData(Data{Offset: c.offset, History: c.own})
@@ -68,10 +68,10 @@ func (h manualFailoverShard) restart(with Data) {
 	h.start(h.primary.i)
 }
 
-func (h manualFailoverShard) expectServes(n *simNode) {
-	h.t.Helper()
-	h.until(20*time.Second, "somebody serves", func() bool { return h.primaryOf(0) != nil })
-	require.Equal(h.t, n.i, h.primaryOf(0).i)
+func (s *sim) expectServes(n *simNode) {
+	s.t.Helper()
+	s.until(20*time.Second, "somebody serves", func() bool { return s.primaryOf(0) != nil })
+	require.Equal(s.t, n.i, s.primaryOf(0).i)
 }
 
 // TestReturnFromOldFile: a primary starts from a file of an earlier history, with a greater offset than the newer data of its replica.

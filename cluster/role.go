@@ -66,6 +66,7 @@ func (m *Machine) becomeReplica(of *node) {
 		m.endVotes(func(o *openVote) bool { return o.place == m.self.id })
 	}
 	m.endManualFailover()
+	m.files.changePrimary(m.self.primary() && m.failover.yielding.to[of.id] == nil)
 	m.election, m.failover.yielding = election{}, yielding{} // they concerned the previous primary
 	m.forgetMoves()
 	m.followOpenSlots(of)

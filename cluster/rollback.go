@@ -31,7 +31,7 @@ func (d directoryRecord) rolledBack() bool {
 func (n *node) rolledBack() bool { return n.rec.directory.rolledBack() }
 
 // lacksHistories reports whether this node may have forgotten replication IDs, so that it can only compare offsets.
-func (m *Machine) lacksHistories() bool { return m.self.rec.directory.rollback != rollbackNone }
+func (c *core) lacksHistories() bool { return c.self.rec.directory.rollback != rollbackNone }
 
 // revealsRollback reports whether a record is this node's own, and from a later save than it knows.
 func (m *Machine) revealsRollback(rec *Record) bool {

@@ -10,6 +10,7 @@ type savingState struct {
 	failing bool        // see SetSaveFailing
 	role    savedRole   // as of the last rewrite
 	before  *savedState // nil unless a save is slow, see told
+	hang    hangState
 }
 
 // savedState is the part of a Save that heartbeats tell.

@@ -57,6 +57,7 @@ type simClients struct {
 	histories uint32
 
 	unchecked   bool   // the cluster promises nothing now
+	staleReads  bool   // in async mode, the old primary serves reads until it hears of a manual failover
 	holdsNone   bool   // the fault of a server that replies at once
 	trustsFiles bool   // the fault of a server that ignores the invariant of files.go
 	expectsBug  bool   // a violation does not fail the test
@@ -117,7 +118,7 @@ func (s *sim) command(v *simServer, key int) {
 		return
 	}
 	c, kind := s.clients, s.rand.IntN(8)
-	r := simReply{key: key, atLeast: c.latest[key], write: kind < 4, checked: !c.unchecked && (kind < 4 || s.now >= v.n.displacedUntil), needs: commit.Unknown, losses: v.commits.Losses(), since: s.now}
+	r := simReply{key: key, atLeast: c.latest[key], write: kind < 4, checked: !c.unchecked && (kind < 4 || !c.staleReads && s.now >= v.n.displacedUntil), needs: commit.Unknown, losses: v.commits.Losses(), since: s.now}
 	if r.write {
 		if s.now < v.n.held || s.unsaved(v.n) && v.n.files.persistence == always || v.n.m.migration.outgoing.slots.Has(slotOfKey(key)) {
 			return

@@ -123,7 +123,7 @@ func (s *sim) refresh(n *simNode) {
 
 // applyView is the server's part in publishing a view.
 func (s *sim) applyView(n *simNode) {
-	if n.view.IsReplica() && s.pilots != nil { // it may soon be a primary again
+	if n.view.IsReplica() && (s.pilots != nil || s.validityFactor > 0) { // it may soon be a primary again
 		n.held = 0
 	}
 	if v := n.server; v != nil {

@@ -38,6 +38,8 @@ type sim struct {
 	sharing     *simSharing // nil: nothing is shared
 	slow        *slowDisks  // nil: every save ends at once, see sim_backlog_test.go
 
+	validityFactor int // Config.ValidityFactor of each start
+
 	// How the network treats messages, as chances.
 	loss, repeat float64
 	drops        func(from, to *simNode, k kind) bool // nil: no kind of message is lost always
@@ -214,7 +216,7 @@ func (s *sim) start(i int) {
 	n.cfg = Config{
 		NodeTimeout: time.Second, Port: n.port, BusPort: n.port + 10000, RequireFullCoverage: true, AllowReplicaMigration: true,
 		Migration: migration.Replicas{}, MigrationBarrier: 1, Databases: n.databases, Keyspace: n.keyspace,
-		Synchronous: s.synchronous, MinInSyncReplicas: s.minInSync,
+		Synchronous: s.synchronous, MinInSyncReplicas: s.minInSync, ValidityFactor: s.validityFactor,
 		Voters: s.voters, Zone: s.placeOf(n).zone, Witness: s.placeOf(n).witness,
 	}
 	if s.pilots != nil {

@@ -34,6 +34,10 @@ type View struct {
 	foreign   bool
 	redundant slots.Set
 
+	rival         string // see Condition
+	diskHangs     bool
+	awaitsPrimary bool
+
 	cluster      string
 	ok           bool
 	whyDown      string
@@ -89,6 +93,8 @@ func (m *Machine) view() *View {
 	v.voters, v.autopilot, v.shared = m.voters.view(), m.pilot.view(), m.sharing.view()
 	v.directory, v.oldKeys = m.self.rec.directory, m.files.directory.oldKeys
 	v.foreign, v.redundant = m.dataset.foreign, m.files.redundant.slots
+	v.rival, v.diskHangs = m.recovery.rival, m.diskHangs()
+	v.awaitsPrimary = m.files.wait.vacancy.first()
 	v.Held = m.migration.heldSlots()
 	in := m.migration.incomingSlots()
 	if !in.Empty() {

@@ -15,11 +15,19 @@ type Condition struct {
 	Unlinked int
 	// OpenSlots counts the slots that this primary is migrating or importing.
 	OpenSlots int
+	// LinkedReplicas counts the replicas of this node that are connected to its cluster bus.
+	LinkedReplicas int
+	// Rival describes a replica whose data this restarted primary cannot compare with its own, or is "".
+	Rival string
+	// AwaitsPrimary means that this is the best replica of a failed primary, but has only loaded its files.
+	AwaitsPrimary bool
+	// DiskHangs means that a write or an fsync has not ended for two node timeouts, and at least five seconds.
+	DiskHangs bool
 }
 
 // Condition describes the health of the node.
 func (v *View) Condition() Condition {
-	c := Condition{Voters: v.size}
+	c := Condition{Voters: v.size, Rival: v.rival, DiskHangs: v.diskHangs, AwaitsPrimary: v.awaitsPrimary}
 	if !v.ok && v.size > 0 {
 		c.Down = v.whyDown
 	}
@@ -29,6 +37,8 @@ func (v *View) Condition() Condition {
 	for i := range v.nodes {
 		if n := &v.nodes[i]; (n.pfail || n.fail) && !n.pulse.displaced.Load() {
 			c.Unlinked++
+		} else if n.primary == v.MyID() && n.pulse.link.Load() {
+			c.LinkedReplicas++
 		}
 	}
 	return c

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/testing/golden"
 	"clusternode/slots"
 )
@@ -111,6 +112,12 @@ func TestGoldenMessages(t *testing.T) {
 	checkMessage(g, "pong/voted", h.append(nil, kindPong), h, parseHeartbeat)
 	h = heartbeat{diskFailing: true}
 	checkMessage(g, "ping/disk-failing", h.append(nil, kindPing), h, parseHeartbeat)
+	h = heartbeat{copy: copyFlags{fromFiles: true, ineligible: true}}
+	checkMessage(g, "ping/from-files", h.append(nil, kindPing), h, parseHeartbeat)
+	h = heartbeat{copy: copyFlags{fromFiles: true, edited: true}}
+	checkMessage(g, "ping/edited", h.append(nil, kindPing), h, parseHeartbeat)
+	origin := originMessage{0x41424344, 0x51525354, recency.Generation{Epoch: 300, Boot: 7}}
+	checkMessage(g, "origin", origin.append(nil), origin, parseOrigin)
 	checkMessage(g, "rollback", appendVersion([]byte{byte(kindRollback)}, goldenVersion), goldenVersion, func(b []byte) (Version, error) {
 		r := reader{b: b}
 		return r.version(), r.end()

@@ -254,7 +254,11 @@ func (d *driver) drain() {
 func (d *driver) tick(now time.Duration) {
 	d.tellAuthentication()
 	if d.cfg.Data != nil {
-		d.machine.SetData(d.cfg.Data())
+		data := d.cfg.Data()
+		if d.writing != nil {
+			data.DiskWait = max(data.DiskWait, now-d.writing.began)
+		}
+		d.machine.SetData(data)
 	}
 	if d.cfg.Usage != nil && d.cfg.Cluster.Autopilot.Mode != cluster.AutopilotOff {
 		d.machine.SetUsage(d.cfg.Usage())

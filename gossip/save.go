@@ -25,6 +25,7 @@ type write struct {
 	save    *cluster.Save
 	raft    []byte // the newest content of the Raft file since the last write; nil: there is none
 	journal bool   // the journal may take it
+	began   time.Duration
 
 	// When done is closed.
 	done     chan struct{}
@@ -100,7 +101,7 @@ func (d *driver) awaitWrites(limit <-chan time.Time) (err error) {
 
 // beginWrite begins to write the newest content.
 func (d *driver) beginWrite() {
-	w := &write{urgency: d.due, save: d.unwritten, raft: d.raft, done: make(chan struct{})}
+	w := &write{urgency: d.due, save: d.unwritten, raft: d.raft, began: clock(), done: make(chan struct{})}
 	w.journal = w.awaited && !w.rewrite && (d.store.journal.exists || d.store.burst.active(clock()) && d.retrySave == 0)
 	d.writing, d.due, d.raft = w, urgency{}, nil
 	go w.run(d.store)

@@ -261,3 +261,22 @@ func TestFailoverBackAtOnce(t *testing.T) {
 		p, r = r, p
 	}
 }
+
+func TestHungFsyncIsReported(t *testing.T) {
+	slow(t)
+	t.Parallel()
+	port, err := testserver.FreePorts(1)
+	require.NoError(t, err)
+	fs := stallfs.New()
+	n := startNodeOn(t, fs, false, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
+		"--cluster-node-timeout", "1000", "--appendonly", "yes")
+	c := n.dial()
+	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+	resume := fs.Syncs.Stall(t)
+	until(t, "a write", func() bool { return c.do("SET", "k", "v") == "+OK" })
+	hung := func() bool { return strings.Contains(c.do("INFO", "health"), "does not complete a write") }
+	until(t, "the finding", hung)
+	require.Equal(t, "+OK", c.do("SET", "k", "w"), "without a replica, it keeps serving")
+	resume()
+	until(t, "the end of the finding", func() bool { return !hung() })
+}

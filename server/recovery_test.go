@@ -170,3 +170,30 @@ func TestRestartedReplicaIsAsOldAsItsFile(t *testing.T) {
 	r.start(t)
 	require.Greater(t, r.s.clusterData().Silence, 23*time.Hour)
 }
+
+// An operator stops a shard, and replaces the primary's dump.rdb with that of a standalone server.
+func TestRestoreByReplacingTheDump(t *testing.T) {
+	t.Parallel()
+	source := startNode(t, false, "--dir", t.TempDir())
+	require.Equal(t, "+OK", source.dial().do("SET", "restored", "v"))
+	require.Equal(t, "+OK", source.dial().do("SAVE"))
+	p, r := startShardPair(t)
+	require.Equal(t, "+OK", p.do("SET", "replaced", "v"))
+	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
+	require.Equal(t, "+OK", r.do("SAVE"))
+	r.s.Close()
+	p.s.Close()
+	require.NoError(t, os.Rename(source.s.cfg.Path("dbfilename"), p.s.cfg.Path("dbfilename")))
+	r.start(t)
+	p.start(t)
+	until(t, "the replica synchronizes", r.s.repl.link.Up)
+	require.Equal(t, ":1", p.do("EXISTS", "restored"))
+	require.Equal(t, ":0", p.do("EXISTS", "replaced"))
+
+	// After a crash, the same file is older than the replica's data.
+	require.Equal(t, "+OK", p.do("SET", "later", "v"))
+	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
+	p.s.Close()
+	p.start(t)
+	until(t, "the replica takes over", func() bool { return r.do("EXISTS", "later") == ":1" })
+}

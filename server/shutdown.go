@@ -170,6 +170,9 @@ func (run *shutdownRun) prepare() error {
 	if err := run.settleAOF(); err != nil {
 		return err
 	}
+	if s.bus != nil {
+		s.bus.ShuttingDown(run.saves())
+	}
 	if s.snaps.CancelSave("There is a child saving an .rdb. Killing it!"); !run.saves() {
 		return nil
 	}

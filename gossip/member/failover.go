@@ -56,6 +56,10 @@ const (
 	awaitNews  = 300 * time.Millisecond
 )
 
+// awaitReconnect is how long a primary that shuts down waits for a running replica that is not replicating. A replica
+// tries to connect once a second, and would otherwise be elected without the latest writes.
+const awaitReconnect = 1500 * time.Millisecond
+
 // await tells the machine when the node's data has reached a position.
 func (b *Member) await(p cluster.Position) {
 	b.tasks.Go(func() {
@@ -100,7 +104,8 @@ func (b *Member) FailOver(abort <-chan struct{}) bool {
 	}
 	look := time.NewTicker(awaitEvery)
 	defer look.Stop()
-	followed := time.Now()
+	began := time.Now()
+	followed := began
 	var seen *cluster.View
 	for end := followed.Add(2 * cluster.Patience(time.Duration(b.cfg.Int("cluster-node-timeout"))*time.Millisecond)); !b.node.View().IsReplica(); {
 		select {
@@ -118,7 +123,7 @@ func (b *Member) FailOver(abort <-chan struct{}) bool {
 			}
 		}
 		now := time.Now()
-		if b.host.Replicas() > 0 {
+		if b.host.Replicas() > 0 || now.Sub(began) < awaitReconnect && seen.Condition().LinkedReplicas > 0 {
 			followed = now
 		}
 		if (now.After(end) || now.Sub(followed) > awaitNews) && !b.node.View().IsReplica() { // continueHandOver waits for the disk
@@ -138,4 +143,21 @@ func (b *Member) continueHandOver() bool {
 		return nil
 	})
 	return possible.Load()
+}
+
+// ShuttingDown tells the shard whether this node makes a final save. A hung disk delays it by a second at most.
+func (b *Member) ShuttingDown(saves bool) {
+	told := make(chan struct{})
+	go func() {
+		defer close(told)
+		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+			m.SetData(b.host.Data())
+			m.ShuttingDown(now, saves)
+			return nil
+		}) // the node stops even if it cannot save nodes.conf
+	}()
+	select {
+	case <-told:
+	case <-time.After(time.Second):
+	}
 }

@@ -28,7 +28,10 @@ func (w *Writer) sync() error {
 	}
 	w.syncedAt, w.syncOffset = time.Now(), w.c.Offset()
 	if needed {
-		if err := w.l.Sync(); err != nil {
+		w.a.syncBegan.Store(w.a.sinceStart())
+		err := w.l.Sync()
+		w.a.syncBegan.Store(0)
+		if err != nil {
 			return err
 		}
 	}
@@ -39,7 +42,14 @@ func (w *Writer) sync() error {
 
 // startSync starts the fsync of appendfsync everysec. Writes continue meanwhile.
 func (w *Writer) startSync() error {
-	if err := w.l.StartSync(w.ring); err != nil {
+	began := w.a.sinceStart()
+	w.a.syncBegan.Store(began)
+	ended := func() {
+		w.a.syncBegan.CompareAndSwap(began, 0) // the next fsync may have begun
+		w.ring()
+	}
+	if err := w.l.StartSync(ended); err != nil {
+		w.a.syncBegan.Store(0)
 		return err
 	}
 	w.unsynced, w.syncedAt, w.syncOffset = false, time.Now(), w.c.Offset()
@@ -89,4 +99,12 @@ func (w *Writer) syncBeforeRotation() {
 	if err != nil {
 		w.fail(err)
 	}
+}
+
+// SyncWait returns how long the running fsync has taken, or 0 if there is none.
+func (a *AOF) SyncWait() time.Duration {
+	if began := a.syncBegan.Load(); began != 0 {
+		return time.Duration(a.sinceStart() - began)
+	}
+	return 0
 }

@@ -46,3 +46,11 @@ func (s *Service) Progress() (p Progress, running bool) {
 	p.Peak = max(run.peak.Load(), p.Queued+p.Spilled)
 	return p, true
 }
+
+// FileLacksChanges reports whether the node relies on its save rules, and has changes that are not saved. It takes no lock.
+func (s *Service) FileLacksChanges() bool {
+	if !s.HasSaveRules() || s.cfg.Bool("appendonly") {
+		return false
+	}
+	return s.saves.outdatedAt.Load() != nil || s.host.PublishedChanges() != s.saves.base.Load()
+}

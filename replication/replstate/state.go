@@ -47,13 +47,13 @@ func (s *State) Identity() replication.Identity {
 
 // PositionKnown reports whether it is worth while to write the place in the stream
 // into a file: a primary's when it keeps a backlog, a replica's when it has got
-// something of the stream. A cluster primary that has ever had a stream also needs it
+// something of the stream. A cluster primary also needs it
 // without a backlog: after a restart it would otherwise yield to any replica, however old.
 func (s *State) PositionKnown() bool {
 	if s.Replica.Load() {
 		return s.Stream.DB() >= 0
 	}
-	return s.Stream.Backlog().On || s.Clustered && s.Stream.Offset() > 0
+	return s.Stream.Backlog().On || s.Clustered
 }
 
 // SetIdentity replaces the replication IDs. The caller holds the gate.

@@ -102,7 +102,7 @@ func (v *View) Successor(n *Node) *Node {
 		switch {
 		case r.rolledBack:
 			return 1
-		case r.Synchronous && !r.outOfSync && !r.diverged:
+		case r.newestFiles, r.Synchronous && !r.outOfSync && !r.diverged:
 			return 3
 		case r.Keys == 0 && r.Offset <= 1: // It has never synchronized.
 			return 0
@@ -209,15 +209,22 @@ func (v *View) readOffsets() {
 			if r.Conn != nil {
 				info, _ := r.Conn.Text("INFO", "replication")
 				r.Offset = client.InfoNumber(info, "slave_repl_offset")
-				r.rolledBack = isRolledBack(r.infoSection("health"))
+				report := r.infoSection("health")
+				r.rolledBack = isRolledBack(report)
+				r.newestFiles = awaitsPrimary(report)
 			}
 		}
 	}
 }
 
-func isRolledBack(info string) bool {
+func isRolledBack(info string) bool { return reports(info, health.RolledBack) }
+
+func awaitsPrimary(info string) bool { return reports(info, health.AwaitsPrimary) }
+
+// reports tells whether INFO health has a finding of this kind.
+func reports(info string, kind health.Kind) bool {
 	found, _, _ := health.Parse(info)
-	return slices.ContainsFunc(found, func(f health.Finding) bool { return f.Kind == health.RolledBack })
+	return slices.ContainsFunc(found, func(f health.Finding) bool { return f.Kind == kind })
 }
 
 // recheckLinks queries the nodes again while they claim a link to an unreachable node. Redis reports a link as

@@ -34,10 +34,11 @@ type Node struct {
 	Witness     bool   // it has cluster-witness yes; Primaries leaves it out
 	Voters      Voters // as this node knows them; State is "" if it does not tell
 
-	outOfSync  bool // its shard is synchronous, and it is not in the in-sync set
-	diverged   bool
-	rolledBack bool   // known only where Offset is
-	waitsFor   string // in_sync_waiting_for
+	outOfSync   bool // its shard is synchronous, and it is not in the in-sync set
+	diverged    bool
+	rolledBack  bool   // known only where Offset is
+	newestFiles bool   // its shard has compared the files of its restarted replicas, which offsets alone cannot do
+	waitsFor    string // in_sync_waiting_for
 
 	unlinkedFor *time.Duration // master_link_down_since_seconds, or nil
 
@@ -131,6 +132,7 @@ func (n *Node) ReadInfo(info string) {
 	n.unlinkedFor = unlinkedFor(info)
 	n.diverged = client.InfoField(info, "replica_diverged") == "1"
 	n.rolledBack = isRolledBack(info)
+	n.newestFiles = awaitsPrimary(info)
 	n.waitsFor = client.InfoField(info, "in_sync_waiting_for")
 	n.Autopilot = autopilotOfInfo(info)
 	n.Shared = sharedOfInfo(info)

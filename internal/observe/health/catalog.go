@@ -22,7 +22,9 @@ const (
 	AOFRewriteFailed Kind = "aof-rewrite-failed"
 	AOFBehind        Kind = "aof-behind"
 	NodesConfFailed  Kind = "nodes-conf-save-failed"
+	DiskHung         Kind = "disk-hung"
 	LinkDown         Kind = "replica-link-down"
+	AwaitsPrimary    Kind = "replica-awaits-primary"
 	Syncing          Kind = "replica-syncing"
 	Lagging          Kind = "replica-lagging"
 	Diverged         Kind = "replica-diverged"
@@ -144,6 +146,7 @@ var Catalog = []State{
 	{Kind: Durability, Alert: "ClusternodeShardWaiting"},
 
 	{Kind: LinkDown, Alert: "ClusternodeReplicaLinkDown"},
+	{Kind: AwaitsPrimary, Alert: ProblemAlert},
 	{Kind: Syncing, Warning: true, Alert: "ClusternodeReplicaLinkDown"},
 	{Kind: Lagging, Alert: "ClusternodeReplicationLag"},
 	{Kind: Diverged, Alert: "ClusternodeReplicaDiverged"},
@@ -186,6 +189,7 @@ var Catalog = []State{
 	{Kind: AOFWriteFailed, Alert: "ClusternodeAOFWriteFailed"},
 	{Kind: AOFRewriteFailed, Alert: "ClusternodeAOFRewriteFailed"},
 	{Kind: AOFBehind, Alert: ProblemAlert},
+	{Kind: DiskHung, Alert: ProblemAlert},
 	{Kind: NodesConfFailed, Alert: ProblemAlert},
 	{Kind: RolledBack, Alert: ProblemAlert},
 	{Kind: DuplicateID, Alert: ProblemAlert},

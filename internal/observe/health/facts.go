@@ -33,6 +33,9 @@ type Facts struct {
 	WaitsFor               string // what synchronous replication waits for
 	Down                   string // why cluster_state is fail
 	ProxyUnreachable       string // the node to which the proxy cannot open a link, and why
+	Rival                  string // a replica whose data this restarted primary cannot compare with its own
+	AwaitsPrimary          bool   // it is the best replica of a failed primary, but has only loaded its files
+	DiskHangs              bool
 	NodesConfError         string
 	NoFailover             bool // cluster-replica-no-failover
 	Voters                 int  // the fixed voters, or else the primaries with slots; 0 outside a cluster

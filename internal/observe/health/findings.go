@@ -63,6 +63,10 @@ func (f *Facts) judgeService(l *findings) {
 	switch {
 	case f.Loading && !(f.Replica && f.Link.Syncing):
 		l.add(Loading, "INFO persistence", "is loading its data and replies LOADING. Wait for it. To see the progress, run:")
+	case f.Recovering && f.Rival != "":
+		l.add(Recovering, "", "has restarted, and cannot tell whether its data or that of replica %s is newer. To keep the replica's data, "+
+			"run CLUSTER FAILOVER TAKEOVER on the replica. To keep this node's data, stop the replica, move its RDB file and its AOF directory away, "+
+			"and start it again.", f.Rival)
 	case f.Recovering && f.WaitsFor == "":
 		l.add(Recovering, "", "has restarted, and does not serve until it knows that no other node of its shard has newer data. If this lasts, "+
 			"its log names the node that it waits for. Start that node, or accept the loss of its data with CLUSTER FORGET.")
@@ -115,6 +119,10 @@ func (f *Facts) judgeDisk(l *findings) {
 	if f.AOFBehind {
 		l.add(AOFBehind, "INFO persistence", "holds writes until its AOF has caught up or has been rewritten. If this lasts, its disk is too slow or hangs. To see the progress, run:")
 	}
+	if f.DiskHangs {
+		l.add(DiskHung, "", "has a disk that does not complete a write or an fsync. It saves nothing, and can neither vote nor be elected. "+
+			"A primary steps down if a replica can take over. Repair the disk or replace the node.")
+	}
 	if f.NodesConfError != "" {
 		l.add(NodesConfFailed, "CLUSTER SAVECONFIG", "cannot save its cluster configuration (%s). It may neither vote nor be elected, and after a restart it refuses writes. "+
 			"Free or repair its disk, then run:", f.NodesConfError)
@@ -163,6 +171,10 @@ func (f *Facts) judgeReplica(l *findings) {
 		remedy, command := link.remedy()
 		l.add(LinkDown, command, "is not connected to its primary, so a failover would lose writes or not happen. Cause: %s. %s",
 			strings.TrimRight(cmp.Or(link.Failure, "see its log"), ".? "), remedy)
+	}
+	if f.AwaitsPrimary {
+		l.add(AwaitsPrimary, "", "is not elected, because it has not been connected to its primary since it started or was demoted, and may lack "+
+			"any number of writes. Start the primary. If that is permanently lost, promote this replica, which has the newest data that is reachable.")
 	}
 	switch {
 	case f.NoFailover:

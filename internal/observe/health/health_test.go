@@ -32,6 +32,8 @@ var examples = map[Kind]Facts{
 	AOFRewriteFailed: {AOFRewriteFailed: true},
 	AOFBehind:        {AOFBehind: true},
 	NodesConfFailed:  {NodesConfError: "read-only file system"},
+	DiskHung:         {DiskHangs: true},
+	AwaitsPrimary:    {Replica: true, AwaitsPrimary: true, Link: Link{Up: true}},
 	LinkDown:         {Replica: true, RefusesOwnMasterauth: true},
 	Syncing:          {Replica: true, Loading: true, Link: Link{Syncing: true}},
 	Lagging:          {Followers: []Follower{{Address: "a:1", SilentSeconds: 10}, {Address: "b:1", BehindBytes: 1 << 30}}},

@@ -1,0 +1,77 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"clusternode/internal/datasafety/recency"
+	"clusternode/slots"
+)
+
+// CLUSTER FORGET of a failed primary ends the wait of its replicas (copies_eligible.go). There can be no election, because
+// the slots then have no owner. The replica with the newest data claims them instead, and the others replicate it.
+
+// vacancy is the shard of a failed primary, as a waiting replica last saw it.
+type vacancy struct {
+	primary  string
+	slots    slots.Set
+	siblings []string // the other replicas
+	rank     int      // how many of them have better data
+	seenAt   time.Duration
+}
+
+// first reports whether this replica waits, and has the best data. v may be nil.
+func (v *vacancy) first() bool { return v != nil && v.rank == 0 }
+
+func (c shardCopies) vacancyOf(p *node) *vacancy {
+	v := &vacancy{primary: p.id, slots: p.slots, seenAt: c.now}
+	if last := c.files.wait.vacancy; last != nil { // a sibling may learn of the FORGET first, and leave the shard
+		v.siblings = last.siblings
+	}
+	for _, n := range c.order {
+		if n != c.self && n.rec.Primary == p.id && !slices.Contains(v.siblings, n.id) {
+			v.siblings = append(v.siblings, n.id)
+		}
+		if !slices.Contains(v.siblings, n.id) || !c.answers(n) {
+			continue
+		}
+		if order := c.rank(n); order == recency.Newer || order == recency.Same && n.id < c.self.id {
+			v.rank++
+		}
+	}
+	return v
+}
+
+// tickVacancy watches the shard while this replica waits for its primary, and acts once that primary is forgotten.
+func (m *Machine) tickVacancy() {
+	wait := &m.files.wait
+	wasFirst := wait.vacancy.first()
+	defer func() { m.dirty.view = m.dirty.view || wait.vacancy.first() != wasFirst }()
+	if p := m.nodes[m.self.rec.Primary]; p != nil && m.failover.hindrance == onlyFilesLoaded {
+		wait.vacancy = m.copies().vacancyOf(p)
+		return
+	}
+	v := wait.vacancy
+	if v == nil || !m.members[v.primary].Forgotten || !m.self.primary() || m.self.owned > 0 {
+		wait.vacancy = nil
+		return
+	}
+	for s := range v.slots.All() {
+		if owner := m.bound[s]; owner != nil {
+			wait.vacancy = nil
+			if slices.Contains(v.siblings, owner.id) {
+				m.becomeReplica(owner)
+			}
+			return
+		}
+	}
+	// A majority has the same records, so it knows of no other claim either.
+	agrees := func(n *node) bool { return n == m.self || n.answered > v.seenAt && n.mismatch == 0 }
+	if m.now-v.seenAt < time.Duration(v.rank)*2*m.cfg.patience() || !m.noVoters() && !m.quorate(agrees, nil) {
+		return
+	}
+	if m.AddSlots(m.now, slices.Collect(v.slots.Ranges())) == nil {
+		m.logf(LogWarning, "Taking over the slots of the forgotten master %s with the data that this node has loaded", v.primary)
+		m.dirty.tellAll = true
+	}
+}
