@@ -52,6 +52,7 @@ chaos: ## test the checkers, inject faults, restart whole shards, then test fixe
 	.ci/chaos -v -run TestFinds
 	$(if $(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRestarts)
+	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} SCHEDULES=$${SCHEDULES:-20} .ci/chaos -v -parallel 10 -run Schedules)
 	$(if $(SHAPE)$(if $(SERVER),,ours),SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestVoters)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestSharedState)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestVolumes)

@@ -30,6 +30,8 @@
 // Restarts (restarts.go) moves replicas and slots, so it has a workload of its own that follows them (ledger.go). It restarts whole
 // shards from outdated data files.
 //
+// A Schedule (schedule.go) stops, kills and starts the nodes of one asynchronous shard, in the same way for clusternode and Redis.
+//
 // A Plan with Voters has fixed voters (voters.go), and more scenes: changes of the voters, faults of a witness, and the loss of a zone
 // (voter_scenes.go).
 //

@@ -17,6 +17,14 @@ func (n *Node) Kill() {
 	n.Crash()
 }
 
+// Terminate sends SIGTERM, and waits until the process has ended.
+func (n *Node) Terminate() {
+	n.c.t.Helper()
+	n.c.tell("SIGTERM to %s", n)
+	n.silent = true
+	n.c.must(n.Stop(Patience))
+}
+
 // Restart starts a killed node with its files.
 func (n *Node) Restart() {
 	n.c.t.Helper()
@@ -128,9 +136,7 @@ func (n *Node) TakeOver(option string) {
 func (c *Cluster) RollingRestart() {
 	c.t.Helper()
 	for _, n := range c.Nodes {
-		c.tell("SIGTERM to %s", n)
-		n.silent = true
-		c.must(n.Stop(Patience))
+		n.Terminate()
 		n.Restart()
 		c.AwaitWhole()
 	}
