@@ -83,6 +83,7 @@ func (ap *pilot) advancePilot(p *pilotDocument) {
 	plan := autopilot.Plan{WaitsFor: ap.memberObstacle(ap.connected)}
 	if plan.WaitsFor == "" && p.paused == "" {
 		state := ap.autopilotState(p)
+		p.goal.Retiring = state.StillRetiring()
 		ap.trackUneven(&state)
 		plan = ap.awaitDisks(autopilot.Next(&state))
 	}

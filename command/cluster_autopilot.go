@@ -23,7 +23,11 @@ func clusterAutopilot(c *Ctx) {
 		case dryRun:
 			c.previewScale(r)
 		default:
-			c.changeVoters(func(m *cluster.Machine, now time.Duration) error { return m.Scale(now, r) })
+			c.changeVoters(func(m *cluster.Machine, now time.Duration) error {
+				state := m.AutopilotState(now)
+				r.Remove = state.IDsOf(r.Remove) // kept for the next attempt, by which the node may be forgotten
+				return m.Scale(now, r)
+			})
 		}
 	default:
 		c.W.Error(resp.SubcommandSyntax(c.Args[1], "cluster"))
@@ -74,6 +78,7 @@ func (c *Ctx) previewScale(r autopilot.Request) {
 	var state autopilot.State
 	err := c.Env.Cluster.Do(func(m *cluster.Machine, now time.Duration) (err error) {
 		state = m.AutopilotState(now)
+		r.Remove = state.IDsOf(r.Remove)
 		state.Goal, err = m.Rescale(&state, r)
 		return err
 	})

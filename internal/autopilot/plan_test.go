@@ -120,6 +120,22 @@ func TestGrowthEndsAnEarlierScaleIn(t *testing.T) {
 	require.Empty(t, s.Goal.Retiring)
 }
 
+func TestRetiredNameServesAgainWhenNodesAreMissing(t *testing.T) {
+	s := formed(t, 2, 1, "abcab")
+	s.scale(t, 1, 1)
+	s.Goal.Retiring = []string{"pod-2", "pod-3", "pod-4"}
+	s.reachGoal(t)
+	s.Nodes = s.Nodes[:4]
+	require.Contains(t, s.StillRetiring(), "pod-4", "it may only be restarting")
+
+	s.fail(newLayout(s).shards[0].replicas[0].ID, 10*time.Minute)
+	require.Contains(t, Next(s).WaitsFor, "has retired. To use it again")
+	s.Goal.Retiring = s.StillRetiring()
+	require.Equal(t, []string{"pod-2", "pod-3"}, s.Goal.Retiring)
+	s.add("a")
+	require.Equal(t, s.Nodes[4].ID, Next(s).Step.Node)
+}
+
 func TestGrowthMovesEachSlotOnce(t *testing.T) {
 	s := formed(t, 3, 1, "abcabcabcabc")
 	s.scale(t, 6, 1)

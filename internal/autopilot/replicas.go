@@ -87,7 +87,7 @@ func (l *layout) addReplicas() Step {
 			return replicate(n, h, fmt.Sprintf("The shard needs %s and has %d.", count(l.wantedReplicas(h), "replica"), len(l.staying(h))))
 		}
 		if len(l.shards) <= l.Goal.Shards { // else a drained shard will provide one
-			l.wait("another node, to be a replica of " + label(h.primary))
+			l.wait("another node, to be a replica of " + label(h.primary) + l.reuseAdvice())
 		}
 	}
 	return Step{}

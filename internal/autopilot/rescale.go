@@ -92,16 +92,11 @@ func Rescale(s *State, r Request, voters int) (Goal, error) {
 
 // remove retires the node with an ID or a name.
 func (s *State) remove(name string, removed []string) error {
-	var found []*Node
-	for i := range s.Nodes {
-		if n := &s.Nodes[i]; n.ID == name || n.Name == name && name != "" {
-			found = append(found, n)
-		}
-	}
+	found := s.named(name)
 	switch {
 	case len(found) == 0 && !slices.Contains(removed, name):
 		return fmt.Errorf("no node has the ID or name %q", name)
-	case len(filter(found, func(n *Node) bool { return n.Reachable })) > 1:
+	case ambiguous(found):
 		return fmt.Errorf("several nodes have the name %q: use an ID", name)
 	case len(found) > 0 && !s.retiring(found[0]):
 		s.Goal.Retiring = append(s.Goal.Retiring, name)

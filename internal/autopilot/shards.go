@@ -39,7 +39,7 @@ func (l *layout) resize() Step {
 		fresh = append(fresh, h)
 	}
 	if len(fresh) < missing {
-		l.wait(fmt.Sprintf("more nodes: the goal of %s needs %d", l.Goal.Size(), l.Goal.nodes()))
+		l.wait(fmt.Sprintf("more nodes: the goal of %s needs %d", l.Goal.Size(), l.Goal.nodes()) + l.reuseAdvice())
 	}
 	if free := l.unassigned(); !free.Empty() {
 		return l.assign(free, fresh, missing)

@@ -40,6 +40,21 @@ func TestEmptiedNodeTakesItsPlace(t *testing.T) {
 	n.verify()
 }
 
+func TestRebuiltNodeServesAfterItsNameWasRemoved(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, "--cluster-shards 2 --cluster-replicas 1").add(4)
+	settle(t, 2, g.nodes...)
+	g.nodes[0].fill()
+	for _, n := range g.nodes {
+		awaitText(t, "true", func() string { return strconv.FormatBool(n.reply("DBSIZE") != "0") })
+	}
+	n := g.withRole("slave")
+	name, other := n.info("cluster_autopilot_node_name"), g.without(n)[0]
+	other.do("CLUSTER AUTOPILOT SCALE REMOVE " + name)
+	n.loseDisk()
+	awaitText(t, "slave", func() string { return n.info("role") })
+}
+
 // forget removes a node that does not answer, as the autopilot would after an hour. A spare takes its vote.
 func (g *group) forget(n *node, id string) {
 	other := g.without(n)[0]

@@ -1,0 +1,58 @@
+package autopilot
+
+import "slices"
+
+// A name in Goal.Retiring also covers later nodes with that name. A scale-in needs that, because a pod may restart empty
+// before it is deleted. But a rebuilt machine has its old name too, and must get a role again.
+
+// IDsOf replaces the names in a Request.Remove with the IDs of the nodes that have them now. It leaves unknown and
+// ambiguous names for Rescale to judge.
+func (s *State) IDsOf(names []string) (ids []string) {
+	for _, name := range names {
+		found := s.named(name)
+		if len(found) == 0 || ambiguous(found) {
+			ids = append(ids, name)
+			continue
+		}
+		for _, n := range found {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
+
+// named returns the nodes with an ID or a name.
+func (s *State) named(name string) (found []*Node) {
+	for i := range s.Nodes {
+		if n := &s.Nodes[i]; n.ID == name || n.Name == name && name != "" {
+			found = append(found, n)
+		}
+	}
+	return found
+}
+
+func ambiguous(namesakes []*Node) bool {
+	return len(filter(namesakes, func(n *Node) bool { return n.Reachable })) > 1
+}
+
+// StillRetiring returns Goal.Retiring without the names that no node has, if the goal needs more nodes.
+func (s *State) StillRetiring() []string {
+	staying, _ := s.stayingNodes()
+	working := filter(staying, func(n *Node) bool { return n.FailedFor == 0 })
+	if len(working) >= s.Goal.nodes() {
+		return s.Goal.Retiring
+	}
+	return filter(s.Goal.Retiring, func(name string) bool { return len(s.named(name)) > 0 })
+}
+
+// reuseAdvice is a sentence about a retired node that is still running, with the period before it, or "" if there is none.
+func (l *layout) reuseAdvice() string {
+	at := slices.IndexFunc(l.Nodes, func(n Node) bool {
+		hasRole := n.Voter || n.Witness || n.Primary != "" || !n.Slots.Empty()
+		return n.Reachable && !hasRole && l.retiring(&n)
+	})
+	if at < 0 {
+		return ""
+	}
+	return ". " + label(&l.Nodes[at]) + " has retired. To use it again, stop it until it is forgotten, and start it with an empty dir"
+}
