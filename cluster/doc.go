@@ -29,6 +29,7 @@
 //	failover_manual.go        CLUSTER FAILOVER, and the failover before a shutdown
 //	bind.go, epoch*.go        which claim wins a slot; why an epoch without a vote cannot undo a failover
 //	role.go, loss.go          becoming a replica; deleting the keys of lost slots
+//	loss_evidence.go          which of those keys exist elsewhere
 //	openslots*.go             importing and migrating slots, which replicas inherit
 //	replica_migration.go      moving a spare replica to a primary that has lost its own
 //	restart*.go, files*.go    whether a restarted primary may serve; which of its data counts

@@ -88,6 +88,7 @@
 //	link.go          role changes; link_apply.go runs the primary's commands on a replica
 //	route.go         MOVED, ASK, CROSSSLOT and CLUSTERDOWN
 //	bus.go           the cluster bus; cluster_*.go apply its leases, slot tables and roles
+//	lost_slots.go    retains and deletes the keys of lost slots
 //	wire_fanout.go   requests of a node that queries all shards; wire_search.go creates the search service
 //	slotmove_*.go    atomic slot migration: the source's connection, and commands that wait for the switch
 //

@@ -13,6 +13,11 @@ func (n *restartable) seize(t *testing.T, slot string) {
 	require.Equal(t, "+OK", n.do("CLUSTER", "SETSLOT", slot, "NODE", n.id()))
 }
 
+// failRetention makes the name of the temporary file too long.
+func (n *restartable) failRetention(t *testing.T) {
+	require.Equal(t, "+OK", n.do("CONFIG", "SET", "dbfilename", strings.Repeat("x", 250)+".rdb"))
+}
+
 func (n *restartable) awaitDeletion(t *testing.T) {
 	until(t, "the keys of slot 3300 are deleted", func() bool { return n.s.ks.SlotSize(3300) == 0 && n.s.bus.node.View().Hidden == nil })
 }
@@ -54,7 +59,7 @@ func TestKeysStayWhileTheyCannotBeRetained(t *testing.T) {
 			nodes := startTwoShards(t, 2, "--enable-protected-configs", "yes")
 			a, b := nodes[0], nodes[1]
 			a.eventually(t, "+OK", "SET", "b", "v")
-			require.Equal(t, "+OK", a.do("CONFIG", "SET", "dbfilename", strings.Repeat("x", 250)+".rdb")) // too long for a temporary name
+			a.failRetention(t)
 			b.seize(t, "3300")
 			a.eventually(t, "problem_retain_failed", "INFO", "health")
 			require.EqualValues(t, 1, a.s.ks.SlotSize(3300))
@@ -104,13 +109,16 @@ func TestEvidenceEndsWhenASlotReturns(t *testing.T) {
 
 func TestReplicaOfAFailedPrimaryRetainsItsKeys(t *testing.T) {
 	t.Parallel()
-	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb")
+	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb", "--enable-protected-configs", "yes")
 	a, b, r := nodes[0], nodes[1], nodes[2]
 	r.replicateUntilListed(t, a)
 	b.eventually(t, "+OK", "MSET", "{a}1", "v", "{a}2", "v", "{a}3", "v")
 	a.s.Close()
 	r.eventually(t, "disconnected", "CLUSTER", "NODES")
+	r.failRetention(t)
 	require.Equal(t, "+OK", r.do("CLUSTER", "REPLICATE", b.id()))
+	r.eventually(t, "cannot be retained", "INFO", "health")
+	r.eventually(t, "+OK", "CONFIG", "SET", "dbfilename", "dump.rdb")
 	r.eventually(t, ":3", "DBSIZE")
 	require.Equal(t, ":2", r.retainedKeys(t, "no"))
 }

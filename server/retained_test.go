@@ -1,6 +1,7 @@
 package server
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -102,4 +104,26 @@ func TestResynchronizationRetainsUnsavedWrites(t *testing.T) {
 		r.eventually(t, ":3", "DBSIZE")
 		require.Equal(t, ":2", r.retainedKeys(t, "no"))
 	}
+}
+
+func TestPromotionDoesNotWaitForRetention(t *testing.T) {
+	t.Parallel()
+	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb")
+	a, b, r := nodes[0], nodes[1], nodes[2]
+	r.replicateUntilListed(t, a)
+	a.s.Close()
+	r.eventually(t, "disconnected", "CLUSTER", "NODES")
+
+	// A snapshot that nobody reads holds up the one to be retained.
+	unread, sink := io.Pipe()
+	defer unread.Close()
+	r.s.snaps.Request(&snapshot.Request{Form: snapshot.Form{Base: snapshot.BaseArchive}, Sink: sink, Done: func(error) {}})
+	require.Equal(t, "+OK", r.do("CLUSTER", "REPLICATE", b.id()))
+	until(t, "the retention begins", r.s.snaps.TransferWaits)
+	require.False(t, r.s.clusterData().Loading)
+
+	following := r.s.repl.link.Done()
+	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER", "TAKEOVER"))
+	<-following
+	require.NoDirExists(t, r.dir()+"/retained.new")
 }

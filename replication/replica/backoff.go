@@ -13,14 +13,17 @@ const maxRetryFactor = 60
 type unsupportedData struct{ error }
 
 // backOff doubles the delay before the next attempt if the synchronization failed on unsupported
-// data, and resets it after any other result.
+// data or for lack of room to retain keys, and resets it after any other result.
 func (f *follower) backOff(syncErr error) {
-	if !errors.As(syncErr, new(unsupportedData)) {
+	unsupported := errors.As(syncErr, new(unsupportedData))
+	if !unsupported && !errors.Is(syncErr, errNotRetained) {
 		f.retryFactor = 1
 		return
 	}
 	f.retryFactor = min(2*f.retryFactor, maxRetryFactor)
-	f.link.log.Warning("The master has data that this server does not support. Retrying the synchronization in %v", f.retryDelay())
+	if unsupported {
+		f.link.log.Warning("The master has data that this server does not support. Retrying the synchronization in %v", f.retryDelay())
+	}
 }
 
 // quickRetries is how many attempts follow each other faster in a synchronous shard. Its writes wait for this replica,

@@ -1,7 +1,9 @@
 package replica
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
@@ -13,20 +15,22 @@ import (
 	"clusternode/slots"
 )
 
+var errNotRetained = errors.New("the keys of its former shard may be the last copy, and cannot be retained")
+
 // beforeReplace is called when a valid snapshot with newKeys keys has arrived, before it replaces any file or key.
-func (f *follower) beforeReplace(newKeys int) error {
+func (f *follower) beforeReplace(newKeys int) (err error) {
 	if f.verdict.Action == discard.Retain {
-		activity.File(func() { f.retainData(newKeys) })
+		activity.File(func() { err = f.retainData(newKeys) })
 	}
 	if f.over.Load() { // the node may have been promoted meanwhile
 		return ErrHalted
 	}
-	return f.ctx.Err()
+	return cmp.Or(f.ctx.Err(), err)
 }
 
-// retainData keeps the node's data, which newKeys keys are about to replace. A failure is only logged, because the shard
-// needs its replica. The caller holds no lock.
-func (f *follower) retainData(newKeys int) {
+// retainData keeps the node's data, which newKeys keys are about to replace. Within one shard a failure is only logged,
+// because the shard needs its replica. The caller holds no lock.
+func (f *follower) retainData(newKeys int) error {
 	l, oldKeys := f.link, 0
 	for db := range l.ks.AllDBs() {
 		oldKeys += int(l.ks.DBSize(db))
@@ -36,22 +40,28 @@ func (f *follower) retainData(newKeys int) {
 		Reason: fmt.Sprintf("a full resynchronization replaced %d keys with %d keys that may not include them", oldKeys, newKeys),
 	}
 	_, noDump := l.fs.Size(l.cfg.Path("dbfilename"))
-	if l.leftShard != nil && l.leftShard() { // the snapshot has none of the keys
+	leftShard := l.leftShard != nil && l.leftShard()
+	if leftShard { // the snapshot has none of the keys
 		d.Rank = retained.Replaced(oldKeys, 0)
 	} else if !l.persists() && noDump != nil {
-		return
+		return nil
 	}
 	if l.aof != nil && l.aof.HoldsReplies() && l.aof.Covers(0) {
 		d.Format = retained.AOF
 		if l.retained.Link(d) == nil {
-			return
+			return nil
 		}
 	}
-	if err := f.retainMemory(d); err != nil && f.ctx.Err() == nil {
+	switch err := f.retainMemory(d); {
+	case err == nil, f.ctx.Err() != nil:
+	case leftShard:
+		return fmt.Errorf("%w: %v. Free the disk, or give the keys up with CONFIG SET retain-replaced-files no", errNotRetained, err)
+	default:
 		l.log.Warning("Cannot save the data set in order to retain it: %v", err)
 		d.Reason += ", and only the last save could be kept"
 		l.retained.Keep(d)
 	}
+	return nil
 }
 
 // retainMemory retains a snapshot of all keys. Meanwhile the node can be promoted, which cancels the snapshot.

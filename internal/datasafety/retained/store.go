@@ -38,9 +38,7 @@ type Data struct {
 	Rank   Rank
 	Reason string // completes "because ..." in the log
 
-	// Save brings the files up to date; nil if they are. Keep calls it only with MustSave.
-	Save func() error
-	// MustSave also exempts the data from the limit on the number of sets.
+	// MustSave exempts the data from the limit on the number of sets.
 	MustSave bool
 }
 
@@ -115,11 +113,6 @@ func (s *Store) announce(set *Set) {
 
 // Keep is Link for a caller that continues after a failure, which is only logged.
 func (s *Store) Keep(d Data) {
-	if d.Save != nil && d.MustSave && s.enabled.True() {
-		if err := d.Save(); err != nil {
-			s.log.Warning("Cannot save the data set in order to retain it: %v", err)
-		}
-	}
 	if err := s.Link(d); err != nil {
 		s.log.Warning("Cannot retain the data files in %s although %s: %v", s.dir(), d.Reason, err)
 	}

@@ -54,4 +54,5 @@ func bulkMigration(t *testing.T, r release) {
 	await(t, "the replica", func() bool { return do(t, replica, "DBSIZE").Str == "4000" })
 	await(t, "the deletion", func() bool { return do(t, home, "CLUSTER", "COUNTKEYSINSLOT", "3300").Str == "0" })
 	migrate(away, home)
+	require.NoDirExists(t, home.Dir+"/retained")
 }

@@ -56,6 +56,7 @@ func TestFormsAndScales(t *testing.T) {
 	require.Equal(t, "node-4,node-5", first.info("cluster_autopilot_retiring"))
 	for _, n := range g.nodes[4:] {
 		require.Equal(t, "0", n.do("DBSIZE").Str)
+		require.NoDirExists(t, n.Dir+"/retained")
 		require.NoError(t, n.Stop(time.Minute))
 	}
 	settle(t, 2, g.nodes[:4]...)
