@@ -25,8 +25,10 @@ type backend struct {
 	serial   int    // of the client's state that it has
 	inBatch  bool
 	skipping bool // it has refused a request
-	wrote    bool
 	ended    bool // it was told that the client has gone
+
+	wrote       bool // WAIT must ask it
+	unconfirmed bool // see wait.go
 }
 
 // abandon tells the node that the client has gone. A legacy backend takes no request afterwards.

@@ -97,7 +97,7 @@ func (s *session) drain() error {
 		if r.refused {
 			first = min(first, i)
 		} else {
-			r.to.wrote = r.to.wrote || r.writes
+			s.noteWrite(r.to, r)
 		}
 		if !r.to.local {
 			forwarded++

@@ -212,7 +212,7 @@ func (s *session) drop(b *backend) {
 	b.link.Close()
 	clear(s.byNode)
 	s.p.Stats.Backends.Add(-1)
-	s.lostWrites = s.lostWrites || b.wrote
+	s.writes.forget(b)
 	s.tx.loseWatches(b)
 	s.loseMessages(b)
 }

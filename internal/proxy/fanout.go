@@ -107,7 +107,9 @@ func (s *session) askAll(backends []*backend, raw []byte, writes bool) (replies 
 		if err != nil {
 			return nil, err
 		}
-		b.wrote = b.wrote || writes && !refused
+		if writes && !refused {
+			s.writes.add(b).Union(slots.Full())
+		}
 		replies, valid, sum = append(replies, reply), valid && !refused && before.number == after.number, sum+after.number
 	}
 	if !valid || sum != allSlots {

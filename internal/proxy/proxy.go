@@ -122,7 +122,8 @@ func New(o Options) *Proxy {
 // routes is one view of the cluster.
 type routes struct {
 	view    *cluster.View
-	epoch   uint64          // counts the views in which a slot got a new owner, or its owner failed
+	epoch   uint64 // counts the views in which a slot got a new owner, or its owner failed
+	changes *ownerChanges
 	current context.Context // ends when there is a newer one
 	replace context.CancelFunc
 
@@ -144,6 +145,9 @@ func (p *Proxy) replaceRoutes(v *cluster.View) {
 	r.current, r.replace = context.WithCancel(context.Background())
 	if old := p.routes.Load(); old != nil {
 		r.epoch = old.nextEpoch(r)
+		r.changes = old.changesUntil(r)
+	} else {
+		r.changes = new(ownerChanges)
 	}
 	if old := p.routes.Swap(r); old != nil {
 		old.replace()

@@ -82,7 +82,8 @@ func (s *session) runWith(r *request, try attempt) (*backend, error) {
 		} else {
 			var refused bool
 			if refusal, refused, err = try(b, asked != ""); err != nil || !refused {
-				b.wrote, s.batch.giveUp = b.wrote || r.writes, time.Time{}
+				s.noteWrite(b, r)
+				s.batch.giveUp = time.Time{}
 				return b, err
 			}
 			if err := s.resume(b); err != nil {

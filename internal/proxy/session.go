@@ -61,7 +61,7 @@ type session struct {
 	subs          subscriptions
 	tracker       tracker
 	sentScript    bool // an EVAL may be in flight in a sharded database
-	lostWrites    bool // a backend that has executed writes is gone
+	writes        writeLog
 }
 
 var (
@@ -148,6 +148,7 @@ func (s *session) process() error {
 // useRoutes switches to the latest view. Nothing may be in flight.
 func (s *session) useRoutes() {
 	if r := s.p.routes.Load(); r != s.routes {
+		s.writes.follow(s.routes, r)
 		s.routes, s.moved = r, redirect{}
 		clear(s.byNode)
 	}

@@ -174,8 +174,9 @@ func (s *session) reset(c call) error {
 	s.repliesOff, s.skips = false, false
 	s.applyReplyMode()
 	s.dropRemotes()
-	s.local.unsent, s.local.wrote = append(s.local.unsent, c.raw...), false
-	s.state, s.tx, s.lostWrites, s.authenticated = state{}, transaction{}, false, false
+	s.writes.restart(s.local)
+	s.local.unsent = append(s.local.unsent, c.raw...)
+	s.state, s.tx, s.authenticated = state{}, transaction{}, false
 	s.subs, s.tracker, s.local.listener = subscriptions{}, tracker{}, listener{}
 	s.setProtocol(2)
 	_, err := s.control(s.local, controlMark)

@@ -54,7 +54,8 @@ func (s *session) followLogin(c call) {
 	}
 	if now := s.login.Tenant(); now != s.tenant() {
 		s.dropRemotes()
-		s.state.db, s.lostWrites = now.DB(0), false
+		s.writes.restart(s.local)
+		s.state.db = now.DB(0)
 		s.state.commands[setDatabase].serial = 0
 	}
 }

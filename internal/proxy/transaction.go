@@ -198,7 +198,8 @@ func (s *session) execWatched(t *transaction) error {
 	}
 	s.tx.watches = watches{}
 	_, refused, err := s.commit(t, b, t.watches.asking)
-	if b.wrote = b.wrote || t.writes && !refused; err != nil || !refused {
+	if err != nil || !refused {
+		s.noteWrite(b, &request{slot: t.slot, writes: t.writes})
 		return err
 	}
 	s.w.NullArray()

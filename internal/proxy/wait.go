@@ -1,0 +1,271 @@
+package proxy
+
+import (
+	"clusternode/command"
+	"clusternode/slots"
+)
+
+// WAIT and WAITAOF speak for all earlier writes of a connection, but only the node that executed a write can count its
+// replicas. A write is unconfirmed until a wait for at least one replica has succeeded. If its backend closes or its
+// slot changes owner before that, the write may be lost, and no later wait of the connection may succeed.
+
+// writeLog is what a session knows about its writes.
+type writeLog struct {
+	slots      *slots.Set            // of the unconfirmed writes; allocated at the first write
+	redirected map[slots.Slot]string // the node of each unconfirmed write that did not go to the owner in the view
+
+	lost     bool // an unconfirmed write may be lost
+	reported bool // a wait has failed for that reason
+	wrote    bool // there was a write since the last wait
+	orphaned bool // no backend can answer for the latest writes
+}
+
+// noteWrite records a request that a backend has executed.
+func (s *session) noteWrite(b *backend, r *request) {
+	switch {
+	case !r.writes:
+	case r.target == toLocal: // the node has only coordinated it
+		b.wrote = b.wrote || s.routes.view.IsPrimary(s.nodeOf(b))
+	case s.routes.owner(r.slot) == s.nodeOf(b):
+		s.writes.add(b).Add(r.slot)
+	default:
+		s.writes.add(b)
+		s.writes.addRedirected(r.slot, s.nodeOf(b))
+	}
+}
+
+func (s *session) nodeOf(b *backend) string {
+	if b.local {
+		return s.routes.view.MyID()
+	}
+	return b.node
+}
+
+// add records a write, and returns the set to which the caller adds its slots.
+func (w *writeLog) add(b *backend) *slots.Set {
+	b.wrote, b.unconfirmed = true, true
+	w.wrote, w.orphaned = true, false
+	if w.slots == nil {
+		w.slots = new(slots.Set)
+	}
+	return w.slots
+}
+
+func (w *writeLog) addRedirected(slot slots.Slot, node string) {
+	if w.redirected == nil {
+		w.redirected = map[slots.Slot]string{}
+	}
+	earlier, has := w.redirected[slot]
+	w.lost = w.lost || w.slots.Has(slot) || has && earlier != node
+	w.redirected[slot] = node
+}
+
+// forget is called when a backend can no longer answer for its writes.
+func (w *writeLog) forget(b *backend) {
+	w.lost = w.lost || b.unconfirmed
+	w.orphaned = w.orphaned || b.wrote && !w.wrote
+	b.wrote, b.unconfirmed = false, false
+}
+
+// restart is called after RESET or a change of the tenant, which close the remote backends. The next write starts anew.
+func (w *writeLog) restart(local *backend) {
+	w.forget(local)
+	*w = writeLog{orphaned: w.orphaned || w.lost}
+}
+
+// ownerChanges has, for each slot, the number of the last change of the slot table that gave it another owner.
+type ownerChanges struct {
+	count  uint32
+	bySlot [slots.Count]uint32
+}
+
+// changesUntil returns the ownerChanges of the routes that replace r. It is r's own if no owner has changed.
+func (r *routes) changesUntil(next *routes) *ownerChanges {
+	changes := r.changes
+	if r.view.Table == next.view.Table {
+		return changes
+	}
+	for slot := range slots.Slot(slots.Count) {
+		if r.owner(slot) == next.owner(slot) {
+			continue
+		}
+		if changes == r.changes {
+			changes = new(*r.changes)
+			changes.count++
+		}
+		changes.bySlot[slot] = changes.count
+	}
+	return changes
+}
+
+// follow is called when the session changes its routes. It may have skipped some in between.
+func (w *writeLog) follow(from, to *routes) {
+	if w.slots == nil || w.lost || from.changes == to.changes {
+		return
+	}
+	changed := func(slot slots.Slot) bool { return to.changes.bySlot[slot] > from.changes.count }
+	for slot := range w.slots.All() {
+		w.lost = w.lost || changed(slot)
+	}
+	for slot, node := range w.redirected {
+		switch owner := to.owner(slot); {
+		case owner == node:
+			delete(w.redirected, slot)
+			w.slots.Add(slot)
+		case owner != "" && changed(slot):
+			w.lost = true
+		}
+	}
+}
+
+func (w *writeLog) confirm(backends []*backend) {
+	for _, b := range backends {
+		b.unconfirmed = false
+	}
+	if w.slots != nil {
+		*w.slots = slots.Set{}
+	}
+	w.redirected = nil
+}
+
+// wait is WAIT and WAITAOF. Its reply is the minimum over the nodes that have executed the client's writes.
+func (s *session) wait(c call) error {
+	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
+		return s.fail(denial)
+	}
+	parse := command.ParseWait
+	if c.spec.Name == "waitaof" {
+		parse = command.ParseWaitAOF
+	}
+	want, problem := parse(c.args, s.now.UnixMilli())
+	if problem != "" {
+		return s.fail(problem)
+	}
+	defer s.blocks()()
+	backends, err := s.writtenTo()
+	if err == nil {
+		err = s.flush()
+	}
+	switch {
+	case err != nil:
+		return err
+	case s.writes.lost || s.writes.orphaned:
+		return s.failWait(c, want)
+	case len(backends) > 0:
+		return s.mergeWaits(c, want, backends)
+	}
+	_, err = s.runWith(&request{slot: s.defaultSlot()}, func(b *backend, _ bool) (string, bool, error) {
+		if err := s.sendAlone(b, false, c.raw); err != nil {
+			return "", false, err
+		}
+		return s.receive(b, &s.w.Buf)
+	})
+	return err
+}
+
+// writtenTo returns the open backends that have executed writes, and are still primaries.
+func (s *session) writtenTo() (backends []*backend, err error) {
+	s.useRoutes()
+	for _, b := range append([]*backend{s.local}, s.remotes...) {
+		switch {
+		case !b.wrote:
+		case !b.local && !b.usable(), !s.routes.view.IsPrimary(s.nodeOf(b)) && !s.writes.redirectedTo(s.nodeOf(b)):
+			s.writes.forget(b)
+		default:
+			if !b.local {
+				if err := s.replay(b); err != nil {
+					return nil, &brokenError{err.Error()}
+				}
+			}
+			backends = append(backends, b)
+		}
+	}
+	return backends, nil
+}
+
+// redirectedTo reports whether a node may be a primary that the view does not show yet.
+func (w *writeLog) redirectedTo(node string) bool {
+	for _, to := range w.redirected {
+		if to == node {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *session) mergeWaits(c call, want command.WaitFor, backends []*backend) error {
+	for _, b := range backends {
+		if err := s.sendAlone(b, false, c.raw); err != nil {
+			return err
+		}
+	}
+	var local, replicas int64
+	answered, problem := false, ""
+	for _, b := range backends {
+		var reply []byte
+		_, refused, err := s.receive(b, &reply)
+		if err == nil {
+			err = s.resume(b)
+		}
+		switch text := errorText(reply); {
+		case err != nil:
+			return err
+		case refused:
+			s.writes.forget(b)
+		case text != "":
+			problem = text
+		case answered:
+			l, r := waitCounts(reply)
+			local, replicas = min(local, l), min(replicas, r)
+		default:
+			local, replicas = waitCounts(reply)
+			answered = true
+		}
+	}
+	s.useRoutes() // a slot may have changed owner during the wait
+	switch {
+	case s.writes.lost || s.writes.orphaned:
+		return s.failWait(c, want)
+	case problem != "":
+		s.w.Error(problem)
+		return nil
+	case replicas >= max(want.Replicas, 1) && local >= want.Local:
+		s.writes.confirm(backends)
+	}
+	s.replyWait(c, local, replicas)
+	return nil
+}
+
+func waitCounts(reply []byte) (local, replicas int64) {
+	if reply[0] != '*' {
+		replicas, _ = cutHeader(reply)
+	} else if counts := elementsOf(reply); len(counts) == 2 {
+		local, _ = cutHeader(counts[0])
+		replicas, _ = cutHeader(counts[1])
+	}
+	return local, replicas
+}
+
+// failWait replies that nothing is confirmed. It disconnects a client that has been told so and still goes on writing
+// and waiting, because a pool would otherwise keep a connection on which no wait can succeed.
+func (s *session) failWait(c call, want command.WaitFor) error {
+	w := &s.writes
+	failed := w.lost && (want.Replicas > 0 || want.Local > 0)
+	disconnect := failed && w.reported && w.wrote
+	w.reported = w.reported || failed
+	s.replyWait(c, 0, 0)
+	if disconnect {
+		s.p.Stats.Closed.Add(1)
+		return errEnd
+	}
+	return nil
+}
+
+func (s *session) replyWait(c call, local, replicas int64) {
+	s.writes.wrote = false
+	if c.spec.Name == "waitaof" {
+		s.w.Array(2)
+		s.w.Int(local)
+	}
+	s.w.Int(replicas)
+}

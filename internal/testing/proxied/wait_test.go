@@ -1,0 +1,55 @@
+//go:build integration
+
+package proxied
+
+import (
+	"testing"
+
+	"clusternode/slots"
+)
+
+func TestWaitNeverConfirmsALostWrite(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, 5, "--appendonly", "yes")
+	nodes[3].replicate(nodes[1])
+	nodes[4].replicate(nodes[0])
+	client := func() *conn { return nodes[0].client(0) }
+
+	// The source's replica says nothing about a slot that has moved to a shard without replicas.
+	moved, stayed := client(), client()
+	moved.expect("SET bar 1", "+OK")
+	stayed.expect("SET b 1", "+OK")
+	nodes.move(slots.Of([]byte("bar")), nodes[0], nodes[2])
+	moved.expect("WAIT 1 0;WAIT 1 0", ":0", ":0")
+	stayed.expect("WAIT 1 0", ":1")
+
+	confirmed, repeats, writes, resets, queues, idle := client(), client(), client(), client(), client(), client()
+	pinned := nodes[0].client(nodes.databaseOn(1))
+	confirmed.expect("SET c old;WAIT 1 0", "+OK", ":1")
+	nodes[3].do("CONFIG SET masterauth wrong")
+	nodes[3].do("CLIENT KILL TYPE master")
+	nodes[3].awaitInfo("master_link_status", "down")
+	for _, c := range []*conn{repeats, writes, resets, pinned, idle} {
+		c.expect("SET c new", "+OK")
+	}
+	queues.expect("WATCH {c}2;MULTI;SET c new;EXEC", "+OK", "+OK", "+QUEUED", "*[+OK]")
+	nodes[3].do("CLUSTER FAILOVER TAKEOVER")
+	nodes[1].awaitInfo("master_link_status", "up")
+	await(t, "the proxy to know the new primary", func() bool {
+		_, err := nodes[0].Do("CLUSTER", "REPLICAS", nodes[1].id)
+		return err != nil
+	})
+
+	for _, c := range []*conn{repeats, queues, pinned} {
+		c.expect("WAIT 1 0;WAIT 1 0;WAITAOF 1 1 0;WAIT x 0;WAIT 1 0", ":0", ":0", "*[:0 :0]", "-ERR value is not...", ":0")
+	}
+	writes.expect("GET c;SET b 2;WAIT 1 0;SET b 3;WAIT 1 0", `$"old"`, "+OK", ":0", "+OK", ":0", "closed")
+	resets.expect("RESET;WAIT 1 0;WAIT 1 0;SET b 4;WAIT 1 0", "+RESET", ":0", ":0", "+OK", ":1")
+	confirmed.expect("SET {c}2 1;WAIT 1 0", "+OK", ":1")
+
+	// The node that lost the write is the primary again, and the backend is still open.
+	_, _ = nodes[3].Do("CONFIG", "SET", "masterauth", "") // if it fails, so does the link
+	nodes[1].do("CLUSTER FAILOVER TAKEOVER")
+	nodes[3].awaitInfo("master_link_status", "up")
+	idle.expect("GET c;WAIT 1 0", `$"old"`, ":0")
+}
