@@ -83,6 +83,9 @@ func needsUpgrade(id string) error {
 // answer runs a handler, and rejects its result unless the node has served the slots throughout.
 func (n *Node) answer(ctx context.Context, x *command.Ctx, m *message, h Handler) ([]byte, error) {
 	request := &Request{Caller: x, DB: x.C.DB, Slots: m.slots, Payload: m.payload, node: n, message: m}
+	if n.view() == nil && m.op != opCall && m.op != opWrite && n.diverged() {
+		return nil, errDiverged
+	}
 	if n.view() == nil || m.op == opCall {
 		return h(ctx, request)
 	}
@@ -104,6 +107,10 @@ func (n *Node) answer(ctx context.Context, x *command.Ctx, m *message, h Handler
 	}
 	return answer, failure
 }
+
+const errDiverged = ReplyError("ERR This replica has diverged from its primary and needs a full resynchronization. Send the query to the primary")
+
+func (n *Node) diverged() bool { return n.deps.Diverged != nil && n.deps.Diverged() != "" }
 
 func (n *Node) checkRole(ctx context.Context, m *message) error {
 	if m.op == opReadReplica {
@@ -135,6 +142,9 @@ func (n *Node) awaitPosition(ctx context.Context, want position) error {
 			return nodeDown(n.id(), why)
 		}
 		at := n.position()
+		if n.diverged() { // after the position, because a command is marked as failed before it enters the stream
+			return nodeDown(n.id(), "has diverged from its primary")
+		}
 		follows := at.replicationID == want.replicationID && n.deps.Repl.Replica.Load() && !n.deps.Repl.Strayed.Load()
 		if follows && at.offset >= want.offset {
 			return nil

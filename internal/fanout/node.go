@@ -37,6 +37,8 @@ type Dependencies struct {
 	Env    *command.Env
 	Access *acl.Store
 	Repl   *replstate.State
+	// Diverged returns the command that this replica could not apply, or "". It may be nil.
+	Diverged func() string
 }
 
 // maxAnswering limits the handlers that run for other nodes. They never wait for a third node, so this cannot deadlock.

@@ -59,7 +59,7 @@ func (s *shardJob) run(v *topology.View) (f *File, err error) {
 	}
 	from := s.sourceOf(v, s.primary, first.offset)
 	attempt := func() (err error) {
-		f, err = s.saveSnapshot(from.Addr, first)
+		f, err = s.saveSnapshot(from, first)
 		return err
 	}
 	if err = from.Conn.Retry(attempt); err != nil && from != s.primary && s.Ctx.Err() == nil { // It may have lost its link, or left.
@@ -70,7 +70,7 @@ func (s *shardJob) run(v *topology.View) (f *File, err error) {
 }
 
 // saveSnapshot makes one attempt to write the file.
-func (s *shardJob) saveSnapshot(addr string, first *observation) (*File, error) {
+func (s *shardJob) saveSnapshot(from *topology.Node, first *observation) (*File, error) {
 	var (
 		seen       []*observation
 		observeErr error
@@ -78,8 +78,8 @@ func (s *shardJob) saveSnapshot(addr string, first *observation) (*File, error) 
 	)
 	begun := make(chan struct{})
 	observing.Go(func() { seen, observeErr = s.observeUntil(begun, s.primary, first) })
-	f, markBegun := &File{Primary: s.primary.ID, Source: addr}, sync.OnceFunc(func() { close(begun) })
-	payload, done, err := s.requestData(addr, f, markBegun)
+	f, markBegun := &File{Primary: s.primary.ID, Source: from.Addr}, sync.OnceFunc(func() { close(begun) })
+	payload, done, err := s.requestData(from.Addr, f, markBegun)
 	markBegun()
 	observing.Wait()
 	if err != nil {
@@ -88,6 +88,11 @@ func (s *shardJob) saveSnapshot(addr string, first *observation) (*File, error) 
 	defer done()
 	if observeErr != nil {
 		return nil, observeErr
+	}
+	if from != s.primary { // a command may have failed since it was chosen
+		if err := checkNotDiverged(from); err != nil {
+			return nil, err
+		}
 	}
 	complete := completeSlots(seen, f.History, f.Offset)
 	complete.Subtract(s.superseded)
@@ -170,11 +175,20 @@ func (s *backupRun) sourceOf(v *topology.View, primary *topology.Node, offset in
 			}
 			return err
 		})
-		if behind == nil {
+		if behind == nil && checkNotDiverged(r) == nil {
 			return r
 		}
 	}
 	return primary
+}
+
+// checkNotDiverged returns an error unless a replica has applied all commands up to its offset.
+func checkNotDiverged(replica *topology.Node) error {
+	info, err := replica.Conn.Text("INFO", "replication")
+	if err == nil && client.InfoField(info, "replica_diverged") == "1" {
+		return fmt.Errorf("%s has diverged from its primary", replica.Addr)
+	}
+	return err
 }
 
 // requestData has a node send its data, as a replica does that wants no stream behind them. An interrupt ends that; done has to be called.
