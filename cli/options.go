@@ -48,6 +48,7 @@ type options struct {
 	noShared  bool
 
 	missingOnly bool
+	winner      string // of verify --repair
 
 	s3Endpoint, s3Region string
 
@@ -220,6 +221,7 @@ var optionTable = []option{
 	{[]string{"drain"}, "", "first migrate its slots to the other primaries", flagTo(func(o *options) *bool { return &o.drain })},
 	{[]string{"force"}, "", "fail over without the primary; needs a majority of the voters", flagTo(func(o *options) *bool { return &o.force })},
 	{[]string{"takeover"}, "", "fail over without an election, for when most primaries are down", flagTo(func(o *options) *bool { return &o.takeover })},
+	{[]string{"repair"}, "WINNER", "give this node's data to the nodes of its shard that differ from it", nameTo(func(o *options) *string { return &o.winner })},
 	{[]string{"fix-with-unreachable-primaries", "fix-with-unreachable-masters"}, "", "reassign the slots of unreachable primaries", flagTo(func(o *options) *bool { return &o.unreachableToo })},
 	{[]string{"ttl-tolerance"}, "MILLISECONDS", "accepted difference between the TTLs of a key (default: none)", millisecondsTo(func(o *options) *time.Duration { return &o.ttlTolerance })},
 	{[]string{"map-db"}, "SOURCE=TARGET", "use only this database, which has another number on the target; may be repeated", func(o *options, v string) error { return o.databases.Add(v) }},

@@ -58,6 +58,8 @@ var replicationTable = []row{
 	special("repl-foreign-types", foreignTypes, Value{num: 1}).flag(manyWords).shared().
 		extension("The [data types](upgrading.md#new-data-types) that Redis and Valkey replicas have."),
 	integer("repl-timeout", 60, 1, maxInt32).shared(),
+	integer("repl-verify-interval", 0, 0, maxInt32).shared().
+		extension("Seconds between [verifications](verify.md#on-a-schedule) of a primary's replicas. 0 turns them off."),
 	yesNo("repl-disable-tcp-nodelay", false).shared(),
 	special("repl-backlog-size", intCodec{min: 1, max: maxInt64, unit: unitBytes, lowest: 16 * kib}, Value{num: mib}).shared(),
 	integer("repl-backlog-ttl", 3600, 0, maxInt64).shared(),

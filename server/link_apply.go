@@ -155,6 +155,10 @@ func (a *applier) runOne(args [][]byte, end int) error {
 	if replica.IsPingWithText(args) && !c.Has(command.ClientMulti) {
 		if a.FromPrimary() {
 			a.s.repl.archive.Pinged(args[1])
+			a.s.repl.link.Verifier().Pinged(args[1], w.x.TryExclusive)
+			if a.Over() { // since it left the keyspace for the gate
+				return replica.ErrHalted
+			}
 		}
 		a.endCommand()
 		return nil

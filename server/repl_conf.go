@@ -9,6 +9,9 @@ import (
 // before PSYNC, and how far it is afterwards.
 func (s *Server) handleReplconf(x *command.Ctx) {
 	c := connOf(x)
+	if !c.Has(command.ClientPrimary) && s.repl.link.Verifier().Replconf(x.W, x.Args) {
+		return
+	}
 	if c.replconf == nil {
 		c.replconf = new(replication.Replconf)
 	}
@@ -20,5 +23,6 @@ func (s *Server) handleReplconf(x *command.Ctx) {
 		x.W.OK()
 	case do == replication.ReplconfAcked:
 		s.repl.primary.Acknowledged(c.replica, c.replconf.Ack, c.replconf.FAck)
+		s.repl.link.Verifier().Acknowledged(x.Args)
 	}
 }

@@ -18,6 +18,10 @@ func (s *Server) initLink() {
 		AOF: &s.aof.AOF, AOFStats: s.aof.Stats, Host: linkHost{s}, Dataset: linkHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time,
 		ServedElsewhere: s.servedElsewhere,
 		LeftShard:       func() bool { return s.bus != nil && s.bus.node.View().HasForeignData() },
+		Leading: func() bool {
+			n := archiveHost{primaryHost{s}}.Node()
+			return n.Serving && !n.Draining && !n.Stopping && s.repl.primary.ReplicaCount() > 0
+		},
 	})
 }
 

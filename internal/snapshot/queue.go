@@ -97,6 +97,7 @@ type snapshots struct {
 	mu      sync.Mutex
 	queue   []*wish      // guarded by mu
 	run     *snapshotRun // guarded by mu
+	scan    *Scan        // guarded by mu
 	working bool         // guarded by mu: a goroutine serves the queue, or is about to
 	stopped bool         // guarded by mu
 	// last is closed when the keyspace can take another one; nil: it can. Guarded
@@ -153,6 +154,7 @@ func (s *Service) wish(w *wish) {
 		go activity.File(func() { w.fail(errtext.ErrStopping) })
 		return
 	}
+	t.cancelScanLocked()
 	t.queue = append(t.queue, w)
 	if !t.working {
 		t.working = true
@@ -365,6 +367,7 @@ func (s *Service) Stop() {
 	t.mu.Lock()
 	queue, run := t.queue, t.run
 	t.queue, t.stopped = nil, true
+	t.cancelScanLocked()
 	t.mu.Unlock()
 	for _, w := range queue {
 		w.fail(errtext.ErrStopping)

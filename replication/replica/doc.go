@@ -19,7 +19,7 @@
 // resynchronization, input.go reads the stream, and read_ahead.go buffers it during a client pause.
 // guard.go asks whether data may be replaced, and
 // retain.go keeps the files of replaced data. expiry.go expires the keys that clients write to a writable
-// replica. stats.go and data_age.go report to INFO and to the cluster.
+// replica. stats.go and data_age.go report to INFO and to the cluster. verify.go connects package verify.
 //
 // The API of this package is unstable: it may change in any release.
 package replica

@@ -10,7 +10,6 @@ import (
 
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/errtext"
-	"clusternode/internal/netx"
 	"clusternode/internal/netx/reserve"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
@@ -100,7 +99,7 @@ func (f *follower) session() (flowed bool) {
 	nc, err := l.node.Dial(f.ctx, net.JoinHostPort(f.host, strconv.Itoa(f.port)))
 	if err != nil {
 		f.fail(errtext.Cause(err), Handshake)
-		var handshake *netx.HandshakeError
+		var handshake interface{ Closed() bool } // an error of the TLS handshake
 		switch {
 		case f.ctx.Err() != nil:
 		case errors.As(err, &handshake) && !handshake.Closed():
@@ -279,6 +278,9 @@ func (in *Input) acknowledge(member string, ended <-chan struct{}) {
 		}
 		if in.ack() != nil {
 			return
+		}
+		if request := in.link.verifier.RetryRequest(); request != nil {
+			_, _ = in.wire.Write(request) // the next acknowledgement fails too
 		}
 		select {
 		case <-every.C:

@@ -27,6 +27,8 @@ func (f *follower) fail(cause string, passes State) {
 func (l *Link) Health() health.Link {
 	state := l.State()
 	h := health.Link{Up: state == Connected, Syncing: state >= Connect, Diverged: l.Diverged()}
+	verified := l.verifier.Status()
+	h.Mismatch, h.Unverified = verified.Mismatch, verified.Overdue
 	if last := l.failure.Load(); last != nil && state < last.passes {
 		h.Syncing, h.Failure = false, last.cause
 	}

@@ -40,6 +40,8 @@ type Options struct {
 	ServedElsewhere func() bool
 	// LeftShard reports whether the keys are those of a shard that the node has left. It may be nil.
 	LeftShard func() bool
+	// Leading reports whether the node is a primary that has replicas and may append to its stream. It may be nil.
+	Leading func() bool
 }
 
 // Host is what a Link needs from the server to connect and to report its progress.

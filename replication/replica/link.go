@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/verify"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/replication/failover"
@@ -91,6 +92,7 @@ type Link struct {
 	refusal atomic.Pointer[string] // why the node keeps its data, see guard.go
 
 	diverged divergence
+	verifier *verify.Service         // constant after Init
 	aofStats func() appendonly.Stats // constant after Init
 
 	expiries ownExpiries // of a writable replica
@@ -118,6 +120,7 @@ func (l *Link) Init(o Options) {
 	l.servedElsewhere = o.ServedElsewhere
 	l.leftShard = o.LeftShard
 	l.loadMarker()
+	l.verifier = l.newVerifier(o.Leading)
 	l.RetryEvery = time.Second // as Redis
 	l.ignoresDisk, l.minds = l.cfg.Var("replica-ignore-disk-write-errors"), l.cfg.Var("propagation-error-behavior")
 	if at := l.cfg.Strings("replicaof"); len(at) == 2 {
@@ -160,6 +163,7 @@ func (l *Link) Primary() (host string, port int, ok bool) {
 // Start begins to follow the configured primary, when the start's load
 // has ended.
 func (l *Link) Start() {
+	l.tasks.Go(func() { l.verifier.Run(l.stopping) })
 	l.ks.Gate(func() {
 		if !l.repl.Replica.Load() && !l.Edited() { // edited data waits for the end of restart recovery
 			l.AcceptDivergedData()

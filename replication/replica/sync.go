@@ -230,6 +230,7 @@ func (l *Link) replaceData(st *keyspace.Staged) {
 	l.ks.Install(st)
 	l.repl.Strayed.Store(false)
 	l.expiries.clear()
+	l.verifier.DataReplaced()
 	l.data.InvalidateTracking()
 	l.node.DisconnectReplicas("the dataset is being replaced")
 	l.snaps.RefuseJoins()

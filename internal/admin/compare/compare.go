@@ -244,11 +244,15 @@ func (c *comparison) sleep(d time.Duration) error {
 }
 
 func (c *comparison) reportKey(key string, kind DifferenceKind, detail string) {
-	d := Difference{Kind: kind, Tenant: c.db.tenant, DB: new(c.db.shown), Key: &key, Detail: detail}
+	c.report(keyDifference(c.db.tenant, c.db.shown, key, kind, detail), fmt.Sprintf("db %d key %q", c.db.shown, key))
+}
+
+func keyDifference(tenant string, db int, key string, kind DifferenceKind, detail string) Difference {
+	d := Difference{Kind: kind, Tenant: tenant, DB: &db, Key: &key, Detail: detail}
 	if !utf8.ValidString(key) {
 		d.Key, d.KeyBase64 = new(safetext.Line(key)), base64.StdEncoding.EncodeToString([]byte(key))
 	}
-	c.report(d, fmt.Sprintf("db %d key %q", c.db.shown, key))
+	return d
 }
 
 func (c *comparison) report(d Difference, subject string) {

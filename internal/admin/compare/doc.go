@@ -6,4 +6,7 @@
 // registered type is read whole, with DUMP (registered.go).
 //
 // Start reading at compare.go. tenant.go chooses the databases. keys.go compares given keys, for `cluster import`.
+//
+// replicas.go compares replicas with their primaries, for `cluster verify`. There the nodes compute the summaries, at
+// one replication offset. replicas_scan.go asks them, replicas_keys.go names the keys, and replicas_repair.go repairs.
 package compare

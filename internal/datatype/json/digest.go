@@ -1,9 +1,10 @@
 package json
 
 import (
-	"crypto/sha256"
 	"encoding/binary"
 	"math"
+
+	"github.com/zeebo/xxh3"
 
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/json/document"
@@ -12,46 +13,51 @@ import (
 func digest(out datatype.Digest, v datatype.Value) {
 	d := document.Read(v)
 	if _, ok := out.(interface{ AcrossServers() }); ok {
-		digestContent(out, d, position{}, d.Root)
+		sum := hashContent(d, d.Root).Bytes()
+		out.Mix(sum[:])
 		return
 	}
 	// Where the pieces end depends only on the text.
 	printPieces(d, func(text []byte) bool { out.Mix(text); return true })
 }
 
-// position is a hash of the path to a value.
-type position [sha256.Size]byte
-
-func (p position) child(step []byte) position { return sha256.Sum256(append(p[:], step...)) }
-
-// digestContent leaves out what differs between servers after the same commands: the order of members, and the
+// hashContent leaves out what differs between servers after the same commands: the order of members, and the
 // digits with which a packed array of floats is printed.
-func digestContent(out datatype.Digest, d *document.Doc, at position, v document.Value) {
-	content := []byte{byte(v.Kind())}
+func hashContent(d *document.Doc, v document.Value) (sum xxh3.Uint128) {
 	switch v.Kind() {
 	case document.Object:
 		d.EachMember(v, func(name []byte, m document.Value) bool {
-			digestContent(out, d, at.child(name), m)
+			member := hashPair(xxh3.Hash128(name), hashContent(d, m))
+			sum.Hi += member.Hi
+			sum.Lo += member.Lo
 			return true
 		})
 	case document.Array:
 		if floats, ok := floatsOf(d, v); ok {
 			format := document.Narrowest(floats)
 			for _, f := range floats {
-				content = binary.LittleEndian.AppendUint64(content, math.Float64bits(format.Shorten(f)))
+				sum = hashPair(sum, xxh3.Uint128{Lo: math.Float64bits(format.Shorten(f))})
 			}
 			break
 		}
-		var index uint64
 		d.EachElement(v, 0, func(e document.Value) bool {
-			digestContent(out, d, at.child(binary.AppendUvarint(nil, index)), e)
-			index++
+			sum = hashPair(sum, hashContent(d, e))
 			return true
 		})
 	default:
-		content = append(content, d.Text(v)...)
+		sum = xxh3.Hash128(d.Text(v))
 	}
-	out.Add(at[:], content)
+	sum.Hi += uint64(v.Kind()) + 1
+	return sum
+}
+
+func hashPair(a, b xxh3.Uint128) xxh3.Uint128 {
+	var pair [32]byte
+	binary.LittleEndian.PutUint64(pair[0:], a.Hi)
+	binary.LittleEndian.PutUint64(pair[8:], a.Lo)
+	binary.LittleEndian.PutUint64(pair[16:], b.Hi)
+	binary.LittleEndian.PutUint64(pair[24:], b.Lo)
+	return xxh3.Hash128(pair[:])
 }
 
 // floatsOf returns the elements of an array, if all are floats.

@@ -28,6 +28,8 @@ const (
 	Syncing          Kind = "replica-syncing"
 	Lagging          Kind = "replica-lagging"
 	Diverged         Kind = "replica-diverged"
+	Mismatch         Kind = "replica-mismatch"
+	Unverified       Kind = "replica-unverified"
 	LacksType        Kind = "replica-lacks-type"
 	NotInSync        Kind = "replica-not-in-sync"
 	SingleCopy       Kind = "single-copy"
@@ -150,6 +152,8 @@ var Catalog = []State{
 	{Kind: Syncing, Warning: true, Alert: "ClusternodeReplicaLinkDown"},
 	{Kind: Lagging, Alert: "ClusternodeReplicationLag"},
 	{Kind: Diverged, Alert: "ClusternodeReplicaDiverged"},
+	{Kind: Mismatch, Alert: "ClusternodeReplicaMismatch"},
+	{Kind: Unverified, Warning: true, Alert: WarningAlert},
 	{Kind: KeepsData, Alert: ProblemAlert},
 	{Kind: LacksType, Alert: ProblemAlert},
 	{Kind: NotInSync, Warning: true, Alert: "ClusternodeReplicaNotInSync"},

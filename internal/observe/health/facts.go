@@ -64,6 +64,9 @@ type Link struct {
 	Failure  string // why the last attempt failed, if known
 	Diverged string // the command that it could not apply
 	Refusal  string // why it keeps its data instead of taking a snapshot
+
+	Mismatch   bool // the last verification found a difference
+	Unverified bool // scheduled verifications do not finish
 }
 
 // Follower is a replica as its primary sees it.

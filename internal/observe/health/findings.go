@@ -44,6 +44,7 @@ func (f *Facts) Findings() []Finding {
 		f.judgePrimary(&l)
 	}
 	f.judgeCluster(&l)
+	f.judgeVerification(&l)
 	f.Archive.judge(&l)
 	f.Retained.judge(&l)
 	f.Search.judge(&l)

@@ -42,6 +42,8 @@ var examples = map[Kind]Facts{
 	KeepsData:        {Replica: true, PrimaryWentBack: true, Link: Link{Refusal: "its primary has restarted with an older state"}},
 	LacksType:        {RefusedReplica: "replica 10.0.0.2:6379 does not support the data type array"},
 	Diverged:         {Replica: true, Link: Link{Up: true, Diverged: "vadd"}},
+	Mismatch:         {Replica: true, Link: Link{Up: true, Mismatch: true}},
+	Unverified:       {Replica: true, Link: Link{Up: true, Unverified: true}},
 	NotInSync:        {Replica: true, Synchronous: true, Link: Link{Up: true}},
 	SingleCopy:       {Synchronous: true},
 	NoFailover:       {Replica: true, Voters: 2, Link: Link{Up: true}},

@@ -9,6 +9,7 @@
 // prints the goroutines of both nodes.
 //
 // archive_test.go compares restores of an archive with the data after each round.
+// verify_test.go runs `cluster verify` during and after each round.
 //
 // SEED selects the commands that each connection sends, but not how the connections interleave.
 // MIXEDTIME is the duration of the whole test. CLUSTERNODE_BIN selects another binary.

@@ -80,13 +80,14 @@ func run(n *nodes, seed uint64, end time.Time) {
 	for i := range clients {
 		clients[i] = &client{gen: newGenerator(n.target, seed, uint64(i)), addr: n.primary.Addr, replies: map[string]int{}}
 	}
-	rounds := 0
+	rounds, verified := 0, 0
 	for ; rounds < int(styles) || time.Now().Before(end); rounds++ {
 		for _, c := range clients {
 			c.gen.style = style(rounds) % styles
 		}
-		load(n, clients)
+		verified += n.verifyDuring(func() { load(n, clients) })
 		n.settle()
+		n.requireVerified()
 		n.compare()
 	}
 	replies := map[string]int{}
@@ -95,7 +96,7 @@ func run(n *nodes, seed uint64, end time.Time) {
 			replies[code] += count
 		}
 	}
-	n.t.Logf("%d rounds; replies: %v", rounds, replies)
+	n.t.Logf("%d rounds; %d verifications under load; replies: %v", rounds, verified, replies)
 }
 
 // load runs the clients for one round, and is the watchdog meanwhile.

@@ -75,7 +75,7 @@ groups:
       # These two report every state of INFO health that has no rule of its own, including those of later releases.
       - alert: ClusternodeProblem
         expr: |
-          redis_health_condition{level="problem", kind!~"aof-rewrite-failed|aof-write-failed|archive-behind|cluster-down|durability|execution-stalled|open-slots|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down|voter-abstains|voter-unreachable"}
+          redis_health_condition{level="problem", kind!~"aof-rewrite-failed|aof-write-failed|archive-behind|cluster-down|durability|execution-stalled|open-slots|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down|replica-mismatch|voter-abstains|voter-unreachable"}
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -202,6 +202,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} could not apply a command from its primary and will not be promoted. Remove the cause that its log names, then run CLIENT KILL TYPE master on it."
+
+      - alert: ClusternodeReplicaMismatch
+        expr: redis_health_condition{kind="replica-mismatch"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} differed from its primary when it was last verified. Run `clusternode cluster verify` to list the keys and to see the repair."
 
   - name: clusternode-synchronous-replication
     rules:

@@ -49,6 +49,12 @@ func digest(d datatype.Digest, v datatype.Value) {
 	block := appendWords(nil, uint64(o.Retention), uint64(o.IgnoreTime), digestBits(o.IgnoreValue),
 		uint64(o.ChunkSize), uint64(o.Policy), o.encoding())
 	d.Mix(append(block, s.packedLabels()...))
+	if _, wanted := d.(interface{ WithRules() }); wanted {
+		for i := range s.RuleCount() {
+			dest, rule := s.Rule(i)
+			d.Add(dest, appendWords(block[:0], uint64(rule.Kind), uint64(rule.Duration), uint64(rule.Align)))
+		}
+	}
 	block = block[:0]
 	for times, values := range s.Batches(s.Horizon(), math.MaxInt64, false) {
 		for i, t := range times {

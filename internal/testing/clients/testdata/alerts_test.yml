@@ -266,6 +266,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="ClusternodeReplicaDiverged", instance="bad"}', value: 1}
 
+  - name: ClusternodeReplicaMismatch
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{instance="bad", kind="replica-mismatch", level="problem"}', values: 1x20}
+      - {series: 'redis_health_condition{instance="repaired", kind="replica-mismatch", level="problem"}', values: 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 0m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeReplicaMismatch", instance="bad", kind="replica-mismatch", level="problem"}', value: 1}
+
   - name: ClusternodeSingleCopy
     interval: 1m
     input_series:

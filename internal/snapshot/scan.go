@@ -1,0 +1,70 @@
+package snapshot
+
+import (
+	"errors"
+
+	"clusternode/internal/observe/activity"
+	"clusternode/internal/sys/osproc"
+	"clusternode/keyspace"
+)
+
+// ErrBusy means that a scan could not begin or finish, because a snapshot has precedence.
+var ErrBusy = errors.New("a snapshot is in progress")
+
+// Scan reads the keys of one point in time without encoding them. Any request for a snapshot cancels it, so it does not
+// count for Running, INFO or the replies of BGSAVE.
+type Scan struct {
+	s    *Service
+	snap *keyspace.Snapshot
+}
+
+// BeginScan begins a scan now, or returns ErrBusy. The caller holds the gate, and must call Run afterwards.
+func (s *Service) BeginScan() (*Scan, error) {
+	t, dir := &s.snaps, s.cfg.String("dir")
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.working || t.stopped || ended(s.stopping) {
+		return nil, ErrBusy
+	}
+	snap, err := s.ks.Snapshot(keyspace.SnapshotOptions{Dir: dir})
+	if err != nil {
+		return nil, ErrBusy
+	}
+	t.last = snap.Done()
+	t.scan = &Scan{s, snap}
+	return t.scan, nil
+}
+
+// Run calls emit with each key, at a low priority, and returns when the keyspace can take another snapshot.
+func (c *Scan) Run(emit func(*keyspace.Record) error) (err error) {
+	n, pace := 0, pacer{delay: c.s.saves.saveDelay}
+	each := func(r *keyspace.Record) error {
+		if n++; n&127 == 0 {
+			osproc.Yield()
+		}
+		pace.wait()
+		return emit(r)
+	}
+	osproc.Aside(func() { activity.File(func() { err = c.snap.Each(each) }) })
+	t := &c.s.snaps
+	t.mu.Lock()
+	if t.scan == c {
+		t.cancelScanLocked()
+	}
+	t.mu.Unlock()
+	<-c.snap.Done()
+	if errors.Is(err, keyspace.ErrSnapshotClosed) {
+		return ErrBusy
+	}
+	return err
+}
+
+// Cancel makes Run return ErrBusy. It does not wait.
+func (c *Scan) Cancel() { c.snap.Close() }
+
+func (t *snapshots) cancelScanLocked() {
+	if t.scan != nil {
+		t.scan.Cancel()
+		t.scan = nil
+	}
+}

@@ -1,0 +1,98 @@
+package verify
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"clusternode/internal/verify/digest"
+	"clusternode/resp"
+)
+
+const (
+	intervalDirective = "repl-verify-interval"
+	// The schedule advances in steps. The first verification, and the retry of one that failed, take place at the next step.
+	stepsPerInterval = 10
+	overdueIntervals = 3
+)
+
+// retryOption follows the offsets in REPLCONF ACK when a replica asks for a retry. Redis and older releases ignore it.
+const retryOption = "verify-retry"
+
+func (s *Service) interval() time.Duration {
+	return time.Duration(s.o.Config.Int(intervalDirective)) * time.Second
+}
+
+func (s *Service) reschedule() error {
+	s.mu.Lock()
+	s.expected = time.Now()
+	s.mu.Unlock()
+	select {
+	case s.reconfigured <- struct{}{}:
+	default:
+	}
+	return nil
+}
+
+// Run verifies the replicas of a primary on the schedule, until stop is closed.
+func (s *Service) Run(stop <-chan struct{}) {
+	for stepsLeft := 0; ; stepsLeft-- {
+		var step <-chan time.Time
+		if interval := s.interval(); interval > 0 {
+			step = time.After(interval / stepsPerInterval)
+		}
+		select {
+		case <-stop:
+			return
+		case <-s.reconfigured:
+			stepsLeft = 0
+		case <-step:
+			stepsLeft = s.step(stepsLeft)
+		}
+	}
+}
+
+// step returns the number of steps until the next verification.
+func (s *Service) step(stepsLeft int) int {
+	if s.o.Repl.Replica.Load() {
+		return 0
+	}
+	s.mu.Lock()
+	s.expected = time.Now() // in case it is demoted
+	s.mu.Unlock()
+	if !s.takeRetry() && stepsLeft > 0 {
+		return stepsLeft
+	}
+	begin := message{Request: digest.Request{ID: rand.Uint64()}, Scheduled: true}
+	if s.o.Leading() && s.lead(begin).State == digest.Done {
+		return stepsPerInterval
+	}
+	return 0
+}
+
+func (s *Service) takeRetry() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	retry := s.retry
+	s.retry = false
+	return retry
+}
+
+// RetryRequest returns the command with which a replica asks its primary to repeat a scheduled verification, or nil.
+// Its offset of 0 acknowledges nothing.
+func (s *Service) RetryRequest() []byte {
+	if !s.takeRetry() {
+		return nil
+	}
+	var w resp.Writer
+	w.Strings([]string{"REPLCONF", "ACK", "0", retryOption, "1"})
+	return w.Buf
+}
+
+// Acknowledged takes a replica's REPLCONF ACK.
+func (s *Service) Acknowledged(args [][]byte) {
+	if len(args) == 5 && string(args[3]) == retryOption {
+		s.mu.Lock()
+		s.retry = true
+		s.mu.Unlock()
+	}
+}
