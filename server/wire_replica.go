@@ -19,8 +19,11 @@ func (s *Server) initLink() {
 		ServedElsewhere: s.servedElsewhere,
 		LeftShard:       func() bool { return s.bus != nil && s.bus.node.View().HasForeignData() },
 		Leading: func() bool {
+			if s.repl.primary.ReplicaCount() == 0 { // first, because a node that is starting has no view
+				return false
+			}
 			n := archiveHost{primaryHost{s}}.Node()
-			return n.Serving && !n.Draining && !n.Stopping && s.repl.primary.ReplicaCount() > 0
+			return n.Serving && !n.Draining && !n.Stopping
 		},
 	})
 }
