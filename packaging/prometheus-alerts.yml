@@ -204,7 +204,7 @@ groups:
           summary: "{{ $labels.instance }} could not apply a command from its primary and will not be promoted. Remove the cause that its log names, then run CLIENT KILL TYPE master on it."
 
       - alert: ClusternodeReplicaMismatch
-        expr: redis_health_condition{kind="replica-mismatch"}
+        expr: redis_replica_verify_mismatch == 1
         for: 1m
         labels: {severity: critical}
         annotations:

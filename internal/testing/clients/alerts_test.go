@@ -76,6 +76,8 @@ func TestAlertMetricsAreExported(t *testing.T) {
 	require.NoError(t, err)
 	_, err = testserver.Do("127.0.0.1:"+strconv.Itoa(port), "LPUSH", "k", "v")
 	require.NoError(t, err)
+	_, err = testserver.Do("127.0.0.1:"+strconv.Itoa(port), "CONFIG", "SET", "repl-verify-interval", "1") // which then finds a mismatch
+	require.NoError(t, err)
 
 	// An open slot needs two primaries.
 	open, migrating := startLocalWithMetrics(t, "--primaries", "2", "--replicas", "0")
@@ -90,7 +92,7 @@ func TestAlertMetricsAreExported(t *testing.T) {
 	for metricsPort, awaited := range map[int]string{
 		cluster: "redis_commit_offset", cluster + 1: "redis_in_sync_member", migrating: "redis_health_condition",
 		archiving: "redis_archive_restore_point_age_seconds",
-		group:     "redis_db_keys", group + 1: "redis_replica_diverged", group + 2: "redis_sentinel_master_status",
+		group:     "redis_db_keys", group + 1: "redis_replica_verify_mismatch", group + 2: "redis_sentinel_master_status",
 	} {
 		for name, family := range scrapeUntil(t, strconv.Itoa(metricsPort), awaited) {
 			samples[name] = append(samples[name], family.Metric...)

@@ -269,8 +269,8 @@ tests:
   - name: ClusternodeReplicaMismatch
     interval: 1m
     input_series:
-      - {series: 'redis_health_condition{instance="bad", kind="replica-mismatch", level="problem"}', values: 1x20}
-      - {series: 'redis_health_condition{instance="repaired", kind="replica-mismatch", level="problem"}', values: 1 stale}
+      - {series: 'redis_replica_verify_mismatch{instance="bad"}', values: 1x20}
+      - {series: 'redis_replica_verify_mismatch{instance="repaired"}', values: 1 stale}
     promql_expr_test:
       - expr: *firing
         eval_time: 0m
@@ -278,7 +278,7 @@ tests:
       - expr: *firing
         eval_time: 3m
         exp_samples:
-          - {labels: '{alertname="ClusternodeReplicaMismatch", instance="bad", kind="replica-mismatch", level="problem"}', value: 1}
+          - {labels: '{alertname="ClusternodeReplicaMismatch", instance="bad"}', value: 1}
 
   - name: ClusternodeSingleCopy
     interval: 1m
