@@ -153,7 +153,7 @@ func TestElectionPrefersZoneWithFewerPrimaries(t *testing.T) {
 	withPeer(m, "3", func(r *Record) { r.Zone = "b"; r.Claims.Add(3) })
 	crowded := withPeer(m, "4", func(r *Record) { r.Zone = "b" })
 	empty := withPeer(m, "f", func(r *Record) { r.Zone = "c" })
-	m.data = Data{}
+	m.data, m.files.live = Data{}, true
 	m.Ready()
 	require.False(t, m.better(crowded))
 	require.True(t, m.better(empty))
