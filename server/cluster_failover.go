@@ -87,7 +87,7 @@ func (s *Server) clusterData() cluster.Data {
 	id := s.repl.Identity()
 	d := cluster.Data{Offset: s.repl.Stream.Offset(), Loading: loading, Edited: s.repl.link.Edited()}
 	d.History, d.Next, d.Previous = historyOf(lastWrittenID(id, d.Offset)), historyOf(id.ID), historyOf(id.ID2)
-	d.DiskWait, d.Dirty = s.aof.SyncWait(), s.snaps.FileLacksChanges()
+	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()
 	if !s.repl.Replica.Load() {
 		d.Unsaved = !s.aof.Covers(id.Second - 1) // what it had when it was promoted
 		return d

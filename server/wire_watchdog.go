@@ -1,5 +1,7 @@
 package server
 
+import "time"
+
 // watchdogHost implements watchdog.Host.
 type watchdogHost struct{ s *Server }
 
@@ -34,7 +36,16 @@ func (h watchdogHost) Abandon(err error) {
 }
 
 // stall returns why the node cannot execute commands, or "" if it can.
-func (s *Server) stall() string { return s.life.watchdog.Stall() }
+func (s *Server) stall() string {
+	why := s.life.watchdog.Stall()
+	if why != "" && s.diskWait() > time.Second { // an event loop may be writing the AOF itself
+		why += ", and the disk does not complete a write"
+	}
+	return why
+}
+
+// diskWait returns how long the oldest running write or fsync of a data file has taken, or 0 if there is none.
+func (s *Server) diskWait() time.Duration { return max(s.aof.DiskWait(), s.snaps.DiskWait()) }
 
 // errStalled is the reply to PING during a stall, so that health checks and sentinels notice it.
 const errStalled = "STALLED The node cannot execute commands. See its log for the cause."

@@ -41,8 +41,8 @@ type AOF struct {
 	strict atomic.Bool
 	// syncing: a background fsync has started and its result is not collected yet.
 	syncing atomic.Bool
-	// syncBegan is when the running fsync began, in ns since the start, or 0.
-	syncBegan atomic.Int64
+	// A write can run beside a background fsync, so DiskWait times them separately.
+	writeWatch, syncWatch vfs.Stopwatch
 
 	aofBarrier
 

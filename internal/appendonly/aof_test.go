@@ -151,3 +151,19 @@ func TestDirectoryIsLocked(t *testing.T) {
 	first.close()
 	require.NoError(t, second.load())
 }
+
+func TestDiskWaitCoversWritesAndFsyncs(t *testing.T) {
+	t.Parallel()
+	for _, policy := range []string{"always", "everysec"} {
+		fs := stallfs.New()
+		n := startNode(t, fs, t.TempDir(), "appendfsync", policy)
+		for _, point := range []*stallfs.Point{&fs.Writes, &fs.Syncs} {
+			resume := point.Stall(t)
+			offset := n.write(set("a"))
+			n.eventually(point.Reached)
+			require.Positive(t, n.DiskWait(), policy)
+			resume()
+			n.eventually(func() bool { return n.Synced() == offset && n.DiskWait() == 0 })
+		}
+	}
+}

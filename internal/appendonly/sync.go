@@ -28,9 +28,9 @@ func (w *Writer) sync() error {
 	}
 	w.syncedAt, w.syncOffset = time.Now(), w.c.Offset()
 	if needed {
-		w.a.syncBegan.Store(w.a.sinceStart())
+		lap := w.a.syncWatch.Start()
 		err := w.l.Sync()
-		w.a.syncBegan.Store(0)
+		lap.Stop()
 		if err != nil {
 			return err
 		}
@@ -42,14 +42,13 @@ func (w *Writer) sync() error {
 
 // startSync starts the fsync of appendfsync everysec. Writes continue meanwhile.
 func (w *Writer) startSync() error {
-	began := w.a.sinceStart()
-	w.a.syncBegan.Store(began)
+	lap := w.a.syncWatch.Start()
 	ended := func() {
-		w.a.syncBegan.CompareAndSwap(began, 0) // the next fsync may have begun
+		lap.Stop()
 		w.ring()
 	}
 	if err := w.l.StartSync(ended); err != nil {
-		w.a.syncBegan.Store(0)
+		lap.Stop()
 		return err
 	}
 	w.unsynced, w.syncedAt, w.syncOffset = false, time.Now(), w.c.Offset()
@@ -101,10 +100,5 @@ func (w *Writer) syncBeforeRotation() {
 	}
 }
 
-// SyncWait returns how long the running fsync has taken, or 0 if there is none.
-func (a *AOF) SyncWait() time.Duration {
-	if began := a.syncBegan.Load(); began != 0 {
-		return time.Duration(a.sinceStart() - began)
-	}
-	return 0
-}
+// DiskWait returns how long the oldest running write or fsync has taken, or 0 if there is none.
+func (a *AOF) DiskWait() time.Duration { return max(a.writeWatch.Elapsed(), a.syncWatch.Elapsed()) }

@@ -249,6 +249,7 @@ func (w *Writer) take() (some bool, err error) {
 		defer w.behindFsync()()
 	}
 	began := w.a.sinceStart()
+	defer w.a.writeWatch.Start().Stop()
 	w.unsynced = true
 	if err := w.begin(); err != nil {
 		return false, err

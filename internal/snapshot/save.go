@@ -9,6 +9,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/vfs"
 )
 
 // saving is what is known of dump files.
@@ -23,6 +24,7 @@ type saving struct {
 	rules  atomic.Pointer[saveRules]
 	// outdatedAt is the time of the last MarkFileOutdated that no file has followed, or nil.
 	outdatedAt atomic.Pointer[time.Time]
+	watch      vfs.Stopwatch // see DiskWait
 
 	flushPending bool         // guarded by the gate: see SaveFlushed
 	flushCancels atomic.Int64 // saves that FLUSHALL canceled

@@ -69,6 +69,7 @@ func SyncName(pid int) string { return tempPrefix + "sync-" + strconv.Itoa(pid) 
 
 // Write appends to the file, which the first call makes.
 func (d *dumpFile) Write(b []byte) (int, error) {
+	defer d.s.saves.watch.Start().Stop()
 	if d.f == nil {
 		d.step = "fopen"
 		f, err := d.s.fs.Create(d.temp)
@@ -116,6 +117,9 @@ func (d *dumpFile) report(err error) {
 
 // settle brings the file to the disk.
 func (d *dumpFile) settle() error {
+	if d.gradual { // otherwise a healthy disk may need long for the whole file
+		defer d.s.saves.watch.Start().Stop()
+	}
 	d.step = "fsync"
 	err := d.f.Sync()
 	if err == nil {

@@ -21,6 +21,7 @@ import (
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/snapshottest"
+	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/vfs"
 )
 
@@ -291,5 +292,21 @@ func TestBackgroundSaveDoesNotReplaceANewerFile(t *testing.T) {
 		names, err := vfs.OS.List(dir)
 		require.NoError(t, err)
 		require.ElementsMatch(t, slices.Compact([]string{"dump.rdb", newName}), names)
+	}
+}
+
+func TestDiskWaitCoversASave(t *testing.T) {
+	t.Parallel()
+	fs := stallfs.For(".rdb")
+	n := snapshottest.NewOn(t, fs)
+	for _, point := range []*stallfs.Point{&fs.Writes, &fs.Syncs} {
+		resume := point.Stall(t)
+		saved := make(chan error, 1)
+		go func() { saved <- n.Snapshots.Save() }()
+		require.Eventually(t, point.Reached, time.Minute, time.Millisecond)
+		require.Positive(t, n.Snapshots.DiskWait())
+		resume()
+		require.NoError(t, <-saved)
+		require.Zero(t, n.Snapshots.DiskWait())
 	}
 }

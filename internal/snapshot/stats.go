@@ -54,3 +54,6 @@ func (s *Service) FileLacksChanges() bool {
 	}
 	return s.saves.outdatedAt.Load() != nil || s.host.PublishedChanges() != s.saves.base.Load()
 }
+
+// DiskWait returns how long the running write or fsync of an RDB file has taken, or 0 if there is none.
+func (s *Service) DiskWait() time.Duration { return s.saves.watch.Elapsed() }

@@ -17,6 +17,8 @@
 //   - Log: the operations of a Disk, one a line. Tests compare it with a file in
 //     testdata, so that a change of their order is seen.
 //
+// A [Stopwatch] lets other goroutines see that an operation hangs.
+//
 // Nothing here is a general file system: reading at random, links and permissions
 // are not needed. Start reading at vfs.go, then disk.go.
 package vfs

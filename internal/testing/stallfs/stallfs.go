@@ -14,10 +14,15 @@ import (
 type FS struct {
 	vfs.FS
 	Writes, Syncs, Bases Point
+
+	suffix string // of the files that Writes and Syncs control
 }
 
 // New returns a file system on which nothing stalls or fails yet.
-func New() *FS { return &FS{FS: vfs.OS} }
+func New() *FS { return For(".incr.aof") }
+
+// For is New for the files whose names end in suffix, instead of an AOF's incremental files.
+func For(suffix string) *FS { return &FS{FS: vfs.OS, suffix: suffix} }
 
 // Point controls one kind of operation.
 type Point struct {
@@ -58,7 +63,7 @@ func (s *FS) Create(name string) (vfs.File, error) {
 		}
 	}
 	f, err := s.FS.Create(name)
-	if err != nil || !strings.HasSuffix(name, ".incr.aof") {
+	if err != nil || !strings.HasSuffix(name, s.suffix) {
 		return f, err
 	}
 	return file{f, s}, nil
