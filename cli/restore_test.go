@@ -184,6 +184,7 @@ func TestRestoreReadsAllOfItsSourceOrNothing(t *testing.T) {
 		"newer, equal RDB":    {changed: files{last: aof("DECR a")}, oldAOF: true, want: "1"},
 		"newer, other RDB":    {oldAOF: true, says: "its data differs"},
 		"misnamed AOF":        {from: "f.rdb", changed: files{"f.rdb": snapshot + aof("INCR a")}, says: "is an AOF"},
+		"early end of RDB":    {from: "f.rdb", changed: files{"f.rdb": "REDIS0011\xff" + strings.Repeat("\x00", 8) + "rest\xffchecksum"}, says: "damaged at offset 18"},
 		"base alone":          {from: base, says: "only one part"},
 		"increment alone":     {from: last, says: "only one part"},
 		"no manifest":         {changed: files{manifest: ""}, says: "manifest is missing"},

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/datatype/json/dialect"
+	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
@@ -66,6 +67,11 @@ func (s *Service) Load(r io.Reader, size int64, o LoadOptions) (*keyspace.Staged
 		osproc.Aside(func() { err = activity.FileErr(l.run) })
 	} else {
 		err = activity.FileErr(l.run)
+	}
+	if file, ok := r.(io.ReaderAt); ok && err == nil && s.VerifiesChecksum() {
+		if err = activity.FileErr(func() error { return filesum.CheckRDBEnd(file, l.r.Offset(), size) }); err != nil {
+			err = l.explain(err)
+		}
 	}
 	if err != nil {
 		if st != nil {

@@ -1,6 +1,7 @@
 package filecheck
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/maphash"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/arena"
+	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/search/catalog"
 	"clusternode/object"
@@ -28,7 +30,7 @@ func RDB(name string, in io.Reader, report func(line string)) RDBResult {
 	// The reader does not learn the size: what is missing is then found where the
 	// file ends and not where it promises too much.
 	c.in.PassModules()
-	valid := c.run(name)
+	valid := c.run(name, in)
 	return RDBResult{Valid: valid, Unsupported: c.unsupported, End: c.in.Offset()}
 }
 
@@ -46,7 +48,7 @@ type fileCheck struct {
 }
 
 // run reads the file and reports whether it is whole.
-func (c *fileCheck) run(name string) bool {
+func (c *fileCheck) run(name string, in io.Reader) bool {
 	pool := arena.NewPool(arena.PoolOptions{})
 	defer pool.Close()
 	c.space = object.NewSpace(arena.New(pool), maphash.MakeSeed())
@@ -55,6 +57,9 @@ func (c *fileCheck) run(name string) bool {
 	var err error
 	for err == nil {
 		err = c.item()
+	}
+	if err == io.EOF {
+		err = cmp.Or(checkEnd(in, c.in.Offset()), io.EOF)
 	}
 	if err == io.EOF {
 		if c.in.Summed() {
@@ -72,6 +77,22 @@ func (c *fileCheck) run(name string) bool {
 	}
 	c.counts()
 	return err == io.EOF
+}
+
+// checkEnd verifies the end of the RDB, unless in is a pipe.
+func checkEnd(in io.Reader, end int64) error {
+	file, ok := in.(interface {
+		io.ReaderAt
+		io.Seeker
+	})
+	if !ok {
+		return nil
+	}
+	size, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return nil
+	}
+	return filesum.CheckRDBEnd(file, end, size)
 }
 
 func (c *fileCheck) printf(format string, args ...any) { c.report(fmt.Sprintf(format, args...)) }
