@@ -55,8 +55,8 @@
 //     single-file AOF of Redis 6.
 //   - reader.go splits a file into commands and reports how much of it is valid, for the loader and
 //     check-aof. tail.go detects torn writes. errors.go has Redis' log messages for bad files.
-//   - verify.go tells damage from edits, with seal_scan.go and prefix.go. cut.go copies a tail
-//     before it is truncated.
+//   - verify.go tells damage from edits, with seal_scan.go and prefix.go. mismatch.go finds the
+//     cause of a wrong checksum. cut.go copies a tail before it is truncated.
 //   - commands.go and commands_*.go write a base as commands. [CommandWriter] accepts keys as
 //     rdb.FileWriter does and emits the same commands as Redis. The repository's testdata/aof has
 //     the output of real servers for the files in testdata/rdb. slot_commands.go writes a more

@@ -17,6 +17,9 @@ const (
 	maxSeal = 80
 )
 
+// span is a range of a file.
+type span struct{ from, to int64 }
+
 // mismatch is a range of a file that does not match its checksum.
 type mismatch struct {
 	from, to   int64
@@ -47,8 +50,9 @@ type sealScan struct {
 	end        int64 // the offset after the last seal that is at its recorded offset
 	synced     int64 // what that seal says was on the disk
 	mismatches []mismatch
-	movedTail  bool // a seal after end is not at its recorded offset, so bytes were inserted or removed
-	moved      bool // the same for a seal before end
+	unsealed   []span // the ranges before end that no seal covers
+	movedTail  bool   // a seal after end is not at its recorded offset, so bytes were inserted or removed
+	moved      bool   // the same for a seal before end
 
 	closed bool // the seal at end covers no bytes, which marks a clean shutdown
 
@@ -115,6 +119,7 @@ func (s *sealScan) check(f io.ReaderAt, found seal, sum uint32) (err error) {
 	s.closed = found.at == s.end
 	from := s.end
 	if sum != found.sum && s.restarts && s.synced > from { // the first seal after a restart covers only what that process wrote
+		s.unsealed = append(s.unsealed, span{from, s.synced})
 		from = s.synced
 		sum, err = checksum(f, from, found.at)
 	}

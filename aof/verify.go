@@ -86,10 +86,12 @@ func (v *verifier) current(file File, start prefix, last bool) error {
 		v.Edited = true
 	case len(s.mismatches) > 0 && s.mismatches[0].to < start.size && !oneBit:
 		v.Mismatch = s.mismatches[0].damage()
-	default:
+	case oneBit:
 		v.Mismatch = whole.damage()
+	default:
+		v.Mismatch, err = s.locate(v.f, whole)
 	}
-	return nil
+	return err
 }
 
 // sinceStart verifies what one process has written, from an offset to the end of the file. If mayBeTorn is set, a power
@@ -102,14 +104,10 @@ func (v *verifier) sinceStart(from int64, mayBeTorn bool) error {
 	if len(s.mismatches) > 0 {
 		first := s.mismatches[0]
 		torn := mayBeTorn && s.unsynced(first)
-		// No seal records the last fsync before a crash, so these may be acknowledged writes. A power failure loses
-		// blocks, not single bits.
-		if _, oneBit := first.flippedBit(); torn && oneBit {
-			gap, err := firstHole(v.f, first.from, first.to)
-			if err != nil {
+		if torn { // no seal records the last fsync before a crash, so these may be acknowledged writes
+			if torn, err = first.mayBeTorn(v.f); err != nil {
 				return err
 			}
-			torn = gap < first.to
 		}
 		if !torn {
 			v.Mismatch = first.damage()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"hash/crc32"
+	"iter"
 	"strconv"
 )
 
@@ -135,22 +136,31 @@ func OnlyDifference(a, b []byte) (offset int, ok bool) {
 	return 0, false
 }
 
-// maxLocated bounds the data in which FlippedBit searches. At this size, other damage passes for one bit in 0.4% of cases.
-const maxLocated = 2 << 20
+// MaxLocated bounds the data in which FlippedBit searches. At this size, other damage passes for one bit in 0.4% of cases.
+const MaxLocated = 2 << 20
 
 // FlippedBit finds the bit of size bytes that explains difference, the XOR of their expected and actual CRC-32C.
 // mask is 0 if there is no such bit.
 func FlippedBit(difference uint32, size int64) (offset int64, mask byte) {
-	if size > maxLocated {
-		return 0, 0
-	}
-	// A CRC is linear: the effect of a bit depends only on its distance from the end.
-	effect := uint32(1)
-	for bit := 8*size - 1; bit >= 0; bit-- {
-		effect = effect>>1 ^ crc32.Castagnoli&-(effect&1)
-		if effect == difference {
-			return bit / 8, 1 << (bit % 8)
+	if size <= MaxLocated {
+		for offset, mask := range FlippedBits(difference, size) {
+			return offset, mask
 		}
 	}
 	return 0, 0
+}
+
+// FlippedBits is FlippedBit for any size. It yields each bit that explains difference, from the last to the first.
+// Any damage has such a bit in about every 512 MiB, so the caller needs further evidence.
+func FlippedBits(difference uint32, size int64) iter.Seq2[int64, byte] {
+	return func(yield func(int64, byte) bool) {
+		// A CRC is linear: the effect of a bit depends only on its distance from the end.
+		effect := uint32(1)
+		for bit := 8*size - 1; bit >= 0; bit-- {
+			effect = effect>>1 ^ crc32.Castagnoli&-(effect&1)
+			if effect == difference && !yield(bit/8, 1<<(bit%8)) {
+				return
+			}
+		}
+	}
 }
