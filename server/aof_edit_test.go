@@ -93,3 +93,29 @@ func TestEditedDataNeedsFullResynchronization(t *testing.T) {
 		})
 	}
 }
+
+func TestDamagedBaseIsNotSentToFix(t *testing.T) {
+	t.Parallel()
+	n := &restartable{args: []string{"--dir", t.TempDir(), "--aof-use-rdb-preamble", "no"}}
+	n.start(t)
+	n.do("SET", "balance", "amount=1000")
+	n.do("SAVE")
+	n.s.Close()
+	n.args = append(n.args, "--appendonly", "yes")
+	n.start(t) // makes the base from the RDB file
+	n.s.Close()
+	base := filepath.Join(n.appendDir(), "appendonly.aof.1.base.aof")
+	text, err := os.ReadFile(base)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(base, []byte(strings.Replace(string(text), "=1000", "=9000", 1)), 0o644))
+
+	refused := startNode(t, false, n.args...)
+	<-refused.s.Done()
+	advice := refused.s.Err().Error()
+	manifest := filepath.Join(n.appendDir(), "appendonly.aof.manifest")
+	require.False(t, filecheck.AOF(manifest, filecheck.AOFOptions{}, func(line string) { advice += line }))
+	require.NotContains(t, advice, "--fix")
+	require.True(t, filecheck.AOF(manifest, filecheck.AOFOptions{AcceptEdits: true}, func(string) {}))
+	n.start(t)
+	require.Contains(t, n.do("GET", "balance"), "amount=9000")
+}

@@ -182,7 +182,7 @@ func (l *Load) file(f aof.File, last bool) error {
 		return err
 	}
 	size := info.Size()
-	tail, err := l.verify(f, file, size)
+	tail, err := l.verify(f, file, size, last)
 	if err != nil {
 		return err
 	}
@@ -200,15 +200,18 @@ func (l *Load) file(f aof.File, last bool) error {
 }
 
 // verify compares a file with its checksums, before any of its commands is executed.
-func (l *Load) verify(f aof.File, file vfs.File, size int64) (aof.Tail, error) {
+func (l *Load) verify(f aof.File, file vfs.File, size int64, last bool) (aof.Tail, error) {
 	v, err := l.log.Verify(f, file, size)
 	switch {
 	case err != nil:
 		return v.Tail, errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
 	case v.Mismatch != nil && !v.Edited:
+		remedy := errtext.DamagedDataRemedy
+		if last { // check-aof truncates no other file
+			remedy += " To drop the writes from that offset on, make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>."
+		}
 		return v.Tail, errtext.Phrase("Bad file format reading the append only file %s (%v). %s "+
-			"To drop the writes from that offset on, make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>. "+
-			"If you have edited the file, use clusternode check-aof --accept-edits <filename.manifest>", f.Name, v.Mismatch, errtext.DamagedDataRemedy)
+			"If you have edited the file, or want to load it as it is, use clusternode check-aof --accept-edits <filename.manifest>", f.Name, v.Mismatch, remedy)
 	case v.Mismatch != nil:
 		l.a.log.Warning("The AOF file %s was edited or is damaged (%v). Loading it anyway, as the release that wrote it would", f.Name, v.Mismatch)
 	case v.Edited:

@@ -135,6 +135,8 @@ func (c *logCheck) judge(l logFile, size int64, e extent) (good bool) {
 	case e.good == size && !e.mismatch:
 		c.say("%sAOF %s is valid", l.role, l.name)
 		return true
+	case !c.Fix && e.mismatch && !l.last:
+		return c.fail("AOF %s is not valid. It is not the last file, so it cannot be truncated: use another copy.", l.name)
 	case !c.Fix:
 		return c.fail("AOF %s is not valid. Use the --fix option to try fixing it.", l.name)
 	case !l.last:
