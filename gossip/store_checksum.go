@@ -19,7 +19,7 @@ const (
 	fileLabel  = "/file:"
 
 	confRemedy = "If you have edited the file, correct it, and delete node-checksum and its value from the last line. " +
-		"Otherwise, once another node is the master of this shard, move all files out of this directory and add the node again with its new ID"
+		"Otherwise put the damaged byte back. Or, once another node is the master of this shard, move all files out of this directory and add the node again with its new ID"
 )
 
 // withChecksum returns a content of nodes.conf with its checksums.

@@ -44,7 +44,7 @@ func (r Result) Err() error {
 		return fmt.Errorf("checksum mismatch between offset 0 and offset %d", r.size)
 	}
 	line := 1 + bytes.Count(r.Original[:r.Offset], []byte("\n"))
-	return fmt.Errorf("checksum mismatch at offset %d, in line %d", r.Offset, line)
+	return fmt.Errorf("checksum mismatch at offset %d, in line %d, where the byte was %+q", r.Offset, line, r.Original[r.Offset:r.Offset+1])
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -2,6 +2,7 @@ package filesum
 
 import (
 	"bytes"
+	"fmt"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -19,6 +20,7 @@ func TestEveryFlippedBitIsLocated(t *testing.T) {
 		require.Equal(t, Damaged, r.State, "%q", damaged)
 		require.Equal(t, offset, r.Offset)
 		require.Equal(t, sample(), r.Original)
+		require.ErrorContains(t, r.Err(), fmt.Sprintf("the byte was %q", sample()[offset:offset+1]))
 	}
 }
 
