@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/bitflip"
 	"clusternode/rdb"
 )
 
@@ -52,5 +53,25 @@ func TestCheckRDB(t *testing.T) {
 		text, valid = checkFile(bad)
 		require.Contains(t, text, want, at)
 		require.False(t, valid)
+	}
+}
+
+// These values have the bytes of an end marker and a zero checksum at several offsets.
+func TestFlippedBitsLoseNoKeys(t *testing.T) {
+	var out bytes.Buffer
+	w := rdb.NewFileWriter(&out, rdb.FileOptions{Checksum: true})
+	require.NoError(t, w.Header(nil))
+	require.NoError(t, w.SelectDB(0, 3, 0))
+	for at := range 3 {
+		value := make([]byte, 16+at)
+		value[at] = 0xff
+		require.NoError(t, w.Key(rdb.Entry{Key: []byte{'a' + byte(at)}, Value: rdb.Value{Bytes: value}, Idle: -1, Freq: -1}))
+	}
+	require.NoError(t, w.Close())
+	for offset, damaged := range bitflip.EveryBit(out.Bytes()) {
+		if text, valid := checkFile(damaged); valid { // a version before 5 has no checksum
+			require.Less(t, offset, len("REDIS0011"))
+			require.Contains(t, text, "3 keys read")
+		}
 	}
 }
