@@ -11,7 +11,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/datatype/json/dialect"
-	"clusternode/internal/encoding/filesum"
+	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
@@ -69,7 +69,7 @@ func (s *Service) Load(r io.Reader, size int64, o LoadOptions) (*keyspace.Staged
 		err = activity.FileErr(l.run)
 	}
 	if file, ok := r.(io.ReaderAt); ok && err == nil && s.VerifiesChecksum() {
-		if err = activity.FileErr(func() error { return filesum.CheckRDBEnd(file, l.r.Offset(), size) }); err != nil {
+		if err = activity.FileErr(func() error { return crc64.CheckRDBEnd(file, l.r.Offset(), size) }); err != nil {
 			err = l.explain(err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"clusternode/internal/admin/indexes"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/encoding/filesum"
+	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/script"
 	"clusternode/rdb"
 	"clusternode/slots"
@@ -254,7 +254,7 @@ func (s *restoreRun) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Ite
 			return fmt.Errorf("%s is an AOF, because commands follow its RDB data: give it a name that ends in %s", d.name, aofSuffix)
 		}
 		if err == io.EOF {
-			if err := filesum.CheckRDBEnd(file, r.Offset(), st.Size()); err != nil {
+			if err := crc64.CheckRDBEnd(file, r.Offset(), st.Size()); err != nil {
 				return fmt.Errorf("%s is damaged at offset %d: %w", d.name, r.Offset(), err)
 			}
 			return nil

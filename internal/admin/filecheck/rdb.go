@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/arena"
-	"clusternode/internal/encoding/filesum"
+	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/search/catalog"
 	"clusternode/object"
@@ -92,7 +92,7 @@ func checkEnd(in io.Reader, end int64) error {
 	if err != nil {
 		return nil
 	}
-	return filesum.CheckRDBEnd(file, end, size)
+	return crc64.CheckRDBEnd(file, end, size)
 }
 
 func (c *fileCheck) printf(format string, args ...any) { c.report(fmt.Sprintf(format, args...)) }

@@ -16,4 +16,6 @@
 // Instruction", 2009).
 //
 // Start reading at Update.
+//
+// [CheckRDBEnd] finds damage that hides the checksum of an RDB file.
 package crc64

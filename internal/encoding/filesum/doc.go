@@ -3,6 +3,4 @@
 // The checksum follows a label that the file's other readers ignore. It has 16 hexadecimal digits: the length of the
 // text, and its CRC-32C with those digits set to zero. A failing disk changes bytes but not their number, so a text of
 // another length counts as edited. A CRC also gives the position of a single flipped bit.
-//
-// rdb.go finds damage that hides the checksum of an RDB file.
 package filesum

@@ -1,4 +1,4 @@
-package filesum
+package crc64
 
 import (
 	"encoding/binary"
