@@ -132,10 +132,50 @@ func TestPrimaryLoadsAnotherFile(t *testing.T) {
 			require.True(t, h.primaryOf(0) == nil, "a node serves")
 			require.Contains(t, h.primary.view.Condition().Rival, h.replica.id())
 			h.crash(h.replica.i)
+			h.run(20 * time.Second)
+			require.True(t, h.primaryOf(0) == nil, "a stopped replica has decided")
+			h.replica.kept = Data{}
+			h.start(h.replica.i)
 			h.expectServes(h.primary)
 			require.Empty(t, h.primary.view.Condition().Rival)
 		})
 	}
+}
+
+func TestEditedPrimaryWaitsForAStoppedReplica(t *testing.T) {
+	for _, returns := range []bool{true, false} {
+		h := newManualFailoverShard(t)
+		id := h.replica.id()
+		h.crash(h.replica.i)
+		h.load(Data{History: 7, Next: 9, Offset: 100, Edited: true}, 7)
+		h.run(20 * time.Second)
+		require.True(t, h.primaryOf(0) == nil, "the edited data is served")
+		if returns {
+			h.restartReplica()
+			h.expectServes(h.replica)
+		} else {
+			h.call(h.primary, func(m *Machine) { h.must(m.Forget(h.now, id)) })
+			h.expectServes(h.primary)
+		}
+	}
+}
+
+// A replica that restarts, or loses its link, has not answered the question whose data is newer.
+func TestUndecidedPrimaryOutlastsItsRival(t *testing.T) {
+	h := newManualFailoverShard(t)
+	h.restartReplica()
+	h.has(h.replica, 8, 100)
+	h.restartReplica()
+	h.load(Data{History: 99, Next: 9, Offset: 50}, 99)
+	h.primary.m.files.origins = nil // as after an upgrade
+	h.run(20 * time.Second)
+	id := h.replica.id()
+	require.Contains(t, h.primary.view.Condition().Rival, id)
+	h.crash(h.replica.i)
+	h.run(20 * time.Second)
+	require.True(t, h.primaryOf(0) == nil, "a node serves")
+	h.call(h.primary, func(m *Machine) { h.must(m.Forget(h.now, id)) })
+	h.expectServes(h.primary)
 }
 
 // A restored file counts as such only once. After a crash it is older than the replica's file.

@@ -151,8 +151,8 @@ func (m *Machine) trackUnsaved() {
 	}
 }
 
-// awaitsAbsentCopy reports whether restart recovery in an asynchronous shard has to wait for a node whose files are known
-// to have more. This node would otherwise overwrite what may be the only copy. best is the replica with the newest data, or nil.
+// awaitsAbsentCopy reports whether restart recovery has to wait for a node whose files are known to have more, or may be
+// the only intact ones. This node would otherwise overwrite them. best is the replica with the newest data, or nil.
 func (m *Machine) awaitsAbsentCopy(best *node) bool {
 	c := m.copies()
 	absent := func(n *node) bool {
@@ -165,12 +165,16 @@ func (m *Machine) awaitsAbsentCopy(best *node) bool {
 	recentReplica := best != nil && newest.Seen >= max(len(m.dataset.histories)-1, 1) // the ID of this node, or of its predecessor
 	oldSnapshot := newest.Offset < m.files.finalSave.offset && (newest.Empty || !newest.Restored)
 	predecessor, stopped := m.nodes[m.self.rec.fence.replaced], m.nodes[m.files.finalSave.by]
+	mayBeIntact := func(n *node) bool { return n.rec.Primary == m.self.id && !m.reportsData(n) && !c.replacedByEmptyNode(n) }
 	var why string
 	switch {
 	case m.files.unsaved && absent(predecessor) && !recentReplica:
 		why = "This node restarted before its AOF had the data that it took over. Waiting for its former master " + m.describe(predecessor.id)
 	case oldSnapshot && absent(stopped) && !m.cfg.Autopilot.AcceptDataLoss && !c.replacedByEmptyNode(stopped):
 		why = "This node's RDB file is older than the one that another node saved at its shutdown. Waiting for node " + m.describe(stopped.id)
+	case newest.Edited && !m.cfg.Autopilot.AcceptDataLoss && slices.ContainsFunc(m.order, mayBeIntact):
+		replica := m.order[slices.IndexFunc(m.order, mayBeIntact)]
+		why = "This node has loaded an edited file, and a replica may have an intact copy. Waiting for replica " + m.describe(replica.id)
 	default:
 		return false
 	}

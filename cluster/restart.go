@@ -23,7 +23,7 @@ type restartRecovery struct {
 
 	waitsFor string   // see inSync
 	warned   bool     // see awaitsAbsentCopy
-	rival    string   // see awaitsDecision
+	rival    string   // an ID, see awaitsDecision
 	stalled  []string // see SetStalled
 }
 
@@ -142,16 +142,21 @@ func (m *Machine) isStalled(n *node) bool {
 func (m *Machine) hasMore(n *node) bool { return m.copies().compare(n) == recency.Newer }
 
 // awaitsDecision reports whether a replica has data that cannot be compared with this node's. Both then keep theirs.
+// A rival that restarts or is cut off remains one until it reports other data, or leaves the shard.
 func (m *Machine) awaitsDecision() bool {
 	c, rival := m.copies(), ""
 	for _, n := range m.order {
-		if m.reportsData(n) && c.compare(n) == recency.Undecided && !m.cfg.Autopilot.AcceptDataLoss {
-			rival = m.describe(n.id)
+		undecided := n.id == m.recovery.rival && n.rec.Primary == m.self.id && !c.replacedByEmptyNode(n)
+		if m.reportsData(n) {
+			undecided = c.compare(n) == recency.Undecided
+		}
+		if undecided && !m.cfg.Autopilot.AcceptDataLoss && (rival == "" || n.id == m.recovery.rival) {
+			rival = n.id
 		}
 	}
 	if rival != m.recovery.rival && rival != "" {
 		m.logf(LogWarning, "Cannot tell whether this node or replica %s has the newer data. Both keep their data, and neither serves it. "+
-			"Run 'clusternode cluster check' for the remedy.", rival)
+			"Run 'clusternode cluster check' for the remedy.", m.describe(rival))
 	}
 	m.dirty.view = m.dirty.view || rival != m.recovery.rival
 	m.recovery.rival = rival

@@ -93,7 +93,10 @@ func (m *Machine) view() *View {
 	v.voters, v.autopilot, v.shared = m.voters.view(), m.pilot.view(), m.sharing.view()
 	v.directory, v.oldKeys = m.self.rec.directory, m.files.directory.oldKeys
 	v.foreign, v.redundant = m.dataset.foreign, m.files.redundant.slots
-	v.rival, v.diskHangs = m.recovery.rival, m.diskHangs()
+	v.diskHangs = m.diskHangs()
+	if m.recovery.rival != "" {
+		v.rival = m.describe(m.recovery.rival)
+	}
 	v.awaitsPrimary = m.files.wait.vacancy.first()
 	v.Held = m.migration.heldSlots()
 	in := m.migration.incomingSlots()
