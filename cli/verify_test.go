@@ -79,6 +79,20 @@ func TestVerifyNamesTenants(t *testing.T) {
 	require.Contains(t, run(t, "verify", g.nodes[0].Addr, "-a", "pw").out, `tenant jobs db 3 key "k"`)
 }
 
+func TestBackupsAvoidAReplicaWithAMismatch(t *testing.T) {
+	t.Parallel()
+	d := startSyncSide(t, 1, 2, "--cluster-voters", "3", "--replica-read-only", "no")
+	d.on(d.withRole("master")[0], "SET a 1; WAIT 2 0")
+	for _, r := range d.withRole("slave") {
+		d.on(r, "FLUSHALL")
+	}
+	verified(t, 1, d.addr())
+	dir, restored := t.TempDir(), startSyncSide(t, 0, 0)
+	succeed(t, "backup", d.addr(), "--to", dir)
+	succeed(t, "restore", restored.addr(), "--from", dir, "--yes")
+	requireSameData(t, d, restored)
+}
+
 func TestBackupsAndQueriesAvoidADivergedReplica(t *testing.T) {
 	t.Parallel()
 	d := startSyncSide(t, 1, 2, append([]string{"--cluster-voters", "3", "--replica-read-only", "no"}, busSecret...)...)

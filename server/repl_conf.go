@@ -23,6 +23,8 @@ func (s *Server) handleReplconf(x *command.Ctx) {
 		x.W.OK()
 	case do == replication.ReplconfAcked:
 		s.repl.primary.Acknowledged(c.replica, c.replconf.Ack, c.replconf.FAck)
-		s.repl.link.Verifier().Acknowledged(x.Args)
+		if mismatch := s.repl.link.Verifier().Acknowledged(x.Args); mismatch {
+			s.repl.archive.RenewBase()
+		}
 	}
 }

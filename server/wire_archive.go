@@ -34,7 +34,7 @@ func (h archiveHost) Node() archive.Node {
 	paused := s.repl.failover.State() != failover.None || s.pause.Wanted(pausing.ForFailover) || s.pause.Wanted(pausing.ForShutdown)
 	n := archive.Node{
 		Serving: !s.repl.Replica.Load(), Draining: paused || s.ending(), Stopping: s.life.leaving.underWay(),
-		Diverged: s.repl.link.Diverged() != "", Replicas: len(s.repl.primary.Followers()),
+		Diverged: s.repl.link.Diverged() != "", Mismatch: s.repl.link.Verifier().Status().Mismatch, Replicas: len(s.repl.primary.Followers()),
 	}
 	if s.bus == nil {
 		n.Slots = *slots.Full()

@@ -102,7 +102,8 @@ func (w *baseWriter) begin(b *branch, at snapshot.Start) bool {
 }
 
 func (a *archiver) canSnapshot(n *Node) bool {
-	return !n.Stopping && !n.Diverged && !a.repl.Strayed.Load()
+	differsFromPrimary := n.Diverged || n.Mismatch && a.repl.Replica.Load() || a.repl.Strayed.Load()
+	return !n.Stopping && !differsFromPrimary
 }
 
 func (w *baseWriter) Write(p []byte) (int, error) {

@@ -65,8 +65,8 @@ func (a *archiver) historyChanged() {
 	id, offset := a.repl.Identity(), a.repl.Stream.Offset()
 	renamed := id.ID != a.replID
 	a.replID = id.ID
-	// The data is no longer the result of the stream after a full resynchronization, or after writes to a replica.
-	continuous := !renamed || id.Second == offset+1 && !a.repl.Strayed.Load()
+	// The data is no longer the result of the stream after a full resynchronization, writes to a replica or a mismatch.
+	continuous := !renamed || id.Second == offset+1 && !a.repl.Strayed.Load() && !a.host.Node().Mismatch
 	switch b := a.branch; {
 	case b != nil && (renamed || b.primary && a.repl.Replica.Load()):
 		end := offset

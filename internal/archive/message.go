@@ -35,7 +35,7 @@ type baseInfo struct {
 	Offset int64  `json:"offset"`
 	Time   int64  `json:"time"`
 	Size   int64  `json:"size"`
-	Keys   string `json:"keys"` // a digest of archive-encryption-key
+	Keys   string `json:"keys"` // a digest of archive-encryption-key; "" after RenewBase
 }
 
 func (b baseInfo) exists() bool { return b.Size > 0 }

@@ -36,6 +36,7 @@ type Node struct {
 	Draining bool // writes are paused for replicas to catch up, so the stream must not grow
 	Stopping bool
 	Diverged bool // it is a replica that could not apply a command
+	Mismatch bool // its data differed from its primary's when it was last verified
 	Replicas int  // that are online
 
 	Slots slots.Set // that it owns, except in a key-by-key migration
@@ -209,6 +210,16 @@ func (s *Service) locked(f func(*archiver)) {
 
 // HistoryChanged reports a change of the node's role or replication ID. The caller holds the gate.
 func (s *Service) HistoryChanged() { s.locked((*archiver).historyChanged) }
+
+// RenewBase makes a primary take a base snapshot, because the latest one may come from a replica with other data.
+func (s *Service) RenewBase() {
+	s.locked(func(a *archiver) {
+		if b := a.branch; b != nil && b.primary {
+			b.chain.base.Keys = "" // like a change of the encryption key, this survives a failover and leaves no gap
+			notify(a.chores.base)
+		}
+	})
+}
 
 // Writing must be called before a write is appended to the stream.
 func (s *Service) Writing() {

@@ -94,6 +94,7 @@ func (s *Service) judgeLocked(j *job) {
 	}
 	mismatch := *j.own != *j.primary
 	if mismatch && !s.status.Mismatch {
+		s.unreported = true
 		s.o.Log.Warning("The data of this replica differs from that of its master. Run 'clusternode cluster verify' to list the keys.")
 	}
 	s.expected = time.Now()

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"clusternode/internal/verify/digest"
-	"clusternode/resp"
 )
 
 const (
@@ -14,9 +13,6 @@ const (
 	stepsPerInterval = 10
 	overdueIntervals = 3
 )
-
-// retryOption follows the offsets in REPLCONF ACK when a replica asks for a retry. Redis and older releases ignore it.
-const retryOption = "verify-retry"
 
 func (s *Service) interval() time.Duration {
 	return time.Duration(s.o.Config.Int(intervalDirective)) * time.Second
@@ -75,24 +71,4 @@ func (s *Service) takeRetry() bool {
 	retry := s.retry
 	s.retry = false
 	return retry
-}
-
-// RetryRequest returns the command with which a replica asks its primary to repeat a scheduled verification, or nil.
-// Its offset of 0 acknowledges nothing.
-func (s *Service) RetryRequest() []byte {
-	if !s.takeRetry() {
-		return nil
-	}
-	var w resp.Writer
-	w.Strings([]string{"REPLCONF", "ACK", "0", retryOption, "1"})
-	return w.Buf
-}
-
-// Acknowledged takes a replica's REPLCONF ACK.
-func (s *Service) Acknowledged(args [][]byte) {
-	if len(args) == 5 && string(args[3]) == retryOption {
-		s.mu.Lock()
-		s.retry = true
-		s.mu.Unlock()
-	}
 }

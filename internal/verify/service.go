@@ -48,6 +48,8 @@ type Service struct {
 	status   Status
 	expected time.Time // since when a scheduled verdict is awaited
 	retry    bool      // a snapshot has prevented the last scheduled verification
+
+	unreported bool // the primary has not been told of a mismatch; a full resynchronization does not reset it
 }
 
 // job is one scan, or one step of a repair. The service's mutex guards it.

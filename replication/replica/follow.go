@@ -279,8 +279,8 @@ func (in *Input) acknowledge(member string, ended <-chan struct{}) {
 		if in.ack() != nil {
 			return
 		}
-		if request := in.link.verifier.RetryRequest(); request != nil {
-			_, _ = in.wire.Write(request) // the next acknowledgement fails too
+		if notices := in.link.verifier.Notices(); notices != nil {
+			_, _ = in.wire.Write(notices) // the next acknowledgement fails too
 		}
 		select {
 		case <-every.C:

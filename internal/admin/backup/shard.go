@@ -90,7 +90,7 @@ func (s *shardJob) saveSnapshot(from *topology.Node, first *observation) (*File,
 		return nil, observeErr
 	}
 	if from != s.primary { // a command may have failed since it was chosen
-		if err := checkNotDiverged(from); err != nil {
+		if err := checkSameData(from); err != nil {
 			return nil, err
 		}
 	}
@@ -175,20 +175,25 @@ func (s *backupRun) sourceOf(v *topology.View, primary *topology.Node, offset in
 			}
 			return err
 		})
-		if behind == nil && checkNotDiverged(r) == nil {
+		if behind == nil && checkSameData(r) == nil {
 			return r
 		}
 	}
 	return primary
 }
 
-// checkNotDiverged returns an error unless a replica has applied all commands up to its offset.
-func checkNotDiverged(replica *topology.Node) error {
+// checkSameData returns an error if a replica is known to lack the data that its primary had at its offset.
+func checkSameData(replica *topology.Node) error {
 	info, err := replica.Conn.Text("INFO", "replication")
-	if err == nil && client.InfoField(info, "replica_diverged") == "1" {
+	switch {
+	case err != nil:
+		return err
+	case client.InfoField(info, "replica_diverged") == "1":
 		return fmt.Errorf("%s has diverged from its primary", replica.Addr)
+	case client.InfoField(info, "replica_verify_mismatch") == "1":
+		return fmt.Errorf("%s differed from its primary when it was last verified", replica.Addr)
 	}
-	return err
+	return nil
 }
 
 // requestData has a node send its data, as a replica does that wants no stream behind them. An interrupt ends that; done has to be called.

@@ -1,0 +1,48 @@
+package server
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"clusternode/internal/archive/format"
+	"clusternode/internal/verify/digest"
+)
+
+// findMismatch verifies the replica r of p until it has a mismatch. Base snapshots cancel verifications.
+func findMismatch(p, r dbNode) {
+	until(p.t, "the mismatch", func() bool {
+		if p.s.snaps.Idle() && r.s.snaps.Idle() {
+			p.c.do("REPLCONF", digest.OptionStart, fmt.Sprintf(`{"id":%d}`, rand.Uint64()))
+		}
+		return r.s.repl.link.Verifier().Status().Mismatch
+	})
+}
+
+func TestArchiveTakesABaseAfterPromotingAMismatch(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p := a.start()
+	r := a.follow(p, "--replica-read-only", "no")
+	r.expect("DEBUG POPULATE 1", "+OK") // unlike other writes to a replica, it leaves no trace
+	before := r.archiving().LastBase
+	findMismatch(p, r)
+	until(t, "the primary's new base", func() bool { return r.archiving().LastBase.After(before) })
+	p.s.Close()
+	r.expect("REPLICAOF NO ONE", "+OK")
+	a.requireLatest(r)
+}
+
+func TestArchiveReplacesTheBaseOfAReplicaWithAMismatch(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p := a.start()
+	r := a.follow(p, "--replica-read-only", "no")
+	r.expect("DEBUG POPULATE 1", "+OK")
+	r.expect("CONFIG SET archive-base-interval 1s", "+OK")
+	until(t, "the replica's base", func() bool { return len(a.objects(format.BaseManifest)) > 1 })
+	before := p.archiving().LastBase // it looks for the bases of replicas only when its own interval has passed
+	findMismatch(p, r)
+	until(t, "the primary's new base", func() bool { return p.archiving().LastBase.After(before) })
+	a.requireLatest(p)
+}
