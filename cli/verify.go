@@ -18,7 +18,8 @@ var verifySubcommand = subcommand{
 	summary: "Check that replicas have the data of their primaries",
 	description: `Compares each replica with its primary at the same replication offset, while
 clients write. It covers keys, values and TTLs in all databases and tenants,
-by the rules of compare. HOST:PORT is a cluster node or a standalone primary.
+and function libraries, by the rules of compare. HOST:PORT is a cluster node or
+a standalone primary.
 
 The exit status is 1 if a replica differs or cannot be verified. Up to 1000
 keys are listed for each replica. Nothing is changed without --repair.

@@ -52,6 +52,33 @@ func TestVerifyAndRepair(t *testing.T) {
 	require.Equal(t, []int{1, 1}, []int{r.Count(compare.Equal), r.Count(compare.Unverified)})
 }
 
+func TestVerifyComparesFunctionLibraries(t *testing.T) {
+	t.Parallel()
+	d := startSyncSide(t, 0, 0)
+	primary, replica := d.servers[0], d.addReplica()
+	library := func(name, result string) string {
+		return fmt.Sprintf("#!lua name=%s\nredis.register_function('%[1]s', function() return %s end)", name, result)
+	}
+	for _, name := range []string{"changed", "same"} {
+		d.do(primary, "FUNCTION", "LOAD", library(name, "1"))
+	}
+	verified(t, 0, d.addr())
+
+	d.on(replica, "CONFIG SET replica-read-only no")
+	d.do(replica, "FUNCTION", "LOAD", "REPLACE", library("changed", "2"))
+	d.do(replica, "FUNCTION", "LOAD", library("extra", "3"))
+	require.Equal(t, []compare.Difference{
+		{Kind: compare.DiffersFunction, Library: "changed", Detail: "the content of this library differs"},
+		{Kind: compare.DiffersFunction, Library: "extra", Detail: "this library exists only on the replica"},
+	}, verified(t, 1, d.addr()).Replicas[0].Differences)
+	require.Contains(t, run(t, "verify", d.addr()).out, `function library "extra": `)
+
+	// The loser has no keys, but is retained.
+	retained := verified(t, 0, d.addr(), "--repair", primary.Addr).Repairs[0].Retained
+	succeed(t, "restore", d.addr(), "--from", retained, "--replace", "--yes")
+	require.Equal(t, "3", d.do(primary, "FCALL", "extra", "0").Str)
+}
+
 func TestVerifyNamesTenants(t *testing.T) {
 	t.Parallel()
 	g := (&votingNodes{t: t}).start(3, append([]string{"--requirepass", "pw", "--masterauth", "pw", "--replica-read-only", "no"}, busSecret...)...)

@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/script"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 )
@@ -14,6 +15,8 @@ var ErrBusy = errors.New("a snapshot is in progress")
 // Scan reads the keys of one point in time without encoding them. Any request for a snapshot cancels it, so it does not
 // count for Running, INFO or the replies of BGSAVE.
 type Scan struct {
+	Functions *script.Registry // at the same point in time
+
 	s    *Service
 	snap *keyspace.Snapshot
 }
@@ -31,7 +34,7 @@ func (s *Service) BeginScan() (*Scan, error) {
 		return nil, ErrBusy
 	}
 	t.last = snap.Done()
-	t.scan = &Scan{s, snap}
+	t.scan = &Scan{Functions: s.host.Functions(), s: s, snap: snap}
 	return t.scan, nil
 }
 
@@ -67,4 +70,10 @@ func (t *snapshots) cancelScanLocked() {
 		t.scan.Cancel()
 		t.scan = nil
 	}
+}
+
+// HasLibraries reports whether a snapshot would have a function library.
+func (s *Service) HasLibraries() (has bool) {
+	s.ks.Gate(func() { has = len(s.host.Functions().Libraries()) > 0 })
+	return has
 }

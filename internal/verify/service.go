@@ -192,6 +192,9 @@ func hash(scan *snapshot.Scan, m message) digest.Result {
 	if err := scan.Run(table.Add); err != nil {
 		return resultOf(err)
 	}
+	for _, l := range scan.Functions.Libraries() {
+		table.AddLibrary(l.Name, l.Code)
+	}
 	r := table.Result()
 	if m.Scheduled { // nobody fetches them
 		r.Sums = nil

@@ -25,9 +25,9 @@ func (l *Link) newVerifier(leading func() bool) *verify.Service {
 // Verifier returns the service that compares the data of primaries and replicas.
 func (l *Link) Verifier() *verify.Service { return l.verifier }
 
-// retainForRepair retains the data in memory, and returns its directory, or "" if there are no keys.
+// retainForRepair retains the data in memory, and returns its directory, or "" if there is none.
 func (l *Link) retainForRepair() (dir string, err error) {
-	if l.ks.Empty() {
+	if l.ks.Empty() && !l.snaps.HasLibraries() {
 		return "", nil
 	}
 	d := retained.Data{Rank: retained.Replaced(1, 0), Reason: "'cluster verify --repair' chose the data of another node", MustSave: true}

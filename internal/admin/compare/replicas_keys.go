@@ -95,6 +95,10 @@ func (c *verification) differences(primary, replica []digest.Entry) (found []Dif
 	byName := func(a, b pair) int { return cmp.Or(cmp.Compare(a.DB, b.DB), bytes.Compare(a.Key, b.Key)) }
 	for _, p := range slices.SortedFunc(maps.Values(pairs), byName) {
 		kind, detail := p.differs(0)
+		if p.DB == digest.LibraryDB {
+			found = append(found, Difference{Kind: DiffersFunction, Library: string(p.Key), Detail: roleNames.Replace(detail)})
+			continue
+		}
 		if p.Truncated {
 			detail += fmt.Sprintf(" (the key name is truncated to %d bytes)", len(p.Key))
 		}
@@ -106,7 +110,7 @@ func (c *verification) differences(primary, replica []digest.Entry) (found []Dif
 func summaryOf(s digest.Summary) keySummary {
 	return keySummary{
 		typ: s.Type, expireAt: s.ExpireAt, size: s.Size, value: contentHash{s.Value}, fieldTTLs: contentHash{s.FieldTTLs},
-		streamIDs: contentHash{s.StreamIDs}, groups: contentHash{s.Groups},
+		streamIDs: contentHash{s.StreamIDs}, groups: contentHash{s.Groups}, idmp: [2]string{fmt.Sprint(s.IdmpLimits)},
 		consumers: contentHash{s.Consumers}, deliveries: contentHash{s.Deliveries}, entriesRead: contentHash{s.EntriesRead},
 	}
 }
@@ -124,8 +128,11 @@ func (c *verification) tenantOf(db int) string {
 	return fmt.Sprintf("#%d", number)
 }
 
-// KeyText describes the difference of a key in one line.
+// KeyText describes the difference of a key or a function library in one line.
 func (d Difference) KeyText() string {
+	if d.Kind == DiffersFunction {
+		return fmt.Sprintf("function library %q: %s", d.Library, d.Detail)
+	}
 	key := *d.Key
 	if exact, _ := base64.StdEncoding.DecodeString(d.KeyBase64); len(exact) > 0 {
 		key = string(exact)

@@ -15,7 +15,7 @@ import (
 // Repair describes a node whose data differed from the winner's.
 type Repair struct {
 	Address  string `json:"address"`
-	Retained string `json:"retained"` // a directory on that node; "" if it had no keys
+	Retained string `json:"retained"` // a directory on that node; "" if it had no data
 	Replaced bool   `json:"replaced"`
 }
 

@@ -98,6 +98,8 @@ func TestVerifyEqualityRules(t *testing.T) {
 		{group, "XSETID K 2-1", "value"},
 		{group, "XACK K g 1-1", "groups"},
 		{group, "XGROUP CREATECONSUMER K g other", "group_stats"},
+		{group + "; XCFGSET K IDMP-MAXSIZE 5", "XCFGSET K IDMP-MAXSIZE 6", "value"},
+		{group, "XCFGSET K IDMP-MAXSIZE 100", ""},
 	}
 	primary, replica := verifiedPair(t)
 	primary.do("DEBUG", "SET-ACTIVE-EXPIRE", "0")

@@ -51,7 +51,10 @@ type Result struct {
 	Retained string `json:"retained,omitempty"` // the directory, for OptionRetain
 }
 
-// Entry is a listed key.
+// LibraryDB is the DB of an Entry that is a function library.
+const LibraryDB = -1
+
+// Entry is a listed key or function library.
 type Entry struct {
 	ID        uint64 `json:"id"` // a hash of the database and the whole name
 	DB        int    `json:"db"`

@@ -29,12 +29,13 @@ type Summary struct {
 	Consumers   uint64 `json:"consumers,omitempty"`
 	Deliveries  uint64 `json:"deliveries,omitempty"`
 	EntriesRead uint64 `json:"read,omitempty"`
+	IdmpLimits  uint64 `json:"idmp,omitempty"`
 }
 
 func (s *Summary) sum() uint64 {
 	sum := mix(mix(xxh3.HashString(s.Type), uint64(s.ExpireAt)), mix(s.Value+s.FieldTTLs, uint64(s.Size)))
 	if s.Type == "stream" {
-		for _, part := range [...]uint64{s.StreamIDs, s.Groups, s.Consumers, s.Deliveries, s.EntriesRead} {
+		for _, part := range [...]uint64{s.StreamIDs, s.Groups, s.Consumers, s.Deliveries, s.EntriesRead, s.IdmpLimits} {
 			sum = mix(sum, part)
 		}
 	}
@@ -206,11 +207,14 @@ func (h *hasher) readHash(r *keyspace.Record) {
 	}
 }
 
-// readStream leaves out idle times and the idempotency state, which depend on a node's clock and configuration.
+// readStream leaves out idle times and the IDs that idempotent XADD remembers, which depend on a node's clock.
 func (h *hasher) readStream(r *keyspace.Record) {
 	h.Type = "stream"
 	s := object.StreamOf(r.Space, r.Value)
 	h.StreamIDs = mixID(mixID(s.Added(), s.LastID()), s.MaxDeletedID())
+	if l, own := s.IdmpLimits(); own && l != object.DefaultIdmpLimits { // an RDB file need not keep the default ones
+		h.IdmpLimits = mix(uint64(l.Duration), uint64(l.MaxSize))
+	}
 	it := s.Iter(object.StreamID{}, object.MaxStreamID, false)
 	for it.Next() {
 		h.Value = mixID(h.Value, it.ID)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"math"
 
 	"github.com/zeebo/xxh3"
 
@@ -61,6 +62,18 @@ func (t *Table) Add(r *keyspace.Record) error {
 		t.result.Listed = append(t.result.Listed, Entry{id, r.DB, bytes.Clone(name), len(name) < len(r.Key), t.hasher.Summary})
 	}
 	return nil
+}
+
+// AddLibrary takes a function library. It does not count as a key.
+func (t *Table) AddLibrary(name string, code []byte) {
+	id := mix(xxh3.HashString(name), math.MaxUint64) // no database has that number
+	s := Summary{Type: "library", ExpireAt: -1, Value: xxh3.Hash(code)}
+	if t.listed == nil {
+		t.sums[id%Buckets] += mix(id, s.sum())
+	} else if t.listed[id%Buckets] {
+		shown := name[:min(len(name), maxName)]
+		t.result.Listed = append(t.result.Listed, Entry{ID: id, DB: LibraryDB, Key: []byte(shown), Summary: s})
+	}
 }
 
 // Result returns the sums or the list.
