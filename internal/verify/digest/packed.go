@@ -2,6 +2,7 @@ package digest
 
 import (
 	"encoding/binary"
+	"strconv"
 
 	"clusternode/internal/listpack"
 )
@@ -27,4 +28,42 @@ func hashAt(lp []byte, pos int) (hash uint64, next int) {
 		return hashInt(n), next
 	}
 	return hashPacked(listpack.Get(lp, pos)), pos + listpack.Size(lp, pos)
+}
+
+// powersOfTen are exact, and so is any integer with fewer digits than there are powers.
+var powersOfTen = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
+
+// scoreOf parses the score of a sorted set in a listpack.
+func scoreOf(v listpack.Value) float64 {
+	if v.IsInt {
+		return float64(v.N)
+	}
+	if score, ok := shortDecimal(v.S); ok {
+		return score
+	}
+	score, _ := strconv.ParseFloat(string(v.S), 64) // a sorted set has only valid scores
+	return score
+}
+
+// shortDecimal parses a number such as 12.5. The quotient of two exact numbers is rounded as ParseFloat rounds.
+func shortDecimal(text []byte) (f float64, ok bool) {
+	if len(text) > len(powersOfTen) {
+		return 0, false
+	}
+	var digits int64
+	point := -1
+	for i, c := range text {
+		switch {
+		case c-'0' <= 9:
+			digits = 10*digits + int64(c-'0')
+		case c == '.' && point < 0:
+			point = i
+		default:
+			return 0, false
+		}
+	}
+	if point < 0 {
+		return 0, false
+	}
+	return float64(digits) / powersOfTen[len(text)-1-point], true
 }

@@ -1,6 +1,7 @@
 package digest
 
 import (
+	"math"
 	"strconv"
 	"strings"
 	"testing"
@@ -24,6 +25,18 @@ func FuzzPackedElementsHashLikeTheirText(f *testing.F) {
 			hash, next := hashAt(append(entry, rest...), 0)
 			require.Equal(t, hashText([]byte(text)), hash)
 			require.Equal(t, len(entry), next)
+		}
+	})
+}
+
+func FuzzScoresParseLikeParseFloat(f *testing.F) {
+	for _, text := range []string{"", ".", "0.1", "-0.1", "1.", ".5", "1.2.3", "1e3", "inf", "12", "999999999.999999", "9007199254740.993", ".000000000000003"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		got := scoreOf(listpack.Value{S: []byte(text)})
+		if want, err := strconv.ParseFloat(text, 64); err == nil {
+			require.Equal(t, math.Float64bits(want), math.Float64bits(got))
 		}
 	})
 }

@@ -170,16 +170,27 @@ func (h *hasher) readSet(r *keyspace.Record) {
 
 func (h *hasher) readSortedSet(r *keyspace.Record) {
 	h.Type = "zset"
+	if r.Enc == object.EncListpack {
+		for pos := listpack.HeaderSize; pos < len(r.Value)-1; {
+			member, next := hashAt(r.Value, pos)
+			h.addMember(member, scoreOf(listpack.Get(r.Value, next)))
+			pos = next + listpack.Size(r.Value, next)
+		}
+		return
+	}
 	z := object.ZSetOf(r.Space, r.Enc, r.Value)
 	it := z.At(0)
 	for ; it.Valid(); it.Next() {
-		score := it.Score()
-		if score == 0 { // some encodings drop the sign of -0
-			score = 0
-		}
-		h.Value += mix(xxh3.Hash(it.Member()), math.Float64bits(score))
-		h.Size++
+		h.addMember(hashText(it.Member()), it.Score())
 	}
+}
+
+func (h *hasher) addMember(member uint64, score float64) {
+	if score == 0 { // some encodings drop the sign of -0
+		score = 0
+	}
+	h.Value += mix(member, math.Float64bits(score))
+	h.Size++
 }
 
 func (h *hasher) readHash(r *keyspace.Record) {
