@@ -65,6 +65,13 @@ func (c *Scan) Run(emit func(*keyspace.Record) error) (err error) {
 // Cancel makes Run return ErrBusy. It does not wait.
 func (c *Scan) Cancel() { c.snap.Close() }
 
+// CancelScan cancels the scan in progress, if there is one.
+func (s *Service) CancelScan() {
+	s.snaps.mu.Lock()
+	defer s.snaps.mu.Unlock()
+	s.snaps.cancelScanLocked()
+}
+
 func (t *snapshots) cancelScanLocked() {
 	if t.scan != nil {
 		t.scan.Cancel()

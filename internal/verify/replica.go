@@ -103,13 +103,9 @@ func (s *Service) judgeLocked(j *job) {
 
 // DataReplaced forgets everything about the data that a full resynchronization replaces.
 func (s *Service) DataReplaced() {
+	s.o.Snapshots.CancelScan() // it would keep the old data in memory, also if the node began it as a primary
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, j := range s.jobs {
-		if j.scan != nil { // it would keep the old data in memory
-			j.scan.Cancel()
-		}
-	}
 	s.jobs = nil
 	s.status = Status{}
 	s.expected = time.Now()

@@ -155,6 +155,25 @@ func TestScheduledVerificationGivesWayToSnapshots(t *testing.T) {
 	require.Len(t, differentKeys(t, primary), compare.MaxListed)
 }
 
+func TestResynchronizationCancelsTheScanOfAFormerPrimary(t *testing.T) {
+	t.Parallel()
+	primary, replica := verifiedPair(t)
+	primary.script("CONFIG SET retain-replaced-files no") // that snapshot would cancel the scan
+	var writes []words
+	for i := range 1000 {
+		writes = append(writes, words{"SET", strconv.Itoa(i), "v"})
+	}
+	primary.pipeline(writes)
+	idle := func() bool { return strings.Contains(primary.do("REPLCONF", digest.OptionResult, "{}").Str, "unknown") }
+	primary.await("the end of the synchronization", idle)
+	primary.script(`CONFIG SET rdb-key-save-delay 500000; REPLCONF verify-start {"id":1}`)
+	primary.await("the scan", func() bool { return !idle() })
+	replica.do("REPLICAOF", "NO", "ONE") // its next full resynchronization would cancel the scan too
+	host, port, _ := net.SplitHostPort(start(t, "--repl-diskless-sync-delay", "0").addr)
+	primary.do("REPLICAOF", host, port)
+	primary.await("the end of the scan", idle)
+}
+
 // BenchmarkVerify compares the CPU time of one scan on a primary and its replica with that of BGSAVE on both.
 func BenchmarkVerify(b *testing.B) {
 	for _, c := range []struct {
