@@ -116,7 +116,7 @@ func TestVerifyEqualityRules(t *testing.T) {
 		}
 	}
 	require.Equal(t, want, differentKeys(t, primary))
-	require.Equal(t, "1 e52ca6998082ca31", fmt.Sprintf("%d %x", digest.Version, primary.scanSum()), "other hashes need another digest.Version")
+	require.Equal(t, "2 ef45ec30fe8547de", fmt.Sprintf("%d %x", digest.Version, primary.scanSum()), "other hashes need another digest.Version")
 }
 
 func TestScheduledVerificationGivesWayToSnapshots(t *testing.T) {

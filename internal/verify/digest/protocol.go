@@ -1,7 +1,7 @@
 package digest
 
 // Version must change with any hash, including that of a registered type. Nodes compare only within one version.
-const Version = 1
+const Version = 2
 
 // The options of REPLCONF for `cluster verify`. Other servers and older releases reply with an error. Each takes a
 // Request in JSON. All but OptionResult start a job and return at once.
