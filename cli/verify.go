@@ -96,7 +96,8 @@ func printReplicas(out *printer, r *compare.VerifyResult) {
 		case compare.Unverified:
 			out.problem(fmt.Sprintf("%s, a replica of %s, was not verified: %s.", n.Address, n.Primary, safetext.Line(n.Reason)))
 		default:
-			out.problem(fmt.Sprintf("%s differs from its primary %s at offset %d:", n.Address, n.Primary, n.Offset))
+			out.problem(fmt.Sprintf("%s differs from its primary %s at offset %d. It has %s, and the primary has %d:",
+				n.Address, n.Primary, n.Offset, errtext.Count(int(n.Keys), "key"), n.PrimaryKeys))
 			for _, d := range n.Differences { // not wrapped, so that keys can be copied
 				fmt.Fprintln(out.raw, " ", safetext.Line(d.KeyText()))
 			}

@@ -25,17 +25,18 @@ type shard struct {
 
 type member struct {
 	*topology.Node
-	sum    uint64        // of all keys
+	sum    uint64 // of all keys
+	keys   int64
 	report ReplicaResult // of a replica
 }
 
 // verify fills the sums and reports of a shard.
 func (c *verification) verify(s *shard) {
 	primary, replicas := c.scan(s.primary, s.replicas, nil)
-	s.primary.sum = primary.Sum
+	s.primary.sum, s.primary.keys = primary.Sum, primary.Keys
 	for i, m := range s.replicas {
 		own := replicas[i]
-		m.sum = own.Sum
+		m.sum, m.keys = own.Sum, own.Keys
 		m.report = ReplicaResult{
 			Address: m.Addr, Primary: s.primary.Addr, Status: Equal,
 			Offset: primary.Offset, Keys: own.Keys, PrimaryKeys: primary.Keys, Differences: []Difference{},

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 	"clusternode/internal/verify/digest"
 )
 
@@ -86,12 +87,16 @@ func (c *verification) repair() (*VerifyResult, error) {
 	return after, nil
 }
 
+func (m *member) withKeys() string {
+	return fmt.Sprintf("%s (%s)", m.Addr, errtext.Count(int(m.keys), "key"))
+}
+
 func repairQuestion(winner *member, losers []*member, promotes bool) string {
 	var addrs []string
 	for _, m := range losers {
-		addrs = append(addrs, m.Addr)
+		addrs = append(addrs, m.withKeys())
 	}
-	question := fmt.Sprintf("Retain the data of %s, and replace it with that of %s", strings.Join(addrs, " and "), winner.Addr)
+	question := fmt.Sprintf("Retain the data of %s, and replace it with that of %s", strings.Join(addrs, " and "), winner.withKeys())
 	if promotes {
 		question += ", which becomes the primary"
 	}
