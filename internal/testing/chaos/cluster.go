@@ -38,6 +38,8 @@ type Plan struct {
 
 	Releases map[string]testserver.Binary // what some nodes run instead of Server, by their names
 	hostArgs func(host) []string          // more directives for the node on a host; may be nil
+
+	allowsChains bool // the cluster is whole even if a replica replicates another replica
 }
 
 // Cluster is a running cluster and the story that is told of it.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // persistence is a node's setting, as directives and their values.
@@ -240,8 +241,7 @@ func (r *Restarts) promote(s, _ *Shard) []*Shard {
 	return []*Shard{s}
 }
 
-// restart kills all nodes of the shards, and starts them again in any order. In an asynchronous cluster the primaries
-// come first, because a replica with an old file may be elected while they are away.
+// restart kills all nodes of the shards, and starts them again in any order.
 func (r *Restarts) restart(shards []*Shard) {
 	var primaries, replicas []*Node
 	for _, s := range shards {
@@ -250,14 +250,14 @@ func (r *Restarts) restart(shards []*Shard) {
 		replicas = append(replicas, slices.DeleteFunc(slices.Clone(s.Nodes), func(n *Node) bool { return n == primary })...)
 	}
 	all := slices.Concat(primaries, replicas)
-	for _, n := range all {
-		if !n.silent {
-			n.Kill()
-		}
+	running := slices.DeleteFunc(slices.Clone(all), func(n *Node) bool { return n.silent })
+	for _, n := range running { // Kill waits for each exit, and meanwhile a replica without persistence could be elected
+		r.c.must(n.Signal(syscall.SIGSTOP))
 	}
-	if r.c.Synchronous {
-		r.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	for _, n := range running {
+		n.Kill()
 	}
+	r.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	for _, n := range all {
 		if slices.Contains(replicas, n) && !n.syncsAlways() && r.rng.IntN(4) == 0 {
 			n.RestartEmpty()

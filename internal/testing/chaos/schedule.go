@@ -114,6 +114,7 @@ type scheduleRun struct {
 func (s Schedule) Run(t testserver.TB, server testserver.Binary) []ScheduledWrite {
 	t.Helper()
 	c := s.start(t, server)
+	c.allowsChains = server.Name != ours
 	run := scheduleRun{shard: c.Shards[0]}
 	run.write()
 	for _, step := range s.Steps {

@@ -142,7 +142,8 @@ func (s *Shard) lacks() string {
 	if primary == nil {
 		return s.String() + " has no primary"
 	}
-	if got := primary.info("connected_slaves"); got != strconv.Itoa(len(s.Nodes)-1) {
+	// After restarts, Redis 7.2 can leave a replica attached to another replica for good.
+	if got := primary.info("connected_slaves"); got != strconv.Itoa(len(s.Nodes)-1) && !s.c.allowsChains {
 		return fmt.Sprintf("%s has %s replicas connected", primary, got)
 	}
 	if s.c.Synchronous && !primary.commits() {
