@@ -32,6 +32,14 @@ func (v *View) ShardOf(s slots.Slot) string {
 	return ""
 }
 
+// OwnerBoot returns the incarnation of a slot's owner, or the zero value if that is unknown.
+func (v *View) OwnerBoot(s slots.Slot) Boot {
+	if owner := v.Table.Owner(s); owner != slots.NoNode && !v.nodes[owner-1].recalled {
+		return v.nodes[owner-1].boot
+	}
+	return Boot{}
+}
+
 // ReplaceClusterID gives a copy of a cluster its own ID, if it still goes by old. That is the node's ID if it has
 // drawn none. The new ID is slightly smaller, so all members adopt it.
 func (m *Machine) ReplaceClusterID(old string) {

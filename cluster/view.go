@@ -62,6 +62,7 @@ type viewNode struct {
 	pfail, fail            bool
 	noFailover, diverged   bool
 	recalled               bool // see Record.Recalled
+	boot                   Boot
 	capabilities           Capabilities
 	extraDatabases         int
 	pinning                slots.Pinning
@@ -112,7 +113,7 @@ func (m *Machine) view() *View {
 		r := &n.rec
 		v.nodes[i] = viewNode{
 			id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
-			hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, primaryIs: -1,
+			hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, primaryIs: -1, boot: r.Version.Boot,
 			epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, noFailover: r.NoFailover, ranges: n.ranges, pulse: n.pulse,
 			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, pinning: r.pinning.from, zone: r.Zone, diverged: r.Diverged,
 		}

@@ -39,6 +39,8 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		w.s.abandonWatches(c)
 	case name == "asking":
 		c.Flags, c.lastCmd = c.Flags|command.ClientAsking, w.s.env.Table.Original("asking") // see afterReply
+	case name == "adopt":
+		c.wrote = w.s.repl.Stream.Offset()
 	case name == "slots":
 		number = " " + strconv.FormatUint(w.servedWeight(), 10)
 	case name == "boot":

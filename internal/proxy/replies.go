@@ -165,6 +165,7 @@ var (
 	controlAsking = []byte("@proxy asking\r\n")
 	controlMark   = []byte("@proxy mark\r\n")
 	controlBoot   = []byte("@proxy boot\r\n")
+	controlAdopt  = []byte("@proxy adopt\r\n")
 	controlSlots  = []byte("@proxy slots\r\n")
 )
 

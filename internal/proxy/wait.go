@@ -1,17 +1,25 @@
 package proxy
 
 import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/slots"
 )
 
 // WAIT and WAITAOF speak for all earlier writes of a connection, but only the node that executed a write can count its
 // replicas. A write is unconfirmed until a wait for at least one replica has succeeded. If its backend closes or its
-// slot changes owner before that, the write may be lost, and no later wait of the connection may succeed.
+// slot fails over before that, the write may be lost, and no later wait of the connection may succeed. A slot migration
+// takes the write along, so the next wait also asks the new owner.
 
 // writeLog is what a session knows about its writes.
 type writeLog struct {
 	slots      *slots.Set            // of the unconfirmed writes; allocated at the first write
+	migrated   *slots.Set            // those of slots whose new owner has not adopted the writes yet; nil: none
 	redirected map[slots.Slot]string // the node of each unconfirmed write that did not go to the owner in the view
 
 	lost     bool // an unconfirmed write may be lost
@@ -30,7 +38,9 @@ func (s *session) noteWrite(b *backend, r *request) {
 		s.writes.add(b).Add(r.slot)
 	default:
 		s.writes.add(b)
-		s.writes.addRedirected(r.slot, s.nodeOf(b))
+		v := s.routes.view
+		migrating := v.IsPrimary(s.nodeOf(b)) && !v.Failed(s.routes.owner(r.slot))
+		s.writes.addRedirected(r.slot, s.nodeOf(b), migrating)
 	}
 }
 
@@ -51,12 +61,13 @@ func (w *writeLog) add(b *backend) *slots.Set {
 	return w.slots
 }
 
-func (w *writeLog) addRedirected(slot slots.Slot, node string) {
+// addRedirected records a write after MOVED or ASK. Unless the slot is migrating, node has replaced the owner in a failover.
+func (w *writeLog) addRedirected(slot slots.Slot, node string, migrating bool) {
 	if w.redirected == nil {
 		w.redirected = map[slots.Slot]string{}
 	}
 	earlier, has := w.redirected[slot]
-	w.lost = w.lost || w.slots.Has(slot) || has && earlier != node
+	w.lost = w.lost || w.slots.Has(slot) && !migrating || has && earlier != node
 	w.redirected[slot] = node
 }
 
@@ -73,10 +84,11 @@ func (w *writeLog) restart(local *backend) {
 	*w = writeLog{orphaned: w.orphaned || w.lost}
 }
 
-// ownerChanges has, for each slot, the number of the last change of the slot table that gave it another owner.
+// ownerChanges has, for each slot, the number of the last view in which it got another owner, or its owner restarted.
 type ownerChanges struct {
 	count  uint32
 	bySlot [slots.Count]uint32
+	lossy  [slots.Count]uint32 // like bySlot, but without migrations
 }
 
 // changesUntil returns the ownerChanges of the routes that replace r. It is r's own if no owner has changed.
@@ -86,7 +98,8 @@ func (r *routes) changesUntil(next *routes) *ownerChanges {
 		return changes
 	}
 	for slot := range slots.Slot(slots.Count) {
-		if r.owner(slot) == next.owner(slot) {
+		sameOwner := r.owner(slot) == next.owner(slot)
+		if sameOwner && !restarted(r.view.OwnerBoot(slot), next.view.OwnerBoot(slot)) {
 			continue
 		}
 		if changes == r.changes {
@@ -94,8 +107,22 @@ func (r *routes) changesUntil(next *routes) *ownerChanges {
 			changes.count++
 		}
 		changes.bySlot[slot] = changes.count
+		if sameOwner || !r.migrates(slot, next) {
+			changes.lossy[slot] = changes.count
+		}
 	}
 	return changes
+}
+
+func restarted(before, after cluster.Boot) bool {
+	return before != after && before != cluster.Boot{} && after != cluster.Boot{}
+}
+
+// migrates reports whether next shows a slot in another shard, although its owner in r is working.
+func (r *routes) migrates(slot slots.Slot, next *routes) bool {
+	source := r.owner(slot)
+	working := !r.view.Failed(source) && !next.view.Failed(source)
+	return working && next.owner(slot) != "" && next.view.ShardOf(slot) != r.view.ShardOf(slot)
 }
 
 // follow is called when the session changes its routes. It may have skipped some in between.
@@ -105,7 +132,15 @@ func (w *writeLog) follow(from, to *routes) {
 	}
 	changed := func(slot slots.Slot) bool { return to.changes.bySlot[slot] > from.changes.count }
 	for slot := range w.slots.All() {
-		w.lost = w.lost || changed(slot)
+		switch {
+		case to.changes.lossy[slot] > from.changes.count:
+			w.lost = true
+		case changed(slot):
+			if w.migrated == nil {
+				w.migrated = new(slots.Set)
+			}
+			w.migrated.Add(slot)
+		}
 	}
 	for slot, node := range w.redirected {
 		switch owner := to.owner(slot); {
@@ -125,7 +160,7 @@ func (w *writeLog) confirm(backends []*backend) {
 	if w.slots != nil {
 		*w.slots = slots.Set{}
 	}
-	w.redirected = nil
+	w.migrated, w.redirected = nil, nil
 }
 
 // wait is WAIT and WAITAOF. Its reply is the minimum over the nodes that have executed the client's writes.
@@ -166,10 +201,17 @@ func (s *session) wait(c call) error {
 // writtenTo returns the open backends that have executed writes, and are still primaries.
 func (s *session) writtenTo() (backends []*backend, err error) {
 	s.useRoutes()
+	if err := s.adoptMigrated(); err != nil {
+		return nil, err
+	}
 	for _, b := range append([]*backend{s.local}, s.remotes...) {
 		switch {
 		case !b.wrote:
 		case !b.local && !b.usable(), !s.routes.view.IsPrimary(s.nodeOf(b)) && !s.writes.redirectedTo(s.nodeOf(b)):
+			s.writes.forget(b)
+		case b.unconfirmed && s.drained(s.nodeOf(b)): // the new owners have adopted its writes
+			b.wrote, b.unconfirmed = false, false
+		case s.drained(s.nodeOf(b)): // it may have no replicas left, and the wait would never end
 			s.writes.forget(b)
 		default:
 			if !b.local {
@@ -181,6 +223,55 @@ func (s *session) writtenTo() (backends []*backend, err error) {
 		}
 	}
 	return backends, nil
+}
+
+// adoptMigrated makes the new owners of migrated slots answer for the unconfirmed writes in them.
+func (s *session) adoptMigrated() error {
+	w := &s.writes
+	if w.migrated == nil || w.lost {
+		return nil
+	}
+	var owners []string
+	for slot := range w.migrated.All() {
+		if owner := s.routes.owner(slot); !slices.Contains(owners, owner) {
+			owners = append(owners, owner)
+		}
+	}
+	w.migrated = nil
+	for _, owner := range owners {
+		adopted, err := s.adopt(owner)
+		if err != nil || !adopted {
+			w.lost = true
+			return err
+		}
+	}
+	return nil
+}
+
+// adopt makes a node count everything in its replication stream as written by the client. Release 0.4.0 cannot.
+func (s *session) adopt(node string) (adopted bool, err error) {
+	b, err := s.connect(node)
+	if _, unusable := errors.AsType[*unusableError](err); unusable {
+		s.batch.giveUp = time.Time{}
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	b.unsent = append(b.unsent, controlAdopt...)
+	if err := s.transmit(b); err != nil {
+		return false, err
+	}
+	_, isFrame, err := s.receive(b, new([]byte))
+	if err != nil || !isFrame || b.skipping {
+		return false, cmp.Or(err, s.resume(b))
+	}
+	b.wrote, b.unconfirmed = true, true
+	return true, nil
+}
+
+// drained reports whether a primary has no slots left.
+func (s *session) drained(node string) bool {
+	return !slices.Contains(s.routes.survey().primaries, node) && !s.writes.redirectedTo(node)
 }
 
 // redirectedTo reports whether a node may be a primary that the view does not show yet.

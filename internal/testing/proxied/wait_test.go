@@ -3,7 +3,11 @@
 package proxied
 
 import (
+	"strconv"
+	"syscall"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"clusternode/slots"
 )
@@ -20,7 +24,7 @@ func TestWaitNeverConfirmsALostWrite(t *testing.T) {
 	moved.expect("SET bar 1", "+OK")
 	stayed.expect("SET b 1", "+OK")
 	nodes.move(slots.Of([]byte("bar")), nodes[0], nodes[2])
-	moved.expect("WAIT 1 0;WAIT 1 0", ":0", ":0")
+	moved.expect("WAIT 1 1;WAIT 1 1", ":0", ":0")
 	stayed.expect("WAIT 1 0", ":1")
 
 	confirmed, repeats, writes, resets, queues, idle := client(), client(), client(), client(), client(), client()
@@ -52,4 +56,47 @@ func TestWaitNeverConfirmsALostWrite(t *testing.T) {
 	nodes[1].do("CLUSTER FAILOVER TAKEOVER")
 	nodes[3].awaitInfo("master_link_status", "up")
 	idle.expect("GET c;WAIT 1 0", `$"old"`, ":0")
+}
+
+func TestWaitFollowsAMigratedSlot(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, 5, "--appendonly", "yes")
+	nodes[3].replicate(nodes[1])
+	nodes[4].replicate(nodes[0])
+	client := func() *conn { return nodes[2].client(0) }
+	slot := slots.Of([]byte("bar"))
+
+	idle, pooled, lagging, restarted := client(), client(), client(), client()
+	for _, c := range []*conn{idle, pooled, restarted} {
+		c.expect("SET bar 1", "+OK")
+	}
+	nodes.move(slot, nodes[0], nodes[1])
+	idle.expect("WAIT 1 0", ":1")
+	pooled.expect("SET b 1;WAIT 1 0;SET bar 2;WAIT 1 0", "+OK", ":1", "+OK", ":1")
+
+	// During a key-by-key migration, one client's writes to a slot go to both nodes.
+	number := strconv.Itoa(int(slots.Of([]byte("b"))))
+	nodes[1].do("CLUSTER SETSLOT " + number + " IMPORTING " + nodes[0].id)
+	nodes[0].do("CLUSTER SETSLOT " + number + " MIGRATING " + nodes[1].id)
+	pooled.expect("SET b 2;SET {b}new 1;WAIT 1 0", "+OK", "+OK", ":1")
+	nodes[0].do("CLUSTER SETSLOT " + number + " STABLE")
+	nodes[1].do("CLUSTER SETSLOT " + number + " STABLE")
+
+	// The replica of the new owner is connected, but has not applied the migrated keys.
+	lagging.expect("SET bar 3", "+OK")
+	require.NoError(t, nodes[4].Signal(syscall.SIGSTOP))
+	nodes[:4].move(slot, nodes[1], nodes[0])
+	lagging.expect("WAIT 1 1", ":0")
+	require.NoError(t, nodes[4].Signal(syscall.SIGCONT))
+	lagging.expect("WAIT 1 0", ":1")
+
+	// The new owner restarts before the client has a backend there.
+	nodes.move(slot, nodes[0], nodes[1])
+	nodes[3].Crash()
+	nodes[1].Crash()
+	require.NoError(t, nodes[0].Signal(syscall.SIGSTOP)) // the new incarnation then needs a lease from the proxy's node
+	defer func() { require.NoError(t, nodes[0].Signal(syscall.SIGCONT)) }()
+	require.NoError(t, nodes[1].Restart())
+	client().expect("SET bar 4", "+OK")
+	restarted.expect("WAITAOF 1 0 0", "*[:0 :0]")
 }
