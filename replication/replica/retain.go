@@ -43,6 +43,7 @@ func (f *follower) retainData(newKeys int) error {
 	leftShard := l.leftShard != nil && l.leftShard()
 	if leftShard { // the snapshot has none of the keys
 		d.Rank = retained.Replaced(oldKeys, 0)
+		d.MustSave = true
 	} else if !l.persists() && noDump != nil {
 		return nil
 	}

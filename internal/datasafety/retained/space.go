@@ -28,8 +28,11 @@ func (s *Store) checkCount(d Data) error {
 
 // checkLinks refuses a further set if all sets would take more space than remains. The links need no space now, but the
 // files that replace the linked ones do.
-func (s *Store) checkLinks(dir string, size int64) error {
+func (s *Store) checkLinks(d Data, dir string, size int64) error {
 	free, total := s.space(dir)
+	if d.MustSave && total > 0 && free-size < s.nextSnapshotSize()+reserve(total) {
+		return errNoRoom(free)
+	}
 	if earlier := s.Size(); total > 0 && earlier > 0 && free-size < earlier+size {
 		return errNoRoom(free)
 	}

@@ -38,7 +38,8 @@ type Data struct {
 	Rank   Rank
 	Reason string // completes "because ..." in the log
 
-	// MustSave exempts the data from the limit on the number of sets.
+	// MustSave means that the caller keeps the data unless it is retained. The limit on the number of sets does not apply,
+	// and Link fails on a disk that is so short that the set would be deleted at once.
 	MustSave bool
 }
 
@@ -133,7 +134,7 @@ func (s *Store) Link(d Data) error {
 			if err != nil {
 				return 0, err
 			}
-			return size, s.checkLinks(dir, size)
+			return size, s.checkLinks(d, dir, size)
 		})
 		if !errors.Is(err, fs.ErrNotExist) || attempt == linkAttempts {
 			return err
@@ -205,10 +206,14 @@ func (s *Store) KeepUnloaded(format Format, empty bool) {
 		return
 	}
 	dump, _ := s.find(RDB) // a missing file is older than any other
+	rank := Leftover
+	if empty { // the files are all that the node has
+		rank = Replaced(1, 0)
+	}
 	switch {
 	case format == RDB && empty: // that it is newer means nothing, because a shutdown writes it last
-		s.Keep(Data{Format: RDB, Reason: "the node loaded an AOF without keys and ignored the RDB file"})
+		s.Keep(Data{Format: RDB, Rank: rank, Reason: "the node loaded an AOF without keys and ignored the RDB file"})
 	case format == AOF && (empty || f.modified().After(dump.modified())):
-		s.Keep(Data{Format: AOF, Reason: "the node started with appendonly no and ignored the AOF"})
+		s.Keep(Data{Format: AOF, Rank: rank, Reason: "the node started with appendonly no and ignored the AOF"})
 	}
 }

@@ -191,3 +191,22 @@ func TestDirectiveTurnsItOff(t *testing.T) {
 	f.keep("data", Data{})
 	require.NoDirExists(t, f.dir())
 }
+
+func TestLastCopyIsNotLinkedOnAShortDisk(t *testing.T) {
+	f := open(t, t.TempDir())
+	f.write("dump.rdb", strings.Repeat("x", 100))
+	f.space = func(string) (free, total int64) { return 249, 1000 }
+	require.ErrorContains(t, f.Link(Data{Rank: 9, MustSave: true}), "249 bytes free")
+	f.space = func(string) (free, total int64) { return 250, 1000 }
+	require.NoError(t, f.Link(Data{Rank: 9, MustSave: true}))
+}
+
+func TestFailoverDoesNotDisplaceTheFilesOfAnEmptyStart(t *testing.T) {
+	f := open(t, t.TempDir())
+	f.write("dump.rdb", "ignored")
+	f.KeepUnloaded(RDB, true)
+	require.NoError(t, f.snapshot("failover", Replaced(5, 5)))
+	f.space = func(string) (free, total int64) { return 0, 1000 }
+	f.sweep()
+	require.Equal(t, []string{"ignored"}, f.all())
+}
