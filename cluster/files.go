@@ -232,6 +232,7 @@ func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slo
 	if !filled.Empty() {
 		m.files.loaded = loadedFile{history: cmp.Or(history, anonymousHistory), hasKeys: true}
 	}
+	m.doubtRedundancy(history, filled)
 	var outdated, kept slots.Set
 	for s := range m.straySlots(filled).All() {
 		owner := m.bound[s]

@@ -85,6 +85,15 @@ func (m *Machine) trackRedundancy() {
 	}
 }
 
+// doubtRedundancy withdraws the evidence for the slots of a loaded file that this shard has not written, as when an operator
+// has put it there. No migration has copied its keys. history and filled are as for AcceptsFile.
+func (m *Machine) doubtRedundancy(history uint32, filled *slots.Set) {
+	if history != 0 && m.stage(history) == 0 && !m.dataset.foreign {
+		m.files.redundant.slots.Subtract(filled)
+		m.dirty.view = true
+	}
+}
+
 // ImportCleared is called after Import, when the node has no earlier keys in the slots. Until it owns them, the source
 // has every key that arrives.
 func (m *Machine) ImportCleared(now time.Duration, set *slots.Set) {

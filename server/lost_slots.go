@@ -25,6 +25,7 @@ type lostSlots struct {
 
 	mu      sync.Mutex
 	pending slots.Set // guarded by mu
+	served  bool      // guarded by mu: a goroutine of drop is running
 
 	failure atomic.Pointer[string] // why keys cannot be retained, or nil
 }
@@ -33,6 +34,24 @@ func (l *lostSlots) add(set *slots.Set) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pending.Union(set)
+}
+
+// enqueue is add, and reports whether the caller has to start the goroutine that deletes.
+func (l *lostSlots) enqueue(set *slots.Set) (start bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.pending.Union(set)
+	start = !l.served
+	l.served = true
+	return start
+}
+
+// finish reports whether no slot is pending, in which case the goroutine that deletes has to end.
+func (l *lostSlots) finish() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.served = !l.pending.Empty()
+	return !l.served
 }
 
 func (l *lostSlots) take() (set slots.Set) {
@@ -52,8 +71,13 @@ func (l *lostSlots) withoutPending(set slots.Set) *slots.Set {
 
 // drop deletes the keys of slots that this node no longer serves. The driver calls it and must not wait.
 func (b *bus) drop(set *slots.Set) {
-	b.lost.add(set)
-	b.s.tasks.Go(func() { b.dropPending() })
+	if !b.lost.enqueue(set) { // on a full disk, each further goroutine would repeat the failing snapshot
+		return
+	}
+	b.s.tasks.Go(func() {
+		for b.dropPending() && !b.lost.finish() {
+		}
+	})
 }
 
 // dropPending does the work of drop, once the data is loaded. It reports false if the node stopped first.

@@ -2,10 +2,15 @@ package server
 
 import (
 	"os"
+	"runtime/pprof"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
 )
 
 // seize claims a slot without its keys. The node must have the greatest configEpoch.
@@ -121,4 +126,56 @@ func TestReplicaOfAFailedPrimaryRetainsItsKeys(t *testing.T) {
 	r.eventually(t, "+OK", "CONFIG", "SET", "dbfilename", "dump.rdb")
 	r.eventually(t, ":3", "DBSIZE")
 	require.Equal(t, ":2", r.retainedKeys(t, "no"))
+}
+
+// The test counts the goroutines of the process, so it is not parallel.
+func TestFurtherLossesShareOneRetry(t *testing.T) {
+	nodes := startTwoShards(t, 2, "--enable-protected-configs", "yes")
+	a, b := nodes[0], nodes[1]
+	a.eventually(t, "+OK", "SET", "b", "v")
+	a.failRetention(t)
+	for slot := slots.Slot(3300); slot < 3304; slot++ {
+		b.seize(t, strconv.Itoa(int(slot)))
+		until(t, "the slot is pending or deleted", func() bool {
+			v := a.s.bus.node.View()
+			pending := a.s.bus.lost.withoutPending(*slots.Full())
+			return !v.Table.Mine(slot) && (!pending.Has(slot) || v.Redundant(slot))
+		})
+		a.eventually(t, "problem_retain_failed", "INFO", "health")
+	}
+	var stacks strings.Builder
+	require.NoError(t, pprof.Lookup("goroutine").WriteTo(&stacks, 2))
+	require.Equal(t, 1, strings.Count(stacks.String(), ".untilRetained("))
+
+	a.do("CONFIG", "SET", "dbfilename", "dump.rdb")
+	a.awaitDeletion(t)
+	require.Equal(t, ":1", a.retainedKeys(t, "no"))
+}
+
+func TestEvidenceDoesNotCoverARestoredFile(t *testing.T) {
+	t.Parallel()
+	nodes := startTwoShards(t, 2)
+	a, b := nodes[0], nodes[1]
+	a.eventually(t, "+OK", "SET", "b", "v")
+	a.moveSlot(t, "3300", b)
+	a.awaitDeletion(t)
+	a.s.Close()
+
+	port, err := testserver.FreePort()
+	require.NoError(t, err)
+	other := &restartable{args: []string{"--dir", t.TempDir()}}
+	other.start(t, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0")
+	replica := new(restartable) // the file then has a replication ID
+	replica.start(t)
+	replica.do("REPLICAOF", "127.0.0.1", strconv.Itoa(port))
+	replica.eventually(t, "master_link_status:up", "INFO")
+	other.do("MSET", "{b}1", "v", "{b}2", "v", "c", "v")
+	other.do("SAVE")
+	require.NoError(t, os.Rename(other.dir()+"/dump.rdb", a.dir()+"/dump.rdb"))
+
+	a.start(t)
+	a.eventually(t, `$"v"`, "GET", "c")
+	a.awaitDeletion(t)
+	require.Len(t, a.s.repl.link.Retained().Sets(), 1)
+	require.Equal(t, ":2", a.retainedKeys(t, "no"))
 }
