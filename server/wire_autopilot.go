@@ -41,7 +41,7 @@ func (h pilotHost) SetDataAside(dir string) error {
 		return errors.New(v.Reason)
 	}
 	s.followNobodyLocked()
-	return s.aof.MoveFiles(dir, func() error {
+	err := s.aof.MoveFiles(dir, func() error {
 		if err := s.snaps.MoveFile(dir); err != nil {
 			return err
 		}
@@ -52,4 +52,8 @@ func (h pilotHost) SetDataAside(dir string) error {
 		s.repl.primary.DisconnectReplicas("the node was removed from its cluster")
 		return nil
 	})
+	if err == nil {
+		s.repl.link.Retained().AddForgotten(dir)
+	}
+	return err
 }

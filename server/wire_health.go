@@ -35,7 +35,7 @@ func (r *reading) health() *health.Report {
 		Archive: r.archive().Health(), Search: s.search.Info().Health(),
 	}
 	for _, set := range s.repl.link.Retained().Sets() {
-		f.Retained.Sets = append(f.Retained.Sets, health.RetainedSet{Reason: set.Reason, Expires: set.Expires})
+		f.Retained.Sets = append(f.Retained.Sets, health.RetainedSet{Reason: set.Reason, Expires: set.Expires, Permanent: set.Permanent()})
 	}
 	if d&denyAppend != 0 {
 		f.AOFError = *s.aof.refusal.Load()

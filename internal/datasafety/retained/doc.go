@@ -9,5 +9,6 @@
 // A crash therefore leaves no partial set, and a directory that the node has not made is never emptied.
 //
 // store.go adds sets, space.go limits and deletes them, set.go has the directory, and files.go finds a node's data files.
+// forgotten.go reports the files that a forgotten node has set aside.
 // The package uses the operating system directly, because vfs.FS has no hard links.
 package retained

@@ -35,8 +35,10 @@ type files struct {
 }
 
 // find lists the files. The error is fs.ErrNotExist if there are none.
-func (s *Store) find(format Format) (f files, err error) {
-	f.dir = s.cfg.String("dir")
+func (s *Store) find(format Format) (files, error) { return s.findIn(s.cfg.String("dir"), format) }
+
+func (s *Store) findIn(dir string, format Format) (f files, err error) {
+	f.dir = dir
 	if format == RDB {
 		f.snapshot = s.cfg.String("dbfilename")
 		f.names = []string{f.snapshot}

@@ -86,14 +86,15 @@ func (s *Store) sweep() {
 	defer s.mu.Unlock()
 	before := len(s.Sets())
 	for _, set := range s.Sets() {
-		if gone(set.Dir) {
+		expired := !s.now().Before(set.Expires)
+		if gone(set.Dir) || expired && set.Permanent() {
 			s.forget(set)
-		} else if !s.now().Before(set.Expires) {
+		} else if expired {
 			s.delete(set, "they have expired")
 		}
 	}
-	sets := s.Sets()
-	if len(sets) == 0 || len(sets) < before {
+	sets := slices.DeleteFunc(slices.Clone(s.Sets()), (*Set).Permanent)
+	if len(sets) == 0 || len(s.Sets()) < before {
 		return
 	}
 	set := sets[len(sets)-1] // a later set must not displace an earlier last copy

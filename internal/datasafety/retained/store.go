@@ -108,8 +108,12 @@ func (s *Store) Size() (bytes int64) {
 }
 
 func (s *Store) announce(set *Set) {
+	until := set.Expires.Format(time.RFC3339)
+	if set.Permanent() {
+		until = "you delete them"
+	}
 	s.log.Warning("Earlier data files are retained in %s until %s, because %s. If keys are missing, load them with "+
-		"'clusternode cluster restore HOST:PORT --from %[1]s --missing-only'", set.Dir, set.Expires.Format(time.RFC3339), set.Reason)
+		"'clusternode cluster restore HOST:PORT --from %[1]s --missing-only'", set.Dir, until, set.Reason)
 }
 
 // Keep is Link for a caller that continues after a failure, which is only logged.

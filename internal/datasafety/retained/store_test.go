@@ -210,3 +210,20 @@ func TestFailoverDoesNotDisplaceTheFilesOfAnEmptyStart(t *testing.T) {
 	f.sweep()
 	require.Equal(t, []string{"ignored"}, f.all())
 }
+
+func TestForgottenFilesAreReportedAndNeverDeleted(t *testing.T) {
+	f := open(t, t.TempDir())
+	f.write("forgotten-1/dump.rdb", emptyRDB(t))
+	f.write("forgotten-2/dump.rdb", "data")
+	f.AddForgotten(filepath.Join(f.root, "forgotten-1"))
+	f.AddForgotten(filepath.Join(f.root, "forgotten-2"))
+
+	f = open(t, f.root)
+	f.space = func(string) (free, total int64) { return 0, 1000 }
+	f.sweep()
+	require.Equal(t, []string{"data"}, f.all())
+	f.now = func() time.Time { return time.Now().Add(lifetime + time.Hour) }
+	f.sweep()
+	require.Empty(t, f.Sets())
+	require.FileExists(t, filepath.Join(f.root, "forgotten-2/dump.rdb"))
+}

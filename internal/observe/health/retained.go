@@ -21,8 +21,9 @@ type Retained struct {
 
 // RetainedSet is one directory of retained files.
 type RetainedSet struct {
-	Reason  string
-	Expires time.Time
+	Reason    string
+	Expires   time.Time
+	Permanent bool // only the warning expires
 }
 
 func (r Retained) judge(l *findings) {
@@ -33,10 +34,13 @@ func (r Retained) judge(l *findings) {
 	if len(r.Sets) == 0 {
 		return
 	}
-	oldest, newest := r.Sets[0], r.Sets[len(r.Sets)-1]
-	l.add(DataRetained, "", "has retained data that may be the last copy, most recently because %s. It expires from %s on. "+
+	expiry := ""
+	if at := slices.IndexFunc(r.Sets, func(set RetainedSet) bool { return !set.Permanent }); at >= 0 {
+		expiry = "It expires from " + r.Sets[at].Expires.Format(time.RFC3339) + " on. "
+	}
+	l.add(DataRetained, "", "has retained data that may be the last copy, most recently because %s. %s"+
 		"If no keys are missing, delete the retained directories. Otherwise restore them on the node's machine, which also brings back keys that were deleted since.",
-		newest.Reason, oldest.Expires.Format(time.RFC3339))
+		r.Sets[len(r.Sets)-1].Reason, expiry)
 }
 
 // pathEscaper encodes the characters that have a meaning in INFO.

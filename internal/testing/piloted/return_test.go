@@ -106,6 +106,7 @@ func TestForgottenNodeKeepsItsFilesAndRejoins(t *testing.T) {
 			require.Equal(t, "0", n.do("DBSIZE").Str, "it is a spare")
 
 			kept := filepath.Join(n.Dir, "forgotten-"+old)
+			require.Contains(t, n.info("retained_files_dirs"), filepath.Base(kept))
 			conf, err := os.ReadFile(filepath.Join(kept, "nodes.conf"))
 			require.NoError(t, err)
 			require.Contains(t, string(conf), old)
