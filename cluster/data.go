@@ -32,7 +32,7 @@ type Data struct {
 	Edited bool
 	// Dirty means that the node relies on its save rules, and has changes that its RDB file lacks.
 	Dirty bool
-	// DiskWait is how long the oldest unfinished write or fsync of the AOF, an RDB file or nodes.conf has taken.
+	// DiskWait is how long the oldest unfinished write or fsync of the AOF, an RDB file, the log or nodes.conf has taken.
 	DiskWait time.Duration
 }
 

@@ -44,8 +44,14 @@ func (s *Server) stall() string {
 	return why
 }
 
-// diskWait returns how long the oldest running write or fsync of a data file has taken, or 0 if there is none.
-func (s *Server) diskWait() time.Duration { return max(s.aof.DiskWait(), s.snaps.DiskWait()) }
+// diskWait returns how long the oldest running write or fsync of a data file or the log has taken, or 0.
+func (s *Server) diskWait() time.Duration {
+	return max(s.aof.DiskWait(), s.snaps.DiskWait(), s.log.DiskWait())
+}
+
+// logHangLimit is how long a write to the log file may take before health reports a hung disk. The cluster bus cannot
+// report that, because it waits for the log too.
+const logHangLimit = 5 * time.Second
 
 // errStalled is the reply to PING during a stall, so that health checks and sentinels notice it.
 const errStalled = "STALLED The node cannot execute commands. See its log for the cause."

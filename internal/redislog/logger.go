@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/vfs"
 )
 
 // Options of a Logger.
@@ -35,6 +36,7 @@ type Logger struct {
 	json   bool
 	now    func() time.Time
 	pid    int
+	watch  vfs.Stopwatch // see DiskWait
 
 	mu  sync.Mutex // guards what follows, held for one line
 	out io.Writer  // used if file is ""
@@ -196,6 +198,7 @@ func (l *Logger) write(b []byte) error {
 		_, err := l.out.Write(b)
 		return err
 	}
+	defer l.watch.Start().Stop()
 	f, err := os.OpenFile(l.file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
@@ -206,3 +209,6 @@ func (l *Logger) write(b []byte) error {
 	}
 	return err
 }
+
+// DiskWait returns how long the running write to the log file has taken, or 0 if there is none.
+func (l *Logger) DiskWait() time.Duration { return l.watch.Elapsed() }
