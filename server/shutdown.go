@@ -9,6 +9,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/netx/pausing"
+	"clusternode/internal/snapshot"
 	"clusternode/resp"
 )
 
@@ -177,7 +178,7 @@ func (run *shutdownRun) prepare() error {
 		return nil
 	}
 	s.log.Notice("Saving the final RDB snapshot before exiting.")
-	if err := s.snaps.Save(); err != nil {
+	if err := run.save(); err != nil {
 		if !run.flags.Force {
 			s.log.Warning("Error trying to save the DB, can't exit.")
 			return errShutdownFailed
@@ -185,6 +186,21 @@ func (run *shutdownRun) prepare() error {
 		s.log.Warning("Error trying to save the DB. Exit anyway.")
 	}
 	return nil
+}
+
+// save makes the final save. A full resynchronization that has begun meanwhile cancels it, which must not end the shutdown.
+func (run *shutdownRun) save() error {
+	s := run.s
+	for {
+		err := s.snaps.Save()
+		switch {
+		case !errors.Is(err, snapshot.ErrCanceled) || ended(s.life.stopping):
+			return err
+		case denial(s.denials.Load())&denyLoading != 0:
+			s.log.Notice("A full resynchronization is loading the dataset. Exiting without a final RDB snapshot.")
+			return nil
+		}
+	}
 }
 
 // saves reports whether the shutdown ends with a final save.

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -8,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/stallfs"
 )
 
 // TestShutdownWaits: the end waits until replicas have everything, with writes held
@@ -111,5 +114,28 @@ func TestShutdownWithoutTimeoutAcceptsACompleteAOF(t *testing.T) {
 	n.dial().awaitRewrite()
 	for range 50 {
 		require.NoError(t, (&shutdownRun{s: n.s}).settleAOF())
+	}
+}
+
+// A full resynchronization cancels the save in progress. If that is the final one, the node still has to exit.
+func TestShutdownSurvivesACanceledSave(t *testing.T) {
+	t.Parallel()
+	for _, loads := range []bool{false, true} {
+		fs := stallfs.For(".rdb")
+		n := startNodeOn(t, fs, !haveLoops)
+		c := n.dial()
+		require.Equal(t, "+OK", c.do("SET", "key", "1"))
+		resume := fs.Syncs.Stall(t)
+		c.send("SHUTDOWN", "SAVE")
+		eventually(t, fs.Syncs.Reached)
+		n.s.snaps.CancelSave("a test cancels the save")
+		if loads {
+			n.s.snaps.StartLoading(false, -1)
+		}
+		resume()
+		require.True(t, c.closed(), "the node keeps running")
+		<-n.s.Done()
+		_, err := os.Stat(filepath.Join(n.dir(), "dump.rdb"))
+		require.Equal(t, loads, err != nil, "only a node that is loading has nothing to save")
 	}
 }

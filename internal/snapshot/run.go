@@ -46,6 +46,9 @@ func (run *snapshotRun) add(w *wish) {
 			run.file = newDumpFile(run.s)
 			run.outs = append(run.outs, &snapshotOut{w: run.file, canceled: &run.file.canceled})
 		}
+		if l := run.s.CurrentLoad(); l != nil && !l.Async { // the keyspace was flushed, and the file is the one that is being loaded
+			run.file.cancel()
+		}
 		return
 	}
 	run.outs = append(run.outs, &snapshotOut{w: w.sink.Sink, r: w.sink, canceled: &w.sink.canceled})

@@ -310,3 +310,13 @@ func TestDiskWaitCoversASave(t *testing.T) {
 		require.Zero(t, n.Snapshots.DiskWait())
 	}
 }
+
+// A save that was requested before a full resynchronization must not replace the received file with an empty one.
+func TestSaveDuringALoadIsCanceled(t *testing.T) {
+	t.Parallel()
+	n := snapshottest.New(t)
+	loading := n.Snapshots.StartLoading(false, -1)
+	require.ErrorIs(t, n.Snapshots.Save(), snapshot.ErrCanceled)
+	loading.End()
+	require.NoError(t, n.Snapshots.Save())
+}
