@@ -22,6 +22,18 @@ func (n *Node) Terminate() {
 	n.c.t.Helper()
 	n.c.tell("SIGTERM to %s", n)
 	n.silent = true
+	if n.c.Server.Name != ours { // Redis refuses to exit while it writes its first AOF
+		n.c.until("exit of "+n.Name, func() string {
+			_ = n.Stop(time.Second) // the next line tells
+			select {
+			case <-n.Exited():
+				return ""
+			default:
+				return "it is still running"
+			}
+		})
+		return
+	}
 	n.c.must(n.Stop(Patience))
 }
 
