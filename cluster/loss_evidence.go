@@ -86,9 +86,10 @@ func (m *Machine) trackRedundancy() {
 }
 
 // doubtRedundancy withdraws the evidence for the slots of a loaded file that this shard has not written, as when an operator
-// has put it there. No migration has copied its keys. history and filled are as for AcceptsFile.
+// has put it there. No migration has copied its keys. history and filled are as for AcceptsFile. The files of a cluster
+// node have a replication ID, so one without it counts as foreign.
 func (m *Machine) doubtRedundancy(history uint32, filled *slots.Set) {
-	if history != 0 && m.stage(history) == 0 && !m.dataset.foreign {
+	if m.stage(history) == 0 && !m.dataset.foreign {
 		m.files.redundant.slots.Subtract(filled)
 		m.dirty.view = true
 	}

@@ -154,28 +154,35 @@ func TestFurtherLossesShareOneRetry(t *testing.T) {
 
 func TestEvidenceDoesNotCoverARestoredFile(t *testing.T) {
 	t.Parallel()
-	nodes := startTwoShards(t, 2)
-	a, b := nodes[0], nodes[1]
-	a.eventually(t, "+OK", "SET", "b", "v")
-	a.moveSlot(t, "3300", b)
-	a.awaitDeletion(t)
-	a.s.Close()
+	for _, id := range []string{"unknown", "none"} {
+		t.Run("replication ID "+id, func(t *testing.T) {
+			t.Parallel()
+			nodes := startTwoShards(t, 2)
+			a, b := nodes[0], nodes[1]
+			a.eventually(t, "+OK", "SET", "b", "v")
+			a.moveSlot(t, "3300", b)
+			a.awaitDeletion(t)
+			a.s.Close()
 
-	port, err := testserver.FreePort()
-	require.NoError(t, err)
-	other := &restartable{args: []string{"--dir", t.TempDir()}}
-	other.start(t, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0")
-	replica := new(restartable) // the file then has a replication ID
-	replica.start(t)
-	replica.do("REPLICAOF", "127.0.0.1", strconv.Itoa(port))
-	replica.eventually(t, "master_link_status:up", "INFO")
-	other.do("MSET", "{b}1", "v", "{b}2", "v", "c", "v")
-	other.do("SAVE")
-	require.NoError(t, os.Rename(other.dir()+"/dump.rdb", a.dir()+"/dump.rdb"))
+			port, err := testserver.FreePort()
+			require.NoError(t, err)
+			other := &restartable{args: []string{"--dir", t.TempDir()}}
+			other.start(t, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--repl-diskless-sync-delay", "0")
+			if id == "unknown" { // a standalone primary saves its ID only if it has a backlog
+				replica := new(restartable)
+				replica.start(t)
+				replica.do("REPLICAOF", "127.0.0.1", strconv.Itoa(port))
+				replica.eventually(t, "master_link_status:up", "INFO")
+			}
+			other.do("MSET", "{b}1", "v", "{b}2", "v", "c", "v")
+			other.do("SAVE")
+			require.NoError(t, os.Rename(other.dir()+"/dump.rdb", a.dir()+"/dump.rdb"))
 
-	a.start(t)
-	a.eventually(t, `$"v"`, "GET", "c")
-	a.awaitDeletion(t)
-	require.Len(t, a.s.repl.link.Retained().Sets(), 1)
-	require.Equal(t, ":2", a.retainedKeys(t, "no"))
+			a.start(t)
+			a.eventually(t, `$"v"`, "GET", "c")
+			a.awaitDeletion(t)
+			require.Len(t, a.s.repl.link.Retained().Sets(), 1)
+			require.Equal(t, ":2", a.retainedKeys(t, "no"))
+		})
+	}
 }
