@@ -1,6 +1,7 @@
 package server
 
 import (
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -103,21 +104,21 @@ func (b *bus) dropPending() bool {
 	})
 }
 
-// clearForImport deletes what the node has in slots that it begins to import.
-func (b *bus) clearForImport(set *slots.Set) {
-	cleared := b.untilRetained(func() error {
-		_, err := b.s.clearSlots(set, func(s slots.Slot) bool {
-			v := b.latest.Load()
-			return v.Table.Owner(s) != v.Table.Myself() && !v.IsReplica()
-		})
-		return err
+// clearForImport deletes what the node has in slots that it begins to import. It tries only once, because the source is
+// waiting. The end of the import then leaves the keys to drop.
+func (b *bus) clearForImport(set *slots.Set) error {
+	_, err := b.s.clearSlots(set, func(s slots.Slot) bool {
+		v := b.latest.Load()
+		return v.Table.Owner(s) != v.Table.Myself() && !v.IsReplica()
 	})
-	if cleared {
-		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-			m.ImportCleared(now, set)
-			return nil
-		}) // without this evidence, the keys of an aborted import are retained
+	if err != nil {
+		return fmt.Errorf("ERR The target has earlier keys in these slots that cannot be retained: %v. Run 'clusternode cluster check' for the remedy", err)
 	}
+	_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+		m.ImportCleared(now, set)
+		return nil
+	}) // without this evidence, the keys of an aborted import are retained
+	return nil
 }
 
 // untilRetained repeats a deletion until it succeeds. It reports false if the node stopped first.

@@ -186,3 +186,25 @@ func TestEvidenceDoesNotCoverARestoredFile(t *testing.T) {
 		})
 	}
 }
+
+func TestImportFailsWhileEarlierKeysCannotBeRetained(t *testing.T) {
+	t.Parallel()
+	nodes := startTwoShards(t, 2, "--enable-protected-configs", "yes")
+	a, b := nodes[0], nodes[1]
+	a.eventually(t, "+OK", "MSET", "{b}1", "old", "{b}2", "old")
+	a.failRetention(t)
+	b.seize(t, "3300")
+	a.eventually(t, "problem_retain_failed", "INFO", "health")
+	b.eventually(t, "+OK", "SET", "b", "new")
+
+	b.moveSlot(t, "3300", a)
+	b.eventually(t, "cannot be retained", "CLUSTER", "GETSLOTMIGRATIONS")
+	require.Equal(t, `$"new"`, b.do("GET", "b"))
+	require.EqualValues(t, 2, a.s.ks.SlotSize(3300))
+
+	a.do("CONFIG", "SET", "dbfilename", "dump.rdb")
+	a.awaitDeletion(t)
+	require.Equal(t, ":2", a.retainedKeys(t, "no"))
+	b.moveSlot(t, "3300", a)
+	a.eventually(t, `$"new"`, "GET", "b")
+}

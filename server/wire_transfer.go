@@ -36,7 +36,7 @@ func (h transferHost) AwaitCommit(end time.Time) bool {
 	return h.s.awaitCommit(end) && h.s.aof.AwaitSync(end.Add(time.Second))
 }
 
-func (h transferHost) ClearSlots(set *slots.Set) { h.s.bus.clearForImport(set) }
+func (h transferHost) ClearSlots(set *slots.Set) error { return h.s.bus.clearForImport(set) }
 
 func (h transferHost) MaxLag() int64 {
 	if hard, _, _ := h.s.lim.output(outlimit.Replica); hard > 0 {

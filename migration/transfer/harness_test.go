@@ -190,12 +190,13 @@ func (n *testNode) unlessHeld(write func()) {
 	}
 }
 
-func (n *testNode) ClearSlots(set *slots.Set) {
+func (n *testNode) ClearSlots(set *slots.Set) error {
 	n.ks.Gate(func() {
 		for slot := range set.All() {
 			n.ks.Part(0, slot).Clear()
 		}
 	})
+	return nil
 }
 
 func (n *testNode) ClearLostSlots(set *slots.Set) {

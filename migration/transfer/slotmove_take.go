@@ -56,7 +56,11 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 	m.times.started = m.times.created
 	m.heard.Store(now)
 	err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Import(at, m.source, &set) })
-	if onlyUnsaved(err) {
+	begun := err == nil || onlyUnsaved(err)
+	if err == nil {
+		err = s.host.ClearSlots(&set) // of an earlier time
+	}
+	if err != nil && begun {
 		_ = s.node.Do(func(mach *cluster.Machine, at time.Duration) error {
 			mach.EndImport(at, &set)
 			return nil
@@ -66,7 +70,6 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 		x.W.Error(err.Error())
 		return nil
 	}
-	s.host.ClearSlots(&set) // of an earlier time
 	s.slotMoves.mu.Lock()
 	s.slotMoves.keep(m)
 	s.slotMoves.mu.Unlock()
