@@ -95,3 +95,28 @@ func TestPromotedDivergedReplicaSharesNoReplicationID(t *testing.T) {
 	require.NotContains(t, c.infoText("replication"), fakeID)
 	awaitRemoval(t, n.s.cfg.Path("dbfilename")+".diverged")
 }
+
+func TestDivergedReplicaSendsNoSnapshot(t *testing.T) {
+	t.Parallel()
+	p, n := newFakePrimary(t), startNode(t, false, "--repl-diskless-sync-delay", "3600")
+	c := n.follow(p)
+	l := p.accept()
+	l.handshake()
+	l.full(0, dumpOf(t, "k", "v"))
+	until(t, "the link is up", n.s.repl.link.Up)
+
+	waiting := n.dial()
+	require.Equal(t, "+OK", waiting.do("REPLCONF", "capa", "eof"))
+	waiting.send("PSYNC", "?", "-1")
+	until(t, "a replica waits for a snapshot", func() bool { return n.s.repl.primary.ReplicaCount() == 1 })
+	l.send(encode("SELECT", "0") + encode("LPUSH", "k", "x"))
+	until(t, "it has diverged", func() bool { return n.s.repl.link.Diverged() != "" })
+	for _, request := range [][]string{{"PSYNC", "?", "-1"}, {"PSYNC", fakeID, "1000000"}, {"SYNC"}} {
+		require.Contains(t, n.dial().do(request...), "NOMASTERLINK This replica has diverged")
+	}
+	until(t, "the waiting replica is disconnected", func() bool { return n.s.repl.primary.ReplicaCount() == 0 })
+	require.Contains(t, n.dial().do("PSYNC", fakeID, "1"), "+CONTINUE") // the stream is the primary's
+
+	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))
+	require.Contains(t, n.dial().do("PSYNC", "?", "-1"), "+FULLRESYNC")
+}

@@ -8,6 +8,7 @@ import (
 	"clusternode/replication"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
+	"clusternode/replication/replstate"
 	"clusternode/resp"
 )
 
@@ -46,8 +47,21 @@ func (s *Server) handleSync(x *command.Ctx) {
 		}
 		want = &request
 	}
+	if s.repl.Replica.Load() && s.repl.link.Diverged() != "" && !continuesStream(&s.repl.State, want) {
+		x.W.Error(errDivergedSource)
+		return
+	}
 	s.attach(c, r)
 	s.repl.primary.Sync(r, want)
+}
+
+// errDivergedSource refuses a snapshot that would have the primary's replication ID and offset, but not its data. Replicas
+// retry after NOMASTERLINK.
+const errDivergedSource = "NOMASTERLINK This replica has diverged from its master, and sends no snapshot until its own full resynchronization"
+
+// continuesStream reports whether the backlog allows the partial resynchronization want, which may be nil.
+func continuesStream(repl *replstate.State, want *replication.Request) bool {
+	return want != nil && replication.Decide(*want, "", repl.Identity(), repl.Stream.Offset(), repl.Stream.Backlog()).Partial
 }
 
 // refuseSync is why the client cannot become a replica now, "" if it can.

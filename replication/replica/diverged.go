@@ -101,6 +101,7 @@ func (l *Link) noteFailure(name, text string) {
 	d.marker = l.markerPath()
 	l.log.Warning("This replica has diverged from its master: it could not apply '%s'. It will not be promoted automatically "+
 		"until a full resynchronization. To start one, run CLIENT KILL TYPE master on this replica.", name)
+	l.node.DisconnectReplicas("this replica has diverged") // one may be waiting for a snapshot; the others resume
 	if err := l.writeMarker(d.marker, name); err != nil {
 		l.log.Warning("Can't write %s, so a restart would hide the divergence: %s", d.marker, errtext.Cause(err))
 	}
