@@ -28,6 +28,8 @@ type lostSlots struct {
 	pending slots.Set // guarded by mu
 	served  bool      // guarded by mu: a goroutine of drop is running
 
+	dropped map[slots.Slot]time.Time // guarded by mu: when a slot's keys were last deleted without having migrated
+
 	failure atomic.Pointer[string] // why keys cannot be retained, or nil
 }
 
@@ -68,6 +70,38 @@ func (l *lostSlots) withoutPending(set slots.Set) *slots.Set {
 	defer l.mu.Unlock()
 	set.Subtract(&l.pending)
 	return &set
+}
+
+func (l *lostSlots) noteDropped(slot slots.Slot) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.dropped == nil {
+		l.dropped = map[slots.Slot]time.Time{}
+	}
+	l.dropped[slot] = time.Now()
+}
+
+// leftBehind reports whether one of the moved slots has changed its owner without this node's keys, which a client may
+// have written since a time. The slots in gone belong to other nodes now, even if this node does not know that yet.
+func (b *bus) leftBehind(moved, gone *slots.Set, since time.Time) bool {
+	for slot := range gone.All() {
+		if b.s.ks.SlotSize(slot) == 0 {
+			continue
+		}
+		v := b.node.View()
+		migrated := v.Redundant(slot) || v.Held != nil && v.Held.Has(slot)
+		if !migrated && v.Table.Importing(slot) == slots.NoNode {
+			return true
+		}
+	}
+	b.lost.mu.Lock() // last, because the keys may have been deleted meanwhile
+	defer b.lost.mu.Unlock()
+	for slot, at := range b.lost.dropped {
+		if moved.Has(slot) && !at.Before(since) {
+			return true
+		}
+	}
+	return false
 }
 
 // drop deletes the keys of slots that this node no longer serves. The driver calls it and must not wait.
@@ -183,6 +217,9 @@ func (s *Server) clearRedundant(set *slots.Set, right func(slots.Slot) bool, ret
 			case verdict.Action == discard.Retain && !retained && s.ks.SlotSize(slot) > 0:
 				left.Add(slot)
 			case verdict.Allows():
+				if !e.Redundant && s.ks.SlotSize(slot) > 0 {
+					s.bus.lost.noteDropped(slot)
+				}
 				s.repl.archive.SlotLost(slot)
 				for db, p := range s.ks.SlotParts(slot) {
 					s.slotLost(db, p)

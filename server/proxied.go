@@ -41,6 +41,12 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		c.Flags, c.lastCmd = c.Flags|command.ClientAsking, w.s.env.Table.Original("asking") // see afterReply
 	case name == "adopt":
 		c.wrote = w.s.repl.Stream.Offset()
+	case len(args) == 4 && command.ProxyControl(args[:2]) == "moved":
+		moved, movedErr := slots.SetFromBitmap(args[2])
+		gone, err := slots.SetFromBitmap(args[3])
+		if movedErr == nil && err == nil && !w.s.bus.leftBehind(moved, gone, c.created) {
+			number = " 1"
+		}
 	case name == "slots":
 		number = " " + strconv.FormatUint(w.servedWeight(), 10)
 	case name == "boot":

@@ -4,17 +4,20 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/resp"
 	"clusternode/slots"
 )
 
 // WAIT and WAITAOF speak for all earlier writes of a connection, but only the node that executed a write can count its
 // replicas. A write is unconfirmed until a wait for at least one replica has succeeded. If its backend closes or its
 // slot fails over before that, the write may be lost, and no later wait of the connection may succeed. A slot migration
-// takes the write along, so the next wait also asks the new owner.
+// takes the write along, so the next wait also asks the new owner. Only the former owner knows whether the keys have
+// moved with the slot, because CLUSTER SETSLOT can take it without them.
 
 // writeLog is what a session knows about its writes.
 type writeLog struct {
@@ -231,13 +234,23 @@ func (s *session) adoptMigrated() error {
 	if w.migrated == nil || w.lost {
 		return nil
 	}
+	moved := w.migrated
+	w.migrated = nil
+	for _, b := range append([]*backend{s.local}, s.remotes...) {
+		if !b.unconfirmed {
+			continue
+		}
+		if sent, err := s.sentKeys(b, moved); err != nil || !sent {
+			w.lost = true
+			return err
+		}
+	}
 	var owners []string
-	for slot := range w.migrated.All() {
+	for slot := range moved.All() {
 		if owner := s.routes.owner(slot); !slices.Contains(owners, owner) {
 			owners = append(owners, owner)
 		}
 	}
-	w.migrated = nil
 	for _, owner := range owners {
 		adopted, err := s.adopt(owner)
 		if err != nil || !adopted {
@@ -246,6 +259,30 @@ func (s *session) adoptMigrated() error {
 		}
 	}
 	return nil
+}
+
+// sentKeys asks a node whether all its keys in the moved slots have gone to the new owners. Release 0.4.0 cannot tell.
+func (s *session) sentKeys(b *backend, moved *slots.Set) (bool, error) {
+	if !b.local && !b.usable() {
+		return false, nil
+	}
+	var gone slots.Set
+	for slot := range moved.All() {
+		if s.routes.owner(slot) != s.nodeOf(b) {
+			gone.Add(slot)
+		}
+	}
+	request := resp.Writer{Buf: b.unsent}
+	request.Strings([]string{"@proxy", "moved", string(moved.AppendBitmap(nil)), string(gone.AppendBitmap(nil))})
+	b.unsent = request.Buf
+	if err := s.transmit(b); err != nil {
+		return false, err
+	}
+	frame, isFrame, err := s.receive(b, new([]byte))
+	if err != nil || !isFrame || b.skipping {
+		return false, cmp.Or(err, s.resume(b))
+	}
+	return strings.HasSuffix(frame, " 1"), nil
 }
 
 // adopt makes a node count everything in its replication stream as written by the client. Release 0.4.0 cannot.

@@ -99,6 +99,10 @@ func (n *node) replicate(primary *node) {
 func (c cluster) move(slot slots.Slot, from, to *node) {
 	number := strconv.Itoa(int(slot))
 	from.do("CLUSTER MIGRATESLOTS SLOTSRANGE " + number + " " + number + " NODE " + to.id)
+	c.awaitOwner(slot, to)
+}
+
+func (c cluster) awaitOwner(slot slots.Slot, to *node) {
 	for _, n := range c {
 		await(n.t, "the new owner", func() bool {
 			return slices.ContainsFunc(n.do("CLUSTER SLOTS").Elems, func(r testserver.Value) bool {

@@ -4,6 +4,7 @@ package proxied
 
 import (
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -99,4 +100,42 @@ func TestWaitFollowsAMigratedSlot(t *testing.T) {
 	require.NoError(t, nodes[1].Restart())
 	client().expect("SET bar 4", "+OK")
 	restarted.expect("WAITAOF 1 0 0", "*[:0 :0]")
+}
+
+func TestWaitNoticesASlotThatMovedWithoutItsKeys(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, 5, "--enable-protected-configs", "yes")
+	nodes[3].replicate(nodes[1])
+	nodes[4].replicate(nodes[0])
+	seize := func(key string) {
+		slot := slots.Of([]byte(key))
+		nodes[1].do("CLUSTER SETSLOT " + strconv.Itoa(int(slot)) + " IMPORTING " + nodes[0].id)
+		nodes[1].do("CLUSTER SETSLOT " + strconv.Itoa(int(slot)) + " NODE " + nodes[1].id)
+		nodes.awaitOwner(slot, nodes[1])
+	}
+
+	local, remote, returned, other := nodes[0].client(0), nodes[2].client(0), nodes[2].client(0), nodes[2].client(0)
+	for _, c := range []*conn{local, remote, returned} {
+		c.expect("SET bar 1", "+OK")
+	}
+	other.expect("SET b 1", "+OK")
+	seize("bar")
+	local.expect("WAIT 1 0", ":0")
+	nodes[0].awaitInfo("db0", "keys=1,expires=0,avg_ttl=0")
+	remote.expect("GET bar;WAIT 1 0", "(null $)", ":0")
+	other.expect("WAIT 1 0", ":1")
+
+	slot := slots.Of([]byte("bar"))
+	nodes.move(slot, nodes[1], nodes[0])
+	returned.expect("WAIT 1 0", ":0")
+	later := nodes[2].client(0)
+	later.expect("SET bar 2", "+OK")
+	nodes.move(slot, nodes[0], nodes[1])
+	later.expect("WAIT 1 0", ":1")
+
+	// The former owner still has the keys, because the name of the file that would retain them is too long.
+	nodes[0].do("CONFIG SET dbfilename " + strings.Repeat("x", 250) + ".rdb")
+	other.expect("SET b 2", "+OK")
+	seize("b")
+	other.expect("WAIT 1 0", ":0")
 }
