@@ -36,7 +36,10 @@ func (h transferHost) AwaitCommit(end time.Time) bool {
 	return h.s.awaitCommit(end) && h.s.aof.AwaitSync(end.Add(time.Second))
 }
 
-func (h transferHost) ClearSlots(set *slots.Set) error { return h.s.bus.clearForImport(set) }
+func (h transferHost) TryClearSlots(set *slots.Set) error { return h.s.bus.clearForImport(set) }
+
+// ClearSlots only completes the released interface. Package transfer calls TryClearSlots.
+func (h transferHost) ClearSlots(set *slots.Set) { _ = h.TryClearSlots(set) }
 
 func (h transferHost) MaxLag() int64 {
 	if hard, _, _ := h.s.lim.output(outlimit.Replica); hard > 0 {

@@ -190,13 +190,12 @@ func (n *testNode) unlessHeld(write func()) {
 	}
 }
 
-func (n *testNode) ClearSlots(set *slots.Set) error {
+func (n *testNode) ClearSlots(set *slots.Set) {
 	n.ks.Gate(func() {
 		for slot := range set.All() {
 			n.ks.Part(0, slot).Clear()
 		}
 	})
-	return nil
 }
 
 func (n *testNode) ClearLostSlots(set *slots.Set) {

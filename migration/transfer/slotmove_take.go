@@ -58,7 +58,7 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 	err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Import(at, m.source, &set) })
 	begun := err == nil || onlyUnsaved(err)
 	if err == nil {
-		err = s.host.ClearSlots(&set) // of an earlier time
+		err = s.clearSlots(&set) // of an earlier time
 	}
 	if err != nil && begun {
 		_ = s.node.Do(func(mach *cluster.Machine, at time.Duration) error {
@@ -229,4 +229,13 @@ func (s *Slots) Flushed() {
 			s.EndImport(imp, "the data was flushed")
 		}
 	}
+}
+
+// clearSlots deletes the keys of the slots. After an error, some keys remain.
+func (s *Slots) clearSlots(set *slots.Set) error {
+	if host, ok := s.host.(interface{ TryClearSlots(*slots.Set) error }); ok {
+		return host.TryClearSlots(set)
+	}
+	s.host.ClearSlots(set)
+	return nil
 }

@@ -34,8 +34,9 @@ type SlotHost interface {
 
 	// The target uses these.
 
-	// ClearSlots deletes the keys of the slots and propagates the deletion. After an error, some keys remain.
-	ClearSlots(set *slots.Set) error
+	// ClearSlots deletes the keys of the slots and propagates the deletion. A host whose deletion can fail also has
+	// the method TryClearSlots(*slots.Set) error, which is then called instead.
+	ClearSlots(set *slots.Set)
 	// ClearLostSlots is like ClearSlots, but skips slots that the node owns, imports or replicates.
 	ClearLostSlots(set *slots.Set)
 	// AwaitReplicas makes the command x wait until all replicas have acknowledged the stream, or until end.
