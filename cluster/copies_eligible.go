@@ -17,7 +17,7 @@ const onlyFilesLoaded = "This replica has not been connected to its master since
 type primaryWait struct {
 	invitedUntil time.Duration // the primary has restarted with less data, and asked this replica to take over
 	takenSince   time.Duration // since when a non-member answers at the primary's address; 0: none does
-	vacancy      *vacancy      // nil unless the primary has failed
+	vacancy      *vacancy      // nil unless the primary is unreachable
 }
 
 // awaitsPrimary reports whether the rule keeps this replica from replacing p.

@@ -234,6 +234,44 @@ func TestPrimaryWithAHungDisk(t *testing.T) {
 	}
 }
 
+// An operator may take longer to give up a primary than cluster-replica-validity-factor allows.
+func TestOldFilesOutlastAForgottenPrimary(t *testing.T) {
+	h, primary, older, newer := restartedReplicas(t)
+	for _, n := range h.members[1:] {
+		n.m.dataset.stale = true
+	}
+	h.run(time.Second)
+	require.True(t, newer.view.Condition().AwaitsPrimary, "check cannot name the replica with the newest data")
+	require.False(t, older.view.Condition().AwaitsPrimary)
+	h.call(h.nodes[1], func(m *Machine) { h.must(m.Forget(h.now, primary.id())) })
+	h.expectServes(newer)
+}
+
+func TestOlderFilesLeaveAVacancyToNewerData(t *testing.T) {
+	h, primary, older, newer := restartedReplicas(t)
+	newer.cfg.ReplicaNoFailover = true
+	h.call(newer, func(m *Machine) { m.Configure(h.now, newer.cfg) })
+	h.run(time.Second)
+	h.call(h.nodes[1], func(m *Machine) { h.must(m.Forget(h.now, primary.id())) })
+	h.run(30 * time.Second)
+	require.Zero(t, older.m.self.owned, "it has claimed the slots, although a reachable node has newer data")
+	h.crashWith(newer, 1)
+	h.expectServes(older)
+}
+
+// Without a majority no primary is marked as failed, and check still has to name the replica with the newest data.
+func TestReplicaAwaitsItsPrimaryWithoutAMajority(t *testing.T) {
+	h, _, older, newer := restartedReplicas(t)
+	for _, n := range []*simNode{h.nodes[1], h.nodes[2], older, newer} {
+		h.crashWith(n, 1)
+	}
+	h.start(older.i)
+	h.start(newer.i)
+	h.run(10 * time.Second)
+	require.True(t, newer.view.Condition().AwaitsPrimary)
+	require.False(t, older.view.Condition().AwaitsPrimary)
+}
+
 func FuzzOrigins(f *testing.F) {
 	f.Add("7:3:1:0:0,8:4:2:7:100")
 	f.Fuzz(func(t *testing.T, text string) {

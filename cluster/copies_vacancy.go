@@ -16,7 +16,8 @@ type vacancy struct {
 	primary  string
 	slots    slots.Set
 	siblings []string // the other replicas
-	rank     int      // how many of them have better data
+	newer    []string // those of them that have newer data
+	rank     int      // how many of them have newer data, or the same data and win the tie
 	seenAt   time.Duration
 }
 
@@ -35,11 +36,25 @@ func (c shardCopies) vacancyOf(p *node) *vacancy {
 		if !slices.Contains(v.siblings, n.id) || !c.answers(n) {
 			continue
 		}
-		if order := c.rank(n); order == recency.Newer || order == recency.Same && n.id < c.self.id {
+		switch order := c.rank(n); {
+		case order == recency.Newer:
+			v.newer = append(v.newer, n.id)
+			v.rank++
+		case order == recency.Same && n.id < c.self.id:
 			v.rank++
 		}
 	}
 	return v
+}
+
+// waitsWithFiles reports whether p is unreachable, and this replica does not replace it because it has only loaded files.
+// Their age does not matter, and neither does a majority that marks p as failed: an operator decides what follows.
+func (m *Machine) waitsWithFiles(p *node) bool {
+	if p.reachable() || p.owned == 0 || m.self.rolledBack() || m.copies().running() {
+		return false
+	}
+	why := m.whyIneligible(p)
+	return why == dataTooOld || why == "" && m.copies().awaitsPrimary(p)
 }
 
 // tickVacancy watches the shard while this replica waits for its primary, and acts once that primary is forgotten.
@@ -47,7 +62,7 @@ func (m *Machine) tickVacancy() {
 	wait := &m.files.wait
 	wasFirst := wait.vacancy.first()
 	defer func() { m.dirty.view = m.dirty.view || wait.vacancy.first() != wasFirst }()
-	if p := m.nodes[m.self.rec.Primary]; p != nil && m.failover.hindrance == onlyFilesLoaded {
+	if p := m.nodes[m.self.rec.Primary]; p != nil && m.waitsWithFiles(p) {
 		wait.vacancy = m.copies().vacancyOf(p)
 		return
 	}
@@ -64,6 +79,10 @@ func (m *Machine) tickVacancy() {
 			}
 			return
 		}
+	}
+	// A sibling with newer data may be unable to claim the slots by itself. An operator can still assign them to it.
+	if slices.ContainsFunc(v.newer, func(id string) bool { return m.nodes[id] != nil && m.connected(m.nodes[id]) }) {
+		return
 	}
 	// A majority has the same records, so it knows of no other claim either.
 	agrees := func(n *node) bool { return n == m.self || n.answered > v.seenAt && n.mismatch == 0 }

@@ -163,6 +163,8 @@ func (m *Machine) hindrance(p *node) string {
 	return ""
 }
 
+const dataTooOld = "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
+
 // whyIneligible is the part of hindrance that the other replicas cannot work out, so heartbeats announce it.
 func (m *Machine) whyIneligible(p *node) string {
 	d := &m.data
@@ -174,7 +176,7 @@ func (m *Machine) whyIneligible(p *node) string {
 	case !d.Synced:
 		return "This replica never completed a synchronization with its master."
 	case m.tooStale() && !p.rec.sync.on(): // a member has every committed write, however old its data is
-		return "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
+		return dataTooOld
 	}
 	return ""
 }
