@@ -81,13 +81,23 @@ func (c shardCopies) local() recency.Copy {
 	switch {
 	case c.lacksHistories(): // it may have begun an ID before it learned of its rollback
 		own.Generation = recency.Generation{}
-	case own.Seen != 0 || !c.self.primary():
+	case !c.self.primary():
+		if c.loadedUnknownFile(history) {
+			own.Seen = 0
+		}
+	case own.Seen != 0:
 	case history == d.Next: // FLUSHALL during restart recovery is meant to empty the replicas too
 		own.Seen, own.Latest = maxPast+2, true
 	default: // the node knows the IDs of all its files, unless an older release has kept the list or the list is full
 		own.Restored = len(c.files.origins) > 0 && len(c.dataset.histories) < maxPast && !c.self.rec.sync.on()
 	}
 	return own
+}
+
+// loadedUnknownFile reports whether an ID is the last of this replica's histories only because its file has that ID.
+func (c shardCopies) loadedUnknownFile(history uint32) bool {
+	_, received := c.files.origins[history]
+	return !c.running() && !received && len(c.files.origins) > 0 && c.stage(history) == len(c.dataset.histories)
 }
 
 // of describes the data of another node of this shard.
@@ -113,6 +123,8 @@ func (c shardCopies) copyAt(offset int64, origin originMessage, flags copyFlags)
 	data.Resumed, data.Generation = origin.resumed, origin.generation
 	switch last := lastOf(c.dataset.histories, 1); {
 	case c.lacksHistories():
+	case p != c.self && p.history == 0: // this replica has restarted, and has not heard from its primary
+		data.Latest = data.Running && c.files.origins.noneAfter(data.Generation)
 	case p != c.self:
 		data.Latest = data.ID == p.history && !p.copy.fromFiles
 	case data.Seen != 0:

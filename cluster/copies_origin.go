@@ -32,6 +32,16 @@ func (h historyOrigins) describe(history uint32, offset int64) originMessage {
 	return o
 }
 
+// noneAfter reports whether g is known, and no ID began in a later generation.
+func (h historyOrigins) noneAfter(g recency.Generation) bool {
+	for _, origin := range h {
+		if origin.generation.Compare(g) > 0 {
+			return false
+		}
+	}
+	return g.Known()
+}
+
 // loadedFile describes the data file that this incarnation has loaded, until its ID is among the node's histories.
 type loadedFile struct {
 	history uint32 // anonymousHistory if the file has keys but no replication ID

@@ -272,6 +272,35 @@ func TestReplicaAwaitsItsPrimaryWithoutAMajority(t *testing.T) {
 	require.False(t, older.view.Condition().AwaitsPrimary)
 }
 
+// twoReplicas returns a shard whose replicas have the primary's data, and whose nodes have no servers.
+func twoReplicas(t *testing.T) (h manualFailoverShard, other *simNode) {
+	s := newSim(t, 1, 0)
+	s.validityFactor = anyAge
+	for range 5 {
+		s.add()
+	}
+	s.dialPeers()
+	s.createShards([][]int{{0, 3, 4}, {1}, {2}})
+	h, other = manualFailoverShard{s, s.nodes[0], s.nodes[3]}, s.nodes[4]
+	h.has(h.primary, 7, 100)
+	h.has(h.replica, 7, 100)
+	h.call(other, func(m *Machine) { m.SetData(h.replica.m.data) })
+	s.until(10*time.Second, "ok", s.allOK)
+	s.run(time.Second)
+	return h, other
+}
+
+func TestRunningReplicaBeatsAnotherReplicasForeignFile(t *testing.T) {
+	h, other := twoReplicas(t)
+	h.crash(h.primary.i)
+	h.crash(other.i)
+	other.kept = Data{History: 99, Next: 99, Offset: 500, Synced: true}
+	h.start(other.i)
+	h.run(600 * time.Millisecond)
+	require.True(t, other.m.copies().awaitsPrimary(other.m.nodes[other.m.self.rec.Primary]), "it would stand for election")
+	h.expectServes(h.replica)
+}
+
 func FuzzOrigins(f *testing.F) {
 	f.Add("7:3:1:0:0,8:4:2:7:100")
 	f.Fuzz(func(t *testing.T, text string) {
