@@ -159,6 +159,9 @@ func (c shardCopies) compare(n *node) recency.Order {
 	if order == recency.Undecided && set.on() && !member && !own.Edited { // the members have every acknowledged write
 		return recency.Older
 	}
+	if c.cfg.Autopilot.AcceptDataLoss { // no operator is asked
+		return recency.CompareOrByOffset(its, own)
+	}
 	return order
 }
 

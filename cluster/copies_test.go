@@ -301,6 +301,15 @@ func TestRunningReplicaBeatsAnotherReplicasForeignFile(t *testing.T) {
 	h.expectServes(h.replica)
 }
 
+func TestIntactCopyBeatsAnEditedFileUnderAcceptedLoss(t *testing.T) {
+	h := newManualFailoverShard(t)
+	h.restartReplica()
+	h.load(Data{History: 7, Next: 9, Offset: 200, Edited: true}, 7)
+	h.primary.cfg.Autopilot.AcceptDataLoss = true
+	h.call(h.primary, func(m *Machine) { m.Configure(h.now, h.primary.cfg) })
+	h.expectServes(h.replica)
+}
+
 func FuzzOrigins(f *testing.F) {
 	f.Add("7:3:1:0:0,8:4:2:7:100")
 	f.Fuzz(func(t *testing.T, text string) {
