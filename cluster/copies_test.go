@@ -310,6 +310,17 @@ func TestIntactCopyBeatsAnEditedFileUnderAcceptedLoss(t *testing.T) {
 	h.expectServes(h.replica)
 }
 
+func TestReplicaWithAHungDiskStandsLast(t *testing.T) {
+	for _, hangs := range []int{3, 4} {
+		h, _ := twoReplicas(t)
+		hung, healthy := h.nodes[hangs], h.nodes[7-hangs]
+		hung.m.data.DiskWait = time.Minute
+		h.run(time.Second)
+		h.crash(h.primary.i)
+		h.expectServes(healthy)
+	}
+}
+
 func FuzzOrigins(f *testing.F) {
 	f.Add("7:3:1:0:0,8:4:2:7:100")
 	f.Fuzz(func(t *testing.T, text string) {

@@ -121,7 +121,7 @@ func (f *Facts) judgeDisk(l *findings) {
 		l.add(AOFBehind, "INFO persistence", "holds writes until its AOF has caught up or has been rewritten. If this lasts, its disk is too slow or hangs. To see the progress, run:")
 	}
 	if f.DiskHangs {
-		l.add(DiskHung, "", "has a disk that does not complete a write or an fsync. It saves nothing, and can neither vote nor be elected. "+
+		l.add(DiskHung, "", "has a disk that does not complete a write or an fsync. It may be unable to save, to vote or to be elected. "+
 			"A primary steps down if a replica can take over. Repair the disk or replace the node.")
 	}
 	if f.NodesConfError != "" {
