@@ -111,7 +111,17 @@ func (v *View) Successor(n *Node) *Node {
 		}
 		return 2
 	}
-	best := slices.MaxFunc(replicas, func(a, b *Node) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Offset, b.Offset)) })
+	// Offsets of different replication IDs say little: that of a former primary counts writes that reached nobody.
+	hadLink := func(r *Node) bool { return r.unlinkedFor != nil && rank(r) == 2 }
+	current := func(r *Node) int {
+		if slices.ContainsFunc(replicas, func(o *Node) bool { return hadLink(o) && o.replicationID == r.replicationID }) {
+			return 1
+		}
+		return 0
+	}
+	best := slices.MaxFunc(replicas, func(a, b *Node) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(current(a), current(b)), cmp.Compare(a.Offset, b.Offset))
+	})
 	if rank(best) == 0 && (len(v.stranded()) > 0 || v.unexamined() != nil) {
 		return nil
 	}
@@ -209,6 +219,7 @@ func (v *View) readOffsets() {
 			if r.Conn != nil {
 				info, _ := r.Conn.Text("INFO", "replication")
 				r.Offset = client.InfoNumber(info, "slave_repl_offset")
+				r.replicationID = client.InfoField(info, "master_replid")
 				report := r.infoSection("health")
 				r.rolledBack = isRolledBack(report)
 				r.newestFiles = awaitsPrimary(report)

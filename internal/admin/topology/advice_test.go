@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -47,6 +48,21 @@ func TestAdviceForUnreachableNodes(t *testing.T) {
 			require.Equal(t, c.want, got)
 		})
 	}
+}
+
+// A former primary has a greater offset under its old replication ID, and has never been connected to its successor.
+func TestSuccessorHasThePrimarysReplicationID(t *testing.T) {
+	lost, former, running := member(t, "a", "0-16383"), member(t, "f", ""), member(t, "r", "")
+	lost.Conn, lost.Err = nil, net.ErrClosed
+	for _, r := range []*Node{former, running} {
+		r.Flags, r.Primary = []string{"slave"}, "a"
+	}
+	former.Offset, former.replicationID = 900, "old"
+	running.Offset, running.replicationID, running.unlinkedFor = 500, "new", new(time.Minute)
+	v := agree(lost, former, running)
+	require.Same(t, running, v.Successor(lost))
+	former.replicationID = "new"
+	require.Same(t, former, v.Successor(lost))
 }
 
 func TestEntryOfAReplacedNode(t *testing.T) {

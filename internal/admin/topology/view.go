@@ -40,7 +40,8 @@ type Node struct {
 	newestFiles bool   // its shard has compared the files of its restarted replicas, which offsets alone cannot do
 	waitsFor    string // in_sync_waiting_for
 
-	unlinkedFor *time.Duration // master_link_down_since_seconds, or nil
+	unlinkedFor   *time.Duration // master_link_down_since_seconds, or nil
+	replicationID string         // known only where Offset is
 
 	Autopilot Autopilot // likewise
 	Shared    Shared
