@@ -165,7 +165,9 @@ func (m *Machine) awaitsAbsentCopy(best *node) bool {
 	recentReplica := best != nil && newest.Seen >= max(len(m.dataset.histories)-1, 1) // the ID of this node, or of its predecessor
 	oldSnapshot := newest.Offset < m.files.finalSave.offset && (newest.Empty || !newest.Restored)
 	predecessor, stopped := m.nodes[m.self.rec.fence.replaced], m.nodes[m.files.finalSave.by]
-	mayBeIntact := func(n *node) bool { return n.rec.Primary == m.self.id && !m.reportsData(n) && !c.replacedByEmptyNode(n) }
+	mayBeIntact := func(n *node) bool {
+		return n.rec.Primary == m.self.id && !m.reportsData(n) && !c.replacedByEmptyNode(n)
+	}
 	var why string
 	switch {
 	case m.files.unsaved && absent(predecessor) && !recentReplica:
