@@ -155,6 +155,11 @@ func (c shardCopies) compare(n *node) recency.Order {
 	if (member || c.lacksHistories()) && its.Edited == own.Edited {
 		return recency.CompareOrByOffset(its, own)
 	}
+	// Until the first write under this node's last ID, a synchronized replica reports the one before.
+	mayBeIdle := its.Running && its.Seen != 0 && its.Seen == len(c.dataset.histories)-1
+	if mayBeIdle && own.Seen == 0 && !set.on() {
+		its.Latest = true
+	}
 	order := recency.Compare(its, own)
 	if order == recency.Undecided && set.on() && !member && !own.Edited { // the members have every acknowledged write
 		return recency.Older

@@ -142,6 +142,18 @@ func TestPrimaryLoadsAnotherFile(t *testing.T) {
 	}
 }
 
+// Until the first write after a failover or a restart, a synchronized replica reports the previous replication ID.
+func TestIdleReplicaBeatsAForeignFile(t *testing.T) {
+	h := newManualFailoverShard(t)
+	idle := Data{History: 7, Next: 8, Previous: 7, Offset: 100}
+	h.call(h.primary, func(m *Machine) { m.SetData(idle) })
+	idle.Synced, idle.FromPrimary = true, true
+	h.call(h.replica, func(m *Machine) { m.SetData(idle) })
+	h.run(time.Second)
+	h.load(Data{History: 99, Next: 9, Offset: 50}, 99)
+	h.expectServes(h.replica)
+}
+
 func TestEditedPrimaryWaitsForAStoppedReplica(t *testing.T) {
 	for _, returns := range []bool{true, false} {
 		h := newManualFailoverShard(t)
