@@ -93,6 +93,7 @@ func (w *baseWriter) begin(b *branch, at snapshot.Start) bool {
 	if a.branch != b || at.ID != b.layout.ReplID || !a.canSnapshot(&n) {
 		return false
 	}
+	b.renewing = false
 	w.name = format.Name{Folder: b.layout.Folder, Kind: format.BaseManifest, ID: randomID(), Offset: at.Offset}
 	w.manifest = format.Base{Time: now.UnixMilli(), DB: int64(at.DB)}
 	if b.primary && !n.Draining { // restore points begin with the next segment

@@ -122,6 +122,9 @@ func (a *archiver) setBase(b *branch, base baseInfo) {
 	if a.branch != b {
 		return
 	}
+	if b.renewing { // this base is older than the request for a new one
+		base.Keys = ""
+	}
 	if b.chain.base = base; b.dirtySince.IsZero() { // the next cut tells the replicas
 		b.dirtySince = time.Now()
 	}

@@ -32,6 +32,7 @@ type leading struct {
 	lastUploaded format.Name // a segment
 	proven       bool        // it has had a restore point
 	baseTried    bool        // owned by runBases
+	renewing     bool        // no base snapshot has begun since RenewBase
 }
 
 // sharedState is the cluster's shared state, encoded.

@@ -216,6 +216,7 @@ func (s *Service) RenewBase() {
 	s.locked(func(a *archiver) {
 		if b := a.branch; b != nil && b.primary {
 			b.chain.base.Keys = "" // like a change of the encryption key, this survives a failover and leaves no gap
+			b.renewing = true
 			notify(a.chores.base)
 		}
 	})
