@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/topology"
-
 	"clusternode/internal/observe/health"
 )
 
