@@ -98,5 +98,12 @@ func TestProxiedScanSurvivesMigrations(t *testing.T) {
 		s.step()
 	}
 	require.Equal(t, len(keys)+3, len(s.seen))
-	s.conns[a.id].talk("SCAN x;SCAN -1;SCAN 0 MATCH {b}5999 COUNT 10000", "invalid cursor", "invalid cursor", `*[$"0" *[$"{b}5999"]]`)
+	c := s.conns[a.id]
+	c.talk("SCAN x;SCAN -1", "invalid cursor", "invalid cursor")
+	const samePosition = `*[$"1" *[$"{b}5999"]]` // see step
+	reply := samePosition
+	for reply == samePosition {
+		reply = c.do("SCAN", "0", "MATCH", "{b}5999", "COUNT", "10000")
+	}
+	require.Equal(t, `*[$"0" *[$"{b}5999"]]`, reply)
 }
