@@ -84,6 +84,20 @@ func TestClientsLeaveALink(t *testing.T) {
 	})
 }
 
+// A command that had to wait for the proxy's view would be dropped, because the client has closed its side.
+func TestProxyIsNeverBehindItsNode(t *testing.T) {
+	t.Parallel()
+	front := startWithProxy(t, func(directives ...string) *testNode { return startNode(t, false, directives...) })
+	withoutSlots := front.s.bus.node.View()
+	require.Equal(t, "+OK", front.admin("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+	eventually(t, front.serves)
+	front.s.net.proxy.SetView(withoutSlots)
+	c := front.dial()
+	c.send("SET", "k", "v")
+	c.endInput()
+	require.Equal(t, "+OK\r\n", c.rest())
+}
+
 func TestOwnerClosesASlowReaderOnALink(t *testing.T) {
 	onLinks(t, func(t *testing.T, front, owner *testNode) {
 		c := front.dial()

@@ -132,11 +132,25 @@ type routes struct {
 	nearSlot  slots.Slot // a slot of the node's own shard, if that has one
 }
 
-// SetView gives the proxy the latest view.
+// SetView gives the proxy the latest view, after its slot table has taken effect. Sessions that wait then try again.
 func (p *Proxy) SetView(v *cluster.View) {
 	p.replacing.Lock()
 	defer p.replacing.Unlock()
 	p.replaceRoutes(v)
+}
+
+// latestRoutes returns the routes of the node's current view. Clients can see that view in CLUSTER SLOTS before SetView is called.
+func (p *Proxy) latestRoutes() *routes {
+	node := p.o.Env.Cluster
+	if r := p.routes.Load(); r.view == node.View() {
+		return r
+	}
+	p.replacing.Lock()
+	defer p.replacing.Unlock()
+	if v := node.View(); v != p.routes.Load().view {
+		p.replaceRoutes(v)
+	}
+	return p.routes.Load()
 }
 
 // replaceRoutes also wakes the sessions that subscribe or track.

@@ -147,7 +147,7 @@ func (s *session) process() error {
 
 // useRoutes switches to the latest view. Nothing may be in flight.
 func (s *session) useRoutes() {
-	if r := s.p.routes.Load(); r != s.routes {
+	if r := s.p.latestRoutes(); r != s.routes {
 		s.writes.follow(s.routes, r)
 		s.routes, s.moved = r, redirect{}
 		clear(s.byNode)

@@ -25,8 +25,6 @@ func TestWaitNeverConfirmsALostWrite(t *testing.T) {
 	moved.expect("SET bar 1", "+OK")
 	stayed.expect("SET b 1", "+OK")
 	nodes.move(slots.Of([]byte("bar")), nodes[0], nodes[2])
-	// CLUSTER SLOTS can show the new owner before the proxy has that view. The source deletes the key after both.
-	await(t, "the deletion", func() bool { return nodes[0].do("CLUSTER COUNTKEYSINSLOT 5061").Str == "0" })
 	moved.expect("WAIT 1 1;WAIT 1 1", ":0", ":0")
 	stayed.expect("WAIT 1 0", ":1")
 
