@@ -17,7 +17,8 @@ import (
 // replicas. A write is unconfirmed until a wait for at least one replica has succeeded. If its backend closes or its
 // slot fails over before that, the write may be lost, and no later wait of the connection may succeed. A slot migration
 // takes the write along, so the next wait also asks the new owner. Only the former owner knows whether the keys have
-// moved with the slot, because CLUSTER SETSLOT can take it without them.
+// moved with the slot, because CLUSTER SETSLOT can take it without them. After a second move before that wait, the
+// session has no backend that knows, so the write may be lost.
 
 // writeLog is what a session knows about its writes.
 type writeLog struct {
@@ -91,7 +92,7 @@ func (w *writeLog) restart(local *backend) {
 type ownerChanges struct {
 	count  uint32
 	bySlot [slots.Count]uint32
-	lossy  [slots.Count]uint32 // like bySlot, but without migrations
+	lossy  [slots.Count]uint32 // like bySlot, but without the last change if that is a migration
 }
 
 // changesUntil returns the ownerChanges of the routes that replace r. It is r's own if no owner has changed.
@@ -109,7 +110,7 @@ func (r *routes) changesUntil(next *routes) *ownerChanges {
 			changes = new(*r.changes)
 			changes.count++
 		}
-		changes.bySlot[slot] = changes.count
+		changes.lossy[slot], changes.bySlot[slot] = changes.bySlot[slot], changes.count
 		if sameOwner || !r.migrates(slot, next) {
 			changes.lossy[slot] = changes.count
 		}
@@ -136,7 +137,7 @@ func (w *writeLog) follow(from, to *routes) {
 	changed := func(slot slots.Slot) bool { return to.changes.bySlot[slot] > from.changes.count }
 	for slot := range w.slots.All() {
 		switch {
-		case to.changes.lossy[slot] > from.changes.count:
+		case to.changes.lossy[slot] > from.changes.count, changed(slot) && w.migrated != nil && w.migrated.Has(slot):
 			w.lost = true
 		case changed(slot):
 			if w.migrated == nil {

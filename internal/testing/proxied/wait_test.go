@@ -107,9 +107,9 @@ func TestWaitNoticesASlotThatMovedWithoutItsKeys(t *testing.T) {
 	nodes := form(t, 5, "--enable-protected-configs", "yes")
 	nodes[3].replicate(nodes[1])
 	nodes[4].replicate(nodes[0])
-	seize := func(key string) {
+	seize := func(key string, from *node) {
 		slot := slots.Of([]byte(key))
-		nodes[1].do("CLUSTER SETSLOT " + strconv.Itoa(int(slot)) + " IMPORTING " + nodes[0].id)
+		nodes[1].do("CLUSTER SETSLOT " + strconv.Itoa(int(slot)) + " IMPORTING " + from.id)
 		nodes[1].do("CLUSTER SETSLOT " + strconv.Itoa(int(slot)) + " NODE " + nodes[1].id)
 		nodes.awaitOwner(slot, nodes[1])
 	}
@@ -119,7 +119,7 @@ func TestWaitNoticesASlotThatMovedWithoutItsKeys(t *testing.T) {
 		c.expect("SET bar 1", "+OK")
 	}
 	other.expect("SET b 1", "+OK")
-	seize("bar")
+	seize("bar", nodes[0])
 	local.expect("WAIT 1 0", ":0")
 	nodes[0].awaitInfo("db0", "keys=1,expires=0,avg_ttl=0")
 	remote.expect("GET bar;WAIT 1 0", "(null $)", ":0")
@@ -133,9 +133,22 @@ func TestWaitNoticesASlotThatMovedWithoutItsKeys(t *testing.T) {
 	nodes.move(slot, nodes[0], nodes[1])
 	later.expect("WAIT 1 0", ":1")
 
+	// The write first migrates, so the node that executed it cannot know that the next owner has lost it.
+	silent, active := nodes[2].client(0), nodes[2].client(0)
+	for _, c := range []*conn{silent, active} {
+		c.expect("SET {b}twice 1", "+OK")
+	}
+	nodes.move(slots.Of([]byte("b")), nodes[0], nodes[2])
+	active.expect("GET {b}twice", `$"1"`)
+	seize("b", nodes[2])
+	for _, c := range []*conn{silent, active} {
+		c.expect("GET {b}twice;WAIT 1 0", "(null $)", ":0")
+	}
+	nodes.move(slots.Of([]byte("b")), nodes[1], nodes[0])
+
 	// The former owner still has the keys, because the name of the file that would retain them is too long.
 	nodes[0].do("CONFIG SET dbfilename " + strings.Repeat("x", 250) + ".rdb")
 	other.expect("SET b 2", "+OK")
-	seize("b")
+	seize("b", nodes[0])
 	other.expect("WAIT 1 0", ":0")
 }
