@@ -154,7 +154,9 @@ func TestRestoreReadsAllOfItsSourceOrNothing(t *testing.T) {
 	t.Parallel()
 	n := testserver.StartCluster(t, ourBinary(t), 1)[0]
 	doAll(t, n, "SET a 1; SAVE")
-	snapshot := readTree(t, n.Dir)[filepath.Join(n.Dir, "dump.rdb")]
+	saved, err := os.ReadFile(filepath.Join(n.Dir, "dump.rdb"))
+	require.NoError(t, err)
+	snapshot := string(saved)
 	aof := func(commands ...string) string {
 		var b []byte
 		for _, command := range commands {
