@@ -65,10 +65,10 @@ func (l *loop) accept(ln *listener) {
 		fd, peer, err := osproc.Accept(ln.FD)
 		switch err {
 		case nil:
-			ln.Troubled = false
 		case unix.EINTR, unix.ECONNABORTED:
 			continue
 		case unix.EAGAIN:
+			ln.Troubled = false
 			return
 		default:
 			l.refuseToListen(ln, err)

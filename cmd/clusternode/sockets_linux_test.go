@@ -72,6 +72,11 @@ func TestOutOfDescriptors(t *testing.T) {
 		waiting = append(waiting, c)
 	}
 	p.prints("Accepting client connection: Too many open files")
+	for _, c := range waiting[:3] { // each descriptor that is freed admits one, and the next fails again
+		require.Equal(t, "+PONG", c.read())
+		c.nc.Close()
+	}
+	waiting = waiting[3:]
 	for range 1000 {
 		require.Equal(t, "+PONG", first.do("PING"))
 	}

@@ -33,7 +33,7 @@ type Listener struct {
 	// Of the loop that accepts.
 	FD       int  // -1: closed, or not on a loop
 	Deaf     bool // out of the epoll set until the loop's next tick
-	Troubled bool // accepting failed last time
+	Troubled bool // accepting has failed since the backlog was last empty
 
 	taken *takenSocket // see TakeFD; nil: package net owns the socket
 }
