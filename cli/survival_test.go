@@ -98,6 +98,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				{flush, "restore $0 --from $dir", fmt.Sprint(keys, " keys restored")},
 				{nil, "archive $archive verify", "no gaps"},
 				{nil, "add-node $3 $0 --primary-id $2", "is now a replica"},
+				{func() { cluster.awaitInfo(nodes[3], "master_link_status", "up") }, "verify $0", "equals"},
 				{nil, "failover $3", "is now the primary"},
 				{nil, "restart $0 --exec {port} --force --dry-run", "(primary)"},
 				{nil, "voters $0 set 3", "Fixed voters are on"},
@@ -140,6 +141,20 @@ func TestSubcommandsSurvive(t *testing.T) {
 				require.Equal(t, "no", cluster.do(n, "CONFIG", "GET", "import-mode").Elems[1].Str)
 			}
 		})
+	}
+}
+
+func TestRepairSurvives(t *testing.T) {
+	t.Parallel()
+	d := startSyncSide(t, 0, 0)
+	primary, replica := d.servers[0], d.addReplica()
+	d.on(primary, "SET a 1; WAIT 1 0")
+	d.on(replica, "CONFIG SET replica-read-only no")
+	for _, f := range []fault{loseRequest, loseReply, refuseWith("BUSY busy")} {
+		d.on(replica, "SET a 2")
+		got := runFaulty(t, oncePerKind(f), Streams{}, "verify", d.addr(), "--repair", primary.Addr, "--yes")
+		require.Zero(t, got.status, got)
+		require.Equal(t, "1", d.do(replica, "GET", "a").Str)
 	}
 }
 

@@ -195,6 +195,8 @@ func repeatable(args []string) bool {
 		return true
 	case "SET", "DEL":
 		return args[1] == ProbeKey
+	case "REPLCONF": // A node starts one job for each ID.
+		return strings.HasPrefix(args[1], "verify-")
 	case "RESTORE": // only with an invalid payload
 		return strings.HasPrefix(args[1], ProbeKey) || args[3] == ""
 	case "MIGRATE": // Keys that have moved are skipped, but copies would be refused.

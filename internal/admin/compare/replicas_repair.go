@@ -112,7 +112,11 @@ func (c *verification) resynchronize(s *shard, loser *member) error {
 	if err := c.runJob(loser.Node, digest.OptionDiscard, digest.Request{ID: rand.Uint64()}).err; err != nil {
 		return err
 	}
-	if _, err := loser.Conn.Do("CLIENT", "KILL", "TYPE", "master"); err != nil {
+	disconnect := func() error { // a second one can only cause a partial resynchronization
+		_, err := loser.Conn.Do("CLIENT", "KILL", "TYPE", "master")
+		return err
+	}
+	if err := loser.Conn.Retry(disconnect); err != nil {
 		return err
 	}
 	return c.access.Await(c.o.Timeout, func() error {
