@@ -32,6 +32,7 @@ type members struct {
 	queue  *memberlist.TransmitLimitedQueue
 	owner  membersOwner
 	joiner *joiner
+	log    *log.Logger // memberlist's
 
 	mu    sync.Mutex
 	alive map[string]bool // names that memberlist has as alive, without our own
@@ -67,6 +68,7 @@ func prepareMembers(m *mesh, name peerName, owner membersOwner) *members {
 		RetransmitMult: 3,
 	}
 	s.joiner = newJoiner(s, m)
+	s.log = log.New(newLogFilter(m.log), "", 0)
 	return s
 }
 
@@ -91,7 +93,7 @@ func (s *members) config() *memberlist.Config {
 	c.TCPTimeout = 5 * time.Second
 	c.HandoffQueueDepth = 256
 	c.Delegate, c.Events, c.Alive = s, s, s
-	c.Logger = log.New(newLogFilter(s.carry.mesh.log), "", 0)
+	c.Logger = s.log
 	return c
 }
 
@@ -103,6 +105,8 @@ func (s *members) create(c *memberlist.Config) (err error) {
 func (s *members) close() {
 	s.joiner.close()
 	_ = s.list.Shutdown() // its only error is the transport's, which has none
+	// Shutdown does not wait for memberlist's goroutines, and a late line would create the log file again.
+	s.log.SetOutput(io.Discard)
 }
 
 // broadcast queues a delta about one node for a few nodes to take and pass on. It replaces a queued one about the same node.

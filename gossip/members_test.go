@@ -167,3 +167,16 @@ func TestTransportNeedsNames(t *testing.T) {
 	}
 	require.Len(t, tr.packets, packetQueue)
 }
+
+func TestClosedMemberlistLogsNothing(t *testing.T) {
+	t.Parallel()
+	name, kept := testName(1), new(keptLog)
+	s := prepareMembers(&mesh{id: identity{self: name}, log: logger{kept}}, name, &circle{})
+	c := s.config()
+	require.NoError(t, s.create(c))
+	c.Logger.Print("early")
+	s.close()
+	c.Logger.Print("late")
+	require.Len(t, kept.lines, 1)
+	require.Contains(t, kept.lines[0], "early")
+}
