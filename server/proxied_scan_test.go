@@ -100,10 +100,11 @@ func TestProxiedScanSurvivesMigrations(t *testing.T) {
 	require.Equal(t, len(keys)+3, len(s.seen))
 	c := s.conns[a.id]
 	c.talk("SCAN x;SCAN -1", "invalid cursor", "invalid cursor")
-	const samePosition = `*[$"1" *[$"{b}5999"]]` // see step
-	reply := samePosition
-	for reply == samePosition {
+	var reply string
+	until(t, "a call without a new slot table", func() bool { // see step
+		table := a.s.bus.node.View().Table
 		reply = c.do("SCAN", "0", "MATCH", "{b}5999", "COUNT", "10000")
-	}
+		return a.s.bus.node.View().Table == table
+	})
 	require.Equal(t, `*[$"0" *[$"{b}5999"]]`, reply)
 }
