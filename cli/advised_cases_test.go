@@ -116,7 +116,9 @@ var adviceCases = []adviceCase{
 		p.crash(3, 0)
 		require.NoError(p.t, p.nodes[3].Restart())
 		p.check(func(r checkResult) bool { // the command is in the advice for the primary
-			return slices.ContainsFunc(r.Problems, func(found topology.Problem) bool { return found.Kind == "replica-awaits-primary" })
+			return slices.ContainsFunc(r.Problems, func(found topology.Problem) bool {
+				return found.Kind == "replica-awaits-primary" && strings.Contains(found.Text, "Start the primary")
+			})
 		})
 		p.follow("unreachable")
 		p.follow("unreachable")
