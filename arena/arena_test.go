@@ -18,21 +18,19 @@ func TestClasses(t *testing.T) {
 		if size > 8 {
 			require.True(t, SameBlock(size, b))
 		}
-		// There are almost as many in a page as fit.
-		fit := pageBytes / ((size + unit - 1) / unit * unit)
-		require.GreaterOrEqual(t, int(classBlocks[classOf(size)]), fit*16/17, "size %d", size)
+		require.LessOrEqual(t, b, size+size/7+unit)
 	}
-	for i, blocks := range classBlocks[fineSteps:] {
-		require.Less(t, pageBytes-int(blocks*classSize[fineSteps+i]), int(blocks)*unit, "the end of a page")
+	for c, size := range classSize {
+		for live := int64(0); live < 1<<20; live = 2*live + 1 {
+			bytes := pageFor(uint8(c), live, pageGrains) * granule
+			require.LessOrEqual(t, bytes, pageBytes)
+			require.LessOrEqual(t, bytes%int(size), bytes/tailShare, "the end of a page")
+		}
 	}
 	require.Equal(t, maxSmall, int(classSize[numClasses-1]))
 	require.Equal(t, maxSmall+granule, BlockSize(maxSmall+1))
 	require.True(t, SameBlock(maxSmall+1, maxSmall+granule))
 	require.False(t, SameBlock(maxSmall, maxSmall+1))
-}
-
-func TestPageBookSize(t *testing.T) {
-	require.LessOrEqual(t, unsafe.Sizeof(page{}), uintptr(16))
 }
 
 // held is a block that a test owns: its bytes are a pattern of seed.
@@ -217,7 +215,7 @@ func TestRelease(t *testing.T) {
 	fill(p, h)
 	a.Release()
 	require.Equal(t, Stats{}, a.Stats())
-	require.Equal(t, int64(pageBytes), pool.Stats().Used)
+	require.Equal(t, int64(granule), pool.Stats().Used)
 	pool.Trim(0, 1<<40)
 	require.Zero(t, pool.Stats().Spare)
 	check(t, b, h)

@@ -1,51 +1,131 @@
 package arena
 
-import "unsafe"
-
-// A page costs at least one system page of memory, for each size class that an arena uses. An arena
-// that may stay nearly empty therefore borrows its first blocks from an arena that the pool's
-// arenas share, the lender. Such a block has an index of its own, like a large block.
-
-const (
-	// maxBorrows is the number of allocations after which an arena uses only its own pages, so that
-	// busy arenas do not contend for the lender.
-	maxBorrows = 64
-	// maxBorrowed is the longest block that is borrowed. The lender is never evacuated.
-	maxBorrowed = 2 << 10
+import (
+	"sync"
+	"unsafe"
 )
 
-// noClasses serves arenas that have no page. It is never written.
+// If each arena had a partly used page for each size class, the waste would grow with the number of
+// arenas. An arena therefore borrows blocks from pages that all arenas share, and adds a page of its
+// own only while it has borrowed many blocks of that class. Gaps in its own pages are filled first,
+// so they stay full while the number of borrowed blocks follows the demand.
+//
+// A borrowed block has its own row in the arena's table. Lookups thus need no special case, and
+// Release finds the block.
+
+const (
+	// minBorrows is the number of blocks that an arena may borrow in any class.
+	minBorrows = 128
+	// lenderGrains is the usual size of a lender's page. Small pages become empty more often.
+	lenderGrains = 4
+)
+
+// borrowLimit returns the number of borrowed blocks at which a class can afford its smallest page.
+func borrowLimit(c uint8) int32 {
+	return max(minBorrows, int32(pageFor(c, 0, 0))*granule/max(wastePerBlock, classSize[c]/wasteShare))
+}
+
+// lender has the shared pages of one size class.
+type lender struct {
+	mu sync.Mutex
+	pageSet
+	class   class
+	leaving bitset // page numbers; belongs to the evacuator
+	_       [40]byte
+}
+
+// lenders has a lender for each size class.
+type lenders [numClasses]lender
+
+func newLenders(pool *Pool) *lenders {
+	all := new(lenders)
+	for c := range all {
+		all[c].pool = pool
+	}
+	return all
+}
+
+// NewShared is New for one of many arenas of a pool, which share pages. The owner must evacuate
+// all these arenas together; see Pool.BeginEvacuation.
+func NewShared(pool *Pool) *Arena { return newArena(pool, pool.movable()) }
+
+// NewSmall is NewShared for an arena that is never evacuated. Such arenas share pages only with
+// each other.
+func NewSmall(pool *Pool) *Arena { return newArena(pool, pool.fixed()) }
+
+// lend returns a block and the number of its page.
+func (l *lender) lend(c uint8) (uint32, unsafe.Pointer, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.class.room == 0 {
+		if _, err := l.addPage(&l.class, c, pageFor(c, int64(l.class.live), lenderGrains)); err != nil {
+			return 0, nil, err
+		}
+	}
+	n := l.class.room
+	_, p := l.take(&l.class, c)
+	return n, p, nil
+}
+
+func (l *lender) takeBack(w row, p unsafe.Pointer) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.give(&l.class, w.class(), w.number(), p) {
+		l.dropPage(w.number())
+	}
+}
+
+// mayBorrow returns how many more blocks of class c the arena should borrow.
+func (a *Arena) mayBorrow(c uint8) int32 {
+	if a.lenders == nil {
+		return 0
+	}
+	return max(classBorrows[c]-a.classes[c].borrowed, 0)
+}
+
+// noClasses serves arenas that are too small to need pages. It is never written.
 var noClasses [numClasses]class
 
-// NewSmall is New for an arena that may never hold more than a few blocks.
-func NewSmall(pool *Pool) *Arena {
-	return &Arena{pool: pool, summed: pool.Summing(), classes: &noClasses, borrows: maxBorrows}
+// needClasses makes a.classes writable.
+func (a *Arena) needClasses() {
+	if a.classes != &noClasses {
+		return
+	}
+	a.classes = new([numClasses]class)
+	for _, w := range a.rows {
+		if w.use() == rowBorrowed {
+			a.classes[w.class()].borrowed++
+		}
+	}
 }
 
-// borrow allocates a block of class c in the lender. a.mu is held.
-func (a *Arena) borrow(c uint8, kind Kind) (Ref, unsafe.Pointer, error) {
-	i, err := a.index()
+// borrow allocates a block of class c in its lender. a.mu is held.
+func (a *Arena) borrow(c uint8) (Ref, unsafe.Pointer, error) {
+	if !a.hasIndex() {
+		return 0, nil, ErrFull
+	}
+	n, p, err := a.lenders[c].lend(c)
 	if err != nil {
 		return 0, nil, err
 	}
-	size := classSize[c]
-	r, p, err := a.pool.lender.Alloc(int(size), Entry)
-	if err != nil {
-		a.dropIndex(i)
-		return 0, nil, err
+	if a.indexes >= 2*minBorrows {
+		a.needClasses()
 	}
-	a.borrows--
-	a.pages[i], a.addrs[i] = page{class: borrowedClass, live: 1, next: uint32(r), prev: uint32(size)}, p
-	a.add(&a.held, int64(size))
-	a.count(kind, int64(size))
-	return Ref(i << unitBits), p, nil
+	a.countBorrowed(c, 1)
+	return Ref(a.addRow(makeRow(rowBorrowed, c, n), p) << unitBits), p, nil
 }
 
-// freeBorrowed returns a block to the lender. a.mu is held.
-func (a *Arena) freeBorrowed(i uint32, kind Kind) int {
-	n := a.pool.lender.Free(Ref(a.pages[i].next), Entry)
-	a.add(&a.held, -int64(n))
-	a.count(kind, -int64(n))
-	a.dropIndex(i)
-	return n
+// freeBorrowed returns the block at an index to its lender. a.mu is held.
+func (a *Arena) freeBorrowed(i uint32) {
+	w := a.rows[i]
+	a.lenders[w.class()].takeBack(w, a.At(Ref(i<<unitBits)))
+	a.countBorrowed(w.class(), -1)
+	a.dropRow(i)
+}
+
+func (a *Arena) countBorrowed(c uint8, n int32) {
+	a.add(&a.held, int64(n*classSize[c]))
+	if a.classes != &noClasses {
+		a.classes[c].borrowed += n
+	}
 }

@@ -5,26 +5,13 @@ import (
 	"unsafe"
 )
 
-// What the granules of a chunk are used for. Pages and runs are kept apart so
-// that a long run need not look for a gap between pages.
-const (
-	kindPages = iota
-	kindRuns
-	kindIdle
-)
-
 // chunk is 4 MiB of granules. The pool's lock guards it.
 type chunk struct {
 	base    unsafe.Pointer
-	used    bitmap
-	dirty   bitmap // whole system pages that are free, but backed by memory
-	free    int    // granules
-	longest int    // free run, granules
-	kind    int
-	sysPage int // granules per system page, a power of two
-
-	bucket     int
-	prev, next *chunk // in the bucket, or the idle list
+	vacant  runs   // free granules
+	warm    runs   // free granules that are backed by memory
+	dirty   bitmap // warm granules that form whole system pages
+	sysPage int    // granules per system page, a power of two
 }
 
 type bitmap [chunkGrains / 64]uint64
@@ -65,25 +52,17 @@ func (b *bitmap) next(from int, value bool) int {
 	return chunkGrains
 }
 
-// findRun is where the first run of n free granules begins; there is one.
-func (c *chunk) findRun(n int) int {
-	for at := c.used.next(0, false); at < chunkGrains; {
-		end := c.used.next(at, true)
-		if end-at >= n {
-			return at
+// runStart is where the run of set bits that ends before end begins.
+func (b *bitmap) runStart(end int) int {
+	for end > 0 {
+		inWord := (end-1)%64 + 1
+		ones := bits.LeadingZeros64(^(b[(end-1)/64] << (64 - inWord)))
+		end -= ones
+		if ones < inWord {
+			break
 		}
-		at = c.used.next(end, false)
 	}
-	panic("arena: no such run")
-}
-
-func (c *chunk) measure() {
-	c.longest = 0
-	for at := c.used.next(0, false); at < chunkGrains; {
-		end := c.used.next(at, true)
-		c.longest = max(c.longest, end-at)
-		at = c.used.next(end, false)
-	}
+	return end
 }
 
 // systemPages extends a run to the boundaries of the system pages it touches.
@@ -94,12 +73,18 @@ func (c *chunk) systemPages(at, n int) (first, end int) {
 
 // take marks a run used and returns how many granules are no longer spare.
 func (c *chunk) take(at, n int) (spare int) {
-	c.used.set(at, n)
 	first, end := c.systemPages(at, n)
+	c.vacant.remove(at, n)
+	c.warm.remove(at, n)
+	for _, rest := range [2][2]int{{first, at}, {at + n, end}} { // the system pages become resident as a whole
+		for i := rest[0]; i < rest[1]; i++ {
+			if c.vacant.bits.count(i, 1) > c.warm.bits.count(i, 1) {
+				c.warm.add(i, 1)
+			}
+		}
+	}
 	spare = c.dirty.count(first, end-first)
 	c.dirty.clear(first, end-first)
-	c.free -= n
-	c.measure()
 	return spare
 }
 
@@ -107,65 +92,15 @@ func (c *chunk) take(at, n int) (spare int) {
 // page that another run still uses is not spare: purging any part of it would
 // erase all of it.
 func (c *chunk) give(at, n int) (spare int) {
-	c.used.clear(at, n)
+	c.vacant.add(at, n)
+	c.warm.add(at, n)
 	first, end := c.systemPages(at, n)
-	if c.used.count(first, c.sysPage) > 0 {
+	if c.vacant.bits.count(first, c.sysPage) < c.sysPage {
 		first += c.sysPage
 	}
-	if first < end && c.used.count(end-c.sysPage, c.sysPage) > 0 {
+	if first < end && c.vacant.bits.count(end-c.sysPage, c.sysPage) < c.sysPage {
 		end -= c.sysPage
 	}
 	c.dirty.set(first, end-first)
-	c.free += n
-	c.measure()
 	return end - first
-}
-
-// chunkLists holds the chunks of one kind by the length of their longest free run.
-type chunkLists struct {
-	heads  [chunkGrains + 1]*chunk
-	filled bitmap // bit i says that heads[i+1] is not nil
-}
-
-// find returns the chunk whose longest free run fits n most closely, or nil.
-func (l *chunkLists) find(n int) *chunk {
-	if i := l.filled.next(n-1, true); i < chunkGrains {
-		return l.heads[i+1]
-	}
-	return nil
-}
-
-func (l *chunkLists) add(c *chunk) {
-	c.bucket = c.longest
-	head := l.heads[c.bucket]
-	c.prev, c.next = nil, head
-	if head != nil {
-		head.prev = c
-	}
-	l.heads[c.bucket] = c
-	if c.bucket > 0 {
-		l.filled.set(c.bucket-1, 1)
-	}
-}
-
-func (l *chunkLists) remove(c *chunk) {
-	if c.prev != nil {
-		c.prev.next = c.next
-	} else {
-		l.heads[c.bucket] = c.next
-	}
-	if c.next != nil {
-		c.next.prev = c.prev
-	}
-	c.prev, c.next = nil, nil
-	if c.bucket > 0 && l.heads[c.bucket] == nil {
-		l.filled.clear(c.bucket-1, 1)
-	}
-}
-
-func (l *chunkLists) update(c *chunk) {
-	if c.longest != c.bucket {
-		l.remove(c)
-		l.add(c)
-	}
 }

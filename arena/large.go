@@ -25,38 +25,36 @@ func (a *Arena) allocLarge(size int, kind Kind, fresh bool) (Ref, unsafe.Pointer
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	i, err := a.index()
-	if err != nil {
-		return 0, nil, err
+	if !a.hasIndex() {
+		return 0, nil, ErrFull
 	}
 	s, err := a.pool.large(n, fresh)
 	if err != nil {
-		a.dropIndex(i)
 		return 0, nil, err
 	}
-	a.pages[i] = page{class: largeClass, live: 1, next: uint32(n)}
-	a.addrs[i], a.chunks[i] = s.p, s.chunk
+	number := a.describe(page{span: s, granules: uint32(n)})
+	i := a.addRow(makeRow(rowLarge, 0, number), s.p)
+	a.pages[number].index = i
 	a.add(&a.held, int64(n)*granule)
 	a.count(kind, int64(n)*granule)
 	return Ref(i << unitBits), s.p, nil
 }
 
-func (a *Arena) freeLarge(i uint32, kind Kind) int {
-	n := int(a.pages[i].next)
-	a.add(&a.held, -int64(n)*granule)
-	a.count(kind, -int64(n)*granule)
+func (a *Arena) freeLarge(number uint32, kind Kind) int {
+	pg := &a.pages[number]
+	size := int(pg.bytes())
+	a.count(kind, -int64(size))
 	if a.pool.poison {
-		fillPoison(a.addrs[i], min(n*granule, 4*pageBytes))
+		fillPoison(pg.p, min(size, 4*pageBytes))
 	}
-	a.pool.free(span{a.addrs[i], a.chunks[i]}, n)
-	a.dropIndex(i)
-	return n * granule
+	a.dropOwnPage(number)
+	return size
 }
 
 // Stats are bytes.
 type Stats struct {
 	Entries, Tables int64 // of live blocks
-	Held            int64 // pages and large blocks
+	Held            int64 // pages, large blocks and borrowed blocks
 }
 
 // Stats returns the sums as of now. It takes no lock.
@@ -69,29 +67,21 @@ func (a *Arena) Stats() Stats {
 func (a *Arena) Release() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for i, p := range a.addrs {
-		if p == nil {
-			continue
+	for i, w := range a.rows {
+		switch w.use() {
+		case rowBorrowed:
+			a.freeBorrowed(uint32(i))
+		case rowPage, rowLarge:
+			if pg := &a.pages[w.number()]; a.pool.poison {
+				fillPoison(pg.p, int(pg.bytes()))
+			}
+			a.dropOwnPage(w.number())
 		}
-		if a.pages[i].class == borrowedClass {
-			a.pool.lender.Free(Ref(a.pages[i].next), Entry)
-			a.addrs[i] = nil
-			continue
-		}
-		n := pageGrains
-		if a.pages[i].class == largeClass {
-			n = int(a.pages[i].next)
-		}
-		if a.pool.poison {
-			fillPoison(p, n*granule)
-		}
-		a.pool.free(span{p, a.chunks[i]}, n)
-		a.addrs[i] = nil
 	}
-	a.add(&a.held, -a.held)
 	a.count(Entry, -a.used[Entry])
 	a.count(Table, -a.used[Table])
-	a.pages, a.chunks, a.addrs, a.idle = nil, nil, nil, 0
+	a.rows, a.addrs, a.idle = nil, nil, 0
+	a.pages, a.unused = nil, 0
 	a.classes = &noClasses
 	a.leaving = nil
 }

@@ -38,13 +38,15 @@ type Pool struct {
 	poison  bool
 	summing atomic.Bool // see counting.go
 	sum     counter
-	lender  *Arena // constant; see borrow.go
+
+	// The lenders of the arenas from NewShared and from NewSmall, created on first use.
+	movable, fixed func() *lenders
 
 	mu       sync.Mutex
 	zones    []zone
-	chunks   []*chunk // all that were opened
-	idle     *chunk   // of no kind: wholly free
-	lists    [2]chunkLists
+	chunks   []*chunk  // all that were opened
+	vacant   runIndex  // all free runs
+	warm     runIndex  // the free runs that are backed by memory
 	dead     []mapping // of their own, free, not unmapped yet
 	deadSize int64     // bytes of those
 	clearing bool      // a goroutine unmaps what is above deadLimit
@@ -75,7 +77,8 @@ type mapping struct {
 // NewPool makes a pool; it takes no memory yet.
 func NewPool(o PoolOptions) *Pool {
 	p := &Pool{sys: hostSystem, limit: o.Limit, poison: o.Poison, own: make(map[unsafe.Pointer]int)}
-	p.lender = &Arena{pool: p, classes: &noClasses, retired: true} // the borrowers count its blocks
+	create := func() *lenders { return newLenders(p) }
+	p.movable, p.fixed = sync.OnceValue(create), sync.OnceValue(create)
 	return p
 }
 
@@ -99,8 +102,8 @@ func (p *Pool) Close() {
 	for _, m := range p.dead {
 		p.sys.unmap(m.p, m.size)
 	}
-	p.zones, p.chunks, p.own, p.dead, p.idle = nil, nil, nil, nil, nil
-	p.lists = [2]chunkLists{}
+	p.zones, p.chunks, p.own, p.dead = nil, nil, nil, nil
+	p.vacant, p.warm = runIndex{}, runIndex{}
 	p.stats, p.closed = PoolStats{}, true
 }
 
@@ -110,20 +113,13 @@ type span struct {
 	chunk *chunk // nil: a mapping of its own
 }
 
-// page takes a page.
-func (p *Pool) page() (span, error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.run(pageGrains, kindPages)
-}
-
-// large takes room for a large block of n granules. With fresh, one above
+// large takes room for a page or a large block of n granules. With fresh, one above
 // maxRunGrains comes from the system, so it is all zero.
 func (p *Pool) large(n int, fresh bool) (span, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if n <= maxRunGrains {
-		return p.run(n, kindRuns)
+		return p.run(n)
 	}
 	size := n * granule
 	if p.closed || p.overLimit(size) {
@@ -152,22 +148,25 @@ func (p *Pool) overLimit(size int) bool {
 	return p.limit > 0 && p.stats.Used+int64(size) > p.limit
 }
 
-// run takes n granules from a chunk of the given kind.
-func (p *Pool) run(n, kind int) (span, error) {
+// run takes n granules from a chunk. It prefers those that are backed by memory, which cause no
+// page faults and do not add to the resident size.
+func (p *Pool) run(n int) (span, error) {
 	if p.closed || p.overLimit(n*granule) {
 		return span{}, ErrFull
 	}
-	c := p.lists[kind].find(n)
-	if c == nil {
-		if c = p.newChunk(); c == nil {
+	from := p.warm.find(n)
+	if from == nil {
+		from = p.vacant.find(n)
+	}
+	if from == nil {
+		c := p.newChunk()
+		if c == nil {
 			return span{}, ErrFull
 		}
-		c.kind = kind
-		p.lists[kind].add(c)
+		from = &c.vacant
 	}
-	at := c.findRun(n)
+	c, at := from.chunk, from.bestFit(n)
 	spare := c.take(at, n)
-	p.lists[kind].update(c)
 	p.use(int64(n) * granule)
 	p.stats.Spare -= int64(spare) * granule
 	return span{unsafe.Add(c.base, at*granule), c}, nil
@@ -188,7 +187,6 @@ func (p *Pool) free(s span, n int) {
 	c := s.chunk
 	spare := c.give(int(uintptr(s.p)-uintptr(c.base))/granule, n)
 	p.stats.Spare += int64(spare) * granule
-	p.settle(c)
 }
 
 // bury frees a mapping. It stays mapped until it is reused or trimmed.
@@ -218,16 +216,6 @@ func (p *Pool) limitDead() {
 	}()
 }
 
-// settle puts a chunk that granules came back to where it belongs.
-func (p *Pool) settle(c *chunk) {
-	if c.free == chunkGrains {
-		p.lists[c.kind].remove(c)
-		c.kind, c.next, p.idle = kindIdle, p.idle, c
-		return
-	}
-	p.lists[c.kind].update(c)
-}
-
 // unmapDead gives free mappings back, the oldest first, until no more than keep
 // bytes are left. The lock is not held during system calls.
 func (p *Pool) unmapDead(keep int64) {
@@ -247,13 +235,8 @@ func (p *Pool) unmapDead(keep int64) {
 	}
 }
 
-// newChunk finds a wholly free chunk or opens one.
+// newChunk opens a chunk.
 func (p *Pool) newChunk() *chunk {
-	if c := p.idle; c != nil {
-		p.idle = c.next
-		c.next = nil
-		return c
-	}
 	z := p.zoneWithRoom()
 	if z == nil {
 		return nil
@@ -264,7 +247,10 @@ func (p *Pool) newChunk() *chunk {
 	}
 	z.opened += chunkBytes
 	p.stats.Opened += chunkBytes
-	c := &chunk{base: base, free: chunkGrains, longest: chunkGrains, sysPage: granules(p.sys.pageSize)}
+	c := &chunk{base: base, sysPage: granules(p.sys.pageSize)}
+	c.vacant = runs{chunk: c, index: &p.vacant}
+	c.warm = runs{chunk: c, index: &p.warm}
+	c.vacant.add(0, chunkGrains)
 	p.chunks = append(p.chunks, c)
 	return c
 }

@@ -87,18 +87,22 @@ func (a *Arena) Extend(r Ref, size int, kind Kind) (p unsafe.Pointer, ok bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	i, n := r>>unitBits, granules(size)
-	pg := &a.pages[i]
-	old := int(pg.next)
-	if pg.class != largeClass || n <= old || n > 1<<31 {
+	if a.rows[i].use() != rowLarge {
 		return nil, false
 	}
-	if p = a.pool.extend(span{a.addrs[i], a.chunks[i]}, n); p == nil {
+	pg := &a.pages[a.rows[i].number()]
+	old := int(pg.granules)
+	if n <= old || n > 1<<31 {
+		return nil, false
+	}
+	if p = a.pool.extend(pg.span, n); p == nil {
 		return nil, false
 	}
 	// The rest of the last system page may hold bytes from before the mapping was reused.
 	perPage := granules(a.pool.sys.pageSize)
 	clear(unsafe.Slice((*byte)(p), n*granule)[old*granule : min(n, (old+perPage-1)/perPage*perPage)*granule])
-	a.addrs[i], pg.next = p, uint32(n)
+	a.addrs[i] = uintptr(p)
+	pg.p, pg.granules = p, uint32(n)
 	a.add(&a.held, int64(n-old)*granule)
 	a.count(kind, int64(n-old)*granule)
 	return p, true

@@ -40,20 +40,12 @@ func (p *Pool) trimChunks(keep, budget int64) {
 // giveBack takes a spare run out of circulation, gives its memory back, and
 // returns it clean.
 func (p *Pool) giveBack(c *chunk, at, n int) {
-	if c.kind == kindIdle {
-		p.sys.purge(unsafe.Add(c.base, at*granule), n*granule) // nobody else can want a part of it
-	} else {
-		c.take(at, n)
-		p.lists[c.kind].update(c)
-		p.mu.Unlock()
-		p.sys.purge(unsafe.Add(c.base, at*granule), n*granule)
-		p.mu.Lock()
-		if p.closed {
-			return
-		}
-		c.give(at, n)
-		p.settle(c)
-	}
-	c.dirty.clear(at, n)
+	c.take(at, n)
 	p.stats.Spare -= int64(n) * granule
+	p.mu.Unlock()
+	p.sys.purge(unsafe.Add(c.base, at*granule), n*granule)
+	p.mu.Lock()
+	if !p.closed {
+		c.vacant.add(at, n)
+	}
 }

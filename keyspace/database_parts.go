@@ -53,7 +53,7 @@ func (ks *Keyspace) newDatabaseLocked(index int) *database {
 	d.fixed.Add(denseBytes)
 	d.dense = new([slots.Count]Part)
 	for i := range shards {
-		d.addShardLocked(i, arena.New(ks.pool))
+		d.addShardLocked(i)
 	}
 	for i := range d.dense {
 		d.dense[i].init(d, slots.Slot(i))
@@ -61,7 +61,8 @@ func (ks *Keyspace) newDatabaseLocked(index int) *database {
 	return d
 }
 
-func (d *database) addShardLocked(i int, a *arena.Arena) *shard {
+func (d *database) addShardLocked(i int) *shard {
+	a := arena.NewShared(d.ks.pool)
 	sh := &shard{arena: a, space: object.NewSpace(a, hashSeed)}
 	sh.space.CountKept(&d.ks.house.pending)
 	sh.space.AlsoCountKept(&d.pending)
@@ -92,7 +93,7 @@ func (d *database) sparsePart(s slots.Slot) *Part {
 	}
 	sh := d.shard(s)
 	if sh == nil {
-		sh = d.addShardLocked(int(s%shards), arena.NewSmall(d.ks.pool))
+		sh = d.addShardLocked(int(s % shards))
 		d.fixed.Add(shardBytes)
 	}
 	g, first := new(partGroup), s-s/shards%groupParts*shards

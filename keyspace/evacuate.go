@@ -2,7 +2,7 @@ package keyspace
 
 import (
 	"math/bits"
-	"time"
+	"slices"
 	"unsafe"
 
 	"clusternode/arena"
@@ -10,44 +10,51 @@ import (
 	"clusternode/slots"
 )
 
-// Evacuation empties sparse pages, one arena at a time: the arena says which
-// pages, and a walk over the tables of its slots moves the blocks that lie in
-// them. The table alone tells that, so a walk is cheap; only what moves is
-// touched. One slot is locked for a few buckets at a time.
+// A round of evacuation empties sparse pages: the pool picks shared pages, and then one arena after
+// the other picks its own. A walk over the tables of the arena's slots moves the blocks that lie in
+// those pages. A reference alone tells that, so a walk is cheap. One slot is locked for a few
+// buckets at a time, or for a part of a large value. evacuate_pace.go decides when rounds run.
 
-// evacuation is where the walk is.
+// evacuation is the state of a round.
 type evacuation struct {
-	d      *database // nil: no arena is being emptied
-	shard  int
-	slot   int
-	prefix uint64
-	big    bool // there is much to win
+	pace     evacuationPace
+	running  bool
+	moved    int // blocks, in this round
+	db, next int // where to look for the next arena
 
-	db, next int       // where to look for the next arena
-	rest     time.Time // not before: the last round found nothing
+	d          *database // nil: no arena is being walked
+	shard      int
+	slot       int
+	prefix     uint64
+	unfinished []largeValue      // of the last buckets
+	first      object.Evacuation // for the first step in each value
 }
 
+// largeValue is a value whose evacuation takes several steps.
+type largeValue struct {
+	key []byte
+	at  object.Evacuation
+}
+
+// The work for one hold of a slot's lock.
 const (
-	evacuateBuckets = 8   // per lock hold
-	evacuateBlocks  = 256 // of one value; the next round goes on
-	evacuatePause   = time.Second
-	evacuateMin     = 64 << 10 // bytes to win in an arena
+	evacuateBuckets   = 8
+	evacuateFirstWork = 64   // in each value of those buckets; see object.Evacuation
+	evacuateWork      = 2048 // in one large value
 )
 
-// Evacuate empties all sparse pages at once and gives them back: DEBUG and
+// Evacuate empties all sparse pages at once and gives them back: MEMORY PURGE and
 // tests. The caller has not entered.
 func (ks *Keyspace) Evacuate() {
 	h := &ks.house
 	h.turn.Lock()
 	x := ks.NewExecutor("evacuate")
 	x.Enter()
-	for h.evac.d != nil {
-		h.evacuateSlice(x)
+	for h.evac.running {
+		h.evacuateStep(x)
 	}
-	for h.evac.db, h.evac.next = 0, 0; h.pickArena(); {
-		for h.evac.d != nil {
-			h.evacuateSlice(x)
-		}
+	for h.beginRound(0, 100); h.evac.running; {
+		h.evacuateStep(x)
 	}
 	x.Leave()
 	x.Close()
@@ -55,127 +62,113 @@ func (ks *Keyspace) Evacuate() {
 	ks.Collect()
 }
 
-// share is how much of the time evacuation may take, percent.
-func (e *evacuation) share() int {
-	if e.big {
-		return hurryShare
-	}
-	return evacuateShare
+// beginRound starts a round. It empties shared pages only if that frees minShared bytes.
+func (h *housekeeper) beginRound(minShared int64, share int) {
+	e := &h.evac
+	e.running = true
+	e.moved, e.db, e.next = 0, 0, 0
+	h.ks.pool.BeginEvacuation(minShared)
+	h.work.began(share)
 }
 
-// giveUp ends the evacuation of an arena.
-func (h *housekeeper) giveUp() {
-	h.evac.d = nil
-	h.work.ended()
-}
-
-// evacuate works for its share of the period. It waits while a snapshot is open,
-// since trees do not move then.
-func (h *housekeeper) evacuate(x *Executor, period time.Duration) {
-	if h.ks.snapshot.Load() != nil {
-		return
-	}
-	start := time.Now()
-	if h.evac.d == nil && start.Before(h.evac.rest) {
-		return
-	}
-	x.Enter()
-	defer x.Leave()
-	for whole := h.evac.db == 0 && h.evac.next == 0; ; {
-		if h.evac.d == nil && !h.pickArena() {
-			if whole { // this run has looked at all arenas
-				h.evac.rest = start.Add(evacuatePause)
-				return
-			}
-			whole = true
-			continue
-		}
+// evacuateStep does a short piece of the running round.
+func (h *housekeeper) evacuateStep(x *Executor) {
+	x.Yield()
+	if h.evac.d != nil {
 		h.evacuateSlice(x)
-		if time.Since(start) > period*time.Duration(h.evac.share())/100 {
-			return
-		}
+	} else if !h.tryNextArena() {
+		h.ks.pool.EndEvacuation()
+		h.evac.running = false
+		h.work.ended()
 	}
 }
 
-// pickArena begins with the next arena that is worth evacuating. After the last one it returns false,
-// and the next call starts over.
-func (h *housekeeper) pickArena() bool {
+// tryNextArena begins to walk the next arena if it has blocks to move. It returns false after the last one.
+func (h *housekeeper) tryNextArena() bool {
 	e := &h.evac
 	for db, d := range h.ks.dbs.from(e.db) {
 		for i, sh := range d.allShards() {
-			if db == e.db && i < e.next || sh.arena.Stats().Held < evacuateMin {
+			if db == e.db && i < e.next {
 				continue
 			}
-			if gain := sh.arena.BeginEvacuation(evacuateMin); gain > 0 {
-				e.db, e.next = db, i+1
+			e.db, e.next = db, i+1
+			if sh.arena.BeginEvacuation(0) > 0 {
 				e.d, e.shard, e.slot, e.prefix = d, i, i, 0
-				e.big = gain > sh.arena.Stats().Held/8
-				h.work.began(e.share())
-				return true
 			}
+			return true
 		}
 	}
-	e.db, e.next = 0, 0
 	return false
 }
 
-// evacuateSlice moves what leaves a few buckets. Meanwhile the database may be
+func (e *evacuation) endArena() {
+	e.d.shards[e.shard].Load().arena.EndEvacuation()
+	e.d, e.unfinished = nil, nil
+}
+
+func (e *evacuation) nextSlot() { e.slot, e.prefix, e.unfinished = e.slot+shards, 0, nil }
+
+// evacuateSlice moves blocks under one hold of a slot's lock. Meanwhile the database may be
 // flushed or swapped: a flushed one is given up.
 func (h *housekeeper) evacuateSlice(x *Executor) {
-	x.Yield()
 	e := &h.evac
-	if h.ks.dbs.get(e.d.index) != e.d {
-		h.giveUp()
-		return
+	for e.slot < slots.Count && !e.d.nonEmpty.has(slots.Slot(e.slot)) {
+		e.nextSlot()
 	}
-	e.slot = nextInShard(e.d, e.slot, &e.prefix)
-	if e.slot >= slots.Count {
-		e.d.shards[e.shard].Load().arena.EndEvacuation()
-		h.giveUp()
+	if e.slot >= slots.Count || h.ks.dbs.get(e.d.index) != e.d {
+		e.endArena()
 		return
 	}
 	s := slots.Slot(e.slot)
 	locked, stayed := x.lockUnlessPinned(s)
 	if !locked {
+		e.nextSlot() // a long command must not hold up the other slots
 		return
 	}
 	if !stayed && h.ks.dbs.get(e.d.index) != e.d {
 		h.ks.Unlock(s)
-		h.giveUp()
 		return
 	}
 	h.hold.begin()
-	p := e.d.part(s)
-	if e.prefix == 0 {
-		p.moveTable(0)
-	}
 	var n evacuated
-	e.prefix = p.slice(e.prefix, evacuateBuckets, func(_ view, b *bucket, places uint32) {
-		p.evacuate(b, places, &n)
-	})
-	if e.prefix < prefixEnd {
-		p.moveTable(e.prefix)
+	if len(e.unfinished) > 0 {
+		e.continueValue(e.d.part(s), &n)
+	} else {
+		e.continueTable(e.d.part(s), &n)
 	}
 	h.hold.end()
 	h.ks.Unlock(s)
 	n.count(&h.work)
-	if e.prefix == prefixEnd {
-		e.slot, e.prefix = e.slot+shards, 0
+	e.moved += n.moved
+	if e.prefix == prefixEnd && len(e.unfinished) == 0 {
+		e.nextSlot()
 	}
 }
 
-// nextInShard is the next slot of the same shard that has keys.
-func nextInShard(d *database, slot int, prefix *uint64) int {
-	for slot < slots.Count && !d.nonEmpty.has(slots.Slot(slot)) {
-		slot, *prefix = slot+shards, 0
-	}
-	return slot
+func (e *evacuation) continueTable(p *Part, n *evacuated) {
+	p.moveTable(e.prefix)
+	e.prefix = p.slice(e.prefix, evacuateBuckets, func(_ view, b *bucket, places uint32) {
+		e.moveEntries(p, b, places, n)
+	})
 }
 
-// evacuate moves the entries at some places of a bucket if they lie in pages
+func (e *evacuation) continueValue(p *Part, n *evacuated) {
+	v, done := &e.unfinished[0], true
+	if entry := p.Find(hashKey(v.key), v.key); entry.Exists() {
+		n.moved, done = v.at.Step(p.space, entry.Type(), entry.Encoding(), entry.Value(), evacuateWork)
+	}
+	if done {
+		e.unfinished = e.unfinished[1:]
+	}
+}
+
+// moveEntries moves the entries at some places of a bucket if they lie in pages
 // being emptied.
-func (p *Part) evacuate(b *bucket, places uint32, n *evacuated) {
+func (e *evacuation) moveEntries(p *Part, b *bucket, places uint32, n *evacuated) {
 	trees := p.db.shard(p.slot).trees.Load() > 0 // else no entry need be looked at
+	if trees {
+		b.prefetchEntries(p.arena)
+	}
 	for m := places; m != 0; m &= m - 1 {
 		i := bits.TrailingZeros32(m)
 		moved := 0
@@ -186,8 +179,8 @@ func (p *Part) evacuate(b *bucket, places uint32, n *evacuated) {
 			}
 		}
 		n.stayed += 1 - moved
-		if e := (Entry{p.arena.At(b.refs[i])}); trees && e.hasTrees() {
-			moved += object.Evacuate(p.space, e.Type(), e.Encoding(), e.Value(), evacuateBlocks)
+		if entry := (Entry{p.arena.At(b.refs[i])}); trees && entry.hasTrees() {
+			moved += e.beginValue(p, entry)
 		}
 		n.moved += moved
 		if moved > 0 {
@@ -196,6 +189,16 @@ func (p *Part) evacuate(b *bucket, places uint32, n *evacuated) {
 			n.keysStayed++
 		}
 	}
+}
+
+// beginValue takes the first step in a value with trees, and returns how many blocks it moved.
+func (e *evacuation) beginValue(p *Part, entry Entry) int {
+	moved, done := e.first.Step(p.space, entry.Type(), entry.Encoding(), entry.Value(), evacuateFirstWork)
+	if !done {
+		e.unfinished = append(e.unfinished, largeValue{slices.Clone(entry.Key()), e.first})
+		e.first = object.Evacuation{}
+	}
+	return moved
 }
 
 // evacuated counts what became of the blocks of some buckets. Of a value with

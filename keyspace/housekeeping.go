@@ -31,9 +31,7 @@ type HousekeepingOptions struct {
 // Shares of the time between two runs that the kinds of work may take, percent.
 // Expiry is that of Redis: 25, and 2 more for each effort above 1.
 const (
-	collectShare  = 10
-	evacuateShare = 10
-	hurryShare    = 25 // when an eighth of an arena can be won
+	collectShare = 10
 
 	trimPerRun = 64 << 20 // bytes given back to the system
 	minSpare   = 1 << 20  // kept for reuse, at least; and one in spareShare

@@ -93,9 +93,13 @@ func (d *database) retire() {
 // UsedMemory is Memory().Used(). After KeepSum it is three loads, cheap enough to
 // be asked before every command.
 func (ks *Keyspace) UsedMemory() int64 {
-	used := fixedBytes + ks.indexes.used.Load()
+	return fixedBytes + ks.indexes.used.Load() + ks.blockBytes()
+}
+
+// blockBytes is the size of the live blocks of all databases.
+func (ks *Keyspace) blockBytes() (used int64) {
 	if ks.pool.Summing() {
-		return used + ks.pool.Sum()
+		return ks.pool.Sum()
 	}
 	for _, o := range ks.dbs.allTenants() { // much faster than visiting their arenas
 		used += o.used.Load()

@@ -38,7 +38,7 @@ func (h *housekeeper) idle() bool {
 	dead := len(h.dbs) + len(h.remains) + len(h.trees) + len(h.kept)
 	h.mu.Unlock()
 	h.turn.Lock()
-	evacuating := h.evac.d != nil
+	evacuating := h.evac.busy()
 	h.turn.Unlock()
 	return dead == 0 && !evacuating && !h.volatile() && h.ks.pool.Stats().Spare <= h.spare()
 }

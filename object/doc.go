@@ -66,7 +66,8 @@
 //     list_nodes.go tracks the quicklist nodes that Redis would have.
 //   - stream.go defines streams. stream_*.go cover consumer groups, pending entries, trimming and
 //     so on.
-//   - value.go frees, copies and defragments whole values. warm.go prefetches elements.
+//   - value.go frees and copies whole values, and evacuate.go defragments them. warm.go prefetches
+//     elements.
 //   - registered.go and registered_tree.go let other packages define types on the same trees, and
 //     table.go on arrays of fixed-size records.
 package object

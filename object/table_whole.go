@@ -45,14 +45,3 @@ func (t *Table) copyBlock(src *Space, ref arena.Ref, height uint16) (arena.Ref, 
 	}
 	return r, nil
 }
-
-func (m *mover) table(ref *arena.Ref, height uint16) {
-	m.move(ref)
-	if height == 0 {
-		return
-	}
-	dir := m.sp.Arena.At(*ref)
-	for i := uint32(0); i < (*tableHead)(dir).children && m.left > 0; i++ {
-		m.table(childRef(dir, i), height-1)
-	}
-}

@@ -1,13 +1,9 @@
 package object
 
-import (
-	"unsafe"
-
-	"clusternode/arena"
-)
+import "clusternode/arena"
 
 // What is done with whole values, whatever their type: their trees are freed,
-// copied, counted and moved without a look into the cells.
+// copied and counted without a look into the cells.
 
 // The trees of a value, by what their leaves look like. The roots lie one
 // behind the other at the start of the value.
@@ -284,72 +280,4 @@ func freeNode(t *tree, r arena.Ref, height int) {
 		freeNode(t, b.child(i).ref, height-1)
 	}
 	t.dropBranch(r)
-}
-
-// Evacuate moves up to n blocks of a value that lie in pages being emptied, and
-// returns how many it moved. While a snapshot is open, or somebody holds the space, nothing
-// moves.
-func Evacuate(sp *Space, t Type, enc Encoding, value []byte, n int) (moved int) {
-	if sp.Frozen() || sp.readers.Load() > 0 || !HasTrees(t, enc) {
-		return 0
-	}
-	m := mover{sp: sp, left: n}
-	eachTree(sp, t, enc, value, func(sh *shape, rootBytes []byte) bool {
-		switch tr := openTree(sp, sh, rootBytes); {
-		case tr.r.ref == 0:
-		case sh.table:
-			m.table(&tr.r.ref, tr.r.height)
-		default:
-			m.node(&tr, &tr.r.ref, int(tr.r.height))
-		}
-		return m.left > 0
-	})
-	return n - m.left
-}
-
-type mover struct {
-	sp   *Space
-	left int
-}
-
-// move moves one block, and the reference to it.
-func (m *mover) move(r *arena.Ref) {
-	if !m.sp.Arena.Leaving(*r) {
-		return
-	}
-	if to, _, ok := m.sp.Arena.Move(*r); ok {
-		*r = to
-		m.left--
-	}
-}
-
-func (m *mover) node(t *tree, r *arena.Ref, height int) {
-	m.move(r)
-	p := m.sp.Arena.At(*r)
-	if height == 0 {
-		if t.r.blobs != 0 {
-			m.blobs(t.sh, leaf{p})
-		}
-		return
-	}
-	b := branch{p}
-	for i := 0; i < b.len() && m.left > 0; i++ {
-		c := b.child(i)
-		if height == 1 && t.r.blobs == 0 {
-			m.move(&c.ref) // without a look at the leaf
-			continue
-		}
-		m.node(t, &c.ref, height-1)
-	}
-}
-
-func (m *mover) blobs(sh *shape, l leaf) {
-	if l.head().blobs == 0 {
-		return
-	}
-	for i := 0; i < l.len() && m.left > 0; i++ {
-		if sh.isBlob(l, i) {
-			m.move((*arena.Ref)(unsafe.Pointer(&sh.raw(l, i)[0])))
-		}
-	}
 }
