@@ -101,6 +101,9 @@ func (s *Stream) Append(id StreamID, fields [][]byte, lim StreamLimits) error {
 		if p.valid() {
 			hint = closeNode(&t, &p)
 		}
+		if lim.Bytes > 0 && hint > 2*lim.Bytes { // one long entry says nothing about the next ones
+			hint = 0
+		}
 		err = addNode(&t, id, fields, size, hint)
 	}
 	if err != nil {

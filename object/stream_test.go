@@ -436,6 +436,15 @@ func TestStreamCopyAndEvacuate(t *testing.T) {
 	checkStream(t, &g.s, &g.w, g.value)
 }
 
+func TestLongEntryReservesNoRoomForTheNext(t *testing.T) {
+	sp, limits := newSpace(t), StreamLimits{4096, 100}
+	g := newStreamGame(t, sp, 1, limits)
+	for i, size := range []int{1 << 20, 10} {
+		require.NoError(t, g.s.Append(StreamID{MS: uint64(i + 1)}, [][]byte{[]byte("f"), make([]byte, size)}, limits))
+	}
+	require.Less(t, sp.Arena.Stats().Entries, int64(1<<20+16<<10))
+}
+
 // TestStreamOOM: what fails has changed nothing.
 func TestStreamOOM(t *testing.T) {
 	pool := arena.NewPool(arena.PoolOptions{Limit: 1 << 20})
