@@ -11,12 +11,14 @@
 //     therefore costs nothing, and a limit on address space or committed memory causes an
 //     allocation error.
 //   - Run: consecutive granules of one chunk.
-//   - Page: a run of 64 KiB that is divided into blocks of one size class.
+//   - Page: a run of 4 to 64 KiB that is divided into blocks of one size class. The more blocks
+//     the class has, the larger its next page is.
 //   - Large block: a block above 16 KiB. It has its own run or, above 2 MiB, its own mapping.
 //   - Arena: a table of pages with one owner and one lock. A reference consists of an index into
 //     the table (19 bits) and an offset in the page (13 bits, in units of 8 bytes). Reference 0 is
-//     nil. Each large block has its own index.
-//   - Lender: a shared arena from which nearly empty arenas borrow small blocks.
+//     nil. Each large block and each borrowed block has its own index.
+//   - Lender: the pages of one size class that arenas share. An arena borrows blocks from it until
+//     it has enough of them to fill pages of its own, so waste does not grow with the number of arenas.
 //   - Buffer: a run or a mapping outside any arena, which holds an incoming request.
 //   - Spare: granules that are free but still backed by memory. Only whole system pages (4, 16 or
 //     64 KiB) count, because the kernel releases nothing smaller. Free granules in a partly used
@@ -56,12 +58,12 @@
 //
 // Start with arena.go, which allocates and frees blocks, and then pool.go.
 //
-//   - class.go defines the size classes. large.go, borrow.go and buffer.go allocate large blocks,
-//     borrowed blocks and buffers.
-//   - chunk.go and zone.go manage address space. system.go is the interface to the kernel, which
-//     mem_*.go, purge_*.go and remap_*.go implement.
+//   - class.go defines the size classes and page sizes, page.go the pages, and table.go the table.
+//     large.go, borrow.go and buffer.go allocate large blocks, borrowed blocks and buffers.
+//   - chunk.go, runs.go and zone.go manage address space. system.go is the interface to the kernel,
+//     which mem_*.go, purge_*.go and remap_*.go implement.
 //   - reuse.go reuses mappings and decides how much spare memory to keep. trim.go releases the
 //     rest.
-//   - evacuate.go chooses the pages to defragment. counting.go totals the live bytes, and poison.go
-//     detects use after free in tests.
+//   - evacuate.go defragments the pages that sparse.go chooses. counting.go totals the live bytes,
+//     and poison.go detects use after free in tests.
 package arena
