@@ -146,6 +146,7 @@ func (ks *Keyspace) setDB(db int, d *database) {
 	ks.mu.Lock()
 	observers := ks.observers[db]
 	d.setObservers(observers)
+	d.setServed(true)
 	ks.dbs.setLocked(db, d)
 	ks.mu.Unlock()
 	reportReplacement(observers)
@@ -179,18 +180,15 @@ func (t *dbTable) from(db int) iter.Seq2[int, *database] {
 func (t *dbTable) all() iter.Seq2[int, *database] { return t.from(0) }
 
 // around is all, but starts at number first and wraps around.
-func (t *dbTable) around(first int, withTenants bool) iter.Seq2[int, *database] {
+func (t *dbTable) around(first int) iter.Seq2[int, *database] {
 	return func(yield func(int, *database) bool) {
 		for db, d := range t.from(first) {
-			if db >= slots.FirstTenantDB && !withTenants {
-				break
-			}
 			if !yield(db, d) {
 				return
 			}
 		}
 		for db, d := range t.all() {
-			if db >= first || db >= slots.FirstTenantDB && !withTenants || !yield(db, d) {
+			if db >= first || !yield(db, d) {
 				return
 			}
 		}

@@ -61,6 +61,20 @@
 // replace the served ones in the same way. The flush of a pinned tenant needs only the lock of its
 // slot, and clears that partition.
 //
+// # Expiration
+//
+// A deadline is the last millisecond in which a key, a hash field or a stream's idempotency record
+// exists. Three levels keep lower bounds of the deadlines:
+//
+//	deadlineQueue   the databases of the node       heap
+//	deadlineIndex   the slots of a database         radix tree, created on first use
+//	rangeTree       the prefix ranges of a slot     tree of minimums in the arena, from 48 keys on
+//
+// A writer lowers the bounds when it sets an earlier deadline. Deleting or postponing one leaves them
+// too low, which costs one visit. A visit reads the volatile entries of a range whose bound has
+// passed, removes what has expired, and makes the bound exact. Bounds are Unix times and ranges are
+// prefixes, so both stay valid when the clock jumps or a table is resized.
+//
 // # Snapshots
 //
 // A snapshot is a point-in-time view of the data for files and replicas. It is read while writes
@@ -96,7 +110,7 @@
 // The lock order is the gate, slots in ascending order, an arena, and the pool. A slot lock covers
 // the slot's partitions in all databases. Code that holds the gate needs no slot lock. A snapshot's
 // mutexes come after the slot lock: first that of a stripe of the queue, then that of the queue or
-// of the snapshot.
+// of the snapshot. So do the mutexes of a deadlineIndex and then of its deadlineQueue.
 //
 // A goroutine that sleeps for a slot ([Executor.LockSlot]) leaves the keyspace while it sleeps. An
 // event loop never sleeps for a slot; it queues a Waiter ([Keyspace.LockOrWait]).
@@ -121,8 +135,11 @@
 //   - Eviction: evict.go for the policies, evict_sample.go and evict_sweep.go for sampling,
 //     evict_best.go for scoring, evict_random.go for the random policies, and access.go for the LRU
 //     and LFU data.
-//   - Housekeeping: housekeeping.go schedules expire.go, fields.go (hash field TTLs), evacuate.go
-//     and collect.go. rest.go slows it down on an idle node.
+//   - Housekeeping: housekeeping.go schedules expire.go, evacuate.go and collect.go. rest.go slows
+//     it down on an idle node.
+//   - Expiration: deadline_*.go for the bounds; expire_visit.go, fields.go and streams.go for the
+//     removal; expire_demand.go at a memory limit; expire_sample.go for INFO. marks.go finds the
+//     values that need a newer RDB version.
 //   - Snapshots: snapshot_save.go first, then snapshot.go, snapshot_walk.go, snapshot_queue.go,
 //     snapshot_spill.go and snapshot_big.go (large strings).
 //   - Memory statistics: memory.go and slot_bytes.go.

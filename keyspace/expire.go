@@ -1,48 +1,82 @@
 package keyspace
 
 import (
-	"math/bits"
-	goslices "slices"
+	"math"
+	"sync/atomic"
 	"time"
 
 	"clusternode/slots"
 )
 
-// Active expiry goes round the slots that have keys with a time to live, in
-// rounds of a sample of such keys. While more of a sample are stale than is
-// acceptable it takes the next, as long as its share of the time lasts; the
-// figures are those of Redis' activeExpireCycle. The table knows which of its
-// places have a time to live, so the others cost nothing.
+// This file schedules active expiration. The package comment describes the bounds that it follows.
 
-// expireCursor is where expiry continues. Each database has its own position.
-type expireCursor struct {
-	db          int
-	runs        int
-	tenantsBusy bool // a tenant's database needs the next run
-}
+// activeExpiry is the node's state of active expiration.
+type activeExpiry struct {
+	queues  [deadlineKinds]deadlineQueue
+	enabled atomic.Bool // see SetActiveExpire
+	held    atomic.Bool // see HoldExpiry
+	// surveySoon asks for an early survey: an average TTL is unknown, or marks are left to check.
+	surveySoon atomic.Bool
 
-type expirePoint struct {
-	slot   int
-	prefix uint64
-}
-
-func (a expirePoint) before(b expirePoint) bool {
-	return a.slot < b.slot || a.slot == b.slot && a.prefix < b.prefix
+	// Guarded by housekeeper.turn.
+	turns    []*deadlineIndex // the databases that have not had their turn in this round
+	behind   time.Time        // since when runs have ended with work left; zero if the last one did not
+	surveyed time.Time
+	sampleDB int // where sampling continues
 }
 
 const (
-	expireSample     = 20 // keys per round, and a quarter more per effort
-	expireAcceptable = 10 // stale keys in a sample, percent, and one less per effort
-	expireBuckets    = 16 // per lock hold
+	turnWork = 8 * visitWork // of one database, before the next one has its turn
 
-	// With more tenants than this, a tenant's database in which nothing has expired skips some runs, for at most a second.
-	tenantsPerRun = 64
+	// Once expiration has been behind for catchUpTime, it runs without pauses, and does catchUpFactor
+	// times the work for each hold of a slot lock. The latter matters when many clients queue for the slot.
+	catchUpTime   = time.Second
+	catchUpFactor = 16
 
-	maxTTL = 1 << 45 // a millennium: so that sums do not overflow, ms
+	surveyPeriod = restPeriod * 9 / 10 // so that every run of resting housekeeping has a survey
+	surveyTime   = 5 * time.Millisecond
 )
 
-// ExpireNow runs expiry over all keys at the given time, unix milliseconds,
-// and returns how many it removed. The caller has not entered.
+// SetActiveExpire turns the removal of expired keys in the background on or off.
+func (ks *Keyspace) SetActiveExpire(on bool) {
+	ks.house.expiry.enabled.Store(on)
+	ks.house.endRest()
+}
+
+// HoldExpiry keeps active expiration from removing keys and fields, whatever SetActiveExpire says:
+// for CLIENT PAUSE, and on a replica.
+func (ks *Keyspace) HoldExpiry(on bool) {
+	ks.house.expiry.held.Store(on)
+	ks.house.endRest()
+}
+
+// allows reports whether expired data of a kind may be removed now.
+func (a *activeExpiry) allows(kind deadlineKind) bool {
+	return a.enabled.Load() && (kind == recordDeadlines || !a.held.Load())
+}
+
+// dueBefore reports whether there may be data to remove at a time.
+func (a *activeExpiry) dueBefore(now int64) bool {
+	for kind := range deadlineKinds {
+		if a.queues[kind].due.Load() < now && a.allows(kind) {
+			return true
+		}
+	}
+	return false
+}
+
+// appendDue is deadlineQueue.appendDue for all kinds that may be removed now.
+func (a *activeExpiry) appendDue(list []*deadlineIndex, now int64, limit int) []*deadlineIndex {
+	for kind := range deadlineKinds {
+		if a.allows(kind) {
+			list = a.queues[kind].appendDue(list, now, limit)
+		}
+	}
+	return list
+}
+
+// ExpireNow removes all data that has expired at the given time, in Unix milliseconds, and returns
+// the number of expired keys. The caller has not entered.
 func (ks *Keyspace) ExpireNow(now int64) int {
 	h := &ks.house
 	h.turn.Lock()
@@ -51,219 +85,147 @@ func (ks *Keyspace) ExpireNow(now int64) int {
 	defer x.Close()
 	x.Enter()
 	defer x.Leave()
-	var sum expireCount
-	for db := range ks.dbs.all() {
-		p := &expirePoint{}
-		for {
-			n, more := h.expireSlice(x, db, p, now)
-			sum.add(n)
-			if !more {
-				break
-			}
-		}
-	}
-	return sum.removed
+	r := expireRun{h: h, x: x, now: now, budget: visitWork, inTime: func() bool { return true }}
+	r.run()
+	h.checkMarks(x, r.inTime)
+	return r.keys
 }
 
-type expireCount struct {
-	seen, removed int   // of keys with a time to live
-	fields        int   // of hashes, removed
-	gone          int   // hashes whose last field expired
-	ttl           int64 // sum of those that stay, ms
+// expirePace returns how long a run may take, and the work for each hold of a slot lock. It starts at
+// Redis' share of the period: 25 percent, and 2 more for each effort above 1.
+func expirePace(period time.Duration, effort int, behind time.Duration) (limit time.Duration, budget int) {
+	urgency := min(float64(effort)*float64(behind)/float64(catchUpTime), 1)
+	limit = period * time.Duration(23+2*effort) / 100
+	limit += time.Duration(urgency * float64(period-limit))
+	return limit, int(visitWork * (1 + urgency*(catchUpFactor-1)))
 }
 
-func (c *expireCount) add(o expireCount) {
-	c.seen += o.seen
-	c.removed += o.removed
-	c.fields += o.fields
-	c.gone += o.gone
-	c.ttl += o.ttl
-}
-
-// expire is one run of active expiry.
-func (h *housekeeper) expire(x *Executor, now int64, deadline time.Time) {
+// expire is the part of a housekeeping run that belongs to expiration.
+func (h *housekeeper) expire(x *Executor, period time.Duration) {
 	x.Enter()
 	defer x.Leave()
-	var sum expireCount
-	h.sweep.runs++
-	turns := min(1+len(h.ks.dbs.allTenants())/tenantsPerRun, int(h.hz.Load()))
-	withTenants := h.sweep.tenantsBusy || h.sweep.runs%turns == 0
-	h.sweep.tenantsBusy = false
-	for db, d := range h.ks.dbs.around(h.sweep.db, withTenants) {
-		h.sweep.db = db + 1 // the next run continues after it, even if this one ends in it
-		if h.sweep.runs < d.expiryDue || !d.hasTTLs() {
-			continue
-		}
-		n, inTime := h.expireDB(x, db, &d.expiry, now, deadline)
-		sum.add(n)
-		if db >= slots.FirstTenantDB && inTime && n.removed+n.fields == 0 {
-			d.expiryDue = h.sweep.runs - h.sweep.runs%turns + turns
-		} else if db >= slots.FirstTenantDB {
-			h.sweep.tenantsBusy = true
-		}
-		if !inTime {
-			h.sweep.tenantsBusy = withTenants
-			h.capped.Add(1)
-			break
-		}
+	a, start := &h.expiry, time.Now()
+	h.survey(x, start)
+	if a.behind.IsZero() {
+		a.behind = start
 	}
-	if sum.seen > 0 {
-		share := int64(sum.removed) * 1_000_000 / int64(sum.seen)
-		h.stale.Store((h.stale.Load()*95 + share*5) / 100)
+	limit, budget := expirePace(period, int(h.effort.Load()), start.Sub(a.behind))
+	r := expireRun{h: h, x: x, now: start.UnixMilli(), budget: budget}
+	r.inTime = func() bool { return time.Since(start) < limit }
+	if r.run() {
+		a.behind = time.Time{}
+	} else {
+		h.work.capped.Add(1)
+	}
+	h.work.expiring.Add(int64(time.Since(start)))
+}
+
+// survey samples TTLs and checks marks, if it is time for that.
+func (h *housekeeper) survey(x *Executor, now time.Time) {
+	a, period := &h.expiry, surveyPeriod
+	if a.surveySoon.Load() {
+		period /= 10
+	}
+	if now.Sub(a.surveyed) < period {
+		return
+	}
+	a.surveyed = now
+	a.surveySoon.Store(false)
+	if a.allows(ttlDeadlines) {
+		h.sampleTTLs(x, now.UnixMilli())
+	}
+	if a.enabled.Load() && !h.checkMarks(x, func() bool { return time.Since(now) < surveyTime }) {
+		a.surveySoon.Store(true)
 	}
 }
 
-// expireDB takes samples of one database while they have stale keys. It goes
-// once round at most.
-func (h *housekeeper) expireDB(x *Executor, db int, at *expirePoint, now int64, deadline time.Time) (sum expireCount, inTime bool) {
-	effort := int(h.effort.Load()) - 1
-	sample, acceptable := expireSample+expireSample/4*effort, expireAcceptable-effort
-	start, wrapped, around := *at, false, false
-	for !around {
-		var round expireCount
-		for round.seen < sample && !around {
-			n, more := h.expireSlice(x, db, at, now)
-			round.add(n)
-			if !more {
-				around = wrapped
-				*at, wrapped = expirePoint{}, true
-			}
-			around = around || wrapped && !at.before(start)
-			if time.Now().After(deadline) || !h.expires() {
-				sum.add(round)
-				return sum, false
-			}
-		}
-		sum.add(round)
-		if round.removed*100 <= round.seen*acceptable && round.fields == 0 {
-			break
-		}
+// requestSurvey makes one of the next runs take a survey.
+func (h *housekeeper) requestSurvey() {
+	if a := &h.expiry; !a.surveySoon.Load() && a.allows(ttlDeadlines) {
+		a.surveySoon.Store(true)
+		h.endRest()
 	}
-	if d := h.ks.dbs.get(db); d != nil && sum.seen > sum.removed {
-		average := sum.ttl / int64(sum.seen-sum.removed)
-		if was := d.ttl.Load(); was != 0 {
-			average = (was*49 + average) / 50
-		}
-		d.ttl.Store(average)
-	}
-	return sum, true
 }
 
-// expireSlice looks at a few buckets under one hold of the slot's lock and
-// moves the point on; more is false at the end of the database.
-func (h *housekeeper) expireSlice(x *Executor, db int, at *expirePoint, now int64) (n expireCount, more bool) {
-	x.Yield() // the database may be another one afterwards, and the node a replica, whose keys only its primary deletes
-	d := h.ks.dbs.get(db)
-	if d == nil || !h.expires() {
-		return n, false
-	}
-	i := min(d.volatile.next(at.slot), d.fielded.next(at.slot))
-	if i == slots.Count {
-		return n, false
-	}
-	if i != at.slot {
-		*at = expirePoint{slot: i}
-	}
-	if h.ks.hides(i) {
-		*at = expirePoint{slot: i + 1}
-		return n, at.slot < slots.Count
-	}
-	s := slots.Slot(i)
-	locked, stayed := x.lockUnlessPinned(s)
-	if !locked {
-		*at = expirePoint{slot: i + 1}
-		return n, at.slot < slots.Count
-	}
-	if !stayed && (h.ks.dbs.get(db) != d || !h.expires()) {
-		h.ks.Unlock(s)
-		return n, true // the next slice looks at what there is now
-	}
-	h.hold.begin()
-	p := d.part(s)
-	if at.prefix == 0 {
-		d.refielded.clear(s)
-		d.reextended.clear(s)
-	}
-	next := p.slice(at.prefix, expireBuckets, func(v view, b *bucket, places uint32) {
-		n.add(h.expirePlaces(d, p, v, b, places&b.volatile(), now))
-	})
-	if next == prefixEnd && !d.reextended.has(s) {
-		d.extended.clear(s)
-	}
-	if next == prefixEnd && !d.refielded.has(s) {
-		d.fielded.clear(s)
-	}
-	if n.removed+n.gone > 0 {
-		p.shrink(at.prefix << belowBits)
-	}
-	h.hold.end()
-	h.ks.Unlock(s)
-	h.expired.Add(int64(n.removed))
-	if at.prefix = next; next == prefixEnd {
-		*at = expirePoint{slot: i + 1}
-	}
-	return n, at.slot < slots.Count
+// expireRun is one run of active expiration.
+type expireRun struct {
+	h      *housekeeper
+	x      *Executor
+	now    int64
+	budget int // of a visit
+	inTime func() bool
+
+	keys int // removed
 }
 
-func (h *housekeeper) expirePlaces(d *database, p *Part, v view, b *bucket, places uint32, now int64) (n expireCount) {
-	for m := places; m != 0; m &= m - 1 {
-		i := bits.TrailingZeros32(m)
-		e := Entry{p.arena.At(b.refs[i])}
-		if e.Type() == TypeHash && (!e.HasExpire() || e.ExpireAt() >= now) {
-			fields, empty := p.expireFields(e, place{b, i}, now, h.fieldListener())
-			n.fields += fields
-			if fields > 0 {
-				h.work.subkeys.Add(int64(fields))
-				h.tellFields(d, p.slot, Entry{p.arena.At(b.refs[i])}.Key(), empty)
+// run lets the databases take turns until no expired data is within reach. It reports false if the
+// time ran out first; the next run then completes the round.
+func (r *expireRun) run() bool {
+	a := &r.h.expiry
+	for progress := true; progress; {
+		progress = len(a.turns) > 0 // a new round must follow the rest of an old one
+		if !progress {
+			a.turns = a.appendDue(nil, r.now, math.MaxInt)
+		}
+		for len(a.turns) > 0 {
+			index := a.turns[0]
+			a.turns = a.turns[1:]
+			progress = r.turn(index) || progress
+			if !r.inTime() {
+				return false
 			}
-			if empty {
-				e = Entry{p.arena.At(b.refs[i])}
-				p.removeAt(v, hashKey(e.Key()), e, place{b, i})
-				n.gone++
+		}
+	}
+	a.turns = nil
+	return true
+}
+
+// turn visits some due slots of a database, and reports whether it could visit any.
+func (r *expireRun) turn(index *deadlineIndex) bool {
+	h, d, work := r.h, index.db, 0
+	for s := range index.dueSlots(r.now) {
+		if !h.lockPart(r.x, d, s) {
+			if d.expiry.served.Load() && r.inTime() {
 				continue
 			}
-			if e = (Entry{p.arena.At(b.refs[i])}); e.hasFieldTTLs() {
-				d.refielded.set(p.slot)
-			}
+			break
 		}
-		if e.isExtendedStream() {
-			var records int
-			e, records = p.expireRecords(e, place{b, i}, now)
-			n.fields += records
+		// The node may have become a replica while it waited for the lock.
+		if !h.expiry.allows(index.kind) {
+			h.unlockPart(s)
+			break
 		}
-		if !e.HasExpire() {
-			b.setVolatile(i, e.needsVisits())
-			continue
+		v := visit{p: d.part(s), kind: index.kind, now: r.now, budget: r.budget}
+		v.run()
+		h.unlockPart(s)
+		r.keys += v.keys
+		work += r.budget - v.budget
+		if work >= turnWork {
+			break
 		}
-		n.seen++
-		if at := e.ExpireAt(); at >= now {
-			n.ttl += min(at-now, maxTTL)
-			continue
-		}
-		key := e.Key()
-		if h.told != nil {
-			h.told(d.index, p.slot, key)
-		}
-		p.expiredWatch(key)
-		p.removeAt(v, hashKey(key), e, place{b, i})
-		n.removed++
 	}
-	return n
+	return work > 0
 }
 
-// tellFields announces fields that expired, to whoever wants to know.
-func (h *housekeeper) tellFields(d *database, s slots.Slot, key []byte, gone bool) {
-	if h.fields != nil {
-		h.fields(d.index, s, key, h.names, gone)
+// lockPart locks a slot for work in a database. It reports false, without the lock, if the slot is
+// hidden or held by a long command, or if the database has been flushed.
+func (h *housekeeper) lockPart(x *Executor, d *database, s slots.Slot) bool {
+	x.Yield()
+	if h.ks.hides(int(s)) {
+		return false
 	}
-	h.names = nil
+	if locked, _ := x.lockUnlessPinned(s); !locked {
+		return false
+	}
+	if !d.expiry.served.Load() || h.ks.hides(int(s)) {
+		h.ks.Unlock(s)
+		return false
+	}
+	h.hold.begin()
+	return true
 }
 
-// fieldListener hears of the fields of a hash that expire, if somebody wants to know
-// their names.
-func (h *housekeeper) fieldListener() func(field []byte) {
-	if h.named == nil || !h.named() {
-		return nil
-	}
-	return func(field []byte) { h.names = append(h.names, goslices.Clone(field)) }
+func (h *housekeeper) unlockPart(s slots.Slot) {
+	h.hold.end()
+	h.ks.Unlock(s)
 }

@@ -1,51 +1,70 @@
 package keyspace
 
-import "clusternode/object"
+import (
+	"cmp"
+	"slices"
 
-// Hashes whose fields have times to live are marked in the table as volatile,
-// like keys that have one, so that the walk of active expiry finds them. The mark
-// may outlive its reason: the walk takes it away.
+	"clusternode/object"
+)
 
-// fieldsPerVisit is how many fields of a hash expire at one visit.
-const fieldsPerVisit = 500
+// A hash with field TTLs is volatile in its bucket, like a key with a TTL. The bit may outlive its
+// reason, until expiration next visits the bucket.
+
+const (
+	fieldsPerVisit = 500 // the most fields of a hash, or records of a stream, that expire at once
+	retryMillis    = 100 // after a removal of fields has failed for lack of memory
+)
 
 func (e Entry) hasFieldTTLs() bool {
 	return e.Type() == TypeHash && object.HasFieldTTLs(TypeHash, e.Encoding(), e.Value())
 }
 
-// MarkFields tells the partition that fields of the hash in the cell may have got
-// times to live.
-func (c *Cell) MarkFields() { c.p.markFields(c.at, c.e) }
+// MarkFields must be called after fields of the hash in the cell may have been given TTLs.
+func (c *Cell) MarkFields() { c.p.markValue(c.at, c.e) }
 
 func (p *Part) markFields(at place, e Entry) {
-	if e.needsVisits() {
-		if e.Type() == TypeStream {
-			p.db.extended.set(p.slot)
-			p.db.reextended.set(p.slot)
-		}
-		at.b.setVolatile(at.i, true)
-		p.db.fielded.set(p.slot)
-		p.db.refielded.set(p.slot)
-		p.db.ks.house.becameVolatile()
-	}
+	at.b.setVolatile(at.i, true)
+	p.db.marks[fieldTTLMark].set(p.slot)
+	p.noteDeadline(ttlDeadlines, hashKey(e.Key()), p.fieldDeadline(e))
 }
 
-// expireFields removes fields of a hash whose time has passed and reports how many
-// and whether it has none left. The place stays marked as long as there is a reason.
-// told, if it is not nil, hears of each of them before it goes.
-func (p *Part) expireFields(e Entry, at place, now int64, told func(field []byte)) (n int, empty bool) {
-	if !e.hasFieldTTLs() {
-		at.b.setVolatile(at.i, e.HasExpire())
-		return 0, false
+// fieldDeadline returns the earliest deadline of the fields of a hash.
+func (p *Part) fieldDeadline(e Entry) int64 {
+	h := object.HashOf(p.space, e.Encoding(), e.Value())
+	return cmp.Or(h.FirstExpire(), never)
+}
+
+// expireFields removes expired fields of a hash, and the key with the last one. It returns the key's
+// next deadline.
+func (v *visit) expireFields(t view, hash uint64, e Entry, at place) int64 {
+	p, house := v.p, &v.p.db.ks.house
+	var names [][]byte
+	var collect func(field []byte)
+	if house.named != nil && house.named() {
+		collect = func(field []byte) { names = append(names, slices.Clone(field)) }
 	}
 	c := Cell{p, p.own(e, at), at}
 	h := object.OpenHash(&c)
-	n, err := h.RemoveExpired(now, fieldsPerVisit, told)
-	if n > 0 && err == nil {
+	n, err := h.RemoveExpired(v.now, fieldsPerVisit, collect)
+	v.elements += n
+	v.budget -= n * removalWork
+	empty := h.Len() == 0
+	if n > 0 {
 		key := c.e.Key()
-		hash := hashKey(key)
 		p.Changed(hash, key)
 		p.Report(hash, key, Unit{})
+		house.work.subkeys.Add(int64(n))
+		if house.fields != nil {
+			house.fields(p.db.index, p.slot, key, names, empty)
+		}
 	}
-	return n, h.Len() == 0
+	switch {
+	case empty:
+		p.removeAt(t, hash, c.e, at)
+		return never
+	case err != nil:
+		return min(c.e.deadline(), v.now+retryMillis)
+	}
+	at.b.setVolatile(at.i, c.e.HasExpire() || c.e.hasFieldTTLs())
+	return v.deadline(c.e)
 }

@@ -64,7 +64,6 @@ func TestFieldsExpire(t *testing.T) {
 	expires := ks.Expires(0)
 	require.Equal(t, n/5, expires, "hashes with such fields have no time to live")
 	check := func(now int64) {
-		// The cursor of the walk stays between calls: so does what it knows.
 		require.Zero(t, ks.ExpireNow(now))
 		require.Equal(t, expires, ks.Expires(0))
 		for i := range n {
@@ -82,18 +81,16 @@ func TestFieldsExpire(t *testing.T) {
 	check(1000)
 	check(1001)
 	require.Equal(t, n*4/5, ks.DBSize(0))
-	require.True(t, ks.dbs.get(0).fielded.has(slots.Of([]byte("{t}"))))
+	require.True(t, ks.HasFieldTTLs())
 	check(3001)
 	check(3002)
-	require.False(t, ks.dbs.get(0).fielded.has(slots.Of([]byte("{t}"))), "nothing is left to look for")
+	require.False(t, ks.HasFieldTTLs(), "nothing is left to look for")
 }
 
 // Of a hash with many such fields some expire at a time.
 func TestManyFieldsExpire(t *testing.T) {
 	ks := newTest(t, Options{})
 	ks.setFields(t, "h", 3*fieldsPerVisit, unixMillis()-1, true, true)
-	ks.ExpireNow(unixMillis())
-	require.Equal(t, 2*fieldsPerVisit+1, ks.fieldsOf("h"))
 	told, gone := 0, 0
 	ks.Start(HousekeepingOptions{Hz: 500, FieldsExpired: func(db int, s slots.Slot, key []byte, _ [][]byte, last bool) {
 		if told++; last {
@@ -112,7 +109,7 @@ func TestManyFieldsExpire(t *testing.T) {
 		return ks.fieldsOf("h") == 1
 	}, time.Minute, time.Millisecond)
 	ks.Close()
-	require.Equal(t, []int{2, 0}, []int{told, gone})
+	require.Equal(t, []int{3, 0}, []int{told, gone})
 }
 
 // Who asks is told of hashes that go with their last field.

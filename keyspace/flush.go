@@ -66,14 +66,18 @@ func (d *database) emptiesInPlace() bool {
 func (d *database) empty() {
 	rest := new(Part)
 	for i := d.nonEmpty.next(0); i < slots.Count; i = d.nonEmpty.next(i + 1) {
-		d.part(slots.Slot(i)).detachTable(rest)
+		p := d.part(slots.Slot(i))
+		p.clearBounds()
+		p.detachTable(rest)
 		(&remains{p: rest, d: d}).free(time.Time{})
 	}
-	for i := d.fielded.next(0); i < slots.Count; i = d.fielded.next(i + 1) {
-		d.fielded.clear(slots.Slot(i))
-		d.extended.clear(slots.Slot(i))
+	for kind := range markKinds {
+		marked := &d.marks[kind].slots
+		for i := marked.next(0); i < slots.Count; i = marked.next(i + 1) {
+			marked.clear(slots.Slot(i))
+		}
 	}
-	d.ttl.Store(0)
+	d.expiry.avgTTL.Store(0)
 	reportReplacement(d.observers.load())
 }
 

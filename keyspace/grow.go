@@ -66,6 +66,9 @@ func (p *Part) makeRoom(hash uint64) (view, error) {
 	case n < 1<<15: // a hash that does not spread
 		err = p.rebuild(hash, 2*n)
 	}
+	if n > 0 {
+		p.fitBounds()
+	}
 	v = p.view(hash)
 	if err != nil && int(v.s.n) < int(v.s.buckets)*bucketPlaces {
 		err = nil // tight, but it fits
@@ -114,9 +117,16 @@ func (v view) each(a *arena.Arena, f func(hash uint64, r arena.Ref, volatile boo
 	}
 }
 
-// shrink makes the segment of hash smaller if it has become much too large, or
-// merges it with its neighbour. Without memory for that it stays as it is.
+// shrink is called after the removal of one key. A large segment is checked only now and then.
 func (p *Part) shrink(hash uint64) {
+	if s := p.view(hash).s; s.buckets <= 8 || s.n%16 == 0 {
+		p.shrinkNow(hash)
+	}
+}
+
+// shrinkNow makes the segment of hash smaller if it has become much too large, or
+// merges it with its neighbour. Without memory for that it stays as it is.
+func (p *Part) shrinkNow(hash uint64) {
 	v := p.view(hash)
 	n := int(v.s.buckets)
 	switch {
@@ -124,13 +134,15 @@ func (p *Part) shrink(hash uint64) {
 		if n > 0 {
 			p.arena.Free(v.s.ref, arena.Table)
 			p.seg, p.base = segment{}, nil
+			p.fitBounds()
 		}
-	case n > 8 && v.s.n%16 != 0: // not every removal needs to look
 	case p.multi && v.s.n < mergeBelow/2 && p.merge(hash):
-		p.shrink(hash)
+		p.fitBounds()
+		p.shrinkNow(hash)
 	case n > 1 && int(v.s.n)*5 < n*bucketPlaces*2:
 		if need := v.bucketsNeeded(); need < n*4/5 || need == 1 {
 			_ = p.rebuild(hash, need)
+			p.fitBounds()
 		}
 	}
 }

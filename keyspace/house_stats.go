@@ -42,7 +42,10 @@ func (h HouseStats) Since(o HouseStats) HouseStats {
 // houseWork are counters of housekeeping, written by whoever works.
 type houseWork struct {
 	expiring atomic.Int64 // ns
+	expired  atomic.Int64
 	subkeys  atomic.Int64
+	capped   atomic.Int64
+	stale    atomic.Int64 // millionths
 
 	moved, stayed         atomic.Int64
 	keysMoved, keysStayed atomic.Int64
@@ -86,10 +89,10 @@ func (ks *Keyspace) HouseStats() HouseStats {
 	w := &h.work
 	now := w.evacuating()
 	return HouseStats{
-		Expired:       h.expired.Load(),
+		Expired:       w.expired.Load(),
 		Subkeys:       w.subkeys.Load(),
-		StalePercent:  float64(h.stale.Load()) / 10_000,
-		TimeCapped:    h.capped.Load(),
+		StalePercent:  float64(w.stale.Load()) / 10_000,
+		TimeCapped:    w.capped.Load(),
 		ExpireTime:    time.Duration(w.expiring.Load()),
 		Moved:         w.moved.Load(),
 		Stayed:        w.stayed.Load(),

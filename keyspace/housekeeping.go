@@ -16,7 +16,8 @@ type HousekeepingOptions struct {
 	// Effort is Redis' active-expire-effort, 1 to 10; 0 means 1.
 	Effort int
 	// Expired, if set, is told of every key that expiry removes, just before
-	// it does, under the slot's lock.
+	// it does, under the slot's lock. Evictor.Expire also calls it and the next two,
+	// so calls for different slots may be concurrent.
 	Expired func(db int, s slots.Slot, key []byte)
 	// FieldsExpired, if set, is told of every hash from which expiry has removed
 	// fields, under the slot's lock; if gone is set, the key goes with them. fields
@@ -29,7 +30,7 @@ type HousekeepingOptions struct {
 }
 
 // Shares of the time between two runs that the kinds of work may take, percent.
-// Expiry is that of Redis: 25, and 2 more for each effort above 1.
+// For that of expiration, see expirePace.
 const (
 	collectShare = 10
 
@@ -46,7 +47,6 @@ type housekeeper struct {
 	told    func(db int, s slots.Slot, key []byte) // Options.Expired; constant after Start
 	fields  func(db int, s slots.Slot, key []byte, fields [][]byte, gone bool)
 	named   func() bool // Options.NameFields; may be nil
-	names   [][]byte    // of the fields of one hash that expired
 	hz      atomic.Int32
 	effort  atomic.Int32
 	quit    chan struct{}
@@ -54,19 +54,14 @@ type housekeeper struct {
 	done    sync.WaitGroup
 	started atomic.Bool
 
-	expiry  atomic.Bool // active expiry is on
-	held    atomic.Bool // clients are paused: nothing expires
-	resting atomic.Bool // see rest.go
-	expired atomic.Int64
-	capped  atomic.Int64
-	stale   atomic.Int64 // millionths
+	expiry  activeExpiry
+	resting atomic.Bool  // see rest.go
 	pending atomic.Int64 // bytes of trees
 	work    houseWork
 
-	turn  sync.Mutex // whoever works; guards the cursors
-	sweep expireCursor
-	evac  evacuation
-	hold  hold
+	turn sync.Mutex // whoever works; guards the cursors
+	evac evacuation
+	hold hold
 
 	mu      sync.Mutex // guards the lists: what was discarded
 	dbs     []*database
@@ -79,7 +74,10 @@ func (h *housekeeper) init(ks *Keyspace) {
 	h.ks = ks
 	ks.SetPace(0, 0)
 	h.kick = make(chan struct{}, 1)
-	h.expiry.Store(true)
+	h.expiry.enabled.Store(true)
+	for kind := range deadlineKinds {
+		h.expiry.queues[kind].due.Store(never)
+	}
 }
 
 // Start begins housekeeping in a goroutine of its own, until Close. It is
@@ -117,6 +115,7 @@ func (h *housekeeper) run() {
 	defer t.Stop()
 	for {
 		period := time.Second / time.Duration(h.hz.Load())
+		ticked := false
 		select {
 		case <-h.quit:
 			return
@@ -128,12 +127,13 @@ func (h *housekeeper) run() {
 			h.resting.Store(false)
 			t.Reset(period)
 			h.tick(x, period)
+			ticked = true
 		}
 		h.turn.Lock()
 		h.collect(time.Now().Add(period * collectShare / 100))
 		h.turn.Unlock()
 		h.trim()
-		if !h.resting.Load() && h.mayRest() {
+		if ticked && h.mayRest() { // resting after a kick would let frequent kicks postpone the next run forever
 			t.Reset(restPeriod)
 		}
 	}
@@ -142,16 +142,8 @@ func (h *housekeeper) run() {
 func (h *housekeeper) tick(x *Executor, period time.Duration) {
 	h.turn.Lock()
 	defer h.turn.Unlock()
-	if h.expires() {
-		share := 25 + 2*time.Duration(h.effort.Load()-1)
-		start := time.Now()
-		h.expire(x, unixMillis(), start.Add(period*share/100))
-		h.work.expiring.Add(int64(time.Since(start)))
-		h.hold.tell("expire")
-	} else if h.expiry.Load() && h.ks.HasExtendedStreams() {
-		h.expireOnlyRecords(x, unixMillis())
-		h.hold.tell("expire")
-	}
+	h.expire(x, period)
+	h.hold.tell("expire")
 	h.evacuate(x, period)
 	h.hold.tell("evacuate")
 }
@@ -165,7 +157,3 @@ func (h *housekeeper) trim() {
 func (h *housekeeper) spare() int64 {
 	return min(max(h.ks.pool.Stats().Used/spareShare, minSpare), maxSpare)
 }
-
-// SetActiveExpire turns the removal of expired keys in the background on or
-// off.
-func (ks *Keyspace) SetActiveExpire(on bool) { ks.house.expiry.Store(on) }

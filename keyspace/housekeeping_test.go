@@ -57,7 +57,7 @@ func TestExpiryReachesEveryDatabase(t *testing.T) {
 	x := ks.NewExecutor("test")
 	defer x.Close()
 	for range 100 * 16 {
-		ks.house.expire(x, now, time.Time{})
+		ks.house.expire(x, 0)
 	}
 	require.Zero(t, ks.DBSize(3))
 	require.Equal(t, 100, ks.DBSize(0))

@@ -77,22 +77,15 @@ type database struct {
 
 	nonEmpty slotBits // slots with keys
 	volatile slotBits // slots with keys that have a time to live
-	fielded  slotBits // slots that may have hashes whose fields have one
 	watched  slotBits // slots with watchers, or keys that somebody waits for
-	// refielded are the slots in which the walk of expiry, or a writer, has seen
-	// such a hash since the walk came to the slot.
-	refielded slotBits
-	// extended and reextended are the same for extended streams, whose slots are in
-	// fielded and refielded too.
-	extended, reextended slotBits
-	ttl                  atomic.Int64 // average time to live as expiry sees it, ms
-	released             atomic.Bool  // its arenas are empty
-	guests               atomic.Int32 // see Guest; changed by executors that have entered
-	abandoned            bool         // the last of them gives it back; set under the gate
+	marks    [markKinds]slotMarks
 
-	pending   atomic.Int64 // its part of PendingFree
-	expiry    expirePoint  // where active expiry continues; guarded by housekeeper.turn
-	expiryDue int          // the first run of active expiry that visits it again; guarded likewise
+	released  atomic.Bool  // its arenas are empty
+	guests    atomic.Int32 // see Guest; changed by executors that have entered
+	abandoned bool         // the last of them gives it back; set under the gate
+
+	pending atomic.Int64 // its part of PendingFree
+	expiry  databaseExpiry
 }
 
 // New makes an empty keyspace.
@@ -164,6 +157,7 @@ func (ks *Keyspace) makeDB(db int) *database {
 	}
 	d := ks.newDatabaseLocked(db)
 	d.setObservers(ks.observers[db])
+	d.setServed(true)
 	ks.dbs.setLocked(db, d)
 	return d
 }
@@ -202,7 +196,7 @@ func (ks *Keyspace) Expires(db int) int {
 // expiry has seen it lately; 0 is unknown.
 func (ks *Keyspace) AvgTTL(db int) int64 {
 	if d := ks.dbs.get(db); d != nil && d.expires() > 0 {
-		return d.ttl.Load()
+		return d.expiry.avgTTL.Load()
 	}
 	return 0
 }

@@ -62,9 +62,15 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 			e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 			p.countTrees(false, e.hasTrees())
 			p.countCoded(e, 1)
-			p.markFields(at, e)
+			p.markValue(at, e)
+			if hasExpire {
+				p.noteDeadline(ttlDeadlines, hash, expireAt)
+			}
 		}
 		return e, err
+	}
+	if hasExpire && expireAt < e.deadline() {
+		p.noteDeadline(ttlDeadlines, hash, expireAt)
 	}
 	if e.Type() != t || t == object.TypeRegistered && datatype.Of(t, e.Value()) != datatype.Of(t, value) {
 		p.reportRemoval(e)
@@ -91,13 +97,13 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 		e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 		p.countCoded(e, 1)
 		p.countTrees(had, e.hasTrees())
-		p.markFields(at, e)
+		p.markValue(at, e)
 		return e, nil
 	}
 	r, to, err := p.arena.AllocDirty(size, arena.Entry)
 	if err != nil {
 		p.retime(at, hasExpire, e.HasExpire())
-		p.markFields(at, e)
+		p.markValue(at, e)
 		return Entry{}, ErrOOM
 	}
 	p.countCoded(e, -1)
@@ -105,7 +111,7 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 	e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 	p.countCoded(e, 1)
 	p.countTrees(had, e.hasTrees())
-	p.markFields(at, e)
+	p.markValue(at, e)
 	p.move(at, r)
 	return e, nil
 }
@@ -197,10 +203,13 @@ func (p *Part) RemoveExpired(hash uint64, key []byte) bool {
 // key does not exist.
 func (p *Part) SetExpire(hash uint64, key []byte, at int64) (Entry, error) {
 	e, where := p.view(hash).find(p.arena, hash, key)
-	switch {
-	case !e.Exists():
+	if !e.Exists() {
 		return e, nil
-	case e.HasExpire():
+	}
+	if at < e.deadline() {
+		p.noteDeadline(ttlDeadlines, hash, at)
+	}
+	if e.HasExpire() {
 		e = p.ownHead(e, where)
 		e.setExpireAt(at)
 		return e, nil
@@ -219,7 +228,7 @@ func (p *Part) Persist(hash uint64, key []byte) bool {
 		p.retime(at, true, false)
 		e = p.own(e, at)
 		e.write(p, key, e.Type(), e.Encoding(), e.Value(), 0, false, e.LRU())
-		p.markFields(at, e)
+		p.markValue(at, e)
 	}
 	return true
 }
@@ -250,7 +259,9 @@ func (p *Part) addExpires(n int) {
 	switch {
 	case was == 0 && n > 0:
 		p.db.volatile.set(p.slot)
-		p.db.ks.house.becameVolatile()
+		if p.db.expiry.avgTTL.Load() == 0 {
+			p.db.ks.house.requestSurvey()
+		}
 	case was > 0 && was+n == 0:
 		p.db.volatile.clear(p.slot)
 	}
@@ -262,6 +273,7 @@ func (p *Part) Clear() {
 	if p.Len() == 0 {
 		return
 	}
+	p.clearBounds()
 	r := &remains{p: new(Part), d: p.db, keys: p.Len(), pending: p.clearedBytes()}
 	p.db.addPending(r.pending)
 	p.detachTable(r.p)

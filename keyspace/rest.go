@@ -1,34 +1,23 @@
 package keyspace
 
-import (
-	"time"
-
-	"clusternode/slots"
-)
+import "time"
 
 // Housekeeping that has nothing to do rests: each wake-up of an idle process
 // costs far more than what it then does, since the Go scheduler starts watching
-// again. It looks around once in restPeriod, and is woken when the first key
-// with a time to live comes, or something to collect.
+// again. It looks around once in restPeriod, and is woken when there is an earlier
+// deadline, or something to collect.
 const restPeriod = time.Second
-
-// HoldExpiry keeps active expiry from removing anything, whatever
-// SetActiveExpire says: for CLIENT PAUSE, and on a replica.
-func (ks *Keyspace) HoldExpiry(on bool) { ks.house.held.Store(on) }
-
-// expires reports whether expired keys are to be removed now.
-func (h *housekeeper) expires() bool { return h.expiry.Load() && !h.held.Load() }
 
 // mayRest decides after a run whether the next one has time.
 func (h *housekeeper) mayRest() bool {
 	if !h.idle() {
 		return false
 	}
-	h.resting.Store(true)
-	if !h.volatile() {
+	h.resting.Store(true) // first, so that a deadline that comes after the check ends the rest
+	if !h.expiry.surveySoon.Load() && !h.expiry.dueBefore(unixMillis()+restPeriod.Milliseconds()) {
 		return true
 	}
-	h.resting.Store(false) // one came between the two looks
+	h.resting.Store(false)
 	return false
 }
 
@@ -40,24 +29,11 @@ func (h *housekeeper) idle() bool {
 	h.turn.Lock()
 	evacuating := h.evac.busy()
 	h.turn.Unlock()
-	return dead == 0 && !evacuating && !h.volatile() && h.ks.pool.Stats().Spare <= h.spare()
+	return dead == 0 && !evacuating && h.ks.pool.Stats().Spare <= h.spare()
 }
 
-// volatile reports whether anything has a time to live.
-func (h *housekeeper) volatile() bool {
-	for _, d := range h.ks.dbs.all() {
-		if d.hasTTLs() {
-			return true
-		}
-	}
-	return false
-}
-
-func (d *database) hasTTLs() bool { return min(d.volatile.next(0), d.fielded.next(0)) < slots.Count }
-
-// becameVolatile wakes housekeeping if it rests: a slot got something with a
-// time to live.
-func (h *housekeeper) becameVolatile() {
+// endRest wakes housekeeping if it rests.
+func (h *housekeeper) endRest() {
 	if h.resting.Load() {
 		h.wake()
 	}

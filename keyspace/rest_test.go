@@ -36,8 +36,7 @@ func eventually(t *testing.T, f func() bool) {
 	require.Eventually(t, f, 2*time.Minute, time.Millisecond) // a busy machine
 }
 
-// TestRest: housekeeping rests until something has a time to live, and again
-// when it is gone.
+// TestRest: housekeeping rests unless a deadline is near.
 func TestRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ks := newTest(t, Options{})
@@ -51,8 +50,13 @@ func TestRest(t *testing.T) {
 			eventually(t, func() bool { return told.Load() == n+1 })
 		}
 		ks.lockedSet(t, "stays", unixMillis()+1_000_000)
-		eventually(t, func() bool { return !resting() })
-		require.Never(t, resting, 20*time.Millisecond, time.Millisecond)
+		time.Sleep(restPeriod)
+		require.True(t, resting())
+		require.InDelta(t, 1_000_000, ks.AvgTTL(0), 1000)
+		time.Sleep(1000*time.Second - restPeriod)
+		require.EqualValues(t, 3, told.Load())
+		time.Sleep(5 * time.Millisecond)
+		require.EqualValues(t, 4, told.Load())
 	})
 }
 

@@ -63,9 +63,9 @@ func (p *Part) tableBytes() int64 {
 		return 0
 	}
 	if !p.multi {
-		return int64(arena.BlockSize(int(p.seg.buckets) * bucketBytes))
+		return int64(arena.BlockSize(int(p.seg.buckets)*bucketBytes) + p.boundsBytes())
 	}
-	n := arena.BlockSize(4 << p.seg.depth)
+	n := arena.BlockSize(4<<p.seg.depth) + p.boundsBytes()
 	for at := uint64(0); at < prefixEnd; {
 		v := p.view(at << belowBits)
 		n += arena.BlockSize(int(v.s.buckets)*bucketBytes) + arena.BlockSize(segmentBytes)

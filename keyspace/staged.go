@@ -113,7 +113,7 @@ func (ks *Keyspace) Install(st *Staged) {
 	for db := range st.dbs.all() {
 		ks.setDB(db, st.take(db))
 	}
-	ks.house.becameVolatile()
+	ks.house.requestSurvey()
 }
 
 // succeed moves the watchers of a database to the one that takes its place, nil
@@ -139,6 +139,7 @@ func (ks *Keyspace) succeed(old, fresh *database, now int64) *database {
 // snapshot does not need it; under the gate.
 func (ks *Keyspace) giveUp(d *database) {
 	d.retire()
+	d.setServed(false)
 	d.setObservers(nil)
 	if !ks.snapshot.Load().adoptDB(d) {
 		ks.house.discardDB(d)

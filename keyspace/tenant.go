@@ -56,7 +56,7 @@ func (d *database) flushPinned() (keys int) {
 	if p := d.existing(slots.OfDatabase(d.index)); p != nil {
 		keys = p.Len()
 		p.Clear()
-		d.ttl.Store(0)
+		d.expiry.avgTTL.Store(0)
 	}
 	return keys
 }

@@ -1,0 +1,129 @@
+package keyspace
+
+import (
+	"math/bits"
+	"unsafe"
+
+	"clusternode/arena"
+)
+
+// rangeKeys is the highest average number of keys in a range of a rangeTree. Expiration reads that
+// many entries to find one that has expired, and a range costs 8.5 bytes.
+const rangeKeys = 48
+
+// partBounds holds the lower bounds of one kind of deadlines in a partition. The slot lock guards it.
+type partBounds struct {
+	due   int64     // of the whole partition; a change also needs deadlineIndex.mu
+	ref   arena.Ref // the nodes of the rangeTree; 0 if the partition is a single range
+	depth uint8
+}
+
+// bounds returns nil if the partition has never had a deadline of that kind.
+func (p *Part) bounds(kind deadlineKind) *partBounds {
+	if index := p.db.expiry.indexes[kind].Load(); index != nil {
+		return index.find(p.slot)
+	}
+	return nil
+}
+
+// tree returns the bounds of the ranges. The tree of a single range is read-only.
+func (b *partBounds) tree(a *arena.Arena) rangeTree {
+	if b.ref == 0 {
+		return rangeTree{unsafe.Slice(&b.due, 1), 0}
+	}
+	return rangeTree{unsafe.Slice((*int64)(a.At(b.ref)), treeNodes(b.depth)), b.depth}
+}
+
+// noteDeadline must be called when a key gets a deadline, or an earlier one. A deadline that is
+// postponed or removed needs no call.
+func (p *Part) noteDeadline(kind deadlineKind, hash uint64, deadline int64) {
+	b := p.bounds(kind)
+	if b == nil {
+		b = p.db.deadlines(kind).add(p.slot)
+	}
+	if b.due == never {
+		p.fitTree(b)
+	}
+	if b.ref != 0 {
+		t := b.tree(p.arena)
+		t.lower(t.rangeOf(hash), deadline)
+	}
+	if deadline < b.due {
+		p.db.deadlines(kind).set(p.slot, deadline)
+	}
+}
+
+// fitBounds adapts the number of ranges after the table was resized.
+func (p *Part) fitBounds() {
+	for kind := range deadlineKinds {
+		if b := p.bounds(kind); b != nil && b.due == never {
+			b.freeTree(p.arena)
+		} else if b != nil {
+			p.fitTree(b)
+		}
+	}
+}
+
+// fitTree resizes a tree that is too small or much too large. If there is no memory, the old bounds
+// remain valid.
+func (p *Part) fitTree(b *partBounds) {
+	depth := uint8(bits.Len(uint(p.Len() / rangeKeys)))
+	if p.multi {
+		// Deletion in hash order leaves the remaining keys in few ranges, which must stay small.
+		depth = max(depth, p.seg.depth+2)
+	}
+	switch {
+	case p.Len() < rangeKeys/2 && !p.multi:
+		b.freeTree(p.arena)
+	case depth > b.depth || depth+1 < b.depth:
+		depth = max(depth, 1)
+		ref, _, err := p.arena.Alloc(treeBytes(depth), arena.Table)
+		if err != nil {
+			return
+		}
+		resized := partBounds{ref: ref, depth: depth}
+		resized.tree(p.arena).fill(b.tree(p.arena))
+		b.freeTree(p.arena)
+		b.ref, b.depth = ref, depth
+	}
+}
+
+func treeBytes(depth uint8) int { return 8 * treeNodes(depth) }
+
+func (b *partBounds) freeTree(a *arena.Arena) {
+	if b.ref != 0 {
+		a.Free(b.ref, arena.Table)
+		b.ref, b.depth = 0, 0
+	}
+}
+
+// clearBounds forgets all deadlines of the partition.
+func (p *Part) clearBounds() {
+	for kind := range deadlineKinds {
+		if b := p.bounds(kind); b != nil {
+			b.freeTree(p.arena)
+			p.db.deadlines(kind).set(p.slot, never)
+		}
+	}
+}
+
+// moveBounds moves the partition's trees out of pages that are being evacuated.
+func (p *Part) moveBounds() {
+	for kind := range deadlineKinds {
+		if b := p.bounds(kind); b != nil && b.ref != 0 && p.arena.Leaving(b.ref) {
+			if ref, _, ok := p.arena.Move(b.ref); ok {
+				b.ref = ref
+			}
+		}
+	}
+}
+
+// boundsBytes returns the size of the partition's trees.
+func (p *Part) boundsBytes() (n int) {
+	for kind := range deadlineKinds {
+		if b := p.bounds(kind); b != nil && b.ref != 0 {
+			n += arena.BlockSize(treeBytes(b.depth))
+		}
+	}
+	return n
+}
