@@ -14,11 +14,10 @@ import (
 	"clusternode/slots"
 )
 
-// maxmemory. Before a command runs, and before it locks anything, whoever runs
-// it makes room: keys are evicted until what counts is within the limit. If that
-// takes too long a goroutine goes on with it and the command runs; if nothing is
-// left to evict, commands that may grow memory are refused. The states are those
-// of Redis' performEvictions.
+// maxmemory. Before a command runs, and before it locks anything, its worker makes room: it removes expired data
+// (evict_expired.go) and then evicts keys until memory is within the limit. If that takes too long, a goroutine
+// continues and the command runs. If nothing is left to evict, commands that may grow memory are refused. The states
+// are those of Redis' performEvictions.
 
 // memoryLimit is the state of maxmemory.
 type memoryLimit struct {
@@ -145,7 +144,7 @@ func (w *worker) makeTenantRoom(c *command.Client, t slots.Tenant, need int64) {
 		}
 		result := keyspace.EvictedNone
 		if !s.env.Settings.ImportMode.Load() {
-			result = w.evict(t, limit-need, time.Duration(s.memory.spend.Load()), w.inGate)
+			result = w.freeForTenant(t, limit-need, time.Duration(s.memory.spend.Load()), w.inGate)
 		}
 		if result == keyspace.EvictedLater {
 			s.evictOn(t)
@@ -171,7 +170,9 @@ func (w *worker) evictFor(limit, need int64) {
 		}
 		return
 	}
-	if w.s.slotMoves.AbortImportsForMemory() {
+	start, spend := w.tick(), time.Duration(m.spend.Load())
+	result := w.victims().freeExpired(0, limit-need, w.unixMillis(), spend, w.inGate)
+	if result == keyspace.EvictedNone && w.s.slotMoves.AbortImportsForMemory() {
 		w.memory.oom = m.rules.Load().Policy == keyspace.NoEviction && w.s.overBy(limit) > 0
 		return
 	}
@@ -181,8 +182,9 @@ func (w *worker) evictFor(limit, need int64) {
 		}
 		return
 	}
-	start := w.tick()
-	result := w.evict(0, limit-need, time.Duration(m.spend.Load()), w.inGate)
+	if result == keyspace.EvictedNone {
+		result = w.evict(0, limit-need, spend, w.inGate)
+	}
 	w.s.obs.latency.Event(latency.EventEvictionCycle, w.tick()-start)
 	switch result {
 	case keyspace.EvictedOne:
@@ -279,7 +281,7 @@ const maxFruitless = 64
 func (w *worker) victims() *evictors {
 	if w.memory.evictor == nil {
 		s, ordinary := w.s, w.s.ks.NewEvictor(w.cx.Rand, w.evicted)
-		w.memory.evictor = &evictors{env: &s.env, rand: w.cx.Rand, told: w.evicted, ordinary: ordinary, last: ordinary}
+		w.memory.evictor = &evictors{env: &s.env, rand: w.cx.Rand, told: w.evicted, overBy: s.overBy, ordinary: ordinary, last: ordinary}
 		w.memory.evictor.usage = func() (limit, used int64) { return s.lim.maxMemory.Load(), s.overBy(s.clientMemory()) }
 	}
 	return w.memory.evictor
@@ -340,7 +342,7 @@ func (w *worker) evictTenantAway(t slots.Tenant) {
 		w.tick()
 		limit := tenantLimit(&s.env, t)
 		allowed := limit > 0 && !s.Replica() && s.mayEvict(w.unixMillis()) && !s.env.Settings.ImportMode.Load()
-		more = allowed && w.evict(t, limit, evictSlice, t.Pinned()) == keyspace.EvictedLater
+		more = allowed && w.freeForTenant(t, limit, evictSlice, t.Pinned()) == keyspace.EvictedLater
 		if t.Pinned() {
 			s.ks.Unlock(t.Slot())
 		} else if slot, ok := w.victims().last.Contended(); ok && more {
@@ -361,10 +363,17 @@ func (s *Server) evictAway(w *worker) {
 			s.memory.met(w.last)
 			return
 		}
-		if !s.mayEvict(w.unixMillis()) || s.slotMoves.AbortImportsForMemory() || s.env.Settings.ImportMode.Load() {
+		if !s.mayEvict(w.unixMillis()) {
 			return
 		}
-		switch w.evict(0, limit, evictSlice, false) {
+		result := w.victims().freeExpired(0, limit, w.unixMillis(), evictSlice, false)
+		if result == keyspace.EvictedNone {
+			if s.slotMoves.AbortImportsForMemory() || s.env.Settings.ImportMode.Load() {
+				return
+			}
+			result = w.evict(0, limit, evictSlice, false)
+		}
+		switch result {
 		case keyspace.EvictedNone:
 			s.memory.exceed(w.tick())
 			return

@@ -42,7 +42,8 @@ type evictors struct {
 	rand *rand.Rand
 	told func(db int, s slots.Slot, p *keyspace.Part, hash uint64, key []byte)
 	// usage returns maxmemory, and the memory that counts against it without the buffers of clients.
-	usage func() (limit, used int64)
+	usage  func() (limit, used int64)
+	overBy func(limit int64) int64 // Server.overBy
 
 	ordinary *keyspace.Evictor
 	byTenant map[slots.Tenant]*keyspace.Evictor
