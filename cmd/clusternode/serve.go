@@ -174,7 +174,6 @@ func (n *node) serve() error {
 			}()
 		}
 	}
-	daemon.ReleaseImage()
 	n.announceReady()
 	return n.await(s, signals)
 }

@@ -1,7 +1,6 @@
 // Package daemon is what the process owes the system it runs on: going into
-// the background, telling a supervisor how it is, the pid file, its title, its
-// score for the out of memory killer, and the pages of the executable that only
-// startup needed.
+// the background, telling a supervisor how it is, the pid file, its title and its
+// score for the out of memory killer.
 //
 // # Going into the background
 //
