@@ -20,6 +20,8 @@ type Plan struct {
 	Pipeline int // requests per batch
 	Fill     Filler
 	Rate     float64       // requests per second of an open loop; 0: closed loop
+	Tick     time.Duration // if not 0, an open loop's batches are due at multiples of it, which saves wakeups
+	InFlight int           // if not 0, the most batches of an open loop that a connection may have unanswered
 	For      time.Duration // until then new batches are sent
 	Count    int64         // if not 0, stop after so many requests instead
 	Seed     uint64
@@ -164,12 +166,22 @@ func (r *runner) finished() bool {
 
 // dueAt is when the next request of an open loop has to leave.
 func (r *runner) dueAt() time.Duration {
-	return time.Duration(float64(r.sent) / r.plan.Rate * float64(time.Second))
+	return time.Duration(float64(r.sent) / r.plan.Rate * float64(time.Second)).Truncate(r.plan.Tick)
+}
+
+// next is the connection that sends the next batch of an open loop.
+func (r *runner) next() *conn { return r.conns[int(r.sent/int64(r.plan.Pipeline))%len(r.conns)] }
+
+// blocked reports whether the next batch must wait for the server.
+func (r *runner) blocked() bool {
+	c := r.next()
+	return len(c.rest) > 0 || r.plan.InFlight > 0 && len(c.batches) >= r.plan.InFlight
 }
 
 // untilDue is how long the thread may sleep.
 func (r *runner) untilDue() time.Duration {
-	if r.plan.Rate == 0 || r.stopped {
+	// Polling while blocked would starve the server, because this thread has a higher priority.
+	if r.plan.Rate == 0 || r.stopped || r.blocked() {
 		return time.Second
 	}
 	return min(max(r.dueAt()-r.now(), 0), time.Second)
@@ -182,11 +194,10 @@ func (r *runner) sendDue() error {
 		if due > r.now() {
 			return nil
 		}
-		c := r.conns[int(r.sent/int64(r.plan.Pipeline))%len(r.conns)]
-		if len(c.rest) > 0 {
-			return nil // the kernel's buffer is full: the server is far behind, and dueAt keeps count
+		if r.blocked() {
+			return nil // the server is behind, and dueAt keeps count
 		}
-		if err := r.sendBatch(c, due); err != nil {
+		if err := r.sendBatch(r.next(), due); err != nil {
 			return err
 		}
 		r.finished()
