@@ -8,7 +8,7 @@ MIXEDTIME ?= 5m
 TRIALS ?= 10
 COMMIT ?= $(shell packaging/commit)
 
-.PHONY: help build image dist test integration race soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench bench-scaling docs lint run
+.PHONY: help build image dist test integration race soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench bench-scaling workloads docs lint run
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
@@ -87,6 +87,9 @@ bench: ## compare speed and memory use with Redis 8.8 and Valkey 9.1; accepts BE
 
 bench-scaling: ## measure throughput on 1, 2, 4, ... CPUs against the same servers; accepts BENCHFLAGS
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench -sections scaling $(BENCHFLAGS)
+
+workloads: ## compare memory, CPU and hit rate with the same servers on random applications; accepts BENCHFLAGS
+	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench workloads $(BENCHFLAGS)
 
 docs: ## regenerate docs/directives.md, docs/cli.md and the Helm chart's list of directives
 	go test -count=1 ./config ./cmd/clusternode -run TestReferenceIsCurrent -update

@@ -90,8 +90,11 @@ func statusField(pid int, name string) (int64, error) {
 }
 
 // statusNumber reads a number of /proc/PID/status, whatever its unit.
-func statusNumber(pid int, name string) (int64, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+func statusNumber(pid int, name string) (int64, error) { return procNumber(pid, "status", name) }
+
+// procNumber reads a named number from a file in /proc/PID.
+func procNumber(pid int, file, name string) (int64, error) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
 	if err != nil {
 		return 0, err
 	}
@@ -100,7 +103,7 @@ func statusNumber(pid int, name string) (int64, error) {
 			return strconv.ParseInt(strings.TrimSuffix(strings.TrimSpace(rest), " kB"), 10, 64)
 		}
 	}
-	return 0, fmt.Errorf("no %s in the status of process %d", name, pid)
+	return 0, fmt.Errorf("no %s in the %s of process %d", name, file, pid)
 }
 
 // peak watches the resident memory of a process and keeps the largest value.

@@ -32,7 +32,7 @@ func (s *tenantShard) stop() {
 }
 
 // startTenantShard returns a result that can always be stopped.
-func startTenantShard(ct contender) (*tenantShard, error) {
+func startTenantShard(ct contender, more ...string) (*tenantShard, error) {
 	s := &tenantShard{}
 	for range 3 {
 		port, err := testserver.FreePort()
@@ -43,7 +43,7 @@ func startTenantShard(ct contender) (*tenantShard, error) {
 			"--cluster-enabled", "yes", "--cluster-node-timeout", "2000", "--cluster-databases", "2", "--cluster-pinned-from", "1",
 			"--cluster-secret", "the-secret-of-the-tenant-benchmark", "--proxy-port", strconv.Itoa(port),
 			"--requirepass", passwordOf(tenantAdmin), "--masterauth", passwordOf(tenantAdmin),
-		})})
+		}, more)})
 		if err != nil {
 			return s, err
 		}
