@@ -30,8 +30,8 @@ type lender struct {
 	mu sync.Mutex
 	pageSet
 	class   class
-	leaving bitset // page numbers; belongs to the evacuator
-	_       [40]byte
+	leaving bitset  // page numbers; belongs to the evacuator
+	first   [8]page // the initial storage of pages
 }
 
 // lenders has a lender for each size class.
@@ -40,7 +40,7 @@ type lenders [numClasses]lender
 func newLenders(pool *Pool) *lenders {
 	all := new(lenders)
 	for c := range all {
-		all[c].pool = pool
+		all[c].pageSet = pageSet{pool: pool, pages: all[c].first[:0]}
 	}
 	return all
 }

@@ -46,10 +46,10 @@ func (s *pageSet) describe(pg page) uint32 {
 	return n
 }
 
-// lengthen extends a slice to n elements. Unlike append, it leaves at most a quarter to spare.
+// lengthen extends a slice to n elements. Unlike append, it grows all but short slices by only a quarter.
 func lengthen[T any](s []T, n int) []T {
 	if n > cap(s) {
-		s = append(make([]T, 0, n+n/4+2), s...)
+		s = append(make([]T, 0, n+max(n/4, min(n+2, 64))), s...)
 	}
 	return s[:n]
 }

@@ -123,7 +123,7 @@ func (m model) edit(d *Doc, rng *rand.Rand, grow bool) model {
 
 // With the low limit, some transactions run out of memory.
 func TestEditsMatchAModel(t *testing.T) {
-	for _, limit := range []int64{1 << 30, 3 << 20} {
+	for _, limit := range []int64{1 << 30, 1 << 20} {
 		rng, h := rand.New(rand.NewPCG(1, 2)), newHost(t, limit)
 		var m model
 		d := &Doc{Budget: math.MaxInt64}
