@@ -273,7 +273,9 @@ func (r *recorder) read(to int64, exact bool) error {
 		b = b[:min(int64(len(b)), left, int64(format.PartSize-r.builder.Len()))]
 		r.builder.Add(b, codec)
 		r.cursor.Advance(len(b))
-		osproc.Yield() // an event loop may be waiting for this processor
+		if r.cursor.Lag() < maxLag/8 { // a recorder that falls behind needs its full share of the CPU
+			osproc.Yield() // an event loop may be waiting for this processor
+		}
 	}
 	return context.Cause(r.ctx)
 }

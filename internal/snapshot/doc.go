@@ -9,7 +9,7 @@
 //
 // A snapshot begins under the keyspace's global lock (the gate), which fixes the data and the
 // replication offset together; Begin callbacks run there. It is written without the gate, on a
-// goroutine with a lower priority, and Done callbacks run with no lock held. The mutexes of the
+// goroutine that turn.go paces, and Done callbacks run with no lock held. The mutexes of the
 // queue and of the running snapshot are taken after the gate. The latter is held during
 // [FileRequest].Join. [Host] says which of its methods run under the gate.
 //

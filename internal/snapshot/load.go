@@ -36,7 +36,7 @@ type LoadOptions struct {
 	Target      LoadTarget               // nil: new staged data
 	Merge       bool                     // keys that are there already are replaced
 	Loading     *Loading                 // nil: nobody sees how far it is
-	LowPriority bool                     // yield the CPU to other work; for a node that is already running
+	LowPriority bool                     // yield the CPU to clients; for a node that is already running
 }
 
 // LoadResult is what an RDB says, and had in it.
@@ -187,7 +187,7 @@ func (l *loader) items() error {
 			l.res.Libraries = append(l.res.Libraries, l.s.host.LoadLibrary(it.Text))
 		}
 		if l.o.LowPriority && n&255 == 0 {
-			osproc.Yield()
+			l.s.YieldToClients()
 		}
 		if err == nil && n&63 == 0 {
 			err = l.progress()

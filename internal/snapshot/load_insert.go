@@ -95,7 +95,7 @@ func newInserters(s *Service, o LoadOptions) *inserters {
 				for b := range n.full {
 					n.store(b)
 					if o.LowPriority {
-						osproc.Yield()
+						s.YieldToClients()
 					}
 					n.release(b)
 				}

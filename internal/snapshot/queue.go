@@ -58,8 +58,11 @@ type Request struct {
 	// those who share the snapshot, and nobody else. An error ends this request.
 	Sink io.Writer
 	// PieceEnds is called like Sink when that has got some whole commands; nil: nobody.
-	// busy reports whether the node is serving clients.
+	// busy reports whether the node is serving clients, and the snapshot can afford to wait.
 	PieceEnds func(busy bool) error
+	// Buffered returns the bytes of writes that are kept until the snapshot ends. The snapshot speeds up as they grow.
+	// If it is nil, all writes to the replication stream count.
+	Buffered func() int64
 	// Done is called once, with no lock held: nil says that Sink has everything.
 	// It is called also for a request whose snapshot never began.
 	Done func(err error)
@@ -301,17 +304,10 @@ func (s *Service) beginSnapshot() *snapshotRun {
 	if err != nil {
 		return nil
 	}
-	run := &snapshotRun{image: s.newImage(), snap: snap, turn: turn{s: s, moves: form.Base == SlotCommands, since: time.Now()}}
+	run := &snapshotRun{image: s.newImage(), snap: snap, turn: s.newTurn(snap)}
+	run.turn.moves = form.Base == SlotCommands
 	run.size = snap.Keys
-	run.each = func(emit func(*keyspace.Record) error) error {
-		n := 0
-		return snap.Each(func(r *keyspace.Record) error {
-			if n++; n&127 == 0 {
-				osproc.Yield()
-			}
-			return emit(r)
-		})
-	}
+	run.each = run.turn.each
 	group := t.take(snap.Done(), form)
 	if len(group) == 0 { // they went away
 		snap.Close()

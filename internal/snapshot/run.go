@@ -53,10 +53,13 @@ func (run *snapshotRun) add(w *wish) {
 	}
 	run.outs = append(run.outs, &snapshotOut{w: w.sink.Sink, r: w.sink, canceled: &w.sink.canceled})
 	run.turn.sends = run.turn.sends || w.sink.Form.Base == NoBase
+	if w.sink.Buffered != nil {
+		run.turn.buffered = w.sink.Buffered
+	}
 	if ends := w.sink.PieceEnds; ends != nil {
 		run.pieceEnds = func() error {
 			defer run.rest()
-			return ends(run.s.host.Load().busy())
+			return ends(run.s.host.Load().busy() && !run.turn.urgent)
 		}
 	}
 	if w.sink.Begin != nil {
@@ -183,11 +186,9 @@ func (run *snapshotRun) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// rest leaves room for clients, unless they save faster than the snapshot takes them.
+// rest records the peak of the queue, and leaves CPU time to clients.
 func (run *snapshotRun) rest() {
 	p := run.snap.Progress()
 	run.peak.Store(max(run.peak.Load(), p.Queued+p.Spilled))
-	if p.Queued < hurryFrom {
-		run.turn.giveWay()
-	}
+	run.turn.giveWay()
 }

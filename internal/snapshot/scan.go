@@ -19,6 +19,7 @@ type Scan struct {
 
 	s    *Service
 	snap *keyspace.Snapshot
+	turn turn
 }
 
 // BeginScan begins a scan now, or returns ErrBusy. The caller holds the gate, and must call Run afterwards.
@@ -34,21 +35,19 @@ func (s *Service) BeginScan() (*Scan, error) {
 		return nil, ErrBusy
 	}
 	t.last = snap.Done()
-	t.scan = &Scan{Functions: s.host.Functions(), s: s, snap: snap}
+	t.scan = &Scan{Functions: s.host.Functions(), s: s, snap: snap, turn: s.newTurn(snap)}
+	t.scan.turn.buffered = func() int64 { return 0 } // no writes wait for a scan
 	return t.scan, nil
 }
 
-// Run calls emit with each key, at a low priority, and returns when the keyspace can take another snapshot.
+// Run calls emit with each key, paced like a snapshot, and returns when the keyspace can take another snapshot.
 func (c *Scan) Run(emit func(*keyspace.Record) error) (err error) {
-	n, pace := 0, pacer{delay: c.s.saves.saveDelay}
+	pace := pacer{delay: c.s.saves.saveDelay}
 	each := func(r *keyspace.Record) error {
-		if n++; n&127 == 0 {
-			osproc.Yield()
-		}
 		pace.wait()
 		return emit(r)
 	}
-	osproc.Aside(func() { activity.File(func() { err = c.snap.Each(each) }) })
+	osproc.Aside(func() { activity.File(func() { err = c.turn.each(each) }) })
 	t := &c.s.snaps
 	t.mu.Lock()
 	if t.scan == c {

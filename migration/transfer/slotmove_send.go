@@ -268,6 +268,7 @@ func (x *slotSender) snapshot() error {
 	done := make(chan error, 1)
 	r := &snapshot.Request{Form: snapshot.Form{Base: snapshot.SlotCommands, Slots: &x.m.slots}, Sink: x, Done: func(err error) { done <- err }}
 	r.PieceEnds = x.pieceEnds
+	r.Buffered = x.changes.size.Load
 	r.Begin = func(at snapshot.Start) { x.changes.begin(at.Offset, at.DB) }
 	x.s.snaps.Request(r)
 	look := time.NewTicker(100 * time.Millisecond)

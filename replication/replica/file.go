@@ -151,7 +151,7 @@ func (r *receivedFile) receive(in *payloadReader) (err error) {
 	file.SetChecksum(r.link.snaps.VerifiesChecksum())
 	for n := 0; err == nil; n++ {
 		if n&255 == 0 {
-			osproc.Yield()
+			r.link.snaps.YieldToClients()
 		}
 		var it rdb.Item
 		if it, err = file.Next(); err == nil && it.Kind == rdb.ItemDB {

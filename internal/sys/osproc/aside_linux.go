@@ -6,16 +6,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// modest is the priority of threads that work beside those that serve, as a nice value: a tenth of the time where others want it all. With 19
-// clients wait half as long at worst, but beside three programs that took all of two processors a full sync of 300,000 keys was not done after
-// a minute; with 10 it took 12 s.
-const modest = 10
-
-// StepAside gives the goroutine, which has to end with its work, a thread of its own that leaves a processor at once to whoever serves.
-// Where processors are free it is as fast as others. It should hold locks for moments only.
+// StepAside gives the goroutine, which has to end with its work, a thread of its own for which Yield costs little.
+// The thread keeps its priority. An unprivileged process cannot raise a priority again, so work that has fallen behind
+// could not speed up.
 func StepAside() {
-	runtime.LockOSThread()                                         // for good: the thread ends with the goroutine, as nobody may raise its priority again
-	_ = unix.Setpriority(unix.PRIO_PROCESS, unix.Gettid(), modest) // without it others wait longer
+	runtime.LockOSThread() // never unlocked, so that the thread ends with the goroutine
 	shortSlice()
 }
 

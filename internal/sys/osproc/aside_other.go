@@ -2,7 +2,7 @@
 
 package osproc
 
-// StepAside is for Linux, where threads have priorities of their own.
+// StepAside is for Linux, where threads have time slices of their own.
 func StepAside() {}
 
 // Yield is for threads that stepped aside.

@@ -1,5 +1,5 @@
 // Package osproc wraps the system calls with which a node observes and schedules its own process: CPU time, resident
-// memory, thread priorities, CPU lists, the open files limit, incremental writeback of large files and non-blocking
+// memory, time slices, CPU lists, the open files limit, incremental writeback of large files and non-blocking
 // socket writes. It also reports the revision that the binary was built from, and has a cheap wall clock.
 //
 // Most of them exist only on Linux. On other systems the functions do nothing, report zero or use a portable

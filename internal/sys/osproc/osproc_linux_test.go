@@ -9,15 +9,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func TestAsideLowersOnlyItsOwnPriority(t *testing.T) {
+func TestAsideKeepsThePriority(t *testing.T) {
 	nice := func() int {
 		raw, _ := unix.Getpriority(unix.PRIO_PROCESS, unix.Gettid())
 		return 20 - raw
 	}
 	before, inside := nice(), 0
 	Aside(func() { inside = nice() })
-	require.GreaterOrEqual(t, inside, modest)
-	require.Equal(t, before, nice())
+	require.Equal(t, before, inside)
 }
 
 func TestMemory(t *testing.T) {
