@@ -54,6 +54,8 @@ var replicationTable = []row{
 	integer("repl-diskless-sync-delay", 5, 0, maxInt32).shared(),
 	integer("repl-diskless-sync-max-replicas", 0, 0, maxInt32).shared(),
 	choice("repl-diskless-load", "disabled", "disabled", "on-empty-db", "swapdb").shared(),
+	memory("repl-disk-buffer-limit", 32*gib, 0, maxInt64).shared().
+		extension("The most disk space for [writes during full resynchronizations](replication.md#writes-during-a-full-resynchronization). 0 keeps them in memory."),
 	integer("repl-ping-replica-period", 10, 1, maxInt32).alias("repl-ping-slave-period").shared(),
 	special("repl-foreign-types", foreignTypes, Value{num: 1}).flag(manyWords).shared().
 		extension("The [data types](upgrading.md#new-data-types) that Redis and Valkey replicas have."),

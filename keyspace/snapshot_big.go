@@ -5,6 +5,7 @@ import (
 	"unsafe"
 
 	"clusternode/arena"
+	"clusternode/internal/spill"
 )
 
 // A string of many megabytes that is changed in place cannot be copied under the
@@ -200,6 +201,7 @@ func (w *bigWriter) write(b []byte) {
 	if !file.failed {
 		if _, err := file.f.WriteAt(b, w.seg.at+w.n); err == nil {
 			w.n += int64(len(b))
+			w.seg.sum = spill.Checksum(w.seg.sum, b)
 			return
 		}
 		w.q.spillFailed()
@@ -207,7 +209,7 @@ func (w *bigWriter) write(b []byte) {
 	if w.record == nil {
 		w.record = make([]byte, w.n, w.seg.n)
 		if w.n > 0 { // the string may have changed since those bytes were copied
-			_, w.err = file.f.ReadAt(w.record, w.seg.at)
+			w.err = file.read(w.seg, w.record)
 		}
 	}
 	w.record = append(w.record, b...)

@@ -74,3 +74,15 @@ func TestBigWriterFallsBackToMemory(t *testing.T) {
 	require.Equal(t, []chunk{chunk("first then.")}, q.full)
 	require.Empty(t, q.file.segments)
 }
+
+// Damage in the file must not get a valid checksum in an RDB.
+func TestDamagedSpillFileIsDetected(t *testing.T) {
+	q := new(preimages)
+	q.file.dir = t.TempDir()
+	defer q.file.close()
+	require.NoError(t, q.append(6, []byte("rec"), []byte("ord")))
+	_, err := q.file.f.WriteAt([]byte("R"), 0)
+	require.NoError(t, err)
+	_, err = q.next(new([]byte))
+	require.ErrorContains(t, err, "checksum mismatch")
+}

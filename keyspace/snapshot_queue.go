@@ -180,7 +180,7 @@ func (q *preimages) next(buf *[]byte) (item, error) {
 		*buf = slices.Grow((*buf)[:0], int(seg.n))
 		it.records = (*buf)[:seg.n]
 	}
-	_, err := q.file.f.ReadAt(it.records, seg.at)
+	err := q.file.read(seg, it.records)
 	if err != nil && it.arena != nil {
 		it.arena.Release()
 	}

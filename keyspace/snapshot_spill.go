@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"unsafe"
+
+	"clusternode/internal/spill"
 )
 
 // spillFile is where the queue of pre-images goes when it gets long: a file
@@ -20,7 +22,21 @@ type spillFile struct {
 }
 
 // spilled is a piece of the file with whole records.
-type spilled struct{ at, n int64 }
+type spilled struct {
+	at, n int64
+	sum   uint32 // of the bytes that have been written
+}
+
+// read fills b with all bytes that have been written to a segment, and verifies them.
+func (f *spillFile) read(s spilled, b []byte) error {
+	if _, err := f.f.ReadAt(b, s.at); err != nil {
+		return err
+	}
+	if spill.Checksum(0, b) != s.sum {
+		return spill.ErrDamaged
+	}
+	return nil
+}
 
 // reserve makes room for a segment, which is busy until done.
 func (f *spillFile) reserve(n int64) spilled {
@@ -29,7 +45,7 @@ func (f *spillFile) reserve(n int64) spilled {
 	}
 	f.busy++
 	f.end += n
-	return spilled{f.end - n, n}
+	return spilled{at: f.end - n, n: n}
 }
 
 // written makes a reserved segment one that can be taken.
@@ -58,19 +74,17 @@ func (f *spillFile) open() error {
 	if f.f != nil {
 		return nil
 	}
-	file, err := os.CreateTemp(f.dir, "snapshot-*.tmp")
+	file, err := spill.Create(f.dir)
 	if err != nil {
 		return err
 	}
 	f.f = file
-	_ = os.Remove(file.Name()) // where an open file cannot be removed, close does
 	return nil
 }
 
 func (f *spillFile) close() {
 	if f.f != nil {
 		_ = f.f.Close()
-		_ = os.Remove(f.f.Name())
 	}
 	f.segments, f.live = nil, 0
 }
@@ -163,6 +177,7 @@ func (q *preimages) append(n int64, parts ...[]byte) error {
 			return err
 		}
 		at += int64(len(p))
+		seg.sum = spill.Checksum(seg.sum, p)
 	}
 	q.mu.Lock()
 	q.file.written(seg)

@@ -54,6 +54,10 @@ var replicationSection = section{Title: "Replication", Items: []item{
 	setting("repl_backlog_size", "repl-backlog-size").As("replication_backlog_bytes"),
 	level("repl_backlog_first_byte_offset", func(r *reading) int64 { return r.s.repl.Stream.Backlog().First }).As("repl_backlog_first_byte_offset"),
 	level("repl_backlog_histlen", func(r *reading) int64 { return r.s.repl.Stream.Backlog().HistLen }).As("repl_backlog_history_bytes"),
+	metrics.If(func(r *reading) bool { return r.s.repl.primary.DiskBufferSize() > 0 },
+		level("repl_disk_buffer_size", func(r *reading) int64 { return r.s.repl.primary.DiskBufferSize() }).In(metrics.Bytes).As("repl_disk_buffer_size_bytes"),
+		level("repl_disk_buffer_pending", func(r *reading) int64 { return r.s.repl.primary.DiskBufferPending() }).In(metrics.Bytes).As("repl_disk_buffer_pending_bytes"),
+	),
 	metrics.If((*reading).isSynchronous, commitItems...),
 }}
 

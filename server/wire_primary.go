@@ -14,6 +14,7 @@ func (s *Server) bindPrimary() {
 	s.repl.primary = primary.New(primary.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Host: primaryHost{s},
 		BarrierAwaited: &s.barrier.awaited, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time,
+		AOFFailing: func() bool { return denial(s.denials.Load())&denyAppend != 0 },
 	})
 	s.apply(func() error { s.repl.primary.CountGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
 }

@@ -26,6 +26,7 @@ func (s *Server) initLink() {
 			return n.Serving && !n.Draining && !n.Stopping
 		},
 	})
+	s.repl.link.Retained().CountAsFree(s.repl.primary.DiskBufferSize)
 }
 
 // linkHost implements replica.Host and replica.Dataset.

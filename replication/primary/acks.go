@@ -218,6 +218,7 @@ func (p *Primary) Acknowledged(r *Replica, offset, fsynced int64) {
 	now := p.sinceStart()
 	r.acked.Store(offset)
 	r.fsynced.Store(fsynced)
+	r.noteCaughtUp(offset)
 	r.ackedAt.Store(now)
 	if r.commits.Acknowledge(offset) {
 		p.host.BarrierAdvanced()

@@ -5,6 +5,7 @@ import (
 	"os"
 	"time"
 
+	"clusternode/config"
 	"clusternode/internal/netx"
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
@@ -55,6 +56,8 @@ func (r *Replica) Feed(peer Peer) {
 	}
 	if st.body != nil {
 		defer st.body.drop()
+		defer r.abandonBuffer()
+		r.keepStream(st.cursor)
 	}
 	goesOn := r.write(st.head)
 	if goesOn && st.body != nil {
@@ -72,7 +75,21 @@ func (r *Replica) Feed(peer Peer) {
 		}
 		r.p.log.Notice("Synchronization with replica %s succeeded", r.name)
 	}
-	r.follow(st.cursor)
+	if r.drainBuffer(false) {
+		r.follow(st.cursor)
+	}
+}
+
+// keepStream decides where the stream waits while the replica receives a snapshot.
+func (r *Replica) keepStream(c *replication.Cursor) {
+	switch {
+	case r.about.RDBOnly: // it will never read the stream
+		r.cursor.Store(nil)
+		c.Close()
+	case !r.old: // without acknowledgments, the end of the catch-up would be unknown
+		r.catchUp.active.Store(true)
+		r.startBuffer(c)
+	}
 }
 
 // online lets the replica count: its data is there, and what changes it comes.
@@ -182,6 +199,10 @@ func (r *Replica) stalled() bool {
 	return true
 }
 
+// defaultLimit is the default of client-output-buffer-limit for replicas. Only other values count as the operator's
+// choice, because the stock redis.conf and CONFIG REWRITE spell these out.
+var defaultLimit = config.OutputLimit{Hard: 256 << 20, Soft: 64 << 20, SoftSeconds: 60}
+
 // overLimit applies client-output-buffer-limit to what is kept for the replica.
 // What the backlog keeps anyway is no reason to let it go: it would come back and
 // get the same bytes. One that exceeds the limit while its snapshot is on its way
@@ -192,7 +213,8 @@ func (r *Replica) overLimit() bool {
 	if hard == 0 && soft == 0 {
 		return false
 	}
-	lag, kept := r.lag(), r.p.backlogSize.Load()
+	limit := config.OutputLimit{Hard: uint64(hard), Soft: uint64(soft), SoftSeconds: softFor / int64(time.Second)}
+	lag, kept := r.limitedLag(limit == defaultLimit), r.p.backlogSize.Load()
 	over := hard > 0 && lag > max(hard<<r.grace, kept)
 	if soft > 0 && lag > max(soft<<r.grace, kept) {
 		now := max(r.p.sinceStart(), 1)
@@ -210,6 +232,9 @@ func (r *Replica) overLimit() bool {
 	if over {
 		if !r.is(replicaOnline) {
 			r.p.replicas.setGrace(r.name, min(r.grace+1, maxGrace))
+		}
+		if r.catchUp.active.Load() {
+			r.failSync(r.catchUp.overflowCause())
 		}
 		r.peer.OutputLimitExceeded()
 	}

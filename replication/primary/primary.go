@@ -43,7 +43,7 @@ type Host interface {
 	BarrierAdvanced()
 }
 
-// Options are the dependencies of a Primary. All are required.
+// Options are the dependencies of a Primary. They are required unless they may be nil.
 type Options struct {
 	Keyspace  *keyspace.Keyspace
 	Config    *config.Config
@@ -60,6 +60,8 @@ type Options struct {
 	Stopping <-chan struct{}
 	// Started is the origin of monotonic times.
 	Started time.Time
+	// AOFFailing reports whether the AOF cannot be written, which frees the disk buffers. It may be nil.
+	AOFFailing func() bool
 }
 
 // Primary serves the replicas of a node.
@@ -87,6 +89,9 @@ type Primary struct {
 	acks     ackBook
 	extended extendedWrites
 	types    typeGuard
+
+	disk        *diskBudget                 // constant
+	syncFailure atomic.Pointer[syncFailure] // the last one
 
 	askMu   sync.Mutex
 	askedAt int64 // guarded by askMu: offset behind the last GETACK
@@ -117,7 +122,7 @@ func New(o Options) *Primary {
 	c := o.Config
 	p := &Primary{
 		ks: o.Keyspace, cfg: c, log: o.Log, fs: o.FS, repl: o.Repl, snaps: o.Snapshots, host: o.Host, awaited: o.BarrierAwaited,
-		tasks: o.Tasks, stopping: o.Stopping, start: o.Started, cluster: c.Bool("cluster-enabled"), acks: newAckBook(),
+		tasks: o.Tasks, stopping: o.Stopping, start: o.Started, cluster: c.Bool("cluster-enabled"), acks: newAckBook(), disk: newDiskBudget(o),
 		replicaSettings: replicaSettings{
 			timeout: c.Var("repl-timeout"), pingPeriod: c.Var("repl-ping-replica-period"),
 			backlogSize: c.Var("repl-backlog-size"), backlogTTL: c.Var("repl-backlog-ttl"),

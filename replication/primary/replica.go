@@ -48,6 +48,8 @@ type Replica struct {
 	cursor   atomic.Pointer[replication.Cursor]
 	released atomic.Bool // it is not among the replicas any more
 
+	catchUp catchUp
+
 	grace     int   // how often its limit is doubled; its writer's
 	softSince int64 // when it first exceeded the soft limit, ns; its writer's. 0: it does not
 
@@ -141,7 +143,7 @@ func (r *Replica) End() {
 	r.p.forgetReplica(r)
 }
 
-// lag is how many bytes of the stream are kept for it.
+// lag is how many bytes of the stream are kept in memory for it.
 func (r *Replica) lag() int64 {
 	if c := r.cursor.Load(); c != nil {
 		return c.Lag()

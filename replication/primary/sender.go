@@ -82,6 +82,10 @@ func (s *Sender) send() (idle, ok bool) {
 		return true, !s.cursor.Lost()
 	}
 	if s.lagging.Load() {
+		if s.r.startBuffer(s.cursor) { // a replica may still be loading its snapshot
+			s.closed = !s.r.drainBuffer(true) // after a failure the cursor may be past unsent bytes
+			return false, !s.closed
+		}
 		if !s.r.write(b) {
 			return false, false
 		}

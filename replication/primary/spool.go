@@ -2,9 +2,10 @@ package primary
 
 import (
 	"errors"
-	"os"
 	"sync"
 	"sync/atomic"
+
+	"clusternode/internal/spill"
 )
 
 // spool passes the bytes of one snapshot on to several replicas, each at its own
@@ -24,7 +25,7 @@ type spool struct {
 	spare   [][]byte // chunks that nobody has to do with any more; none when done
 	base    int64
 	end     int64
-	file    *os.File // what lies before base, at its own place; nil: nothing does
+	file    *spill.Log // what lies before base; nil: nothing does
 	readers []*spoolReader
 	done    bool
 	failed  error
@@ -60,6 +61,7 @@ func (p *spool) Write(b []byte) (n int, err error) {
 		if err := p.add(piece); err != nil {
 			return n, err
 		}
+		p.spill()
 		n += len(piece)
 		b = b[len(piece):]
 	}
@@ -115,12 +117,14 @@ func (p *spool) fastest() (at int64) {
 	return at
 }
 
-// shrink forgets what all have, and moves the oldest of what is too much into the
-// file. The caller holds mu.
+// shrink forgets what all have. The caller holds mu.
 func (p *spool) shrink() {
 	slowest := p.end
 	for _, r := range p.readers {
 		slowest = min(slowest, r.at)
+	}
+	if p.file != nil {
+		p.file.Discard(slowest)
 	}
 	for len(p.chunks) > 0 {
 		first := p.chunks[0]
@@ -130,32 +134,42 @@ func (p *spool) shrink() {
 			p.spare = append(p.spare, first)
 		case after <= slowest:
 			p.used.Add(-spoolChunk)
-		case p.end-p.base <= p.keep || p.noDisk:
+		default:
 			return
-		default: // a reader may be at work on it, which goes on
-			if p.noDisk = p.spill(first) != nil; p.noDisk {
-				return
-			}
-			p.used.Add(-spoolChunk)
 		}
-		p.chunks[0] = nil
-		p.chunks = p.chunks[1:]
-		p.base = after
+		p.dropOldest()
 	}
 }
 
-// spill writes the oldest chunk into the file.
-func (p *spool) spill(b []byte) error {
-	if p.file == nil {
-		f, err := os.CreateTemp(p.dir, "temp-repl-*.spool")
-		if err != nil {
-			return err
+// dropOldest removes the first chunk. The caller holds mu.
+func (p *spool) dropOldest() {
+	p.base += int64(len(p.chunks[0]))
+	p.chunks[0] = nil
+	p.chunks = p.chunks[1:]
+}
+
+// spill moves the oldest chunks to the file while there are too many. Readers do not wait for the disk meanwhile.
+// Only Write reuses chunks, so the one that is being written does not change.
+func (p *spool) spill() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for !p.noDisk && p.end-p.base > p.keep {
+		file, base, oldest := p.file, p.base, p.chunks[0]
+		p.mu.Unlock()
+		if file == nil {
+			if f, err := spill.Create(p.dir); err == nil {
+				file = spill.NewLog(f, spoolChunk)
+			}
 		}
-		_ = os.Remove(f.Name()) // where that cannot be done yet, close does it
-		p.file = f
+		written := file != nil && file.Append(base, oldest) == nil
+		p.mu.Lock()
+		p.file = file
+		p.noDisk = !written
+		if written && p.base == base { // otherwise all readers have passed it
+			p.used.Add(-spoolChunk)
+			p.dropOldest()
+		}
 	}
-	_, err := p.file.WriteAt(b, p.base)
-	return err
 }
 
 // finish is for the end of the snapshot; err tells why it is none.
@@ -174,8 +188,7 @@ func (p *spool) finish(err error) {
 // close closes the file when nobody can need it. The caller holds mu.
 func (p *spool) close() {
 	if p.done && len(p.readers) == 0 && p.file != nil {
-		_ = p.file.Close()
-		_ = os.Remove(p.file.Name()) // it has no name any more where that was possible
+		go p.file.Close() // the disk may hang
 		p.file = nil
 	}
 }
@@ -199,8 +212,8 @@ func (r *spoolReader) wake() {
 }
 
 // next returns bytes at its place, which stay as they are until advance. None:
-// nothing is there yet, or over is set: there will be none.
-func (r *spoolReader) next() (b []byte, over bool, err error) {
+// nothing is there yet, or over is set: there will be none. It reads the file through Replica.awaitDisk.
+func (r *spoolReader) next(awaitDisk func(func()) bool) (b []byte, over bool, err error) {
 	p := r.p
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -221,11 +234,15 @@ func (r *spoolReader) next() (b []byte, over bool, err error) {
 	if r.buf == nil {
 		r.buf = make([]byte, spoolChunk)
 	}
-	n, err := p.file.ReadAt(r.buf[:min(spoolChunk, p.base-r.at)], r.at)
-	if n > 0 {
-		err = nil
+	file, at := p.file, r.at
+	p.mu.Unlock()
+	defer p.mu.Lock()
+	var chunk []byte
+	var readErr error
+	if !awaitDisk(func() { chunk, readErr = file.Read(at, r.buf) }) {
+		return nil, false, errStreamEnded
 	}
-	return r.buf[:n], false, err
+	return chunk, false, readErr
 }
 
 // advance says that n bytes are used.

@@ -13,10 +13,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+func readNow(read func()) bool {
+	read()
+	return true
+}
+
 // all reads what the spool has, in pieces, as fast as go says.
 func (r *spoolReader) all(pause func()) (got []byte, err error) {
 	for {
-		b, over, err := r.next()
+		b, over, err := r.next(readNow)
 		switch {
 		case err != nil:
 			return got, err
@@ -70,7 +75,7 @@ func TestSpoolEnds(t *testing.T) {
 	require.NoError(t, err)
 	broken := errors.New("broken")
 	p.finish(broken)
-	_, _, err = r.next()
+	_, _, err = r.next(readNow)
 	require.Equal(t, broken, err)
 	r.leave()
 	r.leave()
@@ -94,7 +99,7 @@ func TestSpoolWithoutDisk(t *testing.T) {
 			p.mu.Lock()
 			defer p.mu.Unlock()
 			assert.LessOrEqual(t, p.end-p.base, p.keep+spoolChunk)
-			if p.noDisk {
+			if p.end-p.base > p.keep {
 				fill()
 			}
 		},

@@ -76,7 +76,7 @@ func (p *Primary) Followers() (list []health.Follower) {
 // Sent is the number of bytes written to the replica.
 func (r *Replica) Sent() int64 { return r.sent.Load() }
 
-// Pending is how much of the stream is kept for the replica, in bytes and in the buffers of CLIENT LIST's oll.
+// Pending is how much of the stream is kept in memory for the replica, in bytes and in the buffers of CLIENT LIST's oll.
 func (r *Replica) Pending() (bytes, buffers int) {
 	bytes = int(r.lag())
 	return bytes, (bytes + spoolChunk - 1) / spoolChunk
@@ -90,3 +90,30 @@ func (p *Primary) RequiresReplicas() bool { return p.minReplicas.Load() > 0 && p
 
 // GoodReplicas is how many replicas are as close as min-replicas-max-lag asks.
 func (p *Primary) GoodReplicas() int64 { return int64(p.acks.good(p.sinceStart(), p.maxLag.Load())) }
+
+// DiskBufferSize returns the disk space that the buffers of full resynchronizations take, in bytes.
+func (p *Primary) DiskBufferSize() int64 { return p.disk.used.Load() }
+
+// DiskBufferPending returns the bytes in those buffers that have not been sent.
+func (p *Primary) DiskBufferPending() (bytes int64) {
+	for _, r := range p.Replicas() {
+		if b := r.catchUp.buffer.Load(); b != nil {
+			bytes += b.onDisk.Load()
+		}
+	}
+	return bytes
+}
+
+// FullSyncHealth describes the full resynchronizations of replicas for health checks.
+func (p *Primary) FullSyncHealth() (h health.FullSync) {
+	if f := p.syncFailure.Load(); f != nil && f.recent() != nil {
+		h.FailedReplica = f.replica
+		h.Failure = f.err.Error()
+	}
+	for _, r := range p.Replicas() {
+		if err := r.catchUp.diskProblem(); err != nil {
+			h.DiskProblem = err.Error()
+		}
+	}
+	return h
+}

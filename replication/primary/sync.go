@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
@@ -222,7 +223,7 @@ func (b *socketSync) send(r *Replica) bool {
 		return false
 	}
 	for over := false; !over; {
-		piece, end, err := b.from.next()
+		piece, end, err := b.from.next(r.awaitDisk)
 		over = end
 		switch {
 		case err != nil:
@@ -276,6 +277,17 @@ func (r *Replica) await(something <-chan struct{}) bool {
 			}
 		}
 	}
+}
+
+// awaitDisk runs a read on another goroutine, so that the replica's limits still apply if the disk hangs. If it reports
+// false, the connection must end, and read may still be running.
+func (r *Replica) awaitDisk(read func()) bool {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		activity.File(read)
+	}()
+	return r.await(done)
 }
 
 // fileSync is the file of a BGSAVE for one replica.
@@ -359,9 +371,12 @@ func (b *fileSync) send(r *Replica) bool {
 	if !r.write([]byte("$" + strconv.FormatInt(info.Size(), 10) + "\r\n")) {
 		return false
 	}
-	buf := make([]byte, spoolChunk)
+	buf := make([]byte, diskChunk)
 	for {
-		n, err := f.Read(buf)
+		var n int
+		if !r.awaitDisk(func() { n, err = f.Read(buf) }) {
+			return false
+		}
 		if n > 0 && !r.write(buf[:n]) {
 			return false
 		}

@@ -17,6 +17,17 @@ const (
 
 func reserve(total int64) int64 { return min(total/reserveDivisor, maxReserve) }
 
+// CountAsFree adds the bytes of temporary files to the free space, so that they never displace a set. Their owner must
+// free them before the disk is full. Call it before the store is used.
+func (s *Store) CountAsFree(temporary func() int64) {
+	space := s.space
+	s.space = func(dir string) (free, total int64) {
+		bytes := temporary() // first, so that a file that is freed meanwhile is not missed
+		free, total = space(dir)
+		return free + bytes, total
+	}
+}
+
 // checkCount refuses data of which no key is certainly gone if there are many sets already.
 func (s *Store) checkCount(d Data) error {
 	routine := d.Rank <= Replaced(0, 0) && !d.MustSave

@@ -227,3 +227,12 @@ func TestForgottenFilesAreReportedAndNeverDeleted(t *testing.T) {
 	require.Empty(t, f.Sets())
 	require.FileExists(t, filepath.Join(f.root, "forgotten-2/dump.rdb"))
 }
+
+func TestTemporaryFilesDisplaceNoSet(t *testing.T) {
+	f := open(t, t.TempDir())
+	f.space = func(string) (free, total int64) { return 10, 1000 }
+	f.CountAsFree(func() int64 { return 500 })
+	require.NoError(t, f.snapshot("data", 9))
+	f.sweep()
+	require.Equal(t, []string{"data"}, f.all())
+}

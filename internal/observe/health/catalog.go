@@ -27,6 +27,8 @@ const (
 	AwaitsPrimary    Kind = "replica-awaits-primary"
 	Syncing          Kind = "replica-syncing"
 	Lagging          Kind = "replica-lagging"
+	SyncFailed       Kind = "replica-sync-failed"
+	NoDiskBuffer     Kind = "replica-no-disk-buffer"
 	Diverged         Kind = "replica-diverged"
 	Mismatch         Kind = "replica-mismatch"
 	Unverified       Kind = "replica-unverified"
@@ -151,6 +153,8 @@ var Catalog = []State{
 	{Kind: AwaitsPrimary, Alert: ProblemAlert},
 	{Kind: Syncing, Warning: true, Alert: "ClusternodeReplicaLinkDown"},
 	{Kind: Lagging, Alert: "ClusternodeReplicationLag"},
+	{Kind: SyncFailed, Warning: true, Alert: WarningAlert},
+	{Kind: NoDiskBuffer, Warning: true, Alert: WarningAlert},
 	{Kind: Diverged, Alert: "ClusternodeReplicaDiverged"},
 	{Kind: Mismatch, Alert: "ClusternodeReplicaMismatch"},
 	{Kind: Unverified, Warning: true, Alert: WarningAlert},

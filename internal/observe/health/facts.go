@@ -47,6 +47,7 @@ type Facts struct {
 	Tenants                Tenants
 	Archive                Archive
 	Retained               Retained
+	FullSync               FullSync
 	Search                 Search
 	Layout                 *Layout // of the cluster; may be nil
 	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing

@@ -45,6 +45,7 @@ func (f *Facts) Findings() []Finding {
 	}
 	f.judgeCluster(&l)
 	f.judgeVerification(&l)
+	f.FullSync.judge(&l)
 	f.Archive.judge(&l)
 	f.Retained.judge(&l)
 	f.Search.judge(&l)

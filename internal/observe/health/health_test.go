@@ -41,6 +41,8 @@ var examples = map[Kind]Facts{
 	DuplicateID:      {Directory: Directory{Duplicate: true}},
 	KeepsData:        {Replica: true, PrimaryWentBack: true, Link: Link{Refusal: "its primary has restarted with an older state"}},
 	LacksType:        {RefusedReplica: "replica 10.0.0.2:6379 does not support the data type array"},
+	SyncFailed:       {FullSync: FullSync{FailedReplica: "10.0.0.2:6379", Failure: "it exceeded client-output-buffer-limit"}},
+	NoDiskBuffer:     {FullSync: FullSync{DiskProblem: "repl-disk-buffer-limit is reached"}},
 	Diverged:         {Replica: true, Link: Link{Up: true, Diverged: "vadd"}},
 	Mismatch:         {Replica: true, Link: Link{Up: true, Mismatch: true}},
 	Unverified:       {Replica: true, Link: Link{Up: true, Unverified: true}},
