@@ -16,6 +16,9 @@ import (
 	"clusternode/internal/testing/appgen"
 )
 
+// overloadedWait is the delay in milliseconds from which the phases no longer have their intended length.
+const overloadedWait = 2000
+
 // unevenReport is the JSON file of a run of seeds.
 type unevenReport struct {
 	Generator int          `json:"generator"`
@@ -90,6 +93,9 @@ func (r seedResult) print(w io.Writer) {
 		line := fmt.Sprintf("  %-14s %16s %17s %9.1f %6.2f %6.2f %7d %8.0f %10.1f %7.2f  %s %s", u.Server, u.Peak, u.Final,
 			inMiB(u.UsedMemory), u.CPU, u.HitRate, u.Errors, u.LongestWait, u.Expired, u.IdleCPU, u.FirstError, u.Replication)
 		fmt.Fprintln(w, strings.TrimRight(line, " "))
+	}
+	if r.best(waitOf) > overloadedWait {
+		fmt.Fprintln(w, "  All peers fell behind, so the machine was overloaded. Repeat this seed alone.")
 	}
 	verdict := "ok"
 	if len(r.Misses) > 0 {

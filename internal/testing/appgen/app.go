@@ -68,6 +68,9 @@ func Draw(seed uint64) App {
 	a.datasets = make([]dataset, pick(rng, 1, 2, 2, 3, 3, 4))
 	// Types and TTLs are rarely drawn again, so that the budget does not favor the cheap ones.
 	for try := 0; try == 0 || !a.withinBudget(); try++ {
+		if try > 0 && try%100_000 == 0 && len(a.datasets) > 1 { // the budget may be too small for so many
+			a.datasets = a.datasets[1:]
+		}
 		for i := range a.datasets {
 			if try%10_000 == 0 {
 				a.datasets[i] = drawDataset(rng, a.Policy, i > 0)
@@ -107,15 +110,21 @@ func (a App) withinBudget() bool {
 	if a.Replica || a.AOF {
 		traffic = 250 * mib
 	}
-	elements := 0
+	elements, requests := 600_000, 600_000
+	if a.Replica { // it repeats the work
+		elements, requests = 250_000, 300_000
+	}
 	for _, d := range a.datasets {
 		traffic -= d.writtenBytes()
-		elements += Clients * d.records * d.width
+		elements -= Clients * d.records * d.width
+		if d.fieldTTL.isSet() { // such a field costs about twice as much
+			elements -= Clients * d.records * d.width
+		}
 		if d.writtenBytes() < a.peakBytes()/8 { // too small to affect the result
 			return false
 		}
 	}
-	cheap := traffic >= 0 && elements <= 600_000 && a.Requests() <= 600_000
+	cheap := traffic >= 0 && elements >= 0 && a.Requests() <= requests
 	return cheap && a.peakBytes() >= least && a.peakBytes() <= 300*mib
 }
 
