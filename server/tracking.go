@@ -39,6 +39,7 @@ type trackings struct {
 // space change only with its tenant; whoever sends a message reads the rest.
 type trackState struct {
 	id       tracking.Client // 0: it has never tracked
+	usage    tracking.Usage  // of the table; only the owner uses it
 	space    *tracking.Space // set with id
 	prefixes []string        // ascending
 	bytes    int             // of the prefixes
@@ -81,7 +82,9 @@ func (w *worker) trackReads(c *conn, spec *command.Spec) {
 	}
 	in := c.track.space
 	for _, k := range w.cx.NamedKeys() {
-		in.Table.Add(k.Hash, k.Bytes, c.track.id)
+		if in.Table.Add(k.Hash, k.Bytes, c.track.id) {
+			c.track.usage.Add(k.Bytes)
+		}
 	}
 	if w.s.tracking.over(in) {
 		w.s.trimTracking(w, in)

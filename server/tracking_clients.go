@@ -28,6 +28,7 @@ type trackers struct {
 type tracker struct {
 	id    tracking.Client
 	c     *conn
+	state *trackState // of c
 	space *tracking.Space
 	loop  int // index of its loop; -1: it has a goroutine
 }
@@ -62,7 +63,7 @@ func (t *trackers) add(c *conn) bool {
 	}
 	p := &(*t.pages.Load())[index/trackerPageSize][index%trackerPageSize]
 	c.track.id = tracking.Client(p.round<<trackerBits | index)
-	p.t.Store(&tracker{id: c.track.id, c: c, space: c.track.space, loop: slices.IndexFunc(c.s.loops, func(l *loop) bool { return c.owner == connOwner(l) })})
+	p.t.Store(&tracker{id: c.track.id, c: c, state: &c.track, space: c.track.space, loop: slices.IndexFunc(c.s.loops, func(l *loop) bool { return c.owner == connOwner(l) })})
 	t.n.Add(1)
 	return true
 }
@@ -113,6 +114,12 @@ func (t *trackers) only(space *tracking.Space, ids []tracking.Client) []tracking
 	})
 }
 
+// tracksKeys reports whether a number belongs to a connection that tracks the keys it reads in a space.
+func (t *trackers) tracksKeys(space *tracking.Space, id tracking.Client) bool {
+	got := t.of(id)
+	return got != nil && got.space == space && got.state.mode()&(command.TrackingOn|command.TrackingBcast) == command.TrackingOn
+}
+
 // in lists the numbers of the connections of a space.
 func (t *trackers) in(space *tracking.Space) (out []tracking.Client) {
 	t.mu.Lock()
@@ -137,6 +144,7 @@ func (s *Server) enableTracking(c *conn, want command.ClientTracking) bool {
 	if c.track.id != 0 && c.track.space.Tenant != c.Tenant() {
 		s.forgetTracking(c)
 		c.track.id = 0
+		c.track.usage = 0
 	}
 	if c.track.id == 0 {
 		t.edge.Lock()
@@ -180,8 +188,8 @@ func (s *Server) enableTracking(c *conn, want command.ClientTracking) bool {
 	return true
 }
 
-// disableTracking ends tracking. What the table remembers stays: the connection
-// hears about it when it tracks again, as in Redis.
+// disableTracking ends tracking. The connection's items stay until the next sweep.
+// If it tracks again before that, it gets their invalidations, as in Redis.
 func (s *Server) disableTracking(c *conn) {
 	for _, p := range c.track.prefixes {
 		c.track.space.Prefixes.Remove(p, c.track.id)
@@ -192,6 +200,21 @@ func (s *Server) disableTracking(c *conn) {
 	}
 	c.track.bits.Store(0)
 	c.Flags &^= command.ClientTracks | command.ClientCaching
+	s.retireItems(&c.track)
+}
+
+// retireItems starts a sweep if enough items belong to connections that no longer track.
+func (s *Server) retireItems(t *trackState) {
+	space, usage := t.space, t.usage
+	// Items survive a sweep if the connection tracks again in time, so they must count again when it next stops.
+	// Halving bounds the sweeps that a connection causes by switching back and forth.
+	t.usage /= 2
+	if usage == 0 || !space.Table.Retire(usage) {
+		return
+	}
+	s.tasks.Go(func() {
+		space.Table.Sweep(func(id tracking.Client) bool { return s.tracking.clients.tracksKeys(space, id) })
+	})
 }
 
 // manyPrefixes are more than a loop should forget at once.

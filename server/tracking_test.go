@@ -213,6 +213,30 @@ func TestTrackingEnds(t *testing.T) {
 	})
 }
 
+func TestTrackingRemovesItemsOfFormerClients(t *testing.T) {
+	t.Parallel()
+	read := []string{"EXISTS"}
+	for i := range 10_000 {
+		read = append(read, fmt.Sprint("k", i))
+	}
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		n := start()
+		steady, w := n.resp3(), n.dial()
+		steady.do("CLIENT", "TRACKING", "ON")
+		steady.do("GET", "k1")
+		for _, leave := range []string{"QUIT", "RESET", "CLIENT TRACKING OFF"} {
+			c := n.resp3()
+			c.do("CLIENT", "TRACKING", "ON")
+			c.do(read...)
+			require.EqualValues(t, 10_001, w.info("tracking_total_items"))
+			c.do(strings.Fields(leave)...)
+			require.Eventually(t, func() bool { return w.info("tracking_total_items") == 1 }, time.Minute, time.Millisecond, leave)
+		}
+		w.do("SET", "k1", "v")
+		require.Contains(t, steady.read(), "invalidate")
+	})
+}
+
 // A client that does not read what it is told is closed by its output limit.
 func TestTrackingSlowReader(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {

@@ -5,8 +5,9 @@
 // # Terms
 //
 //   - Client: a number that identifies a tracking connection. The server does not reuse a number
-//     while that could matter, so the items of a closed connection need no cleanup. They are
-//     removed with their key.
+//     while that could matter, so the items of a closed connection need not be removed at once.
+//   - Sweep: a pass that removes the items of all clients that have disconnected or turned tracking
+//     off. It runs when those items may take a quarter of the table (sweep.go).
 //   - Table: the clients of each key, for the default mode. As in Redis, keys are tracked by name,
 //     regardless of the database.
 //   - Item: one client of one key.

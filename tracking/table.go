@@ -16,6 +16,9 @@ type Table struct {
 	keys   atomic.Int64
 	items  atomic.Int64
 	bytes  atomic.Int64
+
+	retired  atomic.Int64 // the Usage of the clients that stopped tracking since the last sweep began
+	sweeping atomic.Bool
 }
 
 // Add remembers that client c may have a copy of the key with this hash, and
@@ -81,6 +84,7 @@ func (t *Table) TakeAny(r uint64) (key []byte, got []Client, ok bool) {
 
 // Clear forgets everything, in a time that does not depend on how much that is.
 func (t *Table) Clear() {
+	t.retired.Store(0)
 	for i := range t.shards {
 		s := &t.shards[i]
 		s.mu.Lock()

@@ -3,6 +3,7 @@ package tracking
 import (
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -59,6 +60,13 @@ func history(t *testing.T, r *rand.Rand, keys, clients int, hash func(string) ui
 		case op < 70:
 			key, c := name(), Client(1+r.IntN(clients))
 			require.Equal(t, slow.add(key, c), fast.Add(hash(key), []byte(key), c))
+		case op == 70 && step%3 == 0:
+			gone := Client(r.IntN(3))
+			fast.Sweep(func(c Client) bool { return c%3 != gone })
+			maps.DeleteFunc(slow, func(_ string, items map[Client]bool) bool {
+				maps.DeleteFunc(items, func(c Client, _ bool) bool { return c%3 == gone })
+				return len(items) == 0
+			})
 		case op < 97:
 			key := name()
 			require.Equal(t, slow.take(key), fast.Take(hash(key), []byte(key)))
