@@ -9,6 +9,8 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"clusternode/internal/netx"
 )
 
 // TLS says how links use TLS. Both sides of a TLS link always present a certificate.
@@ -112,7 +114,7 @@ func (m *mesh) acceptTransport(raw net.Conn) (net.Conn, error) {
 		_, _ = io.WriteString(raw, magic) // tells the peer that this is a plain port, if it still listens
 		return nil, errTLSPeer
 	}
-	secured := tls.Server(conn, config)
+	secured := tls.Server(netx.DropAbandoned(conn, raw), config)
 	return tlsConn{secured}, explainTLS(secured.Handshake())
 }
 

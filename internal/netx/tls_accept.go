@@ -102,7 +102,7 @@ func (h *Handshakes) evict() bool {
 }
 
 func (h *Handshakes) run(p *pacedConn, cfg *tls.Config) (*TLSConn, error) {
-	c := newTLSConn(p, tls.Server, cfg)
+	c := newTLSConn(DropAbandoned(p, p.Conn), tls.Server, cfg) // the check follows the wait for a turn
 	h.turns <- struct{}{}
 	err := c.session.Handshake()
 	<-h.turns

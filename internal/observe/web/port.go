@@ -12,6 +12,7 @@ import (
 	"golang.org/x/net/netutil"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 )
 
 const (
@@ -80,6 +81,9 @@ func (p *port) serveLocked() {
 	}
 	p.server = srv
 	for _, ln := range p.listeners {
+		if p.secure {
+			ln = netx.DropAbandonedListener{Listener: ln}
+		}
 		limited := netutil.LimitListener(ln, p.maxConns)
 		if p.secure {
 			limited = tls.NewListener(limited, &tls.Config{

@@ -3,6 +3,8 @@ package osproc
 import (
 	"syscall"
 	"unsafe"
+
+	"golang.org/x/sys/unix"
 )
 
 // WriteSocket writes to a non-blocking socket and returns the number of bytes that it
@@ -32,4 +34,10 @@ func WriteSocketParts(fd uintptr, parts [][]byte) int {
 		return 0
 	}
 	return int(n)
+}
+
+// PeerClosed reports whether the peer of a socket has ended its output or reset the connection, even if input is unread.
+func PeerClosed(fd uintptr) bool {
+	n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
+	return err == nil && n > 0
 }

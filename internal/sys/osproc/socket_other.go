@@ -24,3 +24,10 @@ func WriteSocketParts(fd uintptr, parts [][]byte) (sent int) {
 	}
 	return sent
 }
+
+// PeerClosed reports whether the peer of a non-blocking socket has ended its output or reset the connection.
+// It reports false while input is unread.
+func PeerClosed(fd uintptr) bool {
+	n, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK)
+	return err == nil && n == 0 || err == syscall.ECONNRESET
+}
