@@ -97,3 +97,14 @@ func TestSessionSumsItsRunsUntilReset(t *testing.T) {
 	}
 	require.EqualValues(t, 80, seen.Load())
 }
+
+func TestOpenLoopSleepsWhileTheServerIsBehind(t *testing.T) {
+	for name, c := range map[string]*conn{"full socket": {rest: []byte("x")}, "unanswered batch": {batches: make([]batch, 1)}} {
+		r := runner{plan: Plan{Pipeline: 1, Rate: 1000, InFlight: 1}, conns: []*conn{c}, begun: time.Now()}
+		require.NoError(t, r.sendDue())
+		require.Zero(t, r.sent, name)
+		require.Positive(t, r.untilDue(), name)
+		*c = conn{}
+		require.Zero(t, r.untilDue(), name)
+	}
+}
