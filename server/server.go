@@ -394,7 +394,7 @@ func (s *Server) cron() {
 			s.throttleForAOF()
 			s.keyMoves.CloseIdle()
 			s.repl.Stream.ReleaseSpare(time.Now())
-			if !s.snaps.Running() { // garbage collection would wait for the snapshot's low-priority thread
+			if !s.snaps.Running() { // garbage collection would wait for the snapshot's thread while it yields
 				heap.Tick(s.clientMemory(), s.tasks.Go)
 			}
 			if s.sampleRates() && s.sentinel == nil { // the pings of other sentinels never stop

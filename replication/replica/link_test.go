@@ -57,6 +57,7 @@ type position struct {
 }
 
 func (n *node) Load() snapshot.ClientLoad { return snapshot.ClientLoad{} }
+
 func (n *node) position() position {
 	return position{int(n.ks.DBSize(0)), n.repl.Identity().ID, n.repl.Stream.Offset()}
 }
