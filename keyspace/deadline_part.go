@@ -1,15 +1,20 @@
 package keyspace
 
 import (
+	"math"
 	"math/bits"
 	"unsafe"
 
 	"clusternode/arena"
 )
 
-// rangeKeys is the highest average number of keys in a range of a rangeTree. Expiration reads that
-// many entries to find one that has expired, and a range costs 8.5 bytes.
-const rangeKeys = 48
+// Expiration reads all volatile entries of a range to find one that has expired, and a range costs 8.5
+// bytes. So ranges are divided when they exceed rangeBytes of data, within these numbers of keys.
+const (
+	rangeBytes   = 1400
+	minRangeKeys = 12
+	maxRangeKeys = 48
+)
 
 // partBounds holds the lower bounds of one kind of deadlines in a partition. The slot lock guards it.
 type partBounds struct {
@@ -67,15 +72,16 @@ func (p *Part) fitBounds() {
 // fitTree resizes a tree that is too small or much too large. If there is no memory, the old bounds
 // remain valid.
 func (p *Part) fitTree(b *partBounds) {
-	depth := uint8(bits.Len(uint(p.Len() / rangeKeys)))
+	if p.Len() < minRangeKeys && !p.multi {
+		b.freeTree(p.arena)
+		return
+	}
+	depth := uint8(bits.Len(uint(p.Len() / p.rangeKeys())))
 	if p.multi {
 		// Deletion in hash order leaves the remaining keys in few ranges, which must stay small.
-		depth = max(depth, p.seg.depth+2)
+		depth = max(depth, p.seg.depth+rangeTagBits)
 	}
-	switch {
-	case p.Len() < rangeKeys/2 && !p.multi:
-		b.freeTree(p.arena)
-	case depth > b.depth || depth+1 < b.depth:
+	if depth > b.depth || depth+1 < b.depth {
 		depth = max(depth, 1)
 		ref, _, err := p.arena.Alloc(treeBytes(depth), arena.Table)
 		if err != nil {
@@ -86,6 +92,31 @@ func (p *Part) fitTree(b *partBounds) {
 		b.freeTree(p.arena)
 		b.ref, b.depth = ref, depth
 	}
+}
+
+// tightenBounds makes the bounds of the TTLs exact for the prefixes from first to before end. It is called
+// for a segment that is split, whose entries have to be read anyway. Otherwise thousands of ranges of a
+// growing partition would inherit the deadline of each early key.
+func (p *Part) tightenBounds(first, end uint64) {
+	b := p.bounds(ttlDeadlines)
+	if b == nil || b.depth < p.seg.depth+rangeTagBits {
+		return
+	}
+	t, due := b.tree(p.arena), b.due
+	v := visit{p: p, kind: ttlDeadlines, now: math.MinInt64} // nothing has expired at that time
+	for tag := uint64(0); tag <= math.MaxUint8; tag += 1 << (8 - rangeTagBits) {
+		for i := t.rangeOf(first<<belowBits | tag); i <= t.rangeOf((end-1)<<belowBits|tag); i++ {
+			due = t.set(i, v.expireRange(t.hashes(i)))
+		}
+	}
+	p.db.deadlines(ttlDeadlines).set(p.slot, due)
+}
+
+// rangeKeys returns the highest average number of keys in a range, for the size of the shard's keys.
+func (p *Part) rangeKeys() int {
+	used := p.arena.Stats()
+	keys := rangeBytes * p.db.shard(p.slot).keys.Load() / max(used.Entries+used.Tables, 1)
+	return min(max(int(keys), minRangeKeys), maxRangeKeys)
 }
 
 func treeBytes(depth uint8) int { return 8 * treeNodes(depth) }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -298,4 +299,40 @@ func TestRecordsOfManyProducersExpireWhileHeld(t *testing.T) {
 	require.Zero(t, ks.ExpireNow(now+100_000))
 	require.Zero(t, s.Records())
 	require.False(t, ks.HasExtendedStreams())
+}
+
+func TestExpirationsAreBatchedOnlyIfFrequentAndSmall(t *testing.T) {
+	for name, c := range map[string]struct {
+		gap          int64 // between deadlines, in milliseconds
+		size, effort int
+		batched      bool
+	}{
+		"frequent":    {gap: 5, size: 1, batched: true},
+		"rare":        {gap: 70, size: 1},
+		"large":       {gap: 5, size: 10_000},
+		"high effort": {gap: 5, size: 1, effort: 10},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ks := newTest(t, Options{})
+				p, start := ks.Part(0, 7), unixMillis()
+				put := func(key []byte, size int, at int64) {
+					_, err := p.Put(hashKey(key), key, TypeString, EncRaw, make([]byte, size), at, at != 0, 0)
+					require.NoError(t, err)
+				}
+				put([]byte("live"), 1<<19, 0)
+				for i := range int64(400) {
+					put(fmt.Append(nil, i), c.size, start+i*c.gap)
+				}
+				var latest atomic.Int64
+				ks.Start(HousekeepingOptions{Effort: c.effort, Expired: func(_ int, _ slots.Slot, key []byte) {
+					latest.Store(max(latest.Load(), unixMillis()-p.Find(hashKey(key), key).ExpireAt()))
+				}})
+				time.Sleep(time.Minute)
+				require.Equal(t, 1, p.Len())
+				require.Equal(t, c.batched, latest.Load() > 100)
+				require.LessOrEqual(t, latest.Load(), restPeriod.Milliseconds())
+			})
+		})
+	}
 }

@@ -13,7 +13,7 @@ const (
 	fanout     = 1 << fanoutBits
 )
 
-// rangeTree divides the hash prefixes of a partition into 1<<depth equal ranges, and holds a lower
+// rangeTree divides the hashes of a partition into 1<<depth equal ranges, and holds a lower
 // bound of the deadlines in each. Those bounds come first in nodes. Each further level has the
 // minimums of 16 nodes of the previous one, and the last level has at most 16 nodes.
 type rangeTree struct {
@@ -32,12 +32,36 @@ func treeNodes(depth uint8) int {
 	}
 }
 
-func (t rangeTree) rangeOf(hash uint64) int { return int(hash >> (64 - t.depth)) }
+// rangeTagBits is the number of bits of the tag that divide hashes before the prefix does. A bucket
+// shows the tags of its entries but not their prefixes, so a visit reads few entries of other ranges.
+const rangeTagBits = 3
 
-// prefixes returns the first prefix of range i, and the first one after it.
-func (t rangeTree) prefixes(i int) (first, end uint64) {
-	shift := prefixBits - t.depth
-	return uint64(i) << shift, uint64(i+1) << shift
+// hashRange is the hashes with prefixes from first to before end, whose tag matches under the mask.
+type hashRange struct {
+	first, end uint64
+	tag, mask  uint8
+}
+
+func (t rangeTree) rangeOf(hash uint64) int {
+	tag := hash >> (8 - rangeTagBits) << (64 - rangeTagBits)
+	return int((tag | hash>>rangeTagBits) >> (64 - t.depth))
+}
+
+// hashes is the inverse of rangeOf.
+func (t rangeTree) hashes(i int) hashRange {
+	tagDepth := min(t.depth, rangeTagBits)
+	prefixDepth := t.depth - tagDepth
+	first := prefixOf(uint64(i) << (64 - prefixDepth))
+	return hashRange{
+		first: first, end: first + prefixEnd>>prefixDepth,
+		tag: uint8(i>>prefixDepth) << (8 - tagDepth), mask: 0xff << (8 - tagDepth),
+	}
+}
+
+// otherTags returns a bit for each of eight tags that does not match.
+func (r hashRange) otherTags(tags uint64) uint32 {
+	differing := (tags ^ uint64(r.tag)*lowBits) & (uint64(r.mask) * lowBits)
+	return uint32(gather((differing | differing<<1 | differing<<2) & highBits))
 }
 
 // lower makes sure that the bound of range i is not after deadline.

@@ -68,12 +68,12 @@
 //
 //	deadlineQueue   the databases of the node       heap
 //	deadlineIndex   the slots of a database         radix tree, created on first use
-//	rangeTree       the prefix ranges of a slot     tree of minimums in the arena, from 48 keys on
+//	rangeTree       the hash ranges of a slot       tree of minimums in the arena; a small slot has none
 //
 // A writer lowers the bounds when it sets an earlier deadline. Deleting or postponing one leaves them
 // too low, which costs one visit. A visit reads the volatile entries of a range whose bound has
-// passed, removes what has expired, and makes the bound exact. Bounds are Unix times and ranges are
-// prefixes, so both stay valid when the clock jumps or a table is resized.
+// passed, removes what has expired, and makes the bound exact. Bounds are Unix times and ranges depend
+// only on hashes, so both stay valid when the clock jumps or a table is resized.
 //
 // # Snapshots
 //
@@ -138,8 +138,8 @@
 //   - Housekeeping: housekeeping.go schedules expire.go, evacuate.go and collect.go. rest.go slows
 //     it down on an idle node.
 //   - Expiration: deadline_*.go for the bounds; expire_visit.go, fields.go and streams.go for the
-//     removal; expire_demand.go at a memory limit; expire_sample.go for INFO. marks.go finds the
-//     values that need a newer RDB version.
+//     removal; expire_pace.go for its timing; expire_demand.go at a memory limit; expire_sample.go
+//     for INFO. marks.go finds the values that need a newer RDB version.
 //   - Snapshots: snapshot_save.go first, then snapshot.go, snapshot_walk.go, snapshot_queue.go,
 //     snapshot_spill.go and snapshot_big.go (large strings).
 //   - Memory statistics: memory.go and slot_bytes.go.

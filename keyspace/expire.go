@@ -21,17 +21,14 @@ type activeExpiry struct {
 	// Guarded by housekeeper.turn.
 	turns    []*deadlineIndex // the databases that have not had their turn in this round
 	behind   time.Time        // since when runs have ended with work left; zero if the last one did not
+	ran      time.Time        // the start of the last run
+	resume   time.Time        // no run starts before it; see batchPause
 	surveyed time.Time
 	sampleDB int // where sampling continues
 }
 
 const (
 	turnWork = 8 * visitWork // of one database, before the next one has its turn
-
-	// Once expiration has been behind for catchUpTime, it runs without pauses, and does catchUpFactor
-	// times the work for each hold of a slot lock. The latter matters when many clients queue for the slot.
-	catchUpTime   = time.Second
-	catchUpFactor = 16
 
 	surveyPeriod = restPeriod * 9 / 10 // so that every run of resting housekeeping has a survey
 	surveyTime   = 5 * time.Millisecond
@@ -91,29 +88,28 @@ func (ks *Keyspace) ExpireNow(now int64) int {
 	return r.keys
 }
 
-// expirePace returns how long a run may take, and the work for each hold of a slot lock. It starts at
-// Redis' share of the period: 25 percent, and 2 more for each effort above 1.
-func expirePace(period time.Duration, effort int, behind time.Duration) (limit time.Duration, budget int) {
-	urgency := min(float64(effort)*float64(behind)/float64(catchUpTime), 1)
-	limit = period * time.Duration(23+2*effort) / 100
-	limit += time.Duration(urgency * float64(period-limit))
-	return limit, int(visitWork * (1 + urgency*(catchUpFactor-1)))
-}
-
 // expire is the part of a housekeeping run that belongs to expiration.
 func (h *housekeeper) expire(x *Executor, period time.Duration) {
 	x.Enter()
 	defer x.Leave()
 	a, start := &h.expiry, time.Now()
 	h.survey(x, start)
+	if start.Before(a.resume) {
+		return
+	}
+	effort, interval := int(h.effort.Load()), min(start.Sub(a.ran), restPeriod)
+	a.ran = start
 	if a.behind.IsZero() {
 		a.behind = start
 	}
-	limit, budget := expirePace(period, int(h.effort.Load()), start.Sub(a.behind))
+	limit, budget := expirePace(period, effort, start.Sub(a.behind))
 	r := expireRun{h: h, x: x, now: start.UnixMilli(), budget: budget}
 	r.inTime = func() bool { return time.Since(start) < limit }
 	if r.run() {
 		a.behind = time.Time{}
+		if r.frequent(interval) {
+			a.resume = start.Add(r.batchPause(interval, h.ks.UsedMemory(), period, effort))
+		}
 	} else {
 		h.work.capped.Add(1)
 	}
@@ -139,6 +135,15 @@ func (h *housekeeper) survey(x *Executor, now time.Time) {
 	}
 }
 
+// expiryMayRest reports whether expiration can do without a run for restPeriod.
+func (h *housekeeper) expiryMayRest() bool {
+	a := &h.expiry
+	h.turn.Lock()
+	paused := a.resume.Sub(a.ran) >= surveyPeriod && time.Since(a.ran) < restPeriod-surveyPeriod
+	h.turn.Unlock()
+	return !a.surveySoon.Load() && (paused || !a.dueBefore(unixMillis()+restPeriod.Milliseconds()))
+}
+
 // requestSurvey makes one of the next runs take a survey.
 func (h *housekeeper) requestSurvey() {
 	if a := &h.expiry; !a.surveySoon.Load() && a.allows(ttlDeadlines) {
@@ -155,7 +160,7 @@ type expireRun struct {
 	budget int // of a visit
 	inTime func() bool
 
-	keys int // removed
+	removals
 }
 
 // run lets the databases take turns until no expired data is within reach. It reports false if the
@@ -198,7 +203,7 @@ func (r *expireRun) turn(index *deadlineIndex) bool {
 		v := visit{p: d.part(s), kind: index.kind, now: r.now, budget: r.budget}
 		v.run()
 		h.unlockPart(s)
-		r.keys += v.keys
+		r.add(v.removals)
 		work += r.budget - v.budget
 		if work >= turnWork {
 			break

@@ -22,8 +22,7 @@ type visit struct {
 	budget int // the work that is left
 	read   int // the work of reading the current range; it is charged afterwards, so that every visit makes progress
 
-	keys     int // removed because of their own TTL
-	elements int // removed fields and records
+	removals
 }
 
 // run visits the ranges whose bounds have passed, earliest first, and makes those bounds exact.
@@ -33,8 +32,8 @@ func (v *visit) run() {
 	for b.due < v.now && v.budget > 0 {
 		t, keys := b.tree(p.arena), p.Len()
 		i := t.earliest()
-		first, end := t.prefixes(i)
-		due := v.expireRange(first, end)
+		r := t.hashes(i)
+		due := v.expireRange(r)
 		if v.kind == recordDeadlines && due >= v.now {
 			due = max(due, v.now+recordPollMillis)
 		}
@@ -48,7 +47,7 @@ func (v *visit) run() {
 			b.freeTree(p.arena)
 		}
 		if p.Len() < keys {
-			p.shrinkNow(first << belowBits)
+			p.shrinkNow(r.first << belowBits)
 		}
 		v.budget -= rangeWork + v.read
 		v.read = 0
@@ -56,63 +55,68 @@ func (v *visit) run() {
 	p.db.ks.house.work.expired.Add(int64(v.keys))
 }
 
-// expireRange removes the expired data of a range of prefixes, and returns its next deadline.
-func (v *visit) expireRange(first, end uint64) int64 {
+// expireRange removes the expired data of a range, and returns its next deadline.
+func (v *visit) expireRange(r hashRange) int64 {
 	next := int64(never)
-	for first < end && v.p.base != nil {
-		t := v.p.view(first << belowBits)
-		stop := min(end, t.s.end(first))
-		next = min(next, v.expireInSegment(t, first, stop))
-		first = stop
+	var buf [2 * maxRangeKeys]place
+	for end := r.end; r.first < end && v.p.base != nil; r.first = r.end {
+		t := v.p.view(r.first << belowBits)
+		r.end = min(end, t.s.end(r.first))
+		next = min(next, v.expirePlaces(t, r, t.appendVolatile(buf[:0], r)))
 	}
 	return next
 }
 
-func (v *visit) expireInSegment(t view, first, end uint64) int64 {
-	p, next := v.p, int64(never)
-	t.eachVolatile(first, end, func(b *bucket, i int) { prefetch.Line(p.arena.At(b.refs[i])) })
-	t.eachVolatile(first, end, func(b *bucket, i int) {
-		v.read++
-		e := Entry{p.arena.At(b.refs[i])}
+func (v *visit) expirePlaces(t view, r hashRange, places []place) int64 {
+	a, next := v.p.arena, int64(never)
+	for _, at := range places {
+		prefetch.Line(a.At(at.b.refs[at.i]))
+	}
+	v.read += len(places)
+	for _, at := range places {
+		e := Entry{a.At(at.b.refs[at.i])}
 		deadline := v.deadline(e)
 		if deadline == never && !e.HasExpire() {
-			b.setVolatile(i, e.hasMarkedValue())
+			at.b.setVolatile(at.i, e.hasMarkedValue())
 		}
 		if deadline >= v.now && deadline >= next {
-			return
+			continue
 		}
 		hash := hashKey(e.Key())
-		if prefix := prefixOf(hash); prefix < first || prefix >= end {
-			return
+		if prefix := prefixOf(hash); prefix < r.first || prefix >= r.end {
+			continue
 		}
 		if deadline < v.now && v.budget > 0 {
-			deadline = v.expireEntry(t, hash, e, place{b, i})
+			deadline = v.expireEntry(t, hash, e, at)
 		}
 		next = min(next, deadline)
-	})
+	}
 	return next
 }
 
-// eachVolatile calls f for the volatile entries with prefixes from first to before end, and for some
-// of their neighbors. It reads no entry. f may remove the one that it is called for.
-func (v view) eachVolatile(first, end uint64, f func(b *bucket, i int)) {
-	at := v.s.home(first)
-	homes := v.s.home(end-1) - at + 1
+// appendVolatile appends the places of the volatile entries of a range within the segment, and of some
+// with neighboring prefixes. It reads no entry.
+func (v view) appendVolatile(list []place, r hashRange) []place {
+	at := v.s.home(r.first)
+	homes := v.s.home(r.end-1) - at + 1
+	for i := range homes {
+		prefetch.Line(unsafe.Pointer(v.bucket(at + i)))
+	}
 	for n := 1; n <= int(v.s.buckets); n++ {
 		b := v.bucket(at)
-		at = v.s.after(at)
-		prefetch.Line(unsafe.Pointer(v.bucket(at)))
-		places := b.volatile()
+		places := b.volatile() &^ (r.otherTags(b.tagsLow) | r.otherTags(uint64(b.tagsHigh))<<8)
 		if n > homes {
 			places &= b.displaced()
 		}
 		for ; places != 0; places &= places - 1 {
-			f(b, bits.TrailingZeros32(places))
+			list = append(list, place{b, bits.TrailingZeros32(places)})
 		}
 		if n >= homes && !b.passed() {
-			return
+			break
 		}
+		at = v.s.after(at)
 	}
+	return list
 }
 
 // deadline returns the time after which an entry needs expireEntry.
@@ -149,6 +153,7 @@ func (v *visit) expireEntry(t view, hash uint64, e Entry, at place) int64 {
 	if e.hasTrees() {
 		v.budget -= freeAtOnce * removalWork
 	}
+	v.bytes += p.bytesOf(e)
 	p.expiredWatch(e.Key())
 	p.removeAt(t, hash, e, at)
 	v.keys++

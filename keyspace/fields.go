@@ -45,8 +45,10 @@ func (v *visit) expireFields(t view, hash uint64, e Entry, at place) int64 {
 	}
 	c := Cell{p, p.own(e, at), at}
 	h := object.OpenHash(&c)
+	fieldBytes := p.bytesOf(c.e) / int64(max(h.Len(), 1))
 	n, err := h.RemoveExpired(v.now, fieldsPerVisit, collect)
 	v.elements += n
+	v.bytes += int64(n) * fieldBytes
 	v.budget -= n * removalWork
 	empty := h.Len() == 0
 	if n > 0 {

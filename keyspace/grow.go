@@ -62,6 +62,7 @@ func (p *Part) makeRoom(hash uint64) (view, error) {
 	case n < maxBuckets:
 		err = p.rebuild(hash, max(grown(n), p.expectedBuckets(v.s.depth)))
 	case v.s.depth < maxDepth:
+		p.tightenBounds(v.s.first(prefixOf(hash)), v.s.end(prefixOf(hash)))
 		err = p.split(hash)
 	case n < 1<<15: // a hash that does not spread
 		err = p.rebuild(hash, 2*n)

@@ -14,7 +14,7 @@ func (h *housekeeper) mayRest() bool {
 		return false
 	}
 	h.resting.Store(true) // first, so that a deadline that comes after the check ends the rest
-	if !h.expiry.surveySoon.Load() && !h.expiry.dueBefore(unixMillis()+restPeriod.Milliseconds()) {
+	if h.expiryMayRest() {
 		return true
 	}
 	h.resting.Store(false)
