@@ -36,7 +36,7 @@
 //	hash        by field            hash, 4                    field, value, expiry
 //	            by expiry           expiry and hash, 16        -
 //	sorted set  by score            score, 8; then member      member
-//	            by member           hash, 4                    score, member
+//	            by member           hash, 4                    score, member or its prefix
 //	stream      by ID               ID, 16                     listpack of entries
 //	            PELs, groups ...    ID or name                 see stream.go
 //

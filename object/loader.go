@@ -65,7 +65,7 @@ func NewLoader(sp *Space, t Type) *Loader {
 // AddMember adds a member to a set.
 func (l *Loader) AddMember(m []byte) error {
 	if l.collects(len(m)) {
-		l.collect(m, append(l.batch.data, m...))
+		l.collect(l.host.sp.Hash(m), append(l.batch.data, m...))
 		return nil
 	}
 	if err := l.build(); err != nil {
@@ -82,7 +82,7 @@ func (l *Loader) AddMember(m []byte) error {
 // AddField adds a field without a TTL to a hash.
 func (l *Loader) AddField(field, value []byte) error {
 	if l.collects(binary.MaxVarintLen16 + len(field) + len(value)) {
-		l.collect(field, appendCell(l.batch.data, field, value, 0))
+		l.collect(l.host.sp.Hash(field), appendCell(l.batch.data, field, value, 0))
 		return nil
 	}
 	if err := l.build(); err != nil {
@@ -99,7 +99,7 @@ func (l *Loader) AddField(field, value []byte) error {
 // AddScored adds a member to a sorted set.
 func (l *Loader) AddScored(m []byte, score float64) error {
 	if l.collects(scoreSize + len(m)) {
-		l.collect(m, append(binary.LittleEndian.AppendUint64(l.batch.data, math.Float64bits(score)), m...))
+		l.collect(l.host.sp.memberHash(m), append(binary.LittleEndian.AppendUint64(l.batch.data, math.Float64bits(score)), m...))
 		return nil
 	}
 	if err := l.build(); err != nil {
@@ -125,11 +125,11 @@ func (l *Loader) collects(size int) bool {
 }
 
 // collect records a cell. data is the batch's with the cell appended.
-func (l *Loader) collect(name, data []byte) {
+func (l *Loader) collect(hash uint32, data []byte) {
 	b := l.batch
 	b.data = data
 	b.starts = append(b.starts, uint32(len(data)))
-	b.order = append(b.order, uint64(l.host.sp.Hash(name))<<32|uint64(len(b.order)))
+	b.order = append(b.order, uint64(hash)<<32|uint64(len(b.order)))
 }
 
 // build moves the batch into the trees, once.
@@ -147,6 +147,9 @@ func (l *Loader) build() error {
 		return b.loadByHash(openTree(l.host.sp, &fieldShape, l.host.v))
 	}
 	z := OpenZSet(&l.host)
+	if slices.ContainsFunc(b.order, func(o uint64) bool { return o>>32&longBit != 0 }) {
+		return b.loadLongMembers(&z)
+	}
 	if err := b.loadByHash(z.byMember()); err != nil {
 		return err
 	}
@@ -156,13 +159,14 @@ func (l *Loader) build() error {
 // cell returns the cell of an entry of order.
 func (b *batch) cell(o uint64) []byte { return b.data[b.starts[uint32(o)]:b.starts[uint32(o)+1]] }
 
-func (b *batch) loadByHash(t tree) error {
+// sortCells sorts order by hash and name, and fails if a name occurs twice.
+func (b *batch) sortCells(sh *shape) error {
 	b.sortHashes()
 	order := b.order
 	for i := 1; i < len(order); i++ { // cells with the same hash are ordered by their names
 		for j := i; j > 0 && order[j]>>32 == order[j-1]>>32; j-- {
-			name := t.sh.name(b.cell(order[j]))
-			c := bytes.Compare(name, t.sh.name(b.cell(order[j-1])))
+			name := sh.name(b.cell(order[j]))
+			c := bytes.Compare(name, sh.name(b.cell(order[j-1])))
 			if c == 0 {
 				return duplicate(name)
 			}
@@ -172,6 +176,14 @@ func (b *batch) loadByHash(t tree) error {
 			order[j], order[j-1] = order[j-1], order[j]
 		}
 	}
+	return nil
+}
+
+func (b *batch) loadByHash(t tree) error {
+	if err := b.sortCells(t.sh); err != nil {
+		return err
+	}
+	order := b.order
 	return t.load(sortedCells{len(order), func(i int) int { return len(b.cell(order[i])) },
 		func(i int) (key, []byte) { return key{hi: order[i] >> 32}, b.cell(order[i]) }})
 }
@@ -202,7 +214,7 @@ func (b *batch) sortHashes() {
 	b.order, b.spare, b.counts = sorted, b.order, counts
 }
 
-func (b *batch) loadByScore(z *ZSet) error {
+func (b *batch) sortByScore() []uint64 {
 	order := b.order
 	for i := range order {
 		order[i] = uint64(i)
@@ -215,7 +227,23 @@ func (b *batch) loadByScore(z *ZSet) error {
 		return bytes.Compare(x[scoreSize:], y[scoreSize:])
 	}
 	slices.SortFunc(order, compare) // linear for the ascending or descending order in which servers write
-	t := z.byScore()
+	return order
+}
+
+// loadLongMembers builds a sorted set whose cells by member depend on the order by score.
+func (b *batch) loadLongMembers(z *ZSet) error {
+	if err := b.sortCells(&memberShape); err != nil {
+		return err
+	}
+	order := b.sortByScore()
+	return z.load(len(order), func(i int) ([]byte, float64) {
+		cell := b.cell(order[i])
+		return cell[scoreSize:], cellScore(cell)
+	})
+}
+
+func (b *batch) loadByScore(z *ZSet) error {
+	order, t := b.sortByScore(), z.byScore()
 	return t.load(sortedCells{len(order), func(i int) int { return len(b.cell(order[i])) - scoreSize }, func(i int) (key, []byte) {
 		cell := b.cell(order[i])
 		z.noteZero(cellScore(cell))

@@ -312,7 +312,7 @@ func (t *tree) rebuild(e *change) error {
 			return err
 		}
 	}
-	r, l, err := t.newLeaf(e.roomy())
+	r, l, err := t.newLeaf(e.roomy(t.sh.keySize == 4))
 	if err != nil {
 		return err
 	}
@@ -322,18 +322,27 @@ func (t *tree) rebuild(e *change) error {
 }
 
 // roomy is the size of the new block of a leaf: more than it needs if it grows.
-func (e *change) roomy() int {
+// In a tree by hash, the position of a cell says nothing about the next one.
+func (e *change) roomy(byHash bool) int {
 	size := e.total
 	switch {
 	case e.ins <= e.del: // it does not grow
-	case e.p.atEdge():
+	case !byHash && e.p.atEdge():
 		size += e.total
-	case e.p.i == 0 || e.p.i == e.p.l.len(): // and probably goes on
-		size += e.total / 4
+	case !byHash && (e.p.i == 0 || e.p.i == e.p.l.len()): // and probably goes on
+		size += e.useful(e.total / 4)
 	default:
-		size += max(e.total/16, 48)
+		size += e.useful(max(e.total/16, 48))
 	}
 	return max(min(size, leafMax), e.total)
+}
+
+// useful returns spare bytes for a leaf if another cell like the new one would fit there, and otherwise 0.
+func (e *change) useful(spare int) int {
+	if spare < len(e.c.b) {
+		return 0
+	}
+	return spare
 }
 
 // relink puts children in the place of the leaf of the change (and its right

@@ -72,7 +72,7 @@ func (t *tree) split(e *change) error {
 	for half := range by {
 		a, b := bounds[half], bounds[half+1]
 		size := leafHeadSize + (b-a)*t.sh.perCell() + t.cellBytes(e, a, b)
-		r, l, err := t.newLeaf(min(size+size/16, leafMax))
+		r, l, err := t.newLeaf(min(size+e.useful(size/16), leafMax))
 		if err != nil {
 			if half == 1 {
 				t.dropLeaf(by[0].ref)

@@ -13,7 +13,7 @@ import (
 
 // A sorted set is packed as Redis packs it, a listpack of member and score pairs
 // in their order, or has two trees: one of members by score and then by bytes,
-// and one of scores and members by the member's hash.
+// and one of scores and members by the member's hash (zset_members.go).
 
 // ZSetLimits say how long sorted sets stay packed.
 type ZSetLimits struct {
@@ -38,11 +38,11 @@ var (
 // scoreSize is what stands before the member in a cell by member.
 const scoreSize = 8
 
-// ZSetTreesSize is the length of the value of a big sorted set: its roots, and a
-// byte that tells whether a score may be -0.
+// ZSetTreesSize is the length of the value of a big sorted set: its roots, and
+// bytes that tell whether a score may be -0 and whether a member may be long.
 const ZSetTreesSize = 2*rootSize + 8
 
-// minusZeroAt is the place of that byte. Both zeros are the same key of the tree
+// minusZeroAt is the first of those bytes. Both zeros are the same key of the tree
 // by score, as they are equal in the order; which one it is stands in the other
 // tree alone, where few sorted sets have to look.
 const minusZeroAt = 2 * rootSize
@@ -116,7 +116,7 @@ func (z *ZSet) packedFind(member []byte) int {
 func (z *ZSet) Score(member []byte) (score float64, ok bool) {
 	if z.big() {
 		t := z.byMember()
-		p, found := t.find(key{hi: uint64(z.sp.Hash(member))}, member)
+		p, found := z.findMember(&t, member, false)
 		if !found {
 			return 0, false
 		}
@@ -322,7 +322,7 @@ func (z *ZSet) Scan(cursor uint64, count int, f func(member []byte, score float6
 			return h
 		}
 		cell := t.cell(&p)
-		f(cell[scoreSize:], cellScore(cell))
+		f(z.memberOf(h, cell), cellScore(cell))
 		cursor = h
 		n++
 	}

@@ -64,7 +64,10 @@ func (z *ZSet) load(n int, at func(i int) ([]byte, float64)) error {
 	byScore := z.byScore()
 	err := byScore.load(sortedCells{n, func(i int) int { return len(member(i)) }, func(i int) (key, []byte) {
 		m, score := at(i)
-		order[i] = uint64(z.sp.Hash(m))<<32 | uint64(i)
+		order[i] = uint64(z.sp.memberHash(m))<<32 | uint64(i)
+		if isLong(m) {
+			z.v[hasLongAt] = 1
+		}
 		z.noteZero(score)
 		return key{hi: scoreBits(score)}, m
 	}})
@@ -78,11 +81,22 @@ func (z *ZSet) load(n int, at func(i int) ([]byte, float64)) error {
 			order[j], order[j-1] = order[j-1], order[j]
 		}
 	}
+	stored := func(i int) (prefix []byte, score float64) {
+		m, score := at(i)
+		if !isLong(m) {
+			return m, score
+		}
+		if earlier, same := at(max(i-1, 0)); i > 0 && same == score {
+			return m[:prefixAfter(earlier, m)], score
+		}
+		return nil, score
+	}
+	size := func(i int) int { prefix, _ := stored(index(i)); return scoreSize + len(prefix) }
 	var buf cellBuf
 	byMember := z.byMember()
-	return byMember.load(sortedCells{n, func(i int) int { return scoreSize + len(member(index(i))) }, func(i int) (key, []byte) {
-		m, score := at(index(i))
-		return key{hi: order[i] >> 32}, memberCell(&buf, m, score)
+	return byMember.load(sortedCells{n, size, func(i int) (key, []byte) {
+		prefix, score := stored(index(i))
+		return key{hi: order[i] >> 32}, memberCell(&buf, prefix, score)
 	}})
 }
 

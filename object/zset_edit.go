@@ -74,24 +74,20 @@ func (z *ZSet) placeBehind(at int, score float64, member []byte) int {
 	return at
 }
 
-// cellBuf is room for a cell by member that is not long.
-type cellBuf [scoreSize + 128]byte
-
-func memberCell(buf *cellBuf, member []byte, score float64) []byte {
-	cell := binary.LittleEndian.AppendUint64(buf[:0], math.Float64bits(score))
-	return append(cell, member...)
-}
-
 func (z *ZSet) insertBig(member []byte, score float64) error {
-	var buf cellBuf
-	m, s := z.byMember(), z.byScore()
-	k := key{hi: uint64(z.sp.Hash(member))}
-	if err := m.insert(k, member, memberCell(&buf, member, score)); err != nil {
+	m, s, k := z.byMember(), z.byScore(), key{hi: scoreBits(score)}
+	at := s.seek(k, member)
+	prefix, err := z.prepareRank(&at, k, member)
+	if err != nil {
 		return err
 	}
-	if err := s.insert(key{hi: scoreBits(score)}, member, member); err != nil {
-		p, _ := m.find(k, member)
-		_ = m.removeAt(&p)
+	if err := s.insertAt(&at, k, member); err != nil {
+		return err
+	}
+	var buf cellBuf
+	if err := m.insert(key{hi: uint64(z.sp.memberHash(member))}, prefix, memberCell(&buf, prefix, score)); err != nil {
+		at, _ = s.find(k, member)
+		_ = s.removeAt(&at)
 		return err
 	}
 	z.noteZero(score)
@@ -172,8 +168,11 @@ func (z *ZSet) comparePair(at int, score float64, member []byte) int {
 }
 
 func (z *ZSet) moveBig(member []byte, old, score float64) error {
+	if err := z.prepareMove(member, score); err != nil {
+		return err
+	}
 	m, s := z.byMember(), z.byScore()
-	p, _ := m.find(key{hi: uint64(z.sp.Hash(member))}, member)
+	p, _ := z.findMember(&m, member, true)
 	if err := m.own(&p); err != nil {
 		return err
 	}
@@ -223,7 +222,7 @@ func (z *ZSet) Remove(member []byte) (removed bool, err error) {
 		return true, z.removePacked(at, 1)
 	}
 	m := z.byMember()
-	p, found := m.find(key{hi: uint64(z.sp.Hash(member))}, member)
+	p, found := z.findMember(&m, member, false)
 	if !found {
 		return false, nil
 	}
@@ -270,7 +269,7 @@ func (z *ZSet) RemoveRange(rank, n int) error {
 		some := min(n, p.l.len()-p.i)
 		for i := range some {
 			member := s.cellOf(p.l, p.i+i)
-			q, _ := m.find(key{hi: uint64(z.sp.Hash(member))}, member)
+			q, _ := z.findMember(&m, member, true)
 			if err := m.removeAt(&q); err != nil {
 				_ = s.removeRange(rank, i)
 				return err

@@ -3,9 +3,10 @@ package object
 import "bytes"
 
 // EachByHash calls f with all members of a sorted set and their hashes, until it returns false. The members of a big
-// set come in the order that ZSetLookup walks. Those of a packed set come by score, with a hash of 0.
+// set come in the order that ZSetLookup walks. Those of a packed set, or of one with long members, come by score,
+// with a hash of 0.
 func (z *ZSet) EachByHash(f func(hash uint32, member []byte, score float64) bool) {
-	if !z.big() {
+	if !z.walkable() {
 		z.Each(func(m []byte, score float64) bool { return f(0, m, score) })
 		return
 	}
@@ -18,6 +19,9 @@ func (z *ZSet) EachByHash(f func(hash uint32, member []byte, score float64) bool
 	}
 }
 
+// walkable reports whether the tree by member has all members in full.
+func (z *ZSet) walkable() bool { return z.big() && !z.hasLong() }
+
 // ZSetLookup finds the members that another set's EachByHash visits. Two big sets of similar sizes are read side by side.
 type ZSetLookup struct {
 	z     *ZSet
@@ -28,7 +32,7 @@ type ZSetLookup struct {
 
 // Lookup prepares to look for the members of first.
 func (z *ZSet) Lookup(first *ZSet) ZSetLookup {
-	l := ZSetLookup{z: z, walks: z.big() && first.big() && z.Len() <= first.Len()*walkRatio}
+	l := ZSetLookup{z: z, walks: z.walkable() && first.walkable() && z.Len() <= first.Len()*walkRatio}
 	if l.walks {
 		l.t = z.byMember()
 		l.p = l.t.first()
@@ -44,6 +48,7 @@ func (l *ZSetLookup) Score(hash uint32, member []byte) (score float64, ok bool) 
 	if !l.walks {
 		return l.z.Score(member)
 	}
+	hash &^= longBit
 	for ; l.p.valid(); l.t.next(&l.p) {
 		switch h := l.p.l.hashes()[l.p.i]; {
 		case h > hash:
