@@ -80,6 +80,9 @@ func (c *Ctx) newHash(k *Key, pairs [][]byte, expireAt int64, lim object.HashLim
 			c.W.Error(resp.ErrOOM)
 			return 0, false
 		}
+		if i == 0 {
+			b.Hash.Reserve(pairs[2:])
+		}
 	}
 	created = b.Hash.Len()
 	enc, v := b.Value()

@@ -3,6 +3,7 @@ package object
 import (
 	"encoding/binary"
 	"math"
+	"math/bits"
 	"strconv"
 
 	"clusternode/internal/listpack"
@@ -55,6 +56,15 @@ func splitCell(cell []byte) (c fieldCell) {
 	end := at + int(n>>1)
 	c.field, c.value = cell[at:end], cell[end:]
 	return c
+}
+
+// size is the number of bytes that appendCell appends.
+func (c fieldCell) size() int {
+	n := (bits.Len(uint(len(c.field))<<1|1)+6)/7 + len(c.field) + len(c.value)
+	if c.expireAt != 0 {
+		n += 8
+	}
+	return n
 }
 
 func appendCell(dst, field, value []byte, expireAt int64) []byte {

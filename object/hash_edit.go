@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"clusternode/internal/listpack"
-	"clusternode/internal/sys/bufpool"
 )
 
 // EmptyHash is the value that a hash begins with, made in buf: packed, unless it
@@ -182,6 +181,25 @@ func (h *Hash) toTriples() error {
 	return nil
 }
 
+// Reserve makes room for pairs of new fields and values in a big hash that has one leaf, so that
+// not each of them replaces the leaf. If the hash has TTLs, they are expected to have one too.
+func (h *Hash) Reserve(pairs [][]byte) {
+	if !h.big() || len(pairs) < 4 {
+		return
+	}
+	fields, expiries, size := h.tree(), h.expiries(), 0
+	expireAt := h.FirstExpire()
+	for i := 0; i < len(pairs) && size < leafMax; i += 2 {
+		n := fieldCell{pairs[i], pairs[i+1], expireAt}.size()
+		if n > maxInline {
+			n = blobRefSize
+		}
+		size += fieldShape.perCell() + n
+	}
+	fields.reserve(size)
+	expiries.reserve(len(pairs) / 2 * expiryShape.perCell())
+}
+
 // ToTree makes a packed hash a big one.
 func (h *Hash) ToTree() error {
 	if h.big() {
@@ -208,14 +226,6 @@ func (h *Hash) ToTree() error {
 }
 
 func (h *Hash) setBig(field, value []byte, expireAt int64) (created bool, err error) {
-	var buf [256]byte
-	room := buf[:0]
-	if len(value) >= bufpool.MinSize {
-		long := bufpool.Get(len(field) + len(value) + len(buf))
-		defer bufpool.Put(long)
-		room = long
-	}
-	cell := appendCell(room, field, value, expireAt)
 	t, k := h.tree(), key{hi: uint64(h.sp.Hash(field))}
 	p, found := t.find(k, field)
 	var old int64
@@ -227,11 +237,7 @@ func (h *Hash) setBig(field, value []byte, expireAt int64) (created bool, err er
 			return false, err
 		}
 	}
-	if found {
-		err = t.replaceAt(&p, cell)
-	} else {
-		err = t.insertAt(&p, k, cell)
-	}
+	err = putField(&t, &p, found, k, fieldCell{field, value, expireAt})
 	if old != expireAt {
 		if err != nil {
 			old = expireAt
@@ -239,6 +245,32 @@ func (h *Hash) setBig(field, value []byte, expireAt int64) (created bool, err er
 		h.forgetExpiry(k, old)
 	}
 	return !found, err
+}
+
+// putField inserts or replaces the cell at a position. A long one is written directly into its blob.
+// The field and the value are copied before the tree changes.
+func putField(t *tree, p *position, replace bool, k key, c fieldCell) error {
+	size := c.size()
+	if size > MaxElement || !replace && t.len() >= MaxLen {
+		return ErrTooBig
+	}
+	if size <= maxInline {
+		var buf [maxInline]byte
+		cell := appendCell(buf[:0], c.field, c.value, c.expireAt)
+		if replace {
+			return t.replaceAt(p, cell)
+		}
+		return t.insertAt(p, k, cell)
+	}
+	r, blob, err := t.newBlob(size)
+	if err != nil {
+		return err
+	}
+	appendCell(blob[:0], c.field, c.value, c.expireAt)
+	if replace {
+		return t.putBlob(p, 1, k, r, size)
+	}
+	return t.putBlob(p, 0, k, r, size)
 }
 
 // noteExpiry notes when a field with the hash k expires, if it does.
@@ -291,7 +323,9 @@ func (h *Hash) SetExpire(field []byte, expireAt int64) error {
 	if old == expireAt {
 		return nil
 	}
-	value = append([]byte(nil), value...) // it lies where the change happens
+	if !h.big() {
+		value = append([]byte(nil), value...) // it lies where the change happens
+	}
 	_, err := h.Set(field, value, expireAt, HashLimits{math.MaxInt, math.MaxInt})
 	return err
 }

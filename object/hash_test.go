@@ -105,3 +105,46 @@ func TestHashTwin(t *testing.T) {
 		})
 	}
 }
+
+func TestFieldCellSize(t *testing.T) {
+	for _, n := range []int{0, 1, 63, 64, 8191, 8192, 1 << 20} {
+		for _, expireAt := range []int64{0, 5} {
+			c := fieldCell{make([]byte, n), []byte("value"), expireAt}
+			require.Equal(t, len(appendCell(nil, c.field, c.value, c.expireAt)), c.size())
+		}
+	}
+}
+
+func TestSettingLongFieldsDoesNotAllocate(t *testing.T) {
+	h, field := &NewHashBuilder(newSpace(t), nil, true).Hash, []byte("f")
+	for _, n := range []int{300, 5000, 100_000} {
+		value := make([]byte, n)
+		value[n-1] = 1
+		require.Zero(t, testing.AllocsPerRun(50, func() {
+			_, _ = h.Set(field, value, 0, HashLimits{})
+			_ = h.SetExpire(field, 7)
+		}))
+		got, expireAt, _ := h.Get(field, new(NumBuf))
+		require.Equal(t, value, got)
+		require.EqualValues(t, 7, expireAt)
+	}
+}
+
+func TestReservedFieldsKeepTheirLeaves(t *testing.T) {
+	h := &NewHashBuilder(newSpace(t), nil, true).Hash
+	var pairs [][]byte
+	for i := range 8 {
+		pairs = append(pairs, []byte{byte(i)}, make([]byte, 90*i))
+	}
+	var leaves [2]root
+	for i := 0; i < len(pairs); i += 2 {
+		_, err := h.Set(pairs[i], pairs[i+1], 7, HashLimits{})
+		require.NoError(t, err)
+		if i == 0 {
+			h.Reserve(pairs[2:])
+			leaves = [2]root{*h.tree().r, *h.expiries().r}
+		}
+		require.Equal(t, leaves[0].ref, h.tree().r.ref)
+		require.Equal(t, leaves[1].ref, h.expiries().r.ref)
+	}
+}

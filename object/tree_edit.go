@@ -148,6 +148,18 @@ func (t *tree) ownLeaf(p *position) error {
 	return nil
 }
 
+// reserve tries to make room for more bytes in a tree of one leaf.
+func (t *tree) reserve(more int) {
+	if t.r.ref == 0 || t.r.height > 0 {
+		return
+	}
+	p := t.first()
+	e := change{p: &p, n: p.l.len(), total: min(t.sh.used(p.l)+more, leafMax)}
+	if e.total > int(p.l.head().cap)*8 {
+		_ = t.rebuild(&e) // an insertion reports the lack of memory
+	}
+}
+
 // own makes the cell at the position one that may be changed in place, which
 // takes a copy while a snapshot needs it. The position is at the copy then.
 func (t *tree) own(p *position) error {
