@@ -10,15 +10,15 @@ import (
 
 // HashSpecs are the commands on hashes.
 var HashSpecs = []*Spec{
-	{Name: "hset", Arity: -4, Flags: Write | DenyOOM | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Element: 2, Cost: costOfMembers, Handler: func(c *Ctx) { c.hset(false) }},
-	{Name: "hmset", Arity: -4, Flags: Write | DenyOOM | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Element: 2, Cost: costOfMembers, Handler: func(c *Ctx) { c.hset(true) }},
+	{Name: "hset", Arity: -4, Flags: Write | DenyOOM | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Element: 2, ElementStep: 2, Cost: costOfMembers, Handler: func(c *Ctx) { c.hset(false) }},
+	{Name: "hmset", Arity: -4, Flags: Write | DenyOOM | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Element: 2, ElementStep: 2, Cost: costOfMembers, Handler: func(c *Ctx) { c.hset(true) }},
 	{Name: "hsetnx", Arity: 4, Flags: Write | DenyOOM | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyInsert)}, Element: 2, Handler: hsetnx},
-	{Name: "hdel", Arity: -3, Flags: Write | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Element: 2, Cost: costOfMembers, Handler: hdel},
+	{Name: "hdel", Arity: -3, Flags: Write | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Element: 2, ElementStep: 1, Cost: costOfMembers, Handler: hdel},
 	{Name: "hincrby", Arity: 4, Flags: Write | DenyOOM | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Element: 2, Handler: hincrby},
 	{Name: "hincrbyfloat", Arity: 4, Flags: Write | DenyOOM | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Element: 2, Handler: hincrbyfloat},
 
 	{Name: "hget", Arity: 3, Flags: ReadOnly | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, Handler: hget},
-	{Name: "hmget", Arity: -3, Flags: ReadOnly | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, Cost: costOfMembers, Handler: hmget},
+	{Name: "hmget", Arity: -3, Flags: ReadOnly | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, ElementStep: 1, Cost: costOfMembers, Handler: hmget},
 	{Name: "hlen", Arity: 2, Flags: ReadOnly | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRO)}, Handler: hlen},
 	{Name: "hstrlen", Arity: 3, Flags: ReadOnly | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRO)}, Element: 2, Handler: hstrlen},
 	{Name: "hexists", Arity: 3, Flags: ReadOnly | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRO)}, Element: 2, Handler: hexists},
@@ -38,7 +38,7 @@ var HashSpecs = []*Spec{
 	{Name: "hpexpiretime", Arity: -5, Flags: ReadOnly | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Cost: costOfMembers, Handler: func(c *Ctx) { c.httl(1, false) }},
 	{Name: "hpersist", Arity: -5, Flags: Write | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Cost: costOfMembers, Handler: hpersist},
 	{Name: "hgetex", Arity: -5, Flags: Write | Fast, Cats: CatHash, Keys: []KeySpec{{Index: 1, Step: 1, Flags: KeyRW | KeyAccess | KeyUpdate, Notes: "RW and UPDATE because it changes the TTL"}}, Cost: costOfMembers, Handler: hgetex},
-	{Name: "hsetex", Arity: -6, Flags: Write | DenyOOM | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Cost: costOfMembers, Handler: hsetex},
+	{Name: "hsetex", Arity: -6, Flags: Write | DenyOOM | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Element: 4, ElementStep: 2, Cost: costOfMembers, Handler: hsetex},
 	{Name: "hgetdel", Arity: -5, Flags: Write | Fast, Cats: CatHash, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyDelete)}, Cost: costOfMembers, Handler: hgetdel},
 }
 

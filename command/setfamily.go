@@ -8,13 +8,13 @@ import (
 
 // SetSpecs are the commands on sets.
 var SetSpecs = []*Spec{
-	{Name: "sadd", Arity: -3, Flags: Write | DenyOOM | Fast, Cats: CatSet, Keys: []KeySpec{One(1, KeyRW|KeyInsert)}, Element: 2, Cost: costOfMembers, Handler: sadd},
-	{Name: "srem", Arity: -3, Flags: Write | Fast, Cats: CatSet, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Element: 2, Cost: costOfMembers, Handler: srem},
+	{Name: "sadd", Arity: -3, Flags: Write | DenyOOM | Fast, Cats: CatSet, Keys: []KeySpec{One(1, KeyRW|KeyInsert)}, Element: 2, ElementStep: 1, Cost: costOfMembers, Handler: sadd},
+	{Name: "srem", Arity: -3, Flags: Write | Fast, Cats: CatSet, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Element: 2, ElementStep: 1, Cost: costOfMembers, Handler: srem},
 	{Name: "smove", Arity: 4, Flags: Write | Fast, Cats: CatSet, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyDelete), One(2, KeyRW|KeyInsert)}, Handler: smove},
 
 	{Name: "scard", Arity: 2, Flags: ReadOnly | Fast, Cats: CatSet, Keys: []KeySpec{One(1, KeyRO)}, Handler: scard},
 	{Name: "sismember", Arity: 3, Flags: ReadOnly | Fast, Cats: CatSet, Keys: []KeySpec{One(1, KeyRO)}, Element: 2, Handler: sismember},
-	{Name: "smismember", Arity: -3, Flags: ReadOnly | Fast, Cats: CatSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, Cost: costOfMembers, Handler: smismember},
+	{Name: "smismember", Arity: -3, Flags: ReadOnly | Fast, Cats: CatSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, ElementStep: 1, Cost: costOfMembers, Handler: smismember},
 	{Name: "smembers", Arity: 2, Flags: ReadOnly, Cats: CatSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Tips: []string{"nondeterministic_output_order"}, Cost: costOfSmembers, Handler: smembers},
 	{Name: "sscan", Arity: -3, Flags: ReadOnly, Cats: CatSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Tips: []string{"nondeterministic_output"}, Cost: costOfSscan, Handler: sscan},
 

@@ -38,6 +38,8 @@ type Spec struct {
 	// or 0. Pipelines use it to prefetch from large collections. It is only a hint: options of
 	// ZADD, for example, shift the member.
 	Element int
+	// ElementStep is the distance between such arguments, if there can be several.
+	ElementStep int
 	// Roams, if not nil, reports whether a call reads keys whose names depend on stored data, as
 	// SORT with BY or GET does. Outside cluster mode those keys may be in any slot, so the call
 	// runs with LockGate.

@@ -8,9 +8,9 @@ import (
 
 // ZSetSpecs are the commands on sorted sets that do not wait.
 var ZSetSpecs = []*Spec{
-	{Name: "zadd", Arity: -4, Flags: Write | DenyOOM | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Element: 3, Cost: costOfZadd, Handler: func(c *Ctx) { c.zadd(0) }},
+	{Name: "zadd", Arity: -4, Flags: Write | DenyOOM | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRW|KeyUpdate)}, Element: 3, ElementStep: 2, Cost: costOfZadd, Handler: func(c *Ctx) { c.zadd(0) }},
 	{Name: "zincrby", Arity: 4, Flags: Write | DenyOOM | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Element: 3, Handler: func(c *Ctx) { c.zadd(zaddIncr) }},
-	{Name: "zrem", Arity: -3, Flags: Write | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Element: 2, Cost: costOfMembers, Handler: zrem},
+	{Name: "zrem", Arity: -3, Flags: Write | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Element: 2, ElementStep: 1, Cost: costOfMembers, Handler: zrem},
 	{Name: "zremrangebyrank", Arity: 4, Flags: Write, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Cost: costOfZremrange(byRank), Handler: func(c *Ctx) { c.zremrange(byRank) }},
 	{Name: "zremrangebyscore", Arity: 4, Flags: Write, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Cost: costOfZremrange(byScore), Handler: func(c *Ctx) { c.zremrange(byScore) }},
 	{Name: "zremrangebylex", Arity: 4, Flags: Write, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRW|KeyDelete)}, Cost: costOfZremrange(byLex), Handler: func(c *Ctx) { c.zremrange(byLex) }},
@@ -19,7 +19,7 @@ var ZSetSpecs = []*Spec{
 	{Name: "zcount", Arity: 4, Flags: ReadOnly | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Handler: func(c *Ctx) { c.zcount(byScore) }},
 	{Name: "zlexcount", Arity: 4, Flags: ReadOnly | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Handler: func(c *Ctx) { c.zcount(byLex) }},
 	{Name: "zscore", Arity: 3, Flags: ReadOnly | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, Handler: zscore},
-	{Name: "zmscore", Arity: -3, Flags: ReadOnly | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, Cost: costOfMembers, Handler: zmscore},
+	{Name: "zmscore", Arity: -3, Flags: ReadOnly | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, ElementStep: 1, Cost: costOfMembers, Handler: zmscore},
 	{Name: "zrank", Arity: -3, Flags: ReadOnly | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, Handler: func(c *Ctx) { c.zrank(false) }},
 	{Name: "zrevrank", Arity: -3, Flags: ReadOnly | Fast, Cats: CatSortedSet, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Element: 2, Handler: func(c *Ctx) { c.zrank(true) }},
 

@@ -19,49 +19,88 @@ const warmFrom = 1 << 20
 // node of its path; here a step is taken for all elements before the next one, so that the
 // waits overlap.
 func WarmElements(sp *Space, enc Encoding, value []byte, elements [][]byte) {
+	var w Warmer
+	if w.Open(sp, enc, value, true) {
+		for _, e := range elements[:min(len(elements), warmMax)] {
+			w.Add(e)
+		}
+		w.Flush()
+	}
+}
+
+// Warmer is WarmElements for any number of elements in several values. The values must not change before Flush.
+type Warmer struct {
+	sp    *Space
+	r     *root
+	paths [warmMax]warmPath
+	n     int
+}
+
+// Open selects the value for Add, and reports whether its elements are worth fetching. A value that
+// is used often needs that only if it is too big for the processor's cache.
+func (w *Warmer) Open(sp *Space, enc Encoding, value []byte, often bool) bool {
 	switch {
 	case enc == EncSkiplist:
 		value = value[rootSize:]
 	case enc != EncHashtable:
-		return
+		return false
 	}
-	r := (*root)(unsafe.Pointer(&value[:rootSize][0]))
-	if r.size < warmFrom {
-		return
-	}
-	var paths [warmMax]warmPath
-	n := min(len(elements), warmMax)
-	for i := range n {
-		paths[i] = startPath(sp, r, elements[i])
-	}
-	descend(sp, int(r.height), paths[:n])
-	for i := range n {
-		paths[i].fetchCell()
-	}
+	w.sp, w.r = sp, (*root)(unsafe.Pointer(&value[:rootSize][0]))
+	return w.r.ref != 0 && (!often || w.r.size >= warmFrom)
 }
 
-// warmPath is how far WarmElements has got with an element.
+// Add begins to fetch an element.
+func (w *Warmer) Add(element []byte) {
+	if w.n == warmMax {
+		w.Flush()
+	}
+	w.paths[w.n] = startPath(w.sp, w.r, element)
+	w.n++
+}
+
+// Flush takes the remaining steps for the elements that were added.
+func (w *Warmer) Flush() {
+	paths := w.paths[:w.n]
+	descend(paths)
+	for i := range paths {
+		paths[i].fetchCell()
+	}
+	for i := range paths {
+		paths[i].fetchBlob()
+	}
+	w.n = 0
+}
+
+// warmPath is how far a Warmer has got with an element.
 type warmPath struct {
-	h    uint64 // hash of the element
-	node unsafe.Pointer
-	g    hashRange
-	at   int // cell where the element may be, when the node is a leaf
+	a      *arena.Arena
+	h      uint64 // hash of the element
+	node   unsafe.Pointer
+	height int // of the node
+	g      hashRange
+	at     int // cell where the element may be, when the node is a leaf
 }
 
 func startPath(sp *Space, r *root, element []byte) warmPath {
-	return warmPath{h: uint64(sp.Hash(element)), node: sp.Arena.At(r.ref), g: hashRange{last: 1<<32 - 1, count: uint32(r.n)}}
+	w := warmPath{a: sp.Arena, h: uint64(sp.Hash(element)), height: int(r.height), g: hashRange{last: 1<<32 - 1, count: uint32(r.n)}}
+	w.fetchNode(r.ref)
+	return w
 }
 
-// descend takes paths from the root of a tree to their leaves.
-func descend(sp *Space, height int, paths []warmPath) {
-	for level := range height {
-		if level > 0 {
-			for i := range paths {
+// descend takes paths to their leaves.
+func descend(paths []warmPath) {
+	for more := true; more; {
+		more = false
+		for i := range paths {
+			if paths[i].height > 0 {
 				paths[i].fetchChild()
 			}
 		}
 		for i := range paths {
-			paths[i].enter(sp.Arena, level == height-1)
+			if w := &paths[i]; w.height > 0 {
+				w.enter()
+				more = more || w.height > 0
+			}
 		}
 	}
 }
@@ -72,28 +111,41 @@ func (w *warmPath) fetchChild() {
 	prefetch.Line(unsafe.Pointer(b.child(w.g.guess(b.len(), w.h))))
 }
 
-// enter goes down by one branch and fetches the head of the next one, and of a leaf where
-// the search for a cell begins.
-func (w *warmPath) enter(a *arena.Arena, leafNext bool) {
+// enter goes down by one branch.
+func (w *warmPath) enter() {
 	b := branch{w.node}
 	_, hi := w.g.near(b, w.h)
-	w.node = a.At(b.child(hi - 1).ref)
 	w.g.narrow(b, hi-1)
+	w.height--
+	w.fetchNode(b.child(hi - 1).ref)
+}
+
+// fetchNode fetches the head of a node, and of a leaf also where the search for a cell begins.
+func (w *warmPath) fetchNode(r arena.Ref) {
+	w.node = w.a.At(r)
 	prefetch.Line(w.node)
-	if leafNext {
+	if w.height == 0 {
 		w.at = w.g.guessCell(w.h)
-		keys, offsets := w.g.lines(w.node, w.at)
-		prefetch.Line(keys)
-		prefetch.Line(offsets)
+		prefetch.Lines(w.g.lines(w.node, w.at))
 	}
 }
 
-// fetchCell fetches the cell that a leaf has under the hash, or what is near it.
+// fetchCell fetches the cell that a leaf has under the hash, or what is near it. The key of a sorted
+// set's member may differ from the hash in longBit.
 func (w *warmPath) fetchCell() {
 	l := leaf{w.node}
-	if i := l.belowHash(uint32(w.h), w.at); i < l.len() {
-		cell := unsafe.Add(l.p, setShape.begin(l, i))
-		prefetch.Line(cell)
-		prefetch.Line(unsafe.Add(cell, 63))
+	w.at = l.belowHash(uint32(w.h)&^longBit, w.at)
+	if w.at < l.len() {
+		cell := unsafe.Add(l.p, setShape.begin(l, w.at))
+		prefetch.Lines(cell, unsafe.Add(cell, 63))
+	}
+}
+
+// fetchBlob fetches the start of that cell if it is a blob with the element's hash.
+func (w *warmPath) fetchBlob() {
+	l := leaf{w.node}
+	if w.at < l.len() && setShape.isBlob(l, w.at) && l.hashes()[w.at] == uint32(w.h) {
+		r, _ := blobRef(setShape.raw(l, w.at))
+		prefetch.Line(w.a.At(r))
 	}
 }

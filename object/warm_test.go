@@ -28,7 +28,7 @@ func TestWarmPathsLeadToTheCells(t *testing.T) {
 		for i := range paths {
 			paths[i] = startPath(sp, tr.r, member(from+i))
 		}
-		descend(sp, int(tr.r.height), paths[:])
+		descend(paths[:])
 		for i, w := range paths {
 			if hashes[uint32(w.h)] > 1 {
 				continue // the path leads to the first of them

@@ -1,7 +1,10 @@
 package server
 
 import (
+	"cmp"
+
 	"clusternode/command"
+	"clusternode/object"
 )
 
 // A pipeline of commands on random keys spends most of its time waiting for
@@ -223,25 +226,39 @@ func readAhead(steps []step) {
 			steps[i].key.Part.WarmEntry(steps[i].key.Hash)
 		}
 	}
-	readElements(steps)
-}
-
-// readElements reads ahead in the values of keys that several steps in a row name.
-func readElements(steps []step) {
-	var elements [maxBatch][]byte
-	for from, to := 0, 0; from < len(steps); from = to {
-		n := 0
-		for to = from; to == from || to < len(steps) && steps[to].again; to++ {
-			if at := steps[to].spec.Element; at > 0 && at < len(steps[to].args) {
-				elements[n] = steps[to].args[at]
-				n++
-			}
-		}
-		if n > 1 && steps[from].locked {
-			key := &steps[from].key
-			key.Part.WarmElements(key.Hash, key.Bytes, elements[:n])
+	for i := range steps {
+		if steps[i].spec.Element > 0 {
+			readElements(steps[i:])
+			break
 		}
 	}
+}
+
+// readAheadArgs bounds the arguments of a command that readElements looks at.
+const readAheadArgs = 40
+
+// readElements reads ahead in the hashes, sets and sorted sets of the steps.
+func readElements(steps []step) {
+	var warmer object.Warmer
+	opened, useful := false, false
+	for i := range steps {
+		st := &steps[i]
+		opened = opened && st.again
+		if st.spec.Element == 0 || !st.locked {
+			continue
+		}
+		if !opened {
+			often := i+2 < len(steps) && steps[i+1].again && steps[i+2].again
+			e := st.key.Part.Find(st.key.Hash, st.key.Bytes)
+			useful = e.Exists() && warmer.Open(st.key.Part.Space(), e.Encoding(), e.Value(), often)
+			opened = true
+		}
+		end := min(len(st.args), readAheadArgs)
+		for at := st.spec.Element; useful && at < end; at += cmp.Or(st.spec.ElementStep, end) {
+			warmer.Add(st.args[at])
+		}
+	}
+	warmer.Flush()
 }
 
 // bindStep makes the command the one that the worker executes.
