@@ -12,6 +12,7 @@ type chunk struct {
 	warm    runs   // free granules that are backed by memory
 	dirty   bitmap // warm granules that form whole system pages
 	sysPage int    // granules per system page, a power of two
+	purged  bool   // a part has been given back to the system
 }
 
 type bitmap [chunkGrains / 64]uint64

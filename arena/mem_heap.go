@@ -19,3 +19,5 @@ func mapOwn(size int) (unsafe.Pointer, error) { return reserve(size) }
 func unmap(p unsafe.Pointer, size int) {}
 
 func purge(p unsafe.Pointer, size int) {}
+
+func smallPages(unsafe.Pointer, int) {}

@@ -13,3 +13,9 @@ import (
 func purge(p unsafe.Pointer, size int) {
 	_ = unix.Madvise(unsafe.Slice((*byte)(p), size), unix.MADV_DONTNEED)
 }
+
+// smallPages keeps the kernel from adding transparent huge pages to a range, which would make its
+// purged parts resident again. A kernel without huge pages refuses that.
+func smallPages(p unsafe.Pointer, size int) {
+	_ = unix.Madvise(unsafe.Slice((*byte)(p), size), unix.MADV_NOHUGEPAGE)
+}

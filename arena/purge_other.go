@@ -13,3 +13,5 @@ import (
 func purge(p unsafe.Pointer, size int) {
 	_ = unix.Madvise(unsafe.Slice((*byte)(p), size), unix.MADV_FREE)
 }
+
+func smallPages(unsafe.Pointer, int) {}

@@ -20,6 +20,8 @@ type system struct {
 	remap    func(p unsafe.Pointer, from, to int) (unsafe.Pointer, error) // may be nil
 	unmap    func(p unsafe.Pointer, size int)
 	purge    func(p unsafe.Pointer, size int)
+
+	smallPages func(p unsafe.Pointer, size int) // may be nil
 }
 
-var hostSystem = system{pageSize: os.Getpagesize(), reserve: reserve, open: open, mapOwn: mapOwn, remap: remap, unmap: unmap, purge: purge}
+var hostSystem = system{pageSize: os.Getpagesize(), reserve: reserve, open: open, mapOwn: mapOwn, remap: remap, unmap: unmap, purge: purge, smallPages: smallPages}

@@ -162,3 +162,19 @@ func TestTrimDuringRandomAllocations(t *testing.T) {
 		workers.Wait()
 	})
 }
+
+func TestPurgedChunksGetNoHugePages(t *testing.T) {
+	forEachPageSize(t, func(t *testing.T, pool *Pool, _ *kernel) {
+		var marked []unsafe.Pointer
+		pool.sys.smallPages = func(p unsafe.Pointer, _ int) { marked = append(marked, p) }
+		a := New(pool)
+		defer a.Release()
+		first := allocFilled(t, a, 1<<20)
+		for range 5 {
+			allocFilled(t, a, 1<<20)
+		}
+		a.Free(first.ref, Entry)
+		pool.Trim(0, math.MaxInt64)
+		require.Equal(t, []unsafe.Pointer{pool.chunks[0].base}, marked)
+	})
+}

@@ -42,7 +42,12 @@ func (p *Pool) trimChunks(keep, budget int64) {
 func (p *Pool) giveBack(c *chunk, at, n int) {
 	c.take(at, n)
 	p.stats.Spare -= int64(n) * granule
+	first := !c.purged
+	c.purged = true
 	p.mu.Unlock()
+	if first && p.sys.smallPages != nil {
+		p.sys.smallPages(c.base, chunkBytes)
+	}
 	p.sys.purge(unsafe.Add(c.base, at*granule), n*granule)
 	p.mu.Lock()
 	if !p.closed {
