@@ -3,9 +3,11 @@ package keyspace
 import (
 	"math"
 	"math/bits"
+	"slices"
 	"unsafe"
 
 	"clusternode/arena"
+	"clusternode/internal/sys/prefetch"
 )
 
 // Expiration reads all volatile entries of a range to find one that has expired, and a range costs 8.5
@@ -21,6 +23,32 @@ type partBounds struct {
 	due   int64     // of the whole partition; a change also needs deadlineIndex.mu
 	ref   arena.Ref // the nodes of the rangeTree; 0 if the partition is a single range
 	depth uint8
+	// The bounds of all ranges are less than 1<<spreadBits after due. Most new deadlines are later than
+	// that, and need no access to the tree.
+	spreadBits uint8
+}
+
+// spreadDepth is the depth of the largest tree that is searched for its highest bound.
+const spreadDepth = 7
+
+// updateSpread must be called after a bound has changed.
+func (b *partBounds) updateSpread(a *arena.Arena) {
+	b.spreadBits = 64
+	if b.depth <= spreadDepth {
+		b.spreadBits = uint8(bits.Len64(uint64(slices.Max(b.tree(a).nodes) - b.due)))
+	}
+}
+
+// covers reports whether a deadline is certainly not before the bound of any range.
+func (b *partBounds) covers(deadline int64) bool {
+	return deadline >= b.due && uint64(deadline-b.due) >= 1<<b.spreadBits-1
+}
+
+// prefetchBounds prepares for noteDeadline with the TTL of a new key.
+func (p *Part) prefetchBounds() {
+	if b := p.bounds(ttlDeadlines); b != nil {
+		prefetch.Line(unsafe.Pointer(b))
+	}
 }
 
 // bounds returns nil if the partition has never had a deadline of that kind.
@@ -46,16 +74,24 @@ func (p *Part) noteDeadline(kind deadlineKind, hash uint64, deadline int64) {
 	if b == nil {
 		b = p.db.deadlines(kind).add(p.slot)
 	}
+	if b.covers(deadline) {
+		return
+	}
 	if b.due == never {
 		p.fitTree(b)
 	}
 	if b.ref != 0 {
 		t := b.tree(p.arena)
-		t.lower(t.rangeOf(hash), deadline)
+		i := t.rangeOf(hash)
+		if deadline >= t.nodes[i] {
+			return
+		}
+		t.lower(i, deadline)
 	}
 	if deadline < b.due {
 		p.db.deadlines(kind).set(p.slot, deadline)
 	}
+	b.updateSpread(p.arena)
 }
 
 // fitBounds adapts the number of ranges after the table was resized.
@@ -110,6 +146,7 @@ func (p *Part) tightenBounds(first, end uint64) {
 		}
 	}
 	p.db.deadlines(ttlDeadlines).set(p.slot, due)
+	b.updateSpread(p.arena)
 }
 
 // rangeKeys returns the highest average number of keys in a range, for the size of the shard's keys.

@@ -52,6 +52,7 @@ func (v *visit) run() {
 		v.budget -= rangeWork + v.read
 		v.read = 0
 	}
+	b.updateSpread(p.arena)
 	p.db.ks.house.work.expired.Add(int64(v.keys))
 }
 

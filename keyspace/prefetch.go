@@ -94,7 +94,12 @@ func (p *Part) WarmEntry(hash uint64) {
 	if m := gather(zeroBytes(b.tagsLow^tags)) | gather(zeroBytes(uint64(b.tagsHigh)^tags)&0x80808080)<<8; m != 0 {
 		entry := p.arena.At(b.refs[bits.TrailingZeros64(m)])
 		prefetch.Lines(entry, unsafe.Add(entry, 64))
-	} else if b.passed() {
+		return
+	}
+	if p.Expires() > 0 { // the key may be about to be created with a TTL
+		p.prefetchBounds()
+	}
+	if b.passed() {
 		prefetch.Line(unsafe.Pointer(v.bucket(v.s.after(home))))
 	}
 }
