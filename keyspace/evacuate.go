@@ -225,6 +225,9 @@ func (p *Part) moveTable(prefix uint64) {
 		}
 		return p.arena.Move(r)
 	}
+	if prefix == 0 {
+		p.moveBounds()
+	}
 	if !p.multi {
 		if r, at, ok := move(p.seg.ref); ok {
 			p.seg.ref, p.base = r, at
