@@ -127,3 +127,12 @@ func (p *Part) WarmElements(hash uint64, key []byte, elements [][]byte) {
 		object.WarmElements(p.Space(), e.Encoding(), e.Value(), elements)
 	}
 }
+
+// ElementWarmer is WarmElements for several keys, whose slots stay locked until Flush.
+type ElementWarmer struct{ object.Warmer }
+
+// OpenKey is Warmer.Open for the value of a key.
+func (w *ElementWarmer) OpenKey(p *Part, hash uint64, key []byte, often bool) bool {
+	e := p.Find(hash, key)
+	return e.Exists() && w.Open(p.space, e.Encoding(), e.Value(), often)
+}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"clusternode/command"
-	"clusternode/object"
+	"clusternode/keyspace"
 )
 
 // A pipeline of commands on random keys spends most of its time waiting for
@@ -239,7 +239,7 @@ const readAheadArgs = 40
 
 // readElements reads ahead in the hashes, sets and sorted sets of the steps.
 func readElements(steps []step) {
-	var warmer object.Warmer
+	var warmer keyspace.ElementWarmer
 	opened, useful := false, false
 	for i := range steps {
 		st := &steps[i]
@@ -249,8 +249,7 @@ func readElements(steps []step) {
 		}
 		if !opened {
 			often := i+2 < len(steps) && steps[i+1].again && steps[i+2].again
-			e := st.key.Part.Find(st.key.Hash, st.key.Bytes)
-			useful = e.Exists() && warmer.Open(st.key.Part.Space(), e.Encoding(), e.Value(), often)
+			useful = warmer.OpenKey(st.key.Part, st.key.Hash, st.key.Bytes, often)
 			opened = true
 		}
 		end := min(len(st.args), readAheadArgs)
