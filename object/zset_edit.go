@@ -226,17 +226,17 @@ func (z *ZSet) Remove(member []byte) (removed bool, err error) {
 	if !found {
 		return false, nil
 	}
+	// Removal from a leaf that no snapshot needs cannot fail, so the trees cannot end up different.
+	if err := m.ownLeaf(&p); err != nil {
+		return false, err
+	}
 	score := cellScore(m.cell(&p))
 	s := z.byScore()
 	q, _ := s.find(key{hi: scoreBits(score)}, member)
 	if err := s.removeAt(&q); err != nil {
 		return false, err
 	}
-	if err := m.removeAt(&p); err != nil {
-		_ = s.insert(key{hi: scoreBits(score)}, member, member)
-		return false, err
-	}
-	return true, nil
+	return true, m.removeAt(&p)
 }
 
 // removePacked takes n pairs out, from the one at at on.
@@ -266,6 +266,9 @@ func (z *ZSet) RemoveRange(rank, n int) error {
 	m, s := z.byMember(), z.byScore()
 	for n > 0 {
 		p := s.at(rank)
+		if err := s.ownLeaf(&p); err != nil { // see Remove
+			return err
+		}
 		some := min(n, p.l.len()-p.i)
 		for i := range some {
 			member := s.cellOf(p.l, p.i+i)
