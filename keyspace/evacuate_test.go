@@ -93,3 +93,43 @@ func TestEvacuationPace(t *testing.T) {
 		require.Equal(t, c.want, p.due(p.ended.Add(c.waited), c.now), c.name)
 	}
 }
+
+func TestEvacuationMovesDeadlineBounds(t *testing.T) {
+	const usedSlots, keysPerSlot = 1500, 100
+	ks := newTest(t, Options{})
+	var parts []*Part
+	for s := range slots.Slot(usedSlots) {
+		p := ks.Part(0, s)
+		for i := range keysPerSlot {
+			key := fmt.Append(nil, i)
+			_, err := p.Put(ks.Hash(key), key, TypeString, EncRaw, nil, math.MaxInt64/2, true, 0)
+			require.NoError(t, err)
+		}
+		parts = append(parts, p)
+	}
+	var kept []*Part
+	for i, p := range parts {
+		if i%17 == 0 {
+			kept = append(kept, p)
+			continue
+		}
+		for i := range keysPerSlot {
+			key := fmt.Append(nil, i)
+			p.Remove(ks.Hash(key), key)
+		}
+	}
+	address := func(p *Part) any { return p.arena.At(p.bounds(ttlDeadlines).ref) }
+	before := map[*Part]any{}
+	for _, p := range kept {
+		require.NotZero(t, p.boundsBytes())
+		before[p] = address(p)
+	}
+	ks.Evacuate()
+	moved := 0
+	for _, p := range kept {
+		if address(p) != before[p] {
+			moved++
+		}
+	}
+	require.Greater(t, moved, len(kept)/4)
+}
