@@ -36,16 +36,19 @@ func (g *Generator) member() string {
 	case 9:
 		return g.bytes([]int{63, 64, 65, 1023, 1024, 1025}[g.skewed(6)])
 	case 10:
-		return strconv.Itoa(g.rng.IntN(700))
+		return g.pick(strconv.Itoa(g.rng.IntN(700)), longStem+strconv.Itoa(g.rng.IntN(130)))
 	}
 	return g.value()
 }
+
+// longStem followed by two digits exceeds the 32 bytes up to which a sorted set stores a member in both of its trees.
+const longStem = "members with a long common stem"
 
 // members are so many as make another encoding.
 func (g *Generator) members() []string {
 	n := []int{5, 20, 120, 127, 128, 129, 140, 300, 511, 512, 513, 600}[g.skewed(12)]
 	from := g.rng.IntN(4) * 50
-	word := g.pick("", "", "m", "member:")
+	word := g.pick("", "", "m", "member:", longStem)
 	out := make([]string, n)
 	for i := range out {
 		out[i] = word + strconv.Itoa(from+i)

@@ -140,7 +140,7 @@ func (g *Generator) score() string {
 }
 
 func (g *Generator) scoreMembers() []string {
-	n, from, word := g.burst(), g.rng.IntN(4)*40, g.pick("", "m", "member:")
+	n, from, word := g.burst(), g.rng.IntN(4)*40, g.pick("", "m", "member:", longStem)
 	out := make([]string, 0, 2*n)
 	for i := range n {
 		out = append(out, strconv.Itoa(g.rng.IntN(n+5)), word+strconv.Itoa(from+i))
