@@ -54,7 +54,7 @@ func (m *Machine) waitsWithFiles(p *node) bool {
 		return false
 	}
 	why := m.whyIneligible(p)
-	return why == dataTooOld || why == "" && m.copies().awaitsPrimary(p)
+	return why == dataTooOld || why == notCaughtUp || why == "" && m.copies().awaitsPrimary(p)
 }
 
 // tickVacancy watches the shard while this replica waits for its primary, and acts once that primary is forgotten.

@@ -34,6 +34,8 @@ type Data struct {
 	Dirty bool
 	// DiskWait is how long the oldest unfinished write or fsync of the AOF, an RDB file, the log or nodes.conf has taken.
 	DiskWait time.Duration
+	// FullSyncs counts the snapshots that this process has loaded from a primary. A primary may leave it 0.
+	FullSyncs int64
 }
 
 // Position is a place in the stream of replication. All data has the zero value.
@@ -57,6 +59,7 @@ type datasetState struct {
 	foreign   bool     // the data is still that of another shard
 	stale     bool     // it is too old for an automatic failover, see validity.go
 	histories []uint32 // its replication IDs, see noteHistory
+	catchUp   catchUpState
 }
 
 // SetData tells the machine what data the node has. That of a replica that came from another
@@ -88,6 +91,7 @@ func (m *Machine) SetData(d Data) {
 	} else {
 		m.notePrimaryHistory(&d)
 	}
+	m.dataset.catchUp.track(&d, m.self, m.nodes[m.self.rec.Primary])
 	m.trackValidity()
 	m.copies().trackFinalSave()
 	m.copies().watchPrimaryAddress()

@@ -165,6 +165,8 @@ func (m *Machine) hindrance(p *node) string {
 
 const dataTooOld = "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
 
+const notCaughtUp = "This replica has not caught up with its master after a full resynchronization. Start the master, or use CLUSTER FAILOVER FORCE."
+
 // whyIneligible is the part of hindrance that the other replicas cannot work out, so heartbeats announce it.
 func (m *Machine) whyIneligible(p *node) string {
 	d := &m.data
@@ -176,6 +178,9 @@ func (m *Machine) whyIneligible(p *node) string {
 	case !d.Synced:
 		return "This replica never completed a synchronization with its master."
 	case m.tooStale() && !p.rec.sync.on(): // a member has every committed write, however old its data is
+		if m.dataset.catchUp.behind(d.Offset) {
+			return notCaughtUp
+		}
 		return dataTooOld
 	}
 	return ""

@@ -135,7 +135,8 @@ func (ap *pilot) announceCondition() {
 		return
 	}
 	r.empty = ap.self.primary() && ap.self.owned == 0 && ap.usage.Empty && ap.doomed.Empty() && !ap.data.Loading
-	r.synced = !ap.self.primary() && ap.data.Synced && ap.data.FromPrimary && !ap.data.Loading && !ap.data.Diverged && !ap.data.Unsaved && !ap.dataset.foreign
+	current := ap.data.Synced && ap.data.FromPrimary && !ap.dataset.catchUp.behind(ap.data.Offset)
+	r.synced = !ap.self.primary() && current && !ap.data.Loading && !ap.data.Diverged && !ap.data.Unsaved && !ap.dataset.foreign
 	r.migrating = len(ap.importing)+len(ap.migrating) > 0 || ap.migration.moving()
 	r.limited = ap.usage.MaxMemory > 0
 	r.cache = ap.usage.Cache

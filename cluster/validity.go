@@ -14,7 +14,7 @@ func (m *Machine) trackValidity() {
 	switch {
 	case m.self.primary():
 		stale = false
-	case m.data.Synced && m.exceedsValidity():
+	case m.data.Synced && m.exceedsValidity(), m.dataset.catchUp.behind(m.data.Offset) && !m.cfg.Autopilot.AcceptDataLoss:
 		stale = true
 	case m.data.FromPrimary:
 		stale = false

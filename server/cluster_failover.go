@@ -103,6 +103,7 @@ func (s *Server) clusterData() cluster.Data {
 		d.Offset = 0
 	}
 	d.Silence = s.repl.link.DataAge()
+	d.FullSyncs = s.repl.link.FullSyncs() // last, so that new data never comes with the old count
 	return d
 }
 

@@ -84,6 +84,7 @@ func (s *Server) notReady() string {
 	if s.bus == nil {
 		return f.NotReady()
 	}
+	f.Link.FarBehind = s.bus.node.View().FarBehind(s.repl.Stream.Offset())
 	f.Shared = s.shared.Status().Shared
 	return s.bus.NotReady(&f)
 }

@@ -103,7 +103,12 @@ type syncProgress struct {
 	size  atomic.Int64 // of the payload, bytes; -1 unknown
 	read  atomic.Int64
 	heard atomic.Int64 // ns since l.start
+
+	completed atomic.Int64 // since the start
 }
+
+// FullSyncs counts the full resynchronizations that have replaced the data.
+func (l *Link) FullSyncs() int64 { return l.sync.completed.Load() }
 
 func (l *Link) set(t State) { l.state.Store(int32(t)) }
 

@@ -211,6 +211,7 @@ func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a rep
 		l.repl.Stream.SetDB(max(result.StreamDB, 0))
 		l.keepBacklog()
 		l.aof.Replaced(base, snapshot.Start{Offset: a.Offset, ID: a.ID, DB: max(result.StreamDB, 0)})
+		l.sync.completed.Add(1)
 		l.resumes.Store(a.Kind != replication.AnswerSync)
 		l.repaired()
 		waited = l.waitedKeys()

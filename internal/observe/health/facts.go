@@ -66,6 +66,7 @@ type Link struct {
 	Diverged string // the command that it could not apply
 	Refusal  string // why it keeps its data instead of taking a snapshot
 
+	FarBehind  bool // it lacks too much of the stream to be ready
 	Mismatch   bool // the last verification found a difference
 	Unverified bool // scheduled verifications do not finish
 }

@@ -22,6 +22,7 @@ func TestProbes(t *testing.T) {
 		{Facts{Shared: Shared{Version: 1}}, "shared_state"},
 		{Facts{Shared: Shared{Version: 2, Applied: 1, Ready: true}}, ""},
 		{Facts{Replica: true}, "replica_not_synchronized"},
+		{Facts{Replica: true, Link: Link{Up: true, FarBehind: true}}, "replica_not_synchronized"},
 		{Facts{Replica: true, Link: Link{Up: true, Diverged: "set"}}, "replica_diverged"},
 		{Facts{Replica: true, Link: up, Synchronous: true}, "replica_not_in_sync"},
 	} {

@@ -8,6 +8,24 @@ import "strings"
 // hasSynchronized reports whether the server is a replica whose link has been up since it started.
 func (r *report) hasSynchronized() bool { return r.role == roleReplica && r.linkDown >= 0 }
 
+// maxCatchUpLag is the lag, in bytes, that Redis' default output buffer limit allows.
+const maxCatchUpLag = 256 << 20
+
+// isCatchingUp reports whether a replica lags by more than maxCatchUpLag while its primary keeps writes on disk.
+func (m *Machine) isCatchingUp(r *instance) bool {
+	primary := &r.group.primary.report
+	if !primary.buffersOnDisk || r.report.role != roleReplica || r.report.replID != primary.replID {
+		return false
+	}
+	offset := r.report.offset
+	for i, a := range primary.replicas {
+		if m.same(a, r.addr) { // either report may be the newer one
+			offset = max(offset, primary.acked[i])
+		}
+	}
+	return primary.primaryOffset-offset > maxCatchUpLag
+}
+
 // hasStream reports whether an instance is known to have got its data from the replication stream of the primary.
 func (m *Machine) hasStream(r *instance) bool {
 	p := r.group.primary
@@ -31,6 +49,8 @@ func (m *Machine) missingData(r *instance) string {
 		return "it is empty after an incomplete synchronization"
 	case !state.aof && offsetOf(r) < r.heldOffset: // An AOF does not restore the offset.
 		return "it has restarted with older data"
+	case m.isCatchingUp(r):
+		return "it has not caught up after a full resynchronization"
 	}
 	return ""
 }

@@ -16,7 +16,9 @@ type report struct {
 	primaryOffset         int64
 	failoverState         string // empty if the server has no FAILOVER command
 	replicas              []address
+	acked                 []int64 // the offsets of those replicas
 	hasKeys, loading, aof bool
+	buffersOnDisk         bool // a replica has not caught up after a full resynchronization
 
 	// Only replicas report these.
 	source    address
@@ -61,6 +63,8 @@ func parseReport(text string) (report, error) {
 			number(&r.primaryOffset)
 		case "master_failover_state":
 			r.failoverState = value
+		case "repl_disk_buffer_size":
+			r.buffersOnDisk = value != "0"
 		case "loading":
 			r.loading = value == "1"
 		case "aof_enabled":
@@ -84,8 +88,9 @@ func parseReport(text string) (report, error) {
 				r.hasKeys = r.hasKeys || !strings.HasPrefix(value, "keys=0,")
 			} else if isNumbered(name, "slave") {
 				// Tools that use PSYNC, such as redis-cli --rdb, have no port.
-				if a, valid := parseReplicaLine(value); valid && a.port != 0 {
+				if a, offset, valid := parseReplicaLine(value); valid && a.port != 0 {
 					r.replicas = append(r.replicas, a)
+					r.acked = append(r.acked, offset)
 				}
 			}
 		}
@@ -111,7 +116,7 @@ func isNumbered(name, prefix string) bool {
 }
 
 // parseReplicaLine reads "ip=...,port=...,...".
-func parseReplicaLine(value string) (address, bool) {
+func parseReplicaLine(value string) (a address, offset int64, ok bool) {
 	var host, port string
 	for field := range strings.SplitSeq(value, ",") {
 		switch name, text, _ := strings.Cut(field, "="); name {
@@ -119,8 +124,10 @@ func parseReplicaLine(value string) (address, bool) {
 			host = text
 		case "port":
 			port = text
+		case "offset":
+			offset, _ = strconv.ParseInt(text, 10, 64) // the address is useful without it
 		}
 	}
 	n, ok := parsePort(port)
-	return newAddress(host, n), ok && isWord(host)
+	return newAddress(host, n), offset, ok && isWord(host)
 }
