@@ -1,12 +1,14 @@
 package server
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/spill"
+	"clusternode/internal/testing/testserver"
 )
 
 // A replica that is served from disk neither delays the writes of a synchronous shard nor misses one.
@@ -35,4 +37,41 @@ func TestDiskBufferInASynchronousShard(t *testing.T) {
 		require.True(t, command == "SET b "+strings.Repeat(string(letter), 1<<20))
 	}
 	until(t, "the file is freed", func() bool { return !strings.Contains(p.do("INFO", "replication"), "repl_disk_buffer") })
+}
+
+func TestReplicaJoinsTheInSyncSetAfterCatchingUpFromDisk(t *testing.T) {
+	if spill.InMemory(t.TempDir()) {
+		t.Skip("the temporary directory is not on a disk")
+	}
+	t.Parallel()
+	p, _ := startSyncPair(t)
+	for i := range 1000 {
+		require.Equal(t, "+OK", p.do("SET", strconv.Itoa(i), "v"))
+	}
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "rdb-key-save-delay", "100000"))
+	port, err := testserver.FreePorts(1)
+	require.NoError(t, err)
+	late := &restartable{args: p.args}
+	late.start(t, "--port", strconv.Itoa(port), "--dir", t.TempDir(), "--cluster-durability", "sync")
+	require.Equal(t, "+OK", p.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port)))
+	late.eventually(t, "+OK", "CLUSTER", "REPLICATE", p.id())
+	late.eventually(t, "master_sync_in_progress:1", "INFO", "replication")
+
+	for i, letter := range "abcdefghijkl" {
+		require.Equal(t, ":"+strconv.Itoa((i+1)<<20), p.do("APPEND", "log", strings.Repeat(string(letter), 1<<20)))
+	}
+	until(t, "the stream is on disk", func() bool { return p.s.repl.primary.DiskBufferPending() > 0 })
+	written := p.s.repl.Stream.Offset()
+	resume := stall(t, late)
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "rdb-key-save-delay", "0"))
+	until(t, "it acknowledges its snapshot", func() bool { return len(p.s.repl.primary.Followers()) == 2 })
+	require.Equal(t, "+OK", p.do("SET", "b", "does not wait"))
+	require.Contains(t, p.do("INFO", "replication"), "in_sync_replicas:1")
+
+	resume()
+	awaitInSync(t, p, "2")
+	require.Greater(t, late.s.repl.Stream.Offset(), written)
+	require.EqualValues(t, 1, late.s.clusterData().FullSyncs)
+	require.Equal(t, "+OK", late.do("READONLY"))
+	require.True(t, p.do("GET", "log") == late.do("GET", "log"))
 }
