@@ -35,8 +35,10 @@ func (u pageUse) share() int {
 
 // evacuationPace decides when a round begins.
 type evacuationPace struct {
-	last     pageUse
-	changing bool          // the last two looks differed
+	held     int64   // at the last run of housekeeping
+	changing bool    // that differed from the run before
+	last     pageUse // the last measurement
+	measured time.Time
 	start    pageUse       // when the last round began
 	took     time.Duration // the work of that round
 	ended    time.Time
@@ -44,10 +46,15 @@ type evacuationPace struct {
 	floor    int64 // the fewest bytes of gaps since it began
 }
 
+// outdated reports whether the gaps should be measured again, which visits all arenas.
+func (p *evacuationPace) outdated(now time.Time, held int64) bool {
+	p.changing = held != p.held
+	p.held = held
+	return held-p.last.held >= p.last.worthwhile()/2 || now.Sub(p.measured) >= evacuatePause/2
+}
+
 // due reports whether a round should begin.
 func (p *evacuationPace) due(now time.Time, u pageUse) bool {
-	p.changing = u.held != p.last.held
-	p.last = u
 	p.floor = min(p.floor, u.gaps)
 	newGaps := u.gaps-p.floor >= u.worthwhile()
 	waited := now.Sub(p.ended)
@@ -81,7 +88,13 @@ func (h *housekeeper) evacuate(x *Executor, period time.Duration) {
 	if h.ks.snapshot.Load() != nil {
 		return
 	}
-	e, start, use := &h.evac, time.Now(), h.ks.pageUse()
+	e, start := &h.evac, time.Now()
+	if e.pace.outdated(start, h.ks.pool.Stats().Used) {
+		e.pace.last, e.pace.measured = h.ks.pageUse(), start
+	} else if !e.running {
+		return
+	}
+	use := e.pace.last
 	if !e.running {
 		if !e.pace.due(start, use) {
 			return
