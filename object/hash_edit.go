@@ -357,17 +357,19 @@ func (h *Hash) RemoveExpired(now int64, limit int, told func(field []byte)) (rem
 		if !p.valid() || int64(e.key(&p).hi) >= now {
 			break
 		}
-		due := e.key(&p)
-		if err := e.removeAt(&p); err != nil {
+		// Removal from a leaf that no snapshot needs cannot fail, so a field never loses its note.
+		if err := e.ownLeaf(&p); err != nil {
 			return removed, err
 		}
-		deleted, err := h.deleteDue(due, told)
+		deleted, err := h.deleteDue(e.key(&p), told)
 		if err != nil {
-			_ = e.insert(due, nil, nil)
 			return removed, err
 		}
 		if deleted {
 			removed++
+		}
+		if err := e.removeAt(&p); err != nil {
+			return removed, err
 		}
 	}
 	return removed, nil
@@ -378,8 +380,11 @@ func (h *Hash) deleteDue(due key, told func(field []byte)) (deleted bool, err er
 	t := h.tree()
 	for p, _ := t.find(key{hi: due.lo}, nil); p.valid() && t.key(&p).hi == due.lo; t.next(&p) {
 		if c := splitCell(t.cell(&p)); c.expireAt == int64(due.hi) {
+			if err := t.ownLeaf(&p); err != nil { // before told replicates the removal
+				return false, err
+			}
 			if told != nil {
-				told(c.field)
+				told(splitCell(t.cell(&p)).field)
 			}
 			return true, t.removeAt(&p)
 		}
