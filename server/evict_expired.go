@@ -7,9 +7,14 @@ import (
 	"clusternode/slots"
 )
 
-// expiryMargin returns by how many bytes memory may exceed a limit while a command cannot tell whether data has
-// expired, because its slot is locked or the search takes too long.
-func expiryMargin(limit int64) int64 { return min(limit/16, 4<<20) }
+// expiryMargin returns by how many bytes memory may exceed a limit while there may be expired data left. The margin
+// is larger while that data is being freed, but still finite, because writes may add memory faster.
+func expiryMargin(limit int64, freeing bool) int64 {
+	if freeing {
+		return limit / 8
+	}
+	return min(limit/16, 4<<20)
+}
 
 // freeExpired is worker.evict for expired data. EvictedNone means that live data has to go, or writes have to be refused.
 func (e *evictors) freeExpired(t slots.Tenant, limit, now int64, spend time.Duration, locked bool) keyspace.EvictResult {
@@ -29,14 +34,14 @@ func (e *evictors) freeExpired(t slots.Tenant, limit, now int64, spend time.Dura
 		}
 		freed = freed || result == keyspace.EvictedOne
 		if _, contended := e.last.Contended(); contended {
-			freed = false // a trickle from other slots must not suspend the limit for as long as this one is locked
+			freed = false // a trickle from other slots must not raise the margin for as long as this one is locked
 			break
 		}
 		if time.Since(start) > spend {
 			break
 		}
 	}
-	if freed || !e.exceeds(t, limit+expiryMargin(limit)) {
+	if !e.exceeds(t, limit+expiryMargin(limit, freed)) {
 		return keyspace.EvictedLater
 	}
 	return keyspace.EvictedNone

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/keyspace"
 )
 
 const shortLivedKeys = 400
@@ -65,4 +67,28 @@ func TestExpiredDataGoesFirstAtTenantLimit(t *testing.T) {
 		require.Zero(t, stats.Evicted.Load())
 		require.Positive(t, stats.Expired.Load())
 	}
+}
+
+// Each write adds more than its command has time to free.
+func TestExpiredBacklogDoesNotSuspendMaxmemory(t *testing.T) {
+	t.Parallel()
+	ks, err := keyspace.New(keyspace.Options{})
+	require.NoError(t, err)
+	defer ks.Close()
+	put := func(name string, size int, expires bool) {
+		key := []byte(name)
+		_, err := ks.Part(0, 7).Put(ks.Hash(key), key, keyspace.TypeString, keyspace.EncRaw, make([]byte, size), 1, expires, 0)
+		require.NoError(t, err)
+	}
+	for i := range 20_000 {
+		put(fmt.Sprint(i), 10, true)
+	}
+	const valueBytes = 30_000
+	limit := ks.UsedMemory()
+	e := evictors{ordinary: ks.NewEvictor(nil, nil), overBy: func(limit int64) int64 { return ks.UsedMemory() - limit }}
+	for i := 0; e.freeExpired(0, limit, 2, -1, false) != keyspace.EvictedNone; i++ {
+		put(fmt.Sprint("live", i), valueBytes, false)
+	}
+	require.Greater(t, ks.UsedMemory(), limit+limit/8)
+	require.Less(t, ks.UsedMemory(), limit+limit/8+2*valueBytes)
 }
