@@ -305,9 +305,11 @@ func TestExpirationsAreBatchedOnlyIfFrequentAndSmall(t *testing.T) {
 	for name, c := range map[string]struct {
 		gap          int64 // between deadlines, in milliseconds
 		size, effort int
+		listeners    bool
 		batched      bool
 	}{
 		"frequent":    {gap: 5, size: 1, batched: true},
+		"listeners":   {gap: 5, size: 1, listeners: true},
 		"rare":        {gap: 70, size: 1},
 		"large":       {gap: 5, size: 10_000},
 		"high effort": {gap: 5, size: 1, effort: 10},
@@ -325,7 +327,8 @@ func TestExpirationsAreBatchedOnlyIfFrequentAndSmall(t *testing.T) {
 					put(fmt.Append(nil, i), c.size, start+i*c.gap)
 				}
 				var latest atomic.Int64
-				ks.Start(HousekeepingOptions{Effort: c.effort, Expired: func(_ int, _ slots.Slot, key []byte) {
+				listeners := func(int) bool { return c.listeners }
+				ks.Start(HousekeepingOptions{Effort: c.effort, HasListeners: listeners, Expired: func(_ int, _ slots.Slot, key []byte) {
 					latest.Store(max(latest.Load(), unixMillis()-p.Find(hashKey(key), key).ExpireAt()))
 				}})
 				time.Sleep(time.Minute)
@@ -335,4 +338,36 @@ func TestExpirationsAreBatchedOnlyIfFrequentAndSmall(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestRunWaitsOnceForTheSlotOfALongScript(t *testing.T) {
+	ks := newTest(t, Options{})
+	const n = 20_000
+	for i := range n {
+		ks.setKey(t, 0, fmt.Sprint("{t}", i), 1)
+	}
+	ks.setKey(t, slots.FirstTenantDB, "busy", 1)
+	script, s := ks.NewExecutor("script"), slots.Of([]byte("busy"))
+	defer script.Close()
+	script.Enter()
+	defer script.Leave()
+	script.LockSlot(s)
+	defer ks.Unlock(s)
+	script.Pin()
+	defer script.Unpin()
+
+	x := ks.NewExecutor("expire")
+	defer x.Close()
+	x.Enter()
+	defer x.Leave()
+	busy, waits := ks.dbs.get(slots.FirstTenantDB).deadlines(ttlDeadlines), 0
+	r := expireRun{h: &ks.house, x: x, now: 2, budget: visitWork, inTime: func() bool {
+		if busy.cursor.Swap(0) != 0 { // each attempt moves the cursor
+			waits++
+		}
+		return true
+	}}
+	r.run()
+	require.Equal(t, n, r.keys)
+	require.Equal(t, 1, waits)
 }

@@ -18,11 +18,14 @@ type activeExpiry struct {
 	// surveySoon asks for an early survey: an average TTL is unknown, or marks are left to check.
 	surveySoon atomic.Bool
 
+	hasListeners func(db int) bool // see HousekeepingOptions; constant after Start
+
 	// Guarded by housekeeper.turn.
 	turns    []*deadlineIndex // the databases that have not had their turn in this round
 	behind   time.Time        // since when runs have ended with work left; zero if the last one did not
 	ran      time.Time        // the start of the last run
 	resume   time.Time        // no run starts before it; see batchPause
+	notified time.Time        // the start of the last run that removed data in a database with listeners
 	surveyed time.Time
 	sampleDB int // where sampling continues
 }
@@ -105,9 +108,13 @@ func (h *housekeeper) expire(x *Executor, period time.Duration) {
 	limit, budget := expirePace(period, effort, start.Sub(a.behind))
 	r := expireRun{h: h, x: x, now: start.UnixMilli(), budget: budget}
 	r.inTime = func() bool { return time.Since(start) < limit }
-	if r.run() {
+	finished := r.run()
+	if r.notified {
+		a.notified = start
+	}
+	if finished {
 		a.behind = time.Time{}
-		if r.frequent(interval) {
+		if r.frequent(interval) && start.Sub(a.notified) > promptTime {
 			a.resume = start.Add(r.batchPause(interval, h.ks.UsedMemory(), period, effort))
 		}
 	} else {
@@ -161,12 +168,14 @@ type expireRun struct {
 	inTime func() bool
 
 	removals
+	notified bool // some of the removals had listeners
 }
 
 // run lets the databases take turns until no expired data is within reach. It reports false if the
 // time ran out first; the next run then completes the round.
 func (r *expireRun) run() bool {
 	a := &r.h.expiry
+	blocked := map[*deadlineIndex]bool{} // waiting for their slots in every round would slow down the others
 	for progress := true; progress; {
 		progress = len(a.turns) > 0 // a new round must follow the rest of an old one
 		if !progress {
@@ -175,7 +184,11 @@ func (r *expireRun) run() bool {
 		for len(a.turns) > 0 {
 			index := a.turns[0]
 			a.turns = a.turns[1:]
-			progress = r.turn(index) || progress
+			if !blocked[index] && r.turn(index) {
+				progress = true
+			} else {
+				blocked[index] = true
+			}
 			if !r.inTime() {
 				return false
 			}
@@ -202,6 +215,9 @@ func (r *expireRun) turn(index *deadlineIndex) bool {
 		}
 		v := visit{p: d.part(s), kind: index.kind, now: r.now, budget: r.budget}
 		v.run()
+		if !r.notified && v.bytes > 0 && h.expiry.hasListeners != nil {
+			r.notified = h.expiry.hasListeners(d.index)
+		}
 		h.unlockPart(s)
 		r.add(v.removals)
 		work += r.budget - v.budget

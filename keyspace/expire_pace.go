@@ -13,6 +13,8 @@ const (
 	batchRate    = 50 // removals per second from which they are batched
 	batchPercent = 4  // of the memory that may expire between two batches
 	batchPeriods = 9  // the longest pause between two batches
+
+	promptTime = time.Minute // without batching, after a removal that had listeners
 )
 
 // expirePace returns how long a run may take, and the work for each hold of a slot lock. It starts at

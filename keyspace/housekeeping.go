@@ -24,6 +24,9 @@ type HousekeepingOptions struct {
 	// are their names if NameFields says that they are wanted.
 	FieldsExpired func(db int, s slots.Slot, key []byte, fields [][]byte, gone bool)
 	NameFields    func() bool
+	// HasListeners, if set, reports whether clients are told of expirations in a database. Those
+	// are not delayed to form batches. It is called under a slot lock.
+	HasListeners func(db int) bool
 	// Held, if set, is told after a run how long it held a slot at most, for
 	// "expire" and "evacuate": what clients may have waited for.
 	Held func(work string, longest time.Duration)
@@ -87,6 +90,7 @@ func (ks *Keyspace) Start(o HousekeepingOptions) {
 	ks.SetPace(o.Hz, o.Effort)
 	h.told, h.fields, h.named, h.quit = o.Expired, o.FieldsExpired, o.NameFields, make(chan struct{})
 	h.hold.told = o.Held
+	h.expiry.hasListeners = o.HasListeners
 	h.started.Store(true)
 	h.done.Go(func() { activity.Command(h.run) })
 }

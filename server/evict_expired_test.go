@@ -92,3 +92,17 @@ func TestExpiredBacklogDoesNotSuspendMaxmemory(t *testing.T) {
 	require.Greater(t, ks.UsedMemory(), limit+limit/8)
 	require.Less(t, ks.UsedMemory(), limit+limit/8+2*valueBytes)
 }
+
+func TestExpiryListeners(t *testing.T) {
+	t.Parallel()
+	node, _ := startPort(t, !haveLoops)
+	c := node.dial()
+	c.doLine("CONFIG SET notify-keyspace-events Ex")
+	require.False(t, node.s.hub.hasExpiryListeners(&node.s.env, 0))
+	node.dial().doLine("SUBSCRIBE __keyevent@0__:expired")
+	require.True(t, node.s.hub.hasExpiryListeners(&node.s.env, 0))
+	c.doLine("CONFIG SET notify-keyspace-events El")
+	require.False(t, node.s.hub.hasExpiryListeners(&node.s.env, 0))
+	c.doLine("CLIENT TRACKING ON")
+	require.True(t, node.s.hub.hasExpiryListeners(&node.s.env, 0))
+}

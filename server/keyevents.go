@@ -100,6 +100,15 @@ func (s *Server) housekeepingRemoved(db int, slot slots.Slot, key []byte) {
 	s.keyRemoved(db, slot, key)
 }
 
+// hasExpiryListeners reports whether an expiration in a database may cause a notification or an invalidation.
+func (h *hub) hasExpiryListeners(env *command.Env, db int) bool {
+	if command.Attention(env.Attention.Load())&command.AttendTracking != 0 {
+		return true
+	}
+	const classes = command.NotifyExpired | command.NotifyHash | command.NotifyGeneric
+	return env.NotifyClasses(db)&classes != 0 && h.Of(slots.TenantOf(db)).AnyEventReceivers()
+}
+
 // housekeepingFields is told of hashes that have lost fields to active expiry,
 // and of those that go with their last one.
 func (s *Server) housekeepingFields(db int, slot slots.Slot, key []byte, fields [][]byte, gone bool) {

@@ -322,7 +322,10 @@ func (s *Server) Start() {
 // startData starts the keyspace and loads the dataset.
 func (s *Server) startData() {
 	s.log.Notice("Server initialized")
-	s.ks.Start(keyspace.HousekeepingOptions{Expired: s.housekeepingRemoved, FieldsExpired: s.housekeepingFields, NameFields: s.repl.feedsReplicas, Held: s.slotHeld})
+	s.ks.Start(keyspace.HousekeepingOptions{
+		Expired: s.housekeepingRemoved, FieldsExpired: s.housekeepingFields, NameFields: s.repl.feedsReplicas,
+		HasListeners: func(db int) bool { return s.hub.hasExpiryListeners(&s.env, db) }, Held: s.slotHeld,
+	})
 	s.apply(func() error {
 		s.ks.SetPace(int(s.cfg.Int("hz")), int(s.cfg.Int("active-expire-effort")))
 		return nil
