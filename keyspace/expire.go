@@ -114,11 +114,13 @@ func (h *housekeeper) expire(x *Executor, period time.Duration) {
 	}
 	if finished {
 		a.behind = time.Time{}
+		h.work.behind.Store(0)
 		if r.frequent(interval) && start.Sub(a.notified) > promptTime {
 			a.resume = start.Add(r.batchPause(interval, h.ks.UsedMemory(), period, effort))
 		}
 	} else {
 		h.work.capped.Add(1)
+		h.work.behind.Store(int64(time.Since(a.behind)))
 	}
 	h.work.expiring.Add(int64(time.Since(start)))
 }

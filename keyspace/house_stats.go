@@ -12,6 +12,7 @@ type HouseStats struct {
 	StalePercent float64       // of the keys with a time to live, those past it, estimated
 	TimeCapped   int64         // expiry runs that ended for want of time
 	ExpireTime   time.Duration // that active expiry took
+	ExpireBehind time.Duration // for which every run has ended with expired data left
 
 	Moved, Stayed         int64         // blocks in evacuated arenas that left a sparse page, and that lie well
 	KeysMoved, KeysStayed int64         // keys some of whose blocks moved, and others that were looked at
@@ -42,6 +43,7 @@ func (h HouseStats) Since(o HouseStats) HouseStats {
 // houseWork are counters of housekeeping, written by whoever works.
 type houseWork struct {
 	expiring atomic.Int64 // ns
+	behind   atomic.Int64 // ns
 	expired  atomic.Int64
 	subkeys  atomic.Int64
 	capped   atomic.Int64
@@ -94,6 +96,7 @@ func (ks *Keyspace) HouseStats() HouseStats {
 		StalePercent:  float64(w.stale.Load()) / 10_000,
 		TimeCapped:    w.capped.Load(),
 		ExpireTime:    time.Duration(w.expiring.Load()),
+		ExpireBehind:  time.Duration(w.behind.Load()),
 		Moved:         w.moved.Load(),
 		Stayed:        w.stayed.Load(),
 		KeysMoved:     w.keysMoved.Load(),

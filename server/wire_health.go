@@ -33,7 +33,7 @@ func (r *reading) health() *health.Report {
 		RDBFailed: s.snaps.Stats().Failed, AOFRewriteFailed: r.append().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
 		Replica: r.isReplica(), Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(), RefusedReplica: s.repl.primary.TypeRefusal(),
 		Archive: r.archive().Health(), Search: s.search.Info().Health(), DiskHangs: s.log.DiskWait() > logHangLimit,
-		FullSync: s.repl.primary.FullSyncHealth(),
+		FullSync: s.repl.primary.FullSyncHealth(), Expiration: health.Expiration{Behind: s.ks.HouseStats().ExpireBehind},
 	}
 	for _, set := range s.repl.link.Retained().Sets() {
 		f.Retained.Sets = append(f.Retained.Sets, health.RetainedSet{Reason: set.Reason, Expires: set.Expires, Permanent: set.Permanent()})

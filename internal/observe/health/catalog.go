@@ -14,6 +14,7 @@ const (
 	ClusterDown      Kind = "cluster-down"
 	OutOfMemory      Kind = "out-of-memory"
 	MemoryNearLimit  Kind = "memory-near-limit"
+	ExpirationBehind Kind = "expiration-behind"
 	MaxClients       Kind = "max-clients"
 	TooFewReplicas   Kind = "too-few-replicas"
 	Durability       Kind = "durability"
@@ -145,6 +146,7 @@ var Catalog = []State{
 	{Kind: Uncovered, Compared: true, Alert: "ClusternodeSlotsFailing"},
 	{Kind: OutOfMemory, Alert: ProblemAlert},
 	{Kind: MemoryNearLimit, Warning: true, Alert: "ClusternodeMemoryNearLimit"},
+	{Kind: ExpirationBehind, Warning: true, Alert: WarningAlert},
 	{Kind: MaxClients, Alert: ProblemAlert},
 	{Kind: TooFewReplicas, Alert: ProblemAlert},
 	{Kind: Durability, Alert: "ClusternodeShardWaiting"},

@@ -48,6 +48,7 @@ type Facts struct {
 	Archive                Archive
 	Retained               Retained
 	FullSync               FullSync
+	Expiration             Expiration
 	Search                 Search
 	Layout                 *Layout // of the cluster; may be nil
 	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing
