@@ -45,11 +45,13 @@ type Arena struct {
 	used    [numKinds]int64 // bytes of live blocks, atomic
 	summed  bool            // they are part of pool.sum
 	retired bool            // they never are again
+	eager   bool            // see PreferOwnPages
 	idle    uint32          // head of the list of free indexes
 	account *atomic.Int64   // see ChargeTo; may be nil
 	classes *[numClasses]class
 	held    int64  // bytes of pages, large blocks and borrowed blocks, atomic
 	indexes uint32 // in use
+	blocks  uint32 // live ones that are not large
 
 	pageSet
 	leaving bitset // indexes; see evacuate.go
@@ -81,6 +83,7 @@ func (a *Arena) Alloc(size int, kind Kind) (Ref, unsafe.Pointer, error) {
 	defer a.mu.Unlock()
 	r, p, err := a.allocSmall(c)
 	if err == nil {
+		a.blocks++
 		a.count(kind, int64(classSize[c]))
 	}
 	return r, p, err
@@ -133,6 +136,7 @@ func (a *Arena) Free(r Ref, kind Kind) int {
 	}
 	n := int(classSize[w.class()])
 	a.freeSmall(r, w)
+	a.blocks--
 	a.count(kind, -int64(n))
 	return n
 }

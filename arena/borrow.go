@@ -18,6 +18,12 @@ const (
 	minBorrows = 128
 	// lenderGrains is the usual size of a lender's page. Small pages become empty more often.
 	lenderGrains = 4
+
+	// A class of up to maxCommon bytes is common in an arena if it has minCommon blocks, and one in
+	// commonShare of all.
+	maxCommon   = 2 << 10
+	minCommon   = 8
+	commonShare = 6
 )
 
 // borrowLimit returns the number of borrowed blocks at which a class can afford its smallest page.
@@ -53,6 +59,19 @@ func NewShared(pool *Pool) *Arena { return newArena(pool, pool.movable()) }
 // each other.
 func NewSmall(pool *Pool) *Arena { return newArena(pool, pool.fixed()) }
 
+// PreferOwnPages makes a new arena borrow no blocks of its few most common sizes. That saves rows
+// and shared locks if its data is uniform. It costs some partly used pages, so it suits only a fixed
+// number of arenas.
+func (a *Arena) PreferOwnPages() {
+	a.eager = true
+	a.needClasses()
+}
+
+func (a *Arena) isCommon(c uint8) bool {
+	n := a.classes[c].live + uint32(a.classes[c].borrowed)
+	return classSize[c] <= maxCommon && n >= max(minCommon, a.blocks/commonShare)
+}
+
 // lend returns a block and the number of its page.
 func (l *lender) lend(c uint8) (uint32, unsafe.Pointer, error) {
 	l.mu.Lock()
@@ -77,7 +96,7 @@ func (l *lender) takeBack(w row, p unsafe.Pointer) {
 
 // mayBorrow returns how many more blocks of class c the arena should borrow.
 func (a *Arena) mayBorrow(c uint8) int32 {
-	if a.lenders == nil {
+	if a.lenders == nil || a.eager && a.isCommon(c) {
 		return 0
 	}
 	return max(classBorrows[c]-a.classes[c].borrowed, 0)

@@ -57,6 +57,7 @@ func newCrowd(t *testing.T, arenas int, o PoolOptions) *crowd {
 	for range arenas {
 		c.arenas = append(c.arenas, NewShared(c.pool))
 	}
+	c.arenas[0].PreferOwnPages()
 	return c
 }
 
@@ -137,6 +138,15 @@ func TestWasteDoesNotGrowWithArenas(t *testing.T) {
 	}
 }
 
+func TestUniformDataIsNotBorrowed(t *testing.T) {
+	c := newCrowd(t, 1, PoolOptions{})
+	for range 1000 {
+		c.add(100)
+	}
+	require.EqualValues(t, minCommon, c.arenas[0].classes[classOf(100)].borrowed)
+	require.Zero(t, c.evacuate(func() {}))
+}
+
 func TestEvacuationShrinksTheTable(t *testing.T) {
 	c := newCrowd(t, 1, PoolOptions{Poison: true})
 	for range 10_000 {
@@ -169,6 +179,7 @@ func TestEvacuationAmidChanges(t *testing.T) {
 		for _, a := range c.arenas {
 			require.Zero(t, a.Stats())
 			require.Zero(t, a.indexes)
+			require.Zero(t, a.blocks)
 			require.Zero(t, *a.classes)
 		}
 	}

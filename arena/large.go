@@ -81,7 +81,7 @@ func (a *Arena) Release() {
 	a.count(Entry, -a.used[Entry])
 	a.count(Table, -a.used[Table])
 	a.rows, a.addrs, a.idle = nil, nil, 0
-	a.pages, a.unused = nil, 0
+	a.pages, a.unused, a.blocks = nil, 0, 0
 	a.classes = &noClasses
 	a.leaving = nil
 }

@@ -53,7 +53,7 @@ func (ks *Keyspace) newDatabaseLocked(index int) *database {
 	d.fixed.Add(denseBytes)
 	d.dense = new([slots.Count]Part)
 	for i := range shards {
-		d.addShardLocked(i)
+		d.addShardLocked(i).arena.PreferOwnPages()
 	}
 	for i := range d.dense {
 		d.dense[i].init(d, slots.Slot(i))
