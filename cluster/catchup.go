@@ -3,15 +3,20 @@ package cluster
 // A primary keeps the writes of a full resynchronization on disk, so a replica may be gigabytes behind when its link
 // comes up. Until it has caught up, its data counts as too old for an automatic failover, and not as a copy for the autopilot.
 
-// maxCatchUpLag is the lag, in bytes, up to which a replica counts as caught up. Redis' default output buffer limit
-// allows as much.
-const maxCatchUpLag = 256 << 20
+const (
+	// maxCatchUpLag is the lag, in bytes, up to which such a replica is usable. Redis' default output buffer limit
+	// allows as much.
+	maxCatchUpLag = 256 << 20
+	// caughtUpLag is the lag at which a primary stops using the disk. Until then, the replica can fall far behind again.
+	caughtUpLag = 4 << 20
+)
 
 // catchUpState follows a replica from its last full resynchronization until it has caught up.
 type catchUpState struct {
 	fullSyncs int64 // the last Data.FullSyncs
 	pending   bool
-	target    int64 // the primary's last known offset; 0 unless pending
+	reported  Position // the primary's last known position, which outlasts a restart until it has loaded its files
+	target    int64    // the last such offset in the replica's history; 0 unless pending
 }
 
 // track is called with each new Data. p is the primary of self, or nil.
@@ -21,19 +26,25 @@ func (c *catchUpState) track(d *Data, self, p *node) {
 		return
 	}
 	if d.FullSyncs > c.fullSyncs {
-		*c = catchUpState{fullSyncs: d.FullSyncs, pending: true}
+		*c = catchUpState{fullSyncs: d.FullSyncs, pending: true, reported: c.reported}
 	}
-	// The offset of a primary that is loading its files says nothing yet, so the target stays.
-	if !c.pending || p == nil || p.loading || p.history != d.History {
-		return
+	if p != nil && !p.loading && p.history != 0 {
+		c.reported = Position{p.history, p.pulse.offset.Load()}
 	}
-	c.target = p.pulse.offset.Load()
-	if !c.behind(d.Offset) {
-		*c = catchUpState{fullSyncs: c.fullSyncs}
+	if c.pending && c.reported.History == d.History {
+		c.target = c.reported.Offset
 	}
 }
 
-// behind reports whether a replica at this offset has not caught up yet.
+// notePrimaryHeartbeat ends the catch-up if the lag is small. Between heartbeats, the lag seems smaller than it is.
+func (c *catchUpState) notePrimaryHeartbeat(h *heartbeat, d *Data) {
+	if !h.loading && h.history == d.History && h.offset-d.Offset <= caughtUpLag {
+		c.pending = false
+		c.target = 0
+	}
+}
+
+// behind reports whether a replica at this offset is catching up, and lacks over maxCatchUpLag.
 func (c catchUpState) behind(offset int64) bool { return c.target-offset > maxCatchUpLag }
 
 // FarBehind reports whether this node is a replica that, at this offset, lacks over 256 MiB of its primary's stream.

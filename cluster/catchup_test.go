@@ -66,10 +66,60 @@ func TestCatchingUpReplicaWaitsForALoadingPrimary(t *testing.T) {
 	h.expectServes(h.primary)
 }
 
+func TestPrimaryRestartsWhileItsReplicaLoadsTheSnapshot(t *testing.T) {
+	h := newManualFailoverShard(t)
+	h.configure(h.replica, func(c *Config) { c.ValidityFactor = 10 })
+	h.has(h.primary, 7, farAhead)
+	h.run(3 * time.Second)
+	h.call(h.replica, func(m *Machine) { m.SetData(Data{Loading: true}) })
+	h.crash(h.primary.i)
+	p := h.replica.m.nodes[h.replica.m.self.rec.Primary]
+	h.until(10*time.Second, "the failure", func() bool { return p.fail })
+	h.primary.kept = Data{Loading: true}
+	h.start(h.primary.i)
+	h.until(10*time.Second, "a heartbeat", func() bool { return p.loading })
+	h.appliesAfterSnapshot(200)
+	h.run(10 * time.Second)
+	require.False(t, h.replica.m.self.primary())
+	h.has(h.primary, 7, farAhead)
+	h.expectServes(h.primary)
+}
+
+// The primary still uses its disk buffer, so the output buffer limit does not bound this lag.
+func TestReplicaFallsBehindDuringTheCatchUp(t *testing.T) {
+	for name, approach := range map[string]func(manualFailoverShard){
+		"it came close": func(h manualFailoverShard) {
+			h.appliesAfterSnapshot(farAhead - maxCatchUpLag/2)
+			h.run(time.Second)
+		},
+		"it reached an outdated offset": func(h manualFailoverShard) {
+			h.mute[[2]int{h.primary.i, h.replica.i}] = true
+			h.has(h.primary, 7, farAhead+maxCatchUpLag/2)
+			h.run(100 * time.Millisecond) // heartbeats in flight arrive
+			h.appliesAfterSnapshot(farAhead)
+			clear(h.mute)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newCatchUpShard(t)
+			approach(h)
+			h.has(h.primary, 7, 4*farAhead)
+			h.run(3 * time.Second)
+			h.appliesAfterSnapshot(2 * farAhead)
+			h.crash(h.primary.i)
+			h.run(10 * time.Second)
+			require.False(t, h.replica.m.self.primary())
+			h.appliesAfterSnapshot(4*farAhead - maxCatchUpLag)
+			h.expectServes(h.replica)
+		})
+	}
+}
+
 // As in Redis, ordinary lag does not prevent a failover.
 func TestLagAfterTheCatchUpAllowsAnElection(t *testing.T) {
 	h := newCatchUpShard(t)
 	h.appliesAfterSnapshot(farAhead)
+	h.run(time.Second)
 	h.has(h.primary, 7, 2*farAhead)
 	h.run(3 * time.Second)
 	h.appliesAfterSnapshot(farAhead)

@@ -113,6 +113,9 @@ func (m *Machine) stepHeartbeat(n *node, k kind, h heartbeat) {
 	n.pulse.offset.Store(h.offset)
 	n.history, n.loading, n.dataBoot = h.history, h.loading, m.ends[n.id].boot
 	n.copy = h.copy
+	if n.id == m.self.rec.Primary {
+		m.dataset.catchUp.notePrimaryHeartbeat(&h, &m.data)
+	}
 	m.noteDisk(n, h.diskFailing)
 	if k == kindPing {
 		if h.clear && n.owner() {
