@@ -151,13 +151,17 @@ func (x *deadlineIndex) publish(due int64) {
 	}
 }
 
-// nextDue returns the first slot from a given one on whose bound is before now, or slots.Count.
+// nextDue returns the first slot from a given one on whose bound is before now, or slots.Count. It skips
+// hidden slots, of which a large import keeps thousands due.
 func (x *deadlineIndex) nextDue(from int, now int64) int {
+	hidden := x.db.ks.Hidden()
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for at := uint(from); at < slots.Count; {
 		branch, j := x.root.children[at/branchSlots].Load(), at/leafSlots%nodeChildren
 		switch {
+		case hidden != nil && hidden.Has(slots.Slot(at)):
+			at = uint(hidden.NextAbsent(slots.Slot(at)))
 		case x.root.due[at/branchSlots] >= now:
 			at += branchSlots - at%branchSlots
 		case branch.due[j] >= now:
@@ -171,7 +175,7 @@ func (x *deadlineIndex) nextDue(from int, now int64) int {
 	return slots.Count
 }
 
-// dueSlots yields each slot whose bound is before now once. It starts after the slot that it last
+// dueSlots yields each visible slot whose bound is before now once. It starts after the slot that it last
 // yielded, so that slots take turns when callers stop early.
 func (x *deadlineIndex) dueSlots(now int64) iter.Seq[slots.Slot] {
 	return func(yield func(slots.Slot) bool) {

@@ -373,3 +373,31 @@ func TestRunWaitsOnceForTheSlotOfALongScript(t *testing.T) {
 	require.Equal(t, n, r.keys)
 	require.Equal(t, 1, waits)
 }
+
+// The slots of an import are hidden, so their bounds stay due until it ends.
+func TestExpireOnDemandLooksPastHiddenSlots(t *testing.T) {
+	for name, dbOf := range map[string]func(slots.Slot) int{
+		"one database":   func(slots.Slot) int { return 0 },
+		"pinned tenants": func(s slots.Slot) int { return slots.PinnedTenant(s, 0).DB(0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			ks := newTest(t, Options{})
+			const visible = 200
+			for s := range slots.Slot(2 * visible) {
+				_, err := ks.Part(dbOf(s), s).Put(hashString("k"), []byte("k"), TypeString, EncRaw, nil, int64(s), true, 0)
+				require.NoError(t, err)
+			}
+			var hidden slots.Set
+			hidden.AddRange(slots.Range{Last: slots.Count - 1})
+			hidden.Remove(visible)
+			ks.Hide(&hidden)
+
+			v := ks.NewEvictor(nil, nil)
+			require.Equal(t, EvictedOne, v.Expire(0, 1000, false))
+			require.Zero(t, ks.Part(dbOf(visible), visible).Len())
+			require.Equal(t, EvictedNone, v.Expire(0, 1000, false))
+			ks.Hide(nil)
+			require.Equal(t, 2*visible-1, ks.ExpireNow(1000))
+		})
+	}
+}

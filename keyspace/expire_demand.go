@@ -1,11 +1,15 @@
 package keyspace
 
-import "clusternode/slots"
+import (
+	"math"
+
+	"clusternode/slots"
+)
 
 // The limits of one call of Evictor.Expire.
 const (
 	demandWork  = visitWork / 4
-	demandSlots = 64 // that are hidden or locked
+	demandSlots = 64 // that are locked, in each database
 )
 
 // Expire removes a little expired data of tenant t, or of any database if t is 0. Call it before Evict,
@@ -20,16 +24,24 @@ func (v *Evictor) Expire(t slots.Tenant, now int64, alone bool) EvictResult {
 	}
 	v.alone, v.contended = alone, -1
 	var buf [slots.TenantDatabases * int(deadlineKinds)]*deadlineIndex
+	indexes := v.ks.dueIndexes(buf[:0], t, now)
+	result := v.expireAny(indexes, now)
+	if t == 0 && len(indexes) == len(buf) && result == EvictedNone { // only hidden slots are due in the first databases
+		return v.expireAny(v.ks.house.expiry.appendDue(nil, now, math.MaxInt), now)
+	}
+	return result
+}
+
+// expireAny visits the first due slot that it can lock.
+func (v *Evictor) expireAny(indexes []*deadlineIndex, now int64) EvictResult {
 	result := EvictedNone
-	for _, index := range v.ks.dueIndexes(buf[:0], t, now) {
+	for _, index := range indexes {
 		tries := 0
 		for s := range index.dueSlots(now) {
-			if !v.ks.hides(int(s)) {
-				if v.lock(s) {
-					return v.expireAndUnlock(index, s, now)
-				}
-				result = EvictedLater
+			if v.lock(s) {
+				return v.expireAndUnlock(index, s, now)
 			}
+			result = EvictedLater
 			if tries++; tries == demandSlots {
 				break
 			}
@@ -42,7 +54,7 @@ func (v *Evictor) expireAndUnlock(index *deadlineIndex, s slots.Slot, now int64)
 	defer v.unlock(s)
 	v.contended = -1
 	if !v.ks.house.expiry.allows(index.kind) || v.ks.hides(int(s)) {
-		return EvictedNone
+		return EvictedLater // the next call skips this slot
 	}
 	work := visit{p: index.db.part(s), kind: index.kind, now: now, budget: demandWork}
 	work.run()

@@ -147,6 +147,9 @@ func (t *Set) Ranges() iter.Seq[Range] {
 	}
 }
 
+// NextAbsent returns the first slot from s on that is not in the set, or Count.
+func (t *Set) NextAbsent(s Slot) int { return t.next(int(s), false) }
+
 // next finds the first slot, from a given one on, that is in the set or is not; Count if there is none.
 func (t *Set) next(from int, in bool) int {
 	for s := uint(from); s < Count; s += 64 - s%64 {
