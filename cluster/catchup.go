@@ -1,5 +1,7 @@
 package cluster
 
+import "clusternode/internal/datasafety/recency"
+
 // A primary keeps the writes of a full resynchronization on disk, so a replica may be gigabytes behind when its link
 // comes up. Until it has caught up, its data counts as too old for an automatic failover, and not as a copy for the autopilot.
 
@@ -46,6 +48,14 @@ func (c *catchUpState) notePrimaryHeartbeat(h *heartbeat, d *Data) {
 
 // behind reports whether a replica at this offset is catching up, and lacks over maxCatchUpLag.
 func (c catchUpState) behind(offset int64) bool { return c.target-offset > maxCatchUpLag }
+
+// hasOlderCandidate reports whether a replica with even older data would be elected, such as one that still waits for its
+// snapshot. Holding this replica back would then lose more. Older releases do not announce that an empty replica is ineligible.
+func (c shardCopies) hasOlderCandidate(p *node) bool {
+	return c.anyReplica(p, func(n *node) bool {
+		return n.stands() && !n.copy.fromFiles && n.pulse.offset.Load() > 0 && c.rank(n) == recency.Older
+	})
+}
 
 // FarBehind reports whether this node is a replica that, at this offset, lacks over 256 MiB of its primary's stream.
 func (v *View) FarBehind(offset int64) bool {

@@ -139,3 +139,38 @@ func TestCatchingUpReplicaIsNoCopy(t *testing.T) {
 	}
 	require.False(t, h.primary.view.FarBehind(0))
 }
+
+func TestCatchingUpReplicaWithAnOlderSibling(t *testing.T) {
+	for name, c := range map[string]struct {
+		fullSyncs int64 // of the sibling
+		elected   bool
+	}{
+		"it still waits for its snapshot": {0, true},
+		"it is catching up too":           {1, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSim(t, 1, 5)
+			s.dialPeers()
+			s.createShards([][]int{{0, 3, 4}, {1}, {2}})
+			h := manualFailoverShard{s, s.nodes[0], s.nodes[3]}
+			sibling := manualFailoverShard{s, s.nodes[0], s.nodes[4]}
+			h.has(h.primary, 7, farAhead)
+			for _, r := range []manualFailoverShard{h, sibling} {
+				r.configure(r.replica, func(c *Config) { c.ValidityFactor = 10 })
+				r.has(r.replica, 7, 100)
+			}
+			h.until(10*time.Second, "ok", h.allOK)
+			h.run(3 * time.Second)
+			h.appliesAfterSnapshot(farAhead / 2)
+			h.call(sibling.replica, func(m *Machine) {
+				d := m.data
+				d.FullSyncs = c.fullSyncs
+				m.SetData(d)
+			})
+			h.crash(h.primary.i)
+			h.run(10 * time.Second)
+			require.False(t, sibling.replica.m.self.primary(), "the older replica was elected")
+			require.Equal(t, c.elected, h.replica.m.self.primary())
+		})
+	}
+}

@@ -178,10 +178,12 @@ func (m *Machine) whyIneligible(p *node) string {
 	case !d.Synced:
 		return "This replica never completed a synchronization with its master."
 	case m.tooStale() && !p.rec.sync.on(): // a member has every committed write, however old its data is
-		if m.dataset.catchUp.behind(d.Offset) {
+		if !m.dataset.catchUp.behind(d.Offset) {
+			return dataTooOld
+		}
+		if m.exceedsValidity() || !m.copies().hasOlderCandidate(p) {
 			return notCaughtUp
 		}
-		return dataTooOld
 	}
 	return ""
 }
