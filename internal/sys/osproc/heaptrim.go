@@ -16,6 +16,10 @@ const (
 	// A process that allocates more than this part of its heap per period collects soon by itself,
 	// and would need the memory again.
 	busyShare = 8
+	// A process that allocates less than quietBytes per period will not collect for minutes. For it, an eighth of a
+	// heap above smallHeap is worthwhile too.
+	quietBytes = 16 << 10
+	smallHeap  = 6 << 20
 	// pauseFactor times the duration of a trim passes before the next one.
 	pauseFactor = 20
 )
@@ -67,8 +71,12 @@ func (t *HeapTrimmer) trim(buffers int64) {
 
 func (t *HeapTrimmer) due(allocated, resident, buffers int64) bool {
 	busy := allocated-t.allocated > resident/busyShare
+	least := int64(worthwhile)
+	if allocated-t.allocated < quietBytes && resident > smallHeap {
+		least = min(least, resident/8)
+	}
 	t.allocated, t.resident = allocated, min(t.resident, resident)
-	return !busy && resident-t.resident+max(t.buffers-buffers, 0)+t.released >= worthwhile
+	return !busy && resident-t.resident+max(t.buffers-buffers, 0)+t.released >= least
 }
 
 func readHeap() (allocated, resident int64) {

@@ -10,7 +10,9 @@ import (
 func TestDue(t *testing.T) {
 	const mib = 1 << 20
 	trimmer := HeapTrimmer{resident: 10 * mib, buffers: 50 * mib}
-	require.False(t, trimmer.due(0, 12*mib, 50*mib), "little to gain")
+	require.False(t, trimmer.due(mib, 12*mib, 50*mib), "little to gain")
+	require.True(t, trimmer.due(mib, 12*mib, 50*mib), "enough for an idle process")
+	require.False(t, trimmer.due(mib, 11*mib, 50*mib), "too little even then")
 	require.False(t, trimmer.due(200*mib, 100*mib, 50*mib), "the burst goes on")
 	require.True(t, trimmer.due(201*mib, 100*mib, 50*mib), "the burst is over")
 	require.False(t, trimmer.due(201*mib, 10*mib, 50*mib), "the runtime has returned the memory")
