@@ -14,7 +14,7 @@ func (s *Server) bindPrimary() {
 	s.repl.primary = primary.New(primary.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Host: primaryHost{s},
 		BarrierAwaited: &s.barrier.awaited, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time,
-		AOFFailing: func() bool { return denial(s.denials.Load())&denyAppend != 0 },
+		AOF: primaryHost{s},
 	})
 	s.apply(func() error { s.repl.primary.CountGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
 }
@@ -103,3 +103,5 @@ func (s *Server) failoverTargets() (out []failover.Target) {
 	}
 	return out
 }
+
+func (h primaryHost) AOFFailing() bool { return denial(h.s.denials.Load())&denyAppend != 0 }

@@ -61,10 +61,14 @@ func (i *incident) recent() error {
 }
 
 func newDiskBudget(o Options) *diskBudget {
-	return &diskBudget{
-		cfg: o.Config, limit: o.Config.Var("repl-disk-buffer-limit"), dataBytes: o.Keyspace.UsedMemory, aofFailing: o.AOFFailing,
+	d := &diskBudget{
+		cfg: o.Config, limit: o.Config.Var("repl-disk-buffer-limit"), dataBytes: o.Keyspace.UsedMemory,
 		create: createOnDisk, space: vfs.DiskSpace,
 	}
+	if o.AOF != nil {
+		d.aofFailing = o.AOF.AOFFailing
+	}
+	return d
 }
 
 func createOnDisk(dir string) (spill.File, error) {

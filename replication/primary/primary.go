@@ -60,8 +60,8 @@ type Options struct {
 	Stopping <-chan struct{}
 	// Started is the origin of monotonic times.
 	Started time.Time
-	// AOFFailing reports whether the AOF cannot be written, which frees the disk buffers. It may be nil.
-	AOFFailing func() bool
+	// AOF reports whether the AOF cannot be written, which frees the disk buffers. It may be nil.
+	AOF interface{ AOFFailing() bool }
 }
 
 // Primary serves the replicas of a node.
