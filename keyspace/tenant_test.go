@@ -99,12 +99,16 @@ func TestManyTenantsAreSmallAndExpire(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int64(m.HeapAlloc)
 	}
-	ks, before := newTest(t, Options{}), heap()
+	ks := newTest(t, Options{})
+	buf, err := ks.pool.NewBuffer(1) // opens the first chunk, which is on the Go heap with the race detector
+	require.NoError(t, err)
+	ks.pool.FreeBuffer(&buf)
+	before := heap()
 	for i := range 500 {
 		fillDB(t, ks, slots.PinnedTenant(slots.Slot(i*32), 0).DB(0), 5, 1<<50)
 		fillDB(t, ks, slots.ShardedTenant(i).DB(0), 5, 1<<50)
 	}
-	require.Less(t, heap()-before+ks.Memory().HeldBytes, int64(16<<20))
+	require.Less(t, heap()-before+ks.Memory().HeldBytes, int64(13<<20))
 
 	for db := range ks.AllDBs() {
 		fillDB(t, ks, db, 1, unixMillis()+30)
