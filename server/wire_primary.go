@@ -14,7 +14,7 @@ func (s *Server) bindPrimary() {
 	s.repl.primary = primary.New(primary.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Host: primaryHost{s},
 		BarrierAwaited: &s.barrier.awaited, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time,
-		AOF: primaryHost{s},
+		AOF: aofStatus{&s.denials},
 	})
 	s.apply(func() error { s.repl.primary.CountGoodReplicas(); return nil }, "min-replicas-to-write", "min-replicas-max-lag")
 }
@@ -104,4 +104,7 @@ func (s *Server) failoverTargets() (out []failover.Target) {
 	return out
 }
 
-func (h primaryHost) AOFFailing() bool { return denial(h.s.denials.Load())&denyAppend != 0 }
+// aofStatus tells the primary whether the AOF can be written.
+type aofStatus struct{ denials interface{ Load() uint32 } }
+
+func (a aofStatus) AOFFailing() bool { return denial(a.denials.Load())&denyAppend != 0 }
