@@ -83,7 +83,7 @@ type driver struct {
 	unsaved   *unsavedBoot     // nil once this process has written nodes.conf
 	stale     bool             // memberlist's push/pull state is older than the machine's
 	nextState time.Duration
-	ticker    *time.Ticker
+	ticker    *time.Timer
 	tickEvery time.Duration
 
 	sharedDone <-chan error // receives the result of writing the shared state; nil if no write is in progress
@@ -175,7 +175,7 @@ func (d *driver) start(listeners []net.Listener) {
 		d.mesh.listen(ln)
 	}
 	d.tickEvery = d.machine.TickEvery()
-	d.ticker = time.NewTicker(d.tickEvery)
+	d.ticker = time.NewTimer(d.tickEvery)
 	d.loop.Go(d.run)
 }
 
@@ -210,6 +210,7 @@ func (d *driver) run() {
 		case err := <-d.sharedDone:
 			d.sharedSaved(err)
 		case <-ticks:
+			d.ticker.Reset(d.carrier.Load().untilTick(d.tickEvery))
 			d.tick(clock())
 		case <-d.ctx.Done():
 			d.writeLast()

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"clusternode/internal/sys/osproc"
 )
 
 const (
@@ -33,6 +35,8 @@ type members struct {
 	owner  membersOwner
 	joiner *joiner
 	log    *log.Logger // memberlist's
+
+	started time.Time // when memberlist started its tickers; constant
 
 	mu    sync.Mutex
 	alive map[string]bool // names that memberlist has as alive, without our own
@@ -85,7 +89,7 @@ func (s *members) config() *memberlist.Config {
 	// Its verdicts are hints: they may come late, but wrong ones on a busy machine cost joins.
 	c.ProbeInterval, c.ProbeTimeout = time.Second, 500*time.Millisecond
 	c.SuspicionMult = 4
-	c.GossipInterval = 100 * time.Millisecond
+	c.GossipInterval = osproc.WakeupPeriod
 	c.GossipToTheDeadTime = 10 * time.Second
 	// No push/pull by the clock, which costs more the more nodes there are: the joiner exchanges states with members that are
 	// missing, and the machine compares versions, with each heartbeat.
@@ -99,7 +103,16 @@ func (s *members) config() *memberlist.Config {
 
 func (s *members) create(c *memberlist.Config) (err error) {
 	s.list, err = memberlist.Create(c)
+	s.started = time.Now()
+	osproc.ShareWakeups(s.started) // memberlist's tickers cannot be moved, so the other timers follow them
 	return err
+}
+
+// untilTick returns the delay until the next tick of a ticker that started with those of memberlist, and
+// therefore shares their wakeups. Unlike osproc.Aligned, it never exceeds the period, and nodes in
+// one process do not tick together, which would split their votes.
+func (s *members) untilTick(period time.Duration) time.Duration {
+	return period - time.Since(s.started)%period
 }
 
 func (s *members) close() {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -179,4 +181,19 @@ func TestClosedMemberlistLogsNothing(t *testing.T) {
 	c.Logger.Print("late")
 	require.Len(t, kept.lines, 1)
 	require.Contains(t, kept.lines[0], "early")
+}
+
+func TestTicksFollowMemberlistAndAreNeverPostponed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const ms = time.Millisecond
+		for _, c := range []struct{ period, elapsed, want time.Duration }{
+			{100 * ms, 0, 100 * ms},
+			{100 * ms, 103 * ms, 97 * ms},
+			{100 * ms, time.Hour + 80*ms, 20 * ms},
+			{50 * ms, 160 * ms, 40 * ms},
+		} {
+			s := members{started: time.Now().Add(-c.elapsed)}
+			require.Equal(t, c.want, s.untilTick(c.period), "%+v", c)
+		}
+	})
 }

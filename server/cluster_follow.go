@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/netx/pausing"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 )
 
@@ -20,7 +21,7 @@ func (s *Server) followTopology() {
 	case <-s.life.stopping:
 		return
 	}
-	second := time.NewTicker(time.Second)
+	second := time.NewTimer(time.Second)
 	defer second.Stop()
 	owned := s.shardSlots()
 	for {
@@ -29,6 +30,7 @@ func (s *Server) followTopology() {
 		}
 		select {
 		case <-second.C:
+			second.Reset(osproc.Aligned(time.Second))
 			s.bus.WarnIfOpen() // CONFIG SET and several ACL commands can change it
 		case <-s.bus.topology:
 			s.noteGainedSlots(owned)

@@ -548,7 +548,7 @@ func (l *loop) cron(busy bool) {
 	l.nextTick = l.w.last + int64(tickEvery)
 	share := len(l.conns)/reviewShare + 1
 	if !busy && l.w.last >= l.outputUntil {
-		l.nextTick = l.w.last + int64(idleTick)
+		l.nextTick = (l.w.last/int64(idleTick) + 1) * int64(idleTick) // all idle loops wake together
 		share = len(l.conns)
 	}
 	defer l.w.publishAll()

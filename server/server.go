@@ -401,9 +401,9 @@ func (s *Server) cron() {
 				heap.Tick(s.clientMemory(), s.tasks.Go)
 			}
 			if s.sampleRates() && s.sentinel == nil { // the pings of other sentinels never stop
-				next.Reset(tickEvery)
+				next.Reset(osproc.Aligned(tickEvery))
 			} else {
-				next.Reset(idleTick)
+				next.Reset(osproc.Aligned(idleTick))
 			}
 		case <-s.life.stopping:
 			return

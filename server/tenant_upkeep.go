@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/datasafety/discard"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -83,7 +84,7 @@ func (u *tenantUpkeep) run(stopping <-chan struct{}) {
 	for round := 1; ; round++ {
 		var next <-chan time.Time
 		if u.look(round%tidyRounds == 0) || u.env.Cluster.View().Shared().State.UsesTenants() {
-			next = time.After(upkeepPeriod)
+			next = time.After(osproc.Aligned(upkeepPeriod))
 		}
 		select {
 		case <-stopping:

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/spool"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/sys/osproc"
 )
 
 const (
@@ -86,11 +87,12 @@ func (a *archiver) run(stopping <-chan struct{}) (stopped bool) {
 	for _, f := range []func(context.Context){a.runBases, a.runUpkeep, a.runSaves} {
 		tasks.Go(func() { f(ctx) })
 	}
-	ticker := time.NewTicker(tick)
+	ticker := time.NewTimer(tick)
 	defer ticker.Stop()
 	for !stopped && a.step() {
 		select {
 		case <-ticker.C:
+			ticker.Reset(osproc.Aligned(tick))
 		case <-a.wake:
 		case <-stopping:
 			stopped = true

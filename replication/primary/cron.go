@@ -2,6 +2,8 @@ package primary
 
 import (
 	"time"
+
+	"clusternode/internal/sys/osproc"
 )
 
 // startCronLocked starts the replicas' cron if it does not run. The caller holds
@@ -27,11 +29,12 @@ func (p *Primary) watchBacklog() {
 // replicasCron looks after replicas and backlog each second, as long as there are
 // any.
 func (p *Primary) replicasCron() {
-	every := time.NewTicker(time.Second)
+	every := time.NewTimer(time.Second)
 	defer every.Stop()
 	for second := int64(1); ; second++ {
 		select {
 		case <-every.C:
+			every.Reset(osproc.Aligned(time.Second))
 		case <-p.stopping:
 			return
 		}

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx/reserve"
+	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
 )
@@ -270,7 +271,7 @@ func (f *follower) apply(wire *replication.Wire, acks bool) {
 // acknowledge tells the primary each second how far the node is, and at once when
 // it begins. It reconnects when the node is no longer the incarnation named by member, whose acknowledgements do not count.
 func (in *Input) acknowledge(member string, ended <-chan struct{}) {
-	every := time.NewTicker(time.Second)
+	every := time.NewTimer(time.Second)
 	defer every.Stop()
 	for {
 		if in.link.node.MemberName() != member {
@@ -284,6 +285,7 @@ func (in *Input) acknowledge(member string, ended <-chan struct{}) {
 		}
 		select {
 		case <-every.C:
+			every.Reset(osproc.Aligned(time.Second))
 		case <-ended:
 			return
 		}

@@ -5,6 +5,8 @@ import (
 	"io"
 	"slices"
 	"time"
+
+	"clusternode/internal/sys/osproc"
 )
 
 const (
@@ -79,11 +81,12 @@ func (w *limitedWriter) Write(b []byte) (int, error) {
 
 // Run deletes sets when they expire or the disk is short, until stop is closed.
 func (s *Store) Run(stop <-chan struct{}) {
-	tick := time.NewTicker(time.Second)
+	tick := time.NewTimer(time.Second)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
+			tick.Reset(osproc.Aligned(time.Second))
 			s.sweep()
 		case <-stop:
 			return

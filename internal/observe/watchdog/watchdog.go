@@ -9,6 +9,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/redislog"
+	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 )
 
@@ -75,7 +76,7 @@ func (w *Watchdog) Run(host Host, ks *keyspace.Keyspace, cfg *config.Config, log
 	)
 	timer := time.NewTimer(calmStep)
 	defer timer.Stop()
-	for step := calmStep; ; timer.Reset(step) {
+	for step := calmStep; ; timer.Reset(osproc.Aligned(step)) {
 		select {
 		case <-timer.C:
 		case <-done:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/script"
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 )
 
@@ -71,9 +72,9 @@ func (r *Replicator) Run(stopping <-chan struct{}) {
 	case <-r.used:
 	case <-stopping:
 	}
-	for ticks := time.Tick(checkEvery); ; {
+	for timer := time.NewTimer(checkEvery); ; timer.Reset(osproc.Aligned(checkEvery)) {
 		select {
-		case <-ticks:
+		case <-timer.C:
 			r.update()
 		case <-stopping:
 			return

@@ -9,6 +9,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 )
 
@@ -170,9 +171,9 @@ func (ts *Tenants) Run(stopping <-chan struct{}) {
 	case <-ts.used:
 	case <-stopping:
 	}
-	for ticks := time.Tick(checkTenantsEvery); ; {
+	for timer := time.NewTimer(checkTenantsEvery); ; timer.Reset(osproc.Aligned(checkTenantsEvery)) {
 		select {
-		case <-ticks:
+		case <-timer.C:
 			for t := range ts.all {
 				t.update()
 			}

@@ -9,5 +9,7 @@
 // minutes for that, because a process that has stopped allocating does not collect garbage. A trim is a forced
 // collection that runs when allocation has calmed down, and takes a bounded share of the time.
 //
+// Aligned lets periodic timers share their wakeups, which lowers the CPU time of an idle node.
+//
 // Start reading at aside_linux.go, which explains how background work leaves the CPU to the event loops.
 package osproc
