@@ -147,11 +147,15 @@ func (e *Effects) TakeLong() Long {
 // Any reports whether there is something to take.
 func (e *Effects) Any() bool { return len(e.buf) > 0 }
 
-// appendCommand appends a command as clients send it.
+// appendCommand appends a command as clients send it. Nothing else may refer to b.
 func appendCommand(b []byte, args [][]byte) []byte {
-	b = appendHead(b, '*', len(args))
+	size := 0
 	for _, a := range args {
-		switch n := len(a); { // most arguments are short, and need neither roomFor nor strconv
+		size += len(a) + len("$4294967296\r\n\r\n")
+	}
+	b = appendHead(roomFor(b, size), '*', len(args))
+	for _, a := range args {
+		switch n := len(a); { // most arguments are short, and do not need strconv
 		case n < 10:
 			b = append(b, '$', '0'+byte(n), '\r', '\n')
 		case n < 100:
@@ -159,7 +163,7 @@ func appendCommand(b []byte, args [][]byte) []byte {
 		case n < 1000:
 			b = append(b, '$', '0'+byte(n/100), '0'+byte(n/10%10), '0'+byte(n%10), '\r', '\n')
 		default:
-			b = appendHead(roomFor(b, n), '$', n)
+			b = appendHead(b, '$', n)
 		}
 		b = append(append(b, a...), '\r', '\n')
 	}
@@ -167,17 +171,15 @@ func appendCommand(b []byte, args [][]byte) []byte {
 }
 
 func appendBulk(b, arg []byte) []byte {
-	b = appendHead(roomFor(b, len(arg)), '$', len(arg))
+	b = appendHead(b, '$', len(arg))
 	return append(append(b, arg...), '\r', '\n')
 }
 
-// roomFor prepares b for n more bytes, if they are many, and for short arguments behind them.
-func roomFor(b []byte, n int) []byte {
-	if n < bufpool.MinSize || n+256 <= cap(b)-len(b) {
-		return b
-	}
-	return bufpool.Move(b, max(len(b)+n+256, 2*len(b)))
-}
+// framingRoom is enough for the lengths and line ends around an argument, short arguments behind it, MULTI and EXEC.
+const framingRoom = 256
+
+// roomFor prepares b for n more bytes and their framing. Nothing else may refer to b.
+func roomFor(b []byte, n int) []byte { return bufpool.Reserve(b, n+framingRoom) }
 
 func appendHead(b []byte, kind byte, n int) []byte {
 	if n < 10 {
@@ -225,7 +227,7 @@ func (c *Ctx) RewriteHead(n int) {
 // RewriteArg adds an argument to the form that RewriteHead began.
 func (c *Ctx) RewriteArg(arg []byte) {
 	if e := &c.Effects; e.wanted {
-		e.rewritten = appendBulk(e.rewritten, arg)
+		e.rewritten = appendBulk(roomFor(e.rewritten, len(arg)), arg)
 	}
 }
 
@@ -273,7 +275,7 @@ func (c *Ctx) PropagateHead(db, n int) {
 // PropagateArg adds an argument to the effect that PropagateHead began.
 func (c *Ctx) PropagateArg(arg []byte) {
 	if e := &c.Effects; e.wanted {
-		e.buf = appendBulk(e.buf, arg)
+		e.buf = appendBulk(roomFor(e.buf, len(arg)), arg)
 	}
 }
 

@@ -32,7 +32,7 @@ func (w *Writer) grow(n int) bool {
 			return false
 		}
 		w.Buf = bufpool.Move(w.Buf, max(need, min(2*len(w.Buf), most))+2*framing)
-	case need >= bufpool.MinSize: // append would grow it by a quarter at a time
+	case need >= bufpool.LongSize: // append would grow it by a quarter at a time
 		w.Buf = bufpool.Grow(w.Buf, n+framing)
 	}
 	return true

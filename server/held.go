@@ -34,7 +34,7 @@ func (h *held) add(w *worker, b []byte, until barrierMark, losses uint32) (kept 
 	}
 	p := &h.parts[h.n-1]
 	p.until = barrierMark{max(p.until.written, until.written), max(p.until.committed, until.committed)}
-	w.spare.lendChunk(&p.out, len(b))
+	w.spare.chunks.Lend(&p.out, len(b))
 	h.size += len(b)
 	return p.out.Add(b)
 }

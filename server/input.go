@@ -1,17 +1,17 @@
 package server
 
 import (
-	"bytes"
 	"time"
 
 	"clusternode/arena"
+	"clusternode/internal/sys/bufpool"
 )
 
 // Input that cannot run yet waits in conn.in. On an event loop, a large query buffer comes from the
 // keyspace's pool. It is then freed as soon as its commands have run, and it reuses the memory of
-// evicted values. Arguments point into it, so whatever outlives a command must copy them, as it
-// must for the loop's read buffer. Connections with goroutines use the Go heap, because their input
-// may grow while a command runs.
+// evicted values. A small one comes from bufpool. Arguments point into both, so whatever outlives a
+// command must copy them, as it must for the loop's read buffer. Connections with goroutines never
+// reuse a query buffer, because their input may grow while a command runs.
 
 const (
 	// smallInput is the largest query buffer that a loop keeps on the Go heap.
@@ -33,6 +33,8 @@ const (
 func (w *worker) keep(c *conn, data []byte) {
 	if n := len(c.in) + len(data); n > cap(c.in) && (n > smallInput || c.inBuf.Len() > 0) {
 		w.growInput(c, n)
+	} else if n >= bufpool.MinSize && w.l != nil {
+		c.in = bufpool.Reserve(c.in, len(data))
 	}
 	c.in = append(c.in, data...)
 }
@@ -91,6 +93,9 @@ func (w *worker) growInput(c *conn, n int) {
 // moveInput replaces the query buffer with one of at least size bytes that holds a copy of rest.
 func (w *worker) moveInput(c *conn, rest []byte, size int) {
 	old, pool := c.inBuf, w.s.ks.Pool()
+	if old.Len() == 0 && w.l != nil {
+		defer bufpool.Put(c.in) // after rest is copied
+	}
 	c.in, c.inBuf = nil, arena.Buffer{}
 	if size > smallInput && w.l != nil {
 		c.inBuf, _ = pool.NewBuffer(size) // after a failure, the Go heap is tried
@@ -118,16 +123,10 @@ func (w *worker) shrinkIdleInput(c *conn) {
 	}
 }
 
-// takeInput makes rest the connection's input, on the Go heap. It returns the previous buffer,
+// takeInput makes a copy of rest the connection's input, on the Go heap. It returns the previous buffer,
 // which the caller must free.
 func (s *Server) takeInput(c *conn, rest []byte) arena.Buffer {
 	buf := c.inBuf
-	switch {
-	case len(rest) == 0:
-		rest = nil
-	case buf.Len() > 0:
-		rest = bytes.Clone(rest)
-	}
-	c.in, c.inBuf = rest, arena.Buffer{}
+	c.in, c.inBuf = append([]byte(nil), rest...), arena.Buffer{}
 	return buf
 }

@@ -3,7 +3,6 @@ package server
 import (
 	"clusternode/command"
 	"clusternode/internal/netx/outlimit"
-	"clusternode/internal/netx/sendq"
 	"clusternode/internal/sys/bufpool"
 )
 
@@ -147,9 +146,6 @@ func (w *worker) pushed(c *conn, data []byte) {
 	}
 }
 
-// keptChunks is the number of sent output chunks that a worker keeps for reuse.
-const keptChunks = 256
-
 // queueOut appends data to the client's output queue. data may be shared. If it is longer than
 // sendq.MaxChunk, it is not copied and must not change.
 func (w *worker) queueOut(c *conn, data []byte) {
@@ -162,17 +158,9 @@ func (w *worker) queueOut(c *conn, data []byte) {
 		w.hold(c, data[:len(data):len(data)], committed)
 		return
 	}
-	w.spare.lendChunk(&c.out, len(data))
+	w.spare.chunks.Lend(&c.out, len(data))
 	c.out.Add(data[:len(data):len(data)])
 	w.checkOutput(c)
-}
-
-// lendChunk gives an empty queue a spare chunk, if n bytes fit in one.
-func (s *spares) lendChunk(u *sendq.Queue, n int) {
-	if last := len(s.chunks) - 1; last >= 0 && u.Len() == 0 && n <= sendq.MinChunk {
-		u.Start(s.chunks[last])
-		s.chunks = s.chunks[:last]
-	}
 }
 
 // takeLater appends the pushes that were waiting for the reply of an offloaded command.

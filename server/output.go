@@ -71,7 +71,7 @@ func (w *worker) flush(c *conn) {
 		}
 		b = nil
 	case later:
-		w.spare.lendChunk(&c.out, len(b))
+		w.spare.chunks.Lend(&c.out, len(b))
 	case c.out.Len() == 0:
 		w.meter.stats.writes++
 		n, err := c.tr.send(b)
@@ -110,11 +110,7 @@ func (w *worker) resetReplies() {
 func (w *worker) drain(c *conn) {
 	w.meter.stats.writes++
 	before := c.out.Len()
-	spare, err := c.out.SendTo(c.tr.send)
-	if spare != nil && len(w.spare.chunks) < keptChunks {
-		w.spare.chunks = append(w.spare.chunks, spare)
-	}
-	if err != nil {
+	if err := c.out.SendTo(c.tr.send, &w.spare.chunks); err != nil {
 		w.hangUp(c)
 		return
 	}

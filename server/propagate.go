@@ -2,6 +2,7 @@ package server
 
 import (
 	"clusternode/command"
+	"clusternode/internal/sys/bufpool"
 	"clusternode/keyspace"
 	"clusternode/replication"
 )
@@ -129,7 +130,7 @@ func (s *Server) propagateFields(db int, key []byte, fields [][]byte) {
 	s.appendAloneFor(db, key, &e)
 }
 
-// appendAlone appends effects that belong to no command.
+// appendAlone appends effects that belong to no command, and resets e.
 func (s *Server) appendAlone(e *command.Effects) { s.appendAloneFor(0, nil, e) }
 
 // appendAloneFor is appendAlone for effects on one key, whose slot is locked.
@@ -139,6 +140,9 @@ func (s *Server) appendAloneFor(db int, key []byte, e *command.Effects) {
 	}
 	e.EndUnit()
 	s.repl.archive.Writing()
-	s.noteAlone(db, key, s.repl.Stream.Append(e.Take()))
+	first, last, units := e.Take()
+	s.noteAlone(db, key, s.repl.Stream.Append(first, last, units))
+	*e = command.Effects{} // it may still refer to units
+	bufpool.Put(units)
 	s.repl.Stream.Wake()
 }

@@ -7,6 +7,7 @@ import (
 	"clusternode/arena"
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/netx/sendq"
 	"clusternode/internal/script/locks"
 	"clusternode/keyspace"
 	"clusternode/resp"
@@ -81,7 +82,7 @@ type workerReplication struct {
 
 // spares are buffers that a worker keeps for reuse.
 type spares struct {
-	chunks       [][][]byte     // from clients that have read all their output
+	chunks       sendq.Spares   // from clients that have read all their output
 	queueBuffers []*queueBuffer // from finished transactions
 }
 

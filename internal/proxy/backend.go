@@ -7,6 +7,7 @@ import (
 
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx/reactor"
+	"clusternode/internal/sys/bufpool"
 )
 
 // backend is a session's connection to one node.
@@ -89,7 +90,7 @@ func (s *session) send(b *backend, raw []byte) error {
 		raw = s.forLegacy(raw)
 	}
 	if len(raw) < largeBuffer {
-		b.unsent = append(b.unsent, raw...)
+		b.unsent = append(bufpool.Reserve(b.unsent, len(raw)), raw...)
 		return nil
 	}
 	if err := s.transmit(b); err != nil {
@@ -101,7 +102,9 @@ func (s *session) send(b *backend, raw []byte) error {
 func (s *session) transmit(b *backend) error {
 	unsent := b.unsent
 	b.unsent = unsent[:0]
-	return s.write(b, unsent)
+	err := s.write(b, unsent)
+	release(&b.unsent) // a pipe keeps no reference to what is written
+	return err
 }
 
 func (s *session) write(b *backend, bytes []byte) error {

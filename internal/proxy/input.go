@@ -2,19 +2,9 @@ package proxy
 
 import (
 	"slices"
-	"time"
 
 	"clusternode/internal/netx/sendq"
 	"clusternode/internal/sys/bufpool"
-)
-
-// Buffers start small, grow while reads fill them, and are dropped when their client is idle.
-const (
-	smallBuffer = 512
-	largeBuffer = 64 << 10
-	hugeBuffer  = 1 << 20 // is neither copied on the event loop nor kept
-
-	shrinkAfter = time.Second
 )
 
 // These have the same values as on the ordinary port.
@@ -29,6 +19,7 @@ const (
 type input struct {
 	ahead sendq.Queue // was read while a command waited
 	ended bool        // nothing follows ahead
+	size  readSize
 }
 
 // read waits for more input, and passes messages on meanwhile.
@@ -50,6 +41,7 @@ func (s *session) read() error {
 		if s.in.ended {
 			return errEnd
 		}
+		s.releaseBuffers()
 		if wait != forever && s.now.Sub(idleSince) >= shrinkAfter {
 			s.shrink()
 			wait = forever
@@ -63,7 +55,9 @@ func (s *session) read() error {
 // readClient appends to unparsed, and returns how many bytes.
 func (s *session) readClient() (n int) {
 	have := len(s.unparsed)
-	if have == cap(s.unparsed) {
+	s.unparsed = s.in.size.fit(s.unparsed)
+	shortRead := cap(s.unparsed) == largeBuffer && have > largeBuffer/4
+	if have == cap(s.unparsed) || shortRead {
 		s.growInput()
 	}
 	room := s.unparsed[have:min(cap(s.unparsed), max(have+largeBuffer, s.parser.Need()))]
@@ -74,8 +68,8 @@ func (s *session) readClient() (n int) {
 		n = s.readSocket(room)
 	}
 	s.unparsed = s.unparsed[:have+n]
-	if n == len(room) && cap(s.unparsed) < largeBuffer {
-		s.unparsed = slices.Grow(s.unparsed, 3*cap(s.unparsed))
+	if n == len(room) {
+		s.in.size.note(s.unparsed)
 	}
 	return n
 }
@@ -96,12 +90,12 @@ func (s *session) readSocket(b []byte) int {
 // growInput makes room for the rest of the open argument, if its length is credible.
 func (s *session) growInput() {
 	have := len(s.unparsed)
-	size := max(smallBuffer, 2*have)
+	size := 2 * cap(s.unparsed)
 	if need := s.parser.Need(); need > size && need/trustFactor <= have {
 		size = need + smallBuffer
 	}
 	if size < hugeBuffer {
-		s.unparsed = bufpool.Move(s.unparsed, size)
+		s.unparsed = bufpool.Reserve(s.unparsed, size-have)
 	} else {
 		s.offload(func() { s.unparsed = bufpool.Move(s.unparsed, size) })
 	}
@@ -138,10 +132,10 @@ func (s *session) watchInput() {
 
 // readAhead looks for the end of the input, which is visible only after all that the client has sent.
 func (s *session) readAhead() {
-	buf := linkBuffers.Get().(*[largeBuffer]byte)
-	defer linkBuffers.Put(buf)
+	buf := bufpool.Get(largeBuffer)[:largeBuffer]
+	defer bufpool.Put(buf)
 	for total := 0; !s.in.ended && (s.doing == Blocked || s.in.ahead.Len() < waitingInput); {
-		n := s.readSocket(buf[:])
+		n := s.readSocket(buf)
 		if n == 0 {
 			return
 		}
@@ -150,17 +144,5 @@ func (s *session) readAhead() {
 			s.wake()
 			return
 		}
-	}
-}
-
-// shrink drops the buffers of an idle client.
-func (s *session) shrink() {
-	if cap(s.unparsed) > max(smallBuffer, 2*len(s.unparsed)) && len(s.unparsed) < hugeBuffer {
-		s.unparsed = slices.Clone(s.unparsed)
-	}
-	s.args, s.keys, s.byNode, s.batch, s.out.Buf, s.muted.Buf = nil, nil, nil, batch{}, nil, nil
-	s.local.shrink()
-	for _, b := range s.remotes {
-		b.shrink()
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"net"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/mux"
 	"clusternode/internal/netx/reactor"
+	"clusternode/internal/sys/bufpool"
 )
 
 // linkKey identifies the node at the end of a link.
@@ -124,8 +124,6 @@ func (l *link) fail(cause error) {
 // linkReads bounds what a link reads before other tasks run.
 const linkReads = 16
 
-var linkBuffers = sync.Pool{New: func() any { return new([largeBuffer]byte) }}
-
 // start makes the link's tasks. The writer is woken behind the sessions that are ready, and so sends all their requests
 // with one system call.
 func (l *link) start(socket reactor.Pipe) {
@@ -138,11 +136,11 @@ func (l *link) start(socket reactor.Pipe) {
 	l.mux = mux.Dialed(write)
 	var read func()
 	read = l.g.reactor.Task(func() {
-		buf := linkBuffers.Get().(*[largeBuffer]byte)
-		defer linkBuffers.Put(buf)
+		buf := bufpool.Get(largeBuffer)[:largeBuffer]
+		defer bufpool.Put(buf)
 		defer write() // the event may be that the socket has room again
 		for range linkReads {
-			n, err := socket.Read(buf[:])
+			n, err := socket.Read(buf)
 			if n > 0 {
 				l.heard.Store(true)
 				_, err = l.mux.Receive(buf[:n])

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/sys/bufpool"
 )
 
 // listener is what makes a backend send messages at any time.
@@ -48,7 +49,7 @@ func (s *session) takeMessage(b *backend) (bool, error) {
 			message[0] = '*'
 		}
 		sink := s.messageSink()
-		*sink = append(*sink, message...)
+		*sink = append(bufpool.Reserve(*sink, len(message)), message...)
 	}
 	return true, nil
 }

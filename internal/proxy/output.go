@@ -26,7 +26,7 @@ func (s *session) flush() error {
 
 func (s *session) sendPending() {
 	if s.pending.Len() > 0 {
-		_, _ = s.pending.SendTo(s.writeSocket)
+		_ = s.pending.SendTo(s.writeSocket, nil)
 	}
 }
 

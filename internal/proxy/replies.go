@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 
 	"clusternode/internal/netx/reactor"
+	"clusternode/internal/sys/bufpool"
 	"clusternode/resp"
 )
 
@@ -17,8 +17,8 @@ var errMalformed = errors.New("malformed reply")
 // replyReader finds the ends of replies in a node's output, without decoding them.
 type replyReader struct {
 	buf     []byte
-	at      int  // the start of what is unread
-	filled  bool // the last read has filled the buffer
+	at      int // the start of what is unread
+	size    readSize
 	inReply bool // a part of a reply has been taken
 
 	elements int // that the reply still has
@@ -32,13 +32,24 @@ func (r *replyReader) compact() {
 }
 
 func (r *replyReader) readFrom(from io.Reader) (int, error) {
-	if r.compact(); len(r.buf) == cap(r.buf) || r.filled && cap(r.buf) < largeBuffer {
-		r.buf = slices.Grow(r.buf, max(smallBuffer, 4*cap(r.buf)))
-	}
+	r.compact()
+	r.buf = bufpool.Reserve(r.size.fit(r.buf), 1)
 	room := r.buf[len(r.buf):cap(r.buf)]
 	n, err := from.Read(room)
-	r.buf, r.filled = r.buf[:len(r.buf)+n], n == len(room)
+	r.buf = r.buf[:len(r.buf)+n]
+	if n == len(room) {
+		r.size.note(r.buf)
+	}
+	r.release() // if nothing has arrived, the session may wait for long
 	return n, err
+}
+
+// release returns a large buffer to the pool if all of it has been read. That invalidates the results of next.
+func (r *replyReader) release() {
+	if cap(r.buf) > keptBuffer && r.buffered() == 0 {
+		r.compact()
+		release(&r.buf)
+	}
 }
 
 // next returns as much of the current reply as has arrived, and whether that completes it. The bytes are valid until
@@ -112,7 +123,11 @@ func (s *session) copyReply(b *backend, sink *[]byte) error {
 		if err != nil {
 			return &brokenError{"node " + b.node + " has sent a " + err.Error()}
 		}
-		if *sink = append(*sink, part...); sink != &s.out.Buf && sink != &s.muted.Buf {
+		captured := sink != &s.out.Buf && sink != &s.muted.Buf
+		if !captured {
+			*sink = bufpool.Reserve(*sink, len(part))
+		}
+		if *sink = append(*sink, part...); captured {
 			s.batch.captured += len(part)
 		} else if len(*sink) >= largeBuffer {
 			err = s.flush()

@@ -9,11 +9,11 @@ import (
 // Queue holds the replies of a connection that its transport has not taken yet,
 // in chunks: adding to them copies nothing that is there, and what was sent is
 // given back chunk by chunk. The zero value is empty and holds no memory.
+// After a Queue is copied, only one of the copies may be used.
 type Queue struct {
-	chunks [][]byte
-	size   int // bytes in all chunks
-	// owned are the buffers of the chunks that go to bufpool once they are sent, in their order.
-	owned [][]byte
+	head, tail *chunk
+	chunks     int
+	size       int // bytes in all chunks
 }
 
 // The sizes of chunks.
@@ -26,7 +26,7 @@ const (
 func (u *Queue) Len() int { return u.size }
 
 // Chunks is the number of chunks in the queue.
-func (u *Queue) Chunks() int { return len(u.chunks) }
+func (u *Queue) Chunks() int { return u.chunks }
 
 // Add appends a copy of b. It reports true if it kept b itself instead: then b
 // belongs to the chunks.
@@ -37,20 +37,18 @@ func (u *Queue) Add(b []byte) (kept bool) {
 	}
 	u.size += len(b)
 	if len(b) > MaxChunk {
-		u.chunks = append(u.chunks, b)
+		u.push(newChunk(b, nil))
 		return true
 	}
-	if n := len(u.chunks); n > 0 {
-		last := u.chunks[n-1]
-		fits := min(cap(last)-len(last), len(b))
-		u.chunks[n-1] = append(last, b[:fits]...)
+	if last := u.tail; last != nil {
+		fits := min(cap(last.data)-len(last.data), len(b))
+		last.data = append(last.data, b[:fits]...)
 		b = b[fits:]
 	}
 	if len(b) > 0 {
 		// The more has piled up, the larger the pieces.
-		chunk := bufpool.Get(min(max(MinChunk, len(b), u.size/4), MaxChunk))
-		u.Own(chunk)
-		u.chunks = append(u.chunks, append(chunk, b...))
+		buf := bufpool.Reserve(nil, min(max(MinChunk, len(b), u.size/4), MaxChunk))
+		u.push(newChunk(append(buf, b...), buf))
 	}
 	return false
 }
@@ -62,99 +60,77 @@ func (u *Queue) AddCopy(b []byte) {
 	}
 }
 
-// Own records that nothing else refers to the buffer of the last chunk.
+// Own records that nothing else refers to buf, if that is the buffer of the last chunk.
 func (u *Queue) Own(buf []byte) {
-	if cap(buf) >= bufpool.MinSize {
-		u.owned = append(u.owned, buf)
+	if u.tail != nil && cap(buf) > 0 && lastByte(buf) == lastByte(u.tail.data) {
+		u.tail.owned = buf
 	}
-}
-
-// pop removes the first chunk, which was sent.
-func (u *Queue) pop() {
-	if u.ownsFirst() {
-		bufpool.Put(u.owned[0])
-		u.owned[0] = nil
-		u.owned = u.owned[1:]
-	}
-	u.chunks[0] = nil
-	u.chunks = u.chunks[1:]
-}
-
-// advance removes n bytes, which were sent, from the first chunk.
-func (u *Queue) advance(n int) {
-	if u.chunks[0] = u.chunks[0][n:]; u.ownsFirst() {
-		bufpool.Consumed(u.owned[0], u.chunks[0], n)
-	}
-}
-
-func (u *Queue) ownsFirst() bool {
-	return len(u.owned) > 0 && lastByte(u.owned[0]) == lastByte(u.chunks[0])
 }
 
 // lastByte identifies a buffer, however much of its front was cut off.
 func lastByte(b []byte) *byte { return &b[:cap(b)][cap(b)-1] }
 
-// Start gives one that holds nothing the chunk that another has left.
-func (u *Queue) Start(spare [][]byte) { u.chunks = spare }
+func (u *Queue) push(c *chunk) { u.Join(Queue{head: c, tail: c, chunks: 1}) }
 
-// SendTo lets the transport take what it can. When that is everything, the last
-// chunk may be of use for another.
-func (u *Queue) SendTo(send func([]byte) (int, error)) (spare [][]byte, err error) {
-	for u.size > 0 {
-		n, err := send(u.chunks[0])
-		if err != nil {
-			return nil, err
-		}
-		u.size -= n
-		if n < len(u.chunks[0]) {
-			u.advance(n)
-			return nil, nil
-		}
-		// A full chunk may be the end of a long message that other clients share.
-		if len(u.chunks) == 1 && cap(u.chunks[0]) == MinChunk && n < MinChunk {
-			spare = u.chunks
-			spare[0] = spare[0][:0]
-			break
-		}
-		u.pop()
+// advance removes n bytes, which were sent, from the first chunk. It reports whether they were its last.
+func (u *Queue) advance(n int, spares *Spares) (finished bool) {
+	c := u.head
+	u.size -= n
+	if n < len(c.data) {
+		c.data = c.data[n:]
+		bufpool.Consumed(c.owned, c.data, n)
+		return false
 	}
-	u.chunks, u.owned = nil, nil
-	return spare, nil
+	u.chunks--
+	if u.head = c.next; u.head == nil {
+		u.tail = nil
+	}
+	if !spares.keep(c) {
+		c.free()
+	}
+	return true
+}
+
+// SendTo lets the transport take what it can. send must not keep its argument. spares may be nil.
+func (u *Queue) SendTo(send func([]byte) (int, error), spares *Spares) error {
+	for u.size > 0 {
+		n, err := send(u.head.data)
+		if err != nil || !u.advance(n, spares) {
+			return err
+		}
+	}
+	return nil
 }
 
 // First is the chunk that is sent next, nil if there is none. Bytes behind it
-// may be added while it is read.
+// may be added while it is read. It is valid until Drop or SendTo removes it.
 func (u *Queue) First() []byte {
 	if u.size == 0 {
 		return nil
 	}
-	return u.chunks[0]
+	return u.head.data
 }
 
 // Drop forgets the first n bytes, which were sent.
 func (u *Queue) Drop(n int) {
 	for n > 0 && u.size > 0 {
-		sent := min(n, len(u.chunks[0]))
+		sent := min(n, len(u.head.data))
 		n -= sent
-		u.size -= sent
-		if sent == len(u.chunks[0]) {
-			u.pop()
-		} else {
-			u.advance(sent)
-		}
-	}
-	if u.size == 0 {
-		u.chunks, u.owned = nil, nil
+		u.advance(sent, nil)
 	}
 }
 
-// Join appends what another has, without copying.
+// Join appends what another has, without copying. The other must not be used afterwards.
 func (u *Queue) Join(other Queue) {
-	if u.size == 0 {
-		*u = other
+	switch {
+	case other.head == nil:
 		return
+	case u.head == nil:
+		u.head = other.head
+	default:
+		u.tail.next = other.head
 	}
-	u.chunks = append(u.chunks, other.chunks...)
-	u.owned = append(u.owned, other.owned...)
+	u.tail = other.tail
+	u.chunks += other.chunks
 	u.size += other.size
 }

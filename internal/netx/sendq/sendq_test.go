@@ -17,38 +17,29 @@ func TestQueue(t *testing.T) {
 	for range 5 {
 		var u Queue
 		var want []byte
-		var spare [][]byte
+		var spares Spares
 		m := &memory{}
 		for range 200 {
 			if r.IntN(3) > 0 {
-				n := r.IntN(3000)
+				n := r.IntN(100 << r.IntN(9))
 				if r.IntN(20) == 0 {
 					n = MaxChunk + r.IntN(1000)
 				}
 				b := bytes.Repeat([]byte{byte(r.Uint32())}, n)
 				want = append(want, b...)
-				if u.size == 0 && spare != nil {
-					u.Start(spare)
-					spare = nil
-				}
+				spares.Lend(&u, n)
 				if !u.Add(b) {
 					clear(b)
 				}
 			} else {
 				m.limit = r.IntN(50_000)
-				last, err := u.SendTo(m.send)
-				require.NoError(t, err)
-				if last != nil {
-					spare = last
-				}
+				require.NoError(t, u.SendTo(m.send, &spares))
 			}
 			require.Equal(t, len(want)-len(m.sent), u.size)
 		}
 		m.limit = 1 << 30
-		_, err := u.SendTo(m.send)
-		require.NoError(t, err)
-		require.Zero(t, u.size)
-		require.Nil(t, u.chunks)
+		require.NoError(t, u.SendTo(m.send, nil))
+		require.Zero(t, u)
 		require.True(t, bytes.Equal(want, m.sent))
 	}
 }
@@ -79,8 +70,7 @@ func TestQueueReusesOnlyItsSentBuffers(t *testing.T) {
 		}
 		u.Join(part)
 		m.limit = r.IntN(2 * size)
-		_, err := u.SendTo(m.send)
-		require.NoError(t, err)
+		require.NoError(t, u.SendTo(m.send, nil))
 	}
 	require.True(t, bytes.Equal(want, m.sent))
 }

@@ -8,11 +8,12 @@ import (
 )
 
 const (
-	// MinSize is the smallest capacity that is worth pooling.
-	MinSize = 32 << 10
+	// LongSize is the length from which a slice should grow through the pool even if the old one cannot be reused.
+	LongSize = 32 << 10
 
-	maxBytes = 64 << 20 // of all free slices
-	maxIdle  = time.Second
+	maxDoubled = 1 << 20  // up to this capacity, Reserve uses powers of two
+	maxBytes   = 64 << 20 // of all free slices above maxSmall
+	maxIdle    = time.Second
 )
 
 type entry struct {
@@ -29,13 +30,45 @@ type pool struct {
 var shared = pool{free: make(map[int][]entry)}
 
 // Get returns an empty slice with a capacity of at least n.
-func Get(n int) []byte { return shared.get(n) }
+func Get(n int) []byte {
+	if n <= maxSmall {
+		return getSmall(n)
+	}
+	return shared.get(n)
+}
 
 // Put offers a slice for reuse. Nothing may refer to any part of its capacity afterwards.
 func Put(b []byte) {
-	if cap(b) >= MinSize {
+	if cap(b) < MinSize {
+		return
+	}
+	poison(b)
+	if size, _ := class(cap(b)); size <= maxSmall {
+		putSmall(b)
+	} else {
 		shared.put(b, time.Now())
 	}
+}
+
+// Reserve returns b with room for n more bytes. Nothing else may refer to b, which is reused if it is too small.
+func Reserve(b []byte, n int) []byte {
+	if n <= cap(b)-len(b) {
+		return b
+	}
+	return replace(b, n)
+}
+
+func replace(b []byte, n int) []byte {
+	need := len(b) + n
+	size := max(need, 2*len(b))
+	if need <= maxDoubled { // with few sizes, few slices are idle
+		size = 1 << bits.Len(uint(need-1))
+	}
+	grown := Move(b, size)
+	if cap(b) <= maxDoubled { // a larger size is unlikely to be needed again
+		Put(b)
+	}
+	return grown
 }
 
 // Grow returns b with room for n more bytes. Like append, it leaves the old slice valid.
@@ -46,7 +79,7 @@ func Grow(b []byte, n int) []byte {
 	return append(Get(max(len(b)+n, 2*len(b))), b...)
 }
 
-// Release leaves the slices that have not been used for a second to the garbage collector.
+// Release leaves the slices above 64 KiB that have not been used for a second to the garbage collector.
 // It returns their size in bytes.
 func Release(now time.Time) int { return shared.release(now) }
 
@@ -57,7 +90,7 @@ func class(n int) (size, step int) {
 }
 
 func (p *pool) get(n int) []byte {
-	if n < MinSize || n > maxBytes {
+	if n > maxBytes {
 		return allocate(n)
 	}
 	size, step := class(n)

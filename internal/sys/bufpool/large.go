@@ -30,7 +30,7 @@ func Move(b []byte, size int) []byte {
 
 // Append is append for a slice that nothing else refers to. A long one grows with Move.
 func Append(b, more []byte) []byte {
-	if need := len(b) + len(more); need > cap(b) && need >= MinSize {
+	if need := len(b) + len(more); need > cap(b) && need >= LongSize {
 		b = Move(b, max(need, 2*len(b)))
 	}
 	return append(b, more...)

@@ -63,6 +63,7 @@ func (t *HeapTrimmer) check(now time.Time, buffers int64) bool {
 
 func (t *HeapTrimmer) trim(buffers int64) {
 	now := time.Now()
+	bufpool.ReleaseSmall()
 	debug.FreeOSMemory()
 	_, t.resident = readHeap()
 	t.buffers, t.released = buffers, 0
