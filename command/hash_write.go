@@ -3,6 +3,7 @@ package command
 import (
 	"math"
 	"strconv"
+	"sync"
 
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -65,6 +66,8 @@ func (c *Ctx) setFields(k *Key, event string, pairs [][]byte, expireAt int64, ke
 	return created, true
 }
 
+var spareHashBuilders = sync.Pool{New: func() any { return new(object.HashBuilder) }}
+
 // newHash makes a hash of pairs, some of whose fields may be equal.
 func (c *Ctx) newHash(k *Key, pairs [][]byte, expireAt int64, lim object.HashLimits) (created int, done bool) {
 	big := !lim.PacksAll(pairs)
@@ -73,7 +76,9 @@ func (c *Ctx) newHash(k *Key, pairs [][]byte, expireAt int64, lim object.HashLim
 		c.KeepScratch(v)
 		return n, c.putHash(k, object.EncListpack, v, len(pairs)/2)
 	}
-	b := object.NewHashBuilder(k.Part.Space(), nil, big)
+	b := spareHashBuilders.Get().(*object.HashBuilder)
+	defer spareHashBuilders.Put(b)
+	b.Reset(k.Part.Space(), c.Scratch(), big)
 	for i := 0; i < len(pairs); i += 2 {
 		if _, err := b.Hash.Set(pairs[i], pairs[i+1], expireAt, lim); err != nil {
 			b.Discard()
@@ -86,6 +91,7 @@ func (c *Ctx) newHash(k *Key, pairs [][]byte, expireAt int64, lim object.HashLim
 	}
 	created = b.Hash.Len()
 	enc, v := b.Value()
+	c.KeepScratch(v)
 	if !c.putHash(k, enc, v, len(pairs)/2) {
 		b.Discard()
 		return 0, false

@@ -34,5 +34,5 @@ func (g Guest) Go() {
 // DiscardTrees frees the trees of a value that is in no entry, in the background if they
 // are many.
 func (p *Part) DiscardTrees(t Type, enc Encoding, value []byte) {
-	p.discard(object.Detach(p.space, t, enc, value))
+	p.discard(*object.Detach(p.space, t, enc, value))
 }

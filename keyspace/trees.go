@@ -15,8 +15,8 @@ const freeAtOnce = 16
 
 func (e Entry) hasTrees() bool { return object.HasTrees(e.Type(), e.Encoding()) }
 
-func (e Entry) detach(sp *object.Space) *object.Remains {
-	return object.Detach(sp, e.Type(), e.Encoding(), e.Value())
+func (e Entry) detach(sp *object.Space) object.Remains {
+	return *object.Detach(sp, e.Type(), e.Encoding(), e.Value())
 }
 
 // countTrees keeps the count of values with trees when one comes or goes.
@@ -38,7 +38,7 @@ func (p *Part) TreeBytes(e Entry) int {
 }
 
 // discard frees what was detached, now or in the background.
-func (p *Part) discard(dead *object.Remains) {
+func (p *Part) discard(dead object.Remains) {
 	if dead.Free(freeAtOnce) {
 		return
 	}
@@ -48,13 +48,13 @@ func (p *Part) discard(dead *object.Remains) {
 
 // deadTrees are the trees of a value that nobody can reach any more.
 type deadTrees struct {
-	dead *object.Remains
+	dead object.Remains
 	d    *database // where it was
 	left int       // bytes of them that count as pending
 }
 
 // pendingTrees are trees of d that count as pending until they are freed.
-func (h *housekeeper) pendingTrees(d *database, dead *object.Remains) deadTrees {
+func (h *housekeeper) pendingTrees(d *database, dead object.Remains) deadTrees {
 	d.addPending(int64(dead.Left()))
 	return deadTrees{dead, d, dead.Left()}
 }

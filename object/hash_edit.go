@@ -403,10 +403,16 @@ type HashBuilder struct {
 // NewHashBuilder begins a hash in the space of its future key, in buf unless that
 // gets too short; big says that it begins as a tree.
 func NewHashBuilder(sp *Space, buf []byte, big bool) *HashBuilder {
-	enc, v := EmptyHash(buf, big)
-	b := &HashBuilder{host: buffer{sp, enc, v}}
-	b.Hash = OpenHash(&b.host)
+	b := new(HashBuilder)
+	b.Reset(sp, buf, big)
 	return b
+}
+
+// Reset is NewHashBuilder for a builder that is new, or whose hash has been stored or discarded.
+func (b *HashBuilder) Reset(sp *Space, buf []byte, big bool) {
+	enc, v := EmptyHash(buf, big)
+	b.host = buffer{sp, enc, v}
+	b.Hash = OpenHash(&b.host)
 }
 
 // Value is the encoding and the value for the entry, which owns them then.

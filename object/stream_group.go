@@ -131,7 +131,7 @@ func (s *Stream) DestroyGroup(name []byte) (was bool, err error) {
 // add takes a tree.
 func (r *Remains) add(sh *shape, tr *root) bool {
 	if tr.ref != 0 {
-		r.trees = append(r.trees, deadTree{sh: sh, r: *tr})
+		r.push(sh, *tr)
 		r.left += int(tr.size)
 	}
 	return true

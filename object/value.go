@@ -58,7 +58,9 @@ func Bytes(sp *Space, t Type, enc Encoding, value []byte) int {
 // in steps.
 type Remains struct {
 	sp    *Space
-	trees []deadTree
+	first [2]deadTree // most values have no more, and can be freed without an allocation
+	more  []deadTree
+	trees int
 	left  int // bytes
 }
 
@@ -77,17 +79,34 @@ type deadTree struct {
 // free, now.
 func Detach(sp *Space, t Type, enc Encoding, value []byte) *Remains {
 	r := &Remains{sp: sp}
-	eachTree(sp, t, enc, value, r.take)
+	r.takeAll(t, enc, value)
 	return r
+}
+
+// takeAll is separate so that Detach is inlined, and its result can stay on the stack.
+//
+//go:noinline
+func (r *Remains) takeAll(t Type, enc Encoding, value []byte) { eachTree(r.sp, t, enc, value, r.take) }
+
+func (r *Remains) push(sh *shape, top root) {
+	if r.trees >= len(r.first) {
+		r.more = append(r.more, deadTree{})
+	}
+	r.trees++
+	*r.last() = deadTree{sh: sh, r: top}
+}
+
+func (r *Remains) last() *deadTree {
+	if r.trees <= len(r.first) {
+		return &r.first[r.trees-1]
+	}
+	return &r.more[r.trees-1-len(r.first)]
 }
 
 // take is Detach for one tree.
 func (r *Remains) take(sh *shape, rootBytes []byte) bool {
 	if tr := openTree(r.sp, sh, rootBytes); tr.r.ref != 0 {
-		if r.trees == nil {
-			r.trees = make([]deadTree, 0, 2) // most values have two
-		}
-		r.trees = append(r.trees, deadTree{sh: sh, r: *tr.r})
+		r.push(sh, *tr.r)
 		r.left += tr.bytes()
 	}
 	return true
@@ -95,12 +114,10 @@ func (r *Remains) take(sh *shape, rootBytes []byte) bool {
 
 // Free frees up to n leaves and reports whether nothing is left.
 func (r *Remains) Free(n int) (done bool) {
-	for len(r.trees) > 0 {
-		d := &r.trees[len(r.trees)-1]
-		if n = r.freeSome(d, n); n == 0 {
+	for ; r.trees > 0; r.trees-- {
+		if n = r.freeSome(r.last(), n); n == 0 {
 			return false
 		}
-		r.trees = r.trees[:len(r.trees)-1]
 	}
 	return true
 }
