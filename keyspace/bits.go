@@ -40,6 +40,21 @@ func (b *slotBits) has(s slots.Slot) bool {
 	return words != nil && words[s/64].Load()>>(s%64)&1 != 0
 }
 
+// word returns the members from 64*i to 64*i+63.
+func (b *slotBits) word(i int) uint64 {
+	if words := b.words.Load(); words != nil {
+		return words[i].Load()
+	}
+	return 0
+}
+
+func (b *slotBits) count() (n int64) {
+	for i := range len(slotWords{}) {
+		n += int64(bits.OnesCount64(b.word(i)))
+	}
+	return n
+}
+
 // next is the first member at or after from, or slots.Count.
 func (b *slotBits) next(from int) int {
 	words := b.words.Load()

@@ -14,10 +14,12 @@ import (
 
 // A database that is created as database 0 is dense: it has all its shards, and an array of all its
 // partitions. The others are sparse: a shard or a group of partitions is created when it is first
-// used, and stays at its address until the database is flushed.
+// used, and stays at its address until the database is flushed or pruned (database_prune.go).
 
 // groupParts is the number of partitions that a sparse database creates at once.
 const groupParts = 4
+
+const shardGroups = slots.Count / shards / groupParts
 
 // partGroup holds consecutive partitions of one shard.
 type partGroup [groupParts]Part
@@ -30,9 +32,8 @@ type shard struct {
 	arena   *arena.Arena
 	space   *object.Space // of the arena
 	coded   codedCounts
-	_       [8]byte // readers of groups do not share the counters' cache line
 
-	groups [slots.Count / shards / groupParts]atomic.Pointer[partGroup] // unused if the database is dense
+	groups [shardGroups]atomic.Pointer[partGroup] // unused if the database is dense
 }
 
 // What the parts of a database cost on the Go heap, in bytes. The tables of an arena are estimated.

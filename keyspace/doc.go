@@ -125,7 +125,8 @@
 //
 //   - Hash tables: bucket.go, segment.go, grow.go (resizing) and directory.go.
 //   - Changing a value in place: cell.go and room.go.
-//   - Databases: keyspace.go, database_parts.go, flush.go (flush and swap), staged.go and hide.go.
+//   - Databases: keyspace.go, database_parts.go, database_prune.go, flush.go (flush and swap),
+//     staged.go and hide.go.
 //     database_table.go finds them by number, and tenant.go has the accounting of tenants.
 //   - Locks: gate.go, pin.go, lock.go and lockqueue.go. probe.go detects locks that make no
 //     progress.

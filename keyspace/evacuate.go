@@ -43,8 +43,8 @@ const (
 	evacuateWork      = 2048 // in one large value
 )
 
-// Evacuate empties all sparse pages at once and gives them back: MEMORY PURGE and
-// tests. The caller has not entered.
+// Evacuate empties all sparse pages at once and gives them back, and prunes the databases. It serves
+// MEMORY PURGE and tests. The caller has not entered.
 func (ks *Keyspace) Evacuate() {
 	h := &ks.house
 	h.turn.Lock()
@@ -56,6 +56,7 @@ func (ks *Keyspace) Evacuate() {
 	for h.beginRound(0, 100); h.evac.running; {
 		h.evacuateStep(x)
 	}
+	x.pruneDatabases(ks.worthPruning(0))
 	x.Leave()
 	x.Close()
 	h.turn.Unlock()

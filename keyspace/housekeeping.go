@@ -62,9 +62,10 @@ type housekeeper struct {
 	pending atomic.Int64 // bytes of trees
 	work    houseWork
 
-	turn sync.Mutex // whoever works; guards the cursors
-	evac evacuation
-	hold hold
+	turn  sync.Mutex // whoever works; guards the cursors
+	evac  evacuation
+	parts pruning
+	hold  hold
 
 	mu      sync.Mutex // guards the lists: what was discarded
 	dbs     []*database
@@ -150,6 +151,7 @@ func (h *housekeeper) tick(x *Executor, period time.Duration) {
 	h.hold.tell("expire")
 	h.evacuate(x, period)
 	h.hold.tell("evacuate")
+	h.parts.prune(x, time.Now())
 }
 
 // trim gives spare memory back, keeping some in proportion to what is in use.

@@ -135,7 +135,7 @@ func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)
 
 // Part is the partition of slot s in database db, which is made when it is
 // first used. The caller has entered, and locks the slot before it uses the
-// partition.
+// partition. The result is invalid once the caller has left the keyspace.
 func (ks *Keyspace) Part(db int, s slots.Slot) *Part {
 	var d *database
 	if uint(db) < uint(len(ks.dbs.ordinary)) { // get is too large to be inlined
