@@ -106,12 +106,17 @@ func (c *Ctx) deleteSlot(s slots.Slot, unlink bool, remove func(*Key) bool) {
 	if unlink {
 		effect[0] = []byte("UNLINK")
 	}
-	for db, part := range c.KS.SlotParts(s) {
+	stored, folded := c.Env.Pinning.Fold(s), c.Env.Pinning.Slots() < slots.Count
+	for db, part := range c.KS.SlotParts(stored) {
 		for cursor, done := uint64(0), part.Len() == 0; !done; {
 			effect = effect[:1]
-			cursor, done = part.Scan(cursor, scanStep, func(e keyspace.Entry) { effect = append(effect, bytes.Clone(e.Key())) })
+			cursor, done = part.Scan(cursor, scanStep, func(e keyspace.Entry) {
+				if !folded || slots.Of(e.Key()) == s {
+					effect = append(effect, bytes.Clone(e.Key()))
+				}
+			})
 			for _, key := range effect[1:] {
-				remove(&Key{Bytes: key, Slot: s, Hash: c.KS.Hash(key), DB: db, Part: part})
+				remove(&Key{Bytes: key, Slot: stored, Hash: c.KS.Hash(key), DB: db, Part: part})
 			}
 			if len(effect) > 1 {
 				c.Propagate(db, effect...)

@@ -36,7 +36,8 @@ type Env struct {
 	// ClusterDatabases is cluster-databases in cluster mode, and otherwise 0.
 	ClusterDatabases int
 	Replicas         StreamReplicas // may be nil in tests
-	// Pinning is cluster-pinned-from in cluster mode, and otherwise 0. It is constant after the start.
+	// Pinning is cluster-pinned-from in cluster mode, and otherwise 0 or a folding (slots.Folded). It gives the slot
+	// of every key, and is constant after the start.
 	Pinning slots.Pinning
 	// Access decides logins and permissions. Every server must set it. For programs written before
 	// version 0.4.0, Node takes its place if it implements AccessControl or has no ACL methods at all.

@@ -78,7 +78,7 @@ func (s *Spec) variant(env *Env, c *Client, db int) *Spec {
 
 // pinningFor is the pinning of a command's keys. Shard channels belong to no database, except for proxy clients.
 func (e *Env) pinningFor(s *Spec, c *Client) slots.Pinning {
-	if e.Pinning == 0 || s.Is(PubSub) && !c.Has(ClientProxied) {
+	if e.Pinning > 0 && s.Is(PubSub) && !c.Has(ClientProxied) {
 		return 0
 	}
 	return e.Pinning
@@ -120,7 +120,8 @@ func (c *Ctx) patternSlot(pattern []byte) (slots.Slot, bool) {
 	if c.Env.Pinning.Pins(c.C.DB) {
 		return slots.OfDatabase(c.C.DB), true
 	}
-	return patternSlot(pattern)
+	s, ok := patternSlot(pattern)
+	return c.Env.Pinning.Fold(s), ok
 }
 
 // staysInSlot replies with an error unless a key that In has put into another database belongs to its slot there too.

@@ -38,11 +38,23 @@ type shard struct {
 
 // What the parts of a database cost on the Go heap, in bytes. The tables of an arena are estimated.
 const (
-	denseBytes  = int64(unsafe.Sizeof(Part{})*slots.Count + unsafe.Sizeof(database{}) + shards*4096)
+	denseBytes  = int64(unsafe.Sizeof(database{}) + shards*4096)
 	sparseBytes = int64(unsafe.Sizeof(database{}) + unsafe.Sizeof(slotWords{}))
 	shardBytes  = int64(unsafe.Sizeof(shard{}) + unsafe.Sizeof(arena.Arena{}) + unsafe.Sizeof(object.Space{}) + 384)
 	groupBytes  = int64(unsafe.Sizeof(partGroup{}))
 )
+
+// FoldingFor returns the folding for a standalone node on which so many threads run commands. With fewer slots, a
+// database has fewer partitions and fuller buckets, which saves memory and cache misses. But threads must rarely want
+// the same lock, so there are slotsPerRival for each thread beyond the first.
+func FoldingFor(threads int) slots.Pinning {
+	const leastSlots, slotsPerRival = 1024, 2048
+	n := leastSlots
+	for n < min((threads-1)*slotsPerRival, slots.Count) {
+		n *= 2
+	}
+	return slots.Folded(n)
+}
 
 // newDatabaseLocked creates a database. ks.mu is held.
 func (ks *Keyspace) newDatabaseLocked(index int) *database {
@@ -51,8 +63,8 @@ func (ks *Keyspace) newDatabaseLocked(index int) *database {
 		d.fixed.Add(sparseBytes)
 		return d
 	}
-	d.fixed.Add(denseBytes)
-	d.dense = new([slots.Count]Part)
+	d.dense = make([]Part, ks.pinning.Slots())
+	d.fixed.Add(denseBytes + int64(len(d.dense))*int64(unsafe.Sizeof(Part{})))
 	for i := range shards {
 		d.addShardLocked(i).arena.PreferOwnPages()
 	}
@@ -77,7 +89,7 @@ func (d *database) addShardLocked(i int) *shard {
 
 // part returns the partition of a slot, and creates it if necessary.
 func (d *database) part(s slots.Slot) *Part {
-	if d.dense != nil {
+	if int(s) < len(d.dense) {
 		return &d.dense[s]
 	}
 	return d.sparsePart(s)
@@ -114,7 +126,7 @@ func (d *database) sparsePart(s slots.Slot) *Part {
 
 // existing returns the partition of a slot, or nil if it has not been created.
 func (d *database) existing(s slots.Slot) *Part {
-	if d.dense != nil {
+	if int(s) < len(d.dense) {
 		return &d.dense[s]
 	}
 	if sh := d.shard(s); sh != nil {

@@ -4,7 +4,8 @@
 //
 // # Terms
 //
-//   - Partition ([Part]): the keys of one of the 16384 slots in one database.
+//   - Partition ([Part]): the keys of one of the 16384 slots in one database. A standalone node
+//     may fold its keys into fewer slots ([FoldingFor]).
 //   - Shard: the slots that are equal modulo 64. They share an arena.
 //   - Sparse database: one that creates its shards and partitions on first use.
 //   - Tenant: the owner of 16 sparse databases with very high numbers (slots.Tenant). The other

@@ -2,8 +2,6 @@ package keyspace
 
 import (
 	"sort"
-
-	"clusternode/slots"
 )
 
 // countsLast is about the number of attempts for which the databases' key counts are reused.
@@ -73,7 +71,7 @@ func (v *Evictor) countDBs() {
 		}
 		if s.sweeps[i] == nil {
 			// Evictors start at different keys, so that they share the work.
-			s.sweeps[i] = &sweep{cursors: []sweepPoint{{slot: v.rand.IntN(slots.Count)}}, heat: lfuInit * heatSamples}
+			s.sweeps[i] = &sweep{cursors: []sweepPoint{{slot: v.rand.IntN(v.ks.pinning.Slots())}}, heat: lfuInit * heatSamples}
 		}
 		sum += keys
 		s.dbs = append(s.dbs, countedDB{i, keys, sum, s.sweeps[i]})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/sys/osproc"
 	"clusternode/slots"
 )
 
@@ -126,11 +127,11 @@ func (h *housekeeper) run() {
 			return
 		case <-h.kick:
 			if h.resting.Swap(false) {
-				t.Reset(period)
+				t.Reset(osproc.Aligned(period))
 			}
 		case <-t.C:
 			h.resting.Store(false)
-			t.Reset(period)
+			t.Reset(osproc.Aligned(period))
 			h.tick(x, period)
 			ticked = true
 		}
@@ -139,7 +140,7 @@ func (h *housekeeper) run() {
 		h.turn.Unlock()
 		h.trim()
 		if ticked && h.mayRest() { // resting after a kick would let frequent kicks postpone the next run forever
-			t.Reset(restPeriod)
+			t.Reset(osproc.Aligned(restPeriod))
 		}
 	}
 }

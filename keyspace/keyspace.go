@@ -29,7 +29,8 @@ type Options struct {
 	Limit int64
 	// Poison makes use of freed memory visible: for tests.
 	Poison bool
-	// Pinning makes it a fatal error to store a key outside the slot of its pinned database.
+	// Pinning makes it a fatal error to store a key outside the slot of its pinned database, or outside
+	// the slots of a folding.
 	Pinning slots.Pinning
 	// Tenants tells the loaders of files to accept the databases of tenants.
 	Tenants bool
@@ -70,7 +71,7 @@ type database struct {
 	// observers are those of its number while it is served. They change under ks.mu.
 	observers sharedList[Observer]
 	// See database_parts.go. Shards and partitions are created under ks.mu.
-	dense   *[slots.Count]Part // nil: the database is sparse
+	dense   []Part // nil: the database is sparse
 	shards  [shards]atomic.Pointer[shard]
 	created atomic.Uint64 // a bit for each shard that exists
 	fixed   atomic.Int64  // see MemoryStats.PartitionBytes

@@ -243,8 +243,12 @@ func (p *Part) addKeys(n int) {
 	case was == 0 && n > 0:
 		// A pinned database keeps all its keys in one slot. Its other partitions are always empty,
 		// so it is enough to check a partition's first key.
-		if db := p.db.index; p.db.ks.pinning.Pins(db) && p.slot != slots.OfDatabase(db) {
+		db, pinning := p.db.index, p.db.ks.pinning
+		if pinning.Pins(db) && p.slot != slots.OfDatabase(db) {
 			panic("keyspace: a key is outside the slot of its pinned database")
+		}
+		if !pinning.Pins(db) && int(p.slot) >= pinning.Slots() {
+			panic("keyspace: a key is in a slot that is folded into another")
 		}
 		p.db.nonEmpty.set(p.slot)
 	case was > 0 && was+n == 0:

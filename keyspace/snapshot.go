@@ -98,7 +98,7 @@ func (s *Snapshot) capture(index int, d *database, db int, set *slots.Set) {
 	c.d, c.db = d, db
 	d.captured = index + 1
 	if d.dense != nil {
-		c.todo = make([]slots.Slot, 0, min(d.keys(), slots.Count))
+		c.todo = make([]slots.Slot, 0, min(int(d.keys()), len(d.dense)))
 	}
 	for i := d.nonEmpty.next(0); i < slots.Count; i = d.nonEmpty.next(i + 1) {
 		if set != nil && !set.Has(slots.Slot(i)) {

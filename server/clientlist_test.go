@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"clusternode/slots"
 )
 
 // clientLine is the line of CLIENT LIST of the connection.
@@ -84,7 +82,7 @@ func TestClientListOfWaiting(t *testing.T) {
 		x := n.s.ks.NewExecutor("test")
 		defer x.Close()
 		x.Enter()
-		slot := slots.Of([]byte("2"))
+		slot := n.slotOf("2")
 		x.LockSlot(slot)
 		locked.send("GET", "{2}key")
 		for range 50 { // before it waits, and when it does

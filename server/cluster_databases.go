@@ -14,11 +14,14 @@ func (s *Server) initDatabases(tenantData bool) keyspace.Options {
 	if s.cfg.Bool("cluster-enabled") {
 		s.env.ClusterDatabases = int(s.cfg.Int("cluster-databases"))
 		s.env.Pinning = slots.Pinning(s.cfg.Int("cluster-pinned-from"))
+	} else if !tenantData {
+		s.env.Pinning = keyspace.FoldingFor(int(s.cfg.Int("io-threads")))
+		return keyspace.Options{Databases: int(s.cfg.Int("databases")), Pinning: s.env.Pinning}
 	}
 	if s.env.ClusterDatabases > 1 {
 		return keyspace.Options{Databases: s.env.ClusterDatabases, Pinning: s.env.Pinning, Tenants: true}
 	}
-	return keyspace.Options{Databases: int(s.cfg.Int("databases")), Tenants: tenantData || s.env.ClusterDatabases > 0} // a cluster node uses only the first
+	return keyspace.Options{Databases: int(s.cfg.Int("databases")), Tenants: true} // a cluster node uses only the first
 }
 
 // checkLoadedDatabases refuses loaded keys that no client could select.

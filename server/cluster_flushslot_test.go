@@ -57,6 +57,7 @@ func TestSlotCommandsFromPrimary(t *testing.T) {
 		conf := encode("CLUSTER", "SYNCSLOTS", "CONF", "SLOT-INFO", "3168:1:0")
 		stream := conf + encode("SELECT", "2") + encode("SET", "b", "5") + encode("cluster", "flushslot", "3300", "async") +
 			encode("CLUSTER", "SYNCSLOTS", "FINISH", "STATE", "SUCCESS", "NAME", fakeID, "MESSAGE", "") +
+			encode("CLUSTER", "FLUSHSLOT", "1058") + // d has slot 11298, which is folded into this one
 			encode("TRIMSLOTS", "RANGES", "2", "5", "5", "7365", "7365") +
 			encode("MULTI") + conf + encode("TRIMSLOTS", "RANGES", "1", "15495", "15495") + encode("EXEC")
 		l.send(stream)

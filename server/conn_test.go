@@ -139,7 +139,7 @@ func TestSlotsOfWatches(t *testing.T) {
 		w.collectSlots(c, watch)
 		return append([]slots.Slot{}, w.slots...)
 	}
-	require.Equal(t, []slots.Slot{slots.Of([]byte("b"))}, of("{b}1", "{b}2"))
+	require.Equal(t, []slots.Slot{w.s.env.Pinning.Of(0, []byte("b"))}, of("{b}1", "{b}2"))
 	require.Empty(t, of("{b}1", "{c}2"))
 	c.watch.keys = nil
 }

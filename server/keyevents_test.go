@@ -115,7 +115,7 @@ func TestUnheardEventsDoNotAllocate(t *testing.T) {
 // was deleted.
 func TestSlotLeaves(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
-		n := start("--notify-keyspace-events", "KEA")
+		n := start(append([]string{"--notify-keyspace-events", "KEA"}, allSlots...)...)
 		n.route(nil)
 		c := n.resp3()
 		c.do("SET", "a", "1")

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/resp"
-	"clusternode/slots"
 )
 
 func TestLatencyMonitor(t *testing.T) {
@@ -115,7 +114,7 @@ func TestLatencyHistogramOfBrokenBatches(t *testing.T) {
 			_, err := resp.ReadValue(c.in, resp.DefaultReplyLimits)
 			require.NoError(t, err)
 		}
-		slot := slots.Of([]byte("k"))
+		slot := n.slotOf("k")
 		require.True(t, n.s.ks.TryLock(slot))
 		c.raw(strings.Repeat(encode("SET", "j", "v"), 5) + encode("SET", "k", "v"))
 		time.Sleep(20 * time.Millisecond)

@@ -11,7 +11,6 @@ import (
 
 	"clusternode/internal/testing/testserver"
 	"clusternode/replication/replica"
-	"clusternode/slots"
 )
 
 // startPort is startNode with a port, which it returns.
@@ -220,7 +219,7 @@ func TestCommandsThatComeTooLate(t *testing.T) {
 		l.ack(0)
 		x := n.s.ks.NewExecutor("test")
 		x.Enter()
-		slot := slots.Of([]byte("a"))
+		slot := n.slotOf("a")
 		x.LockSlot(slot)
 		l.send(late)
 		time.Sleep(20 * time.Millisecond) // most times it waits for the slot by now,

@@ -54,7 +54,7 @@ func TestParkedConnectionKeepsNoTurn(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n := startNode(t, false, "--io-threads", "1")
-			ks, slot, busy := n.s.ks, slots.Of([]byte("k")), slots.Of([]byte("busy"))
+			ks, slot, busy := n.s.ks, n.slotOf("k"), n.slotOf("busy")
 			parked, other := n.dial(), n.dial()
 			if name == "pause" {
 				require.Equal(t, "+OK", other.do("CLIENT", "PAUSE", "3600000", "WRITE"))

@@ -157,7 +157,7 @@ func TestShardChannelsLeaveWithTheirSlot(t *testing.T) {
 
 // TestShardChannelsOfADownCluster follow cluster-allow-pubsubshard-when-down.
 func TestShardChannelsOfADownCluster(t *testing.T) {
-	n := startNode(t, false)
+	n := startNode(t, false, allSlots...)
 	n.route(func(b *slots.Builder) { b.SetState(true, false) })
 	c := n.dial()
 	require.Equal(t, `*[$"ssubscribe" $"a" :1]`, c.do("SSUBSCRIBE", "a"))

@@ -55,7 +55,7 @@ const (
 
 func TestRedirects(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := start()
+		n := start(allSlots...)
 		n.route(nil)
 		c := n.dial()
 		require.Equal(t, "+OK", c.do("SET", "a", "1"))
@@ -81,7 +81,7 @@ func TestRedirects(t *testing.T) {
 // queued whatever the cluster's state.
 func TestRedirectWhileQueueing(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := start()
+		n := start(allSlots...)
 		n.route(nil)
 		c := n.dial()
 		for _, key := range []string{"b", "c"} {
@@ -110,7 +110,7 @@ func TestRedirectWhileQueueing(t *testing.T) {
 // TestExecAfterTheSlotMoved: the transaction is gone, and so are its watches.
 func TestExecAfterTheSlotMoved(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := start()
+		n := start(allSlots...)
 		n.route(nil)
 		c, d := n.dial(), n.dial()
 		require.Equal(t, "+OK", c.do("WATCH", "a"))
@@ -133,7 +133,7 @@ func TestExecAfterTheSlotMoved(t *testing.T) {
 // several keys, and for transactions alike.
 func TestSlotOnTheMove(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := start()
+		n := start(allSlots...)
 		n.route(nil)
 		c := n.dial()
 		require.Equal(t, "+OK", c.do("SET", "{a}here", "1"))
@@ -190,7 +190,7 @@ func asking(t *testing.T, c *testClient) { require.Equal(t, "+OK", c.do("ASKING"
 // slots, also in a transaction, and nothing that may write.
 func TestReadOnlyReplica(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := start()
+		n := start(allSlots...)
 		n.route(func(b *slots.Builder) {
 			b.SetPrimary(selfNode, peerNode)
 			for s := range slots.Count {

@@ -14,7 +14,7 @@ func TestHolds(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, false)
 	var set slots.Set
-	set.Add(slots.Of([]byte("held")))
+	set.Add(n.slotOf("held"))
 	release := n.s.slotMoves.holds.Hold(&set)
 	c := n.dial()
 	require.Equal(t, "+OK", c.do("SET", "free", "1"))

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/resp"
-	"clusternode/slots"
 )
 
 // value sends a command and returns the reply.
@@ -136,7 +135,7 @@ func TestSlowlogDoesNotCountWaiting(t *testing.T) {
 		require.Equal(t, "+OK", a.read())
 		require.Equal(t, "+OK", b.read())
 		require.Equal(t, "+OK", c.read())
-		slot := slots.Of([]byte("k"))
+		slot := n.slotOf("k")
 		require.True(t, n.s.ks.TryLock(slot))
 		b.send("SET", "k", "v")
 		time.Sleep(250 * time.Millisecond)

@@ -16,7 +16,6 @@ import (
 
 	"clusternode/internal/observe/health"
 	"clusternode/internal/vfs"
-	"clusternode/slots"
 )
 
 // The watchdog's shortest limit applies.
@@ -24,7 +23,7 @@ var impatient = []string{"--cluster-node-timeout", "1000", "--shutdown-timeout",
 
 // wedge takes a lock as a bug would, until release or the end of the test.
 func (n *testNode) wedge(lock string) (release func()) {
-	ks, slot := n.s.ks, slots.Of([]byte("b"))
+	ks, slot := n.s.ks, n.slotOf("b")
 	switch lock {
 	case "slot":
 		eventually(n.t, func() bool { return ks.TryLock(slot) })

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"clusternode/slots"
 )
 
 func startLoops(t *testing.T, loops string) *testNode {
@@ -58,7 +56,7 @@ func TestScanOfBusySlotIsOffloaded(t *testing.T) {
 		want := c.do(command...)
 		c.do("CONFIG", "RESETSTAT")
 		monitor.do("MONITOR")
-		slot := slots.Of([]byte("a"))
+		slot := n.slotOf("a")
 		require.Eventually(t, func() bool { return n.s.ks.TryLock(slot) }, time.Minute, time.Millisecond)
 		c.raw(encode("ECHO", "before") + encode(command...) + encode("ECHO", "after"))
 		require.Eventually(t, func() bool { return n.offloadedSoFar() == 1 }, time.Minute, time.Millisecond)

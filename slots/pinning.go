@@ -1,7 +1,7 @@
 package slots
 
 // Pinning is the number of the first pinned database, or 0 if there is none. All keys of a
-// pinned database belong to one slot, whatever their names.
+// pinned database belong to one slot, whatever their names. A standalone node uses [Folded] instead.
 type Pinning int
 
 // Pins reports whether a database is pinned. For a tenant's database, that follows from its number alone.
@@ -17,7 +17,7 @@ func (p Pinning) Of(db int, key []byte) Slot {
 	if p.Pins(db) {
 		return OfDatabase(db)
 	}
-	return Slot(checksum(HashPart(key)) % Count) // Of is not inlined, and would be a second call
+	return p.Fold(Slot(checksum(HashPart(key)))) // Of is not inlined, and would be a second call
 }
 
 // databaseStep is Count divided by the golden ratio, so that consecutive databases spread evenly

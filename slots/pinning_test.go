@@ -21,6 +21,14 @@ func TestPinning(t *testing.T) {
 	require.False(t, ok)
 }
 
+func TestFolding(t *testing.T) {
+	key := []byte("{b}k")
+	require.Equal(t, []Slot{228, 228, 3300, 3300}, []Slot{Folded(1024).Of(0, key), Folded(1024).Of(9, key), Folded(Count).Of(0, key), Pinning(-1).Of(0, key)})
+	require.Equal(t, []int{1, 1024, Count, Count}, []int{Folded(1).Slots(), Folded(1024).Slots(), Pinning(0).Slots(), Pinning(3).Slots()})
+	require.False(t, Folded(1024).Pins(9))
+	require.Panics(t, func() { Folded(1000) })
+}
+
 func TestPinnedDatabasesSpreadEvenly(t *testing.T) {
 	for shards := 2; shards <= 32; shards++ {
 		counts := make([]int, shards)
