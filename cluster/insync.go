@@ -231,8 +231,11 @@ func (is *inSyncSet) reviseJoining() {
 	for _, n := range is.order {
 		i := n.incarnation()
 		room := len(members)+len(is.joining) < maxInSync || hasID(members, n.id)
-		if room && eligible(n) && is.now >= n.rejoinAt && is.progressOf(i).Stalled <= is.cfg.patience()/10 &&
-			!slices.Contains(members, i) && !hasID(is.joining, n.id) {
+		nearlyCurrent := func() bool {
+			p := is.progressOf(i)
+			return p.Stalled <= is.cfg.patience()/10 && !p.CatchingUp
+		}
+		if room && eligible(n) && is.now >= n.rejoinAt && nearlyCurrent() && !slices.Contains(members, i) && !hasID(is.joining, n.id) {
 			is.joining = append(is.joining, i)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -65,6 +66,10 @@ func TestReplicaJoinsTheInSyncSetAfterCatchingUpFromDisk(t *testing.T) {
 	resume := stall(t, late)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "rdb-key-save-delay", "0"))
 	until(t, "it acknowledges its snapshot", func() bool { return len(p.s.repl.primary.Followers()) == 2 })
+	for range 5 { // the in-sync set is revised at each tick of the bus
+		time.Sleep(100 * time.Millisecond)
+		require.Len(t, p.s.repl.Commits.Rule().Replicas, 1)
+	}
 	require.Equal(t, "+OK", p.do("SET", "b", "does not wait"))
 	require.Contains(t, p.do("INFO", "replication"), "in_sync_replicas:1")
 

@@ -14,6 +14,9 @@ const (
 	Unknown = -1
 	// All is the commit offset while writes need no replica.
 	All = math.MaxInt64
+
+	// nearLag is the most bytes by which a replica can be behind and still count as nearly current.
+	nearLag = 4 << 20
 )
 
 // Rule says what a write needs to be committed. The zero value is that of a replica.
@@ -48,6 +51,9 @@ type Progress struct {
 	CaughtUp bool
 	// Stalled is for how long it has left a byte unacknowledged, or has not been online.
 	Stalled time.Duration
+	// CatchingUp means that it is far behind, and may close the gap by itself. Writes that waited for it would stop.
+	// A replica that does not gain on the stream is not CatchingUp, because only slower writes let it become current.
+	CatchingUp bool
 }
 
 // Tracker computes the commit offset. Its methods may be called from any goroutine.
@@ -74,6 +80,8 @@ type replica struct {
 
 	awaited int64         // Progress waits for this offset
 	since   time.Duration // from this time on; 0: Progress has not seen it yet
+	lag     int64         // the unacknowledged bytes at that time
+	losing  bool          // lag was large, and has not shrunk since the previous awaited offset
 }
 
 // NewTracker returns the tracker of a node without synchronous replication. end returns the offset of its stream.
@@ -193,6 +201,7 @@ func (t *Tracker) Connect(name string) *Link {
 	}
 	p := t.replica(name)
 	p.link, p.acked, p.joinedAt = &Link{t, name}, Unknown, t.end()
+	p.lag, p.losing = 0, false
 	return p.link
 }
 
@@ -236,10 +245,19 @@ func (t *Tracker) Progress(now time.Duration) []Progress {
 	for _, name := range slices.Sorted(maps.Keys(t.replicas)) {
 		p := t.replicas[name]
 		online := p.link != nil && p.acked != Unknown
-		if p.since == 0 || online && p.acked >= p.awaited {
-			p.awaited, p.since = t.end(), now
+		end, lag := t.end(), int64(0)
+		if online {
+			lag = end - p.acked
 		}
-		out = append(out, Progress{Name: name, Online: online, CaughtUp: online && p.required && p.acked >= max(p.joinedAt, 1), Stalled: now - p.since})
+		if p.since == 0 || online && p.acked >= p.awaited {
+			p.awaited, p.since = end, now
+			p.losing = p.lag > nearLag && lag >= p.lag
+			p.lag = lag
+		}
+		out = append(out, Progress{
+			Name: name, Online: online, CaughtUp: online && p.required && p.acked >= max(p.joinedAt, 1),
+			Stalled: now - p.since, CatchingUp: lag > nearLag && !p.losing,
+		})
 	}
 	return out
 }

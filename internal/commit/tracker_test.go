@@ -53,6 +53,29 @@ func TestReplicaCatchesUpWithEarlierWrites(t *testing.T) {
 	require.Equal(t, []Progress{{Name: "a", Stalled: time.Second}}, tr.Progress(5*time.Second))
 }
 
+func TestReplicaCatchesUpWhileItGains(t *testing.T) {
+	const mib = 1 << 20
+	end, now := int64(100*mib), time.Second
+	tr := NewTracker(func() int64 { return end })
+	tr.Apply(waitingFor(), false)
+	link := tr.Connect("a")
+	tr.Progress(now)
+	// lap acknowledges the previous end of the stream, which has grown meanwhile.
+	lap := func(written int64) bool {
+		link.Acknowledge(end)
+		end += written
+		now += time.Second
+		return tr.Progress(now)[0].CatchingUp
+	}
+	require.True(t, lap(1000*mib), "it has loaded its snapshot")
+	require.True(t, lap(100*mib), "it gains")
+	require.False(t, lap(mib), "it is nearly current")
+	require.True(t, lap(50*mib), "it was held up once")
+	require.False(t, lap(60*mib), "it needs slower writes")
+	link = tr.Connect("a")
+	require.True(t, lap(1000*mib), "it has started over")
+}
+
 func TestDemotionIsALossUnlessDrained(t *testing.T) {
 	for _, c := range []struct {
 		acked  int64
