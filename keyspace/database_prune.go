@@ -16,7 +16,7 @@ import (
 const (
 	// A database is pruned if it has this many empty groups of partitions, and two for each slot with keys. Otherwise
 	// the groups would soon be needed again, and the Go heap could not release the pages between the others.
-	pruneGroups = 256
+	pruneGroups = 128
 	// Nothing is pruned while all such groups together take less than pruneMin bytes, or than this part of the data.
 	pruneMin   = 2 << 20
 	pruneShare = 64
@@ -36,9 +36,8 @@ type pruning struct {
 	todo []int // database numbers
 }
 
-// prune frees empty partitions, if that is worthwhile. The executor has not entered.
-func (p *pruning) prune(x *Executor, now time.Time) {
-	ks := x.ks
+// prune frees empty partitions, if that is worthwhile. The caller has not entered.
+func (p *pruning) prune(ks *Keyspace, now time.Time) {
 	if now.Before(p.next) || ks.snapshot.Load() != nil {
 		return
 	}
@@ -51,9 +50,7 @@ func (p *pruning) prune(x *Executor, now time.Time) {
 		}
 	}
 	n := min(len(p.todo), pruneAtOnce)
-	x.Enter()
-	defer x.Leave()
-	freed := x.pruneDatabases(p.todo[:n])
+	freed := ks.pruneDatabases(p.todo[:n])
 	p.todo = p.todo[n:]
 	p.next = now.Add(max(prunePause, time.Duration(freed)*time.Second/pruneRate))
 }
@@ -80,15 +77,19 @@ func (ks *Keyspace) worthPruning(minBytes int64) (dbs []int) {
 	return dbs
 }
 
-// pruneDatabases returns the bytes that it freed. It does not wait for long commands. The executor has entered.
-func (x *Executor) pruneDatabases(dbs []int) (freed int64) {
+// pruneDatabases returns the bytes that it freed. It stops if a long command is running, because all other commands would
+// wait for that one too. The caller has not entered.
+func (ks *Keyspace) pruneDatabases(dbs []int) (freed int64) {
 	for _, db := range dbs {
-		x.TryExclusive(func() {
+		prune := func() {
 			// Snapshots and guests keep their partitions while they are outside the keyspace.
-			if d := x.ks.dbs.get(db); d != nil && d.captured == 0 && d.guests.Load() == 0 {
+			if d := ks.dbs.get(db); d != nil && d.captured == 0 && d.guests.Load() == 0 {
 				freed += d.prune()
 			}
-		})
+		}
+		if !ks.gate.tryUntil(prune, false, time.After(housekeepingPatience)) {
+			break
+		}
 	}
 	return freed
 }

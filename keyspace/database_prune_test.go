@@ -42,9 +42,7 @@ func TestHousekeepingFreesEmptyPartitions(t *testing.T) {
 func TestLittleWasteDoesNotTakeTheGate(t *testing.T) {
 	ks := newTest(t, Options{})
 	churn(t, ks, 1, 50, 0)
-	x := ks.NewExecutor("test")
-	defer x.Close()
-	new(pruning).prune(x, time.Now())
+	new(pruning).prune(ks, time.Now())
 	require.Zero(t, ks.gate.attempts.Load())
 }
 
@@ -73,6 +71,11 @@ func TestPruningWaitsForHoldersOfPartitions(t *testing.T) {
 			}
 		},
 		"guest": func(ks *Keyspace) func() { return ks.Invite(1, 0).Go },
+		"long command of a primary": func(ks *Keyspace) func() {
+			x := ks.NewExecutor("applier")
+			x.Enter()
+			return x.Leave
+		},
 		"long command": func(ks *Keyspace) func() {
 			x := ks.NewExecutor("long")
 			x.Enter()
@@ -117,15 +120,12 @@ func TestPruningBesideWriters(t *testing.T) {
 			}
 		})
 	}
-	x := ks.NewExecutor("test")
-	x.Enter()
 	for rounds.Load() < 100 {
-		if x.pruneDatabases([]int{1}) > 0 {
+		if ks.pruneDatabases([]int{1}) > 0 {
 			rounds.Add(1)
 		}
 		time.Sleep(time.Microsecond) // lets the writers pass the gate
 	}
-	x.Leave()
 	writers.Wait()
 	ks.requireEmpty(t)
 }

@@ -56,9 +56,9 @@ func (ks *Keyspace) Evacuate() {
 	for h.beginRound(0, 100); h.evac.running; {
 		h.evacuateStep(x)
 	}
-	x.pruneDatabases(ks.worthPruning(0))
 	x.Leave()
 	x.Close()
+	ks.pruneDatabases(ks.worthPruning(0))
 	h.turn.Unlock()
 	ks.Collect()
 }

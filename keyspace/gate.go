@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"clusternode/internal/observe/activity"
 )
@@ -170,7 +171,10 @@ func (g *gate) run(f func()) {
 
 // try acquires the gate, runs f and returns true. Unless despitePins is set, it returns false
 // without running f if an executor is pinned.
-func (g *gate) try(f func(), despitePins bool) bool {
+func (g *gate) try(f func(), despitePins bool) bool { return g.tryUntil(f, despitePins, nil) }
+
+// tryUntil is try, but also returns false if timeout fires while it waits for an executor.
+func (g *gate) tryUntil(f func(), despitePins bool, timeout <-chan time.Time) bool {
 	blocked := func() bool { return !despitePins && g.pins.Load() > 0 }
 	if blocked() {
 		return false
@@ -197,7 +201,11 @@ func (g *gate) try(f func(), despitePins bool) bool {
 				runtime.Gosched()
 				continue
 			}
-			<-g.left // Leave always signals while pending is set
+			select {
+			case <-g.left: // Leave always signals while pending is set
+			case <-timeout:
+				return false
+			}
 		}
 	}
 	if blocked() { // a pinned executor may have left while it holds slot locks

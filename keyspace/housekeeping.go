@@ -152,7 +152,7 @@ func (h *housekeeper) tick(x *Executor, period time.Duration) {
 	h.hold.tell("expire")
 	h.evacuate(x, period)
 	h.hold.tell("evacuate")
-	h.parts.prune(x, time.Now())
+	h.parts.prune(h.ks, time.Now())
 }
 
 // trim gives spare memory back, keeping some in proportion to what is in use.
