@@ -35,6 +35,10 @@ const watchedKeys = 4
 
 // RunWrite runs the bound command, which a client sent to a writable replica. Its slots are locked.
 func (l *Link) RunWrite(cx *command.Ctx, spec *command.Spec) {
+	if spec.Blocks { // MIGRATE holds no slot lock here, and sets no TTL
+		spec.Handler(cx)
+		return
+	}
 	var before [watchedKeys]int64
 	keys := cx.Keys[:min(len(cx.Keys), watchedKeys)]
 	for i := range keys {
