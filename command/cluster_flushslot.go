@@ -34,7 +34,9 @@ func clusterFlushSlot(c *Ctx) {
 	if c.refuseIncoming(slot) {
 		return
 	}
-	c.deleteSlot(slot, async, c.delete)
+	var set slots.Set
+	set.Add(slot)
+	c.deleteSlots(&set, async, c.delete)
 	c.W.OK()
 }
 
@@ -73,9 +75,7 @@ func trimSlots(c *Ctx) {
 			}
 		}
 	}
-	for s := range set.All() {
-		c.deleteSlot(s, true, c.Remove) // Redis sends no keyspace notifications
-	}
+	c.deleteSlots(&set, true, c.Remove) // Redis sends no keyspace notifications
 	c.W.OK()
 }
 
@@ -99,24 +99,35 @@ func (c *Ctx) refuseIncoming(s slots.Slot) bool {
 	return true
 }
 
-// deleteSlot calls remove for the keys of a slot in all databases, and propagates their deletion. The caller holds the gate.
-func (c *Ctx) deleteSlot(s slots.Slot, unlink bool, remove func(*Key) bool) {
+// deleteSlots calls remove for the keys of hash slots in all databases, and propagates their deletion. The caller holds the gate.
+func (c *Ctx) deleteSlots(set *slots.Set, unlink bool, remove func(*Key) bool) {
 	c.PropagateNothing()
+	var stored slots.Set
+	for s := range set.All() {
+		stored.Add(c.Env.Pinning.Fold(s))
+	}
+	for s := range stored.All() {
+		c.deleteInSlot(s, set, unlink, remove)
+	}
+}
+
+// deleteInSlot is deleteSlots for the keys that are stored in s, into which other hash slots may be folded.
+func (c *Ctx) deleteInSlot(s slots.Slot, set *slots.Set, unlink bool, remove func(*Key) bool) {
 	effect := [][]byte{[]byte("DEL")}
 	if unlink {
 		effect[0] = []byte("UNLINK")
 	}
-	stored, folded := c.Env.Pinning.Fold(s), c.Env.Pinning.Slots() < slots.Count
-	for db, part := range c.KS.SlotParts(stored) {
+	folded := c.Env.Pinning.Slots() < slots.Count
+	for db, part := range c.KS.SlotParts(s) {
 		for cursor, done := uint64(0), part.Len() == 0; !done; {
 			effect = effect[:1]
 			cursor, done = part.Scan(cursor, scanStep, func(e keyspace.Entry) {
-				if !folded || slots.Of(e.Key()) == s {
+				if !folded || set.Has(slots.Of(e.Key())) {
 					effect = append(effect, bytes.Clone(e.Key()))
 				}
 			})
 			for _, key := range effect[1:] {
-				remove(&Key{Bytes: key, Slot: stored, Hash: c.KS.Hash(key), DB: db, Part: part})
+				remove(&Key{Bytes: key, Slot: s, Hash: c.KS.Hash(key), DB: db, Part: part})
 			}
 			if len(effect) > 1 {
 				c.Propagate(db, effect...)
