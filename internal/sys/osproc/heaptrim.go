@@ -55,7 +55,7 @@ func (t *HeapTrimmer) check(now time.Time, buffers int64) bool {
 	if now.Before(t.next) {
 		return false
 	}
-	t.next = now.Add(period)
+	t.next = now.Add(period * 9 / 10) // the next tick may come a little early
 	t.released += int64(bufpool.Release(now))
 	allocated, resident := readHeap()
 	return t.due(allocated, resident, buffers)
