@@ -175,11 +175,9 @@ func (r *remains) free(deadline time.Time) (done bool) {
 func (p *Part) freeTable() bool {
 	if p.multi {
 		for at := uint64(0); at < prefixEnd; {
-			ref := p.directory()[at<<belowBits>>(64-p.seg.depth)]
-			v := p.viewAt(ref)
+			v := p.view(at << belowBits)
 			at = v.s.end(at)
 			p.arena.Free(v.s.ref, arena.Table)
-			p.arena.Free(ref, arena.Table)
 		}
 	}
 	if p.base != nil {

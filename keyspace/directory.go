@@ -7,14 +7,25 @@ import (
 	"clusternode/arena"
 )
 
-// A partition with more keys than one segment takes has a directory: a
-// reference to a segment for each value of the first bits of the hash, as many
-// bits as the deepest segment has. A shallower one is in several places of it.
-// Directory and segments are blocks of the arena; then Part.seg describes the
-// directory (ref, depth) and Part.base is where it begins.
+// A partition with more keys than one segment takes has a directory. It has a row for each value of the
+// first bits of the hash, as many bits as the deepest segment has. A shallower segment has several rows:
+// the first describes it, and the others have only its depth. The directory is a block of the arena;
+// Part.seg describes it (ref, depth), and Part.base is its address.
 
-func (p *Part) directory() []arena.Ref {
-	return unsafe.Slice((*arena.Ref)(p.base), 1<<p.seg.depth)
+// directoryRow has all that a lookup needs to find a bucket, so a directory adds only one cache miss.
+type directoryRow struct {
+	segment
+	base uintptr // the address of the buckets; the arena must hold no Go pointers
+}
+
+func (r *directoryRow) view() view {
+	return view{&r.segment, *(*unsafe.Pointer)(unsafe.Pointer(&r.base))}
+}
+
+func directoryBytes(depth uint8) int { return int(unsafe.Sizeof(directoryRow{})) << depth }
+
+func (p *Part) directory() []directoryRow {
+	return unsafe.Slice((*directoryRow)(p.base), 1<<p.seg.depth)
 }
 
 // view is the segment that a hash belongs to.
@@ -22,21 +33,23 @@ func (p *Part) view(hash uint64) view {
 	if !p.multi {
 		return view{&p.seg, p.base}
 	}
-	return p.viewAt(p.directory()[hash>>(64-p.seg.depth)])
+	return p.row(hash).view()
 }
 
-func (p *Part) viewAt(r arena.Ref) view {
-	s := (*segment)(p.arena.At(r))
-	return view{s, p.arena.At(s.ref)}
+// row returns the row that describes the segment of a hash.
+func (p *Part) row(hash uint64) *directoryRow {
+	dir, i := p.directory(), hash>>(64-p.seg.depth)
+	return &dir[i&^(1<<(p.seg.depth-dir[i].depth)-1)]
 }
 
-func (p *Part) newSegment(s segment) (arena.Ref, error) {
-	r, at, err := p.arena.Alloc(segmentBytes, arena.Table)
-	if err != nil {
-		return 0, ErrOOM
+// setBuckets records where the buckets of the segment of hash are.
+func (p *Part) setBuckets(hash uint64, r arena.Ref, base unsafe.Pointer) {
+	if p.multi {
+		row := p.row(hash)
+		row.ref, row.base = r, uintptr(base)
+	} else {
+		p.seg.ref, p.base = r, base
 	}
-	*(*segment)(at) = s
-	return r, nil
 }
 
 // split cuts the segment of hash in two.
@@ -49,15 +62,10 @@ func (p *Part) split(hash uint64) error {
 	old.s = &was
 	bit := uint64(1) << (63 - was.depth)
 	n := old.halves(p.arena, bit)
-	right, err := p.newSegment(segment{})
-	if err != nil {
-		return err
-	}
 	var half [2]view
 	for i := range half {
 		r, base, err := p.newBuckets(bucketsFor(n[i]))
 		if err != nil {
-			p.arena.Free(right, arena.Table)
 			if i == 1 {
 				p.arena.Free(half[0].s.ref, arena.Table)
 			}
@@ -72,10 +80,9 @@ func (p *Part) split(hash uint64) error {
 		}
 		half[i].insert(h, r, volatile)
 	})
-	*(*segment)(p.arena.At(right)) = *half[1].s
-	*p.view(hash).s = *half[0].s
 	p.arena.Free(was.ref, arena.Table)
-	p.setDirectory(hash|bit, was.depth+1, right)
+	p.setDirectory(hash&^bit, half[0])
+	p.setDirectory(hash|bit, half[1])
 	return nil
 }
 
@@ -107,14 +114,14 @@ func (v view) halves(a *arena.Arena, bit uint64) (n [2]uint32) {
 	return n
 }
 
-// setDirectory points all places of the segment of hash at depth to r.
-func (p *Part) setDirectory(hash uint64, depth uint8, r arena.Ref) {
-	d := p.seg.depth
-	dir := p.directory()
-	first := hash >> (64 - depth) << (d - depth)
-	for i := range uint64(1) << (d - depth) {
-		dir[first+i] = r
+// setDirectory makes v the segment of hash.
+func (p *Part) setDirectory(hash uint64, v view) {
+	spare := p.seg.depth - v.s.depth
+	rows := p.directory()[hash>>(64-v.s.depth)<<spare:][:1<<spare]
+	for i := range rows {
+		rows[i] = directoryRow{segment: segment{depth: v.s.depth}}
 	}
+	rows[0] = directoryRow{*v.s, uintptr(v.base)}
 }
 
 // deepen makes sure that there is a directory, and that it is deeper than the
@@ -127,23 +134,20 @@ func (p *Part) deepen(hash uint64) error {
 	if p.multi {
 		depth = p.seg.depth + 1
 	}
-	r, at, err := p.arena.Alloc(4<<depth, arena.Table)
+	r, at, err := p.arena.Alloc(directoryBytes(depth), arena.Table)
 	if err != nil {
 		return ErrOOM
 	}
-	dir := unsafe.Slice((*arena.Ref)(at), 1<<depth)
+	dir := unsafe.Slice((*directoryRow)(at), 1<<depth)
 	if p.multi {
-		for i, s := range p.directory() {
-			dir[2*i], dir[2*i+1] = s, s
+		for i, row := range p.directory() {
+			dir[2*i] = row
+			dir[2*i+1] = directoryRow{segment: segment{depth: row.depth}}
 		}
 		p.arena.Free(p.seg.ref, arena.Table)
 	} else {
-		s, err := p.newSegment(p.seg)
-		if err != nil {
-			p.arena.Free(r, arena.Table)
-			return err
-		}
-		dir[0], dir[1] = s, s
+		dir[0] = directoryRow{p.seg, uintptr(p.base)}
+		dir[1] = directoryRow{}
 	}
 	p.multi, p.base, p.seg = true, at, segment{ref: r, depth: depth}
 	return nil
@@ -154,6 +158,10 @@ func (p *Part) deepen(hash uint64) error {
 func (p *Part) merge(hash uint64) bool {
 	v := p.view(hash)
 	depth := v.s.depth
+	if depth == 0 { // the first split had no memory
+		p.flatten()
+		return true
+	}
 	bit := uint64(1) << (64 - depth)
 	left, right := p.view(hash&^bit), p.view(hash|bit)
 	if left.s.depth != depth || right.s.depth != depth || left.s.n+right.s.n >= mergeBelow {
@@ -173,11 +181,7 @@ func (p *Part) merge(hash uint64) bool {
 	right.each(p.arena, put)
 	p.arena.Free(left.s.ref, arena.Table)
 	p.arena.Free(right.s.ref, arena.Table)
-	*left.s = *one.s
-	dir, shift := p.directory(), 64-p.seg.depth
-	keep, gone := dir[(hash&^bit)>>shift], dir[(hash|bit)>>shift]
-	p.setDirectory(hash&^bit, depth-1, keep)
-	p.arena.Free(gone, arena.Table)
+	p.setDirectory(hash, one)
 	if depth == 1 {
 		p.flatten()
 	}
@@ -186,10 +190,8 @@ func (p *Part) merge(hash uint64) bool {
 
 // flatten gives the directory up when there is one segment only.
 func (p *Part) flatten() {
-	r := p.directory()[0]
-	v := p.viewAt(r)
+	v := p.view(0)
 	s, dir := *v.s, p.seg.ref
 	p.multi, p.seg, p.base = false, s, v.base
-	p.arena.Free(r, arena.Table)
 	p.arena.Free(dir, arena.Table)
 }

@@ -214,7 +214,7 @@ func (n *evacuated) count(w *houseWork) {
 }
 
 // moveTable moves the buckets of the segment at prefix, if they lie in a page
-// being emptied, and with them the books of a segment in the arena.
+// being emptied, and with the first segment the directory.
 func (p *Part) moveTable(prefix uint64) {
 	if p.base == nil {
 		return
@@ -229,21 +229,10 @@ func (p *Part) moveTable(prefix uint64) {
 	if prefix == 0 {
 		p.moveBounds()
 	}
-	if !p.multi {
-		if r, at, ok := move(p.seg.ref); ok {
-			p.seg.ref, p.base = r, at
-		}
-		return
+	if r, at, ok := move(p.view(hash).s.ref); ok {
+		p.setBuckets(hash, r, at)
 	}
-	v := p.view(hash)
-	if r, _, ok := move(v.s.ref); ok {
-		v.s.ref = r
-	}
-	depth := v.s.depth
-	if r, _, ok := move(p.directory()[hash>>(64-p.seg.depth)]); ok {
-		p.setDirectory(hash, depth, r)
-	}
-	if prefix != 0 {
+	if !p.multi || prefix != 0 {
 		return
 	}
 	if r, at, ok := move(p.seg.ref); ok {

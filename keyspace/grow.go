@@ -89,12 +89,9 @@ func (p *Part) rebuild(hash uint64, buckets int) error {
 	old := p.view(hash)
 	was := *old.s
 	old.s = &was
+	p.setBuckets(hash, r, base)
 	now := p.view(hash)
-	now.base = base
-	now.s.ref, now.s.n, now.s.buckets = r, 0, uint16(buckets)
-	if !p.multi {
-		p.base = base
-	}
+	now.s.n, now.s.buckets = 0, uint16(buckets)
 	old.each(p.arena, func(h uint64, r arena.Ref, volatile bool) { now.insert(h, r, volatile) })
 	if was.ref != 0 {
 		p.arena.Free(was.ref, arena.Table)

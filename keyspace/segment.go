@@ -18,8 +18,6 @@ type segment struct {
 	depth   uint8
 }
 
-const segmentBytes = 12
-
 // prefixBits is the length of the hash prefix that decides a key's place, and
 // of the one in a cursor: with the slot's 14 bits it makes 46, which fit
 // the 14 digits that Lua prints.

@@ -57,7 +57,7 @@ func (p *Part) bytesOf(e Entry) int64 {
 	return int64(n)
 }
 
-// tableBytes is the buckets, segments and the directory.
+// tableBytes is the buckets and the directory.
 func (p *Part) tableBytes() int64 {
 	if p.base == nil {
 		return 0
@@ -65,10 +65,10 @@ func (p *Part) tableBytes() int64 {
 	if !p.multi {
 		return int64(arena.BlockSize(int(p.seg.buckets)*bucketBytes) + p.boundsBytes())
 	}
-	n := arena.BlockSize(4<<p.seg.depth) + p.boundsBytes()
+	n := arena.BlockSize(directoryBytes(p.seg.depth)) + p.boundsBytes()
 	for at := uint64(0); at < prefixEnd; {
 		v := p.view(at << belowBits)
-		n += arena.BlockSize(int(v.s.buckets)*bucketBytes) + arena.BlockSize(segmentBytes)
+		n += arena.BlockSize(int(v.s.buckets) * bucketBytes)
 		at = v.s.end(at)
 	}
 	return int64(n)

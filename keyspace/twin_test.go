@@ -34,7 +34,7 @@ func newTest(t testing.TB, o Options) *Keyspace {
 func TestSizes(t *testing.T) {
 	require.Equal(t, uintptr(64), unsafe.Sizeof(Part{}))
 	require.Equal(t, uintptr(bucketBytes), unsafe.Sizeof(bucket{}))
-	require.Equal(t, uintptr(segmentBytes), unsafe.Sizeof(segment{}))
+	require.Equal(t, uintptr(12), unsafe.Sizeof(segment{}))
 	require.Equal(t, 8, headerSize)
 	require.Equal(t, 8+16+64, entrySize(16, 64, false))
 	require.Equal(t, 8+8+16+64, entrySize(16, 64, true))
