@@ -17,6 +17,8 @@ const (
 
 	// nearLag is the most bytes by which a replica can be behind and still count as nearly current.
 	nearLag = 4 << 20
+	// trendPeriod is a little less than the interval of periodic acknowledgements.
+	trendPeriod = 800 * time.Millisecond
 )
 
 // Rule says what a write needs to be committed. The zero value is that of a replica.
@@ -80,8 +82,27 @@ type replica struct {
 
 	awaited int64         // Progress waits for this offset
 	since   time.Duration // from this time on; 0: Progress has not seen it yet
-	lag     int64         // the unacknowledged bytes at that time
-	losing  bool          // lag was large, and has not shrunk since the previous awaited offset
+	trend   lagTrend
+}
+
+// lagTrend tells whether a replica that is far behind gains on the stream.
+type lagTrend struct {
+	acked  int64         // at the last call of observe
+	lag    int64         // at the start of the period
+	start  time.Duration // of the period
+	losing bool          // the lag did not shrink in the previous period
+}
+
+// observe ends a period only after a new acknowledgement, because the lag always grows between two of them.
+func (t *lagTrend) observe(now time.Duration, acked, lag int64) {
+	if acked == t.acked {
+		return
+	}
+	t.acked = acked
+	if wasFar := t.lag > nearLag; !wasFar || lag <= nearLag || now-t.start >= trendPeriod {
+		t.losing = wasFar && lag >= t.lag
+		t.lag, t.start = lag, now
+	}
 }
 
 // NewTracker returns the tracker of a node without synchronous replication. end returns the offset of its stream.
@@ -201,7 +222,7 @@ func (t *Tracker) Connect(name string) *Link {
 	}
 	p := t.replica(name)
 	p.link, p.acked, p.joinedAt = &Link{t, name}, Unknown, t.end()
-	p.lag, p.losing = 0, false
+	p.trend = lagTrend{acked: Unknown}
 	return p.link
 }
 
@@ -248,15 +269,14 @@ func (t *Tracker) Progress(now time.Duration) []Progress {
 		end, lag := t.end(), int64(0)
 		if online {
 			lag = end - p.acked
+			p.trend.observe(now, p.acked, lag)
 		}
 		if p.since == 0 || online && p.acked >= p.awaited {
 			p.awaited, p.since = end, now
-			p.losing = p.lag > nearLag && lag >= p.lag
-			p.lag = lag
 		}
 		out = append(out, Progress{
 			Name: name, Online: online, CaughtUp: online && p.required && p.acked >= max(p.joinedAt, 1),
-			Stalled: now - p.since, CatchingUp: lag > nearLag && !p.losing,
+			Stalled: now - p.since, CatchingUp: lag > nearLag && !p.trend.losing,
 		})
 	}
 	return out

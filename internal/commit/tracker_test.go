@@ -74,6 +74,10 @@ func TestReplicaCatchesUpWhileItGains(t *testing.T) {
 	require.False(t, lap(60*mib), "it needs slower writes")
 	link = tr.Connect("a")
 	require.True(t, lap(1000*mib), "it has started over")
+
+	link.Acknowledge(end - 970*mib)
+	end += 50 * mib
+	require.False(t, tr.Progress(now + time.Second)[0].CatchingUp, "a slow replica is recognized before its lag has grown much")
 }
 
 func TestDemotionIsALossUnlessDrained(t *testing.T) {
