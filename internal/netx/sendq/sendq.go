@@ -70,7 +70,7 @@ func (u *Queue) Own(buf []byte) {
 // lastByte identifies a buffer, however much of its front was cut off.
 func lastByte(b []byte) *byte { return &b[:cap(b)][cap(b)-1] }
 
-func (u *Queue) push(c *chunk) { u.Join(Queue{head: c, tail: c, chunks: 1}) }
+func (u *Queue) push(c *chunk) { u.link(Queue{head: c, tail: c, chunks: 1}) }
 
 // advance removes n bytes, which were sent, from the first chunk. It reports whether they were its last.
 func (u *Queue) advance(n int, spares *Spares) (finished bool) {
@@ -120,8 +120,18 @@ func (u *Queue) Drop(n int) {
 	}
 }
 
-// Join appends what another has, without copying. The other must not be used afterwards.
+// Join appends what another has. The other must not be used afterwards. Only short output is copied:
+// limits count bytes, so a client that does not read must not keep a whole chunk for each reply.
 func (u *Queue) Join(other Queue) {
+	if u.size == 0 || other.chunks != 1 || other.size >= MinChunk {
+		u.link(other)
+		return
+	}
+	u.Add(other.head.data)
+	other.head.free()
+}
+
+func (u *Queue) link(other Queue) {
 	switch {
 	case other.head == nil:
 		return

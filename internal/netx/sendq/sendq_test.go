@@ -10,6 +10,19 @@ import (
 	"clusternode/internal/sys/bufpool"
 )
 
+func TestShortHeldRepliesShareChunks(t *testing.T) {
+	var out Queue
+	for range 1000 {
+		var held Queue
+		held.Add([]byte("+OK\r\n"))
+		out.Join(held)
+	}
+	require.Equal(t, 2, out.Chunks())
+	m := &memory{limit: 1 << 30}
+	require.NoError(t, out.SendTo(m.send, nil))
+	require.Equal(t, bytes.Repeat([]byte("+OK\r\n"), 1000), m.sent)
+}
+
 // TestQueue compares the chunks with one growing slice.
 func TestQueue(t *testing.T) {
 	t.Parallel()
