@@ -9,9 +9,9 @@ import (
 
 // Input that cannot run yet waits in conn.in. On an event loop, a large query buffer comes from the
 // keyspace's pool. It is then freed as soon as its commands have run, and it reuses the memory of
-// evicted values. A small one comes from bufpool. Arguments point into both, so whatever outlives a
-// command must copy them, as it must for the loop's read buffer. Connections with goroutines never
-// reuse a query buffer, because their input may grow while a command runs.
+// evicted values. A small one may be reused through bufpool. Arguments point into both, so whatever
+// outlives a command must copy them, as it must for the loop's read buffer. Connections with
+// goroutines never reuse a query buffer, because their input may grow while a command runs.
 
 const (
 	// smallInput is the largest query buffer that a loop keeps on the Go heap.
@@ -123,10 +123,15 @@ func (w *worker) shrinkIdleInput(c *conn) {
 	}
 }
 
-// takeInput makes a copy of rest the connection's input, on the Go heap. It returns the previous buffer,
+// takeInput makes rest the connection's input, on the Go heap. It returns the previous buffer,
 // which the caller must free.
 func (s *Server) takeInput(c *conn, rest []byte) arena.Buffer {
 	buf := c.inBuf
-	c.in, c.inBuf = append([]byte(nil), rest...), arena.Buffer{}
+	// The end of the connection's own buffer is not copied, or a long pipeline would be copied once for each command.
+	isOwnEnd := buf.Len() == 0 && len(rest) > 0 && len(c.in) > 0 && &rest[len(rest)-1] == &c.in[len(c.in)-1]
+	if !isOwnEnd {
+		rest = append([]byte(nil), rest...)
+	}
+	c.in, c.inBuf = rest, arena.Buffer{}
 	return buf
 }
