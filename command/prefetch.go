@@ -1,10 +1,6 @@
 package command
 
-import "slices"
-
-// prefetchGroup is how many keys are prefetched together: enough for their cache misses
-// to overlap, and few enough that each pass finds the lines of the previous one in the L1 cache.
-const prefetchGroup = 32
+import "clusternode/keyspace"
 
 // PrefetchKeys requests the memory that lookups of keys will read, so that their cache misses
 // overlap (see keyspace/prefetch.go). The keys' partitions must be resolved and their slots locked.
@@ -13,12 +9,9 @@ func PrefetchKeys(keys []Key) {
 	if len(keys) < 2 {
 		return
 	}
-	for group := range slices.Chunk(keys, prefetchGroup) {
-		for i := range group {
-			group[i].Part.WarmTable(group[i].Hash)
-		}
-		for i := range group {
-			group[i].Part.WarmEntry(group[i].Hash)
-		}
+	var lookups keyspace.Lookups
+	for i := range keys {
+		lookups.Add(keys[i].Part, keys[i].Hash)
 	}
+	lookups.Flush()
 }

@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"unsafe"
 
+	"clusternode/arena"
 	"clusternode/internal/sys/prefetch"
 	"clusternode/object"
 	"clusternode/slots"
@@ -39,6 +40,7 @@ type Hint struct {
 // and skips those that are locked or awaited. It creates no database or partition. The caller has
 // entered.
 func (ks *Keyspace) WarmKeys(keys []Hint) {
+	var lookups Lookups
 	for i := range keys {
 		k := &keys[i]
 		if d := ks.dbs.get(k.DB); d != nil {
@@ -49,14 +51,10 @@ func (ks *Keyspace) WarmKeys(keys []Hint) {
 	}
 	for i := range keys {
 		if k := &keys[i]; k.locked != nil {
-			k.locked.WarmTable(k.Hash)
+			lookups.Add(k.locked, k.Hash)
 		}
 	}
-	for i := range keys {
-		if k := &keys[i]; k.locked != nil {
-			k.locked.WarmEntry(k.Hash)
-		}
-	}
+	lookups.Flush()
 	for i := range keys {
 		if k := &keys[i]; k.locked != nil {
 			k.locked = nil
@@ -89,17 +87,31 @@ func (p *Part) WarmEntry(hash uint64) {
 	if v.base == nil {
 		return
 	}
-	home := v.s.home(prefixOf(hash))
-	b, tags := v.bucket(home), uint64(tagOf(hash))*lowBits
-	if m := gather(zeroBytes(b.tagsLow^tags)) | gather(zeroBytes(uint64(b.tagsHigh)^tags)&0x80808080)<<8; m != 0 {
-		entry := p.arena.At(b.refs[bits.TrailingZeros64(m)])
+	if r := v.bucket(v.s.home(prefixOf(hash))).likely(hash); r != 0 {
+		entry := p.arena.At(r)
 		prefetch.Lines(entry, unsafe.Add(entry, 64))
-		return
+	} else {
+		p.warmBeyondHome(hash)
 	}
+}
+
+// likely returns the first entry of the bucket that has the tag of a hash, or 0.
+func (b *bucket) likely(hash uint64) arena.Ref {
+	tags := uint64(tagOf(hash)) * lowBits
+	if m := gather(zeroBytes(b.tagsLow^tags)) | gather(zeroBytes(uint64(b.tagsHigh)^tags)&0x80808080)<<8; m != 0 {
+		return b.refs[bits.TrailingZeros64(m)]
+	}
+	return 0
+}
+
+// warmBeyondHome is for a key that is not in its home bucket.
+func (p *Part) warmBeyondHome(hash uint64) {
+	v := p.view(hash)
+	home := v.s.home(prefixOf(hash))
 	if p.Expires() > 0 { // the key may be about to be created with a TTL
 		p.prefetchBounds()
 	}
-	if b.passed() {
+	if v.bucket(home).passed() {
 		prefetch.Line(unsafe.Pointer(v.bucket(v.s.after(home))))
 	}
 }

@@ -216,16 +216,13 @@ func (w *worker) endRun(c *conn, upTo int) {
 
 // readAhead prefetches the buckets and entries of all locked keys, after WarmSlot.
 func readAhead(steps []step) {
+	var lookups keyspace.Lookups
 	for i := range steps {
 		if steps[i].locked && !steps[i].again {
-			steps[i].key.Part.WarmTable(steps[i].key.Hash)
+			lookups.Add(steps[i].key.Part, steps[i].key.Hash)
 		}
 	}
-	for i := range steps {
-		if steps[i].locked && !steps[i].again {
-			steps[i].key.Part.WarmEntry(steps[i].key.Hash)
-		}
-	}
+	lookups.Flush()
 	for i := range steps {
 		if steps[i].spec.Element > 0 {
 			readElements(steps[i:])
