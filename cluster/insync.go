@@ -233,7 +233,7 @@ func (is *inSyncSet) reviseJoining() {
 		room := len(members)+len(is.joining) < maxInSync || hasID(members, n.id)
 		nearlyCurrent := func() bool {
 			p := is.progressOf(i)
-			return p.Stalled <= is.cfg.patience()/10 && !p.CatchingUp
+			return p.Stalled <= is.cfg.patience()/10 && !p.CatchingUp && p.Backlog <= is.replicaLimit(i.id)
 		}
 		if room && eligible(n) && is.now >= n.rejoinAt && nearlyCurrent() && !slices.Contains(members, i) && !hasID(is.joining, n.id) {
 			is.joining = append(is.joining, i)

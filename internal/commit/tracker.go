@@ -17,8 +17,8 @@ const (
 
 	// nearLag is the most bytes by which a replica can be behind and still count as nearly current.
 	nearLag = 4 << 20
-	// trendPeriod is a little less than the interval of periodic acknowledgements.
-	trendPeriod = 800 * time.Millisecond
+	// trendPeriod is the shortest time over which the lag is compared.
+	trendPeriod = 150 * time.Millisecond
 )
 
 // Rule says what a write needs to be committed. The zero value is that of a replica.
@@ -56,6 +56,8 @@ type Progress struct {
 	// CatchingUp means that it is far behind, and may close the gap by itself. Writes that waited for it would stop.
 	// A replica that does not gain on the stream is not CatchingUp, because only slower writes let it become current.
 	CatchingUp bool
+	// Backlog is how long a replica that is far behind and does not gain would need for its lag, at its recent rate.
+	Backlog time.Duration
 }
 
 // Tracker computes the commit offset. Its methods may be called from any goroutine.
@@ -87,10 +89,14 @@ type replica struct {
 
 // lagTrend tells whether a replica that is far behind gains on the stream.
 type lagTrend struct {
-	acked  int64         // at the last call of observe
-	lag    int64         // at the start of the period
-	start  time.Duration // of the period
-	losing bool          // the lag did not shrink in the previous period
+	acked int64 // at the last call of observe
+
+	start time.Duration // of the period
+	from  int64         // acked at that time
+	lag   int64         // at that time
+
+	losing  bool          // the lag did not shrink in the previous period
+	backlog time.Duration // see Progress; 0 unless losing
 }
 
 // observe ends a period only after a new acknowledgement, because the lag always grows between two of them.
@@ -101,7 +107,11 @@ func (t *lagTrend) observe(now time.Duration, acked, lag int64) {
 	t.acked = acked
 	if wasFar := t.lag > nearLag; !wasFar || lag <= nearLag || now-t.start >= trendPeriod {
 		t.losing = wasFar && lag >= t.lag
-		t.lag, t.start = lag, now
+		t.backlog = 0
+		if t.losing {
+			t.backlog = time.Duration(min(float64(now-t.start)*float64(lag)/float64(acked-t.from), float64(24*time.Hour)))
+		}
+		t.start, t.from, t.lag = now, acked, lag
 	}
 }
 
@@ -276,7 +286,7 @@ func (t *Tracker) Progress(now time.Duration) []Progress {
 		}
 		out = append(out, Progress{
 			Name: name, Online: online, CaughtUp: online && p.required && p.acked >= max(p.joinedAt, 1),
-			Stalled: now - p.since, CatchingUp: lag > nearLag && !p.trend.losing,
+			Stalled: now - p.since, CatchingUp: lag > nearLag && !p.trend.losing, Backlog: p.trend.backlog,
 		})
 	}
 	return out

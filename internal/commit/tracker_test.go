@@ -77,7 +77,11 @@ func TestReplicaCatchesUpWhileItGains(t *testing.T) {
 
 	link.Acknowledge(end - 970*mib)
 	end += 50 * mib
-	require.False(t, tr.Progress(now + time.Second)[0].CatchingUp, "a slow replica is recognized before its lag has grown much")
+	slow := tr.Progress(now + time.Second)[0]
+	require.False(t, slow.CatchingUp, "a slow replica is recognized before its lag has grown much")
+	require.Equal(t, 34*time.Second, slow.Backlog, "1020 MiB at 30 MiB/s")
+	link.Acknowledge(end)
+	require.Zero(t, tr.Progress(now + 2*time.Second)[0].Backlog)
 }
 
 func TestDemotionIsALossUnlessDrained(t *testing.T) {
