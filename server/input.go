@@ -93,7 +93,7 @@ func (w *worker) growInput(c *conn, n int) {
 // moveInput replaces the query buffer with one of at least size bytes that holds a copy of rest.
 func (w *worker) moveInput(c *conn, rest []byte, size int) {
 	old, pool := c.inBuf, w.s.ks.Pool()
-	if old.Len() == 0 && w.l != nil {
+	if old.Len() == 0 && w.l != nil && cap(c.in) <= parkedInput { // a larger one may be the end of a huge array
 		defer bufpool.Put(c.in) // after rest is copied
 	}
 	c.in, c.inBuf = nil, arena.Buffer{}
@@ -127,8 +127,8 @@ func (w *worker) shrinkIdleInput(c *conn) {
 // which the caller must free.
 func (s *Server) takeInput(c *conn, rest []byte) arena.Buffer {
 	buf := c.inBuf
-	// The end of the connection's own buffer is not copied, or a long pipeline would be copied once for each command.
-	isOwnEnd := buf.Len() == 0 && len(rest) > 0 && len(c.in) > 0 && &rest[len(rest)-1] == &c.in[len(c.in)-1]
+	// A long end of the connection's own buffer is not copied, or a pipeline would be copied once for each command.
+	isOwnEnd := buf.Len() == 0 && len(rest) > parkedInput && len(c.in) > 0 && &rest[len(rest)-1] == &c.in[len(c.in)-1]
 	if !isOwnEnd {
 		rest = append([]byte(nil), rest...)
 	}
