@@ -25,8 +25,9 @@
 //     before blocking. A pinned executor is running a long command; a request for the gate waits
 //     for it without stopping the others.
 //   - Waiter: an element of the queue for a slot lock.
-//   - Housekeeping: the background work of active expiration, evacuation (defragmentation) and
-//     collection (freeing the remains of flushed or deleted data).
+//   - Housekeeping: the background work of active expiration, evacuation (defragmentation),
+//     collection (freeing the remains of flushed or deleted data) and pruning (freeing empty
+//     partitions, under the gate).
 //   - Staged: data that is being loaded and is not served yet.
 //   - Guest: a handle for building a large value in its key's arena before the key exists.
 //   - Hidden: a slot that is being imported from another node and is not served yet.

@@ -15,6 +15,7 @@
 //   - Verdict: the result of routing a command, which is to serve it, redirect it or reply with an
 //     error.
 //   - Pinned database: one whose keys all belong to one slot, whatever their names.
+//   - Folding: the mapping of several hash slots to one, which a standalone node uses to save memory.
 //   - Weight: a checksum of a range. The sum over several ranges shows whether they cover each slot
 //     exactly once.
 //
@@ -22,5 +23,6 @@
 //
 // Start with slot.go, which hashes keys. route.go has the routing checks, in Redis' order, and
 // formats redirects. table.go and owners.go implement the table, set.go sets and ranges, pinning.go
-// pinned databases, tenant.go the numbers of tenants' databases, and weight.go the checksum.
+// pinned databases, folding.go foldings, tenant.go the numbers of tenants' databases, and weight.go
+// the checksum.
 package slots
