@@ -50,6 +50,9 @@ func (m *Machine) JoinShard(now time.Duration) (joined bool) {
 	return true
 }
 
+// NodeCount is the number of nodes whose records this one has, including its own. A View may be older.
+func (m *Machine) NodeCount() int { return len(m.order) }
+
 // wasSelf reports whether n is, by its address, what this node was before it lost its nodes.conf.
 func (m *Machine) wasSelf(n *node) bool {
 	own, r := &m.self.rec, &n.rec

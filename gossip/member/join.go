@@ -35,6 +35,7 @@ func (b *Member) FollowSeeds() {
 	defer every.Stop()
 	placed, replaced := !b.node.Fresh(), !b.node.Fresh()
 	seeds := b.seeds()
+	known := 1 // nodes, in the previous round
 	for round := 0; ; round++ {
 		if v := b.node.View(); v.Apart() || !placed && v.KnownNodes() < 2 {
 			b.joinSeeds(v, seeds, round)
@@ -42,7 +43,10 @@ func (b *Member) FollowSeeds() {
 		if !replaced {
 			err := b.node.Do(func(m *cluster.Machine, now time.Duration) error {
 				replaced = placed && m.ForgetFormerSelf(now)
-				placed = placed || m.JoinShard(now)
+				// A seed first sends only its own record. The choice of a shard must wait for the others.
+				before := known
+				known = m.NodeCount()
+				placed = placed || known == before && m.JoinShard(now)
 				return nil
 			})
 			if errors.Is(err, gossip.ErrClosed) {

@@ -80,6 +80,19 @@ func TestJoinsThroughSeeds(t *testing.T) {
 	require.Contains(t, log(), "Skipping an entry of cluster-seeds")
 }
 
+func TestChoosesNoShardWhileItLearnsOfNodes(t *testing.T) {
+	seed, _ := start(t, &host{}, "--port", "7001")
+	fresh, log := start(t, &host{}, "--port", "7002", "--cluster-seeds", fmt.Sprintf("127.0.0.1:7001@%d", seed.Node().BusPort()))
+	require.NoError(t, seed.Node().Do(func(m *cluster.Machine, now time.Duration) error {
+		return errors.Join(m.AddSlots(now, []slots.Range{{First: 0, Last: slots.Count - 1}}), m.Meet(now, "127.0.0.1", 7002, fresh.Node().BusPort()))
+	}))
+	require.Eventually(t, func() bool { return fresh.Node().View().Table.Owner(0) != slots.NoNode }, time.Minute, time.Millisecond)
+	began := time.Now()
+	fresh.tasks.Go(fresh.FollowSeeds)
+	require.Eventually(t, func() bool { return strings.Contains(log(), "Joining the shard") }, time.Minute, 10*time.Millisecond)
+	require.GreaterOrEqual(t, time.Since(began), joinEvery, "it has met the seed since the previous round")
+}
+
 func TestWarnsOnceOfAnOpenBus(t *testing.T) {
 	b, log := start(t, &host{password: true})
 	warnings := func(secret string) int {
