@@ -45,7 +45,7 @@ func TestEvictionTime(t *testing.T) {
 func TestEmptyPartitionsTakeNoRoomFromKeys(t *testing.T) {
 	slow(t)
 	t.Parallel()
-	c := startNode(t, false, "--maxmemory-policy", "allkeys-lru").dial()
+	c := startNode(t, false, append([]string{"--maxmemory-policy", "allkeys-lru"}, allSlots...)...).dial()
 	inEachDatabase := func(name string, args ...string) {
 		for db := range 16 {
 			c.do("SELECT", strconv.Itoa(db))

@@ -9,7 +9,7 @@ import (
 	"clusternode/slots"
 )
 
-// allSlots keeps a standalone node from folding its slots, for tests that give it a routing table.
+// allSlots keeps a standalone node from folding its slots, for tests that need those of a cluster node.
 var allSlots = []string{"--io-threads", "8"}
 
 // slotOf returns the slot whose lock guards a key of database 0.

@@ -52,7 +52,7 @@ func TestStallIsReportedUntilItEnds(t *testing.T) {
 	slow(t)
 	t.Parallel()
 	for lock, why := range map[string]string{
-		"slot": "the lock of slot 3300 is not released",
+		"slot": "the lock of slot 1252 is not released", // hash slot 3300, folded
 		"gate": "the global lock is not released",
 		"pin":  "the global lock is not granted",
 		"loop": "an event loop is blocked",
