@@ -90,6 +90,9 @@ func (c *Connection) AdmitMessage(bytes int, fill float64, now int64) bool {
 		return true
 	}
 	cost := int64(bytes) * busNanosPerByte
+	if fill > 0.75 { // the link takes less than that rate, and would soon overflow
+		cost *= 100
+	}
 	if fill > 0.5 && c.tenant.messages.Spend(0, now)+cost > now+int64(time.Second) {
 		return false
 	}
