@@ -32,8 +32,9 @@ const (
 
 // pruning is the state of housekeeping's pruning.
 type pruning struct {
-	next time.Time
-	todo []int // database numbers
+	enabled bool // Options.Prune; constant
+	next    time.Time
+	todo    []int // database numbers
 }
 
 // prune frees empty partitions, if that is worthwhile. The caller has not entered.
@@ -57,6 +58,9 @@ func (p *pruning) prune(ks *Keyspace, now time.Time) {
 
 // worthPruning returns the databases that have many empty groups, unless those total less than minBytes.
 func (ks *Keyspace) worthPruning(minBytes int64) (dbs []int) {
+	if !ks.house.parts.enabled {
+		return nil
+	}
 	var total int64
 	for db, d := range ks.dbs.all() {
 		if d.dense != nil || d.fixed.Load() < pruneGroups*groupBytes || slots.TenantOf(db).Pinned() {

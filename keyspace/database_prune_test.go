@@ -24,7 +24,7 @@ func churn(t *testing.T, ks *Keyspace, db, stay int, expireAt int64) {
 }
 
 func TestHousekeepingFreesEmptyPartitions(t *testing.T) {
-	ks := newTest(t, Options{})
+	ks := newTest(t, Options{Prune: true})
 	dbs := []int{1, 2, 3, shardedTenant.DB(0)}
 	for _, db := range dbs {
 		churn(t, ks, db, 50, 1<<50)
@@ -40,14 +40,14 @@ func TestHousekeepingFreesEmptyPartitions(t *testing.T) {
 }
 
 func TestLittleWasteDoesNotTakeTheGate(t *testing.T) {
-	ks := newTest(t, Options{})
+	ks := newTest(t, Options{Prune: true})
 	churn(t, ks, 1, 50, 0)
 	new(pruning).prune(ks, time.Now())
 	require.Zero(t, ks.gate.attempts.Load())
 }
 
 func TestPruningKeepsWatchersAndDeadlines(t *testing.T) {
-	ks := newTest(t, Options{})
+	ks := newTest(t, Options{Prune: true})
 	churn(t, ks, 1, 50, 1)
 	var w Watcher
 	ks.writer(1, "missing", func(p *Part, hash uint64, k []byte) { ks.Watch(1, p.slot, hash, k, &w) })
@@ -85,7 +85,7 @@ func TestPruningWaitsForHoldersOfPartitions(t *testing.T) {
 		},
 	}
 	for name, hold := range holders {
-		ks := newTest(t, Options{})
+		ks := newTest(t, Options{Prune: true})
 		churn(t, ks, 1, 1, 0)
 		release := hold(ks)
 		before := ks.Memory().PartitionBytes
@@ -98,7 +98,7 @@ func TestPruningWaitsForHoldersOfPartitions(t *testing.T) {
 }
 
 func TestPruningBesideWriters(t *testing.T) {
-	ks := newTest(t, Options{})
+	ks := newTest(t, Options{Prune: true})
 	var rounds atomic.Int32
 	var writers sync.WaitGroup
 	for id := range uint64(3) {
@@ -128,4 +128,12 @@ func TestPruningBesideWriters(t *testing.T) {
 	}
 	writers.Wait()
 	ks.requireEmpty(t)
+}
+
+func TestPartitionsStayUnlessPruningIsEnabled(t *testing.T) {
+	ks := newTest(t, Options{})
+	churn(t, ks, 1, 0, 0)
+	kept := ks.Part(1, 0)
+	ks.Evacuate()
+	require.Same(t, kept, ks.Part(1, 0))
 }

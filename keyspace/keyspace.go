@@ -34,6 +34,8 @@ type Options struct {
 	Pinning slots.Pinning
 	// Tenants tells the loaders of files to accept the databases of tenants.
 	Tenants bool
+	// Prune lets housekeeping and Evacuate free empty partitions; see Keyspace.Part.
+	Prune bool
 }
 
 // Keyspace is all the data of a node. See the package comment for its locks.
@@ -103,6 +105,7 @@ func New(o Options) (*Keyspace, error) {
 	}
 	ks.gate.init()
 	ks.house.init(ks)
+	ks.house.parts.enabled = o.Prune
 	return ks, nil
 }
 
@@ -136,7 +139,7 @@ func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)
 
 // Part is the partition of slot s in database db, which is made when it is
 // first used. The caller has entered, and locks the slot before it uses the
-// partition. The result is invalid once the caller has left the keyspace.
+// partition. With Options.Prune, the result is invalid once the caller has left the keyspace.
 func (ks *Keyspace) Part(db int, s slots.Slot) *Part {
 	var d *database
 	if uint(db) < uint(len(ks.dbs.ordinary)) { // get is too large to be inlined

@@ -16,12 +16,12 @@ func (s *Server) initDatabases(tenantData bool) keyspace.Options {
 		s.env.Pinning = slots.Pinning(s.cfg.Int("cluster-pinned-from"))
 	} else if !tenantData {
 		s.env.Pinning = keyspace.FoldingFor(int(s.cfg.Int("io-threads")))
-		return keyspace.Options{Databases: int(s.cfg.Int("databases")), Pinning: s.env.Pinning}
+		return keyspace.Options{Databases: int(s.cfg.Int("databases")), Pinning: s.env.Pinning, Prune: true}
 	}
 	if s.env.ClusterDatabases > 1 {
-		return keyspace.Options{Databases: s.env.ClusterDatabases, Pinning: s.env.Pinning, Tenants: true}
+		return keyspace.Options{Databases: s.env.ClusterDatabases, Pinning: s.env.Pinning, Tenants: true, Prune: true}
 	}
-	return keyspace.Options{Databases: int(s.cfg.Int("databases")), Tenants: true} // a cluster node uses only the first
+	return keyspace.Options{Databases: int(s.cfg.Int("databases")), Tenants: true, Prune: true} // a cluster node uses only the first
 }
 
 // checkLoadedDatabases refuses loaded keys that no client could select.
