@@ -1,6 +1,10 @@
 package server
 
 import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"runtime/pprof"
 	"strconv"
 	"strings"
 	"sync"
@@ -28,11 +32,7 @@ func TestElectedReplicaDoesNotRedirectBack(t *testing.T) {
 	until(t, "the first write", func() bool { return p.do("SET", "k", "1") == "+OK" })
 	until(t, "the replica has it", func() bool { return r.do("DBSIZE") == ":1" })
 
-	// followTopology, which changes the role, stops at this mutex.
-	changeRole := lockPause(r.s)
-	defer changeRole()
-	r.s.bus.topology <- struct{}{}
-	r.s.bus.topology <- struct{}{} // the first has been received
+	changeRole := holdRole(t, r.s)
 	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
 	until(t, "the old primary redirects", func() bool { return strings.HasPrefix(p.do("GET", "k"), "-MOVED") })
 
@@ -98,10 +98,21 @@ func TestEndlessLeaseOfALonePrimaryIsNotKept(t *testing.T) {
 	require.False(t, w.leases())
 }
 
-// lockPause holds the mutex of the node's pause until the result is called.
-func lockPause(s *Server) (unlock func()) {
+// holdRole keeps a replica from changing its role until the result is called or the test ends. It stops followTopology
+// at the mutex of the node's pause.
+func holdRole(t *testing.T, s *Server) (release func()) {
 	locked, done := make(chan struct{}), make(chan struct{})
 	go s.pause.Locked(func(bool) { close(locked); <-done })
 	<-locked
-	return sync.OnceFunc(func() { close(done) })
+	release = sync.OnceFunc(func() { close(done) })
+	t.Cleanup(release)
+	s.bus.topologyChanged()
+	// The channel does not show where the goroutine is: an earlier change may have brought it to the mutex already.
+	stopped := regexp.MustCompile(fmt.Sprintf(`\(\*Pause\)\.Release\(.*\n.*\n.*followTopology\(%p`, s))
+	until(t, "followTopology stops", func() bool {
+		var stacks bytes.Buffer
+		require.NoError(t, pprof.Lookup("goroutine").WriteTo(&stacks, 2))
+		return stopped.Match(stacks.Bytes())
+	})
+	return release
 }

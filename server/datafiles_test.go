@@ -148,10 +148,7 @@ func TestCleanupWaitsForPromotion(t *testing.T) {
 	p.eventually(t, "+OK", "SET", "b", "v")
 	r.eventually(t, ":1", "DBSIZE")
 	p.s.Close()
-	changeRole := lockPause(r.s) // followTopology, which changes the role, stops at this mutex
-	defer changeRole()
-	r.s.bus.topology <- struct{}{}
-	r.s.bus.topology <- struct{}{}
+	changeRole := holdRole(t, r.s)
 	r.dial().send("CLUSTER", "FAILOVER", "TAKEOVER")
 	until(t, "the view changes", func() bool { return !r.s.busReplica() })
 	require.Equal(t, "+OK", r.do("CLUSTER", "DELSLOTS", "3300"))
