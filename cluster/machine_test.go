@@ -84,6 +84,49 @@ func TestForgetAndMeetAgain(t *testing.T) {
 	s.until(10*time.Second, "back", func() bool { return s.converged() && len(s.nodes[0].m.nodes) == 4 })
 }
 
+// A forgotten node does not learn that its cluster has changed to a smaller ID, as it does if two members drew one.
+func TestMeetOfForgottenNodeWithAnotherClusterID(t *testing.T) {
+	forgotten := func(t *testing.T) *sim {
+		s := newSim(t, 1, 5)
+		s.dialPeers()
+		s.found(0, 1, 2)
+		s.meet(3, 0)
+		s.run(5 * time.Second)
+		s.call(s.nodes[1], func(m *Machine) { s.must(m.Forget(s.now, s.nodes[3].m.ID())) })
+		s.run(5 * time.Second)
+		return s
+	}
+	for name, pair := range map[string][2]int{"sent to the node": {3, 2}, "sent to a member": {2, 3}} {
+		for changed, who := range map[int]string{0: "the cluster", 3: "the node"} {
+			t.Run(name+", smaller ID of "+who, func(t *testing.T) {
+				s := forgotten(t)
+				s.isolate(s.nodes[3])
+				s.call(s.nodes[changed], func(m *Machine) { m.ReplaceClusterID(m.cluster) })
+				s.run(5 * time.Second)
+				clear(s.cut)
+				id := s.nodes[2].m.cluster
+				require.NotContains(t, []string{"", id}, s.nodes[3].m.cluster)
+				s.meet(pair[0], pair[1])
+				s.run(10 * time.Second)
+				for _, n := range s.nodes[:4] {
+					require.Equal(t, 4, len(n.m.nodes))
+					require.Equal(t, id, n.m.cluster, "the cluster keeps its ID")
+				}
+			})
+		}
+		t.Run(name+", after it has joined another cluster", func(t *testing.T) {
+			s := forgotten(t)
+			s.call(s.nodes[3], func(m *Machine) { s.must(m.Reset(s.now, false, true)) })
+			s.found(3, 4)
+			s.meet(pair[0], pair[1])
+			s.run(10 * time.Second)
+			require.True(t, s.logged("refused: the nodes belong to different clusters"))
+			require.Equal(t, 3, len(s.nodes[2].m.nodes))
+			require.Equal(t, 2, len(s.nodes[3].m.nodes))
+		})
+	}
+}
+
 // TestMeetGivesUp: the handshake is shown, and ends after its timeout.
 func TestMeetGivesUp(t *testing.T) {
 	m := lone(nil)

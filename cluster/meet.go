@@ -236,6 +236,9 @@ func (m *Machine) stepMeeting(from string, k kind, msg meeting) error {
 		m.endMeet(h)
 		return nil
 	}
+	if m.members[m.self.id].Forgotten && msg.cluster != "" && msg.cluster != m.cluster {
+		m.cluster, m.dirty.record = msg.cluster, true // a returning node must not change the cluster's ID
+	}
 	raised := false
 	if k == kindMeet {
 		m.learnAddress(m.ends[from].local, !msg.joins)
@@ -280,7 +283,8 @@ func (m *Machine) refusesMeeting(from string, msg *meeting, d delta) string {
 
 // refuses reports whether a meeting would merge two clusters by accident.
 func (m *Machine) refuses(from string, msg *meeting) bool {
-	if e, known := m.members[from]; known && !e.Forgotten {
+	// A forgotten node that still has this one as a member has not been reset. It may have missed a change of the ID.
+	if e, known := m.members[from]; known && (!e.Forgotten || msg.member) {
 		return false
 	}
 	return msg.big && m.big() && m.cluster != "" && msg.cluster != "" && m.cluster != msg.cluster

@@ -166,7 +166,7 @@ func parseHeartbeat(body []byte) (h heartbeat, err error) {
 // meeting is the body of kindMeet and kindMeetAck.
 type meeting struct {
 	refused bool   // ack only
-	member  bool   // ack: the sender has the receiver as a member now
+	member  bool   // the sender has the receiver as a member now
 	big     bool   // the sender's cluster has two nodes or more, and slots
 	joins   bool   // the sender wants to be in a big cluster, or nowhere
 	cluster string // id of the sender's cluster, "" unsettled
