@@ -45,6 +45,8 @@ func (l *loop) detach(k *sock) {
 // continueConn lets a connection go on as k. What neither a replica needs nor a client that
 // conn.mayLeave is left behind.
 func (s *Server) continueConn(k *stream, old *conn) {
+	k.mu.Lock() // messages can reach it as soon as it is registered
+	defer k.mu.Unlock()
 	c := &k.conn
 	c.Client = old.Client
 	c.Owner = c

@@ -153,9 +153,11 @@ func (s *Server) newStream(nc net.Conn) *stream {
 // serve serves the connection until its end.
 func (k *stream) serve() {
 	s := k.s
+	k.mu.Lock() // a message may be driving it already
 	k.show()
-	begun := len(k.in) > 0     // it was another's and has sent something
-	if !s.net.streams.add(k) { // from here on others may drive it
+	begun := len(k.in) > 0 // it was another's and has sent something
+	k.mu.Unlock()
+	if !s.net.streams.add(k) {
 		k.nc.Close()
 	}
 	s.tasks.Go(k.write)

@@ -42,12 +42,14 @@ func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
 	k.box.Ring = func() { s.tasks.Go(k.readMessages) }
+	k.mu.Lock() // messages can reach it as soon as it is registered
 	s.initConn(&k.conn, k, &listener{Network: "tcp"}, nc.RemoteAddr().String(), nc.LocalAddr().String())
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
 	k.User = "(superuser)"
 	k.account.Store(&superuser)
 	k.DB = max(s.repl.Stream.DB(), 0)
 	k.show()
+	k.mu.Unlock()
 	s.counters.clients.Add(1)
 	if !s.net.streams.add(k) {
 		nc.Close()
