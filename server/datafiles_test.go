@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -156,6 +157,25 @@ func TestCleanupWaitsForPromotion(t *testing.T) {
 	require.True(t, r.quiet()) // a chance to run too early
 	changeRole()
 	until(t, "the key is deleted", func() bool { return r.s.ks.SlotSize(3300) == 0 })
+}
+
+// A deletion after the offset at which the replica takes over would cost the old primary a full resynchronization.
+func TestCleanupWaitsForManualFailover(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t)
+	p.eventually(t, "+OK", "SET", "b", "v")
+	r.eventually(t, ":1", "DBSIZE")
+	require.Equal(t, "+OK", p.do("CLUSTER", "DELSLOTS", "3300"))
+	p.s.bus.lost.working.Lock() // the pause begins when the cleanup is under way
+	p.s.bus.drop(slots.Full())
+	p.quiet()
+	memberHost{p.s}.PauseWrites(true)
+	var offset int64
+	p.s.ks.Gate(func() { offset = p.s.repl.Stream.Offset() })
+	p.s.bus.lost.working.Unlock()
+	require.Never(t, func() bool { return p.s.repl.Stream.Offset() != offset }, 300*time.Millisecond, 5*time.Millisecond)
+	memberHost{p.s}.PauseWrites(false)
+	until(t, "the key is deleted", func() bool { return p.s.ks.SlotSize(3300) == 0 && r.s.ks.SlotSize(3300) == 0 })
 }
 
 // Without a backlog the position would be left out, and the restarted primary would yield to any replica.

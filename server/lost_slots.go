@@ -8,6 +8,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/datasafety/discard"
+	"clusternode/internal/netx/pausing"
 	"clusternode/slots"
 )
 
@@ -121,6 +122,10 @@ func (b *bus) dropPending() bool {
 		return false
 	}
 	return b.untilRetained(func() error {
+		// A deletion after the offset at which a replica takes over would cost this node a full resynchronization.
+		for b.s.pause.Wanted(pausing.ForFailover) && !b.s.ending() {
+			time.Sleep(10 * time.Millisecond)
+		}
 		b.lost.working.Lock()
 		defer b.lost.working.Unlock()
 		set := b.lost.take()
@@ -128,7 +133,15 @@ func (b *bus) dropPending() bool {
 		if set.Empty() || b.s.ending() {
 			return nil
 		}
-		left, err := b.s.clearSlots(&set, b.isLost)
+		var postponed slots.Set
+		left, err := b.s.clearSlots(&set, func(s slots.Slot) bool {
+			if b.s.pause.Wanted(pausing.ForFailover) {
+				postponed.Add(s)
+				return false
+			}
+			return b.isLost(s)
+		})
+		left.Union(&postponed)
 		b.lost.add(left)
 		_ = b.node.Do(func(m *cluster.Machine, now time.Duration) error {
 			m.Deleted(now, b.lost.withoutPending(set))
