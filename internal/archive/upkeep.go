@@ -160,11 +160,10 @@ func (a *archiver) position(b *branch) (format.Branch, chain) {
 // audit checks that the store still has what the branch needs, and that no other server writes the same shard.
 func (a *archiver) audit(ctx context.Context, b *branch) error {
 	header, known := a.position(b)
-	c, err := catalog.Load(ctx, a.store, catalog.Options{Lineage: header.Lineage, Shard: header.Shard})
+	result, err := catalog.AuditBranch(ctx, a.store, header, known.uploaded)
 	if err != nil {
 		return err
 	}
-	result := c.Audit(header.Folder, known.uploaded)
 	var wait time.Duration
 	if header.Standalone && header.Restarted { // Sentinel may be about to demote it
 		wait = 3 * idleFactor * a.duration("archive-max-delay")
@@ -196,12 +195,8 @@ func (a *archiver) audit(ctx context.Context, b *branch) error {
 }
 
 func (a *archiver) expire(ctx context.Context, b *branch) error {
-	header, known := a.position(b)
-	c, err := catalog.Load(ctx, a.store, catalog.Options{Lineage: header.Lineage})
-	if err != nil || c.Audit(header.Folder, known.uploaded).Copy {
-		return err
-	}
-	deleted, err := c.Expire(ctx, time.Now(), a.duration("archive-retention"))
+	header, _ := a.position(b)
+	deleted, err := catalog.ApplyRetention(ctx, a.store, header, time.Now(), a.duration("archive-retention"))
 	if deleted > 0 && err == nil {
 		a.log.Verbose("Deleted %d expired objects from the archive", deleted)
 	}
