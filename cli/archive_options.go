@@ -104,7 +104,7 @@ func (s *session) openArchive(url string) (_ *backup.Archive, err error) {
 		}
 		a.Identities = append(a.Identities, identities...)
 	}
-	if a.Store, err = backup.OpenStore(url, s.o.s3Endpoint, s.o.s3Region); err != nil {
+	if a.Store, err = backup.OpenStore(url, s.o.s3Endpoint, s.o.s3Region, s.out.waiting); err != nil {
 		return nil, topology.Usagef("%v", err)
 	}
 	return a, nil

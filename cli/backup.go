@@ -46,7 +46,7 @@ func runBackup(s *session) (any, error) {
 	o := backup.Options{To: s.o.to, NoShared: s.o.noShared, Tenant: s.o.scope.Tenant, Progress: s.startProgress}
 	if backup.IsURL(o.To) {
 		var err error
-		if o.Store, err = backup.OpenStore(o.To, s.o.s3Endpoint, s.o.s3Region); err != nil {
+		if o.Store, err = backup.OpenStore(o.To, s.o.s3Endpoint, s.o.s3Region, s.out.waiting); err != nil {
 			return nil, topology.Usagef("%v", err)
 		}
 		defer o.Store.Close()

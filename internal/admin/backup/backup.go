@@ -130,7 +130,7 @@ func (s *backupRun) writeBytes(name string, data []byte) error {
 // reply was lost.
 func (s *backupRun) removeFiles() error {
 	for _, name := range slices.Backward(s.begun) {
-		if err := s.out.remove(context.WithoutCancel(s.Ctx), name); err != nil {
+		if err := s.out.remove(s.Ctx, name); err != nil {
 			return fmt.Errorf("files may be left in %s: %w", s.To, err)
 		}
 	}

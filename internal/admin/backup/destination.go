@@ -17,9 +17,9 @@ import (
 // IsURL reports whether text is meant as a URL rather than as a path.
 func IsURL(text string) bool { return strings.Contains(text, "://") }
 
-// OpenStore returns the store of a backup or an archive, without contacting it.
-func OpenStore(url, endpoint, region string) (store.Streaming, error) {
-	return store.OpenStreaming(store.Location{URL: url, Endpoint: endpoint, Region: region})
+// OpenStore returns the store of a backup or an archive, without contacting it. waiting is told why requests are retried.
+func OpenStore(url, endpoint, region string, waiting func(why error)) (store.Streaming, error) {
+	return store.OpenPatient(store.Location{URL: url, Endpoint: endpoint, Region: region}, waiting)
 }
 
 // destination takes the files of a backup.
@@ -27,7 +27,7 @@ type destination interface {
 	// prepare fails if the destination is in use.
 	prepare(ctx context.Context) error
 	write(ctx context.Context, name string, content func(io.Writer) error) error
-	// remove ignores a missing file.
+	// remove ignores a missing file, and works even if ctx has ended.
 	remove(ctx context.Context, name string) error
 }
 
@@ -100,7 +100,8 @@ func (r remote) write(ctx context.Context, name string, content func(io.Writer) 
 }
 
 func (r remote) remove(ctx context.Context, name string) error {
-	if err := r.Delete(ctx, name); !errors.Is(err, store.ErrNoDirectory) {
+	err := store.Cleanup(ctx, func(ctx context.Context) error { return r.Delete(ctx, name) })
+	if !errors.Is(err, store.ErrNoDirectory) {
 		return err
 	}
 	return nil

@@ -1,17 +1,21 @@
 package store
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"golang.org/x/sync/singleflight"
 )
 
 const (
@@ -29,34 +33,73 @@ type credentialChain struct {
 	region    string
 	transport *transport
 
-	current   atomic.Pointer[credentials.Value]
-	refused   atomic.Bool // the store has refused the current credentials
-	refreshAt time.Time   // guarded by the client
+	current  atomic.Pointer[credentials.Value]
+	refused  atomic.Bool        // the store has refused the current credentials
+	inClient *credentials.Value // what the client has cached; guarded by the client
+	renewals singleflight.Group
+
+	mu        sync.Mutex
+	refreshAt time.Time
 }
 
-func (c *credentialChain) IsExpired() bool { return c.refused.Load() || time.Now().After(c.refreshAt) }
+func (c *credentialChain) IsExpired() bool { return c.inClient != c.current.Load() }
 
 func (c *credentialChain) RetrieveWithCredContext(*credentials.CredContext) (credentials.Value, error) {
 	return c.Retrieve()
 }
 
+// Retrieve does no I/O, because the client calls it with a lock that an interrupt cannot break. refresh comes first.
 func (c *credentialChain) Retrieve() (credentials.Value, error) {
+	c.inClient = c.current.Load()
+	if c.inClient == nil {
+		return credentials.Value{}, errNoCredentials
+	}
+	return *c.inClient, nil
+}
+
+// refresh renews the credentials if that is due.
+func (c *credentialChain) refresh(ctx context.Context) error {
+	c.mu.Lock()
+	due := c.refused.Load() || time.Now().After(c.refreshAt)
+	c.mu.Unlock()
+	if !due {
+		return nil
+	}
+	select {
+	case result := <-c.renewals.DoChan("", func() (any, error) { return nil, c.renew() }):
+		return result.Err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+func (c *credentialChain) renew() error {
 	value, err := c.find()
 	if err != nil {
 		// The refresh is early, so an outage of the source need not interrupt uploads.
 		old := c.current.Load()
 		if old == nil || c.refused.Load() || time.Until(old.Expiration) < rereadAfter {
-			return credentials.Value{}, err
+			return err
 		}
 		value = *old
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.current.Store(&value)
 	c.refused.Store(false)
 	c.refreshAt = time.Now().Add(rereadAfter)
 	if !value.Expiration.IsZero() {
 		c.refreshAt = time.Now().Add(time.Until(value.Expiration) / 2)
 	}
-	return value, nil
+	return nil
+}
+
+// outage returns the class of a source's unexplained failure: temporary if the source has worked, and otherwise atFirst.
+func (c *credentialChain) outage(atFirst errorClass) errorClass {
+	if c.current.Load() != nil {
+		return temporary
+	}
+	return atFirst
 }
 
 func (c *credentialChain) find() (credentials.Value, error) {
@@ -66,24 +109,26 @@ func (c *credentialChain) find() (credentials.Value, error) {
 	} else if value.AccessKeyID != "" || value.SecretAccessKey != "" {
 		return value, errors.New("incomplete S3 credentials: set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}
-	remote := &http.Client{Transport: c.transport, Timeout: c.transport.patience}
+	remote := &http.Client{Transport: c.transport, Timeout: stallLimit}
 	if os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "" {
-		return fromRole("the web identity", &credentials.IAM{Client: remote, Endpoint: configuredEndpoint("STS"), Region: c.region})
+		return fromRole("the web identity", c.outage(doubtful), &credentials.IAM{Client: remote, Endpoint: configuredEndpoint("STS"), Region: c.region})
 	}
-	if value, err := fromProfile(remote); err != nil || value.AccessKeyID != "" {
-		return value, err
+	if value, err := fromProfile(remote); err != nil {
+		return value, classifiedError{err, c.outage(permanent)}
+	} else if value.AccessKeyID != "" {
+		return value, nil
 	}
 	local := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: metadataTimeout} // without a proxy
 	if os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI") != "" || os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "" {
-		return fromRole("the container's role", &credentials.IAM{Client: local})
+		return fromRole("the container's role", c.outage(doubtful), &credentials.IAM{Client: local})
 	}
 	if strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true") {
 		return value, errNoCredentials
 	}
 	endpoint := strings.TrimSuffix(os.Getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/")
-	value, err := fromRole("the instance's role", &credentials.IAM{Client: local, Endpoint: endpoint})
+	value, err := fromRole("the instance's role", c.outage(permanent), &credentials.IAM{Client: local, Endpoint: endpoint})
 	if err != nil {
-		err = fmt.Errorf("%w (%v)", errNoCredentials, err)
+		err = fmt.Errorf("%w (%w)", errNoCredentials, err)
 	}
 	return value, err
 }
@@ -101,9 +146,34 @@ func fromProfile(client *http.Client) (credentials.Value, error) {
 	return value, nil
 }
 
-func fromRole(source string, role *credentials.IAM) (credentials.Value, error) {
+// statusRecorder keeps the status of the last response, which the errors of the client's providers lack.
+type statusRecorder struct {
+	next   http.RoundTripper
+	status int
+}
+
+func (s *statusRecorder) RoundTrip(request *http.Request) (*http.Response, error) {
+	s.status = 0
+	response, err := s.next.RoundTrip(request)
+	if err == nil {
+		s.status = response.StatusCode
+	}
+	return response, err
+}
+
+// fromRole asks a service for credentials. An error has the given class, unless the reply implies another.
+func fromRole(source string, class errorClass, role *credentials.IAM) (credentials.Value, error) {
+	last := &statusRecorder{next: role.Client.Transport}
+	role.Client.Transport = last
 	value, err := role.RetrieveWithCredContext(nil)
-	if reply, ok := errors.AsType[credentials.ErrorResponse](err); ok {
+	reply, fromSTS := errors.AsType[credentials.ErrorResponse](err)
+	switch {
+	case temporaryStatus(last.status), temporaryCode(reply.STSError.Code):
+		class = temporary
+	case last.status >= http.StatusBadRequest, errors.As(err, new(*fs.PathError)):
+		class = permanent
+	}
+	if fromSTS {
 		err = errors.New(reply.STSError.Code) // the message may quote the token
 	} else if failed, ok := errors.AsType[*url.Error](err); ok {
 		err = networkCause(failed)
@@ -111,19 +181,21 @@ func fromRole(source string, role *credentials.IAM) (credentials.Value, error) {
 		err = errors.New("the reply has no keys")
 	}
 	if err != nil {
-		return value, fmt.Errorf("cannot get S3 credentials from %s: %v", source, err)
+		return value, classifiedError{fmt.Errorf("cannot get S3 credentials from %s: %v", source, err), class}
 	}
 	return value, nil
 }
+
+var signature = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`Signature=\w+`) })
 
 // redact removes the credentials from a text, because a server or a proxy may quote the request.
 func (c *credentialChain) redact(text string) string {
 	if value := c.current.Load(); value != nil {
 		for _, secret := range []string{value.SessionToken, value.SecretAccessKey, value.AccessKeyID} {
 			if secret != "" {
-				text = strings.ReplaceAll(text, secret, "(redacted)")
+				text = strings.NewReplacer(secret, "(redacted)", url.QueryEscape(secret), "(redacted)").Replace(text)
 			}
 		}
 	}
-	return text
+	return signature().ReplaceAllString(text, "Signature=(redacted)")
 }

@@ -35,6 +35,16 @@ func OpenStreaming(at Location) (Streaming, error) {
 	return nil, errors.New("the URL must be s3://bucket/prefix or file:///directory")
 }
 
+// OpenPatient is like OpenStreaming, for tools. Its store retries temporary errors for minutes, and calls waiting
+// meanwhile, from any goroutine.
+func OpenPatient(at Location, waiting func(why error)) (Streaming, error) {
+	s, err := OpenStreaming(at)
+	if b, ok := s.(*bucket); ok {
+		b.notices = &notices{waiting: waiting}
+	}
+	return s, err
+}
+
 func parseURL(what, text string) (*url.URL, error) {
 	u, err := url.Parse(text)
 	switch {

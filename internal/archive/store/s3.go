@@ -18,9 +18,6 @@ import (
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
-// attempts is how often a request is sent before a temporary error is returned.
-const attempts = 3
-
 // bucket is a Store in S3-compatible storage.
 type bucket struct {
 	name      string
@@ -29,9 +26,11 @@ type bucket struct {
 	client    *minio.Core
 	transport *transport
 	chain     *credentialChain
+	notices   *notices // nil for a node
 
-	readBack atomic.Bool // an upload was read back unchanged
-	needsMD5 atomic.Bool // the server rejects the CRC32C header
+	readBack atomic.Bool            // an upload was read back unchanged
+	unread   atomic.Pointer[upload] // the last upload that could not be read back
+	needsMD5 atomic.Bool            // the server rejects the CRC32C header
 }
 
 func openS3(u *url.URL, at Location) (Streaming, error) {
@@ -60,7 +59,7 @@ func openS3(u *url.URL, at Location) (Streaming, error) {
 	b.chain = &credentialChain{region: region, transport: b.transport}
 	b.client, err = minio.NewCore(endpoint.Host, &minio.Options{
 		Creds: credentials.New(b.chain), Secure: endpoint.Scheme == "https", Region: region,
-		Transport: b.transport, MaxRetries: attempts,
+		Transport: b.transport, MaxRetries: 1, // one attempt; see retrier
 	})
 	if err != nil {
 		return nil, errEndpoint
@@ -94,13 +93,6 @@ func amazonEndpoint(region string) string {
 }
 
 func (b *bucket) Close() { b.transport.http.CloseIdleConnections() }
-
-// call runs requests of the client and explains their error.
-func (b *bucket) call(ctx context.Context, requests func(context.Context) error) error {
-	ctx, cancel := abortOnStall(ctx)
-	defer cancel(nil)
-	return b.explain(ctx, requests(ctx))
-}
 
 func (b *bucket) List(ctx context.Context, prefix, after string) iter.Seq2[Object, error] {
 	return func(yield func(Object, error) bool) {
@@ -159,60 +151,101 @@ func (b *bucket) list(ctx context.Context, prefix string, options minio.ListObje
 	options.Prefix = b.prefix + prefix
 	options.FetchOwner = new(false)
 	options.MaxKeys = b.pageSize
-	return b.call(ctx, func(ctx context.Context) (err error) {
-		for {
-			if options.StartAfter, err = b.listPage(ctx, options, visit); options.StartAfter == "" {
-				return err
+	r := retrier{bucket: b}
+	for more := true; more; {
+		err := r.call(ctx, func(ctx context.Context) (err error) {
+			start := options.StartAfter
+			more, err = b.listPage(ctx, &options, visit)
+			if options.StartAfter != start {
+				r.progressed()
 			}
-		}
-	})
-}
-
-// listPage returns the key after which the listing continues, or "" at its end. The client follows the continuation
-// tokens of short pages. After a full page of a recursive listing it must not: some versions of SeaweedFS then lose
-// the rest, if the page ends in a nested folder.
-func (b *bucket) listPage(ctx context.Context, options minio.ListObjectsOptions, visit func(Object) bool) (string, error) {
-	count := 0
-	for entry := range b.client.ListObjectsIter(ctx, b.name, options) {
-		switch {
-		case entry.Err != nil:
-			return "", entry.Err
-		case !strings.HasPrefix(entry.Key, options.Prefix):
-			continue
-		case entry.Key == options.StartAfter && count > 0:
-			return "", errors.New("the store ignores the start-after parameter of a listing")
-		case !visit(Object{Name: entry.Key[len(b.prefix):], Size: entry.Size, Modified: entry.LastModified}):
-			return "", nil
-		}
-		if count++; count == options.MaxKeys && options.Recursive {
-			return entry.Key, nil
-		}
-	}
-	return "", ctx.Err() // the client ends a canceled listing as if it were complete
-}
-
-func (b *bucket) Delete(ctx context.Context, names ...string) error {
-	if err := checkNames(names...); err != nil || len(names) == 0 {
-		return err
-	}
-	objects := func(yield func(minio.ObjectInfo) bool) {
-		for _, name := range names {
-			if !yield(minio.ObjectInfo{Key: b.prefix + name}) {
-				return
-			}
-		}
-	}
-	return b.call(ctx, func(ctx context.Context) error {
-		// The client sends at most 1,000 names in a request. A reply with status 200 can list failures.
-		results, err := b.client.RemoveObjectsWithIter(ctx, b.name, objects, minio.RemoveObjectsOptions{})
+			return err
+		})
 		if err != nil {
 			return err
 		}
-		for result := range results {
-			if result.Err != nil && minio.ToErrorResponse(result.Err).Code != minio.NoSuchKey {
-				return result.Err
-			}
+	}
+	return nil
+}
+
+// listPage advances options.StartAfter to where the listing continues, even after an error. The client follows the
+// continuation tokens of short pages. After a full page it must not: some versions of SeaweedFS then lose the rest, if
+// the page ends with a folder or in a nested one.
+func (b *bucket) listPage(ctx context.Context, options *minio.ListObjectsOptions, visit func(Object) bool) (more bool, err error) {
+	start := options.StartAfter
+	count := 0
+	for entry := range b.client.ListObjectsIter(ctx, b.name, *options) {
+		switch {
+		case entry.Err != nil:
+			return false, entry.Err
+		case !strings.HasPrefix(entry.Key, options.Prefix):
+			continue
+		case entry.Key == start && count > 0 && options.Recursive:
+			return false, errors.New("the store ignores the start-after parameter of a listing")
+		case !visit(Object{Name: entry.Key[len(b.prefix):], Size: entry.Size, Modified: entry.LastModified}):
+			return false, nil
 		}
-		return ctx.Err()
-	})
+		count++
+		// The client yields the folders of a page after its objects, so continuing after an object could skip some.
+		isFolder := strings.HasSuffix(entry.Key[len(options.Prefix):], "/")
+		if !options.Recursive && (!isFolder || entry.Key <= start) {
+			continue
+		}
+		options.StartAfter = entry.Key
+		if count >= options.MaxKeys {
+			return true, nil
+		}
+	}
+	return false, ctx.Err() // the client ends a canceled listing as if it were complete
+}
+
+// maxDeletions is how many names S3 accepts in one request.
+const maxDeletions = 1000
+
+func (b *bucket) Delete(ctx context.Context, names ...string) error {
+	if err := checkNames(names...); err != nil {
+		return err
+	}
+	r := retrier{bucket: b}
+	for left := range slices.Chunk(names, maxDeletions) {
+		err := r.call(ctx, func(ctx context.Context) (err error) {
+			before := len(left)
+			left, err = b.deleteBatch(ctx, left)
+			if len(left) < before {
+				r.progressed()
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteBatch returns the names that may still exist. A reply with status 200 can list failures for some of them.
+func (b *bucket) deleteBatch(ctx context.Context, names []string) (left []string, err error) {
+	objects := make([]minio.ObjectInfo, len(names))
+	for i, name := range names {
+		objects[i].Key = b.prefix + name
+	}
+	results, err := b.client.RemoveObjectsWithIter(ctx, b.name, slices.Values(objects), minio.RemoveObjectsOptions{})
+	if err != nil {
+		return names, err
+	}
+	deleted := map[string]bool{}
+	for result := range results {
+		switch {
+		case result.Err == nil, minio.ToErrorResponse(result.Err).Code == minio.NoSuchKey:
+			deleted[result.ObjectName] = true
+		case b.classify(result.Err) == permanent:
+			return names, result.Err
+		default:
+			err = result.Err
+		}
+	}
+	if err == nil {
+		return nil, ctx.Err()
+	}
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return deleted[b.prefix+name] }), err
 }

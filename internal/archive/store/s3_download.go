@@ -17,10 +17,8 @@ func (b *bucket) Download(ctx context.Context, name string) (io.ReadCloser, int6
 	if err := checkNames(name); err != nil {
 		return nil, 0, err
 	}
-	d := &download{from: b, name: name}
-	d.ctx, d.cancel = abortOnStall(ctx)
-	if err := d.request(); err != nil {
-		d.cancel(nil)
+	d := &download{ctx: ctx, from: b, name: name, retrier: retrier{bucket: b}}
+	if err := d.retrier.call(ctx, d.request); err != nil {
 		return nil, 0, err
 	}
 	return d, d.size, nil
@@ -28,28 +26,30 @@ func (b *bucket) Download(ctx context.Context, name string) (io.ReadCloser, int6
 
 // download reads an object, and resumes after a broken connection. A server may close one whose reader pauses.
 type download struct {
-	ctx    context.Context
-	cancel context.CancelCauseFunc
-	from   *bucket
-	name   string
+	ctx  context.Context
+	from *bucket
+	name string
 
 	body         io.ReadCloser
 	etag         string
 	offset, size int64
-	failures     int // since the last byte
+	retrier      retrier
 }
 
 // request asks for the object from the offset on.
-func (d *download) request() error {
+func (d *download) request(ctx context.Context) error {
 	var options minio.GetObjectOptions
 	if d.offset > 0 {
 		options.Set("Range", fmt.Sprintf("bytes=%d-", d.offset))
 	}
-	body, info, _, err := d.from.client.GetObject(d.ctx, d.from.name, d.from.prefix+d.name, options)
-	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
+	body, info, _, err := d.from.client.GetObject(ctx, d.from.name, d.from.prefix+d.name, options)
+	switch reply := minio.ToErrorResponse(err); {
+	case reply.Code == minio.NoSuchKey:
 		return missingError(d.name)
-	} else if err != nil {
-		return d.from.explain(d.ctx, err)
+	case reply.Code != "" && reply.StatusCode == 0: // The client calls missing headers an InternalError.
+		return fmt.Errorf("the reply is not that of an S3 server; check the endpoint: %v", err)
+	case err != nil:
+		return err
 	}
 	if d.body == nil {
 		d.size, d.etag = info.Size, info.ETag
@@ -67,21 +67,18 @@ func (d *download) Read(p []byte) (int, error) {
 		n, err := d.body.Read(p)
 		if n > 0 || err == nil {
 			d.offset += int64(n)
-			d.failures = 0
+			d.retrier.progressed()
 			return n, nil
 		}
 		d.body.Close()
-		if d.failures++; d.failures >= attempts {
-			return 0, d.from.explain(d.ctx, err)
+		if err := d.retrier.pause(d.ctx, err); err != nil {
+			return 0, err
 		}
-		if err := d.request(); err != nil {
+		if err := d.retrier.call(d.ctx, d.request); err != nil {
 			return 0, err
 		}
 	}
 	return 0, io.EOF
 }
 
-func (d *download) Close() error {
-	defer d.cancel(nil)
-	return d.body.Close()
-}
+func (d *download) Close() error { return d.body.Close() }

@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -50,6 +49,24 @@ func TestSeaweedFS(t *testing.T) {
 			require.Equal(t, []string{"0", "1"}, folders, size)
 		}
 	})
+	t.Run("flaky", func(t *testing.T) {
+		endpoint := server.Flaky(t, 1).Endpoint
+		open := func(t *testing.T) Streaming {
+			return mustOpen(t, Location{URL: server.URL(t.Name()), Endpoint: endpoint})
+		}
+		conformance(t, open, 1010, firstPartSize+100)
+		s := mustOpen(t, Location{URL: server.URL("folders"), Endpoint: endpoint})
+		var want []string
+		for i := range 150 {
+			want = append(want, fmt.Sprintf("%03d", i))
+			require.NoError(t, s.Put(ctx, want[i]+"/a/x", []byte("x")))
+		}
+		s.(*bucket).pageSize = 2
+		folders, err := s.Folders(ctx, "")
+		require.NoError(t, err)
+		require.Equal(t, want, folders)
+		require.Len(t, mustList(t, s, "", ""), len(want))
+	})
 	t.Run("interrupt", func(t *testing.T) {
 		uploads := func() string {
 			reply, err := server.Request(http.MethodGet, "?uploads", nil)
@@ -67,7 +84,7 @@ func TestSeaweedFS(t *testing.T) {
 	})
 	t.Run("credentials", func(t *testing.T) {
 		t.Setenv("AWS_SECRET_ACCESS_KEY", "wrong")
-		require.EqualError(t, open(t).Put(ctx, "x", []byte("x")), "the store refused the credentials (SignatureDoesNotMatch)")
+		require.ErrorContains(t, open(t).Put(ctx, "x", []byte("x")), "the store refused the credentials (SignatureDoesNotMatch: ")
 	})
 	t.Run("bucket", func(t *testing.T) {
 		_, err := mustOpen(t, Location{URL: "s3://missing", Endpoint: server.Endpoint}).Get(ctx, "x", 1)
@@ -78,10 +95,7 @@ func TestSeaweedFS(t *testing.T) {
 		t.Setenv("AWS_REGION", "")
 		front := server.Front(t)
 		at := Location{URL: server.URL(t.Name()), Endpoint: front.Endpoint}
-		s, impatient := mustOpen(t, at), mustOpen(t, at)
-		impatient.(*bucket).transport.patience = 50 * time.Millisecond
-		front.Set(s3server.Hung)
-		require.ErrorContains(t, impatient.Put(ctx, "x", nil), "does not respond")
+		s := mustOpen(t, at)
 		front.Set(s3server.Absent)
 		require.ErrorContains(t, s.Put(ctx, "x", nil), "cannot reach the store")
 		front.Set(s3server.Slow)

@@ -105,7 +105,7 @@ func TestS3Errors(t *testing.T) {
 		for _, err := range []error{getErr, listErr, s.Put(ctx, "x", nil), s.Delete(ctx, "x")} {
 			require.ErrorContains(t, err, c.want)
 			require.NotErrorIs(t, err, fs.ErrNotExist)
-			require.NotRegexp(t, "\n|"+os.Getenv("AWS_ACCESS_KEY_ID"), err.Error())
+			require.NotRegexp(t, "\n|Signature=\\w|"+os.Getenv("AWS_ACCESS_KEY_ID"), err.Error())
 		}
 		require.Equal(t, 4*c.requests, requests.Load(), c.code)
 	}
@@ -161,7 +161,7 @@ func TestS3ResumesADownload(t *testing.T) {
 func TestS3ListsShortPages(t *testing.T) {
 	s := openMock(t, func(w http.ResponseWriter, r *http.Request) {
 		token := r.URL.Query().Get("continuation-token")
-		if len(token) == 4 {
+		if len(token) == 4 || r.URL.Query().Get("start-after") == "p/b/c" {
 			io.WriteString(w, "<ListBucketResult><Conte")
 			return
 		}
@@ -229,6 +229,9 @@ func TestS3TimeLimits(t *testing.T) {
 		defer close(listener)
 		go http.Serve(listener, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			pause := map[string]time.Duration{"/bucket/slow": 9 * time.Second, "/bucket/hung": time.Minute}[r.URL.Path]
+			if r.Header.Get("Range") != "" {
+				time.Sleep(pause)
+			}
 			if r.Method == http.MethodGet {
 				w.Header().Set("Content-Length", fmt.Sprint(piece*pieces))
 				w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
@@ -251,9 +254,10 @@ func TestS3TimeLimits(t *testing.T) {
 		}
 		data, began := make([]byte, piece*pieces), time.Now()
 		require.ErrorContains(t, s.Put(ctx, "hung", data), "does not respond")
+		require.Equal(t, stallLimit, time.Since(began).Truncate(time.Second))
 		_, err := s.Get(ctx, "hung", piece*pieces)
 		require.ErrorContains(t, err, "does not respond")
-		require.Equal(t, 20*time.Second, time.Since(began))
+		require.Equal(t, stallLimit+briefPatience, time.Since(began).Truncate(time.Second), "a download that has begun is resumed")
 		require.NoError(t, s.Put(ctx, "slow", data)) // also reads it back
 
 		content, _, err := s.Download(ctx, "fast")

@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"context"
 	"crypto/md5"
+	"crypto/rand"
 	"encoding/base64"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"io"
@@ -29,20 +29,25 @@ func (b *bucket) Put(ctx context.Context, name string, data []byte) error {
 	if err := checkNames(name); err != nil {
 		return err
 	}
-	err := b.call(ctx, func(ctx context.Context) error {
+	if !b.readBack.Load() && len(data) > 0 {
+		return b.putFirst(ctx, name, data)
+	}
+	return b.send(ctx, name, data)
+}
+
+// send uploads an object with a checksum that the server accepts.
+func (b *bucket) send(ctx context.Context, name string, data []byte) error {
+	return b.call(ctx, func(ctx context.Context) error {
 		withMD5 := b.needsMD5.Load()
 		err := b.put(ctx, name, data, withMD5)
 		status := minio.ToErrorResponse(err).StatusCode
-		if !withMD5 && (status == http.StatusBadRequest || status == http.StatusNotImplemented) {
+		rejected := status == http.StatusBadRequest || status == http.StatusNotImplemented
+		if !withMD5 && rejected && b.classify(err) != temporary {
 			err = b.put(ctx, name, data, true)
 			b.needsMD5.Store(err == nil)
 		}
 		return err
 	})
-	if err != nil || b.readBack.Load() || len(data) == 0 {
-		return err
-	}
-	return b.compare(ctx, name, data)
 }
 
 // put sends a plain body with its checksum in a header, because some servers store chunk signatures and trailers as
@@ -65,18 +70,11 @@ func contentMD5(data []byte) string {
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// compare reads an upload back, so that a server that alters objects is noticed before a restore needs them.
-func (b *bucket) compare(ctx context.Context, name string, data []byte) error {
-	stored, err := b.Get(ctx, name, int64(len(data)))
-	if err != nil && !errors.Is(err, ErrTooLarge) {
-		return fmt.Errorf("reading the first upload back: %w", err)
-	}
-	if !bytes.Equal(stored, data) {
-		return errors.New("the store returns other bytes than were uploaded; check the server and any proxy before it")
-	}
-	b.readBack.Store(true)
-	return nil
-}
+// tokenHeader has a random value that tells the result of a multipart upload from an older object with the same name.
+const tokenHeader = "X-Amz-Meta-Upload"
+
+// multipart is a multipart upload in progress.
+type multipart struct{ key, id, token string }
 
 func (b *bucket) Upload(ctx context.Context, name string, content io.Reader) error {
 	if err := checkNames(name); err != nil {
@@ -90,32 +88,36 @@ func (b *bucket) Upload(ctx context.Context, name string, content io.Reader) err
 		return b.Put(ctx, name, part)
 	}
 	// An upload can be aborted only by its ID, so an interrupt must not lose the reply that has it.
-	lasting := context.WithoutCancel(ctx)
-	key, id := b.prefix+name, ""
+	lasting, cancel := withGrace(ctx)
+	defer cancel()
+	m := multipart{key: b.prefix + name, token: rand.Text()}
 	err = b.call(lasting, func(ctx context.Context) (err error) {
-		id, err = b.client.NewMultipartUpload(ctx, b.name, key, minio.PutObjectOptions{})
+		m.id, err = b.client.NewMultipartUpload(ctx, b.name, m.key, minio.PutObjectOptions{UserMetadata: map[string]string{tokenHeader: m.token}})
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	if err = b.sendParts(ctx, key, id, part, content); err == nil {
+	if err = b.sendParts(ctx, m, part, content); err == nil {
 		return nil
 	}
-	abortErr := b.call(lasting, func(ctx context.Context) error {
-		if err := b.client.AbortMultipartUpload(ctx, b.name, key, id); minio.ToErrorResponse(err).Code != minio.NoSuchUpload {
-			return err
-		}
-		return nil
-	})
-	if abortErr != nil {
+	if Cleanup(ctx, func(ctx context.Context) error { return b.abort(ctx, m) }) != nil {
 		return fmt.Errorf("%w; the incomplete multipart upload of %s could not be aborted", err, name)
 	}
 	return err
 }
 
+func (b *bucket) abort(ctx context.Context, m multipart) error {
+	return b.call(ctx, func(ctx context.Context) error {
+		if err := b.client.AbortMultipartUpload(ctx, b.name, m.key, m.id); minio.ToErrorResponse(err).Code != minio.NoSuchUpload {
+			return err
+		}
+		return nil
+	})
+}
+
 // sendParts sends part and the rest of the content, and completes the upload.
-func (b *bucket) sendParts(ctx context.Context, key, id string, part []byte, rest io.Reader) error {
+func (b *bucket) sendParts(ctx context.Context, m multipart, part []byte, rest io.Reader) error {
 	var sent []minio.CompletePart
 	for number := 1; len(part) > 0; number++ {
 		if number > maxParts {
@@ -123,8 +125,10 @@ func (b *bucket) sendParts(ctx context.Context, key, id string, part []byte, res
 		}
 		err := b.call(ctx, func(ctx context.Context) error {
 			options := minio.PutObjectPartOptions{Md5Base64: contentMD5(part), DisableContentSha256: true}
-			reply, err := b.client.PutObjectPart(ctx, b.name, key, id, number, bytes.NewReader(part), int64(len(part)), options)
-			sent = append(sent, minio.CompletePart{PartNumber: number, ETag: reply.ETag})
+			reply, err := b.client.PutObjectPart(ctx, b.name, m.key, m.id, number, bytes.NewReader(part), int64(len(part)), options)
+			if err == nil {
+				sent = append(sent, minio.CompletePart{PartNumber: number, ETag: reply.ETag})
+			}
 			return err
 		})
 		if err != nil {
@@ -135,7 +139,15 @@ func (b *bucket) sendParts(ctx context.Context, key, id string, part []byte, res
 		}
 	}
 	return b.call(ctx, func(ctx context.Context) error {
-		_, err := b.client.CompleteMultipartUpload(ctx, b.name, key, id, sent, minio.PutObjectOptions{})
+		_, err := b.client.CompleteMultipartUpload(ctx, b.name, m.key, m.id, sent, minio.PutObjectOptions{})
+		if minio.ToErrorResponse(err).Code != minio.NoSuchUpload {
+			return err
+		}
+		// An earlier attempt may have succeeded although its reply was lost.
+		info, statErr := b.client.StatObject(ctx, b.name, m.key, minio.StatObjectOptions{})
+		if info.Metadata.Get(tokenHeader) == m.token || b.classify(statErr) != permanent {
+			return statErr
+		}
 		return err
 	})
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Store has the objects below one URL. Names are relative to it, with "/" between their elements. It is safe for
-// concurrent use. Every S3 request has a time limit, and is retried a few times after a temporary error.
+// concurrent use. An S3 request is retried for a few seconds after a temporary error; see also [OpenPatient].
 type Store interface {
 	// Put stores an object durably and atomically. It does not use data after it returns.
 	Put(ctx context.Context, name string, data []byte) error

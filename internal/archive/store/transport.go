@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -22,19 +23,18 @@ var errStalled = errors.New("the request made no progress")
 // transport ends a request that makes no progress. It sets no limit on the total time, so a slow one finishes.
 type transport struct {
 	http     *http.Transport
-	patience time.Duration
+	answered atomic.Bool // the store has sent a response, so its endpoint is not mistyped
 
 	mu       sync.Mutex
 	caBundle string // the file of authorities, until it has been loaded
 }
 
 func newTransport() *transport {
-	const patience = 10 * time.Second
-	return &transport{patience: patience, caBundle: os.Getenv("AWS_CA_BUNDLE"), http: &http.Transport{
+	return &transport{caBundle: os.Getenv("AWS_CA_BUNDLE"), http: &http.Transport{
 		Proxy: http.ProxyFromEnvironment,
 		// A dial outlives its request, so it needs limits of its own.
-		DialContext:         (&net.Dialer{Timeout: 2 * patience, Control: limitUnsent}).DialContext,
-		TLSHandshakeTimeout: 2 * patience,
+		DialContext:         (&net.Dialer{Timeout: 2 * stallLimit, Control: limitUnsent}).DialContext,
+		TLSHandshakeTimeout: 2 * stallLimit,
 		TLSClientConfig:     &tls.Config{},
 		MaxIdleConnsPerHost: 32,
 		IdleConnTimeout:     time.Minute,
@@ -67,37 +67,38 @@ func (t *transport) loadAuthorities() error {
 	return nil
 }
 
-type abortKey struct{}
+type stallLimitKey struct{}
 
-// abortOnStall returns a context that the transport cancels with errStalled. That also ends the client's retries.
-func abortOnStall(ctx context.Context) (context.Context, context.CancelCauseFunc) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	return context.WithValue(ctx, abortKey{}, cancel), cancel
+// withStallLimit marks the requests to the store. Each fails with errStalled after that long without progress.
+func withStallLimit(ctx context.Context, limit time.Duration) context.Context {
+	return context.WithValue(ctx, stallLimitKey{}, limit)
 }
 
 func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	if err := t.loadAuthorities(); err != nil {
-		return nil, err
+		return nil, classifiedError{err, permanent}
 	}
-	abort, watched := request.Context().Value(abortKey{}).(context.CancelCauseFunc)
+	patience, watched := request.Context().Value(stallLimitKey{}).(time.Duration)
 	if !watched {
 		return t.http.RoundTrip(request)
 	}
-	patience := t.patience
 	if request.Method == http.MethodPost && request.URL.Query().Has("uploadId") {
 		patience = 5 * time.Minute // S3 may need minutes to complete a multipart upload
 	}
-	w := &watch{patience: patience, timer: time.AfterFunc(patience, func() { abort(errStalled) })}
+	ctx, abort := context.WithCancelCause(request.Context()) // net/http returns the cause as its error
+	w := &watch{patience: patience, abort: abort, timer: time.AfterFunc(patience, func() { abort(errStalled) })}
+	request = request.WithContext(ctx)
 	if request.Body != nil {
-		request = request.WithContext(request.Context())
 		request.Body = requestBody{request.Body, w}
 	}
 	response, err := t.http.RoundTrip(request)
 	if err != nil {
 		w.end()
+		abort(nil)
 		return nil, err
 	}
 	w.timer.Stop()
+	t.answered.Store(true)
 	response.Body = responseBody{response.Body, w}
 	return response, nil
 }
@@ -106,6 +107,7 @@ func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 type watch struct {
 	patience time.Duration
 	timer    *time.Timer
+	abort    context.CancelCauseFunc
 
 	mu    sync.Mutex
 	ended bool
@@ -147,6 +149,7 @@ func (b responseBody) Read(p []byte) (int, error) {
 }
 
 func (b responseBody) Close() error {
+	defer b.abort(nil)
 	b.end()
 	return b.ReadCloser.Close()
 }
