@@ -15,6 +15,7 @@ import (
 // restoreOptions are those that only restore and archive take.
 type restoreOptions struct {
 	at, since  time.Time
+	before     time.Time // of --at before:TIME
 	latest     bool
 	lineage    string
 	identities []string          // files
@@ -29,8 +30,11 @@ type restoreOptions struct {
 }
 
 func setAt(o *options, v string) (err error) {
-	o.restore.at = time.Time{}
-	if o.restore.latest = v == "latest"; !o.restore.latest {
+	o.restore.at, o.restore.before = time.Time{}, time.Time{}
+	o.restore.latest = v == "latest"
+	if limit, ok := strings.CutPrefix(v, "before:"); ok {
+		o.restore.before, err = parseTime(limit, time.Now())
+	} else if !o.restore.latest {
 		o.restore.at, err = parseTime(v, time.Now())
 	}
 	return err
@@ -97,6 +101,7 @@ func refuseOptions(used []*option, what string, names ...string) error {
 // openArchive does not contact the store. The caller closes it.
 func (s *session) openArchive(url string) (_ *backup.Archive, err error) {
 	a := &backup.Archive{Lineage: s.o.restore.lineage, Renamed: s.o.restore.renamed, AcceptStale: s.o.restore.latest, Warn: s.out.warnAlways, Step: s.out.startStep}
+	a.Before = s.o.restore.before
 	for _, file := range s.o.restore.identities {
 		identities, err := backup.ReadIdentities(file)
 		if err != nil {

@@ -181,7 +181,7 @@ var optionTable = []option{
 	{[]string{"missing-only"}, "", "restore only the keys that do not exist", flagTo(func(o *options) *bool { return &o.missingOnly })},
 	{[]string{"s3-endpoint"}, "URL", "address of an S3-compatible server (default: AWS_ENDPOINT_URL, or AWS)", textTo(func(o *options) *string { return &o.s3Endpoint })},
 	{[]string{"s3-region"}, "NAME", "region of the bucket (default: AWS_REGION)", textTo(func(o *options) *string { return &o.s3Region })},
-	{[]string{"at"}, "TIME", "point of the archive: RFC 3339, Unix seconds, an age such as -10m, or latest", setAt},
+	{[]string{"at"}, "TIME", "point of the archive: RFC 3339, Unix seconds, an age such as -10m, before:TIME, or latest", setAt},
 	{[]string{"since"}, "TIME", "where flushes begins to search (default -1h)", setSince},
 	{[]string{"lineage"}, "ID", "which cluster's archive to use, if the URL has several", textTo(func(o *options) *string { return &o.restore.lineage })},
 	{[]string{"identity"}, "FILE", "private keys of an encrypted archive; may be repeated", addIdentity},

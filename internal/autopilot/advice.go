@@ -18,7 +18,7 @@ func restoreAdvice(lost *slots.Set) string {
 	if len(ranges) > maxRangesText {
 		ranges = "and the ranges that fix prints"
 	}
-	return "restore them from a backup: run 'clusternode cluster restore' with --slots " + ranges
+	return "restore them with the command that fix prints: 'clusternode cluster restore' with --slots " + ranges
 }
 
 // removalAdvice is a sentence about an unreachable node, with the period before it, or "" if no operator is needed.

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,8 @@ type Archive struct {
 	Renamed map[string]string
 	// AcceptStale lets the latest point of a slot be one that a gap follows.
 	AcceptStale bool
+	// Before, if set, limits the latest point of each slot to this time.
+	Before time.Time
 	// Warn is told of risks that are no errors.
 	Warn func(text string)
 	// Step is called when a long step begins. The engine then calls add, concurrently, with the bytes that it has
@@ -61,12 +64,14 @@ type ReplayJob struct {
 // recovery turns one point of an archive into temporary RDB files.
 type recovery struct {
 	*Archive
-	ctx     context.Context
-	note    func(format string, args ...any)
-	loader  Loader
-	memory  memoryBound
-	loadAll bool
-	at      time.Time
+	ctx       context.Context
+	note      func(format string, args ...any)
+	loader    Loader
+	memory    memoryBound
+	verifying bool // all keys are loaded, and none are restored
+	at        time.Time
+	// targetLineages are those that the target writes.
+	targetLineages []string
 	// needs returns the slots to recover, and whether to read the shared state.
 	needs func(*catalog.Lineage) (set *slots.Set, shared bool)
 	// choose, if set, gets the point's tenants before needs is called. It returns ReplayJob.Tenant.
@@ -124,6 +129,9 @@ func (r *recovery) attempt(dir string) (*recovered, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := r.checkLosses(); err != nil {
+		return nil, err
+	}
 	// Of different versions of a library, the first counts.
 	slices.SortStableFunc(plan.Sources, func(a, b catalog.Source) int { return b.Time.Compare(a.Time) })
 	if err := r.tryKeys(plan); err != nil {
@@ -139,7 +147,7 @@ func (r *recovery) attempt(dir string) (*recovered, error) {
 		result.indexes = indexes.InState(r.readShared(r.ctx, plan.Shared))
 	}
 	if r.choose == nil {
-		result.tenants, err = r.tenantsOf(r.ctx, r.lineage, plan)
+		result.tenants, err = r.tenantsOf(r.ctx, r.lineage, plan.Shared)
 		result.tenants.unreadable = err
 	}
 	if err := r.download(plan); err != nil {
@@ -184,7 +192,7 @@ func (r *recovery) replay(plan *catalog.Plan, dir string) ([]dump, error) {
 			defer stream.close()
 			files, err := r.loader.Replay(ctx, ReplayJob{
 				Base: base, Stream: stream, DB: s.DB, Slots: s.Slots, Pinning: s.Pinning, Standalone: r.lineage.Standalone,
-				Tenant: r.tenant, LoadAll: r.loadAll, Memory: data, Renamed: r.Renamed, Dir: dir, Progress: add,
+				Tenant: r.tenant, LoadAll: r.verifying, Memory: data, Renamed: r.Renamed, Dir: dir, Progress: add,
 			})
 			if err != nil {
 				return fmt.Errorf("cannot replay slots %s: %w", shortSlots(s.Slots), err)
@@ -204,10 +212,7 @@ const usualSpread = 30 * time.Second
 
 // describe tells the times of the slots. The sources are sorted, the newest first.
 func (r *recovery) describe(plan *catalog.Plan) (points []Point) {
-	newest := plan.Sources[0].Time
-	if !r.at.IsZero() {
-		newest = r.at
-	}
+	newest := cmp.Or(r.at, r.Before, plan.Sources[0].Time)
 	for rest := plan.Sources; len(rest) > 0; {
 		at, set := rest[0].Time, new(slots.Set)
 		for ; len(rest) > 0 && rest[0].Time.Equal(at); rest = rest[1:] {

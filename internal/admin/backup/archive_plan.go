@@ -44,7 +44,7 @@ func (r *recovery) plan(at time.Time) (*catalog.Plan, error) {
 		}
 	}
 	set, _ := r.needs(r.lineage)
-	return r.lineage.Plan(r.ctx, catalog.Request{At: at, Slots: set, AcceptStale: r.AcceptStale})
+	return r.lineage.Plan(r.ctx, catalog.Request{At: at, Before: r.Before, Slots: set, AcceptStale: r.AcceptStale})
 }
 
 // awaitPlan waits if the time is so recent that its marks may still arrive.
@@ -152,7 +152,7 @@ func (r *recovery) nearestReadable() (nearest time.Time) {
 		return err == nil && r.tryKeys(plan) == nil
 	}
 	last := periods[len(periods)-1].To
-	wanted := cmp.Or(r.at, last)
+	wanted := cmp.Or(r.at, r.Before, last)
 	if readable(wanted) && !r.at.IsZero() { // The key was in use only between the objects that tryKeys reads.
 		return nearest
 	}

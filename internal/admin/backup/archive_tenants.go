@@ -3,7 +3,6 @@ package backup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -18,23 +17,18 @@ import (
 // tenantsAt reads the tenants of a point. Every shard records them, so a gap in
 // some shards does not matter.
 func (a *Archive) tenantsAt(ctx context.Context, l *catalog.Lineage, at time.Time) (sourceTenants, error) {
-	request := catalog.Request{At: at, AcceptStale: true, Slots: slots.Full()}
-	plan, err := l.Plan(ctx, request)
-	if gap, ok := errors.AsType[*catalog.GapError](err); ok && gap.Slots.Len() < slots.Count {
-		request.Slots.Subtract(gap.Slots)
-		plan, err = l.Plan(ctx, request)
-	}
+	shared, err := l.Shared(catalog.Request{At: at, Before: a.Before, AcceptStale: true})
 	if err != nil {
 		return sourceTenants{}, err
 	}
-	return a.tenantsOf(ctx, l, plan)
+	return a.tenantsOf(ctx, l, shared)
 }
 
-func (a *Archive) tenantsOf(ctx context.Context, l *catalog.Lineage, plan *catalog.Plan) (sourceTenants, error) {
-	if plan.Shared == "" {
+func (a *Archive) tenantsOf(ctx context.Context, l *catalog.Lineage, shared string) (sourceTenants, error) {
+	if shared == "" {
 		return sourceTenants{standalone: l.Standalone}, nil
 	}
-	state, err := a.readShared(ctx, plan.Shared)
+	state, err := a.readShared(ctx, shared)
 	if err != nil {
 		return sourceTenants{}, fmt.Errorf("cannot read the definitions of the tenants: %w", err)
 	}

@@ -51,7 +51,7 @@ func (a *Archive) Verify(access *topology.Access, loader Loader, maxMemory int64
 		one := *a
 		one.Lineage = l.ID
 		replayed, err := replayLatest(access, &recovery{
-			Archive: &one, ctx: access.Ctx, note: access.Note, loader: loader, memory: memory, loadAll: true, damaged: slices.Clone(damaged),
+			Archive: &one, ctx: access.Ctx, note: access.Note, loader: loader, memory: memory, verifying: true, damaged: slices.Clone(damaged),
 			needs: func(*catalog.Lineage) (*slots.Set, bool) { return nil, true },
 		})
 		switch {

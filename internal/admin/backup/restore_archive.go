@@ -93,7 +93,7 @@ func (s *restoreRun) restoreArchive() (*RestoreResult, error) {
 	}
 	defer os.RemoveAll(dir)
 	r := &recovery{
-		Archive: s.Archive, ctx: s.Ctx, note: s.Note, loader: s.Loader, memory: memoryBound(s.MaxMemory), at: s.At,
+		Archive: s.Archive, ctx: s.Ctx, note: s.Note, loader: s.Loader, memory: memoryBound(s.MaxMemory), at: s.At, targetLineages: target.lineages,
 		needs: func(l *catalog.Lineage) (*slots.Set, bool) { return s.needs(target, l) },
 	}
 	if !s.Scope.Whole() || len(s.SkipTenants) > 0 || s.Slots != nil && len(target.tenants) > 0 {

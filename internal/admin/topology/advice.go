@@ -325,7 +325,7 @@ func (v *View) RecoveryAdvice(n *Node) string {
 		return fmt.Sprintf("%sRestart it. If it is permanently lost, reassign its slots. Those that have keys on %s go there, and keep them:%s", owns, names(holders), fix)
 	}
 	return owns + "Restart it or one of its replicas. If all are permanently lost, reassign its slots, which loses their keys. " +
-		"fix then says how to restore them from a backup or from the node's data files:" + fix
+		"fix then says how to restore them from the archive, a backup or the node's data files:" + fix
 }
 
 // awaiting returns the restarted primary that does not serve until its in-sync replica n returns or is forgotten, or nil.

@@ -141,6 +141,9 @@ func (v *View) RestoreAdvice(keys keyCounts) string {
 	if lost.Empty() {
 		return ""
 	}
+	if advice := v.archiveRestoreAdvice(&lost); advice != "" {
+		return advice
+	}
 	if lost.Len() == slots.Count { // The libraries are lost too, and no other shard can be reverted.
 		return "No reachable node has keys. To load a backup or a node's directory, run this after the repair:" + v.Command("restore", "--from", "DIR")
 	}

@@ -243,6 +243,10 @@ func (m *model) restore(l *Lineage, at int64) (result counts, err error) {
 	if err != nil {
 		return result, err
 	}
+	return m.replay(plan), nil
+}
+
+func (m *model) replay(plan *Plan) (result counts) {
 	for _, source := range plan.Sources {
 		for _, p := range append(source.Base, source.Stream...) {
 			data, err := format.Open(p.Name, m.objects[p.Name].data)
@@ -260,7 +264,7 @@ func (m *model) restore(l *Lineage, at int64) (result counts, err error) {
 			}
 		}
 	}
-	return result, nil
+	return result
 }
 
 func (m *model) requireLatest(l *Lineage, want counts) {
@@ -321,8 +325,7 @@ func TestRetentionKeepsEveryPointOfThePeriod(t *testing.T) {
 	for seed := range uint64(10) {
 		m, times := simulate(t, seed, 0)
 		for _, period := range []time.Duration{time.Minute, 30 * time.Second, time.Millisecond} {
-			_, err := m.load().Expire(t.Context(), time.UnixMilli(m.now).AddDate(1, 0, 0), period) // the node's clock is wrong
-			require.NoError(t, err)
+			m.expire(time.UnixMilli(m.now).AddDate(1, 0, 0), period) // the node's clock is wrong
 			c := m.load()
 			require.Empty(t, c.Problems)
 			m.requireLatest(c.Lineages[0], m.counts)
@@ -350,8 +353,7 @@ func TestRetentionKeepsTheLastCompletePoint(t *testing.T) {
 		alive.cut()
 		alive.base()
 	}
-	_, err := m.load().Expire(t.Context(), time.UnixMilli(m.now), time.Millisecond)
-	require.NoError(t, err)
+	m.expire(time.UnixMilli(m.now), time.Millisecond)
 	got, err := m.restore(m.load().Lineages[0], last)
 	require.NoError(t, err)
 	require.Equal(t, counts{2: 1}, got)

@@ -12,6 +12,9 @@ import (
 // handoff is the longest pause between two owners of a slot that is no gap even without proof that nothing was written.
 const handoff = 500
 
+// maxSkew is the difference between the nodes' clocks up to which quick changes of owner leave no gap.
+const maxSkew = 10_000
+
 // span is a layout with its runs. The runs of a lost layout, which are not restorable, count for a neighbor.
 type span struct {
 	*format.Layout
@@ -40,7 +43,8 @@ type tenure struct {
 
 	released bool // the branch gave the slot away
 	format.Release
-	linked bool // it leads to the next one of its history
+	outranked bool    // it began during a tenure that outranks it, and start is the end of that one
+	pause     *tenure // whose last state the slot had until the next tenure of its history; nil for a gap
 }
 
 // point is a restore point of one slot: the last mark of a run at or before a time.
@@ -50,7 +54,7 @@ type point struct {
 	time   int64
 }
 
-// history has the tenures of a slot in the order in which they took over.
+// history has the tenures of a slot by the times from which they count.
 type history []*tenure
 
 func (b *branch) tenures(owns func(span) bool) (all []*tenure) {
@@ -85,7 +89,9 @@ func (b *branch) tenures(owns func(span) bool) (all []*tenure) {
 func (l *Lineage) history(slot slots.Slot) history {
 	h := l.chain(func(s span) bool { return s.Slots.Has(slot) })
 	for i := 1; i < len(h); i++ {
-		h[i-1].linked = h[i-1].linked || l.crashedInMigration(h[i-1], h[i])
+		if t := h[i-1]; t.pause == nil && l.crashedInMigration(t, h[i]) {
+			t.pause = t
+		}
 	}
 	return h
 }
@@ -103,47 +109,61 @@ func (l *Lineage) crashedInMigration(t, next *tenure) bool {
 	})
 }
 
-// chain orders and links the tenures of whatever owns selects.
+// chain orders and links the tenures of whatever owns selects. Epochs go back and are reused when nodes restart from old
+// or empty directories, so they only decide between tenures that overlap. The owner at a time therefore depends neither
+// on what happened later, nor on tenures that had ended and may have been deleted.
 func (l *Lineage) chain(owns func(span) bool) (h history) {
-	var all, skipped []*tenure
+	var all []*tenure
 	for _, b := range l.branches {
 		all = append(all, b.tenures(owns)...)
 	}
-	slices.SortStableFunc(all, func(a, b *tenure) int { return cmp.Compare(a.start, b.start) })
-	for _, t := range all {
+	byStart := func(a, b *tenure) int { return cmp.Compare(a.start, b.start) }
+	slices.SortStableFunc(all, byStart)
+	for queue := slices.Clone(all); len(queue) > 0; {
+		t := queue[0]
+		queue = queue[1:]
 		if len(h) == 0 || t.replaces(h[len(h)-1]) {
 			h = append(h, t)
-		} else {
-			skipped = append(skipped, t)
+		} else if end := h[len(h)-1].end; t.end > end {
+			t.start, t.outranked = end+1, true
+			i, _ := slices.BinarySearchFunc(queue, t, byStart)
+			queue = slices.Insert(queue, i, t)
 		}
 	}
-	slices.SortStableFunc(skipped, func(a, b *tenure) int { return cmp.Compare(a.first.Epoch, b.first.Epoch) })
 	for i := 1; i < len(h); i++ {
-		// Clock skew can hide an owner between the two, which still links them.
-		last := h[i-1]
-		for _, t := range skipped {
-			if last.first.Epoch <= t.first.Epoch && t.first.Epoch < h[i].first.Epoch && last.leadsTo(t) {
-				last = t
-			}
-		}
-		h[i-1].linked = last.leadsTo(h[i])
+		h[i-1].pause = bridge(all, h[i-1], h[i])
 	}
 	return h
 }
 
-// replaces reports whether t, which began later by the clocks, is really the later owner. Epochs decide, except that
-// they go back when nodes restart from old or empty directories.
+// replaces reports whether t, which began later by the clocks, is the owner from its start on.
 func (t *tenure) replaces(old *tenure) bool {
-	if t.branch.Restarted && t.first.Number == 0 && t.start > old.end {
-		gaveToOld := old.first.Epoch <= t.ReleaseEpoch && old.first.Epoch > t.first.Epoch && old.branch.Shard != t.branch.Shard
-		if !gaveToOld && !old.branch.descendsFrom(t.branch) {
-			return true
-		}
-	}
-	if t.first.Epoch != old.first.Epoch {
+	switch {
+	case t.start > old.end:
+		return true
+	case t.first.Epoch != old.first.Epoch:
 		return t.first.Epoch > old.first.Epoch
 	}
 	return t.branch == old.branch || !old.branch.descendsFrom(t.branch)
+}
+
+// bridge returns the tenure whose last state the slot had between two neighbors of a history, or nil.
+func bridge(all []*tenure, last, next *tenure) *tenure {
+	if next.start-last.end <= handoff || last.leadsTo(next) {
+		return last
+	}
+	// Clock skew can reorder short tenures, so that the pause lies between two others.
+	for _, t := range all {
+		if t.end > last.end || t.end < last.end-maxSkew {
+			continue
+		}
+		// Only the first successor counts. Any other has continued t after a rollback.
+		i := slices.IndexFunc(all, func(n *tenure) bool { return n != t && n.first.Epoch >= t.first.Epoch && t.leadsTo(n) })
+		if i >= 0 && next.start <= all[i].start && all[i].start <= next.start+maxSkew {
+			return t
+		}
+	}
+	return nil
 }
 
 // at returns the point for a time within the tenure.
@@ -159,11 +179,9 @@ func (t *tenure) at(time int64) (point, bool) {
 
 // leadsTo reports whether the slot's last state in t was its state until next began.
 func (t *tenure) leadsTo(next *tenure) bool {
-	if next.start-t.end <= handoff {
-		return true
-	}
 	if next.first.Number > 0 { // a migration
-		return next.imported() && next.first.Epoch <= t.ReleaseEpoch && t.ReleaseEpoch > 0
+		concurrent := next.branch.Began <= t.end+maxSkew // otherwise the epoch may have been reused
+		return concurrent && next.imported() && next.first.Epoch <= t.ReleaseEpoch && t.ReleaseEpoch > 0
 	}
 	return t.continuedBy(next.branch)
 }
@@ -178,15 +196,24 @@ func (t *tenure) continuedBy(b *branch) bool {
 	}
 	// A failover may discard writes. A node that restarts with older files says nothing about how t ended.
 	last := t.runs[len(t.runs)-1].to
-	return b.Fork == last || b.Fork < last && !b.Restarted
+	if !b.Restarted {
+		return b.Fork <= last
+	}
+	return b.Fork == last && !slices.ContainsFunc(b.lineage.branches, b.undoes)
+}
+
+// undoes reports whether b has restarted from files that are older than another branch of its shard.
+func (b *branch) undoes(other *branch) bool {
+	sameShard := other.Shard == b.Shard && b.after != nil
+	return b.Restarted && sameShard && b.after.Began < other.Began && other.Began < b.Began && other.Generation >= b.Generation
 }
 
 func (h history) at(time int64) (point, bool) {
 	for _, t := range slices.Backward(h) {
 		switch {
 		case t.start > time:
-		case time > t.end && t.linked:
-			return t.at(t.end)
+		case time > t.end && t.pause != nil:
+			return t.pause.at(t.pause.end)
 		default:
 			return t.at(time)
 		}
@@ -194,9 +221,41 @@ func (h history) at(time int64) (point, bool) {
 	return point{}, false
 }
 
+// settled drops the last tenures if they have yielded to an earlier one. Their clocks were ahead, or their nodes had
+// restarted with an outdated slot table.
+func (h history) settled() history {
+	for i, owner := range h {
+		if !slices.ContainsFunc(h[i+1:], func(t *tenure) bool { return !t.yieldedTo(owner) }) {
+			return h[:i+1]
+		}
+	}
+	return h
+}
+
+func (t *tenure) yieldedTo(owner *tenure) bool {
+	b := owner.branch
+	if b != t.branch && b.descendsFrom(t.branch) {
+		return true
+	}
+	named := t.ReleasedTo == b.Shard && owner.first.Epoch <= t.ReleaseEpoch
+	skewed := t.outranked && t.released && t.end <= owner.end+maxSkew
+	if owner.released || owner.first.Epoch <= t.first.Epoch || !named && !skewed {
+		return false
+	}
+	return !slices.ContainsFunc(b.lineage.branches, func(later *branch) bool { return later.Shard == b.Shard && later.Began > b.Began })
+}
+
+// before returns the tenures that had begun by a time.
+func (h history) before(time int64) history {
+	for len(h) > 0 && h[len(h)-1].start > time {
+		h = h[:len(h)-1]
+	}
+	return h
+}
+
 // latest returns the last restorable point and its tenure, or nil. stale means that the slot has later segments.
 func (h history) latest() (p point, owner *tenure, stale bool) {
-	for _, t := range slices.Backward(h) {
+	for _, t := range slices.Backward(h.settled()) {
 		for _, r := range slices.Backward(t.runs) {
 			if r.restorable {
 				return point{t.branch, r, r.end}, t, stale

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"io/fs"
 	"slices"
@@ -16,6 +17,8 @@ import (
 type Request struct {
 	At    time.Time  // zero: each slot's latest point
 	Slots *slots.Set // as the archived cluster computed them; nil: all
+	// Before replaces At. A slot that had no owner at this time gets the last point of its previous owner.
+	Before time.Time
 	// AcceptStale allows a latest point after which the archive has data that it cannot restore.
 	AcceptStale bool
 }
@@ -64,37 +67,62 @@ func (l *Lineage) Plan(ctx context.Context, r Request) (*Plan, error) {
 	plan := &Plan{Sources: make([]Source, len(points))}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallel)
-	var newest *format.Layout
 	for i, p := range points {
 		layout := p.branch.layouts[p.run.layout]
-		if newest == nil || layout.Time > newest.Time {
-			newest = layout
-		}
 		plan.Sources[i] = Source{Slots: sets[p], Pinning: slots.Pinning(layout.PinnedFrom), Time: time.UnixMilli(p.time)}
 		group.Go(func() error { return l.catalog.fill(ctx, &plan.Sources[i], p) })
 	}
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
-	if newest != nil && newest.Shared != "" {
-		plan.Shared = l.findShared(newest)
-	}
+	plan.Shared = l.findShared(points)
 	return plan, nil
 }
 
+// Shared returns Plan.Shared without any request to the store. Every shard records the shared state, so a gap in only
+// some slots is no error.
+func (l *Lineage) Shared(r Request) (string, error) {
+	points, _, err := l.choose(r)
+	if len(points) == 0 {
+		return "", err
+	}
+	return l.findShared(points), nil
+}
+
+// pointOf returns the point of one slot. stale means that only Request.AcceptStale is missing.
+func (l *Lineage) pointOf(h history, r Request) (p point, ok, stale bool) {
+	if !r.At.IsZero() {
+		p, ok = h.at(r.At.UnixMilli())
+		return p, ok, false
+	}
+	if !r.Before.IsZero() {
+		limit := r.Before.UnixMilli()
+		h = h.before(limit)
+		if len(h) > 0 && limit <= h[len(h)-1].end {
+			p, ok = h.at(limit)
+			return p, ok, false
+		}
+	}
+	p, owner, stale := h.latest()
+	if owner == nil {
+		return p, false, false
+	}
+	stale = stale || l.lacksSuccessor(owner)
+	if !r.Before.IsZero() {
+		_, covered := h.at(r.Before.UnixMilli())
+		return p, (covered || !stale) && p.time <= r.Before.UnixMilli(), false
+	}
+	return p, r.AcceptStale || !stale, stale
+}
+
+// choose returns the points that exist, even with an error for the other slots.
 func (l *Lineage) choose(r Request) (points []point, sets map[point]*slots.Set, err error) {
 	sets = map[point]*slots.Set{}
-	gap := &GapError{At: r.At, Slots: new(slots.Set), Stale: r.At.IsZero()}
+	gap := &GapError{At: cmp.Or(r.At, r.Before), Slots: new(slots.Set), Stale: true}
 	for _, class := range l.classes(r.Slots) {
-		h := l.history(class.First)
-		p, ok := h.at(r.At.UnixMilli())
-		if r.At.IsZero() {
-			latest, owner, stale := h.latest()
-			p = latest
-			ok = owner != nil && (r.AcceptStale || !stale && !l.lacksSuccessor(owner))
-			gap.Stale = gap.Stale && owner != nil
-		}
+		p, ok, stale := l.pointOf(l.history(class.First), r)
 		if !ok {
+			gap.Stale = gap.Stale && stale
 			gap.Slots.AddRange(class)
 			continue
 		}
@@ -107,23 +135,36 @@ func (l *Lineage) choose(r Request) (points []point, sets map[point]*slots.Set, 
 		return points, sets, nil
 	}
 	for _, period := range l.Periods(r.Slots) {
-		if !r.At.IsZero() && period.From.After(r.At) {
+		if !gap.At.IsZero() && period.From.After(gap.At) {
 			gap.After = period.From
 			break
 		}
 		gap.Before = period.To
 	}
-	return nil, nil, gap
+	return points, sets, gap
 }
 
-// findShared looks in all branches, because every primary uploads the state.
-func (l *Lineage) findShared(layout *format.Layout) string {
-	name := format.Name{Folder: layout.Folder, Kind: format.SharedState, ID: layout.Shared}
-	for _, b := range l.branches {
-		if slices.Contains(b.shared, name.ID) {
-			if name.Folder = b.Folder; b.Folder == layout.Folder {
-				break
-			}
+// findShared returns the newest shared state of the points, or "". Every primary uploads it, so another branch may
+// replace a missing object. A restart must not lie between the two, because IDs are reused after a rollback.
+func (l *Lineage) findShared(points []point) string {
+	var own *branch
+	var newest *format.Layout
+	for _, p := range points {
+		if layout := p.branch.layouts[p.run.layout]; newest == nil || layout.Time > newest.Time {
+			own, newest = p.branch, layout
+		}
+	}
+	if newest == nil || newest.Shared == "" {
+		return ""
+	}
+	name := format.Name{Folder: own.Folder, Kind: format.SharedState, ID: newest.Shared}
+	for _, b := range slices.Concat([]*branch{own}, l.branches) {
+		separates := func(x *branch) bool {
+			return x.Restarted && min(own.lastTime(), b.lastTime()) < x.Began && x.Began <= max(own.Began, b.Began)
+		}
+		if slices.Contains(b.shared, name.ID) && !slices.ContainsFunc(l.branches, separates) {
+			name.Folder = b.Folder
+			break
 		}
 	}
 	return name.String()

@@ -27,6 +27,17 @@ func (n needs) keepRun(c *Catalog, b *branch, r *run) {
 	}
 }
 
+// showsRollback reports whether an abandoned branch lies between two that stay. Without its layouts, the later one
+// would seem to continue the earlier one after a pause without writes.
+func (n needs) showsRollback(abandoned *branch) bool {
+	for b := range n {
+		if _, kept := n[b.after]; kept && b.undoes(abandoned) {
+			return true
+		}
+	}
+	return false
+}
+
 // Expire deletes the objects that no restore point within the retention period needs, and returns their number. A branch
 // that was written with a longer retention keeps that. The catalog must have all shards, and is outdated afterwards.
 func (c *Catalog) Expire(ctx context.Context, now time.Time, retention time.Duration) (deleted int, err error) {
@@ -63,7 +74,7 @@ func (c *Catalog) Expire(ctx context.Context, now time.Time, retention time.Dura
 		} else if !ok {
 			from = math.MaxInt64
 		}
-		n, err := c.trim(ctx, b, from)
+		n, err := c.trim(ctx, b, from, needed.showsRollback(b))
 		if deleted += n; err != nil {
 			return deleted, err
 		}
@@ -105,7 +116,7 @@ func (l *Lineage) keepEdges(needed needs, cutoff int64) {
 
 // trim deletes what lies before an offset. Base manifests go first and layouts last, so that an interruption leaves
 // nothing that claims to be complete.
-func (c *Catalog) trim(ctx context.Context, b *branch, from int64) (deleted int, err error) {
+func (c *Catalog) trim(ctx context.Context, b *branch, from int64, keepLayouts bool) (deleted int, err error) {
 	stream, layout := from, int64(math.MaxInt64) // the first that stay
 	for _, r := range slices.Backward(b.runs) {
 		if r.to < from {
@@ -134,7 +145,7 @@ func (c *Catalog) trim(ctx context.Context, b *branch, from int64) (deleted int,
 			break
 		}
 		switch {
-		case !ok || o.Modified.UnixMilli() > b.lastUpload:
+		case !ok || o.Modified.UnixMilli() > b.lastUpload, keepLayouts && n.Kind == format.LayoutManifest:
 		case inStream, (n.Kind == format.BaseManifest || n.Kind == format.BasePart) && n.Offset < from:
 			names = append(names, o.Name)
 		case from == math.MaxInt64, n.Kind == format.LayoutManifest && n.Number < layout, n.Kind == format.SharedState && b.sharedOnlyBefore(n.ID, layout):

@@ -1,0 +1,37 @@
+package backup
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"clusternode/internal/archive/catalog"
+)
+
+// recentLoss is for how long a cluster must have run after losing data before its latest point is the default again.
+const recentLoss = 24 * time.Hour
+
+// checkLosses keeps a restore of the latest point from passing for the recovery of data that was lost before it.
+// A target that writes this lineage already has the latest point, so there a loss of any age is an error.
+func (r *recovery) checkLosses() error {
+	if !r.at.IsZero() || !r.Before.IsZero() {
+		return nil
+	}
+	set, _ := r.needs(r.lineage)
+	losses := r.lineage.Losses(set)
+	if len(losses) == 0 {
+		return nil
+	}
+	const most = 10
+	const cause = "slots got a new owner that may have started without their data, as after a lost shard or an empty restart"
+	var choices string
+	for _, loss := range losses[:min(len(losses), most)] {
+		choices += fmt.Sprintf("\n  --at before:%s  the last data of slots %s before that", catalog.FormatTime(loss.Before), shortSlots(loss.Slots))
+	}
+	ambiguous := r.lineage.Last.Sub(losses[0].Before) < recentLoss || slices.Contains(r.targetLineages, r.lineage.ID)
+	if ambiguous && !r.AcceptStale && !r.verifying {
+		return fmt.Errorf("%s. Choose a restore point:%s\n  --at latest  the data of the current owners", cause, choices)
+	}
+	r.Warn("Before this point, " + cause + ". The archive also has:" + choices)
+	return nil
+}

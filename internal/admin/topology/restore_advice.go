@@ -1,0 +1,81 @@
+package topology
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/errtext"
+	"clusternode/slots"
+)
+
+// archiveRestoreAdvice says how to refill lost slots from the archive. It is "" if no reachable node archives.
+// The slots must not have their new owners yet, because the command selects their last data before the present.
+func (v *View) archiveRestoreAdvice(lost *slots.Set) string {
+	n, info := v.archivingNode()
+	if n == nil {
+		return ""
+	}
+	url := cmp.Or(n.directive("archive-url"), strings.ReplaceAll(client.InfoField(info, "archive_url"), "%3D", "="))
+	args := []string{"--from", url}
+	add := func(option, value string) {
+		if value != "" {
+			args = append(args, option, value)
+		}
+	}
+	if strings.HasPrefix(url, "s3:") {
+		add("--s3-endpoint", n.directive("archive-endpoint"))
+		add("--s3-region", n.directive("archive-region"))
+	}
+	add("--lineage", client.InfoField(info, "archive_lineage"))
+	add("--at", "before:"+v.earliestClock().UTC().Format("2006-01-02T15:04:05.000Z"))
+	if lost.Len() < slots.Count { // Otherwise the function libraries are lost too.
+		add("--slots", strings.ReplaceAll(lost.String(), " ", ","))
+	}
+	key := ""
+	if client.InfoField(info, "archive_encryption") != "none" {
+		key = ", and add --identity with the file of the private key"
+	}
+	return fmt.Sprintf("No reachable node has keys of %s. To refill only those from the archive, run this after the repair%s:%s",
+		errtext.Count(lost.Len(), "uncovered slot"), key, v.Command("restore", append(args, "--missing-only")...))
+}
+
+// archivingNode returns a node with the most common archive-url and lineage, and its INFO archive. It may return nil.
+func (v *View) archivingNode() (best *Node, bestInfo string) {
+	votes, most := map[[2]string]int{}, -1
+	for _, n := range v.Alive() {
+		info := n.infoSection("archive")
+		url, lineage := client.InfoField(info, "archive_url"), client.InfoField(info, "archive_lineage")
+		key := [2]string{url, lineage}
+		if lineage != "" { // A node without slots has none.
+			votes[key]++
+		}
+		if url != "" && votes[key] > most {
+			best, bestInfo, most = n, info, votes[key]
+		}
+	}
+	return best, bestInfo
+}
+
+// directive returns "" if the node refuses CONFIG GET.
+func (n *Node) directive(name string) string {
+	reply, err := n.Conn.Do("CONFIG", "GET", name)
+	if err != nil || len(reply.Elems) != 2 {
+		return ""
+	}
+	return string(reply.Elems[1].Str)
+}
+
+// earliestClock returns a time that has passed on all reachable nodes, whose clocks date the restore points.
+func (v *View) earliestClock() (earliest time.Time) {
+	for _, n := range v.Alive() {
+		micros, err := strconv.ParseInt(client.InfoField(n.infoSection("server"), "server_time_usec"), 10, 64)
+		if now := time.UnixMicro(micros); err == nil && (earliest.IsZero() || now.Before(earliest)) {
+			earliest = now
+		}
+	}
+	return cmp.Or(earliest, time.Now())
+}
