@@ -17,6 +17,7 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/replay"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/archive/store"
 	"clusternode/internal/testing/testserver"
@@ -299,7 +300,7 @@ func (s *onceStore) Get(ctx context.Context, name string, limit int64) ([]byte, 
 type interruptingLoader struct {
 	replay.Loader
 	interrupt func()
-	dir       string
+	dir       *scratch.FS
 }
 
 func (l *interruptingLoader) Replay(ctx context.Context, job backup.ReplayJob) ([]string, error) {
@@ -333,7 +334,8 @@ func TestArchiveIsAwaitedAndInterrupted(t *testing.T) {
 		},
 	})
 	require.ErrorContains(t, err, "interrupted")
-	require.NoDirExists(t, loader.dir)
+	_, err = loader.dir.Unnamed().Write([]byte("x"))
+	require.ErrorIs(t, err, os.ErrClosed)
 	require.Equal(t, ",,", r.abc())
 }
 

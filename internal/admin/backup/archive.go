@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"clusternode/internal/admin/indexes"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/store"
@@ -57,7 +58,7 @@ type ReplayJob struct {
 	LoadAll      bool              // also load the keys that Stream does not use
 	Memory       int64             // bounds the keys and values in memory, unless it is 0
 	Renamed      map[string]string // as in Archive
-	Dir          string
+	Dir          *scratch.FS
 	Progress     func(done, found int64) // as in Archive.Step
 }
 
@@ -96,10 +97,8 @@ type recovered struct {
 }
 
 // run writes its files to dir. After a missing or damaged object, it looks for another route to the point.
-func (r *recovery) run(dir string) (_ *recovered, err error) {
-	if r.cache, err = newObjectCache(r.Store, dir); err != nil {
-		return nil, err
-	}
+func (r *recovery) run(dir *scratch.FS) (_ *recovered, err error) {
+	r.cache = newObjectCache(r.Store, dir)
 	defer r.cache.remove()
 	for {
 		known := len(r.damaged)
@@ -124,7 +123,7 @@ func (r *recovery) run(dir string) (_ *recovered, err error) {
 	}
 }
 
-func (r *recovery) attempt(dir string) (*recovered, error) {
+func (r *recovery) attempt(dir *scratch.FS) (*recovered, error) {
 	plan, err := r.awaitPlan()
 	if err != nil {
 		return nil, err
@@ -168,7 +167,7 @@ func (a *Archive) readShared(ctx context.Context, name string) (*sharedstate.Sta
 	return sharedstate.Decode(content)
 }
 
-func (r *recovery) replay(plan *catalog.Plan, dir string) ([]dump, error) {
+func (r *recovery) replay(plan *catalog.Plan, dir *scratch.FS) ([]dump, error) {
 	data, err := r.memory.forData()
 	if err != nil {
 		return nil, err
@@ -198,7 +197,7 @@ func (r *recovery) replay(plan *catalog.Plan, dir string) ([]dump, error) {
 				return fmt.Errorf("cannot replay slots %s: %w", shortSlots(s.Slots), err)
 			}
 			for _, name := range files {
-				results[i] = append(results[i], dump{name: name, replayed: true, time: s.Time, source: i})
+				results[i] = append(results[i], dump{name: name, temp: dir, replayed: true, time: s.Time, source: i})
 			}
 			return nil
 		})

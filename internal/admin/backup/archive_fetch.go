@@ -5,12 +5,12 @@ import (
 	"errors"
 	"io/fs"
 	"iter"
-	"os"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/store"
@@ -19,7 +19,7 @@ import (
 // objectCache is a store that downloads each object once. It appends them to one file, so no name becomes a path.
 type objectCache struct {
 	store.Store
-	file *os.File
+	file *scratch.File
 
 	mu      sync.Mutex // guards what follows
 	size    int64
@@ -28,14 +28,12 @@ type objectCache struct {
 
 type extent struct{ offset, size int64 }
 
-func newObjectCache(s store.Store, dir string) (*objectCache, error) {
-	file, err := os.CreateTemp(dir, "objects-")
-	return &objectCache{Store: s, file: file, extents: map[string]extent{}}, err
+func newObjectCache(s store.Store, dir *scratch.FS) *objectCache {
+	return &objectCache{Store: s, file: dir.Unnamed(), extents: map[string]extent{}}
 }
 
 func (c *objectCache) remove() {
-	c.file.Close()
-	os.Remove(c.file.Name())
+	c.file.Clear()
 	c.extents = nil
 }
 

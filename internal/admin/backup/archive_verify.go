@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/archive/catalog"
 	"clusternode/slots"
@@ -90,11 +90,11 @@ func (a *Archive) verifyChecksums(ctx context.Context, m memoryBound) (objects i
 }
 
 func replayLatest(access *topology.Access, r *recovery) (Replayed, error) {
-	dir, err := privateDir()
+	dir, err := scratch.New()
 	if err != nil {
 		return Replayed{}, err
 	}
-	defer os.RemoveAll(dir)
+	defer dir.Close()
 	point, err := r.run(dir)
 	if err != nil {
 		return Replayed{}, err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -88,7 +87,7 @@ func (s *backupRun) backup(v *topology.View) error {
 		if s.export, err = newExport(s.tenants, s.Tenant); err != nil {
 			return err
 		}
-		defer os.RemoveAll(s.export.dir)
+		defer s.export.dir.Close()
 		s.missing, keys = *slotsOf(s.export.Number), v.TenantKeys(s.export.Number)
 	}
 	p := s.Progress.start(keys)

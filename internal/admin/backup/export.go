@@ -8,13 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 	"sync"
 
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/indexes"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/sharedstate"
@@ -32,14 +32,14 @@ const lastCommonForm = 21
 // become one file with the databases 0 to 15.
 type export struct {
 	topology.TenantRef
-	dir string
+	dir *scratch.FS
 
 	mu    sync.Mutex // guards parts
 	parts []exportPart
 }
 
 type exportPart struct {
-	name    string
+	file    *scratch.File
 	version int    // that its values need; other tenants' values may have raised that of the snapshot
 	indexes []byte // the AUX field with the search indexes, or nil
 }
@@ -59,20 +59,16 @@ func newExport(all topology.TenantRefs, name string) (*export, error) {
 	if ref.Number == 0 {
 		return nil, fmt.Errorf("the cluster has no tenant %.80q", name)
 	}
-	dir, err := privateDir()
+	dir, err := scratch.New()
 	return &export{TenantRef: ref, dir: dir}, err
 }
 
 // addPart copies those of the tenant's keys in a snapshot that count, and calls counted for each.
 func (e *export) addPart(snapshot io.Reader, counts func(rdb.Item) bool, counted func()) error {
-	file, err := os.CreateTemp(e.dir, "part-")
-	if err != nil {
-		return err
-	}
-	defer file.Close()
+	file := e.dir.Unnamed()
 	in, out := rdb.NewFileReader(snapshot), bufio.NewWriterSize(file, 64<<10)
 	in.PassModules()
-	keys, part := dumpconv.NewKeyCopier(out), exportPart{name: file.Name()}
+	keys, part := dumpconv.NewKeyCopier(out), exportPart{file: file}
 	for it, err := in.Next(); err != io.EOF; it, err = in.Next() {
 		if err == nil && indexes.IsField(it) {
 			part.indexes, err = indexes.Export(it, e.Number)
@@ -92,7 +88,7 @@ func (e *export) addPart(snapshot io.Reader, counts func(rdb.Item) bool, counted
 		}
 		counted()
 	}
-	if err := errors.Join(out.Flush(), file.Close()); err != nil {
+	if err := out.Flush(); err != nil {
 		return err
 	}
 	part.version = max(part.version, min(in.Version(), rdb.Version))
@@ -124,12 +120,7 @@ func (e *export) join(to io.Writer, index *Index) error {
 	out.Write(dumpconv.AppendAux(dumpconv.Signature(version), "ctime", strconv.FormatInt(index.Time.Unix(), 10)))
 	out.Write(e.parts[len(e.parts)-1].indexes) // Each shard has all of them.
 	for _, p := range e.parts {
-		file, err := os.Open(p.name)
-		if err != nil {
-			return err
-		}
-		_, err = io.Copy(out, file)
-		if err = errors.Join(err, file.Close()); err != nil {
+		if _, err := io.Copy(out, p.file); err != nil {
 			return err
 		}
 	}

@@ -59,8 +59,8 @@ type File struct {
 const maxIndex = 64 << 20
 
 // readIndex reads the backup.json of a directory.
-func readIndex(dir string) (*Index, error) {
-	text, err := vfs.ReadFile(vfs.OS, filepath.Join(dir, IndexName), maxIndex)
+func readIndex(files vfs.FS, dir string) (*Index, error) {
+	text, err := vfs.ReadFile(files, filepath.Join(dir, IndexName), maxIndex)
 	if err != nil {
 		return nil, err
 	}

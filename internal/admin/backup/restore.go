@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"clusternode/internal/admin/indexes"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/sharedstate"
 )
@@ -135,11 +135,11 @@ func (s *restoreRun) restorePath() (*RestoreResult, error) {
 	if len(src.aofs) == 0 {
 		return s.restoreFiles(src.dumps, len(src.dumps))
 	}
-	work, err := privateDir()
+	work, err := scratch.New()
 	if err != nil {
 		return nil, fmt.Errorf("cannot replay the AOF: %w; nothing was changed", err)
 	}
-	defer os.RemoveAll(work)
+	defer work.Close()
 	replayed, torn, err := s.replay(src, work)
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
@@ -162,7 +162,7 @@ func (s *restoreRun) fitOptions(src source) (err error) {
 	}
 	for i := 0; s.ShiftTTLs && i < len(src.dumps); i++ {
 		d := &src.dumps[i]
-		created, err := strconv.ParseInt(auxFields(d.name)["ctime"], 10, 64)
+		created, err := strconv.ParseInt(auxFields(d.fs(), d.name)["ctime"], 10, 64)
 		if err != nil {
 			return fmt.Errorf("%s does not record its time, which --shift-ttls needs", d.name)
 		}
@@ -186,7 +186,7 @@ func (s *restoreRun) fitOptions(src source) (err error) {
 func (s *restoreRun) restoreFiles(dumps []dump, files int) (_ *RestoreResult, err error) {
 	var state *sharedstate.State
 	if s.needsState() {
-		if state, err = readShared(s.From); err != nil {
+		if state, err = s.readShared(); err != nil {
 			return nil, withoutShared(err)
 		}
 	}

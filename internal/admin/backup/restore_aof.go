@@ -8,30 +8,32 @@ import (
 	"strconv"
 
 	"clusternode/aof"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/errtext"
+	"clusternode/internal/vfs"
 )
 
 // Loader loads files as a server does. Package replay implements it.
 type Loader interface {
-	// Convert writes the data of the AOF in dir to the RDB file out. torn is the size of an incomplete last write.
-	Convert(ctx context.Context, dir string, m *aof.Manifest, out string) (torn int64, err error)
+	// Convert writes the data of the AOF in dir to the RDB file out in work. torn is the size of an incomplete last write.
+	Convert(ctx context.Context, dir string, m *aof.Manifest, work *scratch.FS) (out string, torn int64, err error)
 	// Digest returns a text that is equal for RDB files with the same keys and values.
-	Digest(ctx context.Context, file string) (string, error)
+	Digest(ctx context.Context, files vfs.FS, name string) (string, error)
 	// Replay applies a replication stream to a snapshot, and returns RDB files that together have the result.
 	Replay(ctx context.Context, job ReplayJob) (files []string, err error)
 }
 
 // replay turns the AOF of a source into an RDB file in the directory work.
-func (s *restoreRun) replay(src source, work string) (d dump, torn int64, err error) {
+func (s *restoreRun) replay(src source, work *scratch.FS) (d dump, torn int64, err error) {
 	a := src.aofs[0]
-	d = dump{name: filepath.Join(work, "replayed.rdb"), replayed: true}
+	d = dump{temp: work, replayed: true}
 	s.Note("Replaying %s ...", a.path)
 	for _, f := range a.manifest.Files() {
 		if err := s.verifyAOF(a, f); err != nil {
 			return d, 0, fmt.Errorf("cannot replay %s: %w", a.path, err)
 		}
 	}
-	if torn, err = s.Loader.Convert(s.Ctx, filepath.Dir(a.path), a.manifest, d.name); err != nil {
+	if d.name, torn, err = s.Loader.Convert(s.Ctx, filepath.Dir(a.path), a.manifest, work); err != nil {
 		return d, 0, fmt.Errorf("cannot replay %s: %w", a.path, err)
 	}
 	if torn > 0 {
@@ -39,7 +41,7 @@ func (s *restoreRun) replay(src source, work string) (d dump, torn int64, err er
 	}
 	for _, other := range src.dumps {
 		// An AOF that was turned off stays in the directory, and lacks the later writes.
-		if a.endsBefore(other.name) && !s.sameData(d.name, other.name) {
+		if a.endsBefore(other.name) && !s.sameData(d, other) {
 			return d, 0, fmt.Errorf("%s was saved after the last write to the AOF, and its data differs. "+
 				"Specify that file with --from if the node ran with appendonly no, and otherwise %s", other.name, a.path)
 		}
@@ -76,15 +78,15 @@ func (s *restoreRun) verifyAOF(a aofFiles, f aof.File) error {
 func (a aofFiles) endsBefore(file string) bool {
 	files := a.manifest.Files()
 	last, err := os.Stat(filepath.Join(filepath.Dir(a.path), files[len(files)-1].Name))
-	began, _ := strconv.ParseInt(auxFields(file)["ctime"], 10, 64) // 0 if the file does not say
+	began, _ := strconv.ParseInt(auxFields(vfs.OS, file)["ctime"], 10, 64) // 0 if the file does not say
 	return err == nil && last.ModTime().Unix() < began
 }
 
-func (s *restoreRun) sameData(a, b string) bool {
-	first, err := s.Loader.Digest(s.Ctx, a)
+func (s *restoreRun) sameData(a, b dump) bool {
+	first, err := s.Loader.Digest(s.Ctx, a.fs(), a.name)
 	if err != nil {
 		return false
 	}
-	second, err := s.Loader.Digest(s.Ctx, b)
+	second, err := s.Loader.Digest(s.Ctx, b.fs(), b.name)
 	return err == nil && first == second
 }

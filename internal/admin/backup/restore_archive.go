@@ -2,10 +2,10 @@ package backup
 
 import (
 	"fmt"
-	"os"
 	"slices"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/archive/catalog"
 	"clusternode/slots"
@@ -72,26 +72,17 @@ func (s *restoreRun) chooseTenant(src sourceTenants) (*slots.Tenant, error) {
 	return &s.only.Number, nil
 }
 
-// privateDir creates a temporary directory that only this user can read.
-func privateDir() (string, error) {
-	dir, err := os.MkdirTemp("", "clusternode-restore-")
-	if err != nil {
-		return "", fmt.Errorf("%w. Set TMPDIR to a writable directory", err)
-	}
-	return dir, nil
-}
-
 // restoreArchive rebuilds the whole point before it changes the target.
 func (s *restoreRun) restoreArchive() (*RestoreResult, error) {
 	target, err := s.inspectTarget()
 	if err != nil {
 		return nil, err
 	}
-	dir, err := privateDir()
+	dir, err := scratch.New()
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
-	defer os.RemoveAll(dir)
+	defer dir.Close()
 	r := &recovery{
 		Archive: s.Archive, ctx: s.Ctx, note: s.Note, loader: s.Loader, memory: memoryBound(s.MaxMemory), at: s.At, targetLineages: target.lineages,
 		needs: func(l *catalog.Lineage) (*slots.Set, bool) { return s.needs(target, l) },

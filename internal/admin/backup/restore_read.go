@@ -5,14 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"time"
 
 	"clusternode/internal/admin/indexes"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/script"
+	"clusternode/internal/vfs"
 	"clusternode/rdb"
 	"clusternode/slots"
 )
@@ -22,8 +23,9 @@ var errInterrupted = errors.New("interrupted")
 // dump is a file that has keys.
 type dump struct {
 	name  string
-	slots *slots.Set // those of its shard, if an index says so
-	entry *File      // what backup.json records about it, or nil
+	temp  *scratch.FS // has the file, if it is temporary
+	slots *slots.Set  // those of its shard, if an index says so
+	entry *File       // what backup.json records about it, or nil
 
 	pinning  slots.Pinning // of the cluster that wrote it; known if slots is
 	replayed bool          // it is a temporary file with the data of an AOF or an archive
@@ -217,9 +219,16 @@ func (found *surveyed) fitDatabases(v *topology.View) error {
 	return nil
 }
 
+func (d *dump) fs() vfs.FS {
+	if d.temp != nil {
+		return d.temp
+	}
+	return vfs.OS
+}
+
 // read gives all items of a file to f. With checksum it verifies the checksums in the file and in backup.json.
 func (s *restoreRun) read(d dump, checksum bool, f func(*rdb.FileReader, rdb.Item) error) error {
-	file, err := os.Open(d.name)
+	file, err := d.fs().Open(d.name)
 	if err != nil {
 		return err
 	}

@@ -184,7 +184,7 @@ func looksLikeAOF(path string) bool {
 		return false
 	}
 	defer file.Close()
-	aux := auxFields(path)
+	aux := auxFields(vfs.OS, path)
 	return hasCommandAt(file, 0) || aux["aof-preamble"] == "1" || aux["aof-base"] == "1"
 }
 
@@ -196,9 +196,9 @@ func hasCommandAt(file io.ReaderAt, offset int64) bool {
 }
 
 // auxFields returns the AUX fields at the start of an RDB file, as far as they are readable.
-func auxFields(path string) map[string]string {
+func auxFields(files vfs.FS, path string) map[string]string {
 	fields := map[string]string{}
-	file, err := os.Open(path)
+	file, err := files.Open(path)
 	if err != nil {
 		return fields
 	}

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"regexp"
 
 	"golang.org/x/sync/errgroup"
 
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/vfs"
 )
 
 // Stored is a backup at a URL.
@@ -21,6 +21,7 @@ type Stored struct {
 
 	store store.Streaming
 	index []byte
+	files *scratch.FS // the downloaded copy, during a restore
 }
 
 // FindStored returns the backup that a store has, or nil.
@@ -35,32 +36,48 @@ func FindStored(ctx context.Context, from store.Streaming) (*Stored, error) {
 // plainDumpName matches the names that are safe to create in the temporary directory.
 var plainDumpName = regexp.MustCompile(`^[\w-]+\.rdb$`)
 
-func (s *restoreRun) restoreStored() (*RestoreResult, error) {
-	dir, err := privateDir()
-	if err == nil {
-		defer os.RemoveAll(dir)
-		err = s.Stored.download(s.Ctx, dir, s.needsState())
+func (s *restoreRun) restoreStored() (_ *RestoreResult, err error) {
+	var src source
+	if s.Stored.files, err = scratch.New(); err == nil {
+		defer s.Stored.files.Close()
+		src, err = s.Stored.fetch(s.Ctx, s.needsState())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot download the backup: %w; nothing was changed", err)
 	}
-	s.From = dir
-	return s.restorePath()
+	if err := s.fitOptions(src); err != nil {
+		return nil, fmt.Errorf("%w; nothing was changed", err)
+	}
+	return s.restoreFiles(src.dumps, len(src.dumps))
 }
 
-func (b *Stored) download(ctx context.Context, dir string, shared bool) error {
-	if err := os.WriteFile(filepath.Join(dir, IndexName), b.index, 0o600); err != nil {
-		return err
+// fetch copies the backup to b.files.
+func (b *Stored) fetch(ctx context.Context, shared bool) (src source, err error) {
+	if err := vfs.ReplaceUnsynced(b.files, IndexName+unfinished, IndexName, b.index); err != nil {
+		return src, err
 	}
-	index, err := readIndex(dir)
+	index, err := readIndex(b.files, ".")
 	if err != nil {
-		return fmt.Errorf("%s: %w", IndexName, err)
+		return src, fmt.Errorf("%s: %w", IndexName, err)
 	}
-	sizes := map[string]int64{}
+	if len(index.Files) == 0 {
+		return src, fmt.Errorf("%s lists no files", IndexName)
+	}
 	for _, f := range index.Files {
 		if !plainDumpName.MatchString(f.Name) {
-			return fmt.Errorf("%s lists the invalid file name %q", IndexName, f.Name)
+			return src, fmt.Errorf("%s lists the invalid file name %q", IndexName, f.Name)
 		}
+		src.dumps = append(src.dumps, dump{name: f.Name, temp: b.files})
+	}
+	if err := index.match(".", src.dumps); err != nil {
+		return src, fmt.Errorf("%s: %w", IndexName, err)
+	}
+	return src, b.download(ctx, index, shared)
+}
+
+func (b *Stored) download(ctx context.Context, index *Index, shared bool) error {
+	sizes := map[string]int64{}
+	for _, f := range index.Files {
 		sizes[f.Name] = f.Bytes
 	}
 	if shared && index.Shared != nil {
@@ -74,12 +91,12 @@ func (b *Stored) download(ctx context.Context, dir string, shared bool) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(8)
 	for name, size := range sizes {
-		group.Go(func() error { return b.downloadFile(ctx, dir, name, size, add) })
+		group.Go(func() error { return b.downloadFile(ctx, name, size, add) })
 	}
 	return group.Wait()
 }
 
-func (b *Stored) downloadFile(ctx context.Context, dir, name string, recorded int64, add func(done, found int64)) error {
+func (b *Stored) downloadFile(ctx context.Context, name string, recorded int64, add func(done, found int64)) error {
 	content, size, err := b.store.Download(ctx, name)
 	if err != nil {
 		return err
@@ -88,7 +105,7 @@ func (b *Stored) downloadFile(ctx context.Context, dir, name string, recorded in
 	if err := (&dump{name: name, entry: &File{Bytes: recorded}}).verifySize(size); err != nil {
 		return err
 	}
-	file, err := os.OpenFile(filepath.Join(dir, name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	file, err := b.files.Create(name)
 	if err != nil {
 		return err
 	}

@@ -9,12 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
 
 // useIndex pairs the dump files of a directory with the entries of its backup.json, if it has one.
 func useIndex(dir string, dumps []dump) error {
-	index, err := readIndex(dir)
+	index, err := readIndex(vfs.OS, dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -56,7 +57,7 @@ func (index *Index) match(dir string, dumps []dump) (err error) {
 // entryOf returns what the backup.json next to a single dump file records about it, or nil. An unreadable backup.json
 // is not an error, so that the files of such a backup can still be restored one by one.
 func entryOf(path string) *File {
-	index, err := readIndex(filepath.Dir(path))
+	index, err := readIndex(vfs.OS, filepath.Dir(path))
 	if err != nil {
 		return nil
 	}

@@ -86,25 +86,32 @@ func (s *backupRun) writeShared(state *sharedstate.State) error {
 	return s.writeBytes(sharedName, payload)
 }
 
-// readShared returns the verified shared state of a backup directory, or nil if it has none.
-func readShared(dir string) (*sharedstate.State, error) {
-	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+// readShared returns the verified shared state of the backup, or nil if the source has none.
+func (s *restoreRun) readShared() (*sharedstate.State, error) {
+	if s.Stored != nil {
+		return readSharedIn(s.Stored.files, ".")
+	}
+	if info, err := os.Stat(s.From); err != nil || !info.IsDir() {
 		return nil, err
 	}
+	return readSharedIn(vfs.OS, s.From)
+}
+
+func readSharedIn(files vfs.FS, dir string) (*sharedstate.State, error) {
 	name := filepath.Join(dir, sharedName)
-	index, err := readIndex(dir)
+	index, err := readIndex(files, dir)
 	switch {
 	case err != nil && !errors.Is(err, os.ErrNotExist):
 		return nil, err
 	case err != nil || index.Shared == nil:
-		if _, err := os.Stat(name); err == nil {
+		if _, err := files.Size(name); err == nil {
 			return nil, fmt.Errorf("%s cannot be verified, because no %s lists it", name, IndexName)
 		}
 		return nil, nil
 	case index.Shared.Name != sharedName:
 		return nil, fmt.Errorf("%s lists the shared state as %q instead of %q", IndexName, index.Shared.Name, sharedName)
 	}
-	payload, err := vfs.ReadFile(vfs.OS, name, maxSharedFile)
+	payload, err := vfs.ReadFile(files, name, maxSharedFile)
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func tenantsOfPath(from string, src source) (sourceTenants, error) {
 	if len(src.dumps) == 0 || src.dumps[0].entry == nil {
 		return tenantsOfNode(from, src)
 	}
-	index, err := readIndex(filepath.Dir(src.dumps[0].name))
+	index, err := readIndex(src.dumps[0].fs(), filepath.Dir(src.dumps[0].name))
 	if err != nil {
 		return sourceTenants{}, err
 	}

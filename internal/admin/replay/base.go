@@ -44,11 +44,7 @@ func (o *origins) destination(base int) (db int, ok bool) {
 
 // readBase divides the keys of the base between the journal and an RDB file. It follows readStream.
 func (j *job) readBase() (err error) {
-	unused, err := newCopier(j.Dir)
-	if err != nil {
-		return err
-	}
-	defer unused.file.Close()
+	unused := newCopier(j.Dir)
 	j.files = append(j.files, unused.file.Name())
 	in := rdb.NewFileReader(j.Base)
 	in.SetChecksum(j.LoadAll) // The objects have checksums too.

@@ -14,7 +14,7 @@ import (
 	"clusternode/internal/admin/backup"
 )
 
-// maxParts bounds the open files and buffers of one split.
+// maxParts bounds the buffers of one split.
 const maxParts = 64
 
 var errOutgrown = errors.New("the batch has outgrown its memory")
@@ -44,10 +44,7 @@ func (j *job) run(b batch, depth int, group unit) error {
 
 // runParts divides a batch into n parts, and replays each.
 func (j *job) runParts(b batch, depth int, n int64) error {
-	parts, err := newBatch(j.Dir, int(min(n, maxParts)))
-	if err != nil {
-		return err
-	}
+	parts := newBatch(j.Dir, int(min(n, maxParts)))
 	defer parts.remove()
 	groupOf, err := j.split(b, parts, depth)
 	if err != nil {

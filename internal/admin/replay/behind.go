@@ -1,10 +1,10 @@
 package replay
 
-import "os"
+import "clusternode/internal/admin/scratch"
 
 // behindWriter writes one buffer to a file in the background while the next is filled.
 type behindWriter struct {
-	file    *os.File
+	file    *scratch.File
 	buf     []byte
 	writing []byte
 	done    chan error // of writing; nil if nothing is being written

@@ -2,9 +2,9 @@ package replay
 
 import (
 	"errors"
-	"os"
 
 	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/admin/scratch"
 	"clusternode/rdb"
 )
 
@@ -14,11 +14,10 @@ type copier struct {
 	keys *dumpconv.KeyCopier
 }
 
-func newCopier(dir string) (*copier, error) {
-	file, err := os.CreateTemp(dir, "keys-")
-	c := &copier{behindWriter: behindWriter{file: file, buf: dumpconv.Signature(rdb.Version)}}
+func newCopier(dir *scratch.FS) *copier {
+	c := &copier{behindWriter: behindWriter{file: dir.CreateTemp("keys-"), buf: dumpconv.Signature(rdb.Version)}}
 	c.keys = dumpconv.NewKeyCopier(&c.behindWriter)
-	return c, err
+	return c
 }
 
 // finish completes the file, with the RDB version of its source and no checksum.
@@ -26,5 +25,5 @@ func (c *copier) finish(version int) error {
 	c.buf = append(c.buf, dumpconv.EndOfFile, 0, 0, 0, 0, 0, 0, 0, 0)
 	errEnd := c.flush()
 	_, errStart := c.file.WriteAt(dumpconv.Signature(version), 0)
-	return errors.Join(errEnd, errStart, c.file.Close())
+	return errors.Join(errEnd, errStart)
 }

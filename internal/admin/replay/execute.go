@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"sync/atomic"
@@ -32,17 +30,14 @@ type execution struct {
 // execute replays a batch in a new server and saves its data. It stops with errOutgrown as soon as the data exceeds limit,
 // and returns how many bytes of the batch it has executed.
 func (j *job) execute(b batch, limit int64) (done int64, err error) {
-	dir, err := os.MkdirTemp(j.Dir, "batch-")
-	if err != nil {
-		return 0, err
-	}
+	home, files := j.Dir.MkdirTemp("batch-")
 	large := slices.ContainsFunc(b, func(j *journal) bool { return j.large })
 	compress := "no" // It is slow, and matters only if a value could be too long for RESTORE.
 	if large || min(limit, b.size()) > dumpconv.DefaultMaxPayload {
 		compress = "yes"
 	}
 	// Nothing expires in import mode.
-	n, err := start(j.ctx, "--dir", dir, "--import-mode", "yes", "--rdbchecksum", "no", "--rdbcompression", compress)
+	n, err := start(j.ctx, files, "--import-mode", "yes", "--rdbchecksum", "no", "--rdbcompression", compress)
 	if err != nil {
 		return 0, err
 	}
@@ -59,9 +54,8 @@ func (j *job) execute(b batch, limit int64) (done int64, err error) {
 	if err := lanes.Wait(); err != nil {
 		return e.done.Load(), err
 	}
-	out := filepath.Join(dir, "dump.rdb")
-	j.files = append(j.files, out)
-	return e.done.Load(), n.save(j.ctx, out)
+	j.files = append(j.files, home+dumpPath)
+	return e.done.Load(), n.save(j.ctx)
 }
 
 // laneOf keeps lanes from sharing slots and, mostly, arenas.

@@ -44,10 +44,7 @@ type job struct {
 
 // Replay implements backup.Loader.
 func (l Loader) Replay(ctx context.Context, what backup.ReplayJob) (files []string, err error) {
-	all, err := newBatch(what.Dir, 4)
-	if err != nil {
-		return nil, err
-	}
+	all := newBatch(what.Dir, 4)
 	defer all.remove()
 	j := &job{
 		ReplayJob: what, ctx: ctx, batchMemory: cmp.Or(what.Memory, l.BatchMemory, defaultBatchMemory), maxValue: math.MaxInt / 4,

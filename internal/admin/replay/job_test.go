@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,7 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/backup"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/testing/testserver"
+	"clusternode/internal/vfs"
 	"clusternode/object"
 	"clusternode/rdb"
 	"clusternode/slots"
@@ -41,7 +42,10 @@ func replayed(t *testing.T, l Loader, job backup.ReplayJob, base map[string]stri
 		job.Base = &file
 	}
 	job.Stream = iotest.HalfReader(bytes.NewReader(commands))
-	job.Slots, job.Dir = slots.Full(), t.TempDir()
+	dir, err := scratch.New()
+	require.NoError(t, err)
+	defer dir.Close()
+	job.Slots, job.Dir = slots.Full(), dir
 	job.Progress = func(done, found int64) { left.Add(found - done) }
 	files, err := l.Replay(t.Context(), job)
 	if err != nil {
@@ -50,7 +54,7 @@ func replayed(t *testing.T, l Loader, job backup.ReplayJob, base map[string]stri
 	require.Zero(t, left.Load(), "the progress")
 	keys := map[string]string{}
 	for _, name := range files {
-		content, err := os.ReadFile(name)
+		content, err := vfs.ReadFile(dir, name, 1<<30)
 		require.NoError(t, err)
 		in := rdb.NewFileReader(bytes.NewReader(content))
 		for it, err := in.Next(); err != io.EOF; it, err = in.Next() {

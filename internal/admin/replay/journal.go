@@ -4,7 +4,8 @@ import (
 	"bufio"
 	"encoding/binary"
 	"io"
-	"os"
+
+	"clusternode/internal/admin/scratch"
 )
 
 // record describes one command of a journal.
@@ -22,18 +23,15 @@ const (
 
 // journal is a temporary file of commands. It is written once, and then read any number of times.
 type journal struct {
-	file  *os.File
+	file  *scratch.File
 	w     *bufio.Writer // keeps the first error; nil after finish
 	size  int64
 	large bool // a command may need much memory
 }
 
-func newJournal(dir string) (*journal, error) {
-	file, err := os.CreateTemp(dir, "journal-")
-	if err != nil {
-		return nil, err
-	}
-	return &journal{file: file, w: bufio.NewWriterSize(file, bufferSize)}, nil
+func newJournal(dir *scratch.FS) *journal {
+	file := dir.Unnamed()
+	return &journal{file: file, w: bufio.NewWriterSize(file, bufferSize)}
 }
 
 // begin writes a header. The caller then writes r.size bytes to j.w.
@@ -85,8 +83,7 @@ func (j *journal) copyFrom(r record, in *bufio.Reader) error {
 func (j *journal) reset() error {
 	j.w.Reset(j.file)
 	j.size = 0
-	_, err := j.file.Seek(0, io.SeekStart)
-	return err
+	return j.file.Truncate(0)
 }
 
 func (j *journal) finish() error {
@@ -95,27 +92,15 @@ func (j *journal) finish() error {
 	return w.Flush()
 }
 
-// remove may be called repeatedly.
-func (j *journal) remove() {
-	if j.file.Close() == nil {
-		os.Remove(j.file.Name())
-	}
-}
-
 // batch is journals that are executed in order.
 type batch []*journal
 
 // newBatch returns n empty journals.
-func newBatch(dir string, n int) (b batch, err error) {
+func newBatch(dir *scratch.FS, n int) (b batch) {
 	for range n {
-		j, err := newJournal(dir)
-		if err != nil {
-			b.remove()
-			return nil, err
-		}
-		b = append(b, j)
+		b = append(b, newJournal(dir))
 	}
-	return b, nil
+	return b
 }
 
 func (b batch) finish() error {
@@ -127,9 +112,10 @@ func (b batch) finish() error {
 	return nil
 }
 
+// remove may be called repeatedly.
 func (b batch) remove() {
 	for _, j := range b {
-		j.remove()
+		j.file.Clear()
 	}
 }
 

@@ -13,7 +13,9 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/redislog"
+	"clusternode/internal/vfs"
 	"clusternode/resp"
 	"clusternode/server"
 	"clusternode/slots"
@@ -30,45 +32,45 @@ type Loader struct {
 	BatchMemory int64
 }
 
-// Convert replays the AOF files that m lists in dir, and writes the result to the RDB file out, which must be in an empty
-// directory. It returns the size of an incomplete write at the end of the AOF, which it skips as a starting node does.
-func (Loader) Convert(ctx context.Context, dir string, m *aof.Manifest, out string) (torn int64, err error) {
-	work := filepath.Dir(out)
-	staged := filepath.Join(work, "appendonlydir")
-	defer os.RemoveAll(staged)
-	size, err := stage(dir, m, staged)
+// Convert replays the AOF files that m lists in dir, and returns the name of an RDB file in work with the result. It also
+// returns the size of an incomplete write at the end of the AOF, which it skips as a starting node does.
+func (Loader) Convert(ctx context.Context, dir string, m *aof.Manifest, work *scratch.FS) (out string, torn int64, err error) {
+	home, own := work.MkdirTemp("replayed-")
+	staged := newStagedFS(own, vfs.OS)
+	size, err := staged.stageAOF(dir, m)
 	if err != nil {
-		return 0, err
+		return "", 0, err
 	}
-	n, err := start(ctx, "--dir", work, "--dbfilename", filepath.Base(out), "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0")
+	n, err := start(ctx, staged, "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0")
 	if err != nil {
-		return 0, err
+		return "", 0, err
 	}
 	defer n.close()
 	report := n.log.report()
 	if report.failure != "" {
-		return 0, fmt.Errorf("a command failed, so the data would be incomplete: %s", report.failure)
+		return "", 0, fmt.Errorf("a command failed, so the data would be incomplete: %s", report.failure)
 	}
-	if err := n.save(ctx, out); err != nil {
-		return 0, err
+	if err := n.save(ctx); err != nil {
+		return "", 0, err
 	}
 	if report.truncated {
 		torn = size - report.validBytes
 	}
-	return torn, nil
+	return home + dumpPath, torn, nil
 }
 
 // Digest returns a text that is equal for RDB files with the same keys and values.
-func (Loader) Digest(ctx context.Context, file string) (string, error) {
-	work, err := os.MkdirTemp("", "clusternode-digest-")
+func (Loader) Digest(ctx context.Context, files vfs.FS, name string) (string, error) {
+	own, err := scratch.New()
 	if err != nil {
 		return "", err
 	}
-	defer os.RemoveAll(work)
-	if err := link(file, filepath.Join(work, "dump.rdb")); err != nil {
+	defer own.Close()
+	staged := newStagedFS(own, files)
+	if err := staged.link(name, dumpPath); err != nil {
 		return "", err
 	}
-	n, err := start(ctx, "--dir", work, "--enable-debug-command", "yes")
+	n, err := start(ctx, staged, "--enable-debug-command", "yes")
 	if err != nil {
 		return "", err
 	}
@@ -76,130 +78,85 @@ func (Loader) Digest(ctx context.Context, file string) (string, error) {
 	return n.do(ctx, "DEBUG DIGEST")
 }
 
-// stage builds an AOF directory, and returns the size of its last file. The server truncates that file and appends to it,
-// so it is a copy. The others are links.
-func stage(from string, m *aof.Manifest, to string) (size int64, err error) {
-	files := m.Files()
-	if len(files) == 0 {
-		return 0, errors.New("the manifest lists no data files")
-	}
-	if err := os.Mkdir(to, 0o700); err != nil {
-		return 0, err
-	}
-	listed := *m
-	listed.History = nil
-	if err := os.WriteFile(filepath.Join(to, aof.ManifestName("appendonly.aof")), listed.Text(), 0o600); err != nil {
-		return 0, err
-	}
-	for _, f := range files[:len(files)-1] {
-		if err := link(filepath.Join(from, f.Name), filepath.Join(to, f.Name)); err != nil {
-			return 0, err
-		}
-	}
-	last := files[len(files)-1].Name
-	return copyFile(filepath.Join(from, last), filepath.Join(to, last))
-}
-
-func link(from, to string) error {
-	from, err := filepath.Abs(from)
-	if err != nil {
-		return err
-	}
-	if _, err := os.Stat(from); err != nil {
-		return err
-	}
-	return os.Symlink(from, to)
-}
-
-func copyFile(from, to string) (int64, error) {
-	in, err := os.Open(from)
-	if err != nil {
-		return 0, err
-	}
-	defer in.Close()
-	// O_EXCL keeps a manifest that lists a file twice from writing through its link.
-	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-	if err != nil {
-		return 0, err
-	}
-	size, err := io.Copy(out, in)
-	return size, errors.Join(err, out.Close())
-}
-
 // node is a private server.
 type node struct {
 	server *server.Server
-	socket string
+	conn   net.Conn
 	log    loadLog
 }
 
 // maxSocketParent leaves room for the rest of a socket's path, which has at most 104 bytes on macOS.
 const maxSocketParent = 70
 
-// start returns a server that has loaded its files.
-func start(ctx context.Context, directives ...string) (_ *node, err error) {
+// start returns a server that has loaded the files in the root of files.
+func start(ctx context.Context, files vfs.FS, directives ...string) (*node, error) {
+	n := new(node)
+	err := n.launch(files, directives)
+	if err == nil {
+		select {
+		case <-n.server.Loaded():
+			return n, nil
+		case <-n.server.Done():
+			err = fmt.Errorf("the load failed: %w", n.server.Err())
+		case <-ctx.Done():
+			err = errors.New("interrupted")
+		}
+	}
+	n.close()
+	return nil, err
+}
+
+// launch connects to a new server. It removes the socket's directory at once, which a killed process could not do later.
+func (n *node) launch(files vfs.FS, directives []string) error {
 	parent := os.TempDir()
 	if len(parent) > maxSocketParent || !filepath.IsAbs(parent) {
 		parent = "/tmp"
 	}
 	private, err := os.MkdirTemp(parent, "clusternode-")
 	if err != nil {
-		return nil, err
+		return err
 	}
-	n := &node{socket: filepath.Join(private, "socket")}
-	defer func() {
-		if err != nil {
-			n.close()
-		}
-	}()
+	defer os.RemoveAll(private)
+	socket := filepath.Join(private, "socket")
 	cfg := config.New()
-	directives = append(directives, "--port", "0", "--unixsocket", n.socket, "--save", "", "--maxclients", "16",
+	directives = append(directives, "--dir", "/", "--port", "0", "--unixsocket", socket, "--save", "", "--maxclients", "16",
 		"--databases", strconv.Itoa(databases), "--proto-max-bulk-len", "1024gb")
 	if _, err := cfg.Load(directives, nil); err != nil {
-		return nil, err
+		return err
 	}
 	log := redislog.New(redislog.Options{Level: redislog.Warning, Out: &n.log})
-	if n.server, err = server.New(server.Options{Config: cfg, Log: log, Goroutines: true, TenantData: true}); err != nil {
-		return nil, err
+	if n.server, err = server.New(server.Options{Config: cfg, Log: log, FS: files, Goroutines: true, TenantData: true}); err != nil {
+		return err
 	}
+	n.conn, err = net.Dial("unix", socket) // before a failed load can close the listener
 	n.server.Start()
-	select {
-	case <-n.server.Loaded():
-		return n, nil
-	case <-n.server.Done():
-		return nil, fmt.Errorf("the load failed: %w", n.server.Err())
-	case <-ctx.Done():
-		return nil, errors.New("interrupted")
-	}
+	return err
 }
 
 func (n *node) close() {
+	if n.conn != nil {
+		n.conn.Close()
+	}
 	if n.server != nil {
 		n.server.Close()
 	}
-	os.RemoveAll(filepath.Dir(n.socket))
 }
 
-// save writes the server's RDB file, whose path is out.
-func (n *node) save(ctx context.Context, out string) error {
+// save writes the server's data to dumpPath.
+func (n *node) save(ctx context.Context) error {
 	if _, err := n.do(ctx, "SAVE"); err != nil {
-		return fmt.Errorf("cannot write %s: %w (%s). Set TMPDIR to a directory with enough space", out, err, n.log.report().last)
+		return fmt.Errorf("cannot write a temporary RDB file: %w (%s). Set TMPDIR to a directory with enough space", err, n.log.report().last)
 	}
 	return nil
 }
 
 // do runs an inline command that has a one-line reply.
 func (n *node) do(ctx context.Context, command string) (string, error) {
-	c, err := net.Dial("unix", n.socket)
-	if err != nil {
+	defer context.AfterFunc(ctx, func() { n.conn.Close() })()
+	if _, err := io.WriteString(n.conn, command+"\r\n"); err != nil {
 		return "", err
 	}
-	defer c.Close()
-	defer context.AfterFunc(ctx, func() { c.Close() })()
-	if _, err := io.WriteString(c, command+"\r\n"); err != nil {
-		return "", err
-	}
-	reply, err := resp.ReadValue(bufio.NewReader(c), resp.DefaultReplyLimits)
+	reply, err := resp.ReadValue(bufio.NewReader(n.conn), resp.DefaultReplyLimits)
 	if err == nil && reply.IsError() {
 		err = errors.New(reply.Str)
 	}
