@@ -14,7 +14,6 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/encoding/safetext"
 	"clusternode/rdb"
 	"clusternode/replication"
 	"clusternode/slots"
@@ -215,7 +214,7 @@ func (s *backupRun) requestData(addr string, f *File, begun func()) (payload *re
 	}
 	w := replication.NewWire(c.Socket, func() time.Duration { return syncPatience }, nil)
 	refusal := ""
-	answer, err := w.Handshake(replication.HandshakeOptions{Ask: replication.AskAll}, func(l replication.Line) { refusal = cmp.Or(temporaryReplyIn(l.Text), refusal) })
+	answer, err := w.Handshake(replication.HandshakeOptions{Ask: replication.AskAll}, func(l replication.Line) { refusal = cmp.Or(client.TemporaryReplyIn(l.Text), refusal) })
 	if err == nil && answer.Kind == replication.AnswerLater {
 		err = errors.New(answer.Text)
 	}
@@ -234,14 +233,6 @@ func (s *backupRun) requestData(addr string, f *File, begun func()) (payload *re
 	}
 	f.History, f.Offset = answer.ID, answer.Offset
 	return payload, release, nil
-}
-
-// temporaryReplyIn returns the temporary error reply that a log line of the handshake quotes, or "".
-func temporaryReplyIn(line string) string {
-	if _, reply, _ := strings.Cut(line, "-"); client.IsTemporaryReply(reply) {
-		return safetext.Line(strings.TrimRight(reply, "')"))
-	}
-	return ""
 }
 
 // save copies a dump file and reads it on the way, so that what is on the disk is whole.

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"clusternode/internal/encoding/safetext"
 	"clusternode/resp"
 )
 
@@ -60,6 +61,14 @@ func IsTemporaryReply(text string) bool {
 	code, _, _ := strings.Cut(text, " ")
 	return slices.Contains([]string{"LOADING", "BUSY", "TRYAGAIN", "CLUSTERDOWN", "MASTERDOWN", "NOREPLICAS"}, code) ||
 		strings.HasPrefix(text, "ERR max number of clients")
+}
+
+// TemporaryReplyIn returns the temporary error reply that a log line of the replication handshake quotes, or "".
+func TemporaryReplyIn(line string) string {
+	if _, reply, _ := strings.Cut(line, "-"); IsTemporaryReply(reply) {
+		return safetext.Line(strings.TrimRight(reply, "')"))
+	}
+	return ""
 }
 
 func IsTemporary(err error) bool { return IsLost(err) || IsTemporaryReply(ErrorReply(err)) }
