@@ -17,6 +17,7 @@ type restoreOptions struct {
 	at, since  time.Time
 	before     time.Time // of --at before:TIME
 	latest     bool
+	slotTimes  []backup.SlotTime
 	lineage    string
 	identities []string          // files
 	renamed    map[string]string // see backup.Archive
@@ -30,6 +31,14 @@ type restoreOptions struct {
 }
 
 func setAt(o *options, v string) (err error) {
+	ranges, at, bySlot := strings.Cut(v, "@")
+	hasPlain := o.restore.slotTimes == nil && (o.restore.latest || !o.restore.at.IsZero() || !o.restore.before.IsZero())
+	if bySlot && hasPlain || !bySlot && o.restore.slotTimes != nil {
+		return errors.New("TIME and SLOTS@TIME are mutually exclusive")
+	}
+	if bySlot {
+		return o.restore.addSlotTime(ranges, at)
+	}
 	o.restore.at, o.restore.before = time.Time{}, time.Time{}
 	o.restore.latest = v == "latest"
 	if limit, ok := strings.CutPrefix(v, "before:"); ok {

@@ -27,7 +27,8 @@ its database number. Databases that the cluster lacks are skipped and reported.
 With --copy the source keeps its keys. Later writes are not copied, so stop
 its clients first. A key that is already on the target with the same value and
 TTL counts as imported. A different one stops the import, unless you add
---replace.`,
+--replace. The import fails if a primary evicts keys, restarts or fails over
+meanwhile, because imported keys may then be missing.`,
 	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379 --copy",
 	options: []string{"from", "from-user", "from-pass", "from-askpass", "copy", "replace", "yes", "timeout", "pipeline"},
 	means:   map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
@@ -50,6 +51,7 @@ type importer struct {
 	seeds  [2]maphash.Seed
 
 	pinning slots.Pinning
+	losses  importLosses
 }
 
 // scanCount is how many keys of the source are looked at in one step.
@@ -99,6 +101,10 @@ func runImport(s *session) (any, error) {
 			im.owners[slot] = n
 		}
 	}
+	im.losses = importLosses{view: v, copied: s.o.copy}
+	if err := im.losses.watch.Observe(v); err != nil {
+		return nil, err
+	}
 	for _, im.db = range dbs {
 		clear(im.copied)
 		if err = source.InDatabase(im.db, im.all); err != nil {
@@ -109,6 +115,9 @@ func runImport(s *session) (any, error) {
 	result := &importResult{Keys: im.progress.done, Left: left}
 	if err != nil {
 		return result, fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, errtext.Count(result.Keys, "key"), source.Addr)
+	}
+	if err := im.losses.finish(&s.Access, s.target()); err != nil {
+		return result, err
 	}
 	s.out.okf("%s imported.", errtext.Count(result.Keys, "key"))
 	if left > 0 {
@@ -162,6 +171,9 @@ func (im *importer) all() error {
 		}
 		cursor = v.Elems[0].Str
 		if err := im.found(v.Elems[1].Elems); err != nil {
+			return err
+		}
+		if err := im.losses.poll(); err != nil {
 			return err
 		}
 	}

@@ -18,6 +18,7 @@ type options struct {
 	tls                    tlsOptions
 	askPass                bool
 	quiet, json, yes, help bool
+	typed                  []typedOption // in the order of the command line
 
 	replicas      int    // of each primary
 	durability    string // for cluster-durability; "": as the nodes are configured
@@ -338,6 +339,7 @@ func parseArgs(args []string, o *options) (words []string, used []*option, err e
 			}
 		}
 		used = append(used, p)
+		o.typed = append(o.typed, typedOption{p.names[0], value, p.arg != ""})
 	}
 	return words, used, nil
 }

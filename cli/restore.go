@@ -2,10 +2,7 @@ package cli
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
-	"time"
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/replay"
@@ -44,6 +41,13 @@ Tenants are matched by identity, and missing ones are created with the shared
 state. --tenant restores one, also if it was removed, and changes no other. It
 can take its data from --from-tenant, or from the files of a standalone server.
 
+Each selected key is counted as restored, expired or skipped. After a failover
+or restart of a primary, its keys are sent again. After evictions, all keys are
+looked up, and the restore fails if one is absent. A failed restore prints the
+command that resumes it at the same point, with --at SLOTS@TIME for each shard
+if their times differ. --dry-run changes nothing, and exits with status 1 if the
+restore would fail or would not fit into the memory limits.
+
 Expired keys are skipped. Data that the cluster cannot store is reported, and
 the exit status is then 1: keys in databases that the cluster lacks (see
 cluster-databases), libraries that fail to load, and values in an unsupported
@@ -53,11 +57,12 @@ encoding.`,
 		"clusternode cluster restore 7000 --from s3://backups/prod --at -10m --replace",
 	options: []string{
 		"from", "at", "lineage", "identity", "rename-command", "slots", "db", "match", "missing-only", "replace", "delete-extra", "shift-ttls",
-		"tenant", "from-tenant", "skip-tenant", "map-db", "no-functions", "shared", "no-shared", "no-settings", "max-memory", "s3-endpoint", "s3-region", "yes",
+		"tenant", "from-tenant", "skip-tenant", "map-db", "no-functions", "shared", "no-shared", "no-settings", "max-memory", "s3-endpoint", "s3-region", "dry-run", "yes",
 	},
 	means: map[string][2]string{
 		"from":    {"DIR|URL", "archive, backup, directory of a node, AOF or RDB file"},
 		"slots":   {"RANGES", "restore only these slots, such as 0-5460,6000"},
+		"dry-run": {"", "read everything, and report what would change and whether it fits"},
 		"replace": {"", "overwrite keys, libraries, shared settings and users"},
 	},
 	run: runRestore,
@@ -90,27 +95,21 @@ func runRestore(s *session) (any, error) {
 		From: s.o.from, At: r.at, Selection: backup.Selection{Slots: selected, Databases: r.databases, Patterns: r.patterns},
 		Replace: s.o.replace, MissingOnly: s.o.missingOnly, DeleteExtra: r.deleteExtra, ShiftTTLs: r.shiftTTLs,
 		Shared: r.shared, NoShared: s.o.noShared, NoSettings: r.noSettings, MaxMemory: r.maxMemory,
-		Scope: s.o.scope, SkipTenants: r.skipTenants, MapDatabases: s.o.databases, NoFunctions: s.o.noFunctions,
+		Scope: s.o.scope, SkipTenants: r.skipTenants, MapDatabases: s.o.databases, NoFunctions: s.o.noFunctions, DryRun: s.o.dryRun,
 		Loader: replay.Loader{}, NewView: s.lookAtTarget, Progress: s.startProgress, Confirm: s.confirmRestore,
 	})
 	if result == nil {
-		return nil, err
+		return nil, withAbsoluteTime(err, &s.o)
+	}
+	report := &restoreReport{RestoreResult: result, out: s.out, o: &s.o}
+	if err != nil && !s.o.dryRun {
+		args := resumeArguments(&s.o, s.target(), result)
+		return report, report.failed(err, topology.CommandLine(s.Flags, "restore", args...))
 	}
 	if err != nil {
-		advice := s.resumeAdvice()
-		if !r.at.IsZero() { // A relative time would be another point by then.
-			advice += ". Use --at " + r.at.UTC().Format(time.RFC3339Nano)
-		}
-		return result, fmt.Errorf("%w\nRestored %s before the error. To resume, resolve it and %s", err, errtext.Count(result.Keys, "key"), advice)
+		return nil, err
 	}
-	s.out.okf("%s restored.", errtext.Count(result.Keys, "key"))
-	if n := len(result.TenantsCreated); n > 0 {
-		s.out.okf("%s created.", errtext.Count(n, "tenant"))
-	}
-	if result.SharedRestored && len(result.SharedLeftOut) == 0 {
-		s.out.okf("The shared state is restored.")
-	}
-	return result, s.leftOut(result)
+	return report, report.print()
 }
 
 func checkTenantOptions(o *options) error {
@@ -139,6 +138,7 @@ func (s *session) restoreFromSource(o backup.RestoreOptions) (*backup.RestoreRes
 			return nil, err
 		}
 		if o.Stored == nil {
+			a.SlotTimes = s.o.restore.slotTimes
 			o.Archive = a
 			return backup.Restore(&s.Access, o)
 		}
@@ -187,70 +187,4 @@ func (s *session) selectedSlots() (*slots.Set, error) {
 		return nil, topology.Usagef("--slots: %q must be slots or ranges from 0 to %d, such as 0-5460,6000", s.o.slots, slots.Count-1)
 	}
 	return set, nil
-}
-
-func (s *session) resumeAdvice() string {
-	switch {
-	case s.o.replace, s.o.missingOnly:
-		return "run the same command again"
-	case s.given("slots"), s.given("db"), s.given("match"), s.o.scope.IntoTenant():
-		return "add --missing-only"
-	}
-	return "add --missing-only, which restores the remaining keys. If libraries or the shared state are missing too, add --replace instead, which overwrites existing keys"
-}
-
-// leftOut tells what is not in the cluster.
-func (s *session) leftOut(r *backup.RestoreResult) error {
-	if r.Existing > 0 {
-		s.out.sayf("Kept %s.", errtext.Count(r.Existing, "existing key"))
-	}
-	if r.Unselected > 0 {
-		s.out.sayf("Skipped %s in other slots.", errtext.Count(r.Unselected, "key"))
-	}
-	if r.Unmatched > 0 {
-		selection := "--db or --match"
-		if !s.given("db") && !s.given("match") {
-			selection = "the chosen tenants and databases"
-		}
-		s.out.sayf("Skipped %s outside %s.", errtext.Count(r.Unmatched, "key"), selection)
-	}
-	if r.OfRemoved > 0 {
-		s.out.sayf("Skipped %s of tenants that the source had already removed.", errtext.Count(r.OfRemoved, "key"))
-	}
-	if s.o.restore.deleteExtra {
-		s.out.sayf("Deleted %s.", errtext.Count(r.Deleted, "extra key"))
-	}
-	if r.Expired > 0 {
-		s.out.sayf("Skipped %s.", errtext.Count(r.Expired, "expired key"))
-	}
-	if r.Strays > 0 {
-		s.out.sayf("Skipped %s found in the file of a shard that did not own the slot.", errtext.Count(r.Strays, "key"))
-	}
-	var what []string
-	add := func(n int, text string) {
-		if n > 0 {
-			what = append(what, text)
-		}
-	}
-	add(r.Elsewhere, errtext.Count(r.Elsewhere, "key")+" outside database 0, in databases that the cluster lacks (see cluster-databases)")
-	add(len(r.Refused), errtext.Count(len(r.Refused), "key")+" with values that these nodes cannot store: "+backup.SomeWithTypes(r.Refused, r.Types))
-	add(len(r.Reduced), "the idempotency state and NACK marks of "+errtext.Count(len(r.Reduced), "stream")+", which these nodes do not support: "+backup.SomeOf(r.Reduced))
-	add(len(r.Unlinked), "the compaction rules of time series in different slots (create destinations with the hash tag of their source, or restore into a pinned database): "+backup.SomeOf(r.Unlinked))
-	add(len(r.LostRules), "compaction rules whose keys clients have changed (use TS.CREATERULE, or stop the writers and restore both keys with --replace; --json lists all): "+backup.SomeOf(r.LostRules))
-	add(len(r.Libraries), "function libraries that were not loaded on every primary: "+backup.SomeOf(r.Libraries))
-	add(len(r.SharedLeftOut), "shared values that the cluster has as local users, or got during the restore: "+backup.SomeOf(r.SharedLeftOut))
-	add(len(r.IndexesLeftOut), "search indexes "+strings.Join(r.IndexesLeftOut, ", "))
-	modules := "auxiliary data of modules: " + backup.SomeOf(r.Modules)
-	if r.SkippedRedisSearch() {
-		modules += " (if Redis had search indexes, create them again with FT.CREATE)"
-	}
-	add(len(r.Modules), modules)
-	for _, name := range slices.Sorted(maps.Keys(r.Evicted)) {
-		what = append(what, fmt.Sprintf("up to %s, which tenant %s has evicted meanwhile (raise its maxmemory or that of the nodes, and restore again with --missing-only)",
-			errtext.Count(int(r.Evicted[name]), "key"), name))
-	}
-	if len(what) == 0 {
-		return nil
-	}
-	return fmt.Errorf("not restored: %s", strings.Join(what, "; "))
 }

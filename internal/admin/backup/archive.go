@@ -34,6 +34,8 @@ type Archive struct {
 	AcceptStale bool
 	// Before, if set, limits the latest point of each slot to this time.
 	Before time.Time
+	// SlotTimes, if set, gives each slot its own point. RestoreOptions.At must be the newest of them.
+	SlotTimes []SlotTime
 	// Warn is told of risks that are no errors.
 	Warn func(text string)
 	// Step is called when a long step begins. The engine then calls add, concurrently, with the bytes that it has

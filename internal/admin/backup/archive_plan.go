@@ -44,7 +44,7 @@ func (r *recovery) plan(at time.Time) (*catalog.Plan, error) {
 		}
 	}
 	set, _ := r.needs(r.lineage)
-	return r.lineage.Plan(r.ctx, catalog.Request{At: at, Before: r.Before, Slots: set, AcceptStale: r.AcceptStale})
+	return planBySlot(r.ctx, r.lineage, catalog.Request{At: at, Before: r.Before, Slots: set, AcceptStale: r.AcceptStale}, r.SlotTimes)
 }
 
 // awaitPlan waits if the time is so recent that its marks may still arrive.

@@ -9,6 +9,10 @@
 // before it writes (restore_conflicts.go). Its RESTORE payloads have the bytes of the file. A value is decoded only if
 // a node does not read its encoding; package dumpconv then converts it.
 //
+// restore_write.go has the steps that change the target, and repeats them after a failover. restore_target.go finds the
+// new primaries. restore_ledger.go accounts for each key, and restore_check.go looks the keys up after evictions. A dry
+// run takes the same steps (restore_forecast.go).
+//
 // restore_source.go decides which files of a directory count. An AOF is first replayed into a temporary RDB file
 // (restore_aof.go).
 //

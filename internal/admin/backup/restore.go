@@ -37,8 +37,10 @@ type RestoreOptions struct {
 	MaxMemory   int64     // of this process, or 0
 	// MissingOnly skips the keys that exist. It excludes Replace.
 	MissingOnly bool
-	Loader      Loader
-	// NewView returns a view in which every slot is served. It is called after the files have been verified.
+	// DryRun changes nothing, and does not call Confirm. The result says what a real run would do.
+	DryRun bool
+	Loader Loader
+	// NewView returns a view in which every slot is served. It is called once; later views are read through its nodes.
 	NewView func() (*topology.View, error)
 	// Confirm is called before anything changes. An error ends the restore.
 	Confirm  func(v *topology.View, keys, files int) error
@@ -58,6 +60,12 @@ func (o RestoreOptions) needsState() bool {
 
 // RestoreResult is what restore prints as JSON.
 type RestoreResult struct {
+	// Selected is the sum of Keys, Expired, Skipped, Absent and Remaining. The last two are 0 unless the restore fails.
+	Selected  int `json:"keys_selected"`
+	Skipped   int `json:"keys_skipped"`   // Existing, Elsewhere and Refused
+	Absent    int `json:"keys_absent"`    // accepted by the target, but not found afterwards
+	Remaining int `json:"keys_remaining"` // not confirmed before an error
+
 	Keys      int      `json:"keys_restored"`
 	Expired   int      `json:"keys_expired"`
 	Elsewhere int      `json:"keys_in_other_databases"`
@@ -90,8 +98,24 @@ type RestoreResult struct {
 	SharedRestored bool     `json:"shared_restored,omitempty"`
 	SharedLeftOut  []string `json:"shared_left_out,omitempty"`
 
+	LibrariesLoaded []string  `json:"functions_loaded,omitempty"`
+	SharedChanged   []string  `json:"shared_changed,omitempty"`
+	EvictedOnNodes  int64     `json:"target_evictions,omitempty"` // of any keys
+	Passes          int       `json:"passes"`                     // in which keys were sent
+	Warnings        []string  `json:"warnings,omitempty"`
+	DryRun          *Forecast `json:"dry_run,omitempty"`
+
+	Resume  Resume            `json:"-"`
 	Types   map[string]string `json:"-"` // of the first keys whose type is not supported
 	Modules []string          `json:"-"` // those whose auxiliary data was left out
+}
+
+// Resume is what another run needs to know to finish a failed restore.
+type Resume struct {
+	Addr       string // a node that has answered, or "" for the one that the user has named
+	Libraries  bool   // function libraries may still be missing
+	Shared     bool   // the shared state is still to be restored
+	NoSettings bool   // its settings do not suit the target
 }
 
 // restoreRun is one call of Restore.
@@ -101,12 +125,18 @@ type restoreRun struct {
 	dataMemory int64 // what MaxMemory leaves for keys and values, or 0
 	source     sourceTenants
 	indexes    indexes.Saved
+	target     *target
+
+	// Only a dry run has these.
+	forecast  *forecast
+	conflicts []string
 }
 
 // Restore loads RDB files, an AOF or an archive, and tells a.Note, which must be set, about its steps. The result is nil if
 // it fails before it begins to write. After a later error, the result counts the keys restored until then.
 func Restore(a *topology.Access, o RestoreOptions) (*RestoreResult, error) {
-	s := &restoreRun{Access: a, RestoreOptions: o}
+	s := &restoreRun{Access: a, RestoreOptions: o, target: &target{access: a, first: o.NewView}}
+	defer s.target.close()
 	if len(o.MapDatabases) > 0 {
 		s.Databases = slices.Collect(maps.Keys(o.MapDatabases))
 	}
@@ -215,15 +245,14 @@ func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) 
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
-	v, err := s.NewView()
-	if err != nil {
+	if err := s.target.look(); err != nil {
 		return nil, err
 	}
-	defer v.Close()
+	v := s.target.view
 	if found.pinning, err = v.Pinning(); err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
-	tenants := &tenantRestore{restoreRun: s, v: v, found: found}
+	tenants := &tenantRestore{restoreRun: s, found: found, evicted: map[string]int64{}, counters: map[tenantOnNode]int64{}}
 	if err = tenants.plan(state != nil); err == nil {
 		err = cmp.Or(tenants.check(), found.fitDatabases(v))
 	}
@@ -231,8 +260,7 @@ func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) 
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
 	if shared.backup != nil {
-		shared.v, shared.node = v, v.SharingNode()
-		if err := shared.check(); err != nil {
+		if err := s.tolerate(shared.check()); err != nil {
 			return nil, err
 		}
 		if shared.describe(); isOn(shared.backup, topology.FunctionsSwitch) {
@@ -247,65 +275,13 @@ func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) 
 		}
 		s.Note("Only %s are restored. Function libraries, users and settings stay as they are.", what)
 	}
-	if err := s.Confirm(v, found.keys[keyWanted], files); err != nil {
-		return nil, err
-	}
-	if !s.Replace && !s.MissingOnly {
-		if err := s.requireNoConflicts(v, dumps, found); err != nil {
-			return nil, fmt.Errorf("%w; nothing was changed", err)
-		}
-	}
-	return s.write(dumps, tenants, shared)
-}
-
-// write changes the target, after all checks have passed.
-func (s *restoreRun) write(dumps []dump, tenants *tenantRestore, shared *sharedRestore) (_ *RestoreResult, err error) {
-	v, found := tenants.v, tenants.found
-	if err := tenants.begin(); err != nil {
-		return nil, fmt.Errorf("%w\nNo key was restored", err)
-	}
-	if shared.backup != nil {
-		if err := shared.turnOn(); err != nil {
+	if !s.DryRun {
+		if err := s.Confirm(v, found.keys[keyWanted], files); err != nil {
 			return nil, err
 		}
 	}
-	// A tenant's limit may have no room for both its extra keys and the restored ones.
-	deleted, deleteFirst := 0, s.DeleteExtra && len(tenants.targets) > 0
-	if deleteFirst {
-		if deleted, err = s.deleteExtra(dumps, found); err != nil {
-			return &RestoreResult{Deleted: deleted}, err
-		}
-	}
-	r, err := s.newRestorer(v, found)
-	defer r.close()
-	if err == nil {
-		err = r.restoreLibraries(v)
-	}
-	if err == nil {
-		err = r.all(dumps)
-	}
-	r.progress.end()
-	result := r.report()
-	result.Deleted, result.TenantsCreated = deleted, tenants.missingNames()
-	if err == nil {
-		result.LostRules = r.lostRules()
-		result.Evicted, err = tenants.finish()
-	} else {
-		err = tenants.explain(err)
-	}
-	if err == nil && s.DeleteExtra && !deleteFirst {
-		result.Deleted, err = s.deleteExtra(dumps, found)
-	}
-	if err == nil {
-		err = s.restoreIndexes(found, result)
-	}
-	if err == nil && shared.backup != nil {
-		if result.SharedLeftOut, err = shared.finish(); err != nil {
-			return result, fmt.Errorf("cannot restore the shared settings and users: %w", err)
-		}
-		result.SharedRestored = true
-	}
-	return result, err
+	w := &writer{restoreRun: s, dumps: dumps, found: found, tenants: tenants, shared: shared}
+	return w.run()
 }
 
 // SomeOf names the first ones of many.

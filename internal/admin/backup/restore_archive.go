@@ -20,11 +20,10 @@ type targetFacts struct {
 }
 
 func (s *restoreRun) inspectTarget() (t targetFacts, err error) {
-	v, err := s.NewView()
-	if err != nil {
+	if err := s.target.look(); err != nil {
 		return t, err
 	}
-	defer v.Close()
+	v := s.target.view
 	for _, n := range v.Primaries() {
 		info, err := n.Conn.Text("INFO", "everything")
 		t.hasKeys = t.hasKeys || n.Keys > 0 || err != nil // Without INFO, it is not known to be new.

@@ -15,11 +15,8 @@ import (
 const partialAdvice = "Use --missing-only to keep what the cluster has and add only the keys that it lacks. " +
 	"That also brings back deleted keys, so limit it to the lost slots with --slots RANGES."
 
-// requireNoConflicts fails if the cluster has one of the keys, or one of the function libraries with different code.
-func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *surveyed) error {
-	if err := libraryConflict(v, found.libraries); err != nil {
-		return err
-	}
+// keyConflict fails if the cluster has one of the keys.
+func (s *restoreRun) keyConflict(v *topology.View, dumps []dump, found *surveyed) error {
 	var owners [slots.Count]*topology.Node // only those that have keys
 	occupied := false
 	for _, n := range v.Primaries() {
@@ -58,7 +55,7 @@ func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *s
 		err := s.read(d, false, func(_ *rdb.FileReader, it rdb.Item) error {
 			db, wanted := found.wants(&d, it)
 			at := place{owners[found.pinning.Of(db, it.Name)], db}
-			if at.n == nil || !wanted {
+			if at.n == nil || !wanted || found.isPlanned(db) {
 				return nil
 			}
 			if pending[at] = append(pending[at], string(it.Name)); len(pending[at]) < client.AtOnce {
@@ -76,8 +73,8 @@ func (s *restoreRun) requireNoConflicts(v *topology.View, dumps []dump, found *s
 		}
 	}
 	if total > 0 {
-		return fmt.Errorf("the cluster already has %s of the files (BUSYKEY): %s. %s Use --replace to overwrite existing keys",
-			errtext.Count(total, "key"), SomeOf(examples), partialAdvice)
+		return conflictError{fmt.Errorf("the cluster already has %s of the files (BUSYKEY): %s. %s Use --replace to overwrite existing keys",
+			errtext.Count(total, "key"), SomeOf(examples), partialAdvice)}
 	}
 	return nil
 }
@@ -106,7 +103,7 @@ func libraryConflict(v *topology.View, codes []string) error {
 		name := script.LibraryName([]byte(code))
 		for _, n := range v.Primaries() {
 			if old, ok := existing[n][name]; ok && old != code && !seen[name] {
-				return fmt.Errorf("%s: function library %q already exists with different code. %s Use --replace to overwrite libraries and keys", n.Addr, name, partialAdvice)
+				return conflictError{fmt.Errorf("%s: function library %q already exists with different code. %s Use --replace to overwrite libraries and keys", n.Addr, name, partialAdvice)}
 			}
 		}
 		seen[name] = true

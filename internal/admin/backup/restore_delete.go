@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/maphash"
 	"slices"
-	"strings"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
@@ -24,11 +23,13 @@ type deleter struct {
 	deleted      int
 }
 
-var errSlotsMoved = errors.New("slots migrated during the scan")
+var errSlotsMoved = errors.New("slots migrated during the restore")
 
 // deleteExtra deletes the selected keys that the files lack, and counts them.
 func (s *restoreRun) deleteExtra(dumps []dump, found *surveyed) (int, error) {
-	s.Note("Deleting the keys that did not exist then ...")
+	if !s.DryRun {
+		s.Note("Deleting the keys that did not exist then ...")
+	}
 	keys := int64(found.keys[keyWanted] + found.keys[keyExpired])
 	perPass := cmp.Or(s.dataMemory, 512<<20) / 10 // 8 bytes each, and room for an uneven division
 	passes := keys/perPass + 1
@@ -38,7 +39,8 @@ func (s *restoreRun) deleteExtra(dumps []dump, found *surveyed) (int, error) {
 			return d.deleted, err
 		}
 		err := d.sweep()
-		for attempt := 0; errors.Is(err, errSlotsMoved) && attempt < maxRedirections; attempt++ {
+		// A dry run would count keys twice, so it starts again instead.
+		for attempt := 0; errors.Is(err, errSlotsMoved) && !s.DryRun && attempt < maxRedirections; attempt++ {
 			err = d.sweep()
 		}
 		if err != nil {
@@ -79,12 +81,10 @@ func (d *deleter) collect(dumps []dump) error {
 
 // sweep scans all primaries once.
 func (d *deleter) sweep() error {
-	v, err := d.NewView()
-	if err != nil {
+	if err := d.target.look(); err != nil {
 		return err
 	}
-	defer v.Close()
-	for _, n := range v.Primaries() {
+	for _, n := range d.target.view.Primaries() {
 		dbs, err := n.UsedDatabases()
 		if err != nil {
 			return err
@@ -95,7 +95,7 @@ func (d *deleter) sweep() error {
 				continue
 			}
 			err := n.InDatabase(db, func() error { return d.sweepDatabase(n, db) })
-			if strings.HasPrefix(client.ErrorReply(err), "MOVED ") {
+			if isMoved(err) {
 				return errSlotsMoved
 			}
 			if err != nil {
@@ -123,21 +123,36 @@ func (d *deleter) sweepDatabase(n *topology.Node, db int) error {
 		if len(page.Elems) != 2 {
 			return fmt.Errorf("%s: the SCAN reply is malformed", n.Addr)
 		}
-		var commands [][]string
+		var extra []string
 		for _, key := range client.ElementTexts(page.Elems[1]) {
 			if d.isExtra(n, db, []byte(key)) {
-				commands = append(commands, []string{"UNLINK", key})
+				extra = append(extra, key)
 			}
 		}
-		replies, err := n.Conn.All(commands...)
-		for _, reply := range replies {
-			d.deleted += int(client.IntegerOf(reply))
-		}
+		err = d.unlink(n, db, extra)
 		if cursor = page.Elems[0].Str; err != nil || cursor == "0" {
 			return err
 		}
 	}
 	return errInterrupted
+}
+
+func (d *deleter) unlink(n *topology.Node, db int, keys []string) error {
+	if d.DryRun {
+		bytes, err := memoryOf(n, keys)
+		charge(d.forecast.freed, n, db, bytes)
+		d.deleted += len(keys)
+		return err
+	}
+	commands := make([][]string, len(keys))
+	for i, key := range keys {
+		commands[i] = []string{"UNLINK", key}
+	}
+	replies, err := n.Conn.All(commands...)
+	for _, reply := range replies {
+		d.deleted += int(client.IntegerOf(reply))
+	}
+	return err
 }
 
 func (d *deleter) isExtra(n *topology.Node, db int, key []byte) bool {

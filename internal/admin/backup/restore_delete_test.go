@@ -28,7 +28,9 @@ func TestDeleteExtraInSeveralPasses(t *testing.T) {
 	do("DEBUG POPULATE 3000")
 
 	s := &restoreRun{Access: &topology.Access{Ctx: t.Context(), Note: t.Logf}, dataMemory: 5000}
-	s.NewView = func() (*topology.View, error) {
+	s.target = &target{access: s.Access}
+	defer s.target.close()
+	s.target.first = func() (*topology.View, error) {
 		v, _, err := s.LookSide(node.Addr, s.Who)
 		return v, err
 	}

@@ -22,8 +22,10 @@ func (found *surveyed) addLibraries(inFile []script.StoredLibrary) {
 
 // restoreLibraries loads the libraries into all primaries, including those without slots.
 // If the files have different versions of a library, the first file wins.
-func (r *restorer) restoreLibraries(v *topology.View) error {
-	if len(r.found.libraries) == 0 {
+func (w *writer) restoreLibraries() error {
+	v := w.target.view
+	w.result.Libraries = []string{}
+	if len(w.found.libraries) == 0 {
 		return nil
 	}
 	existing, err := v.Libraries()
@@ -31,42 +33,52 @@ func (r *restorer) restoreLibraries(v *topology.View) error {
 		return err
 	}
 	seen := map[string]bool{}
-	for _, code := range r.found.libraries {
+	for _, code := range w.found.libraries {
 		name, complete := script.LibraryName([]byte(code)), false
 		if seen[name] {
-			r.s.Note("The files have different versions of function library %q. Only the first is restored.", name)
-		} else if complete, err = r.restoreLibrary(v, existing, name, code); err != nil {
+			w.Note("The files have different versions of function library %q. Only the first is restored.", name)
+		} else if complete, err = w.restoreLibrary(v, existing, name, code); err != nil {
 			return err
 		}
 		seen[name] = true
 		if !complete {
 			firstLine, _, _ := strings.Cut(code, "\n")
-			r.libraries = append(r.libraries, firstLine)
+			w.result.Libraries = append(w.result.Libraries, firstLine)
 		}
 	}
+	w.replicate()
+	w.hasLibraries = true
 	return nil
 }
 
 // restoreLibrary reports whether all primaries have the library afterwards. Code that a node
 // rejects is no error, because it must not keep the keys from being restored.
-func (r *restorer) restoreLibrary(v *topology.View, existing map[*topology.Node]topology.LibrarySet, name, code string) (complete bool, err error) {
+func (w *writer) restoreLibrary(v *topology.View, existing map[*topology.Node]topology.LibrarySet, name, code string) (complete bool, err error) {
 	for _, n := range v.Primaries() {
-		if old, ok := existing[n][name]; ok && old != code && !r.s.Replace {
+		if old, ok := existing[n][name]; ok && old != code && !w.Replace && !w.DryRun { // A dry run has recorded the conflict.
 			return false, fmt.Errorf("%s: function library %q already exists with different code", n.Addr, name)
 		}
 	}
 	complete = true
+	loaded := false
 	for _, n := range v.Primaries() {
 		if existing[n][name] == code {
 			continue
 		}
+		loaded = true
+		if w.DryRun {
+			break
+		}
 		_, err := n.Conn.Do("FUNCTION", "LOAD", "REPLACE", code)
 		if strings.HasPrefix(client.ErrorReply(err), "ERR ") {
-			r.s.Note("Function library %q was rejected: %v", name, err)
+			w.Note("Function library %q was rejected: %v", name, err)
 			complete = false
 		} else if err != nil {
 			return false, err
 		}
+	}
+	if complete && loaded && !slices.Contains(w.result.LibrariesLoaded, name) {
+		w.result.LibrariesLoaded = append(w.result.LibrariesLoaded, name)
 	}
 	return complete, nil
 }

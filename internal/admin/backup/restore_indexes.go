@@ -12,32 +12,30 @@ import (
 func (s *restoreRun) restoresIndexes() bool { return s.Slots == nil && s.Patterns == nil }
 
 // restoreIndexes follows the keys, which are written faster without indexes.
-func (s *restoreRun) restoreIndexes(found *surveyed, result *RestoreResult) error {
-	if !s.restoresIndexes() {
+func (w *writer) restoreIndexes() error {
+	found, result := w.found, w.result
+	result.IndexesLeftOut = nil
+	if !w.restoresIndexes() {
 		return nil
 	}
-	if err := s.indexes.Unreadable; err != nil {
+	if err := w.indexes.Unreadable; err != nil {
 		result.IndexesLeftOut = append(result.IndexesLeftOut, "of unknown names ("+err.Error()+")")
 	}
-	wanted, err := s.indexes.Set.Renumber(func(source int) (int, bool) {
+	wanted, err := w.indexes.Set.Renumber(func(source int) (int, bool) {
 		db, placed := found.target(source)
 		return db, placed && found.hasDatabase(source)
 	})
 	if err != nil || wanted == nil {
 		return err
 	}
-	v, err := s.NewView() // The primaries may have changed while the keys were written.
-	if err != nil {
-		return err
-	}
-	defer v.Close()
-	leftOut, err := indexes.Copy{Wanted: wanted, Replace: s.Replace}.To(anyPrimary(v).Conn)
+	leftOut, err := indexes.Copy{Wanted: wanted, Replace: w.Replace, DryRun: w.DryRun}.To(anyPrimary(w.target.view).Conn)
 	if err == nil {
 		result.Indexes = len(wanted.All()) - len(leftOut)
 	}
 	result.IndexesLeftOut = slices.Concat(result.IndexesLeftOut, wanted.Invalid(), leftOut)
-	if result.Indexes > 0 {
-		s.Note("Search indexes restored: %d. The nodes build them in the background; FT.INFO shows the progress.", result.Indexes)
+	if result.Indexes > 0 && !w.DryRun {
+		w.replicate()
+		w.Note("Search indexes restored: %d. The nodes build them in the background; FT.INFO shows the progress.", result.Indexes)
 	}
 	return err
 }

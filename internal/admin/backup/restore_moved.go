@@ -3,17 +3,15 @@ package backup
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/topology"
 	"clusternode/slots"
 )
 
 // Slots may migrate during a restore: the autopilot rebalances as soon as fix has reassigned those of a lost shard. MOVED
-// is followed only to a node that was a primary at the start, because a failover may have lost restored keys.
+// is followed only to a node that was a primary at the start of the pass. Any other owner needs another pass.
 
 // maxRedirections bounds the MOVED replies for one command.
 const maxRedirections = 16
@@ -36,10 +34,10 @@ func (r *restorer) byOwner(n *topology.Node, moved *batch) (map[*sender]*batch, 
 	parts := map[*sender]*batch{}
 	for i := range moved.keys {
 		key := moved.key(i)
-		slot := r.found.pinning.Of(moved.db, []byte(key))
+		slot := moved.keys[i].slot
 		at := slices.IndexFunc(r.senders, func(s *sender) bool { return owned[s.to.ID] != nil && owned[s.to.ID].Has(slot) })
 		if at < 0 {
-			return nil, fmt.Errorf("%q: slot %d has moved from %s to a new primary, as after a failover", key, slot, n.Addr)
+			return nil, fmt.Errorf("%q: slot %d has moved from %s to a new primary: %w", key, slot, n.Addr, errSlotsMoved)
 		}
 		owner := r.senders[at]
 		if parts[owner] == nil {
@@ -57,8 +55,12 @@ func (r *restorer) deliver(to *sender, b *batch, unsure map[string]bool, redirec
 	}
 	moved := &batch{db: b.db}
 	var parts map[*sender]*batch
+	db := b.db
+	if r.found.isPlanned(db) {
+		db = 0
+	}
 	to.using.Lock()
-	err := to.to.InDatabase(b.db, func() error { return r.sendBatch(to.to, b, unsure, moved) })
+	err := to.to.InDatabase(db, func() error { return r.exchange(to, b, unsure, moved) })
 	if err == nil && len(moved.keys) > 0 {
 		parts, err = r.byOwner(to.to, moved)
 	}
@@ -79,7 +81,7 @@ func (r *restorer) deliver(to *sender, b *batch, unsure map[string]bool, redirec
 func acceptedVersions(n *topology.Node) ([]int, error) {
 	for redirections := 0; !n.Slots.Empty(); redirections++ {
 		versions, err := dumpconv.Accepted(n.Conn, &n.Slots)
-		if !strings.HasPrefix(client.ErrorReply(err), "MOVED") || redirections == maxRedirections {
+		if !isMoved(err) || redirections == maxRedirections {
 			return versions, err
 		}
 		if err := n.Refresh(); err != nil {

@@ -42,19 +42,17 @@ func (r *dealer) noteLinks(it rdb.Item, payload []byte, sharded bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if len(links) < len(names) {
-		r.unlinked = append(r.unlinked, string(it.Name))
+		account := &r.slots[r.found.pinning.Of(it.DB, it.Name)]
+		account.unlinked = append(account.unlinked, string(it.Name))
 	}
 	if len(links) > 0 {
 		r.linked[seriesKey{it.DB, string(it.Name)}] = &linkedSeries{links: links}
 	}
 }
 
-// noteKept records that MissingOnly has skipped a key.
+// noteKept records that MissingOnly has skipped a key. The caller holds r.mu.
 func (r *restorer) noteKept(db int, key string) {
-	r.existing.Add(1)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if s := r.linked[seriesKey{db, key}]; s != nil {
+	if s := r.linked[seriesKey{db, key}]; s != nil && r.s.MissingOnly {
 		s.kept = true
 	}
 }

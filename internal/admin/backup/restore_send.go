@@ -8,7 +8,6 @@ import (
 	"math"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -32,20 +31,19 @@ const (
 // restorer reads dump files and deals their keys out to the primaries. Each primary has a goroutine that sends.
 type restorer struct {
 	s        *restoreRun
-	ctx      context.Context // ends with the first error
+	ctx      context.Context // ends with the first error that another pass cannot resolve
 	fail     context.CancelCauseFunc
 	found    *surveyed
 	progress *meter
 	senders  []*sender
 	owners   [slots.Count]*sender
-	existing atomic.Int64 // keys that MissingOnly has skipped; the progress includes them
+	*ledger
 
-	mu        sync.Mutex // guards what follows
-	refused   []string   // keys
-	reduced   []string   // keys, see dumpconv.Converter.Fit
-	unlinked  []string   // keys, see RestoreResult.Unlinked
-	libraries []string   // names
-	linked    map[seriesKey]*linkedSeries
+	// exchange handles a batch on one primary: sendBatch, predictBatch or checkBatch.
+	exchange   func(to *sender, b *batch, unsure map[string]bool, moved *batch) error
+	namesOnly  bool      // exchange needs no values
+	repeated   bool      // an earlier pass may have written some of the keys
+	unfinished slots.Set // the slots to read; afterwards, those that need another pass
 }
 
 // sender is the way to a primary.
@@ -55,12 +53,28 @@ type sender struct {
 	versions []int      // of payloads that it takes
 	index    int        // in restorer.senders
 	queue    chan *batch
+	state    topology.PrimaryState
+	modules  map[string]bool // see acceptsModule; guarded by using
+	failed   error           // why it drops its batches
 }
+
+// now returns the primary's time in Unix milliseconds.
+func (s *sender) now() int64 { return time.Now().Add(s.state.ClockAhead).UnixMilli() }
+
+// batchKey describes one command of a batch.
+type batchKey struct {
+	from, to int // where the name is in the buffer
+	slot     slots.Slot
+	goneAt   int64 // when the key or its last hash field expires, or 0
+	memory   int64 // estimated in a dry run
+}
+
+func (k batchKey) expired(now int64) bool { return k.goneAt != 0 && k.goneAt <= now }
 
 // batch are commands that go out together.
 type batch struct {
 	w    resp.Writer
-	keys [][2]int      // where each key is in w.Buf
+	keys []batchKey
 	ends []int         // of the commands in w.Buf
 	db   int           // of all keys
 	done chan struct{} // closed when they have been answered
@@ -75,21 +89,36 @@ func newBatch() *batch {
 	return b
 }
 
-func (b *batch) key(i int) string { return string(b.w.Buf[b.keys[i][0]:b.keys[i][1]]) }
+func (b *batch) key(i int) string { return string(b.w.Buf[b.keys[i].from:b.keys[i].to]) }
 
 func (b *batch) long() bool { return len(b.w.Buf) > 2*batchBytes }
 
-func (s *restoreRun) newRestorer(v *topology.View, found *surveyed) (*restorer, error) {
-	r := &restorer{s: s, found: found, progress: s.Progress.start(found.keys[keyWanted]), refused: []string{}, libraries: []string{}}
-	r.linked = map[seriesKey]*linkedSeries{}
-	r.ctx, r.fail = context.WithCancelCause(s.Ctx)
+func (s *restoreRun) newRestorer(found *surveyed, l *ledger, set slots.Set) *restorer {
+	return &restorer{s: s, found: found, ledger: l, unfinished: set}
+}
+
+// payloadVersions returns the versions that a primary accepts, or all if it cannot or need not be asked.
+func (r *restorer) payloadVersions(n *topology.Node) ([]int, error) {
+	probeEvicts := r.s.DryRun && r.s.target.state(n).Overfull()
+	if r.namesOnly || probeEvicts {
+		return dumpconv.Versions, nil
+	}
+	versions, err := acceptedVersions(n)
+	if r.s.DryRun && isOutOfMemory(err) {
+		return dumpconv.Versions, nil
+	}
+	return versions, err
+}
+
+// connect creates the senders.
+func (r *restorer) connect() error {
 	var some *sender // that has slots
-	for _, n := range v.Primaries() {
-		versions, err := acceptedVersions(n)
+	for _, n := range r.s.target.view.Primaries() {
+		versions, err := r.payloadVersions(n)
 		if err != nil {
-			return r, err
+			return err
 		}
-		to := &sender{to: n, versions: versions, index: len(r.senders), queue: make(chan *batch)}
+		to := &sender{to: n, versions: versions, index: len(r.senders), queue: make(chan *batch), state: r.s.target.state(n), modules: map[string]bool{}}
 		r.senders = append(r.senders, to)
 		for slot := range n.Slots.All() {
 			r.owners[slot] = to
@@ -97,18 +126,23 @@ func (s *restoreRun) newRestorer(v *topology.View, found *surveyed) (*restorer, 
 		}
 	}
 	if some == nil {
-		return r, errors.New("the primaries have changed")
+		return errSlotsMoved
 	}
 	for slot, to := range &r.owners { // A slot that has just moved is found by redirection.
 		r.owners[slot] = cmp.Or(to, some)
 	}
-	return r, nil
+	return nil
 }
 
-func (r *restorer) close() { r.fail(nil) }
-
-// all restores the keys.
+// all passes the keys of the unfinished slots to exchange.
 func (r *restorer) all(dumps []dump) error {
+	if err := r.connect(); err != nil || r.unfinished.Empty() {
+		return err
+	}
+	r.ctx, r.fail = context.WithCancelCause(r.s.Ctx)
+	defer r.fail(nil)
+	r.progress = r.s.Progress.start(r.found.keys[keyWanted] - r.total(written) - r.total(existing) - r.total(lapsed))
+	defer r.progress.end()
 	var sending sync.WaitGroup
 	for _, to := range r.senders {
 		sending.Go(func() { r.send(to) })
@@ -123,6 +157,14 @@ func (r *restorer) all(dumps []dump) error {
 		return errInterrupted
 	case r.ctx.Err() != nil: // reading ended because sending had failed
 		return context.Cause(r.ctx)
+	case err != nil:
+		return err
+	}
+	for slot, to := range &r.owners {
+		if to.failed == nil {
+			r.unfinished.Remove(slots.Slot(slot))
+		}
+		err = cmp.Or(err, to.failed)
 	}
 	return err
 }
@@ -172,9 +214,13 @@ func (r *dealer) read(dumps []dump) error {
 			if it.DB, wanted = r.found.wants(&d, it); !wanted {
 				return nil
 			}
+			slot := r.found.pinning.Of(it.DB, it.Name)
+			if !r.unfinished.Has(slot) {
+				return nil
+			}
 			payload, err = in.Payload(payload[:0], dumpconv.DefaultMaxPayload)
 			if errors.Is(err, rdb.ErrTooLong) {
-				r.refuse(string(it.Name))
+				r.refuse(slot, string(it.Name))
 				return nil
 			}
 			if err == nil && r.s.ShiftTTLs {
@@ -186,7 +232,7 @@ func (r *dealer) read(dumps []dump) error {
 			if err != nil {
 				return fmt.Errorf("%s: %w", d.name, err)
 			}
-			return r.add(it, payload)
+			return r.add(it, slot, payload)
 		})
 		if err != nil {
 			return err
@@ -200,26 +246,32 @@ func (r *dealer) read(dumps []dump) error {
 	return nil
 }
 
-func (r *restorer) refuse(key string) {
+func (r *restorer) refuse(slot slots.Slot, key string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.refused = append(r.refused, key)
+	r.slots[slot].refused = append(r.slots[slot].refused, key)
 }
 
 // add puts a key into the batch of its owner.
-func (r *dealer) add(it rdb.Item, payload []byte) error {
-	to := r.owners[r.found.pinning.Of(it.DB, it.Name)]
+func (r *dealer) add(it rdb.Item, slot slots.Slot, payload []byte) (err error) {
+	to := r.owners[slot]
 	payload, reduced := r.converter.Fit(payload, to.versions)
-	if payload == nil {
-		r.refuse(string(it.Name))
+	k, accepted := batchKey{slot: slot}, payload != nil
+	if accepted && r.s.DryRun {
+		if k.memory, accepted, err = r.predictValue(to, it.Name, payload, it.HasExpire); err != nil {
+			return err
+		}
+	}
+	if !accepted {
+		r.refuse(slot, string(it.Name))
 		return nil
 	}
 	if reduced {
 		r.mu.Lock()
-		r.reduced = append(r.reduced, string(it.Name))
+		r.slots[slot].reduced = append(r.slots[slot].reduced, string(it.Name))
 		r.mu.Unlock()
 	}
-	if it.MayLink {
+	if it.MayLink && !r.namesOnly {
 		r.noteLinks(it, payload, !to.to.Standalone() && !r.found.pinning.Pins(it.DB))
 	}
 	if r.next[to.index].db != it.DB {
@@ -233,16 +285,26 @@ func (r *dealer) add(it rdb.Item, payload []byte) error {
 	if it.HasExpire {
 		expireAt = it.ExpireAt
 	}
+	k.goneAt = expireAt
+	if it.Type == object.TypeHash {
+		if last := dumpconv.LastFieldExpiration(payload); last != 0 {
+			k.goneAt = min(cmp.Or(expireAt, last), last)
+		}
+	}
+	if r.namesOnly || r.s.DryRun {
+		payload = nil
+	}
 	options := dumpconv.Options{Replace: r.s.Replace, Idle: it.Idle, Freq: int64(it.Freq)}
 	w := &b.w
 	w.Array(4 + options.Len())
 	w.BulkString("RESTORE")
 	w.Bulk(it.Name)
-	keyEnd := len(w.Buf) - len("\r\n")
+	k.to = len(w.Buf) - len("\r\n")
+	k.from = k.to - len(it.Name)
 	w.BulkInt(expireAt)
 	w.Bulk(payload)
 	options.Write(w.BulkString, w.BulkInt)
-	b.keys, b.ends = append(b.keys, [2]int{keyEnd - len(it.Name), keyEnd}), append(b.ends, len(w.Buf))
+	b.keys, b.ends = append(b.keys, k), append(b.ends, len(w.Buf))
 	if len(w.Buf) < batchBytes {
 		return nil
 	}
@@ -268,12 +330,13 @@ func (r *dealer) hand(to *sender) error {
 	return nil
 }
 
-// send sends what is handed to it, until there is an error anywhere.
+// send sends what is handed to it, until there is an error. If that may be a failover, the other senders finish their slots.
 func (r *restorer) send(to *sender) {
 	for b := range to.queue {
-		if r.ctx.Err() == nil {
-			if err := r.deliver(to, b, map[string]bool{}, 0); err != nil {
-				r.fail(err)
+		if r.ctx.Err() == nil && to.failed == nil {
+			to.failed = r.deliver(to, b, map[string]bool{}, 0)
+			if isRefusal(to.failed) {
+				r.fail(to.failed)
 			}
 		}
 		if close(b.done); !b.long() {
@@ -285,36 +348,51 @@ func (r *restorer) send(to *sender) {
 // sendBatch sends again the commands that got a temporary error or no reply. The keys did not exist before the
 // restore, so BUSYKEY for a command whose first reply was lost means that it has run. With MissingOnly, such a key counts
 // as existing. It adds the commands for other primaries to moved.
-func (r *restorer) sendBatch(to *topology.Node, b *batch, unsure map[string]bool, moved *batch) error {
-	return to.Conn.Retry(func() error {
-		replies, err := to.Conn.Send(restoreLimit, b.w.Buf, len(b.keys))
-		rest, done := &batch{db: b.db}, 0
+func (r *restorer) sendBatch(to *sender, b *batch, unsure map[string]bool, moved *batch) error {
+	conn := to.to.Conn
+	return conn.Retry(func() error {
+		replies, err := conn.Send(restoreLimit, b.w.Buf, len(b.keys))
+		rest, done, now := &batch{db: b.db}, 0, to.now()
 		var failed error
-		for i := range b.keys {
-			if i >= len(replies) {
+		r.mu.Lock()
+		for i, k := range b.keys {
+			account := &r.slots[k.slot]
+			// A primary that is demoted while it waits for its replicas answers UNBLOCKED, but has run the command.
+			if unanswered := i >= len(replies) || strings.HasPrefix(replies[i].Str, "UNBLOCKED"); unanswered && !unsure[b.key(i)] {
 				unsure[b.key(i)] = true
+				account.unanswered++
+			}
+			if i >= len(replies) {
 				rest.add(b, i)
 				continue
 			}
-			switch v := replies[i]; {
-			case r.s.MissingOnly && strings.HasPrefix(v.Str, "BUSYKEY"):
-				r.noteKept(b.db, b.key(i))
+			v := replies[i]
+			busy := strings.HasPrefix(v.Str, "BUSYKEY")
+			switch {
+			case !v.IsError() && k.expired(now):
+				account.keys[lapsed]++
 				done++
-			case !v.IsError(), unsure[b.key(i)] && strings.HasPrefix(v.Str, "BUSYKEY"):
+			case !v.IsError(), busy && !r.s.MissingOnly && unsure[b.key(i)]:
+				account.keys[written]++
+				done++
+			case busy && (r.s.MissingOnly || r.repeated):
+				r.noteKept(b.db, b.key(i))
+				account.keys[existing]++
 				done++
 			case strings.HasPrefix(v.Str, "ERR Bad data format"), dumpconv.IsVersionRefused(v):
-				r.refuse(b.key(i))
+				account.refused = append(account.refused, b.key(i))
 			case client.IsTemporaryReply(v.Str):
 				rest.add(b, i)
-				err = cmp.Or(err, to.Conn.Refused(v.Str))
+				err = cmp.Or(err, conn.Refused(v.Str))
 			case strings.HasPrefix(v.Str, "MOVED "):
 				moved.add(b, i)
 			case failed == nil: // the others have been done, too
-				failed = fmt.Errorf("%q: %w", b.key(i), to.Conn.Refused(v.Str))
+				failed = fmt.Errorf("%q: %w", b.key(i), conn.Refused(v.Str))
 			}
 		}
+		r.mu.Unlock()
 		b = rest
-		r.progress.add(done, "to "+to.Addr)
+		r.progress.add(done, "to "+to.to.Addr)
 		return cmp.Or(failed, err)
 	})
 }
@@ -327,15 +405,9 @@ func (b *batch) add(from *batch, i int) {
 	}
 	shift := len(b.w.Buf) - start
 	b.w.Buf = append(b.w.Buf, from.w.Buf[start:from.ends[i]]...)
-	b.keys = append(b.keys, [2]int{from.keys[i][0] + shift, from.keys[i][1] + shift})
+	k := from.keys[i]
+	k.from += shift
+	k.to += shift
+	b.keys = append(b.keys, k)
 	b.ends = append(b.ends, len(b.w.Buf))
-}
-
-// report may be asked for when nobody sends.
-func (r *restorer) report() *RestoreResult {
-	return &RestoreResult{
-		Keys: int(r.progress.done.Load() - r.existing.Load()), Existing: int(r.existing.Load()), Unselected: r.found.keys[keyUnselected],
-		Expired: r.found.keys[keyExpired], Elsewhere: r.found.keys[keyElsewhere], Strays: r.found.keys[keyStray], Unmatched: r.found.keys[keyUnmatched],
-		OfRemoved: r.found.keys[keyRemoved], Refused: r.refused, Reduced: r.reduced, Unlinked: r.unlinked, Libraries: r.libraries, Types: r.found.unsupported, Modules: r.found.modules,
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/config"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/sharedstate"
@@ -23,9 +24,40 @@ import (
 // sharedRestore restores the shared state of a backup through one node.
 type sharedRestore struct {
 	*restoreRun
-	backup *sharedstate.State
-	v      *topology.View
-	node   *topology.Node
+	backup  *sharedstate.State
+	changed []string // labels of the settings and users that finish has set
+}
+
+func (r *sharedRestore) node() *topology.Node { return r.target.view.SharingNode() }
+
+// maxMemory returns the maxmemory that the restore will set, or 0.
+func (r *sharedRestore) maxMemory() int64 {
+	if r.backup == nil {
+		return 0
+	}
+	text, _ := r.backup.Get(sharedstate.Setting, "maxmemory")
+	bytes, _ := config.ParseMemory(text)
+	return int64(bytes)
+}
+
+// requireRoom fails if the backup's maxmemory would make a primary evict the keys that were just restored.
+func (r *sharedRestore) requireRoom() error {
+	limit := r.maxMemory()
+	policy, setsPolicy := r.backup.Get(sharedstate.Setting, "maxmemory-policy")
+	for _, n := range r.target.view.Primaries() {
+		after := r.target.state(n)
+		if limit == after.MaxMemory {
+			continue
+		}
+		after.MaxMemory = limit
+		if setsPolicy {
+			after.Evicts = policy != "noeviction"
+		}
+		if aboutToEvict(after) {
+			return fmt.Errorf("%s uses %d bytes, so it would evict keys with the source's maxmemory of %d", n.Addr, after.UsedMemory, limit)
+		}
+	}
+	return nil
 }
 
 // withoutShared ends an error that --no-shared avoids.
@@ -62,13 +94,13 @@ func isOn(s *sharedstate.State, name string) bool {
 
 // check fails if the target cannot take the state. It changes nothing.
 func (r *sharedRestore) check() error {
-	if r.v.Nodes[0].Standalone() {
+	if r.target.view.Nodes[0].Standalone() {
 		return withoutShared(errors.New("the target is not a cluster"))
 	}
-	if err := r.v.CheckSharing(); err != nil {
+	if err := r.target.view.CheckSharing(); err != nil {
 		return withoutShared(err)
 	}
-	current, err := dumpShared(r.node)
+	current, err := dumpShared(r.node())
 	if err != nil {
 		return withoutShared(err)
 	}
@@ -90,8 +122,8 @@ func (r *sharedRestore) check() error {
 		}
 	}
 	if len(conflicts) > 0 {
-		return fmt.Errorf("the cluster has other values than the backup for %s. %s Use --no-shared to restore "+
-			"only keys and function libraries, or --replace to overwrite these values and existing keys; nothing was changed", SomeOf(conflicts), partialAdvice)
+		return conflictError{fmt.Errorf("the cluster has other values than the backup for %s. %s Use --no-shared to restore "+
+			"only keys and function libraries, or --replace to overwrite these values and existing keys; nothing was changed", SomeOf(conflicts), partialAdvice)}
 	}
 	return nil
 }
@@ -107,7 +139,7 @@ func (r *sharedRestore) checkPermissions(current *sharedstate.State) error {
 	if err != nil {
 		return err
 	}
-	if _, err = r.node.Conn.Do("CLUSTER", "SHARED", "RESTORE", string(probe.Encode())); strings.Contains(client.ErrorReply(err), changes[0].Name) {
+	if _, err = r.node().Conn.Do("CLUSTER", "SHARED", "RESTORE", string(probe.Encode())); strings.Contains(client.ErrorReply(err), changes[0].Name) {
 		return nil
 	}
 	return err
@@ -140,7 +172,7 @@ func (r *sharedRestore) users() (map[string][]string, error) {
 	if r.backup.Len(sharedstate.User)+r.backup.Len(sharedstate.Adopted) == 0 {
 		return lines, nil
 	}
-	for _, n := range r.v.Alive() {
+	for _, n := range r.target.view.Alive() {
 		list, err := n.Conn.Do("ACL", "LIST")
 		if err != nil {
 			return nil, err
@@ -172,7 +204,7 @@ func (r *sharedRestore) turnOn() error {
 	if len(command) == 3 {
 		return nil
 	}
-	if _, err := r.node.Conn.Do(command...); err != nil {
+	if _, err := r.node().Conn.Do(command...); err != nil {
 		return fmt.Errorf("cannot turn sharing on: %w\nNo key was restored. To restore only keys and function libraries, use --no-shared", err)
 	}
 	return nil
@@ -185,7 +217,7 @@ func (r *sharedRestore) finish() (leftOut []string, err error) {
 		return nil, err
 	}
 	// The dump comes last, to keep short the time in which RESTORE would undo another client's change.
-	current, err := dumpShared(r.node)
+	current, err := dumpShared(r.node())
 	if err != nil {
 		return nil, err
 	}
@@ -201,12 +233,17 @@ func (r *sharedRestore) finish() (leftOut []string, err error) {
 		}
 		return skip
 	})
-	if len(changes) == 0 {
+	for _, c := range changes {
+		if !slices.Contains(r.changed, label(c)) {
+			r.changed = append(r.changed, label(c))
+		}
+	}
+	if len(changes) == 0 || r.DryRun {
 		return leftOut, nil
 	}
 	merged, err := current.With(changes...)
 	if err == nil {
-		_, err = r.node.Conn.Do("CLUSTER", "SHARED", "RESTORE", string(merged.Encode()))
+		_, err = r.node().Conn.Do("CLUSTER", "SHARED", "RESTORE", string(merged.Encode()))
 	}
 	return leftOut, err
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
@@ -21,7 +20,11 @@ import (
 type placement struct {
 	tenants   map[slots.Tenant]slots.Tenant // 0 stands for no tenant
 	databases topology.DatabaseMap          // within a tenant
+	planned   map[slots.Tenant]bool         // numbers that stand for the tenants that a dry run does not create
 }
+
+// isPlanned reports whether a database exists only in the plan of a dry run.
+func (p *placement) isPlanned(db int) bool { return p.planned[slots.TenantOf(db)] }
 
 func (p *placement) target(source int) (db int, ok bool) {
 	if p.tenants == nil {
@@ -73,12 +76,14 @@ func (s *restoreRun) selectTenants(src sourceTenants) (err error) {
 // tenantRestore maps the source's tenants to those of the target, and creates the missing ones.
 type tenantRestore struct {
 	*restoreRun
-	v        *topology.View
-	found    *surveyed
-	targets  topology.TenantRefs // that get keys
-	missing  []tenant.Definition
-	evicted  map[string]int64 // by ID, before the first write
-	overfull string           // a target that was about to evict at the last look
+	found   *surveyed
+	targets topology.TenantRefs // that get keys
+	missing []tenant.Definition
+	created int // of missing
+
+	evicted  map[string]int64       // by name, since the first write
+	counters map[tenantOnNode]int64 // evicted_keys at the last look
+	overfull string                 // a target that was about to evict at the last look
 }
 
 // plan sets found.placement, or fails if a wanted key has no place. It changes nothing. mayCreate allows a restore of
@@ -88,7 +93,7 @@ func (r *tenantRestore) plan(mayCreate bool) error {
 	if r.only == nil && len(r.source.refs) == 0 && r.found.someTenant() == 0 {
 		return nil
 	}
-	existing, err := r.v.TenantRefs()
+	existing, err := r.target.view.TenantRefs()
 	if err != nil {
 		return err
 	}
@@ -137,7 +142,7 @@ func errOtherTenant(name string) error {
 }
 
 func (r *tenantRestore) planOne(existing topology.TenantRefs) error {
-	from, implied, standalone := *r.only, r.Scope.FromTenant == "", r.v.Nodes[0].Standalone()
+	from, implied, standalone := *r.only, r.Scope.FromTenant == "", r.target.view.Nodes[0].Standalone()
 	if err := r.checkSource(); err != nil {
 		return err
 	}
@@ -210,8 +215,8 @@ func (r *tenantRestore) check() error {
 		return nil
 	}
 	err := errors.New("the target is not a cluster")
-	if !r.v.Nodes[0].Standalone() {
-		err = r.v.CheckSharing()
+	if !r.target.view.Nodes[0].Standalone() {
+		err = r.target.view.CheckSharing()
 	}
 	if err != nil {
 		return fmt.Errorf("cannot create the source's tenants: %w. To leave them out, use --tenant %s", err, topology.NoTenant)
@@ -222,76 +227,41 @@ func (r *tenantRestore) check() error {
 
 // begin creates the missing tenants, and waits until all primaries know the targets.
 func (r *tenantRestore) begin() error {
-	if len(r.missing)+len(r.targets) == 0 {
-		return nil
+	create := r.create
+	if r.DryRun {
+		create = r.reserve
 	}
-	node := r.v.SharingNode()
-	for _, d := range r.missing {
-		created, err := node.RecreateTenant(d)
+	for _, d := range r.missing[r.created:] {
+		to, err := create(d)
 		if err != nil {
 			return fmt.Errorf("cannot create tenant %s: %w", d.Name, err)
 		}
-		r.assign(refOf(d), refOf(created))
+		r.assign(refOf(d), to)
+		r.created++
 	}
-	return r.Await(client.Timeout, func() (err error) {
-		r.evicted, err = r.evictions()
-		return err
-	})
+	return r.Await(client.Timeout, r.observe)
 }
 
-// evictions adds up the counters of the primaries.
-func (r *tenantRestore) evictions() (map[string]int64, error) {
-	r.overfull = ""
-	sums := map[string]int64{}
-	for _, n := range r.v.Primaries() {
-		usage, err := topology.ReadTenantInfo(n.Conn)
-		if err != nil {
-			return nil, err
-		}
-		for _, t := range r.targets {
-			u, ok := usage[t.ID]
-			if !ok {
-				return nil, fmt.Errorf("%s does not know tenant %s", n.Addr, t.Name)
-			}
-			sums[t.ID] += u.Evicted
-			if u.Evicting {
-				r.overfull = t.Name
-			}
-		}
-	}
-	return sums, nil
+func (r *tenantRestore) create(d tenant.Definition) (topology.TenantRef, error) {
+	created, err := r.target.view.SharingNode().RecreateTenant(d)
+	return refOf(created), err
 }
 
-// finish returns how many keys each tenant has lost to eviction since begin.
-func (r *tenantRestore) finish() (map[string]int64, error) {
-	if len(r.targets) == 0 {
-		return nil, nil
+// reserve finds a number that no tenant of the target has. A pinned tenant keeps its slot.
+func (r *tenantRestore) reserve(d tenant.Definition) (topology.TenantRef, error) {
+	existing, err := r.target.view.TenantRefs()
+	if r.found.planned == nil {
+		r.found.planned = map[slots.Tenant]bool{}
 	}
-	now, err := r.evictions()
-	lost := map[string]int64{}
-	for _, t := range r.targets {
-		if n := now[t.ID] - r.evicted[t.ID]; n > 0 {
-			lost[t.Name] = n
+	ref := refOf(d)
+	for serial := 0; ; serial++ {
+		if _, taken := existing.Numbered(ref.Number); !taken && !r.found.planned[ref.Number] {
+			r.found.planned[ref.Number] = true
+			return ref, err
+		}
+		ref.Number = slots.ShardedTenant(serial)
+		if d.Number.Pinned() {
+			ref.Number = slots.PinnedTenant(d.Number.Slot(), serial)
 		}
 	}
-	if err == nil && len(lost) == 0 && r.overfull != "" {
-		err = fmt.Errorf("tenant %s is above its maxmemory and will evict keys: raise that limit", r.overfull)
-	}
-	return lost, err
-}
-
-// explain adds to the error of a write what the tenants may have to do with it.
-func (r *tenantRestore) explain(err error) error {
-	if len(r.targets) == 0 {
-		return err
-	}
-	switch text := err.Error(); {
-	case strings.Contains(text, "OOM "):
-		return fmt.Errorf("%w\nA tenant may be at its limit. See `cluster tenant HOST:PORT list`, and raise it with `set NAME --maxmemory`", err)
-	case strings.Contains(text, "SELECT "):
-		if _, unknown := r.evictions(); unknown != nil {
-			return fmt.Errorf("%w\nA tenant may have been removed: %w", err, unknown)
-		}
-	}
-	return err
 }

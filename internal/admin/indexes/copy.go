@@ -22,6 +22,8 @@ type Copy struct {
 	Replace bool
 	// Foreign means that Wanted is from Redis.
 	Foreign bool
+	// DryRun makes To create nothing. It excludes Previous.
+	DryRun bool
 }
 
 // Label names an index in a message.
@@ -109,6 +111,9 @@ func (c Copy) create(conn *client.Conn, target Found, x *catalog.Index) (refusal
 	}
 	if conflict := c.Conflict(target, x); conflict != "" && !c.Replace {
 		return conflict + "; use --replace", nil
+	}
+	if c.DryRun {
+		return "", nil
 	}
 	err = run(conn, x.DB, c.additions(target, x))
 	if reply := client.ErrorReply(err); reply != "" && !client.IsTransientReply(reply) {

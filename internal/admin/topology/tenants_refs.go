@@ -13,9 +13,19 @@ import (
 // TenantInfo is a line of INFO tenants. Unlike CLUSTER TENANT LIST, that needs no access to password hashes.
 type TenantInfo struct {
 	TenantRef
-	MaxMemory int64
-	Evicted   int64 // keys, on this node
-	Evicting  bool  // it is above its limit, so its next write evicts keys
+	MaxMemory  int64
+	UsedMemory int64 // on this node
+	Evicts     bool  // its policy is not noeviction
+	Evicted    int64 // keys, on this node
+	Evicting   bool  // it is above its limit, so its next write evicts keys
+}
+
+// LimitOn returns the part of MaxMemory that the tenant may use on a primary.
+func (t TenantInfo) LimitOn(n *Node) int64 {
+	if t.Number.Pinned() {
+		return t.MaxMemory
+	}
+	return int64(float64(t.MaxMemory) * float64(n.Slots.Len()) / slots.Count)
 }
 
 // ReadTenantInfo returns the tenants that a node knows, by ID.
@@ -32,8 +42,9 @@ func parseTenantInfo(info string) map[string]TenantInfo {
 		if number := slots.TenantOf(int(client.InfoPart(fields, "number"))); isTenant && hasID && number != 0 {
 			id, _, _ := strings.Cut(fields, ",")
 			t := TenantInfo{TenantRef: TenantRef{name, id, number}, MaxMemory: client.InfoPart(fields, "maxmemory"), Evicted: client.InfoPart(fields, "evicted_keys")}
-			full := t.MaxMemory > 0 && client.InfoPart(fields, "used_memory") > t.MaxMemory
-			t.Evicting = full && !strings.Contains(fields, "maxmemory_policy=noeviction")
+			t.UsedMemory = client.InfoPart(fields, "used_memory")
+			t.Evicts = !strings.Contains(fields, "maxmemory_policy=noeviction")
+			t.Evicting = t.Evicts && t.MaxMemory > 0 && t.UsedMemory > t.MaxMemory
 			all[id] = t
 		}
 	}

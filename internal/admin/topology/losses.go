@@ -1,0 +1,119 @@
+package topology
+
+import (
+	"net"
+	"strings"
+	"time"
+
+	"clusternode/internal/admin/client"
+	"clusternode/slots"
+)
+
+// LossWatch notices the events in which primaries lose acknowledged writes: evictions, restarts and failovers.
+// The zero value is ready for its first Observe. The caller may reset Lost and Evicted.
+type LossWatch struct {
+	Lost    slots.Set // the slots whose primary has restarted or was replaced
+	Evicted int64     // keys, on all primaries
+	// Primaries has the last observation by node ID. The ID of a standalone server is "".
+	Primaries map[string]PrimaryState
+}
+
+// PrimaryState is what INFO says about a primary's ability to keep writes.
+type PrimaryState struct {
+	Known      bool // false if the user may not run INFO
+	Foreign    bool // the server is not clusternode
+	ReplID     string
+	Replicas   []string // the addresses of those that are online
+	UsedMemory int64    // the bytes that count towards MaxMemory
+	MaxMemory  int64
+	Evicts     bool          // its policy is not noeviction
+	ClockAhead time.Duration // of this machine's clock; never negative
+
+	runID   string
+	evicted int64
+	slots   slots.Set
+}
+
+// Overfull reports whether the next write is refused or evicts keys.
+func (p PrimaryState) Overfull() bool { return p.MaxMemory > 0 && p.UsedMemory > p.MaxMemory }
+
+// continues reports whether p has all writes of an earlier state. The replication ID reveals a failover and failback.
+func (p PrimaryState) continues(earlier PrimaryState) bool {
+	return !p.Known || !earlier.Known || p.runID == earlier.runID && p.ReplID == earlier.ReplID
+}
+
+// ReadPrimaryState asks a primary.
+func ReadPrimaryState(n *Node) (PrimaryState, error) {
+	info, err := n.Conn.Text("INFO")
+	if client.IsForbidden(client.ErrorReply(err)) {
+		return PrimaryState{slots: n.Slots}, nil
+	}
+	number := func(name string) int64 { return client.InfoNumber(info, name) }
+	return PrimaryState{
+		Known:      true,
+		Foreign:    client.InfoField(info, "clusternode_version") == "",
+		ReplID:     client.InfoField(info, "master_replid"),
+		Replicas:   onlineReplicas(info),
+		UsedMemory: number("used_memory") - number("mem_not_counted_for_evict"),
+		MaxMemory:  number("maxmemory"),
+		Evicts:     client.InfoField(info, "maxmemory_policy") != "noeviction",
+		ClockAhead: max(time.Until(time.UnixMicro(number("server_time_usec"))), 0),
+		runID:      client.InfoField(info, "run_id"),
+		evicted:    number("evicted_keys"),
+		slots:      n.Slots,
+	}, err
+}
+
+func onlineReplicas(info string) (addrs []string) {
+	for line := range strings.Lines(info) {
+		name, rest, _ := strings.Cut(line, ":ip=")
+		host, rest, _ := strings.Cut(rest, ",port=")
+		port, _, online := strings.Cut(rest, ",state=online")
+		if online && strings.HasPrefix(name, "slave") {
+			addrs = append(addrs, net.JoinHostPort(host, port))
+		}
+	}
+	return addrs
+}
+
+// Observe compares the primaries of a view with those of the previous call. After an error, w is unchanged.
+func (w *LossWatch) Observe(v *View) error {
+	current := map[string]PrimaryState{}
+	for _, n := range v.Primaries() {
+		state, err := ReadPrimaryState(n)
+		if err != nil {
+			return err
+		}
+		current[n.ID] = state
+	}
+	w.record(current)
+	return nil
+}
+
+func (w *LossWatch) record(current map[string]PrimaryState) {
+	var moved slots.Set
+	replaced := false
+	for id, before := range w.Primaries {
+		now, isPrimary := current[id]
+		if !isPrimary || !now.continues(before) {
+			replaced = true
+			w.Lost.Union(&before.slots)
+			continue
+		}
+		w.Evicted += CounterGrowth(before.evicted, now.evicted)
+		before.slots.Subtract(&now.slots)
+		moved.Union(&before.slots)
+	}
+	if replaced { // These slots may have migrated to the primary that failed.
+		w.Lost.Union(&moved)
+	}
+	w.Primaries = current
+}
+
+// CounterGrowth returns the increase of an INFO counter, which CONFIG RESETSTAT may have reset.
+func CounterGrowth(before, now int64) int64 {
+	if now < before {
+		return now
+	}
+	return now - before
+}
