@@ -90,8 +90,18 @@ const maxSocketParent = 70
 
 // start returns a server that has loaded the files in the root of files.
 func start(ctx context.Context, files vfs.FS, directives ...string) (*node, error) {
+	parent := os.TempDir()
+	if len(parent) > maxSocketParent || !filepath.IsAbs(parent) {
+		parent = "/tmp"
+	}
+	private, err := os.MkdirTemp(parent, "clusternode-")
+	if err != nil {
+		return nil, err
+	}
+	// The socket and the lock files are not needed after the load, and a killed process could not remove them later.
+	defer os.RemoveAll(private)
 	n := new(node)
-	err := n.launch(files, directives)
+	err = n.launch(private, files, directives)
 	if err == nil {
 		select {
 		case <-n.server.Loaded():
@@ -106,24 +116,16 @@ func start(ctx context.Context, files vfs.FS, directives ...string) (*node, erro
 	return nil, err
 }
 
-// launch connects to a new server. It removes the socket's directory at once, which a killed process could not do later.
-func (n *node) launch(files vfs.FS, directives []string) error {
-	parent := os.TempDir()
-	if len(parent) > maxSocketParent || !filepath.IsAbs(parent) {
-		parent = "/tmp"
-	}
-	private, err := os.MkdirTemp(parent, "clusternode-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(private)
+// launch starts the server in the directory private, and connects to it.
+func (n *node) launch(private string, files vfs.FS, directives []string) (err error) {
 	socket := filepath.Join(private, "socket")
 	cfg := config.New()
-	directives = append(directives, "--dir", "/", "--port", "0", "--unixsocket", socket, "--save", "", "--maxclients", "16",
+	directives = append(directives, "--dir", private, "--port", "0", "--unixsocket", socket, "--save", "", "--maxclients", "16",
 		"--databases", strconv.Itoa(databases), "--proto-max-bulk-len", "1024gb")
 	if _, err := cfg.Load(directives, nil); err != nil {
 		return err
 	}
+	files = mountedFS{files, cfg.String("dir")}
 	log := redislog.New(redislog.Options{Level: redislog.Warning, Out: &n.log})
 	if n.server, err = server.New(server.Options{Config: cfg, Log: log, FS: files, Goroutines: true, TenantData: true}); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 
 	"clusternode/aof"
 	"clusternode/internal/vfs"
@@ -16,6 +17,24 @@ const (
 	dumpPath = "/dump.rdb"
 	aofPath  = "/appendonlydir"
 )
+
+// mountedFS shows the root of a file system at dir. A server's dir must be a real directory, because it has the lock files.
+type mountedFS struct {
+	files vfs.FS
+	dir   string
+}
+
+func (m mountedFS) inner(name string) string { return strings.TrimPrefix(name, m.dir) }
+
+func (m mountedFS) Open(name string) (vfs.File, error)   { return m.files.Open(m.inner(name)) }
+func (m mountedFS) Create(name string) (vfs.File, error) { return m.files.Create(m.inner(name)) }
+func (m mountedFS) Append(name string) (vfs.File, error) { return m.files.Append(m.inner(name)) }
+func (m mountedFS) Remove(name string) error             { return m.files.Remove(m.inner(name)) }
+func (m mountedFS) Mkdir(name string) error              { return m.files.Mkdir(m.inner(name)) }
+func (m mountedFS) List(name string) ([]string, error)   { return m.files.List(m.inner(name)) }
+func (m mountedFS) Size(name string) (int64, error)      { return m.files.Size(m.inner(name)) }
+func (m mountedFS) SyncDir(name string) error            { return m.files.SyncDir(m.inner(name)) }
+func (m mountedFS) Rename(from, to string) error         { return m.files.Rename(m.inner(from), m.inner(to)) }
 
 // stagedFS is a private server's file system, in which some names are read-only links to files of source.
 type stagedFS struct {
