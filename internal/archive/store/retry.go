@@ -68,7 +68,7 @@ func (r *retrier) progressed() { *r = retrier{bucket: r.bucket, resumed: true} }
 // pause waits until a failed request may be sent again, or returns the operation's error.
 func (r *retrier) pause(ctx context.Context, cause error) error {
 	if ctx.Err() != nil {
-		return ctx.Err()
+		return ended(ctx)
 	}
 	stalled := errors.Is(cause, errStalled)
 	r.count(stalled)
@@ -96,8 +96,21 @@ func (r *retrier) pause(ctx context.Context, cause error) error {
 	case <-time.After(pause/2 + rand.N(pause/2)):
 		return nil
 	case <-ctx.Done():
-		return ctx.Err()
+		return ended(ctx)
 	}
+}
+
+// interruptedError is context.Canceled in the words of the tools.
+type interruptedError struct{}
+
+func (interruptedError) Error() string { return "interrupted" }
+func (interruptedError) Unwrap() error { return context.Canceled }
+
+func ended(ctx context.Context) error {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return interruptedError{}
+	}
+	return ctx.Err()
 }
 
 func (r *retrier) count(stalled bool) {

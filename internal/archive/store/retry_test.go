@@ -172,7 +172,9 @@ func TestInterruptEndsRetries(t *testing.T) {
 		if kind == "uploads" {
 			want = want.Add(cleanupGrace)
 		}
-		require.ErrorIs(t, exercise(ctx, s, kind), context.Canceled)
+		err := exercise(ctx, s, kind)
+		require.ErrorIs(t, err, context.Canceled)
+		require.ErrorContains(t, err, "interrupted")
 		require.Zero(t, time.Since(want))
 	})
 }
