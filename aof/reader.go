@@ -36,6 +36,7 @@ type Reader struct {
 	here   Place // of at, in the history of replication; ID "": unknown
 	place  Place // of good
 	times  func(unix int64) (more bool)
+	each   func(command []byte, at Place)
 }
 
 // readAtLeast is how much is asked for at once.
@@ -50,6 +51,10 @@ func NewReader(r io.Reader, at int64, t Tail) *Reader {
 // Times sets a function that is told of each annotation of a time, in unix seconds;
 // when it returns false the file ends there.
 func (r *Reader) Times(f func(unix int64) (more bool)) { r.times = f }
+
+// Commands sets a function that Next calls with each command and the place before it. During the call, Offset is the
+// beginning of the command.
+func (r *Reader) Commands(f func(command []byte, at Place)) { r.each = f }
 
 // Good is the offset behind the last command that is whole, with its transaction.
 func (r *Reader) Good() int64 { return r.good }
@@ -72,6 +77,9 @@ func (r *Reader) Next(dst []byte) ([]byte, error) {
 	for len(dst)-before < bufferedUpTo {
 		n, err := r.frame()
 		if err == nil && n > 0 {
+			if r.each != nil {
+				r.each(r.buf[r.at:r.at+n], r.here)
+			}
 			dst = append(dst, r.buf[r.at:r.at+n]...)
 			r.at += n
 			r.here.Offset += int64(n)

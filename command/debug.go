@@ -274,6 +274,7 @@ func debugPopulate(c *Ctx) {
 		c.W.Error(resp.ErrStringTooLong)
 		return
 	}
+	defer c.dataReplaced()
 	var name []byte
 	value := make([]byte, 0, max(p.size, 32))
 	for i := range p.count {

@@ -14,6 +14,18 @@ type Files interface {
 	LoadAOF() error
 }
 
+// ReplacementWatcher is an optional interface of Files.
+type ReplacementWatcher interface {
+	// DataReplaced is called after a command has changed the data without replicating that.
+	DataReplaced()
+}
+
+func (c *Ctx) dataReplaced() {
+	if w, ok := c.Env.Files.(ReplacementWatcher); ok {
+		w.DataReplaced()
+	}
+}
+
 // debugReload is DEBUG RELOAD [MERGE] [NOFLUSH] [NOSAVE]: the data goes through
 // the dump file. If that cannot be loaded the data stays.
 func debugReload(c *Ctx) {
@@ -36,7 +48,11 @@ func debugReload(c *Ctx) {
 		c.W.Error("ERR")
 		return
 	}
-	if files.Reload(flush, merge) != nil {
+	err := files.Reload(flush, merge)
+	if !save && (err == nil || !flush) { // without a flush, some keys may have been added before an error
+		c.dataReplaced()
+	}
+	if err != nil {
 		c.W.Error("ERR Error trying to load the RDB dump, check server logs.")
 		return
 	}

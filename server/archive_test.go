@@ -12,9 +12,9 @@ import (
 	"filippo.io/age"
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/archive"
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
+	"clusternode/internal/archive/machine"
 	"clusternode/internal/archive/store"
 	"clusternode/internal/commit"
 	"clusternode/internal/netx/pausing"
@@ -65,7 +65,7 @@ func (a *testArchive) follow(p dbNode, directives ...string) dbNode {
 	return r
 }
 
-func (n dbNode) archiving() archive.Status { return n.s.repl.archive.Status() }
+func (n dbNode) archiving() machine.Status { return n.s.repl.archive.Status() }
 
 func (n dbNode) replicatedTo(r dbNode) {
 	offset := n.s.repl.Stream.Offset()
@@ -75,7 +75,7 @@ func (n dbNode) replicatedTo(r dbNode) {
 // archived waits until the writes so far are in the store, and returns a later time.
 func (n dbNode) archived() time.Time {
 	written := time.Now().Add(time.Millisecond)
-	until(n.t, "the upload", func() bool { st := n.archiving(); return st.State == archive.Active && st.LatestPoint.After(written) })
+	until(n.t, "the upload", func() bool { st := n.archiving(); return st.State == machine.Active && st.LatestPoint.After(written) })
 	time.Sleep(2 * time.Millisecond) // marks are rounded up
 	return time.Now()
 }
@@ -176,7 +176,7 @@ func TestArchiveSurvivesFailoversDuringAnOutage(t *testing.T) {
 	<-first.s.Done()
 	second.expect("REPLICAOF NO ONE", "+OK", "SELECT 3", "+OK", "RPUSH list 2", ":2")
 	third.expect("REPLICAOF 127.0.0.1 "+second.port, "+OK")
-	until(t, "the second branch", func() bool { return second.archiving().State == archive.Starting })
+	until(t, "the second branch", func() bool { return second.archiving().State == machine.Starting })
 	second.replicatedTo(third)
 	second.s.Close()
 	third.expect("REPLICAOF NO ONE", "+OK", "SELECT 3", "+OK", "RPUSH list 3", ":3")
@@ -255,7 +255,7 @@ func TestArchiveHasAGapWhenTheSpoolIsFull(t *testing.T) {
 	n.archived()
 	a.breakStore()
 	n.c.do("SET", "large", noise(3*format.PartSize))
-	until(t, "the gap", func() bool { return n.archiving().State == archive.Gap })
+	until(t, "the gap", func() bool { return n.archiving().State == machine.Gap })
 	require.Less(t, n.archiving().PendingBytes, int64(2*format.PartSize))
 	lost := time.Now()
 	time.Sleep(time.Second) // a shorter pause is within the promised delay

@@ -9,6 +9,12 @@ import (
 	"clusternode/internal/verify/digest"
 )
 
+// damage changes the data of a replica without a trace.
+func (n dbNode) damage() {
+	n.expect("DEBUG POPULATE 1", "+OK")
+	n.s.repl.Strayed.Store(false)
+}
+
 // findMismatch verifies the replica r of p until it has a mismatch. Base snapshots cancel verifications.
 func findMismatch(p, r dbNode) {
 	until(p.t, "the mismatch", func() bool {
@@ -24,7 +30,7 @@ func TestArchiveTakesABaseAfterPromotingAMismatch(t *testing.T) {
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--replica-read-only", "no")
-	r.expect("DEBUG POPULATE 1", "+OK") // unlike other writes to a replica, it leaves no trace
+	r.damage()
 	before := r.archiving().LastBase
 	findMismatch(p, r)
 	until(t, "the primary's new base", func() bool { return r.archiving().LastBase.After(before) })
@@ -38,7 +44,7 @@ func TestArchiveReplacesTheBaseOfAReplicaWithAMismatch(t *testing.T) {
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--replica-read-only", "no")
-	r.expect("DEBUG POPULATE 1", "+OK")
+	r.damage()
 	r.expect("CONFIG SET archive-base-interval 1s", "+OK")
 	until(t, "the replica's base", func() bool { return len(a.objects(format.BaseManifest)) > 1 })
 	before := p.archiving().LastBase // it looks for the bases of replicas only when its own interval has passed

@@ -57,6 +57,7 @@ func (s *Server) reloadAOF() error {
 	l := &aofLoad{s: s, load: load, view: s.snaps.StartLoading(false, load.Size())} // clients cannot write from here on
 	defer l.view.End()
 	defer s.replayed()
+	defer s.repl.archive.DataReplaced()
 	s.ks.Gate(func() {
 		s.ks.Install(s.ks.Stage())
 		s.scripting.functions.Set(nil)

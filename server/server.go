@@ -209,7 +209,6 @@ func (s *Server) buildCommands() error {
 	s.hub = newHub()
 	s.env.Topics = hubCosts{topicCosts{s.hub.Registry}, s.hub}
 	s.env.Tenants.Watch(func() { s.hub.Prune(s.env.Tenants.Removed) })
-	s.env.Files = dumpFiles{s}
 	s.env.Replicas = streamReplicas{s}
 	s.env.Events = keyEvents{s}
 	s.specs = knownSpecs{exec: table.Original("exec"), unwatch: table.Original("unwatch"), migrate: table.Original("migrate")}
@@ -229,8 +228,8 @@ func (s *Server) buildServices() error {
 	if err := s.shared.RestoreSettings(); err != nil {
 		return err
 	}
-	s.bindAOF()
 	s.bindArchive()
+	s.bindAOF()
 	s.repl.failover = s.newFailover()
 	s.bindLink()
 	s.pool = newPool(s)

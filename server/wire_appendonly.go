@@ -25,7 +25,7 @@ type appendOnly struct {
 func (s *Server) bindAOF() {
 	s.aof.Init(appendonly.Options{
 		Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Latency: &s.obs.latency, Host: aofHost{snapshotHost{s}},
-		Awaited: &s.barrier.awaited, FlushSleep: &s.env.Debug.AOFFlushSleep, Tasks: &s.tasks, Stopping: s.life.stopping,
+		Archive: s.repl.archive, Awaited: &s.barrier.awaited, FlushSleep: &s.env.Debug.AOFFlushSleep, Tasks: &s.tasks, Stopping: s.life.stopping,
 	})
 }
 

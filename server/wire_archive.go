@@ -14,6 +14,7 @@ import (
 func (s *Server) bindArchive() {
 	a := archive.New(archive.Options{Config: s.cfg, Log: s.log, Repl: &s.repl.State, Snapshots: s.snaps, Host: archiveHost{primaryHost{s}}})
 	s.repl.archive, s.repl.Watcher = a, a
+	s.env.Files = dumpFiles{s, a}
 	s.WatchRole(func(bool) { a.HistoryChanged() })
 }
 
@@ -32,10 +33,9 @@ func (h archiveHost) ReplaceClusterID(old string) {
 func (h archiveHost) Node() archive.Node {
 	s := h.s
 	paused := s.repl.failover.State() != failover.None || s.pause.Wanted(pausing.ForFailover) || s.pause.Wanted(pausing.ForShutdown)
-	n := archive.Node{
-		Serving: !s.repl.Replica.Load(), Draining: paused || s.ending(), Stopping: s.life.leaving.underWay(),
-		Diverged: s.repl.link.Diverged() != "", Mismatch: s.repl.link.Verifier().Status().Mismatch, Replicas: len(s.repl.primary.Followers()),
-	}
+	var n archive.Node
+	n.Serving, n.Draining, n.Stopping = !s.repl.Replica.Load(), paused || s.ending(), s.life.leaving.underWay()
+	n.Diverged, n.Mismatch, n.Replicas = s.repl.link.Diverged() != "", s.repl.link.Verifier().Status().Mismatch, len(s.repl.primary.Followers())
 	if s.bus == nil {
 		n.Slots = *slots.Full()
 		return n

@@ -59,9 +59,13 @@ func (r *reading) health() *health.Report {
 	f.MovingKeys, f.Shared = s.keyMoves.Moving(), s.shared.Status().Shared
 	f.Tenants = s.shared.TenantHealth()
 	return s.bus.Health(&f, func() map[string]string {
-		return map[string]string{
+		digests := map[string]string{
 			"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.scripting.functions.Load().CodeBytes(), 10),
 			"archive": r.archive().Digest(),
 		}
+		if id := r.archive().StoreDigest(); id != "" {
+			digests["archive-store"] = id
+		}
+		return digests
 	})
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"clusternode/command"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
 )
@@ -50,7 +51,10 @@ func (h snapshotHost) RefusesLoading() bool {
 
 // dumpFiles implements command.Files: the dump file is written and read with the
 // world stopped.
-type dumpFiles struct{ s *Server }
+type dumpFiles struct {
+	s *Server
+	command.ReplacementWatcher
+}
 
 func (d dumpFiles) Save() error {
 	defer d.s.life.watchdog.FileIO()()

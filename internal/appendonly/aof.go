@@ -28,6 +28,7 @@ type AOF struct {
 	snaps      *snapshot.Service
 	latency    *latency.Tracker
 	host       Host
+	archive    Archive
 	awaited    *atomic.Bool
 	flushSleep *atomic.Int64
 	tasks      *sync.WaitGroup
@@ -113,7 +114,7 @@ func (a *AOF) Init(o Options) {
 	c := o.Config
 	a.cfg, a.log, a.fs, a.repl, a.snaps, a.host = c, o.Log, o.FS, o.Repl, o.Snapshots, o.Host
 	a.awaited, a.flushSleep, a.tasks, a.stopping = o.Awaited, o.FlushSleep, o.Tasks, o.Stopping
-	a.latency, a.start = o.Latency, time.Now()
+	a.latency, a.archive, a.start = o.Latency, o.Archive, time.Now()
 	a.synced.Store(-1)
 	a.cleared.Store(NoBarrier)
 	a.rewrites.last = -1

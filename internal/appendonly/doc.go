@@ -15,7 +15,7 @@
 //   - barrier.go: the AOF's part of the reply barrier. Workers call it in every round.
 //   - rewrite.go: rewrites; dir.go: the lock on the directory.
 //   - received.go: the base after a full resynchronization; covers.go: what a restart would recover.
-//   - load.go, reload.go: reading and checking the files.
+//   - load.go, reload.go: reading and checking the files; tail.go: reading them again for the archive.
 //
 // Lock order: AOF.switching, Writer.mu, AOF.mu. Writer.mu is held during I/O; workers only try it, and hold no
 // slot lock then. AOF.mu is a short mutex that may be taken under the gate, and under which a snapshot is requested.

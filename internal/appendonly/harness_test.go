@@ -55,7 +55,7 @@ func newNode(t *testing.T, fs vfs.FS, dir string, directives ...string) *node {
 		Host: snapshotHost{n: n}, Tasks: tasks, Stopping: stopping, Started: time.Now(),
 	})
 	n.Init(Options{
-		Config: cfg, Log: log, FS: fs, Repl: &n.state, Snapshots: snaps, Latency: new(latency.Tracker), Host: aofHost{n},
+		Config: cfg, Log: log, FS: fs, Repl: &n.state, Snapshots: snaps, Latency: new(latency.Tracker), Host: aofHost{n}, Archive: new(testArchive),
 		Awaited: new(atomic.Bool), FlushSleep: &env.Debug.AOFFlushSleep, Tasks: tasks, Stopping: stopping,
 	})
 	n.close = sync.OnceFunc(func() {

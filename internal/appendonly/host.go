@@ -21,6 +21,7 @@ type Options struct {
 	Snapshots *snapshot.Service
 	Latency   *latency.Tracker
 	Host      Host
+	Archive   Archive
 
 	// Awaited is true while the owner of a held reply sleeps. Host.Advanced is called only then. Whoever sets it
 	// must read ClearedOffset afterwards, or it may miss an advance.

@@ -37,6 +37,7 @@ type Load struct {
 	place   aof.Place
 	good    int64 // how much of the last file counts
 	edited  bool
+	tail    *Tail // nil in a reload
 	noRoom  error // why Continue could not open the last increment yet
 }
 
@@ -48,7 +49,7 @@ func (a *AOF) Open() (*Load, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Load{a: a, log: log, size: log.Size()}, nil
+	return &Load{a: a, log: log, size: log.Size(), tail: new(Tail)}, nil
 }
 
 // Empty reports whether there are no files.
@@ -162,6 +163,13 @@ func (l *Load) Attach() {
 
 // Start runs the writer that Attach has made, and ends the load.
 func (l *Load) Start() {
+	if t := l.tail; t.marked && len(t.bookmarks) > 0 {
+		if err := t.open(l.a.fs); err != nil {
+			l.a.log.Warning("Cannot open the AOF for the archive: %v", config.Reason(err))
+		} else {
+			l.a.archive.LoadedAOF(t)
+		}
+	}
 	if l.noRoom != nil {
 		l.next.fail(l.noRoom)
 	}
@@ -191,7 +199,15 @@ func (l *Load) file(f aof.File, last bool) error {
 		return err
 	}
 	r := aof.NewReader(in, from, tail)
+	watched := l.tail != nil && f.Kind != aof.KindBase && l.Sealed()
+	if watched {
+		l.tail.watch(r, l.a.archive)
+	}
 	err = l.data.Replay(f, r, l.read)
+	if watched {
+		l.tail.files = append(l.tail.files, tailFile{path: l.log.Path(f), end: r.Good()})
+		l.tail.modified, l.tail.end = info.ModTime(), r.Place().Offset
+	}
 	l.read += size
 	if l.good = r.Good(); l.log.Seals().Secret != 0 { // else somebody else has written there since
 		l.place = r.Place()

@@ -160,6 +160,9 @@ func (r *aofRewrite) finish(err error) {
 	if r.base != nil {
 		err = r.base.Finish(err)
 	}
+	if err == nil && r.w != nil && !r.fresh {
+		r.a.archive.AwaitUpload(r.at.Offset)
+	}
 	r.adopt(err)
 }
 

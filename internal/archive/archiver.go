@@ -2,91 +2,132 @@ package archive
 
 import (
 	"context"
-	"os"
+	"crypto/rand"
 	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
-	"clusternode/internal/archive/format"
+	"clusternode/internal/archive/machine"
 	"clusternode/internal/archive/spool"
 	"clusternode/internal/archive/store"
 	"clusternode/internal/sys/osproc"
+	"clusternode/replication"
 )
 
 const (
-	// tick is the time between marks while there are writes.
-	tick = 100 * time.Millisecond
+	tick = machine.TickInterval
 	// closeWait is for how long a closing archiver uploads what is left.
 	closeWait = 3 * time.Second
 )
 
-// archiver writes to one target.
+// archiver connects a node to one store.
 type archiver struct {
 	// Constant.
 	*Service
-	to       store.Location
-	storeID  string
-	dir      string
-	store    store.Store
-	queue    *spool.Queue
-	lastStop stop
-	chores   chores
+	to      store.Location
+	options machine.Options
+	dir     string
+	store   store.Store
+	loaded  saved
 
-	mu       sync.Mutex
-	closed   bool
-	identity identity
-	replID   string    // the node's, as of the last HistoryChanged
-	branch   *branch   // that is being recorded, or nil
-	fork     *fork     // where the next one can begin, or nil
-	recorder *recorder // the last that was started, or nil
-	shared   sharedState
-	progress progress
+	driver
+	tasks   tasks
+	closed  bool // guarded by mu
+	failing bool // the log has said so; owned by the goroutine of run
 }
 
-func newArchiver(s *Service, t store.Location, known *identity) (_ *archiver, err error) {
-	a := &archiver{Service: s, to: t, storeID: digest(strings.TrimRight(t.URL, "/")), dir: s.directory(), chores: newChores()}
-	a.replID = s.repl.Identity().ID
+func newArchiver(s *Service, t store.Location, known *machine.State) (_ *archiver, err error) {
+	a := &archiver{Service: s, to: t, dir: s.directory()}
 	if a.store, err = store.Open(t); err != nil {
 		return nil, err
 	}
-	if strings.HasPrefix(t.URL, "file:") {
-		a.store = mount{a.store}
-	}
-	state, err := readSaved(a.dir)
-	if err != nil {
+	if a.loaded, err = readSaved(a.dir); err != nil {
 		s.log.Warning("Ignoring %s: %v", filepath.Join(a.dir, savedName), err)
 	}
-	a.identity, a.lastStop = state.identity, state.Stop
+	o := &a.options
+	o.URL, o.Target, o.Directory = digest(strings.TrimRight(t.URL, "/")), digest(t), strings.HasPrefix(t.URL, "file:")
+	o.Clustered, o.ReplID, o.State = s.repl.Clustered, s.repl.Identity().ID, a.loaded.State
 	if known != nil {
-		a.identity = *known
+		o.State = machine.State{Identity: known.Identity}
 	}
-	own := "spool-" + a.storeID
-	entries, _ := os.ReadDir(a.dir) // it may not exist yet
-	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), "spool-") && e.Name() != own { // of an unfinished base, or for another URL
-			os.RemoveAll(filepath.Join(a.dir, e.Name()))
-		}
+	if o.Directory {
+		a.store = mount{a.store}
 	}
+	rand.Read(o.Seed[:])
+	a.loaded.URLs = dropUselessSpools(a.dir, o.URL, a.loaded.URLs)
+	a.tasks.ctx, a.tasks.cancel = context.WithCancel(context.Background())
+	a.machine, a.stream, a.committed, a.seal, a.other = machine.New(*o), s.repl.Stream, s.repl.Commits.Committed, s.encrypt, a.act
+	a.mu.Lock() // Lost needs the queue
+	defer a.mu.Unlock()
 	a.queue = spool.Open(spool.Options{
-		Store: a.store, Dir: filepath.Join(a.dir, own), Counters: &s.counters,
+		Store: a.store, Dir: filepath.Join(a.dir, spoolPrefix+o.URL), Counters: &s.counters,
 		Limit: func() int64 { return s.cfg.Int("archive-spool-limit") },
 		Lost: func(name string, err error) {
 			s.log.Warning("The archive lacks %s, because its spool file is unusable: %v", name, err)
-			notify(a.chores.audit)
+			a.decide(func() { a.machine.ObjectLost(a.inputOf(machine.Node{})) })
 		},
 	})
 	s.log.Notice("Archiving to %s", t.URL)
 	return a, nil
 }
 
-// run returns when the target has changed or the node stops, and reports the latter.
-func (a *archiver) run(stopping <-chan struct{}) (stopped bool) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var tasks sync.WaitGroup
-	for _, f := range []func(context.Context){a.runBases, a.runUpkeep, a.runSaves} {
-		tasks.Go(func() { f(ctx) })
+// decide calls f, which may use the machine, and executes the actions. It does nothing once the archiver is closed.
+func (a *archiver) decide(f func()) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.closed {
+		f()
+		a.execute()
 	}
+}
+
+// input describes the node. The caller holds mu.
+func (a *archiver) input() *machine.Input { return a.inputOf(a.host.Node().Node) }
+
+func (a *archiver) inputOf(n machine.Node) *machine.Input {
+	id := a.repl.Identity()
+	in := &machine.Input{Node: n, Settings: a.settings(), Stream: machine.Stream{Replica: a.repl.Replica.Load(), Strayed: a.repl.Strayed.Load(), ID: id.ID}}
+	if id.ID2 != replication.NoID {
+		in.Stream.PreviousID, in.Stream.ChangedAt = id.ID2, id.Second-1
+	}
+	a.complete(in)
+	in.Now, in.Stream.LastWrite = time.Now(), a.lastWrite.Load() // after the offset, because writers set the time first
+	return in
+}
+
+// act executes an action that does not concern the recording.
+func (a *archiver) act(action machine.Action) {
+	switch action := action.(type) {
+	case machine.Wake:
+		notify(a.wake)
+	case machine.Stray:
+		a.repl.Strayed.Store(true)
+	case machine.Run:
+		a.startTask(action)
+	case machine.CancelBase:
+		if a.tasks.cancelBase != nil {
+			a.tasks.cancelBase()
+		}
+	case machine.LeaveLineage:
+		a.tasks.running.Go(func() { a.host.ReplaceClusterID(action.Cluster) })
+	case machine.Log:
+		write := [...]func(string, ...any){machine.Verbose: a.log.Verbose, machine.Notice: a.log.Notice, machine.Warning: a.log.Warning}
+		write[action.Level]("%s", action.Text)
+	}
+}
+
+// resume continues the previous process' branch, if it can. The caller is inside the keyspace.
+func (a *archiver) resume(file *loadedAOF) {
+	a.decide(func() {
+		a.running.Store(a)
+		a.driver.resume(a.input(), a.loaded.Stop, file, a.options, func(err error) {
+			a.log.Warning("Cannot archive the last writes before the restart from the AOF: %v", err)
+		})
+	})
+}
+
+// run returns when the target has changed or the node stops, and reports the latter.
+func (a *archiver) run(stopping <-chan struct{}) (last machine.State, stopped bool) {
 	ticker := time.NewTimer(tick)
 	defer ticker.Stop()
 	for !stopped && a.step() {
@@ -98,82 +139,84 @@ func (a *archiver) run(stopping <-chan struct{}) (stopped bool) {
 			stopped = true
 		}
 	}
-	cancel()
-	at := a.close(stopped || a.target().URL == a.to.URL)
-	tasks.Wait()
-	a.store.Close()
-	if a.identity.seen {
-		a.report(saving, saved{a.identity, at}.write(a.dir))
+	var at machine.Stop
+	a.decide(func() {
+		at, a.closed = a.suspend(a.input), true
+		last = a.machine.State(a.input())
+		a.gaps.Add(a.machine.Status(time.Now(), false).Gaps)
+	})
+	a.tasks.cancel()
+	if !a.closeSpool() {
+		at = machine.Stop{}
 	}
-	return stopped
+	a.tasks.running.Wait()
+	a.store.Close()
+	if last.Seen || last.Replaced && last.Lineage != "" {
+		if err := a.save(last, at); err != nil {
+			a.log.Warning("Archive: cannot save %s: %v", savedName, err)
+		}
+	}
+	return last, stopped
 }
 
 // step reports false when the archiver has been replaced.
 func (a *archiver) step() (goesOn bool) {
 	replaced := a.target() != a.to
 	n := a.host.Node()
-	if n.wantsBranch() && !replaced && !a.repl.Stream.Backlog().On {
+	if n.WantsBranch() && !replaced && !a.stream.HasBacklog() {
 		a.host.BeginBacklog() // without it, the replication ID and the offset do not identify the data
 	}
+	a.tasks.stopping.Store(n.Stopping)
 	shared := a.shared.update(&n, a.keys()) // only this goroutine writes a.shared
 	a.host.InKeyspace(func() {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		n, now := a.host.Node(), time.Now()
-		a.shared = shared
-		if a.fork != nil && a.fork.cursor.Lag() > maxForkLag {
-			a.setFork(nil)
-		}
-		goesOn = !replaced || n.Draining
-		switch b := a.branch; {
-		case !goesOn && b != nil && b.primary:
-			a.endWithMark(&n, format.Stopped)
-		case !goesOn:
-		case a.repl.Replica.Load():
-			a.stepReplica(now)
-		default:
-			a.stepPrimary(&n, now)
-		}
-		a.noteProgress(&n, now)
+		a.decide(func() {
+			a.shared = shared
+			in := a.input()
+			goesOn = !replaced || in.Draining
+			if goesOn {
+				a.machine.Tick(in)
+			} else {
+				a.machine.Leave(in)
+			}
+		})
 	})
-	a.logStoreState()
+	err := a.storeError()
+	if err != nil && !a.failing {
+		a.log.Warning("Uploads to the archive fail, and are retried: %v", err)
+	} else if err == nil && a.failing {
+		a.log.Notice("Uploads to the archive work again")
+	}
+	a.failing = err != nil
 	return goesOn
 }
 
-// close ends the recording, and returns where a later process can continue it. keep saves what is not uploaded in time.
-func (a *archiver) close(keep bool) (at stop) {
-	a.mu.Lock()
-	a.closed = true
-	if b := a.branch; b != nil && b.primary {
-		n := a.host.Node()
-		if end := a.endPrimary(&n, a.repl.Stream.Boundary, format.Stopped); end >= b.layout.Offset {
-			a.forkAt(end, b.layout.ReplID, b.chain)
-		}
-	} else if b != nil {
-		a.abandon()
+// storeError is why uploads fail at present, or nil.
+func (a *archiver) storeError() error {
+	_, err := a.queue.State()
+	if base := a.tasks.baseQueue.Load(); err == nil && base != nil {
+		_, err = base.State()
 	}
-	at = a.suspend()
-	last := a.recorder
-	a.mu.Unlock()
+	return err
+}
 
+// closeSpool uploads what is left for a short time, and saves the rest. It reports whether nothing was lost.
+func (a *archiver) closeSpool() (complete bool) {
 	wait := closeWait
 	if limit := time.Duration(a.cfg.Int("shutdown-timeout")) * time.Second; limit > 0 {
 		wait = min(wait, limit/2)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
-	if last != nil && last.await(ctx) != nil {
-		at = stop{}
-	}
+	complete = a.recorder == nil || a.recorder.await(ctx) == nil
 	if _, err := a.queue.State(); err == nil {
 		_ = a.queue.Drain(ctx) // the rest is saved or reported below
 	}
 	waited, _ := a.queue.State()
-	if lost := a.queue.Close(keep); lost > 0 {
+	lost := a.queue.Close(true)
+	if lost > 0 {
 		a.log.Warning("%d bytes were not uploaded to %s", lost, a.to.URL)
-		return stop{}
 	} else if waited > 0 {
-		a.log.Warning("The last writes are not in the archive yet. They wait in %s", a.dir)
+		a.log.Warning("The last writes are not in %s yet. They wait in %s", a.to.URL, a.queue.Dir)
 	}
-	return at
+	return complete && lost == 0
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/archive/machine"
 	"clusternode/internal/archive/spool"
 	"clusternode/internal/snapshot"
 	"clusternode/rdb"
@@ -31,21 +32,23 @@ type baseWriter struct {
 	builder  format.Builder
 	parts    []string
 	inTheWay time.Duration
+	renewal  machine.Renewal
+	shared   sharedState
 }
 
 // takeBase writes a base snapshot for a branch, and returns when the store has it. It gives up when ctx ends.
-func (a *archiver) takeBase(ctx context.Context, b *branch) error {
+func (a *archiver) takeBase(ctx context.Context, r machine.Run) (machine.Base, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	w := &baseWriter{a: a, ctx: ctx, queue: spool.Open(spool.Options{
-		Store: a.store, Dir: filepath.Join(a.dir, "spool-base"), Counters: &a.counters,
+		Store: a.store, Dir: filepath.Join(a.dir, baseSpool), Counters: &a.counters,
 		Limit: func() int64 { return a.cfg.Int("archive-spool-limit") / 2 }, // segments come first
 		Lost:  func(_ string, err error) { cancel(fmt.Errorf("a spool file is unusable: %w", err)) },
 	})}
-	a.chores.baseQueue.Store(w.queue)
-	defer a.chores.baseQueue.Store(nil)
+	a.tasks.baseQueue.Store(w.queue)
+	defer a.tasks.baseQueue.Store(nil)
 	keys := digest(a.keys())
-	err := w.snapshot(b)
+	err := w.snapshot(r)
 	if err == nil {
 		err = w.flush()
 	}
@@ -57,25 +60,46 @@ func (a *archiver) takeBase(ctx context.Context, b *branch) error {
 		cleanup, stop := context.WithTimeout(context.Background(), time.Second)
 		defer stop()
 		_ = a.store.Delete(cleanup, w.parts...) // otherwise the retention does it
-		return err
+		return machine.Base{}, err
 	}
 	defer w.queue.Close(false)
-	if err := w.queue.Add(ctx, spool.Object{Name: w.name.String(), Data: format.EncodeManifest(w.name, &w.manifest)}); err != nil {
-		return err
-	}
-	if err := w.queue.Drain(ctx); err != nil {
-		return err
+	if err := w.complete(); err != nil {
+		return machine.Base{}, err
 	}
 	a.log.Notice("Archived a base snapshot of %d bytes at offset %d", w.manifest.Size, w.name.Offset)
-	a.setBase(b, baseInfo{Offset: w.name.Offset, Time: w.manifest.Time, Size: w.manifest.Size, Keys: keys})
-	return nil
+	return machine.Base{Offset: w.name.Offset, Time: w.manifest.Time, Size: w.manifest.Size, Keys: keys}, nil
 }
 
-func (w *baseWriter) snapshot(b *branch) error {
+// complete uploads the renewal, and then the manifest.
+func (w *baseWriter) complete() error {
+	var objects []spool.Object
+	if w.renewal.Shared {
+		name := format.Name{Folder: w.name.Folder, Kind: format.SharedState, ID: w.shared.id}.String()
+		w.builder.Add(w.shared.encoded, format.Zstd)
+		data, err := w.a.seal(&w.builder, name, nil)
+		if err != nil {
+			return err
+		}
+		if w.shared.keys == w.a.keys() { // otherwise earlier points would need the new private key
+			objects = append(objects, spool.Object{Name: name, Data: data})
+		}
+	}
+	if l := w.renewal.Layout; l != nil {
+		objects = append(objects, spool.Object{Name: l.Name().String(), Data: format.EncodeManifest(l.Name(), l)})
+	}
+	for _, o := range append(objects, spool.Object{Name: w.name.String(), Data: format.EncodeManifest(w.name, &w.manifest)}) {
+		if err := w.queue.Add(w.ctx, o); err != nil {
+			return err
+		}
+	}
+	return w.queue.Drain(w.ctx)
+}
+
+func (w *baseWriter) snapshot(task machine.Run) error {
 	done := make(chan error, 1)
 	r := &snapshot.Request{Form: snapshot.Form{Version: rdb.Version, Base: snapshot.BaseArchive}, Sink: w, Done: func(err error) { done <- err }}
 	r.Begin = func(at snapshot.Start) {
-		if !w.begin(b, at) {
+		if !w.begin(task, at) {
 			r.Decline()
 		}
 	}
@@ -85,30 +109,20 @@ func (w *baseWriter) snapshot(b *branch) error {
 }
 
 // begin reports whether the snapshot belongs to the branch. The caller holds the gate.
-func (w *baseWriter) begin(b *branch, at snapshot.Start) bool {
-	a := w.a
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	n, now := a.host.Node(), time.Now()
-	if a.branch != b || at.ID != b.layout.ReplID || !a.canSnapshot(&n) {
-		return false
-	}
-	b.renewing = false
-	w.name = format.Name{Folder: b.layout.Folder, Kind: format.BaseManifest, ID: randomID(), Offset: at.Offset}
-	w.manifest = format.Base{Time: now.UnixMilli(), DB: int64(at.DB)}
-	if b.primary && !n.Draining { // restore points begin with the next segment
-		a.mark(&n, now, true)
-	}
-	return true
-}
-
-func (a *archiver) canSnapshot(n *Node) bool {
-	differsFromPrimary := n.Diverged || n.Mismatch && a.repl.Replica.Load() || a.repl.Strayed.Load()
-	return !n.Stopping && !differsFromPrimary
+func (w *baseWriter) begin(task machine.Run, at snapshot.Start) (ok bool) {
+	w.a.decide(func() {
+		in := w.a.input()
+		in.Stream.ID = at.ID
+		w.renewal, ok = w.a.machine.BaseBegins(in, task)
+		w.shared = w.a.shared
+		w.name = format.Name{Folder: task.Header.Folder, Kind: format.BaseManifest, ID: randomID(), Offset: at.Offset}
+		w.manifest = format.Base{Time: in.Now.UnixMilli(), DB: int64(at.DB)}
+	})
+	return ok
 }
 
 func (w *baseWriter) Write(p []byte) (int, error) {
-	if w.a.chores.stopping.Load() { // the final save must not wait
+	if w.a.tasks.stopping.Load() { // the final save must not wait
 		return 0, snapshot.ErrCanceled
 	}
 	for rest := p; len(rest) > 0; {
@@ -142,7 +156,7 @@ func (w *baseWriter) flush() error {
 			w.inTheWay += time.Since(attempt)
 		}
 		switch {
-		case w.ctx.Err() != nil || w.a.chores.stopping.Load():
+		case w.ctx.Err() != nil || w.a.tasks.stopping.Load():
 			return snapshot.ErrCanceled
 		case w.inTheWay > maxInTheWay:
 			return errors.New("the store is slow, and a replica or a slot migration needs a snapshot")

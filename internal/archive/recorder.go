@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/archive/machine"
 	"clusternode/internal/archive/spool"
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
@@ -30,14 +31,8 @@ var (
 
 // event is a mark for a recorder.
 type event struct {
-	format.Mark
-	lastWrite format.Mark    // an earlier mark, or zero
-	layout    *format.Layout // a segment with this layout begins
-	shared    []byte         // the layout's shared state, if that is new
-	last      bool
-	end       *format.End // of a primary's last event
-	// What the primary has told a replica.
-	uploaded, committed int64
+	machine.Event
+	shared []byte // the encoded shared state
 }
 
 // recorder cuts one branch into segments, on its own goroutine. The first event must have a layout.
@@ -45,9 +40,9 @@ type recorder struct {
 	// Constant after start.
 	stream     *replication.Stream
 	cursor     *replication.Cursor
-	tail       []byte // the bytes before the cursor; see fork
+	tail       []byte // the bytes before the cursor
 	queue      *spool.Queue
-	seal       func(b *format.Builder, name string, marks []format.Mark) ([]byte, error)
+	seal       sealer
 	held       bool // a replica uploads nothing yet
 	continues  bool // it begins where the previous recorder has ended
 	committed  func() int64
@@ -56,28 +51,30 @@ type recorder struct {
 	cancel     context.CancelCauseFunc
 	wake, done chan struct{}
 
-	mu      sync.Mutex
+	mu      *sync.Mutex // the driver's
 	events  []event
 	behind  time.Time // since when the lag exceeds maxLag without shrinking below lagThen, or zero
 	lagThen int64
 
 	// Owned by the goroutine.
-	builder format.Builder
-	layout  *format.Layout
-	segment format.Name
-	parts   int64
-	marks   []format.Mark
-	fast    bool
-	safe    int64 // held objects up to this offset are known to be committed
+	builder   format.Builder
+	layout    *format.Layout
+	segment   format.Name
+	parts     int64
+	marks     []format.Mark
+	fast      bool
+	safe      int64              // held objects up to this offset are known to be committed
+	recovered machine.LastWrites // only of a recovery
 }
 
-func (r *recorder) start(previous *recorder) {
+// start takes the previous recorder, or nil.
+func (r *recorder) start(previous *recorder, s machine.Start) {
 	r.ctx, r.cancel = context.WithCancelCause(context.Background())
 	r.wake, r.done = make(chan struct{}, 1), make(chan struct{})
 	go func() {
 		defer close(r.done)
 		defer r.cursor.Close()
-		err := r.takeOver(previous)
+		err := r.takeOver(previous, s)
 		if previous = nil; err == nil {
 			err = r.run()
 		}
@@ -88,7 +85,7 @@ func (r *recorder) start(previous *recorder) {
 }
 
 // takeOver deals with the objects that the previous recorder has left held.
-func (r *recorder) takeOver(previous *recorder) error {
+func (r *recorder) takeOver(previous *recorder, s machine.Start) error {
 	if previous == nil {
 		return nil
 	}
@@ -97,7 +94,8 @@ func (r *recorder) takeOver(previous *recorder) error {
 	case errors.Is(err, spool.ErrFull) || errors.Is(err, errBehind): // its primary has them too
 		r.queue.Discard(math.MaxInt64)
 	case err != nil || !r.continues: // they may be the only copy of an abandoned branch
-		r.queue.Release(previous.safe)
+		r.queue.Release(max(previous.safe, s.Committed, previous.recovered.UploadTo(s.Layout)))
+		r.queue.Discard(math.MaxInt64)
 	default:
 		r.safe = previous.safe
 	}
@@ -118,14 +116,19 @@ func (r *recorder) await(ctx context.Context) error {
 	return context.Cause(r.ctx)
 }
 
-// failure returns why the recording is incomplete, or nil. Call it regularly, because it also applies maxLag.
-func (r *recorder) failure() error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (r *recorder) ended() bool {
 	select {
 	case <-r.done:
-		return context.Cause(r.ctx)
+		return true
 	default:
+		return false
+	}
+}
+
+// failure returns why the recording is incomplete, or nil. Call it regularly, because it also applies maxLag. The caller holds mu.
+func (r *recorder) failure() error {
+	if r.ended() || r.cursor == nil { // a recovery has none
+		return context.Cause(r.ctx)
 	}
 	switch lag := r.limit() - r.cursor.Offset(); {
 	case lag <= maxLag:
@@ -138,35 +141,23 @@ func (r *recorder) failure() error {
 	return context.Cause(r.ctx)
 }
 
-// add queues the event that f returns. The recorder reads nothing new meanwhile, so it cannot pass the event's offset.
-func (r *recorder) add(f func() event) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.events = append(r.events, f())
-	notify(r.wake)
-}
-
-// finish is like add for the last event. It drops the events behind that one, which are not committed.
-func (r *recorder) finish(f func() event) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	e := f()
-	for n := len(r.events); n > 0 && r.events[n-1].Offset > e.Offset; n-- {
+// add queues an event. The last one drops the events behind it, which are not committed. The caller holds mu.
+func (r *recorder) add(e event) {
+	for n := len(r.events); e.Last && n > 0 && r.events[n-1].Offset > e.Offset; n-- {
 		e.Time = min(e.Time, r.events[n-1].Time)
-		e.lastWrite.Time = min(e.lastWrite.Time, e.Time)
+		e.LastWrite.Time = min(e.LastWrite.Time, e.Time)
 		r.events = r.events[:n-1]
-		if e.end != nil {
-			e.end.Release = format.Release{}
+		if e.End != nil {
+			e.End.Release = format.Release{}
 		}
 	}
-	e.last = true
 	r.events = append(r.events, e)
 	notify(r.wake)
 }
 
 // limit is the offset up to which the recorder may read. The caller holds mu.
 func (r *recorder) limit() int64 {
-	if n := len(r.events); n > 0 && r.events[n-1].last {
+	if n := len(r.events); n > 0 && r.events[n-1].Last {
 		return r.events[n-1].Offset
 	}
 	return min(r.stream.Offset(), r.committed())
@@ -190,7 +181,7 @@ func (r *recorder) run() error {
 	for r.ctx.Err() == nil {
 		e, limit, waits := r.next()
 		if e != nil {
-			if err := r.handle(e); err != nil || e.last {
+			if err := r.handle(e); err != nil || e.Last {
 				return err
 			}
 			continue
@@ -215,35 +206,41 @@ func (r *recorder) run() error {
 }
 
 func (r *recorder) handle(e *event) error {
-	r.safe = max(r.safe, e.committed)
+	if e.ReadOnly {
+		return r.read(e.Offset, true)
+	}
+	r.safe = max(r.safe, e.Committed)
+	if e.Release > 0 {
+		r.queue.Release(e.Release)
+	}
 	if r.layout == nil {
-		if e.last {
+		if e.Last {
 			return nil
 		}
 		if !r.held { // the predecessor's last writes are committed now
 			r.queue.Release(math.MaxInt64)
 		}
-		r.segment = format.Name{Folder: e.layout.Folder, Kind: format.Segment, ID: randomID()}
+		r.segment = format.Name{Folder: e.Layout.Folder, Kind: format.Segment, ID: randomID()}
 		err := r.beginSegment(e)
 		r.segment.Offset -= int64(len(r.tail))
 		r.builder.Add(r.tail, format.Zstd)
 		return err
 	}
-	r.queue.Discard(e.uploaded)
-	for _, m := range []format.Mark{e.lastWrite, e.Mark} {
+	r.queue.Discard(e.Uploaded)
+	for _, m := range []format.Mark{e.LastWrite, e.Mark} {
 		if last := r.marks[len(r.marks)-1]; m.Offset > last.Offset || m == e.Mark {
 			r.marks = append(r.marks, format.Mark{Offset: m.Offset, Time: max(m.Time, last.Time)})
 		}
 	}
-	if e.layout == nil && !e.last {
+	if e.Layout == nil && !e.Last {
 		return nil
 	}
 	if err := r.endSegment(e.Offset); err != nil {
 		return err
 	}
-	if e.end != nil {
-		return r.putManifest(format.Name{Folder: r.layout.Folder, Kind: format.EndManifest}, e.end)
-	} else if e.last {
+	if e.End != nil {
+		return r.putManifest(format.Name{Folder: r.layout.Folder, Kind: format.EndManifest}, e.End)
+	} else if e.Last {
 		return nil
 	}
 	return r.beginSegment(e)
@@ -253,7 +250,7 @@ func (r *recorder) handle(e *event) error {
 func (r *recorder) read(to int64, exact bool) error {
 	for r.ctx.Err() == nil {
 		left := to - r.cursor.Offset()
-		if r.cursor.Lost() {
+		if r.cursor.Lost() && !(exact && left == 0) {
 			return errReplaced
 		}
 		if left <= 0 || !exact && left < format.FrameSize {
@@ -281,18 +278,18 @@ func (r *recorder) read(to int64, exact bool) error {
 }
 
 func (r *recorder) beginSegment(e *event) error {
-	r.segment.Offset, r.segment.Number, r.segment.Start = r.cursor.Offset(), e.layout.Number, e.Time
+	r.segment.Offset, r.segment.Number, r.segment.Start = r.cursor.Offset(), e.Layout.Number, e.Time
 	r.parts, r.marks = 0, append(r.marks[:0], e.Mark)
-	if r.layout = e.layout; e.layout.Offset != e.Offset {
+	if r.layout = e.Layout; e.Layout.Offset != e.Offset {
 		return nil
 	}
-	if e.shared != nil {
+	if e.NewShared && e.shared != nil {
 		r.builder.Add(e.shared, format.Zstd)
-		if err := r.putData(format.Name{Folder: e.layout.Folder, Kind: format.SharedState, ID: e.layout.Shared}, nil, nil); err != nil {
+		if err := r.putData(format.Name{Folder: e.Layout.Folder, Kind: format.SharedState, ID: e.Layout.Shared}, nil, nil); err != nil {
 			return err
 		}
 	}
-	return r.putManifest(e.layout.Name(), e.layout)
+	return r.putManifest(e.Layout.Name(), e.Layout)
 }
 
 func (r *recorder) endSegment(offset int64) error {

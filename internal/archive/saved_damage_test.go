@@ -8,12 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/archive/machine"
 	"clusternode/internal/testing/bitflip"
 )
 
 func TestFlippedBitsInSavedState(t *testing.T) {
 	dir := t.TempDir()
-	want := saved{Stop: stop{Offset: 1000, Tail: []byte("tail")}}
+	want := saved{Stop: machine.Stop{Offset: 1000, Tail: []byte("tail")}}
 	want.Folder = format.Folder{Lineage: randomID(), Shard: randomID(), Branch: randomID()}
 	require.NoError(t, want.write(dir))
 	path := filepath.Join(dir, savedName)

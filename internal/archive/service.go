@@ -7,8 +7,10 @@ import (
 	"filippo.io/age"
 
 	"clusternode/config"
+	"clusternode/internal/appendonly"
 	"clusternode/internal/archive/agekey"
 	"clusternode/internal/archive/format"
+	"clusternode/internal/archive/machine"
 	"clusternode/internal/archive/spool"
 	"clusternode/internal/archive/store"
 	"clusternode/internal/redislog"
@@ -32,28 +34,7 @@ type Host interface {
 
 // Node is the state of a node at one moment.
 type Node struct {
-	Serving  bool // it is a confirmed primary with a lease
-	Draining bool // writes are paused for replicas to catch up, so the stream must not grow
-	Stopping bool
-	Diverged bool // it is a replica that could not apply a command
-	Mismatch bool // its data differed from its primary's when it was last verified
-	Replicas int  // that are online
-
-	Slots slots.Set // that it owns, except in a key-by-key migration
-
-	// The rest is set only in a cluster.
-
-	Changing     *slots.Set // whose ownership is being transferred; may be nil
-	Importing    bool
-	Alone        bool
-	ID, Shard    string
-	Cluster      string // its ID, or the node's if it is alone; "" until the cluster has formed
-	Epoch        uint64 // configEpoch
-	CurrentEpoch uint64
-	Pinning      slots.Pinning
-	ShardOf      func(slots.Slot) string // its owner's
-	// Janitor selects the one node that applies the retention.
-	Janitor       bool
+	machine.Node
 	Shared        *sharedstate.State // may be nil
 	SharedVersion uint64
 }
@@ -80,8 +61,9 @@ type Service struct {
 	refusal    atomic.Pointer[refusal]
 	recipients atomic.Pointer[recipients]
 	counters   spool.Counters
-	gaps       atomic.Int64
-	lastWrite  atomic.Int64 // as markTime gives it
+	gaps       atomic.Int64 // of earlier archivers
+	lastWrite  atomic.Int64 // as machine.MarkTime gives it
+	aof        loadedAOF    // owned by the load, and then by Run
 }
 
 // refusal is why no archiver runs although archive-url is set.
@@ -113,8 +95,8 @@ func (s *Service) target() store.Location {
 
 func (s *Service) keys() string { return s.cfg.String("archive-encryption-key") }
 
-// seal finishes an object, with the public keys that are set now.
-func (s *Service) seal(b *format.Builder, name string, marks []format.Mark) ([]byte, error) {
+// encrypt finishes an object, with the public keys that are set now.
+func (s *Service) encrypt(b *format.Builder, name string, marks []format.Mark) ([]byte, error) {
 	r := s.recipients.Load()
 	if keys := s.keys(); r == nil || r.keys != keys {
 		parsed, err := agekey.ParseRecipients(keys)
@@ -136,8 +118,15 @@ func (s *Service) duration(directive string) time.Duration {
 	return time.Duration(s.cfg.Int(directive)) * time.Millisecond
 }
 
+func (s *Service) settings() machine.Settings {
+	return machine.Settings{
+		MaxDelay: s.duration("archive-max-delay"), Retention: s.duration("archive-retention"),
+		BaseInterval: s.duration("archive-base-interval"), Keys: digest(s.keys()),
+	}
+}
+
 // open returns nil if the archive is off or cannot be opened. known is nil unless an archiver has run before.
-func (s *Service) open(known *identity) *archiver {
+func (s *Service) open(known *machine.State) *archiver {
 	t := s.target()
 	if t.URL == "" {
 		s.refusal.Store(nil)
@@ -161,20 +150,21 @@ func (s *Service) Run(loaded, stopping <-chan struct{}) {
 		return
 	}
 	if a := s.open(nil); a != nil {
-		diverged := s.host.Node().Diverged
 		s.host.InKeyspace(func() {
-			a.resume(diverged)
-			s.running.Store(a)
+			a.resume(&s.aof)
 		})
+	} else {
+		s.aof.close()
 	}
-	var known *identity
+	var known *machine.State
 	for {
 		var retry <-chan time.Time
 		if a := s.running.Load(); a != nil {
-			if stopped := a.run(stopping); stopped {
+			last, stopped := a.run(stopping)
+			if stopped {
 				return
 			}
-			known = new(a.identity)
+			known = &last
 			s.running.Store(s.open(known))
 			continue
 		} else if s.refusal.Load() != nil {
@@ -197,29 +187,42 @@ func (s *Service) Wake() {
 	}
 }
 
-// locked calls f with the mutex of the running archiver held, if there is one.
+// locked calls f in the decide method of the running archiver, if there is one.
 func (s *Service) locked(f func(*archiver)) {
 	if a := s.running.Load(); a != nil {
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		if !a.closed {
-			f(a)
-		}
+		a.decide(func() { f(a) })
 	}
 }
 
 // HistoryChanged reports a change of the node's role or replication ID. The caller holds the gate.
-func (s *Service) HistoryChanged() { s.locked((*archiver).historyChanged) }
+func (s *Service) HistoryChanged() {
+	s.locked(func(a *archiver) { a.machine.HistoryChanged(a.input()) })
+}
+
+// DataReplaced must be called after a change of the data that is not in the replication stream.
+func (s *Service) DataReplaced() {
+	s.aof.replaced.Store(true) // in case that Run has not seen the load yet
+	s.locked(func(a *archiver) { a.machine.DataReplaced(a.input()) })
+}
 
 // RenewBase makes a primary take a base snapshot, because the latest one may come from a replica with other data.
-func (s *Service) RenewBase() {
-	s.locked(func(a *archiver) {
-		if b := a.branch; b != nil && b.primary {
-			b.chain.base.Keys = "" // like a change of the encryption key, this survives a failover and leaves no gap
-			b.renewing = true
-			notify(a.chores.base)
+func (s *Service) RenewBase() { s.locked(func(a *archiver) { a.machine.RenewBase() }) }
+
+// ScanAOF implements appendonly.Archive.
+func (s *Service) ScanAOF(c appendonly.Command) bool { return s.aof.scan(c) }
+
+// LoadedAOF implements appendonly.Archive.
+func (s *Service) LoadedAOF(tail *appendonly.Tail) { s.aof.tail = tail }
+
+// AwaitUpload implements appendonly.Archive. If the store takes longer, the spool has saved the segment by then.
+func (s *Service) AwaitUpload(offset int64) {
+	for began := time.Now(); time.Since(began) < time.Second; time.Sleep(tick / 10) {
+		pending := false
+		s.locked(func(a *archiver) { pending = a.machine.Hurry(offset) && !a.tasks.stopping.Load() })
+		if !pending {
+			return
 		}
-	})
+	}
 }
 
 // Writing must be called before a write is appended to the stream.
@@ -230,7 +233,7 @@ func (s *Service) Writing() {
 }
 
 func (s *Service) noteWrite() {
-	now := markTime(time.Now())
+	now := machine.MarkTime(time.Now())
 	for last := s.lastWrite.Load(); last < now && !s.lastWrite.CompareAndSwap(last, now); {
 		last = s.lastWrite.Load()
 	}
@@ -238,10 +241,22 @@ func (s *Service) noteWrite() {
 
 // Flushing makes a restore point just before a FLUSHALL or FLUSHDB that is not in the stream yet. The caller holds the gate,
 // or the slot of a pinned tenant.
-func (s *Service) Flushing() { s.locked((*archiver).flushing) }
+func (s *Service) Flushing() { s.locked(func(a *archiver) { a.machine.Flushing(a.input()) }) }
 
 // SlotLost must be called before the keys of a slot that has moved are deleted. The caller holds its lock.
-func (s *Service) SlotLost(slot slots.Slot) { s.locked(func(a *archiver) { a.slotLost(slot) }) }
+func (s *Service) SlotLost(slot slots.Slot) {
+	s.locked(func(a *archiver) {
+		if a.machine.Owns(slot) {
+			a.machine.SlotLost(a.input(), slot)
+		}
+	})
+}
 
 // Pinged takes the argument of a PING from the node's primary. The stream has everything before that command.
-func (s *Service) Pinged(text []byte) { s.locked(func(a *archiver) { a.received(text) }) }
+func (s *Service) Pinged(text []byte) {
+	s.locked(func(a *archiver) {
+		if m, ok := machine.ParseMessage(text); ok {
+			a.machine.Received(a.inputOf(machine.Node{}), m)
+		}
+	})
+}

@@ -3,9 +3,11 @@ package topology
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/archive/format"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/overview"
 	"clusternode/slots"
@@ -19,6 +21,7 @@ type nodeArchive struct {
 	known           bool   // the node has answered
 	url, encryption string // "" if the archive is off
 	point, age      int64  // in milliseconds; point is 0 if there is none
+	storeIDs        []string
 }
 
 func (n *Node) archive() nodeArchive {
@@ -26,7 +29,8 @@ func (n *Node) archive() nodeArchive {
 	return nodeArchive{
 		known: info != "" || n.infoSection("cluster") != "",
 		url:   client.InfoField(info, "archive_url"), encryption: client.InfoField(info, "archive_encryption"),
-		point: client.InfoNumber(info, "archive_restore_point_ms"), age: client.InfoNumber(info, "archive_restore_point_age_ms"),
+		storeIDs: strings.Fields(client.InfoField(info, "archive_store_id")),
+		point:    client.InfoNumber(info, "archive_restore_point_ms"), age: client.InfoNumber(info, "archive_restore_point_age_ms"),
 	}
 }
 
@@ -38,14 +42,22 @@ func (v *View) Archive() (*Archive, []Problem) {
 		replies[slices.Index(nodes, n)] = n.archive()
 		return nil
 	})
-	archives, votes := map[*Node]nodeArchive{}, map[[2]string]int{}
-	var model *Node // has the most common directives
-	most := 0
+	archives := map[*Node]nodeArchive{}
+	var model *Node // has the most common directives, and then the most common store
+	most := []int{0, 0}
 	for i, a := range replies {
 		archives[nodes[i]] = a
-		key := [2]string{a.url, a.encryption}
-		if votes[key]++; a.url != "" && votes[key] > most {
-			model, most = nodes[i], votes[key]
+		votes := []int{0, 0}
+		for _, b := range replies {
+			if a.url != "" && a.url == b.url && a.encryption == b.encryption {
+				votes[0]++
+			}
+			if len(a.storeIDs) > 0 && !format.OtherStore(a.storeIDs, b.storeIDs) {
+				votes[1]++
+			}
+		}
+		if slices.Compare(votes, most) > 0 {
+			model, most = nodes[i], votes
 		}
 	}
 	if model == nil {
@@ -60,11 +72,17 @@ func (v *View) restorePoint(url string, archives map[*Node]nodeArchive) *Archive
 	var oldest nodeArchive
 	var without []*Node
 	var covered slots.Set
+	var storeIDs []string
+	separate := false
 	for _, n := range v.Filter(func(n *Node) bool { return !n.Replica() && !n.Slots.Empty() }) {
 		a := archives[n]
 		if a.url != url || a.point == 0 {
 			without = append(without, n)
 			continue
+		}
+		separate = separate || format.OtherStore(storeIDs, a.storeIDs)
+		if len(storeIDs) == 0 {
+			storeIDs = a.storeIDs
 		}
 		covered.Union(&n.Slots)
 		if a.age >= oldest.age {
@@ -73,6 +91,8 @@ func (v *View) restorePoint(url string, archives map[*Node]nodeArchive) *Archive
 	}
 	out := &Archive{URL: url}
 	switch {
+	case separate:
+		out.Text = fmt.Sprintf("There is no restore point in %s, because the primaries write to separate stores.", url)
 	case covered.Len() == slots.Count:
 		out.RestorePoint, out.Age = oldest.point, &oldest.age
 		out.Text = fmt.Sprintf("The latest restore point in %s is %v old (%s).", url,
@@ -89,10 +109,10 @@ func (v *View) restorePoint(url string, archives map[*Node]nodeArchive) *Archive
 // send unencrypted data to the wrong store.
 func (v *View) archiveWarnings(model *Node, archives map[*Node]nodeArchive) (out []Problem) {
 	want, version := archives[model], v.Shared().Version
-	warn := func(format string, differs func(nodeArchive) bool) {
+	warn := func(text string, differs func(nodeArchive) bool) {
 		others := v.Filter(func(n *Node) bool { return archives[n].known && !n.behind(version) && differs(archives[n]) })
 		if len(others) > 0 {
-			out = append(out, Problem{health.ArchiveDiffers, fmt.Sprintf(format, model.Addr, names(others)) +
+			out = append(out, Problem{health.ArchiveDiffers, fmt.Sprintf(text, model.Addr, names(others)) +
 				" Give all nodes the same archive directives. To compare them, run:" + v.Command("call", "CONFIG", "GET", "archive-*")})
 		}
 	}
@@ -102,5 +122,13 @@ func (v *View) archiveWarnings(model *Node, archives map[*Node]nodeArchive) (out
 		func(a nodeArchive) bool { return a.url != "" && a.url != want.url })
 	warn("%s has another archive-encryption-key than %s. A restore needs a private key for each node, and a node without a key does not encrypt.",
 		func(a nodeArchive) bool { return a.url != "" && a.encryption != want.encryption })
+	separate := v.Filter(func(n *Node) bool {
+		return archives[n].url == want.url && format.OtherStore(archives[n].storeIDs, want.storeIDs)
+	})
+	if len(separate) > 0 {
+		out = append(out, Problem{health.ArchiveDiffers, fmt.Sprintf("%s and %s do not see the same objects in %s. A restore needs all shards in one store. "+
+			"Mount the same directory on all nodes, or give them the same archive-endpoint. They then upload new base snapshots by themselves.",
+			model.Addr, names(separate), want.url)})
+	}
 	return out
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -50,6 +51,23 @@ func (q *Queue) readDir() {
 		q.Counters.Pending.Add(e.size)
 		q.Counters.OnDisk.Add(e.diskSize())
 	}
+}
+
+// Reloaded returns the last segment that an earlier queue has left, and before which no file is damaged. It reads the files.
+// It reports false if there is none, or if the uploads have got ahead of it.
+func (q *Queue) Reloaded() (last format.Name, ok bool) {
+	q.mu.Lock()
+	due := slices.Clone(q.due)
+	q.mu.Unlock()
+	for _, e := range due {
+		if _, err := q.read(e); err != nil {
+			break
+		}
+		if name, _ := format.ParseName(e.Name); name.Kind == format.Segment {
+			last, ok = name, true
+		}
+	}
+	return last, ok && !q.lostAny.Load()
 }
 
 // removeDir succeeds only if the directory is empty.

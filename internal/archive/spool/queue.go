@@ -63,6 +63,7 @@ type Queue struct {
 	Options
 	cancel  context.CancelFunc
 	workers sync.WaitGroup
+	lostAny atomic.Bool // Lost has been called
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed and replaced at each change
@@ -180,20 +181,16 @@ func (q *Queue) Discard(offset int64) {
 	}
 }
 
-// Release lets the held objects up to an offset be uploaded, and drops the others.
+// Release lets the held objects up to an offset be uploaded.
 func (q *Queue) Release(offset int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for _, e := range q.held {
-		if e.Offset > offset {
-			q.remove(e)
-			continue
-		}
-		e.Held = false
+	for len(q.held) > 0 && q.held[0].Offset <= offset {
+		e := q.held[0]
+		e.Held, q.held = false, q.held[1:]
 		q.due = append(q.due, e)
 		q.unsaved = append(q.unsaved, e)
 	}
-	q.held = nil
 	slices.SortFunc(q.unsaved, func(a, b *entry) int { return cmp.Compare(a.number, b.number) })
 	q.signal()
 }

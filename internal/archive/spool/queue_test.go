@@ -107,6 +107,7 @@ func TestHeldObjectsWaitForRelease(t *testing.T) {
 		require.Positive(t, q.Counters.OnDisk.Load())
 		q.Discard(2)
 		q.Release(6)
+		q.Discard(100)
 		require.NoError(t, q.Drain(t.Context()))
 		q.Close(true)
 		require.Equal(t, []int64{3, 4, 5, 6}, s.got)

@@ -36,6 +36,7 @@ func (q *Queue) upload(ctx context.Context, e *entry) {
 	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
 		data, err := q.read(e)
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, format.ErrDamaged) {
+			q.lostAny.Store(true)
 			q.Lost(e.Name, err)
 			break
 		}

@@ -12,6 +12,7 @@ type Archive struct {
 	MaxDelay         time.Duration // archive-max-delay
 	Error            string        // of the store
 	MaintenanceError string
+	OldSpools        string // where the writes for other URLs are kept
 }
 
 // archiveGrace is the time that an upload and its retries may take after archive-max-delay.
@@ -36,6 +37,10 @@ func (a *Archive) judge(l *findings) {
 	default:
 		l.add(ArchiveBehind, "INFO archive", "has no restore point in the last %v. Check that the store is available, and that it and the network keep up with the writes. "+
 			"To see how much waits for its upload, run:", limit)
+	}
+	if a.OldSpools != "" {
+		l.add(ArchiveSpoolKept, "", "has changed its archive-url, and %s. If the change was a mistake, undo it, and the node uploads them. "+
+			"Otherwise delete that directory, or wait until then.", a.OldSpools)
 	}
 	if a.MaintenanceError != "" {
 		l.add(ArchiveMaintenanceFailed, "", "cannot maintain its archive: %s. The archive may grow, and restores may take longer. "+

@@ -105,6 +105,7 @@ const (
 	ArchiveGap               Kind = "archive-gap"
 	ArchiveStarting          Kind = "archive-starting"
 	ArchiveMaintenanceFailed Kind = "archive-maintenance-failed"
+	ArchiveSpoolKept         Kind = "archive-spool-kept"
 	ArchiveDiffers           Kind = "archive-differs"
 )
 
@@ -211,6 +212,7 @@ var Catalog = []State{
 	{Kind: ArchiveGap, Alert: ProblemAlert},
 	{Kind: ArchiveStarting, Warning: true, Alert: WarningAlert},
 	{Kind: ArchiveMaintenanceFailed, Warning: true, Alert: WarningAlert},
+	{Kind: ArchiveSpoolKept, Warning: true, Alert: WarningAlert},
 	{Kind: ArchiveDiffers, Warning: true, Compared: true, Alert: "ClusternodeNodesDiffer"},
 
 	{Kind: Disagreement, Compared: true, Alert: "ClusternodeNodesDiffer"},

@@ -70,6 +70,7 @@ var examples = map[Kind]Facts{
 	ArchiveBehind:            {Archive: Archive{Age: time.Minute, MaxDelay: time.Second}},
 	ArchiveGap:               {Archive: Archive{Gap: true, Age: time.Hour}},
 	ArchiveStarting:          {Archive: Archive{Starting: true, Age: time.Hour}},
+	ArchiveSpoolKept:         {Archive: Archive{OldSpools: "writes are kept"}},
 	ArchiveMaintenanceFailed: {Archive: Archive{MaintenanceError: "Access Denied."}},
 
 	SearchBuilding:   {Search: Search{LongestBuild: time.Minute}},

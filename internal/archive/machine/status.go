@@ -1,23 +1,25 @@
-package archive
+package machine
 
 import "time"
 
-// State is what a node does for the archive.
-type State string
+// Phase is what a node does for the archive.
+type Phase string
 
 const (
-	Off      State = "off"
-	Idle     State = "idle"     // a primary without slots, or one that does not serve yet
-	Standby  State = "standby"  // a replica, which keeps what its primary has not uploaded
-	Starting State = "starting" // new writes can be restored once the first base snapshot is uploaded
-	Active   State = "active"
-	Gap      State = "gap" // a part of the stream was lost, and no base snapshot has followed yet
+	Off      Phase = "off"
+	Idle     Phase = "idle"     // a primary without slots, or one that does not serve yet
+	Standby  Phase = "standby"  // a replica, which keeps what its primary has not uploaded
+	Starting Phase = "starting" // new writes can be restored once the first base snapshot is uploaded
+	Active   Phase = "active"
+	Gap      Phase = "gap" // a part of the stream was lost, and no base snapshot has followed yet
 )
 
 // Status describes a node's part of the archive.
 type Status struct {
-	State   State
+	State   Phase
 	Lineage string // "" until it is known
+	// StoreIDs tell apart the stores behind one URL; see format.OtherStore.
+	StoreIDs []string
 
 	// LatestPoint is the latest time whose data can be restored, or zero if this process knows none. It is the present
 	// while every write has been uploaded. Only a primary has one.
@@ -37,4 +39,6 @@ type Status struct {
 	Error string
 	// MaintenanceError is why the last base snapshot, audit or retention run failed, or "".
 	MaintenanceError string
+	// OldSpools describes the spools that are kept for other URLs, or is "".
+	OldSpools string
 }

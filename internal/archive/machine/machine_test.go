@@ -1,0 +1,119 @@
+package machine
+
+import (
+	"bytes"
+	"math"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/slots"
+)
+
+// testPrimary is a standalone server whose uploads succeed at once.
+type testPrimary struct {
+	*Machine
+	in      Input
+	started []Run
+	marks   []Message
+}
+
+func newTestPrimary() *testPrimary {
+	p := &testPrimary{Machine: New(Options{ReplID: "id"}), in: Input{
+		Now: time.UnixMilli(1e12), Node: Node{Serving: true, Slots: *slots.Full()},
+		Settings: Settings{MaxDelay: time.Second, Retention: 7 * 24 * time.Hour, BaseInterval: 24 * time.Hour, Keys: "digest"},
+		Stream:   Stream{ID: "id", Backlog: true, Pinned: true, Committed: math.MaxInt64},
+	}}
+	for p.branch == nil {
+		p.tick(0)
+	}
+	return p
+}
+
+func (p *testPrimary) tick(after time.Duration) {
+	p.in.Now = p.in.Now.Add(after)
+	p.Tick(&p.in)
+	p.execute()
+}
+
+func (p *testPrimary) execute() {
+	for _, action := range p.Actions() {
+		switch a := action.(type) {
+		case Append:
+			offset := p.in.Stream.Offset
+			p.in.Stream.Offset += 100
+			p.Appended(a, offset, p.in.Stream.Offset)
+			p.marks = append(p.marks[:0], a.Message)
+			p.branch.lastUploaded.Offset, p.branch.lastUploaded.To = offset, offset
+		case Run:
+			p.started = append(p.started, a)
+		}
+	}
+}
+
+func TestAReplicaWithOtherDataTakesNoBase(t *testing.T) {
+	replica := Stream{Replica: true}
+	require.True(t, canSnapshot(&Input{Node: Node{Mismatch: true}}), "a promoted replica serves its data")
+	require.True(t, canSnapshot(&Input{Stream: replica}))
+	require.False(t, canSnapshot(&Input{Stream: replica, Node: Node{Diverged: true}}))
+	require.False(t, canSnapshot(&Input{Stream: replica, Node: Node{Mismatch: true}}))
+}
+
+// A search of the store, or an upload, can end after RenewBase although it began before.
+func TestOnlyALaterSnapshotRenewsTheBase(t *testing.T) {
+	p := newTestPrimary()
+	task, base := Run{Task: TakeBase, Branch: p.branch}, Base{Offset: 1, Size: 1, Keys: "digest"}
+
+	p.RenewBase()
+	p.Done(&p.in, task, Result{Base: base})
+	require.Empty(t, p.branch.chain.base.Keys, "a base is still due")
+
+	_, ok := p.BaseBegins(&p.in, task)
+	require.True(t, ok)
+	p.Done(&p.in, task, Result{Base: base})
+	require.Equal(t, base, p.branch.chain.base)
+}
+
+// The documented number of requests depends on these.
+func TestTasksOfADay(t *testing.T) {
+	p := newTestPrimary()
+	day := func() map[Task]int {
+		counts := map[Task]int{}
+		for range 24 * 60 {
+			p.tick(time.Minute)
+			for len(p.started) > 0 {
+				r := p.started[0]
+				p.started = p.started[1:]
+				counts[r.Task]++
+				result := Result{StoreIDs: []string{"one"}}
+				if r.Task == TakeBase {
+					result.Base = Base{Offset: p.in.Stream.Offset, Time: p.in.Now.UnixMilli(), Size: 1, Keys: p.in.Keys}
+				}
+				p.Done(&p.in, r, result)
+				p.execute()
+			}
+		}
+		return counts
+	}
+	day()
+	require.Equal(t, map[Task]int{Probe: 24, Audit: 24, Expire: 4, SeekBase: 1, TakeBase: 1}, day())
+}
+
+func FuzzMessage(f *testing.F) {
+	argument := func(m Message) []byte { return bytes.Split(m.Command(), []byte("\r\n"))[4] }
+	f.Add(argument(newTestPrimary().marks[0]))
+	f.Add(argument(Message{Time: 1, Uploaded: 5, End: true, Replaced: true}))
+	f.Fuzz(func(t *testing.T, text []byte) {
+		SkimMessage(text)
+		m, ok := ParseMessage(text)
+		if !ok {
+			return
+		}
+		again, _ := ParseMessage(argument(m))
+		require.Equal(t, m.Command(), again.Command())
+		skimmed, ok := SkimMessage(argument(m))
+		require.True(t, ok)
+		require.Equal(t, Message{Time: m.Time, Uploaded: m.Uploaded, Replaced: m.Replaced}, skimmed)
+	})
+}

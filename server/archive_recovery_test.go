@@ -1,0 +1,164 @@
+package server
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/archive/catalog"
+	"clusternode/internal/archive/format"
+)
+
+// crash returns a copy of the files of a node as a kill would leave them. The node uploads nothing more.
+func (a *testArchive) crash(n dbNode) string {
+	a.breakStore()
+	defer a.restoreStore()
+	until(a.t, "the failed upload", func() bool { n.c.do("INCR", "unsent"); return n.archiving().Error != "" })
+	dir := a.t.TempDir()
+	n.s.ks.Gate(func() {
+		require.NoError(a.t, os.CopyFS(filepath.Join(dir, "appendonlydir"), os.DirFS(filepath.Join(n.dir(), "appendonlydir"))))
+	})
+	state, err := os.ReadFile(filepath.Join(n.dir(), "dump.rdb.archive", "state.json"))
+	require.NoError(a.t, err)
+	require.NoError(a.t, os.Mkdir(filepath.Join(dir, "dump.rdb.archive"), 0o700))
+	require.NoError(a.t, os.WriteFile(filepath.Join(dir, "dump.rdb.archive", "state.json"), state, 0o600))
+	n.s.Close()
+	return dir
+}
+
+func TestArchiveRecoversFromTheAOF(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	n := a.start("--appendonly", "yes")
+	for round := range 3 {
+		n.archived()
+		n.expect("SELECT 2", "+OK", "MULTI", "+OK", "INCR a", "+QUEUED", "INCR b", "+QUEUED", "EXEC", ":")
+		n.c.do("SET", "large", noise(format.PartSize+5))
+		if round == 1 {
+			n.archived()
+			n.expect("BGREWRITEAOF", "+Background")
+			until(t, "the rewrite", func() bool { return n.c.infoField("aof_rewrites") == "1" })
+			n.archived()
+		}
+		dir := a.crash(n)
+		time.Sleep(time.Second) // a shorter pause is never a gap
+		down := time.Now()
+		n = a.start("--appendonly", "yes", "--dir", dir)
+		n.archived()
+		require.Equal(t, n.c.do("DEBUG", "DIGEST"), a.replay("", catalog.Request{At: down}).do("DEBUG", "DIGEST"))
+	}
+	require.Len(t, a.lineage("").Periods(nil), 1)
+}
+
+func TestArchiveUploadsBeforeARewriteDropsTheWrites(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	n := a.start("--appendonly", "yes")
+	n.archived()
+	n.expect("CONFIG SET archive-max-delay 1m", "+OK")
+	until(t, "the new layout", func() bool { return len(a.objects(format.LayoutManifest)) == 2 })
+	n.expect("SET k v", "+OK")
+	offset := n.s.repl.Stream.Offset()
+	n.expect("BGREWRITEAOF", "+Background")
+	var last format.Name
+	until(t, "the segment", func() bool {
+		last, _ = format.ParseName(slices.Max(a.objects(format.Segment)))
+		return last.To >= offset
+	})
+	require.Less(t, last.End-last.Start, int64(59000), "it has waited for archive-max-delay")
+}
+
+func TestArchiveTakesABaseAfterDataIsReplaced(t *testing.T) {
+	slow(t)
+	t.Parallel()
+	for _, command := range []string{"DEBUG RELOAD NOSAVE", "DEBUG RELOAD NOSAVE NOFLUSH MERGE", "DEBUG LOADAOF", "DEBUG POPULATE 10"} {
+		t.Run(command, func(t *testing.T) {
+			a := newTestArchive(t)
+			p := a.start("--appendonly", "yes")
+			r := a.follow(p)
+			p.expect("SET k old", "+OK", "SAVE", "+OK", "CONFIG SET appendonly no", "+OK", "SET k new", "+OK")
+			before := p.archived()
+			p.expect(command, "+OK", "APPEND k er", ":5")
+			a.requireLatest(p)
+			require.Equal(t, `$"new"`, a.replay("", catalog.Request{At: before}).do("GET", "k"))
+
+			p.replicatedTo(r)
+			p.s.Close()
+			r.expect("REPLICAOF NO ONE", "+OK", "GET k", "newer")
+			a.requireLatest(r)
+		})
+	}
+}
+
+func TestArchiveKeepsTheSpoolOfAnotherURL(t *testing.T) {
+	slow(t)
+	t.Parallel()
+	for _, restart := range []bool{false, true} {
+		t.Run("restart "+strconv.FormatBool(restart), func(t *testing.T) {
+			a := newTestArchive(t)
+			n := a.start("--enable-protected-configs", "yes")
+			use := func(url string) {
+				if restart {
+					n.s.Close()
+					n = a.start("--dir", n.dir(), "--archive-url", url)
+				} else {
+					n.expect("CONFIG SET archive-url "+url, "+OK")
+				}
+			}
+			warns := func() bool { return strings.Contains(n.c.do("INFO", "health"), "archive_spool_kept") }
+			n.archived()
+			a.breakStore()
+			n.expect("SET k v", "+OK")
+			time.Sleep(2 * time.Millisecond) // marks are rounded up
+			at := time.Now()
+			until(t, "the error", func() bool { return n.archiving().Error != "" })
+			use("file://" + a.mount + "-typo/archive")
+			until(t, "the warning", warns)
+
+			a.restoreStore()
+			use("file://" + a.mount + "/archive")
+			n.archived()
+			require.Equal(t, `$"v"`, a.replay("", catalog.Request{At: at}).do("GET", "k"))
+			require.False(t, warns(), "the mistyped URL has no restore point to keep")
+		})
+	}
+}
+
+func TestArchiveRenewsTheLayoutWithEachBase(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p := a.start()
+	r := a.follow(p)
+	layout, old := filepath.Join(a.real, "archive", a.objects(format.LayoutManifest)[0]), time.Now().Add(-time.Hour)
+	content, err := os.ReadFile(layout)
+	require.NoError(t, err)
+	require.NoError(t, os.Chtimes(layout, old, old))
+	r.expect("CONFIG SET archive-base-interval 1s", "+OK")
+	until(t, "the replica's base", func() bool { return len(a.objects(format.BaseManifest)) > 1 })
+	info, err := os.Stat(layout)
+	require.NoError(t, err)
+	require.True(t, info.ModTime().After(old.Add(time.Minute)))
+	renewed, err := os.ReadFile(layout)
+	require.NoError(t, err)
+	require.Equal(t, content, renewed)
+}
+
+func TestArchiveNoticesAnotherDirectory(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	n := a.start()
+	n.expect("SET k v", "+OK")
+	n.archived()
+	until(t, "the ID", func() bool { return len(n.archiving().StoreIDs) > 0 })
+	first := n.archiving().StoreIDs
+	require.NoError(t, os.Rename(filepath.Join(a.real, "archive"), filepath.Join(a.real, "unmounted")))
+	require.NoError(t, os.MkdirAll(filepath.Join(a.real, "archive"), 0o700))
+	until(t, "another ID", func() bool { return format.OtherStore(first, n.archiving().StoreIDs) && n.archiving().Gaps > 0 })
+	a.requireLatest(n)
+}
