@@ -17,7 +17,8 @@ func RequireNew(installed string) error {
 	} else if err != nil {
 		return err
 	}
-	return errors.New("the cluster is already installed, so nothing is restored. Remove the values under restore")
+	return errors.New("the cluster is already installed, so nothing is restored. If the Job restore has succeeded, remove the " +
+		"values under restore. Otherwise the cluster lacks its data: delete the release and its claims, and install it again")
 }
 
 // Check returns an error if a node would not start with these directives, or could not keep the databases that the file

@@ -3,6 +3,7 @@
 package kubernetes
 
 import (
+	"strconv"
 	"fmt"
 	"os"
 	"os/exec"
@@ -70,6 +71,20 @@ func TestChartRestore(t *testing.T) {
 	require.NoError(t, kubehook.RequireNew(installed))
 	require.NoError(t, os.WriteFile(installed, nil, 0o600))
 	require.ErrorContains(t, kubehook.RequireNew(installed), "already installed")
+}
+
+func TestChartRestoreRecord(t *testing.T) {
+	const values = "restore.url=s3://bucket/a"
+	m := render(t, "--set", values)
+	weight := func(name string) int {
+		n, err := strconv.Atoi(at(m[name], "metadata", "annotations", "helm.sh/hook-weight").(string))
+		require.NoError(t, err)
+		return n
+	}
+	require.Less(t, weight("ConfigMap-restore-started"), min(weight("Job-new"), weight("Job-check")))
+	require.Greater(t, weight("ConfigMap-restore-finished"), weight("Job-restore"))
+	require.NotContains(t, render(t), "ConfigMap-restore-started")
+	require.NotContains(t, render(t, "--set", values, "--is-upgrade"), "ConfigMap-restore-finished")
 }
 
 func TestChartRefusesArchiveValues(t *testing.T) {
