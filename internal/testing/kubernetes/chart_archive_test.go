@@ -3,11 +3,11 @@
 package kubernetes
 
 import (
-	"strconv"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"testing"
 
 	"filippo.io/age"
