@@ -1,7 +1,11 @@
 package cli
 
 import (
+	"context"
 	"fmt"
+	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -148,6 +152,71 @@ func testRestoreAfterStandaloneFailover(t *testing.T, bin testserver.Binary) {
 			require.Len(t, doAll(t, survivor, "FUNCTION LIST").Elems, 1)
 		})
 	}
+}
+
+// onText is an output that calls do when it gets a text.
+type onText struct {
+	text string
+	do   func()
+}
+
+func (o onText) Write(p []byte) (int, error) {
+	if strings.Contains(string(p), o.text) {
+		o.do()
+	}
+	return len(p), nil
+}
+
+// After SENTINEL FAILOVER, the old primary accepts writes for some seconds.
+func TestRestoreWaitsWhileThereAreTwoPrimaries(t *testing.T) {
+	t.Parallel()
+	primary, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
+	replica := startWithDebug(t, ourBinary(t), fmt.Sprint("--replicaof 127.0.0.1 ", primary.Port))
+	doAll(t, primary, "SET a old")
+	succeed(t, "backup", primary.Addr, "--to", dir)
+	require.Equal(t, "1", doAll(t, primary, "SET a new; WAIT 1 60000").Str)
+	promote := slowAnswer(func() {
+		doAll(t, replica, "REPLICAOF NO ONE")
+		doAll(t, primary, "CLIENT KILL TYPE replica")
+	})
+	demote := onText{"Waiting up to", func() { doAll(t, primary, fmt.Sprint("REPLICAOF 127.0.0.1 ", replica.Port)) }}
+	got := runFaulty(t, nil, Streams{In: promote, Out: demote}, "restore", primary.Addr, "--from", dir, "--replace")
+	require.Zero(t, got.status, got)
+	require.Equal(t, "old", values(t, replica, "a"))
+}
+
+func TestInterruptedRestoreResumes(t *testing.T) {
+	t.Parallel()
+	n, dir := startWithDebug(t, ourBinary(t), "--rdbcompression no"), t.TempDir()
+	saved := doAll(t, n, "DEBUG POPULATE 2000 key 1000; DEBUG DIGEST").Str
+	succeed(t, "backup", n.Addr, "--to", dir)
+	doAll(t, n, "FLUSHALL")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	f := aroundWrites(n, "RESTORE", interrupt, func() {})
+	ctx = context.WithValue(ctx, client.WrapSocketKey{}, func(nc net.Conn) net.Conn { return &faultyConn{TCPConn: nc.(*net.TCPConn), fault: f} })
+	var out strings.Builder
+	status := Run(ctx, []string{"restore", n.Addr, "--yes", "--from", dir}, Streams{Out: &out, Err: &out, Getenv: stateIn(t.TempDir())})
+	require.Regexp(t, "2000 keys selected: "+doAll(t, n, "DBSIZE").Str+" restored, .* remaining", out.String())
+	resume(t, ran{status: status, err: out.String()})
+	require.Equal(t, saved, doAll(t, n, "DEBUG DIGEST").Str)
+}
+
+func TestRestoreThatCannotStartDeletesNothing(t *testing.T) {
+	t.Parallel()
+	n, dir := startWithDebug(t, ourBinary(t), "--maxmemory 1gb"), t.TempDir()
+	doAll(t, n, "SET a saved-value")
+	succeed(t, "backup", n.Addr, "--to", dir)
+	doAll(t, n, "SET extra 1; ACL SETUSER limited on >pw ~* +@all -restore")
+	restore := []string{"restore", n.Addr, "--yes", "--from", dir, "--replace", "--delete-extra"}
+	require.Contains(t, run(t, append(restore, "--user", "limited", "-a", "pw")...).err, "NOPERM")
+	for name, content := range readTree(t, dir) {
+		if filepath.Ext(name) == ".rdb" {
+			require.NoError(t, os.WriteFile(name, []byte(strings.Replace(content, "saved-value", "other-value", 1)), 0o600))
+		}
+	}
+	require.Contains(t, run(t, restore...).err, "nothing was changed")
+	require.Equal(t, "1", values(t, n, "extra"))
 }
 
 func TestRestoreAfterClusterFailover(t *testing.T) {

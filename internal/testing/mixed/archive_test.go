@@ -131,7 +131,8 @@ func (a *archived) awaitPoint() (at time.Time) {
 func (a *archived) restore(at time.Time, batchMemory int64) {
 	a.ask(a.replica, "FUNCTION", "FLUSH")
 	access := &topology.Access{Ctx: a.t.Context(), Note: func(string, ...any) {}}
-	_, err := backup.Restore(access, backup.RestoreOptions{
+	options := backup.RestoreOptions{
+		DryRun:  true,
 		Archive: a.archive, At: at, Replace: true, DeleteExtra: true, Loader: replay.Loader{BatchMemory: batchMemory},
 		Confirm:  func(*topology.View, int, int) error { return nil },
 		Progress: func(int) (func(int, string), func()) { return func(int, string) {}, func() {} },
@@ -139,6 +140,12 @@ func (a *archived) restore(at time.Time, batchMemory int64) {
 			v, _, err := access.LookSide(a.replica.Addr, access.Who)
 			return v, err
 		},
-	})
+	}
+	predicted, err := backup.Restore(access, options)
 	require.NoError(a.t, err)
+	options.DryRun = false
+	actual, err := backup.Restore(access, options)
+	require.NoError(a.t, err)
+	require.Equal(a.t, actual.Keys+actual.Expired, predicted.Keys+predicted.Expired) // Keys may expire in between.
+	require.Equal(a.t, actual.LibrariesLoaded, predicted.LibrariesLoaded)
 }
