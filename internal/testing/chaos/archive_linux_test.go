@@ -73,6 +73,19 @@ func archiveScenes(r *archiveTrial, s3 *archiveStore) []Scene {
 	}
 	return []Scene{
 		{"the primary crashes", func(_ *Cluster, s *Shard) { crash(s, (*Node).Restart) }},
+		{"the primary crashes and returns at once, and with an AOF its replica too", func(_ *Cluster, s *Shard) {
+			victims := []*Node{s.Primary()}
+			if infoField(victims[0].Do("INFO", "persistence").Str, "aof_enabled") == "1" {
+				victims = append(victims, s.Replica())
+			}
+			for _, n := range victims {
+				n.Kill()
+			}
+			time.Sleep(archiveDelay) // a shorter pause may not count as a gap
+			for _, n := range victims {
+				n.Restart()
+			}
+		}},
 		{"the primary loses its disk while the store is absent", func(c *Cluster, s *Shard) {
 			s3.outage(s3server.Absent, c.Nodes, func() { crash(s, (*Node).RestartEmpty) })
 		}},
@@ -131,7 +144,7 @@ func TestArchive(t *testing.T) {
 	run := func(name string, test func(*testing.T, *archiveStore)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			test(t, &archiveStore{t, shared, map[string]*s3server.Front{}})
+			test(t, &archiveStore{t, shared.Flaky(t, seed), map[string]*s3server.Front{}})
 		})
 	}
 	for i, mode := range []string{"sync", "async"} {
@@ -150,6 +163,7 @@ func TestArchive(t *testing.T) {
 			r.finish()
 		})
 	}
+	run("disasters", func(t *testing.T, s3 *archiveStore) { playArchiveDisasters(t, s3.location(), seed) })
 	run("sentinel", func(t *testing.T, s3 *archiveStore) {
 		d := Deploy(t, SentinelPlan{Server: server(t), DownAfter: Patience, Quick: true, hostArgs: s3.connect})
 		primary := d.Hosts[0]

@@ -94,6 +94,28 @@ func TestArchiveDuringUpgrade(t *testing.T) {
 	r.finish()
 }
 
+// TestArchiveOfAReleaseContinues upgrades a cluster that archives with 0.4.0. That release must still read the archive afterwards.
+func TestArchiveOfAReleaseContinues(t *testing.T) {
+	t.Parallel()
+	old := testserver.Binary{Name: "1b10aad", Path: filepath.Join(os.Getenv("RELEASES"), "1b10aad", "clusternode")}
+	current, err := testserver.Ours()
+	require.NoError(t, err)
+	at := store.Location{URL: "file://" + t.TempDir()}
+	c := Start(t, Plan{Server: old, Primaries: 2, Replicas: 1, Timeout: 10 * time.Second, Args: []string{
+		"--appendonly", "yes", "--archive-url", at.URL, "--archive-base-interval", "5s",
+	}})
+	r := c.startArchiveTrial(at, 1, c.Owner)
+	r.during(2, r.awaitProgress)
+	r.during(4, func() {
+		c.restartWithTool(current, func(n *Node) {
+			require.NoError(t, n.Stop(Patience))
+			require.NoError(t, n.RestartAs(current))
+		})
+	})
+	r.finish()
+	r.run(old, "archive", at.URL, "verify")
+}
+
 func (n *Node) awaitInfo(section, text string) {
 	n.c.t.Helper()
 	n.c.until(text, func() string {

@@ -19,7 +19,7 @@ import (
 const archiveDelay = time.Second
 
 // archiveTrial is a load on nodes that archive, and the times at which it will be restored. No gap is tolerated, so the
-// faults must always leave a running node with the writes that are not uploaded.
+// faults must always leave a running node or an AOF with the writes that are not uploaded.
 type archiveTrial struct {
 	*archiveLoad
 	at    store.Location
@@ -66,17 +66,22 @@ func (r *archiveTrial) awaitArchived() {
 	now := time.Now()
 	r.awaitProgress()
 	for _, a := range r.accounts {
-		r.c.until("restore point", func() string {
-			n := r.owner(a.tag)
-			v, err := n.ask(answerTime, "INFO", "archive")
-			point, _ := strconv.ParseInt(infoField(v.Str, "archive_restore_point_ms"), 10, 64) // 0 if there is none
-			if point <= now.UnixMilli() || infoField(v.Str, "archive_state") != "active" {
-				return fmt.Sprintf("%s reports %q, %v", n, v.Str, err)
-			}
-			return ""
-		})
+		r.c.awaitRestorePoint(now, func() *Node { return r.owner(a.tag) })
 	}
 	r.archived = now
+}
+
+func (c *Cluster) awaitRestorePoint(after time.Time, primary func() *Node) {
+	c.t.Helper()
+	c.until("restore point", func() string {
+		n := primary()
+		v, err := n.ask(answerTime, "INFO", "archive")
+		point, _ := strconv.ParseInt(infoField(v.Str, "archive_restore_point_ms"), 10, 64) // 0 if there is none
+		if point <= after.UnixMilli() || infoField(v.Str, "archive_state") != "active" {
+			return fmt.Sprintf("%s reports %q, %v", n, v.Str, err)
+		}
+		return ""
+	})
 }
 
 // during runs faults, and draws times from their period.
