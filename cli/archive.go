@@ -24,7 +24,8 @@ verify checks every checksum and the continuity, and replays the latest point
 in a temporary node. Only the replay needs the private key. The exit status is
 1 if it finds a missing or damaged object or a gap, or if the replay fails.
 
-flushes shows the last restore point before each FLUSHALL and FLUSHDB.
+flushes shows the last restore point before each FLUSHALL and FLUSHDB. The exit
+status is 1 if the searched period has a gap.
 
 "archive keygen FILE" writes a private key to a new file, and prints its public
 key for archive-encryption-key.`,
@@ -43,7 +44,7 @@ var archiveActions = map[string]struct {
 }{
 	"list":    {[]string{"lineage", "slots", "tenant", "identity"}, listArchive},
 	"verify":  {[]string{"lineage", "identity", "rename-command", "max-memory"}, verifyArchive},
-	"flushes": {[]string{"since", "tenant", "identity", "rename-command"}, listFlushes},
+	"flushes": {[]string{"lineage", "since", "tenant", "identity", "rename-command"}, listFlushes},
 }
 
 func runArchive(s *session) (any, error) {
@@ -144,8 +145,8 @@ func verifyArchive(s *session, a *backup.Archive) (any, error) {
 
 func listFlushes(s *session, a *backup.Archive) (any, error) {
 	since := cmp.Or(s.o.restore.since, time.Now().Add(-time.Hour))
-	flushes, err := a.Flushes(s.Ctx, since)
-	if err != nil {
+	flushes, err := a.Flushes(s.Ctx, s.o.restore.since)
+	if err != nil && len(flushes) == 0 {
 		return nil, err
 	}
 	if len(flushes) == 0 {
@@ -161,7 +162,7 @@ func listFlushes(s *session, a *backup.Archive) (any, error) {
 			s.out.verbatim(strings.TrimSpace(fmt.Sprintf(row, f.Before, f.Command, f.Lineage, f.Shard, f.Tenant)))
 		}
 	}
-	return map[string]any{"flushes": flushes}, nil
+	return map[string]any{"flushes": flushes}, err
 }
 
 func generateKey(out *printer, name string) (any, error) {

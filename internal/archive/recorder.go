@@ -65,6 +65,8 @@ type recorder struct {
 	fast      bool
 	safe      int64              // held objects up to this offset are known to be committed
 	recovered machine.LastWrites // only of a recovery
+	flushes   format.FlushDetector
+	hint      format.Hint // about the previous segment
 }
 
 // start takes the previous recorder, or nil.
@@ -269,6 +271,7 @@ func (r *recorder) read(to int64, exact bool) error {
 		b := r.cursor.Peek()
 		b = b[:min(int64(len(b)), left, int64(format.PartSize-r.builder.Len()))]
 		r.builder.Add(b, codec)
+		r.flushes.Scan(b)
 		r.cursor.Advance(len(b))
 		if r.cursor.Lag() < maxLag/8 { // a recorder that falls behind needs its full share of the CPU
 			osproc.Yield() // an event loop may be waiting for this processor
@@ -280,6 +283,11 @@ func (r *recorder) read(to int64, exact bool) error {
 func (r *recorder) beginSegment(e *event) error {
 	r.segment.Offset, r.segment.Number, r.segment.Start = r.cursor.Offset(), e.Layout.Number, e.Time
 	r.parts, r.marks = 0, append(r.marks[:0], e.Mark)
+	r.segment.ID = format.SegmentID(r.segment.ID, r.hint)
+	r.flushes = format.FlushDetector{}
+	if r.layout == nil { // the first segment begins with the tail
+		r.flushes.Scan(r.tail)
+	}
 	if r.layout = e.Layout; e.Layout.Offset != e.Offset {
 		return nil
 	}
@@ -303,6 +311,13 @@ func (r *recorder) endSegment(offset int64) error {
 	name.To, name.End = offset, r.marks[len(r.marks)-1].Time
 	if r.fast = name.To-name.Offset >= fastSegment; name.To == name.Offset {
 		return nil
+	}
+	if r.flushes.Clean() && r.parts == 0 {
+		name.ID = format.SegmentID(name.ID, r.hint|format.NoFlush)
+	}
+	r.hint = 0
+	if r.flushes.Clean() && r.parts > 0 { // the parts have fixed this segment's ID
+		r.hint = format.NoFlushInPrevious
 	}
 	if r.held {
 		return r.putData(name, r.marks, nil)

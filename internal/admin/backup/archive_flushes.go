@@ -29,51 +29,88 @@ type Flush struct {
 	Tenant  string `json:"tenant,omitempty"` // its name, or its number if it was removed before
 }
 
-// Flushes searches the segments since a time, and returns the oldest flush first.
-func (a *Archive) Flushes(ctx context.Context, since time.Time) (_ []Flush, err error) {
-	add, end := a.Step("Searching")
-	defer end()
-	var mu sync.Mutex
-	found, exists := []Flush{}, false
-	f := newFetcher(ctx, 0)
-	for o, listErr := range catalog.Objects(ctx, a.Store) {
-		if err = listErr; err != nil || f.ctx.Err() != nil {
-			break
-		}
-		exists = true
-		n, _ := format.ParseName(o.Name) // Objects has checked it.
-		if n.Kind != format.Segment || n.End < since.UnixMilli() {
-			continue
-		}
-		f.start(o.Name, min(n.To-n.Offset, format.PartSize), func() error {
-			flushes, err := a.flushesIn(f.ctx, n, add)
-			mu.Lock()
-			defer mu.Unlock()
-			found = append(found, flushes...)
-			return err
-		})
-	}
-	switch err = errors.Join(err, f.group.Wait()); {
-	case errors.Is(err, format.ErrKey):
-		return nil, fmt.Errorf("%w. Specify its private key with --identity FILE", err)
-	case err != nil:
+// Flushes searches the segments since a time, and returns the oldest flush first. A zero time stands for as much of the
+// last hour as the archive is old. If the search is incomplete, it returns an error and the flushes that it has found.
+func (a *Archive) Flushes(ctx context.Context, since time.Time) ([]Flush, error) {
+	now := time.Now()
+	start := cmp.Or(since, now.Add(-time.Hour))
+	c, err := catalog.LoadStreams(ctx, a.Store, a.Lineage, start)
+	if err != nil {
 		return nil, err
-	case !exists:
-		return nil, errors.New("there is no archive at this URL")
 	}
-	for _, e := range f.damaged {
-		a.Warn("Not searched: " + e.Error())
+	lineages, err := a.searchedLineages(c, start)
+	if err != nil {
+		return nil, err
 	}
-	if found, err = a.nameTenants(ctx, found); err != nil {
+	found, damaged, err := a.search(ctx, lineages)
+	if err == nil {
+		found = a.nameTenants(ctx, c, found)
+	}
+	if err == nil && len(found) == 0 {
+		err = a.checkTenant(ctx, lineages)
+	}
+	if errors.Is(err, format.ErrKey) {
+		return nil, fmt.Errorf("%w. Specify its private key with --identity FILE", err)
+	} else if err != nil {
 		return nil, err
 	}
 	slices.SortFunc(found, func(a, b Flush) int {
 		return cmp.Or(cmp.Compare(a.Before, b.Before), cmp.Compare(a.Shard, b.Shard), cmp.Compare(a.Command, b.Command), cmp.Compare(a.Tenant, b.Tenant))
 	})
-	return slices.Compact(found), nil // Two nodes may have uploaded one segment.
+	var lacking coverage
+	for _, l := range lineages {
+		if !l.Abandoned || len(lineages) == 1 {
+			lacking.add(l, start, now)
+		}
+	}
+	for _, e := range damaged {
+		lacking.gaps = append(lacking.gaps, e.Error())
+	}
+	return slices.Compact(found), a.reportCoverage(lacking, len(found) > 0, !since.IsZero())
 }
 
-func (a *Archive) flushesIn(ctx context.Context, n format.Name, add func(done, found int64)) (found []Flush, err error) {
+// reportCoverage fails after a gap. The ends of the archive are errors only if an empty result would be misleading.
+func (a *Archive) reportCoverage(c coverage, found, explicitStart bool) error {
+	all := slices.Concat(c.early, c.gaps, c.late)
+	tooShort := len(c.late) > 0 || explicitStart && len(c.early) > 0
+	switch {
+	case len(c.gaps) > 0 && found:
+		return fmt.Errorf("the search is incomplete, so there may be more flushes:\n  %s", strings.Join(all, "\n  "))
+	case len(c.gaps) > 0, tooShort && !found:
+		return fmt.Errorf("no flush was found, but the search is incomplete:\n  %s", strings.Join(all, "\n  "))
+	}
+	for _, text := range all {
+		a.Warn("Not searched: " + text)
+	}
+	return nil
+}
+
+// search reads the segments that may have a flush.
+func (a *Archive) search(ctx context.Context, lineages []*catalog.Lineage) (found []Flush, damaged []*catalog.ObjectError, err error) {
+	add, end := a.Step("Searching")
+	defer end()
+	var mu sync.Mutex
+	found = []Flush{}
+	f := newFetcher(ctx, 0)
+	for _, l := range lineages {
+		for _, n := range l.PossibleFlushes() {
+			goesOn := f.start(n.String(), min(n.To-n.Offset, format.PartSize), func() error {
+				flushes, err := a.flushesIn(f.ctx, l.ID, n, add)
+				mu.Lock()
+				defer mu.Unlock()
+				found = append(found, flushes...)
+				return err
+			})
+			if !goesOn {
+				break
+			}
+		}
+	}
+	err = cmp.Or(f.group.Wait(), ctx.Err())
+	return found, f.damaged, err
+}
+
+func (a *Archive) flushesIn(ctx context.Context, lineage string, n format.Name, add func(done, found int64)) (found []Flush, err error) {
 	const maxParts = 1 << 16
 	if n.Parts() > maxParts {
 		return nil, format.ErrDamaged
@@ -96,7 +133,7 @@ func (a *Archive) flushesIn(ctx context.Context, n format.Name, add func(done, f
 			s.name = []byte(cmp.Or(a.Renamed[string(bytes.ToLower(s.name))], string(s.name)))
 		}
 		if bytes.EqualFold(s.name, []byte("flushall")) || bytes.EqualFold(s.name, []byte("flushdb")) {
-			found = append(found, Flush{Command: strings.ToUpper(string(s.name)), Lineage: n.Lineage, Shard: n.Shard})
+			found = append(found, Flush{Command: strings.ToUpper(string(s.name)), Lineage: lineage, Shard: n.Shard})
 			if t := slots.TenantOf(s.db); t != 0 && bytes.EqualFold(s.name, []byte("flushdb")) {
 				found[len(found)-1].Tenant = strconv.Itoa(int(t))
 			}

@@ -38,7 +38,7 @@ func (a *Archive) List(ctx context.Context, set *slots.Set) (*Listing, error) {
 }
 
 func (a *Archive) list(ctx context.Context, set *slots.Set, damaged []*catalog.ObjectError) (*Listing, error) {
-	c, err := catalog.Load(ctx, a.Store, catalog.Options{Exclude: namesOf(damaged)})
+	c, err := catalog.Load(ctx, a.Store, catalog.Options{Lineage: a.Lineage, Exclude: namesOf(damaged)})
 	if err != nil {
 		return nil, err
 	}

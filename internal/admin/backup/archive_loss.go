@@ -26,7 +26,7 @@ func (r *recovery) checkLosses() error {
 	const cause = "slots got a new owner that may have started without their data, as after a lost shard or an empty restart"
 	var choices string
 	for _, loss := range losses[:min(len(losses), most)] {
-		choices += fmt.Sprintf("\n  --at before:%s  the last data of slots %s before that", catalog.FormatTime(loss.Before), shortSlots(loss.Slots))
+		choices += fmt.Sprintf("\n  --at before:%s  the old data of slots %s", catalog.FormatTime(loss.Before), shortSlots(loss.Slots))
 	}
 	ambiguous := r.lineage.Last.Sub(losses[0].Before) < recentLoss || slices.Contains(r.targetLineages, r.lineage.ID)
 	if ambiguous && !r.AcceptStale && !r.verifying {

@@ -23,8 +23,8 @@ func namesOf(problems []*catalog.ObjectError) (names []string) {
 }
 
 // load reads the catalog and chooses the lineage.
-func (r *recovery) load() error {
-	c, err := catalog.Load(r.ctx, r.cache, catalog.Options{Exclude: namesOf(r.damaged)})
+func (r *recovery) load(outline bool) error {
+	c, err := catalog.Load(r.ctx, r.cache, catalog.Options{Lineage: r.Lineage, Exclude: namesOf(r.damaged), Outline: outline, At: cmp.Or(r.at, r.Before)})
 	if err != nil {
 		return err
 	}
@@ -47,17 +47,24 @@ func (r *recovery) plan(at time.Time) (*catalog.Plan, error) {
 	return planBySlot(r.ctx, r.lineage, catalog.Request{At: at, Before: r.Before, Slots: set, AcceptStale: r.AcceptStale}, r.SlotTimes)
 }
 
-// awaitPlan waits if the time is so recent that its marks may still arrive.
+// awaitPlan waits if the time is so recent that its marks may still arrive. It lists the whole lineage only after a
+// failure, to find another route or the nearest good points.
 func (r *recovery) awaitPlan() (*catalog.Plan, error) {
 	for pause := time.Duration(0); ; {
-		if err := r.load(); err != nil {
+		if err := r.load(true); err != nil {
 			return nil, err
 		}
 		plan, err := r.plan(r.at)
 		var gap *catalog.GapError
 		pastEnd := errors.As(err, &gap) && gap.After.IsZero() && len(r.damaged) == 0
 		if !pastEnd || time.Since(r.at).Abs() > markDelay {
-			return plan, err
+			if gap == nil && !isDamage(err) {
+				return plan, err
+			}
+			if err := r.load(false); err != nil {
+				return nil, err
+			}
+			return r.plan(r.at)
 		}
 		if pause == 0 {
 			r.note("Waiting for the archive to reach %s ...", catalog.FormatTime(r.at))
@@ -142,6 +149,9 @@ func (r *recovery) keyError(name string) error {
 // nearestReadable returns a point for which tryKeys succeeds, or zero. Listings do not say when a key was rotated, so it
 // bisects between the requested time and each end of the archive.
 func (r *recovery) nearestReadable() (nearest time.Time) {
+	if r.load(false) != nil {
+		return nearest
+	}
 	set, _ := r.needs(r.lineage)
 	periods := r.lineage.Periods(set)
 	if len(periods) == 0 {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
+	"strings"
 	"time"
 
 	"clusternode/internal/admin/topology"
@@ -36,24 +36,46 @@ func (a *Archive) tenantsOf(ctx context.Context, l *catalog.Lineage, shared stri
 }
 
 // nameTenants replaces the numbers of tenants with their names, and applies Archive.Tenant.
-func (a *Archive) nameTenants(ctx context.Context, flushes []Flush) ([]Flush, error) {
-	load := sync.OnceValues(func() (*catalog.Catalog, error) { return catalog.Load(ctx, a.Store, catalog.Options{}) })
+func (a *Archive) nameTenants(ctx context.Context, c *catalog.Catalog, flushes []Flush) []Flush {
 	names := map[[2]string]string{} // by lineage and number
 	slices.SortFunc(flushes, func(a, b Flush) int { return cmp.Compare(a.Before, b.Before) })
 	for i, f := range flushes {
 		key := [2]string{f.Lineage, f.Tenant}
 		if f.Tenant != "" && names[key] == "" {
-			c, err := load()
-			if err != nil {
-				return nil, err
-			}
 			for _, t := range a.tenantsBefore(ctx, c, f) {
 				names[[2]string{f.Lineage, strconv.Itoa(int(t.Number))}] = t.Name
 			}
 		}
 		flushes[i].Tenant = cmp.Or(names[key], f.Tenant)
 	}
-	return slices.DeleteFunc(flushes, func(f Flush) bool { return a.Tenant != "" && a.Tenant != cmp.Or(f.Tenant, topology.NoTenant) }), nil
+	return slices.DeleteFunc(flushes, func(f Flush) bool { return a.Tenant != "" && a.Tenant != cmp.Or(f.Tenant, topology.NoTenant) })
+}
+
+// checkTenant fails if Archive.Tenant did not exist during the time of a search.
+func (a *Archive) checkTenant(ctx context.Context, lineages []*catalog.Lineage) error {
+	if a.Tenant == "" || a.Tenant == topology.NoTenant {
+		return nil
+	}
+	var known topology.TenantRefs
+	for _, l := range lineages {
+		for _, shared := range l.SharedStates() {
+			tenants, err := a.tenantsOf(ctx, l, shared)
+			if _, ok := tenants.find(a.Tenant); ok || err != nil {
+				return err
+			}
+			known = append(known, tenants.refs...)
+		}
+	}
+	return a.unknownTenant("the searched period", known)
+}
+
+func (a *Archive) unknownTenant(where string, known topology.TenantRefs) error {
+	names := []string{topology.NoTenant}
+	for _, t := range known {
+		names = append(names, t.Name)
+	}
+	slices.Sort(names)
+	return fmt.Errorf("%s has no tenant %.80q. It has these: %s", where, a.Tenant, strings.Join(slices.Compact(names), ", "))
 }
 
 func (a *Archive) tenantsBefore(ctx context.Context, c *catalog.Catalog, f Flush) topology.TenantRefs {
@@ -74,7 +96,7 @@ func (a *Archive) tenantSlots(ctx context.Context, l *catalog.Lineage) (*slots.S
 	tenants, err := a.tenantsAt(ctx, l, time.Time{})
 	ref, ok := tenants.find(a.Tenant)
 	if err == nil && !ok {
-		err = fmt.Errorf("the latest point has no tenant %.80q", a.Tenant)
+		err = a.unknownTenant("the latest point", tenants.refs)
 	}
 	return slotsOf(ref.Number), err
 }

@@ -69,16 +69,28 @@ func (a *Archive) Verify(access *topology.Access, loader Loader, maxMemory int64
 }
 
 func (a *Archive) verifyChecksums(ctx context.Context, m memoryBound) (objects int, damaged []*catalog.ObjectError, err error) {
+	listing := catalog.Objects(ctx, a.Store)
+	if a.Lineage != "" {
+		c, err := catalog.Load(ctx, a.Store, catalog.Options{Lineage: a.Lineage, Outline: true})
+		if err != nil {
+			return 0, nil, err
+		}
+		l, err := c.Choose(a.Lineage)
+		if err != nil {
+			return 0, nil, err
+		}
+		listing = l.Objects(ctx)
+	}
 	add, end := a.Step("Verifying checksums")
 	defer end()
-	for o, err := range catalog.Objects(ctx, a.Store) { // A second listing costs less than keeping the first in memory.
+	for o, err := range listing { // A second listing costs less than keeping the first in memory.
 		if err != nil {
 			return 0, nil, err
 		}
 		add(0, o.Size)
 	}
 	f := newFetcher(ctx, m)
-	for o, listErr := range catalog.Objects(ctx, a.Store) {
+	for o, listErr := range listing {
 		if err = listErr; err != nil || !f.verify(a.Store, o.Name, o.Size, add) {
 			break
 		}

@@ -452,7 +452,9 @@ func TestAReturningPrimaryDoesNotHideItsIdleSuccessor(t *testing.T) {
 	c := m.load()
 	require.Len(t, c.Lineages, 2)
 	m.requireLatest(c.Lineages[0], counts{0: 1})
-	require.False(t, c.Audit(old.layout.Folder, 0).Copy)
+	audit, err := AuditBranch(t.Context(), m, old.layout.Branch, 0)
+	require.NoError(t, err)
+	require.False(t, audit.Copy)
 	m.pass(30) // the successor is gone
 	old.cut()
 	require.Len(t, m.load().Lineages, 1)

@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"clusternode/internal/archive/format"
@@ -23,7 +22,7 @@ type span struct {
 
 func (b *branch) findSpans() {
 	rest := b.runs
-	numbers := slices.Sorted(maps.Keys(b.layouts))
+	numbers := b.layoutNumbers()
 	for i, number := range numbers {
 		n := 0
 		for n < len(rest) && (i == len(numbers)-1 || rest[n].layout < numbers[i+1]) {

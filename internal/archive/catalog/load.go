@@ -3,12 +3,12 @@ package catalog
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"io/fs"
 	"iter"
+	"math"
 	"slices"
+	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -21,10 +21,22 @@ const parallel = 8
 
 // Options limit what Load reads.
 type Options struct {
-	Lineage string   // only this folder, and those that it was renamed from
-	Shard   string   // only this shard
+	Lineage string   // only the folders of this lineage; all if it does not exist, so that Choose can name the others
 	Exclude []string // objects that count as damaged
+	// Outline lists only the ends of each stream, and its segments around At. Plan lists the rest of what a point needs, and
+	// fails if some is missing. Only a full catalog then knows other routes, and has exact Problems, Periods and Bytes.
+	Outline bool
+	At      time.Time
 }
+
+// purpose decides which manifests are read.
+type purpose int
+
+const (
+	planning  purpose = iota // all
+	auditing                 // those of one route
+	searching                // the layouts since a time
+)
 
 // Catalog is the content of an archive at the time of Load.
 type Catalog struct {
@@ -33,7 +45,12 @@ type Catalog struct {
 
 	store    store.Store
 	excluded map[string]bool
-	mu       sync.Mutex // guards Problems and branches during Load
+	purpose  purpose
+	full     bool // streams are listed completely
+	now      int64
+	since    int64 // of a search
+
+	mu       sync.Mutex // guards Problems while branches are read
 	branches []*branch  // by the time they began
 }
 
@@ -45,6 +62,13 @@ type branch struct {
 	bases         []*base    // by offset
 	runs          []*run     // by offset
 	shared        []string
+
+	// The state of the listing.
+	named     map[int64]bool // the numbers of its layouts, and whether they have been read
+	stretches []*stretch     // by offset
+	landmarks []format.Mark  // the offsets of its bases, with approximate times
+	likelyEnd int64          // an offset, or 0
+	flushes   flushHints
 
 	bytes                   int64
 	firstUpload, lastUpload int64 // by the store's clock
@@ -58,15 +82,18 @@ type base struct {
 	format.Base
 	name  format.Name
 	parts []store.Object
+	read  bool // until then, it is assumed to be complete
 }
 
-// run is a sequence of adjacent segments with the same layout. No base lies before its last segment and after its start.
+// run is a sequence of adjacent segments with the same layout. Unless it is assumed, no base lies before its last segment
+// and after its start.
 type run struct {
 	from, to   int64
 	lastFrom   int64 // where its last segment begins
 	start, end int64
 	layout     int64
 	broken     bool // an object is missing or damaged
+	assumed    bool // its segments have not been listed
 	restorable bool
 }
 
@@ -80,43 +107,121 @@ func (b *branch) lastTime() int64 {
 
 // Objects yields the objects that belong to the archive. The store may have others.
 func Objects(ctx context.Context, s store.Store) iter.Seq2[store.Object, error] {
+	return objects(ctx, s, "")
+}
+
+// Objects yields the objects of the lineage.
+func (l *Lineage) Objects(ctx context.Context) iter.Seq2[store.Object, error] {
+	var prefixes []string
+	for _, b := range l.branches {
+		prefixes = append(prefixes, b.Prefix())
+	}
+	return objects(ctx, l.catalog.store, prefixes...)
+}
+
+func objects(ctx context.Context, s store.Store, prefixes ...string) iter.Seq2[store.Object, error] {
 	return func(yield func(store.Object, error) bool) {
-		for o, err := range s.List(ctx, "", "") {
-			if _, ok := format.ParseName(o.Name); (ok || err != nil) && !yield(o, err) {
-				return
+		for _, prefix := range prefixes {
+			for o, err := range s.List(ctx, prefix, "") {
+				if err != nil {
+					yield(o, err)
+					return
+				}
+				if _, ok := format.ParseName(o.Name); ok && !yield(o, nil) {
+					return
+				}
 			}
 		}
 	}
 }
 
+func newCatalog(s store.Store, p purpose) *Catalog {
+	return &Catalog{store: s, purpose: p, now: time.Now().UnixMilli(), excluded: map[string]bool{}}
+}
+
+func newBranch(f format.Folder) *branch {
+	return &branch{Branch: format.Branch{Folder: f}, layouts: map[int64]*format.Layout{}, named: map[int64]bool{}, firstUpload: unbounded}
+}
+
 // Load reads the listing and the manifests.
-func Load(ctx context.Context, s store.Store, o Options) (_ *Catalog, err error) {
-	c := &Catalog{store: s, excluded: map[string]bool{}}
+func Load(ctx context.Context, s store.Store, o Options) (*Catalog, error) {
+	c := newCatalog(s, planning)
+	c.full = !o.Outline
 	for _, name := range o.Exclude {
 		c.excluded[name] = true
 	}
-	folders, err := c.folders(ctx, "", o.Lineage)
+	if err := c.openLineage(ctx, o.Lineage); err != nil {
+		return nil, err
+	}
+	if err := c.outline(ctx, unbounded, o.At.UnixMilli()); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// outline lists the segments of all branches around some times, and judges the catalog.
+func (c *Catalog) outline(ctx context.Context, times ...int64) error {
+	for _, at := range times {
+		if err := c.seekAll(ctx, at); err != nil {
+			return err
+		}
+	}
+	if err := each(ctx, c.branches, func(ctx context.Context, b *branch) error { return c.readLayouts(ctx, b, 0) }); err != nil {
+		return err
+	}
+	return c.settle(ctx)
+}
+
+func (c *Catalog) seekAll(ctx context.Context, at int64) error {
+	return each(ctx, c.branches, func(ctx context.Context, b *branch) error { return c.seek(ctx, b, at) })
+}
+
+// judge derives the runs and the lineages from what has been listed and read so far.
+func (c *Catalog) judge() {
+	slices.SortFunc(c.branches, func(a, b *branch) int {
+		return cmp.Or(cmp.Compare(a.Began, b.Began), cmp.Compare(a.Generation, b.Generation), cmp.Compare(a.Prefix(), b.Prefix()))
+	})
+	c.Lineages = nil
+	for _, b := range c.branches {
+		b.lineage, b.copied, b.spans = nil, false, nil
+		c.joinRuns(b)
+	}
+	for _, b := range c.branches {
+		c.judgeRuns(b)
+		b.findSpans()
+	}
+	c.groupLineages()
+	slices.SortStableFunc(c.Problems, func(a, b *ObjectError) int { return cmp.Compare(a.Name, b.Name) })
+	c.Problems = slices.CompactFunc(c.Problems, func(a, b *ObjectError) bool { return a.Name == b.Name })
+}
+
+// openLineage implements Options.Lineage. A lineage that has moved may go on under another ID, so it needs all folders.
+func (c *Catalog) openLineage(ctx context.Context, id string) error {
+	if folder, _, _ := strings.Cut(id, "-"); format.ValidID(folder) {
+		if err := c.openFolders(ctx, folder, ""); err != nil {
+			return err
+		}
+		moved := func(b *branch) bool { return b.Lineage == folder && b.end.Reason == format.Moved }
+		if len(c.branches) > 0 && !slices.ContainsFunc(c.branches, moved) {
+			return nil
+		}
+	}
+	c.full = c.full && id == ""
+	return c.openFolders(ctx, "", "")
+}
+
+// openFolders opens the branches of a shard in a lineage's folder, and in those that it was renamed from. "" stands for all.
+func (c *Catalog) openFolders(ctx context.Context, lineage, shard string) error {
+	folders, err := c.folders(ctx, "", lineage)
 	for i := 0; i < len(folders) && err == nil; i++ {
-		err = c.loadFolder(ctx, folders[i], o.Shard)
+		err = c.openFolder(ctx, folders[i], shard)
 		for _, b := range c.branches {
 			if b.Renamed != "" && !slices.Contains(folders, b.Renamed) {
 				folders = append(folders, b.Renamed)
 			}
 		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	slices.SortFunc(c.branches, func(a, b *branch) int {
-		return cmp.Or(cmp.Compare(a.Began, b.Began), cmp.Compare(a.Generation, b.Generation), cmp.Compare(a.Prefix(), b.Prefix()))
-	})
-	for _, b := range c.branches {
-		c.judgeRuns(b)
-		b.findSpans()
-	}
-	c.groupLineages()
-	slices.SortFunc(c.Problems, func(a, b *ObjectError) int { return cmp.Compare(a.Name, b.Name) })
-	return c, nil
+	return err
 }
 
 // folders returns only, unless that is "".
@@ -128,173 +233,70 @@ func (c *Catalog) folders(ctx context.Context, prefix, only string) ([]string, e
 	return slices.DeleteFunc(all, func(id string) bool { return !format.ValidID(id) }), err
 }
 
-func (c *Catalog) loadFolder(ctx context.Context, lineage, only string) error {
+func (c *Catalog) openFolder(ctx context.Context, lineage, only string) error {
 	shards, err := c.folders(ctx, lineage+"/", only)
 	if err != nil {
 		return err
 	}
-	first := len(c.branches)
-	group, listing := errgroup.WithContext(ctx)
-	group.SetLimit(parallel)
-	for _, shard := range shards {
-		group.Go(func() error { return c.listShard(listing, lineage+"/"+shard+"/") })
-	}
-	if err := group.Wait(); err != nil {
+	var mu sync.Mutex
+	var found []*branch
+	err = each(ctx, shards, func(ctx context.Context, shard string) error {
+		ids, err := c.folders(ctx, lineage+"/"+shard+"/", "")
+		mu.Lock()
+		defer mu.Unlock()
+		for _, id := range ids {
+			f := format.Folder{Lineage: lineage, Shard: shard, Branch: id}
+			if !slices.ContainsFunc(c.branches, func(b *branch) bool { return b.Folder == f }) {
+				found = append(found, newBranch(f))
+			}
+		}
+		return err
+	})
+	if err != nil {
 		return err
 	}
-	return c.readManifests(ctx, c.branches[first:])
+	return c.open(ctx, found)
+}
+
+// open adds branches to the catalog, with their manifests and at least the first page of their segments.
+func (c *Catalog) open(ctx context.Context, branches []*branch) error {
+	limit := page
+	if c.full {
+		limit = math.MaxInt
+	}
+	err := each(ctx, branches, func(ctx context.Context, b *branch) error {
+		if err := c.scan(ctx, b, "", &stretch{until: unbounded}, limit); err != nil {
+			return err
+		}
+		return c.readManifests(ctx, b)
+	})
+	for _, b := range branches {
+		if b.firstUpload != unbounded { // some servers keep empty folders
+			c.branches = append(c.branches, b)
+		}
+	}
+	forks := map[string]int64{}
+	for _, b := range c.branches {
+		forks[b.After] = max(forks[b.After], b.Fork)
+	}
+	for _, b := range branches {
+		b.likelyEnd = cmp.Or(b.likelyEnd, b.end.Offset, forks[b.Folder.Branch])
+	}
+	return err
+}
+
+// each calls f for several items at once, and returns the first error.
+func each[T any](ctx context.Context, items []T, f func(context.Context, T) error) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallel)
+	for _, item := range items {
+		group.Go(func() error { return f(ctx, item) })
+	}
+	return group.Wait()
 }
 
 func (c *Catalog) problem(name string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.Problems = append(c.Problems, &ObjectError{name, err})
-}
-
-func (c *Catalog) listShard(ctx context.Context, prefix string) error {
-	b := new(branch)
-	segments := assembler{excluded: c.excluded, emit: func(s *segment) { c.addSegment(b, s) }}
-	for o, err := range c.store.List(ctx, prefix, "") {
-		if err != nil {
-			return err
-		}
-		n, ok := format.ParseName(o.Name)
-		if !ok {
-			continue
-		}
-		if n.Folder != b.Folder {
-			segments.flush()
-			b = &branch{Branch: format.Branch{Folder: n.Folder}, layouts: map[int64]*format.Layout{}, firstUpload: o.Modified.UnixMilli()}
-			c.mu.Lock()
-			c.branches = append(c.branches, b)
-			c.mu.Unlock()
-		}
-		b.bytes += o.Size
-		b.firstUpload = min(b.firstUpload, o.Modified.UnixMilli())
-		b.lastUpload = max(b.lastUpload, o.Modified.UnixMilli())
-		if n.Kind == format.Segment || n.Kind == format.SegmentPart {
-			segments.add(n, o)
-		} else if !c.excluded[o.Name] {
-			b.add(n, o)
-		}
-	}
-	segments.flush()
-	return nil
-}
-
-// add notes an object outside the stream. Manifests are read later.
-func (b *branch) add(n format.Name, o store.Object) {
-	switch n.Kind {
-	case format.BaseManifest:
-		b.bases = append(b.bases, &base{name: n})
-	case format.BasePart:
-		if len(b.bases) == 0 {
-			return
-		}
-		if last := b.bases[len(b.bases)-1]; n == last.name.Part(int64(len(last.parts))) {
-			last.parts = append(last.parts, o)
-		}
-	case format.EndManifest:
-		b.end.Reason = format.Stopped
-	case format.LayoutManifest:
-		b.layouts[n.Number] = new(format.Layout)
-	case format.SharedState:
-		b.shared = append(b.shared, n.ID)
-	}
-}
-
-func (c *Catalog) addSegment(b *branch, s *segment) {
-	if b.layouts[s.Number] == nil { // it may have been uploaded during the listing
-		b.layouts[s.Number] = new(format.Layout)
-	}
-	if s.problem != nil {
-		c.problem(s.problem.Name, s.problem.Err)
-	}
-	next := &run{from: s.Offset, to: s.To, lastFrom: s.Offset, start: s.Start, end: s.End, layout: s.Number, broken: s.problem != nil}
-	if len(b.runs) > 0 {
-		last := b.runs[len(b.runs)-1]
-		hasBase := slices.ContainsFunc(b.bases, func(x *base) bool { return last.from < x.name.Offset && x.name.Offset <= last.to })
-		if next.from == last.to { // a successor's copy of the previous segment has an estimated end, which may be later
-			next.start = max(next.start, last.end)
-			next.end = max(next.end, last.end)
-		}
-		switch {
-		case next.from < last.to || next.start < last.end:
-			c.problem(s.String(), errors.New("the segment overlaps the previous one"))
-			return
-		case next.from > last.to:
-			c.problem(b.StreamFrom(last.to)+"*", fs.ErrNotExist)
-		case next.layout == last.layout && next.broken == last.broken && !hasBase:
-			last.to, last.lastFrom, last.end = next.to, next.from, next.end
-			return
-		}
-	}
-	b.runs = append(b.runs, next)
-}
-
-// readManifests fills in the manifests that the listings have named, and drops those that are unusable.
-func (c *Catalog) readManifests(ctx context.Context, branches []*branch) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(parallel)
-	read := func(name format.Name, m format.Manifest, reset func()) {
-		group.Go(func() error {
-			object, err := c.store.Get(ctx, name.String(), format.MaxManifest)
-			if err == nil {
-				err = format.DecodeManifest(name, object, m)
-			}
-			if isDamage(err) {
-				c.problem(name.String(), err)
-				reset()
-			} else if err != nil {
-				return fmt.Errorf("%s: %w", name, err)
-			}
-			return nil
-		})
-	}
-	for _, b := range branches {
-		for number, l := range b.layouts {
-			read(format.Name{Folder: b.Folder, Kind: format.LayoutManifest, Number: number}, l, func() { *l = format.Layout{} })
-		}
-		for _, x := range b.bases {
-			read(x.name, &x.Base, func() { x.Base = format.Base{} })
-		}
-		if b.end.Reason != "" {
-			read(format.Name{Folder: b.Folder, Kind: format.EndManifest}, &b.end, func() { b.end = format.End{} })
-		}
-	}
-	if err := group.Wait(); err != nil {
-		return err
-	}
-	for _, b := range branches {
-		c.dropUnusable(b)
-	}
-	return nil
-}
-
-func isDamage(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, format.ErrDamaged) || errors.Is(err, store.ErrTooLarge)
-}
-
-func (c *Catalog) dropUnusable(b *branch) {
-	reached := b.end.Offset // manifests are uploaded after the segments before them
-	for number, l := range b.layouts {
-		if !l.Valid() {
-			delete(b.layouts, number)
-			continue
-		}
-		b.Branch = l.Branch
-		reached = max(reached, l.Offset)
-	}
-	if n := len(b.runs); n > 0 && b.runs[n-1].to < reached {
-		last := b.runs[n-1]
-		c.problem(b.StreamFrom(last.to)+"*", fs.ErrNotExist)
-		b.runs = append(b.runs, &run{from: last.to, to: reached, lastFrom: last.to, start: last.end, end: last.end + 1, layout: last.layout, broken: true})
-	}
-	b.bases = slices.DeleteFunc(b.bases, func(x *base) bool {
-		have := int64(len(x.parts))
-		if next := x.name.Part(have).String(); have < x.Parts() && !c.excluded[next] {
-			c.problem(next, fs.ErrNotExist)
-		}
-		return !x.Valid() || have != x.Parts()
-	})
 }

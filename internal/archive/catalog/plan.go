@@ -144,8 +144,7 @@ func (l *Lineage) choose(r Request) (points []point, sets map[point]*slots.Set, 
 	return points, sets, gap
 }
 
-// findShared returns the newest shared state of the points, or "". Every primary uploads it, so another branch may
-// replace a missing object. A restart must not lie between the two, because IDs are reused after a rollback.
+// findShared returns the newest shared state of the points, or "".
 func (l *Lineage) findShared(points []point) string {
 	var own *branch
 	var newest *format.Layout
@@ -157,7 +156,13 @@ func (l *Lineage) findShared(points []point) string {
 	if newest == nil || newest.Shared == "" {
 		return ""
 	}
-	name := format.Name{Folder: own.Folder, Kind: format.SharedState, ID: newest.Shared}
+	return l.sharedOf(own, newest.Shared)
+}
+
+// sharedOf returns the object with a branch's shared state. Every primary uploads it, so another branch may replace a
+// missing object. A restart must not lie between the two, because IDs are reused after a rollback.
+func (l *Lineage) sharedOf(own *branch, id string) string {
+	name := format.Name{Folder: own.Folder, Kind: format.SharedState, ID: id}
 	for _, b := range slices.Concat([]*branch{own}, l.branches) {
 		separates := func(x *branch) bool {
 			return x.Restarted && min(own.lastTime(), b.lastTime()) < x.Began && x.Began <= max(own.Began, b.Began)
@@ -198,7 +203,7 @@ func (c *Catalog) offsetOf(ctx context.Context, p point) (int64, error) {
 		return 0, err
 	}
 	i := slices.IndexFunc(segments, func(s *segment) bool { return s.End > p.time })
-	if i < 0 || segments[i].Offset < p.run.from {
+	if i < 0 || segments[i].Offset < p.run.from || p.run.assumed && segments[i].Start > p.time {
 		return 0, &ObjectError{p.branch.StreamFrom(p.run.from) + "*", fs.ErrNotExist}
 	}
 	s := segments[i]
@@ -240,7 +245,7 @@ func (c *Catalog) appendPieces(ctx context.Context, pieces []Piece, l leg) ([]Pi
 			}
 		}
 	}
-	if at < l.to { // it was deleted after Load
+	if at < l.to { // it was only assumed, or was deleted after Load
 		return nil, &ObjectError{l.branch.StreamFrom(at) + "*", fs.ErrNotExist}
 	}
 	return pieces, nil

@@ -38,19 +38,26 @@ func (n needs) showsRollback(abandoned *branch) bool {
 	return false
 }
 
-// Expire deletes the objects that no restore point within the retention period needs, and returns their number. A branch
+// expire deletes the objects that no restore point within the retention period needs, and returns their number. A branch
 // that was written with a longer retention keeps that. The catalog must have all shards, and is outdated afterwards.
-func (c *Catalog) Expire(ctx context.Context, now time.Time, retention time.Duration) (deleted int, err error) {
+func (c *Catalog) expire(ctx context.Context, retention time.Duration) (deleted int, err error) {
 	present := int64(0)
 	for _, b := range c.branches {
 		present = max(present, b.lastUpload)
 	}
-	present = min(present, now.UnixMilli()) // one clock that runs ahead must not empty the archive
+	present = min(present, c.now) // one clock that runs ahead must not empty the archive
 	cutoff := func(b *branch) int64 {
 		if n := len(b.spans); n > 0 {
 			return present - max(retention.Milliseconds(), b.spans[n-1].Retention)
 		}
 		return present - retention.Milliseconds()
+	}
+	err = each(ctx, c.branches, func(ctx context.Context, b *branch) error { return c.seek(ctx, b, cutoff(b)) })
+	if err == nil {
+		err = c.confirmLastPoints(ctx)
+	}
+	if err != nil {
+		return 0, err
 	}
 	needed := needs{}
 	for _, b := range c.branches {
@@ -61,6 +68,9 @@ func (c *Catalog) Expire(ctx context.Context, now time.Time, retention time.Dura
 				needed.keepRun(c, b, r)
 			}
 		}
+	}
+	for _, p := range c.lastPoints() {
+		needed.keepRun(c, p.branch, p.run)
 	}
 	for _, l := range c.Lineages {
 		if !l.Abandoned || !l.copied {
@@ -82,22 +92,63 @@ func (c *Catalog) Expire(ctx context.Context, now time.Time, retention time.Dura
 	return deleted, nil
 }
 
-// keepEdges keeps the point at the start of the period, the newest complete point, each slot's latest point and the
-// end of each slot's last owner, however old they are.
-func (l *Lineage) keepEdges(needed needs, cutoff int64) {
-	times := []int64{cutoff}
-	if periods := l.Periods(nil); len(periods) > 0 {
-		times = append(times, periods[len(periods)-1].To.UnixMilli())
+// confirmLastPoints lists the routes to the points that stay at any age. If one has a hole, an older point must stay instead.
+// Other routes can remain assumed, because nothing before their base could make up for a hole.
+func (c *Catalog) confirmLastPoints(ctx context.Context) error {
+	for changed := true; changed; {
+		changed = false
+		if err := c.settle(ctx); err != nil {
+			return err
+		}
+		for _, p := range c.lastPoints() {
+			if left, _ := p.branch.around(p.time); left != nil {
+				changed = true
+				if err := c.seek(ctx, p.branch, p.time); err != nil {
+					return err
+				}
+				continue
+			}
+			listed, err := c.confirm(ctx, c.route(p.branch, p.run.from))
+			if err != nil {
+				return err
+			}
+			changed = changed || listed
+		}
 	}
+	return nil
+}
+
+// lastPoints returns each lineage's newest complete point and each slot's latest point, with one point for each run.
+func (c *Catalog) lastPoints() (points []point) {
+	add := func(p point) {
+		if p.run != nil && !slices.ContainsFunc(points, func(q point) bool { return q.run == p.run }) {
+			points = append(points, p)
+		}
+	}
+	for _, l := range c.Lineages {
+		if l.Abandoned && l.copied {
+			continue
+		}
+		periods := l.Periods(nil)
+		for _, class := range l.classes(nil) {
+			h := l.history(class.First)
+			latest, _, _ := h.latest()
+			add(latest)
+			if len(periods) > 0 {
+				complete, _ := h.at(periods[len(periods)-1].To.UnixMilli())
+				add(complete)
+			}
+		}
+	}
+	return points
+}
+
+// keepEdges keeps the point at the start of the period and the end of each slot's last owner, however old they are.
+func (l *Lineage) keepEdges(needed needs, cutoff int64) {
 	runs := map[*run]*branch{}
 	for _, class := range l.classes(nil) {
 		h := l.history(class.First)
-		for _, t := range times {
-			if p, ok := h.at(t); ok {
-				runs[p.run] = p.branch
-			}
-		}
-		if p, owner, _ := h.latest(); owner != nil {
+		if p, ok := h.at(cutoff); ok {
 			runs[p.run] = p.branch
 		}
 		if len(h) == 0 {
@@ -125,9 +176,17 @@ func (c *Catalog) trim(ctx context.Context, b *branch, from int64, keepLayouts b
 		if stream, layout = r.from, r.layout; r.lastFrom <= from {
 			stream = r.lastFrom
 		}
+		if r.assumed {
+			if stream, err = c.segmentBefore(ctx, b, r, from); err != nil {
+				return 0, err
+			}
+		}
 	}
 	if from != math.MaxInt64 && layout == math.MaxInt64 {
 		return 0, nil
+	}
+	if from != math.MaxInt64 && b.layouts[layout] == nil { // an earlier layout may be the only description of the branch
+		keepLayouts = true
 	}
 	var names, last []string
 	flush := func() error {

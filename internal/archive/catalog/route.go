@@ -1,10 +1,6 @@
 package catalog
 
-import (
-	"slices"
-
-	"clusternode/internal/archive/format"
-)
+import "slices"
 
 // leg is a part of one branch's stream.
 type leg struct {
@@ -63,29 +59,6 @@ func (c *Catalog) search(b *branch, offset int64, tried map[leg]bool) *route {
 func (c *Catalog) judgeRuns(b *branch) {
 	for i, r := range b.runs {
 		continues := i > 0 && b.runs[i-1].restorable && b.runs[i-1].to == r.from
-		r.restorable = !r.broken && b.layouts[r.layout] != nil && (continues || c.route(b, r.from) != nil)
+		r.restorable = !r.broken && b.layouts[r.layout] != nil && (continues || c.purpose == searching || c.route(b, r.from) != nil)
 	}
-}
-
-// Audit is what a primary needs to know about its branch.
-type Audit struct {
-	Described  bool // the layout and the shared state of its last segment are there
-	Restorable bool // a base and all later segments are there
-	Copy       bool // another server continues the same data
-}
-
-// Audit judges a branch, which has been uploaded at least up to offset.
-func (c *Catalog) Audit(f format.Folder, offset int64) Audit {
-	for _, b := range c.branches {
-		if b.Folder != f || len(b.runs) == 0 {
-			continue
-		}
-		l := b.layouts[b.runs[len(b.runs)-1].layout]
-		return Audit{
-			Described:  l != nil && (l.Shared == "" || slices.Contains(b.shared, l.Shared)),
-			Restorable: c.route(b, offset) != nil,
-			Copy:       b.copied,
-		}
-	}
-	return Audit{}
 }

@@ -68,14 +68,9 @@ func (a *assembler) flush() {
 
 // segments lists the segments of a branch that have bytes after one offset and up to another.
 func (c *Catalog) segments(ctx context.Context, b *branch, from, to int64) (found []*segment, err error) {
-	start := int64(0)
-	for _, r := range b.runs {
-		if r.from <= from {
-			start = r.from
-		}
-		if r.lastFrom <= from {
-			start = max(start, r.lastFrom)
-		}
+	start, err := c.startOf(ctx, b, from)
+	if err != nil {
+		return nil, err
 	}
 	a := assembler{excluded: c.excluded, emit: func(s *segment) {
 		if s.To > from {

@@ -2,27 +2,83 @@ package catalog
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/store"
 )
 
-// AuditBranch checks a primary's branch, which has been uploaded at least up to an offset.
+// Audit is what a primary needs to know about its branch.
+type Audit struct {
+	Described  bool // the layout and the shared state of its last uploaded segment are there
+	Restorable bool // a base and all later segments are there
+	Copy       bool // another server continues the same data
+}
+
+// copyWindow is for how long after its start a branch is compared with the other branches of its shard.
+const copyWindow = 24 * time.Hour
+
+// AuditBranch checks a primary's branch, which has been uploaded at least up to an offset. It lists the segments since
+// the newest base.
 func AuditBranch(ctx context.Context, s store.Store, own format.Branch, uploaded int64) (Audit, error) {
-	c, err := Load(ctx, s, Options{Lineage: own.Lineage, Shard: own.Shard})
-	if err != nil {
+	c, b := newCatalog(s, auditing), newBranch(own.Folder)
+	b.likelyEnd = uploaded
+	if err := c.open(ctx, []*branch{b}); err != nil {
 		return Audit{}, err
 	}
-	return c.Audit(own.Folder, uploaded), nil
+	result, err := c.audit(ctx, b, uploaded)
+	if err != nil || len(b.runs) == 0 || result.Restorable && b.lastTime()-b.Began > copyWindow.Milliseconds() {
+		return result, err
+	}
+	if err := c.openFolders(ctx, own.Lineage, own.Shard); err != nil {
+		return Audit{}, err
+	}
+	return c.audit(ctx, b, uploaded)
+}
+
+func (c *Catalog) audit(ctx context.Context, b *branch, uploaded int64) (_ Audit, err error) {
+	if err := c.seekAll(ctx, unbounded); err != nil {
+		return Audit{}, err
+	}
+	for changed := true; changed; {
+		c.judge()
+		if changed, err = c.confirm(ctx, c.route(b, uploaded)); err != nil {
+			return Audit{}, err
+		}
+	}
+	if len(b.runs) == 0 {
+		return Audit{}, nil
+	}
+	// The shared state of a later segment may have been uploaded during the listing.
+	number := b.runs[0].layout
+	for _, r := range b.runs {
+		if r.from < uploaded && !r.assumed {
+			number = r.layout
+		}
+	}
+	err = c.readLayouts(ctx, b, number)
+	l := b.layouts[number]
+	return Audit{
+		Described:  l != nil && (l.Shared == "" || slices.Contains(b.shared, l.Shared)),
+		Restorable: c.route(b, uploaded) != nil,
+		Copy:       b.copied,
+	}, err
 }
 
 // ApplyRetention deletes the expired objects of the lineage of a primary's branch, and returns their number.
 // It deletes nothing if that branch is a copy.
 func ApplyRetention(ctx context.Context, s store.Store, own format.Branch, now time.Time, retention time.Duration) (int, error) {
-	c, err := Load(ctx, s, Options{Lineage: own.Lineage})
-	if err != nil || c.Audit(own.Folder, 0).Copy {
+	c := newCatalog(s, planning)
+	c.now = now.UnixMilli()
+	if err := c.openFolders(ctx, own.Lineage, ""); err != nil {
 		return 0, err
 	}
-	return c.Expire(ctx, now, retention)
+	if err := c.outline(ctx, unbounded); err != nil {
+		return 0, err
+	}
+	if slices.ContainsFunc(c.branches, func(b *branch) bool { return b.Folder == own.Folder && b.copied }) {
+		return 0, nil
+	}
+	return c.expire(ctx, retention)
 }
