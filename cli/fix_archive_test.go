@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testserver"
+)
+
+func TestFixPrintsARestoreFromTheArchive(t *testing.T) {
+	t.Parallel()
+	url := "file://" + t.TempDir()
+	g := (&votingNodes{t: t}).start(3, "--archive-url", url, "--archive-max-delay", "100ms")
+	g.must("create $0 $1 $2")
+	archived := func(nodes ...*testserver.Server) {
+		now := time.Now().UnixMilli()
+		for _, n := range nodes {
+			require.Eventually(t, func() bool {
+				info, err := n.Do("INFO", "archive")
+				return err == nil && client.InfoNumber(info.Str, "archive_restore_point_ms") > now+200
+			}, time.Minute, 10*time.Millisecond)
+		}
+	}
+	doAll(t, g.nodes[2], "SET a kept")
+	archived(g.nodes...)
+	g.nodes[2].Kill()
+
+	fixed := run(t, g.words("fix $0 --fix-with-unreachable-primaries --yes")...)
+	advice := regexp.MustCompile(`clusternode cluster (restore .*)`).FindStringSubmatch(fixed.out)
+	require.NotNil(t, advice, "%v", fixed)
+	archived(g.nodes[:2]...)
+	refused := run(t, g.words("restore $0 --yes --missing-only --from "+url)...)
+	require.Equal(t, exitProblems, refused.status, "%v", refused)
+	require.Contains(t, strings.Join(strings.Fields(refused.err), " "), "--at before:")
+	g.must(advice[1])
+	require.Contains(t, run(t, g.words("call $0 GET a")...).out, "kept")
+}
