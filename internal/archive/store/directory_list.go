@@ -59,24 +59,33 @@ func (d *directory) openListing(ctx context.Context, prefix string) (*os.Root, e
 	return d.open(ctx)
 }
 
+// walk inspects files only as it reaches them, because the catalog often reads just one page of a large folder.
 func walk(ctx context.Context, root *os.Root, prefix, after string, visit func(Object) bool) error {
-	found, err := children(root, prefix, after)
+	var folders []string // "a/" waits for names such as "a.b"; the last one sorts first
+	descend := func(before string) error {
+		for n := len(folders); n > 0 && (before == "" || folders[n-1] < before); n-- {
+			if err := walk(ctx, root, folders[n-1], after, visit); err != nil {
+				return err
+			}
+			folders = folders[:n-1]
+		}
+		return ctx.Err()
+	}
+	err := scan(root, prefix, after, func(child Object) error {
+		if err := descend(child.Name); err != nil {
+			return err
+		}
+		if strings.HasSuffix(child.Name, "/") {
+			folders = append(folders, child.Name)
+		} else if !visit(child) {
+			return errEnough
+		}
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	for _, child := range found {
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case strings.HasSuffix(child.Name, "/"):
-			if err := walk(ctx, root, child.Name, after, visit); err != nil {
-				return err
-			}
-		case !visit(child):
-			return errEnough
-		}
-	}
-	return nil
+	return descend("")
 }
 
 // hasObject reports whether there is an object at any depth below folder.
@@ -114,6 +123,7 @@ func scan(root *os.Root, prefix, after string, visit func(Object) error) error {
 	if err != nil && !isAbsent(err) {
 		return err
 	}
+	slices.Sort(elements)
 	for _, element := range elements {
 		name := folder + element
 		passed := name+"/" < after && !strings.HasPrefix(after, name+"/")
