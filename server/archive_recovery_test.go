@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"slices"
@@ -94,6 +95,74 @@ func TestArchiveTakesABaseAfterDataIsReplaced(t *testing.T) {
 			a.requireLatest(r)
 		})
 	}
+}
+
+func TestArchiveIgnoresAnEditedAOF(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	n := a.start("--appendonly", "yes")
+	n.archived()
+	n.expect("SET k good", "+OK")
+	time.Sleep(2 * time.Millisecond) // marks are rounded up
+	at := time.Now()
+	n.s.Close()
+	path := filepath.Join(n.dir(), "appendonlydir", "appendonly.aof.1.incr.aof")
+	content, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(path, bytes.Replace(content, []byte("$4\r\ngood"), []byte("$6\r\nedited"), 1), 0o600))
+	n = a.start("--appendonly", "yes", "--dir", n.dir())
+	n.expect("GET k", "edited")
+	a.requireLatest(n)
+	require.Equal(t, `$"good"`, a.replay("", catalog.Request{At: at}).do("GET", "k"))
+}
+
+func TestArchiveDistrustsAReplicaWithOtherData(t *testing.T) {
+	slow(t)
+	t.Parallel()
+	for name, change := range map[string]func(a *testArchive, p, r dbNode){
+		"eviction": func(_ *testArchive, _, r dbNode) {
+			r.expect("CONFIG SET replica-ignore-maxmemory no maxmemory-policy allkeys-random maxmemory 1", "+OK")
+			until(r.t, "the eviction", func() bool { return r.c.do("DBSIZE") == ":0" })
+			r.expect("CONFIG SET maxmemory 0", "+OK")
+		},
+		"while the archive is off": func(a *testArchive, p, r dbNode) {
+			url := p.s.cfg.String("archive-url")
+			for _, n := range []dbNode{p, r} {
+				require.Equal(n.t, "+OK", n.c.do("CONFIG", "SET", "archive-url", ""))
+			}
+			until(p.t, "the end of the branch", func() bool { return len(a.objects(format.EndManifest)) > 0 })
+			p.expect("DEBUG POPULATE 10", "+OK", "CONFIG SET archive-url "+url, "+OK")
+			p.archived()
+			r.expect("CONFIG SET archive-url "+url, "+OK")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a := newTestArchive(t)
+			p := a.start("--enable-protected-configs", "yes")
+			r := a.follow(p, "--enable-protected-configs", "yes")
+			change(a, p, r)
+			p.replicatedTo(r)
+			require.True(t, r.s.repl.Replaced.Load())
+			p.s.Close()
+			r.expect("REPLICAOF NO ONE", "+OK")
+			a.requireLatest(r)
+		})
+	}
+}
+
+func TestArchiveRewritesTheAOFAfterDataIsReplaced(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	n := a.start("--appendonly", "yes")
+	n.archived()
+	n.expect("DEBUG POPULATE 10", "+OK")
+	until(t, "the rewrite", func() bool { return n.c.infoField("aof_rewrites") != "0" })
+	n.archived()
+	n.s.Close()
+	n = a.start("--appendonly", "yes", "--dir", n.dir())
+	n.expect("DBSIZE", ":10")
+	a.requireLatest(n)
+	require.Len(t, a.objects(format.BaseManifest), 2)
 }
 
 func TestArchiveKeepsTheSpoolOfAnotherURL(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 // damage changes the data of a replica without a trace.
 func (n dbNode) damage() {
 	n.expect("DEBUG POPULATE 1", "+OK")
-	n.s.repl.Strayed.Store(false)
+	n.s.repl.Replaced.Store(false)
 }
 
 // findMismatch verifies the replica r of p until it has a mismatch. Base snapshots cancel verifications.

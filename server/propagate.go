@@ -94,6 +94,9 @@ var (
 // background housekeeping.
 func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Cause) {
 	if !s.repl.feedsReplicas() {
+		if why == keyspace.CauseEvicted && s.repl.Replica.Load() && !s.repl.Replaced.Load() {
+			s.repl.Replaced.Store(true)
+		}
 		return
 	}
 	word := delWord

@@ -12,7 +12,9 @@ import (
 
 // bindArchive creates the service for continuous backup.
 func (s *Server) bindArchive() {
-	a := archive.New(archive.Options{Config: s.cfg, Log: s.log, Repl: &s.repl.State, Snapshots: s.snaps, Host: archiveHost{primaryHost{s}}})
+	a := archive.New(archive.Options{
+		Config: s.cfg, Log: s.log, Repl: &s.repl.State, Snapshots: s.snaps, Host: archiveHost{primaryHost{s}}, RewriteAOF: s.aof.RewriteStrayed,
+	})
 	s.repl.archive, s.repl.Watcher = a, a
 	s.env.Files = dumpFiles{s, a}
 	s.WatchRole(func(bool) { a.HistoryChanged() })

@@ -163,7 +163,7 @@ func (l *Load) Attach() {
 
 // Start runs the writer that Attach has made, and ends the load.
 func (l *Load) Start() {
-	if t := l.tail; t.marked && len(t.bookmarks) > 0 {
+	if t := l.tail; t.marked && len(t.bookmarks) > 0 && !l.edited {
 		if err := t.open(l.a.fs); err != nil {
 			l.a.log.Warning("Cannot open the AOF for the archive: %v", config.Reason(err))
 		} else {

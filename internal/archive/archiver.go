@@ -49,6 +49,8 @@ func newArchiver(s *Service, t store.Location, known *machine.State) (_ *archive
 	o.Clustered, o.ReplID, o.State = s.repl.Clustered, s.repl.Identity().ID, a.loaded.State
 	if known != nil {
 		o.State = machine.State{Identity: known.Identity}
+	} else if o.State.Replaced {
+		s.repl.Replaced.Store(true)
 	}
 	if o.Directory {
 		a.store = mount{a.store}
@@ -86,7 +88,8 @@ func (a *archiver) input() *machine.Input { return a.inputOf(a.host.Node().Node)
 
 func (a *archiver) inputOf(n machine.Node) *machine.Input {
 	id := a.repl.Identity()
-	in := &machine.Input{Node: n, Settings: a.settings(), Stream: machine.Stream{Replica: a.repl.Replica.Load(), Strayed: a.repl.Strayed.Load(), ID: id.ID}}
+	in := &machine.Input{Node: n, Settings: a.settings(), Stream: machine.Stream{Replica: a.repl.Replica.Load(), ID: id.ID}}
+	in.Stream.Replaced = a.repl.Replaced.Load() || a.repl.Strayed.Load()
 	if id.ID2 != replication.NoID {
 		in.Stream.PreviousID, in.Stream.ChangedAt = id.ID2, id.Second-1
 	}
@@ -100,8 +103,11 @@ func (a *archiver) act(action machine.Action) {
 	switch action := action.(type) {
 	case machine.Wake:
 		notify(a.wake)
-	case machine.Stray:
-		a.repl.Strayed.Store(true)
+	case machine.SetReplaced:
+		a.repl.Replaced.Store(bool(action))
+		if !action { // a restart would find the mark
+			a.staleAOF.Store(true)
+		}
 	case machine.Run:
 		a.startTask(action)
 	case machine.CancelBase:
@@ -180,6 +186,9 @@ func (a *archiver) step() (goesOn bool) {
 			}
 		})
 	})
+	if !a.repl.Replaced.Load() && a.staleAOF.CompareAndSwap(true, false) {
+		a.rewriteAOF()
+	}
 	err := a.storeError()
 	if err != nil && !a.failing {
 		a.log.Warning("Uploads to the archive fail, and are retried: %v", err)

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"sync/atomic"
 	"time"
 
 	"clusternode/internal/appendonly"
@@ -30,7 +29,7 @@ type loadedAOF struct {
 	uploaded            int64            // the last announced offset
 	firstMark, lastMark int64            // times
 	began               map[string]int64 // for each replication ID, a time that no earlier write exceeds
-	replaced            atomic.Bool      // the node's data has changed without the AOF
+	replaced            bool             // the node's data has changed without the AOF
 }
 
 // scan reports whether a command is a mark.
@@ -50,15 +49,15 @@ func (l *loadedAOF) scan(c appendonly.Command) bool {
 		l.began[c.ID] = m.Time
 		if whole, ok := machine.ParseMessage(text); ok && whole.Cut != nil {
 			l.began[c.ID] = cmp.Or(whole.Cut.ForkTime, m.Time)
+			if b := &whole.Cut.Layout; b.Parent == "" && b.Restarted { // the earlier commands may have been edited
+				l.uploaded = b.Fork
+			}
 		}
 	}
 	if m.Uploaded > 0 || c.Offset < l.uploaded { // the spool uploads in order, also across branches
 		l.uploaded = m.Uploaded
 	}
-	if m.Replaced {
-		l.replaced.Store(true)
-	}
-	l.lastMark = m.Time
+	l.lastMark, l.replaced = m.Time, l.replaced || m.Replaced
 	return true
 }
 
@@ -85,9 +84,6 @@ func (l *loadedAOF) close() {
 
 // resume tells the machine what the node has loaded, and closes the file when it is done with it. The caller holds mu.
 func (d *driver) resume(in *machine.Input, at machine.Stop, file *loadedAOF, o machine.Options, failed func(error)) {
-	if file.replaced.Load() {
-		d.machine.DataReplaced(in)
-	}
 	var written int64
 	if file.tail != nil && in.Now.Sub(time.UnixMilli(file.lastMark)) <= in.Retention { // otherwise the rest of its branch may be gone
 		written = file.written()

@@ -46,15 +46,18 @@ type Options struct {
 	Repl      *replstate.State
 	Snapshots *snapshot.Service
 	Host      Host
+	// RewriteAOF starts a rewrite in the background, if appendonly is on.
+	RewriteAOF func()
 }
 
 // Service archives one node.
 type Service struct {
-	cfg   *config.Config
-	log   *redislog.Logger
-	repl  *replstate.State
-	snaps *snapshot.Service
-	host  Host
+	cfg        *config.Config
+	log        *redislog.Logger
+	repl       *replstate.State
+	snaps      *snapshot.Service
+	host       Host
+	rewriteAOF func()
 
 	wake       chan struct{} // capacity 1
 	running    atomic.Pointer[archiver]
@@ -64,6 +67,7 @@ type Service struct {
 	gaps       atomic.Int64 // of earlier archivers
 	lastWrite  atomic.Int64 // as machine.MarkTime gives it
 	aof        loadedAOF    // owned by the load, and then by Run
+	staleAOF   atomic.Bool  // a restart would not load the data that is archived
 }
 
 // refusal is why no archiver runs although archive-url is set.
@@ -74,7 +78,7 @@ type refusal struct {
 
 // New returns a service that does nothing before Run.
 func New(o Options) *Service {
-	s := &Service{cfg: o.Config, log: o.Log, repl: o.Repl, snaps: o.Snapshots, host: o.Host, wake: make(chan struct{}, 1)}
+	s := &Service{cfg: o.Config, log: o.Log, repl: o.Repl, snaps: o.Snapshots, host: o.Host, rewriteAOF: o.RewriteAOF, wake: make(chan struct{}, 1)}
 	s.cfg.HookAll(func() error { notify(s.wake); return nil }, "archive-url", "archive-endpoint", "archive-region", "archive-encryption-key",
 		"archive-retention", "archive-base-interval", "archive-max-delay", "archive-spool-limit")
 	return s
@@ -169,6 +173,9 @@ func (s *Service) Run(loaded, stopping <-chan struct{}) {
 			continue
 		} else if s.refusal.Load() != nil {
 			retry = time.After(10 * time.Second)
+		} else if err := checkOldSpools(s.directory(), "", s.duration("archive-retention")); err != nil {
+			s.log.Warning("The archive is off, and some writes are not uploaded: %v", err)
+			retry = time.After(24 * time.Hour)
 		}
 		select {
 		case <-stopping:
@@ -201,7 +208,11 @@ func (s *Service) HistoryChanged() {
 
 // DataReplaced must be called after a change of the data that is not in the replication stream.
 func (s *Service) DataReplaced() {
-	s.aof.replaced.Store(true) // in case that Run has not seen the load yet
+	defer s.staleAOF.Store(true)                               // last, so that one rewrite follows the mark
+	if !s.repl.Replica.Load() && !s.repl.Stream.HasBacklog() { // there is no branch, and no replica that could continue
+		return
+	}
+	s.repl.Replaced.Store(true)
 	s.locked(func(a *archiver) { a.machine.DataReplaced(a.input()) })
 }
 
@@ -212,7 +223,12 @@ func (s *Service) RenewBase() { s.locked(func(a *archiver) { a.machine.RenewBase
 func (s *Service) ScanAOF(c appendonly.Command) bool { return s.aof.scan(c) }
 
 // LoadedAOF implements appendonly.Archive.
-func (s *Service) LoadedAOF(tail *appendonly.Tail) { s.aof.tail = tail }
+func (s *Service) LoadedAOF(tail *appendonly.Tail) {
+	s.aof.tail = tail
+	if s.aof.replaced {
+		s.repl.Replaced.Store(true)
+	}
+}
 
 // AwaitUpload implements appendonly.Archive. If the store takes longer, the spool has saved the segment by then.
 func (s *Service) AwaitUpload(offset int64) {
@@ -254,6 +270,9 @@ func (s *Service) SlotLost(slot slots.Slot) {
 
 // Pinged takes the argument of a PING from the node's primary. The stream has everything before that command.
 func (s *Service) Pinged(text []byte) {
+	if m, ok := machine.SkimMessage(text); ok && m.Replaced { // archive-url may be set later
+		s.repl.Replaced.Store(true)
+	}
 	s.locked(func(a *archiver) {
 		if m, ok := machine.ParseMessage(text); ok {
 			a.machine.Received(a.inputOf(machine.Node{}), m)

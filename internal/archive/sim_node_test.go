@@ -117,7 +117,7 @@ func (n *simNode) start(replica bool) {
 		}
 	}
 	o := machine.Options{Clustered: true, URL: "url", Target: "target", State: n.saved.State}
-	o.State.Seen = false
+	o.State.Seen, p.repl.Replaced = false, o.State.Replaced || file.replaced
 	binary.LittleEndian.PutUint64(o.Seed[:], n.random.Uint64())
 	p.stream, p.machine, p.committed, p.other = replication.NewStream(), machine.New(o), p.commit.Load, n.act
 	p.seal = func(b *format.Builder, name string, marks []format.Mark) ([]byte, error) {
@@ -246,8 +246,8 @@ func (n *simNode) act(action machine.Action) {
 	switch a := action.(type) {
 	case machine.Wake:
 		n.woken = true
-	case machine.Stray:
-		n.repl.Strayed = true
+	case machine.SetReplaced:
+		n.repl.Replaced = bool(a)
 	case machine.Run:
 		n.runs = append(n.runs, a)
 	case machine.CancelBase:

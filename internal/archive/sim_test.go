@@ -238,7 +238,7 @@ func (s *sim) promote(shard *simShard) {
 	p := shard.primary
 	p.shiftID(s.newReplID())
 	p.decide(p.machine.HistoryChanged)
-	p.repl.Replica, p.repl.Strayed = false, false
+	p.repl.Replica = false
 	if s.synchronous {
 		p.commit.Store(0)
 	}

@@ -69,7 +69,11 @@ func (a *archiver) runTask(ctx context.Context, r machine.Run) (result machine.R
 		}
 		result.Err = err
 	case machine.Save:
-		result.Err = a.save(r.State, machine.Stop{})
+		at := a.loaded.Stop
+		if r.State.Seen { // a branch has begun since
+			at = machine.Stop{}
+		}
+		result.Err = a.save(r.State, at)
 	case machine.OldSpools:
 		result.Err = checkOldSpools(a.dir, a.options.URL, a.duration("archive-retention"))
 	}

@@ -230,6 +230,7 @@ func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a rep
 func (l *Link) replaceData(st *keyspace.Staged) {
 	l.ks.Install(st)
 	l.repl.Strayed.Store(false)
+	l.repl.Replaced.Store(false)
 	l.expiries.clear()
 	l.verifier.DataReplaced()
 	l.data.InvalidateTracking()

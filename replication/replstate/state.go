@@ -23,6 +23,9 @@ type State struct {
 	Replica atomic.Bool
 	// Strayed: clients have changed the data of this writable replica, which is in no stream.
 	Strayed atomic.Bool
+	// Replaced: the data of this node or its primary has changed outside the stream in another way, as by DEBUG RELOAD
+	// NOSAVE. A full resynchronization resets it. On a primary, the archive does when it has told the replicas.
+	Replaced atomic.Bool
 
 	// Watcher, if it is set, is told under the gate after the IDs may have changed; constant after the start.
 	Watcher interface{ HistoryChanged() }

@@ -49,8 +49,8 @@ type (
 	// Abandon stops the recorder without a last segment.
 	Abandon struct{}
 
-	// Stray sets Stream.Strayed, until a full resynchronization or a promotion.
-	Stray struct{}
+	// SetReplaced changes Stream.Replaced. A full resynchronization resets it too.
+	SetReplaced bool
 	// Wake asks for a Tick at once.
 	Wake struct{}
 	// Log is a line for the log.
@@ -81,7 +81,7 @@ func (Start) action()        {}
 func (Append) action()       {}
 func (Event) action()        {}
 func (Abandon) action()      {}
-func (Stray) action()        {}
+func (SetReplaced) action()  {}
 func (Wake) action()         {}
 func (Log) action()          {}
 func (Run) action()          {}

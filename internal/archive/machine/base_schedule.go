@@ -24,7 +24,7 @@ type baseSchedule struct {
 }
 
 func canSnapshot(in *Input) bool {
-	differsFromPrimary := in.Diverged || in.Mismatch && in.Stream.Replica || in.Stream.Strayed
+	differsFromPrimary := in.Diverged || in.Mismatch && in.Stream.Replica || in.Stream.Replaced
 	return !in.Stopping && !differsFromPrimary
 }
 
@@ -35,6 +35,9 @@ func (m *Machine) scheduleBase(in *Input) {
 		return
 	}
 	if t.of[SeekBase].running || t.of[TakeBase].running || in.Now.Before(t.bases.next) || !canSnapshot(in) || b.restart != "" {
+		return
+	}
+	if b.layout.Shared != in.SharedID { // BaseBegins would refuse
 		return
 	}
 	last := b.chain.base

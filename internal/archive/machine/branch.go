@@ -85,10 +85,10 @@ func (m *Machine) HistoryChanged(in *Input) {
 	case renamed && (m.fork == nil || m.fork.pinned != s.Offset):
 		m.forkAt(in, s.Offset, s.PreviousID, nil)
 	}
-	if renamed && s.Strayed { // a promotion resets that flag
-		m.replaced = true
+	if renamed && s.Replaced { // a promotion forgets that clients have written to the replica
+		m.emit(SetReplaced(true))
 	}
-	if reset || renamed && in.Mismatch || m.replaced {
+	if reset || renamed && in.Mismatch || s.Replaced {
 		m.dropFork()
 	}
 	m.emit(Wake{})

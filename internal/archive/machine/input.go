@@ -62,8 +62,9 @@ func (s *Settings) poll() time.Duration { return min(s.MaxDelay, time.Second) }
 // Stream describes replication.
 type Stream struct {
 	Replica bool
-	Strayed bool // the data of this replica is not the result of the stream
-	Backlog bool
+	// Replaced means that the data is not the result of the stream. On a primary, the replicas do not know that yet.
+	Replaced bool
+	Backlog  bool
 
 	ID         string
 	PreviousID string // "" if there is none

@@ -28,14 +28,13 @@ type Machine struct {
 	random  *rand.Rand
 	actions []Action
 
-	identity Identity
-	replID   string  // the node's, as of the last HistoryChanged
-	branch   *Branch // that is being recorded, or nil
-	fork     *fork   // where the next one can begin, or nil
-	held     bool    // the last recorder was a replica's
-	dropped  LastWrites
-	// replaced means that the data has changed outside the stream, and that no mark or Stray has said so yet.
-	replaced bool
+	identity  Identity
+	replID    string  // the node's, as of the last HistoryChanged
+	branch    *Branch // that is being recorded, or nil
+	fork      *fork   // where the next one can begin, or nil
+	held      bool    // the last recorder was a replica's
+	dropped   LastWrites
+	announced bool // this node has told its replicas of replaced data
 
 	progress progress
 	tasks    tasks
@@ -43,7 +42,7 @@ type Machine struct {
 
 // New returns a machine without a branch.
 func New(o Options) *Machine {
-	m := &Machine{options: o, random: rand.New(rand.NewChaCha8(o.Seed)), identity: o.State.Identity, replID: o.ReplID, replaced: o.State.Replaced}
+	m := &Machine{options: o, random: rand.New(rand.NewChaCha8(o.Seed)), identity: o.State.Identity, replID: o.ReplID}
 	m.tasks.saved = o.State
 	return m
 }
@@ -85,10 +84,7 @@ func (m *Machine) DataReplaced(in *Input) {
 		m.endPrimary(in, format.Stopped)
 	}
 	m.dropFork()
-	m.replaced = true
-	if in.Stream.Replica {
-		m.stray()
-	}
+	m.emit(SetReplaced(true))
 	m.emit(Wake{})
 }
 

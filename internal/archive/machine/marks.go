@@ -108,6 +108,9 @@ func (m *Machine) mark(in *Input, force bool) {
 			Async: in.Stream.Committed == math.MaxInt64, ForkTime: b.forkTime,
 		}
 		b.forkTime = 0
+		if c := a.Message.Cut; m.announced {
+			c.Base, c.HiddenBase = Base{}, c.Base
+		}
 	}
 	if a.first { // it is no restore point until a segment follows
 		b.dirtySince = now

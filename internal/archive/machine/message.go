@@ -33,6 +33,9 @@ type Cut struct {
 	Base      Base          `json:"base"`
 	StoreIDs  []string      `json:"store_ids,omitempty"`
 	Async     bool          `json:"async,omitempty"` // every write is committed at once
+	// HiddenBase takes the place of Base after a mark with Replaced. A replica of 0.4.0 ignores that mark, but without a Base,
+	// it takes no routine snapshot, and a new one after its promotion.
+	HiddenBase Base `json:"hidden_base,omitzero"`
 	// ForkTime bounds the time of the last write before the fork, if that is known. An AOF has no mark for it.
 	ForkTime int64 `json:"fork_time,omitempty"`
 }

@@ -69,8 +69,10 @@ func (m *Machine) beginPrimary(in *Input) {
 	switch {
 	case !in.WantsBranch() || !in.Stream.Backlog:
 		return
-	case m.replaced:
-		m.replaced = false
+	case in.Stream.Replaced:
+		m.announced = true
+		m.dropFork()
+		m.emit(SetReplaced(false))
 		m.emit(Append{Message: Message{Time: MarkTime(in.Now), End: true, Replaced: true}})
 		m.emit(Wake{})
 		return

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -52,16 +53,7 @@ func (d LastWrites) UploadTo(next *format.Layout) int64 {
 	return d.end
 }
 
-func (m *Machine) stray() {
-	m.replaced = false
-	m.emit(Stray{})
-}
-
 func (m *Machine) tickReplica(in *Input) {
-	if m.replaced {
-		m.stray()
-		in.Stream.Strayed = true
-	}
 	if !m.options.Clustered { // in a cluster, the tools compare the nodes
 		m.report(recording, m.judgePrimary(in))
 	}
@@ -136,6 +128,7 @@ func (m *Machine) Received(in *Input, message Message) {
 }
 
 func (m *Machine) receivedCut(in *Input, c *Cut) {
+	c.Base = cmp.Or(c.HiddenBase, c.Base)
 	if c.NewLayout { // the primary did not know the offset yet
 		c.Layout.Offset = in.Stream.Offset
 	}

@@ -24,7 +24,7 @@ type State struct {
 
 // State returns it. It does not use in.Node.
 func (m *Machine) State(in *Input) State {
-	return State{Identity: m.identity, Replaced: m.replaced || in.Stream.Strayed, InUse: m.progress.inUse}
+	return State{Identity: m.identity, Replaced: in.Stream.Replaced, InUse: m.progress.inUse}
 }
 
 // Stop is the fork that a node had at its shutdown. It is valid if the node loads the data of ReplID and Offset.
@@ -78,7 +78,7 @@ func (m *Machine) Suspend(in *Input, pinned []byte) Stop {
 func (m *Machine) Resume(in *Input, at Stop, aofWritten int64) (recovers bool) {
 	s, hasAOF := &in.Stream, aofWritten > 0
 	m.replID = s.ID
-	if in.Diverged || m.replaced { // the archive has other data at this offset
+	if in.Diverged { // the archive has other data at this offset
 		return false
 	}
 	loaded, offset := s.PreviousID, s.ChangedAt
@@ -86,6 +86,8 @@ func (m *Machine) Resume(in *Input, at Stop, aofWritten int64) (recovers bool) {
 		loaded, offset = s.ID, s.Offset
 	}
 	switch {
+	case s.Replaced: // the stream is valid, but no branch can continue it
+		recovers = hasAOF
 	case at.Target == m.options.Target && at.ReplID == loaded && at.Offset == offset:
 		m.forkAt(in, offset, at.Parent, &chain{base: at.Base})
 		m.fork.tail, m.fork.time = at.Tail, aofWritten
