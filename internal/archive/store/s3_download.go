@@ -5,12 +5,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 
 	"github.com/minio/minio-go/v7"
 )
 
+var errChanged = errors.New("the object changed while it was read")
+
+// Get starts again if the object is overwritten before a download resumes. Nodes upload the same shared state under
+// one name, and encryption makes their bytes differ.
 func (b *bucket) Get(ctx context.Context, name string, limit int64) ([]byte, error) {
-	return get(ctx, b, name, limit)
+	for attempt := 1; ; attempt++ {
+		data, err := get(ctx, b, name, limit)
+		if !errors.Is(err, errChanged) || attempt == attempts {
+			return data, err
+		}
+	}
 }
 
 func (b *bucket) Download(ctx context.Context, name string) (io.ReadCloser, int64, error) {
@@ -46,17 +56,22 @@ func (d *download) request(ctx context.Context) error {
 	switch reply := minio.ToErrorResponse(err); {
 	case reply.Code == minio.NoSuchKey:
 		return missingError(d.name)
+	case reply.StatusCode == http.StatusRequestedRangeNotSatisfiable:
+		return errChanged
 	case reply.Code != "" && reply.StatusCode == 0: // The client calls missing headers an InternalError.
 		return fmt.Errorf("the reply is not that of an S3 server; check the endpoint: %v", err)
 	case err != nil:
 		return err
+	case info.Size < 0:
+		body.Close()
+		return errors.New("the store's reply has no length")
 	}
 	if d.body == nil {
 		d.size, d.etag = info.Size, info.ETag
 	}
-	if info.Size < 0 || info.Size != d.size-d.offset || info.ETag != d.etag {
+	if info.Size != d.size-d.offset || info.ETag != d.etag {
 		body.Close()
-		return errors.New("the store's reply has no length, or the object changed while it was read")
+		return errChanged
 	}
 	d.body = body
 	return nil

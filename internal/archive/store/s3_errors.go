@@ -20,6 +20,9 @@ func (b *bucket) explain(err error) error {
 	if missing, ok := errors.AsType[missingError](err); ok {
 		return missing
 	}
+	if errors.Is(err, errChanged) {
+		return errChanged
+	}
 	// AWS needs about 500 characters to name a role, an action, a KMS key and a policy.
 	return fmt.Errorf("%.700s", safetext.Line(b.describe(err)))
 }
