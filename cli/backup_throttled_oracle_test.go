@@ -9,12 +9,14 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"os/exec"
 	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/spill"
 	"clusternode/internal/testing/s3server"
 )
 
@@ -52,6 +54,40 @@ func TestBackupOutlastsThrottling(t *testing.T) {
 	rest, _ := io.ReadAll(stderr)
 	require.NoError(t, tool.Wait(), "%s", rest)
 
+	r.do("FLUSHALL")
+	r.expect(exitOK, "restore --yes "+r.Addr+" --from "+server.URL("b")+" --s3-endpoint "+server.Endpoint)
+	require.Equal(t, "1,,", r.abc())
+	require.Equal(t, "60000001", r.do("STRLEN large").Str)
+}
+
+// A store that stays throttled would make the node end every snapshot that is streamed to it.
+func TestBackupOutlastsRepeatedThrottling(t *testing.T) {
+	if spill.InMemory(os.TempDir()) {
+		t.Skip("a backup does not buffer snapshots in a tmpfs")
+	}
+	r := newRestoreTarget(t)
+	r.do("CONFIG SET rdbcompression no repl-diskless-sync-delay 0; SET a 1; SETRANGE large 60000000 x")
+	server := s3server.Start(t)
+	s3server.SetCredentials()
+	target, err := url.Parse(server.Endpoint)
+	require.NoError(t, err)
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	var uploads atomic.Int64
+	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+		if request.URL.Query().Get("partNumber") == "1" {
+			if uploads.Add(1) > 2 {
+				io.Copy(io.Discard, request.Body)
+				w.WriteHeader(http.StatusForbidden) // ends a backup that would keep taking snapshots
+				return
+			}
+			r.do("CLIENT KILL TYPE replica")
+		}
+		proxy.ServeHTTP(w, request)
+	}))
+	t.Cleanup(slow.Close)
+
+	r.expect(exitOK, "backup "+r.Addr+" --to "+server.URL("b")+" --s3-endpoint "+slow.URL)
+	require.EqualValues(t, 2, uploads.Load())
 	r.do("FLUSHALL")
 	r.expect(exitOK, "restore --yes "+r.Addr+" --from "+server.URL("b")+" --s3-endpoint "+server.Endpoint)
 	require.Equal(t, "1,,", r.abc())

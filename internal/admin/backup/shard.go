@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
 	"clusternode/rdb"
 	"clusternode/replication"
@@ -48,6 +49,7 @@ type shardJob struct {
 	number     int        // in the file's name
 	superseded *slots.Set // the primary claims them, but may have stale keys
 	meter      *meter
+	cutOff     bool // a node has ended a snapshot early, perhaps because the store was too slow
 }
 
 // run returns the file that it has written, or nil if the snapshot has none of the missing slots completely.
@@ -119,16 +121,22 @@ func (s *shardJob) copySnapshot(f *File, payload io.Reader, claimed *slots.Set) 
 		return claimed.Has(pinning.Of(it.DB, it.Name))
 	}
 	counted := func(keys int) { s.meter.add(keys, "to "+s.To) }
+	save := func(snapshot io.Reader) error {
+		return s.writeFile(f.Name, func(w io.Writer) error { return f.save(w, snapshot, counts, counted) })
+	}
 	var err error
-	if s.export != nil {
+	switch {
+	case s.export != nil:
 		err = s.export.addPart(in, counts, func() {
 			if f.Keys++; f.Keys%countStep == 0 {
 				counted(countStep)
 			}
 		})
 		counted(f.Keys % countStep)
-	} else {
-		err = s.writeFile(f.Name, func(w io.Writer) error { return f.save(w, in, counts, counted) })
+	case s.cutOff && s.Store != nil:
+		err = scratch.Buffer(in, save)
+	default:
+		err = save(in)
 	}
 	if err == nil {
 		return nil
@@ -136,6 +144,7 @@ func (s *shardJob) copySnapshot(f *File, payload io.Reader, claimed *slots.Set) 
 	s.meter.add(-f.Keys, "to "+s.To)
 	err = fmt.Errorf("the snapshot of %s: %w", f.Source, err)
 	if client.IsDisconnect(in.err) {
+		s.cutOff = true
 		return client.LostError{Cause: err}
 	}
 	if in.err == nil { // The destination has failed, or the snapshot is damaged, so the other shards need not finish.
