@@ -195,7 +195,9 @@ func TestRequestsOfUpkeep(t *testing.T) {
 		base := (s.segments - weekSegments) / daySegments * daySegments
 		require.LessOrEqual(t, w.deleted[s.Shard], s.offset(base))
 	}
-	percent := 100 * float64(7*24*audits+7*4*w.requests.Load()) / (weekShards * weekSegments)
+	// Package machine has the schedule. A shard with one replica makes these requests in a day.
+	const probes, takingTurns = 2 * (4 + 24), 20
+	percent := 100 * float64(7*(24*audits+4*w.requests.Load()+weekShards*(probes+takingTurns))) / (weekShards * weekSegments)
 	t.Logf("%d requests for the audits and %d for the retention: %.2f%% of the uploads", audits, w.requests.Load(), percent)
 	require.LessOrEqual(t, percent, 2.0)
 }

@@ -97,7 +97,7 @@ func TestTasksOfADay(t *testing.T) {
 		return counts
 	}
 	day()
-	require.Equal(t, map[Task]int{Probe: 24, Audit: 24, Expire: 4, SeekBase: 1, TakeBase: 1}, day())
+	require.Equal(t, map[Task]int{Probe: 4, Audit: 24, Expire: 4, SeekBase: 1, TakeBase: 1}, day())
 }
 
 func FuzzMessage(f *testing.F) {

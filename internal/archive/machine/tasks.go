@@ -45,7 +45,8 @@ type Result struct {
 
 const (
 	// The times between probes and between audits grow, up to these. A primary's uploads test the store too.
-	maxReplicaProbeEvery = 10 * time.Minute
+	maxReplicaProbeEvery = time.Hour
+	maxPrimaryProbeEvery = 6 * time.Hour
 	maxAuditEvery        = time.Hour
 	maxExpireEvery       = 6 * time.Hour
 	// A promoted standalone server waits this long for its old primary to be demoted, before it takes itself for a copy.
@@ -119,7 +120,7 @@ func (m *Machine) probeInterval(in *Input) time.Duration {
 	case m.options.Directory: // a mount can disappear without an error
 		return min(age, idleFactor*in.poll())
 	case m.leads():
-		return min(max(age, time.Minute), maxAuditEvery)
+		return min(max(age, time.Minute), maxPrimaryProbeEvery)
 	}
 	return min(max(age, time.Minute), maxReplicaProbeEvery)
 }
