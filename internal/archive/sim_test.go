@@ -35,7 +35,11 @@ func TestSimulation(t *testing.T) {
 	if err != nil {
 		count = testrun.Count(18, 600)
 	}
+	seeds := []uint64{31, 34, 275} // the time of the writes after an AOF's last mark matters in these
 	for seed := first; seed < first+uint64(count); seed++ {
+		seeds = append(seeds, seed)
+	}
+	for _, seed := range seeds {
 		t.Run(fmt.Sprint("SEED=", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { newSim(t, seed).run() })
 		})

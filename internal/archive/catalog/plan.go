@@ -206,6 +206,9 @@ func (c *Catalog) offsetOf(ctx context.Context, p point) (int64, error) {
 	if i < 0 || segments[i].Offset < p.run.from || p.run.assumed && segments[i].Start > p.time {
 		return 0, &ObjectError{p.branch.StreamFrom(p.run.from) + "*", fs.ErrNotExist}
 	}
+	for i+1 < len(segments) && segments[i+1].Start <= p.time { // its end is an estimate
+		i++
+	}
 	s := segments[i]
 	var data format.Data
 	object, err := c.store.Get(ctx, s.last.Name, format.MaxObject)

@@ -133,9 +133,10 @@ func (c *Catalog) addSegment(b *branch, to *stretch, s *segment) {
 
 var errOverlap = errors.New("the segment overlaps the previous one")
 
-// follow adjusts the times of a run to the one before it. It reports false if they overlap.
+// follow adjusts the times of a run and the one before it. It reports false if they overlap.
 func (r *run) follow(last *run) bool {
 	if r.from == last.to { // a successor's copy of the previous segment has an estimated end, which may be later
+		last.end = min(last.end, max(r.start, last.start))
 		r.start = max(r.start, last.end)
 		r.end = max(r.end, last.end)
 	}
