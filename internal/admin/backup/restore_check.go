@@ -59,6 +59,8 @@ func (w *writer) describeEvictions() string {
 		return "the target has evicted " + errtext.Count(evicted, "key")
 	case w.target.anyPrimary(aboutToEvict):
 		return "the target is above its maxmemory"
+	case w.target.anyPrimary(func(p topology.PrimaryState) bool { return p.Proxied }):
+		return "the target is a proxy port, which hides evictions and failovers"
 	}
 	return "the target refuses INFO, which would show evictions and restarts"
 }

@@ -167,6 +167,9 @@ func (f *forecast) report(w *writer) (*Forecast, error) {
 	out := &Forecast{Created: w.result.Keys - f.replaced, Replaced: f.replaced, Conflicts: append([]string{}, w.conflicts...)}
 	for _, n := range w.target.view.Primaries() {
 		state := w.target.state(n)
+		if state.Proxied {
+			return nil, fmt.Errorf("%s is a proxy port, which hides the memory limits that a dry run needs: specify a node's client port", n.Addr)
+		}
 		if !state.Known {
 			return nil, fmt.Errorf("%s refuses INFO, which a dry run needs for the memory limits", n.Addr)
 		}

@@ -93,7 +93,7 @@ func (n *Node) ExistingKeys(keys []string) (found []string, err error) {
 		commands[i] = []string{"EXISTS", key}
 	}
 	replies, err := n.Conn.All(commands...)
-	if strings.HasPrefix(client.ErrorReply(err), "NOPERM") {
+	if client.IsForbidden(client.ErrorReply(err)) {
 		// The user may only be allowed to restore. RESTORE reports an existing key before it rejects the payload.
 		for i, key := range keys {
 			commands[i] = []string{"RESTORE", key, "0", ""}

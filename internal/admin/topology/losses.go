@@ -20,7 +20,8 @@ type LossWatch struct {
 
 // PrimaryState is what INFO says about a primary's ability to keep writes.
 type PrimaryState struct {
-	Known      bool // false if the user may not run INFO
+	Known      bool // false if the user may not run INFO, or if Proxied is set
+	Proxied    bool // the address is a proxy port, where INFO describes only one node of a cluster
 	Foreign    bool // the server is not clusternode
 	ReplID     string
 	Replicas   []string // the addresses of those that are online
@@ -29,17 +30,23 @@ type PrimaryState struct {
 	Evicts     bool          // its policy is not noeviction
 	ClockAhead time.Duration // of this machine's clock; never negative
 
-	runID   string
-	evicted int64
-	slots   slots.Set
+	runID    string
+	promoted bool // it has a secondary replication ID
+	evicted  int64
+	slots    slots.Set
 }
 
 // Overfull reports whether the next write is refused or evicts keys.
 func (p PrimaryState) Overfull() bool { return p.MaxMemory > 0 && p.UsedMemory > p.MaxMemory }
 
 // continues reports whether p has all writes of an earlier state. The replication ID reveals a failover and failback.
+// A primary also changes that ID when it creates or frees its backlog, but then keeps no secondary ID.
 func (p PrimaryState) continues(earlier PrimaryState) bool {
-	return !p.Known || !earlier.Known || p.runID == earlier.runID && p.ReplID == earlier.ReplID
+	if !p.Known || !earlier.Known {
+		return true
+	}
+	failedBack := p.promoted && p.ReplID != earlier.ReplID
+	return p.runID == earlier.runID && !failedBack
 }
 
 // ReadPrimaryState asks a primary.
@@ -49,6 +56,10 @@ func ReadPrimaryState(n *Node) (PrimaryState, error) {
 		return PrimaryState{slots: n.Slots}, nil
 	}
 	number := func(name string) int64 { return client.InfoNumber(info, name) }
+	clockAhead := max(time.Until(time.UnixMicro(number("server_time_usec"))), 0)
+	if n.Standalone() && number("proxy_clients") > 0 {
+		return PrimaryState{Proxied: true, ClockAhead: clockAhead, slots: n.Slots}, nil
+	}
 	return PrimaryState{
 		Known:      true,
 		Foreign:    client.InfoField(info, "clusternode_version") == "",
@@ -57,8 +68,9 @@ func ReadPrimaryState(n *Node) (PrimaryState, error) {
 		UsedMemory: number("used_memory") - number("mem_not_counted_for_evict"),
 		MaxMemory:  number("maxmemory"),
 		Evicts:     client.InfoField(info, "maxmemory_policy") != "noeviction",
-		ClockAhead: max(time.Until(time.UnixMicro(number("server_time_usec"))), 0),
+		ClockAhead: clockAhead,
 		runID:      client.InfoField(info, "run_id"),
+		promoted:   strings.Trim(client.InfoField(info, "master_replid2"), "0") != "",
 		evicted:    number("evicted_keys"),
 		slots:      n.Slots,
 	}, err
