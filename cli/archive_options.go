@@ -27,7 +27,7 @@ type restoreOptions struct {
 	skipTenants                    []string
 	patterns                       [][]byte
 	deleteExtra, shiftTTLs, shared bool
-	noSettings                     bool
+	noSettings, resume             bool
 }
 
 func setAt(o *options, v string) (err error) {

@@ -246,6 +246,7 @@ var optionTable = []option{
 		return nil
 	}},
 	{[]string{"no-shared"}, "", "leave out the shared settings and users", flagTo(func(o *options) *bool { return &o.noShared })},
+	{[]string{"resume"}, "", "finish a failed restore, and overwrite nothing", flagTo(func(o *options) *bool { return &o.restore.resume })},
 	{[]string{"no-settings"}, "", "leave out the shared settings, but not the users", flagTo(func(o *options) *bool { return &o.restore.noSettings })},
 	{[]string{"reset"}, "", "give the other shared settings their default values", flagTo(func(o *options) *bool { return &o.reset })},
 	{[]string{"exec"}, "COMMAND", "shell command that restarts one node", textTo(func(o *options) *string { return &o.exec })},

@@ -56,7 +56,7 @@ encoding.`,
 		"clusternode cluster restore 7000 --from monday --slots 0-5460 --missing-only\n" +
 		"clusternode cluster restore 7000 --from s3://backups/prod --at -10m --replace",
 	options: []string{
-		"from", "at", "lineage", "identity", "rename-command", "slots", "db", "match", "missing-only", "replace", "delete-extra", "shift-ttls",
+		"from", "at", "lineage", "identity", "rename-command", "slots", "db", "match", "missing-only", "replace", "resume", "delete-extra", "shift-ttls",
 		"tenant", "from-tenant", "skip-tenant", "map-db", "no-functions", "shared", "no-shared", "no-settings", "max-memory", "s3-endpoint", "s3-region", "dry-run", "yes",
 	},
 	means: map[string][2]string{
@@ -75,11 +75,14 @@ func runRestore(s *session) (any, error) {
 	if s.o.missingOnly && s.o.replace {
 		return nil, topology.Usagef("--missing-only and --replace are mutually exclusive")
 	}
+	if s.o.restore.resume && s.o.replace {
+		return nil, topology.Usagef("--resume and --replace are mutually exclusive")
+	}
 	if s.o.restore.shared && s.o.noShared {
 		return nil, topology.Usagef("--shared and --no-shared are mutually exclusive")
 	}
 	if s.o.restore.shared {
-		if err := refuseOptions(s.used, "a restore with --shared", "slots", "db", "map-db", "match", "missing-only", "from-tenant"); err != nil {
+		if err := refuseOptions(s.used, "a restore with --shared", "slots", "db", "map-db", "match", "missing-only"); err != nil {
 			return nil, err
 		}
 	}
@@ -93,7 +96,7 @@ func runRestore(s *session) (any, error) {
 	r := s.o.restore
 	result, err := s.restoreFromSource(backup.RestoreOptions{
 		From: s.o.from, At: r.at, Selection: backup.Selection{Slots: selected, Databases: r.databases, Patterns: r.patterns},
-		Replace: s.o.replace, MissingOnly: s.o.missingOnly, DeleteExtra: r.deleteExtra, ShiftTTLs: r.shiftTTLs,
+		Replace: s.o.replace, MissingOnly: s.o.missingOnly, Resuming: r.resume, DeleteExtra: r.deleteExtra, ShiftTTLs: r.shiftTTLs,
 		Shared: r.shared, NoShared: s.o.noShared, NoSettings: r.noSettings, MaxMemory: r.maxMemory,
 		Scope: s.o.scope, SkipTenants: r.skipTenants, MapDatabases: s.o.databases, NoFunctions: s.o.noFunctions, DryRun: s.o.dryRun,
 		Loader: replay.Loader{}, NewView: s.lookAtTarget, Progress: s.startProgress, Confirm: s.confirmRestore,
@@ -118,6 +121,8 @@ func checkTenantOptions(o *options) error {
 		return topology.Usagef("--no-functions requires --tenant")
 	case o.restore.shared && o.scope.IntoTenant():
 		return topology.Usagef("--shared and --tenant are mutually exclusive")
+	case o.restore.shared && o.scope.FromTenant != "" && o.scope.FromTenant != topology.NoTenant:
+		return topology.Usagef("--from-tenant does not apply to a restore with --shared")
 	case len(o.restore.skipTenants) > 0 && !o.scope.Whole():
 		return topology.Usagef("--skip-tenant does not apply to a restore with --tenant or --from-tenant")
 	case len(o.databases) > 0 && len(o.restore.databases) > 0:
@@ -163,7 +168,7 @@ func (s *session) confirmRestore(v *topology.View, keys, files int) error {
 		source, target = source+" into tenant "+s.o.scope.Tenant, "that tenant"
 	}
 	question := "Restore %s from %s"
-	if s.o.missingOnly {
+	if s.o.missingOnly || s.o.restore.resume {
 		question = "Restore the missing ones of %s from %s, including those that were deleted since"
 	}
 	if s.o.restore.deleteExtra {

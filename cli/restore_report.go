@@ -43,9 +43,6 @@ func (r *restoreReport) failed(err error, command string) error {
 	if r.Deleted > 0 {
 		state += fmt.Sprintf(" Deleted %s.", errtext.Count(r.Deleted, "extra key"))
 	}
-	if resumeMode(r.o, r.Resume) == "--replace" {
-		state += "\nThe libraries or the shared state need --replace, which also overwrites keys that clients have written since. For only the remaining keys, use --missing-only instead."
-	}
 	return fmt.Errorf("%w\n%s\nTo resume, resolve the error and run:%s", err, state, command)
 }
 

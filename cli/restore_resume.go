@@ -32,8 +32,8 @@ func resumeArguments(o *options, addr string, r *backup.RestoreResult) []string 
 			args = append(args, t.value)
 		}
 	}
-	if mode := resumeMode(o, r.Resume); mode != "" {
-		args = append(args, mode)
+	if !o.replace && !o.missingOnly && !o.restore.resume {
+		args = append(args, "--resume")
 	}
 	if r.Resume.NoSettings {
 		args = append(args, "--no-settings")
@@ -41,7 +41,10 @@ func resumeArguments(o *options, addr string, r *backup.RestoreResult) []string 
 	if r.Lineage == "" {
 		return args
 	}
-	if r.Resume.Shared { // The target now counts as being in use.
+	if r.Resume.NoShared {
+		args = append(args, "--no-shared")
+	}
+	if r.Resume.Shared {
 		args = append(args, "--shared")
 	}
 	args = append(args, "--lineage", r.Lineage)
@@ -55,17 +58,6 @@ func resumeArguments(o *options, addr string, r *backup.RestoreResult) []string 
 		args = append(args, "--at", strings.ReplaceAll(p.Slots, " ", ",")+"@"+p.Time)
 	}
 	return args
-}
-
-// resumeMode returns the option that lets a second run accept the keys of the first, or "" if it has one.
-func resumeMode(o *options, r backup.Resume) string {
-	switch {
-	case o.replace, o.missingOnly:
-		return ""
-	case r.Libraries, r.Shared:
-		return "--replace"
-	}
-	return "--missing-only"
 }
 
 // withAbsoluteTime adds the meaning of a relative --at to an error, because another attempt would get a later point.

@@ -37,6 +37,8 @@ type RestoreOptions struct {
 	MaxMemory   int64     // of this process, or 0
 	// MissingOnly skips the keys that exist. It excludes Replace.
 	MissingOnly bool
+	// Resuming keeps existing keys and shared values. Unlike MissingOnly, it restores more than keys. It excludes Replace.
+	Resuming bool
 	// DryRun changes nothing, and does not call Confirm. The result says what a real run would do.
 	DryRun bool
 	Loader Loader
@@ -52,6 +54,9 @@ func (o RestoreOptions) partial() bool {
 	oneTenant := o.Scope.IntoTenant() || o.only != nil && o.only.Number != 0
 	return !o.all() || o.MissingOnly || oneTenant
 }
+
+// keepsKeys reports whether an existing key is skipped, instead of being a conflict or being replaced.
+func (o RestoreOptions) keepsKeys() bool { return o.MissingOnly || o.Resuming }
 
 // needsState reports whether a backup's shared state is read. It has the definition of a tenant that must be created.
 func (o RestoreOptions) needsState() bool {
@@ -113,9 +118,10 @@ type RestoreResult struct {
 // Resume is what another run needs to know to finish a failed restore.
 type Resume struct {
 	Addr       string // a node that has answered, or "" for the one that the user has named
-	Libraries  bool   // function libraries may still be missing
-	Shared     bool   // the shared state is still to be restored
-	NoSettings bool   // its settings do not suit the target
+	NoSettings bool   // the shared settings do not suit the target
+	// Whether an archive's shared state is restored depends on the target having keys, which the failed run may have
+	// changed. These fields record the decision.
+	Shared, NoShared bool
 }
 
 // restoreRun is one call of Restore.

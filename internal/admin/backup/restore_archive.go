@@ -101,12 +101,15 @@ func (s *restoreRun) restoreArchive() (*RestoreResult, error) {
 		s.Note("Search indexes, if the cluster had any, are not restored: %v", err)
 	}
 	s.indexes.Set = point.indexes.Set
-	if point.hasShared && point.shared == nil && !s.NoShared && !s.partial() {
+	keepsShared := point.hasShared && point.shared == nil && !s.NoShared && !s.partial()
+	if keepsShared {
 		s.Note("The target is in use, so its settings and users stay as they are. To restore them too, use --shared.")
 	}
 	result, err := s.restore(point.dumps, 0, point.shared)
 	if result != nil {
 		result.Lineage, result.Points = r.lineage.ID, point.points
+		result.Resume.Shared = point.shared != nil
+		result.Resume.NoShared = keepsShared
 	}
 	return result, err
 }

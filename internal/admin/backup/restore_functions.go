@@ -47,7 +47,6 @@ func (w *writer) restoreLibraries() error {
 		}
 	}
 	w.replicate()
-	w.hasLibraries = true
 	return nil
 }
 

@@ -52,7 +52,7 @@ func (r *dealer) noteLinks(it rdb.Item, payload []byte, sharded bool) {
 
 // noteKept records that MissingOnly has skipped a key. The caller holds r.mu.
 func (r *restorer) noteKept(db int, key string) {
-	if s := r.linked[seriesKey{db, key}]; s != nil && r.s.MissingOnly {
+	if s := r.linked[seriesKey{db, key}]; s != nil && r.s.keepsKeys() {
 		s.kept = true
 	}
 }

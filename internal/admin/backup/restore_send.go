@@ -372,10 +372,10 @@ func (r *restorer) sendBatch(to *sender, b *batch, unsure map[string]bool, moved
 			case !v.IsError() && k.expired(now):
 				account.keys[lapsed]++
 				done++
-			case !v.IsError(), busy && !r.s.MissingOnly && unsure[b.key(i)]:
+			case !v.IsError(), busy && !r.s.keepsKeys() && unsure[b.key(i)]:
 				account.keys[written]++
 				done++
-			case busy && (r.s.MissingOnly || r.repeated):
+			case busy && (r.s.keepsKeys() || r.repeated):
 				r.noteKept(b.db, b.key(i))
 				account.keys[existing]++
 				done++

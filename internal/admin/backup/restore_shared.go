@@ -107,7 +107,7 @@ func (r *sharedRestore) check() error {
 	if err := r.checkPermissions(current); err != nil {
 		return withoutShared(err)
 	}
-	if r.Replace {
+	if r.Replace || r.Resuming { // When resuming, finish keeps and reports the values that differ.
 		return nil
 	}
 	users, err := r.users()

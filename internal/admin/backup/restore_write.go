@@ -30,8 +30,6 @@ type writer struct {
 	sent    *ledger
 	checked *ledger // of the last lookup of all keys, or nil
 	lag     error   // why the replicas may lack writes of this pass
-
-	hasLibraries bool // they were loaded, and no primary is known to have failed since
 }
 
 func (w *writer) run() (*RestoreResult, error) {
@@ -51,11 +49,8 @@ func (w *writer) run() (*RestoreResult, error) {
 	w.sent.report(r, w.found, w.checked)
 	r.Evicted = w.tenants.evicted
 	r.EvictedOnNodes = w.target.watch.Evicted
+	r.Resume.Addr = w.target.entry
 	if err != nil {
-		lacksTenants := w.only == nil && w.tenants.created < len(w.tenants.missing)
-		r.Resume.Addr = w.target.entry
-		r.Resume.Libraries = len(w.found.libraries) > 0 && !w.hasLibraries
-		r.Resume.Shared = w.shared.backup != nil || lacksTenants
 		return r, w.tenants.explain(err)
 	}
 	if w.lag != nil {
@@ -63,7 +58,7 @@ func (w *writer) run() (*RestoreResult, error) {
 	}
 	if w.forecast != nil {
 		r.DryRun, err = w.forecast.report(w)
-	} else if r.Existing > 0 && !w.MissingOnly {
+	} else if r.Existing > 0 && !w.keepsKeys() {
 		err = fmt.Errorf("clients have created %s of the source during the restore (BUSYKEY)", errtext.Count(r.Existing, "key"))
 	}
 	return r, errors.Join(err, r.requireSum())
@@ -80,11 +75,9 @@ func (w *writer) recoverFrom(failure error, passes int) error {
 		return fmt.Errorf("the target was unstable in %d attempts: %w", passes, failure)
 	}
 	if err := w.target.look(); err != nil {
-		w.hasLibraries = false
 		return fmt.Errorf("%w\n%w", failure, err)
 	}
 	if lost := &w.target.watch.Lost; !lost.Empty() {
-		w.hasLibraries = false
 		w.Note("The primary of slots %s has restarted or failed over. Starting again with these slots ...", shortSlots(lost))
 		return nil
 	}
@@ -125,10 +118,12 @@ func (w *writer) begin() error {
 		w.pending = *slots.Full()
 		w.sent = newLedger()
 	}
-	if !w.Replace && !w.MissingOnly {
+	if !w.Replace {
 		if err := w.tolerate(libraryConflict(w.target.view, w.found.libraries)); err != nil {
 			return err
 		}
+	}
+	if !w.Replace && !w.keepsKeys() {
 		if err := w.tolerate(w.keyConflict(w.target.view, w.dumps, w.found)); err != nil {
 			return err
 		}
