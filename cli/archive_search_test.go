@@ -80,8 +80,50 @@ func TestArchiveRestoreAfterALoss(t *testing.T) {
 		r.restore(exitOK, "--replace --delete-extra "+at)
 		require.Equal(t, want, r.abc(), at)
 	}
+	require.NotContains(t, r.restore(exitOK, "--replace --at before:"+archiveTime(50_000)).out, choices[0])
+	for _, misses := range []int64{500, 70_000} { // a slow clock, and the loss of the heir before it was refilled
+		require.Contains(t, r.restore(exitOK, "--replace --at before:"+archiveTime(misses)).out, choices[0])
+	}
 	r.restore(exitOK, "--replace --slots 15495")
 	heir.time += (48 * time.Hour).Milliseconds()
 	heir.segment("SET c later")
 	require.Contains(t, r.restore(exitOK, "--replace").out, choices[0], "an old loss is only a warning")
+}
+
+func TestArchiveFlushesFailsIfItBeginsInAGap(t *testing.T) {
+	r := newRestoreTarget(t)
+	interrupted, other := newBranch(t, r.archive, "0-8000"), newBranch(t, r.archive, "8001-16383")
+	interrupted.base()
+	other.base()
+	for second := range 40 {
+		name := interrupted.segment("SET b 1")
+		if second > 0 && second < 35 {
+			require.NoError(t, os.Remove(filepath.Join(r.archive, name)))
+		}
+		other.segment("FLUSHDB")
+		if second == 10 { // The search skips the segments before this base.
+			other.base()
+		}
+	}
+	require.Contains(t, r.inspect(exitProblems, "flushes --since "+archiveTime(30_000)).err, archiveTime(35_000))
+}
+
+func TestArchiveRestoreWhenTheOldOwnerRecordedNoRelease(t *testing.T) {
+	r := newRestoreTarget(t)
+	for pause, status := range map[time.Duration]int{
+		2 * time.Second: exitOK,       // the cluster was lost during a migration
+		48 * time.Hour:  exitProblems, // a late repair is still a recent one
+	} {
+		r.archive = t.TempDir()
+		old, next := newBranch(t, r.archive, "0-8000"), newBranch(t, r.archive, "8001-16383")
+		old.base("b=1")
+		old.segment("INCR b")
+		next.Slots.Union(&old.Slots.Set)
+		next.time += pause.Milliseconds()
+		next.Began, next.Time = next.time, next.time
+		next.base("b=2")
+		next.segment("INCR b")
+		got := r.restore(status, "--replace")
+		require.Contains(t, got.out+got.err, "--at before:"+archiveTime(1000))
+	}
 }

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
@@ -39,4 +41,19 @@ func TestFixPrintsARestoreFromTheArchive(t *testing.T) {
 	require.Contains(t, strings.Join(strings.Fields(refused.err), " "), "--at before:")
 	g.must(advice[1])
 	require.Contains(t, run(t, g.words("call $0 GET a")...).out, "kept")
+}
+
+func TestFixSaysThatItCannotReadTheEndpoint(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "test")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
+	s3 := httptest.NewServer(http.NotFoundHandler())
+	t.Cleanup(s3.Close)
+	g := (&votingNodes{t: t}).start(3, "--archive-url", "s3://bucket", "--archive-endpoint", s3.URL, "--archive-region", "test")
+	g.must("create $0 $1 $2")
+	for _, n := range g.nodes {
+		t.Cleanup(n.Kill)
+		doAll(t, n, "ACL SETUSER default -config|get")
+	}
+	g.nodes[2].Kill()
+	require.Contains(t, run(t, g.words("fix $0 --fix-with-unreachable-primaries --yes")...).out, "archive-endpoint")
 }

@@ -53,7 +53,7 @@ func (c *coverage) add(l *catalog.Lineage, since, now time.Time) {
 		case p.To.Before(since):
 			continue
 		case !p.From.After(reached):
-		case i == 0:
+		case i == 0 && !p.From.After(l.Begins()):
 			lacks(&c.early, reached, p.From)
 		default:
 			lacks(&c.gaps, reached, p.From)

@@ -13,12 +13,15 @@ const recentLoss = 24 * time.Hour
 
 // checkLosses keeps a restore of the latest point from passing for the recovery of data that was lost before it.
 // A target that writes this lineage already has the latest point, so there a loss of any age is an error.
+// With Archive.Before, it only warns of the lost data that this time does not select.
 func (r *recovery) checkLosses() error {
-	if !r.at.IsZero() || !r.Before.IsZero() {
+	if !r.at.IsZero() {
 		return nil
 	}
 	set, _ := r.needs(r.lineage)
-	losses := r.lineage.Losses(set)
+	losses := slices.DeleteFunc(r.lineage.Losses(set), func(loss catalog.Loss) bool {
+		return !r.Before.Before(loss.Before) && r.Before.Before(loss.Reassigned)
+	})
 	if len(losses) == 0 {
 		return nil
 	}
@@ -28,10 +31,14 @@ func (r *recovery) checkLosses() error {
 	for _, loss := range losses[:min(len(losses), most)] {
 		choices += fmt.Sprintf("\n  --at before:%s  the old data of slots %s", catalog.FormatTime(loss.Before), shortSlots(loss.Slots))
 	}
-	ambiguous := r.lineage.Last.Sub(losses[0].Before) < recentLoss || slices.Contains(r.targetLineages, r.lineage.ID)
-	if ambiguous && !r.AcceptStale && !r.verifying {
+	recent := func(loss catalog.Loss) bool {
+		return !loss.MayBeMigration && r.lineage.Last.Sub(loss.Reassigned) < recentLoss
+	}
+	chosen := r.AcceptStale || !r.Before.IsZero()
+	ambiguous := slices.ContainsFunc(losses, recent) || slices.Contains(r.targetLineages, r.lineage.ID)
+	if ambiguous && !chosen && !r.verifying {
 		return fmt.Errorf("%s. Choose a restore point:%s\n  --at latest  the data of the current owners", cause, choices)
 	}
-	r.Warn("Before this point, " + cause + ". The archive also has:" + choices)
+	r.Warn("Some " + cause + ". The archive also has:" + choices)
 	return nil
 }

@@ -19,7 +19,8 @@ func (v *View) archiveRestoreAdvice(lost *slots.Set) string {
 	if n == nil {
 		return ""
 	}
-	url := cmp.Or(n.directive("archive-url"), strings.ReplaceAll(client.InfoField(info, "archive_url"), "%3D", "="))
+	configured := n.directive("archive-url")
+	url := cmp.Or(configured, strings.ReplaceAll(client.InfoField(info, "archive_url"), "%3D", "="))
 	args := []string{"--from", url}
 	add := func(option, value string) {
 		if value != "" {
@@ -35,12 +36,15 @@ func (v *View) archiveRestoreAdvice(lost *slots.Set) string {
 	if lost.Len() < slots.Count { // Otherwise the function libraries are lost too.
 		add("--slots", strings.ReplaceAll(lost.String(), " ", ","))
 	}
-	key := ""
+	missing := ""
+	if configured == "" && strings.HasPrefix(url, "s3:") {
+		missing = ", with --s3-endpoint and --s3-region if the nodes set archive-endpoint and archive-region (CONFIG GET was refused)"
+	}
 	if client.InfoField(info, "archive_encryption") != "none" {
-		key = ", and add --identity with the file of the private key"
+		missing += ", and add --identity with the file of the private key"
 	}
 	return fmt.Sprintf("No reachable node has keys of %s. To refill only those from the archive, run this after the repair%s:%s",
-		errtext.Count(lost.Len(), "uncovered slot"), key, v.Command("restore", append(args, "--missing-only")...))
+		errtext.Count(lost.Len(), "uncovered slot"), missing, v.Command("restore", append(args, "--missing-only")...))
 }
 
 // archivingNode returns a node with the most common archive-url and lineage, and its INFO archive. It may return nil.

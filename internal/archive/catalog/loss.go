@@ -12,7 +12,15 @@ import (
 type Loss struct {
 	Slots  *slots.Set
 	Before time.Time // as Request.Before, it selects the lost data
+	// Reassigned is when the first of the slots got its new owner.
+	Reassigned time.Time
+	// MayBeMigration means that the whole lineage ends soon after the old owner's last upload. The source of a migration
+	// looks like that until it has uploaded the release of the slots.
+	MayBeMigration bool
 }
+
+// maxUploadLag is how far the uploads of a running shard may be behind those of the others.
+const maxUploadLag = 30_000
 
 // Losses returns the losses of a set of slots whose earlier data the archive still has, the newest first.
 // A nil set stands for all slots.
@@ -22,23 +30,38 @@ func (l *Lineage) Losses(set *slots.Set) (losses []Loss) {
 		h := l.history(class.First).settled()
 		for i := 1; i < len(h); i++ {
 			last, owner, _ := h[:i].latest()
-			if owner == nil || !l.lostBetween(h[:i], h[i]) {
+			if owner == nil || !l.lostBetween(h[:i], h[i]) || h[i+1:].resumes(h[i-1]) {
 				continue
 			}
 			before := time.UnixMilli(min(h[i-1].end, h[i].start-1))
+			reassigned := time.UnixMilli(h[i].start)
 			if _, ok := index[last.run]; !ok {
 				index[last.run] = len(losses)
-				losses = append(losses, Loss{new(slots.Set), before})
+				losses = append(losses, Loss{Slots: new(slots.Set), Before: before, Reassigned: reassigned, MayBeMigration: true})
 			}
 			loss := &losses[index[last.run]]
 			loss.Slots.AddRange(class)
 			if before.Before(loss.Before) {
 				loss.Before = before
 			}
+			if reassigned.Before(loss.Reassigned) {
+				loss.Reassigned = reassigned
+			}
+			loss.MayBeMigration = loss.MayBeMigration && l.mayBeMigration(h[i-1], h[i])
 		}
 	}
 	slices.SortStableFunc(losses, func(a, b Loss) int { return b.Before.Compare(a.Before) })
 	return losses
+}
+
+// resumes reports whether one of the tenures began with the data of an earlier one, as after a restart with its files.
+func (h history) resumes(earlier *tenure) bool {
+	return slices.ContainsFunc(h, func(t *tenure) bool { return t.first.Number == 0 && t.branch.Parent == earlier.branch.ReplID })
+}
+
+func (l *Lineage) mayBeMigration(old, next *tenure) bool {
+	unfinished := !old.released && old.branch.end.Reason == ""
+	return unfinished && old.branch.Shard != next.branch.Shard && l.Last.UnixMilli()-old.end <= maxUploadLag
 }
 
 // lostBetween reports whether next began without the data of the earlier owners.

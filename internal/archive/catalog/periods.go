@@ -30,6 +30,17 @@ func (l *Lineage) Periods(set *slots.Set) (periods []Period) {
 	return periods
 }
 
+// Begins returns the time by which every slot has had a restore point. What Periods lacks after that time is a gap.
+func (l *Lineage) Begins() time.Time {
+	var latest int64
+	for _, class := range l.classes(nil) {
+		if good := l.history(class.First).intervals(); len(good) > 0 {
+			latest = max(latest, good[0].from)
+		}
+	}
+	return time.UnixMilli(latest)
+}
+
 // intervals asks at for each time at which its answer can change.
 func (h history) intervals() (good []interval) {
 	var times []int64

@@ -46,15 +46,16 @@ func (c *Catalog) expire(ctx context.Context, retention time.Duration) (deleted 
 		present = max(present, b.lastUpload)
 	}
 	present = min(present, c.now) // one clock that runs ahead must not empty the archive
+	start := present - retention.Milliseconds()
 	cutoff := func(b *branch) int64 {
 		if n := len(b.spans); n > 0 {
 			return present - max(retention.Milliseconds(), b.spans[n-1].Retention)
 		}
-		return present - retention.Milliseconds()
+		return start
 	}
 	err = each(ctx, c.branches, func(ctx context.Context, b *branch) error { return c.seek(ctx, b, cutoff(b)) })
 	if err == nil {
-		err = c.confirmLastPoints(ctx)
+		err = c.confirmLastPoints(ctx, start)
 	}
 	if err != nil {
 		return 0, err
@@ -69,12 +70,12 @@ func (c *Catalog) expire(ctx context.Context, retention time.Duration) (deleted 
 			}
 		}
 	}
-	for _, p := range c.lastPoints() {
+	for _, p := range c.lastPoints(start) {
 		needed.keepRun(c, p.branch, p.run)
 	}
 	for _, l := range c.Lineages {
 		if !l.Abandoned || !l.copied {
-			l.keepEdges(needed, present-retention.Milliseconds())
+			l.keepEdges(needed, start)
 		}
 	}
 	for _, b := range slices.Backward(c.branches) {
@@ -94,13 +95,13 @@ func (c *Catalog) expire(ctx context.Context, retention time.Duration) (deleted 
 
 // confirmLastPoints lists the routes to the points that stay at any age. If one has a hole, an older point must stay instead.
 // Other routes can remain assumed, because nothing before their base could make up for a hole.
-func (c *Catalog) confirmLastPoints(ctx context.Context) error {
+func (c *Catalog) confirmLastPoints(ctx context.Context, start int64) error {
 	for changed := true; changed; {
 		changed = false
 		if err := c.settle(ctx); err != nil {
 			return err
 		}
-		for _, p := range c.lastPoints() {
+		for _, p := range c.lastPoints(start) {
 			if left, _ := p.branch.around(p.time); left != nil {
 				changed = true
 				if err := c.seek(ctx, p.branch, p.time); err != nil {
@@ -119,7 +120,8 @@ func (c *Catalog) confirmLastPoints(ctx context.Context) error {
 }
 
 // lastPoints returns each lineage's newest complete point and each slot's latest point, with one point for each run.
-func (c *Catalog) lastPoints() (points []point) {
+// If a slot had no owner at the start of the period, Request.Before also needs the last point of its previous owner.
+func (c *Catalog) lastPoints(start int64) (points []point) {
 	add := func(p point) {
 		if p.run != nil && !slices.ContainsFunc(points, func(q point) bool { return q.run == p.run }) {
 			points = append(points, p)
@@ -134,6 +136,8 @@ func (c *Catalog) lastPoints() (points []point) {
 			h := l.history(class.First)
 			latest, _, _ := h.latest()
 			add(latest)
+			previous, _, _ := h.endedBefore(start).latest()
+			add(previous)
 			if len(periods) > 0 {
 				complete, _ := h.at(periods[len(periods)-1].To.UnixMilli())
 				add(complete)
@@ -143,7 +147,17 @@ func (c *Catalog) lastPoints() (points []point) {
 	return points
 }
 
-// keepEdges keeps the point at the start of the period and the end of each slot's last owner, however old they are.
+// endedBefore returns the tenures before a time at which the slot had no owner, or nil if it had one.
+func (h history) endedBefore(time int64) history {
+	h = h.before(time)
+	if len(h) > 0 && h[len(h)-1].end >= time {
+		return nil
+	}
+	return h
+}
+
+// keepEdges keeps the point at the start of the period, however old it is. It also keeps the ends of the owners that
+// show whether the last points are stale.
 func (l *Lineage) keepEdges(needed needs, cutoff int64) {
 	runs := map[*run]*branch{}
 	for _, class := range l.classes(nil) {
@@ -151,13 +165,15 @@ func (l *Lineage) keepEdges(needed needs, cutoff int64) {
 		if p, ok := h.at(cutoff); ok {
 			runs[p.run] = p.branch
 		}
-		if len(h) == 0 {
-			continue
-		}
-		if last := h[len(h)-1]; len(last.runs) > 0 {
-			runs[last.runs[len(last.runs)-1]] = last.branch
-		} else {
-			needed.keep(last.branch, last.first.Offset)
+		for _, owners := range []history{h, h.endedBefore(cutoff)} {
+			if len(owners) == 0 {
+				continue
+			}
+			if last := owners[len(owners)-1]; len(last.runs) > 0 {
+				runs[last.runs[len(last.runs)-1]] = last.branch
+			} else {
+				needed.keep(last.branch, last.first.Offset)
+			}
 		}
 	}
 	for r, b := range runs {
