@@ -63,6 +63,7 @@ type Functions struct {
 	mu       sync.Mutex
 	done     chan struct{} // closed when reconcile ends; nil unless it runs
 	again    bool          // something has changed during its current step
+	overdue  bool          // await has given up, so a problem may be reported
 	waitsFor Hold
 }
 
@@ -130,8 +131,14 @@ func (f *Functions) await(patience time.Duration) Hold {
 	case <-done:
 		return Free
 	case <-time.After(patience):
-		return cmp.Or(f.hold(), "a running command to end, or the libraries to compile")
 	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.done != done {
+		return Free
+	}
+	f.overdue = true
+	return cmp.Or(f.waitsFor, "a running command to end, or the libraries to compile")
 }
 
 // reconcile repeats step until nothing is left to do.
@@ -140,7 +147,10 @@ func (f *Functions) reconcile() {
 		f.mu.Lock()
 		if stopping || !f.again && f.waitsFor == Free {
 			close(f.done)
-			f.done = nil
+			if f.overdue { // otherwise the problem would stay until the next retry
+				f.service.Reapply()
+			}
+			f.done, f.overdue = nil, false
 			f.mu.Unlock()
 			return
 		}
