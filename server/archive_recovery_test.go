@@ -57,6 +57,26 @@ func TestArchiveRecoversFromTheAOF(t *testing.T) {
 	require.Len(t, a.lineage("").Periods(nil), 1)
 }
 
+func TestArchiveContinuesOnAReplicaThatIsPromotedAfterARestart(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p := a.start()
+	r := a.follow(p, "--appendonly", "yes")
+	until(t, "the AOF", func() bool { return r.c.infoField("aof_rewrite_in_progress") == "0" })
+	a.breakStore()
+	p.expect("SET k v", "+OK")
+	p.replicatedTo(r)
+	p.s.Close()
+	r.s.Close()
+	a.restoreStore()
+	time.Sleep(time.Second) // a shorter pause is never a gap
+	r = a.start("--appendonly", "yes", "--dir", r.dir(), "--replicaof", "127.0.0.1", p.port)
+	until(t, "the archiver", func() bool { return len(r.archiving().StoreIDs) > 0 })
+	r.expect("REPLICAOF NO ONE", "+OK")
+	a.requireLatest(r)
+	require.Len(t, a.lineage("").Periods(nil), 1)
+}
+
 func TestArchiveUploadsBeforeARewriteDropsTheWrites(t *testing.T) {
 	slow(t)
 	a := newTestArchive(t)

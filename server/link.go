@@ -101,6 +101,9 @@ func (s *Server) followNobodyLocked() bool {
 	s.repl.link.Forget()
 	s.noteAlone(0, nil, s.repl.Stream.Offset()) // other replicas may lack what it has applied
 	s.noteFollowed("no", "one")
+	if s.repl.PositionKnown() { // it has no backlog if it has only loaded its files, and a later one would erase their replication ID
+		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size"))
+	}
 	s.repl.primary.ShiftID("the node is no longer a replica")
 	s.repl.link.AcceptDivergedData()
 	if s.repl.Strayed.Swap(false) {

@@ -230,11 +230,13 @@ func (s *Service) LoadedAOF(tail *appendonly.Tail) {
 	}
 }
 
-// AwaitUpload implements appendonly.Archive. If the store takes longer, the spool has saved the segment by then.
+// AwaitUpload implements appendonly.Archive. A segment that is late counts once the spool has saved it.
 func (s *Service) AwaitUpload(offset int64) {
-	for began := time.Now(); time.Since(began) < time.Second; time.Sleep(tick / 10) {
+	for began := time.Now(); time.Since(began) < 2*maxLagTime; time.Sleep(tick / 10) {
 		pending := false
-		s.locked(func(a *archiver) { pending = a.machine.Hurry(offset) && !a.tasks.stopping.Load() })
+		s.locked(func(a *archiver) {
+			pending = a.machine.Hurry(offset) && a.queue.Saved() < offset && !a.tasks.stopping.Load()
+		})
 		if !pending {
 			return
 		}

@@ -97,6 +97,7 @@ type simProcess struct {
 	repl      machine.Stream
 	aofCursor *replication.Cursor
 	commit    atomic.Int64
+	undecided *slots.Set
 	linked    bool
 	woken     bool
 	runs      []machine.Run
@@ -166,6 +167,7 @@ func (n *simNode) input() *machine.Input {
 	in := &machine.Input{Now: time.Now(), Settings: n.settings, Stream: n.repl, Node: machine.Node{
 		Serving: !n.repl.Replica, ID: digest(n.name), Shard: n.shard.id, Cluster: digest("cluster"), Epoch: n.shard.epoch, CurrentEpoch: n.epoch,
 		ShardOf: func(s slots.Slot) string { return n.owners[int(s)*4/slots.Count].id }, Janitor: n.owners[0] == n.shard,
+		Changing: n.undecided,
 	}}
 	for i, owner := range n.owners {
 		if owner == n.shard && in.Serving {

@@ -150,7 +150,7 @@ func (s *sim) pass(ticks int) {
 			if s.random.IntN(100) == 0 {
 				shard.idle = !shard.idle
 			}
-			if shard.primary.up() && !shard.idle && s.random.IntN(2) == 0 {
+			if shard.primary.up() && !shard.idle && shard.primary.undecided == nil && s.random.IntN(2) == 0 {
 				shard.primary.write(i, 3, s.random.Uint64())
 			}
 		}
@@ -193,6 +193,12 @@ func (s *sim) fault(shard *simShard) {
 		s.pass(downtime)
 		p.start(false)
 		r.linked = false
+		if i := slices.Index(s.owners[:], shard); downtime%4 == 0 { // it finds out that a migration has failed
+			p.undecided = quarter(i)
+			s.pass(3)
+			s.epoch++
+			p.undecided, shard.epoch = nil, s.epoch
+		}
 	case 2:
 		r.stop(clean)
 		s.pass(downtime)

@@ -178,6 +178,9 @@ func (t *tenure) at(time int64) (point, bool) {
 
 // leadsTo reports whether the slot's last state in t was its state until next began.
 func (t *tenure) leadsTo(next *tenure) bool {
+	if next.first.Kept && t.continuedBy(next.branch) {
+		return true
+	}
 	if next.first.Number > 0 { // a migration
 		concurrent := next.branch.Began <= t.end+maxSkew // otherwise the epoch may have been reused
 		return concurrent && next.imported() && next.first.Epoch <= t.ReleaseEpoch && t.ReleaseEpoch > 0

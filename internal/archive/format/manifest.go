@@ -40,6 +40,8 @@ type Layout struct {
 	Slots SlotSet `json:"slots"`
 	Epoch uint64  `json:"config_epoch"`
 	Release
+	// Kept means that the node has had the added slots since the branch began, while their migration was undecided.
+	Kept         bool   `json:"kept,omitempty"`
 	PinnedFrom   int64  `json:"pinned_from,omitempty"`
 	Shared       string `json:"shared,omitempty"` // the ID of the shared state
 	Retention    int64  `json:"retention_ms"`

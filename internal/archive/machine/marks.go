@@ -60,9 +60,13 @@ func (b *Branch) nextLayout(in *Input) *format.Layout {
 	next := *b.layout
 	lost, gained := next.Slots.Set, in.Slots
 	lost.Subtract(&in.Slots)
+	absent := *slots.Full()
+	absent.Subtract(&in.Slots)
 	if in.Changing != nil {
 		gained.Subtract(in.Changing)
+		absent.Subtract(in.Changing)
 	}
+	b.absent.Union(&absent)
 	next.Slots.Subtract(&lost)
 	if lost.Empty() && in.Serving {
 		next.Slots.Union(&gained)
@@ -73,6 +77,11 @@ func (b *Branch) nextLayout(in *Input) *format.Layout {
 		return nil
 	}
 	next.Number++
+	added := next.Slots.Set
+	added.Subtract(&b.layout.Slots.Set)
+	kept := added
+	kept.Subtract(&b.absent)
+	next.Kept = next.Number > 0 && !added.Empty() && kept == added
 	next.Time, next.Epoch, next.Release = b.timeOf(in.Now), in.Epoch, b.release(in)
 	return new(next)
 }

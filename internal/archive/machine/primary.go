@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/archive/format"
+	"clusternode/slots"
 )
 
 // maxClockStep is how far the clock may go back before the branch ends. Until then, marks repeat their time.
@@ -21,6 +22,7 @@ type leading struct {
 	dirtySince time.Time // since when it has something to upload, or zero
 	servedAt   time.Time // when the node was last seen serving
 	forkTime   int64     // for the first cut
+	absent     slots.Set // that it has at some time neither owned nor held for a migration
 	replicas   int
 	restart    format.Reason // the audit asks for a new branch
 

@@ -70,6 +70,13 @@ func (q *Queue) Reloaded() (last format.Name, ok bool) {
 	return last, ok && !q.lostAny.Load()
 }
 
+// Saved returns an offset up to which the objects survive a crash of the process. It advances only while uploads are late.
+func (q *Queue) Saved() int64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.saved
+}
+
 // removeDir succeeds only if the directory is empty.
 func (q *Queue) removeDir() { os.Remove(q.Dir) }
 
@@ -133,6 +140,9 @@ func (q *Queue) save(e *entry) bool {
 	}
 	if q.diskErr = err; err == nil {
 		e.file, e.fileHeld = path, held
+	}
+	if err == nil && !held && !e.Part {
+		q.saved = e.Offset
 	}
 	switch {
 	case err != nil || old != "":

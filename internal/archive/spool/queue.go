@@ -72,6 +72,7 @@ type Queue struct {
 	unsaved  []*entry // whose files must be written or renamed, in order
 	obsolete []*entry // whose files must be removed
 	last     int64    // the highest number
+	saved    int64    // see Saved
 	memory   int64
 	storeErr error
 	diskErr  error
@@ -144,6 +145,7 @@ func (q *Queue) Add(ctx context.Context, o Object) error {
 		q.wait(ctx, nil)
 	}
 	q.last++
+	q.saved = min(q.saved, o.Offset-1) // offsets can go back with a resynchronization
 	e := &entry{Object: o, number: q.last, size: int64(len(o.Data)), added: time.Now()}
 	if o.Held {
 		q.held = append(q.held, e)
