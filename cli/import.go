@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
@@ -27,8 +28,8 @@ its database number. Databases that the cluster lacks are skipped and reported.
 With --copy the source keeps its keys. Later writes are not copied, so stop
 its clients first. A key that is already on the target with the same value and
 TTL counts as imported. A different one stops the import, unless you add
---replace. The import fails if a primary evicts keys, restarts or fails over
-meanwhile, because imported keys may then be missing.`,
+--replace. The import fails if a primary evicts imported keys, restarts or fails
+over meanwhile.`,
 	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379 --copy",
 	options: []string{"from", "from-user", "from-pass", "from-askpass", "copy", "replace", "yes", "timeout", "pipeline"},
 	means:   map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
@@ -51,7 +52,7 @@ type importer struct {
 	seeds  [2]maphash.Seed
 
 	pinning slots.Pinning
-	losses  importLosses
+	losses  *backup.ImportLosses
 }
 
 // scanCount is how many keys of the source are looked at in one step.
@@ -101,10 +102,10 @@ func runImport(s *session) (any, error) {
 			im.owners[slot] = n
 		}
 	}
-	im.losses = importLosses{view: v, copied: s.o.copy}
-	if err := im.losses.watch.Observe(v); err != nil {
+	if im.losses, err = backup.NewImportLosses(&s.Access, v, pinning, s.o.copy); err != nil {
 		return nil, err
 	}
+	defer im.losses.Close()
 	for _, im.db = range dbs {
 		clear(im.copied)
 		if err = source.InDatabase(im.db, im.all); err != nil {
@@ -114,9 +115,12 @@ func runImport(s *session) (any, error) {
 	im.progress.end()
 	result := &importResult{Keys: im.progress.done, Left: left}
 	if err != nil {
+		if result.Keys > 0 && s.Ctx.Err() == nil { // The next run will not know these keys.
+			err = errors.Join(err, im.losses.Finish(s.target(), s.out.warnAlways))
+		}
 		return result, fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, errtext.Count(result.Keys, "key"), source.Addr)
 	}
-	if err := im.losses.finish(&s.Access, s.target()); err != nil {
+	if err := im.losses.Finish(s.target(), s.out.warnAlways); err != nil {
 		return result, err
 	}
 	s.out.okf("%s imported.", errtext.Count(result.Keys, "key"))
@@ -170,10 +174,13 @@ func (im *importer) all() error {
 			return fmt.Errorf("%s: unexpected reply to SCAN: %s", im.source.Addr, v)
 		}
 		cursor = v.Elems[0].Str
+		if err := im.losses.ReadTTLs(im.source.Conn, v.Elems[1].Elems); err != nil {
+			return err
+		}
 		if err := im.found(v.Elems[1].Elems); err != nil {
 			return err
 		}
-		if err := im.losses.poll(); err != nil {
+		if err := im.losses.Poll(); err != nil {
 			return err
 		}
 	}
@@ -218,6 +225,7 @@ func (im *importer) send(to *topology.Node) error {
 	keys = slices.CompactFunc(keys, func(a, b resp.Value) bool { return a.Str == b.Str })
 	err := im.deliver(to, keys)
 	if err == nil {
+		im.losses.Record(im.db, keys)
 		im.progress.add(len(keys), "to "+to.Addr)
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/topology"
 	"clusternode/resp"
 )
@@ -20,6 +21,10 @@ func TestImportNamesAKeyOnce(t *testing.T) {
 	})}
 	s := &session{o: options{pipeline: 4}, out: &printer{out: io.Discard, quiet: true}}
 	im := &importer{mover: mover{s: s, progress: newProgress(s.out, 3)}, source: source, keys: map[*topology.Node][]resp.Value{}}
+	losses, err := backup.NewImportLosses(&s.Access, new(topology.View), im.pinning, false)
+	require.NoError(t, err)
+	defer losses.Close()
+	im.losses = losses
 	to := member(t, "a", "")
 	to.Host, to.Port = "10.0.0.2", 7000
 	for i := range im.owners {

@@ -11,7 +11,7 @@
 //
 // restore_write.go has the steps that change the target, and repeats them after a failover. restore_target.go finds the
 // new primaries. restore_ledger.go accounts for each key, and restore_check.go looks the keys up after evictions. A dry
-// run takes the same steps (restore_forecast.go).
+// run takes the same steps (restore_forecast.go). [ImportLosses] does that lookup for `clusternode cluster import`.
 //
 // restore_source.go decides which files of a directory count. An AOF is first replayed into a temporary RDB file
 // (restore_aof.go).
