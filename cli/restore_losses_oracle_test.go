@@ -37,6 +37,7 @@ func TestRestoreLossesOnRedis(t *testing.T) {
 	t.Parallel()
 	bin, err := testserver.Oracle("redis72")
 	require.NoError(t, err)
+	testRestoreComparesRevivedKeys(t, bin)
 	testRestoreIntoFullTarget(t, bin)
 	testRestoreAfterStandaloneFailover(t, bin)
 

@@ -26,6 +26,7 @@ func (w *writer) mayHaveEvicted() bool {
 func (w *writer) checkKeys() error {
 	w.Note("Checking the keys, because %s ...", w.describeEvictions())
 	checked := newLedger()
+	checked.began = w.sent.began
 	r := w.newRestorer(w.found, checked, *slots.Full())
 	r.exchange = r.checkBatch
 	r.namesOnly = true

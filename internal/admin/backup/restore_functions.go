@@ -46,7 +46,6 @@ func (w *writer) restoreLibraries() error {
 			w.result.Libraries = append(w.result.Libraries, firstLine)
 		}
 	}
-	w.replicate()
 	return nil
 }
 

@@ -34,7 +34,6 @@ func (w *writer) restoreIndexes() error {
 	}
 	result.IndexesLeftOut = slices.Concat(result.IndexesLeftOut, wanted.Invalid(), leftOut)
 	if result.Indexes > 0 && !w.DryRun {
-		w.replicate()
 		w.Note("Search indexes restored: %d. The nodes build them in the background; FT.INFO shows the progress.", result.Indexes)
 	}
 	return err

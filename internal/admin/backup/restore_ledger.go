@@ -3,6 +3,7 @@ package backup
 import (
 	"fmt"
 	"sync"
+	"time"
 
 	"clusternode/slots"
 )
@@ -23,6 +24,7 @@ type slotAccount struct {
 	keys                       [outcomes]int
 	refused, reduced, unlinked []string // as in RestoreResult
 
+	different  int // existing keys whose value or TTL is not that of the source
 	unanswered int // commands whose reply was lost
 	// A repeated RESTORE gets BUSYKEY for the keys that have survived a failover. These tell them from clients' keys.
 	writtenBefore, keptBefore int
@@ -30,12 +32,14 @@ type slotAccount struct {
 
 // settle returns how many keys the restore has written, and how many of other origin it has kept.
 func (a *slotAccount) settle() (restored, kept int) {
-	survivors := min(max(a.keys[existing]-a.keptBefore, 0), a.writtenBefore)
+	survivors := min(max(a.keys[existing]-max(a.keptBefore, a.different), 0), a.writtenBefore)
 	return a.keys[written] + survivors, a.keys[existing] - survivors
 }
 
 // ledger accounts for keys by slot, so that a slot can be sent again without a list of its keys.
 type ledger struct {
+	began time.Time // ShiftTTLs counts from here, so that each pass sends the same times
+
 	mu       sync.Mutex // guards what follows while keys are sent
 	slots    [slots.Count]slotAccount
 	examples []string // of absent keys

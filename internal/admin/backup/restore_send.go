@@ -63,10 +63,12 @@ func (s *sender) now() int64 { return time.Now().Add(s.state.ClockAhead).UnixMil
 
 // batchKey describes one command of a batch.
 type batchKey struct {
-	from, to int // where the name is in the buffer
-	slot     slots.Slot
-	goneAt   int64 // when the key or its last hash field expires, or 0
-	memory   int64 // estimated in a dry run
+	from, to               int // where the name is in the buffer
+	payloadFrom, payloadTo int // relative to from
+	slot                   slots.Slot
+	expireAt               int64 // or 0
+	goneAt                 int64 // when the key or its last hash field expires, or 0
+	memory                 int64 // estimated in a dry run
 }
 
 func (k batchKey) expired(now int64) bool { return k.goneAt != 0 && k.goneAt <= now }
@@ -90,6 +92,11 @@ func newBatch() *batch {
 }
 
 func (b *batch) key(i int) string { return string(b.w.Buf[b.keys[i].from:b.keys[i].to]) }
+
+func (b *batch) payload(i int) []byte {
+	k := b.keys[i]
+	return b.w.Buf[k.from:][k.payloadFrom:k.payloadTo]
+}
 
 func (b *batch) long() bool { return len(b.w.Buf) > 2*batchBytes }
 
@@ -138,6 +145,9 @@ func (r *restorer) connect() error {
 func (r *restorer) all(dumps []dump) error {
 	if err := r.connect(); err != nil || r.unfinished.Empty() {
 		return err
+	}
+	if r.began.IsZero() {
+		r.began = time.Now()
 	}
 	r.ctx, r.fail = context.WithCancelCause(r.s.Ctx)
 	defer r.fail(nil)
@@ -206,9 +216,8 @@ type dealer struct {
 
 func (r *dealer) read(dumps []dump) error {
 	var payload []byte
-	began := time.Now()
 	for _, d := range dumps {
-		age := max(began.Sub(d.time).Milliseconds(), 0)
+		age := max(r.began.Sub(d.time).Milliseconds(), 0)
 		err := r.s.read(d, false, func(in *rdb.FileReader, it rdb.Item) (err error) {
 			var wanted bool
 			if it.DB, wanted = r.found.wants(&d, it); !wanted {
@@ -281,14 +290,13 @@ func (r *dealer) add(it rdb.Item, slot slots.Slot, payload []byte) (err error) {
 	}
 	b := r.next[to.index]
 	b.db = it.DB
-	expireAt := int64(0)
 	if it.HasExpire {
-		expireAt = it.ExpireAt
+		k.expireAt = it.ExpireAt
 	}
-	k.goneAt = expireAt
+	k.goneAt = k.expireAt
 	if it.Type == object.TypeHash {
 		if last := dumpconv.LastFieldExpiration(payload); last != 0 {
-			k.goneAt = min(cmp.Or(expireAt, last), last)
+			k.goneAt = min(cmp.Or(k.expireAt, last), last)
 		}
 	}
 	if r.namesOnly || r.s.DryRun {
@@ -301,8 +309,10 @@ func (r *dealer) add(it rdb.Item, slot slots.Slot, payload []byte) (err error) {
 	w.Bulk(it.Name)
 	k.to = len(w.Buf) - len("\r\n")
 	k.from = k.to - len(it.Name)
-	w.BulkInt(expireAt)
+	w.BulkInt(k.expireAt)
 	w.Bulk(payload)
+	k.payloadTo = len(w.Buf) - len("\r\n") - k.from
+	k.payloadFrom = k.payloadTo - len(payload)
 	options.Write(w.BulkString, w.BulkInt)
 	b.keys, b.ends = append(b.keys, k), append(b.ends, len(w.Buf))
 	if len(w.Buf) < batchBytes {
@@ -350,7 +360,9 @@ func (r *restorer) send(to *sender) {
 // as existing. It adds the commands for other primaries to moved.
 func (r *restorer) sendBatch(to *sender, b *batch, unsure map[string]bool, moved *batch) error {
 	conn := to.to.Conn
-	return conn.Retry(func() error {
+	mayExist := r.s.keepsKeys() || r.repeated
+	survivors := new(batch)
+	err := conn.Retry(func() error {
 		replies, err := conn.Send(restoreLimit, b.w.Buf, len(b.keys))
 		rest, done, now := &batch{db: b.db}, 0, to.now()
 		var failed error
@@ -372,10 +384,16 @@ func (r *restorer) sendBatch(to *sender, b *batch, unsure map[string]bool, moved
 			case !v.IsError() && k.expired(now):
 				account.keys[lapsed]++
 				done++
-			case !v.IsError(), busy && !r.s.keepsKeys() && unsure[b.key(i)]:
+			case !v.IsError(), busy && !mayExist && unsure[b.key(i)]:
 				account.keys[written]++
 				done++
-			case busy && (r.s.keepsKeys() || r.repeated):
+			case busy && mayExist:
+				if unsure[b.key(i)] && !r.s.keepsKeys() {
+					account.writtenBefore++
+				}
+				if account.writtenBefore > 0 {
+					survivors.add(b, i)
+				}
 				r.noteKept(b.db, b.key(i))
 				account.keys[existing]++
 				done++
@@ -395,6 +413,10 @@ func (r *restorer) sendBatch(to *sender, b *batch, unsure map[string]bool, moved
 		r.progress.add(done, "to "+to.to.Addr)
 		return cmp.Or(failed, err)
 	})
+	if err != nil {
+		return err
+	}
+	return r.compareSurvivors(conn, survivors)
 }
 
 // add copies a command of another batch.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"clusternode/internal/admin/client"
@@ -180,24 +179,23 @@ func (t *target) wasPromoted(addr, replID string) bool {
 	return err == nil && client.InfoField(info, "role") == "master" && client.InfoField(info, "master_replid2") == replID
 }
 
-// awaitReplicas waits until the replicas have what was written through the view, so that a later failover keeps it.
+// awaitReplicas waits until the replicas have all writes so far, so that a later failover keeps them. It compares offsets,
+// because WAIT covers only the writes of its own connection, and each pass has new connections.
 func (t *target) awaitReplicas() error {
 	return t.view.Each(t.view.Primaries(), func(n *topology.Node) error {
-		const step = 250 * time.Millisecond
-		if n.Synchronous || len(t.state(n).Replicas) == 0 {
+		if n.Synchronous {
 			return nil
 		}
-		for began := time.Now(); time.Since(began) < replicationLimit && t.access.Ctx.Err() == nil; {
-			state, err := topology.ReadPrimaryState(n) // A replica that has disconnected is not waited for.
-			if err != nil {
-				return err
+		written, err := topology.ReadPrimaryState(n)
+		current, began := written, time.Now()
+		for err == nil && current.Acknowledged < written.Offset && current.ReplID == written.ReplID {
+			if time.Since(began) > replicationLimit || t.access.Ctx.Err() != nil {
+				return fmt.Errorf("a replica of %s lags", n.Addr)
 			}
-			reply, err := n.Conn.Do("WAIT", strconv.Itoa(len(state.Replicas)), strconv.FormatInt(step.Milliseconds(), 10))
-			if err != nil || int(client.IntegerOf(reply)) >= len(state.Replicas) {
-				return err
-			}
+			time.Sleep(topology.PollEvery)
+			current, err = topology.ReadPrimaryState(n)
 		}
-		return fmt.Errorf("a replica of %s lags", n.Addr)
+		return err
 	})
 }
 

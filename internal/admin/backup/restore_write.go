@@ -29,7 +29,7 @@ type writer struct {
 	pending slots.Set      // the slots whose keys must be sent
 	sent    *ledger
 	checked *ledger // of the last lookup of all keys, or nil
-	lag     error   // why the replicas may lack writes of this pass
+	lag     error   // why the replicas may lack writes
 }
 
 func (w *writer) run() (*RestoreResult, error) {
@@ -59,7 +59,8 @@ func (w *writer) run() (*RestoreResult, error) {
 	if w.forecast != nil {
 		r.DryRun, err = w.forecast.report(w)
 	} else if r.Existing > 0 && !w.keepsKeys() {
-		err = fmt.Errorf("clients have created %s of the source during the restore (BUSYKEY)", errtext.Count(r.Existing, "key"))
+		err = fmt.Errorf("the target has its own version of %s (BUSYKEY), which clients have written or a failover has brought back. "+
+			"--resume keeps such keys. To overwrite all existing keys, use --replace instead", errtext.Count(r.Existing, "key"))
 	}
 	return r, errors.Join(err, r.requireSum())
 }
@@ -99,7 +100,6 @@ func (w *writer) pass() error {
 	w.target.watch.Lost = slots.Set{}
 	w.sent.reopen(&w.pending)
 	w.checked = nil
-	w.lag = nil
 	w.result.Warnings = nil
 	for _, step := range []func() error{
 		w.prepare, w.makeRoom, w.restoreLibraries, w.restoreKeys, w.removeExtra, w.restoreIndexes, w.confirm, w.restoreShared,
@@ -124,6 +124,9 @@ func (w *writer) begin() error {
 		}
 	}
 	if !w.Replace && !w.keepsKeys() {
+		if err := w.tolerate(w.duplicateConflict(w.dumps, w.found)); err != nil {
+			return err
+		}
 		if err := w.tolerate(w.keyConflict(w.target.view, w.dumps, w.found)); err != nil {
 			return err
 		}
@@ -174,17 +177,7 @@ func (w *writer) removeExtra() error {
 	}
 	deleted, err := w.deleteExtra(w.dumps, w.found)
 	w.result.Deleted += deleted
-	if err == nil && deleted > 0 {
-		w.replicate()
-	}
 	return err
-}
-
-// replicate must follow writes before the view is replaced, because WAIT covers only those of its connection.
-func (w *writer) replicate() {
-	if !w.DryRun && w.lag == nil {
-		w.lag = w.target.awaitReplicas()
-	}
 }
 
 func (w *writer) restoreKeys() error {
@@ -199,13 +192,15 @@ func (w *writer) restoreKeys() error {
 	w.pending = r.unfinished
 	if err == nil && !w.DryRun {
 		w.result.LostRules = r.lostRules()
-		w.replicate()
 	}
 	return err
 }
 
 // confirm fails if the target may have lost a write of this pass.
 func (w *writer) confirm() error {
+	if !w.DryRun {
+		w.lag = w.target.awaitReplicas()
+	}
 	if err := w.requireSamePrimaries(); err != nil || w.DryRun {
 		return err
 	}

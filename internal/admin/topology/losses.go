@@ -2,6 +2,7 @@ package topology
 
 import (
 	"net"
+	"strconv"
 	"strings"
 	"time"
 
@@ -29,6 +30,9 @@ type PrimaryState struct {
 	MaxMemory  int64
 	Evicts     bool          // its policy is not noeviction
 	ClockAhead time.Duration // of this machine's clock; never negative
+
+	Offset       int64 // of the replication stream
+	Acknowledged int64 // the lowest offset of the primary and its online replicas
 
 	runID    string
 	promoted bool // it has a secondary replication ID
@@ -60,32 +64,39 @@ func ReadPrimaryState(n *Node) (PrimaryState, error) {
 	if n.Standalone() && number("proxy_clients") > 0 {
 		return PrimaryState{Proxied: true, ClockAhead: clockAhead, slots: n.Slots}, nil
 	}
+	replicas, acknowledged := onlineReplicas(info)
 	return PrimaryState{
-		Known:      true,
-		Foreign:    client.InfoField(info, "clusternode_version") == "",
-		ReplID:     client.InfoField(info, "master_replid"),
-		Replicas:   onlineReplicas(info),
-		UsedMemory: number("used_memory") - number("mem_not_counted_for_evict"),
-		MaxMemory:  number("maxmemory"),
-		Evicts:     client.InfoField(info, "maxmemory_policy") != "noeviction",
-		ClockAhead: clockAhead,
-		runID:      client.InfoField(info, "run_id"),
-		promoted:   strings.Trim(client.InfoField(info, "master_replid2"), "0") != "",
-		evicted:    number("evicted_keys"),
-		slots:      n.Slots,
+		Known:        true,
+		Foreign:      client.InfoField(info, "clusternode_version") == "",
+		ReplID:       client.InfoField(info, "master_replid"),
+		Replicas:     replicas,
+		Offset:       number("master_repl_offset"),
+		Acknowledged: acknowledged,
+		UsedMemory:   number("used_memory") - number("mem_not_counted_for_evict"),
+		MaxMemory:    number("maxmemory"),
+		Evicts:       client.InfoField(info, "maxmemory_policy") != "noeviction",
+		ClockAhead:   clockAhead,
+		runID:        client.InfoField(info, "run_id"),
+		promoted:     strings.Trim(client.InfoField(info, "master_replid2"), "0") != "",
+		evicted:      number("evicted_keys"),
+		slots:        n.Slots,
 	}, err
 }
 
-func onlineReplicas(info string) (addrs []string) {
+func onlineReplicas(info string) (addrs []string, acknowledged int64) {
+	acknowledged = client.InfoNumber(info, "master_repl_offset")
 	for line := range strings.Lines(info) {
 		name, rest, _ := strings.Cut(line, ":ip=")
 		host, rest, _ := strings.Cut(rest, ",port=")
-		port, _, online := strings.Cut(rest, ",state=online")
+		port, rest, online := strings.Cut(rest, ",state=online")
 		if online && strings.HasPrefix(name, "slave") {
 			addrs = append(addrs, net.JoinHostPort(host, port))
+			text, _, _ := strings.Cut(strings.TrimPrefix(rest, ",offset="), ",")
+			offset, _ := strconv.ParseInt(text, 10, 64) // An unreadable offset acknowledges nothing.
+			acknowledged = min(acknowledged, offset)
 		}
 	}
-	return addrs
+	return addrs, acknowledged
 }
 
 // Observe compares the primaries of a view with those of the previous call. After an error, w is unchanged.

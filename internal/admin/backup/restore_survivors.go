@@ -1,0 +1,42 @@
+package backup
+
+import (
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/dumpconv"
+)
+
+// compareSurvivors examines the keys for which a repeated RESTORE got BUSYKEY. An earlier pass may have written such a
+// key, but the failover may also have undone the deletion of an old one. A key that cannot be read counts as different.
+func (r *restorer) compareSurvivors(conn *client.Conn, busy *batch) error {
+	if len(busy.keys) == 0 {
+		return nil
+	}
+	var commands [][]string
+	for i := range busy.keys {
+		commands = append(commands, []string{"DUMP", busy.key(i)}, []string{"PEXPIRETIME", busy.key(i)})
+	}
+	replies, err := conn.Exchange(restoreLimit, commands)
+	if err != nil {
+		return err
+	}
+	converter := dumpconv.NewConverter()
+	defer converter.Close()
+	for i, k := range busy.keys {
+		value, expiration := replies[2*i], replies[2*i+1]
+		for _, reply := range replies[2*i : 2*i+2] {
+			if reply.IsError() && isMoved(conn.Refused(reply.Str)) {
+				return errSlotsMoved
+			}
+		}
+		expireAt := client.IntegerOf(expiration)
+		gone := expireAt == -2 // No stale value remains.
+		sameTTL := !expiration.IsError() && max(expireAt, 0) == k.expireAt
+		if gone || sameTTL && converter.Equal([]byte(value.Str), busy.payload(i)) {
+			continue
+		}
+		r.mu.Lock()
+		r.slots[k.slot].different++
+		r.mu.Unlock()
+	}
+	return nil
+}
