@@ -50,14 +50,19 @@ func (r *recovery) plan(at time.Time) (*catalog.Plan, error) {
 // awaitPlan waits if the time is so recent that its marks may still arrive. It lists the whole lineage only after a
 // failure, to find another route or the nearest good points.
 func (r *recovery) awaitPlan() (*catalog.Plan, error) {
+	wanted := cmp.Or(r.at, r.Before)
 	for pause := time.Duration(0); ; {
 		if err := r.load(true); err != nil {
 			return nil, err
 		}
 		plan, err := r.plan(r.at)
 		var gap *catalog.GapError
-		pastEnd := errors.As(err, &gap) && gap.After.IsZero() && len(r.damaged) == 0
-		if !pastEnd || time.Since(r.at).Abs() > markDelay {
+		pastEnd := errors.As(err, &gap) && gap.After.IsZero()
+		if err == nil && !r.Before.IsZero() { // an owner with pending uploads looks like one that is down
+			set, _ := r.needs(r.lineage)
+			pastEnd = !r.lineage.Reaches(set, r.Before)
+		}
+		if !pastEnd || len(r.damaged) > 0 || time.Since(wanted).Abs() > markDelay {
 			if gap == nil && !isDamage(err) {
 				return plan, err
 			}
@@ -67,7 +72,7 @@ func (r *recovery) awaitPlan() (*catalog.Plan, error) {
 			return r.plan(r.at)
 		}
 		if pause == 0 {
-			r.note("Waiting for the archive to reach %s ...", catalog.FormatTime(r.at))
+			r.note("Waiting for the archive to reach %s ...", catalog.FormatTime(wanted))
 		}
 		pause = min(2*pause+50*time.Millisecond, time.Second)
 		select {

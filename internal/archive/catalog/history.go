@@ -255,6 +255,22 @@ func (h history) before(time int64) history {
 	return h
 }
 
+// inUseAt reports whether the slot had an owner at a time. That includes a gap in which its owner's stream grew, as with a full spool.
+func (h history) inUseAt(time int64) bool {
+	n := len(h.before(time))
+	if n == 0 {
+		return false
+	}
+	t := h[n-1]
+	return time <= t.end || n < len(h) && t.lacksWritesBefore(h[n].branch)
+}
+
+// lacksWritesBefore reports whether a branch continues the stream of t from an offset that t has not uploaded.
+func (t *tenure) lacksWritesBefore(b *branch) bool {
+	sameStream := b.ReplID == t.branch.ReplID || b.Parent == t.branch.ReplID
+	return sameStream && !t.released && len(t.runs) > 0 && b.Fork > t.runs[len(t.runs)-1].to
+}
+
 // latest returns the last restorable point and its tenure, or nil. stale means that the slot has later segments.
 func (h history) latest() (p point, owner *tenure, stale bool) {
 	for _, t := range slices.Backward(h.settled()) {

@@ -41,6 +41,17 @@ func (l *Lineage) Begins() time.Time {
 	return time.UnixMilli(latest)
 }
 
+// Reaches reports whether each slot of a set has been recorded at or after a time. A nil set stands for all slots.
+func (l *Lineage) Reaches(set *slots.Set, at time.Time) bool {
+	for _, class := range l.classes(set) {
+		h := l.history(class.First)
+		if len(h) == 0 || h[len(h)-1].end < at.UnixMilli() {
+			return false
+		}
+	}
+	return true
+}
+
 // intervals asks at for each time at which its answer can change.
 func (h history) intervals() (good []interval) {
 	var times []int64

@@ -97,11 +97,11 @@ func (l *Lineage) pointOf(h history, r Request) (p point, ok, stale bool) {
 	}
 	if !r.Before.IsZero() {
 		limit := r.Before.UnixMilli()
-		h = h.before(limit)
-		if len(h) > 0 && limit <= h[len(h)-1].end {
+		if h.inUseAt(limit) {
 			p, ok = h.at(limit)
 			return p, ok, false
 		}
+		h = h.before(limit)
 	}
 	p, owner, stale := h.latest()
 	if owner == nil {
