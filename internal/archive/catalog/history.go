@@ -95,16 +95,30 @@ func (l *Lineage) history(slot slots.Slot) history {
 	return h
 }
 
-// crashedInMigration reports whether only the failover of one side of a migration lies between two tenures.
+// crashedInMigration reports whether only failovers of the sides of a migration lie between two tenures.
 func (l *Lineage) crashedInMigration(t, next *tenure) bool {
 	if t.ReleasedTo != "" { // if the target's archive is complete, it would show any use of the slot
 		target := l.chain(func(s span) bool { return s.Shard == t.ReleasedTo })
 		return slices.ContainsFunc(target.intervals(), func(i interval) bool { return i.from <= t.end && next.start <= i.to })
 	}
+	if next.first.Number == 0 {
+		return l.crashedTogether(t, next.branch)
+	}
 	// The source could not record the release, but its successor knew the new owner.
 	return next.imported() && slices.ContainsFunc(l.branches, func(b *branch) bool {
 		first := b.layouts[0]
 		return first != nil && t.continuedBy(b) && next.first.Epoch <= first.ReleaseEpoch
+	})
+}
+
+// crashedTogether reports whether the source of a migration and the predecessor of the target's branch ended at the same
+// moment, and both were uploaded up to their successors' forks.
+func (l *Lineage) crashedTogether(source *tenure, target *branch) bool {
+	if target.after == nil || target.Shard == source.branch.Shard || !slices.ContainsFunc(l.branches, source.continuedBy) {
+		return false
+	}
+	return slices.ContainsFunc(target.after.tenures(func(span) bool { return true }), func(t *tenure) bool {
+		return t.continuedBy(target) && max(t.end-source.end, source.end-t.end) <= handoff
 	})
 }
 
