@@ -115,7 +115,7 @@ func runImport(s *session) (any, error) {
 	im.progress.end()
 	result := &importResult{Keys: im.progress.done, Left: left}
 	if err != nil {
-		if result.Keys > 0 && s.Ctx.Err() == nil { // The next run will not know these keys.
+		if result.Keys > 0 && (s.Ctx.Err() == nil || !s.o.copy) { // The next run will not know these keys.
 			err = errors.Join(err, im.losses.Finish(s.target(), s.out.warnAlways))
 		}
 		return result, fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, errtext.Count(result.Keys, "key"), source.Addr)

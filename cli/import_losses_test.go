@@ -37,6 +37,26 @@ func TestFailedImportCountsEvictedKeys(t *testing.T) {
 	require.Contains(t, got.err, "lacks 20 imported keys")
 }
 
+// The first keys have no TTL, so the target evicts only later ones.
+func TestImportStopsWhenLaterKeysAreEvicted(t *testing.T) {
+	t.Parallel()
+	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1)[0]
+	doAll(t, source, "DEBUG POPULATE 20000 key 1000")
+	leaveRoom(t, target, 8<<20, "volatile-random")
+	seen := 0
+	got := runFaulty(t, func(_ *faultyConn, batch [][]string) [][]string {
+		if batch[0][0] == "PTTL" && seen < 3000 {
+			seen += len(batch)
+			if seen >= 3000 {
+				mustDo(t, source, "EVAL", "for _, k in ipairs(redis.call('KEYS', '*')) do redis.call('EXPIRE', k, 9999) end", "0")
+			}
+		}
+		return batch
+	}, Streams{}, "import", target.Addr, "--from", source.Addr)
+	require.Contains(t, got.err, "so that no more keys can be lost")
+	require.NotEqual(t, "0", doAll(t, source, "DBSIZE").Str)
+}
+
 func TestImportTellsExpirationFromEviction(t *testing.T) {
 	t.Parallel()
 	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1)[0]

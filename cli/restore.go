@@ -29,9 +29,9 @@ only keys, and leaves libraries, users and settings alone. --missing-only keeps
 existing keys, but brings back those that were deleted after the backup.
 
 The files are verified beforehand, against backup.json if it exists. If a file
-is damaged, missing or unlisted, nothing is changed. Without --missing-only or
---replace, the same holds if one of the keys exists, or a function library with
-different code.
+is damaged, missing or unlisted, nothing is changed. Without --missing-only,
+--resume or --replace, the same holds if one of the keys exists, or a function
+library with different code.
 
 A backup's shared settings and users are added after the keys. The cluster
 needs fixed voters and an authenticated bus for that. Without --replace, nothing

@@ -48,6 +48,35 @@ func testRestoreComparesRevivedKeys(t *testing.T, bin testserver.Binary) {
 	}
 }
 
+func TestRestoreRepeatsWithoutPexpiretime(t *testing.T) {
+	t.Parallel()
+	n, dir := startWithDebug(t, ourBinary(t), "--appendonly yes --rename-command PEXPIRETIME hidden"), t.TempDir()
+	doAll(t, n, "DEBUG POPULATE 50")
+	succeed(t, "backup", n.Addr, "--to", dir)
+	doAll(t, n, "FLUSHDB")
+	got := runFaulty(t, aroundWrites(n, "RESTORE", func() {}, func() {
+		n.Crash()
+		require.NoError(t, n.Restart())
+	}), Streams{}, "restore", n.Addr, "--from", dir)
+	require.Zero(t, got.status, got)
+	require.Contains(t, got.out, "50 restored")
+}
+
+func TestRestoreWarnsOfAReplicaThatDropsOut(t *testing.T) {
+	t.Parallel()
+	primary, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
+	doAll(t, primary, "SET k v")
+	succeed(t, "backup", primary.Addr, "--to", dir)
+	replica := startWithDebug(t, ourBinary(t), fmt.Sprint("--replicaof 127.0.0.1 ", primary.Port))
+	require.Equal(t, "1", doAll(t, primary, "DEL k; WAIT 1 60000").Str)
+	got := runFaulty(t, aroundWrites(primary, "RESTORE", func() {
+		replica.Crash()
+		(&syncSide{t: t}).awaitInfo(primary, "connected_slaves", "0")
+	}, func() {}), Streams{}, "restore", primary.Addr, "--from", dir)
+	require.Zero(t, got.status, got)
+	require.Contains(t, got.out, "has lost its link")
+}
+
 // The restore's second pass writes nothing to the shard whose replica lags.
 func TestRestoreAwaitsReplicasOfEarlierPass(t *testing.T) {
 	t.Parallel()

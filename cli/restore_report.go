@@ -50,9 +50,9 @@ func (r *restoreReport) failed(err error, command string) error {
 func (r *restoreReport) print() error {
 	switch {
 	case r.Selected == 0:
-		r.Warnings = append(r.Warnings, "NO KEY WAS SELECTED. The source is empty at this point, or the options exclude all of its keys. Check --from, --at, --lineage and the selection.")
+		r.Warnings = append(r.Warnings, "NO KEY WAS SELECTED. The source is empty at this point, or the options exclude all of its keys. Check --from and the selection, and for an archive also --at and --lineage.")
 	case r.Selected == r.Expired:
-		r.Warnings = append(r.Warnings, "All selected keys have expired. --shift-ttls gives them the TTLs that they had in the source.")
+		r.Warnings = append(r.Warnings, "All selected keys have expired. Unless the source is an AOF, --shift-ttls gives them the TTLs that they had in the source.")
 	}
 	r.out.sayf("%s", r.sum())
 	r.printSkipped()

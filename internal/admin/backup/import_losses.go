@@ -30,6 +30,8 @@ type ImportLosses struct {
 	journals map[int]*importJournal // by database
 	// journalErr matters only after an eviction, so that other imports work without TMPDIR.
 	journalErr error
+
+	recorded, lookedUp int // all keys, and their number at the last complete lookup
 }
 
 // NewImportLosses begins to watch the primaries of a view.
@@ -73,6 +75,7 @@ func (l *ImportLosses) ReadTTLs(source *client.Conn, keys []resp.Value) error {
 
 // Record notes keys that the target has accepted.
 func (l *ImportLosses) Record(db int, keys []resp.Value) {
+	l.recorded += len(keys)
 	if l.journalErr == nil && l.journals[db] == nil {
 		l.journals[db] = newImportJournal(l.files)
 	}
@@ -87,8 +90,9 @@ func (l *ImportLosses) Record(db int, keys []resp.Value) {
 	}
 }
 
-// Poll stops a move early, because the target has the only copy of each key that it evicts. It looks up only the first
-// keys of each database. LRU evicts those first, and for other policies SCAN's order makes them a random sample.
+// Poll stops a move early, because the target has the only copy of each key that it evicts. It looks up all keys whenever
+// they have grown by a quarter, and otherwise the first of each database. LRU evicts those first, and for other policies
+// SCAN's order makes them a random sample.
 func (l *ImportLosses) Poll() error {
 	if l.copied {
 		return nil
@@ -103,7 +107,11 @@ func (l *ImportLosses) Poll() error {
 	if l.watch.Evicted == before {
 		return nil
 	}
-	absent, err := l.countAbsent(l.view, 1)
+	pages := 1
+	if l.recorded >= l.lookedUp+l.lookedUp/4 {
+		pages, l.lookedUp = math.MaxInt, l.recorded
+	}
+	absent, err := l.countAbsent(l.view, pages)
 	if absent > 0 || l.journalErr != nil {
 		return errImportStopped
 	}
@@ -112,6 +120,9 @@ func (l *ImportLosses) Poll() error {
 
 // Finish reads the cluster again, because a primary may not know that it was replaced.
 func (l *ImportLosses) Finish(addr string, warn func(string)) error {
+	if l.access.Ctx.Err() != nil && l.watch.Evicted > 0 {
+		return fmt.Errorf("the target has evicted %s, which may include imported ones", errtext.Count(int(l.watch.Evicted), "key"))
+	}
 	v, err := l.access.Look(addr)
 	if err == nil {
 		defer v.Close()

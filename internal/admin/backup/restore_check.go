@@ -39,13 +39,23 @@ func (w *writer) checkKeys() error {
 	}
 	w.checked = checked
 	if n := checked.total(absent); n > 0 {
-		return fmt.Errorf("%s, and lacks %s of the restore: %s\n%s", w.describeEvictions(), errtext.Count(n, "key"), SomeOf(checked.examples), w.tenants.memoryAdvice())
+		return fmt.Errorf("%s, and lacks %s of the restore, unless clients have deleted them: %s\n%s", w.describeEvictions(), errtext.Count(n, "key"), SomeOf(checked.examples), w.tenants.memoryAdvice())
 	}
-	if w.target.watch.Evicted == 0 && len(w.tenants.evicted) == 0 && w.target.anyPrimary(aboutToEvict) {
+	if w.target.watch.Evicted == 0 && len(w.tenants.evicted) == 0 && slices.ContainsFunc(w.target.view.Primaries(), w.overfilled) {
 		return fmt.Errorf("a primary is above its maxmemory and will evict keys\n%s", w.tenants.memoryAdvice())
 	}
 	w.result.Warnings = append(w.result.Warnings, fmt.Sprintf("All restored keys exist, but %s.", w.describeEvictions()))
 	return nil
+}
+
+// overfilled reports whether a primary is about to evict, and has keys of this restore.
+func (w *writer) overfilled(n *topology.Node) bool {
+	for slot := range n.Slots.All() {
+		if restored, kept := w.sent.slots[slot].settle(); restored+kept > 0 {
+			return aboutToEvict(w.target.state(n))
+		}
+	}
+	return false
 }
 
 func (w *writer) describeEvictions() string {

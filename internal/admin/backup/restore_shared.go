@@ -205,7 +205,7 @@ func (r *sharedRestore) turnOn() error {
 		return nil
 	}
 	if _, err := r.node().Conn.Do(command...); err != nil {
-		return fmt.Errorf("cannot turn sharing on: %w\nNo key was restored. To restore only keys and function libraries, use --no-shared", err)
+		return fmt.Errorf("cannot turn sharing on: %w\nTo restore only keys and function libraries, use --no-shared", err)
 	}
 	return nil
 }

@@ -165,6 +165,9 @@ func (t *target) findPrimary() (_ *topology.View, entry string, _ error) {
 		entry = primaries[0]
 	}
 	v, _, err := t.access.LookSide(entry, t.access.Who)
+	if err == nil && entry != old.Addr {
+		t.access.Note("Continuing on %s, which has replaced %s ...", entry, old.Addr)
+	}
 	return v, entry, err
 }
 
@@ -194,6 +197,9 @@ func (t *target) awaitReplicas() error {
 			}
 			time.Sleep(topology.PollEvery)
 			current, err = topology.ReadPrimaryState(n)
+		}
+		if err == nil && len(current.Replicas) < len(t.state(n).Replicas) {
+			return fmt.Errorf("a replica of %s has lost its link", n.Addr)
 		}
 		return err
 	})

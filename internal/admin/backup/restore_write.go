@@ -70,7 +70,7 @@ func (w *writer) recoverFrom(failure error, passes int) error {
 	switch {
 	case w.Ctx.Err() != nil:
 		return errInterrupted
-	case isRefusal(failure), errors.Is(failure, errNotServed):
+	case isRefusal(failure), errors.Is(failure, errNotServed), errors.As(failure, new(conflictError)):
 		return failure
 	case passes == maxPasses:
 		return fmt.Errorf("the target was unstable in %d attempts: %w", passes, failure)
@@ -212,6 +212,11 @@ func (w *writer) confirm() error {
 	}
 	if err := w.checkKeys(); err != nil {
 		return err
+	}
+	if len(w.tenants.evicted) == 0 { // A tenant that evicts other keys is always near its limit.
+		if err := w.tenants.requireRoom(); err != nil {
+			return err
+		}
 	}
 	return w.requireSamePrimaries()
 }

@@ -130,6 +130,11 @@ func (w *LossWatch) record(current map[string]PrimaryState) {
 	if replaced { // These slots may have migrated to the primary that failed.
 		w.Lost.Union(&moved)
 	}
+	for id, now := range current {
+		if _, known := w.Primaries[id]; !known && w.Primaries != nil { // It may have received slots, and evicted their keys.
+			w.Evicted += now.evicted
+		}
+	}
 	w.Primaries = current
 }
 

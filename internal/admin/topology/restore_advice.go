@@ -33,8 +33,11 @@ func (v *View) archiveRestoreAdvice(lost *slots.Set) string {
 	}
 	add("--lineage", client.InfoField(info, "archive_lineage"))
 	add("--at", "before:"+v.earliestClock().UTC().Format("2006-01-02T15:04:05.000Z"))
-	if lost.Len() < slots.Count { // Otherwise the function libraries are lost too.
+	if lost.Len() < slots.Count {
 		add("--slots", strings.ReplaceAll(lost.String(), " ", ","))
+		args = append(args, "--missing-only")
+	} else { // The function libraries are lost too, and --missing-only would leave them out.
+		args = append(args, "--resume", "--no-shared")
 	}
 	missing := ""
 	if configured == "" && strings.HasPrefix(url, "s3:") {
@@ -44,7 +47,7 @@ func (v *View) archiveRestoreAdvice(lost *slots.Set) string {
 		missing += ", and add --identity with the file of the private key"
 	}
 	return fmt.Sprintf("No reachable node has keys of %s. To refill only those from the archive, run this after the repair%s:%s",
-		errtext.Count(lost.Len(), "uncovered slot"), missing, v.Command("restore", append(args, "--missing-only")...))
+		errtext.Count(lost.Len(), "uncovered slot"), missing, v.Command("restore", args...))
 }
 
 // archivingNode returns a node with the most common archive-url and lineage, and its INFO archive. It may return nil.
