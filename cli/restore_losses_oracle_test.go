@@ -45,3 +45,17 @@ func TestRestoreLossesOnRedis(t *testing.T) {
 	doAll(t, source, "SET a 1; BF.ADD filter x; HSET h f v; HEXPIRE h 9999 FIELDS 1 f; SAVE")
 	require.Equal(t, 1, dryThenReal(t, dataState(t, n), "restore", n.Addr, "--from", source.Dir).Created)
 }
+
+func TestRestoreIgnoresFullTenantWithoutSelectedKeys(t *testing.T) {
+	t.Parallel()
+	c, dir := startTenantSite(t), t.TempDir()
+	c.change("ADD full maxmemory 1mb maxmemory-policy volatile-lru")
+	c.in("full", 0, "SETRANGE large 2000000 x")
+	c.in("default", 0, "SET a 1")
+	c.tool("backup $0 --to " + dir)
+	c.in("default", 0, "DEL a")
+	c.tool("restore $0 --match a --from " + dir)
+	require.Equal(t, "1", c.in("default", 0, "GET a"))
+	c.in("full", 0, "DEL large")
+	c.fails("restore $0 --match large --from "+dir, "tenant full is above its maxmemory")
+}

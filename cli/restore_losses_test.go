@@ -318,3 +318,19 @@ func TestImportNoticesEvictions(t *testing.T) {
 		require.NotEqual(t, "0", doAll(t, source, "DBSIZE").Str)
 	}
 }
+
+// A node accepts the last value, and then evicts in the background. LRU reaches that value after all older keys.
+func TestLookupAwaitsEvictions(t *testing.T) {
+	t.Parallel()
+	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
+	target := testserver.StartCluster(t, ourBinary(t), 1, "--enable-debug-command", "yes", "--maxmemory-eviction-tenacity", "0")[0]
+	doAll(t, source, "SETRANGE large 20000000 x")
+	succeed(t, "backup", source.Addr, "--to", dir)
+	for subcommand, from := range map[string]string{"restore": dir, "import": source.Addr} {
+		doAll(t, target, "CONFIG SET maxmemory 0; FLUSHALL; DEBUG POPULATE 100000 old")
+		leaveRoom(t, target, 1<<20, "allkeys-lru")
+		got := run(t, subcommand, target.Addr, "--from", from, "--yes")
+		require.Equal(t, exitProblems, got.status, got)
+		require.Contains(t, got.err, "lacks 1 ")
+	}
+}

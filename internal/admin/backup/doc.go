@@ -10,8 +10,9 @@
 // a node does not read its encoding; package dumpconv then converts it.
 //
 // restore_write.go has the steps that change the target, and repeats them after a failover. restore_target.go finds the
-// new primaries. restore_ledger.go accounts for each key, and restore_check.go looks the keys up after evictions. A dry
-// run takes the same steps (restore_forecast.go). [ImportLosses] does that lookup for `clusternode cluster import`.
+// new primaries. restore_ledger.go accounts for each key, and restore_check.go looks the keys up when evictions have
+// ended (evictions.go). A dry run takes the same steps (restore_forecast.go). [ImportLosses] does that lookup for
+// `clusternode cluster import`.
 //
 // restore_source.go decides which files of a directory count. An AOF is first replayed into a temporary RDB file
 // (restore_aof.go).

@@ -126,7 +126,10 @@ func (l *ImportLosses) Finish(addr string, warn func(string)) error {
 	v, err := l.access.Look(addr)
 	if err == nil {
 		defer v.Close()
-		err = l.watch.Observe(v)
+		err = awaitEvictions(l.access.Ctx, func() (int64, error) {
+			err := l.watch.Observe(v)
+			return excessMemory(&l.watch), err
+		})
 	}
 	if err != nil {
 		return fmt.Errorf("cannot check that the target has kept the keys: %w", err)

@@ -37,6 +37,7 @@ func (r *tenantRestore) usageOn(n *topology.Node) (all []topology.TenantInfo, er
 // observe adds the evictions since its last call.
 func (r *tenantRestore) observe() error {
 	r.overfull = ""
+	r.excess = 0
 	for _, n := range r.target.view.Primaries() {
 		usage, err := r.usageOn(n)
 		if err != nil {
@@ -49,8 +50,11 @@ func (r *tenantRestore) observe() error {
 				r.evicted[u.Name] += more
 			}
 			r.counters[at] = u.Evicted
-			if limit := u.LimitOn(n); u.Evicts && limit > 0 && u.UsedMemory > limit {
+			limit := u.LimitOn(n)
+			willEvict := u.Evicts && limit > 0 && u.UsedMemory > limit
+			if willEvict && r.found.hasKeysFor(u.Number) {
 				r.overfull = u.Name
+				r.excess += u.UsedMemory - limit
 			}
 		}
 	}

@@ -115,6 +115,17 @@ func (found *surveyed) wantedTenants() map[slots.Tenant]bool {
 	return wanted
 }
 
+// hasKeysFor reports whether a tenant of the target gets keys.
+func (found *surveyed) hasKeysFor(t slots.Tenant) bool {
+	for g := range found.groups {
+		db, placed := found.target(g.db)
+		if placed && slots.TenantOf(db) == t && g.fate == keyWanted && found.selectsGroup(g, db) {
+			return true
+		}
+	}
+	return false
+}
+
 // someTenant returns a tenant that has keys in the files, or 0.
 func (found *surveyed) someTenant() (t slots.Tenant) {
 	for g := range found.groups {

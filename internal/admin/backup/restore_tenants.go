@@ -84,6 +84,7 @@ type tenantRestore struct {
 	evicted  map[string]int64       // by name, since the first write
 	counters map[tenantOnNode]int64 // evicted_keys at the last look
 	overfull string                 // a target that was about to evict at the last look
+	excess   int64                  // the bytes above the limits of all such targets
 }
 
 // plan sets found.placement, or fails if a wanted key has no place. It changes nothing. mayCreate allows a restore of

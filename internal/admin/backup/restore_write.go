@@ -198,13 +198,11 @@ func (w *writer) restoreKeys() error {
 
 // confirm fails if the target may have lost a write of this pass.
 func (w *writer) confirm() error {
-	if !w.DryRun {
-		w.lag = w.target.awaitReplicas()
+	if w.DryRun {
+		return w.requireSamePrimaries()
 	}
-	if err := w.requireSamePrimaries(); err != nil || w.DryRun {
-		return err
-	}
-	if err := w.tenants.observe(); err != nil {
+	w.lag = w.target.awaitReplicas()
+	if err := awaitEvictions(w.Ctx, w.readExcess); err != nil {
 		return err
 	}
 	if !w.mayHaveEvicted() {
@@ -219,6 +217,15 @@ func (w *writer) confirm() error {
 		}
 	}
 	return w.requireSamePrimaries()
+}
+
+// readExcess observes the target, and returns the bytes by which its primaries and tenants exceed their limits.
+func (w *writer) readExcess() (int64, error) {
+	if err := w.requireSamePrimaries(); err != nil {
+		return 0, err
+	}
+	err := w.tenants.observe()
+	return excessMemory(&w.target.watch) + w.tenants.excess, err
 }
 
 func (w *writer) requireSamePrimaries() error {
