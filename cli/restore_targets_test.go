@@ -85,3 +85,18 @@ func TestImportWhileFirstReplicaAttaches(t *testing.T) {
 	require.Zero(t, got.status, got)
 	require.Equal(t, "100", doAll(t, target, "DBSIZE").Str)
 }
+
+func TestRestoreIgnoresFullPrimaryWithoutSelectedKeys(t *testing.T) {
+	t.Parallel()
+	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
+	doAll(t, source, "MSET a 1 b 1")
+	succeed(t, "backup", source.Addr, "--to", dir)
+	g := (&votingNodes{t: t}).start(3)
+	g.must("create $0 $1 $2")
+	doAll(t, g.nodes[2], "CONFIG SET maxmemory 1") // It owns a.
+	for _, option := range []string{"--dry-run", "--yes"} {
+		succeed(t, g.words("restore $0 --match b --from "+dir+" "+option)...)
+		require.Equal(t, exitProblems, run(t, g.words("restore $0 --match a --from "+dir+" "+option)...).status)
+	}
+	require.Equal(t, "1", values(t, g.nodes[0], "b"))
+}

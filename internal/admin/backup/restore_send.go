@@ -51,6 +51,7 @@ type sender struct {
 	to       *topology.Node
 	using    sync.Mutex // guards its connection, through which other senders forward
 	versions []int      // of payloads that it takes
+	probeErr error      // why versions is only a guess
 	index    int        // in restorer.senders
 	queue    chan *batch
 	state    topology.PrimaryState
@@ -110,11 +111,7 @@ func (r *restorer) payloadVersions(n *topology.Node) ([]int, error) {
 	if r.namesOnly || probeEvicts {
 		return dumpconv.Versions, nil
 	}
-	versions, err := acceptedVersions(n)
-	if r.s.DryRun && isOutOfMemory(err) {
-		return dumpconv.Versions, nil
-	}
-	return versions, err
+	return acceptedVersions(n)
 }
 
 // connect creates the senders.
@@ -122,10 +119,13 @@ func (r *restorer) connect() error {
 	var some *sender // that has slots
 	for _, n := range r.s.target.view.Primaries() {
 		versions, err := r.payloadVersions(n)
-		if err != nil {
+		to := &sender{to: n, versions: versions, index: len(r.senders), queue: make(chan *batch), state: r.s.target.state(n), modules: map[string]bool{}}
+		if isOutOfMemory(err) { // This primary may get no keys.
+			to.versions = dumpconv.Versions
+			to.probeErr = err
+		} else if err != nil {
 			return err
 		}
-		to := &sender{to: n, versions: versions, index: len(r.senders), queue: make(chan *batch), state: r.s.target.state(n), modules: map[string]bool{}}
 		r.senders = append(r.senders, to)
 		for slot := range n.Slots.All() {
 			r.owners[slot] = to
@@ -397,6 +397,8 @@ func (r *restorer) sendBatch(to *sender, b *batch, unsure map[string]bool, moved
 				r.noteKept(b.db, b.key(i))
 				account.keys[existing]++
 				done++
+			case dumpconv.IsVersionRefused(v) && to.probeErr != nil: // The value could have been converted.
+				failed = cmp.Or(failed, to.probeErr)
 			case strings.HasPrefix(v.Str, "ERR Bad data format"), dumpconv.IsVersionRefused(v):
 				account.refused = append(account.refused, b.key(i))
 			case client.IsTemporaryReply(v.Str):
