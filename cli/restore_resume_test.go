@@ -66,3 +66,18 @@ func TestResumeKeepsSettingsOfEmptiedTarget(t *testing.T) {
 	require.Equal(t, "old,old", values(t, n, "a", "b"))
 	require.NotContains(t, doAll(t, n, "CLUSTER SHARED DUMP").Str, "slowlog-max-len")
 }
+
+func TestResumeKeepsChangedLibrary(t *testing.T) {
+	t.Parallel()
+	n, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
+	mustDo(t, n, "FUNCTION", "LOAD", libraryNamed("saved"))
+	doAll(t, n, "SET a old")
+	succeed(t, "backup", n.Addr, "--to", dir)
+	mustDo(t, n, "FUNCTION", "LOAD", "REPLACE", libraryNamed("saved")+"\n-- deployed later")
+	libraries := doAll(t, n, "DEL a; FUNCTION DUMP").Str
+	restore := []string{"restore", n.Addr, "--from", dir, "--resume"}
+	require.Empty(t, dryThenReal(t, dataState(t, n), restore...).Conflicts)
+	require.Equal(t, "old", values(t, n, "a"))
+	require.Equal(t, libraries, doAll(t, n, "FUNCTION DUMP").Str)
+	require.Contains(t, run(t, append(restore, "--yes")...).err, "function libraries that were not loaded")
+}

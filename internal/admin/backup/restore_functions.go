@@ -53,7 +53,13 @@ func (w *writer) restoreLibraries() error {
 // rejects is no error, because it must not keep the keys from being restored.
 func (w *writer) restoreLibrary(v *topology.View, existing map[*topology.Node]topology.LibrarySet, name, code string) (complete bool, err error) {
 	for _, n := range v.Primaries() {
-		if old, ok := existing[n][name]; ok && old != code && !w.Replace && !w.DryRun { // A dry run has recorded the conflict.
+		old, exists := existing[n][name]
+		switch {
+		case !exists || old == code || w.Replace:
+		case w.Resuming:
+			w.Note("Function library %q exists with different code, and is kept.", name)
+			return false, nil
+		case !w.DryRun: // A dry run has recorded the conflict.
 			return false, fmt.Errorf("%s: function library %q already exists with different code", n.Addr, name)
 		}
 	}

@@ -118,7 +118,7 @@ func (w *writer) begin() error {
 		w.pending = *slots.Full()
 		w.sent = newLedger()
 	}
-	if !w.Replace {
+	if !w.Replace && !w.Resuming {
 		if err := w.tolerate(libraryConflict(w.target.view, w.found.libraries)); err != nil {
 			return err
 		}
