@@ -73,3 +73,13 @@ func TestDryRunEstimatesMemory(t *testing.T) {
 	f := dryThenReal(t, dataState(t, n), "restore", n.Addr, "--from", dir, "--replace", "--delete-extra")
 	require.InEpsilon(t, client.InfoNumber(doAll(t, n, "INFO memory").Str, "used_memory"), f.Memory[0].After, 0.1)
 }
+
+// In import mode, RESTORE creates a key even if its expiration time has passed.
+func TestDryRunCreatesNoKeyInImportMode(t *testing.T) {
+	t.Parallel()
+	n, dir := startWithDebug(t, ourBinary(t), "--import-mode yes"), t.TempDir()
+	doAll(t, n, "BF.ADD filter x")
+	succeed(t, "backup", n.Addr, "--to", dir)
+	doAll(t, n, "FLUSHALL")
+	dryThenReal(t, func() string { return doAll(t, n, "DBSIZE").Str }, "restore", n.Addr, "--from", dir)
+}

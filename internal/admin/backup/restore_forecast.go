@@ -154,6 +154,10 @@ func (s *sender) acceptsModule(module string, payload []byte) (bool, error) {
 	if known {
 		return accepted, nil
 	}
+	if s.to.Setting("import-mode") == "yes" { // The server would keep the expired key.
+		s.modules[module] = true
+		return true, nil
+	}
 	_, err := s.to.Conn.Do("RESTORE", client.KeyIn(&s.to.Slots), "1", string(payload), "ABSTTL")
 	refused := strings.HasPrefix(client.ErrorReply(err), "ERR Bad data format")
 	if err != nil && !refused && !isOutOfMemory(err) {
