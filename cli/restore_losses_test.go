@@ -334,3 +334,20 @@ func TestLookupAwaitsEvictions(t *testing.T) {
 		require.Contains(t, got.err, "lacks 1 ")
 	}
 }
+
+func TestResumeCommandNamesALiveNode(t *testing.T) {
+	t.Parallel()
+	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
+	doAll(t, source, "MSET a 1 b 1")
+	succeed(t, "backup", source.Addr, "--to", dir)
+	g := (&votingNodes{t: t}).start(3)
+	g.must("create $0 $1 $2")
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	f := aroundWrites(g.nodes[0], "RESTORE", g.nodes[0].Crash, func() {})
+	ctx = context.WithValue(ctx, client.WrapSocketKey{}, func(nc net.Conn) net.Conn { return &faultyConn{TCPConn: nc.(*net.TCPConn), fault: f} })
+	var failure strings.Builder
+	Run(ctx, g.words("restore $0 --yes --from "+dir), Streams{Out: onText{"Waiting up to", interrupt}, Err: &failure, Getenv: stateIn(t.TempDir())})
+	require.Len(t, recommended(failure.String()), 1, failure.String())
+	require.NotContains(t, recommended(failure.String())[0], g.nodes[0].Addr)
+}

@@ -30,7 +30,7 @@ type target struct {
 
 	view    *topology.View
 	watch   topology.LossWatch
-	entry   string   // the address through which view was read; "" for the first view
+	entry   string   // the address that has answered last; "" for that of the first view
 	members []string // the addresses of a standalone primary and its replicas, past and present
 }
 
@@ -120,6 +120,7 @@ func (t *target) findCluster() (_ *topology.View, entry string, failed error) {
 			failed = cmp.Or(failed, fmt.Errorf("%s is no longer a member of the cluster", known.Addr))
 			continue
 		}
+		t.entry = known.Addr // If the wait fails, the resume command needs a node that is still up.
 		if err := requireServed(v); err != nil {
 			v.Close()
 			return nil, "", err
