@@ -36,8 +36,9 @@ func TestArchiveBeforeWaitsForPendingUploads(t *testing.T) {
 
 func TestArchiveBeforeFailsInAGapWithLostWrites(t *testing.T) {
 	for name, continues := range map[string]func(next *branchWriter){
-		"the primary kept running": func(*branchWriter) {},
-		"a replica took over":      func(next *branchWriter) { next.Parent, next.ReplID = next.ReplID, "new" },
+		"the primary kept running":  func(*branchWriter) {},
+		"a replica took over":       func(next *branchWriter) { next.Parent, next.ReplID = next.ReplID, "new" },
+		"an unrecorded primary ran": func(next *branchWriter) { next.Parent, next.ReplID = "unrecorded", "new" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRestoreTarget(t)
@@ -58,4 +59,29 @@ func TestArchiveBeforeFailsInAGapWithLostWrites(t *testing.T) {
 			require.Equal(t, "2,,", r.abc())
 		})
 	}
+}
+
+func TestArchiveBeforeFailsInAGapDuringWhichSlotsMigrated(t *testing.T) {
+	r := newRestoreTarget(t)
+	source, target := newBranch(t, r.archive, "0-16383"), newBranch(t, r.archive, "15495")
+	source.base("a=1")
+	source.segment("INCR a")
+	source.After, source.Generation = source.Folder.Branch, 1
+	source.Folder.Branch = strings.Repeat("e", len(source.Shard))
+	source.Slots.Subtract(&target.Slots.Set)
+	source.offset += 1000 // these writes did not fit into the spool
+	for _, w := range []*branchWriter{source, target} {
+		w.time += 20_000
+		w.Began, w.Time = w.time, w.time
+		w.Fork, w.Offset = w.offset, w.offset
+		w.base("a=50")
+		w.segment("PING")
+	}
+	before := "--slots 15495 --at before:" + archiveTime(15_000)
+	require.Contains(t, r.restore(exitProblems, before).err, archiveTime(1000))
+
+	source.Restarted = true // it was down, and has returned after a repair
+	source.base()
+	r.restore(exitOK, before)
+	require.Equal(t, "2,,", r.abc())
 }

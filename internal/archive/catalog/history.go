@@ -276,12 +276,20 @@ func (h history) inUseAt(time int64) bool {
 		return false
 	}
 	t := h[n-1]
-	return time <= t.end || n < len(h) && t.lacksWritesBefore(h[n].branch)
+	if time <= t.end || n < len(h) && t.lacksWritesBefore(h[n].branch) {
+		return true
+	}
+	// The slot may have migrated during the gap. A node that has restarted may instead have returned after a repair.
+	return slices.ContainsFunc(t.branch.lineage.branches, func(b *branch) bool {
+		return b.after == t.branch && !b.Restarted && t.lacksWritesBefore(b)
+	})
 }
 
 // lacksWritesBefore reports whether a branch continues the stream of t from an offset that t has not uploaded.
 func (t *tenure) lacksWritesBefore(b *branch) bool {
-	sameStream := b.ReplID == t.branch.ReplID || b.Parent == t.branch.ReplID
+	// A shard's offsets continue through unrecorded replication IDs, unless b has gone back to the files of another branch.
+	wentBack := b.Restarted && b.After != "" && b.After != t.branch.Folder.Branch
+	sameStream := b.Shard == t.branch.Shard && !wentBack || b.ReplID == t.branch.ReplID || b.Parent == t.branch.ReplID
 	return sameStream && !t.released && len(t.runs) > 0 && b.Fork > t.runs[len(t.runs)-1].to
 }
 

@@ -54,3 +54,26 @@ func TestAnEmptyRestartIsNoLossOnceTheDataIsBack(t *testing.T) {
 	run()
 	require.Len(t, m.load().Lineages[0].Losses(nil), 1)
 }
+
+func TestBeforeIgnoresTheOffsetOfFilesThatCameBack(t *testing.T) {
+	m := newModel(t)
+	s := m.shard("0-16383", 0)
+	run := func(writes int) {
+		m.pass(1)
+		for range writes {
+			s.write(0)
+		}
+		s.cut()
+		m.pass(20)
+	}
+	run(10)
+	files, data := *s, m.counts
+	s.restartEmpty()
+	run(1)
+	down := time.UnixMilli(m.now - 1000)
+	s.restartFrom(files, data)
+	run(1)
+	plan, err := m.load().Lineages[0].Plan(t.Context(), Request{Before: down})
+	require.NoError(t, err)
+	require.Equal(t, counts{0: 1}, m.replay(plan))
+}
