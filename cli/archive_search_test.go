@@ -108,6 +108,18 @@ func TestArchiveFlushesFailsIfItBeginsInAGap(t *testing.T) {
 	require.Contains(t, r.inspect(exitProblems, "flushes --since "+archiveTime(30_000)).err, archiveTime(35_000))
 }
 
+func TestArchiveFlushesFailsIfAShardStoppedBeforeAShortPeriod(t *testing.T) {
+	r := newRestoreTarget(t)
+	stopped, running := newBranch(t, r.archive, "0-8000"), newBranch(t, r.archive, "8001-16383")
+	for _, w := range []*branchWriter{stopped, running} {
+		w.base()
+		w.segment("PING")
+	}
+	running.time = time.Now().Add(time.Hour).UnixMilli()
+	running.segment("PING")
+	require.Contains(t, r.inspect(exitProblems, "flushes --since -1s").err, "no flush was found, but")
+}
+
 func TestArchiveRestoreWhenTheOldOwnerRecordedNoRelease(t *testing.T) {
 	r := newRestoreTarget(t)
 	for pause, status := range map[time.Duration]int{

@@ -60,7 +60,7 @@ func (c *coverage) add(l *catalog.Lineage, since, now time.Time) {
 		}
 		reached = p.To
 	}
-	if len(periods) == 0 || now.Sub(reached) > max(usualSpread, 2*l.IdleInterval()) {
+	if len(periods) == 0 || now.Sub(periods[len(periods)-1].To) > max(usualSpread, 2*l.IdleInterval()) {
 		lacks(&c.late, reached, now)
 	}
 }
