@@ -1,11 +1,14 @@
 package backup
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io/fs"
 	"iter"
 	"math"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"sort"
 	"strings"
@@ -177,6 +180,58 @@ func TestRequestsOfFlushes(t *testing.T) {
 		t.Logf("%d requests with a daily swing of %.0f%%", w.requests.Load(), 100*swing)
 		require.LessOrEqual(t, w.requests.Load(), int64(100))
 	}
+}
+
+// The S3 store starts a listing a little before the name that it is given, which the generated week does not imitate.
+func TestFlushesSkipsLargeBasesInS3(t *testing.T) {
+	const parts = 10_000
+	w := newWeek(0)
+	w.shards = w.shards[:1]
+	s := w.shards[0]
+	base, _ := format.ParseName(s.head[0].Name)
+	s.head = []store.Object{s.head[0], s.head[len(s.head)-1]}
+	for part := range int64(parts) {
+		s.head = slices.Insert(s.head, len(s.head)-1, store.Object{Name: base.Part(part).String()})
+	}
+	var listedParts atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		if !r.URL.Query().Has("list-type") {
+			http.ServeContent(out, r, "", w.now, bytes.NewReader(s.content[s.Name().String()]))
+			return
+		}
+		fmt.Fprint(out, "<ListBucketResult>")
+		defer fmt.Fprint(out, "</ListBucketResult>")
+		if prefix := r.FormValue("prefix"); r.FormValue("delimiter") != "" {
+			fmt.Fprintf(out, "<CommonPrefixes><Prefix>%s</Prefix></CommonPrefixes>", s.Prefix()[:len(prefix)+format.IDLen+1])
+			return
+		}
+		listed := 0
+		for o := range w.List(r.Context(), r.FormValue("prefix"), r.FormValue("start-after")) {
+			fmt.Fprintf(out, "<Contents><Key>%s</Key></Contents>", o.Name)
+			if strings.HasPrefix(o.Name, s.BasePrefix()) {
+				listedParts.Add(1)
+			}
+			listed++
+			if listed == 1000 {
+				return
+			}
+		}
+	}))
+	defer server.Close()
+	t.Setenv("AWS_ACCESS_KEY_ID", "key")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	bucket, err := store.Open(store.Location{URL: "s3://bucket", Endpoint: server.URL, Region: "here"})
+	require.NoError(t, err)
+	defer bucket.Close()
+
+	since := w.now.Add(-time.Minute)
+	c, err := catalog.LoadStreams(t.Context(), bucket, "", since)
+	require.NoError(t, err)
+	periods := c.Lineages[0].Periods(&s.Slots.Set)
+	require.Len(t, periods, 1)
+	require.False(t, periods[0].From.After(since))
+	require.Equal(t, w.now.UnixMilli(), periods[0].To.UnixMilli())
+	require.EqualValues(t, 1000, listedParts.Load(), "only the first page has parts")
 }
 
 // The shards are at evenly spread times of their daily cycle, so one round stands for the average one.

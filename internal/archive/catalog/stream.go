@@ -40,7 +40,8 @@ func (c *Catalog) scan(ctx context.Context, b *branch, after string, s *stretch,
 			continue
 		}
 		if n.Kind == format.BasePart && limit < 0 && c.purpose == searching { // a search needs no base
-			return c.scan(ctx, b, b.BasePrefix()+"~", s, page)
+			// An S3 store ignores the last character in its request, and filters the replies.
+			return c.scan(ctx, b, b.BasePrefix()+"~~", s, page)
 		}
 		if n.Kind != format.Segment && n.Kind != format.SegmentPart {
 			b.count(o)
