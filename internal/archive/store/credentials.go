@@ -23,9 +23,13 @@ const (
 	rereadAfter = time.Minute
 	// metadataTimeout limits a request to the metadata service of a container or an instance.
 	metadataTimeout = 2 * time.Second
+	// renewalLimit is how long a request waits for a credential_process. The other sources have shorter limits.
+	renewalLimit = time.Minute
 )
 
 var errNoCredentials = errors.New("no S3 credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a profile or a role")
+
+var errHungProcess = errors.New("cannot get S3 credentials: the profile's credential_process has run for over a minute. If it hangs, kill it")
 
 // credentialChain finds credentials in the order of the AWS SDK for Go. Unlike the client's own chain, it reports
 // the failure of a configured source and never falls back to anonymous requests.
@@ -66,15 +70,17 @@ func (c *credentialChain) refresh(ctx context.Context) error {
 		return nil
 	}
 	select {
-	case result := <-c.renewals.DoChan("", func() (any, error) { return nil, c.renew() }):
+	case result := <-c.renewals.DoChan("", func() (any, error) { return nil, c.renew(c.find()) }):
 		return result.Err
+	case <-time.After(renewalLimit):
+		return c.renew(credentials.Value{}, classifiedError{errHungProcess, c.outage(permanent)})
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (c *credentialChain) renew() error {
-	value, err := c.find()
+// renew installs the result of a lookup.
+func (c *credentialChain) renew(value credentials.Value, err error) error {
 	if err != nil {
 		// The refresh is early, so an outage of the source need not interrupt uploads.
 		old := c.current.Load()

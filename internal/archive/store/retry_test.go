@@ -18,6 +18,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/s3server"
@@ -281,5 +282,50 @@ func TestUnreadableUploadIsNotRepeated(t *testing.T) {
 		allowed.Store(true)
 		require.NoError(t, put("x"))
 		require.EqualValues(t, 2, puts.Load())
+	})
+}
+
+func TestOtherReplyIsNoEmptyListing(t *testing.T) {
+	const declaration = `<?xml version="1.0" encoding="UTF-8"?>` + "\n"
+	for reply, want := range map[string]string{
+		"<html><body>Sign in</body></html>": "check the endpoint",
+		"Sign in <":                         "retried for 15 minutes",
+		declaration + "<Error><Code>AccessDenied</Code></Error>": "denied access",
+		declaration + "<Error><Code>SlowDown</Code></Error>":     "SlowDown (retried for 15 minutes)",
+		declaration: "retried for 15 minutes",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := openInBubble(t, func(error) {}, func(w http.ResponseWriter, r *http.Request) {
+				if kindOf(r) == "list-type" {
+					io.WriteString(w, reply)
+				} else {
+					new(fakeS3).ServeHTTP(w, r)
+				}
+			})
+			require.ErrorContains(t, exercise(t.Context(), s, "list-type"), want, reply)
+			_, err := s.Folders(t.Context(), "")
+			require.ErrorContains(t, err, want, reply)
+		})
+	}
+}
+
+func TestHungCredentialSource(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := openInBubble(t, nil, new(fakeS3).ServeHTTP)
+		release := make(chan struct{})
+		renewal := s.chain.renewals.DoChan("", func() (any, error) {
+			<-release
+			return nil, nil
+		})
+		require.ErrorContains(t, exercise(t.Context(), s, "PUT"), "credential_process")
+
+		s.chain.current.Store(&credentials.Value{AccessKeyID: "hunter1", SecretAccessKey: "hunter2", Expiration: time.Now().Add(time.Hour)})
+		require.NoError(t, exercise(t.Context(), s, "PUT"), "the current credentials are still valid")
+		time.Sleep(time.Hour)
+		require.ErrorContains(t, exercise(t.Context(), s, "PUT"), "credential_process")
+
+		close(release)
+		<-renewal
+		require.NoError(t, exercise(t.Context(), s, "PUT"))
 	})
 }

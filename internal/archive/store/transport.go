@@ -100,6 +100,12 @@ func (t *transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	w.timer.Stop()
 	t.answered.Store(true)
 	response.Body = responseBody{response.Body, w}
+	if response.StatusCode == http.StatusOK && request.URL.Query().Has("list-type") {
+		if err := requireListing(response); err != nil {
+			response.Body.Close()
+			return nil, err
+		}
+	}
 	return response, nil
 }
 
