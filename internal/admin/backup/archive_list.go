@@ -48,6 +48,7 @@ func (a *Archive) list(ctx context.Context, set *slots.Set, damaged []*catalog.O
 			return nil, err
 		}
 		c.Lineages = []*catalog.Lineage{l}
+		c.Problems = l.Problems()
 	}
 	if a.Tenant != "" {
 		if set, err = a.tenantSlots(ctx, c.Lineages[0]); err != nil {

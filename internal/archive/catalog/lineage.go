@@ -150,3 +150,10 @@ func (c *Catalog) Choose(id string) (*Lineage, error) {
 	}
 	return nil, fmt.Errorf("several clusters or servers have written to this archive. Choose one with --lineage:%s", &list)
 }
+
+// Problems returns those of the catalog that are in the lineage's folders. A copy shares its folder with the original.
+func (l *Lineage) Problems() []*ObjectError {
+	return slices.DeleteFunc(slices.Clone(l.catalog.Problems), func(p *ObjectError) bool {
+		return !slices.ContainsFunc(l.branches, func(b *branch) bool { return strings.HasPrefix(p.Name, b.Lineage+"/") })
+	})
+}

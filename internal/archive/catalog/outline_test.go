@@ -164,3 +164,26 @@ func TestOnlyTheChosenLineageIsLoaded(t *testing.T) {
 	s.promote(false)
 	require.Equal(t, []string{s.layout.Lineage}, load(first.Lineage), "the old ID must not restore outdated data")
 }
+
+func TestProblemsOfOneLineage(t *testing.T) {
+	m := newModel(t)
+	s := m.shard("0-16383", 0)
+	first := s.layout.Folder
+	m.manifest(format.Name{Folder: first, Kind: format.EndManifest}, &format.End{Reason: format.Moved})
+	s.layout.Lineage = strings.Repeat("d", format.IDLen)
+	s.promote(false)
+	damaged := m.names(s.layout.Prefix() + "layout/")[0]
+	m.objects[damaged] = stored{}
+
+	c, err := Load(t.Context(), m, Options{Lineage: first.Lineage})
+	require.NoError(t, err)
+	require.NotEmpty(t, c.Problems, "a lineage that has moved needs all folders")
+	for _, l := range c.Lineages {
+		if l.ID == first.Lineage {
+			require.Empty(t, l.Problems())
+		} else {
+			require.Equal(t, c.Problems, l.Problems())
+		}
+	}
+	require.Len(t, c.Lineages, 2)
+}
