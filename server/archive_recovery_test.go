@@ -117,6 +117,29 @@ func TestArchiveTakesABaseAfterDataIsReplaced(t *testing.T) {
 	}
 }
 
+func TestArchiveTakesNoBaseWhileTheAOFIsReloaded(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	n := a.start("--appendonly", "yes")
+	n.c.do("EVAL", "for i = 1, 1000 do redis.call('SET', i, i) end", "0")
+	n.expect("BGREWRITEAOF", "+Background")
+	until(t, "the rewrite", func() bool { return n.c.infoField("aof_rewrites") == "1" })
+	n.archived()
+	want := n.c.do("DEBUG", "DIGEST")
+	n.expect("CONFIG SET key-load-delay 100000", "+OK")
+	loader := n.dial()
+	loader.send("DEBUG", "LOADAOF")
+	until(t, "the load", func() bool { return n.c.infoField("loading") == "1" })
+	n.s.repl.archive.RenewBase()
+	segments := len(a.objects(format.Segment))
+	until(t, "more segments", func() bool { return len(a.objects(format.Segment)) >= segments+3 })
+	during := time.Now()
+	n.expect("CONFIG SET key-load-delay 0", "+OK")
+	until(t, "the end of the load", func() bool { return n.c.infoField("loading") == "0" })
+	a.requireLatest(n)
+	require.Equal(t, want, a.replay("", catalog.Request{At: during}).do("DEBUG", "DIGEST"))
+}
+
 func TestArchiveIgnoresAnEditedAOF(t *testing.T) {
 	slow(t)
 	a := newTestArchive(t)

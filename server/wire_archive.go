@@ -38,6 +38,7 @@ func (h archiveHost) Node() archive.Node {
 	var n archive.Node
 	n.Serving, n.Draining, n.Stopping = !s.repl.Replica.Load(), paused || s.ending(), s.life.leaving.underWay()
 	n.Diverged, n.Mismatch, n.Replicas = s.repl.link.Diverged() != "", s.repl.link.Verifier().Status().Mismatch, len(s.repl.primary.Followers())
+	n.Loading = s.snaps.CurrentLoad() != nil
 	if s.bus == nil {
 		n.Slots = *slots.Full()
 		return n

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/vfs"
 )
@@ -140,6 +141,22 @@ func TestReloadSeesUnwrittenCommands(t *testing.T) {
 	require.NoError(t, l.Read(n))
 	n.EndLoad()
 	require.True(t, n.replayed(set("a")))
+}
+
+// The keyspace is incomplete until the reload ends.
+func TestRewriteDoesNotBeginDuringAReload(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, vfs.OS, t.TempDir())
+	rewrite := func() error {
+		end := make(chan error, 1)
+		require.True(t, n.rewriteAOF(n.Current(), false, func(err error) { end <- err }))
+		return <-end
+	}
+	_, err := n.Reload()
+	require.NoError(t, err)
+	require.ErrorIs(t, rewrite(), snapshot.ErrCanceled)
+	n.EndLoad()
+	require.NoError(t, rewrite())
 }
 
 func TestDirectoryIsLocked(t *testing.T) {

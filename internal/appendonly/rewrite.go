@@ -114,7 +114,9 @@ func (a *AOF) RewriteStrayed() {
 
 // begin fixes where the next increment begins; the world is stopped.
 func (r *aofRewrite) begin(at snapshot.Start) {
-	if r.a.hollow.Load() { // since it was asked for
+	// Since the request, a full resynchronization or DEBUG LOADAOF may have flushed the data.
+	reloading := r.a.starting.Load() && !r.fresh
+	if r.a.hollow.Load() || reloading {
 		r.wish.Decline()
 		return
 	}

@@ -20,6 +20,7 @@ type Node struct {
 	Serving  bool // it is a confirmed primary with a lease
 	Draining bool // writes are paused for replicas to catch up, so the stream must not grow
 	Stopping bool
+	Loading  bool // its data may be incomplete
 	Diverged bool // it is a replica that could not apply a command
 	Mismatch bool // its data differed from its primary's when it was last verified
 	Replicas int  // that are online
