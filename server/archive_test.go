@@ -327,6 +327,33 @@ func TestArchiveGivesACopyItsOwnLineage(t *testing.T) {
 	}
 }
 
+// These are the steps of cluster create, which first gives each node all slots to test its port.
+func TestArchiveAbandonsTheLineagesOfNodesThatFormACluster(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	var nodes []dbNode
+	for _, surplus := range []string{"8192 16383", "0 8191", "0 16383"} {
+		n := a.start("--cluster-enabled", "yes")
+		n.expect("CLUSTER ADDSLOTSRANGE 0 16383", "+OK")
+		n.archived()
+		n.expect("CLUSTER DELSLOTSRANGE "+surplus, "+OK")
+		nodes = append(nodes, n)
+	}
+	until(t, "the node without slots", func() bool { return nodes[2].archiving().State == machine.Idle })
+	time.Sleep(time.Second) // a shorter pause is never a gap
+	nodes[0].expect("CLUSTER MEET 127.0.0.1 "+nodes[1].port, "+OK", "CLUSTER MEET 127.0.0.1 "+nodes[2].port, "+OK")
+	until(t, "the cluster", func() bool { return nodes[0].archiving().Lineage == nodes[1].archiving().Lineage })
+	for range 2 { // the second write of each shard follows the first point of both
+		for i, key := range []string{"b", "a"} {
+			until(t, "the write", func() bool { return nodes[i].c.do("INCR", key)[0] == ':' })
+			nodes[i].archived()
+		}
+	}
+	lineage := a.lineage("")
+	require.Equal(t, nodes[0].archiving().Lineage, lineage.ID)
+	require.Len(t, lineage.Periods(nil), 1)
+}
+
 // A single node grows into a cluster, which changes the ID of its lineage, and a slot moves there and back.
 func TestArchiveFollowsASlot(t *testing.T) {
 	slow(t)

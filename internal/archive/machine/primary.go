@@ -12,6 +12,9 @@ import (
 // maxClockStep is how far the clock may go back before the branch ends. Until then, marks repeat their time.
 const maxClockStep = 5 * time.Second
 
+// maxFormingTime bounds the time that cluster create takes. That command first gives each node all slots, to test its port.
+const maxFormingTime = 10 * time.Minute
+
 // leading is the part of a branch that only a primary has.
 type leading struct {
 	markEnd    int64     // the offset after the last mark's PING
@@ -47,7 +50,8 @@ func (m *Machine) tickPrimary(in *Input) {
 		m.endWithMark(in, format.Stopped)
 	case in.Cluster != "" && short(in.Cluster) != b.layout.Lineage:
 		grew, shrank := short(in.ID) == b.layout.Lineage && !in.Alone, in.Cluster == in.ID
-		if grew || shrank { // otherwise it is a copy
+		forming := in.Slots.Len() < slots.Count && in.Now.Sub(b.began) < maxFormingTime
+		if grew && !forming || shrank { // otherwise it is a copy, or its lineage is not the cluster's past
 			m.progress.renamed = b.layout.Lineage
 		}
 		m.endWithMark(in, format.Moved)
@@ -58,6 +62,8 @@ func (m *Machine) tickPrimary(in *Input) {
 		}
 		m.endWithMark(in, cmp.Or(b.restart, format.Stopped))
 		m.emit(Wake{})
+	case !in.hasData() && in.Alone: // as the replicas during cluster create
+		m.endWithMark(in, format.Moved)
 	case !in.hasData():
 		m.endWithMark(in, format.Stopped)
 	default:
