@@ -77,6 +77,33 @@ func TestArchiveContinuesOnAReplicaThatIsPromotedAfterARestart(t *testing.T) {
 	require.Len(t, a.lineage("").Periods(nil), 1)
 }
 
+func TestArchiveContinuesOnAReplicaThatRestartedDuringAnOutage(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p := a.start()
+	r := a.follow(p, "--appendonly", "yes")
+	until(t, "the AOF", func() bool { return r.c.infoField("aof_rewrite_in_progress") == "0" })
+	a.breakStore()
+	p.expect("CONFIG SET archive-max-delay 1m", "+OK")
+	p.c.do("SET", "large", noise(format.PartSize+5))
+	p.replicatedTo(r)
+	r.s.Close()
+	p.expect("SET k down", "+OK")
+	time.Sleep(time.Second) // a shorter pause is never a gap
+	down := time.Now()
+	r = a.start("--appendonly", "yes", "--dir", r.dir(), "--replicaof", "127.0.0.1", p.port)
+	p.replicatedTo(r)
+	p.expect("SET k back", "+OK")
+	p.replicatedTo(r)
+	require.Equal(t, "1", p.c.infoField("sync_partial_ok"))
+	p.s.Close()
+	a.restoreStore()
+	r.expect("REPLICAOF NO ONE", "+OK")
+	a.requireLatest(r)
+	require.Len(t, a.lineage("").Periods(nil), 1)
+	require.Equal(t, `$"down"`, a.replay("", catalog.Request{At: down}).do("GET", "k"))
+}
+
 func TestArchiveUploadsBeforeARewriteDropsTheWrites(t *testing.T) {
 	slow(t)
 	a := newTestArchive(t)
@@ -191,6 +218,26 @@ func TestArchiveDistrustsAReplicaWithOtherData(t *testing.T) {
 			a.requireLatest(r)
 		})
 	}
+}
+
+func TestArchiveDistrustsACopyOfAWritableReplica(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p := a.start()
+	writable := a.follow(p, "--replica-read-only", "no")
+	chained := func() dbNode {
+		r := a.start("--replicaof", "127.0.0.1", writable.port)
+		p.replicatedTo(r)
+		return r
+	}
+	require.False(t, chained().s.repl.Replaced.Load())
+	writable.expect("SET local v", "+OK")
+	r := chained()
+	r.expect("GET local", "v")
+	require.True(t, r.s.repl.Replaced.Load(), "it must take no base snapshot")
+	p.s.Close()
+	r.expect("REPLICAOF NO ONE", "+OK")
+	a.requireLatest(r)
 }
 
 func TestArchiveRewritesTheAOFAfterDataIsReplaced(t *testing.T) {

@@ -27,6 +27,7 @@ const (
 var (
 	errBehind   = errors.New("writes arrive faster than they can be compressed and stored")
 	errReplaced = errors.New("the dataset was replaced")
+	errNotOpen  = errors.New("the last segment of the AOF was not recorded")
 )
 
 // event is a mark for a recorder.
@@ -35,7 +36,8 @@ type event struct {
 	shared []byte // the encoded shared state
 }
 
-// recorder cuts one branch into segments, on its own goroutine. The first event must have a layout.
+// recorder cuts one branch into segments, on its own goroutine. The first event must have a layout, unless it takes
+// over an open segment.
 type recorder struct {
 	// Constant after start.
 	stream     *replication.Stream
@@ -57,16 +59,22 @@ type recorder struct {
 	lagThen int64
 
 	// Owned by the goroutine.
-	builder   format.Builder
-	layout    *format.Layout
-	segment   format.Name
-	parts     int64
-	marks     []format.Mark
-	fast      bool
+	openSegment
+	leftOpen  *openSegment       // by its last event, for the next recorder; usually nil
 	safe      int64              // held objects up to this offset are known to be committed
 	recovered machine.LastWrites // only of a recovery
-	flushes   format.FlushDetector
-	hint      format.Hint // about the previous segment
+}
+
+// openSegment is the segment that a recorder is filling.
+type openSegment struct {
+	builder format.Builder
+	layout  *format.Layout // nil before the first segment
+	segment format.Name
+	parts   int64
+	marks   []format.Mark
+	fast    bool
+	flushes format.FlushDetector
+	hint    format.Hint // about the previous segment
 }
 
 // start takes the previous recorder, or nil.
@@ -100,6 +108,12 @@ func (r *recorder) takeOver(previous *recorder, s machine.Start) error {
 		r.queue.Discard(math.MaxInt64)
 	default:
 		r.safe = previous.safe
+	}
+	if s.Reopens && err == nil {
+		if previous.leftOpen == nil {
+			return errNotOpen
+		}
+		r.openSegment = *previous.leftOpen
 	}
 	if r.continues {
 		return err
@@ -209,7 +223,11 @@ func (r *recorder) run() error {
 
 func (r *recorder) handle(e *event) error {
 	if e.ReadOnly {
-		return r.read(e.Offset, true)
+		err := r.read(e.Offset, true)
+		if e.Last && err == nil {
+			r.leftOpen = new(r.openSegment)
+		}
+		return err
 	}
 	r.safe = max(r.safe, e.Committed)
 	if e.Release > 0 {

@@ -14,7 +14,8 @@ import (
 )
 
 // After a crash, the AOF has writes that were not uploaded. It has their marks too, so a second machine records them
-// as a replica would, from a private stream. Its segments are those that the node would have written.
+// as a replica would, from a private stream. Its segments are those that the node would have written. A replica's own
+// recorder completes the last one, because its primary may go on with it.
 
 // aofTail is an *appendonly.Tail.
 type aofTail interface {
@@ -30,10 +31,14 @@ type loadedAOF struct {
 	firstMark, lastMark int64            // times
 	began               map[string]int64 // for each replication ID, a time that no earlier write exceeds
 	replaced            bool             // the node's data has changed without the AOF
+	lastCut             []byte           // the argument of that mark; empty if its branch has ended
+	lastCutOffset       int64
+	wrote               bool // after the last mark
 }
 
 // scan reports whether a command is a mark.
 func (l *loadedAOF) scan(c appendonly.Command) bool {
+	l.wrote = true
 	text, ok := pingArgument(c.Bytes)
 	if !ok {
 		return false
@@ -58,7 +63,25 @@ func (l *loadedAOF) scan(c appendonly.Command) bool {
 		l.uploaded = m.Uploaded
 	}
 	l.lastMark, l.replaced = m.Time, l.replaced || m.Replaced
+	l.wrote = false
+	if m.End {
+		l.lastCut = nil
+	} else if machine.HasCut(text) {
+		l.lastCut = append(l.lastCut[:0], text...)
+		l.lastCutOffset = c.Offset
+	}
 	return true
+}
+
+func (l *loadedAOF) openSegment() machine.OpenSegment {
+	s := machine.OpenSegment{CutOffset: l.lastCutOffset, LastMark: l.lastMark}
+	if m, ok := machine.ParseMessage(l.lastCut); ok {
+		s.Cut = m.Cut
+	}
+	if l.wrote {
+		s.LastWrite = l.written()
+	}
+	return s
 }
 
 func pingArgument(command []byte) ([]byte, bool) {
@@ -96,10 +119,11 @@ func (d *driver) resume(in *machine.Input, at machine.Stop, file *loadedAOF, o m
 	r := &recorder{done: make(chan struct{})}
 	r.ctx, r.cancel = context.WithCancelCause(context.Background())
 	d.recorder = r
+	v := &recovery{file: file, end: in.Stream.Offset}
+	v.openFrom, v.leavesOpen = d.machine.Reopen(in, file.openSegment())
 	go func() {
 		defer close(r.done)
 		defer file.close()
-		v := &recovery{file: file}
 		v.stream, v.queue, v.seal, v.machine = replication.NewStream(), d.queue, d.seal, machine.New(o)
 		v.committed, v.other = everything, func(machine.Action) {}
 		if err := v.run(r.ctx); err != nil {
@@ -107,6 +131,7 @@ func (d *driver) resume(in *machine.Input, at machine.Stop, file *loadedAOF, o m
 		}
 		if v.recorder != nil {
 			r.safe, r.recovered = v.recorder.safe, v.last
+			r.leftOpen = v.recorder.leftOpen
 		}
 	}()
 }
@@ -118,6 +143,10 @@ type recovery struct {
 	replID string
 	wrote  bool // since the last mark
 	last   machine.LastWrites
+
+	end        int64 // the offset of the loaded data
+	leavesOpen bool  // the node's recorder completes the last segment
+	openFrom   int64 // where that segment begins
 }
 
 func (v *recovery) decide(f func(*machine.Input)) {
@@ -146,6 +175,9 @@ func (v *recovery) feed(ctx context.Context) error {
 	if s, ok := v.queue.Reloaded(); ok && s.End >= v.file.firstMark && s.End <= v.file.lastMark {
 		from = max(from, s.To)
 	}
+	if v.leavesOpen {
+		from = min(from, v.openFrom)
+	}
 	for c, err := range v.file.tail.From(from) {
 		if err != nil {
 			return err
@@ -165,7 +197,11 @@ func (v *recovery) feed(ctx context.Context) error {
 			return err
 		}
 	}
-	v.interrupt(ctx, appendonly.Command{Offset: v.stream.Offset()})
+	if v.leavesOpen && v.stream.Offset() == v.end {
+		v.decide(v.machine.LeaveOpen)
+	} else {
+		v.interrupt(ctx, appendonly.Command{Offset: v.stream.Offset()})
+	}
 	return nil
 }
 

@@ -36,6 +36,7 @@ func TestSimulation(t *testing.T) {
 		count = testrun.Count(18, 600)
 	}
 	seeds := []uint64{31, 34, 275} // the time of the writes after an AOF's last mark matters in these
+	seeds = append(seeds, 198)     // and that of a replica's last writes while it catches up
 	for seed := first; seed < first+uint64(count); seed++ {
 		seeds = append(seeds, seed)
 	}
@@ -122,6 +123,7 @@ func (s *sim) run() {
 	}
 	s.pass(50)
 	began := time.Now()
+	keepsAllWrites := s.readsAOF && !s.lossy
 	for range 12 {
 		s.fault(s.shards[s.random.IntN(2)])
 		s.pass(5 + s.random.IntN(30))
@@ -135,6 +137,32 @@ func (s *sim) run() {
 		s.lossy = false
 		s.checkSince(began)
 	}
+	if keepsAllWrites {
+		began = time.Now()
+		s.losePrimaryAfterReplicaRestarts(s.shards[s.random.IntN(2)])
+		s.checkSince(began)
+	}
+}
+
+// losePrimaryAfterReplicaRestarts leaves the writes of an outage only on a replica that has restarted during it.
+func (s *sim) losePrimaryAfterReplicaRestarts(shard *simShard) {
+	p, r := shard.primary, shard.replica
+	s.store.setOutage(true)
+	s.pass(s.random.IntN(30))
+	for range 1 + s.random.IntN(2) {
+		r.stop(s.random.IntN(2) == 0)
+		s.pass(s.random.IntN(2) * s.random.IntN(20))
+		r.start(true)
+		s.pass(1 + s.random.IntN(2)*s.random.IntN(20))
+	}
+	p.stop(false)
+	s.logf("%s loses its disk", p.name)
+	p.aof, p.saved, p.spoolDir = simAOF{id: s.newReplID()}, saved{}, s.t.TempDir()
+	s.pass(10)
+	s.promote(shard)
+	p.start(true)
+	s.pass(10)
+	s.store.setOutage(false)
 }
 
 // pass runs for some ticks. It ends after the writes that follow the last marks.

@@ -27,6 +27,7 @@ type image struct {
 	fieldTTLs bool   // fields of hashes may have times to live
 	extended  bool   // streams may have idempotency state or NACKed entries
 	coded     bool   // there are values that only RDB version 14 has
+	differs   bool   // it is a replica's data, and known to differ from its primary's
 	libraries [][]byte
 	indexes   string // the definitions of the search indexes
 
@@ -45,6 +46,7 @@ func (s *Service) newImage() image {
 		at:        Start{Offset: stream.Offset(), ID: s.repl.Identity().ID, DB: max(stream.DB(), 0)},
 		known:     s.repl.PositionKnown(),
 		fileID:    s.host.PersistedReplicationID(),
+		differs:   s.repl.Replica.Load() && (s.repl.Strayed.Load() || s.repl.Replaced.Load()),
 		extended:  s.ks.HasExtendedStreams(),
 		coded:     s.ks.HasCodedValues(),
 		fieldTTLs: s.ks.HasFieldTTLs(), libraries: s.host.Functions().Code(),
@@ -162,6 +164,9 @@ func (m *image) writeLibraries(w *rdb.FileWriter) error {
 	return nil
 }
 
+// differsAux tells a chained replica that the data is not the result of the replication stream. Other servers ignore it.
+const differsAux = "clusternode-differs"
+
 // facts are what an RDB says of itself, in Redis' order.
 func (m *image) facts() []rdb.Aux {
 	aux := []rdb.Aux{
@@ -178,6 +183,9 @@ func (m *image) facts() []rdb.Aux {
 			rdb.Aux{Name: "repl-stream-db", Value: strconv.Itoa(m.at.DB)},
 			rdb.Aux{Name: "repl-id", Value: m.fileID},
 			rdb.Aux{Name: "repl-offset", Value: strconv.FormatInt(m.at.Offset, 10)})
+	}
+	if m.differs {
+		aux = append(aux, rdb.Aux{Name: differsAux, Value: "1"})
 	}
 	return append(aux, rdb.Aux{Name: "aof-base", Value: "0"})
 }

@@ -46,6 +46,7 @@ type LoadResult struct {
 	ReplID        string          // "": none
 	ReplOffset    int64           // -1: none
 	StreamDB      int             // -1: none
+	Differs       bool            // a replica wrote it, and its data differed from its primary's
 	Dialect       dialect.Dialect // of the JSON commands of the server that wrote it
 	Libraries     []script.StoredLibrary
 	Indexes       string // for SetIndexes
@@ -242,6 +243,8 @@ func (l *loader) fact(name, text string) {
 		}
 	case "repl-offset":
 		l.res.ReplOffset = wholeNumber(text)
+	case differsAux:
+		l.res.Differs = true
 	case catalog.AuxName:
 		l.res.Indexes = text
 	case "lua":

@@ -204,6 +204,7 @@ func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a rep
 	if !f.during(func() {
 		l.data.SetHollow(false)
 		l.replaceData(st)
+		l.repl.Replaced.Store(result.Differs)
 		l.data.SetLibraries(result.Libraries)
 		l.snaps.SetIndexes(result.Indexes)
 		l.repl.Stream.Reset(a.Offset)

@@ -24,7 +24,8 @@ type State struct {
 	// Strayed: clients have changed the data of this writable replica, which is in no stream.
 	Strayed atomic.Bool
 	// Replaced: the data of this node or its primary has changed outside the stream in another way, as by DEBUG RELOAD
-	// NOSAVE. A full resynchronization resets it. On a primary, the archive does when it has told the replicas.
+	// NOSAVE. A full resynchronization resets it, unless its source is such a replica.
+	// On a primary, the archive does when it has told the replicas.
 	Replaced atomic.Bool
 
 	// Watcher, if it is set, is told under the gate after the IDs may have changed; constant after the start.

@@ -23,6 +23,7 @@ type (
 		// they are uploaded as far as they are committed, which is at least up to Committed.
 		Continues bool
 		Committed int64
+		Reopens   bool // it also takes over the open segment; see [Machine.Reopen]
 	}
 	// Append puts a mark into the stream. The driver passes it to [Machine.Appended], and the result to the recorder.
 	Append struct {
@@ -31,7 +32,7 @@ type (
 		event   Event
 		first   bool // no restore point follows it yet
 	}
-	// Event is a mark for the recorder. The first has a layout.
+	// Event is a mark for the recorder. The first has a layout, unless the Start has Reopens.
 	Event struct {
 		format.Mark
 		LastWrite format.Mark    // an earlier mark, or zero

@@ -81,7 +81,7 @@ func (m *Machine) HistoryChanged(in *Input) {
 		if !reset {
 			b.observe(s.Offset, in.Now)
 		}
-		m.endReplica(in, b.markTime+max(b.grewAt.Sub(b.markedAt).Milliseconds(), 0))
+		m.endReplica(in, b.estimateLastWrite())
 	case renamed && (m.fork == nil || m.fork.pinned != s.Offset):
 		m.forkAt(in, s.Offset, s.PreviousID, nil)
 	}
@@ -105,7 +105,7 @@ func (m *Machine) begin(in *Input, layout *format.Layout, start Start, inherited
 	m.emit(start)
 	m.dropFork()
 	m.branch, m.replID, m.held, m.dropped = b, layout.ReplID, start.Held, LastWrites{}
-	m.identity = Identity{Folder: layout.Folder, Generation: layout.Generation, Seen: true}
+	m.identity = identityOf(layout)
 	m.tasks.bases.next = time.Time{}
 	return b
 }

@@ -104,6 +104,7 @@ func FuzzMessage(f *testing.F) {
 	argument := func(m Message) []byte { return bytes.Split(m.Command(), []byte("\r\n"))[4] }
 	f.Add(argument(newTestPrimary().marks[0]))
 	f.Add(argument(Message{Time: 1, Uploaded: 5, End: true, Replaced: true}))
+	f.Add(argument(Message{Time: 1, End: true}))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		SkimMessage(text)
 		m, ok := ParseMessage(text)
@@ -114,6 +115,7 @@ func FuzzMessage(f *testing.F) {
 		require.Equal(t, m.Command(), again.Command())
 		skimmed, ok := SkimMessage(argument(m))
 		require.True(t, ok)
-		require.Equal(t, Message{Time: m.Time, Uploaded: m.Uploaded, Replaced: m.Replaced}, skimmed)
+		require.Equal(t, Message{Time: m.Time, Uploaded: m.Uploaded, End: m.End, Replaced: m.Replaced}, skimmed)
+		require.Equal(t, m.Cut != nil, HasCut(argument(m)))
 	})
 }

@@ -56,7 +56,7 @@ func (m *Message) Command() []byte {
 	return fmt.Appendf(nil, "*2\r\n$4\r\nPING\r\n$%d\r\n%s%s\r\n", len(messagePrefix)+len(text), messagePrefix, text)
 }
 
-// SkimMessage is a quick ParseMessage for the many marks of an AOF. It sets only Time, Uploaded and Replaced.
+// SkimMessage is a quick ParseMessage for the many marks of an AOF. It sets only Time, Uploaded, End and Replaced.
 func SkimMessage(argument []byte) (m Message, ok bool) {
 	number := func(prefix string) int64 {
 		rest, found := bytes.CutPrefix(argument, []byte(prefix))
@@ -69,8 +69,12 @@ func SkimMessage(argument []byte) (m Message, ok bool) {
 	m.Time = number(messagePrefix + `{"t":`)
 	m.Uploaded = number(`"u":`)
 	m.Replaced = bytes.HasSuffix(argument, []byte(`"replaced":true}`))
+	m.End = bytes.HasSuffix(argument, []byte(`"end":true}`)) || bytes.HasSuffix(argument, []byte(`"end":true,"replaced":true}`))
 	return m, ok && m.Time > 0
 }
+
+// HasCut reports whether the argument of a mark has a Cut, without parsing it.
+func HasCut(argument []byte) bool { return bytes.Contains(argument, []byte(`"cut":{`)) }
 
 // ParseMessage takes the argument of a PING, and reports whether it is a mark.
 func ParseMessage(argument []byte) (m Message, ok bool) {

@@ -26,6 +26,7 @@ type following struct {
 	markOffset int64 // of the last mark
 	copied     int64 // the offset of the last ReadOnly event
 	async      bool
+	reopened   bool     // it continues the AOF's last segment, and has received no mark yet
 	storeIDs   []string // the primary's
 	// orphaned is the fork, as long as this replica holds earlier writes that its new primary may never upload.
 	orphaned int64
@@ -120,6 +121,7 @@ func (m *Machine) Received(in *Input, message Message) {
 		m.finish(e)
 		return
 	}
+	b.reopened = false
 	b.chain.uploaded = max(b.chain.uploaded, message.Uploaded)
 	b.markTime, b.markedAt, b.markOffset = message.Time, in.Now, e.Offset
 	b.observe(e.Offset, in.Now)
@@ -140,15 +142,21 @@ func (m *Machine) receivedCut(in *Input, c *Cut) {
 	}
 	if b := m.branch; b != nil {
 		b.layout, b.chain.base, b.async, b.storeIDs = &c.Layout, c.Base, c.Async, c.StoreIDs
+		m.identity = identityOf(b.layout)
 	}
 }
 
-// beginReplica begins to record at a cut. A branch's first segment begins earlier, at its fork.
-func (m *Machine) beginReplica(in *Input, c *Cut) {
-	from := in.Stream.Offset
+// segmentStart takes the offset of a cut. A branch's first segment begins earlier, at its fork.
+func (c *Cut) segmentStart(offset int64) int64 {
 	if c.NewLayout && c.Layout.Number == 0 {
-		from = c.Layout.Fork
+		return c.Layout.Fork
 	}
+	return offset
+}
+
+// beginReplica begins to record at a cut.
+func (m *Machine) beginReplica(in *Input, c *Cut) {
+	from := c.segmentStart(in.Stream.Offset)
 	var inherited *chain
 	if f := m.fork; f != nil && f.offset() == from && f.parent == c.Layout.Parent {
 		inherited = m.inheritance(in, c.Layout.Lineage)
@@ -166,7 +174,7 @@ func (m *Machine) endReplica(in *Input, lastWrite int64) {
 	m.forkAt(in, b.offset, b.layout.ReplID, b.chain)
 	m.fork.time = lastWrite
 	if b.async {
-		m.dropped = LastWrites{replID: b.layout.ReplID, lastMark: b.markOffset, end: b.offset}
+		m.dropped = LastWrites{replID: b.layout.ReplID, lastMark: b.markOffset, end: b.offset, fromAOF: b.reopened}
 	}
 }
 
@@ -178,8 +186,20 @@ func (m *Machine) Interrupted(in *Input, lastWrite int64) LastWrites {
 		return LastWrites{}
 	}
 	b.observe(in.Stream.Offset, in.Now)
-	nextMarkDue := b.markTime + b.layout.IdleInterval + leaseLapse.Milliseconds()
-	m.endReplica(in, max(b.markTime, min(lastWrite, nextMarkDue)))
+	m.endReplica(in, b.boundLastWrite(lastWrite))
 	m.dropped.fromAOF = true
 	return m.dropped
+}
+
+// estimateLastWrite dates the writes after the last mark that a replica has received. While it catches up, marks and writes
+// arrive closer together than they were made, so its own clock counts too. A late time is safe, but an early one is not.
+func (b *Branch) estimateLastWrite() int64 {
+	byPrimaryClock := b.markTime + max(b.grewAt.Sub(b.markedAt).Milliseconds(), 0)
+	return max(byPrimaryClock, b.boundLastWrite(b.grewAt.UnixMilli()))
+}
+
+// boundLastWrite limits a time by when the primary would have made its next mark.
+func (b *Branch) boundLastWrite(lastWrite int64) int64 {
+	nextMarkDue := b.markTime + b.layout.IdleInterval + leaseLapse.Milliseconds()
+	return max(b.markTime, min(lastWrite, nextMarkDue))
 }

@@ -2,6 +2,7 @@ package machine
 
 import (
 	"slices"
+	"time"
 
 	"clusternode/internal/archive/format"
 )
@@ -11,6 +12,10 @@ type Identity struct {
 	format.Folder
 	Generation int64 `json:"generation"`
 	Seen       bool  `json:"-"` // by this process
+}
+
+func identityOf(l *format.Layout) Identity {
+	return Identity{Folder: l.Folder, Generation: l.Generation, Seen: true}
 }
 
 // State is what a node saves while it runs.
@@ -99,4 +104,42 @@ func (m *Machine) Resume(in *Input, at Stop, aofWritten int64) (recovers bool) {
 		m.forkAt(in, offset, loaded, nil)
 	}
 	return recovers
+}
+
+// OpenSegment describes the end of an AOF, from its last cut on.
+type OpenSegment struct {
+	Cut       *Cut
+	CutOffset int64
+	LastMark  int64 // a time
+	LastWrite int64 // as for Interrupted
+}
+
+// Reopen lets a replica go on recording the segment that its AOF ends in. It may follow a Resume that reported true. If it
+// reports true itself, the driver must record the AOF from the returned offset or earlier, and leave that segment open.
+func (m *Machine) Reopen(in *Input, s OpenSegment) (from int64, ok bool) {
+	c, f := s.Cut, m.fork
+	sameBranch := c != nil && c.Store == m.options.URL && c.Layout.ReplID == in.Stream.ID
+	if !in.Stream.Replica || !sameBranch || f == nil || f.chain == nil || f.chain.from != in.Stream.Offset {
+		return 0, false
+	}
+	if c.NewLayout {
+		c.Layout.Offset = s.CutOffset
+	}
+	identity := m.identity // The node counts as restarted until its primary sends a cut.
+	b := m.begin(in, &c.Layout, Start{Offset: in.Stream.Offset, Reopens: true}, f.chain)
+	m.identity = identity
+	b.async = c.Async
+	b.reopened = true
+	b.orphaned = c.Layout.Fork // The AOF's recorder may still hold earlier writes.
+	b.markTime = s.LastMark
+	b.markedAt = time.UnixMilli(s.LastMark)
+	b.observe(in.Stream.Offset, time.UnixMilli(b.boundLastWrite(s.LastWrite)))
+	return c.segmentStart(s.CutOffset), true
+}
+
+// LeaveOpen ends the recording of an AOF in place of Interrupted. The recorder of a Start with Reopens completes the segment.
+func (m *Machine) LeaveOpen(in *Input) {
+	if m.branch != nil {
+		m.finish(Event{Mark: format.Mark{Offset: in.Stream.Offset}, ReadOnly: true, Last: true})
+	}
 }
