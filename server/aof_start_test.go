@@ -6,6 +6,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -135,5 +136,35 @@ func TestLoadAOFWithAppendOnlyOff(t *testing.T) {
 		require.Equal(t, "+OK", c.do("DEBUG", "LOADAOF"))
 		require.Equal(t, `*[$"a"]`, c.do("KEYS", "*"))
 		require.Equal(t, "0", c.infoField("rdb_changes_since_last_save"))
+	}
+}
+
+// The snapshot is requested before DEBUG LOADAOF, and its turn comes while the keyspace is empty.
+func TestSnapshotsWaitForLoadAOF(t *testing.T) {
+	slow(t)
+	t.Parallel()
+	for _, purpose := range []string{"REPLICATE", "MIGRATESLOTS SLOTSRANGE 3300 3300 NODE"} {
+		t.Run(strings.Fields(purpose)[0], func(t *testing.T) {
+			t.Parallel()
+			nodes := startDBCluster(t, 1, 1, 1)
+			source, target := nodes[0], nodes[2]
+			source.c.do("EVAL", "for i = 1, 1000 do redis.call('SET', KEYS[1] .. i, i) end", "1", "{b}")
+			source.expect("CONFIG SET appendonly yes", "+OK")
+			source.c.awaitRewrite()
+			source.expect("CONFIG SET rdb-key-save-delay 100000 key-load-delay 100000", "+OK", "BGSAVE", "+Background")
+			if purpose == "REPLICATE" {
+				target.expect("CLUSTER REPLICATE "+source.id, "+OK")
+			} else {
+				source.expect("CLUSTER "+purpose+" "+target.id, "+OK")
+			}
+			until(t, "the request", source.s.snaps.TransferWaits)
+			source.dial().send("DEBUG", "LOADAOF")
+			until(t, "the flush", source.s.ks.Empty)
+			source.expect("CONFIG SET rdb-key-save-delay 0", "+OK")
+			until(t, "the save", func() bool { return source.c.infoField("rdb_saves") == "1" })
+			require.Never(t, func() bool { return !source.s.snaps.TransferWaits() }, 200*time.Millisecond, 10*time.Millisecond)
+			source.expect("CONFIG SET key-load-delay 0", "+OK")
+			target.awaitKeys(t, 1000)
+		})
 	}
 }

@@ -54,6 +54,8 @@ func (s *Server) reloadAOF() error {
 		return err
 	}
 	defer s.aof.EndLoad()
+	resumeSnapshots := s.snaps.Postpone() // a replica or the target of a migration would get too few keys
+	defer resumeSnapshots()
 	l := &aofLoad{s: s, load: load, view: s.snaps.StartLoading(false, load.Size())} // clients cannot write from here on
 	defer l.view.End()
 	defer s.replayed()

@@ -107,7 +107,8 @@ type snapshots struct {
 	// by mu.
 	last <-chan struct{}
 
-	shown atomic.Pointer[snapshotRun] // run, for INFO
+	shown     atomic.Pointer[snapshotRun] // run, for INFO
+	postponed atomic.Bool                 // see Postpone
 }
 
 // wish is one request: sink or file is set.
@@ -181,6 +182,13 @@ func (s *Service) Cancel(r *Request) {
 	if run != nil && len(run.outs) == 1 && run.outs[0].r == r { // nobody else wants it
 		run.snap.Close()
 	}
+}
+
+// Postpone keeps requests waiting and refuses scans until resume is called. Call it before the keyspace becomes
+// incomplete. A snapshot that has begun is not affected. Calls must not overlap.
+func (s *Service) Postpone() (resume func()) {
+	s.snaps.postponed.Store(true)
+	return func() { s.snaps.postponed.Store(false) }
 }
 
 // Running reports whether one is being taken, or is about to be.
@@ -284,7 +292,7 @@ func (s *Service) takeSnapshots() {
 		}
 		var run *snapshotRun
 		s.ks.Gate(func() { run = s.beginSnapshot() })
-		if run == nil { // somebody else's is open, or all went away
+		if run == nil { // somebody else's is open, snapshots are postponed, or all went away
 			time.Sleep(snapshotRetry)
 			continue
 		}
@@ -297,7 +305,7 @@ func (s *Service) takeSnapshots() {
 func (s *Service) beginSnapshot() *snapshotRun {
 	t := &s.snaps
 	form, some := t.next()
-	if !some {
+	if !some || t.postponed.Load() {
 		return nil
 	}
 	snap, err := s.ks.Snapshot(keyspace.SnapshotOptions{Dir: s.cfg.String("dir"), Slots: form.Slots})

@@ -320,3 +320,14 @@ func TestSaveDuringALoadIsCanceled(t *testing.T) {
 	loading.End()
 	require.NoError(t, n.Snapshots.Save())
 }
+
+// A verification of half-loaded data would report a false mismatch.
+func TestPostponeRefusesScans(t *testing.T) {
+	t.Parallel()
+	n := snapshottest.New(t)
+	resume := n.Snapshots.Postpone()
+	_, err := n.Snapshots.BeginScan()
+	require.ErrorIs(t, err, snapshot.ErrBusy)
+	resume()
+	require.NoError(t, n.Snapshots.Save())
+}

@@ -27,7 +27,7 @@ func (s *Service) BeginScan() (*Scan, error) {
 	t, dir := &s.snaps, s.cfg.String("dir")
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.working || t.stopped || ended(s.stopping) {
+	if t.working || t.stopped || t.postponed.Load() || ended(s.stopping) {
 		return nil, ErrBusy
 	}
 	snap, err := s.ks.Snapshot(keyspace.SnapshotOptions{Dir: dir})
