@@ -31,6 +31,8 @@ type aofLoad struct {
 	view *snapshot.Loading
 	db   int // database at the end of the last file
 
+	differs bool // the base has snapshot.LoadResult.Differs
+
 	foreign snapshot.LoadResult // of the base, if another server has written the files
 	marked  bool                // they have JSON commands of Redis or Valkey
 }
@@ -102,7 +104,7 @@ func (l *aofLoad) serve() error {
 		s.repl.Stream.Begin(s.cfg.Int("repl-backlog-size")) // replicas go on from there
 	}
 	s.ks.Gate(func() {
-		err = s.afterLoad(&snapshot.LoadResult{ReplID: place.ID, ReplOffset: place.Offset, StreamDB: l.db})
+		err = s.afterLoad(&snapshot.LoadResult{ReplID: place.ID, ReplOffset: place.Offset, StreamDB: l.db, Differs: l.differs})
 		s.snaps.MarkSaved()
 		l.load.Attach()
 	})
@@ -152,6 +154,7 @@ func (l *aofLoad) LoadRDB(in io.Reader, size int64) (rest []byte, err error) {
 		l.s.scripting.functions.Set(result.Libraries)
 		l.s.snaps.SetIndexes(result.Indexes)
 	})
+	l.differs = result.Differs
 	if !l.load.Sealed() {
 		l.foreign = result
 	}

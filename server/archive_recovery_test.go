@@ -240,6 +240,30 @@ func TestArchiveDistrustsACopyOfAWritableReplica(t *testing.T) {
 	a.requireLatest(r)
 }
 
+// Without archive-url, the replica has no state.json in which to remember its local writes.
+func TestArchiveDistrustsTheFilesOfAWritableReplica(t *testing.T) {
+	slow(t)
+	for _, appendOnly := range []string{"no", "yes"} {
+		t.Run("appendonly "+appendOnly, func(t *testing.T) {
+			a := newTestArchive(t)
+			p := a.start()
+			p.archived()
+			r := a.start("--archive-url", "", "--replica-read-only", "no", "--replicaof", "127.0.0.1", p.port)
+			p.replicatedTo(r)
+			r.expect("SET local v", "+OK", "SAVE", "+OK", "CONFIG SET appendonly "+appendOnly, "+OK")
+			r.c.awaitRewrite()
+			r.s.Close()
+			r = a.start("--dir", r.dir(), "--appendonly", appendOnly, "--replicaof", "127.0.0.1", p.port)
+			p.replicatedTo(r)
+			r.expect("GET local", "v")
+			require.True(t, r.s.repl.Replaced.Load(), "it must take no base snapshot")
+			p.s.Close()
+			r.expect("REPLICAOF NO ONE", "+OK")
+			a.requireLatest(r)
+		})
+	}
+}
+
 func TestArchiveRewritesTheAOFAfterDataIsReplaced(t *testing.T) {
 	slow(t)
 	a := newTestArchive(t)

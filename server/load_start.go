@@ -109,6 +109,9 @@ func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
 
 // afterLoad continues replication where the loaded data ends, and checks that data. The caller holds the gate.
 func (s *Server) afterLoad(r *snapshot.LoadResult) error {
+	if r.Differs && r.ReplID != "" { // the data is not the result of that replication stream
+		s.repl.Replaced.Store(true)
+	}
 	if s.snaps.ResumeReplication(r) {
 		s.repl.link.AllowResume()
 	}

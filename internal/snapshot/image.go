@@ -164,7 +164,7 @@ func (m *image) writeLibraries(w *rdb.FileWriter) error {
 	return nil
 }
 
-// differsAux tells a chained replica that the data is not the result of the replication stream. Other servers ignore it.
+// differsAux tells a chained or restarted replica that the data is not the result of the replication stream. Other servers ignore it.
 const differsAux = "clusternode-differs"
 
 // facts are what an RDB says of itself, in Redis' order.
@@ -175,6 +175,9 @@ func (m *image) facts() []rdb.Aux {
 		{Name: "ctime", Value: strconv.FormatInt(m.began.Unix(), 10)},
 		{Name: "used-mem", Value: strconv.FormatInt(m.s.host.UsedMemory(), 10)},
 	}
+	if m.differs {
+		aux = append(aux, rdb.Aux{Name: differsAux, Value: "1"})
+	}
 	if m.form.Base == BaseRDB {
 		return append(aux, rdb.Aux{Name: "aof-base", Value: "1"})
 	}
@@ -183,9 +186,6 @@ func (m *image) facts() []rdb.Aux {
 			rdb.Aux{Name: "repl-stream-db", Value: strconv.Itoa(m.at.DB)},
 			rdb.Aux{Name: "repl-id", Value: m.fileID},
 			rdb.Aux{Name: "repl-offset", Value: strconv.FormatInt(m.at.Offset, 10)})
-	}
-	if m.differs {
-		aux = append(aux, rdb.Aux{Name: differsAux, Value: "1"})
 	}
 	return append(aux, rdb.Aux{Name: "aof-base", Value: "0"})
 }
