@@ -75,6 +75,46 @@ func TestOnlyALaterSnapshotRenewsTheBase(t *testing.T) {
 	require.Equal(t, base, p.branch.chain.base)
 }
 
+// A single node draws the ID of its cluster some time after it has met another node.
+func TestOnlyClusterCreateAbandonsTheLineageOfASingleNode(t *testing.T) {
+	type step struct {
+		alone bool
+		slots int
+	}
+	const all, half = slots.Count, slots.Count / 2
+	for name, c := range map[string]struct {
+		steps []step
+		keeps bool
+	}{
+		"cluster create":        {steps: []step{{true, all}, {true, half}, {false, half}}},
+		"a quick create":        {steps: []step{{true, all}, {false, half}}},
+		"an added node":         {steps: []step{{true, all}, {false, all}}, keeps: true},
+		"a migration at once":   {steps: []step{{true, all}, {false, all}, {false, half}}, keeps: true},
+		"without full coverage": {steps: []step{{true, half}, {false, half}}, keeps: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p := newTestPrimary()
+			p.Machine = New(Options{Clustered: true, ReplID: "id"})
+			p.in.ID = "node"
+			p.in.Cluster = "node"
+			p.in.ShardOf = func(slots.Slot) string { return "" }
+			for i, s := range c.steps {
+				p.in.Alone = s.alone
+				p.in.Slots = slots.Set{}
+				p.in.Slots.AddRange(slots.Range{Last: slots.Slot(s.slots - 1)})
+				p.tick(TickInterval)
+				for i == 0 && p.branch == nil {
+					p.tick(0)
+				}
+				p.in.Cluster = ""
+			}
+			p.in.Cluster = "cluster"
+			p.Tick(&p.in)
+			require.Equal(t, c.keeps, p.progress.renamed == "node")
+		})
+	}
+}
+
 // The documented number of requests depends on these.
 func TestTasksOfADay(t *testing.T) {
 	p := newTestPrimary()

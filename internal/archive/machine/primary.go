@@ -29,6 +29,9 @@ type leading struct {
 	replicas   int
 	restart    format.Reason // the audit asks for a new branch
 
+	mostSlots int  // that it has owned at one time
+	joined    bool // it knew another node before it gave up a slot, unlike in cluster create
+
 	lastUploaded format.Name // a segment
 	proven       bool        // it has had a restore point
 	baseTried    bool
@@ -37,9 +40,20 @@ type leading struct {
 
 func short(id string) string { return id[:min(len(id), format.IDLen)] }
 
+func (b *Branch) noteMembership(in *Input) {
+	owned := in.Slots.Len()
+	b.mostSlots = max(b.mostSlots, owned)
+	if !in.Alone && owned == b.mostSlots {
+		b.joined = true
+	}
+}
+
 func (m *Machine) tickPrimary(in *Input) {
 	m.progress.unmarked.since = time.Time{}
 	m.report(recording, nil)
+	if m.branch != nil {
+		m.branch.noteMembership(in)
+	}
 	switch b := m.branch; {
 	case b == nil:
 		m.beginPrimary(in)
@@ -50,7 +64,7 @@ func (m *Machine) tickPrimary(in *Input) {
 		m.endWithMark(in, format.Stopped)
 	case in.Cluster != "" && short(in.Cluster) != b.layout.Lineage:
 		grew, shrank := short(in.ID) == b.layout.Lineage && !in.Alone, in.Cluster == in.ID
-		forming := in.Slots.Len() < slots.Count && in.Now.Sub(b.began) < maxFormingTime
+		forming := !b.joined && in.Now.Sub(b.began) < maxFormingTime
 		if grew && !forming || shrank { // otherwise it is a copy, or its lineage is not the cluster's past
 			m.progress.renamed = b.layout.Lineage
 		}
@@ -108,6 +122,7 @@ func (m *Machine) beginPrimary(in *Input) {
 	b := m.begin(in, &format.Layout{Branch: header, Number: -1}, Start{Offset: f.pinned, Tail: f.tail}, inherited)
 	b.chain.from, b.forkTime = 0, f.time
 	b.servedAt, b.replicas, m.progress.renamed = in.Now, in.Replicas, ""
+	b.noteMembership(in)
 	m.mark(in, true)
 	m.noteProgress(in)
 	m.log(Notice, "Archiving branch %s of lineage %s from offset %d", header.Branch, header.Lineage, header.Fork)
