@@ -168,3 +168,38 @@ func TestSnapshotsWaitForLoadAOF(t *testing.T) {
 		})
 	}
 }
+
+// The keys of the slot are not loaded yet when the migration ends.
+func TestMigratedKeysAreDeletedAfterLoadAOF(t *testing.T) {
+	slow(t)
+	t.Parallel()
+	nodes := startDBCluster(t, 1, 1, 1)
+	source, target, replica := nodes[0], nodes[1], nodes[2]
+	replica.expect("CLUSTER REPLICATE "+source.id, "+OK")
+	source.c.do("EVAL", "for i = 1, 1000 do redis.call('SET', KEYS[1] .. i, i) end", "1", "{b}")
+	replica.awaitKeys(t, 1000)
+	source.expect("CONFIG SET appendonly yes", "+OK")
+	source.c.awaitRewrite()
+	source.expect("CONFIG SET rdb-key-save-delay 100000 key-load-delay 100000", "+OK", "BGSAVE", "+Background",
+		"CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE "+target.id, "+OK")
+	until(t, "the request", source.s.snaps.TransferWaits)
+	loader := source.dial()
+	target.s.ks.Gate(func() { // the migration cannot end yet
+		source.expect("CONFIG SET rdb-key-save-delay 0", "+OK")
+		until(t, "the snapshot", func() bool { return !source.s.snaps.TransferWaits() })
+		loader.send("DEBUG", "LOADAOF")
+		until(t, "the flush", source.s.ks.Empty)
+	})
+	until(t, "the migration", func() bool { return !source.s.table.Load().Mine(3300) })
+	until(t, "the order to delete the keys", func() bool {
+		lost := &source.s.bus.lost
+		lost.mu.Lock()
+		defer lost.mu.Unlock()
+		return lost.pending.Has(3300) || source.s.bus.node.View().Hidden == nil
+	})
+	source.expect("CONFIG SET key-load-delay 0", "+OK")
+	require.Equal(t, "+OK", loader.read())
+	target.awaitKeys(t, 1000)
+	source.awaitKeys(t, 0)
+	replica.awaitKeys(t, 0)
+}

@@ -54,6 +54,11 @@ func (s *Server) reloadAOF() error {
 		return err
 	}
 	defer s.aof.EndLoad()
+	if s.bus != nil {
+		// The deletion of a lost slot would miss the keys that are not loaded yet. One that is running may need a snapshot.
+		s.bus.lost.working.Lock()
+		defer s.bus.lost.working.Unlock()
+	}
 	resumeSnapshots := s.snaps.Postpone() // a replica or the target of a migration would get too few keys
 	defer resumeSnapshots()
 	l := &aofLoad{s: s, load: load, view: s.snaps.StartLoading(false, load.Size())} // clients cannot write from here on

@@ -23,7 +23,7 @@ const (
 
 // lostSlots are the slots whose keys wait for their deletion.
 type lostSlots struct {
-	working sync.Mutex // held by the goroutine that deletes; slots that are lost meanwhile share the next retained set
+	working sync.Mutex // held by the goroutine that deletes, or by DEBUG LOADAOF; slots that are lost meanwhile share the next retained set
 
 	mu      sync.Mutex
 	pending slots.Set // guarded by mu
