@@ -264,6 +264,25 @@ func TestArchiveDistrustsTheFilesOfAWritableReplica(t *testing.T) {
 	}
 }
 
+// The other replica continues with a partial resynchronization, and so lacks the local key.
+func TestArchiveDistrustsTheReplicasOfAPromotedWritableReplica(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p := a.start("--archive-url", "")
+	writable := a.start("--archive-url", "", "--enable-protected-configs", "yes", "--replica-read-only", "no", "--replicaof", "127.0.0.1", p.port)
+	r := a.start("--replicaof", "127.0.0.1", writable.port)
+	p.replicatedTo(writable)
+	p.replicatedTo(r)
+	writable.expect("SET local v", "+OK", "REPLICAOF NO ONE", "+OK", "SET k v", "+OK")
+	writable.replicatedTo(r)
+	r.expect("EXISTS local", ":0")
+	writable.expect("CONFIG SET archive-url "+r.s.cfg.String("archive-url"), "+OK")
+	writable.archived()
+	writable.replicatedTo(r)
+	require.True(t, r.s.repl.Replaced.Load(), "it must take no base snapshot")
+	a.requireLatest(writable)
+}
+
 func TestArchiveRewritesTheAOFAfterDataIsReplaced(t *testing.T) {
 	slow(t)
 	a := newTestArchive(t)

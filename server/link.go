@@ -107,6 +107,7 @@ func (s *Server) followNobodyLocked() bool {
 	s.repl.primary.ShiftID("the node is no longer a replica")
 	s.repl.link.AcceptDivergedData()
 	if s.repl.Strayed.Swap(false) {
+		s.repl.Replaced.Store(true) // its replicas lack those writes, and archive-url may be set later
 		s.aof.RewriteStrayed()
 	}
 	s.repl.primary.DisconnectReplicas("the node became a primary")
