@@ -31,7 +31,7 @@ type aofLoad struct {
 	view *snapshot.Loading
 	db   int // database at the end of the last file
 
-	differs bool // the base has snapshot.LoadResult.Differs
+	differs bool // as snapshot.LoadResult.Differs, of the base
 
 	foreign snapshot.LoadResult // of the base, if another server has written the files
 	marked  bool                // they have JSON commands of Redis or Valkey
@@ -172,6 +172,9 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 			l.db = a.k.DB
 			l.marked = l.marked || a.Marked()
 			return err
+		}
+		if f.Kind == aof.KindBase && snapshot.CommandsDiffer(a.Buf) {
+			l.differs = true
 		}
 		a.Done, a.Ran, a.Parsed = 0, 0, 0
 		if _, err := a.Apply(0); err != nil {

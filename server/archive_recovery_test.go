@@ -243,12 +243,13 @@ func TestArchiveDistrustsACopyOfAWritableReplica(t *testing.T) {
 // Without archive-url, the replica has no state.json in which to remember its local writes.
 func TestArchiveDistrustsTheFilesOfAWritableReplica(t *testing.T) {
 	slow(t)
-	for _, appendOnly := range []string{"no", "yes"} {
-		t.Run("appendonly "+appendOnly, func(t *testing.T) {
+	for _, c := range [][2]string{{"no", "yes"}, {"yes", "yes"}, {"yes", "no"}} {
+		appendOnly, preamble := c[0], c[1]
+		t.Run("appendonly "+appendOnly+", preamble "+preamble, func(t *testing.T) {
 			a := newTestArchive(t)
 			p := a.start()
 			p.archived()
-			r := a.start("--archive-url", "", "--replica-read-only", "no", "--replicaof", "127.0.0.1", p.port)
+			r := a.start("--archive-url", "", "--aof-use-rdb-preamble", preamble, "--replica-read-only", "no", "--replicaof", "127.0.0.1", p.port)
 			p.replicatedTo(r)
 			r.expect("SET local v", "+OK", "SAVE", "+OK", "CONFIG SET appendonly "+appendOnly, "+OK")
 			r.c.awaitRewrite()
@@ -279,6 +280,28 @@ func TestArchiveDistrustsTheReplicasOfAPromotedWritableReplica(t *testing.T) {
 	writable.expect("CONFIG SET archive-url "+r.s.cfg.String("archive-url"), "+OK")
 	writable.archived()
 	writable.replicatedTo(r)
+	require.True(t, r.s.repl.Replaced.Load(), "it must take no base snapshot")
+	a.requireLatest(writable)
+}
+
+func TestArchiveDistrustsTheReplicasOfAWritableReplicaThatWasPromotedAndRestarted(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p := a.start("--archive-url", "")
+	writable := a.start("--archive-url", "", "--replica-read-only", "no", "--replicaof", "127.0.0.1", p.port)
+	r := a.start("--replicaof", "127.0.0.1", writable.port)
+	p.replicatedTo(writable)
+	p.replicatedTo(r)
+	writable.expect("SET local v", "+OK", "REPLICAOF NO ONE", "+OK", "SET k v", "+OK")
+	writable.replicatedTo(r)
+	writable.expect("CONFIG SET repl-ping-replica-period 3600", "+OK", "SAVE", "+OK") // The replica must not get ahead of the file.
+	writable.replicatedTo(r)
+	writable.s.Close()
+	writable = a.start("--dir", writable.dir())
+	writable.archived()
+	r.expect("REPLICAOF 127.0.0.1 "+writable.port, "+OK")
+	writable.replicatedTo(r)
+	r.expect("EXISTS local", ":0")
 	require.True(t, r.s.repl.Replaced.Load(), "it must take no base snapshot")
 	a.requireLatest(writable)
 }

@@ -1,6 +1,8 @@
 package snapshot
 
 import (
+	"bytes"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"strconv"
@@ -27,7 +29,7 @@ type image struct {
 	fieldTTLs bool   // fields of hashes may have times to live
 	extended  bool   // streams may have idempotency state or NACKed entries
 	coded     bool   // there are values that only RDB version 14 has
-	differs   bool   // it is a replica's data, and known to differ from its primary's
+	differs   bool   // the data is known not to be the result of the replication stream
 	libraries [][]byte
 	indexes   string // the definitions of the search indexes
 
@@ -46,7 +48,7 @@ func (s *Service) newImage() image {
 		at:        Start{Offset: stream.Offset(), ID: s.repl.Identity().ID, DB: max(stream.DB(), 0)},
 		known:     s.repl.PositionKnown(),
 		fileID:    s.host.PersistedReplicationID(),
-		differs:   s.repl.Replica.Load() && (s.repl.Strayed.Load() || s.repl.Replaced.Load()),
+		differs:   s.repl.Strayed.Load() || s.repl.Replaced.Load(),
 		extended:  s.ks.HasExtendedStreams(),
 		coded:     s.ks.HasCodedValues(),
 		fieldTTLs: s.ks.HasFieldTTLs(), libraries: s.host.Functions().Code(),
@@ -140,6 +142,11 @@ func (m *image) beginFile(w *aof.CommandWriter) error {
 			return err
 		}
 	}
+	if m.differs {
+		if err := w.Command("PING", differsAux); err != nil {
+			return err
+		}
+	}
 	for _, code := range m.libraries {
 		if err := w.Function(code); err != nil {
 			return err
@@ -164,8 +171,13 @@ func (m *image) writeLibraries(w *rdb.FileWriter) error {
 	return nil
 }
 
-// differsAux tells a chained or restarted replica that the data is not the result of the replication stream. Other servers ignore it.
+// differsAux tells a replica or a restarted node that the data is not the result of the replication stream. Other servers ignore it.
 const differsAux = "clusternode-differs"
+
+// CommandsDiffer reports whether commands begin with the PING that replaces differsAux in an AOF base without an RDB preamble.
+func CommandsDiffer(commands []byte) bool {
+	return bytes.HasPrefix(commands, fmt.Appendf(nil, "*2\r\n$4\r\nPING\r\n$%d\r\n%s\r\n", len(differsAux), differsAux))
+}
 
 // facts are what an RDB says of itself, in Redis' order.
 func (m *image) facts() []rdb.Aux {

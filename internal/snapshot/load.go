@@ -46,7 +46,7 @@ type LoadResult struct {
 	ReplID        string          // "": none
 	ReplOffset    int64           // -1: none
 	StreamDB      int             // -1: none
-	Differs       bool            // a replica wrote it, and its data differed from its primary's
+	Differs       bool            // the data is not the result of the replication stream
 	Dialect       dialect.Dialect // of the JSON commands of the server that wrote it
 	Libraries     []script.StoredLibrary
 	Indexes       string // for SetIndexes

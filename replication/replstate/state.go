@@ -24,7 +24,7 @@ type State struct {
 	// Strayed: clients have changed the data of this writable replica, which is in no stream.
 	Strayed atomic.Bool
 	// Replaced: the data of this node or its primary has changed outside the stream in another way, as by DEBUG RELOAD
-	// NOSAVE. A full resynchronization resets it, unless its source is such a replica.
+	// NOSAVE. A full resynchronization resets it, unless its source has it set too.
 	// On a primary, the archive does when it has told the replicas.
 	Replaced atomic.Bool
 
