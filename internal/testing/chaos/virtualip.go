@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+
+	"clusternode/internal/testing/testserver"
 )
 
 // reconfigScript is the client-reconfig-script of one host. Its sixth argument is the address of the new primary. That host takes the
@@ -31,8 +33,7 @@ func (d *Deployment) virtualIP() string { return d.Hosts[0].neighbor(100) }
 func (d *Deployment) installScript(h, primary *Host, dir string) string {
 	d.c.t.Helper()
 	path := filepath.Join(dir, reconfigScriptName)
-	// A process that a parallel test forks could inherit a descriptor that is open for writing, and make the script fail with ETXTBSY.
-	d.c.must(tool(fmt.Sprintf(reconfigScript, h.addr, d.virtualIP()), "install", "-m", "755", "/dev/stdin", path))
+	d.c.must(testserver.WriteScript(path, fmt.Sprintf(reconfigScript, h.addr, d.virtualIP())))
 	port := strconv.Itoa(nodePort)
 	d.c.must(tool("", append(h.inside(), path, primaryName, "setup", "start", primary.addr, port, primary.addr, port)...))
 	return path

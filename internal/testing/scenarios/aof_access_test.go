@@ -24,7 +24,7 @@ func plain(t *testing.T, bin testserver.Binary) testserver.Binary {
 // wrapped is the binary started by a shell, behind some words.
 func wrapped(t *testing.T, bin testserver.Binary, words string) testserver.Binary {
 	path := filepath.Join(t.TempDir(), filepath.Base(bin.Path))
-	require.NoError(t, os.WriteFile(path, fmt.Appendf(nil, "#!/bin/sh\n%s %s \"$@\"\n", words, bin.Path), 0o755))
+	require.NoError(t, testserver.WriteScript(path, fmt.Sprintf("#!/bin/sh\n%s %s \"$@\"\n", words, bin.Path)))
 	return testserver.Binary{Name: bin.Name, Path: path}
 }
 

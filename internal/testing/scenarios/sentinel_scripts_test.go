@@ -14,16 +14,15 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
 )
 
 // writeScript writes a shell script that appends its arguments to the file "calls" in its working directory, and then runs the body.
 // Its name would not survive being passed through a shell.
 func writeScript(t *testing.T, body string) (path string) {
 	path = filepath.Join(t.TempDir(), "a;script$x")
-	// A process forked while the file is open for writing would make it fail with ETXTBSY.
-	syscall.ForkLock.RLock()
-	defer syscall.ForkLock.RUnlock()
-	require.NoError(t, os.WriteFile(path, []byte("#!/bin/sh\nIFS='|'\nprintf '%s\\n' \"$*\" >>calls\n"+body+"\n"), 0o700))
+	require.NoError(t, testserver.WriteScript(path, "#!/bin/sh\nIFS='|'\nprintf '%s\\n' \"$*\" >>calls\n"+body+"\n"))
 	return path
 }
 

@@ -3,7 +3,6 @@ package testserver
 import (
 	"bufio"
 	"net"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -56,7 +55,7 @@ func TestOracleFromEnvironment(t *testing.T) {
 // TestLaunchReportsEarlyEnd uses a program that is no server: what it printed must be in the error.
 func TestLaunchReportsEarlyEnd(t *testing.T) {
 	script := filepath.Join(t.TempDir(), "no-server")
-	require.NoError(t, os.WriteFile(script, []byte("#!/bin/sh\necho asked for \"$@\"; exit 3\n"), 0o755))
+	require.NoError(t, WriteScript(script, "#!/bin/sh\necho asked for \"$@\"; exit 3\n"))
 	_, err := Launch(Binary{Name: "no-server", Path: script}, Options{Args: []string{"--hz", "10"}})
 	require.ErrorIs(t, err, errEnded)
 	require.ErrorContains(t, err, "exit status 3")
