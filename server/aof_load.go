@@ -58,8 +58,7 @@ func (s *Server) loadAOFAtStart() {
 		case err != nil:
 			s.fail(err)
 		default:
-			l.view.End()
-			s.startServing()
+			s.startServing(l.view)
 		}
 	})
 }

@@ -71,7 +71,6 @@ func TestArchiveContinuesOnAReplicaThatIsPromotedAfterARestart(t *testing.T) {
 	a.restoreStore()
 	time.Sleep(time.Second) // a shorter pause is never a gap
 	r = a.start("--appendonly", "yes", "--dir", r.dir(), "--replicaof", "127.0.0.1", p.port)
-	until(t, "the archiver", func() bool { return len(r.archiving().StoreIDs) > 0 })
 	r.expect("REPLICAOF NO ONE", "+OK")
 	a.requireLatest(r)
 	require.Len(t, a.lineage("").Periods(nil), 1)

@@ -41,7 +41,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && before == nil:
 		s.repl.link.Retained().KeepUnloaded(retained.AOF, true)
-		s.startServing()
+		s.startServing(nil)
 	case errors.Is(err, fs.ErrNotExist):
 		l := s.snaps.StartLoading(false, 0)
 		s.tasks.Go(func() { s.loadedAtStart(l, before) })
@@ -84,8 +84,7 @@ func (s *Server) loadedAtStart(l *snapshot.Loading, before func() error) {
 			return
 		}
 	}
-	l.End()
-	s.startServing()
+	s.startServing(l)
 }
 
 // loadDump loads the file and makes it the node's data.
@@ -128,12 +127,16 @@ func (s *Server) propagateExpired(db int, key []byte) {
 	s.propagateRemoval(nil, db, key, keyspace.CauseExpired)
 }
 
-// startServing tells that the node serves, and begins what needs data.
-func (s *Server) startServing() {
+// startServing ends the load, which is nil if there was no file, and starts what needs the data.
+func (s *Server) startServing(load *snapshot.Loading) {
+	s.acceptEditedData()
+	s.startArchive()
+	if load != nil {
+		load.End()
+	}
 	if s.bus != nil {
 		s.bus.AcceptPinning()
 	}
-	s.acceptEditedData()
 	s.net.listeners.AnnounceReady()
 	close(s.life.loaded)
 	s.repl.link.Start()

@@ -313,7 +313,6 @@ func (s *Server) Start() {
 	}
 	s.net.page.Serve()
 	s.tasks.Go(s.cron)
-	s.tasks.Go(func() { s.repl.archive.Run(s.life.loaded, s.life.stopping) })
 	go s.life.watchdog.Run(watchdogHost{s}, s.ks, s.cfg, s.log, s.life.done) // it also watches the teardown
 	close(s.life.begun)
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"clusternode/internal/archive/machine"
@@ -34,6 +35,8 @@ type archiver struct {
 	tasks   tasks
 	closed  bool // guarded by mu
 	failing bool // the log has said so; owned by the goroutine of run
+
+	branchPending atomic.Bool // as the machine last reported it, so that a write need not take mu
 }
 
 func newArchiver(s *Service, t store.Location, known *machine.State) (_ *archiver, err error) {
@@ -59,7 +62,8 @@ func newArchiver(s *Service, t store.Location, known *machine.State) (_ *archive
 	a.loaded.URLs = dropUselessSpools(a.dir, o.URL, a.loaded.URLs)
 	a.tasks.ctx, a.tasks.cancel = context.WithCancel(context.Background())
 	a.machine, a.stream, a.committed, a.seal, a.other = machine.New(*o), s.repl.Stream, s.repl.Commits.Committed, s.encrypt, a.act
-	a.mu.Lock() // Lost needs the queue
+	a.shared = a.shared.update(new(s.host.Node()), s.keys()) // a write may begin a branch before the first step
+	a.mu.Lock()                                              // Lost needs the queue
 	defer a.mu.Unlock()
 	a.queue = spool.Open(spool.Options{
 		Store: a.store, Dir: filepath.Join(a.dir, spoolPrefix+o.URL), Counters: &s.counters,
@@ -80,6 +84,15 @@ func (a *archiver) decide(f func()) {
 	if !a.closed {
 		f()
 		a.execute()
+		a.branchPending.Store(a.machine.BranchPending())
+	}
+}
+
+// beginPendingBranch puts the first mark of a restarted or promoted primary before its first write. The caller is inside
+// the keyspace.
+func (a *archiver) beginPendingBranch() {
+	if a.branchPending.Load() {
+		a.decide(func() { a.machine.Writing(a.input()) })
 	}
 }
 

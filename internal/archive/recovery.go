@@ -73,11 +73,16 @@ func (l *loadedAOF) scan(c appendonly.Command) bool {
 	return true
 }
 
-func (l *loadedAOF) openSegment() machine.OpenSegment {
-	s := machine.OpenSegment{CutOffset: l.lastCutOffset, LastMark: l.lastMark}
+// cut returns the last cut, or nil.
+func (l *loadedAOF) cut() *machine.Cut {
 	if m, ok := machine.ParseMessage(l.lastCut); ok {
-		s.Cut = m.Cut
+		return m.Cut
 	}
+	return nil
+}
+
+func (l *loadedAOF) openSegment() machine.OpenSegment {
+	s := machine.OpenSegment{Cut: l.cut(), CutOffset: l.lastCutOffset, LastMark: l.lastMark}
 	if l.wrote {
 		s.LastWrite = l.written()
 	}
@@ -110,6 +115,7 @@ func (d *driver) resume(in *machine.Input, at machine.Stop, file *loadedAOF, o m
 	var written int64
 	if file.tail != nil && in.Now.Sub(time.UnixMilli(file.lastMark)) <= in.Retention { // otherwise the rest of its branch may be gone
 		written = file.written()
+		d.machine.LoadedCut(file.cut())
 	}
 	if !d.machine.Resume(in, at, written) {
 		file.close()

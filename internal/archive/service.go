@@ -66,7 +66,7 @@ type Service struct {
 	counters   spool.Counters
 	gaps       atomic.Int64 // of earlier archivers
 	lastWrite  atomic.Int64 // as machine.MarkTime gives it
-	aof        loadedAOF    // owned by the load, and then by Run
+	aof        loadedAOF    // owned by the load, and then by Resume
 	staleAOF   atomic.Bool  // a restart would not load the data that is archived
 }
 
@@ -76,7 +76,7 @@ type refusal struct {
 	since time.Time
 }
 
-// New returns a service that does nothing before Run.
+// New returns a service that does nothing before Resume.
 func New(o Options) *Service {
 	s := &Service{cfg: o.Config, log: o.Log, repl: o.Repl, snaps: o.Snapshots, host: o.Host, rewriteAOF: o.RewriteAOF, wake: make(chan struct{}, 1)}
 	s.cfg.HookAll(func() error { notify(s.wake); return nil }, "archive-url", "archive-endpoint", "archive-region", "archive-encryption-key",
@@ -146,13 +146,9 @@ func (s *Service) open(known *machine.State) *archiver {
 	return a
 }
 
-// Run archives from when loaded is closed until stopping is.
-func (s *Service) Run(loaded, stopping <-chan struct{}) {
-	select {
-	case <-loaded:
-	case <-stopping:
-		return
-	}
+// Resume continues the archive where the loaded files end. Call it before a client or a primary can change the data,
+// and then call Run. It does not wait for the store.
+func (s *Service) Resume() {
 	if a := s.open(nil); a != nil {
 		s.host.InKeyspace(func() {
 			a.resume(&s.aof)
@@ -160,6 +156,10 @@ func (s *Service) Run(loaded, stopping <-chan struct{}) {
 	} else {
 		s.aof.close()
 	}
+}
+
+// Run archives until stopping is closed.
+func (s *Service) Run(stopping <-chan struct{}) {
 	var known *machine.State
 	for {
 		var retry <-chan time.Time
@@ -243,14 +243,15 @@ func (s *Service) AwaitUpload(offset int64) {
 	}
 }
 
-// Writing must be called before a write is appended to the stream.
+// Writing must be called before a write is appended to the stream. The caller is inside the keyspace.
 func (s *Service) Writing() {
-	if s.running.Load() != nil {
-		s.noteWrite()
+	if a := s.running.Load(); a != nil {
+		s.noteWrite(a)
 	}
 }
 
-func (s *Service) noteWrite() {
+func (s *Service) noteWrite(a *archiver) {
+	a.beginPendingBranch()
 	now := machine.MarkTime(time.Now())
 	for last := s.lastWrite.Load(); last < now && !s.lastWrite.CompareAndSwap(last, now); {
 		last = s.lastWrite.Load()
@@ -259,7 +260,12 @@ func (s *Service) noteWrite() {
 
 // Flushing makes a restore point just before a FLUSHALL or FLUSHDB that is not in the stream yet. The caller holds the gate,
 // or the slot of a pinned tenant.
-func (s *Service) Flushing() { s.locked(func(a *archiver) { a.machine.Flushing(a.input()) }) }
+func (s *Service) Flushing() {
+	if a := s.running.Load(); a != nil {
+		a.beginPendingBranch()
+		a.decide(func() { a.machine.Flushing(a.input()) })
+	}
+}
 
 // SlotLost must be called before the keys of a slot that has moved are deleted. The caller holds its lock.
 func (s *Service) SlotLost(slot slots.Slot) {

@@ -207,6 +207,9 @@ func (n *simNode) writeAOF() {
 func (n *simNode) write(i int, factor, value uint64) {
 	command := fmt.Appendf(nil, simWrite, i, factor, value)
 	n.data.apply(command)
+	if n.machine.BranchPending() {
+		n.decide(n.machine.Writing)
+	}
 	n.repl.LastWrite = machine.MarkTime(time.Now())
 	n.stream.Append(-1, -1, command)
 	n.writeAOF()

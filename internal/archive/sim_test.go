@@ -141,7 +141,33 @@ func (s *sim) run() {
 		began = time.Now()
 		s.losePrimaryAfterReplicaRestarts(s.shards[s.random.IntN(2)])
 		s.checkSince(began)
+		began = time.Now()
+		s.crashAfterFirstWrites(s.shards[s.random.IntN(2)])
+		s.checkSince(began)
 	}
+}
+
+// crashAfterFirstWrites is a crash loop: each new primary accepts a write, and fails before its first tick.
+func (s *sim) crashAfterFirstWrites(shard *simShard) {
+	s.store.setOutage(s.random.IntN(2) == 0)
+	clean := s.random.IntN(2) == 0
+	for range 2 + s.random.IntN(3) {
+		p := shard.primary
+		p.stop(clean)
+		clean = false
+		s.pass(10)
+		if s.random.IntN(2) == 0 {
+			s.promote(shard)
+			p.start(true)
+		} else {
+			p.start(false)
+			shard.replica.linked = false
+		}
+		shard.primary.write(slices.Index(s.owners[:], shard), 3, s.random.Uint64())
+		s.replicate()
+	}
+	s.pass(10)
+	s.store.setOutage(false)
 }
 
 // losePrimaryAfterReplicaRestarts leaves the writes of an outage only on a replica that has restarted during it.

@@ -49,6 +49,13 @@ func (m *Machine) dropFork() {
 	}
 }
 
+// dropLostFork drops a fork from which the stream is no longer kept, or would take too much memory.
+func (m *Machine) dropLostFork(in *Input) {
+	if f := m.fork; f != nil && (!in.Stream.Pinned || in.Stream.Offset-f.pinned > MaxForkLag) {
+		m.dropFork()
+	}
+}
+
 func (m *Machine) forkAt(in *Input, offset int64, parent string, c *chain) {
 	m.fork = &fork{pinned: offset, parent: parent, lineage: m.identity.Lineage, chain: c, lastWrite: in.Stream.LastWrite}
 	m.emit(Pin{offset})

@@ -65,9 +65,7 @@ func (m *Machine) newID() string { return fmt.Sprintf("%0*x", format.IDLen, m.ra
 // Tick makes the decisions that depend on the time and the topology. The node's role must not change until its actions
 // have been executed.
 func (m *Machine) Tick(in *Input) {
-	if f := m.fork; f != nil && (!in.Stream.Pinned || in.Stream.Offset-f.pinned > MaxForkLag) {
-		m.dropFork()
-	}
+	m.dropLostFork(in)
 	m.noteProgress(in)
 	if in.Stream.Replica {
 		m.tickReplica(in)

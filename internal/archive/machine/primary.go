@@ -86,6 +86,21 @@ func (m *Machine) tickPrimary(in *Input) {
 	}
 }
 
+// BranchPending reports whether the node's next branch would continue an earlier one, as after a restart or a promotion.
+// If so, the driver must call Writing before it appends a write to the stream.
+func (m *Machine) BranchPending() bool {
+	return m.branch == nil && m.fork != nil && m.fork.parent != ""
+}
+
+// Writing begins a pending branch without waiting for a Tick. After a crash, neither the AOF nor a replica could tell
+// to which branch a write belongs, unless the first mark precedes it. The node's role must not change meanwhile.
+func (m *Machine) Writing(in *Input) {
+	m.dropLostFork(in)
+	if m.BranchPending() && !in.Stream.Replica {
+		m.beginPrimary(in)
+	}
+}
+
 // beginPrimary takes the next step towards a branch, if the node is ready for one.
 func (m *Machine) beginPrimary(in *Input) {
 	switch {

@@ -76,6 +76,18 @@ func (m *Machine) Suspend(in *Input, pinned []byte) Stop {
 	return at
 }
 
+// LoadedCut takes the last cut of the AOF, or nil, before Resume. State is saved in the background, so after a crash it can
+// lack the last branches. The next branch would then look like one that has restarted from old files.
+func (m *Machine) LoadedCut(c *Cut) {
+	if c == nil || c.Store != m.options.URL {
+		return
+	}
+	sameShard := c.Layout.Lineage == m.identity.Lineage && c.Layout.Shard == m.identity.Shard
+	if sameShard && c.Layout.Generation > m.identity.Generation {
+		m.identity = Identity{Folder: c.Layout.Folder, Generation: c.Layout.Generation}
+	}
+}
+
 // Resume sets the fork of a node that has just loaded its files. A primary has a new replication ID by then.
 //
 // aofWritten is 0 unless the AOF has marks. Resume reports whether the driver must record their branch from there, as a replica
