@@ -130,7 +130,7 @@ func (s *Server) propagateExpired(db int, key []byte) {
 // startServing ends the load, which is nil if there was no file, and starts what needs the data.
 func (s *Server) startServing(load *snapshot.Loading) {
 	s.acceptEditedData()
-	s.startArchive()
+	s.repl.archive.Resume() // before a client or the primary can change the data
 	if load != nil {
 		load.End()
 	}
@@ -140,6 +140,10 @@ func (s *Server) startServing(load *snapshot.Loading) {
 	s.net.listeners.AnnounceReady()
 	close(s.life.loaded)
 	s.repl.link.Start()
+	s.tasks.Go(func() {
+		<-s.life.begun
+		s.repl.archive.Run(s.life.stopping)
+	})
 }
 
 // acceptEditedData makes the data of an edited file authoritative, if the node is still a primary after restart recovery.

@@ -20,16 +20,6 @@ func (s *Server) bindArchive() {
 	s.WatchRole(func(bool) { a.HistoryChanged() })
 }
 
-// startArchive runs when the data is loaded, and before anything can change it.
-func (s *Server) startArchive() {
-	s.repl.archive.Resume()
-	s.tasks.Go(func() {
-		<-s.life.begun
-		<-s.life.loaded
-		s.repl.archive.Run(s.life.stopping)
-	})
-}
-
 // archiveHost implements archive.Host.
 type archiveHost struct{ primaryHost }
 
