@@ -1,6 +1,7 @@
 package retained
 
 import (
+	"bytes"
 	"io"
 	"os"
 	"path/filepath"
@@ -105,7 +106,7 @@ func (s *Store) linkSharedState(dir string) {
 	_ = os.Link(path, filepath.Join(dir, filepath.Base(path))) // most nodes have none, and restore says what to do without it
 }
 
-// empty reports whether the files certainly have no key and no command.
+// empty reports whether the files certainly have no key, and no command but PING.
 func (f files) empty() bool {
 	var empty bool
 	activity.File(func() {
@@ -129,14 +130,28 @@ func emptyFile(path string) bool {
 		if err != nil {
 			return false
 		}
-		commands, err := aof.NewReader(file, 0, aof.Tail{Synced: size, End: size}).Next(nil)
-		return len(commands) == 0 && err == io.EOF
+		return onlyPings(aof.NewReader(file, 0, aof.Tail{Synced: size, End: size}))
 	}
 	for r := rdb.NewFileReader(file); ; {
 		if item, err := r.Next(); err != nil || item.Kind == rdb.ItemKey {
 			return err == io.EOF && len(r.Buffered()) == 0 // commands may follow an RDB preamble
 		}
 	}
+}
+
+// onlyPings reports whether an AOF is valid and has no other command. The archive's marks are PINGs too.
+func onlyPings(r *aof.Reader) bool {
+	only := true
+	r.Commands(func(command []byte, _ aof.Place) {
+		_, name, _ := bytes.Cut(command, []byte("\r\n"))
+		only = only && bytes.HasPrefix(name, []byte("$4\r\nPING\r\n"))
+	})
+	var commands []byte
+	var err error
+	for only && err == nil {
+		commands, err = r.Next(commands[:0])
+	}
+	return only && err == io.EOF
 }
 
 // modified is the time of the last write to any of the files.

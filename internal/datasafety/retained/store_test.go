@@ -236,3 +236,12 @@ func TestTemporaryFilesDisplaceNoSet(t *testing.T) {
 	f.sweep()
 	require.Equal(t, []string{"data"}, f.all())
 }
+
+func TestAnAOFWithOnlyPingsIsEmpty(t *testing.T) {
+	const pings = "*2\r\n$4\r\nPING\r\n$4\r\nmark\r\n*1\r\n$4\r\nPING\r\n"
+	f := open(t, t.TempDir())
+	for rest, empty := range map[string]bool{"": true, "*2\r\n$4\r\nINCR\r\n$4\r\nPING\r\n" + pings: false, "damage": false} {
+		f.write("file", strings.Repeat(pings, 5000)+rest)
+		require.Equal(t, empty, emptyFile(filepath.Join(f.root, "file")), rest)
+	}
+}
