@@ -58,3 +58,40 @@ func TestArchiveRestoresTheTimeBeforeAFirstWriteThatIsAFlush(t *testing.T) {
 	}
 	require.Equal(t, want, a.replay("", catalog.Request{At: time.UnixMilli(began)}).do("DEBUG", "DIGEST"))
 }
+
+// Without a majority, the restarted node begins no branch, but it has a new replication ID and may ping its replicas.
+func TestArchiveContinuesAfterRestartsWithoutAMajority(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	start := func(directives ...string) dbNode {
+		return a.start(append(directives, "--cluster-enabled", "yes", "--save", "3600 1", "--appendonly", "yes")...)
+	}
+	stop := func(n dbNode) {
+		require.NoError(t, n.s.Shutdown(ShutdownFlags{}))
+		<-n.s.Done()
+	}
+	n, voter := start(), start()
+	n.expect("CLUSTER ADDSLOTSRANGE 0 8191", "+OK")
+	voter.expect("CLUSTER ADDSLOTSRANGE 8192 16383", "+OK", "CLUSTER MEET 127.0.0.1 "+n.port, "+OK")
+	until(t, "the write", func() bool { return n.c.do("SET", "b", "v") == "+OK" })
+	n.archived()
+	voter.archived()
+	stop(n)
+	stop(voter)
+	port := n.port
+	for _, pings := range []bool{false, true, false, true, false} {
+		n = start("--dir", n.dir(), "--port", port)
+		if pings {
+			require.True(t, n.s.awaitRecovery())
+			n.s.ks.Gate(func() { n.s.repl.Stream.Append(-1, -1, []byte(encode("PING"))) })
+		}
+		stop(n)
+	}
+	time.Sleep(time.Second) // a shorter pause is never a gap
+	n = start("--dir", n.dir(), "--port", port)
+	voter = start("--dir", voter.dir(), "--port", voter.port)
+	n.archived()
+	voter.archived()
+	require.Len(t, a.lineage("").Periods(nil), 1)
+	require.Len(t, a.objects(format.BaseManifest), 2)
+}

@@ -47,7 +47,8 @@ func (h archiveHost) Node() archive.Node {
 	v := s.bus.latest.Load()
 	// A mark after a demotion would cost the node a full resynchronization.
 	n.Draining = n.Draining || v.IsReplica() && n.Serving
-	n.Serving = n.Serving && leased && !v.IsReplica() && !s.recovering() && !v.CommitRule().Unconfirmed
+	n.Serving = n.Serving && leased && !v.IsReplica() && !s.recovering()
+	n.Unconfirmed = v.CommitRule().Unconfirmed
 	n.Slots, n.Changing, n.Importing, n.Pinning = v.WholeSlots(), v.Held, v.Incoming != nil, s.env.Pinning
 	n.ID, n.Shard, n.Cluster = v.MyID(), v.MyShardID(), v.ClusterID()
 	if n.Alone = v.KnownNodes() == 1; n.Cluster == "" && n.Alone && v.OK() {

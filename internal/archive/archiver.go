@@ -170,7 +170,7 @@ func (a *archiver) run(stopping <-chan struct{}) (last machine.State, stopped bo
 	}
 	a.tasks.running.Wait()
 	a.store.Close()
-	if last.Seen || last.Replaced && last.Lineage != "" {
+	if last.Seen || at.Continuable() || last.Replaced && last.Lineage != "" {
 		if err := a.save(last, at); err != nil {
 			a.log.Warning("Archive: cannot save %s: %v", savedName, err)
 		}

@@ -103,6 +103,8 @@ type simProcess struct {
 	runs      []machine.Run
 	upload    func() // of the base in progress, or nil
 	canceled  bool
+
+	unconfirmed bool
 }
 
 func (n *simNode) up() bool { return n.simProcess != nil }
@@ -167,7 +169,7 @@ func (n *simNode) input() *machine.Input {
 	in := &machine.Input{Now: time.Now(), Settings: n.settings, Stream: n.repl, Node: machine.Node{
 		Serving: !n.repl.Replica, ID: digest(n.name), Shard: n.shard.id, Cluster: digest("cluster"), Epoch: n.shard.epoch, CurrentEpoch: n.epoch,
 		ShardOf: func(s slots.Slot) string { return n.owners[int(s)*4/slots.Count].id }, Janitor: n.owners[0] == n.shard,
-		Changing: n.undecided,
+		Changing: n.undecided, Unconfirmed: n.unconfirmed,
 	}}
 	for i, owner := range n.owners {
 		if owner == n.shard && in.Serving {

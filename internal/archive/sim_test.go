@@ -143,6 +143,8 @@ func (s *sim) run() {
 		s.checkSince(began)
 		began = time.Now()
 		s.crashAfterFirstWrites(s.shards[s.random.IntN(2)])
+		s.pass(30)
+		s.crashBeforeTheReplicaAttaches(s.shards[s.random.IntN(2)])
 		s.checkSince(began)
 	}
 }
@@ -163,9 +165,30 @@ func (s *sim) crashAfterFirstWrites(shard *simShard) {
 			p.start(false)
 			shard.replica.linked = false
 		}
+		shard.primary.unconfirmed = s.synchronous
 		shard.primary.write(slices.Index(s.owners[:], shard), 3, s.random.Uint64())
+		shard.primary.unconfirmed = false
 		s.replicate()
 	}
+	s.pass(10)
+	s.store.setOutage(false)
+}
+
+// crashBeforeTheReplicaAttaches promotes both nodes in turn, so that their branches fork from the same one.
+func (s *sim) crashBeforeTheReplicaAttaches(shard *simShard) {
+	s.store.setOutage(s.random.IntN(2) == 0)
+	s.failOverManually(shard)
+	shard.lagging = true
+	p := shard.primary
+	p.write(slices.Index(s.owners[:], shard), 3, s.random.Uint64())
+	s.replicate()
+	s.pass(s.random.IntN(2) * s.random.IntN(30))
+	p.stop(false)
+	s.pass(20)
+	shard.lagging = false
+	s.promote(shard)
+	s.pass(s.random.IntN(10))
+	p.start(true)
 	s.pass(10)
 	s.store.setOutage(false)
 }
@@ -279,9 +302,7 @@ func (s *sim) fault(shard *simShard) {
 		s.pass(s.random.IntN(10))
 		p.start(true)
 	case 6:
-		p.repl.Replica, p.linked = true, false
-		p.decide(p.machine.HistoryChanged)
-		s.promote(shard)
+		s.failOverManually(shard)
 	case 7:
 		s.migrate(1+s.random.IntN(2), shard) // each shard keeps a quarter
 	case 8:
@@ -307,6 +328,13 @@ func (s *sim) promote(shard *simShard) {
 		p.commit.Store(0)
 	}
 	p.decide(p.machine.HistoryChanged)
+}
+
+func (s *sim) failOverManually(shard *simShard) {
+	p := shard.primary
+	p.repl.Replica, p.linked = true, false
+	p.decide(p.machine.HistoryChanged)
+	s.promote(shard)
 }
 
 func (s *sim) migrate(i int, to *simShard) {

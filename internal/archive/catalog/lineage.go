@@ -47,13 +47,17 @@ func (c *Catalog) groupLineages() {
 		if before := byID[b.After]; before != nil && before.Generation < b.Generation {
 			b.after = before
 		}
+	}
+	lastTimes := c.lastTimesOfDescendants()
+	for _, b := range c.branches {
+		mayBeCopyOf := func(earlier *branch) bool { return b.mayBeCopyOf(earlier, lastTimes[b]) }
 		l := c.lineage(current(b.Lineage))
 		if b.after != nil && b.after.lineage != nil && b.after.Lineage == b.Lineage {
 			l, b.copied = b.after.lineage, b.after.copied
 		}
 		for {
 			proven := slices.ContainsFunc(l.branches, b.isCopyOf)
-			if !proven && !slices.ContainsFunc(l.branches, b.mayBeCopyOf) {
+			if !proven && !slices.ContainsFunc(l.branches, mayBeCopyOf) {
 				break
 			}
 			l = c.lineage(l.ID + "-copy")
@@ -66,6 +70,17 @@ func (c *Catalog) groupLineages() {
 	for _, l := range c.Lineages {
 		l.summarize()
 	}
+}
+
+// lastTimesOfDescendants returns for each branch the time of the last mark that it or a descendant has made.
+func (c *Catalog) lastTimesOfDescendants() map[*branch]int64 {
+	times := map[*branch]int64{}
+	for _, b := range slices.Backward(c.branches) {
+		for ancestor := b; ancestor != nil && times[ancestor] < b.lastTime(); ancestor = ancestor.after {
+			times[ancestor] = b.lastTime()
+		}
+	}
+	return times
 }
 
 func (c *Catalog) lineage(id string) *Lineage {
@@ -86,13 +101,14 @@ func (b *branch) isCopyOf(earlier *branch) bool {
 }
 
 // mayBeCopyOf reports whether a restarted standalone server has missed the promotion of another, whose next mark is not
-// overdue yet. Under Sentinel, an old primary runs like that until it is demoted.
-func (b *branch) mayBeCopyOf(earlier *branch) bool {
+// overdue yet. Under Sentinel, an old primary runs like that until it is demoted. lastMark is the time of the server's last
+// mark, which a later restart may have put in another branch.
+func (b *branch) mayBeCopyOf(earlier *branch, lastMark int64) bool {
 	missed := b.Standalone && b.Restarted && earlier.Generation >= b.Generation
 	if !missed || len(earlier.spans) == 0 || earlier.end.Reason != "" {
 		return false
 	}
-	return b.lastTime() < earlier.lastTime()+2*earlier.spans[len(earlier.spans)-1].IdleInterval+overlap
+	return lastMark < earlier.lastTime()+2*earlier.spans[len(earlier.spans)-1].IdleInterval+overlap
 }
 
 func (b *branch) descendsFrom(ancestor *branch) bool {

@@ -217,3 +217,49 @@ func TestLosses(t *testing.T) {
 		}
 	}
 }
+
+func TestARestoredServerThatRestartsEarlyIsNoCopy(t *testing.T) {
+	m := newModel(t)
+	s := m.shard("0-16383", 0)
+	s.layout.Standalone, s.layout.IdleInterval = true, 10_000
+	m.pass(1)
+	s.cut()
+	restored := *s
+	restored.stream = slices.Clone(s.stream)
+	s.promote(true)
+	m.pass(1)
+	s.write(0)
+	s.cut()
+	for range 3 {
+		m.pass(1)
+		restored.promote(true)
+		m.pass(1)
+		restored.write(1)
+		restored.cut()
+	}
+	m.pass(30)
+	restored.cut()
+	c := m.load()
+	require.Len(t, c.Lineages, 1)
+	m.requireLatest(c.Lineages[0], counts{1: 3})
+}
+
+func TestOnlyAQuickFailoverMayMissABranch(t *testing.T) {
+	for pause, periods := range map[int]int{20: 1, 120: 2} {
+		m := newModel(t)
+		s := m.shard("0-16383", 0)
+		m.pass(1)
+		s.cut()
+		detached := *s
+		detached.stream = slices.Clone(s.stream)
+		s.promote(false)
+		m.pass(1)
+		s.write(0)
+		s.cut()
+		m.pass(pause)
+		detached.promote(false)
+		m.pass(1)
+		detached.cut()
+		require.Len(t, m.load().Lineages[0].Periods(nil), periods, "after %d seconds", pause)
+	}
+}

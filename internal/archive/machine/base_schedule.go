@@ -25,7 +25,7 @@ type baseSchedule struct {
 
 func canSnapshot(in *Input) bool {
 	differsFromPrimary := in.Diverged || in.Mismatch && in.Stream.Replica || in.Stream.Replaced
-	return !in.Stopping && !in.Loading && !differsFromPrimary
+	return !in.Stopping && !in.Loading && !in.Unconfirmed && !differsFromPrimary
 }
 
 func (m *Machine) scheduleBase(in *Input) {

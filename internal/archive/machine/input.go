@@ -17,7 +17,7 @@ type Input struct {
 
 // Node is a node's place in its shard and cluster.
 type Node struct {
-	Serving  bool // it is a confirmed primary with a lease
+	Serving  bool // it is a primary with a lease
 	Draining bool // writes are paused for replicas to catch up, so the stream must not grow
 	Stopping bool
 	Loading  bool // its data may be incomplete
@@ -31,6 +31,7 @@ type Node struct {
 
 	Changing     *slots.Set // whose ownership is being transferred; may be nil
 	Importing    bool
+	Unconfirmed  bool // it is a new synchronous primary, which executes writes but commits none yet
 	Alone        bool
 	ID, Shard    string
 	Cluster      string // its ID, or the node's if it is alone; "" until the cluster has formed
@@ -46,7 +47,7 @@ func (n *Node) hasData() bool { return !n.Slots.Empty() || n.Importing }
 
 // WantsBranch reports whether the node could begin a branch as a primary. That also needs a replication backlog.
 func (n *Node) WantsBranch() bool {
-	return n.Serving && !n.Draining && n.hasData() && (n.ID == "" || n.Cluster != "")
+	return n.Serving && !n.Unconfirmed && !n.Draining && n.hasData() && (n.ID == "" || n.Cluster != "")
 }
 
 // Settings are the directives, and the cluster's shared state.

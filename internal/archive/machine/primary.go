@@ -97,6 +97,7 @@ func (m *Machine) BranchPending() bool {
 func (m *Machine) Writing(in *Input) {
 	m.dropLostFork(in)
 	if m.BranchPending() && !in.Stream.Replica {
+		in.Unconfirmed = false // The confirmation may release the write's reply before a Tick. Nothing is uploaded until then.
 		m.beginPrimary(in)
 	}
 }

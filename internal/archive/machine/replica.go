@@ -35,15 +35,17 @@ type following struct {
 // LastWrites describes the end of an asynchronous replica's last branch. If the next does not continue there, as after a
 // full resynchronization, the replica may have the only copy of acknowledged writes.
 type LastWrites struct {
-	replID        string
-	lastMark, end int64
-	fromAOF       bool
+	replID, parent string
+	lastMark, end  int64
+	fromAOF        bool
 }
 
 // UploadTo returns the offset up to which they are uploaded. A primary that has come back with its last mark uploads what it
 // has acknowledged. More than that would make its files look old.
 func (d LastWrites) UploadTo(next *format.Layout) int64 {
-	lostInFailover := next.Parent == d.replID && next.Fork < d.end && !next.Restarted
+	missedEnd := next.Parent == d.replID && next.Fork < d.end
+	missedBranch := d.parent != "" && next.Parent == d.parent && next.ReplID != d.replID
+	lostInFailover := (missedEnd || missedBranch) && !next.Restarted
 	switch {
 	case lostInFailover:
 	case d.fromAOF: // another node's copy of the last segment has a more exact time
@@ -174,7 +176,7 @@ func (m *Machine) endReplica(in *Input, lastWrite int64) {
 	m.forkAt(in, b.offset, b.layout.ReplID, b.chain)
 	m.fork.time = lastWrite
 	if b.async {
-		m.dropped = LastWrites{replID: b.layout.ReplID, lastMark: b.markOffset, end: b.offset, fromAOF: b.reopened}
+		m.dropped = LastWrites{replID: b.layout.ReplID, parent: b.layout.Parent, lastMark: b.markOffset, end: b.offset, fromAOF: b.reopened}
 	}
 }
 

@@ -40,6 +40,16 @@ type Stop struct {
 	Base   Base   `json:"base"`
 	Parent string `json:"parent"`
 	Tail   []byte `json:"tail,omitempty"` // up to Offset; not committed, or without writes
+	// PreviousID is set if the stream has not grown under ReplID. The files may then have either ID.
+	PreviousID string `json:"previous_id,omitempty"`
+}
+
+// Continuable reports whether a branch can begin at the fork without a base snapshot.
+func (s *Stop) Continuable() bool { return s.Base.exists() }
+
+// describes reports whether the node had the data of a replication ID and offset at its shutdown.
+func (s *Stop) describes(replID string, offset int64) bool {
+	return s.Offset == offset && (s.ReplID == replID || s.PreviousID == replID)
 }
 
 // MaxTail bounds Stop.Tail.
@@ -69,6 +79,9 @@ func (m *Machine) Suspend(in *Input, pinned []byte) Stop {
 	mayHaveWrites := in.Stream.LastWrite != f.lastWrite || in.Stream.Replica && len(pinned) > 0
 	if mayHaveWrites || len(at.Tail) > MaxTail {
 		return Stop{}
+	}
+	if in.Stream.ChangedAt == at.Offset {
+		at.PreviousID = in.Stream.PreviousID
 	}
 	if f.chain != nil && !m.held { // held segments are not saved
 		at.Base = f.chain.base
@@ -105,10 +118,10 @@ func (m *Machine) Resume(in *Input, at Stop, aofWritten int64) (recovers bool) {
 	switch {
 	case s.Replaced: // the stream is valid, but no branch can continue it
 		recovers = hasAOF
-	case at.Target == m.options.Target && at.ReplID == loaded && at.Offset == offset:
+	case at.Target == m.options.Target && at.describes(loaded, offset):
 		m.forkAt(in, offset, at.Parent, &chain{base: at.Base})
 		m.fork.tail, m.fork.time = at.Tail, aofWritten
-		recovers = hasAOF && !at.Base.exists() && len(at.Tail) == 0
+		recovers = hasAOF && !at.Continuable() && len(at.Tail) == 0
 	case hasAOF:
 		m.forkAt(in, offset, loaded, &chain{from: offset})
 		m.fork.time, recovers = aofWritten, true
