@@ -23,7 +23,7 @@ func (s *Server) initLink() {
 				return false
 			}
 			n := archiveHost{primaryHost{s}}.Node()
-			return n.Serving && !n.Draining && !n.Stopping
+			return n.Serving && !n.Unconfirmed && !n.Draining && !n.Stopping
 		},
 	})
 	s.repl.link.Retained().CountAsFree(s.repl.primary.DiskBufferSize)

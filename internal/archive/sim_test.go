@@ -24,7 +24,7 @@ import (
 // It requires that:
 //
 //   - a point has data that its slots had at most two ticks before its time;
-//   - there is no gap, unless the run has faults that lose or replace data;
+//   - there is no gap, unless the run has faults that lose or replace data, or a failover misses a whole branch;
 //   - a point that a node reports can be restored;
 //   - a lifecycle rule of the documented length deletes nothing that the retention needs.
 //
@@ -143,9 +143,8 @@ func (s *sim) run() {
 		s.checkSince(began)
 		began = time.Now()
 		s.crashAfterFirstWrites(s.shards[s.random.IntN(2)])
-		s.pass(30)
-		s.crashBeforeTheReplicaAttaches(s.shards[s.random.IntN(2)])
 		s.checkSince(began)
+		s.crashBeforeTheReplicaAttaches(s.shards[s.random.IntN(2)])
 	}
 }
 
@@ -174,15 +173,18 @@ func (s *sim) crashAfterFirstWrites(shard *simShard) {
 	s.store.setOutage(false)
 }
 
-// crashBeforeTheReplicaAttaches promotes both nodes in turn, so that their branches fork from the same one.
+// crashBeforeTheReplicaAttaches promotes both nodes in turn, so that their branches fork from the same one. With
+// asynchronous replication, the downtime is a gap, but the last point before it has all acknowledged writes.
 func (s *sim) crashBeforeTheReplicaAttaches(shard *simShard) {
+	began, i := time.Now(), slices.Index(s.owners[:], shard)
 	s.store.setOutage(s.random.IntN(2) == 0)
 	s.failOverManually(shard)
 	shard.lagging = true
 	p := shard.primary
-	p.write(slices.Index(s.owners[:], shard), 3, s.random.Uint64())
+	p.write(i, 3, s.random.Uint64())
 	s.replicate()
 	s.pass(s.random.IntN(2) * s.random.IntN(30))
+	acknowledged := p.data[i]
 	p.stop(false)
 	s.pass(20)
 	shard.lagging = false
@@ -191,6 +193,16 @@ func (s *sim) crashBeforeTheReplicaAttaches(shard *simShard) {
 	p.start(true)
 	s.pass(10)
 	s.store.setOutage(false)
+	s.lossy = !s.synchronous
+	lineage := s.checkSince(began)
+	if s.synchronous {
+		return
+	}
+	periods := lineage.Periods(quarter(i))
+	require.Len(s.t, periods, 2)
+	plan, err := lineage.Plan(s.t.Context(), catalog.Request{At: periods[0].To, Slots: quarter(i)})
+	require.NoError(s.t, err)
+	require.Equal(s.t, acknowledged, s.restore(plan)[i])
 }
 
 // losePrimaryAfterReplicaRestarts leaves the writes of an outage only on a replica that has restarted during it.
@@ -384,7 +396,7 @@ func (s *sim) loseWritesAfter(shard *simShard, offset int64) {
 }
 
 // checkSince waits for the uploads, and restores times within the retention.
-func (s *sim) checkSince(began time.Time) {
+func (s *sim) checkSince(began time.Time) *catalog.Lineage {
 	end := time.Now()
 	s.pass(120)
 	c, err := catalog.Load(s.t.Context(), s.store, catalog.Options{})
@@ -415,6 +427,7 @@ func (s *sim) checkSince(began time.Time) {
 		require.NoError(s.t, err)
 		s.requireServed(i, s.restore(plan)[i], status.LatestPoint.Add(-time.Millisecond), time.Now())
 	}
+	return lineage
 }
 
 func (s *sim) requireServed(i int, value uint64, from, to time.Time) {

@@ -14,10 +14,6 @@ const handoff = 500
 // maxSkew is the difference between the nodes' clocks up to which quick changes of owner leave no gap.
 const maxSkew = 10_000
 
-// maxMissed bounds the time between two failovers if the second primary has missed the first one's branch. Its fork
-// says nothing about how much of that branch is missing from the store.
-const maxMissed = 60_000
-
 // span is a layout with its runs. The runs of a lost layout, which are not restorable, count for a neighbor.
 type span struct {
 	*format.Layout
@@ -211,11 +207,8 @@ func (t *tenure) imported() bool { return t.branch.layouts[t.first.Number-1] != 
 
 // continuedBy reports whether a branch has taken over the shard at the end of t.
 func (t *tenure) continuedBy(b *branch) bool {
-	if t.released || len(t.runs) == 0 {
+	if t.released || len(t.runs) == 0 || b.Parent != t.branch.ReplID {
 		return false
-	}
-	if b.Parent != t.branch.ReplID {
-		return b.missed(t.branch)
 	}
 	// A failover may discard writes. A node that restarts with older files says nothing about how t ended.
 	last := t.runs[len(t.runs)-1].to
@@ -223,13 +216,6 @@ func (t *tenure) continuedBy(b *branch) bool {
 		return b.Fork <= last
 	}
 	return b.Fork == last && !slices.ContainsFunc(b.lineage.branches, b.undoes)
-}
-
-// missed reports whether b is the failover of a replica that had not yet attached to the primary of an earlier branch.
-func (b *branch) missed(earlier *branch) bool {
-	sameParent := b.Parent != "" && b.Parent == earlier.Parent
-	soonAfter := b.Began > earlier.Began && b.Began-earlier.Began <= maxMissed
-	return sameParent && soonAfter && !b.Restarted && b.Shard == earlier.Shard
 }
 
 // undoes reports whether b has restarted from files that are older than another branch of its shard.

@@ -50,7 +50,7 @@ func (c *Catalog) groupLineages() {
 	}
 	lastTimes := c.lastTimesOfDescendants()
 	for _, b := range c.branches {
-		mayBeCopyOf := func(earlier *branch) bool { return b.mayBeCopyOf(earlier, lastTimes[b]) }
+		mayBeCopyOf := func(earlier *branch) bool { return b.mayBeCopyOf(earlier, lastTimes) }
 		l := c.lineage(current(b.Lineage))
 		if b.after != nil && b.after.lineage != nil && b.after.Lineage == b.Lineage {
 			l, b.copied = b.after.lineage, b.after.copied
@@ -101,12 +101,16 @@ func (b *branch) isCopyOf(earlier *branch) bool {
 }
 
 // mayBeCopyOf reports whether a restarted standalone server has missed the promotion of another, whose next mark is not
-// overdue yet. Under Sentinel, an old primary runs like that until it is demoted. lastMark is the time of the server's last
-// mark, which a later restart may have put in another branch.
-func (b *branch) mayBeCopyOf(earlier *branch, lastMark int64) bool {
+// overdue yet. Under Sentinel, an old primary runs like that until it is demoted. Either server may have restarted since, so it
+// takes the result of lastTimesOfDescendants.
+func (b *branch) mayBeCopyOf(earlier *branch, lastTimes map[*branch]int64) bool {
 	missed := b.Standalone && b.Restarted && earlier.Generation >= b.Generation
 	if !missed || len(earlier.spans) == 0 || earlier.end.Reason != "" {
 		return false
+	}
+	lastMark := lastTimes[b]
+	if lastTimes[earlier] > max(earlier.lastTime(), b.Began) { // the other server has returned, so later marks do not show that it is gone
+		lastMark = b.lastTime()
 	}
 	return lastMark < earlier.lastTime()+2*earlier.spans[len(earlier.spans)-1].IdleInterval+overlap
 }

@@ -244,22 +244,51 @@ func TestARestoredServerThatRestartsEarlyIsNoCopy(t *testing.T) {
 	m.requireLatest(c.Lineages[0], counts{1: 3})
 }
 
-func TestOnlyAQuickFailoverMayMissABranch(t *testing.T) {
-	for pause, periods := range map[int]int{20: 1, 120: 2} {
-		m := newModel(t)
-		s := m.shard("0-16383", 0)
+// The second primary's fork does not show whether the store has all writes of the first.
+func TestAFailoverThatMissesABranchLeavesAGap(t *testing.T) {
+	m := newModel(t)
+	s := m.shard("0-16383", 0)
+	m.pass(1)
+	s.cut()
+	detached := *s
+	detached.stream = slices.Clone(s.stream)
+	s.promote(false)
+	m.pass(1)
+	s.cut()
+	m.pass(1)
+	s.write(0)
+	written := m.now
+	m.pass(5)
+	detached.promote(false)
+	m.pass(1)
+	detached.cut()
+	_, err := m.restore(m.load().Lineages[0], written)
+	require.ErrorAs(t, err, new(*GapError))
+}
+
+func TestACopyStaysApartIfItAndTheOriginalRestart(t *testing.T) {
+	m := newModel(t)
+	original := m.shard("0-16383", 0)
+	original.layout.Standalone, original.layout.IdleInterval = true, 10_000
+	m.pass(1)
+	original.cut()
+	clone := *original
+	clone.stream = slices.Clone(original.stream)
+	run := func(s *shard, slot slots.Slot) {
 		m.pass(1)
+		s.promote(true)
+		m.pass(1)
+		s.write(slot)
 		s.cut()
-		detached := *s
-		detached.stream = slices.Clone(s.stream)
-		s.promote(false)
-		m.pass(1)
-		s.write(0)
-		s.cut()
-		m.pass(pause)
-		detached.promote(false)
-		m.pass(1)
-		detached.cut()
-		require.Len(t, m.load().Lineages[0].Periods(nil), periods, "after %d seconds", pause)
 	}
+	run(original, 0)
+	run(&clone, 1)
+	at := m.now
+	run(original, 0)
+	m.pass(30)
+	run(&clone, 1)
+	original.cut()
+	got, err := m.restore(m.load().Lineages[0], at)
+	require.NoError(t, err)
+	require.Equal(t, counts{0: 1}, got)
 }
