@@ -50,13 +50,14 @@ func (c *Catalog) groupLineages() {
 	}
 	lastTimes := c.lastTimesOfDescendants()
 	for _, b := range c.branches {
+		isCopyOf := func(earlier *branch) bool { return c.isCopyOf(b, earlier, lastTimes[b]) }
 		mayBeCopyOf := func(earlier *branch) bool { return b.mayBeCopyOf(earlier, lastTimes) }
 		l := c.lineage(current(b.Lineage))
 		if b.after != nil && b.after.lineage != nil && b.after.Lineage == b.Lineage {
 			l, b.copied = b.after.lineage, b.after.copied
 		}
 		for {
-			proven := slices.ContainsFunc(l.branches, b.isCopyOf)
+			proven := slices.ContainsFunc(l.branches, isCopyOf)
 			if !proven && !slices.ContainsFunc(l.branches, mayBeCopyOf) {
 				break
 			}
@@ -92,12 +93,25 @@ func (c *Catalog) lineage(id string) *Lineage {
 	return l
 }
 
-// isCopyOf reports whether an earlier branch went on after b had begun, and no failover explains that.
-func (b *branch) isCopyOf(earlier *branch) bool {
+// isCopyOf reports whether an earlier branch went on after b had begun, and no failover explains that. lastMark is the
+// time of the last mark of b and its descendants.
+func (c *Catalog) isCopyOf(b, earlier *branch, lastMark int64) bool {
 	// The nodes' clocks may be skewed and uploads may be late, so both kinds of time must agree.
 	concurrent := earlier.lastTime() > b.Began+overlap && earlier.lastUpload > b.firstUpload+overlap/2
-	failover := !b.Restarted && (!b.Standalone || earlier.end.Reason == format.Demoted)
-	return len(earlier.layouts) > 0 && earlier.Shard == b.Shard && concurrent && !failover
+	if len(earlier.layouts) == 0 || earlier.Shard != b.Shard || !concurrent {
+		return false
+	}
+	if b.Restarted || !b.Standalone {
+		return b.Restarted
+	}
+	return earlier.end.Reason != format.Demoted || c.failedOverAfter(earlier, lastMark)
+}
+
+// failedOverAfter reports whether a branch went on after a time, and one of its own replicas then took over.
+func (c *Catalog) failedOverAfter(b *branch, time int64) bool {
+	return b.lastTime() > time && slices.ContainsFunc(c.branches, func(next *branch) bool {
+		return next.after == b && !next.Restarted && next.Began > time
+	})
 }
 
 // mayBeCopyOf reports whether a restarted standalone server has missed the promotion of another, whose next mark is not

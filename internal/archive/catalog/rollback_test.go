@@ -292,3 +292,33 @@ func TestACopyStaysApartIfItAndTheOriginalRestart(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, counts{0: 1}, got)
 }
+
+// A replica is promoted by mistake, and attaches again. The demotion of its primary belongs to a later failover.
+func TestABrieflyPromotedReplicaHidesNoPointAfterAFailover(t *testing.T) {
+	m := newModel(t)
+	s := m.shard("0-16383", 0)
+	s.layout.Standalone = true
+	demote := func(s *shard) {
+		m.pass(5)
+		s.cut()
+		m.manifest(format.Name{Folder: s.layout.Folder, Kind: format.EndManifest}, &format.End{Reason: format.Demoted, Offset: s.here().Offset})
+	}
+	m.pass(1)
+	s.cut()
+	stray := *s
+	stray.stream = slices.Clone(s.stream)
+	stray.promote(false)
+	demote(&stray)
+	m.pass(5)
+	s.write(0)
+	at := m.now
+	demote(s)
+	s.promote(false)
+	m.pass(1)
+	s.cut()
+	l, err := m.load().Choose("")
+	require.NoError(t, err)
+	got, err := m.restore(l, at)
+	require.NoError(t, err)
+	require.Equal(t, counts{0: 1}, got)
+}
