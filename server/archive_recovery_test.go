@@ -74,6 +74,11 @@ func TestArchiveContinuesOnAReplicaThatIsPromotedAfterARestart(t *testing.T) {
 	r.expect("REPLICAOF NO ONE", "+OK")
 	a.requireLatest(r)
 	require.Len(t, a.lineage("").Periods(nil), 1)
+	for _, name := range a.objects(format.LayoutManifest) {
+		text, err := a.store.Get(t.Context(), name, format.MaxManifest)
+		require.NoError(t, err)
+		require.Equal(t, bytes.Contains(text, []byte(r.s.replicationID())), bytes.Contains(text, []byte(`"promoted":true`)), "%s", text)
+	}
 }
 
 func TestArchiveContinuesOnAReplicaThatRestartedDuringAnOutage(t *testing.T) {

@@ -5,7 +5,8 @@
 // does not grow with the number of objects. A stream may be listed only in part: seek.go finds the pages that an
 // operation needs, and the runs between them are assumed to be complete until something depends on them.
 //
-// lineage.go groups the branches. history.go chooses the owner of a slot at a time, and loss.go finds owners that began
+// lineage.go groups the branches, and copies.go tells copies from failovers.
+// history.go chooses the owner of a slot at a time, and loss.go finds owners that began
 // without the data. route.go finds the base and the segments that lead to a point, and plan.go lists their objects.
 // retention.go deletes what none of that needs. upkeep.go has the entry points for nodes, and search.go the one for
 // finding flushes.

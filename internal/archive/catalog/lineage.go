@@ -24,9 +24,6 @@ type Lineage struct {
 	copied   bool // it shares its folder with the original
 }
 
-// overlap is for how long two primaries of one shard must have run before one counts as a copy.
-const overlap = 2000
-
 // groupLineages assigns each branch to a lineage. A copy of a cluster writes to the folder of the original until it
 // notices that, so its branches are told apart here.
 func (c *Catalog) groupLineages() {
@@ -48,10 +45,9 @@ func (c *Catalog) groupLineages() {
 			b.after = before
 		}
 	}
-	lastTimes := c.lastTimesOfDescendants()
 	for _, b := range c.branches {
-		isCopyOf := func(earlier *branch) bool { return c.isCopyOf(b, earlier, lastTimes[b]) }
-		mayBeCopyOf := func(earlier *branch) bool { return b.mayBeCopyOf(earlier, lastTimes) }
+		isCopyOf := func(earlier *branch) bool { return c.isCopyOf(b, earlier) }
+		mayBeCopyOf := func(earlier *branch) bool { return c.mayBeCopyOf(b, earlier) }
 		l := c.lineage(current(b.Lineage))
 		if b.after != nil && b.after.lineage != nil && b.after.Lineage == b.Lineage {
 			l, b.copied = b.after.lineage, b.after.copied
@@ -73,17 +69,6 @@ func (c *Catalog) groupLineages() {
 	}
 }
 
-// lastTimesOfDescendants returns for each branch the time of the last mark that it or a descendant has made.
-func (c *Catalog) lastTimesOfDescendants() map[*branch]int64 {
-	times := map[*branch]int64{}
-	for _, b := range slices.Backward(c.branches) {
-		for ancestor := b; ancestor != nil && times[ancestor] < b.lastTime(); ancestor = ancestor.after {
-			times[ancestor] = b.lastTime()
-		}
-	}
-	return times
-}
-
 func (c *Catalog) lineage(id string) *Lineage {
 	if i := slices.IndexFunc(c.Lineages, func(l *Lineage) bool { return l.ID == id }); i >= 0 {
 		return c.Lineages[i]
@@ -91,42 +76,6 @@ func (c *Catalog) lineage(id string) *Lineage {
 	l := &Lineage{ID: id, catalog: c}
 	c.Lineages = append(c.Lineages, l)
 	return l
-}
-
-// isCopyOf reports whether an earlier branch went on after b had begun, and no failover explains that. lastMark is the
-// time of the last mark of b and its descendants.
-func (c *Catalog) isCopyOf(b, earlier *branch, lastMark int64) bool {
-	// The nodes' clocks may be skewed and uploads may be late, so both kinds of time must agree.
-	concurrent := earlier.lastTime() > b.Began+overlap && earlier.lastUpload > b.firstUpload+overlap/2
-	if len(earlier.layouts) == 0 || earlier.Shard != b.Shard || !concurrent {
-		return false
-	}
-	if b.Restarted || !b.Standalone {
-		return b.Restarted
-	}
-	return earlier.end.Reason != format.Demoted || c.failedOverAfter(earlier, lastMark)
-}
-
-// failedOverAfter reports whether a branch went on after a time, and one of its own replicas then took over.
-func (c *Catalog) failedOverAfter(b *branch, time int64) bool {
-	return b.lastTime() > time && slices.ContainsFunc(c.branches, func(next *branch) bool {
-		return next.after == b && !next.Restarted && next.Began > time
-	})
-}
-
-// mayBeCopyOf reports whether a restarted standalone server has missed the promotion of another, whose next mark is not
-// overdue yet. Under Sentinel, an old primary runs like that until it is demoted. Either server may have restarted since, so it
-// takes the result of lastTimesOfDescendants.
-func (b *branch) mayBeCopyOf(earlier *branch, lastTimes map[*branch]int64) bool {
-	missed := b.Standalone && b.Restarted && earlier.Generation >= b.Generation
-	if !missed || len(earlier.spans) == 0 || earlier.end.Reason != "" {
-		return false
-	}
-	lastMark := lastTimes[b]
-	if lastTimes[earlier] > max(earlier.lastTime(), b.Began) { // the other server has returned, so later marks do not show that it is gone
-		lastMark = b.lastTime()
-	}
-	return lastMark < earlier.lastTime()+2*earlier.spans[len(earlier.spans)-1].IdleInterval+overlap
 }
 
 func (b *branch) descendsFrom(ancestor *branch) bool {

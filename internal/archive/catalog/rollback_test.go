@@ -218,40 +218,13 @@ func TestLosses(t *testing.T) {
 	}
 }
 
-func TestARestoredServerThatRestartsEarlyIsNoCopy(t *testing.T) {
-	m := newModel(t)
-	s := m.shard("0-16383", 0)
-	s.layout.Standalone, s.layout.IdleInterval = true, 10_000
-	m.pass(1)
-	s.cut()
-	restored := *s
-	restored.stream = slices.Clone(s.stream)
-	s.promote(true)
-	m.pass(1)
-	s.write(0)
-	s.cut()
-	for range 3 {
-		m.pass(1)
-		restored.promote(true)
-		m.pass(1)
-		restored.write(1)
-		restored.cut()
-	}
-	m.pass(30)
-	restored.cut()
-	c := m.load()
-	require.Len(t, c.Lineages, 1)
-	m.requireLatest(c.Lineages[0], counts{1: 3})
-}
-
 // The second primary's fork does not show whether the store has all writes of the first.
 func TestAFailoverThatMissesABranchLeavesAGap(t *testing.T) {
 	m := newModel(t)
 	s := m.shard("0-16383", 0)
 	m.pass(1)
 	s.cut()
-	detached := *s
-	detached.stream = slices.Clone(s.stream)
+	detached := s.detach()
 	s.promote(false)
 	m.pass(1)
 	s.cut()
@@ -264,61 +237,4 @@ func TestAFailoverThatMissesABranchLeavesAGap(t *testing.T) {
 	detached.cut()
 	_, err := m.restore(m.load().Lineages[0], written)
 	require.ErrorAs(t, err, new(*GapError))
-}
-
-func TestACopyStaysApartIfItAndTheOriginalRestart(t *testing.T) {
-	m := newModel(t)
-	original := m.shard("0-16383", 0)
-	original.layout.Standalone, original.layout.IdleInterval = true, 10_000
-	m.pass(1)
-	original.cut()
-	clone := *original
-	clone.stream = slices.Clone(original.stream)
-	run := func(s *shard, slot slots.Slot) {
-		m.pass(1)
-		s.promote(true)
-		m.pass(1)
-		s.write(slot)
-		s.cut()
-	}
-	run(original, 0)
-	run(&clone, 1)
-	at := m.now
-	run(original, 0)
-	m.pass(30)
-	run(&clone, 1)
-	original.cut()
-	got, err := m.restore(m.load().Lineages[0], at)
-	require.NoError(t, err)
-	require.Equal(t, counts{0: 1}, got)
-}
-
-// A replica is promoted by mistake, and attaches again. The demotion of its primary belongs to a later failover.
-func TestABrieflyPromotedReplicaHidesNoPointAfterAFailover(t *testing.T) {
-	m := newModel(t)
-	s := m.shard("0-16383", 0)
-	s.layout.Standalone = true
-	demote := func(s *shard) {
-		m.pass(5)
-		s.cut()
-		m.manifest(format.Name{Folder: s.layout.Folder, Kind: format.EndManifest}, &format.End{Reason: format.Demoted, Offset: s.here().Offset})
-	}
-	m.pass(1)
-	s.cut()
-	stray := *s
-	stray.stream = slices.Clone(s.stream)
-	stray.promote(false)
-	demote(&stray)
-	m.pass(5)
-	s.write(0)
-	at := m.now
-	demote(s)
-	s.promote(false)
-	m.pass(1)
-	s.cut()
-	l, err := m.load().Choose("")
-	require.NoError(t, err)
-	got, err := m.restore(l, at)
-	require.NoError(t, err)
-	require.Equal(t, counts{0: 1}, got)
 }

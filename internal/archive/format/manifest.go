@@ -26,9 +26,14 @@ type Branch struct {
 	Generation int64  `json:"generation"`
 	// Restarted means that the process had seen no branch running, so its directory may be old or a copy.
 	Restarted bool `json:"restarted,omitempty"`
+	// Promoted means that a standalone server with Restarted has been a replica since, so a failover may have chosen it.
+	Promoted bool `json:"promoted,omitempty"`
 	// Renamed is the lineage's previous ID. A cluster of one node gets another ID when it grows.
 	Renamed string `json:"renamed,omitempty"`
 }
+
+// MayBeFailover reports whether the branch can have replaced a primary that was still running.
+func (b *Branch) MayBeFailover() bool { return !b.Restarted || b.Promoted }
 
 // Layout describes a branch from one mark on, until the next layout. The data at that mark is complete for the slots of both.
 type Layout struct {

@@ -74,6 +74,7 @@ func (m *Machine) HistoryChanged(in *Input) {
 	s := &in.Stream
 	renamed := s.ID != m.replID
 	m.replID = s.ID
+	m.wasReplica = m.wasReplica || s.Replica                            // a promotion changes the ID before the role
 	reset := renamed && (s.PreviousID == "" || s.ChangedAt != s.Offset) // as by a full resynchronization
 	switch b := m.branch; {
 	case b != nil && b.primary && (renamed || s.Replica):

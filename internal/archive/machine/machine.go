@@ -28,13 +28,14 @@ type Machine struct {
 	random  *rand.Rand
 	actions []Action
 
-	identity  Identity
-	replID    string  // the node's, as of the last HistoryChanged
-	branch    *Branch // that is being recorded, or nil
-	fork      *fork   // where the next one can begin, or nil
-	held      bool    // the last recorder was a replica's
-	dropped   LastWrites
-	announced bool // this node has told its replicas of replaced data
+	identity   Identity
+	replID     string  // the node's, as of the last HistoryChanged
+	branch     *Branch // that is being recorded, or nil
+	fork       *fork   // where the next one can begin, or nil
+	held       bool    // the last recorder was a replica's
+	dropped    LastWrites
+	announced  bool // this node has told its replicas of replaced data
+	wasReplica bool // since the process started
 
 	progress progress
 	tasks    tasks

@@ -130,6 +130,7 @@ func (m *Machine) beginPrimary(in *Input) {
 	}
 	if header.Standalone {
 		header.Lineage, header.Shard = cmp.Or(last.Lineage, m.newID()), strings.Repeat("0", format.IDLen)
+		header.Promoted = header.Restarted && m.wasReplica
 	}
 	inherited := m.inheritance(in, header.Lineage)
 	if inherited != nil && inherited.from > inherited.uploaded { // the store may lack what came before this node's recording

@@ -176,7 +176,7 @@ func (m *Machine) Done(in *Input, r Run, result Result) {
 
 func (m *Machine) audited(in *Input, r Run, result Result) {
 	b, certainAt := m.branch, m.branch.began
-	if r.Header.Standalone && r.Header.Restarted { // Sentinel may be about to demote it
+	if r.Header.Standalone && !r.Header.MayBeFailover() { // Sentinel may be about to demote it
 		certainAt = certainAt.Add(3 * idleFactor * in.MaxDelay)
 	} else if r.Header.Standalone {
 		certainAt = certainAt.Add(splitBrainWait)

@@ -1,0 +1,63 @@
+package catalog
+
+import (
+	"slices"
+
+	"clusternode/internal/archive/format"
+)
+
+// overlap is for how long two primaries of one shard must have run before one counts as a copy.
+const overlap = 2000
+
+// isCopyOf reports whether an earlier branch went on after b had begun, and no failover explains that.
+func (c *Catalog) isCopyOf(b, earlier *branch) bool {
+	// The nodes' clocks may be skewed and uploads may be late, so both kinds of time must agree.
+	concurrent := earlier.lastTime() > b.Began+overlap && earlier.lastUpload > b.firstUpload+overlap/2
+	if len(earlier.layouts) == 0 || earlier.Shard != b.Shard || !concurrent {
+		return false
+	}
+	return !b.MayBeFailover() || b.Standalone && !c.demotedFor(earlier, b)
+}
+
+// demotedFor reports whether the primary of a branch may have been demoted because b had replaced it. After a manual
+// failover to another replica, the same is asked of that one, if b or a descendant was still running.
+func (c *Catalog) demotedFor(earlier, b *branch) bool {
+	if earlier.end.Reason != format.Demoted {
+		return false
+	}
+	i := slices.IndexFunc(c.branches, func(next *branch) bool {
+		hasWholeStream := next.after == earlier && next.Fork >= earlier.end.Offset
+		return hasWholeStream && next.Fork > b.Fork && next.MayBeFailover()
+	})
+	if i < 0 {
+		return true
+	}
+	successor := c.branches[i]
+	stillRan := slices.ContainsFunc(c.branches, func(d *branch) bool { return d.lastTime() > successor.Began && d.descendsFrom(b) })
+	return stillRan && c.demotedFor(successor, b)
+}
+
+// mayBeCopyOf reports whether a restarted standalone server has missed the promotion of another, whose next mark is not
+// overdue yet. Under Sentinel, an old primary runs like that until it is demoted.
+func (c *Catalog) mayBeCopyOf(b, earlier *branch) bool {
+	missed := b.Standalone && b.Restarted && earlier.Generation >= b.Generation
+	if !missed || len(earlier.spans) == 0 || earlier.end.Reason != "" {
+		return false
+	}
+	overdue := earlier.lastTime() + 2*earlier.spans[len(earlier.spans)-1].IdleInterval + overlap
+	if b.lastTime() >= overdue {
+		return false
+	}
+	// Either server may have restarted since. The mark is overdue only if the other one had not returned by then.
+	return c.firstRun(earlier, b.Began) <= c.firstRun(b, overdue)
+}
+
+// firstRun returns the first time, from a given one on, at which a later descendant of b ran, or unbounded.
+func (c *Catalog) firstRun(b *branch, from int64) int64 {
+	for _, d := range c.branches {
+		if d != b && d.lastTime() >= from && d.descendsFrom(b) {
+			return max(d.Began, from)
+		}
+	}
+	return unbounded
+}

@@ -1,0 +1,128 @@
+package catalog
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/archive/format"
+	"clusternode/slots"
+)
+
+func (m *model) standalone() *shard {
+	s := m.shard("0-16383", 0)
+	s.layout.Standalone, s.layout.IdleInterval = true, 10_000
+	m.pass(1)
+	s.cut()
+	return s
+}
+
+// detach returns a replica or a copied directory that gets no further writes.
+func (s *shard) detach() *shard {
+	other := *s
+	other.stream = slices.Clone(s.stream)
+	return &other
+}
+
+// serve begins a branch, uploads one write, and returns its time.
+func (s *shard) serve(restarted bool, slot slots.Slot) int64 {
+	s.pass(1)
+	s.promote(restarted)
+	s.pass(1)
+	s.write(slot)
+	s.cut()
+	return s.now
+}
+
+func (s *shard) demote() {
+	s.pass(5)
+	s.cut()
+	s.manifest(format.Name{Folder: s.layout.Folder, Kind: format.EndManifest}, &format.End{Reason: format.Demoted, Offset: s.here().Offset})
+}
+
+// requireOriginal restores the lineage that is no copy.
+func (m *model) requireOriginal(at int64, want counts) {
+	m.t.Helper()
+	got, err := m.restore(m.load().Lineages[0], at)
+	require.NoError(m.t, err)
+	require.Equal(m.t, want, got)
+}
+
+func TestARestoredServerThatRestartsEarlyIsNoCopy(t *testing.T) {
+	m := newModel(t)
+	abandoned := m.standalone()
+	restored := abandoned.detach()
+	abandoned.serve(true, 0)
+	for range 3 {
+		restored.serve(true, 1)
+	}
+	m.pass(30)
+	restored.cut()
+	at := m.now
+	require.Len(t, m.load().Lineages, 1)
+	m.requireOriginal(at, counts{1: 3})
+
+	abandoned.serve(true, 0)
+	m.pass(5)
+	restored.cut()
+	m.requireOriginal(at, counts{1: 3})
+	m.requireOriginal(0, counts{1: 3})
+}
+
+func TestACopyStaysApartIfItAndTheOriginalRestart(t *testing.T) {
+	m := newModel(t)
+	original := m.standalone()
+	clone := original.detach()
+	original.serve(true, 0)
+	at := clone.serve(true, 1)
+	original.serve(true, 0)
+	m.pass(30)
+	clone.serve(true, 1)
+	original.cut()
+	m.requireOriginal(at, counts{0: 1})
+}
+
+func TestAMistakenPromotionHidesNoPointAfterManualFailovers(t *testing.T) {
+	for _, keepsRunning := range []bool{false, true} {
+		m := newModel(t)
+		s := m.standalone()
+		stray := s.detach()
+		stray.serve(false, 1)
+		if !keepsRunning {
+			stray.demote()
+		}
+		m.pass(5)
+		s.write(0)
+		at := m.now
+		for i := range 2 {
+			s.demote()
+			s.serve(false, 0)
+			if keepsRunning {
+				m.pass(5)
+				stray.cut()
+			}
+			m.requireOriginal(at, counts{0: 1})
+			m.requireOriginal(0, counts{0: 2 + i})
+		}
+	}
+}
+
+func TestAPrimaryThatWakesAfterTwoFailoversHidesNeither(t *testing.T) {
+	for _, restarted := range []bool{false, true} {
+		m := newModel(t)
+		hung := m.standalone()
+		first := hung.detach()
+		hung.write(0)
+		second := hung.detach()
+		at := first.serve(false, 1)
+		second.layout.Promoted = restarted
+		second.serve(restarted, 2)
+		hung.demote()
+		m.pass(30)
+		second.cut()
+		require.Len(t, m.load().Lineages, 1)
+		m.requireOriginal(at, counts{1: 1})
+		m.requireOriginal(0, counts{0: 1, 2: 1})
+	}
+}
