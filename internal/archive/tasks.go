@@ -85,13 +85,16 @@ func audit(ctx context.Context, s store.Store, r machine.Run) machine.Result {
 	return machine.Result{Err: err, Incomplete: !found.Described || !found.Restorable, Copy: found.Copy}
 }
 
-// probe returns the store's IDs, and creates one if there is none. It always writes the first, which tests the store and
-// keeps a lifecycle rule from deleting it.
+// probe returns the store's IDs, and creates one if there is none. It always writes an object to test the store. In a bucket
+// that is the first ID, which keeps a lifecycle rule from deleting it.
 func probe(ctx context.Context, s store.Store) ([]string, error) {
 	ids, err := storeIDs(ctx, s)
+	_, isDirectory := s.(mount)
 	switch {
 	case err != nil && !errors.Is(err, store.ErrNoDirectory): // Put may create it
 		return nil, err
+	case len(ids) > 0 && isDirectory: // if the mount has just vanished, writing the ID would give it to another directory
+		return ids, s.Put(ctx, format.StoreIDPrefix+"test", []byte("\n"))
 	case len(ids) > 0:
 		return ids, s.Put(ctx, format.StoreIDPrefix+ids[0], []byte("\n"))
 	}
