@@ -391,3 +391,19 @@ func TestArchiveNoticesAnotherDirectory(t *testing.T) {
 	until(t, "another ID", func() bool { return format.OtherStore(first, n.archiving().StoreIDs) && n.archiving().Gaps > 0 })
 	a.requireLatest(n)
 }
+
+// The recorder needs longer for the large value than the full resynchronization, which replaces the stream.
+func TestArchiveKeepsTheLastWritesOfADemotedPrimary(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p, demoted := a.start(), a.start()
+	p.archived()
+	demoted.archived()
+	lineage := demoted.archiving().Lineage
+	demoted.c.do("SET", "large", noise(6*format.PartSize))
+	demoted.expect("SET last v", "+OK", "REPLICAOF 127.0.0.1 "+p.port, "+OK")
+	p.replicatedTo(demoted)
+	until(t, "the end of the branch", func() bool { return len(a.objects(format.EndManifest)) == 1 })
+	require.Equal(t, p.archiving().Lineage, a.lineage("").ID)
+	require.Equal(t, ":2", a.replay(lineage, catalog.Request{}).do("EXISTS", "large", "last"))
+}

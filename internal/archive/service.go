@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -240,6 +241,22 @@ func (s *Service) AwaitUpload(offset int64) {
 		if !pending {
 			return
 		}
+	}
+}
+
+// AwaitLastSegment waits briefly until a demoted primary has put the end of its branch into the spool. A full
+// resynchronization would discard the writes that the recorder has not read yet. The caller holds no lock.
+func (s *Service) AwaitLastSegment(ctx context.Context) {
+	var r *recorder
+	s.locked(func(a *archiver) { r = a.recorder })
+	if r == nil || r.held || r.cursor == nil { // a replica's recorder does not end, and a recovery reads the AOF
+		return
+	}
+	select {
+	case <-r.done:
+	case <-ctx.Done():
+	case <-time.After(maxLagTime):
+		s.log.Warning("The archive may lack this node's last writes as a primary, because they were not spooled before the full resynchronization")
 	}
 }
 

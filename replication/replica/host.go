@@ -42,6 +42,8 @@ type Options struct {
 	LeftShard func() bool
 	// Leading reports whether the node is a primary that has replicas and may append to its stream. It may be nil.
 	Leading func() bool
+	// BeforeFullSync may wait briefly for readers of the stream, which a full resynchronization discards. It may be nil.
+	BeforeFullSync func(context.Context)
 }
 
 // Host is what a Link needs from the server to connect and to report its progress.

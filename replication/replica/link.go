@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"context"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -69,6 +70,8 @@ type Link struct {
 	servedElsewhere func() bool
 	leftShard       func() bool
 
+	beforeFullSync func(context.Context) // constant after Init; may be nil
+
 	// resumes: data, identity and the stream's offset fit together, so that a
 	// primary may be asked to go on from there. Changed under the gate.
 	resumes atomic.Bool
@@ -124,6 +127,7 @@ func (l *Link) Init(o Options) {
 	l.retained = retained.Open(o.Config, o.Log)
 	l.servedElsewhere = o.ServedElsewhere
 	l.leftShard = o.LeftShard
+	l.beforeFullSync = o.BeforeFullSync
 	l.loadMarker()
 	l.verifier = l.newVerifier(o.Leading)
 	l.RetryEvery = time.Second // as Redis

@@ -38,6 +38,9 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 	if err := f.admitSnapshot(a); err != nil {
 		return err
 	}
+	if l.beforeFullSync != nil {
+		l.beforeFullSync(f.ctx)
+	}
 	p, err := wire.Payload()
 	if err != nil {
 		return err
