@@ -105,10 +105,13 @@ func TestSubscriber(t *testing.T) {
 	nodes[0].awaitInfo("pubsub_channels", "0")
 }
 
-func TestLargePipelineAndValues(t *testing.T) {
+// These sizes exceed the proxy's buffers and a link's window, and are small enough for the race detector.
+func TestPipelineAndValuesBeyondTheBuffers(t *testing.T) { sendBeforeReading(t, 1_500_000, 5000) }
+
+func sendBeforeReading(t *testing.T, valueSize, count int) {
 	t.Parallel()
 	c := form(t, 3)[0].client(0)
-	large := strings.Repeat("0123456789", 500_000)
+	large := strings.Repeat("0123456789", valueSize/10)
 	for _, key := range []string{"a", "b"} {
 		c.expect("SET "+key+" "+large, "+OK")
 	}
@@ -116,17 +119,17 @@ func TestLargePipelineAndValues(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, v.Elems[0].Str == large && v.Elems[1].Str == large)
 
-	// Neither the requests nor the replies fit into the sockets, and the client reads only after it has written all.
-	const count = 30_000
+	padding := strings.Repeat("0", 990)
+	value := func(i int) string { return fmt.Sprintf("%s%010d", padding, i) }
 	var pipeline []byte
 	for i := range count {
-		pipeline = testserver.AppendCommand(pipeline, "SET", "k"+strconv.Itoa(i%7), fmt.Sprintf("%01000d", i), "GET")
+		pipeline = testserver.AppendCommand(pipeline, "SET", "k"+strconv.Itoa(i%7), value(i), "GET")
 	}
 	require.NoError(t, c.SendRaw(pipeline))
 	for i := range count {
 		v, err := c.Receive()
 		require.NoError(t, err)
-		if i >= 7 && v.Str != fmt.Sprintf("%01000d", i-7) {
+		if i >= 7 && v.Str != value(i-7) {
 			t.Fatalf("reply %d is %s", i, strings.TrimLeft(v.Str, "0"))
 		}
 	}
