@@ -407,3 +407,22 @@ func TestArchiveKeepsTheLastWritesOfADemotedPrimary(t *testing.T) {
 	require.Equal(t, p.archiving().Lineage, a.lineage("").ID)
 	require.Equal(t, ":2", a.replay(lineage, catalog.Request{}).do("EXISTS", "large", "last"))
 }
+
+// The replica has the only copy of these writes, and its new primary replaces the stream before the next tick.
+func TestArchiveKeepsTheLastWritesOfAResynchronizedReplica(t *testing.T) {
+	slow(t)
+	a := newTestArchive(t)
+	p, other := a.start(), a.start()
+	r := a.follow(p)
+	other.archived()
+	lineage := p.archiving().Lineage
+	a.breakStore()
+	p.expect("CONFIG SET archive-max-delay 10s", "+OK", "SET last v", "+OK", "WAIT 1 0", ":1")
+	r.expect("REPLICAOF 127.0.0.1 "+other.port, "+OK")
+	until(t, "the new primary's branch", func() bool { return r.archiving().Lineage == other.archiving().Lineage })
+	p.s.Close()
+	a.restoreStore()
+	until(t, "the replica's upload", func() bool {
+		return a.replay(lineage, catalog.Request{AcceptStale: true}).do("EXISTS", "last") == ":1"
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"clusternode/internal/archive/format"
@@ -52,6 +53,8 @@ type recorder struct {
 	ctx        context.Context
 	cancel     context.CancelCauseFunc
 	wake, done chan struct{}
+
+	copied atomic.Int64 // the offset of the last ReadOnly event that it has handled
 
 	mu      *sync.Mutex // the driver's
 	events  []event
@@ -203,7 +206,9 @@ func (r *recorder) run() error {
 			continue
 		}
 		if r.layout != nil {
-			if err := r.read(limit, false); err != nil {
+			// The last event follows a reset of the stream, and needs nothing beyond what was copied.
+			err := r.read(limit, false)
+			if complete := errors.Is(err, errReplaced) && r.cursor.Offset() == r.copied.Load(); err != nil && !complete {
 				return err
 			}
 		}
@@ -224,6 +229,7 @@ func (r *recorder) run() error {
 func (r *recorder) handle(e *event) error {
 	if e.ReadOnly {
 		err := r.read(e.Offset, true)
+		r.copied.Store(e.Offset)
 		if e.Last && err == nil {
 			r.leftOpen = new(r.openSegment)
 		}

@@ -244,19 +244,24 @@ func (s *Service) AwaitUpload(offset int64) {
 	}
 }
 
-// AwaitLastSegment waits briefly until a demoted primary has put the end of its branch into the spool. A full
-// resynchronization would discard the writes that the recorder has not read yet. The caller holds no lock.
+// AwaitLastSegment waits briefly until the recorder has read the stream, which a full resynchronization discards.
+// This node may have the only copy of the last writes. The caller holds no lock.
 func (s *Service) AwaitLastSegment(ctx context.Context) {
 	var r *recorder
-	s.locked(func(a *archiver) { r = a.recorder })
-	if r == nil || r.held || r.cursor == nil { // a replica's recorder does not end, and a recovery reads the AOF
+	var end int64
+	s.locked(func(a *archiver) {
+		in := a.inputOf(machine.Node{})
+		a.machine.CopyStream(in)
+		r, end = a.recorder, in.Stream.Offset
+	})
+	if r == nil || r.cursor == nil { // a recovery reads the AOF
 		return
 	}
-	select {
-	case <-r.done:
-	case <-ctx.Done():
-	case <-time.After(maxLagTime):
-		s.log.Warning("The archive may lack this node's last writes as a primary, because they were not spooled before the full resynchronization")
+	for began := time.Now(); !r.ended() && r.copied.Load() != end && ctx.Err() == nil; time.Sleep(tick / 100) {
+		if time.Since(began) > maxLagTime {
+			s.log.Warning("The archive may lack this node's last writes, because they were not recorded before the full resynchronization")
+			return
+		}
 	}
 }
 

@@ -227,6 +227,7 @@ func (n *simNode) replicate(p *simNode) {
 		}
 		if !sameHistory || !inBacklog {
 			n.logf("%s needs a full resynchronization", n.name)
+			n.decide(n.machine.CopyStream)
 			n.stream.Reset(p.stream.Offset())
 			n.aofCursor.Close()
 			n.aofCursor, _ = n.stream.CursorAt(n.stream.Offset())

@@ -69,11 +69,19 @@ func (m *Machine) tickReplica(in *Input) {
 		m.finish(Abandon{})
 		return
 	}
-	if in.Stream.Offset == b.offset && b.copied != b.offset {
+	if in.Stream.Offset == b.offset {
+		m.CopyStream(in)
+	}
+	b.observe(in.Stream.Offset, in.Now)
+}
+
+// CopyStream makes a replica's recorder read the whole stream, which a full resynchronization is about to discard.
+func (m *Machine) CopyStream(in *Input) {
+	if b := m.branch; b != nil && !b.primary && b.copied != in.Stream.Offset {
+		b.observe(in.Stream.Offset, in.Now)
 		b.copied = b.offset
 		m.emit(Event{Mark: format.Mark{Offset: b.offset}, ReadOnly: true})
 	}
-	b.observe(in.Stream.Offset, in.Now)
 }
 
 // judgePrimary reports a primary that has another store, or keeps sending commands but no marks.
