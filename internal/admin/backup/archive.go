@@ -133,6 +133,9 @@ func (r *recovery) attempt(dir *scratch.FS) (*recovered, error) {
 	if err := r.checkLosses(); err != nil {
 		return nil, err
 	}
+	if err := r.checkDoubts(plan); err != nil {
+		return nil, err
+	}
 	// Of different versions of a library, the first counts.
 	slices.SortStableFunc(plan.Sources, func(a, b catalog.Source) int { return b.Time.Compare(a.Time) })
 	if err := r.tryKeys(plan); err != nil {

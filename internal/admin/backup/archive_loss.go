@@ -42,3 +42,28 @@ func (r *recovery) checkLosses() error {
 	r.Warn("Some " + cause + ". The archive also has:" + choices)
 	return nil
 }
+
+// checkDoubts names the slots whose point may lack writes of which the archive has no trace.
+func (r *recovery) checkDoubts(plan *catalog.Plan) error {
+	if r.verifying {
+		return nil
+	}
+	for _, s := range plan.Sources {
+		set, at := shortSlots(s.Slots), catalog.FormatTime(s.Time)
+		if s.Doubts.Yielded() && !r.AcceptStale {
+			return fmt.Errorf("the last primary of slots %s became a replica at %s, and an earlier one may have been running with other data. "+
+				"Try again after %s if that one is up. Otherwise choose a time with --at, or accept the last primary's data with --at latest",
+				set, at, catalog.FormatTime(s.Doubts.RivalDue))
+		}
+		if s.Doubts.Crashed {
+			r.Warn(fmt.Sprintf("The primary of slots %s stopped uploading after %s. If it accepted later writes that no other node has uploaded, they are missing.", set, at))
+		}
+		if s.Doubts.Demoted {
+			r.Warn(fmt.Sprintf("The primary of slots %s became a replica at %s. This lineage has no later writes of its new primary.", set, at))
+		}
+		if due := s.Doubts.RivalDue; time.Now().Before(due) {
+			r.Warn(fmt.Sprintf("An earlier primary of slots %s may still be running, with other data. If so, the archive will show that by %s.", set, catalog.FormatTime(due)))
+		}
+	}
+	return nil
+}

@@ -41,10 +41,10 @@ func (c *Catalog) demotedFor(earlier, b *branch) bool {
 // overdue yet. Under Sentinel, an old primary runs like that until it is demoted.
 func (c *Catalog) mayBeCopyOf(b, earlier *branch) bool {
 	missed := b.Standalone && b.Restarted && earlier.Generation >= b.Generation
-	if !missed || len(earlier.spans) == 0 || earlier.end.Reason != "" {
+	if !missed || !earlier.mayBeRunning() {
 		return false
 	}
-	overdue := earlier.lastTime() + 2*earlier.spans[len(earlier.spans)-1].IdleInterval + overlap
+	overdue := earlier.markDue()
 	if b.lastTime() >= overdue {
 		return false
 	}

@@ -13,6 +13,7 @@ import (
 func (m *model) standalone() *shard {
 	s := m.shard("0-16383", 0)
 	s.layout.Standalone, s.layout.IdleInterval = true, 10_000
+	m.manifest(s.layout.Name(), &s.layout)
 	m.pass(1)
 	s.cut()
 	return s

@@ -23,6 +23,9 @@ type Request struct {
 	AcceptStale bool
 }
 
+// time returns the requested time, or zero for the latest point.
+func (r Request) time() time.Time { return cmp.Or(r.At, r.Before) }
+
 // Plan lists the objects of a restore point. Each requested slot is in exactly one source.
 type Plan struct {
 	Sources []Source
@@ -37,6 +40,7 @@ type Source struct {
 	Base    []Piece   // an RDB file
 	DB      int       // selected where Stream begins
 	Stream  []Piece   // the replication stream after the base; it ends outside any transaction
+	Doubts  Doubts
 }
 
 // Piece is a range of the content of a data object.
@@ -69,7 +73,7 @@ func (l *Lineage) Plan(ctx context.Context, r Request) (*Plan, error) {
 	group.SetLimit(parallel)
 	for i, p := range points {
 		layout := p.branch.layouts[p.run.layout]
-		plan.Sources[i] = Source{Slots: sets[p], Pinning: slots.Pinning(layout.PinnedFrom), Time: time.UnixMilli(p.time)}
+		plan.Sources[i] = Source{Slots: sets[p], Pinning: slots.Pinning(layout.PinnedFrom), Time: time.UnixMilli(p.time), Doubts: l.doubts(p, r)}
 		group.Go(func() error { return l.catalog.fill(ctx, &plan.Sources[i], p) })
 	}
 	if err := group.Wait(); err != nil {
@@ -118,7 +122,7 @@ func (l *Lineage) pointOf(h history, r Request) (p point, ok, stale bool) {
 // choose returns the points that exist, even with an error for the other slots.
 func (l *Lineage) choose(r Request) (points []point, sets map[point]*slots.Set, err error) {
 	sets = map[point]*slots.Set{}
-	gap := &GapError{At: cmp.Or(r.At, r.Before), Slots: new(slots.Set), Stale: true}
+	gap := &GapError{At: r.time(), Slots: new(slots.Set), Stale: true}
 	for _, class := range l.classes(r.Slots) {
 		p, ok, stale := l.pointOf(l.history(class.First), r)
 		if !ok {
