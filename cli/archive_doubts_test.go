@@ -57,4 +57,9 @@ func TestArchiveRestoreAfterTwoPrimariesHaveRun(t *testing.T) {
 	got = r.restore(exitOK, "--replace --at latest")
 	require.Contains(t, got.out+got.err, "became a replica at "+archiveTime(3000))
 	require.Equal(t, "stale", r.do("GET a").Str)
+	r.restore(exitOK, "--replace --at before:"+archiveTime(4000))
+
+	survivor.segment("SET b 1", "SET b 2")
+	got = r.restore(exitOK, "--replace --at "+archiveTime(2500))
+	require.Contains(t, got.out+got.err, "Two primaries were running")
 }

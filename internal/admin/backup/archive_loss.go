@@ -50,10 +50,18 @@ func (r *recovery) checkDoubts(plan *catalog.Plan) error {
 	}
 	for _, s := range plan.Sources {
 		set, at := shortSlots(s.Slots), catalog.FormatTime(s.Time)
-		if s.Doubts.Yielded() && !r.AcceptStale {
+		if s.Doubts.Yielded() && !r.AcceptStale && r.Before.IsZero() {
+			advice := "Choose"
+			if due := s.Doubts.RivalDue; time.Now().Before(due) {
+				advice = "Try again after " + catalog.FormatTime(due) + " if that one is up. Otherwise choose"
+			}
 			return fmt.Errorf("the last primary of slots %s became a replica at %s, and an earlier one may have been running with other data. "+
-				"Try again after %s if that one is up. Otherwise choose a time with --at, or accept the last primary's data with --at latest",
-				set, at, catalog.FormatTime(s.Doubts.RivalDue))
+				"%s a time with --at, or accept the last primary's data with --at latest", set, at, advice)
+		}
+		if other := s.Doubts.Contested; other == r.lineage.ID {
+			r.Warn("Two primaries were running at this point. It has only the writes of one of them.")
+		} else if other != "" {
+			r.Warn("Two primaries were running at this point. The other one's data is in lineage " + other + ".")
 		}
 		if s.Doubts.Crashed {
 			r.Warn(fmt.Sprintf("The primary of slots %s stopped uploading after %s. If it accepted later writes that no other node has uploaded, they are missing.", set, at))

@@ -22,7 +22,7 @@ func (c *Catalog) isCopyOf(b, earlier *branch) bool {
 // demotedFor reports whether the primary of a branch may have been demoted because b had replaced it. After a manual
 // failover to another replica, the same is asked of that one, if b or a descendant was still running.
 func (c *Catalog) demotedFor(earlier, b *branch) bool {
-	if earlier.end.Reason != format.Demoted {
+	if earlier.end.Reason != format.Demoted || c.outlasted(earlier, b) {
 		return false
 	}
 	i := slices.IndexFunc(c.branches, func(next *branch) bool {
@@ -37,6 +37,32 @@ func (c *Catalog) demotedFor(earlier, b *branch) bool {
 	return stillRan && c.demotedFor(successor, b)
 }
 
+// outlasted reports whether an earlier branch went on after b and all that took over from b had ended.
+func (c *Catalog) outlasted(earlier, b *branch) bool {
+	until := b.latestEnd()
+	for _, next := range c.branches {
+		if next.Lineage != b.Lineage || next.Began <= b.Began {
+			continue
+		}
+		if next.Began <= until || next.descendsFrom(b) {
+			until = max(until, next.latestEnd())
+		} else if next.MayBeFailover() && next.latestEnd() >= earlier.lastTime() {
+			break // it explains the demotion, even if the server of b is started again
+		}
+	}
+	return until < earlier.lastTime()
+}
+
+func (b *branch) mayBeRunning() bool { return len(b.spans) > 0 && b.end.Reason == "" }
+
+// latestEnd returns the time until which the branch may have run. If it has not ended, its next mark is overdue then.
+func (b *branch) latestEnd() int64 {
+	if !b.mayBeRunning() {
+		return b.lastTime() + overlap
+	}
+	return b.lastTime() + 2*b.spans[len(b.spans)-1].IdleInterval + overlap
+}
+
 // mayBeCopyOf reports whether a restarted standalone server has missed the promotion of another, whose next mark is not
 // overdue yet. Under Sentinel, an old primary runs like that until it is demoted.
 func (c *Catalog) mayBeCopyOf(b, earlier *branch) bool {
@@ -44,7 +70,7 @@ func (c *Catalog) mayBeCopyOf(b, earlier *branch) bool {
 	if !missed || !earlier.mayBeRunning() {
 		return false
 	}
-	overdue := earlier.markDue()
+	overdue := earlier.latestEnd()
 	if b.lastTime() >= overdue {
 		return false
 	}

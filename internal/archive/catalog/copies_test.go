@@ -1,8 +1,10 @@
 package catalog
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -125,5 +127,59 @@ func TestAPrimaryThatWakesAfterTwoFailoversHidesNeither(t *testing.T) {
 		require.Len(t, m.load().Lineages, 1)
 		m.requireOriginal(at, counts{1: 1})
 		m.requireOriginal(0, counts{0: 1, 2: 1})
+	}
+}
+
+// A primary goes through mistaken promotions of its replicas, failovers and crashes. If they are far enough apart, each
+// time restores its data. Otherwise a time may also be refused or doubted, but other data never passes for it.
+func TestRandomMistakesAndFailovers(t *testing.T) {
+	for seed := range uint64(200) {
+		m, r := newModel(t), rand.New(rand.NewPCG(seed, 0))
+		s, truth, apart := m.standalone(), map[int64]int{}, seed%2 == 0
+		work := func(seconds int, others ...*shard) {
+			m.pass(seconds)
+			s.write(0)
+			truth[m.now] = m.counts[0]
+			for _, running := range append(others, s) {
+				running.cut()
+			}
+		}
+		for range 5 {
+			switch other := s.detach(); r.IntN(5) {
+			case 0, 1:
+				other.serve(false, 1)
+				work(1+r.IntN(5), other)
+				if r.IntN(2) == 0 { // otherwise it is killed
+					other.demote()
+				}
+			case 2: // as SENTINEL FAILOVER, which demotes last
+				s.serve(false, 0)
+				other.demote()
+			case 3:
+				s.demote()
+				s.serve(false, 0)
+			case 4:
+				s.serve(r.IntN(2) == 0, 0)
+			}
+			if work(1 + r.IntN(5)); apart {
+				work(30)
+			}
+		}
+		if r.IntN(2) == 0 { // a mistaken REPLICAOF
+			s.demote()
+		}
+		truth[0] = m.counts[0]
+		l := m.load().Lineages[0]
+		for at, want := range truth {
+			var request Request
+			if at > 0 {
+				request.At = time.UnixMilli(at)
+			}
+			plan, err := l.Plan(t.Context(), request)
+			if apart || err == nil && plan.Sources[0].Doubts == (Doubts{}) {
+				require.NoError(t, err, "seed %d at %d", seed, at)
+				require.Equal(t, counts{0: want}, m.replay(plan), "seed %d at %d", seed, at)
+			}
+		}
 	}
 }

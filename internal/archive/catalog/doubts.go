@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"slices"
 	"time"
 
 	"clusternode/internal/archive/format"
@@ -10,47 +11,54 @@ import (
 type Doubts struct {
 	// Crashed means that its primary failed between Source.Time and the requested time.
 	Crashed bool
-	// Demoted means that this latest point is where its primary became a replica.
+	// Demoted means that its primary became a replica at Source.Time, and that a later point was wanted.
 	Demoted bool
 	// RivalDue is the time by which an earlier primary makes another mark if it is still running. It is zero if the
 	// archive has reached that time, or there is no such primary.
 	RivalDue time.Time
-}
-
-func (l *Lineage) doubts(p point, r Request) (d Doubts) {
-	b := p.branch
-	if wanted := r.time(); p.time == b.lastTime() {
-		d.Crashed = b.end.Reason == "" && wanted.UnixMilli() > p.time
-		d.Demoted = b.end.Reason == format.Demoted && wanted.IsZero()
-	}
-	if b.Standalone || !b.MayBeFailover() { // otherwise an election has chosen b
-		d.RivalDue = l.rivalDue(b)
-	}
-	return d
-}
-
-func (l *Lineage) rivalDue(b *branch) time.Time {
-	var due int64
-	for _, earlier := range l.catalog.branches {
-		// A branch that counts as a copy now may prove to be the original with its next mark.
-		related := earlier.lineage == l || !l.copied && earlier.Lineage == b.Lineage
-		silent := earlier.Began < b.Began && earlier.lastTime() <= b.Began+overlap
-		if related && silent && earlier.Shard == b.Shard && earlier.mayBeRunning() {
-			due = max(due, earlier.markDue())
-		}
-	}
-	if due <= l.Last.UnixMilli() {
-		return time.Time{}
-	}
-	return time.UnixMilli(due)
+	// Contested is the lineage of another standalone primary that ran at the requested time, or "".
+	Contested string
 }
 
 // Yielded reports whether the source's primary may have become a replica of one that is idle, which discards its data.
 func (d Doubts) Yielded() bool { return d.Demoted && !d.RivalDue.IsZero() }
 
-func (b *branch) mayBeRunning() bool { return len(b.spans) > 0 && b.end.Reason == "" }
+func (l *Lineage) doubts(p point, r Request) (d Doubts) {
+	b, wanted := p.branch, int64(unbounded)
+	if !r.time().IsZero() {
+		wanted = r.time().UnixMilli()
+	}
+	if p.time == b.lastTime() && p.time < wanted {
+		continued := slices.ContainsFunc(l.branches, func(next *branch) bool { return next.after == b })
+		d.Crashed = b.end.Reason == "" && wanted != unbounded
+		d.Demoted = b.end.Reason == format.Demoted && r.At.IsZero() && (r.Before.IsZero() || !continued)
+	}
+	for _, other := range l.rivals(b) {
+		due := time.UnixMilli(other.latestEnd())
+		if other.Began < b.Began && other.mayBeRunning() && due.After(l.Last) && due.After(d.RivalDue) {
+			d.RivalDue = due
+		}
+		// In a failover, the two ends are apart only by the clock skew.
+		failover := b.descendsFrom(other) && other.lastTime() <= b.Began+handoff || other.descendsFrom(b) && b.lastTime() <= other.Began+handoff
+		if b.Standalone && !failover && other.Began <= wanted && p.time <= other.lastTime() {
+			d.Contested = other.lineage.ID
+		}
+	}
+	return d
+}
 
-// markDue returns the time after which the next mark of a running branch is overdue.
-func (b *branch) markDue() int64 {
-	return b.lastTime() + 2*b.spans[len(b.spans)-1].IdleInterval + overlap
+// rivals returns the other branches of the shard of b, without those that an election has replaced. Copies are included,
+// because the archive cannot always tell which server is the original.
+func (l *Lineage) rivals(b *branch) (all []*branch) {
+	elected := b
+	for elected != nil && (b.Standalone || !elected.MayBeFailover()) {
+		elected = elected.after
+	}
+	for _, other := range l.catalog.branches {
+		related := other.lineage == l || !l.copied && other.Lineage == b.Lineage
+		if related && other != b && other.Shard == b.Shard && (elected == nil || other.Began >= elected.Began) {
+			all = append(all, other)
+		}
+	}
+	return all
 }

@@ -45,8 +45,10 @@ func TestADemotionWithoutASuccessorIsADoubt(t *testing.T) {
 	s.demote()
 	pause := time.UnixMilli(m.now + 700)
 	require.Equal(t, Doubts{Demoted: true}, m.doubts(Request{}))
+	require.Equal(t, Doubts{Demoted: true}, m.doubts(Request{Before: pause}))
 	s.serve(false, 0)
 	require.Zero(t, m.doubts(Request{}))
+	require.Zero(t, m.doubts(Request{Before: pause}))
 	require.Zero(t, m.doubts(Request{At: pause}))
 }
 
@@ -65,4 +67,15 @@ func TestThePauseAfterACrashIsADoubt(t *testing.T) {
 		require.Equal(t, Doubts{Crashed: true}, m.doubts(Request{At: last.Add(time.Second)}))
 		require.Equal(t, Doubts{Crashed: true}, m.doubts(Request{Before: last.Add(time.Second)}))
 	}
+}
+
+func TestAPrimaryThatAnElectionHasReplacedIsNoRival(t *testing.T) {
+	m := newModel(t)
+	s := m.shard("0-16383", 0)
+	s.layout.IdleInterval = 10_000
+	s.serve(true, 0)
+	s.serve(false, 0)
+	s.demote()
+	s.serve(true, 0)
+	require.Zero(t, m.doubts(Request{}))
 }
