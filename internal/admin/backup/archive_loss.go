@@ -61,7 +61,7 @@ func (r *recovery) checkDoubts(plan *catalog.Plan) error {
 		if other := s.Doubts.Contested; other == r.lineage.ID {
 			r.Warn("Two primaries were running at this point. It has only the writes of one of them.")
 		} else if other != "" {
-			r.Warn("Two primaries were running at this point. The other one's data is in lineage " + other + ".")
+			r.Warn("Two primaries may have been running at this point. The other one's data is in lineage " + other + ".")
 		}
 		if s.Doubts.Crashed {
 			r.Warn(fmt.Sprintf("The primary of slots %s stopped uploading after %s. If it accepted later writes that no other node has uploaded, they are missing.", set, at))

@@ -19,38 +19,48 @@ func (c *Catalog) isCopyOf(b, earlier *branch) bool {
 	return !b.MayBeFailover() || b.Standalone && !c.demotedFor(earlier, b)
 }
 
-// demotedFor reports whether the primary of a branch may have been demoted because b had replaced it. After a manual
+// demotedFor reports whether the primary of a branch may have been demoted because b had replaced it. After a
 // failover to another replica, the same is asked of that one, if b or a descendant was still running.
 func (c *Catalog) demotedFor(earlier, b *branch) bool {
 	if earlier.end.Reason != format.Demoted || c.outlasted(earlier, b) {
 		return false
 	}
+	lastMark := c.latest(b, (*branch).lastTime)
 	i := slices.IndexFunc(c.branches, func(next *branch) bool {
-		hasWholeStream := next.after == earlier && next.Fork >= earlier.end.Offset
-		return hasWholeStream && next.Fork > b.Fork && next.MayBeFailover()
+		hasWholeStream := next.Fork >= earlier.end.Offset
+		// Sentinel promotes first and demotes later, so the old primary's stream is longer.
+		ranBesideBoth := b.Began < next.Began && next.Began <= earlier.lastTime() && next.Began+overlap < lastMark
+		return next.after == earlier && next.Fork > b.Fork && next.MayBeFailover() && (hasWholeStream || ranBesideBoth)
 	})
-	if i < 0 {
-		return true
-	}
-	successor := c.branches[i]
-	stillRan := slices.ContainsFunc(c.branches, func(d *branch) bool { return d.lastTime() > successor.Began && d.descendsFrom(b) })
-	return stillRan && c.demotedFor(successor, b)
+	return i < 0 || lastMark > c.branches[i].Began && c.demotedFor(c.branches[i], b)
 }
 
-// outlasted reports whether an earlier branch went on after b and all that took over from b had ended.
+// outlasted reports whether an earlier branch went on alone after b and its replacements had ended, and its data prevailed.
 func (c *Catalog) outlasted(earlier, b *branch) bool {
-	until := b.latestEnd()
+	until, lastMark := b.latestEnd(), c.latest(b, (*branch).lastTime)
+	prevailed, discarded := false, false
 	for _, next := range c.branches {
-		if next.Lineage != b.Lineage || next.Began <= b.Began {
-			continue
-		}
-		if next.Began <= until || next.descendsFrom(b) {
+		switch {
+		case next.Lineage != b.Lineage || next.Began <= b.Began:
+		case next.Began <= until:
 			until = max(until, next.latestEnd())
-		} else if next.MayBeFailover() && next.latestEnd() >= earlier.lastTime() {
-			break // it explains the demotion, even if the server of b is started again
+		case next.after == earlier && next.Fork > b.Fork:
+			prevailed = prevailed || c.latest(next, (*branch).latestEnd) >= lastMark
+		case next.descendsFrom(b) || next.after == earlier && next.MayBeFailover():
+			discarded = discarded || next.latestEnd() >= earlier.lastTime()
 		}
 	}
-	return until < earlier.lastTime()
+	return until < earlier.lastTime() && (prevailed || !discarded)
+}
+
+// latest returns the highest time of b and its descendants.
+func (c *Catalog) latest(b *branch, timeOf func(*branch) int64) (time int64) {
+	for _, d := range slices.Backward(c.branches) {
+		if timeOf(d) > time && d.descendsFrom(b) {
+			time = timeOf(d)
+		}
+	}
+	return time
 }
 
 func (b *branch) mayBeRunning() bool { return len(b.spans) > 0 && b.end.Reason == "" }

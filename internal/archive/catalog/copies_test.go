@@ -44,6 +44,14 @@ func (s *shard) demote() {
 	s.manifest(format.Name{Folder: s.layout.Folder, Kind: format.EndManifest}, &format.End{Reason: format.Demoted, Offset: s.here().Offset})
 }
 
+// work uploads a write after some seconds, and returns its time.
+func (s *shard) work(seconds int) int64 {
+	s.pass(seconds)
+	s.write(0)
+	s.cut()
+	return s.now
+}
+
 // requireOriginal restores the lineage that is no copy.
 func (m *model) requireOriginal(at int64, want counts) {
 	m.t.Helper()
@@ -128,6 +136,53 @@ func TestAPrimaryThatWakesAfterTwoFailoversHidesNeither(t *testing.T) {
 		m.requireOriginal(at, counts{1: 1})
 		m.requireOriginal(0, counts{0: 1, 2: 1})
 	}
+}
+
+func TestAHungPrimaryHidesNoSuccessorThatFailedBeforeItHadAReplica(t *testing.T) {
+	m := newModel(t)
+	hung := m.standalone()
+	at := hung.detach().serve(false, 1)
+	m.pass(30)
+	hung.detach().serve(false, 2)
+	hung.demote()
+	require.Len(t, m.load().Lineages, 1)
+	m.requireOriginal(at, counts{1: 1})
+}
+
+func TestAMistakenPromotionThatRunsDuringASentinelFailoverHidesNoPoint(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		m := newModel(t)
+		old := m.standalone()
+		stray := old.detach()
+		stray.serve(false, 1)
+		at := old.work(60)
+		if restarts {
+			stray.serve(true, 1)
+		}
+		s := old.detach()
+		s.serve(false, 0)
+		old.demote()
+		stray.cut()
+		s.work(5)
+		m.requireOriginal(at, counts{0: 1})
+		m.requireOriginal(0, counts{0: 3})
+		require.Equal(t, s.layout.Lineage+"-copy", m.doubts(Request{}).Contested)
+	}
+}
+
+func TestAKilledCopyExpires(t *testing.T) {
+	m := newModel(t)
+	s := m.standalone()
+	s.detach().serve(false, 1)
+	for minute := 1; minute <= 20; minute++ {
+		s.work(60)
+		s.base()
+		_, err := ApplyRetention(t.Context(), m, s.layout.Branch, time.UnixMilli(m.now), 270*time.Second)
+		require.NoError(t, err)
+		require.Equal(t, minute < 5, len(m.load().Lineages) == 2, "minute %d", minute)
+		m.requireOriginal(0, counts{0: minute})
+	}
+	require.Less(t, len(m.names(s.layout.Prefix()+"stream/")), 10)
 }
 
 // A primary goes through mistaken promotions of its replicas, failovers and crashes. If they are far enough apart, each

@@ -16,7 +16,7 @@ type Doubts struct {
 	// RivalDue is the time by which an earlier primary makes another mark if it is still running. It is zero if the
 	// archive has reached that time, or there is no such primary.
 	RivalDue time.Time
-	// Contested is the lineage of another standalone primary that ran at the requested time, or "".
+	// Contested is the lineage of another standalone primary that may have run at the requested time, or "".
 	Contested string
 }
 
@@ -40,7 +40,8 @@ func (l *Lineage) doubts(p point, r Request) (d Doubts) {
 		}
 		// In a failover, the two ends are apart only by the clock skew.
 		failover := b.descendsFrom(other) && other.lastTime() <= b.Began+handoff || other.descendsFrom(b) && b.lastTime() <= other.Began+handoff
-		if b.Standalone && !failover && other.Began <= wanted && p.time <= other.lastTime() {
+		idleCopy := other.lineage != l && other.mayBeRunning() && p.time <= other.latestEnd()
+		if b.Standalone && !failover && other.Began <= wanted && (p.time <= other.lastTime() || idleCopy) {
 			d.Contested = other.lineage.ID
 		}
 	}

@@ -30,7 +30,9 @@ func TestAPrimaryMayHaveYieldedToAnIdleOne(t *testing.T) {
 		stale.serve(false, 1)
 		stale.demote()
 
-		require.Equal(t, Doubts{Demoted: true, RivalDue: due}, m.doubts(Request{}))
+		doubts := m.doubts(Request{})
+		require.True(t, doubts.Yielded())
+		require.Equal(t, due, doubts.RivalDue)
 
 		m.pass(1)
 		survivor.cut()

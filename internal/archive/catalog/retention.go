@@ -74,7 +74,7 @@ func (c *Catalog) expire(ctx context.Context, retention time.Duration) (deleted 
 		needed.keepRun(c, p.branch, p.run)
 	}
 	for _, l := range c.Lineages {
-		if !l.Abandoned || !l.copied {
+		if !l.isSpentCopy(start) {
 			l.keepEdges(needed, start)
 		}
 	}
@@ -128,7 +128,7 @@ func (c *Catalog) lastPoints(start int64) (points []point) {
 		}
 	}
 	for _, l := range c.Lineages {
-		if l.Abandoned && l.copied {
+		if l.isSpentCopy(start) {
 			continue
 		}
 		periods := l.Periods(nil)
@@ -145,6 +145,13 @@ func (c *Catalog) lastPoints(start int64) (points []point) {
 		}
 	}
 	return points
+}
+
+// isSpentCopy reports whether a copy keeps no point from before the retention period. Such a point needs the original's
+// branch, of which nothing later could then be deleted.
+func (l *Lineage) isSpentCopy(start int64) bool {
+	originalWentOn := slices.ContainsFunc(l.catalog.Lineages, func(o *Lineage) bool { return !o.copied && o.Last.UnixMilli() >= start })
+	return l.copied && (l.Abandoned || l.Last.UnixMilli() < start && originalWentOn)
 }
 
 // endedBefore returns the tenures before a time at which the slot had no owner, or nil if it had one.
