@@ -102,8 +102,8 @@ func TestSaveFails(t *testing.T) {
 }
 
 // TestDiskFails: a node whose disk takes nothing any more says so once and goes on, in the cluster and for those who change it.
+// Like TestSlowDisk, it needs timely heartbeats and is not parallel.
 func TestDiskFails(t *testing.T) {
-	t.Parallel()
 	var disks []*vfs.Disk
 	nodes := startCluster(t, 3, func(c *Config) {
 		disks = append(disks, vfs.NewDisk(c.Dir))
@@ -175,8 +175,8 @@ func (d *slowDisk) SyncDir(name string) error {
 }
 
 // TestSlowDisk: what can be saved later does not keep heartbeats back.
+// It is not parallel, because busy goroutines of other tests delay each step of a heartbeat until the lease ends.
 func TestSlowDisk(t *testing.T) {
-	t.Parallel()
 	disk := new(slowDisk)
 	nodes := startCluster(t, 3, func(c *Config) {
 		c.FS = vfs.NewDisk(c.Dir) // a slow fsync of the real disk would stall the voters
