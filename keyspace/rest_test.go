@@ -41,7 +41,10 @@ func TestRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ks := newTest(t, Options{})
 		told := ks.startCounting(t)
-		resting := ks.house.resting.Load
+		resting := func() bool {
+			synctest.Wait() // a run at the same instant may set the flag and clear it again
+			return ks.house.resting.Load()
+		}
 		for n := range int64(3) {
 			eventually(t, resting)
 			ks.lockedSet(t, "for ever", 0)
