@@ -63,3 +63,16 @@ func TestArchiveRestoreAfterTwoPrimariesHaveRun(t *testing.T) {
 	got = r.restore(exitOK, "--replace --at "+archiveTime(2500))
 	require.Contains(t, got.out+got.err, "Two primaries were running")
 }
+
+// Both servers were lost before the idle one's next mark, so waiting does not show which had the right data.
+func TestArchiveRestoreLongAfterTwoPrimariesWereLost(t *testing.T) {
+	r := newRestoreTarget(t)
+	w := newBranch(t, r.archive, "0-16383")
+	w.Standalone, w.IdleInterval = true, 10_000
+	w.base("a=1")
+	w.segment("SET a first")
+	w.failOver(time.Second)
+	w.segment("SET a second")
+	got := r.restore(exitOK, "")
+	require.Contains(t, got.out+got.err, "does not show whether the previous primary")
+}

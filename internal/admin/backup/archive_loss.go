@@ -59,9 +59,9 @@ func (r *recovery) checkDoubts(plan *catalog.Plan) error {
 				"%s a time with --at, or accept the last primary's data with --at latest", set, at, advice)
 		}
 		if other := s.Doubts.Contested; other == r.lineage.ID {
-			r.Warn("Two primaries were running at this point. It has only the writes of one of them.")
+			r.Warn("Two primaries were running at the time of this restore point. It has the writes of only one of them.")
 		} else if other != "" {
-			r.Warn("Two primaries may have been running at this point. The other one's data is in lineage " + other + ".")
+			r.Warn("Two primaries may have been running at the time of this restore point. The other one's data is in lineage " + other + ".")
 		}
 		if s.Doubts.Crashed {
 			r.Warn(fmt.Sprintf("The primary of slots %s stopped uploading after %s. If it accepted later writes that no other node has uploaded, they are missing.", set, at))
@@ -71,6 +71,8 @@ func (r *recovery) checkDoubts(plan *catalog.Plan) error {
 		}
 		if due := s.Doubts.RivalDue; time.Now().Before(due) {
 			r.Warn(fmt.Sprintf("An earlier primary of slots %s may still be running, with other data. If so, the archive will show that by %s.", set, catalog.FormatTime(due)))
+		} else if !due.IsZero() {
+			r.Warn(fmt.Sprintf("The archive ends just after a restart or failover, and does not show whether the previous primary of slots %s had stopped. If it had not, it may have had other data.", set))
 		}
 	}
 	return nil
