@@ -206,7 +206,7 @@ func (r *recorder) run() error {
 			continue
 		}
 		if r.layout != nil {
-			// The last event follows a reset of the stream, and needs nothing beyond what was copied.
+			// A full resynchronization resets the stream before the last event arrives. That is no error if all was read.
 			err := r.read(limit, false)
 			if complete := errors.Is(err, errReplaced) && r.cursor.Offset() == r.copied.Load(); err != nil && !complete {
 				return err

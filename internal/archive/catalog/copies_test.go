@@ -191,19 +191,16 @@ func TestRandomMistakesAndFailovers(t *testing.T) {
 	for seed := range uint64(200) {
 		m, r := newModel(t), rand.New(rand.NewPCG(seed, 0))
 		s, truth, apart := m.standalone(), map[int64]int{}, seed%2 == 0
-		work := func(seconds int, others ...*shard) {
-			m.pass(seconds)
-			s.write(0)
-			truth[m.now] = m.counts[0]
-			for _, running := range append(others, s) {
-				running.cut()
-			}
+		work := func(seconds int) {
+			at := s.work(seconds)
+			truth[at] = m.counts[0]
 		}
 		for range 5 {
 			switch other := s.detach(); r.IntN(5) {
 			case 0, 1:
 				other.serve(false, 1)
-				work(1+r.IntN(5), other)
+				work(1 + r.IntN(5))
+				other.cut()
 				if r.IntN(2) == 0 { // otherwise it is killed
 					other.demote()
 				}

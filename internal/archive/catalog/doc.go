@@ -8,7 +8,8 @@
 // lineage.go groups the branches, and copies.go tells copies from failovers.
 // history.go chooses the owner of a slot at a time, and loss.go finds owners that began
 // without the data. route.go finds the base and the segments that lead to a point, and plan.go lists their objects.
-// retention.go deletes what none of that needs. upkeep.go has the entry points for nodes, and search.go the one for
+// doubts.go finds the reasons to warn of a point.
+// retention.go deletes what no point needs. upkeep.go has the entry points for nodes, and search.go the one for
 // finding flushes.
 //
 // Unexported times are in Unix milliseconds.

@@ -21,18 +21,18 @@ func TestAPrimaryMayHaveYieldedToAnIdleOne(t *testing.T) {
 		survivor := m.standalone()
 		stale := survivor.detach()
 		var want counts
+		var contested string
 		if failovers {
 			survivor.serve(false, 0)
 			stale.demote()
 			want[0] = 1
+			contested = survivor.layout.Lineage + "-copy"
 		}
 		due := time.UnixMilli(survivor.marks[0].Time + 22_000)
 		stale.serve(false, 1)
 		stale.demote()
 
-		doubts := m.doubts(Request{})
-		require.True(t, doubts.Yielded())
-		require.Equal(t, due, doubts.RivalDue)
+		require.Equal(t, Doubts{Demoted: true, RivalDue: due, Contested: contested}, m.doubts(Request{}))
 
 		m.pass(1)
 		survivor.cut()
