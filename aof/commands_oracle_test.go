@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -24,10 +24,10 @@ func baseOf(t testing.TB, s *testserver.Server) []byte {
 	v, err := s.Do("CONFIG", "SET", "appendonly", "yes")
 	require.NoError(t, err)
 	require.Equal(t, "OK", v.Str)
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		v, err := s.Do("INFO", "persistence")
 		return err == nil && strings.Contains(v.Str, "aof_rewrite_in_progress:0") && strings.Contains(v.Str, "aof_rewrite_scheduled:0")
-	}, time.Minute, 10*time.Millisecond)
+	})
 	names, err := filepath.Glob(filepath.Join(s.Dir, "appendonlydir", "*.base.aof"))
 	require.NoError(t, err)
 	require.Len(t, names, 1)

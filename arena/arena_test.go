@@ -4,10 +4,11 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
-	"time"
 	"unsafe"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestClasses(t *testing.T) {
@@ -333,6 +334,6 @@ func TestLongMappingsGoAtOnce(t *testing.T) {
 	for _, r := range refs {
 		a.Free(r, Entry)
 	}
-	require.Eventually(t, func() bool { return pool.Stats().Spare <= deadLimit }, time.Minute, time.Millisecond)
+	poll.Until(t, func() bool { return pool.Stats().Spare <= deadLimit })
 	require.Zero(t, pool.Stats().Used)
 }

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/bench/load"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/s3server"
 )
 
@@ -178,16 +179,16 @@ func (sd *archiveSide) takeTurn(plan load.Plan) error {
 func (sd *archiveSide) run(plan load.Plan) (load.Result, error) {
 	plan.Addr = sd.nodes[0].Addr
 	result, err := load.Run(plan)
-	for ended := time.Now(); err == nil; time.Sleep(50 * time.Millisecond) {
-		var busy bool
-		if busy, err = sd.busy(ended); !busy {
-			break
-		}
-		if time.Since(ended) > longest {
-			err = fmt.Errorf("the replica or the archive did not catch up within %v", longest)
+	if err != nil {
+		return result, err
+	}
+	ended := time.Now()
+	for range poll.Every(50*time.Millisecond, longest) {
+		if busy, err := sd.busy(ended); err != nil || !busy {
+			return result, err
 		}
 	}
-	return result, err
+	return result, fmt.Errorf("the replica or the archive did not catch up within %v", longest)
 }
 
 func (sd *archiveSide) busy(ended time.Time) (bool, error) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -101,7 +102,7 @@ func (c *config) block(r *running) ([]net.Conn, error) {
 			return conns, err
 		}
 	}
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+	for range poll.Attempts() {
 		v, err := r.do("INFO", "clients")
 		if err != nil {
 			return conns, err

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/netx/certgen"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -144,7 +145,7 @@ func closeAll(targets []*target) {
 
 // awaitOffset waits until a replica has applied the stream up to an offset.
 func (r *running) awaitOffset(offset int64) error {
-	for deadline := time.Now().Add(longest); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
+	for range poll.Every(5*time.Millisecond, longest) {
 		v, err := r.do("INFO", "replication")
 		if err != nil || infoInt(v.Str, "slave_repl_offset:") >= offset {
 			return err

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -218,7 +219,7 @@ func awaitMigration(r *running, done string, status ...string) error {
 		return err
 	}
 	defer conn.Close()
-	for deadline := time.Now().Add(longest); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
+	for range poll.Every(5*time.Millisecond, longest) {
 		v, err := conn.Do(status...)
 		if err != nil {
 			return err

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/testing/poll"
 )
 
 // processCPU is the CPU time of the process, all its threads and those that ended included. It reads the process' CPU
@@ -47,7 +49,7 @@ const idleLimit = 50 * time.Millisecond
 
 // awaitIdle waits until no thread of the processes is runnable, or for idleLimit.
 func awaitIdle(pids ...int) error {
-	for deadline := time.Now().Add(idleLimit); time.Now().Before(deadline); time.Sleep(100 * time.Microsecond) {
+	for range poll.Every(100*time.Microsecond, idleLimit) {
 		tids, err := threadIDs(pids...)
 		if err != nil || !slices.ContainsFunc(tids, runnable) {
 			return err

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -179,9 +180,8 @@ func startTwemproxy(ct contender) (*proxied, error) {
 		_, _ = cmd.Process.Kill(), cmd.Wait() // it may have ended, and a kill is an error
 		stopServers()
 	}
-	for deadline := time.Now().Add(testserver.DefaultTimeout); ; time.Sleep(10 * time.Millisecond) {
-		if _, err := testserver.Do(p.addr, "GET", "a"); err == nil || time.Now().After(deadline) {
-			return p, err
-		}
-	}
+	return p, poll.Wait(func() error {
+		_, err := testserver.Do(p.addr, "GET", "a")
+		return err
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/bench/load"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -293,17 +294,17 @@ func (a *audience) listen() {
 
 // await waits until so many messages have come.
 func (a *audience) await(messages int64) error {
-	for deadline := time.Now().Add(time.Minute); a.bytes.Load() < messages*a.size; time.Sleep(time.Millisecond) {
+	for range poll.Every(time.Millisecond, poll.Limit) {
+		if a.bytes.Load() >= messages*a.size {
+			return nil
+		}
 		select {
 		case <-a.done:
 			return a.err
 		default:
 		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("%d bytes of %d have come", a.bytes.Load(), messages*a.size)
-		}
 	}
-	return nil
+	return fmt.Errorf("%d bytes of %d have come", a.bytes.Load(), messages*a.size)
 }
 
 func (a *audience) leave() {

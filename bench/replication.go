@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -116,7 +117,7 @@ func (r *running) awaitInfo(section, line string) error {
 	}
 	defer c.Close()
 	c.Timeout = longest
-	for deadline := time.Now().Add(longest); ; time.Sleep(2 * time.Millisecond) {
+	for range poll.Every(2*time.Millisecond, longest) {
 		v, err := c.Do("INFO", section)
 		if err != nil {
 			return err
@@ -124,10 +125,8 @@ func (r *running) awaitInfo(section, line string) error {
 		if strings.Contains(v.Str, line+"\r\n") {
 			return nil
 		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("%s: no %s within %s", r.Binary.Name, line, longest)
-		}
 	}
+	return fmt.Errorf("%s: no %s within %s", r.Binary.Name, line, longest)
 }
 
 // replica measures what a replica costs the primary's SETs. The replica shares the machine's processors, so that the rate

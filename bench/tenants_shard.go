@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -91,11 +92,10 @@ func doAs(addr, name string, args ...string) (testserver.Value, error) {
 
 // awaitReply repeats a command until it succeeds.
 func awaitReply(addr, name string, args ...string) error {
-	for deadline := time.Now().Add(testserver.DefaultTimeout); ; time.Sleep(5 * time.Millisecond) {
-		if reply, err := doAs(addr, name, args...); err == nil && !reply.IsError() {
-			return nil
-		} else if time.Now().After(deadline) {
+	return poll.Every(5*time.Millisecond, poll.Limit).Wait(func() error {
+		if reply, err := doAs(addr, name, args...); err != nil || reply.IsError() {
 			return fmt.Errorf("%q: %s %v", args, reply, err)
 		}
-	}
+		return nil
+	})
 }

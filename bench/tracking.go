@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/bench/load"
+	"clusternode/internal/testing/poll"
 )
 
 const (
@@ -290,10 +291,10 @@ func (a *keepers) readAll(tc trackingCase) (items int, err error) {
 // await waits until so many more bytes have come.
 func (a *keepers) await(n int64) error {
 	a.asked += n
-	for end := time.Now().Add(time.Minute); a.got.Load() < a.asked; time.Sleep(200 * time.Microsecond) {
-		if time.Now().After(end) {
-			return fmt.Errorf("%d of %d bytes reached the clients", a.got.Load(), a.asked)
+	for range poll.Every(200*time.Microsecond, poll.Limit) {
+		if a.got.Load() >= a.asked {
+			return nil
 		}
 	}
-	return nil
+	return fmt.Errorf("%d of %d bytes reached the clients", a.got.Load(), a.asked)
 }

@@ -3,13 +3,13 @@
 package cli
 
 import (
+	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -25,19 +25,19 @@ func TestFollowingAdviceRecoversCluster(t *testing.T) {
 					s.Crash()
 				}
 				var followed []string
-				for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(topology.PollEvery) {
+				poll.NoError(t, func() error {
 					got := run(t, "check", servers[2].Addr)
 					if got.status == exitOK {
-						break
+						return nil
 					}
-					require.True(t, time.Now().Before(deadline), got)
 					_, problems, _ := strings.Cut(got.out, "[ERR]") // the warnings come first
 					if commands := recommended(problems); len(commands) > 0 {
 						got = runWith(t, "yes\n", nil, strings.Fields(commands[0])...)
 						require.Zero(t, got.status, "%s: %v", commands[0], got)
 						followed = append(followed, commands[0])
 					}
-				}
+					return fmt.Errorf("%v", got)
+				})
 				require.Len(t, followed, 2*crashed) // a failover and a del-node for each
 				require.Regexp(t, "^failover .* "+first+"$", followed[0])
 			})

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 )
 
 const (
@@ -85,7 +86,7 @@ func (p *patient) backUp() {
 // obstruct puts a directory in the place of a file of node 0, and returns a function that removes it.
 func (p *patient) obstruct(name string) func() {
 	path := filepath.Join(p.nodes[0].Dir, name)
-	require.Eventually(p.t, func() bool { return os.RemoveAll(path) == nil && os.MkdirAll(filepath.Join(path, "x"), 0o700) == nil }, syncTestLimit, lookEvery)
+	poll.Until(p.t, func() bool { return os.RemoveAll(path) == nil && os.MkdirAll(filepath.Join(path, "x"), 0o700) == nil })
 	return func() { require.NoError(p.t, os.RemoveAll(path)) }
 }
 

@@ -12,11 +12,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -96,13 +96,13 @@ func (p *patient) requireKeys() {
 func (p *patient) route(command ...string) string {
 	p.t.Helper()
 	var reply testserver.Value
-	require.Eventually(p.t, func() bool {
+	poll.Until(p.t, func() bool {
 		var err error
 		if reply, err = p.nodes[p.entry].Do(command...); err != nil && strings.HasPrefix(reply.Str, "MOVED") {
 			reply, err = testserver.Do(strings.Fields(reply.Str)[2], command...)
 		}
 		return err == nil
-	}, time.Minute, time.Millisecond, command)
+	}, command)
 	return reply.Str
 }
 
@@ -116,10 +116,10 @@ func (p *patient) id(node int) string { return p.do(node, "CLUSTER MYID") }
 // await waits until the reply to a command matches a regular expression.
 func (p *patient) await(node int, command, pattern string) {
 	p.t.Helper()
-	require.Eventually(p.t, func() bool {
+	poll.Until(p.t, func() bool {
 		reply, _ := p.nodes[node].Do(strings.Fields(command)...)
 		return regexp.MustCompile(pattern).MatchString(reply.Str)
-	}, time.Minute, 10*time.Millisecond, pattern)
+	}, pattern)
 }
 
 func (p *patient) check(ok func(checkResult) bool) {

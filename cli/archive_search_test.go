@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -51,10 +52,10 @@ func TestArchiveFlushesReadsOnlySegmentsWithFlushes(t *testing.T) {
 	for _, commands := range []string{"SET a 1", large, "wipe async", "MULTI; " + large + "; flushall; EXEC", "EVAL redis.call('FlushAll') 0", "SET a 2"} {
 		r.do(commands)
 		written := time.Now()
-		require.Eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			c, err = catalog.LoadStreams(t.Context(), s, "", time.UnixMilli(1))
 			return err == nil && len(c.Lineages) == 1 && c.Lineages[0].Last.After(written)
-		}, time.Minute, 20*time.Millisecond)
+		})
 	}
 	require.Len(t, c.Lineages[0].PossibleFlushes(), 3)
 	out := r.inspect(exitOK, "flushes --rename-command FLUSHDB=wipe").out

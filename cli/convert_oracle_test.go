@@ -5,13 +5,12 @@ package cli
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -40,7 +39,7 @@ func TestReplaceAllBinaries(t *testing.T) {
 			for _, s := range servers {
 				require.NoError(t, s.RestartAs(next))
 			}
-			require.Eventually(t, func() bool { return isHealthy(servers) }, time.Minute, topology.PollEvery)
+			poll.Until(t, func() bool { return isHealthy(servers) })
 
 			got := run(t, "check", servers[0].Addr)
 			require.Zero(t, got.status, got)

@@ -5,14 +5,13 @@ package cli
 import (
 	"fmt"
 	"strconv"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -79,7 +78,7 @@ func TestNumberedDatabases(t *testing.T) {
 			for _, s := range servers {
 				require.NoError(t, s.RestartAs(ours))
 			}
-			require.Eventually(t, func() bool { return isHealthy(servers) }, time.Minute, topology.PollEvery)
+			poll.Until(t, func() bool { return isHealthy(servers) })
 			intact()
 		}
 		// fix completes a migration that has moved a key of database 1 and copied one of database 3.
@@ -113,7 +112,7 @@ func TestNumberedDatabases(t *testing.T) {
 	in(b, "0", "CLUSTER", "SETSLOT", "100", "IMPORTING", ids[0])
 	in(a, "0", "CLUSTER", "SETSLOT", "100", "MIGRATING", ids[1])
 	in(b, "0", "CLUSTER", "SETSLOT", "100", "NODE", ids[1])
-	require.Eventually(t, func() bool { return strings.Contains(in(a, "0", "CLUSTER", "NODES").Str, "[100-<-") }, time.Minute, topology.PollEvery)
+	poll.Contains(t, "[100-<-", func() string { return in(a, "0", "CLUSTER", "NODES").Str })
 	require.Contains(t, ok("fix", a.Addr, "--yes"), "receives 2 keys")
 	for _, db := range dbs[1:] {
 		require.Equal(t, "left"+db, in(b, db, "GETDEL", key).Str)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -22,10 +23,10 @@ func TestFixPrintsARestoreFromTheArchive(t *testing.T) {
 	archived := func(nodes ...*testserver.Server) {
 		now := time.Now().UnixMilli()
 		for _, n := range nodes {
-			require.Eventually(t, func() bool {
+			poll.Until(t, func() bool {
 				info, err := n.Do("INFO", "archive")
 				return err == nil && client.InfoNumber(info.Str, "archive_restore_point_ms") > now+200
-			}, time.Minute, 10*time.Millisecond)
+			})
 		}
 	}
 	doAll(t, g.nodes[2], "SET a kept")

@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -71,7 +70,7 @@ func TestCurrentFormats(t *testing.T) {
 				for _, s := range theirs {
 					require.NoError(t, s.RestartAs(next))
 				}
-				require.Eventually(t, func() bool { return isHealthy(theirs) }, time.Minute, topology.PollEvery)
+				poll.Until(t, func() bool { return isHealthy(theirs) })
 				verify(theirs)
 			}
 

@@ -4,13 +4,13 @@ import (
 	"encoding/json"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -39,14 +39,13 @@ func createFrom(t *testing.T, nodes []*testserver.Server, replicas int) {
 // awaitCheck runs check until its result meets a condition.
 func awaitCheck(t *testing.T, addr string, ok func(checkResult) bool) (result checkResult) {
 	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	poll.Passes(t, func(attempt *poll.Attempt) {
 		got := run(t, "check", "--json", addr)
 		result = checkResult{}
-		if require.NoError(t, json.Unmarshal([]byte(got.out), &result)); ok(result) {
-			return result
-		}
-		require.False(t, time.Now().After(end), got.out)
-	}
+		require.NoError(t, json.Unmarshal([]byte(got.out), &result))
+		require.True(attempt, ok(result), got.out)
+	})
+	return result
 }
 
 func kindsOf(found []topology.Problem) (kinds []health.Kind) {

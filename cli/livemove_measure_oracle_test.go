@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -124,14 +125,14 @@ func nativeFullSync(t *testing.T, bin testserver.Binary, shards []*testserver.Se
 	}
 	for i, r := range replicas {
 		id := must(shards[i], "CLUSTER", "MYID")
-		require.Eventually(t, func() bool { return strings.Contains(must(r, "CLUSTER", "NODES"), id) }, movePatience, topology.PollEvery)
+		poll.Every(topology.PollEvery, movePatience).Until(t, func() bool { return strings.Contains(must(r, "CLUSTER", "NODES"), id) })
 	}
 	// A replica connects at its next cron tick, up to a second later. That wait is not counted.
 	for i, r := range replicas {
 		must(r, "CLUSTER", "REPLICATE", must(shards[i], "CLUSTER", "MYID"))
 	}
 	began, took := make([]time.Time, len(shards)), make([]time.Duration, len(shards))
-	require.Eventually(t, func() bool {
+	poll.Every(20*time.Millisecond, time.Hour).Until(t, func() bool {
 		for i, r := range replicas {
 			switch {
 			case began[i].IsZero() && serverInfo(shards[i], "sync_full") != "0":
@@ -141,7 +142,7 @@ func nativeFullSync(t *testing.T, bin testserver.Binary, shards []*testserver.Se
 			}
 		}
 		return !slices.Contains(took, 0)
-	}, time.Hour, 20*time.Millisecond)
+	})
 	for _, r := range replicas {
 		id := must(r, "CLUSTER", "MYID")
 		r.Crash()

@@ -23,6 +23,7 @@ import (
 	"clusternode/internal/admin/compare"
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -149,7 +150,7 @@ func mixedWrite(t *testing.T, c *routedClient, key, operation string) bool {
 func (l *mixedLoad) await(t *testing.T, operations int64) {
 	t.Helper()
 	goal := l.done.Load() + operations
-	require.Eventually(t, func() bool { return l.done.Load() >= goal || t.Failed() }, movePatience, topology.PollEvery)
+	poll.Every(topology.PollEvery, movePatience).Until(t, func() bool { return l.done.Load() >= goal || t.Failed() })
 	require.False(t, t.Failed())
 }
 
@@ -256,7 +257,7 @@ func crashPrimary(t *testing.T, servers []*testserver.Server) []*testserver.Serv
 	require.NoError(t, err)
 	servers[victim].Crash()
 	onAll(t, rest, "CONFIG", "SET", "cluster-node-timeout", "2000")
-	require.Eventually(t, func() bool {
+	poll.Every(topology.PollEvery, movePatience).Until(t, func() bool {
 		return !slices.ContainsFunc(rest, func(s *testserver.Server) bool {
 			owners, err := s.Do("CLUSTER", "SLOTS")
 			if err != nil || strings.Contains(owners.String(), id.Str) {
@@ -265,7 +266,7 @@ func crashPrimary(t *testing.T, servers []*testserver.Server) []*testserver.Serv
 			state, _ := s.Do("CLUSTER", "INFO") // The field is empty after an error.
 			return client.InfoField(state.Str, "cluster_slots_ok") != "16384" || client.InfoField(state.Str, "cluster_state") != "ok"
 		})
-	}, movePatience, topology.PollEvery)
+	})
 	onAll(t, rest, "CONFIG", "SET", "cluster-node-timeout", steadyTimeout)
 	return rest
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -35,9 +36,9 @@ func TestTablesShowNamesAndSpares(t *testing.T) {
 		}
 		require.Regexp(t, regexp.QuoteMeta(label(i))+` +\w{8} +`+role+" ", voters)
 	}
-	require.Eventually(t, func() bool { // The plan needs the news that the spares are empty.
+	poll.Until(t, func() bool { // The plan needs the news that the spares are empty.
 		return strings.Contains(g.must("scale $0 --shards 3 --dry-run"), fmt.Sprintf(" n-%d ", spare))
-	}, time.Minute, 10*time.Millisecond)
+	})
 
 	g.nodes[spare].Crash()
 	result := g.voters(primary.Addr)

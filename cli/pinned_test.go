@@ -2,11 +2,11 @@ package cli
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -14,7 +14,7 @@ import (
 func startPinned(t *testing.T, from string) *syncSide {
 	d := startSyncSide(t, 3, 0, "--cluster-databases", "90", "--cluster-pinned-from", from)
 	for _, s := range d.servers {
-		require.Eventually(t, func() bool { return strings.Contains(s.Log(), "pinned databases are open") }, syncTestLimit, lookEvery)
+		poll.Contains(t, "pinned databases are open", func() string { return s.Log() })
 	}
 	return d
 }

@@ -4,11 +4,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestKilledRestoreLeavesNoFiles(t *testing.T) {
@@ -38,9 +38,7 @@ func TestKilledRestoreLeavesNoFiles(t *testing.T) {
 			tool.Env = []string{"TMPDIR=" + temporary}
 			r.do("CLIENT PAUSE 60000 WRITE") // The tool has all its data when it begins to write.
 			require.NoError(t, tool.Start())
-			require.Eventually(t, func() bool {
-				return strings.Contains(r.do("CLIENT LIST").Str, "cmd=restore")
-			}, time.Minute, 10*time.Millisecond)
+			poll.Contains(t, "cmd=restore", func() string { return r.do("CLIENT LIST").Str })
 			require.NoError(t, tool.Process.Kill())
 			require.ErrorContains(t, tool.Wait(), "killed")
 			left, err := os.ReadDir(temporary)

@@ -13,6 +13,7 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -56,7 +57,7 @@ func TestPartialRestore(t *testing.T) {
 	g := (&votingNodes{t: t}).start(3, append([]string{"--cluster-databases", "3", "--cluster-pinned-from", "2"}, busSecret...)...)
 	g.must("create --replicas 2 --durability sync $0 $1 $2")
 	n, dir := awaitWrite(t, g.nodes...), t.TempDir()
-	require.Eventually(t, func() bool { return strings.Contains(n.Log(), "pinned databases are open") }, time.Minute, lookEvery)
+	poll.Contains(t, "pinned databases are open", func() string { return n.Log() })
 	// The slots are 15495 for a, 3300 for b, 7365 for c, and below 5461 for database 2.
 	doAll(t, n, "CLUSTER CONFIG SET cluster-shared-users yes slowlog-max-len 7; ACL SETUSER gone; FLUSHALL; "+
 		"SET a old; SET b old; SET {b}2 old; SET c old; SELECT 2; SET a pinned")
@@ -126,10 +127,10 @@ func testRestoreOfAOF(t *testing.T, bin testserver.Binary, more string) {
 		}
 		fill("base")
 		doAll(t, source, "SET deleted v; SAVE; BGREWRITEAOF")
-		require.Eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			info := doAll(t, source, "INFO persistence").Str
 			return strings.Contains(info, "aof_rewrite_in_progress:0") && strings.Contains(info, "aof_rewrite_scheduled:0")
-		}, time.Minute, lookEvery)
+		})
 		fill("incr")
 		doAll(t, source, "CONFIG SET appendfsync always; DEL deleted")
 		source.Crash()

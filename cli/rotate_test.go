@@ -7,12 +7,12 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -81,9 +81,7 @@ func (g rotating) ask(i int, args ...string) string {
 }
 
 func (g rotating) await(i int, want string, args ...string) {
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(g.ask(i, args...), want); time.Sleep(10 * time.Millisecond) {
-		require.True(g, time.Now().Before(deadline), "%v lacks %q", args, want)
-	}
+	poll.Contains(g, want, func() string { return g.ask(i, args...) }, args)
 }
 
 // restartReplica returns when the replica has logged in to its primary again.

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -20,7 +20,7 @@ func TestScale(t *testing.T) {
 	t.Parallel()
 	durable := []string{"--cluster-durability", "sync"}
 	g := (&votingNodes{t: t}).startPiloted(durable...)
-	require.Eventually(t, func() bool { return strings.Contains(g.must("autopilot status $0"), "waiting for 3 nodes") }, time.Minute, 10*time.Millisecond)
+	poll.Contains(t, "waiting for 3 nodes", func() string { return g.must("autopilot status $0") })
 	g.refused("scale $0 --shards 2", "does not run yet")
 	g.refused("scale $0 --initial --timeout 1", "does not run yet")
 	g.refused("create $0", "form their cluster by themselves")
@@ -55,9 +55,9 @@ func TestScale(t *testing.T) {
 	}
 
 	require.False(t, decoded[scaleResult](t, g.must("scale $0 --shards 2 --wait-only-to-shrink --json")).Reached)
-	require.Eventually(t, func() bool { // The new shard lacks nodes, so no slot moves.
+	poll.Until(t, func() bool { // The new shard lacks nodes, so no slot moves.
 		return strings.Contains(g.must("autopilot status $0"), "Scaling to 2 shards: 0 of 8192 slots moved (0%).")
-	}, time.Minute, 10*time.Millisecond)
+	})
 	g.refused("scale $0 --timeout 1", "the timeout has passed")
 	plan := decoded[scaleResult](t, g.must("scale $0 --shards 2 --replicas 1 --dry-run --json"))
 	require.Equal(t, "migrate", plan.Steps[len(plan.Steps)-1].Kind)

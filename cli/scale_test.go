@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -26,10 +26,10 @@ func (g *votingNodes) startPiloted(directives ...string) *votingNodes {
 func (g *votingNodes) awaitAutopilot(state string, nodes ...*testserver.Server) {
 	g.t.Helper()
 	for _, n := range nodes {
-		require.Eventually(g.t, func() bool {
+		poll.Until(g.t, func() bool {
 			v, _ := n.Do("CLUSTER", "AUTOPILOT")
 			return client.FieldOf(v, "state") == state
-		}, time.Minute, 10*time.Millisecond)
+		})
 	}
 }
 

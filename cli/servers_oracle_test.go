@@ -16,6 +16,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/migration"
 )
@@ -52,10 +53,10 @@ func createSynced(t *testing.T, bin testserver.Binary, directives ...string) []*
 	t.Helper()
 	servers := create(t, bin, 6, "1", append(directives, "--repl-diskless-sync-delay", "0")...)
 	for _, s := range servers {
-		require.Eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			info, err := s.Do("INFO", "replication")
 			return err == nil && (client.InfoField(info.Str, "role") == "master" || client.InfoField(info.Str, "master_link_status") == "up")
-		}, time.Minute, topology.PollEvery)
+		})
 	}
 	return servers
 }
@@ -175,7 +176,7 @@ func TestCreateAfterAKill(t *testing.T) {
 	trial, placed := [][]string{{"CLUSTER", "ADDSLOTSRANGE", "0", "16383"}, {"SET", client.ProbeKey, ""}}, [][]string{{"CLUSTER", "ADDSLOTSRANGE", "0", "5460"}}
 	for i, commands := range [][][]string{placed, trial, trial} {
 		for _, command := range commands {
-			require.Eventually(t, func() bool { v, err := servers[i].Do(command...); return err == nil && v.Str == "OK" }, time.Minute, topology.PollEvery)
+			poll.Until(t, func() bool { v, err := servers[i].Do(command...); return err == nil && v.Str == "OK" })
 		}
 	}
 	again := func(more ...string) {

@@ -7,15 +7,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -38,7 +37,7 @@ func libraryNamed(name string) string {
 // awaitReply waits until each node has a reply with these strings. A change may take effect after its own reply.
 func awaitReply(t *testing.T, nodes []*testserver.Server, command string, want ...string) {
 	t.Helper()
-	require.EventuallyWithT(t, func(t *assert.CollectT) {
+	poll.Passes(t, func(t *poll.Attempt) {
 		for _, n := range nodes {
 			reply, err := n.Do(strings.Fields(command)...)
 			require.NoError(t, err)
@@ -51,7 +50,7 @@ func awaitReply(t *testing.T, nodes []*testserver.Server, command string, want .
 			}
 			require.ElementsMatch(t, want, got, "%s: %s", n.Addr, command)
 		}
-	}, time.Minute, 10*time.Millisecond)
+	})
 }
 
 func TestToolsWithSharing(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -182,7 +183,7 @@ func TestReconnect(t *testing.T) {
 
 	// The connection is closed before the command is sent, so any command is safe.
 	d.do(s, "CLIENT", "KILL", "TYPE", "normal")
-	require.Eventually(t, func() bool { return !c.Idle() }, syncTestLimit, topology.PollEvery)
+	poll.Until(t, func() bool { return !c.Idle() })
 	n, err := c.Text("INCR", "n")
 	require.NoError(t, err)
 	require.Equal(t, "2", n, "the database is selected again")

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -19,17 +19,17 @@ func (d *syncSide) on(s *testserver.Server, commands string) {
 	require.NoError(d.t, err)
 	defer c.Close()
 	for command := range strings.SplitSeq(commands, ";") {
-		_, err := c.DoWithin(syncTestLimit, strings.Fields(command)...)
+		_, err := c.DoWithin(poll.Limit, strings.Fields(command)...)
 		require.NoError(d.t, err, command)
 	}
 }
 
 func (d *syncSide) awaitInfo(s *testserver.Server, field, want string) {
 	d.t.Helper()
-	require.Eventually(d.t, func() bool {
+	poll.Until(d.t, func() bool {
 		v, err := s.Do("INFO")
 		return err == nil && client.InfoField(v.Str, field) == want
-	}, syncTestLimit, topology.PollEvery, "%s:%s", field, want)
+	}, "%s:%s", field, want)
 }
 
 // addReplica gives a standalone server a replica.
@@ -163,7 +163,7 @@ func TestSyncCommandsThatOnlyExpireFields(t *testing.T) {
 	r.await("synced", "")
 	for _, command := range []string{"HPEXPIRE h 9000 XX FIELDS 1 keep", "HSETEX h FXX PX 9000 FIELDS 1 f 2", "HSETEX h FNX FIELDS 1 keep 2", "HGETEX h FIELDS 1 keep"} {
 		source.on(from, "HSETEX h PX 1 FIELDS 1 f 1")
-		require.Eventually(t, func() bool { return source.do(from, "HEXISTS", "h", "f").Str == "0" }, syncTestLimit, topology.PollEvery)
+		poll.Equal(t, "0", func() string { return source.do(from, "HEXISTS", "h", "f").Str })
 		source.on(from, command)
 	}
 	r.sayYes()

@@ -19,10 +19,9 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
-
-const syncTestLimit = 2 * time.Minute
 
 // syncSide is a cluster or standalone server of a test.
 type syncSide struct {
@@ -160,7 +159,7 @@ func (r *runningSync) sayYes() {
 // await returns the next event of a kind whose message or error contains text.
 func (r *runningSync) await(event, text string) syncEvent {
 	r.t.Helper()
-	for limit := time.After(syncTestLimit); ; {
+	for limit := time.After(poll.Limit); ; {
 		select {
 		case e, ok := <-r.events:
 			if !ok {
@@ -186,10 +185,7 @@ func (r *runningSync) wait() int {
 
 func awaitSameContents(t *testing.T, source, target *syncSide) {
 	t.Helper()
-	for deadline := time.Now().Add(syncTestLimit); fmt.Sprint(source.contents()) != fmt.Sprint(target.contents()) && time.Now().Before(deadline); {
-		time.Sleep(topology.PollEvery)
-	}
-	require.Equal(t, source.contents(), target.contents())
+	poll.Passes(t, func(t *poll.Attempt) { require.Equal(t, source.contents(), target.contents()) })
 }
 
 const syncTestLibrary = "#!lua name=lib\nredis.register_function('f', function() return 1 end)"
@@ -212,14 +208,14 @@ func TestSyncKeepsExtendedKeys(t *testing.T) {
 			source.do(from, "DEBUG", "SET-ACTIVE-EXPIRE", "0")
 			source.do(from, "SET", "late", "1", "PX", "1")
 			source.do(from, "SET", "counter", "1", "PX", "3600000")
-			require.Eventually(t, func() bool { return target.do(to, "EXISTS", "counter").Str == "1" }, syncTestLimit, topology.PollEvery)
+			poll.Equal(t, "1", func() string { return target.do(to, "EXISTS", "counter").Str })
 			target.do(to, "EXISTS", "late")
 			require.Contains(t, target.do(to, "INFO", "keyspace").Str, "keys=3,")
 
 			r.interrupt()
 			r.await("stopped", "")
 			require.Zero(t, r.wait())
-			require.Eventually(t, func() bool { return target.do(to, "EXISTS", "late").Str == "0" }, syncTestLimit, topology.PollEvery)
+			poll.Equal(t, "0", func() string { return target.do(to, "EXISTS", "late").Str })
 			for _, read := range [][]string{{"PEXPIRETIME", "counter"}, {"HPEXPIRETIME", "hash", "FIELDS", "2", "a", "b"}} {
 				require.Equal(t, source.do(from, read...), target.do(to, read...))
 			}

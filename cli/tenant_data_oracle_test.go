@@ -18,6 +18,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/tenant"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -228,10 +229,10 @@ func TestOneTenantFromTheArchive(t *testing.T) {
 	archived := func() (at int64) {
 		at = time.Now().UnixMilli() + 1
 		for _, n := range c.look().Nodes {
-			require.Eventually(t, func() bool {
+			poll.Until(t, func() bool {
 				info, err := n.Conn.Text("INFO", "archive")
 				return err == nil && client.InfoNumber(info, "archive_restore_point_ms") > at
-			}, time.Minute, 10*time.Millisecond)
+			})
 		}
 		return at
 	}
@@ -330,7 +331,7 @@ func TestSyncWithTenants(t *testing.T) {
 		c.tool("call $0 FLUSHALL")
 		c.in("jobs", 0, "FLUSHDB; SET private 1")
 		c.in(name, 0, "SET last "+name)
-		require.Eventually(t, func() bool { return redis.do(other, "GET", "last").Str == name }, time.Minute, 10*time.Millisecond)
+		poll.Until(t, func() bool { return redis.do(other, "GET", "last").Str == name })
 		r.interrupt()
 		require.Zero(t, r.wait(), &r.stderr)
 		c.must("compare $0 " + other.Addr + " --from-pass pw --from-tenant " + name)

@@ -8,13 +8,13 @@ import (
 	"net/url"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/tenants"
 	"clusternode/internal/overview"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -46,7 +46,7 @@ func TestTenantSubcommand(t *testing.T) {
 		}
 		return err
 	}
-	await := func(met func() bool) { require.Eventually(t, met, time.Minute, 10*time.Millisecond) }
+	await := func(met func() bool) { poll.Until(t, met) }
 	usage := func(name string) overview.Tenant {
 		var list struct{ Tenants []overview.Tenant }
 		require.NoError(t, json.Unmarshal([]byte(g.must("tenant $0 -a admin --json list "+name)), &list))

@@ -3,13 +3,13 @@ package cli
 import (
 	"encoding/json"
 	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/compare"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 )
 
 func verified(t *testing.T, status int, args ...string) (r compare.VerifyResult) {
@@ -96,7 +96,7 @@ func TestVerifyNamesTenants(t *testing.T) {
 	require.NoError(t, err)
 	selectDB := []string{"SELECT", fmt.Sprint(tenants[0].Number.DB(3))}
 	for _, n := range v.Nodes {
-		require.NoError(t, access.Await(syncTestLimit, func() error { // until the node has the tenant
+		require.NoError(t, poll.Wait(func() error { // until the node has the tenant
 			_, err := n.Conn.Do(selectDB...)
 			return err
 		}))
@@ -151,7 +151,7 @@ func TestBackupsAndQueriesAvoidADivergedReplica(t *testing.T) {
 	d.on(replica, `REPLCONF verify-discard {}`)
 	d.awaitInfo(replica, "replica_diverged", "1")
 	d.on(primary, "FT.CREATE i SCHEMA a TAG") // INFO counts repeated queries only with an index
-	require.Eventually(t, func() bool { return strings.Contains(d.do(replica, "INFO", "search").Str, "fanout_repeats:0") }, syncTestLimit, topology.PollEvery)
+	poll.Contains(t, "fanout_repeats:0", func() string { return d.do(replica, "INFO", "search").Str })
 	d.on(replica, "READONLY; TS.QUERYINDEX l=v")
 	require.Regexp(t, `fanout_repeats:[1-9]`, d.do(replica, "INFO", "search").Str)
 }

@@ -5,9 +5,10 @@ package cli
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestToolsWithAWitness(t *testing.T) {
@@ -46,10 +47,10 @@ func TestToolsWithAWitness(t *testing.T) {
 	} {
 		require.Contains(t, g.must(step[0]), step[1], step[0])
 	}
-	require.Eventually(t, func() bool { // add-node does not wait for the new replica to enter the in-sync set.
+	poll.Until(t, func() bool { // add-node does not wait for the new replica to enter the in-sync set.
 		info := mustDo(t, g.nodes[2], "INFO", "replication").Str
 		return strings.Contains(info, "in_sync_replicas:2\r\n") && !strings.Contains(info, "in_sync_waiting:1")
-	}, time.Minute, 10*time.Millisecond)
+	})
 	require.Contains(t, g.must("check $1"), "slots are covered")
 	require.NotContains(t, g.must("call $1 --cluster-only-primaries PING"), g.nodes[1].Addr)
 	require.Empty(t, mustDo(t, g.nodes[1], "FUNCTION", "LIST").Elems)
@@ -85,9 +86,7 @@ func TestOneShardFailsOverAndRecoversItsVoters(t *testing.T) {
 	if successor == g.nodes[1] {
 		g.nodes[1], g.nodes[2] = g.nodes[2], g.nodes[1]
 	}
-	require.Eventually(t, func() bool {
-		return strings.Contains(mustDo(t, g.nodes[1], "CLUSTER", "INFO").Str, "cluster_voters_reachable:1\r\n")
-	}, time.Minute, 10*time.Millisecond)
+	poll.Contains(t, "cluster_voters_reachable:1\r\n", func() string { return mustDo(t, g.nodes[1], "CLUSTER", "INFO").Str })
 	g.refused("failover $1 --takeover", "voters "+g.nodes[1].Addr+" force")
 	after := g.voters("$1 force")
 	require.Greater(t, after.Generation, before.Generation)

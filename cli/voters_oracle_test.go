@@ -6,10 +6,10 @@ import (
 	"os/exec"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -65,9 +65,9 @@ func TestRedisCLIWithFixedVoters(t *testing.T) {
 		t.Helper()
 		out, err := try(line)
 		require.NoError(t, err, "%s: %s", line, out)
-		require.Eventually(t, func() bool { // redis-cli does not wait for the nodes to agree.
+		poll.Until(t, func() bool { // redis-cli does not wait for the nodes to agree.
 			return run(t, "check", g.nodes[3].Addr).status == 0
-		}, time.Minute, 20*time.Millisecond, line)
+		}, line)
 	}
 	var ids []string
 	for _, n := range g.nodes {

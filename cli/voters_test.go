@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -58,14 +58,14 @@ func (g *votingNodes) voters(line string) (result votersResult) {
 // awaitWrite waits until one of the nodes accepts a write, and returns it.
 func awaitWrite(t *testing.T, nodes ...*testserver.Server) (primary *testserver.Server) {
 	t.Helper()
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		for _, primary = range nodes {
 			if v, _ := primary.Do("SET", "probe", "1"); v.Str == "OK" {
 				return true
 			}
 		}
 		return false
-	}, time.Minute, 10*time.Millisecond)
+	})
 	return primary
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 
 	"clusternode/cli"
 	"clusternode/internal/testing/chaos"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -133,15 +135,13 @@ func (c *Cluster) AwaitWhole() {
 func (c *Cluster) awaitHeirs() {
 	c.t.Helper()
 	for _, n := range c.nodes {
-		for deadline := time.Now().Add(patience); ; time.Sleep(5 * time.Millisecond) {
+		poll.NoError(c.t, func() error {
 			conf, err := os.ReadFile(filepath.Join(n.n.Dir, "nodes.conf"))
-			if err == nil && !bytes.Contains(conf, []byte("node-foreign 1")) {
-				break
+			if bytes.Contains(conf, []byte("node-foreign 1")) {
+				return errors.New("the primary has not confirmed its data")
 			}
-			if time.Now().After(deadline) {
-				c.t.Fatalf("clustertest: timed out waiting for %s to synchronize with its primary: %v", n.Addr(), err)
-			}
-		}
+			return err
+		}, "clustertest: waiting for %s to synchronize with its primary", n.Addr())
 	}
 	for _, s := range c.c.Shards {
 		end := 0
@@ -149,11 +149,7 @@ func (c *Cluster) awaitHeirs() {
 			end = max(end, offset(n))
 		}
 		for _, n := range s.Nodes {
-			for deadline := time.Now().Add(patience); offset(n) < end; time.Sleep(time.Millisecond) {
-				if time.Now().After(deadline) {
-					c.t.Fatalf("clustertest: timed out waiting for %s to catch up with its primary", n.Addr)
-				}
-			}
+			poll.Until(c.t, func() bool { return offset(n) >= end }, "clustertest: waiting for %s to catch up with its primary", n.Addr)
 		}
 	}
 }

@@ -7,10 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/clustertest"
-	"clusternode/internal/testing/testserver"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/clustertest"
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // say sends a command to one node; the answer is text, or that of an error.
@@ -83,6 +84,6 @@ func TestNobodyIsLeftBehind(t *testing.T) {
 	require.True(t, found, "%s", out)
 	list, _, _ = strings.Cut(list, "\n")
 	for _, addr := range strings.Fields(list) {
-		require.Eventually(t, func() bool { _, err := testserver.Do(addr, "PING"); return err != nil }, 30*time.Second, 20*time.Millisecond)
+		poll.Until(t, func() bool { _, err := testserver.Do(addr, "PING"); return err != nil })
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"clusternode/cli"
 	"clusternode/clustertest"
 	"clusternode/internal/overview"
+	"clusternode/internal/testing/poll"
 )
 
 func TestClusterEvents(t *testing.T) {
@@ -39,9 +40,9 @@ func TestClusterEvents(t *testing.T) {
 	}
 	expect := func(format string, args ...any) {
 		t.Helper()
-		require.EventuallyWithT(t, func(t *assert.CollectT) {
+		poll.Passes(t, func(t *poll.Attempt) {
 			assert.Regexp(t, fmt.Sprintf(format, args...), timeline(t))
-		}, time.Minute, 50*time.Millisecond)
+		})
 	}
 	require.NotContains(t, timeline(t), "migration")
 

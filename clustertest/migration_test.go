@@ -3,23 +3,18 @@ package clustertest_test
 import (
 	"fmt"
 	"net"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/clustertest"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
 func await(t *testing.T, n *clustertest.Node, want string, command ...string) {
 	t.Helper()
-	var reply string
-	for end := time.Now().Add(time.Minute); !strings.Contains(reply, want); time.Sleep(10 * time.Millisecond) {
-		require.True(t, time.Now().Before(end), "%v: got %s, want %s", command, reply, want)
-		reply = fmt.Sprint(testserver.Do(n.Addr(), command...))
-	}
+	poll.Contains(t, want, func() string { return fmt.Sprint(testserver.Do(n.Addr(), command...)) }, command)
 }
 
 func TestPartitionCutsSlotMigration(t *testing.T) {
@@ -59,14 +54,14 @@ func TestOpenSlotSurvivesFailovers(t *testing.T) {
 	host, port, err := net.SplitHostPort(target.Addr())
 	require.NoError(t, err)
 	await(t, source, "OK", "MIGRATE", host, port, "{b}1", "0", "30000")
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		return get(newSource, "READONLY", "{b}2") == "left" && get(newSource, "READONLY", "{b}1") == "ASK 3300 "+target.Addr()
-	}, time.Minute, 10*time.Millisecond)
+	})
 	require.Equal(t, "MOVED 3300 "+source.Addr(), get(newTarget, "ASKING", "{b}1"))
 
 	newTarget.Failover()
 	source.Kill()
 	await(t, newSource, "ASK 3300 "+newTarget.Addr(), "GET", "{b}1")
 	await(t, newSource, "left", "GET", "{b}2")
-	require.Eventually(t, func() bool { return get(newTarget, "ASKING", "{b}1") == "moved" }, time.Minute, 10*time.Millisecond)
+	poll.Equal(t, "moved", func() string { return get(newTarget, "ASKING", "{b}1") })
 }

@@ -10,7 +10,8 @@ import (
 	"strings"
 	"sync"
 	"syscall"
-	"time"
+
+	"clusternode/internal/testing/poll"
 )
 
 // busOffset is where the port of the cluster bus lies above the client port.
@@ -76,16 +77,10 @@ func (c *Cluster) tellCuts() {
 		}
 	}
 	for _, n := range c.nodes {
-		for deadline := time.Now().Add(patience); !n.gone && !n.stopped && exists(filepath.Join(n.n.Dir, cutsFile)); time.Sleep(time.Millisecond) {
-			if time.Now().After(deadline) {
-				c.t.Fatalf("clustertest: timed out waiting for %s to apply the network change", n.Addr())
-			}
-		}
+		applied := func() bool { return n.gone || n.stopped || !exists(filepath.Join(n.n.Dir, cutsFile)) }
+		poll.Until(c.t, applied, "clustertest: waiting for %s to apply the network change", n.Addr())
 	}
 }
-
-// patience bounds waits for what takes a moment.
-const patience = 30 * time.Second
 
 func exists(file string) bool {
 	_, err := os.Stat(file)

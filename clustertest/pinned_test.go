@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/clustertest"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -25,15 +26,13 @@ func TestPinnedDatabaseLosesNoWriteInAFailover(t *testing.T) {
 		defer conn.Close()
 		_, err = conn.Do("SELECT", "1")
 		require.NoError(t, err)
-		for deadline := time.Now().Add(time.Minute); times > 0; {
-			v, err := conn.Do("EVAL", script, "0")
-			require.NoError(t, err)
-			if v.IsError() { // refused, until the shard accepts writes
-				require.True(t, time.Now().Before(deadline), v.Str)
-				time.Sleep(5 * time.Millisecond)
-				continue
-			}
-			keys, times = v.Str, times-1
+		for range times {
+			poll.Passes(t, func(attempt *poll.Attempt) {
+				v, err := conn.Do("EVAL", script, "0")
+				require.NoError(t, err)
+				require.False(attempt, v.IsError(), v.Str)
+				keys = v.Str
+			}, "the shard accepts writes")
 		}
 		return keys
 	}

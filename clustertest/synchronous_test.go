@@ -16,6 +16,7 @@ import (
 
 	"clusternode/cli"
 	"clusternode/clustertest"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -41,7 +42,7 @@ func TestSynchronousClusterLosesNoWrite(t *testing.T) {
 	})
 	awaitWrites := func() {
 		before := acknowledged.Load()
-		require.Eventually(t, func() bool { return acknowledged.Load() > before+20 || wentBack.Load() > 0 }, time.Minute, 5*time.Millisecond)
+		poll.Until(t, func() bool { return acknowledged.Load() > before+20 || wentBack.Load() > 0 })
 		require.Zero(t, wentBack.Load())
 	}
 	awaitWrites()

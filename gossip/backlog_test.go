@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 )
 
@@ -49,10 +50,10 @@ func startWithReplica(t *testing.T) (nodes []*testNode, replica *testNode) {
 	nodes = startCluster(t, 3, with(cluster.Data{Offset: 100, History: 1}))
 	replica = startNode(t, "replica", with(cluster.Data{Offset: 100, History: 1, Synced: true, FromPrimary: true}))
 	replica.meet(nodes[0])
-	eventually(t, "the cluster to be known", func() bool { return replica.ok(4) })
+	poll.Until(t, func() bool { return replica.ok(4) }, "the cluster to be known")
 	require.NoError(t, replica.Do(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, nodes[0].id(), true) }))
 	for _, n := range nodes {
-		eventually(t, "the replica to be known", func() bool { return n.lists("slave " + nodes[0].id()) })
+		poll.Until(t, func() bool { return n.lists("slave " + nodes[0].id()) }, "the replica to be known")
 	}
 	return nodes, replica
 }
@@ -83,7 +84,7 @@ func saveConfig(m *cluster.Machine, _ time.Duration) error {
 func (n *testNode) awaitRenewals() {
 	for range 3 {
 		began := clock()
-		eventually(n.t, "a new lease", func() bool { return time.Duration(n.d.lease.Load()) > began+testTimeout*9/10 })
+		poll.Until(n.t, func() bool { return time.Duration(n.d.lease.Load()) > began+testTimeout*9/10 }, "a new lease")
 	}
 }
 
@@ -118,11 +119,11 @@ func TestVoteWaitsForSlowSave(t *testing.T) {
 	nodes, replica := startWithReplica(t)
 	resume := nodes[1].hang()
 	nodes[0].Close()
-	eventually(t, "the vote", func() bool { return nodes[1].log.contains("Failover auth granted") })
+	poll.Until(t, func() bool { return nodes[1].log.contains("Failover auth granted") }, "the vote")
 	nodes[2].awaitRenewals() // only the node with the slow disk can give them
 	require.True(t, replica.View().IsReplica())
 	resume()
-	eventually(t, "the election", func() bool { return !replica.View().IsReplica() })
+	poll.Until(t, func() bool { return !replica.View().IsReplica() }, "the election")
 }
 
 func TestPromotionWaitsForSlowSave(t *testing.T) {
@@ -137,7 +138,7 @@ func TestPromotionWaitsForSlowSave(t *testing.T) {
 	resume()
 	require.NoError(t, <-done)
 	require.False(t, replica.View().IsReplica())
-	eventually(t, "the demotion", func() bool { return nodes[0].View().IsReplica() })
+	poll.Until(t, func() bool { return nodes[0].View().IsReplica() }, "the demotion")
 }
 
 func TestResetWaitsForSlowSave(t *testing.T) {
@@ -168,7 +169,7 @@ func TestMeetOutlastsSlowSave(t *testing.T) {
 			})
 			time.Sleep(testTimeout * 5 / 4)
 			resume()
-			eventually(t, "the handshake", func() bool { return nodes[0].log.contains("has joined") })
+			poll.Until(t, func() bool { return nodes[0].log.contains("has joined") }, "the handshake")
 		})
 	}
 }
@@ -179,7 +180,7 @@ func TestShardMessagesFollowTheViewDuringSlowSave(t *testing.T) {
 	nodes, replica := startWithReplica(t)
 	resume, next := replica.hang(), nodes[1].id()
 	done := replica.begin(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, next, true) })
-	eventually(t, "the new shard", func() bool { return replica.View().MyPrimaryID() == next })
+	poll.Until(t, func() bool { return replica.View().MyPrimaryID() == next }, "the new shard")
 	shard := replica.d.pubsub.targets.Load().shard
 	require.Len(t, shard, 1)
 	require.Equal(t, next, shard[0].id)

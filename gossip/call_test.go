@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 )
 
 func TestCallSurvivesBrokenLink(t *testing.T) {
@@ -21,17 +22,17 @@ func TestCallSurvivesBrokenLink(t *testing.T) {
 		}
 	})
 	var peers []Peer
-	eventually(t, "the peer", func() bool {
+	poll.Until(t, func() bool {
 		peers = nodes[0].Peers(cluster.CapScripts)
 		return len(peers) == 1
-	})
+	}, "the peer")
 	require.Empty(t, nodes[0].Peers(1<<60))
 	reply, err := peers[0].Call(t.Context(), []byte("ping"))
 	require.NoError(t, err)
 	require.Equal(t, "ping pong", string(reply))
 
 	nodes[1].Close()
-	eventually(t, "the link to close", func() bool { return nodes[0].d.mesh.control(nodes[1].id()) == nil })
+	poll.Until(t, func() bool { return nodes[0].d.mesh.control(nodes[1].id()) == nil }, "the link to close")
 	_, err = peers[0].Call(t.Context(), nil)
 	require.ErrorIs(t, err, errNoLink)
 	require.ErrorIs(t, nodes[0].d.peerCalls.frame(nil, frameCall, []byte("short")), errMalformed)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // intruder connects to a node and sends it something.
@@ -79,8 +81,8 @@ func TestRefusedIsToldOnce(t *testing.T) {
 					defer conn.Close()
 				}
 			}
-			eventually(t, "the count", func() bool { return count() >= before+again })
-			eventually(t, "a line", func() bool { return n.log.count(c.line) == 1 })
+			poll.Until(t, func() bool { return count() >= before+again }, "the count")
+			poll.Until(t, func() bool { return n.log.count(c.line) == 1 }, "a line")
 		})
 	}
 	allOK(t, nodes)
@@ -92,12 +94,12 @@ func TestLaterVersionsAreSkipped(t *testing.T) {
 	n := startNode(t, "older")
 	m := startMesh(t, testName(9), "")
 	require.NoError(t, m.meet(net.JoinHostPort("127.0.0.1", fmt.Sprint(n.BusPort())), 1))
-	eventually(t, "a link", func() bool { return m.control(n.id()) != nil })
+	poll.Until(t, func() bool { return m.control(n.id()) != nil }, "a link")
 	l := m.control(n.id())
 	require.NoError(t, l.send(200, []byte("later"), false))
 	require.NoError(t, l.send(frameMachine, []byte{200, 1}, false))
 	require.NoError(t, l.send(200, []byte("later"), false))
-	eventually(t, "both frames", func() bool { return n.Stats().DroppedUnknown == 2 })
+	poll.Until(t, func() bool { return n.Stats().DroppedUnknown == 2 }, "both frames")
 	require.NoError(t, l.reason())
 	require.Zero(t, n.Stats().DroppedHostile)
 }

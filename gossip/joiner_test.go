@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // A member that accepts a join and never answers does not keep another one from being joined.
@@ -26,10 +28,10 @@ func TestFrozenMemberDelaysNoJoin(t *testing.T) {
 	a.tasks.Go(list.joiner.run)
 
 	introduce(a, frozen)
-	eventually(t, "the join of the frozen member", func() bool { return len(frozen.carry.streams) == 1 })
+	poll.Until(t, func() bool { return len(frozen.carry.streams) == 1 }, "the join of the frozen member")
 	healthy.setMembers(map[string]string{a.name.id: a.addr})
 	a.setMembers(map[string]string{frozen.name.id: frozen.addr, healthy.name.id: healthy.addr})
-	eventually(t, "the join of the healthy member", func() bool { return list.has(healthy.name.String()) })
+	poll.Until(t, func() bool { return list.has(healthy.name.String()) }, "the join of the healthy member")
 	require.Len(t, frozen.carry.streams, 1, "one join per member at a time")
 }
 

@@ -4,13 +4,15 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestLinksHaveBothDirections(t *testing.T) {
 	nodes := startCluster(t, 3)
 	for _, n := range nodes {
 		links := n.Links()
-		eventually(t, "links to both peers", func() bool { links = n.Links(); return len(links) == 4 })
+		poll.Until(t, func() bool { links = n.Links(); return len(links) == 4 }, "links to both peers")
 		want, got := map[string][]bool{}, map[string][]bool{}
 		for _, peer := range nodes {
 			if peer != n {
@@ -27,12 +29,12 @@ func TestLinksHaveBothDirections(t *testing.T) {
 func TestOverflowRenewsTheToLink(t *testing.T) {
 	nodes := startCluster(t, 2)
 	a, id := nodes[0], nodes[1].id()
-	eventually(t, "a to link that is newer than the from link", func() bool {
+	poll.Until(t, func() bool {
 		a.d.mesh.wantBulk(id)
 		if l := a.d.mesh.bulkNow(id); l != nil {
 			l.close(errLinkOverflow)
 		}
 		links := a.Links()
 		return len(links) == 2 && links[0].CreateTime > links[1].CreateTime
-	})
+	}, "a to link that is newer than the from link")
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // circle is a membersOwner that knows everybody it was told of.
@@ -82,33 +84,33 @@ func TestMemberlistOverLinks(t *testing.T) {
 	lists[0].setState([]byte("state of 0"))
 	introduce(nodes...)
 	for i := range n {
-		eventually(t, "all members", func() bool { return lists[i].list.NumMembers() == n })
+		poll.Until(t, func() bool { return lists[i].list.NumMembers() == n }, "all members")
 	}
 	// Broadcasts reach everybody; so does what push/pull carries, at least one of them.
 	for i := range n {
 		if i != 2 {
-			eventually(t, "the news", func() bool {
+			poll.Until(t, func() bool {
 				lists[2].broadcast("x", []byte("news")) // each goes to a few, by chance
 				return slices.Contains(circles[i].heard(), "news")
-			})
+			}, "the news")
 		}
 	}
-	eventually(t, "the state", func() bool {
+	poll.Until(t, func() bool {
 		for i := 1; i < n; i++ {
 			if slices.Contains(circles[i].heard(), "state of 0") {
 				return true
 			}
 		}
 		return false
-	})
+	}, "the state")
 	// A process that dies without a word is noticed.
 	nodes[4].close()
 	for i := range n - 1 {
-		eventually(t, "the loss", func() bool {
+		poll.Until(t, func() bool {
 			circles[i].mu.Lock()
 			defer circles[i].mu.Unlock()
 			return circles[i].gone[nodes[4].name]
-		})
+		}, "the loss")
 	}
 	// Its next life joins without help.
 	again := nodes[4].name
@@ -117,9 +119,9 @@ func TestMemberlistOverLinks(t *testing.T) {
 	list, _ := startMembers(t, b, nodes...)
 	introduce(nodes[0], nodes[1], nodes[2], nodes[3], b)
 	for i := range n - 1 {
-		eventually(t, "the next life", func() bool { return lists[i].has(again.String()) })
+		poll.Until(t, func() bool { return lists[i].has(again.String()) }, "the next life")
 	}
-	eventually(t, "all members", func() bool { return list.count.Load() == n-1 })
+	poll.Until(t, func() bool { return list.count.Load() == n-1 }, "all members")
 	require.Zero(t, nodes[0].stats.droppedHostile.Load(), "the guards let everything of memberlist through")
 }
 
@@ -128,13 +130,13 @@ func TestMemberlistKeepsNobodyUnknown(t *testing.T) {
 	la, ca := startMembers(t, a) // a links to b, but its machine does not know it
 	lb, _ := startMembers(t, b, a)
 	introduce(a, b)
-	eventually(t, "one direction", func() bool { return lb.has(a.name.String()) })
+	poll.Until(t, func() bool { return lb.has(a.name.String()) }, "one direction")
 	require.False(t, la.has(b.name.String()))
 	ca.mu.Lock()
 	ca.known[b.name.id] = true
 	ca.mu.Unlock()
 	la.joiner.kick()
-	eventually(t, "the other one", func() bool { return la.has(b.name.String()) })
+	poll.Until(t, func() bool { return la.has(b.name.String()) }, "the other one")
 }
 
 func TestBroadcastsAreBounded(t *testing.T) {

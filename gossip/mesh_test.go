@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 )
 
 type discard struct{}
@@ -165,11 +166,6 @@ func introduce(nodes ...*testMesh) {
 	}
 }
 
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	require.Eventually(t, ok, 20*time.Second, 5*time.Millisecond, what)
-}
-
 func linked(a, b *testMesh) bool { return sameLink(a.mesh, b.mesh) }
 
 // sameLink reports whether both have the same connection as their current control link.
@@ -185,7 +181,7 @@ func TestLinksCarryFramesInOrder(t *testing.T) {
 		t.Run("secret="+secret, func(t *testing.T) {
 			a, b := startMesh(t, testName(1), secret), startMesh(t, testName(2), secret)
 			require.NoError(t, a.meet(b.addr, 1)) // b does not dial: a link that crossed would replace this one
-			eventually(t, "a link", func() bool { return linked(a, b) })
+			poll.Until(t, func() bool { return linked(a, b) }, "a link")
 			var want []string
 			for i := range 500 {
 				body := strings.Repeat("x", i*7) + fmt.Sprint(i)
@@ -193,7 +189,7 @@ func TestLinksCarryFramesInOrder(t *testing.T) {
 				require.NoError(t, a.control(b.name.id).send(frameMachine, []byte(body), false))
 			}
 			require.NoError(t, b.control(a.name.id).send(frameMachine, []byte("hello"), false))
-			eventually(t, "all frames", func() bool { return len(b.got()) == len(want) && len(a.got()) == 1 })
+			poll.Until(t, func() bool { return len(b.got()) == len(want) && len(a.got()) == 1 }, "all frames")
 			require.Equal(t, want, b.got())
 			require.Equal(t, []string{"02:hello"}, a.got())
 		})
@@ -204,12 +200,12 @@ func TestSecretsMustMatch(t *testing.T) {
 	for _, secrets := range [][2]string{{"", "x"}, {"x", ""}, {"x", "y"}} {
 		a, b := startMesh(t, testName(1), secrets[0]), startMesh(t, testName(2), secrets[1])
 		require.NoError(t, a.meet(b.addr, 7))
-		eventually(t, "an end of the dial", func() bool { return a.ended(7) })
+		poll.Until(t, func() bool { return a.ended(7) }, "an end of the dial")
 		require.Error(t, a.results[7])
 		require.Empty(t, a.allLinks())
 		require.Empty(t, b.allLinks())
 		if secrets[0] != "" && secrets[1] != "" {
-			eventually(t, "the count", func() bool { return b.stats.droppedForeign.Load() == 1 })
+			poll.Until(t, func() bool { return b.stats.droppedForeign.Load() == 1 }, "the count")
 		}
 	}
 }
@@ -230,13 +226,13 @@ func TestTwinIsReportedOnBothSides(t *testing.T) {
 	twin.boot.counter = 9
 	a, b := startMesh(t, testName(1), ""), startMesh(t, twin, "")
 	a.setMembers(map[string]string{testName(1).id: b.addr})
-	eventually(t, "both to notice", func() bool {
+	poll.Until(t, func() bool {
 		a.recorder.mu.Lock()
 		defer a.recorder.mu.Unlock()
 		b.recorder.mu.Lock()
 		defer b.recorder.mu.Unlock()
 		return len(a.twins) > 0 && len(b.twins) > 0
-	})
+	}, "both to notice")
 }
 
 func TestOlderBootIsRefused(t *testing.T) {
@@ -245,7 +241,7 @@ func TestOlderBootIsRefused(t *testing.T) {
 	newer.boot.counter = 5
 	b := startMesh(t, newer, "")
 	introduce(a, b)
-	eventually(t, "a link", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "a link")
 	old := startMesh(t, testName(2), "")
 	_, _, err := old.connect(a.addr, controlLink, a.name.id)
 	var r *refusal
@@ -255,13 +251,13 @@ func TestOlderBootIsRefused(t *testing.T) {
 	_, _, err = old.connect(a.addr, controlLink, a.name.id)
 	require.ErrorAs(t, err, &r)
 	require.Equal(t, helloOutdated, r.status)
-	eventually(t, "the link of the newer boot", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "the link of the newer boot")
 }
 
 func TestNewBootReplacesAllLinks(t *testing.T) {
 	a, b := startMesh(t, testName(1), "k"), startMesh(t, testName(2), "k")
 	introduce(a, b)
-	eventually(t, "a link", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "a link")
 	_, err := a.bulk(context.Background(), b.name)
 	require.NoError(t, err)
 	again := testName(2)
@@ -269,7 +265,7 @@ func TestNewBootReplacesAllLinks(t *testing.T) {
 	b2 := startMesh(t, again, "k") // the old process did not close its links
 	a.setMembers(map[string]string{again.id: b2.addr})
 	b2.setMembers(map[string]string{a.name.id: a.addr})
-	eventually(t, "the new life", func() bool { return linked(a, b2) })
+	poll.Until(t, func() bool { return linked(a, b2) }, "the new life")
 	for _, l := range a.allLinks() {
 		require.Equal(t, again, l.peer)
 	}
@@ -278,10 +274,10 @@ func TestNewBootReplacesAllLinks(t *testing.T) {
 func TestNewestLinkWins(t *testing.T) {
 	a, b := startMesh(t, testName(1), ""), startMesh(t, testName(2), "")
 	introduce(a, b)
-	eventually(t, "a link", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "a link")
 	first := a.control(b.name.id)
 	require.NoError(t, a.meet(b.addr, 1)) // a member is met again: a second link in the same direction
-	eventually(t, "the new link", func() bool { return linked(a, b) && a.control(b.name.id) != first })
+	poll.Until(t, func() bool { return linked(a, b) && a.control(b.name.id) != first }, "the new link")
 	require.Error(t, first.reason())
 	require.Len(t, a.allLinks(), 1)
 }
@@ -291,11 +287,11 @@ func TestCrossingLinksSettleOnOne(t *testing.T) {
 		a, b := startMesh(t, testName(1), ""), startMesh(t, testName(2), "")
 		require.NoError(t, a.meet(b.addr, 1))
 		require.NoError(t, b.meet(a.addr, 1))
-		eventually(t, "one link", func() bool { return a.ended(1) && b.ended(1) && linked(a, b) })
+		poll.Until(t, func() bool { return a.ended(1) && b.ended(1) && linked(a, b) }, "one link")
 		// It stays: whatever the losing dial does now must not touch it.
 		l := a.control(b.name.id)
 		require.NoError(t, l.send(frameMachine, []byte("x"), false))
-		eventually(t, "a frame", func() bool { return len(b.got()) == 1 })
+		poll.Until(t, func() bool { return len(b.got()) == 1 }, "a frame")
 		require.True(t, linked(a, b))
 	}
 }
@@ -303,23 +299,23 @@ func TestCrossingLinksSettleOnOne(t *testing.T) {
 func TestLinkComesBackAfterAddressChange(t *testing.T) {
 	a, b := startMesh(t, testName(1), "k"), startMesh(t, testName(2), "k")
 	introduce(a, b)
-	eventually(t, "a link", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "a link")
 	b.close()
-	eventually(t, "the loss", func() bool { return a.control(b.name.id) == nil })
+	poll.Until(t, func() bool { return a.control(b.name.id) == nil }, "the loss")
 	again := testName(2)
 	again.boot.counter++
 	b2 := startMesh(t, again, "k")
 	a.setMembers(map[string]string{b2.name.id: b2.addr})
-	eventually(t, "a link to the new address", func() bool { return linked(a, b2) })
+	poll.Until(t, func() bool { return linked(a, b2) }, "a link to the new address")
 }
 
 func TestForgottenMemberIsDropped(t *testing.T) {
 	a, b := startMesh(t, testName(1), ""), startMesh(t, testName(2), "")
 	introduce(a, b)
-	eventually(t, "a link", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "a link")
 	b.setMembers(nil)
 	a.setMembers(nil)
-	eventually(t, "no links", func() bool { return len(a.allLinks())+len(b.allLinks()) == 0 })
+	poll.Until(t, func() bool { return len(a.allLinks())+len(b.allLinks()) == 0 }, "no links")
 	require.False(t, a.isMember(b.name.id))
 }
 
@@ -328,13 +324,13 @@ func TestNonMembersAreBounded(t *testing.T) {
 	for i := range maxNonMembers + 10 {
 		n := startMesh(t, testName(2+i), "")
 		require.NoError(t, n.meet(a.addr, 1))
-		eventually(t, "the dial", func() bool {
+		poll.Until(t, func() bool {
 			n.recorder.mu.Lock()
 			defer n.recorder.mu.Unlock()
 			return len(n.results) == 1
-		})
+		}, "the dial")
 	}
-	eventually(t, "the bound", func() bool { return len(a.allLinks()) <= maxNonMembers })
+	poll.Until(t, func() bool { return len(a.allLinks()) <= maxNonMembers }, "the bound")
 }
 
 // TestClosedNonMembersDoNotCount: a crowd that comes before the readers of the links that had to go have noticed is bounded, too.
@@ -398,7 +394,7 @@ func TestHostileFramesCloseTheLinkAndAreCounted(t *testing.T) {
 			defer conn.Close()
 			_, err = conn.Write(bytes)
 			require.NoError(t, err)
-			eventually(t, "the count", func() bool { return a.stats.droppedHostile.Load() == 1 && len(a.allLinks()) == 0 })
+			poll.Until(t, func() bool { return a.stats.droppedHostile.Load() == 1 && len(a.allLinks()) == 0 }, "the count")
 		})
 	}
 }
@@ -411,7 +407,7 @@ func TestForgedFrameClosesTheLink(t *testing.T) {
 	good := s.write.seal(nil, frameMachine, []byte("good"))
 	_, err = conn.Write(append(good, good...)) // the second is a replay
 	require.NoError(t, err)
-	eventually(t, "the count", func() bool { return a.stats.droppedHostile.Load() == 1 && len(a.allLinks()) == 0 })
+	poll.Until(t, func() bool { return a.stats.droppedHostile.Load() == 1 && len(a.allLinks()) == 0 }, "the count")
 	require.Equal(t, []string{"02:good"}, a.got())
 }
 
@@ -431,8 +427,8 @@ func TestNoiseDoesNotDisturb(t *testing.T) {
 		_, _ = c.Write([]byte(noise[i%len(noise)]))
 	}
 	introduce(a, b)
-	eventually(t, "a link in spite of it", func() bool { return linked(a, b) })
-	eventually(t, "the count", func() bool { return a.stats.droppedForeign.Load() > 100 })
+	poll.Until(t, func() bool { return linked(a, b) }, "a link in spite of it")
+	poll.Until(t, func() bool { return a.stats.droppedForeign.Load() > 100 }, "the count")
 	a.pending.mu.Lock()
 	defer a.pending.mu.Unlock()
 	require.LessOrEqual(t, a.pending.inward, maxPending)
@@ -443,11 +439,11 @@ func TestCloseInterruptsHandshakes(t *testing.T) {
 	c, err := net.Dial("tcp", a.addr)
 	require.NoError(t, err)
 	defer c.Close()
-	eventually(t, "the connection", func() bool {
+	poll.Until(t, func() bool {
 		a.pending.mu.Lock()
 		defer a.pending.mu.Unlock()
 		return a.pending.inward == 1
-	})
+	}, "the connection")
 	a.close()
 	_, err = c.Read(make([]byte, 1))
 	require.Error(t, err)
@@ -457,11 +453,11 @@ func TestCloseInterruptsHandshakes(t *testing.T) {
 func TestRenameClosesLinks(t *testing.T) {
 	a, b := startMesh(t, testName(1), ""), startMesh(t, testName(2), "")
 	require.NoError(t, a.meet(b.addr, 1))
-	eventually(t, "a link", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "a link")
 	a.setIdentity(testName(3))
-	eventually(t, "no links", func() bool { return len(a.allLinks())+len(b.allLinks()) == 0 })
+	poll.Until(t, func() bool { return len(a.allLinks())+len(b.allLinks()) == 0 }, "no links")
 	require.NoError(t, a.meet(b.addr, 2))
-	eventually(t, "a link of the new name", func() bool { return b.control(testName(3).id) != nil })
+	poll.Until(t, func() bool { return b.control(testName(3).id) != nil }, "a link of the new name")
 }
 
 func TestStreams(t *testing.T) {
@@ -512,19 +508,19 @@ func TestStreams(t *testing.T) {
 				break
 			}
 		}
-		eventually(t, "the end", func() bool { return b.stats.droppedHostile.Load() == 1 })
-		eventually(t, "the stream to fail", func() bool {
+		poll.Until(t, func() bool { return b.stats.droppedHostile.Load() == 1 }, "the end")
+		poll.Until(t, func() bool {
 			_ = s.SetReadDeadline(time.Now().Add(10 * time.Millisecond))
 			_, err := s.Read(make([]byte, 1))
 			return err != nil && !errors.Is(err, context.DeadlineExceeded) && !strings.Contains(err.Error(), "timeout")
-		})
+		}, "the stream to fail")
 	})
-	eventually(t, "a new bulk link", func() bool {
+	poll.Until(t, func() bool {
 		ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 		defer cancel()
 		again, err := a.bulk(ctx, b.name)
 		return err == nil && again != l
-	})
+	}, "a new bulk link")
 }
 
 // In a restore test, the original runs at a member's address, but has another secret.
@@ -535,5 +531,5 @@ func TestProcessWithAnotherSecretIsNoRival(t *testing.T) {
 	name.boot.counter++
 	b := startMesh(t, name, "test")
 	b.setMembers(map[string]string{a.name.id: a.addr})
-	eventually(t, "a link", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "a link")
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -138,7 +139,7 @@ func startCluster(t testing.TB, n int, change ...func(*Config)) []*testNode {
 func allOK(t testing.TB, nodes []*testNode) {
 	t.Helper()
 	for i, n := range nodes {
-		eventually(t, fmt.Sprintf("node %d to be ok", i), func() bool { return n.ok(len(nodes)) })
+		poll.Until(t, func() bool { return n.ok(len(nodes)) }, fmt.Sprintf("node %d to be ok", i))
 	}
 }
 
@@ -153,7 +154,7 @@ func TestClusterForms(t *testing.T) {
 				require.Zero(t, a.Stats().DroppedHostile)
 				// A cluster is ok when the records of all slots are known, which also go by
 				// way of others: a link may come a moment later.
-				eventually(t, "a link to every node", func() bool { return len(a.Links()) == 2*(n-1) })
+				poll.Until(t, func() bool { return len(a.Links()) == 2*(n-1) }, "a link to every node")
 				for _, l := range a.Links() {
 					require.Contains(t, string(a.View().AppendNodes(nil, cluster.Entrance{})), l.Node)
 					require.Positive(t, l.CreateTime)
@@ -174,7 +175,7 @@ func TestRestartOnAnotherPort(t *testing.T) {
 	id := nodes[1].id()
 	nodes[1].Close()
 	for _, n := range []*testNode{nodes[0], nodes[2]} {
-		eventually(t, "the failure to be noticed", func() bool { return !n.View().OK() })
+		poll.Until(t, func() bool { return !n.View().OK() }, "the failure to be noticed")
 	}
 	nodes[1].start() // the system chooses another port
 	require.Equal(t, id, nodes[1].id())
@@ -201,21 +202,21 @@ func TestForgetHolds(t *testing.T) {
 	extra := startNode(t, "extra")
 	extra.meet(nodes[0])
 	for _, n := range append([]*testNode{extra}, nodes...) {
-		eventually(t, "four nodes", func() bool { return len(n.View().MemberIDs()) == 4 })
+		poll.Until(t, func() bool { return len(n.View().MemberIDs()) == 4 }, "four nodes")
 	}
 	id := extra.id()
 	require.NoError(t, nodes[2].Do(func(m *cluster.Machine, now time.Duration) error { return m.Forget(now, id) }))
 	allOK(t, nodes)
 	extra.Close()
 	extra.start() // it still has all of them in its nodes.conf
-	eventually(t, "the forgotten node to notice", func() bool { return !extra.View().OK() })
+	poll.Until(t, func() bool { return !extra.View().OK() }, "the forgotten node to notice")
 	allOK(t, nodes)
 	for _, n := range nodes {
 		require.NotContains(t, string(n.View().AppendNodes(nil, cluster.Entrance{})), id)
 	}
 	extra.meet(nodes[1])
 	for _, n := range append([]*testNode{extra}, nodes...) {
-		eventually(t, "four nodes", func() bool { return len(n.View().MemberIDs()) == 4 })
+		poll.Until(t, func() bool { return len(n.View().MemberIDs()) == 4 }, "four nodes")
 	}
 }
 
@@ -224,7 +225,7 @@ func TestResetHardGivesANewName(t *testing.T) {
 	extra := startNode(t, "extra")
 	extra.meet(nodes[0])
 	for _, n := range append([]*testNode{extra}, nodes...) {
-		eventually(t, "four nodes", func() bool { return len(n.View().MemberIDs()) == 4 })
+		poll.Until(t, func() bool { return len(n.View().MemberIDs()) == 4 }, "four nodes")
 	}
 	old := extra.id()
 	require.NoError(t, extra.Do(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, true, true) }))
@@ -234,10 +235,10 @@ func TestResetHardGivesANewName(t *testing.T) {
 	extra.meet(nodes[0])
 	allOK(t, nodes[:0])
 	for _, n := range append([]*testNode{extra}, nodes...) {
-		eventually(t, "the new name everywhere", func() bool {
+		poll.Until(t, func() bool {
 			text := string(n.View().AppendNodes(nil, cluster.Entrance{}))
 			return len(n.View().MemberIDs()) == 4 && strings.Contains(text, extra.id()) && !strings.Contains(text, old)
-		})
+		}, "the new name everywhere")
 	}
 }
 
@@ -257,9 +258,7 @@ func TestResetHardIsDeaf(t *testing.T) {
 		go func() {
 			reset <- n.Do(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, true, true) })
 		}()
-		for len(n.d.inbox) == 0 {
-			time.Sleep(time.Millisecond)
-		}
+		poll.Until(t, func() bool { return len(n.d.inbox) > 0 })
 		n.d.gossiped(old, news)
 	}))
 	require.NoError(t, <-reset)
@@ -287,14 +286,14 @@ func TestLostSlotsAreReported(t *testing.T) {
 	set := <-lost
 	require.True(t, set.Has(5))
 	require.Equal(t, 1, set.Len())
-	eventually(t, "the table", func() bool { return from.ownerOf(5) == toID })
+	poll.Until(t, func() bool { return from.ownerOf(5) == toID }, "the table")
 }
 
 func TestSourceAddress(t *testing.T) {
 	a := startNode(t, "a")
 	b := startNode(t, "b", func(c *Config) { c.SourceAddr = "127.0.0.9" })
 	b.meet(a)
-	eventually(t, "both", func() bool { return len(a.View().MemberIDs()) == 2 && len(b.View().MemberIDs()) == 2 })
+	poll.Until(t, func() bool { return len(a.View().MemberIDs()) == 2 && len(b.View().MemberIDs()) == 2 }, "both")
 	dialsFrom := func(n *testNode, ip string) {
 		conn, _, err := n.d.mesh.connect(address(cluster.Address{Host: "127.0.0.1", Port: a.BusPort()}), controlLink, a.id())
 		require.NoError(t, err)
@@ -314,7 +313,7 @@ func TestSourceAddress(t *testing.T) {
 	for _, n := range []*testNode{c, d, e} {
 		n.meet(a)
 	}
-	eventually(t, "all", func() bool { return len(a.View().MemberIDs()) == 5 })
+	poll.Until(t, func() bool { return len(a.View().MemberIDs()) == 5 }, "all")
 	dialsFrom(c, "127.0.0.8")
 	_, err := Start(Config{Dir: t.TempDir(), File: "nodes.conf", Bind: []string{"127.0.0.1"}, SourceAddr: "nowhere", Log: discard{}})
 	require.ErrorContains(t, err, "bind-source-addr")
@@ -338,10 +337,10 @@ func TestHostileBytesOnTheBusPort(t *testing.T) {
 		}
 		defer c.Close()
 	}
-	eventually(t, "the count", func() bool { return nodes[0].Stats().DroppedForeign >= 30 })
+	poll.Until(t, func() bool { return nodes[0].Stats().DroppedForeign >= 30 }, "the count")
 	other := startNode(t, "other secret", func(c *Config) { c.Secret = "guess" })
 	other.meet(nodes[0])
-	eventually(t, "the meet to fail", func() bool { return other.log.contains("handshake timed out") })
+	poll.Until(t, func() bool { return other.log.contains("handshake timed out") }, "the meet to fail")
 	require.Equal(t, 1, other.View().KnownNodes())
 	allOK(t, nodes)
 }
@@ -368,8 +367,8 @@ func TestStuckNodeIsNoticed(t *testing.T) {
 		mu.Unlock()
 	}
 	set(true)
-	eventually(t, "others to notice", func() bool { return !nodes[1].View().OK() && !nodes[2].View().OK() })
-	eventually(t, "the node to notice", func() bool { return !nodes[0].View().OK() })
+	poll.Until(t, func() bool { return !nodes[1].View().OK() && !nodes[2].View().OK() }, "others to notice")
+	poll.Until(t, func() bool { return !nodes[0].View().OK() }, "the node to notice")
 	set(false)
 	allOK(t, nodes)
 }
@@ -418,14 +417,14 @@ func TestTwinIsLoud(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "nodes.conf"), text, 0o644))
 	twin := startNode(t, "twin", func(c *Config) { c.Dir = dir })
 	require.Equal(t, nodes[0].id(), twin.id())
-	eventually(t, "somebody to say so", func() bool {
+	poll.Until(t, func() bool {
 		for _, n := range append([]*testNode{twin}, nodes...) {
 			if n.Stats().Twins > 0 && n.log.contains("uses this node's ID") {
 				return true
 			}
 		}
 		return false
-	})
+	}, "somebody to say so")
 }
 
 func TestTwentyNodesConverge(t *testing.T) {
@@ -452,7 +451,7 @@ func TestCloseLeavesNoGoroutines(t *testing.T) {
 	for _, n := range nodes {
 		n.Close()
 	}
-	eventually(t, "the goroutines to end", func() bool { return runtime.NumGoroutine() <= before+1 }) // one runs this condition
+	poll.Until(t, func() bool { return runtime.NumGoroutine() <= before+1 }, "the goroutines to end") // one runs this condition
 }
 
 func TestConfigure(t *testing.T) {
@@ -464,12 +463,12 @@ func TestConfigure(t *testing.T) {
 		require.NoError(t, n.Configure(c))
 	}
 	for _, n := range nodes {
-		eventually(t, "the names", func() bool {
+		poll.Until(t, func() bool {
 			return strings.Count(string(n.View().AppendNodes(nil, cluster.Entrance{})), "host-of-") == 3
-		})
+		}, "the names")
 	}
 	nodes[2].Close()
-	eventually(t, "the failure within the new timeout", func() bool { return !nodes[0].View().OK() })
+	poll.Until(t, func() bool { return !nodes[0].View().OK() }, "the failure within the new timeout")
 }
 
 func TestChurn(t *testing.T) {
@@ -504,9 +503,7 @@ func awaitAddresses(t *testing.T, nodes []*testNode) {
 	for i, n := range nodes {
 		for j, other := range nodes {
 			line := fmt.Sprintf("%s 127.0.0.1:6379@%d ", other.id(), other.BusPort())
-			eventually(t, fmt.Sprintf("node %d to know the address of node %d", i, j), func() bool {
-				return strings.Contains(string(n.View().AppendNodes(nil, cluster.Entrance{})), line)
-			})
+			poll.Contains(t, line, func() string { return string(n.View().AppendNodes(nil, cluster.Entrance{})) }, fmt.Sprintf("node %d to know the address of node %d", i, j))
 		}
 	}
 }
@@ -527,7 +524,7 @@ func TestSoftResetLeavesOldNewsBehind(t *testing.T) {
 	time.Sleep(50 * time.Millisecond)
 	require.NoError(t, leaver.Do(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, false, true) }))
 	leaver.meet(next)
-	eventually(t, "the new cluster", func() bool { return len(leaver.View().MemberIDs()) > 1 && len(next.View().MemberIDs()) > 1 })
+	poll.Until(t, func() bool { return len(leaver.View().MemberIDs()) > 1 && len(next.View().MemberIDs()) > 1 }, "the new cluster")
 	time.Sleep(2 * time.Second)
 	require.Equal(t, 2, leaver.View().KnownNodes())
 	require.Equal(t, 2, next.View().KnownNodes())
@@ -545,7 +542,7 @@ func TestHold(t *testing.T) {
 	assigned := func() bool { return a.View().Table.Assigned() == slots.Count }
 
 	require.NoError(t, a.Do(del))
-	eventually(t, "the slots to go back", assigned)
+	poll.Until(t, assigned, "the slots to go back")
 
 	release := a.Hold()
 	require.NoError(t, a.Do(del))
@@ -559,6 +556,6 @@ func TestHold(t *testing.T) {
 	}))
 	release()
 	for _, n := range []*testNode{a, b} {
-		eventually(t, "the new owner everywhere", func() bool { return n.ownerOf(slots.Count-1) == a.id() })
+		poll.Until(t, func() bool { return n.ownerOf(slots.Count-1) == a.id() }, "the new owner everywhere")
 	}
 }

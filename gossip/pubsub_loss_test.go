@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestReceivedCount(t *testing.T) {
@@ -46,7 +48,7 @@ func TestLostMessagesAreReported(t *testing.T) {
 		want := len(boxes[1].all()) + 2
 		from.Publish(false, []byte("channel"), []byte("published"))
 		from.Send(to.id(), []byte("subject"), []byte("direct"))
-		eventually(t, "the messages", func() bool { return len(boxes[1].all()) == want })
+		poll.Until(t, func() bool { return len(boxes[1].all()) == want }, "the messages")
 	}
 	roundTrip()
 	require.Equal(t, []string{"false channel published", "false subject direct"}, boxes[1].all())
@@ -59,5 +61,5 @@ func TestLostMessagesAreReported(t *testing.T) {
 	p.sent.tally.add(InChannels) // as for a message in the send buffer
 	p.mu.Unlock()
 	p.link.Load().close(errLinkOverflow)
-	eventually(t, "the report", func() bool { return Interest(missed[1].Load()) == InChannels })
+	poll.Until(t, func() bool { return Interest(missed[1].Load()) == InChannels }, "the report")
 }

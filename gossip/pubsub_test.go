@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 )
 
 // inbox collects what a node is told.
@@ -50,10 +51,10 @@ func pubCluster(t *testing.T, n int, change ...func(*Config)) ([]*testNode, []*p
 		}
 	})
 	for _, n := range nodes {
-		eventually(t, "links to all", func() bool {
+		poll.Until(t, func() bool {
 			return len(n.d.pubsub.targets.Load().all) == len(nodes)-1 &&
 				!slices.ContainsFunc(nodes, func(o *testNode) bool { return n != o && !sameLink(n.d.mesh, o.d.mesh) })
-		})
+		}, "links to all")
 	}
 	return nodes, boxes
 }
@@ -78,7 +79,7 @@ func TestPublishReachesAllNodesInOrder(t *testing.T) {
 	}
 	wg.Wait()
 	for i, b := range boxes {
-		eventually(t, "all messages", func() bool { return len(b.all()) == 2*each })
+		poll.Until(t, func() bool { return len(b.all()) == 2*each }, "all messages")
 		next := map[string]int{}
 		for _, m := range b.all() {
 			f := strings.Fields(m)
@@ -116,7 +117,7 @@ func TestPublishWhileTheOtherSideDials(t *testing.T) {
 		n.Listen(InChannels)
 	}
 	slow[first].Store(true)
-	eventually(t, "the slow dial", func() bool {
+	poll.Until(t, func() bool {
 		if l := nodes[first].d.mesh.bulkNow(nodes[second].id()); l != nil {
 			l.close(errReplaced)
 		}
@@ -125,13 +126,13 @@ func TestPublishWhileTheOtherSideDials(t *testing.T) {
 		}
 		nodes[first].Publish(false, []byte("c"), []byte("it dials"))
 		return !slow[first].Load()
-	})
+	}, "the slow dial")
 	const sent = 500
 	for i := range sent {
 		nodes[second].Publish(false, []byte("c"), fmt.Append(nil, i))
 	}
 	nodes[second].Flush()
-	eventually(t, "all messages", func() bool { return len(boxes[first].all()) == sent })
+	poll.Until(t, func() bool { return len(boxes[first].all()) == sent }, "all messages")
 	for i, m := range boxes[first].all() {
 		require.Equal(t, fmt.Sprint("false c ", i), m)
 	}
@@ -142,7 +143,7 @@ func TestLinkIsDialledAgainForWaitingMessages(t *testing.T) {
 	a, b := startMesh(t, testName(1), ""), startMesh(t, testName(2), "")
 	a.setMembers(map[string]string{b.name.id: b.addr})
 	b.setMembers(map[string]string{a.name.id: ""}) // it does not dial: no links cross
-	eventually(t, "the link", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "the link")
 	pubsub := newPubsubState(a.mesh, nil)
 	p := &pubsubPeer{id: b.name.id}
 	pubsub.peers[p.id] = p
@@ -150,11 +151,11 @@ func TestLinkIsDialledAgainForWaitingMessages(t *testing.T) {
 	require.NoError(t, err)
 	p.send(a.mesh, waitingMessage{InChannels, [][]byte{[]byte("m")}})
 	l.close(errReplaced) // before the hello came
-	eventually(t, "the loss", func() bool { return a.bulkNow(p.id) == nil })
-	eventually(t, "another link", func() bool {
+	poll.Until(t, func() bool { return a.bulkNow(p.id) == nil }, "the loss")
+	poll.Until(t, func() bool {
 		pubsub.linkDown(l)
 		return a.bulkNow(p.id) != nil
-	})
+	}, "another link")
 }
 
 func TestPublishLongMessages(t *testing.T) {
@@ -170,7 +171,7 @@ func TestPublishLongMessages(t *testing.T) {
 		b.message(false, []byte("c"), message)
 		want = append(want, b.all()...)
 	}
-	eventually(t, "all messages", func() bool { return len(boxes[1].all()) == len(want) })
+	poll.Until(t, func() bool { return len(boxes[1].all()) == len(want) }, "all messages")
 	require.Equal(t, want, boxes[1].all())
 }
 
@@ -188,22 +189,22 @@ func TestNodesWithoutSubscribersAreSpared(t *testing.T) {
 	}
 	nodes[0].Publish(false, []byte("c"), []byte("0")) // has the links dialled
 	nodes[0].Flush()
-	eventually(t, "links", linked)
-	eventually(t, "the message", func() bool { return len(boxes[1].all()) == 1 })
+	poll.Until(t, linked, "links")
+	poll.Until(t, func() bool { return len(boxes[1].all()) == 1 }, "the message")
 	// A link that is being replaced is no link for a moment, and then nobody is spared.
-	eventually(t, "node 2 to be spared", func() bool {
+	poll.Until(t, func() bool {
 		before := nodes[0].d.pubsub.sent[0].Load()
 		nodes[0].Publish(false, []byte("c"), []byte("1"))
 		nodes[0].Flush()
 		return nodes[0].d.pubsub.sent[0].Load() == before+1
-	})
+	}, "node 2 to be spared")
 
 	// What is published after Listen has returned comes.
 	for i := range 50 {
 		nodes[2].Listen(InChannels)
 		nodes[0].Publish(false, []byte("c"), fmt.Append(nil, "now", i))
 		nodes[0].Flush()
-		eventually(t, "the message", func() bool { return slices.Contains(boxes[2].all(), fmt.Sprint("false c now", i)) })
+		poll.Until(t, func() bool { return slices.Contains(boxes[2].all(), fmt.Sprint("false c now", i)) }, "the message")
 		nodes[2].Mute(InChannels, func() bool { return true })
 		require.Equal(t, InChannels, nodes[2].Listening(), "somebody listens after all")
 		nodes[2].Mute(InChannels, func() bool { return false })
@@ -220,7 +221,7 @@ func TestListenDoesNotWaitForTheDead(t *testing.T) {
 	nodes[1].Listen(InChannels)
 	nodes[0].Publish(false, []byte("c"), []byte("1"))
 	nodes[0].Flush()
-	eventually(t, "the message", func() bool { return slices.Contains(boxes[1].all(), "false c 1") })
+	poll.Until(t, func() bool { return slices.Contains(boxes[1].all(), "false c 1") }, "the message")
 }
 
 func TestShardMessagesStayInTheShard(t *testing.T) {
@@ -235,15 +236,15 @@ func TestShardMessagesStayInTheShard(t *testing.T) {
 		c.Message = b.message
 	})
 	replica.meet(nodes[0])
-	eventually(t, "the fourth node", func() bool { return len(nodes[0].View().MemberIDs()) == 4 && len(replica.View().MemberIDs()) == 4 })
+	poll.Until(t, func() bool { return len(nodes[0].View().MemberIDs()) == 4 && len(replica.View().MemberIDs()) == 4 }, "the fourth node")
 	replica.Listen(InShard)
 	require.NoError(t, replica.Do(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, nodes[0].id(), true) }))
-	eventually(t, "the shard", func() bool { return slices.Equal(nodes[0].View().ShardMates(), []string{replica.id()}) })
+	poll.Until(t, func() bool { return slices.Equal(nodes[0].View().ShardMates(), []string{replica.id()}) }, "the shard")
 	nodes[0].Publish(true, []byte("c"), []byte("down"))
 	nodes[0].Flush()
 	replica.Publish(true, []byte("c"), []byte("up"))
 	replica.Flush()
-	eventually(t, "both messages", func() bool { return len(boxes[0].all()) == 1 && len(boxes[3].all()) == 1 })
+	poll.Until(t, func() bool { return len(boxes[0].all()) == 1 && len(boxes[3].all()) == 1 }, "both messages")
 	require.Equal(t, []string{"true c up"}, boxes[0].all())
 	require.Equal(t, []string{"true c down"}, boxes[3].all())
 	require.Empty(t, append(boxes[1].all(), boxes[2].all()...))
@@ -252,7 +253,7 @@ func TestShardMessagesStayInTheShard(t *testing.T) {
 func TestWaitingMessagesAreBounded(t *testing.T) {
 	a, b := startMesh(t, testName(1), ""), startMesh(t, testName(2), "")
 	introduce(a, b)
-	eventually(t, "the link", func() bool { return linked(a, b) })
+	poll.Until(t, func() bool { return linked(a, b) }, "the link")
 	p := &pubsubPeer{id: b.name.id}
 	const maxWaiting = defaultBulkLimit / 2
 	for range 10 {
@@ -275,7 +276,7 @@ func TestPublishWhileLinksBreak(t *testing.T) {
 		nodes[0].Publish(false, []byte("c"), fmt.Append(nil, i))
 		nodes[0].Flush()
 		if i == 0 {
-			eventually(t, "the first message", func() bool { return len(boxes[1].all()) == 1 })
+			poll.Until(t, func() bool { return len(boxes[1].all()) == 1 }, "the first message")
 		}
 		if rnd.IntN(200) == 0 {
 			for _, l := range nodes[rnd.IntN(2)].d.mesh.allLinks() {
@@ -287,13 +288,13 @@ func TestPublishWhileLinksBreak(t *testing.T) {
 		}
 	}
 	last := 0
-	eventually(t, "the last message", func() bool {
+	poll.Until(t, func() bool {
 		last++
 		nodes[0].Publish(false, []byte("end"), fmt.Append(nil, last))
 		nodes[0].Flush()
 		got := boxes[1].all()
 		return len(got) > 0 && strings.Contains(got[len(got)-1], "end")
-	})
+	}, "the last message")
 	require.Equal(t, "false c 0", boxes[1].all()[0])
 	at := -1
 	for _, m := range boxes[1].all() {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // rotationSteps is the documented procedure. Either secret may be "".
@@ -27,7 +29,7 @@ func rotationSteps(from, to string) []Secrets {
 func awaitRekeyed(t *testing.T, nodes []*testNode) {
 	t.Helper()
 	for _, n := range nodes {
-		eventually(t, "all links to use the new secret", func() bool { return n.LinkStats().OtherSecret == 0 })
+		poll.Until(t, func() bool { return n.LinkStats().OtherSecret == 0 }, "all links to use the new secret")
 	}
 }
 
@@ -42,11 +44,11 @@ func TestRotationLosesNoMessage(t *testing.T) {
 	// A link whose peer acknowledges the subscription late is replaced, so wait until messages arrive.
 	for i, n := range nodes {
 		for j, b := range boxes {
-			eventually(t, "a probe", func() bool {
+			poll.Until(t, func() bool {
 				n.Publish(false, []byte("probe"), fmt.Append(nil, i))
 				n.Flush()
 				return i == j || slices.ContainsFunc(b.all(), func(m string) bool { return strings.HasSuffix(m, fmt.Sprint("probe ", i)) })
-			})
+			}, "a probe")
 		}
 	}
 	numbered := func(b *pubInbox) []string {
@@ -90,7 +92,7 @@ func TestRotationLosesNoMessage(t *testing.T) {
 	}
 	finish()
 	for i, b := range boxes {
-		eventually(t, "all messages", func() bool { return len(numbered(b)) == sent[0]+sent[1]+sent[2]-sent[i] })
+		poll.Until(t, func() bool { return len(numbered(b)) == sent[0]+sent[1]+sent[2]-sent[i] }, "all messages")
 		next := map[string]int{}
 		for _, m := range numbered(b) {
 			f := strings.Fields(m)
@@ -116,7 +118,7 @@ func TestRestartDuringRotation(t *testing.T) {
 				n.Close()
 				n.start()
 				for _, o := range []*testNode{nodes[0], nodes[2]} {
-					eventually(t, "links to the restarted node", func() bool { return sameLink(n.d.mesh, o.d.mesh) })
+					poll.Until(t, func() bool { return sameLink(n.d.mesh, o.d.mesh) }, "links to the restarted node")
 				}
 			}
 			if step == 1 {
@@ -131,7 +133,7 @@ func TestRestartDuringRotation(t *testing.T) {
 func linkedPair(t *testing.T, secret string) (a, b *testMesh, l *link) {
 	a, b = startMesh(t, testName(1), secret), startMesh(t, testName(2), secret)
 	a.setMembers(map[string]string{b.name.id: b.addr})
-	eventually(t, "a link", func() bool { return sameLink(a.mesh, b.mesh) })
+	poll.Until(t, func() bool { return sameLink(a.mesh, b.mesh) }, "a link")
 	return a, b, a.control(b.name.id)
 }
 
@@ -146,8 +148,8 @@ func TestRemovedSecretStopsWorking(t *testing.T) {
 		require.EqualValues(t, 1, b.linksOnOtherSecret())
 		require.NoError(t, b.setSecrets(steps[2]))
 		require.ErrorIs(t, l.reason(), errSecretRemoved)
-		eventually(t, "the next dial to be refused", func() bool { return b.stats.droppedForeign.Load() > 0 })
-		eventually(t, "no link", func() bool { return b.control(a.name.id) == nil })
+		poll.Until(t, func() bool { return b.stats.droppedForeign.Load() > 0 }, "the next dial to be refused")
+		poll.Until(t, func() bool { return b.control(a.name.id) == nil }, "no link")
 	}
 }
 
@@ -158,11 +160,11 @@ func TestHalfRekeyedLinkCloses(t *testing.T) {
 	steps := rotationSteps("old", "new")
 	require.NoError(t, b.setSecrets(steps[0]))
 	require.NoError(t, a.setSecrets(steps[1]))
-	eventually(t, "one direction to change", func() bool {
+	poll.Until(t, func() bool {
 		l.keys.mu.Lock()
 		defer l.keys.mu.Unlock()
 		return !bytes.Equal(l.keys.read, l.keys.write)
-	})
+	}, "one direction to change")
 	require.NoError(t, a.setSecrets(steps[2]))
 	require.ErrorIs(t, l.reason(), errSecretRemoved)
 }
@@ -173,12 +175,12 @@ func TestMistypedSecretKeepsLink(t *testing.T) {
 	require.NoError(t, a.setSecrets(Secrets{Current: "typo", Alternate: "old"}))
 	require.NoError(t, a.setSecrets(Secrets{Current: "new", Alternate: "old"}))
 	warned := &b.complained[slices.Index(grounds[:], errSecretUnknown)]
-	eventually(t, "a warning", func() bool { return warned.Load() != 0 })
+	poll.Until(t, func() bool { return warned.Load() != 0 }, "a warning")
 	require.NoError(t, l.send(frameMachine, []byte("before"), false))
 	require.NoError(t, b.setSecrets(Secrets{Current: "new", Alternate: "old"}))
-	eventually(t, "the new secret", func() bool { return a.linksOnOtherSecret()+b.linksOnOtherSecret() == 0 })
+	poll.Until(t, func() bool { return a.linksOnOtherSecret()+b.linksOnOtherSecret() == 0 }, "the new secret")
 	require.NoError(t, l.send(frameMachine, []byte("after"), false))
-	eventually(t, "both frames", func() bool { return len(b.got()) == 2 })
+	poll.Until(t, func() bool { return len(b.got()) == 2 }, "both frames")
 	require.NoError(t, l.reason())
 }
 

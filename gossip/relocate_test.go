@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -33,7 +34,7 @@ func TestNodesExchangeAddresses(t *testing.T) {
 				n.start()
 			}
 			for _, n := range nodes {
-				eventually(t, "links to all peers", func() bool { return len(n.d.mesh.memberLinks()) == len(nodes)-1 })
+				poll.Until(t, func() bool { return len(n.d.mesh.memberLinks()) == len(nodes)-1 }, "links to all peers")
 			}
 			allOK(t, nodes)
 		})

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
@@ -129,7 +130,7 @@ func TestDiskFails(t *testing.T) {
 	}
 	tries := func() int { return strings.Count(strings.Join(d.Log(), "\n"), "create nodes.conf.tmp: read-only") }
 	before := tries()
-	eventually(t, "the save to be repeated", func() bool { return tries() >= before+3 })
+	poll.Until(t, func() bool { return tries() >= before+3 }, "the save to be repeated")
 	for _, n := range nodes[1:] {
 		require.NotContains(t, string(n.View().AppendNodes(nil, cluster.Entrance{})), "fail", "the others hear it still")
 	}
@@ -137,9 +138,9 @@ func TestDiskFails(t *testing.T) {
 	require.False(t, a.log.contains("was saved successfully"))
 
 	d.Heal()
-	eventually(t, "the save to succeed", func() bool {
+	poll.Until(t, func() bool {
 		return a.log.count("The cluster configuration was saved successfully after earlier failures") == 1
-	})
+	}, "the save to succeed")
 	text, err := vfs.ReadFile(d, path, maxConf)
 	require.NoError(t, err)
 	require.Contains(t, string(text), " 3-5460\n")
@@ -185,8 +186,7 @@ func TestSlowDisk(t *testing.T) {
 		}
 	})
 	// Heartbeats do wait for the writes that form a cluster, so the disk must not stall before those have ended.
-	for deadline := time.Now().Add(time.Minute); disk.stall.Load() == 0; time.Sleep(10 * time.Millisecond) {
-		require.True(t, time.Now().Before(deadline), "the node did not settle")
+	poll.Until(t, func() bool {
 		settled := nodes[0].Leased() > 0 && clock()-time.Duration(disk.last.Load()) > testTimeout
 		require.NoError(t, nodes[0].Do(func(m *cluster.Machine, now time.Duration) error {
 			if !settled || nodes[0].d.unwritten != nil || nodes[0].d.writing != nil {
@@ -195,7 +195,8 @@ func TestSlowDisk(t *testing.T) {
 			disk.stall.Store(int64(2 * testTimeout))
 			return m.DelSlots(now, []slots.Range{{First: 1, Last: 1}})
 		}))
-	}
+		return disk.stall.Load() != 0
+	}, "the node settles")
 	for end := time.Now().Add(2 * testTimeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		require.Positive(t, nodes[0].Leased())
 	}
@@ -216,24 +217,22 @@ func TestNoVoteWithoutDisk(t *testing.T) {
 	})
 	replica := startNode(t, "replica", data(cluster.Data{Offset: 100, History: 1, Synced: true, FromPrimary: true}))
 	replica.meet(nodes[0])
-	eventually(t, "the cluster to be known", func() bool { return replica.ok(4) })
+	poll.Until(t, func() bool { return replica.ok(4) }, "the cluster to be known")
 	require.NoError(t, replica.Do(func(m *cluster.Machine, now time.Duration) error {
 		return m.Replicate(now, nodes[0].id(), true)
 	}))
-	eventually(t, "the replica to be known", func() bool {
-		return strings.Contains(string(nodes[1].View().AppendNodes(nil, cluster.Entrance{})), "slave "+nodes[0].id())
-	})
+	poll.Contains(t, "slave "+nodes[0].id(), func() string { return string(nodes[1].View().AppendNodes(nil, cluster.Entrance{})) }, "the replica to be known")
 	for _, d := range disks[1:] {
 		d.Fail("", syscall.EROFS, vfs.Always)
 	}
 	nodes[0].Close()
 	// A stall of the process starts the detection of the failure again.
-	eventually(t, "the first attempt", func() bool { return replica.log.contains("Starting a failover election") })
+	poll.Until(t, func() bool { return replica.log.contains("Starting a failover election") }, "the first attempt")
 	for end := time.Now().Add(3 * testTimeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
 		require.True(t, replica.View().IsReplica())
 	}
 	for _, d := range disks[1:] {
 		d.Heal()
 	}
-	eventually(t, "the election", func() bool { return !replica.View().IsReplica() })
+	poll.Until(t, func() bool { return !replica.View().IsReplica() }, "the election")
 }

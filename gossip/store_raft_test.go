@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 )
 
@@ -81,9 +82,9 @@ func TestVoterNeedsItsRaftFile(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)
 	for _, n := range nodes {
-		eventually(t, "the voters", func() bool {
+		poll.Until(t, func() bool {
 			return n.Do(func(m *cluster.Machine, now time.Duration) error { return m.SetVoters(now, 3) }) == nil
-		})
+		}, "the voters")
 	}
 	a := nodes[0]
 	id, conf := a.id(), filepath.Join(a.cfg.Dir, "nodes.conf")

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 )
 
@@ -19,7 +20,7 @@ func TestSharedFileOfANode(t *testing.T) {
 	nodes := startCluster(t, 3)
 	a := nodes[0]
 	repeat := func(what string, f func(m *cluster.Machine, now time.Duration) error) {
-		eventually(t, what, func() bool { return a.Do(f) == nil })
+		poll.Until(t, func() bool { return a.Do(f) == nil }, what)
 	}
 	repeat("the voters", func(m *cluster.Machine, now time.Duration) error { return m.SetVoters(now, 3) })
 	change, since := cluster.SharedChange{ID: 1}, clock()
@@ -41,7 +42,7 @@ func TestSharedFileOfANode(t *testing.T) {
 		return err
 	})
 	for _, n := range nodes {
-		eventually(t, "the state", func() bool { return n.View().Shared().State.Sum() == change.State.Sum() })
+		poll.Until(t, func() bool { return n.View().Shared().State.Sum() == change.State.Sum() }, "the state")
 	}
 
 	a.Close()

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/certgen"
+	"clusternode/internal/testing/poll"
 )
 
 func newCA(t *testing.T, name string) *certgen.CA {
@@ -46,11 +47,11 @@ func TestTLSTurnsOnOneNodeAtATime(t *testing.T) {
 		require.Equal(t, "secret+tls", n.Authentication())
 		// The next node has to dial a link for its messages, even if it does not require TLS yet.
 		next := nodes[(i+1)%len(nodes)]
-		eventually(t, "a message", func() bool {
+		poll.Until(t, func() bool {
 			next.Publish(false, []byte("c"), []byte("m"))
 			next.Flush()
 			return len(boxes[i].all()) > 0
-		})
+		}, "a message")
 		for _, l := range n.d.mesh.allLinks() {
 			require.True(t, isTLS(l.conn) || l.reason() != nil)
 		}
@@ -81,9 +82,9 @@ func TestTLSRefusalIsLoggedOnce(t *testing.T) {
 			a := startNode(t, "a", patient, withTLS(c.dialer, c.dialer != nil))
 			b := startNode(t, "b", patient, withTLS(c.acceptor, c.acceptor != nil))
 			a.meet(b)
-			eventually(t, "several attempts", func() bool {
+			poll.Until(t, func() bool {
 				return b.LinkStats().Foreign >= 3 && a.log.contains(c.dialerLog) && b.log.contains(c.acceptLog)
-			})
+			}, "several attempts")
 			require.Equal(t, 1, a.log.count("refused traffic"))
 			require.Equal(t, 1, b.log.count("refused traffic"))
 			require.Equal(t, 1, b.View().KnownNodes())
@@ -99,9 +100,9 @@ func TestNewLinksUseReloadedCertificate(t *testing.T) {
 	reloading := func(c *Config) { c.TLS = TLS{Required: true, Server: current.Load, Client: current.Load} }
 	a, b := startNode(t, "a", patient, reloading), startNode(t, "b", patient, reloading)
 	a.meet(b)
-	eventually(t, "a refusal", func() bool { return a.log.contains("has expired") })
+	poll.Until(t, func() bool { return a.log.contains("has expired") }, "a refusal")
 	current.Store(tlsConfig(t, ca, ca, time.Time{}))
-	eventually(t, "a link", func() bool { return len(b.View().MemberIDs()) == 2 })
+	poll.Until(t, func() bool { return len(b.View().MemberIDs()) == 2 }, "a link")
 	require.Equal(t, "tls", a.Authentication())
 }
 

@@ -1,7 +1,6 @@
 package gossip
 
 import (
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 )
 
@@ -41,7 +41,7 @@ func TestRestartsOnFullDisks(t *testing.T) {
 		nodes[i].Close()
 		disks[i].Fail("", syscall.ENOSPC, vfs.Always)
 		nodes[i].start()
-		eventually(t, "a lease", func() bool { return nodes[i].Leased() > 0 })
+		poll.Until(t, func() bool { return nodes[i].Leased() > 0 }, "a lease")
 		require.True(t, before.Less(nodes[i].boot()))
 	}
 	for range 5 {
@@ -57,7 +57,7 @@ func TestRestartsOnFullDisks(t *testing.T) {
 	for _, d := range disks {
 		d.Heal()
 	}
-	eventually(t, "the saves", func() bool { return unsaved.Load() == 0 })
+	poll.Until(t, func() bool { return unsaved.Load() == 0 }, "the saves")
 	counter := nodes[0].boot().Counter
 	nodes[0].Close()
 	nodes[0].start()
@@ -72,19 +72,17 @@ func TestNoVoteAfterStartOnReadOnlyDisk(t *testing.T) {
 	nodes, disks := startOnDisks(t, data(cluster.Data{Offset: 100, History: 1}))
 	replica := startNode(t, "replica", data(cluster.Data{Offset: 100, History: 1, Synced: true, FromPrimary: true}))
 	replica.meet(nodes[0])
-	eventually(t, "the cluster to be known", func() bool { return replica.ok(4) })
+	poll.Until(t, func() bool { return replica.ok(4) }, "the cluster to be known")
 	require.NoError(t, replica.Do(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, nodes[0].id(), true) }))
 	for _, voter := range nodes[1:] { // a node that cannot save does not tell the other voter
-		eventually(t, "the replica to be known", func() bool {
-			return strings.Contains(string(voter.View().AppendNodes(nil, cluster.Entrance{})), "slave "+nodes[0].id())
-		})
+		poll.Contains(t, "slave "+nodes[0].id(), func() string { return string(voter.View().AppendNodes(nil, cluster.Entrance{})) }, "the replica to be known")
 	}
 	nodes[1].Close()
 	disks[1].Fail("", syscall.EROFS, vfs.Always)
 	nodes[1].start()
 	nodes[0].Close()
-	eventually(t, "a repeated election", func() bool { return replica.log.count("Starting a failover election") >= 2 })
+	poll.Until(t, func() bool { return replica.log.count("Starting a failover election") >= 2 }, "a repeated election")
 	require.True(t, replica.View().IsReplica())
 	disks[1].Heal()
-	eventually(t, "the election", func() bool { return !replica.View().IsReplica() })
+	poll.Until(t, func() bool { return !replica.View().IsReplica() }, "the election")
 }

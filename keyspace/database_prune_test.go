@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -31,7 +32,7 @@ func TestHousekeepingFreesEmptyPartitions(t *testing.T) {
 	}
 	require.Greater(t, ks.Memory().PartitionBytes, int64(len(dbs))<<20)
 	ks.Start(HousekeepingOptions{})
-	eventually(t, func() bool { return ks.Memory().PartitionBytes < int64(len(dbs))*128<<10 })
+	poll.Until(t, func() bool { return ks.Memory().PartitionBytes < int64(len(dbs))*128<<10 })
 	keys := 0
 	for s := range slots.Slot(slots.Count) {
 		keys += ks.SlotSize(s)
@@ -58,7 +59,7 @@ func TestPruningKeepsWatchersAndDeadlines(t *testing.T) {
 	require.True(t, w.dirty.Load())
 	fillDB(t, ks, 1, 100, 1) // the first 50 keep their bounds, and the others need new ones
 	ks.Start(HousekeepingOptions{Hz: 500})
-	eventually(t, func() bool { return ks.DBSize(1) == 0 })
+	poll.Until(t, func() bool { return ks.DBSize(1) == 0 })
 }
 
 func TestPruningWaitsForHoldersOfPartitions(t *testing.T) {

@@ -3,10 +3,10 @@ package keyspace
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -98,7 +98,7 @@ func TestManyFieldsExpire(t *testing.T) {
 		}
 		require.Equal(t, "h", string(key))
 	}})
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		s := slots.Of([]byte("h"))
 		x := ks.NewExecutor("test")
 		defer x.Close()
@@ -107,7 +107,7 @@ func TestManyFieldsExpire(t *testing.T) {
 		x.LockSlot(s)
 		defer ks.Unlock(s)
 		return ks.fieldsOf("h") == 1
-	}, time.Minute, time.Millisecond)
+	})
 	ks.Close()
 	require.Equal(t, []int{3, 0}, []int{told, gone})
 }

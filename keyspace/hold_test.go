@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestHousekeepingTellsHowLongItHeldSlots(t *testing.T) {
@@ -27,9 +29,9 @@ func TestHousekeepingTellsHowLongItHeldSlots(t *testing.T) {
 		told[work] = max(told[work], longest)
 		mu.Unlock()
 	}})
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return told["expire"] > 0
-	}, 10*time.Second, time.Millisecond)
+	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -33,7 +34,7 @@ func TestActiveExpiry(t *testing.T) {
 	time.Sleep(20 * time.Millisecond)
 	require.Zero(t, told.Load())
 	ks.SetActiveExpire(true)
-	eventually(t, func() bool { return told.Load() > n*9/10 })
+	poll.Until(t, func() bool { return told.Load() > n*9/10 })
 	ks.ExpireNow(unixMillis())
 	require.Equal(t, int64(2*n), told.Load())
 	require.Equal(t, told.Load(), ks.HouseStats().Expired)
@@ -41,7 +42,7 @@ func TestActiveExpiry(t *testing.T) {
 		require.Less(t, ks.Expires(db), n/3+2)
 		require.Equal(t, ks.Expires(db)*2, ks.DBSize(db))
 	}
-	eventually(t, func() bool { return ks.AvgTTL(1) > 0 })
+	poll.Until(t, func() bool { return ks.AvgTTL(1) > 0 })
 	require.LessOrEqual(t, ks.AvgTTL(1), int64(1_000_000))
 	require.Zero(t, ks.AvgTTL(9))
 }
@@ -136,6 +137,6 @@ func TestFreedIsCounted(t *testing.T) {
 	x.Exclusive(func() { ks.FlushDB(1, true); ks.replaceDB(2) })
 	x.Leave()
 	x.Close()
-	eventually(t, func() bool { h := ks.HouseStats(); return h.Freed == 300 && h.Unfreed == 0 })
+	poll.Until(t, func() bool { h := ks.HouseStats(); return h.Freed == 300 && h.Unfreed == 0 })
 	require.Zero(t, ks.HouseStats().Since(ks.HouseStats()).Freed)
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -157,7 +158,7 @@ func (m *memoryTest) flush() {
 	start := time.Now()
 	m.x.Exclusive(func() { m.ks.FlushAll(true) })
 	m.t.Logf("FLUSHALL held the gate for %v", time.Since(start))
-	require.Eventually(m.t, func() bool { return resident(m.t)-m.empty < 20<<20 }, 60*time.Second, 10*time.Millisecond)
+	poll.Every(10*time.Millisecond, poll.Limit).Until(m.t, func() bool { return resident(m.t)-m.empty < 20<<20 })
 	m.t.Logf("%v after FLUSHALL: %.1f MiB above empty", time.Since(start), mib(resident(m.t)-m.empty))
 	require.Zero(m.t, m.ks.DBSize(0))
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // thirdSample is the last of three samples, with a call of between after each of the others.
@@ -74,7 +76,7 @@ func TestProbeTimesTheGate(t *testing.T) {
 	defer x.Close()
 	x.Pin()
 	go ks.Gate(func() { close(done) })
-	require.Eventually(t, ks.GateWanted, time.Minute, time.Millisecond)
+	poll.Until(t, ks.GateWanted)
 	p = ks.NewProbe()
 	require.Equal(t, Standstill{GateFor: 2 * time.Second}, thirdSample(p, func() {}))
 	x.Unpin()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -31,11 +32,6 @@ func (ks *Keyspace) startCounting(t *testing.T) (told *atomic.Int64) {
 	return told
 }
 
-func eventually(t *testing.T, f func() bool) {
-	t.Helper()
-	require.Eventually(t, f, 2*time.Minute, time.Millisecond) // a busy machine
-}
-
 // TestRest: housekeeping rests unless a deadline is near.
 func TestRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -46,11 +42,11 @@ func TestRest(t *testing.T) {
 			return ks.house.resting.Load()
 		}
 		for n := range int64(3) {
-			eventually(t, resting)
+			poll.Until(t, resting)
 			ks.lockedSet(t, "for ever", 0)
 			require.True(t, resting())
 			ks.lockedSet(t, "gone", unixMillis()-1)
-			eventually(t, func() bool { return told.Load() == n+1 })
+			poll.Until(t, func() bool { return told.Load() == n+1 })
 		}
 		ks.lockedSet(t, "stays", unixMillis()+1_000_000)
 		time.Sleep(restPeriod)
@@ -73,7 +69,7 @@ func TestHoldExpiry(t *testing.T) {
 		ks.lockedSet(t, "gone", unixMillis()-1)
 		require.Never(t, func() bool { return told.Load() > 0 }, 20*time.Millisecond, time.Millisecond)
 		ks.HoldExpiry(false)
-		eventually(t, func() bool { return told.Load() == 1 })
+		poll.Until(t, func() bool { return told.Load() == 1 })
 		ks.SetActiveExpire(false)
 		ks.HoldExpiry(true)
 		ks.HoldExpiry(false)

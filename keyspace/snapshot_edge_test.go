@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -178,7 +179,7 @@ func snapshotLarge(t *testing.T, name, when string, change func(t *testing.T, ks
 		change(t, ks, "large")
 	}
 	if n := s.Progress(); when == "spilled" && n.Saved > 0 {
-		eventually(t, func() bool { return s.Progress().Spilled > 100_000 && s.Progress().Queued == 0 })
+		poll.Until(t, func() bool { return s.Progress().Spilled > 100_000 && s.Progress().Queued == 0 })
 	}
 	seen := 0
 	require.NoError(t, s.Each(func(r *Record) error {
@@ -274,7 +275,7 @@ func TestSnapshotGiant(t *testing.T) {
 			require.NoError(t, l.Set(i*29, elem, lim))
 		}
 	})
-	eventually(t, func() bool { return ks.PendingFree() > used/3 })
+	poll.Until(t, func() bool { return ks.PendingFree() > used/3 })
 	require.NoError(t, s.Each(func(r *Record) error {
 		require.Equal(t, want[snapKey{0, string(r.Key)}], valueDigest(r))
 		delete(want, snapKey{0, string(r.Key)})
@@ -283,10 +284,10 @@ func TestSnapshotGiant(t *testing.T) {
 	require.Empty(t, want)
 	s.Close()
 	<-s.Done()
-	eventually(t, func() bool { return ks.PendingFree() == 0 })
+	poll.Until(t, func() bool { return ks.PendingFree() == 0 })
 	require.InDelta(t, used*3/4, ks.Memory().EntryBytes, float64(used/4))
 	ks.Gate(func() { ks.FlushAll(true) })
-	eventually(t, func() bool { return ks.pool.Stats().Used == 0 })
+	poll.Until(t, func() bool { return ks.pool.Stats().Used == 0 })
 }
 
 // TestSnapshotStalled: while the reader stands still writers go on, and memory does
@@ -319,7 +320,7 @@ func TestSnapshotStalled(t *testing.T) {
 	for i := range n {
 		ks.putBytes(t, i%2, fmt.Sprint("key", i), []byte("new"))
 	}
-	eventually(t, func() bool { return s.Progress().Queued <= 1<<20 })
+	poll.Until(t, func() bool { return s.Progress().Queued <= 1<<20 })
 	p := s.Progress()
 	require.Greater(t, p.Saved, int64(n*8/10))
 	require.Greater(t, p.Spilled, int64(n*500*7/10))
@@ -358,7 +359,7 @@ func TestSnapshotVoid(t *testing.T) {
 				if seen++; seen == 1 {
 					put("b")
 					put("c")
-					eventually(t, s.halted.Load)
+					poll.Until(t, s.halted.Load)
 				}
 				return nil
 			})

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func requireSnapshotOf(t *testing.T, ks *Keyspace, s *Snapshot, keys int, value []byte) {
@@ -44,7 +46,7 @@ func TestSnapshotWithoutDisk(t *testing.T) {
 					change(t, ks, fmt.Sprint("key", i))
 				}
 				if s.Progress().Queued > 0 {
-					eventually(t, func() bool { return s.queue.extra.Load() > 0 })
+					poll.Until(t, func() bool { return s.queue.extra.Load() > 0 })
 				}
 				requireSnapshotOf(t, ks, s, keys, value)
 			})

@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -199,7 +200,7 @@ func (s *snapTest) end() {
 	s.stop.Store(true)
 	s.wg.Wait()
 	s.ks.requireParity(s.t)
-	eventually(s.t, func() bool {
+	poll.Until(s.t, func() bool {
 		s.ks.Collect()
 		difference := s.ks.TenantMemory(pinnedTenant) + s.ks.TenantMemory(shardedTenant)
 		for db := range s.ks.dbs.from(slots.FirstTenantDB) {
@@ -212,7 +213,7 @@ func (s *snapTest) end() {
 			s.ks.FlushDB(db, false)
 		}
 	})
-	eventually(s.t, func() bool {
+	poll.Until(s.t, func() bool {
 		s.ks.Collect()
 		m := s.ks.Memory()
 		return m.Keys+m.EntryBytes+m.TableBytes+m.HeldBytes+s.ks.PendingFree() == 0

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -114,7 +115,7 @@ func TestManyTenantsAreSmallAndExpire(t *testing.T) {
 		fillDB(t, ks, db, 1, unixMillis()+30)
 	}
 	ks.Start(HousekeepingOptions{Hz: 500})
-	eventually(t, func() bool { return ks.Memory().Keys == 4000 })
+	poll.Until(t, func() bool { return ks.Memory().Keys == 4000 })
 }
 
 func TestSlotBitsFindFewMembers(t *testing.T) {

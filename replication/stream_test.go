@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // drain takes all that the cursor has now.
@@ -142,7 +144,7 @@ func TestHurryEndsRest(t *testing.T) {
 			}
 			close(rested)
 		}()
-		require.Eventually(t, func() bool { return c.pace.Load() == resting }, time.Minute, time.Millisecond)
+		poll.Until(t, func() bool { return c.pace.Load() == resting })
 		hurried.Store(true)
 		s.Hurry()
 		<-rested

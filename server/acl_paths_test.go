@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
+	"clusternode/internal/testing/poll"
 	"clusternode/migration/transfer"
 )
 
@@ -188,10 +189,10 @@ func TestACLAndReplication(t *testing.T) {
 	r := replica.login("admin", "+@all ~*")
 	r.setUser("default", "reset")
 	require.Equal(t, "+OK", r.do("REPLICAOF", "127.0.0.1", port))
-	eventually(t, func() bool { return strings.Contains(p.do("CLIENT", "LIST", "TYPE", "replica"), "user=repl") })
-	eventually(t, func() bool { return strings.Contains(r.infoText("replication"), "master_link_status:up") })
+	poll.Contains(t, "user=repl", func() string { return p.do("CLIENT", "LIST", "TYPE", "replica") })
+	poll.Contains(t, "master_link_status:up", func() string { return r.infoText("replication") })
 	p.do("EVAL", "redis.call('RPUSH', 'l', 1) redis.call('SET', 'w1', 1) redis.call('SORT', 'l', 'GET', 'w*', 'STORE', 'out')", "0")
-	eventually(t, func() bool { return r.do("LRANGE", "out", "0", "-1") == `*[$"1"]` })
+	poll.Equal(t, `*[$"1"]`, func() string { return r.do("LRANGE", "out", "0", "-1") })
 	require.Equal(t, "+OK", r.do("REPLICAOF", "NO", "ONE"))
 	r.awaitRewrite()
 	require.Equal(t, "+OK", r.do("SET", "late", "1"))
@@ -233,8 +234,8 @@ func TestACLAndSlotMigration(t *testing.T) {
 			b.setUser("mover", "reset on >secret "+rules)
 			require.Equal(t, "+OK", a.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", targetID))
 			jobs := source.s.slotMoves.Migrations()
-			eventually(t, jobs[len(jobs)-1].Over)
-			eventually(t, func() bool { return target.s.slotMoves.Stats().Imports == 0 })
+			poll.Until(t, jobs[len(jobs)-1].Over)
+			poll.Until(t, func() bool { return target.s.slotMoves.Stats().Imports == 0 })
 			return jobs[len(jobs)-1]
 		}
 		require.Contains(t, migrationMessage(migrate("+@all ~*")), "NOAUTH")
@@ -251,11 +252,11 @@ func TestACLAndSlotMigration(t *testing.T) {
 		require.Contains(t, c.do("SET", "{b}1", "v"), "-NOPERM")
 		require.Contains(t, c.do("CLUSTER", "SYNCSLOTS", "FINISH", "1"), transfer.ImportEnded)
 		c.nc.Close()
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			return target.s.slotMoves.Stats().Imports == 0 && target.s.slotMoves.holds.All.Load() == nil
 		})
 
 		require.Equal(t, "success", migrationState(migrate("+@all ~*")))
-		eventually(t, func() bool { return b.do("EXISTS", "{b}1", "{b}2") == ":2" })
+		poll.Equal(t, ":2", func() string { return b.do("EXISTS", "{b}1", "{b}2") })
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 )
 
@@ -56,15 +57,15 @@ func (f stuckFile) Sync() error                 { sleepWhile(&f.disk.syncs); ret
 func expectWork(t *testing.T, begin func(), seen func(activity.Work) bool) {
 	// A sample interrupts a polling loop, which then runs a round and polls again. It needs time to fall asleep.
 	const pause = 25 * time.Millisecond
-	require.Eventually(t, func() bool { return activity.Sample() == activity.Work{} }, time.Minute, pause)
+	poll.Every(pause, poll.Limit).Until(t, func() bool { return activity.Sample() == activity.Work{} })
 	begin()
 	streak := 0 // short background work can appear in a single sample
-	require.Eventually(t, func() bool {
+	poll.Every(pause, poll.Limit).Until(t, func() bool {
 		if streak++; !seen(activity.Sample()) {
 			streak = 0
 		}
 		return streak == 10
-	}, time.Minute, pause)
+	})
 }
 
 // The test is not parallel, because a sample sees all nodes of the process.

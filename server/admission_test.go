@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/reserve"
+	"clusternode/internal/testing/poll"
 )
 
 func TestReservedConnections(t *testing.T) {
@@ -35,7 +36,7 @@ func TestReservedConnections(t *testing.T) {
 		}
 		require.False(t, admitted())
 		held[0].nc.Close()
-		waitUntil(t, "a free place", admitted)
+		poll.Until(t, admitted, "a free place")
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // promise is what a client was told: after so many operations of the disk its counter
@@ -44,7 +46,7 @@ func TestAOFAndCut(t *testing.T) {
 	c := n.dial()
 	for range 2 {
 		require.Contains(t, c.do("BGREWRITEAOF"), "Background append only file rewriting")
-		eventually(t, func() bool { return n.info("persistence", "aof_rewrite_in_progress") == "0" })
+		poll.Equal(t, "0", func() string { return n.info("persistence", "aof_rewrite_in_progress") })
 	}
 	writers.Wait()
 	operations := len(d.Log())
@@ -80,12 +82,12 @@ func TestAOFFullDisk(t *testing.T) {
 	d.SetCapacity(100_000)
 	value := strings.Repeat("x", 500_000)
 	require.Equal(t, "+OK", c.do("SET", "big", value))
-	eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		return strings.HasPrefix(c.do("SET", "b", "1"), "-MISCONF Errors writing to the AOF file")
 	})
 	time.Sleep(time.Second) // the next time stamp
 	d.Heal()
-	eventually(t, func() bool { return c.do("SET", "b", "1") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return c.do("SET", "b", "1") })
 	digest := c.do("DEBUG", "DIGEST")
 	n.s.Close()
 	story, left := d.Cut(len(d.Log()), 1)

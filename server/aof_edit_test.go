@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/filecheck"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -54,10 +55,10 @@ func TestAOFIsSealedWithoutFsync(t *testing.T) {
 	n := new(restartable)
 	n.start(t, "--appendonly", "yes", "--appendfsync", "no")
 	n.do("SET", "k", "last")
-	until(t, "a checksum follows the write", func() bool {
+	poll.Until(t, func() bool {
 		text, _ := os.ReadFile(filepath.Join(n.appendDir(), "appendonly.aof.1.incr.aof"))
 		return strings.Contains(string(text), "last\r\n#CRC:")
-	})
+	}, "a checksum follows the write")
 }
 
 func TestEditedDataNeedsFullResynchronization(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/testing/poll"
 )
 
 func TestSmallDatasetNeverAnswersLoading(t *testing.T) {
@@ -28,10 +29,10 @@ func TestSmallDatasetNeverAnswersLoading(t *testing.T) {
 
 // awaitRewrite waits until no AOF rewrite is running or scheduled.
 func (c *testClient) awaitRewrite() {
-	until(c.t, "the rewrite ends", func() bool {
+	poll.Until(c.t, func() bool {
 		info := c.do("INFO", "persistence")
 		return strings.Contains(info, "aof_rewrite_in_progress:0") && strings.Contains(info, "aof_rewrite_scheduled:0")
-	})
+	}, "the rewrite ends")
 }
 
 func TestNodesShareAppendDir(t *testing.T) {
@@ -99,10 +100,10 @@ func TestRewriteFollowsDir(t *testing.T) {
 		c.do("SET", "before", strings.Repeat("x", 1000))
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "dir", t.TempDir()))
 		require.NotContains(t, c.do(strings.Fields(trigger)...), "-ERR")
-		until(t, "the manifest is in the new directory", func() bool {
+		poll.Until(t, func() bool {
 			_, err := os.Stat(filepath.Join(n.appendDir(), "appendonly.aof.manifest"))
 			return err == nil
-		})
+		}, "the manifest is in the new directory")
 		c.awaitRewrite()
 		c.do("SET", "after", "1")
 		require.Equal(t, ":1", startNode(t, !haveLoops, "--dir", old, "--appendonly", "yes").dial().do("DBSIZE"))
@@ -157,11 +158,11 @@ func TestSnapshotsWaitForLoadAOF(t *testing.T) {
 			} else {
 				source.expect("CLUSTER "+purpose+" "+target.id, "+OK")
 			}
-			until(t, "the request", source.s.snaps.TransferWaits)
+			poll.Until(t, source.s.snaps.TransferWaits, "the request")
 			source.dial().send("DEBUG", "LOADAOF")
-			until(t, "the flush", source.s.ks.Empty)
+			poll.Until(t, source.s.ks.Empty, "the flush")
 			source.expect("CONFIG SET rdb-key-save-delay 0", "+OK")
-			until(t, "the save", func() bool { return source.c.infoField("rdb_saves") == "1" })
+			poll.Equal(t, "1", func() string { return source.c.infoField("rdb_saves") }, "the save")
 			require.Never(t, func() bool { return !source.s.snaps.TransferWaits() }, 200*time.Millisecond, 10*time.Millisecond)
 			source.expect("CONFIG SET key-load-delay 0", "+OK")
 			target.awaitKeys(t, 1000)
@@ -182,21 +183,21 @@ func TestMigratedKeysAreDeletedAfterLoadAOF(t *testing.T) {
 	source.c.awaitRewrite()
 	source.expect("CONFIG SET rdb-key-save-delay 100000 key-load-delay 100000", "+OK", "BGSAVE", "+Background",
 		"CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE "+target.id, "+OK")
-	until(t, "the request", source.s.snaps.TransferWaits)
+	poll.Until(t, source.s.snaps.TransferWaits, "the request")
 	loader := source.dial()
 	target.s.ks.Gate(func() { // the migration cannot end yet
 		source.expect("CONFIG SET rdb-key-save-delay 0", "+OK")
-		until(t, "the snapshot", func() bool { return !source.s.snaps.TransferWaits() })
+		poll.Until(t, func() bool { return !source.s.snaps.TransferWaits() }, "the snapshot")
 		loader.send("DEBUG", "LOADAOF")
-		until(t, "the flush", source.s.ks.Empty)
+		poll.Until(t, source.s.ks.Empty, "the flush")
 	})
-	until(t, "the migration", func() bool { return !source.s.table.Load().Mine(3300) })
-	until(t, "the order to delete the keys", func() bool {
+	poll.Until(t, func() bool { return !source.s.table.Load().Mine(3300) }, "the migration")
+	poll.Until(t, func() bool {
 		lost := &source.s.bus.lost
 		lost.mu.Lock()
 		defer lost.mu.Unlock()
 		return lost.pending.Has(3300) || source.s.bus.node.View().Hidden == nil
-	})
+	}, "the order to delete the keys")
 	source.expect("CONFIG SET key-load-delay 0", "+OK")
 	require.Equal(t, "+OK", loader.read())
 	target.awaitKeys(t, 1000)

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // again starts a node on the folder of one that has ended.
@@ -64,7 +66,7 @@ func TestAOFRestarts(t *testing.T) {
 				}
 				for range 3 {
 					require.Contains(t, c.do("BGREWRITEAOF"), "Background append only file rewriting")
-					eventually(t, func() bool {
+					poll.Until(t, func() bool {
 						return n.info("persistence", "aof_rewrite_in_progress") == "0" && n.info("persistence", "aof_rewrite_scheduled") == "0"
 					})
 				}
@@ -73,7 +75,7 @@ func TestAOFRestarts(t *testing.T) {
 				c.do("SELECT", "3")
 				c.do("SET", "there", "1")
 				c.do("SELECT", "0")
-				eventually(t, func() bool { return c.do("EXISTS", "brief") == ":0" })
+				poll.Equal(t, ":0", func() string { return c.do("EXISTS", "brief") })
 				digest := c.do("DEBUG", "DIGEST")
 				require.Equal(t, "+OK", c.do("DEBUG", "LOADAOF"))
 				require.Equal(t, digest, c.do("DEBUG", "DIGEST"))
@@ -100,7 +102,7 @@ func TestAOFWithoutPreamble(t *testing.T) {
 	c := n.dial()
 	c.fill()
 	c.do("BGREWRITEAOF")
-	eventually(t, func() bool { return n.info("persistence", "aof_rewrites") == "1" })
+	poll.Equal(t, "1", func() string { return n.info("persistence", "aof_rewrites") })
 	digest := c.do("DEBUG", "DIGEST")
 	n.s.Close()
 	base, err := os.ReadFile(filepath.Join(n.appendDir(), "appendonly.aof.2.base.aof"))
@@ -162,10 +164,10 @@ func TestAOFRewriteWhileOff(t *testing.T) {
 	c.fill()
 	digest := c.do("DEBUG", "DIGEST")
 	require.Equal(t, "+Background append only file rewriting started", c.do("BGREWRITEAOF"))
-	eventually(t, func() bool { return n.info("persistence", "aof_rewrites") == "1" })
+	poll.Equal(t, "1", func() string { return n.info("persistence", "aof_rewrites") })
 	require.Equal(t, []string{"appendonly.aof.1.base.rdb", "appendonly.aof.manifest"}, n.appendFiles(t))
 	c.do("BGREWRITEAOF")
-	eventually(t, func() bool { return n.info("persistence", "aof_rewrites") == "2" })
+	poll.Equal(t, "2", func() string { return n.info("persistence", "aof_rewrites") })
 	require.Equal(t, []string{"appendonly.aof.2.base.rdb", "appendonly.aof.manifest"}, n.appendFiles(t))
 	n.s.Close()
 	require.Equal(t, digest, n.again(t, false, "--appendonly", "yes").dial().do("DEBUG", "DIGEST"))

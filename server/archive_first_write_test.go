@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
+	"clusternode/internal/testing/poll"
 )
 
 // promoteAndRun runs a command before the archiver's first tick as a primary, because the transaction holds the gate.
@@ -73,7 +74,7 @@ func TestArchiveContinuesAfterRestartsWithoutAMajority(t *testing.T) {
 	n, voter := start(), start()
 	n.expect("CLUSTER ADDSLOTSRANGE 0 8191", "+OK")
 	voter.expect("CLUSTER ADDSLOTSRANGE 8192 16383", "+OK", "CLUSTER MEET 127.0.0.1 "+n.port, "+OK")
-	until(t, "the write", func() bool { return n.c.do("SET", "b", "v") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return n.c.do("SET", "b", "v") }, "the write")
 	n.archived()
 	voter.archived()
 	stop(n)

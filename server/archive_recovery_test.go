@@ -14,13 +14,14 @@ import (
 
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
+	"clusternode/internal/testing/poll"
 )
 
 // crash returns a copy of the files of a node as a kill would leave them. The node uploads nothing more.
 func (a *testArchive) crash(n dbNode) string {
 	a.breakStore()
 	defer a.restoreStore()
-	until(a.t, "the failed upload", func() bool { n.c.do("INCR", "unsent"); return n.archiving().Error != "" })
+	poll.Until(a.t, func() bool { n.c.do("INCR", "unsent"); return n.archiving().Error != "" }, "the failed upload")
 	dir := a.t.TempDir()
 	n.s.ks.Gate(func() {
 		require.NoError(a.t, os.CopyFS(filepath.Join(dir, "appendonlydir"), os.DirFS(filepath.Join(n.dir(), "appendonlydir"))))
@@ -44,7 +45,7 @@ func TestArchiveRecoversFromTheAOF(t *testing.T) {
 		if round == 1 {
 			n.archived()
 			n.expect("BGREWRITEAOF", "+Background")
-			until(t, "the rewrite", func() bool { return n.c.infoField("aof_rewrites") == "1" })
+			poll.Equal(t, "1", func() string { return n.c.infoField("aof_rewrites") }, "the rewrite")
 			n.archived()
 		}
 		dir := a.crash(n)
@@ -62,7 +63,7 @@ func TestArchiveContinuesOnAReplicaThatIsPromotedAfterARestart(t *testing.T) {
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--appendonly", "yes")
-	until(t, "the AOF", func() bool { return r.c.infoField("aof_rewrite_in_progress") == "0" })
+	poll.Equal(t, "0", func() string { return r.c.infoField("aof_rewrite_in_progress") }, "the AOF")
 	a.breakStore()
 	p.expect("SET k v", "+OK")
 	p.replicatedTo(r)
@@ -86,7 +87,7 @@ func TestArchiveContinuesOnAReplicaThatRestartedDuringAnOutage(t *testing.T) {
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--appendonly", "yes")
-	until(t, "the AOF", func() bool { return r.c.infoField("aof_rewrite_in_progress") == "0" })
+	poll.Equal(t, "0", func() string { return r.c.infoField("aof_rewrite_in_progress") }, "the AOF")
 	a.breakStore()
 	p.expect("CONFIG SET archive-max-delay 1m", "+OK")
 	p.c.do("SET", "large", noise(format.PartSize+5))
@@ -114,15 +115,15 @@ func TestArchiveUploadsBeforeARewriteDropsTheWrites(t *testing.T) {
 	n := a.start("--appendonly", "yes")
 	n.archived()
 	n.expect("CONFIG SET archive-max-delay 1m", "+OK")
-	until(t, "the new layout", func() bool { return len(a.objects(format.LayoutManifest)) == 2 })
+	poll.Until(t, func() bool { return len(a.objects(format.LayoutManifest)) == 2 }, "the new layout")
 	n.expect("SET k v", "+OK")
 	offset := n.s.repl.Stream.Offset()
 	n.expect("BGREWRITEAOF", "+Background")
 	var last format.Name
-	until(t, "the segment", func() bool {
+	poll.Until(t, func() bool {
 		last, _ = format.ParseName(slices.Max(a.objects(format.Segment)))
 		return last.To >= offset
-	})
+	}, "the segment")
 	require.Less(t, last.End-last.Start, int64(59000), "it has waited for archive-max-delay")
 }
 
@@ -154,19 +155,19 @@ func TestArchiveTakesNoBaseWhileTheAOFIsReloaded(t *testing.T) {
 	n := a.start("--appendonly", "yes")
 	n.c.do("EVAL", "for i = 1, 1000 do redis.call('SET', i, i) end", "0")
 	n.expect("BGREWRITEAOF", "+Background")
-	until(t, "the rewrite", func() bool { return n.c.infoField("aof_rewrites") == "1" })
+	poll.Equal(t, "1", func() string { return n.c.infoField("aof_rewrites") }, "the rewrite")
 	n.archived()
 	want := n.c.do("DEBUG", "DIGEST")
 	n.expect("CONFIG SET key-load-delay 100000", "+OK")
 	loader := n.dial()
 	loader.send("DEBUG", "LOADAOF")
-	until(t, "the load", func() bool { return n.c.infoField("loading") == "1" })
+	poll.Equal(t, "1", func() string { return n.c.infoField("loading") }, "the load")
 	n.s.repl.archive.RenewBase()
 	segments := len(a.objects(format.Segment))
-	until(t, "more segments", func() bool { return len(a.objects(format.Segment)) >= segments+3 })
+	poll.Until(t, func() bool { return len(a.objects(format.Segment)) >= segments+3 }, "more segments")
 	during := time.Now()
 	n.expect("CONFIG SET key-load-delay 0", "+OK")
-	until(t, "the end of the load", func() bool { return n.c.infoField("loading") == "0" })
+	poll.Equal(t, "0", func() string { return n.c.infoField("loading") }, "the end of the load")
 	a.requireLatest(n)
 	require.Equal(t, want, a.replay("", catalog.Request{At: during}).do("DEBUG", "DIGEST"))
 }
@@ -196,7 +197,7 @@ func TestArchiveDistrustsAReplicaWithOtherData(t *testing.T) {
 	for name, change := range map[string]func(a *testArchive, p, r dbNode){
 		"eviction": func(_ *testArchive, _, r dbNode) {
 			r.expect("CONFIG SET replica-ignore-maxmemory no maxmemory-policy allkeys-random maxmemory 1", "+OK")
-			until(r.t, "the eviction", func() bool { return r.c.do("DBSIZE") == ":0" })
+			poll.Equal(r.t, ":0", func() string { return r.c.do("DBSIZE") }, "the eviction")
 			r.expect("CONFIG SET maxmemory 0", "+OK")
 		},
 		"while the archive is off": func(a *testArchive, p, r dbNode) {
@@ -204,7 +205,7 @@ func TestArchiveDistrustsAReplicaWithOtherData(t *testing.T) {
 			for _, n := range []dbNode{p, r} {
 				require.Equal(n.t, "+OK", n.c.do("CONFIG", "SET", "archive-url", ""))
 			}
-			until(p.t, "the end of the branch", func() bool { return len(a.objects(format.EndManifest)) > 0 })
+			poll.Until(p.t, func() bool { return len(a.objects(format.EndManifest)) > 0 }, "the end of the branch")
 			p.expect("DEBUG POPULATE 10", "+OK", "CONFIG SET archive-url "+url, "+OK")
 			p.archived()
 			r.expect("CONFIG SET archive-url "+url, "+OK")
@@ -316,7 +317,7 @@ func TestArchiveRewritesTheAOFAfterDataIsReplaced(t *testing.T) {
 	n := a.start("--appendonly", "yes")
 	n.archived()
 	n.expect("DEBUG POPULATE 10", "+OK")
-	until(t, "the rewrite", func() bool { return n.c.infoField("aof_rewrites") != "0" })
+	poll.Until(t, func() bool { return n.c.infoField("aof_rewrites") != "0" }, "the rewrite")
 	n.archived()
 	n.s.Close()
 	n = a.start("--appendonly", "yes", "--dir", n.dir())
@@ -346,9 +347,9 @@ func TestArchiveKeepsTheSpoolOfAnotherURL(t *testing.T) {
 			n.expect("SET k v", "+OK")
 			time.Sleep(2 * time.Millisecond) // marks are rounded up
 			at := time.Now()
-			until(t, "the error", func() bool { return n.archiving().Error != "" })
+			poll.Until(t, func() bool { return n.archiving().Error != "" }, "the error")
 			use("file://" + a.mount + "-typo/archive")
-			until(t, "the warning", warns)
+			poll.Until(t, warns, "the warning")
 
 			a.restoreStore()
 			use("file://" + a.mount + "/archive")
@@ -369,7 +370,7 @@ func TestArchiveRenewsTheLayoutWithEachBase(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.Chtimes(layout, old, old))
 	r.expect("CONFIG SET archive-base-interval 1s", "+OK")
-	until(t, "the replica's base", func() bool { return len(a.objects(format.BaseManifest)) > 1 })
+	poll.Until(t, func() bool { return len(a.objects(format.BaseManifest)) > 1 }, "the replica's base")
 	info, err := os.Stat(layout)
 	require.NoError(t, err)
 	require.True(t, info.ModTime().After(old.Add(time.Minute)))
@@ -384,11 +385,11 @@ func TestArchiveNoticesAnotherDirectory(t *testing.T) {
 	n := a.start()
 	n.expect("SET k v", "+OK")
 	n.archived()
-	until(t, "the ID", func() bool { return len(n.archiving().StoreIDs) > 0 })
+	poll.Until(t, func() bool { return len(n.archiving().StoreIDs) > 0 }, "the ID")
 	first := n.archiving().StoreIDs
 	require.NoError(t, os.Rename(filepath.Join(a.real, "archive"), filepath.Join(a.real, "unmounted")))
 	require.NoError(t, os.MkdirAll(filepath.Join(a.real, "archive"), 0o700))
-	until(t, "another ID", func() bool { return format.OtherStore(first, n.archiving().StoreIDs) && n.archiving().Gaps > 0 })
+	poll.Until(t, func() bool { return format.OtherStore(first, n.archiving().StoreIDs) && n.archiving().Gaps > 0 }, "another ID")
 	a.requireLatest(n)
 }
 
@@ -403,7 +404,7 @@ func TestArchiveKeepsTheLastWritesOfADemotedPrimary(t *testing.T) {
 	demoted.c.do("SET", "large", noise(6*format.PartSize))
 	demoted.expect("SET last v", "+OK", "REPLICAOF 127.0.0.1 "+p.port, "+OK")
 	p.replicatedTo(demoted)
-	until(t, "the end of the branch", func() bool { return len(a.objects(format.EndManifest)) == 1 })
+	poll.Until(t, func() bool { return len(a.objects(format.EndManifest)) == 1 }, "the end of the branch")
 	require.Equal(t, p.archiving().Lineage, a.lineage("").ID)
 	require.Equal(t, ":2", a.replay(lineage, catalog.Request{}).do("EXISTS", "large", "last"))
 }
@@ -419,10 +420,8 @@ func TestArchiveKeepsTheLastWritesOfAResynchronizedReplica(t *testing.T) {
 	a.breakStore()
 	p.expect("CONFIG SET archive-max-delay 10s", "+OK", "SET last v", "+OK", "WAIT 1 0", ":1")
 	r.expect("REPLICAOF 127.0.0.1 "+other.port, "+OK")
-	until(t, "the new primary's branch", func() bool { return r.archiving().Lineage == other.archiving().Lineage })
+	poll.Until(t, func() bool { return r.archiving().Lineage == other.archiving().Lineage }, "the new primary's branch")
 	p.s.Close()
 	a.restoreStore()
-	until(t, "the replica's upload", func() bool {
-		return a.replay(lineage, catalog.Request{AcceptStale: true}).do("EXISTS", "last") == ":1"
-	})
+	poll.Equal(t, ":1", func() string { return a.replay(lineage, catalog.Request{AcceptStale: true}).do("EXISTS", "last") }, "the replica's upload")
 }

@@ -18,6 +18,7 @@ import (
 	"clusternode/internal/archive/store"
 	"clusternode/internal/commit"
 	"clusternode/internal/netx/pausing"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -56,7 +57,7 @@ func (a *testArchive) start(directives ...string) dbNode {
 // follow starts a replica, and waits until it could continue the archive without a base.
 func (a *testArchive) follow(p dbNode, directives ...string) dbNode {
 	r := a.start(append(directives, "--replicaof", "127.0.0.1", p.port)...)
-	until(a.t, "the replica to record", func() bool { return !r.archiving().LastBase.IsZero() })
+	poll.Until(a.t, func() bool { return !r.archiving().LastBase.IsZero() }, "the replica to record")
 	for range 2 { // the second mark announces the first upload
 		p.c.do("INCR", "joined")
 		p.archived()
@@ -69,13 +70,13 @@ func (n dbNode) archiving() machine.Status { return n.s.repl.archive.Status() }
 
 func (n dbNode) replicatedTo(r dbNode) {
 	offset := n.s.repl.Stream.Offset()
-	until(n.t, "the replica", func() bool { return r.s.repl.Stream.Offset() >= offset && r.s.repl.link.Up() })
+	poll.Until(n.t, func() bool { return r.s.repl.Stream.Offset() >= offset && r.s.repl.link.Up() }, "the replica")
 }
 
 // archived waits until the writes so far are in the store, and returns a later time.
 func (n dbNode) archived() time.Time {
 	written := time.Now().Add(time.Millisecond)
-	until(n.t, "the upload", func() bool { st := n.archiving(); return st.State == machine.Active && st.LatestPoint.After(written) })
+	poll.Until(n.t, func() bool { st := n.archiving(); return st.State == machine.Active && st.LatestPoint.After(written) }, "the upload")
 	time.Sleep(2 * time.Millisecond) // marks are rounded up
 	return time.Now()
 }
@@ -126,7 +127,7 @@ func (a *testArchive) replay(lineage string, r catalog.Request) *testClient {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "appendonly.aof"), file, 0o600))
 	n := startNode(t, true, "--dir", dir, "--appendonly", "yes", "--aof-load-truncated", "no")
-	until(t, "the load", n.s.life.isLoaded)
+	poll.Until(t, n.s.life.isLoaded, "the load")
 	return n.dial()
 }
 
@@ -171,19 +172,19 @@ func TestArchiveSurvivesFailoversDuringAnOutage(t *testing.T) {
 	a.breakStore()
 	first.expect("SELECT 3", "+OK", "RPUSH list 1", ":1")
 	first.c.do("SET", "large", noise(3*format.PartSize))
-	until(t, "the error", func() bool { return first.archiving().Error != "" })
+	poll.Until(t, func() bool { return first.archiving().Error != "" }, "the error")
 	require.NoError(t, first.s.Shutdown(ShutdownFlags{}))
 	<-first.s.Done()
 	second.expect("REPLICAOF NO ONE", "+OK", "SELECT 3", "+OK", "RPUSH list 2", ":2")
 	third.expect("REPLICAOF 127.0.0.1 "+second.port, "+OK")
-	until(t, "the second branch", func() bool { return second.archiving().State == machine.Starting })
+	poll.Until(t, func() bool { return second.archiving().State == machine.Starting }, "the second branch")
 	second.replicatedTo(third)
 	second.s.Close()
 	third.expect("REPLICAOF NO ONE", "+OK", "SELECT 3", "+OK", "RPUSH list 3", ":3")
 	a.restoreStore()
 	a.requireLatest(third)
 	a.requireContinuous()
-	until(t, "an empty spool", func() bool { return third.archiving().PendingBytes == 0 })
+	poll.Until(t, func() bool { return third.archiving().PendingBytes == 0 }, "an empty spool")
 }
 
 func TestArchiveContinuesAfterFailoverCommands(t *testing.T) {
@@ -193,7 +194,7 @@ func TestArchiveContinuesAfterFailoverCommands(t *testing.T) {
 	r := a.follow(p)
 	for range 2 {
 		p.expect("INCR n", ":", "FAILOVER", "+OK")
-		until(t, "the failover", func() bool { return p.s.repl.link.Up() && !r.s.repl.Replica.Load() })
+		poll.Until(t, func() bool { return p.s.repl.link.Up() && !r.s.repl.Replica.Load() }, "the failover")
 		p, r = r, p
 		p.expect("INCR n", ":")
 		a.requireLatest(p)
@@ -212,7 +213,7 @@ func TestArchiveContinuesAfterARestartDuringAnOutage(t *testing.T) {
 			n.archived()
 			a.breakStore()
 			n.expect("SET short v PX 1", "+OK", "INCR n", ":1")
-			until(t, "the error", func() bool { return n.archiving().Error != "" })
+			poll.Until(t, func() bool { return n.archiving().Error != "" }, "the error")
 			require.NoError(t, n.s.Shutdown(ShutdownFlags{}))
 			<-n.s.Done()
 			a.restoreStore()
@@ -255,7 +256,7 @@ func TestArchiveHasAGapWhenTheSpoolIsFull(t *testing.T) {
 	n.archived()
 	a.breakStore()
 	n.c.do("SET", "large", noise(3*format.PartSize))
-	until(t, "the gap", func() bool { return n.archiving().State == machine.Gap })
+	poll.Until(t, func() bool { return n.archiving().State == machine.Gap }, "the gap")
 	require.Less(t, n.archiving().PendingBytes, int64(2*format.PartSize))
 	lost := time.Now()
 	time.Sleep(time.Second) // a shorter pause is within the promised delay
@@ -275,7 +276,7 @@ func TestArchiveNoticesDeletedObjects(t *testing.T) {
 			n.expect("SET k v", "+OK")
 			n.archived()
 			require.NoError(t, a.store.Delete(t.Context(), a.objects(kind)...))
-			until(t, "the audit", func() bool { return n.archiving().Gaps > 0 })
+			poll.Until(t, func() bool { return n.archiving().Gaps > 0 }, "the audit")
 			a.requireLatest(n)
 		})
 	}
@@ -288,10 +289,10 @@ func TestArchiveTakesBasesOnAReplicaAndExpiresOldOnes(t *testing.T) {
 	r := a.follow(p)
 	first := a.objects(format.BaseManifest)[0]
 	r.expect("CONFIG SET archive-base-interval 1s", "+OK")
-	until(t, "the retention", func() bool {
+	poll.Until(t, func() bool {
 		p.c.do("INCR", "n")
 		return a.objects(format.BaseManifest)[0] != first
-	})
+	}, "the retention")
 	p.archived()
 	want := p.c.do("GET", "n")
 	require.Zero(t, p.archiving().Gaps)
@@ -318,7 +319,7 @@ func TestArchiveGivesACopyItsOwnLineage(t *testing.T) {
 			clone.archived()
 			original.expect("SET k original", "+OK")
 			clone.expect("SET k copy", "+OK")
-			until(t, "a new lineage", func() bool { return clone.archiving().Lineage != original.archiving().Lineage })
+			poll.Until(t, func() bool { return clone.archiving().Lineage != original.archiving().Lineage }, "a new lineage")
 			a.requireLatest(original)
 			a.requireLatest(clone)
 			_, err := a.catalog().Choose("")
@@ -339,13 +340,13 @@ func TestArchiveAbandonsTheLineagesOfNodesThatFormACluster(t *testing.T) {
 		n.expect("CLUSTER DELSLOTSRANGE "+surplus, "+OK")
 		nodes = append(nodes, n)
 	}
-	until(t, "the node without slots", func() bool { return nodes[2].archiving().State == machine.Idle })
+	poll.Until(t, func() bool { return nodes[2].archiving().State == machine.Idle }, "the node without slots")
 	time.Sleep(time.Second) // a shorter pause is never a gap
 	nodes[0].expect("CLUSTER MEET 127.0.0.1 "+nodes[1].port, "+OK", "CLUSTER MEET 127.0.0.1 "+nodes[2].port, "+OK")
-	until(t, "the cluster", func() bool { return nodes[0].archiving().Lineage == nodes[1].archiving().Lineage })
+	poll.Until(t, func() bool { return nodes[0].archiving().Lineage == nodes[1].archiving().Lineage }, "the cluster")
 	for range 2 { // the second write of each shard follows the first point of both
 		for i, key := range []string{"b", "a"} {
-			until(t, "the write", func() bool { return nodes[i].c.do("INCR", key)[0] == ':' })
+			poll.Until(t, func() bool { return nodes[i].c.do("INCR", key)[0] == ':' }, "the write")
 			nodes[i].archived()
 		}
 	}
@@ -363,7 +364,7 @@ func TestArchiveFollowsASlot(t *testing.T) {
 	var times []time.Time
 	write := func() {
 		from.archived()
-		until(t, "the write", func() bool { return from.c.do("INCR", "{b}")[0] == ':' })
+		poll.Until(t, func() bool { return from.c.do("INCR", "{b}")[0] == ':' }, "the write")
 		times = append(times, from.archived())
 		from.expect("INCR other{b}", ":")
 		from.archived()
@@ -371,7 +372,7 @@ func TestArchiveFollowsASlot(t *testing.T) {
 	write()
 	alone := from.archiving().Lineage
 	from.expect("CLUSTER MEET 127.0.0.1 "+to.port, "+OK")
-	until(t, "the cluster", func() bool { return from.archiving().Lineage != alone && to.serves() })
+	poll.Until(t, func() bool { return from.archiving().Lineage != alone && to.serves() }, "the cluster")
 	for range 2 {
 		from.expect("CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE "+to.s.bus.node.View().MyID(), "+OK")
 		from.awaitKeys(t, 0)
@@ -393,9 +394,9 @@ func TestArchiveBaseSchedulesBgsave(t *testing.T) {
 	a := newTestArchive(t)
 	n := a.start("--archive-url", "", "--enable-protected-configs", "yes", "--rdb-key-save-delay", "10000")
 	n.expect("DEBUG POPULATE 10000", "+OK", "CONFIG SET archive-url file://"+a.real+"/archive", "+OK")
-	until(t, "the base", n.s.snaps.Running)
+	poll.Until(t, n.s.snaps.Running, "the base")
 	n.expect("BGSAVE", "scheduled", "CONFIG SET rdb-key-save-delay 0", "+OK")
-	until(t, "the save", func() bool { return n.c.infoField("rdb_saves") == "1" })
+	poll.Equal(t, "1", func() string { return n.c.infoField("rdb_saves") }, "the save")
 }
 
 // As when all nodes of a synchronous shard stop at once, the last write is saved but not committed.
@@ -408,7 +409,7 @@ func TestArchiveContinuesAfterAStopWithUncommittedWrites(t *testing.T) {
 	n.s.repl.Commits.Apply(commit.Rule{Primary: true}, false)
 	n.s.repl.Commits.Apply(commit.Rule{Primary: true, Synchronous: true, Replicas: []string{"gone"}}, false)
 	n.c.send("MSET", "k", "later", "other", "1")
-	until(t, "the write", func() bool { return n.s.ks.DBSize(0) == 2 })
+	poll.Until(t, func() bool { return n.s.ks.DBSize(0) == 2 }, "the write")
 	require.NoError(t, n.s.Shutdown(ShutdownFlags{}))
 	<-n.s.Done()
 	require.Equal(t, `$"committed"`, a.replay("", catalog.Request{}).do("GET", "k"))
@@ -438,10 +439,10 @@ func TestArchiveBeginsDuringAnOutageAndChangesItsKeyWithoutAGap(t *testing.T) {
 	a := newTestArchive(t)
 	a.breakStore()
 	n := a.start()
-	until(t, "the spooled base", func() bool {
+	poll.Until(t, func() bool {
 		files, _ := os.ReadDir(filepath.Join(n.dir(), "dump.rdb.archive", "spool-base"))
 		return len(files) > 0
-	})
+	}, "the spooled base")
 	n.expect("SET k v", "+OK")
 	time.Sleep(2 * time.Millisecond)
 	at := time.Now()
@@ -454,6 +455,6 @@ func TestArchiveBeginsDuringAnOutageAndChangesItsKeyWithoutAGap(t *testing.T) {
 	key, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
 	n.expect("CONFIG SET archive-encryption-key "+key.Recipient().String(), "+OK")
-	until(t, "a new base", func() bool { return len(a.objects(format.BaseManifest)) == 2 })
+	poll.Until(t, func() bool { return len(a.objects(format.BaseManifest)) == 2 }, "a new base")
 	require.Len(t, a.objects(format.LayoutManifest), 1)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/verify/digest"
 )
 
@@ -17,12 +18,12 @@ func (n dbNode) damage() {
 
 // findMismatch verifies the replica r of p until it has a mismatch. Base snapshots cancel verifications.
 func findMismatch(p, r dbNode) {
-	until(p.t, "the mismatch", func() bool {
+	poll.Until(p.t, func() bool {
 		if p.s.snaps.Idle() && r.s.snaps.Idle() {
 			p.c.do("REPLCONF", digest.OptionStart, fmt.Sprintf(`{"id":%d}`, rand.Uint64()))
 		}
 		return r.s.repl.link.Verifier().Status().Mismatch
-	})
+	}, "the mismatch")
 }
 
 func TestArchiveTakesABaseAfterPromotingAMismatch(t *testing.T) {
@@ -33,7 +34,7 @@ func TestArchiveTakesABaseAfterPromotingAMismatch(t *testing.T) {
 	r.damage()
 	before := r.archiving().LastBase
 	findMismatch(p, r)
-	until(t, "the primary's new base", func() bool { return r.archiving().LastBase.After(before) })
+	poll.Until(t, func() bool { return r.archiving().LastBase.After(before) }, "the primary's new base")
 	p.s.Close()
 	r.expect("REPLICAOF NO ONE", "+OK")
 	a.requireLatest(r)
@@ -46,9 +47,9 @@ func TestArchiveReplacesTheBaseOfAReplicaWithAMismatch(t *testing.T) {
 	r := a.follow(p, "--replica-read-only", "no")
 	r.damage()
 	r.expect("CONFIG SET archive-base-interval 1s", "+OK")
-	until(t, "the replica's base", func() bool { return len(a.objects(format.BaseManifest)) > 1 })
+	poll.Until(t, func() bool { return len(a.objects(format.BaseManifest)) > 1 }, "the replica's base")
 	before := p.archiving().LastBase // it looks for the bases of replicas only when its own interval has passed
 	findMismatch(p, r)
-	until(t, "the primary's new base", func() bool { return p.archiving().LastBase.After(before) })
+	poll.Until(t, func() bool { return p.archiving().LastBase.After(before) }, "the primary's new base")
 	a.requireLatest(p)
 }

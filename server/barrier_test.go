@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/appendonly"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 )
 
@@ -39,10 +40,10 @@ func TestRepliesWaitForTheAOFWrite(t *testing.T) {
 		withStallFS(t, policy, func(t *testing.T, n *testNode, fs *stallfs.FS) {
 			pusher, popper, reader := n.dial(), n.dial(), n.dial()
 			popper.send("BLPOP", "list", "0")
-			eventually(t, func() bool { return n.s.clients.blocked.Load() == 1 })
+			poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 1 })
 			resume := fs.Writes.Stall(t)
 			pusher.send("RPUSH", "list", "a", "b")
-			eventually(t, fs.Writes.Reached)
+			poll.Until(t, fs.Writes.Reached)
 			reader.send("LLEN", "list")
 			require.True(t, pusher.quiet() && popper.quiet() && reader.quiet())
 			resume()
@@ -60,10 +61,10 @@ func TestSlowFsyncDoesNotStopAOFWrites(t *testing.T) {
 		c := n.dial()
 		resume := fs.Syncs.Stall(t)
 		c.do("SET", "k", "before")
-		eventually(t, fs.Syncs.Reached)
-		until(t, "INFO shows the fsync", func() bool { return n.info("persistence", "aof_pending_bio_fsync") == "1" })
+		poll.Until(t, fs.Syncs.Reached)
+		poll.Equal(t, "1", func() string { return n.info("persistence", "aof_pending_bio_fsync") }, "INFO shows the fsync")
 		require.Equal(t, "+OK", c.do("SET", "k", "during"))
-		eventually(t, func() bool { return strings.Contains(n.firstIncrement(), "during") })
+		poll.Contains(t, "during", func() string { return n.firstIncrement() })
 		require.Equal(t, "*[:0 :0]", c.do("WAITAOF", "1", "0", "1"))
 		resume()
 		require.Equal(t, "*[:1 :0]", c.do("WAITAOF", "1", "0", "0"))
@@ -77,22 +78,22 @@ func TestAOFWriteStuckBehindFsync(t *testing.T) {
 		c := n.dial()
 		fs.Syncs.Stall(t)
 		c.do("SET", "k", "before")
-		eventually(t, fs.Syncs.Reached)
+		poll.Until(t, fs.Syncs.Reached)
 		var resume func()
-		until(t, "a reply passes", func() (passed bool) { // a stalled process may miss the interval
+		poll.Until(t, func() (passed bool) { // a stalled process may miss the interval
 			resume = fs.Writes.Stall(t)
 			c.send("SET", "k", "early")
-			eventually(t, fs.Writes.Reached)
+			poll.Until(t, fs.Writes.Reached)
 			time.Sleep(appendonly.StuckLimit)
 			if passed = !c.quiet(); !passed {
 				resume()
 			}
 			require.Equal(t, "+OK", c.read())
 			return passed
-		})
+		}, "a reply passes")
 		c.send("SET", "k", "late")
 		require.True(t, c.quiet())
-		eventually(t, func() bool { return n.s.aof.StalledFor(n.s.sinceStart()) > 0 })
+		poll.Until(t, func() bool { return n.s.aof.StalledFor(n.s.sinceStart()) > 0 })
 		resume()
 		require.Equal(t, "+OK", c.read())
 		require.Zero(t, n.s.aof.StalledFor(n.s.sinceStart()))
@@ -114,7 +115,7 @@ func TestFailedFsyncIsNotAcknowledged(t *testing.T) {
 	withStallFS(t, "everysec", func(t *testing.T, n *testNode, fs *stallfs.FS) {
 		c := n.dial()
 		fs.Syncs.Fails.Store(true)
-		eventually(t, func() bool { return strings.Contains(c.do("SET", "k", "1"), "MISCONF") })
+		poll.Contains(t, "MISCONF", func() string { return c.do("SET", "k", "1") })
 		require.Equal(t, "*[:0 :0]", c.do("WAITAOF", "1", "0", "1"))
 		fs.Syncs.Fails.Store(false)
 		require.Equal(t, "*[:1 :0]", c.do("WAITAOF", "1", "0", "0"))
@@ -183,7 +184,7 @@ func TestBlockedClientIsNotServedFromExpiredKey(t *testing.T) {
 	n := startNode(t, false)
 	c, popper := n.dial(), n.dial()
 	popper.send("BLPOP", "list", "0")
-	eventually(t, func() bool { return n.s.clients.blocked.Load() == 1 })
+	poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 1 })
 	for _, line := range []string{"MULTI", "RPUSH list old", "PEXPIRE list 1", "DEBUG SLEEP 0.02", "EXEC", "RPUSH list new"} {
 		c.do(strings.Fields(line)...)
 	}
@@ -198,7 +199,7 @@ func TestWaitAOFEndsWhenAOFIsDisabled(t *testing.T) {
 		c.do("INCR", "n")
 		c.send("WAITAOF", "1", fmt.Sprint(replicas), "0")
 	}
-	eventually(t, func() bool { return n.s.clients.blocked.Load() == 2 })
+	poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 2 })
 	require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "appendonly", "no"))
 	for _, c := range clients {
 		require.Equal(t, "-ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.", c.read())

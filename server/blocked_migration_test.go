@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // The replies are those of Redis 7.2. Keys tagged {b} are in slot 3300.
@@ -22,7 +24,7 @@ func TestBlockedClientsDuringSlotMigration(t *testing.T) {
 				require.Equal(t, "+OK", c.do("ASKING"))
 			}
 			c.send(strings.Fields(command)...)
-			eventually(t, func() bool { return n.s.clients.blocked.Load() > before })
+			poll.Until(t, func() bool { return n.s.clients.blocked.Load() > before })
 			return c
 		}
 		require.Equal(t, "+OK", a.do("XGROUP", "CREATE", "{b}s", "g", "$", "MKSTREAM"))
@@ -44,7 +46,7 @@ func TestBlockedClientsDuringSlotMigration(t *testing.T) {
 		for command, c := range waiting {
 			require.Equal(t, "-MOVED 3300 127.0.0.1:"+port, c.read(), command)
 		}
-		eventually(t, func() bool { return b.do("RPUSH", "{b}t", "v") == ":1" })
+		poll.Equal(t, ":1", func() string { return b.do("RPUSH", "{b}t", "v") })
 		require.Equal(t, `*[$"{b}t" $"v"]`, asking.read())
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/testing/poll"
 )
 
 // A command may cause a message for its own client and then block.
@@ -23,7 +24,7 @@ func TestBlockingCommandKeepsItsOwnMessages(t *testing.T) {
 			c.do("SUBSCRIBE", "__keyevent@0__:expired")
 			time.Sleep(5 * time.Millisecond)
 			c.send(strings.Fields("BLPOP k " + strings.Repeat("missing ", extraKeys) + "0")...)
-			eventually(t, func() bool { return n.s.clients.blocked.Load() == 1 })
+			poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 1 })
 			require.Equal(t, "*[]", other.do("KEYS", "*"))
 			require.Equal(t, "+PONG", other.do("PING"))
 			require.Equal(t, "+PONG", other.do("PING"))
@@ -78,9 +79,9 @@ func TestKeylessCommandAfterLeaseLossWithBlockedClient(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3, !haveLoops)
 	s, popper, admin := nodes[0].s, nodes[0].dial(), nodes[0].dial()
-	until(t, "the first write", func() bool { return popper.do("SET", "b", "v") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return popper.do("SET", "b", "v") }, "the first write")
 	popper.send("BLPOP", "{b}list", "0")
-	eventually(t, func() bool { return s.clients.blocked.Load() == 1 })
+	poll.Until(t, func() bool { return s.clients.blocked.Load() == 1 })
 	b := s.clients.byID.blockedClient()
 	w := s.pool.get()
 	refusal := w.routeWaiting(b, b.slots[0])
@@ -90,7 +91,7 @@ func TestKeylessCommandAfterLeaseLossWithBlockedClient(t *testing.T) {
 	nodes[2].s.Close()
 	require.NoError(t, s.cfg.Set([]config.Pair{{Name: "cluster-node-timeout", Value: "200"}}, true))
 	require.Contains(t, popper.read(), "-CLUSTERDOWN")
-	until(t, "the lease expires", func() bool { return s.bus.node.Leased() <= 0 })
+	poll.Until(t, func() bool { return s.bus.node.Leased() <= 0 }, "the lease expires")
 	require.Contains(t, admin.do("INFO", "cluster"), "cluster_enabled:1")
 }
 

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // blocks sends a command that has to wait, and returns when it does.
@@ -15,7 +17,7 @@ func (n *testNode) blocks(c *testClient, args ...string) {
 	n.t.Helper()
 	before := n.s.clients.blocked.Load()
 	c.send(args...)
-	eventually(n.t, func() bool { return n.s.clients.blocked.Load() == before+1 })
+	poll.Until(n.t, func() bool { return n.s.clients.blocked.Load() == before+1 })
 }
 
 func TestBlockedClients(t *testing.T) {
@@ -102,7 +104,7 @@ func TestBlockedClients(t *testing.T) {
 			d := n.dial()
 			n.blocks(d, "BLPOP", "k", "k2", "0")
 			require.NoError(t, d.nc.Close())
-			eventually(t, func() bool { return n.s.clients.blocked.Load() == 0 && n.s.ks.WaitedKeys() == 0 })
+			poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 0 && n.s.ks.WaitedKeys() == 0 })
 		})
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"clusternode/config"
 	"clusternode/gossip/member"
 	"clusternode/internal/redislog"
+	"clusternode/internal/testing/poll"
 )
 
 // startBound starts a cluster node on one loopback address.
@@ -26,7 +27,7 @@ func startBound(t *testing.T, ip string, directives ...string) (n *testNode, por
 
 func (c *testClient) awaitNodesText(text string) {
 	c.t.Helper()
-	until(c.t, text+" in CLUSTER NODES", func() bool { return strings.Contains(c.do("CLUSTER", "NODES"), text) })
+	poll.Contains(c.t, text, func() string { return c.do("CLUSTER", "NODES") }, text+" in CLUSTER NODES")
 }
 
 func TestAnnouncedAddressFollowsConfig(t *testing.T) {
@@ -102,15 +103,15 @@ func TestReplicaRefusesAnotherNodeAtItsPrimarysAddress(t *testing.T) {
 	require.Equal(t, "+OK", rc.do("CLUSTER", "MEET", "127.0.0.1", port))
 	rc.awaitNodesText(id)
 	require.Equal(t, "+OK", rc.do("CLUSTER", "REPLICATE", id))
-	until(t, "a write", func() bool { return pc.do("SET", "k", "v") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return pc.do("SET", "k", "v") }, "a write")
 	synced(t, primary, replica)
 	primary.s.Close()
 
 	other, _ := startBound(t, "127.0.0.1", "--port", port)
 	oc := other.dial()
-	until(t, "repeated attempts to replicate", func() bool {
+	poll.Until(t, func() bool {
 		return oc.field("stats", "total_connections_received") > 3 || replica.s.ksKeys() == 0
-	})
+	}, "repeated attempts to replicate")
 	require.Equal(t, ":1", rc.do("DBSIZE"))
 	require.Zero(t, oc.field("stats", "sync_full"))
 	rc.awaitNodesText(id + " :0@0 ")
@@ -124,5 +125,5 @@ func TestReplicaWithRenamedClusterCommand(t *testing.T) {
 	require.Equal(t, "+OK", rc.do("CLUSTER", "MEET", "127.0.0.1", port))
 	rc.awaitNodesText(id)
 	require.Equal(t, "+OK", rc.do("CLUSTER", "REPLICATE", id))
-	until(t, "the replication link", replica.s.repl.link.Up)
+	poll.Until(t, replica.s.repl.link.Up, "the replication link")
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestDebugBusFaults(t *testing.T) {
@@ -20,14 +22,14 @@ func TestDebugBusFaults(t *testing.T) {
 
 	require.Equal(t, "+OK", b.do("DEBUG", "DROP-CLUSTER-PACKET-FILTER", "4"))
 	a.do("PUBLISH", "c", "dropped")
-	eventually(t, func() bool { return receiver.LinkStats().PublishReceived == 1 })
+	poll.Until(t, func() bool { return receiver.LinkStats().PublishReceived == 1 })
 	require.Equal(t, "+OK", b.do("DEBUG", "DROP-CLUSTER-PACKET-FILTER", "10"))
 	nextMessageIs("unfiltered")
 
 	for _, direction := range []string{"TO", "from", "all"} {
 		created := sender.Links()[0].CreateTime
 		require.Equal(t, "+OK", a.do("DEBUG", "CLUSTERLINK", "KILL", direction, id))
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			links := sender.Links()
 			return len(links) == 2 && links[1].CreateTime > created
 		})

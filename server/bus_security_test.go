@@ -12,6 +12,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/redislog"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -22,18 +23,18 @@ func TestSecretRotationByConfigSet(t *testing.T) {
 	p.awaitClusterInfo("cluster_bus_authentication:none")
 	sent := 0
 	subscribe := func() *testClient {
-		until(t, "a link", func() bool { return len(p.s.bus.node.Links()) > 0 && len(r.s.bus.node.Links()) > 0 })
+		poll.Until(t, func() bool { return len(p.s.bus.node.Links()) > 0 && len(r.s.bus.node.Links()) > 0 }, "a link")
 		c := r.dial()
 		c.do("SUBSCRIBE", "c")
 		// A link whose peer acknowledges the subscription late is replaced, so wait until messages arrive.
 		probe := r.dial()
 		probe.do("SUBSCRIBE", "probe")
-		until(t, "a message", func() bool {
+		poll.Until(t, func() bool {
 			p.do("PUBLISH", "probe", "m")
 			require.NoError(t, probe.nc.SetReadDeadline(time.Now().Add(20*time.Millisecond)))
 			n, _ := probe.nc.Conn.Read(make([]byte, 1))
 			return n > 0
-		})
+		}, "a message")
 		return c
 	}
 	subscriber := subscribe()
@@ -114,5 +115,5 @@ func TestWarningOfOpenBus(t *testing.T) {
 	s, log := start()
 	require.Zero(t, log.count(warning))
 	require.NoError(t, s.cfg.Set([]config.Pair{{Name: "requirepass", Value: "p"}}, true))
-	until(t, "the warning", func() bool { return log.count(warning) == 1 })
+	poll.Until(t, func() bool { return log.count(warning) == 1 }, "the warning")
 }

@@ -17,6 +17,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/netx/certgen"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -73,7 +74,7 @@ func (tc tlsCluster) dial(p portPair, secure bool) *testClient {
 
 func (c *testClient) awaitClusterInfo(text string) {
 	c.t.Helper()
-	until(c.t, text+" in CLUSTER INFO", func() bool { return strings.Contains(c.do("CLUSTER", "INFO"), text) })
+	poll.Contains(c.t, text, func() string { return c.do("CLUSTER", "INFO") }, text+" in CLUSTER INFO")
 }
 
 // checkPortsByClientKind forms a cluster of two primaries and a replica from new nodes with
@@ -90,8 +91,8 @@ func (tc tlsCluster) checkPortsByClientKind(a, b, r portPair, redis bool) {
 	for _, c := range []*testClient{ac, bc, rc} {
 		c.awaitClusterInfo("cluster_state:ok")
 	}
-	until(t, "the replica to know its primary", func() bool { return rc.do("CLUSTER", "REPLICATE", string(bID)) == "+OK" })
-	until(t, "replication", func() bool { return strings.Contains(rc.do("INFO", "replication"), "master_link_status:up") })
+	poll.Equal(t, "+OK", func() string { return rc.do("CLUSTER", "REPLICATE", string(bID)) }, "the replica to know its primary")
+	poll.Contains(t, "master_link_status:up", func() string { return rc.do("INFO", "replication") }, "replication")
 	require.Contains(t, rc.do("INFO", "replication"), "master_port:"+b.secure)
 	ac.awaitNodesText("slave " + string(bID))
 	require.Equal(t, "+OK", ac.do("CLUSTER", "SETSLOT", "3300", "MIGRATING", string(bID)))
@@ -110,7 +111,7 @@ func (tc tlsCluster) checkPortsByClientKind(a, b, r portPair, redis bool) {
 		c.send("BLPOP", "c", "0")
 		blocked[i] = c
 	}
-	until(t, "blocked clients", func() bool { return strings.Contains(ac.do("INFO", "clients"), "blocked_clients:2") })
+	poll.Contains(t, "blocked_clients:2", func() string { return ac.do("INFO", "clients") }, "blocked clients")
 	for _, c := range []*testClient{bc, ac} {
 		require.Equal(t, "+OK", c.do("CLUSTER", "SETSLOT", "7365", "NODE", string(bID)))
 	}
@@ -124,7 +125,7 @@ func (tc tlsCluster) checkPortsByClientKind(a, b, r portPair, redis bool) {
 	require.Contains(t, string(saved), fmt.Sprintf("%s 127.0.0.1:%s@%s,,tls-port=%s,shard-id=", aID, a.plain, plus10000(a.secure), a.secure))
 
 	require.Equal(t, "+OK", bc.do("CONFIG", "SET", "cluster-announce-tls-port", "8"))
-	until(t, "the announced port", func() bool { return ac.do("GET", "a") == "-MOVED 15495 127.0.0.1:8" })
+	poll.Equal(t, "-MOVED 15495 127.0.0.1:8", func() string { return ac.do("GET", "a") }, "the announced port")
 	require.Equal(t, "-MOVED 15495 127.0.0.1:"+b.plain, blocked[0].do("GET", "a"))
 }
 
@@ -166,11 +167,11 @@ func TestTLSOnlyClusterWithSeeds(t *testing.T) {
 
 	_, rc := start("--cluster-seeds", "127.0.0.1:"+a.secure)
 	rc.do("READONLY")
-	until(t, "the new node to replicate", func() bool { return rc.do("GET", "a") == `$"1"` })
+	poll.Equal(t, `$"1"`, func() string { return rc.do("GET", "a") }, "the new node to replicate")
 
 	require.Equal(t, "+OK", ac.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "15495", "15495", "NODE", string(bc.value("CLUSTER", "MYID").Str)))
-	until(t, "the slot to move", func() bool { return bc.do("GET", "a") == `$"1"` })
-	until(t, "a redirect", func() bool { return ac.do("GET", "a") == "-MOVED 15495 127.0.0.1:"+b.secure })
+	poll.Equal(t, `$"1"`, func() string { return bc.do("GET", "a") }, "the slot to move")
+	poll.Until(t, func() bool { return ac.do("GET", "a") == "-MOVED 15495 127.0.0.1:"+b.secure }, "a redirect")
 }
 
 // The file is as Redis 7.2 writes it with port 0 and tls-cluster.
@@ -210,7 +211,7 @@ func TestRunningClusterTurnsTLSOn(t *testing.T) {
 	for _, n := range []*restartable{p, r} {
 		require.Equal(t, "+OK", n.do("CONFIG", "SET", "port", "0"))
 	}
-	until(t, "the replica to use the TLS port", func() bool { return r.testNode.info("replication", "master_port") == ports[p] })
+	poll.Until(t, func() bool { return r.testNode.info("replication", "master_port") == ports[p] }, "the replica to use the TLS port")
 	r.awaitNodesText(" 127.0.0.1:" + ports[p] + "@")
 	require.Equal(t, "+OK", p.do("SET", "k", "v"))
 	synced(t, p.testNode, r.testNode)
@@ -224,8 +225,8 @@ func TestReplicaWaitsForPortOfItsKind(t *testing.T) {
 	pc, rc := p.dial(), r.dial()
 	require.Equal(t, "+OK", pc.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
 	require.Equal(t, "+OK", rc.do("CLUSTER", "MEET", "127.0.0.1", a.plain))
-	until(t, "the nodes to meet", func() bool { return rc.do("CLUSTER", "REPLICATE", p.s.bus.node.View().MyID()) == "+OK" })
-	until(t, "the new role", func() bool { return r.info("replication", "master_link_status") == "down" })
+	poll.Equal(t, "+OK", func() string { return rc.do("CLUSTER", "REPLICATE", p.s.bus.node.View().MyID()) }, "the nodes to meet")
+	poll.Equal(t, "down", func() string { return r.info("replication", "master_link_status") }, "the new role")
 	require.Equal(t, "+OK", pc.do("CONFIG", "SET", "tls-port", tc.freePorts().secure))
 	synced(t, p, r)
 }

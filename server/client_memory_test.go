@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
+	"clusternode/internal/testing/poll"
 )
 
 // TestSizeClasses: the borders of Redis' classes.
@@ -35,15 +36,15 @@ func TestMaxMemoryClients(t *testing.T) {
 			o.raw(unfinished + strings.Repeat("x", 800_000))
 			clients = append(clients, o)
 		}
-		eventually(t, func() bool { return c.field("memory", "mem_clients_normal") > 6*800_000 })
+		poll.Until(t, func() bool { return c.field("memory", "mem_clients_normal") > 6*800_000 })
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory-clients", "4mb"))
-		eventually(t, func() bool { return n.s.counters.clients.Load() <= 6 })
-		eventually(t, func() bool { return c.field("memory", "mem_clients_normal") <= 4<<20 })
-		eventually(t, func() bool { return n.s.clients.limit.leaving.Load() == 0 })
+		poll.Until(t, func() bool { return n.s.counters.clients.Load() <= 6 })
+		poll.Until(t, func() bool { return c.field("memory", "mem_clients_normal") <= 4<<20 })
+		poll.Until(t, func() bool { return n.s.clients.limit.leaving.Load() == 0 })
 		gone := c.field("stats", "evicted_clients")
 		require.Contains(t, []int64{1, 2, 3}, gone)
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory-clients", "1"), "as little as 128 KiB")
-		eventually(t, func() bool { return n.s.counters.clients.Load() == 4 })
+		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 4 })
 		require.EqualValues(t, 3, c.field("stats", "evicted_clients"))
 		for i, o := range clients {
 			if i%2 == 0 {
@@ -58,7 +59,7 @@ func TestMaxMemoryClients(t *testing.T) {
 		for _, o := range clients {
 			o.nc.Close()
 		}
-		eventually(t, func() bool { return n.s.counters.clients.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 })
 		require.Less(t, c.field("memory", "mem_clients_normal"), int64(40_000))
 	})
 }
@@ -75,7 +76,7 @@ func TestMaxMemoryClientsPercent(t *testing.T) {
 		require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 1<<20)))
 		reader := n.dial()
 		reader.raw(strings.Repeat(encode("GET", "k"), 30))
-		eventually(t, func() bool { return c.field("stats", "evicted_clients") == 1 })
+		poll.Until(t, func() bool { return c.field("stats", "evicted_clients") == 1 })
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", "0"))
 		require.Zero(t, n.s.clients.limit.bytes.Load())
 	})
@@ -90,24 +91,24 @@ func TestClientAccounting(t *testing.T) {
 		for i := range 50 {
 			require.Equal(t, "+QUEUED", other.do("SET", "{a}"+strconv.Itoa(i), strings.Repeat("v", 1000)))
 		}
-		eventually(t, func() bool { return n.s.clientMemory() > 50_000 })
+		poll.Until(t, func() bool { return n.s.clientMemory() > 50_000 })
 		require.Equal(t, "+OK", other.do("DISCARD"))
 		require.Equal(t, "+OK", other.do("WATCH", strings.Repeat("w", 20_000)))
 		require.Equal(t, "+OK", other.do("CLIENT", "SETNAME", strings.Repeat("n", 20_000)))
-		eventually(t, func() bool { return n.s.clientMemory() > 60_000 })
+		poll.Until(t, func() bool { return n.s.clientMemory() > 60_000 })
 		require.Equal(t, "+RESET", other.do("RESET"))
-		eventually(t, func() bool { return n.s.clientMemory() < 20_000 })
+		poll.Until(t, func() bool { return n.s.clientMemory() < 20_000 })
 		blocked := n.dial()
 		blocked.send("BLPOP", strings.Repeat("k", 30_000), "0")
-		eventually(t, func() bool { return n.s.clientMemory() > 30_000 })
+		poll.Until(t, func() bool { return n.s.clientMemory() > 30_000 })
 		require.Equal(t, ":1", c.do("RPUSH", strings.Repeat("k", 30_000), "v"))
 		blocked.read()
 		blocked.nc.Close()
 		other.nc.Close()
-		eventually(t, func() bool { return n.s.counters.clients.Load() == 1 })
-		eventually(t, func() bool { return c.do("PING") == "+PONG" && n.s.clientMemory() < 20_000 })
+		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 })
+		poll.Until(t, func() bool { return c.do("PING") == "+PONG" && n.s.clientMemory() < 20_000 })
 		c.nc.Close()
-		eventually(t, func() bool { return n.s.clientMemory() == 0 })
+		poll.Until(t, func() bool { return n.s.clientMemory() == 0 })
 	})
 }
 
@@ -118,7 +119,7 @@ func TestSlotUsage(t *testing.T) {
 		n := start("--cluster-enabled", "yes", "--cluster-slot-stats-enabled", "yes", "--cluster-require-full-coverage", "no", "--port", freePort(t))
 		c := n.dial()
 		require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "12182", "12183"))
-		eventually(t, func() bool { return c.do("SET", "foo", "bar") == "+OK" })
+		poll.Equal(t, "+OK", func() string { return c.do("SET", "foo", "bar") })
 		require.Equal(t, "+OK", c.do("CONFIG", "RESETSTAT"))
 		usage := func() (in, out int64) {
 			u, s := n.s.env.Usage.Load(), command.SlotUsage{}
@@ -148,9 +149,7 @@ func TestSlotUsage(t *testing.T) {
 		require.Contains(t, c.do("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "12182", "12182"), fmt.Sprintf(`"network-bytes-in" :%d`, in))
 		require.Equal(t, "+OK", c.do("CLUSTER", "DELSLOTS", "12183"))
 		require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTS", "12183"))
-		eventually(t, func() bool {
-			return strings.Contains(c.do("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "12183", "12183"), `"network-bytes-in" :0`)
-		})
+		poll.Contains(t, `"network-bytes-in" :0`, func() string { return c.do("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "12183", "12183") })
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "cluster-slot-stats-enabled", "no"))
 		require.Equal(t, `*[*[:12182 *[$"key-count" :1]]]`, c.do("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "12182", "12182"))
 	})

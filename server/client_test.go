@@ -6,9 +6,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // endInput closes the client's side of the connection.
@@ -21,11 +22,6 @@ func (c *testClient) rest() string {
 	b, err := io.ReadAll(c.in)
 	require.NoError(c.t, err)
 	return string(b)
-}
-
-func eventually(t testing.TB, f func() bool) {
-	t.Helper()
-	require.Eventually(t, f, time.Minute, time.Millisecond)
 }
 
 // longCommands are a transaction that takes a while on the slot of "{x}", and
@@ -69,7 +65,7 @@ func TestHalfClosed(t *testing.T) {
 		many.raw(strings.Repeat(encode("GET", "big"), 200))
 		many.endInput()
 		require.Len(t, many.rest(), 200*(100_000+len("$100000\r\n\r\n")))
-		eventually(t, func() bool { return n.s.counters.clients.Load() == 1 }) // setup
+		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 }) // setup
 	})
 }
 
@@ -83,7 +79,7 @@ func TestPauseHoldsBackQueueing(t *testing.T) {
 		require.Equal(t, "+OK", a.do("CLIENT", "PAUSE", "1000000", "WRITE"))
 		require.Equal(t, "+QUEUED", b.do("GET", "x"))
 		b.send("SET", "x", "1")
-		eventually(t, func() bool { return strings.Contains(a.do("INFO", "clients"), "blocked_clients:1\\r") })
+		poll.Contains(t, "blocked_clients:1\\r", func() string { return a.do("INFO", "clients") })
 		require.Contains(t, a.do("CLIENT", "LIST"), "flags=xbU")
 		require.Equal(t, "-ERR wrong number of arguments for 'set' command", a.do("SET", "x"), "refused before it would wait")
 		require.Equal(t, "+OK", a.do("CLIENT", "UNPAUSE"))
@@ -96,7 +92,7 @@ func TestPauseHoldsBackQueueing(t *testing.T) {
 		require.Equal(t, "+OK", a.do("MULTI"))
 		require.Equal(t, "+QUEUED", a.do("GET", "x"))
 		require.Equal(t, "*[(null $)]", a.do("EXEC"))
-		eventually(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
 		require.Equal(t, "+OK", a.do("CLIENT", "UNPAUSE"))
 		require.Equal(t, "*[(null $) +OK]", b.read())
 	})
@@ -117,11 +113,11 @@ func TestPauseAll(t *testing.T) {
 		b.raw(encode("INFO", "nosuchsection") + encode("ECHO", "behind"))
 		fresh.send("PING")
 		leaver.send("PING")
-		eventually(t, func() bool { return n.s.pause.Blocked.Load() == 4 })
+		poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 4 })
 		b.raw(encode("ECHO", "more"))
 		require.NoError(t, leaver.nc.Close())
 		if !n.s.net.goroutines { // there the goroutine sees it afterwards
-			eventually(t, func() bool { return n.s.pause.Blocked.Load() == 3 })
+			poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 3 })
 		}
 		n.s.pause.End()
 		require.Equal(t, "+OK", a.read())
@@ -130,7 +126,7 @@ func TestPauseAll(t *testing.T) {
 		require.Equal(t, `$"behind"`, b.read())
 		require.Equal(t, `$"more"`, b.read())
 		require.Zero(t, n.s.pause.Blocked.Load())
-		eventually(t, func() bool { return n.s.counters.clients.Load() == 3 })
+		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 3 })
 	})
 }
 
@@ -147,13 +143,13 @@ func TestInputDuringLateCommand(t *testing.T) {
 		require.Equal(t, "+OK", b.do("SET", "k", "v"))
 		require.Equal(t, "+OK", a.do("CLIENT", "PAUSE", "1000000"))
 		b.send("MIGRATE", "127.0.0.1", port, "k", "0", "60000")
-		eventually(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
 		n.s.pause.End()
 		nc, err := peer.Accept()
 		require.NoError(t, err)
 		want := a.info("total_net_input_bytes") + int64(len(encode("ECHO", "more")))
 		b.send("ECHO", "more")
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			want += int64(len(encode("INFO", "everything"))) // as this one counts itself
 			return a.info("total_net_input_bytes") >= want
 		})
@@ -171,7 +167,7 @@ func TestCloseDuringPause(t *testing.T) {
 		require.Equal(t, "+OK", a.do("CLIENT", "PAUSE", "100000000"))
 		b.send("INFO")
 		c.send("PING")
-		eventually(t, func() bool { return n.s.pause.Blocked.Load() == 2 })
+		poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 2 })
 		n.s.Close()
 		require.True(t, b.closed())
 	})
@@ -289,7 +285,7 @@ func TestTimeoutAtRunTime(t *testing.T) {
 		idle, busy := n.dial(), n.dial()
 		require.Equal(t, "+PONG", idle.do("PING"))
 		require.Equal(t, "+OK", busy.do("CONFIG", "SET", "timeout", "4")) // longer than a loaded machine stalls the busy client
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			require.Equal(t, "+PONG", busy.do("PING"))
 			return n.s.counters.clients.Load() == 1
 		})
@@ -307,10 +303,8 @@ func TestSoftOutputLimit(t *testing.T) {
 		c, other := n.dial(), n.dial()
 		require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 1_000_000)))
 		c.raw(strings.Repeat(encode("GET", "k"), 20))
-		eventually(t, func() bool {
-			return strings.Contains(other.do("INFO", "stats"), "client_output_buffer_limit_disconnections:1\\r")
-		})
-		eventually(t, func() bool { return n.s.counters.clients.Load() == 1 && n.unsentBytes() == 0 })
+		poll.Contains(t, "client_output_buffer_limit_disconnections:1\\r", func() string { return other.do("INFO", "stats") })
+		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 && n.unsentBytes() == 0 })
 	})
 }
 
@@ -364,10 +358,10 @@ func TestKillDuringPause(t *testing.T) {
 		id := strings.TrimPrefix(b.do("CLIENT", "ID"), ":")
 		require.Equal(t, "+OK", a.do("CLIENT", "PAUSE", "1000000", "WRITE"))
 		b.send("SET", "k", "v")
-		eventually(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
 		require.Equal(t, ":1", a.do("CLIENT", "KILL", "ID", id))
 		require.True(t, b.closed())
-		eventually(t, func() bool { return n.s.pause.Blocked.Load() == 0 && n.s.counters.clients.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 0 && n.s.counters.clients.Load() == 1 })
 		require.Equal(t, "+OK", a.do("CLIENT", "UNPAUSE"))
 		require.Equal(t, "(null $)", a.do("GET", "k"))
 	})
@@ -411,12 +405,12 @@ func TestRatesFollowTheLoad(t *testing.T) {
 		n := start()
 		c := n.dial()
 		require.Equal(t, "+PONG", c.do("PING"))
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			c.do("PING")
 			return n.s.rates.commands.PerSecond() > 0
 		})
-		eventually(t, func() bool { return n.s.rates.commands.PerSecond() == 0 && n.s.rates.netIn.PerSecond() == 0 })
-		eventually(t, func() bool {
+		poll.Until(t, func() bool { return n.s.rates.commands.PerSecond() == 0 && n.s.rates.netIn.PerSecond() == 0 })
+		poll.Until(t, func() bool {
 			c.do("PING")
 			return !strings.Contains(c.do("INFO", "stats"), "instantaneous_ops_per_sec:0\\r")
 		})

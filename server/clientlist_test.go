@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // clientLine is the line of CLIENT LIST of the connection.
@@ -47,7 +49,7 @@ func TestClientListFields(t *testing.T) {
 		b.do("MULTI")
 		b.do("SET", "k", "12345")
 		// A reply may be read before its writer has taken it out of the accounting.
-		eventually(t, func() bool { return field(t, a.clientLine(id), "omem") == "0" })
+		poll.Equal(t, "0", func() string { return field(t, a.clientLine(id), "omem") })
 		line := a.clientLine(id)
 		for name, want := range map[string]string{
 			"name": "me", "lib-name": "lib", "lib-ver": "1.2", "flags": "xUeT", "db": "3", "multi": "1", "cmd": "set", "omem": "0",
@@ -59,7 +61,7 @@ func TestClientListFields(t *testing.T) {
 		a.do("SET", "w", "1")
 		require.Equal(t, "xdUeT", field(t, a.clientLine(id), "flags"))
 		b.raw("*2\r\n$4\r\nECHO\r\n$5000\r\nabc")
-		eventually(t, func() bool { return field(t, a.clientLine(id), "qbuf") != "0" })
+		poll.Until(t, func() bool { return field(t, a.clientLine(id), "qbuf") != "0" })
 		b.raw(strings.Repeat("x", 4997) + "\r\n")
 		require.Equal(t, "+QUEUED", b.read())
 		require.Equal(t, "0", field(t, a.clientLine(id), "qbuf"))
@@ -74,7 +76,7 @@ func TestClientListOfWaiting(t *testing.T) {
 		a, keys, locked, paused := n.dial(), n.dial(), n.dial(), n.dial()
 		ids := []string{keys.id(), locked.id(), paused.id()}
 		keys.send("BLPOP", "{1}list", "0")
-		eventually(t, func() bool { return field(t, a.clientLine(ids[0]), "flags") == "bU" })
+		poll.Equal(t, "bU", func() string { return field(t, a.clientLine(ids[0]), "flags") })
 		line := a.clientLine(ids[0])
 		require.Equal(t, "blpop", field(t, line, "cmd"))
 		require.Equal(t, strconv.Itoa(len("BLPOP{1}list0")), field(t, line, "argv-mem"))
@@ -97,7 +99,7 @@ func TestClientListOfWaiting(t *testing.T) {
 
 		require.Equal(t, "+OK", a.do("CLIENT", "PAUSE", "100000", "WRITE"))
 		paused.send("SET", "k", "v")
-		eventually(t, func() bool { return field(t, a.clientLine(ids[2]), "flags") == "bU" })
+		poll.Equal(t, "bU", func() string { return field(t, a.clientLine(ids[2]), "flags") })
 		require.Equal(t, "set", field(t, a.clientLine(ids[2]), "cmd"))
 		require.Equal(t, "+OK", a.do("CLIENT", "UNPAUSE"))
 		require.Equal(t, "+OK", paused.read())
@@ -186,7 +188,7 @@ func TestClientListOfMany(t *testing.T) {
 		for range many {
 			n.dial()
 		}
-		eventually(t, func() bool { return strings.Count(a.do("CLIENT", "LIST"), "addr=") == 2*(many+1) }) // and laddr
+		poll.Until(t, func() bool { return strings.Count(a.do("CLIENT", "LIST"), "addr=") == 2*(many+1) }) // and laddr
 		require.Equal(t, fmt.Sprintf(":%d", many), a.do("CLIENT", "KILL", "TYPE", "normal"))
 		require.Equal(t, 2, strings.Count(a.do("CLIENT", "LIST"), "addr="))
 	})

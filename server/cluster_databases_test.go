@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -37,7 +38,7 @@ func startDBCluster(t *testing.T, databases ...int) (nodes []dbNode) {
 		nodes[0].expect("CLUSTER MEET 127.0.0.1 "+n.port, "+OK")
 	}
 	for _, n := range nodes {
-		eventually(t, func() bool { return n.serves() && len(n.s.bus.node.View().MemberIDs()) == len(nodes) })
+		poll.Until(t, func() bool { return n.serves() && len(n.s.bus.node.View().MemberIDs()) == len(nodes) })
 	}
 	return nodes
 }
@@ -52,7 +53,7 @@ func (n dbNode) expect(pairs ...string) {
 
 func (n dbNode) awaitKeys(t *testing.T, keys int) {
 	t.Helper()
-	eventually(t, func() bool { return n.s.ks.SlotSize(3300) == keys })
+	poll.Until(t, func() bool { return n.s.ks.SlotSize(3300) == keys })
 }
 
 // The replies are those of Valkey 9.1.
@@ -67,7 +68,7 @@ func TestClusterDatabasesKeyByKey(t *testing.T) {
 	waiting := a.dial()
 	require.Equal(t, "+OK", waiting.do("SELECT", "3"))
 	waiting.send("BLPOP", "{b}list", "0")
-	eventually(t, func() bool { return a.s.clients.blocked.Load() == 1 })
+	poll.Until(t, func() bool { return a.s.clients.blocked.Load() == 1 })
 
 	b.expect("CLUSTER SETSLOT 3300 IMPORTING "+a.id, "+OK")
 	a.expect("CLUSTER SETSLOT 3300 MIGRATING "+b.id, "+OK", "GET {b}1", "-ASK", "SELECT 1", "+OK", "GET {b}1", `"x"`, "GET {b}2", "-ASK",
@@ -82,7 +83,7 @@ func TestClusterDatabasesKeyByKey(t *testing.T) {
 	// A tool that knows only database 0 ends the migration here. The source must keep the other keys.
 	b.expect("CLUSTER SETSLOT 3300 NODE "+b.id, "+OK")
 	require.Contains(t, waiting.read(), "-MOVED 3300")
-	eventually(t, func() bool { return strings.Contains(a.c.do("CLUSTER", "NODES"), "[3300-<-"+b.id) })
+	poll.Contains(t, "[3300-<-"+b.id, func() string { return a.c.do("CLUSTER", "NODES") })
 	a.expect("CLUSTER SETSLOT 3300 NODE "+b.id, "still hold keys")
 	a.expect("SELECT 1", "+OK", "MIGRATE 127.0.0.1 "+b.port+" {b}1 1 30000", "+OK", "SELECT 3", "+OK", "MIGRATE 127.0.0.1 "+b.port+" {b}3 3 30000", "+OK")
 	b.awaitKeys(t, 3)
@@ -94,7 +95,7 @@ func TestClusterDatabasesAtomicMigration(t *testing.T) {
 	a, b := nodes[0], nodes[1]
 	for i, primary := range []dbNode{a, b} {
 		nodes[2+i].expect("CLUSTER REPLICATE "+primary.id, "+OK")
-		eventually(t, nodes[2+i].s.repl.link.Up)
+		poll.Until(t, nodes[2+i].s.repl.link.Up)
 	}
 	// Each counter is incremented before, during and after the migration.
 	var rounds atomic.Int64
@@ -118,8 +119,8 @@ func TestClusterDatabasesAtomicMigration(t *testing.T) {
 			}
 		}
 	}()
-	eventually(t, func() bool { return rounds.Load() > 0 })
-	eventually(t, func() bool { // a busy machine may miss the handover, which leaves everything as it was
+	poll.Until(t, func() bool { return rounds.Load() > 0 })
+	poll.Until(t, func() bool { // a busy machine may miss the handover, which leaves everything as it was
 		a.c.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", b.id)
 		return !a.s.table.Load().Mine(3300)
 	})
@@ -127,11 +128,11 @@ func TestClusterDatabasesAtomicMigration(t *testing.T) {
 	<-done
 	for db := range int64(4) {
 		b.expect(fmt.Sprint("SELECT ", db), "+OK")
-		eventually(t, func() bool { return b.c.do("GET", "{b}n") == fmt.Sprintf(`$"%d"`, rounds.Load()*(db+1)) })
+		poll.Until(t, func() bool { return b.c.do("GET", "{b}n") == fmt.Sprintf(`$"%d"`, rounds.Load()*(db+1)) })
 	}
 	a.awaitKeys(t, 0)
 	nodes[2].awaitKeys(t, 0)
-	eventually(t, func() bool { return nodes[3].c.do("DEBUG", "DIGEST") == b.c.do("DEBUG", "DIGEST") })
+	poll.Until(t, func() bool { return nodes[3].c.do("DEBUG", "DIGEST") == b.c.do("DEBUG", "DIGEST") })
 }
 
 func TestClusterDatabasesSlotCommands(t *testing.T) {
@@ -147,7 +148,7 @@ func TestClusterDatabasesSlotCommands(t *testing.T) {
 		"SELECT 1", "+OK", "CLUSTERSCAN 0-{b}-0", `*[]`)
 
 	id := b.c.value("CLUSTER", "MIGRATION", "IMPORT", "3300", "3300").Str
-	eventually(t, func() bool { return strings.Contains(b.c.do("CLUSTER", "MIGRATION", "STATUS", "ID", id), "completed") })
+	poll.Contains(t, "completed", func() string { return b.c.do("CLUSTER", "MIGRATION", "STATUS", "ID", id) })
 	b.expect("GET {b}0", `"v"`, "SELECT 3", "+OK", "MGET {b}0 {b}3", `*[(null $) $"v"]`)
 	a.awaitKeys(t, 0)
 	replica.awaitKeys(t, 3)
@@ -170,10 +171,10 @@ func TestResetDeletesKeysOfLostSlots(t *testing.T) {
 	b.expect("SELECT 1", "+OK", "SET {hia}k v", "+OK", "CLUSTER RESET", "containing keys")
 	b.expect("DEBUG DROP-CLUSTER-PACKET-FILTER 1", "+OK") // without PONG, it cannot tell that the loss is known
 	a.expect("CLUSTER SETSLOT 16383 IMPORTING "+b.id, "+OK", "CLUSTER SETSLOT 16383 NODE "+a.id, "+OK")
-	eventually(t, func() bool { return b.c.do("DBSIZE") == ":0" })
+	poll.Equal(t, ":0", func() string { return b.c.do("DBSIZE") })
 	require.Equal(t, 1, b.s.ks.SlotSize(16383))
 	b.expect("CLUSTER RESET", "+OK")
-	eventually(t, func() bool { return b.s.ks.LastUsedDB() < 0 })
+	poll.Until(t, func() bool { return b.s.ks.LastUsedDB() < 0 })
 }
 
 func TestClusterDatabasesRefuseSmallerNodes(t *testing.T) {
@@ -189,7 +190,7 @@ func TestClusterDatabasesRefuseSmallerNodes(t *testing.T) {
 	a.expect("REPLCONF capa cluster-databases=0", "not an integer")
 	standalone := startNode(t, false)
 	require.Equal(t, "+OK", standalone.dial().do("REPLICAOF", "127.0.0.1", a.port))
-	eventually(t, standalone.s.repl.link.Up)
+	poll.Until(t, standalone.s.repl.link.Up)
 
 	// The key must not arrive in database 0 instead.
 	b.expect("CLUSTER SETSLOT 3300 IMPORTING "+a.id, "+OK", "ASKING", "+OK", "SET {b}k old", "+OK")
@@ -210,10 +211,10 @@ func TestClusterDatabasesAtStart(t *testing.T) {
 			n := startNode(t, false, "--dir", dir, "--appendonly", appendonly, "--port", strconv.Itoa(port), "--bind", "127.0.0.1",
 				"--cluster-enabled", "yes", "--cluster-databases", databases)
 			if databases == "3" {
-				eventually(t, func() bool { return n.s.table.Load().Mine(3300) })
+				poll.Until(t, func() bool { return n.s.table.Load().Mine(3300) })
 				require.Equal(t, 1, n.s.ks.DBSize(2))
 			} else {
-				eventually(t, func() bool { return n.s.Err() != nil })
+				poll.Until(t, func() bool { return n.s.Err() != nil })
 			}
 			n.s.Close()
 			<-n.s.Done()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -29,12 +30,12 @@ func TestTakeoverServesTheNextCommand(t *testing.T) {
 func TestElectedReplicaDoesNotRedirectBack(t *testing.T) {
 	t.Parallel()
 	p, r := startShardPair(t)
-	until(t, "the first write", func() bool { return p.do("SET", "k", "1") == "+OK" })
-	until(t, "the replica has it", func() bool { return r.do("DBSIZE") == ":1" })
+	poll.Equal(t, "+OK", func() string { return p.do("SET", "k", "1") }, "the first write")
+	poll.Equal(t, ":1", func() string { return r.do("DBSIZE") }, "the replica has it")
 
 	changeRole := holdRole(t, r.s)
 	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
-	until(t, "the old primary redirects", func() bool { return strings.HasPrefix(p.do("GET", "k"), "-MOVED") })
+	poll.Until(t, func() bool { return strings.HasPrefix(p.do("GET", "k"), "-MOVED") }, "the old primary redirects")
 
 	r.raw(encode("GET", "k") + encode("INCR", "k"))
 	require.True(t, r.quiet(), "a reply before the role changed")
@@ -47,11 +48,11 @@ func TestReadsAndShardChannelsWithoutLease(t *testing.T) {
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		c := nodes[0].dial()
-		until(t, "the first write", func() bool { return c.do("SET", "b", "v") == "+OK" })
+		poll.Equal(t, "+OK", func() string { return c.do("SET", "b", "v") }, "the first write")
 		nodes[1].s.Close()
 		nodes[2].s.Close()
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "cluster-node-timeout", "200"))
-		until(t, "the lease expires", func() bool { return nodes[0].s.table.Load().Down() && nodes[0].s.bus.node.Leased() <= 0 })
+		poll.Until(t, func() bool { return nodes[0].s.table.Load().Down() && nodes[0].s.bus.node.Leased() <= 0 }, "the lease expires")
 		inTransaction := func(args ...string) string {
 			require.Equal(t, "+OK", c.do("MULTI"))
 			require.Equal(t, "+QUEUED", c.do(args...))
@@ -83,17 +84,17 @@ func TestEndlessLeaseOfALonePrimaryIsNotKept(t *testing.T) {
 	}
 	s, c := nodes[0].s, nodes[0].dial()
 	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	until(t, "the first write", func() bool { return c.do("SET", "k", "v") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return c.do("SET", "k", "v") }, "the first write")
 	w := s.pool.get()
 	w.x.Leave()
 	defer s.pool.put(w)
 	defer w.x.Enter()
 	require.True(t, w.leases())
 
-	until(t, "the voters", func() bool { return c.do("CLUSTER", "VOTERS", "SET", "3") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return c.do("CLUSTER", "VOTERS", "SET", "3") }, "the voters")
 	nodes[1].s.Close()
 	nodes[2].s.Close()
-	until(t, "the lease expires", func() bool { return s.bus.node.Leased() <= 0 })
+	poll.Until(t, func() bool { return s.bus.node.Leased() <= 0 }, "the lease expires")
 	w.tick()
 	require.False(t, w.leases())
 }
@@ -109,10 +110,10 @@ func holdRole(t *testing.T, s *Server) (release func()) {
 	s.bus.topologyChanged()
 	// The channel does not show where the goroutine is: an earlier change may have brought it to the mutex already.
 	stopped := regexp.MustCompile(fmt.Sprintf(`\(\*Pause\)\.Release\(.*\n.*\n.*followTopology\(%p`, s))
-	until(t, "followTopology stops", func() bool {
+	poll.Until(t, func() bool {
 		var stacks bytes.Buffer
 		require.NoError(t, pprof.Lookup("goroutine").WriteTo(&stacks, 2))
 		return stopped.Match(stacks.Bytes())
-	})
+	}, "followTopology stops")
 	return release
 }

@@ -5,13 +5,15 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestFlushSlot(t *testing.T) {
 	primary, port := startPort(t, !haveLoops, "--cluster-enabled", "yes", "--notify-keyspace-events", "Eg")
 	c, watcher, subscriber := primary.dial(), primary.dial(), primary.dial()
 	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	eventually(t, func() bool { return c.do("SET", "c", "kept") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return c.do("SET", "c", "kept") })
 	replica, _ := startPort(t, !haveLoops)
 	require.Equal(t, "+OK", replica.dial().do("REPLICAOF", "127.0.0.1", port))
 	synced(t, primary, replica)

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestClusterMigration(t *testing.T) {
@@ -14,7 +16,7 @@ func TestClusterMigration(t *testing.T) {
 	status := func(c *testClient, id string) string { return c.do("CLUSTER", "MIGRATION", "STATUS", "ID", id) }
 	await := func(c *testClient, id, want string) {
 		t.Helper()
-		until(t, want, func() bool { return strings.Contains(status(c, id), want) })
+		poll.Contains(t, want, func() string { return status(c, id) }, want)
 	}
 	start := func() string {
 		v := target.value("CLUSTER", "MIGRATION", "IMPORT", "3300", "3301", "5", "5")
@@ -32,7 +34,7 @@ func TestClusterMigration(t *testing.T) {
 	require.Equal(t, ":1", target.do("CLUSTER", "MIGRATION", "CANCEL", "ID", id))
 	require.Contains(t, status(target, id), `$"canceled"`)
 	require.Contains(t, stalled.do("CLUSTER", "SYNCSLOTS", "FINISH", "1"), "Cancelled")
-	until(t, "the import ends", func() bool { return nodes[1].s.bus.node.View().Incoming == nil })
+	poll.Until(t, func() bool { return nodes[1].s.bus.node.View().Incoming == nil }, "the import ends")
 
 	require.Equal(t, "+OK", source.do("CONFIG", "SET", "requirepass", "secret"))
 	id = start()
@@ -61,10 +63,10 @@ func TestAvailabilityZone(t *testing.T) {
 	require.Equal(t, "+OK", a.do("CONFIG", "SET", "availability-zone", "eu west,1"))
 	require.Contains(t, a.do("HELLO"), `$"availability_zone" $"eu west,1"`)
 	require.Contains(t, a.value("INFO", "server").Str, "availability_zone:eu west,1\r\n")
-	until(t, "the zone is gossiped", func() bool { return strings.Contains(b.do("CLUSTER", "SHARDS"), shown) })
+	poll.Contains(t, shown, func() string { return b.do("CLUSTER", "SHARDS") }, "the zone is gossiped")
 	require.Equal(t, 1, strings.Count(b.do("CLUSTER", "SLOTS"), shown))
 
 	require.Equal(t, "+OK", a.do("CONFIG", "SET", "availability-zone", ""))
 	require.NotContains(t, a.do("HELLO"), "zone")
-	until(t, "the zone is removed", func() bool { return !strings.Contains(b.do("CLUSTER", "SHARDS"), "zone") })
+	poll.Until(t, func() bool { return !strings.Contains(b.do("CLUSTER", "SHARDS"), "zone") }, "the zone is removed")
 }

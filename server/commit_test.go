@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // startSyncPair starts a synchronous primary and its in-sync replica. The node timeout is long, so that a replica
@@ -15,17 +17,17 @@ func startSyncPair(t *testing.T) (p, r *restartable) {
 		require.Equal(t, "+OK", n.do("CONFIG", "SET", "cluster-node-timeout", "120000", "cluster-durability", "sync"))
 	}
 	awaitInSync(t, p, "1")
-	until(t, "the first write", func() bool {
+	poll.Until(t, func() bool {
 		return p.do("MSET", "{a}", "0", "{a}list", "0") == "+OK" && p.do("SET", "b", "0") == "+OK"
-	})
+	}, "the first write")
 	return p, r
 }
 
 func awaitInSync(t *testing.T, p *restartable, replicas string) {
-	until(t, "in-sync replicas", func() bool {
+	poll.Until(t, func() bool {
 		info := p.s.bus.node.View().Durability()
 		return info.Mode == "sync" && info.WaitsFor == "" && strings.Contains(p.do("INFO", "replication"), "in_sync_replicas:"+replicas)
-	})
+	}, "in-sync replicas")
 }
 
 // stall keeps a replica from applying its stream until the result is called.
@@ -40,7 +42,7 @@ func sendHeld(t *testing.T, p *restartable, commands ...[]string) *testClient {
 	for _, command := range commands {
 		c.send(command...)
 	}
-	until(t, "the write has run", func() bool { return p.s.repl.Stream.Offset() > before+int64(len(encode("PING"))) })
+	poll.Until(t, func() bool { return p.s.repl.Stream.Offset() > before+int64(len(encode("PING"))) }, "the write has run")
 	return c
 }
 
@@ -83,11 +85,11 @@ func TestBlockedClientsAndFlushesWaitForTheirCommit(t *testing.T) {
 	p, r := startSyncPair(t)
 	blocked, reader := p.dial(), p.dial()
 	blocked.send("BLPOP", "queue", "0")
-	until(t, "the client blocks", func() bool { return p.s.clients.blocked.Load() == 1 })
+	poll.Until(t, func() bool { return p.s.clients.blocked.Load() == 1 }, "the client blocks")
 	resume := stall(t, r)
 	pusher := sendHeld(t, p, []string{"RPUSH", "queue", "job"})
 	flusher := sendHeld(t, p, []string{"FLUSHALL"})
-	until(t, "the flush", func() bool { return p.s.ks.DBSize(0) == 0 })
+	poll.Until(t, func() bool { return p.s.ks.DBSize(0) == 0 }, "the flush")
 	reader.send("GET", "b")
 	require.True(t, blocked.quiet() && pusher.quiet() && flusher.quiet() && reader.quiet())
 	resume()
@@ -118,7 +120,7 @@ func TestManualFailoverClosesNoConnection(t *testing.T) {
 	for reply := last; !strings.HasPrefix(reply, "-MOVED"); reply = p.do("INCR", "{a}") {
 		last = reply
 	}
-	until(t, "the new primary serves", func() bool { return !strings.HasPrefix(r.do("GET", "b"), "-") })
+	poll.Until(t, func() bool { return !strings.HasPrefix(r.do("GET", "b"), "-") }, "the new primary serves")
 	require.Equal(t, last, r.do("INCRBY", "{a}", "0"))
 	awaitInSync(t, r, "1")
 }
@@ -132,7 +134,7 @@ func TestHeldRepliesAreBounded(t *testing.T) {
 	const reads = 3 * maxUncommitted >> 20
 	c := sendHeld(t, p, []string{"SET", "{a}", "1"})
 	c.raw(strings.Repeat(encode("GET", "b"), reads))
-	until(t, "the limit", func() bool { return p.unsentBytes() > maxUncommitted })
+	poll.Until(t, func() bool { return p.unsentBytes() > maxUncommitted }, "the limit")
 	require.True(t, c.quiet())
 	require.Less(t, p.unsentBytes(), int64(maxUncommitted+18<<20), "the limit and one batch")
 	resume()
@@ -151,7 +153,7 @@ func TestMinimumOfInSyncReplicas(t *testing.T) {
 	writer := sendHeld(t, p, []string{"SET", "{a}", "1"})
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-node-timeout", "200"))
 	require.True(t, writer.closed(), "after two node timeouts")
-	until(t, "the refusal", func() bool { return denial(p.s.denials.Load())&denyInSync != 0 })
+	poll.Until(t, func() bool { return denial(p.s.denials.Load())&denyInSync != 0 }, "the refusal")
 	require.Contains(t, p.do("GET", "b"), "-NOREPLICAS")
 	require.Contains(t, p.do("INFO", "replication"), "not responding: "+r.s.bus.node.View().MyID())
 
@@ -159,7 +161,7 @@ func TestMinimumOfInSyncReplicas(t *testing.T) {
 	awaitInSync(t, p, "0")
 	require.Equal(t, "+OK", p.do("SET", "b", "alone"))
 	require.Contains(t, p.do("INFO", "replication"), "in_sync_single_copy:1")
-	until(t, "the replica knows", func() bool { return !r.s.bus.node.View().Durability().Member })
+	poll.Until(t, func() bool { return !r.s.bus.node.View().Durability().Member }, "the replica knows")
 	require.Contains(t, r.do("CLUSTER", "FAILOVER", "FORCE"), "not in the in-sync set")
 
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-node-timeout", "120000"))
@@ -176,7 +178,7 @@ func TestEndingTheModeReleasesReplies(t *testing.T) {
 	require.True(t, writer.quiet(), "the replica still asks for the mode")
 	require.Equal(t, "+OK", r.do("CONFIG", "SET", "cluster-durability", "async"))
 	require.Equal(t, "+OK", writer.read())
-	until(t, "INFO is as before", func() bool { return !strings.Contains(p.do("INFO", "replication"), "in_sync") })
+	poll.Until(t, func() bool { return !strings.Contains(p.do("INFO", "replication"), "in_sync") }, "INFO is as before")
 }
 
 func TestMemberLeavesOnlyAfterItsRemoval(t *testing.T) {
@@ -186,7 +188,7 @@ func TestMemberLeavesOnlyAfterItsRemoval(t *testing.T) {
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "1"))
 	require.Contains(t, r.do("CLUSTER", "RESET"), "has not released this replica")
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "0"))
-	until(t, "the reset", func() bool { return r.do("CLUSTER", "RESET") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return r.do("CLUSTER", "RESET") }, "the reset")
 	require.Empty(t, p.s.bus.node.View().Durability().Replicas)
 }
 

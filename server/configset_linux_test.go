@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestLimitsAtRunTime: what CONFIG SET says holds for the next command of
@@ -51,7 +53,7 @@ func TestKeepAliveAtRunTime(t *testing.T) {
 			require.NoError(t, err)
 			defer nc.Close()
 			var on, idle int
-			eventually(t, func() (ok bool) { on, idle, ok = n.keepAlive(t, nc.LocalAddr().String()); return ok })
+			poll.Until(t, func() (ok bool) { on, idle, ok = n.keepAlive(t, nc.LocalAddr().String()); return ok })
 			require.Equal(t, seconds > 0, on == 1, seconds)
 			if seconds > 0 {
 				require.Equal(t, seconds, idle)

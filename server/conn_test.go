@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -76,7 +77,7 @@ func TestClockIsReadAfterTheGate(t *testing.T) {
 	w, c := newConn(t, m)
 	w.feed(c, []byte(encode("SET", "k", "v", "PX", "1000000")))
 	go w.s.ks.Gate(func() { time.Sleep(150 * time.Millisecond) })
-	eventually(t, w.s.ks.GatePending)
+	poll.Until(t, w.s.ks.GatePending)
 	w.feed(c, []byte(encode("PING")+encode("PTTL", "k")+encode("PTTL", "k")))
 	var ttl int
 	_, err := fmt.Sscanf(string(m.sent), "+OK\r\n+PONG\r\n:%d\r\n", &ttl)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
@@ -33,7 +34,7 @@ func startTwoShards(t *testing.T, count int, directives ...string) (nodes []*res
 		require.Equal(t, "+OK", nodes[0].do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port+i)))
 	}
 	for _, n := range nodes {
-		until(t, "the cluster is up", func() bool { return n.serves() && len(n.s.bus.node.View().MemberIDs()) == count })
+		poll.Until(t, func() bool { return n.serves() && len(n.s.bus.node.View().MemberIDs()) == count }, "the cluster is up")
 	}
 	return nodes
 }
@@ -42,7 +43,7 @@ func (n *restartable) id() string { return n.s.bus.node.View().MyID() }
 
 func (n *restartable) eventually(t *testing.T, want string, command ...string) {
 	t.Helper()
-	until(t, strings.Join(command, " ")+" replies "+want, func() bool { return strings.Contains(n.do(command...), want) })
+	poll.Contains(t, want, func() string { return n.do(command...) }, strings.Join(command, " ")+" replies "+want)
 }
 
 func (n *restartable) moveSlot(t *testing.T, slot string, to *restartable) {
@@ -60,15 +61,15 @@ func TestReplicaIgnoresFilesOfItsFormerShard(t *testing.T) {
 			require.Contains(t, a.do("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('f', function() end)"), "lib")
 			b.eventually(t, "+OK", "SET", "a", "b")
 			require.Equal(t, "+OK", r.do("CLUSTER", "REPLICATE", a.id()))
-			until(t, "the node knows its history", func() bool { return strings.Contains(a.do("CLUSTER", "SLOTS"), r.id()) })
+			poll.Contains(t, r.id(), func() string { return a.do("CLUSTER", "SLOTS") }, "the node knows its history")
 			require.Equal(t, "+OK", r.do("SAVE"))
 			require.Equal(t, "+OK", r.do("CONFIG", "SET", "appendonly", "no")) // the files stay as they are
 			require.Equal(t, "+OK", r.do("CLUSTER", "REPLICATE", b.id()))
 			r.eventually(t, ":1", "DBSIZE")
-			until(t, "the node has saved its move", func() bool {
+			poll.Until(t, func() bool {
 				conf, err := os.ReadFile(r.dir() + "/nodes.conf")
 				return err == nil && strings.Contains(string(conf), "node-former-ids") && !strings.Contains(string(conf), "node-foreign")
-			})
+			}, "the node has saved its move")
 			require.Empty(t, r.s.repl.link.Retained().Sets(), "the former shard has these keys")
 			b.s.Close()
 			for range 2 {
@@ -91,20 +92,20 @@ func TestRestartAfterReshard(t *testing.T) {
 			nodes := startTwoShards(t, 2, "--cluster-durability", mode)
 			a, b := nodes[0], nodes[1]
 			for _, n := range nodes {
-				until(t, "the mode", func() bool { return n.s.bus.node.View().Durability().Mode == mode })
+				poll.Until(t, func() bool { return n.s.bus.node.View().Durability().Mode == mode }, "the mode")
 			}
 			a.eventually(t, "+OK", "SET", "b", "moves")
 			a.eventually(t, "+OK", "SET", "f", "stays")
 			require.Equal(t, "+OK", a.do("SAVE"))
 			a.moveSlot(t, "3300", b)
 			b.eventually(t, `$"moves"`, "GET", "b")
-			until(t, "the source has cleaned up", func() bool { return a.s.ks.SlotSize(3300) == 0 && a.s.bus.node.View().Hidden == nil })
+			poll.Until(t, func() bool { return a.s.ks.SlotSize(3300) == 0 && a.s.bus.node.View().Hidden == nil }, "the source has cleaned up")
 			a.s.Close()
 			a.start(t)
 			a.eventually(t, `$"stays"`, "GET", "f")
 			require.Equal(t, ":1", a.do("DBSIZE"))
 			require.NotContains(t, a.do("CLUSTER", "NODES"), "[")
-			until(t, "the keys are deleted", func() bool { return a.s.ks.SlotSize(3300) == 0 })
+			poll.Until(t, func() bool { return a.s.ks.SlotSize(3300) == 0 }, "the keys are deleted")
 		})
 	}
 }
@@ -116,10 +117,10 @@ func TestTargetSavesAfterReshard(t *testing.T) {
 	a, b := nodes[0], nodes[1]
 	a.eventually(t, "+OK", "SET", "b", "moves")
 	a.moveSlot(t, "3300", b)
-	until(t, "the target saves", func() bool {
+	poll.Until(t, func() bool {
 		file, err := os.ReadFile(b.s.cfg.Path("dbfilename"))
 		return err == nil && strings.Contains(string(file), "moves")
-	})
+	}, "the target saves")
 }
 
 func TestTargetSyncsItsAOFBeforeItTakesSlots(t *testing.T) {
@@ -137,7 +138,7 @@ func TestTargetSyncsItsAOFBeforeItTakesSlots(t *testing.T) {
 	a.eventually(t, "failed", "CLUSTER", "GETSLOTMIGRATIONS")
 	require.Equal(t, `$"moves"`, a.do("GET", "b"))
 	resume()
-	until(t, "the import has ended", func() bool { return b.s.bus.node.View().Hidden == nil })
+	poll.Until(t, func() bool { return b.s.bus.node.View().Hidden == nil }, "the import has ended")
 	a.moveSlot(t, "3300", b)
 	b.eventually(t, `$"moves"`, "GET", "b")
 }
@@ -151,12 +152,12 @@ func TestCleanupWaitsForPromotion(t *testing.T) {
 	p.s.Close()
 	changeRole := holdRole(t, r.s)
 	r.dial().send("CLUSTER", "FAILOVER", "TAKEOVER")
-	until(t, "the view changes", func() bool { return !r.s.busReplica() })
+	poll.Until(t, func() bool { return !r.s.busReplica() }, "the view changes")
 	require.Equal(t, "+OK", r.do("CLUSTER", "DELSLOTS", "3300"))
 	r.s.bus.drop(slots.Full())
 	require.True(t, r.quiet()) // a chance to run too early
 	changeRole()
-	until(t, "the key is deleted", func() bool { return r.s.ks.SlotSize(3300) == 0 })
+	poll.Until(t, func() bool { return r.s.ks.SlotSize(3300) == 0 }, "the key is deleted")
 }
 
 // A deletion after the offset at which the replica takes over would cost the old primary a full resynchronization.
@@ -175,7 +176,7 @@ func TestCleanupWaitsForManualFailover(t *testing.T) {
 	p.s.bus.lost.working.Unlock()
 	require.Never(t, func() bool { return p.s.repl.Stream.Offset() != offset }, 300*time.Millisecond, 5*time.Millisecond)
 	memberHost{p.s}.PauseWrites(false)
-	until(t, "the key is deleted", func() bool { return p.s.ks.SlotSize(3300) == 0 && r.s.ks.SlotSize(3300) == 0 })
+	poll.Until(t, func() bool { return p.s.ks.SlotSize(3300) == 0 && r.s.ks.SlotSize(3300) == 0 }, "the key is deleted")
 }
 
 // Without a backlog the position would be left out, and the restarted primary would yield to any replica.
@@ -232,7 +233,7 @@ func startUnbasedReplica(t *testing.T, fs *stallfs.FS) (r *testNode, resume func
 	<-r.s.Loaded()
 	resume = fs.Bases.Stall(t)
 	require.Equal(t, "+OK", r.dial().do("REPLICAOF", "127.0.0.1", port))
-	until(t, "the rewrite stalls", func() bool { return r.s.repl.link.Up() && fs.Bases.Reached() })
+	poll.Until(t, func() bool { return r.s.repl.link.Up() && fs.Bases.Reached() }, "the rewrite stalls")
 	require.False(t, r.s.aof.Covers(0))
 	return r, resume
 }
@@ -261,9 +262,9 @@ func TestPromotedNodeRefusesWritesIfItsBaseFails(t *testing.T) {
 	resume()
 	require.Contains(t, c.do("SET", "k", "new"), "-MISCONF")
 	require.Contains(t, c.findings(), health.AOFWriteFailed)
-	until(t, "the failure is counted", func() bool { return slices.Contains(c.findings(), health.AOFRewriteFailed) })
+	poll.Until(t, func() bool { return slices.Contains(c.findings(), health.AOFRewriteFailed) }, "the failure is counted")
 	fs.Bases.Fails.Store(false)
-	until(t, "writes work again", func() bool { return c.do("SET", "k", "new") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return c.do("SET", "k", "new") }, "writes work again")
 }
 
 // The cluster samples a node's data ten times per second, which is too seldom for an operator's script.
@@ -272,9 +273,9 @@ func TestFailoverBackAtOnce(t *testing.T) {
 	p, r := startSyncPair(t)
 	for range 4 {
 		require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
-		until(t, "the roles change", func() bool {
+		poll.Until(t, func() bool {
 			return p.s.repl.link.Up() && p.s.busReplica() && p.s.bus.node.View().Durability().Member && !r.s.repl.Replica.Load()
-		})
+		}, "the roles change")
 		p, r = r, p
 	}
 }
@@ -290,10 +291,10 @@ func TestHungFsyncIsReported(t *testing.T) {
 	c := n.dial()
 	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
 	resume := fs.Syncs.Stall(t)
-	until(t, "a write", func() bool { return c.do("SET", "k", "v") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return c.do("SET", "k", "v") }, "a write")
 	hung := func() bool { return strings.Contains(c.do("INFO", "health"), "does not complete a write") }
-	until(t, "the finding", hung)
+	poll.Until(t, hung, "the finding")
 	require.Equal(t, "+OK", c.do("SET", "k", "w"), "without a replica, it keeps serving")
 	resume()
-	until(t, "the end of the finding", func() bool { return !hung() })
+	poll.Until(t, func() bool { return !hung() }, "the end of the finding")
 }

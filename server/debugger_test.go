@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestDebugPauseCron(t *testing.T) {
@@ -23,7 +25,7 @@ func TestDebugPauseCron(t *testing.T) {
 		require.Equal(t, "0", c.infoField("rdb_saves"))
 		require.Equal(t, "+OK", c.do("DEBUG", "PAUSE-CRON", "0"))
 		require.True(t, c.closed())
-		eventually(t, func() bool { return n.s.ks.DBSize(0) == 0 && n.s.snaps.Stats().Saves > 0 })
+		poll.Until(t, func() bool { return n.s.ks.DBSize(0) == 0 && n.s.snaps.Stats().Saves > 0 })
 	})
 }
 

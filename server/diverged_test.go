@@ -10,13 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 )
 
 func awaitRemoval(t *testing.T, path string) {
-	until(t, "the marker is removed", func() bool {
+	poll.Until(t, func() bool {
 		_, err := os.Stat(path)
 		return errors.Is(err, fs.ErrNotExist)
-	})
+	}, "the marker is removed")
 }
 
 func TestDivergenceLastsUntilFullResync(t *testing.T) {
@@ -51,10 +52,10 @@ func TestDivergenceLastsUntilFullResync(t *testing.T) {
 			harmless := encode("SELECT", "0") + encode("REPLCONF", "nosuch", "1")
 			failing := encode("LPUSH", "k", "x") + encode("REPLCONF", "GETACK", "*")
 			l.send(harmless)
-			until(t, "the stream is applied", func() bool { return n.s.repl.link.Up() && n.s.repl.Stream.Offset() == int64(len(harmless)) })
+			poll.Until(t, func() bool { return n.s.repl.link.Up() && n.s.repl.Stream.Offset() == int64(len(harmless)) }, "the stream is applied")
 			expect(n, false)
 			l.send(failing)
-			until(t, "the stream is applied", func() bool { return n.s.repl.Stream.Offset() == int64(len(harmless+failing)) })
+			poll.Until(t, func() bool { return n.s.repl.Stream.Offset() == int64(len(harmless+failing)) }, "the stream is applied")
 			expect(n, true)
 			if name != "aof" {
 				require.Equal(t, "+OK", n.dial().do("SAVE"))
@@ -66,7 +67,7 @@ func TestDivergenceLastsUntilFullResync(t *testing.T) {
 			require.Equal(t, "PSYNC ? -1", l.handshake())
 			expect(n, true)
 			l.full(500, dumpOf(t, "k", "new"))
-			until(t, "the link is up", n.s.repl.link.Up)
+			poll.Until(t, n.s.repl.link.Up, "the link is up")
 			expect(n, false)
 			awaitRemoval(t, filepath.Join(dir, "dump.rdb.diverged"))
 			n.s.Close()
@@ -87,7 +88,7 @@ func TestPromotedDivergedReplicaSharesNoReplicationID(t *testing.T) {
 	l.handshake()
 	l.full(0, dumpOf(t))
 	l.send(encode("MULTI") + encode("GRAPH.QUERY", "private") + encode("EXEC"))
-	until(t, "it has diverged", func() bool { return n.s.repl.link.Diverged() != "" })
+	poll.Until(t, func() bool { return n.s.repl.link.Diverged() != "" }, "it has diverged")
 	require.Equal(t, "replica_diverged: could not apply 'graph.query' and needs a full resynchronization", n.s.ailment())
 	require.Contains(t, n.dial().do("PSYNC", fakeID, "1", "FAILOVER"), "has diverged")
 	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))
@@ -103,18 +104,18 @@ func TestDivergedReplicaSendsNoSnapshot(t *testing.T) {
 	l := p.accept()
 	l.handshake()
 	l.full(0, dumpOf(t, "k", "v"))
-	until(t, "the link is up", n.s.repl.link.Up)
+	poll.Until(t, n.s.repl.link.Up, "the link is up")
 
 	waiting := n.dial()
 	require.Equal(t, "+OK", waiting.do("REPLCONF", "capa", "eof"))
 	waiting.send("PSYNC", "?", "-1")
-	until(t, "a replica waits for a snapshot", func() bool { return n.s.repl.primary.ReplicaCount() == 1 })
+	poll.Until(t, func() bool { return n.s.repl.primary.ReplicaCount() == 1 }, "a replica waits for a snapshot")
 	l.send(encode("SELECT", "0") + encode("LPUSH", "k", "x"))
-	until(t, "it has diverged", func() bool { return n.s.repl.link.Diverged() != "" })
+	poll.Until(t, func() bool { return n.s.repl.link.Diverged() != "" }, "it has diverged")
 	for _, request := range [][]string{{"PSYNC", "?", "-1"}, {"PSYNC", fakeID, "1000000"}, {"SYNC"}} {
 		require.Contains(t, n.dial().do(request...), "NOMASTERLINK This replica has diverged")
 	}
-	until(t, "the waiting replica is disconnected", func() bool { return n.s.repl.primary.ReplicaCount() == 0 })
+	poll.Until(t, func() bool { return n.s.repl.primary.ReplicaCount() == 0 }, "the waiting replica is disconnected")
 	require.Contains(t, n.dial().do("PSYNC", fakeID, "1"), "+CONTINUE") // the stream is the primary's
 
 	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/keyspace"
 )
 
@@ -199,7 +200,7 @@ func TestEvictionInTransactions(t *testing.T) {
 		require.Equal(t, "-EXECABORT Transaction discarded because of previous errors.", c.do("EXEC"))
 		require.Equal(t, "+OK", c.do("WATCH", "{a}1"))
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", "1"))
-		eventually(t, func() bool { return c.do("DBSIZE") == ":0" })
+		poll.Equal(t, ":0", func() string { return c.do("DBSIZE") })
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", "0"))
 		require.Equal(t, "+OK", c.do("MULTI"))
 		require.Equal(t, "+QUEUED", c.do("SET", "{a}2", "v"))
@@ -230,9 +231,9 @@ func TestEvictionGoesOn(t *testing.T) {
 		require.Equal(t, ":10000", c.do("DBSIZE"))
 		require.Equal(t, "+OK", c.do("CLIENT", "UNPAUSE"))
 		c.do("PING")
-		eventually(t, func() bool { return n.s.overBy(limit) <= 0 })
+		poll.Until(t, func() bool { return n.s.overBy(limit) <= 0 })
 		require.Positive(t, n.s.ks.DBSize(0))
-		eventually(t, func() bool { return !n.s.memory.working.Load() })
+		poll.Until(t, func() bool { return !n.s.memory.working.Load() })
 		c.do("PING")
 		require.Zero(t, c.field("stats", "current_eviction_exceeded_time"))
 	})
@@ -271,12 +272,12 @@ func TestBigVictim(t *testing.T) {
 				c.limitTo(500_000)
 			}
 			// A command would evict at the same time, and take other keys while the slot of the big one is locked.
-			eventually(t, func() bool { return !n.s.memory.working.Load() })
+			poll.Until(t, func() bool { return !n.s.memory.working.Load() })
 			require.Equal(t, ":1000000", c.do("SETRANGE", "new", "999999", "v"))
 			require.Equal(t, ":0", c.do("EXISTS", "big"))
 			require.Equal(t, ":1", c.do("DEL", "new"))
-			eventually(t, func() bool { return c.field("memory", "used_memory") < before-3_000_000 })
-			eventually(t, func() bool { return c.field("memory", "mem_not_counted_for_evict") == 0 })
+			poll.Until(t, func() bool { return c.field("memory", "used_memory") < before-3_000_000 })
+			poll.Until(t, func() bool { return c.field("memory", "mem_not_counted_for_evict") == 0 })
 			require.EqualValues(t, 1, c.field("stats", "evicted_keys"))
 		}
 	})
@@ -292,7 +293,7 @@ func TestMemoryBeingFreedNeverCounts(t *testing.T) {
 		writer := n.dial()
 		writer.addBigSet("big")
 		require.NoError(t, writer.nc.Close())
-		eventually(t, func() bool { return c.field("clients", "connected_clients") == 1 })
+		poll.Until(t, func() bool { return c.field("clients", "connected_clients") == 1 })
 		require.Equal(t, ":1", c.do("UNLINK", "big"))
 		most := int64(math.MinInt64)
 		for n.s.ks.PendingFree() > 0 {
@@ -312,8 +313,8 @@ func TestReplicaKeepsKeys(t *testing.T) {
 	c := r.dial()
 	require.Equal(t, "+OK", primary.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(r.s.net.listeners.Port())))
 	id := strings.Trim(primary.do("CLUSTER", "MYID"), `$"`)
-	eventually(t, func() bool { return c.do("CLUSTER", "REPLICATE", id) == "+OK" })
-	eventually(t, func() bool { return r.s.Replica() && c.infoField("master_link_status") == "up" })
+	poll.Equal(t, "+OK", func() string { return c.do("CLUSTER", "REPLICATE", id) })
+	poll.Until(t, func() bool { return r.s.Replica() && c.infoField("master_link_status") == "up" })
 	r.s.ks.Gate(func() {
 		_, err := r.s.ks.Part(0, 5).Put(r.s.ks.Hash([]byte("k")), []byte("k"), keyspace.TypeString, keyspace.EncRaw, []byte("v"), 0, false, 0)
 		require.NoError(t, err)
@@ -325,6 +326,6 @@ func TestReplicaKeepsKeys(t *testing.T) {
 	require.Equal(t, ":1", c.do("DBSIZE"))
 	require.Zero(t, c.field("stats", "current_eviction_exceeded_time"))
 	require.Equal(t, "+OK", c.do("CONFIG", "SET", "replica-ignore-maxmemory", "no"))
-	eventually(t, func() bool { return c.do("DBSIZE") == ":0" })
+	poll.Equal(t, ":0", func() string { return c.do("DBSIZE") })
 	require.EqualValues(t, 1, c.field("stats", "evicted_keys"))
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // lagging are a primary and a replica that does not apply what comes.
@@ -12,7 +14,7 @@ func lagging(t *testing.T) (a, b *testNode, bPort string) {
 	a, aPort := startPort(t, false)
 	b, bPort = startPort(t, false)
 	b.dial().do("REPLICAOF", "127.0.0.1", aPort)
-	until(t, "b is up", func() bool { return b.s.repl.link.Up() && a.s.failoverTargets()[0].Online })
+	poll.Until(t, func() bool { return b.s.repl.link.Up() && a.s.failoverTargets()[0].Online }, "b is up")
 	synced(t, a, b)
 	b.s.pause.Begin(time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli(), false)
 	a.dial().do("SET", "late", "1")
@@ -23,9 +25,9 @@ func TestForcedFailover(t *testing.T) {
 	a, b, bPort := lagging(t)
 	ac := a.dial()
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "50"))
-	until(t, "b took over", func() bool { return !b.s.repl.Replica.Load() })
+	poll.Until(t, func() bool { return !b.s.repl.Replica.Load() }, "b took over")
 	b.s.pause.End()
-	until(t, "a follows", func() bool { return a.s.repl.link.Up() && a.s.repl.failover.State().String() == "no-failover" })
+	poll.Until(t, func() bool { return a.s.repl.link.Up() && a.s.repl.failover.State().String() == "no-failover" }, "a follows")
 	synced(t, b, a)
 	require.Equal(t, "(null $)", ac.do("GET", "late"), "that was the price")
 }
@@ -34,7 +36,7 @@ func TestFailoverIsRefused(t *testing.T) {
 	a, b, bPort := lagging(t)
 	require.Equal(t, "+OK", a.dial().do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "300"))
 	require.Equal(t, "+OK", b.dial().do("REPLICAOF", "NO", "ONE")) // it does not wait for being asked
-	until(t, "a is told", func() bool { return a.s.repl.failover.State().String() == "no-failover" })
+	poll.Equal(t, "no-failover", func() string { return a.s.repl.failover.State().String() }, "a is told")
 	require.False(t, a.s.repl.Replica.Load())
 	require.Equal(t, "+OK", a.dial().do("SET", "a", "1"))
 }
@@ -46,7 +48,7 @@ func TestFailoverWithoutTarget(t *testing.T) {
 	ac := a.dial()
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "200"))
 	b.s.Close()
-	until(t, "it is a replica", a.s.repl.Replica.Load)
+	poll.Until(t, a.s.repl.Replica.Load, "it is a replica")
 	require.Equal(t, "failover-in-progress", a.s.repl.failover.State().String())
 	id := a.s.repl.Identity().ID
 	require.Equal(t, "+OK", ac.do("FAILOVER", "ABORT"))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 )
 
@@ -29,27 +30,27 @@ func TestStartWithoutRoomOnDisk(t *testing.T) {
 			if c.cluster == "yes" {
 				require.Equal(t, "+OK", client.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
 			}
-			until(t, "a write", func() bool { return client.do("SET", "k", "old") == "+OK" })
+			poll.Equal(t, "+OK", func() string { return client.do("SET", "k", "old") }, "a write")
 			require.Equal(t, "+OK", client.do("SAVE"))
 			n.s.Close()
 
 			disk.Fail("", c.err, vfs.Always)
 			n = n.againOn(t, disk, "without room", args...)
 			client = n.dial()
-			until(t, "a read", func() bool { return client.do("GET", "k") == `$"old"` })
+			poll.Equal(t, `$"old"`, func() string { return client.do("GET", "k") }, "a read")
 			require.Equal(t, "+PONG", client.do("PING"))
 			require.Regexp(t, "^-MISCONF ", client.do("SET", "k", "refused"))
 			require.Equal(t, c.aof == "no", client.do("PING") == "+PONG")
 			require.Contains(t, client.do("EVAL", "redis.call('SET', KEYS[1], 'refused')", "1", "k"), "MISCONF ")
 
 			disk.Heal()
-			until(t, "the recovery", func() bool { return client.do("APPEND", "k", "+new") == ":7" })
+			poll.Equal(t, ":7", func() string { return client.do("APPEND", "k", "+new") }, "the recovery")
 			if c.aof == "no" {
 				require.Equal(t, "+OK", client.do("SAVE"))
 			}
 			n.s.Close()
 			client = n.againOn(t, disk, "with room", args...).dial()
-			until(t, "the new value", func() bool { return client.do("GET", "k") == `$"old+new"` })
+			poll.Equal(t, `$"old+new"`, func() string { return client.do("GET", "k") }, "the new value")
 		})
 	}
 }

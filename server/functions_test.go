@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/snapshottest"
 	"clusternode/rdb"
 )
@@ -184,7 +185,7 @@ func TestFullSyncReplacesFunctions(t *testing.T) {
 		r := startNode(t, false, "--repl-diskless-load", mode).dial()
 		r.loadConstant("own", "f", 2)
 		require.Equal(t, "+OK", r.do("REPLICAOF", "127.0.0.1", port))
-		until(t, "the replica has the function", func() bool { return r.do("FCALL", "f", "0") == ":1" })
+		poll.Equal(t, ":1", func() string { return r.do("FCALL", "f", "0") }, "the replica has the function")
 		require.Equal(t, p.libraryCode(), r.libraryCode())
 		require.Contains(t, r.do("FUNCTION", "FLUSH"), "-READONLY")
 	}
@@ -207,17 +208,17 @@ func TestFunctionsDuringRestartRecovery(t *testing.T) {
 	require.Contains(t, p.do("EXEC"), "-EXECABORT")
 	require.Equal(t, history, p.s.clusterData().History)
 	end()
-	until(t, "the replica takes over", func() bool { return r.do("FCALL", "f", "1", "key") == ":1" })
-	until(t, "the old primary catches up", func() bool { return p.do("FCALL_RO", "f", "0") == ":1" })
+	poll.Equal(t, ":1", func() string { return r.do("FCALL", "f", "1", "key") }, "the replica takes over")
+	poll.Equal(t, ":1", func() string { return p.do("FCALL_RO", "f", "0") }, "the old primary catches up")
 }
 
 func TestClusterResetDropsFunctionsOfReplicaOnly(t *testing.T) {
 	t.Parallel()
 	p, r := startShardPair(t, "--appendonly", "yes")
 	p.loadConstant("a", "f", 1)
-	until(t, "the replica's AOF has the library", func() bool { return strings.HasSuffix(p.do("WAITAOF", "0", "1", "100"), ":1]") })
+	poll.Until(t, func() bool { return strings.HasSuffix(p.do("WAITAOF", "0", "1", "100"), ":1]") }, "the replica's AOF has the library")
 	require.Equal(t, "+OK", r.do("CLUSTER", "RESET"))
-	until(t, "the libraries are gone", func() bool { return len(r.libraryCode()) == 0 })
+	poll.Until(t, func() bool { return len(r.libraryCode()) == 0 }, "the libraries are gone")
 	r.s.Close()
 	r.start(t)
 	require.Empty(t, r.libraryCode())
@@ -231,11 +232,11 @@ func TestFunctionsDuringSlotMigration(t *testing.T) {
 	nodes := startCluster(t, 2, false)
 	source, target := nodes[0].dial(), nodes[1].dial()
 	const key, slot = "b", "3300"
-	until(t, "the source serves", func() bool { return source.do("SET", key, "0") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return source.do("SET", key, "0") }, "the source serves")
 	target.loadConstant("own", "f", 1)
 	require.Equal(t, "+OK", source.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", nodes[1].s.bus.node.View().MyID()))
 	writes := 0
-	until(t, "the slot moves", func() bool {
+	poll.Until(t, func() bool {
 		for range 20 {
 			source.do("MULTI")
 			source.do("FUNCTION", "FLUSH")
@@ -247,8 +248,8 @@ func TestFunctionsDuringSlotMigration(t *testing.T) {
 			writes++
 		}
 		return false
-	})
-	until(t, "the target has all writes", func() bool { return target.value("GET", key).Str == strconv.Itoa(writes) })
+	}, "the slot moves")
+	poll.Until(t, func() bool { return target.value("GET", key).Str == strconv.Itoa(writes) }, "the target has all writes")
 	require.Equal(t, []string{constantLibrary("own", "f", 1)}, target.libraryCode())
 }
 

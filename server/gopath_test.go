@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // A registered connection can get messages before its own goroutine has started. The race detector checks their order.
@@ -23,5 +25,5 @@ func TestHangUpBeforeStreamIsServed(t *testing.T) {
 		_, err := theirs.Read(make([]byte, 1))
 		require.ErrorIs(t, err, io.EOF)
 	}
-	until(t, "no client is counted", func() bool { return s.counters.clients.Load() == 0 })
+	poll.Until(t, func() bool { return s.counters.clients.Load() == 0 }, "no client is counted")
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestImportModeKeepsExpiredKeys(t *testing.T) {
@@ -28,7 +30,7 @@ func TestImportModeKeepsExpiredKeys(t *testing.T) {
 
 		require.Equal(t, "+OK", other.do("CONFIG", "SET", "import-mode", "no"))
 		require.Equal(t, ":0", source.do("EXISTS", "counter"))
-		require.Eventually(t, func() bool { return n.s.ks.DBSize(0) == 0 }, waitLong, waitStep)
+		poll.Until(t, func() bool { return n.s.ks.DBSize(0) == 0 })
 	})
 }
 
@@ -41,6 +43,6 @@ func TestImportModeDoesNotEvict(t *testing.T) {
 		require.Contains(t, c.do("SET", "more", "1"), "-OOM ")
 		require.Equal(t, ":1", c.do("EXISTS", "k"))
 		c.do("CONFIG", "SET", "import-mode", "no")
-		require.Eventually(t, func() bool { return c.do("EXISTS", "k") == ":0" }, waitLong, waitStep)
+		poll.Equal(t, ":0", func() string { return c.do("EXISTS", "k") })
 	})
 }

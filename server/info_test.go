@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // infoText asks for sections and returns the text as it came.
@@ -99,14 +101,14 @@ func TestInfoTellsTheTruth(t *testing.T) {
 		c.do("SET", "gone", "1", "PX", "1")
 		c.do("HSET", "hash", "f", "1", "g", "2", "h", "3")
 		c.do("HPEXPIRE", "hash", "1", "FIELDS", "2", "f", "g")
-		eventually(t, func() bool { return infoNumber(t, c.infoText("stats"), "expired_subkeys") == 2 })
+		poll.Until(t, func() bool { return infoNumber(t, c.infoText("stats"), "expired_subkeys") == 2 })
 		dump := c.do("DUMP", "list")
 		payload, err := strconv.Unquote(dump[1:])
 		require.NoError(t, err)
 		require.Equal(t, "+OK", c.do("RESTORE", "copy", "0", payload))
 		c.do("UNLINK", "list")
 		c.do("FLUSHALL")
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			text := c.infoText("memory", "stats")
 			return infoNumber(t, text, "lazyfreed_objects") >= 2 && infoNumber(t, text, "lazyfree_pending_objects") == 0
 		})
@@ -143,10 +145,10 @@ func TestInfoClients(t *testing.T) {
 		n := start()
 		c, waiting := n.dial(), n.dial()
 		waiting.raw("*2\r\n$4\r\nECHO\r\n$5000\r\n" + strings.Repeat("z", 4000))
-		eventually(t, func() bool { return infoNumber(t, c.infoText("clients"), "client_recent_max_input_buffer") >= 4000 })
+		poll.Until(t, func() bool { return infoNumber(t, c.infoText("clients"), "client_recent_max_input_buffer") >= 4000 })
 		// The commands have arguments of the same length. The reply before may
 		// not have left the buffer yet.
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			sum := 0.0
 			for line := range strings.SplitSeq(c.do("CLIENT", "LIST"), "\\n") {
 				if _, rest, ok := strings.Cut(line, " tot-mem="); ok {
@@ -191,7 +193,7 @@ func TestInfoBlocked(t *testing.T) {
 		c := n.dial()
 		shows := func(want ...float64) {
 			t.Helper()
-			eventually(t, func() bool {
+			poll.Until(t, func() bool {
 				text := c.infoText("clients")
 				for i, name := range []string{"blocked_clients", "clients_in_timeout_table", "total_blocking_keys", "total_blocking_keys_on_nokey"} {
 					if infoNumber(t, text, name) != want[i] {
@@ -238,7 +240,7 @@ func TestInfoPeak(t *testing.T) {
 	c := n.dial()
 	used := infoNumber(t, c.infoText("memory"), "used_memory")
 	c.do("SETRANGE", "big", "20000000", "x")
-	eventually(t, func() bool { return n.s.counters.peak.Load() > int64(used)+20000000 })
+	poll.Until(t, func() bool { return n.s.counters.peak.Load() > int64(used)+20000000 })
 	c.do("DEL", "big")
 	text := c.infoText("memory")
 	require.Greater(t, infoNumber(t, text, "used_memory_peak"), infoNumber(t, text, "used_memory")+19000000)

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -129,6 +129,6 @@ func TestSlotLeaves(t *testing.T) {
 		n.s.clearRedundant(&set, (&bus{s: n.s}).isLost, false)
 		require.Equal(t, `>[$"invalidate" *[$"a"]]`, c.read())
 		require.Equal(t, "+PONG", c.do("PING"))
-		require.Eventually(t, func() bool { return c.do("DBSIZE") == ":0" }, 10*time.Second, time.Millisecond)
+		poll.Equal(t, ":0", func() string { return c.do("DBSIZE") })
 	})
 }

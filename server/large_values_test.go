@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 )
 
@@ -53,12 +54,12 @@ func TestLargeValuesStayWithinMaxmemory(t *testing.T) {
 		} else {
 			clients[at].raw(rest[at])
 			require.Equal(t, "+OK", clients[at].read())
-			waitUntil(t, "the buffer is freed", func() bool { return n.s.clientMemory() < writers*size })
+			poll.Until(t, func() bool { return n.s.clientMemory() < writers*size }, "the buffer is freed")
 		}
 		request := encode("SET", fmt.Sprintf("key%02d", i), value)
 		clients[at].raw(request[:size*2/3])
 		rest[at] = request[size*2/3:]
-		waitUntil(t, "the buffers are counted", func() bool { return n.s.clientMemory() >= int64(min(i+1, writers))*size })
+		poll.Until(t, func() bool { return n.s.clientMemory() >= int64(min(i+1, writers))*size }, "the buffers are counted")
 		m := n.s.ks.Memory()
 		require.LessOrEqual(t, m.HeldBytes+m.SpareBytes, int64(limit+size+size/2), "request %d", i)
 	}
@@ -68,10 +69,10 @@ func TestLargeValuesStayWithinMaxmemory(t *testing.T) {
 		c.nc.Close()
 	}
 	require.Equal(t, "+OK", n.dial().do("FLUSHALL"))
-	waitUntil(t, "the memory is returned", func() bool {
+	poll.Until(t, func() bool {
 		m := n.s.ks.Memory()
 		return m.HeldBytes+m.SpareBytes < size
-	})
+	}, "the memory is returned")
 }
 
 // A long argument says nothing about the length of the next ones, or of the next request.
@@ -115,9 +116,9 @@ func TestEvictionAfterLargeRequestInvalidates(t *testing.T) {
 	c.do("SET", "k1", "v", "EX", "100000")
 	c.do("GET", "k1")
 	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", fmt.Sprint(n.s.usedMemory()+6<<20)))
-	waitUntil(t, "background eviction has ended", func() bool { return !n.s.memory.working.Load() })
+	poll.Until(t, func() bool { return !n.s.memory.working.Load() }, "background eviction has ended")
 	require.Equal(t, ":13000000", c.do("SETRANGE", "k2", "10000000", largeValue(1, 3_000_000)))
-	waitUntil(t, "the buffer is freed", func() bool { return n.s.clientMemory() < 1<<20 })
+	poll.Until(t, func() bool { return n.s.clientMemory() < 1<<20 }, "the buffer is freed")
 	n.s.ks.GiveBack()
 	c.raw(encode("EXISTS", "a") + encode("EXISTS", "b"))
 	require.ElementsMatch(t, []string{":0", ":0", `>[$"invalidate" *[$"k1"]]`}, []string{c.read(), c.read(), c.read()})
@@ -132,9 +133,7 @@ func TestAnnouncedLengthTakesNoMemory(t *testing.T) {
 		const head = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$500000000\r\n"
 		for _, sent := range []int{0, 100_000} {
 			n.dial().raw(head + strings.Repeat("x", sent))
-			waitUntil(t, "the request is read", func() bool {
-				return strings.Contains(admin.do("CLIENT", "LIST"), fmt.Sprintf(" qbuf=%d ", len(head)+sent))
-			})
+			poll.Contains(t, fmt.Sprintf(" qbuf=%d ", len(head)+sent), func() string { return admin.do("CLIENT", "LIST") }, "the request is read")
 			require.Less(t, n.s.clientMemory(), int64(1<<20))
 		}
 		require.Equal(t, `$"v"`, admin.do("GET", "k"))
@@ -151,9 +150,9 @@ func TestStalledRequestShrinksAndContinues(t *testing.T) {
 	request := encode("SET", "k", value)
 	c.raw(request[:100_000])
 	admin := n.dial()
-	waitUntil(t, "the buffer shrinks", func() bool {
+	poll.Until(t, func() bool {
 		return strings.Contains(admin.do("CLIENT", "LIST"), " qbuf=100000 ") && n.s.clientMemory() < 1<<20
-	})
+	}, "the buffer shrinks")
 	c.raw(request[100_000:])
 	require.Equal(t, "+OK", c.read())
 	require.True(t, c.hasValue("k", value))
@@ -199,7 +198,7 @@ func TestLargeArgumentsOutliveTheirBuffers(t *testing.T) {
 		wg.Wait()
 		require.Contains(t, admin.do("SLOWLOG", "GET", "-1"), largeValue(33, 100))
 		digest, other := admin.do("DEBUG", "DIGEST"), replica.dial()
-		waitUntil(t, "the replica has the same data", func() bool { return other.do("DEBUG", "DIGEST") == digest })
+		poll.Until(t, func() bool { return other.do("DEBUG", "DIGEST") == digest }, "the replica has the same data")
 		require.Equal(t, "+OK", admin.do("DEBUG", "LOADAOF"))
 		require.Equal(t, digest, admin.do("DEBUG", "DIGEST"))
 	})
@@ -216,7 +215,7 @@ func TestLargeGetIsIsolatedFromLaterWrites(t *testing.T) {
 			require.Equal(t, "+OK", writer.do("SET", "k", value))
 			c.raw(encode("PING") + encode("GET", "k") + encode("GET", "none") + encode("GET", "k") +
 				encode("CLIENT", "REPLY", "SKIP") + encode("GET", "k") + encode("INCR", "done"))
-			waitUntil(t, "the pipeline has run", func() bool { return writer.hasValue("done", strconv.Itoa(i+1)) })
+			poll.Until(t, func() bool { return writer.hasValue("done", strconv.Itoa(i+1)) }, "the pipeline has run")
 			require.Equal(t, "+OK", writer.do("SET", "k", largeValue(9, size)))
 			require.Equal(t, "+PONG", c.read())
 			require.True(t, c.readsValue(value))
@@ -225,7 +224,7 @@ func TestLargeGetIsIsolatedFromLaterWrites(t *testing.T) {
 			require.Equal(t, ":"+strconv.Itoa(i+1), c.read())
 		}
 		require.Contains(t, writer.do("COMMANDLOG", "GET", "1", "LARGE-REPLY"), `"GET"`)
-		waitUntil(t, "no output is left", func() bool { return n.unsentBytes() == 0 })
+		poll.Until(t, func() bool { return n.unsentBytes() == 0 }, "no output is left")
 	})
 }
 
@@ -236,7 +235,7 @@ func TestLargeGetWaitsForTheAOFWrite(t *testing.T) {
 		require.Equal(t, "+OK", writer.do("SET", "k", value))
 		resume := fs.Writes.Stall(t)
 		writer.raw(encode("APPEND", "k", "x") + encode("GET", "k"))
-		eventually(t, fs.Writes.Reached)
+		poll.Until(t, fs.Writes.Reached)
 		reader.send("GET", "k")
 		require.True(t, writer.quiet() && reader.quiet())
 		resume()

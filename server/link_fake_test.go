@@ -136,13 +136,3 @@ func (n *testNode) follow(p *fakePrimary) *testClient {
 	require.Equal(n.t, "+OK", c.do("REPLICAOF", "127.0.0.1", p.port()))
 	return c
 }
-
-// until waits for a condition.
-func until(t testing.TB, what string, f func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !f(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			require.FailNow(t, "it does not come to pass: "+what)
-		}
-	}
-}

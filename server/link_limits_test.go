@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // tightLimits would refuse much of writeBeyondLimits if a client sent it.
@@ -50,7 +52,7 @@ func TestClientLimitsSpareReplicationAndReplay(t *testing.T) {
 	c := primary.dial()
 	writeBeyondLimits(t, c)
 	want := c.do("DEBUG", "DIGEST")
-	until(t, "replication", func() bool { return replica.s.repl.Stream.Offset() == primary.s.repl.Stream.Offset() })
+	poll.Until(t, func() bool { return replica.s.repl.Stream.Offset() == primary.s.repl.Stream.Offset() }, "replication")
 	requireSameData(t, want, replica.dial())
 
 	primary.s.Close()
@@ -66,7 +68,7 @@ func TestClientLimitsSpareImport(t *testing.T) {
 	source, target := start(), start(tightLimits...)
 	source.expect("CLUSTER ADDSLOTSRANGE 0 16382", "+OK")
 	target.expect("CLUSTER ADDSLOTS 16383", "+OK", fmt.Sprint("CLUSTER MEET 127.0.0.1 ", source.port, " ", source.s.bus.node.BusPort()), "+OK")
-	eventually(t, func() bool { return source.serves() && target.serves() })
+	poll.Until(t, func() bool { return source.serves() && target.serves() })
 
 	// This connection plays the source, so that every command arrives as it was written.
 	link := target.dial()

@@ -7,9 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"clusternode/internal/snapshot"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 )
 
 // TestWhatIsServedMeanwhile looks at a node that has half of a payload.
@@ -41,7 +42,7 @@ func TestWhatIsServedMeanwhile(t *testing.T) {
 			l.handshake()
 			file := dumpOf(t, "a", "2", "b", strings.Repeat("x", 100))
 			l.send(fmt.Sprintf("+FULLRESYNC %s 20\r\n$%d\r\n%s", c.id, len(file), file[:len(file)-30]))
-			until(t, "half of it is there", func() bool { return n.s.repl.link.Stats().SyncRead == int64(len(file)-30) })
+			poll.Until(t, func() bool { return n.s.repl.link.Stats().SyncRead == int64(len(file)-30) }, "half of it is there")
 			info := client.do("INFO", "everything")
 			for _, line := range c.info {
 				require.Contains(t, info, line+`\r\n`)
@@ -69,7 +70,7 @@ func TestFirstData(t *testing.T) {
 		l := p.accept()
 		l.handshake()
 		l.send(fmt.Sprintf("+FULLRESYNC %s 20\r\n$%d\r\n%s", fakeID, len(file), file[:len(file)-30]))
-		until(t, "half of it is there", func() bool { return n.s.repl.link.Stats().SyncRead == int64(len(file)-30) })
+		poll.Until(t, func() bool { return n.s.repl.link.Stats().SyncRead == int64(len(file)-30) }, "half of it is there")
 		info := client.do("INFO", "everything")
 		for _, line := range []string{"loading:0", "master_sync_in_progress:1"} {
 			require.Contains(t, info, line+`\r\n`)
@@ -82,7 +83,7 @@ func TestFirstData(t *testing.T) {
 	half()
 	require.FileExists(t, temp)
 	require.Equal(t, "+OK", client.do("REPLICAOF", "NO", "ONE"))
-	until(t, "the unfinished file is gone", func() bool { _, err := os.Stat(temp); return err != nil })
+	poll.Until(t, func() bool { _, err := os.Stat(temp); return err != nil }, "the unfinished file is gone")
 	require.NoFileExists(t, dump)
 	require.Equal(t, int64(0), n.s.ksKeys())
 
@@ -139,7 +140,7 @@ func TestOldServer(t *testing.T) {
 	require.Equal(t, "SYNC\r\n", line)
 	file := dumpOf(t, "a", "1")
 	l.send(fmt.Sprintf("\n\n$%d\r\n%s", len(file), file) + encode("SET", "b", "1"))
-	until(t, "the stream flows", func() bool { return c.do("GET", "b") == `$"1"` })
+	poll.Equal(t, `$"1"`, func() string { return c.do("GET", "b") }, "the stream flows")
 	require.Equal(t, `$"1"`, c.do("GET", "a"))
 }
 

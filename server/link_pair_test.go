@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/replication/replica"
 )
@@ -27,10 +28,10 @@ func startPort(t testing.TB, goroutines bool, directives ...string) (n *testNode
 func synced(t testing.TB, primary *testNode, replicas ...*testNode) {
 	t.Helper()
 	for _, r := range replicas {
-		until(t, "the replica has everything", func() bool {
+		poll.Until(t, func() bool {
 			return r.s.repl.link.Up() && r.s.repl.Stream.Offset() == primary.s.repl.Stream.Offset() &&
 				r.s.repl.Identity().ID == primary.s.repl.Identity().ID
-		})
+		}, "the replica has everything")
 		require.Equal(t, primary.dial().do("DEBUG", "DIGEST"), r.dial().do("DEBUG", "DIGEST"))
 	}
 }
@@ -48,9 +49,9 @@ func TestChainAndFailover(t *testing.T) {
 			ac.do("SET", fmt.Sprint("k", i), "v")
 		}
 		b.dial().do("REPLICAOF", "127.0.0.1", aPort)
-		until(t, "b is up", b.s.repl.link.Up)
+		poll.Until(t, b.s.repl.link.Up, "b is up")
 		c.dial().do("REPLICAOF", "127.0.0.1", bPort)
-		until(t, "c is up", c.s.repl.link.Up)
+		poll.Until(t, c.s.repl.link.Up, "c is up")
 		ac.do("SELECT", "4")
 		ac.do("RPUSH", "l", "1", "2")
 		synced(t, a, b, c)
@@ -58,16 +59,16 @@ func TestChainAndFailover(t *testing.T) {
 		require.Equal(t, "-ERR FAILOVER is not valid when server is a replica.", b.dial().do("FAILOVER"))
 		require.Equal(t, "-ERR FAILOVER target HOST and PORT is not a replica.", ac.do("FAILOVER", "TO", "127.0.0.1", "1"))
 		require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "20000"))
-		until(t, "a follows b", func() bool {
+		poll.Until(t, func() bool {
 			return !b.s.repl.Replica.Load() && a.s.repl.link.Up() && a.s.repl.failover.State().String() == "no-failover"
-		})
+		}, "a follows b")
 		require.Equal(t, "+OK", b.dial().do("SET", "after", "1"))
 		synced(t, b, a, c)
 		require.Equal(t, "-READONLY You can't write against a read only replica.", ac.do("SET", "x", "1"))
 		require.Equal(t, int64(0), b.s.repl.primary.Stats().SyncFull-1, "a and c go on where they were")
 
 		require.Equal(t, "+OK", b.dial().do("FAILOVER"))
-		until(t, "one of them took over", func() bool { return b.s.repl.Replica.Load() && b.s.repl.link.Up() })
+		poll.Until(t, func() bool { return b.s.repl.Replica.Load() && b.s.repl.link.Up() }, "one of them took over")
 	})
 }
 
@@ -75,7 +76,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	a, aPort := startPort(t, false)
 	b, bPort := startPort(t, false)
 	b.dial().do("REPLICAOF", "127.0.0.1", aPort)
-	until(t, "b is up", b.s.repl.link.Up)
+	poll.Until(t, b.s.repl.link.Up, "b is up")
 	ac, other := a.dial(), a.dial()
 	require.Equal(t, "-ERR No failover in progress.", ac.do("FAILOVER", "ABORT"))
 	require.Equal(t, "-ERR FAILOVER with force option requires both a timeout and target HOST and IP.", ac.do("FAILOVER", "FORCE"))
@@ -92,7 +93,7 @@ func TestFailoverIsAborted(t *testing.T) {
 	require.Equal(t, "+OK", ac.do("FAILOVER", "ABORT"))
 	require.Equal(t, "+OK", other.read())
 	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "TIMEOUT", "1"))
-	until(t, "the time is up", func() bool { return a.s.repl.failover.State().String() == "no-failover" })
+	poll.Equal(t, "no-failover", func() string { return a.s.repl.failover.State().String() }, "the time is up")
 	require.False(t, a.s.repl.Replica.Load())
 	b.s.pause.End()
 	synced(t, a, b)
@@ -111,7 +112,7 @@ func TestFollowEachOtherAndItself(t *testing.T) {
 		time.Sleep(5 * time.Millisecond)
 	}
 	require.Equal(t, "+OK", ac.do("REPLICAOF", "no", "one"))
-	until(t, "b follows", b.s.repl.link.Up)
+	poll.Until(t, b.s.repl.link.Up, "b follows")
 	synced(t, a, b)
 	require.Equal(t, "+OK", ac.do("REPLICAOF", "127.0.0.1", aPort))
 	require.Equal(t, "+OK Already connected to specified master", ac.do("REPLICAOF", "127.0.0.1", aPort))
@@ -125,10 +126,10 @@ func TestPasswordOfThePrimary(t *testing.T) {
 	b, _ := startPort(t, false)
 	bc := b.dial()
 	bc.do("REPLICAOF", "127.0.0.1", aPort)
-	until(t, "it is refused", func() bool { return b.s.repl.link.State() == replica.Connect })
+	poll.Until(t, func() bool { return b.s.repl.link.State() == replica.Connect }, "it is refused")
 	require.False(t, b.s.repl.link.Up())
 	bc.do("CONFIG", "SET", "masterauth", "secret")
-	until(t, "it is let in", b.s.repl.link.Up)
+	poll.Until(t, b.s.repl.link.Up, "it is let in")
 	require.Equal(t, 1, a.s.repl.primary.ReplicaCount())
 }
 
@@ -140,7 +141,7 @@ func TestReplicaRestarts(t *testing.T) {
 	ac.do("SET", "a", "1")
 	b := startNode(t, false, "--dir", dir, "--replicaof", "127.0.0.1 "+aPort)
 	b.hurry()
-	until(t, "b is up", b.s.repl.link.Up)
+	poll.Until(t, b.s.repl.link.Up, "b is up")
 	ac.do("SET", "b", "1")
 	synced(t, a, b)
 	require.Equal(t, "+OK", b.dial().do("SAVE"))
@@ -149,7 +150,7 @@ func TestReplicaRestarts(t *testing.T) {
 	full := a.s.repl.primary.Stats().SyncFull
 	b = startNode(t, false, "--dir", dir, "--replicaof", "127.0.0.1 "+aPort)
 	b.hurry()
-	until(t, "b is up again", b.s.repl.link.Up)
+	poll.Until(t, b.s.repl.link.Up, "b is up again")
 	synced(t, a, b)
 	require.Equal(t, full, a.s.repl.primary.Stats().SyncFull)
 	require.Equal(t, `$"1"`, b.inDB(3).do("GET", "c"))
@@ -160,7 +161,7 @@ func TestDemotionEndsWaits(t *testing.T) {
 	p := newFakePrimary(t)
 	waiting := n.dial()
 	waiting.send("BLPOP", "l", "0")
-	until(t, "it waits", func() bool { return n.s.clients.blocked.Load() == 1 })
+	poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 1 }, "it waits")
 	n.follow(p)
 	require.Equal(t, "-UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)", waiting.read())
 	require.True(t, waiting.closed())
@@ -200,9 +201,7 @@ func TestPausedReplicaAppliesPings(t *testing.T) {
 	l.send(pings)
 	l.ack(int64(len(pings)))
 	l.send(set + pings)
-	until(t, "the write has arrived", func() bool {
-		return strings.Contains(c.do("INFO", "replication"), "slave_read_repl_offset:"+strconv.Itoa(2*len(pings)+len(set)))
-	})
+	poll.Contains(t, "slave_read_repl_offset:"+strconv.Itoa(2*len(pings)+len(set)), func() string { return c.do("INFO", "replication") }, "the write has arrived")
 	require.Equal(t, "(null $)", c.do("GET", "a"))
 }
 
@@ -251,7 +250,7 @@ func TestWaitingReaderIsServed(t *testing.T) {
 		l.ack(0)
 		reader := n.dial()
 		reader.send("XREAD", "BLOCK", "0", "STREAMS", "s", "$")
-		until(t, "it waits", func() bool { return n.s.clients.blocked.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 1 }, "it waits")
 		l.send(encode("XADD", "s", "1-1", "f", "v"))
 		require.Contains(t, reader.read(), "1-1")
 	})

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // A paused replica receives the stream without applying it, and applies all of it afterwards, even if the link has ended by then.
@@ -21,7 +23,7 @@ func TestPausedReplicaKeepsReceiving(t *testing.T) {
 		require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "600000", "WRITE"))
 		stream := strings.Repeat(encode("APPEND", "k", strings.Repeat("v", 10_000)), 200)
 		l.send(stream)
-		until(t, "the whole stream", func() bool { return c.info("slave_read_repl_offset") == int64(len(stream)) })
+		poll.Until(t, func() bool { return c.info("slave_read_repl_offset") == int64(len(stream)) }, "the whole stream")
 		require.Equal(t, ":0", c.do("STRLEN", "k"))
 		if ends {
 			l.nc.Close()
@@ -31,7 +33,7 @@ func TestPausedReplicaKeepsReceiving(t *testing.T) {
 			require.Equal(t, "PSYNC "+fakeID+" "+strconv.Itoa(len(stream)+1), p.accept().handshake())
 		} else {
 			l.send(encode("SET", "after", "1"))
-			until(t, "the next write", func() bool { return c.do("GET", "after") == `$"1"` })
+			poll.Equal(t, `$"1"`, func() string { return c.do("GET", "after") }, "the next write")
 		}
 		require.Equal(t, ":2000000", c.do("STRLEN", "k"))
 	}

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // loadModes are the ways of repl-diskless-load.
@@ -61,7 +63,7 @@ func TestMultiCountsAsAWhole(t *testing.T) {
 	l.ack(0)
 	half := encode("MULTI") + encode("SET", "a", "1") + encode("SET", "b", "1")
 	l.send(half)
-	until(t, "the block is read", func() bool { return n.s.repl.link.Stats().ReadOffset == int64(len(half)) })
+	poll.Until(t, func() bool { return n.s.repl.link.Stats().ReadOffset == int64(len(half)) }, "the block is read")
 	require.Equal(t, int64(0), n.s.repl.Stream.Offset())
 	l.nc.Close()
 	l = p.accept()
@@ -190,7 +192,7 @@ func TestStaleData(t *testing.T) {
 		require.Equal(t, "+OK", c.do("SET", "mine", "1"))
 		l.nc.Close()
 		p.ln.Close()
-		until(t, "the link is down", func() bool { return c.do("GET", "a") == down })
+		poll.Until(t, func() bool { return c.do("GET", "a") == down }, "the link is down")
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "replica-serve-stale-data", "yes"))
 		require.Equal(t, `$"2"`, c.do("GET", "a"))
 	})

@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/observe/health"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/snapshottest"
 	"clusternode/keyspace"
 	"clusternode/rdb"
@@ -78,7 +79,7 @@ func TestLoadErrors(t *testing.T) {
 	_, _, err = n.load(far, snapshot.LoadOptions{})
 	require.ErrorContains(t, err, "database 16 is out of range: only 16 databases are configured")
 	require.Equal(t, digest, c.do("DEBUG", "DIGEST"))
-	eventually(t, func() bool { return n.s.ks.Memory().Used() <= used+used/10 })
+	poll.Until(t, func() bool { return n.s.ks.Memory().Used() <= used+used/10 })
 }
 
 // TestLoadCanceled: it ends at its next key.

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/redislog"
+	"clusternode/internal/testing/poll"
 )
 
 func TestHideUserDataFromLog(t *testing.T) {
@@ -27,7 +28,7 @@ func TestHideUserDataFromLog(t *testing.T) {
 	l.handshake()
 	l.full(0, dumpOf(t, "k", "v"))
 	l.send(encode("GRAPH.QUERY", "private-key", "private-value"))
-	until(t, "the failure is logged", func() bool { return log.count("This replica is sending an error to its master") == 1 })
+	poll.Until(t, func() bool { return log.count("This replica is sending an error to its master") == 1 }, "the failure is logged")
 	require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"))
 	require.Equal(t, 1, log.count("MASTER MODE enabled (user request"))
 	require.Zero(t, log.count("private"))

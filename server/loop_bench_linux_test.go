@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/testing/poll"
 )
 
 // BenchmarkLoops compares one event loop with two. The load comes from within the process:
@@ -124,7 +126,7 @@ func (o loopLoad) connect(b *testing.B, l *loop) (c *conn, sinks []descriptor) {
 
 func (n *testNode) beginUnsyncedAOF() {
 	require.Equal(n.t, "+OK", n.dial().do("CONFIG", "SET", "appendonly", "yes", "appendfsync", "no", "auto-aof-rewrite-percentage", "0"))
-	until(n.t, "the AOF has a base", n.s.aof.HoldsReplies)
+	poll.Until(n.t, n.s.aof.HoldsReplies, "the AOF has a base")
 }
 
 func (o loopLoad) populate(n *testNode) {

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/netx/sendq"
+	"clusternode/internal/testing/poll"
 )
 
 // quiet reports whether the loop's poll finds nothing for a while: a socket
@@ -40,12 +41,12 @@ func TestGoneWhileItsCommandRuns(t *testing.T) {
 			require.Equal(t, "+PONG", c.do("PING"))
 			n.s.pause.Begin(time.Now().UnixMilli(), math.MaxInt64, true)
 			c.send("MEMORY", "DOCTOR") // offloaded, then held back by the pause
-			eventually(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
+			poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
 			leave(c)
-			eventually(t, n.s.loops[0].quiet)
+			poll.Until(t, n.s.loops[0].quiet)
 			require.EqualValues(t, 1, n.s.counters.clients.Load())
 			n.s.pause.End()
-			eventually(t, func() bool { return n.s.counters.clients.Load() == 0 })
+			poll.Until(t, func() bool { return n.s.counters.clients.Load() == 0 })
 		})
 	}
 }
@@ -62,10 +63,10 @@ func TestGoneWithUnreadReplies(t *testing.T) {
 	c := n.dial()
 	require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 1_000_000)))
 	c.raw(strings.Repeat(encode("GET", "k"), 10))
-	eventually(t, func() bool { return n.unsentBytes() > 0 })
+	poll.Until(t, func() bool { return n.unsentBytes() > 0 })
 	require.NoError(t, c.nc.Close())
-	eventually(t, func() bool { return n.s.counters.clients.Load() == 0 && n.unsentBytes() == 0 })
-	eventually(t, n.s.loops[0].quiet)
+	poll.Until(t, func() bool { return n.s.counters.clients.Load() == 0 && n.unsentBytes() == 0 })
+	poll.Until(t, n.s.loops[0].quiet)
 }
 
 // TestRepliesOfOneRound: what clients send while the loop is busy is served in one
@@ -103,6 +104,6 @@ func TestRepliesOfOneRound(t *testing.T) {
 	require.Equal(t, "+PONG", reader.read())
 	require.Equal(t, ":1", publisher.read())
 	require.ElementsMatch(t, []string{`*[$"message" $"news" $"hello"]`, `*[$"pong" $""]`}, []string{listener.read(), listener.read()})
-	eventually(t, func() bool { return n.s.counters.clients.Load() == 4 && n.unsentBytes() == 0 })
-	eventually(t, n.s.loops[0].quiet)
+	poll.Until(t, func() bool { return n.s.counters.clients.Load() == 4 && n.unsentBytes() == 0 })
+	poll.Until(t, n.s.loops[0].quiet)
 }

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/netx/reactor"
+	"clusternode/internal/testing/poll"
 )
 
 // withGroups gives f more clients of one loop than fit in a group.
@@ -108,7 +109,7 @@ func TestConnectionsEndWithinAGroup(t *testing.T) {
 				require.Equal(t, "+OK", c.read())
 			}
 		}
-		eventually(t, func() bool { return int(n.s.counters.clients.Load()) == len(clients)/5*2 })
+		poll.Until(t, func() bool { return int(n.s.counters.clients.Load()) == len(clients)/5*2 })
 		require.Equal(t, fmt.Sprint(":", len(clients)/5*3), clients[3].do("DBSIZE"))
 	})
 }

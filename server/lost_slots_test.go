@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -24,7 +25,7 @@ func (n *restartable) failRetention(t *testing.T) {
 }
 
 func (n *restartable) awaitDeletion(t *testing.T) {
-	until(t, "the keys of slot 3300 are deleted", func() bool { return n.s.ks.SlotSize(3300) == 0 && n.s.bus.node.View().Hidden == nil })
+	poll.Until(t, func() bool { return n.s.ks.SlotSize(3300) == 0 && n.s.bus.node.View().Hidden == nil }, "the keys of slot 3300 are deleted")
 }
 
 func (n *restartable) replicateUntilListed(t *testing.T, p *restartable) {
@@ -74,7 +75,7 @@ func TestKeysStayWhileTheyCannotBeRetained(t *testing.T) {
 				a.do("CONFIG", "SET", "retain-replaced-files", "no")
 			}
 			a.awaitDeletion(t)
-			until(t, "the problem ends", func() bool { return !strings.Contains(a.do("INFO", "health"), "retain_failed") })
+			poll.Until(t, func() bool { return !strings.Contains(a.do("INFO", "health"), "retain_failed") }, "the problem ends")
 			_, err := os.Stat(a.dir() + "/retained/dump.rdb")
 			require.Equal(t, remedy == "repair", err == nil)
 		})
@@ -136,11 +137,11 @@ func TestFurtherLossesShareOneRetry(t *testing.T) {
 	a.failRetention(t)
 	for slot := slots.Slot(3300); slot < 3304; slot++ {
 		b.seize(t, strconv.Itoa(int(slot)))
-		until(t, "the slot is pending or deleted", func() bool {
+		poll.Until(t, func() bool {
 			v := a.s.bus.node.View()
 			pending := a.s.bus.lost.withoutPending(*slots.Full())
 			return !v.Table.Mine(slot) && (!pending.Has(slot) || v.Redundant(slot))
-		})
+		}, "the slot is pending or deleted")
 		a.eventually(t, "problem_retain_failed", "INFO", "health")
 	}
 	var stacks strings.Builder

@@ -3,14 +3,8 @@ package server
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
-)
-
-const (
-	waitLong = 20 * time.Second
-	waitStep = 5 * time.Millisecond
 )
 
 func TestMemoryStats(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -229,7 +230,7 @@ func TestMetricsOfClusterNode(t *testing.T) {
 	require.Equal(t, 1.0, sampleOf(t, page, "redis_cluster_enabled"))
 	require.Equal(t, 1.0, sampleOf(t, page, "redis_cluster_known_nodes"))
 	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	eventually(t, func() bool { status, _ = get(port, "/healthz"); return status == 200 })
+	poll.Until(t, func() bool { status, _ = get(port, "/healthz"); return status == 200 })
 	page = scrape(t, port)
 	require.Equal(t, 1.0, sampleOf(t, page, "redis_cluster_state"))
 	require.Equal(t, 16384.0, sampleOf(t, page, "redis_cluster_slots_ok"))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/migration/transfer"
 	"clusternode/resp"
@@ -74,7 +75,7 @@ func (m *moveTarget) accept() {
 	nc, err := m.ln.Accept()
 	require.NoError(m.t, err)
 	m.t.Cleanup(func() { nc.Close() })
-	m.nc = &testserver.Patient{Conn: nc, Wait: waitLong}
+	m.nc = &testserver.Patient{Conn: nc, Wait: poll.Limit}
 	m.in = bufio.NewReader(m.nc)
 }
 
@@ -182,7 +183,7 @@ func TestMigrateOfLongKeys(t *testing.T) {
 	require.NoError(t, err)
 	late := n.dial()
 	late.send("HSET", "long", "late", "1")
-	require.Eventually(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 1 }, waitLong, waitStep)
+	poll.Until(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 1 })
 	require.Equal(t, ":402", other.do("HLEN", "long"), "reads go on")
 	long := to.expect("RESTORE", "long", "0")
 	to.answer()

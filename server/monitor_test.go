@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 var monitorTime = regexp.MustCompile(`^\+\d{10,}\.\d{6} `)
@@ -154,7 +156,7 @@ func TestMonitorAsClient(t *testing.T) {
 			require.Equal(t, "+OK", m.do("QUIT"))
 			require.True(t, m.closed())
 		}
-		require.Eventually(t, func() bool { return !n.s.obs.monitors.any() }, waitLong, waitStep)
+		poll.Until(t, func() bool { return !n.s.obs.monitors.any() })
 	})
 }
 
@@ -169,7 +171,7 @@ func TestMonitorWithoutReplies(t *testing.T) {
 		m.send("ECHO", "1") // neither reply nor line
 		m.send("CLIENT", "REPLY", "OFF")
 		m.send("PING")
-		require.Eventually(t, func() bool { return strings.Contains(c.value("CLIENT", "LIST").Str, "cmd=ping") }, waitLong, waitStep)
+		poll.Contains(t, "cmd=ping", func() string { return c.value("CLIENT", "LIST").Str })
 		c.do("SET", "k", "v")
 		require.Equal(t, "+OK", m.do("CLIENT", "REPLY", "ON"))
 		require.Contains(t, m.seen(), `"CLIENT" "REPLY" "ON"`)
@@ -194,11 +196,11 @@ func TestMonitorThatDoesNotRead(t *testing.T) {
 		m, c := n.dial(), n.dial()
 		require.Equal(t, "+OK", m.do("MONITOR"))
 		value := strings.Repeat("x", 10000)
-		require.Eventually(t, func() bool {
+		poll.Every(0, poll.Limit).Until(t, func() bool {
 			c.do("SET", "k", value)
 			return !n.s.obs.monitors.any()
-		}, waitLong, 1)
-		require.Eventually(t, func() bool { return !strings.Contains(c.value("CLIENT", "LIST").Str, "flags=O") }, waitLong, waitStep)
+		})
+		poll.Until(t, func() bool { return !strings.Contains(c.value("CLIENT", "LIST").Str, "flags=O") })
 		m.in = bufio.NewReader(m.nc)
 		require.True(t, m.closed())
 	})

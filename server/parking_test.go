@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -23,13 +24,13 @@ func (n *testNode) reserveSlot(c *testClient, slot slots.Slot, pipeline ...strin
 	}
 	c.raw(request)
 	for lost := range int64(5) {
-		eventually(n.t, func() bool { return attempts() > before+lost })
+		poll.Until(n.t, func() bool { return attempts() > before+lost })
 		s.onLoop(nil, l, func() {
 			s.ks.Unlock(slot)
 			assert.True(n.t, s.ks.TryLock(slot))
 		})
 	}
-	eventually(n.t, func() bool { return attempts() > before+5 })
+	poll.Until(n.t, func() bool { return attempts() > before+5 })
 }
 
 // A batch takes its slots without using the connection's turn. Whatever the connection
@@ -85,7 +86,7 @@ func TestPausedOffloadedCommandsKeepNoPlaceInThePool(t *testing.T) {
 		paused = append(paused, n.dial())
 		paused[len(paused)-1].send("MIGRATE", "127.0.0.1", "1", "missing", "0", "1000")
 	}
-	eventually(t, func() bool { return n.s.pause.Blocked.Load() == maxWaiting+1 })
+	poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == maxWaiting+1 })
 	assert.Equal(t, "+OK", c.do("CONFIG", "SET", "hz", "20"))
 	require.Equal(t, "+OK", c.do("CLIENT", "UNPAUSE"))
 	for _, p := range paused {

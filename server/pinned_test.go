@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -38,19 +39,19 @@ func startPinnedCluster(t *testing.T, pinnedFrom ...int) (nodes []dbNode) {
 	}
 	for _, n := range nodes {
 		for _, other := range nodes {
-			eventually(t, func() bool { return strings.Contains(n.c.do("CLUSTER", "NODES"), other.id) })
+			poll.Contains(t, other.id, func() string { return n.c.do("CLUSTER", "NODES") })
 		}
 	}
 	nodes[1].expect("CLUSTER ADDSLOTSRANGE 12001 16383", "+OK")
 	for _, n := range nodes {
-		eventually(t, func() bool { return n.serves() })
+		poll.Until(t, func() bool { return n.serves() })
 	}
 	return nodes
 }
 
 func awaitOpen(t *testing.T, nodes ...dbNode) {
 	for _, n := range nodes {
-		eventually(t, func() bool { return !n.s.table.Load().Closed(3) })
+		poll.Until(t, func() bool { return !n.s.table.Load().Closed(3) })
 	}
 }
 
@@ -60,7 +61,7 @@ func TestPinnedDatabaseIsStandalone(t *testing.T) {
 	a, b, replica := nodes[0], nodes[1], nodes[2]
 	awaitOpen(t, nodes...)
 	replica.expect("CLUSTER REPLICATE "+a.id, "+OK")
-	eventually(t, replica.s.repl.link.Up)
+	poll.Until(t, replica.s.repl.link.Up)
 
 	a.expect("MSET a 1 b 2", "-CROSSSLOT", "SELECT 1", "+OK", "MSET a 1 b 2 w_x 2 w_y 1 {t}k v", "+OK", "RPUSH l x y", ":2", "RENAME b c", "+OK",
 		"SORT l BY w_* GET w_* GET #", `*[$"1" $"y" $"2" $"x"]`, "KEYS c", `*[$"c"]`, "KEYS {t}*", `*[$"{t}k"]`, "SCAN 0 MATCH c COUNT 99", `*[$"0" *[$"c"]]`,
@@ -87,10 +88,10 @@ func TestPinnedDatabaseIsStandalone(t *testing.T) {
 	waiting := a.dial()
 	require.Equal(t, "+OK", waiting.do("SELECT", "2"))
 	waiting.send("BRPOP", "q1", "q2", "0")
-	eventually(t, func() bool { return a.s.clients.blocked.Load() == 1 })
+	poll.Until(t, func() bool { return a.s.clients.blocked.Load() == 1 })
 	a.expect("LPUSH q2 job", ":1")
 	require.Equal(t, `*[$"q2" $"job"]`, waiting.read())
-	eventually(t, func() bool { return replica.c.do("DEBUG", "DIGEST") == a.c.do("DEBUG", "DIGEST") })
+	poll.Until(t, func() bool { return replica.c.do("DEBUG", "DIGEST") == a.c.do("DEBUG", "DIGEST") })
 
 	b.expect("SELECT 1", "+OK")
 	for _, command := range []string{"GET a", "DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "FLUSHDB", "EVAL return 0", "FCALL f 0"} {
@@ -137,8 +138,8 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 			}
 		}
 	}()
-	eventually(t, func() bool { return rounds.Load() > 0 })
-	eventually(t, func() bool { // a busy machine may miss the handover, which leaves everything as it was
+	poll.Until(t, func() bool { return rounds.Load() > 0 })
+	poll.Until(t, func() bool { // a busy machine may miss the handover, which leaves everything as it was
 		a.c.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "10000", "11000", "NODE", b.id)
 		return !a.s.table.Load().Mine(10125)
 	})
@@ -147,7 +148,7 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 	require.Nil(t, wrong.Load())
 	require.NotContains(t, a.c.do("CLUSTER", "GETSLOTMIGRATIONS")+b.c.do("CLUSTER", "GETSLOTMIGRATIONS"), "flushed")
 	require.Equal(t, fmt.Sprintf(`*[$"k%d"]`, rounds.Load()-1), run("1", "KEYS", "*"))
-	eventually(t, func() bool { return a.s.ks.DBSize(1) == 0 })
+	poll.Until(t, func() bool { return a.s.ks.DBSize(1) == 0 })
 }
 
 func TestPinnedDatabasesWaitForAllMembers(t *testing.T) {
@@ -155,7 +156,7 @@ func TestPinnedDatabasesWaitForAllMembers(t *testing.T) {
 	nodes := startPinnedCluster(t, 1, 1, 2)
 	a, b, other := nodes[0], nodes[1], nodes[2]
 	a.expect("SET b v", "+OK", "SELECT 1", "+OK", "SET k v", "-TRYAGAIN", "DBSIZE", "-TRYAGAIN")
-	eventually(t, func() bool { return strings.Contains(a.c.do("INFO", "health"), "pinning_differs") })
+	poll.Contains(t, "pinning_differs", func() string { return a.c.do("INFO", "health") })
 	a.expect("CLUSTER MIGRATESLOTS SLOTSRANGE 1 1 NODE "+other.id, "cluster-pinned-from", "CLUSTER SETSLOT 1 MIGRATING "+other.id, "cluster-pinned-from")
 	other.expect("CLUSTER REPLICATE "+a.id, "cluster-pinned-from")
 	dbNode{testNode: a.testNode, c: a.dial()}.expect("REPLCONF capa cluster-databases=4", "+OK", "PSYNC ? -1", "cluster-pinned-from")
@@ -186,7 +187,7 @@ func TestPinningAtRestart(t *testing.T) {
 				<-n.s.Loaded()
 				n.c = n.dial()
 				n.c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-				eventually(t, func() bool { return n.serves() })
+				poll.Until(t, func() bool { return n.serves() })
 				awaitOpen(t, n)
 				n.expect(append(pairs, "SAVE", "+OK")...)
 			})
@@ -197,7 +198,7 @@ func TestPinningAtRestart(t *testing.T) {
 			return string(text)
 		}
 		serve(0, "SET a 0", "+OK", "MOVE a 1", ":1")
-		life(1, func(n dbNode) { eventually(t, func() bool { return n.s.Err() != nil }) })
+		life(1, func(n dbNode) { poll.Until(t, func() bool { return n.s.Err() != nil }) })
 		require.NotContains(t, conf(), "pinned")
 
 		serve(2, "SELECT 2", "+OK", "MSET a 2 b 2", "+OK", "SELECT 3", "+OK", "SET gone v", "+OK", "FLUSHDB", "+OK", "SET c 3", "+OK")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/replication"
 )
 
@@ -183,7 +184,7 @@ func TestStreamOfServedClients(t *testing.T) {
 		} {
 			w := n.dial()
 			w.raw(encode(strings.Fields(step.waits)...))
-			require.Eventually(t, func() bool { return n.s.clients.blocked.Load() == 1 }, waitLong, waitStep)
+			poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 1 })
 			for _, command := range step.does {
 				c.do(strings.Fields(command)...)
 			}
@@ -218,15 +219,15 @@ func TestStreamOfFieldsThatExpire(t *testing.T) {
 	c.do("HSET", "h", "a", "1", "b", "2", "c", "3")
 	c.do("HPEXPIRE", "h", "1", "FIELDS", "2", "a", "b")
 	stream()
-	require.Eventually(t, func() bool { return c.do("HGET", "h", "a") == "(null $)" }, waitLong, waitStep)
+	poll.Equal(t, "(null $)", func() string { return c.do("HGET", "h", "a") })
 	require.Empty(t, stream())
 	c.do("DEBUG", "SET-ACTIVE-EXPIRE", "1")
 	var got []string
-	require.Eventually(t, func() bool { got = append(got, stream()...); return len(got) > 0 }, waitLong, waitStep)
+	poll.Until(t, func() bool { got = append(got, stream()...); return len(got) > 0 })
 	require.Equal(t, []string{"MULTI", "HDEL h a", "HDEL h b", "EXEC"}, got)
 	c.do("DEBUG", "SET-ACTIVE-EXPIRE", "0")
 	c.do("HPEXPIRE", "h", "1", "FIELDS", "1", "c")
-	require.Eventually(t, func() bool { return c.do("HGET", "h", "c") == "(null $)" }, waitLong, waitStep)
+	poll.Equal(t, "(null $)", func() string { return c.do("HGET", "h", "c") })
 	stream()
 	c.do("HSET", "h", "d", "4")
 	require.Equal(t, []string{"MULTI", "HDEL h c", "HSET h d 4", "EXEC"}, stream())
@@ -288,8 +289,8 @@ func TestStreamOfEviction(t *testing.T) {
 		case <-written:
 			on = false
 			c.do("CONFIG", "SET", "maxmemory", "0")
-			require.Eventually(t, func() bool { return !n.s.memory.working.Load() }, 10*time.Second, waitStep, "nobody evicts any more")
-		case <-time.After(waitStep):
+			poll.Until(t, func() bool { return !n.s.memory.working.Load() }, "nobody evicts any more")
+		case <-time.After(5 * time.Millisecond):
 		}
 		sent = append(sent, stream()...)
 	}
@@ -319,7 +320,7 @@ func TestReloadReplicatesTheRemovalOfExpiredKeys(t *testing.T) {
 	c := n.dial()
 	c.do("DEBUG", "SET-ACTIVE-EXPIRE", "0")
 	c.do("SET", "k", "7", "PX", "1")
-	eventually(t, func() bool { return c.do("KEYS", "k") == "*[]" })
+	poll.Equal(t, "*[]", func() string { return c.do("KEYS", "k") })
 	require.Equal(t, ":1", c.do("DBSIZE"))
 	sent := n.listenToStream()
 	require.Equal(t, "+OK", c.do("DEBUG", "RELOAD"))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -20,7 +21,7 @@ func startProxyNode(t *testing.T, directives ...string) dbNode {
 		"--cluster-enabled", "yes", "--cluster-databases", "4", "--cluster-pinned-from", "1")...)
 	node := dbNode{n, n.dial(), n.s.bus.node.View().MyID(), strconv.Itoa(port)}
 	node.expect("CLUSTER ADDSLOTSRANGE 0 16383", "+OK", "SELECT 1", "+OK")
-	until(t, "the pinned databases open", func() bool { return node.c.do("EXISTS", "k") == ":0" })
+	poll.Equal(t, ":0", func() string { return node.c.do("EXISTS", "k") }, "the pinned databases open")
 	return node
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
+	"clusternode/internal/testing/poll"
 	"clusternode/resp"
 )
 
@@ -63,7 +64,7 @@ func TestProxiedScanSurvivesMigrations(t *testing.T) {
 		keys = append(keys, "{b}"+strconv.Itoa(i))
 		set = append(set, keys[i], "v")
 	}
-	until(t, "the first write", func() bool { return a.c.do(set...) == "+OK" && b.c.do("SET", lastSlotKey, "v") == "+OK" })
+	poll.Until(t, func() bool { return a.c.do(set...) == "+OK" && b.c.do("SET", lastSlotKey, "v") == "+OK" }, "the first write")
 	a.expect("SET a v", "+OK", "SET {06S} v", "+OK") // the latter is in slot 0
 	s := shardedScan{t, map[string]*testClient{a.id: a.dial().proxied(), b.id: b.dial().proxied()}, b.id, "0", map[string]bool{}}
 	migrate := func(from, to dbNode, between func()) {
@@ -101,10 +102,10 @@ func TestProxiedScanSurvivesMigrations(t *testing.T) {
 	c := s.conns[a.id]
 	c.talk("SCAN x;SCAN -1", "invalid cursor", "invalid cursor")
 	var reply string
-	until(t, "a call without a new slot table", func() bool { // see step
+	poll.Until(t, func() bool { // see step
 		table := a.s.bus.node.View().Table
 		reply = c.do("SCAN", "0", "MATCH", "{b}5999", "COUNT", "10000")
 		return a.s.bus.node.View().Table == table
-	})
+	}, "a call without a new slot table")
 	require.Equal(t, `*[$"0" *[$"{b}5999"]]`, reply)
 }

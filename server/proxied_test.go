@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -79,14 +80,14 @@ func TestProxiedPipelineStaysSkippedWhenTheLeaseReturns(t *testing.T) {
 	t.Parallel()
 	nodes := startDBCluster(t, 1, 1)
 	a, c := nodes[0], nodes[0].dial().proxied()
-	until(t, "the first write", func() bool { return a.c.do("SET", "b", "0") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return a.c.do("SET", "b", "0") }, "the first write")
 	release := nodes[1].s.env.Cluster.Hold()
 	a.expect("CONFIG SET cluster-node-timeout 200", "+OK")
-	until(t, "the lease lapses", func() bool { return a.s.table.Load().Down() })
+	poll.Until(t, func() bool { return a.s.table.Load().Down() }, "the lease lapses")
 	c.talk("INCR b;INCR b;@proxy slots", "@CLUSTERDOWN", "@", "@=0 0")
 	a.expect("CONFIG SET cluster-node-timeout 5000", "+OK")
 	release()
-	until(t, "the lease returns", func() bool { return a.c.do("GET", "b") == `$"0"` })
+	poll.Equal(t, `$"0"`, func() string { return a.c.do("GET", "b") }, "the lease returns")
 	c.talk("INCR b;INCR b;@proxy resume;INCR b", "@", "@", "@=0", ":1")
 }
 
@@ -96,7 +97,7 @@ func TestProxiedClientDuringMigration(t *testing.T) {
 	a, b := nodes[0], nodes[1]
 	source, target := a.dial().proxied(), b.dial().proxied()
 	source.talk("BLPOP {b}list 0;SET a 1")
-	eventually(t, func() bool { return a.s.clients.blocked.Load() == 1 })
+	poll.Until(t, func() bool { return a.s.clients.blocked.Load() == 1 })
 	b.expect("CLUSTER SETSLOT 3300 IMPORTING "+a.id, "+OK")
 	a.expect("CLUSTER SETSLOT 3300 MIGRATING "+b.id, "+OK")
 	a.dial().proxied().talk("GET b", "@ASK 3300 "+b.id)
@@ -109,14 +110,14 @@ func TestProxiedClientDuringMigration(t *testing.T) {
 func TestProxiedClientDuringFailover(t *testing.T) {
 	t.Parallel()
 	p, r := startShardPair(t)
-	until(t, "the first write", func() bool { return p.do("SET", "k", "1") == "+OK" })
-	until(t, "the replica has it", func() bool { return r.do("DBSIZE") == ":1" })
+	poll.Equal(t, "+OK", func() string { return p.do("SET", "k", "1") }, "the first write")
+	poll.Equal(t, ":1", func() string { return r.do("DBSIZE") }, "the replica has it")
 	c := p.dial().proxied()
 	c.talk("BLPOP list 0;PING")
-	eventually(t, func() bool { return p.s.clients.blocked.Load() == 1 })
+	poll.Until(t, func() bool { return p.s.clients.blocked.Load() == 1 })
 	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
 	require.Regexp(t, "^@(MOVED|TRYAGAIN|CLUSTERDOWN) ", c.readFramed())
-	until(t, "it is a replica", func() bool { return p.s.repl.Replica.Load() && strings.Contains(p.do("ROLE"), `"connected"`) })
+	poll.Until(t, func() bool { return p.s.repl.Replica.Load() && strings.Contains(p.do("ROLE"), `"connected"`) }, "it is a replica")
 	c.talk("@proxy resume;FLUSHALL;@proxy resume;@proxy slots", "@", "@=0", "@READONLY", "@=0", "@=0 0")
 
 	// A replica looks like a standalone primary too.

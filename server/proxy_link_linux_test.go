@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/testing/poll"
 )
 
 // The owner's socket drops all packets, so the owner never sees the link end.
@@ -20,7 +22,7 @@ func TestSilentLinkEndsOnBothNodes(t *testing.T) {
 	idle, blocked := front.dial(), front.dial()
 	idle.talk("SET k v", "+OK")
 	blocked.send("BLPOP", "jobs", "0")
-	eventually(t, func() bool { return owner.s.clients.blocked.Load() == 1 })
+	poll.Until(t, func() bool { return owner.s.clients.blocked.Load() == 1 })
 
 	fd, _ := strconv.Atoi(regexp.MustCompile(` fd=(\d+)`).FindStringSubmatch(owner.admin("CLIENT", "LIST", "FLAGS", "L"))[1])
 	dropAll := unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
@@ -31,6 +33,6 @@ func TestSilentLinkEndsOnBothNodes(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, blocked.closed())
 	idle.talk("GET k", `"v"`)
-	eventually(t, func() bool { return owner.s.clients.blocked.Load() == 0 })
+	poll.Until(t, func() bool { return owner.s.clients.blocked.Load() == 0 })
 	idle.talk("RPUSH jobs a;LLEN jobs", ":1", ":1")
 }

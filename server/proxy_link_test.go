@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/mux"
+	"clusternode/internal/testing/poll"
 )
 
 // onLinks runs a test with a proxy whose only link leads to the owner of all slots.
@@ -27,7 +28,7 @@ func startLinked(t *testing.T, start func(...string) *testNode) (front, owner *t
 	owner.proxy = ""
 	require.Equal(t, "+OK", owner.admin("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
 	require.Equal(t, "+OK", front.admin("CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(owner.s.cfg.Int("port"))))
-	eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		return !front.s.table.Load().Down() && owner.serves() && !owner.s.table.Load().Closed(1) && len(owner.s.bus.node.View().MemberIDs()) == 2
 	})
 	return front, owner
@@ -48,12 +49,12 @@ func TestClientsShareALink(t *testing.T) {
 			require.Equal(t, ":"+strconv.Itoa(i+1), front.dial().do("INCR", "others"))
 		}
 		slow.skip(bulkSize(10_000_000))
-		eventually(t, func() bool { return owner.s.clients.blocked.Load() == 1 && owner.s.counters.clients.Load() == 1 })
+		poll.Until(t, func() bool { return owner.s.clients.blocked.Load() == 1 && owner.s.counters.clients.Load() == 1 })
 		require.Equal(t, "23", owner.info("proxy", "proxy_linked_clients"))
 
 		owner.breakLink()
 		require.True(t, blocked.closed())
-		eventually(t, func() bool { return owner.s.counters.linked.Load() == 0 && front.s.net.proxy.Stats.Links.Load() == 0 })
+		poll.Until(t, func() bool { return owner.s.counters.linked.Load() == 0 && front.s.net.proxy.Stats.Links.Load() == 0 })
 		idle.talk("MULTI;INCR n;EXEC;INCR n;RPUSH list a;LLEN list", "+OK", "+QUEUED", "(null *)", ":1", ":1", ":1")
 
 		owner.admin("CLIENT", "KILL", "TYPE", "normal")
@@ -72,13 +73,13 @@ func TestClientsLeaveALink(t *testing.T) {
 
 		blocked, paused := front.dial(), front.dial()
 		blocked.raw(encode("BLPOP", "list", "0") + encode("SET", "late", mebibyte+mebibyte))
-		eventually(t, func() bool { return owner.s.clients.blocked.Load() == 1 })
+		poll.Until(t, func() bool { return owner.s.clients.blocked.Load() == 1 })
 		require.Equal(t, "+OK", owner.admin("CLIENT", "PAUSE", "1000000", "WRITE"))
 		paused.raw(strings.Repeat(encode("INCR", "late"), 5000))
-		eventually(t, func() bool { return owner.s.pause.Blocked.Load() == 1 })
+		poll.Until(t, func() bool { return owner.s.pause.Blocked.Load() == 1 })
 		blocked.nc.Close()
 		paused.nc.Close()
-		eventually(t, func() bool { return owner.s.counters.linked.Load() == 0 && front.s.net.proxy.Stats.Clients.Load() == 0 })
+		poll.Until(t, func() bool { return owner.s.counters.linked.Load() == 0 && front.s.net.proxy.Stats.Clients.Load() == 0 })
 		require.Equal(t, "+OK", owner.admin("CLIENT", "UNPAUSE"))
 		front.dial().talk("RPUSH list a;LLEN list;EXISTS late", ":1", ":1", ":0")
 	})
@@ -90,7 +91,7 @@ func TestProxyIsNeverBehindItsNode(t *testing.T) {
 	front := startWithProxy(t, func(directives ...string) *testNode { return startNode(t, false, directives...) })
 	withoutSlots := front.s.bus.node.View()
 	require.Equal(t, "+OK", front.admin("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	eventually(t, front.serves)
+	poll.Until(t, front.serves)
 	front.s.net.proxy.SetView(withoutSlots)
 	c := front.dial()
 	c.send("SET", "k", "v")
@@ -102,9 +103,9 @@ func TestOwnerClosesASlowReaderOnALink(t *testing.T) {
 	onLinks(t, func(t *testing.T, front, owner *testNode) {
 		c := front.dial()
 		c.talk("SETRANGE large 19999999 x;GET large", ":20000000")
-		eventually(t, func() bool { return front.s.clientMemory() > 1<<20 })
+		poll.Until(t, func() bool { return front.s.clientMemory() > 1<<20 })
 		require.Equal(t, ":1", owner.admin("CLIENT", "KILL", "FLAGS", "p"))
-		eventually(t, func() bool { return front.s.net.proxy.Stats.Clients.Load() == 0 })
+		poll.Until(t, func() bool { return front.s.net.proxy.Stats.Clients.Load() == 0 })
 	})
 }
 
@@ -116,11 +117,11 @@ func TestLongScriptOnAPipe(t *testing.T) {
 		for _, n := range []*testNode{front, owner} {
 			c, other := n.dial(), n.dial()
 			c.talk("SET k v;EVAL 'while true do end' 0;GET k")
-			eventually(t, owner.s.scripting.hasLongScript)
+			poll.Until(t, owner.s.scripting.hasLongScript)
 			other.talk("SELECT 0;SET b 1", "+OK", "+OK")
 			require.Equal(t, "+OK", owner.admin("SCRIPT", "KILL"))
 			c.talk("", "+OK", "killed", `"v"`)
-			eventually(t, func() bool { return !owner.s.scripting.hasLongScript() })
+			poll.Until(t, func() bool { return !owner.s.scripting.hasLongScript() })
 		}
 	})
 }
@@ -131,7 +132,7 @@ func TestTimeoutSparesClientsThatAreActiveOnALink(t *testing.T) {
 		blocked, subscriber := front.dial(), front.dial()
 		subscriber.do("SUBSCRIBE", "news")
 		blocked.send("BLPOP", "list", "0")
-		eventually(t, func() bool { return owner.s.clients.blocked.Load() == 1 })
+		poll.Until(t, func() bool { return owner.s.clients.blocked.Load() == 1 })
 		idle, direct := front.dial(), owner.dial()
 		idle.do("GET", "k")
 		for _, timeout := range []string{"4", "0"} {
@@ -154,9 +155,9 @@ func TestHealthReportsARefusedLink(t *testing.T) {
 		c := front.dial()
 		reported := func() bool { return strings.Contains(front.admin("INFO", "health"), "proxy_link_down") }
 		require.Contains(t, c.do("GET", "k"), "max number of clients")
-		eventually(t, reported)
+		poll.Until(t, reported)
 		admin.talk("CONFIG SET maxclients 100", "+OK")
-		eventually(t, func() bool { return !reported() })
+		poll.Until(t, func() bool { return !reported() })
 	})
 }
 
@@ -206,12 +207,12 @@ func TestLinkGrantsNothing(t *testing.T) {
 		require.Equal(t, errLinkedClients, l.ask(open(), "PING"))
 		first.Close()
 		require.NoError(t, l.Flush(l.c.nc.Write))
-		eventually(t, func() bool { return n.s.counters.linked.Load() == 2 })
+		poll.Until(t, func() bool { return n.s.counters.linked.Load() == 2 })
 		require.Contains(t, l.ask(open(), "*11"), "unauthenticated multibulk length")
 
 		_, _ = io.WriteString(l.c.nc, "FLUSHALL\r\n")
 		require.True(t, l.c.closed())
-		eventually(t, func() bool { return n.s.counters.linked.Load() == 0 })
+		poll.Until(t, func() bool { return n.s.counters.linked.Load() == 0 })
 	})
 }
 
@@ -232,6 +233,6 @@ func TestNewLinkReplacesALostLink(t *testing.T) {
 		require.Equal(t, "+PONG\r\n", lost.ask(channel, "PING"))
 		n.dialOwn().talk("@proxy link 3"+firstToken+" "+firstToken, "@=0")
 		require.True(t, lost.c.closed())
-		eventually(t, func() bool { return n.s.counters.linked.Load() == 0 })
+		poll.Until(t, func() bool { return n.s.counters.linked.Load() == 0 })
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -24,7 +25,7 @@ func onBothPorts(t *testing.T, f func(t *testing.T, start func(directives ...str
 			f(t, func(directives ...string) *testNode {
 				n := startWithProxy(t, start, directives...)
 				require.Equal(t, "+OK", n.admin("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-				eventually(t, func() bool { return n.serves() && !n.s.table.Load().Closed(1) && n.s.counters.clients.Load() == 0 })
+				poll.Until(t, func() bool { return n.serves() && !n.s.table.Load().Closed(1) && n.s.counters.clients.Load() == 0 })
 				return n
 			})
 		})

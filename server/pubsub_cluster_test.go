@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/gossip"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -30,7 +31,7 @@ func startCluster(t *testing.T, n int, goroutines bool) []*testNode {
 		require.Equal(t, "+OK", c.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first+i)))
 	}
 	for _, node := range nodes {
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			t := node.s.table.Load()
 			return node.serves() && t.Assigned() == slots.Count && len(node.s.bus.node.View().MemberIDs()) == n
 		})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )
@@ -201,10 +202,10 @@ func TestSubscribersComeAndGo(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		require.Eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			return n.s.hub.Topics(pubsub.Channel)+n.s.hub.Topics(pubsub.Pattern)+n.s.hub.Topics(pubsub.Shard) == 0 && n.s.clients.subscribers.Load() == 0
-		}, 10*time.Second, 5*time.Millisecond)
-		require.Eventually(t, func() bool { return n.s.hub.backlog.Load() == 0 }, 10*time.Second, 5*time.Millisecond)
+		})
+		poll.Until(t, func() bool { return n.s.hub.backlog.Load() == 0 })
 	})
 }
 
@@ -278,7 +279,7 @@ func TestManyChannelsAndPatterns(t *testing.T) {
 		require.Equal(t, ":0", p.do("PUBLISH", "7", "x"))
 		require.Equal(t, "+PONG", d.do("PING"))
 		c.nc.Close()
-		require.Eventually(t, func() bool { return n.s.hub.Topics(pubsub.Shard) == 0 && n.s.clients.subscribers.Load() == 0 }, 20*time.Second, 10*time.Millisecond)
+		poll.Until(t, func() bool { return n.s.hub.Topics(pubsub.Shard) == 0 && n.s.clients.subscribers.Load() == 0 })
 		require.Contains(t, p.do("INFO", "stats"), "pubsub_channels:0")
 	})
 }

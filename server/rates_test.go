@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // Snapshots distinguish clients that use keys from those that only poll.
@@ -11,10 +13,10 @@ func TestClientLoad(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, false)
 	c, host := n.dial(), snapshotHost{n.s}
-	eventually(t, func() bool { c.do("PING"); return host.Load().Commands > 0 })
+	poll.Until(t, func() bool { c.do("PING"); return host.Load().Commands > 0 })
 	require.Zero(t, host.Load().KeyUses)
 	for _, command := range [][]string{{"GET", "k"}, {"SET", "k", "v"}} {
-		eventually(t, func() bool { c.do("PING"); return host.Load().KeyUses == 0 })
-		eventually(t, func() bool { c.do(command...); return host.Load().KeyUses > 0 })
+		poll.Until(t, func() bool { c.do("PING"); return host.Load().KeyUses == 0 })
+		poll.Until(t, func() bool { c.do(command...); return host.Load().KeyUses > 0 })
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // longHash makes a hash whose payload is long, and returns that and its digest.
@@ -76,11 +78,11 @@ func TestRestoreInterrupted(t *testing.T) {
 		c.do("DEL", "long")
 		has := func(least, most int) {
 			t.Helper()
-			require.Eventually(t, func() bool {
+			poll.Until(t, func() bool {
 				n.s.ks.Collect()
 				bytes := int(n.s.ks.Memory().EntryBytes)
 				return bytes >= least && bytes <= most
-			}, waitLong, waitStep)
+			})
 		}
 		const little = 1000
 		half := func() *testClient {
@@ -118,7 +120,7 @@ func TestRestoreOfLongPayloadsForReplicas(t *testing.T) {
 		payload, digest := longHash(c)
 		command := encode("RESTORE", "a", "100000", payload, "REPLACE")
 		c.raw(command[:len(command)/2])
-		require.Eventually(t, func() bool { return n.s.ks.Memory().EntryBytes > int64(len(payload)*5/4) }, waitLong, waitStep)
+		poll.Until(t, func() bool { return n.s.ks.Memory().EntryBytes > int64(len(payload)*5/4) })
 		stream := n.listenToStream()
 		c.raw(command[len(command)/2:])
 		require.Equal(t, "+OK", c.read())

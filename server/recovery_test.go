@@ -12,6 +12,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -42,10 +43,8 @@ func startShardPair(t *testing.T, directives ...string) (primary, replica *resta
 	require.Equal(t, "+OK", primary.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
 	require.Equal(t, "+OK", primary.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port+1)))
 	id := primary.s.bus.node.View().MyID()
-	until(t, "the nodes meet", func() bool { return replica.do("CLUSTER", "REPLICATE", id) == "+OK" })
-	until(t, "the primary lists its replica", func() bool {
-		return strings.Contains(primary.do("CLUSTER", "SLOTS"), replica.s.bus.node.View().MyID())
-	})
+	poll.Equal(t, "+OK", func() string { return replica.do("CLUSTER", "REPLICATE", id) }, "the nodes meet")
+	poll.Contains(t, replica.s.bus.node.View().MyID(), func() string { return primary.do("CLUSTER", "SLOTS") }, "the primary lists its replica")
 	return primary, replica
 }
 
@@ -81,7 +80,7 @@ func TestRecoveryKeepsNewerReplica(t *testing.T) {
 			for range 2 {
 				p.s.Close()
 				p.start(t, "--maxmemory", "1", "--maxmemory-policy", "allkeys-random")
-				until(t, "the key expires", func() bool { return p.do("EXISTS", "short") == ":0" })
+				poll.Equal(t, ":0", func() string { return p.do("EXISTS", "short") }, "the key expires")
 				require.Equal(t, ":0", p.do("EXISTS", "kept"), "the file is older than the replica")
 				require.Equal(t, "+OK", p.do("CLIENT", "PAUSE", "1", "WRITE"))
 				require.Equal(t, ":0", p.do("PUBLISH", "channel", "m"))
@@ -96,7 +95,7 @@ func TestRecoveryKeepsNewerReplica(t *testing.T) {
 				require.Equal(t, "+OK", p.do("SAVE"))
 			}
 			end()
-			until(t, "the replica takes over", func() bool { return r.do("GET", "kept") == `$"v"` })
+			poll.Equal(t, `$"v"`, func() string { return r.do("GET", "kept") }, "the replica takes over")
 		})
 	}
 }
@@ -118,7 +117,7 @@ func TestRecoveryPostponesDeletions(t *testing.T) {
 	time.Sleep(300 * time.Millisecond) // a chance to delete too early
 	require.Equal(t, ":2", p.do("DBSIZE"))
 	end()
-	until(t, "both keys are deleted", func() bool { return p.do("DBSIZE") == ":0" && r.do("DBSIZE") == ":0" })
+	poll.Until(t, func() bool { return p.do("DBSIZE") == ":0" && r.do("DBSIZE") == ":0" }, "both keys are deleted")
 	require.Equal(t, int64(1), p.s.repl.primary.Stats().SyncPartialOK)
 }
 
@@ -131,15 +130,15 @@ func TestRewrittenAOFKeepsPosition(t *testing.T) {
 	defer prolongRecovery(t, r)()
 	for range 2 { // the second rewrite happens during recovery
 		require.Contains(t, p.do("BGREWRITEAOF"), "+Background")
-		until(t, "the rewrite ends", func() bool {
+		poll.Until(t, func() bool {
 			info := p.do("INFO", "persistence")
 			return strings.Contains(info, "aof_rewrite_in_progress:0") && strings.Contains(info, "aof_rewrite_scheduled:0")
-		})
+		}, "the rewrite ends")
 		var killed string
-		until(t, "the files are copied", func() bool { // old ones may still be disappearing
+		poll.Until(t, func() bool { // old ones may still be disappearing
 			killed = t.TempDir()
 			return os.CopyFS(killed, os.DirFS(p.s.cfg.String("dir"))) == nil
-		})
+		}, "the files are copied")
 		p.s.Close()
 		p.start(t, "--dir", killed)
 		got := p.s.clusterData()
@@ -153,9 +152,9 @@ func TestFailedHandshakesDoNotRenewData(t *testing.T) {
 	p, r := startShardPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "requirepass", "changed"))
 	require.Equal(t, ":1", p.do("CLIENT", "KILL", "TYPE", "replica"))
-	until(t, "the link is down", func() bool { return !r.s.repl.link.Up() })
+	poll.Until(t, func() bool { return !r.s.repl.link.Up() }, "the link is down")
 	cut, accepted := time.Now(), p.s.counters.accepted.Load()
-	until(t, "a handshake fails", func() bool { return p.s.counters.accepted.Load() >= accepted+2 })
+	poll.Until(t, func() bool { return p.s.counters.accepted.Load() >= accepted+2 }, "a handshake fails")
 	require.LessOrEqual(t, time.Since(cut), r.s.clusterData().Silence)
 }
 
@@ -186,7 +185,7 @@ func TestRestoreByReplacingTheDump(t *testing.T) {
 	require.NoError(t, os.Rename(source.s.cfg.Path("dbfilename"), p.s.cfg.Path("dbfilename")))
 	r.start(t)
 	p.start(t)
-	until(t, "the replica synchronizes", r.s.repl.link.Up)
+	poll.Until(t, r.s.repl.link.Up, "the replica synchronizes")
 	require.Equal(t, ":1", p.do("EXISTS", "restored"))
 	require.Equal(t, ":0", p.do("EXISTS", "replaced"))
 
@@ -195,5 +194,5 @@ func TestRestoreByReplacingTheDump(t *testing.T) {
 	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
 	p.s.Close()
 	p.start(t)
-	until(t, "the replica takes over", func() bool { return r.do("EXISTS", "later") == ":1" })
+	poll.Equal(t, ":1", func() string { return r.do("EXISTS", "later") }, "the replica takes over")
 }

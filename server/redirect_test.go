@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestClientCapaRedirect(t *testing.T) {
@@ -16,7 +18,7 @@ func TestClientCapaRedirect(t *testing.T) {
 		require.Equal(t, "+OK", c.do("SET", "k", "v"))
 		blocked.do("CLIENT", "CAPA", "redirect")
 		blocked.send("BLPOP", "list", "0")
-		until(t, "the client is blocked", func() bool { return infoField(t, c.infoText("clients"), "blocked_clients") == "1" })
+		poll.Equal(t, "1", func() string { return infoField(t, c.infoText("clients"), "blocked_clients") }, "the client is blocked")
 		c.do("MULTI")
 		require.Equal(t, "+QUEUED", c.do("SET", "k", "w"))
 

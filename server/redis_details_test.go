@@ -1,12 +1,12 @@
 package server
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/testing/poll"
 )
 
 // The expected replies in this file are those of Redis 7.2.
@@ -34,11 +34,11 @@ func TestInterruptedWaitsCountAsFailed(t *testing.T) {
 		id := waiting.do("CLIENT", "ID")[1:]
 		for _, end := range [][]string{{"CLIENT", "UNBLOCK", id}, {"CLIENT", "UNBLOCK", id, "ERROR"}, {"REPLICAOF", "127.0.0.1", freePort(t)}} {
 			waiting.send("BLPOP", "k", "0")
-			eventually(t, func() bool { return c.infoField("blocked_clients") == "1" })
+			poll.Equal(t, "1", func() string { return c.infoField("blocked_clients") })
 			c.do(end...)
 			waiting.read()
 		}
-		eventually(t, func() bool { return c.infoField("total_error_replies") == "2" })
+		poll.Equal(t, "2", func() string { return c.infoField("total_error_replies") })
 		require.Regexp(t, `cmdstat_blpop:calls=3,[^:]*,rejected_calls=0,failed_calls=2\\r`, c.do("INFO", "commandstats"))
 		require.Contains(t, c.do("INFO", "errorstats"), `errorstat_UNBLOCKED:count=2\r`)
 	})
@@ -52,9 +52,9 @@ func TestShutdownCallerIsBlocked(t *testing.T) {
 		c.do("SET", "unacknowledged", "1")
 		id := waiting.do("CLIENT", "ID")[1:]
 		waiting.send("SHUTDOWN")
-		eventually(t, n.s.life.leaving.underWay)
+		poll.Until(t, n.s.life.leaving.underWay)
 		require.Equal(t, "1", c.infoField("blocked_clients"))
-		eventually(t, func() bool { return strings.Contains(c.do("CLIENT", "LIST", "ID", id), " flags=bU ") })
+		poll.Contains(t, " flags=bU ", func() string { return c.do("CLIENT", "LIST", "ID", id) })
 		require.Equal(t, "+OK", c.do("SHUTDOWN", "ABORT"))
 		require.Contains(t, waiting.read(), "-ERR Errors trying to SHUTDOWN")
 		require.Equal(t, "0", c.infoField("blocked_clients"))
@@ -72,7 +72,7 @@ func TestOwnEvictionInvalidatesBeforeTheReply(t *testing.T) {
 			c.do("GET", "k")
 			if silent {
 				c.send("CLIENT", "REPLY", "OFF")
-				eventually(t, func() bool { return strings.Contains(n.dial().do("CLIENT", "LIST"), "cmd=client|reply") })
+				poll.Contains(t, "cmd=client|reply", func() string { return n.dial().do("CLIENT", "LIST") })
 			}
 			n.s.memory.working.Store(true) // no eviction in the background
 			require.NoError(t, n.s.cfg.Set([]config.Pair{{Name: "maxmemory", Value: "1"}}, true))

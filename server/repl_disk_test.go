@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/spill"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -26,7 +27,7 @@ func TestDiskBufferInASynchronousShard(t *testing.T) {
 	for _, letter := range letters {
 		require.Equal(t, "+OK", p.do("SET", "b", strings.Repeat(string(letter), 1<<20)))
 	}
-	until(t, "the stream is on disk", func() bool { return p.s.repl.primary.DiskBufferPending() > 0 })
+	poll.Until(t, func() bool { return p.s.repl.primary.DiskBufferPending() > 0 }, "the stream is on disk")
 	require.Regexp(t, "repl_disk_buffer_size:[1-9].*repl_disk_buffer_pending:[1-9]", p.do("INFO", "replication"))
 
 	late.ack()
@@ -37,7 +38,7 @@ func TestDiskBufferInASynchronousShard(t *testing.T) {
 		}
 		require.True(t, command == "SET b "+strings.Repeat(string(letter), 1<<20))
 	}
-	until(t, "the file is freed", func() bool { return !strings.Contains(p.do("INFO", "replication"), "repl_disk_buffer") })
+	poll.Until(t, func() bool { return !strings.Contains(p.do("INFO", "replication"), "repl_disk_buffer") }, "the file is freed")
 }
 
 func TestReplicaJoinsTheInSyncSetAfterCatchingUpFromDisk(t *testing.T) {
@@ -61,11 +62,11 @@ func TestReplicaJoinsTheInSyncSetAfterCatchingUpFromDisk(t *testing.T) {
 	for i, letter := range "abcdefghijkl" {
 		require.Equal(t, ":"+strconv.Itoa((i+1)<<20), p.do("APPEND", "log", strings.Repeat(string(letter), 1<<20)))
 	}
-	until(t, "the stream is on disk", func() bool { return p.s.repl.primary.DiskBufferPending() > 0 })
+	poll.Until(t, func() bool { return p.s.repl.primary.DiskBufferPending() > 0 }, "the stream is on disk")
 	written := p.s.repl.Stream.Offset()
 	resume := stall(t, late)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "rdb-key-save-delay", "0"))
-	until(t, "it acknowledges its snapshot", func() bool { return len(p.s.repl.primary.Followers()) == 2 })
+	poll.Until(t, func() bool { return len(p.s.repl.primary.Followers()) == 2 }, "it acknowledges its snapshot")
 	for range 5 { // the in-sync set is revised at each tick of the bus
 		time.Sleep(100 * time.Millisecond)
 		require.Len(t, p.s.repl.Commits.Rule().Replicas, 1)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // fakeReplica follows a node by hand.
@@ -136,7 +138,7 @@ func (n *testNode) info(section, field string) string {
 // online waits until so many replicas get the stream.
 func (n *testNode) online(count int) {
 	n.t.Helper()
-	until(n.t, "replicas are online", func() bool {
+	poll.Until(n.t, func() bool {
 		online := 0
 		for _, r := range n.s.repl.primary.Replicas() {
 			if r.Status().Online {
@@ -144,7 +146,7 @@ func (n *testNode) online(count int) {
 			}
 		}
 		return online == count
-	})
+	}, "replicas are online")
 }
 
 // quiet reports that nothing comes for a moment.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 )
 
@@ -46,9 +47,9 @@ func TestDumpIsClosedIfReplicaLeavesDuringSave(t *testing.T) {
 	dump.armed.Store(true)
 	replica := n.dial()
 	replica.send("PSYNC", "?", "-1")
-	until(t, "the save to end", dump.opening.Load)
+	poll.Until(t, dump.opening.Load, "the save to end")
 	replica.nc.Close()
-	until(t, "the replica to leave", func() bool { return n.s.counters.clients.Load() == 0 })
+	poll.Until(t, func() bool { return n.s.counters.clients.Load() == 0 }, "the replica to leave")
 	proceed()
-	until(t, "the file to be closed", dump.closed.Load)
+	poll.Until(t, dump.closed.Load, "the file to be closed")
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestFullResync(t *testing.T) {
@@ -14,7 +16,7 @@ func TestFullResync(t *testing.T) {
 		c := n.dial()
 		c.do("SET", "before", "1")
 		a := n.asks("?", -1, "capa", "eof", "capa", "psync2", "listening-port", "7001", "ip-address", "h.example")
-		until(t, "it waits", func() bool { return n.info("replication", "connected_slaves") == "1" })
+		poll.Equal(t, "1", func() string { return n.info("replication", "connected_slaves") }, "it waits")
 		require.Equal(t, "ip=h.example,port=7001,state=wait_bgsave,offset=0,lag=0", n.info("replication", "slave0"))
 		require.Equal(t, "1", n.info("replication", "repl_backlog_active"))
 		require.Equal(t, `*[$"master" :0 *[]]`, c.do("ROLE"))
@@ -22,7 +24,7 @@ func TestFullResync(t *testing.T) {
 
 		asked := n.s.repl.primary.Replicas()[0].Status().AckedAt
 		a.send("REPLCONF", "ACK", "0") // too early: it does not let the stream begin
-		until(t, "it is taken", func() bool { return n.s.repl.primary.Replicas()[0].Status().AckedAt > asked })
+		poll.Until(t, func() bool { return n.s.repl.primary.Replicas()[0].Status().AckedAt > asked }, "it is taken")
 		n.s.ks.Gate(func() {})              // the command has ended
 		b := n.asks("?", -1, "capa", "eof") // now there are two
 		a.full()
@@ -35,7 +37,7 @@ func TestFullResync(t *testing.T) {
 		n.online(2)
 		heard := n.s.repl.primary.Replicas()[0].Status().AckedAt
 		a.raw("\r\n\n") // it loads what it got
-		until(t, "it was heard", func() bool { return n.s.repl.primary.Replicas()[0].Status().AckedAt > heard })
+		poll.Until(t, func() bool { return n.s.repl.primary.Replicas()[0].Status().AckedAt > heard }, "it was heard")
 		c.do("SELECT", "3")
 		c.do("SET", "after", "1")
 		require.True(t, a.quiet(), "nothing comes before the acknowledgement")
@@ -45,10 +47,10 @@ func TestFullResync(t *testing.T) {
 			require.Equal(t, "SET after 1", r.next())
 			r.ack()
 		}
-		until(t, "both acknowledge", func() bool {
+		poll.Until(t, func() bool {
 			return n.info("replication", "slave0") == fmt.Sprintf("ip=h.example,port=7001,state=online,offset=%d,lag=0", a.offset) &&
 				strings.Contains(n.info("replication", "slave1"), fmt.Sprintf(",offset=%d,", b.offset))
-		})
+		}, "both acknowledge")
 		require.Equal(t, fmt.Sprintf(`*[$"master" :%d *[*[$"h.example" $"7001" $"%d"] *[$"%s" $"0" $"%d"]]]`, a.offset, a.offset, n.path, b.offset), c.do("ROLE"))
 		require.Equal(t, "2", n.info("stats", "sync_full"))
 		require.Equal(t, "0", n.info("stats", "sync_partial_err"))
@@ -78,7 +80,7 @@ func TestJoinedFile(t *testing.T) {
 	save := func() {
 		c.do("CONFIG", "SET", "rdb-key-save-delay", "2000")
 		require.Equal(t, "+Background saving started", c.do("BGSAVE"))
-		eventually(t, func() bool { _, running := n.s.snaps.Progress(); return running })
+		poll.Until(t, func() bool { _, running := n.s.snaps.Progress(); return running })
 	}
 	join := func() *fakeReplica {
 		r := n.asks("?", -1, "capa", "psync2")
@@ -126,7 +128,7 @@ func TestPartialResync(t *testing.T) {
 		require.Equal(t, "SELECT 0", a.next())
 		require.Equal(t, "SET k 1", a.next())
 		a.nc.Close()
-		until(t, "it is gone", func() bool { return n.s.repl.primary.ReplicaCount() == 0 })
+		poll.Until(t, func() bool { return n.s.repl.primary.ReplicaCount() == 0 }, "it is gone")
 		c.do("SET", "k", "2")
 
 		back := n.asks(a.id, a.offset+1, "capa", "psync2")
@@ -156,7 +158,7 @@ func TestBacklogIsFreed(t *testing.T) {
 		n.dial().do("CONFIG", "SET", "repl-backlog-size", "64kb")
 		require.EqualValues(t, 64<<10, n.s.repl.Stream.Backlog().Size)
 		a.nc.Close()
-		until(t, "the backlog is freed", func() bool { return n.info("replication", "repl_backlog_active") == "0" })
+		poll.Equal(t, "0", func() string { return n.info("replication", "repl_backlog_active") }, "the backlog is freed")
 		require.NotEqual(t, a.id, n.s.replicationID())
 		require.Equal(t, "0", n.info("replication", "repl_backlog_histlen"))
 		require.False(t, n.s.repl.Stream.Active())
@@ -211,7 +213,7 @@ func TestReplicaCommands(t *testing.T) {
 			r.ack()
 			r.send(cmd...)
 			require.True(t, r.closed())
-			until(t, "it is gone", func() bool { return n.s.repl.primary.ReplicaCount() == 0 })
+			poll.Until(t, func() bool { return n.s.repl.primary.ReplicaCount() == 0 }, "it is gone")
 		}
 		require.Equal(t, "(null $)", c.do("GET", "k"))
 
@@ -245,9 +247,9 @@ func TestReplicaOutputLimit(t *testing.T) {
 		reads := n.s.repl.primary.Replicas()[1]
 		for range 1000 {
 			require.Equal(t, "+OK", c.do("SET", "k", value))
-			until(t, "the other one has it", func() bool { lag, _ := reads.Pending(); return lag < 500_000 })
+			poll.Until(t, func() bool { lag, _ := reads.Pending(); return lag < 500_000 }, "the other one has it")
 		}
-		until(t, "it is let go", func() bool { return n.s.repl.primary.ReplicaCount() == 1 })
+		poll.Until(t, func() bool { return n.s.repl.primary.ReplicaCount() == 1 }, "it is let go")
 		require.Equal(t, "1", n.info("stats", "client_output_buffer_limit_disconnections"))
 		lazy.nc.Close()
 	})
@@ -269,7 +271,7 @@ func TestPausedPrimary(t *testing.T) {
 		require.Equal(t, "SET k v", r.next())
 		require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "60000", "ALL"))
 		r.ack()
-		until(t, "its acknowledgement is taken", func() bool { return n.s.repl.primary.Replicas()[0].Status().Acked == r.offset })
+		poll.Until(t, func() bool { return n.s.repl.primary.Replicas()[0].Status().Acked == r.offset }, "its acknowledgement is taken")
 		behind, all := n.s.repl.primary.ReplicasBehind()
 		require.Equal(t, [2]int{0, 1}, [2]int{behind, all})
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/replication/replica"
 )
 
@@ -27,7 +28,7 @@ func TestLoweredReplTimeoutReachesReplica(t *testing.T) {
 				l.handshake()
 				l.full(0, dumpOf(t))
 			}
-			until(t, "the replica waits", func() bool { return n.s.repl.link.State() == state })
+			poll.Until(t, func() bool { return n.s.repl.link.State() == state }, "the replica waits")
 			require.Equal(t, "+OK", c.do("CONFIG", "SET", "repl-timeout", "1"))
 			p.accept() // fails unless the replica reconnects
 		})
@@ -45,9 +46,9 @@ func TestLoweredReplTimeoutReachesPrimary(t *testing.T) {
 			n.attach() // online, and silent from now on
 			require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("x", 4<<20)))
 			n.asks("?", -1, "capa", "eof") // never reads its snapshot
-			until(t, "two replicas", func() bool { return n.s.repl.primary.ReplicaCount() == 2 })
+			poll.Until(t, func() bool { return n.s.repl.primary.ReplicaCount() == 2 }, "two replicas")
 			require.Equal(t, "+OK", c.do("CONFIG", "SET", "repl-timeout", "1"))
-			until(t, "both time out", func() bool { return n.s.repl.primary.ReplicaCount() == 0 })
+			poll.Until(t, func() bool { return n.s.repl.primary.ReplicaCount() == 0 }, "both time out")
 		})
 	}
 }

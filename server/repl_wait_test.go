@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestWait(t *testing.T) {
@@ -55,7 +57,7 @@ func TestWait(t *testing.T) {
 		require.Equal(t, "*[:0 :0]", c.read())
 		n.blocks(c, "WAIT", "1", "0")
 		c.nc.Close()
-		until(t, "nobody waits", func() bool { return n.s.clients.blocked.Load() == 0 && len(n.s.repl.primary.Waits()) == 0 })
+		poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 0 && len(n.s.repl.primary.Waits()) == 0 }, "nobody waits")
 	})
 }
 
@@ -73,7 +75,7 @@ func TestManyWait(t *testing.T) {
 			c.send("WAIT", "1", "0")
 			all = append(all, c)
 		}
-		until(t, "they wait", func() bool { return n.s.clients.blocked.Load() == 200 })
+		poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 200 }, "they wait")
 		require.Equal(t, "SELECT 0", r.next())
 		r.offset = n.s.repl.Stream.Offset()
 		r.ack()
@@ -95,9 +97,9 @@ func TestMinReplicas(t *testing.T) {
 		n.online(1)
 		require.Equal(t, "1", n.info("replication", "min_slaves_good_slaves"))
 		require.Equal(t, "+OK", c.do("SET", "k", "v"))
-		until(t, "it is too old", func() bool { return c.do("SET", "k", "v") == refused })
+		poll.Until(t, func() bool { return c.do("SET", "k", "v") == refused }, "it is too old")
 		r.ack()
-		until(t, "it is back", func() bool { return c.do("SET", "k", "v") == "+OK" })
+		poll.Equal(t, "+OK", func() string { return c.do("SET", "k", "v") }, "it is back")
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "min-replicas-to-write", "2"))
 		require.Equal(t, refused, c.do("SET", "k", "v"))
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "min-replicas-max-lag", "0"))

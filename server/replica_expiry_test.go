@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestOwnExpiries: what clients write to a replica expires, what came from the
@@ -22,10 +24,10 @@ func TestOwnExpiries(t *testing.T) {
 		c.do("PERSIST", "c")
 		c.do("SET", "d", "1", "PX", "1")
 		c.do("SET", "d", "2")
-		require.Eventually(t, func() bool { return n.s.ks.DBSize(3) == 2 }, waitLong, waitStep)
+		poll.Until(t, func() bool { return n.s.ks.DBSize(3) == 2 })
 		c.do("SELECT", "0")
-		require.Eventually(t, func() bool { return n.s.ks.DBSize(0) == 1 }, waitLong, waitStep)
-		require.Eventually(t, func() bool { return !n.s.repl.link.Expiring() }, waitLong, waitStep)
+		poll.Until(t, func() bool { return n.s.ks.DBSize(0) == 1 })
+		poll.Until(t, func() bool { return !n.s.repl.link.Expiring() })
 		require.Equal(t, ":1", c.do("EXISTS", "primary's"))
 	})
 }

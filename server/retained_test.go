@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -119,7 +120,7 @@ func TestPromotionDoesNotWaitForRetention(t *testing.T) {
 	defer unread.Close()
 	r.s.snaps.Request(&snapshot.Request{Form: snapshot.Form{Base: snapshot.BaseArchive}, Sink: sink, Done: func(error) {}})
 	require.Equal(t, "+OK", r.do("CLUSTER", "REPLICATE", b.id()))
-	until(t, "the retention begins", r.s.snaps.TransferWaits)
+	poll.Until(t, r.s.snaps.TransferWaits, "the retention begins")
 	require.False(t, r.s.clusterData().Loading)
 
 	following := r.s.repl.link.Done()

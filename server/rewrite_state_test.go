@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 )
 
@@ -23,7 +24,7 @@ func TestStartedRewriteIsInProgressAtOnce(t *testing.T) {
 		fs := stallfs.New()
 		n := startNodeOn(t, fs, !haveLoops, "--appendonly", tc.appendOnly)
 		<-n.s.Loaded()
-		eventually(t, n.s.snaps.Idle)
+		poll.Until(t, n.s.snaps.Idle)
 		c := n.dial()
 		resume := fs.Bases.Stall(t)
 		c.raw(encode(tc.command...) + encode("INFO", "persistence") + encode("BGREWRITEAOF"))

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 )
@@ -42,7 +43,7 @@ func TestFlushAllIsDurableBeforeItsReply(t *testing.T) {
 			}
 			require.Equal(t, tc.keys, n.keysAfterPowerLoss(t, d))
 			c.do("CONFIG", "SET", "rdb-key-save-delay", "0")
-			eventually(t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
+			poll.Equal(t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })
 			require.Equal(t, tc.keys, n.keysAfterPowerLoss(t, d))
 			require.Equal(t, "ok", c.infoField("rdb_last_bgsave_status"))
 		})
@@ -55,7 +56,7 @@ func TestFlushAllDoesNotFailSave(t *testing.T) {
 	c, saver := n.dial(), n.dial()
 	c.do("DEBUG", "POPULATE", "5000")
 	saver.send("SAVE")
-	eventually(t, func() bool { _, running := n.s.snaps.Progress(); return running })
+	poll.Until(t, func() bool { _, running := n.s.snaps.Progress(); return running })
 	require.Equal(t, "+OK", c.do("FLUSHALL"))
 	c.do("CONFIG", "SET", "rdb-key-save-delay", "0")
 	require.Equal(t, "+OK", saver.read())
@@ -94,7 +95,7 @@ func TestFlushAllInAOFLeavesDumpAlone(t *testing.T) {
 	n.s.Close()
 	saved := n.dumpOn(t, vfs.OS)
 	c = n.again(t, !haveLoops, on...).dial()
-	eventually(t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
+	poll.Equal(t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })
 	require.Equal(t, saved, n.dumpOn(t, vfs.OS))
 }
 
@@ -103,16 +104,16 @@ func TestClusterResetOfReplicaReplacesDump(t *testing.T) {
 	primary := startCluster(t, 1, !haveLoops)[0]
 	p := primary.dial()
 	p.do("CONFIG", "SET", "repl-diskless-sync-delay", "0")
-	eventually(t, func() bool { return p.do("SET", "old", "1") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return p.do("SET", "old", "1") })
 	port, err := testserver.FreePorts(1)
 	require.NoError(t, err)
 	n, d := onDisk(t, "--save", "3600 1", "--cluster-enabled", "yes", "--bind", "127.0.0.1", "--port", strconv.Itoa(port))
 	c, id := n.dial(), strings.Trim(p.do("CLUSTER", "MYID"), `$"`)
 	require.Equal(t, "+OK", p.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port)))
-	eventually(t, func() bool { return c.do("CLUSTER", "REPLICATE", id) == "+OK" })
-	eventually(t, func() bool { return c.do("DBSIZE") == ":1" })
+	poll.Equal(t, "+OK", func() string { return c.do("CLUSTER", "REPLICATE", id) })
+	poll.Equal(t, ":1", func() string { return c.do("DBSIZE") })
 	require.Equal(t, `*[$"old"]`, n.keysAfterPowerLoss(t, d))
 	require.Equal(t, "+OK", c.do("CLUSTER", "RESET"))
-	eventually(t, func() bool { return c.infoField("rdb_saves") == "1" && c.infoField("rdb_bgsave_in_progress") == "0" })
+	poll.Until(t, func() bool { return c.infoField("rdb_saves") == "1" && c.infoField("rdb_bgsave_in_progress") == "0" })
 	require.Equal(t, "*[]", n.keysAfterPowerLoss(t, d))
 }

@@ -7,9 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/snapshot"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 )
 
 // dir is the node's folder.
@@ -29,7 +30,7 @@ func (c *testClient) infoField(name string) string {
 func (c *testClient) bgsave() {
 	c.t.Helper()
 	require.Equal(c.t, "+Background saving started", c.do("BGSAVE"))
-	eventually(c.t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
+	poll.Equal(c.t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })
 }
 
 // fill writes keys of all types into two databases.
@@ -142,7 +143,7 @@ func TestBgsaveCancel(t *testing.T) {
 	require.Equal(t, "+OK", c.do("DEBUG", "POPULATE", "3000"))
 	require.Equal(t, "+Background saving started", c.do("BGSAVE"))
 	require.Equal(t, "+Background saving cancelled", c.do("BGSAVE", "CANCEL"))
-	eventually(t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
+	poll.Equal(t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })
 	require.Equal(t, "ok", c.infoField("rdb_last_bgsave_status"))
 	require.NoFileExists(t, n.s.cfg.Path("dbfilename"))
 }

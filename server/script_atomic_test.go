@@ -9,6 +9,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // Scripts move amounts between keys that they name themselves. Readers, snapshots and the
@@ -73,7 +75,7 @@ func TestScriptEffectsAreOneUnit(t *testing.T) {
 		n := start("--repl-diskless-sync-delay", "0")
 		r, c, popper := n.attach(), n.dial(), n.dial()
 		popper.send("BLPOP", "list", "0")
-		eventually(t, func() bool { return n.s.clients.blocked.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 1 })
 		require.Contains(t, c.do("EVAL", luaSpin+`redis.call('FLUSHDB') redis.call('RPUSH', 'list', 'a', 'b') spin(3)
 			redis.call('BLPOP', 'list', 0)
 			redis.set_repl(redis.REPL_NONE) redis.call('SET', 'local', 1) redis.set_repl(redis.REPL_ALL)
@@ -99,7 +101,7 @@ func TestWaitingFunctionCallSeesReplacedLibrary(t *testing.T) {
 		n.awaitLongScripts(1)
 		n.s.scripting.functions.Find([]byte("f")).LongRuns.Store(slowAfter) // it waits on a pooled worker
 		caller.raw(encode("SET", "sent", "1") + encode("FCALL", "f", "0"))
-		until(t, "the call has arrived", func() bool { return admin.do("EXISTS", "sent") == ":1" })
+		poll.Equal(t, ":1", func() string { return admin.do("EXISTS", "sent") }, "the call has arrived")
 		admin.do("SUBSCRIBE", "go")
 		require.Contains(t, c.read(), `$"l"`)
 		require.Equal(t, "+OK:2", caller.read()+caller.read())
@@ -113,18 +115,18 @@ func TestCrossSlotScriptThroughSlotMigration(t *testing.T) {
 	source, target := nodes[0].dial(), nodes[1].dial()
 	// The slots of b and c move, and that of f stays.
 	const body = "#!lua flags=allow-cross-slot-keys\nredis.call('INCR', 'b') redis.call('INCR', 'c') return redis.call('INCR', 'f')"
-	until(t, "the source serves", func() bool { return source.do("EVAL", body, "1", "b") == ":1" })
+	poll.Equal(t, ":1", func() string { return source.do("EVAL", body, "1", "b") }, "the source serves")
 	require.Equal(t, "+OK", source.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "7365", "NODE", nodes[1].s.bus.node.View().MyID()))
-	until(t, "the slots move", func() bool {
+	poll.Until(t, func() bool {
 		for range 50 {
 			if reply := source.do("EVAL", body, "1", "b"); reply[0] != ':' {
 				return strings.HasPrefix(reply, "-MOVED")
 			}
 		}
 		return false
-	})
+	}, "the slots move")
 	want := source.do("GET", "f")
 	for _, key := range []string{"b", "c"} {
-		until(t, "the target has all writes", func() bool { return target.do("GET", key) == want })
+		poll.Until(t, func() bool { return target.do("GET", key) == want }, "the target has all writes")
 	}
 }

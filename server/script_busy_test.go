@@ -6,9 +6,10 @@ import (
 	"sync"
 	"testing"
 
-	"clusternode/command"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/command"
+	"clusternode/internal/testing/poll"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 
 func (n *testNode) awaitLongScripts(count int) {
 	n.t.Helper()
-	eventually(n.t, func() bool {
+	poll.Until(n.t, func() bool {
 		n.s.scripting.mu.Lock()
 		defer n.s.scripting.mu.Unlock()
 		return len(n.s.scripting.long) == count
@@ -49,13 +50,13 @@ func TestGlobalLockWaitsBesideLongCommand(t *testing.T) {
 		}
 		c.raw(encode("MULTI") + strings.Repeat(encode("BITCOUNT", "{x}long"), counts) + encode("SLOWLOG", "LEN") + encode("EXEC"))
 		probe := n.s.ks.NewExecutor("test")
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			probe.Enter()
 			defer probe.Leave()
 			return !probe.TryExclusive(func() {})
 		})
 		saver.send("BGSAVE")
-		eventually(t, n.s.ks.GateWanted)
+		poll.Until(t, n.s.ks.GateWanted)
 		require.Equal(t, "+OK", other.do("SET", "other", "1"))
 		hold.Unlock()
 		require.Equal(t, "+Background saving started", saver.read())
@@ -85,7 +86,7 @@ func TestEndlessScriptIsBusyAndKillable(t *testing.T) {
 			require.Equal(t, `$"after"`, c.read())
 		}
 		// A pooled worker publishes its counters after it has replied.
-		until(t, "every ECHO is counted", func() bool { return strings.Contains(n.info("commandstats", "cmdstat_echo"), "calls=12,") })
+		poll.Contains(t, "calls=12,", func() string { return n.info("commandstats", "cmdstat_echo") }, "every ECHO is counted")
 	})
 }
 
@@ -101,7 +102,7 @@ func TestFunctionInTransactionIsKillable(t *testing.T) {
 		c.send("EXEC")
 		n.awaitLongScripts(1)
 		saver.send("BGSAVE")
-		eventually(t, n.s.ks.GateWanted)
+		poll.Until(t, n.s.ks.GateWanted)
 		require.Contains(t, admin.do("FUNCTION", "STATS"), `$"name" $"spin" $"command" *[$"FCALL" $"spin" $"0" $"argument"]`)
 		require.Equal(t, "+OK", admin.do("FUNCTION", "KILL"))
 		require.Contains(t, c.read(), `*[+OK $"l" -ERR Script killed by user`)
@@ -119,13 +120,13 @@ func TestShutdownDiscardsUnkillableScript(t *testing.T) {
 		c.do("SET", "k", "whole")
 		c.do("SAVE")
 		c.send("EVAL", "redis.call('SET', 'k', 'half') "+endlessScript, "0")
-		eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			n.s.scripting.mu.Lock()
 			defer n.s.scripting.mu.Unlock()
 			return n.s.scriptBusy() && n.s.scripting.long[0].state.Load() == scriptUnkillable
 		})
 		n.s.snaps.SaveInBackground(false)
-		eventually(t, n.s.ks.GateWanted)
+		poll.Until(t, n.s.ks.GateWanted)
 		require.Contains(t, admin.do("SCRIPT", "KILL"), "-UNKILLABLE")
 		admin.send("SHUTDOWN", "NOSAVE")
 		<-n.s.Done()
@@ -162,7 +163,7 @@ func TestScriptIsKillableWhileLoadingWaits(t *testing.T) {
 	c.send("EVAL", endlessScript, "0")
 	n.awaitLongScripts(1)
 	loader.send("DEBUG", "LOADAOF")
-	until(t, "the node is loading", func() bool { return strings.HasPrefix(admin.do("GET", "k"), "-LOADING") })
+	poll.Until(t, func() bool { return strings.HasPrefix(admin.do("GET", "k"), "-LOADING") }, "the node is loading")
 	require.Contains(t, admin.do("FUNCTION", "STATS"), "running_script")
 	require.Equal(t, "+OK", admin.do("SCRIPT", "KILL"))
 	require.Contains(t, c.read(), "killed")

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // Tracking clients leave in the middle of scripts that move their loop, while keys are evicted.
@@ -47,7 +49,7 @@ func TestScriptsSurviveDisconnectsAndEviction(t *testing.T) {
 			})
 		}
 		clients.Wait()
-		eventually(t, func() bool { return n.s.counters.clients.Load() == 0 })
+		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 0 })
 		require.NotEqual(t, "0", n.info("stats", "evicted_keys"))
 		want := n.dial().do("MGET", "a", "b")
 		n.s.Close()

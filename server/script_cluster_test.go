@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -20,7 +21,7 @@ const luaAwaitGo = " while redis.call('PUBSUB', 'NUMSUB', 'go')[2] == 0 do end "
 
 func (n *testNode) awaitScriptWrite() {
 	n.t.Helper()
-	eventually(n.t, func() bool {
+	poll.Until(n.t, func() bool {
 		t := &n.s.scripting
 		t.mu.Lock()
 		defer t.mu.Unlock()
@@ -39,12 +40,12 @@ func TestEndlessScriptCausesNoFailover(t *testing.T) {
 	r := replica.dial()
 	admin.do("CONFIG", "SET", "busy-reply-threshold", "100", "repl-diskless-sync-delay", "0")
 	admin.do("CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(port))
-	until(t, "the nodes meet", func() bool { return r.do("CLUSTER", "REPLICATE", p.s.bus.node.View().MyID()) == "+OK" })
-	until(t, "the first write", func() bool { return c.do("SET", "b", "1") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return r.do("CLUSTER", "REPLICATE", p.s.bus.node.View().MyID()) }, "the nodes meet")
+	poll.Equal(t, "+OK", func() string { return c.do("SET", "b", "1") }, "the first write")
 	require.Equal(t, ":1", c.do("WAIT", "1", "0"))
 
 	c.send("EVAL", endlessScript, "1", "b")
-	eventually(t, p.s.scriptBusy)
+	poll.Until(t, p.s.scriptBusy)
 	p.s.snaps.SaveInBackground(false) // a request for the global lock must not stall the loops
 	require.Never(t, func() bool { return !replica.s.busReplica() }, 2*nodeTimeout, 50*time.Millisecond)
 	require.NotContains(t, nodes[1].dial().do("CLUSTER", "NODES"), "fail")
@@ -78,12 +79,12 @@ func TestScriptsStayAtomicThroughSlotMigration(t *testing.T) {
 	slot := fmt.Sprint(int(slots.Of([]byte("b"))))
 	for round := range 4 {
 		source, target, before := nodes[round%2], nodes[1-round%2], acknowledged.Load()
-		eventually(t, func() bool { return acknowledged.Load() > before+20 })
+		poll.Until(t, func() bool { return acknowledged.Load() > before+20 })
 		admin := source.dial()
-		until(t, "the slot moves", func() bool {
+		poll.Until(t, func() bool {
 			admin.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.s.bus.node.View().MyID())
 			return strings.HasPrefix(admin.do("GET", "b"), "-MOVED")
-		})
+		}, "the slot moves")
 	}
 	stop()
 	require.Equal(t, fmt.Sprintf(`*[$"-%d" $"%[1]d"]`, acknowledged.Load()), nodes[0].dial().do("MGET", "{b}from", "{b}to"))
@@ -92,16 +93,16 @@ func TestScriptsStayAtomicThroughSlotMigration(t *testing.T) {
 func TestManualFailoverWaitsForScript(t *testing.T) {
 	t.Parallel()
 	p, r := startShardPair(t, "--busy-reply-threshold", "0")
-	until(t, "the first write", func() bool { return p.do("SET", "a", "0") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return p.do("SET", "a", "0") }, "the first write")
 	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
 	c := p.dial()
 	c.send("EVAL", "redis.call('INCR', 'a')"+luaAwaitGo+"return redis.call('INCR', 'b')", "0")
 	p.awaitScriptWrite()
 	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
-	eventually(t, p.s.ks.GateWanted)
+	poll.Until(t, p.s.ks.GateWanted)
 	p.do("SUBSCRIBE", "go")
 	require.Equal(t, ":1", c.read())
-	until(t, "the replica serves", func() bool { return r.do("GET", "a") == `$"1"` })
+	poll.Equal(t, `$"1"`, func() string { return r.do("GET", "a") }, "the replica serves")
 	require.Equal(t, `$"1"`, r.do("GET", "b"))
 }
 
@@ -113,7 +114,7 @@ func TestScriptFinishesWhenClusterGoesDown(t *testing.T) {
 	c.send("EVAL", "redis.call('INCR', 'a')"+luaAwaitGo+"return redis.call('INCR', 'a') + redis.call('INCR', 'b')", "0")
 	n.awaitScriptWrite()
 	require.Equal(t, "+OK", admin.do("CLUSTER", "DELSLOTS", "0"))
-	eventually(t, func() bool { return n.s.table.Load().Down() })
+	poll.Until(t, func() bool { return n.s.table.Load().Down() })
 	admin.do("SUBSCRIBE", "go")
 	require.Equal(t, ":3", c.read())
 }
@@ -140,7 +141,7 @@ func TestScriptInClusterTransactionKeepsBusRunning(t *testing.T) {
 		t.Helper()
 		var done atomic.Bool
 		go func() { n.s.bus.node.Hold()(); done.Store(true) }() // queues like a bus message
-		until(t, "the bus handles a message", done.Load)
+		poll.Until(t, done.Load, "the bus handles a message")
 	}
 	other.send("EVAL", endlessScript, "1", "k")
 	n.awaitLongScripts(1)

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/pausing"
+	"clusternode/internal/testing/poll"
 )
 
 // Paused scripts must not fill the worker pool, nor run after their client has left.
@@ -23,12 +24,12 @@ func TestPausedSlowScriptsWaitLikeOtherCommands(t *testing.T) {
 		c.send("EVAL", slow, "0")
 		clients = append(clients, c)
 	}
-	eventually(t, func() bool { return n.s.pause.Blocked.Load() == maxLong+1 })
+	poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == maxLong+1 })
 	require.Equal(t, `*[$"k"]`, admin.do("KEYS", "*"))
 	for _, c := range clients[1:] {
 		c.nc.Close()
 	}
-	eventually(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
+	poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
 	admin.do("CLIENT", "UNPAUSE")
 	require.Equal(t, ":2", clients[0].read())
 }
@@ -42,7 +43,7 @@ func TestPauseHoldsFunctionReplacedAfterQueueing(t *testing.T) {
 	admin.do("FUNCTION", "LOAD", "REPLACE", "#!lua name=l\nredis.register_function('f', function() return redis.call('INCR', 'k') end)")
 	admin.do("CLIENT", "PAUSE", "1000000", "WRITE")
 	c.send("EXEC")
-	eventually(t, func() bool { return n.s.pause.Blocked.Load() == 1 || admin.do("EXISTS", "k") == ":1" })
+	poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 1 || admin.do("EXISTS", "k") == ":1" })
 	require.Equal(t, ":0", admin.do("EXISTS", "k"))
 	admin.do("CLIENT", "UNPAUSE")
 	require.Equal(t, "*[:1]", c.read())
@@ -55,7 +56,7 @@ func TestClientPauseWaitsForScript(t *testing.T) {
 	c.send("EVAL", luaAwaitGo+"return redis.call('INCR', 'k')", "0")
 	n.awaitLongScripts(1)
 	admin.send("CLIENT", "PAUSE", "1000000", "WRITE")
-	eventually(t, func() bool { return n.s.ks.GateWanted() || n.s.pause.Wanted(pausing.ForClient) })
+	poll.Until(t, func() bool { return n.s.ks.GateWanted() || n.s.pause.Wanted(pausing.ForClient) })
 	require.False(t, n.s.pause.Wanted(pausing.ForClient))
 	n.dial().do("SUBSCRIBE", "go")
 	require.Equal(t, "+OK", admin.read())

@@ -6,18 +6,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
 func (n *testNode) awaitExit() {
 	n.t.Helper()
-	eventually(n.t, func() bool { return ended(n.s.Done()) })
+	poll.Until(n.t, func() bool { return ended(n.s.Done()) })
 }
 
 // awaitLockWait waits until a script, or a transaction with scripts, sleeps for a further lock.
 func (n *testNode) awaitLockWait() {
 	n.t.Helper()
-	eventually(n.t, func() bool { return n.s.scripting.waits.Len() == 1 })
+	poll.Until(n.t, func() bool { return n.s.scripting.waits.Len() == 1 })
 }
 
 func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
@@ -39,11 +40,11 @@ func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
 			n.awaitScriptWrite()
 			if tc.afterSignal {
 				go func() { _ = n.s.Shutdown(ShutdownFlags{}) }()
-				eventually(t, n.s.ks.GateWanted)
+				poll.Until(t, n.s.ks.GateWanted)
 			}
 			n.dial().send(strings.Fields(tc.command)...)
 			n.awaitExit()
-			eventually(t, func() bool { return n.s.life.leaving.deadline.Load() == nil })
+			poll.Until(t, func() bool { return n.s.life.leaving.deadline.Load() == nil })
 			require.Equal(t, `$"whole"`, n.again(t, false).dial().do("GET", "k"))
 		})
 	}
@@ -59,7 +60,7 @@ func TestAbandonedFlushKeepsRDB(t *testing.T) {
 	c.send("EVAL", "redis.call('FLUSHALL') "+endlessScript, "0")
 	n.awaitScriptWrite()
 	n.dial().send("CONFIG", "RESETSTAT")
-	eventually(t, n.s.ks.GateWanted)
+	poll.Until(t, n.s.ks.GateWanted)
 	n.s.Close()
 	require.Equal(t, `$"whole"`, n.again(t, false).dial().do("GET", "k"))
 }
@@ -72,7 +73,7 @@ func TestWaitingScriptDoesNotSeeAbandonedWrites(t *testing.T) {
 	c.do("SADD", "a", "whole")
 	c.do("WAITAOF", "1", "0", "0")
 	// The AOF's snapshot ends with the global lock, which would hold back the second script.
-	eventually(t, n.s.snaps.Idle)
+	poll.Until(t, n.s.snaps.Idle)
 	c.send("EVAL", "redis.call('DEL', 'a') "+endlessScript, "1", "a")
 	n.awaitScriptWrite()
 	n.dial().send("EVAL", "return redis.call('SET', 'a', 'was missing', 'NX', 'EX', 1000)", "1", "b")
@@ -88,7 +89,7 @@ func TestCloseWhileScriptWaitsForSlotMigration(t *testing.T) {
 	holds.Between(nil, slots.Full())
 	defer holds.Between(nil, nil)
 	n.dial().send("EVAL", "return 1"+strings.Repeat(" ", inlineCompileLimit), "0")
-	eventually(t, func() bool { return holds.Lot.Blocked.Load() == 1 })
+	poll.Until(t, func() bool { return holds.Lot.Blocked.Load() == 1 })
 	go n.s.Close()
 	n.awaitExit()
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestTimeIsFrozenInScriptsAndTransactions(t *testing.T) {
@@ -48,7 +50,7 @@ func TestCursorsSurviveLuaNumbers(t *testing.T) {
 	c := n.dial()
 	n.c = c
 	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	eventually(t, func() bool { return n.serves() })
+	poll.Until(t, func() bool { return n.serves() })
 	awaitOpen(t, n)
 	for _, db := range []string{"0", "3"} {
 		require.Equal(t, "+OK", c.do("SELECT", db))

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/arena"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -180,7 +181,7 @@ func attachSink(b *testing.B, n *testNode, port string) (descriptor, int64) {
 	r.send("PSYNC", "?", "-1")
 	r.full()
 	r.ack()
-	until(b, "the replica is online", func() bool { return len(n.s.repl.primary.Senders()) == 1 })
+	poll.Until(b, func() bool { return len(n.s.repl.primary.Senders()) == 1 }, "the replica is online")
 	return withoutPoller(b, nc), r.offset
 }
 

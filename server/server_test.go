@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 )
 
 func TestBasics(t *testing.T) {
@@ -303,9 +304,7 @@ func TestWatchSeesExpiry(t *testing.T) {
 
 		require.Equal(t, "+OK", c.do("SET", "k", "v", "PX", "30"))
 		require.Equal(t, "+OK", c.do("WATCH", "k"))
-		for d.do("GET", "k") != "(null $)" {
-			time.Sleep(time.Millisecond)
-		}
+		poll.Equal(t, "(null $)", func() string { return d.do("GET", "k") })
 		require.Equal(t, "+OK", c.do("MULTI"))
 		require.Equal(t, "+QUEUED", c.do("PING"))
 		require.Equal(t, "(null *)", c.do("EXEC"))

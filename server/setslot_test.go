@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -31,7 +32,7 @@ func TestSlotComesBackAtOnce(t *testing.T) {
 			}
 			require.Equal(t, "+OK", b.do("CLUSTER", "SETSLOT", number, "IMPORTING", fromID))
 			require.Equal(t, "+OK", b.do("CLUSTER", "SETSLOT", number, "NODE", toID))
-			eventually(t, func() bool { return strings.HasPrefix(a.do("GET", "k"), "-MOVED") })
+			poll.Until(t, func() bool { return strings.HasPrefix(a.do("GET", "k"), "-MOVED") })
 			require.Equal(t, "+OK", a.do("CLUSTER", "SETSLOT", number, "IMPORTING", toID))
 			require.Equal(t, ":0", a.do("CLUSTER", "COUNTKEYSINSLOT", number))
 			require.Equal(t, "+OK", b.do("CLUSTER", "SETSLOT", number, "MIGRATING", fromID))

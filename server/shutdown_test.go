@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 )
 
@@ -31,7 +32,7 @@ func TestShutdownWaits(t *testing.T) {
 		}
 		waiting, second := n.dial(), n.dial()
 		waiting.send("SHUTDOWN")
-		eventually(t, func() bool { return n.s.pause.Until.Load() > time.Now().UnixMilli() })
+		poll.Until(t, func() bool { return n.s.pause.Until.Load() > time.Now().UnixMilli() })
 		second.send("SHUTDOWN", "NOSAVE")
 		writer.send("SET", "b", "1")
 		require.Equal(t, `$"1"`, c.do("GET", "a"))
@@ -101,7 +102,7 @@ func TestShutdownSafe(t *testing.T) {
 	c := n.dial()
 	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
 	require.Equal(t, "-ERR Errors trying to SHUTDOWN. Check logs.", c.do("SHUTDOWN", "SAFE", "FAILOVER"))
-	eventually(t, func() bool { return c.do("SET", "k", "v") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return c.do("SET", "k", "v") })
 	c.send("SHUTDOWN", "SAFE", "FORCE")
 	require.True(t, c.closed())
 	<-n.s.Done()
@@ -127,7 +128,7 @@ func TestShutdownSurvivesACanceledSave(t *testing.T) {
 		require.Equal(t, "+OK", c.do("SET", "key", "1"))
 		resume := fs.Syncs.Stall(t)
 		c.send("SHUTDOWN", "SAVE")
-		eventually(t, fs.Syncs.Reached)
+		poll.Until(t, fs.Syncs.Reached)
 		n.s.snaps.CancelSave("a test cancels the save")
 		if loads {
 			n.s.snaps.StartLoading(false, -1)

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // The numbers of bytes are those of Valkey 8.1.
@@ -14,7 +16,7 @@ func TestSlotUsageBeyondReplies(t *testing.T) {
 		n := start("--cluster-enabled", "yes", "--cluster-slot-stats-enabled", "yes", "--port", freePort(t), "--repl-diskless-sync-delay", "0")
 		c, other := n.dial(), n.dial()
 		require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-		eventually(t, func() bool { return c.do("DEL", "k") == ":0" })
+		poll.Equal(t, ":0", func() string { return c.do("DEL", "k") })
 		stats := func() string { return c.do("CLUSTER", "SLOT-STATS", "SLOTSRANGE", "7629", "7629") } // the slot of k
 		counted := func(in, out int) {
 			t.Helper()
@@ -32,7 +34,7 @@ func TestSlotUsageBeyondReplies(t *testing.T) {
 		counted(0, 0)
 
 		other.send("BLPOP", "k", "0")
-		eventually(t, func() bool { return c.infoField("blocked_clients") == "1" })
+		poll.Equal(t, "1", func() string { return c.infoField("blocked_clients") })
 		require.Contains(t, stats(), `"cpu-usec" :0 $"network-bytes-in" :0 `)
 		require.Equal(t, ":1", c.do("LPUSH", "k", "v"))
 		other.read()

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // A migration of several MiB reaches the target, its replica and its AOF unchanged.
@@ -16,10 +18,10 @@ func TestBulkSlotMigration(t *testing.T) {
 	nodes := startDBCluster(t, 2, 2, 2)
 	a, b, replica := nodes[0], nodes[1], nodes[2]
 	replica.expect("CLUSTER REPLICATE "+b.id, "+OK")
-	eventually(t, replica.s.repl.link.Up)
+	poll.Until(t, replica.s.repl.link.Up)
 	b.expect("CONFIG SET appendonly yes", "+OK")
-	eventually(t, func() bool {
-		return b.info("persistence", "aof_rewrite_scheduled")+b.info("persistence", "aof_rewrite_in_progress") == "00"
+	poll.Equal(t, "00", func() string {
+		return b.info("persistence", "aof_rewrite_scheduled") + b.info("persistence", "aof_rewrite_in_progress")
 	})
 	for _, db := range []string{"1", "0"} {
 		a.expect("SELECT "+db, "+OK")
@@ -36,16 +38,16 @@ func TestBulkSlotMigration(t *testing.T) {
 	want := a.c.do("DEBUG", "DIGEST")
 	require.Regexp(t, `^\+[0-9a-f]{40}$`, want)
 
-	eventually(t, func() bool { // a busy machine may miss the handover, which leaves everything as it was
+	poll.Until(t, func() bool { // a busy machine may miss the handover, which leaves everything as it was
 		a.c.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "16382", "NODE", b.id)
 		return !a.s.table.Load().Mine(3300)
 	})
 	for _, n := range []dbNode{b, replica} {
-		eventually(t, func() bool { return n.c.do("DEBUG", "DIGEST") == want })
+		poll.Until(t, func() bool { return n.c.do("DEBUG", "DIGEST") == want })
 	}
 	require.NotEmpty(t, b.info("commandstats", "cmdstat_mset"))
 	b.expect("DEBUG LOADAOF", "+OK", "DEBUG DIGEST", want)
-	eventually(t, func() bool { return b.c.do("PEXPIRETIME", "{b}large") == fmt.Sprint(":", int64(math.MaxInt64)) })
+	poll.Until(t, func() bool { return b.c.do("PEXPIRETIME", "{b}large") == fmt.Sprint(":", int64(math.MaxInt64)) })
 }
 
 // The source may have extended the TTL since its snapshot, so the target keeps a string that arrives expired.

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // A call of the state machine takes effect even if nodes.conf cannot be saved, so a migration that fails must undo it.
@@ -18,12 +20,12 @@ func TestMigrationWorksAfterTheTargetCouldNotSave(t *testing.T) {
 		migrate := func() string {
 			require.Equal(t, "+OK", c.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "1", "1", "NODE", target.s.bus.node.View().MyID()))
 			jobs := source.s.slotMoves.Migrations()
-			eventually(t, jobs[len(jobs)-1].Over)
+			poll.Until(t, jobs[len(jobs)-1].Over)
 			return migrationState(jobs[len(jobs)-1])
 		}
 		temps := []string{"nodes.conf.tmp", "nodes.conf.new.tmp"}
 		for _, name := range temps {
-			eventually(t, func() bool {
+			poll.Until(t, func() bool {
 				return os.MkdirAll(filepath.Join(target.s.cfg.String("dir"), name, "obstacle"), 0o700) == nil
 			})
 		}
@@ -33,7 +35,7 @@ func TestMigrationWorksAfterTheTargetCouldNotSave(t *testing.T) {
 		}
 		require.Equal(t, "+OK", target.dial().do("CLUSTER", "SAVECONFIG"))
 		require.Nil(t, target.s.bus.node.View().Incoming)
-		eventually(t, func() bool { return target.s.bus.node.View().Hidden == nil })
+		poll.Until(t, func() bool { return target.s.bus.node.View().Hidden == nil })
 		require.Equal(t, "success", migrate())
 	})
 }

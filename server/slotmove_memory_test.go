@@ -5,9 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"clusternode/migration/transfer"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/migration/transfer"
 )
 
 // Keys tagged {b} are in slot 3300 of the first node; {c} is on the second.
@@ -24,12 +25,12 @@ func TestImportEvictsNothing(t *testing.T) {
 		leaveRoom := func(bytes int64, policy string) {
 			require.Equal(t, "+OK", b.do("CONFIG", "SET", "maxmemory", fmt.Sprint(target.s.usedMemory()+bytes), "maxmemory-policy", policy))
 		}
-		settle := func() { eventually(t, func() bool { return target.s.slotMoves.Stats().Imports == 0 }) }
+		settle := func() { poll.Until(t, func() bool { return target.s.slotMoves.Stats().Imports == 0 }) }
 		migrate := func(slot string) *transfer.SlotMigration {
 			require.Equal(t, "+OK", a.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", target.s.bus.node.View().MyID()))
 			jobs := source.s.slotMoves.Migrations()
 			job := jobs[len(jobs)-1]
-			eventually(t, job.Over)
+			poll.Until(t, job.Over)
 			settle()
 			return job
 		}

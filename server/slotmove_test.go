@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -27,7 +28,7 @@ func TestHolds(t *testing.T) {
 	}
 	flush := n.dial()
 	flush.send("FLUSHALL")
-	require.Eventually(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 2 }, waitLong, waitStep)
+	poll.Until(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 2 })
 	require.Equal(t, `$"1"`, c.do("GET", "free"))
 	release()
 	require.Equal(t, "+OK", late.read())
@@ -35,7 +36,7 @@ func TestHolds(t *testing.T) {
 
 	n.s.slotMoves.holds.Between(nil, &set)
 	late.send("GET", "held")
-	require.Eventually(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 1 }, waitLong, waitStep)
+	poll.Until(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 1 })
 	n.s.slotMoves.holds.Between(nil, nil)
 	require.Equal(t, "(null $)", late.read())
 }

@@ -17,6 +17,7 @@ import (
 	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 	"clusternode/rdb"
 	"clusternode/slots"
 )
@@ -153,7 +154,7 @@ func TestSnapshotsAreShared(t *testing.T) {
 	plain := func([]byte) error { return nil }
 	first := wanted(snapshot.Form{}, func([]byte) error { <-gate; return nil })
 	n.s.snaps.Request(&first.r)
-	eventually(t, func() bool { return first.began.Load() == 1 })
+	poll.Until(t, func() bool { return first.began.Load() == 1 })
 	require.True(t, n.s.snaps.Running())
 
 	broken := errors.New("broken")
@@ -183,7 +184,7 @@ func TestSnapshotsAreShared(t *testing.T) {
 	require.Equal(t, "REDIS0010", string(old.got.Bytes()[:9]))
 	require.Equal(t, "REDIS0011", string(a.got.Bytes()[:9]))
 	require.Less(t, none.got.Len(), 300)
-	eventually(t, func() bool { return !n.s.snaps.Running() })
+	poll.Until(t, func() bool { return !n.s.snaps.Running() })
 	require.Equal(t, contents(t, n, a.got.Bytes()), contents(t, n, old.got.Bytes()))
 	require.Equal(t, int32(1), a.began.Load())
 	require.Zero(t, unwanted.began.Load())
@@ -197,7 +198,7 @@ func TestSnapshotNobodyWants(t *testing.T) {
 	stuck := make(chan struct{})
 	a := wanted(snapshot.Form{}, func([]byte) error { <-stuck; return nil })
 	n.s.snaps.Request(&a.r)
-	eventually(t, func() bool { return a.began.Load() == 1 })
+	poll.Until(t, func() bool { return a.began.Load() == 1 })
 	n.s.snaps.Cancel(&a.r)
 	b := wanted(snapshot.Form{}, func([]byte) error { return nil })
 	n.s.snaps.Request(&b.r)
@@ -238,10 +239,10 @@ func TestBgsaveInside(t *testing.T) {
 	for _, want := range []string{"+OK", "+QUEUED", "+QUEUED", "*[+Background saving scheduled +OK]"} {
 		require.Equal(t, want, c.read())
 	}
-	eventually(t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
+	poll.Equal(t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })
 	require.Equal(t, "0", c.infoField("rdb_changes_since_last_save"))
 	require.Equal(t, "+Background saving started", c.do("BGSAVE", "SCHEDULE"))
-	eventually(t, func() bool { return c.infoField("rdb_bgsave_in_progress") == "0" })
+	poll.Equal(t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })
 	require.Equal(t, "-ERR Command not allowed inside a transaction", func() string { c.do("MULTI"); defer c.do("DISCARD"); return c.do("SAVE") }())
 }
 
@@ -253,7 +254,7 @@ func TestSaveRules(t *testing.T) {
 	last := c.do("LASTSAVE")
 	c.do("MSET", "a", "1", "b", "2", "c", "3")
 	require.Equal(t, "3", c.infoField("rdb_changes_since_last_save"))
-	eventually(t, func() bool { return c.infoField("rdb_changes_since_last_save") == "0" })
+	poll.Equal(t, "0", func() string { return c.infoField("rdb_changes_since_last_save") })
 	require.NotEqual(t, last, c.do("LASTSAVE"))
 	require.FileExists(t, n.s.cfg.Path("dbfilename"))
 }

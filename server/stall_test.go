@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 )
 
@@ -26,7 +27,7 @@ func (n *testNode) wedge(lock string) (release func()) {
 	ks, slot := n.s.ks, n.slotOf("b")
 	switch lock {
 	case "slot":
-		eventually(n.t, func() bool { return ks.TryLock(slot) })
+		poll.Until(n.t, func() bool { return ks.TryLock(slot) })
 		release = func() { ks.Unlock(slot) }
 	case "gate":
 		held, end := make(chan struct{}), make(chan struct{})
@@ -67,7 +68,7 @@ func TestStallIsReportedUntilItEnds(t *testing.T) {
 			c := n.dial()
 			require.Equal(t, "+OK", c.do("AUTH", "secret"))
 			release := n.wedge(lock)
-			eventually(t, func() bool { return n.s.stall() != "" })
+			poll.Until(t, func() bool { return n.s.stall() != "" })
 			status, body := get(port, "/healthz")
 			assert.Equal(t, http.StatusServiceUnavailable, status)
 			assert.Equal(t, "execution_stalled: "+why+"\n", body)
@@ -83,7 +84,7 @@ func TestStallIsReportedUntilItEnds(t *testing.T) {
 			if lock == "gate" { // as after a long DEBUG SLEEP
 				assert.Equal(t, "+PONG", c.do("PING"))
 			}
-			eventually(t, func() bool { status, _ := get(port, "/healthz"); return status == http.StatusOK })
+			poll.Until(t, func() bool { status, _ := get(port, "/healthz"); return status == http.StatusOK })
 			assert.Equal(t, "+PONG", c.do("PING"))
 			assert.NotContains(t, c.infoText("server"), "execution_stalled")
 			assert.False(t, n.s.life.watchdog.Blocked())
@@ -117,7 +118,7 @@ func TestStalledNodeShutsDownWithItsAOF(t *testing.T) {
 			assert.NoFileExists(t, n.dir()+"/dump.rdb")
 			if synced := n.s.aof.Synced(); lock == "pin" && synced == -1 {
 				// A pin does not stop the teardown, which syncs the file, closes it and resets the offset.
-				eventually(t, func() bool { return n.s.aof.Current() == nil })
+				poll.Until(t, func() bool { return n.s.aof.Current() == nil })
 			} else {
 				assert.Equal(t, n.s.repl.Stream.Offset(), synced)
 			}
@@ -126,14 +127,14 @@ func TestStalledNodeShutsDownWithItsAOF(t *testing.T) {
 			require.NoError(t, os.CopyFS(copied+"/appendonlydir", os.DirFS(n.appendDir())))
 			assert.Equal(t, `$"acknowledged"`, n.again(t, false, "--appendonly", "yes", "--dir", copied).dial().do("GET", "b"))
 			release()
-			eventually(t, func() bool { return n.s.aof.Current() == nil }) // the teardown has continued
+			poll.Until(t, func() bool { return n.s.aof.Current() == nil }) // the teardown has continued
 		})
 	}
 }
 
 // outlast waits until the node is stalled, and then for longer than a deadlocked node would run.
 func (n *testNode) outlast(t *testing.T) {
-	eventually(t, func() bool { return n.s.stall() != "" })
+	poll.Until(t, func() bool { return n.s.stall() != "" })
 	require.Never(t, func() bool { return ended(n.s.Done()) }, 3*time.Second, 50*time.Millisecond)
 }
 
@@ -145,7 +146,7 @@ func TestShutdownWaitsForWork(t *testing.T) {
 		for _, args := range commands {
 			c.send(args...)
 		}
-		eventually(n.t, n.s.ks.GatePending)
+		poll.Until(n.t, n.s.ks.GatePending)
 	}
 	for name, begin := range map[string]func(t *testing.T, n *testNode) (finish func()){
 		"computing": func(t *testing.T, n *testNode) func() {
@@ -155,7 +156,7 @@ func TestShutdownWaitsForWork(t *testing.T) {
 					runtime.Gosched()
 				}
 			})
-			eventually(t, begun.Load)
+			poll.Until(t, begun.Load)
 			return func() { over.Store(true) }
 		},
 		"MIGRATE in a transaction": func(t *testing.T, n *testNode) func() {
@@ -190,12 +191,12 @@ func TestShutdownThatFailsDuringAStallEndsWithIt(t *testing.T) {
 	nodes := startCluster(t, 1, false)
 	n := nodes[0]
 	release := n.wedge("gate")
-	eventually(t, func() bool { return n.s.stall() != "" })
+	poll.Until(t, func() bool { return n.s.stall() != "" })
 	result := make(chan error, 1)
 	go func() { result <- n.s.Shutdown(ShutdownFlags{Safe: true, Now: true}) }()
-	eventually(t, func() bool { return n.s.life.leaving.deadline.Load() != nil })
+	poll.Until(t, func() bool { return n.s.life.leaving.deadline.Load() != nil })
 	release()
-	eventually(t, func() bool { return !n.s.life.leaving.underWay() })
+	poll.Until(t, func() bool { return !n.s.life.leaving.underWay() })
 	assert.Equal(t, errShutdownFailed, <-result)
 }
 
@@ -219,14 +220,14 @@ func TestStalledPrimaryLosesItsSlots(t *testing.T) {
 			p, r := nodes[0].dial(), replica.dial()
 			require.Equal(t, "+OK", p.do("CONFIG", "SET", "repl-diskless-sync-delay", "0"))
 			require.Equal(t, "+OK", r.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(nodes[0].s.net.listeners.Port())))
-			until(t, "the nodes meet", func() bool { return r.do("CLUSTER", "REPLICATE", nodes[0].s.bus.node.View().MyID()) == "+OK" })
+			poll.Equal(t, "+OK", func() string { return r.do("CLUSTER", "REPLICATE", nodes[0].s.bus.node.View().MyID()) }, "the nodes meet")
 			for _, n := range nodes {
 				n.dial().awaitNodesText("slave")
 			}
-			until(t, "the first write", func() bool { return p.do("SET", "b", "v") == "+OK" })
-			until(t, "the replica has it", func() bool { return r.do("DBSIZE") == ":1" })
+			poll.Equal(t, "+OK", func() string { return p.do("SET", "b", "v") }, "the first write")
+			poll.Equal(t, ":1", func() string { return r.do("DBSIZE") }, "the replica has it")
 			nodes[0].wedge(lock)
-			until(t, "the replica serves the slot", func() bool { return r.do("GET", "b") == `$"v"` })
+			poll.Equal(t, `$"v"`, func() string { return r.do("GET", "b") }, "the replica serves the slot")
 		})
 	}
 }
@@ -249,7 +250,7 @@ func TestLongWorkIsNoStall(t *testing.T) {
 			disk := n.s.fs.(*slowCreate)
 			t.Cleanup(func() { close(disk.proceed) })
 			n.dial().send("DEBUG", "RELOAD")
-			eventually(t, n.s.ks.GatePending)
+			poll.Until(t, n.s.ks.GatePending)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func (c *testClient) doLine(command string) string { return c.do(strings.Fields(command)...) }
@@ -52,14 +54,12 @@ func TestIdempotencyRecordsExpire(t *testing.T) {
 	synced(t, primary, replica)
 	for _, n := range []*testNode{primary, replica} {
 		c := n.dial()
-		until(t, "the record expires", func() bool {
-			return strings.Contains(c.doLine("XINFO STREAM s"), `$"pids-tracked" :0 $"iids-tracked" :0`)
-		})
+		poll.Contains(t, `$"pids-tracked" :0 $"iids-tracked" :0`, func() string { return c.doLine("XINFO STREAM s") }, "the record expires")
 		require.True(t, n.s.ks.HasExtendedStreams(), "its limits are not the defaults")
 	}
 	c.doLine("XCFGSET s IDMP-DURATION 100")
 	for _, n := range []*testNode{primary, replica} {
-		until(t, "no stream needs RDB version 14", func() bool { return !n.s.ks.HasExtendedStreams() })
+		poll.Until(t, func() bool { return !n.s.ks.HasExtendedStreams() }, "no stream needs RDB version 14")
 		require.True(t, n.s.ks.HasFieldTTLs())
 	}
 }
@@ -112,18 +112,16 @@ func TestExtendedStreamSurvivesReloadAndSync(t *testing.T) {
 	old := primary.dial() // announces what Redis 7.2 does
 	old.doLine("REPLCONF capa eof capa psync2")
 	old.send("PSYNC", "?", "-1")
-	until(t, "the primary refuses XNACK", func() bool {
-		return strings.Contains(c.doLine("XNACK {b}s g FAIL IDS 1 1"), "does not support the stream features")
-	})
+	poll.Contains(t, "does not support the stream features", func() string { return c.doLine("XNACK {b}s g FAIL IDS 1 1") }, "the primary refuses XNACK")
 }
 
 func TestExtendedStreamSurvivesSlotMigration(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 2, !haveLoops)
 	source, target := nodes[0].dial(), nodes[1].dial()
-	until(t, "the first write", func() bool { return source.do("SET", "b", "v") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return source.do("SET", "b", "v") }, "the first write")
 	check := makeExtendedStream(t, source)
 	require.Equal(t, "+OK", source.doLine("CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE "+nodes[1].s.bus.node.View().MyID()))
-	until(t, "the slot has moved", func() bool { return target.doLine("XLEN {b}s") == ":1" })
+	poll.Equal(t, ":1", func() string { return target.doLine("XLEN {b}s") }, "the slot has moved")
 	check(target)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -41,7 +42,7 @@ func startTenantClusterWith(t *testing.T, start func(...string) *testNode, shard
 			require.Equal(t, "+OK", tc.do(i, "CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(tc.nodes[0].s.cfg.Int("port"))))
 		}
 	}
-	until(t, "the voters", func() bool { return tc.do(0, "CLUSTER", "VOTERS", "SET", "3") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return tc.do(0, "CLUSTER", "VOTERS", "SET", "3") }, "the voters")
 	tc.await("all nodes serve", func(n *testNode) bool { return n.s.bus.node.View().Voters().State == "on" })
 	return tc
 }
@@ -49,10 +50,10 @@ func startTenantClusterWith(t *testing.T, start func(...string) *testNode, shard
 // await waits until all nodes serve and meet a condition.
 func (tc *tenantCluster) await(what string, met func(*testNode) bool) {
 	for _, n := range tc.nodes {
-		until(tc.t, what, func() bool {
+		poll.Until(tc.t, func() bool {
 			hasSlots := len(n.s.bus.node.View().ShardSlots()) > 0 && !n.s.bus.node.View().IsReplica()
 			return met(n) && !n.s.table.Load().Down() && (!hasSlots || n.serves())
-		})
+		}, what)
 	}
 }
 

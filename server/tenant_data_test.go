@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -24,15 +25,15 @@ func (tc *tenantCluster) nodeID(node int) string { return tc.nodes[node].s.bus.n
 // replicate makes the last node a replica, and waits until it has the data.
 func (tc *tenantCluster) replicate(primary int) {
 	require.Equal(tc.t, "+OK", tc.do(primary, "CONFIG", "SET", "repl-diskless-sync-delay", "0"))
-	until(tc.t, "it replicates", func() bool { return tc.do(2, "CLUSTER", "REPLICATE", tc.nodeID(primary)) == "+OK" })
-	until(tc.t, "the replica is online", func() bool { return strings.Contains(tc.do(2, "INFO", "replication"), "master_link_status:up") })
+	poll.Equal(tc.t, "+OK", func() string { return tc.do(2, "CLUSTER", "REPLICATE", tc.nodeID(primary)) }, "it replicates")
+	poll.Contains(tc.t, "master_link_status:up", func() string { return tc.do(2, "INFO", "replication") }, "the replica is online")
 	tc.await("all nodes serve", func(*testNode) bool { return true })
 	tc.awaitCopy(primary)
 }
 
 // awaitCopy waits until the last node has the data of its primary.
 func (tc *tenantCluster) awaitCopy(primary int) {
-	until(tc.t, "the replica has the same data", func() bool { return tc.do(2, "DEBUG", "DIGEST") == tc.do(primary, "DEBUG", "DIGEST") })
+	poll.Until(tc.t, func() bool { return tc.do(2, "DEBUG", "DIGEST") == tc.do(primary, "DEBUG", "DIGEST") }, "the replica has the same data")
 }
 
 // says sends each command, and expects the text after it in the reply.
@@ -73,7 +74,7 @@ func TestPinnedTenantFlushesWithoutTheGlobalLock(t *testing.T) {
 	primary, replica := tc.nodes[0].s, tc.nodes[2].s
 	watcher.says("WATCH k", "+OK")
 	reader.send(strings.Fields("XREADGROUP GROUP g c BLOCK 0 STREAMS s >")...)
-	until(t, "the reader blocks", func() bool { return primary.ks.WaitedKeys() == 1 })
+	poll.Until(t, func() bool { return primary.ks.WaitedKeys() == 1 }, "the reader blocks")
 
 	func() {
 		for _, s := range []*Server{primary, replica} { // as during another tenant's script
@@ -87,7 +88,7 @@ func TestPinnedTenantFlushesWithoutTheGlobalLock(t *testing.T) {
 		a.says("FLUSHALL", "+OK", "DBSIZE", ":0")
 		require.Regexp(t, "^-(NOGROUP|UNBLOCKED)", reader.read())
 		watcher.says("MULTI", "+OK", "SET k watcher", "+QUEUED", "EXEC", "", "EXISTS k", ":0")
-		until(t, "the replica flushes", func() bool { return replica.ks.TenantSize(number) == 0 })
+		poll.Until(t, func() bool { return replica.ks.TenantSize(number) == 0 }, "the replica flushes")
 		a.says("MULTI", "+OK", "SET x 1", "+QUEUED", "FLUSHALL", "+QUEUED", "SET y 1", "+QUEUED", "EXEC", "+OK", "EXISTS x y y", ":2")
 	}()
 	require.Equal(t, ":0", a.do("EVAL", "redis.call('FLUSHALL') return redis.call('DBSIZE')", "0"))
@@ -138,10 +139,10 @@ func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
 	admin.says("SET f 1", "+OK")
 	held := slots.Of([]byte("f"))
 	func() {
-		until(t, "the lock", func() bool { return source.ks.TryLock(held) })
+		poll.Until(t, func() bool { return source.ks.TryLock(held) }, "the lock")
 		defer source.ks.Unlock(held)
 		admin.says(fmt.Sprintf("CLUSTER MIGRATESLOTS SLOTSRANGE %d %[1]d 3300 3301 NODE %s", held, tc.nodeID(1)), "+OK")
-		until(t, "the snapshot begins", func() bool { return source.look().snapshot().Total > 0 })
+		poll.Until(t, func() bool { return source.look().snapshot().Total > 0 }, "the snapshot begins")
 		admin.says("SET {b}ordinary 1", "+OK")
 		for _, c := range flushed {
 			c.says("FLUSHDB", "+OK", "SET {b}new 1", "+OK")
@@ -151,7 +152,7 @@ func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
 		table := n.s.table.Load()
 		return table.Owner(3301) != slots.NoNode && table.Node(table.Owner(3301)).ID == tc.nodeID(1) && n.s.bus.node.View().Hidden == nil
 	})
-	until(t, "the source is empty", source.ks.Empty)
+	poll.Until(t, source.ks.Empty, "the source is empty")
 	check := func(node int) {
 		tc.admin(node).says("EXISTS {b}ordinary", ":1")
 		tc.inDB(node, pinned.DB(15)).says("STRLEN large", ":3000001", "EXPIRETIME h", ":99999999999")
@@ -162,11 +163,9 @@ func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
 	tc.awaitCopy(1)
 
 	for i := range tc.nodes { // a voter must know the replica before it can vote for it
-		until(t, "the replica is known", func() bool {
-			return strings.Contains(tc.do(i, "CLUSTER", "REPLICAS", tc.nodeID(1)), tc.nodeID(2))
-		})
+		poll.Contains(t, tc.nodeID(2), func() string { return tc.do(i, "CLUSTER", "REPLICAS", tc.nodeID(1)) }, "the replica is known")
 	}
-	until(t, "the failover", func() bool { return strings.HasPrefix(tc.do(2, "CLUSTER", "FAILOVER"), "+OK") })
+	poll.Until(t, func() bool { return strings.HasPrefix(tc.do(2, "CLUSTER", "FAILOVER"), "+OK") }, "the failover")
 	tc.await("the roles have changed", func(n *testNode) bool {
 		table := n.s.table.Load()
 		return table.Owner(3301) != slots.NoNode && table.Node(table.Owner(3301)).ID == tc.nodeID(2) && n.s.Replica() == (n == tc.nodes[1])
@@ -202,9 +201,9 @@ func TestTenantDataInFiles(t *testing.T) {
 	require.ErrorContains(t, standalone.s.snaps.CheckDB(pinned.DB(3)), "keys of tenants")
 
 	tc.change("REMOVE", "s", "DELETE-KEYS")
-	until(t, "the keys are deleted", func() bool { return ks.TenantSize(sharded) == 0 })
+	poll.Until(t, func() bool { return ks.TenantSize(sharded) == 0 }, "the keys are deleted")
 	admin.says("DEBUG RELOAD NOSAVE", "+OK")
-	until(t, "the keys from the file are deleted", func() bool { return ks.TenantSize(sharded) == 0 })
+	poll.Until(t, func() bool { return ks.TenantSize(sharded) == 0 }, "the keys from the file are deleted")
 	require.Equal(t, 1, ks.TenantSize(pinned))
 }
 
@@ -216,7 +215,7 @@ func TestTenantMemoryLimit(t *testing.T) {
 	wide := tc.add("wide", "SHARDED", "maxmemory", "2mb", "maxmemory-policy", "allkeys-random")
 	q, c, s := tc.login(0, "queue"), tc.login(0, "cache"), tc.nodes[0].s
 	settles := func(n slots.Tenant, limit int64) {
-		until(t, "the tenant is within its limit", func() bool { return s.ks.TenantMemory(n) <= limit })
+		poll.Until(t, func() bool { return s.ks.TenantMemory(n) <= limit }, "the tenant is within its limit")
 		require.Greater(t, s.ks.TenantMemory(n), limit*3/4)
 	}
 
@@ -234,7 +233,7 @@ func TestTenantMemoryLimit(t *testing.T) {
 	tc.change("SET", "cache", "maxmemory", "1mb")
 	settles(cache, 1<<20)
 	stats := &s.env.Tenants.Find(cache).Stats
-	until(t, "the evictions are counted", func() bool { return int(stats.Evicted.Load())+s.ks.TenantSize(cache) == 300 })
+	poll.Until(t, func() bool { return int(stats.Evicted.Load())+s.ks.TenantSize(cache) == 300 }, "the evictions are counted")
 
 	w := tc.inDB(0, wide.DB(0))
 	require.Zero(t, w.store("{b}", 200))
@@ -243,7 +242,7 @@ func TestTenantMemoryLimit(t *testing.T) {
 
 	require.Equal(t, 150-refused, s.ks.TenantSize(queue))
 	q.says("FLUSHALL", "+OK", "SET x 1 PX 1", "+OK")
-	until(t, "the expiration is counted", func() bool { return s.env.Tenants.Find(queue).Stats.Expired.Load() == 1 })
+	poll.Until(t, func() bool { return s.env.Tenants.Find(queue).Stats.Expired.Load() == 1 }, "the expiration is counted")
 }
 
 func TestTenantsAtTheNodesMaxmemory(t *testing.T) {
@@ -262,15 +261,15 @@ func TestTenantsAtTheNodesMaxmemory(t *testing.T) {
 	require.Zero(t, q.store("a", 20)+c.store("a", 20))
 
 	require.Zero(t, admin.store("k", 600)+tc.inDB(0, unlimited.DB(0)).store("k", 600))
-	until(t, "those without a limit pay", func() bool { return ks.DBSize(0) < 600 && ks.TenantSize(unlimited) < 600 })
+	poll.Until(t, func() bool { return ks.DBSize(0) < 600 && ks.TenantSize(unlimited) < 600 }, "those without a limit pay")
 
 	tc.inDB(0, greedy.DB(0)).says("SETRANGE k 10000000 x", ":10000001", "SET more 1", "-OOM")
-	until(t, "the node is full", func() bool { return strings.HasPrefix(admin.do("SET", "k", "1"), "-OOM") })
+	poll.Until(t, func() bool { return strings.HasPrefix(admin.do("SET", "k", "1"), "-OOM") }, "the node is full")
 	require.Zero(t, q.store("b", 20)+c.store("b", 20))
 	require.Equal(t, []int{40, 40}, []int{ks.TenantSize(queue), ks.TenantSize(cache)})
 
 	admin.says("CONFIG SET maxmemory 2mb", "+OK") // now the limits do not fit
-	until(t, "the cache is evicted", func() bool { return q.do("PING") == "+PONG" && ks.TenantSize(cache) == 0 })
-	until(t, "writes fail", func() bool { return strings.HasPrefix(q.do("SET", "a0", "1"), "-OOM") })
+	poll.Until(t, func() bool { return q.do("PING") == "+PONG" && ks.TenantSize(cache) == 0 }, "the cache is evicted")
+	poll.Until(t, func() bool { return strings.HasPrefix(q.do("SET", "a0", "1"), "-OOM") }, "writes fail")
 	require.Equal(t, []int{40, 1}, []int{ks.TenantSize(queue), ks.TenantSize(unknown)})
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestTenantInfoForDashboards checks the fields that Bull Board, Arena and django-redisboard read.
@@ -22,8 +24,8 @@ func TestTenantInfoForDashboards(t *testing.T) {
 		for _, key := range []string{"a", "b", "c"} { // one for each shard
 			tc.login(1, name).send("BLPOP", key, "0")
 		}
-		until(t, "three clients are blocked", func() bool { return blocked() == 3 })
+		poll.Until(t, func() bool { return blocked() == 3 }, "three clients are blocked")
 		c.talk("rpush a job", ":1")
-		until(t, "one is served", func() bool { return blocked() == 2 })
+		poll.Until(t, func() bool { return blocked() == 2 }, "one is served")
 	}
 }

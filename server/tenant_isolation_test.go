@@ -11,6 +11,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/tenant/isolation"
+	"clusternode/internal/testing/poll"
 )
 
 // TestTenantIsolation has a tenant run every command with the names and numbers of another tenant and of the default
@@ -37,7 +38,7 @@ func TestTenantIsolation(t *testing.T) {
 		shapes = append(shapes, id, "id "+id, "on bcast redirect "+v.listener.id(), v.sha, v.sha+" 0")
 		v.listener.talk("hello 3;client tracking on bcast;subscribe hidden;ssubscribe k;psubscribe *", "", "OK", "", "", "")
 		v.blocked.send("BLPOP", "0", "0")
-		until(t, "the blocked client", func() bool { return tc.nodes[0].s.clients.blocked.Load() == int64(i+1) })
+		poll.Until(t, func() bool { return tc.nodes[0].s.clients.blocked.Load() == int64(i+1) }, "the blocked client")
 		victims = append(victims, v)
 	}
 

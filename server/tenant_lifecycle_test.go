@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/observe/health"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant"
+	"clusternode/internal/testing/poll"
 )
 
 func TestTenantLifeCycle(t *testing.T) {
@@ -84,7 +85,7 @@ func TestTenantHealthAdvice(t *testing.T) {
 		return ""
 	}
 	cure := func(kind health.Kind) {
-		until(t, string(kind), func() bool { return advice(kind) != "" })
+		poll.Until(t, func() bool { return advice(kind) != "" }, string(kind))
 		command := strings.NewReplacer("BYTES", "1gb", "PASSWORD", adminPassword, "NAME", "found").Replace(advice(kind))
 		require.NotRegexp(t, "^-", c.do(strings.Fields(command)...))
 		require.Empty(t, advice(kind))

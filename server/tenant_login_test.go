@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
+	"clusternode/internal/testing/poll"
 )
 
 func TestTenantLogins(t *testing.T) {
@@ -75,7 +76,7 @@ func TestTenantSeesItself(t *testing.T) {
 		c.talk("config get MAXMEMORY;config get *pass* dir cluster-secret masterauth;config set maxmemory-policy allkeys-lru", "10485760", "[]", "OK")
 		c.talk("config set maxmemory 0;config set dir /;config set notify-keyspace-events ?", "only notify", "only notify", "Invalid event class")
 		c.talk("config set notify-keyspace-events Ex", "OK")
-		until(t, "the setting", func() bool { return strings.Contains(c.do("CONFIG", "GET", "notify*"), "xE") })
+		poll.Contains(t, "xE", func() string { return c.do("CONFIG", "GET", "notify*") }, "the setting")
 		c.talk("multi;config set notify-keyspace-events K;info server;exec", "OK", "QUEUED", "QUEUED", "not allowed inside")
 		require.Equal(t, 1, strings.Count(c.do("SLOWLOG", "GET", "-1"), "missing"))
 		require.Len(t, c.value("SLOWLOG", "GET", "2").Elems, 2)
@@ -96,13 +97,13 @@ func TestTenantConnectionLimits(t *testing.T) {
 		require.True(t, third.closed())
 		tc.dial(0).talk("auth a-password", command.ErrTenantMaxClients)
 		first.nc.Close()
-		until(t, "a free place", func() bool { return a.Connections() == 1 })
+		poll.Until(t, func() bool { return a.Connections() == 1 }, "a free place")
 		tc.login(2, "a").talk("ping", "PONG")
 
 		// The pipeline would take more than 15 minutes.
 		tc.change("SET", "a", "rate-limit", "1")
 		second.raw(strings.Repeat("incr n\r\n", 1000))
-		until(t, "the delay", func() bool { return a.Stats.Throttled.Load() > 0 })
+		poll.Until(t, func() bool { return a.Stats.Throttled.Load() > 0 }, "the delay")
 		tc.login(1, "b").talk("incr n", ":1")
 		require.Less(t, a.Stats.Commands.Load(), int64(1000))
 		tc.change("SET", "a", "rate-limit", "0")

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/gossip"
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -175,9 +176,7 @@ func checkTenantMessageLoss(tc *tenantCluster) {
 	unaware.talk("@proxy begin;AUTH pin1-password;SUBSCRIBE c", "@=0", "OK", ":1")
 	move := func(from, to int) {
 		id := tc.nodes[to].s.bus.node.View().MyID()
-		until(tc.t, "the migration starts", func() bool {
-			return tc.do(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "7", "7", "NODE", id) == "+OK"
-		})
+		poll.Equal(tc.t, "+OK", func() string { return tc.do(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "7", "7", "NODE", id) }, "the migration starts")
 		tc.await("the slot has moved", func(n *testNode) bool {
 			table := n.s.table.Load()
 			return table.Owner(7) != slots.NoNode && table.Node(table.Owner(7)).ID == id

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
+	"clusternode/internal/testing/poll"
 )
 
 const noTimeLimit = "3600000"
@@ -62,7 +63,7 @@ func checkTenantScriptAPI(tc *tenantCluster) {
 
 // awaitWritingScript waits until the only long script has written.
 func (n *testNode) awaitWritingScript() {
-	eventually(n.t, func() bool {
+	poll.Until(n.t, func() bool {
 		n.s.scripting.mu.Lock()
 		defer n.s.scripting.mu.Unlock()
 		return len(n.s.scripting.long) == 1 && n.s.scripting.long[0].state.Load() == scriptUnkillable
@@ -92,7 +93,7 @@ func checkTenantBusy(tc *tenantCluster) {
 func checkScriptTimeLimit(tc *tenantCluster) {
 	primary, replica := tc.nodes[0], tc.admin(2)
 	replica.talk("CLUSTER REPLICATE "+primary.s.bus.node.View().MyID(), "OK")
-	until(tc.t, "the replica is online", func() bool { return strings.Contains(replica.do("INFO", "replication"), "master_link_status:up") })
+	poll.Contains(tc.t, "master_link_status:up", func() string { return replica.do("INFO", "replication") }, "the replica is online")
 	c := tc.login(1, "pin1")
 	c.talk("MULTI", "OK")
 	c.do("EVAL", "redis.call('set', 'k', 'first') "+endlessScript, "0")
@@ -102,7 +103,7 @@ func checkScriptTimeLimit(tc *tenantCluster) {
 	tc.change("SET", "pin1", "script-time-limit", "1")
 	require.Equal(tc.t, 2, strings.Count(c.read(), "script-time-limit of 1 ms"))
 	replica.talk(fmt.Sprintf("READONLY;SELECT %d", tc.number("pin1")), "OK", "OK")
-	until(tc.t, "the write is replicated", func() bool { return replica.do("GET", "k") == `$"first"` })
+	poll.Equal(tc.t, `$"first"`, func() string { return replica.do("GET", "k") }, "the write is replicated")
 	tc.change("SET", "pin1", "script-time-limit", noTimeLimit)
 }
 
@@ -120,7 +121,7 @@ func checkScriptNeighbors(tc *tenantCluster) {
 		for i, c := range clients[1:] {
 			c.send("EVAL", endlessScript, "1", fmt.Sprint(i))
 		}
-		eventually(tc.t, s.scripting.scheduler.AnySlow)
+		poll.Until(tc.t, s.scripting.scheduler.AnySlow)
 		tc.login(1, "pin2").talk("SET k v;EVAL return[["+name+"]] 0", "OK", name) // a new script needs the pool
 		events := tc.as(0, "pin2")
 		events.talk("SUBSCRIBE __keyevent@0__:expired", ":1")
@@ -132,7 +133,7 @@ func checkScriptNeighbors(tc *tenantCluster) {
 		tc.add("beside-"+name, "SLOT", "9", "script-time-limit", noTimeLimit) // it cannot count as slow
 		granted := make(chan struct{})
 		go s.ks.Gate(func() { close(granted) })
-		eventually(tc.t, s.ks.GateWanted)
+		poll.Until(tc.t, s.ks.GateWanted)
 		tc.login(1, "beside-"+name).talk("SET k v;EVAL return(1) 0", "OK", ":1")
 		tc.admin(0).talk("EVAL return(1) 0", ":1")
 
@@ -141,7 +142,7 @@ func checkScriptNeighbors(tc *tenantCluster) {
 			c.talk("", "script-time-limit")
 		}
 		<-granted
-		eventually(tc.t, func() bool { return !s.ks.GateWanted() })
+		poll.Until(tc.t, func() bool { return !s.ks.GateWanted() })
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // Atomic slot migration sends masterauth and a replication stream, so tls-replication
@@ -24,13 +26,11 @@ func TestSlotMigrationUsesTLSWithEitherDirective(t *testing.T) {
 		bc.awaitClusterInfo("cluster_state:ok")
 		require.Equal(t, "+OK", ac.do("SET", "a", "1"))
 		target := string(bc.value("CLUSTER", "MYID").Str)
-		until(t, "the migration to start", func() bool {
-			return ac.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "15495", "15495", "NODE", target) == "+OK"
-		})
-		until(t, "the slot to move", func() bool {
+		poll.Equal(t, "+OK", func() string { return ac.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "15495", "15495", "NODE", target) }, "the migration to start")
+		poll.Until(t, func() bool {
 			require.NotContains(t, ac.do("CLUSTER", "GETSLOTMIGRATIONS"), "failed")
 			return bc.do("GET", "a") == `$"1"`
-		})
+		}, "the slot to move")
 	}
 }
 

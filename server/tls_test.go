@@ -18,6 +18,7 @@ import (
 
 	"clusternode/internal/netx/certgen"
 	"clusternode/internal/netx/tlsstate"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -85,13 +86,6 @@ func (n *tlsNode) issue(r certgen.Request) certgen.Pair {
 	pair, err := n.CA.Issue(r)
 	require.NoError(n.t, err)
 	return pair
-}
-
-func waitUntil(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !f(); time.Sleep(5 * time.Millisecond) {
-		require.True(t, time.Now().Before(end), what)
-	}
 }
 
 // numberedText is n bytes in which no part repeats.
@@ -170,14 +164,14 @@ func TestTLSRefusals(t *testing.T) {
 			for range 3 {
 				require.False(t, dial().answers(), want)
 			}
-			waitUntil(t, want, func() bool {
+			poll.Until(t, func() bool {
 				for _, reason := range n.s.net.tls.FailureReasons() {
 					if strings.Contains(reason, want) {
 						return true
 					}
 				}
 				return false
-			})
+			}, want)
 		}
 		c := n.dialTLS()
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "tls-auth-clients", "optional"))
@@ -220,7 +214,7 @@ func TestTLSReload(t *testing.T) {
 		require.Equal(t, "second", served())
 	}
 	install(third.CertPEM, third.KeyPEM)
-	waitUntil(t, "the changed files are loaded", func() bool { time.Sleep(100 * time.Millisecond); return served() == "the third" })
+	poll.Until(t, func() bool { time.Sleep(100 * time.Millisecond); return served() == "the third" }, "the changed files are loaded")
 
 	require.Equal(t, "+OK", old.do("CONFIG", "SET", "tls-port", "0"))
 	require.True(t, old.answers())
@@ -260,9 +254,7 @@ func TestTLSReplicationAndFailover(t *testing.T) {
 		p, r, value := primary.dialTLS(), replica.dialTLS(), numberedText(2<<20)
 		p.do("SET", "loaded", value)
 		require.Equal(t, "+OK", r.do("REPLICAOF", "127.0.0.1", primary.port))
-		waitUntil(t, "the replica is online", func() bool {
-			return strings.Contains(p.do("INFO", "replication"), "port="+replica.port+",state=online")
-		})
+		poll.Contains(t, "port="+replica.port+",state=online", func() string { return p.do("INFO", "replication") }, "the replica is online")
 
 		// The replica stops reading for longer than one write waits.
 		r.send("DEBUG", "SLEEP", "0.4")
@@ -275,7 +267,7 @@ func TestTLSReplicationAndFailover(t *testing.T) {
 		require.Contains(t, p.do("INFO", "stats"), `sync_full:1\r\nsync_partial_ok:0\r`)
 
 		require.Equal(t, "+OK", p.do("FAILOVER", "TO", "127.0.0.1", replica.port))
-		waitUntil(t, "the roles are swapped", func() bool { return strings.Contains(p.do("INFO", "replication"), "master_link_status:up") })
+		poll.Contains(t, "master_link_status:up", func() string { return p.do("INFO", "replication") }, "the roles are swapped")
 		require.Equal(t, "+OK", r.do("SET", "k", "v"))
 		require.Equal(t, ":1", r.do("WAIT", "1", "0"))
 	})

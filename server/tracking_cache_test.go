@@ -9,10 +9,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/resp"
 )
 
@@ -199,26 +199,26 @@ func (n *testNode) comeToRest(t *testing.T, clients []*cachingClient) {
 	w := n.dial()
 	for i := range cachedKeys {
 		key := fmt.Sprint("k", i)
-		require.Eventually(t, func() bool { return slices.Contains([]string{":-1", ":-2"}, w.do("PTTL", key)) }, 20*time.Second, time.Millisecond)
+		poll.Until(t, func() bool { return slices.Contains([]string{":-1", ":-2"}, w.do("PTTL", key)) })
 	}
-	require.Eventually(t, func() bool { // what housekeeping has removed is told a moment later
+	poll.Until(t, func() bool { // what housekeeping has removed is told a moment later
 		t := &n.s.tracking
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		return !t.changes.Any()
-	}, 20*time.Second, time.Millisecond)
+	})
 	w.do("SET", "k1", "first")
 	for _, k := range clients {
 		k.ask(question{reads: "k1"}, "GET", "k1")
 	}
 	w.do("SET", "k1", "last")
 	for _, k := range clients {
-		require.Eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			k.mu.Lock()
 			defer k.mu.Unlock()
 			_, has := k.cache["k1"]
 			return !has
-		}, 20*time.Second, time.Millisecond, "%q", k.mode)
+		}, "%q", k.mode)
 		k.c.nc.Close()
 		<-k.ended
 	}

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/resp"
 	"clusternode/tracking"
 )
@@ -206,7 +206,7 @@ func TestTrackingEnds(t *testing.T) {
 			}
 			a.nc.Close()
 			b.nc.Close()
-			require.Eventually(t, func() bool { return w.info("tracking_clients") == 0 && n.s.env.Attention.Load() == 0 }, 10*time.Second, time.Millisecond)
+			poll.Until(t, func() bool { return w.info("tracking_clients") == 0 && n.s.env.Attention.Load() == 0 })
 			require.Zero(t, w.info("tracking_total_keys"))
 			require.Zero(t, w.info("tracking_total_prefixes"))
 		}
@@ -230,7 +230,7 @@ func TestTrackingRemovesItemsOfFormerClients(t *testing.T) {
 			c.do(read...)
 			require.EqualValues(t, 10_001, w.info("tracking_total_items"))
 			c.do(strings.Fields(leave)...)
-			require.Eventually(t, func() bool { return w.info("tracking_total_items") == 1 }, time.Minute, time.Millisecond, leave)
+			poll.Until(t, func() bool { return w.info("tracking_total_items") == 1 }, leave)
 		}
 		w.do("SET", "k1", "v")
 		require.Contains(t, steady.read(), "invalidate")
@@ -316,7 +316,7 @@ func TestTrackingManyPrefixes(t *testing.T) {
 		require.NoError(t, err, line)
 		require.Greater(t, size, 10<<20)
 		a.nc.Close()
-		require.Eventually(t, func() bool { return w.info("tracking_total_prefixes") == 0 }, 10*time.Second, time.Millisecond)
+		poll.Until(t, func() bool { return w.info("tracking_total_prefixes") == 0 })
 	})
 }
 
@@ -342,7 +342,7 @@ func TestTrackingRedirectUnderLoad(t *testing.T) {
 			for range 51 {
 				w.read()
 			}
-			require.Eventually(t, func() bool {
+			poll.Until(t, func() bool {
 				n.s.clients.byID.mu.RLock()
 				defer n.s.clients.byID.mu.RUnlock()
 				for _, c := range n.s.clients.byID.m {
@@ -351,7 +351,7 @@ func TestTrackingRedirectUnderLoad(t *testing.T) {
 					}
 				}
 				return true
-			}, 10*time.Second, time.Millisecond)
+			})
 			a.do("CLIENT", "TRACKING", "ON", "REDIRECT", strings.TrimPrefix(w.do("CLIENT", "ID"), ":"))
 			a.nc.Close()
 		}

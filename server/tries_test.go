@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func startLoops(t *testing.T, loops string) *testNode {
@@ -57,9 +59,9 @@ func TestScanOfBusySlotIsOffloaded(t *testing.T) {
 		c.do("CONFIG", "RESETSTAT")
 		monitor.do("MONITOR")
 		slot := n.slotOf("a")
-		require.Eventually(t, func() bool { return n.s.ks.TryLock(slot) }, time.Minute, time.Millisecond)
+		poll.Until(t, func() bool { return n.s.ks.TryLock(slot) })
 		c.raw(encode("ECHO", "before") + encode(command...) + encode("ECHO", "after"))
-		require.Eventually(t, func() bool { return n.offloadedSoFar() == 1 }, time.Minute, time.Millisecond)
+		poll.Until(t, func() bool { return n.offloadedSoFar() == 1 })
 		require.Equal(t, "+PONG", other.do("PING"))
 		n.s.ks.Unlock(slot)
 		require.Equal(t, []string{`$"before"`, want, `$"after"`}, []string{c.read(), c.read(), c.read()})

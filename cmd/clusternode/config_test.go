@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestConfigRewrite: what CONFIG SET changed is in the file, comments and order
@@ -98,13 +100,13 @@ func TestMaxClients(t *testing.T) {
 	c.closed()
 	require.Contains(t, a.do("INFO", "stats"), "rejected_connections:1")
 	require.Equal(t, "+OK", b.do("QUIT"))
-	eventually(t, "room for a client", func() bool {
+	poll.Until(t, func() bool {
 		c := dial(t, port)
 		_, err := c.nc.Write([]byte("PING\r\n"))
 		require.NoError(t, err)
 		line, _ := c.in.ReadString('\n')
 		return line == "+PONG\r\n"
-	})
+	}, "room for a client")
 }
 
 // TestMaxClientsOfACluster: cluster links count too, and the text says so.

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestChangeDir: CONFIG SET dir moves the process; what it left behind is found
@@ -20,7 +22,7 @@ func TestChangeDir(t *testing.T) {
 		"--enable-protected-configs", "yes")
 	p.prints("Ready to accept connections tcp")
 	first := p.cmd.Dir
-	eventually(t, "a PID file", func() bool { _, err := os.Stat(filepath.Join(first, "pid")); return err == nil })
+	poll.Until(t, func() bool { _, err := os.Stat(filepath.Join(first, "pid")); return err == nil }, "a PID file")
 	next := t.TempDir()
 	require.NoError(t, os.Mkdir(filepath.Join(next, "a b"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(next, "file"), nil, 0o600))

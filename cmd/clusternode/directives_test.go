@@ -8,11 +8,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -38,10 +38,10 @@ func TestEveryDirective(t *testing.T) {
 		})
 	}()
 	var nc net.Conn
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		nc, err = net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
 		return err == nil
-	}, 30*time.Second, 5*time.Millisecond)
+	})
 	defer nc.Close()
 	// Commands whose directives are read when they run.
 	_, err = nc.Write([]byte("DEBUG JMAP\r\nMODULE UNLOAD x\r\nCONFIG SET dbfilename x\r\nCLIENT LIST\r\nSHUTDOWN NOSAVE\r\n"))
@@ -67,7 +67,7 @@ func configOfReplica(t *testing.T, bin testserver.Binary) *config.Config {
 	go func() {
 		status <- runNode(cfg, []string{"--port", strconv.Itoa(port), "--save", "", "--dir", t.TempDir(), "--logfile", filepath.Join(t.TempDir(), "log"), "--replicaof", host + " " + primaryPort})
 	}()
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		c, err := testserver.Dial(addr)
 		if err != nil {
 			return false
@@ -75,7 +75,7 @@ func configOfReplica(t *testing.T, bin testserver.Binary) *config.Config {
 		defer c.Close()
 		v, err := c.Do("INFO")
 		return err == nil && strings.Contains(v.Str, "master_link_status:up")
-	}, 30*time.Second, 5*time.Millisecond)
+	})
 	c, err := net.Dial("tcp", addr)
 	require.NoError(t, err)
 	defer c.Close()

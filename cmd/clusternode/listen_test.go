@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestUnixSocket(t *testing.T) {
@@ -124,9 +126,9 @@ func TestClusterListener(t *testing.T) {
 	require.Equal(t, "+OK", nodes[0].do("CLUSTER", "ADDSLOTSRANGE", "0", "8191"))
 	require.Equal(t, "+OK", nodes[1].do("CLUSTER", "ADDSLOTSRANGE", "8192", "16383"))
 	require.Equal(t, "+OK", nodes[0].do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(inner+1)))
-	eventually(t, "the cluster is ok", func() bool {
+	poll.Until(t, func() bool {
 		return strings.Contains(nodes[0].do("CLUSTER", "INFO"), "cluster_state:ok") && strings.Contains(nodes[1].do("CLUSTER", "INFO"), "cluster_state:ok")
-	})
+	}, "the cluster is ok")
 	const key = "foo" // in slot 12182
 	require.Equal(t, fmt.Sprintf("-MOVED 12182 127.0.0.1:%d", inner+1), nodes[0].do("GET", key))
 	require.Equal(t, fmt.Sprintf("-MOVED 12182 localhost:%d", outer+1), clients[0].do("GET", key))

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestLocalTLS restarts one cluster with and without TLS, and connects with the options that local prints.
@@ -23,11 +25,11 @@ func TestLocalTLS(t *testing.T) {
 		p.prints("Ctrl-C stops")
 		printed := regexp.MustCompile(`redis-cli -c -p \d+(.*) set greeting`).FindStringSubmatch(p.output())[1]
 		options := strings.Fields(strings.Replace(printed, "--askpass", "-a secret", 1))
-		eventually(t, "check finds no problem", func() bool { // Changed ports spread by gossip.
+		poll.Until(t, func() bool { // Changed ports spread by gossip.
 			status, out := run(t, append([]string{"cluster", "check", port}, options...)...)
 			require.NotContains(t, out, "[WARNING] clients need a password")
 			return status == 0
-		})
+		}, "check finds no problem")
 		status, out := run(t, "health", port)
 		require.Zero(t, status, out)
 		if i == 0 {

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // sentinelArgs returns a command line whose nodes start at port, and whose sentinels start at port + 3.
@@ -60,7 +62,7 @@ func TestLocalSentinel(t *testing.T) {
 	require.Equal(t, ":2", old.do("WAIT", "2", "0"))
 	_, err := old.nc.Write([]byte("SHUTDOWN\r\n"))
 	require.NoError(t, err)
-	eventually(t, "the failover", func() bool { return primaryPort(sentinel) != port })
+	poll.Until(t, func() bool { return primaryPort(sentinel) != port }, "the failover")
 	promoted := primaryPort(sentinel)
 	require.Equal(t, "+OK", login(promoted).do("SET", "after", "2"))
 	p.stop()
@@ -107,7 +109,7 @@ func TestLocalSentinelUser(t *testing.T) {
 	require.Equal(t, "+OK", sentinel.do("AUTH", "secret"))
 	require.Equal(t, "+OK", sentinel.do("SENTINEL", "DEBUG", "tilt-period", "500"))
 	require.Equal(t, "+OK", sentinel.do("SENTINEL", "FAILOVER", "mymaster", "COORDINATED"))
-	eventually(t, "the failover", func() bool { return primaryPort(sentinel) == port+1 })
+	poll.Until(t, func() bool { return primaryPort(sentinel) == port+1 }, "the failover")
 	p.stop()
 	require.NotContains(t, p.output(), "NOPERM")
 }

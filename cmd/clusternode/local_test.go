@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // local starts the subcommand on free ports and returns when it says that it is
@@ -161,13 +163,9 @@ func TestSeeds(t *testing.T) {
 	require.Equal(t, "+OK", dial(t, port+2).do("SET", "a", "1"))
 	_, own := serve(t, "--cluster-enabled", "yes", "--cluster-seeds", fmt.Sprintf("nowhere.invalid:1 localhost:%d", port+1))
 	c := dial(t, own)
-	eventually(t, "it is a replica", func() bool {
-		return strings.Contains(c.do("INFO", "replication"), "master_link_status:up")
-	})
+	poll.Contains(t, "master_link_status:up", func() string { return c.do("INFO", "replication") }, "it is a replica")
 	other := dial(t, port)
-	eventually(t, "the others know it", func() bool {
-		return strings.Contains(other.do("CLUSTER", "INFO"), "cluster_known_nodes:7")
-	})
+	poll.Contains(t, "cluster_known_nodes:7", func() string { return other.do("CLUSTER", "INFO") }, "the others know it")
 	p.stop()
 }
 
@@ -181,7 +179,7 @@ func TestLocalFailsOverAfterShutdown(t *testing.T) {
 	require.NoError(t, err)
 	p.prints(fmt.Sprintf("Node 127.0.0.1:%d has stopped; 5 nodes are still running.", port))
 	replica := dial(t, port+3)
-	eventually(t, "the replica is promoted", func() bool { return replica.do("SET", "{b}2", "2") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return replica.do("SET", "{b}2", "2") }, "the replica is promoted")
 	p.stop()
 
 	p = launch(t, nil, "local", "--port", strconv.Itoa(port), "--dir", dir)

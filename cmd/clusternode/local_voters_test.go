@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestLocalWithFixedVoters(t *testing.T) {
@@ -35,10 +37,10 @@ func TestLocalWithFixedVoters(t *testing.T) {
 	require.NoError(t, err)
 	p.prints(fmt.Sprintf("Node 127.0.0.1:%d has stopped", port))
 	replicas, next := []int{port + 1, port + 2}, 0
-	eventually(t, "a replica is elected", func() bool {
+	poll.Until(t, func() bool {
 		next = 1 - next
 		return dial(t, replicas[next]).do("SET", "{a}2", "2") == "+OK"
-	})
+	}, "a replica is elected")
 	p.stop()
 
 	p = start()

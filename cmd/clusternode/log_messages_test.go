@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // logs waits for complete log lines, each given as level mark and message. A % stands for a name or a number.
@@ -17,7 +19,7 @@ func (p *process) logs(lines ...string) {
 	p.t.Helper()
 	for _, line := range lines {
 		pattern := regexp.MustCompile(`(?m)` + logDate + " " + strings.ReplaceAll(regexp.QuoteMeta(line), "%", `\S+`) + "$")
-		eventually(p.t, line, func() bool { return pattern.MatchString(p.output()) })
+		poll.Until(p.t, func() bool { return pattern.MatchString(p.output()) }, line)
 	}
 }
 
@@ -63,7 +65,7 @@ func TestReplicationAndFailoverLogMessages(t *testing.T) {
 	a.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
 	a.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(second))
 	id := strings.Trim(a.do("CLUSTER", "MYID"), `$"`)
-	eventually(t, "the nodes have met", func() bool { return b.do("CLUSTER", "REPLICATE", id) == "+OK" })
+	poll.Equal(t, "+OK", func() string { return b.do("CLUSTER", "REPLICATE", id) }, "the nodes have met")
 	primary.logs("* Cluster state changed: ok", "* Replica % asks for synchronization", "* Starting BGSAVE for SYNC with target: replicas sockets",
 		"* Background RDB transfer started by pid %", "* Background RDB transfer terminated with success",
 		"* Streamed RDB transfer with replica % succeeded (socket). Waiting for REPLCONF ACK from replica to enable streaming",
@@ -71,11 +73,11 @@ func TestReplicationAndFailoverLogMessages(t *testing.T) {
 	replica.logs("* Connecting to MASTER %", "* MASTER <-> REPLICA sync started", "* Full resync from master: %",
 		"* MASTER <-> REPLICA sync: receiving streamed RDB from master with EOF to disk", "* MASTER <-> REPLICA sync: Finished with success")
 
-	eventually(t, "the failover is accepted", func() bool { return b.do("CLUSTER", "FAILOVER") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return b.do("CLUSTER", "FAILOVER") }, "the failover is accepted")
 	replica.logs("* Manual failover user request accepted.", "* Failover election won: I'm the new master.",
 		"* Setting secondary replication ID to %, valid up to offset: %. New replication ID is %")
 	primary.logs("* Manual failover requested by replica % ().", "* Configuration change detected. Reconfiguring myself as a replica of % ()")
 
-	eventually(t, "the reset is accepted", func() bool { return a.do("CLUSTER", "RESET", "HARD") == "+OK" })
+	poll.Equal(t, "+OK", func() string { return a.do("CLUSTER", "RESET", "HARD") }, "the reset is accepted")
 	primary.logs("* configEpoch set to 0 via CLUSTER RESET HARD", "* Node hard reset, now I'm %", "# Cluster state changed: fail")
 }

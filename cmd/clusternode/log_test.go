@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 const logDate = `\d{2} [A-Z][a-z]{2} \d{4} \d{2}:\d{2}:\d{2}\.\d{3}`
@@ -48,7 +50,7 @@ func TestLogLevel(t *testing.T) {
 	t.Parallel()
 	port := freePort(t)
 	p := launch(t, nil, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--loglevel", "warning")
-	eventually(t, "the node listens", func() bool { return !refused(port) })
+	poll.Until(t, func() bool { return !refused(port) }, "the node listens")
 	c := dial(t, port)
 	require.Equal(t, "+PONG", c.do("PING"))
 	require.NotContains(t, p.output(), "Ready to accept")
@@ -66,7 +68,7 @@ func TestLogFile(t *testing.T) {
 	dir := t.TempDir()
 	port := freePort(t)
 	p := launch(t, nil, "--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--dir", dir, "--logfile", "node.log")
-	eventually(t, "the node listens", func() bool { return !refused(port) })
+	poll.Until(t, func() bool { return !refused(port) }, "the node listens")
 	require.Equal(t, "+PONG", dial(t, port).do("PING"))
 	require.Empty(t, p.output())
 	require.Contains(t, readFile(t, filepath.Join(dir, "node.log")), "Ready to accept connections tcp")

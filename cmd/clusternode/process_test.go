@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 )
@@ -92,25 +93,17 @@ func (p *process) wait() int {
 
 func (p *process) signal(sig syscall.Signal) { require.NoError(p.t, p.cmd.Process.Signal(sig)) }
 
-// eventually waits for a condition.
-func eventually(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !f(); time.Sleep(5 * time.Millisecond) {
-		require.True(t, time.Now().Before(end), "waited in vain: %s", what)
-	}
-}
-
 // prints waits until the output contains text.
 func (p *process) prints(text string) {
 	p.t.Helper()
-	eventually(p.t, text, func() bool {
+	poll.Until(p.t, func() bool {
 		select {
 		case <-p.exited:
 			require.Contains(p.t, p.output(), text)
 		default:
 		}
 		return strings.Contains(p.output(), text)
-	})
+	}, text)
 }
 
 // serve launches a node on a free port and returns when it is ready.

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestOOMScoreFollowsRole(t *testing.T) {
@@ -69,6 +71,6 @@ func TestFullOfClientsStillSaves(t *testing.T) {
 	require.Equal(t, "+OK", c.do("SAVE"))
 	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTS", "1"))
 	require.Contains(t, c.do("BGREWRITEAOF"), "+Background")
-	eventually(t, "the rewrite", func() bool { return strings.Contains(c.do("INFO", "persistence"), "aof_rewrites:1") })
+	poll.Contains(t, "aof_rewrites:1", func() string { return c.do("INFO", "persistence") }, "the rewrite")
 	require.NotContains(t, p.output(), "Too many open files")
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // serveIn starts a node in the folder and returns when it serves.
@@ -117,7 +119,7 @@ func TestKilledWhileSaving(t *testing.T) {
 	require.Equal(t, "-ERR Background save already in progress", c.do("BGSAVE"))
 	require.Equal(t, "-ERR Background save already in progress", c.do("SAVE"))
 	temp := filepath.Join(dir, "temp-"+strconv.Itoa(p.cmd.Process.Pid)+".rdb")
-	eventually(t, "the file that is written", func() bool { s, err := os.Stat(temp); return err == nil && s.Size() > 0 })
+	poll.Until(t, func() bool { s, err := os.Stat(temp); return err == nil && s.Size() > 0 }, "the file that is written")
 	p.signal(syscall.SIGKILL)
 	p.wait()
 	require.FileExists(t, temp)
@@ -181,7 +183,7 @@ func TestClusterLoads(t *testing.T) {
 
 	p, c = serveIn(t, dir, "--cluster-enabled", "yes", "--save", "")
 	require.Contains(t, p.output(), "I have keys for unassigned slot 12182. Taking responsibility for it.")
-	eventually(t, "both slots", func() bool { return strings.Contains(c.do("CLUSTER", "INFO"), "cluster_slots_assigned:2\\r\\n") })
+	poll.Contains(t, "cluster_slots_assigned:2\\r\\n", func() string { return c.do("CLUSTER", "INFO") }, "both slots")
 	require.Contains(t, c.do("CLUSTER", "NODES"), " 5061 12182")
 	p.signal(syscall.SIGTERM)
 	require.Zero(t, p.wait())

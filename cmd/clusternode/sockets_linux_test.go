@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/testing/poll"
 )
 
 // keepaliveTimer reports whether the server's end of the connection has the
@@ -38,11 +40,11 @@ func TestTCPKeepalive(t *testing.T) {
 	_, port := serve(t)
 	c := dial(t, port)
 	require.Equal(t, "+PONG", c.do("PING"))
-	eventually(t, "keepalive timer", func() bool { return keepaliveTimer(t, c.nc) })
+	poll.Until(t, func() bool { return keepaliveTimer(t, c.nc) }, "keepalive timer")
 	require.Equal(t, "+OK", c.do("CONFIG", "SET", "tcp-keepalive", "0"))
 	off := dial(t, port)
 	require.Equal(t, "+PONG", off.do("PING"))
-	eventually(t, "no timer", func() bool { return !keepaliveTimer(t, off.nc) })
+	poll.Until(t, func() bool { return !keepaliveTimer(t, off.nc) }, "no timer")
 }
 
 // openFiles counts the descriptors of the process.

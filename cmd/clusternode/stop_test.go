@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestSignalsEndInOrder: status 0, the pid file gone, the port free.
@@ -23,7 +25,7 @@ func TestSignalsEndInOrder(t *testing.T) {
 			socket := filepath.Join(t.TempDir(), "redis.sock")
 			p, port := serve(t, "--pidfile", pidFile, "--unixsocket", socket)
 			want := strconv.Itoa(p.cmd.Process.Pid) + "\n"
-			eventually(t, "pid file", func() bool { b, err := os.ReadFile(pidFile); return err == nil && string(b) == want })
+			poll.Until(t, func() bool { b, err := os.ReadFile(pidFile); return err == nil && string(b) == want }, "pid file")
 			idle := dial(t, port)
 			require.Equal(t, "+PONG", idle.do("PING"))
 			p.signal(sig)
@@ -76,8 +78,8 @@ func TestDaemonize(t *testing.T) {
 	require.Contains(t, readFile(t, log), "Ready to accept connections tcp")
 
 	require.NoError(t, syscall.Kill(pid, syscall.SIGTERM))
-	eventually(t, "the pid file goes", func() bool { _, err := os.Stat(filepath.Join(dir, "redis.pid")); return os.IsNotExist(err) })
-	eventually(t, "the last line", func() bool { return strings.Contains(readFile(t, log), "bye bye") })
+	poll.Until(t, func() bool { _, err := os.Stat(filepath.Join(dir, "redis.pid")); return os.IsNotExist(err) }, "the pid file goes")
+	poll.Contains(t, "bye bye", func() string { return readFile(t, log) }, "the last line")
 	require.True(t, refused(port))
 }
 
@@ -103,7 +105,7 @@ func TestDaemonizeFromStdin(t *testing.T) {
 	_, err := c.nc.Write([]byte("SHUTDOWN\r\n"))
 	require.NoError(t, err)
 	c.closed()
-	eventually(t, "the pid file goes", func() bool { _, err := os.Stat(filepath.Join(dir, "p")); return os.IsNotExist(err) })
+	poll.Until(t, func() bool { _, err := os.Stat(filepath.Join(dir, "p")); return os.IsNotExist(err) }, "the pid file goes")
 }
 
 // TestSystemd: readiness and the end are told to the socket that the

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/config"
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -22,7 +23,7 @@ func TestDefaultNameIsValid(t *testing.T) {
 func TestAnInvalidSeedKeepsAClusterFromBeingFounded(t *testing.T) {
 	b, _ := start(t, &host{}, "--cluster-autopilot", "yes", "--cluster-shards", "1", "--cluster-seeds", "no-port:x")
 	b.tasks.Go(b.FollowSeeds)
-	require.Eventually(t, func() bool { return strings.Contains(b.Node().View().Autopilot().WaitsFor, "no-port:x") }, time.Minute, time.Millisecond)
+	poll.Contains(t, "no-port:x", func() string { return b.Node().View().Autopilot().WaitsFor })
 }
 
 func TestLoadMeter(t *testing.T) {

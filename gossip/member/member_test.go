@@ -16,6 +16,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/config"
 	"clusternode/internal/redislog"
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -43,7 +44,7 @@ func options(t *testing.T, h *host, directives ...string) Options {
 func start(t *testing.T, h *host, directives ...string) (b *Member, log func() string) {
 	stopping := make(chan struct{})
 	var o Options
-	require.Eventually(t, func() bool { // Another process may take the port first.
+	poll.Until(t, func() bool { // Another process may take the port first.
 		ln, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			return false
@@ -54,7 +55,7 @@ func start(t *testing.T, h *host, directives ...string) (b *Member, log func() s
 		o.Stopping = stopping
 		b, err = Start(o)
 		return err == nil
-	}, time.Minute, time.Millisecond)
+	})
 	t.Cleanup(func() {
 		close(stopping)
 		b.Close()
@@ -76,7 +77,7 @@ func TestJoinsThroughSeeds(t *testing.T) {
 	require.False(t, first.Joins())
 	require.True(t, second.Joins())
 	second.tasks.Go(second.FollowSeeds)
-	require.Eventually(t, func() bool { return len(first.Node().View().MemberIDs()) == 3 && first.Stats().Links > 0 }, time.Minute, 10*time.Millisecond)
+	poll.Until(t, func() bool { return len(first.Node().View().MemberIDs()) == 3 && first.Stats().Links > 0 })
 	require.Contains(t, log(), "Skipping an entry of cluster-seeds")
 }
 
@@ -86,10 +87,10 @@ func TestChoosesNoShardWhileItLearnsOfNodes(t *testing.T) {
 	require.NoError(t, seed.Node().Do(func(m *cluster.Machine, now time.Duration) error {
 		return errors.Join(m.AddSlots(now, []slots.Range{{First: 0, Last: slots.Count - 1}}), m.Meet(now, "127.0.0.1", 7002, fresh.Node().BusPort()))
 	}))
-	require.Eventually(t, func() bool { return fresh.Node().View().Table.Owner(0) != slots.NoNode }, time.Minute, time.Millisecond)
+	poll.Until(t, func() bool { return fresh.Node().View().Table.Owner(0) != slots.NoNode })
 	began := time.Now()
 	fresh.tasks.Go(fresh.FollowSeeds)
-	require.Eventually(t, func() bool { return strings.Contains(log(), "Joining the shard") }, time.Minute, 10*time.Millisecond)
+	poll.Contains(t, "Joining the shard", func() string { return log() })
 	require.GreaterOrEqual(t, time.Since(began), joinEvery, "it has met the seed since the previous round")
 }
 
@@ -109,7 +110,7 @@ func TestWritePauseEndsByItself(t *testing.T) {
 	b.hold(&cluster.Pause{For: time.Hour})
 	require.True(t, h.paused.Load())
 	b.hold(&cluster.Pause{For: time.Millisecond})
-	require.Eventually(t, func() bool { return !h.paused.Load() }, time.Minute, time.Millisecond)
+	poll.Until(t, func() bool { return !h.paused.Load() })
 }
 
 func TestRefusesAPortWithoutRoomForTheBus(t *testing.T) {

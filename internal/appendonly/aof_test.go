@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/vfs"
 )
@@ -28,7 +29,7 @@ func TestClearedWritesAreInTheFile(t *testing.T) {
 		require.Equal(t, policy == "always", n.Strict())
 		offset := n.write(set("a"))
 		n.Current().WriteHere()
-		n.eventually(func() bool { return n.ClearedOffset() == offset })
+		poll.Until(n.t, func() bool { return n.ClearedOffset() == offset })
 		text, err := os.ReadFile(firstIncrement(dir))
 		require.NoError(t, err)
 		require.Contains(t, string(text), set("a"))
@@ -57,9 +58,8 @@ func TestParallelWorkersLeaveNothingUnwritten(t *testing.T) {
 				stream.WakeBehind(end)
 			})
 		}
-		for done.Wait(); n.ClearedOffset() < stream.Offset(); {
-			time.Sleep(50 * time.Microsecond)
-		}
+		done.Wait()
+		poll.Every(50*time.Microsecond, poll.Limit).Until(t, func() bool { return n.ClearedOffset() >= stream.Offset() })
 	}
 	text, err := os.ReadFile(firstIncrement(dir))
 	require.NoError(t, err)
@@ -73,16 +73,16 @@ func TestAlwaysWaitsForFsync(t *testing.T) {
 	size := n.Stats().Size
 	resume := fs.Syncs.Stall(t)
 	offset := n.write(set("a"))
-	n.eventually(func() bool { return n.Stats().Size > size })
+	poll.Until(n.t, func() bool { return n.Stats().Size > size })
 	require.Less(t, n.ClearedOffset(), offset)
 	resume()
-	n.eventually(func() bool { return n.ClearedOffset() == offset })
+	poll.Until(n.t, func() bool { return n.ClearedOffset() == offset })
 	require.Equal(t, offset, n.Synced())
 
 	failures := n.Failures()
 	fs.Syncs.Fails.Store(true)
 	offset = n.write(set("b"))
-	n.eventually(func() bool { return n.ClearedOffset() >= offset })
+	poll.Until(n.t, func() bool { return n.ClearedOffset() >= offset })
 	require.True(t, n.FailedSince(failures), "the reply must be dropped")
 	require.True(t, n.refuses.Load())
 	require.Less(t, n.Synced(), offset)
@@ -95,11 +95,11 @@ func TestRewriteKeepsOnlyLaterCommands(t *testing.T) {
 	n.write(set("a"))
 	resume := fs.Bases.Stall(t)
 	require.NoError(t, n.Rewrite())
-	n.eventually(func() bool { return n.Stats().Rewriting })
+	poll.Until(n.t, func() bool { return n.Stats().Rewriting })
 	require.ErrorIs(t, n.Rewrite(), ErrRewriteRunning)
 	n.write(set("b"))
 	resume()
-	n.eventually(func() bool { return n.Stats().Rewrites == 1 })
+	poll.Until(n.t, func() bool { return n.Stats().Rewrites == 1 })
 	require.NoFileExists(t, firstIncrement(dir))
 
 	n.SetHollow(true)
@@ -177,10 +177,10 @@ func TestDiskWaitCoversWritesAndFsyncs(t *testing.T) {
 		for _, point := range []*stallfs.Point{&fs.Writes, &fs.Syncs} {
 			resume := point.Stall(t)
 			offset := n.write(set("a"))
-			n.eventually(point.Reached)
+			poll.Until(n.t, point.Reached)
 			require.Positive(t, n.DiskWait(), policy)
 			resume()
-			n.eventually(func() bool { return n.Synced() == offset && n.DiskWait() == 0 })
+			poll.Until(n.t, func() bool { return n.Synced() == offset && n.DiskWait() == 0 })
 		}
 	}
 }

@@ -110,11 +110,6 @@ func (n *node) write(command string) (offset int64) {
 
 func (n *node) replayed(command string) bool { return bytes.Contains(n.commands, []byte(command)) }
 
-func (n *node) eventually(f func() bool) {
-	n.t.Helper()
-	require.Eventually(n.t, f, time.Minute, time.Millisecond)
-}
-
 func (n *node) Opened(vfs.File) {}
 
 func (n *node) LoadRDB(in io.Reader, size int64) ([]byte, error) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 )
 
@@ -18,10 +19,10 @@ func TestAOFWriterSleepsDuringRecoveryRewrite(t *testing.T) {
 	resume := fs.Bases.Stall(t)
 	fs.Syncs.Fails.Store(true)
 	n.write(set("a"))
-	n.eventually(n.refuses.Load)
+	poll.Until(n.t, n.refuses.Load)
 	fs.Syncs.Fails.Store(false)
 	var sleep time.Duration
-	n.eventually(func() (retryOverdue bool) {
+	poll.Until(n.t, func() (retryOverdue bool) {
 		w.do(func() {
 			retryOverdue = w.asked && w.a.failing.Load() && time.Since(w.triedAt) > aofRetry
 			_, sleep = w.next()
@@ -31,7 +32,7 @@ func TestAOFWriterSleepsDuringRecoveryRewrite(t *testing.T) {
 	require.Positive(t, sleep)
 	require.True(t, n.refuses.Load(), "writes are refused until there is a new base")
 	resume()
-	n.eventually(func() bool { return !n.refuses.Load() && n.HoldsReplies() })
+	poll.Until(n.t, func() bool { return !n.refuses.Load() && n.HoldsReplies() })
 }
 
 // With appendfsync always, replies wait for an fsync again after a failure. No write may be needed to cause it.
@@ -43,8 +44,8 @@ func TestRepliesLeaveAfterRecovery(t *testing.T) {
 		point := map[string]*stallfs.Point{"write": &fs.Writes, "fsync": &fs.Syncs}[failure]
 		point.Fails.Store(true)
 		offset := n.write(set("a"))
-		n.eventually(n.refuses.Load)
+		poll.Until(n.t, n.refuses.Load)
 		point.Fails.Store(false)
-		n.eventually(func() bool { return !n.refuses.Load() && n.HoldsReplies() && n.ClearedOffset() >= offset })
+		poll.Until(n.t, func() bool { return !n.refuses.Load() && n.HoldsReplies() && n.ClearedOffset() >= offset })
 	}
 }

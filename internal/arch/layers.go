@@ -35,7 +35,7 @@ var staysBelow = map[string]string{
 var tools = []string{"internal/testing", "internal/arch"}
 
 // toolUsers may import tools outside of tests.
-var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "internal/testing/clients", "internal/testing/talks", "internal/testing/chaos", "internal/testing/s3server"}
+var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "internal/testing/clients", "internal/testing/talks", "internal/testing/chaos", "internal/testing/s3server", "internal/testing/testserver"}
 
 // pure packages neither reach outside nor know the time.
 var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor", "internal/autopilot", "internal/archive/machine", "internal/sharedstate", "internal/datasafety/discard", "internal/datasafety/recency"}

@@ -5,9 +5,10 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestDiskWaitCoversTheLogFile(t *testing.T) {
@@ -19,7 +20,7 @@ func TestDiskWaitCoversTheLogFile(t *testing.T) {
 		defer close(logged)
 		l.Warning("a line")
 	}()
-	require.Eventually(t, func() bool { return l.DiskWait() > 0 }, time.Minute, time.Millisecond)
+	poll.Until(t, func() bool { return l.DiskWait() > 0 })
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.Contains(t, string(text), "a line")

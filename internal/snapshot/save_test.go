@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -20,6 +19,7 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/snapshottest"
 	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/vfs"
@@ -58,12 +58,6 @@ func hold(t *testing.T, n *snapshottest.Node, form snapshot.Form) *heldRequest {
 	<-h.began
 	n.Keyspace.Gate(func() {}) // Begin runs before the snapshot is published
 	return h
-}
-
-func awaitIdle(n *snapshottest.Node) {
-	for !n.Snapshots.Idle() {
-		time.Sleep(time.Millisecond)
-	}
 }
 
 func bgsave(n *snapshottest.Node, schedule, inExec bool) (started bool, err error) {
@@ -145,7 +139,7 @@ func TestSaveAndReload(t *testing.T) {
 	n.Set("a", "saved")
 	n.Host.SetFunctions(n.Host.Functions().With(n.Host.LoadLibrary([]byte("#!lua name=lib\n"))))
 	require.NoError(t, n.Snapshots.SaveCommand())
-	awaitIdle(n)
+	poll.Until(t, n.Snapshots.Idle)
 	n.Set("a", "lost")
 	n.Set("b", "lost")
 	n.Host.SetFunctions(new(script.Registry))
@@ -165,7 +159,7 @@ func TestSaveCommandsWhileBusy(t *testing.T) {
 	_, err := bgsave(n, true, false)
 	require.Equal(t, snapshot.ErrSaving, err)
 	h.release()
-	awaitIdle(n)
+	poll.Until(t, n.Snapshots.Idle)
 
 	h = hold(t, n, snapshot.Form{Base: snapshot.BaseRDB})
 	_, err = bgsave(n, false, false)
@@ -175,14 +169,14 @@ func TestSaveCommandsWhileBusy(t *testing.T) {
 	require.False(t, started)
 	require.NoFileExists(t, n.Config.Path("dbfilename"))
 	h.release()
-	awaitIdle(n)
+	poll.Until(t, n.Snapshots.Idle)
 	require.FileExists(t, n.Config.Path("dbfilename"))
 
 	for _, inExec := range []bool{false, true} {
 		started, err = bgsave(n, false, inExec)
 		require.NoError(t, err)
 		require.Equal(t, !inExec, started)
-		awaitIdle(n)
+		poll.Until(t, n.Snapshots.Idle)
 	}
 	require.Equal(t, int64(3), n.Snapshots.Stats().Saves)
 }
@@ -199,7 +193,7 @@ func TestCancelBgsave(t *testing.T) {
 	require.Equal(t, "Scheduled background saving cancelled", status)
 	h.release()
 	require.NoError(t, <-h.done)
-	awaitIdle(n)
+	poll.Until(t, n.Snapshots.Idle)
 	require.NoFileExists(t, n.Config.Path("dbfilename"))
 }
 
@@ -224,7 +218,7 @@ func TestFailedSaveKeepsFileAndRefusesWrites(t *testing.T) {
 	n.Set("a", "new")
 	fs.on.Store(true)
 	n.Snapshots.SaveInBackground(false)
-	awaitIdle(n)
+	poll.Until(t, n.Snapshots.Idle)
 	require.True(t, n.Snapshots.Stats().Failed)
 	require.True(t, n.Host.WritesRefused.Load())
 	require.NoFileExists(t, filepath.Join(n.Config.String("dir"), snapshot.TempName(os.Getpid())))
@@ -303,7 +297,7 @@ func TestDiskWaitCoversASave(t *testing.T) {
 		resume := point.Stall(t)
 		saved := make(chan error, 1)
 		go func() { saved <- n.Snapshots.Save() }()
-		require.Eventually(t, point.Reached, time.Minute, time.Millisecond)
+		poll.Until(t, point.Reached)
 		require.Positive(t, n.Snapshots.DiskWait())
 		resume()
 		require.NoError(t, <-saved)

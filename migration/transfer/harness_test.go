@@ -317,8 +317,3 @@ func (s *session) unlock() {
 	s.n.ks.UnlockMany(s.held)
 	s.x.Leave()
 }
-
-func eventually(t *testing.T, condition func() bool) {
-	t.Helper()
-	require.Eventually(t, condition, time.Minute, time.Millisecond)
-}

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -87,7 +87,7 @@ func TestMigrationContinuesAfterAMissedPause(t *testing.T) {
 	source.beforeHold = func() { write.Do(func() { source.do("INCR", "{b}old") }) }
 	target.once("INCR", func() {
 		stalls.Add(1)
-		assert.Eventually(t, func() bool { return source.holds.Load() == 0 }, time.Minute, time.Millisecond)
+		poll.Until(t, func() bool { return source.holds.Load() == 0 })
 		source.do("INCR", "{b}old")
 	})
 	state, message := migrateSlot(t, source, target)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -32,7 +33,7 @@ func startPair(t *testing.T) (source, target *testNode) {
 		return m.Meet(now, "127.0.0.1", source.ln.Addr().(*net.TCPAddr).Port, source.bus.BusPort())
 	}))
 	for _, n := range []*testNode{source, target} {
-		eventually(t, func() bool { v := n.bus.View(); return v.OK() && v.Table.Assigned() == slots.Count })
+		poll.Until(t, func() bool { v := n.bus.View(); return v.OK() && v.Table.Assigned() == slots.Count })
 	}
 	source.do("SET", "{b}old", "1")
 	source.do("SET", "{f}old", "1")
@@ -44,8 +45,8 @@ func migrateSlot(t *testing.T, source, target *testNode) (state, message string)
 	require.Equal(t, "+OK", source.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", target.bus.View().MyID()))
 	all := source.slots.Migrations()
 	m := all[len(all)-1]
-	eventually(t, m.Over)
-	eventually(t, func() bool { return target.slots.Stats().Imports == 0 && source.holds.Load()+target.holds.Load() == 0 })
+	poll.Until(t, m.Over)
+	poll.Until(t, func() bool { return target.slots.Stats().Imports == 0 && source.holds.Load()+target.holds.Load() == 0 })
 	return m.Status()
 }
 
@@ -84,7 +85,7 @@ func TestInterruptedSlotMigration(t *testing.T) {
 			target.once("CLUSTER SYNCSLOTS ACK", func() {
 				c.interrupt(source, target)
 				if strings.HasPrefix(c.name, "target") { // after FINISH, the keys would stay until the next heartbeat
-					assert.Eventually(t, func() bool { return target.slots.Stats().Imports == 0 }, time.Minute, time.Millisecond)
+					poll.Until(t, func() bool { return target.slots.Stats().Imports == 0 })
 				}
 			})
 			state, message := migrateSlot(t, source, target)
@@ -92,7 +93,7 @@ func TestInterruptedSlotMigration(t *testing.T) {
 			require.Contains(t, message, c.message)
 			require.True(t, source.SlotTable().Mine(tagSlot))
 			require.Equal(t, ":1", source.do("EXISTS", "{b}old"))
-			eventually(t, func() bool { return target.do("EXISTS", "{b}old") == ":0" })
+			poll.Equal(t, ":0", func() string { return target.do("EXISTS", "{b}old") })
 		})
 	}
 }

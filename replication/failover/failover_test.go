@@ -12,6 +12,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/redislog"
+	"clusternode/internal/testing/poll"
 	"clusternode/keyspace"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
@@ -55,10 +56,10 @@ func (n *node) begin(t *testing.T, call command.FailoverCall) {
 }
 
 func (n *node) await(t *testing.T, want State) {
-	require.Eventually(t, func() (ok bool) {
+	poll.Until(t, func() (ok bool) {
 		n.ks.Gate(func() { ok = n.State() == want })
 		return ok
-	}, time.Minute, time.Millisecond)
+	})
 }
 
 func TestWaitsForTheTarget(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/spill"
+	"clusternode/internal/testing/poll"
 )
 
 const mib = 1 << 20
@@ -70,7 +71,7 @@ func newBufferTest(t *testing.T, hardLimit int64, hooks faultyFile, directives .
 }
 
 func (b *bufferTest) awaitFreeDisk() {
-	b.until("the file is freed", func() bool { return b.DiskBufferSize() == 0 })
+	poll.Until(b.t, func() bool { return b.DiskBufferSize() == 0 }, "the file is freed")
 }
 
 func (b *bufferTest) produce(n int) {
@@ -84,7 +85,7 @@ func (b *bufferTest) produce(n int) {
 func (b *bufferTest) spill(n int) {
 	for range n {
 		b.produce(mib)
-		b.until("the stream leaves memory", func() bool { return b.l.r.lag() <= keptInMemory })
+		poll.Until(b.t, func() bool { return b.l.r.lag() <= keptInMemory }, "the stream leaves memory")
 	}
 }
 
@@ -97,16 +98,16 @@ func (b *bufferTest) catchUp() {
 	b.Acknowledged(b.l.r, 0, 0)
 	b.consume(b.unread.Len())
 	b.Acknowledged(b.l.r, b.repl.Stream.Offset(), 0)
-	b.until("it is fed from memory", func() bool { return len(b.Senders()) == 1 && b.l.r.catchUp.buffer.Load() == nil })
+	poll.Until(b.t, func() bool { return len(b.Senders()) == 1 && b.l.r.catchUp.buffer.Load() == nil }, "it is fed from memory")
 }
 
 // requireDropped checks that the replica is disconnected, and has received only correct bytes.
 func (b *bufferTest) requireDropped(cause string) {
-	b.until("the replica is dropped", func() bool { return b.ReplicaCount() == 0 })
+	poll.Until(b.t, func() bool { return b.ReplicaCount() == 0 }, "the replica is dropped")
 	got, err := io.ReadAll(b.l.in)
 	require.NoError(b.t, err)
 	require.True(b.t, bytes.HasPrefix(b.unread.Bytes(), got))
-	b.until("the failure is reported", func() bool { return b.FullSyncHealth().Failure != "" })
+	poll.Until(b.t, func() bool { return b.FullSyncHealth().Failure != "" }, "the failure is reported")
 	require.Contains(b.t, b.FullSyncHealth().Failure, cause)
 }
 
@@ -128,7 +129,7 @@ func TestStreamWaitsOnDisk(t *testing.T) {
 			require.Zero(t, b.FullSyncHealth())
 
 			b.produce(10 * mib)
-			b.until("the limit applies again", b.l.exceeded.Load)
+			poll.Until(b.t, b.l.exceeded.Load, "the limit applies again")
 			require.Zero(t, b.DiskBufferSize())
 		})
 	}
@@ -157,7 +158,7 @@ func TestUnusableDisk(t *testing.T) {
 			b := newBufferTest(t, 8*mib, c.hooks, "--repl-disk-buffer-limit", c.limit)
 			b.free.Store(c.free * mib)
 			b.produce(7 * mib)
-			b.until("it is reported", func() bool { return b.FullSyncHealth().DiskProblem != "" })
+			poll.Until(b.t, func() bool { return b.FullSyncHealth().DiskProblem != "" }, "it is reported")
 			require.Contains(t, b.FullSyncHealth().DiskProblem, c.cause)
 			require.LessOrEqual(t, b.DiskBufferSize(), int64(mib))
 			b.catchUp()
@@ -216,7 +217,7 @@ func TestDamagedDiskBuffer(t *testing.T) {
 	b.unread.Reset()
 	b.l = b.fullSync()
 	b.produce(6 * mib)
-	b.until("the next attempt avoids the disk", func() bool { return b.FullSyncHealth().DiskProblem != "" })
+	poll.Until(b.t, func() bool { return b.FullSyncHealth().DiskProblem != "" }, "the next attempt avoids the disk")
 	b.catchUp()
 }
 
@@ -234,12 +235,12 @@ func TestHungDisk(t *testing.T) {
 			defer disk.Unlock()
 			if operation == "write" {
 				b.produce(6 * mib)
-				b.until("a write hangs", func() bool { return writes.Load() > 0 })
+				poll.Until(b.t, func() bool { return writes.Load() > 0 }, "a write hangs")
 				b.catchUp()
 				return
 			}
 			b.Acknowledged(b.l.r, 0, 0)
-			b.until("a read hangs", func() bool { return b.disk.reading.Elapsed() > 0 })
+			poll.Until(b.t, func() bool { return b.disk.reading.Elapsed() > 0 }, "a read hangs")
 			b.produce(6 * mib)
 			b.requireDropped("client-output-buffer-limit")
 			require.Less(t, b.BufferBytes(), int64(2*mib))

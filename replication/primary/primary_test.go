@@ -21,6 +21,7 @@ import (
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/replication"
@@ -91,11 +92,6 @@ func newNode(t *testing.T, directives ...string) *node {
 		ks.Close()
 	})
 	return n
-}
-
-func (n *node) until(what string, done func() bool) {
-	n.t.Helper()
-	require.Eventually(n.t, done, time.Minute, time.Millisecond, what)
 }
 
 // write appends bytes to the stream and returns its offset.
@@ -184,7 +180,7 @@ func (n *node) fullSync() *link {
 		rdb = l.read(size)
 	}
 	require.Equal(n.t, "REDIS", string(rdb[:5]))
-	n.until("it is online", func() bool { return l.r.Status().Online })
+	poll.Until(n.t, func() bool { return l.r.Status().Online }, "it is online")
 	return l
 }
 
@@ -193,7 +189,7 @@ func (n *node) attach() *link {
 	before := len(n.Senders())
 	l := n.fullSync()
 	n.Acknowledged(l.r, 0, 0)
-	n.until("it receives the stream", func() bool { return len(n.Senders()) > before })
+	poll.Until(n.t, func() bool { return len(n.Senders()) > before }, "it receives the stream")
 	return l
 }
 
@@ -204,7 +200,7 @@ func TestFullThenPartialResync(t *testing.T) {
 		id, offset := n.repl.Identity().ID, n.write("first\r\n")
 		require.Equal(t, "first", l.line())
 		n.DisconnectReplicas("test")
-		n.until("it is gone", func() bool { return n.ReplicaCount() == 0 })
+		poll.Until(n.t, func() bool { return n.ReplicaCount() == 0 }, "it is gone")
 		require.Empty(t, n.Senders())
 
 		n.write("missed\r\n")
@@ -252,15 +248,15 @@ func TestSenderAtTheBarrier(t *testing.T) {
 	s := n.Senders()[0]
 	n.awaited.Store(true)
 	offset := n.repl.Stream.AppendRaw([]byte("inline\r\n")) // the writer is not woken
-	n.until("a worker has written it", func() bool { s.TrySend(); return s.ClearedOffset() == offset })
+	poll.Until(n.t, func() bool { s.TrySend(); return s.ClearedOffset() == offset }, "a worker has written it")
 	require.Equal(t, "inline", l.line())
-	n.until("the barrier is told", func() bool { return n.advances.Load() > 0 })
+	poll.Until(n.t, func() bool { return n.advances.Load() > 0 }, "the barrier is told")
 
 	large := strings.Repeat("x", 4<<20)
 	offset = n.write(large)
-	n.until("replies do not wait for a full socket", func() bool { return s.ClearedOffset() == math.MaxInt64 })
+	poll.Until(n.t, func() bool { return s.ClearedOffset() == math.MaxInt64 }, "replies do not wait for a full socket")
 	require.True(t, large == string(l.read(len(large))))
-	n.until("they wait again", func() bool { return s.ClearedOffset() == offset })
+	poll.Until(n.t, func() bool { return s.ClearedOffset() == offset }, "they wait again")
 }
 
 // A replica that cannot be served within its limits gets more at its next try.
@@ -279,7 +275,7 @@ func TestReplicaGrace(t *testing.T) {
 	l := n.attach()
 	n.write("next\r\n")
 	require.Equal(t, "next", l.line())
-	n.until("it has caught up", func() bool { return n.replicas.graceOf(slow.r.name) == 0 })
+	poll.Until(n.t, func() bool { return n.replicas.graceOf(slow.r.name) == 0 }, "it has caught up")
 }
 
 // In a cluster, a replica that comes online at offset 0 gets a PING. Sync holds the gate and must not wait for it.

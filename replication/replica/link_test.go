@@ -21,6 +21,7 @@ import (
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -178,10 +179,10 @@ func (n *node) accept() (nc net.Conn, psync string) {
 }
 
 func (n *node) await(want position) {
-	require.Eventually(n.t, func() (ok bool) {
+	poll.Until(n.t, func() (ok bool) {
 		n.ks.Gate(func() { ok = n.link.Up() && n.position() == want })
 		return ok
-	}, time.Minute, time.Millisecond)
+	})
 }
 
 func fullResync(id string, offset int64, file []byte) string {
@@ -245,10 +246,10 @@ func TestPartialResyncAsksAgainForAnIncompleteCommand(t *testing.T) {
 	long := fmt.Sprintf("*2\r\n$4\r\nECHO\r\n$%d\r\n%s\r\n", 3*applyBuffer, strings.Repeat("x", 3*applyBuffer))
 	io.WriteString(nc, long+ping[:5])
 	offset := int64(100 + len(long))
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		v := n.link.Stats()
 		return v.Offset == offset && v.ReadOffset == offset+5
-	}, time.Minute, time.Millisecond)
+	})
 	nc.Close()
 
 	nc, psync := n.accept()

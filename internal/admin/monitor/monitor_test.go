@@ -18,6 +18,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
+	"clusternode/internal/testing/poll"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -102,12 +103,11 @@ func (c *polledCluster) monitor(t testing.TB) (until func(func(*overview.State) 
 	m := newDashboard(ctx, overview.Source{User: "default", Entry: func() (string, *tls.Config) { return c.addrs[0], nil }}, &sink)
 	t.Cleanup(func() { cancel(); m.tasks.Wait() })
 	return func(ok func(*overview.State) bool) *overview.State {
-		for end := time.Now().Add(2 * time.Minute); ; {
-			if m.round(); ok(sink.State) {
-				return sink.State
-			}
-			require.False(t, time.Now().After(end), "%+v", sink.Health)
-		}
+		poll.Passes(t, func(t *poll.Attempt) {
+			m.round()
+			require.True(t, ok(sink.State), "%+v", sink.Health)
+		})
+		return sink.State
 	}
 }
 
@@ -289,10 +289,10 @@ func TestWatcherGoesOnWithoutItsFirstNode(t *testing.T) {
 	require.NoError(t, err)
 	c.refusing.Store(0, "ERR gone")
 	w := NewWatcher(t.Context(), &topology.Node{Line: peers[0], Addr: c.addrs[0], Peers: peers}, client.Credentials{})
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		members, err := w.Poll()
 		return err == nil && len(members) == 4 && members[polledID(0)].Info == "" && members[polledID(3)].Info != ""
-	}, 2*time.Minute, time.Millisecond)
+	})
 }
 
 // Only its replica has noticed that the last primary is frozen.

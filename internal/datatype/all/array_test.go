@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 var arraySample = sample{
@@ -38,7 +40,7 @@ func TestOnlyFilesWithArraysHaveVersion14(t *testing.T) {
 				require.Equal(t, "REDIS0014", n.savedVersion(), script)
 				n.do(strings.Fields(command)...)
 			}
-			n.await("the removal", func() bool { return n.do("TYPE", "a").Str != "array" })
+			poll.Until(n.t, func() bool { return n.do("TYPE", "a").Str != "array" }, "the removal")
 			require.Equal(t, "REDIS0011", n.savedVersion(), script)
 			n.pipeline([]words{{"CONFIG", "SET", "maxmemory", "0"}, {"FLUSHALL"}})
 		}

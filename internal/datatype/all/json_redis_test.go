@@ -11,11 +11,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
 	"clusternode/internal/testing/jsoncases"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
-
-	"github.com/stretchr/testify/require"
 )
 
 const jsonRecording = "testdata/json-redis88.txt.gz"
@@ -78,7 +79,7 @@ func (n *node) replicate(primary *node) *node {
 }
 
 func (n *node) awaitKey(key string) {
-	n.await(key, func() bool { return n.do("EXISTS", key).Str == "1" })
+	poll.Equal(n.t, "1", func() string { return n.do("EXISTS", key).Str }, key)
 }
 
 func (n *node) requireSameJSON(primary *node, cases []jsoncases.Case) {

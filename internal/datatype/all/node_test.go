@@ -12,16 +12,17 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"clusternode/cli"
 	"clusternode/config"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/redislog"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 	"clusternode/resp"
 	"clusternode/server"
-
-	"github.com/stretchr/testify/require"
 )
 
 // patience bounds every wait. Only a failing test reaches it.
@@ -102,18 +103,11 @@ func (n *node) pipeline(commands []words) {
 	require.NoError(n.t, <-sent)
 }
 
-func (n *node) await(what string, done func() bool) {
-	n.t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(2 * time.Millisecond) {
-		require.True(n.t, time.Now().Before(deadline), "waiting for %s", what)
-	}
-}
-
 func (n *node) info(field string) string { return client.InfoField(n.do("INFO").Str, field) }
 
 func (n *node) awaitInfo(field, want string) {
 	n.t.Helper()
-	n.await(field+":"+want, func() bool { return n.info(field) == want })
+	poll.Until(n.t, func() bool { return n.info(field) == want }, field+":"+want)
 }
 
 // keyState is what must survive a copy of a key.

@@ -7,11 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/resp"
 	"clusternode/slots"
-
-	"github.com/stretchr/testify/require"
 )
 
 func TestCopyAndRename(t *testing.T) {
@@ -76,11 +77,11 @@ func TestAOFRewrite(t *testing.T) {
 			n := start(t, "--aof-use-rdb-preamble", preamble, "--appendfsync", "no")
 			n.fill()
 			n.do("CONFIG", "SET", "appendonly", "yes") // only the rewrite has the data
-			n.await("the rewrite", func() bool {
+			poll.Until(n.t, func() bool {
 				info := n.do("INFO", "persistence").Str
 				number := func(field string) int64 { return client.InfoNumber(info, field) }
 				return number("aof_rewrites") > 0 && number("aof_rewrite_in_progress")+number("aof_rewrite_scheduled") == 0
-			})
+			}, "the rewrite")
 			require.Equal(t, "ok", n.info("aof_last_bgrewrite_status"))
 			want := n.change()
 			n.stop()
@@ -120,7 +121,7 @@ func singleShard(t *testing.T, directives ...string) *node {
 }
 
 func (n *node) awaitCluster() {
-	n.await("cluster_state:ok", func() bool { return strings.Contains(n.do("CLUSTER", "INFO").Str, "cluster_state:ok") })
+	poll.Contains(n.t, "cluster_state:ok", func() string { return n.do("CLUSTER", "INFO").Str }, "cluster_state:ok")
 }
 
 // twoShards returns a filled primary and an empty one, which owns another slot.
@@ -140,9 +141,9 @@ func twoShards(t *testing.T) (from, to *node, want state) {
 var slot = strconv.Itoa(int(slots.Of([]byte("t"))))
 
 func awaitMigrated(from, to *node) {
-	from.await("the redirection", func() bool { return strings.HasPrefix(from.try("EXISTS", "{t}").Str, "MOVED") })
-	from.await("an empty source", func() bool { return from.do("DBSIZE").Str == "0" })
-	to.await("the slot", func() bool { return !to.try("EXISTS", "{t}").IsError() })
+	poll.Until(from.t, func() bool { return strings.HasPrefix(from.try("EXISTS", "{t}").Str, "MOVED") }, "the redirection")
+	poll.Equal(from.t, "0", func() string { return from.do("DBSIZE").Str }, "an empty source")
+	poll.Until(to.t, func() bool { return !to.try("EXISTS", "{t}").IsError() }, "the slot")
 }
 
 func TestAtomicSlotMigration(t *testing.T) {
@@ -193,10 +194,10 @@ func TestEvictionFreesEverything(t *testing.T) {
 	})
 	n.change()
 	evictUntil := func(keys int) {
-		n.await("eviction", func() bool {
+		poll.Until(n.t, func() bool {
 			n.try("LPUSHX", "missing", "x") // evicts, and creates no key
 			return n.do("DBSIZE").Str == strconv.Itoa(keys)
-		})
+		}, "eviction")
 	}
 	n.do("CONFIG", "SET", "maxmemory", "1")
 	evictUntil(len(samples)) // those without a TTL

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/compare"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/verify/digest"
 )
 
@@ -64,9 +65,10 @@ func (n *node) scanSum() uint64 {
 	var r digest.Result
 	for r.State != digest.Done {
 		request := fmt.Sprintf(`{"id":%d}`, rand.Uint64())
-		for r.State = digest.Running; r.State == digest.Running; time.Sleep(20 * time.Millisecond) {
+		poll.Until(n.t, func() bool {
 			require.NoError(n.t, json.Unmarshal([]byte(n.do("REPLCONF", digest.OptionStart, request).Str), &r))
-		}
+			return r.State != digest.Running
+		})
 		require.Empty(n.t, r.Reason)
 	}
 	return r.Sum
@@ -132,12 +134,12 @@ func TestScheduledVerificationGivesWayToSnapshots(t *testing.T) {
 		n.script("CONFIG SET rdb-key-save-delay 20000")
 	}
 	tool(t, 2, "verify", primary.addr, "--repair", "")
-	primary.await("the end of the synchronization", func() bool { return strings.Contains(result(primary), "unknown") })
+	poll.Contains(primary.t, "unknown", func() string { return result(primary) }, "the end of the synchronization")
 	primary.do("REPLCONF", digest.OptionStart, `{"id":1}`)
-	replica.await("the scan", func() bool { return strings.Contains(result(replica), "running") })
+	poll.Contains(replica.t, "running", func() string { return result(replica) }, "the scan")
 	require.Equal(t, "Background saving started", primary.do("BGSAVE").Str)
 	for _, n := range []*node{primary, replica} {
-		n.await("the end of the scan", func() bool { return strings.Contains(result(n), "busy") })
+		poll.Contains(n.t, "busy", func() string { return result(n) }, "the end of the scan")
 	}
 	require.Contains(t, tool(t, 1, "verify", primary.addr, "--timeout", "50", "--json"), "busy with snapshots")
 	require.Empty(t, replica.info("replica_verify_mismatch"))
@@ -165,13 +167,13 @@ func TestResynchronizationCancelsTheScanOfAFormerPrimary(t *testing.T) {
 	}
 	primary.pipeline(writes)
 	idle := func() bool { return strings.Contains(primary.do("REPLCONF", digest.OptionResult, "{}").Str, "unknown") }
-	primary.await("the end of the synchronization", idle)
+	poll.Until(primary.t, idle, "the end of the synchronization")
 	primary.script(`CONFIG SET rdb-key-save-delay 500000; REPLCONF verify-start {"id":1}`)
-	primary.await("the scan", func() bool { return !idle() })
+	poll.Until(primary.t, func() bool { return !idle() }, "the scan")
 	replica.do("REPLICAOF", "NO", "ONE") // its next full resynchronization would cancel the scan too
 	host, port, _ := net.SplitHostPort(start(t, "--repl-diskless-sync-delay", "0").addr)
 	primary.do("REPLICAOF", host, port)
-	primary.await("the end of the scan", idle)
+	poll.Until(primary.t, idle, "the end of the scan")
 }
 
 // BenchmarkVerify compares the CPU time of one scan on a primary and its replica with that of BGSAVE on both.

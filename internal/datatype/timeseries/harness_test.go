@@ -8,14 +8,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"clusternode/config"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/redislog"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 	"clusternode/server"
-
-	"github.com/stretchr/testify/require"
 )
 
 // patience bounds every wait. Only a failing test reaches it.
@@ -93,16 +94,9 @@ func flatten(v resp.Value) string {
 	return strings.TrimSpace(text)
 }
 
-func (n *node) await(what string, done func() bool) {
-	n.t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(2 * time.Millisecond) {
-		require.True(n.t, time.Now().Before(deadline), "waiting for %s", what)
-	}
-}
-
 func (n *node) info(field string) string { return client.InfoField(n.do("INFO").Str, field) }
 
 func (n *node) awaitInfo(field, want string) {
 	n.t.Helper()
-	n.await(field+":"+want, func() bool { return n.info(field) == want })
+	poll.Until(n.t, func() bool { return n.info(field) == want }, field+":"+want)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -24,7 +25,7 @@ type proxiedNode struct {
 
 func (n *node) login(port, credentials string) *node {
 	c := node{t: n.t, port: port}.connect()
-	c.await("the login", func() bool { return c.run("AUTH "+credentials) == "OK" })
+	poll.Equal(c.t, "OK", func() string { return c.run("AUTH " + credentials) }, "the login")
 	return c
 }
 
@@ -46,9 +47,9 @@ func startProxied(t *testing.T) (nodes []proxiedNode) {
 	}
 	for _, n := range nodes {
 		for _, other := range nodes {
-			n.await("the members", func() bool { return strings.Contains(n.run("CLUSTER NODES"), other.id) })
+			poll.Contains(n.t, other.id, func() string { return n.run("CLUSTER NODES") }, "the members")
 		}
-		n.await("the cluster", func() bool { return strings.Contains(n.run("CLUSTER INFO"), "cluster_state:ok") })
+		poll.Contains(n.t, "cluster_state:ok", func() string { return n.run("CLUSTER INFO") }, "the cluster")
 	}
 	nodes[3].do("CLUSTER", "REPLICATE", nodes[0].id)
 	nodes[3].awaitInfo("master_link_status", "up")
@@ -113,18 +114,18 @@ func TestLabelQueriesCoverTheCluster(t *testing.T) {
 
 	move := func(from, to proxiedNode) {
 		from.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "2000", "5000", "NODE", to.id)
-		from.await("the reshard", func() bool {
+		poll.Until(from.t, func() bool {
 			play()
 			return !to.try("EXISTS", "b").IsError() && from.try("EXISTS", "b").IsError() // slot 3300
-		})
+		}, "the reshard")
 		play()
 	}
 	move(first, nodes[2])
 	replica.do("CLUSTER", "FAILOVER")
-	replica.await("the failover", func() bool {
+	poll.Until(replica.t, func() bool {
 		play()
 		return first.info("role") == "slave"
-	})
+	}, "the failover")
 	play()
 }
 
@@ -133,10 +134,10 @@ func TestLabelQueriesRespectUsersAndTenants(t *testing.T) {
 	nodes := startProxied(t)
 	n := nodes[3]
 	for _, tenant := range []string{"wide SHARDED PASSWORD password-of-the-sharded-tenant", "narrow PASSWORD password-of-the-pinned-tenant"} {
-		n.await("the voters", func() bool {
+		poll.Until(n.t, func() bool {
 			reply := nodes[0].try(strings.Fields("CLUSTER TENANT ADD " + tenant)...)
 			return !reply.IsError() || strings.Contains(reply.Str, "exists")
-		})
+		}, "the voters")
 	}
 	sharded, pinned := n.login(n.proxyPort, clusterPassword), n.login(n.proxyPort, clusterPassword)
 	pinned.run("SELECT 1")

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestReadsWhereTheModuleErrs(t *testing.T) {
@@ -71,7 +73,7 @@ func TestLabelIndexFollowsKeys(t *testing.T) {
 	}
 	n.run("DEBUG SET-ACTIVE-EXPIRE 0; PEXPIRE z 20")
 	for _, each := range []*node{replica, n} {
-		each.await("the expiry", func() bool { return each.run("TS.QUERYINDEX l=1") == "" })
+		poll.Equal(each.t, "", func() string { return each.run("TS.QUERYINDEX l=1") }, "the expiry")
 		require.Empty(t, each.run("TS.MRANGE - + FILTER l=1"))
 	}
 	require.Equal(t, "OK OK a OK a b", n.run("MULTI; FLUSHDB; TS.CREATE a LABELS l 1; TS.QUERYINDEX l=1; TS.CREATE b LABELS l 1; TS.QUERYINDEX l=1; EXEC"))
@@ -97,10 +99,10 @@ func TestLabelIndexCountsAsMemory(t *testing.T) {
 	require.InDelta(t, size, used()-before, size/4)
 
 	n.run(fmt.Sprintf("CONFIG SET maxmemory-policy allkeys-random maxmemory %d", before))
-	n.await("the eviction", func() bool {
+	poll.Until(n.t, func() bool {
 		left := len(n.do("TS.QUERYINDEX", "l=1").Elems)
 		return left < 150 && strconv.Itoa(left) == n.run("DBSIZE")
-	})
+	}, "the eviction")
 	require.NotEqual(t, "0", n.run("DBSIZE"))
 }
 

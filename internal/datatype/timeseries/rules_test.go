@@ -8,10 +8,11 @@ import (
 	"sync"
 	"testing"
 
-	"clusternode/internal/testing/testserver"
-
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // sumRule creates a rule with an open bucket. It ends with a semicolon.
@@ -142,9 +143,9 @@ func startTwoShards(t *testing.T) (full, empty *node) {
 	}
 	require.Equal(t, "OK", full.run("CLUSTER ADDSLOTSRANGE 0 16383; CLUSTER MEET 127.0.0.1 "+empty.port+" "+bus))
 	for n, other := range map[*node]*node{full: empty, empty: full} {
-		n.await("the cluster", func() bool {
+		poll.Until(n.t, func() bool {
 			return strings.Contains(n.run("CLUSTER INFO"), "cluster_state:ok") && strings.Contains(n.run("CLUSTER NODES"), other.run("CLUSTER MYID"))
-		})
+		}, "the cluster")
 	}
 	return full, empty
 }
@@ -194,7 +195,7 @@ func TestRulesSurviveSlotMigration(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, from.run("TS.ADD {c}s 11 1"), "TRYAGAIN")
 	require.NoError(t, link.Close())
-	from.await("the end of MIGRATE", func() bool { return from.run("TS.ADD {c}s 11 1") == "11" })
+	poll.Equal(from.t, "11", func() string { return from.run("TS.ADD {c}s 11 1") }, "the end of MIGRATE")
 }
 
 func TestRulesSurviveAtomicMigration(t *testing.T) {
@@ -205,11 +206,11 @@ func TestRulesSurviveAtomicMigration(t *testing.T) {
 	from.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.run("CLUSTER MYID"))
 	buckets := 1
 	add := func(n *node) bool { return !n.try("TS.ADD", "{a}", strconv.Itoa(10*buckets), "1").IsError() }
-	from.await("the migration", func() bool {
+	poll.Until(from.t, func() bool {
 		if add(from) {
 			buckets++
 		}
 		return add(to)
-	})
+	}, "the migration")
 	require.Len(t, to.do("TS.RANGE", "{a}_SUM_10", "-", "+").Elems, buckets)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/testing/poll"
 )
 
 // states return a function that keeps a goroutine in a scheduler state, and one that releases it.
@@ -97,9 +98,9 @@ func TestWhatCountsAsWork(t *testing.T) {
 				defer release()
 				<-begun
 				long, short := sample{script: true}, sample{}
-				require.Eventually(t, func() bool { // the goroutine has to reach its state
+				poll.Until(t, func() bool { // the goroutine has to reach its state
 					return long.working() == strings.Contains(tc.long, state) && short.working() == strings.Contains(tc.short, state)
-				}, time.Minute, time.Millisecond)
+				})
 			})
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"clusternode/cli"
 	"clusternode/internal/netx/certgen"
 	"clusternode/internal/overview"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -64,17 +65,17 @@ func (v viewer) get(path string, into any) (status int) {
 
 func await[T any](v viewer, path string, ok func(*T) bool) *T {
 	v.t.Helper()
-	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		got := new(T)
+	var got *T
+	poll.NoError(v.t, func() error {
+		got = new(T)
 		status := v.get(path, got)
 		if status == 200 && ok(got) {
-			return got
+			return nil
 		}
-		if time.Now().After(end) {
-			text, _ := json.Marshal(got)
-			v.t.Fatalf("status %d: %.6000s", status, text)
-		}
-	}
+		text, _ := json.Marshal(got)
+		return fmt.Errorf("status %d: %.6000s", status, text)
+	})
+	return got
 }
 
 func (v viewer) await(ok func(*overview.State) bool) *overview.State {

@@ -19,6 +19,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/overview"
+	"clusternode/internal/testing/poll"
 )
 
 // testNode is a node without sockets. Its monitor reports the user as the health text.
@@ -158,7 +159,7 @@ func TestLogin(t *testing.T) {
 	require.Equal(t, 200, n.request("GET /api/v1/state", second...).Code)
 	n.passwords.Store("ann", "another")
 	require.Equal(t, 401, n.request("GET /api/v1/state", second...).Code)
-	require.Eventually(t, func() bool { return n.polling.Load() == 1 }, time.Minute, time.Millisecond, "refused logins are no longer polled for")
+	poll.Until(t, func() bool { return n.polling.Load() == 1 }, "refused logins are no longer polled for")
 }
 
 func TestSessionLimits(t *testing.T) {
@@ -186,9 +187,7 @@ func TestViewersShareAFeed(t *testing.T) {
 	require.EqualValues(t, 1, n.started.Load())
 	tag := n.request("GET /api/v1/state").Header().Get("ETag")
 	require.Equal(t, 304, n.request("GET /api/v1/state", "If-None-Match", tag).Code)
-	require.Eventually(t, func() bool {
-		return strings.Contains(n.request("GET /api/v1/slots?metric=keys").Body.String(), `"values":[7]`)
-	}, time.Minute, time.Millisecond)
+	poll.Contains(t, `"values":[7]`, func() string { return n.request("GET /api/v1/slots?metric=keys").Body.String() })
 }
 
 func TestFeedsAreLimited(t *testing.T) {

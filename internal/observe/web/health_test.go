@@ -19,6 +19,7 @@ import (
 
 	"clusternode/internal/observe/health"
 	"clusternode/internal/overview"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -68,14 +69,13 @@ type checked struct {
 
 func (p *patient) awaitCheck(ok func(checked) bool) (c checked) {
 	p.Helper()
-	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	poll.Passes(p, func(attempt *poll.Attempt) {
 		status, out := runCLI(p.T, "check", "--json", p.entry.Addr)
 		c = checked{status: status}
-		if require.NoError(p, json.Unmarshal([]byte(out), &c)); ok(c) {
-			return c
-		}
-		require.False(p, time.Now().After(end), "%+v", c)
-	}
+		require.NoError(p, json.Unmarshal([]byte(out), &c))
+		require.True(attempt, ok(c), "%+v", c)
+	})
+	return c
 }
 
 func (p *patient) scrape(n *testserver.Server) string {
@@ -108,7 +108,7 @@ func (p *patient) reports(n *testserver.Server, kind health.Kind, cause string) 
 	})
 	require.NotEqual(p, overview.Healthy, st.Health.Status)
 	if !state.Compared {
-		require.Eventually(p, func() bool { return strings.Contains(p.scrape(n), `redis_health_condition{kind="`+string(kind)+`"`) }, time.Minute, 10*time.Millisecond)
+		poll.Contains(p, `redis_health_condition{kind="`+string(kind)+`"`, func() string { return p.scrape(n) })
 	}
 	_, command, _ = strings.Cut(text, "redis-cli ")
 	command, _, _ = strings.Cut(command, "\n")
@@ -135,7 +135,7 @@ func (p *patient) recovers() {
 // obstruct puts a directory where a node wants to write a file, and returns a function that removes it.
 func (p *patient) obstruct(n *testserver.Server, name string) func() {
 	path := filepath.Join(do(p.T, n, "CONFIG", "GET", "dir").Elems[1].Str, name)
-	require.Eventually(p, func() bool { return os.RemoveAll(path) == nil && os.MkdirAll(filepath.Join(path, "x"), 0o700) == nil }, time.Minute, time.Millisecond)
+	poll.Until(p, func() bool { return os.RemoveAll(path) == nil && os.MkdirAll(filepath.Join(path, "x"), 0o700) == nil })
 	return func() { require.NoError(p, os.RemoveAll(path)) }
 }
 

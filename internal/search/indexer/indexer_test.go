@@ -8,10 +8,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 	"clusternode/slots"
@@ -67,7 +67,7 @@ func TestBusySlot(t *testing.T) {
 		f.put("k1", "2", keyspace.Unit{Writer: f})
 		require.False(t, r.Unchanged())
 		f.write("k2", "3")
-		require.Eventually(t, func() bool { return len(f.published()) == 2 }, time.Minute, time.Millisecond)
+		poll.Until(t, func() bool { return len(f.published()) == 2 })
 		require.Equal(t, numbers{"k1": 1, "k2": 3}, f.published())
 		_, err = f.Open(expired(), Scope{}, "i")
 		require.ErrorIs(t, err, context.DeadlineExceeded)

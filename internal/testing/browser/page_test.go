@@ -7,11 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"clusternode/internal/overview"
-
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/overview"
+	"clusternode/internal/testing/poll"
 )
 
 // colorsIn counts the colors of the map in a row of slots. A pattern has more than one.
@@ -109,7 +110,7 @@ func TestSlotMetricsAreReadOnlyWhileShown(t *testing.T) {
 	p.see("#map-legend", "10.0.0.1:6379")
 	awaitPolls := func(n int) {
 		n += m.read(&m.polls)
-		eventually(t, "polls of the state", func() bool { return m.read(&m.polls) >= n })
+		poll.Until(t, func() bool { return m.read(&m.polls) >= n }, "polls of the state")
 	}
 	awaitPolls(2) // A request may have been under way.
 	reads := m.read(&m.slotReads)
@@ -257,10 +258,10 @@ func TestFaultsAreNoticed(t *testing.T) {
 	require.Empty(t, p.takeFaults())
 	p.await(`(document.body.setAttribute('style', 'color: red'), await fetch('/outside'), setTimeout(() => { throw new Error('planted') }))`)
 	var faults string
-	eventually(t, "three faults", func() bool {
+	poll.Until(t, func() bool {
 		faults += strings.Join(p.takeFaults(), "\n")
 		return strings.Contains(faults, "Content Security Policy") && strings.Contains(faults, "request to") && strings.Contains(faults, "planted")
-	})
+	}, "three faults")
 	p.settle()
 	p.takeFaults()
 }

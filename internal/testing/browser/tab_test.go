@@ -23,6 +23,8 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // patience bounds every wait. It is long, because the machine may be busy.
@@ -162,17 +164,10 @@ func value[T any](p *tab, expression string, args ...any) T {
 	return v
 }
 
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(50 * time.Millisecond) {
-		require.True(t, time.Now().Before(deadline), "timed out waiting for %s", what)
-	}
-}
-
 // await waits until a JavaScript expression is true.
 func (p *tab) await(expression string, args ...any) {
 	p.t.Helper()
-	eventually(p.t, fmt.Sprint(expression, args), func() bool { return value[bool](p, "Boolean("+expression+")", args...) })
+	poll.Until(p.t, func() bool { return value[bool](p, "Boolean("+expression+")", args...) }, fmt.Sprint(expression, args))
 }
 
 // see waits until a visible element that matches the selector contains all the texts.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -194,15 +195,7 @@ func (c *Cluster) form() {
 // until waits for a condition, which says what is missing, "" when nothing is.
 func (c *Cluster) until(what string, missing func() string) {
 	c.t.Helper()
-	for deadline := time.Now().Add(Patience); ; time.Sleep(20 * time.Millisecond) {
-		lack := missing()
-		if lack == "" {
-			return
-		}
-		if time.Now().After(deadline) {
-			c.t.Fatalf("no %s within %s: %s", what, Patience, lack)
-		}
-	}
+	poll.Equal(c.t, "", missing, what)
 }
 
 // must ends the test on an error of the harness or of a command that has to work.

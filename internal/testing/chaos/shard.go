@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -199,10 +200,10 @@ func (n *Node) commits() bool {
 		return value
 	}
 	written := offset("master_repl_offset")
-	for end := time.Now().Add(n.c.Timeout / 4); offset("commit_offset") < written; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			return false
+	for range poll.Every(time.Millisecond, n.c.Timeout/4) {
+		if offset("commit_offset") >= written {
+			return true
 		}
 	}
-	return true
+	return false
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -281,15 +282,11 @@ func (s *Sharing) Join(shard *Shard) {
 	conn, err := n.Dial()
 	c.must(err)
 	defer conn.Close()
-	for deadline := time.Now().Add(Patience); ; time.Sleep(100 * time.Microsecond) {
+	poll.Every(100*time.Microsecond, poll.Limit).Until(c.t, func() bool {
 		v, err := conn.Do("CLUSTER", "INFO")
-		if c.must(err); infoField(v.Str, "cluster_state") == "ok" {
-			break
-		}
-		if time.Now().After(deadline) {
-			c.t.Fatalf("%s does not serve: %s", n, v.Str)
-		}
-	}
+		c.must(err)
+		return infoField(v.Str, "cluster_state") == "ok"
+	}, "%s serves", n)
 	if lack := before.lacks(n, true); lack != "" {
 		c.t.Fatalf("%s when it begins to serve", lack)
 	}

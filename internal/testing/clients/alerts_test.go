@@ -13,6 +13,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -137,6 +138,6 @@ func startLocalWithMetrics(t *testing.T, args ...string) (port, metricsPort int)
 	}
 	args = append([]string{"local", "--port", strconv.Itoa(port), "--metrics-port", strconv.Itoa(metricsPort), "--dir", t.TempDir()}, args...)
 	output := daemon(t, ours(t).Path, args...)
-	await(t, "local to start", func() bool { return strings.Contains(output(), "Ctrl-C stops") })
+	poll.Contains(t, "Ctrl-C stops", func() string { return output() }, "local to start")
 	return port, metricsPort
 }

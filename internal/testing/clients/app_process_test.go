@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // app is a program that uses a library built on Lua scripts. Its arguments are the address of a standalone node, or those of all
@@ -103,7 +105,7 @@ func (a app) start(t *testing.T, deps string, addrs ...string) *appProcess {
 	t.Cleanup(func() {
 		if t.Failed() {
 			_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if the group has already exited
-			await(t, a.name+" to exit", p.exited.Load)
+			poll.Until(t, p.exited.Load, a.name+" to exit")
 			t.Logf("standard error of %s after %d rounds:\n%s", a.name, p.rounds.Load(), &stderr)
 		}
 	})
@@ -124,29 +126,19 @@ func awaitRounds(t *testing.T, after string, all ...*appProcess) {
 
 func (p *appProcess) awaitCount(t *testing.T, after string, count *atomic.Int64, want int64) {
 	t.Helper()
-	await(t, p.name+" to make progress after "+after, func() bool {
+	poll.Until(t, func() bool {
 		if p.exited.Load() {
 			t.Fatalf("%s exited after %s: %v", p.name, after, p.err)
 		}
 		return count.Load() >= want
-	})
+	}, p.name+" to make progress after "+after)
 }
 
 // finish makes the application run its final checks and exit.
 func (p *appProcess) finish(t *testing.T) {
 	t.Helper()
 	require.NoError(t, p.stdin.Close(), p.name)
-	await(t, p.name+" to exit", p.exited.Load)
+	poll.Until(t, p.exited.Load, p.name+" to exit")
 	require.NoError(t, p.err, p.name)
 	t.Logf("%s: %d rounds", p.name, p.rounds.Load())
-}
-
-// await polls a condition. Unlike require.Eventually it does so on the test's goroutine, so the condition may fail the test.
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
 }

@@ -9,11 +9,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"clusternode/internal/testing/chaos"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
-
-	"github.com/stretchr/testify/require"
 )
 
 // appTag is the hash tag of every application's data, so that one failover or slot migration affects all of them.
@@ -118,7 +119,7 @@ func killWithoutLoss(t *testing.T, primary *chaos.Node) {
 	offset := func(n *chaos.Node) string { return field.FindString(n.Do("INFO", "replication").Str) }
 	replica := primary.Shard.Replica()
 	primary.Do("CLIENT", "PAUSE", "600000", "WRITE")
-	await(t, "the replica to catch up", func() bool { return offset(replica) == offset(primary) })
+	poll.Until(t, func() bool { return offset(replica) == offset(primary) }, "the replica to catch up")
 	primary.Kill()
 }
 
@@ -127,6 +128,6 @@ func killWithoutLoss(t *testing.T, primary *chaos.Node) {
 func migrateAppSlot(t *testing.T, c *chaos.Cluster, to *chaos.Node) {
 	slot := strconv.Itoa(int(slots.Of([]byte(appTag))))
 	c.Owner(appTag).Do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.Do("CLUSTER", "MYID").Str)
-	await(t, "the slot to migrate to "+to.Name, func() bool { return c.Owner(appTag) == to })
+	poll.Until(t, func() bool { return c.Owner(appTag) == to }, "the slot to migrate to "+to.Name)
 	c.AwaitWhole()
 }

@@ -13,9 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/testing/testserver"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // run runs a program and returns what it printed; it has two minutes.
@@ -135,10 +136,10 @@ func redisCli(t *testing.T, cli string) {
 	require.NoError(t, nodes[1].RestartAt(port))
 	require.NoError(t, testserver.AwaitCluster(nodes, 3))
 	for _, n := range nodes { // each learns the new port by gossip, in its own time
-		require.Eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			_, err := run(t, nil, cli, "--cluster", "check", n.Addr)
 			return err == nil
-		}, 30*time.Second, 200*time.Millisecond)
+		})
 	}
 	checkAgrees(t, cli, nodes, -1)
 	require.Contains(t, must(t, cli, "-c", "-p", strconv.Itoa(nodes[0].Port), "set", "bar", "x"), "OK")

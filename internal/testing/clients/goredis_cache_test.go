@@ -9,6 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestGoRedisCache uses the client's own cache on a key's owner, while writes come through the cluster client. (The cluster client
@@ -24,7 +26,7 @@ func TestGoRedisCache(t *testing.T) {
 	defer cached.Close()
 	require.ErrorIs(t, cached.Get(ctx, "city").Err(), redis.Nil)
 	value := func(want string) {
-		require.Eventually(t, func() bool { return cached.Get(ctx, "city").Val() == want }, 20*time.Second, time.Millisecond, want)
+		poll.Until(t, func() bool { return cached.Get(ctx, "city").Val() == want }, want)
 	}
 	write := func(do func() error, want string) {
 		require.NoError(t, do())

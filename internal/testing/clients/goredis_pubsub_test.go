@@ -10,6 +10,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // nodeClients returns a client of each node, which follows no redirection.
@@ -98,14 +100,14 @@ func TestGoRedisPubSub(t *testing.T) {
 	}
 
 	require.NoError(t, pubsub.Unsubscribe(ctx, "mychannel1"))
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		for _, n := range nodes {
 			if n.PubSubNumSub(ctx, "mychannel1").Val()["mychannel1"] != 0 {
 				return false
 			}
 		}
 		return true
-	}, 20*time.Second, 10*time.Millisecond)
+	})
 }
 
 // TestGoRedisShardedPubSub: a shard channel belongs to its slot's owner; others redirect, for SPUBLISH and SSUBSCRIBE alike.
@@ -138,6 +140,6 @@ func TestGoRedisShardedPubSub(t *testing.T) {
 		require.Equal(t, "last", receive(t, ch).Payload)
 		require.Equal(t, []string{channel}, owner.PubSubShardChannels(ctx, "*").Val())
 		require.NoError(t, pubsub.Close())
-		require.Eventually(t, func() bool { return len(owner.PubSubShardChannels(ctx, "*").Val()) == 0 }, 20*time.Second, 10*time.Millisecond)
+		poll.Until(t, func() bool { return len(owner.PubSubShardChannels(ctx, "*").Val()) == 0 })
 	}
 }

@@ -11,11 +11,13 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // waitingClients waits until as many clients are blocked on the node.
 func waitingClients(t *testing.T, ctx context.Context, n *redis.Client, want int) {
-	require.Eventually(t, func() bool { return n.InfoMap(ctx, "clients").Item("Clients", "blocked_clients") == fmt.Sprint(want) }, 20*time.Second, 5*time.Millisecond)
+	poll.Until(t, func() bool { return n.InfoMap(ctx, "clients").Item("Clients", "blocked_clients") == fmt.Sprint(want) })
 }
 
 // TestGoRedisQueues plays the queues of the documentation of lists, sorted sets and streams: workers wait for jobs.

@@ -13,10 +13,11 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/testing/testserver"
-
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // keys is how many keys a workload stores; enough to meet every node many times.
@@ -62,7 +63,7 @@ func TestLocalKeepsItsTopology(t *testing.T) {
 	require.Len(t, before, 3)
 	require.NoError(t, s.Stop(20*time.Second))
 	require.NoError(t, s.Restart())
-	require.Eventually(t, func() bool { return slices.Equal(before, topology(t, addrs[2])) }, 20*time.Second, 50*time.Millisecond)
+	poll.Until(t, func() bool { return slices.Equal(before, topology(t, addrs[2])) })
 	workload(t, connect(t, addrs[1]))
 }
 
@@ -99,10 +100,10 @@ func TestNodeDiesAndComesBack(t *testing.T) {
 	victim := nodes[2]
 
 	victim.Crash()
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		v, err := nodes[0].Do("CLUSTER", "INFO")
 		return err == nil && strings.Contains(v.Str, "cluster_state:fail")
-	}, 30*time.Second, 50*time.Millisecond, "the others notice")
+	}, "the others notice")
 	_, err := nodes[0].Do("SET", "bar", "1") // slot 5061, of the first node
 	require.ErrorContains(t, err, "CLUSTERDOWN")
 
@@ -115,10 +116,10 @@ func TestNodeDiesAndComesBack(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, victim.RestartAt(port))
 	require.NoError(t, testserver.AwaitCluster(nodes, 3))
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		v, err := nodes[0].Do("CLUSTER", "NODES")
 		return err == nil && strings.Contains(v.Str, fmt.Sprintf("127.0.0.1:%d@%d ", port, port+10000))
-	}, 30*time.Second, 50*time.Millisecond, "the others learn the new address")
+	}, "the others learn the new address")
 	workload(t, c)
 	workload(t, connect(t, nodes[0].Addr))
 }
@@ -126,9 +127,9 @@ func TestNodeDiesAndComesBack(t *testing.T) {
 // workload uses a cluster client in every way that strings allow and checks each result.
 func workload(t *testing.T, c *redis.ClusterClient) {
 	ctx := context.Background()
-	require.Eventually(t, func() bool { // until the client knows where everything is
+	poll.Until(t, func() bool { // until the client knows where everything is
 		return c.ForEachMaster(ctx, func(ctx context.Context, n *redis.Client) error { return n.FlushAll(ctx).Err() }) == nil
-	}, 20*time.Second, 50*time.Millisecond)
+	})
 	for _, part := range []struct {
 		name string
 		play func(*testing.T, context.Context, *redis.ClusterClient)
@@ -299,7 +300,7 @@ func transactionsPart(t *testing.T, ctx context.Context, c *redis.ClusterClient)
 func expiryPart(t *testing.T, ctx context.Context, c *redis.ClusterClient) {
 	require.NoError(t, c.Set(ctx, "short", "x", 30*time.Millisecond).Err())
 	require.NoError(t, c.Set(ctx, "long", "x", time.Hour).Err())
-	require.Eventually(t, func() bool { return c.Get(ctx, "short").Err() == redis.Nil }, 10*time.Second, 10*time.Millisecond)
+	poll.Until(t, func() bool { return c.Get(ctx, "short").Err() == redis.Nil })
 	ttl, err := c.TTL(ctx, "long").Result()
 	require.NoError(t, err)
 	require.Greater(t, ttl, 50*time.Minute)

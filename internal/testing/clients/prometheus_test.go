@@ -16,12 +16,13 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/testing/testserver"
-
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // daemon runs a program until the end of the test; its output is shown if the test fails.
@@ -75,7 +76,7 @@ type page map[string]*dto.MetricFamily
 // scrapeUntil fetches a page that has a series.
 func scrapeUntil(t *testing.T, port, series string) page {
 	var got page
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		text, err := fetch(port, "/metrics")
 		if err != nil {
 			return false
@@ -83,7 +84,7 @@ func scrapeUntil(t *testing.T, port, series string) page {
 		p := expfmt.NewTextParser(model.UTF8Validation)
 		got, err = p.TextToMetricFamilies(strings.NewReader(text))
 		return err == nil && got[series] != nil
-	}, 30*time.Second, 100*time.Millisecond)
+	})
 	return got
 }
 
@@ -284,25 +285,25 @@ func TestPrometheus(t *testing.T) {
 		}
 	}
 	for _, q := range boardQueries {
-		require.Eventually(t, func() bool { work(); return len(ask(t, port, q)) > 0 }, 60*time.Second, 200*time.Millisecond, "%s\n%s", q, log())
+		poll.Until(t, func() bool { work(); return len(ask(t, port, q)) > 0 }, "%s\n%s", q, log())
 	}
 	require.Len(t, ask(t, port, "up == 1"), len(nodes))
 	require.Len(t, ask(t, port, "redis_up == 1"), len(nodes))
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		v := ask(t, port, "sum(redis_db_keys)")
 		return len(v) == 1 && v[0] == "200"
-	}, 30*time.Second, 200*time.Millisecond)
+	})
 	require.NotContains(t, log(), "level=error")
 
 	// A cluster that is not whole is not healthy, and says so.
 	nodes[2].Crash()
 	health := strings.TrimPrefix(targets[0], "127.0.0.1:")
-	require.Eventually(t, func() bool {
+	poll.Until(t, func() bool {
 		_, err := fetch(health, "/healthz")
 		return err != nil && strings.Contains(err.Error(), "status 503: cluster_state:fail")
-	}, 30*time.Second, 100*time.Millisecond)
-	require.Eventually(t, func() bool { return len(ask(t, port, "redis_cluster_state == 0")) == 2 }, 30*time.Second, 200*time.Millisecond)
-	require.Eventually(t, func() bool { return len(ask(t, port, "up == 0")) == 1 }, 30*time.Second, 200*time.Millisecond)
+	})
+	poll.Until(t, func() bool { return len(ask(t, port, "redis_cluster_state == 0")) == 2 })
+	poll.Until(t, func() bool { return len(ask(t, port, "up == 0")) == 1 })
 }
 
 // ask returns the values that Prometheus has for an expression; none while it does not answer.

@@ -8,9 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/slots"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/slots"
 )
 
 // proxyRun is a running proxyApp.
@@ -80,7 +81,7 @@ func (all proxyRuns) finish(t *testing.T) {
 		require.NoError(t, r.stdin.Close(), r.name)
 	}
 	for _, r := range all {
-		await(t, r.name+" to exit", r.exited.Load)
+		poll.Until(t, r.exited.Load, r.name+" to exit")
 		require.NoError(t, r.err, r.name)
 		t.Logf("%s: %d rounds, %d acknowledged writes", r.name, r.rounds.Load(), r.stored.Load())
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -99,7 +100,7 @@ func TestLocalTLSPrintsWorkingCommand(t *testing.T) {
 	port, err := testserver.FreePorts(6)
 	require.NoError(t, err)
 	output := daemon(t, ours(t).Path, "local", "--tls", "--port", strconv.Itoa(port), "--dir", filepath.Join(t.TempDir(), "it's here"))
-	await(t, "local to start", func() bool { return strings.Contains(output(), "Ctrl-C stops") })
+	poll.Contains(t, "Ctrl-C stops", func() string { return output() }, "local to start")
 	line := regexp.MustCompile(`Try: +redis-cli (.*)`).FindStringSubmatch(output())[1]
 	require.Equal(t, "OK", lastLine(must(t, "sh", "-c", `"$0" `+line, tools(t, "redis-cli")[0])))
 }
@@ -110,7 +111,7 @@ func (c *securedCluster) awaitReplicas() {
 	for _, addr := range c.addrs() {
 		nodes = append(nodes, c.node(addr, "monitoring"))
 	}
-	await(c.t, "the replicas", func() bool {
+	poll.Until(c.t, func() bool {
 		ctx, infos := context.Background(), ""
 		for _, n := range nodes {
 			infos += n.Info(ctx, "replication").Val()
@@ -118,7 +119,7 @@ func (c *securedCluster) awaitReplicas() {
 		ranges, err := slotRanges(nodes[0])
 		return strings.Count(infos, "master_link_status:up") == 3 && strings.Count(infos, "state=online") == 3 &&
 			err == nil && !slices.ContainsFunc(ranges, func(r redis.ClusterSlot) bool { return len(r.Nodes) != 2 })
-	})
+	}, "the replicas")
 	c.awaitHealthy()
 }
 

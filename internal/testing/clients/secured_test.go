@@ -16,11 +16,11 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cli"
 	"clusternode/internal/netx/certgen"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -102,10 +102,10 @@ func (c *securedCluster) admin(args ...string) string {
 // awaitHealthy waits until check finds no problem.
 func (c *securedCluster) awaitHealthy() {
 	c.t.Helper()
-	require.EventuallyWithT(c.t, func(t *assert.CollectT) {
+	poll.Passes(c.t, func(t *poll.Attempt) {
 		status, out := c.try("admin", "check", c.nodes[0].Addr)
 		require.Zero(t, status, out)
-	}, time.Minute, 50*time.Millisecond)
+	})
 }
 
 // node connects to one node as a user.

@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -41,11 +41,11 @@ func TestSentinelClients(t *testing.T) {
 			}
 			awaitRounds(t, "the start", writers...)
 			for _, s := range sentinels {
-				await(t, "a subscriber", func() bool {
+				poll.Until(t, func() bool {
 					clients := redis.NewStringCmd(t.Context(), "CLIENT", "LIST", "TYPE", "pubsub")
 					require.NoError(t, s.Process(t.Context(), clients))
 					return clients.Val() != ""
-				})
+				}, "a subscriber")
 			}
 
 			// The timeout is short only while the primary is dead, so that load causes no other failover.
@@ -56,14 +56,14 @@ func TestSentinelClients(t *testing.T) {
 			}
 			primary.Crash()
 			downAfter("1000")
-			await(t, "the failover", func() bool {
+			poll.Until(t, func() bool {
 				addr, err := sentinels[0].GetMasterAddrByName(t.Context(), "mymaster").Result()
 				require.NoError(t, err)
 				return addr[1] != strconv.Itoa(primary.Port)
-			})
+			}, "the failover")
 			downAfter("60000")
 			awaitRounds(t, "the failover", writers...)
-			await(t, "the other replica", func() bool { return strings.Contains(r.Info(t.Context(), "replication").Val(), "state=online") })
+			poll.Contains(t, "state=online", func() string { return r.Info(t.Context(), "replication").Val() }, "the other replica")
 			for _, w := range writers {
 				w.finish(t)
 			}
@@ -80,9 +80,9 @@ func startReplicatedPrimary(t *testing.T, password string) *testserver.Server {
 	}
 	r := redis.NewClient(&redis.Options{Addr: primary.Addr, Password: password})
 	defer r.Close()
-	await(t, "the replicas", func() bool {
+	poll.Until(t, func() bool {
 		return r.Incr(t.Context(), "counter").Err() == nil && r.Do(t.Context(), "WAIT", 2, 100).Val() == int64(2)
-	})
+	}, "the replicas")
 	return primary
 }
 
@@ -103,10 +103,10 @@ func startSentinels(t *testing.T, primary *testserver.Server, password, sentinel
 		addrs, clients = append(addrs, s.Addr), append(clients, c)
 	}
 	for _, c := range clients {
-		await(t, "discovery", func() bool {
+		poll.Until(t, func() bool {
 			m := c.Master(t.Context(), "mymaster").Val()
 			return m["num-slaves"] == "2" && m["num-other-sentinels"] == "2"
-		})
+		}, "discovery")
 	}
 	return addrs, clients
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -36,8 +37,8 @@ func loadArchive(t *testing.T, bin testserver.Binary, dir, want string) {
 	require.NoError(t, os.Rename(spools[0], filepath.Join(filepath.Dir(spools[0]), name)))
 	startArchiving(t, bin, filepath.Join(dir, "node"), store)
 	restore = append(restore, readFile(t, filepath.Join(dir, "spooled-at")))
-	await(t, "the upload of the spool", func() bool {
+	poll.Until(t, func() bool {
 		return exec.Command(bin.Path, append([]string{"cluster"}, restore...)...).Run() == nil
-	})
+	}, "the upload of the spool")
 	require.Equal(t, want, content(t, target))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -34,11 +35,11 @@ func inSync(t *testing.T, s *testserver.Server) bool {
 
 // awaitReplication waits until one of two nodes replicates the other, and returns the primary first.
 func awaitReplication(t *testing.T, a, b *testserver.Server, synchronous bool) (primary, replica *testserver.Server) {
-	await(t, "replication", func() bool {
+	poll.Until(t, func() bool {
 		a, b = b, a
 		return info(t, b, "master_link_status") == "up" && info(t, a, "master_repl_offset") == info(t, b, "master_repl_offset") &&
 			(!synchronous || inSync(t, a))
-	})
+	}, "replication")
 	return a, b
 }
 
@@ -68,10 +69,10 @@ func loadCluster(t *testing.T, bin testserver.Binary, dir, want string) {
 	require.NoError(t, testserver.AwaitCluster(nodes, len(nodes)))
 	primary, replica := awaitReplication(t, nodes[0], nodes[1], isSynchronous(dir))
 	for tag, s := range map[string]*testserver.Server{"{b}": primary, "{a}": nodes[2]} {
-		await(t, s.Addr+" to accept writes", func() bool {
+		poll.Until(t, func() bool {
 			_, err := s.Do("DEL", tag+"missing")
 			return err == nil
-		})
+		}, s.Addr+" to accept writes")
 	}
 	require.Equal(t, want, content(t, primary, nodes[2]))
 	keys := func(s *testserver.Server) []string {

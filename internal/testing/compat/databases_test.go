@@ -4,11 +4,11 @@ package compat
 
 import (
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -22,6 +22,6 @@ func TestReleaseGetsNoOtherDatabases(t *testing.T) {
 	_, err := primary.Do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", nodeID(t, old))
 	require.ErrorContains(t, err, "fewer databases")
 	do(t, old, "CLUSTER", "REPLICATE", nodeID(t, primary))
-	await(t, "the refusal", func() bool { return strings.Contains(old.Log(), "fewer databases") })
+	poll.Contains(t, "fewer databases", func() string { return old.Log() }, "the refusal")
 	require.Equal(t, "down", info(t, old, "master_link_status"))
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -18,10 +19,10 @@ func indexArgs(dir string) []string {
 
 // searchResults lists the replies to queries that need the fields, the alias and the synonyms of the recorded index.
 func searchResults(t *testing.T, s *testserver.Server) (text string) {
-	await(t, "the index", func() bool {
+	poll.Until(t, func() bool {
 		v, err := s.Do("FT.SEARCH", "products", "*", "NOCONTENT")
 		return err == nil && v.Elems[0].Str == "20"
-	})
+	}, "the index")
 	for _, query := range []string{"sneaker", "@color:{c3}", "@price:[5 7]", "*=>[KNN 3 @v $v]"} {
 		text += render(do(t, s, "FT.SEARCH", "shop", query, "NOCONTENT", "SORTBY", "price", "PARAMS", "2", "v", "0015", "DIALECT", "2")) + "\n"
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/jsoncases"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -26,7 +27,7 @@ func replayJSON(t *testing.T, writer, reader testserver.Binary) {
 	primary := testserver.Start(t, writer, testserver.Options{Dir: t.TempDir(), Args: []string{"--appendonly", "yes", "--repl-diskless-sync-delay", "0"}})
 	replica := testserver.Start(t, reader, testserver.Options{})
 	do(t, replica, "REPLICAOF", "127.0.0.1", strconv.Itoa(primary.Port))
-	await(t, "the link", func() bool { return info(t, replica, "master_link_status") == "up" })
+	poll.Equal(t, "up", func() string { return info(t, replica, "master_link_status") }, "the link")
 
 	conn, err := primary.Dial()
 	require.NoError(t, err)
@@ -42,10 +43,10 @@ func replayJSON(t *testing.T, writer, reader testserver.Binary) {
 	readAll = append(readAll, "$")
 	want := texts(do(t, primary, readAll...))
 	do(t, primary, "SET", "end", "1")
-	await(t, "the writes", func() bool { return do(t, replica, "EXISTS", "end").Str == "1" })
+	poll.Equal(t, "1", func() string { return do(t, replica, "EXISTS", "end").Str }, "the writes")
 	require.NoError(t, primary.Stop(time.Minute))
 	require.NoError(t, primary.RestartAs(reader))
-	await(t, "the load", func() bool { return info(t, primary, "loading") == "0" })
+	poll.Equal(t, "0", func() string { return info(t, primary, "loading") }, "the load")
 	for _, s := range []*testserver.Server{replica, primary} {
 		for i, got := range texts(do(t, s, readAll...)) {
 			require.Equal(t, want[i], got, "%v", cases[i])

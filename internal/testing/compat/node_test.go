@@ -16,13 +16,6 @@ func TestMain(m *testing.M) { testrun.Main(m, 4) }
 
 const deadline = time.Minute
 
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for start := time.Now(); !done(); time.Sleep(20 * time.Millisecond) {
-		require.Less(t, time.Since(start), deadline, "timed out waiting for %s", what)
-	}
-}
-
 // do sends one command on a new connection. Any error fails the test.
 func do(t *testing.T, s *testserver.Server, args ...string) testserver.Value {
 	t.Helper()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -59,7 +60,7 @@ func startPiloted(t *testing.T, bin testserver.Binary, root string, ports []int,
 func awaitGoal(t *testing.T, nodes []*testserver.Server, shards int) (primaries []*testserver.Server) {
 	t.Helper()
 	require.NoError(t, testserver.AwaitCluster(nodes, len(nodes)))
-	await(t, "the autopilot's goal", func() bool {
+	poll.Until(t, func() bool {
 		primaries = nil
 		for _, s := range nodes {
 			if info(t, s, "cluster_autopilot_state") != "idle" || info(t, s, "in_sync_member") != "1" || info(t, s, "master_link_status") == "down" {
@@ -70,7 +71,7 @@ func awaitGoal(t *testing.T, nodes []*testserver.Server, shards int) (primaries 
 			}
 		}
 		return len(primaries) == shards
-	})
+	}, "the autopilot's goal")
 	require.NoError(t, testserver.AwaitCluster(nodes, len(nodes)))
 	return primaries
 }
@@ -94,7 +95,7 @@ func clusterDocument(t *testing.T, s *testserver.Server) string {
 func loadPiloted(t *testing.T, bin testserver.Binary, dir, want string) {
 	nodes := startPiloted(t, bin, dir, assignPorts(t, dir, pilotedNodes), pinningArgs(dir)...)
 	primary := awaitGoal(t, nodes, 1)[0]
-	await(t, "a write", func() bool { _, err := primary.Do("DEL", "missing"); return err == nil })
+	poll.Until(t, func() bool { _, err := primary.Do("DEL", "missing"); return err == nil }, "a write")
 	data := content(t, primary)
 	for _, s := range nodes {
 		require.Equal(t, want, clusterDocument(t, s)+sharedState(t, s)+data)

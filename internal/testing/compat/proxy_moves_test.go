@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -46,13 +46,13 @@ func TestProxyKeepsCursorsAndScriptsAcrossReleases(t *testing.T) {
 		sha = ask("SCRIPT", "LOAD", "return "+result).Str
 		keys, members := ask("SCAN", "0", "COUNT", "500").Elems[0].Str, ask("SSCAN", "s", "0", "COUNT", "500").Elems[0].Str
 		do(t, from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", nodeID(t, to))
-		require.Eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			finished := func(s *testserver.Server) bool {
 				v, err := s.Do("CLUSTER", "GETSLOTMIGRATIONS")
 				return err == nil && strconv.Itoa(strings.Count(v.String(), `"success"`)) == result
 			}
 			return finished(from) && finished(to)
-		}, time.Minute, 10*time.Millisecond)
+		})
 		ask("MULTI")
 		ask("EVALSHA", sha, "0")
 		ask("SCAN", keys, "COUNT", "2000")

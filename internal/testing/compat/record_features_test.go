@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -77,10 +78,10 @@ func recordArchive(t *testing.T, bin testserver.Binary, dir string) {
 	c := dial(t, s)
 	c.fillNewTypes("uploaded:")
 	written := time.Now().UnixMilli()
-	await(t, "the upload", func() bool {
+	poll.Until(t, func() bool {
 		point, _ := strconv.ParseInt(info(t, s, "archive_restore_point_ms"), 10, 64) // 0 before the first one
 		return point > written
-	})
+	}, "the upload")
 	writeFile(t, filepath.Join(dir, "uploaded"), content(t, s))
 
 	require.NoError(t, os.Rename(mount, mount+".away"))

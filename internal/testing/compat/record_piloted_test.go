@@ -13,13 +13,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
 func awaitAOF(t *testing.T, s *testserver.Server) {
-	await(t, "the AOF rewrite", func() bool {
+	poll.Until(t, func() bool {
 		return info(t, s, "aof_enabled") == "1" && info(t, s, "aof_rewrite_scheduled") == "0" && info(t, s, "aof_rewrite_in_progress") == "0"
-	})
+	}, "the AOF rewrite")
 }
 
 // share gives a cluster shared settings, a shared user and a shared library.
@@ -80,8 +81,8 @@ func recordPiloted(t *testing.T, bin testserver.Binary, dir string) {
 func recordJournal(t *testing.T, bin testserver.Binary, dir string) {
 	args := append(pinningArgs(dir), "--cluster-node-timeout", "15000", "--cluster-databases", "4", "--cluster-voters", "3", "--cluster-announce-human-nodename", "node_1")
 	s, slot := testserver.StartCluster(t, bin, 3, args...)[0], 0
-	await(t, "fixed voters", func() bool { return info(t, s, "cluster_voters_state") == "on" })
-	await(t, "a kill before nodes.conf is rewritten", func() bool {
+	poll.Equal(t, "on", func() string { return info(t, s, "cluster_voters_state") }, "fixed voters")
+	poll.Until(t, func() bool {
 		for range 40 {
 			do(t, s, "CLUSTER", "DELSLOTS", strconv.Itoa(slot))
 			slot++
@@ -95,6 +96,6 @@ func recordJournal(t *testing.T, bin testserver.Binary, dir string) {
 		copyNodeFiles(t, s, dir)
 		writeFile(t, dir+".txt", view)
 		return true
-	})
+	}, "a kill before nodes.conf is rewritten")
 	require.FileExists(t, filepath.Join(dir, "nodes.conf.journal"))
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -33,10 +34,10 @@ func recordCluster(t *testing.T, bin testserver.Binary, dir string) {
 	writeFile(t, dir+".txt", content(t, primaries...))
 	awaitReplication(t, nodes[0], nodes[1], isSynchronous(dir))
 	for _, s := range nodes {
-		await(t, "the first base file and the replica's record", func() bool {
+		poll.Until(t, func() bool {
 			return info(t, s, "aof_rewrite_scheduled") == "0" && info(t, s, "aof_rewrite_in_progress") == "0" &&
 				strings.Contains(do(t, s, "CLUSTER", "NODES").Str, "slave")
-		})
+		}, "the first base file and the replica's record")
 		do(t, s, "SAVE")
 		do(t, s, "CLUSTER", "SAVECONFIG")
 	}
@@ -82,7 +83,7 @@ func recordSentinel(t *testing.T, bin testserver.Binary, dir string) {
 	args := []string{"--repl-diskless-sync-delay", "0"}
 	primary := testserver.Start(t, bin, testserver.Options{Args: args})
 	replica := testserver.Start(t, bin, testserver.Options{Args: append(args, "--replicaof", "127.0.0.1", strconv.Itoa(primary.Port))})
-	await(t, "replication", func() bool { return info(t, replica, "master_link_status") == "up" })
+	poll.Equal(t, "up", func() string { return info(t, replica, "master_link_status") }, "replication")
 	var s *testserver.Server
 	for range 2 {
 		file := filepath.Join(t.TempDir(), "sentinel.conf")
@@ -90,7 +91,7 @@ func recordSentinel(t *testing.T, bin testserver.Binary, dir string) {
 			"sentinel current-epoch 7\nsentinel config-epoch shop 5\nsentinel leader-epoch shop 6\n")
 		s = startFromFile(t, bin, file, "--sentinel")
 	}
-	await(t, "discovery", func() bool { return strings.Contains(sentinelState(t, s), "num-slaves 1\nnum-other-sentinels 1\n") })
+	poll.Contains(t, "num-slaves 1\nnum-other-sentinels 1\n", func() string { return sentinelState(t, s) }, "discovery")
 	do(t, s, "SENTINEL", "SET", "shop", "down-after-milliseconds", "45000", "failover-timeout", "90000", "parallel-syncs", "3", "auth-pass", "secret")
 	do(t, s, "SENTINEL", "CONFIG", "SET", "sentinel-user", "watcher")
 	do(t, s, "SENTINEL", "FLUSHCONFIG")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -142,9 +143,9 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, r rele
 	if r.hasTenants() {
 		c.fillSketches("base:")
 	}
-	await(t, "the first base file", idle)
+	poll.Until(t, idle, "the first base file")
 	c.do("BGREWRITEAOF")
-	await(t, "the AOF rewrite", idle)
+	poll.Until(t, idle, "the AOF rewrite")
 	c.do("DEL", "base:padded")
 	c.do("LPOP", "base:list:big")
 	c.do("SELECT", "3")
@@ -198,7 +199,7 @@ func recordNodesConf(t *testing.T, bin testserver.Binary, root string) {
 	do(t, source, "CLUSTER", "SETSLOT", "7", "MIGRATING", nodeID(t, target))
 	for name, s := range map[string]*testserver.Server{"migrating": source, "importing": target, "replica": replica} {
 		dir := filepath.Join(root, "nodes-"+name)
-		await(t, "the replica's record", func() bool { return strings.Contains(do(t, s, "CLUSTER", "NODES").Str, "slave") })
+		poll.Contains(t, "slave", func() string { return do(t, s, "CLUSTER", "NODES").Str }, "the replica's record")
 		do(t, s, "CLUSTER", "SAVECONFIG")
 		writeFile(t, dir+".txt", do(t, s, "CLUSTER", "NODES").Str)
 		copyFile(t, s, "nodes.conf", dir)
@@ -206,7 +207,7 @@ func recordNodesConf(t *testing.T, bin testserver.Binary, root string) {
 
 	// A node that is killed right after SETSLOT has the change only in nodes.conf.new.
 	dir, slot := filepath.Join(root, "nodes-killed"), 7
-	await(t, "a kill before nodes.conf is rewritten", func() bool {
+	poll.Until(t, func() bool {
 		slot++
 		do(t, source, "CLUSTER", "SETSLOT", strconv.Itoa(slot), "MIGRATING", nodeID(t, target))
 		view := do(t, source, "CLUSTER", "NODES").Str
@@ -218,5 +219,5 @@ func recordNodesConf(t *testing.T, bin testserver.Binary, root string) {
 		copyFile(t, source, "nodes.conf.new", dir)
 		writeFile(t, dir+".txt", view)
 		return true
-	})
+	}, "a kill before nodes.conf is rewritten")
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -29,7 +30,7 @@ func TestSearchNeedsTheUpgradeOfEveryNode(t *testing.T) {
 	}
 	require.NoError(t, testserver.AwaitCluster(nodes, 3))
 	for _, n := range nodes {
-		await(t, "the voters", func() bool { return info(t, n, "cluster_voters_state") == "on" })
+		poll.Equal(t, "on", func() string { return info(t, n, "cluster_voters_state") }, "the voters")
 	}
 	requireError(t, first, "Upgrade, start or remove: "+nodeID(t, old), createIndex("i")...)
 
@@ -39,16 +40,14 @@ func TestSearchNeedsTheUpgradeOfEveryNode(t *testing.T) {
 		require.NoError(t, testserver.AwaitCluster(nodes, 3))
 	}
 	awaitReply := func(s *testserver.Server, args ...string) {
-		await(t, strings.Join(args, " "), func() bool {
+		poll.Until(t, func() bool {
 			_, err := s.Do(args...)
 			return err == nil
-		})
+		}, strings.Join(args, " "))
 	}
 	awaitFormat := func(format string) {
 		for _, n := range nodes {
-			await(t, "format "+format, func() bool {
-				return strings.Contains(readFile(t, filepath.Join(n.Dir, "nodes.conf")), " node-format "+format)
-			})
+			poll.Contains(t, " node-format "+format, func() string { return readFile(t, filepath.Join(n.Dir, "nodes.conf")) }, "format "+format)
 		}
 	}
 	replaceOld(current(t))
@@ -61,7 +60,7 @@ func TestSearchNeedsTheUpgradeOfEveryNode(t *testing.T) {
 	out, _ := exec.Command(current(t).Path, "cluster", "add-node", outsider.Addr, first.Addr).CombinedOutput()
 	require.Contains(t, string(out), "the cluster has search")
 	do(t, outsider, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first.Port))
-	await(t, "the refusal", func() bool { return strings.Contains(first.Log(), "this cluster has search indexes") })
+	poll.Contains(t, "this cluster has search indexes", func() string { return first.Log() }, "the refusal")
 	outsider.Kill()
 
 	// The rollback of docs/upgrading.md.

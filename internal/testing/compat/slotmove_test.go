@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -42,17 +43,17 @@ func bulkMigration(t *testing.T, r release) {
 	want := content(t, home)
 	migrate := func(from, to *testserver.Server) {
 		do(t, from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3300", "3300", "NODE", nodeID(t, to))
-		await(t, "the slot migration", func() bool {
+		poll.Until(t, func() bool {
 			newest := texts(do(t, from, "CLUSTER", "GETSLOTMIGRATIONS").Elems[0])
 			require.NotContains(t, newest, "failed")
 			return slices.Contains(newest, "success")
-		})
+		}, "the slot migration")
 		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{home, away, replica}, 3))
 		require.Equal(t, want, content(t, to))
 	}
 	migrate(home, away)
-	await(t, "the replica", func() bool { return do(t, replica, "DBSIZE").Str == "4000" })
-	await(t, "the deletion", func() bool { return do(t, home, "CLUSTER", "COUNTKEYSINSLOT", "3300").Str == "0" })
+	poll.Equal(t, "4000", func() string { return do(t, replica, "DBSIZE").Str }, "the replica")
+	poll.Equal(t, "0", func() string { return do(t, home, "CLUSTER", "COUNTKEYSINSLOT", "3300").Str }, "the deletion")
 	migrate(away, home)
 	require.NoDirExists(t, home.Dir+"/retained")
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	adminclient "clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -30,7 +31,7 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 	}
 	require.NoError(t, testserver.AwaitCluster(nodes, 3))
 	for _, n := range nodes {
-		await(t, "the voters", func() bool { return info(t, n, "cluster_voters_state") == "on" })
+		poll.Equal(t, "on", func() string { return info(t, n, "cluster_voters_state") }, "the voters")
 	}
 	requireError(t, first, "Upgrade these first: "+oldID, "CLUSTER", "TENANT", "ADD", "a")
 
@@ -38,10 +39,10 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 	require.NoError(t, old.RestartAs(current(t)))
 	require.NoError(t, testserver.AwaitCluster(nodes, 3))
 	awaitReply := func(s *testserver.Server, args ...string) {
-		await(t, strings.Join(args, " "), func() bool {
+		poll.Until(t, func() bool {
 			_, err := s.Do(args...)
 			return err == nil
-		})
+		}, strings.Join(args, " "))
 	}
 	awaitReply(first, "CLUSTER", "CONFIG", "SET", "hz", "11") // the voters have a leader again
 	awaitReply(old, "SET", "ordinary", "v")
@@ -59,9 +60,9 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 	conns[2].do("SET", "k", "v")
 	conf := func(s *testserver.Server) string { return readFile(t, filepath.Join(s.Dir, "nodes.conf")) }
 	awaitFormat := func(format string) {
-		await(t, "format "+format, func() bool {
+		poll.Until(t, func() bool {
 			return !slices.ContainsFunc(nodes, func(s *testserver.Server) bool { return !strings.Contains(conf(s), " node-format "+format) })
-		})
+		}, "format "+format)
 	}
 	awaitFormat("4")
 
@@ -73,14 +74,14 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 	}
 	require.ErrorContains(t, err, "format version 4")
 	for _, n := range nodes {
-		await(t, "the tenant", func() bool {
+		poll.Until(t, func() bool {
 			return info(t, n, "cluster_shared_tenants") == "1" && info(t, n, "cluster_shared_state") == "current"
-		})
+		}, "the tenant")
 	}
 	out, _ := exec.Command(current(t).Path, "cluster", "add-node", outsider.Addr, first.Addr).CombinedOutput()
 	require.Contains(t, string(out), "the cluster has tenants")
 	do(t, outsider, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first.Port))
-	await(t, "the refusal", func() bool { return strings.Contains(first.Log(), "this cluster has tenants") })
+	poll.Contains(t, "this cluster has tenants", func() string { return first.Log() }, "the refusal")
 	require.NotContains(t, do(t, first, "CLUSTER", "NODES").Str, nodeID(t, outsider))
 	outsider.Kill()
 

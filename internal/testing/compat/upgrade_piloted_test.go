@@ -6,11 +6,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -114,13 +114,13 @@ func (u *pilotedUpgrade) check() {
 	}
 	u.checks++
 	value := strconv.Itoa(u.checks)
-	await(t, "a Raft leader", func() bool {
+	poll.Until(t, func() bool {
 		_, err := u.nodes[u.checks%len(u.nodes)].Do("CLUSTER", "CONFIG", "SET", "slowlog-max-len", value)
 		return err == nil
-	})
+	}, "a Raft leader")
 	for i, s := range u.nodes {
-		await(t, s.Addr+" to apply the setting", func() bool { return do(t, s, "CONFIG", "GET", "slowlog-max-len").Elems[1].Str == value })
-		await(t, s.Addr+" to reach all voters", func() bool { return info(t, s, "cluster_voters_reachable") == "3" })
+		poll.Until(t, func() bool { return do(t, s, "CONFIG", "GET", "slowlog-max-len").Elems[1].Str == value }, s.Addr+" to apply the setting")
+		poll.Equal(t, "3", func() string { return info(t, s, "cluster_voters_reachable") }, s.Addr+" to reach all voters")
 		require.Equal(t, u.ids[i], nodeID(t, s))
 		require.NotContains(t, s.Log(), "Cluster bus: refused")
 		require.Equal(t, "0", info(t, s, "unexpected_error_replies"))
@@ -147,15 +147,15 @@ func (u *pilotedUpgrade) promote(s *testserver.Server) {
 func (u *pilotedUpgrade) unbalance() {
 	from, to := u.owner("{b}"), u.owner("{a}")
 	do(u.t, from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "3072", "3583", "NODE", nodeID(u.t, to))
-	await(u.t, "the autopilot's migration", func() bool { return strings.Contains(to.Log(), "migrated to node "+nodeID(u.t, from)) })
+	poll.Contains(u.t, "migrated to node "+nodeID(u.t, from), func() string { return to.Log() }, "the autopilot's migration")
 	u.check()
 }
 
 func (u *pilotedUpgrade) owner(tag string) *testserver.Server {
 	var i int
-	await(u.t, "the owner of "+tag, func() bool {
+	poll.Until(u.t, func() bool {
 		i = slices.IndexFunc(u.nodes, func(s *testserver.Server) bool { _, err := s.Do("EXISTS", tag); return err == nil })
 		return i >= 0
-	})
+	}, "the owner of "+tag)
 	return u.nodes[i]
 }

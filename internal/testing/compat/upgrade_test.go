@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -73,10 +74,10 @@ func rollingUpgrade(t *testing.T, r release, synchronous bool) {
 	require.Equal(t, before, u.staticContent())
 	for _, s := range u.shards {
 		require.Equal(t, []testserver.Binary{newBin, newBin}, []testserver.Binary{s.primary.Binary, s.replica.Binary})
-		await(t, "functions to be enabled", func() bool { return askFunctionFlush(t, s.primary) == "OK" })
-		await(t, "the replica to equal its primary", func() bool {
+		poll.Equal(t, "OK", func() string { return askFunctionFlush(t, s.primary) }, "functions to be enabled")
+		poll.Until(t, func() bool {
 			return do(t, s.primary, "DEBUG", "DIGEST").Str == do(t, s.replica, "DEBUG", "DIGEST").Str
-		})
+		}, "the replica to equal its primary")
 	}
 	admin(t, newBin, "check", a.primary.Addr)
 }
@@ -156,17 +157,17 @@ func (u *upgrade) check() {
 	for _, s := range u.shards {
 		role := "slave " + nodeID(t, s.primary)
 		for _, n := range u.nodes {
-			await(t, n.Addr+" to see a "+role, func() bool {
+			poll.Until(t, func() bool {
 				v, err := n.Do("CLUSTER", "NODES")
 				if err != nil { // a former primary may need a full resynchronization
 					require.ErrorContains(t, err, "LOADING")
 				}
 				return strings.Contains(v.Str, role)
-			})
+			}, n.Addr+" to see a "+role)
 		}
-		await(t, "replication to "+s.replica.Addr, func() bool { return info(t, s.replica, "master_link_status") == "up" })
+		poll.Equal(t, "up", func() string { return info(t, s.replica, "master_link_status") }, "replication to "+s.replica.Addr)
 		if u.synchronous {
-			await(t, s.replica.Addr+" to be in sync", func() bool { return inSync(t, s.primary) && info(t, s.replica, "in_sync_member") == "1" })
+			poll.Until(t, func() bool { return inSync(t, s.primary) && info(t, s.replica, "in_sync_member") == "1" }, s.replica.Addr+" to be in sync")
 		}
 	}
 	require.NoError(t, testserver.AwaitCluster(u.nodes, len(u.nodes)))
@@ -216,7 +217,7 @@ func (u *upgrade) crash(s *shard) {
 	u.t.Logf("automatic failover from %s to %s", s.primary.Binary.Name, s.replica.Binary.Name)
 	s.primary.Crash()
 	s.swap()
-	await(u.t, "the election", func() bool { return info(u.t, s.primary, "role") == "master" })
+	poll.Equal(u.t, "master", func() string { return info(u.t, s.primary, "role") }, "the election")
 	require.NoError(u.t, s.replica.Restart())
 	u.check()
 }
@@ -235,7 +236,7 @@ func (u *upgrade) migrateBothWays(home, away *shard) {
 			u.owners[w] = to
 			u.check()
 			for _, s := range []*testserver.Server{from.primary, from.replica} {
-				await(u.t, s.Addr+" to delete the migrated keys", func() bool { return do(u.t, s, "CLUSTER", "COUNTKEYSINSLOT", slotOf(w)).Str == "0" })
+				poll.Equal(u.t, "0", func() string { return do(u.t, s, "CLUSTER", "COUNTKEYSINSLOT", slotOf(w)).Str }, s.Addr+" to delete the migrated keys")
 			}
 		}
 	}
@@ -246,11 +247,11 @@ func slotOf(w *writer) string { return strconv.Itoa(int(slots.Of([]byte(w.tag)))
 func (u *upgrade) migrateAtomically(w *writer, from, to *testserver.Server) {
 	u.t.Logf("atomic slot migration from %s to %s", from.Binary.Name, to.Binary.Name)
 	do(u.t, from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slotOf(w), slotOf(w), "NODE", nodeID(u.t, to))
-	await(u.t, "the slot migration", func() bool {
+	poll.Until(u.t, func() bool {
 		newest := texts(do(u.t, from, "CLUSTER", "GETSLOTMIGRATIONS").Elems[0])
 		require.NotContains(u.t, newest, "failed")
 		return slices.Contains(newest, "success")
-	})
+	}, "the slot migration")
 }
 
 func (u *upgrade) migrateKeys(w *writer, from, to *testserver.Server) {

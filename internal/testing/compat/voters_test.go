@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -26,13 +27,13 @@ func TestFixedVotersNeedTheUpgradeOfEveryNode(t *testing.T) {
 		require.NoError(t, testserver.AwaitCluster(nodes, 3))
 		awaitState := func(state string) {
 			for _, n := range nodes {
-				await(t, "the state "+state, func() bool { return info(t, n, "cluster_voters_state") == state })
+				poll.Until(t, func() bool { return info(t, n, "cluster_voters_state") == state }, "the state "+state)
 			}
 		}
 
-		await(t, "the name of the old node", func() bool {
+		poll.Until(t, func() bool {
 			return strings.Contains(info(t, first, "cluster_voters_waiting_for"), oldID) && strings.Contains(first.Log(), "Fixed voters cannot start: waiting for node "+oldID)
-		})
+		}, "the name of the old node")
 		require.Equal(t, "off", info(t, first, "cluster_voters_state"))
 		_, err := first.Do("CLUSTER", "VOTERS", "SET", "3")
 		require.ErrorContains(t, err, oldID)

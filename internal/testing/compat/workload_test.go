@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -123,7 +124,7 @@ func (w *writer) confirmedWrites() []int {
 func (w *writer) awaitProgress(t *testing.T) {
 	t.Helper()
 	before := len(w.confirmedWrites())
-	await(t, "confirmed writes to "+w.tag, func() bool { return len(w.confirmedWrites()) >= before+10 })
+	poll.Until(t, func() bool { return len(w.confirmedWrites()) >= before+10 }, "confirmed writes to "+w.tag)
 }
 
 // verify requires that the owner of the slot has every confirmed write.
@@ -134,11 +135,11 @@ func (w *writer) verify(t *testing.T, owner *testserver.Server) {
 		args = append(args, w.key(n))
 	}
 	var values testserver.Value
-	await(t, fmt.Sprintf("%s to serve %s", owner.Addr, w.tag), func() bool {
+	poll.Until(t, func() bool {
 		var err error
 		values, err = owner.Do(args...)
 		return err == nil
-	})
+	}, fmt.Sprintf("%s to serve %s", owner.Addr, w.tag))
 	for i, n := range writes {
 		require.True(t, values.Elems[i].Str == w.value(n), "confirmed write %s was lost", w.key(n))
 	}

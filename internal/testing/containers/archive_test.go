@@ -10,8 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestArchiveExample: examples/archive recovers from FLUSHALL.
@@ -35,18 +36,18 @@ func TestArchiveExample(t *testing.T) {
 		out, _ := exec.Command("docker", append([]string{"exec", node, "/clusternode", "cluster"}, args...)...).CombinedOutput()
 		return string(out)
 	}
-	await := func(condition func(*assert.CollectT)) {
-		require.EventuallyWithT(t, condition, patience, 250*time.Millisecond)
+	await := func(condition func(*poll.Attempt)) {
+		poll.Passes(t, condition)
 	}
 
-	await(func(t *assert.CollectT) {
+	await(func(t *poll.Attempt) {
 		require.Equal(t, 3, strings.Count(cluster("call", "node:6379", "CLUSTER", "INFO"), "cluster_state:ok"))
 		cluster("call", "node:6379", "SET", "greeting", "hello")
 		require.Contains(t, cluster("call", "node:6379", "GET", "greeting"), "hello")
 	})
 	written := time.Now()
 	var point time.Time
-	await(func(t *assert.CollectT) {
+	await(func(t *poll.Attempt) {
 		for _, key := range []string{"a", "b", "c"} { // An idle shard records the time only rarely.
 			cluster("call", "node:6379", "INCR", key)
 		}

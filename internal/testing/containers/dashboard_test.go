@@ -9,11 +9,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -24,7 +23,7 @@ const firstDashboard = 27001
 func awaitDashboard(t *testing.T, port int, path string, status int, ready func(body string) bool) {
 	t.Helper()
 	client := http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true}}
-	require.EventuallyWithT(t, func(t *assert.CollectT) {
+	poll.Passes(t, func(t *poll.Attempt) {
 		reply, err := client.Get(fmt.Sprintf("http://127.0.0.1:%d%s", port, path))
 		require.NoError(t, err)
 		defer reply.Body.Close()
@@ -32,7 +31,7 @@ func awaitDashboard(t *testing.T, port int, path string, status int, ready func(
 		require.NoError(t, err)
 		require.Equal(t, status, reply.StatusCode, "%s", body)
 		require.True(t, ready(string(body)), "%s", body)
-	}, patience, 100*time.Millisecond)
+	})
 }
 
 // dashboardsShowAllNodes checks that the dashboard of each node reaches every node.

@@ -8,10 +8,11 @@ import (
 	"os"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestProxyVisitor is a non-cluster client that runs inside. It uses each address to which the name in VISIT_PROXY resolves.
@@ -33,7 +34,7 @@ func TestProxyVisitor(t *testing.T) {
 			return c
 		}
 		sharded, pinned, value := connect(0), connect(15), strconv.Itoa(i)
-		require.Eventually(t, func() bool { return pinned.Set(ctx, "a", value, 0).Err() == nil }, patience, 50*time.Millisecond, "the node may still be joining")
+		poll.Until(t, func() bool { return pinned.Set(ctx, "a", value, 0).Err() == nil }, "the node may still be joining")
 		require.NoError(t, pinned.Rename(ctx, "a", "b").Err())
 		require.NoError(t, sharded.MSet(ctx, "a", value, "b", value, "c", value).Err())
 		require.Equal(t, []any{value, value, value}, sharded.MGet(ctx, "a", "b", "c").Val())

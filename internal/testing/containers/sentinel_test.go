@@ -13,6 +13,8 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 const (
@@ -55,10 +57,10 @@ func TestSentinelExample(t *testing.T) {
 	compose("up", "--detach")
 	inside("recreated")
 	containers := strings.Fields(compose("ps", "--quiet"))
-	eventually(t, "all containers are healthy", func() error {
+	poll.NoError(t, func() error {
 		states := docker(t, append([]string{"inspect", "--format", "<{{.State.Health.Status}}>"}, containers...)...)
 		return contains(states, "<healthy>", 6)
-	})
+	}, "all containers are healthy")
 }
 
 // TestSentinelVisitor is the client of TestSentinelExample. It runs in a container, where SENTINEL_STEP says what to expect.
@@ -79,19 +81,19 @@ func TestSentinelVisitor(t *testing.T) {
 	defer r.Close()
 
 	for i, s := range sentinels {
-		eventually(t, sentinelAddrs[i]+" knows the primary and the other sentinels", func() error {
+		poll.NoError(t, func() error {
 			m, err := s.Master(ctx, "mymaster").Result()
 			if err == nil && (m["flags"] != "master" || m["num-other-sentinels"] != "2" || m["num-slaves"] != "2" ||
 				!strings.HasPrefix(m["ip"], "node-") || (m["ip"] == "node-1") != (step == "started")) {
 				err = fmt.Errorf("%v", m)
 			}
 			return err
-		})
+		}, sentinelAddrs[i]+" knows the primary and the other sentinels")
 	}
-	eventually(t, "a write", func() error { return r.SAdd(ctx, "steps", step).Err() })
+	poll.NoError(t, func() error { return r.SAdd(ctx, "steps", step).Err() }, "a write")
 	switch step {
 	case "started":
-		eventually(t, "both replicas have the write", func() error {
+		poll.NoError(t, func() error {
 			replies, err := r.Pipelined(ctx, func(p redis.Pipeliner) error {
 				p.Incr(ctx, "counter")
 				return p.Do(ctx, "WAIT", 2, 1000).Err()
@@ -100,7 +102,7 @@ func TestSentinelVisitor(t *testing.T) {
 				return err
 			}
 			return contains(replies[1].String(), ": 2", 1)
-		})
+		}, "both replicas have the write")
 		for _, s := range sentinels {
 			require.NoError(t, s.Set(ctx, "mymaster", "down-after-milliseconds", "2000").Err())
 			require.NoError(t, s.Set(ctx, "mymaster", "failover-timeout", "5000").Err())
@@ -115,7 +117,7 @@ func TestSentinelVisitor(t *testing.T) {
 			// A sentinel waits for four hello periods and its next INFO before it demotes the old primary.
 			require.NoError(t, s.Process(ctx, redis.NewCmd(ctx, "SENTINEL", "DEBUG", "info-period", 200, "publish-period", 200)))
 		}
-		eventually(t, "the old primary is a replica", func() error { return contains(r.Info(ctx, "replication").Val(), "ip=node-", 2) })
+		poll.NoError(t, func() error { return contains(r.Info(ctx, "replication").Val(), "ip=node-", 2) }, "the old primary is a replica")
 	}
 }
 
@@ -124,13 +126,4 @@ func contains(text, part string, times int) error {
 		return fmt.Errorf("expected %q %d times in %q", part, times, text)
 	}
 	return nil
-}
-
-func eventually(t *testing.T, what string, f func() error) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for err := f(); err != nil; err = f() {
-		require.True(t, time.Now().Before(deadline), "timed out waiting until %s: %v", what, err)
-		time.Sleep(100 * time.Millisecond)
-	}
 }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // keysPerVisit are spread over all nodes.
@@ -34,35 +36,24 @@ func visit(t *testing.T, addr, round, endpoint string) {
 	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}, Password: os.Getenv(passwordVariable), MaxRedirects: 100, MaxRetryBackoff: 100 * time.Millisecond,
 		ClusterStateReloadInterval: time.Second})
 	defer c.Close()
-	try := func(what string, f func() error) {
-		t.Helper()
-		var err error
-		for ctx.Err() == nil {
-			if err = f(); err == nil {
-				return
-			}
-			time.Sleep(50 * time.Millisecond)
-		}
-		t.Fatalf("%s: %v", what, err)
-	}
 	for i := range keysPerVisit {
 		key := fmt.Sprintf("visit:%s:%d", round, i)
-		try(key, func() error { return c.Set(ctx, key, i, 0).Err() })
+		poll.NoError(t, func() error { return c.Set(ctx, key, i, 0).Err() }, key)
 	}
-	try("the list of visits", func() error { return c.SAdd(ctx, "visits", round).Err() })
+	poll.NoError(t, func() error { return c.SAdd(ctx, "visits", round).Err() }, "the list of visits")
 	var rounds []string
-	try("the visits before", func() (err error) { rounds, err = c.SMembers(ctx, "visits").Result(); return err })
+	poll.NoError(t, func() (err error) { rounds, err = c.SMembers(ctx, "visits").Result(); return err }, "the visits before")
 	require.Contains(t, rounds, round)
 	for _, r := range rounds {
 		for i := range keysPerVisit {
 			key := fmt.Sprintf("visit:%s:%d", r, i)
-			try(key, func() error {
+			poll.NoError(t, func() error {
 				got, err := c.Get(ctx, key).Result()
 				if err == nil && got != strconv.Itoa(i) {
 					t.Fatalf("%s is %q", key, got)
 				}
 				return err
-			})
+			}, key)
 		}
 	}
 	if endpoint != "" {
@@ -85,9 +76,9 @@ func tells(t *testing.T, addr, endpoint string) {
 	require.GreaterOrEqual(t, strings.Count(v.Str, " "+endpoint), len(nodes), v.Str) // one that lost its disk is there twice
 	host, _, _ := strings.Cut(endpoint, ":")
 	for _, question := range []string{"SLOTS", "SHARDS"} {
-		require.Eventually(t, func() bool { // a replica is there as soon as it has data
+		poll.Until(t, func() bool { // a replica is there as soon as it has data
 			v, err = do(addr, "CLUSTER", question)
 			return err == nil && strings.Count(fmt.Sprint(v), host) >= len(nodes)
-		}, 30*time.Second, 50*time.Millisecond, "%s: %v", question, v)
+		}, "%s: %v", question, v)
 	}
 }

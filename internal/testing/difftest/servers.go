@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"time"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -54,7 +54,7 @@ func ownSlots(addr, last string) error {
 	if v, err := c.Do("CLUSTER", "ADDSLOTSRANGE", "0", last); err != nil || v.IsError() {
 		return fmt.Errorf("ADDSLOTSRANGE on %s: %s %v", addr, v, err)
 	}
-	for deadline := time.Now().Add(testserver.DefaultTimeout); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
+	for range poll.Attempts() {
 		v, err := c.Do("CLUSTER", "INFO")
 		if err != nil {
 			return err

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/testing/testserver"
-
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // TestDiffThroughTenant compares a tenant with a standalone Redis 7.2, in every second history with notifications. The
@@ -30,12 +30,12 @@ func TestDiffThroughTenant(t *testing.T) {
 		return password + "@" + s.Addr, strconv.Itoa(s.Port)
 	}
 	await := func(addr string, args ...string) (v testserver.Value) {
-		require.EventuallyWithT(t, func(t *assert.CollectT) {
+		poll.Passes(t, func(t *poll.Attempt) {
 			var err error
 			v, err = once(addr, args...)
 			require.NoError(t, err)
 			require.False(t, v.IsError(), "%q: %s", args, v)
-		}, time.Minute, 10*time.Millisecond)
+		})
 		return v
 	}
 	proxyPort, err := testserver.FreePort()
@@ -62,9 +62,9 @@ func TestDiffThroughTenant(t *testing.T) {
 
 	var last History
 	check := func() {
-		require.EventuallyWithT(t, func(t *assert.CollectT) {
+		poll.Passes(t, func(t *poll.Attempt) {
 			require.Equal(t, await(owner, "DEBUG", "DIGEST"), await(replica, "DEBUG", "DIGEST"))
-		}, time.Minute, time.Millisecond, "the replica differs after\n%s", last)
+		}, "the replica differs after\n%s", last)
 		require.Equal(t, "other", await(other, "GET", "name").Str)
 	}
 	playRandom(t, t.TempDir(), &Servers{name: oracle.Name, plain: p}, seed, int(envInt(t, "COMMANDS", 100_000)), func(h History) History {

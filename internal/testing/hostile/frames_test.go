@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // TestBadFramesGetAnErrorAndAreClosed: the error names the fault, as Redis words it, and only the guilty connection ends.
@@ -88,7 +90,7 @@ func TestPromisedLengthsCostNothing(t *testing.T) {
 			_, err := io.WriteString(nc, start)
 			require.NoError(t, err)
 		}
-		require.Eventually(t, func() bool { return x.clients() >= 200 }, 20*time.Second, 10*time.Millisecond)
+		poll.Until(t, func() bool { return x.clients() >= 200 })
 		require.Less(t, x.resident()-x.before, int64(64*mib))
 		for _, nc := range conns {
 			nc.Close()
@@ -140,10 +142,10 @@ func TestRepliesThatNobodyReads(t *testing.T) {
 				_, _ = io.WriteString(nc, batch)
 			}()
 		}
-		require.Eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			most = max(most, x.resident()-x.before)
 			return x.clients() <= 2 && x.info("total_commands_processed:") > guilty*100
-		}, 60*time.Second, 5*time.Millisecond, "the guilty are closed")
+		}, "the guilty are closed")
 		require.Less(t, most, int64(256*mib), "8 connections with a limit of 4 MB each")
 		x.end(128 * mib)
 	}, "--client-output-buffer-limit", "normal 4mb 4mb 60", "--proto-max-bulk-len", "1mb")
@@ -161,12 +163,12 @@ func TestUnreadRepliesWithinMaxmemoryClients(t *testing.T) {
 			defer nc.Close()
 			go func() { _, _ = io.WriteString(nc, batch) }()
 		}
-		require.Eventually(t, func() bool { return x.info("total_commands_processed:") > 16*10 }, time.Minute, 5*time.Millisecond)
+		poll.Until(t, func() bool { return x.info("total_commands_processed:") > 16*10 })
 		at := x.served.Load()
-		require.Eventually(t, func() bool {
+		poll.Until(t, func() bool {
 			require.Less(t, x.resident()-x.before, int64(768*mib))
 			return x.served.Load() > at+200 && x.info("evicted_clients:") >= 16 && x.clients() <= 2
-		}, 30*time.Second, 5*time.Millisecond, "the witness is served")
+		}, "the witness is served")
 		if x.front == nil { // with a link, both nodes may evict the same client
 			require.EqualValues(t, 16, x.info("evicted_clients:"))
 		}

@@ -13,9 +13,10 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/testing/testserver"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // target is the process under attack and its witness.
@@ -69,7 +70,7 @@ func (x *target) begin() *target {
 	x.stop, x.done = make(chan struct{}), make(chan error, 1)
 	x.before = x.resident()
 	go func() { x.done <- x.witness() }()
-	require.Eventually(x.t, func() bool { return x.served.Load() > 0 }, 20*time.Second, time.Millisecond, "the witness is served")
+	poll.Until(x.t, func() bool { return x.served.Load() > 0 }, "the witness is served")
 	return x
 }
 
@@ -104,7 +105,7 @@ func (x *target) witness() error {
 func (x *target) end(bound int64) {
 	x.t.Helper()
 	at := x.served.Load()
-	require.Eventually(x.t, func() bool { return x.served.Load() > at+3 || len(x.done) > 0 }, 20*time.Second, 5*time.Millisecond, "the witness is served")
+	poll.Until(x.t, func() bool { return x.served.Load() > at+3 || len(x.done) > 0 }, "the witness is served")
 	close(x.stop)
 	require.NoError(x.t, <-x.done)
 	require.Less(x.t, x.resident()-x.before, bound, "resident memory grew")
@@ -116,9 +117,9 @@ func (x *target) end(bound int64) {
 		}
 		require.NotContains(x.t, s.Log(), "panic")
 	}
-	require.Eventually(x.t, func() bool { return x.clients() <= 1 }, 20*time.Second, 20*time.Millisecond, "guilty connections are gone")
+	poll.Until(x.t, func() bool { return x.clients() <= 1 }, "guilty connections are gone")
 	if x.front != nil {
-		require.Eventually(x.t, func() bool { return !strings.Contains(x.fine("INFO", "proxy").Str, "proxy_linked_clients") }, 20*time.Second, 20*time.Millisecond, "the link is empty")
+		poll.Until(x.t, func() bool { return !strings.Contains(x.fine("INFO", "proxy").Str, "proxy_linked_clients") }, "the link is empty")
 	}
 }
 

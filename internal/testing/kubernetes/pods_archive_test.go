@@ -16,9 +16,9 @@ import (
 
 	"filippo.io/age"
 	"github.com/redis/go-redis/v9"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/s3server"
 )
 
@@ -53,7 +53,7 @@ func TestPodsArchive(t *testing.T) {
 	// awaitPoint returns the lineage that has reached the present.
 	awaitPoint := func(r *release, lineages int) (id string) {
 		now := time.Now()
-		require.EventuallyWithT(t, func(t *assert.CollectT) {
+		poll.Every(time.Second, patience).Passes(t, func(t *poll.Attempt) {
 			var listing struct {
 				Lineages []struct {
 					ID      string
@@ -69,7 +69,7 @@ func TestPodsArchive(t *testing.T) {
 				}
 			}
 			require.NotEmpty(t, id, "%s", out)
-		}, patience, time.Second)
+		})
 		return id
 	}
 

@@ -14,8 +14,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // patience bounds every wait.
@@ -91,10 +92,10 @@ func (r *release) install(t *testing.T, values string) {
 // awaitLog waits until a Job has printed a text.
 func (r *release) awaitLog(t *testing.T, job, text string) {
 	t.Helper()
-	require.EventuallyWithT(t, func(t *assert.CollectT) {
+	poll.Every(time.Second, patience).Passes(t, func(t *poll.Attempt) {
 		out, _ := exec.Command("kubectl", "logs", "job/"+r.name+"-"+job).CombinedOutput()
 		require.Contains(t, strings.Join(strings.Fields(string(out)), " "), text)
-	}, patience, time.Second)
+	})
 }
 
 // signal sends a signal to the node in a pod.
@@ -152,7 +153,7 @@ func (r *release) ask(t *testing.T, ordinal int, args ...any) any {
 func (r *release) settle(t *testing.T, shards, replicas int) {
 	t.Helper()
 	ctx, pods := t.Context(), shards*(1+replicas)
-	require.EventuallyWithT(t, func(t *assert.CollectT) {
+	poll.Every(500*time.Millisecond, patience).Passes(t, func(t *poll.Attempt) {
 		for i := range pods {
 			c := r.connect(i)
 			defer c.Close()
@@ -167,7 +168,7 @@ func (r *release) settle(t *testing.T, shards, replicas int) {
 				require.Contains(t, info, field+"\r", "%s\n%s", r.pod(i), c.ClusterNodes(ctx).Val())
 			}
 		}
-	}, patience, 500*time.Millisecond)
+	})
 	kubectl(t, "wait", "pods", "-l", r.selector(), "--for", "condition=Ready", "--timeout", patience.String())
 	require.Len(t, r.incarnations(t), pods)
 }

@@ -12,8 +12,9 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 const writerCount = 4
@@ -76,7 +77,7 @@ func (w *writers) check(t *testing.T) map[string]int {
 	failures := map[string]int{}
 	var longest time.Duration
 	enough := len(w.keys()) + 500
-	require.EventuallyWithT(t, func(t *assert.CollectT) {
+	poll.Every(100*time.Millisecond, patience).Passes(t, func(t *poll.Attempt) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		for text, n := range w.failures {
@@ -86,7 +87,7 @@ func (w *writers) check(t *testing.T) map[string]int {
 		clear(w.failures)
 		longest, w.longest = max(longest, w.longest), 0
 		require.GreaterOrEqual(t, len(w.acknowledged), enough, "the writers make no progress: %v", maps.Clone(failures))
-	}, patience, 100*time.Millisecond)
+	})
 
 	keys := w.keys()
 	lost := w.missing(t, keys)

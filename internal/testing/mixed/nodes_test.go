@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -79,11 +80,12 @@ func (n *nodes) abort(err error) {
 
 // await polls until a condition holds.
 func (n *nodes) await(what string, holds func() bool) {
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			n.abort(fmt.Errorf("timeout while waiting until %s", what))
+	for range poll.Attempts() {
+		if holds() {
+			return
 		}
 	}
+	n.abort(fmt.Errorf("timeout while waiting until %s", what))
 }
 
 // ask returns the text of a reply, or "" if the node is busy or loading.

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // tool runs a subcommand of clusternode cluster against the node, and requires that it succeeds.
@@ -28,7 +30,7 @@ func (n *node) tryTool(subcommand string, args ...string) ([]byte, error) {
 // advised waits for an advice, and returns the words of the pattern's group.
 func (n *node) advised(pattern string) (words []string) {
 	n.t.Helper()
-	await(n.t, pattern, func() string {
+	poll.Equal(n.t, "", func() string {
 		text := n.status("waits-for")
 		match := regexp.MustCompile(pattern).FindStringSubmatch(text)
 		if match == nil {
@@ -36,7 +38,7 @@ func (n *node) advised(pattern string) (words []string) {
 		}
 		words = strings.Fields(match[1])
 		return ""
-	})
+	}, pattern)
 	return words
 }
 
@@ -69,7 +71,7 @@ func TestAdviceForNodesWithoutARole(t *testing.T) {
 	g.nodes[0].fill()
 	primary := g.withRole("master")
 	for _, n := range g.nodes {
-		awaitText(t, "keys=40,", func() string { return n.info("db0") })
+		poll.Contains(t, "keys=40,", func() string { return n.info("db0") })
 	}
 	n := g.withRole("slave")
 	n.do("SAVE")

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 )
 
 // Both replicas, and so two of the three voters, return empty. The primary keeps its keys and the shared users.
@@ -18,14 +19,14 @@ func TestCacheReplacesLostVoters(t *testing.T) {
 	settle(t, 1, g.nodes...)
 	g.nodes[0].fill()
 	primary := g.withRole("master")
-	awaitText(t, "yes", func() string { return client.FieldOf(primary.do("CLUSTER CONFIG GET *"), "cluster-shared-users") })
-	awaitText(t, "OK", func() string { return primary.reply("ACL SETUSER app on >pw +ping") })
+	poll.Contains(t, "yes", func() string { return client.FieldOf(primary.do("CLUSTER CONFIG GET *"), "cluster-shared-users") })
+	poll.Contains(t, "OK", func() string { return primary.reply("ACL SETUSER app on >pw +ping") })
 	primary.do("CONFIG SET cluster-autopilot join")
 	lost := g.without(primary)
 	for _, n := range lost {
 		n.Crash()
 	}
-	awaitText(t, "to be replaced by a node with its name", func() string { return primary.status("waits-for") })
+	poll.Contains(t, "to be replaced by a node with its name", func() string { return primary.status("waits-for") })
 	for _, n := range lost {
 		require.NoError(t, os.RemoveAll(n.Dir))
 		require.NoError(t, os.Mkdir(n.Dir, 0o755))

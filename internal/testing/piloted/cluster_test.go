@@ -10,11 +10,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
@@ -72,7 +72,7 @@ func (g *group) add(count int) *group {
 // settle waits until the nodes are ready, know just each other, and have nothing left to do for so many shards.
 func settle(t *testing.T, shards int, nodes ...*node) {
 	t.Helper()
-	await(t, "the cluster to settle", func() string {
+	poll.Equal(t, "", func() string {
 		for _, n := range nodes {
 			info := n.reply("CLUSTER INFO")
 			got := fmt.Sprintln(n.status("state"), n.status("shards"), client.InfoField(info, "cluster_state"), client.InfoField(info, "cluster_known_nodes"), n.probe("/readyz"))
@@ -81,26 +81,7 @@ func settle(t *testing.T, shards int, nodes ...*node) {
 			}
 		}
 		return ""
-	})
-}
-
-// await waits until obstacle returns "".
-func await(t *testing.T, what string, obstacle func() string) {
-	t.Helper()
-	for began, why := time.Now(), obstacle(); why != ""; why = obstacle() {
-		require.Less(t, time.Since(began), time.Minute, "timed out waiting for %s: %s", what, why)
-		time.Sleep(min(time.Since(began)/4, 150*time.Millisecond)) // Polling is expensive under the race detector.
-	}
-}
-
-func awaitText(t *testing.T, want string, read func() string) {
-	t.Helper()
-	await(t, strconv.Quote(want), func() string {
-		if got := read(); !strings.Contains(got, want) {
-			return "got " + got
-		}
-		return ""
-	})
+	}, "the cluster to settle")
 }
 
 func (n *node) do(command string) testserver.Value {
@@ -140,7 +121,7 @@ func (n *node) probe(path string) string {
 func (n *node) route(args ...string) (v resp.Value) {
 	n.t.Helper()
 	addr := n.Addr
-	await(n.t, args[0], func() string {
+	poll.Equal(n.t, "", func() string {
 		var err error
 		if v, err = testserver.Do(addr, args...); err == nil {
 			return ""
@@ -149,7 +130,7 @@ func (n *node) route(args ...string) (v resp.Value) {
 			addr = strings.Fields(v.Str)[2]
 		}
 		return err.Error()
-	})
+	}, args[0])
 	return v
 }
 

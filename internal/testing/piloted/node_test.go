@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestProbesWithoutTheAutopilot(t *testing.T) {
@@ -23,10 +25,10 @@ func TestProbesWithoutTheAutopilot(t *testing.T) {
 
 	primary := launch(t, 0)
 	replica := launch(t, 0, "--replicaof", "127.0.0.1", strconv.Itoa(primary.Port))
-	awaitText(t, "200 ok", func() string { return replica.probe("/readyz") })
+	poll.Contains(t, "200 ok", func() string { return replica.probe("/readyz") })
 	require.Equal(t, "200 ok", primary.probe("/readyz"))
 	primary.Crash()
-	awaitText(t, "503 replica_not_synchronized", func() string { return replica.probe("/readyz") })
+	poll.Contains(t, "503 replica_not_synchronized", func() string { return replica.probe("/readyz") })
 	require.Equal(t, "200 ok", replica.probe("/livez"))
 }
 
@@ -36,7 +38,7 @@ func TestOpenBusAndDefaultName(t *testing.T) {
 	hostname, err := os.Hostname()
 	require.NoError(t, err)
 	waitsFor := func() string { return n.status("waits-for") }
-	awaitText(t, "2 nodes to form", waitsFor)
+	poll.Contains(t, "2 nodes to form", waitsFor)
 	n.do("CLUSTER SAVECONFIG")
 	conf, err := os.ReadFile(filepath.Join(n.Dir, "nodes.conf"))
 	require.NoError(t, err)
@@ -52,7 +54,7 @@ func TestOpenBusAndDefaultName(t *testing.T) {
 	}
 	require.Equal(t, "OK", ask("CONFIG SET requirepass password"))
 	require.Equal(t, "OK", ask("AUTH password"))
-	awaitText(t, "cluster_autopilot_waits_for:cluster-secret or tls-cluster", func() string { return ask("INFO cluster") })
+	poll.Contains(t, "cluster_autopilot_waits_for:cluster-secret or tls-cluster", func() string { return ask("INFO cluster") })
 	require.Equal(t, "OK", ask("CONFIG SET cluster-secret a-secret-of-some-length"))
-	awaitText(t, "cluster_autopilot_waits_for:2 nodes to form", func() string { return ask("INFO cluster") })
+	poll.Contains(t, "cluster_autopilot_waits_for:2 nodes to form", func() string { return ask("INFO cluster") })
 }

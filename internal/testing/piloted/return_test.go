@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -32,7 +33,7 @@ func TestEmptiedNodeTakesItsPlace(t *testing.T) {
 	n := g.withRole("master")
 	old := n.id()
 	n.loseDisk()
-	awaitText(t, "200 ok", func() string { return n.probe("/readyz") })
+	poll.Contains(t, "200 ok", func() string { return n.probe("/readyz") })
 	require.Equal(t, strconv.Itoa(keys), n.do("DBSIZE").Str, "it is ready only with the data")
 	settle(t, 1, g.nodes...)
 	require.NotEqual(t, old, n.id())
@@ -46,19 +47,19 @@ func TestRebuiltNodeServesAfterItsNameWasRemoved(t *testing.T) {
 	settle(t, 2, g.nodes...)
 	g.nodes[0].fill()
 	for _, n := range g.nodes {
-		awaitText(t, "true", func() string { return strconv.FormatBool(n.reply("DBSIZE") != "0") })
+		poll.Contains(t, "true", func() string { return strconv.FormatBool(n.reply("DBSIZE") != "0") })
 	}
 	n := g.withRole("slave")
 	name, other := n.info("cluster_autopilot_node_name"), g.without(n)[0]
 	other.do("CLUSTER AUTOPILOT SCALE REMOVE " + name)
 	n.loseDisk()
-	awaitText(t, "slave", func() string { return n.info("role") })
+	poll.Contains(t, "slave", func() string { return n.info("role") })
 }
 
 // forget removes a node that does not answer, as the autopilot would after an hour. A spare takes its vote.
 func (g *group) forget(n *node, id string) {
 	other := g.without(n)[0]
-	awaitText(g.t, "OK", func() string {
+	poll.Contains(g.t, "OK", func() string {
 		for line := range strings.Lines(other.reply("CLUSTER NODES")) {
 			if strings.HasPrefix(line, id) && (!strings.Contains(line, ",fail ") || strings.Contains(line, "0-16383")) {
 				return line
@@ -86,13 +87,13 @@ func TestForgottenNodeKeepsItsFilesAndRejoins(t *testing.T) {
 			settle(t, 1, g.add(1).nodes...)
 			g.nodes[0].fill()
 			for _, n := range g.nodes[:3] {
-				awaitText(t, "keys=40,", func() string { return n.info("db0") })
+				poll.Contains(t, "keys=40,", func() string { return n.info("db0") })
 			}
 			n := g.withRole(c.role)
 			old := n.id()
 			if c.restarts {
 				n.do("BGREWRITEAOF")
-				awaitText(t, "00", func() string { return n.info("aof_rewrite_scheduled") + n.info("aof_rewrite_in_progress") })
+				poll.Contains(t, "00", func() string { return n.info("aof_rewrite_scheduled") + n.info("aof_rewrite_in_progress") })
 				n.Crash()
 				g.forget(n, old)
 				require.NoError(t, n.Restart())
@@ -115,7 +116,7 @@ func TestForgottenNodeKeepsItsFilesAndRejoins(t *testing.T) {
 			reader.verify()
 
 			g.nodes[0].do("CLUSTER AUTOPILOT SCALE REPLICAS 3")
-			awaitText(t, "keys=40,", func() string { return n.info("db0") })
+			poll.Contains(t, "keys=40,", func() string { return n.info("db0") })
 			n.verify()
 		})
 	}
@@ -134,7 +135,7 @@ func TestRemovedNodeStaysOutUntilItRestarts(t *testing.T) {
 	}
 	settle(t, 1, g.nodes[:3]...)
 	for _, n := range g.nodes[3:] {
-		awaitText(t, "an operator has removed it", func() string { return n.status("waits-for") })
+		poll.Contains(t, "an operator has removed it", func() string { return n.status("waits-for") })
 		require.Equal(t, "503 cluster: this node was removed from the cluster", n.probe("/readyz"))
 	}
 
@@ -158,22 +159,22 @@ func TestForgottenNodeDropsSharedUsers(t *testing.T) {
 	settle(t, 1, g.nodes...)
 	settle(t, 1, g.add(1).nodes...)
 	first, n := g.nodes[0], g.nodes[3]
-	awaitText(t, "current", func() string { return first.info("cluster_shared_state") })
+	poll.Contains(t, "current", func() string { return first.info("cluster_shared_state") })
 	for _, user := range []string{"deleted", "kept"} {
 		first.do("ACL SETUSER " + user + " on >secret")
-		awaitText(t, "OK", func() string { return n.reply("AUTH " + user + " secret") })
+		poll.Contains(t, "OK", func() string { return n.reply("AUTH " + user + " secret") })
 	}
 	old := n.id()
 	require.NoError(t, n.Signal(syscall.SIGSTOP))
 	g.forget(n, old)
 	first.do("ACL DELUSER deleted")
 	require.NoError(t, n.Signal(syscall.SIGCONT))
-	await(t, "the node to rejoin", func() string {
+	poll.Equal(t, "", func() string {
 		if n.id() == old {
 			return "it has its old ID"
 		}
 		require.NotEqual(t, "OK", n.reply("AUTH deleted secret"))
 		return strings.TrimPrefix(n.probe("/readyz"), "200 ok")
-	})
-	awaitText(t, "OK", func() string { return n.reply("AUTH kept secret") })
+	}, "the node to rejoin")
+	poll.Contains(t, "OK", func() string { return n.reply("AUTH kept secret") })
 }

@@ -10,13 +10,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 )
 
 func TestFormsAndScales(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, "--cluster-shards 2 --cluster-durability sync --appendonly yes").add(3)
 	first := g.nodes[0]
-	awaitText(t, "4 nodes to form 2 shards", func() string { return first.status("waits-for") })
+	poll.Contains(t, "4 nodes to form 2 shards", func() string { return first.status("waits-for") })
 	require.Equal(t, "forming", first.info("cluster_autopilot_state"))
 	require.Equal(t, "503 cluster: the cluster has not formed yet", first.probe("/readyz"))
 	require.Equal(t, "200 ok", first.probe("/livez"))
@@ -48,7 +49,7 @@ func TestFormsAndScales(t *testing.T) {
 	require.Equal(t, "3", client.InfoField(first.reply("CLUSTER INFO"), "cluster_size"))
 	first.verify()
 	for _, n := range g.nodes {
-		awaitText(t, "called", func() string { return n.reply("FCALL_RO f 0") })
+		poll.Contains(t, "called", func() string { return n.reply("FCALL_RO f 0") })
 	}
 
 	first.do("CLUSTER AUTOPILOT SCALE SHARDS 2")
@@ -72,7 +73,7 @@ func TestReleasedReplicaStaysEmpty(t *testing.T) {
 			settle(t, 1, g.nodes...)
 			first.fill()
 			for _, n := range g.nodes {
-				awaitText(t, "keys=40,", func() string { return n.info("db0") })
+				poll.Contains(t, "keys=40,", func() string { return n.info("db0") })
 				n.do("SAVE")
 			}
 			settle(t, 1, g.add(1).nodes...)
@@ -85,8 +86,8 @@ func TestReleasedReplicaStaysEmpty(t *testing.T) {
 			first.do("CLUSTER AUTOPILOT PAUSE") // or it is forgotten while it is down
 			released.Crash()
 			require.NoError(t, released.Restart())
-			awaitText(t, "200 ok", func() string { return released.probe("/readyz") })
-			await(t, "no keys", func() string { return released.info("db0") })
+			poll.Contains(t, "200 ok", func() string { return released.probe("/readyz") })
+			poll.Equal(t, "", func() string { return released.info("db0") }, "no keys")
 			require.NotContains(t, released.reply("CLUSTER NODES"), "[")
 			require.True(t, slices.ContainsFunc(g.nodes, func(n *node) bool { return n.info("connected_slaves") == "2" }))
 			first.verify()

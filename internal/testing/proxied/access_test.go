@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/certgen"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -48,7 +49,7 @@ func TestOwnerEnforcesTheUser(t *testing.T) {
 	c = nodes[0].client(0)
 	c.expect("AUTH app pw;GET a", "+OK", `$"1"`)
 	nodes[2].do("CLIENT KILL USER app")
-	await(t, "the node to close it", func() bool { return !strings.Contains(nodes[2].do("CLIENT LIST").Str, "user=app") })
+	poll.Until(t, func() bool { return !strings.Contains(nodes[2].do("CLIENT LIST").Str, "user=app") }, "the node to close it")
 	c.expect("SET a 2", "closed")
 }
 

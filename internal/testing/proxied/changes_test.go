@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -87,7 +88,7 @@ func TestFailedShard(t *testing.T) {
 	idle.expect("SET c 1;WAIT 1 0", "+OK", ":1")
 	waiting.expect("GET c", `$"1"`)
 	for _, n := range []*node{nodes[0], nodes[2]} {
-		await(t, "the replica to be known", func() bool { return len(n.do("CLUSTER REPLICAS "+nodes[1].id).Elems) == 1 })
+		poll.Until(t, func() bool { return len(n.do("CLUSTER REPLICAS "+nodes[1].id).Elems) == 1 }, "the replica to be known")
 	}
 
 	require.NoError(t, nodes[1].Signal(syscall.SIGSTOP))

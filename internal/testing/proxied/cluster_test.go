@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
@@ -56,7 +56,7 @@ func form(t *testing.T, size int, directives ...string) (c cluster) {
 		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{n.Server}, size))
 	}
 	for _, n := range c {
-		await(t, "the pinned databases", func() bool { return n.client(c.databaseOn(0)).reply("DBSIZE") == ":0" })
+		poll.Equal(t, ":0", func() string { return n.client(c.databaseOn(0)).reply("DBSIZE") }, "the pinned databases")
 	}
 	return c
 }
@@ -87,7 +87,7 @@ func (n *node) info(field string) string { return client.InfoField(n.do("INFO ev
 
 func (n *node) awaitInfo(field, want string) {
 	n.t.Helper()
-	await(n.t, field+" "+want, func() bool { return n.info(field) == want })
+	poll.Until(n.t, func() bool { return n.info(field) == want }, field+" "+want)
 }
 
 func (n *node) replicate(primary *node) {
@@ -104,20 +104,13 @@ func (c cluster) move(slot slots.Slot, from, to *node) {
 
 func (c cluster) awaitOwner(slot slots.Slot, to *node) {
 	for _, n := range c {
-		await(n.t, "the new owner", func() bool {
+		poll.Until(n.t, func() bool {
 			return slices.ContainsFunc(n.do("CLUSTER SLOTS").Elems, func(r testserver.Value) bool {
 				first, _ := strconv.Atoi(r.Elems[0].Str)
 				last, _ := strconv.Atoi(r.Elems[1].Str)
 				return first <= int(slot) && int(slot) <= last && r.Elems[2].Elems[2].Str == to.id
 			})
-		})
-	}
-}
-
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for began := time.Now(); !done(); time.Sleep(5 * time.Millisecond) {
-		require.Less(t, time.Since(began), time.Minute, "timed out waiting for %s", what)
+		}, "the new owner")
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -98,10 +99,10 @@ func TestSubscriber(t *testing.T) {
 	c.receives(`*[$"message" $"news" $"now"]`)
 	c.expect("UNSUBSCRIBE;GET a;SUBSCRIBE news", `*[$"unsubscribe" $"news" :0]`, `$"1"`, `*[$"subscribe" $"news" :1]`)
 
-	await(t, "the output limit", func() bool {
+	poll.Until(t, func() bool {
 		nodes[0].do("PUBLISH news " + strings.Repeat("x", 200<<10))
 		return nodes[0].info("client_output_buffer_limit_disconnections") == "1"
-	})
+	}, "the output limit")
 	nodes[0].awaitInfo("pubsub_channels", "0")
 }
 

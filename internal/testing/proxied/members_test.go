@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // formWithSpares adds a replica and a node without slots to the three primaries.
@@ -81,7 +83,7 @@ func TestClientsOfAllNodes(t *testing.T) {
 
 	c = nodes[4].client(pinned)
 	c.expect("SSUBSCRIBE news", "*[...")
-	await(t, "the subscriber", func() bool { return len(admin.listed("CLIENT LIST TYPE pubsub", "id")) == 1 })
+	poll.Until(t, func() bool { return len(admin.listed("CLIENT LIST TYPE pubsub", "id")) == 1 }, "the subscriber")
 	admin.expect("CLIENT KILL TYPE normal;CLIENT KILL TYPE replica;CLIENT KILL TYPE pubsub", ":0", ":0", ":1")
 	c.receives("closed")
 
@@ -150,9 +152,9 @@ func TestPubSubWithFailedNodes(t *testing.T) {
 	c.expect("PUBSUB NUMSUB news", "-CLUSTERDOWN Node...")
 
 	nodes[:3].all("CONFIG SET cluster-node-timeout 1000")
-	await(t, "the failure", func() bool {
+	poll.Until(t, func() bool {
 		return regexp.MustCompile(nodes[3].id + ` \S+ master,fail `).MatchString(nodes[0].do("CLUSTER NODES").Str)
-	})
+	}, "the failure")
 	nodes[:3].all("CONFIG SET cluster-node-timeout 10000")
 	c.expect("PUBSUB NUMSUB news", `*[$"news" :0]`)
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -127,11 +128,11 @@ func TestOnlySubscribersThatMayMissMessagesAreClosed(t *testing.T) {
 
 	// The links stay down for a moment, which a slow machine may miss.
 	events = subscriber("SUBSCRIBE __keyevent@0__:del")
-	await(t, "a lost message", func() bool {
+	poll.Until(t, func() bool {
 		nodes[2].do("DEBUG CLUSTERLINK KILL ALL " + nodes[1].id)
 		nodes[2].do("PUBLISH news lost")
 		return news.next() == "closed"
-	})
+	}, "a lost message")
 	open(events)
 
 	news = subscriber("SUBSCRIBE news")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -46,8 +47,8 @@ func formWithReplica(t *testing.T, directives ...string) cluster {
 	nodes := form(t, 4, directives...)
 	nodes[3].replicate(nodes[0])
 	for _, n := range nodes {
-		await(t, "the replica to be known", func() bool { return len(n.do("CLUSTER REPLICAS "+nodes[0].id).Elems) == 1 })
-		await(t, "the bus links", func() bool { return !strings.Contains(n.do("CLUSTER NODES").Str, "disconnected") })
+		poll.Until(t, func() bool { return len(n.do("CLUSTER REPLICAS "+nodes[0].id).Elems) == 1 }, "the replica to be known")
+		poll.Until(t, func() bool { return !strings.Contains(n.do("CLUSTER NODES").Str, "disconnected") }, "the bus links")
 	}
 	return nodes
 }
@@ -113,7 +114,7 @@ func TestInvalidationsKeepTheCacheValid(t *testing.T) {
 	nodes[1].do("SET c 2")
 	for range 3 {
 		retries := nodes[2].info("errorstat_TRYAGAIN")
-		await(t, "another attempt", func() bool { return nodes[2].info("errorstat_TRYAGAIN") != retries })
+		poll.Until(t, func() bool { return nodes[2].info("errorstat_TRYAGAIN") != retries }, "another attempt")
 	}
 	nodes[2].do("CLUSTER SETSLOT " + slot + " STABLE")
 	c.receives(`*[$"1" $"1" (null _)]`, invalidates("c"))
@@ -156,7 +157,7 @@ func TestTrackingRedirect(t *testing.T) {
 		resp3.receives(invalidates("b"))
 
 		resp3.Close()
-		await(t, "the end of the target", func() bool { return n.do("CLIENT LIST ID "+id3).Str == "" })
+		poll.Equal(t, "", func() string { return n.do("CLIENT LIST ID " + id3).Str }, "the end of the target")
 		c.expect("GET a;SET a 1", `$"1"`, "+OK", `>[$"tracking-redir-broken" :`+id3+"]")
 		require.Contains(t, c.reply("CLIENT TRACKINGINFO"), "broken_redirect")
 		c.expect("CLIENT TRACKING ON REDIRECT "+id3+";RESET", "-ERR The client ID you want...", "+RESET")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/slots"
 )
 
@@ -40,10 +41,10 @@ func TestWaitNeverConfirmsALostWrite(t *testing.T) {
 	queues.expect("WATCH {c}2;MULTI;SET c new;EXEC", "+OK", "+OK", "+QUEUED", "*[+OK]")
 	nodes[3].do("CLUSTER FAILOVER TAKEOVER")
 	nodes[1].awaitInfo("master_link_status", "up")
-	await(t, "the proxy to know the new primary", func() bool {
+	poll.Until(t, func() bool {
 		_, err := nodes[0].Do("CLUSTER", "REPLICAS", nodes[1].id)
 		return err != nil
-	})
+	}, "the proxy to know the new primary")
 
 	for _, c := range []*conn{repeats, queues, pinned} {
 		c.expect("WAIT 1 0;WAIT 1 0;WAITAOF 1 1 0;WAIT x 0;WAIT 1 0", ":0", ":0", "*[:0 :0]", "-ERR value is not...", ":0")

@@ -16,6 +16,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/signer"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -87,16 +88,12 @@ func Launch() (s *Server, stop func(), err error) {
 	}
 
 	s = &Server{Endpoint: fmt.Sprint("http://127.0.0.1:", port), Bucket: "archive", PID: cmd.Process.Pid, log: log.Name()}
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(50 * time.Millisecond) {
-		if err = s.prepare(); err == nil {
-			return s, stop, nil
-		}
-		if time.Now().After(deadline) {
-			err = fmt.Errorf("the S3 server did not start: %w\n%s", err, s.logTail())
-			stop()
-			return nil, nil, err
-		}
+	if err := poll.Wait(s.prepare); err != nil {
+		err = fmt.Errorf("the S3 server did not start: %w\n%s", err, s.logTail())
+		stop()
+		return nil, nil, err
 	}
+	return s, stop, nil
 }
 
 func (s *Server) logTail() []byte {

@@ -3,14 +3,16 @@
 package scenarios
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"clusternode/internal/testing/testserver"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // loading restarts a killed node, and sends commands as soon as it loads.
@@ -18,15 +20,16 @@ func (n *node) loading(commands ...string) {
 	n.t.Helper()
 	sent := make(chan error, 1)
 	go func() {
-		for end := time.Now().Add(patience); ; time.Sleep(time.Millisecond) {
+		err := poll.Every(time.Millisecond, poll.Limit).Wait(func() error {
 			v, err := n.ask("INFO", "persistence")
-			if err == nil && strings.Contains(v.Str, "\nloading:1") {
-				break
+			if err == nil && !strings.Contains(v.Str, "\nloading:1") {
+				return errors.New("the node is not loading")
 			}
-			if time.Now().After(end) {
-				sent <- err
-				return
-			}
+			return err
+		})
+		if err != nil {
+			sent <- err
+			return
 		}
 		for _, c := range commands {
 			if _, err := n.ask(strings.Fields(c)...); err != nil {

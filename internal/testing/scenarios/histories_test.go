@@ -11,11 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"clusternode/internal/testing/difftest"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
-
-	"github.com/stretchr/testify/require"
 )
 
 // TestHistories plays random commands of every family on the primary and compares what clients can read there and on its
@@ -101,7 +102,7 @@ func ended(err error) bool {
 func agree(t *testing.T, primary, replica *node, h difftest.History) {
 	t.Helper()
 	var last string
-	for deadline := time.Now().Add(min(patience, 15*time.Second)); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+	for range poll.Within(patience) {
 		if last = difference(contents(t, primary), contents(t, replica)); last == "" {
 			return
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -89,14 +90,14 @@ func TestNewerClusterManagers(t *testing.T) {
 			agree := func(slots string) {
 				t.Helper()
 				for i := range nodes {
-					require.Eventually(t, func() bool {
+					poll.Until(t, func() bool {
 						for entry := range strings.Lines(ask(i, "CLUSTER", "NODES")) {
 							if strings.HasPrefix(entry, added) {
 								return strings.HasSuffix(entry, " connected"+slots+"\n")
 							}
 						}
 						return false
-					}, time.Minute, 10*time.Millisecond)
+					})
 				}
 			}
 			manage("create", seed, nodes[1].Addr, nodes[2].Addr)

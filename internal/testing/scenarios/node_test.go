@@ -11,9 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/testing/testserver"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // patience is the limit of everything awaited. Nothing is late on a busy machine; what never comes fails. $PATIENCE shortens it
@@ -179,8 +180,10 @@ func (n *node) await(field, want string) {
 // until waits for a condition; when it never comes, the story ends with what the node says of itself.
 func (n *node) until(what string, holds func() bool) {
 	n.t.Helper()
-	if eventually(holds) {
-		return
+	for range poll.Within(patience) {
+		if holds() {
+			return
+		}
 	}
 	v, err := n.ask("INFO", "replication")
 	n.t.Fatalf("%s on port %d: no %s within %s\n%v %s", n.Binary.Name, n.Port, what, patience, err, v.Str)
@@ -189,20 +192,10 @@ func (n *node) until(what string, holds func() bool) {
 // untilQuietly is until for a node that cannot answer.
 func (n *node) untilQuietly(what string, holds func() bool) {
 	n.t.Helper()
-	if !eventually(holds) {
-		n.t.Fatalf("%s on port %d: no %s within %s", n.Binary.Name, n.Port, what, patience)
-	}
+	poll.Within(patience).Until(n.t, holds, "%s on port %d: %s", n.Binary.Name, n.Port, what)
 }
 
 // eventually says whether the condition comes to hold.
-func eventually(holds func() bool) bool {
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			return false
-		}
-	}
-	return true
-}
 
 // logs waits until the log holds the text.
 func (n *node) logs(text string) {

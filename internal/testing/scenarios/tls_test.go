@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/certgen"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -33,12 +34,12 @@ func startTLSServer(t *testing.T, oracle string, files certgen.Files, args ...st
 	require.NoError(t, err)
 	args = append(append(files.Args(), "--tls-replication", "yes", "--tls-cluster", "yes", "--repl-diskless-sync-delay", "0"), args...)
 	s := &tlsServer{process: testserver.Start(t, bin, testserver.Options{Args: args})}
-	require.Eventually(t, func() bool { // another test may take the port first
+	poll.Until(t, func() bool { // another test may take the port first
 		port, _ := testserver.FreePort()
 		s.port = strconv.Itoa(port)
 		reply, err := s.process.Do("CONFIG", "SET", "tls-port", s.port)
 		return err == nil && port != 0 && !reply.IsError()
-	}, time.Minute, 10*time.Millisecond)
+	})
 	s.Client = redis.NewClient(&redis.Options{Addr: "127.0.0.1:" + s.port, TLSConfig: files.ClientConfig(),
 		MaxRetries: -1, DialTimeout: time.Minute, ReadTimeout: time.Minute})
 	t.Cleanup(func() { s.Close() })
@@ -47,7 +48,7 @@ func startTLSServer(t *testing.T, oracle string, files certgen.Files, args ...st
 
 func (s *tlsServer) awaitInfo(t *testing.T, text string) {
 	t.Helper()
-	require.Eventually(t, func() bool { return strings.Contains(s.Info(t.Context()).Val(), text) }, time.Minute, 20*time.Millisecond, text)
+	poll.Contains(t, text, func() string { return s.Info(t.Context()).Val() }, text)
 }
 
 func (s *tlsServer) replicate(t *testing.T, primary *tlsServer) {
@@ -68,7 +69,7 @@ func TestTLSWithRealServers(t *testing.T) {
 				ctx := t.Context()
 				from, to := startTLSServer(t, pair[0], files, "--rdbcompression", "no"), startTLSServer(t, pair[1], files)
 				arrives := func(key string) {
-					require.Eventually(t, func() bool { return to.Get(ctx, key).Val() == long }, time.Minute, 20*time.Millisecond, key)
+					poll.Until(t, func() bool { return to.Get(ctx, key).Val() == long }, key)
 				}
 				require.NoError(t, from.Set(ctx, "migrated", long, 0).Err())
 				require.NoError(t, from.Migrate(ctx, "127.0.0.1", to.port, "migrated", 0, time.Minute).Err())
@@ -97,7 +98,7 @@ func TestTLSKillLosesNoAcknowledgedWrite(t *testing.T) {
 		primary, replica := startTLSServer(t, "", files), startTLSServer(t, "", files)
 		replica.replicate(t, primary)
 		require.NoError(t, primary.Set(ctx, "n", 0, 0).Err())
-		require.Eventually(t, func() bool { return replica.Exists(ctx, "n").Val() == 1 }, time.Minute, 10*time.Millisecond)
+		poll.Until(t, func() bool { return replica.Exists(ctx, "n").Val() == 1 })
 		var acknowledged atomic.Int64
 		var writers sync.WaitGroup
 		for range 8 {
@@ -107,7 +108,7 @@ func TestTLSKillLosesNoAcknowledgedWrite(t *testing.T) {
 				}
 			})
 		}
-		require.Eventually(t, func() bool { return acknowledged.Load() > 1000 }, time.Minute, time.Millisecond)
+		poll.Until(t, func() bool { return acknowledged.Load() > 1000 })
 		primary.process.Crash()
 		writers.Wait()
 		replica.awaitInfo(t, "master_link_status:down")

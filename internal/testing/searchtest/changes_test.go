@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
@@ -154,7 +155,7 @@ func TestIndexHidesWhatHasExpired(t *testing.T) {
 	n.line("HPEXPIRE k:fields 50 FIELDS 2 n x")
 	n.line("SET clock v PX 60")
 	n.line("WAIT 1 0")
-	await(t, "the keys to expire", func() bool { return replica.line("EXISTS clock").Str == "0" })
+	poll.Equal(t, "0", func() string { return replica.line("EXISTS clock").Str }, "the keys to expire")
 	for _, n := range []*node{n, replica} {
 		require.Equal(t, "1", n.line("EVAL_RO return(redis.call(unpack(ARGV))) 0", searchNumbers("hash")...).Elems[0].Str)
 		require.Equal(t, "1", n.do(searchNumbers("hash")...).Elems[0].Str)
@@ -165,7 +166,7 @@ func TestIndexHidesWhatHasExpired(t *testing.T) {
 	n.line("DEBUG SET-ACTIVE-EXPIRE 1")
 	n.line("PEXPIRE kept 50")
 	n.line("HPEXPIRE k:field 50 FIELDS 1 x")
-	await(t, "active expiry to reach the index", func() bool { return n.info("search", "search_documents") == "0" })
+	poll.Equal(t, "0", func() string { return n.info("search", "search_documents") }, "active expiry to reach the index")
 }
 
 // pipelineWrites sends commands without waiting, and returns how many fail.

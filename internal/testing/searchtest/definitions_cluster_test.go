@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -31,11 +32,11 @@ func startSharing(t *testing.T, directives ...string) (nodes []*node) {
 	}
 	require.NoError(t, testserver.AwaitAddrs(addrs, 3))
 	nodes[2].line("CLUSTER REPLICATE", nodes[0].line("CLUSTER MYID").Str)
-	await(t, "the replica", func() bool { return nodes[2].info("replication", "master_link_status") == "up" })
+	poll.Equal(t, "up", func() string { return nodes[2].info("replication", "master_link_status") }, "the replica")
 	for _, n := range nodes {
-		await(t, "the voters", func() bool {
+		poll.Until(t, func() bool {
 			return n.info("cluster", "cluster_voters_state") == "on" && !n.try("CLUSTER", "SHARED", "DUMP").IsError()
-		})
+		}, "the voters")
 	}
 	return nodes
 }
@@ -55,7 +56,7 @@ func (n *node) addBooks(count int) {
 
 func awaitDefinitions(want string, nodes ...*node) {
 	for _, n := range nodes {
-		await(n.t, "the definitions", func() bool { return n.try("FT._DUMP").Str == want })
+		poll.Until(n.t, func() bool { return n.try("FT._DUMP").Str == want }, "the definitions")
 	}
 }
 

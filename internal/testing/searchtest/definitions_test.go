@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 )
 
 // script runs commands that are separated by semicolons.
@@ -43,7 +44,7 @@ func (n *node) definitions() string { return n.do("FT._DUMP").Str }
 // requireDocuments waits until the index is built.
 func (n *node) requireDocuments(index string, want int) {
 	n.t.Helper()
-	await(n.t, "the index", func() bool { return client.FieldOf(n.do("FT.INFO", index), "indexing") == "0" })
+	poll.Equal(n.t, "0", func() string { return client.FieldOf(n.do("FT.INFO", index), "indexing") }, "the index")
 	require.Equal(n.t, strconv.Itoa(want), client.FieldOf(n.do("FT.INFO", index), "num_docs"))
 }
 
@@ -154,7 +155,7 @@ func TestDefinitionsSurviveRestarts(t *testing.T) {
 			n.do("FT.CREATE", "\xff\r\n\x00", "PREFIX", "1", "\xfe ", "SCHEMA", "\x00", "TAG")
 			want := n.definitions()
 			n.line(c.save)
-			await(t, "the rewrite", func() bool { return n.info("persistence", "aof_rewrite_in_progress") == "0" })
+			poll.Equal(t, "0", func() string { return n.info("persistence", "aof_rewrite_in_progress") }, "the rewrite")
 			require.Equal(t, want, n.definitions())
 			n.restart()
 			require.Equal(t, want, n.definitions())
@@ -169,7 +170,7 @@ func TestReplicasFollowDefinitions(t *testing.T) {
 	replica.line("FT.CREATE own SCHEMA a TAG")
 	primary.script(defineBooks + "; HSET book:1 title a")
 	replica.do("REPLICAOF", "127.0.0.1", primary.Port)
-	await(t, "the link", func() bool { return replica.info("replication", "master_link_status") == "up" })
+	poll.Equal(t, "up", func() string { return replica.info("replication", "master_link_status") }, "the link")
 	replica.requireDocuments("shelf", 1)
 	replica.rejects("FT.DROPINDEX books", "READONLY")
 	for _, change := range []string{

@@ -20,6 +20,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/testing/poll"
 	"clusternode/resp"
 )
 
@@ -91,18 +92,18 @@ func TestArchiveCarriesDefinitions(t *testing.T) {
 			source.script("FT.CREATE kept SCHEMA a TAG; FT.CREATE dropped SCHEMA a TAG")
 			for _, n := range primaries {
 				n.line("CONFIG SET archive-url", url)
-				await(t, "the base", func() bool { return n.info("archive", "archive_state") == "active" })
+				poll.Equal(t, "active", func() string { return n.info("archive", "archive_state") }, "the base")
 			}
 			source.script("FT.DROPINDEX dropped; " + defineBooks)
 			if mode == "standalone" {
 				source.script("SELECT 1; FT.CREATE flushed SCHEMA a TAG; FLUSHDB")
 			}
-			await(t, "a point with the changes", func() bool {
+			poll.Until(t, func() bool {
 				time.Sleep(200 * time.Millisecond) // each attempt is a whole restore
 				target.line("FLUSHALL")
 				_, status := runTool(t.Context(), t, "restore "+target.Addr+" --yes --from "+url)
 				return status == 0 && target.definitions() == source.definitions()
-			})
+			}, "a point with the changes")
 		})
 	}
 }
@@ -130,7 +131,7 @@ func TestSyncFollowsDefinitions(t *testing.T) {
 	awaitDefinitions(source.definitions(), target)
 	source.script("FT.DROPINDEX old; FT.ALIASDEL gone; FT.ALTER books SCHEMA ADD a TAG; FT.SYNUPDATE books h a b")
 	awaitDefinitions(source.definitions(), target)
-	await(t, "the keys", func() bool { return target.line("DBSIZE").Str == "20" })
+	poll.Equal(t, "20", func() string { return target.line("DBSIZE").Str }, "the keys")
 	target.requireDocuments("shelf", 20)
 }
 
@@ -227,16 +228,16 @@ func TestRestoreFromTheAOFOfAClusterNode(t *testing.T) {
 	t.Parallel()
 	source, target := startSharing(t)[1], startNode(t)
 	source.script("FT.CREATE dropped SCHEMA a TAG; SET a v; CONFIG SET appendonly yes")
-	await(t, "the AOF", func() bool {
+	poll.Until(t, func() bool {
 		return source.info("persistence", "aof_rewrite_scheduled") == "0" && source.info("persistence", "aof_rewrite_in_progress") == "0"
-	})
+	}, "the AOF")
 	source.script("FT.DROPINDEX dropped; " + defineBooks)
 	want := source.definitions()
-	await(t, "the saved commit", func() bool {
+	poll.Until(t, func() bool {
 		content, _ := os.ReadFile(source.Dir + "/nodes.conf.shared")
 		states, _ := sharedstate.ParseFile(content)
 		return slices.ContainsFunc(states, func(h sharedstate.Held) bool { return h.Committed && catalog.Read(h.State, nil).Encode() == want })
-	})
+	}, "the saved commit")
 	source.stop()
 	requireTool(t, "restore "+target.Addr+" --yes --from "+source.Dir)
 	require.Equal(t, want, target.definitions())

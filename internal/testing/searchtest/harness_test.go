@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -109,11 +108,4 @@ func (n *node) info(section, field string) string {
 	_, rest, _ := strings.Cut(n.do("INFO", section).Str, "\n"+field+":")
 	value, _, _ := strings.Cut(rest, "\r")
 	return value
-}
-
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for began := time.Now(); !done(); time.Sleep(5 * time.Millisecond) {
-		require.Less(t, time.Since(began), time.Minute, "timed out waiting for %s", what)
-	}
 }

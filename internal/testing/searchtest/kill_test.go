@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 // endlessQuery returns a query without a timeout that would convert 500 GB of text.
@@ -28,7 +30,7 @@ func TestClientKillEndsQuery(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	require.NoError(t, n.dial().Send(endlessQuery(n)...))
-	await(t, "the query", func() bool { return strings.Contains(n.line("CLIENT LIST").Str, "cmd=ft.aggregate") })
+	poll.Contains(t, "cmd=ft.aggregate", func() string { return n.line("CLIENT LIST").Str }, "the query")
 	n.line("CLIENT KILL TYPE normal")
-	await(t, "its end", func() bool { return n.info("commandstats", "cmdstat_ft.aggregate") != "" })
+	poll.Until(t, func() bool { return n.info("commandstats", "cmdstat_ft.aggregate") != "" }, "its end")
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -238,7 +239,7 @@ func TestQueryTimeout(t *testing.T) {
 
 	// Without a timeout, it delays neither other commands nor the shutdown.
 	require.NoError(t, n.dial().Send(quotedWords(slow+" TIMEOUT 0")...))
-	await(t, "the slow query", func() bool { return strings.Contains(n.line("CLIENT LIST").Str, "cmd=ft.aggregate") })
+	poll.Contains(t, "cmd=ft.aggregate", func() string { return n.line("CLIENT LIST").Str }, "the slow query")
 	expectReplies(n, `
 		HSET 1 n -1
 		FT.SEARCH i '@n:[-1 0]' -> {~ total_results 1 warning []}

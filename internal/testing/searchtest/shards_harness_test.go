@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/searchmodel"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
@@ -44,10 +45,10 @@ func startShards(t *testing.T, directives func() []string) *shards {
 		c.nodes[i].line("CLUSTER SET-CONFIG-EPOCH", strconv.Itoa(i+1))
 	}
 	c.meet(c.nodes[1:]...)
-	await(t, "the voters", func() bool {
+	poll.Until(t, func() bool {
 		reply := c.nodes[0].try(searchmodel.Create()...)
 		return !reply.IsError() || strings.Contains(reply.Str, "already exists")
-	})
+	}, "the voters")
 	for _, n := range c.nodes {
 		awaitModelIndex(n.node)
 	}
@@ -55,7 +56,7 @@ func startShards(t *testing.T, directives func() []string) *shards {
 }
 
 func awaitModelIndex(n *node) {
-	await(n.t, "the index", func() bool { return !n.try(countAll...).IsError() })
+	poll.Until(n.t, func() bool { return !n.try(countAll...).IsError() }, "the index")
 }
 
 var countAll = []string{"FT.SEARCH", searchmodel.Index, "*", "LIMIT", "0", "0"}
@@ -82,11 +83,11 @@ func (c *shards) meet(added ...*shardNode) {
 		c.nodes[0].line("CLUSTER MEET 127.0.0.1", n.Port, n.busPort)
 	}
 	for _, n := range c.nodes {
-		await(c.t, "the cluster", func() bool {
+		poll.Until(c.t, func() bool {
 			members := n.line("CLUSTER NODES").Str
 			unknown := slices.ContainsFunc(c.nodes, func(other *shardNode) bool { return !strings.Contains(members, other.id) })
 			return !unknown && strings.Contains(n.line("CLUSTER INFO").Str, "cluster_state:ok")
-		})
+		}, "the cluster")
 	}
 }
 
@@ -101,7 +102,7 @@ func (c *shards) add() *shardNode {
 func (c *shards) addReplica(primary *shardNode) *shardNode {
 	n := c.add()
 	n.line("CLUSTER REPLICATE", primary.id)
-	await(c.t, "the replica", func() bool { return n.info("replication", "master_link_status") == "up" })
+	poll.Equal(c.t, "up", func() string { return n.info("replication", "master_link_status") }, "the replica")
 	return n
 }
 
@@ -112,7 +113,7 @@ func (c *shards) firstOwner(slot slots.Slot) *shardNode { return c.nodes[(3*int(
 func (c *shards) connect(addr string, login ...string) *node {
 	n := &node{t: c.t, Addr: addr}
 	n.conn = n.dial()
-	await(c.t, "the login", func() bool { return !n.try(append([]string{"AUTH"}, login...)...).IsError() })
+	poll.Until(c.t, func() bool { return !n.try(append([]string{"AUTH"}, login...)...).IsError() }, "the login")
 	return n
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/searchmodel"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
@@ -39,10 +40,10 @@ func TestShardsReplyAsOneNode(t *testing.T) {
 		want, got := askModel(single, m, q), askModel(coordinators[i%len(coordinators)], m, q)
 		require.Equal(t, string(testserver.AppendValue(nil, want)), string(testserver.AppendValue(nil, got)), "%q", q.Args)
 	}
-	await(t, "a replica to answer after READONLY", func() bool {
+	poll.Until(t, func() bool {
 		profile := coordinators[len(coordinators)-1].line("FT.PROFILE model SEARCH QUERY *")
 		return strings.Contains(fmt.Sprint(profile), replica.id)
-	})
+	}, "a replica to answer after READONLY")
 
 	// Each batch of a cursor is read on another node.
 	batch, seen := replica.line("FT.AGGREGATE model * LOAD 1 @__key WITHCURSOR COUNT 25"), map[string]bool{}
@@ -61,7 +62,7 @@ func TestShardsReplyAsOneNode(t *testing.T) {
 
 	slotless.line("FT.DROPINDEX model DD")
 	require.Equal(t, "0", proxy.do("DBSIZE").Str)
-	await(t, "the deletions to be replicated", func() bool { return replica.do("DBSIZE").Str == "0" })
+	poll.Equal(t, "0", func() string { return replica.do("DBSIZE").Str }, "the deletions to be replicated")
 }
 
 func TestShardsWithAnOpenSlot(t *testing.T) {
@@ -102,11 +103,11 @@ func TestShardsWithAnOpenSlot(t *testing.T) {
 // awaitRefusal expects only errors. A query may time out before it has found the reason.
 func awaitRefusal(n *node, reason string) {
 	n.t.Helper()
-	await(n.t, reason, func() bool {
+	poll.Until(n.t, func() bool {
 		reply := n.try("FT.SEARCH", searchmodel.Index, "*", "TIMEOUT", "100")
 		require.True(n.t, reply.IsError())
 		return strings.Contains(reply.Str, reason)
-	})
+	}, reason)
 }
 
 // All databases have the same names for their index and their keys, but other documents.
@@ -143,10 +144,10 @@ func TestShardsKeepDatabasesAndTenantsApart(t *testing.T) {
 	}
 	playWithTransactions()
 	replica.line("CLUSTER FAILOVER")
-	await(t, "the failover", func() bool {
+	poll.Until(t, func() bool {
 		play()
 		return owner.info("replication", "role") == "slave"
-	})
+	}, "the failover")
 	playWithTransactions()
 
 	wide.do("MULTI")

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func seededBytes(seed, n int) string {
@@ -37,10 +39,10 @@ func TestEvictionCountsIndexes(t *testing.T) {
 	n.line("CONFIG SET maxmemory 0")
 	left, _ := strconv.Atoi(n.do("DBSIZE").Str)
 	require.InDelta(t, keys*0.4, left, keys*0.2)
-	await(t, "eviction to end", func() bool { return n.line("FT.SEARCH hash * LIMIT 0 0").Elems[0].Str == n.do("DBSIZE").Str })
+	poll.Until(t, func() bool { return n.line("FT.SEARCH hash * LIMIT 0 0").Elems[0].Str == n.do("DBSIZE").Str }, "eviction to end")
 
 	n.line("FT.DROPINDEX hash")
-	await(t, "the memory to be freed", func() bool { return infoNumber(n, "memory", "used_memory") < 2*keys*dim })
+	poll.Until(t, func() bool { return infoNumber(n, "memory", "used_memory") < 2*keys*dim }, "the memory to be freed")
 }
 
 func TestBuildPausesWithoutMemory(t *testing.T) {
@@ -73,7 +75,7 @@ func TestGraphFiles(t *testing.T) {
 		pipelineWrites(n, 100+round, func(i int) []string { return []string{"HSET", fmt.Sprint("k", i), "v", seededBytes(i, 8)} })
 		requireLoads(0)
 		n.do(save)
-		await(t, "the file after "+save, func() bool { return len(files()) == 1 })
+		poll.Until(t, func() bool { return len(files()) == 1 }, "the file after "+save)
 		require.NoError(t, os.Remove(files()[0]))
 	}
 	n.line("FT.ALTER i SCHEMA ADD t TAG")
@@ -86,5 +88,5 @@ func TestGraphFiles(t *testing.T) {
 	n.start()
 	requireLoads(0)
 	n.line("FT.DROPINDEX i")
-	await(t, "the removal of the file", func() bool { return len(files()) == 0 })
+	poll.Until(t, func() bool { return len(files()) == 0 }, "the removal of the file")
 }

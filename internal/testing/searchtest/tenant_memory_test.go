@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func TestIndexesOfAFullTenant(t *testing.T) {
@@ -16,13 +18,13 @@ func TestIndexesOfAFullTenant(t *testing.T) {
 	const password, writes = "password-of-the-full-tenant", 2000
 	c := startShards(t, nil)
 	requireDocuments := func(want int) {
-		await(t, "the documents", func() bool {
+		poll.Until(t, func() bool {
 			total := 0
 			for _, n := range c.nodes {
 				total += infoNumber(n.node, "search", "search_documents")
 			}
 			return total == want
-		})
+		}, "the documents")
 	}
 	c.nodes[0].line("CLUSTER TENANT ADD full PASSWORD " + password)
 	c.nodes[0].line("CLUSTER TENANT SET full maxmemory 2mb maxmemory-policy allkeys-lru")
@@ -30,11 +32,11 @@ func TestIndexesOfAFullTenant(t *testing.T) {
 	const field = " VECTOR FLAT 6 TYPE UINT8 DIM 1000 DISTANCE_METRIC L2 "
 	n.line("FT.CREATE i SCHEMA v" + field + "v AS w" + field + "v AS x" + field)
 	require.Zero(t, pipelineWrites(n, writes, func(i int) []string { return []string{"HSET", fmt.Sprint("k", i), "v", seededBytes(i, 1000)} }))
-	await(t, "eviction to make room for the index", func() bool {
+	poll.Until(t, func() bool {
 		keys, _ := strconv.Atoi(n.do("DBSIZE").Str)
 		require.Greater(t, keys, 100)
 		return keys < 550 && n.line("FT.SEARCH i * LIMIT 0 0").Elems[0].Str == strconv.Itoa(keys)
-	})
+	}, "eviction to make room for the index")
 
 	n.do("FLUSHALL")
 	const script = "redis.call('HSET', 'k', 'f', 'v'); return redis.call('FT.SEARCH', 'i', '*')[1]"

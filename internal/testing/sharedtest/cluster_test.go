@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
@@ -50,11 +50,11 @@ func form(t *testing.T, directives ...string) (nodes []*node) {
 	for _, n := range nodes {
 		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{n.Server}, len(nodes)))
 	}
-	await(t, "three voters", func() bool {
+	poll.Until(t, func() bool {
 		return !slices.ContainsFunc(nodes, func(n *node) bool {
 			return n.info("cluster_voters_state") != "on" || n.info("cluster_voters_reachable") != "3"
 		})
-	})
+	}, "three voters")
 	return nodes
 }
 
@@ -62,8 +62,8 @@ func (n *node) meet(other *node) { n.do("CLUSTER MEET 127.0.0.1 " + strconv.Itoa
 
 // replicate makes a member the replica of another.
 func (n *node) replicate(primary *node) {
-	await(n.t, "the replica to know its primary", func() bool { return n.reply("CLUSTER REPLICATE "+primary.id) == "OK" })
-	await(n.t, "the replication link", func() bool { return n.info("master_link_status") == "up" })
+	poll.Equal(n.t, "OK", func() string { return n.reply("CLUSTER REPLICATE " + primary.id) }, "the replica to know its primary")
+	poll.Equal(n.t, "up", func() string { return n.info("master_link_status") }, "the replication link")
 }
 
 // restart kills the node, if it runs, and starts it again.
@@ -73,20 +73,13 @@ func (n *node) restart() {
 	require.NoError(n.t, n.Restart())
 }
 
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for began := time.Now(); !done(); time.Sleep(10 * time.Millisecond) {
-		require.Less(t, time.Since(began), time.Minute, "timed out waiting for %s", what)
-	}
-}
-
 // awaitCurrent waits until the nodes have applied the same, confirmed version.
 func awaitCurrent(t *testing.T, nodes ...*node) {
 	t.Helper()
-	await(t, "the nodes to apply the shared state", func() bool {
+	poll.Until(t, func() bool {
 		version := nodes[0].status("version")
 		return !slices.ContainsFunc(nodes, func(n *node) bool { return n.status("state") != "current" || n.status("applied-version") != version })
-	})
+	}, "the nodes to apply the shared state")
 }
 
 // do runs a command that must succeed. Its arguments are the words of command, and then more.

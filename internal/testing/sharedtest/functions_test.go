@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 )
 
 const shareFunctions = "CLUSTER CONFIG SET cluster-shared-functions yes"
@@ -34,7 +35,7 @@ func (n *node) libraries() string {
 func awaitLibraries(t *testing.T, want string, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
-		await(t, "the libraries "+want, func() bool { return n.libraries() == want })
+		poll.Until(t, func() bool { return n.libraries() == want }, "the libraries "+want)
 	}
 }
 
@@ -88,7 +89,7 @@ func TestFunctionCommands(t *testing.T) {
 	// A primary installs nothing during a pause, and imports no slots before it has the libraries.
 	b.do("CLIENT PAUSE 600000 WRITE")
 	a.do("FUNCTION FLUSH")
-	await(t, "the pause to be reported", func() bool { return strings.Contains(b.problems(), "write pause") })
+	poll.Contains(t, "write pause", func() string { return b.problems() }, "the pause to be reported")
 	require.Equal(t, "one=new three=3 two=2", b.libraries())
 	imports := []string{"CLUSTER SETSLOT 1 IMPORTING " + a.id, "CLUSTER SYNCSLOTS ESTABLISH " + a.id + " name 2 2"}
 	for _, command := range imports {
@@ -121,9 +122,7 @@ func TestLaterNodeAndFailover(t *testing.T) {
 	later.do("ACL SETUSER stray on nopass")
 	later.do("FUNCTION LOAD", library("stray", "1"))
 	a.meet(later)
-	await(t, "the node to serve", func() bool {
-		return strings.Contains(later.do("CLUSTER INFO").Str, "cluster_state:ok")
-	})
+	poll.Contains(t, "cluster_state:ok", func() string { return later.do("CLUSTER INFO").Str }, "the node to serve")
 	require.Equal(t, "app default", later.users())
 	later.login("app", "pw")
 	awaitLibraries(t, "one=1", later)
@@ -131,10 +130,10 @@ func TestLaterNodeAndFailover(t *testing.T) {
 	a.do("FUNCTION LOAD", library("two", "2"))
 
 	// The old primary misses a change, and the new one must make up for it.
-	await(t, "the replica to be in sync", func() bool { return a.info("in_sync_replicas") == "1" })
+	poll.Equal(t, "1", func() string { return a.info("in_sync_replicas") }, "the replica to be in sync")
 	a.Crash()
-	await(t, "a change without the primary", func() bool { return c.reply("FUNCTION LOAD REPLACE", library("one", "new")) == "one" })
-	await(t, "the failover", func() bool { return b.info("role") == "master" })
+	poll.Equal(t, "one", func() string { return c.reply("FUNCTION LOAD REPLACE", library("one", "new")) }, "a change without the primary")
+	poll.Equal(t, "master", func() string { return b.info("role") }, "the failover")
 	awaitLibraries(t, "one=new two=2", b)
 	b.do("FUNCTION DELETE two")
 	a.restart()
@@ -146,7 +145,7 @@ func TestLaterNodeAndFailover(t *testing.T) {
 	// A node that was reset keeps its users, and does not get the cluster's changes any more.
 	admin := later.login("app", "pw")
 	require.Equal(t, "OK", admin("CLUSTER RESET"))
-	await(t, "the reset", func() bool { return later.status("state") == "off" })
+	poll.Equal(t, "off", func() string { return later.status("state") }, "the reset")
 	require.Equal(t, "OK", admin("ACL SETUSER own on"))
 	require.Equal(t, "app default", b.users())
 }
@@ -165,11 +164,11 @@ func TestPromotedReplicaKeepsNewerLibraries(t *testing.T) {
 	a.do("FUNCTION LOAD REPLACE", library("one", "new"))
 	awaitLibraries(t, "one=new", replica)
 	replica.do("CLUSTER FAILOVER TAKEOVER")
-	await(t, "the new primary to hesitate", func() bool {
+	poll.Until(t, func() bool {
 		require.Equal(t, "one=new", replica.libraries())
 		return strings.Contains(replica.problems(), "a majority of the voters")
-	})
+	}, "the new primary to hesitate")
 	replica.do("DEBUG DROP-CLUSTER-PACKET-FILTER -1")
-	await(t, "the confirmation", func() bool { return replica.problems() == "" })
+	poll.Equal(t, "", func() string { return replica.problems() }, "the confirmation")
 	require.Equal(t, "one=new", replica.libraries())
 }

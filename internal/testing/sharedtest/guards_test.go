@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -165,7 +166,7 @@ func TestWithoutAMajority(t *testing.T) {
 	require.Contains(t, page("/readyz"), "503 shared_state: ")
 
 	nodes[1].restart()
-	await(t, "the node to be ready", func() bool { return page("/readyz")[:3] == "200" })
+	poll.Equal(t, "200", func() string { return page("/readyz")[:3] }, "the node to be ready")
 	require.Equal(t, "20", a.setting("hz"))
 	require.NotContains(t, a.do("INFO health").Str, "shared_state")
 }

@@ -10,24 +10,25 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/testing/poll"
 )
 
 // awaitValue waits until the node serves a key, and checks its value.
 func (n *node) awaitValue(key, want string) {
 	n.t.Helper()
-	await(n.t, "the node to serve", func() bool { _, err := n.Do("GET", key); return err == nil })
+	poll.Until(n.t, func() bool { _, err := n.Do("GET", key); return err == nil }, "the node to serve")
 	require.Equal(n.t, want, n.do("GET "+key).Str)
 }
 
 func (n *node) awaitAOF() {
-	await(n.t, "the first AOF rewrite", func() bool {
+	poll.Until(n.t, func() bool {
 		return n.info("aof_enabled") == "1" && n.info("aof_rewrite_in_progress") == "0" && n.info("aof_rewrite_scheduled") == "0"
-	})
+	}, "the first AOF rewrite")
 }
 
 // change repeats a change while the voters elect a leader.
 func (n *node) change(command string) {
-	await(n.t, command, func() bool { return n.reply(command) == "OK" })
+	poll.Equal(n.t, "OK", func() string { return n.reply(command) }, command)
 }
 
 func TestSharedAppendOnlyDecidesWhatIsLoaded(t *testing.T) {
@@ -85,7 +86,7 @@ func TestNodeThatCannotApplyAValue(t *testing.T) {
 	b.restart() // it must not take an AOF that it never had for granted
 	awaitCurrent(t, b)
 	require.NoError(t, os.Remove(obstacle))
-	await(t, "the node to try again", func() bool { return b.problems() == "" })
+	poll.Equal(t, "", func() string { return b.problems() }, "the node to try again")
 	require.Equal(t, "yes", b.setting("appendonly"))
 }
 
@@ -95,7 +96,7 @@ func TestSharedDurabilityHoldsFromTheStart(t *testing.T) {
 	primary, replica := nodes[0], nodes[1]
 	replica.replicate(primary)
 	nodes[2].do("CLUSTER CONFIG SET cluster-durability sync cluster-node-timeout 1500")
-	await(t, "the replica to be in sync", func() bool { return primary.info("in_sync_replicas") == "1" })
+	poll.Equal(t, "1", func() string { return primary.info("in_sync_replicas") }, "the replica to be in sync")
 	primary.do("SET k v")
 
 	primary.restart() // without any data file
@@ -118,15 +119,15 @@ func TestLostFilesKeepTheAOF(t *testing.T) {
 	for _, n := range nodes {
 		n.restart()
 	}
-	await(t, "the recovery", func() bool { return a.reply("CLUSTER SHARED RECOVER") == "OK" || a.status("state") == "current" })
+	poll.Until(t, func() bool { return a.reply("CLUSTER SHARED RECOVER") == "OK" || a.status("state") == "current" }, "the recovery")
 	a.restart()
 	a.awaitValue("k", "aof")
 
-	await(t, "the committed state in the file", func() bool {
+	poll.Until(t, func() bool {
 		content, _ := os.ReadFile(filepath.Join(a.Dir, "nodes.conf.shared"))
 		list, _ := sharedstate.ParseFile(content)
 		return len(list) > 0 && list[0].Committed && list[0].State != nil
-	})
+	}, "the committed state in the file")
 	a.Crash()
 	require.NoError(t, os.Remove(filepath.Join(a.Dir, "nodes.conf.settings")))
 	require.ErrorContains(t, a.Restart(), "--appendonly yes")

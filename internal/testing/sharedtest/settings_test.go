@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 )
 
 func (n *node) sharedSettings(patterns string) []string {
@@ -18,7 +19,7 @@ func (n *node) sharedSettings(patterns string) []string {
 func awaitSetting(t *testing.T, name, want string, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
-		await(t, name+" "+want, func() bool { return n.setting(name) == want })
+		poll.Until(t, func() bool { return n.setting(name) == want }, name+" "+want)
 	}
 }
 
@@ -57,14 +58,12 @@ func TestSettings(t *testing.T) {
 
 	// A node that was down, and one that joins, have the settings before they report that they serve.
 	d.Crash()
-	await(t, "a change without the node", func() bool { return c.reply("CLUSTER CONFIG SET timeout 700") == "OK" })
+	poll.Equal(t, "OK", func() string { return c.reply("CLUSTER CONFIG SET timeout 700") }, "a change without the node")
 	d.restart()
 	late := start(t, sharable)
 	a.meet(late)
 	for _, n := range []*node{d, late} {
-		await(t, "the node to serve", func() bool {
-			return client.InfoField(n.do("CLUSTER INFO").Str, "cluster_state") == "ok"
-		})
+		poll.Equal(t, "ok", func() string { return client.InfoField(n.do("CLUSTER INFO").Str, "cluster_state") }, "the node to serve")
 		require.Equal(t, "700", n.setting("timeout"))
 	}
 

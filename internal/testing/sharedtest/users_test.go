@@ -18,6 +18,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/netx/certgen"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -119,7 +120,7 @@ func TestUserCommands(t *testing.T) {
 	subscriber := b.login("app", "plain-two")
 	subscriber("SUBSCRIBE news")
 	change(nodes, 0, "ACL SETUSER app resetchannels")
-	await(t, "the subscriber to be closed", func() bool { return !strings.Contains(b.do("CLIENT LIST").Str, "user=app") })
+	poll.Until(t, func() bool { return !strings.Contains(b.do("CLIENT LIST").Str, "user=app") }, "the subscriber to be closed")
 	require.Equal(t, "app", app("ACL WHOAMI"))
 
 	// masteruser is local, and a user that deletes itself gets the reply.
@@ -189,10 +190,10 @@ func TestUserDeletedWhileNodeIsDown(t *testing.T) {
 		}
 	}
 	awaitSaved := func(n *node) {
-		await(t, "the state to be saved", func() bool {
+		poll.Until(t, func() bool {
 			content, _ := os.ReadFile(filepath.Join(n.Dir, "nodes.conf.shared")) // it may not exist yet
 			return strings.Contains(string(content), "user kept")
-		})
+		}, "the state to be saved")
 	}
 	change(nodes, 0, shareUsers)
 	change(nodes, 0, "ACL SETUSER gone on >pw +@all")
@@ -216,11 +217,11 @@ func TestUserDeletedWhileNodeIsDown(t *testing.T) {
 	require.Equal(t, wrongPass, c.reply("AUTH admin wrong"))
 
 	a.restart()
-	await(t, "the confirmation", func() bool {
+	poll.Until(t, func() bool {
 		reply := c.reply("AUTH gone pw")
 		require.NotEqual(t, "OK", reply)
 		return reply == wrongPass
-	})
+	}, "the confirmation")
 	c.login("kept", "pw")
 	require.Contains(t, kept(), "kept")
 	require.Contains(t, gone(), "default")
@@ -237,7 +238,7 @@ func TestUserDeletedWhileNodeIsDown(t *testing.T) {
 	d.restart()
 	require.Equal(t, "default kept", d.users())
 	d.do("CLUSTER RESET HARD")
-	await(t, "the reset", func() bool { return d.reply("AUTH kept pw") == wrongPass })
+	poll.Until(t, func() bool { return d.reply("AUTH kept pw") == wrongPass }, "the reset")
 }
 
 func TestTurningOffKeepsNoDeletedUser(t *testing.T) {
@@ -291,13 +292,13 @@ func TestAdopt(t *testing.T) {
 	require.Empty(t, app("PING"))
 	require.Contains(t, b.reply("ACL LOAD"), "'app' belongs to the cluster")
 	b.restart()
-	await(t, "the confirmation", func() bool {
+	poll.Until(t, func() bool {
 		reply := b.reply("AUTH app old")
 		require.NotEqual(t, "OK", reply)
 		return reply == wrongPass
-	})
+	}, "the confirmation")
 	require.NoError(t, os.Chmod(readOnly, 0o600))
-	await(t, "the file to be corrected", func() bool { return !strings.Contains(contentOf(t, readOnly), "app") && b.problems() == "" })
+	poll.Until(t, func() bool { return !strings.Contains(contentOf(t, readOnly), "app") && b.problems() == "" }, "the file to be corrected")
 
 	// A node's own masteruser wins over a shared user.
 	d := start(t, sharable+"--masteruser repl --user repl on >own --user app on >old +@all")
@@ -320,10 +321,10 @@ func TestFileCannotBringBackADeletedUser(t *testing.T) {
 
 	before := a.status("version")
 	a.do("ACL SETUSER clash on >pw")
-	await(t, "the name to be reserved", func() bool {
+	poll.Until(t, func() bool {
 		n, _ := strconv.Atoi(before)
 		return c.status("applied-version") == strconv.Itoa(n+2)
-	})
+	}, "the name to be reserved")
 	change(nodes, 0, "ACL DELUSER clash")
 	c.restart()
 	awaitCurrent(t, c, a)

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 )
@@ -96,7 +97,7 @@ func (c *conn) collect() (ended bool, err error) {
 
 // awaitMessages waits until as many messages are there to be read.
 func (c *conn) awaitMessages(n int) error {
-	for deadline := time.Now().Add(c.wait); time.Now().Before(deadline); time.Sleep(poll) {
+	for range poll.Every(pollInterval, c.wait) {
 		if ended, err := c.collect(); err != nil || ended || len(c.got) >= n {
 			return err
 		}
@@ -155,7 +156,7 @@ func (c *conn) delivered() error {
 	if err != nil {
 		return err
 	}
-	for deadline := time.Now().Add(c.wait); time.Now().Before(deadline); time.Sleep(poll / 10) {
+	for range poll.Every(pollInterval/10, c.wait) {
 		left, e := 0, error(nil)
 		if err := raw.Control(func(fd uintptr) { left, e = unix.IoctlGetInt(int(fd), unix.TIOCOUTQ) }); err != nil || e != nil || left == 0 {
 			return errors.Join(err, e)
@@ -166,21 +167,22 @@ func (c *conn) delivered() error {
 
 // awaitSome waits for a moment until as many messages are there; that fewer come is no error.
 func (c *conn) awaitSome(n int, within time.Duration) error {
-	for deadline := time.Now().Add(within); ; time.Sleep(poll / 10) {
-		if ended, err := c.collect(); err != nil || ended || len(c.got) >= n || time.Now().After(deadline) {
+	for range poll.Every(pollInterval/10, within) {
+		if ended, err := c.collect(); err != nil || ended || len(c.got) >= n {
 			return err
 		}
 	}
+	return nil
 }
 
 // next waits for a message.
 func (c *conn) next(within time.Duration) (resp.Value, error) {
-	for deadline := time.Now().Add(within); ; time.Sleep(200 * time.Microsecond) {
-		v, err := c.peek()
-		if err != errNothing || time.Now().After(deadline) {
+	for range poll.Every(200*time.Microsecond, within) {
+		if v, err := c.peek(); err != errNothing {
 			return v, err
 		}
 	}
+	return resp.Value{}, errNothing
 }
 
 // do sends a command and waits for its reply, an error reply being an error.

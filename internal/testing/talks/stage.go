@@ -8,16 +8,17 @@ import (
 	"syscall"
 	"time"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/resp"
 )
 
 const (
-	fenceRounds = 3                     // PINGs after which a server with one thread has sent all
-	quietTime   = 40 * time.Millisecond // what "is quiet" waits
-	settling    = time.Millisecond      // what has been sent may still be in the kernel's hands
-	hinted      = 2 * time.Second       // a message that was recorded earlier may come from another thread
-	poll        = time.Millisecond
-	lateFrom    = 20 * time.Millisecond // no command of a talk takes as long
+	fenceRounds  = 3                     // PINGs after which a server with one thread has sent all
+	quietTime    = 40 * time.Millisecond // what "is quiet" waits
+	settling     = time.Millisecond      // what has been sent may still be in the kernel's hands
+	hinted       = 2 * time.Second       // a message that was recorded earlier may come from another thread
+	pollInterval = time.Millisecond
+	lateFrom     = 20 * time.Millisecond // no command of a talk takes as long
 )
 
 // Stage is a server with the connections of a talk.
@@ -181,7 +182,7 @@ func (s *Stage) clientLine(c *conn) (string, error) {
 
 func (s *Stage) awaitBlocked(c *conn) error {
 	line := ""
-	for deadline := time.Now().Add(c.wait); time.Now().Before(deadline); time.Sleep(poll) {
+	for range poll.Every(pollInterval, c.wait) {
 		var err error
 		if line, err = s.clientLine(c); err != nil {
 			return err
@@ -201,7 +202,7 @@ func blocked(line string) bool {
 }
 
 func (s *Stage) awaitGone(c *conn) error {
-	for deadline := time.Now().Add(c.wait); time.Now().Before(deadline); time.Sleep(poll) {
+	for range poll.Every(pollInterval, c.wait) {
 		if line, err := s.clientLine(c); err != nil || line == "" {
 			return err
 		}

@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
+
+	"clusternode/internal/testing/poll"
 )
 
 // slotCount is the number of hash slots.
@@ -73,13 +74,7 @@ func AwaitCluster(nodes []*Server, known int) error {
 
 // AwaitAddrs is AwaitCluster for nodes by address.
 func AwaitAddrs(addrs []string, known int) error {
-	var err error
-	for deadline := time.Now().Add(DefaultTimeout); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
-		if err = checkCluster(addrs, known); err == nil {
-			return nil
-		}
-	}
-	return fmt.Errorf("the cluster is not ok within %s: %w", DefaultTimeout, err)
+	return poll.Wait(func() error { return checkCluster(addrs, known) })
 }
 
 // checkCluster returns what AwaitAddrs still waits for. It cannot use cluster_known_nodes, which counts handshakes:

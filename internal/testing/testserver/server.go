@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"clusternode/internal/testing/poll"
 	released "clusternode/internal/testserver"
 )
 
@@ -165,8 +166,7 @@ func (s *Server) run(ready time.Duration) error {
 
 // awaitPong polls until the server answers, the process ends or the time is over.
 func (s *Server) awaitPong(ready time.Duration) error {
-	deadline := time.Now().Add(ready)
-	for {
+	for range poll.Every(5*time.Millisecond, ready) {
 		select {
 		case <-s.exited:
 			return fmt.Errorf("%w: %v", errEnded, s.waitErr)
@@ -175,11 +175,8 @@ func (s *Server) awaitPong(ready time.Duration) error {
 		if s.pongs() {
 			return nil
 		}
-		if time.Now().After(deadline) {
-			return fmt.Errorf("no PONG from %s within %s", s.Addr, ready)
-		}
-		time.Sleep(5 * time.Millisecond)
 	}
+	return fmt.Errorf("no PONG from %s within %s", s.Addr, ready)
 }
 
 // pongs says whether the server is up. One that first wants a password, or that has nothing to serve before its primary

@@ -3,6 +3,7 @@
 package tutorial
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -10,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 var (
@@ -20,16 +23,17 @@ var (
 // awaitArchive waits until the newest of so many lineages has all writes so far.
 func (p *production) awaitArchive(lineages int) {
 	p.Helper()
-	for now := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+	now := time.Now()
+	poll.NoError(p, func() error {
 		output, _ := p.shell("clusternode cluster archive URL list") // It fails before the first upload.
 		listed := strings.Split(output, "Lineage ")
 		for _, period := range periodEnd.FindAllStringSubmatch(listed[len(listed)-1], -1) {
 			if end, err := time.Parse(time.RFC3339, period[1]); err == nil && end.After(now) && len(listed) > lineages {
-				return
+				return nil
 			}
 		}
-		require.Less(p, time.Since(now), patience, output)
-	}
+		return errors.New(output)
+	})
 }
 
 func TestArchiveRestore(t *testing.T) {

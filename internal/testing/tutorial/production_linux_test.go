@@ -21,6 +21,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
@@ -187,17 +188,16 @@ func (p *production) onKeys(format string) string {
 func (p *production) await(ready func(*topology.View) error) *topology.View {
 	p.Helper()
 	access := topology.Access{Ctx: p.Context(), Who: client.Credentials{Password: p.values["PASSWORD"]}}
-	for deadline := time.Now().Add(patience); ; time.Sleep(250 * time.Millisecond) {
-		v, err := access.Look(p.nodes[0].Addr)
-		if err == nil {
-			err = ready(v)
-			v.Close()
+	var v *topology.View
+	require.NoError(p, poll.Every(250*time.Millisecond, poll.Limit).Wait(func() (err error) {
+		v, err = access.Look(p.nodes[0].Addr)
+		if err != nil {
+			return err
 		}
-		if err == nil {
-			return v
-		}
-		require.True(p, time.Now().Before(deadline), "%v", err)
-	}
+		defer v.Close()
+		return ready(v)
+	}))
+	return v
 }
 
 // awaitShards waits for a settled cluster whose members are the running nodes, and whose shards have a current replica.

@@ -16,9 +16,10 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/testing/testserver"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 const (
@@ -67,8 +68,7 @@ func TestTutorial(t *testing.T) {
 		require.Regexp(t, pattern(s.output), normalize(outputs[i]), "the output of:\n%s", s.commands)
 	}
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return len(nodeFiles(dir, "node.pid")) == 0 }, time.Minute, 20*time.Millisecond,
-		"the tutorial leaves a node running")
+	poll.Until(t, func() bool { return len(nodeFiles(dir, "node.pid")) == 0 }, "the tutorial leaves a node running")
 }
 
 func readSteps(t *testing.T) []step {

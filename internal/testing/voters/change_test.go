@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 )
 
 // write increments a counter until the result is called, which checks that no command failed.
@@ -47,7 +48,7 @@ func TestChangesDoNotInterruptWrites(t *testing.T) {
 			t.Parallel()
 			nodes := shard(t, slices.Repeat([]string{"--cluster-node-timeout 15000 --cluster-voters 3 --cluster-durability " + durability}, 5)...)
 			awaitVoters(t, nodes, "on", 3)
-			await(t, "the first write", func() bool { return nodes[0].reply("SET counter 0") == "OK" })
+			poll.Equal(t, "OK", func() string { return nodes[0].reply("SET counter 0") }, "the first write")
 			stop := write(t, nodes[0])
 
 			removed := nodes[0].list("voters")[0]
@@ -113,11 +114,11 @@ func TestForceRestoresALostMajority(t *testing.T) {
 	nodes := shard(t, directives, directives, directives)
 	awaitVoters(t, nodes, "on", 3)
 	left := nodes[2]
-	await(t, "the first write", func() bool { return nodes[0].reply("SET key value") == "OK" })
-	await(t, "its replication", func() bool { return left.reply("DBSIZE") == "1" })
+	poll.Equal(t, "OK", func() string { return nodes[0].reply("SET key value") }, "the first write")
+	poll.Equal(t, "1", func() string { return left.reply("DBSIZE") }, "its replication")
 	nodes[1].Crash()
 	nodes[0].Crash()
-	await(t, "the loss of the majority", func() bool { return left.info("cluster_voters_reachable") == "1" })
+	poll.Equal(t, "1", func() string { return left.info("cluster_voters_reachable") }, "the loss of the majority")
 	require.Contains(t, left.info("problem_voter_unreachable"), "No majority is left")
 	_, advice := left.admin("check")
 	require.Contains(t, advice, "clusternode cluster voters "+left.Addr+" force")
@@ -125,7 +126,7 @@ func TestForceRestoresALostMajority(t *testing.T) {
 	left.do("CLUSTER VOTERS FORCE")
 	require.Equal(t, []string{left.id}, left.list("voters"))
 	left.do("CLUSTER FAILOVER TAKEOVER")
-	await(t, "the key", func() bool { return left.reply("GET key") == "value" })
+	poll.Equal(t, "value", func() string { return left.reply("GET key") }, "the key")
 	require.NotEmpty(t, left.info("warning_too_few_voters"))
 
 	nodes = []*node{left, start(t, directives), start(t, directives)}

@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -18,6 +17,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
@@ -62,15 +62,8 @@ func shard(t *testing.T, directives ...string) (nodes []*node) {
 func (n *node) join(primary *node) {
 	primary.do("CLUSTER MEET 127.0.0.1 " + strconv.Itoa(n.Port))
 	if n.info("cluster_witness") == "0" {
-		await(n.t, "the replica to know its primary", func() bool { return n.reply("CLUSTER REPLICATE "+primary.id) == "OK" })
-		await(n.t, "the replication link", func() bool { return n.info("master_link_status") == "up" })
-	}
-}
-
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for began := time.Now(); !done(); time.Sleep(20 * time.Millisecond) {
-		require.Less(t, time.Since(began), time.Minute, "timed out waiting for %s", what)
+		poll.Equal(n.t, "OK", func() string { return n.reply("CLUSTER REPLICATE " + primary.id) }, "the replica to know its primary")
+		poll.Equal(n.t, "up", func() string { return n.info("master_link_status") }, "the replication link")
 	}
 }
 
@@ -100,14 +93,14 @@ func (n *node) list(name string) []string {
 // awaitVoters waits until the nodes have so many voters, all reachable, and agree on the version.
 func awaitVoters(t *testing.T, nodes []*node, state string, count int) {
 	t.Helper()
-	await(t, "the state "+state+" with "+strconv.Itoa(count)+" voters", func() bool {
+	poll.Until(t, func() bool {
 		version := nodes[0].info("cluster_voters_version")
 		return !slices.ContainsFunc(nodes, func(n *node) bool {
 			v := n.do("CLUSTER VOTERS LIST")
 			return client.FieldOf(v, "state") != state || client.FieldOf(v, "reachable") != strconv.Itoa(count) ||
 				len(n.list("voters")) != count || client.FieldOf(v, "version") != version
 		})
-	})
+	}, "the state "+state+" with "+strconv.Itoa(count)+" voters")
 }
 
 // report is the result of check --json.

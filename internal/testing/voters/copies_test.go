@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 )
 
 const durable = "--cluster-durability sync --appendonly yes"
@@ -37,19 +38,19 @@ func (n *node) restartFrom(snapshot string) {
 
 func (n *node) awaitReply(command, want string) {
 	n.t.Helper()
-	await(n.t, command+" to reply "+want, func() bool { return n.reply(command) == want })
+	poll.Until(n.t, func() bool { return n.reply(command) == want }, command+" to reply "+want)
 }
 
 func (n *node) awaitInSync() {
-	await(n.t, "an in-sync replica", func() bool { return n.info("master_link_status") == "up" && n.info("in_sync_member") == "1" })
+	poll.Until(n.t, func() bool { return n.info("master_link_status") == "up" && n.info("in_sync_member") == "1" }, "an in-sync replica")
 }
 
 // awaitAdvice waits until check reports a state with a command.
 func (n *node) awaitAdvice(kind health.Kind, command string) {
-	await(n.t, "the advice "+command, func() bool {
+	poll.Until(n.t, func() bool {
 		_, out := n.admin("check")
 		return strings.Contains(out, command) && slices.Contains(n.check().kinds(), kind)
-	})
+	}, "the advice "+command)
 }
 
 // promotedSpare returns a shard whose primary has a snapshot from its time as a spare, and a key that the snapshot lacks.
@@ -61,7 +62,7 @@ func promotedSpare(t *testing.T) (primary, replica, witness *node, snapshot stri
 	awaitVoters(t, append(nodes, primary), "on", 3)
 	snapshot = primary.snapshot()
 	primary.join(replica)
-	await(t, "the failover", func() bool { return primary.info("role") == "master" || primary.reply("CLUSTER FAILOVER") == "OK" })
+	poll.Until(t, func() bool { return primary.info("role") == "master" || primary.reply("CLUSTER FAILOVER") == "OK" }, "the failover")
 	primary.awaitReply("SET k v", "OK")
 	replica.awaitInSync()
 	return primary, replica, witness, snapshot
@@ -101,10 +102,10 @@ func TestOnlyCopyFromAnOldDirectoryWaitsForAnOperator(t *testing.T) {
 	primary.awaitReply("SET k old", "OK")
 	snapshot := primary.snapshot()
 	primary.awaitReply("SET k new", "OK")
-	await(t, "a witness to know the restart", func() bool {
+	poll.Until(t, func() bool {
 		counter := regexp.MustCompile(primary.id + `:(8\d{9}):`) // the second boot
 		return counter.Match(nodes[1].readFile("nodes.conf"))
-	})
+	}, "a witness to know the restart")
 	primary.restartFrom(snapshot)
 	primary.awaitAdvice(health.RolledBack, "CLUSTER ACCEPTROLLBACK")
 	require.Contains(t, primary.reply("GET k"), "CLUSTERDOWN")
@@ -121,12 +122,12 @@ func TestCloneStaysOutWhenTheOriginalRestarts(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "nodes.conf"), replica.readFile("nodes.conf"), 0o600))
 	clone := start(t, "")
 	clone.restartFrom(dir)
-	await(t, "the refusal", func() bool { return clone.info("problem_duplicate_node_id") != "" })
+	poll.Until(t, func() bool { return clone.info("problem_duplicate_node_id") != "" }, "the refusal")
 	require.Equal(t, "1", primary.info("connected_slaves"))
 
 	replica.Crash()
 	require.NoError(t, replica.Restart())
-	await(t, "the original", func() bool { return replica.info("master_link_status") == "up" })
+	poll.Equal(t, "up", func() string { return replica.info("master_link_status") }, "the original")
 	require.NotContains(t, primary.reply("CLUSTER NODES"), clone.Addr)
 	require.Equal(t, "down", clone.info("master_link_status"))
 }
@@ -140,7 +141,7 @@ func TestCloneOfTheOnlyPrimaryServesNothing(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "nodes.conf"), primary.readFile("nodes.conf"), 0o600))
 	clone := start(t, "")
 	clone.restartFrom(dir)
-	await(t, "the refusal", func() bool { return strings.HasPrefix(clone.reply("SET k v"), "CLUSTERDOWN") })
+	poll.Until(t, func() bool { return strings.HasPrefix(clone.reply("SET k v"), "CLUSTERDOWN") }, "the refusal")
 	primary.do("SET k v")
 	_, refusal := clone.admin("fix", "--yes", "--json")
 	require.Contains(t, refusal, "another running process has its node ID")
@@ -153,9 +154,9 @@ func TestRestartedPrimaryWaitsForAStalledReplica(t *testing.T) {
 	nodes := shard(t, timeout, timeout)
 	primary, replica := nodes[0], nodes[1]
 	primary.awaitReply("SET k v", "OK")
-	await(t, "the key", func() bool {
+	poll.Until(t, func() bool {
 		return replica.info("db0") != "" && strings.Contains(primary.reply("CLUSTER NODES"), "slave")
-	})
+	}, "the key")
 	require.NoError(t, replica.Signal(syscall.SIGSTOP))
 	primary.Crash()
 	require.NoError(t, primary.Restart())

@@ -16,6 +16,7 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -42,7 +43,7 @@ func TestShardWithAWitness(t *testing.T) {
 	require.Contains(t, primary.info("warning_voters_waiting"), "3 nodes")
 	witness := start(t, common+"b --cluster-witness yes --cluster-seeds "+primary.Addr)
 	awaitVoters(t, append(nodes, witness), "on", 3)
-	await(t, "a healthy cluster", func() bool { return len(witness.check().kinds()) == 0 && primary.info("cluster_critical_nodes") == "0" })
+	poll.Until(t, func() bool { return len(witness.check().kinds()) == 0 && primary.info("cluster_critical_nodes") == "0" }, "a healthy cluster")
 
 	r := witness.check()
 	require.Equal(t, []health.Risk{{Zone: "b", Majority: true}}, r.Critical)
@@ -57,22 +58,22 @@ func TestShardWithAWitness(t *testing.T) {
 		require.Contains(t, page, "\nredis_cluster_"+sample+"\n")
 	}
 	dashboard := replica.serve("dashboard-port")
-	await(t, "the dashboard", func() bool {
+	poll.Until(t, func() bool {
 		state := dashboard("/api/v1/state")
 		return strings.Contains(state, "by 1 primary with 1 replica.") && strings.Contains(state, `"role":"witness"`) &&
 			strings.Contains(state, `"critical":[{"availability_zone":"b","majority":true}]`)
-	})
+	}, "the dashboard")
 
 	replica.do("CONFIG SET cluster-replica-no-failover yes")
-	await(t, "the primary to be critical", func() bool { return primary.info("cluster_critical_node") == "1" })
+	poll.Equal(t, "1", func() string { return primary.info("cluster_critical_node") }, "the primary to be critical")
 	require.Contains(t, primary.check().Critical, health.Risk{Node: primary.id, NotPromotable: []string{primary.id}})
 	replica.do("CONFIG SET cluster-replica-no-failover no")
-	await(t, "the replica to be promotable", func() bool { return primary.info("cluster_critical_node") == "0" })
+	poll.Equal(t, "0", func() string { return primary.info("cluster_critical_node") }, "the replica to be promotable")
 
 	primary.do("SET key value")
 	require.NoError(t, primary.Stop(time.Minute))
 	require.Contains(t, primary.Log(), "Asking replica "+replica.id)
-	await(t, "the key", func() bool { return replica.reply("GET key") == "value" })
+	poll.Equal(t, "value", func() string { return replica.reply("GET key") }, "the key")
 	require.Contains(t, replica.check().kinds(), health.VoterUnreachable)
 }
 
