@@ -21,6 +21,7 @@ var centralTypes = []struct {
 	{"server", "worker", coupling{fields: 32, functions: 350, membersPerFile: 84}},
 	{"server", "conn", coupling{fields: 64, functions: 360, membersPerFile: 45}},
 	{"cli", "session", coupling{fields: 15, functions: 100, membersPerFile: 22}},
+	{"internal/proxy", "session", coupling{fields: 52, functions: 130, membersPerFile: 45}},
 	{"cluster", "Machine", coupling{fields: 50, functions: 460, membersPerFile: 80}},
 	{"cluster", "core", coupling{fields: 28, functions: 760, membersPerFile: 32}},
 }

@@ -40,6 +40,8 @@ func (s *session) suspend() {
 	s.now, s.turn = time.Now(), 0
 }
 
+func (s *session) wakeAfter(d time.Duration) { time.AfterFunc(d, s.wake) }
+
 // spend counts n bytes of work, and lets other sessions run when the turn is over.
 func (s *session) spend(n int) {
 	if s.turn += n; s.turn >= turnBytes {
@@ -57,7 +59,7 @@ func (s *session) killed() bool { return s.local.link.Err() != nil }
 func (s *session) report() {
 	u := Usage{
 		State: s.doing, Active: s.active, Subscribed: s.subs.any(), Command: s.lastCommand,
-		Input: s.in.ahead.Len() + len(s.tx.queued), Output: max(s.pending.Len()+len(s.subs.delayed), s.batch.captured),
+		Input: s.in.ahead.Len() + len(s.tx.queued), Output: max(s.pending.Len()+len(s.delayed), s.captured),
 	}
 	if s.doing == Idle { // otherwise these are complete commands, which count on the nodes that execute them
 		u.Input += len(s.unparsed)

@@ -84,7 +84,7 @@ func (s *session) reviewBackends() error {
 // send adds a request to what transmit writes. A long one is not copied.
 func (s *session) send(b *backend, raw []byte) error {
 	if s.tracker.caching || b.caching {
-		s.sendCaching(b)
+		s.tracker.sendCaching(b)
 	}
 	if b.legacy {
 		raw = s.forLegacy(raw)

@@ -34,8 +34,6 @@ type batch struct {
 	requests []request
 	backends []*backend // that have some
 	routed   bool       // some go to the owners of slots
-	captured int        // bytes of replies that the client cannot have yet
-	giveUp   time.Time  // when requests are no longer repeated; zero until one is
 }
 
 // maxBatch bounds the requests in flight.
@@ -97,7 +95,7 @@ func (s *session) drain() error {
 		if r.refused {
 			first = min(first, i)
 		} else {
-			s.noteWrite(r.to, r)
+			s.writes.note(r.to, r)
 		}
 		if !r.to.local {
 			forwarded++
@@ -122,18 +120,11 @@ func (s *session) transmitBatch() error {
 	return s.transmit(s.local)
 }
 
-func (s *session) sinkOf(r *request) *[]byte {
-	if r.result != nil {
-		return r.result
-	}
-	return &s.w.Buf
-}
-
 // repeat runs the refused requests one at a time, which keeps their order wherever they go, and delivers the replies
 // that had to wait for them.
 func (s *session) repeat(requests []request) error {
 	if len(requests) == 0 {
-		s.batch.giveUp = time.Time{}
+		s.retryUntil = time.Time{}
 		return nil
 	}
 	for i := range requests {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/command"
 	"clusternode/resp"
 )
 
@@ -71,7 +72,7 @@ func (s *session) block(c call) error {
 		}
 		sent := time.Now()
 		if refusal, refused, err = s.receive(b, &s.w.Buf); time.Since(sent) > maxPause { // it has blocked, so the outage is new
-			s.batch.giveUp = time.Time{}
+			s.retryUntil = time.Time{}
 		}
 		refusal, ids, resolved := strings.Cut(refusal, "\t") // see command.ProxyStreamIDs
 		if list := bytes.Fields([]byte(ids)); resolved && len(list) < len(c.args) {
@@ -87,4 +88,33 @@ func (s *session) block(c call) error {
 func (s *session) blocks() (done func()) {
 	s.doing = Blocked
 	return func() { s.doing = Busy }
+}
+
+// wait is WAIT and WAITAOF. Its reply is the minimum over the nodes that have executed the client's writes.
+func (s *session) wait(c call) error {
+	parse := command.ParseWait
+	if c.spec.Name == "waitaof" {
+		parse = command.ParseWaitAOF
+	}
+	want, problem := parse(c.args, s.now.UnixMilli())
+	if problem != "" {
+		return s.fail(problem)
+	}
+	defer s.blocks()()
+	backends, err := s.writes.writtenTo()
+	if err == nil {
+		err = s.flush()
+	}
+	switch {
+	case err != nil:
+		return err
+	case s.writes.unanswerable():
+		return s.writes.failWait(c, want)
+	case len(backends) > 0:
+		return s.writes.mergeWaits(c, want, backends)
+	}
+	_, err = s.runWith(&request{slot: s.defaultSlot()}, func(b *backend, _ bool) (string, bool, error) {
+		return s.ask(b, false, c.raw, &s.w.Buf)
+	})
+	return err
 }

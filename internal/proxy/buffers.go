@@ -55,7 +55,7 @@ func (s *session) shrink() {
 		s.unparsed = slices.Clone(s.unparsed)
 	}
 	s.args, s.keys, s.byNode, s.batch, s.out.Buf, s.muted.Buf = nil, nil, nil, batch{}, nil, nil
-	s.in.size = 0
+	s.in.size, s.retryUntil = 0, time.Time{}
 	s.local.shrink()
 	for _, b := range s.remotes {
 		b.shrink()

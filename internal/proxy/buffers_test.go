@@ -14,7 +14,7 @@ import (
 func TestPipelinesBorrowTheirBuffers(t *testing.T) {
 	client, fromClient := reactor.Pair()
 	node, toNode := reactor.Pair()
-	s := &session{p: new(Proxy), client: fromClient, local: &backend{link: toNode}}
+	s := &session{p: new(Proxy), client: fromClient, router: router{local: &backend{link: toNode}}}
 	const commands = 100
 	pipeline := bytes.Repeat(encode(make([]byte, 1000)), commands) // the node echoes it
 	got := make([]byte, len(pipeline))

@@ -6,9 +6,8 @@ import "clusternode/resp"
 // span slots, and is split like MGET itself. A key that changes between its two reads is invalidated after the reply.
 
 // continuesCachedMGet reports whether the open transaction still has that form with one more command.
-func (s *session) continuesCachedMGet(c call) bool {
-	t := &s.tx
-	if !s.tracker.on() || t.watches.backend != nil || len(t.reads) != t.count {
+func (t *transaction) continuesCachedMGet(c call) bool {
+	if t.watching() || len(t.reads) != t.count {
 		return false
 	}
 	return c.spec.Name == "pttl" || c.spec.Name == "mget" && t.count > 0

@@ -51,16 +51,6 @@ func (s *session) connected(r *request) *backend {
 	return b
 }
 
-func (s *session) find(node string) *backend {
-	if node == s.routes.view.MyID() {
-		return s.local
-	}
-	if at := slices.IndexFunc(s.remotes, func(b *backend) bool { return b.node == node }); at >= 0 {
-		return s.remotes[at]
-	}
-	return nil
-}
-
 // connect returns a backend that has the client's state. It must have nothing in flight.
 func (s *session) connect(node string) (b *backend, err error) {
 	if node == "" {
@@ -104,8 +94,8 @@ func (s *session) connect(node string) (b *backend, err error) {
 		err = &unusableError{reply: "CLUSTERDOWN The proxy cannot reach the owner of the slot: " + err.Error()}
 	}
 	s.failed = failedDial{node, err, time.Now().Add(max(time.Since(began), minPause/2))}
-	if s.batch.giveUp.IsZero() {
-		s.batch.giveUp = began.Add(2 * s.limits.NodeTimeout)
+	if s.retryUntil.IsZero() {
+		s.retryUntil = began.Add(2 * s.limits.NodeTimeout)
 	}
 	return nil, err
 }

@@ -6,7 +6,6 @@ import (
 
 	"clusternode/command"
 	"clusternode/resp"
-	"clusternode/slots"
 )
 
 // call is a command of the client. Its bytes are valid until the session reads again.
@@ -19,7 +18,7 @@ type call struct {
 // execute handles one command, with CLIENT REPLY and CLIENT CACHING applied to it.
 func (s *session) execute(args [][]byte, raw []byte) error {
 	if s.tracker.on() && len(s.batch.requests) == 0 {
-		s.releaseInvalidations()
+		s.tracker.release()
 	}
 	if !s.skips && !s.tracker.caching {
 		return s.dispatch(args, raw)
@@ -29,7 +28,9 @@ func (s *session) execute(args [][]byte, raw []byte) error {
 	if err == nil {
 		err = s.drain()
 	}
-	s.endCaching(args[0])
+	if !s.tx.open {
+		s.tracker.endCaching(args[0])
+	}
 	s.applyReplyMode()
 	return err
 }
@@ -94,9 +95,9 @@ func (s *session) executeKeyed(c call, k kind) error {
 
 // executeSpecial handles the commands that depend on more than their keys.
 func (s *session) executeSpecial(c call, k kind) error {
-	switch pinned := s.pinned(s.state.db); {
+	switch pinned := s.pinned(s.db); {
 	case k == nodeLocal && s.subs.any() && s.w.Proto == 2: // PING, whose reply looks like a message
-		return s.subscribe(c)
+		k = subscription
 	case k == ownNode, k == nodeLocal && !pinned:
 		return s.forward(request{raw: c.raw, target: toLocal})
 	case k == nodeLocal || k == onPrimary || pinned && (k == scan || k == everyShard):
@@ -112,24 +113,14 @@ func (s *session) executeSpecial(c call, k kind) error {
 	if err := s.drain(); err != nil {
 		return err
 	}
-	s.releaseInvalidations()
+	s.tracker.release()
 	switch k {
 	case blocking:
 		return s.block(c)
-	case everyShard, everyShardAll:
-		return s.fanOut(c)
 	case coordinated: // alone, so that it sees all earlier writes and no later one
 		return s.run(&request{raw: c.raw, target: toLocal, writes: c.spec.Is(command.Write)})
-	case everyNode:
-		return s.onAllMembers(c)
 	case setsState:
 		return s.setState(c)
-	case subscription:
-		return s.subscribe(c)
-	case tracking:
-		return s.track(c)
-	case waits:
-		return s.wait(c)
 	case watch:
 		return s.watch(c)
 	case reset:
@@ -138,67 +129,39 @@ func (s *session) executeSpecial(c call, k kind) error {
 		s.w.OK()
 		return errEnd
 	}
-	if denial := s.login.Denial(c.spec, c.args, s.state.db, s.tx.open); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.db, s.tx.open); denial != "" {
 		return s.reject(c.spec, denial)
 	}
 	switch k {
+	case everyShard, everyShardAll:
+		return s.scatter(c, s.fanOut)
+	case everyNode:
+		return s.scatter(c, s.onAllMembers)
+	case subscription:
+		s.useRoutes()
+		return s.subs.execute(c)
+	case tracking:
+		return s.tracker.execute(c)
+	case waits:
+		return s.wait(c)
 	case replyMode:
 		s.setReplyMode(c.args[2])
 		return nil
 	case caching:
-		s.setCaching(c)
+		s.tracker.setCaching(c)
 		return nil
 	case multi:
-		s.multi(c)
+		s.tx.multi(c)
 		return nil
 	case exec:
-		return s.exec(c)
+		return s.tx.exec(c, s.subs.home)
 	case discard:
-		return s.discard()
+		return s.tx.discard()
 	case unwatch:
 		s.w.OK()
-		return s.unwatch()
+		return s.tx.unwatch()
 	}
 	return errors.New("the proxy has no handler for " + c.spec.FullName())
-}
-
-func (s *session) pinned(db int) bool { return s.p.o.Env.Pinning.Pins(db) }
-
-// defaultSlot routes a command that needs a primary but names no key.
-func (s *session) defaultSlot() slots.Slot {
-	if s.pinned(s.state.db) {
-		return slots.OfDatabase(s.state.db)
-	}
-	return s.routes.survey().nearSlot
-}
-
-// slotOf returns the slot of a command's keys in a database. found is false if it names none.
-func (s *session) slotOf(c call, db int) (slot slots.Slot, found, crosses bool) {
-	if s.pinned(db) {
-		return slots.OfDatabase(db), true, false
-	}
-	if key, ok := c.spec.OneKey(c.args); ok {
-		return slots.Of(key), true, false
-	}
-	var ok bool
-	if s.keys, ok = c.spec.KeyPositions(c.args, s.keys[:0]); !ok || len(s.keys) == 0 {
-		return 0, false, false
-	}
-	slot = slots.Of(c.args[s.keys[0].Arg])
-	for _, key := range s.keys[1:] {
-		if slots.Of(c.args[key.Arg]) != slot {
-			return slot, true, true
-		}
-	}
-	return slot, true, false
-}
-
-func (s *session) requestFor(c call) (r request, crosses bool) {
-	slot, found, crosses := s.slotOf(c, s.state.db)
-	if !found {
-		slot = s.defaultSlot()
-	}
-	return request{raw: c.raw, slot: slot, writes: !c.spec.Is(command.ReadOnly)}, crosses
 }
 
 // fail replies an error after the replies that are outstanding.
@@ -215,34 +178,11 @@ func (s *session) refuse(c call, text string) error {
 	if err := s.drain(); err != nil {
 		return err
 	}
-	if denial := s.login.Denial(c.spec, c.args, s.state.db, s.tx.open); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.db, s.tx.open); denial != "" {
 		return s.reject(c.spec, denial)
 	}
 	s.p.Stats.Refused.Add(1)
 	return s.reject(c.spec, text)
-}
-
-// setReplyMode is CLIENT REPLY. The nodes always reply, and the proxy drops what the client does not want.
-func (s *session) setReplyMode(mode []byte) {
-	switch string(bytes.ToLower(mode)) {
-	case "on":
-		s.repliesOff = false
-		s.out.OK()
-	case "off":
-		s.repliesOff = true
-	case "skip":
-		s.skips = !s.repliesOff
-	default:
-		s.w.Error(resp.ErrSyntax)
-		return
-	}
-	s.applyReplyMode()
-}
-
-func (s *session) applyReplyMode() {
-	if s.w = &s.out; s.repliesOff || s.skips {
-		s.w = &s.muted
-	}
 }
 
 // encode returns a command.

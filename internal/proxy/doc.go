@@ -16,6 +16,12 @@
 //   - Home: the backend that has the client's channels and patterns.
 //   - Mirror: a copy of such a subscription on another primary, which gets only keyspace notifications.
 //
+// # Components
+//
+// A session dispatches commands and does all I/O. Four components own the state of one feature each: transaction,
+// subscriptions, tracker (CLIENT TRACKING) and writeLog (WAIT). They share the session's router and output, and each
+// names what else it needs in a host interface. messages.go and transaction_session.go coordinate them.
+//
 // # Concurrency
 //
 // A session runs as a task of package reactor, usually on an event loop, so it must never block. It waits only through

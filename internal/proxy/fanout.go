@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"bytes"
-	"errors"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -17,51 +16,31 @@ import (
 
 var allSlots = slots.Weight(slots.Range{First: 0, Last: slots.Count - 1})
 
-const errNotAllShards = "CLUSTERDOWN Not all shards are available"
+var errNotAllShards = &unusableError{reply: "CLUSTERDOWN Not all shards are available"}
 
-// fanOut executes a command on all primaries. It repeats one that only reads, or that can run twice.
+// fanOut makes one attempt on all primaries. It allows another only if the command has not run, or can run twice.
 func (s *session) fanOut(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
-		return s.fail(denial)
-	}
-	s.p.Stats.Split.Add(1)
 	once := c.spec.Is(command.Write) || c.spec.Name == "kill"
-	for attempts := 0; ; attempts++ {
-		s.useRoutes()
-		backends, problem, err := s.connectAll(once)
-		if err == nil && problem == "" {
-			var replies [][]byte
-			switch replies, err = s.askAll(backends, c.raw, c.spec.Is(command.Write)); {
-			case err == nil && replies != nil:
-				s.batch.giveUp = time.Time{}
-				s.merge(c, replies)
-				return nil
-			case err == nil && once:
-				return s.fail("TRYAGAIN Slots have moved during " + strings.ToUpper(c.spec.FullName()) + ", so only some shards may have executed it")
-			}
-			problem = errNotAllShards
-		}
-		if unusable, ok := errors.AsType[*unusableError](err); ok && unusable.final {
-			return s.giveUp(&request{}, unusable.reply)
-		} else if ok {
-			problem, err = unusable.reply, nil
-		}
-		waited := false
-		if err == nil {
-			waited, err = s.pause(attempts)
-		}
-		if err != nil {
-			return err
-		}
-		if !waited {
-			return s.giveUp(&request{}, problem)
-		}
-		s.p.Stats.Retries.Add(1)
+	backends, err := s.connectAll(once)
+	if err != nil {
+		return err
 	}
+	replies, err := s.askAll(backends, c.raw, c.spec.Is(command.Write))
+	switch {
+	case err != nil:
+		return err
+	case replies == nil && once:
+		return s.fail("TRYAGAIN Slots have moved during " + strings.ToUpper(c.spec.FullName()) + ", so only some shards may have executed it")
+	case replies == nil:
+		return errNotAllShards
+	}
+	s.retryUntil = time.Time{}
+	s.merge(c, replies)
+	return nil
 }
 
 // connectAll returns the backends of all primaries. With check, they must say that they serve all slots.
-func (s *session) connectAll(check bool) (backends []*backend, problem string, err error) {
+func (s *session) connectAll(check bool) (backends []*backend, err error) {
 	sum := uint64(0)
 	for _, node := range s.routes.survey().primaries {
 		b, err := s.connect(node)
@@ -70,14 +49,14 @@ func (s *session) connectAll(check bool) (backends []*backend, problem string, e
 			m, err = s.control(b, controlSlots)
 		}
 		if err != nil {
-			return nil, "", err
+			return nil, err
 		}
 		backends, sum = append(backends, b), sum+m.number
 	}
 	if check && sum != allSlots {
-		return nil, errNotAllShards, nil
+		return nil, errNotAllShards
 	}
-	return backends, "", nil
+	return backends, nil
 }
 
 // askAll returns the replies of the backends, or nil if they do not cover each slot once.
@@ -89,7 +68,7 @@ func (s *session) askAll(backends []*backend, raw []byte, writes bool) (replies 
 		}
 	}
 	valid, sum := true, uint64(0)
-	s.batch.captured = 0
+	s.captured = 0
 	for _, b := range backends {
 		var reply []byte
 		var after mark

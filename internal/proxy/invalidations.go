@@ -1,10 +1,6 @@
 package proxy
 
-import (
-	"clusternode/command"
-	"clusternode/resp"
-	"clusternode/slots"
-)
+import "clusternode/command"
 
 // A backend sends an invalidation after the value that it invalidates. The session keeps that order when it delays the
 // value, as for a split MGET or behind a repeated request.
@@ -14,12 +10,12 @@ const invalidationChannel = "__redis__:invalidate"
 // maxHeld bounds the bytes of the invalidations that wait. Beyond it, everything is invalidated instead.
 const maxHeld = 1 << 20
 
-// takeInvalidation takes the keys of a backend's invalidation.
-func (s *session) takeInvalidation(b *backend, keys []byte) {
-	switch t := &s.tracker; {
-	case !t.on() && !s.subs.delays: // a transaction may have turned it on
+// takeInvalidation delivers the keys that a backend has invalidated, or holds them until release.
+func (t *tracker) takeInvalidation(b *backend, keys []byte) {
+	switch {
+	case !t.on() && !t.output.delays: // a transaction may have turned it on
 	case !b.holds:
-		s.invalidate(keys)
+		t.invalidate(keys)
 	case len(t.held)+len(keys) > maxHeld:
 		t.stale = true
 	default:
@@ -27,19 +23,18 @@ func (s *session) takeInvalidation(b *backend, keys []byte) {
 	}
 }
 
-// releaseInvalidations sends those that have waited. The client must have all replies so far.
-func (s *session) releaseInvalidations() {
-	t := &s.tracker
+// release sends the invalidations that were held. The client must have all replies so far.
+func (t *tracker) release() {
 	for r := (replyReader{buf: t.held}); r.buffered() > 0; {
 		keys, _, _ := r.next() // it has been parsed before
-		s.invalidate(keys)
+		t.invalidate(keys)
 	}
 	if t.stale {
-		s.invalidateAll()
+		t.invalidateAll()
 	}
 	t.stale, t.flushed, t.held = false, false, nil
-	s.local.holds = false
-	for _, b := range s.remotes {
+	t.router.local.holds = false
+	for _, b := range t.router.remotes {
 		b.holds = false
 	}
 }
@@ -47,34 +42,28 @@ func (s *session) releaseInvalidations() {
 // lose notes that invalidations may be missing.
 func (t *tracker) lose() { t.stale, t.flushed = t.on(), false }
 
-func (s *session) invalidateAll() { s.invalidate([]byte(command.ProxyAllKeys)) }
-
-func (s *session) invalidate(keys []byte) {
-	if t := &s.tracker; t.Redirect != 0 {
-		s.p.o.Host.Redirect(t.node, slots.TenantOf(s.state.db), s.login.Identity().ID, t.Redirect, keys)
-	} else if s.out.Proto > 2 {
-		s.writeInvalidation(keys)
+// check marks the client's cache as stale if a slot has a new owner, or its owner has failed.
+func (t *tracker) check(r *routes) {
+	if t.epoch != r.epoch {
+		t.epoch = r.epoch
+		t.lose()
 	}
 }
 
-// writeInvalidation gives the client an invalidation, if it can receive one.
-func (s *session) writeInvalidation(keys []byte) {
-	sink := s.messageSink()
-	w := resp.Writer{Proto: s.out.Proto, Buf: *sink}
-	switch {
-	case w.Proto > 2:
-		w.Buf = append(w.Buf, command.ProxyInvalidation...)
-	case s.subs.any():
-		w.Array(3)
-		w.BulkString("message")
-		w.BulkString(invalidationChannel)
-	default:
-		return
+// flushStale invalidates a stale cache without waiting for the replies in flight.
+func (t *tracker) flushStale() {
+	if t.stale && !t.flushed {
+		t.flushed = true
+		t.invalidateAll()
 	}
-	if keys[0] == '*' {
-		w.Raw(keys)
+}
+
+func (t *tracker) invalidateAll() { t.invalidate([]byte(command.ProxyAllKeys)) }
+
+func (t *tracker) invalidate(keys []byte) {
+	if t.Redirect != 0 {
+		t.host.redirectInvalidation(t.node, t.Redirect, keys)
 	} else {
-		w.Null()
+		t.output.writeInvalidation(keys, false)
 	}
-	*sink = w.Buf
 }

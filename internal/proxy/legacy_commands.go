@@ -24,7 +24,7 @@ func (s *session) forLegacy(raw []byte) []byte {
 		adapted []byte // replaces raw[:copied]
 		copied  int
 	)
-	r := legacyRequest{s: s, db: s.state.db}
+	r := legacyRequest{s: s, db: s.db}
 	for at := 0; at < len(raw); {
 		args, n, err := parser.Next(raw[at:], nil, s.limits.Parser)
 		if err != nil || n == 0 {

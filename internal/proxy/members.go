@@ -16,33 +16,16 @@ type answer struct {
 	reply []byte
 }
 
-// onAllMembers executes a command of the kind everyNode. It waits until each member answers or is known to be down.
+// onAllMembers makes one attempt at a command of the kind everyNode. Each member must answer or be known to be down.
 func (s *session) onAllMembers(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
-		return s.fail(denial)
+	backends, err := s.connectMembers()
+	if err == nil {
+		err = s.combine(c, backends)
 	}
-	s.p.Stats.Split.Add(1)
-	for attempts := 0; ; attempts++ {
-		s.useRoutes()
-		backends, err := s.connectMembers()
-		if err == nil {
-			err = s.combine(c, backends)
-		}
-		unusable, ok := errors.AsType[*unusableError](err)
-		if !ok {
-			s.batch.giveUp = time.Time{}
-			return err
-		}
-		if unusable.final {
-			return s.giveUp(&request{}, unusable.reply)
-		}
-		if waited, err := s.pause(attempts); err != nil {
-			return err
-		} else if !waited {
-			return s.giveUp(&request{}, unusable.reply)
-		}
-		s.p.Stats.Retries.Add(1)
+	if err == nil {
+		s.retryUntil = time.Time{}
 	}
+	return err
 }
 
 // combine asks the backends and writes one reply, unless it returns an error.
@@ -118,7 +101,7 @@ func (s *session) askMembers(backends []*backend, raw []byte) (answers []answer,
 	for i, b := range backends {
 		failures[i] = s.sendAlone(b, false, raw)
 	}
-	s.batch.captured = 0
+	s.captured = 0
 	for i, b := range backends {
 		a, err, refused := answer{from: b}, failures[i], false
 		if err == nil {

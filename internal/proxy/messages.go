@@ -20,14 +20,6 @@ type listener struct {
 // listens reports whether messages can arrive for the client.
 func (s *session) listens() bool { return s.subs.any() || s.tracker.on() || s.login.Redirected() }
 
-// messageSink is where the client's messages go. CLIENT REPLY does not suppress them.
-func (s *session) messageSink() *[]byte {
-	if s.subs.delays {
-		return &s.subs.delayed
-	}
-	return &s.out.Buf
-}
-
 // takeMessage handles the message at the start of a backend's output. It reports false and takes nothing if that is
 // incomplete, so that a node that stalls or fails never leaves the client with a part of one.
 func (s *session) takeMessage(b *backend) (bool, error) {
@@ -41,9 +33,9 @@ func (s *session) takeMessage(b *backend) (bool, error) {
 	}
 	b.replies = r
 	if keys, ok := bytes.CutPrefix(message, []byte(command.ProxyInvalidation)); ok {
-		s.takeInvalidation(b, keys)
+		s.tracker.takeInvalidation(b, keys)
 	} else if keys, ok := bytes.CutPrefix(message, []byte(command.ProxyRedirected)); ok {
-		s.writeInvalidation(keys)
+		s.writeInvalidation(keys, s.subs.any())
 	} else if !s.subs.takeConfirmation(message) {
 		if s.out.Proto == 2 { // the node may not have had HELLO 2 yet
 			message[0] = '*'
@@ -126,14 +118,11 @@ func (s *session) relay(except *backend) error {
 		}
 	}
 	r := s.p.routes.Load()
-	if t := &s.tracker; t.epoch != r.epoch {
-		t.epoch = r.epoch
-		t.lose()
-	}
+	s.tracker.check(r)
 	if !s.subs.any() {
 		return nil
 	}
-	return s.checkSubscriptions(r)
+	return s.subs.check(r)
 }
 
 // relayMessages is called between commands, and each time that an idle session is woken.
@@ -141,31 +130,30 @@ func (s *session) relayMessages() error {
 	if !s.listens() {
 		return nil
 	}
-	if err := s.trackPrimaries(); err != nil {
+	if err := s.tracker.trackPrimaries(); err != nil {
 		return &brokenError{err.Error()}
 	}
 	if err := s.relay(nil); err != nil {
 		return err
 	}
-	s.releaseInvalidations()
+	s.tracker.release()
 	return s.flush()
 }
 
 // relayDuring is called while a command waits for a backend, or for something else if b is nil. Unless the wait is
 // long, the command gets its reply before a loss takes effect.
 func (s *session) relayDuring(b *backend, long bool) error {
-	if !s.listens() || s.subs.delays || b != nil && b.replies.inReply {
+	if !s.listens() || s.delays || b != nil && b.replies.inReply {
 		return nil
 	}
 	before := len(s.out.Buf)
 	if err := s.relay(b); err != nil && long {
 		return err
 	}
-	if t := &s.tracker; long && t.stale && !t.flushed {
-		t.flushed = true
-		s.invalidateAll()
+	if long {
+		s.tracker.flushStale()
 	}
-	if s.doing == Blocked && s.tracker.stale && s.missesBroadcasts() { // it cannot connect before its command returns
+	if s.doing == Blocked && s.tracker.missesBroadcasts(s.p.routes.Load()) { // it cannot connect before its command returns
 		return &brokenError{"it is blocked, and does not track a primary"}
 	}
 	if !long && len(s.out.Buf) == before {
@@ -174,13 +162,8 @@ func (s *session) relayDuring(b *backend, long bool) error {
 	return s.flush()
 }
 
-// missesBroadcasts reports whether a BCAST client does not track one of the running primaries.
-func (s *session) missesBroadcasts() bool {
-	r := s.p.routes.Load()
-	return s.tracker.broadcasts() && slices.ContainsFunc(s.broadcasters(r), func(node string) bool {
-		b := s.find(node)
-		return (b == nil || !b.tracks) && !r.view.Failed(node)
-	})
+func (s *session) redirectInvalidation(node string, target int64, keys []byte) {
+	s.p.o.Host.Redirect(node, s.tenant(), s.login.Identity().ID, target, keys)
 }
 
 // obstructs reports whether a reply of b would have to wait for another backend, with messages behind it.

@@ -65,7 +65,7 @@ func (m *mirror) sources(r *routes) []string {
 }
 
 // notifies reports whether keyspace notifications are on. If not, a pattern such as "*" need not depend on all shards.
-func (s *session) notifies() bool { return s.p.o.Env.NotifyClasses(s.state.db) != 0 }
+func (t *subscriptions) notifies() bool { return t.router.env.NotifyClasses(t.router.db) != 0 }
 
 // watchNotifications has the subscribers check for gaps when a sharded tenant turns its notifications on.
 func (p *Proxy) watchNotifications() {
@@ -88,68 +88,50 @@ func (p *Proxy) watchNotifications() {
 }
 
 // mirrorFor is the function of that name for the client's databases. The home of a pinned tenant has all of its keys.
-func (s *session) mirrorFor(t topic) *mirror {
+func (t *subscriptions) mirrorFor(which topic) *mirror {
 	switch {
-	case s.inPinnedTenant():
+	case t.router.inPinnedTenant():
 		return nil
-	case slots.TenantOf(s.state.db) != 0:
-		return mirrorFor(t, 0)
+	case t.router.tenant() != 0:
+		return mirrorFor(which, 0)
 	}
-	return mirrorFor(t, s.p.o.Env.Pinning)
+	return mirrorFor(which, t.router.env.Pinning)
 }
 
-// missEvents takes the fact that a mirror lacks one of its sources.
+// missEvents records that a mirror lacks one of its sources.
 func (t *subscriptions) missEvents(m *mirror, why error) {
-	if t.gap = true; m.explicit {
+	t.gap = true
+	if m.explicit {
 		t.missed = why
 	}
 }
 
 // connectSource returns the backend on which a topic can be mirrored.
-func (s *session) connectSource(m *mirror, node string) (*backend, error) {
-	if s.routes.view.Failed(node) {
-		return nil, &unusableError{reply: errNotAllShards}
+func (t *subscriptions) connectSource(m *mirror, node string) (*backend, error) {
+	if t.router.routes.view.Failed(node) {
+		return nil, errNotAllShards
 	}
-	b, err := s.connect(node)
+	b, err := t.host.connect(node)
 	if err != nil || !b.legacy {
 		return b, err
 	}
 	// Release 0.3.0 has only ordinary subscriptions, which also get PUBLISH messages, and only in a pinned database.
-	isHome := b == s.subs.home || s.subs.home == nil && node == s.routes.owner(s.defaultSlot())
-	if !s.pinned(s.state.db) || m.oneSlot && m.slot != s.defaultSlot() || !m.explicit && !isHome {
+	isHome := b == t.home || t.home == nil && node == t.router.routes.owner(t.router.defaultSlot())
+	if !t.router.pinned(t.router.db) || m.oneSlot && m.slot != t.router.defaultSlot() || !m.explicit && !isHome {
 		return nil, needsUpgrade(b, "these keyspace notifications")
 	}
 	return b, nil
 }
 
-// connectMirrors waits for the nodes that a SUBSCRIBE or PSUBSCRIBE needs. If they are not ready, it replies an error.
-func (s *session) connectMirrors(c call) (ready bool, err error) {
-	for attempts := 0; ; attempts++ {
-		err := s.connectSources(c)
-		unusable, ok := errors.AsType[*unusableError](err)
-		if !ok {
-			return err == nil, err
-		}
-		waited := false
-		if !unusable.final {
-			if waited, err = s.pause(attempts); err != nil {
-				return false, err
-			}
-		}
-		if !waited {
-			return false, s.giveUp(&request{}, unusable.reply)
-		}
-	}
-}
-
-func (s *session) connectSources(c call) error {
+// connectSources connects to the nodes on which a SUBSCRIBE or PSUBSCRIBE needs mirrors.
+func (t *subscriptions) connectSources(c call) error {
 	for _, name := range c.args[1:] {
-		m := s.mirrorFor(topicOf(c, name))
-		if m == nil || !m.explicit && !s.notifies() {
+		m := t.mirrorFor(topicOf(c, name))
+		if m == nil || !m.explicit && !t.notifies() {
 			continue
 		}
-		for _, node := range m.sources(s.routes) {
-			if _, err := s.connectSource(m, node); err != nil {
+		for _, node := range m.sources(t.router.routes) {
+			if _, err := t.connectSource(m, node); err != nil {
 				return err
 			}
 		}
@@ -158,21 +140,20 @@ func (s *session) connectSources(c call) error {
 }
 
 // addMirrors follows a SUBSCRIBE or PSUBSCRIBE that the home has executed.
-func (s *session) addMirrors(c call) error {
-	t := &s.subs
+func (t *subscriptions) addMirrors(c call) error {
 	added, names := map[topic]*mirror{}, map[*backend][][]byte{}
 	for _, name := range c.args[1:] {
 		which := topicOf(c, name)
-		m := s.mirrorFor(which)
+		m := t.mirrorFor(which)
 		if m == nil || t.home == nil || t.mirrors[which] != nil {
 			continue
 		}
 		added[which] = m
-		for _, node := range m.sources(s.routes) {
-			if s.find(node) == t.home {
+		for _, node := range m.sources(t.router.routes) {
+			if t.router.find(node) == t.home {
 				continue
 			}
-			b, err := s.connectSource(m, node)
+			b, err := t.connectSource(m, node)
 			if _, unusable := errors.AsType[*unusableError](err); unusable {
 				t.missEvents(m, &brokenError{err.Error()})
 				continue
@@ -186,19 +167,19 @@ func (s *session) addMirrors(c call) error {
 		t.mirrors = map[topic]*mirror{}
 	}
 	maps.Copy(t.mirrors, added)
-	t.epoch, s.batch.giveUp = min(t.epoch, s.routes.epoch), time.Time{}
-	return errors.Join(s.changeMirrors(c, names), t.missed)
+	t.epoch, t.router.retryUntil = min(t.epoch, t.router.routes.epoch), time.Time{}
+	return errors.Join(t.changeMirrors(c, names), t.missed)
 }
 
 // removeMirrors applies an UNSUBSCRIBE or PUNSUBSCRIBE to the mirrors.
-func (s *session) removeMirrors(c call) error {
-	t, names := &s.subs, map[*backend][][]byte{}
+func (t *subscriptions) removeMirrors(c call) error {
+	names := map[*backend][][]byte{}
 	remove := func(name []byte) {
 		which := topicOf(c, name)
 		if m := t.mirrors[which]; m != nil {
 			delete(t.mirrors, which)
 			for _, node := range m.nodes {
-				if b := s.find(node); b != nil && b.subscriptions > 0 {
+				if b := t.router.find(node); b != nil && b.subscriptions > 0 {
 					names[b] = append(names[b], name)
 				}
 			}
@@ -213,17 +194,17 @@ func (s *session) removeMirrors(c call) error {
 		}
 	}
 	t.gap = t.gap && len(t.mirrors) > 0
-	return s.changeMirrors(c, names)
+	return t.changeMirrors(c, names)
 }
 
 // changeMirrors executes a command for some names on each backend.
-func (s *session) changeMirrors(c call, names map[*backend][][]byte) error {
+func (t *subscriptions) changeMirrors(c call, names map[*backend][][]byte) error {
 	for b, list := range names {
 		raw, confirmed := encode(slices.Concat(c.args[:1], list)...), 0
 		if !b.legacy {
 			raw = slices.Concat([]byte("@proxy mirror on\r\n"), raw, []byte("@proxy mirror off\r\n"))
 		}
-		if err := s.mustChange(b, raw, func([]byte) { confirmed++ }); err != nil {
+		if err := t.mustChange(b, raw, func([]byte) { confirmed++ }); err != nil {
 			return err
 		}
 		if confirmed != len(list) {

@@ -1,6 +1,95 @@
 package proxy
 
-import "clusternode/internal/netx/sendq"
+import (
+	"bytes"
+
+	"clusternode/command"
+	"clusternode/internal/netx/sendq"
+	"clusternode/resp"
+)
+
+// output collects a client's replies and messages until the session flushes them.
+type output struct {
+	out, muted        resp.Writer
+	w                 *resp.Writer // out, or muted while CLIENT REPLY suppresses replies
+	repliesOff, skips bool
+
+	delays   bool // output collects in delayed until all nodes have confirmed a change of subscriptions
+	delayed  []byte
+	captured int // bytes of other replies that the client cannot have yet
+}
+
+func (o *output) setProtocol(version int) { o.out.Proto, o.muted.Proto = version, version }
+
+// setReplyMode is CLIENT REPLY. The nodes always reply, and the proxy drops what the client does not want.
+func (o *output) setReplyMode(mode []byte) {
+	switch string(bytes.ToLower(mode)) {
+	case "on":
+		o.repliesOff = false
+		o.out.OK()
+	case "off":
+		o.repliesOff = true
+	case "skip":
+		o.skips = !o.repliesOff
+	default:
+		o.w.Error(resp.ErrSyntax)
+		return
+	}
+	o.applyReplyMode()
+}
+
+func (o *output) applyReplyMode() {
+	o.w = &o.out
+	if o.repliesOff || o.skips {
+		o.w = &o.muted
+	}
+}
+
+func (o *output) sinkOf(r *request) *[]byte {
+	if r.result != nil {
+		return r.result
+	}
+	return &o.w.Buf
+}
+
+// messageSink is where the client's messages go. CLIENT REPLY does not suppress them.
+func (o *output) messageSink() *[]byte {
+	if o.delays {
+		return &o.delayed
+	}
+	return &o.out.Buf
+}
+
+// endDelay gives the client its confirmations, and the messages that followed them, unless there is an error.
+func (o *output) endDelay(err error) error {
+	if err == nil {
+		o.out.Raw(o.delayed)
+	}
+	o.delays, o.delayed = false, nil
+	return err
+}
+
+// writeInvalidation gives the client an invalidation, if it can receive one.
+func (o *output) writeInvalidation(keys []byte, subscribed bool) {
+	sink := o.messageSink()
+	w := resp.Writer{Proto: o.out.Proto, Buf: *sink}
+	switch {
+	case w.Proto > 2:
+		w.Buf = append(w.Buf, command.ProxyInvalidation...)
+	case subscribed:
+		w.Array(3)
+		w.BulkString("message")
+		w.BulkString(invalidationChannel)
+	default:
+		return
+	}
+	if keys[0] == '*' {
+		w.Raw(keys)
+	} else {
+		w.Null()
+	}
+	*sink = w.Buf
+}
 
 // flush writes the replies, and queues what the client does not take. Many clients write a whole pipeline before they
 // read, so only the node's output limits stop a client that does not.

@@ -7,8 +7,21 @@ import (
 	"clusternode/slots"
 )
 
-// subscriptions says where a client's subscriptions are.
+// subscriptionsHost is what subscriptions need from their session.
+type subscriptionsHost interface {
+	connect(node string) (*backend, error)
+	send(b *backend, raw []byte) error
+	control(b *backend, command []byte) (mark, error)
+	runWith(r *request, try attempt) (*backend, error)
+	retry(step func(again bool) error) (done bool, err error)
+}
+
+// subscriptions places a client's subscriptions on its backends, and detects when it may have missed a message.
 type subscriptions struct {
+	host   subscriptionsHost
+	router *router
+	output *output
+
 	// home has all channels and patterns, and is nil if there are none. PUBLISH reaches every node, but counts only the
 	// subscribers of one. So the home is the owner in a pinned database, and otherwise the local backend.
 	home   *backend
@@ -24,85 +37,68 @@ type subscriptions struct {
 
 	// While a command changes them.
 	confirm    func(name []byte) // takes the confirmations; nil: the client does
-	delaysNext bool              // the next confirmation sets delays
-	delays     bool              // the client's output collects in delayed until all nodes have confirmed
-	delayed    []byte
+	delaysNext bool              // the next confirmation sets output.delays
 }
 
 func (t *subscriptions) any() bool { return t.home != nil || len(t.shards) > 0 }
 
-// inPinnedTenant reports whether all keys, publishers and subscribers that concern the client are on one node.
-func (s *session) inPinnedTenant() bool { return slots.TenantOf(s.state.db).Pinned() }
-
 var errOwnerChanged = &brokenError{"it may have missed messages, because a slot has a new owner"}
 
-// subscribe executes a command of the kind subscription, or the PING of a RESP2 subscriber.
-func (s *session) subscribe(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
-		return s.fail(denial)
-	}
-	if s.useRoutes(); !s.subs.any() {
-		s.subs = subscriptions{epoch: s.routes.epoch}
+// execute runs a command of the kind subscription, or the PING of a RESP2 subscriber.
+func (t *subscriptions) execute(c call) error {
+	if !t.any() {
+		*t = subscriptions{host: t.host, router: t.router, output: t.output, epoch: t.router.routes.epoch}
 	}
 	switch c.spec.Name {
 	case "ssubscribe":
-		return s.subscribeShards(c)
+		return t.subscribeShards(c)
 	case "sunsubscribe":
-		return s.unsubscribeShards(c)
+		return t.unsubscribeShards(c)
 	case "unsubscribe", "punsubscribe":
-		if err := s.removeMirrors(c); err != nil {
+		if err := t.removeMirrors(c); err != nil {
 			return err
 		}
-		return s.atHome(c)
+		return t.atHome(c)
 	case "ping":
-		if s.subs.home == nil {
-			for _, ch := range s.subs.shards {
-				return s.mustChange(ch.backend, c.raw, nil)
+		if t.home == nil {
+			for _, ch := range t.shards {
+				return t.mustChange(ch.backend, c.raw, nil)
 			}
 		}
-		return s.atHome(c)
+		return t.atHome(c)
 	}
-	if ready, err := s.connectMirrors(c); !ready {
+	if ready, err := t.host.retry(func(bool) error { return t.connectSources(c) }); !ready {
 		return err
 	}
-	s.subs.delaysNext = true
-	err := s.atHome(c)
-	if err == nil && s.subs.delays {
-		err = s.addMirrors(c)
+	t.delaysNext = true
+	err := t.atHome(c)
+	t.delaysNext = false
+	if err == nil && t.output.delays {
+		err = t.addMirrors(c)
 	}
-	return s.endDelay(err)
-}
-
-// endDelay gives the client its confirmations, and the messages that followed them, unless there is an error.
-func (s *session) endDelay(err error) error {
-	if err == nil {
-		s.out.Raw(s.subs.delayed)
-	}
-	s.subs.delaysNext, s.subs.delays, s.subs.delayed = false, false, nil
-	return err
+	return t.output.endDelay(err)
 }
 
 // atHome executes a command on the home, or on the backend that becomes it.
-func (s *session) atHome(c call) error {
-	t := &s.subs
+func (t *subscriptions) atHome(c call) error {
 	if b := t.home; b != nil {
-		err := s.mustChange(b, c.raw, nil)
+		err := t.mustChange(b, c.raw, nil)
 		t.settleHome(b)
 		return err
 	}
 	// A client that only receives invalidations need not depend on an owner. But it may add channels, and no other node
 	// gets the messages of a pinned tenant.
 	onlyInvalidations := len(c.args) == 2 && string(c.args[1]) == invalidationChannel
-	t.pinned = s.pinned(s.state.db) && !onlyInvalidations || s.inPinnedTenant()
-	t.slot = s.defaultSlot()
+	t.pinned = t.router.pinned(t.router.db) && !onlyInvalidations || t.router.inPinnedTenant()
+	t.slot = t.router.defaultSlot()
 	r := request{target: toLocal}
 	if t.pinned {
 		r = request{slot: t.slot}
 	}
-	_, err := s.runWith(&r, func(b *backend, _ bool) (string, bool, error) {
-		m, err := s.change(b, c.raw, nil)
+	_, err := t.host.runWith(&r, func(b *backend, _ bool) (string, bool, error) {
+		m, err := t.change(b, c.raw, nil)
 		t.settleHome(b)
-		t.epoch = min(t.epoch, s.routes.epoch)
+		t.epoch = min(t.epoch, t.router.routes.epoch)
 		return m.refusal, m.refused, err
 	})
 	return err
@@ -110,27 +106,29 @@ func (s *session) atHome(c call) error {
 
 // settleHome makes b the home if it has channels or patterns.
 func (t *subscriptions) settleHome(b *backend) {
-	if t.home = nil; b.subscriptions > b.shardChannels {
+	t.home = nil
+	if b.subscriptions > b.shardChannels {
 		t.home = b
 	}
 }
 
-// change sends a backend a command whose replies cannot be counted, and takes them.
-func (s *session) change(b *backend, raw []byte, confirm func(name []byte)) (mark, error) {
-	if err := s.send(b, raw); err != nil {
+// change sends a backend a command whose replies cannot be counted, and reads up to a mark.
+func (t *subscriptions) change(b *backend, raw []byte, confirm func(name []byte)) (mark, error) {
+	if err := t.host.send(b, raw); err != nil {
 		return mark{}, err
 	}
-	s.subs.confirm = confirm
-	m, err := s.control(b, controlMark)
-	if s.subs.confirm = nil; err == nil {
+	t.confirm = confirm
+	m, err := t.host.control(b, controlMark)
+	t.confirm = nil
+	if err == nil {
 		b.subscriptions = m.subscriptions
 	}
 	return m, err
 }
 
 // mustChange is change for a command that no other backend can execute.
-func (s *session) mustChange(b *backend, raw []byte, confirm func(name []byte)) error {
-	m, err := s.change(b, raw, confirm)
+func (t *subscriptions) mustChange(b *backend, raw []byte, confirm func(name []byte)) error {
+	m, err := t.change(b, raw, confirm)
 	if err == nil && m.refused {
 		return &brokenError{"a node with its subscriptions has replied " + m.refusal}
 	}
@@ -147,7 +145,7 @@ func (t *subscriptions) takeConfirmation(message []byte) bool {
 		return false
 	}
 	if t.confirm == nil {
-		t.delaysNext, t.delays = false, true
+		t.delaysNext, t.output.delays = false, true
 		return false
 	}
 	_, name := cutHeader(elements[1])
@@ -155,20 +153,26 @@ func (t *subscriptions) takeConfirmation(message []byte) bool {
 	return true
 }
 
-// updateSubscribed gives the backends with subscriptions the client's state at once, because the format of their
-// messages depends on it.
-func (s *session) updateSubscribed() error {
-	for _, b := range slices.Clone(s.remotes) {
-		if b.subscriptions > 0 {
-			if err := s.replay(b); err != nil {
-				return &brokenError{err.Error()}
+// followExec finds out what a transaction in the pinned database of slot has left subscribed on b.
+func (t *subscriptions) followExec(b *backend, slot slots.Slot, executed []followUp) error {
+	if !t.any() {
+		t.epoch, t.missed = t.router.routes.epoch, nil
+	}
+	// SUBSCRIBE has a reply for each channel, so the rest of the replies may follow the array of EXEC.
+	m, err := t.host.control(b, controlMark)
+	for _, f := range executed {
+		if f.spec.Name == "sunsubscribe" {
+			for _, name := range t.shardsNamed(f.call) {
+				t.removeShard(name)
 			}
 		}
 	}
-	return nil
+	b.subscriptions, t.pinned, t.slot = m.subscriptions, true, slot
+	t.settleHome(b)
+	return err
 }
 
-// lose takes the loss of a backend's messages.
+// lose records that a backend delivers no more messages.
 func (t *subscriptions) lose(b *backend) {
 	why := &brokenError{"it may have missed messages, because the connection to node " + b.node + " is lost"}
 	if b == t.home || b.shardChannels > 0 {
@@ -181,22 +185,22 @@ func (t *subscriptions) lose(b *backend) {
 	}
 }
 
-// checkSubscriptions returns an error if the client may have missed a message.
-func (s *session) checkSubscriptions(r *routes) error {
-	t := &s.subs
+// check returns an error if the client may have missed a message.
+func (t *subscriptions) check(r *routes) error {
 	if t.epoch != r.epoch {
 		t.epoch = r.epoch
-		s.checkOwners(r)
+		t.checkOwners(r)
 	}
-	if t.gap && t.missed == nil && s.notifies() {
+	if t.gap && t.missed == nil && t.notifies() {
 		return &brokenError{"it may have missed keyspace notifications"}
 	}
 	return t.missed
 }
 
-func (s *session) checkOwners(r *routes) {
-	t := &s.subs
-	moved := func(slot slots.Slot, b *backend) bool { return r.owner(slot) != "" && s.find(r.owner(slot)) != b }
+func (t *subscriptions) checkOwners(r *routes) {
+	moved := func(slot slots.Slot, b *backend) bool {
+		return r.owner(slot) != "" && t.router.find(r.owner(slot)) != b
+	}
 	if t.home != nil && t.pinned && moved(t.slot, t.home) {
 		t.missed = errOwnerChanged
 	}
@@ -206,11 +210,11 @@ func (s *session) checkOwners(r *routes) {
 		}
 	}
 	for _, m := range t.mirrors {
-		if slices.ContainsFunc(m.sources(r), func(node string) bool { return !slices.Contains(m.nodes, node) && s.find(node) != t.home }) {
+		if slices.ContainsFunc(m.sources(r), func(node string) bool { return !slices.Contains(m.nodes, node) && t.router.find(node) != t.home }) {
 			t.missEvents(m, errOwnerChanged)
 		}
 	}
-	for _, b := range s.remotes {
+	for _, b := range t.router.remotes {
 		if b.subscriptions > 0 && r.view.Failed(b.node) {
 			t.lose(b)
 		}

@@ -128,7 +128,7 @@ func (s *session) copyReply(b *backend, sink *[]byte) error {
 			*sink = bufpool.Reserve(*sink, len(part))
 		}
 		if *sink = append(*sink, part...); captured {
-			s.batch.captured += len(part)
+			s.captured += len(part)
 		} else if len(*sink) >= largeBuffer {
 			err = s.flush()
 		}
@@ -210,8 +210,8 @@ func (s *session) untilMark(b *backend) (m mark, err error) {
 		if err == nil && first != '@' {
 			if first == '>' || first == '*' {
 				err = s.receiveMessage(b)
-			} else if s.subs.delays && s.w == &s.out {
-				err = s.copyReply(b, &s.subs.delayed)
+			} else if s.delays && s.w == &s.out {
+				err = s.copyReply(b, &s.delayed)
 			} else {
 				err = s.copyReply(b, &s.w.Buf)
 			}

@@ -8,24 +8,15 @@ import (
 
 	"clusternode/command"
 	"clusternode/resp"
-	"clusternode/slots"
 )
 
-// redirect is the latest MOVED, which holds until the view changes.
-type redirect struct {
-	slot slots.Slot
-	node string // "": there is none
-}
-
-// locate returns the ID of the node for a request, or "" if its slot has no owner.
-func (s *session) locate(r *request) string {
-	switch {
-	case r.target == toLocal:
-		return s.routes.view.MyID()
-	case s.moved.node != "" && s.moved.slot == r.slot:
-		return s.moved.node
-	}
-	return s.routes.owner(r.slot)
+// requester lets a component send requests to the nodes. No batch may be in flight.
+type requester interface {
+	connect(node string) (*backend, error)
+	ask(b *backend, asking bool, raw []byte, sink *[]byte) (refusal string, refused bool, err error)
+	sendAlone(b *backend, asking bool, raw []byte) error
+	receive(b *backend, sink *[]byte) (frame string, isFrame bool, err error)
+	resume(b *backend) error
 }
 
 // attempt sends a request to a backend and takes the reply. It reports a refusal as receive does.
@@ -34,12 +25,17 @@ type attempt func(b *backend, asking bool) (refusal string, refused bool, err er
 // run executes a request alone.
 func (s *session) run(r *request) error {
 	_, err := s.runWith(r, func(b *backend, asking bool) (string, bool, error) {
-		if err := s.sendAlone(b, asking, r.raw); err != nil {
-			return "", false, err
-		}
-		return s.receive(b, s.sinkOf(r))
+		return s.ask(b, asking, r.raw, s.sinkOf(r))
 	})
 	return err
+}
+
+// ask sends the only request in flight, and receives its reply.
+func (s *session) ask(b *backend, asking bool, raw []byte, sink *[]byte) (refusal string, refused bool, err error) {
+	if err := s.sendAlone(b, asking, raw); err != nil {
+		return "", false, err
+	}
+	return s.receive(b, sink)
 }
 
 // sendAlone sends the only request in flight.
@@ -82,8 +78,8 @@ func (s *session) runWith(r *request, try attempt) (*backend, error) {
 		} else {
 			var refused bool
 			if refusal, refused, err = try(b, asked != ""); err != nil || !refused {
-				s.noteWrite(b, r)
-				s.batch.giveUp = time.Time{}
+				s.writes.note(b, r)
+				s.retryUntil = time.Time{}
 				return b, err
 			}
 			if err := s.resume(b); err != nil {
@@ -101,13 +97,47 @@ func (s *session) runWith(r *request, try attempt) (*backend, error) {
 	}
 }
 
+// retry repeats a step that needs several nodes while it returns an unusableError. If that error is final or lasts too
+// long, it becomes the client's reply, and done is false.
+func (s *session) retry(step func(again bool) error) (done bool, err error) {
+	for attempts := 0; ; attempts++ {
+		err := step(attempts > 0)
+		unusable, ok := errors.AsType[*unusableError](err)
+		if !ok {
+			return err == nil, err
+		}
+		waited := false
+		if !unusable.final {
+			if waited, err = s.pause(attempts); err != nil {
+				return false, err
+			}
+		}
+		if !waited {
+			return false, s.giveUp(&request{}, unusable.reply)
+		}
+	}
+}
+
+// scatter executes a command on several nodes, with the latest routes for each attempt.
+func (s *session) scatter(c call, try func(call) error) error {
+	s.p.Stats.Split.Add(1)
+	_, err := s.retry(func(again bool) error {
+		if again {
+			s.p.Stats.Retries.Add(1)
+		}
+		s.useRoutes()
+		return try(c)
+	})
+	return err
+}
+
 // pause waits before the next attempt. It reports false if the client has waited long enough since its last success.
 func (s *session) pause(attempts int) (waited bool, err error) {
-	t := &s.batch
-	if s.now = time.Now(); t.giveUp.IsZero() {
-		t.giveUp = s.now.Add(2 * s.limits.NodeTimeout)
+	s.now = time.Now()
+	if s.retryUntil.IsZero() {
+		s.retryUntil = s.now.Add(2 * s.limits.NodeTimeout)
 	}
-	if s.now.After(t.giveUp) {
+	if s.now.After(s.retryUntil) {
 		return false, nil
 	}
 	return true, s.sleep(min(minPause<<min(attempts, 10), maxPause))

@@ -36,32 +36,27 @@ type session struct {
 	active      bool
 	lastCommand *command.Spec
 
-	in                input
-	unparsed          []byte
-	parser            resp.Parser
-	args              [][]byte
-	keys              []command.KeyPos
-	pending           sendq.Queue // replies that precede out
-	gone              bool        // a write has failed
-	out, muted        resp.Writer
-	w                 *resp.Writer // out, or muted while CLIENT REPLY suppresses replies
-	repliesOff, skips bool
+	in       input
+	unparsed []byte
+	parser   resp.Parser
+	args     [][]byte
+	pending  sendq.Queue // replies that precede out
+	gone     bool        // a write has failed
+	output
 
-	local   *backend
-	remotes []*backend
-	routes  *routes
-	byNode  []*backend // by the node's index in routes
-	moved   redirect
-	failed  failedDial
-	batch   batch
+	router
+	failed failedDial
+	batch  batch
 
 	authenticated bool
 	state         state
-	tx            transaction
-	subs          subscriptions
-	tracker       tracker
 	sentScript    bool // an EVAL may be in flight in a sharded database
-	writes        writeLog
+
+	// The components; see doc.go.
+	tx      transaction
+	subs    subscriptions
+	tracker tracker
+	writes  writeLog
 }
 
 var (
@@ -78,10 +73,19 @@ func (e *brokenError) Error() string { return e.why }
 
 func newSession(g *Group, c Client) *session {
 	s := &session{p: g.p, g: g, client: c.Pipe, addr: c.Addr, tls: c.TLS, login: c.Local, now: time.Now()}
-	s.local = &backend{link: c.Local.Pipe(), local: true}
+	s.router = router{env: g.p.o.Env, local: &backend{link: c.Local.Pipe(), local: true}}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.out.Proto, s.muted.Proto, s.w = 2, 2, &s.out
+	s.writes = writeLog{host: s, router: &s.router, output: &s.output}
+	s.resetComponents()
 	return s
+}
+
+// resetComponents leaves the client without a transaction, subscriptions or tracking. The backends are not told.
+func (s *session) resetComponents() {
+	s.tx = transaction{host: s, router: &s.router, output: &s.output, log: &s.writes}
+	s.subs = subscriptions{host: s, router: &s.router, output: &s.output}
+	s.tracker = tracker{host: s, router: &s.router, output: &s.output}
 }
 
 func (s *session) close() {
@@ -93,6 +97,12 @@ func (s *session) close() {
 	s.alarm.due.Store(0)
 	s.local.link.Close()
 	s.client.Close()
+}
+
+// disconnect returns the error that closes the client after its replies, and counts the client as closed by the proxy.
+func (s *session) disconnect() error {
+	s.p.Stats.Closed.Add(1)
+	return errEnd
 }
 
 func (s *session) serve() {
@@ -135,13 +145,13 @@ func (s *session) process() error {
 				return err
 			}
 		}
-		rest, s.batch.captured = rest[n:], 0
+		rest, s.captured = rest[n:], 0
 	}
 	if err := s.drain(); err != nil {
 		return err
 	}
 	s.keepInput(rest)
-	s.batch.captured = 0
+	s.captured = 0
 	return nil
 }
 

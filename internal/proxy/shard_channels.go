@@ -14,45 +14,46 @@ type shardChannel struct {
 	backend *backend
 }
 
-func (s *session) confirmShard(event string, name []byte) {
-	s.out.Push(3)
-	if s.out.BulkString(event); name == nil {
-		s.out.Null()
+func (t *subscriptions) confirmShard(event string, name []byte) {
+	t.output.out.Push(3)
+	t.output.out.BulkString(event)
+	if name == nil {
+		t.output.out.Null()
 	} else {
-		s.out.Bulk(name)
+		t.output.out.Bulk(name)
 	}
-	s.out.Int(int64(len(s.subs.shards)))
+	t.output.out.Int(int64(len(t.shards)))
 }
 
 // subscribeShards is SSUBSCRIBE. It ends with an error reply at the first channel that no node accepts.
-func (s *session) subscribeShards(c call) error {
-	t := &s.subs
+func (t *subscriptions) subscribeShards(c call) error {
 	if t.shards == nil {
 		t.shards = map[string]shardChannel{}
 	}
 	has := func(name []byte) bool { return t.shards[string(name)].backend != nil }
-	slotOf := func(name []byte) slots.Slot { return s.p.o.Env.Pinning.Of(s.state.db, name) }
+	slotOf := func(name []byte) slots.Slot { return t.router.env.Pinning.Of(t.router.db, name) }
 	for names, n := c.args[1:], 0; len(names) > 0; names = names[n:] {
-		if n = 1; has(names[0]) {
-			s.confirmShard(c.spec.Name, names[0])
+		n = 1
+		if has(names[0]) {
+			t.confirmShard(c.spec.Name, names[0])
 			continue
 		}
 		slot := slotOf(names[0])
 		for n < len(names) && slotOf(names[n]) == slot && !has(names[n]) {
 			n++
 		}
-		_, err := s.runWith(&request{slot: slot}, func(b *backend, _ bool) (string, bool, error) {
-			if b.legacy && !s.pinned(s.state.db) {
+		_, err := t.host.runWith(&request{slot: slot}, func(b *backend, _ bool) (string, bool, error) {
+			if b.legacy && !t.router.pinned(t.router.db) {
 				return needsUpgrade(b, "shard channels in a sharded database").Error(), true, nil
 			}
-			m, err := s.change(b, encode(slices.Concat(c.args[:1], names[:n])...), func(name []byte) {
+			m, err := t.change(b, encode(slices.Concat(c.args[:1], names[:n])...), func(name []byte) {
 				if !has(name) {
 					t.shards[string(name)] = shardChannel{slot, b}
 					b.shardChannels++
 				}
-				s.confirmShard(c.spec.Name, name)
+				t.confirmShard(c.spec.Name, name)
 			})
-			t.epoch = min(t.epoch, s.routes.epoch)
+			t.epoch = min(t.epoch, t.router.routes.epoch)
 			return m.refusal, m.refused, err
 		})
 		if err != nil || !has(names[0]) {
@@ -63,24 +64,24 @@ func (s *session) subscribeShards(c call) error {
 }
 
 // unsubscribeShards is SUNSUBSCRIBE.
-func (s *session) unsubscribeShards(c call) error {
-	t := &s.subs
+func (t *subscriptions) unsubscribeShards(c call) error {
 	names := t.shardsNamed(c)
 	if len(names) == 0 {
-		s.confirmShard(c.spec.Name, nil)
+		t.confirmShard(c.spec.Name, nil)
 	}
 	for n := 0; len(names) > 0; names = names[n:] {
 		ch, ok := t.shards[string(names[0])]
-		if n = 1; !ok {
-			s.confirmShard(c.spec.Name, names[0])
+		n = 1
+		if !ok {
+			t.confirmShard(c.spec.Name, names[0])
 			continue
 		}
 		for n < len(names) && t.shards[string(names[n])] == ch {
 			n++
 		}
-		err := s.mustChange(ch.backend, encode(slices.Concat(c.args[:1], names[:n])...), func(name []byte) {
+		err := t.mustChange(ch.backend, encode(slices.Concat(c.args[:1], names[:n])...), func(name []byte) {
 			t.removeShard(name)
-			s.confirmShard(c.spec.Name, name)
+			t.confirmShard(c.spec.Name, name)
 		})
 		if err != nil {
 			return err

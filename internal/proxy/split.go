@@ -25,7 +25,7 @@ func (s *session) split(c call) error {
 		step = 2
 	}
 	// The whole command is checked first, so that a user cannot get a part of it executed.
-	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
+	if denial := s.login.Denial(c.spec, c.args, s.db, false); denial != "" {
 		return s.fail(denial)
 	}
 	if (len(c.args)-1)%step != 0 {

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"clusternode/command"
@@ -28,7 +29,6 @@ const (
 
 // state is what the client has set.
 type state struct {
-	db       int // the real number, also for a tenant
 	login    credentials
 	serial   int // counts the changes
 	commands [settings]struct {
@@ -55,10 +55,7 @@ func (s *session) setState(c call) error {
 }
 
 func (s *session) changeState(c call) (reply []byte, err error) {
-	if err := s.sendAlone(s.local, false, c.raw); err != nil {
-		return nil, err
-	}
-	refusal, refused, err := s.receive(s.local, &reply)
+	refusal, refused, err := s.ask(s.local, false, c.raw, &reply)
 	switch {
 	case err != nil:
 		return nil, err
@@ -81,8 +78,8 @@ func (s *session) remember(c call) {
 		s.followLogin(c)
 	case "select":
 		shown, _ := resp.ParseInt(c.args[1])
-		if db := s.tenant().DB(int(shown)); db != t.db {
-			t.db = db
+		if db := s.tenant().DB(int(shown)); db != s.db {
+			s.db = db
 			t.set(setDatabase, c.args...)
 		}
 	case "setname":
@@ -119,15 +116,12 @@ func (s *session) rememberHello(args [][]byte) {
 	s.setProtocol(int(version[0] - '0'))
 }
 
-func (s *session) setProtocol(version int) { s.out.Proto, s.muted.Proto = version, version }
-
 // replay gives a remote backend the client's state. No request is sent before the node has accepted it.
 func (s *session) replay(b *backend) error {
 	t, held := &s.state, b.holds
 	if t.commands[setLogin].serial > b.serial && s.changesTenant(t.login) {
-		s.p.Stats.Closed.Add(1)
 		s.w.Error(resp.ErrWrongPass + " (this connection's password has changed)")
-		return errEnd
+		return s.disconnect()
 	}
 	var sent []setting
 	for which := range settings {
@@ -155,14 +149,13 @@ func (s *session) replay(b *backend) error {
 			s.w.Error(text)
 			return errEnd
 		case which == setLogin:
-			s.p.Stats.Closed.Add(1)
 			s.w.Error(text + " (node " + b.node + " has refused this connection's login: the password has changed, or the users differ between nodes)")
-			return errEnd
+			return s.disconnect()
 		default:
 			return &unusableError{text, true}
 		}
 	}
-	if err := s.replayTracking(b); err != nil {
+	if err := s.tracker.replay(b); err != nil {
 		return err
 	}
 	b.serial, b.holds = t.serial, held // these replies had no values
@@ -174,11 +167,31 @@ func (s *session) reset(c call) error {
 	s.repliesOff, s.skips = false, false
 	s.applyReplyMode()
 	s.dropRemotes()
-	s.writes.restart(s.local)
+	s.writes.restart()
 	s.local.unsent = append(s.local.unsent, c.raw...)
-	s.state, s.tx, s.authenticated = state{}, transaction{}, false
-	s.subs, s.tracker, s.local.listener = subscriptions{}, tracker{}, listener{}
+	s.state, s.db, s.authenticated = state{}, 0, false
+	s.local.listener = listener{}
+	s.resetComponents()
 	s.setProtocol(2)
 	_, err := s.control(s.local, controlMark)
 	return err
+}
+
+// updateSubscribed gives the backends with subscriptions the client's state at once, because the format of their
+// messages depends on it.
+func (s *session) updateSubscribed() error {
+	for _, b := range slices.Clone(s.remotes) {
+		if b.subscriptions > 0 {
+			if err := s.replay(b); err != nil {
+				return &brokenError{err.Error()}
+			}
+		}
+	}
+	return nil
+}
+
+// trackingChanged makes the remote backends begin to track before their next request.
+func (s *session) trackingChanged() error {
+	s.state.serial++
+	return s.updateSubscribed()
 }

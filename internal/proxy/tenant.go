@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"clusternode/command"
-	"clusternode/slots"
 )
 
 // credentials are those of a login. The zero value stands for none.
@@ -28,9 +27,6 @@ func credentialsIn(c call) (login credentials, found bool) {
 	return login, found
 }
 
-// tenant returns the client's tenant, or 0.
-func (s *session) tenant() slots.Tenant { return slots.TenantOf(s.state.db) }
-
 // changesTenant reports whether a login would now lead to other databases than those of the session.
 func (s *session) changesTenant(login credentials) bool {
 	return s.p.o.Env.Tenants.Authenticate(login.user, login.password).Number() != s.tenant()
@@ -40,7 +36,7 @@ func (s *session) changesTenant(login credentials) bool {
 // Each backend checks that too, but knows only its own part of them.
 func (s *session) refusesLogin(c call) bool {
 	login, found := credentialsIn(c)
-	hasState := s.tx.open || s.tx.watches.backend != nil || s.subs.any() || s.tracker.on()
+	hasState := s.tx.open || s.tx.watching() || s.subs.any() || s.tracker.on()
 	if !found || !hasState || !s.changesTenant(login) {
 		return false
 	}
@@ -54,8 +50,8 @@ func (s *session) followLogin(c call) {
 	}
 	if now := s.login.Tenant(); now != s.tenant() {
 		s.dropRemotes()
-		s.writes.restart(s.local)
-		s.state.db = now.DB(0)
+		s.writes.restart()
+		s.db = now.DB(0)
 		s.state.commands[setDatabase].serial = 0
 	}
 }
@@ -69,13 +65,4 @@ func (s *session) kindForTenant(spec *command.Spec, k kind) kind {
 		return everyShard
 	}
 	return k
-}
-
-// dbAfter returns the database that is selected after a call in database db.
-func (s *session) dbAfter(c call, db int) int {
-	client := command.Client{DB: db, Flags: command.ClientProxied}
-	if s.tenant() != 0 {
-		client.Flags |= command.ClientTenant
-	}
-	return s.p.o.Env.DBAfter(&client, c.spec, c.args, db)
 }

@@ -10,8 +10,22 @@ import (
 	"clusternode/command"
 )
 
+// trackerHost is what a tracker needs from its session.
+type trackerHost interface {
+	requester
+	drop(b *backend)
+	useRoutes()
+	trackingChanged() error
+	redirectInvalidation(node string, target int64, keys []byte)
+	wakeAfter(d time.Duration)
+}
+
 // tracker is a client's CLIENT TRACKING. Every backend tracks what the client reads there.
 type tracker struct {
+	host   trackerHost
+	router *router
+	output *output
+
 	command.ClientTracking           // with all prefixes, ascending
 	name                   []byte    // of CLIENT, which may be renamed
 	node                   string    // of the client that it redirects to
@@ -33,48 +47,45 @@ func (t *tracker) parse(c call) (command.ClientTracking, string) {
 	return command.ParseClientTracking(c.args, t.Mode, t.Prefixes, func(int64) bool { return true })
 }
 
-// track is CLIENT TRACKING.
-func (s *session) track(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
-		return s.fail(denial)
-	}
-	problem, err := s.checkRedirect(c)
+// execute is CLIENT TRACKING.
+func (t *tracker) execute(c call) error {
+	problem, err := t.checkRedirect(c)
 	if err != nil {
 		return err
 	}
-	want, invalid := s.tracker.parse(c)
+	want, invalid := t.parse(c)
 	if problem = cmp.Or(problem, invalid); problem != "" {
-		return s.fail(problem)
+		t.output.w.Error(problem)
+		return nil
 	}
-	wasOn := s.tracker.on()
-	err = s.setTracking(c, want, nil)
+	wasOn := t.on()
+	err = t.set(c, want, nil)
 	if unusable, ok := errors.AsType[*unusableError](err); ok {
-		s.w.Error(unusable.reply)
+		t.output.w.Error(unusable.reply)
 		if wasOn {
-			s.invalidateAll()
+			t.invalidateAll()
 		}
-		return s.setTracking(c, command.ClientTracking{}, nil)
+		return t.set(c, command.ClientTracking{}, nil)
 	}
 	if err == nil {
-		s.w.OK()
+		t.output.w.OK()
 	}
 	return err
 }
 
 // checkRedirect returns the error reply if CLIENT TRACKING names a client that cannot be found.
-func (s *session) checkRedirect(c call) (problem string, err error) {
+func (t *tracker) checkRedirect(c call) (problem string, err error) {
 	missing := false
 	_, problem = command.ParseClientTracking(c.args, 0, nil, func(id int64) bool {
-		node := NodeOfClient(s.routes.view, id)
-		if missing = node == ""; missing { // the ID of an ordinary client means another client on each node
+		node := NodeOfClient(t.router.routes.view, id)
+		missing = node == ""
+		if missing { // the ID of an ordinary client means another client on each node
 			return false
 		}
 		var b *backend
 		var reply []byte
-		if b, err = s.connect(node); err == nil && !b.legacy {
-			if err = s.sendAlone(b, false, []byte("@proxy redirect "+strconv.FormatInt(id, 10)+"\r\n")); err == nil {
-				_, _, err = s.receive(b, &reply)
-			}
+		if b, err = t.host.connect(node); err == nil && !b.legacy {
+			_, _, err = t.host.ask(b, false, []byte("@proxy redirect "+strconv.FormatInt(id, 10)+"\r\n"), &reply)
 		}
 		missing = string(reply) != ":1\r\n"
 		return !missing
@@ -88,21 +99,19 @@ func (s *session) checkRedirect(c call) (problem string, err error) {
 	return problem, err
 }
 
-// setTracking applies a valid CLIENT TRACKING. done is the backend that has executed it in a transaction, or nil.
-func (s *session) setTracking(c call, want command.ClientTracking, done *backend) error {
-	t := &s.tracker
+// set applies a valid CLIENT TRACKING. done is the backend that has executed it in a transaction, or nil.
+func (t *tracker) set(c call, want command.ClientTracking, done *backend) error {
 	begins := !t.on()
 	if begins || want.Mode == 0 {
-		*t = tracker{epoch: s.routes.epoch, held: t.held}
+		*t = tracker{host: t.host, router: t.router, output: t.output, epoch: t.router.routes.epoch, held: t.held}
 	}
 	if want.Mode&command.TrackingBcast != 0 && len(want.Prefixes) == 0 {
 		t.Prefixes = append(t.Prefixes, "")
 	}
 	t.Prefixes = slices.Compact(slices.Sorted(slices.Values(append(t.Prefixes, want.Prefixes...))))
 	t.Mode, t.Redirect = want.Mode, want.Redirect
-	t.name, t.node = slices.Clone(c.args[0]), NodeOfClient(s.routes.view, want.Redirect)
-	s.state.serial++ // the other backends begin to track before their next request
-	for _, b := range append([]*backend{s.local}, s.remotes...) {
+	t.name, t.node = slices.Clone(c.args[0]), NodeOfClient(t.router.routes.view, want.Redirect)
+	for _, b := range t.router.backends() {
 		if b == done {
 			b.tracks = t.on()
 			continue
@@ -110,26 +119,25 @@ func (s *session) setTracking(c call, want command.ClientTracking, done *backend
 		if !b.local && !b.tracks {
 			continue
 		}
-		if err := s.sendTracking(b, want.Prefixes); err != nil && b.local {
+		if err := t.send(b, want.Prefixes); err != nil && b.local {
 			return err
 		} else if err != nil {
-			s.drop(b)
+			t.host.drop(b)
 		}
 	}
-	err := errors.Join(s.updateSubscribed(), s.trackPrimaries())
+	err := errors.Join(t.host.trackingChanged(), t.trackPrimaries())
 	t.stale = t.stale && !begins // nothing is cached yet
 	return err
 }
 
-// sendTracking gives a backend the client's mode, and adds prefixes.
-func (s *session) sendTracking(b *backend, prefixes []string) error {
-	t := &s.tracker
+// send gives a backend the client's mode, and adds prefixes.
+func (t *tracker) send(b *backend, prefixes []string) error {
 	mode := t.Mode
 	if b.legacy {
 		if t.Redirect != 0 {
 			return needsUpgrade(b, "CLIENT TRACKING with REDIRECT")
 		}
-		if t.on() && !s.pinned(s.state.db) {
+		if t.on() && !t.router.pinned(t.router.db) {
 			return needsUpgrade(b, "CLIENT TRACKING in a sharded database")
 		}
 		mode &^= command.TrackingOptIn | command.TrackingOptOut // it cannot be sent CLIENT CACHING, so it tracks more
@@ -144,15 +152,12 @@ func (s *session) sendTracking(b *backend, prefixes []string) error {
 	for _, prefix := range prefixes {
 		args = append(args, []byte("prefix"), []byte(prefix))
 	}
-	if err := s.sendAlone(b, false, encode(args...)); err != nil {
-		return err
-	}
 	var reply []byte
-	switch refusal, refused, err := s.receive(b, &reply); {
+	switch refusal, refused, err := t.host.ask(b, false, encode(args...), &reply); {
 	case err != nil:
 		return err
 	case refused:
-		return errors.Join(&unusableError{reply: refusal}, s.resume(b))
+		return errors.Join(&unusableError{reply: refusal}, t.host.resume(b))
 	case errorText(reply) != "":
 		return &unusableError{errorText(reply), true}
 	}
@@ -160,20 +165,19 @@ func (s *session) sendTracking(b *backend, prefixes []string) error {
 	return nil
 }
 
-// replayTracking makes a remote backend track, if the client does.
-func (s *session) replayTracking(b *backend) error {
-	t := &s.tracker
+// replay makes a remote backend track, if the client does.
+func (t *tracker) replay(b *backend) error {
 	if !t.on() || b.tracks {
 		return nil
 	}
 	prefixes := t.Prefixes
 	if len(prefixes) > 1 && prefixes[0] == "" { // it overlaps the others, so only a command without PREFIX adds it
-		if err := s.sendTracking(b, prefixes[1:]); err != nil {
+		if err := t.send(b, prefixes[1:]); err != nil {
 			return err
 		}
 		prefixes = nil
 	}
-	err := s.sendTracking(b, prefixes)
+	err := t.send(b, prefixes)
 	if err == nil && t.broadcasts() {
 		t.stale, t.flushed = true, true // the node's earlier changes are not known
 	}
@@ -184,33 +188,40 @@ func (s *session) replayTracking(b *backend) error {
 const trackRetry = 500 * time.Millisecond
 
 // broadcasters returns the primaries that can have the client's keys.
-func (s *session) broadcasters(r *routes) []string {
-	if !s.inPinnedTenant() {
+func (t *tracker) broadcasters(r *routes) []string {
+	if !t.router.inPinnedTenant() {
 		return r.survey().primaries
 	}
-	if owner := r.owner(s.defaultSlot()); owner != "" {
+	if owner := r.owner(t.router.defaultSlot()); owner != "" {
 		return []string{owner}
 	}
 	return nil
 }
 
+// missesBroadcasts reports whether a BCAST client does not track one of the running primaries.
+func (t *tracker) missesBroadcasts(r *routes) bool {
+	return t.stale && t.broadcasts() && slices.ContainsFunc(t.broadcasters(r), func(node string) bool {
+		b := t.router.find(node)
+		return (b == nil || !b.tracks) && !r.view.Failed(node)
+	})
+}
+
 // trackPrimaries connects to the broadcasters in BCAST mode. Nothing may be in flight.
-func (s *session) trackPrimaries() error {
-	t := &s.tracker
+func (t *tracker) trackPrimaries() error {
 	if !t.broadcasts() || !t.retryAt.IsZero() && time.Now().Before(t.retryAt) {
 		return nil
 	}
-	defer func(was time.Time) { s.batch.giveUp = was }(s.batch.giveUp)
+	defer func(was time.Time) { t.router.retryUntil = was }(t.router.retryUntil)
 	t.retryAt = time.Time{}
-	s.useRoutes()
-	for _, node := range s.broadcasters(s.routes) {
-		if b := s.find(node); b != nil && b.tracks || s.routes.view.Failed(node) {
+	t.host.useRoutes()
+	for _, node := range t.broadcasters(t.router.routes) {
+		if b := t.router.find(node); b != nil && b.tracks || t.router.routes.view.Failed(node) {
 			continue
 		}
-		_, err := s.connect(node)
+		_, err := t.host.connect(node)
 		if unusable, ok := errors.AsType[*unusableError](err); ok && !unusable.final {
 			t.retryAt = time.Now().Add(trackRetry)
-			time.AfterFunc(trackRetry, s.wake)
+			t.host.wakeAfter(trackRetry)
 		} else if err != nil {
 			return err
 		}
@@ -219,26 +230,27 @@ func (s *session) trackPrimaries() error {
 }
 
 // setCaching is CLIENT CACHING.
-func (s *session) setCaching(c call) {
-	if problem := command.ParseClientCaching(c.args, s.tracker.Mode); problem != "" {
-		s.w.Error(problem)
+func (t *tracker) setCaching(c call) {
+	if problem := command.ParseClientCaching(c.args, t.Mode); problem != "" {
+		t.output.w.Error(problem)
 		return
 	}
-	s.tracker.caching = true
-	s.w.OK()
+	t.caching = true
+	t.output.w.OK()
 }
 
-// endCaching follows the reply of a command. As in Redis, CLIENT CACHING lasts through CLIENT commands and a transaction.
-func (s *session) endCaching(name []byte) {
-	if spec := s.p.o.Env.Table.Lookup(name); !s.tx.open && (spec == nil || spec.Name != "client") {
-		s.tracker.caching = false
+// endCaching follows the reply of a command outside MULTI. As in Redis, CLIENT CACHING lasts through CLIENT commands.
+func (t *tracker) endCaching(name []byte) {
+	if spec := t.router.env.Table.Lookup(name); spec == nil || spec.Name != "client" {
+		t.caching = false
 	}
 }
 
 // sendCaching tells a backend whether CLIENT CACHING applies to the next request. That has no reply, so it can precede
 // each part and each attempt of a command.
-func (s *session) sendCaching(b *backend) {
-	if b.caching = s.tracker.caching && !b.legacy; b.caching {
+func (t *tracker) sendCaching(b *backend) {
+	b.caching = t.caching && !b.legacy
+	if b.caching {
 		b.unsent = append(b.unsent, "@proxy caching on\r\n"...)
 	} else if !b.legacy {
 		b.unsent = append(b.unsent, "@proxy caching off\r\n"...)

@@ -12,8 +12,29 @@ import (
 	"clusternode/slots"
 )
 
-// transaction is queued by the proxy, and sent whole at EXEC to one node.
+// transactionHost is what a transaction needs from its session.
+type transactionHost interface {
+	requester
+	runWith(r *request, try attempt) (*backend, error)
+	control(b *backend, command []byte) (mark, error)
+	refuse(c call, text string) error
+	finishExec(q *multiQueue, b *backend, reply []byte) error
+	execCachedMGet(reads []call) error
+}
+
+// transaction is a client's MULTI and WATCH. It queues the commands, and sends them all to one node at EXEC.
 type transaction struct {
+	host   transactionHost
+	router *router
+	output *output
+	log    *writeLog
+
+	multiQueue
+	watches watches
+}
+
+// multiQueue is the state between MULTI and EXEC.
+type multiQueue struct {
 	open, dirty bool
 	queued      []byte // from MULTI on
 	count       int    // of the commands between MULTI and EXEC
@@ -26,8 +47,6 @@ type transaction struct {
 	tracks      bool   // it changes tracking
 	reads       []call // see cached_mget.go
 	splits      bool   // they are in several slots
-
-	watches watches
 }
 
 // followUp is a queued command that changes the state of the connection.
@@ -50,77 +69,62 @@ func (t *transaction) loseWatches(b *backend) {
 	}
 }
 
-// reject replies an error to a command that did not run, which spoils an open transaction.
-func (s *session) reject(spec *command.Spec, text string) error {
-	if spec == nil || s.p.kinds[spec.ID()] != exec {
-		s.tx.dirty = s.tx.open
-		return s.fail(text)
-	}
-	if err := s.fail("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(text, "ERR ")); err != nil {
-		return err
-	}
-	return s.endTransaction()
+func (t *transaction) watching() bool { return t.watches.backend != nil }
+
+// abort makes the EXEC of an open transaction fail.
+func (t *transaction) abort() { t.dirty = t.open }
+
+func execAborted(cause string) string {
+	return "EXECABORT Transaction discarded because of: " + strings.TrimPrefix(cause, "ERR ")
 }
 
-func (s *session) endTransaction() error {
-	s.tx = transaction{watches: s.tx.watches}
-	return s.unwatch()
+func (t *transaction) end() error {
+	t.multiQueue = multiQueue{}
+	return t.unwatch()
 }
 
-func (s *session) multi(c call) {
-	if s.tx.open {
-		s.w.Error(resp.ErrNestedMulti)
+func (t *transaction) multi(c call) {
+	if t.open {
+		t.output.w.Error(resp.ErrNestedMulti)
 		return
 	}
-	w := s.tx.watches
-	s.tx = transaction{open: true, queued: slices.Clone(c.raw), db: s.state.db, slot: w.slot, hasSlot: w.backend != nil, watches: w}
-	s.w.OK()
+	t.multiQueue = multiQueue{open: true, queued: slices.Clone(c.raw), db: t.router.db, slot: t.watches.slot, hasSlot: t.watching()}
+	t.output.w.OK()
 }
 
-func (s *session) discard() error {
-	if !s.tx.open {
-		s.w.Error(resp.ErrDiscardNoMulti)
+func (t *transaction) discard() error {
+	if !t.open {
+		t.output.w.Error(resp.ErrDiscardNoMulti)
 		return nil
 	}
-	s.w.OK()
-	return s.endTransaction()
+	t.output.w.OK()
+	return t.end()
 }
 
-// queue makes the checks that need no data. The owner makes them again, with the others, at EXEC.
-func (s *session) queue(c call, k kind) error {
-	t := &s.tx
-	if c.spec.Is(command.NoMulti) || k == replyMode {
-		return s.reject(c.spec, resp.ErrNotInMulti)
+// admit returns the error reply if a command cannot run on the same node as those before it.
+func (t *transaction) admit(c call, k kind, tracked, subscribedElsewhere bool) (problem string) {
+	problem = t.bindSlot(c, k, subscribedElsewhere)
+	switch {
+	case tracked && t.continuesCachedMGet(c):
+		t.reads = append(t.reads, cloneCall(c))
+		t.splits = t.splits || problem != ""
+		return ""
+	case t.splits:
+		return cmp.Or(problem, resp.ErrProxyCrossSlot)
 	}
-	if k == setsState && s.refusesLogin(c) {
-		return s.reject(c.spec, command.ErrTenantChange)
-	}
-	cachedMGet := s.continuesCachedMGet(c)
-	switch problem := s.bindSlot(c, k); {
-	case cachedMGet:
-		t.reads, t.splits = append(t.reads, cloneCall(c)), t.splits || problem != ""
-	case problem != "" || t.splits:
-		return s.refuse(c, cmp.Or(problem, resp.ErrProxyCrossSlot))
-	}
-	if denial := s.login.Denial(c.spec, c.args, s.tx.db, true); denial != "" {
-		return s.reject(c.spec, denial)
-	}
-	if k == tracking {
-		if problem, err := s.checkRedirect(c); err != nil {
-			return err
-		} else if problem != "" {
-			return s.reject(c.spec, problem)
-		}
-	}
+	return problem
+}
+
+// add queues a command that has been admitted.
+func (t *transaction) add(c call, k kind) {
 	if k == setsState || k == tracking || k == subscription {
 		t.followUps = append(t.followUps, followUp{cloneCall(c), k})
 	}
-	t.queued, t.count, t.db = append(t.queued, c.raw...), t.count+1, s.dbAfter(c, t.db)
+	t.queued, t.count, t.db = append(t.queued, c.raw...), t.count+1, t.router.dbAfter(c, t.db)
 	t.writes = t.writes || !c.spec.Is(command.ReadOnly)
 	t.listens = t.listens || k == subscription
 	t.tracks = t.tracks || k == tracking
-	s.w.SimpleString("QUEUED")
-	return nil
+	t.output.w.SimpleString("QUEUED")
 }
 
 func cloneCall(c call) call {
@@ -132,8 +136,8 @@ func cloneCall(c call) call {
 }
 
 // bindSlot ties the transaction to the slot of a command, or returns why that is not possible.
-func (s *session) bindSlot(c call, k kind) (problem string) {
-	t, pinned := &s.tx, s.pinned(s.tx.db)
+func (t *transaction) bindSlot(c call, k kind, subscribedElsewhere bool) (problem string) {
+	pinned := t.router.pinned(t.db)
 	listens := k == subscription
 	switch {
 	case k == everyNode && !pinned:
@@ -142,12 +146,12 @@ func (s *session) bindSlot(c call, k kind) (problem string) {
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " involves all shards, so the proxy cannot run it in a transaction"
 	case !pinned && (k == scan || k == coordinated || listens || k == everyShard && c.spec.Parent() == nil):
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " is not allowed in a transaction in a sharded database. " + resp.PinAdvice
-	case listens && (t.db != s.state.db || !s.subs.allIn(s.defaultSlot())), c.spec.Name == "select" && t.listens:
+	case listens && (t.db != t.router.db || subscribedElsewhere), c.spec.Name == "select" && t.listens:
 		return "ERR The proxy cannot combine subscriptions with another database in a transaction"
 	case k == nodeLocal || k == ownNode || k == setsState || k == unwatch || k == waits:
 		return ""
 	}
-	slot, found, crosses := s.slotOf(c, t.db)
+	slot, found, crosses := t.router.slotOf(c, t.db)
 	if crosses || found && t.hasSlot && slot != t.slot {
 		return resp.ErrProxyCrossSlot
 	}
@@ -157,72 +161,75 @@ func (s *session) bindSlot(c call, k kind) (problem string) {
 	return ""
 }
 
-func (s *session) exec(c call) error {
-	t := s.tx
+// exec is EXEC. home is the backend with the client's channels and patterns, or nil.
+func (t *transaction) exec(c call, home *backend) error {
+	q := t.multiQueue
+	t.multiQueue = multiQueue{}
 	switch {
-	case !t.open:
-		s.w.Error(resp.ErrExecNoMulti)
+	case !q.open:
+		t.output.w.Error(resp.ErrExecNoMulti)
 		return nil
-	case t.dirty:
-		s.w.Error(resp.ErrExecAbort)
-		return s.endTransaction()
-	case t.splits:
-		s.tx = transaction{}
-		return s.execCachedMGet(t.reads)
+	case q.dirty:
+		t.output.w.Error(resp.ErrExecAbort)
+		return t.unwatch()
+	case q.splits:
+		return t.host.execCachedMGet(q.reads)
 	}
-	s.tx, t.queued = transaction{}, append(t.queued, c.raw...)
-	r := request{slot: t.slot, writes: t.writes}
-	if !t.hasSlot {
-		r.slot = s.defaultSlot()
+	q.queued = append(q.queued, c.raw...)
+	r := request{slot: q.slot, writes: q.writes}
+	if !q.hasSlot {
+		r.slot = t.router.defaultSlot()
 	}
-	if t.watches.backend == nil {
-		_, err := s.runWith(&r, func(b *backend, asking bool) (string, bool, error) { return s.commit(&t, b, asking) })
-		return err
+	commit := func(b *backend, asking bool) (string, bool, error) {
+		if q.listens && home != nil && b != home {
+			return "", false, errOwnerChanged
+		}
+		return t.commit(&q, b, asking)
 	}
-	s.tx.watches = t.watches
-	return s.execWatched(&t)
+	if t.watching() {
+		return t.execWatched(&r, commit)
+	}
+	_, err := t.host.runWith(&r, commit)
+	return err
 }
 
 // execWatched is never repeated elsewhere, because only the node with the watches knows whether their keys have changed.
-func (s *session) execWatched(t *transaction) error {
-	b := t.watches.backend
+func (t *transaction) execWatched(r *request, commit attempt) error {
+	b, asking := t.watches.backend, t.watches.asking
 	if !b.local && !t.watches.lost {
-		_, err := s.connect(b.node) // loses the watches if the backend has been closed
+		_, err := t.host.connect(b.node) // loses the watches if the backend has been closed
 		if _, unusable := errors.AsType[*unusableError](err); err != nil && !unusable {
 			return err
 		}
 	}
-	if s.tx.watches.lost {
-		s.w.NullArray()
-		return s.unwatch()
+	if t.watches.lost {
+		t.output.w.NullArray()
+		return t.unwatch()
 	}
-	s.tx.watches = watches{}
-	_, refused, err := s.commit(t, b, t.watches.asking)
+	t.watches = watches{}
+	_, refused, err := commit(b, asking)
 	if err != nil || !refused {
-		s.noteWrite(b, &request{slot: t.slot, writes: t.writes})
+		t.log.note(b, r)
 		return err
 	}
-	s.w.NullArray()
-	return s.resume(b)
+	t.output.w.NullArray()
+	return t.host.resume(b)
 }
 
 // commit sends a transaction to a backend. The client has had its replies up to that of EXEC.
-func (s *session) commit(t *transaction, b *backend, asking bool) (refusal string, refused bool, err error) {
-	if t.listens && s.subs.home != nil && b != s.subs.home {
-		return "", false, errOwnerChanged
+func (t *transaction) commit(q *multiQueue, b *backend, asking bool) (refusal string, refused bool, err error) {
+	if q.tracks && b.legacy {
+		t.output.w.Error(needsUpgrade(b, "CLIENT TRACKING in a transaction").Error())
+		return "", false, t.forgetWatches(b)
 	}
-	if t.tracks && b.legacy {
-		s.w.Error(needsUpgrade(b, "CLIENT TRACKING in a transaction").Error())
-		return "", false, s.forgetWatches(b)
-	}
-	if err := s.sendAlone(b, asking, t.queued); err != nil {
+	if err := t.host.sendAlone(b, asking, q.queued); err != nil {
 		return "", false, err
 	}
 	var reply []byte
 	var problem string
-	for range 1 + t.count {
-		reply, s.batch.captured = reply[:0], 0
-		frame, isFrame, err := s.receive(b, &reply)
+	for range 1 + q.count {
+		reply, t.output.captured = reply[:0], 0
+		frame, isFrame, err := t.host.receive(b, &reply)
 		if err != nil {
 			return "", false, err
 		}
@@ -235,137 +242,72 @@ func (s *session) commit(t *transaction, b *backend, asking bool) (refusal strin
 		}
 	}
 	if !refused && problem == "" {
-		return s.relayExec(t, b)
+		return t.relayExec(q, b)
 	}
 	reply = reply[:0]
-	if _, isFrame, err := s.receive(b, &reply); err != nil || (refused || isFrame) && passes(refusal) {
+	if _, isFrame, err := t.host.receive(b, &reply); err != nil || (refused || isFrame) && passes(refusal) {
 		return refusal, true, err
 	}
-	s.w.Error("EXECABORT Transaction discarded because of: " + strings.TrimPrefix(cmp.Or(refusal, problem), "ERR "))
-	return "", false, s.resume(b)
+	t.output.w.Error(execAborted(cmp.Or(refusal, problem)))
+	return "", false, t.host.resume(b)
 }
 
 // relayExec passes the reply of EXEC on, and then follows what the transaction has changed about the connection.
-func (s *session) relayExec(t *transaction, b *backend) (refusal string, refused bool, err error) {
-	if len(t.followUps) == 0 {
-		return s.receive(b, &s.w.Buf)
+func (t *transaction) relayExec(q *multiQueue, b *backend) (refusal string, refused bool, err error) {
+	if len(q.followUps) == 0 {
+		return t.host.receive(b, &t.output.w.Buf)
 	}
 	var reply []byte
-	if refusal, refused, err = s.receive(b, &reply); err != nil || refused {
+	if refusal, refused, err = t.host.receive(b, &reply); err != nil || refused {
 		return refusal, refused, err
 	}
 	if n, _ := cutHeader(reply); reply[0] != '*' || n < 0 {
-		s.w.Raw(reply)
+		t.output.w.Raw(reply)
 		return "", false, nil
 	}
-	s.subs.delays, b.holds = true, true
-	if s.w == &s.out {
-		s.subs.delayed = reply
-	}
-	err = s.endDelay(s.followExec(t, b))
-	s.releaseInvalidations()
-	return "", false, err
+	return "", false, t.host.finishExec(q, b, reply)
 }
 
-// followExec applies to the session and its other backends what b has executed in a transaction.
-func (s *session) followExec(t *transaction, b *backend) error {
-	if t.listens {
-		if err := s.followSubscriptions(t, b); err != nil {
-			return err
-		}
-	}
-	for _, f := range t.followUps {
-		var err error
-		switch f.spec.Name {
-		case "subscribe", "psubscribe":
-			err = s.addMirrors(f.call)
-		case "unsubscribe", "punsubscribe":
-			err = s.removeMirrors(f.call)
-		case "tracking":
-			if want, problem := s.tracker.parse(f.call); problem == "" {
-				err = s.setTracking(f.call, want, b)
-			}
-		}
-		if f.kind == setsState {
-			_, err = s.changeState(f.call)
-		}
-		if err != nil {
-			return &brokenError{err.Error()}
-		}
-	}
-	if s.out.Proto == 2 && t.listens { // its subscribed backends take no other commands
-		return nil
-	}
-	return s.updateSubscribed()
-}
-
-// followSubscriptions finds out what a transaction has left subscribed on b.
-func (s *session) followSubscriptions(t *transaction, b *backend) error {
-	subs := &s.subs
-	if !subs.any() {
-		subs.epoch, subs.missed = s.routes.epoch, nil
-	}
-	// SUBSCRIBE has a reply for each channel, so the rest of the replies may follow the array of EXEC.
-	m, err := s.control(b, controlMark)
-	for _, f := range t.followUps {
-		if f.spec.Name == "sunsubscribe" {
-			for _, name := range subs.shardsNamed(f.call) {
-				subs.removeShard(name)
-			}
-		}
-	}
-	b.subscriptions, subs.pinned, subs.slot = m.subscriptions, true, t.slot
-	subs.settleHome(b)
-	return err
-}
-
-func (s *session) watch(c call) error {
-	w := &s.tx.watches
-	r, crosses := s.requestFor(c)
-	switch {
-	case s.tx.open:
-		if denial := s.login.Denial(c.spec, c.args, s.tx.db, true); denial != "" {
-			return s.reject(c.spec, denial)
-		}
-		return s.fail(resp.ErrWatchInMulti)
-	case crosses || w.backend != nil && w.slot != r.slot:
-		return s.refuse(c, resp.ErrProxyCrossSlot)
+func (t *transaction) watch(c call) error {
+	w := &t.watches
+	r, crosses := t.router.requestFor(c)
+	if crosses || t.watching() && w.slot != r.slot {
+		return t.host.refuse(c, resp.ErrProxyCrossSlot)
 	}
 	var reply []byte
 	var asked bool
 	r.result, r.writes = &reply, false
-	b, err := s.runWith(&r, func(b *backend, asking bool) (string, bool, error) {
-		if err := s.sendAlone(b, asking, c.raw); err != nil {
-			return "", false, err
-		}
+	b, err := t.host.runWith(&r, func(b *backend, asking bool) (string, bool, error) {
 		asked = asking
-		return s.receive(b, &reply)
+		return t.host.ask(b, asking, c.raw, &reply)
 	})
-	if s.w.Raw(reply); err != nil || !bytes.HasPrefix(reply, []byte("+")) {
+	t.output.w.Raw(reply)
+	if err != nil || !bytes.HasPrefix(reply, []byte("+")) {
 		return err
 	}
 	if w.backend == nil {
 		*w = watches{backend: b, slot: r.slot, asking: asked}
 	} else if w.backend != b {
 		w.lost = true
-		return s.forgetWatches(b)
+		return t.forgetWatches(b)
 	}
 	return nil
 }
 
-func (s *session) unwatch() error {
-	b := s.tx.watches.backend
-	if s.tx.watches = (watches{}); b == nil {
+func (t *transaction) unwatch() error {
+	b := t.watches.backend
+	t.watches = watches{}
+	if b == nil {
 		return nil
 	}
-	return s.forgetWatches(b)
+	return t.forgetWatches(b)
 }
 
 // forgetWatches uses a control command, because the user may lack the permission for UNWATCH.
-func (s *session) forgetWatches(b *backend) error {
-	if !b.local && (!slices.Contains(s.remotes, b) || !b.usable()) {
+func (t *transaction) forgetWatches(b *backend) error {
+	if !b.local && (!slices.Contains(t.router.remotes, b) || !b.usable()) {
 		return nil
 	}
-	_, err := s.control(b, controlResume)
+	_, err := t.host.control(b, controlResume)
 	return err
 }

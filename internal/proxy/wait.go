@@ -9,7 +9,6 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -20,8 +19,21 @@ import (
 // moved with the slot, because CLUSTER SETSLOT can take it without them. After a second move before that wait, the
 // session has no backend that knows, so the write may be lost.
 
-// writeLog is what a session knows about its writes.
+// waitHost is what a writeLog needs from its session.
+type waitHost interface {
+	requester
+	transmit(b *backend) error
+	replay(b *backend) error
+	useRoutes()
+	disconnect() error
+}
+
+// writeLog records where a client has written, and answers WAIT and WAITAOF for those writes.
 type writeLog struct {
+	host   waitHost
+	router *router
+	output *output
+
 	slots      *slots.Set            // of the unconfirmed writes; allocated at the first write
 	migrated   *slots.Set            // those of slots whose new owner has not adopted the writes yet; nil: none
 	redirected map[slots.Slot]string // the node of each unconfirmed write that did not go to the owner in the view
@@ -32,27 +44,23 @@ type writeLog struct {
 	orphaned bool // no backend can answer for the latest writes
 }
 
-// noteWrite records a request that a backend has executed.
-func (s *session) noteWrite(b *backend, r *request) {
+// unanswerable reports whether a wait must fail, whatever the nodes would reply.
+func (w *writeLog) unanswerable() bool { return w.lost || w.orphaned }
+
+// note records a request that a backend has executed.
+func (w *writeLog) note(b *backend, r *request) {
 	switch {
 	case !r.writes:
 	case r.target == toLocal: // the node has only coordinated it
-		b.wrote = b.wrote || s.routes.view.IsPrimary(s.nodeOf(b))
-	case s.routes.owner(r.slot) == s.nodeOf(b):
-		s.writes.add(b).Add(r.slot)
+		b.wrote = b.wrote || w.router.routes.view.IsPrimary(w.router.nodeOf(b))
+	case w.router.routes.owner(r.slot) == w.router.nodeOf(b):
+		w.add(b).Add(r.slot)
 	default:
-		s.writes.add(b)
-		v := s.routes.view
-		migrating := v.IsPrimary(s.nodeOf(b)) && !v.Failed(s.routes.owner(r.slot))
-		s.writes.addRedirected(r.slot, s.nodeOf(b), migrating)
+		w.add(b)
+		v := w.router.routes.view
+		migrating := v.IsPrimary(w.router.nodeOf(b)) && !v.Failed(w.router.routes.owner(r.slot))
+		w.addRedirected(r.slot, w.router.nodeOf(b), migrating)
 	}
-}
-
-func (s *session) nodeOf(b *backend) string {
-	if b.local {
-		return s.routes.view.MyID()
-	}
-	return b.node
 }
 
 // add records a write, and returns the set to which the caller adds its slots.
@@ -83,9 +91,9 @@ func (w *writeLog) forget(b *backend) {
 }
 
 // restart is called after RESET or a change of the tenant, which close the remote backends. The next write starts anew.
-func (w *writeLog) restart(local *backend) {
-	w.forget(local)
-	*w = writeLog{orphaned: w.orphaned || w.lost}
+func (w *writeLog) restart() {
+	w.forget(w.router.local)
+	*w = writeLog{host: w.host, router: w.router, output: w.output, orphaned: w.orphaned || w.lost}
 }
 
 // ownerChanges has, for each slot, the number of the last view in which it got another owner, or its owner restarted.
@@ -167,59 +175,24 @@ func (w *writeLog) confirm(backends []*backend) {
 	w.migrated, w.redirected = nil, nil
 }
 
-// wait is WAIT and WAITAOF. Its reply is the minimum over the nodes that have executed the client's writes.
-func (s *session) wait(c call) error {
-	if denial := s.login.Denial(c.spec, c.args, s.state.db, false); denial != "" {
-		return s.fail(denial)
-	}
-	parse := command.ParseWait
-	if c.spec.Name == "waitaof" {
-		parse = command.ParseWaitAOF
-	}
-	want, problem := parse(c.args, s.now.UnixMilli())
-	if problem != "" {
-		return s.fail(problem)
-	}
-	defer s.blocks()()
-	backends, err := s.writtenTo()
-	if err == nil {
-		err = s.flush()
-	}
-	switch {
-	case err != nil:
-		return err
-	case s.writes.lost || s.writes.orphaned:
-		return s.failWait(c, want)
-	case len(backends) > 0:
-		return s.mergeWaits(c, want, backends)
-	}
-	_, err = s.runWith(&request{slot: s.defaultSlot()}, func(b *backend, _ bool) (string, bool, error) {
-		if err := s.sendAlone(b, false, c.raw); err != nil {
-			return "", false, err
-		}
-		return s.receive(b, &s.w.Buf)
-	})
-	return err
-}
-
 // writtenTo returns the open backends that have executed writes, and are still primaries.
-func (s *session) writtenTo() (backends []*backend, err error) {
-	s.useRoutes()
-	if err := s.adoptMigrated(); err != nil {
+func (w *writeLog) writtenTo() (backends []*backend, err error) {
+	w.host.useRoutes()
+	if err := w.adoptMigrated(); err != nil {
 		return nil, err
 	}
-	for _, b := range append([]*backend{s.local}, s.remotes...) {
+	for _, b := range w.router.backends() {
 		switch {
 		case !b.wrote:
-		case !b.local && !b.usable(), !s.routes.view.IsPrimary(s.nodeOf(b)) && !s.writes.redirectedTo(s.nodeOf(b)):
-			s.writes.forget(b)
-		case b.unconfirmed && s.drained(s.nodeOf(b)): // the new owners have adopted its writes
+		case !b.local && !b.usable(), !w.router.routes.view.IsPrimary(w.router.nodeOf(b)) && !w.redirectedTo(w.router.nodeOf(b)):
+			w.forget(b)
+		case b.unconfirmed && w.drained(w.router.nodeOf(b)): // the new owners have adopted its writes
 			b.wrote, b.unconfirmed = false, false
-		case s.drained(s.nodeOf(b)): // it may have no replicas left, and the wait would never end
-			s.writes.forget(b)
+		case w.drained(w.router.nodeOf(b)): // it may have no replicas left, and the wait would never end
+			w.forget(b)
 		default:
 			if !b.local {
-				if err := s.replay(b); err != nil {
+				if err := w.host.replay(b); err != nil {
 					return nil, &brokenError{err.Error()}
 				}
 			}
@@ -230,30 +203,29 @@ func (s *session) writtenTo() (backends []*backend, err error) {
 }
 
 // adoptMigrated makes the new owners of migrated slots answer for the unconfirmed writes in them.
-func (s *session) adoptMigrated() error {
-	w := &s.writes
+func (w *writeLog) adoptMigrated() error {
 	if w.migrated == nil || w.lost {
 		return nil
 	}
 	moved := w.migrated
 	w.migrated = nil
-	for _, b := range append([]*backend{s.local}, s.remotes...) {
+	for _, b := range w.router.backends() {
 		if !b.unconfirmed {
 			continue
 		}
-		if sent, err := s.sentKeys(b, moved); err != nil || !sent {
+		if sent, err := w.sentKeys(b, moved); err != nil || !sent {
 			w.lost = true
 			return err
 		}
 	}
 	var owners []string
 	for slot := range moved.All() {
-		if owner := s.routes.owner(slot); !slices.Contains(owners, owner) {
+		if owner := w.router.routes.owner(slot); !slices.Contains(owners, owner) {
 			owners = append(owners, owner)
 		}
 	}
 	for _, owner := range owners {
-		adopted, err := s.adopt(owner)
+		adopted, err := w.adopt(owner)
 		if err != nil || !adopted {
 			w.lost = true
 			return err
@@ -263,53 +235,52 @@ func (s *session) adoptMigrated() error {
 }
 
 // sentKeys asks a node whether all its keys in the moved slots have gone to the new owners. Release 0.4.0 cannot tell.
-func (s *session) sentKeys(b *backend, moved *slots.Set) (bool, error) {
+func (w *writeLog) sentKeys(b *backend, moved *slots.Set) (bool, error) {
 	if !b.local && !b.usable() {
 		return false, nil
 	}
 	var gone slots.Set
 	for slot := range moved.All() {
-		if s.routes.owner(slot) != s.nodeOf(b) {
+		if w.router.routes.owner(slot) != w.router.nodeOf(b) {
 			gone.Add(slot)
 		}
 	}
-	request := resp.Writer{Buf: b.unsent}
-	request.Strings([]string{"@proxy", "moved", string(moved.AppendBitmap(nil)), string(gone.AppendBitmap(nil))})
-	b.unsent = request.Buf
-	if err := s.transmit(b); err != nil {
-		return false, err
+	frame, err := w.probe(b, encode([]byte("@proxy"), []byte("moved"), moved.AppendBitmap(nil), gone.AppendBitmap(nil)))
+	return strings.HasSuffix(frame, " 1"), err
+}
+
+// probe returns the reply to a control command, or "" if the node refuses the command or does not know it.
+func (w *writeLog) probe(b *backend, command []byte) (string, error) {
+	b.unsent = append(b.unsent, command...)
+	if err := w.host.transmit(b); err != nil {
+		return "", err
 	}
-	frame, isFrame, err := s.receive(b, new([]byte))
+	frame, isFrame, err := w.host.receive(b, new([]byte))
 	if err != nil || !isFrame || b.skipping {
-		return false, cmp.Or(err, s.resume(b))
+		return "", cmp.Or(err, w.host.resume(b))
 	}
-	return strings.HasSuffix(frame, " 1"), nil
+	return frame, nil
 }
 
 // adopt makes a node count everything in its replication stream as written by the client. Release 0.4.0 cannot.
-func (s *session) adopt(node string) (adopted bool, err error) {
-	b, err := s.connect(node)
+func (w *writeLog) adopt(node string) (adopted bool, err error) {
+	b, err := w.host.connect(node)
 	if _, unusable := errors.AsType[*unusableError](err); unusable {
-		s.batch.giveUp = time.Time{}
+		w.router.retryUntil = time.Time{}
 		return false, nil
 	} else if err != nil {
 		return false, err
 	}
-	b.unsent = append(b.unsent, controlAdopt...)
-	if err := s.transmit(b); err != nil {
+	if frame, err := w.probe(b, controlAdopt); frame == "" {
 		return false, err
-	}
-	_, isFrame, err := s.receive(b, new([]byte))
-	if err != nil || !isFrame || b.skipping {
-		return false, cmp.Or(err, s.resume(b))
 	}
 	b.wrote, b.unconfirmed = true, true
 	return true, nil
 }
 
 // drained reports whether a primary has no slots left.
-func (s *session) drained(node string) bool {
-	return !slices.Contains(s.routes.survey().primaries, node) && !s.writes.redirectedTo(node)
+func (w *writeLog) drained(node string) bool {
+	return !slices.Contains(w.router.routes.survey().primaries, node) && !w.redirectedTo(node)
 }
 
 // redirectedTo reports whether a node may be a primary that the view does not show yet.
@@ -322,9 +293,9 @@ func (w *writeLog) redirectedTo(node string) bool {
 	return false
 }
 
-func (s *session) mergeWaits(c call, want command.WaitFor, backends []*backend) error {
+func (w *writeLog) mergeWaits(c call, want command.WaitFor, backends []*backend) error {
 	for _, b := range backends {
-		if err := s.sendAlone(b, false, c.raw); err != nil {
+		if err := w.host.sendAlone(b, false, c.raw); err != nil {
 			return err
 		}
 	}
@@ -332,15 +303,15 @@ func (s *session) mergeWaits(c call, want command.WaitFor, backends []*backend) 
 	answered, problem := false, ""
 	for _, b := range backends {
 		var reply []byte
-		_, refused, err := s.receive(b, &reply)
+		_, refused, err := w.host.receive(b, &reply)
 		if err == nil {
-			err = s.resume(b)
+			err = w.host.resume(b)
 		}
 		switch text := errorText(reply); {
 		case err != nil:
 			return err
 		case refused:
-			s.writes.forget(b)
+			w.forget(b)
 		case text != "":
 			problem = text
 		case answered:
@@ -351,17 +322,17 @@ func (s *session) mergeWaits(c call, want command.WaitFor, backends []*backend) 
 			answered = true
 		}
 	}
-	s.useRoutes() // a slot may have changed owner during the wait
+	w.host.useRoutes() // a slot may have changed owner during the wait
 	switch {
-	case s.writes.lost || s.writes.orphaned:
-		return s.failWait(c, want)
+	case w.unanswerable():
+		return w.failWait(c, want)
 	case problem != "":
-		s.w.Error(problem)
+		w.output.w.Error(problem)
 		return nil
 	case replicas >= max(want.Replicas, 1) && local >= want.Local:
-		s.writes.confirm(backends)
+		w.confirm(backends)
 	}
-	s.replyWait(c, local, replicas)
+	w.replyWait(c, local, replicas)
 	return nil
 }
 
@@ -377,24 +348,22 @@ func waitCounts(reply []byte) (local, replicas int64) {
 
 // failWait replies that nothing is confirmed. It disconnects a client that has been told so and still goes on writing
 // and waiting, because a pool would otherwise keep a connection on which no wait can succeed.
-func (s *session) failWait(c call, want command.WaitFor) error {
-	w := &s.writes
+func (w *writeLog) failWait(c call, want command.WaitFor) error {
 	failed := w.lost && (want.Replicas > 0 || want.Local > 0)
 	disconnect := failed && w.reported && w.wrote
 	w.reported = w.reported || failed
-	s.replyWait(c, 0, 0)
+	w.replyWait(c, 0, 0)
 	if disconnect {
-		s.p.Stats.Closed.Add(1)
-		return errEnd
+		return w.host.disconnect()
 	}
 	return nil
 }
 
-func (s *session) replyWait(c call, local, replicas int64) {
-	s.writes.wrote = false
+func (w *writeLog) replyWait(c call, local, replicas int64) {
+	w.wrote = false
 	if c.spec.Name == "waitaof" {
-		s.w.Array(2)
-		s.w.Int(local)
+		w.output.w.Array(2)
+		w.output.w.Int(local)
 	}
-	s.w.Int(replicas)
+	w.output.w.Int(replicas)
 }
