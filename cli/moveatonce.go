@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -101,10 +102,7 @@ func (m *mover) whenSynchronous(to *topology.Node, move func() error) error {
 // pause waits after a failed attempt, longer each time, so that one event does not use up all attempts.
 // It reports false after an interrupt.
 func (m *mover) pause(failures int) bool {
-	select {
-	case <-m.s.Ctx.Done():
-	case <-time.After(min(25*time.Millisecond<<failures, time.Second)):
-	}
+	netx.Sleep(m.s.Ctx.Done(), netx.Backoff(failures, 25*time.Millisecond, time.Second))
 	return m.s.Ctx.Err() == nil
 }
 

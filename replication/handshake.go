@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"clusternode/internal/netx"
 )
 
 // HandshakeOptions say who the replica is and what it wants.
@@ -85,7 +87,7 @@ func (h handshake) fail(format string, args ...any) error {
 }
 
 func (h handshake) send(words ...string) error {
-	if _, err := h.Write(appendCommand(nil, words...)); err != nil {
+	if _, err := h.Write(netx.AppendCommand(nil, words...)); err != nil {
 		h.log(warning("Sending command to master in replication handshake: %v", err))
 		return err
 	}
@@ -126,35 +128,32 @@ func (h handshake) ping() error {
 func (h handshake) introduce(o *HandshakeOptions) error {
 	var out []byte
 	var steps []string
-	if o.Password != "" {
-		if o.User != "" {
-			out = appendCommand(out, "AUTH", o.User, o.Password)
-		} else {
-			out = appendCommand(out, "AUTH", o.Password)
-		}
+	login := netx.Login{User: o.User, Password: o.Password}
+	for _, auth := range login.Commands() {
+		out = netx.AppendCommand(out, auth...)
 		steps = append(steps, "AUTH")
 	}
-	out = appendCommand(out, "REPLCONF", "listening-port", strconv.Itoa(o.Port))
+	out = netx.AppendCommand(out, "REPLCONF", "listening-port", strconv.Itoa(o.Port))
 	steps = append(steps, "listening-port")
 	if o.IP != "" {
-		out = appendCommand(out, "REPLCONF", "ip-address", o.IP)
+		out = netx.AppendCommand(out, "REPLCONF", "ip-address", o.IP)
 		steps = append(steps, "ip-address")
 	}
-	out = appendCommand(out, "REPLCONF", "capa", "eof", "capa", "psync2")
+	out = netx.AppendCommand(out, "REPLCONF", "capa", "eof", "capa", "psync2")
 	steps = append(steps, "capa")
 	if o.ClusterDatabases > 0 {
-		out = appendCommand(out, "REPLCONF", "capa", capaDatabases+strconv.Itoa(o.ClusterDatabases))
+		out = netx.AppendCommand(out, "REPLCONF", "capa", capaDatabases+strconv.Itoa(o.ClusterDatabases))
 		steps = append(steps, "capa")
 	}
 	if o.PinnedFrom > 0 {
-		out = appendCommand(out, "REPLCONF", "capa", capaPinned+strconv.Itoa(o.PinnedFrom))
+		out = netx.AppendCommand(out, "REPLCONF", "capa", capaPinned+strconv.Itoa(o.PinnedFrom))
 		steps = append(steps, "capa")
 	}
 	if o.Member != "" && o.NodeID != "" {
-		out = appendCommand(out, "REPLCONF", "capa", capaMember+o.Member+"@"+o.NodeID)
+		out = netx.AppendCommand(out, "REPLCONF", "capa", capaMember+o.Member+"@"+o.NodeID)
 		steps = append(steps, "capa")
 	}
-	out = appendCommand(out, slices.Concat([]string{"REPLCONF", "capa", capaRedisRDB}, typeCapabilities(), []string{"version", announcedValkeyVersion})...)
+	out = netx.AppendCommand(out, slices.Concat([]string{"REPLCONF", "capa", capaRedisRDB}, typeCapabilities(), []string{"version", announcedValkeyVersion})...)
 	steps = append(steps, "version")
 	if _, err := h.Write(out); err != nil {
 		h.log(warning("Sending command to master in replication handshake: %v", err))
@@ -260,5 +259,5 @@ func AppendAck(b []byte, offset, fack int64) []byte {
 	if fack >= 0 {
 		words = append(words, "FACK", strconv.FormatInt(fack, 10))
 	}
-	return appendCommand(b, words...)
+	return netx.AppendCommand(b, words...)
 }

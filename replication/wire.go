@@ -3,7 +3,6 @@ package replication
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -174,13 +173,4 @@ func (w *Wire) Write(p []byte) (int, error) {
 			return sent, err
 		}
 	}
-}
-
-// appendCommand appends a command in RESP.
-func appendCommand(b []byte, words ...string) []byte {
-	b = fmt.Appendf(b, "*%d\r\n", len(words))
-	for _, word := range words {
-		b = fmt.Appendf(b, "$%d\r\n%s\r\n", len(word), word)
-	}
-	return b
 }

@@ -93,5 +93,5 @@ func (c *conn) tlsMemory() int {
 
 // dialer returns a dialer for connections to other nodes. It uses TLS if the directive tlsSwitch is on.
 func (s *Server) dialer(timeout time.Duration, tlsSwitch string) netx.Dialer {
-	return s.net.tls.Dialer(timeout, tlsSwitch, s.net.dialControl)
+	return s.net.tls.Dialer(timeout, s.cfg.Bool(tlsSwitch), s.net.dialControl)
 }

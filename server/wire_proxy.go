@@ -41,7 +41,7 @@ type proxyHost struct {
 }
 
 func (h proxyHost) Dial(ctx context.Context, addr string, tls bool) (net.Conn, error) {
-	return h.s.net.tls.DialerWith(0, tls, h.s.net.dialControl).Dial(ctx, addr)
+	return h.s.net.tls.Dialer(0, tls, h.s.net.dialControl).Dial(ctx, addr)
 }
 
 func (h proxyHost) Redirect(node string, tenant slots.Tenant, tracker, target int64, keys []byte) {

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"clusternode/internal/admin/monitor"
+	"clusternode/internal/netx"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/sentinel"
@@ -50,7 +51,7 @@ func (h webHost) Authenticate(user, password string) bool {
 
 func (h webHost) Entry() (string, *tls.Config) {
 	c := h.s.cfg
-	if c.Int("tls-port") != 0 && (c.Int("port") == 0 || c.Bool("tls-cluster") || c.Bool("tls-replication")) {
+	if c.Int("tls-port") != 0 && (c.Int("port") == 0 || c.Bool(netx.TLSSwitch(c))) {
 		return listen.OwnAddress(c.Strings("bind"), int(c.Int("tls-port"))), cmp.Or(h.s.net.tls.ClientConfig(), &tls.Config{})
 	}
 	return listen.OwnAddress(c.Strings("bind"), int(c.Int("port"))), nil

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/autopilot"
+	"clusternode/internal/netx"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
@@ -51,14 +52,7 @@ func (b *Member) ServeAutopilot(h AutopilotHost, files vfs.FS) {
 }
 
 // sleep reports false if the server begins to stop first.
-func (b *Member) sleep(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-b.stopping:
-		return false
-	}
-}
+func (b *Member) sleep(d time.Duration) bool { return netx.Sleep(b.stopping, d) }
 
 func (b *Member) piloted() bool { return b.autopilot.Mode != cluster.AutopilotOff }
 

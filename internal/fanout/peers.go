@@ -1,8 +1,6 @@
 package fanout
 
 import (
-	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -14,6 +12,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 	"clusternode/internal/netx/reserve"
 	"clusternode/resp"
 )
@@ -28,20 +27,20 @@ const (
 
 // endpoint says how to connect and log in to a node.
 type endpoint struct {
-	addr           string
-	tls            bool
-	user, password string
+	addr  string
+	tls   bool
+	login netx.Login
 }
 
 func (n *Node) endpointFor(m *message) (endpoint, error) {
 	cfg, v := n.deps.Config, n.view()
-	e := endpoint{user: cfg.String("masteruser"), password: cfg.String("masterauth")}
-	if e.password == "" && m.client.user == command.DefaultUser && !m.client.tenant {
+	e := endpoint{login: netx.NodeLogin(cfg)}
+	if e.login.Password == "" && m.client.user == command.DefaultUser && !m.client.tenant {
 		// After a redirection, this client would send the same password to the same address.
-		e.user, e.password = "", cfg.String("requirepass")
+		e.login = netx.Login{Password: cfg.String("requirepass")}
 	}
 	_, plainPort := v.ClientAddress(m.node, false)
-	e.tls = cfg.Bool("tls-cluster") || cfg.Bool("tls-replication") || plainPort == 0
+	e.tls = cfg.Bool(netx.TLSSwitch(cfg)) || plainPort == 0
 	host, port := v.ClientAddress(m.node, e.tls)
 	switch {
 	case host == "":
@@ -127,7 +126,7 @@ func (n *Node) deliver(ctx context.Context, e endpoint, m *message) (reply resp.
 	request := m.command()
 	c := n.peers.take(e)
 	if c != nil && m.op == opCall { // it cannot be repeated, so find out first whether the node has closed the connection
-		if _, err := c.exchange(ctx, (&message{op: opRelease, node: m.node, slots: m.slots}).command()); err != nil {
+		if _, err := c.Exchange(ctx, (&message{op: opRelease, node: m.node, slots: m.slots}).command()); err != nil {
 			c = nil
 		}
 	}
@@ -140,11 +139,10 @@ func (n *Node) deliver(ctx context.Context, e endpoint, m *message) (reply resp.
 	if err != nil {
 		return reply, err
 	}
-	c = &connection{Conn: nc, in: bufio.NewReader(nc)}
-	if e.password != "" {
-		var login resp.Writer
-		login.Strings([]string{"AUTH", cmp.Or(e.user, command.DefaultUser), e.password})
-		if reply, err = c.exchange(ctx, login.Buf); err != nil || reply.IsError() {
+	c = &connection{Conn: netx.NewConn(nc)}
+	c.Limits = replyLimits
+	if e.login.Password != "" {
+		if reply, err = c.Exchange(ctx, netx.AppendCommand(nil, e.login.Auth()...)); err != nil || reply.IsError() {
 			return reply, err
 		}
 	}
@@ -153,27 +151,11 @@ func (n *Node) deliver(ctx context.Context, e endpoint, m *message) (reply resp.
 
 // connection carries one request at a time, so a slow or large one delays no other.
 type connection struct {
-	net.Conn
-	in     *bufio.Reader
+	*netx.Conn
 	expiry *time.Timer // while it is idle
 }
 
 var replyLimits = resp.ReplyLimits{MaxBulk: maxPayload, MaxElems: 16, MaxDepth: 2}
-
-// exchange closes the connection after an error or an error reply.
-func (c *connection) exchange(ctx context.Context, request []byte) (reply resp.Value, err error) {
-	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) }) // fails only if it is closed
-	if _, err = c.Write(request); err == nil {
-		reply, err = resp.ReadValue(c.in, replyLimits)
-	}
-	if !stop() {
-		err = ctx.Err()
-	}
-	if err != nil || reply.IsError() {
-		c.Close()
-	}
-	return reply, err
-}
 
 // connections are the idle connections to other nodes.
 type connections struct {
@@ -209,7 +191,7 @@ func (t *connections) removeLocked(e endpoint, c *connection) (found bool) {
 
 // use sends a request, and then keeps or closes the connection.
 func (t *connections) use(ctx context.Context, e endpoint, c *connection, request []byte) (resp.Value, error) {
-	reply, err := c.exchange(ctx, request)
+	reply, err := c.Exchange(ctx, request)
 	if err == nil && !reply.IsError() && !t.keep(e, c) {
 		c.Close()
 	}

@@ -83,3 +83,16 @@ func unusableSource(err error) bool {
 	var family *net.AddrError
 	return errors.As(err, &call) && call.Syscall == "bind" || errors.As(err, &family)
 }
+
+// KeepAlive applies tcp-keepalive, in seconds, to a TCP or TLS connection. A failure is ignored, as in Redis.
+func KeepAlive(nc net.Conn, seconds int64) {
+	if t := TCP(nc); t != nil && seconds > 0 {
+		_ = t.SetKeepAliveConfig(KeepAliveAfter(seconds))
+	}
+}
+
+// KeepAliveAfter probes a connection that is idle for that many seconds.
+func KeepAliveAfter(idle int64) net.KeepAliveConfig {
+	return net.KeepAliveConfig{Enable: true, Idle: time.Duration(idle) * time.Second,
+		Interval: time.Duration(max(idle/3, 1)) * time.Second, Count: 3}
+}

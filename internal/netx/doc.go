@@ -5,6 +5,9 @@
 // them. Tests use that hook to partition nodes, so a connection that is opened in any
 // other way would cross the partition.
 //
+// Conn sends requests, Login authenticates them, and Backoff spaces the attempts. Only the
+// caller knows whether a request is safe to repeat, so nothing here retries.
+//
 // LoadTLS turns the tls-* directives into crypto/tls configurations (tls_config.go).
 // tls_pem.go and tls_authorities.go read certificates as OpenSSL does, also for the tools.
 // Handshakes bounds the handshakes of accepted connections (tls_accept.go). Both it and

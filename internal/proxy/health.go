@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 )
 
 // linkFailures has the nodes that answer on the cluster bus, but accept no link.
@@ -66,9 +67,7 @@ func (g *Group) probe(key linkKey) {
 	}
 	defer t.end(key)
 	for began := time.Now(); ; {
-		select {
-		case <-time.After(probeEvery):
-		case <-g.ctx.Done():
+		if !netx.Sleep(g.ctx.Done(), probeEvery) {
 			return
 		}
 		view := g.p.routes.Load().view

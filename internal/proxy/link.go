@@ -166,9 +166,7 @@ const pingsPerTimeout = 4
 func (l *link) watch() error {
 	g := l.g
 	for silent, doomed := 0, false; ; {
-		select {
-		case <-time.After(max(g.p.o.Host.Limits().NodeTimeout/pingsPerTimeout, alarmTick)):
-		case <-l.broken.Done():
+		if !netx.Sleep(l.broken.Done(), max(g.p.o.Host.Limits().NodeTimeout/pingsPerTimeout, alarmTick)) {
 			return context.Cause(l.broken)
 		}
 		if silent > 0 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/netx"
 	"clusternode/resp"
 )
 
@@ -140,7 +141,7 @@ func (s *session) pause(attempts int) (waited bool, err error) {
 	if s.now.After(s.retryUntil) {
 		return false, nil
 	}
-	return true, s.sleep(min(minPause<<min(attempts, 10), maxPause))
+	return true, s.sleep(netx.Backoff(attempts, minPause, maxPause))
 }
 
 // follow takes in a refusal. For ASK it returns the ID of the node to ask.

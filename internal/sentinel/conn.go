@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"sync"
 
+	"clusternode/internal/netx"
 	"clusternode/internal/sentinel/monitor"
 	"clusternode/resp"
 )
@@ -69,8 +70,9 @@ func (s *Sentinel) serve(ctx context.Context, c *conn, id monitor.ConnID, addr n
 	s.tasks.Go(func() { c.write(ctx, nc) })
 	localIP, _, _ := net.SplitHostPort(nc.LocalAddr().String())
 	s.post(func() { s.machine.Connected(id, localIP) })
-	for r := bufio.NewReader(nc); ; {
-		v, err := resp.ReadValue(r, replyLimits)
+	replies := netx.Conn{Conn: nc, In: bufio.NewReader(nc), Limits: replyLimits}
+	for {
+		v, err := replies.ReadReply()
 		if err != nil {
 			return err
 		}

@@ -1,12 +1,11 @@
 package transfer
 
 import (
-	"bufio"
 	"context"
 
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
-	"clusternode/resp"
+	"clusternode/internal/netx"
 )
 
 // LibrarySource provides the source code of a node's function libraries.
@@ -31,19 +30,15 @@ func (s *Slots) copyLibraries(target string) error {
 		return err
 	}
 	defer nc.Close()
-	commands, in := s.authCommands(), bufio.NewReader(nc)
+	commands := netx.NodeLogin(s.cfg).Commands()
 	for _, code := range s.libraries.LibraryCode() {
 		commands = append(commands, []string{"FUNCTION", "LOAD", "REPLACE", string(code)})
 	}
 	for _, words := range commands {
-		var w resp.Writer
-		var v resp.Value
-		w.Strings(words)
-		done := s.timeout.Limit(nc)
-		if _, err = nc.Write(w.Buf); err == nil {
-			v, err = resp.ReadValue(in, resp.DefaultReplyLimits)
-		}
-		if done(); err != nil {
+		ctx, cancel := s.timeout.Context(context.Background())
+		v, err := nc.Exchange(ctx, netx.AppendCommand(nil, words...))
+		cancel()
+		if err != nil {
 			return errtext.Phrase("Can't copy the function libraries to the target: %s", errtext.Cause(err))
 		}
 		if v.IsError() {

@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"net"
@@ -19,7 +18,6 @@ import (
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/observe/activity"
 	"clusternode/keyspace"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -249,10 +247,10 @@ func (m *migration) arrived(keys []movingKey) {
 			}
 			if k.sent { // it was deleted here, and shall not live on there
 				if m.s.host.ClusterEnabled() {
-					m.out = appendWords(m.out, []byte("ASKING"))
+					m.out = netx.AppendCommand(m.out, "ASKING")
 					m.replies = append(m.replies, -1)
 				}
-				m.out = appendWords(m.out, []byte("DEL"), k.key.Bytes)
+				m.out = netx.AppendCommand(m.out, "DEL", string(k.key.Bytes))
 				m.replies = append(m.replies, -1)
 				k.sent, k.deleted = false, true
 				continue
@@ -263,16 +261,6 @@ func (m *migration) arrived(keys []movingKey) {
 			m.land(k)
 		}
 	}
-}
-
-// appendWords appends a command.
-func appendWords(b []byte, words ...[]byte) []byte {
-	out := resp.Writer{Buf: b}
-	out.Array(len(words))
-	for _, w := range words {
-		out.Bulk(w)
-	}
-	return out.Buf
 }
 
 // letGo ends all watches.
@@ -331,14 +319,14 @@ func (m *migration) talk(c *moveConn) (text string, err error) {
 	if m.call.Auth {
 		replies++
 		if m.call.User != nil {
-			head = appendWords(head, []byte("AUTH"), m.call.User, m.call.Password)
+			head = netx.AppendCommand(head, "AUTH", string(m.call.User), string(m.call.Password))
 		} else {
-			head = appendWords(head, []byte("AUTH"), m.call.Password)
+			head = netx.AppendCommand(head, "AUTH", string(m.call.Password))
 		}
 	}
 	if c.db != m.call.DB {
 		replies++
-		head = appendWords(head, []byte("SELECT"), strconv.AppendInt(nil, m.call.DB, 10))
+		head = netx.AppendCommand(head, "SELECT", strconv.FormatInt(m.call.DB, 10))
 	}
 	_ = c.nc.SetDeadline(time.Now().Add(m.call.Timeout)) // fails on a closed connection: so will the write
 	if c.db != m.call.DB {                               // if SELECT failed, keys sent behind it would overwrite those of another database
@@ -354,11 +342,11 @@ func (m *migration) talk(c *moveConn) (text string, err error) {
 			return
 		}
 		bufs := net.Buffers{head, m.out}
-		_, err := bufs.WriteTo(c.nc)
+		_, err := bufs.WriteTo(c.nc.Conn)
 		sent <- err
 	}()
 	for range replies {
-		v, err := resp.ReadValue(c.in, resp.DefaultReplyLimits)
+		v, err := c.nc.ReadReply()
 		if err != nil {
 			return m.failed(c, sent, err)
 		}
@@ -390,7 +378,7 @@ func (m *migration) failed(c *moveConn, sent <-chan error, err error) (string, e
 // read reads the reply to each command in out.
 func (m *migration) read(c *moveConn) error {
 	for _, i := range m.replies {
-		v, err := resp.ReadValue(c.in, resp.DefaultReplyLimits)
+		v, err := c.nc.ReadReply()
 		if err != nil {
 			return err
 		}
@@ -408,8 +396,7 @@ func (m *migration) read(c *moveConn) error {
 
 // moveConn is a connection to another node, kept for the next MIGRATE.
 type moveConn struct {
-	nc   net.Conn
-	in   *bufio.Reader
+	nc   *netx.Conn
 	addr string
 	db   int64 // that is selected
 	used time.Time
@@ -422,7 +409,7 @@ func (c *moveConn) prepare(commands []byte, replies int) (text string, err error
 		return errMoveWrite, err
 	}
 	for range replies {
-		v, err := resp.ReadValue(c.in, resp.DefaultReplyLimits)
+		v, err := c.nc.ReadReply()
 		if err != nil {
 			return errMoveRead, err
 		}
@@ -452,7 +439,7 @@ func (t *moveConns) take(dialer netx.Dialer, call *command.MigrateCall, kept boo
 	addr := net.JoinHostPort(call.Host, call.Port)
 	t.mu.Lock()
 	for i, c := range t.list {
-		if _, secure := c.nc.(*netx.TLSConn); kept && c.addr == addr && secure == (dialer.TLS != nil) {
+		if _, secure := c.nc.Conn.(*netx.TLSConn); kept && c.addr == addr && secure == (dialer.TLS != nil) {
 			t.list = slices.Delete(t.list, i, i+1)
 			t.mu.Unlock()
 			return c, false, nil
@@ -463,7 +450,7 @@ func (t *moveConns) take(dialer netx.Dialer, call *command.MigrateCall, kept boo
 	if err != nil {
 		return nil, true, err
 	}
-	return &moveConn{nc: nc, in: bufio.NewReader(nc), addr: addr}, true, nil
+	return &moveConn{nc: netx.NewConn(nc), addr: addr}, true, nil
 }
 
 // keep keeps a connection for the next time.

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"clusternode/command"
+	"clusternode/internal/netx"
 	"clusternode/replication"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -120,9 +121,7 @@ func (f *slotFilter) slotFlush() []byte {
 	for r := range f.slots.Ranges() {
 		words = append(words, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
 	}
-	var w resp.Writer
-	w.Strings(words)
-	return w.Buf
+	return netx.AppendCommand(nil, words...)
 }
 
 // forward passes a command on, in the database that the stream has selected.

@@ -69,7 +69,7 @@ func (x *slotSender) ask(words []string) (resp.Value, error) {
 		return resp.Value{}, err
 	}
 	defer x.s.timeout.Limit(x.nc)()
-	v, err := resp.ReadValue(x.in, resp.DefaultReplyLimits)
+	v, err := x.nc.ReadReply()
 	if err != nil {
 		return v, errtext.Phrase("No reply from the target: %s", errtext.Cause(err))
 	}

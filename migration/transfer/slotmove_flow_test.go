@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/netx"
 	"clusternode/keyspace"
 	"clusternode/replication/replstate"
 	"clusternode/resp"
@@ -32,7 +33,7 @@ func TestFlowControl(t *testing.T) {
 			defer near.Close()
 			go func() { _, _ = io.Copy(io.Discard, far) }()
 			s := &Slots{host: new(testNode), timeout: replstate.NewTimeout(config.New())}
-			x := &slotSender{s: s, nc: near, in: bufio.NewReader(near), synced: make(chan string, 4), flow: flow{streams: c.streams}}
+			x := &slotSender{s: s, nc: netx.NewConn(near), synced: make(chan string, 4), flow: flow{streams: c.streams}}
 			x.flow.targetBusy.Store(c.targetBusy)
 			for i := range 4 {
 				x.synced <- strconv.Itoa(i + 1)
@@ -95,7 +96,7 @@ func TestAnnounceSizes(t *testing.T) {
 			_, _ = io.WriteString(far, reply+"\r\n")
 		}()
 		s := &Slots{ks: ks, host: new(testNode), timeout: replstate.NewTimeout(config.New())}
-		x := &slotSender{s: s, m: m, nc: near, in: bufio.NewReader(near)}
+		x := &slotSender{s: s, m: m, nc: netx.NewConn(near)}
 		require.NoError(t, x.announceSizes())
 		for _, word := range (<-request).Elems[3:] {
 			sent = append(sent, word.Str)

@@ -15,6 +15,7 @@ import (
 	"clusternode/gossip/member"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/snapshot"
 	"clusternode/resp"
@@ -54,8 +55,7 @@ func (s *Slots) sendMoves() {
 type slotSender struct {
 	s       *Slots
 	m       *SlotMigration
-	nc      net.Conn
-	in      *bufio.Reader
+	nc      *netx.Conn
 	changes changes     // since the snapshot
 	synced  chan string // what the target has confirmed
 	marks   int         // how often it was asked to
@@ -73,12 +73,8 @@ var (
 )
 
 // dial connects to the client port of a node. side is its part in the migration, for errors.
-func (s *Slots) dial(ctx context.Context, id, side string) (net.Conn, error) {
-	// The connection carries masterauth and a replication stream, so either directive encrypts it.
-	tlsSwitch := "tls-replication"
-	if s.cfg.Bool("tls-cluster") {
-		tlsSwitch = "tls-cluster"
-	}
+func (s *Slots) dial(ctx context.Context, id, side string) (*netx.Conn, error) {
+	tlsSwitch := netx.TLSSwitch(s.cfg)
 	host, port := s.node.View().ClientAddress(id, s.cfg.Bool(tlsSwitch))
 	if host == "" {
 		return nil, errtext.Phrase("The address of the %s is not known", side)
@@ -91,19 +87,7 @@ func (s *Slots) dial(ctx context.Context, id, side string) (net.Conn, error) {
 		return nil, errtext.Phrase("Can't connect to the %s: %s", side, errtext.Cause(err))
 	}
 	reserve.Request(nc)
-	return nc, nil
-}
-
-// authCommands returns the AUTH command for another node, if one is configured.
-func (s *Slots) authCommands() [][]string {
-	user, password := s.cfg.String("masteruser"), s.cfg.String("masterauth")
-	switch {
-	case password == "":
-		return nil
-	case user == "":
-		return [][]string{{"AUTH", password}}
-	}
-	return [][]string{{"AUTH", user, password}}
+	return netx.NewConn(nc), nil
 }
 
 // sendMove moves the slots; without an error they are the target's.
@@ -123,12 +107,13 @@ func (s *Slots) sendMove(m *SlotMigration) error {
 		}
 	})
 	m.mu.Lock()
-	m.nc = nc
+	m.nc = nc.Conn
 	m.mu.Unlock()
 	if m.Over() { // cancelled meanwhile
 		return snapshot.ErrCanceled
 	}
-	x := &slotSender{s: s, m: m, nc: nc, in: bufio.NewReaderSize(nc, 64<<10), synced: make(chan string, maxUnconfirmed)}
+	nc.In = bufio.NewReaderSize(nc, 64<<10)
+	x := &slotSender{s: s, m: m, nc: nc, synced: make(chan string, maxUnconfirmed)}
 	x.changes.stream, x.changes.filter = s.repl.Stream, slotFilter{table: s.commands, slots: &m.slots, pinned: s.ks.Pinning()}
 	err = x.run()
 	if why := x.reason(); why != nil && err != nil {
@@ -175,7 +160,7 @@ func (x *slotSender) run() error {
 
 // introduce tells the target what comes.
 func (x *slotSender) introduce() error {
-	commands := x.s.authCommands()
+	commands := netx.NodeLogin(x.s.cfg).Commands()
 	if n := x.s.cfg.Int("cluster-databases"); n > 1 { // the target must have every database
 		commands = append(commands, []string{"SELECT", strconv.FormatInt(n-1, 10)})
 	}
@@ -197,9 +182,7 @@ func (x *slotSender) introduce() error {
 }
 
 func (x *slotSender) say(words ...string) error {
-	w := resp.Writer{}
-	w.Strings(words)
-	_, err := x.Write(w.Buf)
+	_, err := x.Write(netx.AppendCommand(nil, words...))
 	return err
 }
 
@@ -216,7 +199,7 @@ func (x *slotSender) Write(b []byte) (int, error) {
 // readReplies looks for errors, and for confirmations, until the connection ends.
 func (x *slotSender) readReplies() {
 	for {
-		v, err := resp.ReadValue(x.in, resp.DefaultReplyLimits)
+		v, err := x.nc.ReadReply()
 		switch {
 		case err != nil:
 			x.fail(errtext.Phrase("The connection to the target was lost: %s", errtext.Cause(err)))
@@ -459,9 +442,7 @@ func (x *slotSender) awaitOwner(why error) error {
 				return why
 			}
 		}
-		select {
-		case <-time.After(takePoll):
-		case <-s.stopping:
+		if !netx.Sleep(s.stopping, takePoll) {
 			return errtext.ErrStopping
 		}
 	}

@@ -1,10 +1,8 @@
 package transfer
 
 import (
-	"bufio"
 	"context"
 	"errors"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +11,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 	"clusternode/resp"
 )
 
@@ -38,7 +37,7 @@ func (s *Slots) runImportTask(t *importTask) {
 		case <-t.ctx.Done():
 		}
 	})
-	for delay := firstRetryDelay; t.ctx.Err() == nil; delay = min(2*delay, maxRetryDelay) {
+	for attempt := 0; t.ctx.Err() == nil; attempt++ {
 		s.awaitAttempt(t) // its claim to the slots may still be given up
 		source, err := importSource(s.node.View(), &t.slots)
 		switch {
@@ -56,12 +55,11 @@ func (s *Slots) runImportTask(t *importTask) {
 		if t.ctx.Err() != nil {
 			break
 		}
+		delay := netx.Backoff(attempt, firstRetryDelay, maxRetryDelay)
 		s.log.Warning("The import of slots %s from node %s failed and will be retried in %v: %v", rangesText(&t.slots), source, delay, err)
 		t.update(func(status *taskStatus) { status.state, status.lastError = taskFailed, err.Error() })
-		select {
-		case <-time.After(delay):
+		if netx.Sleep(t.ctx.Done(), delay) {
 			t.update(func(status *taskStatus) { status.retries++ })
-		case <-t.ctx.Done():
 		}
 	}
 	// The cancellation may have come while the slots were changing owner.
@@ -98,18 +96,17 @@ func (s *Slots) attemptImport(t *importTask, source string) error {
 	}
 	defer nc.Close()
 	defer context.AfterFunc(t.ctx, func() { nc.Close() })()
-	in := bufio.NewReader(nc)
 	export := []string{"CLUSTER", "SYNCSLOTS", "EXPORT", s.node.View().MyID(), t.id}
 	for r := range t.slots.Ranges() {
 		export = append(export, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
 	}
-	for _, words := range append(s.authCommands(), export) {
-		if _, err := s.askSource(nc, in, words...); err != nil {
+	for _, words := range append(netx.NodeLogin(s.cfg).Commands(), export) {
+		if _, err := s.askSource(nc, words...); err != nil {
 			return err
 		}
 	}
 	for ; ; time.Sleep(taskPoll) {
-		state, err := s.askSource(nc, in, "CLUSTER", "SYNCSLOTS", "EXPORT-STATE", t.id)
+		state, err := s.askSource(nc, "CLUSTER", "SYNCSLOTS", "EXPORT-STATE", t.id)
 		m := s.slotMoves.newest(t.id)
 		over := m == nil || m.Over()
 		switch {
@@ -123,14 +120,12 @@ func (s *Slots) attemptImport(t *importTask, source string) error {
 	}
 }
 
-func (s *Slots) askSource(nc net.Conn, in *bufio.Reader, words ...string) (string, error) {
+func (s *Slots) askSource(nc *netx.Conn, words ...string) (string, error) {
 	defer s.timeout.Limit(nc)()
-	w := resp.Writer{}
-	w.Strings(words)
-	if _, err := nc.Write(w.Buf); err != nil {
+	if _, err := nc.Write(netx.AppendCommand(nil, words...)); err != nil {
 		return "", errtext.Phrase("The connection to the source was lost: %s", errtext.Cause(err))
 	}
-	v, err := resp.ReadValue(in, resp.DefaultReplyLimits)
+	v, err := nc.ReadReply()
 	switch {
 	case err != nil:
 		return "", errtext.Phrase("No reply from the source: %s", errtext.Cause(err))

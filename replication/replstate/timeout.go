@@ -29,9 +29,7 @@ func (t Timeout) Context(parent context.Context) (context.Context, context.Cance
 	began := time.Now()
 	first := time.AfterFunc(replTimeoutCheck, func() { // most waits end sooner and need no goroutine
 		for time.Since(began) < t.Duration() {
-			select {
-			case <-time.After(replTimeoutCheck):
-			case <-ctx.Done():
+			if !netx.Sleep(ctx.Done(), replTimeoutCheck) {
 				return
 			}
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/netx"
 	"clusternode/internal/netx/reserve"
 	"clusternode/resp"
 )
@@ -129,8 +130,8 @@ func (c *Conn) identify(ctx context.Context) error {
 type WrapSocketKey struct{}
 
 func openSocket(ctx context.Context, addr string, who Credentials) (net.Conn, error) {
-	dialer := net.Dialer{Timeout: Timeout}
-	nc, err := dialer.DialContext(ctx, "tcp", addr)
+	dialer := netx.Dialer{Timeout: Timeout}
+	nc, err := dialer.Dial(ctx, addr)
 	if err != nil {
 		return nil, who.explain(Unreachable(addr, err))
 	}
@@ -153,11 +154,8 @@ func DialOnce(ctx context.Context, addr string, who Credentials) (*Conn, error) 
 	}
 	c := &Conn{Addr: addr, Socket: nc, In: bufio.NewReader(nc), Secure: who.TLS != nil, who: who}
 	c.reopen = func() (net.Conn, error) { return openSocket(ctx, addr, who) }
-	if who.Password != "" {
-		auth := []string{"AUTH", who.Password}
-		if who.User != "" {
-			auth = []string{"AUTH", who.User, who.Password}
-		}
+	login := netx.Login{User: who.User, Password: who.Password}
+	for _, auth := range login.Commands() {
 		if _, err := c.Do(auth...); err != nil {
 			c.Close()
 			return nil, err

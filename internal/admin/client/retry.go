@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/netx"
 	"clusternode/resp"
 )
 
@@ -76,7 +77,7 @@ func IsTemporary(err error) bool { return IsLost(err) || IsTemporaryReply(ErrorR
 // Run calls step until it ends without a temporary error, or the wait is over. p may be nil.
 func (p *RetryPolicy) Run(wait time.Duration, step func() error) error {
 	var began time.Time // of the first failure, because a step may take long
-	delay, told := time.Millisecond, false
+	told := false
 	for attempt := 1; ; attempt++ {
 		err := step()
 		if p == nil || !IsTemporary(err) {
@@ -98,8 +99,7 @@ func (p *RetryPolicy) Run(wait time.Duration, step func() error) error {
 			told = true
 			p.Notify(err)
 		}
-		time.Sleep(delay)
-		delay = min(2*delay, 250*time.Millisecond)
+		time.Sleep(netx.Backoff(attempt-1, time.Millisecond, 250*time.Millisecond))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/netx"
 	"clusternode/replication"
 )
 
@@ -158,6 +159,6 @@ func (f *feed) acknowledge(ctx context.Context) {
 		if _, err := f.wire.Write(ack); err != nil {
 			return // The reader notices it too.
 		}
-		sleep(ctx, ackInterval)
+		netx.Sleep(ctx.Done(), ackInterval)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/netx"
 	"clusternode/slots"
 )
 
@@ -174,7 +175,7 @@ func (s *Shard) Run(ctx context.Context) error {
 		}
 		s.update(func(st *Status) { st.connected, st.copied, st.Start, st.Applied = false, false, st.Received, 0 })
 		s.host.Notice(fmt.Sprintf("copying the shard again: %v", err))
-		sleep(ctx, time.Duration(failed)*time.Second)
+		netx.Sleep(ctx.Done(), time.Duration(failed)*time.Second)
 	}
 }
 
@@ -224,13 +225,6 @@ func (s *Shard) retry(ctx context.Context, side string, connect func() error) er
 			s.host.Notice(fmt.Sprintf("waiting for the %s: %v", side, err))
 			told = true
 		}
-		sleep(ctx, retryInterval)
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
+		netx.Sleep(ctx.Done(), retryInterval)
 	}
 }

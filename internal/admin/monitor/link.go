@@ -11,7 +11,6 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/overview"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -90,25 +89,23 @@ func (l *pollLink) ask(q question) (*reading, error) {
 }
 
 func (l *pollLink) askSlots() (*reading, error) {
-	var w resp.Writer
 	command := []string{"CLUSTER", "SLOT-STATS", "SLOTSRANGE", "0", strconv.Itoa(slots.Count - 1)}
 	if !l.noCalls {
 		command = append(command, "WITHCALLS")
 	}
-	w.Strings(command)
-	if _, err := l.conn.Send(client.Timeout, w.Buf, 0); err != nil {
+	if _, err := l.conn.Send(client.Timeout, client.EncodeCommands(command), 0); err != nil {
 		return nil, err
 	}
 	r := &reading{at: time.Now(), errors: map[probe]string{probeSlots: ""}}
 	first, err := l.conn.In.Peek(1)
 	if err == nil && first[0] == '-' {
-		var reply resp.Value
-		reply, err = resp.ReadValue(l.conn.In, resp.DefaultReplyLimits)
-		if err == nil && !l.noCalls && strings.HasPrefix(reply.Str, "ERR") {
+		var reply client.Element
+		reply, err = client.ReadElement(l.conn.In)
+		if err == nil && !l.noCalls && strings.HasPrefix(string(reply.Text), "ERR") {
 			l.noCalls = true
 			return l.askSlots()
 		}
-		r.errors[probeSlots] = safetext.Line(reply.Str)
+		r.errors[probeSlots] = safetext.Line(string(reply.Text))
 	} else if err == nil {
 		r.slots, err = readSlotStats(l.conn.In)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/netx"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/overview"
 )
@@ -65,10 +66,7 @@ func Run(ctx context.Context, source overview.Source, sink overview.Sink) error 
 		for m.ctx.Err() == nil {
 			began := time.Now()
 			m.round()
-			select {
-			case <-m.ctx.Done():
-			case <-time.After(max(m.interval()-time.Since(began), monitorWait)):
-			}
+			netx.Sleep(m.ctx.Done(), max(m.interval()-time.Since(began), monitorWait))
 		}
 	})
 	m.tasks.Wait()

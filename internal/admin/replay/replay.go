@@ -1,11 +1,9 @@
 package replay
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -14,9 +12,9 @@ import (
 	"clusternode/aof"
 	"clusternode/config"
 	"clusternode/internal/admin/scratch"
+	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/vfs"
-	"clusternode/resp"
 	"clusternode/server"
 	"clusternode/slots"
 )
@@ -154,11 +152,7 @@ func (n *node) save(ctx context.Context) error {
 
 // do runs an inline command that has a one-line reply.
 func (n *node) do(ctx context.Context, command string) (string, error) {
-	defer context.AfterFunc(ctx, func() { n.conn.Close() })()
-	if _, err := io.WriteString(n.conn, command+"\r\n"); err != nil {
-		return "", err
-	}
-	reply, err := resp.ReadValue(bufio.NewReader(n.conn), resp.DefaultReplyLimits)
+	reply, err := netx.NewConn(n.conn).Exchange(ctx, []byte(command+"\r\n"))
 	if err == nil && reply.IsError() {
 		err = errors.New(reply.Str)
 	}

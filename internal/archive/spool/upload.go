@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/netx"
 )
 
 const (
@@ -33,7 +34,7 @@ func (q *Queue) runUploads(ctx context.Context) {
 
 // upload retries until ctx ends. It gives up only on a file that is missing or damaged.
 func (q *Queue) upload(ctx context.Context, e *entry) {
-	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
+	for attempt := 0; ; attempt++ {
 		data, err := q.read(e)
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, format.ErrDamaged) {
 			q.lostAny.Store(true)
@@ -58,9 +59,8 @@ func (q *Queue) upload(ctx context.Context, e *entry) {
 		q.storeErr = err
 		q.signal()
 		q.mu.Unlock()
-		select {
-		case <-time.After(pause/2 + rand.N(pause/2)):
-		case <-ctx.Done():
+		pause := netx.Backoff(attempt, firstRetry, lastRetry)
+		if !netx.Sleep(ctx.Done(), pause/2+rand.N(pause/2)) {
 			return
 		}
 	}

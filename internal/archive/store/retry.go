@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"clusternode/internal/netx"
 )
 
 const (
@@ -91,13 +93,11 @@ func (r *retrier) pause(ctx context.Context, cause error) error {
 	if isTool && elapsed >= noticeAfter {
 		r.bucket.notices.send(err)
 	}
-	pause := min(firstPause<<min(r.failures-1, 16), maxPause)
-	select {
-	case <-time.After(pause/2 + rand.N(pause/2)):
+	pause := netx.Backoff(r.failures-1, firstPause, maxPause)
+	if netx.Sleep(ctx.Done(), pause/2+rand.N(pause/2)) {
 		return nil
-	case <-ctx.Done():
-		return ended(ctx)
 	}
+	return ended(ctx)
 }
 
 // interruptedError is context.Canceled in the words of the tools.

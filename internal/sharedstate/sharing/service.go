@@ -9,6 +9,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/vfs"
@@ -216,11 +217,4 @@ func (s *Service) answerSurvey(surveys uint64, forTenants bool) {
 }
 
 // sleep reports false if the node stops first.
-func (s *Service) sleep(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-s.o.Stopping:
-		return false
-	}
-}
+func (s *Service) sleep(d time.Duration) bool { return netx.Sleep(s.o.Stopping, d) }
