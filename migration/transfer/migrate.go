@@ -280,7 +280,8 @@ const (
 
 // send sends what was copied and takes the replies. It returns an error that ends the
 // command. A connection that was kept may have been closed by the other side: then a new one
-// is tried, once.
+// is tried, once. As in Redis, there is no retry after the target has answered a key's first
+// RESTORE. Updates of keys in flight are safe to repeat, because clients cannot reach those there.
 func (m *migration) send() string {
 	dialer := m.s.host.Dialer(m.call.Timeout, "tls-cluster")
 	dialer.Source = nil // Redis does not apply bind-source-addr to MIGRATE
@@ -293,6 +294,7 @@ func (m *migration) send() string {
 		if fresh && m.s.host.ClusterEnabled() {
 			reserve.Request(c.nc)
 		}
+		c.answered = false
 		text, err := m.talk(c)
 		switch {
 		case err == nil && text == "":
@@ -306,7 +308,7 @@ func (m *migration) send() string {
 			return "ERR Target instance replied with error: " + safetext.HideArguments(text)
 		}
 		c.nc.Close()
-		if fresh || errors.Is(err, os.ErrDeadlineExceeded) {
+		if fresh || c.answered || errors.Is(err, os.ErrDeadlineExceeded) {
 			return text
 		}
 	}
@@ -385,6 +387,7 @@ func (m *migration) read(c *moveConn) error {
 		if i < 0 {
 			continue
 		}
+		c.answered = c.answered || !m.keys[i].sent
 		if k := &m.keys[i]; v.IsError() {
 			k.text = v.Str
 		} else {
@@ -396,10 +399,11 @@ func (m *migration) read(c *moveConn) error {
 
 // moveConn is a connection to another node, kept for the next MIGRATE.
 type moveConn struct {
-	nc   *netx.Conn
-	addr string
-	db   int64 // that is selected
-	used time.Time
+	nc       *netx.Conn
+	addr     string
+	db       int64 // that is selected
+	used     time.Time
+	answered bool // the target has replied to a key's first RESTORE in this batch
 }
 
 // prepare sends commands and waits for their replies. It returns the first error reply as text;

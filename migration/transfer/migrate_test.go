@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"io"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -10,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 )
 
 func (n *testNode) migrate(to *testNode, key string) string {
@@ -72,4 +74,29 @@ func TestDemotedSourceKeepsTheKey(t *testing.T) {
 	target.once("RESTORE", func() { source.repl.Replica.Store(true) })
 	require.Equal(t, "-"+errtext.Demoted, source.migrate(target, "k"))
 	require.Equal(t, ":1", source.do("EXISTS", "k"))
+}
+
+// A target that has answered one RESTORE did not close the connection while it was idle, so the others may have run too.
+func TestMigrateRetriesOnlyBeforeTheFirstReply(t *testing.T) {
+	for answered, want := range []string{"+OK", "-" + errMoveRead} {
+		source, target := startNode(t), startNode(t)
+		source.do("MSET", "{k}1", "1", "{k}2", "2")
+		near, far := net.Pipe()
+		addr := target.ln.Addr().String()
+		source.keys.moves.keep(&moveConn{nc: netx.NewConn(near), addr: addr})
+		go func() {
+			defer far.Close()
+			requests := netx.NewConn(far)
+			for range 2 {
+				_, err := requests.ReadReply()
+				assert.NoError(t, err)
+			}
+			_, err := io.WriteString(far, strings.Repeat("+OK\r\n", answered))
+			assert.NoError(t, err)
+		}()
+		host, port, _ := net.SplitHostPort(addr)
+		require.Equal(t, want, source.do("MIGRATE", host, port, "", "0", "60000", "KEYS", "{k}1", "{k}2"))
+		holder := []*testNode{target, source}[answered]
+		require.Equal(t, ":2", holder.do("EXISTS", "{k}1", "{k}2"))
+	}
 }
