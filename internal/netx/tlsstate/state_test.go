@@ -70,9 +70,9 @@ func TestDialerNeverFallsBackToPlainText(t *testing.T) {
 	s := newState(t, "--tls-replication", "yes", "--tcp-keepalive", "9", "--bind-source-addr", "127.0.0.1")
 	require.ErrorContains(t, s.Open(), "failed to configure TLS")
 	require.Nil(t, s.ClientConfig())
-	d := s.Dialer(time.Second, "tls-replication", nil)
+	d := s.Dialer(time.Second, s.cfg.Bool("tls-replication"), nil)
 	require.NotNil(t, d.TLS)
 	require.Equal(t, 9*time.Second, d.KeepAlive.Idle)
 	require.Equal(t, "127.0.0.1:0", d.Source.String())
-	require.Nil(t, s.Dialer(time.Second, "tls-cluster", nil).TLS)
+	require.Nil(t, s.Dialer(time.Second, s.cfg.Bool("tls-cluster"), nil).TLS)
 }
