@@ -195,7 +195,7 @@ func splitDirectives(args []string, f *flag.FlagSet) (own, directives []string, 
 		name, value, joined := strings.Cut(word, "=")
 		if args = args[1:]; word == "--" || isOwn(word) || !strings.HasPrefix(word, "--") {
 			own = append(own, word)
-			if option := strings.TrimLeft(name, "-"); !joined && len(args) > 0 && f.Lookup(option) != nil && !slices.Contains([]string{"tls", "sentinel", "proxy"}, option) {
+			if option := f.Lookup(strings.TrimLeft(name, "-")); !joined && len(args) > 0 && option != nil && !isSwitch(option) {
 				own, args = append(own, args[0]), args[1:]
 			}
 			continue
@@ -224,6 +224,12 @@ func splitDirectives(args []string, f *flag.FlagSet) (own, directives []string, 
 		}
 	}
 	return own, directives, nil
+}
+
+// isSwitch reports whether an option takes no value.
+func isSwitch(option *flag.Flag) bool {
+	_, ok := option.Value.(interface{ IsBoolFlag() bool })
+	return ok
 }
 
 // nodes returns the number of nodes. Their ports are consecutive: the primaries, then the first replica of each, and so on.

@@ -25,6 +25,14 @@ func TestDefaultDashboardPort(t *testing.T) {
 	}
 }
 
+func TestDirectiveAfterAnOptionWithoutValue(t *testing.T) {
+	for _, option := range []string{"--search", "--tls", "--proxy", "--sentinel"} {
+		o, err := parseLocal([]string{option, "--maxmemory", "1gb"})
+		require.NoError(t, err, option)
+		require.Regexp(t, `--maxmemory "?1gb`, strings.Join(o.directives, " "), option)
+	}
+}
+
 // FuzzParseLocal checks that no value can add a directive or break the quoting.
 func FuzzParseLocal(f *testing.F) {
 	f.Add("--bind|a|-::1|-port|7000|--save|--requirepass=a \"b\nport 1")
