@@ -1,21 +1,23 @@
 package command
 
+import "clusternode/internal/trait"
+
 // aclSpecs are ACL and its subcommands. The users belong to the server, and so do the handlers.
 // Changes visit all connections or use files, so they never run on an event loop.
 var aclSpecs = []*Spec{
-	{Name: "acl", Arity: -2, Subs: []*Spec{
+	{Name: "acl", Arity: -2, Traits: trait.NoTenants, Subs: []*Spec{
 		{Name: "cat", Arity: -2, Flags: aclFlags},
-		{Name: "deluser", Arity: -3, Flags: Admin | aclFlags, Tips: onAllNodes, Blocks: true},
-		{Name: "dryrun", Arity: -4, Flags: Admin | aclFlags},
+		{Name: "deluser", Arity: -3, Flags: Admin | aclFlags, Traits: trait.AdminViaProxy, Tips: onAllNodes, Blocks: true},
+		{Name: "dryrun", Arity: -4, Flags: Admin | aclFlags, Traits: trait.AdminViaProxy},
 		{Name: "genpass", Arity: -2, Flags: aclFlags},
-		{Name: "getuser", Arity: 3, Flags: Admin | aclFlags},
-		{Name: "list", Arity: 2, Flags: Admin | aclFlags},
+		{Name: "getuser", Arity: 3, Flags: Admin | aclFlags, Traits: trait.AdminViaProxy},
+		{Name: "list", Arity: 2, Flags: Admin | aclFlags, Traits: trait.AdminViaProxy},
 		{Name: "load", Arity: 2, Flags: Admin | aclFlags, Blocks: true},
-		{Name: "log", Arity: -2, Flags: Admin | aclFlags},
+		{Name: "log", Arity: -2, Flags: Admin | aclFlags, Traits: trait.AdminViaProxy},
 		{Name: "save", Arity: 2, Flags: Admin | aclFlags, Tips: onAllNodes, Blocks: true},
-		{Name: "setuser", Arity: -3, Flags: Admin | aclFlags, Tips: onAllNodes, Blocks: true},
-		{Name: "users", Arity: 2, Flags: Admin | aclFlags},
-		{Name: "whoami", Arity: 2, Flags: aclFlags},
+		{Name: "setuser", Arity: -3, Flags: Admin | aclFlags, Traits: trait.AdminViaProxy, Tips: onAllNodes, Blocks: true},
+		{Name: "users", Arity: 2, Flags: Admin | aclFlags, Traits: trait.AdminViaProxy},
+		{Name: "whoami", Arity: 2, Flags: aclFlags, Traits: trait.Neutral},
 		{Name: "help", Arity: 2, Flags: helpFlags, Handler: helper("ACL", aclHelp...)},
 	}},
 }

@@ -3,6 +3,7 @@ package command
 import (
 	"strconv"
 
+	"clusternode/internal/trait"
 	"clusternode/keyspace"
 )
 
@@ -31,12 +32,9 @@ func (c *Ctx) sendLong(e keyspace.Entry) bool {
 // CopyCost replaces a missing Spec.Cost for a proxy client. That has no socket here, so its value is always copied, which
 // must not delay the other clients of its link.
 func (c *Ctx) CopyCost() int64 {
-	switch c.Spec.Name {
-	case "get", "getex", "getdel", "getset":
-		if len(c.Keys) == 1 { // CONFIG GET has none
-			c.BindParts()
-			return costOfValue(c)
-		}
+	if c.Spec.Traits.Has(trait.CopiesValue) && len(c.Keys) == 1 {
+		c.BindParts()
+		return costOfValue(c)
 	}
 	return 0
 }

@@ -1,30 +1,33 @@
 package command
 
-import "clusternode/resp"
+import (
+	"clusternode/internal/trait"
+	"clusternode/resp"
+)
 
 // clientSpec is CLIENT. What concerns other connections is the server's: see
 // client_filter.go for the arguments.
 var clientSpec = &Spec{
 	Name: "client", Arity: -2, Subs: []*Spec{
-		{Name: "id", Arity: 2, Flags: clientFlags, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Int(c.C.shownID()) }},
-		{Name: "info", Arity: 2, Flags: clientFlags, Cats: CatConnection, Tips: changesByItself},
-		{Name: "list", Arity: -2, Flags: Admin | clientFlags, Cats: CatConnection, Tips: changesByItself, Blocks: true, Tries: true},
-		{Name: "kill", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection, Blocks: true},
-		{Name: "pause", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection, Lock: LockGate},
-		{Name: "unblock", Arity: -3, Flags: Admin | clientFlags, Cats: CatConnection},
-		{Name: "unpause", Arity: 2, Flags: Admin | clientFlags, Cats: CatConnection},
-		{Name: "capa", Arity: -3, Flags: clientFlags | AllowBusy, Cats: CatConnection, Handler: clientCapa},
-		{Name: "getname", Arity: 2, Flags: clientFlags, Cats: CatConnection, Handler: clientGetName},
-		{Name: "setname", Arity: 3, Flags: clientFlags, Cats: CatConnection, Tips: okFromNodes, Handler: clientSetName},
-		{Name: "setinfo", Arity: 4, Flags: clientFlags, Cats: CatConnection, Tips: okFromNodes, Handler: clientSetInfo},
-		{Name: "no-evict", Arity: 3, Flags: Admin | clientFlags, Cats: CatConnection, Handler: clientMode(ClientNoEvict)},
-		{Name: "no-touch", Arity: 3, Flags: clientFlags, Cats: CatConnection, Handler: clientMode(ClientNoTouch)},
-		{Name: "import-source", Arity: 3, Flags: clientFlags, Cats: CatConnection, Handler: clientImportSource},
-		{Name: "reply", Arity: 3, Flags: clientFlags, Cats: CatConnection, Handler: clientReply},
-		{Name: "tracking", Arity: -3, Flags: clientFlags, Cats: CatConnection},
-		{Name: "caching", Arity: 3, Flags: clientFlags, Cats: CatConnection},
-		{Name: "trackinginfo", Arity: 2, Flags: clientFlags, Cats: CatConnection},
-		{Name: "getredir", Arity: 2, Flags: clientFlags, Cats: CatConnection},
+		{Name: "id", Arity: 2, Flags: clientFlags, Traits: trait.Neutral | trait.OwnNode, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Int(c.C.shownID()) }},
+		{Name: "info", Arity: 2, Flags: clientFlags, Traits: trait.Neutral, Cats: CatConnection, Tips: changesByItself},
+		{Name: "list", Arity: -2, Flags: Admin | clientFlags, Traits: trait.Scoped | trait.EveryNode | trait.AdminViaProxy, Cats: CatConnection, Tips: changesByItself, Blocks: true, Tries: true},
+		{Name: "kill", Arity: -3, Flags: Admin | clientFlags, Traits: trait.Scoped | trait.EveryNode | trait.AdminViaProxy, Cats: CatConnection, Blocks: true},
+		{Name: "pause", Arity: -3, Flags: Admin | clientFlags, Traits: trait.NoTenants, Cats: CatConnection, Lock: LockGate},
+		{Name: "unblock", Arity: -3, Flags: Admin | clientFlags, Traits: trait.Scoped | trait.EveryNode | trait.AdminViaProxy, Cats: CatConnection},
+		{Name: "unpause", Arity: 2, Flags: Admin | clientFlags, Traits: trait.NoTenants, Cats: CatConnection},
+		{Name: "capa", Arity: -3, Flags: clientFlags | AllowBusy, Traits: trait.Neutral, Cats: CatConnection, Handler: clientCapa},
+		{Name: "getname", Arity: 2, Flags: clientFlags, Traits: trait.Neutral, Cats: CatConnection, Handler: clientGetName},
+		{Name: "setname", Arity: 3, Flags: clientFlags, Traits: trait.Neutral | trait.SetsState, Cats: CatConnection, Tips: okFromNodes, Handler: clientSetName},
+		{Name: "setinfo", Arity: 4, Flags: clientFlags, Traits: trait.Neutral | trait.SetsState, Cats: CatConnection, Tips: okFromNodes, Handler: clientSetInfo},
+		{Name: "no-evict", Arity: 3, Flags: Admin | clientFlags, Traits: trait.NoTenants | trait.SetsState | trait.AdminViaProxy, Cats: CatConnection, Handler: clientMode(ClientNoEvict)},
+		{Name: "no-touch", Arity: 3, Flags: clientFlags, Traits: trait.Neutral | trait.SetsState, Cats: CatConnection, Handler: clientMode(ClientNoTouch)},
+		{Name: "import-source", Arity: 3, Flags: clientFlags, Traits: trait.NoTenants | trait.NodePortOnly, Cats: CatConnection, Handler: clientImportSource},
+		{Name: "reply", Arity: 3, Flags: clientFlags, Traits: trait.Neutral, Cats: CatConnection, Handler: clientReply},
+		{Name: "tracking", Arity: -3, Flags: clientFlags, Traits: trait.Scoped | trait.Listens, Cats: CatConnection},
+		{Name: "caching", Arity: 3, Flags: clientFlags, Traits: trait.Neutral, Cats: CatConnection},
+		{Name: "trackinginfo", Arity: 2, Flags: clientFlags, Traits: trait.Neutral | trait.OwnNode, Cats: CatConnection},
+		{Name: "getredir", Arity: 2, Flags: clientFlags, Traits: trait.Neutral | trait.OwnNode, Cats: CatConnection},
 		{Name: "help", Arity: 2, Flags: Loading | Stale, Cats: CatConnection, Handler: helper("CLIENT", clientHelp...)},
 	},
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/internal/trait"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -43,7 +44,7 @@ var changesWithTime = []string{"nondeterministic_output"}
 // ClusterSpecs are CLUSTER and the commands that set a client's cluster modes.
 // What changes the configuration waits for the disk, so it blocks.
 var ClusterSpecs = []*Spec{
-	{Name: "cluster", Arity: -2, Subs: append(clusterMoveSpecs, []*Spec{
+	{Name: "cluster", Arity: -2, Traits: trait.NoTenants | trait.ClusterOnly, Subs: append(clusterMoveSpecs, []*Spec{
 		{Name: "acceptrollback", Arity: 2, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAcceptRollback)},
 		{Name: "addslots", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAddSlots)},
 		{Name: "addslotsrange", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAddSlotsRange)},
@@ -82,11 +83,11 @@ var ClusterSpecs = []*Spec{
 		{Name: "tenant", Arity: -3, Flags: clusterShared, Tips: changesWithTime, Blocks: true},
 		{Name: "voters", Arity: -2, Flags: clusterAdmin, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterVoters)},
 	}...)},
-	{Name: "asking", Arity: 1, Flags: Fast, Cats: CatConnection, Handler: inCluster(asking)},
-	{Name: "clusterscan", Arity: -2, Flags: ReadOnly, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyNotKey)}, Tips: clusterScanTips, Cost: clusterScanCost, Handler: inCluster(clusterScan)},
-	{Name: "trimslots", Arity: -5, Flags: Write, Cats: CatKeyspace | CatDangerous, Lock: LockGate, Handler: trimSlots},
-	{Name: "readonly", Arity: 1, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: whereRedirected(readOnly)},
-	{Name: "readwrite", Arity: 1, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: whereRedirected(readWrite)},
+	{Name: "asking", Arity: 1, Flags: Fast, Traits: trait.NoTenants | trait.ClusterOnly, Cats: CatConnection, Handler: inCluster(asking)},
+	{Name: "clusterscan", Arity: -2, Flags: ReadOnly, Traits: trait.NoTenants | trait.ClusterOnly, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyNotKey)}, Tips: clusterScanTips, Cost: clusterScanCost, Handler: inCluster(clusterScan)},
+	{Name: "trimslots", Arity: -5, Flags: Write, Traits: trait.NoTenants | trait.NodePortOnly, Cats: CatKeyspace | CatDangerous, Lock: LockGate, Handler: trimSlots},
+	{Name: "readonly", Arity: 1, Flags: Loading | Stale | Fast, Traits: trait.NoTenants | trait.ClusterOnly, Cats: CatConnection, Handler: whereRedirected(readOnly)},
+	{Name: "readwrite", Arity: 1, Flags: Loading | Stale | Fast, Traits: trait.NoTenants | trait.ClusterOnly, Cats: CatConnection, Handler: whereRedirected(readWrite)},
 }
 
 // inCluster is a handler that wants cluster support.

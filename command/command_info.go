@@ -8,18 +8,19 @@ import (
 	"sync/atomic"
 
 	"clusternode/internal/encoding/glob"
+	"clusternode/internal/trait"
 	"clusternode/resp"
 )
 
 // IntrospectionSpecs is COMMAND: what the table says about itself.
 var IntrospectionSpecs = []*Spec{{
-	Name: "command", Arity: -1, Flags: Loading | Stale, Cats: CatConnection, Tips: unorderedOutput, Handler: commandInfo, Subs: []*Spec{
-		{Name: "count", Arity: 2, Flags: Loading | Stale, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Int(int64(len(c.Env.Table.Commands()))) }},
-		{Name: "info", Arity: -2, Flags: Loading | Stale, Cats: CatConnection, Tips: unorderedOutput, Handler: commandInfo},
-		{Name: "docs", Arity: -2, Flags: Loading | Stale, Cats: CatConnection, Tips: unorderedOutput, Cost: docsCost, Handler: commandDocs},
-		{Name: "list", Arity: -2, Flags: Loading | Stale, Cats: CatConnection, Tips: unorderedOutput, Handler: commandList},
-		{Name: "getkeys", Arity: -3, Flags: Loading | Stale, Cats: CatConnection, Handler: func(c *Ctx) { commandGetKeys(c, false) }},
-		{Name: "getkeysandflags", Arity: -3, Flags: Loading | Stale, Cats: CatConnection, Handler: func(c *Ctx) { commandGetKeys(c, true) }},
+	Name: "command", Arity: -1, Flags: Loading | Stale, Traits: trait.Neutral, Cats: CatConnection, Tips: unorderedOutput, Handler: commandInfo, Subs: []*Spec{
+		{Name: "count", Arity: 2, Flags: Loading | Stale, Traits: trait.Neutral, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Int(int64(len(c.Env.Table.Commands()))) }},
+		{Name: "info", Arity: -2, Flags: Loading | Stale, Traits: trait.Neutral, Cats: CatConnection, Tips: unorderedOutput, Handler: commandInfo},
+		{Name: "docs", Arity: -2, Flags: Loading | Stale, Traits: trait.Neutral, Cats: CatConnection, Tips: unorderedOutput, Cost: docsCost, Handler: commandDocs},
+		{Name: "list", Arity: -2, Flags: Loading | Stale, Traits: trait.Neutral, Cats: CatConnection, Tips: unorderedOutput, Handler: commandList},
+		{Name: "getkeys", Arity: -3, Flags: Loading | Stale, Traits: trait.Neutral, Cats: CatConnection, Handler: func(c *Ctx) { commandGetKeys(c, false) }},
+		{Name: "getkeysandflags", Arity: -3, Flags: Loading | Stale, Traits: trait.Neutral, Cats: CatConnection, Handler: func(c *Ctx) { commandGetKeys(c, true) }},
 		{Name: "help", Arity: 2, Flags: Loading | Stale, Cats: CatConnection, Handler: helper("COMMAND",
 			"(no subcommand)",
 			"    Return details about all Redis commands.",

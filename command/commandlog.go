@@ -1,12 +1,16 @@
 package command
 
-import "math"
+import (
+	"math"
+
+	"clusternode/internal/trait"
+)
 
 // commandlogSpec is Valkey's COMMANDLOG. The logs are the server's.
 var commandlogSpec = &Spec{
-	Name: "commandlog", Arity: -2, Subs: []*Spec{
-		{Name: "get", Arity: 4, Flags: slowlogFlags, Tips: []string{"request_policy:all_nodes", "nondeterministic_output"}, Cost: slowlogCost},
-		{Name: "len", Arity: 3, Flags: slowlogFlags, Tips: []string{"request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"}},
+	Name: "commandlog", Arity: -2, Traits: trait.NoTenants, Subs: []*Spec{
+		{Name: "get", Arity: 4, Flags: slowlogFlags, Traits: trait.AdminViaProxy, Tips: []string{"request_policy:all_nodes", "nondeterministic_output"}, Cost: slowlogCost},
+		{Name: "len", Arity: 3, Flags: slowlogFlags, Traits: trait.AdminViaProxy, Tips: []string{"request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"}},
 		{Name: "reset", Arity: 3, Flags: slowlogFlags, Tips: okFromNodes},
 		{Name: "help", Arity: 2, Flags: helpFlags, Handler: helper("COMMANDLOG",
 			"GET <count> <type>",

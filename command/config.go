@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"clusternode/config"
+	"clusternode/internal/trait"
 	"clusternode/resp"
 )
 
@@ -33,10 +34,10 @@ var onAllNodes = []string{"request_policy:all_nodes", "response_policy:all_succe
 // ports or sync files, so they never run on an event loop.
 var ConfigSpecs = []*Spec{
 	{Name: "config", Arity: -2, Subs: []*Spec{
-		{Name: "get", Arity: -3, Flags: configFlags, Handler: configGet},
-		{Name: "set", Arity: -4, Flags: configFlags, Tips: onAllNodes, Blocks: true, Handler: configSet},
-		{Name: "rewrite", Arity: 2, Flags: configFlags, Tips: onAllNodes, Blocks: true, Handler: configRewrite},
-		{Name: "resetstat", Arity: 2, Flags: configFlags, Tips: onAllNodes, Lock: LockGate, Handler: configResetStat},
+		{Name: "get", Arity: -3, Flags: configFlags, Traits: trait.Scoped | trait.AdminViaProxy, Handler: configGet},
+		{Name: "set", Arity: -4, Flags: configFlags, Traits: trait.Scoped, Tips: onAllNodes, Blocks: true, Handler: configSet},
+		{Name: "rewrite", Arity: 2, Flags: configFlags, Traits: trait.NoTenants, Tips: onAllNodes, Blocks: true, Handler: configRewrite},
+		{Name: "resetstat", Arity: 2, Flags: configFlags, Traits: trait.NoTenants, Tips: onAllNodes, Lock: LockGate, Handler: configResetStat},
 		{Name: "help", Arity: 2, Flags: helpFlags, Handler: configHelp},
 	}},
 }

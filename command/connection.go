@@ -3,19 +3,20 @@ package command
 import (
 	"math"
 
+	"clusternode/internal/trait"
 	"clusternode/resp"
 )
 
 // ConnectionSpecs are the commands about the client's own connection, and
 // CLIENT.
 var ConnectionSpecs = []*Spec{
-	{Name: "ping", Arity: -1, Flags: Fast, Cats: CatConnection, Tips: okFromShards, Handler: ping},
-	{Name: "echo", Arity: 2, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Bulk(c.Args[1]) }},
-	{Name: "hello", Arity: -1, Flags: helloFlags, Cats: CatConnection, Handler: hello},
-	{Name: "auth", Arity: -2, Flags: helloFlags, Cats: CatConnection, Handler: auth},
-	{Name: "select", Arity: 2, Flags: Loading | Stale | Fast, Cats: CatConnection, Handler: selectDB},
-	{Name: "quit", Arity: -1, Flags: helloFlags | Immediate, Cats: CatConnection, Handler: quit},
-	{Name: "reset", Arity: 1, Flags: helloFlags | Immediate, Cats: CatConnection, Cost: heldCost},
+	{Name: "ping", Arity: -1, Flags: Fast, Traits: trait.Neutral | trait.WhileSubscribed, Cats: CatConnection, Tips: okFromShards, Handler: ping},
+	{Name: "echo", Arity: 2, Flags: Loading | Stale | Fast, Traits: trait.Neutral, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Bulk(c.Args[1]) }},
+	{Name: "hello", Arity: -1, Flags: helloFlags, Traits: trait.Neutral | trait.SetsState, Cats: CatConnection, Handler: hello},
+	{Name: "auth", Arity: -2, Flags: helloFlags, Traits: trait.Neutral | trait.SetsState, Cats: CatConnection, Handler: auth},
+	{Name: "select", Arity: 2, Flags: Loading | Stale | Fast, Traits: trait.Scoped | trait.SetsState, Cats: CatConnection, Handler: selectDB},
+	{Name: "quit", Arity: -1, Flags: helloFlags | Immediate, Traits: trait.Neutral | trait.WhileSubscribed, Cats: CatConnection, Handler: quit},
+	{Name: "reset", Arity: 1, Flags: helloFlags | Immediate, Traits: trait.Neutral | trait.WhileSubscribed, Cats: CatConnection, Cost: heldCost},
 	clientSpec,
 }
 

@@ -5,13 +5,14 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/trait"
 	"clusternode/resp"
 )
 
 // DebugSpecs is DEBUG. Its subcommands are inner ones: no client sees them as
 // commands of their own, but each says what it locks.
 var DebugSpecs = []*Spec{{
-	Name: "debug", Arity: -2, Flags: debugFlags, InnerSubs: true, Handler: debugUnknown, Subs: []*Spec{
+	Name: "debug", Arity: -2, Flags: debugFlags, Traits: trait.NoTenants, InnerSubs: true, Handler: debugUnknown, Subs: []*Spec{
 		debugSub("sleep", 3, 3, LockGate, debugSleep),
 		debugSub("object", 3, 3, LockScan, debugObject),
 		debugSub("set-active-expire", 3, 3, LockGate, debugActiveExpire),

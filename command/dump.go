@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"clusternode/internal/datatype"
+	"clusternode/internal/trait"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -17,7 +18,7 @@ import (
 var dumpSpecs = []*Spec{
 	{Name: "dump", Arity: 2, Flags: ReadOnly, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Tips: []string{"nondeterministic_output"}, Cost: dumpCost, Handler: dump},
 	{Name: "restore", Arity: -4, Flags: Write | DenyOOM, Cats: CatKeyspace | CatDangerous, Keys: []KeySpec{One(1, KeyOW|KeyUpdate)}, Cost: restoreCost, Handler: restore},
-	{Name: "restore-asking", Arity: -4, Flags: Write | DenyOOM | AskingFlag, Cats: CatKeyspace | CatDangerous, Keys: []KeySpec{One(1, KeyOW|KeyUpdate)}, Cost: restoreCost, Handler: restore},
+	{Name: "restore-asking", Arity: -4, Flags: Write | DenyOOM | AskingFlag, Traits: trait.NoTenants, Cats: CatKeyspace | CatDangerous, Keys: []KeySpec{One(1, KeyOW|KeyUpdate)}, Cost: restoreCost, Handler: restore},
 }
 
 // dumpCost counts five nanoseconds a byte, most of it compression.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"clusternode/internal/trait"
 	"clusternode/object"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -12,15 +13,15 @@ import (
 
 // GenericSpecs are the commands that work on keys of any type.
 var GenericSpecs = slices.Concat([]*Spec{
-	{Name: "del", Arity: -2, Flags: Write, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRM|KeyDelete)}, Tips: sumOverShards, Cost: costOfKeys, Handler: del},
-	{Name: "unlink", Arity: -2, Flags: Write | Fast, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRM|KeyDelete)}, Tips: sumOverShards, Cost: costOfKeys, Handler: del},
-	{Name: "exists", Arity: -2, Flags: ReadOnly | Fast, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRO)}, Tips: sumOverShards, Cost: costOfKeys, Handler: exists},
-	{Name: "touch", Arity: -2, Flags: ReadOnly | Fast, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRO)}, Tips: sumOverShards, Cost: costOfKeys, Handler: touch},
+	{Name: "del", Arity: -2, Flags: Write, Traits: trait.Splits, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRM|KeyDelete)}, Tips: sumOverShards, Cost: costOfKeys, Handler: del},
+	{Name: "unlink", Arity: -2, Flags: Write | Fast, Traits: trait.Splits, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRM|KeyDelete)}, Tips: sumOverShards, Cost: costOfKeys, Handler: del},
+	{Name: "exists", Arity: -2, Flags: ReadOnly | Fast, Traits: trait.Splits, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRO)}, Tips: sumOverShards, Cost: costOfKeys, Handler: exists},
+	{Name: "touch", Arity: -2, Flags: ReadOnly | Fast, Traits: trait.Splits, Cats: CatKeyspace, Keys: []KeySpec{Range(1, -1, 1, KeyRO)}, Tips: sumOverShards, Cost: costOfKeys, Handler: touch},
 	{Name: "type", Arity: 2, Flags: ReadOnly | Fast, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyRO)}, Handler: typeOf},
 	{Name: "rename", Arity: 3, Flags: Write, Cats: CatKeyspace, Keys: renameKeys(KeyUpdate), Links: &Links{}, Cost: costOfMove, Handler: func(c *Ctx) { rename(c, false) }},
 	{Name: "renamenx", Arity: 3, Flags: Write | Fast, Cats: CatKeyspace, Keys: renameKeys(KeyInsert), Links: &Links{}, Cost: costOfMove, Handler: func(c *Ctx) { rename(c, true) }},
-	{Name: "copy", Arity: -3, Flags: Write | DenyOOM, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyRO|KeyAccess), One(2, KeyOW|KeyUpdate)}, Cost: costOfCopy, Handler: copyKey},
-	{Name: "move", Arity: 3, Flags: Write | Fast, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Cost: costOfMove, Handler: move},
+	{Name: "copy", Arity: -3, Flags: Write | DenyOOM, Traits: trait.Scoped, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyRO|KeyAccess), One(2, KeyOW|KeyUpdate)}, Cost: costOfCopy, Handler: copyKey},
+	{Name: "move", Arity: 3, Flags: Write | Fast, Traits: trait.Scoped, Cats: CatKeyspace, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Cost: costOfMove, Handler: move},
 	objectSpec,
 }, expireSpecs, scanSpecs, dumpSpecs, migrateSpecs)
 

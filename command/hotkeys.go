@@ -1,12 +1,14 @@
 package command
 
+import "clusternode/internal/trait"
+
 const hotkeysFlags = Admin | NoScript
 
 var hotkeysTips = []string{"request_policy:special"}
 
 // hotkeysSpec is HOTKEYS. Package internal/observe/hotkeys has its handlers.
 var hotkeysSpec = &Spec{
-	Name: "hotkeys", Arity: -2, Subs: []*Spec{
+	Name: "hotkeys", Arity: -2, Traits: trait.NoTenants, Subs: []*Spec{
 		{Name: "start", Arity: -2, Flags: hotkeysFlags, Tips: hotkeysTips},
 		{Name: "stop", Arity: 2, Flags: hotkeysFlags, Tips: hotkeysTips},
 		{Name: "get", Arity: 2, Flags: hotkeysFlags, Tips: []string{"nondeterministic_output", "request_policy:special", "response_policy:special"}},

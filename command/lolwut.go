@@ -3,12 +3,14 @@ package command
 import (
 	"math"
 	"strconv"
+
+	"clusternode/internal/trait"
 )
 
 // lolwutSpec is LOLWUT: pictures. Redis draws another one in each version; these
 // are this project's own, with the arguments that Redis' take. One of a size of
 // its own may take long.
-var lolwutSpec = &Spec{Name: "lolwut", Arity: -1, Flags: ReadOnly | Fast, Cost: lolwutCost, Handler: lolwut}
+var lolwutSpec = &Spec{Name: "lolwut", Arity: -1, Flags: ReadOnly | Fast, Traits: trait.Neutral, Cost: lolwutCost, Handler: lolwut}
 
 func lolwutCost(c *Ctx) int64 {
 	if len(c.Args) > 3 {

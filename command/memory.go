@@ -1,16 +1,19 @@
 package command
 
-import "clusternode/resp"
+import (
+	"clusternode/internal/trait"
+	"clusternode/resp"
+)
 
 // memorySpec is MEMORY. What concerns the process is the server's, and asks all
 // its workers.
 var memorySpec = &Spec{
 	Name: "memory", Arity: -2, Subs: []*Spec{
 		{Name: "usage", Arity: -3, Flags: ReadOnly, Keys: []KeySpec{One(2, KeyRO)}, Handler: memoryUsage},
-		{Name: "doctor", Arity: 2, Tips: memoryTips, Blocks: true},
-		{Name: "stats", Arity: 2, Tips: memoryTips, Blocks: true, Tries: true},
-		{Name: "malloc-stats", Arity: 2, Tips: memoryTips, Blocks: true},
-		{Name: "purge", Arity: 2, Tips: okFromShards, Blocks: true},
+		{Name: "doctor", Arity: 2, Traits: trait.NoTenants, Tips: memoryTips, Blocks: true},
+		{Name: "stats", Arity: 2, Traits: trait.Scoped | trait.ShardStats, Tips: memoryTips, Blocks: true, Tries: true},
+		{Name: "malloc-stats", Arity: 2, Traits: trait.NoTenants, Tips: memoryTips, Blocks: true},
+		{Name: "purge", Arity: 2, Traits: trait.NoTenants, Tips: okFromShards, Blocks: true},
 		{Name: "help", Arity: 2, Flags: helpFlags, Handler: helper("MEMORY",
 			"DOCTOR",
 			"    Return memory problems reports.",

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/trait"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -16,7 +17,7 @@ import (
 // migrateSpecs is MIGRATE. Its handler is the server's: it talks with another node. What is
 // done to the keys on this side is here.
 var migrateSpecs = []*Spec{{
-	Name: "migrate", Arity: -6, Flags: Write | MovableKeys, Cats: CatKeyspace | CatDangerous, Tips: []string{"nondeterministic_output"}, Blocks: true,
+	Name: "migrate", Arity: -6, Flags: Write | MovableKeys, Traits: trait.NoTenants | trait.NodePortOnly, Cats: CatKeyspace | CatDangerous, Tips: []string{"nondeterministic_output"}, Blocks: true,
 	Keys: []KeySpec{
 		One(3, KeyRW|KeyAccess|KeyDelete),
 		{Flags: KeyRW | KeyAccess | KeyDelete | KeyIncomplete, Keyword: "KEYS", From: -2, Last: -1, Step: 1},

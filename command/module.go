@@ -3,13 +3,14 @@ package command
 import (
 	"slices"
 
+	"clusternode/internal/trait"
 	"clusternode/metrics"
 )
 
 // ModuleSpecs is MODULE. Modules cannot be loaded. The list has the Redis modules whose data types are built in.
 var ModuleSpecs = []*Spec{{
-	Name: "module", Arity: -2, Subs: []*Spec{
-		{Name: "list", Arity: 2, Flags: Admin | NoScript, Tips: []string{"nondeterministic_output_order"}, Handler: moduleList},
+	Name: "module", Arity: -2, Traits: trait.NoTenants, Subs: []*Spec{
+		{Name: "list", Arity: 2, Flags: Admin | NoScript, Traits: trait.Neutral | trait.AdminViaProxy, Tips: []string{"nondeterministic_output_order"}, Handler: moduleList},
 		{Name: "load", Arity: -3, Flags: moduleChangeFlags, Handler: moduleLoad},
 		{Name: "loadex", Arity: -3, Flags: moduleChangeFlags, Handler: moduleLoad},
 		{Name: "unload", Arity: 3, Flags: moduleChangeFlags, Handler: moduleUnload},

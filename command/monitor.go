@@ -5,10 +5,11 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/trait"
 )
 
 // monitorSpec is MONITOR; the list of monitors is the server's.
-var monitorSpec = &Spec{Name: "monitor", Arity: 1, Flags: Admin | NoScript | Loading | Stale}
+var monitorSpec = &Spec{Name: "monitor", Arity: 1, Flags: Admin | NoScript | Loading | Stale, Traits: trait.NoTenants}
 
 // ObserveSpecs are the commands that look at what the others do, and LOLWUT.
 var ObserveSpecs = []*Spec{slowlogSpec, commandlogSpec, hotkeysSpec, latencySpec, monitorSpec, lolwutSpec}

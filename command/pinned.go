@@ -3,6 +3,7 @@ package command
 import (
 	"time"
 
+	"clusternode/internal/trait"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -21,21 +22,19 @@ const (
 func (s *Spec) preparePinned() {
 	if s.QueriesDB {
 		locked := *s
-		locked.Blocks, locked.Tries, locked.wholeDB = false, false, true
+		locked.Blocks, locked.Tries = false, false
+		locked.Traits |= trait.WholeDB
 		locked.Cost = func(*Ctx) int64 { return int64(time.Second) }
 		locked.Handler = func(c *Ctx) { s.Handler(c) } // NewTable sets it later
 		s.pinned = &locked
 	}
 	switch s.full {
 	case "flushdb", "flushall":
-		s.wholeDB = s.full == "flushdb"
 		locked := *s
-		locked.Lock, locked.wholeDB = LockKeys, true
+		locked.Lock = LockKeys
+		locked.Traits |= trait.WholeDB
 		s.slotFlush = &locked
-	case "dbsize", "eval", "evalsha", "eval_ro", "evalsha_ro", "fcall", "fcall_ro":
-		s.wholeDB = true
 	case "keys", "scan", "randomkey":
-		s.wholeDB = true
 		locked := *s
 		locked.Lock, locked.Tries = LockKeys, false
 		locked.Handler = func(c *Ctx) {
@@ -86,7 +85,7 @@ func (e *Env) pinningFor(s *Spec, c *Client) slots.Pinning {
 
 // bindDatabase adds the Key that stands for a pinned database, if the bound command needs it.
 func (c *Ctx) bindDatabase(db int) {
-	if (c.Spec.wholeDB || c.Spec.publishesInSlot(c.C)) && len(c.Keys) == 0 && c.Env.Pinning.Pins(db) {
+	if (c.Spec.Traits.Has(trait.WholeDB) || c.Spec.publishesInSlot(c.C)) && len(c.Keys) == 0 && c.Env.Pinning.Pins(db) {
 		c.Keys = append(c.Keys, Key{Slot: slots.OfDatabase(db), DB: db, WholeDB: true})
 	}
 }
@@ -102,7 +101,7 @@ func (c *Ctx) NamedKeys() []Key {
 // AppendSlots appends the slots of the keys or shard channels of a call in database db, as Bind finds them.
 func (s *Spec) AppendSlots(list []slots.Slot, env *Env, c *Client, args [][]byte, db int) []slots.Slot {
 	pinning := env.pinningFor(s, c)
-	if pinning.Pins(db) && (s.wholeDB || s.publishesInSlot(c) || s.flushedTenant(c, db) != 0) {
+	if pinning.Pins(db) && (s.Traits.Has(trait.WholeDB) || s.publishesInSlot(c) || s.flushedTenant(c, db) != 0) {
 		return append(list, slots.OfDatabase(db))
 	}
 	if key, ok := s.OneKey(args); ok { // KeyPositions would allocate

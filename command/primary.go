@@ -3,6 +3,7 @@ package command
 import (
 	"math"
 
+	"clusternode/internal/trait"
 	"clusternode/resp"
 )
 
@@ -10,12 +11,12 @@ import (
 // clients ask how far those are. Replicas belong to the server, and so do the
 // handlers.
 var PrimarySpecs = []*Spec{
-	{Name: "psync", Arity: -3, Flags: Admin | NoScript | NoAsyncLoading | NoMulti, Lock: LockGate},
-	{Name: "sync", Arity: 1, Flags: Admin | NoScript | NoAsyncLoading | NoMulti, Lock: LockGate},
-	{Name: "replconf", Arity: -1, Flags: Admin | NoScript | Loading | Stale | AllowBusy},
-	{Name: "role", Arity: 1, Flags: NoScript | Loading | Stale | Fast, Cats: CatAdmin | CatDangerous},
-	{Name: "wait", Arity: 3, Flags: Blocking, Cats: CatConnection, Tips: waitTips},
-	{Name: "waitaof", Arity: 4, Flags: Blocking, Cats: CatConnection, Tips: waitTips},
+	{Name: "psync", Arity: -3, Flags: Admin | NoScript | NoAsyncLoading | NoMulti, Traits: trait.NoTenants, Lock: LockGate},
+	{Name: "sync", Arity: 1, Flags: Admin | NoScript | NoAsyncLoading | NoMulti, Traits: trait.NoTenants, Lock: LockGate},
+	{Name: "replconf", Arity: -1, Flags: Admin | NoScript | Loading | Stale | AllowBusy, Traits: trait.NoTenants},
+	{Name: "role", Arity: 1, Flags: NoScript | Loading | Stale | Fast, Traits: trait.Scoped | trait.AdminViaProxy, Cats: CatAdmin | CatDangerous},
+	{Name: "wait", Arity: 3, Flags: Blocking, Traits: trait.Neutral, Cats: CatConnection, Tips: waitTips},
+	{Name: "waitaof", Arity: 4, Flags: Blocking, Traits: trait.Neutral, Cats: CatConnection, Tips: waitTips},
 }
 
 var waitTips = []string{"request_policy:all_shards", "response_policy:agg_min"}

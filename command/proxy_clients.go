@@ -1,15 +1,10 @@
 package command
 
+import "clusternode/internal/trait"
+
 // ProxyAsksAllNodes reports whether the proxy combines the replies of all nodes to a command, because each has some of
 // the clients.
-func ProxyAsksAllNodes(spec *Spec) bool {
-	switch spec.full {
-	case "client|list", "client|kill", "client|unblock",
-		"pubsub|channels", "pubsub|numsub", "pubsub|numpat", "pubsub|shardchannels", "pubsub|shardnumsub":
-		return true
-	}
-	return false
-}
+func ProxyAsksAllNodes(spec *Spec) bool { return spec.Traits.Has(trait.EveryNode) }
 
 // NeedsAllNodes is the error for such a command in a transaction or script, which runs on one node.
 func NeedsAllNodes(spec *Spec) string {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/trait"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -15,25 +16,22 @@ const ErrProxyScriptSlot = "ERR Script attempted to access a key outside the slo
 // ProxyRefusal returns the error for a command that a proxied connection may not run in database db, or "". nested says
 // that it is part of a transaction or script. The arity is valid.
 func (e *Env) ProxyRefusal(spec *Spec, args [][]byte, db int, nested bool) string {
-	root, _, _ := strings.Cut(spec.full, "|")
-	switch root {
-	case "cluster", "clusterscan", "asking", "readonly", "readwrite":
+	switch traits := spec.Traits; {
+	case traits.Has(trait.ClusterOnly):
 		return resp.ErrNoCluster
-	case "migrate", "trimslots":
+	case traits.Has(trait.NodePortOnly), spec.Is(Admin|Protected) && !traits.Has(trait.AdminViaProxy):
 		return NeedsNodePort(spec)
-	case "subscribe", "psubscribe":
-		return e.refuseKeyspaceChannels(args[1:], db, root == "psubscribe")
-	}
-	switch {
-	case spec.Is(Admin|Protected) && !adminThroughProxy(spec), spec.full == "client|import-source":
-		return NeedsNodePort(spec)
-	case nested && (root == "flushall" && !slots.TenantOf(db).Pinned() || root == "function" && spec.Is(Write)):
+	case !nested && !spec.Listens():
+		return ""
+	case spec.full == "subscribe", spec.full == "psubscribe":
+		return e.refuseKeyspaceChannels(args[1:], db, spec.full == "psubscribe")
+	case traits.Has(trait.EveryShardAlways) && (spec.full != "flushall" || !slots.TenantOf(db).Pinned()):
 		return "ERR " + spokenName(spec) + " involves all shards, so a proxy client cannot run it in a transaction or script"
 	case e.Pinning.Pins(db):
 		return ""
-	case nested && ProxyAsksAllNodes(spec):
+	case ProxyAsksAllNodes(spec):
 		return NeedsAllNodes(spec)
-	case root == "ssubscribe", spec.full == "client|tracking" && equalFold(args[2], "on"):
+	case spec.full == "ssubscribe", spec.full == "client|tracking" && equalFold(args[2], "on"):
 		return "ERR " + spokenName(spec) + " is not available in a sharded database. " + resp.PinAdvice
 	case nested && spec.Is(Write|ReadOnly) && spec.Keys == nil && spec.FindKeys == nil:
 		return "ERR " + spokenName(spec) + " is not allowed in a transaction or script in a sharded database. " + resp.PinAdvice
@@ -43,13 +41,7 @@ func (e *Env) ProxyRefusal(spec *Spec, args [][]byte, db int, nested bool) strin
 
 // Listens reports whether a command subscribes or tracks. ProxyRefusal restricts these for a proxy that listens to only
 // one node, so it does not apply to them with ClientRelayed.
-func (s *Spec) Listens() bool {
-	switch s.full {
-	case "subscribe", "psubscribe", "ssubscribe", "client|tracking":
-		return true
-	}
-	return false
-}
+func (s *Spec) Listens() bool { return s.Traits.Has(trait.Listens) }
 
 // NeedsNodePort is the error for a proxy client's command that would administer only one node.
 func NeedsNodePort(spec *Spec) string {
@@ -57,20 +49,6 @@ func NeedsNodePort(spec *Spec) string {
 }
 
 func spokenName(spec *Spec) string { return strings.ToUpper(strings.ReplaceAll(spec.full, "|", " ")) }
-
-// adminThroughProxy lists the administrative commands that only inspect a node or concern single clients. The server
-// decides about changes of users, which may be shared.
-func adminThroughProxy(spec *Spec) bool {
-	switch spec.full {
-	case "config|get", "ft.config|get", "role", "lastsave", "module|list", "pfdebug", "pfselftest",
-		"client|list", "client|kill", "client|unblock", "client|no-evict",
-		"acl|dryrun", "acl|getuser", "acl|list", "acl|log", "acl|users", "acl|setuser", "acl|deluser",
-		"slowlog|get", "slowlog|len", "commandlog|get", "commandlog|len",
-		"latency|latest", "latency|history", "latency|graph", "latency|doctor", "latency|histogram":
-		return true
-	}
-	return false
-}
 
 // refuseKeyspaceChannels refuses subscriptions that would miss keyspace notifications, which stay on the node of their key.
 func (e *Env) refuseKeyspaceChannels(names [][]byte, db int, patterns bool) string {

@@ -1,24 +1,27 @@
 package command
 
-import "clusternode/slots"
+import (
+	"clusternode/internal/trait"
+	"clusternode/slots"
+)
 
 // PubSubSpecs are the commands of channels. Who listens to what is the server's
 // (package pubsub), so all handlers but one are, too.
 var PubSubSpecs = []*Spec{
-	{Name: "subscribe", Arity: -2, Flags: subscribeFlags, Cost: subscribeCost},
-	{Name: "unsubscribe", Arity: -1, Flags: subscribeFlags, Cost: subscribeCost},
-	{Name: "psubscribe", Arity: -2, Flags: subscribeFlags, Cost: subscribeCost},
-	{Name: "punsubscribe", Arity: -1, Flags: subscribeFlags, Cost: subscribeCost},
-	{Name: "publish", Arity: 3, Flags: PubSub | Loading | Stale | Fast | MayReplicate, Cost: publishCost},
-	{Name: "ssubscribe", Arity: -2, Flags: subscribeFlags, Keys: shardChannels(-1), Cost: subscribeCost},
-	{Name: "sunsubscribe", Arity: -1, Flags: subscribeFlags, Keys: shardChannels(-1), Cost: subscribeCost},
-	{Name: "spublish", Arity: 3, Flags: PubSub | Loading | Stale | Fast | MayReplicate, Keys: shardChannels(0)},
+	{Name: "subscribe", Arity: -2, Flags: subscribeFlags, Traits: trait.Scoped | trait.Subscription | trait.Listens, Cost: subscribeCost},
+	{Name: "unsubscribe", Arity: -1, Flags: subscribeFlags, Traits: trait.Scoped | trait.Subscription, Cost: subscribeCost},
+	{Name: "psubscribe", Arity: -2, Flags: subscribeFlags, Traits: trait.Scoped | trait.Subscription | trait.Listens, Cost: subscribeCost},
+	{Name: "punsubscribe", Arity: -1, Flags: subscribeFlags, Traits: trait.Scoped | trait.Subscription, Cost: subscribeCost},
+	{Name: "publish", Arity: 3, Flags: PubSub | Loading | Stale | Fast | MayReplicate, Traits: trait.Scoped, Cost: publishCost},
+	{Name: "ssubscribe", Arity: -2, Flags: subscribeFlags, Traits: trait.Scoped | trait.Subscription | trait.Listens, Keys: shardChannels(-1), Cost: subscribeCost},
+	{Name: "sunsubscribe", Arity: -1, Flags: subscribeFlags, Traits: trait.Scoped | trait.Subscription, Keys: shardChannels(-1), Cost: subscribeCost},
+	{Name: "spublish", Arity: 3, Flags: PubSub | Loading | Stale | Fast | MayReplicate, Traits: trait.Scoped, Keys: shardChannels(0)},
 	{Name: "pubsub", Arity: -2, Subs: []*Spec{
-		{Name: "channels", Arity: -2, Flags: pubsubFlags, Cost: listCost},
-		{Name: "numsub", Arity: -2, Flags: pubsubFlags},
-		{Name: "numpat", Arity: 2, Flags: pubsubFlags},
-		{Name: "shardchannels", Arity: -2, Flags: pubsubFlags, Cost: listCost},
-		{Name: "shardnumsub", Arity: -2, Flags: pubsubFlags},
+		{Name: "channels", Arity: -2, Flags: pubsubFlags, Traits: trait.Scoped | trait.EveryNode, Cost: listCost},
+		{Name: "numsub", Arity: -2, Flags: pubsubFlags, Traits: trait.Scoped | trait.EveryNode},
+		{Name: "numpat", Arity: 2, Flags: pubsubFlags, Traits: trait.Scoped | trait.EveryNode},
+		{Name: "shardchannels", Arity: -2, Flags: pubsubFlags, Traits: trait.Scoped | trait.EveryNode, Cost: listCost},
+		{Name: "shardnumsub", Arity: -2, Flags: pubsubFlags, Traits: trait.Scoped | trait.EveryNode},
 		{Name: "help", Arity: 2, Flags: Loading | Stale, Handler: helper("PUBSUB", pubsubHelp...)},
 	}},
 }

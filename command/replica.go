@@ -3,15 +3,16 @@ package command
 import (
 	"math"
 
+	"clusternode/internal/trait"
 	"clusternode/resp"
 )
 
 // ReplicaSpecs are the commands that say whom the node follows. The link to the
 // primary belongs to the server, and so do the handlers.
 var ReplicaSpecs = []*Spec{
-	{Name: "replicaof", Arity: 3, Flags: Admin | NoScript | Stale | NoAsyncLoading, Lock: LockGate},
-	{Name: "slaveof", Arity: 3, Flags: Admin | NoScript | Stale | NoAsyncLoading, Lock: LockGate},
-	{Name: "failover", Arity: -1, Flags: Admin | NoScript | Stale, Lock: LockGate},
+	{Name: "replicaof", Arity: 3, Flags: Admin | NoScript | Stale | NoAsyncLoading, Traits: trait.NoTenants, Lock: LockGate},
+	{Name: "slaveof", Arity: 3, Flags: Admin | NoScript | Stale | NoAsyncLoading, Traits: trait.NoTenants, Lock: LockGate},
+	{Name: "failover", Arity: -1, Flags: Admin | NoScript | Stale, Traits: trait.NoTenants, Lock: LockGate},
 }
 
 // ParsePrimary reads the host and port of REPLICAOF. none: it was NO ONE.

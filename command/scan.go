@@ -9,15 +9,16 @@ import (
 
 	"clusternode/internal/encoding/glob"
 	"clusternode/internal/sys/osproc"
+	"clusternode/internal/trait"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
 )
 
 var scanSpecs = []*Spec{
-	{Name: "keys", Arity: 2, Flags: ReadOnly, Cats: CatKeyspace | CatDangerous, Tips: []string{"request_policy:all_shards", "nondeterministic_output_order"}, Lock: LockScan, Tries: true, Cost: keysCost, Handler: keys},
-	{Name: "scan", Arity: -2, Flags: ReadOnly, Cats: CatKeyspace, Tips: []string{"nondeterministic_output", "request_policy:special", "response_policy:special"}, Lock: LockScan, Tries: true, Cost: scanCost, Handler: scan},
-	{Name: "randomkey", Arity: 1, Flags: ReadOnly, Cats: CatKeyspace, Tips: []string{"request_policy:all_shards", "response_policy:special", "nondeterministic_output"}, Lock: LockScan, Tries: true, Handler: randomKey},
+	{Name: "keys", Arity: 2, Flags: ReadOnly, Traits: trait.Scoped | trait.EveryShard | trait.WholeDB, Cats: CatKeyspace | CatDangerous, Tips: []string{"request_policy:all_shards", "nondeterministic_output_order"}, Lock: LockScan, Tries: true, Cost: keysCost, Handler: keys},
+	{Name: "scan", Arity: -2, Flags: ReadOnly, Traits: trait.Scoped | trait.WholeDB, Cats: CatKeyspace, Tips: []string{"nondeterministic_output", "request_policy:special", "response_policy:special"}, Lock: LockScan, Tries: true, Cost: scanCost, Handler: scan},
+	{Name: "randomkey", Arity: 1, Flags: ReadOnly, Traits: trait.Scoped | trait.EveryShard | trait.WholeDB, Cats: CatKeyspace, Tips: []string{"request_policy:all_shards", "response_policy:special", "nondeterministic_output"}, Lock: LockScan, Tries: true, Handler: randomKey},
 }
 
 // scanStep is how many keys are visited under one hold of a slot's lock.

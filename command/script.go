@@ -1,5 +1,7 @@
 package command
 
+import "clusternode/internal/trait"
+
 const (
 	scriptCallFlags     = NoScript | Stale | SkipMonitor | NoMandatoryKeys | MovableKeys
 	scriptWriteFlags    = scriptCallFlags | MayReplicate
@@ -8,30 +10,30 @@ const (
 
 // ScriptSpecs are the commands for Lua scripts and functions. Package server has their handlers.
 var ScriptSpecs = []*Spec{
-	{Name: "eval", Arity: -3, Flags: scriptWriteFlags, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "The script may read and write any of its keys")},
-	{Name: "evalsha", Arity: -3, Flags: scriptWriteFlags, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "")},
-	{Name: "fcall", Arity: -3, Flags: scriptWriteFlags, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "The function may read and write any of its keys")},
-	{Name: "eval_ro", Arity: -3, Flags: scriptReadOnlyFlags, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "The script may read any of its keys")},
-	{Name: "evalsha_ro", Arity: -3, Flags: scriptReadOnlyFlags, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "")},
-	{Name: "fcall_ro", Arity: -3, Flags: scriptReadOnlyFlags, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "The function may read any of its keys")},
+	{Name: "eval", Arity: -3, Flags: scriptWriteFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "The script may read and write any of its keys")},
+	{Name: "evalsha", Arity: -3, Flags: scriptWriteFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "")},
+	{Name: "fcall", Arity: -3, Flags: scriptWriteFlags, Traits: trait.NoTenants | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "The function may read and write any of its keys")},
+	{Name: "eval_ro", Arity: -3, Flags: scriptReadOnlyFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "The script may read any of its keys")},
+	{Name: "evalsha_ro", Arity: -3, Flags: scriptReadOnlyFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "")},
+	{Name: "fcall_ro", Arity: -3, Flags: scriptReadOnlyFlags, Traits: trait.NoTenants | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "The function may read any of its keys")},
 	{Name: "script", Arity: -2, Subs: []*Spec{
-		{Name: "debug", Arity: 3, Flags: NoScript, Cats: CatScripting},
-		{Name: "exists", Arity: -3, Flags: NoScript, Cats: CatScripting, Tips: []string{"request_policy:all_shards", "response_policy:agg_logical_and"}},
-		{Name: "flush", Arity: -2, Flags: NoScript, Cats: CatScripting, Tips: scriptCacheTips},
-		{Name: "kill", Arity: 2, Flags: NoScript | AllowBusy, Cats: CatScripting, Tips: scriptKillTips},
-		{Name: "load", Arity: 3, Flags: NoScript | Stale, Cats: CatScripting, Tips: scriptCacheTips, Cost: scriptLoadCost},
-		{Name: "show", Arity: 3, Flags: NoScript | Stale, Cats: CatScripting},
+		{Name: "debug", Arity: 3, Flags: NoScript, Traits: trait.NoTenants, Cats: CatScripting},
+		{Name: "exists", Arity: -3, Flags: NoScript, Traits: trait.Scoped | trait.EveryShard, Cats: CatScripting, Tips: []string{"request_policy:all_shards", "response_policy:agg_logical_and"}},
+		{Name: "flush", Arity: -2, Flags: NoScript, Traits: trait.Scoped | trait.EveryShard, Cats: CatScripting, Tips: scriptCacheTips},
+		{Name: "kill", Arity: 2, Flags: NoScript | AllowBusy, Traits: trait.Scoped | trait.EveryShard, Cats: CatScripting, Tips: scriptKillTips},
+		{Name: "load", Arity: 3, Flags: NoScript | Stale, Traits: trait.Scoped | trait.EveryShard, Cats: CatScripting, Tips: scriptCacheTips, Cost: scriptLoadCost},
+		{Name: "show", Arity: 3, Flags: NoScript | Stale, Traits: trait.Scoped | trait.OnPrimary, Cats: CatScripting},
 		{Name: "help", Arity: 2, Flags: helpFlags, Cats: CatScripting, Handler: helper("SCRIPT", scriptHelp...)},
 	}},
-	{Name: "function", Arity: -2, Subs: []*Spec{
-		{Name: "delete", Arity: 3, Flags: Write | NoScript, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
-		{Name: "dump", Arity: 2, Flags: NoScript, Cats: CatScripting},
-		{Name: "flush", Arity: -2, Flags: Write | NoScript, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
-		{Name: "kill", Arity: 2, Flags: NoScript | AllowBusy, Cats: CatScripting, Tips: scriptKillTips},
-		{Name: "list", Arity: -2, Flags: NoScript, Cats: CatScripting, Tips: []string{"nondeterministic_output_order"}},
-		{Name: "load", Arity: -3, Flags: Write | DenyOOM | NoScript, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
-		{Name: "restore", Arity: -3, Flags: Write | DenyOOM | NoScript, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
-		{Name: "stats", Arity: 2, Flags: NoScript | AllowBusy, Cats: CatScripting, Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}},
+	{Name: "function", Arity: -2, Traits: trait.NoTenants, Subs: []*Spec{
+		{Name: "delete", Arity: 3, Flags: Write | NoScript, Traits: trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
+		{Name: "dump", Arity: 2, Flags: NoScript, Traits: trait.OnPrimary, Cats: CatScripting},
+		{Name: "flush", Arity: -2, Flags: Write | NoScript, Traits: trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
+		{Name: "kill", Arity: 2, Flags: NoScript | AllowBusy, Traits: trait.EveryShard, Cats: CatScripting, Tips: scriptKillTips},
+		{Name: "list", Arity: -2, Flags: NoScript, Traits: trait.OnPrimary, Cats: CatScripting, Tips: []string{"nondeterministic_output_order"}},
+		{Name: "load", Arity: -3, Flags: Write | DenyOOM | NoScript, Traits: trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
+		{Name: "restore", Arity: -3, Flags: Write | DenyOOM | NoScript, Traits: trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
+		{Name: "stats", Arity: 2, Flags: NoScript | AllowBusy, Traits: trait.OnPrimary, Cats: CatScripting, Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}},
 		{Name: "help", Arity: 2, Flags: helpFlags, Cats: CatScripting, Handler: helper("FUNCTION", functionHelp...)},
 	}},
 }

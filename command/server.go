@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"clusternode/internal/trait"
 	"clusternode/resp"
 )
 
@@ -21,13 +22,13 @@ func (s *Settings) ReportedVersion() string {
 
 // ServerSpecs are the commands about the node as a whole.
 var ServerSpecs = []*Spec{
-	{Name: "dbsize", Arity: 1, Flags: ReadOnly | Fast, Cats: CatKeyspace, Tips: []string{"request_policy:all_shards", "response_policy:agg_sum"}, Handler: func(c *Ctx) { keys, _ := c.KS.Visible(c.C.DB); c.W.Int(int64(keys)) }},
-	{Name: "flushdb", Arity: -1, Flags: Write, Cats: CatKeyspace | CatDangerous, Tips: okFromShards, Lock: LockGate, Handler: func(c *Ctx) { flush(c, false) }},
-	{Name: "flushall", Arity: -1, Flags: Write, Cats: CatKeyspace | CatDangerous, Tips: okFromShards, Lock: LockGate, Handler: func(c *Ctx) { flush(c, true) }},
-	{Name: "swapdb", Arity: 3, Flags: Write | Fast, Cats: CatKeyspace | CatDangerous, Lock: LockGate, Handler: swapDB},
-	{Name: "info", Arity: -1, Flags: Loading | Stale, Cats: CatDangerous, Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}, Blocks: true, Tries: true},
-	{Name: "time", Arity: 1, Flags: Loading | Stale | Fast, Tips: changesByItself, Handler: clock},
-	{Name: "shutdown", Arity: -1, Flags: Admin | NoScript | Loading | Stale | NoMulti | AllowBusy, Blocks: true},
+	{Name: "dbsize", Arity: 1, Flags: ReadOnly | Fast, Traits: trait.Scoped | trait.EveryShard | trait.WholeDB, Cats: CatKeyspace, Tips: []string{"request_policy:all_shards", "response_policy:agg_sum"}, Handler: func(c *Ctx) { keys, _ := c.KS.Visible(c.C.DB); c.W.Int(int64(keys)) }},
+	{Name: "flushdb", Arity: -1, Flags: Write, Traits: trait.Scoped | trait.EveryShard | trait.WholeDB, Cats: CatKeyspace | CatDangerous, Tips: okFromShards, Lock: LockGate, Handler: func(c *Ctx) { flush(c, false) }},
+	{Name: "flushall", Arity: -1, Flags: Write, Traits: trait.Scoped | trait.EveryShardAlways, Cats: CatKeyspace | CatDangerous, Tips: okFromShards, Lock: LockGate, Handler: func(c *Ctx) { flush(c, true) }},
+	{Name: "swapdb", Arity: 3, Flags: Write | Fast, Traits: trait.Scoped, Cats: CatKeyspace | CatDangerous, Lock: LockGate, Handler: swapDB},
+	{Name: "info", Arity: -1, Flags: Loading | Stale, Traits: trait.Scoped | trait.ShardStats, Cats: CatDangerous, Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}, Blocks: true, Tries: true},
+	{Name: "time", Arity: 1, Flags: Loading | Stale | Fast, Traits: trait.Neutral, Tips: changesByItself, Handler: clock},
+	{Name: "shutdown", Arity: -1, Flags: Admin | NoScript | Loading | Stale | NoMulti | AllowBusy, Traits: trait.NoTenants, Blocks: true},
 	memorySpec,
 }
 

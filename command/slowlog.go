@@ -3,15 +3,16 @@ package command
 import (
 	"math"
 
+	"clusternode/internal/trait"
 	"clusternode/resp"
 )
 
 // slowlogSpec is SLOWLOG. The log is the server's.
 var slowlogSpec = &Spec{
 	Name: "slowlog", Arity: -2, Subs: []*Spec{
-		{Name: "get", Arity: -2, Flags: slowlogFlags, Tips: []string{"request_policy:all_nodes", "nondeterministic_output"}, Cost: slowlogCost},
-		{Name: "len", Arity: 2, Flags: slowlogFlags, Tips: []string{"request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"}},
-		{Name: "reset", Arity: 2, Flags: slowlogFlags, Tips: okFromNodes},
+		{Name: "get", Arity: -2, Flags: slowlogFlags, Traits: trait.Scoped | trait.AdminViaProxy | trait.ShardStats, Tips: []string{"request_policy:all_nodes", "nondeterministic_output"}, Cost: slowlogCost},
+		{Name: "len", Arity: 2, Flags: slowlogFlags, Traits: trait.Scoped | trait.AdminViaProxy | trait.ShardStats, Tips: []string{"request_policy:all_nodes", "response_policy:agg_sum", "nondeterministic_output"}},
+		{Name: "reset", Arity: 2, Flags: slowlogFlags, Traits: trait.Scoped | trait.ShardStats, Tips: okFromNodes},
 		{Name: "help", Arity: 2, Flags: helpFlags, Handler: helper("SLOWLOG",
 			"GET [<count>]",
 			"    Return top <count> entries from the slowlog (default: 10, -1 mean all).",

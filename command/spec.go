@@ -1,5 +1,7 @@
 package command
 
+import "clusternode/internal/trait"
+
 // Handler executes a command and writes its reply. The caller holds the locks that Spec.Lock
 // requests.
 type Handler func(c *Ctx)
@@ -24,9 +26,11 @@ type Spec struct {
 	Arity int    // number of arguments, including the names; -n means at least n
 	Flags Flags
 	Cats  Categories // explicit ACL categories; Flags imply more, see AllCategories
-	Keys  []KeySpec
-	Tips  []string // COMMAND INFO tips
-	Lock  Lock
+	// Traits say how tenants, the proxy and pinned databases treat the command.
+	Traits trait.Set
+	Keys   []KeySpec
+	Tips   []string // COMMAND INFO tips
+	Lock   Lock
 	// FindKeys overrides Keys for commands that key specifications cannot describe. It appends the
 	// positions of the keys in args to out, or returns false for a malformed command.
 	FindKeys func(args [][]byte, out []KeyPos) ([]KeyPos, bool)
@@ -74,7 +78,6 @@ type Spec struct {
 	// access returns the flags of a key whose specification has KeyVariable.
 	access func(args [][]byte) KeyFlags
 
-	wholeDB   bool  // uses the selected database even if it names no key; see pinned.go
 	pinned    *Spec // the variant for a pinned (single-slot) database; see In
 	slotFlush *Spec // the variant of a flush for a pinned tenant; see Variant
 	tenant    *Spec // the variant for a tenant's client; see For

@@ -3,22 +3,23 @@ package command
 import (
 	"strconv"
 
+	"clusternode/internal/trait"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )
 
 // StringSpecs declares the string commands, including those for substrings and counters.
 var StringSpecs = []*Spec{
-	{Name: "get", Arity: 2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Handler: get},
+	{Name: "get", Arity: 2, Flags: ReadOnly | Fast, Traits: trait.CopiesValue, Cats: CatString, Keys: []KeySpec{One(1, KeyRO|KeyAccess)}, Handler: get},
 	{Name: "set", Arity: -3, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{{Index: 1, Step: 1, Flags: KeyRW | KeyAccess | KeyUpdate | KeyVariable, Notes: "RW and ACCESS due to the optional `GET` argument"}}, Handler: set},
 	{Name: "setnx", Arity: 3, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyOW|KeyInsert)}, Handler: setnx},
 	{Name: "setex", Arity: 4, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{One(1, KeyOW|KeyUpdate)}, Handler: setex},
 	{Name: "psetex", Arity: 4, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{One(1, KeyOW|KeyUpdate)}, Handler: psetex},
-	{Name: "getset", Arity: 3, Flags: Write | DenyOOM | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Handler: getset},
-	{Name: "getdel", Arity: 2, Flags: Write | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyDelete)}, Handler: getdel},
-	{Name: "getex", Arity: -2, Flags: Write | Fast, Cats: CatString, Keys: []KeySpec{{Index: 1, Step: 1, Flags: KeyRW | KeyAccess | KeyUpdate, Notes: "RW and UPDATE because it changes the TTL"}}, Handler: getex},
-	{Name: "mget", Arity: -2, Flags: ReadOnly | Fast, Cats: CatString, Keys: []KeySpec{Range(1, -1, 1, KeyRO|KeyAccess)}, Tips: []string{"request_policy:multi_shard"}, Cost: costOfMGet, Handler: mget},
-	{Name: "mset", Arity: -3, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{Range(1, -1, 2, KeyOW|KeyUpdate)}, Tips: []string{"request_policy:multi_shard", "response_policy:all_succeeded"}, Cost: costOfKeys, Handler: mset},
+	{Name: "getset", Arity: 3, Flags: Write | DenyOOM | Fast, Traits: trait.CopiesValue, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyUpdate)}, Handler: getset},
+	{Name: "getdel", Arity: 2, Flags: Write | Fast, Traits: trait.CopiesValue, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyAccess|KeyDelete)}, Handler: getdel},
+	{Name: "getex", Arity: -2, Flags: Write | Fast, Traits: trait.CopiesValue, Cats: CatString, Keys: []KeySpec{{Index: 1, Step: 1, Flags: KeyRW | KeyAccess | KeyUpdate, Notes: "RW and UPDATE because it changes the TTL"}}, Handler: getex},
+	{Name: "mget", Arity: -2, Flags: ReadOnly | Fast, Traits: trait.Splits, Cats: CatString, Keys: []KeySpec{Range(1, -1, 1, KeyRO|KeyAccess)}, Tips: []string{"request_policy:multi_shard"}, Cost: costOfMGet, Handler: mget},
+	{Name: "mset", Arity: -3, Flags: Write | DenyOOM, Traits: trait.Splits, Cats: CatString, Keys: []KeySpec{Range(1, -1, 2, KeyOW|KeyUpdate)}, Tips: []string{"request_policy:multi_shard", "response_policy:all_succeeded"}, Cost: costOfKeys, Handler: mset},
 	{Name: "msetnx", Arity: -3, Flags: Write | DenyOOM, Cats: CatString, Keys: []KeySpec{Range(1, -1, 2, KeyOW|KeyInsert)}, Cost: costOfKeys, Handler: msetnx},
 	{Name: "msetex", Arity: -4, Flags: Write | DenyOOM | MovableKeys, Cats: CatString, Keys: []KeySpec{{Flags: KeyOW | KeyUpdate, Index: 1, KeyNum: true, FirstKey: 1, Step: 2}}, Tips: []string{"request_policy:multi_shard", "response_policy:all_succeeded"}, Cost: costOfKeys, Handler: msetex},
 	{Name: "delex", Arity: -2, Flags: Write | Fast, Cats: CatString, Keys: []KeySpec{One(1, KeyRW|KeyDelete|KeyVariable)}, Cost: costOfValue, Handler: delex},

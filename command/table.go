@@ -70,6 +70,7 @@ func (s *Spec) copyFor(parent *Spec) *Spec {
 	c.parent, c.full = parent, s.Name
 	if parent != nil {
 		c.full = parent.Name + "|" + s.Name
+		c.Traits = s.Traits.Under(parent.Traits)
 	}
 	c.access = variableAccess[c.full]
 	if c.FindKeys == nil && len(c.Keys) == 1 {

@@ -5,7 +5,6 @@ import (
 	"io"
 	"net"
 	"strings"
-	"sync"
 	"time"
 
 	"clusternode/aof"
@@ -201,15 +200,8 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 func (s *Server) newFileApplier() *applier {
 	nc, other := net.Pipe() // nothing is ever sent
 	other.Close()
-	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
-	k.room = sync.NewCond(&k.mu)
-	k.box.Ring = func() {}
-	s.initConn(&k.conn, k, &listener{Network: "tcp"}, "", "")
+	k := s.newApplierConn(nc, "", "", 0)
 	s.clients.byID.remove(k.ID)
-	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
-	k.User = "(superuser)"
-	k.account.Store(&superuser)
-	s.counters.clients.Add(1)
 	return &applier{Input: s.repl.link.NewFileInput(), s: s, k: k}
 }
 

@@ -1,8 +1,11 @@
 package server
 
 import (
+	"strings"
+
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/resp"
 )
 
 // PasswordRequired implements command.Node: the default user is off or needs a password.
@@ -53,25 +56,37 @@ func (s *Server) authenticateAs(c *conn, user string) bool {
 func (s *Server) logOut(c *conn) { c.setUser(s.access.Users.Default(), !s.PasswordRequired()) }
 
 func (c *conn) setUser(account *acl.Account, authenticated bool) {
-	c.account.Store(account)
-	if c.SetTenant(account.Tenant().Number()); account.Tenant() == nil {
-		c.proxy.tenant.Leave()
-	}
+	c.setScope(account)
 	c.User, c.certificateWaits = account.User().Name(), false
 	if c.Flags &^= command.ClientAuthenticated; authenticated {
 		c.Flags |= command.ClientAuthenticated
 	}
 }
 
-// protectedAllowed applies enable-debug-command or enable-module-command to a client.
-func (s *Server) protectedAllowed(c *conn, spec *command.Spec) bool {
-	return s.cfg.Allowed("enable-"+rootName(spec)+"-command", c.local())
+// loginRefusal returns the error for a command that needs a login, or a directive such as enable-debug-command, or "".
+func (c *conn) loginRefusal(spec *command.Spec) string {
+	if spec.Is(command.Protected) && !c.scope.forwarded { // no directive would enable it through a proxy
+		if directive := "enable-" + rootName(spec) + "-command"; !c.s.cfg.Allowed(directive, c.local()) {
+			return resp.ProtectedCommand(strings.ToUpper(rootName(spec)), directive)
+		}
+	}
+	switch {
+	case spec.Is(command.NoAuth):
+		return ""
+	case c.certificateWaits && !c.s.applyCertificate(c):
+		return command.ErrUsersUnconfirmed
+	case c.Has(command.ClientAuthenticated) || !c.s.PasswordRequired():
+		return ""
+	case spec.Name == "ping" && c.denials()&denyStalled != 0: // health checks have no password
+		return errStalled
+	}
+	return resp.ErrNoAuth
 }
 
 // local reports whether the client is on this machine, as "local" in
 // enable-debug-command means it.
 func (c *conn) local() bool {
-	return !c.Has(command.ClientProxied) && (c.Has(command.ClientUnixSocket) || isLoopback(c.addr))
+	return !c.scope.forwarded && (c.Has(command.ClientUnixSocket) || isLoopback(c.addr))
 }
 
 // SetActiveExpire implements command.Node.

@@ -7,11 +7,9 @@ import (
 	"clusternode/keyspace"
 )
 
-// A pipeline of commands on random keys spends most of its time waiting for
-// memory, one key after the other. So the commands of a batch that name one key
-// each are parsed ahead, their slots are locked, and what their lookups will
-// read is read for all of them at once (keyspace/prefetch.go). Then they run
-// in order, each with all the checks that it would get alone.
+// A pipeline of commands on random keys spends most of its time on cache misses. So consecutive commands with one key
+// each form a batch: the worker parses them, locks their slots, and prefetches all their keys (keyspace/prefetch.go).
+// Then each command passes the other stages of dispatch.go.
 
 // maxBatch is how many commands are taken together: enough for the waits to
 // overlap, short enough to hold their slots.
@@ -43,11 +41,10 @@ type run struct {
 	began, calls int64 // the clock, and the calls of the command, before it
 }
 
-// batchable reports whether a command may be part of a batch: it names one
-// key, and nothing but its keys, memory and length can keep it from running.
-func (w *worker) batchable(args [][]byte) (*command.Spec, []byte) {
+// batchable resolves a command for a batch. It returns nil unless the command has one key and needs no other lock.
+func (w *worker) batchable(c *conn, args [][]byte) (*command.Spec, []byte) {
 	b := &w.batch
-	if b.n > 0 && string(args[0]) == string(b.steps[b.n-1].args[0]) { // once more the same
+	if b.n > 0 && string(args[0]) == string(b.steps[b.n-1].args[0]) { // the previous step has resolved this name
 		spec := b.steps[b.n-1].spec
 		key, ok := spec.OneKey(args)
 		if !ok || !spec.ArityOK(len(args)) {
@@ -55,36 +52,42 @@ func (w *worker) batchable(args [][]byte) (*command.Spec, []byte) {
 		}
 		return spec, key
 	}
-	spec := w.s.env.Table.Lookup(args[0])
-	if spec == nil || len(spec.Subs) > 0 || spec.Lock != command.LockKeys ||
-		spec.Is(command.Protected|command.NoMulti|command.Immediate) || spec.Blocks || !spec.ArityOK(len(args)) {
+	spec, found := resolve(w.s.env.Table, &c.Client, args)
+	if found != resolved || spec.Parent() != nil || len(spec.Subs) > 0 || !needsOnlyKeys(spec) {
 		return nil, nil
 	}
 	key, ok := spec.OneKey(args)
 	if !ok || w.s.env.Pinning > 0 && spec.Is(command.PubSub) { // a shard channel may not have its database's slot
 		return nil, nil
 	}
-	if w.repl.applies && spec.LocksLinks(w.cx.Env, args) { // the applier cannot run a step alone
+	if c.scope.replays && spec.LocksLinks(w.cx.Env, args) { // an applier does not lock linked keys in a batch
 		return nil, nil
 	}
 	return spec, key
 }
 
-// plainFlags are the modes in which a batch runs; in all others commands run
-// one by one.
-const plainFlags = command.ClientAuthenticated | command.ClientRedirects | command.ClientNoTouch | command.ClientNoEvict | command.ClientUnixSocket | command.ClientTLS | command.ClientReadOnly | command.ClientTracks | command.ClientPrimary | command.ClientImports | command.ClientImportSource | command.ClientProxied | command.ClientRelayed | command.ClientTenant
+// needsOnlyKeys reports whether a command can run together with others under the locks of their keys.
+func needsOnlyKeys(spec *command.Spec) bool {
+	return spec.Lock == command.LockKeys && !spec.Blocks && !spec.Is(command.Protected|command.NoMulti|command.Immediate)
+}
+
+// oneByOne are the modes of a client that change how its next command is run or answered, and so prevent a batch.
+const oneByOne = command.ClientAsking | command.ClientCaching | command.ClientSkipping | command.ClientCloseAfterReply |
+	command.ClientReplyOff | command.ClientReplySkip | command.ClientReplySkipNext |
+	command.ClientMulti | command.ClientDirtyExec | command.ClientInExec | command.ClientInScript |
+	command.ClientPubSub | command.ClientMirrors | command.ClientMonitor | command.ClientReplica
 
 // collect fills the batch with the command that was parsed, whose input ends
 // at end, and those behind it. It reports whether there are at least two.
 func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
-	if c.Flags&^plainFlags != 0 || !c.Has(command.ClientAuthenticated) || w.inGate || w.s.obs.hotkeys.Active() {
+	if c.Has(oneByOne) || !c.Has(command.ClientAuthenticated) || w.inGate || w.s.obs.hotkeys.Active() || c.getsBusy() {
 		return false
 	}
 	b := &w.batch
 	b.n, b.args = 0, append(b.args[:0], args...)
 	args = b.args
 	for {
-		spec, key := w.batchable(args)
+		spec, key := w.batchable(c, args)
 		if spec == nil {
 			break
 		}
@@ -122,35 +125,15 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	if c.imports != nil { // before room is made for these keys
 		c.imports.ExpectKeys()
 	}
-	if t := limitedTenant(&c.Client, c.DB); t != 0 {
-		w.makeTenantRoom(&c.Client, t, growth(steps))
-	} else {
-		w.makeRoom(growthUnder(w.s.lim.maxMemory.Load(), steps))
-	}
-	for i := range steps {
-		st := &steps[i]
-		if st.again {
-			st.locked, st.key.Part = steps[i-1].locked, steps[i-1].key.Part
-			continue
-		}
-		st.owner = w.s.ks.TryLock(st.key.Slot)
-		st.locked = st.owner
-		for j := 0; j < i && !st.locked; j++ {
-			st.locked = steps[j].owner && steps[j].key.Slot == st.key.Slot
-		}
-		st.key.Part = w.s.ks.Part(st.key.DB, st.key.Slot)
-	}
-	readAhead(steps)
-	each := w.s.obs.latency.TimeEach() || w.s.env.Usage.Load() != nil
+	timeEach := w.beginBatch(c, steps)
 	ran := 0
-	w.beginRun(0)
-	for i := 0; i < b.n; i++ { // a frame ends the batch: see framed
+	for i := 0; i < b.n; i++ { // a frame ends the batch: see clientKind.intercept
 		st := &steps[i]
 		w.bindStep(&c.Client, st)
-		if !st.locked || w.stepIsLong(st) || w.tight() || st.spec.Links != nil && linksOtherSlots(&w.cx) {
+		if !st.locked || w.isLong(c, st.spec) || w.tight() || st.spec.Links != nil && linksOtherSlots(&w.cx) {
 			w.unlockSteps(steps) // whoever may wait holds nothing
 		}
-		if !st.locked || st.spec != steps[b.run.from].spec || each {
+		if !st.locked || st.spec != steps[b.run.from].spec || timeEach {
 			w.endRun(c, i)
 			w.beginRun(i)
 		}
@@ -175,14 +158,36 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 		}
 	}
 	w.endRun(c, ran)
-	if c.proxy.tenant.Joined() {
+	if c.scope.quota.Joined() {
 		if c.parked == parkOffload { // the last one is charged with its reply
 			ran--
 		}
-		c.proxy.tenant.Charge(ran, w.last)
+		c.scope.quota.Charge(ran, w.last)
 	}
 	w.unlockSteps(steps)
 	return consumed, stop
+}
+
+// beginBatch frees memory for the steps, locks those of their slots that are free, and prefetches their keys. It reports
+// whether each step must be timed by itself.
+func (w *worker) beginBatch(c *conn, steps []step) (timeEach bool) {
+	w.makeRoomFor(c, steps)
+	for i := range steps {
+		st := &steps[i]
+		if st.again {
+			st.locked, st.key.Part = steps[i-1].locked, steps[i-1].key.Part
+			continue
+		}
+		st.owner = w.s.ks.TryLock(st.key.Slot)
+		st.locked = st.owner
+		for j := 0; j < i && !st.locked; j++ {
+			st.locked = steps[j].owner && steps[j].key.Slot == st.key.Slot
+		}
+		st.key.Part = w.s.ks.Part(st.key.DB, st.key.Slot)
+	}
+	readAhead(steps)
+	w.beginRun(0)
+	return w.s.obs.latency.TimeEach() || w.s.env.Usage.Load() != nil
 }
 
 // beginRun begins a run at a step, or none behind the last one.
@@ -194,23 +199,30 @@ func (w *worker) beginRun(from int) {
 	}
 }
 
-// endRun accounts for the steps of the run up to upTo: each of those that ran
-// gets the average.
+// endRun is recordTime for the steps of the run before upTo. Each of them gets the average of those that completed.
 func (w *worker) endRun(c *conn, upTo int) {
 	r := &w.batch.run
 	if upTo <= r.from {
 		return
 	}
 	steps := w.batch.steps[r.from:upTo]
-	st := &w.meter.perCmd[steps[0].spec.ID()]
-	nanos := w.tick() - r.began
-	st.nanos += nanos
-	w.meter.stats.commandNanos += nanos
+	spec, nanos := steps[0].spec, w.tick()-r.began
+	w.meter.countTime(spec, nanos)
 	if u := w.s.env.Usage.Load(); u != nil && len(steps) == 1 && steps[0].locked {
 		u[steps[0].key.Slot].CPU += nanos
 	}
-	if n := st.calls - r.calls; n > 0 {
-		w.observeRun(c, steps, nanos/n, uint64(n))
+	calls := w.meter.perCmd[spec.ID()].calls - r.calls
+	if calls <= 0 {
+		return
+	}
+	average := nanos / calls
+	if w.s.obs.latency.Tracking() {
+		w.meter.times.Record(spec.ID(), average, uint64(calls))
+	}
+	if w.s.obs.latency.IsSlow(average) {
+		for i := range steps {
+			w.noteSlow(c, steps[i].spec, steps[i].args, average)
+		}
 	}
 }
 
@@ -271,27 +283,20 @@ func (w *worker) bindKey(spec *command.Spec, args [][]byte, key *command.Key) {
 	k.Bytes, k.Slot, k.Hash, k.DB, k.Part = key.Bytes, key.Slot, key.Hash, key.DB, key.Part
 }
 
-// stepIsLong reports whether the command that is bound does not belong on a loop.
-func (w *worker) stepIsLong(st *step) bool {
-	if st.spec.Cost == nil {
-		return len(st.args) > manyArgs || w.cx.C.Has(command.ClientProxied) && w.cx.CopyCost() > longCommand
-	}
-	return st.spec.Cost(&w.cx) > longCommand
-}
-
-// runStep runs one command of a batch, which is bound.
+// runStep admits, routes and runs the bound command of a batch.
 func (w *worker) runStep(c *conn, st *step) verdict {
-	if u := c.restricted(); u != nil && w.forbids(c, u, st.spec, st.args) {
+	if refusal := w.admit(c, st.spec, st.args, fromClient); refusal != "" {
+		w.reject(c, st.spec, refusal)
 		c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
 		return finished
 	}
 	if !st.locked {
 		return w.place(c, st.spec, st.args)
 	}
-	if v, decided := w.refused(c, st.spec); decided {
+	if v, stopped := w.route(c, st.spec); stopped {
 		return v
 	}
-	w.invokeBound(c, st.spec, st.args)
+	w.run(c, st.spec, st.args)
 	if len(w.cx.Ready) > 0 {
 		w.serveReady()
 	}

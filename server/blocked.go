@@ -38,6 +38,8 @@ type blocking struct {
 	// code that has not claimed the wait must not read the originals.
 	proto int
 	flags command.ClientFlags
+	kind  clientKind
+	rules kindRules
 
 	state  atomic.Uint32
 	closes bool       // close the connection after the reply; set by whoever claimed the wait
@@ -68,6 +70,7 @@ func (b *blocking) AwaitsRemoval() bool { return b.want.Gone }
 func (w *worker) wait(c *conn, spec *command.Spec) {
 	b := &blocking{c: c, spec: spec, args: copyArgs(w.cx.Args), db: c.DB, want: w.cx.Wait}
 	b.proto, b.flags = c.Proto, c.Flags
+	b.kind, b.rules = c.scope.clientKind, c.scope.kindRules
 	for i := range b.want.Keys {
 		k := &b.want.Keys[i]
 		b.keys = append(b.keys, waitedKey{name: slices.Clone(k.Bytes), slot: k.Slot, hash: k.Hash})
@@ -171,7 +174,7 @@ func (s *Server) endWaitAndClose(b *blocking, reply []byte) {
 
 // answer sends the reply to a wait that was claimed.
 func (s *Server) answer(b *blocking, reply []byte) {
-	if b.denied == nil && reply[0] == '-' {
+	if reply[0] == '-' {
 		b.failed = string(reply[1 : len(reply)-len("\r\n")])
 	}
 	s.waitEnds(b)
@@ -216,27 +219,32 @@ func (w *worker) served(c *conn, m message) {
 	}
 	w.unqueue(m.wait)
 	c.frozen = nil
-	if e := m.wait.denied; e != nil {
-		w.meter.perCmd[m.wait.spec.ID()].rejected++
-		w.s.logDenial(c, *e, m.wait.args)
-	} else {
-		c.commands++
-		w.meter.stats.commands++
-		w.meter.perCmd[m.wait.spec.ID()].calls++
-		w.chargeWait(m.wait, len(m.data))
-	}
 	mark := len(w.w.Buf)
-	if text := m.wait.failed; text == "" || !w.framed(c, m.wait.spec, text+command.ProxyStreamIDs(m.wait.spec, m.wait.args)) {
-		if w.w.Buf = append(w.w.Buf, m.data...); text != "" {
-			w.meter.perCmd[m.wait.spec.ID()].failed++
-			w.countError(text)
-		}
-	}
+	w.replyToWait(c, m.wait, m.data)
 	w.afterReply(c, mark)
 	c.closing = c.closing || m.wait.closes || c.Has(command.ClientCloseAfterReply)
 	w.takeLater(c)
 	w.flush(c)
 	w.resume(c)
+}
+
+// replyToWait counts a blocked command whose wait has ended, and writes its reply.
+func (w *worker) replyToWait(c *conn, b *blocking, reply []byte) {
+	if b.denied != nil {
+		w.countRejection(b.spec, b.failed)
+		w.s.logDenial(c, *b.denied, b.args)
+	} else {
+		w.meter.countCall(c, b.spec)
+		w.chargeWait(b, len(reply))
+	}
+	if b.denied == nil && b.failed != "" {
+		if _, answered := c.scope.intercept(w, c, b.spec, b, b.failed); answered {
+			return
+		}
+		w.meter.perCmd[b.spec.ID()].failed++
+		w.countError(b.failed)
+	}
+	w.w.Buf = append(w.w.Buf, reply...)
 }
 
 // unqueue takes the wait out of the queues of its keys where that can be done
@@ -311,12 +319,11 @@ func (s *Server) redirectBlocked() {
 // routeBlocked is the redirect that a waiting client gets, "" while its keys
 // are served here. Its slots are locked.
 func (w *worker) routeBlocked(b *blocking) string {
-	w.lease.fenced = !w.leases() // as in refused
+	w.lease.fenced = !w.leases() // as in route
 	t := w.s.table.Load()
 	if t == nil {
 		return ""
 	}
-	w.cx.C, w.cx.Now = &b.c.Client, w.unixMillis()
-	w.cx.Bind(b.spec, b.args, b.db)
-	return w.route(b.c, b.spec, t)
+	w.cx.Now = w.unixMillis()
+	return w.routeKeys(b.c, b.spec, t)
 }

@@ -46,8 +46,9 @@ func TestOffloadedWaitReleasesItsClient(t *testing.T) {
 	c.parked, w.current = parkOffload, c
 	w.cx.Bind(spec, args, 0)
 	w.collectSlots(c, spec)
-	w.lock(c)
-	over := w.invoke(c, spec, args)
+	w.lock(c, spec)
+	w.cx.BindParts()
+	over := w.run(c, spec, args)
 	wrote := c.wrote
 	w.unlock()
 	w.s.stopWaiting(c)

@@ -54,7 +54,7 @@ func (s *Server) release(c *conn) {
 	s.stopWaiting(c) // this comes first, because a worker that retries its command reads its state
 	s.clients.byID.remove(c.ID)
 	s.forgetTracking(c)
-	c.proxy.tenant.Leave()
+	c.scope.quota.Leave()
 	s.ks.CancelWait(&c.waiter)
 	s.clients.unweigh(c)
 	if c.parked == parkPause {

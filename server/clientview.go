@@ -36,7 +36,7 @@ func (c *conn) viewRunning(s *Server, args [][]byte) *clientView {
 
 // look fills in the view; the connection's owner calls it.
 func (c *conn) look(v *clientView) {
-	v.c, v.tenant = c, c.Tenant()
+	v.c, v.tenant = c, c.scope.space()
 	v.ClientView = command.ClientView{
 		LastCommand: c.lastCmd, ID: c.ID, Addr: c.addr, LAddr: c.laddr, Name: c.Name, User: c.User, LibName: c.LibName, LibVer: c.LibVer,
 		FD: c.tr.fd(), DB: c.ShownDB(), Proto: c.Proto, Created: c.created, Active: c.active,
@@ -101,7 +101,7 @@ func (c *conn) flagLetters(to []byte) []byte {
 		{c.Has(command.ClientNoEvict), 'e'},
 		{c.Has(command.ClientNoTouch), 'T'},
 		{c.Has(command.ClientImportSource), 'I'},
-		{c.Has(command.ClientProxied) && c.proxy.link == nil, 'p'},
+		{c.scope.forwarded && c.proxy.link == nil, 'p'},
 		{c.proxy.link != nil, 'L'},
 	} {
 		if f.on {
@@ -125,7 +125,7 @@ func (s *Server) views(w *worker, self *conn) []*clientView {
 	out := make([]*clientView, 0, max(s.counters.clients.Load(), 0))
 	var only slots.Tenant
 	if self != nil {
-		only = self.Tenant()
+		only = self.scope.space()
 	}
 	add := func(v *clientView) {
 		if !v.c.killed.Load() && (only == 0 || v.tenant == only) {

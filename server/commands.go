@@ -69,12 +69,9 @@ func (s *Server) commandTable() (*command.Table, error) {
 	return t, nil
 }
 
-// resolve returns the command or subcommand that args name, or nil if it is unknown.
-func (s *Server) resolve(args [][]byte) *command.Spec {
-	spec, sub := s.env.Table.Resolve(args)
-	if spec != nil && !sub && len(spec.Subs) > 0 && len(args) > 1 {
-		return nil
-	}
+// lookUp returns the command or subcommand that args name, or nil if it is unknown.
+func (s *Server) lookUp(args [][]byte) *command.Spec {
+	spec, _ := resolve(s.env.Table, new(command.Client), args)
 	return spec
 }
 
@@ -126,3 +123,10 @@ func (c configStore) Rewrite() error { return c.s.access.RewriteConfig() }
 
 // ResetStat implements command.ConfigStore; the world is stopped.
 func (c configStore) ResetStat() { c.s.resetStat() }
+
+func rootName(spec *command.Spec) string {
+	if p := spec.Parent(); p != nil {
+		return p.Name
+	}
+	return spec.Name
+}

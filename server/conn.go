@@ -7,7 +7,6 @@ import (
 
 	"clusternode/arena"
 	"clusternode/command"
-	"clusternode/internal/acl"
 	"clusternode/internal/commit"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/sendq"
@@ -41,7 +40,7 @@ const (
 	parkOffload           // its command runs on a pooled worker
 	parkBlocked           // it is in a blocking command
 	parkCrowded           // subscribers, replicas or an index must first catch up with it
-	parkThrottled         // its tenant has reached its rate limit
+	parkThrottled         // its scope has reached its rate limit
 	parkDetach            // it has become a replica's connection and is leaving its loop
 )
 
@@ -53,9 +52,8 @@ type conn struct {
 	tr    transport
 	owner connOwner // tr's owner
 
-	// Other goroutines read these when users change.
-	account atomic.Pointer[acl.Account]
-	member  atomic.Pointer[pubsub.Member[*conn, *deliveryQueue]] // a copy of subs
+	scope  scope
+	member atomic.Pointer[pubsub.Member[*conn, *deliveryQueue]] // a copy of subs for other goroutines
 
 	tls   *netx.TLSConn // nil without TLS; only tr reads and writes it
 	proxy proxyRole
@@ -237,8 +235,8 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		c.aofFailures = w.s.aof.Failures()
 	}
 	for consumed < len(data) && !c.closing && !c.killed.Load() {
-		if c.proxy.tenant.Owes(w.last) {
-			if delay := c.proxy.tenant.Delay(w.tick()); delay > 0 {
+		if c.scope.quota.Owes(w.last) {
+			if delay := c.scope.quota.Delay(w.tick()); delay > 0 {
 				c.parked = parkThrottled
 				postAfter(delay, c.owner, message{kind: messageUnthrottle, c: c})
 				break
@@ -264,7 +262,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		w.w.Proto = c.Proto
 		var logRequest func()
 		if w.s.obs.latency.IsLargeRequest(n) {
-			logRequest = w.s.obs.latency.LargeRequest(w.s.resolve(args), args, n, c.addr, c.Name)
+			logRequest = w.s.obs.latency.LargeRequest(w.s.lookUp(args), args, n, c.addr, c.Name)
 		} else if consumed+n < len(data) && w.collect(c, data, args, consumed+n) {
 			var stop bool
 			consumed, stop = w.runBatch(c, consumed)
@@ -290,8 +288,8 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		}
 		consumed += n
 		// An offloaded command is charged with its reply. The proxy's control commands are free.
-		if c.parked != parkOffload && c.proxy.tenant.Joined() && !bytes.HasPrefix(args[0], []byte("@")) {
-			c.proxy.tenant.Charge(1, w.last)
+		if c.parked != parkOffload && c.scope.quota.Joined() && !bytes.HasPrefix(args[0], []byte("@")) {
+			c.scope.quota.Charge(1, w.last)
 		}
 		if c.parked != notParked { // offloaded or blocked; the reply comes later
 			break
@@ -386,7 +384,7 @@ func (w *worker) deliver(m message) {
 // replied queues the reply of an offloaded command and resumes the connection.
 func (w *worker) replied(c *conn, reply []byte) {
 	c.frozen = nil
-	c.proxy.tenant.Charge(1, w.tick())
+	c.scope.quota.Charge(1, w.tick())
 	c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
 	if len(w.w.Buf) == 0 && len(reply) > cap(w.w.Buf) {
 		w.w.Buf = reply
@@ -421,10 +419,7 @@ func (w *worker) review(c *conn) bool {
 		return true
 	}
 	w.shrinkIdleInput(c)
-	if c.parked != notParked || c.held.n > 0 {
-		return false
-	}
-	if c.Has(command.ClientProxied) && c.proxy.outlastsTimeout(c.Has(command.ClientAuthenticated)) {
+	if c.parked != notParked || c.held.n > 0 || c.scope.mayIdle(c) {
 		return false
 	}
 	if limit := w.s.lim.idle.Load(); limit > 0 && !w.s.life.cronPaused.Load() && !c.Has(command.ClientPubSub|command.ClientMonitor|command.ClientReplica|command.ClientImports) && w.last-c.active > limit*int64(time.Second) {

@@ -35,12 +35,16 @@ func (s *Server) deny(d denial, on bool) {
 	}
 }
 
-// deniesWrites returns the error for a command that changes data, or for PING,
-// "" if there is none. What comes from the node's primary is never denied.
-func (w *worker) deniesWrites(c *conn, spec *command.Spec, d denial) string {
-	if w.repl.applies {
-		return ""
+// denials returns the denials that apply to a client now.
+func (c *conn) denials() denial {
+	if c.scope.replays {
+		return 0
 	}
+	return denial(c.s.denials.Load())
+}
+
+// deniesWrites returns the error for a command that changes data, or for PING, or "" if there is none.
+func (w *worker) deniesWrites(c *conn, spec *command.Spec, d denial) string {
 	write := spec.Is(command.Write) || spec == w.s.specs.exec && c.queuedAny(func(q *command.Spec) bool { return q.Is(command.Write) })
 	switch {
 	case d&denyStalled != 0 && spec.Name == "ping":
@@ -67,15 +71,13 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 		return !spec.Is(f) || spec == w.s.specs.exec && c.queuedAny(func(q *command.Spec) bool { return !q.Is(f) })
 	}
 	switch {
-	case w.repl.applies:
-		return ""
 	case spec.Is(command.AllowBusy) && spec.Cats&command.CatScripting != 0 && w.s.scripting.hasLongScript():
 		return "" // loading waits for the script, so SCRIPT KILL has to get through
 	case d&denyStale != 0 && lacks(command.Stale):
 		return resp.ErrMasterDown
 	case d&denyLoading != 0 && lacks(command.Loading):
 		return resp.ErrLoading
-	case d&denyRecovering != 0 && disturbsRecovery(spec, limitedTenant(&c.Client, c.queueDB) != 0) && w.s.recovering():
+	case d&denyRecovering != 0 && disturbsRecovery(spec, c.memoryAccount() != 0) && w.s.recovering():
 		return resp.ErrLoading
 	case d&denyInSync != 0 && w.s.specs.concernsData(spec):
 		return errNoInSyncReplicas
@@ -95,4 +97,24 @@ func (c *conn) queuedAny(f func(spec *command.Spec) bool) bool {
 		}
 	}
 	return false
+}
+
+// stateRefusal returns the error for a command that maxmemory, the node's state or subscriber
+// mode forbids, or "". The order of the checks is that of Redis.
+func (w *worker) stateRefusal(c *conn, spec *command.Spec, denied denial) string {
+	if w.memory.oom && w.growsMemory(c, spec) {
+		return resp.ErrOOM
+	}
+	if denied != 0 {
+		if text := w.deniesWrites(c, spec, denied); text != "" {
+			return text
+		}
+	}
+	if c.Has(command.ClientPubSub) && c.Proto == 2 && !c.subscriberMay(spec) {
+		return resp.SubscriberMode(spec.FullName())
+	}
+	if denied != 0 {
+		return w.deniesData(c, spec, denied)
+	}
+	return ""
 }

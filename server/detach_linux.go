@@ -50,7 +50,7 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	c := &k.conn
 	c.Client = old.Client
 	c.Owner = c
-	c.account.Store(old.account.Load())
+	c.setScope(old.scope.account.Load())
 	c.s, c.tr, c.owner, c.addr, c.laddr = s, k, k, old.addr, old.laddr
 	c.created, c.active, c.lastCmd = old.created, old.active, old.lastCmd
 	c.netIn, c.netOut, c.commands = old.netIn, old.netOut, old.commands

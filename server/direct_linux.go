@@ -9,13 +9,15 @@ import (
 	"clusternode/command"
 )
 
+var _ command.BulkSender = (*worker)(nil)
+
 // SendBulk implements command.BulkSender. It writes the worker's replies and a long value straight
 // from the keyspace to the socket, without blocking, and copies only what the socket does not take.
 // It declines whenever flush might do anything but send.
 func (w *worker) SendBulk(header, value []byte) bool {
 	c := w.current
 	if w.l == nil || c == nil || w.cx.C != &c.Client || w.cx.W != &w.w || w.scripts.run.running() || w.inGate ||
-		c.Flags&^plainFlags != 0 || c.tls != nil || c.proxy.pipe != nil || c.closing || c.unread() > 0 {
+		c.Has(oneByOne) || c.tls != nil || c.proxy.pipe != nil || c.closing || c.unread() > 0 {
 		return false
 	}
 	k, ok := c.tr.(*sock)

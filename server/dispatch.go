@@ -3,13 +3,28 @@ package server
 import (
 	"slices"
 	"strings"
-	"time"
 
 	"clusternode/command"
 	"clusternode/keyspace"
 	"clusternode/resp"
-	"clusternode/slots"
 )
+
+// This file is the path of a command. Its stages and their checks have the order of Redis' processCommand:
+//
+//	resolve  finds the command in the table
+//	admit    checks whether this client may run it
+//	lock     takes the locks of its keys
+//	route    checks whether this node may run it now
+//	run      calls the handler
+//	record   counts the call
+//
+// execute takes a single command through the stages. The other callers differ mainly in how they lock:
+//
+//	runBatch        locks the keys of up to 16 pipelined commands first (batch.go)
+//	exec            locks and routes a transaction as a whole, then admits and runs each command (multi.go)
+//	scriptRun.call  locks on demand, and routes by the node's state when the script began (script_call.go)
+//	tryAgain        runs a blocked command under the locks of the write that wakes it (ready.go)
+//	applier         skips admit and route, because a primary has accepted its commands (apply.go)
 
 // verdict is the outcome of an attempt to run a command.
 type verdict uint8
@@ -23,132 +38,52 @@ const (
 	tooLong
 )
 
-// longCommand is the estimated duration, in ns, above which a command is offloaded.
-const longCommand = int64(time.Millisecond)
-
-// manyArgs is the number of arguments above which a command without Spec.Cost is offloaded.
-const manyArgs = 5000
-
-// execute looks up, checks and runs one command. The checks have the same order as in Redis' processCommand.
+// execute resolves and admits one command, and passes it to place.
 func (w *worker) execute(c *conn, args [][]byte) verdict {
-	spec := w.s.env.Table.Lookup(args[0])
-	if spec == nil {
-		spec = w.s.env.Table.LookupReplicated(&c.Client, args)
-	}
-	if spec == nil {
-		if !w.control(c, args) && !w.dropHTTP(c, args[0]) {
-			w.reject(c, nil, resp.UnknownCommand(args))
-		}
-		return finished
-	}
-	if len(spec.Subs) > 0 && len(args) > 1 {
-		sub := spec.Sub(args[1])
-		if sub == nil {
-			w.reject(c, nil, resp.UnknownSubcommand(args[1], string(args[0])))
+	spec, found := resolve(w.s.env.Table, &c.Client, args)
+	var refusal string
+	switch found {
+	case resolved:
+		refusal = w.admit(c, spec, args, fromClient)
+	case wrongArity:
+		refusal = resp.WrongArity(spec.FullName())
+	case unknownSubcommand:
+		refusal = resp.UnknownSubcommand(args[1], string(args[0]))
+	case unknownCommand:
+		if w.control(c, args) || w.dropHTTP(c, args[0]) {
 			return finished
 		}
-		spec = sub
+		refusal = resp.UnknownCommand(args)
 	}
-	if !spec.ArityOK(len(args)) {
-		w.reject(c, spec, resp.WrongArity(spec.FullName()))
-		return finished
-	}
-	if text := w.refusal(c, spec, args); text != "" {
-		w.reject(c, spec, text)
-		return finished
-	}
-	if u := c.restricted(); u != nil && w.forbids(c, u, spec, args) {
+	if refusal != "" {
+		w.reject(c, spec, refusal)
 		return finished
 	}
 	db := c.DB
-	if c.Has(command.ClientMulti) && spec.Is(command.Immediate) {
-		w.tick() // queuing does not read the clock, and must not count toward this command's duration
-	} else if c.Has(command.ClientMulti) {
+	if c.queues(spec) {
 		db = c.queueDB
+	} else if c.Has(command.ClientMulti) {
+		w.tick() // queuing does not read the clock, and must not count toward this command's duration
 	}
 	spec = spec.Variant(&w.s.env, &c.Client, db)
-	w.cx.C = &c.Client
-	w.cx.Now = w.unixMillis()
-	if !w.cx.Bind(spec, args, db) {
-		w.cx.Keys = w.cx.Keys[:0] // the handler reports the error, as in Redis
-	}
-	if c.Has(command.ClientProxied) && (spec.Cats&command.CatScripting != 0 || spec == w.s.specs.exec) {
-		return w.placeProxiedScripts(c, spec, args)
+	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
+	bind(&w.cx, spec, args, db)
+	if spec.Cats&command.CatScripting != 0 || spec == w.s.specs.exec {
+		return c.scope.placeScripting(w, c, spec, args)
 	}
 	return w.place(c, spec, args)
 }
 
-// refusal makes the checks that do not depend on keys. It returns the error for a well-formed command
-// that may not run, or "".
-func (w *worker) refusal(c *conn, spec *command.Spec, args [][]byte) string {
-	const special = command.Protected | command.NoMulti
-	if spec.Flags&special == 0 && c.Flags&(command.ClientAuthenticated|command.ClientProxied) == command.ClientAuthenticated {
-		return ""
-	}
-	if c.Has(command.ClientSkipping) {
-		return "skipped" // reject sends a frame instead
-	}
-	if spec.Is(command.Protected) && !c.Has(command.ClientProxied) && !w.s.protectedAllowed(c, spec) {
-		return resp.ProtectedCommand(strings.ToUpper(rootName(spec)), "enable-"+rootName(spec)+"-command")
-	}
-	if c.certificateWaits && !spec.Is(command.NoAuth) && !w.s.applyCertificate(c) {
-		return command.ErrUsersUnconfirmed
-	}
-	if !c.Has(command.ClientAuthenticated) && !spec.Is(command.NoAuth) && w.s.PasswordRequired() {
-		if spec.Name == "ping" && denial(w.s.denials.Load())&denyStalled != 0 { // health checks have no password
-			return errStalled
-		}
-		return resp.ErrNoAuth
-	}
-	if spec.Is(command.NoMulti) && c.Has(command.ClientMulti) {
-		return resp.ErrNotInMulti
-	}
-	return w.proxyRefusal(c, spec, args)
-}
-
-func rootName(spec *command.Spec) string {
-	if p := spec.Parent(); p != nil {
-		return p.Name
-	}
-	return spec.Name
-}
-
-// reject sends an error for a command that did not run. An open transaction will then fail at EXEC.
-// Rejecting EXEC itself discards the transaction.
-func (w *worker) reject(c *conn, spec *command.Spec, text string) {
-	if w.framed(c, spec, text) {
-		return
-	}
-	if spec != nil {
-		w.meter.perCmd[spec.ID()].rejected++
-	}
-	c.lastCmd = spec
-	switch {
-	case spec != nil && spec == w.s.specs.exec:
-		w.discard(c)
-		text = "EXECABORT Transaction discarded because of: " + strings.TrimPrefix(text, "ERR ")
-	case c.Has(command.ClientMulti):
-		c.Flags |= command.ClientDirtyExec
-	}
-	w.w.Error(text)
-	w.countError(text)
-	w.tick()
-}
-
-// place decides where the command runs, and runs it: on this worker with its slots locked, on this
-// worker under the global lock, or on a pooled worker.
+// place frees memory for the bound command, and calls runLocked with the locks that the command needs. A command that
+// would delay an event loop moves to a pooled worker, where it starts again at execute.
 func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if w.inGate {
-		return w.checked(c, spec)
+		return w.runLocked(c, spec)
 	}
-	if (w.s.scriptBusy() || w.s.scripting.tenantBusy(&c.Client)) && w.answerBusy(c, spec, args) {
+	if w.s.anyScriptBusy() && w.answerBusy(c, spec, args) {
 		return finished
 	}
-	if t := limitedTenant(&c.Client, c.queueDB); t != 0 {
-		w.makeTenantRoom(&c.Client, t, 0)
-	} else {
-		w.makeRoom(0)
-	}
+	w.makeRoomFor(c, nil)
 	// This must cover every case of placeSpecial. Most commands avoid that call.
 	mayWait := spec.Blocks || spec.Lock == command.LockScan || spec.Is(command.PubSub)
 	runsOthers := spec == w.s.specs.exec || runsScript(spec)
@@ -160,21 +95,15 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 		}
 	}
 	w.collectSlots(c, spec)
-	for complete := false; !complete; {
-		if v, locked := w.lockFor(c, spec); !locked {
-			return v
-		}
-		if spec.Links == nil || c.Has(command.ClientMulti) || !spec.LocksLinks(w.cx.Env, args) {
-			break
-		}
-		w.slots, complete = lockLinked(&w.cx, w.slots)
+	if v, locked := w.lock(c, spec); !locked {
+		return v
 	}
-	if runsOthers && spec == w.s.specs.exec && mayLockLinks(&w.cx, c.multi) {
+	if spec == w.s.specs.exec && mayLockLinks(&w.cx, c.multi) {
 		w.s.ks.UnlockMany(w.slots) // not unlock, with which a replica would count the transaction as applied
 		w.x.Unpin()                // after placeLong; a unit pins itself
 		return w.placeScripts(c, spec, args)
 	}
-	v := w.checked(c, spec)
+	v := w.runLocked(c, spec)
 	w.unlock()
 	if v == tooLong {
 		return w.placeLong(c, spec, args)
@@ -185,120 +114,30 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	return v
 }
 
-// placeSpecial handles the commands that may need more than the locks of their keys. It returns
-// the command that place should run or queue, or nil and a verdict if it has dealt with it.
-func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*command.Spec, verdict) {
-	queueing := c.Has(command.ClientMulti) && !spec.Is(command.Immediate)
-	if spec.Blocks || spec.Lock == command.LockGate {
-		if shared := w.s.routes.Shared(&c.Client, spec, args); shared != nil && queueing {
-			w.reject(c, spec, resp.ErrNotInMulti)
-			return nil, finished
-		} else if shared != nil {
-			spec = shared
-		}
-	}
-	if !queueing {
-		if w.s.bus != nil && !w.pubsub.interested && (spec.Is(command.PubSub) || spec == w.s.specs.exec) {
-			if want := c.wants(spec); want != 0 {
-				return nil, w.placeSubscriber(c, spec, args, want)
-			}
-		}
-		if runsScript(spec) || spec == w.s.specs.exec && c.queuedAny(runsScript) {
-			return nil, w.placeScripts(c, spec, args)
-		}
-		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.specs.exec && c.queuedNeedsGate(w.cx.Env) {
-			return nil, w.placeExclusive(c, spec)
-		}
-		// A command that visits many slots may have to sleep on a lock.
-		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil && !spec.Tries {
-			w.offload(c, args)
-			return nil, finished
-		}
-	} else if runsScript(spec) {
-		if w.compilesSlowly(spec, args) {
-			return nil, w.placeLong(c, spec, args)
-		}
-		program, _ := w.s.scripting.findProgram(&c.Client, spec, args[1]) // EXEC reports errors
-		spec = w.s.scripting.specFor(spec, program)
-	}
-	return spec, finished
-}
-
-// lockFor takes the locks of w.slots for a client's command. If it fails, it has parked the connection
-// or replied BUSY.
-func (w *worker) lockFor(c *conn, spec *command.Spec) (v verdict, locked bool) {
-	if w.l == nil {
-		if !w.x.LockSlotsUnless(w.slots, w.busySignal(spec)) {
-			return w.rejectBusy(c, spec), false
-		}
-		w.tick() // it may have waited for the locks
-		w.cx.Now = w.unixMillis()
-	} else if !w.lock(c) {
-		w.meter.stats.parked++
-		c.parked = parkSlot
-		return setAside, false
-	}
-	return finished, true
-}
-
-// collectSlots sets w.slots to the slots to lock, sorted and without duplicates. A command that will
-// fail with CROSSSLOT needs none.
-func (w *worker) collectSlots(c *conn, spec *command.Spec) {
-	set := w.slots[:0]
-	if spec.Blocks { // its handler takes the locks, and releases them while it waits
-		w.slots = set
-		return
-	}
-	routed := w.s.table.Load() != nil
-	if !routed && (spec.Is(command.PubSub) || c.Has(command.ClientMulti) && !spec.Is(command.Immediate)) {
-		w.slots = set // only routing needs the slots of channels and of a command that is being queued
-		return
-	}
-	for i := range w.cx.Keys {
-		s := w.cx.Keys[i].Slot
-		if i > 0 && s == set[0] {
-			continue
-		}
-		if i > 0 && routed {
-			w.slots = set[:0]
-			return
-		}
-		set = append(set, s)
-	}
-	if len(c.watch.keys)+len(c.multi) > 0 && (spec.Is(command.Immediate) && spec.Name != "watch" && spec.Name != "multi" || spec == w.s.specs.unwatch) {
-		set = c.appendTransactionSlots(w.cx.Env, set, spec == w.s.specs.exec)
-	}
-	if len(set) > 1 {
-		set = slots.Sorted(set)
-	}
-	w.slots = set
-}
-
-// checked runs or queues the command, unless refused stops it. The worker holds the command's slot
-// locks or the global lock.
-func (w *worker) checked(c *conn, spec *command.Spec) verdict {
-	if v, decided := w.refused(c, spec); decided {
+// runLocked routes the bound command, and then queues or runs it. The worker holds its slot locks or the global lock.
+func (w *worker) runLocked(c *conn, spec *command.Spec) verdict {
+	if v, stopped := w.route(c, spec); stopped {
 		return v
 	}
 	switch {
-	case c.Has(command.ClientMulti) && !spec.Is(command.Immediate):
+	case c.queues(spec):
 		w.enqueue(c, spec, w.cx.Args)
-	case w.mustPrepareLong(spec) && w.isLong(c, spec):
+	case w.mustPrepareLong(c, spec) && w.isLong(c, spec):
 		return tooLong
 	case spec.Tries && w.l != nil && !w.inGate:
 		mark := len(w.w.Buf)
-		w.call(c, spec)
+		w.runTimed(c, spec)
 		if w.cx.GaveUp {
 			w.cx.GaveUp, w.w.Buf = false, w.w.Buf[:mark]
 			return tooLong
 		}
 	case spec.Blocks && !w.inGate:
-		w.callOutside(c, func() { w.call(c, spec) })
+		w.callOutside(c, func() { w.runTimed(c, spec) })
 	case spec.Lock == command.LockScan && !w.inGate:
-		w.call(c, spec)
+		w.runTimed(c, spec)
 		w.serveUnlocked(c)
 	default:
-		w.call(c, spec)
+		w.runTimed(c, spec)
 		if len(w.cx.Ready) > 0 {
 			w.serveReady()
 		}
@@ -306,30 +145,117 @@ func (w *worker) checked(c *conn, spec *command.Spec) verdict {
 	return finished
 }
 
-// refused makes the checks that need the locks: routing, the node's state, and pauses. If decided is
-// true, the command does not run now.
-func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) {
-	if w.repl.applies {
-		c.lastCmd = spec
-		if w.repl.primary.Over() { // replication stopped while the worker waited for a slot
-			w.repl.primary.Ran = w.repl.primary.Done
-			return setAside, true
+// resolution is the outcome of resolve.
+type resolution uint8
+
+const (
+	resolved resolution = iota
+	wrongArity
+	unknownCommand
+	unknownSubcommand
+)
+
+// resolve is the first stage. It returns the command or subcommand that args name, or nil if that is unknown.
+func resolve(table *command.Table, c *command.Client, args [][]byte) (*command.Spec, resolution) {
+	spec := table.Lookup(args[0])
+	if spec == nil && !c.Has(command.ClientInScript) {
+		spec = table.LookupReplicated(c, args)
+	}
+	if spec == nil {
+		return nil, unknownCommand
+	}
+	if len(spec.Subs) > 0 && len(args) > 1 {
+		if spec = spec.Sub(args[1]); spec == nil {
+			return nil, unknownSubcommand
 		}
-		return finished, false
+	}
+	if !spec.ArityOK(len(args)) {
+		return spec, wrongArity
+	}
+	return spec, resolved
+}
+
+// bind finds the keys of a command, and makes it the one that the later stages work on.
+func bind(x *command.Ctx, spec *command.Spec, args [][]byte, db int) {
+	if !x.Bind(spec, args, db) {
+		x.Keys = x.Keys[:0] // the handler reports the malformed arguments, as in Redis
+	}
+}
+
+// origin says who asks to run a command.
+type origin uint8
+
+const (
+	fromClient origin = iota // alone or in a batch, or to be queued after MULTI
+	fromExec
+	fromScript
+	fromWait // the command has blocked, and one of its keys has changed
+)
+
+// admit is the second stage. It returns the error for a command that the client may not run, or "". Every command of
+// every client passes here, so a new check or limit on commands belongs here. admit must not wait or read keys, and may
+// be called more than once for one command.
+func (w *worker) admit(c *conn, spec *command.Spec, args [][]byte, from origin) (refusal string) {
+	if from == fromClient && (spec.Is(command.Protected|command.NoMulti) || !c.Has(command.ClientAuthenticated)) {
+		if refusal = c.loginRefusal(spec); refusal != "" {
+			return refusal
+		}
+		if spec.Is(command.NoMulti) && c.Has(command.ClientMulti) {
+			return resp.ErrNotInMulti
+		}
+	}
+	if refusal = c.scope.refusal(c, spec, args); refusal != "" {
+		return refusal
+	}
+	if u := c.restricted(); u != nil {
+		return w.permissionRefusal(c, u, spec, args, from)
+	}
+	return ""
+}
+
+// lock is the third stage. It locks w.slots, and the slots of the bound command's linked keys. If it fails, it has
+// parked the connection or replied BUSY.
+func (w *worker) lock(c *conn, spec *command.Spec) (v verdict, locked bool) {
+	for !locked {
+		if w.l == nil {
+			if !w.x.LockSlotsUnless(w.slots, c.busySignal(spec)) {
+				return w.rejectBusy(c, spec), false
+			}
+			w.tick() // it may have waited for the locks
+			w.cx.Now = w.unixMillis()
+		} else if !w.lockOrQueue(c) {
+			w.meter.stats.parked++
+			c.parked = parkSlot
+			return setAside, false
+		}
+		if spec.Links == nil || c.Has(command.ClientMulti) || !spec.LocksLinks(w.cx.Env, w.cx.Args) {
+			break
+		}
+		w.slots, locked = lockLinked(&w.cx, w.slots)
+	}
+	return finished, true
+}
+
+// route is the fourth stage. It checks the slot table, the node's state and pauses under the command's locks, so that
+// the answer stays valid. If stopped is true, the command has been refused or set aside.
+func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
+	c.lastCmd = spec
+	if c.scope.replays {
+		return setAside, w.repl.applier.halted()
 	}
 	w.lease.fenced = !w.leases() // read the lease first, because its table is published before it
 	if t := w.s.table.Load(); t != nil {
 		w.routed = t
-		if text := w.route(c, spec, t); text != "" {
+		if text := w.routeKeys(c, spec, t); text != "" {
 			if w.s.slotMoves.holds.Promoting.Load() || w.s.table.Load() != t { // the order matters; see bus.apply
-				return w.awaitHolds(c, spec)
+				return w.awaitHolds(c)
 			}
-			w.redirect(c, spec, text)
+			w.refuse(c, spec, text, asRedirection)
 			return finished, true
 		}
 	} else if c.Has(command.ClientRedirects) {
 		if text := w.primaryRedirect(c, spec); text != "" {
-			w.redirect(c, spec, text)
+			w.refuse(c, spec, text, asRedirection)
 			return finished, true
 		}
 	}
@@ -339,94 +265,51 @@ func (w *worker) refused(c *conn, spec *command.Spec) (v verdict, decided bool) 
 			return finished, true
 		}
 	}
-	if c.Flags&(command.ClientMonitor|command.ClientReplica) != 0 {
+	if c.Has(command.ClientMonitor | command.ClientReplica) {
 		if !monitorMay(spec) {
 			w.reject(c, spec, errMonitorKeys)
 			return finished, true
 		}
 	} else if w.s.pause.holds(w.cx.Now, spec, c) {
-		c.lastCmd = spec
 		if c.parked != parkOffload { // a pooled worker waits for the end of the pause itself
 			w.s.pause.add(c)
 		}
 		return setAside, true
 	} else if w.holdsSlot(c, spec) {
-		return w.awaitHolds(c, spec)
+		return w.awaitHolds(c)
 	}
-	c.lastCmd = spec
 	return finished, false
 }
 
-// stateRefusal returns the error for a command that maxmemory, the node's state or subscriber
-// mode forbids, or "". The order of the checks is that of Redis.
-func (w *worker) stateRefusal(c *conn, spec *command.Spec, denied denial) string {
-	if w.memory.oom && w.growsMemory(c, spec) {
-		return resp.ErrOOM
-	}
-	if denied != 0 {
-		if text := w.deniesWrites(c, spec, denied); text != "" {
-			return text
-		}
-	}
-	if c.Has(command.ClientPubSub) && c.Proto == 2 && !c.subscriberMay(spec) {
-		return resp.SubscriberMode(spec.FullName())
-	}
-	if denied != 0 {
-		return w.deniesData(c, spec, denied)
-	}
-	return ""
-}
-
-// isLong estimates whether the command would occupy an event loop for too long.
-func (w *worker) isLong(c *conn, spec *command.Spec) bool {
-	if spec == w.s.specs.exec {
-		return w.queuedCost(c) > longCommand
-	}
-	if spec.Cost == nil {
-		return len(w.cx.Args) > manyArgs || c.Has(command.ClientProxied) && w.cx.CopyCost() > longCommand
-	}
-	w.cx.BindParts()
-	return spec.Cost(&w.cx) > longCommand
-}
-
-// call runs the handler and records its duration. The worker holds the locks that the command needs.
-func (w *worker) call(c *conn, spec *command.Spec) {
+// runTimed is run for a command that is timed by itself. A batch times several commands together instead.
+func (w *worker) runTimed(c *conn, spec *command.Spec) {
 	began, args, before := w.last, w.cx.Args, w.replyBytes() // EXEC replaces w.cx.Args
-	over := w.invoke(c, spec, args)
+	w.cx.BindParts()
+	done := w.run(c, spec, args)
 	nanos := w.tick() - began
-	w.meter.perCmd[spec.ID()].nanos += nanos
-	w.meter.stats.commandNanos += nanos
-	if u := w.s.env.Usage.Load(); u != nil && spec != w.s.specs.exec && over {
-		w.chargeTime(u, nanos)
-	}
 	if w.s.obs.hotkeys.Active() {
 		w.noteKeyUsage(spec, args, nanos, w.replyBytes()-before)
 	}
-	if over {
-		w.observe(c, spec, args, nanos)
+	if !done {
+		w.meter.countTime(spec, nanos)
+		return
 	}
+	if u := w.s.env.Usage.Load(); u != nil && spec != w.s.specs.exec {
+		w.chargeTime(u, nanos)
+	}
+	w.recordTime(c, spec, args, nanos)
 }
 
-// invoke is call without the timing. It returns false if the command has blocked, or has given up in
-// order to be offloaded.
-func (w *worker) invoke(c *conn, spec *command.Spec, args [][]byte) (over bool) {
-	w.cx.BindParts()
-	return w.invokeBound(c, spec, args)
-}
-
-// invokeBound is invoke for keys whose partitions are already resolved; see runBatch.
-func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over bool) {
+// run is the fifth stage, and the only way to a handler. The partitions of the command's keys are bound. It returns
+// false if the command has blocked, or has given up in order to be offloaded.
+func (w *worker) run(c *conn, spec *command.Spec, args [][]byte) (done bool) {
 	w.cx.Locker = w.locker
 	if w.inGate || w.scripts.unit.allSlots {
 		w.cx.Locker = keyspace.NoLock
 	}
 	w.w.LastError = ""
-	usage, before := w.s.env.Usage.Load(), w.replyBytes()
-	if usage != nil && spec == w.s.specs.exec && len(w.slots) > 0 && w.slots[0] < crossSlotLock {
-		w.chargeExec(usage, w.slots[0], len(c.multi))
-	}
-	hits, misses := w.meter.keys.Hits, w.meter.keys.Misses
-	if w.s.obs.monitors.any() {
+	before := tally{w.replyBytes(), w.meter.keys.Hits, w.meter.keys.Misses}
+	if w.s.obs.monitors.any() && !w.blocked.retrying() {
 		given := slices.Clone(args) // the handler may replace arguments
 		w.runHandler(&c.Client, spec, args)
 		// The slots are still locked, so monitors see the commands of a slot in order.
@@ -439,51 +322,86 @@ func (w *worker) invokeBound(c *conn, spec *command.Spec, args [][]byte) (over b
 	if w.cx.GaveUp {
 		return false
 	}
-	if usage != nil && spec != w.s.specs.exec && !w.cx.Wait.On() {
-		w.chargeBytes(usage, args, before)
-	}
-	if n := w.replyBytes() - before; w.s.obs.latency.IsLargeReply(n) {
-		w.noteLargeReply(c, spec, args, n)
-	}
-	if c.Flags&(command.ClientTenant|command.ClientInExec) == command.ClientTenant { // EXEC and scripts count as a whole
-		c.proxy.tenant.CountLookups(w.meter.keys.Hits-hits, w.meter.keys.Misses-misses)
-	}
-	if c.Flags&command.ClientTracks != 0 {
+	w.record(c, spec, args, before)
+	if c.Has(command.ClientTracks) {
 		w.trackReads(c, spec)
 	}
-	if w.cx.Wait.On() {
+	done = !w.cx.Wait.On()
+	if !done && !w.blocked.retrying() {
 		w.wait(c, spec)
-		return false
 	}
-	st := &w.meter.perCmd[spec.ID()]
-	st.calls++
-	w.meter.stats.commands++
-	w.cx.CountCall(w.meter.stats.commands)
-	c.commands++
-	if w.w.LastError != "" {
-		st.failed++
-		w.countError(w.w.LastError)
-	}
-	return true
+	return done
 }
 
-// callOutside runs a handler that may wait. It leaves the keyspace and unlocks the connection,
-// so that it delays neither the global lock nor commands such as CLIENT LIST. A connection with its
-// own goroutines counts as offloaded meanwhile.
-func (w *worker) callOutside(c *conn, call func()) {
-	w.x.Leave()
-	if k, ok := c.tr.(*stream); ok {
-		c.frozen, c.parked = c.viewRunning(w.s, w.cx.Args), parkOffload
-		w.weigh(c)
-		k.mu.Unlock()
-		call()
-		k.mu.Lock() // lock before entering the keyspace, as in stream.drive
-		w.x.Enter()
-		c.frozen, c.parked = nil, notParked
-		w.takeLater(c)
-	} else {
-		call()
-		w.x.Enter()
+// tally has the counters of a worker before a handler runs.
+type tally struct {
+	replyBytes   int
+	hits, misses int64
+}
+
+// record is the last stage. It adds a call to the statistics of the node, the slot and the client's scope.
+func (w *worker) record(c *conn, spec *command.Spec, args [][]byte, before tally) {
+	if c.scope.quota.Joined() && !c.Has(command.ClientInExec) { // EXEC and scripts count as a whole
+		c.scope.quota.CountLookups(w.meter.keys.Hits-before.hits, w.meter.keys.Misses-before.misses)
 	}
-	w.serveUnlocked(c)
+	if w.cx.Wait.On() {
+		return
+	}
+	if n := w.replyBytes() - before.replyBytes; w.s.obs.latency.IsLargeReply(n) {
+		w.noteLargeReply(c, spec, args, n)
+	}
+	if !w.blocked.retrying() { // served counts a blocked command, however its wait ends
+		if usage := w.s.env.Usage.Load(); usage != nil && spec != w.s.specs.exec {
+			w.chargeBytes(usage, args, before.replyBytes)
+		}
+		w.meter.countCall(c, spec)
+		w.cx.CountCall(w.meter.stats.commands)
+	}
+	if w.w.LastError != "" {
+		w.meter.perCmd[spec.ID()].failed++
+		w.countError(w.w.LastError)
+	}
+}
+
+// recordTime adds the duration of a completed command to the statistics, the histograms and the slow log.
+func (w *worker) recordTime(c *conn, spec *command.Spec, args [][]byte, nanos int64) {
+	w.meter.countTime(spec, nanos)
+	if w.s.obs.latency.Tracking() {
+		w.meter.times.Record(spec.ID(), nanos, 1)
+	}
+	if w.s.obs.latency.IsSlow(nanos) {
+		w.noteSlow(c, spec, args, nanos)
+	}
+}
+
+// reject sends an error for a command that did not run. spec is nil if the command is unknown.
+func (w *worker) reject(c *conn, spec *command.Spec, text string) {
+	w.refuse(c, spec, text, !asRedirection)
+}
+
+// asRedirection makes refuse answer EXEC with the error itself, and not with EXECABORT.
+const asRedirection = true
+
+// refuse implements reject. An open transaction will fail at EXEC, and refusing EXEC itself discards the transaction.
+func (w *worker) refuse(c *conn, spec *command.Spec, text string, redirection bool) {
+	if text == noReply {
+		return
+	}
+	text, answered := c.scope.intercept(w, c, spec, nil, text)
+	if answered {
+		return
+	}
+	c.lastCmd = spec
+	switch {
+	case spec != nil && spec == w.s.specs.exec:
+		w.discard(c)
+		if !redirection {
+			text = "EXECABORT Transaction discarded because of: " + strings.TrimPrefix(text, "ERR ")
+		}
+	case c.Has(command.ClientMulti):
+		c.Flags |= command.ClientDirtyExec
+	}
+	w.w.Error(text)
+	w.countRejection(spec, text)
+	w.tick()
 }

@@ -111,6 +111,17 @@ func (s *Server) overBy(limit int64) int64 {
 	return s.ks.UsedMemory() - pending + s.clientMemory() + s.bookkeepingMemory() + s.repl.primary.BacklogBytes() - limit
 }
 
+// makeRoomFor applies the memory limits of a client before its command, or before the steps of its batch.
+func (w *worker) makeRoomFor(c *conn, steps []step) {
+	if account := c.memoryAccount(); account != 0 {
+		w.makeTenantRoom(c, account, growth(steps))
+	} else if w.s.lim.maxMemory.Load() > 0 {
+		w.makeRoom(growth(steps))
+	} else {
+		w.memory.oom, w.memory.tenantLimit = false, 0
+	}
+}
+
 // makeRoom evicts until need bytes more are within maxmemory. The worker holds
 // no slot. w.oom tells whether the limit is exceeded all the same.
 func (w *worker) makeRoom(need int64) {
@@ -133,7 +144,7 @@ func (w *worker) makeRoom(need int64) {
 
 // makeTenantRoom is makeRoom for a command in a tenant's database. The tenant's own limit comes first, so that it pays
 // for its writes with its own keys.
-func (w *worker) makeTenantRoom(c *command.Client, t slots.Tenant, need int64) {
+func (w *worker) makeTenantRoom(c *conn, t slots.Tenant, need int64) {
 	s, full := w.s, false
 	limit := tenantLimit(&s.env, t)
 	need = min(need, cmp.Or(limit/16, need)) // the rest of a large batch runs one by one
@@ -150,7 +161,7 @@ func (w *worker) makeTenantRoom(c *command.Client, t slots.Tenant, need int64) {
 			s.evictOn(t)
 		}
 		allowed := limit
-		if !c.Has(command.ClientTenant) { // a full tenant is above its limit, and must still be restorable
+		if c.scope.space() != t { // a full tenant is above its limit, and must still be restorable
 			allowed += limit / 4
 		}
 		full = result == keyspace.EvictedNone && s.ks.TenantExceeds(t, allowed)
@@ -410,7 +421,7 @@ func (w *worker) growsMemory(c *conn, spec *command.Spec) bool {
 		return false
 	}
 	if spec == w.s.specs.exec {
-		return c.queuedDenyOOM()
+		return c.queuedAny(func(q *command.Spec) bool { return q.Is(command.DenyOOM) })
 	}
 	return !spec.Is(command.Immediate) || spec.Name == "multi" || spec.Name == "watch"
 }
@@ -418,24 +429,12 @@ func (w *worker) growsMemory(c *conn, spec *command.Spec) bool {
 // growth estimates by how much the commands of a batch but the last one grow
 // memory: with room for that, none of them runs beyond the limit.
 func growth(steps []step) (n int64) {
-	for i := range steps[:len(steps)-1] {
+	for i := range len(steps) - 1 {
 		if st := &steps[i]; st.spec.Is(command.DenyOOM) {
-			size := 0
-			for _, a := range st.args[1:] {
-				size += len(a)
-			}
-			n += int64(keyspace.EntryBytes(size))
+			n += int64(keyspace.EntryBytes(lengthOf(st.args[1:])))
 		}
 	}
 	return n
-}
-
-// growthUnder is growth, which is not needed without a limit.
-func growthUnder(limit int64, steps []step) int64 {
-	if limit <= 0 {
-		return 0
-	}
-	return growth(steps)
 }
 
 // tight reports whether a command of a batch, with slots locked, needs room made

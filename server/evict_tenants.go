@@ -162,18 +162,6 @@ func (e *evictors) spares() bool {
 	return e.fits && min(used, e.used)-e.excess <= e.limit // later growth may be an excess that the survey has not seen
 }
 
-// limitedTenant returns the tenant whose memory limit applies to a client's next command, or 0. What a primary or the
-// source of a migration sends has been admitted there.
-func limitedTenant(c *command.Client, queueDB int) slots.Tenant {
-	switch {
-	case c.Has(command.ClientPrimary | command.ClientImports):
-		return 0
-	case c.Has(command.ClientMulti):
-		return slots.TenantOf(queueDB)
-	}
-	return slots.TenantOf(c.DB)
-}
-
 // tenantLimit is Env.TenantLimit for a tenant that may be unknown.
 func tenantLimit(env *command.Env, number slots.Tenant) int64 {
 	if t := env.Tenants.Find(number); t != nil {

@@ -32,7 +32,7 @@ var figures = metrics.New("redis",
 	metrics.Section[*reading]{Title: "Latencystats", Shown: metrics.ByAll, Items: []metrics.Item[*reading]{latencyFamily}},
 	metrics.Section[*reading]{Title: "Cluster", Items: []metrics.Item[*reading]{
 		metrics.Of("cluster_enabled", metrics.Level, func(r *reading) metrics.Value { return metrics.Flag(r.clustered()) }).As("cluster_enabled"),
-		level("cluster_pinned_from", func(r *reading) int64 { return int64(r.s.env.Pinning) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 && !r.proxied() }),
+		level("cluster_pinned_from", func(r *reading) int64 { return int64(r.s.env.Pinning) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 && !r.standalone() }),
 		level("cluster_pinned_databases", func(r *reading) int64 { return int64(r.s.env.ClusterDatabases - int(r.s.env.Pinning)) }).When(func(r *reading) bool { return r.s.env.Pinning > 0 }),
 		metrics.If((*reading).clustered, metrics.From((*reading).voting, append(member.VotingMetrics(), member.AutopilotMetrics()...)...)),
 		metrics.If((*reading).hasBus, metrics.From(func(r *reading) *sharing.Status { return r.s.shared.Status() }, sharing.Metrics()...)),

@@ -77,7 +77,7 @@ func (r *reading) databases(yield func(*metrics.Row)) {
 		for db := range r.s.ks.Databases() {
 			r.database(db, yield)
 		}
-	case r.proxied():
+	case r.standalone():
 		for db := range r.s.ks.TenantDBs(0) {
 			r.database(db, yield)
 		}

@@ -122,7 +122,7 @@ func (s *Server) primaryView() replica.Stats {
 // isReplica: a node that was told to follow one whose address it does not know
 // yet is one, too.
 func (r *reading) isReplica() bool {
-	return !r.proxied() && (r.primary().Follows || r.s.repl.Replica.Load())
+	return !r.standalone() && (r.primary().Follows || r.s.repl.Replica.Load())
 }
 func (r *reading) isSyncing() bool { return r.isReplica() && r.primary().Syncing }
 func (r *reading) isCutOff() bool  { return r.isReplica() && !r.primary().Up }

@@ -5,7 +5,6 @@ import (
 	"runtime"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
@@ -69,9 +68,9 @@ func (r *reading) mode() string {
 	return "standalone"
 }
 
-// proxied reports whether a proxy client asks, to which the node looks like a standalone primary.
-func (r *reading) proxied() bool   { return r.self != nil && r.self.Has(command.ClientProxied) }
-func (r *reading) clustered() bool { return r.s.bus != nil && !r.proxied() }
+// standalone reports whether the client that asks sees the cluster as one standalone primary.
+func (r *reading) standalone() bool { return r.self != nil && r.self.scope.standalone }
+func (r *reading) clustered() bool  { return r.s.bus != nil && !r.standalone() }
 
 // threaded tells whether connections are spread over several threads.
 func (r *reading) threaded() bool { return r.hasLoops() && r.s.cfg.Int("io-threads") > 1 }

@@ -1,12 +1,14 @@
 package server
 
+import "time"
+
 // messageKind says what the owner of a connection shall do.
 type messageKind uint8
 
 const (
 	messageAdopt      messageKind = iota // take over a socket that was accepted
 	messageResume                        // the connection's reason to wait has gone
-	messageUnthrottle                    // its tenant's rate limit may let it continue
+	messageUnthrottle                    // the rate limit of its scope may let it continue
 	messageReplies                       // an offloaded command's replies, then resume
 	messageBlocked                       // the offloaded command waits for keys now
 	messageServed                        // the reply of a command that waited for keys
@@ -34,3 +36,8 @@ type message struct {
 // fan yields the pushes of one message with the clients they are for. It runs
 // on the thread of the clients' owner; clients that have gone are passed over.
 type fan func(yield func(c *conn, data []byte) bool)
+
+// postAfter sends a message to the owner of a connection later.
+func postAfter(delay time.Duration, to connOwner, m message) {
+	time.AfterFunc(delay, func() { to.post(m) })
+}

@@ -65,6 +65,17 @@ func (m *meter) countInput(c *conn, n int) {
 	m.stats.reads++
 }
 
+func (m *meter) countCall(c *conn, spec *command.Spec) {
+	m.perCmd[spec.ID()].calls++
+	m.stats.commands++
+	c.commands++
+}
+
+func (m *meter) countTime(spec *command.Spec, nanos int64) {
+	m.perCmd[spec.ID()].nanos += nanos
+	m.stats.commandNanos += nanos
+}
+
 // countError adds an error reply to errorstats by its first word.
 func (m *meter) countError(text string) {
 	m.stats.errorsTotal++

@@ -146,6 +146,9 @@ func (s *Server) touched(c *conn, now int64) bool {
 // exec runs the queued commands as one: under all their slots' locks, or the
 // gate, with one clock reading.
 func (w *worker) exec(c *conn) {
+	if usage := w.s.env.Usage.Load(); usage != nil && len(w.slots) > 0 && w.slots[0] < crossSlotLock {
+		w.chargeExec(usage, w.slots[0], len(c.multi))
+	}
 	switch {
 	case !c.Has(command.ClientMulti):
 		w.w.Error(resp.ErrExecNoMulti)
@@ -179,14 +182,16 @@ func (w *worker) exec(c *conn) {
 			w.w.Error(command.ErrSelectFailed)
 			continue
 		}
-		if u := c.restricted(); u != nil && w.forbidsQueued(c, u, &cmds[i]) {
+		if refusal := w.admit(c, cmds[i].spec, cmds[i].args, fromExec); refusal != "" {
+			w.w.Error(refusal)
+			w.countError(refusal)
 			continue
 		}
 		w.bindQueued(&c.Client, &cmds[i])
 		if w.scripts.unit.c != nil {
 			w.execInUnit(c, cmds[i].spec)
 		} else {
-			w.call(c, cmds[i].spec)
+			w.runTimed(c, cmds[i].spec)
 		}
 		w.w.Proto = c.Proto // HELLO may have changed it
 	}
@@ -236,16 +241,6 @@ func (c *conn) queuedNeedsGate(env *command.Env) bool {
 	for i := range c.multi {
 		q := &c.multi[i]
 		if q.spec.LockFor(env, q.args) != command.LockKeys || q.spec.Blocks {
-			return true
-		}
-	}
-	return false
-}
-
-// queuedDenyOOM reports whether the transaction may grow memory.
-func (c *conn) queuedDenyOOM() bool {
-	for i := range c.multi {
-		if c.multi[i].spec.Is(command.DenyOOM) {
 			return true
 		}
 	}

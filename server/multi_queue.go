@@ -81,9 +81,22 @@ func (w *worker) bindQueued(c *command.Client, q *queued) {
 	if q.key != nil {
 		q.key.DB = c.DB // a queued SELECT may have changed it
 		w.bindKey(q.spec, q.args, q.key)
-	} else if !w.cx.Bind(q.spec, q.args, c.DB) {
-		w.cx.Keys = w.cx.Keys[:0]
+	} else {
+		bind(&w.cx, q.spec, q.args, c.DB)
 	}
+}
+
+// queues reports whether a command is queued for EXEC instead of being run.
+func (c *conn) queues(spec *command.Spec) bool {
+	return c.Has(command.ClientMulti) && !spec.Is(command.Immediate)
+}
+
+// nextDB returns the database of the client's next command, which a queued SELECT changes too.
+func (c *conn) nextDB() int {
+	if c.Has(command.ClientMulti) {
+		return c.queueDB
+	}
+	return c.DB
 }
 
 // dropQueue forgets the queued commands.

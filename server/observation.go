@@ -23,16 +23,12 @@ type observation struct {
 // noteSlow tells the slow log and the latency monitor of a command that took
 // as long as one of them waits for.
 func (w *worker) noteSlow(c *conn, spec *command.Spec, args [][]byte, nanos int64) {
-	addr := c.addr
-	if client := c.proxy.identity(); client != nil && c.Has(command.ClientTenant) {
-		addr = client.Addr
-	}
-	w.s.obs.latency.NoteSlow(spec, args, nanos, addr, &c.Client)
+	w.s.obs.latency.NoteSlow(spec, args, nanos, c.scope.loggedAddr(c), &c.Client)
 }
 
 // noteLargeReply logs a reply for COMMANDLOG, unless it goes to a script or to nobody.
 func (w *worker) noteLargeReply(c *conn, spec *command.Spec, args [][]byte, bytes int) {
-	if !w.scripts.run.running() && !c.Has(command.ClientPrimary) && !w.cx.Wait.On() {
+	if !w.scripts.run.running() && !c.scope.replays {
 		w.s.obs.latency.NoteLargeReply(spec, args, bytes, c.addr, c.Name)
 	}
 }

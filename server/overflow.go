@@ -19,7 +19,7 @@ func (w *worker) MaxOutput(need int) int {
 	c := w.current
 	switch {
 	case w.scripts.run.calling: // the reply is for the script, not for the client
-		return w.scripts.run.replyAt + script.MemoryLimit(w.scripts.unit.tenant != nil)
+		return w.scripts.run.replyAt + script.MemoryLimit(w.scripts.unit.budget.confined())
 	case c == nil:
 		return math.MaxInt
 	case c.overflowed(), w.discardsReply(c):
@@ -35,7 +35,7 @@ func (w *worker) MaxOutput(need int) int {
 // discardsReply reports whether it is certain that the reply being built for c will not be sent.
 // Only then may a part of it be dropped without closing the connection.
 func (w *worker) discardsReply(c *conn) bool {
-	if w.repl.applies && w.blocked.under == nil { // with under, c is a blocked client that a replicated write serves
+	if c.scope.replays {
 		return true
 	}
 	confirms := w.cx.Spec != nil && w.cx.Spec.Is(command.PubSub) // subscriptions are confirmed in any mode

@@ -249,7 +249,7 @@ func TestIdleWorkerKeepsNoLargeRequest(t *testing.T) {
 	w := n.s.newWorker("test", nil)
 	defer w.x.Close()
 	args := slices.Repeat([][]byte{[]byte("EXISTS")}, 10_000)
-	w.cx.Bind(n.s.resolve(args), args, 0)
+	w.cx.Bind(n.s.lookUp(args), args, 0)
 	w.w.Error("ERR " + mebibyte)
 	w.announce()
 	require.Nil(t, w.cx.Args)

@@ -127,13 +127,13 @@ func (w *worker) offload(c *conn, args [][]byte) {
 func (p *pool) run(c *conn, args [][]byte) {
 	limit := p.long
 	spec, _ := p.s.env.Table.Resolve(args)
-	switch tenant := p.s.scripting.tenants.Of(&c.Client); {
+	switch own := c.scope.quota.Places(); {
 	case fanout.IsRequest(args):
 		limit = p.requests
 	case spec != nil && !spec.QueriesDB && (spec.Blocks || spec.Lock == command.LockGate): // the latter changes shared libraries
 		limit = p.waiting
-	case tenant != nil:
-		limit = tenant.Places
+	case own != nil:
+		limit = own
 	case spec != nil && spec.QueriesDB:
 		limit = p.queries
 	}
@@ -216,11 +216,7 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 
 // copyArgs copies arguments into one block of their own.
 func copyArgs(args [][]byte) [][]byte {
-	size := 0
-	for _, a := range args {
-		size += len(a)
-	}
-	block := make([]byte, 0, size)
+	block := make([]byte, 0, lengthOf(args))
 	own := make([][]byte, len(args))
 	for i, a := range args {
 		at := len(block)
@@ -228,4 +224,25 @@ func copyArgs(args [][]byte) [][]byte {
 		own[i] = block[at:len(block):len(block)]
 	}
 	return own
+}
+
+// callOutside runs a handler that may wait. It leaves the keyspace and unlocks the connection,
+// so that it delays neither the global lock nor commands such as CLIENT LIST. A connection with its
+// own goroutines counts as offloaded meanwhile.
+func (w *worker) callOutside(c *conn, call func()) {
+	w.x.Leave()
+	if k, ok := c.tr.(*stream); ok {
+		c.frozen, c.parked = c.viewRunning(w.s, w.cx.Args), parkOffload
+		w.weigh(c)
+		k.mu.Unlock()
+		call()
+		k.mu.Lock() // lock before entering the keyspace, as in stream.drive
+		w.x.Enter()
+		c.frozen, c.parked = nil, notParked
+		w.takeLater(c)
+	} else {
+		call()
+		w.x.Enter()
+	}
+	w.serveUnlocked(c)
 }

@@ -17,18 +17,20 @@ func (w *worker) runHandler(c *command.Client, spec *command.Spec, args [][]byte
 	e := &w.cx.Effects
 	e.Begin(w.propagates())
 	before := w.meter.keys.Dirty
+	if w.repl.applier != nil {
+		spec.Handler(&w.cx)
+		return
+	}
 	if !e.Wanted() {
-		if spec.Is(command.Write) && w.s.repl.Replica.Load() && !w.repl.applies && !runsScript(spec) {
+		if spec.Is(command.Write) && w.s.repl.Replica.Load() && !runsScript(spec) {
 			w.s.repl.link.RunWrite(&w.cx, spec)
 		} else {
 			spec.Handler(&w.cx)
 		}
-		if w.meter.keys.Dirty != before && !w.repl.applies && w.s.repl.Replica.Load() && denial(w.s.denials.Load())&denyWrites == 0 {
+		if w.meter.keys.Dirty != before && w.s.repl.Replica.Load() && denial(w.s.denials.Load())&denyWrites == 0 {
 			w.s.repl.Strayed.Store(true)
 		}
-		if !w.repl.applies {
-			w.noteCommand(spec, false)
-		}
+		w.noteCommand(spec, false)
 		return
 	}
 	outer, size := w.postponed.writing, e.Size()
@@ -50,14 +52,14 @@ func (w *worker) runHandler(c *command.Client, spec *command.Spec, args [][]byte
 // propagates reports whether the worker must collect effects. It collects none for commands from a
 // primary, whose stream is forwarded unchanged.
 func (w *worker) propagates() bool {
-	return w.s.repl.Stream.Active() && !w.repl.applies && !w.s.repl.Replica.Load() && !w.scripts.run.unreplicated
+	return w.s.repl.Stream.Active() && w.repl.applier == nil && !w.s.repl.Replica.Load() && !w.scripts.run.unreplicated
 }
 
 // appendEffects appends the collected effects to the stream. The worker still holds the slot locks of
 // their keys, or the global lock.
 func (w *worker) appendEffects() {
-	if w.repl.applies {
-		w.repl.primary.passOn()
+	if w.repl.applier != nil {
+		w.repl.applier.passOn()
 		return
 	}
 	if w.cx.Effects.Any() {

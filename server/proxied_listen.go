@@ -7,7 +7,6 @@ import (
 
 	"clusternode/command"
 	"clusternode/gossip"
-	"clusternode/internal/acl"
 	"clusternode/internal/proxy"
 	"clusternode/pubsub"
 	"clusternode/resp"
@@ -28,14 +27,12 @@ func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
 	case "mirror":
 		flag = command.ClientMirrors
 	case "redirect": // tells no more than CLIENT TRACKING does, and needs the same permission
-		allowed := c.Has(command.ClientAuthenticated) || !c.s.PasswordRequired()
-		if u := c.restricted(); allowed && u != nil {
-			tracking := [][]byte{[]byte("client"), []byte("tracking"), []byte("on")}
-			allowed = new(acl.Checker).Check(u, table.Original("client").Sub(tracking[1]), tracking, c.DB).Reason == acl.Allowed
-		}
+		loggedIn := c.Has(command.ClientAuthenticated) || !c.s.PasswordRequired()
+		tracking := [][]byte{[]byte("client"), []byte("tracking"), []byte("on")}
+		allowed := loggedIn && c.permits(table.Original("client|tracking"), tracking, c.DB)
 		id, _ := resp.ParseInt(args[2])
 		target := c.s.clients.byID.find(id)
-		if !allowed || target == nil || target.account.Load().Tenant().Number() != c.Tenant() || !proxy.IsClientID(id) {
+		if !allowed || target == nil || target.scope.space() != c.Tenant() || !proxy.IsClientID(id) {
 			w.Int(0)
 			return true
 		}
@@ -89,7 +86,7 @@ func (b *bus) redirected(subject, keys []byte) {
 	}
 	tracker, target := int64(binary.BigEndian.Uint64(subject)), int64(binary.BigEndian.Uint64(subject[8:]))
 	if len(keys) > 0 {
-		if c := b.s.clients.byID.find(target); c != nil && c.account.Load().Tenant().Number() == tenant {
+		if c := b.s.clients.byID.find(target); c != nil && c.scope.space() == tenant {
 			sendFan(nil, c.owner, redirectFan(c, tenant, slices.Clone(keys)))
 		} else {
 			b.redirect(proxy.NodeOfClient(b.node.View(), tracker), tenant, tracker, target, nil)
@@ -115,7 +112,7 @@ func (b *bus) missed(kinds gossip.Interest) {
 			b.s.log.Verbose("Closing proxy subscriber %s: the cluster bus may have lost messages for it", c.addr)
 			b.s.kill(c)
 		} else if kinds&gossip.Direct != 0 && c.track.overBus.Load() {
-			sendFan(nil, c.owner, redirectFan(c, c.account.Load().Tenant().Number(), []byte(command.ProxyAllKeys)))
+			sendFan(nil, c.owner, redirectFan(c, c.scope.space(), []byte(command.ProxyAllKeys)))
 		}
 	}
 }

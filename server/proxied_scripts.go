@@ -7,10 +7,10 @@ import (
 	"clusternode/internal/script/store"
 )
 
-// placeProxiedScripts is place for a proxy client's EXEC or scripting command. If that needs the script caches of
-// other nodes, it leaves the event loop and waits for them, without holding a slot.
-func (w *worker) placeProxiedScripts(c *conn, spec *command.Spec, args [][]byte) verdict {
-	replicator := w.s.scripting.tenants.Replicator(&c.Client)
+// placeScripting waits for the script caches of other nodes if the command needs them. It leaves the event loop for
+// that, and holds no slot.
+func (proxyClient) placeScripting(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict {
+	replicator := c.scope.scripts(c)
 	var needs store.Needs
 	if spec == w.s.specs.exec {
 		for _, q := range c.multi {
@@ -21,7 +21,7 @@ func (w *worker) placeProxiedScripts(c *conn, spec *command.Spec, args [][]byte)
 	}
 	// A paused command must wait on its loop, where it ends with its client. It comes here again after the pause.
 	paused := needs.Any() && len(needs.Fetch) == 0 && w.s.pause.holds(w.cx.Now, spec, c)
-	if !needs.Any() || paused || w.inGate || w.s.scriptBusy() || w.s.scripting.tenantBusy(&c.Client) {
+	if !needs.Any() || paused || w.inGate || c.getsBusy() {
 		return w.place(c, spec, args)
 	}
 	if w.l != nil {

@@ -56,13 +56,12 @@ func (l *localConn) Authenticated() (yes bool) {
 	return yes
 }
 
-func (l *localConn) Tenant() slots.Tenant { return l.end.c.account.Load().Tenant().Number() }
+func (l *localConn) Tenant() slots.Tenant { return l.end.c.scope.space() }
 
 func (l *localConn) Redirected() bool { return l.end.redirected.Load() }
 
 func (l *localConn) Permits(spec *command.Spec, args [][]byte, db int) bool {
-	u := l.end.c.restricted()
-	return u == nil || new(acl.Checker).Check(u, spec, args, db).Reason == acl.Allowed
+	return l.end.c.permits(spec, args, db)
 }
 
 func (l *localConn) Denial(spec *command.Spec, args [][]byte, db int, inMulti bool) (text string) {
@@ -80,8 +79,7 @@ func (l *localConn) Denial(spec *command.Spec, args [][]byte, db int, inMulti bo
 	}
 	l.end.with(func(w *worker) {
 		c.s.logDenial(c, denialEvent(v, u, where, spec, args), args)
-		w.meter.perCmd[spec.ID()].rejected++
-		w.countError(text)
+		w.countRejection(spec, text)
 	})
 	return text
 }

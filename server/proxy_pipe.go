@@ -8,7 +8,6 @@ import (
 	"clusternode/command"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/proxy"
-	"clusternode/internal/tenant/isolation"
 )
 
 // proxyRole is what a connection has because of a proxy.
@@ -16,7 +15,6 @@ type proxyRole struct {
 	pipe       *pipeEnd      // nil if it has a socket
 	link       *incomingLink // nil unless its socket carries the clients of another node's proxy
 	subscriber atomic.Bool   // it has ClientProxied, and has subscribed
-	tenant     isolation.Connection
 }
 
 // pipeEnd replaces the socket of a proxy client's connection. The other end belongs to the client's session, which is
@@ -99,18 +97,6 @@ func (r *proxyRole) settle(w *worker, c *conn) {
 
 // special reports whether the owner must call settle.
 func (r *proxyRole) special() bool { return r.pipe != nil || r.link != nil }
-
-// outlastsTimeout reports whether the timeout directive spares a proxied connection. Only the client's own node can
-// tell that it is idle.
-func (r *proxyRole) outlastsTimeout(authenticated bool) bool {
-	switch {
-	case r.link != nil:
-		return r.link.Channels() > 0
-	case r.pipe != nil && r.pipe.from.Proxy:
-		return r.pipe.usage.State != proxy.Idle || r.pipe.usage.Subscribed
-	}
-	return authenticated
-}
 
 // close tells the session that the node has closed its client. A node that stops only breaks its links, which idle
 // clients survive.

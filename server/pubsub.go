@@ -85,9 +85,9 @@ func newDeliveryQueue(h *hub, o connOwner) *deliveryQueue {
 // join makes the connection able to subscribe. Its owner calls it.
 func (h *hub) join(c *conn) *pubsub.Member[*conn, *deliveryQueue] {
 	if c.subs != nil {
-		if c.subs.Tenant() != c.Tenant() { // it has logged in again since its last subscription ended
+		if c.subs.Tenant() != c.scope.space() { // it has logged in again since its last subscription ended
 			c.subs.Close()
-			c.subs = h.Open(c.Tenant()).Join(c, c.deliveries)
+			c.subs = h.Open(c.scope.space()).Join(c, c.deliveries)
 		}
 		return c.subs
 	}
@@ -102,7 +102,7 @@ func (h *hub) join(c *conn) *pubsub.Member[*conn, *deliveryQueue] {
 		c.deliveries = h.queues[c.owner]
 		h.mu.Unlock()
 	}
-	c.subs = h.Open(c.Tenant()).Join(c, c.deliveries)
+	c.subs = h.Open(c.scope.space()).Join(c, c.deliveries)
 	return c.subs
 }
 

@@ -43,7 +43,7 @@ const muteAfter = int64(10 * time.Second)
 
 // wants is the interest that a command needs the other nodes to know of.
 func (c *conn) wants(spec *command.Spec) (want gossip.Interest) {
-	if c.Has(command.ClientMirrors) || c.Tenant().Pinned() {
+	if c.Has(command.ClientMirrors) || c.scope.space().Pinned() {
 		return 0
 	}
 	if spec == c.s.specs.exec {

@@ -2,6 +2,7 @@ package server
 
 import (
 	"clusternode/command"
+	"clusternode/internal/trait"
 	"clusternode/pubsub"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -63,7 +64,7 @@ func subscriber(k pubsub.Kind, event string) command.Handler {
 		}
 		m := w.s.hub.join(c)
 		c.member.Store(m)
-		c.proxy.subscriber.Store(c.Has(command.ClientProxied))
+		c.proxy.subscriber.Store(c.scope.forwarded)
 		w.catchUp(c)
 		n, begin := c.subscriptions(k), len(x.W.Buf)
 		for _, name := range x.Args[1:] {
@@ -172,20 +173,16 @@ func (c *conn) subscriberMay(spec *command.Spec) bool {
 	if c.leavePubSub(); !c.Has(command.ClientPubSub) {
 		return true
 	}
-	switch spec.Name {
-	case "ping", "subscribe", "ssubscribe", "unsubscribe", "sunsubscribe", "psubscribe", "punsubscribe", "quit", "reset":
-		return spec.Parent() == nil
-	}
-	return false
+	return spec.Traits.Has(trait.Subscription | trait.WhileSubscribed)
 }
 
 // handlePublish is PUBLISH and SPUBLISH.
 func (s *Server) handlePublish(x *command.Ctx) {
-	w, tenant, sharded := workerOf(x), x.C.Tenant(), x.Spec.Name == "spublish"
+	w, tenant, sharded := workerOf(x), connOf(x).scope.space(), x.Spec.Name == "spublish"
 	if s.bus == nil { // in a cluster, replicas get the message over the bus
 		x.ForcePropagate()
 	}
-	if tenant != 0 && !tenant.Pinned() && !connOf(x).proxy.tenant.AdmitMessage(lengthOf(x.Args), s.bus.node.PublishBacklog(), w.last) {
+	if quota := &connOf(x).scope.quota; quota.Joined() && !tenant.Pinned() && !quota.AdmitMessage(lengthOf(x.Args), s.bus.node.PublishBacklog(), w.last) {
 		x.W.Error("OOM Too many of this tenant's messages are waiting for other nodes")
 		return
 	}
@@ -208,7 +205,7 @@ func (s *Server) topicLister(k pubsub.Kind) command.Handler {
 			x.W.Error(resp.SubcommandSyntax(x.Args[1], "pubsub"))
 			return
 		}
-		x.W.Strings(s.hub.Of(x.C.Tenant()).Names(k, x.Args[2:]...))
+		x.W.Strings(s.hub.Of(connOf(x).scope.space()).Names(k, x.Args[2:]...))
 	}
 }
 
@@ -218,7 +215,7 @@ func (s *Server) topicCounter(k pubsub.Kind) command.Handler {
 		x.W.Array(2 * (len(x.Args) - 2))
 		for _, name := range x.Args[2:] {
 			x.W.Bulk(name)
-			x.W.Int(int64(s.hub.Of(x.C.Tenant()).Subscribers(k, name)))
+			x.W.Int(int64(s.hub.Of(connOf(x).scope.space()).Subscribers(k, name)))
 		}
 	}
 }

@@ -7,12 +7,9 @@ import (
 	"clusternode/slots"
 )
 
-// routeChannels is route for shard channels. They are served by all nodes of
+// routeChannels is routeKeys for shard channels. They are served by all nodes of
 // the slot's shard, and a slot on the move by its source until it is gone.
 func (w *worker) routeChannels(c *conn, t *slots.Table) string {
-	if c.Has(command.ClientRelayed) && w.cx.Spec.Name == "sunsubscribe" {
-		return "" // the proxy knows where it has subscribed, possibly in another database
-	}
 	keys := w.cx.Keys
 	slot := keys[0].Slot
 	for i := range keys {
@@ -31,7 +28,7 @@ func (w *worker) routeChannelSlot(c *conn, t *slots.Table, slot slots.Slot) stri
 		return resp.ErrDownUnbound
 	case t.Down() && w.s.lim.pubsubWhenDown.Load() == 0:
 		return resp.ErrDownState
-	case c.Tenant().Pinned(): // its messages stay on one node, which must be the only owner
+	case c.scope.space().Pinned(): // its messages stay on one node, which must be the only owner
 		if owner != t.Myself() {
 			break
 		}
@@ -43,12 +40,7 @@ func (w *worker) routeChannelSlot(c *conn, t *slots.Table, slot slots.Slot) stri
 	case t.Mine(slot), t.Importing(slot) != slots.NoNode && c.Has(command.ClientAsking):
 		return ""
 	}
-	return redirectError(&c.Client, slots.Moved, slot, t.Node(owner))
-}
-
-// needsTenantOwner reports whether a command without keys must run on the node that has a pinned tenant's subscribers.
-func needsTenantOwner(c *command.Client, spec *command.Spec) bool {
-	return c.Tenant().Pinned() && spec.Is(command.PubSub) && (spec.Listens() || spec.Parent() != nil)
+	return redirectError(c, slots.Moved, slot, t.Node(owner))
 }
 
 // keepsChannels reports whether subscriptions to shard channels of the slot may

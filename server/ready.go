@@ -63,13 +63,15 @@ func (w *worker) serveKey(r command.ReadyKey, i int) {
 	}
 }
 
-// tryAgain runs the command of a waiting client and reports whether its wait is
-// over: it was answered, now or by somebody else. Its slots are locked.
+// tryAgain admits, routes and runs the command of a blocked client, whose slots are locked. It reports whether the
+// client has been answered, by this worker or another.
 func (w *worker) tryAgain(b *blocking) (over bool) {
 	if !b.state.CompareAndSwap(blockWaiting, blockRunning) {
 		return true
 	}
-	if u := b.c.restricted(); u != nil && w.forbidsWaking(b, u) {
+	if refusal := w.admit(b.c, b.spec, b.args, fromWait); refusal != "" {
+		b.state.Store(blockOver)
+		w.s.answer(b, errorReply(refusal))
 		return true
 	}
 	// The command that made the key ready has run, and its reply waits here.
@@ -81,13 +83,10 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	w.cx.Bind(b.spec, b.args, b.db)
 	if text := w.routeBlocked(b); text != "" {
 		w.w.Error(text)
-		b.failed, w.w.LastError = text, "" // served counts it
+		b.failed = text // served counts it
 	} else {
 		w.cx.BindParts()
-		w.runHandler(&b.c.Client, b.spec, b.args)
-		if b.c.Flags&command.ClientTracks != 0 {
-			w.trackReads(b.c, b.spec)
-		}
+		w.run(b.c, b.spec, b.args)
 	}
 	if w.cx.Wait.On() {
 		w.scheduleRetry(b, w.cx.Wait.Retry)
@@ -96,24 +95,14 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 		outer.restore(w)
 		return false
 	}
-	st := &w.meter.perCmd[b.spec.ID()]
-	if w.w.LastError != "" {
-		st.failed++
-		w.countError(w.w.LastError)
-	}
-	if n := len(w.w.Buf); w.s.obs.latency.IsLargeReply(n) {
-		w.noteLargeReply(b.c, b.spec, b.args, n)
-	}
 	w.ownPushes()
 	reply := w.w.Buf
 	if cap(reply) <= flushAt { // restore keeps that buffer
 		reply = slices.Clone(reply)
 	}
 	nanos := w.tick() - began
-	st.nanos += nanos
-	w.meter.stats.commandNanos += nanos
 	b.nanos += nanos
-	w.observe(b.c, b.spec, b.args, nanos)
+	w.recordTime(b.c, b.spec, b.args, nanos)
 	outer.restore(w)
 	// Another loop may pick the reply up at once. The barrier and WAIT then rely on the
 	// stream offset to include this command.

@@ -21,17 +21,18 @@ const longPayload = 1 << 20
 // receives reports whether what comes is such a payload.
 func (c *conn) receives() bool {
 	before, _, from, to := c.parser.Open()
-	if to-from < longPayload || before != 3 || c.parked != notParked || c.closing || c.Has(command.ClientMulti|command.ClientImports|command.ClientProxied) {
+	if to-from < longPayload || before != 3 || c.parked != notParked || c.closing || c.scope.forwarded || c.Has(command.ClientMulti|command.ClientImports) {
 		return false
 	}
-	spec := c.s.env.Table.Lookup(c.parser.Arg(c.in, 0))
-	return spec != nil && (spec.Name == "restore" || spec.Name == "restore-asking") && c.mayRestore(spec)
+	args := [][]byte{c.parser.Arg(c.in, 0), c.parser.Arg(c.in, 1)}
+	spec := c.s.env.Table.Lookup(args[0])
+	return spec != nil && (spec.Name == "restore" || spec.Name == "restore-asking") && c.permits(spec, args, c.DB)
 }
 
 // mayLeave reports whether a client can go on with goroutines: it has nothing that belongs to
 // its loop.
 func (c *conn) mayLeave() bool {
-	return c.Flags&^(plainFlags|command.ClientAsking) == 0 && !c.Has(command.ClientTracks) && c.unread() == 0 && len(c.later) == 0 && len(c.watch.keys) == 0 && c.subs == nil
+	return !c.Has(oneByOne&^command.ClientAsking) && !c.Has(command.ClientTracks) && c.unread() == 0 && len(c.later) == 0 && len(c.watch.keys) == 0 && c.subs == nil
 }
 
 // arrival is a payload on its way. Who reads it has entered the keyspace, and leaves it while

@@ -7,9 +7,9 @@ import (
 	"clusternode/slots"
 )
 
-// route returns the redirection or error for a command that may not run on this node, or "". The slots
+// routeKeys returns the redirection or error for a command that may not run on this node, or "". The slots
 // of its keys are locked, so the answer is still valid when the handler runs.
-func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
+func (w *worker) routeKeys(c *conn, spec *command.Spec, t *slots.Table) string {
 	if c.imports != nil {
 		w.meter.stats.imported++
 		return w.s.slotMoves.Admit(c.imports, w.cx.Keys)
@@ -18,16 +18,10 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 		return w.routeQueued(c, t)
 	}
 	keys := w.cx.Keys
-	if len(keys) == 0 {
-		if c.Has(command.ClientProxied) && spec.Name == "scan" {
-			return w.routeScan(&c.Client, t)
+	if len(keys) == 0 || spec.Is(command.PubSub) {
+		if refusal, routed := c.scope.routeKeyless(w, c, spec, t); routed || len(keys) == 0 {
+			return refusal
 		}
-		if needsTenantOwner(&c.Client, spec) {
-			return w.routeChannelSlot(c, t, c.Tenant().Slot())
-		}
-		return ""
-	}
-	if spec.Is(command.PubSub) {
 		return w.routeChannels(c, t)
 	}
 	if t.Closed(keys[0].DB) {
@@ -45,12 +39,12 @@ func (w *worker) route(c *conn, spec *command.Spec, t *slots.Table) string {
 		switch {
 		case spec.CrossesDatabases(w.cx.Args, keys[0].DB-int(c.Tenant())):
 			r.Several = true
-			return w.verdict(&c.Client, t, r, someKeysMissing)
+			return w.verdict(c, t, r, someKeysMissing)
 		case c.Has(command.ClientMulti): // a queued SELECT changes the database, so EXEC looks for the keys
-			return w.verdict(&c.Client, t, r, noKeyMissing)
+			return w.verdict(c, t, r, noKeyMissing)
 		}
 	}
-	return w.verdict(&c.Client, t, r, w.countKeys)
+	return w.verdict(c, t, r, w.countKeys)
 }
 
 // alive reports whether an entry exists and has not expired.
@@ -81,7 +75,7 @@ func (w *worker) countKeys() (existing, missing int) {
 	return existing, missing
 }
 
-// routeQueued is route for EXEC. It routes all queued commands as one request.
+// routeQueued is routeKeys for EXEC. It routes all queued commands as one request.
 func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	r := slots.Request{Asking: c.Has(command.ClientAsking), ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.lease.fenced}
 	n := 0
@@ -103,7 +97,7 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	}
 	severalDBs := w.s.env.ClusterDatabases > 1 || max(c.DB, c.queueDB) >= slots.FirstTenantDB
 	r.Several = n > 1 || severalDBs && c.queuedAny(func(s *command.Spec) bool { return s.Name == "move" })
-	return w.verdict(&c.Client, t, r, func() (existing, missing int) {
+	return w.verdict(c, t, r, func() (existing, missing int) {
 		var pos []command.KeyPos
 		db := c.DB
 		for _, q := range c.multi {
@@ -140,20 +134,12 @@ func accessesKeys(spec *command.Spec) bool {
 }
 
 // redirectError returns a MOVED or ASK error with the target's endpoint for this kind of client.
-func redirectError(c *command.Client, v slots.Verdict, slot slots.Slot, to *slots.Node) string {
-	return redirectText(v, slot, to, c.Listener, c.Flags)
-}
-
-func redirectText(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int, flags command.ClientFlags) string {
-	if flags&command.ClientProxied != 0 {
-		return command.ProxyRedirect(v, slot, to)
-	}
-	var buf [64]byte
-	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(listener, flags&command.ClientTLS != 0)))
+func redirectError(c *conn, v slots.Verdict, slot slots.Slot, to *slots.Node) string {
+	return c.scope.redirection(v, slot, to, c.Listener, c.Has(command.ClientTLS))
 }
 
 // verdict looks a request up in the slot table. It returns the error reply, or "" if this node serves the request.
-func (w *worker) verdict(c *command.Client, t *slots.Table, r slots.Request, keys slots.Missing) string {
+func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Missing) string {
 	v, to := t.Route(r, keys)
 	switch v {
 	case slots.Serve:
@@ -171,26 +157,4 @@ func (w *worker) verdict(c *command.Client, t *slots.Table, r slots.Request, key
 		return resp.ErrDownUnbound
 	}
 	return resp.ErrDownState
-}
-
-// redirect sends the error that route returned. Unlike reject, it discards a transaction at EXEC
-// without replying EXECABORT.
-func (w *worker) redirect(c *conn, spec *command.Spec, text string) {
-	if w.framed(c, spec, text) {
-		return
-	}
-	if text == resp.ErrCrossSlot && c.Has(command.ClientProxied) {
-		text = resp.ErrProxyCrossSlot
-	}
-	w.meter.perCmd[spec.ID()].rejected++
-	c.lastCmd = spec
-	switch {
-	case spec == w.s.specs.exec:
-		w.discard(c)
-	case c.Has(command.ClientMulti):
-		c.Flags |= command.ClientDirtyExec
-	}
-	w.w.Error(text)
-	w.countError(text)
-	w.tick()
 }

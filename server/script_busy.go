@@ -83,15 +83,15 @@ func (r *scriptRun) Poll() error { return r.pollAt(r.w.tick()) }
 
 func (r *scriptRun) pollAt(now int64) error {
 	w := r.w
-	if u := &w.scripts.unit; u.tenant != nil {
-		if u.outOfTime(now) {
-			return u.timeLimitError()
+	if u := &w.scripts.unit; u.budget.confined() {
+		if u.budget.outOfTime(now - u.began) {
+			return u.budget.timeLimitError()
 		}
 		if w.l == nil && now-u.began > longCommand {
 			if end := w.s.scripting.endTenantsAt.Load(); end != 0 && now > end {
 				return errTenantShutdown
 			}
-			u.turn.Pace(u.began, now)
+			u.budget.turn.Pace(u.began, now)
 		}
 	}
 	if r.long == nil {
@@ -132,7 +132,7 @@ func (w *worker) becomeLong() {
 	if !r.running() || r.long != nil {
 		return
 	}
-	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.repl.applies, tenant: w.scripts.unit.tenant}
+	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.scripts.unit.c.scope.replays, tenant: w.scripts.unit.budget.tenant}
 	if r.long = l; r.wrote {
 		l.state.Store(scriptUnkillable)
 	}
@@ -210,23 +210,24 @@ func (t *scripting) hasLongScript() bool {
 // scriptBusy reports whether a script has exceeded busy-reply-threshold.
 func (s *Server) scriptBusy() bool { return denial(s.denials.Load())&denyBusy != 0 }
 
+// anyScriptBusy is a quick check whether conn.getsBusy may be true for some client.
+func (s *Server) anyScriptBusy() bool { return s.scriptBusy() || s.scripting.busyOfTenants.Load() > 0 }
+
+// getsBusy reports whether a script has exceeded busy-reply-threshold for the whole node or for the client's scope.
+func (c *conn) getsBusy() bool {
+	return c.s.anyScriptBusy() && !c.scope.replays && (c.s.scriptBusy() || ended(c.scope.busy(c)))
+}
+
 // busySignal is closed when the command must stop waiting and get BUSY.
-func (w *worker) busySignal(spec *command.Spec) <-chan struct{} {
-	if w.repl.applies || spec.Is(command.AllowBusy) {
+func (c *conn) busySignal(spec *command.Spec) <-chan struct{} {
+	if c.scope.replays || spec.Is(command.AllowBusy) {
 		return nil
 	}
-	if t := w.s.scripting.tenants.Of(w.cx.C); t != nil {
-		return t.Busy()
-	}
-	return *w.s.scripting.busy.Load()
+	return c.scope.busy(c)
 }
 
 func (w *worker) rejectBusy(c *conn, spec *command.Spec) verdict {
-	if c.Has(command.ClientTenant) {
-		w.reject(c, spec, errTenantBusy)
-	} else {
-		w.reject(c, spec, *w.s.scripting.busyReply.Load())
-	}
+	w.reject(c, spec, c.scope.busyReply(c))
 	return finished
 }
 
@@ -234,6 +235,8 @@ func (w *worker) rejectBusy(c *conn, spec *command.Spec) verdict {
 // reports false for a command that runs as usual.
 func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
 	switch {
+	case !c.getsBusy():
+		return false
 	case spec.Name == "shutdown":
 		flags, abort, ok := parseShutdown(args[1:])
 		if abort || !ok {
@@ -244,7 +247,7 @@ func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
 			c.Flags |= command.ClientCloseAfterReply
 			return true
 		}
-	case w.busySignal(spec) == nil:
+	case spec.Is(command.AllowBusy):
 		return false
 	}
 	w.rejectBusy(c, spec)
@@ -265,7 +268,7 @@ func (s *Server) handleScriptKill(x *command.Ctx) {
 			problem = "UNKILLABLE The busy script was sent by a master instance in the context of replication and cannot be killed."
 		case wrongKind && l.state.Load() == scriptKillable:
 			problem = l.busyReply()
-		case l.tenant != nil && !x.C.Has(command.ClientTenant): // it ends as at its time limit, even after a write
+		case l.tenant != nil && connOf(x).scope.space() == 0: // it ends as at its time limit, even after a write
 			s.log.Notice("Script %s of tenant %s killed with SCRIPT KILL.", l.program.Name, l.tenant.Name())
 			l.state.Store(scriptKilled)
 			s.endLongScriptLocked(l)

@@ -38,7 +38,7 @@ func TestGlobalLockWaitsBesideLongCommand(t *testing.T) {
 		// The transaction ends with SLOWLOG LEN, which is made to wait for this mutex.
 		var hold sync.Mutex
 		hold.Lock()
-		spec := n.s.resolve([][]byte{[]byte("slowlog"), []byte("len")})
+		spec := n.s.lookUp([][]byte{[]byte("slowlog"), []byte("len")})
 		handler := spec.Handler
 		spec.Handler = func(x *command.Ctx) {
 			hold.Lock()

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
 	"clusternode/internal/script"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -39,7 +38,7 @@ func (r *scriptRun) running() bool { return r.program != nil }
 // restartable reports whether running the unit again would go unnoticed. A function may
 // have changed its library's variables.
 func (r *scriptRun) restartable() bool {
-	return r.running() && r.program == r.w.scripts.unit.program && r.program.Library == nil && !r.hasEffects && !r.w.repl.applies
+	return r.running() && r.program == r.w.scripts.unit.program && r.program.Library == nil && !r.hasEffects && !r.w.scripts.unit.c.scope.replays
 }
 
 // Call implements script.Host.
@@ -56,23 +55,22 @@ func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
 	out.Proto, r.calling, r.replyAt = proto, true, mark
 	abort = r.call(args)
 	if r.calling = false; out.Dropped != dropped {
-		abort = cmp.Or(abort, script.MemoryError(r.w.scripts.unit.tenant != nil))
+		abort = cmp.Or(abort, script.MemoryError(r.w.scripts.unit.budget.confined()))
 	}
 	reply, r.lastError = out.Buf[mark:], cmp.Or(out.LastError, r.lastError)
 	out.Buf, out.Proto, out.LastError = out.Buf[:mark], clientProto, ""
 	return reply, abort
 }
 
-// call checks and runs one command, and appends its reply to the worker's buffer.
+// call takes one command through the stages of dispatch.go, and appends its reply to the worker's buffer.
 func (r *scriptRun) call(args [][]byte) (abort error) {
 	w, c := r.w, r.w.scripts.unit.c
-	spec := w.s.resolve(args)
-	if r.reject(spec, r.refusal(spec, args)) {
+	spec, found := resolve(w.s.env.Table, &c.Client, args)
+	if r.reject(spec, r.admit(spec, found, args)) {
 		return nil
 	}
-	if spec = spec.Variant(w.cx.Env, &c.Client, c.DB); !w.cx.Bind(spec, args, c.DB) {
-		w.cx.Keys = w.cx.Keys[:0] // the handler reports what is wrong
-	}
+	spec = spec.Variant(w.cx.Env, &c.Client, c.DB)
+	bind(&w.cx, spec, args, c.DB)
 	if r.reject(spec, r.checkSlot()) {
 		return nil
 	}
@@ -89,8 +87,8 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if r.long == nil && w.isLong(c, spec) {
 		w.becomeLong()
 	}
-	if u := &w.scripts.unit; u.tenant != nil && spec.Is(command.Write) && u.wroteTooMuch(&w.cx) {
-		return errTenantWrites
+	if budget := &w.scripts.unit.budget; budget.confined() && spec.Is(command.Write) && budget.wroteTooMuch(&w.cx) {
+		return errWriteLimit
 	}
 	if spec.Is(command.Write) && !r.wrote {
 		if r.long != nil && !r.long.state.CompareAndSwap(scriptKillable, scriptUnkillable) {
@@ -108,46 +106,36 @@ func (r *scriptRun) reject(spec *command.Spec, text string) bool {
 	if text == "" {
 		return false
 	}
-	if spec != nil {
-		r.w.meter.perCmd[spec.ID()].rejected++
-	}
 	r.w.w.Error(text)
-	r.w.countError(text)
+	r.w.countRejection(spec, text)
 	return true
 }
 
-// refusal returns the error for a command that the script may not call, or "".
-func (r *scriptRun) refusal(spec *command.Spec, args [][]byte) string {
-	w := r.w
-	denied := denial(w.s.denials.Load())
+// admit adds the rules for scripts to worker.admit.
+func (r *scriptRun) admit(spec *command.Spec, found resolution, args [][]byte) (refusal string) {
+	w, c := r.w, r.w.scripts.unit.c
+	denied := c.denials()
 	switch {
 	case spec == nil:
 		return "ERR Unknown Redis command called from script"
-	case !spec.ArityOK(len(args)):
+	case found == wrongArity:
 		return "ERR Wrong number of args calling Redis command from script"
 	case spec.Is(command.NoScript) && !w.s.env.Debug.AllowsInScript(spec):
 		return "ERR This Redis command is not allowed from script"
-	case denied&denyStale != 0 && !spec.Is(command.Stale) && !r.wrote && !w.repl.applies:
+	case denied&denyStale != 0 && !spec.Is(command.Stale) && !r.wrote:
 		return "ERR Can not execute the command on a stale replica"
 	}
-	if w.scripts.unit.c.Has(command.ClientProxied) {
-		if text := w.proxyRefusal(w.scripts.unit.c, spec, args); text != "" {
-			return text
-		}
-	}
-	if u := w.scripts.unit.c.restricted(); u != nil {
-		if text := w.forbidsInScript(w.scripts.unit.c, u, spec, args); text != "" {
-			return text
-		}
+	if refusal = w.admit(c, spec, args, fromScript); refusal != "" {
+		return refusal
 	}
 	switch {
 	case r.readOnly && spec.Is(command.Write|command.MayReplicate):
 		return "ERR Write commands are not allowed from read-only scripts."
-	case r.wrote || w.repl.applies: // stopping a script after a write would break its atomicity
+	case r.wrote || c.scope.replays: // stopping a script after a write would break its atomicity
 		return ""
 	}
 	if denied != 0 && spec.Is(command.Write) {
-		if text := w.deniesWrites(w.scripts.unit.c, spec, denied); text != "" {
+		if text := w.deniesWrites(c, spec, denied); text != "" {
 			return text
 		}
 	}
@@ -161,7 +149,7 @@ const errNonLocalKey = "ERR Script attempted to access a non local key in a clus
 
 // routed reports whether the bound command is subject to the cluster's rules.
 func (r *scriptRun) routed() bool {
-	return r.w.s.bus != nil && !r.w.repl.applies && len(r.w.cx.Keys) > 0
+	return r.w.s.bus != nil && !r.w.scripts.unit.c.scope.replays && len(r.w.cx.Keys) > 0
 }
 
 // checkSlot refuses keys outside the slots that the script may use, before they are locked.
@@ -171,8 +159,8 @@ func (r *scriptRun) checkSlot() string {
 	}
 	keys := r.w.cx.Keys
 	for i := range keys {
-		// Whether this node has other slots must not decide what a proxy client gets.
-		if r.w.scripts.unit.c.Has(command.ClientProxied) && (len(r.keys) == 0 || keys[i].Slot != r.slot) {
+		// Whether this node has other slots must not decide what such a client gets.
+		if r.w.scripts.unit.c.scope.standalone && (len(r.keys) == 0 || keys[i].Slot != r.slot) {
 			return command.ErrProxyScriptSlot
 		}
 		if keys[i].Slot != keys[0].Slot {
@@ -208,7 +196,7 @@ func (r *scriptRun) route(spec *command.Spec) string {
 			table = now
 		}
 	}
-	switch w.route(w.scripts.unit.c, spec, table) {
+	switch w.routeKeys(w.scripts.unit.c, spec, table) {
 	case "":
 		return ""
 	case resp.ErrDownReadOnly:
@@ -225,8 +213,8 @@ func ownsStableSlot(t *slots.Table, s slots.Slot) bool {
 
 // Log implements script.Host.
 func (r *scriptRun) Log(level int, message string) {
-	if t := r.w.scripts.unit.tenant; t != nil { // it must not flood the log, or write lines that look like the node's
-		r.w.s.log.Debug("Script of tenant %s: %.1000q", t.Name(), message)
+	if budget := &r.w.scripts.unit.budget; budget.confined() { // it must not flood the log, or write lines that look like the node's
+		r.w.s.log.Debug("Script of %s: %.1000q", budget.owner(), message)
 		return
 	}
 	r.w.s.scripting.functions.LogFromLua(level, message)
@@ -235,7 +223,7 @@ func (r *scriptRun) Log(level int, message string) {
 // SetRepl implements script.Host.
 func (r *scriptRun) SetRepl(mask int) error {
 	const none, all = 0, 3
-	if mask != all && r.w.scripts.unit.tenant != nil {
+	if mask != all && r.w.scripts.unit.budget.confined() {
 		return errors.New("ERR Only REPL_ALL is supported, because replicas must be able to apply all later writes")
 	}
 	if mask != none && mask != all {
@@ -247,10 +235,9 @@ func (r *scriptRun) SetRepl(mask int) error {
 
 // CheckCommand implements script.Host.
 func (r *scriptRun) CheckCommand(args [][]byte) (allowed bool, err error) {
-	spec := r.w.s.resolve(args)
+	spec := r.w.s.lookUp(args)
 	if spec == nil {
 		return false, errors.New("ERR Invalid command passed to redis.acl_check_cmd()")
 	}
-	u := r.w.scripts.unit.c.restricted()
-	return u == nil || r.w.checker.Check(u, spec, args, r.w.cx.C.DB).Reason == acl.Allowed, nil
+	return r.w.scripts.unit.c.permits(spec, args, r.w.cx.C.DB), nil
 }

@@ -64,7 +64,7 @@ func needsAllSlots(x *command.Ctx, spec *command.Spec) bool {
 // acquireFor locks what the bound command needs.
 func (w *worker) acquireFor(spec *command.Spec) error {
 	if needsAllSlots(&w.cx, spec) {
-		if w.scripts.unit.tenant != nil {
+		if w.scripts.unit.budget.confined() {
 			return errAllSlots
 		}
 		w.becomeLong()
@@ -89,10 +89,10 @@ func (w *worker) acquireFor(spec *command.Spec) error {
 // single commands only: no Lua code runs under it, so SCRIPT KILL always gets through.
 func (w *worker) callInUnit(c *conn, spec *command.Spec) {
 	if spec.Blocks || spec.Lock == command.LockGate {
-		w.stopWorldInUnit(func() { w.call(c, spec) })
+		w.stopWorldInUnit(func() { w.runTimed(c, spec) })
 		return
 	}
-	w.call(c, spec)
+	w.runTimed(c, spec)
 }
 
 // execInUnit runs a bound command of a transaction that contains scripts.

@@ -6,7 +6,6 @@ import (
 	"clusternode/command"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
-	"clusternode/internal/script/store"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -38,10 +37,7 @@ type scriptUnit struct {
 	program *script.Program // resolved before locking; nil in EXEC
 	began   int64
 	overdue int64 // when it was first seen to have run for longCommand, or 0
-
-	tenant    *store.Tenant // of its client, or nil
-	turn      locks.Turn
-	maxMemory int64 // of the tenant's data; 0 until a script writes
+	budget  scriptBudget
 
 	releaseBus func() // nil unless it has suspended the cluster bus
 
@@ -78,20 +74,16 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 		w.prefetchScripts(c, spec, args)
 	}
 	t := &w.s.scripting
-	tenant := t.tenants.Of(&c.Client)
+	budget := c.scope.scriptBudget(c)
 	for {
-		if w.l == nil && !t.pin(w.x, tenant, w.busySignal(spec)) {
+		if w.l == nil && !t.pin(w.x, budget, c.busySignal(spec)) {
 			return w.rejectBusy(c, spec)
 		}
-		if tenant != nil {
-			w.scripts.unit.tenant = tenant
-			w.scripts.unit.turn = t.scheduler.Begin(&tenant.History, w.l == nil && tenant.Slow(w.last, w.s.ks.GateWanted()))
-		}
+		w.scripts.unit.budget = budget
+		w.scripts.unit.budget.begin(w)
 		v := w.runUnit(c, spec, args)
 		w.x.Unpin()
-		if tenant != nil {
-			w.scripts.unit.turn.End()
-		}
+		w.scripts.unit.budget.turn.End()
 		restart := w.scripts.unit.restart
 		w.scripts.unit = scriptUnit{}
 		if v == tooLong {
@@ -110,14 +102,14 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	program, long := w.planUnit(c, spec, args)
 	u := &w.scripts.unit
-	offload := w.l != nil && (long || w.s.ks.GateWanted() && !w.s.scripting.overtakesGate(u.tenant))
+	offload := w.l != nil && (long || w.s.ks.GateWanted() && !w.s.scripting.overtakesGate(u.budget))
 	// A paused unit waits on its loop, where it takes no place in the pool and ends with its
 	// client. That needs its flags, which a script that is not compiled yet does not have.
 	if offload && (w.s.pause.Until.Load() == 0 || program == nil && spec != w.s.specs.exec) {
 		return tooLong
 	}
 	spec = w.s.scripting.specFor(spec, program)
-	if v, locked := w.lockFor(c, spec); !locked {
+	if v, locked := w.lock(c, spec); !locked {
 		return v
 	}
 	u.c, u.args, u.program, u.began = c, args, program, w.last
@@ -127,8 +119,8 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if w.l == nil && program != nil && program.Library != nil && w.s.scripting.functions.Find(args[1]) != program {
 		v, w.scripts.unit.restart = finished, true // a transaction that it waited for has replaced it
 	} else if !offload {
-		v = w.checked(c, spec)
-	} else if refusal, decided := w.refused(c, spec); decided {
+		v = w.runLocked(c, spec)
+	} else if refusal, stopped := w.route(c, spec); stopped {
 		v = refusal
 	}
 	if w.scripts.unit.abandoned {
@@ -145,13 +137,13 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 // planUnit lists the unit's first locks in w.slots, and predicts whether it is long.
 func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *script.Program, long bool) {
 	w.collectSlots(c, spec)
-	crosses := w.s.bus == nil || w.repl.applies || len(w.slots) == 0
+	crosses := w.s.bus == nil || c.scope.replays || len(w.slots) == 0
 	plan := func(spec *command.Spec, args [][]byte) *script.Program {
-		if w.compilesSlowly(spec, args) {
+		if w.compilesSlowly(c, spec, args) {
 			long = true
 			return nil
 		}
-		p, _ := w.s.scripting.findProgram(&c.Client, spec, args[1]) // the handler reports errors
+		p, _ := w.s.scripting.findProgram(c, spec, args[1]) // the handler reports errors
 		if p != nil {
 			long = long || p.LongRuns.Load() >= slowAfter
 			crosses = crosses || p.CrossesSlots.Load() || p.Flags&script.AllowCrossSlotKeys != 0
@@ -176,9 +168,8 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 			}
 		}
 	}
-	if t := w.scripts.unit.tenant; t != nil {
-		// It never locks another slot. The pool bounds how many of the tenant's long units run at once.
-		long = long || t.Slow(w.last, w.s.ks.GateWanted()) || t.RunsLong() && !c.Tenant().Pinned()
+	if budget := &w.scripts.unit.budget; budget.confined() {
+		long = long || budget.startsInPool(w, c)
 	} else if crosses {
 		w.slots = append(w.slots, crossSlotLock)
 	}
@@ -189,8 +180,8 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 
 // compilesSlowly reports whether the command brings a script that is too long to be
 // compiled on the worker's event loop.
-func (w *worker) compilesSlowly(spec *command.Spec, args [][]byte) bool {
-	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && w.s.scripting.tenants.Replicator(w.cx.C).Cache().ByBody(args[1]) == nil
+func (w *worker) compilesSlowly(c *conn, spec *command.Spec, args [][]byte) bool {
+	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && c.scope.scripts(c).Cache().ByBody(args[1]) == nil
 }
 
 // scriptSpecKey selects a script command's variant for a script with declared flags.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
 	"clusternode/keyspace"
 )
@@ -19,51 +20,67 @@ const maxTenantWrites = 256 << 20
 const errTenantBusy = "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."
 
 var (
-	errTenantWrites   = fmt.Errorf("ERR Script exceeded the limit of %d MB of writes", maxTenantWrites>>20)
+	errWriteLimit     = fmt.Errorf("ERR Script exceeded the limit of %d MB of writes", maxTenantWrites>>20)
 	errTenantShutdown = errors.New("ERR Script ended, because the server is shutting down")
 	errAllSlots       = errors.New("ERR This command is not allowed in a script, or in a transaction with scripts")
 )
 
-// outOfTime reports whether a tenant's unit has reached its time limit.
-func (u *scriptUnit) outOfTime(now int64) bool {
-	return u.tenant != nil && now-u.began >= int64(u.tenant.TimeLimit())
+// scriptBudget has the limits of a script unit. The zero value has none.
+type scriptBudget struct {
+	tenant    *store.Tenant
+	turn      locks.Turn
+	maxMemory int64 // of the tenant's data; 0 until a script writes
 }
 
-func (u *scriptUnit) timeLimitError() error {
-	return fmt.Errorf("ERR Script exceeded the script-time-limit of %d ms", u.tenant.TimeLimit().Milliseconds())
-}
+// confined reports whether the unit is limited to one slot, and in its time, memory and writes.
+func (b *scriptBudget) confined() bool { return b.tenant != nil }
 
-// wroteTooMuch is called before each write of a tenant's script.
-func (u *scriptUnit) wroteTooMuch(x *command.Ctx) bool {
-	used := x.KS.TenantMemory(x.C.Tenant())
-	if u.maxMemory == 0 {
-		u.maxMemory = used + maxTenantWrites
+// owner names the owner of a confined unit for the log.
+func (b *scriptBudget) owner() string { return "tenant " + b.tenant.Name() }
+
+// begin starts the unit's turn with the scheduler.
+func (b *scriptBudget) begin(w *worker) {
+	if b.confined() {
+		b.turn = w.s.scripting.scheduler.Begin(&b.tenant.History, w.l == nil && b.tenant.Slow(w.last, w.s.ks.GateWanted()))
 	}
-	return used > u.maxMemory || x.Effects.Size() > maxTenantWrites
+}
+
+// startsInPool reports whether a confined unit is likely to be long. The pool bounds how many of those run at once.
+func (b *scriptBudget) startsInPool(w *worker, c *conn) bool {
+	return b.tenant.Slow(w.last, w.s.ks.GateWanted()) || b.tenant.RunsLong() && !c.Tenant().Pinned()
+}
+
+// outOfTime reports whether a unit that has run for so many ns has reached its time limit.
+func (b *scriptBudget) outOfTime(ran int64) bool {
+	return b.confined() && ran >= int64(b.tenant.TimeLimit())
+}
+
+func (b *scriptBudget) timeLimitError() error {
+	return fmt.Errorf("ERR Script exceeded the script-time-limit of %d ms", b.tenant.TimeLimit().Milliseconds())
+}
+
+// wroteTooMuch is called before each write of a confined script.
+func (b *scriptBudget) wroteTooMuch(x *command.Ctx) bool {
+	used := x.KS.TenantMemory(x.C.Tenant())
+	if b.maxMemory == 0 {
+		b.maxMemory = used + maxTenantWrites
+	}
+	return used > b.maxMemory || x.Effects.Size() > maxTenantWrites
 }
 
 // overtakesGate reports whether long work may start although the global lock is wanted. That request has to wait for a
-// tenant's slow script anyway, and other clients would wait just as long behind it. tenant may be nil.
-func (t *scripting) overtakesGate(tenant *store.Tenant) bool {
-	return t.scheduler.AnySlow() && (tenant == nil || !tenant.Slow(0, true))
+// tenant's slow script anyway, and other clients would wait just as long behind it.
+func (t *scripting) overtakesGate(b scriptBudget) bool {
+	return t.scheduler.AnySlow() && (!b.confined() || !b.tenant.Slow(0, true))
 }
 
 // pin is Executor.PinAfterGate, except for work that overtakes the global lock.
-func (t *scripting) pin(x *keyspace.Executor, tenant *store.Tenant, cancel <-chan struct{}) bool {
-	if t.overtakesGate(tenant) {
+func (t *scripting) pin(x *keyspace.Executor, b scriptBudget, cancel <-chan struct{}) bool {
+	if t.overtakesGate(b) {
 		x.Pin()
 		return true
 	}
 	return x.PinAfterGate(cancel)
-}
-
-// tenantBusy reports whether a script of the client's tenant has exceeded busy-reply-threshold.
-func (t *scripting) tenantBusy(c *command.Client) bool {
-	return c.Flags&command.ClientTenant != 0 && t.hasBusyScript(c)
-}
-
-func (t *scripting) hasBusyScript(c *command.Client) bool {
-	return t.busyOfTenants.Load() > 0 && ended(t.tenants.Of(c).Busy())
 }
 
 func (l *longScript) blocksNode() bool { return l.busy && !l.onlyTenant }

@@ -6,8 +6,7 @@ import (
 )
 
 // awaitHolds makes the client run its command again when the holds have changed, or at once if there are none.
-func (w *worker) awaitHolds(c *conn, spec *command.Spec) (v verdict, decided bool) {
-	c.lastCmd = spec
+func (w *worker) awaitHolds(c *conn) (v verdict, stopped bool) {
 	if c.parked != parkOffload { // else the pooled worker waits
 		c.parked = parkPause
 		w.s.slotMoves.holds.Lot.Add(c)
@@ -24,7 +23,7 @@ func (w *worker) holdsSlot(c *conn, spec *command.Spec) bool {
 		return false
 	}
 	unit := &w.scripts.unit
-	if unit.c != nil && unit.tenant == nil { // a script may use any slot, whatever it declares, unless it is a tenant's
+	if unit.c != nil && !unit.budget.confined() { // a script may use any slot, whatever it declares
 		return all != nil || spec == w.s.specs.exec || spec.Is(command.Write|command.MayReplicate)
 	}
 	write := spec.Is(command.Write) || unit.c != nil && (spec == w.s.specs.exec || spec.Is(command.MayReplicate))

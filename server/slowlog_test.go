@@ -158,8 +158,8 @@ func TestObserveDoesNotAllocate(t *testing.T) {
 	c := &conn{s: n.s}
 	get := n.s.env.Table.Lookup([]byte("get"))
 	args := [][]byte{[]byte("GET"), []byte("k")}
-	w.observe(c, get, args, 700)
-	require.Zero(t, testing.AllocsPerRun(1000, func() { w.observe(c, get, args, 900) }))
+	w.recordTime(c, get, args, 700)
+	require.Zero(t, testing.AllocsPerRun(1000, func() { w.recordTime(c, get, args, 900) }))
 }
 
 func BenchmarkObserve(b *testing.B) {
@@ -171,6 +171,6 @@ func BenchmarkObserve(b *testing.B) {
 	args := [][]byte{[]byte("GET"), []byte("k")}
 	b.ReportAllocs()
 	for i := range b.N {
-		w.observe(c, get, args, int64(500+i&255))
+		w.recordTime(c, get, args, int64(500+i&255))
 	}
 }

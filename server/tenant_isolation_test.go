@@ -12,6 +12,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/trait"
 )
 
 // TestTenantIsolation has a tenant run every command with the names and numbers of another tenant and of the default
@@ -49,22 +50,22 @@ func TestTenantIsolation(t *testing.T) {
 		if len(words) > 1 {
 			spec = spec.Sub([]byte(words[1]))
 		}
-		class := isolation.ClassOf(spec)
-		require.NotEqual(t, isolation.Unclassified, class, listed.Str)
+		refused := spec.Traits.Has(trait.NoTenants)
+		require.NotEqual(t, refused, isolation.Allowed(spec), listed.Str)
 		var requests strings.Builder
 		for i, shape := range shapes {
 			args := slices.Concat(words, strings.Fields(shape))
 			for len(args) < max(spec.Arity, -spec.Arity) {
 				args = append(args, "1")
 			}
-			if !spec.ArityOK(len(args)) || class != isolation.Scoped && i > 8 { // large numbers would make large values
+			if !spec.ArityOK(len(args)) || !spec.Traits.Has(trait.Scoped) && i > 8 { // large numbers would make large values
 				continue
 			}
 			if !spec.Is(command.Blocking) && !strings.HasPrefix(spec.Name, "wait") {
 				requests.WriteString(encode(args...))
 			}
 			requests.WriteString(encode(slices.Concat([]string{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}, args)...))
-			if class != isolation.Refused {
+			if !refused {
 				requests.WriteString(encode("MULTI") + encode(args...) + encode("EXEC"))
 			}
 		}
@@ -79,7 +80,7 @@ func TestTenantIsolation(t *testing.T) {
 			if words[0] != "command" { // the manual may have the word
 				require.NotContains(t, string(replies), "hidden", listed.Str)
 			}
-			if class == isolation.Refused {
+			if refused {
 				require.Regexp(t, `^(-.*\r\n)+\+OK\r\n$`, string(replies), listed.Str)
 			}
 		}

@@ -141,14 +141,14 @@ func (t *trackers) in(space *tracking.Space) (out []tracking.Client) {
 // calls it. It reports false if too many do.
 func (s *Server) enableTracking(c *conn, want command.ClientTracking) bool {
 	t := &s.tracking
-	if c.track.id != 0 && c.track.space.Tenant != c.Tenant() {
+	if c.track.id != 0 && c.track.space.Tenant != c.scope.space() {
 		s.forgetTracking(c)
 		c.track.id = 0
 		c.track.usage = 0
 	}
 	if c.track.id == 0 {
 		t.edge.Lock()
-		c.track.space = t.spaces.Join(c.Tenant())
+		c.track.space = t.spaces.Join(c.scope.space())
 		ok := t.clients.add(c)
 		if ok {
 			s.env.Attention.Or(uint32(command.AttendTracking))

@@ -12,7 +12,7 @@ func (s *Server) handleClientTracking(x *command.Ctx) {
 			return true
 		}
 		target := s.clients.byID.find(id)
-		return target != nil && target.account.Load().Tenant().Number() == c.Tenant()
+		return target != nil && target.scope.space() == c.scope.space()
 	}
 	t, problem := command.ParseClientTracking(x.Args, c.track.mode(), c.track.prefixes, exists)
 	switch {

@@ -200,8 +200,8 @@ func (s *Server) deliver(c *conn, proto int, m *invalidation, yield func(*conn, 
 		}
 		return
 	}
-	target, tenant := s.clients.byID.find(redirect), c.account.Load().Tenant().Number()
-	if target == nil || target.account.Load().Tenant().Number() != tenant {
+	target, tenant := s.clients.byID.find(redirect), c.scope.space()
+	if target == nil || target.scope.space() != tenant {
 		c.track.setBroken()
 		if proto > 2 {
 			yield(c, redirectBroken(redirect))
@@ -215,7 +215,7 @@ func (s *Server) deliver(c *conn, proto int, m *invalidation, yield func(*conn, 
 func redirectFan(target *conn, tenant slots.Tenant, body []byte) fan {
 	return func(yield func(*conn, []byte) bool) {
 		switch proto, subscribed := target.speaks(); {
-		case target.account.Load().Tenant().Number() != tenant: // it has logged in again meanwhile
+		case target.scope.space() != tenant: // it has logged in again meanwhile
 		case proxy.IsClientID(target.ID): // its subscriptions may be on another node
 			target.proxy.pipe.redirected.Store(true)
 			yield(target, append([]byte(command.ProxyRedirected), body...))

@@ -15,7 +15,7 @@ var superuser acl.Account
 // aclHost implements acl.Host and sharing.UsersHost.
 type aclHost struct{ s *Server }
 
-func (h aclHost) Resolve(args [][]byte) *command.Spec { return h.s.resolve(args) }
+func (h aclHost) Resolve(args [][]byte) *command.Spec { return h.s.lookUp(args) }
 func (h aclHost) DisconnectRevoked(x *command.Ctx)    { h.s.disconnectRevoked(connOf(x)) }
 
 func (h aclHost) UsersChanged()                 { h.s.disconnectRevoked(nil) }

@@ -27,12 +27,11 @@ func (catalogHost) Exclusive(x *command.Ctx, f func() error) (err error) {
 	w.x.Enter()
 	defer w.x.Leave()
 	w.exclusive(func() {
-		switch text := w.deniesWrites(c, x.Spec, denial(w.s.denials.Load())); {
+		switch text := w.deniesWrites(c, x.Spec, c.denials()); {
 		case text != "":
 			err = errors.New(text)
-		case w.repl.applies && w.repl.primary.Over():
-			w.repl.primary.Ran = w.repl.primary.Done
-		case !w.repl.applies && w.s.pause.holds(w.unixMillis(), x.Spec, c):
+		case c.scope.replays && w.repl.applier.halted():
+		case !c.scope.replays && w.s.pause.holds(w.unixMillis(), x.Spec, c):
 			err = errors.New("TRYAGAIN Writes were paused before the index was dropped. Repeat the command")
 		default:
 			x.Effects.Begin(w.propagates()) // a replica may have connected since the command began

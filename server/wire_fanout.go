@@ -44,7 +44,9 @@ func (h fanoutHost) Unavailable() string {
 	return ""
 }
 
-func (fanoutHost) Account(x *command.Ctx) *atomic.Pointer[acl.Account] { return &connOf(x).account }
+func (fanoutHost) Account(x *command.Ctx) *atomic.Pointer[acl.Account] {
+	return &connOf(x).scope.account
+}
 
 func (fanoutHost) Locked(x *command.Ctx, slot slots.Slot, f func()) {
 	migrateExecutor{workerOf(x)}.Locked([]slots.Slot{slot}, f)
@@ -54,7 +56,7 @@ func (h fanoutHost) BeginWrite(x *command.Ctx, spec *command.Spec, slot slots.Sl
 	w := workerOf(x)
 	x.Effects.Begin(w.propagates()) // a replica may have connected since the command began
 	w.repl.needs.wroteAll = true
-	if w.repl.applies {
+	if connOf(x).scope.replays {
 		return false, ""
 	}
 	held := h.s.slotMoves.holds.Writes.Load()

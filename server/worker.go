@@ -69,11 +69,13 @@ type blockedWork struct {
 	deferred []deferredWait // blocked clients to serve after the locks are released
 }
 
-// workerReplication is a worker's state for the replication stream (propagate.go, link_apply.go).
+// retrying reports whether the worker is running the command of a blocked client.
+func (b *blockedWork) retrying() bool { return b.under != nil }
+
+// workerReplication is a worker's state for the replication stream (propagate.go, apply.go).
 type workerReplication struct {
-	applies bool     // it is running commands from the primary or the AOF
 	wakes   bool     // forwardStream has work to do
-	primary *applier // the source of the commands while applies is set
+	applier *applier // nil unless it is running commands from the primary or the AOF
 	// asksFrom is nonzero if replicas must be asked for acknowledgements. A request
 	// at this stream offset or a later one is sufficient.
 	asksFrom int64
@@ -173,10 +175,18 @@ func (w *worker) enterExec(c *command.Client) {
 
 // countError counts an error reply. If the command came from the primary or the AOF, it also reports the failure.
 func (w *worker) countError(text string) {
-	if w.repl.applies && w.current == &w.repl.primary.k.conn && !w.scripts.run.running() {
-		w.repl.primary.failed(text)
+	if a := w.repl.applier; a != nil && w.current == &a.k.conn && !w.scripts.run.running() {
+		a.failed(text)
 	}
 	w.meter.countError(text)
+}
+
+// countRejection counts the error for a command that did not run. spec is nil if the command is unknown.
+func (w *worker) countRejection(spec *command.Spec, text string) {
+	if spec != nil {
+		w.meter.perCmd[spec.ID()].rejected++
+	}
+	w.countError(text)
 }
 
 // stopped reports whether the worker holds the global lock. w may be nil.
@@ -200,33 +210,4 @@ func (w *worker) underGate(f func()) {
 	w.tick() // the wait for the lock does not count toward the command's duration
 	defer func() { w.inGate = false }()
 	f()
-}
-
-// lock takes the locks of w.slots. An event loop never sleeps on one: lock returns false, and c.waiter
-// resumes the connection later. A pooled worker leaves the keyspace while it waits.
-func (w *worker) lock(c *conn) bool {
-	ks := w.s.ks
-	if w.l != nil {
-		switch len(w.slots) {
-		case 0:
-			return true
-		case 1:
-			return ks.LockOrWait(w.slots[0], &c.waiter)
-		}
-		return ks.LockManyOrWait(w.slots, &c.waiter)
-	}
-	w.x.LockSlots(w.slots)
-	return true
-}
-
-// unlock appends the collected effects to the replication stream, and then releases the locks of w.slots.
-func (w *worker) unlock() {
-	w.appendEffects()
-	switch len(w.slots) {
-	case 0:
-	case 1:
-		w.s.ks.Unlock(w.slots[0])
-	default:
-		w.s.ks.UnlockMany(w.slots)
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"clusternode/command"
+	"clusternode/internal/trait"
 )
 
 // kind says how the proxy handles a command.
@@ -36,43 +37,30 @@ const (
 	coordinated // this node asks the shards itself, so the client outlives their failovers
 )
 
-var namedKinds = map[kind][]string{
-	onPrimary:     {"function|list", "function|dump", "function|stats", "script|show"},
-	splittable:    {"mget", "mset", "del", "unlink", "exists", "touch"},
-	scan:          {"scan"},
-	everyShard:    {"dbsize", "keys", "randomkey", "flushdb", "script|load", "script|exists", "script|flush", "script|kill", "function|kill"},
-	everyShardAll: {"flushall", "function|load", "function|delete", "function|flush", "function|restore"},
-	setsState:     {"auth", "hello", "select", "client|setname", "client|setinfo", "client|no-evict", "client|no-touch"},
-	subscription:  {"subscribe", "psubscribe", "ssubscribe", "unsubscribe", "punsubscribe", "sunsubscribe"},
-	tracking:      {"client|tracking"},
-	caching:       {"client|caching"},
-	replyMode:     {"client|reply"},
-	waits:         {"wait", "waitaof"},
-	multi:         {"multi"},
-	exec:          {"exec"},
-	discard:       {"discard"},
-	watch:         {"watch"},
-	unwatch:       {"unwatch"},
-	reset:         {"reset"},
-	quit:          {"quit"},
-	ownNode:       {"client|id", "client|getredir", "client|trackinginfo"},
+// traitKinds has the kinds that the command table declares.
+var traitKinds = map[trait.Set]kind{
+	trait.OnPrimary: onPrimary, trait.Splits: splittable, trait.EveryShard: everyShard, trait.EveryShardAlways: everyShardAll,
+	trait.EveryNode: everyNode, trait.OwnNode: ownNode, trait.SetsState: setsState, trait.Subscription: subscription,
+}
+
+// ownKinds has the commands for which the proxy has a handler of its own.
+var ownKinds = map[string]kind{
+	"multi": multi, "exec": exec, "discard": discard, "watch": watch, "unwatch": unwatch,
+	"client|tracking": tracking, "client|caching": caching, "client|reply": replyMode,
+	"scan": scan, "wait": waits, "waitaof": waits, "reset": reset, "quit": quit,
 }
 
 func classify(t *command.Table) []kind {
-	named := map[string]kind{}
-	for k, names := range namedKinds {
-		for _, name := range names {
-			named[name] = k
-		}
-	}
 	kinds := make([]kind, t.Len())
-	for id := range kinds {
-		spec := t.ByID(id)
-		k, ok := named[spec.FullName()]
+	for id, spec := range t.Specs() {
+		k, ok := ownKinds[spec.FullName()]
+		for declared, declaredKind := range traitKinds {
+			if spec.Traits.Has(declared) {
+				k, ok = declaredKind, true
+			}
+		}
 		switch hasKeys := len(spec.Keys) > 0 || spec.FindKeys != nil; {
 		case ok:
-		case command.ProxyAsksAllNodes(spec):
-			k = everyNode
 		case hasKeys && spec.Is(command.Blocking):
 			k = blocking
 		case hasKeys:
@@ -91,5 +79,5 @@ func classify(t *command.Table) []kind {
 
 // inSubscriberMode reports whether a RESP2 subscriber may send a command.
 func inSubscriberMode(spec *command.Spec, k kind) bool {
-	return k == subscription || k == reset || k == quit || spec.FullName() == "ping"
+	return k == subscription || spec.Traits.Has(trait.WhileSubscribed)
 }

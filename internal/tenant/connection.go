@@ -62,6 +62,15 @@ func (c *Connection) Charge(commands int, now int64) {
 // Joined reports whether the connection belongs to a tenant.
 func (c *Connection) Joined() bool { return c.tenant != nil }
 
+// Places returns the semaphore for the tenant's offloaded commands, or nil without a tenant. These commands may wait for
+// its scripts, so they must not take the places of other clients.
+func (c *Connection) Places() chan struct{} {
+	if c.tenant == nil {
+		return nil
+	}
+	return c.tenant.places
+}
+
 // Owes is a quick check whether Delay may be positive.
 func (c *Connection) Owes(now int64) bool { return max(c.due, c.busDue) > now }
 

@@ -16,6 +16,7 @@ type Tenant struct {
 
 	connections        atomic.Int64 // see Connection
 	commands, messages Budget
+	places             chan struct{}
 }
 
 // Stats are a tenant's counters on one node.
@@ -82,7 +83,10 @@ func (r *Registry) Apply(s State) {
 	for _, d := range s.Tenants {
 		t := r.Find(d.Number)
 		if t == nil || t.Definition().ID != d.ID {
-			t = new(Tenant)
+			t = &Tenant{places: make(chan struct{}, 1)}
+			if !d.Number.Pinned() { // its commands can run in parallel
+				t.places = make(chan struct{}, 2)
+			}
 		}
 		if old := t.definition.Swap(&d); old != nil && old.RateLimit != d.RateLimit {
 			t.commands.spentUntil.Store(0)

@@ -20,9 +20,6 @@ const checkTenantsEvery = time.Second
 type Tenant struct {
 	*Replicator
 	locks.History
-	// Places is a semaphore for the tenant's offloaded commands. They may wait for its scripts, so they must not take
-	// the places of other clients.
-	Places chan struct{}
 
 	busy    atomic.Pointer[chan struct{}]
 	removed atomic.Bool
@@ -97,13 +94,10 @@ func (ts *Tenants) open(owner *tenant.Tenant) *Tenant {
 	}
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
-	t := &Tenant{Replicator: NewReplicator(script.NewTenantCache(), func() []Peer { return nil }), Places: make(chan struct{}, 1)}
+	t := &Tenant{Replicator: NewReplicator(script.NewTenantCache(), func() []Peer { return nil })}
 	t.busy.Store(new(make(chan struct{})))
 	if !ts.exists(owner) {
 		return t
-	}
-	if !owner.Definition().Number.Pinned() { // its commands can run in parallel
-		t.Places = make(chan struct{}, 2)
 	}
 	t.owner, t.reachable, t.alone = owner, ts.ordinary.reachable, ts.alone
 	stored, _ := ts.states.LoadOrStore(owner, t)

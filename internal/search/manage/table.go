@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"clusternode/command"
+	"clusternode/internal/trait"
 )
 
 // moduleVersion is that of Redis 8.4, the first with FT.HYBRID.
@@ -19,7 +20,7 @@ var Family = &command.Family{
 		adding("ft.aliasadd", 3),
 		adding("ft.aliasupdate", 3),
 		adding("ft.synupdate", -4),
-		{Name: "ft.aliasdel", Arity: 2, Flags: command.Write, Lock: command.LockGate},
+		{Name: "ft.aliasdel", Arity: 2, Flags: command.Write, Traits: trait.Scoped, Lock: command.LockGate},
 		dropping("ft.dropindex"),
 		dropping("ft.drop"),
 
@@ -27,10 +28,10 @@ var Family = &command.Family{
 		only(command.CatAdmin|command.CatSlow, querying("ft._list", 1)),
 		querying("ft.aliaslist", 2),
 		querying("ft.syndump", 2),
-		{Name: "ft._dump", Arity: 1, Flags: command.Admin | command.NoScript, Blocks: true},
+		{Name: "ft._dump", Arity: 1, Flags: command.Admin | command.NoScript, Traits: trait.NoTenants, Blocks: true},
 		{Name: "ft.config", Arity: -2, Subs: []*command.Spec{
-			{Name: "get", Arity: 3, Flags: configFlags, Cats: command.CatAdmin, Handler: configGet},
-			{Name: "set", Arity: 4, Flags: configFlags | command.Admin, Blocks: true, Handler: configSet},
+			{Name: "get", Arity: 3, Flags: configFlags, Traits: trait.Neutral | trait.AdminViaProxy, Cats: command.CatAdmin, Handler: configGet},
+			{Name: "set", Arity: 4, Flags: configFlags | command.Admin, Traits: trait.NoTenants, Blocks: true, Handler: configSet},
 			{Name: "help", Arity: -2, Flags: command.Loading | command.Stale, Handler: configHelp},
 		}},
 
@@ -38,14 +39,14 @@ var Family = &command.Family{
 		only(0, adding("ft._createifnx", -5)),
 		adding("ft._alterifnx", -6),
 		adding("ft._aliasaddifnx", 3),
-		{Name: "ft._aliasdelifx", Arity: 2, Flags: command.Write, Lock: command.LockGate},
+		{Name: "ft._aliasdelifx", Arity: 2, Flags: command.Write, Traits: trait.Scoped, Lock: command.LockGate},
 		dropping("ft._dropindexifx"),
 		dropping("ft._dropifx"),
 
-		{Name: "ft.spellcheck", Arity: -3, Flags: command.ReadOnly, Handler: refuseSpelling},
-		{Name: "ft.dictadd", Arity: -3, Flags: command.Write, Handler: refuseSpelling},
-		{Name: "ft.dictdel", Arity: -3, Flags: command.Write, Handler: refuseSpelling},
-		{Name: "ft.dictdump", Arity: 2, Flags: command.ReadOnly, Handler: refuseSpelling},
+		{Name: "ft.spellcheck", Arity: -3, Flags: command.ReadOnly, Traits: trait.Neutral, Handler: refuseSpelling},
+		{Name: "ft.dictadd", Arity: -3, Flags: command.Write, Traits: trait.Neutral, Handler: refuseSpelling},
+		{Name: "ft.dictdel", Arity: -3, Flags: command.Write, Traits: trait.Neutral, Handler: refuseSpelling},
+		{Name: "ft.dictdump", Arity: 2, Flags: command.ReadOnly, Traits: trait.Neutral, Handler: refuseSpelling},
 	},
 }
 
@@ -67,16 +68,16 @@ var Queries = &command.Family{
 const configFlags = command.NoScript | command.Loading | command.Stale
 
 func adding(name string, arity int) *command.Spec {
-	return &command.Spec{Name: name, Arity: arity, Flags: command.Write | command.DenyOOM, Lock: command.LockGate}
+	return &command.Spec{Name: name, Arity: arity, Traits: trait.Scoped, Flags: command.Write | command.DenyOOM, Lock: command.LockGate}
 }
 
 // dropping commands take the gate themselves, after they have deleted the documents.
 func dropping(name string) *command.Spec {
-	return &command.Spec{Name: name, Arity: -2, Flags: command.Write, Cats: command.CatDangerous, Blocks: true}
+	return &command.Spec{Name: name, Arity: -2, Traits: trait.Scoped, Flags: command.Write, Cats: command.CatDangerous, Blocks: true}
 }
 
 func querying(name string, arity int) *command.Spec {
-	return &command.Spec{Name: name, Arity: arity, Flags: command.ReadOnly, Blocks: true, QueriesDB: true}
+	return &command.Spec{Name: name, Arity: arity, Traits: trait.Scoped, Flags: command.ReadOnly, Blocks: true, QueriesDB: true}
 }
 
 // only gives a command these ACL categories beside @search, as in Redis, and not those that its flags imply.

@@ -2,6 +2,6 @@
 // describe the node. docs/internals/tenants.md has the design.
 //
 // Each tenant has an ACL account, so the ordinary permission checks also cover its transactions, scripts and blocked
-// clients. A command is refused unless classes.go classifies it. guard.go has the logins, info.go has INFO and MEMORY
+// clients. classes.go decides by the traits of a command. guard.go has the logins, info.go has INFO and MEMORY
 // STATS, and config.go has CONFIG.
 package isolation

@@ -45,6 +45,8 @@ type guard struct {
 	logins map[*tenant.Tenant]*login // of the tenants that have used this node
 }
 
+var _ command.TenantAccess = (*guard)(nil)
+
 // login is what the guard keeps for a tenant.
 type login struct {
 	account *acl.Account
@@ -52,30 +54,28 @@ type login struct {
 	samples samples
 }
 
-// Install extends Env.Access and some handlers of Env.Table, which must not be in use yet.
+// Install extends Env.Access, and adds the tenants' variants of commands to Env.Table, which must not be in use yet.
 func Install(o Options) {
 	g := &guard{Access: o.Env.Access, o: o, started: time.Now(), logins: map[*tenant.Tenant]*login{}}
-	g.permissions = o.Users.TenantSelector(func(spec *command.Spec) bool { return ClassOf(spec) > Refused })
+	g.permissions = o.Users.TenantSelector(Allowed)
 	views := map[string]func(*command.Ctx, *login){
 		"info": g.info, "memory|stats": memoryStats, "role": role, "config|get": configGet, "config|set": g.configSet,
 	}
 	for _, spec := range o.Env.Table.Specs() {
 		if view := views[spec.FullName()]; view != nil {
-			spec.Handler = g.forTenants(view, spec.Handler)
-			if spec.FullName() != "config|set" {
-				spec.UnblockForTenants()
-			}
+			spec.UnblockForTenants()
+			variant := spec.For(&command.Client{Flags: command.ClientTenant})
+			variant.Handler = g.withLogin(view)
+			variant.Blocks = spec.FullName() == "config|set" // it waits for the voters
 		}
 	}
 	o.Env.Access = g
 	o.Env.Tenants.Watch(g.revokeRemoved)
 }
 
-func (g *guard) forTenants(view func(*command.Ctx, *login), others command.Handler) command.Handler {
+func (g *guard) withLogin(view func(*command.Ctx, *login)) command.Handler {
 	return func(x *command.Ctx) {
-		if !x.C.Has(command.ClientTenant) {
-			others(x)
-		} else if l := g.loginOf(x.Env.Tenants.Find(x.C.Tenant())); l != nil {
+		if l := g.loginOf(x.Env.Tenants.Find(x.C.Tenant())); l != nil {
 			view(x, l)
 		} else {
 			x.W.Error(errRemoved)

@@ -1,6 +1,9 @@
 package query
 
-import "clusternode/command"
+import (
+	"clusternode/command"
+	"clusternode/internal/trait"
+)
 
 var (
 	readsKey = []command.KeySpec{command.One(1, command.KeyRO|command.KeyAccess)}
@@ -20,7 +23,7 @@ var Specs = []*command.Spec{
 }
 
 func byLabel(name string, arity int) *command.Spec {
-	return &command.Spec{Name: name, Arity: arity, Flags: command.ReadOnly, Blocks: true, QueriesDB: true}
+	return &command.Spec{Name: name, Arity: arity, Flags: command.ReadOnly, Traits: trait.Scoped, Blocks: true, QueriesDB: true}
 }
 
 const (

@@ -1,19 +1,16 @@
 package server
 
 import (
-	"slices"
-
 	"clusternode/command"
 	"clusternode/replication/replica"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
-// Primaries send what takes effect at once between MULTI and EXEC: every
-// transaction, script, and command with more than one effect. A block that has
-// come whole is run as it lies in the buffer; others go the way of a client's
-// transaction, which copies what it queues.
+// A primary sends each transaction, script and command with several effects between MULTI and EXEC. If all of such a
+// block has arrived, the applier runs it from its buffer. Otherwise the commands are copied and queued like a client's.
 
-// block is the applier's scratch memory for it.
+// block is the applier's scratch memory for one block.
 type block struct {
 	cmds  []blockCommand
 	args  [][]byte
@@ -44,14 +41,13 @@ func (a *applier) readBlock(from int) (end int) {
 		at += n
 		args := all[used:]
 		b.args = all
-		spec, _ := w.s.env.Table.Resolve(args)
+		spec, found := resolve(w.s.env.Table, &a.k.Client, args)
 		switch {
-		case spec == nil || !a.Mark(args[0]):
+		case found != resolved || !a.Mark(args[0]):
 			return 0
 		case spec == w.s.specs.exec:
 			return at
-		case !spec.ArityOK(len(args)) || spec.Blocks || runsScript(spec) || spec.Is(command.Protected|command.NoMulti|command.Immediate) ||
-			spec.LockFor(w.cx.Env, args) != command.LockKeys || spec.LocksLinks(w.cx.Env, args):
+		case !needsOnlyKeys(spec) || runsScript(spec) || spec.LockFor(w.cx.Env, args) != command.LockKeys || spec.LocksLinks(w.cx.Env, args):
 			return 0
 		}
 		b.cmds = append(b.cmds, blockCommand{spec, args})
@@ -65,31 +61,22 @@ func (a *applier) runBlock(multi *command.Spec, end int) error {
 	w.makeRoom(0)
 	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
 	a.lockBlock(cmds)
-	if a.Over() { // since it slept for the slots
-		a.Ran = a.Done
+	if a.halted() {
 		w.unlock()
 		return replica.ErrHalted
 	}
 	began := w.tick()
 	w.enterExec(&c.Client)
 	for i := range cmds {
-		w.w.Buf, w.mark = w.w.Buf[:0], 0
-		c.lastCmd = cmds[i].spec
-		if !w.cx.Bind(cmds[i].spec, cmds[i].args, c.DB) {
-			w.cx.Keys = w.cx.Keys[:0]
-		}
-		w.invoke(c, cmds[i].spec, cmds[i].args)
+		bind(&w.cx, cmds[i].spec, cmds[i].args, c.DB)
+		a.runBound(cmds[i].spec, cmds[i].args)
 	}
 	c.Flags &^= command.ClientInExec
-	if len(w.cx.Ready) > 0 {
-		w.serveReady()
-	}
+	w.serveReady()
 	a.accountBlock(multi, w.tick()-began)
 	a.Parsed, a.Ran = end, end
 	w.unlock()
-	if len(w.blocked.deferred) > 0 {
-		w.serveDeferred(c)
-	}
+	w.serveDeferred(c)
 	return nil
 }
 
@@ -104,27 +91,18 @@ func (a *applier) lockBlock(cmds []blockCommand) {
 			w.slots = append(w.slots, w.cx.Keys[j].Slot)
 		}
 	}
-	slices.Sort(w.slots)
-	w.slots = slices.Compact(w.slots)
-	w.lock(&a.k.conn)
+	w.slots = slots.Sorted(w.slots)
+	w.x.LockSlots(w.slots)
 }
 
 // accountBlock gives each command of the block the average of what it took, and
 // counts MULTI and EXEC.
 func (a *applier) accountBlock(multi *command.Spec, nanos int64) {
 	w, c := a.worker, &a.k.conn
-	for _, frame := range [...]*command.Spec{multi, w.s.specs.exec} {
-		w.meter.perCmd[frame.ID()].calls++
-		w.meter.stats.commands++
-		c.commands++
-	}
-	if n := int64(len(a.block.cmds)); n > 0 {
-		for i := range a.block.cmds {
-			o := &a.block.cmds[i]
-			w.meter.perCmd[o.spec.ID()].nanos += nanos / n
-			w.meter.stats.commandNanos += nanos / n
-			w.observe(c, o.spec, o.args, nanos/n)
-		}
+	w.meter.countCall(c, multi)
+	w.meter.countCall(c, w.s.specs.exec)
+	for _, cmd := range a.block.cmds {
+		w.recordTime(c, cmd.spec, cmd.args, nanos/int64(len(a.block.cmds)))
 	}
 	c.lastCmd = w.s.specs.exec
 	if cap(a.block.args) > keptArgs {

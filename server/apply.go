@@ -11,15 +11,15 @@ import (
 	"clusternode/resp"
 )
 
-// The primary's commands are run by a worker of the pool, as those of a client
-// that is obeyed without question, and the bytes that they came in go into the
-// node's own stream before the slots are given back: whoever stops the world finds
-// data and offset that fit. The offset stands behind complete commands only, and
-// behind a whole MULTI block: what a lost link leaves of one is asked for again.
-// The commands of an append-only file are run in the same way (aof_load.go).
+// This file applies a replication stream: that of the node's primary, or an AOF (aof_load.go). It parses and locks by
+// itself, and shares the stages resolve, run and record with clients. Its scope turns off the other checks for the
+// commands that it passes to execute.
+//
+// A replica appends the received bytes to its own stream before it unlocks their slots, so the data and the offset
+// always match under the global lock. The offset is never inside a command or a transaction. After a lost connection,
+// the replica asks for an incomplete one again.
 
-// applier runs what comes over one connection to the primary, or out of a file. Its
-// goroutine owns all fields.
+// applier applies the commands of one connection to the primary, or of one file. Its goroutine owns all fields.
 type applier struct {
 	*replica.Input
 	s *Server
@@ -37,20 +37,25 @@ type applier struct {
 // primaryLimits are the parser's limits for the primary, the AOF and the source of a slot migration.
 var primaryLimits = resp.AuthenticatedLimits(math.MaxInt / 2) // an offset plus a length must not overflow
 
-// newApplier makes the connection to the primary one that clients can see.
-func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
+// newApplierConn registers the connection under which an applier runs its commands. They begin in database db.
+func (s *Server) newApplierConn(nc net.Conn, addr, laddr string, db int) *stream {
 	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
 	k.box.Ring = func() { s.tasks.Go(k.readMessages) }
 	k.mu.Lock() // messages can reach it as soon as it is registered
-	s.initConn(&k.conn, k, &listener{Network: "tcp"}, nc.RemoteAddr().String(), nc.LocalAddr().String())
+	defer k.mu.Unlock()
+	s.initConn(&k.conn, k, &listener{Network: "tcp"}, addr, laddr)
 	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
-	k.User = "(superuser)"
-	k.account.Store(&superuser)
-	k.DB = max(s.repl.Stream.DB(), 0)
+	k.setScope(&superuser)
+	k.User, k.DB = "(superuser)", db
 	k.show()
-	k.mu.Unlock()
 	s.counters.clients.Add(1)
+	return k
+}
+
+// newApplier returns an applier for a connection to the primary, which CLIENT LIST shows.
+func (s *Server) newApplier(in *replica.Input, nc net.Conn) *applier {
+	k := s.newApplierConn(nc, nc.RemoteAddr().String(), nc.LocalAddr().String(), max(s.repl.Stream.DB(), 0))
 	if !s.net.streams.add(k) {
 		nc.Close()
 	}
@@ -71,14 +76,13 @@ func (a *applier) Close() {
 // Need is how many more bytes the incomplete command needs.
 func (a *applier) Need() int { return a.k.parser.Need() }
 
-// Apply runs the commands that are complete; n bytes are new. again: clients are
-// paused now.
+// Apply runs the complete commands in the buffer, of which n bytes are new. again means that a pause has stopped it early.
 func (a *applier) Apply(n int) (again bool, err error) {
 	k := a.k
 	k.mu.Lock() // before the keyspace is entered, as in stream.drive
 	defer k.mu.Unlock()
 	a.s.pool.use(func(w *worker) {
-		a.worker, w.repl.primary, w.repl.applies, w.current = w, a, true, &k.conn
+		a.worker, w.repl.applier, w.current = w, a, &k.conn
 		k.active = w.last
 		if n > 0 {
 			w.meter.countInput(&k.conn, n)
@@ -97,7 +101,7 @@ func (a *applier) Apply(n int) (again bool, err error) {
 		}
 		a.PublishUnapplied()
 		k.show()
-		a.worker, w.repl.primary, w.repl.applies, w.current = nil, nil, false, nil
+		a.worker, w.repl.applier, w.current = nil, nil, nil
 	})
 	return again && err == nil, err
 }
@@ -165,10 +169,7 @@ func (a *applier) runOne(args [][]byte, end int) error {
 		a.endCommand()
 		return nil
 	}
-	spec := w.s.env.Table.Lookup(args[0])
-	if spec == nil {
-		spec = w.s.env.Table.LookupReplicated(&c.Client, args)
-	}
+	spec, _ := resolve(w.s.env.Table, &c.Client, args)
 	if a.diskFailed(spec) {
 		return replica.ErrHalted
 	}
@@ -209,73 +210,57 @@ func (a *applier) passOn() {
 	}
 }
 
-// runBatch runs the commands that the worker has collected, as far as it gets their
-// slots without waiting.
+// runBatch runs the collected commands up to the first whose slot is busy. If that is the first of all, it waits for the slot.
 func (a *applier) runBatch() error {
 	w, c := a.worker, &a.k.conn
-	b := &w.batch
-	if a.diskFailed(b.steps[0].spec) {
+	steps := w.batch.steps[:w.batch.n]
+	if a.diskFailed(steps[0].spec) {
 		return replica.ErrHalted
 	}
-	w.makeRoom(growthUnder(w.s.lim.maxMemory.Load(), b.steps[:b.n]))
-	b.n = a.lockSteps(b.steps[:b.n])
-	steps := b.steps[:b.n]
-	if a.Over() { // since it slept for a slot
-		a.Ran = a.Done
-		w.unlockSteps(steps)
-		return replica.ErrHalted
-	}
-	readAhead(steps)
-	each := w.s.obs.latency.TimeEach() || w.s.env.Usage.Load() != nil
-	w.beginRun(0)
-	for i := range steps {
-		st := &steps[i]
+	timeEach := w.beginBatch(c, steps)
+	ran := 0
+	for ; ran < len(steps) && steps[ran].locked; ran++ {
+		st := &steps[ran]
 		w.bindStep(&c.Client, st)
-		if st.spec != steps[b.run.from].spec || each {
-			w.endRun(c, i)
-			w.beginRun(i)
+		if st.spec != steps[w.batch.run.from].spec || timeEach {
+			w.endRun(c, ran)
+			w.beginRun(ran)
 		}
-		w.w.Buf, w.mark = w.w.Buf[:0], 0
-		c.lastCmd = st.spec
-		w.invoke(c, st.spec, st.args)
+		a.runBound(st.spec, st.args)
 		if len(w.cx.Ready) > 0 {
 			w.serveReady()
 		}
 		a.Parsed, a.Ran = st.end, st.end
 	}
-	w.endRun(c, len(steps))
+	w.endRun(c, ran)
 	w.unlockSteps(steps)
-	if len(w.blocked.deferred) > 0 {
-		w.serveDeferred(c)
+	w.serveDeferred(c)
+	if ran == 0 {
+		return a.runOne(steps[0].args, steps[0].end)
 	}
 	return nil
 }
 
-// lockSteps locks the slots of the first steps, at least of one, and tells how many
-// it got.
-func (a *applier) lockSteps(steps []step) (n int) {
-	ks := a.s.ks
-	for i := range steps {
-		st := &steps[i]
-		st.owner = ks.TryLock(st.key.Slot)
-		st.locked = st.owner
-		for j := 0; j < i && !st.locked; j++ {
-			st.locked = steps[j].owner && steps[j].key.Slot == st.key.Slot
-		}
-		if !st.locked && i == 0 {
-			a.worker.x.LockSlot(st.key.Slot) // nothing is held yet
-			st.owner, st.locked = true, true
-		}
-		if !st.locked {
-			return i
-		}
-		st.key.Part = ks.Part(st.key.DB, st.key.Slot)
-	}
-	return len(steps)
+// runBound runs the bound command, whose slots are locked. It discards the previous reply.
+func (a *applier) runBound(spec *command.Spec, args [][]byte) {
+	w, c := a.worker, &a.k.conn
+	w.w.Buf, w.mark = w.w.Buf[:0], 0
+	c.lastCmd = spec
+	w.cx.BindParts()
+	w.run(c, spec, args)
 }
 
-// diskFailed looks whether the node may apply a command though it could not save
-// its data. It reports false if the node ends for that.
+// halted reports whether replication was stopped while the worker waited for a lock. The current command must not run
+// then, and does not enter the node's stream.
+func (a *applier) halted() bool {
+	if !a.Over() {
+		return false
+	}
+	a.Ran = a.Done
+	return true
+}
+
+// diskFailed applies replica-ignore-disk-write-errors to a command. It reports whether the node exits instead of running it.
 func (a *applier) diskFailed(spec *command.Spec) (end bool) {
 	if denial(a.s.denials.Load())&denyDisk == 0 || spec == nil || !spec.Is(command.Write) && spec != a.s.specs.exec {
 		return false

@@ -1,0 +1,176 @@
+package server
+
+import (
+	"time"
+
+	"clusternode/command"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// This file has the details of the lock stage: which locks a command needs, and which worker runs it.
+
+// longCommand is the estimated duration, in ns, above which a command is offloaded.
+const longCommand = int64(time.Millisecond)
+
+// manyArgs is the number of arguments above which a command without Spec.Cost is offloaded.
+const manyArgs = 5000
+
+// collectSlots sets w.slots to the slots to lock, sorted and without duplicates. A command that will
+// fail with CROSSSLOT needs none.
+func (w *worker) collectSlots(c *conn, spec *command.Spec) {
+	set := w.slots[:0]
+	if spec.Blocks { // its handler takes the locks, and releases them while it waits
+		w.slots = set
+		return
+	}
+	routed := w.s.table.Load() != nil
+	if !routed && (spec.Is(command.PubSub) || c.queues(spec)) {
+		w.slots = set // only routing needs the slots of channels and of a command that is being queued
+		return
+	}
+	for i := range w.cx.Keys {
+		s := w.cx.Keys[i].Slot
+		if i > 0 && s == set[0] {
+			continue
+		}
+		if i > 0 && routed {
+			w.slots = set[:0]
+			return
+		}
+		set = append(set, s)
+	}
+	if len(c.watch.keys)+len(c.multi) > 0 && (spec.Is(command.Immediate) && spec.Name != "watch" && spec.Name != "multi" || spec == w.s.specs.unwatch) {
+		set = c.appendTransactionSlots(w.cx.Env, set, spec == w.s.specs.exec)
+	}
+	if len(set) > 1 {
+		set = slots.Sorted(set)
+	}
+	w.slots = set
+}
+
+// lockOrQueue locks w.slots for an event loop, which never sleeps. If it returns false, c.waiter resumes the connection later.
+func (w *worker) lockOrQueue(c *conn) bool {
+	switch len(w.slots) {
+	case 0:
+		return true
+	case 1:
+		return w.s.ks.LockOrWait(w.slots[0], &c.waiter)
+	}
+	return w.s.ks.LockManyOrWait(w.slots, &c.waiter)
+}
+
+// unlock appends the collected effects to the replication stream, and then releases the locks of w.slots.
+func (w *worker) unlock() {
+	w.appendEffects()
+	switch len(w.slots) {
+	case 0:
+	case 1:
+		w.s.ks.Unlock(w.slots[0])
+	default:
+		w.s.ks.UnlockMany(w.slots)
+	}
+}
+
+// placeSpecial handles the commands that may need more than the locks of their keys. It returns
+// the command that place should run or queue, or nil and a verdict if it has dealt with it.
+func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*command.Spec, verdict) {
+	queueing := c.queues(spec)
+	if spec.Blocks || spec.Lock == command.LockGate {
+		if shared := w.s.routes.Shared(&c.Client, spec, args); shared != nil && queueing {
+			w.reject(c, spec, resp.ErrNotInMulti)
+			return nil, finished
+		} else if shared != nil {
+			spec = shared
+		}
+	}
+	if !queueing {
+		if w.s.bus != nil && !w.pubsub.interested && (spec.Is(command.PubSub) || spec == w.s.specs.exec) {
+			if want := c.wants(spec); want != 0 {
+				return nil, w.placeSubscriber(c, spec, args, want)
+			}
+		}
+		if runsScript(spec) || spec == w.s.specs.exec && c.queuedAny(runsScript) {
+			return nil, w.placeScripts(c, spec, args)
+		}
+		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.specs.exec && c.queuedNeedsGate(w.cx.Env) {
+			return nil, w.placeExclusive(c, spec)
+		}
+		// A command that visits many slots may have to sleep on a lock.
+		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil && !spec.Tries {
+			w.offload(c, args)
+			return nil, finished
+		}
+	} else if runsScript(spec) {
+		if w.compilesSlowly(c, spec, args) {
+			return nil, w.placeLong(c, spec, args)
+		}
+		program, _ := w.s.scripting.findProgram(c, spec, args[1]) // EXEC reports errors
+		spec = w.s.scripting.specFor(spec, program)
+	}
+	return spec, finished
+}
+
+// placeExclusive runs a command under the global lock. While a long command runs, a loop
+// parks the connection instead of waiting for the lock.
+func (w *worker) placeExclusive(c *conn, spec *command.Spec) (v verdict) {
+	w.slots = w.slots[:0]
+	run := func() {
+		w.cx.Now = w.unixMillis()
+		v = w.runLocked(c, spec)
+		w.saveIfFlushed()
+	}
+	if w.l == nil {
+		w.exclusive(run)
+	} else if !w.x.TryExclusive(func() { w.underGate(run); w.appendEffects() }) {
+		c.parked = parkSlot
+		w.s.resumeAfterPins(w.l, c)
+		return setAside
+	}
+	w.serveDeferred(c)
+	return v
+}
+
+// resumeAfterPins resumes a parked connection when no long command runs. New ones are
+// held back until its loop has tried again.
+func (s *Server) resumeAfterPins(l *loop, c *conn) {
+	s.tasks.Go(func() {
+		s.ks.AfterPins(func() bool {
+			l.post(message{kind: messageResume, c: c})
+			s.onLoop(nil, l, func() {})
+			return true
+		})
+	})
+}
+
+// mustPrepareLong reports whether a long command could not just run here: a loop has to
+// offload it, and a pooled worker has to pin itself first. Commands that scan or block
+// let the global lock through by themselves.
+func (w *worker) mustPrepareLong(c *conn, spec *command.Spec) bool {
+	return !w.inGate && (w.l != nil || !c.scope.replays && !w.x.Pinned() && spec.Lock == command.LockKeys && !spec.Blocks)
+}
+
+// isLong estimates whether the bound command would occupy an event loop for too long.
+func (w *worker) isLong(c *conn, spec *command.Spec) bool {
+	if spec == w.s.specs.exec {
+		return w.queuedCost(c) > longCommand
+	}
+	if spec.Cost == nil {
+		return len(w.cx.Args) > manyArgs || c.scope.forwarded && w.cx.CopyCost() > longCommand
+	}
+	w.cx.BindParts()
+	return spec.Cost(&w.cx) > longCommand
+}
+
+// placeLong runs a command that runLocked has found too long.
+func (w *worker) placeLong(c *conn, spec *command.Spec, args [][]byte) verdict {
+	if w.l != nil {
+		w.offload(c, args)
+		return finished
+	}
+	if !w.s.scripting.pin(w.x, c.scope.scriptBudget(c), c.busySignal(spec)) {
+		return w.rejectBusy(c, spec)
+	}
+	defer w.x.Unpin()
+	return w.place(c, spec, args)
+}
