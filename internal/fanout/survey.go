@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/encoding/varint"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -125,10 +126,10 @@ func (n *Node) confirmSurvey(x *command.Ctx, m *message) (answer []byte, err err
 		return nil, nodeDown(n.id(), "has restarted or waited too long")
 	}
 	defer n.endSurvey(m.token)
-	s, d := found.(*survey), decoder{rest: m.payload}
+	s, d := found.(*survey), decoder{Reader: varint.Reader{Rest: m.payload}}
 	split := d.slots()
-	if d.err != nil {
-		return nil, d.err
+	if d.Failed {
+		return nil, errMalformed
 	}
 	for slot := range split.All() {
 		hashes, err := n.hashKeys(x, slot)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/acl"
+	"clusternode/internal/encoding/varint"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -58,34 +59,37 @@ type message struct {
 func (m *message) encode() []byte {
 	b := make([]byte, 0, 256+len(m.payload))
 	b = appendNumber(b, int64(m.op))
-	b = appendBytes(b, m.node)
+	b = varint.AppendBytes(b, m.node)
 	b = appendNumber(b, int64(m.timeout))
-	b = appendBytes(b, m.client.user)
+	b = varint.AppendBytes(b, m.client.user)
 	b = appendBool(b, m.client.tenant)
 	b = appendNumber(b, int64(m.client.db))
-	b = appendBytes(b, m.client.command)
-	b = appendBytes(b, m.client.firstArg)
-	b = appendBytes(b, m.token)
+	b = varint.AppendBytes(b, m.client.command)
+	b = varint.AppendBytes(b, m.client.firstArg)
+	b = varint.AppendBytes(b, m.token)
 	b = appendPosition(b, m.position)
 	b = appendSlots(b, m.slots)
-	b = appendBytes(b, m.service)
-	return appendBytes(b, m.payload)
+	b = varint.AppendBytes(b, m.service)
+	return varint.AppendBytes(b, m.payload)
 }
 
 func decodeMessage(b []byte) (*message, error) {
-	d := decoder{rest: b}
+	d := decoder{Reader: varint.Reader{Rest: b}}
 	m := &message{
 		op:       operation(d.number(math.MaxUint8)),
-		node:     d.string(),
+		node:     d.Text(),
 		timeout:  time.Duration(d.number(math.MaxInt64)),
-		client:   client{user: d.string(), tenant: d.bool(), db: int(d.number(math.MaxInt32)), command: d.string(), firstArg: d.string()},
-		token:    d.string(),
+		client:   client{user: d.Text(), tenant: d.bool(), db: int(d.number(math.MaxInt32)), command: d.Text(), firstArg: d.Text()},
+		token:    d.Text(),
 		position: d.position(),
 		slots:    d.slots(),
-		service:  d.string(),
-		payload:  d.bytes(),
+		service:  d.Text(),
+		payload:  d.Bytes(),
 	}
-	return m, d.err
+	if len(m.payload) > maxPayload {
+		d.Fail()
+	}
+	return m, d.Err(errMalformed)
 }
 
 func (m *message) command() []byte {
@@ -140,26 +144,22 @@ func (r *report) encode() []byte {
 	b = appendNumber(b, int64(len(r.departures)))
 	for _, d := range r.departures {
 		b = appendNumber(b, int64(d.slot))
-		b = appendBytes(b, d.target)
+		b = varint.AppendBytes(b, d.target)
 		b = appendBool(b, d.hasKeys)
 	}
 	return b
 }
 
 func decodeReport(node string, b []byte) (*report, error) {
-	d := decoder{rest: b}
+	d := decoder{Reader: varint.Reader{Rest: b}}
 	r := &report{node: node, position: d.position(), whole: d.slots(), importing: d.slots()}
 	for range d.number(slots.Count) {
-		r.departures = append(r.departures, departure{slot: d.slot(), target: d.string(), hasKeys: d.bool()})
+		r.departures = append(r.departures, departure{slot: d.slot(), target: d.Text(), hasKeys: d.bool()})
 	}
-	return r, d.err
+	return r, d.Err(errMalformed)
 }
 
 func appendNumber(b []byte, n int64) []byte { return binary.AppendUvarint(b, uint64(n)) }
-
-func appendBytes[T string | []byte](b []byte, s T) []byte {
-	return append(appendNumber(b, int64(len(s))), s...)
-}
 
 func appendBool(b []byte, value bool) []byte {
 	if value {
@@ -169,7 +169,7 @@ func appendBool(b []byte, value bool) []byte {
 }
 
 func appendPosition(b []byte, p position) []byte {
-	return appendNumber(appendBytes(b, p.replicationID), p.offset)
+	return appendNumber(varint.AppendBytes(b, p.replicationID), p.offset)
 }
 
 func appendSlots(b []byte, set *slots.Set) []byte {
@@ -181,46 +181,20 @@ func appendSlots(b []byte, set *slots.Set) []byte {
 	return b
 }
 
-// decoder returns zero values after its first error.
-type decoder struct {
-	rest []byte
-	err  error
-}
+type decoder struct{ varint.Reader }
 
-func (d *decoder) fail() { d.rest, d.err = nil, errMalformed }
+func (d *decoder) number(limit int64) int64 { return int64(d.Uint(uint64(limit))) }
 
-func (d *decoder) number(limit int64) int64 {
-	n, size := binary.Uvarint(d.rest)
-	if size <= 0 || n > uint64(limit) {
-		d.fail()
-		return 0
-	}
-	d.rest = d.rest[size:]
-	return int64(n)
-}
-
-func (d *decoder) bytes() []byte {
-	n := int(d.number(maxPayload))
-	if n > len(d.rest) {
-		d.fail()
-		return nil
-	}
-	b := d.rest[:n:n]
-	d.rest = d.rest[n:]
-	return b
-}
-
-func (d *decoder) string() string     { return string(d.bytes()) }
 func (d *decoder) bool() bool         { return d.number(1) == 1 }
 func (d *decoder) slot() slots.Slot   { return slots.Slot(d.number(slots.Count - 1)) }
-func (d *decoder) position() position { return position{d.string(), d.number(math.MaxInt64)} }
+func (d *decoder) position() position { return position{d.Text(), d.number(math.MaxInt64)} }
 
 func (d *decoder) slots() *slots.Set {
 	set, next := new(slots.Set), slots.Slot(0)
 	for range d.number(slots.Count) {
 		r := slots.Range{First: d.slot(), Last: d.slot()}
 		if r.First < next || r.Last < r.First {
-			d.fail()
+			d.Fail()
 			break
 		}
 		set.AddRange(r)

@@ -7,6 +7,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/series"
+	"clusternode/internal/encoding/argscan"
 	"clusternode/internal/errtext"
 )
 
@@ -140,7 +141,7 @@ func increment(c *command.Ctx) error {
 }
 
 func incrementTime(c *command.Ctx) (t int64, automatic bool, err error) {
-	rest, found := words(c.Args[3:]).after("TIMESTAMP")
+	rest, found := argscan.After(words(c.Args[3:]), "TIMESTAMP")
 	if !found {
 		return c.Now, true, nil
 	}

@@ -6,6 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/series"
+	"clusternode/internal/encoding/argscan"
 	"clusternode/resp"
 )
 
@@ -23,7 +24,7 @@ func info(c *command.Ctx) error {
 		return errWrongType
 	}
 	s := series.View(v)
-	_, debug := words(c.Args[2:]).after("DEBUG")
+	_, debug := argscan.After(words(c.Args[2:]), "DEBUG")
 	if debug {
 		c.W.Map(16)
 	} else {

@@ -8,6 +8,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/series"
+	"clusternode/internal/encoding/argscan"
 	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
@@ -42,16 +43,6 @@ func defaults(c *command.Ctx) series.Settings {
 // words are the optional arguments of a command. As in Redis, unknown words are skipped, and the first occurrence of a
 // keyword counts, even among the labels. The commands of a Redis primary would otherwise have another result here.
 type words [][]byte
-
-// after returns the words after a keyword.
-func (w words) after(keyword string) (rest words, found bool) {
-	for i, word := range w {
-		if len(word) == len(keyword) && sketch.Is(word, keyword) {
-			return w[i+1:], true
-		}
-	}
-	return nil, false
-}
 
 // at returns a word, or nil if there are too few.
 func (w words) at(i int) []byte {
@@ -88,7 +79,7 @@ func parseOptions(c *command.Ctx, w words, base series.Settings) (o options, err
 }
 
 func (o *options) parseLabels(w words) error {
-	for w, o.hasLabels = w.after("LABELS"); len(w) >= 2; w = w[2:] {
+	for w, o.hasLabels = argscan.After(w, "LABELS"); len(w) >= 2; w = w[2:] {
 		if len(w[0]) == 0 || len(w[1]) == 0 || bytes.ContainsAny(w[1], "(),") {
 			return errParse + "LABELS"
 		}
@@ -98,7 +89,7 @@ func (o *options) parseLabels(w words) error {
 }
 
 func (o *options) parseSizes(w words) error {
-	if rest, found := w.after("RETENTION"); found {
+	if rest, found := argscan.After(w, "RETENTION"); found {
 		n, ok := resp.ParseInt(rest.at(0))
 		if !ok {
 			return errParse + "RETENTION"
@@ -108,7 +99,7 @@ func (o *options) parseSizes(w words) error {
 		}
 		o.Retention = n
 	}
-	if rest, found := w.after("CHUNK_SIZE"); found {
+	if rest, found := argscan.After(w, "CHUNK_SIZE"); found {
 		n, ok := resp.ParseInt(rest.at(0))
 		if !ok {
 			return errParse + "CHUNK_SIZE"
@@ -122,9 +113,9 @@ func (o *options) parseSizes(w words) error {
 }
 
 func (o *options) parseEncoding(c *command.Ctx, w words) error {
-	switch rest, found := w.after("ENCODING"); {
+	switch rest, found := argscan.After(w, "ENCODING"); {
 	case !found:
-		_, o.Uncompressed = w.after("UNCOMPRESSED") // the older syntax
+		_, o.Uncompressed = argscan.After(w, "UNCOMPRESSED") // the older syntax
 	case len(rest) == 0:
 		return sketch.WrongArity(c)
 	case sketch.Is(rest[0], "UNCOMPRESSED"):
@@ -136,7 +127,7 @@ func (o *options) parseEncoding(c *command.Ctx, w words) error {
 }
 
 func (o *options) parseIgnore(w words) error {
-	rest, found := w.after("IGNORE")
+	rest, found := argscan.After(w, "IGNORE")
 	if !found {
 		return nil
 	}
@@ -153,7 +144,7 @@ func (o *options) parseIgnore(w words) error {
 }
 
 func parsePolicy(w words, keyword string, otherwise series.Policy) (series.Policy, error) {
-	rest, found := w.after(keyword)
+	rest, found := argscan.After(w, keyword)
 	if !found {
 		return otherwise, nil
 	}

@@ -8,6 +8,7 @@ import (
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/aggregator"
 	"clusternode/internal/datatype/timeseries/series"
+	"clusternode/internal/encoding/argscan"
 	"clusternode/resp"
 )
 
@@ -16,7 +17,7 @@ func newRule(kind aggregator.Kind, duration, alignment int64) series.Rule {
 }
 
 func parseRule(c *command.Ctx) (r series.Rule, err error) {
-	args, found := words(c.Args[3:]).after("AGGREGATION")
+	args, found := argscan.After(words(c.Args[3:]), "AGGREGATION")
 	if !found || len(c.Args) < 6 || len(c.Args) > 7 {
 		return r, sketch.WrongArity(c)
 	}

@@ -4,9 +4,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
 
 	"clusternode/command"
 	"clusternode/internal/datatype"
+	"clusternode/internal/encoding/varint"
 	"clusternode/object"
 	"clusternode/resp"
 )
@@ -51,33 +53,21 @@ type chunk []byte
 func (c *chunk) Uint(n uint64) { *c = binary.AppendUvarint(*c, n) }
 
 func (c *chunk) Bytes(b []byte) bool {
-	c.Uint(uint64(len(b)))
-	*c = append(*c, b...)
+	*c = varint.AppendBytes(*c, b)
 	return true
 }
 
-type chunkReader struct{ rest []byte }
+type chunkReader struct{ varint.Reader }
 
-var errChunk = errors.New("invalid chunk")
+var (
+	errChunk      = errors.New("invalid chunk")
+	errShortChunk = fmt.Errorf("%w: it ends too early", errChunk)
+)
 
 func (r *chunkReader) Uint() (uint64, error) {
-	n, size := binary.Uvarint(r.rest)
-	if size <= 0 {
-		return 0, r.Corrupt("it ends too early")
-	}
-	r.rest = r.rest[size:]
-	return n, nil
+	return r.Reader.Uint(math.MaxUint64), r.Err(errShortChunk)
 }
-
-func (r *chunkReader) Bytes() ([]byte, error) {
-	n, err := r.Uint()
-	if err != nil || n > uint64(len(r.rest)) {
-		return nil, r.Corrupt("it ends too early")
-	}
-	b := r.rest[:n]
-	r.rest = r.rest[n:]
-	return b, nil
-}
+func (r *chunkReader) Bytes() ([]byte, error) { return r.Reader.Bytes(), r.Err(errShortChunk) }
 
 func (r *chunkReader) Corrupt(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", errChunk, fmt.Sprintf(format, args...))
@@ -87,7 +77,7 @@ func (r *chunkReader) Corrupt(format string, args ...any) error {
 func (l *loader) loadChunk(in *chunkReader) error {
 	before := l.len()
 	l.withAttributes, l.sequential = true, uint64(before)
-	for l.require(len(in.rest) > 0, "no elements"); l.err == nil && len(in.rest) > 0; {
+	for l.require(len(in.Rest) > 0, "no elements"); l.err == nil && len(in.Rest) > 0; {
 		l.readElement()
 	}
 	for l.err != nil && l.len() > before {
@@ -104,7 +94,7 @@ func vloadchunk(c *command.Ctx) {
 	if !ok {
 		return
 	}
-	in := &chunkReader{c.Args[3]}
+	in := &chunkReader{varint.Reader{Rest: c.Args[3]}}
 	l, count := loader{in: in}, 0
 	if exists {
 		l.set = openBody(b)

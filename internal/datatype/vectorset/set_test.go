@@ -12,6 +12,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/datatype"
+	"clusternode/internal/encoding/varint"
 	"clusternode/object"
 
 	"github.com/stretchr/testify/require"
@@ -264,12 +265,12 @@ func chunksOf(t testing.TB, steps int) (chunks [][]byte, model map[string]string
 func TestChunksAreLoadedWholeOrNotAtAll(t *testing.T) {
 	chunks, model := chunksOf(t, 500)
 	require.Greater(t, len(chunks), 10)
-	header := &chunkReader{chunks[0]}
+	header := &chunkReader{varint.Reader{Rest: chunks[0]}}
 	p, _, _ := (&loader{in: header}).readHeader()
-	chunks[0] = header.rest
+	chunks[0] = header.Rest
 	s, _ := newSet(t, p, 0)
 	load := func(data []byte) error {
-		in := &chunkReader{data}
+		in := &chunkReader{varint.Reader{Rest: data}}
 		return (&loader{in: in, set: s}).loadChunk(in)
 	}
 	for _, data := range chunks {
@@ -287,7 +288,7 @@ func FuzzLoader(f *testing.F) {
 	chunks, _ := chunksOf(f, 12)
 	f.Add(bytes.Join(chunks, nil))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		in := &chunkReader{data}
+		in := &chunkReader{varint.Reader{Rest: data}}
 		l := loader{in: in}
 		p, _, _ := l.readHeader()
 		if l.err != nil {

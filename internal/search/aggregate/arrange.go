@@ -86,7 +86,7 @@ func (a *arranger) encode(dst []byte) []byte {
 }
 
 func (a *arranger) merge(ctx context.Context, d *decoder) error {
-	for len(d.rest) > 0 {
+	for len(d.Rest) > 0 {
 		row := d.row()
 		if len(row.Values) != a.width {
 			return errCorrupt

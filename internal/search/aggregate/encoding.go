@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 
+	"clusternode/internal/encoding/varint"
 	"clusternode/internal/search/expr"
 )
 
@@ -30,17 +31,13 @@ func appendFloats(dst []byte, numbers ...float64) []byte {
 	return dst
 }
 
-func appendString(dst []byte, s string) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
-}
-
 func appendValue(dst []byte, v expr.Value) []byte {
 	dst = append(dst, byte(v.Kind))
 	switch v.Kind {
 	case expr.Number:
 		dst = appendFloats(dst, v.Num)
 	case expr.String:
-		dst = appendString(dst, v.Str)
+		dst = varint.AppendBytes(dst, v.Str)
 	case expr.Array:
 		dst = binary.AppendUvarint(dst, uint64(len(v.List)))
 		for _, element := range v.List {
@@ -52,61 +49,24 @@ func appendValue(dst []byte, v expr.Value) []byte {
 
 // AppendRow encodes a row for another node.
 func AppendRow(dst []byte, row Row) []byte {
-	return appendValue(appendString(dst, row.Key), expr.List(row.Values))
+	return appendValue(varint.AppendBytes(dst, row.Key), expr.List(row.Values))
 }
 
 // ReadRow decodes what AppendRow wrote.
 func ReadRow(src []byte) (row Row, rest []byte, err error) {
-	d := decoder{rest: src}
+	d := decoder{Reader: varint.Reader{Rest: src}}
 	row = d.row()
-	return row, d.rest, d.err
+	return row, d.Rest, d.Err(errCorrupt)
 }
 
-// decoder has no input left after its first error, and then returns zero values.
 type decoder struct {
-	rest  []byte
+	varint.Reader
 	depth int
-	err   error
 }
 
-func (d *decoder) fail() { d.rest, d.err = nil, errCorrupt }
+func (d *decoder) integer() int { return int(d.Uint(math.MaxInt >> 16)) }
 
-func (d *decoder) integer() int {
-	x, n := binary.Uvarint(d.rest)
-	if n <= 0 || x > math.MaxInt>>16 {
-		d.fail()
-		return 0
-	}
-	d.rest = d.rest[n:]
-	return int(x)
-}
-
-// length reads the number of items that follow, each of at least one byte.
-func (d *decoder) length() int {
-	n := d.integer()
-	if n > len(d.rest) {
-		d.fail()
-		return 0
-	}
-	return n
-}
-
-func (d *decoder) float() float64 {
-	if len(d.rest) < 8 {
-		d.fail()
-		return 0
-	}
-	bits := binary.LittleEndian.Uint64(d.rest)
-	d.rest = d.rest[8:]
-	return math.Float64frombits(bits)
-}
-
-func (d *decoder) string() string {
-	n := d.length()
-	s := string(d.rest[:n])
-	d.rest = d.rest[n:]
-	return s
-}
+func (d *decoder) float() float64 { return math.Float64frombits(d.Fixed64()) }
 
 func (d *decoder) value() expr.Value {
 	switch kind := expr.Kind(d.integer()); kind {
@@ -115,25 +75,25 @@ func (d *decoder) value() expr.Value {
 	case expr.Number:
 		return expr.Num(d.float())
 	case expr.String:
-		return expr.Str(d.string())
+		return expr.Str(d.Text())
 	case expr.Array:
 		return d.array()
 	}
-	d.fail()
+	d.Fail()
 	return expr.Value{}
 }
 
 func (d *decoder) array() expr.Value {
 	if d.depth++; d.depth > maxNesting {
-		d.fail()
+		d.Fail()
 	}
-	n := d.length()
+	n := d.Len()
 	elements := make([]expr.Value, 0, min(n, 64))
-	for len(elements) < n && d.err == nil {
+	for len(elements) < n && !d.Failed {
 		elements = append(elements, d.value())
 	}
 	d.depth--
 	return expr.List(elements)
 }
 
-func (d *decoder) row() Row { return Row{Key: d.string(), Values: d.value().List} }
+func (d *decoder) row() Row { return Row{Key: d.Text(), Values: d.value().List} }

@@ -107,7 +107,7 @@ func (g *grouper) encode(dst []byte) []byte {
 const groupMark = 1
 
 func (g *grouper) merge(ctx context.Context, d *decoder) error {
-	for len(d.rest) > 0 {
+	for len(d.Rest) > 0 {
 		if d.integer() != groupMark {
 			return errCorrupt
 		}

@@ -125,7 +125,7 @@ func (s *quantile) encode(dst []byte) []byte {
 }
 
 func (s *quantile) merge(d *decoder) int64 {
-	n := d.length()
+	n := d.Len()
 	for range n {
 		s.numbers = append(s.numbers, d.float())
 	}

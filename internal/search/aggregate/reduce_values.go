@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"clusternode/internal/encoding/hll"
+	"clusternode/internal/encoding/varint"
 	"clusternode/internal/search/expr"
 )
 
@@ -32,7 +33,7 @@ func (s distinct) encode(dst []byte) []byte {
 }
 
 func (s distinct) merge(d *decoder) (grown int64) {
-	for range d.length() {
+	for range d.Len() {
 		grown += s.add(d.value(), nil)
 	}
 	return grown
@@ -56,7 +57,7 @@ func (s list) add(v expr.Value, _ *Row) (grown int64) {
 func (s list) result() expr.Value {
 	values := make([]expr.Value, 0, len(s.distinct))
 	for encoded := range s.distinct {
-		d := decoder{rest: []byte(encoded)}
+		d := decoder{Reader: varint.Reader{Rest: []byte(encoded)}}
 		values = append(values, d.value())
 	}
 	slices.SortFunc(values, expr.Compare)
@@ -80,12 +81,12 @@ func (s *estimate) add(v expr.Value, _ *Row) int64 {
 	return int64(len(s.sketch) - before)
 }
 
-func (s *estimate) encode(dst []byte) []byte { return appendString(dst, string(s.sketch)) }
+func (s *estimate) encode(dst []byte) []byte { return varint.AppendBytes(dst, string(s.sketch)) }
 
 func (s *estimate) merge(d *decoder) int64 {
 	var registers [hll.Registers]byte
-	if other := []byte(d.string()); !hll.Valid(other) || !hll.Merge(&registers, other) {
-		d.fail()
+	if other := []byte(d.Text()); !hll.Valid(other) || !hll.Merge(&registers, other) {
+		d.Fail()
 		return 0
 	}
 	before := len(s.sketch)
@@ -129,10 +130,10 @@ func (s *first) add(v expr.Value, row *Row) int64 {
 }
 
 func (s *first) encode(dst []byte) []byte {
-	return appendString(appendValue(appendValue(dst, s.value), s.sortKey), s.row.Key)
+	return varint.AppendBytes(appendValue(appendValue(dst, s.value), s.sortKey), s.row.Key)
 }
 
-func (s *first) merge(d *decoder) int64 { return s.offer(d.value(), d.value(), Row{Key: d.string()}) }
+func (s *first) merge(d *decoder) int64 { return s.offer(d.value(), d.value(), Row{Key: d.Text()}) }
 
 func (s *first) result() expr.Value {
 	if s.value.Absent() {
@@ -175,7 +176,7 @@ func (s *sample) encode(dst []byte) []byte {
 }
 
 func (s *sample) merge(d *decoder) (grown int64) {
-	for range d.length() {
+	for range d.Len() {
 		grown += s.offer(d.float(), d.value())
 	}
 	return grown

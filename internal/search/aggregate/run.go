@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"unsafe"
 
+	"clusternode/internal/encoding/varint"
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/index"
 )
@@ -144,9 +145,9 @@ func (r *Partial) Encode() []byte { return r.sink.encode(binary.AppendUvarint(ni
 func (p *Plan) Merge(ctx context.Context, parts [][]byte) (*Result, error) {
 	r := p.Shard()
 	for _, part := range parts {
-		d := decoder{rest: part}
+		d := decoder{Reader: varint.Reader{Rest: part}}
 		r.passed += d.integer()
-		if err := cmp.Or(r.sink.merge(ctx, &d), d.err); err != nil {
+		if err := cmp.Or(r.sink.merge(ctx, &d), d.Err(errCorrupt)); err != nil {
 			return nil, err
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"clusternode/internal/encoding/argscan"
 )
 
 // Limits of one pipeline.
@@ -54,7 +56,8 @@ func (s *Steps) Parse(args [][]byte) (used int, err error) {
 	if len(args) == 0 {
 		return 0, nil
 	}
-	a := arguments{step: strings.ToUpper(clip(string(args[0]))), rest: args[1:]}
+	a := arguments{step: strings.ToUpper(clip(string(args[0])))}
+	a.Rest = args[1:]
 	var next step
 	switch a.step {
 	case "LOAD":
@@ -76,11 +79,11 @@ func (s *Steps) Parse(args [][]byte) (used int, err error) {
 	if len(s.list) == maxSteps {
 		a.fail(fmt.Sprintf("a pipeline can have at most %d steps", maxSteps))
 	}
-	if a.err != nil {
-		return 0, a.err
+	if a.Err != nil {
+		return 0, a.Err
 	}
 	s.add(next)
-	return len(args) - len(a.rest), nil
+	return len(args) - len(a.Rest), nil
 }
 
 // add appends a step. As in Redis, the first SORTBY takes effect before a LIMIT directly ahead of it.
@@ -106,39 +109,17 @@ func clip(s string) string { return s[:min(len(s), 64)] }
 
 // arguments reads the arguments of one step. It has none left after its first error.
 type arguments struct {
+	argscan.Scanner[[]byte]
 	step string
-	rest [][]byte
-	err  error
 }
 
 func badArguments(name, reason string) error {
 	return fmt.Errorf("%s for %s: %s", "Bad arguments", clip(name), reason)
 }
 
-func (a *arguments) fail(reason string) {
-	if a.err == nil {
-		a.err = badArguments(a.step, reason)
-	}
-	a.rest = nil
-}
+func (a *arguments) fail(reason string) { a.Fail(badArguments(a.step, reason)) }
 
-func (a *arguments) next() string {
-	if len(a.rest) == 0 {
-		a.fail("an argument is missing")
-		return ""
-	}
-	arg := a.rest[0]
-	a.rest = a.rest[1:]
-	return string(arg)
-}
-
-func (a *arguments) accept(word string) bool {
-	found := len(a.rest) > 0 && strings.EqualFold(string(a.rest[0]), word)
-	if found {
-		a.rest = a.rest[1:]
-	}
-	return found
-}
+func (a *arguments) next() string { return a.Next(func() { a.fail("an argument is missing") }) }
 
 // count reads a number. It caps that, so that the sum of two cannot overflow.
 func (a *arguments) count() int {
@@ -158,14 +139,14 @@ func (a *arguments) list() []string {
 		a.fail(fmt.Sprintf("a list can have at most %d arguments", maxProperties))
 	}
 	var list []string
-	for len(list) < n && a.err == nil {
+	for len(list) < n && a.Err == nil {
 		list = append(list, a.next())
 	}
 	return list
 }
 
 func (a *arguments) alias(otherwise string) string {
-	if a.accept("AS") {
+	if a.Accept("AS") {
 		return a.next()
 	}
 	return otherwise
@@ -174,7 +155,7 @@ func (a *arguments) alias(otherwise string) string {
 func bare(property string) string { return strings.TrimPrefix(property, "@") }
 
 func (a *arguments) load() loadStep {
-	if a.accept("*") {
+	if a.Accept("*") {
 		return loadStep{all: true}
 	}
 	var s loadStep
@@ -199,7 +180,7 @@ func (a *arguments) group() groupStep {
 			a.fail("write `@" + clip(property) + "` to name a property")
 		}
 	}
-	for a.accept("REDUCE") {
+	for a.Accept("REDUCE") {
 		call := reduceCall{name: strings.ToUpper(a.next()), args: a.list()}
 		generated := strings.ReplaceAll(call.name+strings.Join(call.args, ","), "@", "")
 		call.as = a.alias("__generated_alias" + strings.ToLower(generated))
@@ -221,7 +202,7 @@ func (a *arguments) sort() sortStep {
 			a.fail("expected a @property, ASC or DESC instead of `" + clip(arg) + "`")
 		}
 	}
-	if a.accept("MAX") {
+	if a.Accept("MAX") {
 		s.max = a.count()
 	}
 	return s

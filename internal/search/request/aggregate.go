@@ -23,7 +23,7 @@ type WithCursor struct {
 
 // ParseAggregate parses the arguments of FT.AGGREGATE after the index.
 func ParseAggregate(args [][]byte) (*Aggregate, error) {
-	s := &scanner{args: args, option: "the query"}
+	s := scan(args, "the query")
 	r := &Aggregate{}
 	r.Query = s.text()
 	for s.more() {
@@ -37,17 +37,17 @@ func ParseAggregate(args [][]byte) (*Aggregate, error) {
 			r.option(s)
 		}
 	}
-	return r, s.err
+	return r, s.Err
 }
 
 // step consumes a step of a pipeline, and reports whether there was one.
 func (s *scanner) step(steps *aggregate.Steps) bool {
-	used, err := steps.Parse(s.args)
+	used, err := steps.Parse(s.Rest)
 	if err != nil {
 		s.fail("%w", err)
 		return true
 	}
-	s.args = s.args[used:]
+	s.Rest = s.Rest[used:]
 	return used > 0
 }
 
@@ -75,7 +75,7 @@ type Cursor struct {
 
 // ParseCursor parses the arguments of FT.CURSOR, from the subcommand on.
 func ParseCursor(args [][]byte) (Cursor, error) {
-	s := &scanner{args: args}
+	s := scan(args, "")
 	r := Cursor{Delete: s.accept("DEL")}
 	if !r.Delete && !s.accept("READ") {
 		s.fail("FT.CURSOR %s is not supported. Use READ or DEL", s.name())
@@ -90,5 +90,5 @@ func ParseCursor(args [][]byte) (Cursor, error) {
 		r.Count = s.integer(0)
 	}
 	s.unknown()
-	return r, s.err
+	return r, s.Err
 }

@@ -117,7 +117,7 @@ type Profile struct {
 
 // ParseProfile parses the arguments of FT.PROFILE after the index.
 func ParseProfile(args [][]byte) (Profile, error) {
-	s := &scanner{args: args}
+	s := scan(args, "")
 	var p Profile
 	switch {
 	case s.accept("SEARCH"):
@@ -131,6 +131,6 @@ func ParseProfile(args [][]byte) (Profile, error) {
 	}
 	p.Limited = s.accept("LIMITED")
 	s.expect("QUERY")
-	p.Args = s.args
-	return p, s.err
+	p.Args = s.Rest
+	return p, s.Err
 }

@@ -45,7 +45,7 @@ type Combine struct {
 
 // ParseHybrid parses the arguments of FT.HYBRID after the index.
 func ParseHybrid(args [][]byte) (*Hybrid, error) {
-	s := &scanner{args: args}
+	s := scan(args, "")
 	r := &Hybrid{
 		Similarity: Similarity{K: 10, Filter: "*"},
 		Combine:    Combine{Window: 20, Constant: 60, Alpha: 0.3, Beta: 0.7},
@@ -53,7 +53,7 @@ func ParseHybrid(args [][]byte) (*Hybrid, error) {
 	s.accept("2") // some clients send the number of subqueries
 	s.expect("SEARCH")
 	r.Query = s.text()
-	for s.more() && !s.at("VSIM") {
+	for s.more() && !s.At("VSIM") {
 		if s.accept("YIELD_SCORE_AS") {
 			r.TextScoreAs = s.text()
 		} else {
@@ -72,23 +72,23 @@ func ParseHybrid(args [][]byte) (*Hybrid, error) {
 		case s.accept("WITHCURSOR"):
 			r.Cursor = parseWithCursor(s)
 		case s.step(&r.Steps):
-			limited = limited || before.at("LIMIT")
+			limited = limited || before.At("LIMIT")
 			if before.accept("LOAD") {
-				for len(before.args) > len(s.args) {
+				for len(before.Rest) > len(s.Rest) {
 					r.Loaded = append(r.Loaded, strings.TrimPrefix(before.text(), "@"))
 				}
 			}
-		case s.at("PARAMS"), s.at("TIMEOUT"), s.at("DIALECT"), s.at("FORMAT"), s.at("EXPLAINSCORE"):
+		case s.At("PARAMS"), s.At("TIMEOUT"), s.At("DIALECT"), s.At("FORMAT"), s.At("EXPLAINSCORE"):
 			r.option(s)
 		default:
 			s.unknown()
 		}
 	}
 	if !limited && r.Cursor == nil {
-		s.args = [][]byte{[]byte("LIMIT"), []byte("0"), []byte(strconv.Itoa(DefaultLimit))}
+		s.Rest = [][]byte{[]byte("LIMIT"), []byte("0"), []byte(strconv.Itoa(DefaultLimit))}
 		s.step(&r.Steps)
 	}
-	return r, s.err
+	return r, s.Err
 }
 
 func (v *Similarity) parse(s *scanner) {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"math"
 	"strconv"
-	"strings"
 	"time"
 
+	"clusternode/internal/encoding/argscan"
 	"clusternode/resp"
 )
 
@@ -18,40 +18,33 @@ const maxKeyword = 32
 
 // A scanner consumes arguments. After its first error it has no more of them, and returns zeros.
 type scanner struct {
-	args   [][]byte
+	argscan.Scanner[[]byte]
 	option string // the last keyword, for errors
-	err    error
 }
 
-func (s *scanner) more() bool { return len(s.args) > 0 }
-
-func (s *scanner) fail(format string, values ...any) {
-	if s.err == nil {
-		s.err = fmt.Errorf(format, values...)
-	}
-	s.args = nil
+func scan(args [][]byte, option string) *scanner {
+	return &scanner{argscan.Scanner[[]byte]{Rest: args}, option}
 }
+
+func (s *scanner) more() bool { return len(s.Rest) > 0 }
+
+func (s *scanner) fail(format string, values ...any) { s.Fail(fmt.Errorf(format, values...)) }
 
 func (s *scanner) bad(reason string) { s.fail("Bad arguments for %s: %s", s.option, reason) }
 
 func (s *scanner) unknown() {
 	if s.more() {
-		s.fail("Unknown argument `%s`", resp.Quoted(s.args[0]))
+		s.fail("Unknown argument `%s`", resp.Quoted(s.Rest[0]))
 	}
 }
 
 // accept consumes the next argument if it is the keyword.
 func (s *scanner) accept(keyword string) bool {
-	if !s.at(keyword) {
+	if !s.Accept(keyword) {
 		return false
 	}
 	s.option = keyword
-	s.args = s.args[1:]
 	return true
-}
-
-func (s *scanner) at(keyword string) bool {
-	return s.more() && len(s.args[0]) == len(keyword) && strings.EqualFold(string(s.args[0]), keyword)
 }
 
 func (s *scanner) expect(keyword string) {
@@ -64,18 +57,12 @@ func (s *scanner) atInteger() bool {
 	if !s.more() {
 		return false
 	}
-	_, ok := resp.ParseInt(s.args[0])
+	_, ok := resp.ParseInt(s.Rest[0])
 	return ok
 }
 
 func (s *scanner) text() string {
-	if !s.more() {
-		s.bad("Expected an argument, but none provided")
-		return ""
-	}
-	arg := s.args[0]
-	s.args = s.args[1:]
-	return string(arg)
+	return s.Next(func() { s.bad("Expected an argument, but none provided") })
 }
 
 // name consumes the name of a scorer or a language.
@@ -117,16 +104,16 @@ func (s *scanner) nonNegative() float64 {
 // counted consumes a count, and calls item until that many arguments are consumed.
 func (s *scanner) counted(item func()) {
 	n := s.integer(0)
-	if n > len(s.args) {
+	if n > len(s.Rest) {
 		s.bad("Expected an argument, but none provided")
 		return
 	}
-	rest := s.args[n:]
-	for s.args = s.args[:n]; s.more(); {
+	rest := s.Rest[n:]
+	for s.Rest = s.Rest[:n]; s.more(); {
 		item()
 	}
-	if s.err == nil {
-		s.args = rest
+	if s.Err == nil {
+		s.Rest = rest
 	}
 }
 

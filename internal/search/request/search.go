@@ -43,7 +43,7 @@ type Highlight struct {
 
 // ParseSearch parses the arguments of FT.SEARCH after the index.
 func ParseSearch(args [][]byte) (*Search, error) {
-	s := &scanner{args: args, option: "the query"}
+	s := scan(args, "the query")
 	r := &Search{Count: DefaultLimit}
 	r.Query = s.text()
 	for s.more() {
@@ -52,7 +52,7 @@ func ParseSearch(args [][]byte) (*Search, error) {
 	if r.ExplainScore && !r.WithScores {
 		s.fail("EXPLAINSCORE must be accompanied with WITHSCORES")
 	}
-	return r, s.err
+	return r, s.Err
 }
 
 func (r *Search) option(s *scanner) {

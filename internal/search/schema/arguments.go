@@ -5,35 +5,22 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/encoding/argscan"
 	"clusternode/internal/errtext"
 )
 
 // arguments reads the words of a command. The first error sticks, and ends the input.
-type arguments struct {
-	rest []string
-	err  error
-}
+type arguments struct{ argscan.Scanner[string] }
 
-func (a *arguments) fail(format string, args ...any) {
-	if a.err == nil {
-		a.err = errtext.Phrase("ERR "+format, args...)
-	}
-	a.rest = nil
-}
+func (a *arguments) fail(format string, args ...any) { a.Fail(errtext.Phrase("ERR "+format, args...)) }
 
 // has reports whether the word at an offset is one of the keywords.
 func (a *arguments) has(offset int, keywords ...string) bool {
-	return offset < len(a.rest) && slices.Contains(keywords, strings.ToUpper(a.rest[offset]))
+	return offset < len(a.Rest) && slices.Contains(keywords, strings.ToUpper(a.Rest[offset]))
 }
 
-// accept consumes the next word if it is the keyword.
-func (a *arguments) accept(keyword string) bool {
-	if !a.has(0, keyword) {
-		return false
-	}
-	a.rest = a.rest[1:]
-	return true
-}
+// accept consumes the next word if it is the keyword. Stored definitions depend on the case folding of has.
+func (a *arguments) accept(keyword string) bool { return a.has(0, keyword) && a.Accept(a.Rest[0]) }
 
 // acceptFlag consumes the next word if it is an allowed flag, and sets that.
 func (a *arguments) acceptFlag(flags []flag) bool {
@@ -47,13 +34,7 @@ func (a *arguments) acceptFlag(flags []flag) bool {
 }
 
 func (a *arguments) value(option string) string {
-	if len(a.rest) == 0 {
-		a.fail("%s needs a value", option)
-		return ""
-	}
-	word := a.rest[0]
-	a.rest = a.rest[1:]
-	return word
+	return a.Next(func() { a.fail("%s needs a value", option) })
 }
 
 func (a *arguments) integer(option string, lowest, highest int) int {
@@ -88,11 +69,11 @@ func (a *arguments) choice(option string, keywords []string) int {
 // list reads a count, and returns a copy of that many words.
 func (a *arguments) list(option string, limit int) []string {
 	n := a.integer("The count of "+option, 0, limit)
-	if n > len(a.rest) {
-		a.fail("The count of %s is %d, but it is followed by %s", option, n, errtext.Count(len(a.rest), "argument"))
+	if n > len(a.Rest) {
+		a.fail("The count of %s is %d, but it is followed by %s", option, n, errtext.Count(len(a.Rest), "argument"))
 		return nil
 	}
-	words := append([]string(nil), a.rest[:n]...)
-	a.rest = a.rest[n:]
+	words := append([]string(nil), a.Rest[:n]...)
+	a.Rest = a.Rest[n:]
 	return words
 }

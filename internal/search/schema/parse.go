@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/internal/encoding/argscan"
 	"clusternode/internal/errtext"
 )
 
@@ -33,8 +34,8 @@ func ParseForeign(name string, args []string) (d *Definition, unsupported, err e
 		return nil, nil, err
 	}
 	d = &Definition{Name: name, Language: DefaultLanguage, Score: 1}
-	a := &arguments{rest: args}
-	for a.err == nil && !a.accept("SCHEMA") {
+	a := &arguments{argscan.Scanner[string]{Rest: args}}
+	for a.Err == nil && !a.accept("SCHEMA") {
 		switch {
 		case a.accept("SKIPINITIALSCAN"):
 			unsupported = ErrSkipInitialScan
@@ -45,14 +46,14 @@ func ParseForeign(name string, args []string) (d *Definition, unsupported, err e
 			d.readOption(a)
 		}
 	}
-	if a.err != nil {
-		return nil, nil, a.err
+	if a.Err != nil {
+		return nil, nil, a.Err
 	}
 	if len(d.Prefixes) == 0 {
 		d.Prefixes = []string{""}
 	}
 	d.NoHighlight = d.NoHighlight || d.NoOffsets
-	d, err = d.WithFields(a.rest)
+	d, err = d.WithFields(a.Rest)
 	return d, unsupported, err
 }
 
@@ -66,7 +67,7 @@ func CheckName(what, name string) error {
 
 func (d *Definition) readOption(a *arguments) {
 	switch {
-	case len(a.rest) == 0:
+	case len(a.Rest) == 0:
 		a.fail("No schema found: the fields must follow the word SCHEMA")
 	case a.acceptFlag(d.flags()):
 	case a.accept("MAXTEXTFIELDS"): // every index can grow to MaxTextFields
@@ -98,7 +99,7 @@ func (d *Definition) readOption(a *arguments) {
 	case a.accept("INDEXALL"): // it speeds up the query * in Redis; here every index lists its documents
 		a.choice("INDEXALL", []string{"ENABLE", "DISABLE"})
 	default:
-		a.fail("Unknown argument %.100q before SCHEMA", a.rest[0])
+		a.fail("Unknown argument %.100q before SCHEMA", a.Rest[0])
 	}
 }
 
@@ -106,11 +107,11 @@ func (d *Definition) readOption(a *arguments) {
 func (d *Definition) WithFields(args []string) (*Definition, error) {
 	next := *d
 	next.Fields = slices.Clone(d.Fields)
-	a := &arguments{rest: args}
+	a := &arguments{argscan.Scanner[string]{Rest: args}}
 	if len(args) == 0 {
 		a.fail("The schema needs at least one field")
 	}
-	for len(a.rest) > 0 {
+	for len(a.Rest) > 0 {
 		f := readField(a, d.On)
 		switch {
 		case next.FieldIndex(f.Name) >= 0:
@@ -125,8 +126,8 @@ func (d *Definition) WithFields(args []string) (*Definition, error) {
 	if next.size() > MaxSize {
 		a.fail("The definition of an index is limited to %d bytes", MaxSize)
 	}
-	if a.err != nil {
-		return nil, a.err
+	if a.Err != nil {
+		return nil, a.Err
 	}
 	return &next, nil
 }

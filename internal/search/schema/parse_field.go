@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"clusternode/internal/encoding/argscan"
 )
 
 // maxVectorArguments is far more than there are attributes.
@@ -82,9 +84,9 @@ func readVector(a *arguments) VectorOptions {
 	if v.Algorithm == HNSW {
 		v = VectorOptions{Algorithm: HNSW, M: defaultM, EFConstruction: defaultEFConstruction, EFRuntime: DefaultEFRuntime, Epsilon: DefaultEpsilon}
 	}
-	attributes := &arguments{rest: a.list("the vector attributes", maxVectorArguments)}
+	attributes := &arguments{argscan.Scanner[string]{Rest: a.list("the vector attributes", maxVectorArguments)}}
 	var given []string
-	for len(attributes.rest) > 0 {
+	for len(attributes.Rest) > 0 {
 		name := strings.ToUpper(attributes.value("VECTOR"))
 		v.readAttribute(attributes, name)
 		given = append(given, name)
@@ -94,7 +96,7 @@ func readVector(a *arguments) VectorOptions {
 			attributes.fail("A VECTOR field needs the attribute %s. The count after %s includes both names and values", name, v.Algorithm)
 		}
 	}
-	if a.err == nil && attributes.err != nil {
+	if a.Err == nil && attributes.Err != nil {
 		*a = *attributes
 	}
 	return v

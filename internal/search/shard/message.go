@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"clusternode/internal/encoding/varint"
 	"clusternode/internal/search/aggregate"
 	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/index"
@@ -27,9 +28,9 @@ type Message interface{ code(*coder) }
 
 // Encode returns the bytes of a message.
 func Encode(m Message) []byte {
-	c := coder{data: append(make([]byte, 0, 256), formatVersion)}
+	c := coder{Reader: varint.Reader{Rest: append(make([]byte, 0, 256), formatVersion)}}
 	m.code(&c)
-	return c.data
+	return c.Rest
 }
 
 // Decode fills an empty message, which then refers to data.
@@ -40,7 +41,7 @@ func Decode(data []byte, m Message) error {
 	if data[0] != formatVersion {
 		return fmt.Errorf("another node uses version %d of the search messages, and this one %d. Finish the upgrade", data[0], formatVersion)
 	}
-	c := coder{data: data[1:], reading: true}
+	c := coder{Reader: varint.Reader{Rest: data[1:]}, reading: true}
 	m.code(&c)
 	return c.finish()
 }
@@ -139,12 +140,12 @@ func codeDocument(c *coder, document **Document) {
 	switch {
 	case d.state == matched || d.state == gone:
 	case c.reading:
-		row, rest, err := aggregate.ReadRow(c.data)
+		row, rest, err := aggregate.ReadRow(c.Rest)
 		d.Values = row.Values
-		c.data = rest
+		c.Rest = rest
 		c.check(err == nil)
 	default:
-		c.data = aggregate.AppendRow(c.data, aggregate.Row{Values: d.Values})
+		c.Rest = aggregate.AppendRow(c.Rest, aggregate.Row{Values: d.Values})
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"clusternode/internal/datatype/timeseries/aggregator"
 	"clusternode/internal/datatype/timeseries/labels"
 	"clusternode/internal/datatype/timeseries/ranges"
+	"clusternode/internal/encoding/argscan"
 )
 
 // The commands.
@@ -53,7 +54,7 @@ func parse(command string, args [][]byte) (q *request, err error) {
 
 // cut splits arguments at a keyword.
 func cut(args [][]byte, keyword string) (before, after [][]byte, found bool) {
-	if at := ranges.Find(args, keyword); at >= 0 {
+	if at := argscan.Find(args, keyword); at >= 0 {
 		return args[:at], args[at+1:], true
 	}
 	return args, nil, false
@@ -64,7 +65,7 @@ func (q *request) parseGet(args [][]byte) (err error) {
 	if !found {
 		return ranges.ErrArity
 	}
-	q.options.Latest = ranges.Find(options, "latest") >= 0
+	q.options.Latest = argscan.Find(options, "latest") >= 0
 	if err := q.parseLabels(options); err != nil {
 		return err
 	}
@@ -86,7 +87,7 @@ func (q *request) parseRange(args [][]byte) (err error) {
 	if err := q.parseLabels(options); err != nil {
 		return err
 	}
-	if ranges.Find(options, "groupby") >= 0 {
+	if argscan.Find(options, "groupby") >= 0 {
 		return ranges.Error("GROUPBY should always come after filter")
 	}
 	filter, grouping, grouped := cut(rest, "groupby")
@@ -117,7 +118,7 @@ func (q *request) parseRange(args [][]byte) (err error) {
 var selectionEnds = []string{"aggregation", "count", "filter_by_ts", "filter_by_value", "groupby", "limit", "reduce"}
 
 func (q *request) parseLabels(options [][]byte) error {
-	q.withLabels = ranges.Find(options, "withlabels") >= 0
+	q.withLabels = argscan.Find(options, "withlabels") >= 0
 	_, names, found := cut(options, "selected_labels")
 	for _, keyword := range selectionEnds {
 		names, _, _ = cut(names, keyword)

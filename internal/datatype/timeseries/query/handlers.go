@@ -5,10 +5,11 @@ import (
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/ranges"
 	"clusternode/internal/datatype/timeseries/series"
+	"clusternode/internal/encoding/argscan"
 	"clusternode/resp"
 )
 
-func hasLatest(args [][]byte) bool { return len(args) > 2 && ranges.Find(args[2:], "latest") >= 0 }
+func hasLatest(args [][]byte) bool { return len(args) > 2 && argscan.Find(args[2:], "latest") >= 0 }
 
 // Fail replies with an error of package ranges, or any other whose text is a reply.
 func Fail(c *command.Ctx, err error) {

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/aggregator"
+	"clusternode/internal/encoding/argscan"
 	"clusternode/resp"
 )
 
@@ -41,25 +42,9 @@ type Options struct {
 // Width is the number of values in a row.
 func (o *Options) Width() int { return max(len(o.Aggregators), 1) }
 
-// Find returns the position of a keyword, or -1.
-func Find(args [][]byte, keyword string) int {
-	for i, arg := range args {
-		if len(arg) == len(keyword) && sketch.Is(arg, keyword) {
-			return i
-		}
-	}
-	return -1
-}
-
-// after returns the arguments that follow a keyword.
-func after(args [][]byte, keyword string) (rest [][]byte, found bool) {
-	at := Find(args, keyword)
-	return args[at+1:], at >= 0
-}
-
 // Parse reads a query. Like Redis, it looks for the first occurrence of each keyword, and skips other words.
 func Parse(from, to []byte, args [][]byte, reverse bool) (Options, error) {
-	o := Options{To: math.MaxInt64, Count: math.MaxInt64, Reverse: reverse, Latest: Find(args, "latest") >= 0}
+	o := Options{To: math.MaxInt64, Count: math.MaxInt64, Reverse: reverse, Latest: argscan.Find(args, "latest") >= 0}
 	hasFrom, hasTo := string(from) != "-", string(to) != "+"
 	var ok bool
 	if hasFrom {
@@ -94,9 +79,9 @@ func parseTimestamp(arg []byte) (int64, bool) {
 }
 
 func (o *Options) parseCount(args [][]byte) error {
-	rest, ok := after(args, "count")
-	if at := Find(args, "aggregation"); ok && at >= 0 && len(rest) == len(args)-at-2 { // the aggregator of that name
-		rest, ok = after(rest, "count")
+	rest, ok := argscan.After(args, "count")
+	if at := argscan.Find(args, "aggregation"); ok && at >= 0 && len(rest) == len(args)-at-2 { // the aggregator of that name
+		rest, ok = argscan.After(rest, "count")
 	}
 	if !ok {
 		return nil
@@ -114,7 +99,7 @@ func (o *Options) parseCount(args [][]byte) error {
 }
 
 func (o *Options) parseAggregation(args [][]byte) error {
-	at := Find(args, "aggregation")
+	at := argscan.Find(args, "aggregation")
 	if at < 0 {
 		return nil
 	}
@@ -131,13 +116,13 @@ func (o *Options) parseAggregation(args [][]byte) error {
 	if o.duration <= 0 {
 		return Error("bucketDuration must be greater than zero")
 	}
-	if i := Find(args, "empty"); i >= 0 {
+	if i := argscan.Find(args, "empty"); i >= 0 {
 		if i != at+3 && i != at+5 {
 			return Error("EMPTY flag should be the 3rd or 5th flag after AGGREGATION flag")
 		}
 		o.empty = true
 	}
-	switch i := Find(args, "buckettimestamp"); {
+	switch i := argscan.Find(args, "buckettimestamp"); {
 	case i < 0:
 	case i != at+3 && i != at+4:
 		return Error("BUCKETTIMESTAMP flag should be the 3rd or 4th flag after AGGREGATION flag")
@@ -173,7 +158,7 @@ func (o *Options) parseAggregators(list []byte) error {
 }
 
 func (o *Options) parseAlignment(args [][]byte, hasFrom, hasTo bool) error {
-	rest, ok := after(args, "align")
+	rest, ok := argscan.After(args, "align")
 	switch {
 	case !ok:
 		return nil
@@ -200,7 +185,7 @@ func (o *Options) parseAlignment(args [][]byte, hasFrom, hasTo bool) error {
 }
 
 func (o *Options) parseValueFilter(args [][]byte) error {
-	rest, ok := after(args, "filter_by_value")
+	rest, ok := argscan.After(args, "filter_by_value")
 	if !ok {
 		return nil
 	}
@@ -218,7 +203,7 @@ func (o *Options) parseValueFilter(args [][]byte) error {
 }
 
 func (o *Options) parseTimestampFilter(args [][]byte) error {
-	rest, found := after(args, "filter_by_ts")
+	rest, found := argscan.After(args, "filter_by_ts")
 	if !found {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/timeseries/aggregator"
 	"clusternode/internal/datatype/timeseries/chunk"
+	"clusternode/internal/encoding/varint"
 	"clusternode/object"
 )
 
@@ -81,7 +82,7 @@ func (l *loader) labels(m *metadata) {
 		if !l.Require(len(m.labels)+len(s) <= maxMetadata, "the labels are too long") {
 			return
 		}
-		m.labels = appendString(m.labels, s)
+		m.labels = varint.AppendBytes(m.labels, s)
 	}
 }
 

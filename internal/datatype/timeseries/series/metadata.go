@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"clusternode/internal/datatype/timeseries/aggregator"
+	"clusternode/internal/encoding/varint"
 	"clusternode/object"
 )
 
@@ -80,10 +81,6 @@ func (s Series) Label(name []byte) (value []byte, ok bool) {
 
 func (s Series) packedLabels() []byte { return s.rest()[s.header().labelsAt:s.header().tailAt] }
 
-func appendString(dst, s []byte) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
-}
-
 func cutString(b []byte) (s, rest []byte) {
 	n, width := binary.Uvarint(b)
 	return b[width:][:n:n], b[width:][n:]
@@ -143,7 +140,7 @@ func (e *Editor) SetLabels(labels []Label) error {
 	m := e.metadata()
 	m.labels, m.labelCount = nil, len(labels)
 	for _, l := range labels {
-		m.labels = appendString(appendString(m.labels, l.Name), l.Value)
+		m.labels = varint.AppendBytes(varint.AppendBytes(m.labels, l.Name), l.Value)
 	}
 	return e.setMetadata(m)
 }

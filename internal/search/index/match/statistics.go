@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strconv"
+
+	"clusternode/internal/encoding/varint"
 )
 
 // A count is remembered if it took at least minRemembered postings.
@@ -44,23 +46,19 @@ func (s *Statistics) Add(other *Statistics) {
 	}
 }
 
-func appendString(dst []byte, s string) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
-}
-
 // MarshalBinary implements encoding.BinaryMarshaler.
 func (s *Statistics) MarshalBinary() ([]byte, error) {
 	out := binary.AppendUvarint(nil, uint64(s.Documents))
 	out = binary.AppendUvarint(out, uint64(s.Length))
 	out = binary.AppendUvarint(out, uint64(len(s.Frequencies)))
 	for name, n := range s.Frequencies {
-		out = binary.AppendUvarint(appendString(out, name), uint64(n))
+		out = binary.AppendUvarint(varint.AppendBytes(out, name), uint64(n))
 	}
 	out = binary.AppendUvarint(out, uint64(len(s.Expansions)))
 	for name, words := range s.Expansions {
-		out = binary.AppendUvarint(appendString(out, name), uint64(len(words)))
+		out = binary.AppendUvarint(varint.AppendBytes(out, name), uint64(len(words)))
 		for _, word := range words {
-			out = appendString(out, word)
+			out = varint.AppendBytes(out, word)
 		}
 	}
 	return out, nil
@@ -68,49 +66,24 @@ func (s *Statistics) MarshalBinary() ([]byte, error) {
 
 // UnmarshalBinary implements encoding.BinaryUnmarshaler.
 func (s *Statistics) UnmarshalBinary(data []byte) error {
-	d := decoder{rest: data}
-	*s = Statistics{Documents: d.number(), Length: d.number()}
+	d := varint.Reader{Rest: data}
+	number := func() int64 { return int64(d.Uint(math.MaxInt64)) }
+	*s = Statistics{Documents: number(), Length: number()}
 	s.makeMaps()
-	for n := d.number(); n > 0 && !d.failed; n-- {
-		name := d.text()
-		s.Frequencies[name] = d.number()
+	for n := number(); n > 0 && !d.Failed; n-- {
+		name := d.Text()
+		s.Frequencies[name] = number()
 	}
-	for n := d.number(); n > 0 && !d.failed; n-- {
-		name := d.text()
-		for words := d.number(); words > 0 && !d.failed; words-- {
-			s.Expansions[name] = append(s.Expansions[name], d.text())
+	for n := number(); n > 0 && !d.Failed; n-- {
+		name := d.Text()
+		for words := number(); words > 0 && !d.Failed; words-- {
+			s.Expansions[name] = append(s.Expansions[name], d.Text())
 		}
 	}
-	if d.failed || len(d.rest) > 0 {
+	if d.Failed || len(d.Rest) > 0 {
 		return errors.New("invalid term statistics")
 	}
 	return nil
-}
-
-type decoder struct {
-	rest   []byte
-	failed bool
-}
-
-func (d *decoder) number() int64 {
-	n, size := binary.Uvarint(d.rest)
-	if size <= 0 || n > math.MaxInt64 {
-		d.failed = true
-		return 0
-	}
-	d.rest = d.rest[size:]
-	return int64(n)
-}
-
-func (d *decoder) text() string {
-	n := d.number()
-	if n > int64(len(d.rest)) {
-		d.failed = true
-		return ""
-	}
-	s := string(d.rest[:n])
-	d.rest = d.rest[n:]
-	return s
 }
 
 // Statistics describes the corpus. Frequencies are needed only for scores.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"clusternode/internal/encoding/varint"
 	"clusternode/internal/search/index/segment"
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/schema"
@@ -72,9 +73,9 @@ func (s *wordSet) name() string {
 	for _, field := range s.fields {
 		name = binary.AppendUvarint(name, uint64(field))
 	}
-	name = appendString(appendString(name, s.stem), s.except)
+	name = varint.AppendBytes(varint.AppendBytes(name, s.stem), s.except)
 	for _, word := range s.words {
-		name = appendString(name, word)
+		name = varint.AppendBytes(name, word)
 	}
 	return string(name)
 }

@@ -1,0 +1,2 @@
+// Package argscan finds keywords and values in the arguments of a command. Its callers word the errors.
+package argscan
