@@ -6,10 +6,10 @@ import (
 )
 
 // restricted returns the connection's user, or nil if it may do everything.
-func (c *conn) restricted() *acl.User { return c.scope.account.Load().Restricted() }
+func (s *scope) restricted() *acl.User { return s.account.Load().Restricted() }
 
-// restrictedUser is conn.restricted for a handler.
-func restrictedUser(x *command.Ctx) *acl.User { return connOf(x).restricted() }
+// restrictedUser is scope.restricted for a handler.
+func restrictedUser(x *command.Ctx) *acl.User { return scopeOf(x).restricted() }
 
 // noReply is the refusal for a client that is disconnected instead.
 const noReply = "no reply"
@@ -55,8 +55,8 @@ func revokedInExec(reason acl.Reason) string {
 }
 
 // permits reports whether the user may run a command in a database. It logs nothing, and any goroutine may call it.
-func (c *conn) permits(spec *command.Spec, args [][]byte, db int) bool {
-	u := c.restricted()
+func (s *scope) permits(spec *command.Spec, args [][]byte, db int) bool {
+	u := s.restricted()
 	return u == nil || new(acl.Checker).Check(u, spec, args, db).Reason == acl.Allowed
 }
 

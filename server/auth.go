@@ -77,7 +77,7 @@ func (c *conn) loginRefusal(spec *command.Spec) string {
 		return command.ErrUsersUnconfirmed
 	case c.Has(command.ClientAuthenticated) || !c.s.PasswordRequired():
 		return ""
-	case spec.Name == "ping" && c.denials()&denyStalled != 0: // health checks have no password
+	case spec.Name == "ping" && c.scope.denials()&denyStalled != 0: // health checks have no password
 		return errStalled
 	}
 	return resp.ErrNoAuth

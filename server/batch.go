@@ -42,7 +42,7 @@ type run struct {
 }
 
 // batchable resolves a command for a batch. It returns nil unless the command has one key and needs no other lock.
-func (w *worker) batchable(c *conn, args [][]byte) (*command.Spec, []byte) {
+func (w *worker) batchable(c *command.Client, args [][]byte) (*command.Spec, []byte) {
 	b := &w.batch
 	if b.n > 0 && string(args[0]) == string(b.steps[b.n-1].args[0]) { // the previous step has resolved this name
 		spec := b.steps[b.n-1].spec
@@ -52,7 +52,7 @@ func (w *worker) batchable(c *conn, args [][]byte) (*command.Spec, []byte) {
 		}
 		return spec, key
 	}
-	spec, found := resolve(w.s.env.Table, &c.Client, args)
+	spec, found := resolve(w.s.env.Table, c, args)
 	if found != resolved || spec.Parent() != nil || len(spec.Subs) > 0 || !needsOnlyKeys(spec) {
 		return nil, nil
 	}
@@ -60,7 +60,7 @@ func (w *worker) batchable(c *conn, args [][]byte) (*command.Spec, []byte) {
 	if !ok || w.s.env.Pinning > 0 && spec.Is(command.PubSub) { // a shard channel may not have its database's slot
 		return nil, nil
 	}
-	if c.scope.replays && spec.LocksLinks(w.cx.Env, args) { // an applier does not lock linked keys in a batch
+	if c.Has(command.ClientPrimary) && spec.LocksLinks(w.cx.Env, args) { // an applier does not lock linked keys in a batch
 		return nil, nil
 	}
 	return spec, key
@@ -80,14 +80,14 @@ const oneByOne = command.ClientAsking | command.ClientCaching | command.ClientSk
 // collect fills the batch with the command that was parsed, whose input ends
 // at end, and those behind it. It reports whether there are at least two.
 func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
-	if c.Has(oneByOne) || !c.Has(command.ClientAuthenticated) || w.inGate || w.s.obs.hotkeys.Active() || c.getsBusy() {
+	if c.Has(oneByOne) || !c.Has(command.ClientAuthenticated) || w.inGate || w.s.obs.hotkeys.Active() || c.scope.getsBusy() {
 		return false
 	}
 	b := &w.batch
 	b.n, b.args = 0, append(b.args[:0], args...)
 	args = b.args
 	for {
-		spec, key := w.batchable(c, args)
+		spec, key := w.batchable(&c.Client, args)
 		if spec == nil {
 			break
 		}
@@ -130,7 +130,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	for i := 0; i < b.n; i++ { // a frame ends the batch: see clientKind.intercept
 		st := &steps[i]
 		w.bindStep(&c.Client, st)
-		if !st.locked || w.isLong(c, st.spec) || w.tight() || st.spec.Links != nil && linksOtherSlots(&w.cx) {
+		if !st.locked || costsTooMuch(&w.cx, st.spec, c.scope.forwarded) || w.tight() || st.spec.Links != nil && linksOtherSlots(&w.cx) {
 			w.unlockSteps(steps) // whoever may wait holds nothing
 		}
 		if !st.locked || st.spec != steps[b.run.from].spec || timeEach {

@@ -38,8 +38,7 @@ type blocking struct {
 	// code that has not claimed the wait must not read the originals.
 	proto int
 	flags command.ClientFlags
-	kind  clientKind
-	rules kindRules
+	kind  *clientKind
 
 	state  atomic.Uint32
 	closes bool       // close the connection after the reply; set by whoever claimed the wait
@@ -70,7 +69,7 @@ func (b *blocking) AwaitsRemoval() bool { return b.want.Gone }
 func (w *worker) wait(c *conn, spec *command.Spec) {
 	b := &blocking{c: c, spec: spec, args: copyArgs(w.cx.Args), db: c.DB, want: w.cx.Wait}
 	b.proto, b.flags = c.Proto, c.Flags
-	b.kind, b.rules = c.scope.clientKind, c.scope.kindRules
+	b.kind = c.scope.clientKind
 	for i := range b.want.Keys {
 		k := &b.want.Keys[i]
 		b.keys = append(b.keys, waitedKey{name: slices.Clone(k.Bytes), slot: k.Slot, hash: k.Hash})
@@ -238,8 +237,10 @@ func (w *worker) replyToWait(c *conn, b *blocking, reply []byte) {
 		w.chargeWait(b, len(reply))
 	}
 	if b.denied == nil && b.failed != "" {
-		if _, answered := c.scope.intercept(w, c, b.spec, b, b.failed); answered {
-			return
+		if c.scope.intercept != nil {
+			if _, answered := c.scope.intercept(w, c, b.spec, b, b.failed); answered {
+				return
+			}
 		}
 		w.meter.perCmd[b.spec.ID()].failed++
 		w.countError(b.failed)

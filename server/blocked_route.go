@@ -16,7 +16,7 @@ func (w *worker) routeWaiting(b *blocking, slot slots.Slot) string {
 	t, keys := w.s.table.Load(), func() (existing, missing int) { return 1, 0 }
 	if v, to := t.Route(r, keys); v == slots.Moved || v == slots.Ask {
 		// The wait is not claimed, so the client's flags must not be read.
-		return b.kind.redirection(v, slot, t.Node(to), b.c.Listener, b.flags&command.ClientTLS != 0)
+		return b.kind.redirectError(v, slot, t.Node(to), b.c.Listener, b.flags)
 	}
 	return w.verdict(b.c, t, r, keys)
 }

@@ -419,7 +419,10 @@ func (w *worker) review(c *conn) bool {
 		return true
 	}
 	w.shrinkIdleInput(c)
-	if c.parked != notParked || c.held.n > 0 || c.scope.mayIdle(c) {
+	if c.parked != notParked || c.held.n > 0 {
+		return false
+	}
+	if c.scope.forwarded && c.proxy.outlastsTimeout(c.Has(command.ClientAuthenticated)) {
 		return false
 	}
 	if limit := w.s.lim.idle.Load(); limit > 0 && !w.s.life.cronPaused.Load() && !c.Has(command.ClientPubSub|command.ClientMonitor|command.ClientReplica|command.ClientImports) && w.last-c.active > limit*int64(time.Second) {

@@ -36,11 +36,11 @@ func (s *Server) deny(d denial, on bool) {
 }
 
 // denials returns the denials that apply to a client now.
-func (c *conn) denials() denial {
-	if c.scope.replays {
+func (s *scope) denials() denial {
+	if s.replays {
 		return 0
 	}
-	return denial(c.s.denials.Load())
+	return denial(s.denied.Load())
 }
 
 // deniesWrites returns the error for a command that changes data, or for PING, or "" if there is none.

@@ -50,8 +50,8 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	c := &k.conn
 	c.Client = old.Client
 	c.Owner = c
-	c.setScope(old.scope.account.Load())
 	c.s, c.tr, c.owner, c.addr, c.laddr = s, k, k, old.addr, old.laddr
+	c.setScope(old.scope.account.Load())
 	c.created, c.active, c.lastCmd = old.created, old.active, old.lastCmd
 	c.netIn, c.netOut, c.commands = old.netIn, old.netOut, old.commands
 	c.in, old.in = old.in, nil

@@ -60,7 +60,7 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 		return finished
 	}
 	db := c.DB
-	if c.queues(spec) {
+	if queues(&c.Client, spec) {
 		db = c.queueDB
 	} else if c.Has(command.ClientMulti) {
 		w.tick() // queuing does not read the clock, and must not count toward this command's duration
@@ -68,7 +68,7 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	spec = spec.Variant(&w.s.env, &c.Client, db)
 	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
 	bind(&w.cx, spec, args, db)
-	if spec.Cats&command.CatScripting != 0 || spec == w.s.specs.exec {
+	if c.scope.placeScripting != nil && (spec.Cats&command.CatScripting != 0 || spec == w.s.specs.exec) {
 		return c.scope.placeScripting(w, c, spec, args)
 	}
 	return w.place(c, spec, args)
@@ -80,7 +80,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if w.inGate {
 		return w.runLocked(c, spec)
 	}
-	if w.s.anyScriptBusy() && w.answerBusy(c, spec, args) {
+	if c.scope.getsBusy() && w.answerBusy(c, spec, args) {
 		return finished
 	}
 	w.makeRoomFor(c, nil)
@@ -120,9 +120,9 @@ func (w *worker) runLocked(c *conn, spec *command.Spec) verdict {
 		return v
 	}
 	switch {
-	case c.queues(spec):
+	case queues(&c.Client, spec):
 		w.enqueue(c, spec, w.cx.Args)
-	case w.mustPrepareLong(c, spec) && w.isLong(c, spec):
+	case w.mustPrepareLong(&c.scope, spec) && w.isLong(c, spec):
 		return tooLong
 	case spec.Tries && w.l != nil && !w.inGate:
 		mark := len(w.w.Buf)
@@ -204,10 +204,12 @@ func (w *worker) admit(c *conn, spec *command.Spec, args [][]byte, from origin) 
 			return resp.ErrNotInMulti
 		}
 	}
-	if refusal = c.scope.refusal(c, spec, args); refusal != "" {
-		return refusal
+	if c.scope.refusal != nil {
+		if refusal = c.scope.refusal(c, spec, args); refusal != "" {
+			return refusal
+		}
 	}
-	if u := c.restricted(); u != nil {
+	if u := c.scope.restricted(); u != nil {
 		return w.permissionRefusal(c, u, spec, args, from)
 	}
 	return ""
@@ -218,12 +220,13 @@ func (w *worker) admit(c *conn, spec *command.Spec, args [][]byte, from origin) 
 func (w *worker) lock(c *conn, spec *command.Spec) (v verdict, locked bool) {
 	for !locked {
 		if w.l == nil {
-			if !w.x.LockSlotsUnless(w.slots, c.busySignal(spec)) {
-				return w.rejectBusy(c, spec), false
+			if !w.x.LockSlotsUnless(w.slots, c.scope.busySignal(spec)) {
+				w.reject(c, spec, c.scope.busyReply())
+				return finished, false
 			}
 			w.tick() // it may have waited for the locks
 			w.cx.Now = w.unixMillis()
-		} else if !w.lockOrQueue(c) {
+		} else if !w.lockOrQueue(&c.waiter) {
 			w.meter.stats.parked++
 			c.parked = parkSlot
 			return setAside, false
@@ -272,7 +275,8 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 		}
 	} else if w.s.pause.holds(w.cx.Now, spec, c) {
 		if c.parked != parkOffload { // a pooled worker waits for the end of the pause itself
-			w.s.pause.add(c)
+			c.parked = parkPause
+			w.s.pause.Add(c)
 		}
 		return setAside, true
 	} else if w.holdsSlot(c, spec) {
@@ -384,10 +388,10 @@ const asRedirection = true
 
 // refuse implements reject. An open transaction will fail at EXEC, and refusing EXEC itself discards the transaction.
 func (w *worker) refuse(c *conn, spec *command.Spec, text string, redirection bool) {
-	if text == noReply {
-		return
+	answered := text == noReply
+	if !answered && c.scope.intercept != nil {
+		text, answered = c.scope.intercept(w, c, spec, nil, text)
 	}
-	text, answered := c.scope.intercept(w, c, spec, nil, text)
 	if answered {
 		return
 	}

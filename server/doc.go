@@ -6,19 +6,32 @@
 // replication/replica and migration/transfer. The files wire_*.go implement their host interfaces.
 // In sentinel mode, the server has no data and few commands, and hosts internal/sentinel.
 //
-// Start reading at conn.go, then dispatch.go. loop_linux.go does the I/O.
+// Start reading at dispatch.go, then scope.go. conn.go parses the input, and loop_linux.go does the I/O.
 //
 // # The path of a command
 //
-//	loop.read        reads from the socket
-//	worker.process   parses each command
-//	worker.execute   looks it up, checks arity and permissions, and finds its keys
-//	worker.place     evicts if necessary, and takes the locks or offloads the command
-//	worker.checked   checks routing, memory and pauses, then queues it in MULTI or calls the handler
-//	worker.unlock    appends its effects to the replication stream and releases the locks
-//	worker.flush     sends the replies of the whole batch with one write
+// worker.process parses a client's input, and passes each command through the stages of dispatch.go:
 //
-// An event loop sends replies at the end of its round, once they have passed the reply barrier.
+//	resolve        finds the command in the table, and checks its arity
+//	worker.admit   checks the login, the scope and the permissions
+//	worker.lock    locks the slots of its keys, after worker.place has evicted keys if necessary
+//	worker.route   checks the slot table, the node's denials and pauses
+//	worker.run     calls the handler, and collects its effects for the replication stream
+//	worker.record  counts the call
+//
+// Batches, transactions, scripts and unblocked clients use the same admit, run and record. The top of
+// dispatch.go says how they lock and route. An event loop sends the replies at the end of its round,
+// once they have passed the reply barrier.
+//
+// # Where to add a rule
+//
+//   - A check before commands, or a limit on one command such as its number of arguments: worker.admit
+//     in dispatch.go. Bind its directive in limits.go.
+//   - A limit that a tenant's connections share, such as a rate: tenant.Connection in internal/tenant,
+//     which is scope.quota here.
+//   - A state in which the whole node refuses commands: a denial in denials.go.
+//   - A kind of client: a clientKind value, and a case in conn.setScope, both in scope.go.
+//   - A property of some commands: a trait (internal/trait) on their rows of the command table.
 //
 // # Terms
 //
@@ -28,6 +41,9 @@
 //     to goroutines when it becomes a replica's or sends a very large RESTORE payload.
 //   - A conn is a client connection. It does no I/O itself. If the client closes its side, the
 //     conn remains until its commands are executed and answered.
+//   - A scope is what a conn may use: its commands, databases, channels, memory account, limits and
+//     statistics. A login sets it. Only scope*.go and prox*.go test for a tenant's or a proxy's client.
+//   - An applier runs the commands of the primary or the AOF. It is not a client, but has a conn.
 //   - A worker holds what running a command needs: a keyspace executor, a reply buffer, scratch
 //     memory and statistics. Each loop owns one, and other goroutines borrow one from the pool.
 //   - To offload a command is to run it on a pooled worker, because it is slow or may wait.
@@ -61,13 +77,14 @@
 //	outbox.go        pushes to other clients; mailbox.go lists the messages between goroutines
 //	clientcmd.go     RESET and CLIENT; also clientview.go (CLIENT LIST) and pause.go
 //	client_memory.go maxmemory-clients
-//	proxied.go       the control command and frames for internal/proxy
+//	proxied.go       the control command of internal/proxy
 //	proxy_*.go       connections without a socket, links from other proxies, and the proxy's loops
 //
 // Execution:
 //
-//	dispatch.go      the order of checks, locking, and the decision to offload
-//	batch.go         the fast path for pipelines, which bypasses worker.execute, and usually worker.place
+//	dispatch.go      the stages; locking.go chooses the locks, and decides to offload
+//	scope*.go        the scope, and the kinds of clients: direct, stream, proxy and tenant
+//	batch.go         pipelined commands that are locked and prefetched together
 //	worker.go        the fields of worker; pool.go runs offloaded commands
 //	auth.go          logins; acl_check.go checks permissions
 //	denials.go       errors such as LOADING, READONLY and MISCONF
@@ -85,7 +102,8 @@
 //	propagate.go     appending writes to the replication stream
 //	barrier.go       holding replies for the AOF and replicas; also held.go and commit.go
 //	repl_*.go        PSYNC, REPLCONF and WAIT; one goroutine reads from a replica, another feeds it
-//	link.go          role changes; link_apply.go runs the primary's commands on a replica
+//	link.go          role changes
+//	apply*.go        the applier
 //	route.go         MOVED, ASK, CROSSSLOT and CLUSTERDOWN
 //	bus.go           the cluster bus; cluster_*.go apply its leases, slot tables and roles
 //	lost_slots.go    retains and deletes the keys of lost slots
@@ -96,7 +114,7 @@
 //
 //	info*.go         the one table of metrics for INFO and Prometheus; reading.go samples their sources
 //	meter.go         the counters of a worker; totals.go sums and resets them
-//	observe.go       the hook for the slow log and latency tracking; monitor.go has MONITOR
+//	observation.go   the slow log and HOTKEYS; monitor.go has MONITOR
 //
 // # Ownership
 //

@@ -114,7 +114,7 @@ func (s *Server) overBy(limit int64) int64 {
 // makeRoomFor applies the memory limits of a client before its command, or before the steps of its batch.
 func (w *worker) makeRoomFor(c *conn, steps []step) {
 	if account := c.memoryAccount(); account != 0 {
-		w.makeTenantRoom(c, account, growth(steps))
+		w.makeTenantRoom(&c.scope, account, growth(steps))
 	} else if w.s.lim.maxMemory.Load() > 0 {
 		w.makeRoom(growth(steps))
 	} else {
@@ -144,7 +144,7 @@ func (w *worker) makeRoom(need int64) {
 
 // makeTenantRoom is makeRoom for a command in a tenant's database. The tenant's own limit comes first, so that it pays
 // for its writes with its own keys.
-func (w *worker) makeTenantRoom(c *conn, t slots.Tenant, need int64) {
+func (w *worker) makeTenantRoom(client *scope, t slots.Tenant, need int64) {
 	s, full := w.s, false
 	limit := tenantLimit(&s.env, t)
 	need = min(need, cmp.Or(limit/16, need)) // the rest of a large batch runs one by one
@@ -161,7 +161,7 @@ func (w *worker) makeTenantRoom(c *conn, t slots.Tenant, need int64) {
 			s.evictOn(t)
 		}
 		allowed := limit
-		if c.scope.space() != t { // a full tenant is above its limit, and must still be restorable
+		if client.space() != t { // a full tenant is above its limit, and must still be restorable
 			allowed += limit / 4
 		}
 		full = result == keyspace.EvictedNone && s.ks.TenantExceeds(t, allowed)

@@ -148,7 +148,7 @@ func (s *Server) unblockAll(redirect string) {
 	for db := range s.ks.AllDBs() {
 		for _, slot := range s.ks.WaitedSlots(db) {
 			for _, o := range s.ks.BlockedIn(db, slot, nil) {
-				if b := o.(*blocking); b.rules.forwarded {
+				if b := o.(*blocking); b.kind.forwarded {
 					s.endWait(b, errorReply("TRYAGAIN The node has become a replica"))
 				} else if b.flags&command.ClientRedirects != 0 && s.bus == nil {
 					s.endWaitAndClose(b, errorReply(redirect))

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -25,7 +26,7 @@ func (w *worker) collectSlots(c *conn, spec *command.Spec) {
 		return
 	}
 	routed := w.s.table.Load() != nil
-	if !routed && (spec.Is(command.PubSub) || c.queues(spec)) {
+	if !routed && (spec.Is(command.PubSub) || queues(&c.Client, spec)) {
 		w.slots = set // only routing needs the slots of channels and of a command that is being queued
 		return
 	}
@@ -49,15 +50,15 @@ func (w *worker) collectSlots(c *conn, spec *command.Spec) {
 	w.slots = set
 }
 
-// lockOrQueue locks w.slots for an event loop, which never sleeps. If it returns false, c.waiter resumes the connection later.
-func (w *worker) lockOrQueue(c *conn) bool {
+// lockOrQueue locks w.slots for an event loop, which never sleeps. If it returns false, waiter resumes the connection later.
+func (w *worker) lockOrQueue(waiter *keyspace.Waiter) bool {
 	switch len(w.slots) {
 	case 0:
 		return true
 	case 1:
-		return w.s.ks.LockOrWait(w.slots[0], &c.waiter)
+		return w.s.ks.LockOrWait(w.slots[0], waiter)
 	}
-	return w.s.ks.LockManyOrWait(w.slots, &c.waiter)
+	return w.s.ks.LockManyOrWait(w.slots, waiter)
 }
 
 // unlock appends the collected effects to the replication stream, and then releases the locks of w.slots.
@@ -75,7 +76,7 @@ func (w *worker) unlock() {
 // placeSpecial handles the commands that may need more than the locks of their keys. It returns
 // the command that place should run or queue, or nil and a verdict if it has dealt with it.
 func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*command.Spec, verdict) {
-	queueing := c.queues(spec)
+	queueing := queues(&c.Client, spec)
 	if spec.Blocks || spec.Lock == command.LockGate {
 		if shared := w.s.routes.Shared(&c.Client, spec, args); shared != nil && queueing {
 			w.reject(c, spec, resp.ErrNotInMulti)
@@ -102,10 +103,10 @@ func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*comm
 			return nil, finished
 		}
 	} else if runsScript(spec) {
-		if w.compilesSlowly(c, spec, args) {
+		if w.compilesSlowly(&c.scope, spec, args) {
 			return nil, w.placeLong(c, spec, args)
 		}
-		program, _ := w.s.scripting.findProgram(c, spec, args[1]) // EXEC reports errors
+		program, _ := w.s.scripting.findProgram(&c.scope, spec, args[1]) // EXEC reports errors
 		spec = w.s.scripting.specFor(spec, program)
 	}
 	return spec, finished
@@ -146,8 +147,8 @@ func (s *Server) resumeAfterPins(l *loop, c *conn) {
 // mustPrepareLong reports whether a long command could not just run here: a loop has to
 // offload it, and a pooled worker has to pin itself first. Commands that scan or block
 // let the global lock through by themselves.
-func (w *worker) mustPrepareLong(c *conn, spec *command.Spec) bool {
-	return !w.inGate && (w.l != nil || !c.scope.replays && !w.x.Pinned() && spec.Lock == command.LockKeys && !spec.Blocks)
+func (w *worker) mustPrepareLong(client *scope, spec *command.Spec) bool {
+	return !w.inGate && (w.l != nil || !client.replays && !w.x.Pinned() && spec.Lock == command.LockKeys && !spec.Blocks)
 }
 
 // isLong estimates whether the bound command would occupy an event loop for too long.
@@ -155,11 +156,18 @@ func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 	if spec == w.s.specs.exec {
 		return w.queuedCost(c) > longCommand
 	}
-	if spec.Cost == nil {
-		return len(w.cx.Args) > manyArgs || c.scope.forwarded && w.cx.CopyCost() > longCommand
+	if spec.Cost != nil {
+		w.cx.BindParts()
 	}
-	w.cx.BindParts()
-	return spec.Cost(&w.cx) > longCommand
+	return costsTooMuch(&w.cx, spec, c.scope.forwarded)
+}
+
+// costsTooMuch is isLong for a single command with bound partitions. A value for a forwarded client is always copied.
+func costsTooMuch(x *command.Ctx, spec *command.Spec, forwarded bool) bool {
+	if spec.Cost == nil {
+		return len(x.Args) > manyArgs || forwarded && x.CopyCost() > longCommand
+	}
+	return spec.Cost(x) > longCommand
 }
 
 // placeLong runs a command that runLocked has found too long.
@@ -168,8 +176,9 @@ func (w *worker) placeLong(c *conn, spec *command.Spec, args [][]byte) verdict {
 		w.offload(c, args)
 		return finished
 	}
-	if !w.s.scripting.pin(w.x, c.scope.scriptBudget(c), c.busySignal(spec)) {
-		return w.rejectBusy(c, spec)
+	if !w.s.scripting.pin(w.x, c.scope.scriptBudget(), c.scope.busySignal(spec)) {
+		w.reject(c, spec, c.scope.busyReply())
+		return finished
 	}
 	defer w.x.Unpin()
 	return w.place(c, spec, args)

@@ -87,7 +87,7 @@ func (w *worker) bindQueued(c *command.Client, q *queued) {
 }
 
 // queues reports whether a command is queued for EXEC instead of being run.
-func (c *conn) queues(spec *command.Spec) bool {
+func queues(c *command.Client, spec *command.Spec) bool {
 	return c.Has(command.ClientMulti) && !spec.Is(command.Immediate)
 }
 

@@ -23,7 +23,11 @@ type observation struct {
 // noteSlow tells the slow log and the latency monitor of a command that took
 // as long as one of them waits for.
 func (w *worker) noteSlow(c *conn, spec *command.Spec, args [][]byte, nanos int64) {
-	w.s.obs.latency.NoteSlow(spec, args, nanos, c.scope.loggedAddr(c), &c.Client)
+	addr := c.addr
+	if client := c.proxy.identity(); client != nil && c.scope.space() != 0 { // its log must not reveal a node's address
+		addr = client.Addr
+	}
+	w.s.obs.latency.NoteSlow(spec, args, nanos, addr, &c.Client)
 }
 
 // noteLargeReply logs a reply for COMMANDLOG, unless it goes to a script or to nobody.

@@ -11,12 +11,6 @@ const maxPause = pausing.MaxMillis
 // pause holds commands back, for CLIENT PAUSE, failovers and shutdown.
 type pause struct{ pausing.Pause }
 
-// add sets a connection aside until the end.
-func (p *pause) add(c *conn) {
-	c.parked = parkPause
-	p.Add(c)
-}
-
 // Resume implements pausing.Conn.
 func (c *conn) Resume() { c.owner.post(message{kind: messageResume, c: c}) }
 

@@ -29,7 +29,7 @@ func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
 	case "redirect": // tells no more than CLIENT TRACKING does, and needs the same permission
 		loggedIn := c.Has(command.ClientAuthenticated) || !c.s.PasswordRequired()
 		tracking := [][]byte{[]byte("client"), []byte("tracking"), []byte("on")}
-		allowed := loggedIn && c.permits(table.Original("client|tracking"), tracking, c.DB)
+		allowed := loggedIn && c.scope.permits(table.Original("client|tracking"), tracking, c.DB)
 		id, _ := resp.ParseInt(args[2])
 		target := c.s.clients.byID.find(id)
 		if !allowed || target == nil || target.scope.space() != c.Tenant() || !proxy.IsClientID(id) {

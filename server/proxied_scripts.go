@@ -7,10 +7,10 @@ import (
 	"clusternode/internal/script/store"
 )
 
-// placeScripting waits for the script caches of other nodes if the command needs them. It leaves the event loop for
+// placeProxiedScripts waits for the script caches of other nodes if the command needs them. It leaves the event loop for
 // that, and holds no slot.
-func (proxyClient) placeScripting(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict {
-	replicator := c.scope.scripts(c)
+func placeProxiedScripts(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict {
+	replicator := c.scope.scripts()
 	var needs store.Needs
 	if spec == w.s.specs.exec {
 		for _, q := range c.multi {
@@ -21,7 +21,7 @@ func (proxyClient) placeScripting(w *worker, c *conn, spec *command.Spec, args [
 	}
 	// A paused command must wait on its loop, where it ends with its client. It comes here again after the pause.
 	paused := needs.Any() && len(needs.Fetch) == 0 && w.s.pause.holds(w.cx.Now, spec, c)
-	if !needs.Any() || paused || w.inGate || c.getsBusy() {
+	if !needs.Any() || paused || w.inGate || c.scope.getsBusy() {
 		return w.place(c, spec, args)
 	}
 	if w.l != nil {

@@ -61,12 +61,12 @@ func (l *localConn) Tenant() slots.Tenant { return l.end.c.scope.space() }
 func (l *localConn) Redirected() bool { return l.end.redirected.Load() }
 
 func (l *localConn) Permits(spec *command.Spec, args [][]byte, db int) bool {
-	return l.end.c.permits(spec, args, db)
+	return l.end.c.scope.permits(spec, args, db)
 }
 
 func (l *localConn) Denial(spec *command.Spec, args [][]byte, db int, inMulti bool) (text string) {
 	c := l.end.c
-	u := c.restricted()
+	u := c.scope.restricted()
 	if u == nil {
 		return ""
 	}

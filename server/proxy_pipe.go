@@ -98,6 +98,18 @@ func (r *proxyRole) settle(w *worker, c *conn) {
 // special reports whether the owner must call settle.
 func (r *proxyRole) special() bool { return r.pipe != nil || r.link != nil }
 
+// outlastsTimeout reports whether the timeout directive spares a proxied connection. Only the client's own node can
+// tell that it is idle.
+func (r *proxyRole) outlastsTimeout(authenticated bool) bool {
+	switch {
+	case r.link != nil:
+		return r.link.Channels() > 0
+	case r.pipe != nil && r.pipe.from.Proxy:
+		return r.pipe.usage.State != proxy.Idle || r.pipe.usage.Subscribed
+	}
+	return authenticated
+}
+
 // close tells the session that the node has closed its client. A node that stops only breaks its links, which idle
 // clients survive.
 func (p *pipeEnd) close() {

@@ -2,7 +2,6 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/internal/trait"
 	"clusternode/pubsub"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -173,16 +172,16 @@ func (c *conn) subscriberMay(spec *command.Spec) bool {
 	if c.leavePubSub(); !c.Has(command.ClientPubSub) {
 		return true
 	}
-	return spec.Traits.Has(trait.Subscription | trait.WhileSubscribed)
+	return spec.Traits.ForSubscribers()
 }
 
 // handlePublish is PUBLISH and SPUBLISH.
 func (s *Server) handlePublish(x *command.Ctx) {
-	w, tenant, sharded := workerOf(x), connOf(x).scope.space(), x.Spec.Name == "spublish"
+	w, tenant, sharded := workerOf(x), scopeOf(x).space(), x.Spec.Name == "spublish"
 	if s.bus == nil { // in a cluster, replicas get the message over the bus
 		x.ForcePropagate()
 	}
-	if quota := &connOf(x).scope.quota; quota.Joined() && !tenant.Pinned() && !quota.AdmitMessage(lengthOf(x.Args), s.bus.node.PublishBacklog(), w.last) {
+	if quota := &scopeOf(x).quota; quota.Joined() && !tenant.Pinned() && !quota.AdmitMessage(lengthOf(x.Args), s.bus.node.PublishBacklog(), w.last) {
 		x.W.Error("OOM Too many of this tenant's messages are waiting for other nodes")
 		return
 	}
@@ -205,7 +204,7 @@ func (s *Server) topicLister(k pubsub.Kind) command.Handler {
 			x.W.Error(resp.SubcommandSyntax(x.Args[1], "pubsub"))
 			return
 		}
-		x.W.Strings(s.hub.Of(connOf(x).scope.space()).Names(k, x.Args[2:]...))
+		x.W.Strings(s.hub.Of(x.C.Tenant()).Names(k, x.Args[2:]...))
 	}
 }
 
@@ -215,7 +214,7 @@ func (s *Server) topicCounter(k pubsub.Kind) command.Handler {
 		x.W.Array(2 * (len(x.Args) - 2))
 		for _, name := range x.Args[2:] {
 			x.W.Bulk(name)
-			x.W.Int(int64(s.hub.Of(connOf(x).scope.space()).Subscribers(k, name)))
+			x.W.Int(int64(s.hub.Of(x.C.Tenant()).Subscribers(k, name)))
 		}
 	}
 }

@@ -40,7 +40,7 @@ func (w *worker) routeChannelSlot(c *conn, t *slots.Table, slot slots.Slot) stri
 	case t.Mine(slot), t.Importing(slot) != slots.NoNode && c.Has(command.ClientAsking):
 		return ""
 	}
-	return redirectError(c, slots.Moved, slot, t.Node(owner))
+	return c.scope.redirectError(slots.Moved, slot, t.Node(owner), c.Listener, c.Flags)
 }
 
 // keepsChannels reports whether subscriptions to shard channels of the slot may

@@ -26,7 +26,7 @@ func (c *conn) receives() bool {
 	}
 	args := [][]byte{c.parser.Arg(c.in, 0), c.parser.Arg(c.in, 1)}
 	spec := c.s.env.Table.Lookup(args[0])
-	return spec != nil && (spec.Name == "restore" || spec.Name == "restore-asking") && c.permits(spec, args, c.DB)
+	return spec != nil && (spec.Name == "restore" || spec.Name == "restore-asking") && c.scope.permits(spec, args, c.DB)
 }
 
 // mayLeave reports whether a client can go on with goroutines: it has nothing that belongs to

@@ -24,7 +24,7 @@ func (r *replicationState) reportRole() {
 
 // handleRole is ROLE: what the node is, and who is at the other end.
 func (s *Server) handleRole(x *command.Ctx) {
-	if v := s.primaryView(); v.Follows && !connOf(x).scope.standalone {
+	if v := s.primaryView(); v.Follows && !scopeOf(x).standalone {
 		x.W.Array(5)
 		x.W.BulkString("slave")
 		x.W.BulkString(v.Host)

@@ -18,10 +18,15 @@ func (w *worker) routeKeys(c *conn, spec *command.Spec, t *slots.Table) string {
 		return w.routeQueued(c, t)
 	}
 	keys := w.cx.Keys
-	if len(keys) == 0 || spec.Is(command.PubSub) {
-		if refusal, routed := c.scope.routeKeyless(w, c, spec, t); routed || len(keys) == 0 {
+	if c.scope.routeKeyless != nil && (len(keys) == 0 || spec.Is(command.PubSub)) {
+		if refusal, routed := c.scope.routeKeyless(w, c, spec, t); routed {
 			return refusal
 		}
+	}
+	if len(keys) == 0 {
+		return ""
+	}
+	if spec.Is(command.PubSub) {
 		return w.routeChannels(c, t)
 	}
 	if t.Closed(keys[0].DB) {
@@ -133,9 +138,13 @@ func accessesKeys(spec *command.Spec) bool {
 	return !spec.Is(command.PubSub) && (len(spec.Keys) > 0 || spec.Is(command.Write|command.ReadOnly))
 }
 
-// redirectError returns a MOVED or ASK error with the target's endpoint for this kind of client.
-func redirectError(c *conn, v slots.Verdict, slot slots.Slot, to *slots.Node) string {
-	return c.scope.redirection(v, slot, to, c.Listener, c.Has(command.ClientTLS))
+// redirectError returns a MOVED or ASK error with the target's endpoint for a client with this listener and these flags.
+func (k *clientKind) redirectError(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int, flags command.ClientFlags) string {
+	if k.redirection != nil {
+		return k.redirection(v, slot, to)
+	}
+	var buf [64]byte
+	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(listener, flags&command.ClientTLS != 0)))
 }
 
 // verdict looks a request up in the slot table. It returns the error reply, or "" if this node serves the request.
@@ -146,7 +155,7 @@ func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Mi
 		w.lease.needed = w.lease.needed || r.Write || !t.ReadsWhenDown() // with cluster-allow-reads-when-down, reads need no lease
 		return ""
 	case slots.Moved, slots.Ask:
-		return redirectError(c, v, r.Slot, t.Node(to))
+		return c.scope.redirectError(v, r.Slot, t.Node(to), c.Listener, c.Flags)
 	case slots.TryAgain:
 		return resp.ErrTryAgain
 	case slots.CrossSlot:

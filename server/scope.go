@@ -5,7 +5,6 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/acl"
-	"clusternode/internal/script/store"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/slots"
 )
@@ -13,31 +12,38 @@ import (
 // scope is what a client may use and how it is served. Each login sets it. The path of a command asks the scope, and
 // never tests for a kind of client.
 type scope struct {
-	clientKind
-	kindRules
+	*clientKind
 
 	// account has the client's commands, keys and channels. Any goroutine may read it, but no other field.
 	account atomic.Pointer[acl.Account]
 	// quota has the limits and statistics that the client shares with others. The zero value has none.
 	quota isolation.Connection
+	// scripting has the script cache, the script limits and the BUSY state for the account; see script_tenants.go.
+	scripting *scripting
+	denied    *atomic.Uint32 // Server.denials
 }
 
-// setScope derives the scope from an account and from how the client has connected. A new kind of client is a type that
-// embeds directClient, and a case here.
+// scopeOf returns the scope of a handler's client.
+func scopeOf(x *command.Ctx) *scope { return &connOf(x).scope }
+
+// setScope derives the scope from an account and from how the client has connected. A new kind of client needs a case here.
 func (c *conn) setScope(account *acl.Account) {
 	s := &c.scope
 	s.account.Store(account)
+	s.scripting, s.denied = &c.s.scripting, &c.s.denials
 	c.SetTenant(s.space())
 	if account.Tenant() == nil {
 		s.quota.Leave()
 	}
 	switch {
 	case account.Tenant() != nil:
-		s.clientKind, s.kindRules = tenantClient{}, proxyRules
+		s.clientKind = &tenantClient
 	case c.Has(command.ClientProxied):
-		s.clientKind, s.kindRules = proxyClient{}, proxyRules
+		s.clientKind = &proxyClient
+	case c.Has(command.ClientPrimary):
+		s.clientKind = &streamClient
 	default:
-		s.clientKind, s.kindRules = directClient{}, kindRules{replays: c.Has(command.ClientPrimary)}
+		s.clientKind = &directClient
 	}
 }
 
@@ -53,61 +59,34 @@ func (c *conn) memoryAccount() slots.Tenant {
 	return slots.TenantOf(c.nextDB())
 }
 
-// kindRules are the constant properties of a kind of client.
-type kindRules struct {
+// clientKind says how a kind of client differs from a client of the node's own port. Each function may be nil.
+type clientKind struct {
 	standalone bool // the client sees the cluster as one standalone primary
 	forwarded  bool // a proxy has the client's socket, and repeats the commands that this node cannot serve
 	replays    bool // the commands come from an applier: they get no reply, and the node's state does not stop them
-}
 
-// clientKind is the behavior in which kinds of clients differ, in the order of a command's path.
-type clientKind interface {
 	// refusal returns the error for a command that is not available to such a client, or "".
-	refusal(c *conn, spec *command.Spec, args [][]byte) string
-	// placeScripting is worker.place for EXEC and the scripting commands.
-	placeScripting(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict
-	// scripts returns the client's script cache, and scriptBudget the limits of its next script.
-	scripts(c *conn) *store.Replicator
-	scriptBudget(c *conn) scriptBudget
-	// busy returns a channel that is closed while a script makes the client get busyReply.
-	busy(c *conn) <-chan struct{}
-	busyReply(c *conn) string
+	refusal func(c *conn, spec *command.Spec, args [][]byte) string
+	// placeScripting replaces worker.place for EXEC and the scripting commands.
+	placeScripting func(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict
 	// routeKeyless may route a command without keys, or with shard channels, in place of worker.routeKeys.
-	routeKeyless(w *worker, c *conn, spec *command.Spec, t *slots.Table) (refusal string, routed bool)
+	routeKeyless func(w *worker, c *conn, spec *command.Spec, t *slots.Table) (refusal string, routed bool)
 	// redirection returns the text of MOVED or ASK.
-	redirection(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int, tls bool) string
+	redirection func(v slots.Verdict, slot slots.Slot, to *slots.Node) string
 	// intercept may reword a refusal, or answer the command itself. b is nil unless the command was blocked.
-	intercept(w *worker, c *conn, spec *command.Spec, b *blocking, refusal string) (reworded string, answered bool)
-	// loggedAddr returns the client's address for the slow log.
-	loggedAddr(c *conn) string
-	// mayIdle reports whether the timeout directive spares the connection.
-	mayIdle(c *conn) bool
+	intercept func(w *worker, c *conn, spec *command.Spec, b *blocking, refusal string) (reworded string, answered bool)
 }
 
-// directClient is a client of the node's own ports.
-type directClient struct{}
+var directClient, streamClient, proxyClient, tenantClient clientKind
 
-func (directClient) refusal(*conn, *command.Spec, [][]byte) string { return "" }
-func (directClient) scripts(c *conn) *store.Replicator             { return c.s.scripting.replicator }
-func (directClient) scriptBudget(*conn) scriptBudget               { return scriptBudget{} }
-func (directClient) busy(c *conn) <-chan struct{}                  { return *c.s.scripting.busy.Load() }
-func (directClient) busyReply(c *conn) string                      { return *c.s.scripting.busyReply.Load() }
-func (directClient) loggedAddr(c *conn) string                     { return c.addr }
-func (directClient) mayIdle(*conn) bool                            { return false }
-
-func (directClient) placeScripting(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict {
-	return w.place(c, spec, args)
-}
-
-func (directClient) routeKeyless(*worker, *conn, *command.Spec, *slots.Table) (string, bool) {
-	return "", false
-}
-
-func (directClient) redirection(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int, tls bool) string {
-	var buf [64]byte
-	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(listener, tls)))
-}
-
-func (directClient) intercept(_ *worker, _ *conn, _ *command.Spec, _ *blocking, refusal string) (string, bool) {
-	return refusal, false
+// The functions of a kind refer back to setScope, so Go does not allow them in the declaration.
+func init() {
+	streamClient = clientKind{replays: true}
+	proxyClient = clientKind{
+		standalone: true, forwarded: true,
+		refusal: proxyRefusal, placeScripting: placeProxiedScripts, routeKeyless: routeProxied,
+		redirection: command.ProxyRedirect, intercept: frameRefusal,
+	}
+	tenantClient = proxyClient
+	tenantClient.routeKeyless = routeTenant
 }

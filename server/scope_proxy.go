@@ -2,20 +2,19 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/internal/proxy"
 	"clusternode/resp"
 	"clusternode/slots"
 )
 
-// proxyClient is a client of the proxy port of any node. Its placeScripting is in proxied_scripts.go.
-type proxyClient struct{ directClient }
+// This file and proxied_scripts.go have the functions of proxyClient, a client of the proxy port of any node.
 
-var proxyRules = kindRules{standalone: true, forwarded: true}
-
-func (proxyClient) refusal(c *conn, spec *command.Spec, args [][]byte) string {
+func proxyRefusal(c *conn, spec *command.Spec, args [][]byte) string {
+	administers := spec.Is(command.Admin|command.Protected) || spec == c.s.specs.migrate
 	switch name := spec.FullName(); {
 	case c.Has(command.ClientSkipping):
-		return "skipped" // intercept sends a frame instead
+		return "skipped" // frameRefusal sends a frame instead
+	case administers && c.Has(command.ClientTenant) && !command.ProxyAsksAllNodes(spec):
+		return "" // the tenant's permissions decide, because it cannot use the node's port instead
 	case spec.Listens() && c.Has(command.ClientRelayed):
 		return ""
 	case (name == "acl|setuser" || name == "acl|deluser") && c.s.routes.Shared(&c.Client, spec, args) == nil:
@@ -24,9 +23,9 @@ func (proxyClient) refusal(c *conn, spec *command.Spec, args [][]byte) string {
 	return c.s.env.ProxyRefusal(spec, args, c.nextDB(), c.Has(command.ClientMulti|command.ClientInExec))
 }
 
-// routeKeyless routes SCAN in a sharded database by its cursor. SUNSUBSCRIBE is not routed, because the proxy knows
+// routeProxied routes SCAN in a sharded database by its cursor. SUNSUBSCRIBE is not routed, because the proxy knows
 // where it has subscribed, possibly in another database.
-func (proxyClient) routeKeyless(w *worker, c *conn, spec *command.Spec, t *slots.Table) (string, bool) {
+func routeProxied(w *worker, c *conn, spec *command.Spec, t *slots.Table) (string, bool) {
 	if spec.Name != "scan" {
 		return "", spec.Name == "sunsubscribe" && c.Has(command.ClientRelayed)
 	}
@@ -42,12 +41,8 @@ func (proxyClient) routeKeyless(w *worker, c *conn, spec *command.Spec, t *slots
 	}), true
 }
 
-func (proxyClient) redirection(v slots.Verdict, slot slots.Slot, to *slots.Node, _ int, _ bool) string {
-	return command.ProxyRedirect(v, slot, to)
-}
-
-// intercept answers with a frame if the proxy will repeat the command.
-func (proxyClient) intercept(w *worker, c *conn, spec *command.Spec, b *blocking, refusal string) (string, bool) {
+// frameRefusal answers with a frame if the proxy will repeat the command.
+func frameRefusal(w *worker, c *conn, spec *command.Spec, b *blocking, refusal string) (string, bool) {
 	switch {
 	case c.Has(command.ClientSkipping):
 		command.WriteFrame(&w.w, "")
@@ -67,15 +62,4 @@ func (proxyClient) intercept(w *worker, c *conn, spec *command.Spec, b *blocking
 	}
 	w.tick()
 	return "", true
-}
-
-// mayIdle leaves the decision to the client's own node, because no other can tell that the client is idle.
-func (proxyClient) mayIdle(c *conn) bool {
-	switch link, pipe := c.proxy.link, c.proxy.pipe; {
-	case link != nil:
-		return link.Channels() > 0
-	case pipe != nil && pipe.from.Proxy:
-		return pipe.usage.State != proxy.Idle || pipe.usage.Subscribed
-	}
-	return c.Has(command.ClientAuthenticated)
 }

@@ -132,7 +132,7 @@ func (w *worker) becomeLong() {
 	if !r.running() || r.long != nil {
 		return
 	}
-	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.scripts.unit.c.scope.replays, tenant: w.scripts.unit.budget.tenant}
+	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.scripts.unit.scope.replays, tenant: w.scripts.unit.budget.tenant}
 	if r.long = l; r.wrote {
 		l.state.Store(scriptUnkillable)
 	}
@@ -210,33 +210,10 @@ func (t *scripting) hasLongScript() bool {
 // scriptBusy reports whether a script has exceeded busy-reply-threshold.
 func (s *Server) scriptBusy() bool { return denial(s.denials.Load())&denyBusy != 0 }
 
-// anyScriptBusy is a quick check whether conn.getsBusy may be true for some client.
-func (s *Server) anyScriptBusy() bool { return s.scriptBusy() || s.scripting.busyOfTenants.Load() > 0 }
-
-// getsBusy reports whether a script has exceeded busy-reply-threshold for the whole node or for the client's scope.
-func (c *conn) getsBusy() bool {
-	return c.s.anyScriptBusy() && !c.scope.replays && (c.s.scriptBusy() || ended(c.scope.busy(c)))
-}
-
-// busySignal is closed when the command must stop waiting and get BUSY.
-func (c *conn) busySignal(spec *command.Spec) <-chan struct{} {
-	if c.scope.replays || spec.Is(command.AllowBusy) {
-		return nil
-	}
-	return c.scope.busy(c)
-}
-
-func (w *worker) rejectBusy(c *conn, spec *command.Spec) verdict {
-	w.reject(c, spec, c.scope.busyReply(c))
-	return finished
-}
-
 // answerBusy handles a command while a script is busy, before it waits for any lock. It
 // reports false for a command that runs as usual.
 func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
 	switch {
-	case !c.getsBusy():
-		return false
 	case spec.Name == "shutdown":
 		flags, abort, ok := parseShutdown(args[1:])
 		if abort || !ok {
@@ -250,7 +227,7 @@ func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
 	case spec.Is(command.AllowBusy):
 		return false
 	}
-	w.rejectBusy(c, spec)
+	w.reject(c, spec, c.scope.busyReply())
 	return true
 }
 
@@ -261,14 +238,14 @@ func (s *Server) handleScriptKill(x *command.Ctx) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	problem, killed := "NOTBUSY No scripts in execution right now.", false
-	for i, l := range t.killableLocked(x) {
+	for i, l := range t.killableLocked(scopeOf(x), x.Spec) {
 		switch wrongKind := (l.program.Library != nil) != (rootName(x.Spec) == "function"); {
 		case i > 0 && !l.busy:
 		case l.fromPrimary:
 			problem = "UNKILLABLE The busy script was sent by a master instance in the context of replication and cannot be killed."
 		case wrongKind && l.state.Load() == scriptKillable:
 			problem = l.busyReply()
-		case l.tenant != nil && connOf(x).scope.space() == 0: // it ends as at its time limit, even after a write
+		case l.tenant != nil && x.C.Tenant() == 0: // it ends as at its time limit, even after a write
 			s.log.Notice("Script %s of tenant %s killed with SCRIPT KILL.", l.program.Name, l.tenant.Name())
 			l.state.Store(scriptKilled)
 			s.endLongScriptLocked(l)

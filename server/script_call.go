@@ -38,7 +38,7 @@ func (r *scriptRun) running() bool { return r.program != nil }
 // restartable reports whether running the unit again would go unnoticed. A function may
 // have changed its library's variables.
 func (r *scriptRun) restartable() bool {
-	return r.running() && r.program == r.w.scripts.unit.program && r.program.Library == nil && !r.hasEffects && !r.w.scripts.unit.c.scope.replays
+	return r.running() && r.program == r.w.scripts.unit.program && r.program.Library == nil && !r.hasEffects && !r.w.scripts.unit.scope.replays
 }
 
 // Call implements script.Host.
@@ -114,7 +114,7 @@ func (r *scriptRun) reject(spec *command.Spec, text string) bool {
 // admit adds the rules for scripts to worker.admit.
 func (r *scriptRun) admit(spec *command.Spec, found resolution, args [][]byte) (refusal string) {
 	w, c := r.w, r.w.scripts.unit.c
-	denied := c.denials()
+	denied := c.scope.denials()
 	switch {
 	case spec == nil:
 		return "ERR Unknown Redis command called from script"
@@ -149,7 +149,7 @@ const errNonLocalKey = "ERR Script attempted to access a non local key in a clus
 
 // routed reports whether the bound command is subject to the cluster's rules.
 func (r *scriptRun) routed() bool {
-	return r.w.s.bus != nil && !r.w.scripts.unit.c.scope.replays && len(r.w.cx.Keys) > 0
+	return r.w.s.bus != nil && !r.w.scripts.unit.scope.replays && len(r.w.cx.Keys) > 0
 }
 
 // checkSlot refuses keys outside the slots that the script may use, before they are locked.
@@ -160,7 +160,7 @@ func (r *scriptRun) checkSlot() string {
 	keys := r.w.cx.Keys
 	for i := range keys {
 		// Whether this node has other slots must not decide what such a client gets.
-		if r.w.scripts.unit.c.scope.standalone && (len(r.keys) == 0 || keys[i].Slot != r.slot) {
+		if r.w.scripts.unit.scope.standalone && (len(r.keys) == 0 || keys[i].Slot != r.slot) {
 			return command.ErrProxyScriptSlot
 		}
 		if keys[i].Slot != keys[0].Slot {
@@ -173,7 +173,7 @@ func (r *scriptRun) checkSlot() string {
 	if keys[0].Slot == r.slot || r.program.Flags&(script.Declared|script.AllowCrossSlotKeys) != script.Declared {
 		return ""
 	}
-	request := slots.Request{Slot: keys[0].Slot, ReadOnly: r.w.scripts.unit.c.Has(command.ClientReadOnly)}
+	request := slots.Request{Slot: keys[0].Slot, ReadOnly: r.w.cx.C.Has(command.ClientReadOnly)}
 	if v, _ := r.w.routed.Route(request, func() (existing, missing int) { return 1, 0 }); v != slots.Serve {
 		return errNonLocalKey
 	}
@@ -239,5 +239,5 @@ func (r *scriptRun) CheckCommand(args [][]byte) (allowed bool, err error) {
 	if spec == nil {
 		return false, errors.New("ERR Invalid command passed to redis.acl_check_cmd()")
 	}
-	return r.w.scripts.unit.c.permits(spec, args, r.w.cx.C.DB), nil
+	return r.w.scripts.unit.scope.permits(spec, args, r.w.cx.C.DB), nil
 }

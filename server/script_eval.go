@@ -30,8 +30,8 @@ func sendsBody(spec *command.Spec) bool     { return spec.Name == "eval" || spec
 func callsFunction(spec *command.Spec) bool { return spec.Name == "fcall" || spec.Name == "fcall_ro" }
 
 // findProgram resolves the first argument of a script command.
-func (t *scripting) findProgram(c *conn, spec *command.Spec, arg []byte) (*script.Program, error) {
-	cache := c.scope.scripts(c).Cache()
+func (t *scripting) findProgram(client *scope, spec *command.Spec, arg []byte) (*script.Program, error) {
+	cache := client.scripts().Cache()
 	switch {
 	case sendsBody(spec):
 		if p := cache.ByBody(arg); p != nil {
@@ -56,12 +56,12 @@ func (s *Server) handleEval(x *command.Ctx) {
 	if s.obs.monitors.any() { // before the commands that the script calls
 		w.feedMonitors(c, x.Spec, x.Args)
 	}
-	p, numKeys, problem := w.parseEval(x.Spec, x.Args)
+	p, numKeys, problem := w.parseEval(&c.scope, x.Spec, x.Args)
 	if problem == "" {
 		if c.scope.standalone && p.Library == nil && !p.IsShared() {
-			c.scope.scripts(c).Share(p, false)
+			c.scope.scripts().Share(p, false)
 		}
-		problem = w.refuseScript(c, x.Spec, p)
+		problem = w.refuseScript(&c.scope, x.Spec, p)
 	}
 	if problem != "" {
 		x.W.Error(problem)
@@ -77,11 +77,11 @@ func (s *Server) handleEval(x *command.Ctx) {
 }
 
 // parseEval finds the program and the number of keys. Errors come in Redis' order.
-func (w *worker) parseEval(spec *command.Spec, args [][]byte) (p *script.Program, numKeys int, problem string) {
+func (w *worker) parseEval(client *scope, spec *command.Spec, args [][]byte) (p *script.Program, numKeys int, problem string) {
 	const shaLength = 40
 	var err error
 	if p = w.scripts.unit.program; p == nil {
-		p, err = w.s.scripting.findProgram(connOf(&w.cx), spec, args[1])
+		p, err = w.s.scripting.findProgram(client, spec, args[1])
 	}
 	switch n, ok := resp.ParseInt(args[2]); {
 	case err == errNoFunction || err == errNoScript && len(args[1]) != shaLength:
@@ -103,14 +103,14 @@ func (w *worker) parseEval(spec *command.Spec, args [][]byte) (p *script.Program
 
 // refuseScript returns the error for a script that may not start, or "". The checks of
 // the command have covered some of this, unless the script was unknown when it was queued.
-func (w *worker) refuseScript(c *conn, spec *command.Spec, p *script.Program) string {
+func (w *worker) refuseScript(client *scope, spec *command.Spec, p *script.Program) string {
 	denied := denial(w.s.denials.Load())
 	switch {
-	case c.scope.replays:
+	case client.replays:
 		return ""
 	case w.scripts.unit.budget.outOfTime(w.last - w.scripts.unit.began): // an earlier script of the transaction has used it up
 		return w.scripts.unit.budget.timeLimitError().Error()
-	case p.Flags&script.NoCluster != 0 && w.s.bus != nil && !(c.scope.standalone && w.s.env.Pinning.Pins(c.DB)):
+	case p.Flags&script.NoCluster != 0 && w.s.bus != nil && !(client.standalone && w.s.env.Pinning.Pins(w.cx.C.DB)):
 		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	case denied&denyStale != 0 && p.Flags&script.AllowStale == 0:
 		return resp.ErrMasterDown

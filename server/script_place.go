@@ -32,7 +32,8 @@ func (s *Server) libraryLock(l *script.Library) slots.Slot {
 
 // scriptUnit is the state of the unit that a worker runs.
 type scriptUnit struct {
-	c       *conn // nil: there is none
+	c       *conn  // nil: there is none
+	scope   *scope // of c
 	args    [][]byte
 	program *script.Program // resolved before locking; nil in EXEC
 	began   int64
@@ -74,10 +75,11 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 		w.prefetchScripts(c, spec, args)
 	}
 	t := &w.s.scripting
-	budget := c.scope.scriptBudget(c)
+	budget := c.scope.scriptBudget()
 	for {
-		if w.l == nil && !t.pin(w.x, budget, c.busySignal(spec)) {
-			return w.rejectBusy(c, spec)
+		if w.l == nil && !t.pin(w.x, budget, c.scope.busySignal(spec)) {
+			w.reject(c, spec, c.scope.busyReply())
+			return finished
 		}
 		w.scripts.unit.budget = budget
 		w.scripts.unit.budget.begin(w)
@@ -113,6 +115,7 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 		return v
 	}
 	u.c, u.args, u.program, u.began = c, args, program, w.last
+	u.scope = &c.scope
 	w.scripts.locks.Begin(w.slots)
 	mark := len(w.w.Buf)
 	v := tooLong
@@ -139,11 +142,11 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 	w.collectSlots(c, spec)
 	crosses := w.s.bus == nil || c.scope.replays || len(w.slots) == 0
 	plan := func(spec *command.Spec, args [][]byte) *script.Program {
-		if w.compilesSlowly(c, spec, args) {
+		if w.compilesSlowly(&c.scope, spec, args) {
 			long = true
 			return nil
 		}
-		p, _ := w.s.scripting.findProgram(c, spec, args[1]) // the handler reports errors
+		p, _ := w.s.scripting.findProgram(&c.scope, spec, args[1]) // the handler reports errors
 		if p != nil {
 			long = long || p.LongRuns.Load() >= slowAfter
 			crosses = crosses || p.CrossesSlots.Load() || p.Flags&script.AllowCrossSlotKeys != 0
@@ -169,7 +172,7 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 		}
 	}
 	if budget := &w.scripts.unit.budget; budget.confined() {
-		long = long || budget.startsInPool(w, c)
+		long = long || budget.startsInPool(w.last, w.s.ks.GateWanted(), c.scope.space())
 	} else if crosses {
 		w.slots = append(w.slots, crossSlotLock)
 	}
@@ -180,8 +183,8 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 
 // compilesSlowly reports whether the command brings a script that is too long to be
 // compiled on the worker's event loop.
-func (w *worker) compilesSlowly(c *conn, spec *command.Spec, args [][]byte) bool {
-	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && c.scope.scripts(c).Cache().ByBody(args[1]) == nil
+func (w *worker) compilesSlowly(client *scope, spec *command.Spec, args [][]byte) bool {
+	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && client.scripts().Cache().ByBody(args[1]) == nil
 }
 
 // scriptSpecKey selects a script command's variant for a script with declared flags.

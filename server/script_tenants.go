@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
 	"clusternode/keyspace"
+	"clusternode/slots"
 )
 
 // A tenant's script unit holds at most one slot, and only until its time limit. It must delay no client of another slot.
@@ -24,6 +25,50 @@ var (
 	errTenantShutdown = errors.New("ERR Script ended, because the server is shutting down")
 	errAllSlots       = errors.New("ERR This command is not allowed in a script, or in a transaction with scripts")
 )
+
+// tenantScripts returns the scripting state of the client's tenant, or nil.
+func (s *scope) tenantScripts() *store.Tenant {
+	return s.scripting.tenants.For(s.account.Load().Tenant())
+}
+
+// scripts returns the client's script cache.
+func (s *scope) scripts() *store.Replicator {
+	if t := s.tenantScripts(); t != nil {
+		return t.Replicator
+	}
+	return s.scripting.replicator
+}
+
+// scriptBudget returns the limits of the client's next script unit.
+func (s *scope) scriptBudget() scriptBudget { return scriptBudget{tenant: s.tenantScripts()} }
+
+// busy returns a channel that is closed while a script of the client's scope has exceeded busy-reply-threshold.
+func (s *scope) busy() <-chan struct{} {
+	if t := s.tenantScripts(); t != nil {
+		return t.Busy()
+	}
+	return *s.scripting.busy.Load()
+}
+
+// getsBusy reports whether a busy script of the node or of the client's scope stops the client's commands.
+func (s *scope) getsBusy() bool {
+	return s.denials()&denyBusy != 0 || s.scripting.busyOfTenants.Load() > 0 && s.space() != 0 && ended(s.busy())
+}
+
+// busySignal is closed when a command must stop waiting and get busyReply.
+func (s *scope) busySignal(spec *command.Spec) <-chan struct{} {
+	if s.replays || spec.Is(command.AllowBusy) {
+		return nil
+	}
+	return s.busy()
+}
+
+func (s *scope) busyReply() string {
+	if s.space() != 0 {
+		return errTenantBusy
+	}
+	return *s.scripting.busyReply.Load()
+}
 
 // scriptBudget has the limits of a script unit. The zero value has none.
 type scriptBudget struct {
@@ -46,8 +91,8 @@ func (b *scriptBudget) begin(w *worker) {
 }
 
 // startsInPool reports whether a confined unit is likely to be long. The pool bounds how many of those run at once.
-func (b *scriptBudget) startsInPool(w *worker, c *conn) bool {
-	return b.tenant.Slow(w.last, w.s.ks.GateWanted()) || b.tenant.RunsLong() && !c.Tenant().Pinned()
+func (b *scriptBudget) startsInPool(now int64, gateWanted bool, space slots.Tenant) bool {
+	return b.tenant.Slow(now, gateWanted) || b.tenant.RunsLong() && !space.Pinned()
 }
 
 // outOfTime reports whether a unit that has run for so many ns has reached its time limit.
@@ -103,10 +148,10 @@ func (t *scripting) updateBusyLocked(tenant *store.Tenant) {
 
 // killableLocked returns the long scripts that a SCRIPT KILL or FUNCTION KILL chooses from. On the node's own port,
 // these are the tenants' scripts if there are no others.
-func (t *scripting) killableLocked(x *command.Ctx) []*longScript {
-	tenant := t.tenants.Of(x.C)
+func (t *scripting) killableLocked(client *scope, spec *command.Spec) []*longScript {
+	tenant := client.tenantScripts()
 	own := slices.DeleteFunc(slices.Clone(t.long), func(l *longScript) bool { return l.tenant != tenant })
-	if len(own) > 0 || x.C.Has(command.ClientProxied) || rootName(x.Spec) == "function" {
+	if len(own) > 0 || client.forwarded || rootName(spec) == "function" {
 		return own
 	}
 	return slices.Clone(t.long)

@@ -36,7 +36,9 @@ func checkTenantScriptCache(tc *tenantCluster) {
 		tc.login(2, name).talk(strings.ReplaceAll("EVALSHA # 0;SCRIPT SHOW #;SCRIPT EXISTS #;SCRIPT FLUSH", "#", sha), "NOSCRIPT", "NOSCRIPT", ":0", "OK")
 	}
 	client := &command.Client{Flags: command.ClientTenant, DB: tc.number("pin1").DB(0)}
-	cached := func(n *testNode) bool { return n.s.scripting.tenants.Of(client).Cache().BySHA([]byte(sha)) != nil }
+	cached := func(n *testNode) bool {
+		return n.s.scripting.tenants.Replicator(client).Cache().BySHA([]byte(sha)) != nil
+	}
 	tc.await("the script is copied", cached)
 	c.talk("EVALSHA "+sha+" 0;SCRIPT FLUSH;EVALSHA "+sha+" 0", ":41", "OK", "NOSCRIPT")
 	tc.await("the copies are flushed", func(n *testNode) bool { return !cached(n) })

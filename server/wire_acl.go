@@ -37,7 +37,7 @@ func (s *Server) disconnectRevoked(self *conn) {
 
 // revoked reports whether the connection has to be closed. Any goroutine may call it.
 func (c *conn) revoked() bool {
-	u, m := c.restricted(), c.member.Load()
+	u, m := c.scope.restricted(), c.member.Load()
 	if u == nil || u.Deleted() || m == nil {
 		return u != nil && u.Deleted()
 	}
@@ -54,7 +54,7 @@ func (c *conn) revoked() bool {
 // confirmSubscriptions closes a client that lost a channel between the check of its command and
 // the subscription: disconnectRevoked may have looked too early.
 func (c *conn) confirmSubscriptions(kind pubsub.Kind, names [][]byte) {
-	u := c.restricted()
+	u := c.scope.restricted()
 	if u != nil && slices.ContainsFunc(names, func(name []byte) bool { return !u.MayListen(string(name), kind.IsPattern()) }) {
 		c.dropSubscriptions()
 		c.Flags |= command.ClientCloseAfterReply

@@ -27,7 +27,7 @@ func (catalogHost) Exclusive(x *command.Ctx, f func() error) (err error) {
 	w.x.Enter()
 	defer w.x.Leave()
 	w.exclusive(func() {
-		switch text := w.deniesWrites(c, x.Spec, c.denials()); {
+		switch text := w.deniesWrites(c, x.Spec, c.scope.denials()); {
 		case text != "":
 			err = errors.New(text)
 		case c.scope.replays && w.repl.applier.halted():

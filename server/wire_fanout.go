@@ -45,7 +45,7 @@ func (h fanoutHost) Unavailable() string {
 }
 
 func (fanoutHost) Account(x *command.Ctx) *atomic.Pointer[acl.Account] {
-	return &connOf(x).scope.account
+	return &scopeOf(x).account
 }
 
 func (fanoutHost) Locked(x *command.Ctx, slot slots.Slot, f func()) {
@@ -56,7 +56,7 @@ func (h fanoutHost) BeginWrite(x *command.Ctx, spec *command.Spec, slot slots.Sl
 	w := workerOf(x)
 	x.Effects.Begin(w.propagates()) // a replica may have connected since the command began
 	w.repl.needs.wroteAll = true
-	if connOf(x).scope.replays {
+	if scopeOf(x).replays {
 		return false, ""
 	}
 	held := h.s.slotMoves.holds.Writes.Load()

@@ -57,7 +57,7 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 	switch {
 	case !s.authenticated && !spec.Is(command.NoAuth):
 		return s.forward(request{raw: raw, target: toLocal})
-	case s.subs.any() && s.w.Proto == 2 && !inSubscriberMode(spec, k):
+	case s.subs.any() && s.w.Proto == 2 && !spec.Traits.ForSubscribers():
 		return s.fail(resp.SubscriberMode(spec.FullName()))
 	case s.tx.open && !spec.Is(command.Immediate):
 		return s.queue(c, k)

@@ -76,8 +76,3 @@ func classify(t *command.Table) []kind {
 	}
 	return kinds
 }
-
-// inSubscriberMode reports whether a RESP2 subscriber may send a command.
-func inSubscriberMode(spec *command.Spec, k kind) bool {
-	return k == subscription || spec.Traits.Has(trait.WhileSubscribed)
-}

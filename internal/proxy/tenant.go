@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"clusternode/command"
+	"clusternode/internal/trait"
 )
 
 // credentials are those of a login. The zero value stands for none.
@@ -61,7 +62,7 @@ func (s *session) kindForTenant(spec *command.Spec, k kind) kind {
 	switch pinned := s.tenant().Pinned(); {
 	case pinned && k == everyShardAll:
 		return everyShard
-	case !pinned && !s.tx.open && combinesStats(spec):
+	case !pinned && !s.tx.open && spec.Traits.Has(trait.ShardStats):
 		return everyShard
 	}
 	return k

@@ -8,21 +8,12 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/metrics"
 	"clusternode/resp"
 	"clusternode/slots"
 )
 
 // The statistics of a sharded tenant are combined from those of all primaries.
-
-func combinesStats(spec *command.Spec) bool {
-	switch spec.FullName() {
-	case "info", "memory|stats", "slowlog|get", "slowlog|len", "slowlog|reset":
-		return true
-	}
-	return false
-}
 
 // mergeInfo writes the first INFO with the totals of all.
 func mergeInfo(w *resp.Writer, replies [][]byte) {

@@ -44,3 +44,6 @@ func (s Set) Under(parent Set) Set {
 	}
 	return s | parent&ClusterOnly
 }
+
+// ForSubscribers reports whether a RESP2 subscriber may run a command with these traits.
+func (s Set) ForSubscribers() bool { return s.Has(Subscription | WhileSubscribed) }

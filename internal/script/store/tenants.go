@@ -71,12 +71,12 @@ func NewTenants(registry *tenant.Registry, ordinary *Replicator) *Tenants {
 	return ts
 }
 
-// Of returns the state of a client's tenant, or nil if it is no tenant.
-func (ts *Tenants) Of(c *command.Client) *Tenant {
-	if !c.Has(command.ClientTenant) {
+// For returns the state of a tenant, or nil if owner is nil.
+func (ts *Tenants) For(owner *tenant.Tenant) *Tenant {
+	if owner == nil {
 		return nil
 	}
-	return ts.open(ts.registry.Find(c.Tenant()))
+	return ts.open(owner)
 }
 
 // Replicator returns the replicator of a client's scripts.
@@ -84,7 +84,7 @@ func (ts *Tenants) Replicator(c *command.Client) *Replicator {
 	if !c.Has(command.ClientTenant) {
 		return ts.ordinary
 	}
-	return ts.Of(c).Replicator
+	return ts.open(ts.registry.Find(c.Tenant())).Replicator
 }
 
 // open returns a temporary state for a tenant that has been removed. owner may be nil then.
