@@ -106,8 +106,7 @@ func (a *applier) Apply(n int) (again bool, err error) {
 	return again && err == nil, err
 }
 
-// step runs the next command, or a batch of them. more is false if what is left is
-// no whole command.
+// step runs the next command or batch. more is false if the buffer has no complete command.
 func (a *applier) step() (more bool, err error) {
 	if a.Over() {
 		return false, replica.ErrHalted
@@ -192,8 +191,7 @@ func (a *applier) runOne(args [][]byte, end int) error {
 	return nil
 }
 
-// endCommand passes on what ends with a command that was read, unless that is
-// within MULTI.
+// endCommand appends the parsed input to the node's own stream, unless a transaction is open.
 func (a *applier) endCommand() {
 	if !a.k.Has(command.ClientMulti) {
 		a.Ran = a.Parsed
@@ -201,9 +199,8 @@ func (a *applier) endCommand() {
 	a.passOn()
 }
 
-// passOn appends the commands that have run to the node's own stream, as they came.
-// Their slots are still locked, or the world is stopped; if they have none, the
-// worker has not left the keyspace since.
+// passOn appends the commands that have run to the node's own stream, unchanged. The worker still holds their slot
+// locks or the global lock. For commands without keys, it has not left the keyspace since they ran.
 func (a *applier) passOn() {
 	if a.PassOn(a.k.DB) {
 		a.worker.repl.wakes = true
@@ -272,16 +269,14 @@ func (a *applier) diskFailed(spec *command.Spec) (end bool) {
 	return err != nil
 }
 
-// garbage logs that the stream is broken. Nothing after it can be understood, and
-// what was before it is not trusted.
+// garbage logs a protocol error. The input after it cannot be parsed, and the input before it is not trusted either.
 func (a *applier) garbage(err error) error {
 	// Unlike Redis, leave out the query buffer: a password cannot be recognized in bytes that do not parse.
 	a.s.log.Warning("Protocol error (%v) from client: %s", err, a.k.view(a.s).String())
 	return replica.ErrProtocol
 }
 
-// failed is told of every error that a command of the primary had: the copy may
-// differ from the original then.
+// failed handles the error of an applied command, after which the node's data may differ from the source's.
 func (a *applier) failed(text string) {
 	name := "<unknown>"
 	spec := a.k.lastCmd

@@ -22,9 +22,8 @@ type blockCommand struct {
 	args [][]byte
 }
 
-// readBlock reads the block whose MULTI ends at from. It returns where its EXEC
-// ends, 0 if the block is not whole, or has a command that needs more than the slots
-// of its keys.
+// readBlock parses the block whose MULTI ends at offset from, and returns the offset after its EXEC. It returns 0 if
+// the block is incomplete, or if a command is invalid or needs more than the locks of its keys.
 func (a *applier) readBlock(from int) (end int) {
 	w, b := a.worker, &a.block
 	b.cmds, b.args = b.cmds[:0], b.args[:0]
@@ -95,8 +94,7 @@ func (a *applier) lockBlock(cmds []blockCommand) {
 	w.x.LockSlots(w.slots)
 }
 
-// accountBlock gives each command of the block the average of what it took, and
-// counts MULTI and EXEC.
+// accountBlock counts MULTI and EXEC, and divides the block's duration evenly among its commands.
 func (a *applier) accountBlock(multi *command.Spec, nanos int64) {
 	w, c := a.worker, &a.k.conn
 	w.meter.countCall(c, multi)

@@ -11,8 +11,7 @@ import (
 // each form a batch: the worker parses them, locks their slots, and prefetches all their keys (keyspace/prefetch.go).
 // Then each command passes the other stages of dispatch.go.
 
-// maxBatch is how many commands are taken together: enough for the waits to
-// overlap, short enough to hold their slots.
+// maxBatch is the size of a batch. It lets the cache misses overlap, but does not hold the slots for long.
 const maxBatch = 16
 
 // step is one command of a batch.
@@ -22,11 +21,11 @@ type step struct {
 	key    command.Key
 	end    int  // bytes of the input up to the end of the command
 	locked bool // its slot is locked, by this step or one before
-	owner  bool // by this one
+	owner  bool // this step has taken the lock
 	again  bool // its key is that of the step before
 }
 
-// batch is the scratch memory of a worker for it.
+// batch is a worker's scratch memory for one batch.
 type batch struct {
 	steps [maxBatch]step
 	n     int
@@ -34,11 +33,11 @@ type batch struct {
 	run   run
 }
 
-// run are steps of the same command, which are timed as one: a clock reading
-// would be a tenth of them.
+// run is a sequence of steps with the same command. They are timed together, because reading the clock for each would
+// add a tenth to their cost.
 type run struct {
 	from         int   // index of its first step
-	began, calls int64 // the clock, and the calls of the command, before it
+	began, calls int64 // the time and the command's call count at its start
 }
 
 // batchable resolves a command for a batch. It returns nil unless the command has one key and needs no other lock.
@@ -77,8 +76,8 @@ const oneByOne = command.ClientAsking | command.ClientCaching | command.ClientSk
 	command.ClientMulti | command.ClientDirtyExec | command.ClientInExec | command.ClientInScript |
 	command.ClientPubSub | command.ClientMirrors | command.ClientMonitor | command.ClientReplica
 
-// collect fills the batch with the command that was parsed, whose input ends
-// at end, and those behind it. It reports whether there are at least two.
+// collect fills the batch with the parsed command, which ends at offset end of data, and with the commands after it.
+// It reports whether the batch has at least two.
 func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
 	if c.Has(oneByOne) || !c.Has(command.ClientAuthenticated) || w.inGate || w.s.obs.hotkeys.Active() || c.scope.getsBusy() {
 		return false
@@ -116,8 +115,8 @@ func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
 	return b.n > 1
 }
 
-// runBatch locks, reads ahead and runs the collected commands. It returns how
-// much of the input is consumed then, and whether the connection has to stop.
+// runBatch locks and runs the collected commands of a client. It returns the offset of the first input that it has not
+// consumed, and whether the connection must stop.
 func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	b := &w.batch
 	consumed = before
@@ -131,7 +130,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 		st := &steps[i]
 		w.bindStep(&c.Client, st)
 		if !st.locked || costsTooMuch(&w.cx, st.spec, c.scope.forwarded) || w.tight() || st.spec.Links != nil && linksOtherSlots(&w.cx) {
-			w.unlockSteps(steps) // whoever may wait holds nothing
+			w.unlockSteps(steps) // this step may wait, so the worker must hold no lock
 		}
 		if !st.locked || st.spec != steps[b.run.from].spec || timeEach {
 			w.endRun(c, i)
@@ -159,7 +158,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	}
 	w.endRun(c, ran)
 	if c.scope.quota.Joined() {
-		if c.parked == parkOffload { // the last one is charged with its reply
+		if c.parked == parkOffload { // the last command is charged with its reply
 			ran--
 		}
 		c.scope.quota.Charge(ran, w.last)
@@ -190,7 +189,7 @@ func (w *worker) beginBatch(c *conn, steps []step) (timeEach bool) {
 	return w.s.obs.latency.TimeEach() || w.s.env.Usage.Load() != nil
 }
 
-// beginRun begins a run at a step, or none behind the last one.
+// beginRun starts timing a run at a step. from may be the index after the last step.
 func (w *worker) beginRun(from int) {
 	b := &w.batch
 	b.run = run{from: from, began: w.last}
@@ -303,7 +302,7 @@ func (w *worker) runStep(c *conn, st *step) verdict {
 	return finished
 }
 
-// unlockSteps gives back what the batch has locked.
+// unlockSteps appends the batch's effects to the replication stream, and releases its locks.
 func (w *worker) unlockSteps(steps []step) {
 	w.appendEffects()
 	for i := range steps {

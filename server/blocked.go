@@ -206,8 +206,7 @@ func (s *Server) stopWaiting(c *conn) {
 	}
 }
 
-// served gives the client the reply it waited for, and goes on with what it
-// sent meanwhile.
+// served sends the reply that ends a wait, and resumes the client.
 func (w *worker) served(c *conn, m message) {
 	if c.block.Load() != m.wait {
 		return
@@ -317,8 +316,7 @@ func (s *Server) redirectBlocked() {
 	})
 }
 
-// routeBlocked is the redirect that a waiting client gets, "" while its keys
-// are served here. Its slots are locked.
+// routeBlocked routes the bound command of a blocked client, whose slots are locked. It returns the error, or "".
 func (w *worker) routeBlocked(b *blocking) string {
 	w.lease.fenced = !w.leases() // as in route
 	t := w.s.table.Load()

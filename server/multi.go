@@ -143,8 +143,8 @@ func (s *Server) touched(c *conn, now int64) bool {
 	return false
 }
 
-// exec runs the queued commands as one: under all their slots' locks, or the
-// gate, with one clock reading.
+// exec admits and runs the queued commands atomically. The worker holds the locks of all their slots, or the global
+// lock. All commands see the same time.
 func (w *worker) exec(c *conn) {
 	if usage := w.s.env.Usage.Load(); usage != nil && len(w.slots) > 0 && w.slots[0] < crossSlotLock {
 		w.chargeExec(usage, w.slots[0], len(c.multi))

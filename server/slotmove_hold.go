@@ -5,7 +5,7 @@ import (
 	"clusternode/slots"
 )
 
-// awaitHolds makes the client run its command again when the holds have changed, or at once if there are none.
+// awaitHolds sets a command aside until the held slots change. It runs again at once if none is held.
 func (w *worker) awaitHolds(c *conn) (v verdict, stopped bool) {
 	if c.parked != parkOffload { // else the pooled worker waits
 		c.parked = parkPause
