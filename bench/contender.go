@@ -106,10 +106,7 @@ func (r *running) ownSlots(args []string) error {
 	if !slices.Contains(args, "--cluster-enabled") {
 		return nil
 	}
-	if _, err := r.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"); err != nil {
-		return err
-	}
-	return testserver.AwaitCluster([]*testserver.Server{r.Server}, 1)
+	return testserver.Form(testserver.Shards(1), r.Server)
 }
 
 // startAll starts every contender.

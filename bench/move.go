@@ -75,9 +75,6 @@ func startPair(ct contender) (*pair, error) {
 
 // join forms the cluster and finds the server's command for atomic migration.
 func (p *pair) join() error {
-	if _, err := p.from.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(p.to.Port)); err != nil {
-		return err
-	}
 	help, err := p.from.do("COMMAND", "INFO", "cluster")
 	if err != nil {
 		return err
@@ -88,7 +85,7 @@ func (p *pair) join() error {
 	case strings.Contains(text, "cluster|migration"):
 		p.atomic = p.importSlots
 	}
-	return testserver.AwaitCluster([]*testserver.Server{p.from.Server, p.to.Server}, 2)
+	return testserver.Join([]*testserver.Server{p.from.Server}, p.to.Server)
 }
 
 func (p *pair) kill() {

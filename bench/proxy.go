@@ -16,7 +16,6 @@ import (
 	"clusternode/bench/load"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
-	"clusternode/slots"
 )
 
 const (
@@ -144,15 +143,10 @@ func startOwnProxy(ct contender) (*proxied, error) {
 	port, err := testserver.FreePort()
 	p, nodes, failed := startShards(ct, []string{"--cluster-enabled", "yes"}, "--proxy-port", strconv.Itoa(port))
 	p.addr, err = "127.0.0.1:"+strconv.Itoa(port), errors.Join(err, failed)
-	for i, n := range nodes {
-		_, added := n.Do("CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(i*slots.Count/proxyShards), strconv.Itoa((i+1)*slots.Count/proxyShards-1))
-		_, met := n.Do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(nodes[(i+1)%proxyShards].Port))
-		err = errors.Join(err, added, met)
-	}
 	if err != nil {
 		return p, err
 	}
-	return p, testserver.AwaitCluster(nodes, proxyShards)
+	return p, testserver.Form(testserver.Shards(proxyShards), nodes...)
 }
 
 // startTwemproxy uses its defaults, among them one shared connection to each server.

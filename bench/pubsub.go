@@ -153,16 +153,8 @@ func (c contender) startPair(more ...string) (a, b *running, err error) {
 			return nil, nil, fmt.Errorf("%s: %w", c.bin.Name, err)
 		}
 		pair[i] = &running{Server: s}
-		for _, cmd := range [][]string{{"CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(i * 8192), strconv.Itoa(i*8192 + 8191)}, {"CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i + 1)}} {
-			if _, err := pair[i].do(cmd...); err != nil {
-				return nil, nil, err
-			}
-		}
 	}
-	if _, err := pair[0].do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(pair[1].Port)); err != nil {
-		return nil, nil, err
-	}
-	return pair[0], pair[1], testserver.AwaitCluster([]*testserver.Server{pair[0].Server, pair[1].Server}, 2)
+	return pair[0], pair[1], testserver.Form(testserver.Shards(2), pair[0].Server, pair[1].Server)
 }
 
 // introduce publishes on r until a message has come, and forgets what came.

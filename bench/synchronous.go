@@ -4,7 +4,6 @@ package main
 
 import (
 	"fmt"
-	"strconv"
 
 	"clusternode/bench/load"
 	"clusternode/internal/testing/testserver"
@@ -65,21 +64,12 @@ func startShard(ct contender, synchronous bool) (shard []*running, err error) {
 	}
 	replica := &running{Server: server}
 	shard = []*running{primary, replica}
-	id, err := primary.do("CLUSTER", "MYID")
+	err = testserver.Join([]*running{primary}, replica)
 	if err == nil {
-		_, err = primary.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(replica.Port))
+		err = testserver.Replicate(replica, primary)
 	}
-	if err == nil {
-		err = testserver.AwaitCluster([]*testserver.Server{primary.Server, server}, 2)
+	if err == nil && synchronous {
+		err = primary.awaitInfo("replication", "in_sync_replicas:1")
 	}
-	if err == nil {
-		_, err = replica.do("CLUSTER", "REPLICATE", id.Str)
-	}
-	if err != nil {
-		return shard, err
-	}
-	if synchronous {
-		return shard, primary.awaitInfo("replication", "in_sync_replicas:1")
-	}
-	return shard, replica.awaitInfo("replication", "master_link_status:up")
+	return shard, err
 }

@@ -50,10 +50,14 @@ func startTenantShard(ct contender, more ...string) (*tenantShard, error) {
 		}
 		s.nodes, s.proxies, s.pids = append(s.nodes, n), append(s.proxies, "127.0.0.1:"+strconv.Itoa(port)), append(s.pids, n.PID())
 	}
-	id, err := doAs(s.nodes[0].Addr, tenantAdmin, "CLUSTER", "MYID")
-	meet := []string{"CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(s.nodes[0].Port)}
-	return s, errors.Join(err, s.admin(0, "CLUSTER", "ADDSLOTSRANGE", "0", "16383"), s.admin(1, meet...), s.admin(2, meet...),
-		s.admin(1, "CLUSTER", "REPLICATE", id.Str), s.admin(0, "CLUSTER", "VOTERS", "SET", "3"))
+	var nodes []testserver.Endpoint
+	for _, n := range s.nodes {
+		nodes = append(nodes, testserver.Endpoint{Send: func(args ...string) (testserver.Value, error) { return doAs(n.Addr, tenantAdmin, args...) }})
+	}
+	if err := testserver.Form(testserver.Shards(1), nodes...); err != nil {
+		return s, err
+	}
+	return s, errors.Join(testserver.StartReplication(nodes[1], nodes[0]), s.admin(0, "CLUSTER", "VOTERS", "SET", "3"))
 }
 
 func (s *tenantShard) admin(node int, args ...string) error {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -18,7 +17,6 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
-	"clusternode/slots"
 )
 
 // adviceCase puts real nodes into a state, and follows the advice for it. The cases are in advised_cases_test.go.
@@ -47,19 +45,10 @@ func (p *patient) add(count int, directives string) {
 // form creates a cluster with keys. The primaries come first, and all replicas belong to node 0.
 func (p *patient) form(primaries, replicas int, directives string) {
 	p.add(primaries+replicas, directives)
-	for i, n := range p.nodes {
-		if i < primaries {
-			p.do(i, fmt.Sprintf("CLUSTER SET-CONFIG-EPOCH %d; CLUSTER ADDSLOTSRANGE %d %d", i+1, i*slots.Count/primaries, (i+1)*slots.Count/primaries-1))
-		}
-		if i > 0 {
-			p.do(0, fmt.Sprint("CLUSTER MEET 127.0.0.1 ", n.Port))
-		}
-	}
-	require.NoError(p.t, testserver.AwaitCluster(p.nodes, len(p.nodes)))
+	require.NoError(p.t, testserver.Form(testserver.Shards(primaries), p.nodes...))
 	for i := range p.nodes {
 		if i >= primaries {
-			p.do(i, "CLUSTER REPLICATE "+p.id(0))
-			p.await(i, "INFO replication", "master_link_status:up")
+			require.NoError(p.t, testserver.Replicate(p.nodes[i], p.nodes[0]))
 		}
 		if strings.Contains(directives, fixedVoters) {
 			p.await(i, "INFO cluster", `(?s)cluster_voters_state:on.*cluster_voter_ids:\w+,\w+,\w+`)

@@ -120,7 +120,7 @@ func nativeFullSync(t *testing.T, bin testserver.Binary, shards []*testserver.Se
 	}
 	for _, r := range replicas {
 		for _, s := range shards {
-			must(r, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(s.Port))
+			require.NoError(t, testserver.Meet(r, s))
 		}
 	}
 	for i, r := range replicas {

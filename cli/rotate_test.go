@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -39,14 +38,11 @@ func startRotating(t *testing.T, secrets, users string) rotating {
 		}
 		g.nodes = append(g.nodes, testserver.Start(t, ourBinary(t), testserver.Options{Dir: dir, Verb: filepath.Join(dir, "main.conf")}))
 	}
-	g.ask(0, "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-	g.ask(0, "CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(g.nodes[1].Port))
-	for i := range g.nodes {
-		g.await(i, g.ask(1-i, "CLUSTER", "MYID"), "CLUSTER", "NODES")
-	}
-	g.await(1, "0-16383", "CLUSTER", "NODES")
-	g.ask(1, "CLUSTER", "REPLICATE", g.ask(0, "CLUSTER", "MYID"))
-	g.await(1, "master_link_status:up", "INFO", "replication")
+	primary, replica := g.login(0, g.passwords(0)[0]), g.login(1, g.passwords(1)[0])
+	defer primary.Close()
+	defer replica.Close()
+	require.NoError(t, testserver.Form(testserver.Shards(1), primary, replica))
+	require.NoError(t, testserver.Replicate(replica, primary))
 	return g
 }
 

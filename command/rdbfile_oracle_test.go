@@ -130,10 +130,7 @@ var debugArgs = []string{"--enable-debug-command", "yes"}
 
 // serveAllSlots makes a node a whole cluster.
 func serveAllSlots(s *testserver.Server) error {
-	if _, err := s.Do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"); err != nil {
-		return err
-	}
-	return testserver.AwaitCluster([]*testserver.Server{s}, 1)
+	return testserver.Form(testserver.Shards(1), s)
 }
 
 // The texts beside the files say what real servers still do; with -update files

@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // promoteAndRun runs a command before the archiver's first tick as a primary, because the transaction holds the gate.
@@ -72,8 +73,7 @@ func TestArchiveContinuesAfterRestartsWithoutAMajority(t *testing.T) {
 		<-n.s.Done()
 	}
 	n, voter := start(), start()
-	n.expect("CLUSTER ADDSLOTSRANGE 0 8191", "+OK")
-	voter.expect("CLUSTER ADDSLOTSRANGE 8192 16383", "+OK", "CLUSTER MEET 127.0.0.1 "+n.port, "+OK")
+	form(t, testserver.Shards(2), n, voter)
 	poll.Equal(t, "+OK", func() string { return n.c.do("SET", "b", "v") }, "the write")
 	n.archived()
 	voter.archived()

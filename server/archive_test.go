@@ -342,7 +342,7 @@ func TestArchiveAbandonsTheLineagesOfNodesThatFormACluster(t *testing.T) {
 	}
 	poll.Until(t, func() bool { return nodes[2].archiving().State == machine.Idle }, "the node without slots")
 	time.Sleep(time.Second) // a shorter pause is never a gap
-	nodes[0].expect("CLUSTER MEET 127.0.0.1 "+nodes[1].port, "+OK", "CLUSTER MEET 127.0.0.1 "+nodes[2].port, "+OK")
+	require.NoError(t, testserver.Join(nodes[:1], nodes[1:]...))
 	poll.Until(t, func() bool { return nodes[0].archiving().Lineage == nodes[1].archiving().Lineage }, "the cluster")
 	for range 2 { // the second write of each shard follows the first point of both
 		for i, key := range []string{"b", "a"} {
@@ -371,7 +371,7 @@ func TestArchiveFollowsASlot(t *testing.T) {
 	}
 	write()
 	alone := from.archiving().Lineage
-	from.expect("CLUSTER MEET 127.0.0.1 "+to.port, "+OK")
+	require.NoError(t, testserver.Meet(from, to))
 	poll.Until(t, func() bool { return from.archiving().Lineage != alone && to.serves() }, "the cluster")
 	for range 2 {
 		from.expect("CLUSTER MIGRATESLOTS SLOTSRANGE 3300 3300 NODE "+to.s.bus.node.View().MyID(), "+OK")

@@ -13,6 +13,7 @@ import (
 	"clusternode/gossip/member"
 	"clusternode/internal/redislog"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // startBound starts a cluster node on one loopback address.
@@ -99,9 +100,7 @@ func TestReplicaRefusesAnotherNodeAtItsPrimarysAddress(t *testing.T) {
 	primary, port := startBound(t, "127.0.0.1")
 	replica, _ := startBound(t, "127.0.0.1")
 	pc, rc, id := primary.dial(), replica.dial(), primary.s.bus.node.View().MyID()
-	require.Equal(t, "+OK", pc.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	require.Equal(t, "+OK", rc.do("CLUSTER", "MEET", "127.0.0.1", port))
-	rc.awaitNodesText(id)
+	form(t, testserver.Shards(1), primary, replica)
 	require.Equal(t, "+OK", rc.do("CLUSTER", "REPLICATE", id))
 	poll.Equal(t, "+OK", func() string { return pc.do("SET", "k", "v") }, "a write")
 	synced(t, primary, replica)

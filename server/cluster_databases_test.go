@@ -30,16 +30,8 @@ func startDBCluster(t *testing.T, databases ...int) (nodes []dbNode) {
 		n := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "5000",
 			"--cluster-databases", strconv.Itoa(dbs), "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no")
 		nodes = append(nodes, dbNode{n, n.dial(), n.s.bus.node.View().MyID(), port})
-		nodes[i].expect("CLUSTER SET-CONFIG-EPOCH "+strconv.Itoa(i+1), "+OK")
 	}
-	nodes[0].expect("CLUSTER ADDSLOTSRANGE 0 16382", "+OK")
-	nodes[1].expect("CLUSTER ADDSLOTS 16383", "+OK")
-	for _, n := range nodes[1:] {
-		nodes[0].expect("CLUSTER MEET 127.0.0.1 "+n.port, "+OK")
-	}
-	for _, n := range nodes {
-		poll.Until(t, func() bool { return n.serves() && len(n.s.bus.node.View().MemberIDs()) == len(nodes) })
-	}
+	form(t, testserver.SplitAt(16383), nodes...)
 	return nodes
 }
 

@@ -80,10 +80,9 @@ func TestEndlessLeaseOfALonePrimaryIsNotKept(t *testing.T) {
 	var nodes []*testNode
 	for i := range 3 {
 		nodes = append(nodes, startNode(t, false, "--port", strconv.Itoa(port+i), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "500"))
-		require.Equal(t, "+OK", nodes[i].dial().do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port)))
 	}
 	s, c := nodes[0].s, nodes[0].dial()
-	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
+	form(t, testserver.Shards(1), nodes...)
 	poll.Equal(t, "+OK", func() string { return c.do("SET", "k", "v") }, "the first write")
 	w := s.pool.get()
 	w.x.Leave()

@@ -25,17 +25,9 @@ func startTwoShards(t *testing.T, count int, directives ...string) (nodes []*res
 		n := &restartable{args: append([]string{"--port", strconv.Itoa(port + i), "--bind", "127.0.0.1", "--dir", t.TempDir(),
 			"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no"}, directives...)}
 		n.start(t)
-		require.Equal(t, "+OK", n.do("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1)))
 		nodes = append(nodes, n)
 	}
-	require.Equal(t, "+OK", nodes[0].do("CLUSTER", "ADDSLOTSRANGE", "0", "8191"))
-	require.Equal(t, "+OK", nodes[1].do("CLUSTER", "ADDSLOTSRANGE", "8192", "16383"))
-	for i := 1; i < count; i++ {
-		require.Equal(t, "+OK", nodes[0].do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port+i)))
-	}
-	for _, n := range nodes {
-		poll.Until(t, func() bool { return n.serves() && len(n.s.bus.node.View().MemberIDs()) == count }, "the cluster is up")
-	}
+	form(t, testserver.Shards(2), nodes...)
 	return nodes
 }
 

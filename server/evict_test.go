@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 	"clusternode/keyspace"
 )
 
@@ -308,12 +309,9 @@ func TestMemoryBeingFreedNeverCounts(t *testing.T) {
 // replica-ignore-maxmemory says no.
 func TestReplicaKeepsKeys(t *testing.T) {
 	nodes := startCluster(t, 1, !haveLoops)
-	primary := nodes[0].dial()
 	r := startNode(t, !haveLoops, "--port", freePort(t), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "3000", "--maxmemory-policy", "allkeys-lru")
 	c := r.dial()
-	require.Equal(t, "+OK", primary.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(r.s.net.listeners.Port())))
-	id := strings.Trim(primary.do("CLUSTER", "MYID"), `$"`)
-	poll.Equal(t, "+OK", func() string { return c.do("CLUSTER", "REPLICATE", id) })
+	require.NoError(t, testserver.StartReplication(r, nodes[0]))
 	poll.Until(t, func() bool { return r.s.Replica() && c.infoField("master_link_status") == "up" })
 	r.s.ks.Gate(func() {
 		_, err := r.s.ks.Part(0, 5).Put(r.s.ks.Hash([]byte("k")), []byte("k"), keyspace.TypeString, keyspace.EncRaw, []byte("v"), 0, false, 0)

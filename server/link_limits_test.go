@@ -1,7 +1,6 @@
 package server
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -9,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // tightLimits would refuse much of writeBeyondLimits if a client sent it.
@@ -66,9 +66,7 @@ func TestClientLimitsSpareImport(t *testing.T) {
 		return dbNode{n, n.dial(), n.s.bus.node.View().MyID(), port}
 	}
 	source, target := start(), start(tightLimits...)
-	source.expect("CLUSTER ADDSLOTSRANGE 0 16382", "+OK")
-	target.expect("CLUSTER ADDSLOTS 16383", "+OK", fmt.Sprint("CLUSTER MEET 127.0.0.1 ", source.port, " ", source.s.bus.node.BusPort()), "+OK")
-	poll.Until(t, func() bool { return source.serves() && target.serves() })
+	form(t, testserver.SplitAt(16383), source, target)
 
 	// This connection plays the source, so that every command arrives as it was written.
 	link := target.dial()

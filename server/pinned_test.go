@@ -27,25 +27,14 @@ func startPinnedNode(t *testing.T, pinnedFrom int, args ...string) dbNode {
 
 // startPinnedCluster starts a node for each value. The first owns the slots up to 12000, and the second the others.
 func startPinnedCluster(t *testing.T, pinnedFrom ...int) (nodes []dbNode) {
-	for i, from := range pinnedFrom {
+	for _, from := range pinnedFrom {
 		n := startPinnedNode(t, from)
 		n.c = n.dial()
-		n.expect("CLUSTER SET-CONFIG-EPOCH "+strconv.Itoa(i+1), "+OK")
 		nodes = append(nodes, n)
 	}
-	nodes[0].expect("CLUSTER ADDSLOTSRANGE 0 12000", "+OK")
-	for _, n := range nodes[1:] {
-		nodes[0].expect("CLUSTER MEET 127.0.0.1 "+n.port, "+OK")
-	}
-	for _, n := range nodes {
-		for _, other := range nodes {
-			poll.Contains(t, other.id, func() string { return n.c.do("CLUSTER", "NODES") })
-		}
-	}
-	nodes[1].expect("CLUSTER ADDSLOTSRANGE 12001 16383", "+OK")
-	for _, n := range nodes {
-		poll.Until(t, func() bool { return n.serves() })
-	}
+	// A pinned database opens when all slots have owners, so the nodes must know each other's values before that.
+	require.NoError(t, testserver.Introduce(nodes...))
+	require.NoError(t, testserver.Assign(testserver.SplitAt(12001), nodes...))
 	return nodes
 }
 
@@ -168,7 +157,7 @@ func TestPinnedDatabasesWaitForAllMembers(t *testing.T) {
 	// A new member does not wait for one that is down.
 	b.s.Close()
 	late := startPinnedNode(t, 1)
-	a.expect("CLUSTER MEET 127.0.0.1 "+late.port, "+OK")
+	require.NoError(t, testserver.Meet(a, late))
 	awaitOpen(t, late)
 }
 

@@ -20,7 +20,8 @@ func startProxyNode(t *testing.T, directives ...string) dbNode {
 	n := startNode(t, false, append(directives, "--port", strconv.Itoa(port), "--proxy-port", strconv.Itoa(port+1), "--bind", "127.0.0.1",
 		"--cluster-enabled", "yes", "--cluster-databases", "4", "--cluster-pinned-from", "1")...)
 	node := dbNode{n, n.dial(), n.s.bus.node.View().MyID(), strconv.Itoa(port)}
-	node.expect("CLUSTER ADDSLOTSRANGE 0 16383", "+OK", "SELECT 1", "+OK")
+	form(t, testserver.Shards(1), n)
+	node.expect("SELECT 1", "+OK")
 	poll.Equal(t, ":0", func() string { return node.c.do("EXISTS", "k") }, "the pinned databases open")
 	return node
 }

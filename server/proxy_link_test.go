@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/netx/mux"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // onLinks runs a test with a proxy whose only link leads to the owner of all slots.
@@ -26,11 +27,8 @@ func onLinks(t *testing.T, f func(t *testing.T, front, owner *testNode)) {
 func startLinked(t *testing.T, start func(...string) *testNode) (front, owner *testNode) {
 	front, owner = startWithProxy(t, start, "--io-threads", "1"), startWithProxy(t, start)
 	owner.proxy = ""
-	require.Equal(t, "+OK", owner.admin("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	require.Equal(t, "+OK", front.admin("CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(owner.s.cfg.Int("port"))))
-	poll.Until(t, func() bool {
-		return !front.s.table.Load().Down() && owner.serves() && !owner.s.table.Load().Closed(1) && len(owner.s.bus.node.View().MemberIDs()) == 2
-	})
+	form(t, testserver.Shards(1), owner, front)
+	poll.Until(t, func() bool { return !owner.s.table.Load().Closed(1) }, "the pinned database opens")
 	return front, owner
 }
 
@@ -90,8 +88,7 @@ func TestProxyIsNeverBehindItsNode(t *testing.T) {
 	t.Parallel()
 	front := startWithProxy(t, func(directives ...string) *testNode { return startNode(t, false, directives...) })
 	withoutSlots := front.s.bus.node.View()
-	require.Equal(t, "+OK", front.admin("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	poll.Until(t, front.serves)
+	form(t, testserver.Shards(1), front)
 	front.s.net.proxy.SetView(withoutSlots)
 	c := front.dial()
 	c.send("SET", "k", "v")

@@ -24,8 +24,8 @@ func onBothPorts(t *testing.T, f func(t *testing.T, start func(directives ...str
 		onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 			f(t, func(directives ...string) *testNode {
 				n := startWithProxy(t, start, directives...)
-				require.Equal(t, "+OK", n.admin("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-				poll.Until(t, func() bool { return n.serves() && !n.s.table.Load().Closed(1) && n.s.counters.clients.Load() == 0 })
+				form(t, testserver.Shards(1), n)
+				poll.Until(t, func() bool { return !n.s.table.Load().Closed(1) && n.s.counters.clients.Load() == 0 })
 				return n
 			})
 		})

@@ -9,7 +9,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/gossip"
-	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -22,20 +21,8 @@ func startCluster(t *testing.T, n int, goroutines bool) []*testNode {
 	for i := range n {
 		nodes = append(nodes, startNode(t, goroutines, "--port", strconv.Itoa(first+i), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
 			"--cluster-node-timeout", "3000"))
-		c := nodes[i].dial()
-		require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(i*slots.Count/n), strconv.Itoa((i+1)*slots.Count/n-1)))
-		require.Equal(t, "+OK", c.do("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1)))
 	}
-	c := nodes[0].dial()
-	for i := 1; i < n; i++ {
-		require.Equal(t, "+OK", c.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first+i)))
-	}
-	for _, node := range nodes {
-		poll.Until(t, func() bool {
-			t := node.s.table.Load()
-			return node.serves() && t.Assigned() == slots.Count && len(node.s.bus.node.View().MemberIDs()) == n
-		})
-	}
+	form(t, testserver.Shards(n), nodes...)
 	return nodes
 }
 

@@ -40,10 +40,8 @@ func startShardPair(t *testing.T, directives ...string) (primary, replica *resta
 			"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}, directives...)
 		n.start(t)
 	}
-	require.Equal(t, "+OK", primary.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	require.Equal(t, "+OK", primary.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port+1)))
-	id := primary.s.bus.node.View().MyID()
-	poll.Equal(t, "+OK", func() string { return replica.do("CLUSTER", "REPLICATE", id) }, "the nodes meet")
+	form(t, testserver.Shards(1), primary, replica)
+	require.NoError(t, testserver.StartReplication(replica, primary))
 	poll.Contains(t, replica.s.bus.node.View().MyID(), func() string { return primary.do("CLUSTER", "SLOTS") }, "the primary lists its replica")
 	return primary, replica
 }

@@ -55,8 +55,7 @@ func TestReplicaJoinsTheInSyncSetAfterCatchingUpFromDisk(t *testing.T) {
 	require.NoError(t, err)
 	late := &restartable{args: p.args}
 	late.start(t, "--port", strconv.Itoa(port), "--dir", t.TempDir(), "--cluster-durability", "sync")
-	require.Equal(t, "+OK", p.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(port)))
-	late.eventually(t, "+OK", "CLUSTER", "REPLICATE", p.id())
+	require.NoError(t, testserver.StartReplication(late, p))
 	late.eventually(t, "master_sync_in_progress:1", "INFO", "replication")
 
 	for i, letter := range "abcdefghijkl" {

@@ -37,10 +37,8 @@ func TestEndlessScriptCausesNoFailover(t *testing.T) {
 	port, err := testserver.FreePorts(1)
 	require.NoError(t, err)
 	replica := startNode(t, false, "--port", fmt.Sprint(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "3000")
-	r := replica.dial()
 	admin.do("CONFIG", "SET", "busy-reply-threshold", "100", "repl-diskless-sync-delay", "0")
-	admin.do("CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(port))
-	poll.Equal(t, "+OK", func() string { return r.do("CLUSTER", "REPLICATE", p.s.bus.node.View().MyID()) }, "the nodes meet")
+	require.NoError(t, testserver.StartReplication(replica, p))
 	poll.Equal(t, "+OK", func() string { return c.do("SET", "b", "1") }, "the first write")
 	require.Equal(t, ":1", c.do("WAIT", "1", "0"))
 

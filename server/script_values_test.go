@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 func TestTimeIsFrozenInScriptsAndTransactions(t *testing.T) {
@@ -49,8 +49,7 @@ func TestCursorsSurviveLuaNumbers(t *testing.T) {
 	n := startPinnedNode(t, 1)
 	c := n.dial()
 	n.c = c
-	require.Equal(t, "+OK", c.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-	poll.Until(t, func() bool { return n.serves() })
+	form(t, testserver.Shards(1), n)
 	awaitOpen(t, n)
 	for _, db := range []string{"0", "3"} {
 		require.Equal(t, "+OK", c.do("SELECT", db))

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"os"
 	"runtime"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,6 +15,7 @@ import (
 
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 )
 
@@ -219,8 +219,7 @@ func TestStalledPrimaryLosesItsSlots(t *testing.T) {
 			replica := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "3000")
 			p, r := nodes[0].dial(), replica.dial()
 			require.Equal(t, "+OK", p.do("CONFIG", "SET", "repl-diskless-sync-delay", "0"))
-			require.Equal(t, "+OK", r.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(nodes[0].s.net.listeners.Port())))
-			poll.Equal(t, "+OK", func() string { return r.do("CLUSTER", "REPLICATE", nodes[0].s.bus.node.View().MyID()) }, "the nodes meet")
+			require.NoError(t, testserver.StartReplication(replica, nodes[0]))
 			for _, n := range nodes {
 				n.dial().awaitNodesText("slave")
 			}

@@ -2,7 +2,6 @@ package server
 
 import (
 	"bufio"
-	"fmt"
 	"net"
 	"testing"
 	"time"
@@ -30,18 +29,12 @@ func startTenantCluster(t *testing.T, shards int, directives ...string) *tenantC
 // startTenantClusterWith is startTenantCluster for onBothPaths.
 func startTenantClusterWith(t *testing.T, start func(...string) *testNode, shards int, directives ...string) *tenantCluster {
 	tc := &tenantCluster{t: t}
-	for i := range 3 {
+	for range 3 {
 		n := startWithProxy(t, start, append([]string{"--cluster-databases", "1", "--cluster-pinned-from", "0", "--requirepass", adminPassword,
 			"--masterauth", adminPassword, "--cluster-secret", "the-secret-of-a-cluster-with-tenants"}, directives...)...)
 		tc.nodes = append(tc.nodes, n)
-		require.Equal(t, "+OK", tc.do(i, "CLUSTER", "SET-CONFIG-EPOCH", fmt.Sprint(i+1)))
-		if i < shards {
-			require.Equal(t, "+OK", tc.do(i, "CLUSTER", "ADDSLOTSRANGE", fmt.Sprint(i*slots.Count/shards), fmt.Sprint((i+1)*slots.Count/shards-1)))
-		}
-		if i > 0 {
-			require.Equal(t, "+OK", tc.do(i, "CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(tc.nodes[0].s.cfg.Int("port"))))
-		}
 	}
+	form(t, testserver.Shards(shards), tc.nodes...)
 	poll.Equal(t, "+OK", func() string { return tc.do(0, "CLUSTER", "VOTERS", "SET", "3") }, "the voters")
 	tc.await("all nodes serve", func(n *testNode) bool { return n.s.bus.node.View().Voters().State == "on" })
 	return tc

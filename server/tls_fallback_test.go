@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // Atomic slot migration sends masterauth and a replication stream, so tls-replication
@@ -20,10 +21,7 @@ func TestSlotMigrationUsesTLSWithEitherDirective(t *testing.T) {
 		tc.start(a, directive, "yes")
 		tc.start(b, directive, "yes")
 		ac, bc := tc.dial(a, true), tc.dial(b, true)
-		require.Equal(t, "+OK", ac.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
-		require.Equal(t, "+OK", ac.do("CLUSTER", "MEET", "127.0.0.1", b.secure))
-		ac.awaitClusterInfo("cluster_state:ok")
-		bc.awaitClusterInfo("cluster_state:ok")
+		require.NoError(t, testserver.Form(testserver.Shards(1), ac.endpoint(), bc.endpoint()))
 		require.Equal(t, "+OK", ac.do("SET", "a", "1"))
 		target := string(bc.value("CLUSTER", "MYID").Str)
 		poll.Equal(t, "+OK", func() string { return ac.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "15495", "15495", "NODE", target) }, "the migration to start")

@@ -6,12 +6,11 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 func TestUnixSocket(t *testing.T) {
@@ -123,12 +122,7 @@ func TestClusterListener(t *testing.T) {
 			"--cluster-listener", strconv.Itoa(outer+i), "announce", fmt.Sprintf("localhost:%d", outer+i)).prints("Ready to accept connections tcp")
 		nodes, clients = append(nodes, dial(t, inner+i)), append(clients, dial(t, outer+i))
 	}
-	require.Equal(t, "+OK", nodes[0].do("CLUSTER", "ADDSLOTSRANGE", "0", "8191"))
-	require.Equal(t, "+OK", nodes[1].do("CLUSTER", "ADDSLOTSRANGE", "8192", "16383"))
-	require.Equal(t, "+OK", nodes[0].do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(inner+1)))
-	poll.Until(t, func() bool {
-		return strings.Contains(nodes[0].do("CLUSTER", "INFO"), "cluster_state:ok") && strings.Contains(nodes[1].do("CLUSTER", "INFO"), "cluster_state:ok")
-	}, "the cluster is ok")
+	require.NoError(t, testserver.Form(testserver.Shards(2), testserver.OnPort(inner), testserver.OnPort(inner+1)))
 	const key = "foo" // in slot 12182
 	require.Equal(t, fmt.Sprintf("-MOVED 12182 127.0.0.1:%d", inner+1), nodes[0].do("GET", key))
 	require.Equal(t, fmt.Sprintf("-MOVED 12182 localhost:%d", outer+1), clients[0].do("GET", key))

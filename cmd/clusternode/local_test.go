@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // local starts the subcommand on free ports and returns when it says that it is
@@ -164,8 +165,7 @@ func TestSeeds(t *testing.T) {
 	_, own := serve(t, "--cluster-enabled", "yes", "--cluster-seeds", fmt.Sprintf("nowhere.invalid:1 localhost:%d", port+1))
 	c := dial(t, own)
 	poll.Contains(t, "master_link_status:up", func() string { return c.do("INFO", "replication") }, "it is a replica")
-	other := dial(t, port)
-	poll.Contains(t, "cluster_known_nodes:7", func() string { return other.do("CLUSTER", "INFO") }, "the others know it")
+	require.NoError(t, testserver.AwaitCluster([]testserver.Node{testserver.OnPort(port)}, 7))
 	p.stop()
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // logs waits for complete log lines, each given as level mark and message. A % stands for a name or a number.
@@ -62,10 +63,8 @@ func TestReplicationAndFailoverLogMessages(t *testing.T) {
 	primary, first := serve(t, args...)
 	replica, second := serve(t, args...)
 	a, b := dial(t, first), dial(t, second)
-	a.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-	a.do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(second))
-	id := strings.Trim(a.do("CLUSTER", "MYID"), `$"`)
-	poll.Equal(t, "+OK", func() string { return b.do("CLUSTER", "REPLICATE", id) }, "the nodes have met")
+	require.NoError(t, testserver.Form(testserver.Shards(1), testserver.OnPort(first), testserver.OnPort(second)))
+	require.NoError(t, testserver.StartReplication(testserver.OnPort(second), testserver.OnPort(first)))
 	primary.logs("* Cluster state changed: ok", "* Replica % asks for synchronization", "* Starting BGSAVE for SYNC with target: replicas sockets",
 		"* Background RDB transfer started by pid %", "* Background RDB transfer terminated with success",
 		"* Streamed RDB transfer with replica % succeeded (socket). Waiting for REPLCONF ACK from replica to enable streaming",

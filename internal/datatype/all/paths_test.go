@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -115,8 +116,7 @@ func clusterNode(t *testing.T, directives ...string) *node {
 // singleShard is a cluster of one node.
 func singleShard(t *testing.T, directives ...string) *node {
 	n := clusterNode(t, directives...)
-	n.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-	n.awaitCluster()
+	require.NoError(t, testserver.Form(testserver.Shards(1), n.conn))
 	return n
 }
 
@@ -127,13 +127,7 @@ func (n *node) awaitCluster() {
 // twoShards returns a filled primary and an empty one, which owns another slot.
 func twoShards(t *testing.T) (from, to *node, want state) {
 	from, to = clusterNode(t), clusterNode(t)
-	from.do("CLUSTER", "SET-CONFIG-EPOCH", "1")
-	to.do("CLUSTER", "SET-CONFIG-EPOCH", "2")
-	from.do("CLUSTER", "ADDSLOTSRANGE", "1", "16383")
-	to.do("CLUSTER", "ADDSLOTS", "0")
-	from.do("CLUSTER", "MEET", "127.0.0.1", to.port)
-	from.awaitCluster()
-	to.awaitCluster()
+	require.NoError(t, testserver.Form([]slots.Range{{First: 1, Last: slots.Count - 1}, {First: 0, Last: 0}}, from.conn, to.conn))
 	return from, to, from.fill()
 }
 

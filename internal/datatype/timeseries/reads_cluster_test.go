@@ -31,28 +31,18 @@ func (n *node) login(port, credentials string) *node {
 
 // startProxied returns three primaries, and a replica of the first.
 func startProxied(t *testing.T) (nodes []proxiedNode) {
-	for i := range 4 {
+	var conns []*testserver.Conn
+	for range 4 {
 		port, err := testserver.FreePort()
 		require.NoError(t, err)
 		n := start(t, strings.Fields(fmt.Sprintf(`--cluster-enabled yes --cluster-voters 3 --cluster-secret %032d --proxy-port %d
 			--masterauth %s --cluster-databases 16 --cluster-pinned-from 1 --cluster-allow-replica-migration no`, 1, port, clusterPassword))...)
 		n.run("CONFIG SET requirepass " + clusterPassword + "; AUTH " + clusterPassword)
 		nodes = append(nodes, proxiedNode{n, n.run("CLUSTER MYID"), strconv.Itoa(port)})
-		if i < 3 {
-			n.run(fmt.Sprintf("CLUSTER ADDSLOTSRANGE %d %d; CLUSTER SET-CONFIG-EPOCH %d", i*slots.Count/3, (i+1)*slots.Count/3-1, i+1))
-		}
+		conns = append(conns, n.conn)
 	}
-	for _, n := range nodes[1:] {
-		nodes[0].run("CLUSTER MEET 127.0.0.1 " + n.port)
-	}
-	for _, n := range nodes {
-		for _, other := range nodes {
-			poll.Contains(n.t, other.id, func() string { return n.run("CLUSTER NODES") }, "the members")
-		}
-		poll.Contains(n.t, "cluster_state:ok", func() string { return n.run("CLUSTER INFO") }, "the cluster")
-	}
-	nodes[3].do("CLUSTER", "REPLICATE", nodes[0].id)
-	nodes[3].awaitInfo("master_link_status", "up")
+	require.NoError(t, testserver.Form(testserver.Shards(3), conns...))
+	require.NoError(t, testserver.Replicate(conns[3], conns[0]))
 	return nodes
 }
 

@@ -134,19 +134,12 @@ func TestRulesAcrossSlotsRunConcurrently(t *testing.T) {
 
 // startTwoShards returns a node with all slots, and one with none.
 func startTwoShards(t *testing.T) (full, empty *node) {
-	var bus string
 	for _, n := range []**node{&full, &empty} {
 		port, err := testserver.FreePort()
 		require.NoError(t, err)
-		bus = strconv.Itoa(port)
-		*n = start(t, "--cluster-enabled", "yes", "--cluster-port", bus)
+		*n = start(t, "--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(port))
 	}
-	require.Equal(t, "OK", full.run("CLUSTER ADDSLOTSRANGE 0 16383; CLUSTER MEET 127.0.0.1 "+empty.port+" "+bus))
-	for n, other := range map[*node]*node{full: empty, empty: full} {
-		poll.Until(n.t, func() bool {
-			return strings.Contains(n.run("CLUSTER INFO"), "cluster_state:ok") && strings.Contains(n.run("CLUSTER NODES"), other.run("CLUSTER MYID"))
-		}, "the cluster")
-	}
+	require.NoError(t, testserver.Form(testserver.Shards(1), full.conn, empty.conn))
 	return full, empty
 }
 

@@ -3,13 +3,11 @@ package chaos
 import (
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"time"
 
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
-	"clusternode/slots"
 )
 
 // Patience is the limit of everything that has to happen in the end. Nothing is late on a busy machine; what never comes fails.
@@ -66,8 +64,8 @@ type Cluster struct {
 func Start(t testserver.TB, p Plan) *Cluster {
 	t.Helper()
 	c := newCluster(t, p)
-	for i := range p.Primaries {
-		c.Shards = append(c.Shards, &Shard{c: c, index: i, slots: slots.Range{First: slots.Slot(i * slotCount / p.Primaries), Last: slots.Slot((i+1)*slotCount/p.Primaries - 1)}})
+	for i, own := range testserver.Shards(p.Primaries) {
+		c.Shards = append(c.Shards, &Shard{c: c, index: i, slots: own})
 	}
 	for i := range p.Primaries * (1 + p.Replicas) {
 		c.Shards[i%p.Primaries].grow()
@@ -164,32 +162,22 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 // form introduces the nodes to each other and gives out slots and roles.
 func (c *Cluster) form() {
 	c.t.Helper()
-	for i, n := range c.Nodes {
-		n.Do("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1))
-		if s := n.Shard; s != nil && n == s.Nodes[0] {
-			n.Do("CLUSTER", "ADDSLOTSRANGE", strconv.Itoa(int(s.slots.First)), strconv.Itoa(int(s.slots.Last)))
-		}
-		if i > 0 {
-			host, port := c.Nodes[0].endpoint()
-			n.Do("CLUSTER", "MEET", host, port)
-		}
+	var nodes []testserver.Endpoint
+	for _, n := range c.Nodes {
+		nodes = append(nodes, n.asEndpoint())
 	}
-	c.until("acquaintance of all nodes", func() string {
-		for _, n := range c.Nodes {
-			members, err := n.members()
-			members = slices.DeleteFunc(members, func(m member) bool { return m.is("handshake") })
-			if err != nil || len(members) != len(c.Nodes) {
-				return fmt.Sprintf("%s knows %d nodes: %v", n, len(members), err)
-			}
-		}
-		return ""
-	})
+	c.must(testserver.Form(testserver.Shards(len(c.Shards)), nodes...))
 	for _, s := range c.Shards {
-		id := s.Nodes[0].Do("CLUSTER", "MYID").Str
 		for _, n := range s.Nodes[1:] {
-			n.Do("CLUSTER", "REPLICATE", id)
+			c.must(testserver.StartReplication(n.asEndpoint(), s.Nodes[0].asEndpoint()))
 		}
 	}
+}
+
+// asEndpoint adapts the node to the functions of testserver that form a cluster.
+func (n *Node) asEndpoint() testserver.Endpoint {
+	host, _ := n.endpoint()
+	return testserver.Endpoint{Host: host, Send: func(args ...string) (reply, error) { return n.ask(Patience, args...) }}
 }
 
 // until waits for a condition, which says what is missing, "" when nothing is.

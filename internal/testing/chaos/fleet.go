@@ -196,9 +196,17 @@ func (f *Fleet) AwaitIdle(shards int) {
 	f.c.t.Helper()
 	f.awaitAll("the autopilot is idle", func(pod int) string {
 		info, state := f.Ask(pod, "CLUSTER", "INFO"), f.Ask(pod, "INFO", "cluster")
-		return differs(info, "cluster_size", strconv.Itoa(shards)) + differs(info, "cluster_known_nodes", strconv.Itoa(len(f.pods))) +
+		return differs(info, "cluster_size", strconv.Itoa(shards)) + f.membersDiffer(pod) +
 			differs(state, "cluster_autopilot_state", "idle") + infoField(state, "cluster_autopilot_waits_for")
 	})
+}
+
+// membersDiffer returns "" if the pod has as many members as there are running nodes, and otherwise its list.
+func (f *Fleet) membersDiffer(pod int) string {
+	if err := testserver.CheckMembers(f.Ask(pod, "CLUSTER", "NODES"), len(f.pods)); err != nil {
+		return err.Error()
+	}
+	return ""
 }
 
 func differs(info, field, want string) string {

@@ -70,7 +70,7 @@ func (f *Fleet) missingForGoal(shards, replicas int) (missing string) {
 	for _, pod := range f.running() {
 		info, role := f.Ask(pod, "CLUSTER", "INFO")+f.Ask(pod, "INFO", "cluster", "replication"), f.role(pod)
 		why := differs(info, "cluster_state", "ok") + differs(info, "cluster_size", strconv.Itoa(shards)) +
-			differs(info, "cluster_known_nodes", strconv.Itoa(len(f.pods))) + differs(info, "cluster_voters_reachable", "3") +
+			f.membersDiffer(pod) + differs(info, "cluster_voters_reachable", "3") +
 			differs(info, "cluster_autopilot_state", "idle") + infoField(info, "cluster_autopilot_waits_for") + infoField(info, "cluster_autopilot_paused")
 		switch role {
 		case AsPrimary:

@@ -149,9 +149,7 @@ func TestRedisExporter(t *testing.T) {
 			pages := make(map[*testserver.Server]page)
 			for _, s := range []*testserver.Server{theirs, node} {
 				if mode == "yes" {
-					_, err := s.Do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-					require.NoError(t, err)
-					require.NoError(t, testserver.AwaitAddrs([]string{s.Addr}, 1))
+					require.NoError(t, testserver.Form(testserver.Shards(1), s))
 				}
 				usage(t, s)
 				port := freePort(t)

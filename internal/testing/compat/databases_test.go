@@ -3,7 +3,6 @@
 package compat
 
 import (
-	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,8 +16,7 @@ func TestReleaseGetsNoOtherDatabases(t *testing.T) {
 	t.Parallel()
 	primary := testserver.StartCluster(t, current(t), 1, "--cluster-databases", "2")[0]
 	old := testserver.StartNodes(t, firstRelease.binary(t), 1)[0]
-	do(t, primary, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(old.Port))
-	require.NoError(t, testserver.AwaitCluster([]*testserver.Server{primary, old}, 2))
+	require.NoError(t, testserver.Join([]*testserver.Server{primary}, old))
 	_, err := primary.Do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "0", "NODE", nodeID(t, old))
 	require.ErrorContains(t, err, "fewer databases")
 	do(t, old, "CLUSTER", "REPLICATE", nodeID(t, primary))

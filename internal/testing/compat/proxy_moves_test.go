@@ -24,12 +24,7 @@ func TestProxyKeepsCursorsAndScriptsAcrossReleases(t *testing.T) {
 	args := strings.Fields("--cluster-node-timeout 15000 --cluster-databases 2 --cluster-pinned-from 1")
 	from := testserver.StartNodes(t, thirdRelease.binary(t), 1, args...)[0]
 	to := testserver.StartNodes(t, ours, 1, append(args, "--proxy-port", strconv.Itoa(port))...)[0]
-	do(t, from, "CLUSTER", "ADDSLOTSRANGE", "0", "16382")
-	do(t, to, "CLUSTER", "ADDSLOTS", "16383")
-	do(t, from, "CLUSTER", "SET-CONFIG-EPOCH", "1")
-	do(t, to, "CLUSTER", "SET-CONFIG-EPOCH", "2")
-	do(t, to, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(from.Port))
-	require.NoError(t, testserver.AwaitCluster([]*testserver.Server{from, to}, 2))
+	require.NoError(t, testserver.Form(testserver.SplitAt(16383), from, to))
 	c, err := testserver.Dial("127.0.0.1:" + strconv.Itoa(port))
 	require.NoError(t, err)
 	defer c.Close()

@@ -7,7 +7,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -25,11 +24,7 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 	old, outsider := released[0], released[1]
 	nodes := append(testserver.StartNodes(t, current(t), 2, args...), old)
 	first, oldID := nodes[0], nodeID(t, old)
-	do(t, old, "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-	for _, n := range nodes[1:] {
-		do(t, first, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(n.Port))
-	}
-	require.NoError(t, testserver.AwaitCluster(nodes, 3))
+	require.NoError(t, testserver.Form(testserver.Shards(1), old, first, nodes[1]))
 	for _, n := range nodes {
 		poll.Equal(t, "on", func() string { return info(t, n, "cluster_voters_state") }, "the voters")
 	}
@@ -80,7 +75,7 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 	}
 	out, _ := exec.Command(current(t).Path, "cluster", "add-node", outsider.Addr, first.Addr).CombinedOutput()
 	require.Contains(t, string(out), "the cluster has tenants")
-	do(t, outsider, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(first.Port))
+	require.NoError(t, testserver.Meet(outsider, first))
 	poll.Contains(t, "this cluster has tenants", func() string { return first.Log() }, "the refusal")
 	require.NotContains(t, do(t, first, "CLUSTER", "NODES").Str, nodeID(t, outsider))
 	outsider.Kill()

@@ -5,7 +5,6 @@ package compat
 import (
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -20,11 +19,7 @@ func TestFixedVotersNeedTheUpgradeOfEveryNode(t *testing.T) {
 		old := testserver.StartNodes(t, r.binary(t), 1)[0]
 		nodes := append(testserver.StartNodes(t, current(t), 2, "--cluster-voters", "3"), old)
 		first, oldID := nodes[0], nodeID(t, old)
-		do(t, first, "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-		for _, n := range nodes[1:] {
-			do(t, first, "CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(n.Port))
-		}
-		require.NoError(t, testserver.AwaitCluster(nodes, 3))
+		require.NoError(t, testserver.Form(testserver.Shards(1), nodes...))
 		awaitState := func(state string) {
 			for _, n := range nodes {
 				poll.Until(t, func() bool { return info(t, n, "cluster_voters_state") == state }, "the state "+state)

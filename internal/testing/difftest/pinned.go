@@ -25,13 +25,10 @@ func StartProxied(t testserver.TB, ours, oracle testserver.Binary) (*Servers, er
 	}
 	pinned := []string{"--cluster-enabled", "yes", "--cluster-node-timeout", "60000", "--cluster-databases", "16", "--cluster-pinned-from", pinnedDB}
 	owner, entry := start(ours, pinned...), start(ours, append(pinned, "--proxy-port", strconv.Itoa(port))...)
-	if err := ownSlots(owner, "16383"); err != nil {
+	if err := testserver.Form(testserver.Shards(1), nodeAt(owner), nodeAt(entry)); err != nil {
 		return nil, err
 	}
-	host, ownerPort, _ := net.SplitHostPort(owner)
-	if _, err := once(entry, "CLUSTER", "MEET", host, ownerPort); err != nil {
-		return nil, err
-	}
+	host, _, _ := net.SplitHostPort(owner)
 	p := Pair{Ours: net.JoinHostPort(host, strconv.Itoa(port)), Owner: owner, Oracle: start(oracle), Name: oracle.Name}
 	v, err := once(p.Ours, "DBSIZE") // the proxy waits for an owner
 	if err == nil && v.IsError() {

@@ -1,12 +1,11 @@
 package difftest
 
 import (
-	"fmt"
 	"os"
 	"strings"
 
-	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
 )
 
 // Servers is both servers in all modes, so that histories for either can follow each other.
@@ -36,34 +35,24 @@ func StartServers(t testserver.TB, ours, oracle testserver.Binary) (*Servers, er
 	}
 	s.cluster = Pair{Ours: start(ours, append([]string{"--io-threads", "2"}, clusterOptions...)...), Oracle: start(oracle, clusterOptions...), Name: oracle.Name}
 	s.half = Pair{Ours: start(ours, clusterOptions...), Oracle: start(oracle, clusterOptions...), Name: oracle.Name}
-	for addr, last := range map[string]string{s.cluster.Ours: "16383", s.cluster.Oracle: "16383", s.half.Ours: "8191", s.half.Oracle: "8191"} {
-		if err := ownSlots(addr, last); err != nil {
+	for addr, last := range map[string]slots.Slot{s.cluster.Ours: 16383, s.cluster.Oracle: 16383, s.half.Ours: 8191, s.half.Oracle: 8191} {
+		if err := testserver.Form([]slots.Range{{Last: last}}, nodeAt(addr)); err != nil {
 			return nil, err
 		}
 	}
 	return s, nil
 }
 
-// ownSlots gives a node the slots from 0 on.
-func ownSlots(addr, last string) error {
-	c, err := dial(addr)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	if v, err := c.Do("CLUSTER", "ADDSLOTSRANGE", "0", last); err != nil || v.IsError() {
-		return fmt.Errorf("ADDSLOTSRANGE on %s: %s %v", addr, v, err)
-	}
-	for range poll.Attempts() {
-		v, err := c.Do("CLUSTER", "INFO")
+// nodeAt returns the node at an address in the format of dial.
+func nodeAt(addr string) testserver.Endpoint {
+	return testserver.Endpoint{Send: func(args ...string) (testserver.Value, error) {
+		c, err := dial(addr)
 		if err != nil {
-			return err
+			return testserver.Value{}, err
 		}
-		if strings.Contains(v.Str, "cluster_state:ok") {
-			return nil
-		}
-	}
-	return fmt.Errorf("%s is not ok", addr)
+		defer c.Close()
+		return c.Do(args...)
+	}}
 }
 
 // Pair returns the servers that the history is for.

@@ -42,13 +42,11 @@ func TestDiffThroughTenant(t *testing.T) {
 	require.NoError(t, err)
 	node := []string{"--cluster-enabled", "yes", "--cluster-databases", "2", "--masterauth", "admin",
 		"--cluster-secret", "the-secret-of-the-differential-test"}
-	owner, ownerPort := start(ours, "admin", node...)
+	owner, _ := start(ours, "admin", node...)
 	replica, _ := start(ours, "admin", append(node, "--proxy-port", strconv.Itoa(proxyPort))...)
-	require.NoError(t, ownSlots(owner, "16383"))
-	await(replica, "CLUSTER", "MEET", "127.0.0.1", ownerPort)
-	await(replica, "CLUSTER", "REPLICATE", await(owner, "CLUSTER", "MYID").Str)
 	voter, _ := start(ours, "admin", node...)
-	await(voter, "CLUSTER", "MEET", "127.0.0.1", ownerPort)
+	require.NoError(t, testserver.Form(testserver.Shards(1), nodeAt(owner), nodeAt(replica), nodeAt(voter)))
+	require.NoError(t, testserver.StartReplication(nodeAt(replica), nodeAt(owner)))
 	await(owner, "CLUSTER", "VOTERS", "SET", "3")
 	add := func(name string) (addr string) {
 		password := "the-password-of-" + name

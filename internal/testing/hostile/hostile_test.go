@@ -51,9 +51,7 @@ func onEachPort(t *testing.T, f func(t *testing.T, x *target), args ...string) {
 		args := append([]string{"--cluster-node-timeout", "15000"}, args...)
 		x.Server = testserver.StartNodes(t, bin, 1, args...)[0]
 		x.front = testserver.StartNodes(t, bin, 1, append(args, "--proxy-port", strconv.Itoa(port))...)[0]
-		x.fine("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-		x.fine("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(x.front.Port))
-		require.NoError(t, testserver.AwaitCluster(x.processes(), 2))
+		require.NoError(t, testserver.Form(testserver.Shards(1), x.Server, x.front))
 		f(t, x.begin())
 	})
 }

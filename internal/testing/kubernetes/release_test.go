@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // patience bounds every wait.
@@ -163,8 +164,9 @@ func (r *release) settle(t *testing.T, shards, replicas int) {
 			if strings.Contains(info, "role:master") {
 				require.Equal(t, replicas, strings.Count(info, "state=online"), "%s\n%s", r.pod(i), info)
 			}
+			require.NoError(t, testserver.CheckMembers(c.ClusterNodes(ctx).Val(), pods))
 			info = c.ClusterInfo(ctx).Val()
-			for _, field := range []string{"cluster_state:ok", fmt.Sprint("cluster_size:", shards), fmt.Sprint("cluster_known_nodes:", pods)} {
+			for _, field := range []string{"cluster_state:ok", fmt.Sprint("cluster_size:", shards)} {
 				require.Contains(t, info, field+"\r", "%s\n%s", r.pod(i), c.ClusterNodes(ctx).Val())
 			}
 		}

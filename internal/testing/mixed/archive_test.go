@@ -78,8 +78,7 @@ func startArchived(t *testing.T, to target, seed uint64) *archived {
 	a.replica = testserver.Start(t, bin, testserver.Options{Args: commonArgs})
 	a.sinkPort = a.replica.Port
 	if to.cluster {
-		a.ask(a.primary, "CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{a.primary}, 1))
+		require.NoError(t, testserver.Form(testserver.Shards(1), a.primary))
 	}
 	a.ask(a.primary, "FUNCTION", "LOAD", library)
 	a.client = &client{gen: newGenerator(a.target, seed, 0), addr: a.primary.Addr, replies: map[string]int{}}

@@ -52,10 +52,8 @@ func startNodes(t *testing.T, cluster, pinned bool, loops int, ring string) *nod
 	defer r.Close()
 	if cluster {
 		n.id = p.do("CLUSTER", "MYID").Str
-		p.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-		r.do("CLUSTER", "MEET", "127.0.0.1", port)
-		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{n.primary, n.replica}, 2))
-		r.do("CLUSTER", "REPLICATE", n.id)
+		require.NoError(t, testserver.Form(testserver.Shards(1), n.primary, n.replica))
+		require.NoError(t, testserver.StartReplication(n.replica, n.primary))
 	} else {
 		r.do("REPLICAOF", "127.0.0.1", port)
 	}

@@ -74,9 +74,9 @@ func settle(t *testing.T, shards int, nodes ...*node) {
 	t.Helper()
 	poll.Equal(t, "", func() string {
 		for _, n := range nodes {
-			info := n.reply("CLUSTER INFO")
-			got := fmt.Sprintln(n.status("state"), n.status("shards"), client.InfoField(info, "cluster_state"), client.InfoField(info, "cluster_known_nodes"), n.probe("/readyz"))
-			if got != fmt.Sprintln("idle", shards, "ok", len(nodes), "200 ok") {
+			members := testserver.CheckMembers(n.reply("CLUSTER NODES"), len(nodes))
+			got := fmt.Sprintln(n.status("state"), n.status("shards"), client.InfoField(n.reply("CLUSTER INFO"), "cluster_state"), n.probe("/readyz"))
+			if members != nil || got != fmt.Sprintln("idle", shards, "ok", "200 ok") {
 				return n.Addr + ": " + got + n.status("step") + n.status("waits-for") + n.status("paused") + "\n" + n.reply("CLUSTER NODES")
 			}
 		}

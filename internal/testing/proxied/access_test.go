@@ -59,16 +59,13 @@ func TestTLS(t *testing.T) {
 	require.NoError(t, err)
 	var nodes []*testserver.Server
 	var ports []int
-	for i, slots := range []string{"0 8000", "8001 16383"} {
+	for range 2 {
 		port, err := testserver.FreePorts(2)
 		require.NoError(t, err)
 		n := start(t, append(files.Args(), "--tls-port", strconv.Itoa(port), "--proxy-tls-port", strconv.Itoa(port+1))...)
-		n.do("CLUSTER ADDSLOTSRANGE " + slots)
-		if nodes, ports = append(nodes, n.Server), append(ports, port); i == 1 {
-			n.do("CLUSTER MEET 127.0.0.1 " + strconv.Itoa(nodes[0].Port))
-		}
+		nodes, ports = append(nodes, n.Server), append(ports, port)
 	}
-	require.NoError(t, testserver.AwaitCluster(nodes, 2))
+	require.NoError(t, testserver.Form(testserver.SplitAt(8001), nodes...))
 	secure, err := tls.Dial("tcp", "127.0.0.1:"+strconv.Itoa(ports[0]+1), files.ClientConfig())
 	require.NoError(t, err)
 	defer secure.Close()

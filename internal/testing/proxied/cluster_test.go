@@ -42,19 +42,10 @@ func start(t *testing.T, directives ...string) *node {
 type cluster []*node
 
 func form(t *testing.T, size int, directives ...string) (c cluster) {
-	for i := range size {
-		n := start(t, directives...)
-		if c = append(c, n); i < 3 {
-			n.do("CLUSTER ADDSLOTSRANGE " + strconv.Itoa(i*slots.Count/3) + " " + strconv.Itoa((i+1)*slots.Count/3-1))
-		}
-		n.do("CLUSTER SET-CONFIG-EPOCH " + strconv.Itoa(i+1))
+	for range size {
+		c = append(c, start(t, directives...))
 	}
-	for _, n := range c[1:] {
-		c[0].do("CLUSTER MEET 127.0.0.1 " + strconv.Itoa(n.Port))
-	}
-	for _, n := range c {
-		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{n.Server}, size))
-	}
+	require.NoError(t, testserver.Form(testserver.Shards(3), c...))
 	for _, n := range c {
 		poll.Equal(t, ":0", func() string { return n.client(c.databaseOn(0)).reply("DBSIZE") }, "the pinned databases")
 	}

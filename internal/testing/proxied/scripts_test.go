@@ -5,7 +5,6 @@ package proxied
 import (
 	"crypto/sha1"
 	"fmt"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -32,10 +31,9 @@ func TestScriptsSurviveChangesOfOwner(t *testing.T) {
 	}
 
 	added := start(t)
-	nodes[0].do("CLUSTER MEET 127.0.0.1 " + strconv.Itoa(added.Port))
+	require.NoError(t, testserver.Join(nodes, added))
 	nodes = append(nodes, added)
 	for _, n := range nodes {
-		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{n.Server}, len(nodes)))
 		n.awaitInfo("number_of_cached_scripts", "2")
 	}
 	nodes.move(slots.OfDatabase(db), nodes[2], nodes[1])

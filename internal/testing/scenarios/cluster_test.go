@@ -23,9 +23,7 @@ func TestClusterReplicate(t *testing.T) {
 		args := append([]string{"--cluster-enabled", "yes", "--cluster-node-timeout", "5000"}, directives...)
 		primary := &node{t: t, Server: testserver.Start(t, bin, testserver.Options{Args: args})}
 		replica := &node{t: t, Server: testserver.Start(t, bin, testserver.Options{Args: args})}
-		primary.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-		primary.do("CLUSTER", "MEET", "127.0.0.1", replica.port())
-		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{primary.Server, replica.Server}, 2))
+		require.NoError(t, testserver.Form(testserver.Shards(1), primary, replica))
 		fill(t, primary, mixed{keys: 500})
 		require.Equal(t, "ERR REPLICAOF not allowed in cluster mode.", replica.text("REPLICAOF", "127.0.0.1", primary.port()))
 
@@ -125,14 +123,10 @@ func TestCliFixesWithoutAPrimary(t *testing.T) {
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartNodes(t, bin, 3, directives...)
 		var nodes []*node
-		for i, own := range [][]string{{"0", "8000"}, {"8001", "15883"}, {"15884", "16383"}} {
-			n := &node{t: t, Server: servers[i]}
-			nodes = append(nodes, n)
-			n.do("CLUSTER", "ADDSLOTSRANGE", own[0], own[1])
-			n.do("CLUSTER", "SET-CONFIG-EPOCH", strconv.Itoa(i+1))
-			n.do("CLUSTER", "MEET", "127.0.0.1", nodes[0].port())
+		for _, s := range servers {
+			nodes = append(nodes, &node{t: t, Server: s})
 		}
-		require.NoError(t, testserver.AwaitCluster(servers, 3))
+		require.NoError(t, testserver.Form(testserver.SplitAt(8001, 15884), nodes...))
 		nodes[2].Crash()
 		for _, n := range nodes[:2] {
 			n.until("failure of the third", func() bool { return strings.Contains(n.do("CLUSTER", "NODES").Str, "master,fail ") })
@@ -201,9 +195,7 @@ func shard(t *testing.T, timeout string) (primary, replica *node) {
 	args := append([]string{"--cluster-node-timeout", timeout}, directives...)
 	primary = &node{t: t, Server: testserver.StartCluster(t, bin, 3, args...)[0]}
 	replica = &node{t: t, Server: testserver.StartNodes(t, bin, 1, args...)[0]}
-	primary.do("CLUSTER", "MEET", "127.0.0.1", replica.port())
-	id := primary.do("CLUSTER", "MYID").Str
-	replica.until("replica", func() bool { return replica.text("CLUSTER", "REPLICATE", id) == "OK" })
+	require.NoError(t, testserver.StartReplication(replica, primary))
 	primary.do("SET", "b", "in slot 3300")
 	has := regexp.MustCompile(`\$"replica" \$"replication-offset" :[1-9]`)
 	primary.until("offset of the replica", func() bool { return has.MatchString(primary.do("CLUSTER", "SHARDS").String()) })

@@ -247,8 +247,7 @@ func TestUnsupportedTypesAreNamed(t *testing.T) {
 	require.Error(t, err)
 	require.Contains(t, output, want)
 	target := start(t, binary(t, ours), "--cluster-enabled", "yes")
-	target.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383")
-	target.until("cluster_state:ok", func() bool { return strings.Contains(target.text("CLUSTER", "INFO"), "cluster_state:ok") })
+	require.NoError(t, testserver.Form(testserver.Shards(1), target))
 	for _, c := range []struct{ verb, from, want string }{
 		{"restore", filepath.Join(dir, "dump.rdb"), `cannot store: "k" (type graphdata)`},
 		{"sync", sourceOfStream(t, file), `key "k": sync cannot copy values of type graphdata`},

@@ -3,12 +3,11 @@
 package scenarios
 
 import (
-	"strings"
 	"testing"
 
-	"clusternode/internal/testing/testserver"
-
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
 )
 
 // TestSpareReplicaMoves: a primary loses its only replica for good, and gets one of another primary that has two. That one takes
@@ -18,11 +17,7 @@ func TestSpareReplicaMoves(t *testing.T) {
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartCluster(t, bin, 3, directives...)
 		extra := testserver.StartNodes(t, bin, 4, directives...)
-		for _, s := range extra {
-			_, err := servers[0].Do("CLUSTER", "MEET", "127.0.0.1", s.Addr[strings.Index(s.Addr, ":")+1:])
-			require.NoError(t, err)
-		}
-		require.NoError(t, testserver.AwaitCluster(append(servers, extra...), 7))
+		require.NoError(t, testserver.Join(servers, extra...))
 		var primaries, replicas []*node
 		for _, s := range servers {
 			primaries = append(primaries, &node{t: t, Server: s})

@@ -395,9 +395,8 @@ func TestScriptDialoguesInCluster(t *testing.T) {
 		}
 
 		replica := &node{t: t, Server: testserver.StartNodes(t, bin, 1, directives...)[0]}
-		first.do("CLUSTER", "MEET", "127.0.0.1", replica.port())
-		require.NoError(t, testserver.AwaitCluster(append(servers, replica.Server), 3))
-		replica.until("replica", func() bool { return replica.text("CLUSTER", "REPLICATE", first.text("CLUSTER", "MYID")) == "OK" })
+		require.NoError(t, testserver.Join(servers, replica.Server))
+		require.NoError(t, testserver.StartReplication(replica, first))
 		replica.linked()
 		d.c = replica.conn()
 		for _, mode := range []string{"READWRITE", "READONLY"} {

@@ -35,18 +35,12 @@ func startShards(t *testing.T, primaries int, replicas bool, args ...string) *sh
 	if !replicas {
 		return c
 	}
-	all := []*testserver.Server{}
-	for _, n := range c.nodes {
-		all = append(all, n.Server)
-	}
 	for _, s := range testserver.StartNodes(t, binary(t, ours), primaries, args...) {
 		c.add(s)
-		all = append(all, s)
-		c.nodes[0].do("CLUSTER", "MEET", "127.0.0.1", strconv.Itoa(s.Port))
 	}
-	require.NoError(t, testserver.AwaitCluster(all, len(all)))
+	require.NoError(t, testserver.Join(c.nodes[:primaries], c.nodes[primaries:]...))
 	for i, n := range c.nodes[primaries:] {
-		n.until("replica", func() bool { return n.text("CLUSTER", "REPLICATE", c.ids[i]) == "OK" })
+		require.NoError(t, testserver.StartReplication(n, c.nodes[i]))
 		n.linked()
 	}
 	return c

@@ -18,21 +18,14 @@ const adminPassword = "admin"
 
 // startSharing starts two primaries and a replica of the first, with fixed voters.
 func startSharing(t *testing.T, directives ...string) (nodes []*node) {
-	var addrs []string
 	for range 3 {
 		proxyPort, err := testserver.FreePort()
 		require.NoError(t, err)
 		n := startNode(t, append(directives, "cluster-enabled yes", "cluster-voters 3", "cluster-secret "+strings.Repeat("s", 32), "proxy-port "+strconv.Itoa(proxyPort))...)
-		nodes, addrs = append(nodes, n), append(addrs, n.Addr)
+		nodes = append(nodes, n)
 	}
-	nodes[0].script("CLUSTER SET-CONFIG-EPOCH 1; CLUSTER ADDSLOTSRANGE 0 8191")
-	nodes[1].script("CLUSTER SET-CONFIG-EPOCH 2; CLUSTER ADDSLOTSRANGE 8192 16383")
-	for _, n := range nodes[1:] {
-		nodes[0].line("CLUSTER MEET 127.0.0.1", n.Port)
-	}
-	require.NoError(t, testserver.AwaitAddrs(addrs, 3))
-	nodes[2].line("CLUSTER REPLICATE", nodes[0].line("CLUSTER MYID").Str)
-	poll.Equal(t, "up", func() string { return nodes[2].info("replication", "master_link_status") }, "the replica")
+	require.NoError(t, testserver.Form(testserver.Shards(2), nodes...))
+	require.NoError(t, testserver.Replicate(nodes[2], nodes[0]))
 	for _, n := range nodes {
 		poll.Until(t, func() bool {
 			return n.info("cluster", "cluster_voters_state") == "on" && !n.try("CLUSTER", "SHARED", "DUMP").IsError()

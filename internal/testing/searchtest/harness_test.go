@@ -79,6 +79,9 @@ func (n *node) dial() *testserver.Conn {
 	return c
 }
 
+// Do implements testserver.Node.
+func (n *node) Do(args ...string) (testserver.Value, error) { return n.conn.Do(args...) }
+
 // try runs a command whose reply may be an error.
 func (n *node) try(args ...string) testserver.Value {
 	n.t.Helper()

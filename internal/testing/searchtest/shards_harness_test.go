@@ -3,7 +3,6 @@
 package searchtest_test
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -40,11 +39,10 @@ func sparePort(t *testing.T) string {
 // startShards returns when all nodes have the model's index.
 func startShards(t *testing.T, directives func() []string) *shards {
 	c := &shards{t: t, directives: directives}
-	for i := range 3 {
-		c.start().line("CLUSTER ADDSLOTSRANGE", strconv.Itoa(i*slots.Count/3), strconv.Itoa((i+1)*slots.Count/3-1))
-		c.nodes[i].line("CLUSTER SET-CONFIG-EPOCH", strconv.Itoa(i+1))
+	for range 3 {
+		c.start()
 	}
-	c.meet(c.nodes[1:]...)
+	require.NoError(t, testserver.Form(testserver.Shards(3), c.nodes...))
 	poll.Until(t, func() bool {
 		reply := c.nodes[0].try(searchmodel.Create()...)
 		return !reply.IsError() || strings.Contains(reply.Str, "already exists")
@@ -78,23 +76,11 @@ func (c *shards) start() *shardNode {
 	return n
 }
 
-func (c *shards) meet(added ...*shardNode) {
-	for _, n := range added {
-		c.nodes[0].line("CLUSTER MEET 127.0.0.1", n.Port, n.busPort)
-	}
-	for _, n := range c.nodes {
-		poll.Until(c.t, func() bool {
-			members := n.line("CLUSTER NODES").Str
-			unknown := slices.ContainsFunc(c.nodes, func(other *shardNode) bool { return !strings.Contains(members, other.id) })
-			return !unknown && strings.Contains(n.line("CLUSTER INFO").Str, "cluster_state:ok")
-		}, "the cluster")
-	}
-}
-
 // add adds a primary without slots.
 func (c *shards) add() *shardNode {
+	members := c.nodes
 	n := c.start()
-	c.meet(n)
+	require.NoError(c.t, testserver.Join(members, n))
 	awaitModelIndex(n.node)
 	return n
 }

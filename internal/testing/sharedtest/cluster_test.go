@@ -4,7 +4,6 @@ package sharedtest
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -43,13 +42,7 @@ func form(t *testing.T, directives ...string) (nodes []*node) {
 	for _, d := range directives {
 		nodes = append(nodes, start(t, sharable+d))
 	}
-	nodes[0].do("CLUSTER ADDSLOTSRANGE 0 16383")
-	for _, n := range nodes[1:] {
-		nodes[0].meet(n)
-	}
-	for _, n := range nodes {
-		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{n.Server}, len(nodes)))
-	}
+	require.NoError(t, testserver.Form(testserver.Shards(1), nodes...))
 	poll.Until(t, func() bool {
 		return !slices.ContainsFunc(nodes, func(n *node) bool {
 			return n.info("cluster_voters_state") != "on" || n.info("cluster_voters_reachable") != "3"
@@ -58,7 +51,7 @@ func form(t *testing.T, directives ...string) (nodes []*node) {
 	return nodes
 }
 
-func (n *node) meet(other *node) { n.do("CLUSTER MEET 127.0.0.1 " + strconv.Itoa(other.Port)) }
+func (n *node) meet(other *node) { require.NoError(n.t, testserver.Meet(n, other)) }
 
 // replicate makes a member the replica of another.
 func (n *node) replicate(primary *node) {

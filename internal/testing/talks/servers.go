@@ -20,10 +20,7 @@ func StartServers(t testserver.TB, bin testserver.Binary, more ...string) Server
 		plain:   testserver.Start(t, bin, testserver.Options{Args: args}),
 		cluster: testserver.Start(t, bin, testserver.Options{Args: append(args, clusterOptions...)}),
 	}
-	if _, err := s.cluster.Do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"); err != nil {
-		t.Fatalf("%v", err)
-	}
-	if err := testserver.AwaitCluster([]*testserver.Server{s.cluster}, 1); err != nil {
+	if err := testserver.Form(testserver.Shards(1), s.cluster); err != nil {
 		t.Fatalf("%v", err)
 	}
 	return s

@@ -22,7 +22,7 @@ func TestHandshakeIsNotAMember(t *testing.T) {
 	info, err := first.Do("CLUSTER", "INFO")
 	require.NoError(t, err)
 	require.Contains(t, info.Str, "cluster_known_nodes:2\r\n")
-	require.ErrorContains(t, checkCluster([]string{first.Addr}, 2), "handshake")
+	require.ErrorContains(t, Ready(first, 2), "handshake")
 
 	require.NoError(t, second.Restart())
 	require.NoError(t, AwaitCluster([]*Server{first, second}, 2))

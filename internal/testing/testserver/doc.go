@@ -9,6 +9,10 @@
 //   - Server: one running process on a free port of 127.0.0.1 with a folder of its own, its log captured in that folder.
 //   - Conn: one client connection in lockstep; Value: one reply as it was on the wire.
 //
+// Tests form clusters with Form, Join and Replicate (form.go), and Ready defines when a node can be used (ready.go).
+// These functions accept any Node (node.go), including servers in the test's own process. StartCluster starts the
+// processes too (cluster.go).
+//
 // Ownership: a Server's process belongs to whoever launched it, who calls Kill or Stop; Start ties that to the end of a test. A
 // Conn is not safe for concurrent use. Nothing here interprets replies beyond their framing, so that a comparison of two
 // servers sees what the wire carried: `$-1` and `*-1` stay different values.

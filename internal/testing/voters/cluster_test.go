@@ -49,21 +49,20 @@ func shard(t *testing.T, directives ...string) (nodes []*node) {
 	for _, d := range directives {
 		nodes = append(nodes, start(t, d))
 	}
-	nodes[0].do("CLUSTER ADDSLOTSRANGE 0 16383")
+	require.NoError(t, testserver.Form(testserver.Shards(1), nodes...))
 	for _, n := range nodes[1:] {
-		n.join(nodes[0])
-	}
-	for _, n := range nodes {
-		require.NoError(t, testserver.AwaitCluster([]*testserver.Server{n.Server}, len(nodes)))
+		if n.info("cluster_witness") == "0" {
+			require.NoError(t, testserver.Replicate(n, nodes[0]))
+		}
 	}
 	return nodes
 }
 
 func (n *node) join(primary *node) {
-	primary.do("CLUSTER MEET 127.0.0.1 " + strconv.Itoa(n.Port))
 	if n.info("cluster_witness") == "0" {
-		poll.Equal(n.t, "OK", func() string { return n.reply("CLUSTER REPLICATE " + primary.id) }, "the replica to know its primary")
-		poll.Equal(n.t, "up", func() string { return n.info("master_link_status") }, "the replication link")
+		require.NoError(n.t, testserver.Replicate(n, primary))
+	} else {
+		require.NoError(n.t, testserver.Meet(primary, n))
 	}
 }
 

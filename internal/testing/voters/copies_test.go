@@ -16,6 +16,7 @@ import (
 
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 const durable = "--cluster-durability sync --appendonly yes"
@@ -58,7 +59,7 @@ func promotedSpare(t *testing.T) (primary, replica, witness *node, snapshot stri
 	const timeout = " --cluster-node-timeout 10000" // a restart must not cause a failover
 	nodes := shard(t, durable+timeout+" --cluster-voters 3", "--cluster-witness yes"+timeout)
 	replica, witness, primary = nodes[0], nodes[1], start(t, durable+timeout)
-	primary.do("CLUSTER MEET " + strings.Replace(replica.Addr, ":", " ", 1))
+	require.NoError(t, testserver.Meet(primary, replica))
 	awaitVoters(t, append(nodes, primary), "on", 3)
 	snapshot = primary.snapshot()
 	primary.join(replica)
