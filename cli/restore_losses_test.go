@@ -292,7 +292,7 @@ func TestResumedRestoreKeepsItsPoint(t *testing.T) {
 
 func TestRestoredSettingsEvictNothing(t *testing.T) {
 	t.Parallel()
-	g, dir := (&votingNodes{t: t}).start(3, busSecret...), t.TempDir()
+	g, dir := (&votingNodes{t: t}).startSteady(3, busSecret...), t.TempDir()
 	g.must("create --replicas 2 $0 $1 $2")
 	n := awaitWrite(t, g.nodes...)
 	doAll(t, n, "FLUSHALL")
@@ -340,7 +340,7 @@ func TestResumeCommandNamesALiveNode(t *testing.T) {
 	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	doAll(t, source, "MSET a 1 b 1")
 	succeed(t, "backup", source.Addr, "--to", dir)
-	g := (&votingNodes{t: t}).start(3)
+	g := (&votingNodes{t: t}).startSteady(3)
 	g.must("create $0 $1 $2")
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()

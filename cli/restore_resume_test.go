@@ -10,7 +10,7 @@ import (
 
 // sharingTarget returns an empty cluster with its primary, and the URL of an archive with two keys and two settings.
 func sharingTarget(t *testing.T) (*votingNodes, *testserver.Server, string) {
-	g, dir := (&votingNodes{t: t}).start(3, busSecret...), t.TempDir()
+	g, dir := (&votingNodes{t: t}).startSteady(3, busSecret...), t.TempDir()
 	g.must("create --replicas 2 $0 $1 $2")
 	n := awaitWrite(t, g.nodes...)
 	doAll(t, n, "FLUSHALL")

@@ -19,7 +19,7 @@ func TestRestoreThroughProxyNoticesEvictions(t *testing.T) {
 	port, err := testserver.FreePort()
 	require.NoError(t, err)
 	proxy := strconv.Itoa(port)
-	g := (&votingNodes{t: t}).start(2).start(1, "--proxy-port", proxy)
+	g := (&votingNodes{t: t}).startSteady(2).startSteady(1, "--proxy-port", proxy)
 	g.must("create $0 $1 $2")
 	leaveRoom(t, g.nodes[0], 2<<20, "allkeys-lru")
 
@@ -91,7 +91,7 @@ func TestRestoreIgnoresFullPrimaryWithoutSelectedKeys(t *testing.T) {
 	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	doAll(t, source, "MSET a 1 b 1")
 	succeed(t, "backup", source.Addr, "--to", dir)
-	g := (&votingNodes{t: t}).start(3)
+	g := (&votingNodes{t: t}).startSteady(3)
 	g.must("create $0 $1 $2")
 	doAll(t, g.nodes[2], "CONFIG SET maxmemory 1") // It owns a.
 	for _, option := range []string{"--dry-run", "--yes"} {

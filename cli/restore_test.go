@@ -54,7 +54,7 @@ func readTree(t *testing.T, dir string) map[string]string {
 
 func TestPartialRestore(t *testing.T) {
 	t.Parallel()
-	g := (&votingNodes{t: t}).start(3, append([]string{"--cluster-databases", "3", "--cluster-pinned-from", "2"}, busSecret...)...)
+	g := (&votingNodes{t: t}).startSteady(3, append([]string{"--cluster-databases", "3", "--cluster-pinned-from", "2"}, busSecret...)...)
 	g.must("create --replicas 2 --durability sync $0 $1 $2")
 	n, dir := awaitWrite(t, g.nodes...), t.TempDir()
 	poll.Contains(t, "pinned databases are open", func() string { return n.Log() })

@@ -40,7 +40,7 @@ func startSyncSide(t *testing.T, shards, replicas int, args ...string) *syncSide
 		d.servers = []*testserver.Server{testserver.Start(t, bin, testserver.Options{Args: args})}
 		d.client = redis.NewClient(&redis.Options{Addr: d.addr(), ReadTimeout: time.Minute})
 	} else {
-		d.servers = testserver.StartNodes(t, bin, shards*(1+replicas), args...)
+		d.servers = testserver.StartNodes(t, bin, shards*(1+replicas), slices.Concat(steadyTimeout, args)...)
 		create := []string{"create", "--yes", "--replicas", fmt.Sprint(replicas)}
 		for _, s := range d.servers {
 			create = append(create, s.Addr)

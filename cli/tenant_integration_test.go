@@ -22,7 +22,7 @@ func TestTenantSubcommand(t *testing.T) {
 	t.Parallel()
 	proxy, err := testserver.FreePort()
 	require.NoError(t, err)
-	g := (&votingNodes{t: t}).start(2, busSecret...).start(1, append([]string{"--proxy-port", strconv.Itoa(proxy)}, busSecret...)...)
+	g := (&votingNodes{t: t}).startSteady(2, busSecret...).startSteady(1, append([]string{"--proxy-port", strconv.Itoa(proxy)}, busSecret...)...)
 	g.must("create $0 $1 $2")
 	g.refused("tenant $0 add jobs", "Set masterauth and requirepass")
 	g.must("call $0 CONFIG SET masterauth admin requirepass admin")

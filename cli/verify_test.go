@@ -84,7 +84,7 @@ func TestVerifyComparesFunctionLibraries(t *testing.T) {
 
 func TestVerifyNamesTenants(t *testing.T) {
 	t.Parallel()
-	g := (&votingNodes{t: t}).start(3, append([]string{"--requirepass", "pw", "--masterauth", "pw", "--replica-read-only", "no"}, busSecret...)...)
+	g := (&votingNodes{t: t}).startSteady(3, append([]string{"--requirepass", "pw", "--masterauth", "pw", "--replica-read-only", "no"}, busSecret...)...)
 	g.must("-a pw create $0 $1 $2 --replicas 2")
 	g.must("-a pw tenant $0 add jobs --sharded")
 	access := topology.Access{Ctx: t.Context()}

@@ -20,6 +20,14 @@ type votingNodes struct {
 	nodes []*testserver.Server
 }
 
+// steadyTimeout is for clusters in which no node has to be detected as failed. Their leases survive a busy machine.
+var steadyTimeout = []string{"--cluster-node-timeout", "15000"}
+
+// startSteady is start with steadyTimeout.
+func (g *votingNodes) startSteady(count int, directives ...string) *votingNodes {
+	return g.start(count, slices.Concat(steadyTimeout, directives)...)
+}
+
 // start adds nodes.
 func (g *votingNodes) start(count int, directives ...string) *votingNodes {
 	directives = append([]string{"--cluster-voters", "3", "--repl-diskless-sync-delay", "0"}, directives...)
@@ -75,7 +83,7 @@ func indexOfAddress(result votersResult, addr string) int {
 
 func TestCreateExplainsVoters(t *testing.T) {
 	t.Parallel()
-	g := (&votingNodes{t: t}).start(2, "--cluster-voters", "0").start(1).start(1, "--cluster-voters", "5")
+	g := (&votingNodes{t: t}).startSteady(2, "--cluster-voters", "0").startSteady(1).startSteady(1, "--cluster-voters", "5")
 	g.refused("create --replicas 1 $0 $1", "start at least 3 clusternode nodes with cluster-voters 3")
 	g.refused("create $0 $2 $3", "cluster-voters is 3 on "+g.nodes[2].Addr+", but 5")
 	g.must("create --replicas 2 $0 $1 $2") // One node's directive is enough.

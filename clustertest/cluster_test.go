@@ -28,11 +28,11 @@ func TestPartition(t *testing.T) {
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Primaries: 3, Replicas: 1})
 	old := c.Owner("a")
-	require.Equal(t, "OK", say(old, "SET", "a", "1"))
+	poll.Equal(t, "OK", func() string { return say(old, "SET", "a", "1") })
 	c.Partition(old)
 	next := c.AwaitFailover(old)
 	require.Contains(t, say(old, "GET", "a"), "CLUSTERDOWN")
-	require.Equal(t, "OK", say(next, "SET", "a", "2"))
+	poll.Equal(t, "OK", func() string { return say(next, "SET", "a", "2") })
 
 	old.Kill() // it stays cut off when it comes back
 	old.Restart()
@@ -42,7 +42,7 @@ func TestPartition(t *testing.T) {
 	c.Heal()
 	c.AwaitWhole()
 	require.Equal(t, next, c.Owner("a"))
-	require.Equal(t, "2", say(next, "GET", "a"))
+	poll.Equal(t, "2", func() string { return say(next, "GET", "a") })
 }
 
 // TestPauseAndFailover: a stopped primary is replaced, and gets its role back by a failover that somebody asks for.

@@ -44,7 +44,7 @@ func ExampleCluster_MoveSlots() {
 	t := newT()
 	defer t.end()
 
-	c := clustertest.Start(t, clustertest.Options{Primaries: 3})
+	c := clustertest.Start(t, clustertest.Options{Primaries: 3, NodeTimeout: 15 * time.Second})
 	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: c.Addrs()})
 	defer client.Close()
 	ctx := context.Background()

@@ -9,6 +9,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
 )
 
 func FuzzClientHello(f *testing.F) {
@@ -151,7 +153,7 @@ func FuzzPacket(f *testing.F) {
 		}
 		select {
 		case la.carry.packets <- &memberlist.Packet{Buf: bytes.Clone(b), From: &net.TCPAddr{}, Timestamp: time.Now()}:
-		case <-time.After(10 * time.Second):
+		case <-time.After(poll.Limit):
 			t.Fatal("memberlist takes no packets")
 		}
 		require.LessOrEqual(t, la.list.NumMembers(), 1, "an unknown member was kept")

@@ -42,7 +42,7 @@ func (b *pubInbox) all() []string {
 // pubCluster starts nodes that collect messages, and waits until each is linked to all others, as messages to a node without a link are lost.
 func pubCluster(t *testing.T, n int, change ...func(*Config)) ([]*testNode, []*pubInbox) {
 	var boxes []*pubInbox
-	nodes := startCluster(t, n, func(c *Config) {
+	nodes := startCluster(t, n, patient, func(c *Config) {
 		b := new(pubInbox)
 		boxes = append(boxes, b)
 		c.Message = b.message

@@ -37,7 +37,7 @@ func patient(c *Config) { c.Cluster.NodeTimeout = time.Minute }
 
 func TestRotationLosesNoMessage(t *testing.T) {
 	t.Parallel()
-	nodes, boxes := pubCluster(t, 3, patient)
+	nodes, boxes := pubCluster(t, 3)
 	for _, n := range nodes {
 		n.Listen(InChannels)
 	}

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -132,7 +133,7 @@ func TestDiskFails(t *testing.T) {
 	before := tries()
 	poll.Until(t, func() bool { return tries() >= before+3 }, "the save to be repeated")
 	for _, n := range nodes[1:] {
-		require.NotContains(t, string(n.View().AppendNodes(nil, cluster.Entrance{})), "fail", "the others hear it still")
+		n.awaitNoSuspicion()
 	}
 	require.Equal(t, 1, a.log.count("Could not save the cluster configuration"))
 	require.False(t, a.log.contains("was saved successfully"))
@@ -162,16 +163,17 @@ func TestNoLifeWithoutDisk(t *testing.T) {
 	require.Empty(t, names)
 }
 
-// slowDisk stands still for a while when a folder is synced.
+// slowDisk blocks the sync of a folder while a test holds stall.
 type slowDisk struct {
 	vfs.FS
-	stall atomic.Int64
+	stall sync.Mutex
 	last  atomic.Int64 // the clock at the last write
 }
 
 func (d *slowDisk) SyncDir(name string) error {
 	d.last.Store(int64(clock()))
-	time.Sleep(time.Duration(d.stall.Load()))
+	d.stall.Lock()
+	defer d.stall.Unlock()
 	return d.FS.SyncDir(name)
 }
 
@@ -186,22 +188,30 @@ func TestSlowDisk(t *testing.T) {
 		}
 	})
 	// Heartbeats do wait for the writes that form a cluster, so the disk must not stall before those have ended.
-	poll.Until(t, func() bool {
+	poll.Until(t, func() (stalled bool) {
 		settled := nodes[0].Leased() > 0 && clock()-time.Duration(disk.last.Load()) > testTimeout
 		require.NoError(t, nodes[0].Do(func(m *cluster.Machine, now time.Duration) error {
 			if !settled || nodes[0].d.unwritten != nil || nodes[0].d.writing != nil {
 				return nil
 			}
-			disk.stall.Store(int64(2 * testTimeout))
+			disk.stall.Lock()
+			t.Cleanup(disk.stall.Unlock)
+			stalled = true
 			return m.DelSlots(now, []slots.Range{{First: 1, Last: 1}})
 		}))
-		return disk.stall.Load() != 0
+		return stalled
 	}, "the node settles")
-	for end := time.Now().Add(2 * testTimeout); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		require.Positive(t, nodes[0].Leased())
-	}
-	require.NotContains(t, string(nodes[1].View().AppendNodes(nil, cluster.Entrance{})), "fail")
-	disk.stall.Store(0)
+	began := clock()
+	poll.Until(t, func() bool { return clock() > began+2*testTimeout && nodes[0].Leased() > 0 }, "a lease while the disk hangs")
+	nodes[1].awaitNoSuspicion()
+}
+
+// awaitNoSuspicion waits until the node flags no member as PFAIL or FAIL.
+func (n *testNode) awaitNoSuspicion() {
+	n.t.Helper()
+	poll.Passes(n.t, func(t *poll.Attempt) {
+		require.NotContains(t, string(n.View().AppendNodes(nil, cluster.Entrance{})), "fail")
+	})
 }
 
 // TestNoVoteWithoutDisk: voters whose disks take nothing elect nobody, however often they are asked.

@@ -15,12 +15,13 @@ import (
 	"clusternode/internal/vfs"
 )
 
+// The test is not parallel. A transfer changes its source when a piece takes over 300 ms, and discards the late piece,
+// so it makes little progress while the CPU-bound tests of this process delay every goroutine.
 func TestSharedFileOfANode(t *testing.T) {
-	t.Parallel()
-	nodes := startCluster(t, 3)
+	nodes := startCluster(t, 3, patient)
 	a := nodes[0]
 	repeat := func(what string, f func(m *cluster.Machine, now time.Duration) error) {
-		poll.Until(t, func() bool { return a.Do(f) == nil }, what)
+		poll.NoError(t, func() error { return a.Do(f) }, what)
 	}
 	repeat("the voters", func(m *cluster.Machine, now time.Duration) error { return m.SetVoters(now, 3) })
 	change, since := cluster.SharedChange{ID: 1}, clock()

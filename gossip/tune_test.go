@@ -47,7 +47,7 @@ func TestAwaitLeaseOfNewView(t *testing.T) {
 	t.Parallel()
 	var node atomic.Pointer[Node]
 	leased := make(chan bool, 1)
-	a := startNode(t, "a", func(c *Config) {
+	a := startNode(t, "a", patient, func(c *Config) {
 		c.Published = func(v *cluster.View) {
 			if n := node.Load(); v.OK() && node.Swap(nil) != nil {
 				go func() {
@@ -59,7 +59,7 @@ func TestAwaitLeaseOfNewView(t *testing.T) {
 		}
 	})
 	node.Store(a.Node)
-	b := startNode(t, "b")
+	b := startNode(t, "b", patient)
 	a.own(0, 0)
 	b.own(1, slots.Count-1)
 	b.meet(a)

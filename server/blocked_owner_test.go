@@ -68,7 +68,7 @@ func TestDisconnectWaitsForARetriedCommand(t *testing.T) {
 		defer close(released)
 		w.s.release(c)
 	}()
-	time.Sleep(50 * time.Millisecond) // a chance to change the client too early
+	awaitStack(t, t.Name(), `\.claim\(`)
 	mode := c.track.mode()
 	b.state.Store(blockWaiting)
 	<-released

@@ -147,7 +147,7 @@ func TestBlockedClientsManySlots(t *testing.T) {
 			case reply := <-got:
 				require.False(t, seen[reply], reply)
 				seen[reply] = true
-			case <-time.After(30 * time.Second):
+			case <-time.After(poll.Limit):
 				t.Fatalf("%d of %d elements came", len(seen), pushers*each)
 			}
 		}

@@ -27,7 +27,7 @@ func startDBCluster(t *testing.T, databases ...int) (nodes []dbNode) {
 	require.NoError(t, err)
 	for i, dbs := range databases {
 		port := strconv.Itoa(first + i)
-		n := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "5000",
+		n := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes",
 			"--cluster-databases", strconv.Itoa(dbs), "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no")
 		nodes = append(nodes, dbNode{n, n.dial(), n.s.bus.node.View().MyID(), port})
 	}

@@ -1,10 +1,7 @@
 package server
 
 import (
-	"bytes"
 	"fmt"
-	"regexp"
-	"runtime/pprof"
 	"strconv"
 	"strings"
 	"sync"
@@ -108,11 +105,6 @@ func holdRole(t *testing.T, s *Server) (release func()) {
 	t.Cleanup(release)
 	s.bus.topologyChanged()
 	// The channel does not show where the goroutine is: an earlier change may have brought it to the mutex already.
-	stopped := regexp.MustCompile(fmt.Sprintf(`\(\*Pause\)\.Release\(.*\n.*\n.*followTopology\(%p`, s))
-	poll.Until(t, func() bool {
-		var stacks bytes.Buffer
-		require.NoError(t, pprof.Lookup("goroutine").WriteTo(&stacks, 2))
-		return stopped.Match(stacks.Bytes())
-	}, "followTopology stops")
+	awaitStack(t, fmt.Sprintf("followTopology(%p", s), `\(\*Pause\)\.Release\(.*\n.*\n.*followTopology`)
 	return release
 }

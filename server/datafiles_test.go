@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -135,6 +135,16 @@ func TestTargetSyncsItsAOFBeforeItTakesSlots(t *testing.T) {
 	b.eventually(t, `$"moves"`, "GET", "b")
 }
 
+// holdCleanup starts the deletion of the keys of lost slots, and stops it just before it takes the slots.
+func (n *testNode) holdCleanup(t *testing.T) (resume func()) {
+	n.s.bus.lost.working.Lock()
+	resume = sync.OnceFunc(n.s.bus.lost.working.Unlock)
+	t.Cleanup(resume)
+	n.s.bus.drop(slots.Full())
+	n.awaitCleanupAt(t, `Mutex\)\.Lock\(.*\n.*\n.*dropPending`)
+	return resume
+}
+
 // A replica that is promoted is told to delete keys before its role has changed.
 func TestCleanupWaitsForPromotion(t *testing.T) {
 	t.Parallel()
@@ -142,12 +152,13 @@ func TestCleanupWaitsForPromotion(t *testing.T) {
 	p.eventually(t, "+OK", "SET", "b", "v")
 	r.eventually(t, ":1", "DBSIZE")
 	p.s.Close()
+	resume := r.holdCleanup(t) // before holdRole, which would block the cleanup at an earlier step
 	changeRole := holdRole(t, r.s)
 	r.dial().send("CLUSTER", "FAILOVER", "TAKEOVER")
 	poll.Until(t, func() bool { return !r.s.busReplica() }, "the view changes")
 	require.Equal(t, "+OK", r.do("CLUSTER", "DELSLOTS", "3300"))
-	r.s.bus.drop(slots.Full())
-	require.True(t, r.quiet()) // a chance to run too early
+	resume()
+	r.awaitCleanupAt(t, "AwaitPromotion")
 	changeRole()
 	poll.Until(t, func() bool { return r.s.ks.SlotSize(3300) == 0 }, "the key is deleted")
 }
@@ -159,14 +170,13 @@ func TestCleanupWaitsForManualFailover(t *testing.T) {
 	p.eventually(t, "+OK", "SET", "b", "v")
 	r.eventually(t, ":1", "DBSIZE")
 	require.Equal(t, "+OK", p.do("CLUSTER", "DELSLOTS", "3300"))
-	p.s.bus.lost.working.Lock() // the pause begins when the cleanup is under way
-	p.s.bus.drop(slots.Full())
-	p.quiet()
+	resume := p.holdCleanup(t) // the pause begins when the cleanup is under way
 	memberHost{p.s}.PauseWrites(true)
 	var offset int64
 	p.s.ks.Gate(func() { offset = p.s.repl.Stream.Offset() })
-	p.s.bus.lost.working.Unlock()
-	require.Never(t, func() bool { return p.s.repl.Stream.Offset() != offset }, 300*time.Millisecond, 5*time.Millisecond)
+	resume()
+	p.awaitCleanupAt(t, `time\.Sleep\(.*\n.*\n.*dropPending`)
+	require.Equal(t, offset, p.s.repl.Stream.Offset())
 	memberHost{p.s}.PauseWrites(false)
 	poll.Until(t, func() bool { return p.s.ks.SlotSize(3300) == 0 && r.s.ks.SlotSize(3300) == 0 }, "the key is deleted")
 }

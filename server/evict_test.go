@@ -309,7 +309,7 @@ func TestMemoryBeingFreedNeverCounts(t *testing.T) {
 // replica-ignore-maxmemory says no.
 func TestReplicaKeepsKeys(t *testing.T) {
 	nodes := startCluster(t, 1, !haveLoops)
-	r := startNode(t, !haveLoops, "--port", freePort(t), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "3000", "--maxmemory-policy", "allkeys-lru")
+	r := startNode(t, !haveLoops, "--port", freePort(t), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--maxmemory-policy", "allkeys-lru")
 	c := r.dial()
 	require.NoError(t, testserver.StartReplication(r, nodes[0]))
 	poll.Until(t, func() bool { return r.s.Replica() && c.infoField("master_link_status") == "up" })

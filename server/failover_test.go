@@ -84,7 +84,7 @@ func TestErrorsMayEndTheReplica(t *testing.T) {
 	l.send(encode("LPUSH", "s", "1"))
 	select {
 	case <-n.s.Done():
-	case <-time.After(20 * time.Second):
+	case <-time.After(poll.Limit):
 		require.Fail(t, "it goes on")
 	}
 	require.ErrorContains(t, n.s.Err(), "This replica panicked sending an error to its master after processing the command 'lpush'")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -46,11 +47,11 @@ type fakeLink struct {
 // accept waits for the replica to connect.
 func (p *fakePrimary) accept() *fakeLink {
 	p.t.Helper()
-	require.NoError(p.t, p.ln.(*net.TCPListener).SetDeadline(time.Now().Add(20*time.Second)))
+	require.NoError(p.t, p.ln.(*net.TCPListener).SetDeadline(time.Now().Add(poll.Limit)))
 	conn, err := p.ln.Accept()
 	require.NoError(p.t, err)
 	p.t.Cleanup(func() { conn.Close() })
-	nc := &testserver.Patient{Conn: conn, Wait: 30 * time.Second}
+	nc := &testserver.Patient{Conn: conn, Wait: poll.Limit}
 	return &fakeLink{t: p.t, nc: nc, in: bufio.NewReader(nc)}
 }
 

@@ -20,7 +20,7 @@ import (
 func startPinnedNode(t *testing.T, pinnedFrom int, args ...string) dbNode {
 	port, err := testserver.FreePort()
 	require.NoError(t, err)
-	n := startNode(t, false, append([]string{"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "5000",
+	n := startNode(t, false, append([]string{"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
 		"--cluster-databases", "4", "--cluster-pinned-from", strconv.Itoa(pinnedFrom), "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no"}, args...)...)
 	return dbNode{testNode: n, id: n.s.bus.node.View().MyID(), port: strconv.Itoa(port)}
 }

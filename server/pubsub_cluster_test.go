@@ -14,13 +14,12 @@ import (
 )
 
 // startCluster starts nodes that share the slots and know each other.
-func startCluster(t *testing.T, n int, goroutines bool) []*testNode {
+func startCluster(t *testing.T, n int, goroutines bool, directives ...string) []*testNode {
 	first, err := testserver.FreePorts(n)
 	require.NoError(t, err)
 	var nodes []*testNode
 	for i := range n {
-		nodes = append(nodes, startNode(t, goroutines, "--port", strconv.Itoa(first+i), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
-			"--cluster-node-timeout", "3000"))
+		nodes = append(nodes, startNode(t, goroutines, append([]string{"--port", strconv.Itoa(first + i), "--bind", "127.0.0.1", "--cluster-enabled", "yes"}, directives...)...))
 	}
 	form(t, testserver.Shards(n), nodes...)
 	return nodes

@@ -46,6 +46,9 @@ func startShardPair(t *testing.T, directives ...string) (primary, replica *resta
 	return primary, replica
 }
 
+// expireAll runs a cycle of active expiration as if all TTLs of up to an hour had passed.
+func (n *testNode) expireAll() { n.s.ks.ExpireNow(time.Now().Add(time.Hour).UnixMilli()) }
+
 // prolongRecovery makes the replica report that it is loading, so that a restarted primary waits for it.
 func prolongRecovery(t *testing.T, replica *restartable) (end func()) {
 	replica.s.deny(denyLoading, true)
@@ -87,7 +90,7 @@ func TestRecoveryKeepsNewerReplica(t *testing.T) {
 				require.Contains(t, p.do("PSYNC", "?", "-1"), "-LOADING")
 				require.Contains(t, p.dial().findings(), health.Recovering)
 				require.Contains(t, p.do("CLUSTER", "SYNCSLOTS", "ESTABLISH", "source", "name", "0", "1"), "-LOADING")
-				time.Sleep(300 * time.Millisecond) // a chance for active expiry
+				p.expireAll()
 				require.Equal(t, ":3", p.do("DBSIZE"))
 				require.Equal(t, history, p.s.clusterData().History)
 				require.Equal(t, "+OK", p.do("SAVE"))
@@ -112,7 +115,8 @@ func TestRecoveryPostponesDeletions(t *testing.T) {
 	p.start(t)
 	require.Equal(t, "+OK", p.do("CLUSTER", "DELSLOTS", strconv.Itoa(int(slots.Of([]byte("unowned"))))))
 	p.s.bus.drop(slots.Full())
-	time.Sleep(300 * time.Millisecond) // a chance to delete too early
+	p.awaitCleanupAt(t, "awaitRecovery")
+	p.expireAll()
 	require.Equal(t, ":2", p.do("DBSIZE"))
 	end()
 	poll.Until(t, func() bool { return p.do("DBSIZE") == ":0" && r.do("DBSIZE") == ":0" }, "both keys are deleted")

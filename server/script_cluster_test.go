@@ -31,8 +31,8 @@ func (n *testNode) awaitScriptWrite() {
 
 func TestEndlessScriptCausesNoFailover(t *testing.T) {
 	slow(t)
-	const nodeTimeout = 3 * time.Second // as in startCluster
-	nodes := startCluster(t, 3, false)
+	const nodeTimeout = 3 * time.Second
+	nodes := startCluster(t, 3, false, "--cluster-node-timeout", "3000")
 	p, c, admin := nodes[0], nodes[0].dial(), nodes[0].dial()
 	port, err := testserver.FreePorts(1)
 	require.NoError(t, err)

@@ -302,9 +302,12 @@ func TestWatchSeesExpiry(t *testing.T) {
 		require.Equal(t, "+QUEUED", c.do("PING"))
 		require.Equal(t, "*[+PONG]", c.do("EXEC"), "it had expired before WATCH")
 
-		require.Equal(t, "+OK", c.do("SET", "k", "v", "PX", "30"))
-		require.Equal(t, "+OK", c.do("WATCH", "k"))
-		poll.Equal(t, "(null $)", func() string { return d.do("GET", "k") })
+		key := whileAlive(func(key, ms string) {
+			require.Equal(t, "+OK", c.do("UNWATCH"))
+			require.Equal(t, "+OK", c.do("SET", key, "v", "PX", ms))
+			require.Equal(t, "+OK", c.do("WATCH", key))
+		}, func(key string) bool { return c.do("EXISTS", key) == ":1" })
+		poll.Equal(t, "(null $)", func() string { return d.do("GET", key) })
 		require.Equal(t, "+OK", c.do("MULTI"))
 		require.Equal(t, "+QUEUED", c.do("PING"))
 		require.Equal(t, "(null *)", c.do("EXEC"))

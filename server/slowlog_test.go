@@ -127,28 +127,39 @@ func TestSlowlogLimits(t *testing.T) {
 func TestSlowlogDoesNotCountWaiting(t *testing.T) {
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := start("--slowlog-log-slower-than", "200000")
-		a, b, c := n.dial(), n.dial(), n.dial()
-		a.send("DEBUG", "SLEEP", "0.25")
-		b.send("SET", "k", "v")
-		c.send("MSET", "k", "v", "l", "w") // in two slots
-		require.Equal(t, "+OK", a.read())
-		require.Equal(t, "+OK", b.read())
-		require.Equal(t, "+OK", c.read())
-		slot := n.slotOf("k")
-		require.True(t, n.s.ks.TryLock(slot))
-		b.send("SET", "k", "v")
-		time.Sleep(250 * time.Millisecond)
-		n.s.ks.Unlock(slot)
-		require.Equal(t, "+OK", b.read())
-		a.do("CLIENT", "PAUSE", "250")
-		b.send("GET", "k")
-		c.send("INFO")
-		b.read()
-		c.read()
-		b.do("BLPOP", "list", "0.25")
-		require.Equal(t, []string{"DEBUG SLEEP 0.25"}, a.logged())
+		// The slow log also counts the time for which the system suspends a command. A counted wait appears at every
+		// scale, but a suspension does not.
+		var logged []string
+		for wait := 100 * time.Millisecond; len(logged) != 1 && wait < 10*time.Second; wait *= 4 {
+			logged = loggedAfterWaits(t, start("--slowlog-log-slower-than", fmt.Sprint(wait.Microseconds()*4/5)), wait)
+		}
+		require.Len(t, logged, 1)
+		require.Contains(t, logged[0], "DEBUG SLEEP")
 	})
+}
+
+// loggedAfterWaits makes commands wait for each possible reason, and returns the slow log.
+func loggedAfterWaits(t *testing.T, n *testNode, wait time.Duration) []string {
+	a, b, c := n.dial(), n.dial(), n.dial()
+	a.send("DEBUG", "SLEEP", fmt.Sprint(wait.Seconds()))
+	b.send("SET", "k", "v")
+	c.send("MSET", "k", "v", "l", "w") // in two slots
+	require.Equal(t, "+OK", a.read())
+	require.Equal(t, "+OK", b.read())
+	require.Equal(t, "+OK", c.read())
+	slot := n.slotOf("k")
+	require.True(t, n.s.ks.TryLock(slot))
+	b.send("SET", "k", "v")
+	time.Sleep(wait)
+	n.s.ks.Unlock(slot)
+	require.Equal(t, "+OK", b.read())
+	a.do("CLIENT", "PAUSE", fmt.Sprint(wait.Milliseconds()))
+	b.send("GET", "k")
+	c.send("INFO")
+	b.read()
+	c.read()
+	b.do("BLPOP", "list", fmt.Sprint(wait.Seconds()))
+	return a.logged()
 }
 
 func TestObserveDoesNotAllocate(t *testing.T) {

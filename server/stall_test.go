@@ -215,7 +215,7 @@ func TestStalledPrimaryLosesItsSlots(t *testing.T) {
 	for _, lock := range []string{"slot", "gate"} {
 		t.Run(lock, func(t *testing.T) {
 			t.Parallel()
-			nodes, port := startCluster(t, 3, false), freePort(t)
+			nodes, port := startCluster(t, 3, false, "--cluster-node-timeout", "3000"), freePort(t)
 			replica := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "3000")
 			p, r := nodes[0].dial(), replica.dial()
 			require.Equal(t, "+OK", p.do("CONFIG", "SET", "repl-diskless-sync-delay", "0"))

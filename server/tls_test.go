@@ -214,7 +214,7 @@ func TestTLSReload(t *testing.T) {
 		require.Equal(t, "second", served())
 	}
 	install(third.CertPEM, third.KeyPEM)
-	poll.Until(t, func() bool { time.Sleep(100 * time.Millisecond); return served() == "the third" }, "the changed files are loaded")
+	poll.Equal(t, "the third", served, "the changed files are loaded")
 
 	require.Equal(t, "+OK", old.do("CONFIG", "SET", "tls-port", "0"))
 	require.True(t, old.answers())

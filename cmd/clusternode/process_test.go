@@ -23,7 +23,7 @@ import (
 // outside: exit status, output, files, signals, sockets.
 
 // patience bounds every wait; only a hanging test takes as long.
-const patience = 30 * time.Second
+const patience = poll.Limit
 
 // process is one run of the program.
 type process struct {

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/log"
@@ -28,7 +27,7 @@ import (
 )
 
 // patience bounds every wait. It is long, because the machine may be busy.
-const patience = 90 * time.Second
+const patience = poll.Limit
 
 // chromium is the context of the browser that all tests share.
 var chromium context.Context

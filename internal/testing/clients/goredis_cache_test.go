@@ -50,8 +50,14 @@ func TestGoRedisCache(t *testing.T) {
 	write(func() error { return cached.Set(ctx, "city", "Bern", 0).Err() }, "Bern")
 	require.NoError(t, c.Del(ctx, "city").Err())
 	value("")
-	require.NoError(t, c.Set(ctx, "city", "Kyiv", 50*time.Millisecond).Err())
-	value("Kyiv")
+	for ttl, read := 50*time.Millisecond, false; !read; ttl *= 2 { // the value must enter the cache before it expires
+		require.Less(t, ttl, poll.Limit)
+		require.NoError(t, c.Set(ctx, "city", "Kyiv", ttl).Err())
+		poll.Until(t, func() bool {
+			read = cached.Get(ctx, "city").Val() == "Kyiv"
+			return read || c.Exists(ctx, "city").Val() == 0
+		})
+	}
 	value("") // expiry invalidates too
 	require.NoError(t, c.Set(ctx, "city", "Lima", 0).Err())
 	value("Lima")

@@ -45,7 +45,7 @@ func receive(t *testing.T, ch <-chan *redis.Message) *redis.Message {
 	case m := <-ch:
 		require.NotNil(t, m)
 		return m
-	case <-time.After(20 * time.Second):
+	case <-time.After(poll.Limit):
 		require.FailNow(t, "no message")
 		return nil
 	}

@@ -37,7 +37,7 @@ func TestGoRedisQueues(t *testing.T) {
 	for range workers {
 		wg.Go(func() {
 			for {
-				job, err := c.BLPop(ctx, 20*time.Second, "jobs").Result()
+				job, err := c.BLPop(ctx, poll.Limit, "jobs").Result()
 				if err != nil || job[1] == "stop" {
 					return
 				}
@@ -73,14 +73,14 @@ func TestGoRedisQueues(t *testing.T) {
 func reliableQueue(t *testing.T, ctx context.Context, c *redis.ClusterClient, nodes []*redis.Client) {
 	owner, _ := ownerOf(t, ctx, nodes, "{mail}in")
 	got := make(chan string, 1)
-	go func() { got <- c.BLMove(ctx, "{mail}in", "{mail}doing", "RIGHT", "LEFT", 20*time.Second).Val() }()
+	go func() { got <- c.BLMove(ctx, "{mail}in", "{mail}doing", "RIGHT", "LEFT", poll.Limit).Val() }()
 	waitingClients(t, ctx, owner, 1)
 	require.NoError(t, c.LPush(ctx, "{mail}in", "letter").Err())
 	require.Equal(t, "letter", <-got)
 	require.Equal(t, []string{"letter"}, c.LRange(ctx, "{mail}doing", 0, -1).Val())
 
 	first := make(chan *redis.ZWithKey, 1)
-	go func() { first <- c.BZPopMin(ctx, 20*time.Second, "{mail}urgent", "{mail}other").Val() }()
+	go func() { first <- c.BZPopMin(ctx, poll.Limit, "{mail}urgent", "{mail}other").Val() }()
 	waitingClients(t, ctx, owner, 1)
 	require.NoError(t, c.ZAdd(ctx, "{mail}other", redis.Z{Score: 2, Member: "later"}, redis.Z{Score: 1, Member: "now"}).Err())
 	require.Equal(t, &redis.ZWithKey{Z: redis.Z{Score: 1, Member: "now"}, Key: "{mail}other"}, <-first)
@@ -92,13 +92,13 @@ func streamReaders(t *testing.T, ctx context.Context, c *redis.ClusterClient, no
 	require.NoError(t, c.XGroupCreateMkStream(ctx, "race", "riders", "$").Err())
 	all := make(chan []redis.XStream, 1)
 	go func() {
-		all <- c.XRead(ctx, &redis.XReadArgs{Streams: []string{"race", "$"}, Block: 20 * time.Second}).Val()
+		all <- c.XRead(ctx, &redis.XReadArgs{Streams: []string{"race", "$"}, Block: poll.Limit}).Val()
 	}()
 	waitingClients(t, ctx, owner, 1)
 	shared := make(chan string, 2)
 	for i := range 2 {
 		go func() {
-			got, err := c.XReadGroup(ctx, &redis.XReadGroupArgs{Group: "riders", Consumer: fmt.Sprint(i), Streams: []string{"race", ">"}, Count: 1, Block: 20 * time.Second}).Result()
+			got, err := c.XReadGroup(ctx, &redis.XReadGroupArgs{Group: "riders", Consumer: fmt.Sprint(i), Streams: []string{"race", ">"}, Count: 1, Block: poll.Limit}).Result()
 			if err != nil {
 				shared <- err.Error()
 				return

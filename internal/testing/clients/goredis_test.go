@@ -31,7 +31,7 @@ func ours(t *testing.T) testserver.Binary {
 
 // connect returns a cluster client that knows some of the nodes.
 func connect(t *testing.T, addrs ...string) *redis.ClusterClient {
-	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, MaxRedirects: 8, DialTimeout: 5 * time.Second, ReadTimeout: 20 * time.Second})
+	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs, MaxRedirects: 8, DialTimeout: 5 * time.Second, ReadTimeout: poll.Limit})
 	t.Cleanup(func() { c.Close() })
 	return c
 }
@@ -61,7 +61,7 @@ func TestLocalKeepsItsTopology(t *testing.T) {
 	s, addrs := startLocal(t, t.TempDir())
 	before := topology(t, addrs[0])
 	require.Len(t, before, 3)
-	require.NoError(t, s.Stop(20*time.Second))
+	require.NoError(t, s.Stop(poll.Limit))
 	require.NoError(t, s.Restart())
 	poll.Until(t, func() bool { return slices.Equal(before, topology(t, addrs[2])) })
 	workload(t, connect(t, addrs[1]))

@@ -185,7 +185,7 @@ func TestEveryReplyOfALongPipelineArrives(t *testing.T) {
 		go func() {
 			_, _ = io.WriteString(nc, strings.Repeat("*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n", n))
 		}()
-		require.NoError(t, nc.SetReadDeadline(time.Now().Add(60*time.Second)))
+		require.NoError(t, nc.SetReadDeadline(time.Now().Add(poll.Limit)))
 		time.Sleep(100 * time.Millisecond) // the replies pile up
 		var got strings.Builder
 		buf := make([]byte, 1<<20)
@@ -216,7 +216,7 @@ func TestTooManyClients(t *testing.T) {
 			_, err := io.WriteString(nc, "PING\r\n")
 			require.NoError(t, err)
 			buf := make([]byte, 100)
-			require.NoError(t, nc.SetReadDeadline(time.Now().Add(20*time.Second)))
+			require.NoError(t, nc.SetReadDeadline(time.Now().Add(poll.Limit)))
 			n, _ := nc.Read(buf) // a refused connection may be reset after its error
 			if text := string(buf[:n]); text != "+PONG\r\n" {
 				require.Equal(t, x.full, text)

@@ -166,7 +166,7 @@ func (x *target) dial() net.Conn {
 
 // readAll reads what the server sends until it closes the connection.
 func readAll(t *testing.T, nc net.Conn) string {
-	require.NoError(t, nc.SetReadDeadline(time.Now().Add(20*time.Second)))
+	require.NoError(t, nc.SetReadDeadline(time.Now().Add(poll.Limit)))
 	var out []byte
 	buf := make([]byte, 4096)
 	for {

@@ -11,11 +11,12 @@ import (
 	"syscall"
 	"time"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
 // patience is how long a node may take for anything before it counts as stuck.
-const patience = 30 * time.Second
+const patience = poll.Limit
 
 // endMark is an unknown command. Its error ends a batch in every state of a connection or node.
 const endMark = "END-OF-BATCH"

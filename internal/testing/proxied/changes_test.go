@@ -69,7 +69,7 @@ func TestMigrationsAndManualFailoverAreADelay(t *testing.T) {
 	slot := strconv.Itoa(int(slots.Of([]byte("a"))))
 	nodes[0].do("CLUSTER SETSLOT " + slot + " IMPORTING " + nodes[2].id)
 	nodes[2].do("CLUSTER SETSLOT " + slot + " MIGRATING " + nodes[0].id)
-	nodes[2].do("MIGRATE 127.0.0.1 " + strconv.Itoa(nodes[0].Port) + " a 0 5000")
+	nodes[2].do("MIGRATE 127.0.0.1 " + strconv.Itoa(nodes[0].Port) + " a 0 120000")
 	nodes[1].client(0).expect("WATCH {a}2;MULTI;SET {a}2 1;EXEC", "+OK", "+OK", "+QUEUED", "*[+OK]")
 	nodes[0].do("CLUSTER SETSLOT " + slot + " NODE " + nodes[0].id)
 

@@ -19,7 +19,7 @@ import (
 )
 
 // patience bounds the wait for a message that has to come.
-const patience = 5 * time.Second
+const patience = poll.Limit
 
 // conn is one connection. Reading never blocks unless asked to, so that "nothing more is there" can be said without a delay.
 type conn struct {

@@ -11,7 +11,8 @@ func StartCluster(t TB, bin Binary, n int, args ...string) []*Server {
 	return nodes
 }
 
-// StartNodes starts n nodes in cluster mode that know nothing of each other.
+// StartNodes starts n nodes in cluster mode that know nothing of each other. Their node timeout is 2 seconds, for tests
+// of failures. A test with several nodes that expects no failure should pass a longer one.
 func StartNodes(t TB, bin Binary, n int, args ...string) []*Server {
 	t.Helper()
 	var nodes []*Server

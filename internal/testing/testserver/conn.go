@@ -6,11 +6,12 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/resp"
 )
 
 // DefaultTimeout bounds the wait for one reply.
-const DefaultTimeout = 30 * time.Second
+const DefaultTimeout = poll.Limit
 
 // Conn is a client connection in lockstep or with an explicit pipeline. One goroutine may send while another receives; beyond that
 // it is not safe for concurrent use.
