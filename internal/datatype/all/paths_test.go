@@ -120,10 +120,6 @@ func singleShard(t *testing.T, directives ...string) *node {
 	return n
 }
 
-func (n *node) awaitCluster() {
-	poll.Contains(n.t, "cluster_state:ok", func() string { return n.do("CLUSTER", "INFO").Str }, "cluster_state:ok")
-}
-
 // twoShards returns a filled primary and an empty one, which owns another slot.
 func twoShards(t *testing.T) (from, to *node, want state) {
 	from, to = clusterNode(t), clusterNode(t)

@@ -20,7 +20,7 @@ const shardsPassword = "default-password"
 // shardNode is a member of shards. Its connection is logged in.
 type shardNode struct {
 	*node
-	id, busPort, proxyAddr string
+	id, proxyAddr string
 }
 
 // shards is a cluster whose first three nodes are primaries. Database 0 is sharded, and the others are pinned.
@@ -69,7 +69,7 @@ func (c *shards) start() *shardNode {
 	if c.directives != nil {
 		directives = append(directives, c.directives()...)
 	}
-	n := &shardNode{node: startNode(c.t, directives...), busPort: bus, proxyAddr: "127.0.0.1:" + proxy}
+	n := &shardNode{node: startNode(c.t, directives...), proxyAddr: "127.0.0.1:" + proxy}
 	n.do("AUTH", shardsPassword)
 	n.id = n.line("CLUSTER MYID").Str
 	c.nodes = append(c.nodes, n)
