@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/poll"
 )
 
 // air carries the packets and streams of many memberlists in one process, and counts them.
@@ -217,8 +218,10 @@ const gossipTime = 5 * time.Second
 func (c *crowd) reach(knows func(*crowdNode) bool, otherwise func(*crowdNode)) (took time.Duration, missed int) {
 	start := time.Now()
 	for _, n := range c.nodes {
-		for !knows(n) && time.Since(start) < gossipTime {
-			time.Sleep(time.Millisecond)
+		for range poll.Every(time.Millisecond, gossipTime-time.Since(start)) {
+			if knows(n) {
+				break
+			}
 		}
 		if !knows(n) {
 			missed++

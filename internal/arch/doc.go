@@ -9,5 +9,6 @@
 //
 // Every package needs a doc.go that says what it does, defines its terms, and names the file to read first.
 // discard_test.go checks that code calls discard.Decide before it removes data.
+// polling_test.go checks that tests have no polling helpers of their own.
 // docs_test.go checks the Markdown files: their links, the lists of pages and the size of the README.
 package arch
