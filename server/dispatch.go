@@ -18,13 +18,14 @@ import (
 //	run      calls the handler
 //	record   counts the call
 //
-// execute takes a single command through the stages. The other callers differ mainly in how they lock:
+// A single command goes through execute (resolve, admit), place (lock) and runLocked (route, run, record). The other
+// callers of the stages differ mainly in how they lock:
 //
 //	runBatch        locks the keys of up to 16 pipelined commands first (batch.go)
 //	exec            locks and routes a transaction as a whole, then admits and runs each command (multi.go)
 //	scriptRun.call  locks on demand, and routes by the node's state when the script began (script_call.go)
 //	tryAgain        runs a blocked command under the locks of the write that wakes it (ready.go)
-//	applier         skips admit and route, because a primary has accepted its commands (apply.go)
+//	applier         is exempt from routing and permissions, because a primary has accepted its commands (apply.go)
 
 // verdict is the outcome of an attempt to run a command.
 type verdict uint8
@@ -104,7 +105,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 		return w.placeScripts(c, spec, args)
 	}
 	v := w.runLocked(c, spec)
-	w.unlock()
+	w.unlock() // this first appends the effects to the replication stream
 	if v == tooLong {
 		return w.placeLong(c, spec, args)
 	}
@@ -193,10 +194,12 @@ const (
 )
 
 // admit is the second stage. It returns the error for a command that the client may not run, or "". Every command of
-// every client passes here, so a new check or limit on commands belongs here. admit must not wait or read keys, and may
-// be called more than once for one command.
+// every client passes here, so a new check or limit on commands belongs here. The command is not bound yet: use
+// spec.KeyPositions for the names of its keys, and w.unixMillis for the time. admit must not wait or use the keyspace.
+// It may be called more than once for a command, so it must not count calls either.
 func (w *worker) admit(c *conn, spec *command.Spec, args [][]byte, from origin) (refusal string) {
-	if from == fromClient && (spec.Is(command.Protected|command.NoMulti) || !c.Has(command.ClientAuthenticated)) {
+	dependsOnState := spec.Is(command.Protected|command.NoMulti) || !c.Has(command.ClientAuthenticated)
+	if from == fromClient && dependsOnState {
 		if refusal = c.loginRefusal(spec); refusal != "" {
 			return refusal
 		}
@@ -210,7 +213,9 @@ func (w *worker) admit(c *conn, spec *command.Spec, args [][]byte, from origin) 
 		}
 	}
 	if u := c.scope.restricted(); u != nil {
-		return w.permissionRefusal(c, u, spec, args, from)
+		if refusal = w.permissionRefusal(c, u, spec, args, from); refusal != "" {
+			return refusal
+		}
 	}
 	return ""
 }
@@ -219,7 +224,7 @@ func (w *worker) admit(c *conn, spec *command.Spec, args [][]byte, from origin) 
 // parked the connection or replied BUSY.
 func (w *worker) lock(c *conn, spec *command.Spec) (v verdict, locked bool) {
 	for !locked {
-		if w.l == nil {
+		if w.l == nil { // a pooled worker may sleep, unlike an event loop
 			if !w.x.LockSlotsUnless(w.slots, c.scope.busySignal(spec)) {
 				w.reject(c, spec, c.scope.busyReply())
 				return finished, false
@@ -380,11 +385,14 @@ func (w *worker) recordTime(c *conn, spec *command.Spec, args [][]byte, nanos in
 
 // reject sends an error for a command that did not run. spec is nil if the command is unknown.
 func (w *worker) reject(c *conn, spec *command.Spec, text string) {
-	w.refuse(c, spec, text, !asRedirection)
+	w.refuse(c, spec, text, asRejection)
 }
 
-// asRedirection makes refuse answer EXEC with the error itself, and not with EXECABORT.
-const asRedirection = true
+// These choose how refuse answers EXEC.
+const (
+	asRejection   = false // with EXECABORT
+	asRedirection = true  // with the error itself
+)
 
 // refuse implements reject. An open transaction will fail at EXEC, and refusing EXEC itself discards the transaction.
 func (w *worker) refuse(c *conn, spec *command.Spec, text string, redirection bool) {

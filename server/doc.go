@@ -27,10 +27,11 @@
 //
 //   - A check before commands, or a limit on one command such as its number of arguments: worker.admit
 //     in dispatch.go. Bind its directive in limits.go.
-//   - A limit that a tenant's connections share, such as a rate: tenant.Connection in internal/tenant,
-//     which is scope.quota here.
+//   - A limit that a tenant's connections share, such as a rate: Charge and Delay in
+//     internal/tenant/connection.go. scope.quota has that type, and worker.process calls them.
 //   - A state in which the whole node refuses commands: a denial in denials.go.
 //   - A kind of client: a clientKind value, and a case in conn.setScope, both in scope.go.
+//     A client that only has fewer commands or keys needs no kind, but an ACL user.
 //   - A property of some commands: a trait (internal/trait) on their rows of the command table.
 //
 // # Terms
@@ -43,7 +44,7 @@
 //     conn remains until its commands are executed and answered.
 //   - A scope is what a conn may use: its commands, databases, channels, memory account, limits and
 //     statistics. A login sets it. Only scope*.go and prox*.go test for a tenant's or a proxy's client.
-//   - An applier runs the commands of the primary or the AOF. It is not a client, but has a conn.
+//   - An applier runs the commands of the primary or the AOF. It has a conn with a scope of its own.
 //   - A worker holds what running a command needs: a keyspace executor, a reply buffer, scratch
 //     memory and statistics. Each loop owns one, and other goroutines borrow one from the pool.
 //   - To offload a command is to run it on a pooled worker, because it is slow or may wait.
@@ -83,7 +84,7 @@
 // Execution:
 //
 //	dispatch.go      the stages; locking.go chooses the locks, and decides to offload
-//	scope*.go        the scope, and the kinds of clients: direct, stream, proxy and tenant
+//	scope*.go        the scope, and the kinds of clients: direct, applier, proxy and tenant
 //	batch.go         pipelined commands that are locked and prefetched together
 //	worker.go        the fields of worker; pool.go runs offloaded commands
 //	auth.go          logins; acl_check.go checks permissions

@@ -10,13 +10,14 @@ import (
 )
 
 // scope is what a client may use and how it is served. Each login sets it. The path of a command asks the scope, and
-// never tests for a kind of client.
+// does not test for tenants or the proxy.
 type scope struct {
 	*clientKind
 
-	// account has the client's commands, keys and channels. Any goroutine may read it, but no other field.
+	// account has the client's commands, keys and channels. Other goroutines may read only this field.
 	account atomic.Pointer[acl.Account]
-	// quota has the limits and statistics that the client shares with others. The zero value has none.
+	// quota has the limits and statistics that the client shares with others. worker.process enforces and
+	// charges it. The zero value has no limits.
 	quota isolation.Connection
 	// scripting has the script cache, the script limits and the BUSY state for the account; see script_tenants.go.
 	scripting *scripting
@@ -27,6 +28,7 @@ type scope struct {
 func scopeOf(x *command.Ctx) *scope { return &connOf(x).scope }
 
 // setScope derives the scope from an account and from how the client has connected. A new kind of client needs a case here.
+// A client has one kind, so a new kind for the proxy port starts as a copy of proxyClient.
 func (c *conn) setScope(account *acl.Account) {
 	s := &c.scope
 	s.account.Store(account)
@@ -41,7 +43,7 @@ func (c *conn) setScope(account *acl.Account) {
 	case c.Has(command.ClientProxied):
 		s.clientKind = &proxyClient
 	case c.Has(command.ClientPrimary):
-		s.clientKind = &streamClient
+		s.clientKind = &applierClient
 	default:
 		s.clientKind = &directClient
 	}
@@ -77,16 +79,16 @@ type clientKind struct {
 	intercept func(w *worker, c *conn, spec *command.Spec, b *blocking, refusal string) (reworded string, answered bool)
 }
 
-var directClient, streamClient, proxyClient, tenantClient clientKind
+var directClient, applierClient, proxyClient, tenantClient clientKind
 
 // The functions of a kind refer back to setScope, so Go does not allow them in the declaration.
 func init() {
-	streamClient = clientKind{replays: true}
+	applierClient = clientKind{replays: true}
 	proxyClient = clientKind{
 		standalone: true, forwarded: true,
 		refusal: proxyRefusal, placeScripting: placeProxiedScripts, routeKeyless: routeProxied,
 		redirection: command.ProxyRedirect, intercept: frameRefusal,
 	}
-	tenantClient = proxyClient
+	tenantClient = proxyClient // tenants connect only through the proxy
 	tenantClient.routeKeyless = routeTenant
 }
