@@ -12,8 +12,8 @@ import (
 )
 
 // This file applies a replication stream: that of the node's primary, or an AOF (aof_load.go). It parses and locks by
-// itself, and shares the stages resolve, run and record with clients. Its scope turns off the other checks for the
-// commands that it passes to execute.
+// itself, and shares the stages resolve, run and record with clients. Its scope turns off routing and permissions for
+// the commands that it passes to execute.
 //
 // A replica appends the received bytes to its own stream before it unlocks their slots, so the data and the offset
 // always match under the global lock. The offset is never inside a command or a transaction. After a lost connection,
@@ -214,7 +214,7 @@ func (a *applier) runBatch() error {
 	if a.diskFailed(steps[0].spec) {
 		return replica.ErrHalted
 	}
-	timeEach := w.beginBatch(c, steps)
+	timeEach := w.beginBatch(c, steps) // this never leaves the keyspace, so replication cannot stop meanwhile
 	ran := 0
 	for ; ran < len(steps) && steps[ran].locked; ran++ {
 		st := &steps[ran]

@@ -193,8 +193,10 @@ const (
 	fromWait // the command has blocked, and one of its keys has changed
 )
 
-// admit is the second stage. It returns the error for a command that the client may not run, or "". Every command of
-// every client passes here, so a new check or limit on commands belongs here. The command is not bound yet: use
+// admit is the second stage. It returns the error for a command that the client may not run, or "".
+//
+// No client reaches a handler without admit, so a new check or limit on commands belongs here. It must exempt
+// ClientPrimary and ClientImports, whose writes another node has accepted. The command is not bound yet: use
 // spec.KeyPositions for the names of its keys, and w.unixMillis for the time. admit must not wait or use the keyspace.
 // It may be called more than once for a command, so it must not count calls either.
 func (w *worker) admit(c *conn, spec *command.Spec, args [][]byte, from origin) (refusal string) {

@@ -57,16 +57,29 @@ func TestEveryPathIsAdmitted(t *testing.T) {
 	})
 }
 
-func TestUnknownSubcommandInAReplicatedTransaction(t *testing.T) {
+func TestApplierResolvesSubcommands(t *testing.T) {
 	t.Parallel()
-	n, p := startNode(t, false), newFakePrimary(t)
-	n.follow(p)
-	l := p.accept()
-	l.handshake()
-	l.full(0, dumpOf(t))
-	l.ack(0)
-	l.send(encode("MULTI") + encode("XGROUP", "FUTURE", "stream") + encode("EXEC"))
-	poll.Until(t, func() bool { return n.s.repl.link.Diverged() != "" }, "the replica reports the command")
+	startReplica := func(t *testing.T) (*testNode, *fakeLink) {
+		n, p := startNode(t, false), newFakePrimary(t)
+		n.follow(p)
+		l := p.accept()
+		l.handshake()
+		l.full(0, dumpOf(t))
+		l.ack(0)
+		return n, l
+	}
+	t.Run("an unknown one in a transaction", func(t *testing.T) {
+		n, l := startReplica(t)
+		l.send(encode("MULTI") + encode("XGROUP", "FUTURE", "stream") + encode("EXEC"))
+		poll.Until(t, func() bool { return n.s.repl.link.Diverged() != "" }, "the replica reports the command")
+	})
+	t.Run("a write that cannot be saved", func(t *testing.T) {
+		n, l := startReplica(t)
+		n.s.deny(denyDisk, true)
+		l.send(encode("XGROUP", "CREATE", "stream", "group", "$", "MKSTREAM"))
+		poll.Until(t, func() bool { return n.s.Err() != nil }, "the replica exits, as Redis does")
+		require.ErrorContains(t, n.s.Err(), "unable to write command to disk")
+	})
 }
 
 func TestTenantRulesApplyToBatchesAndUnblockedCommands(t *testing.T) {

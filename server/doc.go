@@ -43,7 +43,8 @@
 //   - A conn is a client connection. It does no I/O itself. If the client closes its side, the
 //     conn remains until its commands are executed and answered.
 //   - A scope is what a conn may use: its commands, databases, channels, memory account, limits and
-//     statistics. A login sets it. Only scope*.go and prox*.go test for a tenant's or a proxy's client.
+//     statistics. A login sets it. Only scope*.go and prox*.go use ClientTenant and ClientProxied.
+//   - A space is the number under which a scope's databases and channels are kept: a tenant's, or 0.
 //   - An applier runs the commands of the primary or the AOF. It has a conn with a scope of its own.
 //   - A worker holds what running a command needs: a keyspace executor, a reply buffer, scratch
 //     memory and statistics. Each loop owns one, and other goroutines borrow one from the pool.

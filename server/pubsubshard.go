@@ -8,7 +8,7 @@ import (
 )
 
 // routeChannels is routeKeys for shard channels. They are served by all nodes of
-// the slot's shard, and a slot on the move by its source until it is gone.
+// the slot's shard, and those of a migrating slot by its source.
 func (w *worker) routeChannels(c *conn, t *slots.Table) string {
 	keys := w.cx.Keys
 	slot := keys[0].Slot

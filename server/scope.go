@@ -14,7 +14,8 @@ import (
 type scope struct {
 	*clientKind
 
-	// account has the client's commands, keys and channels. Other goroutines may read only this field.
+	// account has the client's commands, keys and channels. Other goroutines may read only this field. A fan-out
+	// request replaces it for a while with that of the client whose query it serves.
 	account atomic.Pointer[acl.Account]
 	// quota has the limits and statistics that the client shares with others. worker.process enforces and
 	// charges it. The zero value has no limits.

@@ -159,7 +159,7 @@ func (r *scriptRun) checkSlot() string {
 	}
 	keys := r.w.cx.Keys
 	for i := range keys {
-		// Whether this node has other slots must not decide what such a client gets.
+		// Whether this node has other slots must not decide the reply to a client that sees one server.
 		if r.w.scripts.unit.scope.standalone && (len(r.keys) == 0 || keys[i].Slot != r.slot) {
 			return command.ErrProxyScriptSlot
 		}

@@ -13,7 +13,7 @@ const (
 	Scoped                    // the handler restricts the command to the client's tenant
 	Neutral                   // the command concerns only the connection, or constants
 
-	// These say where the proxy sends a command. The default is the owner of its keys, or else the proxy's node.
+	// These say where the proxy sends a command. The default is the owner of its keys or pinned database, or else its own node.
 
 	OnPrimary        // to any primary
 	Splits           // to the owner of each key
@@ -32,7 +32,7 @@ const (
 	AdminViaProxy // administrative, but allowed: the command inspects a node, or concerns clients or shared users
 
 	Listens         // the command subscribes or turns on tracking
-	WhileSubscribed // a RESP2 subscriber may run the command, beside those with Subscription
+	WhileSubscribed // a RESP2 subscriber may run the command, besides those with Subscription
 	CopiesValue     // the reply is a whole string value, and the command has no Cost
 	WholeDB         // the command uses the selected database even if it names no key
 )

@@ -281,7 +281,7 @@ const (
 // send sends what was copied and takes the replies. It returns an error that ends the
 // command. A connection that was kept may have been closed by the other side: then a new one
 // is tried, once. As in Redis, there is no retry after the target has answered a key's first
-// RESTORE. Updates of keys in flight are safe to repeat, because clients cannot reach those there.
+// RESTORE. The update of a key in flight may be repeated, because it replaces the whole value.
 func (m *migration) send() string {
 	dialer := m.s.host.Dialer(m.call.Timeout, "tls-cluster")
 	dialer.Source = nil // Redis does not apply bind-source-addr to MIGRATE
