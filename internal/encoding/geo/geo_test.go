@@ -102,3 +102,10 @@ func bigSine(x float64) (s, c float64) {
 	c, _ = cos.Float64()
 	return s, c
 }
+
+// A fused multiply-add, as on arm64, would round only one of two equal angles.
+func TestDistanceToTheSamePointIsZero(t *testing.T) {
+	for _, p := range []Point{{Lon: 13.361389, Lat: 38.115556}, {Lon: -122.27652, Lat: 37.805186}} {
+		require.Zero(t, Distance(p, p))
+	}
+}

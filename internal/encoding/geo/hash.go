@@ -154,7 +154,8 @@ func (h Hash) Scores() (lo, hi float64) {
 // EarthRadius is that of the sphere, meters.
 const EarthRadius = 6372797.560856
 
-func radians(degrees float64) float64 { return degrees * (math.Pi / 180) }
+// The conversion prevents a fused multiply-add, with which the difference of two equal angles would not be 0.
+func radians(degrees float64) float64 { return float64(degrees * (math.Pi / 180)) }
 func degrees(radians float64) float64 { return radians / (math.Pi / 180) }
 
 // Distance is that between two points, meters.

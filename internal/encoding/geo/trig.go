@@ -29,7 +29,7 @@ func (a pair) add(b pair) pair {
 }
 
 func (a pair) mul(b pair) pair {
-	p := a.hi * b.hi
+	p := float64(a.hi * b.hi) // The conversion prevents a fused multiply-add in quickSum.
 	e := math.FMA(a.hi, b.hi, -p)
 	e += float64(a.hi*b.lo) + float64(a.lo*b.hi)
 	return quickSum(p, e)
