@@ -9,18 +9,31 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
+	"sync/atomic"
 )
 
 // secretRounds makes each guess at a weak cluster-secret cost something to whoever got hold of a confirmation (which takes
 // posing as a node that we dial). It is paid once per start or change, some 10 ms.
 const secretRounds = 1 << 16
 
+// lastStretched saves the other nodes of a process, as in `clusternode local` and in tests, from deriving the same key.
+var lastStretched atomic.Pointer[stretched]
+
+type stretched struct{ secret, key string }
+
 // stretchSecret turns cluster-secret into the key that both sides of a link must hold; nil without a secret.
 func stretchSecret(secret string) ([]byte, error) {
 	if secret == "" {
 		return nil, nil
 	}
-	return pbkdf2.Key(sha256.New, secret, []byte("clusternode bus"), secretRounds, sha256.Size)
+	if last := lastStretched.Load(); last != nil && hmac.Equal([]byte(last.secret), []byte(secret)) {
+		return []byte(last.key), nil
+	}
+	key, err := pbkdf2.Key(sha256.New, secret, []byte("clusternode bus"), secretRounds, sha256.Size)
+	if err == nil {
+		lastStretched.Store(&stretched{secret, string(key)})
+	}
+	return key, err
 }
 
 // linkKeys are derived for one link: the secret proves who may talk, the X25519 exchange makes each link's keys its own and
