@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
@@ -222,6 +223,7 @@ func TestCut(t *testing.T) {
 // TestLives: a node goes on with what is left, again and again. Its disk fails now and
 // then, it is killed, loses its power or ends in good order.
 func TestLives(t *testing.T) {
+	testrun.SkipRace(t)
 	for seed := range uint64(60) {
 		h := newHistory(t, seed)
 		for range 6 {
@@ -306,6 +308,7 @@ func (f *failsOnce) SyncDir(name string) error {
 // TestRewriteAfterFailure: a rewrite that failed anywhere may have left its manifest on
 // the disk or not. The next one does not touch what either of them names.
 func TestRewriteAfterFailure(t *testing.T) {
+	testrun.SkipRace(t)
 	for _, listed := range []bool{true, false} {
 		for n := 1; ; n++ {
 			h := newHistory(t, uint64(n))
@@ -337,6 +340,7 @@ func TestFolderOfBefore(t *testing.T) {
 // TestFullDisk: what does not fit is written when there is room; until then nothing is
 // lost that was synced.
 func TestFullDisk(t *testing.T) {
+	testrun.SkipRace(t)
 	for seed := range uint64(20) {
 		h := newHistory(t, seed)
 		for room := range int64(6) {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/bitflip"
+	"clusternode/internal/testing/testrun"
 )
 
 const (
@@ -103,6 +104,7 @@ func (s sampleFiles) load() (got loadedSample, err error) {
 }
 
 func TestFlippedBitsAreRefusedOrHarmless(t *testing.T) {
+	testrun.SkipRace(t)
 	for _, cleanStop := range []bool{true, false} {
 		_, files := writeSample(t, cleanStop)
 		want, err := files.load()
@@ -186,6 +188,7 @@ func TestTruncatedTailIsKept(t *testing.T) {
 }
 
 func TestSealsAcrossWindows(t *testing.T) {
+	testrun.SkipRace(t)
 	data := make([]byte, sealWindow+2*maxSeal)
 	for at := int64(sealWindow - maxSeal); at < sealWindow+2; at++ {
 		sum, err := checksum(bytes.NewReader(data), 0, at)

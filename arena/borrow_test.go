@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestSmallArenasShareAPage(t *testing.T) {
@@ -122,6 +124,7 @@ func (c *crowd) waste() int64 {
 }
 
 func TestWasteDoesNotGrowWithArenas(t *testing.T) {
+	testrun.SkipRace(t)
 	const limit = 32 << 20
 	for _, arenas := range []int{1, 64, 4096} {
 		t.Run(fmt.Sprint(arenas), func(t *testing.T) {
@@ -159,6 +162,7 @@ func TestEvacuationShrinksTheTable(t *testing.T) {
 }
 
 func TestEvacuationAmidChanges(t *testing.T) {
+	testrun.SkipRace(t)
 	for _, limit := range []int64{0, 1 << 20} {
 		c := newCrowd(t, 3, PoolOptions{Poison: true, Limit: limit})
 		for range 30 {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
@@ -24,6 +25,7 @@ func version(text []byte, n int) []byte {
 
 // After a power loss at any point, a node finds a content that is no older than the last one that was synced.
 func TestJournalAndCut(t *testing.T) {
+	testrun.SkipRace(t)
 	s, d, text, _ := diskStore(t)
 	require.NoError(t, s.save(text))
 	synced := 0
@@ -52,6 +54,7 @@ func TestJournalAndCut(t *testing.T) {
 }
 
 func TestJournalEndsAtADamagedRecord(t *testing.T) {
+	testrun.SkipRace(t)
 	t.Parallel()
 	s, d, first, second := diskStore(t)
 	require.NoError(t, s.save(first))
@@ -167,6 +170,7 @@ func TestBurstOfSlotChangesUsesTheJournal(t *testing.T) {
 }
 
 func TestJournalContinuesAfterADamagedRecord(t *testing.T) {
+	testrun.SkipRace(t)
 	t.Parallel()
 	s, d, first, second := diskStore(t)
 	require.NoError(t, s.save(first))

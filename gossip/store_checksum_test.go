@@ -11,6 +11,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/testing/bitflip"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
@@ -33,6 +34,7 @@ func loadFiles(t *testing.T, files map[string][]byte) (*store, *cluster.Saved, e
 }
 
 func TestFlippedBitsInNodesConf(t *testing.T) {
+	testrun.SkipRace(t)
 	conf := withChecksum([]byte(sampleConf))
 	addresses := regexp.MustCompile(`10\.0\S+(,|=7100),|one\.example`).ReplaceAllFunc(conf, func(b []byte) []byte { return make([]byte, len(b)) })
 	for offset, damaged := range bitflip.EveryBit(conf) {
@@ -66,6 +68,7 @@ func TestEditsOfNodesConf(t *testing.T) {
 }
 
 func TestFlippedBitsInJournalAndNote(t *testing.T) {
+	testrun.SkipRace(t)
 	voted := func(epoch string) []byte {
 		return withChecksum([]byte(strings.ReplaceAll(sampleConf, "Epoch 2", "Epoch "+epoch)))
 	}
@@ -85,6 +88,7 @@ func TestFlippedBitsInJournalAndNote(t *testing.T) {
 }
 
 func TestFlippedBitsInSharedState(t *testing.T) {
+	testrun.SkipRace(t)
 	state, err := (*sharedstate.State)(nil).With(sharedstate.Change{Kind: sharedstate.Setting, Name: "appendonly", Value: "yes"})
 	require.NoError(t, err)
 	file, _ := new(sharedstate.Writer).Next([]sharedstate.Held{{State: state, Version: 1, Committed: true}})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -198,6 +199,7 @@ func (w *deadlineWorld) step() {
 }
 
 func TestBoundsMissNoDeadline(t *testing.T) {
+	testrun.SkipRace(t)
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			// The time is ahead of the real clock, by which writes to streams ask for a visit.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -40,6 +41,7 @@ func TestOneRoundPacksALargeValue(t *testing.T) {
 }
 
 func TestMixedSizesInManyDatabases(t *testing.T) {
+	testrun.SkipRace(t)
 	const keys = 12_000
 	ks, rng := newTest(t, Options{}), rand.New(rand.NewPCG(1, 2))
 	locate := func(i int) (*Part, uint64, []byte) {
@@ -95,6 +97,7 @@ func TestEvacuationPace(t *testing.T) {
 }
 
 func TestEvacuationMovesDeadlineBounds(t *testing.T) {
+	testrun.SkipRace(t)
 	const usedSlots, keysPerSlot = 1500, 100
 	ks := newTest(t, Options{})
 	var parts []*Part

@@ -8,11 +8,13 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 // Recently used keys stay while there are plenty of unused ones, wherever both are stored.
 func TestHotKeysStay(t *testing.T) {
+	testrun.SkipRace(t)
 	type placement func(i int) (db int, prefix string)
 	in := func(db int, prefix string) placement { return func(int) (int, string) { return db, prefix } }
 	const hot = 1500

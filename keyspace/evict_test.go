@@ -91,6 +91,7 @@ func TestPolicyNames(t *testing.T) {
 // Each policy takes every key that it may take, in all databases, few slots and
 // many, and no other; then it says that there is none.
 func TestEvictToTheLast(t *testing.T) {
+	testrun.SkipRace(t)
 	for _, policy := range allPolicies {
 		t.Run(policy.String(), func(t *testing.T) {
 			for _, spread := range []string{"%d", "{one}%d"} {
@@ -207,6 +208,7 @@ func TestLockedVictims(t *testing.T) {
 // Every key is about as likely a random victim, whatever slot and database it is
 // in: a large slot, many small ones, and a second database.
 func TestRandomVictimsAreFair(t *testing.T) {
+	testrun.SkipRace(t)
 	for _, policy := range []Policy{AllKeysRandom, VolatileRandom} {
 		c := newCache(t, policy)
 		const each = 20_000

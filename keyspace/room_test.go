@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestOutOfMemoryChangesNothing(t *testing.T) {
+	testrun.SkipRace(t)
 	ks := newTest(t, Options{Limit: 4 << 20})
 	r := rand.New(rand.NewPCG(2, 2))
 	p, m := ks.Part(0, 1), twin{}

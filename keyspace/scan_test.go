@@ -8,12 +8,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 // Every key that is there during a whole iteration is returned by it, whatever
 // is written in between; none comes that never was.
 func TestScanGuarantee(t *testing.T) {
+	testrun.SkipRace(t)
 	ks := newTest(t, Options{})
 	r := rand.New(rand.NewPCG(8, 9))
 	for round := range 10 {
@@ -52,6 +54,7 @@ func TestScanGuarantee(t *testing.T) {
 // Keys that are deleted in the order of SCAN leave the table lopsided. It must
 // not shrink so far that the rest crowds into a few buckets.
 func TestDeletionInScanOrder(t *testing.T) {
+	testrun.SkipRace(t)
 	for _, n := range []int{100, 1500, 10_000} {
 		ks := newTest(t, Options{})
 		p, m := ks.Part(0, 3), twin{}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -48,6 +49,7 @@ func newConn(t testing.TB, m *memory) (*worker, *conn) {
 // single allocation per command cannot be rounded away. The runtime counts those of
 // all goroutines, so the least of many rounds is the commands' own.
 func TestHotPathDoesNotAllocate(t *testing.T) {
+	testrun.SkipRace(t)
 	w, c := newConn(t, &memory{limit: 1 << 30})
 	for name, command := range map[string]string{
 		"SET":      encode("SET", "key:000000012345", strings.Repeat("v", 64)),

@@ -9,11 +9,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // TestChangesAgainstTwin compares a random history with the plain way: all
 // prefixes are looked at for each change.
 func TestChangesAgainstTwin(t *testing.T) {
+	testrun.SkipRace(t)
 	for n := range uint64(20) {
 		r := rand.New(rand.NewPCG(n, 3))
 		var fast Prefixes
@@ -102,6 +105,7 @@ func taken(c *Changes) (out []string) {
 
 // A change costs one look-up for each length of a prefix, not for each prefix.
 func TestManyPrefixes(t *testing.T) {
+	testrun.SkipRace(t)
 	var prefixes Prefixes
 	for i := range 100_000 {
 		prefixes.Add(fmt.Sprintf("prefix:%06d:", i), 1)

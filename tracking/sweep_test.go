@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestRetiredClientsDoNotGrowTheTable(t *testing.T) {
+	testrun.SkipRace(t)
 	for name, key := range map[string]func(c Client, i int) string{
 		"shared keys": func(_ Client, i int) string { return fmt.Sprint(i) },
 		"own keys":    func(c Client, i int) string { return fmt.Sprint(c, ":", i) },

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 var seed = maphash.MakeSeed()
@@ -100,6 +102,7 @@ func history(t *testing.T, r *rand.Rand, keys, clients int, hash func(string) ui
 }
 
 func TestTableAgainstTwin(t *testing.T) {
+	testrun.SkipRace(t)
 	for n := range uint64(8) {
 		r := rand.New(rand.NewPCG(n, 1))
 		history(t, r, 20, 300, hashOf)
@@ -111,6 +114,7 @@ func TestTableAgainstTwin(t *testing.T) {
 
 // Memory: four bytes an item, and a key costs little more than itself.
 func TestTableMemory(t *testing.T) {
+	testrun.SkipRace(t)
 	for _, c := range []struct {
 		keys, clients int
 		perItem       float64
@@ -134,6 +138,7 @@ func TestTableMemory(t *testing.T) {
 
 // Holes are filled: overwriting keys for ever does not let the table grow.
 func TestTableChurn(t *testing.T) {
+	testrun.SkipRace(t)
 	var table Table
 	peak := int64(0)
 	for round := range 40 {

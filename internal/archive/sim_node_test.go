@@ -10,6 +10,7 @@ import (
 	"math"
 	"os"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"testing/synctest"
 	"time"
@@ -42,14 +43,22 @@ func simCommands(stream []byte) (commands [][]byte) {
 	return commands
 }
 
-const simWrite = "*2\r\n$4\r\nHASH\r\n$20\r\n%d %d %016x\r\n"
+const simWrite = simWriteHeader + "%d %d %016x\r\n"
+
+const simWriteHeader = "*2\r\n$4\r\nHASH\r\n$20\r\n"
 
 func (d *simData) apply(command []byte) {
 	if _, isMark := pingArgument(command); isMark {
 		return
 	}
-	var i, factor, value uint64
-	if _, err := fmt.Sscanf(string(command), simWrite, &i, &factor, &value); err != nil {
+	// fmt.Sscanf would take an eighth of the simulation's time.
+	argument, ok := bytes.CutPrefix(command, []byte(simWriteHeader))
+	if !ok || len(argument) != 22 {
+		panic(fmt.Sprintf("%q is not a write", command))
+	}
+	i, factor := argument[0]-'0', uint64(argument[2]-'0')
+	value, err := strconv.ParseUint(string(argument[4:20]), 16, 64)
+	if err != nil {
 		panic(fmt.Sprintf("%q: %v", command, err))
 	}
 	d[i] = d[i]*factor + value

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // killedAfter returns a host that reports an abort once, at the given poll.
@@ -47,6 +49,7 @@ func TestAbortCannotBeCaught(t *testing.T) {
 }
 
 func TestLongArgumentsCountAsWork(t *testing.T) {
+	testrun.SkipRace(t)
 	for _, call := range []string{
 		`pcall(struct.pack, s)`, `pcall(struct.unpack, s, '')`, `loadstring('', s)`, `pcall(collectgarbage, s)`, `pcall(cjson.decode, s)`,
 		`gcinfo()`,
@@ -63,6 +66,7 @@ func TestLongArgumentsCountAsWork(t *testing.T) {
 }
 
 func TestRecursionEndsInAnError(t *testing.T) {
+	testrun.SkipRace(t)
 	for _, body := range []string{
 		`local function f() error(select(2, pcall(f)), 0) end f()`,
 		`local function f() coroutine.wrap(f)() end f()`,
@@ -85,6 +89,7 @@ func setMemoryLimit(t *testing.T, bytes int) {
 }
 
 func TestMemoryLimit(t *testing.T) {
+	testrun.SkipRace(t)
 	setMemoryLimit(t, 4<<20)
 	for _, step := range []string{
 		`t[i] = i`,
@@ -128,6 +133,7 @@ func TestMemoryLimitCountsOnlyReachableData(t *testing.T) {
 }
 
 func TestCompilationLimits(t *testing.T) {
+	testrun.SkipRace(t)
 	numbered := func(format string, n int) string {
 		var b strings.Builder
 		for i := range n {
@@ -158,6 +164,7 @@ func TestCompilationLimits(t *testing.T) {
 const many = 30_000
 
 func TestCodeCountsAsMemory(t *testing.T) {
+	testrun.SkipRace(t)
 	setMemoryLimit(t, 4<<20)
 	assert.Contains(t, evalText(strings.Repeat("f()", 1e6)), "chunk is too large")
 	assert.Contains(t, evalText(`return loadstring(('f()'):rep(5e5))`), "exceeded the memory limit")
@@ -165,6 +172,7 @@ func TestCodeCountsAsMemory(t *testing.T) {
 
 // Each script would keep 40 MB or more alive, in stack slots that it can no longer read or behind the end of strings.
 func TestScriptsKeepNoUncountedMemory(t *testing.T) {
+	testrun.SkipRace(t)
 	setMemoryLimit(t, 4<<20)
 	for _, body := range []string{
 		`for depth = 500, 1, -10 do descend(depth) end`,

@@ -21,6 +21,7 @@ import (
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -236,6 +237,7 @@ func TestFlushesSkipsLargeBasesInS3(t *testing.T) {
 
 // The shards are at evenly spread times of their daily cycle, so one round stands for the average one.
 func TestRequestsOfUpkeep(t *testing.T) {
+	testrun.SkipRace(t)
 	w := newWeek(0.5)
 	for _, s := range w.shards {
 		audit, err := catalog.AuditBranch(t.Context(), w, s.Branch, s.offset(s.segments))

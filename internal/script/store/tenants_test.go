@@ -11,10 +11,12 @@ import (
 	"clusternode/command"
 	"clusternode/internal/script"
 	"clusternode/internal/tenant"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 func TestTenantCacheIsBoundedAndFreed(t *testing.T) {
+	testrun.SkipRace(t)
 	var registry tenant.Registry
 	all := NewTenants(&registry, NewReplicator(new(script.Cache), func() []Peer { return nil }))
 	client := &command.Client{Flags: command.ClientTenant, DB: slots.ShardedTenant(1).DB(0)}

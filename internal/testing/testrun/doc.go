@@ -4,5 +4,6 @@
 // A package that runs servers in its own process wraps its tests in WithLoops.
 // A test that repeats one check with more seeds or iterations takes the number from Count. `make soak` sets SOAK=1, which selects
 // the larger numbers. Distinct scenarios never depend on Count: they run every time.
+// SkipRace keeps a long test that cannot find a data race from running again under the race detector.
 // NoHelper makes assertions cheap in a loop that runs many thousand times.
 package testrun

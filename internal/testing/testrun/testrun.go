@@ -50,6 +50,14 @@ func Count(usual, soak int) int {
 	return usual
 }
 
+// SkipRace skips a test under the race detector, unless $SOAK is set. It is for a long test that uses one goroutine or
+// only measures a cost. The test must have no build tag, so that a plain `go test` runs it.
+func SkipRace(t testing.TB) {
+	if raceEnabled && os.Getenv("SOAK") == "" {
+		t.Skip("gains nothing from the race detector: run without -race, or with SOAK=1")
+	}
+}
+
 // NoHelper returns t with a Helper method that does nothing, for assertions in hot loops.
 // Each testify assertion calls Helper, which walks the stack. A failed assertion still prints all its callers.
 func NoHelper(t testing.TB) testing.TB {

@@ -122,7 +122,7 @@ func buildInto(root, dir string) (string, error) {
 	if os.Remove(tmp.Name()) == nil {
 		_ = os.Link(path, tmp.Name()) // there may be none
 	}
-	cmd := exec.Command("go", "build", fmt.Sprint("-race=", raceServers), "-ldflags=-funcalign=64", "-o", tmp.Name(), "./cmd/clusternode")
+	cmd := exec.Command("go", "build", fmt.Sprint("-race=", raceServers), "-ldflags=-w -funcalign=64", "-o", tmp.Name(), "./cmd/clusternode")
 	cmd.Dir = root
 	if raceEnabled && !raceServers {
 		// Only the race detector needs cgo. Without it, this is the binary that the other steps of CI have built.
