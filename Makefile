@@ -8,7 +8,7 @@ MIXEDTIME ?= 5m
 TRIALS ?= 10
 COMMIT ?= $(shell packaging/commit)
 
-.PHONY: help build image dist test integration race soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench bench-scaling workloads docs lint run
+.PHONY: help build image dist test integration race arm64 soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench bench-scaling workloads docs lint run
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
@@ -32,6 +32,9 @@ integration: ## run the tests with the build tag integration
 
 race: ## run the short tests of concurrent packages with the race detector
 	.ci/race
+
+arm64: ## run a cluster and the low-level packages as arm64 code under qemu-user; accepts PACKAGES
+	.ci/arm64
 
 soak: ## run all of .ci/run with more seeds, iterations and random commands
 	SOAK=1 .ci/run -k

@@ -3,6 +3,7 @@ package luadiff
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -91,6 +92,8 @@ func TestRecordedCases(t *testing.T) {
 				t.Errorf("%s:%d: %s\nno longer differs: remove it from differences.tsv and the docs", file, i+1, code)
 			case isKnown && ours != listed:
 				t.Errorf("%s:%d: %s\nlisted: %s\nours:   %s", file, i+1, code, listed, ours)
+			case runtime.GOARCH != "amd64" && redis == "$-nan" && ours == "$nan":
+				// The processor chooses the sign of a NaN, and the cases were recorded on amd64.
 			case !isKnown && ours != redis:
 				t.Errorf("%s:%d: %s\nRedis: %s\nours:  %s", file, i+1, code, redis, ours)
 			}

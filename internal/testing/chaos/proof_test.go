@@ -19,32 +19,6 @@ func redisServer(t *testing.T) testserver.Binary {
 	return bin
 }
 
-// awaitConfirmed waits until the replicas of every shard have confirmed some new operations on registers.
-func (l *Load) awaitConfirmed() {
-	since := l.registers[0].now()
-	for _, r := range l.registers {
-		l.c.until("confirmed operations in "+r.shard.String(), func() string {
-			if n := r.confirmedSince(since); n < 30 {
-				return fmt.Sprint("there are only ", n)
-			}
-			return ""
-		})
-	}
-}
-
-func (r *registers) confirmedSince(since int64) (count int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, h := range r.histories {
-		for _, op := range h.operations {
-			if op.Call > since && op.Output.(result).known {
-				count++
-			}
-		}
-	}
-	return count
-}
-
 // TestFindsALostDataSet: a primary of redis-server that comes back at once, and empty, makes its replica empty, too.
 func TestFindsALostDataSet(t *testing.T) {
 	c := small(t, redisServer(t), "--cluster-replica-no-failover", "yes") // also if the restart is slow
