@@ -73,7 +73,7 @@ func (c *tenantSite) change(commands ...string) {
 }
 
 func (c *tenantSite) definitions() []tenant.Definition {
-	all, err := c.look().Tenants()
+	all, err := c.look().SharingNode().Tenants()
 	require.NoError(c.t, err)
 	for i := range all {
 		all[i].Number = 0

@@ -44,7 +44,6 @@ type View struct {
 	size         int
 	currentEpoch uint64
 	counters     *counters
-	wall         int64
 }
 
 // viewNode is one node of a view.
@@ -88,7 +87,7 @@ type move struct {
 func (m *Machine) view() *View {
 	v := &View{
 		preferred: m.cfg.PreferredEndpoint, ok: m.status.ok, whyDown: m.status.whyDown, size: m.size, currentEpoch: m.epochs.current,
-		cluster: m.cluster, counters: m.counters, wall: m.cfg.Wall, nodes: make([]viewNode, len(m.order)),
+		cluster: m.cluster, counters: m.counters, nodes: make([]viewNode, len(m.order)),
 	}
 	m.sync.viewDurability(v)
 	v.voters, v.autopilot, v.shared = m.voters.view(), m.pilot.view(), m.sharing.view()

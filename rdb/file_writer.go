@@ -59,7 +59,6 @@ type FileWriter struct {
 	w       Writer
 	out     sink
 	version int
-	sum     bool
 }
 
 // flushSize is how many bytes are collected before they are written.
@@ -106,7 +105,7 @@ func (s *sink) write(b []byte) {
 
 // NewFileWriter writes to out, 64 KiB at a time.
 func NewFileWriter(out io.Writer, o FileOptions) *FileWriter {
-	w := &FileWriter{version: Version, sum: o.Checksum}
+	w := &FileWriter{version: Version}
 	switch {
 	case o.CodedValues:
 		w.version = datatype.CodesVersion

@@ -60,7 +60,7 @@ type Node struct {
 	brake    brake
 	peers    connections
 
-	rounds, repeats, failures, peerErrors, answered atomic.Int64
+	rounds, repeats, failures, peerErrors atomic.Int64
 }
 
 // New returns a Node, which is standalone until SetView. It starts no goroutine.
@@ -115,9 +115,6 @@ func (n *Node) Close() {
 // holdsLocks reports whether a command is part of a transaction or script, and so must not wait.
 func holdsLocks(x *command.Ctx) bool { return x.C.Has(command.ClientInExec) }
 
-// TagBits is the width of a node's tag.
-const TagBits = 16
-
 func tagOf(nodeID string) uint16 { return uint16(crc32.ChecksumIEEE([]byte(nodeID))) }
 
 // Tag returns a short hash of this node's ID, or 0 without a cluster.
@@ -151,10 +148,9 @@ type Stats struct {
 	Repeats    int64 // rounds after the first of their command
 	Failures   int64 // commands that had no consistent round in time
 	PeerErrors int64 // requests that another node did not answer or accept
-	Answered   int64 // requests of other nodes
 }
 
 // Stats returns the counters.
 func (n *Node) Stats() Stats {
-	return Stats{n.rounds.Load(), n.repeats.Load(), n.failures.Load(), n.peerErrors.Load(), n.answered.Load()}
+	return Stats{n.rounds.Load(), n.repeats.Load(), n.failures.Load(), n.peerErrors.Load()}
 }

@@ -72,7 +72,6 @@ func permit(account *acl.Account, spec *command.Spec, args [][]byte, db int) err
 // Serve replies to a request that has no Refusal. It runs like a handler with Spec.Blocks. The reply must wait for the
 // commit of all earlier writes.
 func (n *Node) Serve(x *command.Ctx) {
-	n.answered.Add(1)
 	answer, err := n.serve(x)
 	writeAnswer(x.W, answer, err)
 }

@@ -2,7 +2,6 @@ package listpack
 
 import (
 	"encoding/binary"
-	"math"
 	"strconv"
 )
 
@@ -299,6 +298,3 @@ func Get(lp []byte, pos int) Value {
 	}
 	return Value{N: int64(binary.LittleEndian.Uint64(lp[pos+1:])), IsInt: true}
 }
-
-// MaxString is the longest element, in bytes.
-const MaxString = math.MaxUint32

@@ -10,9 +10,6 @@ import (
 	"clusternode/slots"
 )
 
-// Tenants returns the cluster's tenants, sorted by name.
-func (v *View) Tenants() ([]tenant.Definition, error) { return v.SharingNode().Tenants() }
-
 // Tenants returns the tenants that the node has applied, sorted by name. A server without the feature has none.
 func (n *Node) Tenants() (list []tenant.Definition, err error) {
 	// A cluster without tenants must not need the permission for CLUSTER TENANT.

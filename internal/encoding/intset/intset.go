@@ -115,16 +115,6 @@ func Insert(is []byte, n int64) ([]byte, bool) {
 	return is, true
 }
 
-// Remove takes a member out and reports whether it was there.
-func Remove(is []byte, n int64) ([]byte, bool) {
-	i, found := Find(is, n)
-	if !found {
-		return is, false
-	}
-	Close(is, i)
-	return is[:len(is)-Width(is)], true
-}
-
 // Valid reports whether bytes from outside are an intset: its width and length
 // and, with deep, the order of the members.
 func Valid(is []byte, deep bool) bool {

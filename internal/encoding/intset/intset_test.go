@@ -23,19 +23,17 @@ func TestTwin(t *testing.T) {
 			at, ok := Find(is, n)
 			require.Equal(t, i, at)
 			require.Equal(t, found, ok)
-			var changed bool
 			if r.IntN(3) > 0 {
+				var changed bool
 				is, changed = Insert(is, n)
 				require.Equal(t, !found, changed)
 				if !found {
 					want = slices.Insert(want, i, n)
 				}
-			} else {
-				is, changed = Remove(is, n)
-				require.Equal(t, found, changed)
-				if found {
-					want = slices.Delete(want, i, i+1)
-				}
+			} else if found {
+				Close(is, i)
+				is = is[:len(is)-Width(is)]
+				want = slices.Delete(want, i, i+1)
 			}
 			require.Equal(t, len(want), Len(is))
 			require.Len(t, is, Room(len(want), Width(is)))

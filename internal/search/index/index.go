@@ -13,8 +13,7 @@ import (
 	"clusternode/slots"
 )
 
-// Index holds documents. Any goroutine may call Acquire and SaveGraphs. Only one at a time may call the
-// other methods.
+// Index holds documents. Any goroutine may call Acquire. Only one at a time may call the other methods.
 type Index struct {
 	def       *schema.Definition
 	synonyms  match.Synonyms

@@ -163,7 +163,7 @@ func TestInterruptedMergesLoseNothing(t *testing.T) {
 	}
 }
 
-func TestNextDeadline(t *testing.T) {
+func TestDueAfterDeletions(t *testing.T) {
 	ix, _ := newIndex(t, textDefinition())
 	order := newGenerator(6).Perm(1200)
 	for id := range order {
@@ -174,11 +174,18 @@ func TestNextDeadline(t *testing.T) {
 		doc.Deadline = int64(1 + i/2)
 		require.NoError(t, ix.Put(doc))
 	}
+	due := func(now int) (keys []string) {
+		for key := range published(t, ix).Due(int64(now)) {
+			keys = append(keys, string(key))
+		}
+		return keys
+	}
 	for i, id := range order {
-		require.EqualValues(t, 1+i/2, published(t, ix).NextDeadline())
+		require.Empty(t, due(i/2))
+		require.Contains(t, due(1+i/2), fmt.Sprint(id))
 		ix.Delete(fmt.Append(nil, id))
 	}
-	require.Zero(t, published(t, ix).NextDeadline())
+	require.Empty(t, due(len(order)))
 }
 
 func TestGraphsSurviveRestartsAndUpdates(t *testing.T) {
@@ -195,7 +202,7 @@ func TestGraphsSurviveRestartsAndUpdates(t *testing.T) {
 	fill(saved, 1)
 	settle(saved)
 	var file bytes.Buffer
-	require.NoError(t, saved.SaveGraphs(&file))
+	require.NoError(t, published(t, saved).SaveGraphs(&file))
 	loaded, _ := newIndex(t, def)
 	fill(loaded, 1)
 	require.NoError(t, loaded.LoadGraphs(&file))

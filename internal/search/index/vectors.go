@@ -2,7 +2,6 @@ package index
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"io"
 	"sync/atomic"
@@ -68,27 +67,6 @@ func removeVectors(store *vectors.Store, refs, kept segment.Value) {
 			store.Remove(refs.Ref(i))
 		}
 	}
-}
-
-// Deferred reports whether removed vectors wait for the release of an old view. Maintain frees them if it
-// is called after that.
-func (ix *Index) Deferred() bool {
-	for _, store := range ix.vectorStores {
-		if store.Deferred() {
-			return true
-		}
-	}
-	return false
-}
-
-// SaveGraphs writes the HNSW graphs of the published view. It does not block the writer.
-func (ix *Index) SaveGraphs(w io.Writer) error {
-	view := ix.Acquire()
-	if view == nil {
-		return errors.New("the index is closed")
-	}
-	defer view.Release()
-	return view.SaveGraphs(w)
 }
 
 // SaveGraphs writes the HNSW graphs of a view from Acquire.

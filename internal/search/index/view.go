@@ -118,18 +118,11 @@ func (v *View) Only(docs []*Document) *View {
 	return private.Acquire()
 }
 
-// Keys yields the keys of all documents. They are valid until the view is released.
-func (v *View) Keys() iter.Seq2[[]byte, slots.Slot] { return v.keys((*segment.Part).LiveDocs) }
-
-// Due is like Keys for the documents whose Deadline is not after now.
+// Due yields the keys of the documents whose Deadline is not after now. They are valid until the view is released.
 func (v *View) Due(now int64) iter.Seq2[[]byte, slots.Slot] {
-	return v.keys(func(part *segment.Part) iter.Seq[uint32] { return part.Due(now) })
-}
-
-func (v *View) keys(docs func(*segment.Part) iter.Seq[uint32]) iter.Seq2[[]byte, slots.Slot] {
 	return func(yield func([]byte, slots.Slot) bool) {
 		for _, part := range v.corpus.Parts {
-			for doc := range docs(part) {
+			for doc := range part.Due(now) {
 				if !yield(slices.Clip(part.Key(doc)), part.Slot(doc)) {
 					return
 				}
@@ -137,9 +130,6 @@ func (v *View) keys(docs func(*segment.Part) iter.Seq[uint32]) iter.Seq2[[]byte,
 		}
 	}
 }
-
-// NextDeadline returns the earliest Deadline, or 0. It includes what Restrict and Overlay hide.
-func (v *View) NextDeadline() int64 { return segment.NextDeadline(v.corpus.Parts) }
 
 // Digest returns the Digest of the document with a key.
 func (v *View) Digest(key []byte) (digest uint64, ok bool) {

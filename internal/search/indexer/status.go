@@ -12,9 +12,8 @@ import (
 
 // Status describes an index on this node.
 type Status struct {
-	// Info is that of the published view, which lacks the Queued keys.
+	// Info is that of the published view, which lacks the queued keys.
 	Info   index.Info
-	Queued int
 	Memory int64
 	Uses   int64
 
@@ -66,7 +65,7 @@ func (in *Indexer) Status(db int, name string) (Status, bool) {
 	defer l.mu.Unlock()
 	f := &l.failures
 	s := Status{
-		Queued: l.queue.length, Memory: l.memoryLocked(), Uses: l.uses.Load(),
+		Memory: l.memoryLocked(), Uses: l.uses.Load(),
 		Indexing: !l.completeLocked(), Progress: l.progressLocked(), IndexingTime: l.build.took,
 		Failures: f.all.Count, LastError: f.all.LastError, LastErrorKey: f.all.LastKey, FieldFailures: maps.Clone(f.byField),
 	}

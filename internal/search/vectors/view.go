@@ -17,9 +17,6 @@ func (v *View) Bytes() int64 {
 	return int64(v.count) * int64(rows.vectorSize+rows.recordSize)
 }
 
-// Retain adds a reference. The caller must already hold one.
-func (v *View) Retain() { v.holders.Add(1) }
-
 // Release drops a reference.
 func (v *View) Release() {
 	if v.holders.Add(-1) == 0 {
@@ -64,6 +61,3 @@ func (s *Set) Add(ref Ref) {
 func (s *Set) Has(ref Ref) bool {
 	return int(ref/64) < len(s.words) && s.words[ref/64]>>(ref%64)&1 != 0
 }
-
-// Len returns the number of Refs.
-func (s *Set) Len() int { return s.count }

@@ -87,11 +87,10 @@ func TestSystemd(t *testing.T) {
 		require.NoError(t, err)
 		require.True(t, s.Active())
 		require.Contains(t, s.Notice(), "supervised by systemd")
-		require.NoError(t, s.Status("Loading"))
 		require.NoError(t, s.Ready())
 		require.NoError(t, s.Stopping())
 		buf := make([]byte, 1024)
-		for _, want := range []string{"STATUS=Loading\n", "STATUS=Ready to accept connections\nREADY=1\n", "STOPPING=1\n"} {
+		for _, want := range []string{"STATUS=Ready to accept connections\nREADY=1\n", "STOPPING=1\n"} {
 			n, _, err := conn.ReadFrom(buf)
 			require.NoError(t, err)
 			require.Equal(t, want, string(buf[:n]))
@@ -112,7 +111,6 @@ func TestUpstart(t *testing.T) {
 		require.Contains(t, s.Notice(), "supervised by upstart")
 		stopped := 0
 		s.stop = func() error { stopped++; return nil }
-		require.NoError(t, s.Status("x"))
 		require.NoError(t, s.Ready())
 		require.NoError(t, s.Stopping())
 		require.Equal(t, 1, stopped)

@@ -67,9 +67,6 @@ func (s *Supervisor) Notice() string {
 	return ""
 }
 
-// Status tells systemd what the server is doing.
-func (s *Supervisor) Status(text string) error { return s.notify("STATUS=" + text + "\n") }
-
 // Ready says that the server accepts connections.
 func (s *Supervisor) Ready() error {
 	if s.kind == "upstart" {

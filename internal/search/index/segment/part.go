@@ -156,15 +156,6 @@ func (p *Part) SetDeadline(doc uint32, deadline int64) {
 	}
 }
 
-// NextDeadline returns the earliest deadline of a live or hidden document, or 0.
-func NextDeadline(parts []*Part) int64 {
-	var first uint64
-	for _, p := range parts {
-		first = earlier(first, p.deadlines.first)
-	}
-	return int64(first)
-}
-
 // Due yields the live documents whose deadline is not after now.
 func (p *Part) Due(now int64) iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
