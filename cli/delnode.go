@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 	"clusternode/migration"
 )
 
@@ -58,10 +59,8 @@ func runDelNode(s *session) (any, error) {
 			return nil, err
 		}
 		// Clients that do not know yet who has the slots now are told so only while the node is in the cluster.
-		select {
-		case <-s.Ctx.Done():
+		if !netx.Sleep(s.Ctx.Done(), clientsLearn) {
 			return nil, errors.New("interrupted: the node was drained but is still in the cluster; run del-node again to remove it")
-		case <-time.After(clientsLearn):
 		}
 		v.Close() // roles have changed: who has lost all slots may follow who has them now
 		drained, err := s.Look(s.args[0])

@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"clusternode/internal/netx"
 )
 
 // maxPending bounds the connections that did not say yet who they are. One more, and the oldest of them goes: a node takes
@@ -36,9 +38,7 @@ func (m *mesh) acceptLoop(ln net.Listener) {
 				return
 			}
 			m.log.warnf("cluster bus: accept: %v", err)
-			select {
-			case <-time.After(acceptRetry):
-			case <-m.ctx.Done():
+			if !netx.Sleep(m.ctx.Done(), acceptRetry) {
 				return
 			}
 			continue

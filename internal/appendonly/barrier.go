@@ -4,6 +4,8 @@ import (
 	"math"
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/netx"
 )
 
 const (
@@ -142,9 +144,6 @@ func (w *Writer) mayBlock() bool {
 // debugSleep delays a write as DEBUG AOF-FLUSH-SLEEP asks.
 func (w *Writer) debugSleep() {
 	if d := time.Duration(w.a.flushSleep.Load()); d > 0 {
-		select {
-		case <-time.After(d):
-		case <-w.a.stopping:
-		}
+		netx.Sleep(w.a.stopping, d)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"clusternode/aof"
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
 	"clusternode/replication"
@@ -103,9 +104,7 @@ func (a *AOF) RewriteStrayed() {
 			if a.rewriteAOF(w, false, func(err error) { end <- err }) && <-end == nil {
 				return
 			}
-			select {
-			case <-time.After(aofRetry):
-			case <-a.stopping:
+			if !netx.Sleep(a.stopping, aofRetry) {
 				return
 			}
 		}
@@ -288,7 +287,7 @@ func (t *rewrites) mayTry(now time.Time) bool {
 	if t.fails < freeTries {
 		return true
 	}
-	wait := min(time.Minute<<min(t.fails-freeTries, 10), retryMost)
+	wait := netx.Backoff(int(t.fails-freeTries), time.Minute, retryMost)
 	return now.Sub(t.tried) >= wait
 }
 

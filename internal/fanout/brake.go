@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"clusternode/internal/netx"
 )
 
 const (
@@ -90,9 +92,7 @@ func (b *brake) awaitRoundsTurn(ctx context.Context) error {
 		if left <= 0 { // the turn begins when the last hold ends
 			left = roundsTurn
 		}
-		select {
-		case <-time.After(left):
-		case <-ctx.Done():
+		if !netx.Sleep(ctx.Done(), left) {
 			return ctx.Err()
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/netx"
 	"clusternode/replication"
 )
 
@@ -137,12 +138,10 @@ func (x *slotSender) regulate() (stop func()) {
 	x.s.tasks.Go(func() {
 		defer close(done)
 		next := func() bool {
-			select {
-			case <-quit:
+			if !netx.Sleep(quit, collectPeriod) {
 				return false
-			case <-time.After(collectPeriod):
-				return x.changes.collect(x.s.host.MaxLag()) == nil // the sender reports the error
 			}
+			return x.changes.collect(x.s.host.MaxLag()) == nil // the sender reports the error
 		}
 		for running := true; running && next(); {
 			if x.pause() == 0 {

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/internal/netx"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -172,9 +173,7 @@ func (s *Slots) awaitImport(m *SlotMigration) {
 			}
 			return
 		}
-		select {
-		case <-time.After(takePoll):
-		case <-s.stopping:
+		if !netx.Sleep(s.stopping, takePoll) {
 			return
 		}
 	}

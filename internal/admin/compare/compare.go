@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/netx"
 	"clusternode/slots"
 )
 
@@ -208,7 +209,7 @@ func (c *comparison) recheck() error {
 	c.suspectBytes = 0
 	var before []summaryPair
 	for round := 1; len(keys) > 0; round++ {
-		if err := c.sleep(recheckDelays[round-1]); err != nil {
+		if err := sleep(c.ctx, recheckDelays[round-1]); err != nil {
 			return err
 		}
 		pairs, err := c.read(keys)
@@ -234,13 +235,12 @@ func (c *comparison) recheck() error {
 	return nil
 }
 
-func (c *comparison) sleep(d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-c.ctx.Done():
+// sleep returns an error if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) error {
+	if !netx.Sleep(ctx.Done(), d) {
 		return errors.New("interrupted")
 	}
+	return nil
 }
 
 func (c *comparison) reportKey(key string, kind DifferenceKind, detail string) {
@@ -273,7 +273,7 @@ func (c *comparison) compareLibraries() error {
 	}
 	found, err := c.libraryDifferences()
 	if err == nil && len(found) > 0 {
-		if err = c.sleep(time.Second); err == nil {
+		if err = sleep(c.ctx, time.Second); err == nil {
 			found, err = c.libraryDifferences()
 		}
 	}

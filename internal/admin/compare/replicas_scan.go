@@ -54,12 +54,7 @@ func ask(n *topology.Node, option string, r digest.Request) (o outcome) {
 
 // pause waits before the next poll of something that began earlier.
 func (c *verification) pause(began time.Time) error {
-	select {
-	case <-time.After(min(time.Millisecond+time.Since(began)/4, maxPoll)):
-		return nil
-	case <-c.access.Ctx.Done():
-		return errors.New("interrupted")
-	}
+	return sleep(c.access.Ctx, min(time.Millisecond+time.Since(began)/4, maxPoll))
 }
 
 // runJob sends a request, and waits until its job has ended.

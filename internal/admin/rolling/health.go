@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/netx"
 	"clusternode/internal/observe/health"
 )
 
@@ -47,10 +48,8 @@ func (r *Restart) await(limit time.Duration, ready func(*topology.View) error) (
 			told, noteAt = err.Error(), time.Now().Add(noteAfter)
 			r.o.Progress("Waiting, because " + firstLine(told))
 		}
-		select {
-		case <-r.access.Ctx.Done():
+		if !netx.Sleep(r.access.Ctx.Done(), lookEvery) {
 			return nil, errInterrupted
-		case <-time.After(lookEvery):
 		}
 	}
 }

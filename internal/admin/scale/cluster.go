@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/netx"
 )
 
 const (
@@ -142,15 +143,13 @@ func isFinal(err error) bool {
 }
 
 func (c *Cluster) sleep() error {
-	select {
-	case <-time.After(pollEvery):
+	if netx.Sleep(c.access.Ctx.Done(), pollEvery) {
 		return nil
-	case <-c.access.Ctx.Done():
-		if errors.Is(c.access.Ctx.Err(), context.DeadlineExceeded) {
-			return errors.New("the timeout has passed")
-		}
-		return errors.New("interrupted")
 	}
+	if errors.Is(c.access.Ctx.Err(), context.DeadlineExceeded) {
+		return errors.New("the timeout has passed")
+	}
+	return errors.New("interrupted")
 }
 
 // commit sends a subcommand of CLUSTER AUTOPILOT that changes the cluster document.

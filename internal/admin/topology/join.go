@@ -5,6 +5,8 @@ import (
 	"net"
 	"strconv"
 	"time"
+
+	"clusternode/internal/netx"
 )
 
 const (
@@ -21,10 +23,8 @@ func (s *Access) Await(limit time.Duration, missing func() error) error {
 		if err == nil || time.Now().After(deadline) {
 			return err
 		}
-		select {
-		case <-s.Ctx.Done():
+		if !netx.Sleep(s.Ctx.Done(), PollEvery) {
 			return fmt.Errorf("interrupted while waiting: %w", err)
-		case <-time.After(PollEvery):
 		}
 	}
 }

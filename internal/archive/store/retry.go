@@ -53,7 +53,7 @@ func (r *retrier) call(ctx context.Context, requests func(context.Context) error
 	for {
 		err := r.bucket.chain.refresh(ctx)
 		if err == nil {
-			err = requests(withStallLimit(ctx, min(stallLimit<<min(r.stalls, 8), maxStallLimit)))
+			err = requests(withStallLimit(ctx, netx.Backoff(r.stalls, stallLimit, maxStallLimit)))
 		}
 		if err == nil {
 			return nil

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/internal/netx"
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
 	"clusternode/internal/sharedstate"
@@ -158,9 +159,7 @@ func (f *Functions) reconcile() {
 		f.mu.Unlock()
 		hold := f.step()
 		if f.setHold(hold); hold != Free {
-			select {
-			case <-time.After(holdPoll):
-			case <-f.service.o.Stopping:
+			if !netx.Sleep(f.service.o.Stopping, holdPoll) {
 				stopping = true
 			}
 		}
