@@ -1,6 +1,9 @@
 package aof
 
-import "clusternode/internal/observe/activity"
+import (
+	"clusternode/internal/observe/activity"
+	"clusternode/internal/sys/chans"
+)
 
 // backgroundSync is an fsync that runs while the log is written.
 type backgroundSync struct {
@@ -30,17 +33,7 @@ func (l *Log) StartSync(notify func()) error {
 }
 
 // Syncing reports whether FinishSync would have to wait.
-func (l *Log) Syncing() bool {
-	if l.syncing == nil {
-		return false
-	}
-	select {
-	case <-l.syncing.done:
-		return false
-	default:
-		return true
-	}
-}
+func (l *Log) Syncing() bool { return l.syncing != nil && !chans.IsClosed(l.syncing.done) }
 
 // FinishSync waits for the fsync of StartSync, if there is one.
 func (l *Log) FinishSync() error {

@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"sync"
 	"time"
+
+	"clusternode/internal/sys/chans"
 )
 
 const (
@@ -39,10 +41,7 @@ func newJoiner(s *members, m *mesh) *joiner {
 
 // kick never blocks.
 func (j *joiner) kick() {
-	select {
-	case j.wake <- struct{}{}:
-	default:
-	}
+	chans.Notify(j.wake)
 }
 
 func (j *joiner) close() { j.once.Do(func() { close(j.stop) }) }

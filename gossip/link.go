@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/sys/chans"
 )
 
 const (
@@ -119,10 +121,7 @@ func (l *link) send(typ byte, body []byte, droppable bool) error {
 	l.pending = appendFrameHeader(l.pending, typ, len(body))
 	l.pending = append(l.pending, body...)
 	l.mu.Unlock()
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
+	chans.Notify(l.wake)
 	return nil
 }
 
@@ -158,10 +157,7 @@ func (l *link) poke() {
 	some := len(l.pending) > 0
 	l.mu.Unlock()
 	if some {
-		select {
-		case l.wake <- struct{}{}:
-		default:
-		}
+		chans.Notify(l.wake)
 	}
 }
 
@@ -254,10 +250,7 @@ func (l *link) close(err error) {
 	l.pending = nil
 	l.mu.Unlock()
 	_ = l.conn.Close() // the other end is told either way, and there is nobody left to tell about an error
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
+	chans.Notify(l.wake)
 	if l.streams != nil {
 		l.streams.closeAll(err)
 	}

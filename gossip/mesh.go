@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"clusternode/internal/sys/chans"
 )
 
 const (
@@ -250,10 +252,7 @@ func (m *mesh) setSendLimit(directive int64) {
 
 // kick makes the dial loop look again.
 func (m *mesh) kick() {
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
+	chans.Notify(m.wake)
 }
 
 // memberLinks returns the control links to members.

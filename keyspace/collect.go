@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/arena"
+	"clusternode/internal/sys/chans"
 )
 
 // remains is the table of a partition that was cleared; nobody else can reach
@@ -59,10 +60,7 @@ func (h *housekeeper) discard(r *remains) {
 }
 
 func (h *housekeeper) wake() {
-	select {
-	case h.kick <- struct{}{}:
-	default:
-	}
+	chans.Notify(h.kick)
 }
 
 // Collect gives back at once what flushes left behind, and all spare memory.

@@ -6,6 +6,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/spill"
+	"clusternode/internal/sys/chans"
 )
 
 // A string of many megabytes that is changed in place cannot be copied under the
@@ -93,10 +94,7 @@ func (s *Snapshot) big(p *Part, e Entry, at place) *bigString {
 		value: unsafe.Slice((*byte)(unsafe.Add(e.p, valueAt)), n),
 	}
 	s.bigs = append(s.bigs, b)
-	select {
-	case s.queue.kick <- struct{}{}:
-	default:
-	}
+	chans.Notify(s.queue.kick)
 	return b
 }
 

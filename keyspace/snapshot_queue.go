@@ -8,6 +8,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/sys/chans"
 	"clusternode/slots"
 )
 
@@ -137,10 +138,7 @@ func (q *preimages) saveBlock(b keptBlock) {
 func (q *preimages) grown(n int) {
 	now := q.mem.Add(int64(n))
 	if now > q.limit {
-		select {
-		case q.kick <- struct{}{}:
-		default:
-		}
+		chans.Notify(q.kick)
 	}
 	if now-int64(n) > q.hard+q.extra.Load() {
 		q.s.halt(ErrSnapshotSpill)

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/archive/machine"
 	"clusternode/internal/archive/spool"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/sys/chans"
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 )
@@ -115,7 +116,7 @@ func (a *archiver) inputOf(n machine.Node) *machine.Input {
 func (a *archiver) act(action machine.Action) {
 	switch action := action.(type) {
 	case machine.Wake:
-		notify(a.wake)
+		chans.Notify(a.wake)
 	case machine.SetReplaced:
 		a.repl.Replaced.Store(bool(action))
 		if !action { // a restart would find the mark

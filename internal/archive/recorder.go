@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/machine"
 	"clusternode/internal/archive/spool"
+	"clusternode/internal/sys/chans"
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 )
@@ -135,14 +136,7 @@ func (r *recorder) await(ctx context.Context) error {
 	return context.Cause(r.ctx)
 }
 
-func (r *recorder) ended() bool {
-	select {
-	case <-r.done:
-		return true
-	default:
-		return false
-	}
-}
+func (r *recorder) ended() bool { return chans.IsClosed(r.done) }
 
 // failure returns why the recording is incomplete, or nil. Call it regularly, because it also applies maxLag. The caller holds mu.
 func (r *recorder) failure() error {
@@ -171,7 +165,7 @@ func (r *recorder) add(e event) {
 		}
 	}
 	r.events = append(r.events, e)
-	notify(r.wake)
+	chans.Notify(r.wake)
 }
 
 // limit is the offset up to which the recorder may read. The caller holds mu.

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/appendonly"
 	"clusternode/internal/archive/machine"
+	"clusternode/internal/sys/chans"
 	"clusternode/replication"
 )
 
@@ -235,7 +236,7 @@ func (v *recovery) keepPace(ctx context.Context) error {
 	}
 	r := v.recorder
 	for r != nil && !r.ended() && r.cursor.Lag() > maxLag/4 && ctx.Err() == nil {
-		notify(r.wake)
+		chans.Notify(r.wake)
 		time.Sleep(time.Millisecond)
 	}
 	if r != nil && r.ended() && !errors.Is(context.Cause(r.ctx), context.Canceled) {

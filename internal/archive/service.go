@@ -17,6 +17,7 @@ import (
 	"clusternode/internal/redislog"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/sys/chans"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
@@ -80,16 +81,9 @@ type refusal struct {
 // New returns a service that does nothing before Resume.
 func New(o Options) *Service {
 	s := &Service{cfg: o.Config, log: o.Log, repl: o.Repl, snaps: o.Snapshots, host: o.Host, rewriteAOF: o.RewriteAOF, wake: make(chan struct{}, 1)}
-	s.cfg.HookAll(func() error { notify(s.wake); return nil }, "archive-url", "archive-endpoint", "archive-region", "archive-encryption-key",
+	s.cfg.HookAll(func() error { chans.Notify(s.wake); return nil }, "archive-url", "archive-endpoint", "archive-region", "archive-encryption-key",
 		"archive-retention", "archive-base-interval", "archive-max-delay", "archive-spool-limit")
 	return s
-}
-
-func notify(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // target has the directives whose change needs a new archiver.
@@ -191,7 +185,7 @@ func (s *Service) Run(stopping <-chan struct{}) {
 // Wake reports that the node's slots may have changed. It never waits.
 func (s *Service) Wake() {
 	if s.running.Load() != nil {
-		notify(s.wake)
+		chans.Notify(s.wake)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/sys/chans"
 )
 
 // HandshakeLimits bound the handshakes of accepted connections.
@@ -115,10 +117,7 @@ func (h *Handshakes) run(p *pacedConn, cfg *tls.Config) (*TLSConn, error) {
 	}
 	delete(h.pending, p)
 	h.mu.Unlock()
-	select {
-	case h.ended <- struct{}{}:
-	default:
-	}
+	chans.Notify(h.ended)
 	if err != nil {
 		p.Close()
 		return nil, explain(err)

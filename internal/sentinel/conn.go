@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/netx"
 	"clusternode/internal/sentinel/monitor"
+	"clusternode/internal/sys/chans"
 	"clusternode/resp"
 )
 
@@ -53,10 +54,7 @@ func (c *conn) send(args []string) {
 	c.mu.Lock()
 	c.out.Strings(args)
 	c.mu.Unlock()
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
+	chans.Notify(c.wake)
 }
 
 // serve dials, and then passes replies to the machine until the connection fails or ctx ends.

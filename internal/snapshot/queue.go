@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/errtext"
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/sys/chans"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
 	"clusternode/slots"
@@ -260,17 +261,7 @@ func (s *Service) saveNowUnderGate(r *FileRequest) {
 	})
 }
 
-func ended(c <-chan struct{}) bool {
-	if c == nil {
-		return true
-	}
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
-}
+func ended(c <-chan struct{}) bool { return c == nil || chans.IsClosed(c) }
 
 // snapshotRetry is how long somebody who found the keyspace busy waits.
 const snapshotRetry = 10 * time.Millisecond

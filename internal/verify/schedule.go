@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"clusternode/internal/sys/chans"
 	"clusternode/internal/verify/digest"
 )
 
@@ -22,10 +23,7 @@ func (s *Service) reschedule() error {
 	s.mu.Lock()
 	s.expected = time.Now()
 	s.mu.Unlock()
-	select {
-	case s.reconfigured <- struct{}{}:
-	default:
-	}
+	chans.Notify(s.reconfigured)
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/autopilot"
+	"clusternode/internal/sys/chans"
 	"clusternode/replication/replstate"
 )
 
@@ -123,7 +124,7 @@ func (s *Slots) attemptStep(id stepID, step *autopilot.Step) error {
 
 // awaitInStep waits until done. It reports false if the step is replaced or the node stops first.
 func (s *Slots) awaitInStep(id stepID, done func() bool) bool {
-	for ; stepOf(s.node.View()) == id && !s.stopped(); time.Sleep(stepPoll) {
+	for ; stepOf(s.node.View()) == id && !chans.IsClosed(s.stopping); time.Sleep(stepPoll) {
 		if done() {
 			return true
 		}

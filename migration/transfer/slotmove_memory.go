@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/sys/chans"
 )
 
 // An atomic slot migration may still fail, so its target must not evict its own
@@ -75,7 +77,7 @@ func (s *Slots) releaseImport(imp *Import) {
 	if !finishing { // the slots were never claimed, so no replica can be elected for them
 		s.host.ClearLostSlots(set)
 	}
-	for end := time.Now().Add(importReleaseTimeout); !s.stopped() && time.Now().Before(end); time.Sleep(takePoll) {
+	for end := time.Now().Add(importReleaseTimeout); !chans.IsClosed(s.stopping) && time.Now().Before(end); time.Sleep(takePoll) {
 		hidden := s.host.PublishedView().Hidden
 		undeleted := finishing && hidden != nil && hidden.Has(firstSlot(set))
 		if !undeleted && !imp.conn.Buffering() {

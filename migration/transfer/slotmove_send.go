@@ -18,6 +18,7 @@ import (
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/sys/chans"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -34,7 +35,7 @@ func (s *Slots) sendMoves() {
 				break
 			}
 		}
-		t.sending = next != nil && !s.stopped()
+		t.sending = next != nil && !chans.IsClosed(s.stopping)
 		sends := t.sending
 		t.mu.Unlock()
 		if !sends {

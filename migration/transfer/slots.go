@@ -127,12 +127,3 @@ type SlotStats struct {
 
 // Stats returns the current metrics.
 func (s *Slots) Stats() SlotStats { return SlotStats{Imports: int(s.imports.count.Load())} }
-
-func (s *Slots) stopped() bool {
-	select {
-	case <-s.stopping:
-		return true
-	default:
-		return false
-	}
-}

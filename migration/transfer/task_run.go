@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
+	"clusternode/internal/sys/chans"
 	"clusternode/resp"
 )
 
@@ -73,7 +74,7 @@ func (s *Slots) runImportTask(t *importTask) {
 // awaitAttempt waits for the end of the task's last migration, and returns it or nil.
 func (s *Slots) awaitAttempt(t *importTask) *SlotMigration {
 	m := s.slotMoves.newest(t.id)
-	for m != nil && !m.Over() && !s.stopped() {
+	for m != nil && !m.Over() && !chans.IsClosed(s.stopping) {
 		time.Sleep(taskPoll)
 	}
 	return m

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"clusternode/internal/sys/chans"
 	"clusternode/replication"
 	"clusternode/resp"
 )
@@ -223,10 +224,7 @@ func (p *Primary) Acknowledged(r *Replica, offset, fsynced int64) {
 	if r.commits.Acknowledge(offset) {
 		p.host.BarrierAdvanced()
 	}
-	select {
-	case r.acks <- struct{}{}:
-	default: // nobody waits for the first one any more
-	}
+	chans.Notify(r.acks) // dropped if nobody waits for the first one any more
 	p.acks.ack(p, r, now)
 	if p.host.RefusesWrites() {
 		p.CountGoodReplicas()

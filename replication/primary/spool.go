@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/internal/spill"
+	"clusternode/internal/sys/chans"
 )
 
 // spool passes the bytes of one snapshot on to several replicas, each at its own
@@ -205,10 +206,7 @@ type spoolReader struct {
 }
 
 func (r *spoolReader) wake() {
-	select {
-	case r.ready <- struct{}{}:
-	default:
-	}
+	chans.Notify(r.ready)
 }
 
 // next returns bytes at its place, which stay as they are until advance. None:
@@ -275,8 +273,5 @@ func (r *spoolReader) leave() {
 }
 
 func (p *spool) hasRoom() {
-	select {
-	case p.room <- struct{}{}:
-	default:
-	}
+	chans.Notify(p.room)
 }

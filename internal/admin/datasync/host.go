@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/sys/chans"
 	"clusternode/slots"
 )
 
@@ -288,10 +289,7 @@ func (sh *syncShard) Shifted(db int64, key []byte, kind TTLKind) {
 }
 
 func (sh *syncShard) CaughtUp() {
-	select {
-	case sh.y.wake <- struct{}{}:
-	default:
-	}
+	chans.Notify(sh.y.wake)
 }
 
 func (sh *syncShard) Differs(why Difference, key []byte) { sh.y.differs(why, key) }

@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"sync"
+
+	"clusternode/internal/sys/chans"
 )
 
 // segmentSize is the size from which a spool starts a new file, so that it can free what has been read.
@@ -75,10 +77,7 @@ func (s *spool) end() {
 }
 
 func (s *spool) signal() {
-	select {
-	case s.written <- struct{}{}:
-	default:
-	}
+	chans.Notify(s.written)
 }
 
 // ready reports whether Read would return without waiting.

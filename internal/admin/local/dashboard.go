@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"clusternode/config"
+	"clusternode/internal/sys/chans"
 )
 
 // dashboardOffset keeps the dashboard's default port away from the client and cluster bus ports of clusters on nearby ports.
@@ -103,9 +104,7 @@ func (c *localCluster) moveDashboard(stopped int, stdout, stderr io.Writer) {
 // firstRunning returns the index of the first node that has not stopped, or -1.
 func (c *localCluster) firstRunning() int {
 	for i, s := range c.nodes {
-		select {
-		case <-s.Done():
-		default:
+		if !chans.IsClosed(s.Done()) {
 			return i
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/redislog"
+	"clusternode/internal/sys/chans"
 	"clusternode/internal/sys/cpus"
 	"clusternode/server"
 )
@@ -125,10 +126,8 @@ func (c *localCluster) save(signals <-chan os.Signal) error {
 	}
 	var primaries, replicas []*server.Server
 	for i, s := range c.nodes[:c.o.nodes()] {
-		select {
-		case <-s.Done():
+		if chans.IsClosed(s.Done()) {
 			continue
-		default:
 		}
 		// All nodes stop, so the primaries keep their roles.
 		if err := c.configs[i].Set([]config.Pair{{Name: "auto-failover-on-shutdown", Value: "no"}}, true); err != nil {

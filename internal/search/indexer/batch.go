@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/internal/search/source"
+	"clusternode/internal/sys/chans"
 	"clusternode/slots"
 )
 
@@ -106,7 +107,7 @@ func (w *writer) completeGroups() {
 		b.required = nil
 		for _, c := range round {
 			for !c.taken && !b.abandoned && !w.indexChange(c) {
-				b.abandoned = isClosed(w.live.closed)
+				b.abandoned = chans.IsClosed(w.live.closed)
 			}
 		}
 	}

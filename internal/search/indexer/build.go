@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/internal/search/index"
+	"clusternode/internal/sys/chans"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -36,7 +37,7 @@ type scan struct {
 func (w *writer) takeTasks() bool {
 	l := w.live
 	l.mu.Lock()
-	if isClosed(l.closed) {
+	if chans.IsClosed(l.closed) {
 		l.mu.Unlock()
 		return false
 	}

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/schema"
+	"clusternode/internal/sys/chans"
 )
 
 func hasGraph(f schema.Field) bool {
@@ -124,7 +125,7 @@ func (in *Indexer) stopSaver() {
 }
 
 func (in *Indexer) updateFiles(save bool) (err error) {
-	if loaded := in.options.Loaded; loaded != nil && !isClosed(loaded) { // more indexes may follow
+	if loaded := in.options.Loaded; loaded != nil && !chans.IsClosed(loaded) { // more indexes may follow
 		return nil
 	}
 	files := in.options.Graphs

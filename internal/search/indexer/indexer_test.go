@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/sys/chans"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
@@ -105,7 +106,7 @@ func TestBacklog(t *testing.T) {
 		}
 		require.Nil(t, f.put("other", "1", alone))
 		require.NotNil(t, backlog)
-		require.False(t, isClosed(backlog))
+		require.False(t, chans.IsClosed(backlog))
 		return backlog
 	}
 	var backlog keyspace.Backlog

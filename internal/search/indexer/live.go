@@ -8,6 +8,7 @@ import (
 	"clusternode/internal/search/memory"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/source"
+	"clusternode/internal/sys/chans"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -54,15 +55,6 @@ type tasks struct {
 	rebuild  bool       // changes are not queued meanwhile, because the scan will find their keys
 	cleared  *slots.Set // slots whose documents must be deleted, or nil
 	synonyms bool
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
 }
 
 // changed queues a key. hasType says that it now has the index's type. Otherwise it is of interest only
@@ -165,10 +157,7 @@ func (l *liveIndex) startWriterLocked() {
 }
 
 func (l *liveIndex) hurryWriter() {
-	select {
-	case l.hurry <- struct{}{}:
-	default:
-	}
+	chans.Notify(l.hurry)
 }
 
 // announceLocked wakes the queries and clients that may be able to continue.

@@ -6,6 +6,7 @@ import (
 
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/memory"
+	"clusternode/internal/sys/chans"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -53,7 +54,7 @@ func (r *Reader) acquireWithChanges() (map[string]slots.Slot, error) {
 	l := r.live
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if isClosed(l.closed) {
+	if chans.IsClosed(l.closed) {
 		return nil, errRedefined
 	}
 	r.def, r.version = l.def, l.version

@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/source"
+	"clusternode/internal/sys/chans"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -139,7 +140,7 @@ func (r *Reader) awaitChanges(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for newest := l.queue.seq; !l.completeLocked() || !l.queue.passed(newest); {
-		if isClosed(l.closed) {
+		if chans.IsClosed(l.closed) {
 			return errRedefined
 		}
 		if !l.todo.rebuild && l.pausedLocked() {

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/source"
+	"clusternode/internal/sys/chans"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -49,7 +50,7 @@ func runWriter(l *liveIndex) {
 	defer in.executors.put(w.x)
 	timer := time.NewTimer(linger)
 	defer timer.Stop()
-	for more := false; !isClosed(l.closed); {
+	for more := false; !chans.IsClosed(l.closed); {
 		if !more {
 			if w.scan.paused {
 				timer.Reset(pauseLength)

@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/sys/chans"
 	"clusternode/internal/vfs"
 )
 
@@ -98,10 +99,7 @@ func (s *Service) Connect(bus Bus) { s.bus = bus }
 
 // Wake reports that a view was published. It never waits.
 func (s *Service) Wake() {
-	select {
-	case s.wake <- struct{}{}:
-	default: // it will see this view as well
-	}
+	chans.Notify(s.wake) // a pending wake-up covers this view as well
 }
 
 // Reapply makes the parts apply the state again, because the node's role or data has changed. It never waits.
