@@ -20,7 +20,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/admin/compare"
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
@@ -322,6 +321,6 @@ func requireNoImportMode(t *testing.T, servers []*testserver.Server) {
 	for _, s := range servers {
 		v, err := s.Do("CONFIG", "GET", "import-mode")
 		require.NoError(t, err)
-		require.NotEqual(t, "yes", compare.MapField(v, "import-mode"))
+		require.NotEqual(t, "yes", client.FieldOf(v, "import-mode"))
 	}
 }

@@ -106,7 +106,7 @@ func (r *recovery) run(dir *scratch.FS) (_ *recovered, err error) {
 		known := len(r.damaged)
 		result, err := r.attempt(dir)
 		var bad *catalog.ObjectError
-		if errors.As(err, &bad) && isDamage(bad) && !slices.Contains(namesOf(r.damaged), bad.Name) {
+		if errors.As(err, &bad) && catalog.IsDamage(bad) && !slices.Contains(namesOf(r.damaged), bad.Name) {
 			r.damaged = append(r.damaged, bad)
 		}
 		switch {

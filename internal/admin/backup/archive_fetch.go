@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"iter"
 	"sync"
 
@@ -61,10 +60,6 @@ func (c *objectCache) Get(ctx context.Context, name string, limit int64) ([]byte
 	return object, nil
 }
 
-func isDamage(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, format.ErrDamaged) || errors.Is(err, store.ErrTooLarge)
-}
-
 // objectLimit bounds the size of an object.
 func objectLimit(name string) int64 {
 	if n, _ := format.ParseName(name); n.Kind == format.SharedState {
@@ -109,7 +104,7 @@ func (f *fetcher) start(name string, size int64, fetch func() error) bool {
 		}
 		bad := &catalog.ObjectError{Name: name, Err: err}
 		errors.As(err, &bad) // It may name its object already.
-		if !isDamage(err) {
+		if !catalog.IsDamage(err) {
 			return bad
 		}
 		f.mu.Lock()

@@ -63,7 +63,7 @@ func (r *recovery) awaitPlan() (*catalog.Plan, error) {
 			pastEnd = !r.lineage.Reaches(set, r.Before)
 		}
 		if !pastEnd || len(r.damaged) > 0 || time.Since(wanted).Abs() > markDelay {
-			if gap == nil && !isDamage(err) {
+			if gap == nil && !catalog.IsDamage(err) {
 				return plan, err
 			}
 			if err := r.load(false); err != nil {

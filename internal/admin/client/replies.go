@@ -23,14 +23,26 @@ func IntegerOf(v resp.Value) int64 {
 	return n
 }
 
-// FieldOf is a field of a map, "" if there is none.
-func FieldOf(v resp.Value, name string) string {
+// Field returns a value of a map, or the zero Value if there is none.
+func Field(v resp.Value, name string) resp.Value {
 	for i := 0; i+1 < len(v.Elems); i += 2 {
 		if v.Elems[i].Str == name {
-			return v.Elems[i+1].Str
+			return v.Elems[i+1]
 		}
 	}
-	return ""
+	return resp.Value{}
+}
+
+// FieldOf is a field of a map, "" if there is none.
+func FieldOf(v resp.Value, name string) string { return Field(v, name).Str }
+
+// FieldTexts returns the fields of a map of strings.
+func FieldTexts(v resp.Value) map[string]string {
+	texts := map[string]string{}
+	for i := 0; i+1 < len(v.Elems); i += 2 {
+		texts[v.Elems[i].Str] = v.Elems[i+1].Str
+	}
+	return texts
 }
 
 // IsTransientReply reports whether an error reply is caused by a failover, a restart or a slot migration.

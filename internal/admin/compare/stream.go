@@ -3,6 +3,7 @@ package compare
 import (
 	"strconv"
 
+	"clusternode/internal/admin/client"
 	"clusternode/resp"
 )
 
@@ -10,31 +11,21 @@ import (
 // XADD remembers. It also leaves out lag, which versions derive differently from the same data.
 func (r *keyReader) readStream() {
 	r.request(1, keepNone, []string{"XINFO", "STREAM", r.key}, func(v resp.Value, _ int) error {
-		r.sum.streamIDs.add(0, MapField(v, "last-generated-id"), MapField(v, "max-deleted-entry-id"), MapField(v, "entries-added"))
-		r.sum.idmp = [2]string{MapField(v, "idmp-duration"), MapField(v, "idmp-maxsize")}
+		r.sum.streamIDs.add(0, client.FieldOf(v, "last-generated-id"), client.FieldOf(v, "max-deleted-entry-id"), client.FieldOf(v, "entries-added"))
+		r.sum.idmp = [2]string{client.FieldOf(v, "idmp-duration"), client.FieldOf(v, "idmp-maxsize")}
 		return nil
 	})
 	r.readEntries("-", firstPage)
 	r.request(1, keepAll, []string{"XINFO", "GROUPS", r.key}, func(v resp.Value, _ int) error {
 		for _, group := range v.Elems {
-			name := MapField(group, "name")
-			r.sum.groups.add(0, "group", name, MapField(group, "last-delivered-id"))
-			r.sum.entriesRead.add(0, name, MapField(group, "entries-read"))
+			name := client.FieldOf(group, "name")
+			r.sum.groups.add(0, "group", name, client.FieldOf(group, "last-delivered-id"))
+			r.sum.entriesRead.add(0, name, client.FieldOf(group, "entries-read"))
 			r.readConsumers(name)
 			r.readPending(name, "-", firstPage)
 		}
 		return nil
 	})
-}
-
-// MapField returns a value of a RESP2 map.
-func MapField(v resp.Value, name string) string {
-	for i := 1; i < len(v.Elems); i += 2 {
-		if v.Elems[i-1].Str == name {
-			return v.Elems[i].Str
-		}
-	}
-	return ""
 }
 
 // lastStreamID has no successor, so a range cannot start after it.
@@ -63,7 +54,7 @@ func (r *keyReader) readEntries(start string, p page) {
 func (r *keyReader) readConsumers(group string) {
 	r.request(1, keepNone, []string{"XINFO", "CONSUMERS", r.key, group}, func(v resp.Value, _ int) error {
 		for _, consumer := range v.Elems {
-			r.sum.consumers.add(0, group, MapField(consumer, "name"))
+			r.sum.consumers.add(0, group, client.FieldOf(consumer, "name"))
 		}
 		return nil
 	})

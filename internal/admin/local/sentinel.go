@@ -144,10 +144,7 @@ func (c *localCluster) awaitQuorum(port int) error {
 
 // notConnected reports whether a sentinel's entry for an instance shows a fault, or that it has not replied yet.
 func notConnected(instance resp.Value) bool {
-	fields := map[string]string{}
-	for i := 0; i+1 < len(instance.Elems); i += 2 {
-		fields[instance.Elems[i].Str] = instance.Elems[i+1].Str
-	}
+	fields := client.FieldTexts(instance)
 	return strings.Contains(fields["flags"], ",") || fields["runid"] == "" || cmp.Or(fields["master-link-status"], "ok") != "ok"
 }
 

@@ -128,21 +128,16 @@ func (c *Cluster) resolve(name string) (string, error) {
 
 // parseSteps reads the steps of a dry run, and adds up the migrations between the same nodes.
 func parseSteps(reply resp.Value) (steps []Step) {
-	for i := 0; i+1 < len(reply.Elems); i += 2 {
-		if reply.Elems[i].Str != "steps" {
-			continue
-		}
-		for _, e := range reply.Elems[i+1].Elems {
-			s := Step{Kind: client.FieldOf(e, "kind"), Node: client.FieldOf(e, "node"), Target: client.FieldOf(e, "target"), Reason: client.FieldOf(e, "reason")}
-			s.Slots, _ = strconv.Atoi(client.FieldOf(e, "slots")) // 0 if it is missing
-			at := slices.IndexFunc(steps, func(o Step) bool {
-				return o.Kind == "migrate" && s.Kind == o.Kind && s.Node == o.Node && s.Target == o.Target
-			})
-			if at < 0 {
-				steps = append(steps, s)
-			} else {
-				steps[at].Slots += s.Slots
-			}
+	for _, e := range client.Field(reply, "steps").Elems {
+		s := Step{Kind: client.FieldOf(e, "kind"), Node: client.FieldOf(e, "node"), Target: client.FieldOf(e, "target"), Reason: client.FieldOf(e, "reason")}
+		s.Slots, _ = strconv.Atoi(client.FieldOf(e, "slots")) // 0 if it is missing
+		at := slices.IndexFunc(steps, func(o Step) bool {
+			return o.Kind == "migrate" && s.Kind == o.Kind && s.Node == o.Node && s.Target == o.Target
+		})
+		if at < 0 {
+			steps = append(steps, s)
+		} else {
+			steps[at].Slots += s.Slots
 		}
 	}
 	return steps

@@ -23,10 +23,7 @@ func (n *Node) Libraries() (LibrarySet, error) {
 	}
 	set := LibrarySet{}
 	for _, library := range list.Elems {
-		fields := map[string]string{}
-		for i := 1; i < len(library.Elems); i += 2 {
-			fields[library.Elems[i-1].Str] = library.Elems[i].Str
-		}
+		fields := client.FieldTexts(library)
 		set[fields["library_name"]] = fields["library_code"]
 	}
 	return set, nil

@@ -198,12 +198,8 @@ func (v *View) healthOf(n *Node, reports []nodeHealth) (h nodeHealth) {
 
 // settings returns those of the directives that the node tells.
 func (n *Node) settings(names []string) map[string]string {
-	values := map[string]string{}
 	reply, _ := n.Conn.Do(append([]string{"CONFIG", "GET"}, names...)...) // CONFIG may be forbidden or renamed
-	for i := 0; i+1 < len(reply.Elems); i += 2 {
-		values[reply.Elems[i].Str] = reply.Elems[i+1].Str
-	}
-	return values
+	return client.FieldTexts(reply)
 }
 
 // findings lists those of single nodes. Equal ones are reported together.

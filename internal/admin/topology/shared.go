@@ -124,11 +124,7 @@ func atOneSharedVersion[T any](v *View, read func() map[*Node]T) map[*Node]T {
 // SharedSettings returns the shared settings by name, as the node has them.
 func (n *Node) SharedSettings() (map[string]string, error) {
 	reply, err := n.Conn.Do("CLUSTER", "CONFIG", "GET", "*")
-	values := map[string]string{}
-	for i := 0; i+1 < len(reply.Elems); i += 2 {
-		values[reply.Elems[i].Str] = reply.Elems[i+1].Str
-	}
-	return values, err
+	return client.FieldTexts(reply), err
 }
 
 // SharingNode returns the node that is best placed to read or change the shared state: the voters' leader, or else one

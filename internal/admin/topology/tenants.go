@@ -31,12 +31,8 @@ func (n *Node) Tenants() (list []tenant.Definition, err error) {
 func ParseTenant(v resp.Value) (tenant.Definition, error) {
 	number, _ := strconv.ParseInt(client.FieldOf(v, "number"), 10, 32) // Decode checks it
 	d := tenant.Definition{Name: client.FieldOf(v, "name"), ID: client.FieldOf(v, "id"), Number: slots.Tenant(number)}
-	for i := 0; i+1 < len(v.Elems); i += 2 {
-		if v.Elems[i].Str == "hashes" {
-			for _, hash := range v.Elems[i+1].Elems {
-				d.Passwords = append(d.Passwords, hash.Str)
-			}
-		}
+	for _, hash := range client.Field(v, "hashes").Elems {
+		d.Passwords = append(d.Passwords, hash.Str)
 	}
 	for _, name := range tenant.SettingNames {
 		if err := d.Set(name, client.FieldOf(v, name)); err != nil {

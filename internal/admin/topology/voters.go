@@ -79,12 +79,8 @@ func votersOfReply(reply resp.Value) Voters { return parseVoters(fieldsOf(reply)
 // fieldsOf returns the fields of a map by name. A list has commas between its elements.
 func fieldsOf(reply resp.Value) func(name string) string {
 	return func(name string) string {
-		for i := 0; i+1 < len(reply.Elems); i += 2 {
-			if value := reply.Elems[i+1]; reply.Elems[i].Str == name {
-				return value.Str + strings.Join(client.ElementTexts(value), ",")
-			}
-		}
-		return ""
+		value := client.Field(reply, name)
+		return value.Str + strings.Join(client.ElementTexts(value), ",")
 	}
 }
 

@@ -51,7 +51,7 @@ func (c *Catalog) read(ctx context.Context, name format.Name, m format.Manifest)
 	if err == nil {
 		err = format.DecodeManifest(name, object, m)
 	}
-	if isDamage(err) {
+	if IsDamage(err) {
 		c.problem(name.String(), err)
 	} else if err != nil {
 		return false, fmt.Errorf("%s: %w", name, err)
@@ -59,7 +59,8 @@ func (c *Catalog) read(ctx context.Context, name format.Name, m format.Manifest)
 	return err == nil, nil
 }
 
-func isDamage(err error) bool {
+// IsDamage reports whether err means that an object is missing or invalid.
+func IsDamage(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, format.ErrDamaged) || errors.Is(err, store.ErrTooLarge)
 }
 

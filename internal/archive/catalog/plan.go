@@ -219,7 +219,7 @@ func (c *Catalog) offsetOf(ctx context.Context, p point) (int64, error) {
 	if err == nil {
 		data, err = format.Open(s.last.Name, object)
 	}
-	if isDamage(err) {
+	if IsDamage(err) {
 		err = &ObjectError{s.last.Name, err}
 	}
 	offset := s.Offset
