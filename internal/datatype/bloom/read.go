@@ -7,6 +7,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/datatype"
+	"clusternode/internal/datatype/sketch"
 	"clusternode/keyspace"
 )
 
@@ -41,14 +42,11 @@ func card(c *command.Ctx) {
 
 // existing returns the filter of a command, or replies an error.
 func existing(c *command.Ctx) (f filter, ok bool) {
-	v, exists, ok := c.ReadValue(&c.Keys[0], Type)
-	if ok && exists {
-		return view(v), true
+	v, ok := sketch.Read(c, 0, Type, errNotFound)
+	if !ok {
+		return f, false
 	}
-	if ok {
-		c.W.Error(errNotFound)
-	}
-	return f, false
+	return view(v), true
 }
 
 // infoField is a field of BF.INFO. A negative value is replied as null.

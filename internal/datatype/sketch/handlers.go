@@ -115,10 +115,7 @@ func Open(c *command.Ctx, t *datatype.Type, missing string) (datatype.Body, bool
 
 // In returns the value in an entry, if it has type t.
 func In(k *command.Key, e keyspace.Entry, t *datatype.Type) (v datatype.Value, ok bool) {
-	if !e.Exists() || datatype.Of(e.Type(), e.Value()) != t {
-		return v, false
-	}
-	return datatype.ValueOf(k.Part.Space(), e.Encoding(), e.Value()), true
+	return k.Part.ValueOf(e, t)
 }
 
 // Peek returns the value of key i without side effects, if it has type t.
