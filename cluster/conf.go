@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -367,9 +368,7 @@ func (m *Machine) restore(s *Saved) {
 	for _, v := range s.Votes {
 		m.noteVote(openVote{place: v.Place, by: v.By, epoch: v.Epoch, at: m.now})
 	}
-	for id, e := range s.Members {
-		m.members[id] = e
-	}
+	maps.Copy(m.members, s.Members)
 	for i := range s.Nodes {
 		m.restoreNode(s, &s.Nodes[i])
 	}

@@ -113,12 +113,7 @@ func (c *core) connected(n *node) bool { return n == c.self || n.link && n.reach
 func (c *core) silent(n *node) bool { return n.since != 0 && c.now-n.since > c.cfg.NodeTimeout }
 
 func (c *core) hasReplica(n *node) bool {
-	for _, o := range c.order {
-		if o.rec.Primary == n.id {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.order, func(o *node) bool { return o.rec.Primary == n.id })
 }
 
 func (c *core) incarnation() incarnation { return incarnation{c.self.id, c.own.boot} }

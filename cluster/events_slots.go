@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"time"
@@ -107,11 +108,7 @@ func (m *Machine) observeGains(n *node) {
 		}
 		gained[from].Add(s)
 	}
-	var sources []*node
-	for from := range gained {
-		sources = append(sources, from)
-	}
-	slices.SortFunc(sources, func(a, b *node) int { return cmp.Compare(a.id, b.id) })
+	sources := slices.SortedFunc(maps.Keys(gained), func(a, b *node) int { return cmp.Compare(a.id, b.id) })
 	for _, from := range sources {
 		method := movedSomehow
 		if c.provisionalClaimOf == from.id {

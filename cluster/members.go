@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -188,11 +189,7 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	if n.id == m.failover.deposed && !n.primary() && !m.failover.hasty { // it knows, and serves no more
 		m.lease.notBefore = 0
 	}
-	for s, a := range m.came {
-		if a.from == n && !n.claims(s) {
-			delete(m.came, s)
-		}
-	}
+	maps.DeleteFunc(m.came, func(s slots.Slot, a arrival) bool { return a.from == n && !n.claims(s) })
 	m.sawEpoch(n.rec.ConfigEpoch)
 	m.provisionalClaimEnded(n, old)
 	m.adoptCluster(n.rec.Cluster)
@@ -252,21 +249,9 @@ func (m *Machine) newLife(after Boot) {
 func (m *Machine) drop(n *node) {
 	m.sync.warnForgotten(n)
 	m.unbind(n)
-	for s, from := range m.importing {
-		if from == n {
-			delete(m.importing, s)
-		}
-	}
-	for s, to := range m.migrating {
-		if to == n {
-			delete(m.migrating, s)
-		}
-	}
-	for s, a := range m.came {
-		if a.from == n {
-			delete(m.came, s)
-		}
-	}
+	maps.DeleteFunc(m.importing, func(_ slots.Slot, from *node) bool { return from == n })
+	maps.DeleteFunc(m.migrating, func(_ slots.Slot, to *node) bool { return to == n })
+	maps.DeleteFunc(m.came, func(_ slots.Slot, a arrival) bool { return a.from == n })
 	m.removeNode(n)
 	if n.rec.Primary == m.self.id && !n.fail {
 		m.replicaLeft()

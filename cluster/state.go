@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // updateState works out cluster_state. The node serves when it reaches a
 // majority of the voters (a primary: when it has a lease of them) and, with
@@ -54,12 +57,7 @@ func (m *Machine) covered() bool {
 	if m.assigned < len(m.bound) {
 		return false
 	}
-	for _, n := range m.order {
-		if n.fail && n.owned > 0 {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(m.order, func(n *node) bool { return n.fail && n.owned > 0 })
 }
 
 func (m *Machine) setState(ok bool, why string) {

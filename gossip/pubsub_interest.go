@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"time"
 )
@@ -61,10 +62,7 @@ func (t *pubsubState) listen(want Interest) {
 		case <-t.mesh.ctx.Done():
 		}
 		t.mu.Lock()
-		late := make([]*link, 0, len(a.left))
-		for l := range a.left {
-			late = append(late, l)
-		}
+		late := slices.Collect(maps.Keys(a.left))
 		for _, l := range late {
 			a.answeredLocked(l)
 		}

@@ -37,13 +37,5 @@ func (i Identity) Continued(id string, offset int64) Identity {
 
 // ValidID reports whether a text has the shape of a replication ID.
 func ValidID(id string) bool {
-	if len(id) != IDLen {
-		return false
-	}
-	for i := range len(id) {
-		if !strings.ContainsRune("0123456789abcdefABCDEF", rune(id[i])) {
-			return false
-		}
-	}
-	return true
+	return len(id) == IDLen && strings.Trim(id, "0123456789abcdefABCDEF") == ""
 }

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"errors"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -149,12 +150,7 @@ func (run *snapshotRun) take() {
 func (run *snapshotRun) forBackground() bool {
 	run.mu.Lock()
 	defer run.mu.Unlock()
-	for _, r := range run.files {
-		if r.background || !r.save {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(run.files, func(r *FileRequest) bool { return r.background || !r.save })
 }
 
 func (run *snapshotRun) path() string {

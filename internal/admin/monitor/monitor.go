@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"runtime/debug"
+	"slices"
 	"sync"
 	"time"
 
@@ -103,10 +105,7 @@ func (m *poller) all() []*polled {
 	if m.entry != nil {
 		all = append(all, m.entry)
 	}
-	for _, p := range m.members {
-		all = append(all, p)
-	}
-	return all
+	return slices.AppendSeq(all, maps.Values(m.members))
 }
 
 func (m *dashboard) round() {

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -26,14 +27,7 @@ type Line struct {
 	pingSent, pongReceived int64 // Unix milliseconds; pingSent is 0 unless a ping is unanswered
 }
 
-func (l *Line) Has(flag string) bool {
-	for _, f := range l.Flags {
-		if f == flag {
-			return true
-		}
-	}
-	return false
-}
+func (l *Line) Has(flag string) bool { return slices.Contains(l.Flags, flag) }
 
 // Replica is what Redis calls a slave.
 func (l *Line) Replica() bool { return l.Has("slave") }

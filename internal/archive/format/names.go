@@ -2,6 +2,7 @@ package format
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -101,12 +102,7 @@ func (n Name) Parts() int64 { return (n.To - n.Offset - 1) / PartSize }
 const maxNumber = 1 << 61
 
 func inRange(numbers ...int64) bool {
-	for _, n := range numbers {
-		if n < 0 || n > maxNumber {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(numbers, func(n int64) bool { return n < 0 || n > maxNumber })
 }
 
 // ParseName reports false for anything that Name.String does not produce.
