@@ -35,7 +35,7 @@ func TestMeasureSync(t *testing.T) {
 	keys, err := strconv.Atoi(os.Getenv("KEYS"))
 	require.NoError(t, err)
 	bin := serverBinary(t, cmp.Or(os.Getenv("SOURCE"), "redis88"))
-	directives := []string{"--cluster-node-timeout", steadyTimeout, "--repl-diskless-sync-delay", "0"}
+	directives := []string{"--cluster-node-timeout", moveNodeTimeout, "--repl-diskless-sync-delay", "0"}
 	source := testserver.StartCluster(t, bin, 3, directives...)
 	populateShards(t, source, keys)
 	loadMoveLibrary(t, source[0])

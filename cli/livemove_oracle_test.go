@@ -235,8 +235,8 @@ func serverInfo(s *testserver.Server, field string) string {
 	return client.InfoField(info.Str, field)
 }
 
-// steadyTimeout is a cluster-node-timeout at which a busy machine causes no failover.
-const steadyTimeout = "60000"
+// moveNodeTimeout is a cluster-node-timeout at which a busy machine causes no failover.
+const moveNodeTimeout = "60000"
 
 func onAll(t *testing.T, servers []*testserver.Server, args ...string) {
 	t.Helper()
@@ -266,7 +266,7 @@ func crashPrimary(t *testing.T, servers []*testserver.Server) []*testserver.Serv
 			return client.InfoField(state.Str, "cluster_slots_ok") != "16384" || client.InfoField(state.Str, "cluster_state") != "ok"
 		})
 	})
-	onAll(t, rest, "CONFIG", "SET", "cluster-node-timeout", steadyTimeout)
+	onAll(t, rest, "CONFIG", "SET", "cluster-node-timeout", moveNodeTimeout)
 	return rest
 }
 
@@ -276,9 +276,9 @@ func TestLiveMoveAndBack(t *testing.T) {
 	for _, name := range []string{"redis88", "valkey91"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ours := create(t, serverBinary(t, "ours"), 4, "0", "--cluster-node-timeout", steadyTimeout)
+			ours := create(t, serverBinary(t, "ours"), 4, "0", "--cluster-node-timeout", moveNodeTimeout)
 			old := createSynced(t, serverBinary(t, name), "--cluster-replica-validity-factor", "0")
-			onAll(t, old, "CONFIG", "SET", "cluster-node-timeout", steadyTimeout)
+			onAll(t, old, "CONFIG", "SET", "cluster-node-timeout", moveNodeTimeout)
 			loadMoveLibrary(t, old[0])
 			writes := writesFor(name)
 			load := startMixedLoad(t, writes, old)

@@ -34,7 +34,7 @@ func startSecuredSide(t *testing.T, name string, withTLS bool) *securedSide {
 	a.sign("node")
 	a.sign("tool")
 	for range 3 {
-		args := []string{"--cluster-enabled", "yes", "--cluster-node-timeout", steadyTimeout, "--repl-diskless-sync-delay", "0", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"}
+		args := []string{"--cluster-enabled", "yes", "--cluster-node-timeout", moveNodeTimeout, "--repl-diskless-sync-delay", "0", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru"}
 		if withTLS {
 			port, err := testserver.FreePort()
 			require.NoError(t, err)
