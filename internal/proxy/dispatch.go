@@ -42,6 +42,8 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 	case problem == "":
 	case s.tx.open || s.subs.any() || bytes.HasPrefix(args[0], []byte("@")): // the control command is not for clients
 		return s.reject(spec, problem)
+	case spec != nil && s.p.kinds[spec.ID()] == exec && s.tx.watching(): // a rejected EXEC also ends the watches
+		return s.reject(spec, problem)
 	default: // the node counts it, and closes a connection that speaks HTTP
 		return s.forward(request{raw: raw, target: toLocal})
 	}

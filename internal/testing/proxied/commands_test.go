@@ -35,6 +35,7 @@ func TestShardedDatabase(t *testing.T) {
 	c.expect("MULTI;INCR a;INCR b;DBSIZE;EXEC;GET a", "+OK", "+QUEUED", "-CROSSSLOT...", "-ERR DBSIZE is not allowed...", "-EXECABORT...", `$"1"`)
 	c.expect("WATCH a;WATCH b;INCR a;MULTI;INCR a;EXEC", "+OK", "-CROSSSLOT...", ":2", "+OK", "+QUEUED", "(null *)")
 	c.expect("WATCH a;INCR a;UNWATCH;MULTI;INCR a;EXEC", "+OK", ":3", "+OK", "+OK", "+QUEUED", "*[:4]")
+	c.expect("WATCH a;SET a 4;EXEC surplus;MULTI;EXEC", "+OK", "+OK", "-EXECABORT...", "+OK", "*[]")
 	c.expect("CLIENT REPLY OFF;INCR a;INCR b;MGET a b;CLIENT REPLY ON;CLIENT REPLY SKIP;INCR a;GET a", "+OK", `$"6"`)
 	c.expect("WAIT 0 0;QUIT", ":0", "+OK", "closed")
 
