@@ -253,7 +253,7 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 	if c.scope.replays {
 		return setAside, w.repl.applier.halted()
 	}
-	w.lease.fenced = !w.leases() // read the lease first, because its table is published before it
+	w.lease.fenced = w.last >= w.lease.until && !w.leases() // read the lease first, because its table is published before it
 	if t := w.s.table.Load(); t != nil {
 		w.routed = t
 		if text := w.routeKeys(c, spec, t); text != "" {
@@ -280,13 +280,13 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 			w.reject(c, spec, errMonitorKeys)
 			return finished, true
 		}
-	} else if w.s.pause.holds(w.cx.Now, spec, c) {
+	} else if w.s.pause.Until.Load() != 0 && w.s.pause.holds(w.cx.Now, spec, c) {
 		if c.parked != parkOffload { // a pooled worker waits for the end of the pause itself
 			c.parked = parkPause
 			w.s.pause.Add(c)
 		}
 		return setAside, true
-	} else if w.holdsSlot(c, spec) {
+	} else if anyHeld(&w.s.slotMoves.holds) && w.holdsSlot(c, spec) {
 		return w.awaitHolds(c)
 	}
 	return finished, false

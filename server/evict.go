@@ -402,15 +402,6 @@ func (s *Server) evictAway(w *worker) {
 // evictSlice is how long the goroutine keeps the gate waiting.
 const evictSlice = 200 * time.Microsecond
 
-func (s *Server) ending() bool {
-	select {
-	case <-s.life.stopping:
-		return true
-	default:
-		return false
-	}
-}
-
 // growsMemory says which commands are refused when memory is used up: those
 // that say so, and within MULTI all but those that end it.
 func (w *worker) growsMemory(c *conn, spec *command.Spec) bool {

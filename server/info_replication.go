@@ -2,7 +2,6 @@ package server
 
 import (
 	"strconv"
-	"strings"
 
 	"clusternode/metrics"
 	"clusternode/replication"
@@ -167,6 +166,3 @@ func (r *reading) primaryLink(yield func(*metrics.Row)) {
 		{Name: "silent", Value: metrics.Int(v.LastIO)},
 	}})
 }
-
-// zeros is forty zeros, the id of nothing.
-var zeros = strings.Repeat("0", 40)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -179,6 +180,6 @@ func TestHistoryResumes(t *testing.T) {
 	n = startNode(t, !haveLoops, "--dir", dir)
 	<-n.s.Loaded()
 	c = n.dial()
-	require.Equal(t, zeros, c.infoField("master_replid2"))
+	require.Equal(t, strings.Repeat("0", 40), c.infoField("master_replid2"))
 	require.Equal(t, "0", c.infoField("repl_backlog_active"))
 }

@@ -23,19 +23,8 @@ func (p *pause) holds(now int64, spec *command.Spec, c *conn) bool {
 	if p.All.Load() {
 		return true
 	}
-	const effects = command.Write | command.MayReplicate
-	if spec.Is(effects) {
-		return true
-	}
-	if spec != c.s.specs.exec {
-		return false
-	}
-	for i := range c.multi {
-		if c.multi[i].spec.Is(effects) {
-			return true
-		}
-	}
-	return false
+	hasEffects := func(s *command.Spec) bool { return s.Is(command.Write | command.MayReplicate) }
+	return hasEffects(spec) || spec == c.s.specs.exec && c.queuedAny(hasEffects)
 }
 
 // holdExpiry keeps keys whose time has passed: nobody sees them, but they are

@@ -188,7 +188,7 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 		}
 		w.x.Enter()
 		w.tick() // waiting is not the command's time
-		if p.s.stopping() {
+		if p.s.ending() {
 			c.Flags |= command.ClientCloseAfterReply
 			break
 		}

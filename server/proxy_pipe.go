@@ -113,7 +113,7 @@ func (r *proxyRole) outlastsTimeout(authenticated bool) bool {
 // close tells the session that the node has closed its client. A node that stops only breaks its links, which idle
 // clients survive.
 func (p *pipeEnd) close() {
-	if p.from.Proxy || !p.c.s.stopping() {
+	if p.from.Proxy || !p.c.s.ending() {
 		p.Close()
 	}
 }

@@ -97,9 +97,7 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	if !r.Cross && !c.queuedAny(accessesKeys) {
 		return w.routeChannelSlot(c, t, r.Slot)
 	}
-	for i := range c.multi {
-		r.Write = r.Write || c.multi[i].spec.Is(command.Write)
-	}
+	r.Write = c.queuedAny(func(s *command.Spec) bool { return s.Is(command.Write) })
 	severalDBs := w.s.env.ClusterDatabases > 1 || max(c.DB, c.queueDB) >= slots.FirstTenantDB
 	r.Several = n > 1 || severalDBs && c.queuedAny(func(s *command.Spec) bool { return s.Name == "move" })
 	return w.verdict(c, t, r, func() (existing, missing int) {

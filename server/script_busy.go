@@ -107,11 +107,9 @@ func (r *scriptRun) pollAt(now int64) error {
 	if r.long.state.Load() == scriptKilled {
 		return errScriptKilled
 	}
-	select {
-	case <-w.s.life.stopping:
+	if w.s.ending() {
 		w.s.markBusy(r.long) // for good: nobody may see half of the script
 		return w.abandonUnit()
-	default:
 	}
 	w.x.Yield()
 	return nil

@@ -351,3 +351,6 @@ func parseShutdown(args [][]byte) (f ShutdownFlags, abort, ok bool) {
 	}
 	return f, abort, !(abort && f != ShutdownFlags{}) && !(f.Save && f.NoSave)
 }
+
+// ending reports whether the teardown has begun.
+func (s *Server) ending() bool { return ended(s.life.stopping) }

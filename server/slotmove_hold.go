@@ -2,6 +2,7 @@ package server
 
 import (
 	"clusternode/command"
+	"clusternode/internal/netx/pausing"
 	"clusternode/slots"
 )
 
@@ -13,6 +14,9 @@ func (w *worker) awaitHolds(c *conn) (v verdict, stopped bool) {
 	}
 	return setAside, true
 }
+
+// anyHeld is a quick check whether holdsSlot may be true.
+func anyHeld(h *pausing.Holds) bool { return h.All.Load() != nil || h.Writes.Load() != nil }
 
 // holdsSlot reports whether the command, which is bound, has to wait for slots that change
 // their owner. One that empties databases changes all slots.

@@ -182,19 +182,10 @@ func (s *Server) trimTracking(w *worker, in *tracking.Space) {
 	}
 	s.tasks.Go(func() {
 		defer in.Trimming.Store(false)
-		for s.tracking.over(in) && !s.stopping() {
+		for s.tracking.over(in) && !s.ending() {
 			s.trimSome(nil, in)
 		}
 	})
-}
-
-func (s *Server) stopping() bool {
-	select {
-	case <-s.life.stopping:
-		return true
-	default:
-		return false
-	}
 }
 
 func (s *Server) trimSome(w *worker, in *tracking.Space) {

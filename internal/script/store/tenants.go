@@ -9,6 +9,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
+	"clusternode/internal/sys/chans"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 )
@@ -101,10 +102,7 @@ func (ts *Tenants) open(owner *tenant.Tenant) *Tenant {
 	}
 	t.owner, t.reachable, t.alone = owner, ts.ordinary.reachable, ts.alone
 	stored, _ := ts.states.LoadOrStore(owner, t)
-	select {
-	case ts.used <- struct{}{}:
-	default:
-	}
+	chans.Notify(ts.used)
 	return stored.(*Tenant)
 }
 
