@@ -116,18 +116,21 @@ func (sh *sharing) givePiece(to *node, want *sharedMessage) {
 	})
 }
 
-// takePiece takes an answer of the node that a transfer has asked.
+// takePiece takes an answer for a transfer. A late piece from an earlier source counts unless it would restart the
+// transfer. Otherwise a node whose answers all take longer than pieceTimeout might never get the state.
 func (sh *sharing) takePiece(from *node, o *sharedMessage) {
 	for purpose := range sh.fetches {
 		f := &sh.fetches[purpose]
+		continues := f.attempts > 0 && o.step == sharedGive && (f.decoder.Offset() == 0 || o.base == f.base.Sum())
 		switch {
-		case f.sum != o.sum || f.source != from.id || sh.openBus:
+		case f.sum != o.sum || f.source != from.id && !continues || sh.openBus:
 		case o.step == sharedMissing:
 			f.again = min(f.again, sh.now+missingPause*time.Duration(min(1+f.attempts, 30)))
 		case !f.expects(o):
 		case f.decoder.Add(o.piece) != nil || len(o.piece) == 0:
 			f.decoder = sharedstate.Decoder{}
 		case uint64(f.decoder.Offset()) < o.size:
+			f.source = from.id
 			f.progressAt, f.attempts = sh.now, 0
 			sh.askPiece(f)
 		default:

@@ -287,6 +287,27 @@ func (s *sim) awaitShared(within time.Duration) {
 	}
 }
 
+// TestSharedStateReachesASlowNode lets each piece arrive after the node has asked another source.
+func TestSharedStateReachesASlowNode(t *testing.T) {
+	for seed := range uint64(10) {
+		s := votersShapes[seed%5].build(t, seed, 3, true)
+		s.share()
+		s.addUsers(s.anyNode(), 1)
+		leader := slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.m.voters.leads() })
+		slow := s.nodes[(leader+1)%len(s.nodes)]
+		s.lag = func(to *simNode, k kind) time.Duration {
+			if to == slow && k == kindShared {
+				return pieceTimeout + 100*time.Millisecond
+			}
+			return 0
+		}
+		library := sharedstate.Change{Kind: sharedstate.Library, Name: "large", Value: strings.Repeat("x", 8*sharedPiece)}
+		s.update(s.nodes[leader], []sharedstate.Change{library}, func(ok bool) { require.True(t, ok) })
+		s.awaitCommands()
+		s.awaitShared(30 * time.Second)
+	}
+}
+
 // TestSimulationSharedChaos changes the state through several nodes at once, under all faults of the voters.
 func TestSimulationSharedChaos(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {

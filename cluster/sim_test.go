@@ -22,9 +22,10 @@ type sim struct {
 	now    time.Duration
 	queue  []event // the next one is the last
 	nodes  []*simNode
-	links  map[[2]int]bool // control links by node indices, smaller first
-	cut    map[[2]int]bool // pairs that cannot talk
-	mute   map[[2]int]bool // from, to: what is sent that way is lost, and links stay
+	links  map[[2]int]bool                         // control links by node indices, smaller first
+	cut    map[[2]int]bool                         // pairs that cannot talk
+	mute   map[[2]int]bool                         // from, to: what is sent that way is lost, and links stay
+	lag    func(to *simNode, k kind) time.Duration // added to the delay of a message; may be nil
 	trace  []string
 	writes bool // there are clients, see write
 
@@ -682,8 +683,12 @@ func (s *sim) deliver(from *simNode, out Send) {
 		copies = 2
 	}
 	id, life := from.m.ID(), to.life
+	var lag time.Duration
+	if s.lag != nil {
+		lag = s.lag(to, kind(out.Body[0]))
+	}
 	for range copies {
-		s.after(s.delay(), func() { s.arrive(to, life, id, out.Body) })
+		s.after(lag+s.delay(), func() { s.arrive(to, life, id, out.Body) })
 	}
 }
 
