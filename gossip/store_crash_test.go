@@ -201,8 +201,13 @@ func TestSlowDisk(t *testing.T) {
 		}))
 		return stalled
 	}, "the node settles")
-	began := clock()
-	poll.Until(t, func() bool { return clock() > began+2*testTimeout && nodes[0].Leased() > 0 }, "a lease while the disk hangs")
+	since := clock()
+	poll.Until(t, func() bool {
+		if nodes[0].Leased() <= 0 {
+			since = clock()
+		}
+		return clock() > since+2*testTimeout
+	}, "an uninterrupted lease while the disk hangs")
 	nodes[1].awaitNoSuspicion()
 }
 

@@ -227,7 +227,7 @@ func TestEvictionGoesOn(t *testing.T) {
 				require.Equal(t, "+OK", c.read())
 			}
 		}
-		require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "100000", "WRITE"))
+		require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "3600000", "WRITE"))
 		limit := c.limitTo(-1_000_000)
 		require.Equal(t, ":10000", c.do("DBSIZE"))
 		require.Equal(t, "+OK", c.do("CLIENT", "UNPAUSE"))

@@ -134,6 +134,9 @@ func (n *testNode) hurry() {
 func (n *testNode) follow(p *fakePrimary) *testClient {
 	n.hurry()
 	c := n.dial()
+	if n.s.cfg.Int("repl-timeout") == 60 { // the default would end a link within poll.Limit, and hide that nothing else did
+		require.Equal(n.t, "+OK", c.do("CONFIG", "SET", "repl-timeout", "3600"))
+	}
 	require.Equal(n.t, "+OK", c.do("REPLICAOF", "127.0.0.1", p.port()))
 	return c
 }

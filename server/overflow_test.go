@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/outlimit"
+	"clusternode/internal/testing/poll"
 )
 
 var mebibyte = strings.Repeat("v", 1<<20)
@@ -162,4 +163,18 @@ func TestIdleWorkerKeepsNoLargeRequest(t *testing.T) {
 	require.Nil(t, w.cx.Args)
 	require.Zero(t, cap(w.cx.Keys))
 	require.Empty(t, w.w.LastError)
+}
+
+// TestCutOffByAnotherWorker has the cases of overflow_memory_test.go that involve several goroutines, small enough for -race.
+func TestCutOffByAnotherWorker(t *testing.T) {
+	t.Parallel()
+	onEachPath(t, func(t *testing.T, n *testNode) {
+		c, subscriber, monitor := n.dial(), n.dial(), n.dial()
+		c.do("SET", "k", mebibyte)
+		subscriber.do("SUBSCRIBE", "news")
+		monitor.do("MONITOR")
+		c.do("EVAL", "for i = 1, 16 do redis.call('PUBLISH', 'news', ARGV[1]) end", "0", mebibyte)
+		c.send(append([]string{"MGET"}, repeated(manyArgs+1, "k")...)...)
+		poll.Equal(t, "3", func() string { return n.info("stats", "client_output_buffer_limit_disconnections") })
+	}, "--client-output-buffer-limit", "normal 2mb 0 0 pubsub 2mb 0 0")
 }

@@ -269,7 +269,7 @@ func TestPausedPrimary(t *testing.T) {
 		c.do("SET", "k", "v")
 		require.Equal(t, "SELECT 0", r.next())
 		require.Equal(t, "SET k v", r.next())
-		require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "60000", "ALL"))
+		require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "3600000", "ALL"))
 		r.ack()
 		poll.Until(t, func() bool { return n.s.repl.primary.Replicas()[0].Status().Acked == r.offset }, "its acknowledgement is taken")
 		behind, all := n.s.repl.primary.ReplicasBehind()
