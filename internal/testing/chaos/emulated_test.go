@@ -28,11 +28,14 @@ func TestEmulatedFailover(t *testing.T) {
 	shard := c.Shards[0]
 	old := shard.Primary()
 	load.awaitConfirmed()
-	c.AwaitWhole()
 	old.Kill()
+	load.stop() // Emulated nodes under load answer status requests too slowly.
 	shard.AwaitFailover(old)
 	old.Restart()
 	c.AwaitWhole()
+	load.End().MustHold()
+
+	load = c.Load()
 	load.awaitConfirmed()
 	load.End().MustHold()
 }
