@@ -20,8 +20,10 @@ func TestOwnExpiries(t *testing.T) {
 		c.do("SELECT", "3")
 		c.do("SET", "b", "1")
 		c.do("PEXPIRE", "b", "1")
+		c.do("MULTI") // The key cannot expire within a transaction.
 		c.do("SET", "c", "1", "PX", "1")
 		c.do("PERSIST", "c")
+		c.do("EXEC")
 		c.do("SET", "d", "1", "PX", "1")
 		c.do("SET", "d", "2")
 		poll.Until(t, func() bool { return n.s.ks.DBSize(3) == 2 })
