@@ -279,6 +279,7 @@ func TestTLSMigrate(t *testing.T) {
 		files := newCertificates(t)
 		target := startTLS(start, files)
 		from, to := start(append(files.Args(), "--rdbcompression", "no")...).dial(), target.dialTLS()
+		to.do("PING") // completes the TLS handshake, which has a time limit
 		from.do("SET", "short", "v")
 		from.do("SET", "long", numberedText(3<<20)) // its RESTORE leaves the event loop
 		digest := from.do("DEBUG", "DIGEST")
