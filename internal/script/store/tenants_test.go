@@ -22,7 +22,7 @@ func TestTenantCacheIsBoundedAndFreed(t *testing.T) {
 	client := &command.Client{Flags: command.ClientTenant, DB: slots.ShardedTenant(1).DB(0)}
 	create := func() { registry.Apply(tenant.State{Tenants: []tenant.Definition{tenant.New("a", client.Tenant())}}) }
 	load := func(n, size int, keep bool) error {
-		_, err := all.Of(client).Cache().Load(fmt.Appendf(nil, "return %d --%s", n, strings.Repeat("x", size)), keep)
+		_, err := all.Replicator(client).Cache().Load(fmt.Appendf(nil, "return %d --%s", n, strings.Repeat("x", size)), keep)
 		return err
 	}
 	create()
@@ -33,14 +33,14 @@ func TestTenantCacheIsBoundedAndFreed(t *testing.T) {
 	require.ErrorContains(t, load(2, 5<<20, true), "OOM")
 	require.NoError(t, load(3, 5<<20, false))
 	require.ErrorContains(t, load(4, 8<<20, false), "exceed the limit")
-	require.EqualValues(t, 2, all.Of(client).Cache().Stats().Scripts)
+	require.EqualValues(t, 2, all.Replicator(client).Cache().Stats().Scripts)
 
-	old := all.Of(client)
+	old := all.For(registry.Find(client.Tenant()))
 	request := old.encode(message{})
 	require.NotEmpty(t, all.Answer(nil, request))
 	create() // another tenant with the same name and number
 	require.Empty(t, all.Answer(nil, request))
 	require.Zero(t, old.TimeLimit(), "its running scripts end")
 	require.Empty(t, slices.Collect(all.all))
-	require.Zero(t, all.Of(client).Cache().Stats().Scripts)
+	require.Zero(t, all.Replicator(client).Cache().Stats().Scripts)
 }
