@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
+	"clusternode/slots"
 )
 
 // Patience is the limit of everything that has to happen in the end. Nothing is late on a busy machine; what never comes fails.
@@ -163,10 +164,17 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 func (c *Cluster) form() {
 	c.t.Helper()
 	var nodes []testserver.Endpoint
-	for _, n := range c.Nodes {
-		nodes = append(nodes, n.asEndpoint())
+	var ranges []slots.Range
+	for _, s := range c.Shards { // Form gives the slots to the first nodes
+		ranges = append(ranges, s.slots)
+		nodes = append(nodes, s.Nodes[0].asEndpoint())
 	}
-	c.must(testserver.Form(testserver.Shards(len(c.Shards)), nodes...))
+	for _, n := range c.Nodes {
+		if n.Shard == nil || n != n.Shard.Nodes[0] {
+			nodes = append(nodes, n.asEndpoint())
+		}
+	}
+	c.must(testserver.Form(ranges, nodes...))
 	for _, s := range c.Shards {
 		for _, n := range s.Nodes[1:] {
 			c.must(testserver.StartReplication(n.asEndpoint(), s.Nodes[0].asEndpoint()))
