@@ -18,7 +18,7 @@ import (
 func TestFixPrintsARestoreFromTheArchive(t *testing.T) {
 	t.Parallel()
 	url := "file://" + t.TempDir()
-	g := (&votingNodes{t: t}).start(3, "--archive-url", url, "--archive-max-delay", "100ms")
+	g := (&votingNodes{t: t}).startSteady(3, "--archive-url", url, "--archive-max-delay", "100ms")
 	g.must("create $0 $1 $2")
 	archived := func(nodes ...*testserver.Server) {
 		now := time.Now().UnixMilli()
@@ -49,7 +49,7 @@ func TestFixSaysThatItCannotReadTheEndpoint(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
 	s3 := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(s3.Close)
-	g := (&votingNodes{t: t}).start(3, "--archive-url", "s3://bucket", "--archive-endpoint", s3.URL, "--archive-region", "test")
+	g := (&votingNodes{t: t}).startSteady(3, "--archive-url", "s3://bucket", "--archive-endpoint", s3.URL, "--archive-region", "test")
 	g.must("create $0 $1 $2")
 	for _, n := range g.nodes {
 		t.Cleanup(n.Kill)

@@ -17,7 +17,7 @@ func TestTablesShowNamesAndSpares(t *testing.T) {
 	t.Parallel()
 	g := &votingNodes{t: t}
 	for range 3 {
-		g.startPiloted("--cluster-replicas", "0")
+		g.startPiloted(append([]string{"--cluster-replicas", "0"}, steadyTimeout...)...)
 	}
 	g.awaitAutopilot("idle", g.nodes...)
 	require.NoError(t, testserver.AwaitCluster(g.nodes, 3))

@@ -40,7 +40,7 @@ func restartWith(t *testing.T, g *votingNodes, act func(*testserver.Server), arg
 
 func TestRestart(t *testing.T) {
 	t.Parallel()
-	g := (&votingNodes{t: t}).start(3, "--appendonly", "yes", "--cluster-durability", "sync")
+	g := (&votingNodes{t: t}).startSteady(3, "--appendonly", "yes", "--cluster-durability", "sync")
 	g.must("create --replicas 2 $0 $1 $2")
 	require.Equal(t, "OK", mustDo(t, g.nodes[0], "SET", "key", "value").Str)
 	restartNode := func(n *testserver.Server) {

@@ -65,7 +65,7 @@ func TestCreateRestoresWhatAnEarlierRunLeft(t *testing.T) {
 	const name = "cluster-min-in-sync-replicas"
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
-	d, std := &syncSide{t: t, servers: testserver.StartNodes(t, bin, 3, "--"+name, "1")}, Streams{Getenv: stateIn(t.TempDir())}
+	d, std := &syncSide{t: t, servers: testserver.StartNodes(t, bin, 3, append([]string{"--" + name, "1"}, steadyTimeout...)...)}, Streams{Getenv: stateIn(t.TempDir())}
 	args := []string{"create", "--if-needed", d.servers[0].Addr, d.servers[1].Addr, d.servers[2].Addr}
 	got := runFaulty(t, onCommand("CONFIG SET "+name+" 1", refuseWith("ERR no")), std, args...)
 	require.Contains(t, got.err, "run CONFIG SET "+name+" 1 on")

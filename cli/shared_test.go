@@ -25,7 +25,7 @@ var (
 
 // threeVoters returns a cluster of three primaries with fixed voters.
 func threeVoters(t *testing.T, directives ...string) *votingNodes {
-	g := (&votingNodes{t: t}).start(3, directives...)
+	g := (&votingNodes{t: t}).startSteady(3, directives...)
 	g.must("create $0 $1 $2")
 	return g
 }
@@ -62,24 +62,24 @@ func TestToolsWithSharing(t *testing.T) {
 	configure := func(input string, args ...string) ran {
 		return runWith(t, input, nil, append([]string{"configure", g.nodes[1].Addr}, args...)...)
 	}
-	require.Zero(t, configure("", "maxmemory 1gb", "save 900 1", "save 60 5", "cluster-node-timeout 3000").status)
+	require.Zero(t, configure("", "maxmemory 1gb", "save 900 1", "save 60 5", "cluster-node-timeout 16000").status)
 	awaitReply(t, g.nodes, "CONFIG GET maxmemory save", "maxmemory", "1073741824", "save", "900 1 60 5")
-	require.Contains(t, configure("", "maxmemory 1024mb", "save 900 1 60 5", "cluster-node-timeout 3000").out, "need no change")
+	require.Contains(t, configure("", "maxmemory 1024mb", "save 900 1 60 5", "cluster-node-timeout 16000").out, "need no change")
 	require.Contains(t, configure("no\n", "maxmemory 2gb").err, "nothing was changed")
 	require.Regexp(t, `unset +save`, configure("", "maxmemory 2gb", "--dry-run").out)
 	awaitReply(t, g.nodes, "CONFIG GET maxmemory save", "maxmemory", "1073741824", "save", "900 1 60 5")
 	require.Regexp(t, `(?s)\bset +save.*unset +maxmemory`, configure("", "--reset", "--unset", "MAXMEMORY", "--dry-run").out)
-	require.Contains(t, configure("no\n", "cluster-node-timeout 3000", "--reset").err, "nothing was changed")
-	require.Zero(t, configure("yes\n", "cluster-node-timeout 3000", "--reset").status)
+	require.Contains(t, configure("no\n", "cluster-node-timeout 16000", "--reset").err, "nothing was changed")
+	require.Zero(t, configure("yes\n", "cluster-node-timeout 16000", "--reset").status)
 	awaitReply(t, g.nodes, "CONFIG GET maxmemory save", "maxmemory", "0", "save", "3600 1 300 100 60 10000")
-	require.Zero(t, configure("yes\n", "cluster-node-timeout 3000").status)
+	require.Zero(t, configure("yes\n", "cluster-node-timeout 16000").status)
 	awaitReply(t, g.nodes, "CONFIG GET maxmemory save", "maxmemory", "0", "save", "")
 
-	require.Contains(t, g.must("set-timeout $0 4000"), "shared")
-	awaitReply(t, g.nodes, "CLUSTER CONFIG GET cluster-*", "cluster-node-timeout", "4000", topology.UsersSwitch, "yes", topology.FunctionsSwitch, "yes")
+	require.Contains(t, g.must("set-timeout $0 17000"), "shared")
+	awaitReply(t, g.nodes, "CLUSTER CONFIG GET cluster-*", "cluster-node-timeout", "17000", topology.UsersSwitch, "yes", topology.FunctionsSwitch, "yes")
 	g.refused("voters $0 set 0", "CLUSTER CONFIG UNSET")
 
-	g.start(1, bothSharing...).must("add-node $3 $0")
+	g.startSteady(1, bothSharing...).must("add-node $3 $0")
 	awaitReply(t, g.nodes[3:], "FUNCTION LIST", "one")
 	require.Contains(t, g.must("check --user admin --pass secret $3"), "The nodes share 3 settings, 1 user and 1 function library")
 
@@ -90,7 +90,7 @@ func TestToolsWithSharing(t *testing.T) {
 	require.Equal(t, 1, result.Shared.Users)
 
 	g.must("del-node --user admin --pass secret $0 $3")
-	awaitReply(t, g.nodes[3:], "CONFIG GET cluster-node-timeout", "cluster-node-timeout", "2000")
+	awaitReply(t, g.nodes[3:], "CONFIG GET cluster-node-timeout", "cluster-node-timeout", steadyTimeout[1])
 
 	// sync replaces the libraries through all primaries at once.
 	source := testserver.StartCluster(t, ourBinary(t), 1, "--repl-diskless-sync-delay", "0")[0]
