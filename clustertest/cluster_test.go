@@ -14,6 +14,9 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
+// steadyTimeout is for clusters in which no node has to be detected as failed.
+const steadyTimeout = 15 * time.Second
+
 // say sends a command to one node; the answer is text, or that of an error.
 func say(n *clustertest.Node, args ...string) string {
 	v, err := testserver.Do(n.Addr(), args...)
@@ -72,7 +75,7 @@ func lastWord(info, name string) string {
 func TestNobodyIsLeftBehind(t *testing.T) {
 	const mark = "CLUSTERTEST_DIES"
 	if os.Getenv(mark) != "" {
-		c := clustertest.Start(t, clustertest.Options{})
+		c := clustertest.Start(t, clustertest.Options{NodeTimeout: steadyTimeout})
 		os.Stdout.WriteString("addresses: " + strings.Join(c.Addrs(), " ") + "\n")
 		os.Exit(3)
 	}

@@ -19,7 +19,7 @@ func await(t *testing.T, n *clustertest.Node, want string, command ...string) {
 
 func TestPartitionCutsSlotMigration(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Directives: []string{"--cluster-require-full-coverage", "no"}})
+	c := clustertest.Start(t, clustertest.Options{NodeTimeout: steadyTimeout, Directives: []string{"--cluster-require-full-coverage", "no"}})
 	source, target := c.Owner("b"), c.Owner("c")
 	await(t, source, "OK", "SET", "b", "1")
 	c.Partition(target)
