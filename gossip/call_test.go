@@ -13,7 +13,7 @@ import (
 func TestCallSurvivesBrokenLink(t *testing.T) {
 	t.Parallel()
 	var broken atomic.Bool
-	nodes := startCluster(t, 2, func(c *Config) {
+	nodes := startCluster(t, 2, patient, func(c *Config) {
 		c.Answer = func(from Peer, request []byte) []byte {
 			if l := from.calls.mesh.bulkNow(from.name.id); l != nil && !broken.Swap(true) {
 				l.close(errLinkClosed)

@@ -51,7 +51,7 @@ func holds(secret string) intruder {
 // counts all. The cluster goes on meanwhile.
 func TestRefusedIsToldOnce(t *testing.T) {
 	t.Parallel()
-	nodes := startCluster(t, 3, func(c *Config) { c.Secret = "sesame" })
+	nodes := startCluster(t, 3, patient, func(c *Config) { c.Secret = "sesame" })
 	const again = 3
 	for _, c := range []struct {
 		name  string
@@ -91,7 +91,7 @@ func TestRefusedIsToldOnce(t *testing.T) {
 // TestLaterVersionsAreSkipped: frames and messages of kinds that a newer node may send do not end the link.
 func TestLaterVersionsAreSkipped(t *testing.T) {
 	t.Parallel()
-	n := startNode(t, "older")
+	n := startNode(t, "older", patient)
 	m := startMesh(t, testName(9), "")
 	require.NoError(t, m.meet(net.JoinHostPort("127.0.0.1", fmt.Sprint(n.BusPort())), 1))
 	poll.Until(t, func() bool { return m.control(n.id()) != nil }, "a link")

@@ -180,7 +180,7 @@ func TestRestartOnAnotherPort(t *testing.T) {
 	nodes[1].start() // the system chooses another port
 	require.Equal(t, id, nodes[1].id())
 	allOK(t, nodes)
-	require.Contains(t, string(nodes[0].View().AppendNodes(nil, cluster.Entrance{})), fmt.Sprintf("@%d", nodes[1].BusPort()))
+	awaitAddresses(t, nodes)
 }
 
 func TestRestartOfAllNodesOnOtherPorts(t *testing.T) {

@@ -230,7 +230,7 @@ func TestShardMessagesStayInTheShard(t *testing.T) {
 	for _, n := range nodes {
 		n.Listen(InShard)
 	}
-	replica := startNode(t, "replica", func(c *Config) {
+	replica := startNode(t, "replica", patient, func(c *Config) {
 		b := new(pubInbox)
 		boxes = append(boxes, b)
 		c.Message = b.message
