@@ -32,10 +32,21 @@ func TestForcedFailover(t *testing.T) {
 	require.Equal(t, "(null $)", ac.do("GET", "late"), "that was the price")
 }
 
+// failOverToLostReplica begins a forced failover to the port of a replica that has already disconnected. A fake replica
+// announces that port until FAILOVER has replied, so the real one does not have to leave within the timeout.
+func (n *testNode) failOverToLostReplica(port string) {
+	poll.Until(n.t, func() bool { return n.s.repl.primary.ReplicaCount() == 0 }, "the replica has disconnected")
+	fake, c := n.attach("listening-port", port, "ip-address", "127.0.0.1"), n.dial()
+	defer fake.nc.Close()
+	n.online(1)
+	require.Equal(n.t, "+OK", c.do("SET", "unacknowledged", "1"))
+	require.Equal(n.t, "+OK", c.do("FAILOVER", "TO", "127.0.0.1", port, "FORCE", "TIMEOUT", "50"))
+}
+
 func TestFailoverIsRefused(t *testing.T) {
 	a, b, bPort := lagging(t)
-	require.Equal(t, "+OK", a.dial().do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "300"))
 	require.Equal(t, "+OK", b.dial().do("REPLICAOF", "NO", "ONE")) // it does not wait for being asked
+	a.failOverToLostReplica(bPort)
 	poll.Equal(t, "no-failover", func() string { return a.s.repl.failover.State().String() }, "a is told")
 	require.False(t, a.s.repl.Replica.Load())
 	require.Equal(t, "+OK", a.dial().do("SET", "a", "1"))
@@ -46,8 +57,8 @@ func TestFailoverIsRefused(t *testing.T) {
 func TestFailoverWithoutTarget(t *testing.T) {
 	a, b, bPort := lagging(t)
 	ac := a.dial()
-	require.Equal(t, "+OK", ac.do("FAILOVER", "TO", "127.0.0.1", bPort, "FORCE", "TIMEOUT", "200"))
 	b.s.Close()
+	a.failOverToLostReplica(bPort)
 	poll.Until(t, a.s.repl.Replica.Load, "it is a replica")
 	require.Equal(t, "failover-in-progress", a.s.repl.failover.State().String())
 	id := a.s.repl.Identity().ID
