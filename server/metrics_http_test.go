@@ -77,6 +77,7 @@ func TestMetricsPage(t *testing.T) {
 		c.do("SET", "b", "1", "EX", "1000")
 		c.do("GET", "a")
 		c.do("NOSUCH")
+		c.do("PING") // A pooled worker may publish its counters after its reply, but does so before the next command.
 		page := scrape(t, port)
 		require.Equal(t, 1.0, sampleOf(t, page, "redis_up"))
 		require.Equal(t, 1.0, sampleOf(t, page, "redis_connected_clients"))

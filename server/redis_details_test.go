@@ -39,6 +39,7 @@ func TestInterruptedWaitsCountAsFailed(t *testing.T) {
 			waiting.read()
 		}
 		poll.Equal(t, "2", func() string { return c.infoField("total_error_replies") })
+		poll.Contains(t, "cmdstat_blpop:calls=3,", func() string { return c.do("INFO", "commandstats") })
 		require.Regexp(t, `cmdstat_blpop:calls=3,[^:]*,rejected_calls=0,failed_calls=2\\r`, c.do("INFO", "commandstats"))
 		require.Contains(t, c.do("INFO", "errorstats"), `errorstat_UNBLOCKED:count=2\r`)
 	})
