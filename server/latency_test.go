@@ -18,8 +18,9 @@ func TestLatencyMonitor(t *testing.T) {
 		c.do("DEBUG", "SLEEP", "0.11")
 		require.Empty(t, c.value("LATENCY", "LATEST").Elems)
 		require.Contains(t, c.value("LATENCY", "DOCTOR").Str, "I'm sorry, Dave")
-		require.Equal(t, "+OK", c.do("CONFIG", "SET", "latency-monitor-threshold", "100"))
+		require.Equal(t, "+OK", c.do("CONFIG", "SET", "latency-monitor-threshold", "3600000")) // A stall of the process must not count yet.
 		require.Contains(t, c.value("LATENCY", "DOCTOR").Str, "no latency spike")
+		require.Equal(t, "+OK", c.do("CONFIG", "SET", "latency-monitor-threshold", "100"))
 		c.do("DEBUG", "SLEEP", "0.11")
 		latest := c.value("LATENCY", "LATEST").Elems
 		require.NotEmpty(t, latest)

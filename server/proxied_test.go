@@ -85,7 +85,7 @@ func TestProxiedPipelineStaysSkippedWhenTheLeaseReturns(t *testing.T) {
 	a.expect("CONFIG SET cluster-node-timeout 200", "+OK")
 	poll.Until(t, func() bool { return a.s.table.Load().Down() }, "the lease lapses")
 	c.talk("INCR b;INCR b;@proxy slots", "@CLUSTERDOWN", "@", "@=0 0")
-	a.expect("CONFIG SET cluster-node-timeout 5000", "+OK")
+	a.expect("CONFIG SET cluster-node-timeout 15000", "+OK")
 	release()
 	poll.Equal(t, `$"0"`, func() string { return a.c.do("GET", "b") }, "the lease returns")
 	c.talk("INCR b;INCR b;@proxy resume;INCR b", "@", "@", "@=0", ":1")

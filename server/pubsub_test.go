@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/config"
 	"clusternode/internal/testing/poll"
 	"clusternode/pubsub"
 	"clusternode/resp"
@@ -293,6 +294,8 @@ func TestSubscribersAreNotIdle(t *testing.T) {
 		c.do("SUBSCRIBE", "c")
 		require.Equal(t, "+OK", idle.do("CONFIG", "SET", "timeout", "1"))
 		require.True(t, idle.closed())
+		// The publisher must not time out between connecting and sending its command.
+		require.NoError(t, n.s.cfg.Set([]config.Pair{{Name: "timeout", Value: "0"}}, true))
 		require.Equal(t, ":1", n.dial().do("PUBLISH", "c", "x"))
 		require.Equal(t, `*[$"message" $"c" $"x"]`, c.read())
 	})

@@ -48,6 +48,7 @@ func TestFullResync(t *testing.T) {
 			r.ack()
 		}
 		poll.Until(t, func() bool {
+			a.ack() // The lag is 0 only for one second after an acknowledgement.
 			return n.info("replication", "slave0") == fmt.Sprintf("ip=h.example,port=7001,state=online,offset=%d,lag=0", a.offset) &&
 				strings.Contains(n.info("replication", "slave1"), fmt.Sprintf(",offset=%d,", b.offset))
 		}, "both acknowledge")

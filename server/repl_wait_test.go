@@ -88,7 +88,7 @@ func TestManyWait(t *testing.T) {
 func TestMinReplicas(t *testing.T) {
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := start("--repl-diskless-sync-delay", "0", "--min-slaves-to-write", "1", "--min-replicas-max-lag", "1")
+		n := start("--repl-diskless-sync-delay", "0", "--min-slaves-to-write", "1", "--min-replicas-max-lag", "3600")
 		c := n.dial()
 		const refused = "-NOREPLICAS Not enough good replicas to write."
 		require.Equal(t, refused, c.do("SET", "k", "v"))
@@ -97,9 +97,12 @@ func TestMinReplicas(t *testing.T) {
 		n.online(1)
 		require.Equal(t, "1", n.info("replication", "min_slaves_good_slaves"))
 		require.Equal(t, "+OK", c.do("SET", "k", "v"))
+		require.Equal(t, "+OK", c.do("CONFIG", "SET", "min-replicas-max-lag", "1"))
 		poll.Until(t, func() bool { return c.do("SET", "k", "v") == refused }, "it is too old")
-		r.ack()
-		poll.Equal(t, "+OK", func() string { return c.do("SET", "k", "v") }, "it is back")
+		poll.Equal(t, "+OK", func() string {
+			r.ack() // A single acknowledgement may be too old again when SET arrives.
+			return c.do("SET", "k", "v")
+		}, "it is back")
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "min-replicas-to-write", "2"))
 		require.Equal(t, refused, c.do("SET", "k", "v"))
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "min-replicas-max-lag", "0"))

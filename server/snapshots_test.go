@@ -249,11 +249,12 @@ func TestBgsaveInside(t *testing.T) {
 // TestSaveRules: a file is written when enough has changed for long enough.
 func TestSaveRules(t *testing.T) {
 	t.Parallel()
-	n := startNode(t, !haveLoops, "--save", "1 3")
+	n := startNode(t, !haveLoops, "--save", "3600 3")
 	c := n.dial()
 	last := c.do("LASTSAVE")
 	c.do("MSET", "a", "1", "b", "2", "c", "3")
 	require.Equal(t, "3", c.infoField("rdb_changes_since_last_save"))
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "save", "1 3"))
 	poll.Equal(t, "0", func() string { return c.infoField("rdb_changes_since_last_save") })
 	require.NotEqual(t, last, c.do("LASTSAVE"))
 	require.FileExists(t, n.s.cfg.Path("dbfilename"))
