@@ -76,12 +76,13 @@ func TestRefusedIsToldOnce(t *testing.T) {
 				return many
 			}
 			before := count()
-			for range again {
+			for i := range again {
 				if conn := c.does(t, net.JoinHostPort("127.0.0.1", fmt.Sprint(n.BusPort()))); conn != nil {
 					defer conn.Close()
 				}
+				// The next connection has the same node ID, and would replace a link whose frames are still unread.
+				poll.Until(t, func() bool { return count() > before+i }, "the count")
 			}
-			poll.Until(t, func() bool { return count() >= before+again }, "the count")
 			poll.Until(t, func() bool { return n.log.count(c.line) == 1 }, "a line")
 		})
 	}
