@@ -32,6 +32,7 @@ type memoryLimit struct {
 	// workingFor has the tenants for which a goroutine evicts. Each has its own, because it may wait for a script.
 	workingFor sync.Map
 
+	evictedKeys        atomic.Int64 // not per worker, because INFO cannot read one that evicts in the background
 	evictedScriptsBase atomic.Int64 // the script cache's count at CONFIG RESETSTAT
 }
 
@@ -258,7 +259,6 @@ func (w *worker) evict(t slots.Tenant, limit int64, spend time.Duration, locked 
 			}
 		default:
 			fruitless = 0
-			w.meter.stats.evicted++
 			w.freeVictim(v.last, rules.Lazy, start.Add(spend))
 		}
 		if n%16 == 0 && time.Since(start) > spend {
@@ -300,6 +300,7 @@ func (w *worker) victims() *evictors {
 
 // evicted is told of a victim just before it is removed, with its slot locked.
 func (w *worker) evicted(db int, s slots.Slot, p *keyspace.Part, hash uint64, key []byte) {
+	w.s.memory.evictedKeys.Add(1)
 	w.s.keyGone(w, db, key, keyspace.CauseEvicted)
 	w.s.keyRemoved(db, s, key)
 	p.Changed(hash, key)
@@ -328,6 +329,7 @@ func (s *Server) timeOverLimit() (all, now time.Duration) {
 func (m *memoryLimit) resetStat() {
 	m.exceeded.Store(0)
 	m.total.Store(0)
+	m.evictedKeys.Store(0)
 }
 
 // evictOn makes sure that a goroutine evicts until the limit of tenant t is met, or maxmemory if t is 0.

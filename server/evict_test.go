@@ -240,6 +240,24 @@ func TestEvictionGoesOn(t *testing.T) {
 	})
 }
 
+// Background eviction can keep its worker for minutes. INFO must count its victims before it ends.
+func TestEvictedKeysDuringBackgroundEviction(t *testing.T) {
+	t.Parallel()
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		n := start("--maxmemory-policy", "allkeys-random", "--maxmemory", "1gb")
+		c := n.dial()
+		require.Equal(t, "+OK", c.do("MSET", "a", "1", "b", "2"))
+		n.s.pool.use(func(w *worker) {
+			poll.Until(t, func() bool { return w.evict(0, 1, time.Hour, false) == keyspace.EvictedNone })
+			w.x.Leave()
+			defer w.x.Enter()
+			require.EqualValues(t, 2, c.field("stats", "evicted_keys"))
+			require.Equal(t, "+OK", c.do("CONFIG", "RESETSTAT"))
+		})
+		require.Zero(t, c.field("stats", "evicted_keys"))
+	})
+}
+
 // addBigSet makes a set of about 5 MB.
 func (c *testClient) addBigSet(key string) {
 	for i := range 100 {

@@ -32,7 +32,6 @@ type workerStats struct {
 	errorsTotal  int64
 	parked       int64 // commands parked because their slot was locked
 	offloaded    int64 // commands that ran on a pooled worker instead of their loop
-	evicted      int64 // keys
 	cycles       int64 // rounds of a loop
 	cycleNanos   int64 // the duration of those rounds, without the waits between them
 	commandNanos int64 // the sum of nanos over perCmd

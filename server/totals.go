@@ -53,7 +53,6 @@ func (t *totals) addStats(st *workerStats, keys *command.Stats, perCmd []cmdStat
 	t.imported += st.imported
 	t.parked += st.parked
 	t.offloaded += st.offloaded
-	t.evicted += st.evicted
 	t.cycles += st.cycles
 	t.cycleNanos += st.cycleNanos
 	t.commandNanos += st.commandNanos
