@@ -16,6 +16,9 @@ const (
 	pieceTimeout = 300 * time.Millisecond
 	// missingPause follows an answer that a node lacks the state.
 	missingPause = 10 * time.Millisecond
+	// transferStall is how long the transfer of an outdated state may go without a piece. If it exceeded
+	// recoverAfter, CLUSTER SHARED RECOVER could give up on a committed state that this node has not asked for.
+	transferStall = recoverAfter
 )
 
 // fetchPurpose names one of the transfers that can run at once.
@@ -38,6 +41,7 @@ type fetch struct {
 
 	source     string
 	attempts   int
+	missing    bool          // since the last piece, a node has answered that it lacks the state
 	again      time.Duration // when the next node is asked
 	progressAt time.Duration // when it began or a piece arrived
 }
@@ -50,7 +54,8 @@ func (sh *sharing) obtain(purpose fetchPurpose, sum sharedstate.Sum, version uin
 		return state, true
 	}
 	// A transfer of an earlier committed state goes on, or frequent changes would keep a large one from ever arriving.
-	if f.sum != sum && (purpose != forDocument || f.decoder.Offset() == 0 || f.attempts > 0) {
+	advancing := f.decoder.Offset() > 0 && !f.missing && sh.now-f.progressAt < transferStall
+	if f.sum != sum && (purpose != forDocument || !advancing) {
 		*f = fetch{sum: sum, version: version, own: sh.store.current.State, progressAt: sh.now}
 	}
 	if sh.now >= f.again && !sh.openBus {
@@ -125,15 +130,17 @@ func (sh *sharing) takePiece(from *node, o *sharedMessage) {
 		switch {
 		case f.sum != o.sum || f.source != from.id && !continues || sh.openBus:
 		case o.step == sharedMissing:
+			f.missing = true
 			f.again = min(f.again, sh.now+missingPause*time.Duration(min(1+f.attempts, 30)))
 		case !f.expects(o):
 		case f.decoder.Add(o.piece) != nil || len(o.piece) == 0:
 			f.decoder = sharedstate.Decoder{}
 		case uint64(f.decoder.Offset()) < o.size:
 			f.source = from.id
-			f.progressAt, f.attempts = sh.now, 0
+			f.progressAt, f.attempts, f.missing = sh.now, 0, false
 			sh.askPiece(f)
 		default:
+			f.source = from.id
 			sh.finishFetch(fetchPurpose(purpose))
 		}
 	}

@@ -308,6 +308,39 @@ func TestSharedStateReachesASlowNode(t *testing.T) {
 	}
 }
 
+func TestSharedStateReachesASlowNodeDuringChanges(t *testing.T) {
+	tested := 0
+	for seed := range uint64(5) {
+		s := votersShapes[seed].build(t, seed, 3, true)
+		s.share()
+		s.addUsers(s.anyNode(), 1)
+		leader := s.nodes[slices.IndexFunc(s.nodes, func(n *simNode) bool { return n.m.voters.leads() })]
+		at := slices.IndexFunc(s.nodes, func(n *simNode) bool { return !n.m.doc.votes(n.m.self.id) })
+		if at < 0 {
+			continue
+		}
+		slow := s.nodes[at]
+		s.awaitShared(30 * time.Second)
+		before := slow.m.sharing.store.current.Version
+		s.lag = func(to *simNode, k kind) time.Duration {
+			if to == slow && k == kindShared {
+				return pieceTimeout + 100*time.Millisecond
+			}
+			return 0
+		}
+		change := sharedstate.Change{Kind: sharedstate.Library, Name: "large", Value: strings.Repeat("x", 8*sharedPiece)}
+		for i := range 5 {
+			s.update(leader, []sharedstate.Change{change}, func(ok bool) { require.True(t, ok) })
+			s.run(2 * time.Second)
+			change.Name, change.Value = "small", strings.Repeat("x", i+1)
+		}
+		require.Greater(t, slow.m.sharing.store.current.Version, before)
+		s.awaitShared(30 * time.Second)
+		tested++
+	}
+	require.Positive(t, tested)
+}
+
 // TestSimulationSharedChaos changes the state through several nodes at once, under all faults of the voters.
 func TestSimulationSharedChaos(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {
