@@ -15,21 +15,28 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
 // counting increments counters in all parts of the cluster until stop, which checks that each has its count.
 func counting(t *testing.T, addr string) (stop func()) {
+	stop, _ = countingWithRefresh(t, addr)
+	return stop
+}
+
+// countingWithRefresh is counting that also returns a function that waits until the client uses the current slot map.
+func countingWithRefresh(t *testing.T, addr string) (stop, refresh func()) {
 	const counters = 300
 	ctx, cancel := context.WithCancel(context.Background())
 	// After a read timeout, as in the pause of a failover, the client would send INCR a second time.
 	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{addr}, ReadTimeout: time.Minute, MaxRedirects: 16})
 	t.Cleanup(func() { cancel(); client.Close() })
 	var ended atomic.Bool
-	var rounds int64
+	var rounds atomic.Int64
 	done := make(chan error, 1)
 	go func() {
-		for ; !ended.Load(); rounds++ {
+		for ; !ended.Load(); rounds.Add(1) {
 			for i := range counters {
 				if err := client.Incr(ctx, fmt.Sprint("counter:", i)).Err(); err != nil {
 					done <- err
@@ -39,16 +46,22 @@ func counting(t *testing.T, addr string) (stop func()) {
 		}
 		done <- nil
 	}()
-	return func() {
+	refresh = func() {
+		require.NoError(t, client.ForEachMaster(ctx, func(context.Context, *redis.Client) error { return nil }))
+		began := rounds.Load()
+		poll.Until(t, func() bool { return rounds.Load() > began || len(done) > 0 })
+	}
+	stop = func() {
 		ended.Store(true)
 		require.NoError(t, <-done, "INCR while slots move")
-		require.Positive(t, rounds)
+		require.Positive(t, rounds.Load())
 		for i := range counters {
 			got, err := client.Get(ctx, fmt.Sprint("counter:", i)).Int64()
 			require.NoError(t, err)
-			require.Equal(t, rounds, got, "counter %d", i)
+			require.Equal(t, rounds.Load(), got, "counter %d", i)
 		}
 	}
+	return stop, refresh
 }
 
 // shareOf is how many slots and replicas a node has.
@@ -74,7 +87,7 @@ func TestMoves(t *testing.T) {
 		servers := create(t, bin, 3, "0", patient...)
 		fresh := testserver.StartNodes(t, bin, 2, patient...)
 		addr, added := servers[0].Addr, fresh[0].Addr
-		stop := counting(t, addr)
+		stop, refresh := countingWithRefresh(t, addr)
 		does := func(args ...string) string {
 			t.Helper()
 			got := run(t, args...)
@@ -101,7 +114,15 @@ func TestMoves(t *testing.T) {
 		refused := run(t, "del-node", addr, added)
 		require.Equal(t, exitProblems, refused.status)
 		require.Contains(t, refused.err, "has 100 slots")
-		does("del-node", addr, added, "--drain", "--yes")
+		var drained time.Time
+		afterDrain := onText{"Migrated", func() {
+			refresh() // A slow client may not be redirected within clientsLearn.
+			drained = time.Now()
+		}}
+		removed := runFaulty(t, nil, Streams{Out: afterDrain}, "del-node", addr, added, "--drain", "--yes")
+		require.Zero(t, removed.status, removed)
+		require.NotZero(t, drained)
+		require.GreaterOrEqual(t, time.Since(drained), clientsLearn, "the drained node keeps redirecting clients")
 		require.Contains(t, run(t, "del-node", addr, fresh[1].Addr).err, "the answer was not yes")
 		does("del-node", addr, strings.Replace(fresh[1].Addr, "127.0.0.1", "localhost", 1), "--yes")
 		does("check", addr, "--search-multiple-owners")

@@ -13,7 +13,9 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -84,7 +86,8 @@ func TestTLS(t *testing.T) {
 	does("restore", secured[0], "--from", "../testdata/rdb/valkey-cluster.rdb", "--yes")
 	does("reshard", secured[0], "--from", secured[0], "--to", secured[1], "--slots", "3000", "--yes")
 	does("backup", secured[0], "--to", filepath.Join(t.TempDir(), "b"))
-	require.Contains(t, does("watch", secured[2], "--count", "1", "--sni", "node").out, "16384 of 16384 slots")
+	watchUntil(t, func(line string) bool { return strings.Contains(line, "16384 of 16384 slots") },
+		slices.Concat([]string{secured[2], "--sni", "node"}, trust, show)...)
 	does("check", secured[0])
 
 	other := newAuthority(t)
