@@ -3,6 +3,9 @@
 package clients
 
 import (
+	"fmt"
+	"net/netip"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -120,7 +123,33 @@ func killWithoutLoss(t *testing.T, primary *chaos.Node) {
 	replica := primary.Shard.Replica()
 	primary.Do("CLIENT", "PAUSE", "600000", "WRITE")
 	poll.Until(t, func() bool { return offset(replica) == offset(primary) }, "the replica to catch up")
+	awaitRepliesRead(t, primary)
 	primary.Kill()
+}
+
+// awaitRepliesRead waits until each client has read what the node sent before the call. If ioredis fails to write to a
+// killed server, it discards its unread replies and repeats their commands.
+func awaitRepliesRead(t *testing.T, n *chaos.Node) {
+	n.Do("CLIENT", "LIST") // It visits every event loop, so earlier replies have been sent.
+	port := netip.MustParseAddrPort(n.Addr).Port()
+	waiting := socketsWithInput(t, port)
+	poll.Until(t, func() bool {
+		now := socketsWithInput(t, port)
+		waiting = slices.DeleteFunc(waiting, func(addr string) bool { return !slices.Contains(now, addr) })
+		return len(waiting) == 0
+	}, "the clients to read their replies")
+}
+
+// socketsWithInput returns the local addresses of the established IPv4 connections to a port that have unread input.
+func socketsWithInput(t *testing.T, port uint16) (addrs []string) {
+	table, err := os.ReadFile("/proc/net/tcp")
+	require.NoError(t, err)
+	// The columns are the local address, the remote address, the state, and the lengths of both queues.
+	row := regexp.MustCompile(fmt.Sprintf(`(\S+) \w+:%04X 01 \w+:0*[1-9A-F]`, port))
+	for _, match := range row.FindAllStringSubmatch(string(table), -1) {
+		addrs = append(addrs, match[1])
+	}
+	return addrs
 }
 
 // migrateAppSlot uses atomic slot migration. Migration key by key is unsafe for scripts that build key names, as those of BullMQ
