@@ -55,11 +55,11 @@ func TestClosedLoopByCount(t *testing.T) {
 func TestOpenLoopKeepsItsRate(t *testing.T) {
 	var seen atomic.Int64
 	addr := answer(t, "$-1\r\n", &seen)
-	res, err := Run(Plan{Addr: addr, Conns: 3, Pipeline: 1, Fill: NewCommand(1, false, "GET", "KEY"), Rate: 2000, For: 300 * time.Millisecond})
+	res, err := Run(Plan{Addr: addr, Conns: 3, Pipeline: 1, Fill: NewCommand(1, false, "GET", "KEY"), Rate: 2000, Count: 600})
 	require.NoError(t, err)
 	require.Equal(t, res.Requests, res.Nulls)
-	require.Positive(t, res.Requests)
-	require.LessOrEqual(t, res.Requests, int64(602), "no more than were due, whatever the server does")
+	require.GreaterOrEqual(t, res.Requests, int64(600))
+	require.LessOrEqual(t, res.Requests, 2+int64(2000*res.Elapsed.Seconds()), "no more than were due, whatever the server does")
 }
 
 func TestErrorsAreReported(t *testing.T) {

@@ -143,11 +143,11 @@ func TestMonitorGoesOnWithoutAHungNode(t *testing.T) {
 	c.hung.Store(2, true)
 	st := until(func(st *overview.State) bool {
 		time.Sleep(50 * time.Millisecond)
-		return st.Nodes[2].State == overview.NodeStale && len(st.Problems) == 2
+		memory := st.History[len(st.History)-1].Memory // It lacks a node whose reply has missed this round.
+		return st.Nodes[2].State == overview.NodeStale && len(st.Problems) == 2 && memory != nil && *memory == 200
 	})
 	require.Equal(t, before.Nodes[2].LastReply, st.Nodes[2].LastReply)
 	require.NotNil(t, st.Nodes[2].Metrics, "the last metrics stay")
-	require.EqualValues(t, 200, *st.History[len(st.History)-1].Memory)
 	require.Greater(t, st.Nodes[0].LastReply, before.Nodes[0].LastReply)
 	require.Equal(t, overview.Degraded, st.Health.Status, "its peers are still linked to it")
 	require.Contains(t, st.Problems[0].Text, "unreachable (timeout)")
