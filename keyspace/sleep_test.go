@@ -1,6 +1,7 @@
 package keyspace
 
 import (
+	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -28,6 +29,7 @@ func TestSleeperDoesNotHoldTheGate(t *testing.T) {
 		worker.Close()
 	}()
 	for worker.waiter.state.Load() != waitQueued {
+		runtime.Gosched()
 	}
 	ks.Unlock(7)
 	<-woken
