@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // skip reads and discards n bytes of replies.
@@ -32,6 +35,23 @@ func TestPipelineWrittenBeforeReading(t *testing.T) {
 		c.skip(gets * bulkSize(size))
 		require.Equal(t, "+OK", c.read())
 	})
+}
+
+func TestProxyDeliversRepliesDespiteInputAfterQuit(t *testing.T) {
+	if !haveLoops {
+		t.Skip("without event loops, another goroutine reads the socket")
+	}
+	t.Parallel()
+	n := startWithProxy(t, func(directives ...string) *testNode { return startNode(t, false, directives...) })
+	form(t, testserver.Shards(1), n)
+	poll.Until(t, func() bool { return !n.s.table.Load().Closed(1) })
+	c := n.dial()
+	const size = 500_000
+	c.do("SETRANGE", "k", fmt.Sprint(size-1), "x")
+	c.raw(encode("GET", "k") + encode("QUIT") + strings.Repeat("PING\r\n", 4000)) // one TCP segment
+	replies, err := io.ReadAll(c.in)
+	require.NoError(t, err)
+	require.Equal(t, bulkSize(size)+len("+OK\r\n"), len(replies))
 }
 
 func TestLargeRepliesHaveNoDefaultLimit(t *testing.T) {

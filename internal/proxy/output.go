@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/netx/sendq"
+	"clusternode/internal/sys/bufpool"
 	"clusternode/resp"
 )
 
@@ -136,13 +137,24 @@ func (s *session) writeSocket(b []byte) (int, error) {
 
 // finishOutput waits until the client has taken its last replies. It may not read before it has written everything.
 func (s *session) finishOutput() {
-	s.doing, s.unparsed = Idle, nil
+	s.doing, s.unparsed, s.in.ahead = Idle, nil, sendq.Queue{}
+	s.discardInput()
 	for s.sendPending(); s.pending.Len() > 0; s.sendPending() {
-		s.readAhead()
-		s.in.ahead = sendq.Queue{}
 		if s.report(); s.killed() {
 			return
 		}
 		s.suspend()
+		s.discardInput()
+	}
+}
+
+// discardInput empties the socket. Closing it with unread input would reset the connection and lose the last replies.
+func (s *session) discardInput() {
+	const limit = 32 << 20 // more than the socket buffers hold, but a client that never stops is still closed
+	buf := bufpool.Get(largeBuffer)[:largeBuffer]
+	defer bufpool.Put(buf)
+	for n, total := 1, 0; n > 0 && total < limit && !s.killed(); total += n {
+		n = s.readSocket(buf)
+		s.spend(n)
 	}
 }
