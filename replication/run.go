@@ -1,6 +1,10 @@
 package replication
 
-import "strconv"
+import (
+	"strconv"
+
+	"clusternode/internal/sys/bufpool"
+)
 
 // Run is a part of the stream that is there before its place in it: the payload of a RESTORE
 // may have hundreds of megabytes, and no writer shall wait while they are copied. Its blocks
@@ -61,6 +65,22 @@ func (s *Stream) AppendRun(firstDB, lastDB int, head []byte, r *Run, tail []byte
 		s.db = lastDB
 	}
 	return s.offset.Load()
+}
+
+// longAppend is the length from which Move uses a Run.
+const longAppend = 16 << 20
+
+// Move is Append for bytes that the caller does not read again. It copies a large slice without
+// delaying other writers, and frees its memory during the copy.
+func (s *Stream) Move(firstDB, lastDB int, b []byte) int64 {
+	if len(b) < longAppend {
+		return s.Append(firstDB, lastDB, b)
+	}
+	r := s.NewRun()
+	defer r.Close()
+	head, rest := b[:len(multi)], b[len(multi):] // a SELECT must follow MULTI
+	bufpool.Drain(rest, func(piece []byte) { _, _ = r.Write(piece) })
+	return s.AppendRun(firstDB, lastDB, head, r, nil)
 }
 
 // ping is a PING of n bytes, or of some blocks more if there is none of that length.

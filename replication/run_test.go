@@ -76,3 +76,20 @@ func TestPing(t *testing.T) {
 		require.Regexp(t, `^(|\*2\r\n\$4\r\nPING\r\n\$\d+\r\n *\r\n)$`, string(ping(n)))
 	}
 }
+
+func TestMoveKeepsALargeTransactionIntact(t *testing.T) {
+	s := NewStream()
+	c, _ := s.CursorAt(0)
+	defer c.Close()
+	body := bytes.Repeat([]byte("0123456"), longAppend/7+1)
+	end := s.Move(3, 4, append(bytes.Clone(multi), body...))
+	got := make([]byte, 0, end)
+	for b := c.Peek(); b != nil; b = c.Peek() {
+		got = append(got, b...)
+		c.Advance(len(b))
+	}
+	padding, ok := bytes.CutSuffix(got, append(AppendSelect(bytes.Clone(multi), 3), body...))
+	require.True(t, ok)
+	require.Equal(t, ping(len(padding)), padding)
+	require.Equal(t, 4, s.DB())
+}

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/sys/bufpool"
 )
 
 // Stream is the replication stream: all writes in order, as commands in RESP. It keeps the bytes
@@ -122,6 +124,21 @@ func (s *Stream) enter(db int, b []byte) (start, rest []byte) {
 // database is unknown; see SetDB.
 func (s *Stream) AppendRaw(b []byte) int64 {
 	s.mu.Lock()
+	defer s.unlock()
+	s.writeRaw(b)
+	return s.offset.Load()
+}
+
+// MoveRaw is AppendRaw for bytes that the caller does not read again. It frees the memory of a
+// large slice during the copy.
+func (s *Stream) MoveRaw(b []byte) {
+	s.mu.Lock()
+	defer s.unlock()
+	bufpool.Drain(b, s.writeRaw)
+}
+
+// writeRaw adds bytes from a primary. The caller holds mu.
+func (s *Stream) writeRaw(b []byte) {
 	s.db = -1
 	if s.active.Load() {
 		s.write(b)
@@ -129,9 +146,6 @@ func (s *Stream) AppendRaw(b []byte) int64 {
 		s.offset.Add(int64(len(b)))
 		s.base = s.offset.Load()
 	}
-	offset := s.offset.Load()
-	s.unlock()
-	return offset
 }
 
 // DB returns the selected database, or -1 if it is unknown.

@@ -164,18 +164,18 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 	a := l.s.newFileApplier()
 	defer a.Close()
 	a.SetDialect(l.foreign.Dialect)
+	var commands []byte
 	for {
 		var err error
-		if a.Buf, err = r.Next(a.Buf[:0]); err != nil {
+		if commands, err = r.Next(commands[:0]); err != nil {
 			l.db = a.k.DB
 			l.marked = l.marked || a.Marked()
 			return err
 		}
-		if f.Kind == aof.KindBase && snapshot.CommandsDiffer(a.Buf) {
+		if f.Kind == aof.KindBase && snapshot.CommandsDiffer(commands) {
 			l.differs = true
 		}
-		a.Done, a.Ran, a.Parsed = 0, 0, 0
-		if _, err := a.Apply(0); err != nil {
+		if err := a.replay(commands); err != nil {
 			return err
 		}
 		if a.unknown != "" {

@@ -1,12 +1,17 @@
 package server
 
 import (
+	"bytes"
+	"context"
 	"errors"
 	"math"
 	"net"
 	"sync"
+	"time"
 
 	"clusternode/command"
+	"clusternode/internal/sys/bufpool"
+	"clusternode/keyspace"
 	"clusternode/replication/replica"
 	"clusternode/resp"
 )
@@ -73,8 +78,27 @@ func (a *applier) Close() {
 	a.ClearUnapplied()
 }
 
-// Need is how many more bytes the incomplete command needs.
-func (a *applier) Need() int { return a.k.parser.Need() }
+// Need is the length that the incomplete command or block is known to have.
+func (a *applier) Need() int { return a.k.parser.Need() + a.block.size + a.block.parse.Need() }
+
+// replay runs complete commands from a file. It keeps a copy of an incomplete block for the next call.
+func (a *applier) replay(commands []byte) error {
+	borrowed := len(a.Buf) == 0
+	if borrowed {
+		a.Buf = commands
+	} else {
+		a.Buf = bufpool.Append(a.Buf, commands)
+	}
+	_, err := a.Apply(0)
+	if used := a.Buf; borrowed || a.Parsed > 0 {
+		a.Buf = bytes.Clone(used[a.Parsed:])
+		if !borrowed {
+			bufpool.Drain(used, func([]byte) {}) // the next block may come before a garbage collection
+		}
+	}
+	a.Done, a.Ran, a.Parsed = 0, 0, 0
+	return err
+}
 
 // Apply runs the complete commands in the buffer, of which n bytes are new. again means that a pause has stopped it early.
 func (a *applier) Apply(n int) (again bool, err error) {
@@ -89,7 +113,11 @@ func (a *applier) Apply(n int) (again bool, err error) {
 		}
 		for a.Parsed < len(a.Buf) && !again && !k.closed {
 			more := false
-			if more, err = a.step(); !more {
+			more, err = a.step()
+			if w.x.Pinned() {
+				unpinForGate(w.x)
+			}
+			if !more || err != nil {
 				break
 			}
 			w.w.Buf = w.w.Buf[:0]
@@ -134,7 +162,33 @@ func (a *applier) step() (more bool, err error) {
 	if end < len(a.Buf) && w.collect(c, a.Buf, args, end) && a.markBatch() {
 		return true, a.runBatch()
 	}
-	return true, a.runOne(args, end)
+	before := a.Parsed
+	err = a.runOne(args, end)
+	return a.Parsed > before, err
+}
+
+// pinIfLong pins the worker for the rest of the step if the bound command is slow. A request for the global lock
+// would otherwise stop the whole node until the command ends. The command's slots are locked.
+func (a *applier) pinIfLong(spec *command.Spec) {
+	w, c := a.worker, &a.k.conn
+	if w.inGate || w.x.Pinned() || spec.Lock != command.LockKeys || spec.Blocks || queues(&c.Client, spec) {
+		return
+	}
+	if w.isLong(c, spec) {
+		w.x.Pin()
+	}
+}
+
+// gateTurn limits how long the applier waits for requests for the global lock, which a client's script may delay.
+const gateTurn = 100 * time.Millisecond
+
+// unpinForGate unpins an executor, and lets waiting requests for the global lock go ahead of its next long command.
+func unpinForGate(x *keyspace.Executor) {
+	ctx, cancel := context.WithTimeout(context.Background(), gateTurn)
+	defer cancel()
+	x.Unpin()
+	x.PinAfterGate(ctx.Done())
+	x.Unpin()
 }
 
 // markBatch calls Mark for the collected commands, and reports whether all can run.
@@ -148,9 +202,21 @@ func (a *applier) markBatch() bool {
 	return true
 }
 
-// runOne runs the command that ends at end of buf.
+// runOne runs the command that ends at offset end, or the block that it begins. It leaves an incomplete block in the input.
 func (a *applier) runOne(args [][]byte, end int) error {
 	w, c := a.worker, &a.k.conn
+	spec, _ := resolve(w.s.env.Table, &c.Client, args)
+	isMulti := spec != nil && spec.Name == "multi" && len(args) == 1
+	if isMulti && !c.Has(command.ClientMulti) {
+		switch a.block.scan(a.Input, end, &w.s.env, &c.Client) {
+		case blockIncomplete:
+			return nil
+		case blockComplete:
+			return a.runBlock(spec, args, end)
+		case blockMustQueue:
+			a.block.reset()
+		}
+	}
 	a.Parsed = end
 	if replica.IsGetAck(args) {
 		a.RequestAck()
@@ -168,15 +234,8 @@ func (a *applier) runOne(args [][]byte, end int) error {
 		a.endCommand()
 		return nil
 	}
-	spec, _ := resolve(w.s.env.Table, &c.Client, args)
 	if a.diskFailed(spec) {
 		return replica.ErrHalted
-	}
-	isMulti := spec != nil && spec.Name == "multi" && len(args) == 1
-	if isMulti && !c.Has(command.ClientMulti) && !w.s.obs.monitors.any() && w.s.env.Usage.Load() == nil && !w.s.obs.hotkeys.Active() {
-		if exec := a.readBlock(end); exec > 0 {
-			return a.runBlock(spec, exec)
-		}
 	}
 	if spec == w.s.specs.exec {
 		a.Ran = end // with the whole block it enters the stream while its slots are locked
@@ -243,6 +302,7 @@ func (a *applier) runBound(spec *command.Spec, args [][]byte) {
 	w, c := a.worker, &a.k.conn
 	w.w.Buf, w.mark = w.w.Buf[:0], 0
 	c.lastCmd = spec
+	a.pinIfLong(spec)
 	w.cx.BindParts()
 	w.run(c, spec, args)
 }

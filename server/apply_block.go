@@ -1,109 +1,175 @@
 package server
 
 import (
+	"slices"
+
 	"clusternode/command"
 	"clusternode/replication/replica"
 	"clusternode/resp"
 	"clusternode/slots"
 )
 
-// A primary sends each transaction, script and command with several effects between MULTI and EXEC. If all of such a
-// block has arrived, the applier runs it from its buffer. Otherwise the commands are copied and queued like a client's.
+// A primary sends each transaction, script and command with several effects between MULTI and EXEC. The applier leaves
+// such a block in its input until it is complete, and runs it from there, so that it needs no memory per command.
+// Unusual blocks are copied and queued like a client's transaction.
 
-// block is the applier's scratch memory for one block.
+const (
+	// largeBlock is the size, in bytes, above which locking every slot costs less than queuing the commands.
+	largeBlock = 1 << 20
+	// manyCommands is the number of commands above which a block counts as a long command.
+	manyCommands = 64
+)
+
+// block describes the part of a block that has been scanned.
 type block struct {
-	cmds  []blockCommand
+	size     int // in bytes, from the start of MULTI; 0 between blocks
+	commands int // without MULTI and EXEC
+	db       int // selected after them
+	slots    []slots.Slot
+	allSlots bool // a command needs more than the locks of its keys
+	tenant   bool // a command runs in a tenant's database
+
 	args  [][]byte
 	parse resp.Parser
 }
 
-type blockCommand struct {
-	spec *command.Spec
-	args [][]byte
+// blockState is the result of a scan.
+type blockState uint8
+
+const (
+	blockIncomplete blockState = iota
+	blockComplete
+	blockMustQueue
+)
+
+// reset prepares for the next block.
+func (b *block) reset() {
+	if cap(b.args) > keptArgs || b.size > largeBlock { // the arguments keep the input buffer alive
+		b.args = nil
+	}
+	*b = block{slots: b.slots[:0], args: b.args}
 }
 
-// readBlock parses the block whose MULTI ends at offset from, and returns the offset after its EXEC. It returns 0 if
-// the block is incomplete, or if a command is invalid or needs more than the locks of its keys.
-func (a *applier) readBlock(from int) (end int) {
-	w, b := a.worker, &a.block
-	b.cmds, b.args = b.cmds[:0], b.args[:0]
-	b.parse.Reset()
-	for at := from; ; {
-		if at >= len(a.Buf) || a.Buf[at] != '*' {
-			return 0
+// scan continues to parse the block that begins at in.Parsed, and whose MULTI ends at offset body.
+func (b *block) scan(in *replica.Input, body int, env *command.Env, c *command.Client) blockState {
+	if b.size == 0 {
+		b.size = body - in.Parsed
+		b.db = c.DB
+	}
+	for {
+		rest := in.Buf[in.Parsed+b.size:]
+		if len(rest) > 0 && rest[0] != '*' {
+			return blockMustQueue
 		}
-		used := len(b.args)
-		all, n, err := b.parse.Next(a.Buf[at:], b.args, &primaryLimits)
-		if err != nil || n == 0 || len(all) == used {
-			return 0
-		}
-		at += n
-		args := all[used:]
-		b.args = all
-		spec, found := resolve(w.s.env.Table, &a.k.Client, args)
+		n, err := b.next(rest)
 		switch {
-		case found != resolved || !a.Mark(args[0]):
-			return 0
-		case spec == w.s.specs.exec:
-			return at
-		case !needsOnlyKeys(spec) || runsScript(spec) || spec.LockFor(w.cx.Env, args) != command.LockKeys || spec.LocksLinks(w.cx.Env, args):
-			return 0
+		case err != nil, n > 0 && len(b.args) == 0:
+			return blockMustQueue
+		case n == 0, !in.Mark(b.args[0]):
+			return blockIncomplete
 		}
-		b.cmds = append(b.cmds, blockCommand{spec, args})
+		b.size += n
+		spec, found := resolve(env.Table, c, b.args)
+		switch {
+		case found != resolved:
+			return blockMustQueue
+		case spec.Name == "exec":
+			if b.allSlots && !b.tenant && b.size <= largeBlock {
+				return blockMustQueue
+			}
+			return blockComplete
+		case spec.Is(command.Protected | command.NoMulti | command.Immediate | command.Admin), runsScript(spec), callsBus(spec):
+			return blockMustQueue
+		}
+		b.add(spec.Variant(env, c, b.db), env, c)
 	}
 }
 
-// runBlock runs the block that was read, which ends at end.
-func (a *applier) runBlock(multi *command.Spec, end int) error {
-	w, c := a.worker, &a.k.conn
-	cmds := a.block.cmds
+// next parses one command into b.args, and returns its length, or 0 if it is incomplete.
+func (b *block) next(input []byte) (n int, err error) {
+	b.args, n, err = b.parse.Next(input, b.args[:0], &primaryLimits)
+	return n, err
+}
+
+// add records the locks that the command in b.args needs.
+func (b *block) add(spec *command.Spec, env *command.Env, c *command.Client) {
+	b.commands++
+	if spec.Blocks || spec.LockFor(env, b.args) != command.LockKeys || spec.LocksLinks(env, b.args) {
+		b.allSlots = true
+	}
+	b.slots = spec.AppendSlots(b.slots, env, c, b.args, b.db)
+	if len(b.slots) > 2*slots.Count {
+		b.slots = slots.Sorted(b.slots)
+	}
+	b.db = env.DBAfter(c, spec, b.args, b.db)
+	b.tenant = b.tenant || slots.TenantOf(b.db) != 0
+}
+
+// locks returns the sorted slots that the block must lock, in the memory of set.
+func (b *block) locks(set []slots.Slot) []slots.Slot {
+	if b.allSlots {
+		return slices.AppendSeq(set[:0], slots.Full().All())
+	}
+	return append(set[:0], slots.Sorted(b.slots)...)
+}
+
+// runBlock runs the complete block, whose first command begins at offset at. Like a script, it takes the global lock
+// only for the single commands that need it.
+func (a *applier) runBlock(multi *command.Spec, multiArgs [][]byte, at int) error {
+	w, c, b := a.worker, &a.k.conn, &a.block
+	defer b.reset()
+	if a.diskFailed(w.s.specs.exec) {
+		return replica.ErrHalted
+	}
 	w.makeRoom(0)
-	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
-	a.lockBlock(cmds)
+	w.slots = b.locks(w.slots)
+	w.x.LockSlots(w.slots)
 	if a.halted() {
 		w.unlock()
 		return replica.ErrHalted
 	}
-	began := w.tick()
+	if b.allSlots || b.commands > manyCommands {
+		w.x.Pin()
+	}
+	w.tick()
+	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
+	w.scripts.unit.allSlots = b.allSlots
+	if usage := w.s.env.Usage.Load(); usage != nil && len(b.slots) > 0 {
+		w.chargeExec(usage, b.slots[0], b.commands)
+	}
+	a.recordBracket(multi, multiArgs)
 	w.enterExec(&c.Client)
-	for i := range cmds {
-		bind(&w.cx, cmds[i].spec, cmds[i].args, c.DB)
-		a.runBound(cmds[i].spec, cmds[i].args)
+	for range b.commands {
+		n, _ := b.next(a.Buf[at:]) // scan has checked the commands
+		at += n
+		spec, _ := resolve(w.s.env.Table, &c.Client, b.args)
+		spec = spec.Variant(&w.s.env, &c.Client, c.DB)
+		bind(&w.cx, spec, b.args, c.DB)
+		w.w.Buf, w.mark = w.w.Buf[:0], 0
+		a.pinIfLong(spec)
+		w.callInUnit(c, spec)
 	}
 	c.Flags &^= command.ClientInExec
+	_, _ = b.next(a.Buf[at:])
+	a.recordBracket(w.s.specs.exec, b.args)
 	w.serveReady()
-	a.accountBlock(multi, w.tick()-began)
-	a.Parsed, a.Ran = end, end
+	a.Parsed += b.size
+	a.Ran = a.Parsed
+	if w.scripts.unit.usedGate {
+		w.stopWorldInUnit(w.saveIfFlushed)
+	}
+	w.scripts.unit = scriptUnit{}
 	w.unlock()
 	w.serveDeferred(c)
 	return nil
 }
 
-// lockBlock locks the slots of all keys of the commands.
-func (a *applier) lockBlock(cmds []blockCommand) {
-	w := a.worker
-	w.slots = w.slots[:0]
-	for i, db := 0, a.k.DB; i < len(cmds); i++ {
-		db = w.cx.Env.DBAfter(&a.k.Client, cmds[i].spec, cmds[i].args, db)
-		w.cx.Bind(cmds[i].spec, cmds[i].args, db)
-		for j := range w.cx.Keys {
-			w.slots = append(w.slots, w.cx.Keys[j].Slot)
-		}
-	}
-	w.slots = slots.Sorted(w.slots)
-	w.x.LockSlots(w.slots)
-}
-
-// accountBlock counts MULTI and EXEC, and divides the block's duration evenly among its commands.
-func (a *applier) accountBlock(multi *command.Spec, nanos int64) {
+// recordBracket counts a block's MULTI or EXEC, and shows it to monitors.
+func (a *applier) recordBracket(spec *command.Spec, args [][]byte) {
 	w, c := a.worker, &a.k.conn
-	w.meter.countCall(c, multi)
-	w.meter.countCall(c, w.s.specs.exec)
-	for _, cmd := range a.block.cmds {
-		w.recordTime(c, cmd.spec, cmd.args, nanos/int64(len(a.block.cmds)))
-	}
-	c.lastCmd = w.s.specs.exec
-	if cap(a.block.args) > keptArgs {
-		a.block = block{}
+	c.lastCmd = spec
+	w.meter.countCall(c, spec)
+	if w.s.obs.monitors.any() {
+		w.feedMonitors(c, spec, args)
 	}
 }

@@ -251,6 +251,7 @@ func (w *worker) lock(c *conn, spec *command.Spec) (v verdict, locked bool) {
 func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 	c.lastCmd = spec
 	if c.scope.replays {
+		w.repl.applier.pinIfLong(spec)
 		return setAside, w.repl.applier.halted()
 	}
 	w.lease.fenced = w.last >= w.lease.until && !w.leases() // read the lease first, because its table is published before it

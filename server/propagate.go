@@ -76,7 +76,7 @@ func (w *worker) appendUnits() {
 	if run, ok := long.Bytes.(*replication.Run); ok {
 		offset = stream.AppendRun(first, last, units[:long.At], run, units[long.At:])
 	} else {
-		offset = stream.Append(first, last, units)
+		offset = stream.Move(first, last, units)
 	}
 	w.cx.Effects.Recycle(units)
 	w.noteAppended(offset)

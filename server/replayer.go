@@ -14,9 +14,7 @@ func NewReplayer(s *Server) *Replayer { return &Replayer{applier: s.newFileAppli
 // Apply executes complete commands in RESP, and returns the memory that the data then occupies.
 func (r *Replayer) Apply(commands []byte) (memory int64, err error) {
 	a := r.applier
-	a.Buf = commands
-	a.Done, a.Ran, a.Parsed = 0, 0, 0
-	_, err = a.Apply(0)
+	err = a.replay(commands)
 	ks := a.s.ks
 	if r.due -= len(commands); r.due <= 0 { // Memory visits every database.
 		r.partitions = ks.Memory().PartitionBytes

@@ -117,7 +117,6 @@ func TestOpenTransactionDoesNotHoldBackEarlierChanges(t *testing.T) {
 	}
 	multi, exec, incr := words("MULTI"), words("EXEC"), words("INCR", "{b}")
 	require.Equal(t, string(incr), take(incr, multi, words("INCR", "{f}")))
-	require.Empty(t, take(incr))
-	require.Equal(t, string(slices.Concat(multi, incr, exec)), take(exec, multi))
+	require.Equal(t, string(incr), take(incr))
 	require.Empty(t, take(exec))
 }

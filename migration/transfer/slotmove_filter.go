@@ -6,6 +6,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/netx"
+	"clusternode/internal/sys/bufpool"
 	"clusternode/replication"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -14,7 +15,8 @@ import (
 // streamLimits accept every command that is already in the replication stream.
 var streamLimits = resp.AuthenticatedLimits(math.MaxInt)
 
-// slotFilter picks the commands that change some slots out of the replication stream.
+// slotFilter picks the commands that change some slots out of the replication stream. It drops MULTI and EXEC,
+// so that neither node buffers a transaction. No client sees the slots on the target before all their changes have run.
 type slotFilter struct {
 	table  *command.Table
 	slots  *slots.Set
@@ -24,9 +26,6 @@ type slotFilter struct {
 	out    []byte
 	args   [][]byte
 	keys   []command.KeyPos
-	open   int // where the transaction that is open begins in out; -1: none is
-	some   bool
-	inside bool
 
 	db       int // selected in the stream
 	targetDB int // selected on the target; -1: unknown
@@ -34,12 +33,8 @@ type slotFilter struct {
 
 // take returns the commands that are complete with b. They are valid until the next call.
 func (f *slotFilter) take(b []byte) ([]byte, error) {
-	if !f.inside {
-		f.out = f.out[:0]
-	} else if f.open > 0 { // what precedes the transaction has been returned
-		f.out, f.open = f.out[:copy(f.out, f.out[f.open:])], 0
-	}
-	f.in = append(f.in, b...)
+	f.out = f.out[:0]
+	f.in = bufpool.Append(f.in, b)
 	used := 0
 	for used < len(f.in) {
 		args, n, err := f.parser.Next(f.in[used:], f.args[:0], &streamLimits)
@@ -56,9 +51,6 @@ func (f *slotFilter) take(b []byte) ([]byte, error) {
 		used += n
 	}
 	f.in = f.in[:copy(f.in, f.in[used:])]
-	if f.inside { // the whole transaction goes at once
-		return f.out[:f.open], nil
-	}
 	return f.out, nil
 }
 
@@ -73,18 +65,6 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 	}
 	switch {
 	case spec == nil:
-		return nil
-	case spec.Name == "multi":
-		f.inside, f.some, f.open = true, false, len(f.out)
-		f.out = append(f.out, raw...)
-		return nil
-	case spec.Name == "exec":
-		f.inside = false
-		if !f.some {
-			f.out = f.out[:f.open]
-			return nil
-		}
-		f.out = append(f.out, raw...)
 		return nil
 	case spec.Name == "select" && len(args) == 2:
 		db, err := strconv.Atoi(string(args[1]))
@@ -129,5 +109,5 @@ func (f *slotFilter) forward(raw []byte) {
 	if f.targetDB != f.db {
 		f.out, f.targetDB = replication.AppendSelect(f.out, f.db), f.db
 	}
-	f.out, f.some = append(f.out, raw...), true
+	f.out = append(f.out, raw...)
 }

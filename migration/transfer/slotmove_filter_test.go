@@ -13,7 +13,7 @@ import (
 )
 
 // TestSlotFilter: out of the stream come the changes of some slots, however it is cut, and
-// transactions as a whole.
+// transactions as single commands.
 func TestSlotFilter(t *testing.T) {
 	table := command.NewTable(nil, command.Families()...)
 	var set slots.Set
@@ -23,7 +23,7 @@ func TestSlotFilter(t *testing.T) {
 		taken bool
 	}{
 		{"SELECT 0", false}, {"SET in 1", true}, {"SET out 1", false}, {"DEL {in}a {in}b", true}, {"PUBLISH in news", false},
-		{"MULTI", true}, {"SET in 2", true}, {"PEXPIREAT in 3", true}, {"EXEC", true},
+		{"MULTI", false}, {"SET in 2", true}, {"PEXPIREAT in 3", true}, {"EXEC", false},
 		{"MULTI", false}, {"SET out 2", false}, {"EXEC", false},
 		{"PING", false}, {"XGROUP CREATE in group $ MKSTREAM", true}, {"SPUBLISH in news", false}, {"BITOP NOT {in}c in", true},
 	}
@@ -71,7 +71,7 @@ func TestSlotFilterSelectsDatabases(t *testing.T) {
 	f := slotFilter{table: command.NewTable(nil, command.Families()...), slots: &set, db: 2, targetDB: -1}
 	got, err := f.take(encode("SET in 1, MULTI, SELECT 1, SET out 1, EXEC, MOVE in 3, SELECT 5, DEL out, MULTI, SELECT 0, DEL in, EXEC"))
 	require.NoError(t, err)
-	require.Equal(t, string(encode("SELECT 2, SET in 1, SELECT 1, MOVE in 3, MULTI, SELECT 0, DEL in, EXEC")), string(got))
+	require.Equal(t, string(encode("SELECT 2, SET in 1, SELECT 1, MOVE in 3, SELECT 0, DEL in")), string(got))
 }
 
 // Effects have the original names, such as DEL for an expired key.

@@ -113,7 +113,11 @@ func (in *Input) makeRoom(need int) {
 		bufpool.Put(in.Buf)
 		in.Buf = bufpool.Get(applyBuffer)
 	} else if room > cap(in.Buf) {
-		grown := append(bufpool.Get(max(room, 2*rest)), in.Buf[in.Done:]...)
+		if rest > applyKept { // each smaller step would leave a resident buffer behind
+			room = max(room, applyAhead)
+		}
+		grown := bufpool.Get(max(room, 2*rest))
+		bufpool.Drain(in.Buf[in.Done:], func(piece []byte) { grown = append(grown, piece...) })
 		bufpool.Put(in.Buf)
 		in.Buf = grown
 	} else {
@@ -180,7 +184,7 @@ func IsPingWithText(args [][]byte) bool { return len(args) == 2 && string(args[0
 
 // PassOn appends the commands that have run to the node's own stream, as they came, and reports
 // whether the stream grew. db is the database selected after them. The caller has not left the
-// keyspace since they ran, and still holds their slot locks.
+// keyspace since they ran, and still holds their slot locks. It must not read their bytes again.
 func (in *Input) PassOn(db int) bool {
 	if in.Ran == in.Done {
 		return false
@@ -190,7 +194,7 @@ func (in *Input) PassOn(db int) bool {
 		return false
 	}
 	stream := in.link.repl.Stream
-	stream.AppendRaw(in.Buf[in.Done:in.Ran])
+	stream.MoveRaw(in.Buf[in.Done:in.Ran])
 	stream.SetDB(db)
 	in.Done = in.Ran
 	return true
