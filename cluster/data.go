@@ -5,8 +5,10 @@ import "time"
 // Data is what a node says of the data that it has.
 type Data struct {
 	// Offset is how far it is in the stream of replication: what a primary has given
-	// out, or a replica has applied; 0 for a replica that has no data yet.
+	// out, or a replica has applied or promised to apply; 0 for a replica that has no data yet.
 	Offset int64
+	// Unapplied means that the replica has yet to apply some of the writes up to Offset. One of them may still fail.
+	Unapplied bool
 	// History names the history in which Offset counts: offsets of two histories cannot
 	// be compared.
 	History uint32

@@ -70,6 +70,10 @@ func (m *Machine) tickElection() {
 	if !p.fail && m.failover.manual.stage == manualWaiting {
 		return
 	}
+	if !p.fail && m.failover.manual.stage == manualVoting && m.data.Unapplied { // the queue empties during the pause
+		m.retry()
+		return
+	}
 	if why := m.hindrance(p); why != "" {
 		if why != m.failover.hindrance {
 			m.logf(LogWarning, "Currently unable to failover: %s", why)
@@ -112,6 +116,11 @@ func (m *Machine) defers(p *node) bool {
 	return m.now-m.election.start < 2*m.cfg.NodeTimeout+2*slowest && m.copies().hasNewerRival(p)
 }
 
+// candidate reports whether this node has requested votes, or will as soon as it can.
+func (m *Machine) candidate() bool {
+	return m.election.epoch != 0 || m.failover.manual.stage == manualForced
+}
+
 // counting reports whether a vote that arrives now still counts.
 func (m *Machine) counting() bool {
 	e := &m.election
@@ -143,6 +152,9 @@ func (m *Machine) hindrance(p *node) string {
 	if !m.sync.electable(p) {
 		return "This replica is not in the in-sync set of its master, so it may lack acknowledged writes."
 	}
+	if m.data.Unapplied {
+		return stillApplying
+	}
 	// A manual failover that has not reached the primary's offset yet cannot do so once that primary has failed.
 	requested := m.failover.manual.stage == manualForced || m.failover.manual.stage == manualVoting && !p.fail
 	if requested && !m.dataset.foreign || m.pilot.revives(p) {
@@ -162,6 +174,8 @@ func (m *Machine) hindrance(p *node) string {
 	}
 	return ""
 }
+
+const stillApplying = "This replica is still applying writes that it has acknowledged."
 
 const dataTooOld = "Disconnected from master for longer than allowed. Please check the 'cluster-replica-validity-factor' configuration option."
 
@@ -348,7 +362,8 @@ func (m *Machine) retry() {
 func (m *Machine) win() {
 	e := m.election
 	p := m.nodes[e.wants]
-	if !m.sync.electable(p) || e.epoch < m.self.epoch() { // CLUSTER BUMPEPOCH has overtaken the election
+	overtaken := e.epoch < m.self.epoch() // by CLUSTER BUMPEPOCH
+	if !m.sync.electable(p) || m.data.Unapplied || overtaken {
 		m.election = election{}
 		return
 	}

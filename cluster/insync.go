@@ -10,7 +10,7 @@ import (
 	"clusternode/internal/commit"
 )
 
-// In a synchronous shard, the primary's record has an in-sync set. A write is committed when all members have applied
+// In a synchronous shard, the primary's record has an in-sync set. A write is committed when all members have received
 // it, and only members can be elected. This file is the primary's part: it changes the set, one version at a time, and
 // has the voters confirm each. docs/internals/durability.md explains why that is safe.
 
@@ -19,12 +19,14 @@ type inSyncSet struct {
 	*core
 	inSync
 	departure departure
+	receipts  bool // Durability.Receipts, as it was published
 
 	host interface {
 		ping(n *node)
 		hasSaved(n *node, seq uint64) bool
 		displaced() []string
 		recovering() bool
+		candidate() bool
 		recoveryWaitsFor() string
 		noteRemoval(id, cause string)
 		noteRemovals(next []incarnation)
@@ -93,7 +95,7 @@ func (is *inSyncSet) tick() {
 		is.warnAt = forever
 		is.logf(LogWarning, "Synchronous replication is waiting for %s", waitsFor)
 	}
-	if waitsFor != is.waitsFor || !is.commitRule().Equal(is.rule) {
+	if waitsFor != is.waitsFor || !is.commitRule().Equal(is.rule) || is.allowsReceipts() != is.receipts {
 		is.waitsFor, is.dirty.view = waitsFor, true
 	}
 }

@@ -36,6 +36,13 @@ func (is *inSyncSet) electable(p *node) bool {
 	return !p.rec.sync.on() || holdsData && is.mayReplace(is.incarnation(), p)
 }
 
+// allowsReceipts reports whether this node may acknowledge writes before it has applied them. A candidate may not,
+// because it can win only with an empty queue.
+func (is *inSyncSet) allowsReceipts() bool {
+	p := is.nodes[is.self.rec.Primary]
+	return p != nil && !p.fail && !is.host.candidate() && p.rec.sync.members.has(is.incarnation())
+}
+
 // inheritSet gives a replica that was elected the set of its primary.
 func (is *inSyncSet) inheritSet(p *node, epoch uint64) {
 	is.self.rec.sync.forgetSet()

@@ -449,6 +449,10 @@ func (s *sim) syncTrouble() {
 	case 12, 13:
 		_ = s.failover(n, FailoverMode(s.rand.IntN(2)))
 	case 14:
+		if o.i%2 == 0 {
+			n.server.busyUntil = s.now + time.Duration(s.rand.IntN(5000))*time.Millisecond
+			break
+		}
 		n.lagging = true
 		s.after(time.Duration(s.rand.IntN(2500))*time.Millisecond, func() { n.lagging = false })
 	case 15:

@@ -22,6 +22,11 @@ type simServer struct {
 	commits *commit.Tracker
 	held    []simReply
 
+	queue     []simEntry    // acknowledged by receipts, and not applied
+	busyUntil time.Duration // the applier runs a slow command until then
+	failsNext bool          // the next writes from the queue fail
+	diverged  bool
+
 	offered   *simServer // the last primary to offer a snapshot
 	offeredAt time.Duration
 }
@@ -82,6 +87,11 @@ func (s *sim) dataOf(v *simServer) Data {
 		d.Synced, d.FromPrimary = v.synced, v.link != nil && !d.Loading && v.follows == v.n.view.MyPrimaryID()
 		if d.Silence = time.Hour; d.FromPrimary { // any validity factor is exceeded at once
 			d.Silence = 0
+		}
+		d.Diverged = v.diverged
+		if len(v.queue) > 0 {
+			d.Offset += int64(len(v.queue))
+			d.History, d.Unapplied = v.id, true
 		}
 		if v.broken {
 			d.Offset = 0
@@ -167,7 +177,7 @@ func (v *simServer) disconnect() {
 // followView changes the server's role to that of the view.
 func (s *sim) followView(v *simServer) {
 	primary := v.n.view.MyPrimaryID()
-	if primary == v.follows {
+	if primary == v.follows || len(v.queue) > 0 {
 		return
 	}
 	v.disconnect()
@@ -182,9 +192,10 @@ func (s *sim) followView(v *simServer) {
 
 // replicate is one step of a replica.
 func (s *sim) replicate(v *simServer) {
+	s.applyQueue(v)
 	l := v.link
 	switch {
-	case v.follows == "":
+	case v.follows == "", l == nil && len(v.queue) > 0:
 	case l == nil:
 		s.connect(v)
 	case l.to.n.m == nil || l.to != l.to.n.server || l.to.id != l.id || l.to.follows != "" || l.member != v.n.view.Durability().Name:
@@ -209,7 +220,7 @@ func (s *sim) connect(v *simServer) {
 		return
 	}
 	h, member := v.lastHistory(), v.n.view.Durability().Name
-	partial := len(v.log) > 0 && (h == to.id || h == to.id2 && len(v.log) <= to.second) && len(v.log) <= len(to.log)
+	partial := !v.diverged && len(v.log) > 0 && (h == to.id || h == to.id2 && len(v.log) <= to.second) && len(v.log) <= len(to.log)
 	if (!partial || v.n.view.RefusesPrimary()) && !s.admitsSnapshot(v, to) {
 		return
 	}
@@ -228,18 +239,26 @@ func (s *sim) receive(v *simServer, l *simLink) {
 		v.load(l.snapshot)
 		s.checkLastCopies(v, before)
 		v.id, l.loadedAt = l.id, 0
+		v.diverged = false
 		if f := v.n.files; f != nil {
 			f.baseAt = s.now + time.Duration(s.rand.IntN(4000))*time.Millisecond
 		}
 	}
 	v.synced = true
-	rest := l.to.log[len(v.log):]
+	rest := l.to.log[len(v.log)+len(v.queue):]
 	for _, e := range rest[:len(rest)-s.rand.IntN(2)*s.rand.IntN(len(rest)+1)] {
-		v.append(e.key, e.value)
+		if s.now >= v.busyUntil {
+			v.append(e.key, e.value)
+		} else if v.n.view.Durability().Receipts && v.follows == v.n.view.MyPrimaryID() && len(v.queue) < simQueueLimit {
+			v.queue = append(v.queue, e)
+		}
 	}
-	offset := v.end()
+	if v.diverged {
+		return
+	}
+	applied, offset := v.end(), v.end()+int64(len(v.queue))
 	s.after(s.delay()/4, func() {
-		if p := l.to.n; p.m != nil && p.server == l.to && !s.apart(v.n, p) && s.now >= p.paused && l.acks.Acknowledge(offset) {
+		if p := l.to.n; p.m != nil && p.server == l.to && !s.apart(v.n, p) && s.now >= p.paused && l.acks.Receipt(applied, offset) {
 			s.release(l.to)
 		}
 	})

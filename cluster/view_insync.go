@@ -10,6 +10,9 @@ type Durability struct {
 	Replicas []string
 	// Member reports whether this node is in the set, since it last started.
 	Member bool
+	// Receipts reports whether this replica may acknowledge writes before it has applied them. After publishing a view
+	// that ends this, call SetData before the next message is handled.
+	Receipts bool
 	// WaitsFor is what keeps a primary from serving or from changing its mode, or "".
 	WaitsFor string
 	// Name identifies this run of the node in the replication handshake.
@@ -43,5 +46,7 @@ func (is *inSyncSet) viewDurability(v *View) {
 	for _, i := range withoutID(s.members.all(), primary) {
 		d.Replicas = append(d.Replicas, i.id)
 	}
+	is.receipts = is.allowsReceipts()
+	d.Receipts = is.receipts
 	v.durability, v.rule = d, is.rule
 }

@@ -194,8 +194,8 @@ type Ctx struct {
 	Wait Wait
 	// GaveUp is set by GiveUp and cleared by the worker.
 	GaveUp bool
-	// Backlog is set if the client writes faster than an index follows. The worker clears it, and
-	// makes the client's next command wait for it.
+	// Backlog is set if the client writes faster than an index or an in-sync replica follows. The
+	// worker clears it, and makes the client's next command wait for it.
 	Backlog keyspace.Backlog
 
 	// Effects collects the commands that represent this command's writes in the replication stream.

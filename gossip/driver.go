@@ -193,6 +193,7 @@ func (d *driver) close() {
 func (d *driver) run() {
 	defer d.ticker.Stop()
 	for {
+		receipts := d.allowsReceipts()
 		inbox, ticks := d.inbox, d.ticker.C
 		if d.held != nil {
 			inbox, ticks = nil, nil
@@ -218,6 +219,9 @@ func (d *driver) run() {
 			return
 		}
 		err := d.execute()
+		if receipts && !d.allowsReceipts() { // a candidate must know of its last receipt before it counts votes
+			d.setData(clock())
+		}
 		d.saveShared()
 		answer(d.waiting, err)
 		clear(d.waiting)
@@ -252,15 +256,25 @@ func (d *driver) drain() {
 	}
 }
 
+func (d *driver) allowsReceipts() bool {
+	v := d.view.Load()
+	return v != nil && v.Durability().Receipts
+}
+
+func (d *driver) setData(now time.Duration) {
+	if d.cfg.Data == nil {
+		return
+	}
+	data := d.cfg.Data()
+	if d.writing != nil {
+		data.DiskWait = max(data.DiskWait, now-d.writing.began)
+	}
+	d.machine.SetData(data)
+}
+
 func (d *driver) tick(now time.Duration) {
 	d.tellAuthentication()
-	if d.cfg.Data != nil {
-		data := d.cfg.Data()
-		if d.writing != nil {
-			data.DiskWait = max(data.DiskWait, now-d.writing.began)
-		}
-		d.machine.SetData(data)
-	}
+	d.setData(now)
 	if d.cfg.Usage != nil && d.cfg.Cluster.Autopilot.Mode != cluster.AutopilotOff {
 		d.machine.SetUsage(d.cfg.Usage())
 	}

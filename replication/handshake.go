@@ -261,3 +261,9 @@ func AppendAck(b []byte, offset, fack int64) []byte {
 	}
 	return netx.AppendCommand(b, words...)
 }
+
+// AppendReceipt appends the acknowledgement of an in-sync replica that has received more than it
+// has applied. A primary that does not know RACK ignores it, and waits for the applied offset.
+func AppendReceipt(b []byte, applied, received int64) []byte {
+	return netx.AppendCommand(b, "REPLCONF", "ACK", strconv.FormatInt(applied, 10), "RACK", strconv.FormatInt(received, 10))
+}

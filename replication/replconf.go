@@ -27,6 +27,7 @@ type Replconf struct {
 	ExcludeFunctions bool // and without functions
 
 	Ack, FAck int64 // the greatest offsets acknowledged: applied, and safe on disk
+	RAck      int64 // the greatest offset of a receipt; see AppendReceipt
 
 	valkeyMajor int  // from version; 0 if it was not sent
 	redisRDB    bool // capa redis-rdb
@@ -138,7 +139,7 @@ func (r *Replconf) Parse(args [][]byte, replica bool) (do ReplconfAction, errTex
 	return ReplconfReply, ""
 }
 
-// ack takes an offset, and what is on disk behind it.
+// ack takes an offset, and the optional FACK or RACK behind it.
 func (r *Replconf) ack(args [][]byte, replica bool) ReplconfAction {
 	offset, ok := resp.ParseInt(args[0])
 	if !replica || !ok {
@@ -150,6 +151,12 @@ func (r *Replconf) ack(args [][]byte, replica bool) ReplconfAction {
 			return ReplconfSilent
 		}
 		r.FAck = max(r.FAck, offset)
+	}
+	if len(args) > 2 && strings.EqualFold(string(args[1]), "rack") {
+		if offset, ok = resp.ParseInt(args[2]); !ok {
+			return ReplconfSilent
+		}
+		r.RAck = max(r.RAck, offset)
 	}
 	return ReplconfAcked
 }

@@ -84,8 +84,9 @@ func (b *bus) apply() {
 // clusterData is what the node tells the cluster of its data.
 func (s *Server) clusterData() cluster.Data {
 	loading := !s.life.isLoaded() || denial(s.denials.Load())&denyLoading != 0 // first: the end of a load changes ID and offset
+	promised := s.repl.link.Promised()                                         // before the offset and the divergence, which the queued commands change
 	id := s.repl.Identity()
-	d := cluster.Data{Offset: s.repl.Stream.Offset(), Loading: loading, Edited: s.repl.link.Edited()}
+	d := cluster.Data{Offset: max(s.repl.Stream.Offset(), promised), Unapplied: promised != 0, Loading: loading, Edited: s.repl.link.Edited()}
 	d.History, d.Next, d.Previous = historyOf(lastWrittenID(id, d.Offset)), historyOf(id.ID), historyOf(id.ID2)
 	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()
 	if !s.repl.Replica.Load() {

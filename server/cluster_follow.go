@@ -34,6 +34,9 @@ func (s *Server) followTopology() {
 			s.bus.WarnIfOpen() // CONFIG SET and several ACL commands can change it
 		case <-s.bus.topology:
 			s.noteGainedSlots(owned)
+			if !s.busReplica() { // the role is read again after this wait
+				s.repl.link.AwaitApplied(nil)
+			}
 			if s.busReplica() {
 				_, _, follows := s.repl.link.Primary()
 				if host, port := s.bus.PrimaryAddress(follows); port != 0 {

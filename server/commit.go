@@ -10,7 +10,7 @@ import (
 	"clusternode/slots"
 )
 
-// With cluster-durability sync, the reply barrier also holds output until the in-sync replicas have applied the
+// With cluster-durability sync, the reply barrier also holds output until the in-sync replicas have received the
 // writes that it may reveal. By default that is everything in the stream. A worker lowers that for the commands
 // that it has seen run: a read needs only its own slot, and a command without data needs nothing.
 
@@ -21,11 +21,25 @@ const maxUncommitted = 16 << 20
 
 // commitNeeds is a worker's record of what its effects and replies concern.
 type commitNeeds struct {
-	wrote    []slots.Slot // of the effects that are not in the stream yet
-	wroteAll bool
+	wrote     []slots.Slot // of the effects that are not in the stream yet
+	wroteAll  bool
+	cost      commit.Cost // of those effects, measured only while a replica has a queue
+	costUntil int64       // the time up to which cost is measured
 
 	exactFor *conn // the replies in the buffer need only offset; nil: they need everything
 	offset   int64
+}
+
+// slowWrite is the duration from which a write's time counts toward its cost. The size limits the number of faster ones.
+const slowWrite = 100 * time.Microsecond
+
+// measure records a write, after which the effects have a size. began may be the start of its batch or script.
+func (n *commitNeeds) measure(size int, began, now int64) {
+	if took := time.Duration(now - max(began, n.costUntil)); took >= slowWrite {
+		n.cost.Time += took
+	}
+	n.cost.Bytes = int64(size)
+	n.costUntil = now
 }
 
 // applyCommitRule puts the cluster's rule into effect. The driver of the bus calls it.
@@ -64,6 +78,9 @@ func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
 	}
 	// The commands of a transaction or a script are noted one by one.
 	wraps := spec == w.s.specs.exec || runsScript(spec)
+	if wrote && !wraps && t.Queuing() {
+		n.measure(w.cx.Effects.Size(), w.last, w.s.sinceStart())
+	}
 	keyed := !wraps && len(w.cx.Keys) > 0 && !spec.Blocks && spec.Lock != command.LockScan && spec.Lock != command.LockGate && spec.Roams == nil &&
 		(spec.Links == nil || w.cx.Env.Cluster != nil)
 	switch {
@@ -85,6 +102,7 @@ func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
 }
 
 // noteAppended records the offset of the worker's effects for readers of their slots, which are still locked.
+// It also slows the client down if its tenant fills the queue of a replica.
 func (w *worker) noteAppended(offset int64) {
 	n, t := &w.repl.needs, w.s.repl.Commits
 	if t.Synchronous() {
@@ -95,6 +113,13 @@ func (w *worker) noteAppended(offset int64) {
 			t.WroteAll(offset)
 		}
 	}
+	if n.cost.Bytes > 0 && w.current != nil {
+		account, limit := int(slots.TenantOf(w.current.DB)), commit.QueueLimit(w.s.lim.maxMemory.Load())
+		if resume := t.Charge(account, n.cost, offset, limit); resume != nil {
+			w.cx.Backlog = resume
+		}
+	}
+	n.cost = commit.Cost{}
 	if n.wrote, n.wroteAll, n.exactFor = n.wrote[:0], false, nil; cap(n.wrote) > keptArgs {
 		n.wrote = nil
 	}
@@ -151,11 +176,12 @@ func (w *worker) watchCommit(c *conn) {
 	}
 }
 
-// awaitCommit waits until everything in the stream is committed, and reports whether that happened in time.
+// awaitCommit waits until everything in the stream is committed, and applied by the in-sync replicas. It reports
+// whether that happened in time.
 func (s *Server) awaitCommit(end time.Time) bool {
 	t := s.repl.Commits
 	losses, offset := t.Losses(), s.repl.Stream.Offset()
-	for s.repl.Stream.Wake(); t.Offset() < offset; time.Sleep(200 * time.Microsecond) {
+	for s.repl.Stream.Wake(); t.Offset() != commit.All && t.Committed() < offset; time.Sleep(200 * time.Microsecond) {
 		if time.Now().After(end) || s.ending() {
 			return false
 		}

@@ -75,7 +75,7 @@ func TestRepliesWaitForTheirCommit(t *testing.T) {
 				require.NotContains(t, writer.read(), "-")
 			}
 			require.NotEqual(t, `$"0"`, reader.read())
-			require.Equal(t, r.do("DBSIZE"), counter.read())
+			poll.Equal(t, counter.read(), func() string { return r.do("DBSIZE") }, "the keys of the replica")
 		})
 	}
 }

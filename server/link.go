@@ -51,6 +51,10 @@ func (s *Server) followsClient(c *conn) bool {
 // follow makes the node a replica of a primary. If it is that already, nothing
 // happens. why is for the log.
 func (s *Server) follow(host string, port int, why string) {
+	if h, p, _ := s.repl.link.Primary(); p == port && strings.EqualFold(h, host) {
+		return
+	}
+	s.repl.link.PrepareLeave()
 	s.ks.Gate(func() {
 		if s.followLocked(host, port) && why != "" {
 			s.log.Notice("REPLICAOF %s:%d enabled (%s)", host, port, why)
@@ -81,6 +85,7 @@ func (s *Server) followLocked(host string, port int) bool {
 // followNobody makes the node a primary, which goes on with its data under a
 // history of its own. why is for the log.
 func (s *Server) followNobody(why string) {
+	s.repl.link.PrepareLeave()
 	s.ks.Gate(func() {
 		if s.followNobodyLocked() && why != "" {
 			s.log.Notice("MASTER MODE enabled (%s)", why)

@@ -156,6 +156,10 @@ func (run *shutdownRun) prepare() error {
 		return err
 	}
 	s.pause.Hold(pausing.ForShutdown)
+	keepsData := run.saves() || s.cfg.Bool("appendonly")
+	if keepsData && !s.repl.link.AwaitApplied(run.abort) { // the pause prevents further receipts
+		return errShutdownAborted
+	}
 	s.ks.Gate(func() {}) // what was under way is in the stream now, and nothing follows
 	if s.scripting.abandoned.Load() {
 		return nil // the node is closing already

@@ -19,6 +19,9 @@ func (s *Server) initLink() {
 		ServedElsewhere: s.servedElsewhere,
 		BeforeFullSync:  func(ctx context.Context) { s.repl.archive.AwaitLastSegment(ctx) },
 		LeftShard:       func() bool { return s.bus != nil && s.bus.node.View().HasForeignData() },
+		AllowsReceipts: func() bool {
+			return s.bus != nil && s.bus.node.View().Durability().Receipts && !s.aof.SyncsEachWrite() && s.life.watchdog.Stall() == ""
+		},
 		Leading: func() bool {
 			if s.repl.primary.ReplicaCount() == 0 { // first, because a node that is starting has no view
 				return false

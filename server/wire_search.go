@@ -16,7 +16,7 @@ func newSearch(s *Server) *search.Service {
 	})
 }
 
-// postAfterBacklog posts a message when an index has caught up, or is closed.
+// postAfterBacklog posts a message when an index or a replica has caught up, or is closed.
 func postAfterBacklog(backlog keyspace.Backlog, owner connOwner, m message) {
 	<-backlog
 	owner.post(m)

@@ -21,6 +21,11 @@ func (a *AOF) Covers(offset int64) bool {
 	return a.cleared.Load() >= offset
 }
 
+// SyncsEachWrite reports whether the AOF is on, with appendfsync always.
+func (a *AOF) SyncsEachWrite() bool {
+	return a.Current() != nil && syncPolicy(a.settings.sync.Load()) == syncAlways
+}
+
 // RequestSync starts an fsync of the stream up to its current end, whatever appendfsync says, and returns that offset.
 func (a *AOF) RequestSync() (offset int64) {
 	offset = a.repl.Stream.Offset()

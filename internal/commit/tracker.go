@@ -67,18 +67,24 @@ type Tracker struct {
 	synchronous atomic.Bool
 	offset      atomic.Int64
 	losses      atomic.Uint32
+	queuing     atomic.Bool
 	writes
 
 	mu        sync.Mutex
 	rule      Rule
 	committed int64 // the commit offset, unless the rule is open
-	final     int64 // the commit offset at the last demotion
+	applied   int64 // like committed, but without receipts
+	final     int64 // the result of Committed at the last demotion
 	replicas  map[string]*replica
+
+	queueStart int64            // the lowest applied offset of the replicas with a queue, or All
+	accounts   map[int]*account // see queue.go
 }
 
 type replica struct {
 	link     *Link // nil: not connected
-	acked    int64 // on that link
+	acked    int64 // on that link, including receipts
+	applied  int64 // on that link
 	required bool
 	joinedAt int64 // the stream's offset when it became required, or connected after that
 
@@ -117,7 +123,9 @@ func (t *lagTrend) observe(now time.Duration, acked, lag int64) {
 
 // NewTracker returns the tracker of a node without synchronous replication. end returns the offset of its stream.
 func NewTracker(end func() int64) *Tracker {
-	t := &Tracker{end: end, committed: Unknown, final: All, replicas: map[string]*replica{}}
+	t := &Tracker{end: end, committed: Unknown, applied: Unknown, final: All, queueStart: All}
+	t.replicas = map[string]*replica{}
+	t.accounts = map[int]*account{}
 	t.offset.Store(All)
 	return t
 }
@@ -128,14 +136,23 @@ func (t *Tracker) Synchronous() bool { return t.synchronous.Load() }
 // Offset is the commit offset. Read it after the stream offset that is compared with it, and before Losses.
 func (t *Tracker) Offset() int64 { return t.offset.Load() }
 
-// Committed is like Offset, but after a demotion it stays where the node's time as a primary ended.
+// Committed is the part of Offset that the replicas have also applied. Unlike a receipt, it is never inside a
+// transaction. After a demotion, it stays where the node's time as a primary ended.
 func (t *Tracker) Committed() int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.rule.Primary {
-		return t.Offset()
+		return t.appliedOffset()
 	}
 	return t.final
+}
+
+// appliedOffset is Offset without receipts. The caller holds mu.
+func (t *Tracker) appliedOffset() int64 {
+	if t.rule.open() {
+		return All
+	}
+	return t.applied
 }
 
 // Losses counts the demotions that may have discarded writes. A reply that needs a commit must be dropped if the
@@ -161,7 +178,11 @@ func (t *Tracker) Apply(r Rule, paused bool) bool {
 		if was.Synchronous && !(paused && t.Offset() >= t.end()) {
 			t.losses.Add(1)
 		}
-		t.final, t.committed = t.Offset(), Unknown
+		t.final = t.appliedOffset()
+		if paused && t.Offset() >= t.end() { // the successor has applied it all, but may not have said so
+			t.final = t.Offset()
+		}
+		t.committed, t.applied = Unknown, Unknown
 		clear(t.replicas)
 	}
 	t.rule = r
@@ -174,7 +195,7 @@ func (t *Tracker) Apply(r Rule, paused bool) bool {
 	t.synchronous.Store(r.Synchronous)
 	end := t.end()
 	if was.Primary && was.open() {
-		t.committed = end
+		t.committed, t.applied = end, end
 	}
 	t.require(end)
 	t.advance()
@@ -197,20 +218,23 @@ func (t *Tracker) require(end int64) {
 
 func (t *Tracker) replica(name string) *replica {
 	if t.replicas[name] == nil {
-		t.replicas[name] = &replica{acked: Unknown}
+		t.replicas[name] = &replica{acked: Unknown, applied: Unknown}
 	}
 	return t.replicas[name]
 }
 
 // advance publishes the commit offset, and reports whether it has changed.
 func (t *Tracker) advance() bool {
-	offset := int64(All)
+	t.settleAccounts()
+	offset, applied := int64(All), int64(All)
 	if !t.rule.open() {
 		for _, name := range t.rule.Replicas {
 			offset = min(offset, t.replicas[name].acked)
+			applied = min(applied, t.replicas[name].applied)
 		}
 		if !t.rule.Unconfirmed {
 			t.committed = max(t.committed, offset)
+			t.applied = max(t.applied, applied)
 		}
 		offset = t.committed
 	}
@@ -232,12 +256,17 @@ func (t *Tracker) Connect(name string) *Link {
 	}
 	p := t.replica(name)
 	p.link, p.acked, p.joinedAt = &Link{t, name}, Unknown, t.end()
+	p.applied = Unknown
 	p.trend = lagTrend{acked: Unknown}
+	t.settleAccounts()
 	return p.link
 }
 
 // Acknowledge records that the replica has applied the stream up to offset. It reports whether the commit offset has advanced.
-func (l *Link) Acknowledge(offset int64) bool {
+func (l *Link) Acknowledge(offset int64) bool { return l.Receipt(offset, offset) }
+
+// Receipt is Acknowledge for a replica that has queued the stream from applied up to offset, and will apply it.
+func (l *Link) Receipt(applied, offset int64) bool {
 	if l == nil {
 		return false
 	}
@@ -248,6 +277,7 @@ func (l *Link) Acknowledge(offset int64) bool {
 		return false
 	}
 	p.acked = max(p.acked, offset)
+	p.applied = max(p.applied, min(applied, offset))
 	return p.required && l.t.advance()
 }
 
@@ -262,6 +292,7 @@ func (l *Link) Close() {
 	case p == nil || p.link != l:
 	case p.required:
 		p.link = nil
+		l.t.settleAccounts()
 	default:
 		delete(l.t.replicas, l.name)
 	}

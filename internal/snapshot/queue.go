@@ -241,8 +241,9 @@ func (s *Service) TransferWaits() bool {
 // being taken or asked for; else it waits for its turn. The world is stopped.
 func (s *Service) saveNowUnderGate(r *FileRequest) {
 	t := &s.snaps
+	applied := s.replica == nil || s.replica.Promised() == 0
 	t.mu.Lock()
-	free := !t.working && !t.stopped && ended(t.last)
+	free := applied && !t.working && !t.stopped && ended(t.last)
 	t.working = t.working || free
 	t.mu.Unlock()
 	if !free {
@@ -280,6 +281,9 @@ func (s *Service) takeSnapshots() {
 		t.mu.Unlock()
 		if last != nil {
 			<-last
+		}
+		if s.replica != nil {
+			s.replica.AwaitApplied(s.stopping)
 		}
 		var run *snapshotRun
 		s.ks.Gate(func() { run = s.beginSnapshot() })

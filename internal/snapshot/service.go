@@ -68,12 +68,23 @@ type Options struct {
 	Persisted func()
 	// TenantPolicy returns the eviction policy of a tenant's database. Only a keyspace with tenants needs it.
 	TenantPolicy func(db int) string
+	// Replica may be nil.
+	Replica Replica
+}
+
+// Replica is the node's link to its primary. A snapshot must include the writes that it has acknowledged.
+type Replica interface {
+	// Promised is 0 unless some of those writes have not been applied.
+	Promised() int64
+	// AwaitApplied waits until they have been, or until cancel is closed.
+	AwaitApplied(cancel <-chan struct{}) bool
 }
 
 // Service takes the snapshots of one keyspace, and saves and loads its RDB files.
 type Service struct {
 	// Constant after New.
 	persisted func()
+	replica   Replica
 	ks        *keyspace.Keyspace
 	cfg       *config.Config
 	log       *redislog.Logger
@@ -97,7 +108,7 @@ type Service struct {
 func New(o Options) *Service {
 	s := &Service{
 		ks: o.Keyspace, persisted: o.Persisted, cfg: o.Config, log: o.Log, fs: o.FS, repl: o.Repl, settings: o.Settings, debug: o.Debug,
-		host: o.Host, tasks: o.Tasks, stopping: o.Stopping, tenantPolicy: o.TenantPolicy, indexes: noIndexes{},
+		host: o.Host, tasks: o.Tasks, stopping: o.Stopping, tenantPolicy: o.TenantPolicy, indexes: noIndexes{}, replica: o.Replica,
 	}
 	s.bindSaving(o.Config, o.Started)
 	return s

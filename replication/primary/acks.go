@@ -231,6 +231,13 @@ func (p *Primary) Acknowledged(r *Replica, offset, fsynced int64) {
 	}
 }
 
+// Received notes a replica's receipt, after Acknowledged. It counts for the commit offset, but not for WAIT.
+func (p *Primary) Received(r *Replica, offset int64) {
+	if applied := r.acked.Load(); offset > applied && r.commits.Receipt(applied, offset) {
+		p.host.BarrierAdvanced()
+	}
+}
+
 // AskAcks appends REPLCONF GETACK to the stream, unless one was appended at or after offset from. It reports whether it
 // did; the caller then wakes the stream's readers. The caller keeps the gate out.
 func (p *Primary) AskAcks(from int64) bool {

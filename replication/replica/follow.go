@@ -31,6 +31,8 @@ type follower struct {
 	// over: it changes nothing any more. Set under the gate, so that whoever has
 	// entered the keyspace and finds it unset may go on until it leaves.
 	over atomic.Bool
+	// leaving means that it will soon be over, and sends no more receipts.
+	leaving atomic.Bool
 
 	retryFactor int    // see backoff.go; only run uses it
 	failures    int    // attempts since the stream last flowed; likewise
@@ -244,14 +246,15 @@ func (f *follower) connected() {
 func (f *follower) apply(wire *replication.Wire, acks bool) {
 	in := f.newInput(wire)
 	a := f.link.node.NewApplier(in, wire.Conn())
+	f.link.input.Store(in)
+	defer in.retire() // after a protocol error has been recorded
 	if acks {
 		ended := make(chan struct{})
 		defer close(ended)
 		member := f.member
 		f.link.tasks.Go(func() { in.acknowledge(member, ended) })
 	}
-	err := in.run(a)
-	a.Close()
+	err := in.runToEnd(a)
 	l := f.link
 	f.during(func() {
 		switch {

@@ -27,6 +27,10 @@ func (f *follower) fail(cause string, passes State) {
 func (l *Link) Health() health.Link {
 	state := l.State()
 	h := health.Link{Up: state == Connected, Syncing: state >= Connect, Diverged: l.Diverged()}
+	if in := l.input.Load(); in.promised() != 0 {
+		queue := in.ahead.state()
+		h.QueueFull = queue.limit > 0 && queue.size >= queue.limit
+	}
 	verified := l.verifier.Status()
 	h.Mismatch, h.Unverified = verified.Mismatch, verified.Overdue
 	if last := l.failure.Load(); last != nil && state < last.passes {

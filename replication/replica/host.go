@@ -44,6 +44,9 @@ type Options struct {
 	Leading func() bool
 	// BeforeFullSync may wait briefly for readers of the stream, which a full resynchronization discards. It may be nil.
 	BeforeFullSync func(context.Context)
+	// AllowsReceipts reports whether the node may acknowledge writes before it has applied them. It must not wait.
+	// It may be nil.
+	AllowsReceipts func() bool
 }
 
 // Host is what a Link needs from the server to connect and to report its progress.

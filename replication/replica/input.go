@@ -28,8 +28,10 @@ type Input struct {
 	wire *replication.Wire // nil: a file is read
 	over *atomic.Bool      // nothing may be changed any more; see follower.over
 
-	origin origin
-	ahead  readAhead // what has arrived during a client pause
+	origin   origin
+	ahead    readAhead // shared with the receiver
+	receipts receipts  // likewise
+	offset   int64     // the replication offset of the end of Buf
 
 	ackDue     bool      // the primary wants to know how far the node is
 	toldOfDisk time.Time // when the log heard last that saving fails
@@ -48,7 +50,11 @@ const (
 var ErrProtocol = errors.New("the primary sent data that is not a command")
 
 func (f *follower) newInput(wire *replication.Wire) *Input {
-	return &Input{link: f.link, f: f, wire: wire, origin: f.origin, over: &f.over, Buf: make([]byte, 0, applyBuffer)}
+	in := &Input{link: f.link, f: f, wire: wire, origin: f.origin, over: &f.over, Buf: make([]byte, 0, applyBuffer)}
+	in.offset = f.link.repl.Stream.Offset()
+	in.ahead = readAhead{wire: wire, received: in.sendReceipt, end: in.offset}
+	in.ahead.changed.L = &in.ahead.mu
+	return in
 }
 
 // NewFileInput returns an Input that the caller fills from an append-only file.
@@ -64,35 +70,52 @@ func (in *Input) Over() bool { return in.over.Load() }
 // RequestAck sends REPLCONF ACK once the commands that have arrived are applied.
 func (in *Input) RequestAck() { in.ackDue = in.f != nil }
 
-// PublishUnapplied updates slave_read_repl_offset.
-func (in *Input) PublishUnapplied() {
-	in.link.unapplied.Store(int64(len(in.Buf)-in.Done) + in.ahead.size)
-}
+// PublishUnapplied updates slave_read_repl_offset. Link.Stats adds the queue to it.
+func (in *Input) PublishUnapplied() { in.link.unapplied.Store(int64(len(in.Buf) - in.Done)) }
 
 // ClearUnapplied resets it to the applied offset when the input ends.
 func (in *Input) ClearUnapplied() { in.link.unapplied.Store(0) }
 
-// run reads and applies until the connection ends, and returns why.
+// runToEnd reads and applies until the connection ends, and returns why. If an applier ends before it has honored all
+// receipts, as after CLIENT KILL, another one takes its place.
+func (in *Input) runToEnd(a Applier) error {
+	for {
+		err := in.run(a)
+		in.stopReceipts()
+		a.Close()
+		if in.promised() == 0 || in.f.ctx.Err() != nil || errors.Is(err, ErrProtocol) {
+			return err
+		}
+		_ = in.wire.Conn().Close() // the next run ends with the queue
+		in.Ran, in.Parsed = in.Done, in.Done
+		a = in.link.node.NewApplier(in, in.wire.Conn())
+	}
+}
+
+// run reads and applies until the connection or the applier ends, and returns why.
 func (in *Input) run(a Applier) error {
+	if len(in.Buf) > 0 { // left by the previous applier
+		if err := in.applyBuffered(a, 0); err != nil {
+			return err
+		}
+	}
 	for {
 		in.makeRoom(a.Need())
-		n, err := in.ahead.read(in.wire, in.Buf[len(in.Buf):cap(in.Buf)])
+		n, err := in.ahead.read(in.Buf[len(in.Buf):cap(in.Buf)])
 		if err != nil {
 			return err
 		}
 		in.Buf = in.Buf[:len(in.Buf)+n]
-		for again := true; again; {
-			if err := in.awaitPause(); err != nil {
-				return err
-			}
-			if again, err = a.Apply(n); err != nil {
-				return err
-			}
-			if in.origin.needed {
-				in.identify()
-				again = true
-			}
-			n = 0
+		in.offset += int64(n)
+		in.PublishUnapplied()
+		if in.link.node.Synchronous() {
+			in.watch()
+		}
+		if err := in.applyBuffered(a, n); err != nil {
+			return err
+		}
+		if n < shortRead && in.ahead.state().size == 0 {
+			in.receipts.caughtUp.Store(true)
 		}
 		if in.ackDue || in.link.node.Synchronous() {
 			in.ackDue = false
@@ -103,6 +126,24 @@ func (in *Input) run(a Applier) error {
 			}
 		}
 	}
+}
+
+// applyBuffered applies all complete commands in the buffer, of which n bytes are new.
+func (in *Input) applyBuffered(a Applier, n int) (err error) {
+	for again := true; again; n = 0 {
+		if err := in.awaitPause(); err != nil {
+			return err
+		}
+		if again, err = a.Apply(n); err != nil {
+			return err
+		}
+		if in.origin.needed {
+			in.identify()
+			again = true
+		}
+	}
+	in.receipts.applied.Store(in.offset)
+	return nil
 }
 
 // makeRoom moves what is not done to the front, and makes room for a read.
@@ -135,20 +176,21 @@ func (in *Input) awaitPause() error {
 		return nil
 	}
 	limit := int64(maxReadAhead)
-	if maxMemory := in.link.cfg.Int("maxmemory"); maxMemory > 0 {
+	if maxMemory := in.link.maxMemory.Load(); maxMemory > 0 {
 		limit = min(limit, maxMemory)
 	}
-	for {
-		in.PublishUnapplied()
+	for !in.overridesPause() {
+		in.ahead.start(limit)
 		select {
-		case r := <-in.ahead.receive(in.wire, limit):
-			in.ahead.keep(r)
+		case <-time.After(receiptPeriod):
 		case <-ends:
+			in.ahead.start(0)
 			return nil
 		case <-in.f.ctx.Done():
 			return ErrHalted
 		}
 	}
+	return nil
 }
 
 // onlyPings reports whether the bytes are PINGs, of which the last may be incomplete. They change no data. A paused

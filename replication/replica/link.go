@@ -65,6 +65,12 @@ type Link struct {
 	// replica-ignore-disk-write-errors and propagation-error-behavior; constant.
 	ignoresDisk, minds config.Var
 
+	// For receipts.go.
+	maxMemory      config.Var            // constant after Init
+	allowsReceipts func() bool           // constant after Init
+	input          atomic.Pointer[Input] // of the current connection, or nil
+	awaited        atomic.Int32          // the calls of AwaitApplied that are waiting
+
 	// For retain.go; constant after Init.
 	retained        *retained.Store
 	servedElsewhere func() bool
@@ -128,6 +134,8 @@ func (l *Link) Init(o Options) {
 	l.servedElsewhere = o.ServedElsewhere
 	l.leftShard = o.LeftShard
 	l.beforeFullSync = o.BeforeFullSync
+	l.maxMemory = l.cfg.Var("maxmemory")
+	l.allowsReceipts = func() bool { return o.AllowsReceipts != nil && o.AllowsReceipts() }
 	l.loadMarker()
 	l.verifier = l.newVerifier(o.Leading)
 	l.RetryEvery = time.Second // as Redis

@@ -37,6 +37,10 @@ func (l *Link) Stats() (v Stats) {
 	}
 	v.Offset = l.repl.Stream.Offset()
 	v.ReadOffset = v.Offset + l.unapplied.Load()
+	if in := l.input.Load(); in != nil {
+		queue := in.ahead.state()
+		v.ReadOffset = max(v.Offset, min(v.ReadOffset+queue.size, queue.end))
+	}
 	if v.State == Sync {
 		v.Syncing = true
 		v.SyncTotal, v.SyncRead = max(l.sync.size.Load(), 0), l.sync.read.Load()

@@ -35,6 +35,7 @@ const (
 	Unverified       Kind = "replica-unverified"
 	LacksType        Kind = "replica-lacks-type"
 	NotInSync        Kind = "replica-not-in-sync"
+	QueueFull        Kind = "replica-queue-full"
 	SingleCopy       Kind = "single-copy"
 	NoFailover       Kind = "no-automatic-failover"
 	Credentials      Kind = "replication-credentials"
@@ -161,6 +162,7 @@ var Catalog = []State{
 	{Kind: Diverged, Alert: "ClusternodeReplicaDiverged"},
 	{Kind: Mismatch, Alert: "ClusternodeReplicaMismatch"},
 	{Kind: Unverified, Warning: true, Alert: WarningAlert},
+	{Kind: QueueFull, Warning: true, Alert: WarningAlert},
 	{Kind: KeepsData, Alert: ProblemAlert},
 	{Kind: LacksType, Alert: ProblemAlert},
 	{Kind: NotInSync, Warning: true, Alert: "ClusternodeReplicaNotInSync"},

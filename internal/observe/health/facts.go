@@ -68,6 +68,7 @@ type Link struct {
 	Refusal  string // why it keeps its data instead of taking a snapshot
 
 	FarBehind  bool // it lacks too much of the stream to be ready
+	QueueFull  bool // it cannot acknowledge more writes until it has applied some
 	Mismatch   bool // the last verification found a difference
 	Unverified bool // scheduled verifications do not finish
 }

@@ -167,6 +167,8 @@ func (f *Facts) judgeReplica(l *findings) {
 			"Remove the cause that its log names. Then start a full resynchronization:", link.Diverged)
 	case link.Up && f.Synchronous && !f.InSync:
 		l.add(NotInSync, "", "is not in the in-sync set of its shard, so it cannot be elected. It joins when it has caught up. If this lasts, check its CPU, disk and network.")
+	case link.QueueFull:
+		l.add(QueueFull, "SLOWLOG GET", "has a full queue of writes to apply, so all writes to its shard wait. Check its CPU, and find the slow commands with:")
 	case link.Up:
 	case link.Syncing:
 		l.add(Syncing, "INFO replication", "is synchronizing with its primary, and cannot safely replace it until that is done. To see the progress, run:")

@@ -48,6 +48,7 @@ var examples = map[Kind]Facts{
 	Mismatch:         {Replica: true, Link: Link{Up: true, Mismatch: true}},
 	Unverified:       {Replica: true, Link: Link{Up: true, Unverified: true}},
 	NotInSync:        {Replica: true, Synchronous: true, Link: Link{Up: true}},
+	QueueFull:        {Replica: true, Link: Link{Up: true, QueueFull: true}},
 	SingleCopy:       {Synchronous: true},
 	NoFailover:       {Replica: true, Voters: 2, Link: Link{Up: true}},
 	Credentials:      {RefusesOwnMasterauth: true},
