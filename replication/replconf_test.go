@@ -128,3 +128,12 @@ func TestParsePSYNC(t *testing.T) {
 		require.Equal(t, c.err, err)
 	}
 }
+
+func TestReceiptIsSeparateFromTheAppliedOffset(t *testing.T) {
+	var r Replconf
+	for _, call := range []string{"ACK 5 RACK 90", "ACK 7 RACK 80", "ACK 8 FACK 6", "ACK 8 RACK x"} {
+		_, problem := r.Parse(bytes.Fields([]byte(call)), true)
+		require.Empty(t, problem)
+	}
+	require.Equal(t, Replconf{Ack: 8, FAck: 6, RAck: 90}, r)
+}

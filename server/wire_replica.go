@@ -6,6 +6,7 @@ import (
 	"net"
 
 	"clusternode/command"
+	"clusternode/internal/commit"
 	"clusternode/internal/script"
 	"clusternode/keyspace"
 	"clusternode/replication"
@@ -19,8 +20,12 @@ func (s *Server) initLink() {
 		ServedElsewhere: s.servedElsewhere,
 		BeforeFullSync:  func(ctx context.Context) { s.repl.archive.AwaitLastSegment(ctx) },
 		LeftShard:       func() bool { return s.bus != nil && s.bus.node.View().HasForeignData() },
-		AllowsReceipts: func() bool {
-			return s.bus != nil && s.bus.node.View().Durability().Receipts && !s.aof.SyncsEachWrite() && s.life.watchdog.Stall() == ""
+		QueueLimit: func() int64 {
+			allowed := s.bus != nil && s.bus.node.View().Durability().Receipts
+			if !allowed || s.aof.SyncsEachWrite() || s.life.watchdog.Stall() != "" {
+				return 0
+			}
+			return commit.QueueLimit(s.lim.maxMemory.Load())
 		},
 		Leading: func() bool {
 			if s.repl.primary.ReplicaCount() == 0 { // first, because a node that is starting has no view

@@ -44,9 +44,9 @@ type Options struct {
 	Leading func() bool
 	// BeforeFullSync may wait briefly for readers of the stream, which a full resynchronization discards. It may be nil.
 	BeforeFullSync func(context.Context)
-	// AllowsReceipts reports whether the node may acknowledge writes before it has applied them. It must not wait.
-	// It may be nil.
-	AllowsReceipts func() bool
+	// QueueLimit returns how many bytes the node may acknowledge before it has applied them, which may be 0.
+	// It must not wait. It may be nil.
+	QueueLimit func() int64
 }
 
 // Host is what a Link needs from the server to connect and to report its progress.

@@ -176,7 +176,7 @@ func (in *Input) awaitPause() error {
 		return nil
 	}
 	limit := int64(maxReadAhead)
-	if maxMemory := in.link.maxMemory.Load(); maxMemory > 0 {
+	if maxMemory := in.link.cfg.Int("maxmemory"); maxMemory > 0 {
 		limit = min(limit, maxMemory)
 	}
 	for !in.overridesPause() {

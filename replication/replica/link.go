@@ -66,10 +66,9 @@ type Link struct {
 	ignoresDisk, minds config.Var
 
 	// For receipts.go.
-	maxMemory      config.Var            // constant after Init
-	allowsReceipts func() bool           // constant after Init
-	input          atomic.Pointer[Input] // of the current connection, or nil
-	awaited        atomic.Int32          // the calls of AwaitApplied that are waiting
+	queueLimit func() int64          // constant after Init; may be nil
+	input      atomic.Pointer[Input] // of the current connection, or nil
+	awaited    atomic.Int32          // the calls of AwaitApplied that are waiting
 
 	// For retain.go; constant after Init.
 	retained        *retained.Store
@@ -134,8 +133,7 @@ func (l *Link) Init(o Options) {
 	l.servedElsewhere = o.ServedElsewhere
 	l.leftShard = o.LeftShard
 	l.beforeFullSync = o.BeforeFullSync
-	l.maxMemory = l.cfg.Var("maxmemory")
-	l.allowsReceipts = func() bool { return o.AllowsReceipts != nil && o.AllowsReceipts() }
+	l.queueLimit = o.QueueLimit
 	l.loadMarker()
 	l.verifier = l.newVerifier(o.Leading)
 	l.RetryEvery = time.Second // as Redis

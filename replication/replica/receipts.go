@@ -5,8 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/internal/commit"
-	"clusternode/internal/netx"
 	"clusternode/replication"
 )
 
@@ -57,11 +55,13 @@ func (in *Input) watchApplier() {
 			if in.ahead.state().waiting || r.watching.Swap(true) {
 				return
 			}
-		case in.mayPromise() && in.ahead.start(commit.QueueLimit(in.link.maxMemory.Load())):
+		case in.mayPromise() && in.ahead.start(in.link.queueLimit()):
 			in.sendReceipt()
 		}
 	}
 }
+
+func (l *Link) allowsReceipts() bool { return l.queueLimit != nil && l.queueLimit() > 0 }
 
 // mayPromise reports whether the state of the node allows receipts.
 func (in *Input) mayPromise() bool {
@@ -138,7 +138,9 @@ func (l *Link) AwaitApplied(cancel <-chan struct{}) bool {
 	l.awaited.Add(1)
 	defer l.awaited.Add(-1)
 	for l.input.Load() == in && in.f.ctx.Err() == nil && !in.hasApplied(offset) {
-		if !netx.Sleep(cancel, time.Millisecond) {
+		select {
+		case <-time.After(time.Millisecond):
+		case <-cancel:
 			return false
 		}
 	}
