@@ -119,7 +119,11 @@ func xgroupCreate(c *Ctx) {
 			return
 		}
 	}
-	created, err := s.CreateGroup(c.Args[3], id, read)
+	stored := c.capEntriesRead(&s, read)
+	created, err := s.CreateGroup(c.Args[3], id, stored)
+	if created && err == nil {
+		c.rewriteEntriesRead(read, stored)
+	}
 	switch {
 	case err != nil:
 		if !exists {
@@ -159,7 +163,8 @@ func xgroupSetID(c *Ctx) {
 		}
 	}
 	g.SetLast(id)
-	g.SetRead(read)
+	g.SetRead(c.capEntriesRead(&s, read))
+	c.rewriteEntriesRead(read, g.Read())
 	c.groupEvent("xgroup-setid")
 	c.W.OK()
 }

@@ -202,7 +202,7 @@ func xidmprecord(c *Ctx) {
 // idmpInfoFields is the number of fields that infoIdempotency replies.
 const idmpInfoFields = 6
 
-// infoIdempotency replies the fields of XINFO STREAM for a stream with limits of its own.
+// infoIdempotency replies the idempotency fields of XINFO STREAM.
 func (c *Ctx) infoIdempotency(s *object.Stream) {
 	limits, counts := c.idmpLimits(s), s.IdmpCounts()
 	c.infoInt("idmp-duration", limits.Duration)

@@ -77,6 +77,7 @@ func xinfoStream(c *Ctx) {
 		fields = 9
 	}
 	_, idempotent := s.IdmpLimits()
+	idempotent = idempotent || c.streamsOfRedis88()
 	if idempotent {
 		fields += idmpInfoFields
 	}
@@ -123,10 +124,15 @@ func (c *Ctx) fullGroups(s *object.Stream, count int64) {
 	c.W.BulkString("groups")
 	c.W.Array(s.Groups())
 	s.EachGroup(func(g *object.StreamGroup) bool {
-		c.W.Map(7 + min(g.Nacked(), 1))
+		showNacked := g.Nacked() > 0 || c.streamsOfRedis88()
+		if showNacked {
+			c.W.Map(8)
+		} else {
+			c.W.Map(7)
+		}
 		c.groupFacts(s, g, "")
 		c.infoInt("pel-count", int64(g.Pending()))
-		if g.Nacked() > 0 {
+		if showNacked {
 			c.infoInt("nacked-count", int64(g.Nacked()))
 		}
 		c.W.BulkString("pending")

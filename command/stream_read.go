@@ -104,11 +104,13 @@ func parseRead(c *Ctx, grouped bool) (o readOptions, problem string) {
 }
 
 func unbalanced(c *Ctx, grouped bool) string {
-	sign := "$"
+	choices := "an ID or '$'"
 	if grouped {
-		sign = ">"
+		choices = "an ID or '>'"
+	} else if c.streamsOfRedis88() {
+		choices = "an ID, '+', or '$'"
 	}
-	return "ERR Unbalanced '" + c.Spec.FullName() + "' list of streams: for each stream key an ID or '" + sign + "' must be specified."
+	return "ERR Unbalanced '" + c.Spec.FullName() + "' list of streams: for each stream key " + choices + " must be specified."
 }
 
 // timeoutMillis reads a timeout in milliseconds. until is when it ends, unix

@@ -1,0 +1,34 @@
+package command
+
+import (
+	"slices"
+	"strconv"
+
+	"clusternode/object"
+)
+
+// streamsOfRedis88 reports whether the client gets the behavior of Redis 8.8 where that differs from 7.2. It is false
+// for the replication stream and the AOF, so a write that depends on it must replicate its result.
+func (c *Ctx) streamsOfRedis88() bool { return c.C.Has(ClientTenant) }
+
+// capEntriesRead returns the ENTRIESREAD that XGROUP CREATE or SETID stores. Redis 8.8 caps it at the entries added.
+func (c *Ctx) capEntriesRead(s *object.Stream, read int64) int64 {
+	if !c.streamsOfRedis88() || read == object.UnknownRead || uint64(read) <= s.Added() {
+		return read
+	}
+	return int64(s.Added())
+}
+
+// rewriteEntriesRead replicates a successful XGROUP CREATE or SETID with the ENTRIESREAD that it has stored.
+func (c *Ctx) rewriteEntriesRead(given, stored int64) {
+	if given == stored {
+		return
+	}
+	args := slices.Clone(c.Args)
+	for i := 5; i+1 < len(args); i++ {
+		if equalFold(args[i], "entriesread") {
+			args[i+1] = strconv.AppendInt(nil, stored, 10)
+		}
+	}
+	c.Rewrite(args...)
+}
