@@ -6,11 +6,11 @@ import "clusternode/internal/trait"
 // histograms by command. HISTOGRAM asks every worker for its own, so it waits.
 var latencySpec = &Spec{
 	Name: "latency", Arity: -2, Traits: trait.NoTenants, Subs: []*Spec{
-		{Name: "latest", Arity: 2, Flags: latencyFlags, Traits: trait.AdminViaProxy, Tips: latencyTips},
+		{Name: "latest", Arity: 2, Flags: latencyFlags, Traits: trait.Scoped | trait.AdminViaProxy, Tips: latencyTips},
 		{Name: "history", Arity: 3, Flags: latencyFlags, Traits: trait.AdminViaProxy, Tips: latencyTips},
 		{Name: "graph", Arity: 3, Flags: latencyFlags, Traits: trait.AdminViaProxy, Tips: latencyTips},
 		{Name: "doctor", Arity: 2, Flags: latencyFlags, Traits: trait.AdminViaProxy, Tips: latencyTips},
-		{Name: "histogram", Arity: -2, Flags: latencyFlags, Traits: trait.AdminViaProxy, Tips: latencyTips, Blocks: true},
+		{Name: "histogram", Arity: -2, Flags: latencyFlags, Traits: trait.Scoped | trait.ShardStats | trait.AdminViaProxy, Tips: latencyTips, Blocks: true},
 		{Name: "reset", Arity: -2, Flags: latencyFlags, Tips: []string{"request_policy:all_nodes", "response_policy:agg_sum"}},
 		{Name: "help", Arity: 2, Flags: helpFlags, Handler: helper("LATENCY",
 			"DOCTOR",

@@ -9,7 +9,7 @@ import (
 )
 
 // monitorSpec is MONITOR; the list of monitors is the server's.
-var monitorSpec = &Spec{Name: "monitor", Arity: 1, Flags: Admin | NoScript | Loading | Stale, Traits: trait.NoTenants}
+var monitorSpec = &Spec{Name: "monitor", Arity: 1, Flags: Admin | NoScript | Loading | Stale, Traits: trait.Scoped}
 
 // ObserveSpecs are the commands that look at what the others do, and LOLWUT.
 var ObserveSpecs = []*Spec{slowlogSpec, commandlogSpec, hotkeysSpec, latencySpec, monitorSpec, lolwutSpec}

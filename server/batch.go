@@ -215,6 +215,7 @@ func (w *worker) endRun(c *conn, upTo int) {
 		return
 	}
 	average := nanos / calls
+	c.scope.quota.CountCalls(spec.ID(), average, calls)
 	if w.s.obs.latency.Tracking() {
 		w.meter.times.Record(spec.ID(), average, uint64(calls))
 	}

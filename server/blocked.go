@@ -243,7 +243,9 @@ func (w *worker) replyToWait(c *conn, b *blocking, reply []byte) {
 		}
 		w.meter.perCmd[b.spec.ID()].failed++
 		w.countError(b.failed)
+		c.scope.countFailure(b.spec, b.failed)
 	}
+	c.scope.quota.CountCalls(b.spec.ID(), b.nanos, 1)
 	w.w.Buf = append(w.w.Buf, reply...)
 }
 

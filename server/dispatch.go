@@ -321,7 +321,7 @@ func (w *worker) run(c *conn, spec *command.Spec, args [][]byte) (done bool) {
 	}
 	w.w.LastError = ""
 	before := tally{w.replyBytes(), w.meter.keys.Hits, w.meter.keys.Misses}
-	if w.s.obs.monitors.any() && !w.blocked.retrying() {
+	if w.s.obs.monitors.maySee(&c.Client, spec) && !w.blocked.retrying() {
 		given := slices.Clone(args) // the handler may replace arguments
 		w.runHandler(&c.Client, spec, args)
 		// The slots are still locked, so monitors see the commands of a slot in order.
@@ -372,12 +372,16 @@ func (w *worker) record(c *conn, spec *command.Spec, args [][]byte, before tally
 	if w.w.LastError != "" {
 		w.meter.perCmd[spec.ID()].failed++
 		w.countError(w.w.LastError)
+		c.scope.countFailure(spec, w.w.LastError)
 	}
 }
 
 // recordTime adds the duration of a completed command to the statistics, the histograms and the slow log.
 func (w *worker) recordTime(c *conn, spec *command.Spec, args [][]byte, nanos int64) {
 	w.meter.countTime(spec, nanos)
+	if !w.blocked.retrying() { // replyToWait counts a blocked command
+		c.scope.quota.CountCalls(spec.ID(), nanos, 1)
+	}
 	if w.s.obs.latency.Tracking() {
 		w.meter.times.Record(spec.ID(), nanos, 1)
 	}
@@ -418,5 +422,6 @@ func (w *worker) refuse(c *conn, spec *command.Spec, text string, redirection bo
 	}
 	w.w.Error(text)
 	w.countRejection(spec, text)
+	c.scope.countRejection(spec, text)
 	w.tick()
 }

@@ -75,13 +75,18 @@ func (m *meter) countTime(spec *command.Spec, nanos int64) {
 	m.stats.commandNanos += nanos
 }
 
+// errorCode returns the name under which errorstats lists an error reply.
+func errorCode(text string) string {
+	if i := strings.IndexByte(text[:min(len(text), maxErrorCode+1)], ' '); i >= 0 {
+		return strings.Clone(text[:i]) // a map must not keep the whole text
+	}
+	return "ERR"
+}
+
 // countError adds an error reply to errorstats by its first word.
 func (m *meter) countError(text string) {
 	m.stats.errorsTotal++
-	prefix := "ERR"
-	if i := strings.IndexByte(text[:min(len(text), maxErrorCode+1)], ' '); i >= 0 {
-		prefix = strings.Clone(text[:i]) // the map must not keep the whole text
-	}
+	prefix := errorCode(text)
 	if _, known := m.stats.errors[prefix]; !known && len(m.stats.errors) >= maxErrorPrefixes {
 		m.stats.errorsOver = true
 		return

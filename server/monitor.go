@@ -1,53 +1,79 @@
 package server
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/proxy"
+	"clusternode/slots"
 )
 
 // monitors are the clients that want to see every command. As long as there are
 // none, a command pays one load.
 type monitors struct {
-	// list is nil when there are none; it is replaced, never changed.
-	list atomic.Pointer[[]*conn]
-	mu   sync.Mutex // of those who replace it
+	// bySpace is nil when there are none; it is replaced, never changed. The monitors of space 0 see all commands.
+	bySpace atomic.Pointer[map[slots.Tenant][]*conn]
+	mu      sync.Mutex // of those who replace it
 }
 
-func (m *monitors) add(c *conn) {
+func (m *monitors) all() map[slots.Tenant][]*conn {
+	if all := m.bySpace.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// add reports false if a tenant has too many monitors.
+func (m *monitors) add(space slots.Tenant, c *conn) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	list := []*conn{c}
-	if old := m.list.Load(); old != nil {
-		list = append(slices.Clone(*old), c)
+	if space != 0 && len(m.all()[space]) >= maxTenantMonitors {
+		return false
 	}
-	m.list.Store(&list)
+	next := map[slots.Tenant][]*conn{}
+	maps.Copy(next, m.all())
+	next[space] = append(slices.Clone(next[space]), c)
+	m.bySpace.Store(&next)
+	return true
 }
 
 func (m *monitors) remove(c *conn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	old := m.list.Load()
-	if old == nil {
+	for space, list := range m.all() {
+		at := slices.Index(list, c)
+		if at < 0 {
+			continue
+		}
+		next := maps.Clone(m.all())
+		next[space] = slices.Concat(list[:at], list[at+1:])
+		if len(list) == 1 {
+			delete(next, space)
+		}
+		if len(next) == 0 {
+			m.bySpace.Store(nil)
+		} else {
+			m.bySpace.Store(&next)
+		}
 		return
 	}
-	list := slices.DeleteFunc(slices.Clone(*old), func(o *conn) bool { return o == c })
-	if len(list) == 0 {
-		m.list.Store(nil)
-		return
-	}
-	m.list.Store(&list)
 }
 
-// any reports whether somebody monitors.
-func (m *monitors) any() bool { return m.list.Load() != nil }
+// any reports whether somebody monitors the whole node.
+func (m *monitors) any() bool { return m.all()[0] != nil }
 
-func (m *monitors) has(c *conn) bool {
-	list := m.list.Load()
-	return list != nil && slices.Contains(*list, c)
+// maySee reports whether a command that is about to run may have to be shown to a monitor.
+func (m *monitors) maySee(c *command.Client, spec *command.Spec) bool {
+	return m.bySpace.Load() != nil && m.cover(c, spec)
+}
+
+func (m *monitors) cover(c *command.Client, spec *command.Spec) bool {
+	mayLogIn := spec.Is(command.NoAuth)
+	return m.any() || m.all()[c.Tenant()] != nil || mayLogIn
 }
 
 // handleMonitor makes the client a monitor, which gets commands and sends few.
@@ -61,8 +87,11 @@ func (s *Server) handleMonitor(x *command.Ctx) {
 	if c.Has(command.ClientMonitor) {
 		return
 	}
+	if !s.obs.monitors.add(c.Tenant(), c) {
+		x.W.Error(errTenantMonitors)
+		return
+	}
 	c.Flags |= command.ClientMonitor
-	s.obs.monitors.add(c)
 	x.W.OK()
 }
 
@@ -83,36 +112,48 @@ func monitorMay(spec *command.Spec) bool {
 	return !spec.Is(command.Write | command.ReadOnly | command.MayReplicate)
 }
 
-// feedMonitors shows a command to the monitors, whatever its flags.
+// feedMonitors shows a command to the monitors of the node and of the client's tenant, whatever its flags.
 func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
-	list := w.s.obs.monitors.list.Load()
-	if list == nil || !slices.ContainsFunc(*list, func(m *conn) bool { return !m.overflowed() }) {
-		return
+	spaces := []slots.Tenant{0, c.Tenant()}
+	viaOwnProxy := c.proxy.pipe != nil && c.proxy.pipe.from.Proxy
+	if c.Tenant() == 0 || proxy.IsRepetition(&c.Client, spec, viaOwnProxy) {
+		spaces = spaces[:1]
 	}
-	line := w.monitorLine(c, command.Redact(spec, args))
-	for _, m := range *list {
-		if !w.selves().has(m) {
-			if !w.admitsPush(m, len(line)) {
-				continue
-			}
-			w.outbox.broadcast(m.owner, func(yield func(*conn, []byte) bool) {
-				if m.s.obs.monitors.has(m) { // after RESET, the client would take the line for a reply
-					yield(m, line)
+	for _, space := range spaces {
+		list := w.s.obs.monitors.all()[space]
+		if !slices.ContainsFunc(list, func(m *conn) bool { return !m.overflowed() }) {
+			continue
+		}
+		line := w.monitorLine(c, space, command.Redact(spec, args))
+		for _, m := range list {
+			if w.selves().has(m) {
+				if m != c || !c.Has(command.ClientCloseAfterReply|command.ClientReplyOff|command.ClientReplySkip) {
+					w.push(m, line)
 				}
-			})
-		} else if m != c || !c.Has(command.ClientCloseAfterReply|command.ClientReplyOff|command.ClientReplySkip) {
-			w.push(m, line)
+			} else if w.admitsPush(m, len(line)) {
+				w.outbox.broadcast(m.owner, func(yield func(*conn, []byte) bool) {
+					if slices.Contains(m.s.obs.monitors.all()[space], m) { // after RESET, the client would take the line for a reply
+						yield(m, line)
+					}
+				})
+			}
 		}
 	}
 }
 
-// monitorLine describes a command of c, with the database that is selected now.
-func (w *worker) monitorLine(c *conn, args [][]byte) []byte {
+// monitorLine describes a command of c for the monitors of a space, with the database that is selected now.
+func (w *worker) monitorLine(c *conn, space slots.Tenant, args [][]byte) []byte {
 	client := c.addr
-	if w.scripts.run.running() {
+	switch identity := c.proxy.identity(); {
+	case w.scripts.run.running():
 		client = "lua"
-	} else if c.Has(command.ClientUnixSocket) {
+	case space != 0 && identity != nil:
+		client = identity.Addr
+	case space == 0 && c.Has(command.ClientUnixSocket):
 		client = "unix:" + w.s.cfg.String("unixsocket")
+	}
+	if space != 0 {
+		return tenantMonitorLine(c.ShownDB(), client, args)
 	}
 	return command.MonitorLine(time.Now(), c.DB, client, args)
 }

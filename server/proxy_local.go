@@ -80,6 +80,7 @@ func (l *localConn) Denial(spec *command.Spec, args [][]byte, db int, inMulti bo
 	l.end.with(func(w *worker) {
 		c.s.logDenial(c, denialEvent(v, u, where, spec, args), args)
 		w.countRejection(spec, text)
+		c.scope.countRejection(spec, text)
 	})
 	return text
 }

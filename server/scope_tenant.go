@@ -30,5 +30,5 @@ func (aclHost) Admit(x *command.Ctx, account *acl.Account) bool {
 // HasState implements isolation.Host.
 func (aclHost) HasState(x *command.Ctx) bool {
 	c := connOf(x)
-	return c.Has(command.ClientPubSub) || len(c.watch.keys) > 0 || c.track.mode()&command.TrackingOn != 0
+	return c.Has(command.ClientPubSub|command.ClientMonitor) || len(c.watch.keys) > 0 || c.track.mode()&command.TrackingOn != 0
 }

@@ -108,6 +108,7 @@ func (r *scriptRun) reject(spec *command.Spec, text string) bool {
 	}
 	r.w.w.Error(text)
 	r.w.countRejection(spec, text)
+	r.w.scripts.unit.scope.countRejection(spec, text)
 	return true
 }
 

@@ -53,7 +53,7 @@ func (t *scripting) findProgram(client *scope, spec *command.Spec, arg []byte) (
 // handleEval is EVAL, EVALSHA, FCALL and their _RO forms.
 func (s *Server) handleEval(x *command.Ctx) {
 	w, c := workerOf(x), connOf(x)
-	if s.obs.monitors.any() { // before the commands that the script calls
+	if s.obs.monitors.maySee(x.C, x.Spec) { // before the commands that the script calls
 		w.feedMonitors(c, x.Spec, x.Args)
 	}
 	p, numKeys, problem := w.parseEval(&c.scope, x.Spec, x.Args)
@@ -163,6 +163,7 @@ func (w *worker) runScript(c *command.Client, p *script.Program, numKeys int) {
 		w.w.Buf, w.w.LastError = w.w.Buf[:mark], ""
 	case r.lastError != "" && (w.w.LastError == r.lastError || strings.HasPrefix(w.w.LastError, r.lastError+" script: ")):
 		w.meter.perCmd[spec.ID()].failed++
+		w.scripts.unit.scope.quota.CountFailure(spec.ID())
 		w.w.LastError = "" // errorstats has counted it for the command that failed
 	}
 	x.PropagateNothing() // only the commands that it called are replicated

@@ -201,7 +201,7 @@ func (s *Server) buildCommands() error {
 	s.search.Definitions.FollowStream(table)
 	s.snaps.KeepIndexes(s.search.Definitions)
 	if s.cfg.Bool("cluster-enabled") {
-		isolation.Install(isolation.Options{Env: &s.env, Users: s.access.Users, Host: aclHost{s}, Change: s.shared.ChangeTenant, Version: Version})
+		isolation.Install(isolation.Options{Env: &s.env, Users: s.access.Users, Host: aclHost{s}, Change: s.shared.ChangeTenant, Latency: &s.obs.latency, Version: Version})
 		s.obs.latency.FollowTenants(&s.env)
 		s.net.fanout.Install()
 	}

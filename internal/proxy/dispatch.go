@@ -44,6 +44,8 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 		return s.reject(spec, problem)
 	case spec != nil && s.p.kinds[spec.ID()] == exec && s.tx.watching(): // a rejected EXEC also ends the watches
 		return s.reject(spec, problem)
+	case s.tenant() != 0: // only the statistics of its primaries are shown to a tenant
+		return s.forward(request{raw: raw, slot: s.defaultSlot()})
 	default: // the node counts it, and closes a connection that speaks HTTP
 		return s.forward(request{raw: raw, target: toLocal})
 	}
@@ -144,6 +146,8 @@ func (s *session) executeSpecial(c call, k kind) error {
 		return s.subs.execute(c)
 	case tracking:
 		return s.tracker.execute(c)
+	case monitors:
+		return s.monitor.execute(c)
 	case waits:
 		return s.wait(c)
 	case replyMode:

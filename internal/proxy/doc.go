@@ -18,8 +18,8 @@
 //
 // # Components
 //
-// A session dispatches commands and does all I/O. Four components own the state of one feature each: transaction,
-// subscriptions, tracker (CLIENT TRACKING) and writeLog (WAIT). They share the session's router and output, and each
+// A session dispatches commands and does all I/O. Five components own the state of one feature each: transaction,
+// subscriptions, tracker (CLIENT TRACKING), monitor and writeLog (WAIT). They share the session's router and output, and each
 // names what else it needs in a host interface. messages.go and transaction_session.go coordinate them.
 //
 // # Concurrency

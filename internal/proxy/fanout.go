@@ -123,6 +123,8 @@ func (s *session) merge(c call, replies [][]byte) {
 		sumFields(s.w, replies)
 	case "get": // of SLOWLOG
 		mergeSlowlogs(s.w, c.args, replies)
+	case "histogram": // of LATENCY
+		mergeHistograms(s.w, replies)
 	case "keys":
 		s.w.Array(int(total))
 		for _, reply := range replies {

@@ -35,6 +35,7 @@ const (
 	ownNode     // describes the client, so this node executes it in any database
 	everyNode   // goes to all members
 	coordinated // this node asks the shards itself, so the client outlives their failovers
+	monitors    // a tenant's MONITOR
 )
 
 // traitKinds has the kinds that the command table declares.

@@ -13,12 +13,15 @@ type listener struct {
 	subscriptions int // of all kinds
 	shardChannels int
 	tracks        bool
+	monitors      bool
 	caching       bool // CLIENT CACHING applied to its last request
 	holds         bool // its invalidations wait, because the client may not have one of its replies yet
 }
 
 // listens reports whether messages can arrive for the client.
-func (s *session) listens() bool { return s.subs.any() || s.tracker.on() || s.login.Redirected() }
+func (s *session) listens() bool {
+	return s.subs.any() || s.tracker.on() || s.monitor.on() || s.login.Redirected()
+}
 
 // takeMessage handles the message at the start of a backend's output. It reports false and takes nothing if that is
 // incomplete, so that a node that stalls or fails never leaves the client with a part of one.
@@ -34,6 +37,8 @@ func (s *session) takeMessage(b *backend) (bool, error) {
 	b.replies = r
 	if keys, ok := bytes.CutPrefix(message, []byte(command.ProxyInvalidation)); ok {
 		s.tracker.takeInvalidation(b, keys)
+	} else if line, ok := bytes.CutPrefix(message, []byte(MonitorFrame)); ok {
+		s.monitor.takeLine(line)
 	} else if keys, ok := bytes.CutPrefix(message, []byte(command.ProxyRedirected)); ok {
 		s.writeInvalidation(keys, s.subs.any())
 	} else if !s.subs.takeConfirmation(message) {
@@ -96,6 +101,7 @@ func (s *session) relayFrom(b *backend) {
 
 // loseMessages takes the end of a backend.
 func (s *session) loseMessages(b *backend) {
+	s.monitor.lose(b)
 	if b.subscriptions > 0 {
 		s.subs.lose(b)
 	}
@@ -113,7 +119,7 @@ func (s *session) relay(except *backend) error {
 		s.relayFrom(s.local)
 	}
 	for _, b := range s.remotes {
-		if b != except && (b.subscriptions > 0 || b.tracks) {
+		if b != except && (b.subscriptions > 0 || b.tracks || b.monitors) {
 			s.relayFrom(b)
 		}
 	}
@@ -129,6 +135,9 @@ func (s *session) relay(except *backend) error {
 func (s *session) relayMessages() error {
 	if !s.listens() {
 		return nil
+	}
+	if err := s.monitor.followMembers(); err != nil {
+		return &brokenError{err.Error()}
 	}
 	if err := s.tracker.trackPrimaries(); err != nil {
 		return &brokenError{err.Error()}

@@ -56,6 +56,7 @@ type session struct {
 	tx      transaction
 	subs    subscriptions
 	tracker tracker
+	monitor monitor
 	writes  writeLog
 }
 
@@ -81,10 +82,11 @@ func newSession(g *Group, c Client) *session {
 	return s
 }
 
-// resetComponents leaves the client without a transaction, subscriptions or tracking. The backends are not told.
+// resetComponents leaves the client without a transaction, subscriptions, tracking or MONITOR. The backends are not told.
 func (s *session) resetComponents() {
 	s.tx = transaction{host: s, router: &s.router, output: &s.output, log: &s.writes}
 	s.subs = subscriptions{host: s, router: &s.router, output: &s.output}
+	s.monitor = monitor{host: s, router: &s.router, output: &s.output}
 	s.tracker = tracker{host: s, router: &s.router, output: &s.output}
 }
 

@@ -60,6 +60,8 @@ func (s *session) followLogin(c call) {
 // kindForTenant returns how a tenant's command is handled, if k is how that of another client is.
 func (s *session) kindForTenant(spec *command.Spec, k kind) kind {
 	switch pinned := s.tenant().Pinned(); {
+	case spec.Name == "monitor" && !s.tx.open:
+		return monitors
 	case pinned && k == everyShardAll:
 		return everyShard
 	case !pinned && !s.tx.open && spec.Traits.Has(trait.ShardStats):

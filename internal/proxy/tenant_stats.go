@@ -23,17 +23,22 @@ func mergeInfo(w *resp.Writer, replies [][]byte) {
 		ttls          float64
 	}
 	totals := map[string]int64{}
+	rows := statRows{}
 	for _, reply := range replies {
 		_, body := cutHeader(reply)
 		text := string(bytes.TrimSuffix(bytes.TrimPrefix(body, []byte("txt:")), []byte("\r\n")))
 		first = cmp.Or(first, text)
 		for line := range strings.SplitSeq(text, "\r\n") {
 			name, value, _ := strings.Cut(line, ":")
+			if sectionOfRow(name) != "" {
+				rows.add(name, value)
+				continue
+			}
 			switch n, _ := strconv.ParseInt(value, 10, 64); name {
 			case "connected_clients", "total_connections_received": // a client counts on each shard that it uses
 				totals[name] = max(totals[name], n)
 			case "used_memory", "used_memory_peak", "total_commands_processed", "instantaneous_ops_per_sec", "rejected_connections",
-				"throttled_commands", "expired_keys", "evicted_keys", "keyspace_hits", "keyspace_misses", "blocked_clients":
+				"throttled_commands", "expired_keys", "evicted_keys", "keyspace_hits", "keyspace_misses", "blocked_clients", "total_error_replies":
 				totals[name] += n
 			default:
 				var db uint
@@ -49,12 +54,18 @@ func mergeInfo(w *resp.Writer, replies [][]byte) {
 	head, _, hasKeyspace := strings.Cut(first, keyspaceTitle) // it is the last section
 	for line := range strings.Lines(head) {
 		name, _, _ := strings.Cut(line, ":")
+		if sectionOfRow(name) != "" {
+			continue
+		}
 		if n, ok := totals[name]; ok {
 			line = name + ":" + strconv.FormatInt(n, 10) + "\r\n"
 		} else if n, ok := totals[strings.TrimSuffix(name, "_human")]; ok {
 			line = name + ":" + metrics.Human(n) + "\r\n"
 		}
 		w.Buf = append(w.Buf, line...)
+		if title, ok := strings.CutPrefix(line, "# "); ok {
+			w.Buf = rows.appendSection(w.Buf, strings.TrimSpace(title))
+		}
 	}
 	if hasKeyspace {
 		w.Buf = append(w.Buf, keyspaceTitle...)

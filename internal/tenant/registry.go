@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"clusternode/internal/tenant/cmdstats"
 	"clusternode/slots"
 )
 
@@ -27,6 +28,7 @@ type Stats struct {
 	Throttled         atomic.Int64 // commands that the rate limit has delayed
 	Hits, Misses      atomic.Int64
 	Expired, Evicted  atomic.Int64 // keys
+	ByCommand         cmdstats.Table
 }
 
 // Definition returns the current definition, which must not be changed.

@@ -18,7 +18,7 @@ import (
 // visibleDirectives match the node's directives that decide how a tenant's commands behave.
 var visibleDirectives = []string{
 	"*-max-listpack-*", "*-max-ziplist-*", "set-max-intset-entries", "hll-sparse-max-bytes", "stream-node-max-*",
-	"proto-max-bulk-len", "timeout", "appendonly", "appendfsync", "save",
+	"proto-max-bulk-len", "timeout", "appendonly", "appendfsync", "save", "latency-tracking*", "stream-idmp-*",
 }
 
 func configGet(x *command.Ctx, l *login) {

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/observe/latency"
 	"clusternode/internal/tenant"
 )
 
@@ -14,7 +15,7 @@ import (
 type Host interface {
 	// Admit logs the client of x in with a tenant's account, unless that exceeds its maxclients.
 	Admit(x *command.Ctx, account *acl.Account) bool
-	// HasState reports whether the client of x has subscriptions, watched keys or tracking.
+	// HasState reports whether the client of x has subscriptions, watched keys or tracking, or is a monitor.
 	HasState(x *command.Ctx) bool
 	// UsersChanged closes the connections of revoked accounts.
 	UsersChanged()
@@ -30,6 +31,8 @@ type Options struct {
 	Host  Host
 	// Change edits a tenant's settings in the whole cluster. Its error is a reply.
 	Change func(id string, edit func(*tenant.Settings) error) error
+	// Latency formats the durations of commands.
+	Latency *latency.Tracker
 	// Version is the release of clusternode.
 	Version string
 }
@@ -49,9 +52,10 @@ var _ command.TenantAccess = (*guard)(nil)
 
 // login is what the guard keeps for a tenant.
 type login struct {
-	account *acl.Account
-	changes tenant.Budget // of CONFIG SET
-	samples samples
+	account  *acl.Account
+	changes  tenant.Budget // of CONFIG SET
+	samples  samples
+	baseline baseline
 }
 
 // Install extends Env.Access, and adds the tenants' variants of commands to Env.Table, which must not be in use yet.
@@ -60,12 +64,14 @@ func Install(o Options) {
 	g.permissions = o.Users.TenantSelector(Allowed)
 	views := map[string]func(*command.Ctx, *login){
 		"info": g.info, "memory|stats": memoryStats, "role": role, "config|get": configGet, "config|set": g.configSet,
+		"config|resetstat": resetStats, "latency|histogram": g.latencyHistogram, "latency|latest": latencyLatest,
 	}
 	for _, spec := range o.Env.Table.Specs() {
 		if view := views[spec.FullName()]; view != nil {
 			spec.UnblockForTenants()
 			variant := spec.For(&command.Client{Flags: command.ClientTenant})
 			variant.Handler = g.withLogin(view)
+			variant.Lock = command.LockKeys
 			variant.Blocks = spec.FullName() == "config|set" // it waits for the voters
 		}
 	}

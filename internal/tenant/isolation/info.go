@@ -18,6 +18,7 @@ type reading struct {
 	g                  *guard
 	x                  *command.Ctx
 	t                  *tenant.Tenant
+	baseline           *baseline
 	memory, peak, rate int64
 }
 
@@ -64,15 +65,16 @@ var figures = sync.OnceValue(func() *metrics.Registry[*reading] {
 		// The proxy waits for a node that loads, so its clients need not.
 		section{Title: "Persistence", Items: []item{constant("loading", "0"), constant("async_loading", "0")}},
 		section{Title: "Stats", Items: []item{
-			number("total_connections_received", func(r *reading) int64 { return r.t.Stats.Logins.Load() }),
-			number("total_commands_processed", func(r *reading) int64 { return r.t.Stats.Commands.Load() }),
+			number("total_connections_received", func(r *reading) int64 { return r.baseline.since(&r.t.Stats.Logins) }),
+			number("total_commands_processed", func(r *reading) int64 { return r.baseline.since(&r.t.Stats.Commands) }),
 			number("instantaneous_ops_per_sec", func(r *reading) int64 { return r.rate }),
-			number("rejected_connections", func(r *reading) int64 { return r.t.Stats.Rejected.Load() }),
-			number("throttled_commands", func(r *reading) int64 { return r.t.Stats.Throttled.Load() }),
-			number("expired_keys", func(r *reading) int64 { return r.t.Stats.Expired.Load() }),
-			number("evicted_keys", func(r *reading) int64 { return r.t.Stats.Evicted.Load() }),
-			number("keyspace_hits", func(r *reading) int64 { return r.t.Stats.Hits.Load() }),
-			number("keyspace_misses", func(r *reading) int64 { return r.t.Stats.Misses.Load() }),
+			number("rejected_connections", func(r *reading) int64 { return r.baseline.since(&r.t.Stats.Rejected) }),
+			number("throttled_commands", func(r *reading) int64 { return r.baseline.since(&r.t.Stats.Throttled) }),
+			number("expired_keys", func(r *reading) int64 { return r.baseline.since(&r.t.Stats.Expired) }),
+			number("evicted_keys", func(r *reading) int64 { return r.baseline.since(&r.t.Stats.Evicted) }),
+			number("keyspace_hits", func(r *reading) int64 { return r.baseline.since(&r.t.Stats.Hits) }),
+			number("keyspace_misses", func(r *reading) int64 { return r.baseline.since(&r.t.Stats.Misses) }),
+			number("total_error_replies", (*reading).totalErrors),
 		}},
 		section{Title: "Replication", Items: []item{constant("role", "master"), constant("connected_slaves", "0")}},
 		// CPU time is not measured per tenant, but django-redisboard fails without these fields.
@@ -81,6 +83,9 @@ var figures = sync.OnceValue(func() *metrics.Registry[*reading] {
 			constant("used_cpu_sys_children", "0.000000"), constant("used_cpu_user_children", "0.000000"),
 		}},
 		section{Title: "Modules", Items: []item{&metrics.Family[*reading]{Rows: command.ModuleRows[*reading]}}},
+		section{Title: "Commandstats", Shown: metrics.ByAll, Items: []item{&metrics.Family[*reading]{Rows: (*reading).commands}}},
+		section{Title: "Errorstats", Items: []item{&metrics.Family[*reading]{Rows: (*reading).errors}}},
+		section{Title: "Latencystats", Shown: metrics.ByAll, Items: []item{&metrics.Family[*reading]{Rows: (*reading).latencies}}},
 		section{Title: "Cluster", Items: []item{constant("cluster_enabled", "0")}},
 		section{Title: "Keyspace", Items: []item{&metrics.Family[*reading]{Rows: (*reading).databases}}},
 	)
@@ -124,7 +129,7 @@ func (s *samples) take(memory, commands int64) (peak, rate int64) {
 }
 
 func read(x *command.Ctx, l *login) *reading {
-	r := &reading{x: x, t: l.account.Tenant(), memory: x.KS.TenantMemory(x.C.Tenant())}
+	r := &reading{x: x, baseline: &l.baseline, t: l.account.Tenant(), memory: x.KS.TenantMemory(x.C.Tenant())}
 	r.peak, r.rate = l.samples.take(r.memory, r.t.Stats.Commands.Load())
 	return r
 }
