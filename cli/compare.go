@@ -30,11 +30,14 @@ A key that differs is read again for at least a second before it is reported.
 For a conclusive result, stop or pause writes first. The exit status is 1 if
 there is a difference. The first 1000 differences are listed.`,
 	example: "clusternode cluster compare old.example:6379 10.0.0.4:7000",
-	options: slices.Concat(sourceOptions, []string{"ttl-tolerance", "map-db", "tenant", "from-tenant"}),
+	options: slices.Concat(sourceOptions, []string{"ttl-tolerance", "map-db", "tenant", "from-tenant", "no-functions"}),
 	run:     runCompare,
 }
 
 func runCompare(s *session) (any, error) {
+	if s.o.noFunctions && !s.o.scope.IntoTenant() {
+		return nil, topology.Usagef("--no-functions requires --tenant")
+	}
 	who, err := s.sourceCredentials()
 	if err != nil {
 		return nil, err
@@ -47,7 +50,7 @@ func runCompare(s *session) (any, error) {
 	var bar *progress
 	r, err := compare.Run(s.Access, compare.Options{
 		Source: s.args[0], Target: s.args[1], SourceWho: who, ExplainSource: explainSourceSide, TTLTolerance: s.o.ttlTolerance,
-		Databases: s.o.databases, Scope: s.o.scope,
+		Databases: s.o.databases, Scope: s.o.scope, NoFunctions: s.o.noFunctions,
 		Began:    func(keys int) { bar = newProgress(s.out, keys) },
 		Progress: func(keys, db int) { bar.add(keys, "database "+strconv.Itoa(db)+" of both sides") },
 		Found: func(text string) {

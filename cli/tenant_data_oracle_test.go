@@ -109,6 +109,15 @@ func (c *tenantSite) fill() {
 		c.in(name, 0, strings.ReplaceAll("SET a of-@; SET b of-@ EX 9000; RPUSH c of-@", "@", name))
 	}
 	c.in("jobs", 15, "HSET h f 1; XADD s 1-1 f v")
+	c.setLibrary("jobs", "'of-jobs'")
+	c.setLibrary("cache", "'of-cache'")
+}
+
+// setLibrary gives a tenant only the library "lib", whose function "f" returns a Lua expression.
+func (c *tenantSite) setLibrary(name, result string) {
+	code := strings.Replace(syncTestLibrary, "return 1", "return "+result, 1)
+	require.NoError(c.t, c.look().SharingNode().SetLibrariesOf(topology.TenantRef{Name: name}, topology.LibrarySet{"lib": code}))
+	c.look().Close()
 }
 
 func startRedis72(t *testing.T, dir string, args ...string) *syncSide {
@@ -208,11 +217,16 @@ func TestRedisFilesIntoATenant(t *testing.T) {
 	const mapped = " --map-db 0=0,20=1"
 	for name, file := range map[string]string{"app": "dump.rdb", "wide": "appendonlydir"} {
 		restore := "restore $0 --tenant " + name + " --from " + filepath.Join(from.Dir, file)
-		c.fails(restore, "tenants cannot use functions")
 		c.fails(restore+" --no-functions", "uses database 20")
 		c.fails(restore+" --no-functions --map-db 20=16", "only the databases 0 to 15")
 		c.tool(restore + " --no-functions" + mapped)
-		require.Contains(t, c.tool("compare "+from.Addr+" $0 --tenant "+name+mapped), "301 keys")
+		compare := "compare " + from.Addr + " $0 --tenant " + name + mapped
+		c.tool(compare + " --no-functions")
+		c.fails(compare, `function library "lib" of tenant `+name+": only the source has it")
+		c.tool(restore + " --replace" + mapped)
+		require.Contains(t, c.tool(compare), "301 keys")
+		c.setLibrary(name, "2")
+		c.fails(restore+mapped, "already exists with different code")
 	}
 	small := " $0 --tenant small --replace --no-functions" + mapped + " --from "
 	for policy, reason := range map[string]string{"allkeys-lru": "has evicted", "noeviction": "OOM"} {
@@ -297,6 +311,7 @@ func TestSyncWithTenants(t *testing.T) {
 				return nil
 			}))
 		}
+		redis.do(from, "FUNCTION", "LOAD", syncTestLibrary)
 		redis.on(from, "FLUSHALL; SET a 1 EX 9000; SET b 2 EX 9000; RPUSH c x")
 		if name != "default" {
 			redis.on(from, "MOVE a 15; COPY b {b}2 DB 3; COPY c c DB 2; SELECT 2; FLUSHDB; MULTI; INCR n; SELECT 1; INCR m; EXEC")
@@ -319,7 +334,6 @@ func TestSyncWithTenants(t *testing.T) {
 	r.await("error", "uses database 16")
 	c.fails(into+"idle --replace", "uses database 16")
 	redis.do(other, "FUNCTION", "LOAD", syncTestLibrary)
-	c.fails(into+"idle --replace --map-db 16=0", "tenants cannot use functions")
 
 	redis.on(other, "FLUSHALL")
 	out := "sync " + other.Addr + " --from $0 --from-pass pw"
@@ -332,6 +346,10 @@ func TestSyncWithTenants(t *testing.T) {
 		c.in("jobs", 0, "FLUSHDB; SET private 1")
 		c.in(name, 0, "SET last "+name)
 		poll.Until(t, func() bool { return redis.do(other, "GET", "last").Str == name })
+		c.setLibrary(name, "'"+name+"'")
+		poll.Until(t, func() bool {
+			return strings.Contains(fmt.Sprint(redis.do(other, "FUNCTION", "LIST", "WITHCODE")), "'"+name+"'")
+		})
 		r.interrupt()
 		require.Zero(t, r.wait(), &r.stderr)
 		c.must("compare $0 " + other.Addr + " --from-pass pw --from-tenant " + name)

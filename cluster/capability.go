@@ -35,10 +35,12 @@ const (
 	CapSearch
 	// CapTimeSeries: the node applies time series from its primary, and answers other nodes' queries for them.
 	CapTimeSeries
+	// CapTenantFunctions: the node serves the function libraries that tenants have in the shared state.
+	CapTenantFunctions
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

@@ -264,5 +264,8 @@ func requiredFor(state *sharedstate.State) (required Capabilities) {
 	if state.UsesSearch() {
 		required |= CapSearch
 	}
+	if state.Len(sharedstate.TenantLibraries) > 0 {
+		required |= CapTenantFunctions
+	}
 	return required
 }

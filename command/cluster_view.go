@@ -264,6 +264,8 @@ func clusterHelp(c *Ctx) {
 		"    Create a tenant. Without PASSWORD, the reply has a generated one.",
 		"TENANT (LIST|SET <name> <setting> <value> ...|REMOVE <name> DELETE-KEYS|DISABLE)",
 		"    Return, change or remove tenants. DISABLE allows older releases again.",
+		"TENANT (GETFUNCTIONS <name>|SETFUNCTIONS <name> [<code> ...])",
+		"    Return or replace all function libraries of a tenant.",
 		"TENANT (ROTATE <name> [PASSWORD <password>]|RETIRE <name>)",
 		"    Add a password to a tenant, or remove all but its newest one.",
 		"LINKS",

@@ -12,10 +12,10 @@ const (
 var ScriptSpecs = []*Spec{
 	{Name: "eval", Arity: -3, Flags: scriptWriteFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "The script may read and write any of its keys")},
 	{Name: "evalsha", Arity: -3, Flags: scriptWriteFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "")},
-	{Name: "fcall", Arity: -3, Flags: scriptWriteFlags, Traits: trait.NoTenants | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "The function may read and write any of its keys")},
+	{Name: "fcall", Arity: -3, Flags: scriptWriteFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRW|KeyAccess|KeyUpdate, "The function may read and write any of its keys")},
 	{Name: "eval_ro", Arity: -3, Flags: scriptReadOnlyFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "The script may read any of its keys")},
 	{Name: "evalsha_ro", Arity: -3, Flags: scriptReadOnlyFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "")},
-	{Name: "fcall_ro", Arity: -3, Flags: scriptReadOnlyFlags, Traits: trait.NoTenants | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "The function may read any of its keys")},
+	{Name: "fcall_ro", Arity: -3, Flags: scriptReadOnlyFlags, Traits: trait.Scoped | trait.WholeDB, Cats: CatScripting, Keys: scriptKeys(KeyRO|KeyAccess, "The function may read any of its keys")},
 	{Name: "script", Arity: -2, Subs: []*Spec{
 		{Name: "debug", Arity: 3, Flags: NoScript, Traits: trait.NoTenants, Cats: CatScripting},
 		{Name: "exists", Arity: -3, Flags: NoScript, Traits: trait.Scoped | trait.EveryShard, Cats: CatScripting, Tips: []string{"request_policy:all_shards", "response_policy:agg_logical_and"}},
@@ -25,15 +25,15 @@ var ScriptSpecs = []*Spec{
 		{Name: "show", Arity: 3, Flags: NoScript | Stale, Traits: trait.Scoped | trait.OnPrimary, Cats: CatScripting},
 		{Name: "help", Arity: 2, Flags: helpFlags, Cats: CatScripting, Handler: helper("SCRIPT", scriptHelp...)},
 	}},
-	{Name: "function", Arity: -2, Traits: trait.NoTenants, Subs: []*Spec{
-		{Name: "delete", Arity: 3, Flags: Write | NoScript, Traits: trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
-		{Name: "dump", Arity: 2, Flags: NoScript, Traits: trait.OnPrimary, Cats: CatScripting},
-		{Name: "flush", Arity: -2, Flags: Write | NoScript, Traits: trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
-		{Name: "kill", Arity: 2, Flags: NoScript | AllowBusy, Traits: trait.EveryShard, Cats: CatScripting, Tips: scriptKillTips},
-		{Name: "list", Arity: -2, Flags: NoScript, Traits: trait.OnPrimary, Cats: CatScripting, Tips: []string{"nondeterministic_output_order"}},
-		{Name: "load", Arity: -3, Flags: Write | DenyOOM | NoScript, Traits: trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
-		{Name: "restore", Arity: -3, Flags: Write | DenyOOM | NoScript, Traits: trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
-		{Name: "stats", Arity: 2, Flags: NoScript | AllowBusy, Traits: trait.OnPrimary, Cats: CatScripting, Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}},
+	{Name: "function", Arity: -2, Subs: []*Spec{
+		{Name: "delete", Arity: 3, Flags: Write | NoScript, Traits: trait.Scoped | trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
+		{Name: "dump", Arity: 2, Flags: NoScript, Traits: trait.Scoped | trait.OnPrimary, Cats: CatScripting},
+		{Name: "flush", Arity: -2, Flags: Write | NoScript, Traits: trait.Scoped | trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
+		{Name: "kill", Arity: 2, Flags: NoScript | AllowBusy, Traits: trait.Scoped | trait.EveryShard, Cats: CatScripting, Tips: scriptKillTips},
+		{Name: "list", Arity: -2, Flags: NoScript, Traits: trait.Scoped | trait.OnPrimary, Cats: CatScripting, Tips: []string{"nondeterministic_output_order"}},
+		{Name: "load", Arity: -3, Flags: Write | DenyOOM | NoScript, Traits: trait.Scoped | trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
+		{Name: "restore", Arity: -3, Flags: Write | DenyOOM | NoScript, Traits: trait.Scoped | trait.EveryShardAlways, Cats: CatScripting, Tips: okFromShards, Lock: LockGate},
+		{Name: "stats", Arity: 2, Flags: NoScript | AllowBusy, Traits: trait.Scoped | trait.OnPrimary, Cats: CatScripting, Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"}},
 		{Name: "help", Arity: 2, Flags: helpFlags, Cats: CatScripting, Handler: helper("FUNCTION", functionHelp...)},
 	}},
 }

@@ -52,3 +52,43 @@ func ReadFunctions(payload []byte, anySum bool) ([][]byte, error) {
 	}
 	return libraries, nil
 }
+
+// FunctionsExceed reports whether ReadFunctions would return more than limit bytes of code. It decompresses nothing.
+// It stops at the first damaged part of a payload, as ReadFunctions does.
+func FunctionsExceed(payload []byte, limit uint64) bool {
+	r, err := OpenPayload(payload, true)
+	for err == nil && r.Len() > 0 {
+		var size uint64
+		size, err = r.skipFunction()
+		if size > limit {
+			return true
+		}
+		limit -= size
+	}
+	return false
+}
+
+// skipFunction returns the size of the next library of a payload.
+func (r *Reader) skipFunction() (size uint64, err error) {
+	op, err := r.byte()
+	if err != nil || op != opFunction {
+		return 0, ErrNotFunction
+	}
+	stored, isForm, err := r.lengthOrForm()
+	switch {
+	case err != nil:
+	case !isForm:
+		size = stored
+	case stored == formLZF:
+		stored, err = r.number()
+		if err == nil {
+			size, err = r.number()
+		}
+	default: // an integer
+		stored = 1 << stored
+	}
+	if err == nil {
+		_, err = r.bytes(stored)
+	}
+	return size, err
+}

@@ -87,6 +87,10 @@ func (s *Server) handleMonitor(x *command.Ctx) {
 	if c.Has(command.ClientMonitor) {
 		return
 	}
+	if c.Tenant() != 0 && !c.Has(command.ClientMirrors) {
+		x.W.Error(errMonitorViaOldProxy)
+		return
+	}
 	if !s.obs.monitors.add(c.Tenant(), c) {
 		x.W.Error(errTenantMonitors)
 		return

@@ -16,6 +16,8 @@ const (
 	maxMonitoredArgs  = 4096
 )
 
+const errMonitorViaOldProxy = "ERR The node of this proxy port runs a release without MONITOR for tenants. Upgrade it, or connect to another node"
+
 var errTenantMonitors = fmt.Sprintf("ERR A tenant can have at most %d monitors. Close one first", maxTenantMonitors)
 
 // tenantMonitorLine returns a monitor line in the frame by which the proxy tells it from a reply.

@@ -130,6 +130,8 @@ func (p *pool) run(c *conn, args [][]byte) {
 	switch own := c.scope.quota.Places(); {
 	case fanout.IsRequest(args):
 		limit = p.requests
+	case own != nil && spec != nil && spec.Cats&command.CatScripting != 0: // a tenant's FUNCTION LOAD runs its code
+		limit = own
 	case spec != nil && !spec.QueriesDB && (spec.Blocks || spec.Lock == command.LockGate): // the latter changes shared libraries
 		limit = p.waiting
 	case own != nil:

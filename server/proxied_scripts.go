@@ -7,9 +7,18 @@ import (
 	"clusternode/internal/script/store"
 )
 
-// placeProxiedScripts waits for the script caches of other nodes if the command needs them. It leaves the event loop for
-// that, and holds no slot.
+// placeProxiedScripts waits for the script caches of other nodes and compiles a tenant's libraries, if the command needs
+// them. It leaves the event loop for that, and holds no slot.
 func placeProxiedScripts(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict {
+	if tenant := c.scope.tenantScripts(); mustLoadFunctions(tenant, spec, c.multi) && !c.scope.getsBusy() {
+		if w.l != nil {
+			w.offload(c, args)
+			return finished
+		}
+		w.x.Leave()
+		tenant.LoadFunctions()
+		w.x.Enter()
+	}
 	replicator := c.scope.scripts()
 	var needs store.Needs
 	if spec == w.s.specs.exec {

@@ -241,13 +241,13 @@ func (s *Server) handleScriptKill(x *command.Ctx) {
 		case i > 0 && !l.busy:
 		case l.fromPrimary:
 			problem = "UNKILLABLE The busy script was sent by a master instance in the context of replication and cannot be killed."
-		case wrongKind && l.state.Load() == scriptKillable:
-			problem = l.busyReply()
 		case l.tenant != nil && x.C.Tenant() == 0: // it ends as at its time limit, even after a write
 			s.log.Notice("Script %s of tenant %s killed with SCRIPT KILL.", l.program.Name, l.tenant.Name())
 			l.state.Store(scriptKilled)
 			s.endLongScriptLocked(l)
 			killed = true
+		case wrongKind && l.state.Load() == scriptKillable:
+			problem = l.busyReply()
 		case !l.state.CompareAndSwap(scriptKillable, scriptKilled):
 			problem = "UNKILLABLE Sorry the script already executed write commands against the dataset. You can either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command."
 		default:
@@ -266,9 +266,10 @@ func (s *Server) handleScriptKill(x *command.Ctx) {
 // handleFunctionStats is FUNCTION STATS. It shows the oldest running function.
 func (s *Server) handleFunctionStats(x *command.Ctx) {
 	t, out := &s.scripting, x.W
+	tenant := scopeOf(x).tenantScripts()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	i := slices.IndexFunc(t.long, func(l *longScript) bool { return l.program.Library != nil })
+	i := slices.IndexFunc(t.long, func(l *longScript) bool { return l.program.Library != nil && l.tenant == tenant })
 	if i < 0 && s.scriptBusy() {
 		out.Error(*t.busyReply.Load())
 		return
@@ -290,7 +291,7 @@ func (s *Server) handleFunctionStats(x *command.Ctx) {
 		out.BulkString("duration_ms")
 		out.Int(time.Duration(s.sinceStart() - l.began).Milliseconds())
 	}
-	libraries, functions := s.scripting.functions.Counts()
+	libraries, functions := scopeOf(x).functions().Counts()
 	out.BulkString("engines")
 	out.Map(1)
 	out.BulkString("LUA")

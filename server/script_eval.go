@@ -7,6 +7,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/errtext"
 	"clusternode/internal/script"
+	"clusternode/internal/script/store"
 	"clusternode/resp"
 )
 
@@ -39,7 +40,7 @@ func (t *scripting) findProgram(client *scope, spec *command.Spec, arg []byte) (
 		}
 		return cache.Load(arg, false)
 	case callsFunction(spec):
-		if p := t.functions.Find(arg); p != nil {
+		if p := client.functions().Function(arg); p != nil {
 			return p, nil
 		}
 		return nil, errNoFunction
@@ -68,7 +69,7 @@ func (s *Server) handleEval(x *command.Ctx) {
 		return
 	}
 	if p.Library != nil { // held already, unless this transaction has loaded the library
-		if err := w.acquire(s.libraryLock(p.Library)); err != nil {
+		if err := w.acquire(store.FunctionLock(w.scripts.unit.budget.tenant, p.Library)); err != nil {
 			x.W.Error(err.Error())
 			return
 		}

@@ -6,8 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
-	"clusternode/keyspace"
-	"clusternode/slots"
+	"clusternode/internal/script/store"
 )
 
 // A script unit is one EVAL or FCALL, or an EXEC that contains some or uses linked keys. It starts with the
@@ -24,11 +23,6 @@ const (
 	// worker. A single one may only mean that its thread was preempted.
 	slowAfter = 3
 )
-
-// libraryLock serializes the functions of a library, which share its variables.
-func (s *Server) libraryLock(l *script.Library) slots.Slot {
-	return crossSlotLock + 1 + slots.Slot(int(slots.Of([]byte(l.Name)))%(keyspace.ExtraLocks-1))
-}
 
 // scriptUnit is the state of the unit that a worker runs.
 type scriptUnit struct {
@@ -119,7 +113,7 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	w.scripts.locks.Begin(w.slots)
 	mark := len(w.w.Buf)
 	v := tooLong
-	if w.l == nil && program != nil && program.Library != nil && w.s.scripting.functions.Find(args[1]) != program {
+	if w.l == nil && program != nil && program.Library != nil && c.scope.functions().Function(args[1]) != program {
 		v, w.scripts.unit.restart = finished, true // a transaction that it waited for has replaced it
 	} else if !offload {
 		v = w.runLocked(c, spec)
@@ -151,7 +145,7 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 			long = long || p.LongRuns.Load() >= slowAfter
 			crosses = crosses || p.CrossesSlots.Load() || p.Flags&script.AllowCrossSlotKeys != 0
 			if p.Library != nil {
-				w.slots = append(w.slots, w.s.libraryLock(p.Library))
+				w.slots = append(w.slots, store.FunctionLock(w.scripts.unit.budget.tenant, p.Library))
 			}
 		}
 		return p

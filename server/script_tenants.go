@@ -65,7 +65,7 @@ func (s *scope) busySignal(spec *command.Spec) <-chan struct{} {
 
 func (s *scope) busyReply() string {
 	if s.space() != 0 {
-		return errTenantBusy
+		return s.scripting.tenantBusyReply(s.tenantScripts())
 	}
 	return *s.scripting.busyReply.Load()
 }

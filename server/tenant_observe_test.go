@@ -21,6 +21,10 @@ func TestTenantAsPrivateServer(t *testing.T) {
 	tc.step("statistics", checkTenantStatistics)
 	tc.step("monitor", checkTenantMonitor)
 	tc.step("monitor limit", checkTenantMonitorLimit)
+	tc.step("functions", checkTenantFunctions)
+	tc.step("concurrent loads", checkConcurrentTenantLibraries)
+	tc.step("slow function", checkSlowTenantFunction)
+	tc.step("function limits", checkTenantFunctionLimits)
 	tc.step("failover", checkTenantAfterFailover)
 }
 
@@ -111,10 +115,13 @@ func checkTenantMonitorLimit(tc *tenantCluster) {
 
 func checkTenantAfterFailover(tc *tenantCluster) {
 	c := tc.login(1, "pin")
+	c.do("FUNCTION", "LOAD", tenantLibrary("kept", "return 7"))
+	tc.awaitShared()
 	m := tc.login(1, "pin")
 	m.says("MONITOR", "OK")
 	require.Equal(tc.t, "+OK", tc.do(2, "CLUSTER", "FAILOVER", "TAKEOVER"))
 	poll.Until(tc.t, func() bool { return tc.nodes[0].s.Replica() && tc.nodes[2].serves() }, "the failover")
 	c.says("SET after 1", "OK")
 	m.talk("", `"SET" "after"`)
+	c.says("FCALL kept 0", ":7")
 }

@@ -29,6 +29,7 @@ func (h sharingHost) Denial(x *command.Ctx, spec *command.Spec, args [][]byte) s
 func (s *Server) connectSharing() *sharing.Functions {
 	s.shared.Connect(s.bus.node)
 	s.shared.AddTenants(&s.env, s.access.Users)
+	s.shared.AddTenantFunctions(s.scripting.tenants)
 	s.WatchRole(func(bool) { s.shared.Reapply() })
 	functions := sharing.NewFunctions(s.shared, s.scripting.functions, functionsHost{s})
 	s.routes = sharing.NewRoutes(s.env.Table, sharing.NewUsers(s.shared, &s.access, aclHost{s}), functions)

@@ -123,6 +123,8 @@ func (s *session) executeSpecial(c call, k kind) error {
 		return s.block(c)
 	case coordinated: // alone, so that it sees all earlier writes and no later one
 		return s.run(&request{raw: c.raw, target: toLocal, writes: c.spec.Is(command.Write)})
+	case onPrimaryAlone:
+		return s.run(&request{raw: c.raw, slot: s.defaultSlot()})
 	case setsState:
 		return s.setState(c)
 	case watch:

@@ -32,10 +32,11 @@ const (
 	unwatch
 	reset
 	quit
-	ownNode     // describes the client, so this node executes it in any database
-	everyNode   // goes to all members
-	coordinated // this node asks the shards itself, so the client outlives their failovers
-	monitors    // a tenant's MONITOR
+	ownNode        // describes the client, so this node executes it in any database
+	everyNode      // goes to all members
+	coordinated    // this node asks the shards itself, so the client outlives their failovers
+	monitors       // a tenant's MONITOR
+	onPrimaryAlone // like onPrimary, but all shards see its effect, so no other command may be in flight
 )
 
 // traitKinds has the kinds that the command table declares.

@@ -121,6 +121,8 @@ func (m *monitor) attach(node string, request []byte) error {
 	if err != nil {
 		return err
 	}
+	// A node accepts a tenant's MONITOR only as a mirror. An older proxy, which would pass the frames on, sends none.
+	request = slices.Concat([]byte("@proxy mirror on\r\n"), request, []byte("@proxy mirror off\r\n"))
 	var reply []byte
 	refusal, refused, err := m.host.ask(b, false, request, &reply)
 	if err == nil {

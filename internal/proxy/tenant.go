@@ -62,6 +62,11 @@ func (s *session) kindForTenant(spec *command.Spec, k kind) kind {
 	switch pinned := s.tenant().Pinned(); {
 	case spec.Name == "monitor" && !s.tx.open:
 		return monitors
+	case k == everyShardAll && spec.Cats&command.CatScripting != 0: // the libraries are in the shared state
+		if s.tx.open {
+			return k // which a transaction refuses
+		}
+		return onPrimaryAlone
 	case pinned && k == everyShardAll:
 		return everyShard
 	case !pinned && !s.tx.open && spec.Traits.Has(trait.ShardStats):

@@ -23,11 +23,15 @@ var (
 // The table "redis" for the top-level code of a library, for FCALL and for EVAL. The additions of EVAL behave as they do
 // in Redis outside a debugging session.
 var (
-	loadAPI     = lua.Record(append(commonFields(config.Version), lualib.Function("register_function", registerFunction))...).Freeze(strict)
+	loadAPI     = newLoadAPI(config.Version)
 	functionAPI = lua.Record(functionFields(config.Version)...).Freeze(nil)
 	evalAPI     = newEvalAPI(config.Version)
 	tenantAPI   = newEvalAPI(tenant.Version)
 )
+
+func newLoadAPI(version string) *lua.Table {
+	return lua.Record(append(commonFields(version), lualib.Function("register_function", registerFunction))...).Freeze(strict)
+}
 
 func newEvalAPI(version string) *lua.Table {
 	return lua.Record(append(functionFields(version),

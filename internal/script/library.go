@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/script/lua"
 	"clusternode/internal/script/luacodec"
+	"clusternode/internal/script/luacompile"
 )
 
 // Library is a loaded function library. Callers must not change its fields.
@@ -19,6 +20,7 @@ type Library struct {
 
 	memory lua.Memory // its roots are the functions
 	json   luacodec.JSONSettings
+	tenant *tenantLibrary // nil unless the library is a tenant's
 }
 
 // VMBytes estimates the memory of the library's code and data when it was last
@@ -29,43 +31,63 @@ func (l *Library) VMBytes() int64 { return l.memory.Measured() }
 func (l *Library) takeVM(h Host, globals *lua.Table) *vm {
 	v := takeVM(h)
 	v.rt.Globals, v.rt.Memory, v.rt.TextBlocks, v.codecs.JSON = globals, &l.memory, 0, &l.json
+	if l.tenant != nil {
+		v.tenant = true
+		v.stdlib.Isolate()
+	}
 	return v
 }
 
 // functionCode is the executable of a function.
 type functionCode struct {
-	library  *Library
-	callback lua.Value
+	library *Library
+	root    int // the index of the callback in the roots of the library's memory
 }
 
 func (c functionCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) {
+	if c.library.tenant != nil {
+		c.runForTenant(name, h, keys, args, w)
+		return
+	}
 	v := c.library.takeVM(h, functionGlobals)
+	c.call(v, name, keys, args, w)
+	v.release()
+}
+
+func (c functionCode) call(v *vm, name string, keys, args [][]byte, w *resp.Writer) {
 	v.execute(name, w, func(L *lua.State) {
-		L.Push(c.callback)
+		L.Push(c.library.memory.Roots[c.root])
 		for _, values := range [...][][]byte{keys, args} {
 			t := L.NewList(len(values))
 			L.Push(t.Value())
 			fill(L, t, values)
 		}
 	})
-	v.release()
 }
 
 // LoadLibrary compiles a copy of code and runs it to collect its functions. The
 // run fails after timeout, unless that is 0. log receives the output of
 // redis.log and may be nil. An error is a complete error reply.
 func LoadLibrary(code []byte, timeout time.Duration, log func(level int, message string)) (*Library, error) {
+	return loadLibrary(code, loadHost{time.Now(), timeout, log}, nil)
+}
+
+func loadLibrary(code []byte, h Host, t *tenantLibrary) (*Library, error) {
+	limit, globals := memoryLimit, loadGlobals
+	if t != nil {
+		limit, globals = tenantRetainedLimit, tenantLoadGlobals
+	}
 	name, source, err := parseLibraryHeader(string(code))
 	if err != nil {
 		return nil, err
 	}
-	main, err := compile(source, "@user_function")
+	main, err := luacompile.Compile(source, luacompile.Options{ChunkName: "@user_function", MaxSize: limit})
 	if err != nil {
 		return nil, replyError("ERR Error compiling function: " + err.Error())
 	}
-	library := &Library{Name: name, Code: bytes.Clone(code), json: luacodec.DefaultJSONSettings}
-	library.memory.Limit = memoryLimit
-	v := library.takeVM(loadHost{time.Now(), timeout, log}, loadGlobals)
+	library := &Library{Name: name, Code: bytes.Clone(code), json: luacodec.DefaultJSONSettings, tenant: t}
+	library.memory.Limit = limit
+	v := library.takeVM(h, globals)
 	v.registrar = &registrar{library: library, names: map[string]bool{}}
 	failure := v.rt.Run(func(L *lua.State) {
 		L.Push(L.Load(main))

@@ -41,7 +41,10 @@ func registerFunction(L *lua.State) int {
 	}
 	demand(L, !r.names[p.Name], "Function already exists in the library")
 	r.names[p.Name] = true
-	p.code = functionCode{r.library, callback}
+	if t := r.library.tenant; t != nil {
+		raiseOn(L, t.countFunction(p))
+	}
+	p.code = functionCode{r.library, len(r.library.memory.Roots)}
 	r.library.memory.Roots = append(r.library.memory.Roots, callback)
 	r.library.Functions = append(r.library.Functions, p)
 	return 0

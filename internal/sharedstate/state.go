@@ -17,11 +17,12 @@ const (
 	Setting Kind = iota + 1
 	User
 	Library
-	Adopted      // the name of a user that came from files, without a value; it outlasts the user
-	Reserved     // the same for a shared user whose name some node also has in a file
-	Tenant       // the value is a tenant.Definition
-	TenantRecord // which numbers tenants have had; see package catalog
-	Search       // a search index, an alias or a synonym group; see package search/catalog
+	Adopted         // the name of a user that came from files, without a value; it outlasts the user
+	Reserved        // the same for a shared user whose name some node also has in a file
+	Tenant          // the value is a tenant.Definition
+	TenantRecord    // which numbers tenants have had; see package catalog
+	Search          // a search index, an alias or a synonym group; see package search/catalog
+	TenantLibraries // all function libraries of one tenant; see package tenant/catalog
 )
 
 // The limits of a state.

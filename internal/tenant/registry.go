@@ -13,6 +13,7 @@ import (
 // Tenant is a tenant on one node. It stays the same while its definition changes. Any goroutine may use it.
 type Tenant struct {
 	definition atomic.Pointer[Definition]
+	libraries  atomic.Pointer[string]
 	Stats      Stats
 
 	connections        atomic.Int64 // see Connection
@@ -33,6 +34,14 @@ type Stats struct {
 
 // Definition returns the current definition, which must not be changed.
 func (t *Tenant) Definition() *Definition { return t.definition.Load() }
+
+// Libraries returns the FUNCTION DUMP payload of the tenant's libraries, or "" if it has none or is nil.
+func (t *Tenant) Libraries() string {
+	if t == nil || t.libraries.Load() == nil {
+		return ""
+	}
+	return *t.libraries.Load()
+}
 
 // Number returns the tenant's number, or 0 for a nil Tenant.
 func (t *Tenant) Number() slots.Tenant {
@@ -57,6 +66,8 @@ type State struct {
 	Confirmed bool
 	// Removed reports whether a number belonged to a tenant that was removed. It may be nil.
 	Removed func(slots.Tenant) bool
+	// Libraries returns the value for Tenant.Libraries. It may be nil.
+	Libraries func(slots.Tenant) string
 }
 
 // index is immutable.
@@ -92,6 +103,10 @@ func (r *Registry) Apply(s State) {
 		}
 		if old := t.definition.Swap(&d); old != nil && old.RateLimit != d.RateLimit {
 			t.commands.spentUntil.Store(0)
+		}
+		// An unchanged payload keeps its address, so that comparing it with an earlier result takes constant time.
+		if s.Libraries != nil && s.Libraries(d.Number) != t.Libraries() {
+			t.libraries.Store(new(s.Libraries(d.Number)))
 		}
 		next.all, next.byNumber[d.Number] = append(next.all, t), t
 		for _, hash := range d.Passwords {

@@ -88,6 +88,9 @@ func (s *backupRun) backup(v *topology.View) error {
 			return err
 		}
 		defer s.export.dir.Close()
+		if err := s.export.readLibraries(v.SharingNode()); err != nil {
+			return err
+		}
 		s.missing, keys = *slotsOf(s.export.Number), v.TenantKeys(s.export.Number)
 	}
 	p := s.Progress.start(keys)

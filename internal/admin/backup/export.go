@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"sync"
@@ -32,7 +33,8 @@ const lastCommonForm = 21
 // become one file with the databases 0 to 15.
 type export struct {
 	topology.TenantRef
-	dir *scratch.FS
+	dir       *scratch.FS
+	libraries []byte // the records of its function libraries
 
 	mu    sync.Mutex // guards parts
 	parts []exportPart
@@ -61,6 +63,19 @@ func newExport(all topology.TenantRefs, name string) (*export, error) {
 	}
 	dir, err := scratch.New()
 	return &export{TenantRef: ref, dir: dir}, err
+}
+
+// readLibraries reads the tenant's function libraries, which are not in the snapshots.
+func (e *export) readLibraries(n *topology.Node) error {
+	set, err := n.LibrariesOf(e.TenantRef)
+	var sources [][]byte
+	for _, code := range slices.Sorted(maps.Values(set)) {
+		sources = append(sources, []byte(code))
+	}
+	const trailer = 10 // A payload has the records of a file, a version and a checksum.
+	payload := rdb.AppendFunctions(nil, sources, rdb.Options{})
+	e.libraries = payload[:len(payload)-trailer]
+	return err
 }
 
 // addPart copies those of the tenant's keys in a snapshot that count, and calls counted for each.
@@ -119,6 +134,7 @@ func (e *export) join(to io.Writer, index *Index) error {
 	out := bufio.NewWriterSize(io.MultiWriter(to, sum, crc), 64<<10) // It keeps the first error.
 	out.Write(dumpconv.AppendAux(dumpconv.Signature(version), "ctime", strconv.FormatInt(index.Time.Unix(), 10)))
 	out.Write(e.parts[len(e.parts)-1].indexes) // Each shard has all of them.
+	out.Write(e.libraries)
 	for _, p := range e.parts {
 		if _, err := io.Copy(out, p.file); err != nil {
 			return err

@@ -49,7 +49,7 @@ type RestoreOptions struct {
 	Progress Progress
 }
 
-// partial reports whether only some keys are restored. Libraries, users and settings then stay as they are.
+// partial reports whether only some keys are restored. Users and settings then stay as they are.
 func (o RestoreOptions) partial() bool {
 	oneTenant := o.Scope.IntoTenant() || o.only != nil && o.only.Number != 0
 	return !o.all() || o.MissingOnly || oneTenant
@@ -58,9 +58,10 @@ func (o RestoreOptions) partial() bool {
 // keepsKeys reports whether an existing key is skipped, instead of being a conflict or being replaced.
 func (o RestoreOptions) keepsKeys() bool { return o.MissingOnly || o.Resuming }
 
-// needsState reports whether a backup's shared state is read. It has the definition of a tenant that must be created.
+// needsState reports whether a backup's shared state is read. It has the definition of a tenant that must be created,
+// and the tenants' function libraries.
 func (o RestoreOptions) needsState() bool {
-	return !o.NoShared && (!o.partial() || o.Scope.IntoTenant())
+	return !o.NoShared && (!o.partial() || o.Scope.IntoTenant() || o.restoresTenantLibraries())
 }
 
 // RestoreResult is what restore prints as JSON.
@@ -232,6 +233,7 @@ func (s *restoreRun) restoreFiles(dumps []dump, files int) (_ *RestoreResult, er
 			return nil, withoutShared(err)
 		}
 		s.source.definitions = tenants.definitions
+		s.source.state = state
 	}
 	if s.partial() {
 		state = nil
@@ -273,7 +275,12 @@ func (s *restoreRun) restore(dumps []dump, files int, state *sharedstate.State) 
 			found.libraries = shared.libraries()
 		}
 	}
-	if s.partial() {
+	if err := tenants.findLibraries(); err != nil {
+		return nil, fmt.Errorf("%w; nothing was changed", err)
+	}
+	if s.partial() && s.restoresTenantLibraries() {
+		s.Note("Only one tenant's data is restored. Users and settings stay as they are.")
+	} else if s.partial() {
 		found.libraries = nil
 		what := "keys"
 		if s.restoresIndexes() && s.indexes.Set != nil {

@@ -10,7 +10,6 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
-	"clusternode/internal/script"
 	"clusternode/internal/tenant"
 	"clusternode/slots"
 )
@@ -80,6 +79,8 @@ type tenantRestore struct {
 	targets topology.TenantRefs // that get keys
 	missing []tenant.Definition
 	created int // of missing
+
+	libraries map[slots.Tenant]topology.LibrarySet // by the number in the source
 
 	evicted  map[string]int64       // by name, since the first write
 	counters map[tenantOnNode]int64 // evicted_keys at the last look
@@ -176,9 +177,6 @@ func (r *tenantRestore) checkSource() error {
 	}
 	if number := r.found.someTenant(); number != 0 && r.Scope.FromTenant == "" {
 		return errUndefinedTenant(number)
-	}
-	if len(r.found.libraries) > 0 && !r.NoFunctions {
-		return topology.LibraryInTenant(script.LibraryName([]byte(r.found.libraries[0])))
 	}
 	for g := range r.found.groups {
 		if g.fate == keyWanted && g.db >= slots.TenantDatabases && len(r.MapDatabases) == 0 {

@@ -102,7 +102,8 @@ func (w *writer) pass() error {
 	w.checked = nil
 	w.result.Warnings = nil
 	for _, step := range []func() error{
-		w.prepare, w.makeRoom, w.restoreLibraries, w.restoreKeys, w.removeExtra, w.restoreIndexes, w.confirm, w.restoreShared,
+		w.prepare, w.makeRoom, w.restoreLibraries, w.restoreTenantLibraries,
+		w.restoreKeys, w.removeExtra, w.restoreIndexes, w.confirm, w.restoreShared,
 	} {
 		if err := step(); err != nil {
 			return err
@@ -120,6 +121,9 @@ func (w *writer) begin() error {
 	}
 	if !w.Replace && !w.Resuming {
 		if err := w.tolerate(libraryConflict(w.target.view, w.found.libraries)); err != nil {
+			return err
+		}
+		if err := w.tolerate(w.tenants.libraryConflict()); err != nil {
 			return err
 		}
 	}

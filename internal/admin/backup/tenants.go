@@ -24,6 +24,7 @@ type sourceTenants struct {
 	definitions []tenant.Definition     // empty without the shared state
 	removed     func(slots.Tenant) bool // may be nil
 	nodeState   *sharedstate.State      // the committed state in a node's directory, or nil
+	state       *sharedstate.State      // has their function libraries; may be nil
 	standalone  bool                    // nothing shows that the source was a cluster
 	exported    bool                    // it is the export of refs[0]
 	unreadable  error                   // why refs is incomplete; it matters only if a tenant has keys
@@ -36,7 +37,7 @@ func refOf(d tenant.Definition) topology.TenantRef {
 // tenantsOfState accepts a nil state.
 func tenantsOfState(state *sharedstate.State) (sourceTenants, error) {
 	found := catalog.Read(state, nil)
-	t := sourceTenants{definitions: found.Tenants, removed: found.Removed}
+	t := sourceTenants{definitions: found.Tenants, removed: found.Removed, state: state}
 	for _, d := range t.definitions {
 		t.refs = append(t.refs, refOf(d))
 	}

@@ -55,6 +55,7 @@ type Difference struct {
 
 // comparison is one run of compare.
 type comparison struct {
+	tenants        []tenantPair
 	ctx            context.Context
 	o              Options
 	source, target *compareSide
@@ -76,6 +77,8 @@ type Options struct {
 	TTLTolerance  time.Duration
 	// Databases, unless it is empty, limits the comparison to these databases and to the source's function libraries.
 	Databases topology.DatabaseMap
+	// NoFunctions leaves out function libraries.
+	NoFunctions bool
 	// Scope names the tenants. The numbers in Databases are those that their clients see.
 	Scope topology.Scope
 
@@ -268,7 +271,7 @@ func (c *comparison) report(d Difference, subject string) {
 
 // compareLibraries requires each function library to be the same on all primaries of both sides.
 func (c *comparison) compareLibraries() error {
-	if c.from != 0 || c.to != 0 { // Tenants have none.
+	if c.o.NoFunctions {
 		return nil
 	}
 	found, err := c.libraryDifferences()
@@ -278,12 +281,20 @@ func (c *comparison) compareLibraries() error {
 		}
 	}
 	for _, d := range found {
-		c.report(d, fmt.Sprintf("function library %q", d.Library))
+		subject := fmt.Sprintf("function library %q", d.Library)
+		if d.Tenant != "" {
+			subject += " of tenant " + d.Tenant
+		}
+		c.report(d, subject)
 	}
 	return err
 }
 
 func (c *comparison) libraryDifferences() (found []Difference, err error) {
+	found, err = c.tenantLibraryDifferences()
+	if err != nil || c.from != 0 || c.to != 0 {
+		return found, err
+	}
 	sets, all := map[*topology.Node]topology.LibrarySet{}, topology.LibrarySet{}
 	for _, side := range []*compareSide{c.source, c.target} {
 		more, err := side.v.Libraries()

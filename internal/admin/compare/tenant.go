@@ -55,6 +55,9 @@ func (c *comparison) choose() error {
 
 // addPairs adds the databases of a tenant, which is nil for a side that lacks it.
 func (c *comparison) addPairs(name string, from, to *topology.TenantRef) {
+	if name != "" {
+		c.tenants = append(c.tenants, tenantPair{name, from, to})
+	}
 	dbs := slices.Concat(c.source.usedBy(from), c.target.usedBy(to))
 	if len(c.o.Databases) > 0 {
 		dbs = slices.Collect(maps.Keys(c.o.Databases))

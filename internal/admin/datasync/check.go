@@ -216,7 +216,10 @@ func (y *Syncer) checkEmpty(_, targets []syncNode) error {
 		if n.keys > 0 {
 			return fmt.Errorf("the target is not empty: %s has %s. Use --replace to delete the target's data", n.Addr, errtext.Count(int(n.keys), "key"))
 		}
-		libraries, err := n.Libraries()
+		if y.o.NoFunctions {
+			continue
+		}
+		libraries, err := n.LibrariesOf(y.target.tenants.to)
 		if err != nil {
 			return err
 		}

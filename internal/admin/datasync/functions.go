@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
+	"time"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
@@ -14,9 +16,12 @@ import (
 // not be exact, because each shard of the source sends its own. If the shards disagree, as they do while a library is
 // being deployed, the target stays as it is; that is an error only for the final call.
 func (y *Syncer) syncFunctions(final bool) (err error) {
-	if !y.staleFuncs.Swap(false) && !final {
+	// The changes of a tenant's libraries are in no replication stream.
+	pollDue := y.target.tenants.from.Number != 0 && time.Since(y.funcsReadAt) > indexPollInterval
+	if y.o.NoFunctions || !y.staleFuncs.Swap(false) && !final && !pollDue {
 		return nil
 	}
+	y.funcsReadAt = time.Now()
 	defer func() {
 		if err != nil {
 			y.staleFuncs.Store(true)
@@ -26,25 +31,38 @@ func (y *Syncer) syncFunctions(final bool) (err error) {
 	switch {
 	case err != nil:
 		return err
-	case y.target.tenants.oneTenant():
-		return conflict
 	case conflict != nil && final:
 		return conflict
 	case conflict != nil:
 		return nil // The change that resolves it is in a replication stream.
+	case y.target.tenants.to.Number != 0:
+		return y.onPrimary(y.target.side, func(c *client.Conn) error { return y.setTenantLibraries(c, wanted) })
 	}
 	targets, err := y.target.primaries(y.ctx)
 	if err != nil {
 		return err
 	}
-	return retryable(y.target.each(y.ctx, primaryAddrs(targets), func(c *client.Conn) error { return y.setLibraries(c, wanted) }))
+	err = y.target.each(y.ctx, primaryAddrs(targets), func(c *client.Conn) error { return y.setLibraries(c, wanted) })
+	if err == nil {
+		y.copiedFuncs = wanted
+	}
+	return retryable(err)
 }
 
 // sourceLibraries returns the libraries that any shard of the source has. conflict says why they cannot be copied.
 func (y *Syncer) sourceLibraries() (all topology.LibrarySet, conflict, err error) {
-	layout := &y.target.accepts.Layout
-	if layout.from != 0 || y.o.NoFunctions {
+	if y.o.NoFunctions {
 		return nil, nil, nil
+	}
+	if from := y.target.tenants.from; from.Number != 0 {
+		err = y.onPrimary(y.source, func(c *client.Conn) (err error) {
+			all, err = (&topology.Node{Conn: c}).LibrariesOf(from)
+			return err
+		})
+		if strings.HasPrefix(client.ErrorReply(err), "ERR No such tenant") {
+			err = errSourceTenantRemoved(from)
+		}
+		return all, nil, err
 	}
 	sources, err := y.source.primaries(y.ctx)
 	if err != nil {
@@ -65,16 +83,31 @@ func (y *Syncer) sourceLibraries() (all topology.LibrarySet, conflict, err error
 		}
 		return err
 	})
-	if layout.to != 0 && len(all) > 0 {
-		conflict = topology.LibraryInTenant(slices.Sorted(maps.Keys(all))[0])
-	}
 	return all, conflict, retryable(err)
 }
 
 // replaces reports whether a library of the target must go. With a database map, the target keeps those that the
 // source lacks, because they may belong to its other databases.
 func (y *Syncer) replaces(wanted topology.LibrarySet, name, code string) bool {
-	return wanted[name] != code && (wanted[name] != "" || len(y.target.accepts.Layout.Databases) == 0)
+	layout := &y.target.accepts.Layout
+	wholeTarget := len(layout.Databases) == 0 || layout.to != 0 && !layout.listed
+	deletedOnSource := layout.from != 0 && y.copiedFuncs[name] == code
+	return !y.o.NoFunctions && wanted[name] != code && (wanted[name] != "" || wholeTarget || deletedOnSource)
+}
+
+func (y *Syncer) setTenantLibraries(c *client.Conn, wanted topology.LibrarySet) error {
+	n := &topology.Node{Conn: c}
+	existing, err := n.LibrariesOf(y.target.tenants.to)
+	if err != nil {
+		return err
+	}
+	next := maps.Clone(existing)
+	maps.DeleteFunc(next, func(name, code string) bool { return y.replaces(wanted, name, code) })
+	maps.Copy(next, wanted)
+	if maps.Equal(next, existing) {
+		return nil
+	}
+	return n.SetLibrariesOf(y.target.tenants.to, next)
 }
 
 // setLibraries deletes before it loads, because a function may have moved to another library.

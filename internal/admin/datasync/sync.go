@@ -56,12 +56,14 @@ type Syncer struct {
 	differences []Difference
 	warnings    []string // those of the checks about the cutover, and one for each difference
 
-	ctx        context.Context // ends with an interrupt, the first error or stopShards
-	fail       context.CancelCauseFunc
-	running    sync.WaitGroup
-	wake       chan struct{} // ends the wait for the next look
-	staleFuncs atomic.Bool   // the function libraries have to be compared
-	indexes    indexCopy
+	ctx         context.Context // ends with an interrupt, the first error or stopShards
+	fail        context.CancelCauseFunc
+	running     sync.WaitGroup
+	wake        chan struct{}       // ends the wait for the next look
+	staleFuncs  atomic.Bool         // the function libraries have to be compared
+	funcsReadAt time.Time           // when the main loop last read them
+	copiedFuncs topology.LibrarySet // what it last copied to a target that is no tenant
+	indexes     indexCopy
 }
 
 // New returns a Syncer that reaches the target through a. It describes both sides to a.Note, which must be set.

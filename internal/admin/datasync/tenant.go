@@ -158,7 +158,11 @@ func (sh *syncShard) requireSourceTenant(ctx context.Context) error {
 		return err
 	})
 	if err == nil && usage[from.ID].TenantRef != from {
-		return fmt.Errorf("tenant %s was removed from the source, and the target keeps what was copied", from.Name)
+		return errSourceTenantRemoved(from)
 	}
 	return retryable(err)
+}
+
+func errSourceTenantRemoved(t topology.TenantRef) error {
+	return fmt.Errorf("tenant %s was removed from the source, and the target keeps what was copied", t.Name)
 }

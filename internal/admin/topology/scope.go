@@ -102,8 +102,3 @@ func (m DatabaseMap) Between(from, to slots.Tenant) (DatabaseMap, error) {
 func BeyondTenant(db int) error {
 	return fmt.Errorf("the source uses database %d, but a tenant has only 0 to %d. List the databases to copy with --map-db, such as --map-db 0=0,%d=1", db, slots.TenantDatabases-1, db)
 }
-
-// LibraryInTenant is the error for a function library of a source that goes into a tenant.
-func LibraryInTenant(name string) error {
-	return fmt.Errorf("the source has function library %q, and tenants cannot use functions. If the application does not need it, add --no-functions", name)
-}

@@ -96,6 +96,7 @@ const (
 	TenantsUnprotected   Kind = "tenants-unprotected"
 	TenantsOvercommitted Kind = "tenants-overcommitted"
 	TenantFull           Kind = "tenant-full"
+	TenantFunctionsFull  Kind = "tenant-functions-full"
 	TenantUnknown        Kind = "tenant-unknown"
 )
 
@@ -192,6 +193,7 @@ var Catalog = []State{
 	{Kind: TenantsUnprotected, Alert: ProblemAlert},
 	{Kind: TenantsOvercommitted, Warning: true, Alert: WarningAlert},
 	{Kind: TenantFull, Warning: true, Alert: WarningAlert},
+	{Kind: TenantFunctionsFull, Warning: true, Alert: WarningAlert},
 	{Kind: TenantUnknown, Warning: true, Alert: WarningAlert},
 
 	{Kind: SearchBuilding, Warning: true, Alert: WarningAlert},

@@ -11,6 +11,8 @@ type Tenants struct {
 	Full        []string // those that are near their limit on this primary, and have nothing to evict
 	Unprotected bool     // there are tenants, and the default user needs no password
 	Unknown     []int    // the numbers under which the node has keys without knowing a tenant
+
+	LibrariesFull bool // the function libraries of all tenants are near their limit in the shared state
 }
 
 // NearLimit reports whether memory deserves a warning.
@@ -28,6 +30,10 @@ func (t *Tenants) judge(l *findings, maxMemory int64) {
 	if len(t.Full) > 0 {
 		l.add(TenantFull, "CLUSTER TENANT SET "+t.Full[0]+" maxmemory BYTES", "has tenants that use over %d%% of their memory limit and have nothing to evict: %s. "+
 			"At the limit, their writes fail with OOM. Delete keys, or raise the limit:", nearLimitPercent, firstFew(t.Full))
+	}
+	if t.LibrariesFull {
+		l.add(TenantFunctionsFull, "CLUSTER TENANT GETFUNCTIONS NAME", "has used over %d%% of the cluster's space for the function libraries of tenants. "+
+			"At the limit, FUNCTION LOAD fails with OOM. Have tenants delete the libraries that they do not need. To see them, run:", nearLimitPercent)
 	}
 	if len(t.Unknown) > 0 {
 		l.add(TenantUnknown, fmt.Sprint("CLUSTER TENANT ADD NAME ADOPT ", t.Unknown[0]), "keeps keys under numbers that belong to no tenant: %s. "+

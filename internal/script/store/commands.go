@@ -20,6 +20,15 @@ type cacheCommands struct{ *Tenants }
 // guard wraps those that change libraries, and may refuse them. They run under the gate.
 func Handlers(scripts *Tenants, s *Libraries, guard func(command.Handler) command.Handler) map[string]command.Handler {
 	cache := cacheCommands{scripts}
+	reading := func(handle func(*command.Ctx, *script.Registry)) command.Handler {
+		return func(x *command.Ctx) {
+			if x.C.Has(command.ClientTenant) {
+				handle(x, scripts.Of(x.C).Functions())
+			} else {
+				handle(x, s.Load())
+			}
+		}
+	}
 	return map[string]command.Handler{
 		"script|debug":     handleScriptDebug,
 		"script|exists":    cache.handleScriptExists,
@@ -27,9 +36,9 @@ func Handlers(scripts *Tenants, s *Libraries, guard func(command.Handler) comman
 		"script|load":      cache.handleScriptLoad,
 		"script|show":      cache.handleScriptShow,
 		"function|delete":  guard(s.handleFunctionDelete),
-		"function|dump":    s.handleFunctionDump,
+		"function|dump":    reading(handleFunctionDump),
 		"function|flush":   guard(s.handleFunctionFlush),
-		"function|list":    s.handleFunctionList,
+		"function|list":    reading(handleFunctionList),
 		"function|load":    guard(s.handleFunctionLoad),
 		"function|restore": guard(s.handleFunctionRestore),
 	}
@@ -190,9 +199,9 @@ func (s *Libraries) handleFunctionFlush(x *command.Ctx) {
 	x.W.OK()
 }
 
-func (s *Libraries) handleFunctionDump(x *command.Ctx) {
+func handleFunctionDump(x *command.Ctx, r *script.Registry) {
 	o := rdb.Options{Compress: !x.Env.Settings.RawStrings.Load(), Old: x.Env.Settings.OldPayloads.Load()}
-	x.W.Bulk(rdb.AppendFunctions(nil, s.Load().Code(), o))
+	x.W.Bulk(rdb.AppendFunctions(nil, r.Code(), o))
 }
 
 // parseRestore reads FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE].
@@ -249,7 +258,7 @@ func functionPayloadError(err error) string {
 }
 
 // handleFunctionList is FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE].
-func (s *Libraries) handleFunctionList(x *command.Ctx) {
+func handleFunctionList(x *command.Ctx, r *script.Registry) {
 	var pattern []byte
 	withCode, filtered := false, false
 	for i := 2; i < len(x.Args); i++ {
@@ -268,7 +277,7 @@ func (s *Libraries) handleFunctionList(x *command.Ctx) {
 		}
 	}
 	var matches []script.StoredLibrary
-	for _, l := range s.Load().Libraries() {
+	for _, l := range r.Libraries() {
 		if !filtered || glob.MatchFold(pattern, []byte(l.Name)) {
 			matches = append(matches, l)
 		}

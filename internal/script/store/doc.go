@@ -8,4 +8,7 @@
 // Start with Libraries in libraries.go. commands.go has the subcommands, and change.go lets
 // package sharing apply them to the libraries of a whole cluster. replicator.go copies the cached scripts of
 // proxy clients between nodes, and tenants.go gives each tenant its own cache and replicator.
+//
+// A tenant's libraries are not part of the dataset, and need no gate. tenant_functions.go compiles them from the shared
+// state, and tenant_change.go computes their next version.
 package store

@@ -22,8 +22,9 @@ type Tenant struct {
 	*Replicator
 	locks.History
 
-	busy    atomic.Pointer[chan struct{}]
-	removed atomic.Bool
+	busy      atomic.Pointer[chan struct{}]
+	removed   atomic.Bool
+	functions tenantFunctions
 }
 
 // Name returns the tenant's name.
@@ -61,8 +62,9 @@ type Tenants struct {
 	states   sync.Map    // *tenant.Tenant to *Tenant; a number could be reused
 	used     chan struct{}
 
-	mu    sync.Mutex // held to add or remove a state; comes before the lock of a Replicator
-	alone bool
+	mu        sync.Mutex // held to add or remove a state; comes before the lock of a Replicator
+	alone     bool
+	lockUsers functionLocks
 }
 
 // NewTenants returns states whose replicators have the same peers as ordinary.
@@ -85,8 +87,11 @@ func (ts *Tenants) Replicator(c *command.Client) *Replicator {
 	if !c.Has(command.ClientTenant) {
 		return ts.ordinary
 	}
-	return ts.open(ts.registry.Find(c.Tenant())).Replicator
+	return ts.Of(c).Replicator
 }
+
+// Of returns the state of the tenant that a client is logged in as.
+func (ts *Tenants) Of(c *command.Client) *Tenant { return ts.open(ts.registry.Find(c.Tenant())) }
 
 // open returns a temporary state for a tenant that has been removed. owner may be nil then.
 func (ts *Tenants) open(owner *tenant.Tenant) *Tenant {
@@ -101,7 +106,12 @@ func (ts *Tenants) open(owner *tenant.Tenant) *Tenant {
 		return t
 	}
 	t.owner, t.reachable, t.alone = owner, ts.ordinary.reachable, ts.alone
-	stored, _ := ts.states.LoadOrStore(owner, t)
+	stored, exists := ts.states.Load(owner)
+	if !exists {
+		t.functions.lock = ts.lockUsers.assign(owner.Number())
+		ts.states.Store(owner, t)
+		stored = t
+	}
 	chans.Notify(ts.used)
 	return stored.(*Tenant)
 }
@@ -121,6 +131,7 @@ func (ts *Tenants) prune() {
 	for t := range ts.all {
 		if !ts.exists(t.owner) {
 			ts.states.Delete(t.owner)
+			ts.lockUsers.release(t.functions.lock)
 			t.removed.Store(true)
 			t.stop()
 		}

@@ -1,6 +1,7 @@
 package sharing
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -67,18 +68,27 @@ func (s *Service) UpdateIndexes(db int, edit func(*sharedstate.State) []sharedst
 
 // checkSearchSupport refuses the first index while a member could not build it.
 func (s *Service) checkSearchSupport() error {
+	lacking, err := s.membersWithout(cluster.CapSearch)
+	if lacking != "" {
+		return errtext.Phrase("ERR The first search index needs a release with search on every node. Upgrade, start or remove: %s", lacking)
+	}
+	return err
+}
+
+// membersWithout lists the members that are not known to have a capability, or returns "".
+func (s *Service) membersWithout(want cluster.Capabilities) (string, error) {
 	members := s.bus.View().MemberIDs()
 	err := s.ask(time.Now().Add(laggards), func(m *cluster.Machine, _, _ time.Duration) error {
-		if m.AllSupport(cluster.CapSearch) {
+		if m.AllSupport(want) {
 			return nil
 		}
-		lacking := slices.DeleteFunc(slices.Clone(members), func(id string) bool { return m.Supports(id, cluster.CapSearch) })
+		lacking := slices.DeleteFunc(slices.Clone(members), func(id string) bool { return m.Supports(id, want) })
 		return &cluster.SharedPending{WaitsFor: listOf(lacking, maxListed, ", ")} // a new member's record may be on its way
 	})
 	if late, ok := errors.AsType[*timeoutError](err); ok {
-		return errtext.Phrase("ERR The first search index needs a release with search on every node. Upgrade, start or remove: %s", late.waitsFor)
+		return cmp.Or(late.waitsFor, "a node that is joining"), nil
 	}
-	return err
+	return "", err
 }
 
 // dropIndexesOf returns the changes that remove the search indexes of a tenant.

@@ -19,6 +19,8 @@ type tenants struct {
 	env     *command.Env
 	users   *acl.Registry
 	decoded atomic.Pointer[catalog.Catalog] // the last result of read
+
+	functions *tenantFunctions
 }
 
 // AddTenants adds the part for tenants, and applies the saved state. Call it after Connect and before the data is loaded.
@@ -41,7 +43,8 @@ func (t *tenants) apply(s cluster.Shared) (problems []string) {
 	c, myID := t.read(s.State), t.service.bus.View().MyID()
 	t.env.Tenants.Apply(tenant.State{
 		Tenants: c.Tenants, Confirmed: s.Confirmed,
-		Removed: func(number slots.Tenant) bool { return c.RemovedFor(myID, number) },
+		Removed:   func(number slots.Tenant) bool { return c.RemovedFor(myID, number) },
+		Libraries: func(number slots.Tenant) string { return catalog.Libraries(s.State, number) },
 	})
 	for _, err := range c.Invalid[:min(len(c.Invalid), maxListed)] {
 		problems = append(problems, err.Error())

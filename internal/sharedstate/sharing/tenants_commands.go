@@ -38,6 +38,10 @@ func (s *Service) handleTenant(x *command.Ctx) {
 		x.W.Error("ERR Removing a tenant deletes all its keys. To confirm, add DELETE-KEYS after the name")
 	case verb == "remove" && n == 2 && strings.EqualFold(words[1], "delete-keys"):
 		Reply(x, t.remove(words[0]))
+	case verb == "getfunctions" && n == 1:
+		t.functions.handleGet(x.W, words[0])
+	case verb == "setfunctions" && n >= 1:
+		t.functions.handleSet(x.W, words[0], x.Args[4:])
 	case verb == "disable" && n == 0:
 		Reply(x, t.disable())
 	default:
@@ -145,7 +149,8 @@ func (t *tenants) retire(name string) error {
 
 func (t *tenants) remove(name string) error {
 	err := t.update(name, func(c *catalog.Catalog, d tenant.Definition) ([]sharedstate.Change, error) {
-		return append(c.Remove(d, t.service.bus.View().MemberIDs()), dropIndexesOf(c.State(), d.Number)...), nil
+		changes := append(c.Remove(d, t.service.bus.View().MemberIDs()), catalog.StoreLibraries(d.Number, ""))
+		return append(changes, dropIndexesOf(c.State(), d.Number)...), nil
 	})
 	if err == nil {
 		t.service.o.Log.Notice("Removed the tenant %s", name)
@@ -170,6 +175,6 @@ func (t *tenants) disable() error {
 		if names := nodesWhere(nodes, func(n surveyed) bool { return len(n.Deleting) > 0 }); names != "" {
 			return nil, errtext.Phrase("ERR Try again when these nodes have deleted the keys of the removed tenants: %s", names)
 		}
-		return deleteAll(state, sharedstate.TenantRecord), err
+		return slices.Concat(deleteAll(state, sharedstate.TenantRecord), deleteAll(state, sharedstate.TenantLibraries)), err
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/tenant/catalog"
 	"clusternode/metrics"
 	"clusternode/slots"
 )
@@ -71,6 +72,7 @@ func (s *Service) TenantHealth() (h health.Tenants) {
 			h.Full = append(h.Full, d.Name)
 		}
 	}
+	h.LibrariesFull = health.NearLimit(catalog.LibrariesUsage(v.Shared().State))
 	return h
 }
 

@@ -80,7 +80,7 @@ func Store(d tenant.Definition) sharedstate.Change {
 
 // Concerns reports whether a change is about tenants. Restoring a shared state leaves such changes out.
 func Concerns(c sharedstate.Change) bool {
-	return c.Kind == sharedstate.Tenant || c.Kind == sharedstate.TenantRecord
+	return c.Kind == sharedstate.Tenant || c.Kind == sharedstate.TenantRecord || c.Kind == sharedstate.TenantLibraries
 }
 
 // State returns the state that the catalog was read from.

@@ -188,13 +188,17 @@ func (c *Cluster) startProxyLoad() *proxyLoad {
 	return l
 }
 
-// pipeline interleaves RPUSH and INCR on all keys.
+// pipeline interleaves RPUSH and INCR on all keys. A tenant also increments through its function.
 func (c *proxyClient) pipeline(group []*proxyKeys) {
 	var commands [][]string
 	var histories []*[]proxyWrite
 	for i := range 8 {
 		for _, k := range group {
-			commands = append(commands, []string{"RPUSH", k.prefix + "list", strconv.Itoa(len(k.pushes) + i)}, []string{"INCR", k.prefix + "counter"})
+			increment := []string{"INCR", k.prefix + "counter"}
+			if i == 0 && k.tenant.Number != 0 {
+				increment = []string{"FCALL", "increment", "1", k.prefix + "counter"}
+			}
+			commands = append(commands, []string{"RPUSH", k.prefix + "list", strconv.Itoa(len(k.pushes) + i)}, increment)
 			histories = append(histories, &k.pushes, &k.increments)
 		}
 	}

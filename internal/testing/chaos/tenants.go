@@ -21,6 +21,9 @@ type Tenant struct {
 	password string
 }
 
+// tenantLibrary is loaded into each tenant once, and must survive all faults.
+const tenantLibrary = "#!lua name=chaos\nredis.register_function('increment', function(keys) return redis.call('incr', keys[1]) end)"
+
 var tenantURL = regexp.MustCompile(`redis://[^:]+:(\S+)@\S+`)
 
 // AddTenant runs `clusternode cluster tenant add`, and waits until all nodes know the tenant.
@@ -45,6 +48,17 @@ func (c *Cluster) AddTenant(name string, options ...string) Tenant {
 			return ""
 		})
 	}
+	c.until("the library of tenant "+name, func() string {
+		if _, err := c.Nodes[0].ask(Patience, "CLUSTER", "TENANT", "SETFUNCTIONS", name, tenantLibrary); err != nil {
+			return err.Error()
+		}
+		for _, n := range c.Nodes {
+			if len(n.Do("CLUSTER", "TENANT", "GETFUNCTIONS", name).Elems) == 0 {
+				return n.Name + " does not have it"
+			}
+		}
+		return ""
+	})
 	c.tenants = append(c.tenants, added)
 	return added
 }

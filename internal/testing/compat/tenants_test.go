@@ -92,3 +92,33 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 	awaitReply(old, "GET", "ordinary")
 	require.Equal(t, "v", do(t, old, "GET", "ordinary").Str)
 }
+
+func TestTenantFunctionsNeedTheUpgradeOfEveryNode(t *testing.T) {
+	t.Parallel()
+	args := []string{"--cluster-voters", "3", "--cluster-secret", strings.Repeat("s", 32)}
+	old := testserver.StartNodes(t, fourthRelease.binary(t), 1, args...)[0]
+	nodes := append(testserver.StartNodes(t, current(t), 2, args...), old)
+	require.NoError(t, testserver.Form(testserver.Shards(1), old, nodes[0], nodes[1]))
+	var conns []client
+	for _, n := range nodes {
+		poll.Equal(t, "on", func() string { return info(t, n, "cluster_voters_state") }, "the voters")
+		conns = append(conns, dial(t, n))
+	}
+	for _, c := range conns {
+		c.do("CONFIG", "SET", "requirepass", "admin")
+	}
+	conns[0].do("CLUSTER", "TENANT", "ADD", "a")
+	for _, c := range conns {
+		c.do("ACL", "SETUSER", "default", "nopass")
+	}
+	load := []string{"CLUSTER", "TENANT", "SETFUNCTIONS", "a", "#!lua name=l\nredis.register_function('f', function() end)"}
+	requireError(t, nodes[0], "Upgrade, start or remove: "+nodeID(t, old), load...)
+	admin(t, current(t), "compare", old.Addr, nodes[0].Addr, "--from-tenant", "a", "--tenant", "default")
+
+	require.NoError(t, old.Stop(deadline))
+	require.NoError(t, old.RestartAs(current(t)))
+	poll.Until(t, func() bool {
+		_, err := nodes[0].Do(load...)
+		return err == nil
+	}, "the library is accepted")
+}

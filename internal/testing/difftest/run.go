@@ -131,6 +131,9 @@ func (r *run) step(st Step) (testserver.Value, *Divergence, error) {
 	if err != nil {
 		return ours, nil, fmt.Errorf("step %d: %w", index, err)
 	}
+	if r.pair.Tenant {
+		ours = withoutNewStreamFields(ours)
+	}
 	why := r.compare(st, ours, oracle)
 	if why == "" && streamWhy != "" {
 		return ours, &Divergence{Index: index, Step: st, Why: streamWhy, Ours: sent, Oracle: asked}, nil

@@ -41,6 +41,11 @@ func tenantRouteOf(args []string, inMulti bool) route {
 	switch strings.ToLower(args[0]) {
 	case "select", "move", "copy", "flushall":
 		return toProxy
+	case "xgroup", "xread": // a tenant has the streams of Redis 8.8
+		setsEntriesRead := slices.ContainsFunc(args, func(a string) bool { return strings.EqualFold(a, "entriesread") })
+		if setsEntriesRead || unbalancedStreams(args) {
+			return leftOut
+		}
 	case "config", "debug", "latency", "pfdebug", "pfselftest", "restore-asking", "cluster":
 		return leftOut
 	}
@@ -48,4 +53,20 @@ func tenantRouteOf(args []string, inMulti bool) route {
 		return leftOut
 	}
 	return routeOf(args, inMulti)
+}
+
+// newStreamFields are those that XINFO STREAM has in Redis 8.8, but not in 7.2.
+var newStreamFields = []string{"idmp-duration", "idmp-maxsize", "pids-tracked", "iids-tracked", "iids-added", "iids-duplicates", "nacked-count"}
+
+func withoutNewStreamFields(v testserver.Value) testserver.Value {
+	all := v.Elems
+	v.Elems = all[:0:0]
+	for i := 0; i < len(all); i++ {
+		if slices.Contains(newStreamFields, all[i].Str) {
+			i++ // its value
+		} else {
+			v.Elems = append(v.Elems, withoutNewStreamFields(all[i]))
+		}
+	}
+	return v
 }
