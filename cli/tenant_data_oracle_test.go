@@ -222,7 +222,7 @@ func TestRedisFilesIntoATenant(t *testing.T) {
 		c.tool(restore + " --no-functions" + mapped)
 		compare := "compare " + from.Addr + " $0 --tenant " + name + mapped
 		c.tool(compare + " --no-functions")
-		c.fails(compare, `function library "lib" of tenant `+name+": only the source has it")
+		c.fails(compare, "tenant "+name+` function library "lib": only the source has it`)
 		c.tool(restore + " --replace" + mapped)
 		require.Contains(t, c.tool(compare), "301 keys")
 		c.setLibrary(name, "2")

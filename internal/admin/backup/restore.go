@@ -51,8 +51,12 @@ type RestoreOptions struct {
 
 // partial reports whether only some keys are restored. Users and settings then stay as they are.
 func (o RestoreOptions) partial() bool {
-	oneTenant := o.Scope.IntoTenant() || o.only != nil && o.only.Number != 0
-	return !o.all() || o.MissingOnly || oneTenant
+	return !o.all() || o.MissingOnly || o.oneTenant()
+}
+
+// oneTenant reports whether the source or the target is a single tenant.
+func (o RestoreOptions) oneTenant() bool {
+	return o.Scope.IntoTenant() || o.only != nil && o.only.Number != 0
 }
 
 // keepsKeys reports whether an existing key is skipped, instead of being a conflict or being replaced.

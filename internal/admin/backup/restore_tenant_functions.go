@@ -14,8 +14,10 @@ import (
 )
 
 // restoresTenantLibraries reports whether tenants are restored as a whole, and therefore with their function libraries.
+// A database map selects databases too, but for one tenant it moves an application, which needs its libraries.
 func (o RestoreOptions) restoresTenantLibraries() bool {
-	return o.all() && !o.MissingOnly && !o.NoFunctions
+	mapsTenant := o.oneTenant() && len(o.MapDatabases) > 0 && o.Slots == nil && o.Patterns == nil
+	return (o.all() || mapsTenant) && !o.MissingOnly && !o.NoFunctions
 }
 
 // findLibraries reads the libraries of the source's tenants from its shared state. Those of an export, and of a source

@@ -281,11 +281,7 @@ func (c *comparison) compareLibraries() error {
 		}
 	}
 	for _, d := range found {
-		subject := fmt.Sprintf("function library %q", d.Library)
-		if d.Tenant != "" {
-			subject += " of tenant " + d.Tenant
-		}
-		c.report(d, subject)
+		c.report(d, fmt.Sprintf("function library %q", d.Library))
 	}
 	return err
 }
