@@ -11,8 +11,8 @@ var clientSpec = &Spec{
 	Name: "client", Arity: -2, Subs: []*Spec{
 		{Name: "id", Arity: 2, Flags: clientFlags, Traits: trait.Neutral | trait.OwnNode, Cats: CatConnection, Handler: func(c *Ctx) { c.W.Int(c.C.shownID()) }},
 		{Name: "info", Arity: 2, Flags: clientFlags, Traits: trait.Neutral, Cats: CatConnection, Tips: changesByItself},
-		{Name: "list", Arity: -2, Flags: Admin | clientFlags, Traits: trait.Scoped | trait.EveryNode | trait.AdminViaProxy, Cats: CatConnection, Tips: changesByItself, Blocks: true, Tries: true},
-		{Name: "kill", Arity: -3, Flags: Admin | clientFlags, Traits: trait.Scoped | trait.EveryNode | trait.AdminViaProxy, Cats: CatConnection, Blocks: true},
+		{Name: "list", Arity: -2, Flags: Admin | clientFlags, Traits: trait.Scoped | trait.EveryNode | trait.AdminViaProxy | trait.SkipsGate, Cats: CatConnection, Tips: changesByItself, Blocks: true, Tries: true},
+		{Name: "kill", Arity: -3, Flags: Admin | clientFlags, Traits: trait.Scoped | trait.EveryNode | trait.AdminViaProxy | trait.SkipsGate, Cats: CatConnection, Blocks: true},
 		{Name: "pause", Arity: -3, Flags: Admin | clientFlags, Traits: trait.NoTenants, Cats: CatConnection, Lock: LockGate},
 		{Name: "unblock", Arity: -3, Flags: Admin | clientFlags, Traits: trait.Scoped | trait.EveryNode | trait.AdminViaProxy, Cats: CatConnection},
 		{Name: "unpause", Arity: 2, Flags: Admin | clientFlags, Traits: trait.NoTenants, Cats: CatConnection},

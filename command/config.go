@@ -35,7 +35,7 @@ var onAllNodes = []string{"request_policy:all_nodes", "response_policy:all_succe
 var ConfigSpecs = []*Spec{
 	{Name: "config", Arity: -2, Subs: []*Spec{
 		{Name: "get", Arity: -3, Flags: configFlags, Traits: trait.Scoped | trait.AdminViaProxy, Handler: configGet},
-		{Name: "set", Arity: -4, Flags: configFlags, Traits: trait.Scoped, Tips: onAllNodes, Blocks: true, Handler: configSet},
+		{Name: "set", Arity: -4, Flags: configFlags, Traits: trait.Scoped | trait.SkipsGate, Tips: onAllNodes, Blocks: true, Handler: configSet},
 		{Name: "rewrite", Arity: 2, Flags: configFlags, Traits: trait.NoTenants, Tips: onAllNodes, Blocks: true, Handler: configRewrite},
 		{Name: "resetstat", Arity: 2, Flags: configFlags, Traits: trait.Scoped | trait.ShardStats, Tips: onAllNodes, Lock: LockGate, Handler: configResetStat},
 		{Name: "help", Arity: 2, Flags: helpFlags, Handler: configHelp},

@@ -75,20 +75,49 @@ func (c *Ctx) slotsKeptByFlush(t slots.Tenant) (kept *slots.Set, ok bool) {
 // flushExcept empties the other slots of a database. It propagates the keys, because the replicas and the AOF do not
 // know which slots were incoming at this point of the stream.
 func (c *Ctx) flushExcept(db int, kept *slots.Set) {
-	effect := [][]byte{[]byte("DEL")}
 	for s := range slots.Slot(slots.Count) {
-		if kept.Has(s) || c.KS.CountKeysIn(db, s) == 0 {
+		if !kept.Has(s) && c.KS.CountKeysIn(db, s) > 0 {
+			c.flushPart(db, s)
+		}
+	}
+}
+
+func (c *Ctx) flushPart(db int, s slots.Slot) {
+	effect, part := [][]byte{[]byte("DEL")}, c.KS.Part(db, s)
+	for cursor, done := uint64(0), !c.Propagates(); !done; {
+		effect = effect[:1]
+		cursor, done = part.Scan(cursor, scanStep, func(e keyspace.Entry) { effect = append(effect, e.Key()) })
+		if len(effect) > 1 {
+			c.Propagate(db, effect...)
+		}
+	}
+	c.Stats.Dirty += int64(part.Len())
+	part.Clear()
+}
+
+// FlushesKeyByKey reports whether the bound command is a valid flush that would have to name many keys in the
+// replication stream. The caller should then call FlushTenantSlot for each slot before it takes the global lock.
+func (c *Ctx) FlushesKeyByKey() bool {
+	const manyKeys = 10_000
+	t := c.Spec.flushedTenant(c.C, c.C.DB)
+	if t == 0 {
+		return false
+	}
+	hasMode := len(c.Args) == 2 && (equalFold(c.Args[1], "sync") || equalFold(c.Args[1], "async"))
+	valid := len(c.Args) == 1 || hasMode || c.Spec.Name == "flushdb" && isSlotFlush(c.C, c.Args)
+	kept, ok := c.slotsKeptByFlush(t)
+	return valid && ok && kept != nil && c.KS.TenantSize(t) > manyKeys
+}
+
+// FlushTenantSlot applies the bound flush to one slot, whose lock the caller holds.
+func (c *Ctx) FlushTenantSlot(s slots.Slot) {
+	t := slots.TenantOf(c.C.DB)
+	for db := t.DB(0); db < t.DB(slots.TenantDatabases); db++ {
+		if db != c.C.DB && c.Spec.Name != "flushall" || c.KS.CountKeysIn(db, s) == 0 {
 			continue
 		}
-		part := c.KS.Part(db, s)
-		for cursor, done := uint64(0), !c.Propagates(); !done; {
-			effect = effect[:1]
-			cursor, done = part.Scan(cursor, scanStep, func(e keyspace.Entry) { effect = append(effect, e.Key()) })
-			if len(effect) > 1 {
-				c.Propagate(db, effect...)
-			}
+		if kept, ok := c.slotsKeptByFlush(t); ok && kept != nil && !kept.Has(s) {
+			c.flushPart(db, s)
 		}
-		c.Stats.Dirty += int64(part.Len())
-		part.Clear()
 	}
 }

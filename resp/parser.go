@@ -80,6 +80,9 @@ func (p *Parser) Need() int {
 	return p.open.to + 2
 }
 
+// Arguments is how many arguments of the incomplete command have arrived.
+func (p *Parser) Arguments() int { return len(p.spans) }
+
 // Missing is how many arguments of the incomplete command have not arrived completely.
 func (p *Parser) Missing() int { return p.left }
 

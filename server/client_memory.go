@@ -1,26 +1,25 @@
 package server
 
 import (
-	"math/bits"
-	"sync"
 	"sync/atomic"
 	"unsafe"
 
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/netx/outlimit"
+	"clusternode/internal/proxy"
+	"clusternode/internal/tenant"
 )
 
 // What connections cost is kept as a sum per loop, one for all goroutine
 // connections, and brought up to date whenever a connection is settled.
-// maxmemory-clients closes the largest connections when the sum is above it; to
-// find them without a look at all, they are kept in classes by size, as Redis
-// does.
+// client_eviction.go closes connections when they use too much.
 
 // clientAccounting is the sum of one loop. Its owner adds, anybody reads.
 type clientAccounting struct {
-	bytes atomic.Int64
-	_     [56]byte
+	bytes     atomic.Int64 // counts toward maxmemory
+	ofTenants atomic.Int64 // the buffers of tenants, which do not
+	_         [48]byte
 }
 
 // weight is what a connection counts for in its accounting.
@@ -32,29 +31,15 @@ type weight struct {
 	// under clientLimit.mu.
 	leaving  atomic.Int64
 	overflow atomic.Uint32 // the outlimit.Limit for which output was dropped; anybody sets it, once
+
+	client   interface{ requestEviction() }
+	tenant   atomic.Pointer[tenant.Tenant] // its owner writes
+	ofTenant int64                         // the part of bytes that is in accounting.ofTenants
+	charge   tenant.Charge
+	charged  atomic.Int64 // charge.Bytes, for other goroutines
 }
 
-// sizeClasses of connections: the first ends at 32 KiB, each other one at twice
-// the one before. Source: CLIENT_MEM_USAGE_BUCKETS of Redis 7.2.
-const (
-	sizeClasses     = 19
-	firstClassBits  = 15
-	leastClientsMax = 128 << 10 // with less nobody could talk to the node
-)
-
-// clientLimit is maxmemory-clients.
-type clientLimit struct {
-	bytes   atomic.Int64 // 0: none
-	leaving atomic.Int64 // of connections that are evicted and not closed yet
-	evicted atomic.Int64 // how many ever
-
-	mu      sync.Mutex
-	classes [sizeClasses + 1]map[*conn]struct{} // guarded by mu
-}
-
-func sizeClassOf(n int64) int32 {
-	return int32(min(max(bits.Len64(uint64(n))-firstClassBits, 0)+1, sizeClasses))
-}
+const leastClientsMax = 128 << 10 // with less nobody could talk to the node
 
 // bindClientLimit connects it with its directives.
 func (s *Server) bindClientLimit(c *config.Config) {
@@ -86,11 +71,17 @@ func (s *Server) weighAll() {
 
 // clientMemory is the bytes of all connections.
 func (s *Server) clientMemory() int64 {
-	n := s.clients.accounting.bytes.Load()
+	counted, ofTenants := s.clientMemoryParts()
+	return counted + ofTenants
+}
+
+func (s *Server) clientMemoryParts() (counted, ofTenants int64) {
+	counted, ofTenants = s.clients.accounting.bytes.Load(), s.clients.accounting.ofTenants.Load()
 	for _, l := range s.loops {
-		n += l.accounting.bytes.Load()
+		counted += l.accounting.bytes.Load()
+		ofTenants += l.accounting.ofTenants.Load()
 	}
-	return n
+	return counted, ofTenants
 }
 
 // memory is what the connection costs, bytes.
@@ -130,86 +121,81 @@ func (w *worker) weigh(c *conn) {
 	if c.closed {
 		return
 	}
-	n := c.memory()
-	if d := n - c.weight.bytes.Load(); d != 0 {
-		c.weight.bytes.Store(n)
-		c.weight.accounting.bytes.Add(d)
+	if c.frozen == nil && c.weight.tenant.Load() != c.scope.quota.Tenant() { // a pooled worker may be changing the scope
+		c.weight.tenant.Store(c.scope.quota.Tenant())
 	}
-	if limit := w.s.clients.limit.bytes.Load(); limit > 0 || c.weight.class.Load() != 0 {
-		w.s.clients.limit.rank(c, limit > 0 && !c.closing && !c.sparedEviction())
-		w.s.evictClients(limit)
+	owner, n, charge := c.weight.tenant.Load(), c.memory(), int64(0)
+	c.weight.set(n)
+	if owner != nil {
+		hidden := c.parser.Arguments()*proxy.ArgumentBytes + c.out.Retained() + c.proxy.hiddenMemory(c.readPaused, c.out.Len() > 0)
+		charge = (n + int64(hidden)) &^ (chargeUnit - 1)
+	}
+	limits := &w.s.clients.limit
+	limit := limits.bytes.Load()
+	if limit == 0 && charge == 0 && c.weight.charge.Bytes() == 0 && c.weight.class.Load() == 0 {
+		return
+	}
+	evictable := limit > 0 && !c.closing && !c.sparedEviction()
+	if charge > 0 { // closing frees nothing but output while a command runs
+		evictable = c.frozen == nil || c.unread()+len(c.later)+c.proxy.usage().Output > tenant.SmallWork
+	}
+	if c.weight.client == nil {
+		c.weight.client = c
+	}
+	c.weight.charged.Store(charge)
+	limits.rank(&c.weight, evictable)
+	c.weight.charge.Set(owner, charge)
+	if limit > 0 {
+		limits.enforce(limit, w.s.clientMemory)
+	}
+}
+
+// chargeUnit is the precision with which a connection is charged to its tenant. An ordinary request changes nothing.
+const chargeUnit = 8 << 10
+
+// set replaces the bytes of the connection in its accounting.
+func (g *weight) set(n int64) {
+	was, ofTenant := g.bytes.Load(), int64(0)
+	if g.tenant.Load() != nil {
+		ofTenant = max(n-command.ConnBytes, 0)
+	}
+	if n != was {
+		g.bytes.Store(n)
+	}
+	if change := (n - ofTenant) - (was - g.ofTenant); change != 0 {
+		g.accounting.bytes.Add(change)
+	}
+	if ofTenant != g.ofTenant {
+		g.accounting.ofTenants.Add(ofTenant - g.ofTenant)
+		g.ofTenant = ofTenant
 	}
 }
 
 // unweigh takes a connection that is closed out of the accounting.
-func (cs *clientSet) unweigh(c *conn) {
-	cs.limit.rank(c, false)
-	c.weight.accounting.bytes.Add(-c.weight.bytes.Swap(0))
-	cs.limit.leaving.Add(-c.weight.leaving.Swap(0))
+func (cs *clientSet) unweigh(g *weight) {
+	cs.limit.rank(g, false)
+	g.set(0)
+	g.charge.Release()
+	cs.limit.forget(g)
 }
 
-// rank moves the connection to the class of its size, or out of all.
-func (l *clientLimit) rank(c *conn, in bool) {
-	class := int32(0)
-	if in {
-		class = sizeClassOf(c.weight.bytes.Load())
-	}
-	if class == c.weight.class.Load() {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if c.weight.leaving.Load() == 0 {
-		l.moveLocked(c, class)
-	}
-}
-
-func (l *clientLimit) moveLocked(c *conn, class int32) {
-	if was := c.weight.class.Swap(class); was != 0 {
-		delete(l.classes[was], c)
-	}
-	if class != 0 {
-		if l.classes[class] == nil {
-			l.classes[class] = make(map[*conn]struct{})
-		}
-		l.classes[class][c] = struct{}{}
-	}
-}
-
-// evictClients closes connections, the largest first, until the rest is within
-// the limit.
-func (s *Server) evictClients(limit int64) {
-	l := &s.clients.limit
-	if limit <= 0 || s.clientMemory()-l.leaving.Load() <= limit {
-		return
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for class := sizeClasses; class > 0 && s.clientMemory()-l.leaving.Load() > limit; class-- {
-		for c := range l.classes[class] {
-			l.moveLocked(c, 0)
-			n := c.weight.bytes.Load()
-			c.weight.leaving.Store(n)
-			l.leaving.Add(n)
-			l.evicted.Add(1)
-			c.owner.post(message{kind: messageEvict, c: c})
-			if s.clientMemory()-l.leaving.Load() <= limit {
-				return
-			}
-		}
-	}
-}
+// requestEviction has the connection's owner call evictClient. Any goroutine may call it.
+func (c *conn) requestEviction() { c.owner.post(message{kind: messageEvict, c: c}) }
 
 // evictClient closes a connection for its size; its owner calls it.
 func (w *worker) evictClient(c *conn) {
 	switch limit := c.weight.overflow.Load(); {
-	case limit != 0 && c.outputDropped:
+	case c.outputDropped:
 		return
 	case limit == outlimit.OutputBuffer:
 		w.closeForOutput(c)
 		return
-	case c.weight.leaving.Load() == 0: // else evictClients has counted it
+	case c.weight.leaving.Load() == 0: // else clientLimit has counted it
 		w.s.clients.limit.evicted.Add(1)
+	}
+	if owner := c.weight.tenant.Load(); owner != nil {
+		owner.CountEviction()
+		c.proxy.explain(c.weight.overflow.Load())
 	}
 	w.s.log.Notice("Evicting client: %s", c.describe())
 	w.hangUp(c)

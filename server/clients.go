@@ -56,7 +56,7 @@ func (s *Server) release(c *conn) {
 	s.forgetTracking(c)
 	c.scope.quota.Leave()
 	s.ks.CancelWait(&c.waiter)
-	s.clients.unweigh(c)
+	s.clients.unweigh(&c.weight)
 	if c.parked == parkPause {
 		s.pause.Forget(c)
 		s.slotMoves.holds.Lot.Forget(c)

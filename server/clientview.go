@@ -122,6 +122,10 @@ const viewSlice = 250
 // outside the gate, holds it, or is the only loop. self is the connection that asks.
 // A tenant gets only its own connections.
 func (s *Server) views(w *worker, self *conn) []*clientView {
+	if w != nil && w.x.Pinned() && !w.inGate { // in a tenant's transaction; a script that stops the loops would wait for it
+		w.x.Leave()
+		defer w.x.Enter()
+	}
 	out := make([]*clientView, 0, max(s.counters.clients.Load(), 0))
 	var only slots.Tenant
 	if self != nil {

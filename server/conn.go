@@ -40,7 +40,7 @@ const (
 	parkOffload           // its command runs on a pooled worker
 	parkBlocked           // it is in a blocking command
 	parkCrowded           // subscribers, replicas or an index must first catch up with it
-	parkThrottled         // its scope has reached its rate limit
+	parkThrottled         // its scope has reached its rate limit, or the end of its turn
 	parkDetach            // it has become a replica's connection and is leaving its loop
 )
 
@@ -234,7 +234,14 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 	if c.held.n == 0 {
 		c.aofFailures = w.s.aof.Failures()
 	}
+	owner, began := c.scope.quota.Tenant(), w.last
+	turnEnd := w.l.tenantTurns().Deadline(owner, began)
 	for consumed < len(data) && !c.closing && !c.killed.Load() {
+		if w.last >= turnEnd {
+			c.parked = parkThrottled
+			w.l.tenantTurns().Wait(owner, c)
+			break
+		}
 		if c.scope.quota.Owes(w.last) {
 			if delay := c.scope.quota.Delay(w.tick()); delay > 0 {
 				c.parked = parkThrottled
@@ -260,10 +267,11 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			continue
 		}
 		w.w.Proto = c.Proto
+		large := n >= largeRequest && c.scope.quota.Joined()
 		var logRequest func()
 		if w.s.obs.latency.IsLargeRequest(n) {
 			logRequest = w.s.obs.latency.LargeRequest(w.s.lookUp(args), args, n, c.addr, c.Name)
-		} else if consumed+n < len(data) && w.collect(c, data, args, consumed+n) {
+		} else if consumed+n < len(data) && !large && w.collect(c, data, args, consumed+n) {
 			var stop bool
 			consumed, stop = w.runBatch(c, consumed)
 			if stop || w.full(c) {
@@ -274,7 +282,12 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		}
 		w.mark = len(w.w.Buf) // eviction may advance it
 		w.handOff.unparsed = data[consumed+n:]
-		v := w.execute(c, args)
+		var v verdict
+		if large {
+			v = w.executeLarge(c, args, n, logRequest)
+		} else {
+			v = w.execute(c, args)
+		}
 		w.handOff.unparsed = nil
 		if w.handOff.done {
 			w.finishHandOff(c, args, v)
@@ -309,6 +322,9 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 	w.announce()
 	w.flush(c)
 	w.repl.needs.exactFor = nil
+	if owner != nil {
+		w.l.tenantTurns().Spend(owner, began, w.last)
+	}
 	if cap(w.args)+cap(w.batch.args) > keptArgs {
 		w.args, w.batch.args = nil, nil
 	}

@@ -17,7 +17,7 @@ func (l *loop) detach(k *sock) {
 	l.s.forgetTracking(old)
 	old.leaveHub()
 	l.s.ks.CancelWait(&old.waiter)
-	l.s.clients.unweigh(old)
+	l.s.clients.unweigh(&old.weight)
 	in := l.s.takeInput(old, old.in)
 	defer l.s.ks.Pool().FreeBuffer(&in)
 	k.closed = true

@@ -105,7 +105,11 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 		return w.placeScripts(c, spec, args)
 	}
 	v := w.runLocked(c, spec)
-	w.unlock() // this first appends the effects to the replication stream
+	w.unlock()                                    // this first appends the effects to the replication stream
+	if w.handOff.done && spec == w.s.specs.exec { // see exec
+		w.x.Unpin()
+		w.scripts.unit.budget.end()
+	}
 	if v == tooLong {
 		return w.placeLong(c, spec, args)
 	}
@@ -415,7 +419,7 @@ func (w *worker) refuse(c *conn, spec *command.Spec, text string, redirection bo
 	case spec != nil && spec == w.s.specs.exec:
 		w.discard(c)
 		if !redirection {
-			text = "EXECABORT Transaction discarded because of: " + strings.TrimPrefix(text, "ERR ")
+			text = execAborted + strings.TrimPrefix(text, "ERR ")
 		}
 	case c.Has(command.ClientMulti):
 		c.Flags |= command.ClientDirtyExec

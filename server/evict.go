@@ -98,9 +98,10 @@ func (s *Server) bookkeepingMemory() int64 {
 }
 
 // uncountedMemory is what of usedMemory does not count for maxmemory: values
-// that are deleted already and will be freed in a moment.
+// that are deleted already and will be freed in a moment, and the buffers of replicas and tenants.
 func (s *Server) uncountedMemory() int64 {
-	return s.ks.PendingFree() + s.repl.primary.BufferBytes() - s.repl.primary.BacklogBytes()
+	_, ofTenants := s.clientMemoryParts()
+	return ofTenants + s.ks.PendingFree() + s.repl.primary.BufferBytes() - s.repl.primary.BacklogBytes()
 }
 
 // overBy is how many bytes are used beyond the limit; negative is room.
@@ -109,7 +110,8 @@ func (s *Server) uncountedMemory() int64 {
 // an eviction. Hence it reads the pending bytes first, and never adds the buffers of replicas.
 func (s *Server) overBy(limit int64) int64 {
 	pending := s.ks.PendingFree()
-	return s.ks.UsedMemory() - pending + s.clientMemory() + s.bookkeepingMemory() + s.repl.primary.BacklogBytes() - limit
+	clients, _ := s.clientMemoryParts()
+	return s.ks.UsedMemory() - pending + clients + s.bookkeepingMemory() + s.repl.primary.BacklogBytes() - limit
 }
 
 // makeRoomFor applies the memory limits of a client before its command, or before the steps of its batch.
@@ -293,7 +295,10 @@ func (w *worker) victims() *evictors {
 	if w.memory.evictor == nil {
 		s, ordinary := w.s, w.s.ks.NewEvictor(w.cx.Rand, w.evicted)
 		w.memory.evictor = &evictors{env: &s.env, rand: w.cx.Rand, told: w.evicted, overBy: s.overBy, ordinary: ordinary, last: ordinary}
-		w.memory.evictor.usage = func() (limit, used int64) { return s.lim.maxMemory.Load(), s.overBy(s.clientMemory()) }
+		w.memory.evictor.usage = func() (limit, used int64) {
+			clients, _ := s.clientMemoryParts()
+			return s.lim.maxMemory.Load(), s.overBy(clients)
+		}
 	}
 	return w.memory.evictor
 }

@@ -156,7 +156,7 @@ func (e *evictors) sparesTenants() bool {
 }
 
 // spares is sparesTenants after a survey. Even if the limits fit into maxmemory, a tenant can take the node beyond it: with
-// its last write, or with the buffers of its clients. The others must not pay for that.
+// its last write. So can the buffers of ordinary clients. The others must not pay for that.
 func (e *evictors) spares() bool {
 	_, used := e.usage()
 	return e.fits && min(used, e.used)-e.excess <= e.limit // later growth may be an excess that the survey has not seen

@@ -78,7 +78,7 @@ func (w *worker) inputSize(c *conn, n int) int {
 // growInput makes room for at least n bytes.
 func (w *worker) growInput(c *conn, n int) {
 	size := w.inputSize(c, n)
-	if more := int64(size - cap(c.in)); more >= evictAhead && more <= w.s.lim.maxMemory.Load()/4 && w.l != nil {
+	if more := int64(size - cap(c.in)); more >= evictAhead && more <= w.s.lim.maxMemory.Load()/4 && w.l != nil && c.scope.space() == 0 {
 		w.makeRoom(more)
 		w.announce()
 	}

@@ -62,6 +62,7 @@ func (s *Server) bindLimits(c *config.Config) {
 	}, "hide-user-data-from-log")
 	s.bindEviction(c)
 	s.bindClientLimit(c)
+	attachTenantMemory(s)
 	s.bindSlotUsage()
 	s.apply(func() error {
 		s.env.Settings.Notify.Store(c.Int("notify-keyspace-events"))

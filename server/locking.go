@@ -108,6 +108,12 @@ func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*comm
 		}
 		program, _ := w.s.scripting.findProgram(&c.scope, spec, args[1]) // EXEC reports errors
 		spec = w.s.scripting.specFor(spec, program)
+	} else if c.scope.queuedForm != nil {
+		queued := c.scope.queuedForm(w.cx.Env, spec, args)
+		if queued == nil {
+			w.reject(c, spec, resp.ErrNotInMulti)
+		}
+		spec = queued
 	}
 	return spec, finished
 }
@@ -115,6 +121,11 @@ func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*comm
 // placeExclusive runs a command under the global lock. While a long command runs, a loop
 // parks the connection instead of waiting for the lock.
 func (w *worker) placeExclusive(c *conn, spec *command.Spec) (v verdict) {
+	if w.cx.FlushesKeyByKey() {
+		if v, stopped := w.flushSlots(c, spec); stopped {
+			return v
+		}
+	}
 	w.slots = w.slots[:0]
 	run := func() {
 		w.cx.Now = w.unixMillis()
@@ -130,6 +141,32 @@ func (w *worker) placeExclusive(c *conn, spec *command.Spec) (v verdict) {
 	}
 	w.serveDeferred(c)
 	return v
+}
+
+// flushSlots does the slow part of a tenant's flush before the global lock is taken, with one slot locked at a time.
+func (w *worker) flushSlots(c *conn, spec *command.Spec) (v verdict, stopped bool) {
+	if w.l != nil {
+		w.offload(c, w.cx.Args)
+		return finished, true
+	}
+	w.s.repl.archive.Flushing()
+	for s := slots.Slot(0); s < slots.Count && !stopped; s++ {
+		w.x.Pin()
+		w.x.LockSlot(s)
+		w.slots = append(w.slots[:0], s)
+		w.tick()
+		w.cx.Now = w.unixMillis()
+		v, stopped = w.route(c, spec)
+		if !stopped {
+			w.cx.Effects.Begin(w.propagates())
+			w.cx.FlushTenantSlot(s)
+			w.cx.Effects.EndUnit()
+		}
+		w.unlock()
+		w.x.Unpin()
+		w.x.Yield()
+	}
+	return v, stopped
 }
 
 // resumeAfterPins resumes a parked connection when no long command runs. New ones are
@@ -176,10 +213,13 @@ func (w *worker) placeLong(c *conn, spec *command.Spec, args [][]byte) verdict {
 		w.offload(c, args)
 		return finished
 	}
-	if !w.s.scripting.pin(w.x, c.scope.scriptBudget(), c.scope.busySignal(spec)) {
+	budget := c.scope.scriptBudget()
+	if !w.s.scripting.pin(w.s.ks, w.x, budget, c.scope.busySignal(spec)) {
 		w.reject(c, spec, c.scope.busyReply())
 		return finished
 	}
+	budget.begin(w)
+	defer budget.end()
 	defer w.x.Unpin()
 	return w.place(c, spec, args)
 }

@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/proxy"
 	"clusternode/internal/sys/mailbox"
 	"clusternode/internal/sys/osproc"
+	"clusternode/internal/tenant"
 )
 
 const (
@@ -35,16 +36,17 @@ const (
 // messages and sockets, passes the reply barrier, and leaves. It yields to the global lock between
 // commands.
 type loop struct {
-	s    *Server
-	id   int
-	w    *worker
-	ep   int // epoll instance
-	bell int // the eventfd with which the mailbox wakes the loop
-	box  mailbox.Box[message]
-	mail bool    // box has messages for which no wake-up was sent
-	wet  []*sock // connections with output to send at the end of the round
-	late int64   // the deadline for that output, in ns since the start; see sendsLater
-	held heldSockets
+	s     *Server
+	id    int
+	w     *worker
+	ep    int // epoll instance
+	bell  int // the eventfd with which the mailbox wakes the loop
+	box   mailbox.Box[message]
+	mail  bool    // box has messages for which no wake-up was sent
+	wet   []*sock // connections with output to send at the end of the round
+	late  int64   // the deadline for that output, in ns since the start; see sendsLater
+	held  heldSockets
+	turns tenant.Turns[*conn]
 
 	tasks    *reactor.Poller
 	sessions *proxy.Group // nil unless it is one of the proxy's loops; see proxy_linux.go
@@ -162,6 +164,12 @@ func (l *loop) round(n int) {
 	for l.phases.hasInput() { // left by handOff
 		l.serveGrouped()
 	}
+	l.turns.BeginRound(began, func(c *conn) {
+		if !c.closed {
+			l.w.resume(c)
+			l.settle(c.tr.(*sock))
+		}
+	})
 	l.readMessages()
 	l.serveAll(l.events[:n])
 	for _, passes := range [...]int{taskPasses, 1} { // messages and the barrier wake more tasks
@@ -175,6 +183,9 @@ func (l *loop) round(n int) {
 		}
 	}
 	l.w.flushBus()
+	if l.turns.Waiting() {
+		l.ringBell()
+	}
 	if n > 0 {
 		l.nextTick = min(l.nextTick, l.w.last+int64(tickEvery))
 	}
@@ -529,6 +540,14 @@ func (l *loop) stop() {
 	}
 	l.post(message{kind: messageCall, call: func() {}})
 	<-l.exited
+}
+
+// tenantTurns returns nil for a nil loop.
+func (l *loop) tenantTurns() *tenant.Turns[*conn] {
+	if l == nil {
+		return nil
+	}
+	return &l.turns
 }
 
 // worker returns the loop's worker. Use it only on the loop's thread or under the global lock.

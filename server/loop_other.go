@@ -8,6 +8,7 @@ import (
 	"clusternode/internal/netx"
 	"clusternode/internal/proxy"
 	"clusternode/internal/redislog"
+	"clusternode/internal/tenant"
 )
 
 // haveLoops: event loops exist on Linux only; elsewhere every connection has a
@@ -55,3 +56,5 @@ func (l *loop) slice(int, int, func(*conn)) int { return -1 }
 
 func (l *loop) worker() *worker  { return nil }
 func (l *loop) busySince() int64 { return 0 }
+
+func (l *loop) tenantTurns() *tenant.Turns[*conn] { return nil }

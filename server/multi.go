@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -143,6 +144,8 @@ func (s *Server) touched(c *conn, now int64) bool {
 	return false
 }
 
+const execAborted = "EXECABORT Transaction discarded because of: "
+
 // exec admits and runs the queued commands atomically. The worker holds the locks of all their slots, or the global
 // lock. All commands see the same time.
 func (w *worker) exec(c *conn) {
@@ -163,7 +166,16 @@ func (w *worker) exec(c *conn) {
 		return
 	}
 	cmds, buffer := c.multi, c.queue
+	memory := execMemory{owner: c.scope.quota.Tenant(), size: c.multiSz}
+	large := memory.size >= tenant.SmallWork
 	w.s.resetTransaction(c)
+	if memory.owner != nil && !memory.reserve(&w.cx, cmds, c.proxy.lentBytes()) {
+		w.w.Error(execAborted + tenant.ErrMemory.Error())
+		return
+	}
+	if large {
+		memory.garbage = c.proxy.freeLent()
+	}
 	if buffer != nil && w.scripts.unit.c == nil { // a script unit locks its slots in its own way
 		w.prefetchQueued(buffer)
 		defer w.spare.reuseQueueBuffer(buffer)
@@ -176,6 +188,7 @@ func (w *worker) exec(c *conn) {
 	w.enterExec(&c.Client)
 	w.execSetsReplyMode = slices.ContainsFunc(cmds, isClientReply)
 	w.w.Array(len(cmds))
+	began, execArgs := w.last, w.cx.Args
 	for i := range cmds {
 		// The slots of its keys may depend on the database.
 		if planned := cmds[i].db; planned != c.DB && (w.s.env.Pinning > 0 || slots.TenantOf(planned) != slots.TenantOf(c.DB)) {
@@ -188,13 +201,23 @@ func (w *worker) exec(c *conn) {
 			continue
 		}
 		w.bindQueued(&c.Client, &cmds[i])
+		if memory.owner != nil && w.l != nil && i > 0 && (w.last-began > longCommand || w.isLong(c, cmds[i].spec)) {
+			// queuedCost could not see the values that the earlier commands have stored.
+			w.scripts.unit.budget.watch(&c.scope, w.last)
+			w.x.Pin()
+			w.l.handOff(c, execArgs)
+		}
 		if w.scripts.unit.c != nil {
 			w.execInUnit(c, cmds[i].spec)
 		} else {
 			w.runTimed(c, cmds[i].spec)
 		}
 		w.w.Proto = c.Proto // HELLO may have changed it
+		if large {
+			memory.ran(&cmds[i])
+		}
 	}
+	memory.charge.Release()
 	c.Flags &^= command.ClientInExec
 	w.w.LastError, w.execSetsReplyMode = "", false
 	c.lastCmd = w.s.specs.exec
@@ -247,13 +270,17 @@ func (c *conn) queuedNeedsGate(env *command.Env) bool {
 	return false
 }
 
-// queuedCost estimates the whole transaction, in nanoseconds.
+// queuedCost estimates the transaction, in nanoseconds, but stops above longCommand.
 func (w *worker) queuedCost(c *conn) (sum int64) {
 	const perCommand = 500 // also for those without a Cost
-	sum = perCommand * int64(len(c.multi))
+	sum = perCommand*int64(len(c.multi)) + int64(c.multiSz)
 	args, db := w.cx.Args, c.DB
 	for _, q := range c.multi {
-		if db = w.cx.Env.DBAfter(&c.Client, q.spec, q.args, db); q.spec.Cost != nil {
+		if sum > longCommand {
+			break
+		}
+		db = w.cx.Env.DBAfter(&c.Client, q.spec, q.args, db)
+		if q.spec.Cost != nil {
 			w.cx.Bind(q.spec, q.args, db)
 			w.cx.BindParts()
 			sum += q.spec.Cost(&w.cx)

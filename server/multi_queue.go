@@ -4,6 +4,7 @@ import (
 	"unsafe"
 
 	"clusternode/command"
+	"clusternode/internal/tenant"
 )
 
 // queued is one command between MULTI and EXEC. It owns its arguments.
@@ -51,6 +52,11 @@ func (b *queueBuffer) copyArgs(args [][]byte) [][]byte {
 
 // enqueue copies the bound command into the transaction.
 func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
+	if c.multiSz >= tenant.SmallWork && !c.scope.quota.Tenant().Admits(tenant.QueueMargin) {
+		c.dropQueue()
+		w.reject(c, spec, tenant.ErrMemory.Error())
+		return
+	}
 	// What cannot run any more is not kept, as in Redis.
 	if !c.Has(command.ClientDirtyExec) && (c.watch.w == nil || !c.watch.w.Dirty()) {
 		if c.queue == nil {

@@ -31,7 +31,7 @@ func (w *worker) full(c *conn) bool {
 	w.flush(c)
 	w.weigh(c) // maxmemory-clients applies within a pipeline too
 	if c.weight.leaving.Load() != 0 {
-		w.hangUp(c)
+		w.evictClient(c)
 	}
 	return c.closing
 }
@@ -100,6 +100,7 @@ func (w *worker) replyBytes() int { return len(w.w.Buf) + w.sentDirectly }
 // resetReplies empties the worker's reply buffer.
 func (w *worker) resetReplies() {
 	w.w.Buf = w.w.Buf[:0]
+	w.memory.reply.Release()
 	if cap(w.w.Buf) > 4*flushAt {
 		bufpool.Put(w.w.Buf)
 		w.w.Buf = nil

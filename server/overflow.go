@@ -6,6 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/script"
+	"clusternode/internal/tenant"
 )
 
 // outputRoom returns how much output a running command may produce for a client.
@@ -19,17 +20,40 @@ func (w *worker) MaxOutput(need int) int {
 	c := w.current
 	switch {
 	case w.scripts.run.calling: // the reply is for the script, not for the client
-		return w.scripts.run.replyAt + script.MemoryLimit(w.scripts.unit.budget.confined())
+		most := w.scripts.run.replyAt + script.MemoryLimit(w.scripts.unit.budget.confined())
+		granted := w.memory.reserveReply(w.scripts.unit.scope.quota.Tenant(), need, min(2*len(w.w.Buf), most))
+		if granted < need && need <= most {
+			w.scripts.run.shortage = tenant.ErrMemory
+		}
+		return min(granted, most)
 	case c == nil:
 		return math.MaxInt
 	case c.overflowed(), w.discardsReply(c):
 		return 0
 	}
 	room := w.s.outputRoom(w.classOf(c), !c.Has(sparedFlags))
+	if granted := w.memory.reserveReply(c.scope.account.Load().Tenant(), need, 2*len(w.w.Buf)); granted < room.Bytes {
+		room = outlimit.Room{Bytes: granted, Limit: outlimit.ClientMemory}
+	}
 	if !c.fits(need, room) && w.blocked.under == nil && c.parked == notParked { // this worker owns the connection
 		c.closing = true
 	}
 	return room.Bytes
+}
+
+// reserveReply charges a tenant for a reply buffer of at least need bytes, and returns its size. That is less than need
+// if the tenant lacks the room.
+func (m *workerMemory) reserveReply(owner *tenant.Tenant, need, preferred int) int {
+	if owner == nil {
+		return math.MaxInt
+	}
+	m.reply.Set(owner, m.reply.Bytes())
+	had := m.reply.Bytes()
+	size := had + owner.Room(int64(max(need, preferred))-had)
+	if size >= int64(need) {
+		m.reply.Set(owner, size)
+	}
+	return int(max(size, 0))
 }
 
 // discardsReply reports whether it is certain that the reply being built for c will not be sent.
@@ -56,14 +80,18 @@ func (w *worker) classOf(c *conn) outlimit.Class {
 // fits reports whether the client may get n bytes. If not, the caller drops them, and the client's owner closes it.
 func (c *conn) fits(n int, room outlimit.Room) bool {
 	if n > room.Bytes && c.weight.overflow.CompareAndSwap(0, room.Limit) {
-		c.owner.post(message{kind: messageEvict, c: c})
+		c.requestEviction()
 	}
 	return !c.overflowed()
 }
 
 // fitsMessages is fits for a goroutine that may not read the client's flags.
 func (c *conn) fitsMessages(n int, class outlimit.Class) bool {
-	return c.fits(n, c.s.outputRoom(class, c.weight.class.Load() != 0))
+	room := c.s.outputRoom(class, c.weight.class.Load() != 0)
+	if n > tenant.SmallWork && c.weight.tenant.Load().Room(int64(n)) < int64(n) {
+		room = outlimit.Room{Limit: outlimit.ClientMemory}
+	}
+	return c.fits(n, room)
 }
 
 // overflowed reports whether output was dropped. Nothing may be sent to the client then.

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"runtime"
 	"slices"
 	"sync"
@@ -9,6 +10,8 @@ import (
 	"clusternode/command"
 	"clusternode/internal/fanout"
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/proxy"
+	"clusternode/internal/tenant"
 )
 
 // pool hands out workers to goroutines: for offloaded commands and for
@@ -88,6 +91,7 @@ func (p *pool) takeLocked() (w *worker) {
 // put leaves and gives the worker back; what it counted becomes the pool's.
 func (p *pool) put(w *worker) {
 	w.announce()
+	w.memory.reply.Release()
 	w.repl.needs.exactFor, w.cx.Backlog = nil, nil
 	w.lease.needed = false // set by routing a blocked client, whose reply this worker does not send
 	w.x.Leave()
@@ -123,6 +127,32 @@ func (w *worker) offload(c *conn, args [][]byte) {
 	})
 }
 
+// executeLarge is execute for a tenant's request of n bytes, at least largeRequest. On an event loop, the command keeps
+// its goroutine and its query buffer, and the call does not return. logRequest may be nil.
+func (w *worker) executeLarge(c *conn, args [][]byte, n int, logRequest func()) verdict {
+	s, spec := w.s, w.s.lookUp(args)
+	if !admitsRequest(c.scope.quota.Tenant(), spec, int64(n+len(args)*proxy.ArgumentBytes/2), c.Has(command.ClientMulti)) {
+		w.reject(c, spec, tenant.ErrMemory.Error())
+		return finished
+	}
+	if w.l == nil {
+		return w.execute(c, args)
+	}
+	if logRequest != nil {
+		logRequest()
+	}
+	c.lastCmd = spec
+	w.l.handOff(c, args)
+	buf := w.handOff.argsBuf
+	w.handOff, w.current, w.args, w.w.Buf = handOffState{}, nil, nil, nil
+	s.pool.put(w)
+	s.pool.run(c, args)
+	s.ks.Pool().FreeBuffer(&buf)
+	s.tasks.Done()
+	runtime.Goexit()
+	return finished
+}
+
 // run executes one offloaded command and sends its owner the reply.
 func (p *pool) run(c *conn, args [][]byte) {
 	limit := p.long
@@ -133,7 +163,7 @@ func (p *pool) run(c *conn, args [][]byte) {
 	case own != nil && spec != nil && spec.Cats&command.CatScripting != 0: // a tenant's FUNCTION LOAD runs its code
 		limit = own
 	case spec != nil && !spec.QueriesDB && (spec.Blocks || spec.Lock == command.LockGate): // the latter changes shared libraries
-		limit = p.waiting
+		limit = cmp.Or(c.scope.quota.WaitingPlaces(), p.waiting)
 	case own != nil:
 		limit = own
 	case spec != nil && spec.QueriesDB:

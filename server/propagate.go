@@ -82,6 +82,7 @@ func (w *worker) appendUnits() {
 	w.noteAppended(offset)
 	if w.current != nil {
 		w.current.wrote = offset
+		w.current.scope.quota.Wrote(len(units), w.last)
 	}
 	w.repl.wakes = true
 }

@@ -84,3 +84,5 @@ func (l *localConn) Denial(spec *command.Spec, args [][]byte, db int, inMulti bo
 	})
 	return text
 }
+
+func (l *localConn) Lend(q *proxy.Queue) { l.end.lent.Store(q) }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/proxy"
 )
@@ -31,6 +32,7 @@ type pipeEnd struct {
 	with  func(func(*worker)) // runs a function as the owner; on a loop, only its tasks may call it
 	usage proxy.Usage         // zero behind a link
 
+	lent   atomic.Pointer[proxy.Queue]    // see proxy.Local.Lend
 	client atomic.Pointer[proxy.Identity] // behind a link, nil until the proxy declares it
 }
 
@@ -43,6 +45,46 @@ func (r *proxyRole) usage() *proxy.Usage {
 		return &noUsage
 	}
 	return &r.pipe.usage
+}
+
+// hiddenMemory returns the bytes that conn.memory does not see: the session's commands in flight, and the contents of a
+// pipe that is full in either direction.
+func (r *proxyRole) hiddenMemory(inputWaits, outputWaits bool) int {
+	n := r.usage().InFlight
+	if r.pipe != nil && (inputWaits || outputWaits) {
+		n += reactor.Window
+	}
+	return n
+}
+
+// lentBytes returns the size of the session's copy of the transaction that is about to run, if that is on this node.
+func (r *proxyRole) lentBytes() int {
+	if r.pipe == nil {
+		return 0
+	}
+	return r.pipe.lent.Load().Len()
+}
+
+// freeLent frees that copy, and returns its size.
+func (r *proxyRole) freeLent() int {
+	if r.pipe == nil {
+		return 0
+	}
+	return r.pipe.lent.Swap(nil).Free()
+}
+
+// explain tells the session why the node evicts its client.
+func (r *proxyRole) explain(limit outlimit.Limit) {
+	if r.pipe == nil {
+		return
+	}
+	reason := proxy.ShortOfMemory
+	if limit == outlimit.Connections {
+		reason = proxy.ShortOfConnections
+	}
+	if p, ok := r.pipe.Pipe.(reactor.Explainer); ok {
+		p.Explain(reason)
+	}
 }
 
 // open registers the connection. It has no TLS session, because other nodes could not check a certificate.

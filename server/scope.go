@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/slots"
 )
@@ -19,7 +20,7 @@ type scope struct {
 	account atomic.Pointer[acl.Account]
 	// quota has the limits and statistics that the client shares with others. worker.process enforces and
 	// charges it. The zero value has no limits.
-	quota isolation.Connection
+	quota tenant.Connection
 	// scripting has the script cache, the script limits and the BUSY state for the account; see script_tenants.go.
 	scripting *scripting
 	denied    *atomic.Uint32 // Server.denials
@@ -72,6 +73,8 @@ type clientKind struct {
 	refusal func(c *conn, spec *command.Spec, args [][]byte) string
 	// placeScripting replaces worker.place for EXEC and the scripting commands.
 	placeScripting func(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict
+	// queuedForm returns what a transaction queues for a command that may need the global lock, or nil to refuse it.
+	queuedForm func(env *command.Env, spec *command.Spec, args [][]byte) *command.Spec
 	// routeKeyless may route a command without keys, or with shard channels, in place of worker.routeKeys.
 	routeKeyless func(w *worker, c *conn, spec *command.Spec, t *slots.Table) (refusal string, routed bool)
 	// redirection returns the text of MOVED or ASK.
@@ -92,4 +95,5 @@ func init() {
 	}
 	tenantClient = proxyClient // tenants connect only through the proxy
 	tenantClient.routeKeyless = routeTenant
+	tenantClient.queuedForm = isolation.InTransaction
 }

@@ -1,8 +1,14 @@
 package server
 
 import (
+	"cmp"
+	"slices"
+
 	"clusternode/command"
 	"clusternode/internal/acl"
+	"clusternode/internal/netx/outlimit"
+	"clusternode/internal/proxy"
+	"clusternode/internal/tenant"
 	"clusternode/slots"
 )
 
@@ -18,13 +24,33 @@ func routeTenant(w *worker, c *conn, spec *command.Spec, t *slots.Table) (string
 }
 
 // Admit implements isolation.Host.
-func (aclHost) Admit(x *command.Ctx, account *acl.Account) bool {
+func (aclHost) Admit(x *command.Ctx, account *acl.Account) (problem string) {
 	c := connOf(x)
-	if !c.scope.quota.Join(account.Tenant(), c.proxy.pipe != nil && c.proxy.pipe.from.Proxy) {
-		return false
+	s, t, direct := c.s, account.Tenant(), c.proxy.pipe != nil && c.proxy.pipe.from.Proxy
+	var crowding *tenant.Tenant
+	if direct && t != c.scope.quota.Tenant() {
+		const linksPerNode = 2
+		connections := s.counters.clients.Load() + linksPerNode*int64(s.bus.node.View().KnownNodes()-1)
+		crowding = s.env.Tenants.Crowding(t, connections, s.lim.maxClients.Load())
+	}
+	if crowding == t {
+		c.Flags |= command.ClientCloseAfterReply
+		return tenant.ErrConnections.Error()
+	}
+	if !c.scope.quota.Join(t, direct) {
+		return command.ErrTenantMaxClients
+	}
+	if crowding != nil {
+		clients := slices.DeleteFunc(s.clients.byID.all(), func(o *conn) bool {
+			return o.weight.tenant.Load() != crowding || !proxy.IsClientID(o.ID) || o.overflowed()
+		})
+		if len(clients) > 0 {
+			newest := slices.MaxFunc(clients, func(a, b *conn) int { return cmp.Compare(a.ID, b.ID) })
+			newest.fits(1, outlimit.Room{Limit: outlimit.Connections})
+		}
 	}
 	c.setUser(account, true)
-	return true
+	return ""
 }
 
 // HasState implements isolation.Host.

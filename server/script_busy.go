@@ -118,6 +118,7 @@ func (r *scriptRun) pollAt(now int64) error {
 // leaveLoop lets the unit run or wait without stalling an event loop or the global lock.
 func (w *worker) leaveLoop() {
 	if w.l != nil {
+		w.scripts.unit.budget.turn.Watch(w.last)
 		w.x.Pin()
 		w.l.handOff(w.scripts.unit.c, w.scripts.unit.args)
 	}

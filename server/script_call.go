@@ -13,6 +13,7 @@ import (
 // scriptRun is the script that a worker runs. It implements script.Host.
 type scriptRun struct {
 	w       *worker
+	unit    *scriptUnit     // of w
 	program *script.Program // nil: no script runs
 	args    [][]byte        // of EVAL or FCALL
 	keys    []command.Key   // the declared ones
@@ -29,8 +30,9 @@ type scriptRun struct {
 	unreplicated bool // redis.set_repl(redis.REPL_NONE)
 	lastError    string
 
-	calling bool // the worker's buffer takes the reply of a call, from replyAt on
-	replyAt int
+	calling  bool // the worker's buffer takes the reply of a call, from replyAt on
+	replyAt  int
+	shortage error // set if the node had no room for that reply
 }
 
 func (r *scriptRun) running() bool { return r.program != nil }
@@ -55,7 +57,7 @@ func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
 	out.Proto, r.calling, r.replyAt = proto, true, mark
 	abort = r.call(args)
 	if r.calling = false; out.Dropped != dropped {
-		abort = cmp.Or(abort, script.MemoryError(r.w.scripts.unit.budget.confined()))
+		abort = cmp.Or(abort, r.shortage, script.MemoryError(r.w.scripts.unit.budget.confined()))
 	}
 	reply, r.lastError = out.Buf[mark:], cmp.Or(out.LastError, r.lastError)
 	out.Buf, out.Proto, out.LastError = out.Buf[:mark], clientProto, ""
@@ -87,8 +89,10 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if r.long == nil && w.isLong(c, spec) {
 		w.becomeLong()
 	}
-	if budget := &w.scripts.unit.budget; budget.confined() && spec.Is(command.Write) && budget.wroteTooMuch(&w.cx) {
-		return errWriteLimit
+	if budget := &w.scripts.unit.budget; budget.confined() && spec.Is(command.Write) {
+		if err := budget.admitWrite(&w.cx, c.scope.quota.Tenant(), w.memory.oom); err != nil {
+			return err
+		}
 	}
 	if spec.Is(command.Write) && !r.wrote {
 		if r.long != nil && !r.long.state.CompareAndSwap(scriptKillable, scriptUnkillable) {

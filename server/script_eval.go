@@ -133,7 +133,7 @@ func (w *worker) runScript(c *command.Client, p *script.Program, numKeys int) {
 	x, r := &w.cx, &w.scripts.run
 	spec, args, db, flags, mark := x.Spec, x.Args, c.DB, c.Flags, len(w.w.Buf)
 	*r = scriptRun{
-		w: w, program: p, args: args, began: w.last, keys: append(r.keys[:0], x.Keys...),
+		w: w, unit: &w.scripts.unit, program: p, args: args, began: w.last, keys: append(r.keys[:0], x.Keys...),
 		readOnly: spec.Is(command.ReadOnly) || p.Flags&script.NoWrites != 0,
 	}
 	if len(x.Keys) > 0 {

@@ -71,7 +71,7 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 	t := &w.s.scripting
 	budget := c.scope.scriptBudget()
 	for {
-		if w.l == nil && !t.pin(w.x, budget, c.scope.busySignal(spec)) {
+		if w.l == nil && !t.pin(w.s.ks, w.x, budget, c.scope.busySignal(spec)) {
 			w.reject(c, spec, c.scope.busyReply())
 			return finished
 		}
@@ -79,7 +79,7 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 		w.scripts.unit.budget.begin(w)
 		v := w.runUnit(c, spec, args)
 		w.x.Unpin()
-		w.scripts.unit.budget.turn.End()
+		w.scripts.unit.budget.end()
 		restart := w.scripts.unit.restart
 		w.scripts.unit = scriptUnit{}
 		if v == tooLong {

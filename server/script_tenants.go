@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"clusternode/command"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
+	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -72,9 +74,14 @@ func (s *scope) busyReply() string {
 
 // scriptBudget has the limits of a script unit. The zero value has none.
 type scriptBudget struct {
-	tenant    *store.Tenant
-	turn      locks.Turn
-	maxMemory int64 // of the tenant's data; 0 until a script writes
+	tenant *store.Tenant
+	turn   locks.Turn
+
+	memory       tenant.Charge // of lua and effects
+	lua, effects int64
+	wrote        bool
+	keysBefore   int64 // the memory of the tenant's keys before the first write
+	checkedAt    int64 // their growth at the last check
 }
 
 // confined reports whether the unit is limited to one slot, and in its time, memory and writes.
@@ -87,7 +94,23 @@ func (b *scriptBudget) owner() string { return "tenant " + b.tenant.Name() }
 func (b *scriptBudget) begin(w *worker) {
 	if b.confined() {
 		b.turn = w.s.scripting.scheduler.Begin(&b.tenant.History, w.l == nil && b.tenant.Slow(w.last, w.s.ks.GateWanted()))
+		if w.l == nil {
+			b.turn.Watch(w.last)
+		}
 	}
+}
+
+// watch is called when a tenant's transaction leaves its event loop. It may have no scripts, and so no turn yet.
+func (b *scriptBudget) watch(client *scope, now int64) {
+	if !b.confined() {
+		b.turn = client.scripting.scheduler.Begin(&client.tenantScripts().History, false)
+	}
+	b.turn.Watch(now)
+}
+
+func (b *scriptBudget) end() {
+	b.turn.End()
+	b.memory.Release()
 }
 
 // startsInPool reports whether a confined unit is likely to be long. The pool bounds how many of those run at once.
@@ -104,13 +127,45 @@ func (b *scriptBudget) timeLimitError() error {
 	return fmt.Errorf("ERR Script exceeded the script-time-limit of %d ms", b.tenant.TimeLimit().Milliseconds())
 }
 
-// wroteTooMuch is called before each write of a confined script.
-func (b *scriptBudget) wroteTooMuch(x *command.Ctx) bool {
-	used := x.KS.TenantMemory(x.C.Tenant())
-	if b.maxMemory == 0 {
-		b.maxMemory = used + maxTenantWrites
+// admitWrite is called before each write of a confined script. full says that the tenant or the node was above its limit
+// when the script began.
+func (b *scriptBudget) admitWrite(x *command.Ctx, owner *tenant.Tenant, full bool) error {
+	keys := x.KS.TenantMemory(x.C.Tenant())
+	if !b.wrote {
+		b.wrote, b.keysBefore = true, keys
 	}
-	return used > b.maxMemory || x.Effects.Size() > maxTenantWrites
+	added, effects := max(keys-b.keysBefore, 0), int64(x.Effects.Size())
+	if max(added, effects) > maxTenantWrites {
+		return errWriteLimit
+	}
+	next := int64(lengthOf(x.Args))
+	if x.Spec.Is(command.DenyOOM) && (full || added+next >= b.checkedAt+tenant.SmallWork) {
+		b.checkedAt = added
+		if !owner.MayStore(added, next) {
+			return tenant.ErrMemory
+		}
+		if added+next >= tenant.SmallWork && !owner.Admits(next) { // the keys take from the same free memory
+			return tenant.ErrMemory
+		}
+	}
+	if effects+next < b.effects+tenant.SmallWork {
+		return nil
+	}
+	b.effects = effects + next
+	return b.reserve(owner)
+}
+
+func (b *scriptBudget) reserve(owner *tenant.Tenant) error {
+	if !b.memory.Reserve(owner, b.lua+b.effects) {
+		return tenant.ErrMemory
+	}
+	return nil
+}
+
+// ReserveMemory implements lua.Reserver.
+func (r *scriptRun) ReserveMemory(bytes int) error {
+	r.unit.budget.lua = int64(bytes)
+	return r.unit.budget.reserve(r.unit.scope.quota.Tenant())
 }
 
 // overtakesGate reports whether long work may start although the global lock is wanted. That request has to wait for a
@@ -120,7 +175,12 @@ func (t *scripting) overtakesGate(b scriptBudget) bool {
 }
 
 // pin is Executor.PinAfterGate, except for work that overtakes the global lock.
-func (t *scripting) pin(x *keyspace.Executor, b scriptBudget, cancel <-chan struct{}) bool {
+func (t *scripting) pin(ks *keyspace.Keyspace, x *keyspace.Executor, b scriptBudget, cancel <-chan struct{}) bool {
+	for ks.GateWanted() && t.scheduler.MayBecomeSlow() && !t.scheduler.AnySlow() { // that is decided within 20 ms
+		x.Leave()
+		time.Sleep(time.Millisecond)
+		x.Enter()
+	}
 	if t.overtakesGate(b) {
 		x.Pin()
 		return true

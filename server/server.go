@@ -393,6 +393,7 @@ func (s *Server) cron() {
 				s.aof.RewriteIfDue()
 			}
 			s.throttleForAOF()
+			s.env.Tenants.Ledger.Review()
 			s.keyMoves.CloseIdle()
 			s.repl.Stream.ReleaseSpare(time.Now())
 			if !s.snaps.Running() { // garbage collection would wait for the snapshot's thread while it yields

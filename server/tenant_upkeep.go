@@ -6,6 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/sys/osproc"
+	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -31,6 +32,9 @@ type tenantUpkeep struct {
 	staleSelect func() bool
 	// drop deletes the keys of those tenants that are removed, and frees the empty databases of all.
 	drop func([]slots.Tenant)
+	// tables returns the memory of a tenant's cached scripts and tracking table.
+	tables  func(*tenant.Tenant) int64
+	charged []*tenant.Tenant // by chargeTables
 }
 
 // startTenantUpkeep starts a tenantUpkeep, which sleeps until the cluster has tenants.
@@ -40,6 +44,13 @@ func (s *Server) startTenantUpkeep() {
 	u.staleSelect = func() bool {
 		stream := s.repl.Stream
 		return len(s.env.Tenants.All()) == 0 && stream.Active() && stream.DB() >= slots.FirstTenantDB && u.mayDelete()
+	}
+	u.tables = func(t *tenant.Tenant) int64 {
+		bytes := s.scripting.tenants.CacheBytes(t)
+		if space := s.tracking.spaces.OfDB(t.Number().DB(0)); space != nil {
+			bytes += space.Table.Bytes()
+		}
+		return bytes
 	}
 	u.drop = func(tenants []slots.Tenant) {
 		s.pool.use(func(w *worker) {
@@ -82,6 +93,7 @@ func (s *Server) startTenantUpkeep() {
 
 func (u *tenantUpkeep) run(stopping <-chan struct{}) {
 	for round := 1; ; round++ {
+		u.chargeTables()
 		var next <-chan time.Time
 		if u.look(round%tidyRounds == 0) || u.env.Cluster.View().Shared().State.UsesTenants() {
 			next = time.After(osproc.Aligned(upkeepPeriod))
@@ -93,6 +105,19 @@ func (u *tenantUpkeep) run(stopping <-chan struct{}) {
 		case <-next:
 		}
 	}
+}
+
+func (u *tenantUpkeep) chargeTables() {
+	all := u.env.Tenants.All()
+	for _, t := range u.charged {
+		if u.env.Tenants.Find(t.Number()) != t {
+			t.SetTables(0)
+		}
+	}
+	for _, t := range all {
+		t.SetTables(u.tables(t))
+	}
+	u.charged = all
 }
 
 // look does one round, and reports whether the keyspace has tenants.

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/tenant"
 	"clusternode/tracking"
 )
 
@@ -28,6 +29,7 @@ type trackings struct {
 	clients trackers
 	on      atomic.Int64 // connections that track
 	maxKeys config.Var   // tracking-table-max-keys; 0: no limit
+	tenants *tenant.Registry
 
 	edge sync.Mutex // held while a client comes or goes
 
@@ -61,6 +63,7 @@ func (t *trackState) memory() int { return t.bytes + len(t.prefixes)*prefixBytes
 func (t *trackState) setBroken() { t.bits.Or(uint32(command.TrackingBroken)) }
 
 func (s *Server) bindTracking(c *config.Config) {
+	s.tracking.tenants = &s.env.Tenants
 	s.tracking.maxKeys = c.Var("tracking-table-max-keys")
 	s.cfg.HookAll(func() error {
 		for in := range s.tracking.spaces.All {
@@ -167,7 +170,9 @@ func (s *Server) trackingFlushed(w *worker, by *conn) {
 }
 
 // over reports whether a table is larger than it may be.
-func (t *trackings) over(in *tracking.Space) bool { return in.Exceeds(t.maxKeys.Load()) }
+func (t *trackings) over(in *tracking.Space) bool {
+	return in.Exceeds(t.maxKeys.Load()) || in.Tenant != 0 && in.Table.Keys() > 0 && !t.tenants.Find(in.Tenant).AllowsTable(in.Table.Bytes())
+}
 
 // trimBatch is how many keys are taken from a table over its limit at once.
 const trimBatch = 100

@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/acl"
 	"clusternode/internal/netx/sendq"
 	"clusternode/internal/script/locks"
+	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -109,6 +110,7 @@ type workerMemory struct {
 	evictor              *evictors    // nil until first needed
 	tenant               slots.Tenant // of the command, if tenantLimit is set
 	tenantLimit          int64
+	reply                tenant.Charge // of a large reply, until its connection has it
 }
 
 // hasRoom reports whether there is no limit, or a recent makeRoom has made another check unnecessary.

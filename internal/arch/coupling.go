@@ -33,5 +33,5 @@ const maxHostMethods = 14
 // These limit how many packages of the module one package imports. Package server connects the others.
 const (
 	maxImports       = 24
-	maxServerImports = 62
+	maxServerImports = 63
 )

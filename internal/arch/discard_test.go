@@ -18,7 +18,7 @@ var removesData = regexp.MustCompile(`(^|\.)((ks|KS|Keyspace)\.Install|FlushAll|
 var needNoVerdict = map[string]string{
 	"command.flush":            "FLUSHALL and FLUSHDB",
 	"command.flushTenant":      "a tenant's FLUSHALL and FLUSHDB",
-	"command.flushExcept":      "the same during an import",
+	"command.flushPart":        "the same during an import",
 	"server.reloadAOF":         "DEBUG LOADAOF",
 	"internal/snapshot.Reload": "DEBUG RELOAD",
 	"server.loadDump":          "the keyspace is empty at the start",

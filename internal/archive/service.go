@@ -275,7 +275,7 @@ func (s *Service) noteWrite(a *archiver) {
 }
 
 // Flushing makes a restore point just before a FLUSHALL or FLUSHDB that is not in the stream yet. The caller holds the gate,
-// or the slot of a pinned tenant.
+// or has entered the keyspace for a tenant's flush.
 func (s *Service) Flushing() {
 	if a := s.running.Load(); a != nil {
 		a.beginPendingBranch()

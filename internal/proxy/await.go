@@ -59,11 +59,14 @@ func (s *session) killed() bool { return s.local.link.Err() != nil }
 func (s *session) report() {
 	u := Usage{
 		State: s.doing, Active: s.active, Subscribed: s.subs.any(), Command: s.lastCommand,
-		Input: s.in.ahead.Len() + len(s.tx.queued), Output: max(s.pending.Len()+len(s.delayed), s.captured),
+		Input: s.in.ahead.Len() + s.tx.size(), Output: max(s.pending.Len()+len(s.delayed), s.captured),
 	}
 	if s.doing == Idle { // otherwise these are complete commands, which count on the nodes that execute them
 		u.Input += len(s.unparsed)
+	} else {
+		u.InFlight = len(s.unparsed) + len(s.args)*ArgumentBytes
 	}
+	u.InFlight += s.tx.inFlight + s.tx.extra + s.parser.Arguments()*ArgumentBytes
 	s.active = false
 	s.login.Report(u)
 }

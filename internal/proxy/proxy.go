@@ -44,9 +44,13 @@ const (
 	Blocked              // it is in a blocking command
 )
 
+// ArgumentBytes estimates the memory for parsing and routing one argument of a request.
+const ArgumentBytes = 96
+
 // Usage is what the node must know of a session to apply its limits and timeouts, and for CLIENT LIST.
 type Usage struct {
 	Input      int           // bytes of incomplete, queued and waiting commands
+	InFlight   int           // further bytes of its commands, which only its tenant is charged for
 	Output     int           // bytes of replies that the client has not taken
 	Command    *command.Spec // the last one
 	State      State
@@ -62,6 +66,8 @@ type Local interface {
 	Identity() *Identity
 	// Report replaces the session's usage.
 	Report(Usage)
+	// Lend lets the node free a transaction that is on its way there, once EXEC has begun to run. nil takes it back.
+	Lend(*Queue)
 	// Authenticated reports whether the client may run commands.
 	Authenticated() bool
 	// Tenant returns the tenant that the client is logged in as, or 0.

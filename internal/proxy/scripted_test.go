@@ -274,3 +274,5 @@ func (openLogin) Tenant() slots.Tenant                             { return 0 }
 func (openLogin) Denial(*command.Spec, [][]byte, int, bool) string { return "" }
 func (openLogin) Redirected() bool                                 { return false }
 func (openLogin) Permits(*command.Spec, [][]byte, int) bool        { return true }
+
+func (openLogin) Lend(*Queue) {}

@@ -84,7 +84,7 @@ func newSession(g *Group, c Client) *session {
 
 // resetComponents leaves the client without a transaction, subscriptions, tracking or MONITOR. The backends are not told.
 func (s *session) resetComponents() {
-	s.tx = transaction{host: s, router: &s.router, output: &s.output, log: &s.writes}
+	s.tx = transaction{host: s, router: &s.router, output: &s.output, log: &s.writes, login: s.login}
 	s.subs = subscriptions{host: s, router: &s.router, output: &s.output}
 	s.monitor = monitor{host: s, router: &s.router, output: &s.output}
 	s.tracker = tracker{host: s, router: &s.router, output: &s.output}
@@ -116,6 +116,9 @@ func (s *session) serve() {
 		if failed := s.flush(); err == nil {
 			err = failed
 		}
+	}
+	if text := s.evictionReply(); text != "" && s.pending.Len() == 0 {
+		_, _ = s.writeSocket([]byte("-" + text + "\r\n"))
 	}
 	if _, broken := errors.AsType[*brokenError](err); broken && !s.killed() {
 		s.pending = sendq.Queue{} // as on the ordinary port, a client that is cut off need not read first

@@ -17,6 +17,7 @@ type transactionHost interface {
 	requester
 	runWith(r *request, try attempt) (*backend, error)
 	control(b *backend, command []byte) (mark, error)
+	send(b *backend, raw []byte) error
 	refuse(c call, text string) error
 	finishExec(q *multiQueue, b *backend, reply []byte) error
 	execCachedMGet(reads []call) error
@@ -28,17 +29,21 @@ type transaction struct {
 	router *router
 	output *output
 	log    *writeLog
+	login  Local
 
 	multiQueue
-	watches watches
+	watches  watches
+	inFlight int // bytes of the transaction that EXEC is sending
 }
 
 // multiQueue is the state between MULTI and EXEC.
 type multiQueue struct {
 	open, dirty bool
-	queued      []byte // from MULTI on
-	count       int    // of the commands between MULTI and EXEC
-	db          int    // after the queued commands
+	earlier     *Queue // the commands from MULTI on that precede queued
+	queued      []byte
+	extra       int // bytes of followUps and reads
+	count       int // of the commands between MULTI and EXEC
+	db          int // after the queued commands
 	slot        slots.Slot
 	hasSlot     bool
 	writes      bool
@@ -106,7 +111,7 @@ func (t *transaction) admit(c call, k kind, tracked, subscribedElsewhere bool) (
 	problem = t.bindSlot(c, k, subscribedElsewhere)
 	switch {
 	case tracked && t.continuesCachedMGet(c):
-		t.reads = append(t.reads, cloneCall(c))
+		t.reads = append(t.reads, t.keep(c))
 		t.splits = t.splits || problem != ""
 		return ""
 	case t.splits:
@@ -118,13 +123,39 @@ func (t *transaction) admit(c call, k kind, tracked, subscribedElsewhere bool) (
 // add queues a command that has been admitted.
 func (t *transaction) add(c call, k kind) {
 	if k == setsState || k == tracking || k == subscription {
-		t.followUps = append(t.followUps, followUp{cloneCall(c), k})
+		t.followUps = append(t.followUps, followUp{t.keep(c), k})
 	}
-	t.queued, t.count, t.db = append(t.queued, c.raw...), t.count+1, t.router.dbAfter(c, t.db)
+	t.store(c.raw)
+	t.count, t.db = t.count+1, t.router.dbAfter(c, t.db)
 	t.writes = t.writes || !c.spec.Is(command.ReadOnly)
 	t.listens = t.listens || k == subscription
 	t.tracks = t.tracks || k == tracking
 	t.output.w.SimpleString("QUEUED")
+}
+
+// store adds a command's bytes, unless EXEC will fail anyway.
+func (q *multiQueue) store(raw []byte) {
+	if q.dirty {
+		q.earlier, q.queued, q.followUps, q.reads, q.extra = nil, nil, nil, nil, 0
+		return
+	}
+	if len(q.queued)+len(raw) > max(cap(q.queued), hugeBuffer/4) {
+		if q.earlier == nil {
+			q.earlier = new(Queue)
+		}
+		q.earlier.add(q.queued)
+		size := max(hugeBuffer/4/len(raw), 1) * len(raw) // commands of this length leave no room unused
+		q.queued = make([]byte, 0, size)
+	}
+	q.queued = append(q.queued, raw...)
+}
+
+func (q *multiQueue) size() int { return q.earlier.Len() + len(q.queued) }
+
+// keep returns a copy of a command that is needed after EXEC.
+func (q *multiQueue) keep(c call) call {
+	q.extra += 2*len(c.raw) + len(c.args)*ArgumentBytes
+	return cloneCall(c)
 }
 
 func cloneCall(c call) call {
@@ -175,7 +206,9 @@ func (t *transaction) exec(c call, home *backend) error {
 	case q.splits:
 		return t.host.execCachedMGet(q.reads)
 	}
-	q.queued = append(q.queued, c.raw...)
+	q.store(c.raw)
+	t.inFlight = q.size() + q.extra
+	defer func() { t.inFlight = 0 }()
 	r := request{slot: q.slot, writes: q.writes}
 	if !q.hasSlot {
 		r.slot = t.router.defaultSlot()
@@ -222,7 +255,11 @@ func (t *transaction) commit(q *multiQueue, b *backend, asking bool) (refusal st
 		t.output.w.Error(needsUpgrade(b, "CLIENT TRACKING in a transaction").Error())
 		return "", false, t.forgetWatches(b)
 	}
-	if err := t.host.sendAlone(b, asking, q.queued); err != nil {
+	if q.earlier != nil && b.local {
+		t.login.Lend(q.earlier)
+		defer t.login.Lend(nil)
+	}
+	if err := t.send(q, b, asking); err != nil {
 		return "", false, err
 	}
 	var reply []byte
@@ -250,6 +287,28 @@ func (t *transaction) commit(q *multiQueue, b *backend, asking bool) (refusal st
 	}
 	t.output.w.Error(execAborted(cmp.Or(refusal, problem)))
 	return "", false, t.host.resume(b)
+}
+
+// send writes a transaction from MULTI to EXEC.
+func (t *transaction) send(q *multiQueue, b *backend, asking bool) error {
+	if q.earlier != nil {
+		chunks := q.earlier.contents()
+		if chunks == nil {
+			return &brokenError{"the node has refused a transaction that it had begun"}
+		}
+		if asking {
+			if _, err := t.host.control(b, controlAsking); err != nil {
+				return err
+			}
+			asking = false
+		}
+		for _, chunk := range chunks {
+			if err := t.host.send(b, chunk); err != nil {
+				return err
+			}
+		}
+	}
+	return t.host.sendAlone(b, asking, q.queued)
 }
 
 // relayExec passes the reply of EXEC on, and then follows what the transaction has changed about the connection.

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"clusternode/command"
+	"clusternode/internal/tenant"
 	"clusternode/resp"
 )
 
@@ -41,7 +42,18 @@ func (s *session) queue(c call, k kind) error {
 			return s.reject(c.spec, problem)
 		}
 	}
-	s.tx.add(c, k)
+	if s.tx.size()+len(c.raw) >= tenant.SmallWork && !s.tx.dirty {
+		if owner := s.env.Tenants.Find(s.tenant()); !owner.Admits(int64(len(c.raw)) + tenant.QueueMargin) {
+			s.tx.abort()
+			s.tx.store(nil)
+			return s.fail(tenant.ErrMemory.Error())
+		}
+	}
+	if len(c.raw) < hugeBuffer {
+		s.tx.add(c, k)
+	} else {
+		s.offload(func() { s.tx.add(c, k) })
+	}
 	return nil
 }
 

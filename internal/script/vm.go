@@ -63,6 +63,7 @@ func takeVM(h Host) *vm {
 // release forgets the current call and returns v to the pool.
 func (v *vm) release() {
 	v.host, v.registrar, v.rt.Memory, v.codecs.JSON = nil, nil, nil, nil
+	v.rt.Reserver = nil
 	v.stdlib.Reset()
 	if cap(v.scratch) > maxIdleBuffer || cap(v.command) > maxIdleBuffer/24 {
 		v.scratch, v.command = nil, nil
@@ -90,6 +91,9 @@ func (v *vm) Codecs() *luacodec.Env { return &v.codecs }
 // execute calls the function that prepare pushes with its arguments, and appends the result or the error to w.
 func (v *vm) execute(name string, w *resp.Writer, prepare func(L *lua.State)) {
 	start := -1
+	if v.tenant {
+		v.rt.Reserver, _ = v.host.(lua.Reserver)
+	}
 	failure := v.rt.Run(func(L *lua.State) {
 		v.copying = true
 		prepare(L)

@@ -1,8 +1,6 @@
 package search
 
 import (
-	"cmp"
-
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/datatype/timeseries/bylabel"
@@ -62,29 +60,6 @@ func New(o Options) *Service {
 
 // Handlers returns the handlers of the commands by their full names.
 func (s *Service) Handlers() map[string]command.Handler { return s.handlers }
-
-// cursorsFit limits all cursors to half of maxmemory, and those of a tenant to half of its limit.
-// Memory that eviction cannot free must leave room for the keys.
-func (s *Service) cursorsFit(db int, sizes map[int]int64) bool {
-	env := s.options.Env
-	tenant := env.Tenants.OfDB(db)
-	var ofNode, ofTenant int64
-	for other, bytes := range sizes {
-		ofNode += bytes
-		if env.Tenants.OfDB(other) == tenant {
-			ofTenant += bytes
-		}
-	}
-	within := func(bytes, limit int64) bool { return limit <= 0 || bytes <= limit/2 }
-	if tenant != nil {
-		def := tenant.Definition()
-		limit := cmp.Or(env.TenantLimit(def), def.MaxMemory) // a node without the tenant's slots has cursors too
-		if !within(ofTenant, limit) {
-			return false
-		}
-	}
-	return within(ofNode, env.Settings.MaxMemory.Load())
-}
 
 // overfull reports whether memory exceeds a limit by half. The margin lets a full node rebuild its indexes.
 func (s *Service) overfull(db int) bool {

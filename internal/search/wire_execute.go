@@ -12,12 +12,13 @@ func init() { command.RegisterFamily(manage.Queries) }
 
 func (s *Service) wireExecute() {
 	s.Executor = execute.New(execute.Options{
-		Catalog:  s.Definitions,
-		Indexer:  s.Indexer,
-		Fanout:   s.options.Fanout,
-		Settings: s.Settings,
-		Fits:     s.cursorsFit,
-		Killed:   s.options.Killed, Stopping: s.options.Stopping,
+		Catalog:       s.Definitions,
+		Indexer:       s.Indexer,
+		Fanout:        s.options.Fanout,
+		Settings:      s.Settings,
+		Fits:          s.cursorsFit,
+		ChargeCursors: s.cursorAccounts(),
+		Killed:        s.options.Killed, Stopping: s.options.Stopping,
 	})
 	s.Definitions.TrackCursors(s.Executor)
 	maps.Copy(s.handlers, s.Executor.Handlers())

@@ -16,6 +16,7 @@ type Connection struct {
 	due    int64 // when its next command may run
 	rate   int64 // the limit that due was computed with
 	busDue int64 // like due, for its messages on the cluster bus
+	unpaid int64 // see Wrote
 }
 
 // Join counts the connection for a tenant, instead of its current one. It changes nothing if maxclients forbids that.
@@ -71,14 +72,30 @@ func (c *Connection) Places() chan struct{} {
 	return c.tenant.places
 }
 
+// WaitingPlaces is Places for the commands that mostly wait, such as CLIENT KILL.
+func (c *Connection) WaitingPlaces() chan struct{} {
+	if c.tenant == nil {
+		return nil
+	}
+	return c.tenant.waits
+}
+
+// Tenant returns the connection's tenant, or nil.
+func (c *Connection) Tenant() *Tenant { return c.tenant }
+
 // Owes is a quick check whether Delay may be positive.
-func (c *Connection) Owes(now int64) bool { return max(c.due, c.busDue) > now }
+func (c *Connection) Owes(now int64) bool {
+	return c.tenant != nil && max(c.due, c.busDue, c.tenant.writes.spentUntil.Load()) > now
+}
 
 // Delay returns how long the connection must wait before it asks again, or 0 if its next command may run.
 func (c *Connection) Delay(now int64) time.Duration {
 	due := c.busDue
 	if c.rate > 0 && c.rate == c.tenant.Definition().RateLimit {
 		due = max(due, c.due)
+	}
+	if due <= now && c.tenant != nil && c.tenant.awaitsReplicas(now) {
+		due = now + int64(10*time.Millisecond)
 	}
 	if due <= now {
 		return 0

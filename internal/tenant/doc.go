@@ -6,5 +6,6 @@
 // this package too, so it knows no commands or connections.
 //
 // definition.go has the stored form and the passwords, settings.go the limits, and registry.go a node's view.
-// connection.go applies the limits on connections and commands.
+// connection.go applies the limits on connections and commands. When the node is short of something, memory.go divides
+// its memory, writers.go the replication stream, shortage.go its connections, and turns.go the time of an event loop.
 package tenant

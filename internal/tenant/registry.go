@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"clusternode/internal/tenant/cmdstats"
 	"clusternode/slots"
@@ -18,7 +19,14 @@ type Tenant struct {
 
 	connections        atomic.Int64 // see Connection
 	commands, messages Budget
-	places             chan struct{}
+	places, waits      chan struct{}
+
+	ledger   *Ledger
+	working  atomic.Int64 // see memory.go
+	tables   atomic.Int64 // see SetTables
+	written  written      // see writers.go
+	writes   Budget
+	shortage atomic.Pointer[time.Time] // see shortage.go
 }
 
 // Stats are a tenant's counters on one node.
@@ -26,7 +34,9 @@ type Stats struct {
 	Clients, Rejected atomic.Int64 // logged in at this node's proxy now; logins refused by maxclients
 	Blocked           atomic.Int64 // clients in a blocking command on this node
 	Logins, Commands  atomic.Int64
-	Throttled         atomic.Int64 // commands that the rate limit has delayed
+	Throttled         atomic.Int64 // commands that were delayed
+	Refused           atomic.Int64 // commands, transactions and scripts for which the node had no room
+	EvictedClients    atomic.Int64
 	Hits, Misses      atomic.Int64
 	Expired, Evicted  atomic.Int64 // keys
 	ByCommand         cmdstats.Table
@@ -53,7 +63,8 @@ func (t *Tenant) Number() slots.Tenant {
 
 // Registry holds the tenants that a node knows. Lookups take no lock. The zero value is empty and unconfirmed.
 type Registry struct {
-	index atomic.Pointer[index]
+	index  atomic.Pointer[index]
+	Ledger Ledger
 
 	changing sync.Mutex
 	watchers *[]func() // a pointer keeps command.Env comparable
@@ -96,7 +107,7 @@ func (r *Registry) Apply(s State) {
 	for _, d := range s.Tenants {
 		t := r.Find(d.Number)
 		if t == nil || t.Definition().ID != d.ID {
-			t = &Tenant{places: make(chan struct{}, 1)}
+			t = &Tenant{places: make(chan struct{}, 1), waits: make(chan struct{}, 4), ledger: &r.Ledger}
 			if !d.Number.Pinned() { // its commands can run in parallel
 				t.places = make(chan struct{}, 2)
 			}

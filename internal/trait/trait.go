@@ -35,6 +35,8 @@ const (
 	WhileSubscribed // a RESP2 subscriber may run the command, besides those with Subscription
 	CopiesValue     // the reply is a whole string value, and the command has no Cost
 	WholeDB         // the command uses the selected database even if it names no key
+	SkipsGate       // the command has Blocks, but in a tenant's transaction it waits at most for the event loops
+	Amplifies       // the command can store much more than its arguments have; package isolation derives this
 )
 
 // Under returns the traits of a subcommand, including those that it inherits.

@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/datatype/json/document"
+	"clusternode/internal/tenant"
 	"clusternode/object"
 )
 
@@ -79,6 +80,9 @@ func (r *call) grantEdits(n, size int) {
 	}
 	if (n-1)*size > maxCopies {
 		panic(document.TooExpensive{})
+	}
+	if copies := int64((n - 1) * size); copies >= tenant.SmallWork && !r.c.Env.Tenants.Find(r.c.C.Tenant()).MayStore(0, copies) {
+		panic(failure(tenant.ErrMemory))
 	}
 	r.doc.Budget += int64(n) * (workPerEdit + workPerInput*int64(size))
 }

@@ -10,6 +10,8 @@ import (
 	"clusternode/internal/datatype"
 	"clusternode/internal/errtext"
 	"clusternode/internal/sys/osproc"
+	"clusternode/internal/tenant"
+	"clusternode/internal/trait"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"
@@ -56,6 +58,8 @@ func CheckMemory(c *command.Ctx, what string, size uint64) error {
 	case Replayed(c):
 	case exceeds(c.Env.Settings.MaxMemory.Load()) || exceeds(c.TenantLimit()):
 		return errtext.Wording("OOM the " + what + " would be larger than 'maxmemory'")
+	case size > small && !c.Spec.Traits.Has(trait.Amplifies) && !c.Env.Tenants.Find(c.C.Tenant()).MayStore(0, int64(size)): // a filter expands
+		return tenant.ErrMemory
 	case size > small && exceeds(osproc.SystemMemory()):
 		return errtext.Wording("OOM the " + what + " would be larger than the system memory")
 	}

@@ -16,13 +16,14 @@ type Channel struct {
 	abandoned atomic.Bool
 
 	// Guarded by link.mu.
-	in      reactor.Buffer
-	window  int  // limits in and owed together
-	owed    int  // bytes that were read, but not granted again
-	credit  int  // bytes that may be sent
-	starved bool // a write waits for credit
-	queued  bool // it is in link.waiting
-	wake    func()
+	in                 reactor.Buffer
+	window             int  // limits in and owed together
+	owed               int  // bytes that were read, but not granted again
+	credit             int  // bytes that may be sent
+	starved            bool // a write waits for credit
+	queued             bool // it is in link.waiting
+	wake               func()
+	reason, peerReason uint8 // the number of frameClose, which older releases ignore
 }
 
 func (c *Channel) deliver(b []byte) (fits bool) {
@@ -47,6 +48,7 @@ func (c *Channel) handle(kind frameKind, n int) (valid bool) {
 		c.abandoned.Store(true)
 		c.wake()
 	case frameClose:
+		c.peerReason = uint8(n)
 		c.end(io.EOF)
 	}
 	return true
@@ -136,6 +138,20 @@ func (c *Channel) Abandon() {
 // Abandoned implements reactor.Pipe.
 func (c *Channel) Abandoned() bool { return c.abandoned.Load() }
 
+// Explain implements reactor.Explainer.
+func (c *Channel) Explain(reason uint8) {
+	c.link.mu.Lock()
+	defer c.link.mu.Unlock()
+	c.reason = reason
+}
+
+// Reason implements reactor.Explainer.
+func (c *Channel) Reason() uint8 {
+	c.link.mu.Lock()
+	defer c.link.mu.Unlock()
+	return c.peerReason
+}
+
 // Close implements reactor.Pipe.
 func (c *Channel) Close() {
 	c.link.mu.Lock()
@@ -143,7 +159,7 @@ func (c *Channel) Close() {
 	c.in.Drop(c.in.Len())
 	c.wake = func() {}
 	if c.Err() == nil {
-		c.link.put(c.id, frameClose, 0)
+		c.link.put(c.id, frameClose, int(c.reason))
 		c.end(net.ErrClosed)
 	}
 }

@@ -8,7 +8,8 @@ type Limit = uint32
 // The limits.
 const (
 	OutputBuffer Limit = iota + 1 // the hard limit of client-output-buffer-limit
-	ClientMemory                  // maxmemory-clients
+	ClientMemory                  // maxmemory-clients, or a tenant's share of the node's memory
+	Connections                   // a tenant's share of maxclients, which ends all output
 )
 
 // SocketBytes is how much a socket may take at once, which maxmemory-clients does not count.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// Pair returns the ends of a pipe in memory. Both are safe for concurrent use, and implement Widener.
+// Pair returns the ends of a pipe in memory. Both are safe for concurrent use, and implement Widener and Explainer.
 func Pair() (Pipe, Pipe) {
 	p := new(pair)
 	for i := range p.ends {
@@ -26,6 +26,7 @@ type end struct {
 	*pair
 	peer      *end
 	abandoned atomic.Bool
+	reason    atomic.Uint32 // of the peer
 
 	// Guarded by mu.
 	in      Buffer
@@ -81,6 +82,9 @@ func (e *end) Err() error {
 	}
 	return nil
 }
+
+func (e *end) Explain(reason uint8) { e.peer.reason.Store(uint32(reason)) }
+func (e *end) Reason() uint8        { return uint8(e.reason.Load()) }
 
 func (e *end) Abandon()        { e.signal(&e.peer.abandoned) }
 func (e *end) Abandoned() bool { return e.abandoned.Load() }

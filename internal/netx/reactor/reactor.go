@@ -41,6 +41,14 @@ type Widener interface {
 	Widen()
 }
 
+// Explainer is a Pipe that can tell its peer why it closes.
+type Explainer interface {
+	// Explain sets the reason for a later Close.
+	Explain(reason uint8)
+	// Reason returns the peer's reason after Err has become io.EOF, or 0.
+	Reason() uint8
+}
+
 // The capacities of a pipe that is not a socket.
 const (
 	Window     = 256 << 10

@@ -144,3 +144,11 @@ func (u *Queue) link(other Queue) {
 	u.chunks += other.chunks
 	u.size += other.size
 }
+
+// Retained returns how many bytes that were sent still take memory, because they share a buffer with unsent ones.
+func (u *Queue) Retained() int {
+	if u.head == nil || cap(u.head.owned) <= MaxChunk {
+		return 0
+	}
+	return bufpool.Retained(u.head.owned, u.head.data)
+}

@@ -97,6 +97,7 @@ const (
 	TenantsOvercommitted Kind = "tenants-overcommitted"
 	TenantFull           Kind = "tenant-full"
 	TenantFunctionsFull  Kind = "tenant-functions-full"
+	TenantOverShare      Kind = "tenant-over-share"
 	TenantUnknown        Kind = "tenant-unknown"
 )
 
@@ -194,6 +195,7 @@ var Catalog = []State{
 	{Kind: TenantsOvercommitted, Warning: true, Alert: WarningAlert},
 	{Kind: TenantFull, Warning: true, Alert: WarningAlert},
 	{Kind: TenantFunctionsFull, Warning: true, Alert: WarningAlert},
+	{Kind: TenantOverShare, Warning: true, Alert: WarningAlert},
 	{Kind: TenantUnknown, Warning: true, Alert: WarningAlert},
 
 	{Kind: SearchBuilding, Warning: true, Alert: WarningAlert},

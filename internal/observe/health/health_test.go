@@ -81,6 +81,7 @@ var examples = map[Kind]Facts{
 	TenantsUnprotected:   {Tenants: Tenants{Unprotected: true}},
 	TenantsOvercommitted: {MaxMemory: 1000, Tenants: Tenants{Promised: 1001}},
 	TenantFunctionsFull:  {Tenants: Tenants{LibrariesFull: true}},
+	TenantOverShare:      {Tenants: Tenants{OverShare: []string{"a"}}},
 	TenantFull:           {Tenants: Tenants{Full: strings.Fields("a b c d e f")}},
 	TenantUnknown:        {Tenants: Tenants{Unknown: []int{1 << 30}}},
 

@@ -9,6 +9,7 @@ import (
 type Tenants struct {
 	Promised    int64    // the part of their memory limits that falls on the node's shard
 	Full        []string // those that are near their limit on this primary, and have nothing to evict
+	OverShare   []string // those that were refused or disconnected in the last minute
 	Unprotected bool     // there are tenants, and the default user needs no password
 	Unknown     []int    // the numbers under which the node has keys without knowing a tenant
 
@@ -34,6 +35,10 @@ func (t *Tenants) judge(l *findings, maxMemory int64) {
 	if t.LibrariesFull {
 		l.add(TenantFunctionsFull, "CLUSTER TENANT GETFUNCTIONS NAME", "has used over %d%% of the cluster's space for the function libraries of tenants. "+
 			"At the limit, FUNCTION LOAD fails with OOM. Have tenants delete the libraries that they do not need. To see them, run:", nearLimitPercent)
+	}
+	if len(t.OverShare) > 0 {
+		l.add(TenantOverShare, "INFO tenants", "was short of memory or connections in the last minute, and refused or disconnected clients of: %s. "+
+			"Raise its maxmemory or maxclients, or use smaller requests and fewer connections. To see what each tenant uses, run:", firstFew(t.OverShare))
 	}
 	if len(t.Unknown) > 0 {
 		l.add(TenantUnknown, fmt.Sprint("CLUSTER TENANT ADD NAME ADOPT ", t.Unknown[0]), "keeps keys under numbers that belong to no tenant: %s. "+

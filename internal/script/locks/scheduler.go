@@ -24,8 +24,9 @@ const (
 
 // Scheduler keeps the slow units of tenants from delaying other clients. Times are in ns on one monotonic clock.
 type Scheduler struct {
-	cpus chan struct{} // a semaphore
-	slow atomic.Int64  // units
+	cpus    chan struct{} // a semaphore
+	slow    atomic.Int64  // units
+	watched atomic.Int64  // see Turn.Watch
 }
 
 // NewScheduler returns a scheduler that gives slow units half of the CPUs.
@@ -35,6 +36,9 @@ func NewScheduler() *Scheduler {
 
 // AnySlow reports whether a tenant's slow unit runs or waits for its slot.
 func (s *Scheduler) AnySlow() bool { return s.slow.Load() > 0 }
+
+// MayBecomeSlow reports whether a tenant's work runs outside an event loop.
+func (s *Scheduler) MayBecomeSlow() bool { return s.watched.Load() > 0 }
 
 // History records a tenant's long units. The zero value has none.
 type History struct {
@@ -63,6 +67,7 @@ type Turn struct {
 	offLoop, slow     bool // it is included in these counts
 	hasCPU            bool
 	sliceEnd, yieldAt int64
+	watch             *time.Timer // see Watch
 }
 
 // Begin starts a turn before the unit waits for its slot.
@@ -71,6 +76,20 @@ func (s *Scheduler) Begin(h *History, expectSlow bool) Turn {
 		s.slow.Add(1)
 	}
 	return Turn{scheduler: s, history: h, slow: expectSlow}
+}
+
+// Watch is called when a unit or a long command runs outside an event loop. It then counts as slow after a while, even
+// if it never calls Pace. The turn may be the zero value.
+func (t *Turn) Watch(now int64) {
+	if t.scheduler == nil || t.watch != nil {
+		return
+	}
+	s, h := t.scheduler, t.history
+	s.watched.Add(1)
+	t.watch = time.AfterFunc(time.Duration(slowAfter), func() {
+		h.slowUntil.Store(now + slowAfter + slowMemory)
+		s.slow.Add(1)
+	})
 }
 
 // Pace is called regularly by a long unit that is not on an event loop. It may sleep.
@@ -121,6 +140,12 @@ func (t *Turn) End() {
 	}
 	if t.slow {
 		t.scheduler.slow.Add(-1)
+	}
+	if t.watch != nil {
+		t.scheduler.watched.Add(-1)
+		if !t.watch.Stop() {
+			t.scheduler.slow.Add(-1)
+		}
 	}
 	*t = Turn{}
 }

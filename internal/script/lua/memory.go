@@ -9,6 +9,15 @@ import (
 // ErrMemoryLimit aborts a script whose data exceeds Memory.Limit.
 var ErrMemoryLimit = errors.New("memory limit exceeded")
 
+// Reserver shares a node's memory among scripts.
+type Reserver interface {
+	// ReserveMemory replaces the script's reservation. An error ends the script.
+	ReserveMemory(bytes int) error
+}
+
+// freeCredit is what a script may allocate before it asks its Reserver.
+const freeCredit = 1 << 20
+
 // Memory is the account of one script, or of a library over all its calls. Every allocation is charged to it. Most
 // become garbage, so the data that is still reachable is measured when the charges could exceed the limit.
 type Memory struct {
@@ -69,7 +78,7 @@ func (L *State) settle(pending int) {
 // EnforceLimit aborts the script if its data and pending more bytes exceed the limit.
 func (L *State) EnforceLimit(pending int) {
 	rt, limit := L.rt, L.rt.Memory.Limit
-	rt.credit = 0 // A library keeps its data, so its next call must be measured too.
+	rt.credit, rt.withheld = 0, 0 // A library keeps its data, so its next call must be measured too.
 	used := L.Measure() + pending
 	if used > limit {
 		L.Abort(ErrMemoryLimit)
@@ -77,6 +86,13 @@ func (L *State) EnforceLimit(pending int) {
 	// Little data is cheap to measure, and measuring frees what stale slots of the stack refer to. Near the limit, the
 	// script must still get more work done than the measurements take.
 	rt.credit = min(limit/16+16*used, max(limit-used, limit/4))
+	if rt.Reserver != nil {
+		rt.credit = min(rt.credit, max(used/2, freeCredit))
+		if err := rt.Reserver.ReserveMemory(used + rt.credit); err != nil {
+			rt.credit = 0
+			L.Abort(err)
+		}
+	}
 	rt.Memory.liveCredit = rt.credit + pending
 }
 

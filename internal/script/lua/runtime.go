@@ -16,6 +16,8 @@ type Runtime struct {
 	Host    Host
 	Globals *Table
 	Memory  *Memory
+	// Reserver, if not nil, must agree before the script's data grows beyond freeCredit.
+	Reserver Reserver
 	// TextBlocks is the number of blocks that the script may still fill with short strings. That is faster than
 	// allocating each, but one string keeps its whole block alive, which the memory limit does not see.
 	TextBlocks int
@@ -24,14 +26,15 @@ type Runtime struct {
 
 	stringMeta, stringMethods *Table
 
-	main    State
-	budget  int // work until the next poll
-	checked int // the budget at the last poll or Checkpoint
-	credit  int // bytes that may be allocated until the next measurement
-	held    int // see State.Hold
-	nesting int // see maxNesting
-	text    []byte
-	scratch []byte
+	main     State
+	budget   int // work until the next poll
+	checked  int // the budget at the last poll or Checkpoint
+	credit   int // bytes that may be allocated until the next measurement
+	withheld int // credit that needs a reservation
+	held     int // see State.Hold
+	nesting  int // see maxNesting
+	text     []byte
+	scratch  []byte
 
 	compared comparison // see State.equalStrings
 }
@@ -50,8 +53,14 @@ func (rt *Runtime) Run(f func(L *State)) *Error {
 		L.allocateStack()
 	}
 	rt.budget, rt.checked, rt.credit, rt.held, rt.nesting = pollInterval, pollInterval, rt.Memory.credit(), 0, 0
+	rt.withheld = 0
+	if rt.Reserver != nil && rt.credit > freeCredit {
+		rt.withheld, rt.credit = rt.credit-freeCredit, freeCredit
+		rt.Memory.liveCredit -= rt.withheld
+	}
 	failure := L.catch(func() { f(L) })
-	rt.Memory.spent = rt.Memory.Limit - rt.credit
+	rt.Memory.liveCredit += rt.withheld
+	rt.Memory.spent = rt.Memory.Limit - rt.credit - rt.withheld
 	rt.compared = comparison{}
 	L.closeUpvalues(0)
 	L.base, L.top, L.depth = 0, 0, 0

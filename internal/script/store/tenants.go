@@ -82,6 +82,14 @@ func (ts *Tenants) For(owner *tenant.Tenant) *Tenant {
 	return ts.open(owner)
 }
 
+// CacheBytes returns the memory of a tenant's cached scripts.
+func (ts *Tenants) CacheBytes(owner *tenant.Tenant) int64 {
+	if t, ok := ts.states.Load(owner); ok {
+		return t.(*Tenant).Cache().Stats().Bytes
+	}
+	return 0
+}
+
 // Replicator returns the replicator of a client's scripts.
 func (ts *Tenants) Replicator(c *command.Client) *Replicator {
 	if !c.Has(command.ClientTenant) {

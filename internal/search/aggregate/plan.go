@@ -7,6 +7,7 @@ import (
 
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/schema"
+	"clusternode/internal/tenant"
 )
 
 // Options are what a plan needs besides its steps.
@@ -18,6 +19,7 @@ type Options struct {
 	// MaxRows limits the rows of the result, and MaxBytes the memory of a stage. 0 means no limit.
 	MaxRows  int
 	MaxBytes int64
+	Memory   *tenant.QueryMemory // may be nil
 }
 
 // InputKind says where the value of an Input comes from.
@@ -49,6 +51,7 @@ type Plan struct {
 	output       *columns
 	maxRows      int
 	maxBytes     int64
+	memory       *tenant.QueryMemory
 }
 
 // Inputs describes the values of the rows that the caller passes in.
@@ -100,7 +103,7 @@ type planner struct {
 
 // Plan resolves the steps against a schema.
 func (s *Steps) Plan(o Options) (*Plan, error) {
-	p := planner{Options: o, plan: Plan{maxRows: o.MaxRows, maxBytes: o.MaxBytes}, stage: stage{columns: newColumns()}}
+	p := planner{Options: o, plan: Plan{maxRows: o.MaxRows, maxBytes: o.MaxBytes, memory: o.Memory}, stage: stage{columns: newColumns()}}
 	for _, name := range o.Provided {
 		column, _ := p.stage.columns.define(name)
 		p.addInput(Input{Kind: Provided, Name: name}, column)

@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/encoding/varint"
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/index"
+	"clusternode/internal/tenant"
 )
 
 // Row is a document or a group in the pipeline.
@@ -53,13 +54,16 @@ type sink interface {
 }
 
 // budget limits the memory of a stage.
-type budget struct{ used, limit int64 }
+type budget struct {
+	used, limit int64
+	memory      *tenant.QueryMemory
+}
 
 func (b *budget) check(extra int64) error {
 	if b.limit > 0 && b.used+extra > b.limit {
 		return fmt.Errorf("the aggregation needs more than %d bytes of memory; load fewer fields, add LIMIT, or raise search-max-query-memory", b.limit)
 	}
-	return nil
+	return b.memory.Use(b.used + extra)
 }
 
 func (b *budget) charge(n int64) error {
@@ -78,7 +82,7 @@ type Partial struct {
 }
 
 func (p *Plan) start(s *stage) *Partial {
-	r := &Partial{plan: p, stage: s, budget: budget{limit: p.maxBytes}}
+	r := &Partial{plan: p, stage: s, budget: budget{limit: p.maxBytes, memory: p.memory}}
 	r.row.Values = make([]expr.Value, len(s.columns.names))
 	if s.grouping != nil {
 		r.sink = newGrouper(s.grouping, &r.budget)

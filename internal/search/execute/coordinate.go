@@ -47,6 +47,7 @@ func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*c
 		Kind: kind, Args: args, Dialect: s.Dialect, Scorer: s.Scorer,
 		MinPrefix: s.MinPrefix, MaxExpansions: s.MaxExpansions,
 		MaxResults: s.MaxSearchResults, MaxRows: s.MaxAggregateResults, MaxBytes: s.MaxQueryMemory,
+		Memory: x.Env.Tenants.OfDB(x.C.DB).NewQuery(),
 	}}
 	return c, c.prepare()
 }

@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/settings"
 	"clusternode/internal/search/shard"
+	"clusternode/internal/tenant"
 )
 
 // Catalog has the definitions of the indexes.
@@ -32,7 +33,9 @@ type Options struct {
 	Fanout   *fanout.Node
 	Settings *settings.Settings
 	Fits     cursor.Fits
-	Stopping <-chan struct{}
+	// ChargeCursors is told of each change in the memory of a database's cursors. Calls do not overlap.
+	ChargeCursors func(db int, bytes int64)
+	Stopping      <-chan struct{}
 	// Killed reports whether the client of a command has been killed.
 	Killed func(*command.Ctx) bool
 }
@@ -52,7 +55,7 @@ type Executor struct {
 
 // New returns an Executor, and registers its services with the fanout node.
 func New(o Options) *Executor {
-	e := &Executor{options: o, cursors: cursor.NewTable(o.Indexer.Charge, o.Fits)}
+	e := &Executor{options: o, cursors: cursor.NewTable(o.ChargeCursors, o.Fits)}
 	e.running, e.stop = context.WithCancel(context.Background())
 	o.Fanout.Register(shard.QueryService, withReplyErrors(e.answerQuery))
 	o.Fanout.Register(shard.CursorService, withReplyErrors(e.answerCursor))
@@ -152,6 +155,8 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 	}
 	defer reader.Close()
 	q.Command.MaxBytes = e.options.Settings.Load().MaxQueryMemory
+	q.Command.Memory = r.Caller.Env.Tenants.OfDB(r.DB).NewQuery()
+	defer q.Command.Memory.Release()
 	return q.Answer(fanout.Paced(ctx, r.Caller), reader)
 }
 
@@ -192,6 +197,8 @@ func errorReply(err error) string {
 		return string(complete)
 	}
 	switch {
+	case errors.Is(err, tenant.ErrMemory):
+		return tenant.ErrMemory.Error()
 	case err == context.DeadlineExceeded:
 		return "ERR " + timeoutText + ". Narrow the query, or raise TIMEOUT or search-timeout"
 	case errors.Is(err, context.Canceled):

@@ -56,6 +56,7 @@ func (e *Executor) counted(h handler) command.Handler {
 func (e *Executor) query(kind request.Kind) handler {
 	return func(x *command.Ctx) error {
 		c, err := e.newCall(x, kind, x.Args[2:])
+		defer c.command.Memory.Release()
 		if err != nil {
 			return err
 		}
@@ -93,6 +94,7 @@ func (e *Executor) profile(x *command.Ctx) error {
 		return err
 	}
 	c, err := e.newCall(x, r.Kind, r.Args)
+	defer c.command.Memory.Release()
 	if err != nil {
 		return err
 	}

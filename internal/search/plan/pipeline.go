@@ -41,7 +41,7 @@ func (p *Plan) aggregate() error {
 
 // addPipeline plans the steps, and adds a column for each of their inputs.
 func (p *Plan) addPipeline(steps *aggregate.Steps, params map[string]string, provided []Column) (err error) {
-	options := aggregate.Options{Def: p.Def, Params: params, MaxRows: p.MaxRows, MaxBytes: p.MaxBytes}
+	options := aggregate.Options{Def: p.Def, Params: params, MaxRows: p.MaxRows, MaxBytes: p.MaxBytes, Memory: p.Memory}
 	for _, column := range provided {
 		options.Provided = append(options.Provided, column.Name)
 	}

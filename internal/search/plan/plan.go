@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/search/request"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/text"
+	"clusternode/internal/tenant"
 )
 
 // Command is a query command with the coordinator's defaults and limits.
@@ -28,6 +29,7 @@ type Command struct {
 	MinPrefix, MaxExpansions int
 	MaxResults, MaxRows      int
 	MaxBytes                 int64
+	Memory                   *tenant.QueryMemory // nil unless the database is a tenant's
 }
 
 // Plan says how to answer a command. It is for one goroutine.

@@ -34,7 +34,7 @@ func (l *Local) Aggregate(ctx context.Context, bestScore float64) (parts [][]byt
 		}
 		d.Hit = *hit
 		if loads {
-			l.budget = budget(l.plan.MaxBytes) // the pipeline counts what it keeps
+			l.budget = newBudget(l.plan) // the pipeline counts what it keeps
 			if err := l.loadDocument(ctx, plan.Main, &d); err != nil || d.state == gone {
 				return err
 			}

@@ -167,7 +167,7 @@ func (g *Group) askAll(q Question) ([]answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	g.budget = budget(g.plan.MaxBytes)
+	g.budget = newBudget(g.plan)
 	answers := make([]answer, len(encoded))
 	for i := range answers {
 		if err := g.decode(i, encoded[i], &answers[i]); err != nil {

@@ -24,13 +24,19 @@ const (
 )
 
 // A budget is the memory that a result may still take.
-type budget int64
+type budget struct {
+	left int64
+	plan *plan.Plan
+}
+
+func newBudget(p *plan.Plan) budget { return budget{p.MaxBytes, p} }
 
 func (b *budget) spend(bytes int) error {
-	if *b -= budget(bytes); *b < 0 {
+	b.left -= int64(bytes)
+	if b.left < 0 {
 		return ErrTooLarge
 	}
-	return nil
+	return b.plan.Memory.Use(b.plan.MaxBytes - b.left)
 }
 
 func (l *Local) load(ctx context.Context, selection int, documents []*Document) error {
@@ -100,7 +106,7 @@ func (l *Local) storedValue(ctx context.Context, record *source.Record, i int) (
 
 func (l *Local) formatted(ctx context.Context, name string, value []byte) (expr.Value, error) {
 	if style := l.plan.Styles[name]; style != nil {
-		text, err := style.Format(ctx, value, int64(l.budget))
+		text, err := style.Format(ctx, value, l.budget.left)
 		return expr.Str(text), err
 	}
 	return expr.Str(string(value)), nil
@@ -116,7 +122,7 @@ func (l *Local) allFields(ctx context.Context, record *source.Record) (expr.Valu
 			count += 2
 			size += len(name) + len(value)
 		})
-		if budget(size+count*valueSize) > l.budget {
+		if int64(size+count*valueSize) > l.budget.left {
 			return expr.Value{}, ErrTooLarge
 		}
 		text.Grow(size)

@@ -57,7 +57,7 @@ type Local struct {
 
 // NewLocal returns an Evaluator that is valid until the reader is closed.
 func NewLocal(p *plan.Plan, reader *indexer.Reader, o Options) (*Local, error) {
-	l := &Local{plan: p, reader: reader, options: o, budget: budget(p.MaxBytes)}
+	l := &Local{plan: p, reader: reader, options: o, budget: newBudget(p)}
 	l.selectors = make([]source.Selector, len(p.Columns))
 	var used []source.Selector
 	wholeKeys := false
@@ -102,7 +102,7 @@ func (l *Local) record(step string, start time.Time, results int) {
 func (l *Local) match(ctx context.Context, selection, depth int) (Page, error) {
 	start := time.Now()
 	l.ownHits = true
-	l.budget = budget(l.plan.MaxBytes)
+	l.budget = newBudget(l.plan)
 	r, err := l.request(ctx, selection, l.reader.Load)
 	if err != nil {
 		return Page{}, err

@@ -61,7 +61,7 @@ const (
 type Question struct {
 	Index   string
 	Version uint64       // of the coordinator's definition
-	Command plan.Command // without MaxBytes, which each node sets for itself
+	Command plan.Command // without MaxBytes and Memory, which each node sets for itself
 
 	profile      bool
 	partialAfter time.Duration // 0 means never

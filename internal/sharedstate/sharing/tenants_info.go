@@ -58,6 +58,9 @@ func (s *Service) TenantHealth() (h health.Tenants) {
 	share := float64(own.Len()) / slots.Count
 	for _, known := range all {
 		d := known.Definition()
+		if known.ExceededShare() {
+			h.OverShare = append(h.OverShare, d.Name)
+		}
 		limit := d.MaxMemory
 		if !d.Number.Pinned() {
 			limit = int64(share * float64(limit))
@@ -90,6 +93,9 @@ func TenantMetrics() metrics.Item[*Service] {
 		series(metrics.Count, "commands_total", "commands", "Commands of the tenant."),
 		series(metrics.Count, "throttled_commands_total", "throttled_commands", "Commands that the tenant's rate limit has delayed."),
 		series(metrics.Count, "evicted_keys_total", "evicted_keys", "Keys of the tenant that were evicted."),
+		series(metrics.Level, "working_memory_bytes", "working_memory", "Memory that the tenant causes on this node beside its keys."),
+		series(metrics.Count, "refused_commands_total", "refused_commands", "Commands, transactions and scripts for which the tenant had no memory."),
+		series(metrics.Count, "evicted_clients_total", "evicted_clients", "Clients that were disconnected because the tenant exceeded its share."),
 	}}
 }
 
@@ -110,6 +116,7 @@ func (s *Service) tenantRows(yield func(*metrics.Row)) {
 			number("commands", stats.Commands.Load()), number("throttled_commands", stats.Throttled.Load()),
 			number("keyspace_hits", stats.Hits.Load()), number("keyspace_misses", stats.Misses.Load()),
 			number("expired_keys", stats.Expired.Load()), number("evicted_keys", stats.Evicted.Load()),
+			number("working_memory", known.WorkingMemory()), number("refused_commands", stats.Refused.Load()), number("evicted_clients", stats.EvictedClients.Load()),
 		}})
 	}
 }

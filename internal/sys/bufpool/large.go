@@ -48,6 +48,14 @@ func Consumed(buf, rest []byte, n int) {
 	}
 }
 
+// Retained returns how many bytes of buf before rest stay resident despite Consumed.
+func Retained(buf, rest []byte) int {
+	if cap(buf) > maxBytes {
+		return 0
+	}
+	return cap(buf) - cap(rest)
+}
+
 // allocate returns an empty slice with a capacity of at least n. make may clear the whole capacity,
 // which makes it resident, and strings.Builder does not.
 func allocate(n int) []byte {

@@ -56,7 +56,7 @@ func (g *guard) configSet(x *command.Ctx, l *login) {
 	wanted, err := changed(d.Settings, x.Args[2:])
 	switch now := int64(time.Since(g.started)); {
 	case err != nil || wanted == d.Settings:
-	case x.C.Has(command.ClientInExec): // it would wait for the voters under the global lock
+	case x.C.Has(command.ClientInExec): // it would wait for the voters while it holds a slot
 		err = errors.New(resp.ErrNotInMulti)
 	case l.changes.Spend(0, now) > now+int64(changeBurst):
 		err = errors.New("ERR A tenant can change its configuration at most 10 times per second")

@@ -13,16 +13,13 @@ import (
 
 // Host is what the guard needs from its server.
 type Host interface {
-	// Admit logs the client of x in with a tenant's account, unless that exceeds its maxclients.
-	Admit(x *command.Ctx, account *acl.Account) bool
+	// Admit logs the client of x in with a tenant's account, unless that exceeds its maxclients or its share of the node's.
+	Admit(x *command.Ctx, account *acl.Account) (problem string)
 	// HasState reports whether the client of x has subscriptions, watched keys or tracking, or is a monitor.
 	HasState(x *command.Ctx) bool
 	// UsersChanged closes the connections of revoked accounts.
 	UsersChanged()
 }
-
-// Connection is the part of a connection that Admit joins to the tenant.
-type Connection = tenant.Connection
 
 // Options are what a guard is made of.
 type Options struct {
@@ -67,6 +64,13 @@ func Install(o Options) {
 		"config|resetstat": resetStats, "latency|histogram": g.latencyHistogram, "latency|latest": latencyLatest,
 	}
 	for _, spec := range o.Env.Table.Specs() {
+		if amplifies(spec) {
+			guardGrowth(spec)
+		}
+		if spec.Name == "swapdb" { // a tenant only gets an error
+			spec.UnblockForTenants()
+			spec.For(&command.Client{Flags: command.ClientTenant}).Lock = command.LockKeys
+		}
 		if view := views[spec.FullName()]; view != nil {
 			spec.UnblockForTenants()
 			variant := spec.For(&command.Client{Flags: command.ClientTenant})
@@ -166,8 +170,6 @@ func (g *guard) LoginTenant(x *command.Ctx, user, password []byte) (admitted boo
 	if l == nil {
 		return false, errRemoved
 	}
-	if !g.o.Host.Admit(x, l.account) {
-		return false, command.ErrTenantMaxClients
-	}
-	return true, ""
+	problem = g.o.Host.Admit(x, l.account)
+	return problem == "", problem
 }

@@ -9,6 +9,7 @@
 // prints the goroutines of both nodes.
 //
 // archive_test.go compares restores of an archive with the data after each round.
+// tenants_linux_test.go gives one tenant the same commands with large sizes and counts, and watches its neighbor.
 // verify_test.go runs `cluster verify` during and after each round.
 //
 // SEED selects the commands that each connection sends, but not how the connections interleave.

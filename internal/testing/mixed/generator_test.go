@@ -48,7 +48,7 @@ type expansion = func(*rand.Rand, func(string) []string) []string
 
 var compiled = sync.OnceValue(func() map[string]expansion {
 	all := map[string]expansion{}
-	for _, f := range append(slices.Clone(families), rare) {
+	for _, f := range append(slices.Clone(families), rare, bulky) {
 		for _, text := range f.templates {
 			all[text] = difftest.Compile(text)
 		}
@@ -107,14 +107,16 @@ const (
 // generator makes the batches of one connection.
 type generator struct {
 	target
-	style  style
-	role   role
-	rng    *rand.Rand
-	edges  *difftest.Generator
-	steps  []difftest.Step // that edges has made and that are not used yet
-	tag    string          // of the current command or transaction
-	kind   string          // that the current template prefers
-	latest string          // the kind of the last key
+	style style
+	role  role
+	rng   *rand.Rand
+	edges *difftest.Generator
+	steps []difftest.Step // that edges has made and that are not used yet
+	tag   string          // of the current command or transaction
+	kind  string          // that the current template prefers
+	// enlarge may replace a word of a template. It returns nil otherwise, and may be nil.
+	enlarge func(word string) []string
+	latest  string // the kind of the last key
 }
 
 func newGenerator(to target, seed, stream uint64) *generator {
@@ -291,6 +293,11 @@ func (g *generator) ttl() int64 {
 
 // word replaces a word of a template.
 func (g *generator) word(w string) []string {
+	if g.enlarge != nil {
+		if words := g.enlarge(w); words != nil {
+			return words
+		}
+	}
 	switch w {
 	case "fields":
 		return []string{"FIELDS", "2", g.single("member"), g.single("member")}

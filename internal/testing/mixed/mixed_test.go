@@ -42,7 +42,7 @@ var setups = []struct {
 
 func TestMain(m *testing.M) { testrun.Main(m, 1) }
 
-func settings(t *testing.T) (seed uint64, total time.Duration) {
+func settings(t testing.TB) (seed uint64, total time.Duration) {
 	var err error
 	seed, total = uint64(testrun.Count(1, int(time.Now().Unix()))), time.Duration(testrun.Count(4, 300))*time.Second
 	if text := os.Getenv("SEED"); text != "" {

@@ -214,3 +214,10 @@ var families = []family{
 
 // rare are templates that take long, or that hide differences. A few rounds have one of them.
 var rare = family{templates: []string{"PFSELFTEST", "CLIENT KILL TYPE REPLICA", "DEBUG CHANGE-REPL-ID ; CLIENT KILL TYPE REPLICA"}}
+
+// bulky are the templates that most often need much memory or time when their words are large.
+var bulky = family{templates: []string{
+	"SET stringkey value", "RPUSH listkey value", "HSET hashkey member value", "SADD setkey many", "ZADD zsetkey many", "SETRANGE stringkey count value",
+	"GET stringkey", "MGET stringkey...", "LRANGE listkey 0 -1", "HGETALL hashkey", "COPY stringkey twin", "ZUNIONSTORE zsetkey 2 twin twin",
+	"SUNION setkey twin", "SRANDMEMBER setkey index", "PUBLISH member value", "SUBSCRIBE member", "PSUBSCRIBE * member", "WATCH key", "CLIENT LIST", "FLUSHALL",
+}}

@@ -11,7 +11,7 @@ import (
 )
 
 func groupAnswer(t testing.TB, key string, timestamps []int64, values ...float64) []byte {
-	gs := newGroups(aggregator.Avg, 1<<20)
+	gs := newGroups(aggregator.Avg, budget{limit: 1 << 20})
 	g, err := gs.join([]byte("b"), key)
 	require.NoError(t, err)
 	require.NoError(t, g.Rows(timestamps, values))
@@ -19,7 +19,7 @@ func groupAnswer(t testing.TB, key string, timestamps []int64, values ...float64
 }
 
 func TestMergeOfAveragesThatOverflow(t *testing.T) {
-	gs := newGroups(aggregator.Avg, 1<<20)
+	gs := newGroups(aggregator.Avg, budget{limit: 1 << 20})
 	require.NoError(t, gs.merge(t.Context(), groupAnswer(t, "k", []int64{1, 3}, 1e308, 2)))
 	require.NoError(t, gs.merge(t.Context(), groupAnswer(t, "l", []int64{1, 2, 3}, 1e308, 5, 4)))
 	require.Equal(t, []aggregator.Point{{Time: 1, Value: 1e308}, {Time: 2, Value: 5}, {Time: 3, Value: 3}}, gs.byValue["b"].samples())
@@ -33,7 +33,7 @@ func FuzzMessages(f *testing.F) {
 		for _, name := range []string{queryIndex, mget, mrange, mrevrange} {
 			_, _, _ = decodeQuestion(name, message)
 			if q, proto, err := decodeQuestion(name, encodeQuestion(2+len(line)%2, bytes.Split(line, []byte(" ")))); err == nil {
-				_ = q.merge(t.Context(), &resp.Writer{Proto: proto}, [][]byte{message, message}, 1<<20)
+				_ = q.merge(t.Context(), &resp.Writer{Proto: proto}, [][]byte{message, message}, budget{limit: 1 << 20})
 			}
 		}
 	})

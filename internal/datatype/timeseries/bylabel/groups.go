@@ -41,8 +41,8 @@ type row struct {
 	state     aggregator.State
 }
 
-func newGroups(reducer aggregator.Kind, maxBytes int) *groups {
-	return &groups{reducer: reducer, byValue: map[string]*group{}, budget: budget(maxBytes)}
+func newGroups(reducer aggregator.Kind, memory budget) *groups {
+	return &groups{reducer: reducer, byValue: map[string]*group{}, budget: memory}
 }
 
 // join adds the name of a series to its group.

@@ -4,21 +4,42 @@ import (
 	"sync"
 
 	"clusternode/internal/datatype/timeseries/ranges"
+	"clusternode/internal/fanout"
+	"clusternode/internal/tenant"
 	"clusternode/resp"
 )
 
-// budget is the memory that a result may still use, in bytes.
-type budget int
+// budget limits the memory of a result, in bytes.
+type budget struct {
+	used, limit int
+	tenant      *tenant.QueryMemory
+}
 
 func (b *budget) spend(bytes int) error {
-	if *b -= budget(bytes); *b < 0 {
+	b.used += bytes
+	return b.check(b.used)
+}
+
+func (b *budget) check(size int) error {
+	if size > b.limit {
 		return ranges.ErrTooLarge
+	}
+	if err := b.tenant.Use(int64(size)); err != nil {
+		return fanout.ReplyError(err.Error())
 	}
 	return nil
 }
 
 // MaxOutput implements resp.Limiter.
-func (b budget) MaxOutput(int) int { return int(b) }
+func (sh *shard) MaxOutput(need int) int {
+	if sh.overflow == nil {
+		sh.overflow = sh.budget.check(need)
+	}
+	if sh.overflow != nil {
+		return 0
+	}
+	return sh.budget.limit
+}
 
 // maxScratch is the largest buffer that is reused.
 const maxScratch = 4 << 20

@@ -17,11 +17,11 @@ import (
 const rowsPerCheck = 1024
 
 // merge writes the reply for the answers of all shards. After an error, it may have written a part.
-func (q *request) merge(ctx context.Context, w *resp.Writer, answers [][]byte, maxBytes int) error {
+func (q *request) merge(ctx context.Context, w *resp.Writer, answers [][]byte, memory budget) error {
 	if !q.grouped() {
-		return q.mergeSeries(w, answers, budget(maxBytes))
+		return q.mergeSeries(w, answers, memory)
 	}
-	gs := newGroups(q.reducer, maxBytes)
+	gs := newGroups(q.reducer, memory)
 	for _, answer := range answers {
 		if err := gs.merge(ctx, answer); err != nil {
 			return err
@@ -33,7 +33,7 @@ func (q *request) merge(ctx context.Context, w *resp.Writer, answers [][]byte, m
 		if err := q.writeGroup(ctx, w, value, gs.byValue[value]); err != nil {
 			return err
 		}
-		if len(w.Buf)-start > maxBytes { // each group repeats the selected labels
+		if len(w.Buf)-start > memory.limit { // each group repeats the selected labels
 			return ranges.ErrTooLarge
 		}
 	}

@@ -48,7 +48,10 @@ func (s *Service) Handlers() map[string]command.Handler {
 	return map[string]command.Handler{queryIndex: s.handle, mget: s.handle, mrange: s.handle, mrevrange: s.handle}
 }
 
-func (s *Service) maxBytes() int { return int(s.maxMemory.Load()) }
+// newBudget returns the limits of a query. The caller must release its tenant's memory.
+func (s *Service) newBudget(env *command.Env, db int) budget {
+	return budget{limit: int(s.maxMemory.Load()), tenant: env.Tenants.OfDB(db).NewQuery()}
+}
 
 func (s *Service) handle(x *command.Ctx) {
 	start := len(x.W.Buf)
@@ -69,12 +72,14 @@ func (s *Service) coordinate(x *command.Ctx) error {
 	}
 	ctx, cancel := s.options.Context(x)
 	defer cancel()
+	memory := s.newBudget(x.Env, x.C.DB)
+	defer memory.tenant.Release()
 	var answers [][]byte
 	local := newScratch(x.W.Proto)
 	defer releaseScratch(local)
 	err = s.options.Fanout.Run(ctx, x, fanout.Options{}, func(round *fanout.Round) error {
 		isLocal, err := round.Local(func(r *fanout.Request) error {
-			err := s.evaluate(ctx, r, q, local)
+			err := s.evaluate(ctx, r, q, local, memory)
 			answers = [][]byte{local.Buf}
 			return err
 		})
@@ -86,7 +91,7 @@ func (s *Service) coordinate(x *command.Ctx) error {
 	if err != nil {
 		return err
 	}
-	return q.merge(fanout.Paced(ctx, x), x.W, answers, s.maxBytes())
+	return q.merge(fanout.Paced(ctx, x), x.W, answers, memory)
 }
 
 // answer is the fanout.Handler.
@@ -97,7 +102,9 @@ func (s *Service) answer(ctx context.Context, r *fanout.Request) ([]byte, error)
 	}
 	w := newScratch(proto)
 	defer releaseScratch(w)
-	if err := s.evaluate(ctx, r, q, w); err != nil {
+	memory := s.newBudget(r.Caller.Env, r.DB)
+	defer memory.tenant.Release()
+	if err := s.evaluate(ctx, r, q, w, memory); err != nil {
 		return nil, err
 	}
 	if cap(w.Buf) > maxScratch {

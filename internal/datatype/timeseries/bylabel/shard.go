@@ -1,6 +1,7 @@
 package bylabel
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -19,7 +20,8 @@ type shard struct {
 	q        *request
 	access   access
 	reader   *ranges.Reader
-	maxBytes int
+	budget   budget
+	overflow error // why a part of the answer was dropped
 
 	answer *resp.Writer
 	groups *groups // with GROUPBY
@@ -30,14 +32,15 @@ type shard struct {
 }
 
 // evaluate replaces the contents of w with the answer.
-func (s *Service) evaluate(ctx context.Context, r *fanout.Request, q *request, w *resp.Writer) error {
+func (s *Service) evaluate(ctx context.Context, r *fanout.Request, q *request, w *resp.Writer, memory budget) error {
 	ctx = fanout.Paced(ctx, r.Caller)
-	sh := &shard{q: q, access: access{ctx: ctx, request: r}, reader: ranges.NewReader(&q.options), maxBytes: s.maxBytes()}
+	sh := &shard{q: q, access: access{ctx: ctx, request: r}, reader: ranges.NewReader(&q.options), budget: memory}
 	defer sh.reader.Close()
-	*w = resp.Writer{Buf: w.Buf[:0], Proto: w.Proto, Limit: budget(sh.maxBytes)}
+	*w = resp.Writer{Buf: w.Buf[:0], Proto: w.Proto, Limit: sh}
+	defer func() { w.Limit = nil }()
 	sh.answer = w
 	if q.grouped() {
-		sh.groups = newGroups(q.reducer, sh.maxBytes)
+		sh.groups = newGroups(q.reducer, memory)
 	}
 	if !r.Caller.C.Has(command.ClientInExec) {
 		sh.access.executor = s.options.Executor(r.Caller)
@@ -99,8 +102,8 @@ func (sh *shard) addSeries(in *ranges.Input) error {
 	if err := sh.writeSeries(w, in); err != nil {
 		return err
 	}
-	if w.Dropped > 0 || len(w.Buf) > sh.maxBytes {
-		return ranges.ErrTooLarge
+	if w.Dropped > 0 || len(w.Buf) > sh.budget.limit {
+		return cmp.Or[error](sh.overflow, ranges.ErrTooLarge)
 	}
 	endField(w.Buf, start)
 	return nil

@@ -1,0 +1,271 @@
+package isolation
+
+import (
+	"bytes"
+	"math"
+	"strconv"
+
+	"clusternode/command"
+	"clusternode/internal/tenant"
+	"clusternode/internal/trait"
+)
+
+// Most commands store about as much as their arguments have. This file estimates the others, so that they can be refused
+// before they run: those that copy stored values, and those with a size among their arguments.
+
+// sizes has the commands of the second kind. Each function returns about how large the value becomes.
+var sizes = map[string]func(args [][]byte) float64{
+	"setrange":       func(a [][]byte) float64 { return argument(a, 2) },
+	"setbit":         func(a [][]byte) float64 { return argument(a, 2) / 8 },
+	"bitfield":       bitfieldSize,
+	"bf.reserve":     func(a [][]byte) float64 { return bloomSize(argument(a, 3), argument(a, 2)) },
+	"bf.insert":      func(a [][]byte) float64 { return bloomSize(option(a, "capacity"), option(a, "error")) },
+	"cf.reserve":     func(a [][]byte) float64 { return 2 * argument(a, 2) },
+	"cf.insert":      func(a [][]byte) float64 { return 2 * option(a, "capacity") },
+	"cf.insertnx":    func(a [][]byte) float64 { return 2 * option(a, "capacity") },
+	"cms.initbydim":  func(a [][]byte) float64 { return 4 * argument(a, 2) * argument(a, 3) },
+	"cms.initbyprob": func(a [][]byte) float64 { return 8 / argument(a, 2) * math.Ceil(-math.Log2(argument(a, 3))) },
+	"topk.reserve":   func(a [][]byte) float64 { return 24*argument(a, 2) + 8*argument(a, 3)*argument(a, 4) },
+	"tdigest.create": func(a [][]byte) float64 { return 100 * option(a, "compression") },
+	"tdigest.merge":  func(a [][]byte) float64 { return 100 * option(a, "compression") },
+}
+
+// argument returns a positive number, or 0 if the handler will report an error.
+func argument(args [][]byte, i int) float64 {
+	if i >= len(args) || len(args[i]) > 64 {
+		return 0
+	}
+	n, err := strconv.ParseFloat(string(bytes.TrimPrefix(args[i], []byte("#"))), 64)
+	if err != nil || !(n > 0) {
+		return 0
+	}
+	return n
+}
+
+func isWord(arg []byte, word string) bool {
+	return len(arg) == len(word) && bytes.EqualFold(arg, []byte(word))
+}
+
+func option(args [][]byte, name string) (value float64) {
+	for i := 2; i < len(args) && !isWord(args[i], "items"); i++ {
+		if isWord(args[i], name) {
+			value = argument(args, i+1)
+		}
+	}
+	return value
+}
+
+func bitfieldSize(args [][]byte) (size float64) {
+	for i := 2; i+2 < len(args); i++ {
+		if !isWord(args[i], "set") && !isWord(args[i], "incrby") {
+			continue
+		}
+		bits := argument(args, i+2)
+		if bytes.HasPrefix(args[i+2], []byte("#")) && len(args[i+1]) > 1 {
+			bits *= argument([][]byte{args[i+1][1:]}, 0)
+		}
+		size = max(size, bits/8)
+	}
+	return size
+}
+
+func bloomSize(capacity, errorRate float64) float64 {
+	if errorRate == 0 || errorRate >= 1 {
+		errorRate = 0.01
+	}
+	return capacity * -math.Log(errorRate/2) / (math.Ln2 * math.Ln2) / 8
+}
+
+// copies reports whether a command can store what it reads from other keys.
+func copies(spec *command.Spec) bool {
+	if len(spec.Keys) < 2 || !spec.Is(command.DenyOOM) {
+		return false
+	}
+	for _, k := range spec.Keys {
+		if k.Flags&command.KeyRO != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// amplifies reports whether a command can store much more than its arguments have.
+func amplifies(spec *command.Spec) bool {
+	return spec.Is(command.DenyOOM) && (copies(spec) || sizes[spec.Name] != nil)
+}
+
+// NeedsGrowth reports whether the size of a command says too little about what it stores.
+func NeedsGrowth(spec *command.Spec) bool { return spec.Traits.Has(trait.Amplifies) }
+
+// Growth estimates how much a sequence of commands adds to the keys, beyond its arguments. The zero value is ready for use.
+type Growth struct {
+	sizes    map[growingKey]int64 // after the commands so far
+	material int64                // the sum of all that they have read or created, which bounds each copy
+	added    int64
+	peak     int64
+}
+
+type growingKey struct {
+	db   int
+	hash uint64
+}
+
+// Bytes returns the estimate.
+func (g *Growth) Bytes() int64 { return g.peak }
+
+// Add adds the command that is bound to x, with its partitions. The slots of its keys are locked.
+func (g *Growth) Add(x *command.Ctx) {
+	spec, keys := x.Spec, x.NamedKeys()
+	if !spec.Is(command.Write) || len(keys) == 0 {
+		return
+	}
+	if size := sizeFromArguments(x); size > g.size(&keys[0]) {
+		g.material += size
+		g.resize(&keys[0], size)
+	}
+	switch {
+	case copies(spec):
+		g.addCopy(x)
+	case spec.Name == "del" || spec.Name == "unlink":
+		for i := range keys {
+			if _, known := g.sizes[nameOf(&keys[i])]; known {
+				g.resize(&keys[i], 0)
+			}
+		}
+	case spec.Name == "rename" || spec.Name == "renamenx":
+		moved := g.size(&keys[0])
+		g.resize(&keys[0], 0)
+		g.resize(&keys[1], moved)
+	case spec.Is(command.DenyOOM): // the arguments count only if they are copied later
+		length := int64(0)
+		for _, arg := range x.Args[2:] {
+			length += int64(len(arg))
+		}
+		g.material += length
+		for i := range keys {
+			g.sizes[nameOf(&keys[i])] = g.size(&keys[i]) + length/int64(len(keys))
+		}
+	}
+}
+
+// sizeFromArguments returns 0 for a size that the handler refuses anyway.
+func sizeFromArguments(x *command.Ctx) int64 {
+	estimate := sizes[x.Spec.Name]
+	if estimate == nil {
+		return 0
+	}
+	size, most := estimate(x.Args), x.Env.Settings.MaxBulk.Load()
+	if x.Spec.Cats&(command.CatString|command.CatBitmap) == 0 { // see sketch.CheckMemory
+		most = 2 * min(x.Env.Settings.MaxMemory.Load(), 1<<40)
+	}
+	if size > 0 && size < float64(min(most, 1<<40)) {
+		return int64(size)
+	}
+	return 0
+}
+
+func (g *Growth) addCopy(x *command.Ctx) {
+	positions, _ := x.Spec.KeyPositions(x.Args, nil)
+	if len(positions) != len(x.Keys) {
+		return
+	}
+	var target *command.Key
+	size, first := int64(0), true
+	for i, p := range positions {
+		k := &x.Keys[i]
+		if p.Flags&command.KeyRO == 0 {
+			target = k
+			continue
+		}
+		switch name := x.Spec.Name; {
+		case first:
+			size = g.size(k)
+		case name == "sunionstore" || name == "zunionstore":
+			size += g.size(k)
+		case name == "sinterstore" || name == "zinterstore":
+			size = min(size, g.size(k))
+		case name != "sdiffstore" && name != "zdiffstore":
+			size = max(size, g.size(k))
+		}
+		first = false
+	}
+	if target == nil {
+		return
+	}
+	size = min(size, g.material)
+	if db := option(x.Args[1:], "db"); x.Spec.Name == "copy" && len(x.Args) > 4 && db < 16 {
+		other := *target
+		other.DB = x.C.Tenant().DB(int(db))
+		other.Part = x.KS.Part(other.DB, other.Slot)
+		target = &other
+	}
+	g.peak = max(g.peak, g.added+size) // the old value is freed afterwards
+	g.resize(target, size)
+}
+
+func nameOf(k *command.Key) growingKey { return growingKey{k.DB, k.Hash} }
+
+func (g *Growth) size(k *command.Key) int64 {
+	size, known := g.sizes[nameOf(k)]
+	if known {
+		return size
+	}
+	if g.sizes == nil {
+		g.sizes = map[growingKey]int64{}
+	}
+	size = storedSize(k)
+	g.sizes[nameOf(k)] = size
+	g.material += size
+	return size
+}
+
+func storedSize(k *command.Key) int64 {
+	e := k.Part.Find(k.Hash, k.Bytes)
+	if !e.Exists() {
+		return 0
+	}
+	return int64(e.Size() + k.Part.TreeBytes(e))
+}
+
+func (g *Growth) resize(k *command.Key, size int64) {
+	g.added += size - g.size(k)
+	g.sizes[nameOf(k)] = size
+	g.peak = max(g.peak, g.added)
+}
+
+// guardGrowth makes such a command reserve its memory, if a tenant runs it. EXEC reserves for its whole transaction.
+func guardGrowth(spec *command.Spec) {
+	spec.Traits |= trait.Amplifies
+	run := spec.Handler
+	spec.Handler = func(x *command.Ctx) {
+		queued := x.C.Has(command.ClientInExec) && !x.C.Has(command.ClientInScript)
+		if !x.C.Has(command.ClientTenant) || queued || x.Env.Settings.MaxMemory.Load() == 0 {
+			run(x)
+			return
+		}
+		var charge tenant.Charge
+		defer charge.Release()
+		if need := growthOf(x); need >= tenant.SmallWork {
+			t := x.Env.Tenants.Find(x.C.Tenant())
+			if !t.MayStore(0, need) || !charge.Reserve(t, need) {
+				x.W.Error(tenant.ErrMemory.Error())
+				return
+			}
+		}
+		run(x)
+	}
+}
+
+// growthOf is Growth for a single command.
+func growthOf(x *command.Ctx) int64 {
+	if len(x.Keys) > 1 {
+		var g Growth
+		g.Add(x)
+		return g.Bytes()
+	}
+	size := sizeFromArguments(x)
+	if size < tenant.SmallWork || len(x.Keys) == 0 {
+		return 0
+	}
+	return size - storedSize(&x.Keys[0])
+}

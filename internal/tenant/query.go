@@ -1,0 +1,60 @@
+package tenant
+
+import (
+	"sync"
+	"sync/atomic"
+)
+
+// queryFactor relates the memory of a query to its largest intermediate result, which is also sorted and encoded.
+const queryFactor = 3
+
+// QueryMemory charges a query to its tenant. Any goroutine may use it, and a nil one has no limit.
+type QueryMemory struct {
+	tenant  *Tenant
+	granted atomic.Int64
+
+	mu     sync.Mutex
+	charge Charge
+}
+
+// NewQuery returns nil for a nil tenant. The caller must call Release.
+func (t *Tenant) NewQuery() *QueryMemory {
+	if t == nil {
+		return nil
+	}
+	q := &QueryMemory{tenant: t}
+	q.granted.Store(SmallWork / queryFactor)
+	return q
+}
+
+// Use is called with the size of a result as it grows. It returns ErrMemory if the tenant lacks the room.
+func (q *QueryMemory) Use(bytes int64) error {
+	if q == nil || bytes <= q.granted.Load() {
+		return nil
+	}
+	return q.grow(bytes + SmallWork/queryFactor)
+}
+
+func (q *QueryMemory) grow(bytes int64) error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.tenant == nil || bytes <= q.granted.Load() {
+		return nil
+	}
+	if !q.charge.Reserve(q.tenant, queryFactor*bytes) {
+		return ErrMemory
+	}
+	q.granted.Store(bytes)
+	return nil
+}
+
+// Release refunds the memory. Later calls of Use charge nothing.
+func (q *QueryMemory) Release() {
+	if q == nil {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.charge.Release()
+	q.tenant = nil
+}

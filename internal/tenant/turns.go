@@ -1,0 +1,95 @@
+package tenant
+
+import (
+	"math"
+	"time"
+)
+
+const (
+	// turnLength is how long the commands of one tenant may take in a round of an event loop.
+	turnLength = int64(4 * time.Millisecond)
+	// shortRound is the time at the start of a round that is not counted. Most rounds end within it.
+	shortRound = int64(time.Millisecond)
+)
+
+// Turns divides an event loop's time among tenants, however many connections and pipelined commands each has. C is a
+// connection. Times are those of Connection. The zero value is ready for use, and a nil Turns has no limits.
+type Turns[C any] struct {
+	countFrom int64
+	byTenant  map[*Tenant]*turn[C]
+}
+
+type turn[C any] struct {
+	spent   int64 // in this round
+	waiting []C
+}
+
+// BeginRound resumes the waiting connections in the order of their arrival, as far as each tenant's new turn lasts.
+func (ts *Turns[C]) BeginRound(now int64, resume func(C)) {
+	ts.countFrom = now + shortRound
+	if len(ts.byTenant) == 0 {
+		return
+	}
+	for owner, t := range ts.byTenant {
+		if len(t.waiting) == 0 {
+			delete(ts.byTenant, owner)
+		}
+		t.spent = 0
+		for len(t.waiting) > 0 && t.spent < turnLength {
+			next := t.waiting[0]
+			clear(t.waiting[:1])
+			t.waiting = t.waiting[1:]
+			resume(next)
+		}
+	}
+}
+
+// Waiting reports whether a connection needs another round.
+func (ts *Turns[C]) Waiting() bool {
+	if len(ts.byTenant) == 0 {
+		return false
+	}
+	for _, t := range ts.byTenant {
+		if len(t.waiting) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// Deadline returns the time from which a connection that starts now must Wait instead of running another command.
+func (ts *Turns[C]) Deadline(owner *Tenant, now int64) int64 {
+	if ts == nil || owner == nil {
+		return math.MaxInt64
+	}
+	if len(ts.byTenant) > 0 && ts.byTenant[owner] != nil {
+		return now + turnLength - ts.byTenant[owner].spent
+	}
+	return now + turnLength
+}
+
+// Spend counts the time of a connection's commands.
+func (ts *Turns[C]) Spend(owner *Tenant, began, now int64) {
+	if ts != nil && owner != nil && now > ts.countFrom {
+		ts.of(owner).spent += now - began
+	}
+}
+
+// Wait queues a connection for a later round.
+func (ts *Turns[C]) Wait(owner *Tenant, c C) {
+	t := ts.of(owner)
+	t.spent = turnLength
+	t.waiting = append(t.waiting, c)
+}
+
+func (ts *Turns[C]) of(owner *Tenant) *turn[C] {
+	t := ts.byTenant[owner]
+	if t == nil {
+		if ts.byTenant == nil {
+			ts.byTenant = map[*Tenant]*turn[C]{}
+		}
+		t = new(turn[C])
+		ts.byTenant[owner] = t
+	}
+	return t
+}
