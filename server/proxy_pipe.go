@@ -121,6 +121,9 @@ func (p *pipeEnd) exchange(w *worker, buf []byte) {
 	}
 }
 
+// clientLeft reports whether the client's input or its session has ended. Any goroutine may call it. p may be nil.
+func (p *pipeEnd) clientLeft() bool { return p != nil && (p.Abandoned() || p.Err() != nil) }
+
 // settle follows each change of the connection's state.
 func (r *proxyRole) settle(w *worker, c *conn) {
 	switch p := r.pipe; {

@@ -13,6 +13,7 @@ func newSearch(s *Server) *search.Service {
 		Fanout: s.net.fanout, CatalogHost: catalogHost{},
 		KeyspaceExecutor: func(x *command.Ctx) *keyspace.Executor { return workerOf(x).x },
 		Killed:           func(x *command.Ctx) bool { return connOf(x).killed.Load() },
+		Disconnected:     func(x *command.Ctx) func() bool { return connOf(x).proxy.pipe.clientLeft },
 	})
 }
 

@@ -27,6 +27,8 @@ type Options struct {
 	Stopping <-chan struct{}
 	// Killed reports whether the client of a command has been killed.
 	Killed func(*command.Ctx) bool
+	// Disconnected is execute.Options.Disconnected.
+	Disconnected func(*command.Ctx) func() bool
 	// KeyspaceExecutor returns that of the worker which runs a command.
 	KeyspaceExecutor func(*command.Ctx) *keyspace.Executor
 	// Loaded is closed when the node has loaded its data.

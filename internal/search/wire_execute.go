@@ -18,7 +18,7 @@ func (s *Service) wireExecute() {
 		Settings:      s.Settings,
 		Fits:          s.cursorsFit,
 		ChargeCursors: s.cursorAccounts(),
-		Killed:        s.options.Killed, Stopping: s.options.Stopping,
+		Killed:        s.options.Killed, Disconnected: s.options.Disconnected, Stopping: s.options.Stopping,
 	})
 	s.Definitions.TrackCursors(s.Executor)
 	maps.Copy(s.handlers, s.Executor.Handlers())

@@ -67,15 +67,16 @@ func (c *call) prepare() error {
 	return nil
 }
 
-// timeout returns the query's time limit, or 0. A transaction or script delays other commands, so
-// there TIMEOUT can only shorten search-timeout.
+// timeout returns the query's time limit, or 0. TIMEOUT can only shorten search-timeout for a
+// tenant, and in a transaction or script, which delays other commands.
 func (c *call) timeout() time.Duration {
 	usual, own := c.settings.Timeout, c.plan.Timeout
 	if own == nil {
 		return usual
 	}
 	longer := usual > 0 && (*own == 0 || *own > usual)
-	if longer && indexer.InUnit(c.x) {
+	capped := indexer.InUnit(c.x) || c.x.C.Has(command.ClientTenant)
+	if longer && capped {
 		return usual
 	}
 	return *own

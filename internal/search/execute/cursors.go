@@ -157,7 +157,7 @@ func (e *Executor) useCursor(x *command.Ctx, q *shard.CursorQuestion) (a shard.C
 
 // forwardCursor asks the nodes whose tag is in the cursor's ID.
 func (e *Executor) forwardCursor(x *command.Ctx, q *shard.CursorQuestion) (shard.CursorAnswer, error) {
-	ctx, cancel := e.context(e.options.Settings.Load().Timeout)
+	ctx, cancel := e.QueryContext(x, e.options.Settings.Load().Timeout)
 	defer cancel()
 	var failure error
 	for _, node := range e.options.Fanout.Tagged(cursor.Tag(q.ID)) {

@@ -38,6 +38,8 @@ type Options struct {
 	Stopping      <-chan struct{}
 	// Killed reports whether the client of a command has been killed.
 	Killed func(*command.Ctx) bool
+	// Disconnected returns a function with which any goroutine can check whether a tenant's client has disconnected.
+	Disconnected func(*command.Ctx) func() bool
 }
 
 // Executor runs the query commands of a node.
@@ -107,7 +109,7 @@ func (e *Executor) context(timeout time.Duration) (context.Context, context.Canc
 }
 
 // QueryContext returns a context that ends when the client is killed, when the node stops, or after a
-// timeout other than 0.
+// timeout other than 0. A tenant's context also ends when its client disconnects.
 func (e *Executor) QueryContext(x *command.Ctx, timeout time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := e.context(timeout)
 	if indexer.InUnit(x) { // CLIENT KILL must not abort a script between its writes
@@ -117,10 +119,35 @@ func (e *Executor) QueryContext(x *command.Ctx, timeout time.Duration) (context.
 	if e.options.Killed(x) { // while the query waited for its turn, or was parsed
 		cancel()
 	}
+	var watch *time.Timer
+	if x.C.Has(command.ClientTenant) {
+		disconnected := e.options.Disconnected(x)
+		watch = time.AfterFunc(disconnectCheck, func() {
+			for ctx.Err() == nil && !disconnected() {
+				time.Sleep(disconnectCheck)
+			}
+			cancel()
+		})
+	}
 	return ctx, func() {
+		if watch != nil {
+			watch.Stop()
+		}
 		e.cancels.Delete(x.C.ID)
 		cancel()
 	}
+}
+
+// disconnectCheck is how often a tenant's query checks for its client. Shorter queries are never canceled, so a
+// client that has only closed its side of the connection still gets their replies.
+const disconnectCheck = 100 * time.Millisecond
+
+// SeriesContext is QueryContext for a time series query, which has a timeout only for tenants.
+func (e *Executor) SeriesContext(x *command.Ctx) (context.Context, context.CancelFunc) {
+	if x.C.Has(command.ClientTenant) {
+		return e.QueryContext(x, e.options.Settings.Load().Timeout)
+	}
+	return e.QueryContext(x, 0)
 }
 
 func (e *Executor) lookup(x *command.Ctx, name string) (*catalog.Index, error) {

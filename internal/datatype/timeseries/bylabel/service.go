@@ -58,6 +58,8 @@ func (s *Service) handle(x *command.Ctx) {
 	err := s.coordinate(x)
 	if errors.Is(err, context.Canceled) {
 		err = errors.New("TRYAGAIN the query was canceled")
+	} else if errors.Is(err, context.DeadlineExceeded) {
+		err = errors.New("ERR Timeout limit was reached. Narrow the query, or raise search-timeout")
 	}
 	if err != nil {
 		x.W.Buf = x.W.Buf[:start]
