@@ -48,6 +48,7 @@ func (d *driver) execute() error {
 // act does what follows the save and the view.
 func (d *driver) act(r *cluster.Ready, newView bool) {
 	if r.Renamed {
+		d.pubsub.sendFinalTallies() // to the peers, the node with the old ID shuts down
 		d.rename()
 	}
 	if r.PeersChanged {

@@ -136,12 +136,6 @@ func (s *Server) tableChanged(t *slots.Table) {
 	s.sweepShardChannels()
 }
 
-func (s *Server) closeBus() {
-	if s.bus != nil {
-		s.bus.Close()
-	}
-}
-
 // busStats describes the cluster links, if there is a bus.
 func (s *Server) busStats() member.Stats {
 	if s.bus == nil {

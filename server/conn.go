@@ -390,6 +390,10 @@ func (w *worker) deliver(m message) {
 		w.synced(c)
 	case messageHangUp:
 		w.hangUp(c)
+	case messageDrain:
+		if w.s.life.leaving.drain.step(w, c) {
+			m.call()
+		}
 	case messageFlushLink:
 		c.proxy.link.flush(w)
 	case messageEvict:

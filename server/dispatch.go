@@ -286,6 +286,10 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 			return finished, true
 		}
 	} else if w.s.pause.Until.Load() != 0 && w.s.pause.holds(w.cx.Now, spec, c) {
+		if c.scope.forwarded && w.s.life.leaving.drain.finalSince.Load() != nil {
+			w.refuse(c, spec, errStopping, asRedirection)
+			return finished, true
+		}
 		if c.parked != parkOffload { // a pooled worker waits for the end of the pause itself
 			c.parked = parkPause
 			w.s.pause.Add(c)

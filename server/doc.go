@@ -65,7 +65,7 @@
 //	limits.go        directives that are read for every command or connection
 //	load_start.go    loading at startup; also aof_load.go, datafiles.go and recovery.go
 //	save.go          SAVE and BGSAVE
-//	shutdown.go      SHUTDOWN and the final save
+//	shutdown.go      SHUTDOWN and the final save; drain.go closes connections without losing replies
 //
 // Connections:
 //

@@ -278,8 +278,15 @@ func (k *stream) drive(f func(w *worker)) {
 // waits no more. The caller holds mu. A command that still runs ends it later.
 func (k *stream) finish() {
 	if !k.closed && k.parked != parkOffload {
+		linger := &k.s.life.leaving.drain.linger
+		linger.Hold()
+		defer linger.Release()
+		lingers := k.closing && !k.outputDropped && !k.ended
 		k.closed = true
 		k.s.release(&k.conn)
+		if lingers {
+			linger.CloseConn(k.nc)
+		}
 	}
 	_ = k.nc.Close()
 }

@@ -476,6 +476,10 @@ func (l *loop) adopt(fd int, from *listener, secure *netx.TLSConn) {
 
 // drop closes a connection and removes it from the loop.
 func (l *loop) drop(k *sock) {
+	linger := &l.s.life.leaving.drain.linger
+	linger.Hold()
+	defer linger.Release()
+	lingers := !k.outputDropped && !k.ended
 	k.closed = true
 	l.s.release(&k.conn) // this comes first, so that its subscriptions are gone when the client sees the close
 	l.conns[k.index] = nil
@@ -487,7 +491,12 @@ func (l *loop) drop(k *sock) {
 	if k.tls != nil {
 		k.tls.End(k.write)
 	}
-	osproc.CloseSocket(k.sysfd)
+	if lingers {
+		l.unwatch(k)
+		linger.Close(k.sysfd)
+	} else {
+		osproc.CloseSocket(k.sysfd)
+	}
 	l.forget()
 }
 

@@ -18,6 +18,7 @@ const (
 	messageHangUp                        // close the connection
 	messageEvict                         // close it for its size
 	messageFlushLink                     // a proxy link has frames to send
+	messageDrain                         // the node shuts down; see drainer.step
 	messageCall                          // run a function on the owner's thread
 )
 
@@ -29,7 +30,7 @@ type message struct {
 	from *listener // messageAdopt
 	data []byte    // messageReplies, messageServed, messagePush
 	wait *blocking // messageBlocked, messageServed
-	call func()    // messageCall
+	call func()    // messageCall; for messageDrain, it reports that the connection is drained
 	fan  fan       // messageFan
 }
 

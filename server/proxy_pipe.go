@@ -134,7 +134,7 @@ func (r *proxyRole) settle(w *worker, c *conn) {
 			r.link.wake()
 		}
 	case (c.parked == parkPause || c.parked == parkBlocked) && p.Abandoned():
-		w.hangUp(c)
+		w.closeAfterReplies(c)
 	case c.readPaused && c.reads():
 		p.wake()
 	}

@@ -26,16 +26,16 @@ func (s *Server) pubsubHandlers() map[string]command.Handler {
 	}
 }
 
-// subscriptions is the count that confirmations show: shard channels count by
-// themselves, channels and patterns together.
-func (c *conn) subscriptions(k pubsub.Kind) int {
-	if c.subs == nil {
+// subscriptionCount is the count that confirmations show: shard channels count by
+// themselves, channels and patterns together. m may be nil.
+func subscriptionCount(m *pubsub.Member[*conn, *deliveryQueue], k pubsub.Kind) int {
+	if m == nil {
 		return 0
 	}
 	if k == pubsub.Shard {
-		return c.subs.Count(k)
+		return m.Count(k)
 	}
-	return c.subs.Count(pubsub.Channel) + c.subs.Count(pubsub.Pattern)
+	return m.Count(pubsub.Channel) + m.Count(pubsub.Pattern)
 }
 
 // confirm replies that a subscription began or ended; a nil name is a null.
@@ -65,14 +65,17 @@ func subscriber(k pubsub.Kind, event string) command.Handler {
 		c.member.Store(m)
 		c.proxy.subscriber.Store(c.scope.forwarded)
 		w.catchUp(c)
-		n, begin := c.subscriptions(k), len(x.W.Buf)
+		n, begin := subscriptionCount(m, k), len(x.W.Buf)
 		for _, name := range x.Args[1:] {
 			if m.Subscribe(k, name) {
 				n++
 			}
 			confirm(x.W, event, name, n)
 		}
-		c.enterPubSub()
+		if !c.Has(command.ClientPubSub) {
+			c.Flags |= command.ClientPubSub
+			w.s.clients.subscribers.Add(1)
+		}
 		c.confirmSubscriptions(k, x.Args[1:])
 		w.speakUp(c, begin)
 		if k == pubsub.Shard && !keepsChannels(w.s.table.Load(), x.Keys[0].Slot) {
@@ -95,7 +98,7 @@ func unsubscriber(k pubsub.Kind, event string) command.Handler {
 				}
 			}
 		}
-		n, begin := c.subscriptions(k), len(x.W.Buf)
+		n, begin := subscriptionCount(c.subs, k), len(x.W.Buf)
 		for _, name := range names {
 			if c.subs != nil && c.subs.Unsubscribe(k, name) {
 				n--
@@ -116,14 +119,6 @@ func (w *worker) speakUp(c *conn, begin int) {
 	if c.Has(command.ClientReplyOff | command.ClientReplySkip) {
 		w.push(c, w.w.Buf[begin:])
 		w.w.Buf = w.w.Buf[:begin]
-	}
-}
-
-// enterPubSub notes that the client listens to something.
-func (c *conn) enterPubSub() {
-	if !c.Has(command.ClientPubSub) {
-		c.Flags |= command.ClientPubSub
-		c.s.clients.subscribers.Add(1)
 	}
 }
 

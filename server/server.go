@@ -151,6 +151,7 @@ func New(o Options) (*Server, error) {
 	s.start.runID = replstate.RandomID()
 	s.clock.Init(s.sinceStart)
 	s.life.init()
+	s.life.leaving.drain = drainer{log: s.log, stopping: s.life.stopping, clients: &s.clients.byID}
 	s.net.tls = tlsstate.New(s.cfg, s.log, &s.tasks, s.life.stopping)
 	s.net.listeners = listen.NewSet(s.cfg, s.log, func() bool { return s.net.tls.ServerConfig() != nil })
 	s.scripting.functions = store.NewLibraries(s.log)
@@ -343,7 +344,10 @@ func (s *Server) teardown() {
 	s.snaps.Stop()
 	s.net.page.Close()
 	s.net.fanout.Close()
-	s.closeBus()
+	if s.bus != nil {
+		s.bus.Close()
+	}
+	s.life.leaving.drain.linger.Stop()
 	s.net.listeners.Close()
 	s.net.reserve.Close()
 	if s.net.handshakes != nil {

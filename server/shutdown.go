@@ -35,6 +35,7 @@ type shutdown struct {
 
 	deadline atomic.Pointer[time.Time] // of the wait in progress; nil: there is none
 	clients  atomic.Int64              // that are blocked in SHUTDOWN
+	drain    drainer
 }
 
 // waitsFor starts the countdown that INFO shows. Each step that waits starts it again.
@@ -98,9 +99,8 @@ func (s *Server) Shutdown(f ShutdownFlags) error {
 	}
 }
 
-// abortShutdown calls it off. It reports whether one was under way.
-func (s *Server) abortShutdown() bool {
-	t := &s.life.leaving
+// abort cancels the shutdown. It reports whether one was under way.
+func (t *shutdown) abort() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.run == nil {
@@ -149,11 +149,27 @@ func (run *shutdownRun) carry() {
 }
 
 // prepare does what has to be done before the node can close.
-func (run *shutdownRun) prepare() error {
+func (run *shutdownRun) prepare() (err error) {
 	s := run.s
 	s.life.leaving.waitsFor(time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second)
 	if err := run.leaveSlots(); err != nil {
 		return err
+	}
+	leaving, limit := &s.life.leaving, minDrain
+	if !run.flags.Now {
+		limit = max(limit, time.Duration(s.cfg.Int("shutdown-timeout"))*time.Second)
+	}
+	defer func() {
+		if err != nil {
+			leaving.drain.reopenProxy()
+		} else if !s.scripting.abandoned.Load() {
+			leaving.waitsFor(limit)
+			leaving.drain.closeConnections(limit)
+		}
+	}()
+	leaving.waitsFor(limit)
+	if !leaving.drain.closeProxy(limit, run.abort) {
+		return errShutdownAborted
 	}
 	s.pause.Hold(pausing.ForShutdown)
 	keepsData := run.saves() || s.cfg.Bool("appendonly")
@@ -310,7 +326,7 @@ func (s *Server) handleShutdown(x *command.Ctx) {
 	switch {
 	case !ok:
 		x.W.Error(resp.ErrSyntax)
-	case abort && s.abortShutdown():
+	case abort && s.life.leaving.abort():
 		x.W.OK()
 	case abort:
 		x.W.Error("ERR No shutdown in progress.")

@@ -16,7 +16,18 @@ func (s *Server) openProxy() {
 	if s.cfg.Int("proxy-port") == 0 && s.cfg.Int("proxy-tls-port") == 0 {
 		return
 	}
-	s.net.proxy = proxy.New(proxy.Options{Env: &s.env, Users: s.access.Users, Log: s.log, Scripts: s.scripting.replicator, Host: proxyHost{s, s.cfg.Var("cluster-node-timeout")}})
+	drain := &s.life.leaving.drain
+	s.net.proxy = proxy.New(proxy.Options{
+		Env: &s.env, Users: s.access.Users, Log: s.log, Scripts: s.scripting.replicator, Linger: &drain.linger,
+		Host: proxyHost{s, s.cfg.Var("cluster-node-timeout")},
+	})
+	drain.proxy = s.net.proxy
+	drain.setProxyOpen = func(open bool) error {
+		return s.onAcceptor(func(serve func(*listener)) error { return s.net.listeners.SetProxyOpen(open, serve) }, false)
+	}
+	if reset := s.env.Table.Original("cluster|reset"); reset != nil {
+		reset.Handler = drain.aroundReset(reset.Handler)
+	}
 	if s.net.goroutines {
 		s.net.sessions = s.net.proxy.NewGroup(reactor.Goroutines{})
 		return

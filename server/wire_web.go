@@ -87,5 +87,9 @@ func (s *Server) notReady() string {
 	}
 	f.Link.FarBehind = s.bus.node.View().FarBehind(s.repl.Stream.Offset())
 	f.Shared = s.shared.Status().Shared
-	return s.bus.NotReady(&f)
+	why := s.bus.NotReady(&f)
+	if why == "" && s.net.proxy.Draining() {
+		return "proxy_closed: the node has left its cluster, or cannot open its proxy ports again"
+	}
+	return why
 }

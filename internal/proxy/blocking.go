@@ -81,6 +81,9 @@ func (s *session) block(c call) error {
 		}
 		return refusal, refused, err
 	})
+	if err == nil && s.in.cut {
+		return errEnd
+	}
 	return err
 }
 

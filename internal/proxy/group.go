@@ -49,7 +49,9 @@ func (g *Group) Serve(c Client) {
 		s.yield = yield
 		c.Pipe.Notify(s.wake)
 		s.local.link.Notify(s.wake)
+		g.p.draining.sessions.Store(c.Pipe, s.wake)
 		s.serve()
+		g.p.draining.sessions.Delete(c.Pipe)
 		s.close()
 		g.p.Stats.Clients.Add(-1)
 		g.busy.Add(-1)

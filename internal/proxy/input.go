@@ -19,6 +19,7 @@ const (
 type input struct {
 	ahead sendq.Queue // was read while a command waited
 	ended bool        // nothing follows ahead
+	cut   bool        // the proxy has ended the input, because it drains
 	size  readSize
 }
 
@@ -32,6 +33,9 @@ func (s *session) read() error {
 		}
 		if err := s.reviewBackends(); err != nil {
 			return err
+		}
+		if s.p.draining.on() {
+			return errEnd
 		}
 		if n := s.readClient(); n > 0 {
 			s.turn += n
@@ -118,6 +122,11 @@ func (s *session) keepInput(rest []byte) {
 func (s *session) watchInput() {
 	if s.doing == Blocked || s.client.Abandoned() {
 		s.readAhead()
+	}
+	// Earlier replies go first, because the end of a command on the local backend closes the client at once.
+	awaitsKeys := s.doing == Blocked && s.p.kinds[s.lastCommand.ID()] == blocking
+	if awaitsKeys && s.p.draining.on() && s.pending.Len() == 0 && !s.in.ended {
+		s.in = input{ended: true, cut: true}
 	}
 	if !s.in.ended {
 		return

@@ -138,6 +138,7 @@ func (s *session) writeSocket(b []byte) (int, error) {
 // finishOutput waits until the client has taken its last replies. It may not read before it has written everything.
 func (s *session) finishOutput() {
 	s.doing, s.unparsed, s.in.ahead = Idle, nil, sendq.Queue{}
+	s.in.ended = s.in.ended && !s.in.cut
 	s.discardInput()
 	for s.sendPending(); s.pending.Len() > 0; s.sendPending() {
 		if s.report(); s.killed() {
@@ -148,7 +149,7 @@ func (s *session) finishOutput() {
 	}
 }
 
-// discardInput empties the socket. Closing it with unread input would reset the connection and lose the last replies.
+// discardInput empties the socket. A client that cannot finish writing may never read its last replies.
 func (s *session) discardInput() {
 	const limit = 32 << 20 // more than the socket buffers hold, but a client that never stops is still closed
 	buf := bufpool.Get(largeBuffer)[:largeBuffer]

@@ -87,6 +87,7 @@ type Options struct {
 	Log     *redislog.Logger
 	Host    Host
 	Scripts *store.Replicator
+	Linger  *reactor.Linger // closes the sockets of clients
 }
 
 // Stats are the proxy's metrics.
@@ -114,6 +115,7 @@ type Proxy struct {
 	routes atomic.Pointer[routes]
 
 	linkFailures linkFailures
+	draining     draining
 
 	replacing sync.Mutex // held while routes is replaced
 }

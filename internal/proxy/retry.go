@@ -138,7 +138,7 @@ func (s *session) pause(attempts int) (waited bool, err error) {
 	if s.retryUntil.IsZero() {
 		s.retryUntil = s.now.Add(2 * s.limits.NodeTimeout)
 	}
-	if s.now.After(s.retryUntil) {
+	if s.now.After(s.retryUntil) || s.p.draining.endsRetries(s.now) {
 		return false, nil
 	}
 	return true, s.sleep(netx.Backoff(attempts, minPause, maxPause))

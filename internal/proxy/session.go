@@ -97,6 +97,10 @@ func (s *session) close() {
 	s.cancel()
 	s.viewWatch.end()
 	s.alarm.due.Store(0)
+	socket, canLinger := s.client.(reactor.Lingerer)
+	if canLinger && (!s.killed() || s.in.cut) {
+		socket.LingerOnClose(s.p.o.Linger)
+	}
 	s.local.link.Close()
 	s.client.Close()
 }
@@ -120,7 +124,7 @@ func (s *session) serve() {
 	if text := s.evictionReply(); text != "" && s.pending.Len() == 0 {
 		_, _ = s.writeSocket([]byte("-" + text + "\r\n"))
 	}
-	if _, broken := errors.AsType[*brokenError](err); broken && !s.killed() {
+	if _, broken := errors.AsType[*brokenError](err); broken && !s.killed() && !s.p.draining.on() {
 		s.pending = sendq.Queue{} // as on the ordinary port, a client that is cut off need not read first
 		s.p.Stats.Closed.Add(1)
 		s.p.o.Log.Verbose("Closing proxy client %s: %v", s.addr, err)

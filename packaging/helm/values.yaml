@@ -122,7 +122,7 @@ hooks:
   annotations: {}
   podAnnotations: {}
 
-# This must cover a failover and the final save.
+# This must cover a failover, the draining of clients (at most twice shutdown-timeout) and the final save.
 terminationGracePeriodSeconds: 600
 
 podDisruptionBudget:

@@ -58,6 +58,8 @@ type Set struct {
 
 	mu        sync.Mutex
 	listeners []*Listener // guarded by mu once the node serves
+	noProxy   bool        // the proxy ports are closed; guarded by mu
+	closed    bool        // guarded by mu
 }
 
 // NewSet returns an empty set. hasTLS reports whether certificates have been loaded. It is called
@@ -103,8 +105,11 @@ func (s *Set) listenPorts() (out []*Listener, failed *Listener, err error) {
 			wanted = append(wanted, &Listener{Network: "tcp", port: l.Port, Number: i + 1, TLS: secure})
 		}
 	}
-	wanted = append(wanted, &Listener{Network: "tcp", port: int(s.cfg.Int("proxy-port")), Proxy: true},
-		&Listener{Network: "tcp", port: int(s.cfg.Int("proxy-tls-port")), Proxy: true, TLS: true})
+	return s.listenAll(append(wanted, s.proxyPorts()...))
+}
+
+// listenAll opens all of the wanted ports or none.
+func (s *Set) listenAll(wanted []*Listener) (out []*Listener, failed *Listener, err error) {
 	for _, want := range wanted {
 		if want.port == 0 {
 			continue
@@ -284,6 +289,7 @@ func (s *Set) AnnounceReady() {
 // Close closes all listeners.
 func (s *Set) Close() {
 	s.mu.Lock()
+	s.closed = true
 	for _, ln := range s.listeners {
 		if ln.Network == "unix" {
 			s.log.Notice("Removing the unix socket file.")

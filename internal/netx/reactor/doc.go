@@ -5,5 +5,7 @@
 //
 // A [Batcher] reads or writes many of a loop's sockets at once (batch_linux.go), optionally through io_uring (ring_linux.go).
 //
+// A [Linger] closes sockets without losing their last output.
+//
 // reactor.go has the interfaces. The implementations of [Pipe] are in socket_linux.go, pumped.go and pair.go.
 package reactor

@@ -34,6 +34,7 @@ type pumped struct {
 	abandons          bool // the socket's output is to be shut down after out
 	closed            bool
 	wake              func()
+	linger            *Linger // nil unless the socket is closed with it
 }
 
 func (p *pumped) readAll() {
@@ -41,19 +42,21 @@ func (p *pumped) readAll() {
 	for more := true; more; {
 		n, err := p.nc.Read(buf)
 		p.mu.Lock()
-		p.in.Add(buf[:n])
+		if !p.closed { // the peer may not read the last output before it has written everything
+			p.in.Add(buf[:n])
+		}
 		p.readErr = err
 		p.wake()
 		for p.in.Len() >= Window && !p.closed {
 			p.changed.Wait()
 		}
-		more = err == nil && !p.closed
+		more = err == nil
 		p.mu.Unlock()
 	}
 }
 
 func (p *pumped) writeAll() {
-	defer p.nc.Close()
+	defer p.closeSocket()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for {
@@ -69,6 +72,20 @@ func (p *pumped) writeAll() {
 			p.changed.Wait()
 		}
 	}
+}
+
+func (p *pumped) closeSocket() {
+	if p.linger == nil {
+		p.nc.Close()
+		return
+	}
+	p.linger.CloseConn(p.nc)
+	p.linger.Release()
+}
+
+func (p *pumped) LingerOnClose(l *Linger) {
+	l.Hold() // the pipe may still have output that the socket has not taken
+	p.linger = l
 }
 
 // writeOnce releases mu while it writes.

@@ -25,6 +25,8 @@ type socket struct {
 	tls  *netx.TLSConn // nil without TLS
 	wake func()
 
+	linger *Linger // nil unless Close uses it
+
 	readable  bool
 	stalled   bool   // a write did not fit
 	hungUp    bool   // the end of the input has arrived, but may not have been read
@@ -45,18 +47,6 @@ func (p *Poller) Attach(nc net.Conn) (Pipe, error) {
 		return nil, err
 	}
 	return p.Adopt(fd, secure)
-}
-
-// Duplicate returns another descriptor for a TCP connection, which may use TLS.
-func Duplicate(nc net.Conn) (fd int, err error) {
-	raw, err := netx.TCP(nc).SyscallConn()
-	if err != nil {
-		return -1, err
-	}
-	if closed := raw.Control(func(old uintptr) { fd, err = unix.FcntlInt(old, unix.F_DUPFD_CLOEXEC, 0) }); closed != nil {
-		return -1, closed
-	}
-	return fd, err
 }
 
 // Adopt is Attach for a non-blocking descriptor. secure is its released TLS session, or nil.
@@ -170,6 +160,8 @@ func (s *socket) write(b []byte) (sent int, err error) {
 
 func (s *socket) Abandon() { _ = unix.Shutdown(s.fd, unix.SHUT_WR) } // if that fails, so does the read
 
+func (s *socket) LingerOnClose(l *Linger) { s.linger = l }
+
 func (s *socket) Close() {
 	if s.fd < 0 {
 		return
@@ -178,6 +170,11 @@ func (s *socket) Close() {
 		s.tls.End(s.write)
 	}
 	delete(s.p.sockets, int32(s.fd))
-	osproc.CloseSocket(s.fd)
+	if s.linger != nil && s.err == nil {
+		_ = unix.EpollCtl(s.p.epoll, unix.EPOLL_CTL_DEL, s.fd, nil) // Adopt has added it
+		s.linger.Close(s.fd)
+	} else {
+		osproc.CloseSocket(s.fd)
+	}
 	s.fd, s.err = -1, net.ErrClosed
 }

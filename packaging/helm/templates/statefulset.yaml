@@ -95,7 +95,7 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 12
           lifecycle:
-            # The Service stops sending new clients during this time. On SIGTERM, a primary fails over to its replica.
+            # The Service stops sending new clients during this time. On SIGTERM, the node fails over and drains its clients.
             preStop:
               sleep: {seconds: 5}
           resources: {{ toJson .Values.resources }}

@@ -1,0 +1,9 @@
+package reactor
+
+import "golang.org/x/sys/unix"
+
+// unacknowledged returns the number of bytes in a socket's send queue, or 0 if that is unknown.
+func unacknowledged(fd int) int {
+	n, _ := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_NWRITE)
+	return n
+}

@@ -1,0 +1,208 @@
+package server
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"clusternode/command"
+	"clusternode/internal/netx"
+	"clusternode/internal/netx/reactor"
+	"clusternode/internal/proxy"
+	"clusternode/internal/redislog"
+)
+
+// A node that stops on purpose drains in two steps. The clients of its proxy go first, while their writes can still
+// run. All other connections follow after the final save, when writes are paused and the shutdown can no longer fail.
+
+const (
+	drainPoll = 5 * time.Millisecond
+	// minDrain is the shortest time limit of a step.
+	minDrain = time.Second
+	// resetDrain is the time limit for CLUSTER RESET, whose reply the tools must get in time.
+	resetDrain = 3 * time.Second
+	// readGrace bounds the wait for reads and messages, and moveGrace that for subscriptions that move to a new owner.
+	readGrace = 500 * time.Millisecond
+	moveGrace = 3 * time.Second
+	// errStopping makes another node's proxy repeat a command.
+	errStopping = "CLUSTERDOWN The owner of the slot is shutting down"
+)
+
+// drainer closes connections without losing replies.
+type drainer struct {
+	// These fields are constant after New.
+	log          *redislog.Logger
+	stopping     <-chan struct{}
+	clients      *clientIDs
+	proxy        *proxy.Proxy // nil without a proxy port
+	setProxyOpen func(open bool) error
+
+	linger reactor.Linger
+
+	mu      sync.Mutex
+	closers int // the calls of closeProxy that are in effect; guarded by mu
+
+	finalSince  atomic.Pointer[time.Time] // when closeConnections began, or nil
+	closesLinks atomic.Bool
+}
+
+// await waits until done reports true, the deadline passes or the node closes. It returns false if abort comes first.
+func (d *drainer) await(deadline time.Time, abort <-chan struct{}, what string, done func() bool) bool {
+	for !done() {
+		if time.Now().After(deadline) {
+			d.log.Warning("Timed out draining %s. Some replies may be lost.", what)
+			break
+		}
+		select {
+		case <-abort:
+			return false
+		case <-d.stopping:
+			return true
+		case <-time.After(drainPoll):
+		}
+	}
+	return true
+}
+
+// closeProxy closes the proxy ports until reopenProxy, and waits for their clients. It returns false if abort comes first.
+func (d *drainer) closeProxy(limit time.Duration, abort <-chan struct{}) bool {
+	if d.proxy == nil {
+		return true
+	}
+	d.mu.Lock()
+	d.closers++
+	// A load balancer can repeat a refused connection on another node, unlike one that is accepted and then closed.
+	if err := d.setProxyOpen(false); err != nil {
+		d.log.Warning("Cannot close the proxy ports, because the event loop is busy.")
+	}
+	d.linger.Draining.Store(true)
+	d.proxy.Drain()
+	d.mu.Unlock()
+	return d.await(time.Now().Add(limit), abort, "the clients of the proxy", func() bool {
+		return d.proxy.Stats.Clients.Load() == 0 && d.linger.Done()
+	})
+}
+
+// reopenProxy undoes one call of closeProxy.
+func (d *drainer) reopenProxy() {
+	if d.proxy == nil {
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.closers == 1 {
+		d.proxy.Resume()
+		if err := d.setProxyOpen(true); err != nil {
+			d.log.Warning("Cannot open the proxy ports again, retrying: %v", err)
+			d.proxy.Drain()
+			go func() {
+				if netx.Sleep(d.stopping, time.Second) {
+					d.reopenProxy()
+				}
+			}()
+			return
+		}
+		d.linger.Draining.Store(false)
+	}
+	d.closers--
+}
+
+// aroundReset makes CLUSTER RESET drain the proxy of a node that leaves its cluster, as for del-node. The proxy stays
+// closed until the node has slots or peers again.
+func (d *drainer) aroundReset(reset command.Handler) command.Handler {
+	return func(x *command.Ctx) {
+		node := x.Env.Cluster
+		v := node.View()
+		ownsSlots := !v.IsReplica() && len(v.ShardSlots()) > 0
+		leaves := v.KnownNodes() > 1 && !ownsSlots && !slices.Contains(v.Voters().IDs, v.MyID())
+		if !leaves || x.C.Has(command.ClientInExec) { // a transaction stops the sessions
+			reset(x)
+			return
+		}
+		d.closeProxy(resetDrain, nil)
+		reset(x)
+		go func() {
+			for node.View().KnownNodes() == 1 && len(node.View().ShardSlots()) == 0 {
+				if !netx.Sleep(d.stopping, tickEvery) {
+					return
+				}
+			}
+			d.reopenProxy()
+		}()
+	}
+}
+
+// closeConnections delivers the outstanding replies, and closes the connections of clients and then the proxy links.
+// Writes must be paused. A connection that opens later therefore has nothing to lose.
+func (d *drainer) closeConnections(limit time.Duration) {
+	began := time.Now()
+	d.linger.Draining.Store(true)
+	d.finalSince.Store(&began)
+	for _, links := range []bool{false, true} {
+		d.closesLinks.Store(links)
+		left := d.clients.all()
+		var drained sync.Map // by client ID
+		d.await(began.Add(limit), nil, "connections", func() bool {
+			left = slices.DeleteFunc(left, func(c *conn) bool {
+				_, done := drained.Load(c.ID)
+				return done || d.clients.find(c.ID) == nil
+			})
+			for _, c := range left {
+				c.owner.post(message{kind: messageDrain, c: c, call: func() { drained.Store(c.ID, true) }})
+			}
+			return len(left) == 0
+		})
+	}
+	d.await(began.Add(limit), nil, "sockets", d.linger.Done)
+}
+
+// step advances one connection for closeConnections, and reports whether it needs no further wait. Its owner calls it.
+func (d *drainer) step(w *worker, c *conn) (done bool) {
+	waited := time.Since(*d.finalSince.Load())
+	late := waited > readGrace
+	switch {
+	case c.parked == parkOffload: // no write is running, so a command that takes long is a read or is paused
+		running := c.frozen != nil && c.frozen.LastCommand != nil
+		shutsDown := running && c.frozen.LastCommand.Name == "shutdown"
+		return (late || shutsDown) && c.unread() == 0
+	case c.replica != nil || c.imports != nil:
+		return true
+	case c.proxy.link != nil:
+		if !d.closesLinks.Load() {
+			return true
+		}
+		if c.unread() == 0 {
+			c.proxy.link.flush(w)
+			c.closing = true
+		}
+		return false
+	case c.proxy.pipe == nil:
+		w.closeAfterReplies(c)
+		return late && c.parked == notParked && c.Has(command.ClientPubSub|command.ClientMonitor)
+	}
+	// The channels of a link stay open, because their clients survive the end of the link, but not that of their channel.
+	switch b := c.block.Load(); {
+	case b != nil:
+		w.s.endWait(b, errorReply(errStopping))
+		return false
+	case c.parked == parkPause:
+		w.s.pause.Forget(c)
+		w.resume(c) // worker.route refuses the command now
+	case c.Has(command.ClientPubSub) && !w.s.bus.OwnsSlots(): // its proxy is moving the subscriptions
+		return waited > moveGrace
+	}
+	return c.unread() == 0 && (c.parked == notParked || late)
+}
+
+// closeAfterReplies runs no further command of a connection, and closes it after the replies that it has. A blocked
+// command takes no element. If that command has just been served, nothing changes, because its reply is on its way.
+func (w *worker) closeAfterReplies(c *conn) {
+	if b := c.block.Load(); b != nil {
+		if !b.claim() {
+			return
+		}
+		w.s.waitEnds(b)
+	}
+	c.closing = true
+}
