@@ -45,6 +45,7 @@ func (s *Server) openBus() (err error) {
 		return err
 	}
 	b.node = b.Node()
+	s.hub.fence.Round = func() bool { return awaitPublished(b.node) }
 	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
 	s.repl.link.SetCluster(member.PrimaryCheck{Member: b.Member, Filled: s.filledSlots})

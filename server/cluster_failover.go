@@ -44,6 +44,9 @@ func (w *worker) outlived() bool {
 // published is told of each view by the driver of the bus.
 func (b *bus) published(v *cluster.View) {
 	b.s.net.fanout.SetView(v)
+	if b.s.net.proxy != nil {
+		b.s.hub.replays.SetView(v)
+	}
 	was := b.latest.Swap(v)
 	if was == nil {
 		was = v

@@ -110,7 +110,7 @@ func (d *drainer) reopenProxy() {
 
 // aroundReset makes CLUSTER RESET drain the proxy of a node that leaves its cluster, as for del-node. The proxy stays
 // closed until the node has slots or peers again.
-func (d *drainer) aroundReset(reset command.Handler) command.Handler {
+func (d *drainer) aroundReset(reset command.Handler, breakLinks func()) command.Handler {
 	return func(x *command.Ctx) {
 		node := x.Env.Cluster
 		v := node.View()
@@ -120,7 +120,16 @@ func (d *drainer) aroundReset(reset command.Handler) command.Handler {
 			reset(x)
 			return
 		}
+		deadline := time.Now().Add(resetDrain)
 		d.closeProxy(resetDrain, nil)
+		d.await(deadline, nil, "subscribers", func() bool {
+			return !slices.ContainsFunc(d.clients.all(), func(c *conn) bool {
+				return c.proxy.subscriber.Load() && c.member.Load().Total() > 0
+			})
+		})
+		// The reset removes the tenants and shared users. That would close the clients of other proxies that still
+		// have a backend here.
+		breakLinks()
 		reset(x)
 		go func() {
 			for node.View().KnownNodes() == 1 && len(node.View().ShardSlots()) == 0 {

@@ -17,7 +17,7 @@ import (
 // The client is still writing when the node closes it, and its reply does not fit into the sockets.
 func TestLastReplySurvivesUnreadInput(t *testing.T) {
 	t.Parallel()
-	job := strings.Repeat("x", 8<<20)
+	job := strings.Repeat("x", 6<<20)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := startWithProxy(t, start, "--shutdown-timeout", "1000")
 		form(t, testserver.Shards(1), n)

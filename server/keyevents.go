@@ -6,6 +6,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/keyspace"
+	"clusternode/pubsub"
 	"clusternode/slots"
 )
 
@@ -56,16 +57,26 @@ func (s *Server) notify(w *worker, class command.NotifyClass, event string, db i
 	if on&class == 0 {
 		return
 	}
-	in := s.hub.Of(slots.TenantOf(db))
-	if !in.AnyEventReceivers() {
+	tenant, recording := slots.TenantOf(db), s.hub.replays.Recording()
+	if !recording && !s.hub.Of(tenant).AnyEventReceivers() {
 		return // nobody listens to anything
+	}
+	publish := func(channel, text []byte) {
+		except := exclusion{proxied: s.Replica()}
+		if recording && !except.proxied {
+			except.logged = s.hub.replays.Record(tenant, s.env.Pinning.Of(db, key), pubsub.EventChannel, channel, text)
+		}
+		var few [8]*crowd
+		if crowds := s.hub.Of(tenant).EventReceivers(channel, few[:0]); len(crowds) > 0 {
+			s.post(w, crowds, channel, text, except)
+		}
 	}
 	var name, text [128]byte
 	if on&config.NotifyKeyspace != 0 {
-		s.publishEvent(w, in, append(eventChannel(name[:0], "__keyspace@", db), key...), append(text[:0], event...))
+		publish(append(eventChannel(name[:0], "__keyspace@", db), key...), append(text[:0], event...))
 	}
 	if on&config.NotifyKeyevent != 0 {
-		s.publishEvent(w, in, append(eventChannel(name[:0], "__keyevent@", db), event...), key)
+		publish(append(eventChannel(name[:0], "__keyevent@", db), event...), key)
 	}
 }
 
@@ -106,7 +117,7 @@ func (h *hub) hasExpiryListeners(env *command.Env, db int) bool {
 		return true
 	}
 	const classes = command.NotifyExpired | command.NotifyHash | command.NotifyGeneric
-	return env.NotifyClasses(db)&classes != 0 && h.Of(slots.TenantOf(db)).AnyEventReceivers()
+	return env.NotifyClasses(db)&classes != 0 && (h.replays.Recording() || h.Of(slots.TenantOf(db)).AnyEventReceivers())
 }
 
 // housekeepingFields is told of hashes that have lost fields to active expiry,

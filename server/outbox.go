@@ -59,6 +59,7 @@ func (w *worker) admitsPush(c *conn, n int) bool {
 type exclusion struct {
 	selves  [2]*conn // see worker.selves
 	proxied bool     // the proxy's subscribers, who get the keyspace notifications of primaries only
+	logged  uint64   // the message's sequence number in the replay log, or 0; see proxy.Mover.Replays
 }
 
 // selves are the clients that get pushes together with their replies. One is the client whose command

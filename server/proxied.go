@@ -5,6 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/fanout"
+	"clusternode/internal/proxy"
 	"clusternode/slots"
 )
 
@@ -34,6 +35,9 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		return false
 	case c.listenControl(&w.w, args):
 		return true
+	case proxy.IsMove(args) && c.proxy.pipe != nil:
+		w.moveSubscriptions(c, args)
+		return true
 	case name == "resume":
 		c.Flags &^= command.ClientSkipping | command.ClientAsking
 		w.s.abandonWatches(c)
@@ -55,6 +59,8 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		return true
 	case name != "mark":
 		return false
+	case c.proxy.pipe != nil:
+		number = c.proxy.pipe.mover.TakeResult()
 	}
 	subscriptions := 0
 	if c.subs != nil {

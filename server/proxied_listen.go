@@ -49,6 +49,28 @@ func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
 	return true
 }
 
+// moveSubscriptions executes "@proxy move", which needs a login.
+func (w *worker) moveSubscriptions(c *conn, args [][]byte) {
+	if !c.Has(command.ClientAuthenticated) && w.s.PasswordRequired() {
+		return
+	}
+	h := w.s.hub
+	c.proxy.pipe.mover.Execute(&proxy.Subscriber{
+		Log: &h.replays, Fence: &h.fence, Table: w.s.table.Load(), Tenant: c.scope.space(), Member: h.join(c),
+		CatchUp: func() { w.catchUp(c) },
+		Confirm: func(name string) { confirm(&w.w, "subscribe", []byte(name), 0) },
+		Send: func(kind pubsub.Kind, name string, channel, text []byte) {
+			start := len(w.w.Buf)
+			w.w.Buf = appendMessage(w.w.Buf, &crowd{Kind: kind, Name: name}, channel, text)
+			if c.Proto > 2 {
+				w.w.Buf[start] = '>'
+			}
+		},
+	}, args)
+	c.leavePubSub()
+	w.repl.needs.exactFor = nil // the messages may reveal any write
+}
+
 // subscriptionKind returns the kind of the subscriptions that a client's command for kind k makes or ends.
 func subscriptionKind(c *command.Client, k pubsub.Kind) pubsub.Kind {
 	switch {

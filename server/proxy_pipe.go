@@ -31,6 +31,7 @@ type pipeEnd struct {
 	wake  func()              // has the owner call exchange
 	with  func(func(*worker)) // runs a function as the owner; on a loop, only its tasks may call it
 	usage proxy.Usage         // zero behind a link
+	mover proxy.Mover
 
 	lent   atomic.Pointer[proxy.Queue]    // see proxy.Local.Lend
 	client atomic.Pointer[proxy.Identity] // behind a link, nil until the proxy declares it

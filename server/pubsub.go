@@ -7,6 +7,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/netx/sendq"
+	"clusternode/internal/proxy"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )
@@ -31,6 +32,8 @@ type namespace = pubsub.Registry[*conn, *deliveryQueue]
 type hub struct {
 	*pubsub.Namespaces[*conn, *deliveryQueue]
 	interest interest
+	replays  proxy.ReplayLog
+	fence    proxy.BusFence
 	backlog  atomic.Int64 // bytes in all delivery queues
 	crowded  atomic.Int64 // publishers in held
 	mu       sync.Mutex
@@ -261,6 +264,9 @@ func (d *deliveryQueue) hand(yield func(c *conn, data []byte) bool, now bool) {
 		var pushes []byte
 		for _, c := range d.clients[r.first:r.last] {
 			data, skip := r.data, r.postings[0].except.has(c) || c.overflowed()
+			if p := &r.postings[0]; p.except.logged != 0 && c.proxy.pipe != nil {
+				skip = skip || c.proxy.pipe.mover.Replays(p.to.Kind, p.to.Name, p.except.logged)
+			}
 			if c.Proto > 2 && !skip {
 				if pushes == nil {
 					pushes = d.asPushes(r.postings, r.data)
@@ -318,43 +324,34 @@ func appendMessage(b []byte, to *crowd, channel, text []byte) []byte {
 
 // publish brings a message to those who listen to the channel on this node, and
 // returns how many they are. w may be nil, and may hold slot locks.
-func (s *Server) publish(w *worker, in *namespace, channel, text []byte) (receivers int) {
+func (s *Server) publish(w *worker, in *namespace, channel, text []byte, except exclusion) (receivers int) {
 	var few [8]*crowd
 	crowds, n := in.Receivers(channel, few[:0])
 	if n > 0 {
-		s.post(w, crowds, channel, text, false)
+		s.post(w, crowds, channel, text, except)
 	}
 	return n
 }
 
-// publishEvent is publish for a keyspace notification.
-func (s *Server) publishEvent(w *worker, in *namespace, channel, text []byte) {
-	var few [8]*crowd
-	if crowds := in.EventReceivers(channel, few[:0]); len(crowds) > 0 {
-		s.post(w, crowds, channel, text, s.Replica())
-	}
-}
-
 // publishShard is publish for a shard channel.
-func (s *Server) publishShard(w *worker, in *namespace, channel, text []byte) (receivers int) {
+func (s *Server) publishShard(w *worker, in *namespace, channel, text []byte, except exclusion) (receivers int) {
 	var few [8]*crowd
 	crowds, n := in.ShardReceivers(channel, few[:0])
 	if n > 0 {
 		s.chargeMessage(channel, text, n)
-		s.post(w, crowds, channel, text, false)
+		s.post(w, crowds, channel, text, except)
 	}
 	return n
 }
 
 // post leaves the message in the delivery queues of the crowds. One that the running
 // command publishes to its own client follows its reply.
-func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte, exceptProxied bool) {
+func (s *Server) post(w *worker, crowds []*crowd, channel, text []byte, except exclusion) {
 	for _, to := range crowds {
-		var got exclusion
+		got := except
 		if w != nil {
-			got = w.selves()
+			got.selves = w.selves().selves
 		}
-		got.proxied = exceptProxied
 		for i, self := range got.selves {
 			if self == nil || self.deliveries != to.Outlet || !self.subs.In(to) {
 				got.selves[i] = nil

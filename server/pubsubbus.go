@@ -1,9 +1,12 @@
 package server
 
 import (
+	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/gossip"
 	"clusternode/pubsub"
@@ -21,9 +24,9 @@ func (b *bus) message(tenant slots.Tenant, sharded bool, channel, text []byte) {
 		}
 	}
 	if sharded {
-		b.s.publishShard(nil, b.s.hub.Of(tenant), channel, text)
+		b.s.publishShard(nil, b.s.hub.Of(tenant), channel, text, exclusion{proxied: b.s.hub.replays.Relocated()})
 	} else {
-		b.s.publish(nil, b.s.hub.Of(tenant), channel, text)
+		b.s.publish(nil, b.s.hub.Of(tenant), channel, text, exclusion{})
 	}
 }
 
@@ -121,4 +124,20 @@ func (w *worker) flushBus() {
 		w.pubsub.toldBus = false
 		w.s.bus.node.Flush()
 	}
+}
+
+// fenceTimeout is how long awaitPublished waits for a node.
+const fenceTimeout = 5 * time.Second
+
+// awaitPublished implements proxy.BusFence.Round. The reply to a call follows the peer's earlier messages on their link.
+// A lost link is no failure here, because the bus reports the messages that are lost with it.
+func awaitPublished(node *gossip.Node) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), fenceTimeout)
+	defer cancel()
+	var calls sync.WaitGroup
+	for _, peer := range node.Peers(cluster.CapScripts) {
+		calls.Go(func() { _, _ = peer.Call(ctx, nil) })
+	}
+	calls.Wait()
+	return ctx.Err() == nil
 }

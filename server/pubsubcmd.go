@@ -180,11 +180,19 @@ func (s *Server) handlePublish(x *command.Ctx) {
 		x.W.Error("OOM Too many of this tenant's messages are waiting for other nodes")
 		return
 	}
+	var except exclusion
+	switch log := &s.hub.replays; {
+	case !log.Recording():
+	case sharded:
+		except.logged = log.Record(tenant, x.Keys[0].Slot, pubsub.Shard, x.Args[1], x.Args[2])
+	case tenant.Pinned():
+		except.logged = log.Record(tenant, tenant.Slot(), pubsub.Channel, x.Args[1], x.Args[2])
+	}
 	var n int
 	if in := s.hub.Of(tenant); sharded {
-		n = s.publishShard(w, in, x.Args[1], x.Args[2])
+		n = s.publishShard(w, in, x.Args[1], x.Args[2], except)
 	} else {
-		n = s.publish(w, in, x.Args[1], x.Args[2])
+		n = s.publish(w, in, x.Args[1], x.Args[2], except)
 	}
 	if s.bus != nil && !tenant.Pinned() && s.bus.node.PublishFor(tenant, sharded, x.Args[1], x.Args[2]) {
 		w.pubsub.toldBus = true

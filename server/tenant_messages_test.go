@@ -183,9 +183,7 @@ func checkTenantMessageLoss(tc *tenantCluster) {
 		})
 	}
 	move(0, 1)
-	require.True(tc.t, pinned.closed())
-	pinned = tc.as(2, "pin1")
-	pinned.talk("SUBSCRIBE c", ":1")
+	pinned.talk("SUBSCRIBE d", ":2")
 	publisher.talk("PUBLISH c after", ":1")
 	pinned.talk("", "after")
 	move(1, 0)

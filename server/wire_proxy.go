@@ -26,7 +26,13 @@ func (s *Server) openProxy() {
 		return s.onAcceptor(func(serve func(*listener)) error { return s.net.listeners.SetProxyOpen(open, serve) }, false)
 	}
 	if reset := s.env.Table.Original("cluster|reset"); reset != nil {
-		reset.Handler = drain.aroundReset(reset.Handler)
+		reset.Handler = drain.aroundReset(reset.Handler, func() {
+			for _, found := range s.clients.links.byToken.Range {
+				link := found.(*incomingLink)
+				s.clients.links.end(link)
+				s.kill(link.c)
+			}
+		})
 	}
 	if s.net.goroutines {
 		s.net.sessions = s.net.proxy.NewGroup(reactor.Goroutines{})

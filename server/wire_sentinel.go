@@ -34,7 +34,9 @@ func (s *Server) openSentinel() (err error) {
 		Password:    func() string { return s.cfg.String("requirepass") },
 		LogLevel:    func() string { return s.cfg.String("loglevel") },
 		SetLogLevel: func(level string) error { return s.cfg.Set([]config.Pair{{Name: "loglevel", Value: level}}, true) },
-		Publish:     func(channel, message string) { s.publish(nil, s.hub.Registry, []byte(channel), []byte(message)) },
+		Publish: func(channel, message string) {
+			s.publish(nil, s.hub.Registry, []byte(channel), []byte(message), exclusion{})
+		},
 		// Save takes only the Config's lock. Nobody calls the sentinel under that lock, except for Directives.
 		Save: func() error {
 			notAtomic, err := s.cfg.RewriteSentinel(s.sentinel.Directives)

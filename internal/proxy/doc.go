@@ -15,6 +15,8 @@
 //   - Mark: a node's reply to a control command, which shows that all earlier output has arrived.
 //   - Home: the backend that has the client's channels and patterns.
 //   - Mirror: a copy of such a subscription on another primary, which gets only keyspace notifications.
+//   - Move: the transfer of subscriptions to the new owner of a slot (move*.go). That node's ReplayLog has the messages
+//     of the meantime.
 //
 // # Components
 //

@@ -41,6 +41,8 @@ func (s *session) takeMessage(b *backend) (bool, error) {
 		s.monitor.takeLine(line)
 	} else if keys, ok := bytes.CutPrefix(message, []byte(command.ProxyRedirected)); ok {
 		s.writeInvalidation(keys, s.subs.any())
+	} else if s.subs.overlap.take(b, message) {
+		s.captured += len(message)
 	} else if !s.subs.takeConfirmation(message) {
 		if s.out.Proto == 2 { // the node may not have had HELLO 2 yet
 			message[0] = '*'
@@ -145,6 +147,12 @@ func (s *session) relayMessages() error {
 	if err := s.relay(nil); err != nil {
 		return err
 	}
+	if s.subs.any() && !s.subs.displaced.IsZero() {
+		if err := s.subs.followOwners(); err != nil {
+			return err
+		}
+		s.wake() // messages may have arrived behind the last mark
+	}
 	s.tracker.release()
 	return s.flush()
 }
@@ -158,6 +166,9 @@ func (s *session) relayDuring(b *backend, long bool) error {
 	before := len(s.out.Buf)
 	if err := s.relay(b); err != nil && long {
 		return err
+	}
+	if long && s.subs.any() && s.subs.overdue() {
+		return errOwnerChanged
 	}
 	if long {
 		s.tracker.flushStale()

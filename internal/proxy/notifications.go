@@ -29,6 +29,7 @@ type mirror struct {
 	slot     slots.Slot
 	explicit bool     // the topic is meant for notifications, unlike "*"
 	nodes    []string // on which it is mirrored
+	left     string   // the last node on which it has ended because of a move
 }
 
 // mirrorFor returns nil if a topic cannot match a notification.
@@ -202,7 +203,7 @@ func (t *subscriptions) changeMirrors(c call, names map[*backend][][]byte) error
 	for b, list := range names {
 		raw, confirmed := encode(slices.Concat(c.args[:1], list)...), 0
 		if !b.legacy {
-			raw = slices.Concat([]byte("@proxy mirror on\r\n"), raw, []byte("@proxy mirror off\r\n"))
+			raw = asMirror(raw)
 		}
 		if err := t.mustChange(b, raw, func([]byte) { confirmed++ }); err != nil {
 			return err
@@ -212,4 +213,9 @@ func (t *subscriptions) changeMirrors(c call, names map[*backend][][]byte) error
 		}
 	}
 	return nil
+}
+
+// asMirror makes subscription commands apply to mirrors.
+func asMirror(raw []byte) []byte {
+	return slices.Concat([]byte("@proxy mirror on\r\n"), raw, []byte("@proxy mirror off\r\n"))
 }

@@ -191,9 +191,4 @@ func (r *routes) survey() *routes {
 }
 
 // owner returns the ID of a slot's owner, or "".
-func (r *routes) owner(slot slots.Slot) string {
-	if owner := r.view.Table.Owner(slot); owner != slots.NoNode {
-		return r.view.Table.Node(owner).ID
-	}
-	return ""
-}
+func (r *routes) owner(slot slots.Slot) string { return ownerIn(r.view.Table, slot) }

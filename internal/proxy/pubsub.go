@@ -3,6 +3,7 @@ package proxy
 import (
 	"bytes"
 	"slices"
+	"time"
 
 	"clusternode/slots"
 )
@@ -14,6 +15,9 @@ type subscriptionsHost interface {
 	control(b *backend, command []byte) (mark, error)
 	runWith(r *request, try attempt) (*backend, error)
 	retry(step func(again bool) error) (done bool, err error)
+	resume(b *backend) error
+	sleep(d time.Duration) error
+	useRoutes()
 }
 
 // subscriptions places a client's subscriptions on its backends, and detects when it may have missed a message.
@@ -35,6 +39,11 @@ type subscriptions struct {
 	missed error  // why the client must be disconnected
 	gap    bool   // it must be disconnected if keyspace notifications are turned on
 
+	// See move.go.
+	displaced time.Time // since when a move is due; zero if none is
+	moving    bool
+	overlap   *overlap
+
 	// While a command changes them.
 	confirm    func(name []byte) // takes the confirmations; nil: the client does
 	delaysNext bool              // the next confirmation sets output.delays
@@ -48,6 +57,11 @@ var errOwnerChanged = &brokenError{"it may have missed messages, because a slot 
 func (t *subscriptions) execute(c call) error {
 	if !t.any() {
 		*t = subscriptions{host: t.host, router: t.router, output: t.output, epoch: t.router.routes.epoch}
+	}
+	if t.epoch != t.router.routes.epoch || !t.displaced.IsZero() {
+		if err := t.followOwners(); err != nil {
+			return err
+		}
 	}
 	switch c.spec.Name {
 	case "ssubscribe":
@@ -81,10 +95,8 @@ func (t *subscriptions) execute(c call) error {
 
 // atHome executes a command on the home, or on the backend that becomes it.
 func (t *subscriptions) atHome(c call) error {
-	if b := t.home; b != nil {
-		err := t.mustChange(b, c.raw, nil)
-		t.settleHome(b)
-		return err
+	if t.home != nil {
+		return t.poll(func() (bool, error) { return t.tryAtHome(c) })
 	}
 	// A client that only receives invalidations need not depend on an owner. But it may add channels, and no other node
 	// gets the messages of a pinned tenant.
@@ -102,6 +114,19 @@ func (t *subscriptions) atHome(c call) error {
 		return m.refusal, m.refused, err
 	})
 	return err
+}
+
+// tryAtHome reports false if the home refuses a command. It may know of a new owner before this node does.
+func (t *subscriptions) tryAtHome(c call) (done bool, err error) {
+	m, err := t.change(t.home, c.raw, nil)
+	if err != nil || !m.refused {
+		t.settleHome(t.home)
+		return true, err
+	}
+	if err := t.host.resume(t.home); err != nil {
+		return false, err
+	}
+	return false, t.followOwners()
 }
 
 // settleHome makes b the home if it has channels or patterns.
@@ -198,21 +223,8 @@ func (t *subscriptions) check(r *routes) error {
 }
 
 func (t *subscriptions) checkOwners(r *routes) {
-	moved := func(slot slots.Slot, b *backend) bool {
-		return r.owner(slot) != "" && t.router.find(r.owner(slot)) != b
-	}
-	if t.home != nil && t.pinned && moved(t.slot, t.home) {
-		t.missed = errOwnerChanged
-	}
-	for _, ch := range t.shards {
-		if moved(ch.slot, ch.backend) {
-			t.missed = errOwnerChanged
-		}
-	}
-	for _, m := range t.mirrors {
-		if slices.ContainsFunc(m.sources(r), func(node string) bool { return !slices.Contains(m.nodes, node) && t.router.find(node) != t.home }) {
-			t.missEvents(m, errOwnerChanged)
-		}
+	if t.displaced.IsZero() && t.nextMove(r) != nil {
+		t.displaced = time.Now()
 	}
 	for _, b := range t.router.remotes {
 		if b.subscriptions > 0 && r.view.Failed(b.node) {

@@ -54,14 +54,6 @@ func TestSubscriberGetsOnlyCompleteMessagesOfALostBackend(t *testing.T) {
 	})
 }
 
-func TestSubscriberIsClosedWhenItsSlotMoves(t *testing.T) {
-	play(t, func(s *scene) {
-		s.subscribeShard()
-		s.assign(bMovedToC)
-		s.client.isClosed()
-	})
-}
-
 func TestResubscribeAfterAFailover(t *testing.T) {
 	play(t, func(s *scene) {
 		b, ended := s.subscribeShard(), aggregate("*", "sunsubscribe", "b", ":0")

@@ -112,15 +112,12 @@ func TestOnlySubscribersThatMayMissMessagesAreClosed(t *testing.T) {
 	shardA, shardB, keyB := subscriber("SSUBSCRIBE a"), subscriber("SSUBSCRIBE b"), subscriber("SUBSCRIBE __keyspace@0__:b")
 
 	nodes.move(slots.Of([]byte("b")), nodes[0], nodes[2])
-	shardB.receives("closed")
-	keyB.receives("closed")
-	open(news, all, events, shardA)
+	open(news, all, events, shardA, shardB, keyB)
 
 	nodes[3].do("CLUSTER FAILOVER")
-	events.receives("closed")
-	open(news, all, shardA) // notifications are off, so "*" has missed none
+	nodes.awaitOwner(0, nodes[3])
+	open(news, all, events, shardA)
 
-	events = subscriber("SUBSCRIBE __keyevent@0__:del")
 	nodes[2].killLinks()
 	events.receives("closed")
 	shardA.receives("closed")
@@ -138,4 +135,18 @@ func TestOnlySubscribersThatMayMissMessagesAreClosed(t *testing.T) {
 	news = subscriber("SUBSCRIBE news")
 	nodes[0].Crash()
 	news.receives("closed")
+}
+
+func TestNotificationsOfAKeyByKeyMigration(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, 4, "--notify-keyspace-events", "KE$")
+	all, one, writer := nodes[1].client(0), nodes[1].client(0), nodes[1].client(0)
+	all.expect("SUBSCRIBE __keyevent@0__:set", "*[...")
+	one.expect("SUBSCRIBE __keyspace@0__:b", "*[...")
+	nodes[3].do("CLUSTER SETSLOT 3300 IMPORTING " + nodes[0].id)
+	nodes[0].do("CLUSTER SETSLOT 3300 MIGRATING " + nodes[3].id)
+	writer.expect("SET b 1", "+OK")
+	nodes[3].do("CLUSTER SETSLOT 3300 NODE " + nodes[3].id)
+	all.receives(`*[$"message" $"__keyevent@0__:set" $"b"]`)
+	one.receives(`*[$"message" $"__keyspace@0__:b" $"set"]`)
 }
