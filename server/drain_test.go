@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"crypto/tls"
 	"io"
 	"net"
 	"strconv"
@@ -17,14 +18,31 @@ import (
 // The client is still writing when the node closes it, and its reply does not fit into the sockets.
 func TestLastReplySurvivesUnreadInput(t *testing.T) {
 	t.Parallel()
+	t.Run("plain", func(t *testing.T) { checkLastReply(t, false) })
+	t.Run("TLS", func(t *testing.T) {
+		slow(t)
+		checkLastReply(t, true)
+	})
+}
+
+func checkLastReply(t *testing.T, secure bool) {
 	job := strings.Repeat("x", 6<<20)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := startWithProxy(t, start, "--shutdown-timeout", "1000")
+		files := newCertificates(t)
+		port, err := testserver.FreePorts(2)
+		require.NoError(t, err)
+		n := startWithProxy(t, start, append(files.Args(), "--shutdown-timeout", "1000", "--tls-port", strconv.Itoa(port), "--proxy-tls-port", strconv.Itoa(port+1))...)
+		dial := net.Dial
+		if secure {
+			dial = (&tls.Dialer{Config: files.ClientConfig()}).Dial
+		} else {
+			port = n.s.net.listeners.Port()
+		}
 		form(t, testserver.Shards(1), n)
 		admin := n.dialOwn()
 		pop := func(addr, next string) (check func()) {
 			require.Equal(t, ":1", admin.do("LPUSH", "jobs", job))
-			nc, err := net.Dial("tcp", addr)
+			nc, err := dial("tcp", addr)
 			require.NoError(t, err)
 			t.Cleanup(func() { nc.Close() })
 			_, err = io.WriteString(nc, "RPOP jobs\r\n"+next)
@@ -36,16 +54,16 @@ func TestLastReplySurvivesUnreadInput(t *testing.T) {
 				for got := 0; got < len(job); {
 					_, _ = io.WriteString(nc, "\r\n") // this may fail once the reply has arrived
 					size, err := nc.Read(buf)
-					require.NoError(t, err)
 					got += bytes.Count(buf[:size], []byte("x"))
+					require.True(t, err == nil || got == len(job), err)
 				}
 			}
 		}
-		direct := "127.0.0.1:" + strconv.Itoa(n.s.net.listeners.Port())
+		direct, proxied := "127.0.0.1:"+strconv.Itoa(port), "127.0.0.1:"+strconv.Itoa(port+1)
 		pop(direct, "QUIT\r\n")()
-		pop(n.proxy, "QUIT\r\n")()
+		pop(proxied, "QUIT\r\n")()
 
-		checkProxied, checkDirect := pop(n.proxy, "BRPOP none 0\r\n"), pop(direct, "BRPOP none 0\r\n")
+		checkProxied, checkDirect := pop(proxied, "BRPOP none 0\r\n"), pop(direct, "BRPOP none 0\r\n")
 		admin.send("SHUTDOWN")
 		poll.Until(t, n.s.net.proxy.Draining)
 		require.Contains(t, n.s.notReady(), "shutting_down")

@@ -37,6 +37,8 @@ func (w *worker) routeChannelSlot(c *conn, t *slots.Table, slot slots.Slot) stri
 		}
 		w.lease.needed = true
 		return ""
+	case c.Has(command.ClientRelayed) && t.Mine(slot) && owner != t.Myself():
+		// The proxy's slot table is outdated. Only the owner records messages for the subscribers that are moving.
 	case t.Mine(slot), t.Importing(slot) != slots.NoNode && c.Has(command.ClientAsking):
 		return ""
 	}

@@ -121,7 +121,6 @@ func TestSubscribersFollowTheirSlots(t *testing.T) {
 		}
 		id := func(node int) string { return tc.nodes[node].s.bus.node.View().MyID() }
 		awaitOwner := func(node int, step string) {
-			defer func() { t.Log(step, time.Now()) }()
 			poll.Until(t, func() bool {
 				table := tc.nodes[2].s.table.Load()
 				return table.Owner(slot) != slots.NoNode && table.Node(table.Owner(slot)).ID == id(node)
