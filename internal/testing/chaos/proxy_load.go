@@ -21,8 +21,6 @@ type proxyClient struct {
 	db     int
 	turn   int // counts its connections, and selects the node
 	conn   *testserver.Conn
-
-	subscriber bool // the proxy may disconnect it even for a planned change
 }
 
 // do sends a pipeline, and returns the replies that arrived. sent is false if there was no connection.
@@ -58,7 +56,7 @@ func (c *proxyClient) do(commands ...[]string) (replies []reply, sent bool) {
 func (c *proxyClient) drop(cause error) {
 	if errors.Is(cause, errLogin) {
 		c.load.note(&c.load.problems, "tenant %q: %v", c.tenant.Name, cause)
-	} else if !c.subscriber {
+	} else {
 		c.load.note(&c.load.disruptions, "database %d: %v", c.tenant.Number.DB(c.db), cause)
 	}
 	c.close()
@@ -183,7 +181,7 @@ func (c *Cluster) startProxyLoad() *proxyLoad {
 	}
 	for _, ch := range l.channels {
 		start(&proxyClient{tenant: ch.tenant}, 20*time.Millisecond, func(c *proxyClient) { c.publish(ch) })
-		start(&proxyClient{tenant: ch.tenant, subscriber: true}, 20*time.Millisecond, func(c *proxyClient) { c.receive(ch) })
+		start(&proxyClient{tenant: ch.tenant}, 20*time.Millisecond, func(c *proxyClient) { c.receive(ch) })
 	}
 	return l
 }

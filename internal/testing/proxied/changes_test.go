@@ -57,10 +57,13 @@ func TestMigrationsAndManualFailoverAreADelay(t *testing.T) {
 	subscriber.expect("SUBSCRIBE news", "*[...")
 
 	nodes.move(slots.OfDatabase(db), nodes[2], nodes[0])
+	subscriber.expect("PING", `*[$"pong" $""]`) // it has followed before the slot moves again
 	nodes.move(slots.Of([]byte("b")), nodes[0], nodes[2])
 	nodes.move(slots.OfDatabase(db), nodes[0], nodes[1])
 	watcher.expect("MULTI;SET w 1;EXEC;EXISTS w", "+OK", "+QUEUED", "(null *)", ":0")
-	subscriber.receives("closed")
+	subscriber.expect("PING", `*[$"pong" $""]`)
+	watcher.expect("PUBLISH news moved", ":1")
+	subscriber.receives(`*[$"message" $"news" $"moved"]`)
 
 	nodes[3].do("CLUSTER FAILOVER")
 	nodes[1].awaitInfo("role", "slave")
