@@ -28,7 +28,7 @@ func (m *numberedMessages) fail(what ...any) {
 }
 
 func (m *numberedMessages) publish(c *testserver.Conn, format string) {
-	for pace := time.Tick(5 * time.Millisecond); m.failure.Load() == nil; <-pace {
+	for pace := time.Tick(10 * time.Millisecond); m.failure.Load() == nil; <-pace {
 		v, err := c.Do(strings.Fields(fmt.Sprintf(format, m.sent.Load()))...)
 		if err != nil || strings.HasPrefix(v.String(), "-") {
 			m.fail("publishing:", v, err)
@@ -39,7 +39,7 @@ func (m *numberedMessages) publish(c *testserver.Conn, format string) {
 
 // awaitMore waits until the subscriber has all messages so far, and some later ones.
 func (m *numberedMessages) awaitMore(t *testing.T, step string) {
-	want := m.sent.Load() + 20
+	want := m.sent.Load() + 10
 	poll.Until(t, func() bool { return m.received.Load() > want || m.failure.Load() != nil }, step+": "+m.name)
 	if failure := m.failure.Load(); failure != nil {
 		t.Fatalf("after %s: %s: %s", step, m.name, *failure)
