@@ -99,7 +99,7 @@ func TestWaitingFunctionCallSeesReplacedLibrary(t *testing.T) {
 		c.do("FUNCTION", "LOAD", "REPLACE", constantLibrary("l", "f", 2))
 		c.send("EXEC")
 		n.awaitLongScripts(1)
-		n.s.scripting.functions.Find([]byte("f")).LongRuns.Store(slowAfter) // it waits on a pooled worker
+		n.s.scripting.functions.Load().Function([]byte("f")).LongRuns.Store(slowAfter) // it waits on a pooled worker
 		caller.raw(encode("SET", "sent", "1") + encode("FCALL", "f", "0"))
 		poll.Equal(t, ":1", func() string { return admin.do("EXISTS", "sent") }, "the call has arrived")
 		admin.do("SUBSCRIBE", "go")

@@ -44,9 +44,6 @@ func (s *Libraries) Load() *script.Registry { return s.registry.Load() }
 // Store replaces the registry. The caller holds the gate.
 func (s *Libraries) Store(r *script.Registry) { s.registry.Store(r) }
 
-// Find returns the function with the given name in any case, or nil.
-func (s *Libraries) Find(name []byte) *script.Program { return s.Load().Function(name) }
-
 // Counts returns the numbers of libraries and functions.
 func (s *Libraries) Counts() (libraries, functions int) { return s.Load().Counts() }
 

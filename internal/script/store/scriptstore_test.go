@@ -86,8 +86,8 @@ func TestDropKeepsLibrariesLoadedSince(t *testing.T) {
 	var e command.Effects
 	s.Drop(old, &e)
 	require.True(t, e.Any())
-	require.Nil(t, s.Find([]byte("f")))
-	require.NotNil(t, s.Find([]byte("h")))
+	require.Nil(t, s.Load().Function([]byte("f")))
+	require.NotNil(t, s.Load().Function([]byte("h")))
 }
 
 func TestScriptCache(t *testing.T) {
