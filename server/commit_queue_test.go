@@ -45,11 +45,86 @@ func TestReceiptsDoNotCountForWait(t *testing.T) {
 	t.Parallel()
 	p, r, resume := startQueuingPair(t)
 	require.Equal(t, ":0", p.do("WAIT", "1", "1"))
-	require.Equal(t, `$"0"`, readOnReplica(r, "b"))
 	require.NotEqual(t, "0", infoField(t, r.dial().infoText("replication"), "in_sync_queue_bytes"))
 	resume()
 	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
 	require.Equal(t, `$"3"`, readOnReplica(r, "b"))
+}
+
+func TestReadsOnAReplicaWaitForItsQueue(t *testing.T) {
+	t.Parallel()
+	p, r, resume := startQueuingPair(t)
+	reader, scanner := r.dial(), r.dial()
+	require.Contains(t, reader.do("GET", "b"), "MOVED")
+	require.Equal(t, "+OK", reader.do("READONLY"))
+	require.Equal(t, "+OK", p.do("SET", "new", "1"))
+	reader.send("GET", "b")
+	scanner.send("DBSIZE")
+	require.True(t, reader.quiet() && scanner.quiet())
+	require.Equal(t, "+PONG", r.do("PING"))
+	resume()
+	require.Equal(t, `$"3"`, reader.read())
+	require.Equal(t, p.do("DBSIZE"), scanner.read())
+}
+
+func TestReadOnAReplicaWaitsOnlyForEarlierWrites(t *testing.T) {
+	t.Parallel()
+	p, r, resume := startQueuingPair(t)
+	reader := r.dial()
+	reader.raw(encode("READONLY") + encode("GET", "b") + encode("GET", "b"))
+	require.Equal(t, "+OK", reader.read())
+
+	slot := slots.Of([]byte("later"))
+	poll.Until(t, func() bool { return r.s.ks.TryLock(slot) }, "the lock")
+	resumeLater := sync.OnceFunc(func() { r.s.ks.Unlock(slot) })
+	defer resumeLater()
+	require.Equal(t, "+OK", p.do("SET", "later", "1"))
+	require.Equal(t, ":4", p.do("INCR", "b"))
+	reader.send("GET", "b")
+
+	resume()
+	require.Equal(t, `$"3"`, reader.read())
+	require.Equal(t, `$"3"`, reader.read())
+	require.True(t, reader.quiet())
+	resumeLater()
+	require.Equal(t, `$"4"`, reader.read())
+}
+
+func TestQueueCountsAsUsedMemory(t *testing.T) {
+	t.Parallel()
+	const size = 4 << 20
+	p, r, _ := startQueuingPair(t)
+	used, stored := r.s.usedMemory(), r.s.overBy(0)
+	require.Equal(t, "+OK", p.do("SET", "large", strings.Repeat("x", size)))
+	require.InDelta(t, used+size, r.s.usedMemory(), size/4)
+	require.InDelta(t, size, r.s.uncountedMemory(), size/4)
+	require.InDelta(t, stored, r.s.overBy(0), size/4)
+}
+
+func TestShutdownServesWritesUntilTheQueueIsApplied(t *testing.T) {
+	t.Parallel()
+	p, r, resume := startQueuingPair(t)
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "shutdown-timeout", "600"))
+	c := p.dial()
+	c.send("SHUTDOWN", "NOSAVE", "FAILOVER")
+	poll.Until(t, p.s.life.leaving.underWay, "the shutdown")
+	for range 5 {
+		require.True(t, c.quiet())
+		require.Zero(t, p.s.pause.Until.Load())
+	}
+	require.Equal(t, ":4", p.do("INCR", "b"))
+	resume()
+	<-p.s.Done()
+	require.Equal(t, `$"4"`, readOnReplica(r, "b"))
+}
+
+func TestOnlyTheWritesOfAScriptCountForTheQueue(t *testing.T) {
+	t.Parallel()
+	p, _, _ := startQueuingPair(t)
+	const script = `local began = os.clock() while os.clock() < began + 1.2 do end return redis.call('INCR', 'b')`
+	c := p.dial()
+	require.Equal(t, ":4", c.do("EVAL", script, "1", "b"))
+	require.Equal(t, "+PONG", c.do("PING"))
 }
 
 func TestQueueIsAppliedBeforeAPromotion(t *testing.T) {

@@ -40,7 +40,7 @@ const (
 	parkOffload           // its command runs on a pooled worker
 	parkBlocked           // it is in a blocking command
 	parkCrowded           // subscribers, replicas or an index must first catch up with it
-	parkThrottled         // its scope has reached its rate limit, or the end of its turn
+	parkThrottled         // it waits for its scope's rate limit or turn, or for the queue of this replica
 	parkDetach            // it has become a replica's connection and is leaving its loop
 )
 
@@ -236,6 +236,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 	}
 	owner, began := c.scope.quota.Tenant(), w.last
 	turnEnd := w.l.tenantTurns().Deadline(owner, began)
+	fence := c.held.reads.begin(&w.s.repl)
 	for consumed < len(data) && !c.closing && !c.killed.Load() {
 		if w.last >= turnEnd {
 			c.parked = parkThrottled
@@ -266,12 +267,18 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			}
 			continue
 		}
+		if fence.queued && consumed+n > fence.passed && w.s.specs.readsReplica(&c.Client, w.s.lookUp(args)) {
+			fence.passed = len(data)
+			c.parked = parkThrottled
+			w.s.repl.resumeAfterQueue(c.owner, message{kind: messageUnthrottle, c: c})
+			break
+		}
 		w.w.Proto = c.Proto
 		large := n >= largeRequest && c.scope.quota.Joined()
 		var logRequest func()
 		if w.s.obs.latency.IsLargeRequest(n) {
 			logRequest = w.s.obs.latency.LargeRequest(w.s.lookUp(args), args, n, c.addr, c.Name)
-		} else if consumed+n < len(data) && !large && w.collect(c, data, args, consumed+n) {
+		} else if consumed+n < len(data) && !large && !fence.queued && w.collect(c, data, args, consumed+n) {
 			var stop bool
 			consumed, stop = w.runBatch(c, consumed)
 			if stop || w.full(c) {
@@ -317,6 +324,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		}
 		w.x.Yield()
 	}
+	c.held.reads.end(fence, consumed)
 	w.ownPushes() // a command without a reply may have left pushes, which the next client must not get
 	w.current = nil
 	w.announce()

@@ -90,7 +90,10 @@ func (s *Server) usedMemory() int64 { return s.ks.UsedMemory() + s.clientMemory(
 
 // notesMemory is the bytes of what the node remembers beside data and clients:
 // who has a copy of which key, scripts, and the usage of slots.
-func (s *Server) notesMemory() int64 { return s.bookkeepingMemory() + s.repl.primary.BufferBytes() }
+func (s *Server) notesMemory() int64 { return s.bookkeepingMemory() + s.repl.bufferBytes() }
+
+// bufferBytes is the memory of the replication stream, including the part that a replica has yet to apply.
+func (r *replicationState) bufferBytes() int64 { return r.primary.BufferBytes() + r.link.BufferBytes() }
 
 // bookkeepingMemory is notesMemory without the replication buffers.
 func (s *Server) bookkeepingMemory() int64 {
@@ -101,7 +104,7 @@ func (s *Server) bookkeepingMemory() int64 {
 // that are deleted already and will be freed in a moment, and the buffers of replicas and tenants.
 func (s *Server) uncountedMemory() int64 {
 	_, ofTenants := s.clientMemoryParts()
-	return ofTenants + s.ks.PendingFree() + s.repl.primary.BufferBytes() - s.repl.primary.BacklogBytes()
+	return ofTenants + s.ks.PendingFree() + s.repl.bufferBytes() - s.repl.primary.BacklogBytes()
 }
 
 // overBy is how many bytes are used beyond the limit; negative is room.

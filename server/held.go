@@ -17,6 +17,8 @@ type held struct {
 	parts [2]heldPart
 	n     int
 	size  int
+
+	reads readFence // on a replica, the commands wait instead of their replies
 }
 
 type heldPart struct {

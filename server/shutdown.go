@@ -234,6 +234,9 @@ func (run *shutdownRun) leaveSlots() error {
 	if s.bus == nil {
 		return nil
 	}
+	if !f.Now && !run.awaitQueues() {
+		return errShutdownAborted
+	}
 	if f.Failover && !s.bus.FailOver(run.abort) || !f.Failover && !f.Now && !s.bus.HandOver(run.abort) {
 		return errShutdownAborted
 	}
@@ -245,6 +248,23 @@ func (run *shutdownRun) leaveSlots() error {
 		s.log.Warning("This primary owns slots. Exit anyway.")
 	}
 	return nil
+}
+
+// awaitQueues lets busy in-sync replicas apply what is in their queues now, for shutdown-timeout seconds at most. A
+// failover would pause all writes for that time, and might time out. It reports false if the shutdown was aborted.
+func (run *shutdownRun) awaitQueues() bool {
+	s := run.s
+	commits, offset := s.repl.Commits, s.repl.Stream.Offset()
+	for commits.Queuing() && commits.Committed() < offset && s.life.leaving.millisLeft() > 0 {
+		select {
+		case <-time.After(replicaPoll):
+		case <-run.abort:
+			return false
+		case <-s.life.stopping:
+			return true
+		}
+	}
+	return true
 }
 
 // settleAOF brings the append-only file to the disk, so that clients who wait for that

@@ -27,7 +27,7 @@ func attachTenantMemory(s *Server) {
 		if limit == 0 {
 			return tenant.NodeMemory{}
 		}
-		lagging := s.repl.primary.BufferBytes() - s.repl.primary.BacklogBytes()
+		lagging := s.repl.bufferBytes() - s.repl.primary.BacklogBytes()
 		return tenant.NodeMemory{Limit: limit, Stored: s.overBy(0), Lagging: lagging, Freeing: s.ks.PendingFree()}
 	}})
 }

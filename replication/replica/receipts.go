@@ -118,8 +118,8 @@ func (in *Input) promised() int64 {
 	return in.receipts.promised
 }
 
-// overridesPause reports whether promised commands must run despite a client pause, because a save, a role change or
-// an election waits for them.
+// overridesPause reports whether promised commands must run despite a client pause, because a read, a save, a role
+// change or an election waits for them.
 func (in *Input) overridesPause() bool {
 	return in.promised() != 0 && (in.link.awaited.Load() > 0 || !in.link.allowsReceipts())
 }
@@ -131,15 +131,31 @@ func (l *Link) Promised() int64 { return l.input.Load().promised() }
 // it has received from cancel first. The caller holds no lock and has not entered the keyspace.
 func (l *Link) AwaitApplied(cancel <-chan struct{}) bool {
 	in := l.input.Load()
+	return l.awaitReceipt(in, in.promised(), cancel)
+}
+
+// AfterApplied is AwaitApplied for a caller that must not wait. It calls f on another goroutine.
+func (l *Link) AfterApplied(f func()) {
+	in := l.input.Load()
 	offset := in.promised()
+	go func() {
+		l.awaitReceipt(in, offset, nil)
+		f()
+	}()
+}
+
+// awaitReceipt waits for a result of promised. It polls less often as the wait grows, because many clients may wait.
+func (l *Link) awaitReceipt(in *Input, offset int64, cancel <-chan struct{}) bool {
+	const maxPoll = 100 * time.Millisecond
 	if offset == 0 {
 		return true
 	}
 	l.awaited.Add(1)
 	defer l.awaited.Add(-1)
+	began := time.Now()
 	for l.input.Load() == in && in.f.ctx.Err() == nil && !in.hasApplied(offset) {
 		select {
-		case <-time.After(time.Millisecond):
+		case <-time.After(min(time.Millisecond+time.Since(began)/8, maxPoll)):
 		case <-cancel:
 			return false
 		}

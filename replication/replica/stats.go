@@ -49,3 +49,12 @@ func (l *Link) Stats() (v Stats) {
 	}
 	return v
 }
+
+// BufferBytes returns the bytes that have arrived but are not applied: the queue, and an incomplete or running transaction.
+func (l *Link) BufferBytes() int64 {
+	in := l.input.Load()
+	if in == nil {
+		return 0
+	}
+	return l.unapplied.Load() + in.ahead.state().size
+}
