@@ -118,15 +118,6 @@ func TestShutdownServesWritesUntilTheQueueIsApplied(t *testing.T) {
 	require.Equal(t, `$"4"`, readOnReplica(r, "b"))
 }
 
-func TestOnlyTheWritesOfAScriptCountForTheQueue(t *testing.T) {
-	t.Parallel()
-	p, _, _ := startQueuingPair(t)
-	const script = `local began = os.clock() while os.clock() < began + 1.2 do end return redis.call('INCR', 'b')`
-	c := p.dial()
-	require.Equal(t, ":4", c.do("EVAL", script, "1", "b"))
-	require.Equal(t, "+PONG", c.do("PING"))
-}
-
 func TestQueueIsAppliedBeforeAPromotion(t *testing.T) {
 	t.Parallel()
 	for name, before := range map[string][]string{

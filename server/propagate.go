@@ -35,9 +35,6 @@ func (w *worker) runHandler(c *command.Client, spec *command.Spec, args [][]byte
 	}
 	outer, size := w.postponed.writing, e.Size()
 	w.postponed.writing = spec.Is(command.Write)
-	if w.s.repl.Commits.Queuing() { // a replica repeats only the write, not the script or the reads before it
-		w.repl.needs.costUntil = w.s.sinceStart()
-	}
 	spec.Handler(&w.cx)
 	w.postponed.writing = outer
 	if spec != w.s.specs.exec {
