@@ -25,6 +25,7 @@ const (
 const (
 	errLoadWork  = replyError("ERR FUNCTION LOAD timeout: the top-level code of the tenant's libraries runs for too long")
 	errDiscarded = replyError("TRYAGAIN The library has exceeded its memory limit, and is being loaded again")
+	errNoRoom    = replyError("ERR The function has run, but the node is short of memory, and this tenant would exceed its share. The variables of its library were reset")
 )
 
 var (
@@ -44,7 +45,7 @@ type tenantLibrary struct {
 	all                           func() *Registry
 	polls, loadedBytes, listBytes int
 
-	retained  int // guarded like the calls of the tenant's functions
+	retained  atomic.Int64 // the Lua memory after the last call
 	discarded atomic.Bool
 }
 
@@ -57,7 +58,7 @@ func LoadTenantLibrary(code []byte, all func() *Registry) (*Library, error) {
 		return nil, err
 	}
 	t.loadedBytes = int(l.VMBytes())
-	t.retained = t.loadedBytes
+	t.retained.Store(l.VMBytes())
 	l.memory.Limit = tenantMemoryLimit
 	l.memory.Reset()
 	return l, nil
@@ -82,6 +83,14 @@ func CheckTenantLimits(libraries []StoredLibrary) error {
 		return errListLimit
 	}
 	return nil
+}
+
+// TenantBytes estimates the memory of a tenant's library between calls. It may be called while a function runs.
+func (l StoredLibrary) TenantBytes() int64 {
+	if l.Loaded == nil {
+		return int64(len(l.Code))
+	}
+	return int64(len(l.Code)+l.Loaded.tenant.listBytes) + l.Loaded.tenant.retained.Load()
 }
 
 // Discarded reports whether a tenant's library has kept too much data, and must be loaded again.
@@ -123,33 +132,45 @@ func (c functionCode) runForTenant(name string, h Host, keys, args [][]byte, w *
 	mark := len(w.Buf)
 	v := c.library.takeVM(h, tenantFunctionGlobals)
 	c.call(v, name, keys, args, w)
-	if !t.mayRetain(v) {
+	if err := t.retain(v); err != nil {
 		c.library.memory.Roots = nil
-		t.retained = 0
+		t.retained.Store(0)
 		t.discarded.Store(true)
 		w.Buf = w.Buf[:mark]
-		w.Error(errRetainedLimit.Error())
+		w.Error(err.Error())
 	}
 	v.release()
 }
 
-// mayRetain reports whether the data that the library keeps after a call fits beside that of the tenant's others.
-func (t *tenantLibrary) mayRetain(v *vm) bool {
-	room := tenantRetainedLimit
+// retain returns an error reply if the data that the library keeps after a call exceeds the tenant's limit, or its share
+// of the node's memory.
+func (t *tenantLibrary) retain(v *vm) error {
+	others := 0
 	for _, l := range t.all().Libraries() {
 		if l.Loaded != nil && l.Loaded.tenant != t {
-			room -= l.Loaded.tenant.retained
+			others += int(l.Loaded.tenant.retained.Load())
 		}
 	}
+	room := tenantRetainedLimit - others
+	before := int(t.retained.Load())
+	var usage int
 	v.host = &measuringHost{Host: v.host}
 	failure := v.rt.Run(func(L *lua.State) {
-		usage := L.Usage()
-		if usage > min(room, t.retained+t.retained/4) { // the estimate includes the call's garbage
+		usage = L.Usage()
+		if usage > min(room, before+before/4) { // the estimate includes the call's garbage
 			usage = L.Measure()
 		}
-		t.retained = usage
 	})
-	return failure == nil && t.retained <= room
+	if failure != nil || usage > room {
+		return errRetainedLimit
+	}
+	// A small call runs without a reservation, but many of them add up.
+	hasGrown := (others+usage)/tenant.SmallWork > (others+before)/tenant.SmallWork
+	if hasGrown && v.rt.Reserver != nil && v.rt.Reserver.ReserveMemory(usage-before) != nil {
+		return errNoRoom
+	}
+	t.retained.Store(int64(usage))
+	return nil
 }
 
 // measuringHost lets a long measurement leave its event loop, but does not end it at the script's time limit.

@@ -71,6 +71,21 @@ func (t *Tenant) LoadFunctions() {
 	t.functions.loaded.Store(next)
 }
 
+// refreshFunctions frees deleted and replaced libraries, which would be charged until the tenant's next FCALL on this
+// node. It compiles their successors, because a command that has passed FunctionsStale must find one of the versions.
+func (ts *Tenants) refreshFunctions(stopping <-chan struct{}) {
+	for t := range ts.all {
+		select {
+		case <-stopping:
+			return
+		default:
+		}
+		if t.loaded().payload != "" && t.FunctionsStale() {
+			t.LoadFunctions()
+		}
+	}
+}
+
 // LibrariesIn returns the code in a result of tenant.Tenant.Libraries.
 func LibrariesIn(payload string) [][]byte {
 	sources, _ := rdb.ReadFunctions([]byte(payload), true) // only "" fails, because the shared state has a checksum

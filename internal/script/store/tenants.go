@@ -82,12 +82,18 @@ func (ts *Tenants) For(owner *tenant.Tenant) *Tenant {
 	return ts.open(owner)
 }
 
-// CacheBytes returns the memory of a tenant's cached scripts.
+// CacheBytes returns the memory of a tenant's cached scripts and compiled libraries.
 func (ts *Tenants) CacheBytes(owner *tenant.Tenant) int64 {
-	if t, ok := ts.states.Load(owner); ok {
-		return t.(*Tenant).Cache().Stats().Bytes
+	state, ok := ts.states.Load(owner)
+	if !ok {
+		return 0
 	}
-	return 0
+	t := state.(*Tenant)
+	bytes := t.Cache().Stats().Bytes
+	for _, l := range t.Functions().Libraries() {
+		bytes += l.TenantBytes()
+	}
+	return bytes
 }
 
 // Replicator returns the replicator of a client's scripts.
@@ -176,18 +182,28 @@ func (ts *Tenants) Answer(from Peer, request []byte) []byte {
 	return ts.open(owner).Answer(from, request)
 }
 
-// Run is Replicator.Run for all tenants.
+// Run is Replicator.Run for all tenants. It also frees their outdated libraries.
 func (ts *Tenants) Run(stopping <-chan struct{}) {
 	select {
 	case <-ts.used:
 	case <-stopping:
 	}
+	due := make(chan struct{}, 1)
+	var refreshing sync.WaitGroup
+	defer refreshing.Wait()
+	defer close(due)
+	refreshing.Go(func() { // compiling must not delay the replicators
+		for range due {
+			ts.refreshFunctions(stopping)
+		}
+	})
 	for timer := time.NewTimer(checkTenantsEvery); ; timer.Reset(osproc.Aligned(checkTenantsEvery)) {
 		select {
 		case <-timer.C:
 			for t := range ts.all {
 				t.update()
 			}
+			chans.Notify(due)
 		case <-stopping:
 			for t := range ts.all {
 				t.stop()
