@@ -230,6 +230,8 @@ func (s *restoreRun) restoreFiles(dumps []dump, files int) (_ *RestoreResult, er
 		if state, err = s.readShared(); err != nil {
 			return nil, withoutShared(err)
 		}
+	} else {
+		s.readStateForLibraries()
 	}
 	if state != nil {
 		tenants, err := tenantsOfState(state)

@@ -75,6 +75,15 @@ func (b *Stored) fetch(ctx context.Context, shared bool) (src source, err error)
 	return src, b.download(ctx, index, shared)
 }
 
+// fetchShared adds the shared state, if the backup has one, after a fetch without it.
+func (b *Stored) fetchShared(ctx context.Context) error {
+	index, err := readIndex(b.files, ".")
+	if err != nil || index.Shared == nil {
+		return err
+	}
+	return b.downloadFile(ctx, sharedName, index.Shared.Bytes, func(_, _ int64) {})
+}
+
 func (b *Stored) download(ctx context.Context, index *Index, shared bool) error {
 	sizes := map[string]int64{}
 	for _, f := range index.Files {

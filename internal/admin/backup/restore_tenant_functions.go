@@ -20,6 +20,25 @@ func (o RestoreOptions) restoresTenantLibraries() bool {
 	return (o.all() || mapsTenant) && !o.MissingOnly && !o.NoFunctions
 }
 
+// readStateForLibraries reads a backup's shared state despite NoShared, because the libraries in it are the tenants' data.
+// A failure does not end the restore, since that option is also the remedy for a damaged state.
+func (s *restoreRun) readStateForLibraries() {
+	needed := s.restoresTenantLibraries() && len(s.source.refs) > 0 && !s.source.exported
+	if !needed || s.source.state != nil {
+		return
+	}
+	var err error
+	if s.Stored != nil {
+		err = s.Stored.fetchShared(s.Ctx)
+	}
+	if err == nil {
+		s.source.state, err = s.readShared()
+	}
+	if err != nil {
+		s.Note("Cannot read the shared state: %v", err)
+	}
+}
+
 // findLibraries reads the libraries of the source's tenants from its shared state. Those of an export, and of a source
 // that is no tenant, are in the data files. Afterwards, found.libraries has those that go to no tenant.
 func (r *tenantRestore) findLibraries() error {

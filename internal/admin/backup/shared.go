@@ -56,7 +56,7 @@ func (s *backupRun) readState(v *topology.View) (*sharedstate.State, topology.Te
 		s.Note("A shared state, if the cluster has one, is not backed up: %v", err)
 		return nil, nil, nil
 	case err != nil:
-		return nil, nil, fmt.Errorf("cannot read the shared state: %w\nTo back up only keys and function libraries, use --no-shared", err)
+		return nil, nil, fmt.Errorf("cannot read the shared state: %w\nTo back up only keys and the nodes' function libraries, use --no-shared", err)
 	}
 	tenants, err := tenantsOfState(state)
 	return state, tenants.refs, err

@@ -152,6 +152,9 @@ func (s *backupRun) recordTenants(old *topology.View, before *sharedstate.State)
 	if s.export != nil {
 		return s.export.narrow(s.index, state)
 	}
+	if state == nil && len(now) > 0 {
+		s.Note("Without the shared state, the function libraries of tenants are not backed up. An export with --tenant has them.")
+	}
 	records := catalog.Read(state, nil)
 	for _, number := range slices.Sorted(maps.Keys(s.seen)) {
 		_, defined := now.Numbered(number)
