@@ -3,7 +3,9 @@ package command
 import (
 	"bytes"
 	"slices"
+	"time"
 
+	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"
@@ -104,6 +106,9 @@ func costOfSort(c *Ctx) int64 {
 		if cIndex(arg, '*') >= 0 {
 			lookups++
 		}
+	}
+	if lookups > 0 && n > 0 && c.C.Has(ClientTenant) { // the other keys can have any size
+		return int64(time.Second)
 	}
 	return int64(n) * (nanosPerSorted + lookups*nanosPerLookup)
 }
@@ -278,7 +283,11 @@ func (s *sorter) store(k *Key) {
 	}
 	if err != nil {
 		b.Discard()
-		c.W.Error(resp.ErrOOM)
+		if err == tenant.ErrMemory {
+			c.W.Error(err.Error())
+		} else {
+			c.W.Error(resp.ErrOOM)
+		}
 		return
 	}
 	c.Changed(k)
@@ -313,6 +322,7 @@ func (s *sorter) build(b *object.ListBuilder) error {
 	if err := b.Unpack(); err != nil {
 		return err
 	}
+	unchecked := 0 // GET can repeat a large value for each element
 	for i := range s.items {
 		elem := s.items[i].elem
 		if len(s.o.gets) == 0 {
@@ -322,6 +332,13 @@ func (s *sorter) build(b *object.ListBuilder) error {
 		}
 		for _, pattern := range s.o.gets {
 			v, _ := s.lookup(pattern, elem)
+			unchecked += len(v) + 1
+			if unchecked >= tenant.SmallWork {
+				unchecked = 0
+				if !s.c.Env.Tenants.Find(s.c.C.Tenant()).MayStore(tenant.SmallWork, int64(len(v))) {
+					return tenant.ErrMemory
+				}
+			}
 			s.value = append(s.value[:0], v...) // it may lie in the list's arena
 			if err := b.Push(s.value); err != nil {
 				return err

@@ -129,7 +129,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	for i := 0; i < b.n; i++ { // a frame ends the batch: see clientKind.intercept
 		st := &steps[i]
 		w.bindStep(&c.Client, st)
-		if !st.locked || costsTooMuch(&w.cx, st.spec, c.scope.forwarded) || w.tight() || st.spec.Links != nil && linksOtherSlots(&w.cx) {
+		if !st.locked || costsTooMuch(&w.cx, st.spec, &c.scope) || w.tight() || st.spec.Links != nil && linksOtherSlots(&w.cx) {
 			w.unlockSteps(steps) // this step may wait, so the worker must hold no lock
 		}
 		if !st.locked || st.spec != steps[b.run.from].spec || timeEach {

@@ -130,6 +130,14 @@ func (l *clientLimit) enforce(limit int64, total func() int64) {
 	}
 }
 
+// reclaimable returns the working memory that closing the connection frees.
+func (g *weight) reclaimable() int64 {
+	if g.running.Load() {
+		return 0
+	}
+	return g.charged.Load()
+}
+
 // divide evicts connections until the working memory of the tenants fits into a pool.
 func (l *clientLimit) divide(pool int64, tenants []*tenant.Tenant) {
 	l.mu.Lock()
@@ -142,12 +150,12 @@ func (l *clientLimit) divide(pool int64, tenants []*tenant.Tenant) {
 		}
 	}
 	for g := range l.closing {
-		n := min(g.charged.Load(), used[g.tenant.Load()])
+		n := min(g.reclaimable(), used[g.tenant.Load()])
 		used[g.tenant.Load()] -= n
 		excess -= n
 	}
 	for g := range l.largestFirstLocked {
-		evictable[g.tenant.Load()] += g.charged.Load()
+		evictable[g.tenant.Load()] += g.reclaimable()
 	}
 	share := tenant.Share(pool, slices.Collect(maps.Values(used)))
 	for g := range l.largestFirstLocked {
@@ -155,7 +163,7 @@ func (l *clientLimit) divide(pool int64, tenants []*tenant.Tenant) {
 			return
 		}
 		// If a script or transaction has the memory, closing the tenant's small connections would not help.
-		if owner, n := g.tenant.Load(), g.charged.Load(); n > 0 && used[owner] > share && evictable[owner] > tenant.SmallWork {
+		if owner, n := g.tenant.Load(), g.reclaimable(); n > 0 && used[owner] > share && evictable[owner] > tenant.SmallWork {
 			used[owner] -= n
 			evictable[owner] -= n
 			excess -= n

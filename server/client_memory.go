@@ -36,6 +36,7 @@ type weight struct {
 	tenant   atomic.Pointer[tenant.Tenant] // its owner writes
 	ofTenant int64                         // the part of bytes that is in accounting.ofTenants
 	charge   tenant.Charge
+	running  atomic.Bool  // its memory is that of a running command, which closing it would not free
 	charged  atomic.Int64 // charge.Bytes, for other goroutines
 }
 
@@ -135,10 +136,8 @@ func (w *worker) weigh(c *conn) {
 	if limit == 0 && charge == 0 && c.weight.charge.Bytes() == 0 && c.weight.class.Load() == 0 {
 		return
 	}
-	evictable := limit > 0 && !c.closing && !c.sparedEviction()
-	if charge > 0 { // closing frees nothing but output while a command runs
-		evictable = c.frozen == nil || c.unread()+len(c.later)+c.proxy.usage().Output > tenant.SmallWork
-	}
+	evictable := charge > 0 || limit > 0 && !c.closing && !c.sparedEviction()
+	c.weight.running.Store(c.frozen != nil && c.unread()+len(c.later)+c.proxy.usage().Output <= tenant.SmallWork)
 	if c.weight.client == nil {
 		c.weight.client = c
 	}

@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/commit"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/sendq"
+	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/migration/transfer"
 	"clusternode/pubsub"
@@ -274,11 +275,18 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			break
 		}
 		w.w.Proto = c.Proto
+		slowed := owner.AwaitsReplicas(w.last)
+		if slowed && mayWrite(w.s.lookUp(args)) {
+			c.parked = parkThrottled
+			owner.Stats.Throttled.Add(1)
+			postAfter(tenant.WriteRetry, c.owner, message{kind: messageUnthrottle, c: c})
+			break
+		}
 		large := n >= largeRequest && c.scope.quota.Joined()
 		var logRequest func()
 		if w.s.obs.latency.IsLargeRequest(n) {
 			logRequest = w.s.obs.latency.LargeRequest(w.s.lookUp(args), args, n, c.addr, c.Name)
-		} else if consumed+n < len(data) && !large && !fence.queued && w.collect(c, data, args, consumed+n) {
+		} else if consumed+n < len(data) && !large && !slowed && !fence.queued && w.collect(c, data, args, consumed+n) {
 			var stop bool
 			consumed, stop = w.runBatch(c, consumed)
 			if stop || w.full(c) {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/tenant/isolation"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -166,6 +167,7 @@ func (w *worker) flushSlots(c *conn, spec *command.Spec) (v verdict, stopped boo
 		w.x.Unpin()
 		w.x.Yield()
 	}
+	w.s.trackingFlushed(w, c) // the rest of the command may be refused
 	return v, stopped
 }
 
@@ -191,18 +193,21 @@ func (w *worker) mustPrepareLong(client *scope, spec *command.Spec) bool {
 // isLong estimates whether the bound command would occupy an event loop for too long.
 func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 	if spec == w.s.specs.exec {
-		return w.queuedCost(c) > longCommand
+		return c.scope.runsLong() || w.queuedCost(c) > longCommand
 	}
 	if spec.Cost != nil {
 		w.cx.BindParts()
 	}
-	return costsTooMuch(&w.cx, spec, c.scope.forwarded)
+	return costsTooMuch(&w.cx, spec, &c.scope)
 }
 
 // costsTooMuch is isLong for a single command with bound partitions. A value for a forwarded client is always copied.
-func costsTooMuch(x *command.Ctx, spec *command.Spec, forwarded bool) bool {
+func costsTooMuch(x *command.Ctx, spec *command.Spec, client *scope) bool {
+	if t := client.quota.Tenant(); t != nil && t.LargeElements.Any() && isolation.UsesLargeElement(x, t) {
+		return true
+	}
 	if spec.Cost == nil {
-		return len(x.Args) > manyArgs || forwarded && x.CopyCost() > longCommand
+		return len(x.Args) > manyArgs || client.forwarded && x.CopyCost() > longCommand
 	}
 	return spec.Cost(x) > longCommand
 }

@@ -20,6 +20,8 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 	w.meter.stats.offloaded++
 	c.frozen, c.parked = c.viewRunning(l.s, args), parkOffload
 	w.handOff.argsBuf = l.s.takeInput(c, w.handOff.unparsed)
+	c.frozen.QBuf, c.frozen.QBufFree = len(c.in)+c.proxy.usage().Input, 0 // the rest counts as arguments
+	l.turns.End(c.scope.quota.Tenant())
 	l.buf, l.phases.buffers = make([]byte, readChunk), nil // the arguments may be in the old ones
 
 	next := l.s.pool.exchange(w)

@@ -154,6 +154,7 @@ func (l *loop) run() {
 
 // round handles the mailbox and the first n events.
 func (l *loop) round(n int) {
+	polled := !l.mail // otherwise this continues the round before a handOff
 	l.mail = false
 	l.w.x.Enter()
 	began := l.w.tick()
@@ -164,12 +165,14 @@ func (l *loop) round(n int) {
 	for l.phases.hasInput() { // left by handOff
 		l.serveGrouped()
 	}
-	l.turns.BeginRound(began, func(c *conn) {
-		if !c.closed {
-			l.w.resume(c)
-			l.settle(c.tr.(*sock))
-		}
-	})
+	if polled {
+		l.turns.BeginRound(began, func(c *conn) {
+			if !c.closed {
+				l.w.resume(c)
+				l.settle(c.tr.(*sock))
+			}
+		})
+	}
 	l.readMessages()
 	l.serveAll(l.events[:n])
 	for _, passes := range [...]int{taskPasses, 1} { // messages and the barrier wake more tasks

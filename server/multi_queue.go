@@ -4,6 +4,7 @@ import (
 	"unsafe"
 
 	"clusternode/command"
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 )
 
@@ -75,6 +76,9 @@ func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
 		if name, ok := spec.OneKey(own); ok && b.usedKeys > first {
 			key = &b.keys[first]
 			key.Bytes = name
+		}
+		if len(c.multi) == cap(c.multi) && c.multiSz >= hugeTransaction {
+			defer osproc.CollectSoon() // for the old array
 		}
 		c.multi = append(c.multi, queued{spec, own, key, c.queueDB})
 	}

@@ -7,6 +7,7 @@ import (
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/script"
 	"clusternode/internal/tenant"
+	"clusternode/internal/tenant/isolation"
 )
 
 // outputRoom returns how much output a running command may produce for a client.
@@ -18,6 +19,9 @@ func (s *Server) outputRoom(class outlimit.Class, evictable bool) outlimit.Room 
 // MaxOutput implements resp.Limiter for the worker's reply buffer.
 func (w *worker) MaxOutput(need int) int {
 	c := w.current
+	if c != nil && c.scope.space() != 0 && need-len(w.w.Buf) >= isolation.LargeElement {
+		isolation.NoteLargeElement(&w.cx, c.scope.account.Load().Tenant())
+	}
 	switch {
 	case w.scripts.run.calling: // the reply is for the script, not for the client
 		most := w.scripts.run.replyAt + script.MemoryLimit(w.scripts.unit.budget.confined())

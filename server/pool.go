@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/proxy"
 	"clusternode/internal/tenant"
+	"clusternode/internal/tenant/isolation"
 )
 
 // pool hands out workers to goroutines: for offloaded commands and for
@@ -135,18 +136,26 @@ func (w *worker) executeLarge(c *conn, args [][]byte, n int, logRequest func()) 
 		w.reject(c, spec, tenant.ErrMemory.Error())
 		return finished
 	}
-	if w.l == nil {
+	if spec != nil && spec.ArityOK(len(args)) && n/len(args) >= isolation.LargeElement/8 {
+		w.cx.C = &c.Client
+		bind(&w.cx, spec, args, c.nextDB())
+		isolation.NoteLargeElement(&w.cx, c.scope.quota.Tenant())
+	}
+	if w.l == nil || s.pause.Until.Load() > w.unixMillis() { // a paused command waits on its loop, and ends with its client
 		return w.execute(c, args)
 	}
 	if logRequest != nil {
 		logRequest()
 	}
 	c.lastCmd = spec
+	var copies tenant.Charge
+	copies.Set(c.scope.quota.Tenant(), int64(n))
 	w.l.handOff(c, args)
 	buf := w.handOff.argsBuf
 	w.handOff, w.current, w.args, w.w.Buf = handOffState{}, nil, nil, nil
 	s.pool.put(w)
 	s.pool.run(c, args)
+	copies.Release()
 	s.ks.Pool().FreeBuffer(&buf)
 	s.tasks.Done()
 	runtime.Goexit()
@@ -219,8 +228,8 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 			limit <- struct{}{}
 		}
 		w.x.Enter()
-		w.tick() // waiting is not the command's time
-		if p.s.ending() {
+		w.tick()                                                          // waiting is not the command's time
+		if p.s.ending() || c.killed.Load() || c.proxy.pipe.clientLeft() { // it may have sent newer commands on another connection
 			c.Flags |= command.ClientCloseAfterReply
 			break
 		}

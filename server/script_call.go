@@ -90,7 +90,7 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 		w.becomeLong()
 	}
 	if budget := &w.scripts.unit.budget; budget.confined() && spec.Is(command.Write) {
-		if err := budget.admitWrite(&w.cx, c.scope.quota.Tenant(), w.memory.oom); err != nil {
+		if err := budget.admitWrite(&w.cx, c.scope.quota.Tenant(), !r.wrote, w.memory.oom); err != nil {
 			return err
 		}
 	}

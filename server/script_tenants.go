@@ -9,6 +9,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/slots"
@@ -77,11 +78,12 @@ type scriptBudget struct {
 	tenant *store.Tenant
 	turn   locks.Turn
 
-	memory       tenant.Charge // of lua and effects
-	lua, effects int64
-	wrote        bool
-	keysBefore   int64 // the memory of the tenant's keys before the first write
-	checkedAt    int64 // their growth at the last check
+	memory                   tenant.Charge // of lua and effects
+	lua, effects             int64
+	ownEffects, otherEffects int64
+	wrote                    bool
+	keysBefore               int64 // the memory of the tenant's keys before the first write
+	checkedAt                int64 // their growth at the last check
 }
 
 // confined reports whether the unit is limited to one slot, and in its time, memory and writes.
@@ -106,6 +108,12 @@ func (b *scriptBudget) watch(client *scope, now int64) {
 		b.turn = client.scripting.scheduler.Begin(&client.tenantScripts().History, false)
 	}
 	b.turn.Watch(now)
+	b.turn.MarkLong()
+}
+
+// runsLong reports whether a script or transaction of the client's sharded tenant has left its event loop.
+func (s *scope) runsLong() bool {
+	return s.scripting.scheduler.MayBecomeSlow() && s.space() != 0 && !s.space().Pinned() && s.tenantScripts().RunsLong()
 }
 
 func (b *scriptBudget) end() {
@@ -127,9 +135,9 @@ func (b *scriptBudget) timeLimitError() error {
 	return fmt.Errorf("ERR Script exceeded the script-time-limit of %d ms", b.tenant.TimeLimit().Milliseconds())
 }
 
-// admitWrite is called before each write of a confined script. full says that the tenant or the node was above its limit
-// when the script began.
-func (b *scriptBudget) admitWrite(x *command.Ctx, owner *tenant.Tenant, full bool) error {
+// admitWrite is called before each write of a confined script. first is true for its first one. full says that the
+// tenant or the node was above its limit when the script began.
+func (b *scriptBudget) admitWrite(x *command.Ctx, owner *tenant.Tenant, first, full bool) error {
 	keys := x.KS.TenantMemory(x.C.Tenant())
 	if !b.wrote {
 		b.wrote, b.keysBefore = true, keys
@@ -148,6 +156,11 @@ func (b *scriptBudget) admitWrite(x *command.Ctx, owner *tenant.Tenant, full boo
 			return tenant.ErrMemory
 		}
 	}
+	if first { // the transaction has reserved the effects of its other commands
+		b.otherEffects = max(effects-b.ownEffects, 0)
+	}
+	effects -= b.otherEffects
+	b.ownEffects = effects + next
 	if effects+next < b.effects+tenant.SmallWork {
 		return nil
 	}
@@ -165,7 +178,11 @@ func (b *scriptBudget) reserve(owner *tenant.Tenant) error {
 // ReserveMemory implements lua.Reserver.
 func (r *scriptRun) ReserveMemory(bytes int) error {
 	r.unit.budget.lua = int64(bytes)
-	return r.unit.budget.reserve(r.unit.scope.quota.Tenant())
+	err := r.unit.budget.reserve(r.unit.scope.quota.Tenant())
+	if r.long != nil && bytes > 16*tenant.SmallWork { // it could produce garbage faster than that is collected
+		osproc.AwaitCollection()
+	}
+	return err
 }
 
 // overtakesGate reports whether long work may start although the global lock is wanted. That request has to wait for a

@@ -27,8 +27,9 @@ func attachTenantMemory(s *Server) {
 		if limit == 0 {
 			return tenant.NodeMemory{}
 		}
-		lagging := s.repl.bufferBytes() - s.repl.primary.BacklogBytes()
-		return tenant.NodeMemory{Limit: limit, Stored: s.overBy(0), Lagging: lagging, Freeing: s.ks.PendingFree()}
+		buffers, stream := s.repl.bufferBytes(), s.repl.Stream.Bytes()
+		lagging := stream - s.repl.primary.BacklogBytes()
+		return tenant.NodeMemory{Limit: limit, Stored: s.overBy(0), Lagging: lagging, Freeing: s.ks.PendingFree() + buffers - stream}
 	}})
 }
 
@@ -50,6 +51,11 @@ func (m *tenantMemory) Review() {
 		defer m.reviewing.Unlock()
 		m.garbage.Check(node.Stored+node.Lagging+node.Freeing+working, node.Limit, node.Reserve())
 	}
+}
+
+// mayWrite reports whether a command, which is nil if it is unknown, can add to the replication stream.
+func mayWrite(spec *command.Spec) bool {
+	return spec != nil && (spec.Is(command.Write) || spec.Name == "exec" || runsScript(spec) && !spec.Is(command.ReadOnly))
 }
 
 // largeRequest is the length from which a tenant's request is not even copied on an event loop.
@@ -98,13 +104,16 @@ func (m *execMemory) reserve(x *command.Ctx, commands []queued, copied int) bool
 	return stored < tenant.SmallWork || m.owner.MayStore(0, stored) && m.charge.Reserve(m.owner, stored-int64(copied))
 }
 
+// hugeTransaction is the size of a queue from which its garbage is worth extra collections.
+const hugeTransaction = 32 << 20
+
 // ran frees a command of a large transaction.
 func (m *execMemory) ran(q *queued) {
 	const minGarbage = 8 << 20
 	n := lengthOf(q.args)
+	m.garbage += n + len(q.args)*argBytes
 	q.args = nil
-	m.garbage += n
-	if m.garbage >= max(m.size/16, minGarbage) {
+	if m.size >= hugeTransaction && m.garbage >= max(m.size/16, minGarbage) {
 		m.garbage = 0
 		osproc.CollectSoon()
 	}

@@ -43,6 +43,13 @@ func TestTenantWorkingMemory(t *testing.T) {
 		}
 		c.talk("exec;del same", ":1", ":1")
 
+		c.talk("multi", "OK")
+		for i := range 50 {
+			c.talk(fmt.Sprint("setrange m 1000000 x;move m 1;select 1;rename m m", i, ";select 0"), "QUEUED", "QUEUED", "QUEUED", "QUEUED", "QUEUED")
+		}
+		c.talk("exec;rpush l"+strings.Repeat(" k", 100)+";sort l by nosort get * store all;exists all", "EXECABORT", ":100", refused, ":0")
+
+		poll.Until(t, func() bool { return tc.nodes[0].s.ks.UsedMemory() < 4<<20 }, "the list is freed")
 		noisy, taken := leaveRoom(tc.nodes[0], "noisy", 8<<20)
 		for proxy := range 2 {
 			c = tc.login(proxy, "noisy")
@@ -97,6 +104,9 @@ func TestTenantBuffersEvictNothingOfOthers(t *testing.T) {
 		_, _ = tc.login(0, "noisy").nc.Write([]byte(encode("MULTI") + encode("ECHO", strings.Repeat("v", 100_000)))) // it may be evicted
 	}
 	poll.Until(t, func() bool { return s.clients.limit.evicted.Load() > 0 }, "an eviction")
+	large := tc.login(1, "noisy")
+	_, _ = large.nc.Write([]byte(encode("ECHO", strings.Repeat("v", 5<<19))))
+	_, _ = large.in.ReadByte()
 	quiet.talk("discard;set more v;exists kept more", "OK", "OK", ":2")
 }
 
@@ -141,4 +151,18 @@ func TestTenantCannotTakeAllConnections(t *testing.T) {
 	}
 	held[len(held)-1].talk("", "short of connections")
 	held[0].talk("ping", "PONG")
+}
+
+func TestLargePausedWriteEndsWithItsClient(t *testing.T) {
+	t.Parallel()
+	tc := startTenantCluster(t, 1)
+	tc.add("app")
+	c, admin := tc.login(0, "app"), tc.admin(0)
+	admin.says("CLIENT PAUSE 600000 WRITE", "+OK")
+	c.send("SET", "k", strings.Repeat("v", largeRequest))
+	poll.Contains(t, "flags=b", func() string { return admin.do("CLIENT", "LIST") }, "the write is paused")
+	c.nc.Close()
+	poll.Until(t, func() bool { return !strings.Contains(admin.do("CLIENT", "LIST"), "user=app") }, "the client is gone")
+	admin.says("CLIENT UNPAUSE", "+OK")
+	tc.login(0, "app").talk("exists k", ":0")
 }

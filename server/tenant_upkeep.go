@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"time"
 
 	"clusternode/command"
@@ -33,8 +34,10 @@ type tenantUpkeep struct {
 	// drop deletes the keys of those tenants that are removed, and frees the empty databases of all.
 	drop func([]slots.Tenant)
 	// tables returns the memory of a tenant's cached scripts and tracking table.
-	tables  func(*tenant.Tenant) int64
-	charged []*tenant.Tenant // by chargeTables
+	tables      func(*tenant.Tenant) int64
+	charged     []*tenant.Tenant // by chargeTables
+	overShare   []*tenant.Tenant // at that time
+	dropCursors func(slots.Tenant)
 }
 
 // startTenantUpkeep starts a tenantUpkeep, which sleeps until the cluster has tenants.
@@ -45,6 +48,7 @@ func (s *Server) startTenantUpkeep() {
 		stream := s.repl.Stream
 		return len(s.env.Tenants.All()) == 0 && stream.Active() && stream.DB() >= slots.FirstTenantDB && u.mayDelete()
 	}
+	u.dropCursors = s.search.Executor.DropCursorsOf
 	u.tables = func(t *tenant.Tenant) int64 {
 		bytes := s.scripting.tenants.CacheBytes(t)
 		if space := s.tracking.spaces.OfDB(t.Number().DB(0)); space != nil {
@@ -114,10 +118,18 @@ func (u *tenantUpkeep) chargeTables() {
 			t.SetTables(0)
 		}
 	}
+	var over []*tenant.Tenant
 	for _, t := range all {
 		t.SetTables(u.tables(t))
+		if t.WorkingMemory() < tenant.SmallWork || t.Room(0) >= 0 {
+			continue
+		}
+		over = append(over, t)
+		if slices.Contains(u.overShare, t) { // closing its connections has not helped
+			u.dropCursors(t.Number())
+		}
 	}
-	u.charged = all
+	u.charged, u.overShare = all, over
 }
 
 // look does one round, and reports whether the keyspace has tenants.

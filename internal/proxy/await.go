@@ -44,12 +44,26 @@ func (s *session) wakeAfter(d time.Duration) { time.AfterFunc(d, s.wake) }
 
 // spend counts n bytes of work, and lets other sessions run when the turn is over.
 func (s *session) spend(n int) {
-	if s.turn += n; s.turn >= turnBytes {
-		s.report()
-		s.wake()
-		s.suspend()
-		s.wake() // the caller has not seen the news that came meanwhile
+	s.turn += n
+	if s.turn < turnBytes {
+		return
 	}
+	s.report()
+	var resumed atomic.Bool
+	proceed := func() {
+		resumed.Store(true)
+		s.wake()
+	}
+	if s.tenant() != 0 && !s.listens() { // publishers do not wait for a subscriber
+		s.g.bulk.add(proceed)
+	} else {
+		proceed()
+	}
+	s.suspend()
+	for !resumed.Load() {
+		s.suspend()
+	}
+	s.wake() // the caller has not seen the news that came meanwhile
 }
 
 // killed reports whether the node has closed the client, as after CLIENT KILL, at a limit, or at shutdown.

@@ -26,6 +26,7 @@ type Group struct {
 	cancel  context.CancelFunc
 	busy    atomic.Int64 // sessions and links
 	alarms  alarms
+	bulk    bulkQueue
 
 	mu     sync.Mutex
 	links  map[linkKey]*link
@@ -36,6 +37,7 @@ type Group struct {
 func (p *Proxy) NewGroup(r reactor.Reactor) *Group {
 	g := &Group{p: p, reactor: r, links: map[linkKey]*link{}, tokens: map[linkKey]string{}}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
+	g.bulk.wake = r.Task(g.bulk.next)
 	return g
 }
 

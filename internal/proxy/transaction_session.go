@@ -20,6 +20,9 @@ func (s *session) reject(spec *command.Spec, text string) error {
 	return s.tx.end()
 }
 
+// queuingBytes is the work of queuing a command, for spend.
+const queuingBytes = 256
+
 // queue makes the checks that need no data. The owner makes them again, with the others, at EXEC.
 func (s *session) queue(c call, k kind) error {
 	if c.spec.Is(command.NoMulti) || k == replyMode {
@@ -49,6 +52,7 @@ func (s *session) queue(c call, k kind) error {
 			return s.fail(tenant.ErrMemory.Error())
 		}
 	}
+	s.turn += queuingBytes
 	if len(c.raw) < hugeBuffer {
 		s.tx.add(c, k)
 	} else {

@@ -30,7 +30,7 @@ func (c *Connection) Join(t *Tenant, direct bool) bool {
 		return false
 	}
 	c.Leave()
-	if *c = (Connection{tenant: t, direct: direct}); direct {
+	if *c = (Connection{tenant: t, direct: direct, unpaid: t.unpaid.Swap(0)}); direct {
 		t.Stats.Clients.Add(1)
 	}
 	t.Stats.Logins.Add(1)
@@ -45,6 +45,7 @@ func (c *Connection) Leave() {
 	if c.tenant.connections.Add(-1); c.direct {
 		c.tenant.Stats.Clients.Add(-1)
 	}
+	c.tenant.unpaid.Add(c.unpaid)
 	*c = Connection{}
 }
 
@@ -84,18 +85,13 @@ func (c *Connection) WaitingPlaces() chan struct{} {
 func (c *Connection) Tenant() *Tenant { return c.tenant }
 
 // Owes is a quick check whether Delay may be positive.
-func (c *Connection) Owes(now int64) bool {
-	return c.tenant != nil && max(c.due, c.busDue, c.tenant.writes.spentUntil.Load()) > now
-}
+func (c *Connection) Owes(now int64) bool { return max(c.due, c.busDue) > now }
 
 // Delay returns how long the connection must wait before it asks again, or 0 if its next command may run.
 func (c *Connection) Delay(now int64) time.Duration {
 	due := c.busDue
 	if c.rate > 0 && c.rate == c.tenant.Definition().RateLimit {
 		due = max(due, c.due)
-	}
-	if due <= now && c.tenant != nil && c.tenant.awaitsReplicas(now) {
-		due = now + int64(10*time.Millisecond)
 	}
 	if due <= now {
 		return 0

@@ -28,7 +28,7 @@ type NodeMemory struct {
 	Limit   int64 // maxmemory, or 0
 	Stored  int64 // what counts toward maxmemory
 	Lagging int64 // the part of the replication stream that waits for a replica or the AOF
-	Freeing int64 // deleted values that have not been freed yet
+	Freeing int64 // other temporary memory, such as deleted values that have not been freed yet
 }
 
 // Reserve is the working memory that tenants have even if the node is full.
@@ -186,6 +186,16 @@ func (t *Tenant) MayStore(added, more int64) bool {
 		promised = l.promised(t, m.Limit-(m.Stored-used)-limit)
 	}
 	return m.Stored-m.Limit+promised+more <= margin || t.refuse()
+}
+
+// Endangers reports whether storing more bytes would take the node beyond all that MayStore allows, and counts a refusal
+// then. It is the last resort for a running transaction whose estimate was wrong. t may be nil.
+func (t *Tenant) Endangers(more int64) bool {
+	if t == nil {
+		return false
+	}
+	m := t.ledger.memory()
+	return m.Limit > 0 && m.Stored-m.Limit+more > 2*m.Reserve() && !t.refuse()
 }
 
 // promised returns the unused part of the other tenants' limits, but no more than most.

@@ -77,20 +77,18 @@ func TestExcessLeavesWhatOthersWerePromised(t *testing.T) {
 
 func TestOnlyHeavyWritersWaitForReplicas(t *testing.T) {
 	node, a, b := twoTenants()
-	var heavy, idle, light Connection
+	var heavy, light Connection
 	heavy.Join(a, true)
-	idle.Join(a, true)
 	light.Join(b, true)
 	heavy.Wrote(50*mib, 1)
-	require.False(t, heavy.Owes(2))
+	require.False(t, a.AwaitsReplicas(2))
 	node.Lagging = 100 * mib
 	heavy.Wrote(50*mib, 1)
 	light.Wrote(2*mib, 1)
-	require.True(t, idle.Owes(2))
-	require.Positive(t, idle.Delay(2))
-	require.False(t, light.Owes(2))
+	require.True(t, a.AwaitsReplicas(2))
+	require.False(t, b.AwaitsReplicas(2))
 	node.Lagging = 0
-	require.Zero(t, heavy.Delay(2))
+	require.False(t, a.AwaitsReplicas(2))
 }
 
 func TestTurnsRotateATenantsConnections(t *testing.T) {

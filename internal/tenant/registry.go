@@ -16,6 +16,8 @@ type Tenant struct {
 	definition atomic.Pointer[Definition]
 	libraries  atomic.Pointer[string]
 	Stats      Stats
+	// LargeElements are the keys that probably have an element of megabytes.
+	LargeElements KeyHints
 
 	connections        atomic.Int64 // see Connection
 	commands, messages Budget
@@ -24,6 +26,7 @@ type Tenant struct {
 	ledger   *Ledger
 	working  atomic.Int64 // see memory.go
 	tables   atomic.Int64 // see SetTables
+	unpaid   atomic.Int64 // by its closed connections
 	written  written      // see writers.go
 	writes   Budget
 	shortage atomic.Pointer[time.Time] // see shortage.go

@@ -75,10 +75,17 @@ func (ts *Turns[C]) Spend(owner *Tenant, began, now int64) {
 	}
 }
 
+// End ends the turn of a tenant, which may be nil.
+func (ts *Turns[C]) End(owner *Tenant) {
+	if owner != nil {
+		ts.of(owner).spent = turnLength
+	}
+}
+
 // Wait queues a connection for a later round.
 func (ts *Turns[C]) Wait(owner *Tenant, c C) {
+	ts.End(owner)
 	t := ts.of(owner)
-	t.spent = turnLength
 	t.waiting = append(t.waiting, c)
 }
 

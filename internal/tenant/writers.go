@@ -1,6 +1,9 @@
 package tenant
 
-import "sync"
+import (
+	"sync"
+	"time"
+)
 
 // Writes stay in memory until all replicas have them. A tenant that writes faster than a replica reads would fill the
 // node and then cost the shard that replica, so it is slowed down instead.
@@ -51,8 +54,7 @@ func (w *writers) add(own *written, bytes int64, m NodeMemory) (heavy bool) {
 	return own.bytes >= w.bytes/w.tenants && own.bytes >= SmallWork
 }
 
-// Wrote counts bytes that the connection has added to the replication stream. Delay applies the result to all of the
-// tenant's connections.
+// Wrote counts bytes that the connection has added to the replication stream. AwaitsReplicas has the result.
 func (c *Connection) Wrote(bytes int, now int64) {
 	c.unpaid += int64(bytes)
 	if c.unpaid >= writeStep {
@@ -72,14 +74,18 @@ func (c *Connection) payWrites(now int64) {
 	}
 }
 
-// awaitsReplicas reports whether the tenant must wait because of its writes. Its debt ends when the replicas catch up.
-func (t *Tenant) awaitsReplicas(now int64) bool {
-	if t.writes.spentUntil.Load() <= now {
-		return false
-	}
-	if !t.ledger.memory().congested() {
+// WriteRetry is the time after which a write asks AwaitsReplicas again.
+const WriteRetry = 10 * time.Millisecond
+
+// AwaitsReplicas reports whether the tenant's writes must wait. Its debt ends when the replicas catch up. t may be nil.
+func (t *Tenant) AwaitsReplicas(now int64) bool {
+	return t != nil && t.writes.spentUntil.Load() > now && t.stillCongested()
+}
+
+func (t *Tenant) stillCongested() bool {
+	congested := t.ledger.memory().congested()
+	if !congested {
 		t.writes.spentUntil.Store(0)
-		return false
 	}
-	return true
+	return congested
 }

@@ -30,6 +30,8 @@ const (
 
 	baseMatches = 1_000_000 // plus half the bytes of the document, which is enough for all its values
 
+	bytesPerMatch = 128 // while the list of matches grows
+
 	baseReply    = 256 << 20 // bytes
 	replyPerByte = 8         // of the documents
 	maxCopies    = 256 << 20 // bytes that a value adds by being stored at several matches
@@ -61,6 +63,10 @@ func (r *call) grantFor(d *document.Doc) {
 		size := d.Size()
 		d.Budget += workPerByte * int64(size)
 		r.finder.MaxMatches = baseMatches + size/2
+		if size >= tenant.SmallWork && r.c.C.Has(command.ClientTenant) {
+			room := r.c.Env.Tenants.Find(r.c.C.Tenant()).Room(int64(r.finder.MaxMatches) * bytesPerMatch)
+			r.finder.MaxMatches = int(max(room, tenant.SmallWork) / bytesPerMatch)
+		}
 		r.replyRoom += replyPerByte * size
 	}
 }

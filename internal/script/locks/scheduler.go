@@ -92,12 +92,17 @@ func (t *Turn) Watch(now int64) {
 	})
 }
 
-// Pace is called regularly by a long unit that is not on an event loop. It may sleep.
-func (t *Turn) Pace(began, now int64) {
+// MarkLong makes History.RunsLong true until the turn ends.
+func (t *Turn) MarkLong() {
 	if !t.offLoop {
 		t.offLoop = true
 		t.history.offLoop.Add(1)
 	}
+}
+
+// Pace is called regularly by a long unit that is not on an event loop. It may sleep.
+func (t *Turn) Pace(began, now int64) {
+	t.MarkLong()
 	if t.hasCPU && now >= t.yieldAt { // an event loop may have been woken on this CPU
 		start := time.Now()
 		osproc.Yield()

@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/search/reply"
 	"clusternode/internal/search/request"
 	"clusternode/internal/search/shard"
+	"clusternode/slots"
 )
 
 // Cursors returns how many cursors this node has for an index, and for its database.
@@ -26,6 +27,11 @@ func (e *Executor) Cursors(db int, index string) (ofIndex, ofDatabase int) {
 // DropCursors removes the cursors of an index.
 func (e *Executor) DropCursors(db int, index string) {
 	e.cursors.Retain(func(otherDB int, other string) bool { return otherDB != db || other != index })
+}
+
+// DropCursorsOf removes the cursors of a tenant.
+func (e *Executor) DropCursorsOf(t slots.Tenant) {
+	e.cursors.Retain(func(db int, _ string) bool { return slots.TenantOf(db) != t })
 }
 
 func ownerOf(x *command.Ctx, index string) cursor.Owner {

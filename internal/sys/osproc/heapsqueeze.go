@@ -26,6 +26,13 @@ func CollectSoon() {
 	}()
 }
 
+// AwaitCollection waits briefly for the end of a collection that CollectSoon has started.
+func AwaitCollection() {
+	for end := time.Now().Add(200 * time.Millisecond); collections.Load() > 0 && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
+	}
+}
+
 // Squeezer keeps garbage from taking a busy process above a size. The zero value is ready for use by one goroutine at a time.
 type Squeezer struct {
 	waste     int64 // resident memory that the caller could not account for: the lowest since the last collection
@@ -41,7 +48,7 @@ func (s *Squeezer) Check(used, ceiling, step int64) {
 	resident := ResidentBytes()
 	waste := max(resident-used, 0)
 	if s.collected || waste < s.waste {
-		s.waste = waste
+		s.waste = min(waste, s.waste+step) // the process may have produced more during the collection
 	}
 	s.collected = resident > ceiling && waste >= s.waste+step
 	if s.collected {

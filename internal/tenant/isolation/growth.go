@@ -4,10 +4,13 @@ import (
 	"bytes"
 	"math"
 	"strconv"
+	"strings"
 
 	"clusternode/command"
 	"clusternode/internal/tenant"
 	"clusternode/internal/trait"
+	"clusternode/resp"
+	"clusternode/slots"
 )
 
 // Most commands store about as much as their arguments have. This file estimates the others, so that they can be refused
@@ -103,6 +106,7 @@ type Growth struct {
 	material int64                // the sum of all that they have read or created, which bounds each copy
 	added    int64
 	peak     int64
+	selected bool // a command that selects has not been counted
 }
 
 type growingKey struct {
@@ -133,9 +137,9 @@ func (g *Growth) Add(x *command.Ctx) {
 			}
 		}
 	case spec.Name == "rename" || spec.Name == "renamenx":
-		moved := g.size(&keys[0])
-		g.resize(&keys[0], 0)
-		g.resize(&keys[1], moved)
+		g.move(&keys[0], &keys[1])
+	case spec.Name == "move":
+		g.move(&keys[0], inDatabase(x, &keys[0], argument(x.Args, 2)))
 	case spec.Is(command.DenyOOM): // the arguments count only if they are copied later
 		length := int64(0)
 		for _, arg := range x.Args[2:] {
@@ -193,14 +197,64 @@ func (g *Growth) addCopy(x *command.Ctx) {
 		return
 	}
 	size = min(size, g.material)
-	if db := option(x.Args[1:], "db"); x.Spec.Name == "copy" && len(x.Args) > 4 && db < 16 {
-		other := *target
-		other.DB = x.C.Tenant().DB(int(db))
-		other.Part = x.KS.Part(other.DB, other.Slot)
-		target = &other
+	if most, limited := resultLimit(x); limited {
+		size = min(size, int64(min(most, 1<<30))*elementSize)
+	} else if selects(x.Spec) && !g.selected { // it is probably small, and adds no more than the tenant has already
+		g.selected = true
+		g.sizes[nameOf(target)] = max(g.size(target), size)
+		return
 	}
-	g.peak = max(g.peak, g.added+size) // the old value is freed afterwards
-	g.resize(target, size)
+	if x.Spec.Name == "copy" && len(x.Args) > 4 {
+		target = inDatabase(x, target, option(x.Args[1:], "db"))
+	}
+	g.peak = max(g.peak, g.added+size)          // the old value is freed afterwards
+	g.resize(target, max(size, g.size(target))) // or stays, if the command fails
+}
+
+// elementSize is assumed for each element of a result whose length is known.
+const elementSize = 256
+
+// resultLimit returns how many elements the bound command stores at most, if its arguments say that.
+func resultLimit(x *command.Ctx) (most float64, limited bool) {
+	args, name := x.Args, x.Spec.Name
+	byRank := name == "zrangestore"
+	for i := 2; i < len(args) && (name == "sort" || name == "zrangestore" || x.Spec.Cats&command.CatGeo != 0); i++ {
+		switch {
+		case isWord(args[i], "limit"):
+			most = argument(args, i+2)
+		case isWord(args[i], "count"):
+			most = argument(args, i+1)
+		case isWord(args[i], "byscore"), isWord(args[i], "bylex"):
+			byRank = false
+		}
+	}
+	if byRank {
+		start, _ := resp.ParseInt(args[3])
+		stop, _ := resp.ParseInt(args[4])
+		if (start < 0) == (stop < 0) {
+			most = max(float64(stop-start)+1, 1)
+		}
+	}
+	return most, most > 0
+}
+
+// selects reports whether a command stores an unknown part of one source.
+func selects(spec *command.Spec) bool {
+	return spec.Name == "zrangestore" || spec.Cats&command.CatGeo != 0 || strings.HasSuffix(spec.Name, "interstore") || strings.HasSuffix(spec.Name, "diffstore")
+}
+
+func (g *Growth) move(from, to *command.Key) {
+	size := g.size(from)
+	g.sizes[nameOf(from)] = 0
+	g.sizes[nameOf(to)] = max(g.size(to), size)
+}
+
+// inDatabase returns a key in another of the tenant's databases.
+func inDatabase(x *command.Ctx, k *command.Key, db float64) *command.Key {
+	other := *k
+	other.DB = x.C.Tenant().DB(int(min(db, slots.TenantDatabases-1)))
+	other.Part = x.KS.Part(other.DB, other.Slot)
+	return &other
 }
 
 func nameOf(k *command.Key) growingKey { return growingKey{k.DB, k.Hash} }
@@ -238,19 +292,23 @@ func guardGrowth(spec *command.Spec) {
 	spec.Traits |= trait.Amplifies
 	run := spec.Handler
 	spec.Handler = func(x *command.Ctx) {
-		queued := x.C.Has(command.ClientInExec) && !x.C.Has(command.ClientInScript)
-		if !x.C.Has(command.ClientTenant) || queued || x.Env.Settings.MaxMemory.Load() == 0 {
+		if !x.C.Has(command.ClientTenant) || x.Env.Settings.MaxMemory.Load() == 0 {
 			run(x)
 			return
 		}
 		var charge tenant.Charge
 		defer charge.Release()
-		if need := growthOf(x); need >= tenant.SmallWork {
-			t := x.Env.Tenants.Find(x.C.Tenant())
-			if !t.MayStore(0, need) || !charge.Reserve(t, need) {
-				x.W.Error(tenant.ErrMemory.Error())
-				return
-			}
+		need, t, admitted := growthOf(x), x.Env.Tenants.Find(x.C.Tenant()), true
+		if x.C.Has(command.ClientInExec) && !x.C.Has(command.ClientInScript) {
+			const negligible = 16 << 10
+			mayBeLarge := need >= negligible || selects(x.Spec) && len(x.Keys) > 1 && storedSize(&x.Keys[0])+storedSize(&x.Keys[1]) >= negligible
+			admitted = !mayBeLarge || !t.Endangers(need)
+		} else if need >= tenant.SmallWork {
+			admitted = t.MayStore(0, need) && charge.Reserve(t, need)
+		}
+		if !admitted {
+			x.W.Error(tenant.ErrMemory.Error())
+			return
 		}
 		run(x)
 	}

@@ -122,7 +122,7 @@ func (setup tenancy) start(t testing.TB) *tenantNodes {
 	for _, args := range [][]string{
 		{"VOTERS", "SET", "3"},
 		{"TENANT", "ADD", "neighbor", "PASSWORD", passwordOf("neighbor"), "SLOT", "201", "maxmemory", "128mb", "maxmemory-policy", "allkeys-lru"},
-		append([]string{"TENANT", "ADD", "careless", "PASSWORD", passwordOf("careless"), "maxmemory", "64mb"}, setup.placement...),
+		append([]string{"TENANT", "ADD", "careless", "PASSWORD", passwordOf("careless"), "maxmemory", "64mb", "script-time-limit", "500"}, setup.placement...),
 	} {
 		poll.Until(t, func() bool {
 			reply, err := n.admins[0].Do(append([]string{"CLUSTER"}, args...)...)

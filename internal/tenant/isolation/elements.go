@@ -1,0 +1,42 @@
+package isolation
+
+import (
+	"clusternode/command"
+	"clusternode/internal/tenant"
+)
+
+// The cost of a command on a collection is estimated from the number of elements, so HGET or LMOVE would copy a huge
+// element on an event loop. A tenant therefore remembers the keys on which it has seen one.
+
+// LargeElement is the size, in bytes, from which an element should not be copied on an event loop.
+const LargeElement = 4 << 20
+
+const collections = command.CatHash | command.CatList | command.CatSet | command.CatSortedSet | command.CatStream
+
+// NoteLargeElement records that the command that is bound to x reads or writes a LargeElement.
+func NoteLargeElement(x *command.Ctx, t *tenant.Tenant) {
+	if x.Spec == nil || x.Spec.Cats&collections == 0 {
+		return
+	}
+	for i := range min(len(x.Keys), 2) {
+		t.LargeElements.Add(x.Keys[i].Hash)
+	}
+}
+
+// UsesLargeElement reports whether the bound command may meet such an element. The slots of its keys are locked.
+func UsesLargeElement(x *command.Ctx, t *tenant.Tenant) bool {
+	if x.Spec.Cats&collections == 0 {
+		return false
+	}
+	for i := range x.Keys {
+		if !t.LargeElements.Has(x.Keys[i].Hash) {
+			continue
+		}
+		x.BindParts()
+		if storedSize(&x.Keys[i]) >= LargeElement {
+			NoteLargeElement(x, t) // it may be moved
+			return true
+		}
+	}
+	return false
+}
