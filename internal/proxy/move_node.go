@@ -1,7 +1,6 @@
 package proxy
 
 import (
-	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -234,10 +233,8 @@ func (m *Mover) replay(s *Subscriber, r *moveRequest) moveResult {
 			channels[key.name] = append(channels[key.name], key)
 		}
 	}
-	entries := slices.Concat(h.parts...)
-	slices.SortFunc(entries, func(a, b logEntry) int { return cmp.Compare(a.sequence, b.sequence) })
 	budget := maxReplayWork
-	for _, e := range entries {
+	for _, e := range h.entries() {
 		for _, key := range channels[string(e.channel)] {
 			if receives(key.kind, e.kind) {
 				s.Send(key.kind, key.name, e.channel, e.text)

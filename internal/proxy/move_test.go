@@ -3,6 +3,7 @@ package proxy
 import (
 	"bytes"
 	"crypto/sha256"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -68,6 +69,35 @@ func TestReplayLogRefusesAnIncompleteHistory(t *testing.T) {
 		time.Sleep(2 * replayWindow)
 		require.False(t, has(0, &gained, "b") || log.Recording())
 	})
+}
+
+func TestFullReplayLogDropsTheLargestTenant(t *testing.T) {
+	for _, age := range []time.Duration{0, replayWindow / 2} {
+		play(t, func(s *scene) {
+			const quiet, noisy = slots.Tenant(0), slots.Tenant(slots.FirstTenantDB)
+			const gains = maxRecorded / maxRecording
+			var log ReplayLog
+			log.SetView(s.View())
+			var gained slots.Set
+			large := make([]byte, maxRecording-entryBytes)
+			for slot := range slots.Slot(gains) {
+				s.assign([3]string{fmt.Sprintf("0-%d 10001-16383", slot), fmt.Sprintf("%d-5000", slot+1), "5001-10000"})
+				log.SetView(s.View())
+				gained.Add(slot)
+				require.NotZero(t, log.Record(noisy, slot, pubsub.Shard, nil, large))
+			}
+			time.Sleep(age)
+			require.NotZero(t, log.Record(quiet, 0, pubsub.Shard, nil, nil))
+			_, complete := log.read(quiet, &gained, []string{nodeID("b")})
+			require.True(t, complete)
+			_, complete = log.read(noisy, &gained, []string{nodeID("b")})
+			require.False(t, complete)
+			require.LessOrEqual(t, log.bytes, maxRecorded)
+			time.Sleep(2 * replayWindow)
+			log.expire()
+			require.Zero(t, log.bytes)
+		})
+	}
 }
 
 func TestOverlapLosesNothing(t *testing.T) {

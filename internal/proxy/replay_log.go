@@ -37,6 +37,7 @@ type ReplayLog struct {
 	complete bool                // gains covers the whole time since the node last served no slot
 	last     uint64              // the sequence number of the last message
 	bytes    int
+	byTenant map[slots.Tenant]int // each tenant's part of bytes
 }
 
 // gain is the slots that have come from one node with one view.
@@ -114,6 +115,7 @@ func (l *ReplayLog) addGains(before *cluster.View, served *slots.Set) {
 		}
 		if l.bySlot == nil {
 			l.bySlot = new([slots.Count]*gain)
+			l.byTenant = map[slots.Tenant]int{}
 			l.recording.Store(true)
 		}
 		g.slots = append(g.slots, slot)
@@ -149,14 +151,15 @@ func (l *ReplayLog) dropGains(drops func(*gain) bool) {
 				l.bySlot[slot] = nil
 			}
 		}
-		for _, r := range g.recordings {
-			l.bytes -= r.bytes
+		for tenant, r := range g.recordings {
+			l.discard(tenant, r)
 		}
 		l.complete = false
 		return true
 	})
 	if len(l.gains) == 0 {
 		l.bySlot = nil
+		l.byTenant = nil
 		l.recording.Store(false)
 	}
 }
@@ -189,21 +192,50 @@ func (l *ReplayLog) Record(tenant slots.Tenant, slot slots.Slot, kind pubsub.Kin
 		return 0
 	}
 	size := entryBytes + len(channel) + len(text)
-	fits := r.bytes+size <= maxRecording
-	if fits && l.bytes+size > maxRecorded { // the subscribers of earlier gains have probably arrived
-		l.dropGains(func(o *gain) bool { return o != g && o.olderThan(time.Second) })
+	if r.bytes+size > maxRecording {
+		l.discard(tenant, r)
+		return 0
 	}
-	if !fits || l.bytes+size > maxRecorded {
-		l.bytes -= r.bytes
-		*r = recording{overflowed: true}
+	r.bytes += size
+	l.bytes += size
+	l.byTenant[tenant] += size
+	for l.bytes > maxRecorded {
+		l.shrinkLargestTenant()
+	}
+	if r.overflowed {
 		return 0
 	}
 	l.last++
 	both := slices.Concat(channel, text)
 	r.entries = append(r.entries, logEntry{l.last, kind, both[:len(channel)], both[len(channel):]})
-	r.bytes += size
-	l.bytes += size
 	return l.last
+}
+
+// shrinkLargestTenant discards the oldest recording of the tenant that has the most bytes. The subscribers of an old
+// recording have probably arrived.
+func (l *ReplayLog) shrinkLargestTenant() {
+	var largest slots.Tenant
+	most := 0
+	for tenant, bytes := range l.byTenant {
+		if bytes > most {
+			largest = tenant
+			most = bytes
+		}
+	}
+	for _, g := range l.gains {
+		r := g.recordings[largest]
+		if r != nil && r.bytes > 0 {
+			l.discard(largest, r)
+			return
+		}
+	}
+}
+
+// discard frees a recording. Subscribers that still need it are disconnected.
+func (l *ReplayLog) discard(tenant slots.Tenant, r *recording) {
+	l.bytes -= r.bytes
+	l.byTenant[tenant] -= r.bytes
+	*r = recording{overflowed: true}
 }
 
 // overBus reports whether the former owner of a slot also gets the messages for a kind of subscription, over the cluster bus.
@@ -217,6 +249,16 @@ type history struct {
 	parts    [][]logEntry
 	last     uint64
 	promoted bool
+}
+
+// entries returns the messages in their order. The caller must not modify them.
+func (h history) entries() []logEntry {
+	if len(h.parts) == 1 { // the usual case needs no copy for each subscriber
+		return h.parts[0]
+	}
+	entries := slices.Concat(h.parts...)
+	slices.SortFunc(entries, func(a, b logEntry) int { return cmp.Compare(a.sequence, b.sequence) })
+	return entries
 }
 
 // read returns the history of some slots, or of all if the set is empty. It reports false if that is incomplete, or if a
