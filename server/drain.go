@@ -2,6 +2,7 @@ package server
 
 import (
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -76,7 +77,8 @@ func (d *drainer) closeProxy(limit time.Duration, abort <-chan struct{}) bool {
 	if err := d.setProxyOpen(false); err != nil {
 		d.log.Warning("Cannot close the proxy ports, because the event loop is busy.")
 	}
-	d.linger.Draining.Store(true)
+	d.linger.Draining.Add(1)
+	defer d.linger.Draining.Add(-1)
 	d.proxy.Drain()
 	d.mu.Unlock()
 	return d.await(time.Now().Add(limit), abort, "the clients of the proxy", func() bool {
@@ -103,7 +105,6 @@ func (d *drainer) reopenProxy() {
 			}()
 			return
 		}
-		d.linger.Draining.Store(false)
 	}
 	d.closers--
 }
@@ -116,7 +117,9 @@ func (d *drainer) aroundReset(reset command.Handler, breakLinks func()) command.
 		v := node.View()
 		ownsSlots := !v.IsReplica() && len(v.ShardSlots()) > 0
 		leaves := v.KnownNodes() > 1 && !ownsSlots && !slices.Contains(v.Voters().IDs, v.MyID())
-		if !leaves || x.C.Has(command.ClientInExec) { // a transaction stops the sessions
+		mode := strings.ToLower(string(x.Args[len(x.Args)-1]))
+		valid := len(x.Args) == 2 || len(x.Args) == 3 && (mode == "hard" || mode == "soft")
+		if !valid || !leaves || x.C.Has(command.ClientInExec) { // a transaction stops the sessions
 			reset(x)
 			return
 		}
@@ -146,7 +149,7 @@ func (d *drainer) aroundReset(reset command.Handler, breakLinks func()) command.
 // Writes must be paused. A connection that opens later therefore has nothing to lose.
 func (d *drainer) closeConnections(limit time.Duration) {
 	began := time.Now()
-	d.linger.Draining.Store(true)
+	d.linger.Draining.Add(1)
 	d.finalSince.Store(&began)
 	for _, links := range []bool{false, true} {
 		d.closesLinks.Store(links)

@@ -102,12 +102,16 @@ func TestClusterResetDrainsTheProxy(t *testing.T) {
 	owner, removed := startWithProxy(t, start), startWithProxy(t, start)
 	form(t, testserver.Shards(1), owner, removed)
 	worker := removed.dialProxy()
+	worker.talk("PING", "+PONG")
+	require.Equal(t, "-ERR syntax error", removed.admin("CLUSTER", "RESET", "HRAD"))
+	worker.talk("PING", "+PONG")
 	worker.send("BRPOP", "jobs", "0")
 	poll.Equal(t, 1, owner.s.clients.blocked.Load)
 	require.Equal(t, "+OK", removed.admin("CLUSTER", "RESET", "HARD"))
 	require.True(t, worker.closed())
 	owner.dialProxy().talk("LPUSH jobs a;LLEN jobs", ":1", ":1")
 	require.NotEmpty(t, removed.s.notReady())
+	require.Zero(t, removed.s.life.leaving.drain.linger.Draining.Load(), "closed sockets linger without limits")
 
 	require.Equal(t, "+OK", removed.admin("CLUSTER", "ADDSLOTS", "1"))
 	poll.NoError(t, func() error {

@@ -25,8 +25,8 @@ const (
 // input, which discards the output that the peer has not received. So Linger only ends the output at first, and
 // discards input until the peer closes too, or has received everything and is quiet. The zero value is ready for use.
 type Linger struct {
-	// Draining makes every socket linger, without limits.
-	Draining atomic.Bool
+	// Draining counts the drains in progress. During a drain, every socket lingers, without limits.
+	Draining atomic.Int32
 
 	open    atomic.Int64
 	stopped atomic.Bool
@@ -81,7 +81,7 @@ func (l *Linger) needed(fd int) bool {
 	switch {
 	case l.stopped.Load():
 		return false
-	case l.Draining.Load():
+	case l.Draining.Load() > 0:
 		return true
 	}
 	return l.open.Load() < maxLingering && (hasInput(fd) || unacknowledged(fd) > 0)
@@ -99,7 +99,7 @@ func (l *Linger) discardAndClose(fd int) {
 	buf := make([]byte, 4<<10)
 	for began, total := time.Now(), 0; !l.stopped.Load(); {
 		exceeded := total > maxLingerInput || time.Since(began) > maxLingerTime
-		if exceeded && !l.Draining.Load() {
+		if exceeded && l.Draining.Load() == 0 {
 			return
 		}
 		_ = socket.SetReadDeadline(time.Now().Add(lingerQuiet)) // if that fails, so does the read
