@@ -252,6 +252,10 @@ func (w *worker) replyToWait(c *conn, b *blocking, reply []byte) {
 // unqueue takes the wait out of the queues of its keys where that can be done
 // at once, and leaves the rest to the janitor. No slot is locked.
 func (w *worker) unqueue(b *blocking) {
+	if len(b.keys) > manyArgs {
+		w.s.janitor.put(chore{wait: b})
+		return
+	}
 	for i := range b.keys {
 		k := &b.keys[i]
 		if !w.s.ks.TryLock(k.slot) {

@@ -95,6 +95,9 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 			return v
 		}
 	}
+	if spec == w.s.specs.exec && w.isHugeExec(c) && w.mustPrepareLong(&c.scope, spec) {
+		return w.placeLong(c, spec, args)
+	}
 	w.collectSlots(c, spec)
 	if v, locked := w.lock(c, spec); !locked {
 		return v

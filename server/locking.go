@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/keyspace"
 	"clusternode/resp"
@@ -190,10 +191,18 @@ func (w *worker) mustPrepareLong(client *scope, spec *command.Spec) bool {
 	return !w.inGate && (w.l != nil || !client.replays && !w.x.Pinned() && spec.Lock == command.LockKeys && !spec.Blocks)
 }
 
+// isHugeExec reports whether even finding the slots of a tenant's transaction is long. A paused one waits on its loop.
+func (w *worker) isHugeExec(c *conn) bool {
+	return c.multiSz+c.watch.bytes >= tenant.SmallWork && c.scope.quota.Joined() && w.s.pause.Until.Load() <= w.cx.Now
+}
+
 // isLong estimates whether the bound command would occupy an event loop for too long.
 func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 	if spec == w.s.specs.exec {
 		return c.scope.runsLong() || w.queuedCost(c) > longCommand
+	}
+	if w.l == nil && c.scope.quota.Joined() && lengthOf(w.cx.Args) >= largeRequest {
+		return true
 	}
 	if spec.Cost != nil {
 		w.cx.BindParts()

@@ -49,7 +49,7 @@ func (m *tenantMemory) Review() {
 	}
 	if m.reviewing.TryLock() {
 		defer m.reviewing.Unlock()
-		m.garbage.Check(node.Stored+node.Lagging+node.Freeing+working, node.Limit, node.Reserve())
+		m.garbage.Check(node.Stored+node.Lagging+node.Freeing+working, node.Limit, node.Reserve()/2)
 	}
 }
 

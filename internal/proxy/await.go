@@ -37,7 +37,10 @@ func (s *session) await(d time.Duration) error {
 
 func (s *session) suspend() {
 	s.yield(struct{}{})
-	s.now, s.turn = time.Now(), 0
+	s.now = time.Now()
+	if s.tenant() == 0 { // the work of a tenant's sessions adds up, or many of them could each stay just below a turn
+		s.turn = 0
+	}
 }
 
 func (s *session) wakeAfter(d time.Duration) { time.AfterFunc(d, s.wake) }
@@ -48,6 +51,7 @@ func (s *session) spend(n int) {
 	if s.turn < turnBytes {
 		return
 	}
+	s.turn = 0
 	s.report()
 	var resumed atomic.Bool
 	proceed := func() {
@@ -55,7 +59,7 @@ func (s *session) spend(n int) {
 		s.wake()
 	}
 	if s.tenant() != 0 && !s.listens() { // publishers do not wait for a subscriber
-		s.g.bulk.add(proceed)
+		s.g.bulk.add(s.tenant(), proceed)
 	} else {
 		proceed()
 	}

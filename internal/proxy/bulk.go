@@ -1,32 +1,41 @@
 package proxy
 
-import "sync"
+import (
+	"sync"
 
-// bulkQueue lets the sessions of tenants that have used up a turn continue one at a time. Other clients then wait for
-// one turn, however many connections a tenant floods.
+	"clusternode/slots"
+)
+
+// bulkQueue lets the sessions that have used up a turn continue, one of each tenant at a time. Other clients then wait
+// for one turn, however many connections a tenant floods.
 type bulkQueue struct {
 	wake func() // schedules next
 
 	mu      sync.Mutex
-	waiting []func()
+	waiting map[slots.Tenant][]func()
 }
 
-func (q *bulkQueue) add(proceed func()) {
+func (q *bulkQueue) add(owner slots.Tenant, proceed func()) {
 	q.mu.Lock()
-	q.waiting = append(q.waiting, proceed)
-	q.mu.Unlock()
+	defer q.mu.Unlock()
+	if q.waiting == nil {
+		q.waiting = map[slots.Tenant][]func(){}
+	}
+	q.waiting[owner] = append(q.waiting[owner], proceed)
 	q.wake()
 }
 
 func (q *bulkQueue) next() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.waiting) == 0 {
-		return
+	for owner, sessions := range q.waiting {
+		sessions[0]()
+		sessions[0] = nil
+		q.waiting[owner] = sessions[1:]
+		if len(sessions) == 1 {
+			delete(q.waiting, owner)
+		}
 	}
-	q.waiting[0]()
-	q.waiting[0] = nil
-	q.waiting = q.waiting[1:]
 	if len(q.waiting) > 0 {
 		q.wake()
 	}

@@ -21,10 +21,11 @@ func (s *session) reject(spec *command.Spec, text string) error {
 }
 
 // queuingBytes is the work of queuing a command, for spend.
-const queuingBytes = 256
+const queuingBytes = 128
 
 // queue makes the checks that need no data. The owner makes them again, with the others, at EXEC.
 func (s *session) queue(c call, k kind) error {
+	s.spend(queuingBytes)
 	if c.spec.Is(command.NoMulti) || k == replyMode {
 		return s.reject(c.spec, resp.ErrNotInMulti)
 	}
@@ -52,7 +53,6 @@ func (s *session) queue(c call, k kind) error {
 			return s.fail(tenant.ErrMemory.Error())
 		}
 	}
-	s.turn += queuingBytes
 	if len(c.raw) < hugeBuffer {
 		s.tx.add(c, k)
 	} else {

@@ -39,7 +39,7 @@ func (m NodeMemory) Pool() int64 {
 	if m.Limit == 0 {
 		return math.MaxInt64 / 2
 	}
-	return max(min(m.Limit, math.MaxInt64/4)-m.Stored-m.Lagging-m.Freeing, 0) + m.Reserve()
+	return max(min(m.Limit, math.MaxInt64/4)-m.Stored-m.Lagging-m.Freeing, m.Reserve())
 }
 
 // Node is what a Ledger needs from its server. Its methods must not wait.

@@ -43,9 +43,9 @@ func TestShare(t *testing.T) {
 func TestRoomIsTakenFromTheLargestTenant(t *testing.T) {
 	node, a, b := twoTenants()
 	var first, second Charge
-	require.True(t, first.Reserve(a, 288*mib), "a tenant may use all that is free")
-	require.False(t, first.Reserve(a, 289*mib))
-	require.False(t, second.Reserve(b, 145*mib))
+	require.True(t, first.Reserve(a, 256*mib), "a tenant may use all that is free")
+	require.False(t, first.Reserve(a, 257*mib))
+	require.False(t, second.Reserve(b, 129*mib))
 	require.True(t, second.Reserve(b, 100*mib))
 	require.EqualValues(t, -100*mib, a.Room(0))
 	first.Release()
