@@ -1,6 +1,9 @@
 package server
 
-import "clusternode/command"
+import (
+	"clusternode/command"
+	"clusternode/internal/fanout"
+)
 
 // A read on an in-sync replica sees every write that was acknowledged before the read was sent. A busy replica has some
 // of those writes in its queue, so a read waits for the receipts that were sent before it arrived. It does not wait
@@ -22,12 +25,16 @@ func (f *readFence) begin(repl *replicationState) readFence {
 // end records a pass that has consumed some bytes.
 func (f *readFence) end(pass readFence, consumed int) { f.passed = max(pass.passed-consumed, 0) }
 
-// readsReplica reports whether a replica would answer a client's command from its own data. spec may be nil.
-func (k *knownSpecs) readsReplica(c *command.Client, spec *command.Spec) bool {
+// readsReplica reports whether a replica would answer a client's command from its own data. spec is nil
+// unless args are in the command table.
+func (k *knownSpecs) readsReplica(c *command.Client, spec *command.Spec, args [][]byte) bool {
+	if fanout.IsRequest(args) {
+		return true
+	}
 	if spec == nil || spec.Is(command.Write) || queues(c, spec) || !k.concernsData(spec) {
 		return false
 	}
-	keyless := len(spec.Keys) == 0 && spec.Is(command.ReadOnly) // such as SCAN, which is never redirected
+	keyless := len(spec.Keys) == 0 && spec.Is(command.ReadOnly) && !spec.QueriesDB // such as SCAN; a query goes to the primaries
 	return c.Has(command.ClientReadOnly) || keyless
 }
 

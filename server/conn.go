@@ -268,7 +268,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			}
 			continue
 		}
-		if fence.queued && consumed+n > fence.passed && w.s.specs.readsReplica(&c.Client, w.s.lookUp(args)) {
+		if fence.queued && consumed+n > fence.passed && w.s.specs.readsReplica(&c.Client, w.s.lookUp(args), args) {
 			fence.passed = len(data)
 			c.parked = parkThrottled
 			w.s.repl.resumeAfterQueue(c.owner, message{kind: messageUnthrottle, c: c})
@@ -276,7 +276,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		}
 		w.w.Proto = c.Proto
 		slowed := owner.AwaitsReplicas(w.last)
-		if slowed && mayWrite(w.s.lookUp(args)) {
+		if slowed && mayWrite(w.s.lookUp(args), c.multi) {
 			c.parked = parkThrottled
 			owner.Stats.Throttled.Add(1)
 			postAfter(tenant.WriteRetry, c.owner, message{kind: messageUnthrottle, c: c})

@@ -212,7 +212,7 @@ func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 
 // costsTooMuch is isLong for a single command with bound partitions. A value for a forwarded client is always copied.
 func costsTooMuch(x *command.Ctx, spec *command.Spec, client *scope) bool {
-	if t := client.quota.Tenant(); t != nil && t.LargeElements.Any() && isolation.UsesLargeElement(x, t) {
+	if t := client.quota.Tenant(); t != nil && isolation.UsesLargeElement(x, t) {
 		return true
 	}
 	if spec.Cost == nil {

@@ -15,6 +15,7 @@ import (
 // worker is pinned. The calling goroutine ends in finishHandOff.
 func (l *loop) handOff(c *conn, args [][]byte) {
 	w := l.w
+	l.s.ks.CancelWait(&c.waiter) // Keyspace.Resume would do that, but this goroutine does not return there
 	w.announce()
 	w.flushBus()
 	w.meter.stats.offloaded++

@@ -19,7 +19,8 @@ func (s *Server) outputRoom(class outlimit.Class, evictable bool) outlimit.Room 
 // MaxOutput implements resp.Limiter for the worker's reply buffer.
 func (w *worker) MaxOutput(need int) int {
 	c := w.current
-	if c != nil && c.scope.space() != 0 && need-len(w.w.Buf) >= isolation.LargeElement {
+	underestimated := w.l != nil && need-w.mark >= isolation.LargeElement
+	if c != nil && c.scope.space() != 0 && (underestimated || need-len(w.w.Buf) >= isolation.LargeElement) {
 		isolation.NoteLargeElement(&w.cx, c.scope.account.Load().Tenant())
 	}
 	switch {

@@ -81,6 +81,7 @@ type scriptBudget struct {
 	memory                   tenant.Charge // of lua and effects
 	lua, effects             int64
 	ownEffects, otherEffects int64
+	waited                   time.Duration // for the garbage collector, which does not count toward the time limit
 	wrote                    bool
 	keysBefore               int64 // the memory of the tenant's keys before the first write
 	checkedAt                int64 // their growth at the last check
@@ -128,7 +129,7 @@ func (b *scriptBudget) startsInPool(now int64, gateWanted bool, space slots.Tena
 
 // outOfTime reports whether a unit that has run for so many ns has reached its time limit.
 func (b *scriptBudget) outOfTime(ran int64) bool {
-	return b.confined() && ran >= int64(b.tenant.TimeLimit())
+	return b.confined() && ran >= int64(b.tenant.TimeLimit()+b.waited)
 }
 
 func (b *scriptBudget) timeLimitError() error {
@@ -177,10 +178,13 @@ func (b *scriptBudget) reserve(owner *tenant.Tenant) error {
 
 // ReserveMemory implements lua.Reserver.
 func (r *scriptRun) ReserveMemory(bytes int) error {
-	r.unit.budget.lua = int64(bytes)
-	err := r.unit.budget.reserve(r.unit.scope.quota.Tenant())
-	if r.long != nil && bytes > 16*tenant.SmallWork { // it could produce garbage faster than that is collected
+	b := &r.unit.budget
+	b.lua = int64(bytes)
+	err := b.reserve(r.unit.scope.quota.Tenant())
+	if r.long != nil && b.confined() && bytes > 16*tenant.SmallWork && b.waited < b.tenant.TimeLimit() { // it could produce garbage faster than that is collected
+		began := time.Now()
 		osproc.AwaitCollection()
+		b.waited += time.Since(began)
 	}
 	return err
 }

@@ -53,9 +53,16 @@ func (m *tenantMemory) Review() {
 	}
 }
 
-// mayWrite reports whether a command, which is nil if it is unknown, can add to the replication stream.
-func mayWrite(spec *command.Spec) bool {
-	return spec != nil && (spec.Is(command.Write) || spec.Name == "exec" || runsScript(spec) && !spec.Is(command.ReadOnly))
+// mayWrite reports whether a command, which is nil if it is unknown, can add much to the replication stream. A blocking
+// command must not be delayed, because it could then take an element for a client that has left.
+func mayWrite(spec *command.Spec, transaction []queued) bool {
+	switch {
+	case spec == nil || spec.Is(command.Blocking):
+		return false
+	case spec.Name == "exec":
+		return slices.ContainsFunc(transaction, func(q queued) bool { return mayWrite(q.spec, nil) })
+	}
+	return spec.Is(command.DenyOOM) || runsScript(spec) && !spec.Is(command.ReadOnly)
 }
 
 // largeRequest is the length from which a tenant's request is not even copied on an event loop.

@@ -98,6 +98,11 @@ func (s *Server) startTenantUpkeep() {
 func (u *tenantUpkeep) run(stopping <-chan struct{}) {
 	for round := 1; ; round++ {
 		u.chargeTables()
+		if round%tidyRounds == 0 { // one large job must not slow its queue forever
+			for _, t := range u.env.Tenants.All() {
+				t.LargeElements.Clear()
+			}
+		}
 		var next <-chan time.Time
 		if u.look(round%tidyRounds == 0) || u.env.Cluster.View().Shared().State.UsesTenants() {
 			next = time.After(osproc.Aligned(upkeepPeriod))

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/sys/bufpool"
 )
 
 // forever is a wait without a timeout.
@@ -11,6 +13,9 @@ const forever time.Duration = -1
 
 // turnBytes is how much a session reads and writes before it lets others run.
 const turnBytes = 256 << 10
+
+// contendedTurnBytes replaces turnBytes while other sessions of its tenant wait for their turn.
+const contendedTurnBytes = 32 << 10
 
 // await suspends the session until its client or a backend has news, someone calls wake, or about d has passed. It may
 // also return for no reason. Only news that arrives later ends it, so the caller must have tried its pipe first.
@@ -48,7 +53,7 @@ func (s *session) wakeAfter(d time.Duration) { time.AfterFunc(d, s.wake) }
 // spend counts n bytes of work, and lets other sessions run when the turn is over.
 func (s *session) spend(n int) {
 	s.turn += n
-	if s.turn < turnBytes {
+	if s.turn < turnBytes && (s.turn < contendedTurnBytes || !s.g.bulk.has(s.tenant())) {
 		return
 	}
 	s.turn = 0
@@ -58,7 +63,8 @@ func (s *session) spend(n int) {
 		resumed.Store(true)
 		s.wake()
 	}
-	if s.tenant() != 0 && !s.listens() { // publishers do not wait for a subscriber
+	relays := n > 0 && s.doing != Busy && s.listens() // publishers do not wait for a subscriber
+	if s.tenant() != 0 && !relays {
 		s.g.bulk.add(s.tenant(), proceed)
 	} else {
 		proceed()
@@ -83,6 +89,9 @@ func (s *session) report() {
 		u.Input += len(s.unparsed)
 	} else {
 		u.InFlight = len(s.unparsed) + len(s.args)*ArgumentBytes
+	}
+	if cap(s.unparsed) > largeBuffer {
+		u.InFlight += bufpool.ResidentSpare(s.unparsed)
 	}
 	u.InFlight += s.tx.inFlight + s.tx.extra + s.parser.Arguments()*ArgumentBytes
 	s.active = false

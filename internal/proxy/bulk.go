@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"sync"
+	"sync/atomic"
 
 	"clusternode/slots"
 )
@@ -9,7 +10,8 @@ import (
 // bulkQueue lets the sessions that have used up a turn continue, one of each tenant at a time. Other clients then wait
 // for one turn, however many connections a tenant floods.
 type bulkQueue struct {
-	wake func() // schedules next
+	wake func()      // schedules next
+	busy atomic.Bool // waiting is not empty
 
 	mu      sync.Mutex
 	waiting map[slots.Tenant][]func()
@@ -22,7 +24,17 @@ func (q *bulkQueue) add(owner slots.Tenant, proceed func()) {
 		q.waiting = map[slots.Tenant][]func(){}
 	}
 	q.waiting[owner] = append(q.waiting[owner], proceed)
+	q.busy.Store(true)
 	q.wake()
+}
+
+func (q *bulkQueue) has(owner slots.Tenant) bool {
+	if !q.busy.Load() {
+		return false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.waiting[owner] != nil
 }
 
 func (q *bulkQueue) next() {
@@ -36,6 +48,7 @@ func (q *bulkQueue) next() {
 			delete(q.waiting, owner)
 		}
 	}
+	q.busy.Store(len(q.waiting) > 0)
 	if len(q.waiting) > 0 {
 		q.wake()
 	}

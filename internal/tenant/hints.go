@@ -7,16 +7,25 @@ type KeyHints struct {
 	table atomic.Pointer[[256]atomic.Uint64]
 }
 
-// Any reports whether a key has ever been added. Has needs that.
-func (h *KeyHints) Any() bool { return h.table.Load() != nil }
-
 // Add remembers a key.
 func (h *KeyHints) Add(hash uint64) {
-	if !h.Any() {
+	if h.table.Load() == nil {
 		h.table.CompareAndSwap(nil, new([256]atomic.Uint64))
 	}
 	h.table.Load()[uint8(hash)].Store(hash)
 }
 
 // Has reports whether a key is remembered.
-func (h *KeyHints) Has(hash uint64) bool { return h.table.Load()[uint8(hash)].Load() == hash }
+func (h *KeyHints) Has(hash uint64) bool {
+	table := h.table.Load()
+	return table != nil && table[uint8(hash)].Load() == hash
+}
+
+// Clear forgets all keys.
+func (h *KeyHints) Clear() {
+	if table := h.table.Load(); table != nil {
+		for i := range table {
+			table[i].Store(0)
+		}
+	}
+}

@@ -110,7 +110,8 @@ func TestTurnsRotateATenantsConnections(t *testing.T) {
 	for range 5 {
 		require.True(t, turns.Waiting())
 		require.Greater(t, turns.Deadline(b, now), now)
-		turns.BeginRound(now, serve)
+		turns.BeginRound(now)
+		turns.ResumeWaiting(serve)
 	}
 	require.Equal(t, []int{0, 0, 1, 2, 0, 1}, order)
 	require.Equal(t, 24*time.Millisecond, time.Duration(now))

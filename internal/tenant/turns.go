@@ -1,6 +1,7 @@
 package tenant
 
 import (
+	"maps"
 	"math"
 	"time"
 )
@@ -24,16 +25,20 @@ type turn[C any] struct {
 	waiting []C
 }
 
-// BeginRound resumes the waiting connections in the order of their arrival, as far as each tenant's new turn lasts.
-func (ts *Turns[C]) BeginRound(now int64, resume func(C)) {
+// BeginRound gives a new turn to each tenant without waiting connections.
+func (ts *Turns[C]) BeginRound(now int64) {
 	ts.countFrom = now + shortRound
+	if len(ts.byTenant) > 0 {
+		maps.DeleteFunc(ts.byTenant, func(_ *Tenant, t *turn[C]) bool { return len(t.waiting) == 0 })
+	}
+}
+
+// ResumeWaiting gives the other tenants their new turn, with their connections in the order of arrival.
+func (ts *Turns[C]) ResumeWaiting(resume func(C)) {
 	if len(ts.byTenant) == 0 {
 		return
 	}
-	for owner, t := range ts.byTenant {
-		if len(t.waiting) == 0 {
-			delete(ts.byTenant, owner)
-		}
+	for _, t := range ts.byTenant {
 		t.spent = 0
 		for len(t.waiting) > 0 && t.spent < turnLength {
 			next := t.waiting[0]

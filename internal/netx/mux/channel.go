@@ -95,6 +95,8 @@ func (c *Channel) Write(b []byte) (int, error) {
 	limit := largeBacklog
 	if len(b) <= smallWrite {
 		limit = smallBacklog
+	} else if len(b) <= mediumWrite {
+		limit = mediumBacklog
 	}
 	switch {
 	case n == 0 || c.queued:

@@ -23,13 +23,15 @@ const (
 
 const headerSize = 8
 
-// Limits of the bytes that the connection has not taken. Small writes have a higher one, so that they do not queue
+// Limits of the bytes that the connection has not taken. Smaller writes have higher ones, so that they do not queue
 // behind channels with large values. Only a peer that sends without reading can reach maxBacklog.
 const (
-	smallWrite   = 8 << 10
-	largeBacklog = 256 << 10
-	smallBacklog = 2 << 20
-	maxBacklog   = 16 << 20
+	smallWrite    = 8 << 10
+	mediumWrite   = 128 << 10
+	mediumBacklog = 1 << 20
+	largeBacklog  = 256 << 10
+	smallBacklog  = 2 << 20
+	maxBacklog    = 16 << 20
 )
 
 // wakeAtOnce is how many channels may try to write again after one Flush.

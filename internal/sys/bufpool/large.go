@@ -56,6 +56,14 @@ func Retained(buf, rest []byte) int {
 	return cap(buf) - cap(rest)
 }
 
+// ResidentSpare returns how much of the unused capacity of a slice from Get probably takes memory.
+func ResidentSpare(b []byte) int {
+	if cap(b) >= largeSize {
+		return 0
+	}
+	return cap(b) - len(b)
+}
+
 // allocate returns an empty slice with a capacity of at least n. make may clear the whole capacity,
 // which makes it resident, and strings.Builder does not.
 func allocate(n int) []byte {

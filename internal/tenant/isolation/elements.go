@@ -25,16 +25,20 @@ func NoteLargeElement(x *command.Ctx, t *tenant.Tenant) {
 
 // UsesLargeElement reports whether the bound command may meet such an element. The slots of its keys are locked.
 func UsesLargeElement(x *command.Ctx, t *tenant.Tenant) bool {
-	if x.Spec.Cats&collections == 0 {
-		return false
-	}
+	return x.Spec.Cats&collections != 0 && findsLargeElement(x, t)
+}
+
+func findsLargeElement(x *command.Ctx, t *tenant.Tenant) bool {
+	readsAll := x.Spec.Arity == 2 && x.Spec.Cost != nil // such as HGETALL
 	for i := range x.Keys {
-		if !t.LargeElements.Has(x.Keys[i].Hash) {
+		if !readsAll && !t.LargeElements.Has(x.Keys[i].Hash) {
 			continue
 		}
 		x.BindParts()
 		if storedSize(&x.Keys[i]) >= LargeElement {
-			NoteLargeElement(x, t) // it may be moved
+			if !readsAll {
+				NoteLargeElement(x, t) // it may be moved
+			}
 			return true
 		}
 	}

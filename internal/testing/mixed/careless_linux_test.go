@@ -110,7 +110,9 @@ func (c *careless) next() act {
 // run performs acts until ctx ends, and returns their number. Any error or disconnection is fine.
 func (c *careless) run(ctx context.Context) (acts int) {
 	for ; ctx.Err() == nil; acts++ {
+		encoding.Lock()
 		a := c.next()
+		encoding.Unlock()
 		var connections sync.WaitGroup
 		for range a.copies {
 			connections.Go(func() { a.perform(ctx) })
@@ -118,6 +120,19 @@ func (c *careless) run(ctx context.Context) (acts int) {
 		connections.Wait()
 	}
 	return acts
+}
+
+// encoding lets one careless connection compute at a time. The neighbor's goroutines would otherwise queue behind dozens
+// of them, and measure this process instead of the nodes.
+var encoding sync.Mutex
+
+// unlocked releases encoding during each write.
+type unlocked struct{ io.Writer }
+
+func (u unlocked) Write(b []byte) (int, error) {
+	encoding.Unlock()
+	defer encoding.Lock()
+	return u.Writer.Write(b)
 }
 
 func (a *act) perform(ctx context.Context) {
@@ -134,7 +149,8 @@ func (a *act) perform(ctx context.Context) {
 			cancel()
 		}()
 	}
-	w, sent := bufio.NewWriterSize(nc, 64<<10), 0
+	encoding.Lock()
+	w, sent := bufio.NewWriterSize(unlocked{nc}, 64<<10), 0
 	send := func(commands [][]string, pass string) {
 		for _, command := range commands {
 			_, err = w.WriteString("*" + strconv.Itoa(len(command)) + "\r\n")
@@ -157,7 +173,9 @@ func (a *act) perform(ctx context.Context) {
 	if !a.deaf {
 		_, _ = w.Write(testserver.AppendCommand(nil, "QUIT"))
 	}
-	if w.Flush() == nil && (!a.deaf || a.times > 1000 || sent > 1<<20) {
+	err = w.Flush()
+	encoding.Unlock()
+	if err == nil && (!a.deaf || a.times > 1000 || sent > 1<<20) {
 		<-ctx.Done()
 	}
 }
