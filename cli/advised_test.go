@@ -206,7 +206,7 @@ func TestEveryAdvisedCommandHasACase(t *testing.T) {
 	covered := []string{
 		// These change nothing.
 		"check", "autopilot status", "INFO persistence", "INFO replication", "CLUSTER NODES", "CLUSTER SHARED STATUS",
-		"INFO archive", "call CONFIG GET archive-",
+		"INFO archive", "call CONFIG GET archive-", "SLOWLOG GET", "INFO tenants", "CLUSTER TENANT GETFUNCTIONS NAME",
 		// server/tenant_lifecycle_test.go runs these.
 		"CONFIG SET requirepass PASSWORD", "CLUSTER TENANT SET maxmemory BYTES", "CLUSTER TENANT ADD NAME ADOPT",
 		// server/lost_slots_test.go runs this.

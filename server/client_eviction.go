@@ -41,7 +41,7 @@ func sizeClassOf(n int64) int32 {
 func (l *clientLimit) rank(g *weight, evictable bool) {
 	class := int32(0)
 	if evictable {
-		class = sizeClassOf(max(g.bytes.Load(), g.charged.Load()))
+		class = sizeClassOf(max(g.bytes.Load(), g.reclaimable.Load()))
 	}
 	if class == g.class.Load() {
 		return
@@ -97,7 +97,7 @@ func (l *clientLimit) evictLocked(g *weight) {
 	l.closing[g] = struct{}{}
 	l.leaving.Add(n)
 	l.evicted.Add(1)
-	g.client.requestEviction()
+	g.client.owner.post(message{kind: messageEvict, c: g.client})
 }
 
 // enforce applies maxmemory-clients. total returns the memory of all connections.
@@ -130,14 +130,6 @@ func (l *clientLimit) enforce(limit int64, total func() int64) {
 	}
 }
 
-// reclaimable returns the working memory that closing the connection frees.
-func (g *weight) reclaimable() int64 {
-	if g.running.Load() {
-		return 0
-	}
-	return g.charged.Load()
-}
-
 // divide evicts connections until the working memory of the tenants fits into a pool.
 func (l *clientLimit) divide(pool int64, tenants []*tenant.Tenant) {
 	l.mu.Lock()
@@ -150,12 +142,12 @@ func (l *clientLimit) divide(pool int64, tenants []*tenant.Tenant) {
 		}
 	}
 	for g := range l.closing {
-		n := min(g.reclaimable(), used[g.tenant.Load()])
+		n := min(g.reclaimable.Load(), used[g.tenant.Load()])
 		used[g.tenant.Load()] -= n
 		excess -= n
 	}
 	for g := range l.largestFirstLocked {
-		evictable[g.tenant.Load()] += g.reclaimable()
+		evictable[g.tenant.Load()] += g.reclaimable.Load()
 	}
 	share := tenant.Share(pool, slices.Collect(maps.Values(used)))
 	for g := range l.largestFirstLocked {
@@ -163,7 +155,7 @@ func (l *clientLimit) divide(pool int64, tenants []*tenant.Tenant) {
 			return
 		}
 		// If a script or transaction has the memory, closing the tenant's small connections would not help.
-		if owner, n := g.tenant.Load(), g.reclaimable(); n > 0 && used[owner] > share && evictable[owner] > tenant.SmallWork {
+		if owner, n := g.tenant.Load(), g.reclaimable.Load(); n > 0 && used[owner] > share && evictable[owner] > tenant.SmallWork {
 			used[owner] -= n
 			evictable[owner] -= n
 			excess -= n

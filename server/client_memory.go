@@ -25,19 +25,18 @@ type clientAccounting struct {
 // weight is what a connection counts for in its accounting.
 type weight struct {
 	accounting *clientAccounting
-	bytes      atomic.Int64 // its owner writes
-	class      atomic.Int32 // size class it is in, 0 none; changed under clientLimit.mu
+	bytes      atomic.Int64  // its owner writes
+	class      atomic.Int32  // size class it is in, 0 none; changed under clientLimit.mu
+	overflow   atomic.Uint32 // the outlimit.Limit for which output was dropped; anybody sets it, once
 	// leaving is what it weighed when it was evicted; 0: it was not. It is set
 	// under clientLimit.mu.
-	leaving  atomic.Int64
-	overflow atomic.Uint32 // the outlimit.Limit for which output was dropped; anybody sets it, once
+	leaving atomic.Int64
 
-	client   interface{ requestEviction() }
-	tenant   atomic.Pointer[tenant.Tenant] // its owner writes
-	ofTenant int64                         // the part of bytes that is in accounting.ofTenants
-	charge   tenant.Charge
-	running  atomic.Bool  // its memory is that of a running command, which closing it would not free
-	charged  atomic.Int64 // charge.Bytes, for other goroutines
+	client      *conn                         // set before it first enters a class
+	tenant      atomic.Pointer[tenant.Tenant] // its owner writes
+	ofTenant    int64                         // the part of bytes that is in accounting.ofTenants
+	charge      tenant.Charge
+	reclaimable atomic.Int64 // the part of charge that closing the connection frees
 }
 
 const leastClientsMax = 128 << 10 // with less nobody could talk to the node
@@ -137,11 +136,14 @@ func (w *worker) weigh(c *conn) {
 		return
 	}
 	evictable := charge > 0 || limit > 0 && !c.closing && !c.sparedEviction()
-	c.weight.running.Store(c.frozen != nil && c.unread()+len(c.later)+c.proxy.usage().Output <= tenant.SmallWork)
+	if c.frozen != nil && c.unread()+len(c.later)+c.proxy.usage().Output <= tenant.SmallWork {
+		c.weight.reclaimable.Store(0) // its command is running
+	} else {
+		c.weight.reclaimable.Store(charge)
+	}
 	if c.weight.client == nil {
 		c.weight.client = c
 	}
-	c.weight.charged.Store(charge)
 	limits.rank(&c.weight, evictable)
 	c.weight.charge.Set(owner, charge)
 	if limit > 0 {
@@ -177,9 +179,6 @@ func (cs *clientSet) unweigh(g *weight) {
 	g.charge.Release()
 	cs.limit.forget(g)
 }
-
-// requestEviction has the connection's owner call evictClient. Any goroutine may call it.
-func (c *conn) requestEviction() { c.owner.post(message{kind: messageEvict, c: c}) }
 
 // evictClient closes a connection for its size; its owner calls it.
 func (w *worker) evictClient(c *conn) {

@@ -75,16 +75,16 @@ type conn struct {
 	later  []byte       // pushes that wait for the reply of an offloaded command
 	weight weight       // its share of the client memory accounting
 
-	parked     parking
-	waiter     keyspace.Waiter          // registered while it waits for a slot lock
-	block      atomic.Pointer[blocking] // set while it is in a blocking command
-	closing    bool                     // no more commands; the transport closes it
-	ended      bool                     // the client has closed its side, but may still read
-	closed     bool
-	readPaused bool
-	killed     atomic.Bool // set by CLIENT KILL
-	softSince  int64       // when out first exceeded the soft limit, in ns; 0 while it is within the limit
+	parked    parking
+	closing   bool // no more commands; the transport closes it
+	ended     bool // the client has closed its side, but may still read
+	closed    bool
+	killed    atomic.Bool              // set by CLIENT KILL
+	waiter    keyspace.Waiter          // registered while it waits for a slot lock
+	block     atomic.Pointer[blocking] // set while it is in a blocking command
+	softSince int64                    // when out first exceeded the soft limit, in ns; 0 while it is within the limit
 
+	readPaused    bool
 	outputDropped bool        // replies were discarded, so no later one may be sent
 	losses        uint32      // commit.Tracker.Losses() when its last commands began
 	commitTimer   atomic.Bool // see watchCommit

@@ -95,7 +95,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 			return v
 		}
 	}
-	if spec == w.s.specs.exec && w.isHugeExec(c) && w.mustPrepareLong(&c.scope, spec) {
+	if spec == w.s.specs.exec && c.hasHugeTransaction(w.cx.Now) && w.mustPrepareLong(&c.scope, spec) {
 		return w.placeLong(c, spec, args)
 	}
 	w.collectSlots(c, spec)

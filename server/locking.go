@@ -191,9 +191,9 @@ func (w *worker) mustPrepareLong(client *scope, spec *command.Spec) bool {
 	return !w.inGate && (w.l != nil || !client.replays && !w.x.Pinned() && spec.Lock == command.LockKeys && !spec.Blocks)
 }
 
-// isHugeExec reports whether even finding the slots of a tenant's transaction is long. A paused one waits on its loop.
-func (w *worker) isHugeExec(c *conn) bool {
-	return c.multiSz+c.watch.bytes >= tenant.SmallWork && c.scope.quota.Joined() && w.s.pause.Until.Load() <= w.cx.Now
+// hasHugeTransaction reports whether even finding the slots of a tenant's transaction is long. A paused one waits on its loop.
+func (c *conn) hasHugeTransaction(now int64) bool {
+	return c.multiSz+c.watch.bytes >= tenant.SmallWork && c.scope.quota.Joined() && c.s.pause.Until.Load() <= now
 }
 
 // isLong estimates whether the bound command would occupy an event loop for too long.

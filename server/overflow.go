@@ -85,7 +85,7 @@ func (w *worker) classOf(c *conn) outlimit.Class {
 // fits reports whether the client may get n bytes. If not, the caller drops them, and the client's owner closes it.
 func (c *conn) fits(n int, room outlimit.Room) bool {
 	if n > room.Bytes && c.weight.overflow.CompareAndSwap(0, room.Limit) {
-		c.requestEviction()
+		c.owner.post(message{kind: messageEvict, c: c})
 	}
 	return !c.overflowed()
 }

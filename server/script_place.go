@@ -67,7 +67,7 @@ func runsScript(spec *command.Spec) bool {
 func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdict {
 	if spec != w.s.specs.exec {
 		w.prefetchScripts(c, spec, args)
-	} else if w.l != nil && w.isHugeExec(c) {
+	} else if w.l != nil && c.hasHugeTransaction(w.cx.Now) {
 		return w.placeLong(c, spec, args)
 	}
 	t := &w.s.scripting

@@ -53,7 +53,8 @@ func (s *session) wakeAfter(d time.Duration) { time.AfterFunc(d, s.wake) }
 // spend counts n bytes of work, and lets other sessions run when the turn is over.
 func (s *session) spend(n int) {
 	s.turn += n
-	if s.turn < turnBytes && (s.turn < contendedTurnBytes || !s.g.bulk.has(s.tenant())) {
+	contended := s.turn >= contendedTurnBytes && s.tenant() != 0 && s.g.bulk.has(s.tenant())
+	if s.turn < turnBytes && !contended {
 		return
 	}
 	s.turn = 0

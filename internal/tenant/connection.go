@@ -13,10 +13,10 @@ const burst = int64(100 * time.Millisecond)
 type Connection struct {
 	tenant *Tenant
 	direct bool  // the client is connected to this node's proxy
+	unpaid int32 // see Wrote
 	due    int64 // when its next command may run
 	rate   int64 // the limit that due was computed with
 	busDue int64 // like due, for its messages on the cluster bus
-	unpaid int64 // see Wrote
 }
 
 // Join counts the connection for a tenant, instead of its current one. It changes nothing if maxclients forbids that.
@@ -30,7 +30,7 @@ func (c *Connection) Join(t *Tenant, direct bool) bool {
 		return false
 	}
 	c.Leave()
-	if *c = (Connection{tenant: t, direct: direct, unpaid: t.unpaid.Swap(0)}); direct {
+	if *c = (Connection{tenant: t, direct: direct, unpaid: int32(min(t.unpaid.Swap(0), SmallWork))}); direct {
 		t.Stats.Clients.Add(1)
 	}
 	t.Stats.Logins.Add(1)
@@ -45,7 +45,7 @@ func (c *Connection) Leave() {
 	if c.tenant.connections.Add(-1); c.direct {
 		c.tenant.Stats.Clients.Add(-1)
 	}
-	c.tenant.unpaid.Add(c.unpaid)
+	c.tenant.unpaid.Add(int64(c.unpaid))
 	*c = Connection{}
 }
 

@@ -56,14 +56,15 @@ func (w *writers) add(own *written, bytes int64, m NodeMemory) (heavy bool) {
 
 // Wrote counts bytes that the connection has added to the replication stream. AwaitsReplicas has the result.
 func (c *Connection) Wrote(bytes int, now int64) {
-	c.unpaid += int64(bytes)
-	if c.unpaid >= writeStep {
-		c.payWrites(now)
+	if sum := int64(c.unpaid) + int64(bytes); sum < writeStep {
+		c.unpaid = int32(sum)
+	} else {
+		c.payWrites(sum, now)
 	}
 }
 
-func (c *Connection) payWrites(now int64) {
-	t, bytes := c.tenant, c.unpaid
+func (c *Connection) payWrites(bytes, now int64) {
+	t := c.tenant
 	c.unpaid = 0
 	if t == nil {
 		return
