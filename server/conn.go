@@ -277,6 +277,10 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		w.w.Proto = c.Proto
 		slowed := owner.AwaitsReplicas(w.last)
 		if slowed && mayWrite(w.s.lookUp(args), c.multi) {
+			if c.proxy.pipe.clientLeft() { // as in a pause: it may have sent newer commands on another connection
+				c.closing = true
+				break
+			}
 			c.parked = parkThrottled
 			owner.Stats.Throttled.Add(1)
 			postAfter(tenant.WriteRetry, c.owner, message{kind: messageUnthrottle, c: c})

@@ -170,14 +170,13 @@ func (l *loop) round(n int) {
 	}
 	l.readMessages()
 	l.serveAll(l.events[:n])
-	if polled { // after the sockets, which a handOff would skip
-		l.turns.ResumeWaiting(func(c *conn) {
-			if !c.closed {
-				l.w.resume(c)
-				l.settle(c.tr.(*sock))
-			}
-		})
-	}
+	// This follows the sockets, which a handOff would skip.
+	l.turns.ResumeWaiting(func(c *conn) {
+		if !c.closed {
+			l.w.resume(c)
+			l.settle(c.tr.(*sock))
+		}
+	})
 	for _, passes := range [...]int{taskPasses, 1} { // messages and the barrier wake more tasks
 		l.tasks.Run(passes)
 		for l.mail {

@@ -166,3 +166,26 @@ func TestLargePausedWriteEndsWithItsClient(t *testing.T) {
 	admin.says("CLIENT UNPAUSE", "+OK")
 	tc.login(0, "app").talk("exists k", ":0")
 }
+
+func TestWritesWaitForALaggingReplica(t *testing.T) {
+	t.Parallel()
+	tc := startTenantCluster(t, 1, "--maxmemory", "32mb")
+	s := tc.nodes[0].s
+	owner := s.env.Tenants.Find(tc.add("app"))
+	lag := s.repl.Stream.NewRun()
+	defer lag.Close()
+	_, _ = lag.Write(make([]byte, 16<<20))
+	var heavy tenant.Connection
+	heavy.Join(owner, false)
+	heavy.Wrote(1<<30, s.sinceStart())
+
+	impatient, c := tc.login(0, "app"), tc.login(0, "app")
+	impatient.send("SET", "abandoned", "v")
+	poll.Until(t, func() bool { return owner.Stats.Throttled.Load() > 0 }, "the write waits")
+	impatient.nc.Close()
+	poll.Until(t, func() bool { return owner.Stats.Clients.Load() == 1 }, "the client is gone")
+	c.talk("multi;exists abandoned;exec;brpop jobs 0.001", "OK", "QUEUED", ":0", "")
+	c.send("SET", "k", "v")
+	lag.Close()
+	c.talk("exists k abandoned", "OK", ":1")
+}

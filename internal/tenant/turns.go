@@ -17,6 +17,7 @@ const (
 // connection. Times are those of Connection. The zero value is ready for use, and a nil Turns has no limits.
 type Turns[C any] struct {
 	countFrom int64
+	resumed   bool // in this round
 	byTenant  map[*Tenant]*turn[C]
 }
 
@@ -28,16 +29,19 @@ type turn[C any] struct {
 // BeginRound gives a new turn to each tenant without waiting connections.
 func (ts *Turns[C]) BeginRound(now int64) {
 	ts.countFrom = now + shortRound
+	ts.resumed = false
 	if len(ts.byTenant) > 0 {
 		maps.DeleteFunc(ts.byTenant, func(_ *Tenant, t *turn[C]) bool { return len(t.waiting) == 0 })
 	}
 }
 
-// ResumeWaiting gives the other tenants their new turn, with their connections in the order of arrival.
+// ResumeWaiting gives the other tenants their new turn, with their connections in the order of arrival. It does
+// so once in a round.
 func (ts *Turns[C]) ResumeWaiting(resume func(C)) {
-	if len(ts.byTenant) == 0 {
+	if len(ts.byTenant) == 0 || ts.resumed {
 		return
 	}
+	ts.resumed = true
 	for _, t := range ts.byTenant {
 		t.spent = 0
 		for len(t.waiting) > 0 && t.spent < turnLength {
