@@ -4,8 +4,6 @@ import (
 	"context"
 	"sync/atomic"
 	"time"
-
-	"clusternode/internal/sys/bufpool"
 )
 
 // forever is a wait without a timeout.
@@ -80,6 +78,9 @@ func (s *session) spend(n int) {
 // killed reports whether the node has closed the client, as after CLIENT KILL, at a limit, or at shutdown.
 func (s *session) killed() bool { return s.local.link.Err() != nil }
 
+// residentSpare is how much unused capacity of a query buffer counts as memory, because it may have been used before.
+const residentSpare = 32 << 20
+
 // report has the node apply its limits to the session.
 func (s *session) report() {
 	u := Usage{
@@ -92,9 +93,9 @@ func (s *session) report() {
 		u.InFlight = len(s.unparsed) + len(s.args)*ArgumentBytes
 	}
 	if cap(s.unparsed) > largeBuffer {
-		u.InFlight += bufpool.ResidentSpare(s.unparsed)
+		u.InFlight += min(cap(s.unparsed)-len(s.unparsed), residentSpare)
 	}
-	u.InFlight += s.tx.inFlight + s.tx.extra + s.parser.Arguments()*ArgumentBytes
+	u.InFlight += s.in.growth + s.tx.inFlight + s.tx.extra + s.parser.Arguments()*ArgumentBytes
 	s.active = false
 	s.login.Report(u)
 }

@@ -5,6 +5,7 @@ import (
 
 	"clusternode/internal/netx/sendq"
 	"clusternode/internal/sys/bufpool"
+	"clusternode/internal/sys/osproc"
 )
 
 // These have the same values as on the ordinary port.
@@ -17,10 +18,11 @@ const (
 
 // input is what the session knows of its client's input, beyond the commands that it is executing.
 type input struct {
-	ahead sendq.Queue // was read while a command waited
-	ended bool        // nothing follows ahead
-	cut   bool        // the proxy has ended the input, because it drains
-	size  readSize
+	ahead  sendq.Queue // was read while a command waited
+	ended  bool        // nothing follows ahead
+	cut    bool        // the proxy has ended the input, because it drains
+	size   readSize
+	growth int // bytes by which the query buffer is about to grow
 }
 
 // read waits for more input, and passes messages on meanwhile.
@@ -101,7 +103,13 @@ func (s *session) growInput() {
 	if size < hugeBuffer {
 		s.unparsed = bufpool.Reserve(s.unparsed, size-have)
 	} else {
-		s.offload(func() { s.unparsed = bufpool.Move(s.unparsed, size) })
+		s.in.growth = min(size-cap(s.unparsed), residentSpare)
+		s.report() // before the allocation, because many sessions may grow at once
+		s.in.growth = 0
+		s.offload(func() {
+			osproc.AwaitCollection() // the room may be that of an evicted client, whose memory is not free yet
+			s.unparsed = bufpool.Transfer(s.unparsed, size)
+		})
 	}
 }
 

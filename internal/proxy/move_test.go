@@ -92,10 +92,15 @@ func TestFullReplayLogDropsTheLargestTenant(t *testing.T) {
 			require.True(t, complete)
 			_, complete = log.read(noisy, &gained, []string{nodeID("b")})
 			require.False(t, complete)
-			require.LessOrEqual(t, log.bytes, maxRecorded)
+			size := func() int {
+				log.mu.Lock()
+				defer log.mu.Unlock()
+				return log.bytes
+			}
+			require.LessOrEqual(t, size(), maxRecorded)
 			time.Sleep(2 * replayWindow)
 			log.expire()
-			require.Zero(t, log.bytes)
+			require.Zero(t, size())
 		})
 	}
 }

@@ -33,7 +33,7 @@ type transaction struct {
 
 	multiQueue
 	watches  watches
-	inFlight int // bytes of the transaction that EXEC is sending
+	inFlight int // bytes of the transaction that EXEC is sending, or of a command that is being copied
 }
 
 // multiQueue is the state between MULTI and EXEC.

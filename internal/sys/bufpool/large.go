@@ -16,10 +16,15 @@ const (
 // memory of a large slice is returned to the system during the copy, so that its contents are
 // never resident twice.
 func Move(b []byte, size int) []byte {
-	to := Get(size)
 	if len(b) < largeSize {
-		return append(to, b...)
+		return append(Get(size), b...)
 	}
+	return Transfer(b, size)
+}
+
+// Transfer is Move that returns the memory of b whatever its length. It is for buffers of which many may grow at once.
+func Transfer(b []byte, size int) []byte {
+	to := Get(size)
 	for at := 0; at < len(b); at += discardStep {
 		piece := b[at:min(at+discardStep, len(b))]
 		to = append(to, piece...)
@@ -56,18 +61,10 @@ func Retained(buf, rest []byte) int {
 	return cap(buf) - cap(rest)
 }
 
-// ResidentSpare returns how much of the unused capacity of a slice from Get probably takes memory.
-func ResidentSpare(b []byte) int {
-	if cap(b) >= largeSize {
-		return 0
-	}
-	return cap(b) - len(b)
-}
-
 // allocate returns an empty slice with a capacity of at least n. make may clear the whole capacity,
 // which makes it resident, and strings.Builder does not.
 func allocate(n int) []byte {
-	if n < largeSize {
+	if n <= maxDoubled {
 		return make([]byte, 0, n)
 	}
 	var b strings.Builder
