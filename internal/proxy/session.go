@@ -27,7 +27,7 @@ type session struct {
 	ctx       context.Context // ends with the session, or when the node closes the client during offload
 	cancel    context.CancelFunc
 	now       time.Time // when it was last resumed
-	turn      int       // bytes of work since then
+	turn      int       // bytes of work in its current turn; see spend
 	alarm     alarm
 	viewWatch viewWatch
 
