@@ -263,6 +263,18 @@ func (t *pubsubState) tallyFrame(l *link, body []byte) error {
 	return nil
 }
 
+// HasShutDown reports whether a member has announced the end of its process, and has not connected since. Unlike a
+// crash, that is certain before the member is marked as failed.
+func (n *Node) HasShutDown(id string) bool {
+	p := n.d.pubsub.peer(id)
+	if p == nil {
+		return false
+	}
+	p.received.mu.Lock()
+	defer p.received.mu.Unlock()
+	return p.received.final != nil
+}
+
 // finalTallyWait is how long a shutdown waits for the final tallies to be written.
 const finalTallyWait = 50 * time.Millisecond
 

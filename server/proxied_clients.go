@@ -97,19 +97,20 @@ func (s *Server) killProxyClients(x *command.Ctx, kill command.ClientKill) {
 	}
 }
 
-// handleNumPat is PUBSUB NUMPAT. A proxy must count a pattern once, however many nodes have it. It gets digests, because
-// no command reveals the patterns of other clients.
-func (h *hub) handleNumPat(x *command.Ctx) {
-	in := h.Of(x.C.Tenant())
-	if connOf(x).ProxyClientID() == 0 || x.C.Has(command.ClientInExec) || x.C.Tenant().Pinned() {
-		x.W.Int(int64(in.Topics(pubsub.Pattern)))
-		return
-	}
+// writePatternDigests is PUBSUB NUMPAT for a proxy, which must count a pattern once, however many nodes have it. It gets
+// digests, because no command reveals the patterns of other clients.
+func writePatternDigests(w *resp.Writer, in *namespace) {
 	var patterns []string
 	in.Each(pubsub.Pattern, func(name string, _ int) { patterns = append(patterns, name) })
-	x.W.Array(len(patterns))
+	w.Array(len(patterns))
 	for _, name := range patterns {
 		digest := sha256.Sum256([]byte(name))
-		x.W.Bulk(digest[:16])
+		w.Bulk(digest[:16])
 	}
+}
+
+// combinesPatterns reports whether a proxy's PUBSUB NUMPAT goes to all nodes. For a pinned tenant, the proxy asks only the
+// owner, unless it marks the command as a repetition.
+func combinesPatterns(c *command.Client) bool {
+	return !c.Has(command.ClientInExec) && (!c.Tenant().Pinned() || c.Has(command.ClientMirrors))
 }

@@ -56,7 +56,7 @@ func (w *worker) moveSubscriptions(c *conn, args [][]byte) {
 	}
 	h := w.s.hub
 	c.proxy.pipe.mover.Execute(&proxy.Subscriber{
-		Log: &h.replays, Fence: &h.fence, Table: w.s.table.Load(), Tenant: c.scope.space(), Member: h.join(c),
+		Log: &h.replays, Clock: &h.moves, Fence: &h.fence, Table: w.s.table.Load(), Tenant: c.scope.space(), Member: h.join(c),
 		CatchUp: func() { w.catchUp(c) },
 		Confirm: func(name string) { confirm(&w.w, "subscribe", []byte(name), 0) },
 		Send: func(kind pubsub.Kind, name string, channel, text []byte) {

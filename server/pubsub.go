@@ -33,6 +33,7 @@ type hub struct {
 	*pubsub.Namespaces[*conn, *deliveryQueue]
 	interest interest
 	replays  proxy.ReplayLog
+	moves    proxy.MoveClock
 	fence    proxy.BusFence
 	backlog  atomic.Int64 // bytes in all delivery queues
 	crowded  atomic.Int64 // publishers in held

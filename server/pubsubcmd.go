@@ -18,11 +18,11 @@ func (s *Server) pubsubHandlers() map[string]command.Handler {
 		"sunsubscribe":         unsubscriber(pubsub.Shard, "sunsubscribe"),
 		"publish":              s.handlePublish,
 		"spublish":             s.handlePublish,
-		"pubsub|channels":      s.topicLister(pubsub.Channel),
-		"pubsub|shardchannels": s.topicLister(pubsub.Shard),
-		"pubsub|numsub":        s.topicCounter(pubsub.Channel),
-		"pubsub|shardnumsub":   s.topicCounter(pubsub.Shard),
-		"pubsub|numpat":        func(x *command.Ctx) { s.hub.handleNumPat(x) },
+		"pubsub|channels":      s.topicQuery(pubsub.Channel, listTopics),
+		"pubsub|shardchannels": s.topicQuery(pubsub.Shard, listTopics),
+		"pubsub|numsub":        s.topicQuery(pubsub.Channel, countSubscribers),
+		"pubsub|shardnumsub":   s.topicQuery(pubsub.Shard, countSubscribers),
+		"pubsub|numpat":        s.topicQuery(pubsub.Pattern, countTopics),
 	}
 }
 
@@ -145,6 +145,9 @@ const manySubscriptions = 1 << 19
 
 // leaveHub is dropSubscriptions for a connection that closes.
 func (c *conn) leaveHub() {
+	if c.proxy.pipe != nil {
+		defer c.proxy.pipe.mover.EndArrival()
+	}
 	if c.subs != nil && c.subs.Memory() > manySubscriptions {
 		// Messages may still find it, and are dropped.
 		m := c.subs
@@ -200,27 +203,41 @@ func (s *Server) handlePublish(x *command.Ctx) {
 	x.W.Int(int64(n))
 }
 
-// topicLister makes the handler of PUBSUB CHANNELS or SHARDCHANNELS.
-func (s *Server) topicLister(k pubsub.Kind) command.Handler {
+// topicQuery makes the handler of a PUBSUB subcommand. It also tells a proxy whether the subscriptions have moved lately.
+func (s *Server) topicQuery(k pubsub.Kind, reply func(*command.Ctx, *namespace, pubsub.Kind)) command.Handler {
 	return func(x *command.Ctx) {
-		if len(x.Args) > 3 {
-			x.W.Error(resp.SubcommandSyntax(x.Args[1], "pubsub"))
-			return
+		c, in := connOf(x), s.hub.Of(x.C.Tenant())
+		if k == pubsub.Pattern && c.ProxyClientID() != 0 && combinesPatterns(x.C) {
+			writePatternDigests(x.W, in)
+		} else {
+			reply(x, in, k)
 		}
-		x.W.Strings(s.hub.Of(x.C.Tenant()).Names(k, x.Args[2:]...))
+		if pipe := c.proxy.pipe; pipe != nil {
+			pipe.mover.NoteQuery(&s.hub.replays, &s.hub.moves, x.C.Tenant(), k)
+		}
 	}
 }
 
-// topicCounter makes the handler of PUBSUB NUMSUB or SHARDNUMSUB.
-func (s *Server) topicCounter(k pubsub.Kind) command.Handler {
-	return func(x *command.Ctx) {
-		x.W.Array(2 * (len(x.Args) - 2))
-		for _, name := range x.Args[2:] {
-			x.W.Bulk(name)
-			x.W.Int(int64(s.hub.Of(x.C.Tenant()).Subscribers(k, name)))
-		}
+// listTopics is PUBSUB CHANNELS and SHARDCHANNELS.
+func listTopics(x *command.Ctx, in *namespace, k pubsub.Kind) {
+	if len(x.Args) > 3 {
+		x.W.Error(resp.SubcommandSyntax(x.Args[1], "pubsub"))
+		return
+	}
+	x.W.Strings(in.Names(k, x.Args[2:]...))
+}
+
+// countSubscribers is PUBSUB NUMSUB and SHARDNUMSUB.
+func countSubscribers(x *command.Ctx, in *namespace, k pubsub.Kind) {
+	x.W.Array(2 * (len(x.Args) - 2))
+	for _, name := range x.Args[2:] {
+		x.W.Bulk(name)
+		x.W.Int(int64(in.Subscribers(k, name)))
 	}
 }
+
+// countTopics is PUBSUB NUMPAT.
+func countTopics(x *command.Ctx, in *namespace, k pubsub.Kind) { x.W.Int(int64(in.Topics(k))) }
 
 // topicCosts implements command.Topics.
 type topicCosts struct{ h *namespace }

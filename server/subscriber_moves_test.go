@@ -72,6 +72,31 @@ func (m *numberedMessages) receive(c *testserver.Conn, ordered bool, repeated st
 	}
 }
 
+// subscriberCount repeats a PUBSUB command, and expects the same reply each time.
+type subscriberCount struct {
+	name, query, want string
+	replies           atomic.Int64
+	wrong             atomic.Pointer[string]
+}
+
+func (n *subscriberCount) repeat(c *testserver.Conn) {
+	for pace := time.Tick(2 * time.Millisecond); n.wrong.Load() == nil; <-pace {
+		v, err := c.Do(strings.Fields(n.query)...)
+		if err != nil || v.String() != n.want {
+			n.wrong.Store(new(fmt.Sprint(v, err)))
+		}
+		n.replies.Add(1)
+	}
+}
+
+func (n *subscriberCount) awaitMore(t *testing.T, step string) {
+	want := n.replies.Load() + 2
+	poll.Until(t, func() bool { return n.replies.Load() >= want || n.wrong.Load() != nil }, step+": "+n.query)
+	if wrong := n.wrong.Load(); wrong != nil {
+		t.Fatalf("after %s: %s;%s replied %s instead of %s", step, n.name, n.query, *wrong, n.want)
+	}
+}
+
 func TestSubscribersFollowTheirSlots(t *testing.T) {
 	slow(t)
 	t.Parallel()
@@ -83,7 +108,7 @@ func TestSubscribersFollowTheirSlots(t *testing.T) {
 			tag = fmt.Sprintf("{%d}", i)
 		}
 		number := strconv.Itoa(int(slot))
-		tc.add("pinned", "SLOT", number)
+		ofTenant := strconv.Itoa(int(tc.add("pinned").Slot()))
 		tc.add("sharded", "SHARDED")
 		for _, name := range []string{"pinned", "sharded"} {
 			tc.change("SET", name, "notify-keyspace-events", "E$")
@@ -103,6 +128,7 @@ func TestSubscribersFollowTheirSlots(t *testing.T) {
 			return c
 		}
 		var all []*numberedMessages
+		var counts []*subscriberCount
 		for i, password := range []string{"pinned-password", "sharded-password", adminPassword, adminPassword} {
 			db := strconv.Itoa(i % 2)
 			login := "AUTH " + password + ";SELECT " + db
@@ -118,6 +144,17 @@ func TestSubscribersFollowTheirSlots(t *testing.T) {
 				running.Go(func() { m.publish(publisher, publish) })
 				all = append(all, m)
 			}
+			counts = append(counts,
+				&subscriberCount{name: login, query: "PUBSUB NUMSUB c" + db, want: `*[$"c` + db + `" :1]`},
+				&subscriberCount{name: login, query: "PUBSUB SHARDNUMSUB " + tag + db, want: `*[$"` + tag + db + `" :1]`})
+		}
+		counts = append(counts,
+			&subscriberCount{name: "AUTH pinned-password", query: "PUBSUB CHANNELS", want: `*[$"c0"]`},
+			&subscriberCount{name: "AUTH pinned-password", query: "PUBSUB NUMPAT", want: ":2"},
+			&subscriberCount{name: "AUTH " + adminPassword, query: "PUBSUB NUMPAT", want: ":4"})
+		for _, n := range counts {
+			c := connect(n.name)
+			running.Go(func() { n.repeat(c) })
 		}
 		id := func(node int) string { return tc.nodes[node].s.bus.node.View().MyID() }
 		awaitOwner := func(node int, step string) {
@@ -128,10 +165,13 @@ func TestSubscribersFollowTheirSlots(t *testing.T) {
 			for _, m := range all {
 				m.awaitMore(t, step)
 			}
+			for _, n := range counts {
+				n.awaitMore(t, step)
+			}
 		}
 		migrate := func(from, to int) {
 			poll.Equal(t, "+OK", func() string {
-				return tc.do(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", number, number, "NODE", id(to))
+				return tc.do(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", ofTenant, ofTenant, number, number, "NODE", id(to))
 			})
 			awaitOwner(to, fmt.Sprint("the migration to node ", to))
 		}

@@ -65,6 +65,8 @@ func (h proxyHost) Redirect(node string, tenant slots.Tenant, tracker, target in
 	h.s.bus.redirect(node, tenant, tracker, target, keys)
 }
 
+func (h proxyHost) HasShutDown(node string) bool { return h.s.bus.node.HasShutDown(node) }
+
 func (h proxyHost) Limits() proxy.Limits {
 	return proxy.Limits{Parser: h.s.lim.authenticated.Load(), NodeTimeout: time.Duration(h.timeout.Load()) * time.Millisecond}
 }

@@ -106,8 +106,6 @@ func (s *session) executeSpecial(c call, k kind) error {
 		return s.forward(request{raw: c.raw, target: toLocal})
 	case k == nodeLocal || k == onPrimary || pinned && (k == scan || k == everyShard):
 		return s.forward(request{raw: c.raw, slot: s.defaultSlot(), writes: c.spec.Is(command.Write)})
-	case k == everyNode && c.spec.Is(command.PubSub) && s.inPinnedTenant():
-		return s.forward(request{raw: c.raw, slot: s.defaultSlot()})
 	case k == scan:
 		if slot, ok := command.ProxyScanSlot(c.args[1]); ok {
 			return s.forward(request{raw: c.raw, slot: slot})

@@ -6,51 +6,55 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/command"
 )
 
 // Any member can have clients, even a replica, so the commands about clients and their subscriptions go to all members.
 
+// question is a command for several members.
+type question struct {
+	raw              []byte
+	aboutSubscribers bool // it is PUBSUB, so a mark follows it
+}
+
 // answer is the reply of one member.
 type answer struct {
-	from  *backend
-	reply []byte
+	from    *backend
+	reply   []byte
+	age     moveAge // from that mark
+	refusal string
+	refused bool
 }
 
 // onAllMembers makes one attempt at a command of the kind everyNode. Each member must answer or be known to be down.
 func (s *session) onAllMembers(c call) error {
-	backends, err := s.connectMembers()
-	if err == nil {
-		err = s.combine(c, backends)
-	}
+	err := s.combine(c)
 	if err == nil {
 		s.retryUntil = time.Time{}
 	}
 	return err
 }
 
-// combine asks the backends and writes one reply, unless it returns an error.
-func (s *session) combine(c call, backends []*backend) error {
+// combine asks the members and writes one reply, unless it returns an error.
+func (s *session) combine(c call) error {
+	if c.spec.Is(command.PubSub) {
+		return s.querySubscribers(c)
+	}
+	backends, err := s.connectMembers()
+	if err != nil {
+		return err
+	}
 	switch c.spec.Name {
 	case "kill":
 		return s.killClients(c, backends)
 	case "unblock":
 		return s.unblockClient(c, backends)
 	}
-	answers, err := s.askMembers(backends, c.raw)
-	if err != nil || s.relayError(answers) {
-		return err
-	}
-	switch c.spec.Name {
-	case "list":
+	answers, err := s.askMembers(backends, question{raw: c.raw})
+	if err == nil && !s.relayError(answers) {
 		s.listClients(answers)
-	case "numpat":
-		return countPatterns(s.w, answers)
-	case "numsub", "shardnumsub":
-		sumSubscribers(s.w, c.args[2:], answers)
-	default:
-		listChannels(s.w, answers)
 	}
-	return nil
+	return err
 }
 
 // liveMembers lists the members that are not down, this node first. If a new node has the address of a former one,
@@ -76,6 +80,9 @@ func liveMembers(v *cluster.View, tls bool) []string {
 
 func (s *session) connectMembers() (backends []*backend, err error) {
 	for _, node := range liveMembers(s.routes.view, s.tls) {
+		if s.p.o.Host.HasShutDown(node) {
+			continue
+		}
 		b, err := s.connect(node)
 		if unusable, ok := errors.AsType[*unusableError](err); ok && !unusable.final {
 			return nil, noAnswer(node)
@@ -96,16 +103,16 @@ func needsUpgrade(b *backend, what string) error {
 }
 
 // askMembers returns the replies of all backends. If one is missing, the error is an unusableError.
-func (s *session) askMembers(backends []*backend, raw []byte) (answers []answer, missing error) {
+func (s *session) askMembers(backends []*backend, q question) (answers []answer, missing error) {
 	failures := make([]error, len(backends))
 	for i, b := range backends {
-		failures[i] = s.sendAlone(b, false, raw)
+		failures[i] = s.sendQuestion(b, q)
 	}
 	s.captured = 0
 	for i, b := range backends {
-		a, err, refused := answer{from: b}, failures[i], false
+		a, err := answer{}, failures[i]
 		if err == nil {
-			_, refused, err = s.receive(b, &a.reply)
+			a, err = s.receiveAnswer(b, q)
 		}
 		if err == nil {
 			err = s.resume(b)
@@ -116,12 +123,34 @@ func (s *session) askMembers(backends []*backend, raw []byte) (answers []answer,
 			}
 			s.drop(b)
 		}
-		if err != nil || refused {
+		switch {
+		case err == nil && !a.refused:
+			answers = append(answers, a)
+		case err == nil && q.aboutSubscribers && isRedirect(a.refusal):
+			// Release 0.4.0 answers for a pinned tenant only as its owner. Subscriptions do not move from or to that release.
+		default:
 			missing = noAnswer(b.node)
 		}
-		answers = append(answers, a)
 	}
 	return answers, missing
+}
+
+func (s *session) sendQuestion(b *backend, q question) error {
+	if err := s.sendAlone(b, false, q.raw); err != nil || !q.aboutSubscribers {
+		return err
+	}
+	return s.write(b, controlMark)
+}
+
+func (s *session) receiveAnswer(b *backend, q question) (a answer, err error) {
+	a.from = b
+	a.refusal, a.refused, err = s.receive(b, &a.reply)
+	if err != nil || !q.aboutSubscribers {
+		return a, err
+	}
+	m, err := s.untilMark(b)
+	a.age = moveAge(m.number)
+	return a, err
 }
 
 // relayError writes the first error reply, and reports whether there is one.

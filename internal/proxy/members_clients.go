@@ -59,7 +59,7 @@ func withoutLegacy(backends []*backend) (current []*backend, old *backend) {
 
 // askMembersOnce is askMembers for a command that must not be repeated.
 func (s *session) askMembersOnce(backends []*backend, raw []byte) ([]answer, error) {
-	answers, err := s.askMembers(backends, raw)
+	answers, err := s.askMembers(backends, question{raw: raw})
 	if _, unusable := errors.AsType[*unusableError](err); unusable {
 		err = &unusableError{"TRYAGAIN A node has not answered, so only some nodes may have executed the command", true}
 	}

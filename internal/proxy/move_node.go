@@ -109,6 +109,7 @@ func (m *moveRequest) ownedIn(t *slots.Table) (some, all bool) {
 // Subscriber is a backend's connection, as a step needs it.
 type Subscriber struct {
 	Log    *ReplayLog
+	Clock  *MoveClock
 	Fence  *BusFence
 	Table  *slots.Table
 	Tenant slots.Tenant
@@ -127,7 +128,8 @@ type Subscriber struct {
 
 // Mover is the state of a backend whose subscriptions move. Only the connection's owner uses it.
 type Mover struct {
-	result   moveResult
+	result   uint64                     // a moveResult or a moveAge, for the next mark
+	arrived  func()                     // ends the move to this node in the MoveClock; nil if there is none
 	round    uint64                     // of the fence in progress, or 0
 	replayed map[subscriptionKey]uint64 // the last sequence number that the subscription gets from a replay
 }
@@ -140,44 +142,69 @@ func (m *Mover) Replays(kind pubsub.Kind, name string, sequence uint64) bool {
 // TakeResult returns what the next mark must end with.
 func (m *Mover) TakeResult() string {
 	result := m.result
-	if result == moveFailed {
+	if result == 0 {
 		return ""
 	}
-	m.result = moveFailed
-	return " " + strconv.Itoa(int(result))
+	m.result = 0
+	return " " + strconv.FormatUint(result, 10)
+}
+
+// EndArrival ends a move to this node, if one is in progress. Call it when the connection closes.
+func (m *Mover) EndArrival() {
+	if m.arrived != nil {
+		m.arrived()
+		m.arrived = nil
+	}
 }
 
 // Execute runs a step.
 func (m *Mover) Execute(s *Subscriber, args [][]byte) {
-	m.result = moveFailed
-	r, ok := parseMove(args)
-	if !ok {
-		return
+	result := moveFailed
+	if r, ok := parseMove(args); ok {
+		result = m.step(s, string(args[2]), r)
 	}
-	switch string(args[2]) {
+	m.result = uint64(result)
+}
+
+func (m *Mover) step(s *Subscriber, name string, r *moveRequest) moveResult {
+	switch name {
 	case "list":
-		if len(r.keys) == 1 {
-			for _, name := range s.Member.Names(r.keys[0].kind) {
-				s.Confirm(name)
-			}
-			m.result = moveDone
-		}
+		return s.list(r)
 	case "expect":
-		m.result = m.expect(s, r)
+		return m.expect(s, r)
 	case "fence":
-		if m.round == 0 {
-			m.round = s.Fence.request()
-		}
-		m.result = s.Fence.result(m.round)
-		if m.result != moveLater {
-			m.round = 0
-			s.CatchUp()
-		}
+		return m.fence(s)
 	case "release":
-		m.result = s.release(r)
+		return s.release(r)
 	case "replay":
-		m.result = m.replay(s, r)
+		m.EndArrival()
+		return m.replay(s, r)
 	}
+	return moveFailed
+}
+
+// list confirms each subscription of one kind.
+func (s *Subscriber) list(r *moveRequest) moveResult {
+	if len(r.keys) != 1 {
+		return moveFailed
+	}
+	for _, name := range s.Member.Names(r.keys[0].kind) {
+		s.Confirm(name)
+	}
+	return moveDone
+}
+
+// fence delivers the messages that other nodes have published so far.
+func (m *Mover) fence(s *Subscriber) moveResult {
+	if m.round == 0 {
+		m.round = s.Fence.request()
+	}
+	result := s.Fence.result(m.round)
+	if result != moveLater {
+		m.round = 0
+		s.CatchUp()
+	}
+	return result
 }
 
 // expect precedes the subscriptions on the new owner. They get no recorded message until the replay.
@@ -196,6 +223,8 @@ func (m *Mover) expect(s *Subscriber, r *moveRequest) moveResult {
 	for _, key := range r.keys {
 		m.replayed[key] = math.MaxUint64
 	}
+	m.EndArrival()
+	m.arrived = s.Clock.arrive(kindsOf(s.Tenant, r.keys))
 	if h.promoted {
 		return movePromoted
 	}
@@ -208,6 +237,7 @@ func (s *Subscriber) release(r *moveRequest) moveResult {
 		return moveLater
 	}
 	s.CatchUp()
+	s.Clock.note(kindsOf(s.Tenant, r.keys), 0)
 	for _, key := range r.keys {
 		s.Member.Unsubscribe(key.kind, []byte(key.name))
 	}

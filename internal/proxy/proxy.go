@@ -22,6 +22,8 @@ import (
 type Host interface {
 	// Dial connects to another node's client port.
 	Dial(ctx context.Context, addr string, tls bool) (net.Conn, error)
+	// HasShutDown reports whether a member has stopped on purpose, and has not returned.
+	HasShutDown(node string) bool
 	// Limits returns the current values of the directives.
 	Limits() Limits
 	// Redirect sends an invalidation of the client tracker to the client target of a node. keys is a RESP3 array or null.

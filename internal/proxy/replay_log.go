@@ -167,6 +167,13 @@ func (l *ReplayLog) dropGains(drops func(*gain) bool) {
 // Recording reports whether Record must be called.
 func (l *ReplayLog) Recording() bool { return l.recording.Load() }
 
+// gained reports whether a slot has come so recently that its subscribers may still be on the former owner.
+func (l *ReplayLog) gained(slot slots.Slot) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.bySlot != nil && l.bySlot[slot] != nil
+}
+
 // Relocated reports whether the node is a replica in another shard than the one in which it last had slots. Its proxied
 // subscribers get the messages of this shard from the primary's log, and must not get them here too.
 func (l *ReplayLog) Relocated() bool { return l.relocated.Load() }

@@ -116,6 +116,8 @@ func (s *scene) Limits() Limits {
 	return Limits{Parser: &anonymousLimits, NodeTimeout: scriptedTimeout}
 }
 
+func (s *scene) HasShutDown(string) bool { return false }
+
 func (s *scene) Redirect(string, slots.Tenant, int64, int64, []byte) {}
 
 // Dial opens a link in memory.

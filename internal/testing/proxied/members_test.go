@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -157,4 +158,20 @@ func TestPubSubWithFailedNodes(t *testing.T) {
 	}, "the failure")
 	nodes[:3].all("CONFIG SET cluster-node-timeout 10000")
 	c.expect("PUBSUB NUMSUB news", `*[$"news" :0]`)
+}
+
+func TestMembersThatShutDownAreNotAwaited(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, 3)
+	nodes.all("CONFIG SET cluster-node-timeout 600000")
+	c := nodes[0].client(0)
+	nodes[2].client(0).expect("SUBSCRIBE news", "*[...")
+	c.expect("PUBSUB NUMSUB news", `*[$"news" :1]`)
+
+	require.NoError(t, nodes[2].Stop(time.Minute))
+	c.expect("PUBSUB NUMSUB news;CLIENT UNBLOCK 1", `*[$"news" :0]`, ":0")
+
+	require.NoError(t, nodes[2].Restart())
+	nodes[2].client(0).expect("SUBSCRIBE news", "*[...")
+	poll.Equal(t, `*[$"news" :1]`, func() string { return c.reply("PUBSUB NUMSUB news") })
 }
