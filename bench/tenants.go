@@ -26,7 +26,7 @@ func (c *config) tenants() error {
 	for _, part := range []struct {
 		name string
 		run  func(*tenantShard) error
-	}{{"requests", c.tenantRequests}, {"neighbor", c.tenantNeighbors}, {"idle", c.idleTenants}} {
+	}{{"requests", c.tenantRequests}, {"baseline", c.tenantBaseline}, {"neighbor", c.tenantNeighbors}, {"idle", c.idleTenants}} {
 		if !c.only.MatchString(part.name) {
 			continue
 		}
@@ -43,39 +43,6 @@ func (c *config) tenants() error {
 
 func (c *config) addTenantRow(name, unit string, value float64) {
 	c.report.add(Row{Section: "tenants", Case: name, Unit: unit, Values: map[string]float64{c.contenders[0].bin.Name: value}, Less: true, Single: true})
-}
-
-func (c *config) tenantRequests(s *tenantShard) error {
-	if err := s.add("app", "maxmemory", "1gb", "rate-limit", "100000000"); err != nil {
-		return err
-	}
-	tenant, pinned := s.plan("app"), s.plan(tenantAdmin)
-	pinned.Setup += "\nSELECT 1"
-	if err := errors.Join(fillTenant(tenant), fillTenant(pinned)); err != nil {
-		return err
-	}
-	for _, pipeline := range []int{1, 16} {
-		for _, args := range [][]string{{"GET", "KEY"}, {"SET", "KEY", strings.Repeat("x", 64)}} {
-			var cpu [2]time.Duration
-			var requests [2]int64
-			for pass := range 8 { // both use the same processes, so each turn has its own reading
-				for _, i := range balanced([]int{0, 1}, pass) {
-					plan := []load.Plan{tenant, pinned}[i]
-					plan.Conns, plan.Pipeline, plan.For, plan.Fill = c.conns, pipeline, 150*time.Millisecond, load.NewCommand(tenantKeys, false, args...)
-					before, errBefore := settledCPU(s.pids...)
-					result, errLoad := load.Run(plan)
-					after, errAfter := settledCPU(s.pids...)
-					if err := errors.Join(errBefore, errLoad, errAfter); err != nil {
-						return err
-					}
-					cpu[i], requests[i] = cpu[i]+after-before, requests[i]+result.Requests
-				}
-			}
-			ratio := float64(cpu[0]) / float64(requests[0]) / (float64(cpu[1]) / float64(requests[1]))
-			c.addTenantRow(fmt.Sprintf("CPU / pinned database: %s, pipeline %d", args[0], pipeline), "ratio", ratio)
-		}
-	}
-	return nil
 }
 
 func fillTenant(plan load.Plan) error {
