@@ -71,6 +71,7 @@
 //
 //	accept_linux.go  accepting; also tls_accept.go
 //	loop_linux.go    the event loop; gopath.go has the goroutines, detach_linux.go the move to them
+//	sock_linux.go    its reads and writes of one socket
 //	loop_phases_linux.go  its reads and writes of many sockets at once
 //	conn.go          the state of a connection, parsing, the query buffer limit, the idle timeout
 //	clients.go       registering and releasing connections
