@@ -104,13 +104,22 @@ func (s *session) growInput() {
 		s.unparsed = bufpool.Reserve(s.unparsed, size-have)
 	} else {
 		s.in.growth = min(size-cap(s.unparsed), residentSpare)
-		s.report() // before the allocation, because many sessions may grow at once
+		s.allocate(func() { s.unparsed = bufpool.Transfer(s.unparsed, size) })
 		s.in.growth = 0
-		s.offload(func() {
-			osproc.AwaitCollection() // the room may be that of an evicted client, whose memory is not free yet
-			s.unparsed = bufpool.Transfer(s.unparsed, size)
-		})
 	}
+}
+
+// allocate offloads a large allocation that the session's usage already includes. It reports that usage first, so that
+// other sessions are not admitted for the same room.
+func (s *session) allocate(f func()) {
+	s.report()
+	waits := s.env.Tenants.Find(s.tenant()).AwaitsCollection()
+	s.offload(func() {
+		if waits {
+			osproc.AwaitCollection()
+		}
+		f()
+	})
 }
 
 // keepInput replaces unparsed with its rest.

@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"clusternode/command"
-	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 	"clusternode/resp"
 )
@@ -57,12 +56,8 @@ func (s *session) queue(c call, k kind) error {
 	if len(c.raw) < hugeBuffer {
 		s.tx.add(c, k)
 	} else {
-		s.tx.inFlight = len(c.raw) // other sessions must not be admitted for the same room
-		s.report()
-		s.offload(func() {
-			osproc.AwaitCollection()
-			s.tx.add(c, k)
-		})
+		s.tx.inFlight = len(c.raw)
+		s.allocate(func() { s.tx.add(c, k) })
 		s.tx.inFlight = 0
 	}
 	return nil

@@ -17,6 +17,8 @@ const (
 	// QueueMargin is the room that a large transaction needs for each further command. Without it, the connection would
 	// be closed before a command is refused.
 	QueueMargin = 4 << 20
+	// modestWork is the working memory up to which a tenant is not delayed by the garbage of others.
+	modestWork = 8 << 20
 	// minReserve is the smallest result of NodeMemory.Reserve.
 	minReserve = 32 << 20
 	// reviewStep is the growth of the charges between two calls of Node.Review.
@@ -99,6 +101,11 @@ func Share(pool int64, demands []int64) int64 {
 
 // WorkingMemory returns the sum of the tenant's charges.
 func (t *Tenant) WorkingMemory() int64 { return t.working.Load() }
+
+// AwaitsCollection reports whether the tenant's next large allocation must wait for a running garbage collection. Its room
+// may be that of an evicted client, whose memory is not free yet. A tenant with little working memory does not wait,
+// because the garbage is probably another's. t may be nil.
+func (t *Tenant) AwaitsCollection() bool { return t != nil && t.WorkingMemory() > modestWork }
 
 // AddWorkingMemory charges bytes, or refunds them if they are negative. Most callers use a Charge.
 func (t *Tenant) AddWorkingMemory(bytes int64) {

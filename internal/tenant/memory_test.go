@@ -116,3 +116,12 @@ func TestTurnsRotateATenantsConnections(t *testing.T) {
 	require.Equal(t, []int{0, 0, 1, 2, 0, 1}, order)
 	require.Equal(t, 24*time.Millisecond, time.Duration(now))
 }
+
+func TestOnlyLargeTenantsAwaitACollection(t *testing.T) {
+	_, a, b := twoTenants()
+	a.AddWorkingMemory(100 * mib)
+	b.AddWorkingMemory(4 * mib)
+	require.True(t, a.AwaitsCollection())
+	require.False(t, b.AwaitsCollection())
+	require.False(t, (*Tenant)(nil).AwaitsCollection())
+}

@@ -10,6 +10,11 @@ func Drain(b []byte, use func(piece []byte)) {
 		use(b)
 		return
 	}
+	drainPieces(b, use)
+}
+
+// drainPieces is Drain that returns the memory of b whatever its length.
+func drainPieces(b []byte, use func(piece []byte)) {
 	for len(b) > 0 {
 		piece := b[:min(len(b), discardStep)]
 		use(piece)

@@ -25,11 +25,7 @@ func Move(b []byte, size int) []byte {
 // Transfer is Move that returns the memory of b whatever its length. It is for buffers of which many may grow at once.
 func Transfer(b []byte, size int) []byte {
 	to := Get(size)
-	for at := 0; at < len(b); at += discardStep {
-		piece := b[at:min(at+discardStep, len(b))]
-		to = append(to, piece...)
-		discard(piece)
-	}
+	drainPieces(b, func(piece []byte) { to = append(to, piece...) })
 	return to
 }
 
