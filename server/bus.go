@@ -37,7 +37,7 @@ func (s *Server) openBus() (err error) {
 			FS: s.fs, DialControl: s.net.dialControl, TLS: gossip.TLS{Server: s.net.tls.PeerConfig, Client: s.net.tls.ClientConfig},
 			Published: b.published, Lost: b.drop, Emptied: b.empty, Stuck: b.silent, Usage: s.clusterUsage,
 			Message:       func(sharded bool, channel, text []byte) { b.message(0, sharded, channel, text) },
-			TenantMessage: b.message, Direct: b.redirected, Missed: b.missed, Answer: s.scripting.answerPeer,
+			TenantMessage: b.message, Direct: b.redirected, Missed: b.missed, Answer: s.hub.answeringFences(s.scripting.answerPeer),
 			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
 	})
@@ -45,7 +45,7 @@ func (s *Server) openBus() (err error) {
 		return err
 	}
 	b.node = b.Node()
-	s.hub.fence.Round = func() bool { return awaitPublished(b.node) }
+	s.hub.fence.Round = func() bool { return s.hub.awaitPublished(b.node) }
 	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
 	s.repl.link.SetCluster(member.PrimaryCheck{Member: b.Member, Filled: s.filledSlots})

@@ -1,5 +1,7 @@
 package server
 
+import "clusternode/internal/proxy"
+
 // The reply barrier holds output until the stream, as it is then, has been written. So a message
 // that reveals a write, such as a keyspace notification, must not reach another connection's
 // owner before that write is in the stream. The worker keeps such messages until it has
@@ -9,7 +11,16 @@ package server
 type postponed struct {
 	writing  bool // a write command is running whose effects are wanted
 	messages []postponedMessage
-	buf      []byte // their channels and texts
+	buf      []byte        // their channels and texts
+	publish  proxy.Publish // the first PUBLISH among them that other nodes have got already
+}
+
+// extend takes over a PUBLISH, if it must stay in progress until the postponed messages are sent.
+func (p *postponed) extend(publish *proxy.Publish) {
+	if len(p.messages) > 0 && !p.publish.Active() {
+		p.publish = *publish
+		*publish = proxy.Publish{}
+	}
 }
 
 // postponedMessage is a pub/sub message, or invalidations that must not overtake one.
@@ -54,6 +65,7 @@ func (w *worker) sendPostponed() {
 		}
 		rest = rest[m.size:]
 	}
+	p.publish.End()
 	clear(p.messages)
 	p.messages, p.buf = p.messages[:0], p.buf[:0]
 	if cap(p.messages) > keptPostings || cap(p.buf) > keptMessages {

@@ -109,7 +109,7 @@ func writePatternDigests(w *resp.Writer, in *namespace) {
 	}
 }
 
-// combinesPatterns reports whether a proxy's PUBSUB NUMPAT goes to all nodes. For a pinned tenant, the proxy asks only the
+// combinesPatterns reports whether a proxy's PUBSUB NUMPAT goes to several nodes. For a pinned tenant, the proxy asks only the
 // owner, unless it marks the command as a repetition.
 func combinesPatterns(c *command.Client) bool {
 	return !c.Has(command.ClientInExec) && (!c.Tenant().Pinned() || c.Has(command.ClientMirrors))

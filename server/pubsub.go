@@ -31,15 +31,16 @@ type namespace = pubsub.Registry[*conn, *deliveryQueue]
 // hub is the pub/sub of a node.
 type hub struct {
 	*pubsub.Namespaces[*conn, *deliveryQueue]
-	interest interest
-	replays  proxy.ReplayLog
-	moves    proxy.MoveClock
-	fence    proxy.BusFence
-	backlog  atomic.Int64 // bytes in all delivery queues
-	crowded  atomic.Int64 // publishers in held
-	mu       sync.Mutex
-	queues   map[connOwner]*deliveryQueue // of the loops; guarded by mu
-	held     []*conn                      // publishers that wait until less does; guarded by mu
+	interest  interest
+	replays   proxy.ReplayLog
+	moves     proxy.MoveClock
+	fence     proxy.BusFence
+	publishes proxy.Publishes
+	backlog   atomic.Int64 // bytes in all delivery queues
+	crowded   atomic.Int64 // publishers in held
+	mu        sync.Mutex
+	queues    map[connOwner]*deliveryQueue // of the loops; guarded by mu
+	held      []*conn                      // publishers that wait until less does; guarded by mu
 }
 
 // posting is a message for a crowd, the end of a subscription, or messages of

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/gossip"
+	"clusternode/internal/netx"
 	"clusternode/pubsub"
 	"clusternode/slots"
 )
@@ -126,18 +128,51 @@ func (w *worker) flushBus() {
 	}
 }
 
-// fenceTimeout is how long awaitPublished waits for a node.
-const fenceTimeout = 5 * time.Second
+const (
+	// fenceTimeout is how long awaitPublished waits for a node.
+	fenceTimeout = 5 * time.Second
+	fenceRetry   = 20 * time.Millisecond
+)
 
 // awaitPublished implements proxy.BusFence.Round. The reply to a call follows the peer's earlier messages on their link.
-// A lost link is no failure here, because the bus reports the messages that are lost with it.
-func awaitPublished(node *gossip.Node) bool {
+// Each working peer must reply, because the bus reports lost messages only with the next link, when the subscriber may
+// have left this node.
+func (h *hub) awaitPublished(node *gossip.Node) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), fenceTimeout)
 	defer cancel()
+	for !callAllPeers(ctx, node) {
+		if !netx.Sleep(ctx.Done(), fenceRetry) {
+			return false
+		}
+	}
+	return h.publishes.Await(ctx)
+}
+
+// callAllPeers sends the empty request of a fence, and reports whether each working peer has replied.
+func callAllPeers(ctx context.Context, node *gossip.Node) bool {
+	working := slices.DeleteFunc(node.View().WorkingPeers(cluster.CapScripts), node.HasShutDown)
+	var replies atomic.Int64
 	var calls sync.WaitGroup
 	for _, peer := range node.Peers(cluster.CapScripts) {
-		calls.Go(func() { _, _ = peer.Call(ctx, nil) })
+		calls.Go(func() {
+			if _, err := peer.Call(ctx, nil); err == nil {
+				replies.Add(1)
+			}
+		})
 	}
 	calls.Wait()
-	return ctx.Err() == nil
+	return replies.Load() >= int64(len(working))
+}
+
+// answeringFences returns a gossip.Config.Answer that handles the requests of fences, and passes others on.
+func (h *hub) answeringFences(other func(gossip.Peer, []byte) []byte) func(gossip.Peer, []byte) []byte {
+	return func(from gossip.Peer, request []byte) []byte {
+		if len(request) > 0 {
+			return other(from, request)
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), fenceTimeout)
+		defer cancel()
+		h.publishes.Await(ctx) // if this gives up, the caller has too
+		return nil
+	}
 }

@@ -2,6 +2,7 @@ package server
 
 import (
 	"clusternode/command"
+	"clusternode/internal/proxy"
 	"clusternode/pubsub"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -191,15 +192,24 @@ func (s *Server) handlePublish(x *command.Ctx) {
 	case tenant.Pinned():
 		except.logged = log.Record(tenant, tenant.Slot(), pubsub.Channel, x.Args[1], x.Args[2])
 	}
+	overBus := s.bus != nil && !tenant.Pinned()
+	var progress proxy.Publish
+	if overBus {
+		progress = s.hub.publishes.Begin()
+	}
 	var n int
 	if in := s.hub.Of(tenant); sharded {
 		n = s.publishShard(w, in, x.Args[1], x.Args[2], except)
 	} else {
 		n = s.publish(w, in, x.Args[1], x.Args[2], except)
 	}
-	if s.bus != nil && !tenant.Pinned() && s.bus.node.PublishFor(tenant, sharded, x.Args[1], x.Args[2]) {
+	if overBus && s.bus.node.PublishFor(tenant, sharded, x.Args[1], x.Args[2]) {
 		w.pubsub.toldBus = true
 	}
+	if tenant == 0 { // a tenant's long script must not delay the subscribers of others
+		w.postponed.extend(&progress)
+	}
+	progress.End()
 	x.W.Int(int64(n))
 }
 

@@ -15,7 +15,7 @@ import (
 // This file has the routing and the login of tenantClient, a proxy client that has logged in as a tenant.
 
 // routeTenant sends the subscriptions and the PUBSUB of a pinned tenant to the node that has its subscribers. While
-// those move, the proxy repeats PUBSUB on all nodes as a mirror.
+// those move, the proxy repeats PUBSUB as a mirror, also on the former owner.
 func routeTenant(w *worker, c *conn, spec *command.Spec, t *slots.Table) (string, bool) {
 	needsSubscribers := spec.Is(command.PubSub) && (spec.Listens() || spec.Parent() != nil && !c.Has(command.ClientMirrors))
 	if needsSubscribers && len(w.cx.Keys) == 0 && c.Tenant().Pinned() {

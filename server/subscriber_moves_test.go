@@ -192,3 +192,20 @@ func TestSubscribersFollowTheirSlots(t *testing.T) {
 		migrate(0, 2)
 	})
 }
+
+func TestPubSubOfAMovedTenantNeedsNoThirdNode(t *testing.T) {
+	t.Parallel()
+	tc := startTenantCluster(t, 1)
+	slot := tc.add("app").Slot()
+	c := tc.login(0, "app")
+	number, target := strconv.Itoa(int(slot)), tc.nodes[1].s.bus.node.View().MyID()
+	poll.Equal(t, "+OK", func() string {
+		return tc.do(0, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", number, number, "NODE", target)
+	})
+	poll.Until(t, func() bool {
+		table := tc.nodes[0].s.table.Load()
+		return table.Owner(slot) != slots.NoNode && table.Node(table.Owner(slot)).ID == target
+	}, "the migration")
+	require.Equal(t, "+OK", tc.admin(2).do("CONFIG", "SET", "maxclients", "1")) // this connection stays open
+	require.Equal(t, `*[$"news" :0]`, c.do("PUBSUB", "NUMSUB", "news"))
+}

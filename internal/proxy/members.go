@@ -22,6 +22,7 @@ type answer struct {
 	from    *backend
 	reply   []byte
 	age     moveAge // from that mark
+	former  string  // also from that mark; see Mover.NoteQuery
 	refusal string
 	refused bool
 }
@@ -59,7 +60,7 @@ func (s *session) combine(c call) error {
 
 // liveMembers lists the members that are not down, this node first. If a new node has the address of a former one,
 // that address is listed once.
-func liveMembers(v *cluster.View, tls bool) []string {
+func liveMembers(v *cluster.View, tls bool, hasShutDown func(node string) bool) []string {
 	type address struct {
 		host string
 		port int
@@ -70,7 +71,7 @@ func liveMembers(v *cluster.View, tls bool) []string {
 	for _, node := range v.MemberIDs() {
 		host, port := v.ClientAddress(node, tls)
 		repeated := port != 0 && seen[address{host, port}]
-		if node != v.MyID() && !v.Down(node) && !repeated {
+		if node != v.MyID() && !v.Down(node) && !repeated && !hasShutDown(node) {
 			nodes = append(nodes, node)
 			seen[address{host, port}] = true
 		}
@@ -79,10 +80,7 @@ func liveMembers(v *cluster.View, tls bool) []string {
 }
 
 func (s *session) connectMembers() (backends []*backend, err error) {
-	for _, node := range liveMembers(s.routes.view, s.tls) {
-		if s.p.o.Host.HasShutDown(node) {
-			continue
-		}
+	for _, node := range liveMembers(s.routes.view, s.tls, s.p.o.Host.HasShutDown) {
 		b, err := s.connect(node)
 		if unusable, ok := errors.AsType[*unusableError](err); ok && !unusable.final {
 			return nil, noAnswer(node)
@@ -150,6 +148,7 @@ func (s *session) receiveAnswer(b *backend, q question) (a answer, err error) {
 	}
 	m, err := s.untilMark(b)
 	a.age = moveAge(m.number)
+	a.former = m.node
 	return a, err
 }
 

@@ -12,17 +12,18 @@ var errSubscribersMove = &unusableError{reply: "TRYAGAIN Subscribers are moving 
 // querySubscribers makes one attempt at PUBSUB. The answers count only if no subscription has moved meanwhile.
 func (s *session) querySubscribers(c call) error {
 	q := question{raw: c.raw, aboutSubscribers: true}
+	began := time.Now()
+	var backends []*backend
+	var err error
 	if s.inPinnedTenant() {
-		if replied, err := s.queryOwner(q); replied || err != nil {
-			return err
-		}
+		backends, err = s.queryOwner(q)
 		q.raw = asMirror(q.raw) // without that, only the owner answers
+	} else {
+		backends, err = s.connectMembers()
 	}
-	backends, err := s.connectMembers()
-	if err != nil {
+	if len(backends) == 0 {
 		return err
 	}
-	began := time.Now()
 	answers, err := s.askMembers(backends, q)
 	if err != nil || s.relayError(answers) {
 		return err
@@ -42,9 +43,11 @@ func (s *session) querySubscribers(c call) error {
 	return nil
 }
 
-// queryOwner replies to a pinned tenant's PUBSUB, unless the owner is so new that other nodes may still have subscribers.
-func (s *session) queryOwner(q question) (replied bool, err error) {
+// queryOwner replies to a pinned tenant's PUBSUB, unless its subscribers may be moving. In that case it returns the owner
+// and the former owner, which must be asked together.
+func (s *session) queryOwner(q question) (owners []*backend, err error) {
 	var a answer
+	retryUntil := s.retryUntil
 	owner, err := s.runWith(&request{slot: s.defaultSlot()}, func(b *backend, _ bool) (string, bool, error) {
 		s.captured = 0
 		err := s.sendQuestion(b, q)
@@ -53,14 +56,23 @@ func (s *session) queryOwner(q question) (replied bool, err error) {
 		}
 		return a.refusal, a.refused, err
 	})
-	switch {
-	case owner == nil || err != nil:
-		return true, err
-	case a.age != settled:
-		return false, nil
+	if owner == nil || err != nil {
+		return nil, err
 	}
-	s.w.Raw(a.reply)
-	return true, nil
+	if a.age == settled {
+		s.w.Raw(a.reply)
+		return nil, nil
+	}
+	s.retryUntil = retryUntil // the command has not succeeded yet
+	isMember := slices.Contains(s.routes.view.MemberIDs(), a.former)
+	if !isMember || s.routes.view.Down(a.former) || s.p.o.Host.HasShutDown(a.former) {
+		return []*backend{owner}, nil
+	}
+	former, err := s.connect(a.former)
+	if err != nil {
+		return nil, err
+	}
+	return []*backend{owner, former}, nil
 }
 
 // listChannels combines the replies to PUBSUB CHANNELS or SHARDCHANNELS.

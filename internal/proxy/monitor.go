@@ -94,7 +94,7 @@ func (m *monitor) attachRemotes(request []byte) error {
 	m.covered = m.router.routes
 	view := m.covered.view
 	incomplete := false
-	for _, node := range liveMembers(view, false)[1:] {
+	for _, node := range liveMembers(view, false, neverShutDown)[1:] {
 		if view.Failed(node) {
 			continue
 		}
@@ -112,6 +112,9 @@ func (m *monitor) attachRemotes(request []byte) error {
 	}
 	return nil
 }
+
+// neverShutDown makes a monitor keep trying a node that has shut down, because its return may not change the view.
+func neverShutDown(string) bool { return false }
 
 func (m *monitor) attach(node string, request []byte) error {
 	if b := m.router.find(node); b != nil && b.monitors {

@@ -100,12 +100,16 @@ func (a moveAge) overlaps(took time.Duration) bool {
 	return a != settled && uint64(a-1) <= uint64(took.Microseconds())
 }
 
-// NoteQuery makes the next mark end with a moveAge. Call it after a PUBSUB command has read the subscriptions.
+// NoteQuery makes the next mark end with a moveAge, and with the ID of a former owner that may still have subscribers of
+// a pinned tenant. Call it after a PUBSUB command has read the subscriptions.
 func (m *Mover) NoteQuery(log *ReplayLog, clock *MoveClock, tenant slots.Tenant, kind pubsub.Kind) {
+	m.former = ""
+	if tenant.Pinned() {
+		m.former = log.formerOwner(tenant.Slot())
+	}
 	quiet := clock.quiet(movedKind{tenant, kind})
-	awaitsSubscribers := tenant.Pinned() && log.gained(tenant.Slot())
 	m.result = uint64(settled)
-	if quiet < replayWindow || awaitsSubscribers {
+	if quiet < replayWindow || m.former != "" {
 		m.result = uint64(quiet.Microseconds()) + 1
 	}
 }

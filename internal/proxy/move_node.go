@@ -129,6 +129,7 @@ type Subscriber struct {
 // Mover is the state of a backend whose subscriptions move. Only the connection's owner uses it.
 type Mover struct {
 	result   uint64                     // a moveResult or a moveAge, for the next mark
+	former   string                     // follows a moveAge
 	arrived  func()                     // ends the move to this node in the MoveClock; nil if there is none
 	round    uint64                     // of the fence in progress, or 0
 	replayed map[subscriptionKey]uint64 // the last sequence number that the subscription gets from a replay
@@ -145,8 +146,10 @@ func (m *Mover) TakeResult() string {
 	if result == 0 {
 		return ""
 	}
+	text := strings.TrimSuffix(" "+strconv.FormatUint(result, 10)+" "+m.former, " ")
 	m.result = 0
-	return " " + strconv.FormatUint(result, 10)
+	m.former = ""
+	return text
 }
 
 // EndArrival ends a move to this node, if one is in progress. Call it when the connection closes.
@@ -164,6 +167,7 @@ func (m *Mover) Execute(s *Subscriber, args [][]byte) {
 		result = m.step(s, string(args[2]), r)
 	}
 	m.result = uint64(result)
+	m.former = ""
 }
 
 func (m *Mover) step(s *Subscriber, name string, r *moveRequest) moveResult {

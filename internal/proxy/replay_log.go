@@ -44,6 +44,7 @@ type ReplayLog struct {
 type gain struct {
 	from       string
 	promoted   bool // in a failover, as opposed to a migration
+	failed     bool // that node had failed, which disconnects its subscribers
 	slots      []slots.Slot
 	owned      time.Time // zero while a slot is still being imported
 	recordings map[slots.Tenant]*recording
@@ -110,7 +111,7 @@ func (l *ReplayLog) addGains(before *cluster.View, served *slots.Set) {
 		}
 		if g == nil || g.from != from {
 			promoted := before.IsReplica() && before.MyPrimaryID() == from
-			g = &gain{from: from, promoted: promoted, recordings: map[slots.Tenant]*recording{}}
+			g = &gain{from: from, promoted: promoted, failed: before.Down(from), recordings: map[slots.Tenant]*recording{}}
 			l.gains = append(l.gains, g)
 		}
 		if l.bySlot == nil {
@@ -167,11 +168,14 @@ func (l *ReplayLog) dropGains(drops func(*gain) bool) {
 // Recording reports whether Record must be called.
 func (l *ReplayLog) Recording() bool { return l.recording.Load() }
 
-// gained reports whether a slot has come so recently that its subscribers may still be on the former owner.
-func (l *ReplayLog) gained(slot slots.Slot) bool {
+// formerOwner returns the node from which a slot has just come, if that may still have subscribers. Otherwise it returns "".
+func (l *ReplayLog) formerOwner(slot slots.Slot) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.bySlot != nil && l.bySlot[slot] != nil
+	if l.bySlot == nil || l.bySlot[slot] == nil || l.bySlot[slot].failed {
+		return ""
+	}
+	return l.bySlot[slot].from
 }
 
 // Relocated reports whether the node is a replica in another shard than the one in which it last had slots. Its proxied

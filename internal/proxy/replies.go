@@ -188,6 +188,7 @@ var (
 type mark struct {
 	subscriptions int
 	number        uint64 // the sum of slots.Weight for what it serves, or when it started
+	node          string // an ID that follows the number, or ""
 
 	// Of the output before it.
 	refusal string
@@ -225,6 +226,7 @@ func (s *session) untilMark(b *backend) (m mark, err error) {
 		}
 		if numbers, ok := strings.CutPrefix(frame, "="); ok || err != nil {
 			subscriptions, sum, _ := strings.Cut(numbers, " ")
+			sum, m.node, _ = strings.Cut(sum, " ")
 			m.subscriptions, _ = strconv.Atoi(subscriptions)
 			m.number, _ = strconv.ParseUint(sum, 10, 64)                         // 0 unless it was asked for
 			if pipe, ok := b.link.(reactor.Widener); ok && m.subscriptions > 0 { // publishers do not wait for a subscriber

@@ -3,6 +3,7 @@
 package proxied
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // formWithSpares adds a replica and a node without slots to the three primaries.
@@ -174,4 +176,22 @@ func TestMembersThatShutDownAreNotAwaited(t *testing.T) {
 	require.NoError(t, nodes[2].Restart())
 	nodes[2].client(0).expect("SUBSCRIBE news", "*[...")
 	poll.Equal(t, `*[$"news" :1]`, func() string { return c.reply("PUBSUB NUMSUB news") })
+}
+
+func TestNewMemberAtTheAddressOfAFormerOneIsAsked(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, 4)
+	nodes.all("CONFIG SET cluster-node-timeout 600000")
+	c := nodes[0].client(0)
+	for i := range 4 { // the order of the random IDs matters
+		nodes[3].do("CLUSTER RESET HARD")
+		require.NoError(t, testserver.Meet(nodes[3], nodes[0]))
+		subscriber, err := nodes[3].Dial()
+		require.NoError(t, err)
+		defer subscriber.Close()
+		channel := fmt.Sprint("news", i)
+		_, err = subscriber.Do("SUBSCRIBE", channel)
+		require.NoError(t, err)
+		poll.Equal(t, `*[$"`+channel+`" :1]`, func() string { return c.reply("PUBSUB NUMSUB " + channel) })
+	}
 }
