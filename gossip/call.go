@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"clusternode/cluster"
 )
@@ -60,10 +63,15 @@ func (n *Node) Peers(with cluster.Capabilities) (peers []Peer) {
 // repeated if its link is replaced, so it must be idempotent. It may also be dropped, so ctx needs a deadline.
 func (p Peer) Call(ctx context.Context, request []byte) ([]byte, error) {
 	for ctx.Err() == nil {
-		if l := p.calls.mesh.control(p.name.id); l == nil || l.peer != p.name {
+		control := p.calls.mesh.control(p.name.id)
+		if control == nil || control.peer != p.name {
 			return nil, errNoLink
 		}
-		l, err := p.calls.mesh.bulk(ctx, p.name)
+		l, err := p.calls.mesh.bulkWhile(ctx, p.name, control)
+		if errors.Is(err, errControlEnded) { // another link may replace it
+			time.Sleep(time.Millisecond)
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -72,6 +80,53 @@ func (p Peer) Call(ctx context.Context, request []byte) ([]byte, error) {
 		}
 	}
 	return nil, ctx.Err()
+}
+
+var errControlEnded = errors.New("the control link has ended")
+
+// bulkWhile is bulk that also ends with a control link, because a peer that has left will not connect again.
+func (m *mesh) bulkWhile(ctx context.Context, to peerName, control *link) (*link, error) {
+	if l := m.bulkNow(to.id); l != nil && l.peer == to {
+		return l, nil
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() {
+		select {
+		case <-control.ended:
+			cancel(errControlEnded)
+		case <-ctx.Done():
+		}
+	}()
+	l, err := m.bulk(ctx, to)
+	if err != nil && errors.Is(context.Cause(ctx), errControlEnded) {
+		return nil, errControlEnded
+	}
+	return l, err
+}
+
+// CallWorkingPeers sends an empty request to each member that is neither failing nor known to have stopped, and reports
+// whether all have replied. Each reply follows the messages that the member has published before.
+func (n *Node) CallWorkingPeers(ctx context.Context) bool {
+	var missing atomic.Bool
+	var calls sync.WaitGroup
+	for _, id := range n.View().WorkingPeers(cluster.CapScripts) {
+		if n.d.pubsub.hasEnded(id) {
+			continue
+		}
+		l := n.d.mesh.control(id)
+		if l == nil {
+			missing.Store(true)
+			continue
+		}
+		calls.Go(func() {
+			if _, err := (Peer{n.d.peerCalls, l.peer}).Call(ctx, nil); err != nil {
+				missing.Store(true)
+			}
+		})
+	}
+	calls.Wait()
+	return !missing.Load()
 }
 
 func encodeCall(number uint64, payload []byte) []byte {

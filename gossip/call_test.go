@@ -1,8 +1,10 @@
 package gossip
 
 import (
+	"context"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -43,4 +45,42 @@ func TestGoldenCall(t *testing.T) {
 		body := encodeCall(7, []byte("payload"))
 		goldenWire.Check(t, name, append(appendFrameHeader(nil, typ, len(body)), body...))
 	}
+}
+
+func TestCallEndsWhenThePeerLeaves(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 2, patient)
+	m := nodes[0].d.mesh
+	poll.Until(t, func() bool { return m.control(nodes[1].id()) != nil }, "the link")
+	control := m.control(nodes[1].id())
+	nodes[1].Close()
+	poll.Until(t, func() bool { return m.bulkNow(nodes[1].id()) == nil }, "the bulk link to close")
+	_, err := m.bulkWhile(t.Context(), control.peer, control)
+	require.ErrorIs(t, err, errControlEnded)
+}
+
+func TestCallWorkingPeers(t *testing.T) {
+	t.Parallel()
+	var stalls atomic.Bool
+	release := make(chan struct{})
+	nodes := startCluster(t, 3, patient, func(c *Config) {
+		c.Missed = func(Interest) {}
+		c.Answer = func(Peer, []byte) []byte {
+			if stalls.Load() {
+				<-release
+			}
+			return nil
+		}
+	})
+	allReply := func() bool { return nodes[0].CallWorkingPeers(t.Context()) }
+	poll.Until(t, func() bool { return len(nodes[0].Peers(cluster.CapScripts)) == 2 && allReply() }, "the replies")
+
+	stalls.Store(true)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
+	defer cancel()
+	require.False(t, nodes[0].CallWorkingPeers(ctx))
+	close(release)
+
+	nodes[2].Close()
+	poll.Until(t, allReply, "a node that has stopped is left out")
 }

@@ -275,6 +275,17 @@ func (n *Node) HasShutDown(id string) bool {
 	return p.received.final != nil
 }
 
+// hasEnded reports whether a member has shut down or refuses connections. Its lost messages have been reported.
+func (t *pubsubState) hasEnded(id string) bool {
+	p := t.peer(id)
+	if p == nil {
+		return false
+	}
+	p.received.mu.Lock()
+	defer p.received.mu.Unlock()
+	return p.received.ended || p.received.final != nil && p.received.tally == *p.received.final
+}
+
 // finalTallyWait is how long a shutdown waits for the final tallies to be written.
 const finalTallyWait = 50 * time.Millisecond
 

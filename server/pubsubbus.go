@@ -2,12 +2,9 @@ package server
 
 import (
 	"context"
-	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
-	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/gossip"
 	"clusternode/internal/netx"
@@ -140,28 +137,12 @@ const (
 func (h *hub) awaitPublished(node *gossip.Node) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), fenceTimeout)
 	defer cancel()
-	for !callAllPeers(ctx, node) {
+	for !node.CallWorkingPeers(ctx) {
 		if !netx.Sleep(ctx.Done(), fenceRetry) {
 			return false
 		}
 	}
 	return h.publishes.Await(ctx)
-}
-
-// callAllPeers sends the empty request of a fence, and reports whether each working peer has replied.
-func callAllPeers(ctx context.Context, node *gossip.Node) bool {
-	working := slices.DeleteFunc(node.View().WorkingPeers(cluster.CapScripts), node.HasShutDown)
-	var replies atomic.Int64
-	var calls sync.WaitGroup
-	for _, peer := range node.Peers(cluster.CapScripts) {
-		calls.Go(func() {
-			if _, err := peer.Call(ctx, nil); err == nil {
-				replies.Add(1)
-			}
-		})
-	}
-	calls.Wait()
-	return replies.Load() >= int64(len(working))
 }
 
 // answeringFences returns a gossip.Config.Answer that handles the requests of fences, and passes others on.

@@ -172,7 +172,7 @@ func (l *ReplayLog) Recording() bool { return l.recording.Load() }
 func (l *ReplayLog) formerOwner(slot slots.Slot) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.bySlot == nil || l.bySlot[slot] == nil || l.bySlot[slot].failed {
+	if l.bySlot == nil || l.bySlot[slot] == nil || l.bySlot[slot].failed || l.bySlot[slot].from == l.view.MyID() {
 		return ""
 	}
 	return l.bySlot[slot].from
