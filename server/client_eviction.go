@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 )
 
@@ -74,8 +75,16 @@ func (l *clientLimit) forget(g *weight) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.closing, g)
-	l.leaving.Add(-g.leaving.Swap(0))
+	n := g.leaving.Swap(0)
+	l.leaving.Add(-n)
+	if n >= largeEviction {
+		osproc.CollectSoon()
+	}
 }
+
+// largeEviction is the size of an evicted client whose buffers are worth a garbage collection. Other clients take its
+// room at once, so the process would otherwise grow to several times the limit.
+const largeEviction = 8 << 20
 
 func (l *clientLimit) largestFirstLocked(yield func(*weight) bool) {
 	for class := sizeClasses; class > 0; class-- {
