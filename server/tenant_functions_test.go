@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/tenant/catalog"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/rdb"
 )
 
@@ -88,13 +89,19 @@ func checkSlowTenantFunction(tc *tenantCluster) {
 	}
 }
 
+// The limit is 16 million Lua instructions on one goroutine, which take seconds with the race detector.
+func checkEndlessTenantLibrary(tc *tenantCluster) {
+	testrun.SkipRace(tc.t)
+	code := tenantLibrary("big", "return 1") + " while true do end"
+	require.Contains(tc.t, tc.login(1, "pin").do("FUNCTION", "LOAD", code), "FUNCTION LOAD timeout")
+}
+
 func checkTenantFunctionLimits(tc *tenantCluster) {
 	c := tc.login(1, "pin")
 	valid := tenantLibrary("big", "return 1")
 	large := valid + strings.Repeat(" ", 1<<20)
 	for code, want := range map[string]string{
-		large:                        "1 MiB of code",
-		valid + " while true do end": "FUNCTION LOAD timeout",
+		large: "1 MiB of code",
 		valid + " for i = 1, 1e9 do redis.register_function('f' .. i, function() end) end":                                "names and descriptions",
 		tenantLibrary("big", "return n") + " local s = 'xxx' for i = 1, 20 do s = s .. s end n = {s, s .. 'a', s .. 'b'}": "after loading",
 	} {

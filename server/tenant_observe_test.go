@@ -24,6 +24,7 @@ func TestTenantAsPrivateServer(t *testing.T) {
 	tc.step("functions", checkTenantFunctions)
 	tc.step("concurrent loads", checkConcurrentTenantLibraries)
 	tc.step("slow function", checkSlowTenantFunction)
+	tc.step("endless library", checkEndlessTenantLibrary)
 	tc.step("function limits", checkTenantFunctionLimits)
 	tc.step("failover", checkTenantAfterFailover)
 }
