@@ -5,6 +5,9 @@
 // build a new index and answer each query once, on one thread. A query counts all matches and ranks the
 // top 10. Times are CPU times; peers.py runs tantivy, and subtracts the cost of Python.
 //
+// A fuzzy word is compared with whole words, so tantivy answers it from a second index without stems.
+// It gives all matches the same score, while this project ranks them with BM25.
+//
 // With -cranfield, it also compares the quality of the ranking on the Cranfield collection.
 //
 //	go run ./bench/search/text -data corpus.txt -cranfield DIR -python venv/bin/python

@@ -19,6 +19,7 @@ var (
 	rounds       = flag.Int("rounds", 5, "the number of measurements of each row")
 	queries      = flag.Int("queries", 2000, "the number of queries of each kind")
 	replacements = flag.Int("replacements", 10, "how often to replace every document at the end")
+	only         = flag.String("only", "", "measure only the queries whose name has this `prefix`")
 	profile      = flag.String("cpuprofile", "", "write a CPU profile to this `file`")
 )
 
@@ -63,7 +64,7 @@ func (r *row) print(name, unit string) {
 }
 
 func compareSpeed(tantivy *peer, documents []string) {
-	all := workloads(documents, *queries)
+	all := slices.DeleteFunc(workloads(documents, *queries), func(w workload) bool { return !strings.HasPrefix(w.name, *only) })
 	var indexing, size row
 	counted, uncounted := make([]row, len(all)), make([]row, len(all))
 	fmt.Println(len(documents), "documents")

@@ -7,13 +7,12 @@ import time
 
 from tantivy import Document, Filter, Index, Occur, Query, SchemaBuilder, TextAnalyzerBuilder, Tokenizer
 
-analyzer = (
-    TextAnalyzerBuilder(Tokenizer.simple())
-    .filter(Filter.lowercase())
-    .filter(Filter.stopword("english"))
-    .filter(Filter.stemmer("english"))
-    .build()
-)
+
+def unstemmed():
+    return TextAnalyzerBuilder(Tokenizer.simple()).filter(Filter.lowercase()).filter(Filter.stopword("english"))
+
+
+analyzer = unstemmed().filter(Filter.stemmer("english")).build()
 builder = SchemaBuilder()
 builder.add_text_field("key", stored=True, tokenizer_name="raw", index_option="basic")
 builder.add_text_field("body", tokenizer_name="english")
@@ -25,7 +24,7 @@ def worker_time():
     return time.process_time() - time.thread_time()
 
 
-def build(path, bodies):
+def build(path, bodies, analyzer):
     index = Index(schema, path)
     index.register_tokenizer("english", analyzer)
     documents = [Document(key=f"doc:{i}", body=body) for i, body in enumerate(bodies)]
@@ -40,7 +39,9 @@ def build(path, bodies):
     return index.searcher(), {"Seconds": seconds, "Bytes": sum(f.stat().st_size for f in os.scandir(path))}
 
 
-def make_query(operator, words):
+def make_query(operator, distance, words):
+    if operator == "fuzzy":
+        return Query.fuzzy_term_query(schema, "body", words[0], distance, transposition_cost_one=False)
     stems = analyzer.analyze(" ".join(words))
     if operator == "phrase":
         return Query.phrase_query(schema, "body", stems)
@@ -56,7 +57,7 @@ def timed(searcher, queries, count):
 
 
 def search(searcher, request):
-    queries = [make_query(request["Operator"], words) for words in request["Queries"]]
+    queries = [make_query(request["Operator"], request["Distance"], words) for words in request["Queries"]]
     timed(searcher, queries, True)  # maps the pages of the files
     overhead, _ = timed(searcher, [Query.empty_query()] * len(queries), True)
     seconds, results = timed(searcher, queries, True)
@@ -72,7 +73,12 @@ def search(searcher, request):
 with tempfile.TemporaryDirectory() as root:
     for request in map(json.loads, sys.stdin):
         if "Documents" in request:
-            current, reply = build(tempfile.mkdtemp(dir=root), request["Documents"])
+            bodies, whole_words = request["Documents"], None
+            current, reply = build(tempfile.mkdtemp(dir=root), bodies, analyzer)
+        elif request["Operator"] == "fuzzy":
+            if whole_words is None:
+                whole_words, _ = build(tempfile.mkdtemp(dir=root), bodies, unstemmed().build())
+            reply = search(whole_words, request)
         else:
             reply = search(current, request)
         print(json.dumps(reply), flush=True)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -12,7 +13,8 @@ import (
 // workload is a list of queries of one kind.
 type workload struct {
 	name     string
-	Operator string // and, or, phrase
+	Operator string // and, or, phrase, fuzzy
+	Distance int    // of a fuzzy word
 	Queries  [][]string
 }
 
@@ -23,6 +25,8 @@ func (w workload) tree(words []string) query.Node {
 		terms = append(terms, &query.Term{Word: word})
 	}
 	switch {
+	case w.Operator == "fuzzy":
+		return &query.Expansion{Pattern: query.Pattern{Kind: query.Fuzzy, Text: words[0], Distance: w.Distance}}
 	case len(terms) == 1:
 		return terms[0]
 	case w.Operator == "or":
@@ -64,10 +68,17 @@ func workloads(documents []string, queries int) []workload {
 		}
 		return w
 	}
+	fuzzy := func(distance int) workload {
+		w := draw(fmt.Sprint("Fuzzy word, distance ", distance), "fuzzy", 1, 1)
+		w.Distance = distance
+		return w
+	}
 	return []workload{
 		draw("Term", "or", 1, 1),
 		draw("Conjunction of 2 or 3", "and", 2, 3),
 		draw("Phrase of 2 or 3", "phrase", 2, 3),
 		draw("Union of 2 to 5", "or", 2, 5),
+		fuzzy(1),
+		fuzzy(2),
 	}
 }

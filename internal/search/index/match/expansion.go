@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/search/index/postings"
 	"clusternode/internal/search/index/segment"
+	"clusternode/internal/search/levenshtein"
 	"clusternode/internal/search/query"
 )
 
@@ -39,15 +40,39 @@ func (p *Plan) hasLive(part *segment.Part, list postings.List) bool {
 	return false
 }
 
-// termScan visits the words or tags of a segment that begin with a prefix.
-type termScan func(s *segment.Segment, prefix string, visit func(*segment.Term) bool)
+// termScan visits the words or tags of a segment that a pattern selects.
+type termScan func(s *segment.Segment, visit func(*segment.Term) bool)
+
+// ifSelected restricts a visitor to the terms that a pattern selects.
+func (p *Plan) ifSelected(pattern query.Pattern, visit func(*segment.Term) bool) func(*segment.Term) bool {
+	selects := selector(pattern, p.spend)
+	return func(t *segment.Term) bool { return p.spend(len(t.Text)) && (!selects(t.Text) || visit(t)) }
+}
+
+func (p *Plan) wordScan(pattern query.Pattern) termScan {
+	if pattern.Kind == query.Fuzzy {
+		automaton := levenshtein.New(pattern.Text, pattern.Distance)
+		return func(s *segment.Segment, visit func(*segment.Term) bool) {
+			p.finder.Similar(s, automaton, p.spend, visit)
+		}
+	}
+	return func(s *segment.Segment, visit func(*segment.Term) bool) {
+		p.finder.Words(s, literalPrefix(pattern), p.ifSelected(pattern, visit))
+	}
+}
+
+func (p *Plan) tagScan(field int, pattern query.Pattern) termScan {
+	return func(s *segment.Segment, visit func(*segment.Term) bool) {
+		p.finder.Tags(s, field, literalPrefix(pattern), p.ifSelected(pattern, visit))
+	}
+}
 
 // expand returns what a pattern selects, in sorted order, and the lists of each.
 func (p *Plan) expand(pattern query.Pattern, fields query.Fields, scan termScan) ([]string, map[string]anyList) {
-	selects, found := selector(pattern, p.spend), map[string]anyList{}
+	found := map[string]anyList{}
 	for i, part := range p.corpus.Parts {
-		scan(part.Segment, literalPrefix(pattern), func(t *segment.Term) bool {
-			if len(t.Text) > 0 && inFields(fields, t.Field) && selects(t.Text) {
+		scan(part.Segment, func(t *segment.Term) bool {
+			if len(t.Text) > 0 && inFields(fields, t.Field) {
 				if list := t.List(); p.hasLive(part, list) {
 					lists := anyList{plan: p, lists: found[string(t.Text)].lists}
 					lists.add(i, list, segment.Weight(&p.corpus.Definition.Fields[t.Field]))
@@ -65,7 +90,7 @@ func (p *Plan) expand(pattern query.Pattern, fields query.Fields, scan termScan)
 }
 
 func (p *Plan) compileExpansion(n *query.Expansion, s scope) matcher {
-	words, lists := p.expand(n.Pattern, n.Fields, p.finder.Words)
+	words, lists := p.expand(n.Pattern, n.Fields, p.wordScan(n.Pattern))
 	d := &disjunction{plan: p}
 	for _, word := range words {
 		t := p.newTerm(&wordSet{fields: n.Fields, words: []string{word}}, s)
@@ -87,9 +112,7 @@ func (p *Plan) compileTags(n *query.Tags) matcher {
 			}
 			continue
 		}
-		_, found := p.expand(pattern, nil, func(s *segment.Segment, prefix string, visit func(*segment.Term) bool) {
-			p.finder.Tags(s, n.Field, prefix, visit)
-		})
+		_, found := p.expand(pattern, nil, p.tagScan(n.Field, pattern))
 		for _, tag := range found {
 			tags.lists = append(tags.lists, tag.lists...)
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"clusternode/internal/search/levenshtein"
 	"clusternode/internal/search/query"
 )
 
@@ -32,36 +33,9 @@ func selector(pattern query.Pattern, spend func(work int) bool) func(word []byte
 	case query.Wildcard:
 		return func(word []byte) bool { return matchWildcard(literal, word, spend) }
 	case query.Fuzzy:
-		wanted := []rune(pattern.Text)
-		var runes []rune
-		return func(word []byte) bool {
-			if abs(utf8.RuneCount(word)-len(wanted)) > pattern.Distance {
-				return false
-			}
-			runes = runes[:0]
-			for _, r := range string(word) {
-				runes = append(runes, r)
-			}
-			return withinEdits(wanted, runes, pattern.Distance)
-		}
+		return levenshtein.New(pattern.Text, pattern.Distance).Matches
 	}
 	return func(word []byte) bool { return bytes.Equal(word, literal) }
-}
-
-func abs(n int) int { return max(n, -n) }
-
-// withinEdits reports whether the Levenshtein distance is at most edits, which must be small.
-func withinEdits(a, b []rune, edits int) bool {
-	if abs(len(a)-len(b)) > edits {
-		return false
-	}
-	for len(a) > 0 && len(b) > 0 && a[0] == b[0] {
-		a, b = a[1:], b[1:]
-	}
-	if len(a) == 0 || len(b) == 0 {
-		return true
-	}
-	return edits > 0 && (withinEdits(a[1:], b[1:], edits-1) || withinEdits(a[1:], b, edits-1) || withinEdits(a, b[1:], edits-1))
 }
 
 // matchWildcard differs from package glob in that ? is a character rather than a byte, and that there

@@ -53,8 +53,23 @@ func (d *dictionary) firstTerm(g int) []byte {
 }
 
 // find returns the last group that does not begin after term, or else 0.
-func (d *dictionary) find(term []byte) int {
-	wanted, low, high := head(term), 0, len(d.heads)
+func (d *dictionary) find(term []byte) int { return d.findBetween(0, len(d.heads), term, head(term)) }
+
+// findFrom is find for a term that is probably near group low. It returns no earlier group.
+func (d *dictionary) findFrom(low int, term []byte) int {
+	wanted, stride := head(term), 1
+	for low+stride < len(d.heads) && d.heads[low+stride] < wanted {
+		low += stride
+		stride *= 2
+	}
+	high := min(low+stride, len(d.heads))
+	if high < len(d.heads) && d.heads[high] == wanted {
+		high = len(d.heads)
+	}
+	return d.findBetween(low, high, term, wanted)
+}
+
+func (d *dictionary) findBetween(low, high int, term []byte, wanted uint64) int {
 	for high-low > 1 {
 		middle := (low + high) / 2
 		if h := d.heads[middle]; h < wanted || h == wanted && bytes.Compare(d.firstTerm(middle), term) <= 0 {
@@ -85,6 +100,45 @@ func (r *entryReader) seek(d *dictionary, from []byte) bool {
 		}
 	}
 	return false
+}
+
+// skipTo moves to the first later term that is not less than target, and reports whether there is one.
+// It does not assemble the terms that it passes.
+func (r *entryReader) skipTo(target []byte) bool {
+	d, current := r.dictionary, (r.number-1)/groupSize
+	if g := d.findFrom(current, target); g > current {
+		r.number = g * groupSize
+		if r.next(); bytes.Compare(r.term, target) >= 0 {
+			return true
+		}
+	}
+	matched := sharedPrefix(r.term, target) // of the last term that was passed
+	if matched == len(target) || matched < len(r.term) && r.term[matched] > target[matched] {
+		return r.next()
+	}
+	entries, offset := r.chunk[r.entry:], r.offset+r.size
+	for number := r.number; number%groupSize != 0 && number < d.terms; number++ {
+		shared, rest := uvarint(entries)
+		length, rest := uvarint(rest)
+		ending := rest[:length]
+		count, rest := uvarint(rest[length:])
+		size, rest := uvarint(rest)
+		reached := shared < matched
+		if shared == matched {
+			n := sharedPrefix(ending, target[matched:])
+			matched += n
+			reached = matched == len(target) || n < length && ending[n] > target[matched]
+		}
+		if reached {
+			r.term = append(append(r.term[:0], target[:shared]...), ending...)
+			r.number, r.entry = number+1, len(r.chunk)-len(rest)
+			r.offset, r.size, r.count = offset, size, count
+			return true
+		}
+		entries, offset = rest, offset+size
+	}
+	r.number = (r.number + groupSize - 1) / groupSize * groupSize
+	return r.next()
 }
 
 func (r *entryReader) next() bool {
