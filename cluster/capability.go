@@ -37,10 +37,12 @@ const (
 	CapTimeSeries
 	// CapTenantFunctions: the node serves the function libraries that tenants have in the shared state.
 	CapTenantFunctions
+	// CapExtendedSearch: the node understands the search entries that have sharedstate.ExtendedSearchFormat.
+	CapExtendedSearch
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions | CapExtendedSearch
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

@@ -269,6 +269,8 @@ func (m *Machine) leave(id string) {
 // refusesMeeting says why a meeting is refused, or returns "".
 func (m *Machine) refusesMeeting(from string, msg *meeting, d delta) string {
 	switch {
+	case m.voters.tooOld(d) && m.sharing.requires().Has(CapExtendedSearch):
+		return "this cluster uses search features of version 0.5.0, and the node at " + m.ends[from].remote + " runs a release without them"
 	case m.voters.tooOld(d) && m.sharing.requires().Has(CapTenantFunctions):
 		return "this cluster's tenants have functions, and the node at " + m.ends[from].remote + " runs a release without them"
 	case m.voters.tooOld(d) && m.sharing.requires().Has(CapTenants):

@@ -264,6 +264,9 @@ func requiredFor(state *sharedstate.State) (required Capabilities) {
 	if state.UsesSearch() {
 		required |= CapSearch
 	}
+	if state.UsesExtendedSearch() {
+		required |= CapExtendedSearch
+	}
 	if state.Len(sharedstate.TenantLibraries) > 0 {
 		required |= CapTenantFunctions
 	}

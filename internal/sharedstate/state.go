@@ -58,6 +58,8 @@ type State struct {
 	entries []*entry
 	size    int
 	sum     Sum
+
+	extendedSearch bool
 }
 
 func (s *State) list() []*entry {
@@ -111,6 +113,20 @@ func (s *State) UsesTenants() bool { return s.Len(Tenant)+s.Len(TenantRecord) > 
 // UsesSearch reports whether the cluster has a search index.
 func (s *State) UsesSearch() bool { return s.Len(Search) > 0 }
 
+// ExtendedSearchFormat begins the value of a Search entry that release 0.4.0 cannot use. It is the format
+// number 2, as package search/catalog encodes it.
+const ExtendedSearchFormat = "\x012"
+
+func isExtendedSearch(k Kind, value string) bool {
+	return k == Search && strings.HasPrefix(value, ExtendedSearchFormat)
+}
+
+// UsesExtendedSearch reports whether an entry has ExtendedSearchFormat.
+func (s *State) UsesExtendedSearch() bool { return s != nil && s.extendedSearch }
+
+// UsesExtendedSearch reports whether the change sets an entry with ExtendedSearchFormat.
+func (c Change) UsesExtendedSearch() bool { return !c.Delete && isExtendedSearch(c.Kind, c.Value) }
+
 // All returns the names and values of a kind, sorted by name.
 func (s *State) All(k Kind) iter.Seq2[string, string] {
 	return func(yield func(string, string) bool) {
@@ -153,6 +169,7 @@ func (s *State) merge(changes []*entry) (*State, error) {
 		if e := cmp.Or(changed, old); !e.deleted {
 			next.entries, next.size = append(next.entries, e), next.size+len(e.encoded)
 			hash.Write(e.sum[:])
+			next.extendedSearch = next.extendedSearch || isExtendedSearch(e.kind, e.value)
 		}
 	}
 	switch {

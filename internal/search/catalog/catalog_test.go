@@ -42,6 +42,19 @@ func TestStoredForm(t *testing.T) {
 	require.Equal(t, stored, after(t, nil, 2, sample).Encode())
 }
 
+func TestOnlyNewOptionsNeedTheExtendedFormat(t *testing.T) {
+	base := after(t, nil, 0, sample+";FT.CREATE j LANGUAGE german LANGUAGE_FIELD l SCHEMA t TEXT")
+	require.False(t, base.state.UsesExtendedSearch())
+	for command, undo := range map[string]string{
+		"FT.CREATE x LANGUAGE Korean SCHEMA t TEXT": "FT.DROPINDEX x",
+	} {
+		s := after(t, base, 0, command)
+		require.True(t, s.state.UsesExtendedSearch(), command)
+		require.Empty(t, s.Invalid())
+		require.False(t, after(t, s, 0, undo).state.UsesExtendedSearch(), undo)
+	}
+}
+
 func TestSetsShareUnchangedIndexes(t *testing.T) {
 	first := after(t, nil, 0, sample)
 	x := first.Get(0, "i")
@@ -55,7 +68,7 @@ func TestSetsShareUnchangedIndexes(t *testing.T) {
 }
 
 func TestEntriesOfNewerReleasesAreKept(t *testing.T) {
-	s, err := (*Set)(nil).With(sharedstate.Change{Kind: sharedstate.Search, Name: indexKey(0, "new").encode(), Value: joinWords("2", "x")})
+	s, err := (*Set)(nil).With(sharedstate.Change{Kind: sharedstate.Search, Name: indexKey(0, "new").encode(), Value: joinWords("3", "x")})
 	require.NoError(t, err)
 	s, err = Decode(after(t, s, 0, sample).Encode())
 	require.NoError(t, err)

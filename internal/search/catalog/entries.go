@@ -3,6 +3,7 @@ package catalog
 import (
 	"encoding/binary"
 	"strconv"
+	"strings"
 
 	"clusternode/internal/search/schema"
 	"clusternode/internal/sharedstate"
@@ -15,9 +16,17 @@ import (
 //	database, "alias", alias, ""        format, index
 //	database, "synonyms", index, group  format, terms
 //
+// An entry has the lowest format that can express it, so that older releases can use as much as possible.
 // An entry of another kind or format is from a newer release. It is kept, and reported in Set.Invalid.
 
-const format = "1"
+// format is the encoded first word of a value.
+type format string
+
+const (
+	baseFormat format = "\x011"
+	// A cluster refuses extendedFormat until all members support it.
+	extendedFormat format = sharedstate.ExtendedSearchFormat
+)
 
 type kind string
 
@@ -52,8 +61,10 @@ func decodeKey(name string) (key, bool) {
 	return k, err == nil && db >= 0 && k.encode() == name && (k.group == "" || k.kind == synonymsEntry)
 }
 
-func (k key) set(words ...string) sharedstate.Change {
-	return sharedstate.Change{Kind: sharedstate.Search, Name: k.encode(), Value: joinWords(format) + joinWords(words...)}
+func (k key) set(words ...string) sharedstate.Change { return k.setAs(baseFormat, words...) }
+
+func (k key) setAs(f format, words ...string) sharedstate.Change {
+	return sharedstate.Change{Kind: sharedstate.Search, Name: k.encode(), Value: string(f) + joinWords(words...)}
 }
 
 func (k key) delete() sharedstate.Change {
@@ -62,7 +73,8 @@ func (k key) delete() sharedstate.Change {
 
 // decodeValue returns the words after the format, or nil.
 func decodeValue(value string) []string {
-	if words, ok := splitWords(value); ok && len(words) > 1 && words[0] == format {
+	known := strings.HasPrefix(value, string(baseFormat)) || strings.HasPrefix(value, string(extendedFormat))
+	if words, ok := splitWords(value); ok && known && len(words) > 1 {
 		return words[1:]
 	}
 	return nil
@@ -72,6 +84,9 @@ func indexKey(db int, name string) key { return key{ref: ref{db, name}, kind: in
 func aliasKey(db int, name string) key { return key{ref: ref{db, name}, kind: aliasEntry} }
 
 func define(db int, d *schema.Definition) sharedstate.Change {
+	if d.IsExtended() {
+		return indexKey(db, d.Name).setAs(extendedFormat, d.Arguments()...)
+	}
 	return indexKey(db, d.Name).set(d.Arguments()...)
 }
 

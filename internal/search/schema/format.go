@@ -25,6 +25,15 @@ func (d *Definition) Arguments() []string {
 	return args
 }
 
+// IsExtended reports whether d has an option that release 0.4.0 lacks. A cluster refuses such a definition
+// until all members are upgraded. Every new option must be listed here, and Arguments must omit it while it is unused.
+func (d *Definition) IsExtended() bool { return IsCJK(d.Language) }
+
+// IsCJK reports whether a language, in lower case, is Chinese, Japanese or Korean.
+func IsCJK(language string) bool {
+	return language == "chinese" || language == "japanese" || language == "korean"
+}
+
 func (f *Field) arguments() []string {
 	args := []string{f.Path, "AS", f.Name, f.Type.String()}
 	switch {

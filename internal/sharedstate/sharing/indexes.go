@@ -59,6 +59,9 @@ func (s *Service) UpdateIndexes(db int, edit func(*sharedstate.State) []sharedst
 			}
 		}
 		changes := edit(state)
+		if !state.UsesExtendedSearch() && slices.ContainsFunc(changes, sharedstate.Change.UsesExtendedSearch) {
+			return changes, s.checkExtendedSearchSupport()
+		}
 		if len(changes) > 0 && !state.UsesSearch() {
 			return changes, s.checkSearchSupport()
 		}
@@ -71,6 +74,15 @@ func (s *Service) checkSearchSupport() error {
 	lacking, err := s.membersWithout(cluster.CapSearch)
 	if lacking != "" {
 		return errtext.Phrase("ERR The first search index needs a release with search on every node. Upgrade, start or remove: %s", lacking)
+	}
+	return err
+}
+
+// checkExtendedSearchSupport refuses the first entry in the extended format while a member could not use it.
+func (s *Service) checkExtendedSearchSupport() error {
+	lacking, err := s.membersWithout(cluster.CapExtendedSearch)
+	if lacking != "" {
+		return errtext.Phrase("ERR This command uses a search feature that needs version 0.5.0 on every node. Upgrade, start or remove: %s", lacking)
 	}
 	return err
 }
