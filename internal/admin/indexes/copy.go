@@ -48,6 +48,7 @@ func reported(d schema.Definition) []string {
 	for i := range d.Fields {
 		v := &d.Fields[i].Vector
 		v.EFRuntime, v.Epsilon = 0, 0
+		d.Fields[i].Phonetic = ""
 	}
 	return d.Arguments()
 }

@@ -46,7 +46,8 @@ func TestOnlyNewOptionsNeedTheExtendedFormat(t *testing.T) {
 	base := after(t, nil, 0, sample+";FT.CREATE j LANGUAGE german LANGUAGE_FIELD l SCHEMA t TEXT")
 	require.False(t, base.state.UsesExtendedSearch())
 	for command, undo := range map[string]string{
-		"FT.CREATE x LANGUAGE Korean SCHEMA t TEXT": "FT.DROPINDEX x",
+		"FT.CREATE x LANGUAGE Korean SCHEMA t TEXT":   "FT.DROPINDEX x",
+		"FT.ALTER i SCHEMA ADD p TEXT PHONETIC dm:fr": "FT.DROPINDEX i",
 	} {
 		s := after(t, base, 0, command)
 		require.True(t, s.state.UsesExtendedSearch(), command)

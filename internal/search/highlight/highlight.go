@@ -17,6 +17,9 @@ var ErrTooLarge = errors.New("HIGHLIGHT or SUMMARIZE needs too much memory (sear
 type Style struct {
 	// Matches reports whether the query selects a word, which is in lower case.
 	Matches func(word string) bool
+	// SplitsCJK divides CJK text. Runs are the sequences of characters that the query then selects.
+	SplitsCJK bool
+	Runs      []string
 	// Open and Close surround each match.
 	Open, Close string
 	// Fragments is the most fragments in a summary. With 0, the whole value is kept.
@@ -72,26 +75,58 @@ func (s *Style) Format(ctx context.Context, value []byte, maxBytes int64) (strin
 	return out.String(), nil
 }
 
+// scan numbers the distinct matches in one value.
+type scan struct {
+	ctx     context.Context
+	style   *Style
+	numbers map[string]int
+}
+
+// number returns the number of a word, or 0 if it is no match.
+func (s *scan) number(word []byte) int {
+	if n := s.numbers[string(word)]; n > 0 || !s.style.Matches(string(word)) {
+		return n
+	}
+	return s.assign(string(word))
+}
+
+func (s *scan) assign(match string) int {
+	if s.numbers[match] == 0 {
+		s.numbers[match] = len(s.numbers) + 1
+	}
+	return s.numbers[match]
+}
+
 func (s *Style) split(ctx context.Context, value []byte, room int64) ([]word, error) {
 	var words []word
 	var tokens text.Tokenizer
-	numbers := map[string]int{}
+	matches := &scan{ctx: ctx, style: s, numbers: map[string]int{}}
+	cjk := cjkSplitter{scan: matches}
+	isMatch := func(w word) bool { return w.match > 0 }
 	for tokens.Reset(value); tokens.Next(); {
+		found := []word{{tokens.Start, tokens.End, matches.number(tokens.Word)}}
+		if s.SplitsCJK && !text.IsASCII(tokens.Word) {
+			if int64(tokens.End-tokens.Start)*bytesPerSplitByte > room {
+				return nil, ErrTooLarge
+			}
+			// A fuzzy term or a wildcard matches only the whole word.
+			pieces := cjk.split(value, tokens.Start, tokens.End)
+			if slices.ContainsFunc(pieces, isMatch) || !isMatch(found[0]) && text.HasCJK(tokens.Word) {
+				found = pieces
+			}
+		}
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		match := numbers[string(tokens.Word)]
-		if match == 0 && s.Matches(string(tokens.Word)) {
-			match = len(numbers) + 1
-			numbers[string(tokens.Word)] = match
+		for _, w := range found {
+			if isMatch(w) {
+				room -= int64(len(s.Open) + len(s.Close) + len(s.Separator))
+			}
+			if room -= wordSize; room < 0 {
+				return nil, ErrTooLarge
+			}
+			words = append(words, w)
 		}
-		if match > 0 {
-			room -= int64(len(s.Open) + len(s.Close) + len(s.Separator))
-		}
-		if room -= wordSize; room < 0 {
-			return nil, ErrTooLarge
-		}
-		words = append(words, word{tokens.Start, tokens.End, match})
 	}
 	return words, nil
 }

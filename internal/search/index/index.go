@@ -32,6 +32,7 @@ type Index struct {
 	// Put reuses these.
 	isStopWord func([]byte) bool
 	tokens     text.Tokenizer
+	words      wordWriter
 	values     []segment.Value
 
 	mu      sync.Mutex

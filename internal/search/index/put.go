@@ -33,7 +33,7 @@ func (ix *Index) Put(doc *Document) error {
 			return nil
 		}
 	}
-	language := cmp.Or(doc.Language, ix.def.Language)
+	language := stemLanguage(ix.def, doc)
 	err := cmp.Or(ix.check(doc), ix.addLanguage(language))
 	if err == nil {
 		err = ix.putVectors(doc, old, at.Doc)
@@ -95,6 +95,7 @@ func (ix *Index) addLanguage(language string) error {
 func (ix *Index) add(doc *Document, language string) {
 	b := ix.buffer
 	b.Begin(language)
+	ix.words.splits = splitsWords(ix.def, doc)
 	position := uint32(0)
 	for i := range doc.Values {
 		field, value := &ix.def.Fields[i], &doc.Values[i]
@@ -139,8 +140,7 @@ func (ix *Index) addText(field int, values [][]byte, position uint32) uint32 {
 		}
 		for ix.tokens.Reset(value); ix.tokens.Next(); {
 			if !ix.isStopWord(ix.tokens.Word) {
-				ix.buffer.AddWord(field, ix.tokens.Word, position)
-				position++
+				position = ix.addToken(field, value, position)
 			}
 		}
 	}

@@ -87,3 +87,8 @@ func (r *Request) options(def *schema.Definition) match.Options {
 func Highlighter(def *schema.Definition, q *query.Query, language string) func(field int, word string) bool {
 	return match.Highlighter(def, q, cmp.Or(language, def.Language))
 }
+
+// HighlightedRuns is like Highlighter, for the sequences of CJK characters that a query asks for in a field.
+func HighlightedRuns(def *schema.Definition, q *query.Query, language string) func(field int) []string {
+	return match.HighlightedRuns(def, q, cmp.Or(language, def.Language))
+}

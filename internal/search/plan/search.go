@@ -152,10 +152,10 @@ func (p *Plan) addStyles(s *Selection) error {
 	case p.Def.On == schema.JSON && (r.Return == nil || p.Dialect >= 3):
 		return errors.New("HIGHLIGHT and SUMMARIZE are supported for JSON only with RETURN, in dialects 1 and 2")
 	}
-	matches := index.Highlighter(p.Def, s.Query, s.Language)
+	newStyle := p.styleMaker(s)
 	p.Styles = map[string]*highlight.Style{}
 	if o := r.Highlight; o != nil {
-		err := p.eachStyle(o.Fields, matches, func(style *highlight.Style) {
+		err := p.eachStyle(o.Fields, newStyle, func(style *highlight.Style) {
 			style.Open = o.Open
 			style.Close = o.Close
 		})
@@ -164,7 +164,7 @@ func (p *Plan) addStyles(s *Selection) error {
 		}
 	}
 	if o := r.Summarize; o != nil {
-		return p.eachStyle(o.Fields, matches, func(style *highlight.Style) {
+		return p.eachStyle(o.Fields, newStyle, func(style *highlight.Style) {
 			style.Fragments = o.Fragments
 			style.Words = o.Words
 			style.Separator = o.Separator
@@ -173,8 +173,20 @@ func (p *Plan) addStyles(s *Selection) error {
 	return nil
 }
 
+// styleMaker returns a function that makes a field's style, which so far only knows what the query matches.
+func (p *Plan) styleMaker(s *Selection) func(field int) *highlight.Style {
+	matches, runs := index.Highlighter(p.Def, s.Query, s.Language), index.HighlightedRuns(p.Def, s.Query, s.Language)
+	return func(field int) *highlight.Style {
+		return &highlight.Style{
+			Matches:   func(word string) bool { return matches(field, word) },
+			SplitsCJK: p.Def.MayHaveCJK(),
+			Runs:      runs(field),
+		}
+	}
+}
+
 // eachStyle calls set for the returned TEXT fields with these names, or for all if there are none.
-func (p *Plan) eachStyle(names []string, matches func(field int, word string) bool, set func(*highlight.Style)) error {
+func (p *Plan) eachStyle(names []string, newStyle func(field int) *highlight.Style, set func(*highlight.Style)) error {
 	if len(names) > maxItems {
 		return fmt.Errorf("HIGHLIGHT and SUMMARIZE may name at most %d fields", maxItems)
 	}
@@ -197,7 +209,7 @@ func (p *Plan) eachStyle(names []string, matches func(field int, word string) bo
 				continue
 			}
 			if p.Styles[name] == nil {
-				p.Styles[name] = &highlight.Style{Matches: func(word string) bool { return matches(i, word) }}
+				p.Styles[name] = newStyle(i)
 			}
 			set(p.Styles[name])
 		}

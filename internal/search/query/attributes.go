@@ -51,9 +51,7 @@ func (p *parser) withAttributes(n Node) Node {
 		case a.name == "inorder":
 			p.ownDistances(n).InOrder = p.boolean(a)
 		case a.name == "phonetic":
-			if p.boolean(a) {
-				p.failAt(a.pos, syntaxError, "PHONETIC matching is not supported")
-			}
+			p.setPhonetic(n, a)
 		case a.name == "yield_distance_as" && vectors != nil:
 			vectors.As = a.value
 		case a.name == "epsilon" && vectors != nil:

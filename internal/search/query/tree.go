@@ -25,6 +25,7 @@ type Term struct {
 	Word   string
 	// Verbatim turns off stemming and synonyms.
 	Verbatim bool
+	Phonetic PhoneticMode
 }
 
 // PatternKind says how a Pattern selects terms.

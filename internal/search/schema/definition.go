@@ -44,6 +44,19 @@ func (d *Definition) FieldIndex(name string) int {
 	return -1
 }
 
+// MayHaveCJK reports whether a document can be in Chinese, Japanese or Korean.
+func (d *Definition) MayHaveCJK() bool { return IsCJK(d.Language) || d.LanguageField != "" }
+
+// HasPhonetic reports whether a field has the option PHONETIC.
+func (d *Definition) HasPhonetic() bool {
+	for i := range d.Fields {
+		if d.Fields[i].Phonetic != "" {
+			return true
+		}
+	}
+	return false
+}
+
 // FieldType says how a field is indexed.
 type FieldType uint8
 
@@ -65,8 +78,9 @@ type Field struct {
 	Sortable, Unnormalized, NoIndex          bool
 	IndexEmpty, IndexMissing, WithSuffixTrie bool
 
-	Weight float64 // TEXT
-	NoStem bool    // TEXT
+	Weight   float64 // TEXT
+	NoStem   bool    // TEXT
+	Phonetic string  // TEXT; a matcher such as dm:en, or empty
 
 	Separator     byte // TAG; 0 means that a value is one tag
 	CaseSensitive bool // TAG

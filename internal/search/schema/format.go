@@ -27,7 +27,7 @@ func (d *Definition) Arguments() []string {
 
 // IsExtended reports whether d has an option that release 0.4.0 lacks. A cluster refuses such a definition
 // until all members are upgraded. Every new option must be listed here, and Arguments must omit it while it is unused.
-func (d *Definition) IsExtended() bool { return IsCJK(d.Language) }
+func (d *Definition) IsExtended() bool { return IsCJK(d.Language) || d.HasPhonetic() }
 
 // IsCJK reports whether a language, in lower case, is Chinese, Japanese or Korean.
 func IsCJK(language string) bool {
@@ -39,6 +39,9 @@ func (f *Field) arguments() []string {
 	switch {
 	case f.Type == Text:
 		args = append(args, "WEIGHT", formatNumber(f.Weight))
+		if f.Phonetic != "" {
+			args = append(args, "PHONETIC", f.Phonetic)
+		}
 	case f.Type == Tag && f.Separator != 0:
 		args = append(args, "SEPARATOR", string([]byte{f.Separator}))
 	case f.Type == Vector:

@@ -7,6 +7,7 @@ var (
 	algorithmNames   = []string{"FLAT", "HNSW"}
 	elementTypeNames = []string{"FLOAT32", "FLOAT64", "FLOAT16", "BFLOAT16", "INT8", "UINT8"}
 	metricNames      = []string{"L2", "IP", "COSINE"}
+	matcherNames     = []string{"dm:en", "dm:fr", "dm:pt", "dm:es"}
 )
 
 func (t KeyType) String() string     { return keyTypeNames[t] }

@@ -79,9 +79,6 @@ func (d *Definition) readOption(a *arguments) {
 		d.Filter = a.value("FILTER")
 	case a.accept("LANGUAGE"):
 		d.Language = strings.ToLower(a.value("LANGUAGE"))
-		if d.Language == "chinese" {
-			a.fail("LANGUAGE chinese is not supported: there is no Chinese word segmentation")
-		}
 	case a.accept("LANGUAGE_FIELD"):
 		d.LanguageField = a.value("LANGUAGE_FIELD")
 	case a.accept("SCORE"):

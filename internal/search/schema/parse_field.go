@@ -56,13 +56,21 @@ func (f *Field) readOption(a *arguments, on KeyType) bool {
 	case f.Type == Text && a.accept("WEIGHT"):
 		f.Weight = a.number("WEIGHT", maxFactor)
 	case f.Type == Text && a.accept("PHONETIC"):
-		a.fail("PHONETIC matching is not supported (field %.100q)", f.Name)
+		f.Phonetic = readMatcher(a)
 	case f.Type == Tag && a.accept("SEPARATOR"):
 		f.Separator = readSeparator(a, on)
 	default:
 		return a.acceptFlag(f.flags())
 	}
 	return true
+}
+
+func readMatcher(a *arguments) string {
+	matcher := strings.ToLower(a.value("PHONETIC"))
+	if !slices.Contains(matcherNames, matcher) {
+		a.fail("The PHONETIC matcher must be one of %s, not %.100q", strings.Join(matcherNames, ", "), matcher)
+	}
+	return matcher
 }
 
 func readSeparator(a *arguments, on KeyType) byte {

@@ -4,11 +4,13 @@ import (
 	"context"
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/index"
+	"clusternode/internal/search/schema"
 	"clusternode/internal/search/text"
 )
 
@@ -28,7 +30,7 @@ func (r *Record) Document() (*index.Document, error) {
 	}
 	def, doc := r.source.def, &r.doc
 	doc.Key, doc.Slot, doc.Deadline = r.key, r.slot, r.deadline
-	doc.Score, doc.Language = r.score(), r.language()
+	doc.Score = r.score()
 	if doc.Values == nil {
 		doc.Values = make([]index.Value, len(def.Fields))
 	}
@@ -37,6 +39,7 @@ func (r *Record) Document() (*index.Document, error) {
 			return nil, &FieldError{Field: def.Fields[i].Name, Err: err}
 		}
 	}
+	doc.Language = r.language()
 	r.digested = appendContent(r.digested[:0], doc)
 	doc.Digest = xxh3.Hash(r.digested)
 	return doc, nil
@@ -79,11 +82,24 @@ func (r *Record) score() float64 {
 	return r.source.def.Score
 }
 
+// language needs the extracted values.
 func (r *Record) language() string {
-	if value, ok := r.Get(r.source.language, 1); ok && text.KnownLanguage(string(value)) {
+	switch value, ok := r.Get(r.source.language, 1); {
+	case ok && text.KnownLanguage(string(value)):
 		return text.Fold(string(value))
+	case ok && r.hasCJK(): // a value such as zh-CN must not hide the words; all CJK languages are indexed alike
+		return "chinese"
 	}
 	return r.source.def.Language
+}
+
+func (r *Record) hasCJK() bool {
+	for i := range r.doc.Values {
+		if r.source.def.Fields[i].Type == schema.Text && slices.ContainsFunc(r.doc.Values[i].Strings, text.HasCJK) {
+			return true
+		}
+	}
+	return false
 }
 
 // appendContent appends an unambiguous summary of what Document.Digest covers.

@@ -30,7 +30,7 @@ const (
 	MaxStemmed = 96
 )
 
-// KnownLanguage reports whether there is a stemmer for a language, whose name may be in any case.
+// KnownLanguage reports whether a language is supported. Its name may be in any case.
 func KnownLanguage(name string) bool { return name != "" && stemmer(Fold(name)) != nil }
 
 // Stem returns the stem of a word, or the word if it has none. Both arguments must be in lower case.
@@ -56,7 +56,7 @@ func stemmer(language string) func(*snowballstem.Env) bool {
 		return danish.Stem
 	case "dutch":
 		return dutch.Stem
-	case "english", "":
+	case "english", "", "chinese", "japanese", "korean": // CJK text often has English words
 		return english.Stem
 	case "finnish":
 		return finnish.Stem

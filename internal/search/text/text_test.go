@@ -45,7 +45,7 @@ func TestStem(t *testing.T) {
 	require.Equal(t, "haus", Stem("german", "häuser"))
 	require.Equal(t, "fly", Stem("english", "fly"))
 	require.True(t, KnownLanguage("French"))
-	require.False(t, KnownLanguage("chinese"))
+	require.False(t, KnownLanguage("klingon"))
 }
 
 func FuzzWords(f *testing.F) {

@@ -140,7 +140,7 @@ const refusedQueries = `
 	FT.SEARCH shop * SORTBY none -> ERR Property ~ not loaded nor in schema
 	FT.SEARCH shop * SCORER mine -> ERR SCORER MINE is not supported
 	FT.SEARCH shop * EXPANDER mine -> ERR EXPANDER mine is not supported
-	FT.SEARCH shop * LANGUAGE chinese -> ERR LANGUAGE chinese is not supported
+	FT.SEARCH shop * LANGUAGE klingon -> ERR LANGUAGE klingon is not supported
 	FT.SEARCH shop * FORMAT EXPAND -> ERR FORMAT EXPAND is not supported
 	FT.SEARCH docs * HIGHLIGHT -> ERR HIGHLIGHT ~ only with RETURN~
 	FT.SEARCH docs * RETURN 1 $[ -> ERR ~

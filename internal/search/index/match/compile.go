@@ -32,6 +32,8 @@ func (p *Plan) compile(node query.Node, s scope) matcher {
 		return p.nothing()
 	case *query.Term:
 		return p.compileTerm(n, s)
+	case *query.Gram:
+		return p.compileGram(n, s)
 	case *query.Expansion:
 		return p.compileExpansion(n, s)
 	case *query.And:
@@ -99,7 +101,7 @@ func (p *Plan) compileAnd(n *query.And, s scope) matcher {
 
 func hasPositions(node query.Node) bool {
 	switch node.(type) {
-	case *query.Term, *query.Expansion:
+	case *query.Term, *query.Gram, *query.Expansion:
 		return true
 	case *query.Not, *query.Optional:
 		return false

@@ -72,8 +72,12 @@ type Plan struct {
 
 // Compile prepares a query. The plan must be closed.
 func Compile(ctx context.Context, corpus *Corpus, q *query.Query, options Options) (*Plan, error) {
+	root, err := query.WithGrams(q.Root, corpus.Definition, corpus.Synonyms, options.Language)
+	if err != nil {
+		return nil, err
+	}
 	p := &Plan{scratch: scratches.Get().(*scratch), corpus: corpus, options: options, query: q, ctx: ctx, err: ctx.Err()}
-	p.root = p.compile(q.Root, scope{weight: 1})
+	p.root = p.compile(root, scope{weight: 1})
 	if p.err != nil {
 		p.Close()
 		return nil, p.err

@@ -6,6 +6,7 @@ import (
 
 	"clusternode/internal/encoding/varint"
 	"clusternode/internal/search/index/segment"
+	"clusternode/internal/search/phonetic"
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/text"
@@ -147,16 +148,19 @@ func Highlighter(def *schema.Definition, q *query.Query, language string) func(f
 	var sets []wordSet
 	var patterns []func(field int, word []byte) bool
 	synonyms := NewSynonyms(def)
-	for pending := []query.Node{q.Root}; len(pending) > 0; pending = pending[1:] {
-		switch n := pending[0].(type) {
+	for _, leaf := range highlighted(def, synonyms, q, language) {
+		switch n := leaf.(type) {
 		case *query.Term:
 			sets = append(sets, newWordSet(def, synonyms, language, n))
 		case *query.Expansion:
 			selects := selector(n.Pattern, func(int) bool { return true })
 			patterns = append(patterns, func(field int, word []byte) bool { return inFields(n.Fields, field) && selects(word) })
-		case *query.Not:
-		default:
-			pending = append(pending, query.Children(n)...)
+		case *query.Gram:
+			if n.Run == "" {
+				patterns = append(patterns, func(field int, word []byte) bool {
+					return inFields(n.Fields, field) && string(phonetic.AppendCode(nil, word)) == n.Text
+				})
+			}
 		}
 	}
 	return func(field int, word string) bool {

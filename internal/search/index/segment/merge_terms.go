@@ -113,7 +113,7 @@ func (m *Merge) copyTerms() {
 
 func (c *termCopier) copyList(s *termSource) {
 	c.spend(termWork + len(s.term)/bytesPerWork)
-	withPositions := s.term[0] == wordTerm && !c.def.NoOffsets
+	withPositions := hasPositions(c.def, s.term) && !c.def.NoOffsets
 	if b := s.buffer; b != nil {
 		c.chain.read(b.occurrences, b.terms[s.id].last, func(doc uint32, positions []uint32) {
 			freq := uint32(len(positions))
