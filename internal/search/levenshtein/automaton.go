@@ -35,6 +35,8 @@ type Automaton struct {
 	padded   []rune // the word, after distance paddings and before enough of them for any window
 	rows     state  // the lowest bit of each row that is in use
 	invalid  bool   // the word has utf8.RuneError, which many byte sequences decode to
+	// ascii has the positions of each character in the first 64 of padded.
+	ascii [utf8.RuneSelf]uint64
 
 	text  []byte // the longest prefix of the candidate that can begin a match
 	steps []step // for each prefix of text, including the empty one
@@ -49,6 +51,11 @@ func New(word string, distance int) *Automaton {
 	a := &Automaton{distance: distance, length: len(runes), invalid: slices.Contains(runes, utf8.RuneError), reusable: 1}
 	pad := slices.Repeat([]rune{padding}, distance+1)
 	a.padded = slices.Concat(pad[1:], runes, pad, pad)
+	for i, c := range a.padded {
+		if c >= 0 && c < utf8.RuneSelf {
+			a.ascii[c] |= 1 << i
+		}
+	}
 	a.rows = everyRow & (1<<(rowBits*(distance+1)) - 1)
 	a.steps = append(make([]step, 0, a.length+distance+1), step{state: a.withDeletions(1<<distance, 0)})
 	return a
@@ -56,7 +63,7 @@ func New(word string, distance int) *Automaton {
 
 // withDeletions completes the state after i characters, and removes what is beyond the word's end.
 func (a *Automaton) withDeletions(s state, i int) state {
-	valid := a.rows * (1<<(min(a.length-i, a.distance)+a.distance+1) - 1)
+	valid := a.rows * (1<<((min(a.length-i, a.distance)+a.distance+1)&63) - 1)
 	s &= valid
 	s |= s << (rowBits + 1)
 	s |= s << (2 * (rowBits + 1))
@@ -69,9 +76,13 @@ func (a *Automaton) window(i int) []rune { return a.padded[i : i+2*a.distance+1]
 
 func (a *Automaton) advance(s state, i int, c rune) state {
 	var equal state
-	for j, expected := range a.window(i) {
-		if expected == c {
-			equal |= 1 << (j & 63)
+	if c < utf8.RuneSelf && len(a.padded) <= 64 {
+		equal = state(a.ascii[c&0x7f]>>(i&63)) & rowMask
+	} else {
+		for j, expected := range a.window(i) {
+			if expected == c {
+				equal |= 1 << (j & 63)
+			}
 		}
 	}
 	replacedOrInserted := (s | s>>1) << rowBits

@@ -76,6 +76,11 @@ func TestWalkFindsExactlyTheNearWords(t *testing.T) {
 		for i, word := range randomWords(random, alphabet, 100) {
 			checkWalk(t, word, i%(MaxDistance+1), dictionary)
 		}
+		long := strings.Repeat("ab", 30)
+		for i := range dictionary {
+			dictionary[i] = long + dictionary[i]
+		}
+		checkWalk(t, dictionary[len(dictionary)/2], 2, dictionary)
 	}
 }
 

@@ -8,6 +8,6 @@
 // matches but only the best scores. Top skips the batches whose bound is too low. A score depends only on
 // the document and on Statistics, which count live documents and can be added up over shards.
 //
-// The most common ranked queries have faster paths with identical scores: unions of words in top.go, and
-// conjunctions of words in plain.go and phrase.go.
+// The most common ranked queries have faster paths with identical scores: unions of words in top.go and
+// accumulate.go, and conjunctions of words in plain.go and phrase.go.
 package match

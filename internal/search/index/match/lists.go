@@ -24,6 +24,7 @@ type scratch struct {
 	scores      []float64
 	lengths     []float64 // of the documents that are being scored
 	frequencies []float64 // zero between uses
+	window      *window   // nil until it is needed
 }
 
 var scratches = sync.Pool{New: func() any { return new(scratch) }}

@@ -21,6 +21,9 @@ type Collector interface {
 // Top returns the number of matches, and passes at least those that reach MinScore to a collector.
 func (p *Plan) Top(c Collector) int {
 	if p.options.Scorer.isStandard() && isUnionOfTerms(p.root) {
+		if len(p.scored) > manyTerms {
+			return p.topOfManyTerms(c)
+		}
 		return p.topOfUnion(c)
 	}
 	if root, ok := p.root.(*conjunction); ok && p.options.Scorer.isStandard() && root.isPlain() {
@@ -142,8 +145,7 @@ func (p *Plan) topOfUnion(c Collector) int {
 // enough, as the MaxScore algorithm does. It takes over the list.
 func (p *Plan) collectShared(docs []uint32, c Collector) {
 	defer p.recycle(docs)
-	const maxTerms = 32 // each costs a pass over the documents
-	for terms := p.scored; len(terms) > 1 && len(terms) <= maxTerms && len(docs) > smallBatch; terms = terms[1:] {
+	for terms := p.scored; len(terms) > 1 && len(docs) > smallBatch; terms = terms[1:] {
 		own := terms[0].keep(p.copyOf(docs))
 		p.collect(own, c)
 		docs = subtract(docs, own)

@@ -104,7 +104,9 @@ func (c *Cursor) Block(block int) (docs, sums []uint32) {
 	if block != c.block {
 		c.decode(block)
 	}
-	c.decodeStarts()
+	if !c.hasStarts {
+		c.decodeStarts()
+	}
 	return c.docs[:c.n], c.starts[:c.n+1]
 }
 

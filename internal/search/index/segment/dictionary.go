@@ -47,6 +47,12 @@ func uvarint(b []byte) (n int, rest []byte) {
 	}
 }
 
+func uvarintPair(b []byte, at int) (first, second, end int) {
+	first, rest := uvarint(b[at:])
+	second, rest = uvarint(rest)
+	return first, second, len(b) - len(rest)
+}
+
 func (d *dictionary) firstTerm(g int) []byte {
 	size, rest := uvarint(d.chunks[d.groups[g].chunk][d.groups[g].entries+1:])
 	return rest[:size]
@@ -88,7 +94,8 @@ type entryReader struct {
 	chunk               []byte
 	entry               int // the offset of the next entry
 	term                []byte
-	offset, size, count int // of the list
+	offset, size, count int  // of the list
+	prefetched          byte // keeps the compiler from removing the reads of prefetch
 }
 
 // seek moves to the first term that is not less than from, and reports whether there is one.
@@ -108,6 +115,7 @@ func (r *entryReader) skipTo(target []byte) bool {
 	d, current := r.dictionary, (r.number-1)/groupSize
 	if g := d.findFrom(current, target); g > current {
 		r.number = g * groupSize
+		r.prefetch(g)
 		if r.next(); bytes.Compare(r.term, target) >= 0 {
 			return true
 		}
@@ -116,13 +124,22 @@ func (r *entryReader) skipTo(target []byte) bool {
 	if matched == len(target) || matched < len(r.term) && r.term[matched] > target[matched] {
 		return r.next()
 	}
-	entries, offset := r.chunk[r.entry:], r.offset+r.size
-	for number := r.number; number%groupSize != 0 && number < d.terms; number++ {
-		shared, rest := uvarint(entries)
-		length, rest := uvarint(rest)
-		ending := rest[:length]
-		count, rest := uvarint(rest[length:])
-		size, rest := uvarint(rest)
+	chunk, at, offset := r.chunk, r.entry, r.offset+r.size
+	end := min((r.number+groupSize-1)/groupSize*groupSize, d.terms)
+	for number := r.number; number < end; number++ {
+		var shared, length, count, size int
+		if shared, length = int(chunk[at]), int(chunk[at+1]); shared|length < 0x80 {
+			at += 2
+		} else {
+			shared, length, at = uvarintPair(chunk, at)
+		}
+		ending := chunk[at : at+length]
+		at += length
+		if count, size = int(chunk[at]), int(chunk[at+1]); count|size < 0x80 {
+			at += 2
+		} else {
+			count, size, at = uvarintPair(chunk, at)
+		}
 		reached := shared < matched
 		if shared == matched {
 			n := sharedPrefix(ending, target[matched:])
@@ -131,14 +148,25 @@ func (r *entryReader) skipTo(target []byte) bool {
 		}
 		if reached {
 			r.term = append(append(r.term[:0], target[:shared]...), ending...)
-			r.number, r.entry = number+1, len(r.chunk)-len(rest)
+			r.number, r.entry = number+1, at
 			r.offset, r.size, r.count = offset, size, count
 			return true
 		}
-		entries, offset = rest, offset+size
+		offset += size
 	}
-	r.number = (r.number + groupSize - 1) / groupSize * groupSize
+	r.number = end
 	return r.next()
+}
+
+// prefetch reads from the entries of a group and of the next one, so that their cache misses overlap.
+func (r *entryReader) prefetch(g int) {
+	const cacheLine = 64
+	d := r.dictionary
+	for _, group := range d.groups[g:min(g+2, len(d.groups))] {
+		entries := d.chunks[group.chunk][group.entries:]
+		last := len(entries) - 1
+		r.prefetched += entries[0] + entries[min(cacheLine, last)] + entries[min(2*cacheLine, last)]
+	}
 }
 
 func (r *entryReader) next() bool {
