@@ -38,6 +38,7 @@ const (
 	// CapTenantFunctions: the node serves the function libraries that tenants have in the shared state.
 	CapTenantFunctions
 	// CapExtendedSearch: the node understands the search entries that have sharedstate.ExtendedSearchFormat.
+	// It also answers queries with wide patterns, and loads the rows of cursors as they are read.
 	CapExtendedSearch
 )
 
@@ -83,6 +84,19 @@ func (v *View) ReplicaWithout(want Capabilities) string {
 		}
 	}
 	return ""
+}
+
+// MayLack reports whether another member is not known to have all of want. A member that is known only
+// from a nodes.conf does not count while it is marked PFAIL or FAIL.
+func (v *View) MayLack(want Capabilities) bool {
+	for i := range v.nodes {
+		n := &v.nodes[i]
+		absent := n.recalled && (n.pfail || n.fail)
+		if i != v.self && !absent && !n.capabilities.Has(want) {
+			return true
+		}
+	}
+	return false
 }
 
 // WorkingPeers returns the IDs of the other members that have all of want and are not marked PFAIL or FAIL.

@@ -17,8 +17,8 @@ var searchTable = []row{
 		extension("The most open cursors of one index on a node."),
 	integer("search-max-aggregate-results", math.MaxInt32, -1, math.MaxInt64).shared().
 		extension("The most rows that FT.AGGREGATE may return; -1 is no limit."),
-	integer("search-max-prefix-expansions", 100_000, 1, math.MaxInt64).shared().
-		extension("The most terms that a prefix, wildcard or fuzzy term may match. A query that matches more fails."),
+	integer("search-max-prefix-expansions", math.MaxInt32, 1, math.MaxInt64).shared().
+		extension("The most terms that a prefix, wildcard or fuzzy term may match. A query that matches more fails. The default is no limit."),
 	memory("search-max-query-memory", 512<<20, 1<<10, math.MaxInt64).shared().
 		extension("The most memory for the results of one query on a node."),
 	integer("search-max-search-results", 1_000_000, -1, math.MaxInt64).shared().

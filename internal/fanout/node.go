@@ -132,6 +132,12 @@ func (n *Node) Tagged(tag uint16) (nodeIDs []string) {
 	return nodeIDs
 }
 
+// AllSupport reports whether this node is standalone, or no member can lack some capabilities.
+func (n *Node) AllSupport(want cluster.Capabilities) bool {
+	v := n.view()
+	return v == nil || !v.MayLack(want)
+}
+
 // view is nil without a cluster.
 func (n *Node) view() *cluster.View { return n.topology.view.Load() }
 

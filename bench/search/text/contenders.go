@@ -5,7 +5,6 @@ import (
 	_ "embed"
 	"encoding/json"
 	"io"
-	"math"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -82,7 +81,7 @@ func (e *engine) build(documents []string) measurement {
 func (e *engine) search(w workload) (m measurement) {
 	requests, results := make([]index.Request, len(w.Queries)), make([]index.Result, len(w.Queries))
 	for i, words := range w.Queries {
-		requests[i] = index.Request{Query: &query.Query{Root: w.tree(words)}, Limit: 10, MaxExpansions: math.MaxInt32}
+		requests[i] = index.Request{Query: &query.Query{Root: w.tree(words)}, Limit: 10, MaxExpansions: index.AnyExpansions}
 	}
 	runtime.GC()
 	start := cpuSeconds()

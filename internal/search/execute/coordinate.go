@@ -3,11 +3,14 @@ package execute
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 
+	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/fanout"
 	"clusternode/internal/search/catalog"
+	"clusternode/internal/search/index"
 	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/plan"
 	"clusternode/internal/search/reply"
@@ -45,12 +48,27 @@ func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*c
 	s := e.options.Settings.Load()
 	c := &call{executor: e, x: x, settings: s, start: time.Now(), command: plan.Command{
 		Kind: kind, Args: args, Dialect: s.Dialect, Scorer: s.Scorer,
-		MinPrefix: s.MinPrefix, MaxExpansions: s.MaxExpansions,
+		MinPrefix: s.MinPrefix, MaxExpansions: e.maxExpansions(s),
 		MaxResults: s.MaxSearchResults, MaxRows: s.MaxAggregateResults, MaxBytes: s.MaxQueryMemory,
 		Memory: x.Env.Tenants.OfDB(x.C.DB).NewQuery(),
 	}}
 	return c, c.prepare()
 }
+
+// maxExpansions returns the limit on the terms of a pattern. Without one, a shard of release 0.4.0 would
+// hold all the terms and score them differently, so a cluster that has one keeps that release's default.
+func (e *Executor) maxExpansions(s *settings.Values) int {
+	switch {
+	case s.MaxExpansions < math.MaxInt32:
+		return s.MaxExpansions
+	case e.upgraded():
+		return index.AnyExpansions
+	}
+	return 100_000
+}
+
+// upgraded reports whether all members know what was added to queries after release 0.4.0.
+func (e *Executor) upgraded() bool { return e.options.Fanout.AllSupport(cluster.CapExtendedSearch) }
 
 // prepare makes the plan for the current definition of the index.
 func (c *call) prepare() error {

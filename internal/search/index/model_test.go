@@ -200,6 +200,7 @@ func TestAgreesWithNaiveEvaluation(t *testing.T) {
 }
 
 func TestScoresDoNotDependOnShardsOrHistory(t *testing.T) {
+	lowerPatternLimits(t, 6)
 	g, m := newGenerator(1), newNaive()
 	ix, _ := newIndex(t, m.def)
 	m.write(t, g, ix, 500, 1500)
@@ -219,7 +220,7 @@ func TestScoresDoNotDependOnShardsOrHistory(t *testing.T) {
 	}
 	for range testrun.Count(400, 10000) {
 		r := g.request()
-		r.Query.KNN, r.Sort, r.Scorer, r.MaxExpansions = nil, Sort{}, Scorer(g.IntN(int(DocScore)+1)), 1+g.IntN(60)
+		r.Query.KNN, r.Sort, r.Scorer, r.MaxExpansions = nil, Sort{}, Scorer(g.IntN(int(DocScore)+1)), pick(g, 1+g.IntN(60), AnyExpansions)
 		want, wantErr := whole.Search(t.Context(), r)
 		got, err := searchShards(t, shards, r)
 		require.Equal(t, wantErr == nil, err == nil, "%v, %v", wantErr, err)

@@ -7,7 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/search/index/match"
 	"clusternode/internal/search/query"
+	"clusternode/internal/testing/testrun"
 )
 
 // Top has its own path for many terms, which works on ranges of documents.
@@ -37,4 +39,53 @@ func TestUnionOfManyTermsHasTheScoresOfItsMatches(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, Result{len(all), firstHits(all, r)}, got)
 	}
+}
+
+func lowerPatternLimits(t *testing.T, scored int) {
+	before := [...]int{match.MaxScoredWords, match.MaxListedWords, match.MaxOccurrences}
+	t.Cleanup(func() {
+		match.MaxScoredWords, match.MaxListedWords, match.MaxOccurrences = before[0], before[1], before[2]
+	})
+	match.MaxScoredWords, match.MaxListedWords, match.MaxOccurrences = scored, 1, 8
+}
+
+func TestWidePatternsMatchTheSameDocuments(t *testing.T) {
+	lowerPatternLimits(t, 2)
+	g, m := newGenerator(6), newNaive()
+	ix, _ := newIndex(t, m.def)
+	m.write(t, g, ix, 300, 500)
+	settle(ix)
+	m.write(t, g, ix, 300, 50)
+	view := published(t, ix)
+	keys := func(r *Request) map[string]bool {
+		found := map[string]bool{}
+		require.NoError(t, view.Each(t.Context(), r, func(hit *Hit) bool {
+			found[hit.Key] = true
+			return true
+		}))
+		return found
+	}
+	for range testrun.Count(1000, 20000) {
+		r := g.request()
+		r.Scores = g.IntN(2) == 0
+		want := keys(r)
+		r.MaxExpansions = AnyExpansions
+		require.Equal(t, want, keys(r))
+	}
+}
+
+func TestWidePatternHasTheScoreOfItsWeight(t *testing.T) {
+	lowerPatternLimits(t, 2)
+	ix := textIndex(t, textDefinition(), "wa wb", "wc", "wc other", "other")
+	search := func(text string, limit int) (Result, error) {
+		return published(t, ix).Search(t.Context(), &Request{Query: parse(t, ix.def, text), Limit: 10, MaxExpansions: limit})
+	}
+	result, err := search("(w'w*')=>{$weight: 3}", AnyExpansions)
+	require.NoError(t, err)
+	require.Len(t, result.Hits, 3)
+	for _, hit := range result.Hits {
+		require.Equal(t, 3.0, hit.Score)
+	}
+	_, err = search("other w'w*'", 2)
+	require.ErrorContains(t, err, "search-max-prefix-expansions")
 }

@@ -29,6 +29,9 @@ func ParseScorer(name string) (Scorer, bool) { return match.ParseScorer(name) }
 // Statistics describe the live documents for one request. Those of several shards can be added up.
 type Statistics = match.Statistics
 
+// AnyExpansions as Request.MaxExpansions is no limit.
+const AnyExpansions = match.AnyExpansions
+
 // Request is a query with its options.
 type Request struct {
 	Query         *query.Query
@@ -54,15 +57,16 @@ type Request struct {
 // NeedsStatistics reports whether the outcome on one shard depends on the others: through scores, or
 // through the limit on expansions.
 func (r *Request) NeedsStatistics() (needs bool) {
+	limited := r.MaxExpansions < AnyExpansions
 	query.Walk(r.Query.Root, func(node query.Node) {
 		switch n := node.(type) {
 		case *query.Term:
 			needs = needs || r.needsScores() && r.scoresUseStatistics()
 		case *query.Expansion:
-			needs = true
+			needs = needs || limited || r.scoresTerms()
 		case *query.Tags:
 			for _, pattern := range n.Any {
-				needs = needs || pattern.Kind != query.Exact
+				needs = needs || limited && pattern.Kind != query.Exact
 			}
 		}
 	})
@@ -70,6 +74,10 @@ func (r *Request) NeedsStatistics() (needs bool) {
 }
 
 func (r *Request) needsScores() bool { return r.Scores || r.Sort.By == ByScore }
+
+func (r *Request) scoresTerms() bool {
+	return r.needsScores() && r.ScoreOf == nil && r.Scorer != DocScore
+}
 
 func (r *Request) scoresUseStatistics() bool { return r.ScoreOf == nil && r.Scorer.UsesStatistics() }
 
@@ -79,6 +87,8 @@ func (r *Request) options(def *schema.Definition) match.Options {
 		Scorer:        r.Scorer,
 		TanhFactor:    cmp.Or(r.TanhFactor, 4),
 		MaxExpansions: cmp.Or(r.MaxExpansions, 200),
+		Scored:        r.scoresTerms(),
+		Statistics:    r.Statistics,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	"clusternode/internal/search/index/postings"
 	"clusternode/internal/search/index/segment"
@@ -12,8 +13,15 @@ import (
 	"clusternode/internal/search/query"
 )
 
+// AnyExpansions as Options.MaxExpansions lets a pattern select any number of words or tags.
+const AnyExpansions = 1 << 40
+
+// tooManyWords stands for the words of a wide pattern in Statistics. No pattern selects the empty word.
+var tooManyWords = []string{""}
+
 // expansion has the words or tags of live documents that a pattern selects.
 type expansion struct {
+	name    string // in Statistics.Expansions
 	pattern string
 	words   []string // sorted
 }
@@ -49,48 +57,88 @@ func (p *Plan) ifSelected(pattern query.Pattern, visit func(*segment.Term) bool)
 	return func(t *segment.Term) bool { return p.spend(len(t.Text)) && (!selects(t.Text) || visit(t)) }
 }
 
-func (p *Plan) wordScan(pattern query.Pattern) termScan {
-	if pattern.Kind == query.Fuzzy {
-		automaton := levenshtein.New(pattern.Text, pattern.Distance)
-		return func(s *segment.Segment, visit func(*segment.Term) bool) {
-			p.finder.Similar(s, automaton, p.spend, visit)
-		}
-	}
+func (p *Plan) wordScan(pattern query.Pattern, fields query.Fields) termScan {
 	return func(s *segment.Segment, visit func(*segment.Term) bool) {
-		p.finder.Words(s, literalPrefix(pattern), p.ifSelected(pattern, visit))
+		ifInFields := func(t *segment.Term) bool { return len(t.Text) == 0 || !inFields(fields, t.Field) || visit(t) }
+		if pattern.Kind == query.Fuzzy {
+			p.finder.Similar(s, levenshtein.New(pattern.Text, pattern.Distance), p.spend, ifInFields)
+		} else {
+			p.finder.Words(s, literalPrefix(pattern), p.ifSelected(pattern, ifInFields))
+		}
 	}
 }
 
 func (p *Plan) tagScan(field int, pattern query.Pattern) termScan {
 	return func(s *segment.Segment, visit func(*segment.Term) bool) {
-		p.finder.Tags(s, field, literalPrefix(pattern), p.ifSelected(pattern, visit))
+		unlessEmpty := func(t *segment.Term) bool { return len(t.Text) == 0 || visit(t) }
+		p.finder.Tags(s, field, literalPrefix(pattern), p.ifSelected(pattern, unlessEmpty))
 	}
 }
 
-// expand returns what a pattern selects, in sorted order, and the lists of each.
-func (p *Plan) expand(pattern query.Pattern, fields query.Fields, scan termScan) ([]string, map[string]anyList) {
-	found := map[string]anyList{}
+// listWords returns the lists of each word or tag of a scan, or nil if there are more than most.
+func (p *Plan) listWords(scan termScan, most int) map[string]anyList {
+	found, held := map[string]anyList{}, p.lists
 	for i, part := range p.corpus.Parts {
 		scan(part.Segment, func(t *segment.Term) bool {
-			if len(t.Text) > 0 && inFields(fields, t.Field) {
-				if list := t.List(); p.hasLive(part, list) {
-					lists := anyList{plan: p, lists: found[string(t.Text)].lists}
-					lists.add(i, list, segment.Weight(&p.corpus.Definition.Fields[t.Field]))
-					found[string(t.Text)] = lists
-					p.checkExpansion(pattern.Text, len(found))
-				}
+			if list := t.List(); p.hasLive(part, list) {
+				lists := anyList{plan: p, lists: found[string(t.Text)].lists}
+				lists.add(i, list, segment.Weight(&p.corpus.Definition.Fields[t.Field]))
+				found[string(t.Text)] = lists
 			}
-			return p.spend(len(t.Text))
+			return p.spend(len(t.Text)) && len(found) <= most
 		})
+		if len(found) > most {
+			p.lists = held
+			return nil
+		}
 	}
 	p.fail(p.ctx.Err()) // a scan of a buffer may visit nothing
+	return found
+}
+
+// expand returns what a pattern selects, in sorted order, and the lists of each. The map is nil if the
+// pattern is wide. For a pattern that has a score, all shards must agree on that.
+func (p *Plan) expand(pattern query.Pattern, fields query.Fields, scan termScan, scored bool) ([]string, map[string]anyList) {
+	name, most := strconv.Itoa(len(p.expansions)), p.options.MaxExpansions
+	if most >= AnyExpansions {
+		if !scored {
+			found := p.listWords(scan, MaxListedWords)
+			return slices.Sorted(maps.Keys(found)), found
+		}
+		name = fmt.Sprint("%", fields == nil, fields, pattern.Kind, pattern.Distance, " ", pattern.Text)
+		most = p.mostScoredWords(name)
+	}
+	var found map[string]anyList
+	if most > 0 {
+		found = p.listWords(scan, most)
+	}
 	words := slices.Sorted(maps.Keys(found))
-	p.expansions = append(p.expansions, expansion{pattern.Text, words})
+	if found == nil {
+		p.checkExpansion(pattern.Text, most+1)
+		words = tooManyWords
+	}
+	p.expansions = append(p.expansions, expansion{name, pattern.Text, words})
 	return words, found
 }
 
+// mostScoredWords returns 0 if the statistics of all shards show that a pattern is wide. Otherwise the
+// pattern is not, even if this shard has got more words since.
+func (p *Plan) mostScoredWords(name string) int {
+	if p.options.Statistics == nil {
+		return MaxScoredWords
+	}
+	if words := p.options.Statistics.Expansions[name]; len(words) > MaxScoredWords || slices.Contains(words, "") {
+		return 0
+	}
+	return maxLists
+}
+
 func (p *Plan) compileExpansion(n *query.Expansion, s scope) matcher {
-	words, lists := p.expand(n.Pattern, n.Fields, p.wordScan(n.Pattern))
+	scan := p.wordScan(n.Pattern, n.Fields)
+	words, lists := p.expand(n.Pattern, n.Fields, scan, p.options.Scored && !s.negated)
+	if lists == nil {
+		return wideWords{p.newWidePattern(scan, s.weight)}
+	}
 	d := &disjunction{plan: p}
 	for _, word := range words {
 		t := p.newTerm(&wordSet{fields: n.Fields, words: []string{word}}, s)
@@ -102,6 +150,7 @@ func (p *Plan) compileExpansion(n *query.Expansion, s scope) matcher {
 
 func (p *Plan) compileTags(n *query.Tags) matcher {
 	tags := &anyList{plan: p}
+	var wide []termScan
 	for _, pattern := range n.Any {
 		if !p.spend(lookupWork * len(p.corpus.Parts)) {
 			break
@@ -112,13 +161,24 @@ func (p *Plan) compileTags(n *query.Tags) matcher {
 			}
 			continue
 		}
-		_, found := p.expand(pattern, nil, p.tagScan(n.Field, pattern))
+		scan := p.tagScan(n.Field, pattern)
+		_, found := p.expand(pattern, nil, scan, false)
+		if found == nil {
+			wide = append(wide, scan)
+		}
 		for _, tag := range found {
 			tags.lists = append(tags.lists, tag.lists...)
 		}
 	}
 	slices.SortFunc(tags.lists, func(a, b postingList) int { return a.part - b.part })
-	return tags
+	if wide == nil {
+		return tags
+	}
+	d := &disjunction{plan: p, children: []matcher{tags}}
+	for _, scan := range wide {
+		d.children = append(d.children, p.newWidePattern(scan, 0))
+	}
+	return d
 }
 
 // TagValues returns the tags that live documents have in a field, in sorted order.

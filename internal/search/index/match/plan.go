@@ -30,6 +30,10 @@ type Options struct {
 	Scorer        Scorer
 	TanhFactor    float64
 	MaxExpansions int
+	// Scored says whether the scores of terms are needed.
+	Scored bool
+	// Statistics are those that Use will get, or nil for the plan's own.
+	Statistics *Statistics
 }
 
 // A matcher selects documents of the current part, without regard to deletions.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strconv"
 
 	"clusternode/internal/encoding/varint"
 )
@@ -18,7 +17,7 @@ type Statistics struct {
 	Documents, Length int64
 	// Frequencies has the number of documents for each term.
 	Frequencies map[string]int64
-	// Expansions has the words that each pattern selects.
+	// Expansions has the words that each pattern selects, if they are scored or limited.
 	Expansions map[string][]string
 }
 
@@ -94,8 +93,8 @@ func (p *Plan) Statistics(withFrequencies bool) *Statistics {
 		s.Documents += int64(part.Live())
 		s.Length += part.LiveLength
 	}
-	for i, e := range p.expansions {
-		s.Expansions[strconv.Itoa(i)] = e.words
+	for _, e := range p.expansions {
+		s.Expansions[e.name] = e.words
 	}
 	for _, t := range p.scored {
 		if _, known := s.Frequencies[t.name]; known || !withFrequencies {
@@ -151,8 +150,8 @@ func (t *term) keepOverlap(o overlap) {
 
 // Use sets the statistics for scores, and applies the limit on expansions to them.
 func (p *Plan) Use(s *Statistics) {
-	for i, e := range p.expansions {
-		p.checkExpansion(e.pattern, len(s.Expansions[strconv.Itoa(i)]))
+	for _, e := range p.expansions {
+		p.checkExpansion(e.pattern, len(s.Expansions[e.name]))
 	}
 	// A document may have been written after the statistics were collected.
 	documents := max(1, s.Documents)

@@ -10,6 +10,8 @@ import (
 const (
 	// maxLists bounds the memory of a plan.
 	maxLists = 1 << 21
+	// listBytes estimates the memory of a list with its term.
+	listBytes = 256
 	// Beyond maxCursors in one part, lists take turns with one cursor.
 	maxCursors = 1 << 14
 )
@@ -28,13 +30,18 @@ type anyList struct {
 	current []postingList // the shortest first
 }
 
+// holdLists counts the memory of n more posting lists.
+func (p *Plan) holdLists(n int) {
+	if p.lists += n; p.lists > maxLists {
+		p.fail(fmt.Errorf("the query reads more than %d posting lists; use fewer terms or patterns", maxLists))
+	}
+}
+
 func (a *anyList) add(part int, list postings.List, weight float64) {
 	if list.Count == 0 {
 		return
 	}
-	if a.plan.lists++; a.plan.lists > maxLists {
-		a.plan.fail(fmt.Errorf("the query reads more than %d posting lists; use fewer terms or patterns", maxLists))
-	}
+	a.plan.holdLists(1)
 	a.plan.spend(list.Count)
 	a.lists = append(a.lists, postingList{List: list, part: part, weight: weight})
 }
