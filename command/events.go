@@ -120,8 +120,12 @@ func (c *Ctx) report(k *Key) {
 	if len(c.Keys) > 1 || c.C.Has(ClientInExec) {
 		unit = keyspace.Unit{Writer: c, Began: c.Now}
 	}
+	var command keyspace.Command
+	if c.Spec != nil {
+		command = keyspace.Command{Name: c.Spec.FullName(), Args: c.Args}
+	}
 	// A replica lets its indexes lag, so that they never delay a synchronous commit.
-	if backlog := k.Part.Report(k.Hash, k.Bytes, unit); backlog != nil && !c.C.Has(ClientPrimary) {
+	if backlog := k.Part.ReportCommand(k.Hash, k.Bytes, unit, command); backlog != nil && !c.C.Has(ClientPrimary) {
 		c.Backlog = backlog
 	}
 }

@@ -90,6 +90,7 @@ func (c *Ctx) openHash(k *Key) (h object.Hash, cell *keyspace.Cell, ok bool) {
 	}
 	// As with an expired key, this is no change by the command: one that then does nothing must not be replicated.
 	dirty, empty := c.Stats.Dirty, h.Len() == 0
+	k.Part.Report(k.Hash, k.Bytes, keyspace.Unit{}) // the command's arguments do not name these fields
 	c.changedTo(k, NotifyHash, "hexpired", empty)
 	c.Stats.Dirty = dirty
 	if empty {

@@ -31,8 +31,16 @@ type Observer interface {
 type Change struct {
 	Key  []byte
 	Unit Unit
-	part *Part
-	hash uint64
+	// Command has made the change. It is valid during the call, and zero if there is another cause.
+	Command Command
+	part    *Part
+	hash    uint64
+}
+
+// Command is the name of a command in lower case, and its arguments including the name.
+type Command struct {
+	Name string
+	Args [][]byte
 }
 
 // Slot is the key's slot.
@@ -104,8 +112,13 @@ func (p *Part) Observed() bool { return p.db.observers.p.Load() != nil }
 // Report tells the observers that a key has changed. Call it after the change, beside Changed.
 // Removals are reported without it.
 func (p *Part) Report(hash uint64, key []byte, unit Unit) (backlog Backlog) {
+	return p.ReportCommand(hash, key, unit, Command{})
+}
+
+// ReportCommand is Report for the change that a command has made.
+func (p *Part) ReportCommand(hash uint64, key []byte, unit Unit, command Command) (backlog Backlog) {
 	for _, o := range p.db.observers.load() {
-		if b := o.Changed(Change{Key: key, Unit: unit, part: p, hash: hash}); b != nil {
+		if b := o.Changed(Change{Key: key, Unit: unit, Command: command, part: p, hash: hash}); b != nil {
 			backlog = b
 		}
 	}

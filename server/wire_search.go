@@ -9,7 +9,7 @@ import (
 // newSearch creates the service behind the FT commands, and the TS commands that filter by labels.
 func newSearch(s *Server) *search.Service {
 	return search.New(search.Options{
-		Config: s.cfg, Log: s.log, FS: s.fs, KS: s.ks, Env: &s.env, Stopping: s.life.stopping, Loaded: s.life.loaded,
+		Config: s.cfg, Log: s.log, FS: s.fs, Release: Version, KS: s.ks, Env: &s.env, Stopping: s.life.stopping, Loaded: s.life.loaded,
 		Fanout: s.net.fanout, CatalogHost: catalogHost{},
 		KeyspaceExecutor: func(x *command.Ctx) *keyspace.Executor { return workerOf(x).x },
 		Killed:           func(x *command.Ctx) bool { return connOf(x).killed.Load() },

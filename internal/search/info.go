@@ -22,7 +22,7 @@ func (s *Service) Info() *Info {
 
 // Health returns what the health checks judge.
 func (i *Info) Health() health.Search {
-	return health.Search{LongestBuild: i.indexes.LongestBuild, LongestQueue: i.indexes.LongestQueue, GraphError: i.indexes.GraphError}
+	return health.Search{LongestBuild: i.indexes.LongestBuild, LongestQueue: i.indexes.LongestQueue, SaveError: i.indexes.SaveError}
 }
 
 // Metrics are the fields of INFO search. A node without indexes has only the first.
@@ -42,6 +42,8 @@ func Metrics() []metrics.Item[*Info] {
 		gauge("used_memory_indexes", "used_memory_indexes_bytes", func(i *Info) int64 { return i.indexes.Memory }).In(metrics.Bytes),
 		counter("errors_indexing_failures", "indexing_failures", func(i *Info) int64 { return i.indexes.Failures }),
 		counter("write_delays", "write_delays", func(i *Info) int64 { return i.indexes.WriteDelays }),
+		counter("indexes_saved", "indexes_saved", func(i *Info) int64 { return i.indexes.SegmentsSaved }),
+		counter("indexes_loaded", "indexes_loaded", func(i *Info) int64 { return i.indexes.SegmentsLoaded }),
 		counter("graphs_saved", "graphs_saved", func(i *Info) int64 { return i.indexes.GraphsSaved }),
 		counter("graphs_loaded", "graphs_loaded", func(i *Info) int64 { return i.indexes.GraphsLoaded }),
 		counter("total_query_commands", "query_commands", func(i *Info) int64 { return i.queries.Queries }),

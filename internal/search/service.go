@@ -19,6 +19,7 @@ type Options struct {
 	Config      *config.Config
 	Log         *redislog.Logger
 	FS          vfs.FS
+	Release     string // the server's version
 	KS          *keyspace.Keyspace
 	Fanout      *fanout.Node
 	CatalogHost manage.Host
@@ -52,7 +53,7 @@ func New(o Options) *Service {
 	s := &Service{Settings: settings.New(o.Config), options: o, handlers: map[string]command.Handler{}}
 	s.Indexer = indexer.New(indexer.Options{
 		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded, Overfull: s.overfull,
-		Graphs: &indexer.GraphFiles{FS: o.FS, Config: o.Config, Log: o.Log},
+		Files: &indexer.Files{FS: o.FS, Config: o.Config, Log: o.Log, Release: o.Release},
 	})
 	s.wireCatalog()
 	s.wireExecute()
@@ -81,7 +82,7 @@ func (s *Service) Close() {
 	s.Executor.Close()
 	s.series.Close()
 	if s.options.Config.Bool("appendonly") { // otherwise the final save has asked for it
-		s.Indexer.SaveGraphs()
+		s.Indexer.Save()
 	}
 	s.Indexer.Close()
 }

@@ -76,7 +76,7 @@ var examples = map[Kind]Facts{
 
 	SearchBuilding:   {Search: Search{LongestBuild: time.Minute}},
 	SearchBehind:     {Search: Search{LongestQueue: 1 << 20}},
-	SearchSaveFailed: {Search: Search{GraphError: "no space left on device"}},
+	SearchSaveFailed: {Search: Search{SaveError: "no space left on device"}},
 
 	TenantsUnprotected:   {Tenants: Tenants{Unprotected: true}},
 	TenantsOvercommitted: {MaxMemory: 1000, Tenants: Tenants{Promised: 1001}},

@@ -6,7 +6,7 @@ import "time"
 type Search struct {
 	LongestBuild time.Duration // of the builds that are running
 	LongestQueue int64         // keys that wait for one index
-	GraphError   string
+	SaveError    string
 }
 
 const (
@@ -25,8 +25,8 @@ func (s *Search) judge(l *findings) {
 	if s.LongestQueue > maxQueuedKeys {
 		l.add(SearchBehind, "", "has %d changed keys that a search index has not read yet. Its queries wait for them. Reduce the writes, or give the node more CPUs.", s.LongestQueue)
 	}
-	if s.GraphError != "" {
-		l.add(SearchSaveFailed, "", "could not save the graphs of a vector index (%s), so vector queries will be slow after a restart. "+
-			"Check the disk. The next save or AOF rewrite tries again.", s.GraphError)
+	if s.SaveError != "" {
+		l.add(SearchSaveFailed, "", "could not save a search index (%s), so a restart will have to build it again. "+
+			"Check the disk. The next save or AOF rewrite tries again.", s.SaveError)
 	}
 }

@@ -150,7 +150,7 @@ func (c *call) runRound(ctx context.Context, round *fanout.Round, options shard.
 		return err
 	}
 	ran, err := round.Local(func(r *fanout.Request) error {
-		reader, err := c.executor.open(ctx, r, c.index)
+		reader, err := c.executor.open(ctx, r, c.index, c.command)
 		if err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/indexer"
+	"clusternode/internal/search/plan"
 	"clusternode/internal/search/settings"
 	"clusternode/internal/search/shard"
 	"clusternode/internal/tenant"
@@ -176,7 +177,7 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 	case permitted != ix:
 		return nil, errOtherDefinition
 	}
-	reader, err := e.open(ctx, r, ix)
+	reader, err := e.open(ctx, r, ix, q.Command)
 	if err != nil {
 		return nil, err
 	}
@@ -188,8 +189,9 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 }
 
 // open returns a reader for the request's slots that has exactly the given definition.
-func (e *Executor) open(ctx context.Context, r *fanout.Request, ix *catalog.Index) (*indexer.Reader, error) {
+func (e *Executor) open(ctx context.Context, r *fanout.Request, ix *catalog.Index, c plan.Command) (*indexer.Reader, error) {
 	scope := indexer.Scope{DB: r.DB, Slots: r.Slots, InUnit: indexer.InUnit(r.Caller)}
+	scope.UsesOnly = func(fields int) bool { return c.UsesOnly(ix.Definition, fields) }
 	if scope.InUnit {
 		scope.Now = r.Caller.Now
 	}

@@ -5,6 +5,7 @@
 // cluster: it gets documents whose values have already been extracted from their keys.
 //
 // The documents are in segments (package segment), and their vectors in one store for each field
-// (package vectors). put.go adds documents, and merging.go decides when segments merge. search.go
-// collects the results that package match finds.
+// (package vectors). put.go adds documents, amend.go updates long ones in place, and merging.go decides
+// when segments merge. restore.go saves and loads segments. search.go collects the results that package
+// match finds.
 package index

@@ -12,7 +12,7 @@ type Document struct {
 	Slot slots.Slot
 	// Deadline is when the key or one of its indexed hash fields expires, in Unix milliseconds, or 0.
 	Deadline int64
-	// Digest is a hash of Score, Language and Values that is the same in every process.
+	// Digest is set by SetDigests.
 	Digest   uint64
 	Score    float64
 	Language string
@@ -23,6 +23,7 @@ type Document struct {
 // Value holds what a document has in one field. Only JSON has more than one element in a list.
 type Value struct {
 	Present bool
+	Digest  uint64   // set by SetDigests
 	Strings [][]byte // TEXT and TAG, as stored
 	Numbers []float64
 	Points  []Point

@@ -20,10 +20,12 @@ type Index struct {
 	allocator memory.Allocator
 	languages []string
 
-	parts   []*segment.Part
-	buffer  *segment.Buffer  // the part that takes new documents, or nil
-	stores  []*vectors.Store // by field
-	merging merging
+	parts     []*segment.Part
+	buffer    *segment.Buffer  // the part that takes new documents, or nil
+	stores    []*vectors.Store // by field
+	merging   merging
+	loaded    unconfirmed
+	longBytes int // see isLong
 
 	vectorMemory meter
 	charged      int64 // for deletions and deadlines
@@ -34,6 +36,7 @@ type Index struct {
 	tokens     text.Tokenizer
 	words      wordWriter
 	values     []segment.Value
+	digests    segment.FieldDigests
 
 	mu      sync.Mutex
 	current *View // nil after Close
@@ -42,22 +45,30 @@ type Index struct {
 // New returns an empty index, which must be closed.
 func New(def *schema.Definition, allocator memory.Allocator) *Index {
 	ix := &Index{
-		def:          def,
-		synonyms:     match.NewSynonyms(def),
 		allocator:    allocator,
-		stores:       make([]*vectors.Store, len(def.Fields)),
 		merging:      merging{maxBuffer: maxBufferBytes},
 		vectorMemory: meter{Allocator: allocator},
 		isStopWord:   text.StopWords(def),
-		values:       make([]segment.Value, len(def.Fields)),
 	}
-	for i, field := range def.Fields {
-		if field.Type == schema.Vector {
-			ix.stores[i] = vectors.New(field.Vector, &ix.vectorMemory)
-		}
-	}
+	ix.Redefine(def)
 	ix.publish()
 	return ix
+}
+
+// Redefine takes a definition with other synonyms or additional fields. Synonyms apply to queries, so no
+// document changes. The documents lack the new fields until they are put again.
+func (ix *Index) Redefine(def *schema.Definition) {
+	for _, field := range def.Fields[len(ix.stores):] {
+		var store *vectors.Store
+		if field.Type == schema.Vector {
+			store = vectors.New(field.Vector, &ix.vectorMemory)
+		}
+		ix.stores, ix.values = append(ix.stores, store), append(ix.values, nil)
+		ix.buffer = nil // it has no column for the field
+	}
+	ix.def, ix.synonyms = def, match.NewSynonyms(def)
+	ix.longBytes = longBytes + longBytesPerField*len(def.Fields)
+	ix.unpublished = true
 }
 
 // Delete removes the document with a key, if there is one.
@@ -80,26 +91,21 @@ func (ix *Index) DeleteSlots(set *slots.Set) {
 
 // delete removes a document, and those of its vectors that the values of its successor do not take over.
 func (ix *Index) delete(part *segment.Part, doc uint32, successor []segment.Value) {
+	hasVectors := !ix.loaded.remove(part, doc)
 	for field, store := range ix.vectorStores {
 		var kept segment.Value
 		if successor != nil {
 			kept = successor[field]
 		}
-		removeVectors(store, part.Value(field, doc), kept)
+		if hasVectors {
+			removeVectors(store, part.Value(field, doc), kept)
+		}
 	}
 	part.Delete(doc)
 	ix.noteWrite()
 }
 
 func (ix *Index) noteWrite() { ix.unpublished, ix.merging.busy = true, true }
-
-// SetSynonyms replaces the synonyms of the definition. They apply to queries, so no document changes.
-func (ix *Index) SetSynonyms(synonyms map[string][]string) {
-	ix.def = new(*ix.def)
-	ix.def.Synonyms = synonyms
-	ix.synonyms = match.NewSynonyms(ix.def)
-	ix.unpublished = true
-}
 
 // Publish makes all changes visible to the views that are acquired from now on.
 func (ix *Index) Publish() {
@@ -121,7 +127,7 @@ func (ix *Index) publish() {
 		heapBytes += part.HeapBytes()
 	}
 	ix.charge(heapBytes)
-	view := &View{merges: ix.merging.finished, vectorMemory: &ix.vectorMemory, corpus: match.Corpus{
+	view := &View{merges: ix.merging.finished, unconfirmed: ix.loaded.count, vectorMemory: &ix.vectorMemory, corpus: match.Corpus{
 		Definition: ix.def, Synonyms: ix.synonyms, Languages: slices.Clip(ix.languages), Parts: parts, Layers: []match.Layer{layer},
 	}}
 	ix.replaceView(view.retain())

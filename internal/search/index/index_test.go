@@ -73,7 +73,9 @@ func TestIndexOptions(t *testing.T) {
 	_, err := published(t, ix).Search(t.Context(), &Request{Query: parse(t, textDefinition(), `"x y"`)})
 	require.ErrorContains(t, err, "NOOFFSETS")
 
-	ix.SetSynonyms(map[string][]string{"x": {"g"}, "z": {"g"}})
+	def = new(*def)
+	def.Synonyms = map[string][]string{"x": {"g"}, "z": {"g"}}
+	ix.Redefine(def)
 	require.Equal(t, 1, find(t, ix, "z", BM25Std).Total)
 
 	def = textDefinition()

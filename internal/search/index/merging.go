@@ -27,6 +27,11 @@ type mergePolicy struct {
 	maxWaste float64 // beyond it, a segment is rewritten without its deleted documents
 }
 
+// tolerates reports whether a part needs no rewriting. Amendments count twice, because they also slow queries down.
+func (policy mergePolicy) tolerates(part *segment.Part) bool {
+	return part.Waste()+2*float64(part.AmendmentBytes())/float64(part.Bytes()) <= policy.maxWaste
+}
+
 var (
 	whileBusy = mergePolicy{growth: 8, maxWaste: 0.3}
 	whileIdle = mergePolicy{growth: 1.4, maxWaste: 0.125}
@@ -61,7 +66,7 @@ func (policy mergePolicy) choose(parts []*segment.Part) []*segment.Part {
 			return small[:n]
 		}
 	}
-	return fitting(slices.DeleteFunc(parts, func(part *segment.Part) bool { return part.Waste() <= policy.maxWaste }))
+	return fitting(slices.DeleteFunc(parts, policy.tolerates))
 }
 
 // fitting returns the first parts, as many as fit into one segment.
@@ -80,7 +85,7 @@ func fitting(parts []*segment.Part) []*segment.Part {
 // keepPace makes writes pay for merges, so that those keep up however rarely Maintain is called.
 func (ix *Index) keepPace(work int) {
 	m := &ix.merging
-	if ix.buffer.Bytes() >= m.maxBuffer {
+	if ix.buffer != nil && ix.bufferBytes() >= m.maxBuffer {
 		ix.buffer, m.stalled = nil, false
 		ix.startMerges(whileBusy)
 	}
@@ -114,12 +119,14 @@ func (ix *Index) maintainSegments() (more bool) {
 	return more
 }
 
+func (ix *Index) bufferBytes() int64 { return ix.buffer.Bytes() + ix.buffer.AmendmentBytes() }
+
 func (ix *Index) bufferIsCostly() bool {
 	b := ix.buffer
 	if b == nil || ix.merging.stalled {
 		return false
 	}
-	return b.Live() == 0 || float64(b.Bytes()) > max(minBufferBytes, liveBytes(ix.parts...)/16)
+	return b.Live() == 0 || float64(ix.bufferBytes()) > max(minBufferBytes, liveBytes(ix.parts...)/16)
 }
 
 // startMerges also drops the segments without live documents, and reports whether there were any.
@@ -130,6 +137,7 @@ func (ix *Index) startMerges(policy mergePolicy) (dropped bool) {
 		isMerging := slices.ContainsFunc(m.running, func(merge *segment.Merge) bool { return slices.Contains(merge.Sources, part) })
 		switch {
 		case isMerging || ix.buffer != nil && part == &ix.buffer.Part:
+		case ix.loaded.docs[part] != nil:
 		case part.Live() == 0:
 			empty = append(empty, part)
 		case part.Sealed():

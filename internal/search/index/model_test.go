@@ -39,6 +39,9 @@ func (h *testHeap) Free(block []byte) {
 func newIndex(t *testing.T, def *schema.Definition) (*Index, *testHeap) {
 	heap := new(testHeap)
 	ix := New(def, heap)
+	if len(def.Fields) > 1 {
+		ix.longBytes = 30
+	}
 	t.Cleanup(func() {
 		ix.Close()
 		require.Zero(t, heap.Used(), "leaked bytes")
@@ -72,13 +75,14 @@ func (m naive) write(t *testing.T, g generator, ix *Index, keys, count int) {
 	for range count {
 		doc := g.document(g.IntN(keys))
 		old := m.docs[string(doc.Key)]
-		switch action := g.IntN(20); {
+		switch action := g.IntN(30); {
 		case action == 0:
 			ix.Delete(doc.Key)
 			delete(m.docs, string(doc.Key))
 			continue
 		case action == 1:
 			doc.Values[vectorField].Vectors = [][]byte{g.vector(), {1}}
+			doc.SetDigests(m.def)
 			require.Error(t, ix.Put(doc))
 			delete(m.docs, string(doc.Key))
 			continue
@@ -87,6 +91,15 @@ func (m naive) write(t *testing.T, g generator, ix *Index, keys, count int) {
 			doc.Deadline = g.deadline()
 		case action < 9 && old != nil:
 			doc.Values[vectorField] = old.Values[vectorField]
+			doc.SetDigests(m.def)
+		case action >= 20 && old != nil:
+			var fields []int
+			doc, fields = g.amended(old.Document)
+			if action%2 == 0 && ix.CanPutFields(doc.Key, -1) {
+				require.NoError(t, ix.PutFields(onlyFields(m.def, doc, fields), fields))
+				m.put(doc)
+				continue
+			}
 		case action == 9:
 			ix.Publish()
 		case action == 10:
@@ -97,6 +110,16 @@ func (m naive) write(t *testing.T, g generator, ix *Index, keys, count int) {
 		require.NoError(t, ix.Put(doc))
 		m.put(doc)
 	}
+}
+
+func onlyFields(def *schema.Definition, doc *Document, fields []int) *Document {
+	partial := *doc
+	partial.Values = make([]Value, len(doc.Values))
+	for _, field := range fields {
+		partial.Values[field] = doc.Values[field]
+	}
+	partial.SetDigests(def)
+	return &partial
 }
 
 func firstHits(hits []Hit, r *Request) []Hit {
@@ -144,6 +167,10 @@ func (m naive) check(t *testing.T, g generator, view *View, queries int) {
 	require.NoError(t, err)
 	require.Equal(t, slices.Sorted(maps.Keys(tags)), gotTags)
 	require.EqualValues(t, len(m.docs), view.Info().Documents)
+	for key, d := range m.docs {
+		digest, _ := view.Digest([]byte(key))
+		require.Equal(t, d.Digest, digest, key)
+	}
 }
 
 func (m naive) checkDerived(t *testing.T, g generator, view *View, keys int) {

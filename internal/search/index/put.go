@@ -21,16 +21,19 @@ const (
 	valueGap = 100
 )
 
-// Put adds or replaces a document. If its Digest is unchanged, only the Deadline is updated. After an
+// Put adds or replaces a document. It keeps the stored one if that can be brought up to date. After an
 // error, the index has no document with this key.
 func (ix *Index) Put(doc *Document) error {
 	var old *segment.Part
 	at, replaces := segment.FindKey(ix.parts, doc.Key)
 	if replaces {
-		if old = ix.parts[at.Part]; old.Digest(at.Doc) == doc.Digest {
-			old.SetDeadline(at.Doc, doc.Deadline)
-			ix.unpublished = true
+		old = ix.parts[at.Part]
+		if ix.updateInPlace(old, at.Doc, doc) {
 			return nil
+		}
+		if ix.loaded.has(old, at.Doc) { // it has no vectors to take over
+			ix.delete(old, at.Doc, nil)
+			old, replaces = nil, false
 		}
 	}
 	language := stemLanguage(ix.def, doc)
@@ -102,30 +105,40 @@ func (ix *Index) add(doc *Document, language string) {
 		if field.Type != schema.Vector {
 			ix.values[i] = appendColumn(ix.values[i][:0], field, value)
 		}
-		if !value.Present && field.IndexMissing {
-			b.AddMissing(i)
-		}
-		if field.NoIndex {
-			continue
-		}
-		switch field.Type {
-		case schema.Text:
+		addTerms(b, i, field, value)
+		if field.Type == schema.Text && !field.NoIndex {
 			position = ix.addText(i, value.Strings, position)
-		case schema.Tag:
-			for _, s := range value.Strings {
-				text.EachTag(field, s, func(tag []byte) { b.AddTag(i, tag) })
-			}
-		case schema.Numeric:
-			for _, n := range value.Numbers {
-				b.AddNumber(i, n)
-			}
-		case schema.Geo:
-			for _, point := range value.Points {
-				b.AddNumber(i, segment.Band(point.Lat))
-			}
 		}
 	}
-	b.End(&segment.Row{Key: doc.Key, Slot: doc.Slot, Digest: doc.Digest, Score: doc.Score, Deadline: doc.Deadline, Values: ix.values})
+	row := segment.Row{Key: doc.Key, Slot: doc.Slot, Digest: doc.Digest, Score: doc.Score, Deadline: doc.Deadline, Values: ix.values}
+	if ix.isLong(doc) {
+		row.FieldDigests = ix.fieldDigests(doc)
+	}
+	b.End(&row)
+}
+
+// addTerms adds the terms of a field that are not words.
+func addTerms(b *segment.Buffer, i int, field *schema.Field, value *Value) {
+	if !value.Present && field.IndexMissing {
+		b.AddMissing(i)
+	}
+	if field.NoIndex {
+		return
+	}
+	switch field.Type {
+	case schema.Tag:
+		for _, s := range value.Strings {
+			text.EachTag(field, s, func(tag []byte) { b.AddTag(i, tag) })
+		}
+	case schema.Numeric:
+		for _, n := range value.Numbers {
+			b.AddNumber(i, n)
+		}
+	case schema.Geo:
+		for _, point := range value.Points {
+			b.AddNumber(i, segment.Band(point.Lat))
+		}
+	}
 }
 
 // addText returns the next position. Positions continue from field to field, and stop words have none.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 
 	"clusternode/internal/search/query"
@@ -73,7 +74,7 @@ func (g generator) deadline() int64 { return pick(g, 0, g.Int64N(1000)) }
 
 func (g generator) document(id int) *Document {
 	doc := &Document{
-		Key: fmt.Append(nil, "doc:", id), Slot: slots.Slot(id % slotCount), Digest: g.Uint64(), Deadline: g.deadline(),
+		Key: fmt.Append(nil, "doc:", id), Slot: slots.Slot(id % slotCount), Deadline: g.deadline(),
 		Score: pick(g, 1, 1, 0.5), Language: pick(g, "english", "english", "german"), Values: make([]Value, vectorField+1),
 	}
 	for field := range doc.Values {
@@ -94,7 +95,21 @@ func (g generator) document(id int) *Document {
 			}
 		}
 	}
+	doc.SetDigests(testDefinition())
 	return doc
+}
+
+// amended returns a document with the text and vectors of old, and lists the fields that may differ.
+func (g generator) amended(old *Document) (doc *Document, fields []int) {
+	doc, other := new(*old), g.document(0)
+	doc.Values, doc.Score = slices.Clone(old.Values), pick(g, old.Score, old.Score, 0.25, 2)
+	for _, field := range []int{tagField, numberField, geoField} {
+		if g.IntN(2) == 0 {
+			doc.Values[field], fields = other.Values[field], append(fields, field)
+		}
+	}
+	doc.SetDigests(testDefinition())
+	return doc, fields
 }
 
 func (g generator) pattern() query.Pattern {

@@ -21,6 +21,7 @@ type View struct {
 	bases      []*View // those whose memory a derived view uses
 
 	merges       int64
+	unconfirmed  int64 // loaded documents that do not count yet
 	vectorMemory *meter
 }
 
@@ -160,6 +161,7 @@ type Info struct {
 // Info returns the sizes of the view.
 func (v *View) Info() Info {
 	info := Info{Segments: int64(len(v.corpus.Parts)), Merges: v.merges, VectorBytes: v.vectorMemory.Used()}
+	info.Documents, info.Deleted = -v.unconfirmed, v.unconfirmed
 	for _, part := range v.corpus.Parts {
 		info.Documents += int64(part.Live())
 		info.Deleted += int64(part.Docs - part.Live())

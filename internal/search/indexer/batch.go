@@ -55,31 +55,47 @@ func (w *writer) oldestChanges(list []*change) []*change {
 	return list
 }
 
+// keyCopy is what the writer has read of a changed key.
+type keyCopy struct {
+	record  *source.Record
+	exists  bool
+	partial bool // the record has only these fields
+	fields  []int
+}
+
 // indexChange copies and indexes one key. It reports false if its slot is busy.
 func (w *writer) indexChange(c *change) bool {
-	exists := false
-	if !w.withSlot(c.slot, func() { exists = w.take(c, w.record) }) {
+	var copied keyCopy
+	if !w.withSlot(c.slot, func() { copied = w.take(c, w.record) }) {
 		return false
 	}
-	w.apply(w.record, exists)
+	w.apply(copied)
 	return true
 }
 
-// take copies a key whose slot is locked, and reports whether it exists.
-func (w *writer) take(c *change, to *source.Record) bool {
+// take copies a key whose slot is locked.
+func (w *writer) take(c *change, to *source.Record) keyCopy {
 	l, b := w.live, &w.batch
 	l.mu.Lock()
 	b.abandoned = l.todo.rebuild
 	companions := l.queue.take(c)
 	l.mu.Unlock()
 	b.taken, b.required = append(b.taken, c), append(b.required, companions...)
-	return to.Load(w.ks, l.db, c.slot, c.key, w.turnBegan.UnixMilli())
+	copied, now := keyCopy{record: to}, w.turnBegan.UnixMilli()
+	copied.partial = c.fields != source.Everything && l.index.CanPutFields([]byte(c.key), now)
+	if copied.partial {
+		copied.fields = to.OnlyChanged(c.fields)
+	} else {
+		to.Only()
+	}
+	copied.exists = to.Load(w.ks, l.db, c.slot, c.key, now)
+	return copied
 }
 
 // apply indexes a copy. The writer holds no lock.
-func (w *writer) apply(r *source.Record, exists bool) {
-	if !exists || !w.put(r) {
-		w.live.index.Delete(r.Key())
+func (w *writer) apply(c keyCopy) {
+	if !c.exists || !w.put(c) {
+		w.live.index.Delete(c.record.Key())
 	}
 	if time.Since(w.turnBegan) > turnLength {
 		w.endTurn()
@@ -87,14 +103,18 @@ func (w *writer) apply(r *source.Record, exists bool) {
 	}
 }
 
-func (w *writer) put(r *source.Record) (indexed bool) {
+func (w *writer) put(c keyCopy) (indexed bool) {
 	l := w.live
-	doc, err := r.Document()
-	if doc != nil {
+	doc, err := c.record.Document()
+	switch {
+	case doc == nil:
+	case c.partial:
+		err = l.index.PutFields(doc, c.fields)
+	default:
 		err = l.index.Put(doc)
 	}
 	if err != nil {
-		l.countFailure(r.Key(), err)
+		l.countFailure(c.record.Key(), err)
 	}
 	return doc != nil && err == nil
 }
@@ -126,14 +146,9 @@ func (w *writer) completeGroups() {
 			b.abandoned = true
 		}
 		for _, c := range copies {
-			w.apply(c.record, c.exists)
+			w.apply(c)
 		}
 	}
-}
-
-type keyCopy struct {
-	record *source.Record
-	exists bool
 }
 
 // takeRequired copies the required keys of the locked slots, and of all others that it can lock as well.
@@ -158,8 +173,7 @@ func (w *writer) takeRequired(locked []slots.Slot) (copies []keyCopy) {
 			held.Add(c.slot)
 			added = append(added, c.slot)
 		}
-		record := w.live.source.NewRecord().Only()
-		copies = append(copies, keyCopy{record, w.take(c, record)})
+		copies = append(copies, w.take(c, w.record.Source().NewRecord()))
 	}
 	w.ks.UnlockMany(added)
 	b.required = left

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/internal/search/index"
+	"clusternode/internal/search/source"
 	"clusternode/internal/sys/chans"
 	"clusternode/keyspace"
 	"clusternode/slots"
@@ -13,15 +14,17 @@ import (
 const (
 	keysPerLock = 128  // keys that a scan visits under one lock
 	keysPerStep = 8192 // keys that it visits between two batches
+	// keysPerExtensionBatch limits the keys that an extension queues at once, because queries wait for them.
+	keysPerExtensionBatch = 32
 )
 
 // build is the progress of the work that queries must wait for.
 type build struct {
-	running       bool
-	scanning      bool // it is filling a new index
-	visited, keys int  // of the database
-	began         time.Time
-	took          time.Duration // of the last complete build
+	running           bool
+	scanning          bool // it is filling a new index
+	visited, keys     int  // of the database
+	began, progressed time.Time
+	took              time.Duration // of the last complete build
 }
 
 // scan is the writer's part of a build. It only queues keys, so transactions stay whole.
@@ -29,7 +32,6 @@ type scan struct {
 	slots       []slots.Slot // those that are left
 	cursor      uint64       // in the first of them
 	lastQueued  uint64       // the build ends when this change is published
-	paused      bool         // for lack of memory
 	loadsGraphs bool         // the index is new, and has had no maintenance
 }
 
@@ -44,8 +46,13 @@ func (w *writer) takeTasks() bool {
 	todo, def, old := l.todo, l.def, l.index
 	l.todo = tasks{}
 	l.build.running = l.build.running || todo != tasks{}
+	keys := 0
+	if todo.rebuild || todo.extend {
+		keys = w.ks.DBSize(l.db)
+		l.extension.keys = keys
+		w.record = l.source.Load().NewRecord()
+	}
 	if todo.rebuild {
-		keys := w.ks.DBSize(l.db)
 		if old != nil && l.seed == nil && !w.scan.loadsGraphs && keys > 0 {
 			l.seed = viewWithGraphs(old)
 		}
@@ -53,7 +60,8 @@ func (w *writer) takeTasks() bool {
 		l.queue.clear()
 		l.failures = failures{}
 		l.usage.measure(index.Info{})
-		l.build = build{running: true, keys: keys, began: time.Now()}
+		l.build = build{running: true, keys: keys, began: time.Now(), progressed: time.Now()}
+		l.extension, l.savedSegments = extension{}, index.Sealed{}
 	}
 	l.mu.Unlock()
 
@@ -62,10 +70,17 @@ func (w *writer) takeTasks() bool {
 			old.Close()
 		}
 		w.scan = scan{slots: slices.Collect(w.ks.UsedSlots(l.db).All()), loadsGraphs: true}
+		w.extension = scan{}
+		if keys > 0 {
+			w.loadSegments(def.Name)
+		}
 		return true
 	}
-	if todo.synonyms {
-		l.index.SetSynonyms(def.Synonyms)
+	if todo.redefine {
+		l.index.Redefine(def)
+	}
+	if todo.extend {
+		w.extension = scan{slots: slices.Collect(w.ks.UsedSlots(l.db).All())}
 	}
 	if todo.cleared != nil {
 		// The slots may have got new keys, which the last batch may already have indexed.
@@ -77,16 +92,21 @@ func (w *writer) takeTasks() bool {
 
 // continueScan queues the next keys, once those before them are published.
 func (w *writer) continueScan() {
-	l, s := w.live, &w.scan
+	l := w.live
 	l.mu.Lock()
-	l.build.scanning = s.loadsGraphs && len(s.slots) > 0
-	s.paused = l.pausedLocked()
-	due := !s.paused && l.queue.passed(s.lastQueued)
+	l.build.scanning = w.scan.loadsGraphs && len(w.scan.slots) > 0
+	s, b, limit := &w.scan, &l.build, maxQueued/4
+	if l.extension.running && !l.build.running {
+		s, b, limit = &w.extension, &l.extension.build, keysPerExtensionBatch
+		b.scanning = len(s.slots) > 0
+	}
+	w.paused = l.pausedLocked(b)
+	due := !w.paused && l.queue.passed(s.lastQueued)
 	l.mu.Unlock()
 	if !due {
 		return
 	}
-	for visited, queued := 0, 0; len(s.slots) > 0 && visited < keysPerStep && queued < maxQueued/4; {
+	for visited, queued := 0, 0; len(s.slots) > 0 && visited < keysPerStep && queued < limit; {
 		slot, done := s.slots[0], true
 		visit := func() {
 			part := w.ks.ExistingPart(l.db, slot)
@@ -95,15 +115,15 @@ func (w *writer) continueScan() {
 			}
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			s.cursor, done = part.Scan(s.cursor, keysPerLock, func(e keyspace.Entry) {
+			s.cursor, done = part.Scan(s.cursor, min(keysPerLock, limit), func(e keyspace.Entry) {
 				visited++
-				l.build.visited++
-				if l.source.Covers(e) {
-					l.queue.add(slot, e.Key())
+				b.visited++
+				if l.source.Load().Covers(e) {
+					l.queue.add(slot, e.Key(), source.Everything)
 					queued++
 				}
 			})
-			s.lastQueued = l.queue.seq
+			s.lastQueued, b.progressed = l.queue.seq, time.Now()
 		}
 		if w.ks.CountKeysIn(l.db, slot) > 0 && !w.withSlot(slot, visit) {
 			return
@@ -116,9 +136,9 @@ func (w *writer) continueScan() {
 
 // pausedLocked reports whether a build lacks memory. Limits stop only writes, so without the pause,
 // new indexes of existing keys could take all memory of the machine.
-func (l *liveIndex) pausedLocked() bool {
+func (l *liveIndex) pausedLocked(b *build) bool {
 	overfull := l.owner.options.Overfull
-	return l.build.scanning && overfull != nil && overfull(l.db)
+	return b.scanning && overfull != nil && overfull(l.db)
 }
 
 // finishBuild opens the index to queries.
@@ -126,6 +146,8 @@ func (w *writer) finishBuild(documents int64) {
 	l, isNew := w.live, w.scan.loadsGraphs
 	w.scan = scan{}
 	if isNew {
+		l.index.DropUnconfirmed()
+		l.index.Publish()
 		w.endTurn() // it may wait for the disk
 		l.restoreGraphs(documents)
 		w.beginTurn()
@@ -133,7 +155,7 @@ func (w *writer) finishBuild(documents int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if isNew {
-		l.build.took = time.Since(l.build.began)
+		l.build.took = max(time.Since(l.build.began), 1)
 	}
 	l.build.running, l.build.scanning = false, false
 	l.announceLocked()
@@ -142,10 +164,14 @@ func (w *writer) finishBuild(documents int64) {
 // progressLocked returns the share of the build that is done.
 func (l *liveIndex) progressLocked() float64 {
 	switch {
-	case l.completeLocked():
-		return 1
 	case l.todo.rebuild:
 		return 0
+	case l.extension.running && !l.isNewLocked():
+		return l.extension.share()
+	case l.completeLocked():
+		return 1
 	}
-	return min(float64(l.build.visited)/float64(max(l.build.keys, 1)), 0.99)
+	return l.build.share()
 }
+
+func (b *build) share() float64 { return min(float64(b.visited)/float64(max(b.keys, 1)), 0.99) }

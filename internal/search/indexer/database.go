@@ -49,7 +49,8 @@ func (r *routes) each(key []byte, visit func(*liveIndex)) {
 
 func (d *database) Changed(c keyspace.Change) (backlog keyspace.Backlog) {
 	d.routes.Load().each(c.Key, func(l *liveIndex) {
-		if b := l.changed(c, c.HasType(l.source.Type())); b != nil {
+		s := l.source.Load()
+		if b := l.changed(c, c.HasType(s.Type()), s.ChangedBy(c.Command.Name, c.Command.Args, c.Key)); b != nil {
 			backlog = b
 		}
 	})
@@ -58,7 +59,7 @@ func (d *database) Changed(c keyspace.Change) (backlog keyspace.Backlog) {
 
 func (d *database) Removed(slot slots.Slot, key []byte, t keyspace.Type) {
 	d.routes.Load().each(key, func(l *liveIndex) {
-		if t == l.source.Type() {
+		if t == l.source.Load().Type() {
 			l.removed(slot, key)
 		}
 	})

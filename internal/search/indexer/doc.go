@@ -11,7 +11,9 @@
 //   - Change: a queued key. It is pending until the writer copies the key, and then taken until it is
 //     published. Further writes to a pending key add nothing.
 //   - Group: changes that must be published together, because transactions connect them.
-//   - Build: the scan that queues existing keys, for a new index and after the data was replaced.
+//   - Build: the scan that queues existing keys, for a new index and after the data was replaced. It begins
+//     with the index's file, if there is one (segments.go).
+//   - Extension: the scan after FT.ALTER. Queries that name no new field do not wait for it (extend.go).
 //
 // # Locks
 //

@@ -2,15 +2,12 @@ package indexer
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"io/fs"
 	"slices"
-	"sync"
 
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/schema"
-	"clusternode/internal/sys/chans"
 )
 
 func hasGraph(f schema.Field) bool {
@@ -47,7 +44,7 @@ func (l *liveIndex) restoreGraphs(documents int64) {
 	seed, def := l.seed, l.def
 	l.seed = nil
 	l.mu.Unlock()
-	files := l.owner.options.Graphs
+	files := l.owner.options.Files
 	var err error
 	switch {
 	case seed != nil:
@@ -58,7 +55,7 @@ func (l *liveIndex) restoreGraphs(documents int64) {
 			err = l.index.LoadGraphs(&saved)
 		}
 	case files != nil && documents > 0 && hasGraphs(def):
-		name := files.name(l.db, def)
+		name := files.graphName(l.db, def)
 		if err = files.read(name, l.index.LoadGraphs); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			files.Log.Warning("Cannot use the search graph file %s, so its graphs are built again: %v", name, err)
 		}
@@ -70,88 +67,8 @@ func (l *liveIndex) restoreGraphs(documents int64) {
 	}
 }
 
-// saver is the state of the goroutine that writes and removes graph files. Indexer.mu guards it.
-type saver struct {
-	task             sync.WaitGroup
-	running, stopped bool
-	due              bool // the files must be updated once more
-	saves            bool // that includes writing them
-	err              error
-}
-
-// SaveGraphs writes the graphs that have changed, in the background.
-func (in *Indexer) SaveGraphs() {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	if len(in.databases) > 0 {
-		in.updateFilesLocked(true)
-	}
-}
-
-func (in *Indexer) updateFilesLocked(save bool) {
-	s := &in.saver
-	if in.options.Graphs == nil || s.stopped {
-		return
-	}
-	s.due, s.saves = true, s.saves || save
-	if !s.running {
-		s.running = true
-		s.task.Go(in.runSaver)
-	}
-}
-
-func (in *Indexer) runSaver() {
-	s := &in.saver
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	for s.due {
-		save := s.saves
-		s.due, s.saves = false, false
-		in.mu.Unlock()
-		err := in.updateFiles(save)
-		in.mu.Lock()
-		if save {
-			s.err = err
-		}
-	}
-	s.running = false
-}
-
-func (in *Indexer) stopSaver() {
-	in.mu.Lock()
-	in.saver.stopped = true
-	in.mu.Unlock()
-	in.saver.task.Wait()
-}
-
-func (in *Indexer) updateFiles(save bool) (err error) {
-	if loaded := in.options.Loaded; loaded != nil && !chans.IsClosed(loaded) { // more indexes may follow
-		return nil
-	}
-	files := in.options.Graphs
-	wanted := map[string]bool{}
-	for _, l := range in.all() {
-		l.mu.Lock()
-		def := l.def
-		l.mu.Unlock()
-		if !hasGraphs(def) {
-			continue
-		}
-		name := files.name(l.db, def)
-		wanted[name] = true
-		if save {
-			err = cmp.Or(l.saveGraphs(files, name), err)
-		}
-	}
-	files.removeExcept(wanted)
-	if err != nil {
-		files.Log.Warning("Cannot save the graphs of a search index, so a restart may have to build them again: %v", err)
-	}
-	return err
-}
-
 // saveGraphs keeps the old file during a build, which will need it.
-func (l *liveIndex) saveGraphs(files *GraphFiles, name string) error {
+func (l *liveIndex) saveGraphs(files *Files, name string) error {
 	l.mu.Lock()
 	if l.saved == l.version || !l.completeLocked() {
 		l.mu.Unlock()

@@ -1,7 +1,6 @@
 package indexer
 
 import (
-	"reflect"
 	"runtime"
 	"sync"
 
@@ -21,8 +20,8 @@ type Options struct {
 	// Overfull reports whether a database is so far above a memory limit that builds must pause. It must
 	// not wait, and may be nil.
 	Overfull func(db int) bool
-	// Graphs stores the graphs of vector fields. If it is nil, they are not saved.
-	Graphs *GraphFiles
+	// Files stores segments and graphs. If it is nil, they are not saved.
+	Files *Files
 }
 
 // Indexer holds the indexes of a node. Except for Open and Close, its methods never wait, and may be
@@ -48,8 +47,8 @@ func New(o Options) *Indexer {
 	}
 }
 
-// Set creates or redefines the index with def's name, and builds it in the background. A definition
-// that differs only in its synonyms needs no build.
+// Set creates or redefines the index with def's name, and builds it in the background. An index whose
+// definition only gains fields or changes its synonyms is kept.
 func (in *Indexer) Set(db int, def *schema.Definition) error {
 	compiled, err := source.New(def)
 	if err != nil {
@@ -58,15 +57,16 @@ func (in *Indexer) Set(db int, def *schema.Definition) error {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	old := in.findLocked(db, def.Name)
-	if in.databases == nil || old != nil && old.adopt(def) {
+	if in.databases == nil || old != nil && old.adopt(def, compiled) {
 		return nil
 	}
 	ks := in.options.KS
 	l := &liveIndex{
-		owner: in, db: db, def: def, source: compiled, arena: memory.NewArena(ks.Pool()),
+		owner: in, db: db, def: def, arena: memory.NewArena(ks.Pool()),
 		hurry: make(chan struct{}, 1), closed: make(chan struct{}),
 		todo: tasks{rebuild: true}, usage: usage{account: ks.NewIndexAccount(db)},
 	}
+	l.source.Store(compiled)
 	if old != nil {
 		l.seed = old.graphView()
 		old.close()
@@ -85,33 +85,13 @@ func (in *Indexer) Set(db int, def *schema.Definition) error {
 	return nil
 }
 
-// adopt takes a definition that needs no build, and reports whether it did.
-func (l *liveIndex) adopt(def *schema.Definition) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	candidate := *l.def
-	candidate.Synonyms = def.Synonyms
-	if !reflect.DeepEqual(&candidate, def) {
-		return false
-	}
-	if !reflect.DeepEqual(l.def.Synonyms, def.Synonyms) {
-		l.todo.synonyms = true
-		l.startWriterLocked()
-		l.hurryWriter()
-	}
-	l.def = def
-	return true
-}
-
-// Drop removes an index, if it exists, and its graph file.
+// Drop removes an index, if it exists, and its files.
 func (in *Indexer) Drop(db int, name string) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	if l := in.findLocked(db, name); l != nil {
 		in.dropLocked(l)
-		if hasGraphs(l.def) {
-			in.updateFilesLocked(false)
-		}
+		in.updateFilesLocked(false)
 	}
 }
 
@@ -148,7 +128,7 @@ func (in *Indexer) all() (list []*liveIndex) {
 	return list
 }
 
-// Close finishes saving graphs, and releases all indexes. Every Reader must be closed.
+// Close finishes saving, and releases all indexes. Every Reader must be closed.
 func (in *Indexer) Close() {
 	in.stopSaver()
 	in.mu.Lock()

@@ -73,7 +73,7 @@ func TestBusySlot(t *testing.T) {
 		_, err = f.Open(expired(), Scope{}, "i")
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 
-		f.define("i", "PREFIX 1 k SCHEMA n NUMERIC t TAG")
+		f.define("i", "PREFIX 1 k SCHEMA n NUMERIC SORTABLE")
 		_, err = f.Open(expired(), Scope{}, "i")
 		require.ErrorContains(t, err, "being built")
 		require.Equal(t, numbers{"k1": 1}, f.contents(r.View()))

@@ -21,7 +21,7 @@ const maxQueued = 2048
 type liveIndex struct {
 	owner  *Indexer
 	db     int
-	source *source.Source
+	source atomic.Pointer[source.Source] // changed under mu, with def
 	arena  *memory.Arena
 
 	hurry  chan struct{} // tells the writer not to wait for more changes
@@ -30,12 +30,13 @@ type liveIndex struct {
 	uses   atomic.Int64
 
 	mu  sync.Mutex
-	def *schema.Definition // only its synonyms change, and Indexer.mu is held then too
+	def *schema.Definition // changed only by adopt, which holds Indexer.mu too
 	// index is nil before the first build. Only the writer changes or replaces it.
-	index *index.Index
-	queue queue
-	todo  tasks
-	build build
+	index     *index.Index
+	queue     queue
+	todo      tasks
+	build     build
+	extension extension
 	// seed is a view of the index that this one replaces. Its graphs are reused.
 	seed *index.View
 
@@ -48,24 +49,26 @@ type liveIndex struct {
 	failures failures
 	// version counts the steps in which the writer changed the index. saved is that of the graph file.
 	version, saved uint64
+	savedSegments  index.Sealed
 }
 
 // tasks are what the writer must do before the index can be queried again.
 type tasks struct {
 	rebuild  bool       // changes are not queued meanwhile, because the scan will find their keys
 	cleared  *slots.Set // slots whose documents must be deleted, or nil
-	synonyms bool
+	redefine bool       // the definition has other synonyms or more fields
+	extend   bool       // it has more fields
 }
 
 // changed queues a key. hasType says that it now has the index's type. Otherwise it is of interest only
 // if removed has queued it.
-func (l *liveIndex) changed(c keyspace.Change, hasType bool) keyspace.Backlog {
+func (l *liveIndex) changed(c keyspace.Change, hasType bool, fields source.Changed) keyspace.Backlog {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !hasType && l.queue.pending[string(c.Key)] == nil {
 		return nil
 	}
-	queued := l.addLocked(c.Slot(), c.Key)
+	queued := l.addLocked(c.Slot(), c.Key, fields)
 	if queued == nil {
 		return nil
 	}
@@ -86,20 +89,20 @@ func (l *liveIndex) changed(c keyspace.Change, hasType bool) keyspace.Backlog {
 func (l *liveIndex) removed(slot slots.Slot, key []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if queued := l.addLocked(slot, key); queued != nil {
+	if queued := l.addLocked(slot, key, source.Everything); queued != nil {
 		l.queue.markRemoval(queued)
 		l.accountLocked()
 	}
 }
 
 // addLocked queues a key. It returns nil if that is not necessary.
-func (l *liveIndex) addLocked(slot slots.Slot, key []byte) *change {
+func (l *liveIndex) addLocked(slot slots.Slot, key []byte, fields source.Changed) *change {
 	l.writes.Add(1)
 	if l.todo.rebuild {
 		return nil
 	}
 	l.startWriterLocked()
-	return l.queue.add(slot, key)
+	return l.queue.add(slot, key, fields)
 }
 
 func (l *liveIndex) cleared(slot slots.Slot) {
@@ -173,4 +176,8 @@ func (l *liveIndex) announceLocked() {
 }
 
 // completeLocked reports whether the published index and the queue together account for every key.
+// They may lack the fields of an extension.
 func (l *liveIndex) completeLocked() bool { return l.todo == tasks{} && !l.build.running }
+
+// isNewLocked reports whether the index is being built from the beginning, or is about to be.
+func (l *liveIndex) isNewLocked() bool { return l.todo.rebuild || l.build.running && l.build.took == 0 }

@@ -26,14 +26,20 @@ var (
 // overlayChanges acquires a private view that has the unpublished changes. The caller holds all slots
 // of the database, so the writer can publish only keys that are queued now.
 func (r *Reader) overlayChanges(ctx context.Context) error {
-	keys, err := r.acquireWithChanges()
+	keys, complete, err := r.acquireWithChanges()
 	if err != nil {
 		return err
 	}
-	if r.view == nil {
-		if err := r.listAllKeys(keys); err != nil {
+	if !complete {
+		all := map[string]slots.Slot{}
+		if err := r.listAllKeys(all); err == nil {
+			keys = all
+			r.setView(nil)
+		} else if r.view == nil {
 			return err
 		}
+	}
+	if r.view == nil {
 		empty := index.New(r.def, new(memory.Heap))
 		empty.Publish()
 		r.view = empty.Acquire()
@@ -49,23 +55,23 @@ func (r *Reader) overlayChanges(ctx context.Context) error {
 }
 
 // acquireWithChanges acquires the published view and returns the queued keys. During a build, it leaves
-// the view nil.
-func (r *Reader) acquireWithChanges() (map[string]slots.Slot, error) {
+// the view nil. If complete is false, a query outside a transaction would wait.
+func (r *Reader) acquireWithChanges() (keys map[string]slots.Slot, complete bool, err error) {
 	l := r.live
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if chans.IsClosed(l.closed) {
-		return nil, errRedefined
+	if chans.IsClosed(l.closed) || r.extendedAgainLocked() {
+		return nil, false, errRedefined
 	}
-	r.def, r.version = l.def, l.version
-	keys := map[string]slots.Slot{}
-	if l.completeLocked() {
+	r.def, r.source, r.version = l.def, l.source.Load(), l.version
+	keys = map[string]slots.Slot{}
+	if l.completeLocked() && (!l.extension.running || r.bypass.allowed) {
 		r.view = l.index.Acquire()
 		for c := l.queue.first; c != nil; c = c.next {
 			keys[c.key] = c.slot
 		}
 	}
-	return keys, nil
+	return keys, r.view != nil && !r.lacksFieldsLocked(), nil
 }
 
 func (r *Reader) listAllKeys(keys map[string]slots.Slot) error {
@@ -75,7 +81,7 @@ func (r *Reader) listAllKeys(keys map[string]slots.Slot) error {
 	}
 	for slot := range ks.UsedSlots(db).All() {
 		ks.Part(db, slot).Each(func(e keyspace.Entry) bool {
-			if r.live.source.Covers(e) {
+			if r.source.Covers(e) {
 				keys[string(e.Key())] = slot
 			}
 			return len(keys) <= maxPrivateDocuments
@@ -98,7 +104,7 @@ func (r *Reader) overlay(ctx context.Context, keys map[string]slots.Slot) error 
 			return &WaitError{"while the transaction or script was indexing changed keys", err}
 		}
 		var doc *index.Document
-		record := r.live.source.NewRecord().Only()
+		record := r.source.NewRecord().Only()
 		if record.Load(options.KS, r.scope.DB, slot, key, r.scope.Now) {
 			doc, _ = record.Document() // the writer will count a failure
 		}

@@ -1,6 +1,7 @@
 package indexer
 
 import (
+	"clusternode/internal/search/source"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -10,6 +11,8 @@ type change struct {
 	key  string
 	slot slots.Slot
 	seq  uint64 // its position among all changes of the queue
+
+	fields source.Changed
 
 	taken      bool // the writer has copied the key; only the writer sets it
 	removal    bool // the key was removed at least once
@@ -65,12 +68,13 @@ type queue struct {
 }
 
 // add returns the pending change of a key, and creates it if necessary.
-func (q *queue) add(slot slots.Slot, key []byte) *change {
+func (q *queue) add(slot slots.Slot, key []byte, fields source.Changed) *change {
 	if c := q.pending[string(key)]; c != nil {
+		c.fields |= fields
 		return c
 	}
 	q.seq++
-	c := &change{key: string(key), slot: slot, seq: q.seq, prev: q.last}
+	c := &change{key: string(key), slot: slot, seq: q.seq, fields: fields, prev: q.last}
 	if q.last == nil {
 		q.first, q.pending = c, map[string]*change{}
 	} else {

@@ -45,14 +45,19 @@ type Scope struct {
 	InUnit bool
 	// Now decides what has expired in a unit, in Unix milliseconds. 0 is the clock.
 	Now int64
+	// UsesOnly reports whether the query names only the first fields of the schema. It need not wait then
+	// while FT.ALTER adds the others. Nil means that it needs all fields.
+	UsesOnly func(fields int) bool
 }
 
 // A Reader is one query's access to an index and its keys. It is not safe for concurrent use.
 type Reader struct {
-	live  *liveIndex
-	scope Scope
-	def   *schema.Definition
-	view  *index.View
+	live   *liveIndex
+	scope  Scope
+	def    *schema.Definition
+	source *source.Source
+	view   *index.View
+	bypass bypass
 
 	current         bool   // no change was queued when the view was acquired
 	writes, version uint64 // of the index at that time
@@ -88,6 +93,7 @@ func (in *Indexer) Open(ctx context.Context, scope Scope, name string) (*Reader,
 }
 
 func (r *Reader) open(ctx context.Context) (err error) {
+	r.bypass = r.findBypass(ctx)
 	if r.scope.InUnit {
 		err = r.overlayChanges(ctx)
 	} else {
@@ -120,7 +126,7 @@ func (r *Reader) awaitExpiry(ctx context.Context) error {
 		due := 0
 		for key, slot := range r.view.Due(r.scope.Now - 1) {
 			l.mu.Lock()
-			l.addLocked(slot, key)
+			l.addLocked(slot, key, source.Everything)
 			l.mu.Unlock()
 			if due++; due == maxQueued/4 {
 				break
@@ -139,15 +145,19 @@ func (r *Reader) awaitChanges(ctx context.Context) error {
 	l := r.live
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for newest := l.queue.seq; !l.completeLocked() || !l.queue.passed(newest); {
-		if chans.IsClosed(l.closed) {
+	var bypassOpens <-chan time.Time
+	if wait := time.Until(r.bypass.notBefore); wait > 0 {
+		bypassOpens = time.After(wait)
+	}
+	for newest := l.queue.seq; !l.completeLocked() || !l.queue.passed(newest) || r.extendedAgainLocked() || r.lacksFieldsLocked(); {
+		if chans.IsClosed(l.closed) || r.extendedAgainLocked() {
 			return errRedefined
 		}
-		if !l.todo.rebuild && l.pausedLocked() {
+		if !l.todo.rebuild && (l.pausedLocked(&l.build) || !r.bypass.allowed && l.pausedLocked(&l.extension.build)) {
 			return errBuildPaused
 		}
 		if err := ctx.Err(); err != nil {
-			return &WaitError{l.delayLocked(), err}
+			return &WaitError{r.delayLocked(), err}
 		}
 		if l.progress == nil {
 			l.progress = make(chan struct{})
@@ -157,17 +167,19 @@ func (r *Reader) awaitChanges(ctx context.Context) error {
 		l.hurryWriter()
 		select {
 		case <-progress:
+		case <-bypassOpens:
 		case <-ctx.Done():
 		}
 		l.mu.Lock()
 	}
-	r.def, r.view, r.version = l.def, l.index.Acquire(), l.version
+	r.def, r.source, r.view, r.version = l.def, l.source.Load(), l.index.Acquire(), l.version
 	r.current, r.writes = l.queue.length == 0, l.writes.Load()
 	return nil
 }
 
-func (l *liveIndex) delayLocked() string {
-	if l.completeLocked() {
+func (r *Reader) delayLocked() string {
+	l := r.live
+	if l.completeLocked() && !r.lacksFieldsLocked() {
 		return fmt.Sprintf("while %d changed keys were waiting to be indexed", l.queue.length)
 	}
 	return fmt.Sprintf("while the index is being built (%.0f%% done). Try again when FT.INFO shows indexing 0", 100*l.progressLocked())
@@ -180,11 +192,11 @@ func (r *Reader) Definition() *schema.Definition { return r.def }
 func (r *Reader) View() *index.View { return r.view }
 
 // Source resolves the names of values to load.
-func (r *Reader) Source() *source.Source { return r.live.source }
+func (r *Reader) Source() *source.Source { return r.source }
 
 // LoadOnly makes Load cheaper for large keys; see source.Record.Only.
 func (r *Reader) LoadOnly(selectors ...source.Selector) {
-	r.record = r.live.source.NewRecord().Only(selectors...)
+	r.record = r.source.NewRecord().Only(selectors...)
 }
 
 // Load copies a key as it is now. The result is valid until the next call. It is nil if the key does
@@ -193,7 +205,7 @@ func (r *Reader) Load(ctx context.Context, key string, slot slots.Slot) (*source
 	in := r.live.owner
 	ks := in.options.KS
 	if r.record == nil {
-		r.record = r.live.source.NewRecord()
+		r.record = r.source.NewRecord()
 	}
 	if !r.scope.InUnit {
 		if r.x == nil {

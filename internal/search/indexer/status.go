@@ -66,7 +66,7 @@ func (in *Indexer) Status(db int, name string) (Status, bool) {
 	f := &l.failures
 	s := Status{
 		Memory: l.memoryLocked(), Uses: l.uses.Load(),
-		Indexing: !l.completeLocked(), Progress: l.progressLocked(), IndexingTime: l.build.took,
+		Indexing: l.buildingLocked(), Progress: l.progressLocked(), IndexingTime: l.build.took,
 		Failures: f.all.Count, LastError: f.all.LastError, LastErrorKey: f.all.LastKey, FieldFailures: maps.Clone(f.byField),
 	}
 	if !l.todo.rebuild {
@@ -76,8 +76,9 @@ func (in *Indexer) Status(db int, name string) (Status, bool) {
 }
 
 type counters struct {
-	failures, writeDelays     atomic.Int64
-	graphsSaved, graphsLoaded atomic.Int64
+	failures, writeDelays         atomic.Int64
+	graphsSaved, graphsLoaded     atomic.Int64
+	segmentsSaved, segmentsLoaded atomic.Int64
 }
 
 // Totals sums up the indexes of a node.
@@ -87,24 +88,25 @@ type Totals struct {
 	// most keys that one index has queued.
 	LongestBuild time.Duration
 	LongestQueue int64
-	// GraphError is why the last saving of graphs failed, or empty.
-	GraphError string
+	// SaveError is why the last saving of files failed, or empty.
+	SaveError string
 
 	// These count since the node started.
-	Failures, WriteDelays, GraphsSaved, GraphsLoaded int64
+	Failures, WriteDelays, GraphsSaved, GraphsLoaded, SegmentsSaved, SegmentsLoaded int64
 }
 
 // Totals takes no lock of the keyspace.
 func (in *Indexer) Totals() Totals {
 	c := &in.counters
 	t := Totals{Failures: c.failures.Load(), WriteDelays: c.writeDelays.Load(), GraphsSaved: c.graphsSaved.Load(), GraphsLoaded: c.graphsLoaded.Load()}
+	t.SegmentsSaved, t.SegmentsLoaded = c.segmentsSaved.Load(), c.segmentsLoaded.Load()
 	for _, l := range in.all() {
 		l.addTo(&t)
 	}
 	in.mu.RLock()
 	defer in.mu.RUnlock()
 	if in.saver.err != nil && t.Indexes > 0 {
-		t.GraphError = in.saver.err.Error()
+		t.SaveError = in.saver.err.Error()
 	}
 	return t
 }
@@ -117,10 +119,15 @@ func (l *liveIndex) addTo(t *Totals) {
 	t.Queued += int64(l.queue.length)
 	t.LongestQueue = max(t.LongestQueue, int64(l.queue.length))
 	t.Memory += l.memoryLocked()
-	if !l.completeLocked() {
+	if l.buildingLocked() {
 		t.Building++
 	}
 	if l.build.running && l.build.took == 0 {
 		t.LongestBuild = max(t.LongestBuild, time.Since(l.build.began))
 	}
+	if l.extension.running {
+		t.LongestBuild = max(t.LongestBuild, time.Since(l.extension.began))
+	}
 }
+
+func (l *liveIndex) buildingLocked() bool { return !l.completeLocked() || l.extension.running }

@@ -29,12 +29,13 @@ type writer struct {
 	ks   *keyspace.Keyspace
 	x    *keyspace.Executor
 
-	turnBegan   time.Time
-	busy        map[slots.Slot]bool // the slots that it has given up on in the last batch
-	record      *source.Record
-	batch       batch
-	maintaining bool // the last step left maintenance to do
-	scan        scan
+	turnBegan       time.Time
+	busy            map[slots.Slot]bool // the slots that it has given up on in the last batch
+	record          *source.Record
+	batch           batch
+	maintaining     bool // the last step left maintenance to do
+	scan, extension scan
+	paused          bool // a scan lacks memory
 }
 
 // runWriter works until the index is up to date and needs no maintenance, or is closed.
@@ -46,13 +47,13 @@ func runWriter(l *liveIndex) {
 		case <-l.closed:
 		}
 	}
-	w := &writer{live: l, ks: in.options.KS, x: in.executors.get(), busy: map[slots.Slot]bool{}, record: l.source.NewRecord().Only()}
+	w := &writer{live: l, ks: in.options.KS, x: in.executors.get(), busy: map[slots.Slot]bool{}, record: l.source.Load().NewRecord()}
 	defer in.executors.put(w.x)
 	timer := time.NewTimer(linger)
 	defer timer.Stop()
 	for more := false; !chans.IsClosed(l.closed); {
 		if !more {
-			if w.scan.paused {
+			if w.paused {
 				timer.Reset(pauseLength)
 			} else {
 				timer.Reset(linger)
@@ -76,7 +77,7 @@ func runWriter(l *liveIndex) {
 func (l *liveIndex) retireWriter() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.writing = l.queue.length > 0 || !l.completeLocked() || l.tidy
+	l.writing = l.queue.length > 0 || !l.completeLocked() || l.extension.running || l.tidy
 	l.tidy = false
 	return !l.writing
 }
@@ -93,7 +94,7 @@ func (w *writer) step() (more bool) {
 	}
 	w.publish()
 	if w.scan.loadsGraphs { // maintenance would link the vectors anew
-		return !w.scan.paused || len(w.batch.taken) > 0
+		return !w.paused || len(w.batch.taken) > 0
 	}
 	more = l.index.Maintain()
 	info := infoOf(l.index)
@@ -105,7 +106,10 @@ func (w *writer) step() (more bool) {
 	w.maintaining = more
 	l.usage.measure(info)
 	l.accountLocked()
-	return more || l.queue.length >= batchSize/4 || l.progress != nil || !l.completeLocked()
+	if w.paused {
+		return more || len(w.batch.taken) > 0
+	}
+	return more || l.queue.length >= batchSize/4 || l.progress != nil || !l.completeLocked() || l.extension.running
 }
 
 // publish makes the batch visible, and ends a build that is complete.
@@ -120,13 +124,18 @@ func (w *writer) publish() {
 	if len(w.batch.taken) > 0 || l.build.running {
 		l.version++
 	}
-	built := l.build.running && len(w.scan.slots) == 0 && l.queue.passed(w.scan.lastQueued)
+	ended := func(s *scan) bool { return len(s.slots) == 0 && l.queue.passed(s.lastQueued) }
+	built := l.build.running && ended(&w.scan)
+	extended := l.extension.running && l.completeLocked() && ended(&w.extension)
 	l.usage.measure(info)
 	l.accountLocked()
 	l.announceLocked()
 	l.mu.Unlock()
 	if built {
 		w.finishBuild(info.Documents)
+	}
+	if extended {
+		w.finishExtension()
 	}
 }
 

@@ -2,11 +2,8 @@ package source
 
 import (
 	"context"
-	"encoding/binary"
 	"math"
 	"slices"
-
-	"github.com/zeebo/xxh3"
 
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/index"
@@ -40,8 +37,7 @@ func (r *Record) Document() (*index.Document, error) {
 		}
 	}
 	doc.Language = r.language()
-	r.digested = appendContent(r.digested[:0], doc)
-	doc.Digest = xxh3.Hash(r.digested)
+	doc.SetDigests(def)
 	return doc, nil
 }
 
@@ -100,32 +96,4 @@ func (r *Record) hasCJK() bool {
 		}
 	}
 	return false
-}
-
-// appendContent appends an unambiguous summary of what Document.Digest covers.
-func appendContent(b []byte, doc *index.Document) []byte {
-	word := binary.LittleEndian.AppendUint64
-	b = word(b, math.Float64bits(doc.Score))
-	b = word(b, xxh3.HashString(doc.Language))
-	for i := range doc.Values {
-		v := &doc.Values[i]
-		if !v.Present {
-			b = append(b, 0)
-			continue
-		}
-		b = binary.AppendUvarint(b, uint64(1+len(v.Strings)+len(v.Numbers)+len(v.Points)+len(v.Vectors)))
-		for _, s := range v.Strings {
-			b = word(b, xxh3.Hash(s))
-		}
-		for _, n := range v.Numbers {
-			b = word(b, math.Float64bits(n))
-		}
-		for _, p := range v.Points {
-			b = word(word(b, math.Float64bits(p.Lon)), math.Float64bits(p.Lat))
-		}
-		for _, blob := range v.Vectors {
-			b = word(b, xxh3.Hash(blob))
-		}
-	}
-	return b
 }

@@ -21,8 +21,7 @@ type Record struct {
 	hash     hashCopy
 	json     *jsonCopy // nil in an index of hashes
 
-	doc      index.Document
-	digested []byte
+	doc index.Document
 }
 
 // NewRecord returns a Record that loads whole keys.
@@ -75,6 +74,9 @@ func earlier(a, b int64) int64 {
 	}
 	return min(a, b)
 }
+
+// Source is the one that made the Record.
+func (r *Record) Source() *Source { return r.source }
 
 // Key is the key that was passed to Load.
 func (r *Record) Key() []byte { return r.key }

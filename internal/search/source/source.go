@@ -22,6 +22,11 @@ type Source struct {
 	filterInputs []Selector
 
 	needed []Selector // all of the above
+
+	// These serve ChangedBy.
+	byHashField  map[string]Changed
+	longestField int
+	dependencies []dependency // of a JSON index
 }
 
 // A Selector names a hash field or a JSON path. The zero Selector selects nothing.
@@ -71,6 +76,7 @@ func New(def *schema.Definition) (*Source, error) {
 	s.needed = append(s.needed, s.filterInputs...)
 	s.needed = append(s.needed, s.score, s.language, s.payload)
 	s.needed = append(s.needed, s.fields...)
+	s.findDependencies()
 	return s, nil
 }
 

@@ -125,8 +125,9 @@ func (m *Model) create(number int) []string {
 		title: m.pickUpTo(3, words), body: m.pickUpTo(10, words),
 	}
 	m.documents[number] = d
+	padding := strings.Repeat(" the", 150*(number%2)) // a long document is amended instead of replaced
 	set := []string{"HSET", d.key, "owner", m.owner, "kind", d.kind, "rank", strconv.Itoa(d.rank),
-		"title", strings.Join(d.title, " "), "body", strings.ToUpper(strings.Join(d.body, ", "))}
+		"title", strings.Join(d.title, " "), "body", strings.ToUpper(strings.Join(d.body, ", ")) + padding}
 	if !m.oneIn(6) {
 		d.tags = m.pickUpTo(3, tags)
 		set = append(set, "tags", strings.Join(d.tags, ", "))
@@ -152,7 +153,7 @@ func (m *Model) Write() [][]string {
 	number := m.random.IntN(len(m.documents))
 	d, key := m.documents[number], m.Key(number)
 	deadline := time.Now().UnixMilli() + m.random.Int64N(m.MaxTTL.Milliseconds()+1)
-	switch choice := m.random.IntN(8); {
+	switch choice := m.random.IntN(10); {
 	case d == nil || d.expires != 0 || d.priceExpires != 0:
 	case choice == 0:
 		m.documents[number] = nil
@@ -163,6 +164,9 @@ func (m *Model) Write() [][]string {
 	case choice == 2:
 		d.tags, d.vector = nil, nil
 		return [][]string{{"HDEL", key, "tags", "vector"}}
+	case choice >= 8:
+		d.tags, d.rank = m.pickUpTo(3, tags), m.random.IntN(maxNumber)
+		return [][]string{{"HSET", key, "tags", strings.Join(d.tags, ","), "rank", strconv.Itoa(d.rank)}}
 	case choice == 3 && m.MaxTTL > 0:
 		d.expires = deadline
 		return [][]string{{"PEXPIREAT", key, fmt.Sprint(deadline)}}

@@ -79,6 +79,8 @@ func TestGraphFiles(t *testing.T) {
 		require.NoError(t, os.Remove(files()[0]))
 	}
 	n.line("FT.ALTER i SCHEMA ADD t TAG")
+	requireLoads(0)
+	n.line("DEBUG RELOAD")
 	requireLoads(1)
 	n.restart()
 	requireLoads(1)

@@ -53,10 +53,10 @@ func (r *valueRange) bind() int {
 	if r.useTerms = distinct <= max(32, part.Docs/8); !r.useTerms {
 		return part.Docs
 	}
+	count := part.Amendments(r.field)
 	if distinct > 256 {
-		return distinct
+		return count + distinct
 	}
-	count := 0
 	finder.Numbers(part.Segment, r.field, r.low, r.high, func(list postings.List) { count += list.Count })
 	return count
 }
@@ -68,10 +68,27 @@ func (r *valueRange) all() []uint32 {
 	}
 	u := union{Plan: p}
 	p.finder.Numbers(p.part.Segment, r.field, r.low, r.high, u.addPostings)
-	if r.circle != nil {
-		return r.keep(u.finish())
+	if p.part.Amendments(r.field) > 0 {
+		u.add(r.amended())
+	} else if r.circle == nil {
+		return u.finish()
 	}
-	return u.finish()
+	return r.keep(u.finish())
+}
+
+// amended returns the documents for which some amendment, perhaps an outdated one, is in the range.
+func (r *valueRange) amended() []uint32 {
+	docs := r.plan.newList(0)
+	for doc, value := range r.plan.part.AmendedValues(r.field) {
+		if !r.plan.spend(value.Numbers()) {
+			break
+		}
+		if r.contains(value) {
+			docs = append(docs, doc)
+		}
+	}
+	slices.Sort(docs)
+	return slices.Compact(docs)
 }
 
 func (r *valueRange) keep(docs []uint32) []uint32 {

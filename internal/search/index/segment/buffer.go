@@ -29,6 +29,8 @@ type Row struct {
 	Score    float64
 	Deadline int64
 	Values   []Value // by field
+	// FieldDigests is empty if the document will not be amended.
+	FieldDigests FieldDigests
 }
 
 // A Buffer takes new documents from one goroutine: Begin, any terms, and then End. Meanwhile other
@@ -203,6 +205,7 @@ func (b *Buffer) addTerm(term []byte) {
 func (b *Buffer) End(row *Row) {
 	doc := uint32(b.Docs)
 	b.keys.add(row.Key)
+	b.fieldDigests.add(row.FieldDigests)
 	b.ints[slotColumn].add(uint64(row.Slot))
 	b.ints[digestColumn].add(row.Digest)
 	b.ints[scoreColumn].add(math.Float64bits(row.Score))
@@ -236,7 +239,7 @@ func (b *Buffer) account() {
 	sizes := &b.Sizes
 	sizes.Terms = int64(len(b.terms))
 	sizes.PostingBytes = heapBytes(b.terms) + heapBytes(b.text) + heapBytes(b.occurrences) + b.byStem.heapBytes() + b.byWord.heapBytes()
-	sizes.DocumentBytes = b.keys.heapBytes() + intColumns*heapBytes(b.ints[0].data)
+	sizes.DocumentBytes = b.keys.heapBytes() + b.fieldDigests.heapBytes() + intColumns*heapBytes(b.ints[0].data)
 	sizes.TableBytes = b.byHash.heapBytes() + heapBytes(b.owners)
 	sizes.ValueBytes = 0
 	for i := range b.values {

@@ -66,6 +66,19 @@ type listBuilder struct {
 
 var listBuilders = sync.Pool{New: func() any { return new(listBuilder) }}
 
+// start begins a list of a segment's documents.
+func (b *listBuilder) start(s *Segment) *postings.Encoder {
+	b.encoder.Out, b.encoder.Length = b.encoder.Out[:0], s.Length
+	return &b.encoder
+}
+
+func (b *listBuilder) finish() postings.List {
+	e := &b.encoder
+	count := e.Finish()
+	e.Length = nil
+	return postings.List{Data: append(make([]byte, 0, len(e.Out)+postings.Padding), e.Out...), Count: count}
+}
+
 // bufferedList encodes a list of a buffer, so that queries read both kinds of segments alike.
 func (s *Segment) bufferedList(id int32) postings.List {
 	b := s.buffer
@@ -75,14 +88,11 @@ func (s *Segment) bufferedList(id int32) postings.List {
 
 	builder := listBuilders.Get().(*listBuilder)
 	defer listBuilders.Put(builder)
-	e := &builder.encoder
-	e.Out, e.Length = e.Out[:0], s.Length
+	e := builder.start(s)
 	builder.chain.read(occurrences, last, func(doc uint32, positions []uint32) {
 		if int(doc) < s.Docs {
 			e.Add(doc, uint32(len(positions)), positions)
 		}
 	})
-	count := e.Finish()
-	e.Length = nil
-	return postings.List{Data: append(make([]byte, 0, len(e.Out)+postings.Padding), e.Out...), Count: count}
+	return builder.finish()
 }

@@ -96,3 +96,17 @@ func (v Value) StartText() Value { return append(v[:0], 0) }
 
 // Text returns the string.
 func (v Value) Text() []byte { return v[1:] }
+
+// FieldDigests has a hash of each field of a document.
+type FieldDigests []byte
+
+// Append adds the digest of the next field.
+func (d FieldDigests) Append(digest uint64) FieldDigests { return le.AppendUint64(d, digest) }
+
+// Of returns the digest of a field, or 0 if the schema has gained the field since.
+func (d FieldDigests) Of(field int) uint64 {
+	if 8*field >= len(d) {
+		return 0
+	}
+	return le.Uint64(d[8*field:])
+}

@@ -8,5 +8,6 @@
 //   - columns with the keys and values of the documents (columns.go)
 //   - a hash table that finds a document by its key or by one of its vectors (table.go)
 //
-// A Part is a Segment with what changes later: deletions and deadlines (part.go).
+// A Part is a Segment with what changes later: deletions and deadlines (part.go), and amendments, which
+// replace the tags and numbers of a document without its words (amend.go). file.go saves sealed parts.
 package segment

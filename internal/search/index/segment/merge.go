@@ -22,7 +22,7 @@ const dropped = math.MaxUint32
 var errCanceled = errors.New("the merge was canceled")
 
 // A Merge copies the live documents of some parts into a sealed segment, in short steps. Between them
-// the writer may delete documents of those parts and change their deadlines, but not add any.
+// the writer may delete and amend documents of those parts and change their deadlines, but not add any.
 //
 // The merge has a goroutine, which runs only during Step and Cancel. Unlike that of iter.Pull, it may
 // be resumed by a goroutine that is locked to a thread.
@@ -124,7 +124,6 @@ func (m *Merge) renumber() {
 		}
 		m.numbers = append(m.numbers, numbers)
 		r.LiveLength += p.LiveLength
-		r.liveBulk += p.liveBulk
 	}
 }
 
@@ -144,17 +143,24 @@ func (m *Merge) copyColumns() {
 	r := m.result
 	values := make([]uint64, r.Docs+1)
 	for column := range intColumns {
-		m.eachDoc(func(s *Segment, doc, number uint32) { values[number] = s.ints[column].at(doc) })
+		m.eachDoc(func(s *Segment, doc, number uint32) {
+			if column == digestColumn || column == scoreColumn {
+				s, doc = s.locate(doc)
+			}
+			values[number] = s.ints[column].at(doc)
+		})
 		var err error
 		if r.ints[column], err = sealInts(r.storage, values[:r.Docs], 0, &r.Sizes.DocumentBytes); !m.check(err) {
 			return
 		}
 	}
 	r.keys = m.copyBlobs((*Segment).Key, values, &r.Sizes.DocumentBytes)
+	r.fieldDigests = m.copyBlobs(func(s *Segment, doc uint32) []byte { return s.FieldDigests(doc) }, values, &r.Sizes.DocumentBytes)
 	for field := 0; field < len(r.values) && m.err == nil; field++ {
 		read := func(s *Segment, doc uint32) []byte { return s.Value(field, doc) }
 		r.values[field] = m.copyBlobs(read, values, &r.Sizes.ValueBytes)
 	}
+	m.eachDoc(func(_ *Segment, _, number uint32) { r.liveBulk += r.bulk(number) })
 }
 
 func (m *Merge) copyBlobs(read func(*Segment, uint32) []byte, offsets []uint64, counter *int64) (c blobColumn) {
@@ -176,14 +182,7 @@ func (m *Merge) copyBlobs(read func(*Segment, uint32) []byte, offsets []uint64, 
 
 func (m *Merge) buildTable() {
 	r := m.result
-	entries := r.Docs
-	for field := range r.values {
-		if m.def.Fields[field].Type == schema.Vector {
-			entries += Value(r.values[field].data).Refs()
-		}
-	}
-	var err error
-	if r.table, err = allocate[uint32](r.storage, entries+entries/3+1, &r.Sizes.TableBytes); !m.check(err) {
+	if !m.check(r.allocateTable(m.def)) {
 		return
 	}
 	var hashes []uint32
@@ -200,6 +199,13 @@ func (m *Merge) buildTable() {
 func (m *Merge) catchUp() {
 	for i, p := range m.Sources {
 		before, numbers := m.snapshots[i], m.numbers[i]
+		if p.amended != nil {
+			copied := 0
+			if before.amended != nil {
+				copied = before.amended.log.Docs
+			}
+			p.amended.replay(uint32(copied), numbers, m.result)
+		}
 		for _, doc := range p.deleted[len(before.deleted):] {
 			m.result.Delete(numbers[doc])
 		}

@@ -18,6 +18,9 @@ type termSource struct {
 	buffer  *Buffer
 	sorted  []sortedTerm // the rest of the buffer
 	id      int32
+
+	amended *amendments // of the part, or nil
+	isLog   bool        // the buffer is amended.log
 }
 
 type sortedTerm struct {
@@ -26,10 +29,10 @@ type sortedTerm struct {
 }
 
 func (m *Merge) newTermSource(s *Segment, numbers []uint32) *termSource {
-	source := &termSource{numbers: numbers, buffer: s.buffer, entries: entryReader{dictionary: &s.dictionary}}
+	source := &termSource{numbers: numbers, amended: s.amended, buffer: s.buffer, entries: entryReader{dictionary: &s.dictionary}}
 	if b := s.buffer; b != nil {
-		source.sorted = make([]sortedTerm, len(b.terms))
-		for id := range int32(len(b.terms)) {
+		source.sorted = make([]sortedTerm, s.Sizes.Terms)
+		for id := range int32(s.Sizes.Terms) {
 			source.sorted[id] = sortedTerm{head(b.term(id)), id}
 		}
 		slices.SortFunc(source.sorted, func(x, y sortedTerm) int {
@@ -82,6 +85,7 @@ type termCopier struct {
 	*Merge
 	writer  dictionaryWriter
 	aliases []string
+	amended []uint32 // the sorted new numbers of the documents that amendments add to the current term
 
 	cursor    postings.Cursor
 	chain     chainReader
@@ -93,6 +97,11 @@ func (m *Merge) copyTerms() {
 	var sources, least []*termSource
 	for i, p := range m.snapshots {
 		sources = append(sources, m.newTermSource(p.Segment, m.numbers[i]))
+		if p.amended != nil {
+			log := m.newTermSource(p.amended.log, m.numbers[i])
+			log.amended, log.isLog = p.amended, true
+			sources = append(sources, log)
+		}
 	}
 	c := termCopier{Merge: m, writer: dictionaryWriter{segment: m.result.Segment}}
 	c.writer.lists.Length = m.result.Length
@@ -102,8 +111,16 @@ func (m *Merge) copyTerms() {
 			return
 		}
 		for _, source := range least {
-			c.copyList(source)
+			if source.isLog {
+				c.readLog(source)
+			}
 		}
+		for _, source := range least {
+			if !source.isLog {
+				c.copyList(source)
+			}
+		}
+		c.addAmendedBefore(dropped)
 		c.finishTerm(least[0].term)
 		for _, source := range least {
 			source.advance()
@@ -111,8 +128,36 @@ func (m *Merge) copyTerms() {
 	}
 }
 
+func (c *termCopier) readLog(s *termSource) {
+	var rows []uint32
+	c.chain.read(s.buffer.occurrences, s.buffer.terms[s.id].last, func(row uint32, _ []uint32) { rows = append(rows, row) })
+	for _, doc := range s.amended.currentDocs(rows) {
+		if s.numbers[doc] != dropped {
+			c.amended = append(c.amended, s.numbers[doc])
+		}
+	}
+	c.spend(termWork + len(rows))
+}
+
+func (c *termCopier) addAmendedBefore(number uint32) {
+	for ; len(c.amended) > 0 && c.amended[0] < number; c.amended = c.amended[1:] {
+		c.writer.lists.Add(c.amended[0], 1, nil)
+	}
+}
+
 func (c *termCopier) copyList(s *termSource) {
 	c.spend(termWork + len(s.term)/bytesPerWork)
+	var amended *amendedField
+	if s.term[0] != wordTerm {
+		field, _ := uvarint(s.term[1:])
+		amended = s.amended.field(field)
+	}
+	number := func(doc uint32) uint32 {
+		if amended.has(doc) {
+			return dropped
+		}
+		return s.numbers[doc]
+	}
 	withPositions := hasPositions(c.def, s.term) && !c.def.NoOffsets
 	if b := s.buffer; b != nil {
 		c.chain.read(b.occurrences, b.terms[s.id].last, func(doc uint32, positions []uint32) {
@@ -120,7 +165,7 @@ func (c *termCopier) copyList(s *termSource) {
 			if !withPositions {
 				positions = nil
 			}
-			c.add(s.numbers[doc], freq, positions)
+			c.add(number(doc), freq, positions)
 		})
 		return
 	}
@@ -130,13 +175,14 @@ func (c *termCopier) copyList(s *termSource) {
 		if withPositions {
 			positions = c.cursor.AppendPositions(positions[:0])
 		}
-		c.add(s.numbers[doc], c.cursor.Frequency(), positions)
+		c.add(number(doc), c.cursor.Frequency(), positions)
 	}
 	c.positions = positions
 }
 
 func (c *termCopier) add(number, freq uint32, positions []uint32) {
 	if number != dropped {
+		c.addAmendedBefore(number)
 		c.writer.lists.Add(number, freq, positions)
 		c.result.Sizes.Positions += int64(len(positions))
 	}

@@ -33,9 +33,14 @@ func (p *Part) Snapshot() *Part {
 	p.deadlines.byDoc.share()
 	p.deadlines.byPage.share()
 	snapshot := *p
-	if !p.Sealed() {
+	if !p.Sealed() || p.amended != nil {
 		snapshot.Segment = new(*p.Segment)
+	}
+	if !p.Sealed() {
 		snapshot.values = slices.Clone(p.values)
+	}
+	if p.amended != nil {
+		snapshot.amended = p.amended.snapshot()
 	}
 	p.snapshot = &snapshot
 	return p.snapshot
@@ -75,7 +80,7 @@ func (p *Part) KeepLive(docs []uint32) []uint32 {
 func (s *Segment) bulk(doc uint32) int64 {
 	n := 20 + int64(len(s.Key(doc))) + 3*int64(s.Length(doc))
 	for field := range s.values {
-		n += 2 * int64(len(s.Value(field, doc)))
+		n += 2 * int64(len(s.values[field].at(doc)))
 	}
 	return n
 }
@@ -83,9 +88,10 @@ func (s *Segment) bulk(doc uint32) int64 {
 // Waste estimates the fraction of the segment's memory that deleted documents occupy.
 func (p *Part) Waste() float64 { return float64(p.deadBulk) / float64(max(1, p.deadBulk+p.liveBulk)) }
 
-// HeapBytes returns the memory of the deletions and deadlines.
+// HeapBytes returns the memory of the deletions and deadlines, and of the references to amendments.
 func (p *Part) HeapBytes() int64 {
-	return heapBytes(p.deleted) + 8*pageWords*(p.dead.allocated+p.deadlines.byDoc.allocated+p.deadlines.byPage.allocated)
+	pageCount := p.dead.allocated + p.deadlines.byDoc.allocated + p.deadlines.byPage.allocated + p.amended.pageCount()
+	return heapBytes(p.deleted) + 8*pageWords*pageCount
 }
 
 // Delete deletes a live document.
@@ -155,6 +161,9 @@ func (p *Part) SetDeadline(doc uint32, deadline int64) {
 		p.snapshot = nil
 	}
 }
+
+// Deadline returns what SetDeadline has set.
+func (p *Part) Deadline(doc uint32) int64 { return int64(p.deadlines.byDoc.get(doc)) }
 
 // Due yields the live documents whose deadline is not after now.
 func (p *Part) Due(now int64) iter.Seq[uint32] {

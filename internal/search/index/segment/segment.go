@@ -32,7 +32,10 @@ type Segment struct {
 
 	ints   [intColumns]intColumn
 	keys   blobColumn
-	values []blobColumn // by field
+	values []blobColumn // by field; the schema may have gained more since
+
+	fieldDigests blobColumn
+	amended      *amendments // or nil
 
 	buffer     *Buffer // nil if sealed
 	dictionary dictionary
@@ -60,10 +63,22 @@ func (s *Segment) Key(doc uint32) []byte { return s.keys.at(doc) }
 func (s *Segment) Slot(doc uint32) slots.Slot { return slots.Slot(s.ints[slotColumn].at(doc)) }
 
 // Digest returns Row.Digest.
-func (s *Segment) Digest(doc uint32) uint64 { return s.ints[digestColumn].at(doc) }
+func (s *Segment) Digest(doc uint32) uint64 {
+	s, row := s.locate(doc)
+	return s.ints[digestColumn].at(row)
+}
+
+// FieldDigests returns Row.FieldDigests.
+func (s *Segment) FieldDigests(doc uint32) FieldDigests {
+	s, row := s.locate(doc)
+	return s.fieldDigests.at(row)
+}
 
 // Score returns Row.Score.
-func (s *Segment) Score(doc uint32) float64 { return math.Float64frombits(s.ints[scoreColumn].at(doc)) }
+func (s *Segment) Score(doc uint32) float64 {
+	s, row := s.locate(doc)
+	return math.Float64frombits(s.ints[scoreColumn].at(row))
+}
 
 // Length returns the sum of the weights of a document's words, rounded up.
 func (s *Segment) Length(doc uint32) uint64 { return s.ints[lengthColumn].at(doc) }
@@ -82,7 +97,17 @@ func (s *Segment) Lengths(dst []float64, docs []uint32) {
 func (s *Segment) TopFrequency(doc uint32) uint64 { return s.ints[topFrequencyColumn].at(doc) }
 
 // Value returns an element of Row.Values.
-func (s *Segment) Value(field int, doc uint32) Value { return s.values[field].at(doc) }
+func (s *Segment) Value(field int, doc uint32) Value {
+	if amended := s.amended.field(field); amended != nil {
+		if row := amended.rows.get(doc); row != 0 {
+			return s.amended.log.values[0].at(uint32(row - 1))
+		}
+	}
+	if field >= len(s.values) {
+		return nil
+	}
+	return s.values[field].at(doc)
+}
 
 // storage owns the memory of a sealed segment, or of a buffer and its snapshots.
 type storage struct {
@@ -90,6 +115,7 @@ type storage struct {
 	allocator  memory.Allocator
 	blocks     [][]byte
 	charged    int64
+	log        *storage // of the amendments, or nil
 
 	counts   countCache
 	occupied atomic.Pointer[occupancy]
@@ -113,6 +139,9 @@ func (s *storage) Release() {
 		s.allocator.Free(block)
 	}
 	s.allocator.Charge(-s.charged)
+	if s.log != nil {
+		s.log.Release()
+	}
 }
 
 // allocate returns n zero values of a type without pointers, with padding in their capacity. It adds

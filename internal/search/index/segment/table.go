@@ -51,6 +51,18 @@ type table []uint32
 
 const docBits = 20
 
+// allocateTable makes room for the keys and vectors of a sealed segment.
+func (s *Segment) allocateTable(def *schema.Definition) (err error) {
+	entries := s.Docs
+	for field := range s.values {
+		if def.Fields[field].Type == schema.Vector {
+			entries += Value(s.values[field].data).Refs()
+		}
+	}
+	s.table, err = allocate[uint32](s.storage, entries+entries/3+1, &s.Sizes.TableBytes)
+	return err
+}
+
 func (t table) home(hash uint32) int { return int(uint64(hash) * uint64(len(t)) >> 32) }
 
 func (t table) after(cell int) int {

@@ -68,14 +68,19 @@ type Term struct {
 	list     postings.List // in a sealed segment
 	snapshot *Segment      // otherwise
 	id       int32
+	amended  *Segment // set if the list may have documents whose field is amended
 }
 
 // List returns the documents, including deleted ones. There is at least one.
 func (t *Term) List() postings.List {
+	list := t.list
 	if t.snapshot != nil {
-		return t.snapshot.bufferedList(t.id)
+		list = t.snapshot.bufferedList(t.id)
 	}
-	return t.list
+	if s := t.amended; s != nil {
+		return s.amendList(list, s.amended.field(t.Field), nil)
+	}
+	return list
 }
 
 func (t *Term) parseWord(term []byte) {
@@ -96,6 +101,7 @@ type Finder struct {
 	term    Term
 	entries entryReader
 	ids     []int32
+	docs    []uint32
 }
 
 // scan visits the terms that begin with f.prefix. With whole set, the prefix is a stem or a complete
@@ -151,11 +157,11 @@ func (f *Finder) Words(s *Segment, prefix string, visit func(*Term) bool) {
 	})
 }
 
-// Tags visits the tags of a field that begin with a prefix.
+// Tags visits the tags of a field that begin with a prefix. It may visit a tag twice, with different documents.
 func (f *Finder) Tags(s *Segment, field int, prefix string, visit func(*Term) bool) {
 	f.prefix = append(appendField(f.prefix[:0], tagTerm, field), prefix...)
 	f.term.Field = field
-	f.scan(s, false, func(term []byte) bool {
+	f.scanAmended(s, field, func(term []byte) bool {
 		f.term.Text = append(f.term.Text[:0], term[len(f.prefix)-len(prefix):]...)
 		return visit(&f.term)
 	})
@@ -164,13 +170,13 @@ func (f *Finder) Tags(s *Segment, field int, prefix string, visit func(*Term) bo
 // Tag returns the documents with a tag.
 func (f *Finder) Tag(s *Segment, field int, tag string) postings.List {
 	f.prefix = append(appendField(f.prefix[:0], tagTerm, field), tag...)
-	return f.exact(s)
+	return f.amendedExact(s, field)
 }
 
 // Missing returns the documents that lack a field.
 func (f *Finder) Missing(s *Segment, field int) postings.List {
 	f.prefix = appendField(f.prefix[:0], missingTerm, field)
-	return f.exact(s)
+	return f.amendedExact(s, field)
 }
 
 func (f *Finder) exact(s *Segment) (list postings.List) {
@@ -191,7 +197,7 @@ func (f *Finder) CountNumbers(s *Segment, field int, low, high float64) int {
 	return max(0, s.dictionary.find(f.prefix)-first+1) * groupSize
 }
 
-// Numbers visits the lists of the numbers from low to high. The segment must be sealed.
+// Numbers visits the lists of the numbers from low to high, without regard to amendments. The segment must be sealed.
 func (f *Finder) Numbers(s *Segment, field int, low, high float64, visit func(postings.List)) {
 	f.prefix = appendNumber(f.prefix[:0], field, low)
 	ok := f.entries.seek(&s.dictionary, f.prefix)

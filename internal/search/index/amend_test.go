@@ -1,0 +1,57 @@
+package index
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/search/schema"
+)
+
+func articleDefinition(t testing.TB) *schema.Definition {
+	def, err := schema.Parse("i", strings.Fields("SCHEMA body TEXT state TAG likes NUMERIC"))
+	require.NoError(t, err)
+	return def
+}
+
+func article(def *schema.Definition, id int, state string, likes int) *Document {
+	body := fmt.Append(nil, "common", strings.Repeat(fmt.Sprint(" word", id%50), 50))
+	doc := &Document{Key: fmt.Append(nil, id), Score: 1, Language: "english", Values: []Value{
+		{Present: true, Strings: [][]byte{body}},
+		{Present: true, Strings: [][]byte{[]byte(state)}},
+		{Present: true, Numbers: []float64{float64(likes)}},
+	}}
+	doc.SetDigests(def)
+	return doc
+}
+
+func TestAmendmentsIndexNoWords(t *testing.T) {
+	const docs = 3000
+	def := articleDefinition(t)
+	ix, heap := newIndex(t, def)
+	for id := range docs {
+		require.NoError(t, ix.Put(article(def, id, "draft", 0)))
+	}
+	settle(ix)
+	first, before := heap.Used(), published(t, ix)
+	for id := range 10 {
+		require.Equal(t, docs-id, find(t, ix, "@state:{draft}", BM25Std).Total)
+		require.NoError(t, ix.Put(article(def, id, "public", 1)))
+		require.Equal(t, id+1, find(t, ix, "@state:{public} @likes:[1 1] common", BM25Std).Total)
+	}
+	require.Equal(t, before.Info().Positions, published(t, ix).Info().Positions)
+	require.Zero(t, published(t, ix).Info().Deleted)
+
+	held := heap.Used() // by the views above
+	for likes := range 20 * docs {
+		require.NoError(t, ix.Put(article(def, 0, "public", likes)))
+		if likes%256 == 0 {
+			ix.Publish()
+			ix.Maintain()
+		}
+	}
+	settle(ix)
+	require.Less(t, heap.Used()-held, 2*first, "merges absorb the amendments")
+}
