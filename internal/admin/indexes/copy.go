@@ -37,7 +37,8 @@ func Label(x *catalog.Index) string {
 // SameSchema compares two definitions without their synonyms. If one is from Redis, it leaves out what FT.INFO may omit.
 func SameSchema(a, b *catalog.Index, foreign bool) bool {
 	if !foreign {
-		return a.Layout == b.Layout
+		// Not by Layout: an earlier release may have stored the same definition with other words.
+		return slices.Equal(a.Arguments(), b.Arguments())
 	}
 	return slices.Equal(reported(*a.Definition), reported(*b.Definition))
 }

@@ -51,6 +51,7 @@ func (c *call) selectMain(ctx context.Context, shards shard.Evaluator) (shard.Pa
 		best = max(best, d.Score)
 	}
 	for _, d := range page.Documents {
+		c.plan.ExplainNormalization(d.Values, d.Score, best)
 		d.Score = plan.Normalize(d.Score, best)
 	}
 	return page, err

@@ -2,6 +2,7 @@ package index
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"path"
 	"slices"
@@ -86,10 +87,35 @@ func (m naive) terms(fields query.Fields, termOf func(naiveWord) (string, bool))
 	}
 	for at, f := range frequencies {
 		o, count := outcomes[at.doc], docCounts[at.term]
-		o.score += math.Log(1+(n-count+0.5)/(count+0.5)) * f * 2.2 / (f + 1.2*(0.25+0.75*at.doc.length*n/total))
+		o.score += naiveRarity(count, n) * f * 2.2 / (f + 1.2*(0.25+0.75*at.doc.length*n/total))
 		outcomes[at.doc] = o
 	}
 	return func(d *naiveDoc) outcome { return outcomes[d] }
+}
+
+// tags scores each tag like a word that occurs once. A pattern has the rarity 1.
+func (m naive) tags(tags *query.Tags) evaluator {
+	outcomes, total, n := map[*naiveDoc]outcome{}, 0.0, float64(len(m.docs))
+	for _, d := range m.docs {
+		total += d.length
+	}
+	for _, tag := range tags.Any {
+		matches := slices.DeleteFunc(slices.Collect(maps.Values(m.docs)), func(d *naiveDoc) bool {
+			return !d.passes(&query.Tags{Field: tags.Field, Any: []query.Pattern{tag}})
+		})
+		rarity, count := 1.0, float64(len(matches))
+		if tag.Kind == query.Exact {
+			rarity = naiveRarity(count, n)
+		}
+		for _, d := range matches {
+			outcomes[d] = outcome{matches: true, score: outcomes[d].score + rarity*2.2/(1+1.2*(0.25+0.75*d.length*n/max(1, total)))}
+		}
+	}
+	return func(d *naiveDoc) outcome { return outcomes[d] }
+}
+
+func naiveRarity(count, n float64) float64 {
+	return math.Log(float64(1 + float32(n-count+0.5)/float32(count+0.5)))
 }
 
 func (m naive) compile(node query.Node, language string) evaluator {
@@ -109,6 +135,9 @@ func (m naive) compile(node query.Node, language string) evaluator {
 			}
 			return w.text, known[w.text]
 		})
+	}
+	if n, ok := node.(*query.Tags); ok {
+		return m.tags(n)
 	}
 	var children []evaluator
 	for _, child := range query.Children(node) {
@@ -160,7 +189,9 @@ func fits(n *query.And, chosen []int, lists [][]int) bool {
 func (d *naiveDoc) passes(node query.Node) bool {
 	switch n := node.(type) {
 	case *query.Tags:
-		return slices.ContainsFunc(d.tags, func(tag string) bool { return selects(n.Any[0], tag) || selects(n.Any[1], tag) })
+		return slices.ContainsFunc(d.tags, func(tag string) bool {
+			return slices.ContainsFunc(n.Any, func(p query.Pattern) bool { return selects(p, tag) })
+		})
 	case *query.Range:
 		return slices.ContainsFunc(d.Values[n.Field].Numbers, func(x float64) bool {
 			return (x > n.Min || x == n.Min && !n.ExcludeMin) && (x < n.Max || x == n.Max && !n.ExcludeMax)

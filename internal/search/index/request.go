@@ -42,6 +42,8 @@ type Request struct {
 	TanhFactor float64 // 0 means 4
 	// Scores asks for Hit.Score. Search also computes it when it sorts by it.
 	Scores bool
+	// UnscoredTags makes tags add nothing to a score.
+	UnscoredTags bool
 	// Statistics are the sum over all shards. Nil means those of the view.
 	Statistics *Statistics
 	// ScoreOf replaces Scorer if it is set.
@@ -65,6 +67,7 @@ func (r *Request) NeedsStatistics() (needs bool) {
 		case *query.Expansion:
 			needs = needs || limited || r.scoresTerms()
 		case *query.Tags:
+			needs = needs || r.scoresTags() && r.scoresUseStatistics()
 			for _, pattern := range n.Any {
 				needs = needs || limited && pattern.Kind != query.Exact
 			}
@@ -79,6 +82,8 @@ func (r *Request) scoresTerms() bool {
 	return r.needsScores() && r.ScoreOf == nil && r.Scorer != DocScore
 }
 
+func (r *Request) scoresTags() bool { return r.scoresTerms() && !r.UnscoredTags }
+
 func (r *Request) scoresUseStatistics() bool { return r.ScoreOf == nil && r.Scorer.UsesStatistics() }
 
 func (r *Request) options(def *schema.Definition) match.Options {
@@ -89,6 +94,7 @@ func (r *Request) options(def *schema.Definition) match.Options {
 		MaxExpansions: cmp.Or(r.MaxExpansions, 200),
 		Scored:        r.scoresTerms(),
 		Statistics:    r.Statistics,
+		ScoresTags:    r.scoresTags(),
 	}
 }
 

@@ -34,6 +34,7 @@ func (p *Plan) hybrid() error {
 		return errors.New("vector expressions are not allowed in the SEARCH clause of FT.HYBRID")
 	}
 	s.Scores = true
+	s.UnscoredTags = true // as in Redis, tags only filter here
 	s.Count = r.Combine.Window
 	q, err := p.similarityQuery(&r.Similarity)
 	if err != nil {

@@ -157,6 +157,14 @@ func Normalize(score, best float64) float64 {
 	return min(1, score/best)
 }
 
+// ExplainNormalization replaces the last step of EXPLAINSCORE among the values of a document, if they have one.
+func (p *Plan) ExplainNormalization(values []expr.Value, score, best float64) {
+	if i := p.ColumnOf(Explanation); i >= 0 && len(values[i].List) == 2 {
+		text := fmt.Sprintf("Final BM25STD.NORM: %.2f = Original Score: %.2f / Max Score: %.2f", Normalize(score, best), score, best)
+		values[i] = expr.List([]expr.Value{expr.Str(text), values[i].List[1]})
+	}
+}
+
 // selectMain adds the selection Main, without its order and range.
 func (p *Plan) selectMain(r *request.Common) (*Selection, error) {
 	p.Timeout = r.Timeout

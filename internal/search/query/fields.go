@@ -154,7 +154,7 @@ func (p *parser) tag() Pattern {
 // escape unless it has a meaning there.
 func (p *parser) tagText() string {
 	if p.at("$") {
-		return p.param()
+		return unescape(p.param())
 	}
 	if p.at(`"`) || p.at("'") {
 		if raw, ok := p.quoted(); ok {

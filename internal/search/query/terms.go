@@ -58,7 +58,7 @@ func affixKind(leading, trailing bool) PatternKind {
 
 func (p *parser) wordOrParam() string {
 	if p.at("$") {
-		return p.param()
+		return unescape(p.param())
 	}
 	if n := p.numberLength(); n > 0 {
 		p.pos += n

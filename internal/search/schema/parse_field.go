@@ -37,8 +37,11 @@ func readField(a *arguments, on KeyType) Field {
 	}
 	for !beginsField(a) && f.readOption(a, on) {
 	}
-	if f.Type == Numeric { // numbers are never normalized, and FT.INFO says so
+	switch { // as in Redis, these sort keys are never normalized, and FT.INFO says so
+	case f.Type == Numeric:
 		f.Unnormalized = f.Sortable
+	case on == JSON || f.CaseSensitive:
+		f.Unnormalized = f.Unnormalized || f.Sortable
 	}
 	return f
 }

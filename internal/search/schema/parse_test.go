@@ -22,7 +22,7 @@ func TestParse(t *testing.T) {
 		NoOffsets: true, NoHighlight: true, NoFields: true, NoFreqs: true,
 		Fields: []Field{
 			{Path: "$.t", Name: "t", Type: Text, NoStem: true, Weight: 2, Sortable: true, Unnormalized: true, WithSuffixTrie: true},
-			{Path: "$.t", Name: "g", Type: Tag, Sortable: true, CaseSensitive: true, IndexEmpty: true},
+			{Path: "$.t", Name: "g", Type: Tag, Sortable: true, Unnormalized: true, CaseSensitive: true, IndexEmpty: true},
 			{Path: "$.n", Name: "n", Type: Numeric, NoIndex: true},
 			{Path: "$.at", Name: "$.at", Type: Geo},
 			{Path: "$.v", Name: "v", Type: Vector, IndexMissing: true, Vector: VectorOptions{HNSW, Float16, Cosine, 3, 8, 200, 10, 0.01}},

@@ -101,7 +101,7 @@ const searchReplies = `
 	FT.SEARCH docs * SORTBY n -> [1 j:1 [n 1 $ {"t":"red hat","n":1,"tags":["a","b"]}]]
 	FT.SEARCH docs hat RETURN 3 t tags $.tags HIGHLIGHT -> [1 j:1 [t red <b>hat</b> tags a $.tags ["a","b"]]]
 	FT.SEARCH docs * RETURN 2 n tags DIALECT 3 -> [1 j:1 [n [1] tags ["a","b"]]]
-	FT.SEARCH shop '(dress|blue) (red)=>{$weight:3}' NOCONTENT WITHSCORES EXPLAINSCORE SCORER DISMAX LIMIT 0 1 DIALECT 2 -> [2 p:2 [7 [DISMAX ~ [dress: 1 * weight 1 red: 2 * weight 3]]]]
+	FT.SEARCH shop '(dress|blue) (red)=>{$weight:3}' NOCONTENT WITHSCORES EXPLAINSCORE SCORER DISMAX LIMIT 0 1 DIALECT 2 -> [2 p:2 [7 [7.00 = ~ [[1.00 = ~ [DISMAX 1.00 = ~]] DISMAX 6.00 = Weight 3.00 * Frequency 2]]]]
 	FT.TAGVALS shop kind -> [dress shoe]
 	FT.EXPLAIN shop 'red hat' VERBATIM -> INTERSECT {~red~hat~}~
 	FT.EXPLAINCLI shop hat VERBATIM GROUPBY 1 @kind -> [hat ]

@@ -22,6 +22,14 @@ type scope struct {
 func (p *Plan) nothing() matcher { return &anyList{plan: p} }
 
 func (p *Plan) compile(node query.Node, s scope) matcher {
+	m := p.compileNode(node, s)
+	if p.compiled != nil {
+		p.compiled[node] = m
+	}
+	return m
+}
+
+func (p *Plan) compileNode(node query.Node, s scope) matcher {
 	if !p.spend(lookupWork * len(p.corpus.Parts)) {
 		return p.nothing()
 	}
@@ -48,6 +56,9 @@ func (p *Plan) compile(node query.Node, s scope) matcher {
 		s.weight = min(s.weight*min(max(n.Weight, 0), maxWeight), maxWeight)
 		return p.compile(n.Child, s)
 	case *query.Tags:
+		if p.options.ScoresTags && !s.negated {
+			return p.compileScoredTags(n, s)
+		}
 		return p.compileTags(n)
 	case *query.Range:
 		return p.compileRange(n)

@@ -9,6 +9,8 @@
 // matches but only the best scores. Top skips the batches whose bound is too low. A score depends only on
 // the document and on Statistics, which count live documents and can be added up over shards.
 //
+// tags.go scores tags, and explain.go describes how a score came about.
+//
 // The most common ranked queries have faster paths with identical scores: unions of words in top.go and
 // accumulate.go, and conjunctions of words in plain.go and phrase.go.
 package match

@@ -34,6 +34,8 @@ type Options struct {
 	Scored bool
 	// Statistics are those that Use will get, or nil for the plan's own.
 	Statistics *Statistics
+	ScoresTags bool
+	Explains   bool // prepares for Explain
 }
 
 // A matcher selects documents of the current part, without regard to deletions.
@@ -57,6 +59,9 @@ type Plan struct {
 	scored     []*term
 	expansions []expansion
 	ranges     []*vectorRange
+	// These are set only with Options.Explains.
+	tree     query.Node
+	compiled map[query.Node]matcher
 
 	// These count what the plan holds in memory.
 	lists, positions, inRanges int
@@ -81,6 +86,9 @@ func Compile(ctx context.Context, corpus *Corpus, q *query.Query, options Option
 		return nil, err
 	}
 	p := &Plan{scratch: scratches.Get().(*scratch), corpus: corpus, options: options, query: q, ctx: ctx, err: ctx.Err()}
+	if options.Explains {
+		p.tree, p.compiled = root, map[query.Node]matcher{}
+	}
 	p.root = p.compile(root, scope{weight: 1})
 	if p.err != nil {
 		p.Close()

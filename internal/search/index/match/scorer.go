@@ -45,7 +45,9 @@ const (
 func (s Scorer) rarity(frequency, documents float64) float64 {
 	switch {
 	case s.isStandard():
-		return math.Log(1 + (documents-frequency+0.5)/(frequency+0.5))
+		// Redis' scores show that this ratio has single precision. It must not round to 1 in a large index.
+		ratio := 1 + float32(documents-frequency+0.5)/float32(frequency+0.5)
+		return math.Log(float64(max(ratio, math.Nextafter32(1, 2))))
 	case s.UsesStatistics():
 		return math.Logb(1 + (documents+1)/frequency)
 	}
@@ -79,14 +81,23 @@ func (p *Plan) finalScore(sum float64, doc uint32) float64 {
 		return math.Tanh(sum * part.Score(doc) / p.options.TanhFactor)
 	case BM25:
 		return sum * part.Score(doc) / p.spread(doc)
-	case TFIDF:
-		return sum * part.Score(doc) / float64(max(1, part.TopFrequency(doc))) / p.spread(doc)
-	case TFIDFDocNorm:
-		return sum * part.Score(doc) / float64(max(1, part.Length(doc))) / p.spread(doc)
+	case TFIDF, TFIDFDocNorm:
+		if norm := p.norm(doc); norm > 0 {
+			return sum * part.Score(doc) / norm / p.spread(doc)
+		}
+		return 0
 	case DocScore:
 		return part.Score(doc)
 	}
 	return sum
+}
+
+// norm is the divisor of TFIDF and TFIDF.DOCNORM. It is 0 for a document without words.
+func (p *Plan) norm(doc uint32) float64 {
+	if p.options.Scorer == TFIDF {
+		return float64(p.part.TopFrequency(doc))
+	}
+	return float64(p.part.Length(doc))
 }
 
 // need is the condition that BM25STD reaches a value for one term, in a form without a division.

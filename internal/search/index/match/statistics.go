@@ -163,6 +163,7 @@ func (p *Plan) Use(s *Statistics) {
 	}
 	for _, t := range p.scored {
 		frequency := min(max(1, s.Frequencies[t.name]), documents)
-		t.factor = t.weight * p.options.Scorer.rarity(float64(frequency), float64(documents))
+		t.rarity = p.options.Scorer.rarity(float64(frequency), float64(documents))
+		t.factor = t.weight * t.rarity
 	}
 }

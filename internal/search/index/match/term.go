@@ -118,5 +118,7 @@ type term struct {
 	anyList
 	name   string  // identifies the set on all nodes
 	weight float64 // from the query
-	factor float64 // the weight times the inverse document frequency
+	rarity float64 // the inverse document frequency
+	factor float64 // the weight times the rarity
+	word   string  // for explanations
 }

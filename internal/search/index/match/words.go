@@ -119,7 +119,7 @@ func (p *Plan) compileTerm(n *query.Term, s scope) matcher {
 }
 
 func (p *Plan) newTerm(set *wordSet, s scope) *term {
-	t := &term{anyList: anyList{plan: p}, weight: s.weight}
+	t := &term{anyList: anyList{plan: p}, weight: s.weight, word: set.words[0]}
 	if !s.negated {
 		t.name = set.name()
 		p.scored = append(p.scored, t)
