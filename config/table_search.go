@@ -11,7 +11,7 @@ var searchTable = []row{
 		extension("The rows that a cursor returns without COUNT."),
 	integer("search-default-dialect", 1, 1, 4).shared().
 		extension("The dialect of a query without DIALECT."),
-	choice("search-default-scorer", "bm25std", "bm25std", "bm25std.norm", "bm25std.tanh", "bm25", "tfidf", "tfidf.docnorm", "dismax", "docscore").shared().
+	choice("search-default-scorer", "BM25STD", "BM25STD", "BM25STD.NORM", "BM25STD.TANH", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE").shared().
 		extension("The scoring function of a query without SCORER."),
 	integer("search-index-cursor-limit", 128, 0, math.MaxInt64).shared().
 		extension("The most open cursors of one index on a node."),

@@ -92,7 +92,7 @@ func show(p *Plan, result *Result) string {
 var pipelines = [][2]string{
 	{"LOAD 4 @__key AS k rare LIMIT 4 2", "100; k=k4 rare=4; k=k5"},
 	{"LIMIT 0 0", "100"},
-	{"LOAD * APPLY @n+1 AS n LIMIT 10 1", "100; parity=even n=11"},
+	{"LOAD * APPLY @n+1 AS n LIMIT 10 1", "100; n=11 parity=even"},
 	{"SORTBY 1 @n", "100; n=0; n=1; n=2; n=3; n=4; n=5; n=6; n=7; n=8; n=9"},
 	{"SORTBY 3 @rare @n DESC MAX 3", "100; rare=3 n=3; rare=4 n=4; n=99"},
 	{"LIMIT 1 1 SORTBY 2 @n DESC", "100; n=98"},

@@ -21,6 +21,7 @@ type sortColumn struct {
 
 // compareValues puts an absent value last in either direction.
 func compareValues(a, b expr.Value, descending bool) int {
+	a, b = a.First(), b.First()
 	if descending || a.Absent() || b.Absent() {
 		return expr.Compare(b, a)
 	}

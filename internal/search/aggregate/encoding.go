@@ -38,6 +38,8 @@ func appendValue(dst []byte, v expr.Value) []byte {
 		dst = appendFloats(dst, v.Num)
 	case expr.String:
 		dst = varint.AppendBytes(dst, v.Str)
+	case expr.Matches:
+		dst = appendValue(varint.AppendBytes(dst, v.Str), v.First())
 	case expr.Array:
 		dst = binary.AppendUvarint(dst, uint64(len(v.List)))
 		for _, element := range v.List {
@@ -78,9 +80,20 @@ func (d *decoder) value() expr.Value {
 		return expr.Str(d.Text())
 	case expr.Array:
 		return d.array()
+	case expr.Matches:
+		return d.matches()
 	}
 	d.Fail()
 	return expr.Value{}
+}
+
+func (d *decoder) matches() expr.Value {
+	text := d.Text()
+	if len(d.Rest) == 0 || expr.Kind(d.Rest[0]) > expr.String { // the first value is a scalar
+		d.Fail()
+		return expr.Value{}
+	}
+	return expr.MatchesOf(text, d.value())
 }
 
 func (d *decoder) array() expr.Value {

@@ -83,7 +83,7 @@ func (g *grouper) add(ctx context.Context, row *Row) error {
 func (g *grouper) choose(row *Row, combination int) {
 	for i, column := range g.by {
 		v := row.Values[column]
-		if n := len(v.List); n > 0 {
+		if n := len(v.List); n > 0 && v.Kind == expr.Array {
 			v = v.List[combination%n]
 			combination /= n
 		} else if v.Absent() || v.Kind == expr.Array {

@@ -275,20 +275,23 @@ type Property struct {
 	Value expr.Value
 }
 
-// Output returns the properties of a row of the result.
+// Grouped reports whether the rows of the result are groups.
+func (p *Plan) Grouped() bool { return p.output != p.stages[0].columns }
+
+// Output returns the properties of a row of the result. As in Redis, those of LOAD * come last.
 func (p *Plan) Output(row Row) []Property {
 	properties := make([]Property, 0, len(row.Values))
 	for column, v := range row.Values {
-		if column != p.output.allFields {
-			if v.Kind != expr.Missing {
-				properties = append(properties, Property{p.output.names[column], v})
-			}
-			continue
+		if column != p.output.allFields && v.Kind != expr.Missing {
+			properties = append(properties, Property{p.output.names[column], v})
 		}
-		for pair := v.List; len(pair) >= 2; pair = pair[2:] {
-			if _, shadowed := p.output.byName[pair[0].Str]; !shadowed {
-				properties = append(properties, Property{pair[0].Str, pair[1]})
-			}
+	}
+	if p.output.allFields == noColumn {
+		return properties
+	}
+	for pair := row.Values[p.output.allFields].List; len(pair) >= 2; pair = pair[2:] {
+		if _, shadowed := p.output.byName[pair[0].Str]; !shadowed {
+			properties = append(properties, Property{pair[0].Str, pair[1]})
 		}
 	}
 	return properties

@@ -48,7 +48,13 @@ func (t *total) merge(d *decoder) int64 {
 	return 0
 }
 
-func (t *total) result() expr.Value { return expr.Num(t.sum + t.lost) }
+// result is NaN for a group without numbers, as in Redis.
+func (t *total) result() expr.Value {
+	if t.count == 0 {
+		return expr.Num(math.NaN())
+	}
+	return expr.Num(t.sum + t.lost)
+}
 
 type average struct{ total }
 

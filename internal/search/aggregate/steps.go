@@ -86,7 +86,8 @@ func (s *Steps) Parse(args [][]byte) (used int, err error) {
 	return len(args) - len(a.Rest), nil
 }
 
-// add appends a step. As in Redis, the first SORTBY takes effect before a LIMIT directly ahead of it.
+// add appends a step. As in Redis, the first SORTBY takes effect before a LIMIT directly ahead of it,
+// and its MAX replaces the count of that LIMIT.
 func (s *Steps) add(next step) {
 	s.list = append(s.list, next)
 	n := len(s.list)
@@ -94,9 +95,14 @@ func (s *Steps) add(next step) {
 	for i := n - 3; swap && i >= 0 && !is[groupStep](s.list[i]); i-- {
 		swap = !is[sortStep](s.list[i])
 	}
-	if swap {
-		s.list[n-2], s.list[n-1] = next, s.list[n-2]
+	if !swap {
+		return
 	}
+	limit := s.list[n-2].(limitStep)
+	if most := next.(sortStep).max; most > 0 && limit.count > 0 {
+		limit.count = most
+	}
+	s.list[n-2], s.list[n-1] = next, limit
 }
 
 func is[T step](s step) bool {
@@ -119,7 +125,9 @@ func badArguments(name, reason string) error {
 
 func (a *arguments) fail(reason string) { a.Fail(badArguments(a.step, reason)) }
 
-func (a *arguments) next() string { return a.Next(func() { a.fail("an argument is missing") }) }
+func (a *arguments) next() string {
+	return a.Next(func() { a.fail("Expected an argument, but none provided") })
+}
 
 // count reads a number. It caps that, so that the sum of two cannot overflow.
 func (a *arguments) count() int {
@@ -158,6 +166,9 @@ func (a *arguments) load() loadStep {
 	if a.Accept("*") {
 		return loadStep{all: true}
 	}
+	if len(a.Rest) > 0 && strings.Trim(string(a.Rest[0]), "0123456789") != "" {
+		a.fail("Expected number of fields or `*`")
+	}
 	var s loadStep
 	for list := a.list(); len(list) > 0; list = list[1:] {
 		f := loadedField{bare(list[0]), bare(list[0])}
@@ -177,7 +188,7 @@ func (a *arguments) group() groupStep {
 	s := groupStep{properties: a.list()}
 	for _, property := range s.properties {
 		if !strings.HasPrefix(property, "@") {
-			a.fail("write `@" + clip(property) + "` to name a property")
+			a.fail("Unknown property `" + clip(property) + "`. Did you mean `@" + clip(property) + "`?")
 		}
 	}
 	for a.Accept("REDUCE") {
@@ -194,12 +205,12 @@ func (a *arguments) sort() sortStep {
 	for _, arg := range a.list() {
 		descending, isDirection := parseDirection(arg)
 		switch {
-		case strings.HasPrefix(arg, "@"):
+		case strings.HasPrefix(arg, "@"), strings.HasPrefix(arg, "$"):
 			s.by = append(s.by, sortProperty{name: arg})
 		case isDirection && len(s.by) > 0:
 			s.by[len(s.by)-1].descending = descending
 		default:
-			a.fail("expected a @property, ASC or DESC instead of `" + clip(arg) + "`")
+			a.fail("Missing prefix: name requires '@' prefix, JSON path require '$' prefix, got: " + clip(arg) + " in SORTBY")
 		}
 	}
 	if a.Accept("MAX") {

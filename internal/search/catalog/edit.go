@@ -18,8 +18,6 @@ const (
 	errNoAlias     = errtext.Wording("Alias does not exist")
 )
 
-const errSyntax = errtext.Wording(resp.ErrSyntax)
-
 // NoSuchIndex returns the reply for a missing index. Clients look for either half of it.
 func NoSuchIndex(name string) error {
 	return errtext.Phrase("Unknown index name %.100q: no such index", name)
@@ -167,10 +165,12 @@ func (e Edit) dropOption() (deletes bool, err error) {
 		return legacy, nil
 	case option == "DD" && current:
 		return true, nil
-	case option == "KEEPDOCS" && legacy, e.Foreign && strings.HasSuffix(option, "KEEPDOCS"):
+	case option == "KEEPDOCS" && legacy, option == "_FORCEKEEPDOCS", e.Foreign && strings.HasSuffix(option, "KEEPDOCS"):
 		return false, nil
+	case len(e.Args) > 2:
+		return false, errtext.Wording(resp.WrongArity(e.Name))
 	}
-	return false, errSyntax
+	return false, errtext.Phrase("ERR Unknown argument `%.100s`", e.Args[1])
 }
 
 func (e Edit) drop(s *Set) (Plan, error) {

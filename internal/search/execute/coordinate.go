@@ -47,7 +47,7 @@ type result struct {
 func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*call, error) {
 	s := e.options.Settings.Load()
 	c := &call{executor: e, x: x, settings: s, start: time.Now(), command: plan.Command{
-		Kind: kind, Args: args, Dialect: s.Dialect, Scorer: s.Scorer,
+		Kind: kind, Args: args, RESP2: x.W.Proto != 3, Dialect: s.Dialect, Scorer: s.Scorer,
 		MinPrefix: s.MinPrefix, MaxExpansions: e.maxExpansions(s),
 		MaxResults: s.MaxSearchResults, MaxRows: s.MaxAggregateResults, MaxBytes: s.MaxQueryMemory,
 		Memory: x.Env.Tenants.OfDB(x.C.DB).NewQuery(),

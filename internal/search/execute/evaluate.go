@@ -143,8 +143,8 @@ func (c *call) runPipeline(ctx context.Context, into int, rows []aggregate.Row) 
 }
 
 func (c *call) output(r *aggregate.Result) reply.Rows {
-	hidden := func(p aggregate.Property) bool { return c.plan.Hides(p.Name) }
-	return reply.Rows{Total: r.Total, Count: len(r.Rows), Row: func(i int) []aggregate.Property {
-		return slices.DeleteFunc(c.plan.Pipeline.Output(r.Rows[i]), hidden)
+	present := c.plan.Presenter()
+	return reply.Rows{Expand: c.plan.Expand, Total: r.Total, Count: len(r.Rows), Row: func(i int) []aggregate.Property {
+		return present(c.plan.Pipeline.Output(r.Rows[i]))
 	}}
 }

@@ -99,7 +99,7 @@ func (e *Executor) profile(x *command.Ctx) error {
 		return err
 	}
 	if c.plan.Cursor != nil {
-		return errors.New("FT.PROFILE does not support WITHCURSOR")
+		return errors.New("FT.PROFILE does not support cursors. Leave out WITHCURSOR")
 	}
 	c.profile = &reply.Profile{Parsing: time.Since(c.start)}
 	if err := c.run(); err != nil {

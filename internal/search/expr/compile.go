@@ -24,7 +24,16 @@ func (e *Expr) Eval(ctx context.Context, row []Value) (Value, error) { return e.
 
 // Compile parses an expression. It calls resolve for each @property, in order.
 func Compile(text string, resolve func(name string) (column int, err error), params map[string]string) (*Expr, error) {
-	c := compiler{src: text, resolve: resolve, params: params}
+	return compile(&compiler{src: text, resolve: resolve, params: params})
+}
+
+// CompileCondition is Compile for a condition on a key, such as the FILTER of an index. In it, a missing
+// property is neither equal nor unequal to anything but NULL.
+func CompileCondition(text string, resolve func(name string) (column int, err error)) (*Expr, error) {
+	return compile(&compiler{src: text, resolve: resolve, strict: true})
+}
+
+func compile(c *compiler) (*Expr, error) {
 	eval := c.expression(0)
 	if c.skipSpaces(); c.pos < len(c.src) {
 		c.fail("expected an operator")
@@ -40,6 +49,7 @@ type compiler struct {
 	src     string
 	resolve func(string) (int, error)
 	params  map[string]string
+	strict  bool // see CompileCondition
 
 	pos, depth, operands int
 	err                  error
@@ -94,7 +104,12 @@ func (c *compiler) expression(least precedence) evaluator {
 		}
 		c.pos += len(op.token)
 		// Only ^ associates to the right.
-		left = op.combine(left, c.expression(min(op.precedence+1, power)))
+		right := c.expression(min(op.precedence+1, power))
+		if c.strict && op.precedence == equality {
+			left = strictEquality(op.token == "==")(left, right)
+		} else {
+			left = op.combine(left, right)
+		}
 	}
 }
 
@@ -132,11 +147,14 @@ func (c *compiler) operand() evaluator {
 		}
 		return constant(Str(value))
 	}
-	switch name := strings.ToLower(c.name()); {
+	name := strings.ToLower(c.name())
+	switch end := c.pos; {
 	case name == "null":
 		return constant(null)
 	case name != "" && c.accept("("):
 		return c.call(name, start)
+	case name != "":
+		c.stop(fmt.Errorf("%s '%s'. Write @ before a property, and quotes around a string", "Unknown symbol", clip(c.src[start:end])))
 	}
 	c.failAt(start, "expected a number, a quoted string, a @property or a function")
 	return nil
@@ -207,7 +225,7 @@ func (c *compiler) property() evaluator {
 	if err != nil {
 		c.stop(err)
 	}
-	return func(_ context.Context, row []Value) (Value, error) { return row[column], nil }
+	return func(_ context.Context, row []Value) (Value, error) { return row[column].First(), nil }
 }
 
 // call parses what follows the opening parenthesis of a function call.
@@ -224,7 +242,7 @@ func (c *compiler) call(name string, start int) evaluator {
 		c.expect(")")
 	}
 	if len(args) < f.least || len(args) > f.most {
-		c.failAt(start, "wrong number of arguments for "+name)
+		c.failAt(start, fmt.Sprintf("Function '%s' expects %s arguments, but got %d", name, f.arity(), len(args)))
 	}
 	if c.err != nil {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +17,13 @@ type function struct {
 	least, most int
 	apply       func(args []Value) (Value, error)
 	lazy        func(args []evaluator) evaluator
+}
+
+func (f function) arity() string {
+	if f.least == f.most {
+		return strconv.Itoa(f.least)
+	}
+	return fmt.Sprintf("between %d and %d", f.least, f.most)
 }
 
 func plain(least, most int, apply func([]Value) (Value, error)) function {
@@ -37,8 +45,8 @@ var functions = sync.OnceValue(func() map[string]function {
 		"log2":  numeric(math.Log2),
 		"sqrt":  numeric(math.Sqrt),
 
-		"upper":      textual(1, 1, func(s string, _ []Value) (Value, error) { return Str(strings.ToUpper(s)), nil }),
-		"lower":      textual(1, 1, func(s string, _ []Value) (Value, error) { return Str(strings.ToLower(s)), nil }),
+		"upper":      changeCase(strings.ToUpper),
+		"lower":      changeCase(strings.ToLower),
 		"strlen":     textual(1, 1, func(s string, _ []Value) (Value, error) { return Num(float64(len(s))), nil }),
 		"startswith": textual(2, 2, startsWith),
 		"contains":   textual(2, 2, contains),

@@ -38,17 +38,9 @@ var operators = []operator{
 	{"+", sum, arithmetic(func(x, y float64) float64 { return x + y })},
 	{"-", sum, arithmetic(func(x, y float64) float64 { return x - y })},
 	{"*", product, arithmetic(func(x, y float64) float64 { return x * y })},
-	{"/", product, arithmetic(divide)},
+	{"/", product, arithmetic(func(x, y float64) float64 { return x / y })},
 	{"%", product, arithmetic(math.Mod)},
 	{"^", power, arithmetic(math.Pow)},
-}
-
-// divide gives NaN for any division by zero, as Redis does.
-func divide(x, y float64) float64 {
-	if y == 0 {
-		return math.NaN()
-	}
-	return x / y
 }
 
 func operatorAt(text string) *operator {
@@ -111,7 +103,7 @@ func numbers(a, b Value) (x, y float64, err error) {
 }
 
 func notNumber(v Value) error {
-	return fmt.Errorf("could not convert the value '%s' to a number", clip(v.Text()))
+	return fmt.Errorf("%s: '%s'", "Could not convert value to a number", clip(v.Text()))
 }
 
 // arithmetic gives null if an operand is absent.
@@ -137,6 +129,18 @@ func order(a, b Value) (int, error) {
 func equal(a, b Value) (Value, error) {
 	o, err := order(a, b)
 	return boolean(err == nil && o == 0), nil
+}
+
+// strictEquality is == or !=, both of which are false for a missing operand unless the other is NULL.
+func strictEquality(want bool) func(left, right evaluator) evaluator {
+	return binary(func(a, b Value) (Value, error) {
+		hasMissing, hasNull := a.Kind == Missing || b.Kind == Missing, a.Kind == Null || b.Kind == Null
+		if hasMissing && !hasNull {
+			return boolean(false), nil
+		}
+		same, err := equal(a, b)
+		return boolean(same.True() == want), err
+	})
 }
 
 // comparison is false if an operand is absent.

@@ -23,6 +23,16 @@ func textual(least, most int, apply func(s string, rest []Value) (Value, error))
 	})
 }
 
+// changeCase gives null for any value but a string, as in Redis.
+func changeCase(change func(string) string) function {
+	return plain(1, 1, func(args []Value) (Value, error) {
+		if args[0].Kind != String {
+			return null, nil
+		}
+		return Str(change(args[0].Str)), nil
+	})
+}
+
 func startsWith(s string, args []Value) (Value, error) {
 	return boolean(strings.HasPrefix(s, args[0].Text())), nil
 }

@@ -19,6 +19,9 @@ const (
 	Number
 	String
 	Array
+	// Matches is what a JSON path selects from dialect 3 on. Str has the text of a JSON array for replies,
+	// and List has the first value, with which the steps of a pipeline compute.
+	Matches
 )
 
 // Value is a property of a row, or the result of an expression. It is immutable.
@@ -37,6 +40,19 @@ func Str(s string) Value { return Value{Kind: String, Str: s} }
 
 // List returns an Array.
 func List(elements []Value) Value { return Value{Kind: Array, List: elements} }
+
+// MatchesOf returns a value of the kind Matches.
+func MatchesOf(text string, first Value) Value {
+	return Value{Kind: Matches, Str: text, List: []Value{first}}
+}
+
+// First returns the first value of Matches, and any other value as it is.
+func (v Value) First() Value {
+	if v.Kind == Matches {
+		return v.List[0]
+	}
+	return v
+}
 
 var null = Value{Kind: Null}
 
@@ -101,7 +117,7 @@ func Compare(a, b Value) int {
 	case a.Kind == String:
 		return strings.Compare(a.Str, b.Str)
 	}
-	return slices.CompareFunc(a.List, b.List, Compare)
+	return cmp.Or(slices.CompareFunc(a.List, b.List, Compare), strings.Compare(a.Str, b.Str))
 }
 
 // clip shortens the user's text for an error message.

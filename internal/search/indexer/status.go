@@ -18,6 +18,7 @@ type Status struct {
 	Uses   int64
 
 	Indexing     bool    // it is being built
+	Paused       bool    // its build waits for memory
 	Progress     float64 // from 0 to 1
 	IndexingTime time.Duration
 
@@ -67,6 +68,7 @@ func (in *Indexer) Status(db int, name string) (Status, bool) {
 	s := Status{
 		Memory: l.memoryLocked(), Uses: l.uses.Load(),
 		Indexing: l.buildingLocked(), Progress: l.progressLocked(), IndexingTime: l.build.took,
+		Paused:   l.pausedLocked(&l.build) || l.pausedLocked(&l.extension.build),
 		Failures: f.all.Count, LastError: f.all.LastError, LastErrorKey: f.all.LastKey, FieldFailures: maps.Clone(f.byField),
 	}
 	if !l.todo.rebuild {

@@ -41,7 +41,11 @@ func configGet(x *command.Ctx) {
 			x.W.Array(2)
 		}
 		x.W.BulkString(o.name)
-		x.W.BulkString(x.Env.Config.Get(o.directive)[0].Value)
+		value := x.Env.Config.Get(o.directive)[0].Value
+		if value == "-1" && strings.HasSuffix(o.name, "RESULTS") {
+			value = "unlimited"
+		}
+		x.W.BulkString(value)
 	}
 }
 

@@ -92,7 +92,7 @@ func (m *Manager) handleInfo(x *command.Ctx) {
 	if index.OwnStopWords {
 		info.add("stopwords_list", index.StopWords)
 	}
-	info.add("Index Errors", s.Failures.describe())
+	info.add("Index Errors", s.describeErrors())
 	info.add("field statistics", fieldStatistics)
 	info.write(x.W)
 }
@@ -178,6 +178,15 @@ func (s *statistics) describe() []property {
 		{"number_of_uses", c[uses]},
 		{"gc_stats", objectOf([]property{{"total_cycles", c[merges]}})},
 	}
+}
+
+func (s *statistics) describeErrors() object {
+	o, status := s.Failures.describe(), "OK"
+	if s.Paused {
+		status = "OOM failure"
+	}
+	o.add("background indexing status", status)
+	return o
 }
 
 func (f failures) describe() object {

@@ -111,12 +111,21 @@ func (m *Manager) install(next *catalog.Set) {
 
 const errNoPermission = errtext.Wording("NOPERM No permissions to access all keys with the prefixes of the index")
 
+// missingIndex returns the error for an unknown index. Queries have the exact words of Redis 8.4.
+func missingIndex(x *command.Ctx, name string) error {
+	switch x.Spec.Name {
+	case "ft.search", "ft.aggregate", "ft.hybrid", "ft.profile":
+		return errtext.Phrase("No such index %.100s", name)
+	}
+	return catalog.NoSuchIndex(name)
+}
+
 // Lookup finds an index of the client's database by its name or an alias, if the client may read its keys.
 // The error is a complete reply.
 func (m *Manager) Lookup(x *command.Ctx, name string) (*catalog.Index, error) {
 	index := m.Indexes().Resolve(x.C.DB, name)
 	if index == nil {
-		return nil, catalog.NoSuchIndex(name)
+		return nil, missingIndex(x, name)
 	}
 	if err := m.permit(x, index.Definition, command.KeyAccess); err != nil {
 		return nil, err

@@ -25,6 +25,7 @@ const (
 type statistics struct {
 	Counts   counts
 	Indexing bool
+	Paused   bool    // a build waits for memory
 	Progress float64 // from 0 to 1, of the slowest shard
 	Failures failures
 	ByField  map[int]failures // by the field's position
@@ -70,6 +71,7 @@ func (s *statistics) add(shard *statistics) {
 		s.Counts[i] += n
 	}
 	s.Indexing = s.Indexing || shard.Indexing
+	s.Paused = s.Paused || shard.Paused
 	s.Progress = min(s.Progress, shard.Progress)
 	s.Failures = s.Failures.plus(shard.Failures)
 	for field, f := range shard.ByField {
@@ -132,7 +134,7 @@ func (m *Manager) answerStatistics(ctx context.Context, r *fanout.Request) ([]by
 			keyTableBytes: info.KeyTableBytes, vectorBytes: info.VectorBytes, totalBytes: status.Memory,
 			uses: status.Uses, indexingMicroseconds: status.IndexingTime.Microseconds(),
 		},
-		Indexing: behind != nil, Progress: status.Progress,
+		Indexing: behind != nil, Paused: status.Paused, Progress: status.Progress,
 		Failures: failures{status.Failures, []byte(status.LastError), []byte(status.LastErrorKey)},
 		ByField:  map[int]failures{},
 	}

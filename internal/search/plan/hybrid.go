@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/internal/search/aggregate"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/request"
@@ -31,7 +32,7 @@ func (p *Plan) hybrid() error {
 		return err
 	}
 	if usesVectors(s.Query) {
-		return errors.New("vector expressions are not allowed in the SEARCH clause of FT.HYBRID")
+		return errVectorsIn("SEARCH")
 	}
 	s.Scores = true
 	s.UnscoredTags = true // as in Redis, tags only filter here
@@ -46,7 +47,7 @@ func (p *Plan) hybrid() error {
 	})
 
 	var provided []Column
-	if p.loadsByDefault() {
+	if loaded := r.Loaded; loaded == nil || slices.Contains(loaded, "*") { // after LOAD *, it is only for the steps
 		provided = append(provided, Column{Origin: Key, Name: keyName})
 	}
 	for i, name := range []string{Main: r.TextScoreAs, Similar: r.Similarity.ScoreAs, Combined: cmp.Or(r.Combine.ScoreAs, scoreName)} {
@@ -57,17 +58,30 @@ func (p *Plan) hybrid() error {
 	return p.addPipeline(&r.Steps, r.Params, provided)
 }
 
-// loadsByDefault reports whether FT.HYBRID returns the key and the score without being asked.
-func (p *Plan) loadsByDefault() bool {
-	return p.Hybrid.Loaded == nil || slices.Contains(p.Hybrid.Loaded, "*")
-}
-
-// Hides reports whether a property is only for the steps of the pipeline, and not for the reply.
-func (p *Plan) Hides(name string) bool {
-	if p.Hybrid == nil || name != scoreName || p.Hybrid.Combine.ScoreAs != "" {
-		return false
+// Presenter returns a function that removes the properties of a row that are only for the steps of the
+// pipeline, and puts the others in Redis' order. FT.HYBRID returns the key and the score first, unless LOAD
+// says what to return.
+func (p *Plan) Presenter() func(row []aggregate.Property) []aggregate.Property {
+	if p.Hybrid == nil || p.Pipeline.Grouped() {
+		return func(row []aggregate.Property) []aggregate.Property { return row }
 	}
-	return !p.loadsByDefault() && !slices.Contains(p.Hybrid.Loaded, scoreName)
+	listed := p.Hybrid.Loaded
+	if listed == nil {
+		listed = []string{keyName, scoreName}
+	}
+	rank := map[string]int{} // negative for a listed name
+	for i, name := range slices.Backward(listed) {
+		rank[name] = i - len(listed)
+	}
+	hidden := map[string]bool{
+		keyName:   rank[keyName] == 0 && rank["*"] != 0,
+		scoreName: rank[scoreName] == 0 && p.Hybrid.Combine.ScoreAs == "",
+	}
+	return func(row []aggregate.Property) []aggregate.Property {
+		row = slices.DeleteFunc(row, func(property aggregate.Property) bool { return hidden[property.Name] })
+		slices.SortStableFunc(row, func(a, b aggregate.Property) int { return rank[a.Name] - rank[b.Name] })
+		return row
+	}
 }
 
 func (p *Plan) similarityQuery(v *request.Similarity) (*query.Query, error) {
@@ -94,7 +108,7 @@ func (p *Plan) similarityQuery(v *request.Similarity) (*query.Query, error) {
 	const distance = "vector_distance"
 	switch {
 	case usesVectors(q):
-		return nil, errors.New("vector expressions are not allowed in the FILTER of VSIM")
+		return nil, errVectorsIn("VSIM FILTER")
 	case v.K > 0:
 		q.KNN = &query.KNN{Field: field, Vector: vector, K: v.K, EFRuntime: v.EFRuntime, Policy: v.Policy, BatchSize: v.BatchSize, As: distance}
 	case v.Policy != query.Automatic || v.BatchSize > 0:
@@ -103,6 +117,10 @@ func (p *Plan) similarityQuery(v *request.Similarity) (*query.Query, error) {
 		restrict(q, &query.VectorRange{Field: field, Vector: vector, Radius: v.Radius, Epsilon: v.Epsilon, As: distance})
 	}
 	return q, nil
+}
+
+func errVectorsIn(clause string) error {
+	return fmt.Errorf("%s are not allowed in FT.HYBRID %s", "Vector expressions", clause)
 }
 
 // usesVectors reports whether a query has KNN or a vector range.

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"errors"
+
 	"clusternode/internal/search/aggregate"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/request"
@@ -22,6 +24,9 @@ func (p *Plan) aggregate() error {
 	s, err := p.selectMain(&r.Common)
 	if err != nil {
 		return err
+	}
+	if p.Expand && p.Cursor != nil {
+		return errors.New("FORMAT EXPAND is not supported with WITHCURSOR")
 	}
 	s.Scores = r.AddScores
 	s.Sort.By = index.ByKey
@@ -76,7 +81,7 @@ func (p *Plan) columnFor(input aggregate.Input, provided []Column) Column {
 // asks for the stored value. Without it, a SORTABLE field has its sort key, as in Redis.
 func (p *Plan) indexHas(input aggregate.Input) bool {
 	field := &p.Def.Fields[input.Field]
-	if !index.HasColumn(field) || field.Type == schema.Geo {
+	if !index.HasColumn(field) || field.Type == schema.Geo || p.MultiValues() {
 		return false
 	}
 	if input.Implicit && field.Sortable {
@@ -84,6 +89,9 @@ func (p *Plan) indexHas(input aggregate.Input) bool {
 	}
 	return p.Def.On == schema.Hash && !Folded(field)
 }
+
+// MultiValues reports whether the JSON values of a pipeline have the kind expr.Matches.
+func (p *Plan) MultiValues() bool { return p.Def.On == schema.JSON && p.Expand }
 
 // Folded reports whether the sort keys of a field are in lower case.
 func Folded(field *schema.Field) bool {

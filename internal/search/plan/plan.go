@@ -23,6 +23,8 @@ import (
 type Command struct {
 	Kind request.Kind
 	Args [][]byte // after the index
+	// RESP2 is set only on the coordinator, because no shard needs the client's protocol.
+	RESP2 bool
 
 	Dialect                  int
 	Scorer                   string
@@ -37,6 +39,7 @@ type Plan struct {
 	Command
 	Def     *schema.Definition
 	Timeout *time.Duration // nil means the default
+	Expand  bool           // FORMAT EXPAND
 
 	// Selections are at the positions Main and Similar. If Normalized is set, the last one selects
 	// the document by whose score those of Main are divided.
@@ -169,6 +172,11 @@ func (p *Plan) ExplainNormalization(values []expr.Value, score, best float64) {
 func (p *Plan) selectMain(r *request.Common) (*Selection, error) {
 	p.Timeout = r.Timeout
 	p.Dialect = cmp.Or(r.Dialect, p.Dialect)
+	if r.Expand {
+		if err := p.expand(r); err != nil {
+			return nil, err
+		}
+	}
 	if r.Language != "" && !text.KnownLanguage(r.Language) {
 		return nil, fmt.Errorf("LANGUAGE %s is not supported", r.Language)
 	}
@@ -199,6 +207,25 @@ func (p *Plan) selectMain(r *request.Common) (*Selection, error) {
 	}
 	p.Selections = append(p.Selections, s)
 	return &p.Selections[Main], nil
+}
+
+// multiValueDialect is the first dialect in which a JSON path yields all its values.
+const multiValueDialect = 3
+
+// expand applies FORMAT EXPAND, which implies dialect 3.
+func (p *Plan) expand(r *request.Common) error {
+	switch {
+	case p.Kind == request.KindHybrid:
+		return errors.New("FORMAT EXPAND is not supported on FT.HYBRID")
+	case p.RESP2:
+		return errors.New("EXPAND format is only supported with RESP3")
+	case p.Def.On != schema.JSON:
+		return errors.New("EXPAND format is only supported with JSON")
+	case r.Dialect != 0 && r.Dialect < multiValueDialect:
+		return errors.New("EXPAND format requires dialect 3 or greater")
+	}
+	p.Expand, p.Dialect = true, max(p.Dialect, multiValueDialect)
+	return nil
 }
 
 // restrict adds conditions to a query.

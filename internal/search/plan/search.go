@@ -65,14 +65,14 @@ func (p *Plan) search() error {
 func (p *Plan) addFilters(q *query.Query) error {
 	var conditions []query.Node
 	for _, f := range p.Search.Filters {
-		condition, err := query.ParseRange(p.Def, f.Field, f.Min, f.Max)
+		condition, err := query.ParseRange(p.Def, p.Dialect, f.Field, f.Min, f.Max)
 		if err != nil {
 			return err
 		}
 		conditions = append(conditions, condition)
 	}
 	for _, f := range p.Search.GeoFilters {
-		condition, err := query.ParseRadius(p.Def, f.Field, f.Lon, f.Lat, f.Radius, f.Unit)
+		condition, err := query.ParseRadius(p.Def, p.Dialect, f.Field, f.Lon, f.Lat, f.Radius, f.Unit)
 		if err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ func (p *Plan) addStyles(s *Selection) error {
 	case p.Def.NoHighlight:
 		return errors.New("HIGHLIGHT and SUMMARIZE need an index without NOOFFSETS and NOHL")
 	case p.Def.On == schema.JSON && (r.Return == nil || p.Dialect >= 3):
-		return errors.New("HIGHLIGHT and SUMMARIZE are supported for JSON only with RETURN, in dialects 1 and 2")
+		return errors.New("HIGHLIGHT/SUMMARIZE is not supported with JSON indexes, except with RETURN in dialects 1 and 2")
 	}
 	newStyle := p.styleMaker(s)
 	p.Styles = map[string]*highlight.Style{}
@@ -192,7 +192,7 @@ func (p *Plan) eachStyle(names []string, newStyle func(field int) *highlight.Sty
 	}
 	for _, name := range names {
 		if p.Def.FieldIndex(name) < 0 {
-			return unknownProperty(name)
+			return fmt.Errorf("%s `%.128s`: it is not in the schema", "No such property", name)
 		}
 	}
 	for i := range p.Def.Fields {

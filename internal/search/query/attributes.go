@@ -41,15 +41,16 @@ func (p *parser) withAttributes(n Node) Node {
 	if w, ok := n.(*Weighted); ok {
 		n, weight = w.Child, w.Weight
 	}
+	unused := &And{Slop: AnySlop}
 	vectors, _ := n.(*VectorRange)
 	p.attributes(func(a attribute) {
 		switch {
 		case a.name == "weight":
 			weight = p.nonNegative(a)
 		case a.name == "slop":
-			p.ownDistances(n).Slop = p.integer(a, AnySlop)
+			p.ownDistances(n, unused).Slop = p.integer(a, AnySlop)
 		case a.name == "inorder":
-			p.ownDistances(n).InOrder = p.boolean(a)
+			p.ownDistances(n, unused).InOrder = p.boolean(a)
 		case a.name == "phonetic":
 			p.setPhonetic(n, a)
 		case a.name == "yield_distance_as" && vectors != nil:
@@ -63,15 +64,15 @@ func (p *parser) withAttributes(n Node) Node {
 	if n == nil || weight == 1 {
 		return n
 	}
-	return &Weighted{Child: n, Weight: weight}
+	return &Weighted{Child: n, Weight: weight, Unused: describeDistances(unused)}
 }
 
 // ownDistances returns the intersection on which to set $slop or $inorder. Any other clause has no
 // distances between words, and so meets both conditions.
-func (p *parser) ownDistances(n Node) *And {
+func (p *parser) ownDistances(n Node, unused *And) *And {
 	and, ok := n.(*And)
 	if !ok {
-		return &And{}
+		return unused
 	}
 	if !p.ownDistance[and] {
 		p.ownDistance[and] = true

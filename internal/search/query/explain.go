@@ -1,8 +1,11 @@
 package query
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -20,8 +23,11 @@ func Explain(q *Query, def *schema.Definition, stem func(word string) string) st
 		e.node(q.Root)
 		return e.out.String()
 	}
-	nearest := fmt.Sprintf("{K=%d nearest vectors in vector index associated with field @%s, yields distance as `%s`}",
-		q.KNN.K, e.name(q.KNN.Field), q.KNN.As)
+	k, option := q.KNN, ""
+	if k.EFRuntime > 0 {
+		option = fmt.Sprintf(", EF_RUNTIME = %d", k.EFRuntime)
+	}
+	nearest := fmt.Sprintf("{K=%d nearest vectors to `$%s` %s}", k.K, k.Param, e.vectorField(k.Field, option, k.As))
 	if _, unfiltered := q.Root.(*All); unfiltered {
 		e.line("VECTOR %s", nearest)
 	} else {
@@ -33,7 +39,7 @@ func Explain(q *Query, def *schema.Definition, stem func(word string) string) st
 type explainer struct {
 	def   *schema.Definition
 	stem  func(string) string
-	out   strings.Builder
+	out   bytes.Buffer
 	depth int
 }
 
@@ -79,59 +85,127 @@ func (e *explainer) node(n Node) {
 	case *And:
 		e.intersection(n)
 	case *Or:
-		e.block("UNION {", n.Children, "}")
+		e.block(e.modifier(sharedFields(n))+"UNION {", n.Children, "}")
 	case *Not:
 		e.block("NOT{", Children(n), "}")
 	case *Optional:
 		e.block("OPTIONAL{", Children(n), "}")
 	case *Weighted:
-		e.block("{", Children(n), fmt.Sprintf("} => { $weight: %g; }", n.Weight))
+		e.weighted(n)
 	case *Tags:
 		e.line("TAG:@%s {", e.name(n.Field))
 		for _, tag := range n.Any {
-			e.line("  %s", describe(tag))
+			e.tag(tag)
 		}
 		e.line("}")
 	case *Range:
 		e.line("NUMERIC {%s %s @%s %s %s}", fixed(n.Min), less(n.ExcludeMin), e.name(n.Field), less(n.ExcludeMax), fixed(n.Max))
 	case *Radius:
-		e.line("GEO %s:{%f,%f --> %f m}", e.name(n.Field), n.Lon, n.Lat, n.Meters)
+		unit := cmp.Or(n.Unit, "m")
+		e.line("GEO %s:{%f,%f --> %f %s}", e.name(n.Field), n.Lon, n.Lat, n.Meters/metersPer[unit], unit)
 	case *Missing:
 		e.line("ISMISSING{%s}", e.name(n.Field))
 	case *Keys:
 		e.line("IDS {%s}", strings.Join(n.Keys, ","))
 	case *VectorRange:
-		yields := ""
-		if n.As != "" {
-			yields = ", yields distance as `" + n.As + "`"
+		option := ""
+		if n.Epsilon > 0 {
+			option = fmt.Sprintf(", epsilon = %g", n.Epsilon)
 		}
-		e.line("VECTOR {Vectors within %g distance in vector index associated with field @%s%s}", n.Radius, e.name(n.Field), yields)
+		e.line("VECTOR {Vectors that are within %g distance radius from `$%s` %s}", n.Radius, n.Param, e.vectorField(n.Field, option, n.As))
 	}
 }
 
-func (e *explainer) intersection(n *And) {
+func (e *explainer) vectorField(field int, option, as string) string {
+	text := "in vector index associated with field @" + e.name(field) + option
+	if as != "" {
+		text += ", yields distance as `" + as + "`"
+	}
+	return text
+}
+
+// sharedFields returns the fields to which all children of a node are restricted, if they are terms or patterns.
+func sharedFields(n Node) (shared Fields) {
+	for i, child := range Children(n) {
+		var fields Fields
+		switch leaf := child.(type) {
+		case *Term:
+			fields = leaf.Fields
+		case *Expansion:
+			fields = leaf.Fields
+		}
+		if i > 0 && !slices.Equal(fields, shared) {
+			return nil
+		}
+		shared = fields
+	}
+	return shared
+}
+
+// weighted puts the attributes at the end of the child's last line.
+func (e *explainer) weighted(n *Weighted) {
+	e.node(n.Child)
+	e.out.Truncate(e.out.Len() - 1)
+	fmt.Fprintf(&e.out, " => { $weight: %g;%s }\n", n.Weight, n.Unused)
+}
+
+func (e *explainer) tag(tag Pattern) {
+	if !tag.Spaced || tag.Kind != Exact {
+		e.line("  %s", describe(tag))
+		return
+	}
+	e.line("  INTERSECT {")
+	for word := range strings.FieldsSeq(tag.Text) {
+		e.line("    %s", word)
+	}
+	e.line("  }")
+}
+
+// describeDistances returns the attributes $slop and $inorder, or nothing if they have their defaults.
+func describeDistances(n *And) string {
 	switch {
+	case n.Slop != AnySlop:
+		return fmt.Sprintf(" $slop: %d; $inorder: %t;", n.Slop, n.InOrder)
+	case n.InOrder:
+		return " $inorder: true;"
+	}
+	return ""
+}
+
+func (e *explainer) intersection(n *And) {
+	modifier := e.modifier(sharedFields(n))
+	switch attributes := describeDistances(n); {
 	case n.Slop == 0 && n.InOrder:
-		e.block("EXACT {", n.Children, "}")
-	case n.Slop != AnySlop || n.InOrder:
-		e.block("INTERSECT {", n.Children, fmt.Sprintf("} => { $slop: %d; $inorder: %t; }", n.Slop, n.InOrder))
+		e.block(modifier+"EXACT {", n.Children, "}")
+	case attributes != "":
+		e.block(modifier+"INTERSECT {", n.Children, "} => {"+attributes+" }")
 	default:
-		e.block("INTERSECT {", n.Children, "}")
+		e.block(modifier+"INTERSECT {", n.Children, "}")
 	}
 }
 
 func (e *explainer) term(n *Term) {
-	modifier := e.modifier(n.Fields)
-	if n.Verbatim || e.stem == nil {
-		e.line("%s%s", modifier, describe(Pattern{Text: n.Word}))
+	modifier, word := e.modifier(n.Fields), describe(Pattern{Text: n.Word})
+	stemmed := slices.DeleteFunc(slices.Clone(n.Fields), func(field int) bool { return e.def.Fields[field].NoStem })
+	hasStem := n.Fields == nil || len(stemmed) > 0
+	switch {
+	case n.Quoted:
+		e.line("%sEXACT {", modifier)
+		e.line("  %s%s", modifier, word)
+		e.line("}")
+		return
+	case n.Verbatim || e.stem == nil || !hasStem && e.def.Synonyms[n.Word] == nil:
+		e.line("%s%s", modifier, word)
 		return
 	}
-	stem := e.stem(n.Word)
 	e.line("%sUNION {", modifier)
-	e.line("  %s%s", modifier, n.Word)
-	e.line("  %s+%s(expanded)", modifier, stem)
-	if stem != n.Word {
-		e.line("  %s%s(expanded)", modifier, stem)
+	e.line("  %s%s", modifier, word)
+	stem := e.stem(n.Word)
+	if hasStem {
+		e.line("  %s+%s(expanded)", e.modifier(stemmed), stem)
+	}
+	if hasStem && stem != n.Word {
+		e.line("  %s%s(expanded)", e.modifier(stemmed), stem)
 	}
 	for _, group := range e.def.Synonyms[n.Word] {
 		e.line("  %s~%s(expanded)", modifier, group)
@@ -148,7 +222,7 @@ func describe(p Pattern) string {
 	case Infix:
 		return "INFIX{*" + p.Text + "*}"
 	case Wildcard:
-		return "WILDCARD{" + p.Text + "}"
+		return "WILDCARD{" + strings.ReplaceAll(p.Text, `\'`, "'") + "}"
 	case Fuzzy:
 		return "FUZZY{" + p.Text + "}"
 	}

@@ -110,7 +110,7 @@ func (p *parser) isMissing() Node {
 	if i < 0 {
 		p.unknownField(f)
 	} else if !p.def.Fields[i].IndexMissing {
-		p.failAt(f.pos, syntaxError, "'ismissing' requires field '"+clip(f.name)+"' to be defined with 'INDEXMISSING'")
+		p.failAt(f.pos, syntaxError, "'ismissing' requires defining the field with 'INDEXMISSING'")
 	}
 	return &Missing{Field: i}
 }
@@ -121,12 +121,14 @@ func (p *parser) tags(name fieldName) Node {
 	for more := true; more; more = p.accept("|") {
 		p.countClause()
 		start := p.pos
+		isParam := p.accept("$")
+		p.pos = start
 		tag := p.tag()
 		if n.Field < 0 || p.tooShort(tag) {
 			continue
 		}
 		f := &p.def.Fields[n.Field]
-		if tag == (Pattern{}) && !f.IndexEmpty {
+		if tag == (Pattern{}) && !f.IndexEmpty && !isParam { // an empty parameter just matches nothing
 			p.failAt(start, syntaxError, needsIndexEmpty)
 		}
 		if !f.CaseSensitive {
@@ -147,29 +149,47 @@ func (p *parser) tag() Pattern {
 	}
 	leading := p.take("*")
 	tag := p.tagText()
-	return Pattern{Kind: affixKind(leading, p.take("*")), Text: tag}
+	tag.Kind = affixKind(leading, p.take("*"))
+	return tag
 }
 
-// tagText reads a parameter, a quoted tag or a plain one. Punctuation in a plain tag needs no
-// escape unless it has a meaning there.
-func (p *parser) tagText() string {
-	if p.at("$") {
-		return unescape(p.param())
-	}
+// tagText reads a quoted tag, or words and parameters. Punctuation in a word needs no escape unless it
+// has a meaning there.
+func (p *parser) tagText() Pattern {
 	if p.at(`"`) || p.at("'") {
 		if raw, ok := p.quoted(); ok {
-			return unescape(raw)
+			return Pattern{Text: unescape(raw)}
 		}
 	}
-	start, end := p.pos, p.pos
-	for !p.done() && strings.IndexByte("{}|*", p.peek(0)) < 0 {
-		space := isSpace(p.peek(0))
-		if p.advance(); !space {
-			end = p.pos
+	var text strings.Builder
+	words := 0
+	for end := p.pos; ; end = p.pos {
+		if p.skipSpaces(); p.atTagEnd() {
+			break
 		}
+		if words++; words > 1 {
+			text.WriteString(p.src[end:p.pos])
+		}
+		text.WriteString(unescape(p.tagWord(words == 1)))
 	}
-	if end == start {
+	if words == 0 {
 		p.fail("expected a tag")
 	}
-	return unescape(p.src[start:end])
+	return Pattern{Text: text.String(), Spaced: words > 1}
+}
+
+func (p *parser) atTagEnd() bool { return p.done() || strings.IndexByte("{}|*", p.peek(0)) >= 0 }
+
+// tagWord reads a word or a parameter. After the first word, $name is a parameter only if there is one.
+func (p *parser) tagWord(first bool) string {
+	if ahead := p.scanner; ahead.take("$") {
+		if _, defined := p.Params[ahead.word()]; first || defined && !p.legacy() {
+			return p.param()
+		}
+	}
+	start := p.pos
+	for !p.atTagEnd() && !isSpace(p.peek(0)) {
+		p.advance()
+	}
+	return p.src[start:p.pos]
 }

@@ -121,7 +121,7 @@ func (p *parser) atFiller() bool {
 	case '\'':
 		return !p.atSingleQuotes()
 	case '\\':
-		return !p.escapeAt(0)
+		return !p.termAt(0)
 	case '@', '$':
 		return !p.wordAt(1)
 	default:
@@ -191,7 +191,7 @@ func simplest(n Node) Node {
 
 func (p *parser) atOperand() bool {
 	p.skipFiller()
-	return p.wordAt(0) || strings.IndexByte(`("'@$%*-~`, p.peek(0)) >= 0
+	return p.termAt(0) || strings.IndexByte(`("'@$%*-~`, p.peek(0)) >= 0
 }
 
 // operand parses one clause with its attributes.

@@ -40,23 +40,27 @@ var parsed = []struct {
 	{1, `the`, `<empty>`},
 	{1, `-x y`, `NOT{ INTERSECT { x y } }`},
 	{2, `-x y`, `INTERSECT { NOT{ x } y }`},
-	{1, `@t:x y`, `INTERSECT { @t:x @t:y }`},
+	{1, `@t:x y`, `@t:INTERSECT { @t:x @t:y }`},
 	{2, `@t:x y`, `INTERSECT { @t:x y }`},
 	{1, `x y | "z" q`, `INTERSECT { UNION { INTERSECT { x y } z } q }`},
-	{2, `x y | "z" q`, `UNION { INTERSECT { x y } INTERSECT { z q } }`},
+	{2, `x y | "z" q`, `UNION { INTERSECT { x y } INTERSECT { EXACT { z } q } }`},
 	{1, `@t:x|y | @u:z`, `UNION { @t:x @t:y @u:z }`},
 	{1, `@nope:x | @nope:{x} | @nope:[1 2]`, `UNION { <empty> <empty> <empty> }`},
 	{2, `@u|t:(Big AND ~dog)`, `INTERSECT { @t|u:big OPTIONAL{ @t|u:dog } }`},
 	{2, `"state-of-the-art x\-y"`, `EXACT { state art x-y }`},
 	{2, `don't 'x y'`, `INTERSECT { don t EXACT { x y } }`},
 	{2, `ab* *cd *ef* w'g?h' %%ij%% k*`, `INTERSECT { PREFIX{ab*} SUFFIX{*cd} INFIX{*ef*} WILDCARD{g?h} FUZZY{ij} <empty> }`},
+	{1, `@n:[3..inf] @n:[- 2 + 4]`, `INTERSECT { NUMERIC {3 <= @n <= inf} NUMERIC {-2 <= @n <= 4} }`},
+	{2, `up\down x\\y`, `INTERSECT { up down x\y }`},
+	{2, `@tag:{$n $w | size $n | only $5}`, `TAG:@tag { INTERSECT { 5 a|b } INTERSECT { size 5 } INTERSECT { only $5 } }`},
+	{2, `@tag:{x}=>{$weight:2; $inorder:true}`, `TAG:@tag { x } => { $weight: 2; $inorder: true; }`},
 	{2, `$w -1.5`, `INTERSECT { a|b -1.5 }`},
-	{2, `@tag:{ New York | a\|b | me@x.org | "q}" | pre* | $w }`, `TAG:@tag { new york a|b me@x.org q} PREFIX{pre*} a|b }`},
+	{2, `@tag:{ New York | a\|b | me@x.org | "q}" | pre* | $w }`, `TAG:@tag { INTERSECT { new york } a|b me@x.org q} PREFIX{pre*} a|b }`},
 	{2, `@id:{Ab|""} @u:"" ismissing(@u)`, `INTERSECT { TAG:@id { Ab "" } @u:"" ISMISSING{u} }`},
 	{2, `@n:[(-$n, +inf]`, `NUMERIC {-5 < @n <= inf}`},
 	{2, `@n:[1e1]|@n!=2|(@n < $n)`, `UNION { NUMERIC {10 <= @n <= 10} NOT{ NUMERIC {2 <= @n <= 2} } NUMERIC {-inf <= @n < 5} }`},
-	{1, `@g:[-1 2 3 KM]`, `GEO g:{-1,2 --> 3000 m}`},
-	{2, `(x y)=>{$slop:2; $weight:0.5;} z`, `INTERSECT { { INTERSECT { x y } => { $slop: 2; $inorder: false; } } => { $weight: 0.5; } z }`},
+	{1, `@g:[-1 2 3 KM]`, `GEO g:{-1,2 --> 3 km}`},
+	{2, `(x y)=>{$slop:2; $weight:0.5;} z`, `INTERSECT { INTERSECT { x y } => { $slop: 2; $inorder: false; } => { $weight: 0.5; } z }`},
 }
 
 func TestParse(t *testing.T) {
@@ -67,7 +71,7 @@ func TestParse(t *testing.T) {
 
 func TestOptions(t *testing.T) {
 	o := Options{Dialect: 2, Slop: new(3), NoStopWords: true, InFields: []string{"u"}}
-	assert.Equal(t, `INTERSECT { @u:the EXACT { @u:x @u:y } <empty> } => { $slop: 3; $inorder: false; }`, explained(t, `the "x y" @t:z`, o))
+	assert.Equal(t, `INTERSECT { @u:the @u:EXACT { @u:x @u:y } <empty> } => { $slop: 3; $inorder: false; }`, explained(t, `the "x y" @t:z`, o))
 }
 
 const vectorQuery = `(@v:[VECTOR_RANGE .5 $v]=>{$YIELD_DISTANCE_AS: r; $EPSILON: 2})=>[KNN $n @v $v EF_RUNTIME 7 AS d]=>{$HYBRID_POLICY: BATCHES}`
@@ -75,8 +79,8 @@ const vectorQuery = `(@v:[VECTOR_RANGE .5 $v]=>{$YIELD_DISTANCE_AS: r; $EPSILON:
 func TestVectors(t *testing.T) {
 	q, err := Parse(vectorQuery, testSchema, options(2))
 	require.NoError(t, err)
-	assert.Equal(t, &VectorRange{Field: 6, Vector: []byte("abcd"), Radius: 0.5, Epsilon: 2, As: "r"}, q.Root)
-	assert.Equal(t, &KNN{Field: 6, Vector: []byte("abcd"), K: 5, EFRuntime: 7, Policy: Graph, As: "d"}, q.KNN)
+	assert.Equal(t, &VectorRange{Field: 6, Vector: []byte("abcd"), Param: "v", Radius: 0.5, Epsilon: 2, As: "r"}, q.Root)
+	assert.Equal(t, &KNN{Field: 6, Vector: []byte("abcd"), Param: "v", K: 5, EFRuntime: 7, Policy: Graph, As: "d"}, q.KNN)
 	assert.Equal(t, []string{"d", "r"}, q.Distances())
 }
 

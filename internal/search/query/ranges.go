@@ -23,7 +23,7 @@ func (p *parser) brackets(name fieldName) Node {
 	}
 	var args []string
 	for len(args) < 4 && !p.done() && !p.at("]") {
-		args = append(args, p.bound())
+		args = append(args, splitAtDots(p.bound())...)
 		p.skipSpaces()
 	}
 	p.expect("]")
@@ -52,6 +52,14 @@ func (p *parser) brackets(name fieldName) Node {
 	return n
 }
 
+// splitAtDots divides a range such as 0..inf, which Redis reads as two bounds because it ignores stray dots.
+func splitAtDots(bound string) []string {
+	if low, high, found := strings.Cut(bound, ".."); found && high != "" && !isDigit(high[0]) {
+		return []string{low, high}
+	}
+	return []string{bound}
+}
+
 // bound reads a number, with a leading parenthesis if it is exclusive. A parameter may have a sign.
 func (p *parser) bound() string {
 	p.accept(",")
@@ -59,9 +67,11 @@ func (p *parser) bound() string {
 	if p.accept("(") {
 		exclusive = "("
 	}
-	negate := p.at("-$")
-	if negate || p.at("+$") {
+	negate := p.at("-")
+	if signApart := p.peek(1) == '$' || isSpace(p.peek(1)); signApart && (negate || p.at("+")) {
 		p.pos++
+	} else {
+		negate = false
 	}
 	value := p.argument()
 	if !negate {
@@ -102,7 +112,7 @@ func (p *parser) comparison(name fieldName) Node {
 func parseNumber(s string) (float64, error) {
 	x, err := strconv.ParseFloat(s, 64)
 	if err != nil || math.IsNaN(x) {
-		return 0, fmt.Errorf("`%s` is not a number", clip(s))
+		return 0, fmt.Errorf("%s: `%s` is not a number", "Invalid numeric value", clip(s))
 	}
 	return x, nil
 }
@@ -113,65 +123,35 @@ func newRange(field int, low, high string) (Node, error) {
 	high, r.ExcludeMax = strings.CutPrefix(high, "(")
 	var err error
 	if r.Min, err = parseNumber(low); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %s. %w", "Bad lower range", clip(low), err)
 	}
 	if r.Max, err = parseNumber(high); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %s. %w", "Bad upper range", clip(high), err)
 	}
 	return r, nil
 }
+
+var metersPer = map[string]float64{"m": 1, "km": 1000, "mi": 1609.34, "ft": 0.3048}
 
 func newRadius(field int, lon, lat, radius, unit string) (Node, error) {
 	var numbers [3]float64
 	for i, s := range []string{lon, lat, radius} {
 		var err error
 		if numbers[i], err = parseNumber(s); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("%s for <%s>: %w", "Bad arguments", [...]string{"lon", "lat", "radius"}[i], err)
 		}
 	}
-	r := &Radius{Field: field, Lon: numbers[0], Lat: numbers[1], Meters: numbers[2]}
-	switch strings.ToLower(unit) {
-	case "m":
-	case "km":
-		r.Meters *= 1000
-	case "mi":
-		r.Meters *= 1609.34
-	case "ft":
-		r.Meters *= 0.3048
-	default:
-		return nil, errors.New("the unit must be m, km, mi or ft")
+	r := &Radius{Field: field, Lon: numbers[0], Lat: numbers[1], Unit: strings.ToLower(unit)}
+	meters, known := metersPer[r.Unit]
+	if !known {
+		return nil, fmt.Errorf("%s: Unknown distance unit `%s`; the unit must be m, km, mi or ft", "Invalid GeoFilter unit", clip(unit))
 	}
+	r.Meters = numbers[2] * meters
 	if math.Abs(r.Lon) > 180 || math.Abs(r.Lat) > 90 {
 		return nil, errors.New("the longitude must be between -180 and 180, and the latitude between -90 and 90")
 	}
 	if r.Meters < 0 {
-		return nil, errors.New("the radius must not be negative")
+		return nil, fmt.Errorf("%s: it must not be negative", "Invalid GeoFilter radius")
 	}
 	return r, nil
-}
-
-// ParseRange returns the clause for the FILTER option of FT.SEARCH.
-func ParseRange(def *schema.Definition, field, low, high string) (Node, error) {
-	i, err := fieldOfType(def, field, schema.Numeric)
-	if err != nil {
-		return nil, err
-	}
-	return newRange(i, low, high)
-}
-
-// ParseRadius returns the clause for the GEOFILTER option of FT.SEARCH.
-func ParseRadius(def *schema.Definition, field, lon, lat, radius, unit string) (Node, error) {
-	i, err := fieldOfType(def, field, schema.Geo)
-	if err != nil {
-		return nil, err
-	}
-	return newRadius(i, lon, lat, radius, unit)
-}
-
-func fieldOfType(def *schema.Definition, name string, want schema.FieldType) (int, error) {
-	i := def.FieldIndex(name)
-	if i < 0 || def.Fields[i].Type != want {
-		return 0, fmt.Errorf("the schema has no %s field `%s`", want, clip(name))
-	}
-	return i, nil
 }

@@ -27,11 +27,19 @@ func (s *scanner) stop(err error) {
 
 // failAt records an error in Redis' form, followed by its reason.
 func (s *scanner) failAt(pos int, kind, reason string) {
-	near := "the end"
-	if rest := strings.Fields(clip(s.src[pos:])); len(rest) > 0 {
-		near = rest[0]
+	s.stop(fmt.Errorf("%s at offset %d near %s: %s", kind, pos, s.tokenAt(pos), reason))
+}
+
+// tokenAt returns the name of the field or parameter at an offset, or else the text up to the next space.
+func (s *scanner) tokenAt(pos int) string {
+	rest := scanner{src: clip(s.src[pos:])}
+	if (rest.take("@") || rest.take("$")) && rest.wordAt(0) {
+		return rest.word()
 	}
-	s.stop(fmt.Errorf("%s at offset %d near %s: %s", kind, pos, near, reason))
+	if words := strings.Fields(rest.src); len(words) > 0 {
+		return words[0]
+	}
+	return "the end"
 }
 
 const syntaxError = "Syntax error"
@@ -111,6 +119,22 @@ func (s *scanner) word() string {
 	return unescape(s.src[start:s.pos])
 }
 
+// termAt is wordAt for a term, in which only punctuation and spaces can be escaped. Another backslash
+// separates words.
+func (s *scanner) termAt(n int) bool {
+	return isWordByte(s.peek(n)) || s.escapeAt(n) && isEscapable(s.peek(n+1))
+}
+
+func (s *scanner) termText() string {
+	start := s.pos
+	for s.termAt(0) {
+		s.advance()
+	}
+	return unescape(s.src[start:s.pos])
+}
+
+func isEscapable(c byte) bool { return !isWordByte(c) || c == '_' }
+
 // advance skips one byte, or an escape.
 func (s *scanner) advance() {
 	if s.escapeAt(0) {
@@ -150,7 +174,7 @@ func (s *scanner) numberLength() int {
 		for n++; isDigit(s.peek(n)); n++ {
 		}
 	}
-	if s.wordAt(n) {
+	if s.termAt(n) {
 		return 0
 	}
 	return n
@@ -163,7 +187,7 @@ func unescape(s string) string {
 	}
 	out := make([]byte, 0, len(s))
 	for i := 0; i < len(s); i++ {
-		if s[i] == '\\' && i+1 < len(s) && (!isWordByte(s[i+1]) || s[i+1] == '_') {
+		if s[i] == '\\' && i+1 < len(s) && isEscapable(s[i+1]) {
 			i++
 		}
 		out = append(out, s[i])

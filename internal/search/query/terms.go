@@ -23,7 +23,7 @@ func (p *parser) textClause() Node {
 		return p.fuzzy()
 	case p.atWildcard():
 		return p.expansion(p.wildcard())
-	case p.at("*") && !p.wordAt(1) && p.peek(1) != '$':
+	case p.at("*") && !p.termAt(1) && p.peek(1) != '$':
 		if p.inModifier || p.legacy() && p.depth > 1 {
 			p.fail("* needs a prefix or a suffix here")
 		}
@@ -64,16 +64,16 @@ func (p *parser) wordOrParam() string {
 		p.pos += n
 		return p.src[p.pos-n : p.pos]
 	}
-	if !p.wordAt(0) {
+	if !p.termAt(0) {
 		p.fail("expected a term")
 	}
-	return p.word()
+	return p.termText()
 }
 
 func (p *parser) atPlainWord() bool {
 	p.skipFiller()
 	ahead := p.scanner
-	return ahead.word() != "" && !ahead.at("*")
+	return ahead.termText() != "" && !ahead.at("*")
 }
 
 // wordList parses consecutive words, which dialect 1 treats as one operand.
@@ -141,7 +141,11 @@ func (p *parser) phrase() Node {
 		}
 	}
 	p.ownDistance[and] = true
-	return simplest(and)
+	n := simplest(and)
+	if term, ok := n.(*Term); ok {
+		term.Quoted = !p.legacy()
+	}
+	return n
 }
 
 const needsIndexEmpty = "Use `INDEXEMPTY` in field creation in order to index and query for empty strings"

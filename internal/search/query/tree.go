@@ -25,6 +25,8 @@ type Term struct {
 	Word   string
 	// Verbatim turns off stemming and synonyms.
 	Verbatim bool
+	// Quoted says that the term is a phrase of one word. It matters only to Explain.
+	Quoted   bool
 	Phonetic PhoneticMode
 }
 
@@ -46,6 +48,8 @@ type Pattern struct {
 	Kind     PatternKind
 	Text     string
 	Distance int // the Levenshtein distance of Fuzzy, from 1 to 3
+	// Spaced says that a tag was written as several words. It matters only to Explain.
+	Spaced bool
 }
 
 // Expansion matches any word that its pattern selects.
@@ -78,6 +82,8 @@ type Optional struct{ Child Node }
 type Weighted struct {
 	Child  Node
 	Weight float64
+	// Unused has the $slop and $inorder of a child without distances between words, as Explain shows them.
+	Unused string
 }
 
 // Tags matches the documents that have any of the tags. They are in lower case unless the field is
@@ -98,6 +104,7 @@ type Range struct {
 type Radius struct {
 	Field            int
 	Lon, Lat, Meters float64
+	Unit             string // the one in which the query has the radius
 }
 
 // Missing matches the documents that lack a field.
@@ -110,6 +117,7 @@ type Keys struct{ Keys []string }
 type VectorRange struct {
 	Field   int
 	Vector  []byte
+	Param   string // the name of Vector
 	Radius  float64
 	Epsilon float64 // 0 means the field's
 	As      string  // the name of the distance in results, or empty
@@ -129,6 +137,7 @@ const (
 type KNN struct {
 	Field     int
 	Vector    []byte
+	Param     string // the name of Vector
 	K         int
 	EFRuntime int // 0 means the field's
 	Policy    Policy

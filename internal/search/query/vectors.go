@@ -16,18 +16,18 @@ func (p *parser) namedArgument(name string) attribute {
 }
 
 // vector reads the parameter that holds a query vector for a field.
-func (p *parser) vector(field int) []byte {
+func (p *parser) vector(field int) (name string, vector []byte) {
 	p.skipSpaces()
 	start := p.pos
 	blob := p.param()
 	if p.err != nil {
-		return nil
+		return "", nil
 	}
 	if want := p.def.Fields[field].Vector.BlobSize(); len(blob) != want {
-		p.failAt(start, "Error parsing vector similarity query",
-			fmt.Sprintf("query vector blob size (%d) does not match index's expected size (%d)", len(blob), want))
+		p.stop(fmt.Errorf("%s: query vector blob size (%d) does not match index's expected size (%d). It is at offset %d",
+			"Error parsing vector similarity query", len(blob), want, start))
 	}
-	return []byte(blob)
+	return p.src[start+1 : p.pos], []byte(blob)
 }
 
 // vectorRange parses what follows the word VECTOR_RANGE.
@@ -35,7 +35,7 @@ func (p *parser) vectorRange(name fieldName) Node {
 	p.needDialect2("VECTOR_RANGE")
 	r := &VectorRange{Field: p.resolve(name, schema.Vector)}
 	r.Radius = p.nonNegative(p.namedArgument("radius"))
-	r.Vector = p.vector(r.Field)
+	r.Param, r.Vector = p.vector(r.Field)
 	p.expect("]")
 	return r
 }
@@ -51,7 +51,7 @@ func (p *parser) knn() *KNN {
 	k := &KNN{K: p.integer(p.namedArgument("k"), 0)}
 	name := p.fieldName()
 	k.Field = p.resolve(name, schema.Vector)
-	k.Vector = p.vector(k.Field)
+	k.Param, k.Vector = p.vector(k.Field)
 	k.As = "__" + name.name + "_score"
 	for p.skipSpaces(); p.wordAt(0); p.skipSpaces() {
 		p.setKNN(k, p.namedArgument(strings.ToLower(p.word())))
@@ -97,10 +97,10 @@ func checkDistanceNames(q *Query, def *schema.Definition) error {
 	seen := map[string]bool{}
 	for _, name := range q.Distances() {
 		if def.FieldIndex(name) >= 0 {
-			return fmt.Errorf("the name of a distance, `%s`, already exists in schema", clip(name))
+			return fmt.Errorf("%s `%s` already exists in schema. Change the name of a distance", "Property", clip(name))
 		}
 		if seen[name] {
-			return fmt.Errorf("the name of a distance, `%s`, is specified more than once", clip(name))
+			return fmt.Errorf("%s `%s` specified more than once. Change the name of a distance", "Property", clip(name))
 		}
 		seen[name] = true
 	}

@@ -10,17 +10,22 @@ import (
 
 // Rows are the results of a pipeline.
 type Rows struct {
+	Expand       bool // FORMAT EXPAND
 	Total, Count int
 	Row          func(i int) []aggregate.Property
 }
 
 // Aggregate writes the reply of FT.AGGREGATE without a cursor.
 func Aggregate(w *resp.Writer, rows Rows, warnings []string) {
-	beginResults(w, rows.Total, rows.Count, 1)
+	beginResults(w, rows.Total, rows.Count, 1, rows.Expand)
 	for i := range rows.Count {
 		beginResult(w, 1)
 		label(w, "extra_attributes")
-		properties(w, rows.Row(i))
+		if rows.Expand {
+			expandedProperties(w, rows.Row(i))
+		} else {
+			properties(w, rows.Row(i))
+		}
 		endResult(w)
 	}
 	endResults(w, rows.Total, warnings)
@@ -65,7 +70,7 @@ func milliseconds(w *resp.Writer, name string, d time.Duration) {
 }
 
 // beginResults starts a list of count results that have the same number of parts.
-func beginResults(w *resp.Writer, total, count, parts int) {
+func beginResults(w *resp.Writer, total, count, parts int, expand bool) {
 	if w.Proto != 3 {
 		w.Array(1 + count*parts)
 		w.Int(int64(total))
@@ -75,7 +80,11 @@ func beginResults(w *resp.Writer, total, count, parts int) {
 	w.SimpleString("attributes")
 	w.Array(0)
 	w.SimpleString("format")
-	w.SimpleString("STRING")
+	if expand {
+		w.SimpleString("EXPAND")
+	} else {
+		w.SimpleString("STRING")
+	}
 	w.SimpleString("results")
 	w.Array(count)
 }

@@ -21,7 +21,7 @@ func Search(w *resp.Writer, p *plan.Plan, page shard.Page, warnings []string) {
 			parts++
 		}
 	}
-	beginResults(w, page.Total, len(page.Documents), parts)
+	beginResults(w, page.Total, len(page.Documents), parts, p.Expand)
 	fields := make([]aggregate.Property, 0, 16)
 	for _, d := range page.Documents {
 		beginResult(w, parts)
@@ -42,7 +42,11 @@ func Search(w *resp.Writer, p *plan.Plan, page shard.Page, warnings []string) {
 		if !r.NoContent {
 			label(w, "extra_attributes")
 			fields = appendFields(fields[:0], p, d)
-			properties(w, fields)
+			if p.Expand {
+				expandedProperties(w, fields)
+			} else {
+				properties(w, fields)
+			}
 		}
 		endResult(w)
 	}
@@ -75,6 +79,8 @@ func appendFields(fields []aggregate.Property, p *plan.Plan, d *shard.Document) 
 				}
 			}
 		case column.Origin == plan.Payload, column.Origin == plan.Explanation:
+		case v.Kind == expr.String && column.Origin == plan.Text && p.Expand:
+			fields = append(fields, aggregate.Property{Name: column.Name, Value: expr.MatchesOf(v.Str, v)})
 		case v.Kind != expr.Missing:
 			fields = append(fields, aggregate.Property{Name: column.Name, Value: v})
 		}

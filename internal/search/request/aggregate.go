@@ -34,6 +34,7 @@ func ParseAggregate(args [][]byte) (*Aggregate, error) {
 			r.Cursor = parseWithCursor(s)
 		case s.step(&r.Steps):
 		default:
+			s.refuse("FT.AGGREGATE", "RETURN", "SUMMARIZE", "HIGHLIGHT")
 			r.option(s)
 		}
 	}

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"strconv"
 	"strings"
 	"time"
 )
@@ -21,6 +22,9 @@ type Common struct {
 	Scorer     string // in upper case
 	TanhFactor int    // 0 means the default
 	Payload    string
+
+	// Expand is FORMAT EXPAND, which returns JSON values as RESP3 types instead of text.
+	Expand bool
 }
 
 // MaxDialect is the highest value of DIALECT.
@@ -30,8 +34,10 @@ const MaxDialect = 4
 func (c *Common) option(s *scanner) {
 	switch {
 	case s.accept("DIALECT"):
-		if c.Dialect = s.integer(1); c.Dialect > MaxDialect {
-			s.bad("must be 1, 2, 3 or 4")
+		s.need(1)
+		c.Dialect, _ = strconv.Atoi(s.text())
+		if c.Dialect < 1 || c.Dialect > MaxDialect {
+			s.fail("DIALECT requires a non negative integer >=1 and <= %d", MaxDialect)
 		}
 	case s.accept("PARAMS"):
 		c.params(s)
@@ -59,6 +65,7 @@ func (c *Common) option(s *scanner) {
 		}
 		c.Scorer = strings.ToUpper(s.name())
 	case s.accept("BM25STD_TANH_FACTOR"):
+		s.need(1)
 		c.TanhFactor = s.integer(1)
 	case s.accept("PAYLOAD"):
 		c.Payload = s.text()
@@ -70,7 +77,8 @@ func (c *Common) option(s *scanner) {
 			s.fail("EXPANDER %s is not supported", s.name())
 		}
 	case s.accept("FORMAT"):
-		if !s.accept("STRING") {
+		s.need(1)
+		if c.Expand = s.accept("EXPAND"); !c.Expand && !s.accept("STRING") {
 			s.fail("FORMAT %s is not supported", s.name())
 		}
 	case s.accept("EXPLAINSCORE"), s.accept("WITHSCHEMA"):
@@ -127,10 +135,12 @@ func ParseProfile(args [][]byte) (Profile, error) {
 	case s.accept("HYBRID"):
 		p.Kind = KindHybrid
 	default:
-		s.fail("Expected SEARCH, AGGREGATE or HYBRID")
+		s.fail("No `SEARCH`, `AGGREGATE`, or `HYBRID` provided")
 	}
 	p.Limited = s.accept("LIMITED")
-	s.expect("QUERY")
+	if !s.accept("QUERY") {
+		s.fail("The QUERY keyword is expected")
+	}
 	p.Args = s.Rest
 	return p, s.Err
 }

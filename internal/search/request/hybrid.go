@@ -81,7 +81,7 @@ func ParseHybrid(args [][]byte) (*Hybrid, error) {
 		case s.At("PARAMS"), s.At("TIMEOUT"), s.At("DIALECT"), s.At("FORMAT"), s.At("EXPLAINSCORE"):
 			r.option(s)
 		default:
-			s.unknown()
+			s.fail("%s: Unknown argument", s.name())
 		}
 	}
 	if !limited && r.Cursor == nil {
@@ -124,28 +124,30 @@ func (v *Similarity) knnOption(s *scanner) {
 	case s.accept("K"):
 		v.K = s.integer(1)
 	case s.accept("EF_RUNTIME"):
-		v.EFRuntime = s.integer(1)
+		s.prefixing("Invalid EF_RUNTIME value", func() { v.EFRuntime = s.integer(1) })
 	case s.accept("SHARD_K_RATIO"): // permits shards to return fewer than K, which they never do
-		if ratio := s.number(); ratio <= 0 || ratio > 1 {
-			s.bad("must be greater than 0 and at most 1")
-		}
+		s.prefixing("Invalid shard k ratio value", func() {
+			if ratio := s.number(); ratio <= 0 || ratio > 1 {
+				s.bad("must be greater than 0 and at most 1")
+			}
+		})
 	case s.accept("YIELD_SCORE_AS"):
 		v.ScoreAs = s.text()
 	default:
-		s.unknown()
+		s.unknownIn("KNN")
 	}
 }
 
 func (v *Similarity) rangeOption(s *scanner) {
 	switch {
 	case s.accept("RADIUS"):
-		v.Radius = s.nonNegative()
+		s.prefixing("Invalid RADIUS value", func() { v.Radius = s.nonNegative() })
 	case s.accept("EPSILON"):
-		v.Epsilon = s.nonNegative()
+		s.prefixing("Invalid EPSILON value", func() { v.Epsilon = s.nonNegative() })
 	case s.accept("YIELD_SCORE_AS"):
 		v.ScoreAs = s.text()
 	default:
-		s.unknown()
+		s.unknownIn("RANGE")
 	}
 }
 
@@ -182,13 +184,13 @@ func (v *Similarity) policyOption(s *scanner) bool {
 func (c *Combine) parse(s *scanner) {
 	c.Linear = s.accept("LINEAR")
 	if !c.Linear && !s.accept("RRF") {
-		s.fail("COMBINE %s is not supported. Use RRF or LINEAR", s.name())
+		s.fail("COMBINE: Invalid value for argument: %s is not supported. Use RRF or LINEAR", s.name())
 	}
 	if s.atInteger() {
 		s.counted(func() { c.option(s) })
 	}
 	if s.accept("YIELD_SCORE_AS") {
-		c.ScoreAs = s.text()
+		s.prefixing("Missing argument value for YIELD_SCORE_AS", func() { c.ScoreAs = s.text() })
 	}
 }
 

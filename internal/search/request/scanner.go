@@ -38,6 +38,40 @@ func (s *scanner) unknown() {
 	}
 }
 
+func (s *scanner) unknownIn(clause string) {
+	s.fail("Unknown argument `%s` in %s", resp.Quoted(s.Rest[0]), clause)
+}
+
+// prefixing puts a text before the error of read, if there is one. Clients look for Redis' words.
+func (s *scanner) prefixing(text string, read func()) {
+	if s.Err != nil {
+		return
+	}
+	if read(); s.Err != nil {
+		s.Err = fmt.Errorf("%s. %w", text, s.Err)
+	}
+}
+
+// need fails unless n more arguments follow the last keyword.
+func (s *scanner) need(n int) {
+	switch {
+	case len(s.Rest) >= n:
+	case n == 1:
+		s.fail("Need an argument for %s", s.option)
+	default:
+		s.fail("%s requires %d arguments", s.option, n)
+	}
+}
+
+// refuse fails if the next argument is one of the options, which belong to another command.
+func (s *scanner) refuse(command string, options ...string) {
+	for _, option := range options {
+		if s.At(option) {
+			s.fail("%s is not supported on %s", option, command)
+		}
+	}
+}
+
 // accept consumes the next argument if it is the keyword.
 func (s *scanner) accept(keyword string) bool {
 	if !s.Accept(keyword) {
@@ -73,11 +107,15 @@ func (s *scanner) name() string {
 
 func (s *scanner) integer(least int) int {
 	n, err := strconv.ParseInt(s.text(), 10, 64)
-	if err != nil || n < int64(least) {
-		s.bad(fmt.Sprintf("must be an integer of at least %d", least))
-		return 0
+	if err == nil && n >= int64(least) {
+		return int(min(n, MaxCount))
 	}
-	return int(min(n, MaxCount))
+	problem := "Value is outside acceptable bounds"
+	if err != nil {
+		problem = "Could not convert argument to expected type"
+	}
+	s.bad(fmt.Sprintf("%s. It must be an integer of at least %d", problem, least))
+	return 0
 }
 
 func (s *scanner) milliseconds(least int) time.Duration {
@@ -103,9 +141,10 @@ func (s *scanner) nonNegative() float64 {
 
 // counted consumes a count, and calls item until that many arguments are consumed.
 func (s *scanner) counted(item func()) {
-	n := s.integer(0)
+	var n int
+	s.prefixing("Invalid argument count: expected an unsigned integer", func() { n = s.integer(0) })
 	if n > len(s.Rest) {
-		s.bad("Expected an argument, but none provided")
+		s.bad(fmt.Sprintf("Expected an argument, but none provided. Expected arguments %d, but %d were provided", n, len(s.Rest)))
 		return
 	}
 	rest := s.Rest[n:]

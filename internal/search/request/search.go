@@ -70,6 +70,9 @@ func (r *Search) option(s *scanner) {
 			s.bad("the name is empty")
 		}
 		r.Descending = !s.accept("ASC") && s.accept("DESC")
+		if s.At("MAX") {
+			s.fail("SORTBY MAX is not supported by FT.SEARCH")
+		}
 	case s.accept("NOCONTENT"):
 		r.NoContent = true
 	case s.accept("WITHSCORES"):
@@ -81,8 +84,10 @@ func (r *Search) option(s *scanner) {
 	case s.accept("WITHSORTKEYS"):
 		r.WithSortKeys = true
 	case s.accept("FILTER"):
+		s.need(3)
 		r.Filters = append(r.Filters, Filter{s.text(), s.text(), s.text()})
 	case s.accept("GEOFILTER"):
+		s.need(5)
 		r.GeoFilters = append(r.GeoFilters, GeoFilter{s.text(), s.text(), s.text(), s.text(), s.text()})
 	case s.accept("SUMMARIZE"):
 		if r.Summarize != nil {
@@ -95,6 +100,7 @@ func (r *Search) option(s *scanner) {
 		}
 		r.Highlight = parseHighlight(s)
 	default:
+		s.refuse("FT.SEARCH", "ADDSCORES")
 		r.Common.option(s)
 	}
 }

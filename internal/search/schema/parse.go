@@ -71,6 +71,8 @@ func (d *Definition) readOption(a *arguments) {
 		a.fail("No schema found: the fields must follow the word SCHEMA")
 	case a.acceptFlag(d.flags()):
 	case a.accept("MAXTEXTFIELDS"): // every index can grow to MaxTextFields
+	case a.accept("ASYNC"): // every index is built in the background
+	case a.accept("NOSCOREIDX"): // no index has the lists by score that RediSearch 1 had
 	case a.accept("ON"):
 		d.On = KeyType(a.choice("ON", keyTypeNames))
 	case a.accept("PREFIX"):
@@ -94,9 +96,11 @@ func (d *Definition) readOption(a *arguments) {
 			d.StopWords[i] = strings.ToLower(word)
 		}
 	case a.accept("INDEXALL"): // it speeds up the query * in Redis; here every index lists its documents
-		a.choice("INDEXALL", []string{"ENABLE", "DISABLE"})
+		if !a.accept("ENABLE") && !a.accept("DISABLE") {
+			a.fail("Invalid argument for `INDEXALL`, use ENABLE/DISABLE")
+		}
 	default:
-		a.fail("Unknown argument %.100q before SCHEMA", a.Rest[0])
+		a.fail("Unknown argument `%.100s` before SCHEMA", a.Rest[0])
 	}
 }
 
@@ -106,7 +110,7 @@ func (d *Definition) WithFields(args []string) (*Definition, error) {
 	next.Fields = slices.Clone(d.Fields)
 	a := &arguments{argscan.Scanner[string]{Rest: args}}
 	if len(args) == 0 {
-		a.fail("The schema needs at least one field")
+		a.fail("Fields arguments are missing: the schema needs at least one field")
 	}
 	for len(a.Rest) > 0 {
 		f := readField(a, d.On)
@@ -114,9 +118,9 @@ func (d *Definition) WithFields(args []string) (*Definition, error) {
 		case next.FieldIndex(f.Name) >= 0:
 			a.fail("Duplicate field in schema - %.100s", f.Name)
 		case len(next.Fields) == MaxFields:
-			a.fail("A schema is limited to %d fields", MaxFields)
+			a.fail("Schema is limited to %d fields", MaxFields)
 		case f.Type == Text && next.textFields() == MaxTextFields:
-			a.fail("A schema is limited to %d TEXT fields", MaxTextFields)
+			a.fail("Schema is limited to %d TEXT fields", MaxTextFields)
 		}
 		next.Fields = append(next.Fields, f)
 	}

@@ -20,7 +20,7 @@ func readField(a *arguments, on KeyType) Field {
 	}
 	switch {
 	case f.Path == "" || f.Name == "":
-		a.fail("The name of a field must not be empty")
+		a.fail("Field name cannot be empty")
 	case strings.ToUpper(f.Name) == "AS": // see beginsField
 		a.fail("A field cannot be named AS. Give it another name: %.100s AS name", f.Path)
 	case a.has(0, "GEOSHAPE"):

@@ -57,7 +57,7 @@ func TestRefusals(t *testing.T) {
 		{"PREFIX 9 a", "followed by 1 argument"},
 		{"PREFIX -1 SCHEMA a TAG", "count of PREFIX"},
 		{"SCORE nan SCHEMA a TAG", "SCORE must be"},
-		{"FAST SCHEMA a TAG", `Unknown argument "FAST"`},
+		{"FAST SCHEMA a TAG", "Unknown argument `FAST`"},
 		{"TEMPORARY 5 SCHEMA a TAG", "TEMPORARY is not supported"},
 		{"SKIPINITIALSCAN SCHEMA a TAG", "SKIPINITIALSCAN is not supported"},
 		{"SCHEMA a GEOSHAPE FLAT", "GEOSHAPE fields are not supported"},

@@ -89,6 +89,9 @@ func (l *Local) storedValue(ctx context.Context, record *source.Record, i int) (
 			return l.formatted(ctx, column.Name, value)
 		}
 	case plan.Value:
+		if l.plan.MultiValues() {
+			return record.Matches(l.selectors[i]), nil
+		}
 		return record.Value(l.selectors[i], l.plan.Dialect), nil
 	case plan.Indexed:
 		return asIndexed(&l.plan.Def.Fields[column.Index], record.Value(l.selectors[i], firstValue)), nil

@@ -2,6 +2,7 @@ package source
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math"
 	"strconv"
@@ -94,6 +95,9 @@ func addString(to *index.Value, field *schema.Field, value []byte) error {
 		to.Strings = append(to.Strings, value)
 	case field.Type == schema.Vector:
 		to.Vectors = append(to.Vectors, value)
+		if want := field.Vector.BlobSize(); len(value) != want {
+			return fmt.Errorf("Could not add vector with blob size %d (expected size %d)", len(value), want) //lint:ignore ST1005 Redis' words
+		}
 		return vectors.Check(field.Vector, value)
 	case len(value) == 0: // object mappers store a missing number or point like this
 	case field.Type == schema.Numeric:
@@ -103,9 +107,9 @@ func addString(to *index.Value, field *schema.Field, value []byte) error {
 		}
 		to.Numbers = append(to.Numbers, n)
 	default:
-		p, ok := parsePoint(value)
-		if !ok {
-			return invalid("geo coordinates", value)
+		p, err := parsePoint(value)
+		if err != nil {
+			return err
 		}
 		to.Points = append(to.Points, p)
 	}
@@ -122,13 +126,18 @@ func parseNumber(text []byte) (float64, bool) {
 }
 
 // parsePoint reads a longitude and a latitude, with a comma or a space between them.
-func parsePoint(text []byte) (index.Point, bool) {
+func parsePoint(text []byte) (index.Point, error) {
 	first, second, ok := bytes.Cut(text, []byte(","))
 	if !ok {
 		first, second, _ = bytes.Cut(bytes.TrimSpace(text), []byte(" "))
 	}
 	lon, lonOK := parseNumber(bytes.TrimSpace(first))
 	lat, latOK := parseNumber(bytes.TrimSpace(second))
-	inRange := math.Abs(lon) <= geo.MaxLongitude && math.Abs(lat) <= geo.MaxLatitude
-	return index.Point{Lon: lon, Lat: lat}, lonOK && latOK && inRange
+	if !lonOK || !latOK {
+		return index.Point{}, errors.New("Invalid geo string") //lint:ignore ST1005 Redis' words
+	}
+	if math.Abs(lon) > geo.MaxLongitude || math.Abs(lat) > geo.MaxLatitude {
+		return index.Point{}, fmt.Errorf("Invalid geo coordinates: %f, %f", lon, lat) //lint:ignore ST1005 Redis' words
+	}
+	return index.Point{Lon: lon, Lat: lat}, nil
 }

@@ -28,6 +28,9 @@ func (c *jsonCopy) extract(to *index.Value, field *schema.Field, s Selector) (er
 	for i := 0; i < len(matches) && err == nil; i++ {
 		if v := matches[i].Value; v.Kind() == document.Array {
 			c.doc.EachElement(v, 0, add)
+			if err != nil && field.Type == schema.Numeric {
+				err = fmt.Errorf("NUMERIC fields can only contain numeric or nulls. %w", err)
+			}
 		} else {
 			add(v)
 		}
@@ -51,7 +54,14 @@ func (c *jsonCopy) addScalar(to *index.Value, field *schema.Field, v document.Va
 }
 
 func wrongKind(field *schema.Field, v document.Value) error {
-	return invalid(fmt.Sprintf("JSON type for a %s field", field.Type), []byte(v.Kind().String()))
+	const prefix = "Invalid JSON type"
+	switch v.Kind() {
+	case document.String:
+		return fmt.Errorf("%s: String type can represent only TEXT, TAG, GEO or GEOMETRY field", prefix)
+	case document.Object:
+		return fmt.Errorf("%s: Object type can represent only GEOMETRY field", prefix)
+	}
+	return fmt.Errorf("%s for a %s field: '%s'", prefix, field.Type, v.Kind())
 }
 
 // addVectors accepts arrays of numbers, an array of such arrays, or the numbers of one vector.

@@ -2,6 +2,7 @@ package source
 
 import (
 	"bytes"
+	"slices"
 
 	"clusternode/internal/datatype/json/document"
 	"clusternode/internal/datatype/json/jsonpath"
@@ -66,17 +67,45 @@ func (r *Record) Value(s Selector, dialect int) expr.Value {
 	return expr.Str(string(value))
 }
 
+// Matches is Value for dialect 3, in which a JSON path yields a value of the kind expr.Matches.
+func (r *Record) Matches(s Selector) expr.Value {
+	if s.kind != selectsPath {
+		return r.Value(s, multiValueDialect)
+	}
+	c := r.json
+	matches := c.find(s)
+	if len(matches) == 0 {
+		return expr.Value{}
+	}
+	first := matches[0].Value
+	if first.Kind() == document.Array {
+		if element, _ := c.doc.Element(first, 0); element != nil {
+			first = element
+		}
+	}
+	return expr.MatchesOf(string(c.printArray(matches)), c.scalar(first))
+}
+
 func (c *jsonCopy) value(s Selector, dialect int) expr.Value {
 	matches := c.find(s)
 	if len(matches) == 0 {
 		return expr.Value{}
 	}
 	v := matches[0].Value
-	isContainer := v.Kind() == document.Array || v.Kind() == document.Object
-	switch {
-	case dialect >= multiValueDialect && (len(matches) > 1 || isContainer):
+	if dialect >= multiValueDialect && (len(matches) > 1 || isContainer(v)) {
 		return expr.Str(string(c.printArray(matches)))
-	case isContainer:
+	}
+	return c.scalar(v)
+}
+
+func isContainer(v document.Value) bool {
+	return v.Kind() == document.Array || v.Kind() == document.Object
+}
+
+// scalar returns the text of an array or an object.
+func (c *jsonCopy) scalar(v document.Value) expr.Value {
+	switch {
+	case isContainer(v):
 		return expr.Str(string(c.print(v)))
 	case v.Kind() == document.String:
 		return expr.Str(string(c.doc.Text(v)))
@@ -88,7 +117,7 @@ func (c *jsonCopy) value(s Selector, dialect int) expr.Value {
 	return expr.Value{Kind: expr.Null}
 }
 
-// All calls f with each field of a hash except the payload, or with a JSON document as "$".
+// All calls f with each field of a hash that is not hidden, or with a JSON document as "$".
 func (r *Record) All(dialect int, f func(name, value []byte)) {
 	if c := r.json; c != nil {
 		if dialect >= multiValueDialect {
@@ -98,9 +127,8 @@ func (r *Record) All(dialect int, f func(name, value []byte)) {
 		}
 		return
 	}
-	payload := r.source.payload
 	for i := range r.hash.fields {
-		if name, value := r.hash.at(i); payload.kind == selectsNothing || !bytes.Equal(name, payload.name) {
+		if name, value := r.hash.at(i); !slices.Contains(r.source.hidden, string(name)) {
 			f(name, value)
 		}
 	}

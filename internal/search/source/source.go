@@ -2,6 +2,8 @@ package source
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"clusternode/internal/datatype/json/jsonpath"
@@ -17,6 +19,9 @@ type Source struct {
 
 	fields                   []Selector // in the order of the schema
 	score, language, payload Selector
+
+	// hidden names the fields that a reply with all fields leaves out.
+	hidden []string
 
 	filter       *expr.Expr // nil accepts every key
 	filterInputs []Selector
@@ -68,8 +73,9 @@ func New(def *schema.Definition) (*Source, error) {
 	if s.payload, err = s.compileOptional(def.PayloadField); err != nil {
 		return nil, err
 	}
+	s.hidden = hiddenFields(def)
 	if def.Filter != "" {
-		if s.filter, err = expr.Compile(def.Filter, s.addFilterInput, nil); err != nil {
+		if s.filter, err = expr.CompileCondition(def.Filter, s.addFilterInput); err != nil {
 			return nil, err
 		}
 	}
@@ -78,6 +84,16 @@ func New(def *schema.Definition) (*Source, error) {
 	s.needed = append(s.needed, s.fields...)
 	s.findDependencies()
 	return s, nil
+}
+
+// hiddenFields returns the field with the payload, and those with the score and the language unless they are attributes.
+func hiddenFields(def *schema.Definition) (hidden []string) {
+	for _, name := range []string{def.ScoreField, def.LanguageField} {
+		if !slices.ContainsFunc(def.Fields, func(f schema.Field) bool { return f.Path == name }) {
+			hidden = append(hidden, name)
+		}
+	}
+	return slices.DeleteFunc(append(hidden, def.PayloadField), func(name string) bool { return name == "" })
 }
 
 func (s *Source) addFilterInput(name string) (column int, err error) {
@@ -98,14 +114,18 @@ func (s *Source) compileOptional(name string) (Selector, error) {
 	return s.compile(name)
 }
 
+var undotted = regexp.MustCompile(`^\$(\w+)`)
+
 func (s *Source) compile(name string) (Selector, error) {
 	selector := Selector{kind: selectsField, name: []byte(name)}
 	if s.def.On == schema.Hash {
 		return selector, nil
 	}
+	// Redis reads $name as $.name. It is also the legacy path of a member such as $type, so both are selected.
+	selector.name = undotted.ReplaceAll(selector.name, []byte(`$$["$$${1}","${1}"]`))
 	path, err := parsePath(selector.name)
 	if err != nil {
-		return Selector{}, fmt.Errorf("invalid JSONPath '%.200s': %s", name, strings.TrimPrefix(err.Error(), "ERR "))
+		return Selector{}, fmt.Errorf("%s '%.200s': %s", "Invalid JSONPath", name, strings.TrimPrefix(err.Error(), "ERR "))
 	}
 	selector.kind = selectsPath
 	if path.IsSimple() {

@@ -1,6 +1,10 @@
 package searchtest_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
 
 // These tests have the details in which replies follow those of Redis.
 
@@ -64,4 +68,76 @@ func TestExplainScore(t *testing.T) {
 	FT.SEARCH notes rain NOCONTENT WITHSCORES EXPLAINSCORE SCORER BM25STD.TANH -> [1 n:1 [0.24~ [Final Normalized BM25 : tanh(stretch factor 1/4 ~ [[Final BM25 ~]]]]]
 	FT.SEARCH notes rain NOCONTENT WITHSCORES EXPLAINSCORE SCORER TFIDF -> [1 n:1 [2 [Final TFIDF : words TFIDF 4.00 ~ / norm 2 / slop 1 [(TFIDF 4.00 = Weight 1.00 * TF 2 * IDF 2.00)]]]]
 	FT.SEARCH notes * INKEYS 1 n:3 NOCONTENT WITHSCORES EXPLAINSCORE SCORER TFIDF -> [1 n:3 [0 Document max frequency is 0]]`)
+}
+
+func TestIndexFilterAndMissingFields(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE open FILTER '@state != "done"' SCHEMA title TEXT
+	FT.CREATE same FILTER '@state == @wanted' SCHEMA title TEXT
+	FT.CREATE unset FILTER '@state == NULL' SCHEMA title TEXT
+	HSET t:1 title a state done wanted done
+	HSET t:2 title b state new
+	HSET t:3 title c
+	FT.SEARCH open * NOCONTENT -> [1 t:2]
+	FT.SEARCH same * NOCONTENT -> [1 t:1]
+	FT.SEARCH unset * NOCONTENT -> [1 t:3]`)
+}
+
+func TestDefinitionDetails(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE books PREFIX 1 b: ASYNC NOSCOREIDX SCORE_FIELD rank LANGUAGE_FIELD lang SCHEMA title TEXT lang TAG at GEO
+	HSET b:1 title dune rank 0.5 lang english
+	FT.SEARCH books dune -> [1 b:1 [title dune lang english]]
+	FT.SEARCH books dune RETURN 1 rank -> [1 b:1 [rank 0.5]]
+	HSET b:2 at 200,0
+	FT.INFO books -> ~Invalid geo coordinates: 200.000000, 0.000000 last indexing error key b:2 background indexing status OK]~
+	FT.DROP books ALL -> ERR Unknown argument ~ALL~
+	FT.DROP books _FORCEKEEPDOCS -> OK
+	EXISTS b:1 -> 1
+	FT.CREATE loose ON JSON SCHEMA $type AS kind TAG
+	JSON.SET j:1 $ '{"type":"cat"}'
+	JSON.SET j:2 $ '{"$type":"cat"}'
+	FT.SEARCH loose @kind:{cat} NOCONTENT -> [2 j:1 j:2]`)
+}
+
+func TestFilterOptions(t *testing.T) {
+	checkAnswers(t, shopData+`
+	FT.SEARCH shop * FILTER none 1 2 -> [0]
+	FT.SEARCH shop * GEOFILTER price 1 2 3 km -> [0]
+	FT.SEARCH shop * NOCONTENT FILTER price '' 10 -> [1 p:3]
+	FT.SEARCH shop * FILTER price '' 10 DIALECT 2 -> ERR ~cannot be empty
+	FT.SEARCH shop * FILTER none 1 2 DIALECT 2 -> ERR Unknown Field ~
+	FT.SEARCH shop * FILTER at 1 2 DIALECT 2 -> ERR Field is not a numeric field~
+	FT.SEARCH shop * FILTER price 1 high -> ERR Bad upper range: high~
+	FT.SEARCH shop * FILTER price 1 -> ERR FILTER requires 3 arguments
+	FT.SEARCH shop 'hat|@kind:{$k}' NOCONTENT PARAMS 2 k '' DIALECT 2 -> [1 p:4]`)
+}
+
+func TestPipelineDetails(t *testing.T) {
+	checkAnswers(t, shopData+`
+	FT.AGGREGATE shop hat GROUPBY 0 REDUCE SUM 1 @price AS sum -> [1 [sum nan]]
+	FT.AGGREGATE shop dress APPLY -@price/0 AS x APPLY upper(@price) AS y -> [1 [price 20 x -inf y nil]]
+	FT.AGGREGATE shop * LIMIT 0 1 SORTBY 1 @price MAX 2 -> [4 [price 10] [price 20]]
+	FT.AGGREGATE shop hat LOAD * LOAD 1 @__key -> [1 [__key p:4 title hat v d]]
+	FT.AGGREGATE shop * APPLY price AS x -> ERR Unknown symbol 'price'~
+	FT.AGGREGATE shop * HIGHLIGHT -> ERR HIGHLIGHT is not supported on FT.AGGREGATE
+	FT.HYBRID shop SEARCH hat VSIM @v $q LOAD * LIMIT 0 1 PARAMS 2 q d -> ~ results [[title hat v d]] ~
+	FT.HYBRID shop SEARCH hat VSIM @v $q LOAD * LOAD 1 @__key LIMIT 0 1 PARAMS 2 q d -> ~ results [[__key p:4 title hat v d]] ~
+	FT.HYBRID shop SEARCH hat VSIM @v $q LOAD 3 @v @__score @__key LIMIT 0 1 PARAMS 2 q d -> ~ results [[v d __score 0.03~ __key p:4]] ~`)
+}
+
+func TestFormatExpand(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	expectReplies(n, shopData+`
+	HELLO 3
+	JSON.SET j:1 $.more '{"ok":true,"none":null,"list":[[],{},2.5]}'
+	FT.SEARCH docs * FORMAT EXPAND -> ~ format EXPAND results [{id j:1 extra_attributes {$ [{t red hat n 1 tags [a b] more {ok t none nil list [[] {} 2.5]}}]} ~
+	FT.SEARCH docs * RETURN 2 tags __key FORMAT EXPAND -> ~ extra_attributes {__key j:1 tags [a b]} ~
+	FT.AGGREGATE docs * LOAD 1 n APPLY @n+1 AS m FORMAT EXPAND -> ~extra_attributes {n [1] m 2} ~
+	FT.SEARCH docs * FORMAT EXPAND DIALECT 2 -> ERR ~ requires dialect 3 or greater
+	FT.SEARCH shop * FORMAT EXPAND -> ERR ~ only supported with JSON
+	FT.AGGREGATE docs * FORMAT EXPAND WITHCURSOR -> ERR ~ not supported with WITHCURSOR`)
+	result := n.line("FT.SEARCH docs * RETURN 1 n FORMAT EXPAND").Elems[5].Elems[0]
+	require.EqualValues(t, ':', result.Elems[3].Elems[1].Elems[0].Type, "a JSON integer is a RESP integer")
 }

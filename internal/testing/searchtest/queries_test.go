@@ -129,26 +129,26 @@ const hybridReplies = `
 	FT.PROFILE shop HYBRID QUERY SEARCH red VSIM @v $q PARAMS 2 q a -> [[total_results 4 ~] [Shards ~]]`
 
 const refusedQueries = `
-	FT.SEARCH none * -> ~o such index~
+	FT.SEARCH none * -> No such index none
 	FT.SEARCH shop 'red (' -> ERR Syntax error at offset ~
 	FT.SEARCH shop * SIDEWAYS -> ERR Unknown argument ~SIDEWAYS~
 	FT.SEARCH shop * LIMIT 0 -1 -> ERR Bad arguments for LIMIT~
 	FT.SEARCH shop * LIMIT 0 9223372036854775807 -> ERR LIMIT exceeds maximum~
 	FT.SEARCH shop * RETURN 9999999999 a -> ERR Bad arguments for RETURN~
 	FT.SEARCH shop * PARAMS 1 a -> ERR Parameters must ~
-	FT.SEARCH shop * DIALECT 5 -> ERR Bad arguments for DIALECT~
+	FT.SEARCH shop * DIALECT 5 -> ERR DIALECT requires ~
 	FT.SEARCH shop * SORTBY none -> ERR Property ~ not loaded nor in schema
 	FT.SEARCH shop * SCORER mine -> ERR SCORER MINE is not supported
 	FT.SEARCH shop * EXPANDER mine -> ERR EXPANDER mine is not supported
 	FT.SEARCH shop * LANGUAGE klingon -> ERR LANGUAGE klingon is not supported
-	FT.SEARCH shop * FORMAT EXPAND -> ERR FORMAT EXPAND is not supported
-	FT.SEARCH docs * HIGHLIGHT -> ERR HIGHLIGHT ~ only with RETURN~
+	FT.SEARCH shop * FORMAT EXPAND -> ERR ~ only supported with RESP3
+	FT.SEARCH docs * HIGHLIGHT -> ERR HIGHLIGHT~ except with RETURN~
 	FT.SEARCH docs * RETURN 1 $[ -> ERR ~
 	FT.TAGVALS shop title -> ERR Not a tag field
 	FT.PROFILE shop AGGREGATE QUERY * WITHCURSOR -> ERR ~WITHCURSOR
 	FT.HYBRID shop SEARCH red VSIM @v $q PARAMS 2 q ab -> ERR ~
 	FT.HYBRID shop SEARCH red VSIM @title $q PARAMS 2 q a -> ERR VSIM needs a VECTOR field~
-	FT.HYBRID shop SEARCH red VSIM @v $q COMBINE FUNCTION 0 -> ERR COMBINE FUNCTION is not supported~
+	FT.HYBRID shop SEARCH red VSIM @v $q COMBINE FUNCTION 0 -> ERR COMBINE~ FUNCTION is not supported~
 	FT.CURSOR READ shop 1 -> ERR Cursor not found, id: 1
 	FT.CURSOR DEL shop x -> ERR Bad cursor ID`
 
