@@ -13,11 +13,14 @@ type Info struct {
 	indexes indexer.Totals
 	queries execute.Stats
 	fanout  fanout.Stats
+
+	dictionaries int64
 }
 
 // Info takes no lock of the keyspace.
 func (s *Service) Info() *Info {
-	return &Info{indexes: s.Indexer.Totals(), queries: s.Executor.Stats(), fanout: s.options.Fanout.Stats()}
+	return &Info{indexes: s.Indexer.Totals(), queries: s.Executor.Stats(), fanout: s.options.Fanout.Stats(),
+		dictionaries: int64(s.Definitions.Indexes().CountDictionaries())}
 }
 
 // Health returns what the health checks judge.
@@ -25,7 +28,7 @@ func (i *Info) Health() health.Search {
 	return health.Search{LongestBuild: i.indexes.LongestBuild, LongestQueue: i.indexes.LongestQueue, SaveError: i.indexes.SaveError}
 }
 
-// Metrics are the fields of INFO search. A node without indexes has only the first.
+// Metrics are the fields of INFO search. A node without indexes and dictionaries has only the first.
 func Metrics() []metrics.Item[*Info] {
 	used := func(i *Info) bool { return i.indexes.Indexes > 0 }
 	gauge := func(name, series string, read func(*Info) int64) *metrics.Figure[*Info] {
@@ -36,6 +39,8 @@ func Metrics() []metrics.Item[*Info] {
 	}
 	return []metrics.Item[*Info]{
 		metrics.Gauge("search_number_of_indexes", func(i *Info) int64 { return i.indexes.Indexes }).As("search_number_of_indexes"),
+		metrics.Gauge("search_dictionaries", func(i *Info) int64 { return i.dictionaries }).As("search_dictionaries").
+			When(func(i *Info) bool { return i.dictionaries > 0 }),
 		gauge("indexes_building", "indexes_building", func(i *Info) int64 { return i.indexes.Building }),
 		gauge("documents", "documents", func(i *Info) int64 { return i.indexes.Documents }),
 		gauge("queued_keys", "queued_keys", func(i *Info) int64 { return i.indexes.Queued }),

@@ -30,7 +30,7 @@ func (w *writer) restoreIndexes() error {
 	}
 	leftOut, err := indexes.Copy{Wanted: wanted, Replace: w.Replace, DryRun: w.DryRun}.To(anyPrimary(w.target.view).Conn)
 	if err == nil {
-		result.Indexes = len(wanted.All()) - len(leftOut)
+		result.Indexes = len(wanted.All()) - indexes.CountIndexes(leftOut)
 	}
 	result.IndexesLeftOut = slices.Concat(result.IndexesLeftOut, wanted.Invalid(), leftOut)
 	if result.Indexes > 0 && !w.DryRun {

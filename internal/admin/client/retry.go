@@ -200,7 +200,7 @@ func repeatable(args []string) bool {
 	switch args[0] {
 	case "PING", "INFO", "ROLE", "DBSIZE", "COMMAND", "CONFIG", "SELECT", "ASKING", "SCAN", "EXISTS", "DUMP", "PEXPIRETIME", "PUBSUB":
 		return true
-	case "FT._DUMP", "FT._LIST", "FT.INFO", "FT.SYNDUMP", "FT.SYNUPDATE", "FT.ALIASLIST", "FT.ALIASUPDATE":
+	case "FT._DUMP", "FT._LIST", "FT.INFO", "FT.SYNDUMP", "FT.SYNUPDATE", "FT.ALIASLIST", "FT.ALIASUPDATE", "FT.DICTADD", "FT.DICTDEL":
 		return true
 	case "SET", "DEL":
 		return args[1] == ProbeKey

@@ -14,6 +14,9 @@ func (side *compareSide) readIndexes() (err error) {
 	for _, x := range side.indexes.Set.All() {
 		side.keys[x.DB] += 0
 	}
+	for _, d := range side.indexes.Set.Dictionaries() {
+		side.keys[d.DB] += 0
+	}
 	return err
 }
 
@@ -45,6 +48,28 @@ func (c *comparison) compareIndexes() {
 		}
 		if d.Detail != "" {
 			c.report(d, fmt.Sprintf("db %d search index %q", c.db.shown, name))
+		}
+	}
+	if !c.source.indexes.Foreign && !c.target.indexes.Foreign { // Redis cannot list its dictionaries
+		c.compareDictionaries()
+	}
+}
+
+func (side *compareSide) dictionaryNames(db int) (names []string) {
+	for _, d := range side.indexes.Set.Dictionaries() {
+		if d.DB == db {
+			names = append(names, d.Name)
+		}
+	}
+	return names
+}
+
+func (c *comparison) compareDictionaries() {
+	names := slices.Concat(c.source.dictionaryNames(c.db.source), c.target.dictionaryNames(c.db.target))
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		if !c.source.indexes.Set.Dictionary(c.db.source, name).Equal(c.target.indexes.Set.Dictionary(c.db.target, name)) {
+			d := Difference{Kind: DiffersIndex, Tenant: c.db.tenant, DB: new(c.db.shown), Index: name, Detail: "the words differ; see FT.DICTDUMP"}
+			c.report(d, fmt.Sprintf("db %d search dictionary %q", c.db.shown, name))
 		}
 	}
 }

@@ -58,6 +58,7 @@ func (y *Syncer) warnOfForeignIndexes(found indexes.Found) {
 	}
 	if found.Foreign && found.Set != nil {
 		y.warnOnce("Search indexes are copied as FT.INFO shows them, which may omit EF_RUNTIME, EPSILON, PHONETIC and TEMPORARY.")
+		y.warnOnce("The source cannot list its dictionaries for spell checking. If it has any, copy them with FT.DICTDUMP and FT.DICTADD.")
 	}
 }
 
@@ -138,7 +139,7 @@ func (sh *syncShard) IndexesChanged() { sh.y.indexes.stale.Store(true) }
 // searchCommand returns the name of a command with which Redis changes an index or a dictionary, or "".
 func searchCommand(name string) string {
 	name = strings.TrimPrefix(name, "_") // as the nodes of a cluster send it to each other
-	if strings.HasPrefix(name, "ft.") && (catalog.IsEdit(name) || name == "ft.dictadd" || name == "ft.dictdel") {
+	if strings.HasPrefix(name, "ft.") && catalog.IsEdit(name) {
 		return name
 	}
 	return ""

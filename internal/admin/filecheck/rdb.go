@@ -147,6 +147,9 @@ func (c *fileCheck) searchIndexes(saved string) {
 	for _, x := range set.All() {
 		c.say("SEARCH INDEX '%s' in DB %d", x.Name, x.DB)
 	}
+	for _, d := range set.Dictionaries() {
+		c.say("SEARCH DICTIONARY '%s' in DB %d", d.Name, d.DB)
+	}
 	for _, problem := range set.Invalid() {
 		c.say("clusternode cannot use %s", problem)
 	}

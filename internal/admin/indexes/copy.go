@@ -12,7 +12,7 @@ import (
 	"clusternode/slots"
 )
 
-// Copy gives a target some indexes, and leaves its others alone. It never deletes a key.
+// Copy gives a target some indexes and dictionaries, and leaves its others alone. It never deletes a key.
 type Copy struct {
 	// Wanted has the target's database numbers.
 	Wanted *catalog.Set
@@ -27,11 +27,13 @@ type Copy struct {
 }
 
 // Label names an index in a message.
-func Label(x *catalog.Index) string {
-	if db := slots.ShownDB(x.DB); db != 0 {
-		return fmt.Sprintf("%.100q of database %d", x.Name, db)
+func Label(x *catalog.Index) string { return label(x.DB, x.Name) }
+
+func label(db int, name string) string {
+	if shown := slots.ShownDB(db); shown != 0 {
+		return fmt.Sprintf("%.100q of database %d", name, shown)
 	}
-	return fmt.Sprintf("%.100q", x.Name)
+	return fmt.Sprintf("%.100q", name)
 }
 
 // SameSchema compares two definitions without their synonyms. If one is from Redis, it leaves out what FT.INFO may omit.
@@ -67,7 +69,7 @@ func (c Copy) Conflict(target Found, x *catalog.Index) string {
 	return ""
 }
 
-// To runs the copy through a primary. leftOut describes each index that the target has refused.
+// To runs the copy through a primary. leftOut describes each index and dictionary that the target has refused.
 // It can be repeated after an error.
 func (c Copy) To(conn *client.Conn) (leftOut []string, err error) {
 	if c.Wanted == nil && c.Previous == nil {
@@ -91,7 +93,8 @@ func (c Copy) To(conn *client.Conn) (leftOut []string, err error) {
 			leftOut = append(leftOut, Label(x)+" ("+refusal+")")
 		}
 	}
-	return leftOut, nil
+	dictionaries, err := c.copyDictionaries(conn, target)
+	return append(leftOut, dictionaries...), err
 }
 
 // removals returns the commands for an index of the previous copy.

@@ -30,7 +30,8 @@ type Found struct {
 func Read(c *client.Conn) (Found, error) {
 	info, err := c.Text("INFO", "server", "modules", "search")
 	f := Found{HasSearch: strings.Contains(info, "module:name=search"), Foreign: client.InfoField(info, "clusternode_version") == ""}
-	if err != nil || !f.HasSearch || client.InfoField(info, "search_number_of_indexes") == "0" {
+	isEmpty := client.InfoField(info, "search_number_of_indexes") == "0" && client.InfoField(info, "search_dictionaries") == ""
+	if err != nil || !f.HasSearch || isEmpty {
 		return f, err
 	}
 	if f.Foreign {

@@ -2,6 +2,10 @@ package catalog
 
 import (
 	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -47,6 +51,7 @@ func TestOnlyNewOptionsNeedTheExtendedFormat(t *testing.T) {
 	require.False(t, base.state.UsesExtendedSearch())
 	for command, undo := range map[string]string{
 		"FT.CREATE x LANGUAGE Korean SCHEMA t TEXT":   "FT.DROPINDEX x",
+		"FT.DICTADD i a b":                            "FT.DICTDEL i b a",
 		"FT.ALTER i SCHEMA ADD p TEXT PHONETIC dm:fr": "FT.DROPINDEX i",
 	} {
 		s := after(t, base, 0, command)
@@ -78,6 +83,40 @@ func TestEntriesOfNewerReleasesAreKept(t *testing.T) {
 	require.Nil(t, after(t, s, 0, "FT.DROPINDEX new;FT.DROPINDEX i"))
 }
 
+func TestDictionaryIsASet(t *testing.T) {
+	r, model := rand.New(rand.NewPCG(1, 2)), map[string]bool{}
+	s := after(t, nil, 0, sample)
+	for range 300 {
+		e, before := Edit{Name: []string{"ft.dictadd", "ft.dictdel"}[r.IntN(2)], Args: []string{"i"}}, len(model)
+		for range 1 + r.IntN(3*fewWords) {
+			word := strings.Repeat(strconv.Itoa(r.IntN(300)), 60)
+			e.Args = append(e.Args, word)
+			if model[word] = true; e.Name == "ft.dictdel" {
+				delete(model, word)
+			}
+		}
+		p, err := e.Plan(s)
+		require.NoError(t, err)
+		require.Equal(t, max(len(model)-before, before-len(model)), p.Words)
+		s, err = s.Apply(Message(p.Changes))
+		require.NoError(t, err)
+		require.Equal(t, slices.Sorted(maps.Keys(model)), slices.Sorted(s.Dictionary(0, "i").Words()))
+	}
+	require.Len(t, after(t, s, 0, "FT.DROPINDEX i").Dictionary(0, "i").Sorted(), len(model), "it has the name of the index")
+}
+
+func TestLargeDictionary(t *testing.T) {
+	command := []string{"FT.DICTADD", "d"}
+	for i := range 300_000 {
+		command = append(command, "word"+strconv.Itoa(i))
+	}
+	_, err := run(nil, slots.FirstTenantDB, command)
+	require.ErrorContains(t, err, "A tenant can have at most 2048 KiB of dictionaries")
+	s, err := run(nil, 0, command)
+	require.NoError(t, err)
+	require.Less(t, len(Message(Diff(s, after(t, s, 0, "FT.DICTADD d more")))), 2*chunkSize)
+}
+
 func TestLimitOfTenant(t *testing.T) {
 	var s *Set
 	for i := range tenantLimit.indexes {
@@ -90,7 +129,7 @@ func TestLimitOfTenant(t *testing.T) {
 
 // FuzzEdits checks that Commands recreates whatever commands have made.
 func FuzzEdits(f *testing.F) {
-	f.Add(sample + ";FT.ALTER a SCHEMA ADD n NUMERIC;FT.CREATE a SCHEMA g GEO;FT.ALIASUPDATE b a;FT.ALIASDEL a;FT.DROP i KEEPDOCS")
+	f.Add(sample + ";FT.ALTER a SCHEMA ADD n NUMERIC;FT.CREATE a SCHEMA g GEO;FT.ALIASUPDATE b a;FT.ALIASDEL a;FT.DICTADD i w;FT.DROP i KEEPDOCS")
 	f.Fuzz(func(t *testing.T, commands string) {
 		var s, copied *Set
 		for command := range strings.SplitSeq(commands, ";") {
@@ -101,6 +140,9 @@ func FuzzEdits(f *testing.F) {
 			for _, command := range s.Commands(x) {
 				copied, _ = run(copied, 0, command)
 			}
+		}
+		for _, d := range s.Dictionaries() {
+			s, _ = run(s, 0, append([]string{"FT.DICTDEL", d.Name}, d.Sorted()...))
 		}
 		require.Equal(t, s.Encode(), copied.Encode())
 	})

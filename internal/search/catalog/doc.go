@@ -1,6 +1,8 @@
-// Package catalog holds the definitions of all search indexes, with their aliases and synonyms.
+// Package catalog holds the definitions of all search indexes, with their aliases and synonyms, and the
+// dictionaries for spell checking.
 //
-// They are entries of a sharedstate.State: one for each index, alias and synonym group. A cluster keeps
+// They are entries of a sharedstate.State: one for each index, alias, synonym group and chunk of a
+// dictionary. A cluster keeps
 // them in its shared state. A standalone server keeps a state of its own, saves it in an AUX field of its
 // RDB files, and sends each change to its replicas and its AOF. So one piece of code decides what a
 // command changes, in both kinds of server and in the tools.

@@ -43,6 +43,8 @@ type Plan struct {
 	Emptied *Index
 	// Unsupported describes an option of a Foreign command that was left out, or is nil.
 	Unsupported error
+	// Words counts those that are added to a dictionary, or deleted from it.
+	Words int
 }
 
 // Plan computes the changes. Its errors are complete replies.
@@ -85,6 +87,10 @@ func planner(name string) (plan func(Edit, *Set) (Plan, error), minArgs int) {
 		return Edit.deleteAlias, 1
 	case "ft.synupdate":
 		return Edit.addSynonyms, 3
+	case "ft.dictadd":
+		return Edit.addWords, 2
+	case "ft.dictdel":
+		return Edit.deleteWords, 2
 	}
 	return nil, 0
 }
@@ -191,7 +197,7 @@ func (e Edit) drop(s *Set) (Plan, error) {
 		if k.kind == aliasEntry {
 			target = s.aliases[k.ref]
 		}
-		if k.db == e.DB && target == x.Name {
+		if k.db == e.DB && target == x.Name && k.kind != dictionaryEntry {
 			p.Changes = append(p.Changes, k.delete())
 		}
 	}

@@ -15,6 +15,7 @@ import (
 //	database, "index", index, ""        format, the arguments of FT.CREATE
 //	database, "alias", alias, ""        format, index
 //	database, "synonyms", index, group  format, terms
+//	database, "dictionary", name, chunk format, words
 //
 // An entry has the lowest format that can express it, so that older releases can use as much as possible.
 // An entry of another kind or format is from a newer release. It is kept, and reported in Set.Invalid.
@@ -31,12 +32,13 @@ const (
 type kind string
 
 const (
-	indexEntry    kind = "index"
-	aliasEntry    kind = "alias"
-	synonymsEntry kind = "synonyms"
+	indexEntry      kind = "index"
+	aliasEntry      kind = "alias"
+	synonymsEntry   kind = "synonyms"
+	dictionaryEntry kind = "dictionary"
 )
 
-// ref names an index or an alias.
+// ref names an index, an alias or a dictionary.
 type ref struct {
 	db   int
 	name string
@@ -58,7 +60,7 @@ func decodeKey(name string) (key, bool) {
 	}
 	db, err := strconv.Atoi(words[0])
 	k := key{ref{db, words[2]}, kind(words[1]), words[3]}
-	return k, err == nil && db >= 0 && k.encode() == name && (k.group == "" || k.kind == synonymsEntry)
+	return k, err == nil && db >= 0 && k.encode() == name && (k.group == "" || k.kind == synonymsEntry || k.kind == dictionaryEntry)
 }
 
 func (k key) set(words ...string) sharedstate.Change { return k.setAs(baseFormat, words...) }

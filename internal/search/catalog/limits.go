@@ -8,29 +8,46 @@ import (
 	"clusternode/slots"
 )
 
-// usage counts entries: indexes, aliases and synonym groups.
-type usage struct{ indexes, entries, bytes int }
+// usage counts entries: indexes, aliases, synonym groups and chunks of dictionaries. bytes includes dictionaryBytes
+// only in the total.
+type usage struct{ indexes, entries, bytes, dictionaryBytes int }
 
 var (
 	// totalLimit leaves half of the shared state to users, libraries and tenants.
-	totalLimit  = usage{indexes: 10_000, entries: sharedstate.MaxEntries / 2, bytes: sharedstate.MaxSize / 2}
-	tenantLimit = usage{indexes: 100, entries: 1000, bytes: 512 << 10}
+	totalLimit  = usage{indexes: 10_000, entries: sharedstate.MaxEntries / 2, bytes: sharedstate.MaxSize / 2, dictionaryBytes: 12 << 20}
+	tenantLimit = usage{indexes: 100, entries: 1000, bytes: 512 << 10, dictionaryBytes: 2 << 20}
 )
+
+// MaxDictionaryBytes returns the most that the dictionaries of a database can hold.
+func MaxDictionaryBytes(db int) int {
+	if slots.TenantOf(db) != 0 {
+		return tenantLimit.dictionaryBytes
+	}
+	return totalLimit.dictionaryBytes
+}
 
 func (u *usage) add(k key, value string) {
 	if k.kind == indexEntry {
 		u.indexes++
 	}
 	u.entries++
-	u.bytes += len(k.name) + len(k.group) + len(value)
+	size := len(k.name) + len(k.group) + len(value)
+	if k.kind == dictionaryEntry {
+		u.dictionaryBytes += size
+	} else {
+		u.bytes += size
+	}
 }
 
 func (u usage) check(limit usage, owner string) error {
 	switch {
 	case u.indexes > limit.indexes:
 		return errtext.Phrase("ERR %s can have at most %d search indexes", owner, limit.indexes)
+	case u.dictionaryBytes > limit.dictionaryBytes:
+		return errtext.Phrase("ERR %s can have at most %d KiB of dictionaries", owner, limit.dictionaryBytes>>10)
 	case u.entries > limit.entries:
-		return errtext.Phrase("ERR %s can have at most %d search indexes, aliases and synonym groups together", owner, limit.entries)
+		return errtext.Phrase("ERR %s can have at most %d search indexes, aliases and synonym groups together; each %d KiB of a dictionary count as one",
+			owner, limit.entries, chunkSize>>10)
 	case u.bytes > limit.bytes:
 		return errtext.Phrase("ERR %s can have at most %d KiB of index definitions and synonyms", owner, limit.bytes>>10)
 	}
@@ -57,5 +74,6 @@ func (s *Set) CheckLimits(db int, changes []sharedstate.Change) error {
 	if err := ofTenant.check(tenantLimit, "A tenant"); err != nil {
 		return err
 	}
+	total.bytes += total.dictionaryBytes
 	return total.check(totalLimit, "A server or cluster")
 }

@@ -26,16 +26,18 @@ type Index struct {
 	groups []group
 }
 
-// group is an entry with synonyms.
+// group is an entry with synonyms, or with a chunk of a dictionary.
 type group struct{ id, stored string }
 
-// Set is an immutable set of indexes and aliases. The nil Set is empty.
+// Set is an immutable set of indexes, aliases and dictionaries. The nil Set is empty.
 type Set struct {
 	state   *sharedstate.State
 	sorted  []*Index
 	indexes map[ref]*Index
 	aliases map[ref]string
 	invalid []string
+
+	dictionaries map[ref]*Dictionary
 }
 
 // Read decodes the search entries of a state. It reuses the unchanged indexes of previous.
@@ -43,7 +45,7 @@ func Read(state *sharedstate.State, previous *Set) *Set {
 	if state.Len(sharedstate.Search) == 0 {
 		return nil
 	}
-	s := &Set{state: state, indexes: map[ref]*Index{}, aliases: map[ref]string{}}
+	s := &Set{state: state, indexes: map[ref]*Index{}, aliases: map[ref]string{}, dictionaries: map[ref]*Dictionary{}}
 	definitions, groups := map[ref]string{}, map[ref][]group{}
 	for name, value := range state.All(sharedstate.Search) {
 		switch k, ok := decodeKey(name); {
@@ -53,6 +55,8 @@ func Read(state *sharedstate.State, previous *Set) *Set {
 			s.aliases[k.ref] = decodeValue(value)[0]
 		case ok && k.kind == synonymsEntry:
 			groups[k.ref] = append(groups[k.ref], group{k.group, value})
+		case ok && k.kind == dictionaryEntry && strings.HasPrefix(value, string(extendedFormat)):
+			s.addChunk(k, value)
 		default:
 			s.invalid = append(s.invalid, fmt.Sprintf("the search entry %.100q: %v", name, errFormat))
 		}

@@ -85,15 +85,14 @@ func (c *call) prepare() error {
 	return nil
 }
 
-// timeout returns the query's time limit, or 0. TIMEOUT can only shorten search-timeout for a
+// timeoutOf returns a query's time limit, or 0. TIMEOUT can only shorten search-timeout for a
 // tenant, and in a transaction or script, which delays other commands.
-func (c *call) timeout() time.Duration {
-	usual, own := c.settings.Timeout, c.plan.Timeout
+func timeoutOf(x *command.Ctx, usual time.Duration, own *time.Duration) time.Duration {
 	if own == nil {
 		return usual
 	}
 	longer := usual > 0 && (*own == 0 || *own > usual)
-	capped := indexer.InUnit(c.x) || c.x.C.Has(command.ClientTenant)
+	capped := indexer.InUnit(x) || x.C.Has(command.ClientTenant)
 	if longer && capped {
 		return usual
 	}
@@ -102,7 +101,7 @@ func (c *call) timeout() time.Duration {
 
 // run sets the result.
 func (c *call) run() error {
-	timeout := c.timeout()
+	timeout := timeoutOf(c.x, c.settings.Timeout, c.plan.Timeout)
 	options := shard.Options{Profile: c.profile != nil}
 	mayBePartial := timeout > 0 && c.settings.PartialOnTimeout && c.plan.Kind != request.KindTagValues
 	if mayBePartial {

@@ -14,9 +14,10 @@ import (
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/indexer"
-	"clusternode/internal/search/plan"
+	"clusternode/internal/search/schema"
 	"clusternode/internal/search/settings"
 	"clusternode/internal/search/shard"
+	"clusternode/internal/search/spell"
 	"clusternode/internal/tenant"
 )
 
@@ -61,6 +62,7 @@ func New(o Options) *Executor {
 	e := &Executor{options: o, cursors: cursor.NewTable(o.ChargeCursors, o.Fits)}
 	e.running, e.stop = context.WithCancel(context.Background())
 	o.Fanout.Register(shard.QueryService, withReplyErrors(e.answerQuery))
+	o.Fanout.Register(spell.Service, withReplyErrors(e.answerSpelling))
 	o.Fanout.Register(shard.CursorService, withReplyErrors(e.answerCursor))
 	return e
 }
@@ -188,8 +190,13 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 	return q.Answer(fanout.Paced(ctx, r.Caller), reader)
 }
 
+// fieldUser is a command that knows whether it needs only the first fields of an index.
+type fieldUser interface {
+	UsesOnly(def *schema.Definition, fields int) bool
+}
+
 // open returns a reader for the request's slots that has exactly the given definition.
-func (e *Executor) open(ctx context.Context, r *fanout.Request, ix *catalog.Index, c plan.Command) (*indexer.Reader, error) {
+func (e *Executor) open(ctx context.Context, r *fanout.Request, ix *catalog.Index, c fieldUser) (*indexer.Reader, error) {
 	scope := indexer.Scope{DB: r.DB, Slots: r.Slots, InUnit: indexer.InUnit(r.Caller)}
 	scope.UsesOnly = func(fields int) bool { return c.UsesOnly(ix.Definition, fields) }
 	if scope.InUnit {

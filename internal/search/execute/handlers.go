@@ -21,6 +21,7 @@ func (e *Executor) Handlers() map[string]command.Handler {
 		"ft.aggregate":   e.counted(e.query(request.KindAggregate)),
 		"ft.hybrid":      e.counted(e.query(request.KindHybrid)),
 		"ft.tagvals":     e.counted(e.query(request.KindTagValues)),
+		"ft.spellcheck":  e.counted(e.spellCheck),
 		"ft.profile":     e.counted(e.profile),
 		"ft.explain":     replying(e.explain((*resp.Writer).BulkString)),
 		"ft.explaincli":  replying(e.explain(writeLines)),

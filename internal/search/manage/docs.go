@@ -24,13 +24,15 @@ const (
 	hybridArgs = "index SEARCH=search{query [SCORER=scorer] [YIELD_SCORE_AS=name]} " +
 		"VSIM=vsim{field vector [method{kind(KNN|RANGE) count:int argument...}] [FILTER=filter] [YIELD_SCORE_AS=name]} " +
 		"[COMBINE=combine{method(RRF|LINEAR) count:int [argument...]}] " + pipelineArgs
+	spellArgs = "index query [DISTANCE=distance:int] [TERMS=terms{use(INCLUDE|EXCLUDE) dictionary...}...+] [FULLSCOREINFO] " +
+		"[TIMEOUT=timeout:int] [PARAMS=params{count:int param{name value}...}] [DIALECT=dialect:int]"
 
 	byDefinitions = "O(N), N the indexes, aliases and synonyms"
 	byKeys        = "O(N) in the background, N the keys of the database"
 	byDeleted     = "O(N), N the deleted documents"
 	byMatches     = "O(N), N the matching documents"
 	bySubcommand  = "depends on the subcommand"
-	noSpelling    = "Fails, because spell checking is not supported."
+	byWords       = "O(N), N the words of the dictionary"
 )
 
 // docs gives the versions of the search module.
@@ -60,10 +62,10 @@ var docs = map[string]command.Doc{
 	"ft._dropindexifx": {Since: "2.0.0", Complexity: byDeleted, Summary: "FT.DROPINDEX, if the index exists.", Args: "index [DD]"},
 	"ft._dropifx":      {Since: "2.0.0", Complexity: byDeleted, Summary: "FT.DROP, if the index exists.", Args: "index [KEEPDOCS]"},
 
-	"ft.spellcheck": {Since: "1.4.0", Summary: noSpelling, Args: "index query [option...]"},
-	"ft.dictadd":    {Since: "1.4.0", Summary: noSpelling, Args: "dictionary term..."},
-	"ft.dictdel":    {Since: "1.4.0", Summary: noSpelling, Args: "dictionary term..."},
-	"ft.dictdump":   {Since: "1.4.0", Summary: noSpelling, Args: "dictionary"},
+	"ft.spellcheck": {Since: "1.4.0", Complexity: "O(N), N the similar words and the words of the dictionaries", Summary: "Suggests corrections for the terms of a query.", Args: spellArgs},
+	"ft.dictadd":    {Since: "1.4.0", Complexity: byWords, Summary: "Adds words to a dictionary for spell checking.", Args: "dictionary term..."},
+	"ft.dictdel":    {Since: "1.4.0", Complexity: byWords, Summary: "Deletes words from a dictionary.", Args: "dictionary term..."},
+	"ft.dictdump":   {Since: "1.4.0", Complexity: byWords, Summary: "Lists the words of a dictionary.", Args: "dictionary"},
 
 	"ft.search":      {Since: "1.0.0", Complexity: byMatches, Summary: "Returns the documents that match a query.", Args: searchArgs},
 	"ft.aggregate":   {Since: "1.1.0", Complexity: byMatches, Summary: "Groups, sorts and transforms the documents that match a query.", Args: aggregateArgs},

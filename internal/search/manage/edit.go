@@ -25,16 +25,23 @@ func (m *Manager) handleEdit(x *command.Ctx) {
 	case sharing.MayWait(x):
 		reply(x, m.editCluster(x, e))
 	default:
-		x.W.Error("ERR In a cluster, " + strings.ToUpper(e.Name) + " cannot run in a transaction or a script")
+		reply(x, notInUnit(e))
 	}
+}
+
+func notInUnit(e catalog.Edit) error {
+	return errtext.Wording("ERR In a cluster, " + strings.ToUpper(e.Name) + " cannot run in a transaction or a script")
 }
 
 func editOf(x *command.Ctx) (catalog.Edit, error) {
 	e := catalog.Edit{DB: x.C.DB, Name: x.Spec.FullName(), Foreign: x.C.Has(command.ClientPrimary)}
-	size := 0
+	size, limit := 0, schema.MaxSize
+	if catalog.IsDictionaryEdit(e.Name) {
+		limit = catalog.MaxDictionaryBytes(e.DB)
+	}
 	for _, arg := range x.Args[1:] {
-		if size += len(arg) + 1; size > schema.MaxSize+schema.MaxName+1 {
-			return e, errtext.Phrase("ERR The arguments of %s are limited to %d bytes", strings.ToUpper(e.Name), schema.MaxSize)
+		if size += len(arg) + 1; size > limit+schema.MaxName+1 {
+			return e, errtext.Phrase("ERR The arguments of %s are limited to %d bytes", strings.ToUpper(e.Name), limit)
 		}
 		e.Args = append(e.Args, string(arg))
 	}
@@ -90,7 +97,7 @@ func (m *Manager) emptyFirst(x *command.Ctx, e catalog.Edit) (catalog.Edit, erro
 func (m *Manager) replay(x *command.Ctx, e catalog.Edit) error {
 	var err error = errtext.Wording("a cluster takes its indexes from the shared state")
 	if m.shared == nil {
-		err = m.commitStandalone(x, e)
+		_, err = m.commitStandalone(x, e)
 	}
 	if err != nil {
 		m.o.Log.Warning("Skipped %s %.100q from the primary or the AOF: %s", strings.ToUpper(e.Name), e.Args[0], redislog.UserData(err.Error()))

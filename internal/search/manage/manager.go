@@ -70,10 +70,13 @@ func (m *Manager) TrackCursors(c Cursors) { m.cursors = c }
 func (m *Manager) Handlers() map[string]command.Handler {
 	handlers := map[string]command.Handler{
 		"ft.info": m.handleInfo, "ft._list": m.handleList, "ft.aliaslist": m.handleAliasList, "ft.syndump": m.handleSynDump,
-		"ft._dump": func(x *command.Ctx) { x.W.BulkString(m.Indexes().Encode()) },
+		"ft.dictdump": m.handleDictDump,
+		"ft._dump":    func(x *command.Ctx) { x.W.BulkString(m.Indexes().Encode()) },
 	}
 	for _, spec := range Family.Specs {
-		if catalog.IsEdit(spec.Name) {
+		if catalog.IsDictionaryEdit(spec.Name) {
+			handlers[spec.Name] = m.handleDictionaryEdit
+		} else if catalog.IsEdit(spec.Name) {
 			handlers[spec.Name] = m.handleEdit
 		}
 	}

@@ -15,14 +15,15 @@ func (m *Manager) editStandalone(x *command.Ctx, e catalog.Edit) (err error) {
 			return err
 		}
 	}
-	return m.commitStandalone(x, e)
+	_, err = m.commitStandalone(x, e)
+	return err
 }
 
 // commitStandalone changes the definitions while no other command runs, so that snapshots and the
 // replication stream have the changes in the same order.
-func (m *Manager) commitStandalone(x *command.Ctx, e catalog.Edit) error {
-	commit := func() error {
-		p, err := m.plan(x, e, m.Indexes())
+func (m *Manager) commitStandalone(x *command.Ctx, e catalog.Edit) (p catalog.Plan, err error) {
+	commit := func() (err error) {
+		p, err = m.plan(x, e, m.Indexes())
 		if err != nil || len(p.Changes) == 0 {
 			return err
 		}
@@ -40,9 +41,11 @@ func (m *Manager) commitStandalone(x *command.Ctx, e catalog.Edit) error {
 		return nil
 	}
 	if sharing.MayWait(x) {
-		return m.o.Host.Exclusive(x, commit)
+		err = m.o.Host.Exclusive(x, commit)
+	} else {
+		err = commit()
 	}
-	return commit()
+	return p, err
 }
 
 // FollowStream makes a standalone server apply the changes that its primary and its AOF carry.

@@ -1,8 +1,6 @@
 package manage
 
 import (
-	"strings"
-
 	"clusternode/command"
 	"clusternode/internal/trait"
 )
@@ -20,6 +18,8 @@ var Family = &command.Family{
 		adding("ft.aliasadd", 3),
 		adding("ft.aliasupdate", 3),
 		adding("ft.synupdate", -4),
+		adding("ft.dictadd", -3),
+		{Name: "ft.dictdel", Arity: -3, Flags: command.Write, Traits: trait.Scoped, Lock: command.LockGate},
 		{Name: "ft.aliasdel", Arity: 2, Flags: command.Write, Traits: trait.Scoped, Lock: command.LockGate},
 		dropping("ft.dropindex"),
 		dropping("ft.drop"),
@@ -28,6 +28,7 @@ var Family = &command.Family{
 		only(command.CatAdmin|command.CatSlow, querying("ft._list", 1)),
 		querying("ft.aliaslist", 2),
 		querying("ft.syndump", 2),
+		querying("ft.dictdump", 2),
 		{Name: "ft._dump", Arity: 1, Flags: command.Admin | command.NoScript, Traits: trait.NoTenants, Blocks: true},
 		{Name: "ft.config", Arity: -2, Subs: []*command.Spec{
 			{Name: "get", Arity: 3, Flags: configFlags, Traits: trait.Neutral | trait.AdminViaProxy, Cats: command.CatAdmin, Handler: configGet},
@@ -42,11 +43,6 @@ var Family = &command.Family{
 		{Name: "ft._aliasdelifx", Arity: 2, Flags: command.Write, Traits: trait.Scoped, Lock: command.LockGate},
 		dropping("ft._dropindexifx"),
 		dropping("ft._dropifx"),
-
-		{Name: "ft.spellcheck", Arity: -3, Flags: command.ReadOnly, Traits: trait.Neutral, Handler: refuseSpelling},
-		{Name: "ft.dictadd", Arity: -3, Flags: command.Write, Traits: trait.Neutral, Handler: refuseSpelling},
-		{Name: "ft.dictdel", Arity: -3, Flags: command.Write, Traits: trait.Neutral, Handler: refuseSpelling},
-		{Name: "ft.dictdump", Arity: 2, Flags: command.ReadOnly, Traits: trait.Neutral, Handler: refuseSpelling},
 	},
 }
 
@@ -61,6 +57,7 @@ var Queries = &command.Family{
 		querying("ft.explain", -3),
 		querying("ft.explaincli", -3),
 		querying("ft.tagvals", 3),
+		querying("ft.spellcheck", -3),
 		{Name: "ft.cursor", Arity: -2, Subs: []*command.Spec{querying("read", -4), querying("del", 4)}},
 	},
 }
@@ -85,12 +82,4 @@ func only(cats command.Categories, spec *command.Spec) *command.Spec {
 	spec.Cats = cats
 	spec.OnlyCats = true
 	return spec
-}
-
-func refuseSpelling(x *command.Ctx) {
-	if x.C.Has(command.ClientPrimary) { // dictionaries are not keys, so the data has not diverged
-		x.W.OK()
-		return
-	}
-	x.W.Error("ERR " + strings.ToUpper(x.Spec.Name) + " is not supported: there is no spell checking. A fuzzy term, such as %word%, matches misspellings")
 }

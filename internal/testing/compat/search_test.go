@@ -67,6 +67,41 @@ func TestSearchNeedsTheUpgradeOfEveryNode(t *testing.T) {
 	require.Equal(t, "v", do(t, old, "HGET", "k", "t").Str)
 }
 
+func TestNewSearchFeaturesNeedTheUpgradeOfEveryNode(t *testing.T) {
+	t.Parallel()
+	args := []string{"--cluster-voters", "3", "--cluster-secret", strings.Repeat("s", 32)}
+	released := testserver.StartNodes(t, fourthRelease.binary(t), 2, args...)
+	old, outsider := released[0], released[1]
+	nodes := append(testserver.StartNodes(t, current(t), 2, args...), old)
+	first := nodes[0]
+	require.NoError(t, testserver.Form(testserver.Shards(2), old, first, nodes[1]))
+	awaitReply := func(s *testserver.Server, args ...string) {
+		poll.Until(t, func() bool {
+			_, err := s.Do(args...)
+			return err == nil
+		}, strings.Join(args, " "))
+	}
+	awaitReply(first, "FT._CREATEIFNX", "i", "LANGUAGE_FIELD", "l", "SCHEMA", "t", "TEXT")
+	awaitReply(old, "HSET", "b", "l", "chinese", "t", "北京 tales")
+	awaitReply(first, "HSET", "a", "l", "chinese", "t", "北京 tales")
+	for _, n := range nodes {
+		awaitReply(n, "FT.INFO", "i")
+		require.Equal(t, "2", do(t, n, "FT.SEARCH", "i", "北京 tale").Elems[0].Str)
+	}
+	features := []string{"FT._CREATEIFNX j LANGUAGE korean SCHEMA t TEXT", "FT._ALTERIFNX i SCHEMA ADD p TEXT PHONETIC dm:en", "FT.DICTADD d word"}
+	for _, command := range features {
+		requireError(t, first, "Upgrade, start or remove: "+nodeID(t, old), strings.Fields(command)...)
+	}
+
+	require.NoError(t, old.Stop(deadline))
+	require.NoError(t, old.RestartAs(current(t)))
+	for _, command := range features {
+		awaitReply(first, strings.Fields(command)...)
+	}
+	require.NoError(t, testserver.Meet(outsider, first))
+	poll.Contains(t, "this cluster uses search features of version 0.5.0", func() string { return first.Log() }, "the refusal")
+}
+
 func TestOlderReleaseIgnoresStandaloneIndexes(t *testing.T) {
 	t.Parallel()
 	primary := testserver.Start(t, current(t), testserver.Options{Args: []string{"--appendonly", "yes", "--repl-diskless-sync-delay", "0"}})

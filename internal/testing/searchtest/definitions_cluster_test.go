@@ -106,12 +106,14 @@ func TestTenantsHaveTheirOwnIndexes(t *testing.T) {
 		return admin.proxySession("AUTH " + name + " " + password + "; SELECT 2")
 	}
 	a, b := addTenant("a", ""), addTenant("b", " SHARDED")
-	a.script(defineBooks)
+	a.script(defineBooksAndTerms)
 	a.addBooks(10)
 	a.requireDocuments("shelf", 10)
 	require.Empty(t, b.indexNames()+admin.indexNames())
 	b.rejects("FT.INFO shelf", "no such index")
 	b.rejects("FT._DUMP", "")
+	expectReplies(a, "FT.SPELLCHECK shelf 'tile sage' TERMS INCLUDE terms -> [[TERM tile [[1 tale]]] [TERM sage [[0 Saga]]]]")
+	expectReplies(b, "FT.DICTDUMP terms -> []")
 	b.rejects("FT.CONFIG SET TIMEOUT 1", "")
 
 	dir := t.TempDir()
@@ -121,6 +123,7 @@ func TestTenantsHaveTheirOwnIndexes(t *testing.T) {
 	awaitDefinitions(admin.definitions(), nodes...)
 	b.requireDocuments("shelf", 10)
 
+	expectReplies(b, "FT.DICTDEL terms fable Saga -> 2")
 	b.line("FT.DROPINDEX books DD")
 	require.Equal(t, "0", b.line("DBSIZE").Str)
 	a.requireDocuments("shelf", 10)

@@ -51,10 +51,12 @@ func (n *node) requireDocuments(index string, want int) {
 const defineBooks = "FT.CREATE books PREFIX 1 book: SCHEMA title TEXT; FT.ALTER books SCHEMA ADD year NUMERIC SORTABLE; " +
 	"FT.ALIASADD shelf books; FT.SYNUPDATE books g Tale story"
 
+const defineBooksAndTerms = defineBooks + "; FT.DICTADD terms fable Saga"
+
 func TestManageIndexes(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
-	n.script(defineBooks + "; SELECT 1; FT.CREATE other SCHEMA a TAG; SELECT 0")
+	n.script(defineBooksAndTerms + "; SELECT 1; FT.CREATE other SCHEMA a TAG; SELECT 0")
 	require.Equal(t, "books", n.indexNames())
 	require.Equal(t, `*[$"story" *[$"g"] $"tale" *[$"g"]]`, n.line("FT.SYNDUMP shelf").String())
 	require.Equal(t, `*[$"shelf"]`, n.line("FT.ALIASLIST books").String())
@@ -64,7 +66,6 @@ func TestManageIndexes(t *testing.T) {
 	n.rejects("FT.CREATE x FILTER @a> SCHEMA a TAG", "ERR ")
 	n.rejects("FT.CREATE x LANGUAGE klingon SCHEMA a TAG", "klingon")
 	n.rejects("FT.INFO other", "no such index")
-	n.rejects("FT.SPELLCHECK books tale", "FT.SPELLCHECK is not supported")
 
 	n.line("FT.CONFIG SET default_dialect 2")
 	require.Equal(t, `*[*[$"DEFAULT_DIALECT" $"2"]]`, n.line("FT.CONFIG GET DEFAULT_DIALECT").String())
@@ -150,7 +151,7 @@ func TestDefinitionsSurviveRestarts(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := startNode(t, "appendonly "+c.aof, "aof-use-rdb-preamble "+c.preamble)
-			n.script("FT.CREATE flushed SCHEMA a TAG; FLUSHDB; MULTI; " + defineBooks + "; HSET book:1 title a; EXEC; " +
+			n.script("FT.CREATE flushed SCHEMA a TAG; FLUSHDB; MULTI; " + defineBooksAndTerms + "; HSET book:1 title a; EXEC; " +
 				"SELECT 3; FT.CREATE dropped SCHEMA a TAG; FT.DROPINDEX dropped")
 			n.do("FT.CREATE", "\xff\r\n\x00", "PREFIX", "1", "\xfe ", "SCHEMA", "\x00", "TAG")
 			want := n.definitions()
@@ -168,7 +169,7 @@ func TestReplicasFollowDefinitions(t *testing.T) {
 	t.Parallel()
 	primary, replica := startNode(t), startNode(t)
 	replica.line("FT.CREATE own SCHEMA a TAG")
-	primary.script(defineBooks + "; HSET book:1 title a")
+	primary.script(defineBooksAndTerms + "; HSET book:1 title a")
 	replica.do("REPLICAOF", "127.0.0.1", primary.Port)
 	poll.Equal(t, "up", func() string { return replica.info("replication", "master_link_status") }, "the link")
 	replica.requireDocuments("shelf", 1)
@@ -197,7 +198,7 @@ func TestCommandsThatRedisHasPropagated(t *testing.T) {
 	n := startNode(t, "appendonly yes", "dir "+dir)
 	n.requireDocuments("x", 1)
 	loaded := n.definitions()
-	n.script("FLUSHALL; FT.CREATE a SCHEMA t TEXT n NUMERIC; FT.ALIASADD x a")
+	n.script("FLUSHALL; FT.CREATE a SCHEMA t TEXT n NUMERIC; FT.ALIASADD x a; FT.DICTADD d word")
 	require.Equal(t, n.definitions(), loaded)
 }
 

@@ -51,7 +51,7 @@ func requireToolFails(t *testing.T, command, part string) {
 func TestBackupCarriesDefinitions(t *testing.T) {
 	t.Parallel()
 	source, target, cluster := startNode(t, "appendonly yes"), startNode(t), startSharing(t)[0]
-	source.script(defineBooks)
+	source.script(defineBooksAndTerms)
 	source.addBooks(20)
 	for _, pair := range [][2]*node{{source, cluster}, {cluster, target}} {
 		dir := t.TempDir()
@@ -68,12 +68,24 @@ func TestBackupCarriesDefinitions(t *testing.T) {
 		target.line(step[0])
 		requireToolFails(t, compare, `search index "books": `+step[1])
 	}
+	target.script("FT.DICTADD terms extra; FT.DICTDEL terms fable")
+	requireToolFails(t, compare, `search dictionary "terms": the words differ`)
 	fromAOF := "restore " + target.Addr + " --yes --from " + source.Dir
 	requireToolFails(t, fromAOF+" --missing-only", "another definition")
 	requireTool(t, fromAOF+" --replace")
 	requireTool(t, compare)
 	target.script("SELECT 5; FT.CREATE empty SCHEMA a TAG")
 	requireToolFails(t, compare, `db 5 search index "empty": only on the target`)
+}
+
+func TestToolsSeeDictionariesWithoutIndexes(t *testing.T) {
+	t.Parallel()
+	source, target, dir := startNode(t), startNode(t), t.TempDir()
+	source.script("SELECT 3; FT.DICTADD terms fable")
+	requireToolFails(t, "compare "+source.Addr+" "+target.Addr, `db 3 search dictionary "terms"`)
+	requireTool(t, "backup "+source.Addr+" --to "+dir)
+	requireTool(t, "restore "+target.Addr+" --yes --from "+dir)
+	require.Equal(t, source.definitions(), target.definitions())
 }
 
 func TestArchiveCarriesDefinitions(t *testing.T) {
@@ -94,7 +106,7 @@ func TestArchiveCarriesDefinitions(t *testing.T) {
 				n.line("CONFIG SET archive-url", url)
 				poll.Equal(t, "active", func() string { return n.info("archive", "archive_state") }, "the base")
 			}
-			source.script("FT.DROPINDEX dropped; " + defineBooks)
+			source.script("FT.DROPINDEX dropped; " + defineBooksAndTerms)
 			if mode == "standalone" {
 				source.script("SELECT 1; FT.CREATE flushed SCHEMA a TAG; FLUSHDB")
 			}
@@ -111,7 +123,7 @@ func TestArchiveCarriesDefinitions(t *testing.T) {
 func TestSyncFollowsDefinitions(t *testing.T) {
 	t.Parallel()
 	source, target := startSharing(t)[0], startNode(t)
-	source.script(defineBooks + "; FT.CREATE old SCHEMA a TAG; FT.ALIASADD gone books")
+	source.script(defineBooksAndTerms + "; FT.CREATE old SCHEMA a TAG; FT.ALIASADD gone books")
 	source.proxySession("PING").addBooks(20)
 	sync := "sync " + target.Addr + " --yes --from " + source.Addr
 	target.line("FT.CREATE books SCHEMA other TAG")
@@ -129,7 +141,7 @@ func TestSyncFollowsDefinitions(t *testing.T) {
 		<-ended
 	}()
 	awaitDefinitions(source.definitions(), target)
-	source.script("FT.DROPINDEX old; FT.ALIASDEL gone; FT.ALTER books SCHEMA ADD a TAG; FT.SYNUPDATE books h a b")
+	source.script("FT.DROPINDEX old; FT.ALIASDEL gone; FT.ALTER books SCHEMA ADD a TAG; FT.SYNUPDATE books h a b; FT.DICTDEL terms fable; FT.DICTADD more myth")
 	awaitDefinitions(source.definitions(), target)
 	poll.Equal(t, "20", func() string { return target.line("DBSIZE").Str }, "the keys")
 	target.requireDocuments("shelf", 20)

@@ -37,3 +37,8 @@ func TestQueryCommandsInACluster(t *testing.T) {
 	}
 	expectReplies(nodes[1], shopReplies)
 }
+
+func TestLanguagesInACluster(t *testing.T) {
+	t.Parallel()
+	expectReplies(startSharing(t)[0].proxySession("PING"), languageReplies)
+}
