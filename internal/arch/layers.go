@@ -49,11 +49,13 @@ var badNames = []string{"util", "utils", "common", "helper", "helpers", "misc", 
 
 // soleImporters names the only package that, with its subpackages, may import a path or anything below it.
 var soleImporters = map[string]string{
-	"github.com/hashicorp/memberlist":   "gossip",
-	"go.etcd.io/raft/v3":                "internal/sharedstate/raftdoc",
-	"github.com/prometheus":             "metrics",
-	"github.com/sigurn/crc16":           "slots",
-	"github.com/anishathalye/porcupine": "internal/testing/chaos",
+	"github.com/hashicorp/memberlist":      "gossip",
+	"go.etcd.io/raft/v3":                   "internal/sharedstate/raftdoc",
+	"github.com/prometheus":                "metrics",
+	"github.com/golang/geo":                "internal/search/shape",
+	"github.com/peterstace/simplefeatures": "internal/search/shape",
+	"github.com/sigurn/crc16":              "slots",
+	"github.com/anishathalye/porcupine":    "internal/testing/chaos",
 }
 
 // clockCalls are functions of package time that read the clock or wait for it.

@@ -40,6 +40,9 @@ func fieldArguments(words []string) []string {
 		return words
 	}
 	field, options := []string{words[1], "AS", words[3], words[5]}, words[6:]
+	if words[5] == "GEOSHAPE" && len(options) > 0 && options[0] == "coord_system" {
+		options = options[1:]
+	}
 	if words[5] != "VECTOR" || len(options) < 2 || !strings.EqualFold(options[0], "algorithm") {
 		return append(field, options...)
 	}

@@ -50,8 +50,9 @@ func TestOnlyNewOptionsNeedTheExtendedFormat(t *testing.T) {
 	base := after(t, nil, 0, sample+";FT.CREATE j LANGUAGE german LANGUAGE_FIELD l SCHEMA t TEXT")
 	require.False(t, base.state.UsesExtendedSearch())
 	for command, undo := range map[string]string{
-		"FT.CREATE x LANGUAGE Korean SCHEMA t TEXT":   "FT.DROPINDEX x",
-		"FT.DICTADD i a b":                            "FT.DICTDEL i b a",
+		"FT.CREATE x LANGUAGE Korean SCHEMA t TEXT":                "FT.DROPINDEX x",
+		"FT.CREATE x SCHEMA s GEOSHAPE flat AS flat GEOSHAPE FLAT": "FT.DROPINDEX x",
+		"FT.DICTADD i a b": "FT.DICTDEL i b a",
 		"FT.ALTER i SCHEMA ADD p TEXT PHONETIC dm:fr": "FT.DROPINDEX i",
 	} {
 		s := after(t, base, 0, command)

@@ -26,7 +26,7 @@ func (ix *Index) isLong(doc *Document) bool {
 
 // Amendable reports whether a field of a long document can change without the document being indexed again.
 func Amendable(field *schema.Field) bool {
-	return field.Type == schema.Tag || field.Type == schema.Numeric || field.Type == schema.Geo
+	return field.Type == schema.Tag || field.Type == schema.Numeric || field.Type == schema.Geo || field.Type == schema.GeoShape
 }
 
 func (ix *Index) fieldDigests(doc *Document) segment.FieldDigests {

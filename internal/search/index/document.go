@@ -24,7 +24,7 @@ type Document struct {
 type Value struct {
 	Present bool
 	Digest  uint64   // set by SetDigests
-	Strings [][]byte // TEXT and TAG, as stored
+	Strings [][]byte // TEXT and TAG, as stored; for GEOSHAPE, see shapes.go
 	Numbers []float64
 	Points  []Point
 	Vectors [][]byte // each of the field's BlobSize

@@ -130,6 +130,8 @@ func addTerms(b *segment.Buffer, i int, field *schema.Field, value *Value) {
 		for _, s := range value.Strings {
 			text.EachTag(field, s, func(tag []byte) { b.AddTag(i, tag) })
 		}
+	case schema.GeoShape:
+		addCells(b, i, field, value)
 	case schema.Numeric:
 		for _, n := range value.Numbers {
 			b.AddNumber(i, n)
@@ -163,7 +165,7 @@ func (ix *Index) addText(field int, values [][]byte, position uint32) uint32 {
 
 // HasColumn reports whether the index has the values of a field, for sorting and for Hit.Column.
 func HasColumn(field *schema.Field) bool {
-	return field.Type != schema.Vector && (field.Type != schema.Text || field.Sortable)
+	return field.Type != schema.Vector && field.Type != schema.GeoShape && (field.Type != schema.Text || field.Sortable)
 }
 
 func appendColumn(dst segment.Value, field *schema.Field, value *Value) segment.Value {
@@ -174,6 +176,8 @@ func appendColumn(dst segment.Value, field *schema.Field, value *Value) segment.
 		dst = dst.AppendNumber(point.Lon).AppendNumber(point.Lat)
 	}
 	switch {
+	case field.Type == schema.GeoShape:
+		return appendShapes(dst, value)
 	case len(value.Strings) == 0 || !HasColumn(field):
 		return dst
 	case field.Sortable && !field.Unnormalized && !field.CaseSensitive:

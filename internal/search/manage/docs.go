@@ -3,7 +3,7 @@ package manage
 import "clusternode/command"
 
 const (
-	fieldArgs = "field{identifier [AS=attribute] type(TEXT|TAG|NUMERIC|GEO|VECTOR=vector{algorithm(FLAT|HNSW) count:int attribute{name value}...}) " +
+	fieldArgs = "field{identifier [AS=attribute] type(TEXT|TAG|NUMERIC|GEO|GEOSHAPE=geoshape{[system(FLAT|SPHERICAL)]}|VECTOR=vector{algorithm(FLAT|HNSW) count:int attribute{name value}...}) " +
 		"[WEIGHT=weight:dbl] [NOSTEM] [PHONETIC=matcher] [SEPARATOR=separator] [CASESENSITIVE] [WITHSUFFIXTRIE] [INDEXEMPTY] [INDEXMISSING] [SORTABLE] [UNF] [NOINDEX]}..."
 	createArgs = "index [ON=type(HASH|JSON)] [PREFIX=prefixes{count:int prefix...}] [FILTER=filter] [LANGUAGE=language] [LANGUAGE_FIELD=language-field] " +
 		"[SCORE=score:dbl] [SCORE_FIELD=score-field] [PAYLOAD_FIELD=payload-field] [MAXTEXTFIELDS] [NOOFFSETS] [NOHL] [NOFIELDS] [NOFREQS] " +

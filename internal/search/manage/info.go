@@ -122,6 +122,8 @@ func describeField(f schema.Field) object {
 		o.add("SEPARATOR", "")
 	case f.Type == schema.Tag:
 		o.add("SEPARATOR", string([]byte{f.Separator}))
+	case f.Type == schema.GeoShape:
+		o.add("coord_system", f.System.String())
 	case f.Type == schema.Vector:
 		describeVector(&o, f.Vector)
 	}

@@ -103,6 +103,8 @@ func (e *explainer) node(n Node) {
 	case *Radius:
 		unit := cmp.Or(n.Unit, "m")
 		e.line("GEO %s:{%f,%f --> %f %s}", e.name(n.Field), n.Lon, n.Lat, n.Meters/metersPer[unit], unit)
+	case *Shape:
+		e.line("GEOSHAPE{%d %s}", n.Relation, n.WKT)
 	case *Missing:
 		e.line("ISMISSING{%s}", e.name(n.Field))
 	case *Keys:

@@ -15,12 +15,10 @@ func (p *parser) brackets(name fieldName) Node {
 	if p.keyword("VECTOR_RANGE") {
 		return p.vectorRange(name)
 	}
-	start := p.pos
-	for _, relation := range []string{"WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT"} {
-		if p.keyword(relation) {
-			p.failAt(start, syntaxError, "GEOSHAPE queries are not supported")
-		}
+	if n := p.shapeClause(name); n != nil {
+		return n
 	}
+	start := p.pos
 	var args []string
 	for len(args) < 4 && !p.done() && !p.at("]") {
 		args = append(args, splitAtDots(p.bound())...)

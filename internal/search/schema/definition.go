@@ -67,6 +67,16 @@ const (
 	Numeric
 	Geo
 	Vector
+	GeoShape
+)
+
+// CoordinateSystem says how the coordinates of a GEOSHAPE field are meant.
+type CoordinateSystem uint8
+
+// The coordinate systems.
+const (
+	Spherical CoordinateSystem = iota // longitude and latitude
+	FlatSystem
 )
 
 // Field is one attribute of the schema.
@@ -86,6 +96,7 @@ type Field struct {
 	CaseSensitive bool // TAG
 
 	Vector VectorOptions
+	System CoordinateSystem // GEOSHAPE
 }
 
 // Algorithm is the kind of a vector index.

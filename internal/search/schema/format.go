@@ -1,6 +1,9 @@
 package schema
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // Arguments returns the arguments of FT.CREATE, after the name, from which Parse makes d again, except
 // for its synonyms. Equal definitions have equal arguments. This is also how a definition is stored.
@@ -27,7 +30,9 @@ func (d *Definition) Arguments() []string {
 
 // IsExtended reports whether d has an option that release 0.4.0 lacks. A cluster refuses such a definition
 // until all members are upgraded. Every new option must be listed here, and Arguments must omit it while it is unused.
-func (d *Definition) IsExtended() bool { return IsCJK(d.Language) || d.HasPhonetic() }
+func (d *Definition) IsExtended() bool {
+	return IsCJK(d.Language) || d.HasPhonetic() || slices.ContainsFunc(d.Fields, func(f Field) bool { return f.Type == GeoShape })
+}
 
 // IsCJK reports whether a language, in lower case, is Chinese, Japanese or Korean.
 func IsCJK(language string) bool {
@@ -44,6 +49,8 @@ func (f *Field) arguments() []string {
 		}
 	case f.Type == Tag && f.Separator != 0:
 		args = append(args, "SEPARATOR", string([]byte{f.Separator}))
+	case f.Type == GeoShape:
+		args = append(args, f.System.String())
 	case f.Type == Vector:
 		args = appendList(args, f.Vector.Algorithm.String(), f.Vector.attributes())
 	}

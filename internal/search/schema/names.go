@@ -3,18 +3,20 @@ package schema
 // The keywords of FT.CREATE, by the values of their types.
 var (
 	keyTypeNames     = []string{"HASH", "JSON"}
-	fieldTypeNames   = []string{"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR"}
+	fieldTypeNames   = []string{"TEXT", "TAG", "NUMERIC", "GEO", "VECTOR", "GEOSHAPE"}
+	systemNames      = []string{"SPHERICAL", "FLAT"}
 	algorithmNames   = []string{"FLAT", "HNSW"}
 	elementTypeNames = []string{"FLOAT32", "FLOAT64", "FLOAT16", "BFLOAT16", "INT8", "UINT8"}
 	metricNames      = []string{"L2", "IP", "COSINE"}
 	matcherNames     = []string{"dm:en", "dm:fr", "dm:pt", "dm:es"}
 )
 
-func (t KeyType) String() string     { return keyTypeNames[t] }
-func (t FieldType) String() string   { return fieldTypeNames[t] }
-func (a Algorithm) String() string   { return algorithmNames[a] }
-func (t ElementType) String() string { return elementTypeNames[t] }
-func (m Metric) String() string      { return metricNames[m] }
+func (t KeyType) String() string          { return keyTypeNames[t] }
+func (t FieldType) String() string        { return fieldTypeNames[t] }
+func (a Algorithm) String() string        { return algorithmNames[a] }
+func (t ElementType) String() string      { return elementTypeNames[t] }
+func (s CoordinateSystem) String() string { return systemNames[s] }
+func (m Metric) String() string           { return metricNames[m] }
 
 // flag is an option without a value.
 type flag struct {

@@ -23,8 +23,6 @@ func readField(a *arguments, on KeyType) Field {
 		a.fail("Field name cannot be empty")
 	case strings.ToUpper(f.Name) == "AS": // see beginsField
 		a.fail("A field cannot be named AS. Give it another name: %.100s AS name", f.Path)
-	case a.has(0, "GEOSHAPE"):
-		a.fail("GEOSHAPE fields are not supported (field %.100q)", f.Name)
 	}
 	f.Type = FieldType(a.choice(fmt.Sprintf("The type of the field %.100q", f.Name), fieldTypeNames))
 	switch {
@@ -34,6 +32,8 @@ func readField(a *arguments, on KeyType) Field {
 		f.Separator = ','
 	case f.Type == Vector:
 		f.Vector = readVector(a)
+	case f.Type == GeoShape && a.has(0, systemNames...) && !beginsField(a):
+		f.System = CoordinateSystem(a.choice("GEOSHAPE", systemNames))
 	}
 	for !beginsField(a) && f.readOption(a, on) {
 	}

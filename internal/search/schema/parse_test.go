@@ -60,7 +60,7 @@ func TestRefusals(t *testing.T) {
 		{"FAST SCHEMA a TAG", "Unknown argument `FAST`"},
 		{"TEMPORARY 5 SCHEMA a TAG", "TEMPORARY is not supported"},
 		{"SKIPINITIALSCAN SCHEMA a TAG", "SKIPINITIALSCAN is not supported"},
-		{"SCHEMA a GEOSHAPE FLAT", "GEOSHAPE fields are not supported"},
+		{"SCHEMA a GEOSHAPE ROUND", "ROUND"},
 		{"SCHEMA a TEXT PHONETIC dm:xx", "PHONETIC matcher must be one of dm:en"},
 		{"SCHEMA a VECTOR SVS-VAMANA 0", "SVS-VAMANA is not supported"},
 		{"SCHEMA a TAG a TEXT", "Duplicate field in schema - a"},

@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/encoding/geo"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/schema"
+	"clusternode/internal/search/shape"
 	"clusternode/internal/search/vectors"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -100,6 +101,12 @@ func addString(to *index.Value, field *schema.Field, value []byte) error {
 		}
 		return vectors.Check(field.Vector, value)
 	case len(value) == 0: // object mappers store a missing number or point like this
+	case field.Type == schema.GeoShape:
+		s, err := shape.Parse(string(value), field.System)
+		if err != nil {
+			return fmt.Errorf("Error indexing geoshape: %w", err) //lint:ignore ST1005 Redis' words
+		}
+		to.Strings = append(to.Strings, s)
 	case field.Type == schema.Numeric:
 		n, ok := parseNumber(value)
 		if !ok {

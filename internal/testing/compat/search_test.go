@@ -88,7 +88,7 @@ func TestNewSearchFeaturesNeedTheUpgradeOfEveryNode(t *testing.T) {
 		awaitReply(n, "FT.INFO", "i")
 		require.Equal(t, "2", do(t, n, "FT.SEARCH", "i", "北京 tale").Elems[0].Str)
 	}
-	features := []string{"FT._CREATEIFNX j LANGUAGE korean SCHEMA t TEXT", "FT._ALTERIFNX i SCHEMA ADD p TEXT PHONETIC dm:en", "FT.DICTADD d word"}
+	features := []string{"FT._ALTERIFNX i SCHEMA ADD s GEOSHAPE", "FT.DICTADD d word"}
 	for _, command := range features {
 		requireError(t, first, "Upgrade, start or remove: "+nodeID(t, old), strings.Fields(command)...)
 	}

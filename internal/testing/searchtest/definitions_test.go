@@ -190,7 +190,7 @@ func TestCommandsThatRedisHasPropagated(t *testing.T) {
 	var stream []byte
 	for command := range strings.SplitSeq("MULTI; FT._CREATEIFNX a TEMPORARY 9 SKIPINITIALSCAN SCHEMA t TEXT; HSET k t x; EXEC; "+
 		"FT._CREATEIFNX a SCHEMA t TAG; FT._ALTERIFNX a SCHEMA ADD n NUMERIC; _FT._ALIASADDIFNX x a; FT._ALIASDELIFX none; FT.DICTADD d word; "+
-		"FT._CREATEIFNX shapes SCHEMA s GEOSHAPE; FT.SYNUPDATE shapes g a b; FT.CREATE b SCHEMA t TEXT; FT._DROPINDEXIFX b", ";") {
+		"FT._CREATEIFNX svs SCHEMA v VECTOR SVS-VAMANA 0; FT.SYNUPDATE svs g a b; FT.CREATE b SCHEMA t TEXT; FT._DROPINDEXIFX b", ";") {
 		stream = append(stream, client.EncodeCommands(strings.Fields(command))...)
 	}
 	dir := t.TempDir()

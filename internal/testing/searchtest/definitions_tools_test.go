@@ -209,28 +209,28 @@ func TestSyncReadsDefinitionsOfRedis(t *testing.T) {
 	source.do("JSON.SET", "p:1", "$", `{"t":"a","n":2}`)
 	addr := disguise(t, source, map[string]string{
 		"INFO server modules search": nested("module:name=search,ver=80200"),
-		"FT._LIST":                   nested("[ products shapes gone ]"),
+		"FT._LIST":                   nested("[ products graphs gone ]"),
 		"FT.INFO products": nested(`[ index_name products index_options [ NOFREQS MAXTEXTFIELDS ]
 			index_definition [ key_type JSON prefixes [ p: q: ] filter @n>1 default_language german default_score 0.5 indexes_all false ]
 			attributes [ [ identifier $.t attribute t type TEXT WEIGHT 2 SORTABLE NOSTEM ] [ identifier $.g attribute g type TAG SEPARATOR '' CASESENSITIVE ]
-			[ identifier $.n attribute n type NUMERIC SORTABLE UNF ]
+			[ identifier $.n attribute n type NUMERIC SORTABLE UNF ] [ identifier $.s attribute s type GEOSHAPE coord_system FLAT ]
 			[ identifier $.v attribute v type VECTOR algorithm HNSW data_type FLOAT32 dim 4 distance_metric COSINE M 8 ef_construction 50 INDEXMISSING ] ]
 			num_docs 1 stopwords_list [ ] ]`),
 		"FT.SYNDUMP products":   nested("[ boy [ a ] child [ a b ] ]"),
 		"FT.ALIASLIST products": nested("[ shop ]"),
-		"FT.INFO shapes":        nested("[ index_definition [ key_type HASH prefixes [ '' ] ] attributes [ [ identifier s attribute s type GEOSHAPE coord_system FLAT ] ] ]"),
-		"FT.SYNDUMP shapes":     nested("[ ]"),
-		"FT.ALIASLIST shapes":   "-ERR unknown command 'FT.ALIASLIST'\r\n",
+		"FT.INFO graphs":        nested("[ index_definition [ key_type HASH prefixes [ '' ] ] attributes [ [ identifier s attribute s type VECTOR algorithm SVS-VAMANA ] ] ]"),
+		"FT.SYNDUMP graphs":     nested("[ ]"),
+		"FT.ALIASLIST graphs":   "-ERR unknown command 'FT.ALIASLIST'\r\n",
 	})
 	output := requireTool(t, "sync "+target.Addr+" --yes --cutover --from "+addr)
-	require.Contains(t, output, `"shapes" is not copied: GEOSHAPE fields are not supported`)
+	require.Contains(t, output, `"graphs" is not copied: The vector algorithm SVS-VAMANA is not supported`)
 	require.Contains(t, output, "cannot list the aliases")
 	target.requireDocuments("shop", 1)
 	requireToolFails(t, "compare "+addr+" "+target.Addr, "found 1 difference")
 
 	copied := target.definitions()
 	target.script(`FLUSHALL; FT.CREATE products ON JSON PREFIX 2 p: q: FILTER @n>1 LANGUAGE german SCORE 0.5 NOFREQS STOPWORDS 0 SCHEMA
-		$.t AS t TEXT WEIGHT 2 NOSTEM SORTABLE $.g AS g TAG CASESENSITIVE $.n AS n NUMERIC SORTABLE
+		$.t AS t TEXT WEIGHT 2 NOSTEM SORTABLE $.g AS g TAG CASESENSITIVE $.n AS n NUMERIC SORTABLE $.s AS s GEOSHAPE FLAT
 		$.v AS v VECTOR HNSW 10 TYPE FLOAT32 DIM 4 DISTANCE_METRIC COSINE M 8 EF_CONSTRUCTION 50 INDEXMISSING;
 		FT.SYNUPDATE products a boy child; FT.SYNUPDATE products b child; FT.ALIASADD shop products`)
 	require.Equal(t, target.definitions(), copied)

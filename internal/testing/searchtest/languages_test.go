@@ -31,6 +31,31 @@ const languageReplies = `
 	HELLO 3
 	FT.SPELLCHECK notes 'mip qqq' -> {results {mip [{map 0.25} {mop 0.25}] qqq []}}`
 
+const shapeReplies = `
+	FT.CREATE zones PREFIX 1 z: SCHEMA area GEOSHAPE INDEXMISSING kind TAG
+	FT.CREATE plans ON JSON PREFIX 1 p: SCHEMA $.rooms AS room GEOSHAPE FLAT
+	HSET z:1 area 'POLYGON((10 50, 12 50, 12 52, 10 52, 10 50))' kind park
+	HSET z:2 area 'POINT(11 51)' kind tree
+	HSET z:3 area 'POINT(-70 -30)' kind tree
+	HSET z:4 kind tree
+	HSET z:5 area 'POINT(500 0)'
+	JSON.SET p:1 $ '{"rooms":["POLYGON((0 0, 400 0, 400 300, 0 300, 0 0))","POINT(900 900)"]}'
+	FT.SEARCH zones '@area:[WITHIN $s]' PARAMS 2 s 'POLYGON((9 49, 13 49, 13 53, 9 53, 9 49))' DIALECT 2 NOCONTENT -> [2 z:1 z:2]
+	FT.SEARCH zones '@area:[contains $s] @kind:{park}' PARAMS 2 s 'POINT(11 51)' DIALECT 3 NOCONTENT -> [1 z:1]
+	FT.SEARCH zones '@area:[DISJOINT $s]' PARAMS 2 s 'POINT(11 51)' DIALECT 2 RETURN 1 area -> [1 z:3 [area POINT(-70 -30)]]
+	FT.SEARCH zones ismissing(@area) DIALECT 2 NOCONTENT -> [1 z:4]
+	FT.SEARCH zones @kind:{tree} SORTBY area NOCONTENT -> [3 z:3 z:2 z:4]
+	FT.AGGREGATE zones '@area:[INTERSECTS $s]' PARAMS 2 s 'POINT(10 51)' DIALECT 2 GROUPBY 1 @area -> [1 [area POLYGON((10 50~))]]
+	FT.SEARCH plans '@room:[INTERSECTS $s]' PARAMS 2 s 'POINT(900 900)' DIALECT 2 NOCONTENT -> [1 p:1]
+	FT.SEARCH zones '@area:[WITHIN $s]' PARAMS 2 s 'CIRCLE(1)' DIALECT 2 -> ERR ~Expected POINT~
+	FT.SEARCH zones '@kind:[WITHIN $s]' PARAMS 2 s 'POINT(1 1)' DIALECT 2 -> ERR ~Expected a GEOSHAPE field~
+	FT.INFO zones -> ~coord_system SPHERICAL~Error indexing geoshape: the longitude~z:5~`
+
+func TestShapes(t *testing.T) {
+	t.Parallel()
+	expectReplies(startNode(t), shapeReplies)
+}
+
 func TestLanguages(t *testing.T) {
 	t.Parallel()
 	expectReplies(startNode(t), languageReplies+`

@@ -40,5 +40,5 @@ func TestQueryCommandsInACluster(t *testing.T) {
 
 func TestLanguagesInACluster(t *testing.T) {
 	t.Parallel()
-	expectReplies(startSharing(t)[0].proxySession("PING"), languageReplies)
+	expectReplies(startSharing(t)[0].proxySession("PING"), shapeReplies+languageReplies)
 }

@@ -64,6 +64,8 @@ func (p *Plan) compileNode(node query.Node, s scope) matcher {
 		return p.compileRange(n)
 	case *query.Radius:
 		return p.compileRadius(n)
+	case *query.Shape:
+		return p.compileShape(n)
 	case *query.Missing:
 		missing := &anyList{plan: p}
 		for i, part := range p.corpus.Parts {
