@@ -1,19 +1,23 @@
 package shape
 
 import (
+	"errors"
+	"iter"
 	"math"
+	"slices"
 
 	"github.com/peterstace/simplefeatures/geom"
 	"github.com/peterstace/simplefeatures/rtree"
 )
 
 type flatPolygon struct {
-	rings          []ring
-	area, boundary geom.Geometry
+	rings   []ring
+	located int // calls of locate
 
 	// These are made on demand.
-	edges []edge
-	tree  *rtree.RTree
+	geometry geom.Geometry
+	edges    []edge
+	tree     *rtree.RTree
 }
 
 type edge struct{ a, b geom.XY }
@@ -48,29 +52,90 @@ func toPolygon(rings []ring) geom.Polygon {
 	return geom.NewPolygon(lines)
 }
 
+// The library compares all edges whose boxes overlap, and cannot be interrupted. Maps have a few such pairs
+// for each edge, but a star with long spikes has quadratically many.
+const (
+	baseOverlaps    = 1 << 20
+	overlapsPerEdge = 16
+)
+
+var errIntricate = errors.New("the polygon has too many long edges close to each other; simplify or divide it")
+
 // checkFlat returns the bounding box of a valid polygon.
 func checkFlat(rings []ring) (box Box, err error) {
+	p := &flatPolygon{rings: rings}
+	if p.isIntricate() {
+		return box, errIntricate
+	}
 	polygon := toPolygon(rings)
 	box.Min, box.Max, _ = polygon.Envelope().MinMaxXYs()
 	return box, polygon.Validate()
 }
 
-func newFlatPolygon(rings []ring) *flatPolygon {
-	polygon := toPolygon(rings)
-	return &flatPolygon{rings: rings, area: polygon.AsGeometry(), boundary: polygon.Boundary().AsGeometry()}
-}
-
-func (p *flatPolygon) locate(xy geom.XY) place {
-	switch point := xy.AsPoint().AsGeometry(); {
-	case !geom.Intersects(point, p.area):
-		return outside
-	case geom.Intersects(point, p.boundary):
-		return onBoundary
+func (p *flatPolygon) isIntricate() bool {
+	count := 0
+	for _, r := range p.rings {
+		count += len(r)
 	}
-	return inside
+	room := baseOverlaps + overlapsPerEdge*count
+	if count <= room/count {
+		return false
+	}
+	for e := range p.allEdges {
+		for range p.edgesIn(e.box()) {
+			if room--; room < 0 {
+				return true
+			}
+		}
+	}
+	return false
 }
 
-func (p *flatPolygon) intersects(other *flatPolygon) bool { return geom.Intersects(p.area, other.area) }
+func (p *flatPolygon) area() geom.Geometry {
+	if p.geometry.IsEmpty() {
+		p.geometry = toPolygon(p.rings).AsGeometry()
+	}
+	return p.geometry
+}
+
+// locate counts the edges to the right of a point. It is much faster than the library, which therefore
+// decides only about points that are almost on an edge.
+func (p *flatPolygon) locate(xy geom.XY) place {
+	edges := p.allEdges
+	if p.located++; p.located > 1 { // the polygon of a query meets many points
+		edges = p.edgesIn(rtree.Box{MinX: xy.X, MinY: xy.Y, MaxX: maxCoordinate, MaxY: xy.Y})
+	}
+	result := outside
+	for e := range edges {
+		box := e.box()
+		if xy.Y < box.MinY || xy.Y > box.MaxY || xy.X > box.MaxX {
+			continue
+		}
+		side := e.side(xy)
+		if side == 0 && xy.X >= box.MinX {
+			return p.locateExactly(xy)
+		}
+		upward := e.a.Y < e.b.Y
+		if isRight := xy.X < box.MinX || upward == (side > 0); isRight && xy.Y < box.MaxY {
+			result = inside - result
+		}
+	}
+	return result
+}
+
+func (p *flatPolygon) locateExactly(xy geom.XY) place {
+	switch point := xy.AsPoint().AsGeometry(); {
+	case geom.Intersects(point, p.area().Boundary()):
+		return onBoundary
+	case geom.Intersects(point, p.area()):
+		return inside
+	}
+	return outside
+}
+
+func (p *flatPolygon) intersects(other *flatPolygon) bool {
+	return geom.Intersects(p.area(), other.area())
+}
 
 // within leaves only polygons that touch to geom.Within. That computes all intersections of the boundaries,
 // which is slow, and can take quadratic memory if they cross.
@@ -79,7 +144,7 @@ func (p *flatPolygon) within(outer *flatPolygon, spend func(work int) bool) (boo
 	case crosses:
 		return false, nil
 	case mayTouch:
-		return geom.Within(p.area, outer.area)
+		return geom.Within(p.area(), outer.area())
 	}
 	for _, hole := range outer.rings[1:] {
 		if !spend(len(p.rings[0])) || p.locate(hole[0]) == inside {
@@ -91,34 +156,46 @@ func (p *flatPolygon) within(outer *flatPolygon, spend func(work int) bool) (boo
 
 // meets compares the boundaries. They may touch if an end of an edge is on the line of a nearby edge.
 func (p *flatPolygon) meets(other *flatPolygon, spend func(work int) bool) (crosses, mayTouch bool) {
-	p.indexEdges()
-	for _, r := range other.rings {
-		for i := 1; i < len(r) && !crosses; i++ {
-			e := edge{r[i-1], r[i]}
-			_ = p.tree.RangeSearch(e.box(), func(id int) error { // Stop is not returned as an error
-				o := p.edges[id]
-				mayTouch = mayTouch || e.side(o.a)*e.side(o.b)*o.side(e.a)*o.side(e.b) == 0
-				if crosses = e.crosses(o) || !spend(1); crosses {
-					return rtree.Stop
-				}
-				return nil
-			})
+	for e := range other.allEdges {
+		for o := range p.edgesIn(e.box()) {
+			if e.crosses(o) || !spend(1) {
+				return true, false
+			}
+			mayTouch = mayTouch || e.side(o.a)*e.side(o.b)*o.side(e.a)*o.side(e.b) == 0
 		}
 	}
-	return crosses, mayTouch
+	return false, mayTouch
 }
 
-func (p *flatPolygon) indexEdges() {
-	if p.tree != nil {
-		return
-	}
-	var items []rtree.BulkItem
+func (p *flatPolygon) allEdges(yield func(edge) bool) {
 	for _, r := range p.rings {
 		for i := 1; i < len(r); i++ {
-			e := edge{r[i-1], r[i]}
-			items = append(items, rtree.BulkItem{Box: e.box(), RecordID: len(p.edges)})
-			p.edges = append(p.edges, e)
+			if !yield(edge{r[i-1], r[i]}) {
+				return
+			}
 		}
 	}
-	p.tree = rtree.BulkLoad(items)
+}
+
+// errStop ends a search. rtree.Stop would end it only in the current node of the tree.
+var errStop = errors.New("stop")
+
+// edgesIn yields the edges whose boxes overlap a box.
+func (p *flatPolygon) edgesIn(box rtree.Box) iter.Seq[edge] {
+	if p.tree == nil {
+		p.edges = slices.Collect(p.allEdges)
+		items := make([]rtree.BulkItem, len(p.edges))
+		for i, e := range p.edges {
+			items[i] = rtree.BulkItem{Box: e.box(), RecordID: i}
+		}
+		p.tree = rtree.BulkLoad(items)
+	}
+	return func(yield func(edge) bool) {
+		_ = p.tree.RangeSearch(box, func(id int) error { // the only error is errStop
+			if !yield(p.edges[id]) {
+				return errStop
+			}
+			return nil
+		})
+	}
 }

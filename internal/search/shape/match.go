@@ -101,7 +101,7 @@ func (m *Matcher) intersects(a, b *operand) bool {
 
 func (o *operand) inPlane() *flatPolygon {
 	if o.flat == nil {
-		o.flat = newFlatPolygon(o.rings())
+		o.flat = &flatPolygon{rings: o.rings()}
 	}
 	return o.flat
 }

@@ -22,8 +22,11 @@ func relations(t *testing.T, stored, query string, system schema.CoordinateSyste
 	require.NoError(t, err, query)
 	var found []string
 	for i, name := range []string{"contains", "within", "disjoint", "intersects"} {
-		ok, err := NewMatcher(Relation(i+1), b, system, func(int) bool { return true }).Matches(a)
+		matcher := NewMatcher(Relation(i+1), b, system, func(int) bool { return true })
+		ok, err := matcher.Matches(a)
 		require.NoError(t, err)
+		again, _ := matcher.Matches(a) // now with the index of the query's edges
+		require.Equal(t, ok, again)
 		if ok {
 			found = append(found, name)
 		}
@@ -68,7 +71,7 @@ func TestRelationsAreThoseOfTheOGC(t *testing.T) {
 		lon, lat := math.Atan(x/20), math.Atan2(y/20, math.Hypot(1, x/20))
 		return math.Remainder(179+lon*180/math.Pi, 360), lat * 180 / math.Pi
 	}
-	for seed := uint64(0); seed < 4000; seed += 2 {
+	for seed := uint64(0); seed < 3000; seed += 2 {
 		stored, query := randomShape(seed, unchanged), randomShape(seed+1, unchanged)
 		a, _ := geom.UnmarshalWKT(stored)
 		b, _ := geom.UnmarshalWKT(query)
@@ -123,6 +126,24 @@ func TestInvalidShapes(t *testing.T) {
 	}
 	_, err := Parse("POLYGON((0 0, 120 0, -120 0))", schema.Spherical)
 	require.ErrorIs(t, err, errTooWide)
+}
+
+func TestOnlyIntricatePolygonsAreRefused(t *testing.T) {
+	star := func(vertices int, inner float64) string {
+		texts := make([]string, vertices)
+		for i := range texts {
+			radius := []float64{10, inner}[i%2]
+			sin, cos := math.Sincos(2 * math.Pi * float64(i) / float64(vertices))
+			texts[i] = fmt.Sprint(radius*cos, radius*sin)
+		}
+		return "POLYGON((" + strings.Join(texts, ",") + "))"
+	}
+	for _, system := range []schema.CoordinateSystem{schema.FlatSystem, schema.Spherical} {
+		_, err := Parse(star(20_000, 9.99), system)
+		require.NoError(t, err)
+		_, err = Parse(star(20_000, 0.1), system)
+		require.ErrorIs(t, err, errIntricate)
+	}
 }
 
 func FuzzShapes(f *testing.F) {

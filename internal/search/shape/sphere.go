@@ -14,12 +14,16 @@ import (
 // decide the side of a point on a meridian.
 const tolerance s1.Angle = 1e-12
 
+// margin widens bounds by more than the tolerance, and than the rounding of degrees. It is in radians.
+const margin = 1e-9
+
 // A loop is a ring on the sphere. The last vertex repeats the first.
 type loop []s2.Point
 
 type spherePolygon struct {
 	loops []loop
 	area  *s2.Polygon
+	bound s2.Cap // includes the tolerance
 	// nearest finds edges. The ID of a shape is the position of its loop.
 	nearest *s2.EdgeQuery
 }
@@ -69,6 +73,9 @@ func checkSpherical(rings []ring) (Box, error) {
 			projected[i] = append(projected[i], geom.XY{X: v.Dot(east) / height, Y: v.Dot(north) / height})
 		}
 	}
+	if (&flatPolygon{rings: projected}).isIntricate() {
+		return Box{}, errIntricate
+	}
 	polygon := toPolygon(projected)
 	if err := polygon.Validate(); err != nil { // its text has projected coordinates
 		return Box{}, errors.New("the rings must not cross, and the holes must lie apart inside the outer ring")
@@ -89,7 +96,6 @@ func centerOf(l loop) (center s2.Point) {
 
 // boxOf has all longitudes if the bound includes the antimeridian.
 func boxOf(bound s2.Rect) Box {
-	const margin = 1e-9 // in radians; it exceeds the tolerance, and the rounding of degrees
 	lat, lng := bound.Lat.Expanded(margin), bound.Lng.Expanded(margin)
 	if lng.IsInverted() {
 		lng = s1.FullInterval()
@@ -104,7 +110,8 @@ func newSpherePolygon(loops []loop) *spherePolygon {
 		edges.Add(new(s2.Polyline(l)))
 	}
 	options := s2.NewClosestEdgeQueryOptions().MaxResults(1).IncludeInteriors(false).DistanceLimit(s1.ChordAngleFromAngle(tolerance))
-	return &spherePolygon{loops: loops, area: toArea(loops), nearest: s2.NewClosestEdgeQuery(edges, options)}
+	area := toArea(loops)
+	return &spherePolygon{loops: loops, area: area, bound: area.CapBound().Expanded(margin), nearest: s2.NewClosestEdgeQuery(edges, options)}
 }
 
 // A contact is a point on an edge of a polygon.
@@ -114,6 +121,9 @@ type contact struct {
 }
 
 func (p *spherePolygon) contactAt(point s2.Point) (contact, bool) {
+	if !p.bound.ContainsPoint(point) {
+		return contact{}, false
+	}
 	found := p.nearest.FindEdges(s2.NewMinDistanceToPointTarget(point))
 	if len(found) == 0 {
 		return contact{}, false
