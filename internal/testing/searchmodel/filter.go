@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -16,7 +17,7 @@ type filter struct {
 
 func (m *Model) filter(depth int) filter {
 	if depth == 0 {
-		leaves := []func() filter{m.term, m.term, m.pattern, m.phrase, m.tagList, m.numberRange, m.radius}
+		leaves := []func() filter{m.term, m.term, m.pattern, m.phrase, m.tagList, m.numberRange, m.radius, m.sentence, m.sound, m.shape}
 		return leaves[m.random.IntN(len(leaves))]()
 	}
 	a, b := m.filter(depth-1), m.filter(m.random.IntN(depth))
@@ -80,6 +81,46 @@ func (m *Model) phrase() filter {
 	phrase := m.pick(words...) + " " + m.pick(words...)
 	return filter{`@body:"` + phrase + `"`, func(d *document) bool {
 		return strings.Contains(" "+strings.Join(d.body, " ")+" ", " "+phrase+" ")
+	}}
+}
+
+func (m *Model) sentence() filter {
+	part := strings.Join(m.pickUpTo(3, characters), "")
+	return filter{part, func(d *document) bool { return strings.Contains(d.note, part) }}
+}
+
+func (m *Model) sound() filter {
+	author := m.pick(authors...)
+	return filter{"@author:" + author, func(d *document) bool { return strings.HasPrefix(d.author, author[:1]) }}
+}
+
+// queried is the value of the parameter $shape.
+var queried = square{2, 5}
+
+// withShape adds that parameter to the arguments of a query.
+func withShape(args []string) []string {
+	at := slices.Index(args, "PARAMS")
+	if at < 0 {
+		return append(args, "PARAMS", "2", "shape", queried.wkt())
+	}
+	count, _ := strconv.Atoi(args[at+1])
+	args[at+1] = strconv.Itoa(count + 2)
+	return slices.Insert(args, at+2, "shape", queried.wkt())
+}
+
+func (m *Model) shape() filter {
+	relation := m.pick("WITHIN", "CONTAINS", "INTERSECTS", "DISJOINT")
+	return filter{"@area:[" + relation + " $shape]", func(d *document) bool {
+		switch a, b := d.area, queried; {
+		case a == nil:
+			return false
+		case relation == "WITHIN":
+			return b.low <= a.low && a.high <= b.high
+		case relation == "CONTAINS":
+			return a.low <= b.low && b.high <= a.high
+		default:
+			return (a.low <= b.high && b.low <= a.high) == (relation == "INTERSECTS")
+		}
 	}}
 }
 

@@ -17,9 +17,10 @@ const Index = "model"
 
 // Create returns the command that creates the index.
 func Create() []string {
-	return strings.Fields("FT.CREATE " + Index + ` ON HASH PREFIX 1 doc: SCHEMA owner TAG revision NUMERIC
+	return strings.Fields("FT.CREATE " + Index + ` ON HASH PREFIX 1 doc: LANGUAGE_FIELD language SCHEMA owner TAG revision NUMERIC
 		title TEXT WEIGHT 2 body TEXT tags TAG kind TAG SORTABLE rank NUMERIC SORTABLE price NUMERIC INDEXMISSING place GEO
-		vector VECTOR FLAT 6 TYPE FLOAT32 DIM 4 DISTANCE_METRIC L2`)
+		vector VECTOR FLAT 6 TYPE FLOAT32 DIM 4 DISTANCE_METRIC L2
+		note TEXT author TEXT PHONETIC dm:en area GEOSHAPE FLAT`)
 }
 
 var (
@@ -27,6 +28,9 @@ var (
 	stems = map[string]string{"cats": "cat", "dogs": "dog", "walked": "walk", "walking": "walk"}
 	tags  = strings.Fields("red green grey blue black")
 	kinds = strings.Fields("book film game song")
+	// No term or pattern of words matches a character or an author. Authors with the same initial sound alike.
+	characters = strings.Fields("山 川 の 물")
+	authors    = strings.Fields("smith smyth jon john")
 )
 
 const (
@@ -37,6 +41,18 @@ const (
 type place struct{ lon, lat int }
 
 func gridPlace(i int) place { return place{10 + i%gridSize, 45 + i/gridSize} }
+
+// square is a shape with the corners (low, low) and (high, high).
+type square struct{ low, high int }
+
+func (m *Model) randomSquare() square {
+	low := m.random.IntN(gridSize)
+	return square{low, low + 1 + m.random.IntN(gridSize)}
+}
+
+func (s square) wkt() string {
+	return fmt.Sprintf("POLYGON((%[1]d %[1]d, %[2]d %[1]d, %[2]d %[2]d, %[1]d %[2]d, %[1]d %[1]d))", s.low, s.high)
+}
 
 type vector [4]float32
 
@@ -58,6 +74,8 @@ func (v vector) distance(to vector) (squared float64) {
 
 type document struct {
 	key, kind         string
+	note, author      string
+	area              *square
 	title, body, tags []string
 	rank              int
 	price             *float64
@@ -140,6 +158,14 @@ func (m *Model) create(number int) []string {
 		d.place = new(gridPlace(m.random.IntN(gridSize * gridSize)))
 		set = append(set, "place", fmt.Sprintf("%d,%d", d.place.lon, d.place.lat))
 	}
+	if m.oneIn(2) {
+		d.note, d.author = strings.Join(m.pickUpTo(12, characters), ""), m.pick(authors...)
+		set = append(set, "language", "japanese", "note", d.note, "author", d.author)
+	}
+	if m.oneIn(2) {
+		d.area = new(m.randomSquare())
+		set = append(set, "area", d.area.wkt())
+	}
 	if !m.oneIn(6) {
 		d.vector = new(m.randomVector())
 		set = append(set, "vector", d.vector.blob())
@@ -164,6 +190,9 @@ func (m *Model) Write() [][]string {
 	case choice == 2:
 		d.tags, d.vector = nil, nil
 		return [][]string{{"HDEL", key, "tags", "vector"}}
+	case choice == 7:
+		d.area = new(m.randomSquare())
+		return [][]string{{"HSET", key, "area", d.area.wkt()}}
 	case choice >= 8:
 		d.tags, d.rank = m.pickUpTo(3, tags), m.random.IntN(maxNumber)
 		return [][]string{{"HSET", key, "tags", strings.Join(d.tags, ","), "rank", strconv.Itoa(d.rank)}}
@@ -191,6 +220,7 @@ func (m *Model) Query() Query {
 	text := fmt.Sprintf("(@owner:{%s} (%s))", m.owner, f.text)
 	builders := []func(string) Query{m.ranked, m.sorted, m.nearest, m.within, m.grouped, m.computed}
 	q := builders[m.random.IntN(len(builders))](text)
+	q.Args = withShape(q.Args)
 	q.Args, q.matches = append(q.Args, "DIALECT", "2"), f.matches
 	return q
 }
