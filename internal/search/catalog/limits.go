@@ -8,8 +8,8 @@ import (
 	"clusternode/slots"
 )
 
-// usage counts entries: indexes, aliases, synonym groups and chunks of dictionaries. bytes includes dictionaryBytes
-// only in the total.
+// usage counts entries: indexes, aliases, synonym groups and chunks of dictionaries.
+// Only in the total does bytes include dictionaryBytes.
 type usage struct{ indexes, entries, bytes, dictionaryBytes int }
 
 var (

@@ -98,6 +98,9 @@ func (s *scan) assign(match string) int {
 }
 
 func (s *Style) split(ctx context.Context, value []byte, room int64) ([]word, error) {
+	if len(value) == 0 && s.Matches("") { // with INDEXEMPTY, the empty value is a word
+		return []word{{match: 1}}, nil
+	}
 	var words []word
 	var tokens text.Tokenizer
 	matches := &scan{ctx: ctx, style: s, numbers: map[string]int{}}

@@ -31,6 +31,14 @@ func TestFormat(t *testing.T) {
 	}
 }
 
+func TestEmptyValueCanMatch(t *testing.T) {
+	s := style(1, 3)
+	s.Matches = func(word string) bool { return word == "" }
+	got, err := s.Format(t.Context(), nil, 1000)
+	require.NoError(t, err)
+	require.Equal(t, "<>|", got)
+}
+
 func TestLongTagsMeetTheLimit(t *testing.T) {
 	s := style(0, 0)
 	s.Open = strings.Repeat("<", 400)

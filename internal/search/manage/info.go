@@ -115,9 +115,6 @@ func describeField(f schema.Field) object {
 	switch {
 	case f.Type == schema.Text:
 		o.add("WEIGHT", f.Weight)
-		if f.Phonetic != "" {
-			o.add("PHONETIC", f.Phonetic)
-		}
 	case f.Type == schema.Tag && f.Separator == 0:
 		o.add("SEPARATOR", "")
 	case f.Type == schema.Tag:

@@ -31,6 +31,9 @@ func (c *jsonCopy) extract(to *index.Value, field *schema.Field, s Selector) (er
 			if err != nil && field.Type == schema.Numeric {
 				err = fmt.Errorf("NUMERIC fields can only contain numeric or nulls. %w", err)
 			}
+			if err != nil && field.Type == schema.GeoShape {
+				err = fmt.Errorf("Invalid JSON type: Array type cannot represent GEOMETRY field unless it has only shapes. %w", err) //lint:ignore ST1005 Redis' words
+			}
 		} else {
 			add(v)
 		}

@@ -154,7 +154,7 @@ func Highlighter(def *schema.Definition, q *query.Query, language string) func(f
 			sets = append(sets, newWordSet(def, synonyms, language, n))
 		case *query.Expansion:
 			selects := selector(n.Pattern, func(int) bool { return true })
-			patterns = append(patterns, func(field int, word []byte) bool { return inFields(n.Fields, field) && selects(word) })
+			patterns = append(patterns, func(field int, word []byte) bool { return len(word) > 0 && inFields(n.Fields, field) && selects(word) })
 		case *query.Gram:
 			if n.Run == "" {
 				patterns = append(patterns, func(field int, word []byte) bool {
