@@ -86,13 +86,16 @@ func (v *View) ReplicaWithout(want Capabilities) string {
 	return ""
 }
 
-// MayLack reports whether another member is not known to have all of want. A member that is known only
-// from a nodes.conf does not count while it is marked PFAIL or FAIL.
+// MayLack reports whether another member has announced capabilities without some of want. A working member
+// that is known only from a nodes.conf counts too, but not a new one whose record is on its way.
 func (v *View) MayLack(want Capabilities) bool {
 	for i := range v.nodes {
 		n := &v.nodes[i]
-		absent := n.recalled && (n.pfail || n.fail)
-		if i != v.self && !absent && !n.capabilities.Has(want) {
+		lacks := n.capabilities.Has(CapFlags) && !n.capabilities.Has(want)
+		if n.recalled {
+			lacks = !n.pfail && !n.fail
+		}
+		if lacks && i != v.self {
 			return true
 		}
 	}

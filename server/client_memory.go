@@ -18,7 +18,7 @@ import (
 // clientAccounting is the sum of one loop. Its owner adds, anybody reads.
 type clientAccounting struct {
 	bytes     atomic.Int64 // counts toward maxmemory
-	ofTenants atomic.Int64 // the buffers of tenants, which do not
+	ofTenants atomic.Int64 // the buffers of tenants and the replies to queries, which do not
 	_         [48]byte
 }
 
@@ -37,6 +37,7 @@ type weight struct {
 	ofTenant    int64                         // the part of bytes that is in accounting.ofTenants
 	charge      tenant.Charge
 	reclaimable atomic.Int64 // the part of charge that closing the connection frees
+	replies     queryReplies
 }
 
 const leastClientsMax = 128 << 10 // with less nobody could talk to the node
@@ -125,7 +126,19 @@ func (w *worker) weigh(c *conn) {
 		c.weight.tenant.Store(c.scope.quota.Tenant())
 	}
 	owner, n, charge := c.weight.tenant.Load(), c.memory(), int64(0)
-	c.weight.set(n)
+	var last *command.Spec
+	if c.frozen != nil { // a pooled worker may be changing lastCmd
+		last = c.frozen.LastCommand
+	} else {
+		last = c.lastCmd
+	}
+	var spared int64
+	if owner != nil {
+		spared = max(n-command.ConnBytes, 0)
+	} else if replies := &c.weight.replies; replies.concern(last) {
+		spared = replies.update(last, int64(c.unread()+c.proxy.usage().Output), w.s.env.Tenants.Account(0))
+	}
+	c.weight.set(n, spared)
 	if owner != nil {
 		hidden := c.parser.Arguments()*proxy.ArgumentBytes + c.out.Retained() + c.proxy.hiddenMemory(c.readPaused, c.out.Len() > 0)
 		charge = (n + int64(hidden)) &^ (chargeUnit - 1)
@@ -154,12 +167,9 @@ func (w *worker) weigh(c *conn) {
 // chargeUnit is the precision with which a connection is charged to its tenant. An ordinary request changes nothing.
 const chargeUnit = 8 << 10
 
-// set replaces the bytes of the connection in its accounting.
-func (g *weight) set(n int64) {
-	was, ofTenant := g.bytes.Load(), int64(0)
-	if g.tenant.Load() != nil {
-		ofTenant = max(n-command.ConnBytes, 0)
-	}
+// set replaces the bytes of the connection in its accounting. ofTenant of them are working memory.
+func (g *weight) set(n, ofTenant int64) {
+	was := g.bytes.Load()
 	if n != was {
 		g.bytes.Store(n)
 	}
@@ -175,7 +185,8 @@ func (g *weight) set(n int64) {
 // unweigh takes a connection that is closed out of the accounting.
 func (cs *clientSet) unweigh(g *weight) {
 	cs.limit.rank(g, false)
-	g.set(0)
+	g.set(0, 0)
+	g.replies.charge.Release()
 	g.charge.Release()
 	cs.limit.forget(g)
 }

@@ -14,7 +14,12 @@ func (w *worker) serveFanout(c *conn, args [][]byte) {
 	x.C, x.Args, x.Now, x.Locker = &c.Client, args, w.unixMillis(), w.locker
 	if text := node.Refusal(x); text != "" {
 		w.reject(c, nil, text)
-	} else if w.l != nil {
+		return
+	}
+	if !c.weight.replies.ofNode { // the connection's owner gets here before a pooled worker does
+		c.weight.replies.ofNode = true
+	}
+	if w.l != nil {
 		w.offload(c, args)
 	} else {
 		w.callOutside(c, func() { node.Serve(x) })

@@ -138,6 +138,12 @@ func (n *Node) AllSupport(want cluster.Capabilities) bool {
 	return v == nil || !v.MayLack(want)
 }
 
+// Supports reports whether another member is working and has some capabilities.
+func (n *Node) Supports(nodeID string, want cluster.Capabilities) bool {
+	v := n.view()
+	return v != nil && slices.Contains(v.WorkingPeers(want), nodeID)
+}
+
 // view is nil without a cluster.
 func (n *Node) view() *cluster.View { return n.topology.view.Load() }
 

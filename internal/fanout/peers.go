@@ -73,6 +73,9 @@ func (n *Node) send(ctx context.Context, m *message) ([]byte, error) {
 	if err == nil && !reply.IsError() {
 		return readAnswer(reply)
 	}
+	if refused, ok := errors.AsType[refusal](err); ok {
+		return nil, refused.error
+	}
 	if !errors.Is(ctx.Err(), context.Canceled) {
 		n.peerErrors.Add(1)
 	}
@@ -131,7 +134,8 @@ func (n *Node) deliver(ctx context.Context, e endpoint, m *message) (reply resp.
 		}
 	}
 	if c != nil {
-		if reply, err = n.peers.use(ctx, e, c, request); err == nil || m.op == opCall || ctx.Err() != nil {
+		reply, err = n.peers.use(ctx, e, c, request, m.admit)
+		if _, refused := errors.AsType[refusal](err); refused || err == nil || m.op == opCall || ctx.Err() != nil {
 			return reply, err
 		}
 	}
@@ -146,7 +150,7 @@ func (n *Node) deliver(ctx context.Context, e endpoint, m *message) (reply resp.
 			return reply, err
 		}
 	}
-	return n.peers.use(ctx, e, c, request)
+	return n.peers.use(ctx, e, c, request, m.admit)
 }
 
 // connection carries one request at a time, so a slow or large one delays no other.
@@ -190,8 +194,8 @@ func (t *connections) removeLocked(e endpoint, c *connection) (found bool) {
 }
 
 // use sends a request, and then keeps or closes the connection.
-func (t *connections) use(ctx context.Context, e endpoint, c *connection, request []byte) (resp.Value, error) {
-	reply, err := c.Exchange(ctx, request)
+func (t *connections) use(ctx context.Context, e endpoint, c *connection, request []byte, admit func(int) error) (resp.Value, error) {
+	reply, err := c.ExchangeWith(ctx, request, func() (resp.Value, error) { return c.readReply(admit) })
 	if err == nil && !reply.IsError() && !t.keep(e, c) {
 		c.Close()
 	}

@@ -20,6 +20,7 @@ type Round struct {
 	caller   *command.Ctx
 	options  Options
 	repeated bool
+	admit    func(bytes int) error
 
 	shards   []shard
 	token    string   // identifies the survey; "" in a direct round
@@ -32,6 +33,13 @@ func (r *Round) Shards() int { return len(r.shards) }
 
 // NodeID returns the node that answers for a shard, or "" without a cluster.
 func (r *Round) NodeID(shard int) string { return r.shards[shard].reader }
+
+// Has reports whether a shard answers for a slot.
+func (r *Round) Has(shard int, slot slots.Slot) bool { return r.shards[shard].slots.Has(slot) }
+
+// AdmitAnswers has All and Each call admit with the size of each answer from another node, before they allocate it.
+// Calls may overlap. An error ends the exchange.
+func (r *Round) AdmitAnswers(admit func(bytes int) error) { r.admit = admit }
 
 // All sends a payload to every shard in parallel, and returns the answers by shard. Each key belongs to one shard,
 // but a slot that migrates key by key belongs to two.
@@ -49,6 +57,7 @@ func (r *Round) Each(service string, payloads [][]byte) (answers [][]byte, err e
 		if payload != nil {
 			messages[i] = r.phase(&r.shards[i])
 			messages[i].service, messages[i].payload = service, payload
+			messages[i].admit = r.admit
 		}
 	}
 	return r.exchange(messages)

@@ -53,7 +53,8 @@ type message struct {
 	service  string
 	payload  []byte
 
-	sender *acl.Account // the login of the connection on which it has arrived; nil on the coordinator
+	sender *acl.Account          // the login of the connection on which it has arrived; nil on the coordinator
+	admit  func(bytes int) error // see Round.AdmitAnswers; nil on the recipient
 }
 
 func (m *message) encode() []byte {

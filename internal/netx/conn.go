@@ -26,9 +26,14 @@ func (c *Conn) ReadReply() (resp.Value, error) { return resp.ReadValue(c.In, c.L
 // Exchange sends one request and reads its reply, unless ctx ends first. It closes the connection after an error or an
 // error reply, so that no request can follow a refused login or receive a late reply.
 func (c *Conn) Exchange(ctx context.Context, request []byte) (reply resp.Value, err error) {
+	return c.ExchangeWith(ctx, request, c.ReadReply)
+}
+
+// ExchangeWith is Exchange with another way to read the reply.
+func (c *Conn) ExchangeWith(ctx context.Context, request []byte, read func() (resp.Value, error)) (reply resp.Value, err error) {
 	stop := context.AfterFunc(ctx, func() { _ = c.SetDeadline(time.Unix(1, 0)) }) // fails only if c is closed
 	if _, err = c.Write(request); err == nil {
-		reply, err = c.ReadReply()
+		reply, err = read()
 	}
 	if !stop() {
 		err = cmp.Or(err, ctx.Err())

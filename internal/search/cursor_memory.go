@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"clusternode/internal/tenant"
-	"clusternode/slots"
 )
 
 // cursorsFit implements cursor.Fits. A cursor cannot be evicted, so cursors get only half of each limit.
@@ -20,14 +19,14 @@ func (s *Service) cursorsFit(db int, sizes map[int]int64) bool {
 	if owner != nil {
 		def := owner.Definition()
 		limit := cmp.Or(env.TenantLimit(def), def.MaxMemory) // a node without the tenant's slots has cursors too
-		if !within(limit) || !owner.Admits(bytes) {
+		if !within(limit) {
 			return false
 		}
 	}
-	return within(env.Settings.MaxMemory.Load())
+	return within(env.Settings.MaxMemory.Load()) && env.Tenants.Account(db).Admits(bytes)
 }
 
-// cursorAccounts returns execute.Options.ChargeCursors. A tenant's cursors are working memory, and evict no keys.
+// cursorAccounts returns execute.Options.ChargeCursors. Cursors are working memory, and evict no keys.
 func (s *Service) cursorAccounts() func(db int, bytes int64) {
 	type account struct {
 		bytes  int64
@@ -35,13 +34,11 @@ func (s *Service) cursorAccounts() func(db int, bytes int64) {
 	}
 	accounts := map[int]account{}
 	return func(db int, bytes int64) {
-		if slots.TenantOf(db) == 0 {
-			s.Indexer.Charge(db, bytes)
-			return
-		}
 		a := accounts[db]
 		a.bytes += bytes
-		a.charge.Set(s.options.Env.Tenants.OfDB(db), a.bytes)
+		owner := s.options.Env.Tenants.Account(db)
+		owner.NoteCursors(bytes)
+		a.charge.Set(owner, a.bytes)
 		accounts[db] = a
 		if a.bytes == 0 {
 			delete(accounts, db)

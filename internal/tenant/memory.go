@@ -6,10 +6,17 @@ import (
 	"sync/atomic"
 
 	"clusternode/internal/errtext"
+	"clusternode/slots"
 )
 
 // ErrMemory is the reply to a command, transaction or script for which the node has no room.
 const ErrMemory = errtext.Wording("OOM The node is short of memory, and this tenant would exceed its share. Use smaller requests, or try again later")
+
+// These replace ErrMemory for a query in a database without a tenant. With ErrQueriesBusy, it would fit if it ran alone.
+const (
+	ErrQueryMemory = errtext.Wording("OOM The query needs more memory than the node has free (maxmemory). Ask for fewer documents or fields, or use a cursor")
+	ErrQueriesBusy = errtext.Wording("OOM Other queries and their unread replies use the free memory of the node (maxmemory). Try again later")
+)
 
 const (
 	// SmallWork is the size, in bytes, below which a command or transaction runs without a reservation.
@@ -58,6 +65,7 @@ type Node interface {
 type Ledger struct {
 	node     Node // nil: there are no limits
 	registry *Registry
+	ordinary *Tenant // see Registry.Account
 	total    atomic.Int64
 	growth   atomic.Int64 // the sum of all increases of total
 	writers  writers
@@ -67,14 +75,27 @@ type Ledger struct {
 func (r *Registry) Attach(node Node) {
 	r.Ledger.node = node
 	r.Ledger.registry = r
+	r.Ledger.ordinary = &Tenant{ledger: &r.Ledger}
 }
+
+// Account returns whom the search queries and cursors of a database are charged to. The databases without a tenant
+// share an account, which has only working memory and no Definition. The result is nil before Attach.
+func (r *Registry) Account(db int) *Tenant {
+	if slots.TenantOf(db) == 0 {
+		return r.Ledger.ordinary
+	}
+	return r.OfDB(db)
+}
+
+// Overdrawn reports whether the tenant has more than twice the working memory that the node has for all.
+func (t *Tenant) Overdrawn() bool { return t.WorkingMemory()/2 > t.ledger.memory().Pool() }
 
 // Total returns the working memory of all tenants.
 func (l *Ledger) Total() int64 { return l.total.Load() }
 
 // Review must be called periodically, because the node's keys can take the room of the tenants.
 func (l *Ledger) Review() {
-	if l.node != nil && len(l.registry.All()) > 0 {
+	if l.node != nil && (len(l.registry.All()) > 0 || l.Total() > 0) {
 		l.node.Review()
 	}
 }
@@ -152,6 +173,9 @@ func (t *Tenant) Room(wanted int64) int64 {
 		if used := other.WorkingMemory(); used > 0 && other != t {
 			demands = append(demands, used)
 		}
+	}
+	if used := l.ordinary.WorkingMemory(); used > 0 && t != l.ordinary {
+		demands = append(demands, used)
 	}
 	return min(wanted, Share(pool, demands)-t.WorkingMemory())
 }

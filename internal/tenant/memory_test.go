@@ -125,3 +125,20 @@ func TestOnlyLargeTenantsAwaitACollection(t *testing.T) {
 	require.False(t, b.AwaitsCollection())
 	require.False(t, (*Tenant)(nil).AwaitsCollection())
 }
+
+func TestQueriesWithoutATenantShareThePool(t *testing.T) {
+	node, a, _ := twoTenants()
+	node.Stored = 300 * mib
+	account := a.ledger.registry.Account(0)
+	first, second := account.NewQuery(), account.NewQuery()
+	require.NoError(t, first.Use(8*mib))
+	require.ErrorIs(t, second.Use(8*mib), ErrQueriesBusy)
+	require.ErrorIs(t, second.Use(11*mib), ErrQueryMemory)
+	require.EqualValues(t, 16*mib, a.Room(1<<40), "a tenant keeps its share")
+	first.Reset()
+	require.NoError(t, second.Use(8*mib))
+	account.NoteCursors(16 * mib)
+	require.ErrorIs(t, first.Use(8*mib), ErrQueryMemory)
+	second.Release()
+	require.Zero(t, a.ledger.Total())
+}

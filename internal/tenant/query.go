@@ -42,10 +42,39 @@ func (q *QueryMemory) grow(bytes int64) error {
 		return nil
 	}
 	if !q.charge.Reserve(q.tenant, queryFactor*bytes) {
-		return ErrMemory
+		return q.tenant.shortageFor(queryFactor * bytes)
 	}
 	q.granted.Store(bytes)
 	return nil
+}
+
+// shortageFor returns the error for a query that was refused some bytes.
+func (t *Tenant) shortageFor(bytes int64) error {
+	switch {
+	case t != t.ledger.ordinary:
+		return ErrMemory
+	case bytes <= min(t.ledger.memory().Pool()-t.cursors.Load(), t.Room(bytes)+t.WorkingMemory()):
+		return ErrQueriesBusy
+	}
+	return ErrQueryMemory
+}
+
+// NoteCursors records a change in the part of the tenant's working memory that its cursors have. t may be nil.
+func (t *Tenant) NoteCursors(bytes int64) {
+	if t != nil {
+		t.cursors.Add(bytes)
+	}
+}
+
+// Reset refunds the memory of a query that has dropped its results, and goes on.
+func (q *QueryMemory) Reset() {
+	if q == nil {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.charge.Release()
+	q.granted.Store(SmallWork / queryFactor)
 }
 
 // Release refunds the memory. Later calls of Use charge nothing.

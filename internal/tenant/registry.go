@@ -26,6 +26,7 @@ type Tenant struct {
 	ledger   *Ledger
 	working  atomic.Int64 // see memory.go
 	tables   atomic.Int64 // see SetTables
+	cursors  atomic.Int64 // see NoteCursors
 	unpaid   atomic.Int64 // by its closed connections
 	written  written      // see writers.go
 	writes   Budget

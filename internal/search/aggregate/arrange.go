@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"clusternode/internal/encoding/varint"
 	"clusternode/internal/search/expr"
 )
 
@@ -40,9 +41,10 @@ func (a *arrangement) compare(x, y *Row) int {
 // arranger is the sink of an arrangement. It holds at most twice as many rows as it needs.
 type arranger struct {
 	*arrangement
-	width  int
-	budget *budget
-	rows   []Row
+	width      int
+	references bool // whether rows have a Reference
+	budget     *budget
+	rows       []Row
 	// trimmed means that rows[:end] is sorted, so that rows[end-1] bounds the result.
 	trimmed bool
 }
@@ -55,7 +57,7 @@ func (a *arranger) add(_ context.Context, row *Row) error {
 	if a.beyondEnd(row) {
 		return nil
 	}
-	return a.keep(Row{Key: row.Key, Values: slices.Clone(row.Values), rank: row.rank})
+	return a.keep(Row{Key: row.Key, Values: slices.Clone(row.Values), Reference: row.Reference, rank: row.rank})
 }
 
 func (a *arranger) keep(row Row) error {
@@ -82,6 +84,9 @@ func (a *arranger) encode(dst []byte) []byte {
 	a.trim()
 	for _, row := range a.rows {
 		dst = AppendRow(dst, row)
+		if a.references {
+			dst = varint.AppendBytes(dst, row.Reference)
+		}
 	}
 	return dst
 }
@@ -89,6 +94,9 @@ func (a *arranger) encode(dst []byte) []byte {
 func (a *arranger) merge(ctx context.Context, d *decoder) error {
 	for len(d.Rest) > 0 {
 		row := d.row()
+		if a.references {
+			row.Reference = d.Text()
+		}
 		if len(row.Values) != a.width {
 			return errCorrupt
 		}

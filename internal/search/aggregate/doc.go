@@ -11,4 +11,5 @@
 //
 // steps.go parses the arguments, plan.go resolves properties to columns, and run.go executes a plan.
 // arrange.go and group.go are the sinks, and encoding.go has the format between nodes.
+// ordering.go divides a pipeline into two passes, for cursors.
 package aggregate

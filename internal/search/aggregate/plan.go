@@ -52,6 +52,10 @@ type Plan struct {
 	maxRows      int
 	maxBytes     int64
 	memory       *tenant.QueryMemory
+
+	// Only a plan of Ordering with windows has these.
+	window      *Window
+	windowsRows int
 }
 
 // Inputs describes the values of the rows that the caller passes in.
@@ -64,6 +68,7 @@ type stage struct {
 	filters     bool
 	grouping    *grouping
 	arrangement *arrangement
+	kept        []int // in a plan of Ordering, the columns of the sink's rows; otherwise nil
 }
 
 // operation is an APPLY, or a FILTER if its column is noColumn.

@@ -17,6 +17,8 @@ import (
 type Row struct {
 	Key    string // empty for a group
 	Values []expr.Value
+	// Reference passes unchanged through a plan of Ordering.
+	Reference string
 	// rank is the row's position after the previous stage. It is 0 in the rows of a shard.
 	rank int
 }
@@ -27,7 +29,7 @@ func compareArrival(a, b *Row) int {
 }
 
 func (r *Row) size() int64 {
-	size := int64(unsafe.Sizeof(*r)) + int64(len(r.Key))
+	size := int64(unsafe.Sizeof(*r)) + int64(len(r.Key)+len(r.Reference))
 	for i := range r.Values {
 		size += r.Values[i].Size()
 	}
@@ -57,11 +59,20 @@ type sink interface {
 type budget struct {
 	used, limit int64
 	memory      *tenant.QueryMemory
+	// compact is set for rows that take far less memory when they are encoded, and are not sent to a client.
+	compact bool
+}
+
+func (p *Plan) newBudget() budget {
+	return budget{limit: p.maxBytes, memory: p.memory, compact: p.stages[0].kept != nil}
 }
 
 func (b *budget) check(extra int64) error {
 	if b.limit > 0 && b.used+extra > b.limit {
 		return fmt.Errorf("the aggregation needs more than %d bytes of memory; load fewer fields, add LIMIT, or raise search-max-query-memory", b.limit)
+	}
+	if b.compact {
+		return b.memory.Use((b.used + extra) / 2)
 	}
 	return b.memory.Use(b.used + extra)
 }
@@ -73,19 +84,21 @@ func (b *budget) charge(n int64) error {
 
 // Partial is a running stage. Only one goroutine may use it.
 type Partial struct {
-	plan   *Plan
-	stage  *stage
-	sink   sink
-	budget budget
-	passed int // the rows that have passed the filters
-	row    Row
+	plan          *Plan
+	stage         *stage
+	sink          sink
+	budget        budget
+	passed        int // the rows that have passed the filters
+	row, narrowed Row
 }
 
 func (p *Plan) start(s *stage) *Partial {
-	r := &Partial{plan: p, stage: s, budget: budget{limit: p.maxBytes, memory: p.memory}}
+	r := &Partial{plan: p, stage: s, budget: p.newBudget()}
 	r.row.Values = make([]expr.Value, len(s.columns.names))
 	if s.grouping != nil {
 		r.sink = newGrouper(s.grouping, &r.budget)
+	} else if s.kept != nil {
+		r.sink = &arranger{arrangement: s.arrangement, width: len(s.kept), references: true, budget: &r.budget}
 	} else {
 		r.sink = &arranger{arrangement: s.arrangement, width: len(r.row.Values), budget: &r.budget}
 	}
@@ -98,8 +111,12 @@ func (p *Plan) Shard() *Partial { return p.start(&p.stages[0]) }
 // Skip reports whether the document with this key is beyond LIMIT whatever its values are. It is
 // then counted, and the caller must not add it.
 func (r *Partial) Skip(key string) bool {
+	if r.plan.window.precedes(key) {
+		return true
+	}
 	a, ok := r.sink.(*arranger)
-	skip := ok && len(a.by) == 0 && !r.stage.filters && a.beyondEnd(&Row{Key: key})
+	needsTotal := r.plan.window == nil || !r.plan.window.Continues
+	skip := ok && len(a.by) == 0 && !(r.stage.filters && needsTotal) && a.beyondEnd(&Row{Key: key})
 	if skip {
 		r.passed++
 	}
@@ -115,7 +132,7 @@ func (r *Partial) Add(ctx context.Context, row Row) error {
 	for i, column := range r.plan.inputColumns {
 		r.row.Values[column] = row.Values[i]
 	}
-	r.row.Key, r.row.rank = row.Key, row.rank
+	r.row.Key, r.row.Reference, r.row.rank = row.Key, row.Reference, row.rank
 	return r.process(ctx)
 }
 
@@ -139,7 +156,7 @@ func (r *Partial) process(ctx context.Context) error {
 		}
 	}
 	r.passed++
-	return r.sink.add(ctx, &r.row)
+	return r.sink.add(ctx, r.narrow())
 }
 
 // Encode returns the shard's part for Plan.Merge.
@@ -178,8 +195,8 @@ func (p *Plan) finish(ctx context.Context, r *Partial) (*Result, error) {
 	for i := 1; i < len(p.stages); i++ {
 		r = p.start(&p.stages[i])
 		for rank, row := range result.Rows {
-			clear(r.row.Values[copy(r.row.Values, row.Values):])
-			r.row.Key, r.row.rank = row.Key, rank
+			p.stages[i-1].widen(r.row.Values, row.Values)
+			r.row.Key, r.row.Reference, r.row.rank = row.Key, row.Reference, rank
 			if err := cmp.Or(ctx.Err(), r.process(ctx)); err != nil {
 				return nil, err
 			}
@@ -187,13 +204,29 @@ func (p *Plan) finish(ctx context.Context, r *Partial) (*Result, error) {
 		}
 		r.finishInto(result)
 	}
-	if p.maxRows > 0 && len(result.Rows) > p.maxRows {
+	if p.maxRows > 0 && p.resultRows(result) > p.maxRows {
 		return nil, fmt.Errorf("the result has more than %d rows; add LIMIT, or raise search-max-aggregate-results", p.maxRows)
 	}
 	for i := range result.Rows {
 		result.Bytes += result.Rows[i].size()
 	}
-	return result, nil
+	room := p.newBudget()
+	return result, room.check(result.Bytes + p.nameBytes(result.Rows))
+}
+
+// nameBytes returns the size of the names that a reply repeats in each row.
+func (p *Plan) nameBytes(rows []Row) (bytes int64) {
+	if p.stages[0].kept != nil {
+		return 0
+	}
+	for i := range rows {
+		for column, v := range rows[i].Values {
+			if v.Kind != expr.Missing {
+				bytes += int64(len(p.output.names[column]))
+			}
+		}
+	}
+	return bytes
 }
 
 func (r *Partial) finishInto(result *Result) {

@@ -39,6 +39,8 @@ type Options struct {
 	Total   int // reported with every batch
 	Count   int // the rows in a batch
 	MaxIdle time.Duration
+	// Deferred, if set, describes a query. The cursor's rows are then references, which the reader loads.
+	Deferred []byte
 
 	MaxCursors int   // of the index
 	MaxBytes   int64 // of all cursors of the database
@@ -48,12 +50,17 @@ type Options struct {
 type Batch struct {
 	Total int
 	Rows  [][]byte
-	More  bool
+	More  bool // the table has further rows
+
+	// Only a deferred cursor has these. Its rows stay in the table until Advance.
+	Deferred     []byte
+	Reads, Count int
 }
 
 type cursor struct {
 	Options
 	rows  [][]byte
+	reads int // the calls of Advance
 	bytes int64
 	used  time.Time
 	timer *time.Timer
@@ -86,7 +93,7 @@ func size(rows [][]byte) (bytes int64) {
 
 // Open makes a cursor that owns rows, and returns its ID, which is not 0.
 func (t *Table) Open(o Options, rows [][]byte) (uint64, error) {
-	c := &cursor{Options: o, rows: rows, bytes: cursorOverhead + size(rows), used: time.Now()}
+	c := &cursor{Options: o, rows: rows, bytes: cursorOverhead + size(rows) + int64(len(o.Deferred)), used: time.Now()}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	sizes := t.sizes()
@@ -162,6 +169,11 @@ func (t *Table) Read(owner Owner, id uint64, count int) (b Batch, found bool) {
 	}
 	if count > 0 {
 		c.Count = count
+	}
+	if c.Deferred != nil {
+		c.used = time.Now()
+		rows := slices.Clone(c.rows[:min(c.Count, len(c.rows))])
+		return Batch{Total: c.Total, Rows: rows, More: len(rows) < len(c.rows), Deferred: c.Deferred, Reads: c.reads, Count: c.Count}, true
 	}
 	if c.Count >= len(c.rows) {
 		b = Batch{Total: c.Total, Rows: c.rows}

@@ -17,6 +17,7 @@ import (
 	"clusternode/internal/search/request"
 	"clusternode/internal/search/settings"
 	"clusternode/internal/search/shard"
+	"clusternode/internal/tenant"
 )
 
 // partialGrace is the time after a timeout in which a partial result may be merged and loaded.
@@ -31,6 +32,10 @@ type call struct {
 	command  plan.Command
 	profile  *reply.Profile // nil unless the command is FT.PROFILE
 
+	// complete rules out a partial result after a timeout.
+	complete bool
+
+	name  string // of the index, or an alias
 	index *catalog.Index
 	plan  *plan.Plan
 	result
@@ -46,12 +51,18 @@ type result struct {
 
 func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*call, error) {
 	s := e.options.Settings.Load()
-	c := &call{executor: e, x: x, settings: s, start: time.Now(), command: plan.Command{
+	return e.callFor(x, string(x.Args[1]), plan.Command{
 		Kind: kind, Args: args, RESP2: x.W.Proto != 3, Dialect: s.Dialect, Scorer: s.Scorer,
 		MinPrefix: s.MinPrefix, MaxExpansions: e.maxExpansions(s),
-		MaxResults: s.MaxSearchResults, MaxRows: s.MaxAggregateResults, MaxBytes: s.MaxQueryMemory,
-		Memory: x.Env.Tenants.OfDB(x.C.DB).NewQuery(),
-	}}
+		MaxResults: s.MaxSearchResults, MaxRows: s.MaxAggregateResults,
+	}, x.Env.Tenants.Account(x.C.DB).NewQuery())
+}
+
+// callFor gives a command this node's limit on memory, and plans it.
+func (e *Executor) callFor(x *command.Ctx, name string, query plan.Command, memory *tenant.QueryMemory) (*call, error) {
+	s := e.options.Settings.Load()
+	query.MaxBytes, query.Memory = s.MaxQueryMemory, memory
+	c := &call{executor: e, x: x, settings: s, start: time.Now(), name: name, command: query}
 	return c, c.prepare()
 }
 
@@ -72,7 +83,7 @@ func (e *Executor) upgraded() bool { return e.options.Fanout.AllSupport(cluster.
 
 // prepare makes the plan for the current definition of the index.
 func (c *call) prepare() error {
-	ix, err := c.executor.lookup(c.x, string(c.x.Args[1]))
+	ix, err := c.executor.lookup(c.x, c.name)
 	if err != nil || ix == c.index {
 		return err
 	}
@@ -99,17 +110,51 @@ func timeoutOf(x *command.Ctx, usual time.Duration, own *time.Duration) time.Dur
 	return *own
 }
 
-// run sets the result.
-func (c *call) run() error {
-	timeout := timeoutOf(c.x, c.settings.Timeout, c.plan.Timeout)
-	options := shard.Options{Profile: c.profile != nil}
-	mayBePartial := timeout > 0 && c.settings.PartialOnTimeout && c.plan.Kind != request.KindTagValues
-	if mayBePartial {
-		options.PartialAt = c.start.Add(timeout)
+func (c *call) timeout() time.Duration { return timeoutOf(c.x, c.settings.Timeout, c.plan.Timeout) }
+
+func (c *call) mayBePartial() bool {
+	return c.timeout() > 0 && c.settings.PartialOnTimeout && c.plan.Kind != request.KindTagValues && !c.complete
+}
+
+// context returns the context for all rounds of the command.
+func (c *call) context() (context.Context, context.CancelFunc) {
+	timeout := c.timeout()
+	if c.mayBePartial() {
 		timeout += partialGrace
 	}
-	ctx, cancel := c.executor.QueryContext(c.x, timeout)
+	return c.executor.QueryContext(c.x, timeout)
+}
+
+// An evaluation is the work of one round.
+type evaluation func(context.Context, shard.Evaluator) error
+
+// run sets the result.
+func (c *call) run() error {
+	ctx, cancel := c.context()
 	defer cancel()
+	err := c.runRounds(ctx, c.evaluate)
+	if lacksMemory(err) && c.plan.Cursor == nil && c.plan.CanDefer() && c.plan.Pipeline.Discards() && c.executor.upgraded() {
+		return c.aggregateInTwoPasses(ctx)
+	}
+	return err
+}
+
+// runReplanned is runRounds after c.command has changed.
+func (c *call) runReplanned(ctx context.Context, f evaluation) error {
+	p, err := plan.New(c.command, c.index.Definition)
+	if err != nil {
+		return err
+	}
+	c.plan = p
+	return c.runRounds(ctx, f)
+}
+
+func (c *call) attempt(ctx context.Context, f evaluation) error {
+	options := shard.Options{Profile: c.profile != nil}
+	mayBePartial := c.mayBePartial()
+	if mayBePartial {
+		options.PartialAt = c.start.Add(c.timeout())
+	}
 	if err := ctx.Err(); errors.Is(err, context.Canceled) {
 		return err
 	}
@@ -120,7 +165,7 @@ func (c *call) run() error {
 				return err
 			}
 		}
-		return c.runRound(ctx, round, options)
+		return c.runRound(ctx, round, options, f)
 	})
 	if c.profile != nil {
 		c.profile.Rounds = rounds
@@ -136,10 +181,10 @@ func (c *call) run() error {
 	return err
 }
 
-func (c *call) runRound(ctx context.Context, round *fanout.Round, options shard.Options) error {
+func (c *call) runRound(ctx context.Context, round *fanout.Round, options shard.Options, f evaluation) error {
 	evaluate := func(shards shard.Evaluator) error {
 		c.result = result{}
-		err := c.evaluate(fanout.Paced(ctx, c.x), shards)
+		err := f(fanout.Paced(ctx, c.x), shards)
 		if c.profile != nil {
 			c.profile.Shards = nil
 			for i, steps := range shards.Profile() {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/fanout"
 	"clusternode/internal/search/aggregate"
@@ -16,6 +17,7 @@ import (
 	"clusternode/internal/search/reply"
 	"clusternode/internal/search/request"
 	"clusternode/internal/search/shard"
+	"clusternode/internal/tenant"
 	"clusternode/slots"
 )
 
@@ -76,43 +78,52 @@ func (c *call) openCursor(rows reply.Rows, from int) (uint64, error) {
 	encoded := make([][]byte, 0, rows.Count-from)
 	var pairs []expr.Value
 	var buffer []byte
-	room := c.settings.MaxQueryMemory
+	var size int64
 	for i := from; i < rows.Count; i++ {
 		pairs = pairs[:0]
 		for _, property := range rows.Row(i) {
 			pairs = append(pairs, expr.Str(property.Name), property.Value)
 		}
 		buffer = aggregate.AppendRow(buffer[:0], aggregate.Row{Values: pairs})
-		if room -= int64(len(buffer)); room < 0 {
+		if size += int64(len(buffer)); size > c.settings.MaxQueryMemory {
 			return 0, cursor.ErrTooLarge
+		}
+		if err := c.command.Memory.Use(size); err != nil {
+			return 0, err
 		}
 		encoded = append(encoded, bytes.Clone(buffer))
 	}
+	return c.executor.cursors.Open(c.cursorOptions(rows.Total), encoded)
+}
+
+func (c *call) cursorOptions(total int) cursor.Options {
 	idleLimit := c.settings.CursorMaxIdle
-	return c.executor.cursors.Open(cursor.Options{
+	return cursor.Options{
 		Owner:      ownerOf(c.x, c.index.Name),
 		Tag:        c.executor.options.Fanout.Tag(),
-		Total:      rows.Total,
+		Total:      total,
 		Count:      c.batchSize(),
 		MaxIdle:    min(cmp.Or(c.plan.Cursor.MaxIdle, idleLimit), idleLimit),
 		MaxCursors: c.settings.MaxCursors,
 		MaxBytes:   c.settings.MaxQueryMemory,
-	}, encoded)
+	}
 }
 
+// decodeBatch decodes one row at a time, so that the reply is the only copy of all.
 func decodeBatch(batch cursor.Batch) (reply.Rows, error) {
-	rows := make([][]aggregate.Property, len(batch.Rows))
-	for i, encoded := range batch.Rows {
-		row, _, err := aggregate.ReadRow(encoded)
-		if err != nil {
+	for _, encoded := range batch.Rows {
+		if _, _, err := aggregate.ReadRow(encoded); err != nil {
 			return reply.Rows{}, err
 		}
-		rows[i] = make([]aggregate.Property, len(row.Values)/2)
-		for j := range rows[i] {
-			rows[i][j] = aggregate.Property{Name: row.Values[2*j].Str, Value: row.Values[2*j+1]}
-		}
 	}
-	return reply.Rows{Total: batch.Total, Count: len(rows), Row: func(i int) []aggregate.Property { return rows[i] }}, nil
+	return reply.Rows{Total: batch.Total, Count: len(batch.Rows), Row: func(i int) []aggregate.Property {
+		row, _, _ := aggregate.ReadRow(batch.Rows[i])
+		properties := make([]aggregate.Property, len(row.Values)/2)
+		for j := range properties {
+			properties[j] = aggregate.Property{Name: row.Values[2*j].Str, Value: row.Values[2*j+1]}
+		}
+		return properties
+	}}, nil
 }
 
 func (e *Executor) cursorCommand(x *command.Ctx) error {
@@ -120,41 +131,77 @@ func (e *Executor) cursorCommand(x *command.Ctx) error {
 	if err != nil {
 		return err
 	}
-	q := shard.CursorQuestion(r)
-	a, err := e.useCursor(x, &q)
-	if err == nil && !a.Found {
-		a, err = e.forwardCursor(x, &q)
-	}
-	switch {
-	case err != nil:
-		return err
-	case !a.Found && q.Delete:
-		return fanout.ReplyError("ERR Cursor does not exist")
-	case !a.Found:
-		return fanout.ReplyError(fmt.Sprintf("ERR Cursor not found, id: %d", q.ID))
-	case q.Delete:
-		x.W.OK()
-		return nil
-	}
-	rows, err := decodeBatch(a.Batch)
+	ix, err := e.lookup(x, r.Index)
 	if err != nil {
 		return err
 	}
-	var next uint64
-	if a.More {
-		next = q.ID
+	r.Index = ix.Name // an alias must not change during the read
+	if r.Delete {
+		_, err := e.askCursor(x, &shard.CursorQuestion{Cursor: r})
+		if err == nil {
+			x.W.OK()
+		}
+		return err
 	}
-	reply.Cursor(x.W, rows, nil, next)
+	memory := x.Env.Tenants.Account(x.C.DB).NewQuery()
+	defer memory.Release()
+	rows, more, err := e.readCursor(x, r, memory)
+	if err != nil {
+		return err
+	}
+	if !more {
+		r.ID = 0
+	}
+	reply.Cursor(x.W, rows, nil, r.ID)
 	return nil
 }
 
-// useCursor reads or deletes a cursor of this node.
+// readCursor consumes the rows of a deferred cursor only after it has loaded them, so that a failed read
+// can be repeated.
+func (e *Executor) readCursor(x *command.Ctx, r request.Cursor, memory *tenant.QueryMemory) (rows reply.Rows, more bool, err error) {
+	for {
+		q := shard.CursorQuestion{Cursor: r, Loads: true}
+		a, err := e.askCursor(x, &q)
+		if err != nil {
+			return rows, false, err
+		}
+		if len(a.Deferred) == 0 {
+			rows, err = decodeBatch(a.Batch)
+			return rows, a.More, err
+		}
+		if rows, q.Progress, err = e.readDeferred(x, r.Index, a.Batch, memory); err != nil {
+			return rows, false, err
+		}
+		if a, err = e.askCursor(x, &q); err != nil || !a.Overtaken {
+			return rows, len(q.Progress.Deferred) > 0, err
+		}
+	}
+}
+
+// askCursor finds the cursor on this node or another.
+func (e *Executor) askCursor(x *command.Ctx, q *shard.CursorQuestion) (shard.CursorAnswer, error) {
+	a, err := e.useCursor(x, q)
+	if err == nil && !a.Found {
+		a, err = e.forwardCursor(x, *q)
+	}
+	switch {
+	case err != nil || a.Found:
+		return a, err
+	case q.Delete:
+		return a, fanout.ReplyError("ERR Cursor does not exist")
+	}
+	return a, fanout.ReplyError(fmt.Sprintf("ERR Cursor not found, id: %d", q.ID))
+}
+
+// useCursor reads, advances or deletes a cursor of this node.
 func (e *Executor) useCursor(x *command.Ctx, q *shard.CursorQuestion) (a shard.CursorAnswer, err error) {
 	ix, err := e.lookup(x, q.Index)
 	switch {
 	case err != nil:
 	case q.Delete:
 		a.Found = e.cursors.Delete(ownerOf(x, ix.Name), q.ID)
+	case q.Progress != nil:
+		a.Found, a.Overtaken = e.cursors.Advance(ownerOf(x, ix.Name), q.ID, *q.Progress)
 	default:
 		a.Batch, a.Found = e.cursors.Read(ownerOf(x, ix.Name), q.ID, q.Count)
 	}
@@ -162,13 +209,15 @@ func (e *Executor) useCursor(x *command.Ctx, q *shard.CursorQuestion) (a shard.C
 }
 
 // forwardCursor asks the nodes whose tag is in the cursor's ID.
-func (e *Executor) forwardCursor(x *command.Ctx, q *shard.CursorQuestion) (shard.CursorAnswer, error) {
+func (e *Executor) forwardCursor(x *command.Ctx, q shard.CursorQuestion) (shard.CursorAnswer, error) {
 	ctx, cancel := e.QueryContext(x, e.options.Settings.Load().Timeout)
 	defer cancel()
+	loads := q.Loads
 	var failure error
 	for _, node := range e.options.Fanout.Tagged(cursor.Tag(q.ID)) {
+		q.Loads = q.Progress != nil || loads && e.options.Fanout.Supports(node, cluster.CapExtendedSearch)
 		var a shard.CursorAnswer
-		encoded, err := e.options.Fanout.Call(ctx, x, node, shard.CursorService, shard.Encode(q))
+		encoded, err := e.options.Fanout.Call(ctx, x, node, shard.CursorService, shard.Encode(&q))
 		if err == nil {
 			err = shard.Decode(encoded, &a)
 		}
@@ -191,5 +240,8 @@ func (e *Executor) answerCursor(_ context.Context, r *fanout.Request) ([]byte, e
 		return nil, err
 	}
 	a, err := e.useCursor(r.Caller, &q)
+	if a.Deferred != nil && !q.Loads {
+		return nil, errors.New("the node that got the command cannot load the rows of this cursor; finish the upgrade")
+	}
 	return shard.Encode(&a), err
 }

@@ -7,7 +7,9 @@
 //	executor.go    the Executor, and what it answers to other nodes
 //	handlers.go    the commands
 //	coordinate.go  rounds and timeouts
+//	waiting.go     what a query does when others have the memory
 //	evaluate.go    what each command asks of the shards
 //	fuse.go        RRF and LINEAR
 //	cursors.go     WITHCURSOR and FT.CURSOR
+//	deferred.go    cursors whose rows are loaded as they are read
 package execute

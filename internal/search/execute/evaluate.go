@@ -71,20 +71,25 @@ func (c *call) bestScore(ctx context.Context, shards shard.Evaluator) (float64, 
 }
 
 func (c *call) aggregate(ctx context.Context, shards shard.Evaluator) error {
-	best, err := c.bestScore(ctx, shards)
-	if err != nil {
-		return err
-	}
-	parts, partial, err := shards.Aggregate(ctx, best)
-	if err != nil {
-		return err
-	}
-	c.warnIf(partial, "SEARCH")
-	merged, err := c.plan.Pipeline.Merge(ctx, parts)
+	merged, err := c.merged(ctx, shards)
 	if err == nil {
 		c.rows[plan.Main] = c.output(merged)
 	}
 	return err
+}
+
+// merged runs the pipeline on the shards, and combines their parts.
+func (c *call) merged(ctx context.Context, shards shard.Evaluator) (*aggregate.Result, error) {
+	best, err := c.bestScore(ctx, shards)
+	if err != nil {
+		return nil, err
+	}
+	parts, partial, err := shards.Aggregate(ctx, best)
+	if err != nil {
+		return nil, err
+	}
+	c.warnIf(partial, "SEARCH")
+	return c.plan.Pipeline.Merge(ctx, parts)
 }
 
 // aggregateNearest runs the whole pipeline here, because no shard knows which of its documents are
@@ -94,11 +99,7 @@ func (c *call) aggregateNearest(ctx context.Context, shards shard.Evaluator) err
 	if err != nil {
 		return err
 	}
-	rows := make([]aggregate.Row, len(page.Documents))
-	for i, d := range page.Documents {
-		rows[i] = rowOf(c.plan, d)
-	}
-	return c.runPipeline(ctx, plan.Main, rows)
+	return c.runPipeline(ctx, plan.Main, rowsOf(c.plan, page.Documents))
 }
 
 func (c *call) hybrid(ctx context.Context, shards shard.Evaluator) error {

@@ -48,6 +48,8 @@ type Options struct {
 type Executor struct {
 	options Options
 	cursors *cursor.Table
+	// memoryTurn is held by the query that tries again to get memory.
+	memoryTurn chan struct{}
 
 	running      context.Context
 	stop         context.CancelFunc
@@ -59,7 +61,7 @@ type Executor struct {
 
 // New returns an Executor, and registers its services with the fanout node.
 func New(o Options) *Executor {
-	e := &Executor{options: o, cursors: cursor.NewTable(o.ChargeCursors, o.Fits)}
+	e := &Executor{options: o, cursors: cursor.NewTable(o.ChargeCursors, o.Fits), memoryTurn: make(chan struct{}, 1)}
 	e.running, e.stop = context.WithCancel(context.Background())
 	o.Fanout.Register(shard.QueryService, withReplyErrors(e.answerQuery))
 	o.Fanout.Register(spell.Service, withReplyErrors(e.answerSpelling))
@@ -169,7 +171,11 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 		return nil, err
 	}
 	// The client's name is resolved again, because the coordinator may have missed the change of an alias.
-	ix := e.options.Catalog.Indexes().Resolve(r.DB, string(r.Caller.Args[1]))
+	name := string(r.Caller.Args[1])
+	if spec := r.Caller.Spec; spec != nil && spec.FullName() == "ft.cursor|read" { // its index was resolved when the cursor was opened
+		name = q.Index
+	}
+	ix := e.options.Catalog.Indexes().Resolve(r.DB, name)
 	if ix == nil || ix.Name != q.Index || ix.Version != q.Version {
 		return nil, errOtherDefinition
 	}
@@ -185,7 +191,10 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 	}
 	defer reader.Close()
 	q.Command.MaxBytes = e.options.Settings.Load().MaxQueryMemory
-	q.Command.Memory = r.Caller.Env.Tenants.OfDB(r.DB).NewQuery()
+	if q.Command.ResultBytes > 0 {
+		q.Command.MaxBytes = min(q.Command.MaxBytes, q.Command.ResultBytes)
+	}
+	q.Command.Memory = r.Caller.Env.Tenants.Account(r.DB).NewQuery()
 	defer q.Command.Memory.Release()
 	return q.Answer(fanout.Paced(ctx, r.Caller), reader)
 }
@@ -233,8 +242,8 @@ func errorReply(err error) string {
 		return string(complete)
 	}
 	switch {
-	case errors.Is(err, tenant.ErrMemory):
-		return tenant.ErrMemory.Error()
+	case errors.Is(err, tenant.ErrMemory), errors.Is(err, tenant.ErrQueryMemory), errors.Is(err, tenant.ErrQueriesBusy):
+		return err.Error()
 	case err == context.DeadlineExceeded:
 		return "ERR " + timeoutText + ". Narrow the query, or raise TIMEOUT or search-timeout"
 	case errors.Is(err, context.Canceled):

@@ -61,6 +61,9 @@ func (e *Executor) query(kind request.Kind) handler {
 		if err != nil {
 			return err
 		}
+		if c.plan.Cursor != nil && c.plan.CanDefer() && e.upgraded() {
+			return c.aggregateWithCursor()
+		}
 		if err := c.run(); err != nil {
 			return err
 		}

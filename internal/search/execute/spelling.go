@@ -61,7 +61,7 @@ func (e *Executor) spellCheck(x *command.Ctx) error {
 }
 
 func (e *Executor) spellingBudget(x *command.Ctx, db int) spell.Budget {
-	return spell.Budget{MaxBytes: e.options.Settings.Load().MaxQueryMemory, Tenant: x.Env.Tenants.OfDB(db).NewQuery()}
+	return spell.Budget{MaxBytes: e.options.Settings.Load().MaxQueryMemory, Tenant: x.Env.Tenants.Account(db).NewQuery()}
 }
 
 func (e *Executor) answerSpelling(ctx context.Context, r *fanout.Request) ([]byte, error) {

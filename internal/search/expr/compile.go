@@ -17,7 +17,10 @@ const (
 type evaluator func(ctx context.Context, row []Value) (Value, error)
 
 // Expr is a compiled expression.
-type Expr struct{ eval evaluator }
+type Expr struct {
+	eval    evaluator
+	columns []int
+}
 
 // Eval computes the expression for a row, which has the columns that Compile resolved.
 func (e *Expr) Eval(ctx context.Context, row []Value) (Value, error) { return e.eval(ctx, row) }
@@ -34,6 +37,13 @@ func CompileCondition(text string, resolve func(name string) (column int, err er
 }
 
 func compile(c *compiler) (*Expr, error) {
+	var columns []int
+	resolve := c.resolve
+	c.resolve = func(name string) (int, error) {
+		column, err := resolve(name)
+		columns = append(columns, column)
+		return column, err
+	}
 	eval := c.expression(0)
 	if c.skipSpaces(); c.pos < len(c.src) {
 		c.fail("expected an operator")
@@ -41,8 +51,11 @@ func compile(c *compiler) (*Expr, error) {
 	if c.err != nil {
 		return nil, c.err
 	}
-	return &Expr{eval}, nil
+	return &Expr{eval, columns}, nil
 }
+
+// Columns returns the columns that the expression reads.
+func (e *Expr) Columns() []int { return e.columns }
 
 // compiler stays at the end of the text after its first error, so that every loop ends.
 type compiler struct {

@@ -3,6 +3,7 @@ package index
 import (
 	"math"
 	"slices"
+	"unsafe"
 
 	"clusternode/internal/search/index/match"
 	"clusternode/internal/search/index/segment"
@@ -21,6 +22,20 @@ type best struct {
 	sort   Sort
 	limit  int
 	heap   []candidate // the last of them is at the root
+
+	hold func(bytes int) error // Request.HoldHits
+	err  error                 // of hold
+}
+
+// hitBytes is the memory of a candidate and of its Hit, without their strings.
+const hitBytes = int(unsafe.Sizeof(candidate{}) + unsafe.Sizeof(Hit{}))
+
+// admits reports whether there is room for more bytes.
+func (b *best) admits(bytes int) bool {
+	if b.hold != nil && b.err == nil {
+		b.err = b.hold(bytes)
+	}
+	return b.err == nil
 }
 
 func newBest(corpus *match.Corpus, sort Sort, limit int) best {
@@ -36,6 +51,9 @@ func (b *best) before(x, y *candidate) bool {
 
 func (b *best) offer(c *candidate) {
 	if len(b.heap) < b.limit {
+		if !b.admits(hitBytes + len(b.corpus.Parts[c.Part].Key(c.Doc)) + len(c.sortKey.Text)) {
+			return
+		}
 		at := len(b.heap)
 		b.heap = append(b.heap, *c)
 		for ; at > 0 && b.before(&b.heap[(at-1)/2], c); at = (at - 1) / 2 {
@@ -86,6 +104,9 @@ type scored struct {
 }
 
 func (r *ranking) MinScore() float64 {
+	if r.best.err != nil {
+		return math.MaxFloat64
+	}
 	if len(r.scores) < r.best.limit {
 		return math.Inf(-1)
 	}

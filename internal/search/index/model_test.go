@@ -163,7 +163,7 @@ func (m naive) check(t *testing.T, g generator, view *View, queries int) {
 		gotDue[string(key)] = true
 	}
 	require.Equal(t, due, gotDue)
-	gotTags, err := view.TagValues(t.Context(), tagField)
+	gotTags, err := view.TagValues(t.Context(), tagField, func(int) error { return nil })
 	require.NoError(t, err)
 	require.Equal(t, slices.Sorted(maps.Keys(tags)), gotTags)
 	require.EqualValues(t, len(m.docs), view.Info().Documents)

@@ -54,6 +54,14 @@ type Request struct {
 	Limit int
 	// LoadText provides each match's value if Sort names a field without HasColumn.
 	LoadText func(key string, slot slots.Slot) (value string, ok bool, err error)
+
+	// Skips, if set, lets Each leave out a match before it is scored. The key must not be kept.
+	Skips func(key string) bool
+
+	// HoldHits, if set, is called before Search allocates more bytes for its result. An error ends it.
+	HoldHits func(bytes int) error
+	// HoldPlan, if set, is called with the memory of the compiled query as that grows. An error ends it.
+	HoldPlan func(bytes int64) error
 }
 
 // NeedsStatistics reports whether the outcome on one shard depends on the others: through scores, or
@@ -95,6 +103,7 @@ func (r *Request) options(def *schema.Definition) match.Options {
 		Scored:        r.scoresTerms(),
 		Statistics:    r.Statistics,
 		ScoresTags:    r.scoresTags(),
+		Hold:          r.HoldPlan,
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"unsafe"
 
 	"clusternode/internal/search/index/match"
 	"clusternode/internal/search/index/segment"
@@ -35,12 +36,16 @@ func (v *View) Search(ctx context.Context, r *Request) (Result, error) {
 		return Result{}, err
 	}
 	defer s.plan.Close()
+	s.best.hold = r.HoldHits
 	err := s.run(ctx, func(c candidate) (err error) {
 		if c.sortKey, err = s.sortKey(c.Neighbor); err == nil {
 			s.best.offer(&c)
 		}
-		return err
+		return cmp.Or(err, s.best.err)
 	})
+	if s.best.err != nil {
+		return Result{}, s.best.err
+	}
 	hits := make([]Hit, len(s.best.heap))
 	for i := len(hits) - 1; i >= 0; i-- {
 		hits[i] = s.hit(s.best.pop())
@@ -132,7 +137,7 @@ func (s *search) run(ctx context.Context, visit func(candidate) error) error {
 
 func (s *search) runRanked() error {
 	r := newRanking(&s.best)
-	for ; r.part < len(s.view.corpus.Parts) && s.plan.Err() == nil; r.part++ {
+	for ; r.part < len(s.view.corpus.Parts) && cmp.Or(s.plan.Err(), s.best.err) == nil; r.part++ {
 		s.plan.Bind(r.part)
 		s.total += s.plan.Top(r)
 	}
@@ -141,6 +146,15 @@ func (s *search) runRanked() error {
 }
 
 func (s *search) runBatch(ctx context.Context, part int, docs []uint32, visit func(candidate) error) error {
+	if skips := s.request.Skips; skips != nil {
+		docs = slices.DeleteFunc(docs, func(doc uint32) bool {
+			key := s.view.corpus.Parts[part].Key(doc)
+			return skips(unsafe.String(unsafe.SliceData(key), len(key)))
+		})
+	}
+	if len(docs) == 0 {
+		return nil
+	}
 	scores, err := s.score(part, docs)
 	for i := 0; i < len(docs) && err == nil; i++ {
 		if i%128 == 127 && ctx.Err() != nil {

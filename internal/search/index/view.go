@@ -141,9 +141,9 @@ func (v *View) Digest(key []byte) (digest uint64, ok bool) {
 	return v.corpus.Parts[at.Part].Digest(at.Doc), true
 }
 
-// TagValues returns the distinct tags of a field, in sorted order.
-func (v *View) TagValues(ctx context.Context, field int) ([]string, error) {
-	return match.TagValues(ctx, &v.corpus, field)
+// TagValues returns the distinct tags of a field, in sorted order. hold is like Request.HoldHits.
+func (v *View) TagValues(ctx context.Context, field int, hold func(bytes int) error) ([]string, error) {
+	return match.TagValues(ctx, &v.corpus, field, hold)
 }
 
 // Info describes a view.

@@ -36,14 +36,13 @@ type Indexer struct {
 
 	mu        sync.RWMutex
 	databases map[int]*database // nil after Close
-	charges   map[int]*charge
 }
 
 // New returns an Indexer without indexes.
 func New(o Options) *Indexer {
 	return &Indexer{
 		options: o, executors: executors{ks: o.KS}, turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
-		databases: map[int]*database{}, charges: map[int]*charge{},
+		databases: map[int]*database{},
 	}
 }
 

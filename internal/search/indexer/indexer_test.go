@@ -166,9 +166,6 @@ func TestTenantPaysOnlyForLiveDocuments(t *testing.T) {
 		}
 		require.Zero(t, charged())
 	})
-	f.Charge(f.db, 100)
-	require.EqualValues(t, 100, charged())
-	f.Charge(f.db, -100)
 }
 
 func TestIdleIndexesRunNothing(t *testing.T) {

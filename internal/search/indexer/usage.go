@@ -37,27 +37,3 @@ func (l *liveIndex) accountLocked() {
 }
 
 func (l *liveIndex) memoryLocked() int64 { return l.arena.Used() + l.queue.bytes }
-
-// charge is the memory of a database that belongs to no index.
-type charge struct {
-	account *keyspace.IndexAccount
-	bytes   int64
-}
-
-// Charge counts n bytes, such as those of a cursor, as search memory of a database. A negative n
-// releases them.
-func (in *Indexer) Charge(db int, n int64) {
-	in.mu.Lock()
-	defer in.mu.Unlock()
-	c := in.charges[db]
-	if c == nil {
-		c = &charge{account: in.options.KS.NewIndexAccount(db)}
-		in.charges[db] = c
-	}
-	c.bytes += n
-	c.account.Set(c.bytes, 0)
-	if c.bytes == 0 {
-		c.account.Close()
-		delete(in.charges, db)
-	}
-}

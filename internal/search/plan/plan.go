@@ -31,7 +31,12 @@ type Command struct {
 	MinPrefix, MaxExpansions int
 	MaxResults, MaxRows      int
 	MaxBytes                 int64
-	Memory                   *tenant.QueryMemory // nil unless the database is a tenant's
+	Memory                   *tenant.QueryMemory // may be nil
+
+	// ResultBytes, if not 0, lowers the MaxBytes of the shards.
+	ResultBytes int64
+	// Ordering, if set, asks only for the references of the rows. See Plan.CanDefer.
+	Ordering *aggregate.Window
 }
 
 // Plan says how to answer a command. It is for one goroutine.
@@ -130,6 +135,9 @@ func New(c Command, def *schema.Definition) (*Plan, error) {
 		err = p.tagValues()
 	default:
 		err = errors.New("unknown kind of query")
+	}
+	if err == nil && c.Ordering != nil {
+		err = p.orderOnly()
 	}
 	if err != nil {
 		return nil, err

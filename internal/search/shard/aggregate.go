@@ -27,9 +27,13 @@ func (l *Local) Aggregate(ctx context.Context, bestScore float64) (parts [][]byt
 	pipeline := l.plan.Pipeline.Shard()
 	d := Document{Values: make([]expr.Value, len(columns))}
 	rows := 0
-	add := func(hit *index.Hit) error {
+	var references coder
+	r.Skips = func(key string) bool {
 		rows++
-		if pipeline.Skip(hit.Key) {
+		return pipeline.Skip(key)
+	}
+	add := func(hit *index.Hit) error {
+		if pipeline.Skip(hit.Key) { // the rows of its batch may have filled the page
 			return nil
 		}
 		d.Hit = *hit
@@ -50,7 +54,11 @@ func (l *Local) Aggregate(ctx context.Context, bestScore float64) (parts [][]byt
 				d.Values[i] = scalarValue(hit.Column(column.Index))
 			}
 		}
-		return pipeline.Add(ctx, aggregate.Row{Key: d.Key, Values: d.Values})
+		row := aggregate.Row{Key: d.Key, Values: d.Values}
+		if l.plan.Ordering != nil {
+			row.Reference = references.referenceOf(&d.Hit)
+		}
+		return pipeline.Add(ctx, row)
 	}
 	partial, err = l.untilPartial(ctx, func(ctx context.Context) error {
 		var failure error

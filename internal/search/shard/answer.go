@@ -80,7 +80,9 @@ func (q *Question) fits(p *plan.Plan) bool {
 
 func (l *Local) encodedStatistics(ctx context.Context, selection int) ([]byte, error) {
 	start := time.Now()
-	statistics, err := l.reader.View().Statistics(ctx, &l.plan.Selections[selection].Request)
+	r := l.plan.Selections[selection].Request
+	r.HoldPlan = l.plan.Memory.Use
+	statistics, err := l.reader.View().Statistics(ctx, &r)
 	if err != nil {
 		return nil, err
 	}

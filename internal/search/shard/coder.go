@@ -87,3 +87,24 @@ func list[T any](c *coder, v *[]T, element func(*coder, *T)) {
 		element(c, &(*v)[i])
 	}
 }
+
+// extension reports whether a message has further fields. Release 0.4.0 refuses such a message, so they may
+// be needed only if all members have cluster.CapExtendedSearch.
+func (c *coder) extension(needed bool) bool {
+	if c.reading {
+		return len(c.Rest) > 0
+	}
+	return needed
+}
+
+// optional codes a pointer that may be nil.
+func optional[T any](c *coder, v **T, code func(*coder, *T)) {
+	present := *v != nil
+	if c.flag(&present); !present {
+		return
+	}
+	if c.reading {
+		*v = new(T)
+	}
+	code(c, *v)
+}

@@ -3,15 +3,19 @@ package shard
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/plan"
+	"clusternode/slots"
 )
 
 // Round reaches a fixed list of shards that together have every key once. See fanout.Round.
 type Round interface {
 	Shards() int
+	Has(shard int, slot slots.Slot) bool
+	AdmitAnswers(admit func(bytes int) error)
 	All(service string, payload []byte) ([][]byte, error)
 	Each(service string, payloads [][]byte) ([][]byte, error)
 }
@@ -25,16 +29,22 @@ type Group struct {
 
 	statistics []byte // of all shards, for the current selection
 	budget     budget
+	rest       budget       // what the earlier selections have left
+	arriving   atomic.Int64 // the bytes of the current phase's answers
 	steps      [][]Step
 }
 
 // NewGroup returns an Evaluator for one round. The version is that of the plan's definition.
 func NewGroup(p *plan.Plan, version uint64, round Round, o Options) *Group {
-	return &Group{plan: p, version: version, round: round, options: o, steps: make([][]Step, round.Shards())}
+	g := &Group{plan: p, version: version, round: round, options: o, steps: make([][]Step, round.Shards())}
+	g.budget, g.rest = newBudget(p), newBudget(p)
+	round.AdmitAnswers(func(bytes int) error { return g.budget.check(g.arriving.Add(int64(bytes))) })
+	return g
 }
 
 // Select implements Evaluator.
 func (g *Group) Select(ctx context.Context, selection int) (Page, error) {
+	defer func() { g.rest = g.budget }()
 	if g.round.Shards() == 1 {
 		answers, err := g.askAll(Question{phase: phaseSelect, selection: selection})
 		if err != nil {
@@ -128,6 +138,7 @@ func (g *Group) load(_ context.Context, selection int, documents []*Document) er
 			payloads[i] = g.encode(Question{phase: phaseLoad, selection: selection, documents: wanted})
 		}
 	}
+	g.arriving.Store(0)
 	encoded, err := g.round.Each(QueryService, payloads)
 	if err != nil {
 		return err
@@ -163,11 +174,12 @@ func (g *Group) check(selection int, documents []*Document, expected func(state)
 }
 
 func (g *Group) askAll(q Question) ([]answer, error) {
+	g.budget = g.rest
+	g.arriving.Store(0)
 	encoded, err := g.round.All(QueryService, g.encode(q))
 	if err != nil {
 		return nil, err
 	}
-	g.budget = newBudget(g.plan)
 	answers := make([]answer, len(encoded))
 	for i := range answers {
 		if err := g.decode(i, encoded[i], &answers[i]); err != nil {
@@ -197,9 +209,14 @@ func (g *Group) decode(shard int, data []byte, a *answer) error {
 	if err := Decode(data, a); err != nil {
 		return err
 	}
+	size := len(a.Documents) * documentSize
 	for _, d := range a.Documents {
 		d.shard = shard
+		size += len(d.Values) * valueSize
+		for i := range d.Values {
+			size += len(d.Values[i].List) * valueSize
+		}
 	}
 	g.steps[shard] = append(g.steps[shard], a.steps...)
-	return g.budget.spend(len(a.Documents) * documentSize)
+	return g.budget.spend(size)
 }

@@ -3,11 +3,9 @@ package shard
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
-	"unsafe"
 
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/plan"
@@ -15,34 +13,10 @@ import (
 	"clusternode/internal/search/source"
 )
 
-// ErrTooLarge means that a result exceeds the plan's MaxBytes.
-var ErrTooLarge = errors.New("the result needs too much memory (search-max-query-memory). Ask for fewer documents or fields")
-
-const (
-	documentSize = int(unsafe.Sizeof(Document{}))
-	valueSize    = int(unsafe.Sizeof(expr.Value{}))
-)
-
-// A budget is the memory that a result may still take.
-type budget struct {
-	left int64
-	plan *plan.Plan
-}
-
-func newBudget(p *plan.Plan) budget { return budget{p.MaxBytes, p} }
-
-func (b *budget) spend(bytes int) error {
-	b.left -= int64(bytes)
-	if b.left < 0 {
-		return ErrTooLarge
-	}
-	return b.plan.Memory.Use(b.plan.MaxBytes - b.left)
-}
-
 func (l *Local) load(ctx context.Context, selection int, documents []*Document) error {
 	defer l.record("Loader", time.Now(), len(documents))
 	width := len(l.plan.Columns)
-	if err := l.budget.spend(len(documents) * width * valueSize); err != nil {
+	if err := l.budget.spend(len(documents) * rowSize(l.plan)); err != nil {
 		return err
 	}
 	values := make([]expr.Value, len(documents)*width)
@@ -75,7 +49,7 @@ func (l *Local) loadDocument(ctx context.Context, selection int, d *Document) er
 		if d.Values[i], err = l.storedValue(ctx, record, i); err != nil {
 			return err
 		}
-		if err := cmp.Or(ctx.Err(), l.budget.spend(len(column.Name)+len(d.Values[i].Str))); err != nil {
+		if err := cmp.Or(ctx.Err(), l.budget.spend(len(column.Name)+contentSize(column, d.Values[i]))); err != nil {
 			return err
 		}
 	}
@@ -112,6 +86,9 @@ func (l *Local) formatted(ctx context.Context, name string, value []byte) (expr.
 		text, err := style.Format(ctx, value, l.budget.left)
 		return expr.Str(text), err
 	}
+	if err := l.budget.check(int64(len(value))); err != nil {
+		return expr.Value{}, err
+	}
 	return expr.Str(string(value)), nil
 }
 
@@ -125,8 +102,8 @@ func (l *Local) allFields(ctx context.Context, record *source.Record) (expr.Valu
 			count += 2
 			size += len(name) + len(value)
 		})
-		if int64(size+count*valueSize) > l.budget.left {
-			return expr.Value{}, ErrTooLarge
+		if err := l.budget.check(int64(size + count*valueSize)); err != nil {
+			return expr.Value{}, err
 		}
 		text.Grow(size)
 		list = slices.Grow(list, count)

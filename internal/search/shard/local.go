@@ -20,6 +20,8 @@ type Evaluator interface {
 	Select(ctx context.Context, selection int) (Page, error)
 	// Aggregate runs each shard's part of the pipeline. A normalized plan needs the best score.
 	Aggregate(ctx context.Context, bestScore float64) (parts [][]byte, partial bool, err error)
+	// Load loads documents of the selection Main, wherever they are now.
+	Load(ctx context.Context, documents []*Document) error
 	// TagValues returns the tags of the plan's TagField in ascending order.
 	TagValues(ctx context.Context) ([]string, error)
 	// Profile returns the steps that each shard has taken, if Options.Profile is set.
@@ -52,12 +54,13 @@ type Local struct {
 	// ownHits is set if the documents to load were matched in the reader's view.
 	ownHits bool
 	budget  budget
+	rest    budget // what the earlier selections have left
 	steps   []Step
 }
 
 // NewLocal returns an Evaluator that is valid until the reader is closed.
 func NewLocal(p *plan.Plan, reader *indexer.Reader, o Options) (*Local, error) {
-	l := &Local{plan: p, reader: reader, options: o, budget: newBudget(p)}
+	l := &Local{plan: p, reader: reader, options: o, budget: newBudget(p), rest: newBudget(p)}
 	l.selectors = make([]source.Selector, len(p.Columns))
 	var used []source.Selector
 	wholeKeys := false
@@ -82,12 +85,13 @@ func NewLocal(p *plan.Plan, reader *indexer.Reader, o Options) (*Local, error) {
 // Select implements Evaluator.
 func (l *Local) Select(ctx context.Context, selection int) (Page, error) {
 	l.statistics = nil
+	defer func() { l.rest = l.budget }()
 	return selectPage(ctx, l, l.plan, selection)
 }
 
 // TagValues implements Evaluator.
 func (l *Local) TagValues(ctx context.Context) ([]string, error) {
-	return l.reader.View().TagValues(ctx, l.plan.TagField)
+	return l.reader.View().TagValues(ctx, l.plan.TagField, l.budget.spend)
 }
 
 // Profile implements Evaluator.
@@ -102,12 +106,12 @@ func (l *Local) record(step string, start time.Time, results int) {
 func (l *Local) match(ctx context.Context, selection, depth int) (Page, error) {
 	start := time.Now()
 	l.ownHits = true
-	l.budget = newBudget(l.plan)
+	l.budget = l.rest
 	r, err := l.request(ctx, selection, l.reader.Load)
 	if err != nil {
 		return Page{}, err
 	}
-	r.Limit = depth
+	r.Limit, r.HoldHits = depth, l.budget.spend
 	if r.Query.KNN != nil && r.Query.KNN.K != depth {
 		r.Query = new(*r.Query)
 		r.Query.KNN = new(*r.Query.KNN)
@@ -121,7 +125,12 @@ func (l *Local) match(ctx context.Context, selection, depth int) (Page, error) {
 	if err != nil {
 		return Page{}, err
 	}
-	if err := l.budget.spend(len(result.Hits) * documentSize); err != nil {
+	l.budget = l.rest // the documents replace the index's candidates
+	size := len(result.Hits) * documentSize
+	for i := range result.Hits {
+		size += len(result.Hits[i].Key) + len(result.Hits[i].SortKey.Text)
+	}
+	if err := l.budget.spend(size); err != nil {
 		return Page{}, err
 	}
 	documents := make([]Document, len(result.Hits))
@@ -154,7 +163,7 @@ type loadFunc func(ctx context.Context, key string, slot slots.Slot) (*source.Re
 func (l *Local) request(ctx context.Context, selection int, load loadFunc) (*index.Request, error) {
 	s := &l.plan.Selections[selection]
 	r := s.Request
-	r.Statistics = l.statistics
+	r.Statistics, r.HoldPlan = l.statistics, l.plan.Memory.Use
 	if r.Sort.By == index.ByField && !index.HasColumn(&l.plan.Def.Fields[r.Sort.Index]) {
 		selector, err := l.reader.Source().Select(l.plan.Def.Fields[r.Sort.Index].Name)
 		if err != nil {

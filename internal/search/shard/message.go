@@ -7,7 +7,6 @@ import (
 
 	"clusternode/internal/encoding/varint"
 	"clusternode/internal/search/aggregate"
-	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/plan"
 	"clusternode/internal/search/request"
@@ -86,6 +85,15 @@ func (q *Question) code(c *coder) {
 	c.count(&q.depth)
 	c.float(&q.bestScore)
 	list(c, &q.documents, codeDocument)
+	if !c.extension(q.Command.ResultBytes > 0 || q.Command.Ordering != nil) {
+		return
+	}
+	integer(c, &q.Command.ResultBytes, math.MaxInt64)
+	optional(c, &q.Command.Ordering, func(c *coder, w *aggregate.Window) {
+		c.count(&w.Count)
+		c.flag(&w.Continues)
+		blob(c, &w.After)
+	})
 }
 
 func codeCommand(c *coder, command *plan.Command) {
@@ -147,27 +155,4 @@ func codeDocument(c *coder, document **Document) {
 	default:
 		c.Rest = aggregate.AppendRow(c.Rest, aggregate.Row{Values: d.Values})
 	}
-}
-
-// CursorQuestion forwards FT.CURSOR to the node that has the cursor.
-type CursorQuestion request.Cursor
-
-func (q *CursorQuestion) code(c *coder) {
-	c.flag(&q.Delete)
-	blob(c, &q.Index)
-	c.bits(&q.ID)
-	c.count(&q.Count)
-}
-
-// CursorAnswer answers a CursorQuestion.
-type CursorAnswer struct {
-	Found bool
-	cursor.Batch
-}
-
-func (a *CursorAnswer) code(c *coder) {
-	c.flag(&a.Found)
-	c.count(&a.Total)
-	c.flag(&a.More)
-	list(c, &a.Rows, blob)
 }

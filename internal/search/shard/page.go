@@ -82,12 +82,6 @@ func selectPage(ctx context.Context, m matcher, p *plan.Plan, selection int) (Pa
 	}
 }
 
-// checkSize applies the memory limit to a page that is not loaded, but may have many columns.
-func checkSize(p *plan.Plan, page Page) error {
-	room := newBudget(p)
-	return room.spend(len(page.Documents) * len(p.Columns) * valueSize)
-}
-
 func notLoaded(d *Document) bool { return d.state == matched }
 
 // candidates are the first matches of a selection, ordered by rank.

@@ -12,6 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/search/aggregate"
+	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/plan"
 	"clusternode/internal/search/request"
@@ -86,7 +88,9 @@ func (f *fixture) answer(ctx context.Context, db int, q *Question) ([]byte, erro
 	return q.Answer(ctx, reader)
 }
 
-func (f *fixture) Shards() int { return f.shards }
+func (f *fixture) Shards() int                  { return f.shards }
+func (f *fixture) Has(int, slots.Slot) bool     { return true }
+func (f *fixture) AdmitAnswers(func(int) error) {}
 
 func (f *fixture) All(service string, payload []byte) ([][]byte, error) {
 	return f.Each(service, slices.Repeat([][]byte{payload}, f.shards))
@@ -244,9 +248,16 @@ func FuzzQuestion(f *testing.F) {
 	for _, data := range shards.questions {
 		f.Add(data)
 	}
-	f.Add(Encode(&CursorQuestion{Index: "i", ID: 1}))
+	f.Add(Encode(&CursorQuestion{Cursor: request.Cursor{Index: "i", ID: 1}, Loads: true, Progress: &cursor.Progress{Added: [][]byte{{1}}}}))
+	ordered := commandOf(request.KindAggregate, "*,LOAD,*,FILTER,@n>1")
+	ordered.Ordering = &aggregate.Window{Count: 2, Continues: true, After: "k1"}
+	f.Add(Encode(&Question{phase: phaseAggregate, Command: ordered}))
+	f.Add(Encode(&Deferred{Command: ordered, After: "k1"}))
+	p := shards.plan(request.KindAggregate, "*,LOAD,*")
 	f.Fuzz(func(t *testing.T, data []byte) {
 		_ = Decode(data, &CursorQuestion{})
+		_ = Decode(data, &Deferred{})
+		_, _ = LoadReferences(t.Context(), NewGroup(p, 0, cannedRound{}, Options{}), p, [][]byte{data})
 		if q := new(Question); Decode(data, q) == nil {
 			_, _ = shards.answer(t.Context(), 0, q)
 		}
@@ -256,6 +267,8 @@ func FuzzQuestion(f *testing.F) {
 // cannedRound has two shards, which give the same answers.
 type cannedRound struct{ match, load []byte }
 
+func (cannedRound) Has(int, slots.Slot) bool                  { return true }
+func (cannedRound) AdmitAnswers(func(int) error)              {}
 func (cannedRound) Shards() int                               { return 2 }
 func (r cannedRound) All(string, []byte) ([][]byte, error)    { return [][]byte{r.match, r.match}, nil }
 func (r cannedRound) Each(string, [][]byte) ([][]byte, error) { return [][]byte{r.load, r.load}, nil }

@@ -198,17 +198,16 @@ func TestCursorCommands(t *testing.T) {
 		FT.CURSOR READ shop ID -> ERR Cursor not found~`)
 }
 
-func TestCursorsCountAsMemory(t *testing.T) {
+func TestCursorsGetHalfOfMaxmemory(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	expectReplies(n, shopData)
 	const size = 4 << 20
 	n.line("HSET p:4 long", strings.Repeat("x", size))
-	const open = "FT.AGGREGATE shop * LOAD 1 long WITHCURSOR COUNT 1"
+	const open = "FT.AGGREGATE shop * LOAD 1 long GROUPBY 1 @long WITHCURSOR COUNT 1"
 	id := n.line(open).Elems[1].Str
-	withCursor := infoNumber(n, "memory", "used_memory")
+	require.Greater(t, infoNumber(n, "search", "search_used_memory_cursors"), size)
 	n.line("FT.CURSOR DEL shop", id)
-	require.Greater(t, withCursor-infoNumber(n, "memory", "used_memory"), size/2)
 	expectReplies(n, "CONFIG SET maxmemory 7mb\n"+open+" -> ERR the cursors ~maxmemory~")
 }
 

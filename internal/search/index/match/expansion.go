@@ -181,13 +181,16 @@ func (p *Plan) compileTags(n *query.Tags) matcher {
 	return d
 }
 
-// TagValues returns the tags that live documents have in a field, in sorted order.
-func TagValues(ctx context.Context, corpus *Corpus, field int) ([]string, error) {
+// TagValues returns the tags that live documents have in a field, in sorted order. It calls hold
+// before it allocates a tag.
+func TagValues(ctx context.Context, corpus *Corpus, field int, hold func(bytes int) error) ([]string, error) {
 	p := &Plan{scratch: new(scratch), ctx: ctx}
+	const tagBytes = 16
 	var tags []string
 	for _, part := range corpus.Parts {
 		p.finder.Tags(part.Segment, field, "", func(t *segment.Term) bool {
 			if p.hasLive(part, t.List()) {
+				p.fail(hold(len(t.Text) + tagBytes))
 				tags = append(tags, string(t.Text))
 			}
 			return p.spend(len(t.Text))

@@ -15,6 +15,9 @@ import (
 // maxInRanges bounds the memory of a query with many vector ranges.
 const maxInRanges = 1 << 25
 
+// nearestBytes estimates the memory that a search needs for each of its K results.
+const nearestBytes = 64
+
 // Neighbor is a document with the distance of its nearest vector.
 type Neighbor struct {
 	segment.Address
@@ -75,6 +78,9 @@ func (p *Plan) Nearest() []Neighbor {
 		options := vectors.Options{EF: max(knn.EFRuntime, knn.BatchSize), Policy: knn.Policy, Allow: p.allowed(q)}
 		// Several vectors may belong to one document, or to a hidden one.
 		for k := min(knn.K, q.view.Len()); k > 0 && p.err == nil; {
+			if p.hold(min(k, q.view.Len()) * nearestBytes); p.err != nil {
+				break
+			}
 			matches, err := q.Nearest(p.ctx, k, options)
 			p.fail(err)
 			if found := p.owners(q, matches); len(found) >= knn.K || len(matches) < k || len(matches) == q.view.Len() {
@@ -135,6 +141,7 @@ func (r *vectorRange) search() {
 	if p.inRanges += len(found); p.inRanges > maxInRanges {
 		p.fail(errors.New("the vector ranges of the query match too many documents; use a smaller radius"))
 	}
+	p.hold(0)
 	r.docs, r.distances = make([][]uint32, len(p.corpus.Parts)), make([][]float64, len(p.corpus.Parts))
 	for _, n := range found {
 		r.docs[n.Part] = append(r.docs[n.Part], n.Doc)

@@ -36,6 +36,8 @@ type Options struct {
 	Statistics *Statistics
 	ScoresTags bool
 	Explains   bool // prepares for Explain
+	// Hold may be nil. It is called with the plan's memory as that grows, and its error stops the plan.
+	Hold func(bytes int64) error
 }
 
 // A matcher selects documents of the current part, without regard to deletions.
@@ -65,6 +67,7 @@ type Plan struct {
 
 	// These count what the plan holds in memory.
 	lists, positions, inRanges int
+	held                       int64 // what Options.Hold has been told
 
 	averageLength, dampingPerLength float64
 	maxFrequency                    uint32

@@ -84,6 +84,9 @@ func (c *conjunction) setPositions(child int, positions []uint32) {
 	if c.plan.positions += cap(positions) - cap(c.located[child]); c.plan.positions > maxPositions {
 		c.plan.fail(errTooManyPositions)
 	}
+	if cap(positions) > cap(c.located[child]) {
+		c.plan.hold(0)
+	}
 	c.located[child] = positions
 	if !slices.IsSorted(positions) {
 		slices.Sort(positions)

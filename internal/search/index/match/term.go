@@ -35,6 +35,17 @@ func (p *Plan) holdLists(n int) {
 	if p.lists += n; p.lists > maxLists {
 		p.fail(fmt.Errorf("the query reads more than %d posting lists; use fewer terms or patterns", maxLists))
 	}
+	p.hold(0)
+}
+
+// hold reports the plan's memory, and some temporary bytes, in steps.
+func (p *Plan) hold(temporary int) {
+	const step, neighborBytes = 64 << 10, 32
+	bytes := int64(temporary + p.lists*listBytes + p.positions*4 + p.inRanges*neighborBytes)
+	if bytes > p.held+step && p.options.Hold != nil {
+		p.held = bytes
+		p.fail(p.options.Hold(bytes))
+	}
 }
 
 func (a *anyList) add(part int, list postings.List, weight float64) {
