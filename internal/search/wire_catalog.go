@@ -4,10 +4,14 @@ import (
 	"maps"
 
 	"clusternode/command"
+	"clusternode/internal/search/documents"
 	"clusternode/internal/search/manage"
 )
 
-func init() { command.RegisterFamily(manage.Family) }
+func init() {
+	command.RegisterFamily(manage.Family)
+	command.RegisterFamily(documents.Family)
+}
 
 // wireCatalog adds the commands that manage indexes.
 func (s *Service) wireCatalog() {
@@ -18,4 +22,5 @@ func (s *Service) wireCatalog() {
 		BuildNothing: o.KS.AcceptsTenants() && !o.Config.Bool("cluster-enabled"),
 	})
 	maps.Copy(s.handlers, s.Definitions.Handlers())
+	maps.Copy(s.handlers, documents.Handlers(s.Definitions.Lookup))
 }

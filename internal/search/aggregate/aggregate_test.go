@@ -100,7 +100,7 @@ var pipelines = [][2]string{
 	{"SORTBY 2 @n DESC FILTER @n<20 LIMIT 0 1", "20; n=19"},
 	{"SORTBY 2 @n DESC GROUPBY 0 REDUCE FIRST_VALUE 1 n AS f REDUCE COUNT 0", "1; f=99 __generated_aliascount=100"},
 	{"GROUPBY 1 @parity REDUCE SUM 1 @n AS s REDUCE AVG 1 @rare AS a APPLY @s/@a AS q FILTER @a>3", "1; parity=even s=2450 a=4 q=612.5"},
-	{"GROUPBY 1 @rare REDUCE MIN 1 n AS l REDUCE MAX 1 n AS h", "3; rare= l=0 h=99; rare=3 l=3 h=3; rare=4 l=4 h=4"},
+	{"GROUPBY 1 @rare REDUCE MIN 1 n AS l REDUCE MAX 1 n AS h", "3; rare=3 l=3 h=3; rare=4 l=4 h=4; rare= l=0 h=99"},
 	{"GROUPBY 0 REDUCE STDDEV 1 n AS d REDUCE QUANTILE 2 n 0.5 AS q", "1; d=29.0114919759 q=49"},
 	{"GROUPBY 0 REDUCE COUNT_DISTINCT 1 rare AS d REDUCE COUNT_DISTINCTISH 1 parity AS e REDUCE TOLIST 1 parity AS l", "1; d=2 e=2 l=<even><odd>"},
 	{"GROUPBY 0 REDUCE FIRST_VALUE 4 n BY parity DESC AS f", "1; f=1"},

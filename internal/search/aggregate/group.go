@@ -133,6 +133,11 @@ func (g *grouper) finish() []Row {
 		}
 		rows = append(rows, Row{Values: values})
 	}
-	slices.SortFunc(rows, func(a, b Row) int { return slices.CompareFunc(a.Values, b.Values, expr.Compare) })
+	slices.SortFunc(rows, func(a, b Row) int { return slices.CompareFunc(a.Values, b.Values, compareGroups) })
 	return rows
+}
+
+// compareGroups puts an absent value last, as SORTBY does, and distinguishes all values.
+func compareGroups(a, b expr.Value) int {
+	return cmp.Or(compareValues(a, b, false), expr.Compare(a, b))
 }

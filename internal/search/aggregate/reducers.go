@@ -74,6 +74,8 @@ func newReducer(call reduceCall, resolve resolver) (r reducer, err error) {
 		return r, badArguments("REDUCE", "the reducer `"+clip(call.name)+"` is not supported")
 	}
 	switch {
+	case len(args) > 0 && wanted == 0:
+		return r, badArguments(call.name, "Count accepts 0 values only")
 	case len(args) != wanted:
 		return r, badArguments(call.name, fmt.Sprintf("the number of arguments must be %d", wanted))
 	case err != nil:

@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -40,8 +41,9 @@ type (
 		args     []string
 	}
 	sortStep struct {
-		by  []sortProperty
-		max int // 0 if there is no MAX
+		by     []sortProperty
+		max    int // 0 if there is no MAX
+		hasMax bool
 	}
 	sortProperty struct {
 		name       string
@@ -99,8 +101,8 @@ func (s *Steps) add(next step) {
 		return
 	}
 	limit := s.list[n-2].(limitStep)
-	if most := next.(sortStep).max; most > 0 && limit.count > 0 {
-		limit.count = most
+	if sort := next.(sortStep); sort.hasMax && limit.count > 0 {
+		limit.count = cmp.Or(sort.max, defaultSorted)
 	}
 	s.list[n-2], s.list[n-1] = next, limit
 }
@@ -192,7 +194,9 @@ func (a *arguments) group() groupStep {
 		}
 	}
 	for a.Accept("REDUCE") {
-		call := reduceCall{name: strings.ToUpper(a.next()), args: a.list()}
+		call := reduceCall{name: strings.ToUpper(a.next())}
+		a.step = call.name
+		call.args = a.list()
 		generated := strings.ReplaceAll(call.name+strings.Join(call.args, ","), "@", "")
 		call.as = a.alias("__generated_alias" + strings.ToLower(generated))
 		s.reducers = append(s.reducers, call)
@@ -213,7 +217,7 @@ func (a *arguments) sort() sortStep {
 			a.fail("Missing prefix: name requires '@' prefix, JSON path require '$' prefix, got: " + clip(arg) + " in SORTBY")
 		}
 	}
-	if a.Accept("MAX") {
+	if s.hasMax = a.Accept("MAX"); s.hasMax {
 		s.max = a.count()
 	}
 	return s

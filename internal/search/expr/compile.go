@@ -167,7 +167,7 @@ func (c *compiler) operand() evaluator {
 	case name != "" && c.accept("("):
 		return c.call(name, start)
 	case name != "":
-		c.stop(fmt.Errorf("%s '%s'. Write @ before a property, and quotes around a string", "Unknown symbol", clip(c.src[start:end])))
+		c.failAt(start, "Unknown symbol '"+clip(c.src[start:end])+"'. Write @ before a property, and quotes around a string")
 	}
 	c.failAt(start, "expected a number, a quoted string, a @property or a function")
 	return nil

@@ -41,6 +41,9 @@ type fragment struct{ first, last, distinct int }
 
 // Format returns the highlighted or summarized value.
 func (s *Style) Format(ctx context.Context, value []byte, maxBytes int64) (string, error) {
+	if len(value) == 0 && s.Matches("") { // the query asks for the empty value of a field with INDEXEMPTY
+		return s.Open + s.Close + s.Separator, nil
+	}
 	words, err := s.split(ctx, value, maxBytes-int64(len(value)))
 	if err != nil {
 		return "", err

@@ -74,7 +74,7 @@ func (m *Manager) plan(x *command.Ctx, e catalog.Edit, set *catalog.Set) (catalo
 // validate makes the checks that package schema leaves out.
 func validate(d *schema.Definition) error {
 	if !text.KnownLanguage(d.Language) {
-		return errtext.Phrase("ERR The language %.100q is not supported", d.Language)
+		return errtext.Phrase("ERR Invalid language: %.100q is not supported", d.Language)
 	}
 	if _, err := source.New(d); err != nil {
 		return errtext.Wording("ERR " + strings.TrimPrefix(err.Error(), "ERR "))

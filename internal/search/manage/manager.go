@@ -114,11 +114,15 @@ func (m *Manager) install(next *catalog.Set) {
 
 const errNoPermission = errtext.Wording("NOPERM No permissions to access all keys with the prefixes of the index")
 
-// missingIndex returns the error for an unknown index. Queries have the exact words of Redis 8.4.
+// missingIndex returns the error for an unknown index. Some commands have the exact words of Redis 8.4.
 func missingIndex(x *command.Ctx, name string) error {
 	switch x.Spec.Name {
 	case "ft.search", "ft.aggregate", "ft.hybrid", "ft.profile":
 		return errtext.Phrase("No such index %.100s", name)
+	case "ft.explain", "ft.explaincli":
+		return errtext.Phrase("%.100s: no such index", name)
+	case "ft.get":
+		return errtext.Wording("Unknown Index name")
 	}
 	return catalog.NoSuchIndex(name)
 }

@@ -202,6 +202,7 @@ func (p *Plan) selectMain(r *request.Common) (*Selection, error) {
 		Query: q, Language: cmp.Or(r.Language, p.Def.Language),
 		TanhFactor: float64(r.TanhFactor), MaxExpansions: p.MaxExpansions,
 	}}
+	s.UnscoredTags = !ranksByTags(p.Def, q)
 	switch name := cmp.Or(r.Scorer, p.Scorer); name {
 	case "BM25STD.NORM":
 		p.Normalized = true
@@ -215,6 +216,19 @@ func (p *Plan) selectMain(r *request.Common) (*Selection, error) {
 	}
 	p.Selections = append(p.Selections, s)
 	return &p.Selections[Main], nil
+}
+
+// ranksByTags is false for an index without TEXT fields, whose documents Redis does not rank, unless the query
+// asks for a ranking. That saves such queries the statistics of all shards.
+func ranksByTags(def *schema.Definition, q *query.Query) bool {
+	ranks := slices.ContainsFunc(def.Fields, func(f schema.Field) bool { return f.Type == schema.Text })
+	query.Walk(q.Root, func(n query.Node) {
+		switch n.(type) {
+		case *query.Optional, *query.Weighted:
+			ranks = true
+		}
+	})
+	return ranks
 }
 
 // multiValueDialect is the first dialect in which a JSON path yields all its values.

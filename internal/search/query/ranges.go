@@ -20,7 +20,9 @@ func (p *parser) brackets(name fieldName) Node {
 	}
 	start := p.pos
 	var args []string
+	last := start
 	for len(args) < 4 && !p.done() && !p.at("]") {
+		last = p.pos
 		args = append(args, splitAtDots(p.bound())...)
 		p.skipSpaces()
 	}
@@ -39,6 +41,7 @@ func (p *parser) brackets(name fieldName) Node {
 		field = p.resolve(name, schema.Geo)
 		n, err = newRadius(field, args[0], args[1], args[2], args[3])
 	default:
+		start = last
 		err = errors.New("expected [min max] or [longitude latitude radius unit]")
 	}
 	if err != nil {

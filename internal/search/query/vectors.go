@@ -67,7 +67,7 @@ func (p *parser) setKNN(k *KNN, a attribute) {
 	switch a.name {
 	case "as", "yield_distance_as":
 		k.As = a.value
-	case "ef_runtime":
+	case "ef_runtime", "search_window_size":
 		k.EFRuntime = p.integer(a, 1)
 		if p.err == nil && p.def.Fields[k.Field].Vector.Algorithm != schema.HNSW {
 			p.failAt(a.pos, "Error parsing vector similarity parameters", "EF_RUNTIME needs an HNSW field")

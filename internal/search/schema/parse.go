@@ -81,10 +81,15 @@ func (d *Definition) readOption(a *arguments) {
 		d.Filter = a.value("FILTER")
 	case a.accept("LANGUAGE"):
 		d.Language = strings.ToLower(a.value("LANGUAGE"))
+		if d.Language == "schema" {
+			a.fail("Invalid language: LANGUAGE needs a value")
+		}
 	case a.accept("LANGUAGE_FIELD"):
 		d.LanguageField = a.value("LANGUAGE_FIELD")
 	case a.accept("SCORE"):
-		d.Score = a.number("SCORE", 1)
+		if d.Score = a.number("SCORE", 1); a.Err != nil {
+			a.Err = errtext.Wording("ERR Invalid score: " + strings.TrimPrefix(a.Err.Error(), "ERR "))
+		}
 	case a.accept("SCORE_FIELD"):
 		d.ScoreField = a.value("SCORE_FIELD")
 	case a.accept("PAYLOAD_FIELD"):

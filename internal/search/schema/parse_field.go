@@ -88,10 +88,10 @@ func readSeparator(a *arguments, on KeyType) byte {
 }
 
 func readVector(a *arguments) VectorOptions {
-	if a.has(0, "SVS-VAMANA") {
-		a.fail("The vector algorithm SVS-VAMANA is not supported: use HNSW or FLAT")
+	v, vamana := VectorOptions{Algorithm: HNSW}, a.accept("SVS-VAMANA")
+	if !vamana {
+		v.Algorithm = Algorithm(a.choice("The vector algorithm", algorithmNames))
 	}
-	v := VectorOptions{Algorithm: Algorithm(a.choice("The vector algorithm", algorithmNames))}
 	if v.Algorithm == HNSW {
 		v = VectorOptions{Algorithm: HNSW, M: defaultM, EFConstruction: defaultEFConstruction, EFRuntime: DefaultEFRuntime, Epsilon: DefaultEpsilon}
 	}
@@ -99,7 +99,9 @@ func readVector(a *arguments) VectorOptions {
 	var given []string
 	for len(attributes.Rest) > 0 {
 		name := strings.ToUpper(attributes.value("VECTOR"))
-		v.readAttribute(attributes, name)
+		if !vamana || !v.readVamanaAttribute(attributes, name) {
+			v.readAttribute(attributes, name)
+		}
 		given = append(given, name)
 	}
 	for _, name := range []string{"TYPE", "DIM", "DISTANCE_METRIC"} {

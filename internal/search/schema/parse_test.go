@@ -62,7 +62,7 @@ func TestRefusals(t *testing.T) {
 		{"SKIPINITIALSCAN SCHEMA a TAG", "SKIPINITIALSCAN is not supported"},
 		{"SCHEMA a GEOSHAPE ROUND", "ROUND"},
 		{"SCHEMA a TEXT PHONETIC dm:xx", "PHONETIC matcher must be one of dm:en"},
-		{"SCHEMA a VECTOR SVS-VAMANA 0", "SVS-VAMANA is not supported"},
+		{"SCHEMA a VECTOR SVS-VAMANA 2 REDUCE 8", "REDUCE is not supported"},
 		{"SCHEMA a TAG a TEXT", "Duplicate field in schema - a"},
 		{"SCHEMA a TAG NOSTEM", `field "NOSTEM"`},
 		{"SCHEMA a TAG SEPARATOR ab", "single character"},

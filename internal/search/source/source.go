@@ -73,7 +73,7 @@ func New(def *schema.Definition) (*Source, error) {
 	if s.payload, err = s.compileOptional(def.PayloadField); err != nil {
 		return nil, err
 	}
-	s.hidden = hiddenFields(def)
+	s.hidden = slices.DeleteFunc([]string{def.ScoreField, def.LanguageField, def.PayloadField}, func(name string) bool { return name == "" })
 	if def.Filter != "" {
 		if s.filter, err = expr.CompileCondition(def.Filter, s.addFilterInput); err != nil {
 			return nil, err
@@ -84,16 +84,6 @@ func New(def *schema.Definition) (*Source, error) {
 	s.needed = append(s.needed, s.fields...)
 	s.findDependencies()
 	return s, nil
-}
-
-// hiddenFields returns the field with the payload, and those with the score and the language unless they are attributes.
-func hiddenFields(def *schema.Definition) (hidden []string) {
-	for _, name := range []string{def.ScoreField, def.LanguageField} {
-		if !slices.ContainsFunc(def.Fields, func(f schema.Field) bool { return f.Path == name }) {
-			hidden = append(hidden, name)
-		}
-	}
-	return slices.DeleteFunc(append(hidden, def.PayloadField), func(name string) bool { return name == "" })
 }
 
 func (s *Source) addFilterInput(name string) (column int, err error) {

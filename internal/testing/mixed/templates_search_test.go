@@ -15,6 +15,7 @@ func init() {
 		"FT.ALIASADD 'alias'" + name, "FT._ALIASADDIFNX 'alias'" + name, "FT.ALIASUPDATE 'alias'" + name,
 		"FT.ALIASDEL 'alias'", "FT._ALIASDELIFX 'alias'", "FT.ALIASLIST" + name,
 		"FT.SYNUPDATE" + name + "member member...", "FT.SYNDUMP" + name, "FT.INFO" + name, "FT._LIST", "FT._DUMP",
+		"FT.ADD" + name + "key 1 [REPLACE [PARTIAL]] FIELDS member value", "FT.DEL" + name + "key", "FT.GET" + name + "key", "FT.MGET" + name + "key",
 		"FT.CONFIG GET '*'", "FT.CONFIG SET DEFAULT_DIALECT (1 | 2)", "FT.CONFIG HELP",
 		"FT.SPELLCHECK" + name + "value", "FT.DICTADD 'd' value", "FT.DICTDEL 'd' value", "FT.DICTDUMP 'd'",
 		"FT.SEARCH" + name + query + "[WITHSCORES] [SORTBY member]", "FT.AGGREGATE" + name + query + "LOAD '*' [WITHCURSOR COUNT 1]",

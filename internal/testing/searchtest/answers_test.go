@@ -87,7 +87,7 @@ func TestDefinitionDetails(t *testing.T) {
 	checkAnswers(t, `
 	FT.CREATE books PREFIX 1 b: ASYNC NOSCOREIDX SCORE_FIELD rank LANGUAGE_FIELD lang SCHEMA title TEXT lang TAG at GEO
 	HSET b:1 title dune rank 0.5 lang english
-	FT.SEARCH books dune -> [1 b:1 [title dune lang english]]
+	FT.SEARCH books dune -> [1 b:1 [title dune]]
 	FT.SEARCH books dune RETURN 1 rank -> [1 b:1 [rank 0.5]]
 	HSET b:2 at 200,0
 	FT.INFO books -> ~Invalid geo coordinates: 200.000000, 0.000000 last indexing error key b:2 background indexing status OK]~
@@ -119,7 +119,7 @@ func TestPipelineDetails(t *testing.T) {
 	FT.AGGREGATE shop dress APPLY -@price/0 AS x APPLY upper(@price) AS y -> [1 [price 20 x -inf y nil]]
 	FT.AGGREGATE shop * LIMIT 0 1 SORTBY 1 @price MAX 2 -> [4 [price 10] [price 20]]
 	FT.AGGREGATE shop hat LOAD * LOAD 1 @__key -> [1 [__key p:4 title hat v d]]
-	FT.AGGREGATE shop * APPLY price AS x -> ERR Unknown symbol 'price'~
+	FT.AGGREGATE shop * APPLY price AS x -> ERR ~Unknown symbol 'price'~
 	FT.AGGREGATE shop * HIGHLIGHT -> ERR HIGHLIGHT is not supported on FT.AGGREGATE
 	FT.HYBRID shop SEARCH hat VSIM @v $q LOAD * LIMIT 0 1 PARAMS 2 q d -> ~ results [[title hat v d]] ~
 	FT.HYBRID shop SEARCH hat VSIM @v $q LOAD * LOAD 1 @__key LIMIT 0 1 PARAMS 2 q d -> ~ results [[__key p:4 title hat v d]] ~
@@ -140,4 +140,42 @@ func TestFormatExpand(t *testing.T) {
 	FT.AGGREGATE docs * FORMAT EXPAND WITHCURSOR -> ERR ~ not supported with WITHCURSOR`)
 	result := n.line("FT.SEARCH docs * RETURN 1 n FORMAT EXPAND").Elems[5].Elems[0]
 	require.EqualValues(t, ':', result.Elems[3].Elems[1].Elems[0].Type, "a JSON integer is a RESP integer")
+}
+
+func TestOlderScorersPenalizeDistanceInUnions(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE walks SCHEMA path TEXT
+	HSET w:1 path 'hill wood lake'
+	HSET w:2 path 'hill lake wood'
+	FT.SEARCH walks hill|lake NOCONTENT WITHSCORES SCORER TFIDF -> [2 w:2 2 w:1 1]`)
+}
+
+func TestIndexWithoutTextRanksOnlyOnRequest(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE pets SCHEMA kind TAG
+	HSET a kind cat
+	HSET b kind cat
+	HSET c kind newt
+	FT.SEARCH pets @kind:{cat|newt} NOCONTENT -> [3 a b c]
+	FT.SEARCH pets '* ~@kind:{newt}' NOCONTENT DIALECT 2 -> [3 c a b]`)
+}
+
+func TestEmptyValues(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE forms SCHEMA note TEXT INDEXEMPTY
+	HSET f:1 note ''
+	HSET f:2 note ok
+	HSET f:3 other x
+	FT.SEARCH forms '@note:""' HIGHLIGHT DIALECT 2 -> [1 f:1 [note <b></b>]]
+	FT.AGGREGATE forms * GROUPBY 1 @note -> [3 [note ] [note ok] [note nil]]`)
+}
+
+func TestVamanaIsServedByHNSW(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE near SCHEMA v VECTOR SVS-VAMANA 12 TYPE UINT8 DIM 1 DISTANCE_METRIC L2 GRAPH_MAX_DEGREE 40 CONSTRUCTION_WINDOW_SIZE 90 SEARCH_WINDOW_SIZE 30
+	HSET a v a
+	HSET b v f
+	FT.SEARCH near '*=>[KNN 1 @v $q SEARCH_WINDOW_SIZE 5]' NOCONTENT PARAMS 2 q e DIALECT 2 -> [1 b]
+	FT.INFO near -> ~algorithm HNSW ~ M 20 ef_construction 90 ef_runtime 30]~
+	FT.CREATE small SCHEMA v VECTOR SVS-VAMANA 8 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2 COMPRESSION LVQ8 -> ERR COMPRESSION is not supported~`)
 }

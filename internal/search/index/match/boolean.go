@@ -57,6 +57,8 @@ type disjunction struct {
 	plan     *Plan
 	children []matcher
 	estimate int
+	// ofClauses is false for the words of one term or pattern.
+	ofClauses bool
 }
 
 func (d *disjunction) bind() int {

@@ -47,7 +47,7 @@ func (p *Plan) compileNode(node query.Node, s scope) matcher {
 	case *query.And:
 		return p.compileAnd(n, s)
 	case *query.Or:
-		return &disjunction{plan: p, children: p.compileAll(n.Children, s)}
+		return &disjunction{plan: p, children: p.compileAll(n.Children, s), ofClauses: true}
 	case *query.Not:
 		return &negation{p, p.compile(n.Child, scope{negated: true})}
 	case *query.Optional:

@@ -149,13 +149,9 @@ func (c *conjunction) fitsInAnyOrder(lists [][]uint32) bool {
 // spread returns the divisor by which TFIDF and BM25 penalize a match whose words are far apart: the
 // root of the sum of the squared distances between consecutive clauses, rounded down.
 func (p *Plan) spread(doc uint32) float64 {
-	root, ok := p.root.(*conjunction)
-	if !ok || p.corpus.Definition.NoOffsets || !root.locateChildren(doc, true) {
-		return 1
-	}
 	var sum float64
 	var previous []uint32
-	for _, positions := range root.located {
+	for _, positions := range p.clausePositions(doc) {
 		if len(positions) == 0 {
 			continue
 		}
@@ -166,6 +162,28 @@ func (p *Plan) spread(doc uint32) float64 {
 		previous = positions
 	}
 	return max(1, math.Floor(math.Sqrt(sum)))
+}
+
+// clausePositions returns the positions of each clause, if the query is an intersection or a union.
+func (p *Plan) clausePositions(doc uint32) (located [][]uint32) {
+	if p.corpus.Definition.NoOffsets {
+		return nil
+	}
+	if root, ok := p.root.(*conjunction); ok && root.locateChildren(doc, true) {
+		return root.located
+	}
+	if root, ok := p.root.(*disjunction); ok && root.ofClauses {
+		total := 0
+		for _, child := range root.children {
+			positions, _ := p.locate(child, nil, doc, false)
+			if total += len(positions); total > maxPositions {
+				p.fail(errTooManyPositions)
+			}
+			slices.Sort(positions)
+			located = append(located, positions)
+		}
+	}
+	return located
 }
 
 func leastDistance(a, b []uint32) uint32 {
