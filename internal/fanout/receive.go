@@ -35,6 +35,9 @@ func (c *connection) readReply(admit func(bytes int) error) (resp.Value, error) 
 	if _, err := io.ReadFull(c.In, body); err != nil {
 		return resp.Value{}, err
 	}
+	if string(body[size:]) != "\r\n" {
+		return resp.Value{}, errMalformed
+	}
 	return resp.Value{Type: '*', Elems: []resp.Value{{Type: '+', Str: "ok"}, {Type: '$', Str: unsafe.String(&body[0], size)}}}, nil
 }
 

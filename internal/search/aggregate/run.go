@@ -59,12 +59,12 @@ type sink interface {
 type budget struct {
 	used, limit int64
 	memory      *tenant.QueryMemory
-	// compact is set for rows that take far less memory when they are encoded, and are not sent to a client.
+	// compact is set while all references of a cursor are sorted. They are small when encoded, and not in the reply.
 	compact bool
 }
 
 func (p *Plan) newBudget() budget {
-	return budget{limit: p.maxBytes, memory: p.memory, compact: p.stages[0].kept != nil}
+	return budget{limit: p.maxBytes, memory: p.memory, compact: p.stages[0].kept != nil && p.window == nil}
 }
 
 func (b *budget) check(extra int64) error {

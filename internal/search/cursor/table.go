@@ -19,7 +19,7 @@ const (
 
 // The errors of Open.
 var (
-	ErrTooMany  = errors.New("too many cursors are open for this index (search-index-cursor-limit). Read them to the end, or use FT.CURSOR DEL")
+	ErrTooMany  = errors.New("too many cursors are open for this index (search-index-cursor-limit, INDEX_CURSOR_LIMIT). Read them to the end, or use FT.CURSOR DEL")
 	ErrTooLarge = errors.New("the cursors on this node need too much memory (search-max-query-memory, maxmemory). Load fewer fields, or use FT.CURSOR DEL")
 )
 
@@ -175,7 +175,7 @@ func (t *Table) Read(owner Owner, id uint64, count int) (b Batch, found bool) {
 		rows := slices.Clone(c.rows[:min(c.Count, len(c.rows))])
 		return Batch{Total: c.Total, Rows: rows, More: len(rows) < len(c.rows), Deferred: c.Deferred, Reads: c.reads, Count: c.Count}, true
 	}
-	if c.Count >= len(c.rows) {
+	if c.Count > len(c.rows) { // as in Redis, a full batch is never the last
 		b = Batch{Total: c.Total, Rows: c.rows}
 		t.remove(id, c)
 		return b, true

@@ -35,8 +35,8 @@ func TestOnlyTheOwnerReads(t *testing.T) {
 			t.Errorf("%v can use the cursor", other)
 		}
 	}
-	for i, step := range []struct{ count, rows int }{{0, 2}, {3, 3}, {0, 3}, {0, 0}} {
-		if b, found := table.Read(owner, id, step.count); len(b.Rows) != step.rows || b.More != (i < 2) || found != (i < 3) {
+	for i, step := range []struct{ count, rows int }{{0, 2}, {3, 3}, {0, 3}, {0, 0}, {0, 0}} {
+		if b, found := table.Read(owner, id, step.count); len(b.Rows) != step.rows || b.More != (i < 3) || found != (i < 4) {
 			t.Errorf("read %d: %+v, %v", i, b, found)
 		}
 	}

@@ -48,7 +48,7 @@ func (c *call) writeWithCursor() error {
 	}
 	first := c.rows[plan.Main]
 	var id uint64
-	if first.Count > c.batchSize() {
+	if first.Count >= c.batchSize() {
 		first.Count = c.batchSize()
 		var err error
 		if id, err = c.openCursor(c.rows[plan.Main], first.Count); err != nil {
@@ -151,6 +151,9 @@ func (e *Executor) cursorCommand(x *command.Ctx) error {
 	}
 	if !more {
 		r.ID = 0
+	}
+	if !more && rows.Count == 0 { // as in Redis
+		rows.Total = 0
 	}
 	reply.Cursor(x.W, rows, nil, r.ID)
 	return nil

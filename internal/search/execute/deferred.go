@@ -99,7 +99,7 @@ func (c *call) openDeferred(ctx context.Context) error {
 		return err
 	}
 	var id uint64
-	if rest := c.trimWindow(&d, references[loaded:], windowed); len(rest) > 0 || !d.Ended {
+	if rest := c.trimWindow(&d, references[loaded:], windowed); len(rest) > 0 || !d.Ended || loaded == c.batchSize() {
 		options := c.cursorOptions(total)
 		options.Deferred = shard.Encode(&d)
 		c.command.Memory.Reset() // the cursor is charged for the references, and the reply follows at once
@@ -227,7 +227,7 @@ func (e *Executor) readDeferred(x *command.Ctx, index string, b cursor.Batch, me
 	}
 	p := &cursor.Progress{Reads: b.Reads, Consumed: min(loaded, len(b.Rows))}
 	p.Added = c.trimWindow(&d, references[max(loaded, len(b.Rows)):], true)
-	if b.More || loaded < len(references) || !d.Ended {
+	if b.More || loaded < len(references) || !d.Ended || loaded == b.Count {
 		p.Deferred = shard.Encode(&d)
 	}
 	rows.Total = b.Total

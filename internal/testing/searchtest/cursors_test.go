@@ -97,6 +97,11 @@ func TestCursorsExportMoreThanTheMemoryLimit(t *testing.T) {
 	t.Parallel()
 	n, unlimited := startOrders(t, exportLimit), startOrders(t)
 	requireSameExports(t, unlimited, n)
+	id := n.line("FT.AGGREGATE orders * LOAD * WITHCURSOR COUNT 50").Elems[1].Str
+	for range orders/50 - 1 {
+		require.Equal(t, id, n.line("FT.CURSOR READ orders", id).Elems[1].Str)
+	}
+	expectReplies(n, "FT.CURSOR READ orders "+id+" -> [[0] 0]")
 	require.Equal(t, "0", n.info("search", "search_used_memory_cursors"))
 	for _, page := range []string{"LOAD * LIMIT 400 10", "LOAD * SORTBY 1 @total LIMIT 400 10"} {
 		require.Equal(t, unlimited.line("FT.AGGREGATE orders * "+page), n.line("FT.AGGREGATE orders * "+page))

@@ -190,6 +190,9 @@ func TestCursorCommands(t *testing.T) {
 		FT.CURSOR READ store ID COUNT 5 -> [[4 [v c] [v d]] 0]
 		FT.CURSOR READ shop ID -> ERR Cursor not found~`)
 	withCursor(`
+		FT.CURSOR READ shop ID COUNT 3 -> [[4 [v b] [v c] [v d]] ID]
+		FT.CURSOR READ shop ID -> [[0] 0]`)
+	withCursor(`
 		FT.CURSOR DEL shop ID -> OK
 		FT.CURSOR DEL shop ID -> ERR Cursor does not exist`)
 	withCursor(`
