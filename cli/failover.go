@@ -63,6 +63,12 @@ func runFailover(s *session) (any, error) {
 		if err := s.Await(topology.JoinLimit, func() error { return followsPrimary(n) }); err != nil {
 			return nil, err
 		}
+		if err := v.AwaitsIndexes(n); err != nil {
+			s.out.sayf("Waiting, because %v.", err)
+			if err := s.Await(topology.JoinLimit, func() error { return v.AwaitsIndexes(n) }); err != nil {
+				return nil, err
+			}
+		}
 	}
 	// Refusals may pass: the link on the bus to a primary that the replica has just met is not there at once. An
 	// attempt may fail for such a reason, too: Redis counts no votes of primaries that it does not know as such yet.

@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"clusternode/internal/indexstate"
+)
 
 // Data is what a node says of the data that it has.
 type Data struct {
@@ -38,6 +42,8 @@ type Data struct {
 	DiskWait time.Duration
 	// FullSyncs counts the snapshots that this process has loaded from a primary. A primary may leave it 0.
 	FullSyncs int64
+	// Indexes says whether the node can answer search queries.
+	Indexes indexstate.State
 }
 
 // Position is a place in the stream of replication. All data has the zero value.
@@ -87,6 +93,10 @@ func (m *Machine) SetData(d Data) {
 	changed := d.Diverged != m.data.Diverged
 	if m.data = d; changed {
 		m.divergenceChanged()
+	}
+	if d.Indexes != m.self.rec.indexes {
+		m.self.rec.indexes = d.Indexes
+		m.dirty.record, m.dirty.tellAll = true, true
 	}
 	if !m.self.primary() {
 		m.copies().noteReplicaHistory(&d)

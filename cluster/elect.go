@@ -33,9 +33,10 @@ type election struct {
 // failoverState is what outlasts a single election.
 type failoverState struct {
 	// On a replica.
-	manual    manualFailover
-	attempt   uint64 // numbers its manual failovers, and also grows across restarts
-	hindrance string // why it cannot be elected, as last logged
+	postponedFor string // the primary that it will replace once it has its search indexes
+	manual       manualFailover
+	attempt      uint64 // numbers its manual failovers, and also grows across restarts
+	hindrance    string // why it cannot be elected, as last logged
 
 	// On a primary.
 	yielding  yielding
@@ -246,8 +247,12 @@ func (m *Machine) better(n *node) bool {
 	return order == recency.Newer || order == recency.Same && m.winsTie(n)
 }
 
-// winsTie prefers the replica whose zone has fewer working primaries, and then the smaller id.
+// winsTie prefers the replica that has its search indexes, then the one whose zone has fewer working primaries, and
+// then the smaller id.
 func (m *Machine) winsTie(n *node) bool {
+	if n.rec.indexes != m.self.rec.indexes {
+		return n.rec.indexes < m.self.rec.indexes
+	}
 	more := 0
 	for _, o := range m.order {
 		switch {

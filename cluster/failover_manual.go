@@ -118,6 +118,15 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		return errNotInSync
 	}
 	m.endManualFailover()
+	wasPostponed := m.failover.postponedFor != ""
+	m.failover.postponedFor = ""
+	if mode == FailoverAgreed && m.indexesBehind(p) {
+		m.failover.postponedFor = p.id
+		if !wasPostponed {
+			m.logf(LogNotice, "Manual failover user request accepted. It will start when the search indexes are built.")
+		}
+		return nil
+	}
 	switch mode {
 	case FailoverTakeover:
 		m.logf(LogNotice, "Taking over the master (user request).")
@@ -171,7 +180,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 		if n.rec.Primary != m.self.id || n.fail || n.pfail || !n.link || n.rec.NoFailover || n.pulse.offset.Load() == 0 || !m.sync.mayReplace(n.incarnation(), m.self) {
 			continue
 		}
-		if m.copies().newer(n, best) {
+		if m.copies().betterSuccessor(n, best) {
 			best = n
 		}
 	}
@@ -282,6 +291,7 @@ func (m *Machine) tickYielding() {
 // tickManualFailover gives up in time. Until then it repeats a request without an answer: the primary may not have known its replica yet.
 func (m *Machine) tickManualFailover() {
 	m.tickYielding()
+	m.tickPostponedFailover()
 	if m.failover.manual.stage != manualNone && m.now >= m.failover.manual.until {
 		m.logf(LogWarning, "Manual failover timed out.")
 		m.emitFailoverTimeout()

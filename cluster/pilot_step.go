@@ -88,6 +88,9 @@ func (ap *pilot) takeStep(step *autopilot.Step) error {
 		if ap.self.rec.Primary != target.id || ap.host.failingOver() || !ap.self.rec.pilot.synced || !ap.connected(target) || !ap.sync.electable(target) {
 			return errNotYet
 		}
+		if ap.indexesBehind(target) {
+			return errNotYet
+		}
 		ap.host.beginManualFailover(target, "The autopilot requested it.")
 	case autopilot.Assign:
 		if ap.doc.pilot.formed || !ap.self.primary() {

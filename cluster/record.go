@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/netip"
 
+	"clusternode/internal/indexstate"
 	"clusternode/slots"
 )
 
@@ -63,6 +64,7 @@ type Record struct {
 	shares   bool // its document has a shared state
 	pilot    pilotRecord
 	pinning  pinning
+	indexes  indexstate.State
 }
 
 // MaxListeners bounds cluster-listener: their endpoints are part of the record.
@@ -117,6 +119,7 @@ const (
 	tagShares
 	tagPinning // uvarint, state
 	tagDirectory
+	tagIndexes
 )
 
 // Append encodes the record:
@@ -208,6 +211,9 @@ func (r *Record) Append(b []byte) []byte {
 	}
 	field(tagPinning, r.pinning.encode())
 	field(tagDirectory, r.directory.encode())
+	if r.indexes != indexstate.Ready {
+		field(tagIndexes, []byte{byte(r.indexes)})
+	}
 	return b
 }
 
@@ -361,6 +367,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.pinning = f.pinning()
 	case tagDirectory:
 		r.directory = f.directoryRecord()
+	case tagIndexes:
+		r.indexes = f.indexState()
 	case tagWitness:
 		r.witness = f.byte() != 0
 	case tagShares:

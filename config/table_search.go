@@ -13,6 +13,8 @@ var searchTable = []row{
 		extension("The dialect of a query without DIALECT."),
 	choice("search-default-scorer", "BM25STD", "BM25STD", "BM25STD.NORM", "BM25STD.TANH", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE").shared().
 		extension("The scoring function of a query without SCORER."),
+	yesNo("search-flush-drops-indexes", false).shared().
+		extension("Whether flushing a whole database or tenant of a cluster drops its [search indexes](search.md#flushes). A standalone server always does."),
 	integer("search-index-cursor-limit", 128, 0, math.MaxInt64).shared().
 		extension("The most open cursors of one index on a node."),
 	integer("search-max-aggregate-results", math.MaxInt32, -1, math.MaxInt64).shared().

@@ -91,6 +91,7 @@ func (s *Server) clusterData() cluster.Data {
 	id := s.repl.Identity()
 	d := cluster.Data{Offset: max(s.repl.Stream.Offset(), promised), Unapplied: promised != 0, Loading: loading, Edited: s.repl.link.Edited()}
 	d.History, d.Next, d.Previous = historyOf(lastWrittenID(id, d.Offset)), historyOf(id.ID), historyOf(id.ID2)
+	d.Indexes = s.search.Indexer.State() // after Loading: the end of a load begins a build
 	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()
 	if !s.repl.Replica.Load() {
 		d.Unsaved = !s.aof.Covers(id.Second - 1) // what it had when it was promoted

@@ -72,6 +72,9 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	if c.scope.placeScripting != nil && (spec.Cats&command.CatScripting != 0 || spec == w.s.specs.exec) {
 		return c.scope.placeScripting(w, c, spec, args)
 	}
+	if spec.Cats&command.CatDangerous != 0 && w.s.search.Definitions.FlushMayDrop(&w.cx) {
+		return w.placeDroppingFlush(c, spec, args)
+	}
 	return w.place(c, spec, args)
 }
 
@@ -370,8 +373,8 @@ func (w *worker) record(c *conn, spec *command.Spec, args [][]byte, before tally
 	if w.cx.Wait.On() {
 		return
 	}
-	if n := w.replyBytes() - before.replyBytes; w.s.obs.latency.IsLargeReply(n) {
-		w.noteLargeReply(c, spec, args, n)
+	if n := w.replyBytes() - before.replyBytes; w.s.obs.latency.IsLargeReply(n) && !w.scripts.run.running() && !c.scope.replays {
+		w.s.obs.latency.NoteLargeReply(spec, args, n, c.addr, c.Name)
 	}
 	if !w.blocked.retrying() { // served counts a blocked command, however its wait ends
 		if usage := w.s.env.Usage.Load(); usage != nil && spec != w.s.specs.exec {

@@ -3,6 +3,7 @@ package server
 import (
 	"strconv"
 
+	"clusternode/internal/search"
 	"clusternode/metrics"
 	"clusternode/replication"
 	"clusternode/replication/primary"
@@ -44,6 +45,7 @@ var replicationSection = section{Title: "Replication", Items: []item{
 	level("connected_slaves", func(r *reading) int64 { return int64(len(r.replicas())) }).As("connected_slaves"),
 	level("min_slaves_good_slaves", func(r *reading) int64 { return r.s.repl.primary.GoodReplicas() }).When((*reading).wantsReplicas),
 	replicaFamily,
+	metrics.From(func(r *reading) *search.Service { return r.s.search }, search.StateField()),
 	label("master_failover_state", func(r *reading) string { return r.s.repl.failover.State().String() }),
 	label("master_replid", func(r *reading) string { return r.identity().ID }),
 	label("master_replid2", func(r *reading) string { return r.identity().ID2 }),

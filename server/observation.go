@@ -30,13 +30,6 @@ func (w *worker) noteSlow(c *conn, spec *command.Spec, args [][]byte, nanos int6
 	w.s.obs.latency.NoteSlow(spec, args, nanos, addr, &c.Client)
 }
 
-// noteLargeReply logs a reply for COMMANDLOG, unless it goes to a script or to nobody.
-func (w *worker) noteLargeReply(c *conn, spec *command.Spec, args [][]byte, bytes int) {
-	if !w.scripts.run.running() && !c.scope.replays {
-		w.s.obs.latency.NoteLargeReply(spec, args, bytes, c.addr, c.Name)
-	}
-}
-
 // noteKeyUsage counts the command that ran for HOTKEYS. A script counts as a whole, for its declared keys.
 func (w *worker) noteKeyUsage(spec *command.Spec, args [][]byte, nanos int64, replyBytes int) {
 	if spec == w.s.specs.exec || w.scripts.run.running() {

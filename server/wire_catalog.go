@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 
@@ -42,4 +43,27 @@ func (catalogHost) Exclusive(x *command.Ctx, f func() error) (err error) {
 		}
 	})
 	return err
+}
+
+// placeDroppingFlush is place for a flush that may drop search indexes. Its reply waits for that.
+func (w *worker) placeDroppingFlush(c *conn, spec *command.Spec, args [][]byte) verdict {
+	if w.inGate || queues(&c.Client, spec) {
+		return w.place(c, spec, args)
+	}
+	if w.l != nil {
+		w.offload(c, args)
+		return finished
+	}
+	const ok = "+OK\r\n"
+	before := len(w.w.Buf)
+	v := w.place(c, spec, args)
+	if v == finished && len(w.w.Buf) > before && bytes.HasSuffix(w.w.Buf, []byte(ok)) {
+		w.callOutside(c, func() {
+			if err := w.s.search.Definitions.DropAfterFlush(&w.cx); err != nil {
+				w.w.Buf = w.w.Buf[:len(w.w.Buf)-len(ok)]
+				w.w.Error(err.Error())
+			}
+		})
+	}
+	return v
 }

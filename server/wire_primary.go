@@ -99,7 +99,8 @@ func (k *stream) endReplica() {
 func (s *Server) failoverTargets() (out []failover.Target) {
 	for _, r := range s.repl.primary.Replicas() {
 		st := r.Status()
-		out = append(out, failover.Target{Host: st.IP, Port: st.Port, Online: st.Online, Acked: st.Acked})
+		lacksIndexes := st.Indexes.Behind(s.search.Indexer.State())
+		out = append(out, failover.Target{Host: st.IP, Port: st.Port, Online: st.Online, Acked: st.Acked, LacksIndexes: lacksIndexes})
 	}
 	return out
 }

@@ -82,6 +82,7 @@ func (s *Server) notReady() string {
 	if s.sentinel == nil {
 		f.Loading, f.Recovering, f.Link = !s.life.isLoaded() || denial(s.denials.Load())&denyLoading != 0, s.recovering(), s.repl.link.Health()
 	}
+	f.Search.State = s.search.Indexer.State()
 	if s.bus == nil {
 		return f.NotReady()
 	}

@@ -2,6 +2,7 @@ package search
 
 import (
 	"clusternode/internal/fanout"
+	"clusternode/internal/indexstate"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/search/execute"
 	"clusternode/internal/search/indexer"
@@ -26,6 +27,12 @@ func (s *Service) Info() *Info {
 // Health returns what the health checks judge.
 func (i *Info) Health() health.Search {
 	return health.Search{LongestBuild: i.indexes.LongestBuild, LongestQueue: i.indexes.LongestQueue, SaveError: i.indexes.SaveError}
+}
+
+// StateField is the field of INFO replication by which sentinels and tools know to wait for indexes.
+func StateField() metrics.Item[*Service] {
+	return metrics.Label(indexstate.InfoField, func(s *Service) string { return s.Indexer.State().String() }).
+		When(func(s *Service) bool { return s.Indexer.State() != indexstate.Ready })
 }
 
 // Metrics are the fields of INFO search. A node without indexes and dictionaries has only the first.

@@ -34,6 +34,8 @@ type Options struct {
 	KeyspaceExecutor func(*command.Ctx) *keyspace.Executor
 	// Loaded is closed when the node has loaded its data.
 	Loaded <-chan struct{}
+	// Starting is indexer.Options.Starting.
+	Starting func() bool
 }
 
 // Service is the search of one node.
@@ -52,7 +54,7 @@ type Service struct {
 func New(o Options) *Service {
 	s := &Service{Settings: settings.New(o.Config), options: o, handlers: map[string]command.Handler{}}
 	s.Indexer = indexer.New(indexer.Options{
-		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded, Overfull: s.overfull,
+		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded, Starting: o.Starting, Overfull: s.overfull,
 		Files: &indexer.Files{FS: o.FS, Config: o.Config, Log: o.Log, Release: o.Release},
 	})
 	s.wireCatalog()

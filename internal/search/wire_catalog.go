@@ -17,7 +17,7 @@ func init() {
 func (s *Service) wireCatalog() {
 	o := s.options
 	s.Definitions = manage.New(manage.Options{
-		Env: o.Env, Log: o.Log, Host: o.CatalogHost, Indexer: s.Indexer, Fanout: o.Fanout,
+		Env: o.Env, Log: o.Log, Host: o.CatalogHost, Indexer: s.Indexer, Fanout: o.Fanout, Settings: s.Settings,
 		// Only the private server of a restore has tenants' keys outside a cluster.
 		BuildNothing: o.KS.AcceptsTenants() && !o.Config.Bool("cluster-enabled"),
 	})

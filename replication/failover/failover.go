@@ -69,6 +69,8 @@ type Failover struct {
 	port  int
 	until time.Time // zero: no timeout
 	force bool
+	// postponed means that writes go on, because the replica is building search indexes.
+	postponed bool
 }
 
 // New returns a Failover in state None.
@@ -83,6 +85,8 @@ type Target struct {
 	Port   int    // where it listens
 	Online bool   // it gets the stream
 	Acked  int64  // offset that it has
+	// LacksIndexes means that it is still building a search index that this node serves.
+	LacksIndexes bool
 }
 
 // HandsOver reports whether the node asks the primary at that address to become one.
@@ -141,10 +145,41 @@ func (o *Failover) Begin(call *command.FailoverCall) {
 	if call.Timeout > 0 {
 		o.until = time.Now().Add(time.Duration(min(call.Timeout, maxTimeout)) * time.Millisecond)
 	}
+	o.postponed = true
 	o.mu.Unlock()
 	o.at.Store(int32(WaitingForSync))
-	o.node.Host.PauseWrites()
+	o.updatePause(o.node.Host.Targets())
 	o.node.Tasks.Go(o.watch)
+}
+
+// awaitsIndexesLocked reports whether every replica that may take over lacks search indexes. FORCE does not wait,
+// because its timeout would then lose writes.
+func (o *Failover) awaitsIndexesLocked(targets []Target) (waits bool) {
+	for _, t := range targets {
+		if !t.Online || o.host != "" && (t.Host != o.host || t.Port != o.port) {
+			continue
+		}
+		if !t.LacksIndexes {
+			return false
+		}
+		waits = !o.force
+	}
+	return waits
+}
+
+// updatePause holds writes back, unless the failover waits for search indexes. The world is stopped.
+func (o *Failover) updatePause(targets []Target) {
+	o.mu.Lock()
+	was, postponed := o.postponed, o.awaitsIndexesLocked(targets)
+	o.postponed = postponed
+	o.mu.Unlock()
+	switch {
+	case postponed:
+		o.node.Log.Notice("FAILOVER waits until the replica has built its search indexes. Writes continue meanwhile.")
+		o.node.Host.ResumeWrites()
+	case was:
+		o.node.Host.PauseWrites()
+	}
 }
 
 // watch looks each tenth of a second how far the replica is, until the
@@ -169,7 +204,7 @@ func (o *Failover) due() bool {
 	targets, offset := o.node.Host.Targets(), o.node.Repl.Stream.Offset()
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.lateLocked() || o.caughtUpLocked(targets, offset) != nil
+	return o.lateLocked() || o.postponed != o.awaitsIndexesLocked(targets) || o.caughtUpLocked(targets, offset) != nil
 }
 
 // lateLocked reports whether the time is up. The caller has mu.
@@ -178,14 +213,15 @@ func (o *Failover) lateLocked() bool { return !o.until.IsZero() && !time.Now().B
 // caughtUpLocked is the replica that may take over now, because it has everything
 // up to the offset; nil if there is none. The caller has mu.
 func (o *Failover) caughtUpLocked(targets []Target, offset int64) *Target {
+	isReady := func(t *Target) bool { return !o.postponed && t.Acked == offset && (!t.LacksIndexes || o.force) }
 	if o.host != "" {
-		if t := findTarget(targets, o.host, o.port); t != nil && t.Acked == offset {
+		if t := findTarget(targets, o.host, o.port); t != nil && isReady(t) {
 			return t
 		}
 		return nil
 	}
 	for i := range targets {
-		if targets[i].Online && targets[i].Acked == offset {
+		if targets[i].Online && isReady(&targets[i]) {
 			return &targets[i]
 		}
 	}
@@ -199,6 +235,7 @@ func (o *Failover) step() {
 		return
 	}
 	targets, offset := o.node.Host.Targets(), o.node.Repl.Stream.Offset()
+	o.updatePause(targets)
 	o.mu.Lock()
 	late, force := o.lateLocked(), o.force
 	t := o.caughtUpLocked(targets, offset)

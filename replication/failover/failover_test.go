@@ -21,14 +21,15 @@ import (
 // node is a primary at offset 100 with one replica, replica:7000.
 type node struct {
 	*Failover
-	ks     *keyspace.Keyspace
-	repl   replstate.State
-	acked  atomic.Int64
-	paused atomic.Bool
+	ks       *keyspace.Keyspace
+	repl     replstate.State
+	acked    atomic.Int64
+	paused   atomic.Bool
+	building atomic.Bool // the replica lacks search indexes
 }
 
 func (n *node) Targets() []Target {
-	return []Target{{Host: "replica", Port: 7000, Online: true, Acked: n.acked.Load()}}
+	return []Target{{Host: "replica", Port: 7000, Online: true, Acked: n.acked.Load(), LacksIndexes: n.building.Load()}}
 }
 func (n *node) PauseWrites()       { n.paused.Store(true) }
 func (n *node) ResumeWrites()      { n.paused.Store(false) }
@@ -110,5 +111,26 @@ func TestRejectedForcedFailoverRestoresThePrimary(t *testing.T) {
 		require.Equal(t, None, n.State())
 		require.False(t, n.paused.Load())
 		require.False(t, n.repl.Replica.Load())
+	})
+}
+
+func TestWritesContinueWhileTheTargetBuildsIndexes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode(t)
+		n.begin(t, command.FailoverCall{})
+		require.True(t, n.paused.Load())
+		n.building.Store(true) // its first acknowledgement
+		n.acked.Store(100)
+		time.Sleep(time.Minute)
+		require.Equal(t, WaitingForSync, n.State())
+		require.False(t, n.paused.Load())
+		n.building.Store(false)
+		n.await(t, InProgress)
+		require.True(t, n.paused.Load())
+
+		n = newNode(t)
+		n.building.Store(true)
+		n.begin(t, command.FailoverCall{Host: "replica", Port: 7000, Timeout: 60_000, Force: true})
+		require.True(t, n.paused.Load())
 	})
 }

@@ -38,13 +38,14 @@ type Replica struct {
 	commits *commit.Link // nil unless it may join the in-sync set
 	old     bool         // it sent SYNC: it acknowledges nothing
 
-	state    atomic.Int32 // a replicaState
-	acked    atomic.Int64 // offset that it has
-	fsynced  atomic.Int64 // offset that its append-only file has
-	ackedAt  atomic.Int64 // when it said so last, ns since p.start
-	wroteAt  atomic.Int64 // when it took bytes last
-	sent     atomic.Int64 // bytes written to it
-	waited   atomic.Int64 // since when it waits for a snapshot
+	state    atomic.Int32  // a replicaState
+	indexes  atomic.Uint32 // an indexstate.State
+	acked    atomic.Int64  // offset that it has
+	fsynced  atomic.Int64  // offset that its append-only file has
+	ackedAt  atomic.Int64  // when it said so last, ns since p.start
+	wroteAt  atomic.Int64  // when it took bytes last
+	sent     atomic.Int64  // bytes written to it
+	waited   atomic.Int64  // since when it waits for a snapshot
 	cursor   atomic.Pointer[replication.Cursor]
 	released atomic.Bool // it is not among the replicas any more
 

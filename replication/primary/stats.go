@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/indexstate"
 	"clusternode/internal/observe/health"
 )
 
@@ -51,12 +52,21 @@ type ReplicaStatus struct {
 	Acked   int64  // the offset that it has acknowledged
 	AckedAt int64  // when it was last heard, in ns since Options.Started
 	Lag     int64  // seconds since then; 0 unless it is online
+	Indexes indexstate.State
+}
+
+// NoteIndexes takes the arguments of a REPLCONF ACK, which may tell of the replica's search indexes.
+func (r *Replica) NoteIndexes(args [][]byte) {
+	if state, ok := indexstate.ParseNotice(args); ok {
+		r.indexes.Store(uint32(state))
+	}
 }
 
 // Status describes the replica.
 func (r *Replica) Status() ReplicaStatus {
 	state := replicaState(r.state.Load())
 	st := ReplicaStatus{IP: r.ip, Port: r.about.Port, State: state.word(), Online: state == replicaOnline, Acked: r.acked.Load(), AckedAt: r.ackedAt.Load()}
+	st.Indexes = indexstate.State(r.indexes.Load()) // after Acked, which the replica sends later
 	if st.Online {
 		st.Lag = (r.p.sinceStart() - st.AckedAt) / int64(time.Second)
 	}

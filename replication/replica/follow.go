@@ -305,6 +305,19 @@ func (in *Input) ack() error {
 		_, err := in.wire.Write([]byte{'\n'}) // alive, but no write may be committed on its word
 		return err
 	}
-	_, err := in.wire.Write(replication.AppendAck(nil, offset, in.link.node.SyncedOffset()))
+	_, err := in.wire.Write(replication.AppendAck(in.newIndexNotice(), offset, in.link.node.SyncedOffset()))
 	return err
+}
+
+// newIndexNotice returns the command that tells the primary of a change in the state of the search indexes, or nil.
+func (in *Input) newIndexNotice() []byte {
+	if in.link.indexNotice == nil {
+		return nil
+	}
+	notice := in.link.indexNotice(in.indexNotice)
+	if notice == in.indexNotice {
+		return nil
+	}
+	in.indexNotice = notice
+	return []byte(notice)
 }

@@ -44,6 +44,8 @@ type Options struct {
 	Leading func() bool
 	// BeforeFullSync may wait briefly for readers of the stream, which a full resynchronization discards. It may be nil.
 	BeforeFullSync func(context.Context)
+	// IndexNotice is indexstate.State.Notice for the node's search indexes. It may be nil.
+	IndexNotice func(last string) string
 	// QueueLimit returns how many bytes the node may acknowledge before it has applied them, which may be 0.
 	// It must not wait. It may be nil.
 	QueueLimit func() int64

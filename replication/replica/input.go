@@ -33,8 +33,9 @@ type Input struct {
 	receipts receipts  // likewise
 	offset   int64     // the replication offset of the end of Buf
 
-	ackDue     bool      // the primary wants to know how far the node is
-	toldOfDisk time.Time // when the log heard last that saving fails
+	indexNotice string    // the last one that was sent
+	ackDue      bool      // the primary wants to know how far the node is
+	toldOfDisk  time.Time // when the log heard last that saving fails
 }
 
 const (

@@ -66,9 +66,10 @@ type Link struct {
 	ignoresDisk, minds config.Var
 
 	// For receipts.go.
-	queueLimit func() int64          // constant after Init; may be nil
-	input      atomic.Pointer[Input] // of the current connection, or nil
-	awaited    atomic.Int32          // the calls of AwaitApplied that are waiting
+	indexNotice func(string) string   // constant after Init; may be nil
+	queueLimit  func() int64          // constant after Init; may be nil
+	input       atomic.Pointer[Input] // of the current connection, or nil
+	awaited     atomic.Int32          // the calls of AwaitApplied that are waiting
 
 	// For retain.go; constant after Init.
 	retained        *retained.Store
@@ -134,6 +135,7 @@ func (l *Link) Init(o Options) {
 	l.leftShard = o.LeftShard
 	l.beforeFullSync = o.BeforeFullSync
 	l.queueLimit = o.QueueLimit
+	l.indexNotice = o.IndexNotice
 	l.loadMarker()
 	l.verifier = l.newVerifier(o.Leading)
 	l.RetryEvery = time.Second // as Redis

@@ -149,6 +149,9 @@ func (r *recovery) attempt(dir *scratch.FS) (*recovered, error) {
 	}
 	if result.hasShared {
 		result.indexes = indexes.InState(r.readShared(r.ctx, plan.Shared))
+		for _, name := range plan.OlderShared {
+			result.indexes.AddFlushed(indexes.InState(r.readShared(r.ctx, name)))
+		}
 	}
 	if r.choose == nil {
 		result.tenants, err = r.tenantsOf(r.ctx, r.lineage, plan.Shared)

@@ -1,6 +1,9 @@
 package indexes
 
 import (
+	"cmp"
+	"slices"
+
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate"
@@ -21,6 +24,17 @@ type Saved struct {
 // InState returns the definitions of a shared state, or notes why that could not be read.
 func InState(state *sharedstate.State, unreadable error) Saved {
 	return Saved{Set: catalog.Read(state, nil), Unreadable: unreadable, fromState: true}
+}
+
+// AddFlushed adds the definitions that an older state has for the databases that have none now. A flush may
+// drop them, and other shards may record that before the flushed one has its next restore point.
+func (s *Saved) AddFlushed(older Saved) {
+	kept := s.Set.Databases()
+	set, err := s.Set.With(catalog.Diff(nil, older.Set.Without(func(db int) bool { return slices.Contains(kept, db) }))...)
+	if err == nil {
+		s.Set = set
+	}
+	s.Unreadable = cmp.Or(s.Unreadable, older.Unreadable, err)
 }
 
 // IsField reports whether an item of an RDB file has the definitions.

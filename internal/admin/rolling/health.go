@@ -42,9 +42,12 @@ func (r *Restart) await(limit time.Duration, ready func(*topology.View) error) (
 		switch {
 		case errors.As(err, new(finalError)):
 			return nil, err
+		case errors.As(err, new(topology.IndexesPending)):
+			began = time.Now()
 		case time.Since(began) > limit:
 			return nil, fmt.Errorf("after %v, %w", limit, err)
-		case time.Now().After(noteAt) && err.Error() != told:
+		}
+		if time.Now().After(noteAt) && err.Error() != told {
 			told, noteAt = err.Error(), time.Now().Add(noteAfter)
 			r.o.Progress("Waiting, because " + firstLine(told))
 		}
@@ -104,6 +107,11 @@ func healthy(v *topology.View, next *Node) error {
 			return fmt.Errorf("%s reaches %d of %d voters, whose state is %s", n.Addr, s.Reachable, len(s.IDs), s.State)
 		}
 		if err := replicated(v, n); err != nil && !refused {
+			return err
+		}
+	}
+	for _, n := range v.Alive() {
+		if err := v.AwaitsIndexes(n); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"strconv"
@@ -16,10 +17,13 @@ const (
 	SettleLimit = 30 * time.Second
 )
 
-// Await polls until done returns nothing, which is what is still missing.
+// Await polls until done returns nothing, which is what is still missing. IndexesPending restarts the limit.
 func (s *Access) Await(limit time.Duration, missing func() error) error {
 	for deadline := time.Now().Add(limit); ; {
 		err := missing()
+		if errors.As(err, new(IndexesPending)) {
+			deadline = time.Now().Add(limit)
+		}
 		if err == nil || time.Now().After(deadline) {
 			return err
 		}

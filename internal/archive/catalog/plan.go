@@ -30,6 +30,8 @@ func (r Request) time() time.Time { return cmp.Or(r.At, r.Before) }
 type Plan struct {
 	Sources []Source
 	Shared  string // the object with the shared state, which may be missing; "" if nothing was shared
+	// OlderShared has the shared states that some shards still had at the requested time.
+	OlderShared []string
 }
 
 // Source rebuilds the data of one shard at one offset. Only the keys of Slots count.
@@ -80,6 +82,9 @@ func (l *Lineage) Plan(ctx context.Context, r Request) (*Plan, error) {
 		return nil, err
 	}
 	plan.Shared = l.findShared(points)
+	if !r.At.IsZero() {
+		plan.OlderShared = l.findOlderShared(points)
+	}
 	return plan, nil
 }
 
@@ -161,6 +166,18 @@ func (l *Lineage) findShared(points []point) string {
 		return ""
 	}
 	return l.sharedOf(own, newest.Shared)
+}
+
+// findOlderShared returns the other shared states of the points, of shards that had not seen the newest yet.
+func (l *Lineage) findOlderShared(points []point) (names []string) {
+	newest, _ := format.ParseName(l.findShared(points))
+	seen := []string{"", newest.ID}
+	for _, p := range points {
+		if id := p.branch.layouts[p.run.layout].Shared; !slices.Contains(seen, id) {
+			seen, names = append(seen, id), append(names, l.sharedOf(p.branch, id))
+		}
+	}
+	return names
 }
 
 // sharedOf returns the object with a branch's shared state. Every primary uploads it, so another branch may replace a

@@ -1,6 +1,10 @@
 package health
 
-import "cmp"
+import (
+	"cmp"
+
+	"clusternode/internal/indexstate"
+)
 
 // NotLive says why the process should be restarted, or returns "". The state of other nodes never counts.
 func (f *Facts) NotLive() string {
@@ -27,6 +31,8 @@ func (f *Facts) NotReady() string {
 		return "recovering: the node has restarted, and a replica may have newer data"
 	case f.Shared.notReady() != "":
 		return f.Shared.notReady()
+	case f.Search.State == indexstate.Restoring:
+		return "indexing: the node is building its search indexes from the data that it has loaded"
 	case !f.Replica:
 		return ""
 	case f.Link.Diverged != "":

@@ -1,9 +1,14 @@
 package health
 
-import "time"
+import (
+	"time"
+
+	"clusternode/internal/indexstate"
+)
 
 // Search describes the search indexes of one node. The zero value has none.
 type Search struct {
+	State        indexstate.State
 	LongestBuild time.Duration // of the builds that are running
 	LongestQueue int64         // keys that wait for one index
 	SaveError    string

@@ -164,6 +164,15 @@ func (s *Set) entries() iter.Seq2[key, string] {
 	}
 }
 
+// Databases returns the sorted databases that have an entry.
+func (s *Set) Databases() (dbs []int) {
+	for k := range s.entries() {
+		dbs = append(dbs, k.db)
+	}
+	slices.Sort(dbs)
+	return slices.Compact(dbs)
+}
+
 // Without returns the set without anything of the databases that match.
 func (s *Set) Without(match func(db int) bool) *Set {
 	var changes []sharedstate.Change

@@ -55,3 +55,21 @@ func TestAmendmentsIndexNoWords(t *testing.T) {
 	settle(ix)
 	require.Less(t, heap.Used()-held, 2*first, "merges absorb the amendments")
 }
+
+func TestAmendmentsChangeTheRarityOfTags(t *testing.T) {
+	def := articleDefinition(t)
+	ix, _ := newIndex(t, def)
+	for id := range 3000 {
+		require.NoError(t, ix.Put(article(def, id, "draft", 0)))
+	}
+	settle(ix)
+	ix.Delete([]byte("0"))
+	score := func() float64 {
+		result, err := published(t, ix).Search(t.Context(), &Request{Query: parse(t, def, "@state:{draft}"), Scores: true, Limit: 1})
+		require.NoError(t, err)
+		return result.Hits[0].Score
+	}
+	before := score()
+	require.NoError(t, ix.Put(article(def, 1, "public", 0)))
+	require.Greater(t, score(), before)
+}

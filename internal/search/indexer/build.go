@@ -156,6 +156,7 @@ func (w *writer) finishBuild(documents int64) {
 	defer l.mu.Unlock()
 	if isNew {
 		l.build.took = max(time.Since(l.build.began), 1)
+		l.restoring = l.restoring && l.todo.rebuild
 	}
 	l.build.running, l.build.scanning = false, false
 	l.announceLocked()

@@ -41,6 +41,7 @@ func (l *liveIndex) adopt(def *schema.Definition, compiled *source.Source) bool 
 		l.extension = extension{build{running: true, began: now, progressed: now}, oldFields}
 		l.source.Store(compiled)
 		l.todo.extend = true
+		l.owner.building.Store(l, nil)
 		l.announceLocked()
 	}
 	if l.todo.extend || !reflect.DeepEqual(l.def.Synonyms, def.Synonyms) {

@@ -17,6 +17,8 @@ type Options struct {
 	Settings *settings.Settings
 	// Loaded is closed when the node has loaded its data. No index is built before. It may be nil.
 	Loaded <-chan struct{}
+	// Starting reports whether the node has yet to serve. An index that it gets meanwhile is not new. It may be nil.
+	Starting func() bool
 	// Overfull reports whether a database is so far above a memory limit that builds must pause. It must
 	// not wait, and may be nil.
 	Overfull func(db int) bool
@@ -33,6 +35,7 @@ type Indexer struct {
 	tasks     sync.WaitGroup
 	counters  counters
 	saver     saver
+	building  sync.Map // has at least every *liveIndex that is being built
 
 	mu        sync.RWMutex
 	databases map[int]*database // nil after Close
@@ -53,6 +56,7 @@ func (in *Indexer) Set(db int, def *schema.Definition) error {
 	if err != nil {
 		return err
 	}
+	restoring := in.options.Starting != nil && in.options.Starting()
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	old := in.findLocked(db, def.Name)
@@ -63,7 +67,7 @@ func (in *Indexer) Set(db int, def *schema.Definition) error {
 	l := &liveIndex{
 		owner: in, db: db, def: def, arena: memory.NewArena(ks.Pool()),
 		hurry: make(chan struct{}, 1), closed: make(chan struct{}),
-		todo: tasks{rebuild: true}, usage: usage{account: ks.NewIndexAccount(db)},
+		todo: tasks{rebuild: true}, restoring: restoring, usage: usage{account: ks.NewIndexAccount(db)},
 	}
 	l.source.Store(compiled)
 	if old != nil {

@@ -37,6 +37,7 @@ type liveIndex struct {
 	todo      tasks
 	build     build
 	extension extension
+	restoring bool // the shard has served the index before this build
 	// seed is a view of the index that this one replaces. Its graphs are reused.
 	seed *index.View
 
@@ -126,6 +127,9 @@ func (l *liveIndex) replaced() {
 func (l *liveIndex) discardLocked() {
 	l.writes.Add(1)
 	l.todo.rebuild = true
+	if !chans.IsClosed(l.closed) {
+		l.owner.building.Store(l, nil)
+	}
 	l.accountLocked()
 	l.announceLocked()
 	l.startWriterLocked()
@@ -137,6 +141,7 @@ func (l *liveIndex) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.closed)
+	l.owner.building.Delete(l)
 	l.discardLocked()
 }
 

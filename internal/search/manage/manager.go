@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/schema"
+	"clusternode/internal/search/settings"
 	"clusternode/internal/sharedstate/sharing"
 )
 
@@ -28,11 +29,12 @@ type Host interface {
 
 // Options are what a Manager is made of.
 type Options struct {
-	Env     *command.Env // complete only when the node starts
-	Log     *redislog.Logger
-	Host    Host
-	Indexer *indexer.Indexer
-	Fanout  *fanout.Node
+	Env      *command.Env // complete only when the node starts
+	Log      *redislog.Logger
+	Host     Host
+	Indexer  *indexer.Indexer
+	Fanout   *fanout.Node
+	Settings *settings.Settings
 	// BuildNothing is for a server that only converts files. It keeps definitions, but cannot answer queries.
 	BuildNothing bool
 }
@@ -60,6 +62,7 @@ func New(o Options) *Manager {
 	m := &Manager{o: o}
 	o.Fanout.Register(statisticsService, m.answerStatistics)
 	o.Fanout.Register(deleteService, m.answerDelete)
+	o.Fanout.Register(hasKeysService, m.answerHasKeys)
 	return m
 }
 

@@ -63,7 +63,7 @@ func (m *Manager) FollowStream(table *command.Table) {
 }
 
 // Flushed drops the indexes of the databases that the running FLUSHDB or FLUSHALL has emptied. In a
-// cluster they stay, because a flush empties only one shard.
+// cluster, a flush empties only one shard; see DropAfterFlush.
 func (m *Manager) Flushed(x *command.Ctx) {
 	all := x.Spec.FullName() == "flushall"
 	isFlush := all || x.Spec.FullName() == "flushdb" // DEBUG RELOAD reports a flush too
@@ -84,6 +84,7 @@ func (m *Manager) Loaded(saved string, merge bool) {
 		m.applyMessage(m.Indexes(), saved)
 	} else {
 		m.applyMessage(nil, saved)
+		m.o.Indexer.Restore()
 	}
 }
 

@@ -11,10 +11,11 @@ import (
 
 // Values are the directives at one moment. They are immutable.
 type Values struct {
-	Timeout          time.Duration // 0 is no limit
-	PartialOnTimeout bool
-	Dialect          int
-	Scorer           string // in upper case
+	Timeout           time.Duration // 0 is no limit
+	PartialOnTimeout  bool
+	FlushDropsIndexes bool
+	Dialect           int
+	Scorer            string // in upper case
 
 	MaxSearchResults, MaxAggregateResults int
 	MaxExpansions, MinPrefix              int
@@ -55,6 +56,7 @@ func read(c *config.Config) *Values {
 	return &Values{
 		Timeout:             time.Duration(number("search-timeout")) * time.Millisecond,
 		PartialOnTimeout:    c.String("search-on-timeout") == "return",
+		FlushDropsIndexes:   c.Bool("search-flush-drops-indexes"),
 		Dialect:             number("search-default-dialect"),
 		Scorer:              strings.ToUpper(c.String("search-default-scorer")),
 		MaxSearchResults:    number("search-max-search-results"),

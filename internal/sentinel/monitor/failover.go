@@ -46,6 +46,7 @@ const (
 )
 
 func (m *Machine) startFailover(g *group, kind failoverKind) {
+	g.postponed = postponedFailover{}
 	m.epoch++
 	m.groupEvent(Warning, "+new-epoch", g, formatUint(m.epoch))
 	m.event(Warning, "+try-failover", g.primary)
@@ -74,7 +75,10 @@ func (m *Machine) abort(g *group, channel string) {
 func (m *Machine) stepFailover(g *group) {
 	switch f := &g.failover; f.state {
 	case noFailover:
-		m.startIfDown(g)
+		m.resumePostponed(g)
+		if f.state == noFailover {
+			m.startIfDown(g)
+		}
 	case electing:
 		m.stepElection(g)
 	case selecting:

@@ -26,6 +26,7 @@ type group struct {
 	heldFor   Millis // the value of holdUntil that was last logged
 	splits    int    // elections in a row that nobody won
 	failover  failover
+	postponed postponedFailover
 }
 
 // vote is a sentinel's most recent vote. The leader is empty after a restart, because only the epoch is saved.

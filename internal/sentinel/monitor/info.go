@@ -22,7 +22,7 @@ func (m *Machine) infoPeriod(in *instance) Millis {
 		return backoff(&in.info, in.reconfSentAt, urgent)
 	case m.now-in.created < m.timers.info: // Servers that start together are discovered without a long wait.
 		return backoff(&in.info, in.created-400, urgent)
-	case in.report.pausesWrites(),
+	case in.report.pausesWrites(), g.postponed.pending(),
 		in.role == roleReplica && (g.primary.sdown() || f.state != noFailover || !in.report.linkUp || m.misconfigured(in)):
 		return urgent
 	}

@@ -14,6 +14,7 @@ type node struct {
 	w                      *world
 	host, port             int
 	running, hung, loading bool
+	restoring              bool // its search indexes
 	runID                  string
 	replID, previousReplID string
 	offset                 int64
@@ -259,6 +260,9 @@ func (n *node) info() string {
 	}
 	if n.loading {
 		b.WriteString("loading:1\r\n")
+	}
+	if n.restoring {
+		b.WriteString("search_index_state:restoring\r\n")
 	}
 	if n.aof {
 		b.WriteString("aof_enabled:1\r\n")

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"clusternode/internal/indexstate"
 )
 
 // report is what a sentinel uses of a reply to INFO.
@@ -19,6 +21,7 @@ type report struct {
 	acked                 []int64 // the offsets of those replicas
 	hasKeys, loading, aof bool
 	buffersOnDisk         bool // a replica has not caught up after a full resynchronization
+	indexes               indexstate.State
 
 	// Only replicas report these.
 	source    address
@@ -65,6 +68,8 @@ func parseReport(text string) (report, error) {
 			r.failoverState = value
 		case "repl_disk_buffer_size":
 			r.buffersOnDisk = value != "0"
+		case indexstate.InfoField:
+			r.indexes = indexstate.Parse(value)
 		case "loading":
 			r.loading = value == "1"
 		case "aof_enabled":

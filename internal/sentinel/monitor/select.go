@@ -44,7 +44,7 @@ func offsetOf(r *instance) int64 {
 }
 
 // bestReplica prefers a replica that has the primary's stream, and then chooses by the lowest priority, the highest
-// offset and the lowest run ID. Of two addresses of one server, it takes the one that the primary listed last.
+// offset, the state of its search indexes and the lowest run ID. Of two addresses of one server, it takes the one that the primary listed last.
 // It may return nil.
 func (m *Machine) bestReplica(g *group, kind failoverKind) *instance {
 	candidates := slices.DeleteFunc(slices.Clone(g.replicas), func(r *instance) bool { return !m.eligible(r, kind) })
@@ -55,7 +55,8 @@ func (m *Machine) bestReplica(g *group, kind failoverKind) *instance {
 		candidates = slices.DeleteFunc(candidates, func(r *instance) bool { return !m.hasStream(r) })
 	}
 	best := slices.MinFunc(candidates, func(a, b *instance) int {
-		return cmp.Or(cmp.Compare(a.report.priority, b.report.priority), cmp.Compare(offsetOf(b), offsetOf(a)), strings.Compare(a.id, b.id))
+		return cmp.Or(cmp.Compare(a.report.priority, b.report.priority), cmp.Compare(offsetOf(b), offsetOf(a)),
+			cmp.Compare(a.report.indexes, b.report.indexes), strings.Compare(a.id, b.id))
 	})
 	for _, r := range candidates {
 		if sameServer(r, best) && r.listedAt > best.listedAt {
@@ -81,6 +82,10 @@ func (m *Machine) stepSelection(g *group) {
 		}
 		m.explainMissingData(g)
 		m.abort(g, "-failover-abort-no-good-slave")
+		return
+	}
+	if f.kind != automatic && !g.primary.sdown() && lacksIndexes(f.promoted) {
+		m.postpone(g)
 		return
 	}
 	f.selected = f.promoted.report

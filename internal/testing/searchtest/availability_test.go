@@ -126,3 +126,19 @@ func TestAlterOnlyDelaysQueriesOfNewFields(t *testing.T) {
 	n.line("CONFIG SET maxmemory 0")
 	require.Equal(t, "50", n.count("@color:{c1}"))
 }
+
+func TestOnlyLoadedIndexesAreRestoring(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	fillArticles(n, 10)
+	duringBuild := func(command string) string { // the transaction keeps the build from ending
+		n.line("MULTI")
+		n.line(command)
+		n.line("INFO replication")
+		return n.line("EXEC").Elems[1].Str
+	}
+	require.NotContains(t, duringBuild("FT.CREATE i SCHEMA body TEXT"), "restoring")
+	require.Contains(t, duringBuild("DEBUG RELOAD"), "search_index_state:restoring")
+	require.Equal(t, "10", n.count("*"))
+	require.Empty(t, n.info("replication", "search_index_state"))
+}

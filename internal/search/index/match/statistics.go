@@ -116,7 +116,9 @@ func (t *term) countLive() int {
 		return total
 	}
 	live, gone, recalled := 0, []uint32(nil), false
-	if total >= minRemembered {
+	amended := t.tagField != nil && p.part.Amendments(*t.tagField) > 0 // its count changes without deletions
+	remembers := total >= minRemembered && !amended
+	if remembers {
 		live, gone, recalled = p.part.RecallCount(t.name, total/16)
 	}
 	switch {
@@ -129,7 +131,7 @@ func (t *term) countLive() int {
 		live = o.total
 		t.keepOverlap(o)
 	}
-	if total >= minRemembered && p.err == nil {
+	if remembers && p.err == nil {
 		p.part.RememberCount(t.name, live)
 	}
 	return live

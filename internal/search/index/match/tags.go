@@ -23,7 +23,7 @@ func (p *Plan) compileScoredTags(n *query.Tags, s scope) matcher {
 		if lists, ok := tag.matcher.(*anyList); ok && pattern.Kind == query.Exact {
 			// No name of a set of words begins with this byte, because it would mean over 128 fields.
 			tag.scoring.name = "\xff" + strconv.Itoa(n.Field) + ":" + pattern.Text
-			tag.scoring.anyList = *lists
+			tag.scoring.anyList, tag.scoring.tagField = *lists, &n.Field
 			tag.matcher = &tag.scoring.anyList
 			p.scored = append(p.scored, tag.scoring)
 		}

@@ -127,9 +127,10 @@ func (a *anyList) keep(docs []uint32) []uint32 {
 // term matches a set of words, and scores them as if they were one.
 type term struct {
 	anyList
-	name   string  // identifies the set on all nodes
-	weight float64 // from the query
-	rarity float64 // the inverse document frequency
-	factor float64 // the weight times the rarity
-	word   string  // for explanations
+	tagField *int    // nil for words
+	name     string  // identifies the set on all nodes
+	weight   float64 // from the query
+	rarity   float64 // the inverse document frequency
+	factor   float64 // the weight times the rarity
+	word     string  // for explanations
 }

@@ -1,0 +1,49 @@
+package indexer
+
+import (
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/indexstate"
+	"clusternode/internal/testing/poll"
+)
+
+func TestState(t *testing.T) {
+	f := newFixture(t, 0)
+	var overfull atomic.Bool
+	f.options.Overfull = func(int) bool { return overfull.Load() }
+	awaitState := func(want indexstate.State) {
+		t.Helper()
+		poll.Until(t, func() bool { return f.State() == want }, want.String())
+	}
+	f.write("k1", "1")
+	f.read(Scope{})
+	f.locked(func() { // no build can end
+		f.define("new", "SCHEMA n NUMERIC")
+		awaitState(indexstate.Building)
+		f.Restore()
+		require.Equal(t, indexstate.Restoring, f.State())
+
+		overfull.Store(true)
+		awaitState(indexstate.Ready)
+		overfull.Store(false)
+		awaitState(indexstate.Restoring)
+
+		poll.Until(t, func() bool {
+			for _, l := range f.all() {
+				l.mu.Lock()
+				l.build.progressed = l.build.progressed.Add(-stalledAfter)
+				l.mu.Unlock()
+			}
+			return f.State() == indexstate.Ready
+		}, "the builds to count as stalled")
+	}, "k1")
+	f.read(Scope{})
+	f.ks.Gate(func() {
+		f.Drop(0, "new")
+		f.ks.FlushDB(0, false)
+		require.NotEqual(t, indexstate.Restoring, f.State())
+	})
+}
