@@ -218,12 +218,12 @@ func TestSyncReadsDefinitionsOfRedis(t *testing.T) {
 			num_docs 1 stopwords_list [ ] ]`),
 		"FT.SYNDUMP products":   nested("[ boy [ a ] child [ a b ] ]"),
 		"FT.ALIASLIST products": nested("[ shop ]"),
-		"FT.INFO graphs":        nested("[ index_definition [ key_type HASH prefixes [ '' ] ] attributes [ [ identifier s attribute s type VECTOR algorithm SVS-VAMANA ] ] ]"),
+		"FT.INFO graphs":        nested("[ index_definition [ key_type HASH prefixes [ '' ] ] attributes [ [ identifier s attribute s type VECTOR algorithm SVS-VAMANA compression LVQ8 ] ] ]"),
 		"FT.SYNDUMP graphs":     nested("[ ]"),
 		"FT.ALIASLIST graphs":   "-ERR unknown command 'FT.ALIASLIST'\r\n",
 	})
 	output := requireTool(t, "sync "+target.Addr+" --yes --cutover --from "+addr)
-	require.Contains(t, output, `"graphs" is not copied: The vector algorithm SVS-VAMANA is not supported`)
+	require.Contains(t, output, `"graphs" is not copied: COMPRESSION is not supported`)
 	require.Contains(t, output, "cannot list the aliases")
 	target.requireDocuments("shop", 1)
 	requireToolFails(t, "compare "+addr+" "+target.Addr, "found 1 difference")
