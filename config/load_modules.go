@@ -22,6 +22,7 @@ var moduleSettings = map[string]string{
 	"timeout": "search-timeout", "on_timeout": "search-on-timeout", "default_dialect": "search-default-dialect",
 	"minprefix": "search-min-prefix", "maxexpansions": "search-max-prefix-expansions", "maxprefixexpansions": "search-max-prefix-expansions",
 	"maxsearchresults": "search-max-search-results", "maxaggregateresults": "search-max-aggregate-results",
+	"bm25std_tanh_factor": "search-bm25std-tanh-factor", "max_aggregate_groups": "search-max-aggregate-groups",
 	"cursor_max_idle": "search-cursor-max-idle", "index_cursor_limit": "search-index-cursor-limit",
 	"compaction_policy": "ts-compaction-policy", "retention_policy": "ts-retention-policy", "duplicate_policy": "ts-duplicate-policy",
 	"chunk_size_bytes": "ts-chunk-size-bytes", "encoding": "ts-encoding", "chunk_type": "ts-encoding",

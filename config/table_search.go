@@ -5,6 +5,8 @@ import "math"
 // searchTable has the limits and defaults of queries. A query that reaches a limit fails instead of
 // returning a part of its result, so several defaults are higher than in Redis 8.
 var searchTable = []row{
+	integer("search-bm25std-tanh-factor", 4, 1, 10_000).shared().
+		extension("The divisor of the scorer BM25STD.TANH in a query without BM25STD_TANH_FACTOR."),
 	integer("search-cursor-max-idle", 300_000, 1, math.MaxInt64).shared().
 		extension("The milliseconds after which an unused cursor of FT.AGGREGATE is deleted."),
 	integer("search-cursor-read-size", 1000, 1, math.MaxInt64).shared().
@@ -17,6 +19,8 @@ var searchTable = []row{
 		extension("Whether flushing a whole database or tenant of a cluster drops its [search indexes](search.md#flushes). A standalone server always does."),
 	integer("search-index-cursor-limit", 128, 0, math.MaxInt64).shared().
 		extension("The most open cursors of one index on a node."),
+	integer("search-max-aggregate-groups", 0, 0, math.MaxInt32).shared().
+		extension("The most groups of one GROUPBY; 0 is no limit. A query with more fails."),
 	integer("search-max-aggregate-results", math.MaxInt32, -1, math.MaxInt64).shared().
 		extension("The most rows that FT.AGGREGATE may return; -1 is no limit."),
 	integer("search-max-prefix-expansions", math.MaxInt32, 1, math.MaxInt64).shared().
@@ -27,6 +31,8 @@ var searchTable = []row{
 		extension("The highest offset plus count in the LIMIT of FT.SEARCH; -1 is no limit."),
 	integer("search-min-prefix", 2, 1, math.MaxInt64).shared().
 		extension("The fewest characters of a prefix in a query."),
+	choice("search-on-oom", "ignore", "ignore", "fail").shared().
+		extension("Whether a node refuses to coordinate queries while its memory exceeds maxmemory."),
 	choice("search-on-timeout", "fail", "fail", "return").shared().
 		extension("Whether a query that times out fails, or may return an incomplete result."),
 	integer("search-timeout", 10_000, 0, math.MaxInt64).shared().

@@ -13,6 +13,7 @@ import (
 type grouping struct {
 	by       []int
 	reducers []reducer
+	most     int // groups; 0 means no limit
 }
 
 type group struct {
@@ -59,6 +60,14 @@ func (g *grouper) current() *group {
 	return found
 }
 
+// check returns an error if the query has ended, or the groups exceed a limit.
+func (g *grouper) check(ctx context.Context) error {
+	if g.most > 0 && len(g.groups) > g.most {
+		return fmt.Errorf("GROUPBY has more than %d groups; narrow the query, or raise search-max-aggregate-groups (MAX_AGGREGATE_GROUPS)", g.most)
+	}
+	return cmp.Or(ctx.Err(), g.budget.check(0))
+}
+
 // add puts a row with arrays into one group for each combination of their elements.
 func (g *grouper) add(ctx context.Context, row *Row) error {
 	combinations := 1
@@ -72,7 +81,7 @@ func (g *grouper) add(ctx context.Context, row *Row) error {
 		for i, s := range g.current().states {
 			g.budget.used += s.add(g.reducers[i].operand(row), row)
 		}
-		if err := cmp.Or(ctx.Err(), g.budget.check(0)); err != nil {
+		if err := g.check(ctx); err != nil {
 			return err
 		}
 	}
@@ -117,7 +126,7 @@ func (g *grouper) merge(ctx context.Context, d *decoder) error {
 		for _, s := range g.current().states {
 			g.budget.used += s.merge(d)
 		}
-		if err := cmp.Or(ctx.Err(), g.budget.check(0)); err != nil {
+		if err := g.check(ctx); err != nil {
 			return err
 		}
 	}

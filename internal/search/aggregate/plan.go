@@ -19,7 +19,9 @@ type Options struct {
 	// MaxRows limits the rows of the result, and MaxBytes the memory of a stage. 0 means no limit.
 	MaxRows  int
 	MaxBytes int64
-	Memory   *tenant.QueryMemory // may be nil
+	// MaxGroups limits the groups of each GROUPBY. 0 means no limit.
+	MaxGroups int
+	Memory    *tenant.QueryMemory // may be nil
 }
 
 // InputKind says where the value of an Input comes from.
@@ -212,7 +214,7 @@ func (s filterStep) plan(p *planner, _ []step) error {
 }
 
 func (s groupStep) plan(p *planner, _ []step) error {
-	g, next := &grouping{}, newColumns()
+	g, next := &grouping{most: p.MaxGroups}, newColumns()
 	for _, property := range s.properties {
 		column, err := p.resolve(property)
 		if err != nil {

@@ -51,11 +51,15 @@ type result struct {
 
 func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*call, error) {
 	s := e.options.Settings.Load()
-	return e.callFor(x, string(x.Args[1]), plan.Command{
+	query := plan.Command{
 		Kind: kind, Args: args, RESP2: x.W.Proto != 3, Dialect: s.Dialect, Scorer: s.Scorer,
 		MinPrefix: s.MinPrefix, MaxExpansions: e.maxExpansions(s),
 		MaxResults: s.MaxSearchResults, MaxRows: s.MaxAggregateResults,
-	}, x.Env.Tenants.Account(x.C.DB).NewQuery())
+	}
+	if e.upgraded() {
+		query.AllMatches, query.TanhFactor, query.MaxGroups = true, s.TanhFactor, s.MaxGroups
+	}
+	return e.callFor(x, string(x.Args[1]), query, x.Env.Tenants.Account(x.C.DB).NewQuery())
 }
 
 // callFor gives a command this node's limit on memory, and plans it.

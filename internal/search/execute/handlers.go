@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/fanout"
 	"clusternode/internal/search/plan"
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/reply"
@@ -41,10 +42,26 @@ func replying(h handler) command.Handler {
 	}
 }
 
+const errOverLimit = fanout.ReplyError("OOM Not enough memory available to execute the query: used memory exceeds maxmemory, and search-on-oom is fail")
+
+// admit applies search-on-oom.
+func (e *Executor) admit(x *command.Ctx) error {
+	if !e.options.Settings.Load().FailOnOOM {
+		return nil
+	}
+	if limit := x.Env.Settings.MaxMemory.Load(); limit > 0 && x.KS.UsedMemory()-x.KS.PendingFree() > limit {
+		return errOverLimit
+	}
+	return nil
+}
+
 func (e *Executor) counted(h handler) command.Handler {
 	return replying(func(x *command.Ctx) error {
 		start := time.Now()
-		err := h(x)
+		err := e.admit(x)
+		if err == nil {
+			err = h(x)
+		}
 		e.queries.Add(1)
 		e.nanoseconds.Add(int64(time.Since(start)))
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 type option struct{ name, directive string }
 
 var options = []option{
+	{"BM25STD_TANH_FACTOR", "search-bm25std-tanh-factor"},
 	{"CURSOR_MAX_IDLE", "search-cursor-max-idle"},
 	{"CURSOR_READ_SIZE", "search-cursor-read-size"},
 	{"DEFAULT_DIALECT", "search-default-dialect"},
@@ -23,7 +24,9 @@ var options = []option{
 	{"MAXEXPANSIONS", "search-max-prefix-expansions"},
 	{"MAXPREFIXEXPANSIONS", "search-max-prefix-expansions"},
 	{"MAXSEARCHRESULTS", "search-max-search-results"},
+	{"MAX_AGGREGATE_GROUPS", "search-max-aggregate-groups"},
 	{"MINPREFIX", "search-min-prefix"},
+	{"ON_OOM", "search-on-oom"},
 	{"ON_TIMEOUT", "search-on-timeout"},
 	{"TIMEOUT", "search-timeout"},
 }

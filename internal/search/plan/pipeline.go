@@ -46,7 +46,7 @@ func (p *Plan) aggregate() error {
 
 // addPipeline plans the steps, and adds a column for each of their inputs.
 func (p *Plan) addPipeline(steps *aggregate.Steps, params map[string]string, provided []Column) (err error) {
-	options := aggregate.Options{Def: p.Def, Params: params, MaxRows: p.MaxRows, MaxBytes: p.MaxBytes, Memory: p.Memory}
+	options := aggregate.Options{Def: p.Def, Params: params, MaxRows: p.MaxRows, MaxGroups: p.MaxGroups, MaxBytes: p.MaxBytes, Memory: p.Memory}
 	for _, column := range provided {
 		options.Provided = append(options.Provided, column.Name)
 	}
@@ -74,7 +74,8 @@ func (p *Plan) columnFor(input aggregate.Input, provided []Column) Column {
 			return column
 		}
 	}
-	return Column{Origin: Value, Identifier: input.Name}
+	isSortKey := input.Kind == aggregate.Field && input.Implicit && p.Def.Fields[input.Field].Sortable
+	return Column{Origin: Value, Identifier: input.Name, Bare: isSortKey}
 }
 
 // indexHas reports whether the index has the value of a field in the form that an input needs. LOAD
@@ -91,7 +92,9 @@ func (p *Plan) indexHas(input aggregate.Input) bool {
 }
 
 // MultiValues reports whether the JSON values of a pipeline have the kind expr.Matches.
-func (p *Plan) MultiValues() bool { return p.Def.On == schema.JSON && p.Expand }
+func (p *Plan) MultiValues() bool {
+	return p.Def.On == schema.JSON && (p.Expand || p.AllMatches && p.Dialect >= multiValueDialect)
+}
 
 // Folded reports whether the sort keys of a field are in lower case.
 func Folded(field *schema.Field) bool {

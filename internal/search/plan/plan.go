@@ -33,6 +33,12 @@ type Command struct {
 	MaxBytes                 int64
 	Memory                   *tenant.QueryMemory // may be nil
 
+	// Release 0.4.0 lacks the following fields. With their zero values, a plan is the same as in that release.
+
+	// AllMatches makes a pipeline show all matches of a JSON path from dialect 3 on.
+	AllMatches bool
+	// TanhFactor is the default for BM25STD.TANH, or 0 for 4. MaxGroups limits each GROUPBY, unless it is 0.
+	TanhFactor, MaxGroups int
 	// ResultBytes, if not 0, lowers the MaxBytes of the shards.
 	ResultBytes int64
 	// Ordering, if set, asks only for the references of the rows. See Plan.CanDefer.
@@ -102,6 +108,8 @@ type Column struct {
 	Name       string
 	Identifier string // an attribute, a hash field or a JSON path
 	Index      int
+	// Bare makes a single JSON value appear without the array of dialect 3.
+	Bare bool
 }
 
 // Stored reports whether the value comes from the key.
@@ -142,6 +150,7 @@ func New(c Command, def *schema.Definition) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.AllMatches = p.AllMatches && p.Pipeline != nil && p.MultiValues() // otherwise the shards need not know
 	for i := range p.Selections {
 		p.Selections[i].Loads = slices.ContainsFunc(p.Columns, Column.Stored)
 	}
@@ -200,7 +209,7 @@ func (p *Plan) selectMain(r *request.Common) (*Selection, error) {
 	}
 	s := Selection{Request: index.Request{
 		Query: q, Language: cmp.Or(r.Language, p.Def.Language),
-		TanhFactor: float64(r.TanhFactor), MaxExpansions: p.MaxExpansions,
+		TanhFactor: float64(cmp.Or(r.TanhFactor, p.TanhFactor)), MaxExpansions: p.MaxExpansions,
 	}}
 	s.UnscoredTags = !ranksByTags(p.Def, q)
 	switch name := cmp.Or(r.Scorer, p.Scorer); name {

@@ -13,12 +13,15 @@ import (
 type Values struct {
 	Timeout           time.Duration // 0 is no limit
 	PartialOnTimeout  bool
+	FailOnOOM         bool
 	FlushDropsIndexes bool
 	Dialect           int
+	TanhFactor        int    // 0 is the default
 	Scorer            string // in upper case
 
 	MaxSearchResults, MaxAggregateResults int
 	MaxExpansions, MinPrefix              int
+	MaxGroups                             int // 0 is no limit
 	MaxQueryMemory                        int64
 
 	CursorMaxIdle              time.Duration
@@ -46,6 +49,8 @@ func New(c *config.Config) *Settings {
 // Load returns the current values.
 func (s *Settings) Load() *Values { return s.values.Load() }
 
+const defaultTanhFactor = 4
+
 func read(c *config.Config) *Values {
 	number := func(name string) int {
 		if n := c.Int(name); n >= 0 && n < math.MaxInt32 {
@@ -53,10 +58,17 @@ func read(c *config.Config) *Values {
 		}
 		return math.MaxInt32
 	}
+	tanhFactor := number("search-bm25std-tanh-factor")
+	if tanhFactor == defaultTanhFactor {
+		tanhFactor = 0
+	}
 	return &Values{
 		Timeout:             time.Duration(number("search-timeout")) * time.Millisecond,
 		PartialOnTimeout:    c.String("search-on-timeout") == "return",
 		FlushDropsIndexes:   c.Bool("search-flush-drops-indexes"),
+		FailOnOOM:           c.String("search-on-oom") == "fail",
+		TanhFactor:          tanhFactor,
+		MaxGroups:           number("search-max-aggregate-groups"),
 		Dialect:             number("search-default-dialect"),
 		Scorer:              strings.ToUpper(c.String("search-default-scorer")),
 		MaxSearchResults:    number("search-max-search-results"),

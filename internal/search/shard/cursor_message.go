@@ -67,6 +67,7 @@ type Deferred struct {
 
 func (d *Deferred) code(c *coder) {
 	codeCommand(c, &d.Command)
+	codeNewDefaults(c, &d.Command)
 	integer(c, &d.Remaining, math.MaxInt)
 	blob(c, &d.After)
 	c.flag(&d.Ended)

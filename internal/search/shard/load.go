@@ -59,12 +59,16 @@ func (l *Local) loadDocument(ctx context.Context, selection int, d *Document) er
 func (l *Local) storedValue(ctx context.Context, record *source.Record, i int) (expr.Value, error) {
 	switch column := &l.plan.Columns[i]; column.Origin {
 	case plan.Text:
-		if value, ok := record.Get(l.selectors[i], l.plan.Dialect); ok {
+		get := record.Get
+		if l.plan.Search.Return != nil {
+			get = record.Returned
+		}
+		if value, ok := get(l.selectors[i], l.plan.Dialect); ok {
 			return l.formatted(ctx, column.Name, value)
 		}
 	case plan.Value:
 		if l.plan.MultiValues() {
-			return record.Matches(l.selectors[i]), nil
+			return record.Matches(l.selectors[i], column.Bare), nil
 		}
 		return record.Value(l.selectors[i], l.plan.Dialect), nil
 	case plan.Indexed:

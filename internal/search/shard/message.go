@@ -85,15 +85,28 @@ func (q *Question) code(c *coder) {
 	c.count(&q.depth)
 	c.float(&q.bestScore)
 	list(c, &q.documents, codeDocument)
-	if !c.extension(q.Command.ResultBytes > 0 || q.Command.Ordering != nil) {
+	if !c.extension(isExtended(&q.Command)) {
 		return
 	}
+	codeNewDefaults(c, &q.Command)
 	integer(c, &q.Command.ResultBytes, math.MaxInt64)
 	optional(c, &q.Command.Ordering, func(c *coder, w *aggregate.Window) {
 		c.count(&w.Count)
 		c.flag(&w.Continues)
 		blob(c, &w.After)
 	})
+}
+
+// isExtended reports whether a command has a field that release 0.4.0 cannot decode.
+func isExtended(command *plan.Command) bool {
+	defers := command.ResultBytes > 0 || command.Ordering != nil
+	return defers || command.AllMatches || command.TanhFactor > 0 || command.MaxGroups > 0
+}
+
+func codeNewDefaults(c *coder, command *plan.Command) {
+	c.flag(&command.AllMatches)
+	c.count(&command.TanhFactor)
+	c.count(&command.MaxGroups)
 }
 
 func codeCommand(c *coder, command *plan.Command) {

@@ -2,6 +2,7 @@ package source
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 
 	"clusternode/internal/datatype/json/document"
@@ -42,6 +43,17 @@ func (r *Record) Get(s Selector, dialect int) (value []byte, ok bool) {
 	}
 }
 
+// Returned is Get for RETURN, which shows a number without needless zeros, as Redis does.
+func (r *Record) Returned(s Selector, dialect int) (value []byte, ok bool) {
+	value, ok = r.Get(s, dialect)
+	if ok && s.numeric && bytes.HasSuffix(value, []byte("0")) && plainFraction.Match(value) {
+		value = bytes.TrimSuffix(bytes.TrimRight(value, "0"), []byte("."))
+	}
+	return value, ok
+}
+
+var plainFraction = regexp.MustCompile(`^-?\d+\.\d*0$`)
+
 func bit(boolean document.Value) byte {
 	if bytes.Equal(boolean, document.True) {
 		return 1
@@ -67,8 +79,9 @@ func (r *Record) Value(s Selector, dialect int) expr.Value {
 	return expr.Str(string(value))
 }
 
-// Matches is Value for dialect 3, in which a JSON path yields a value of the kind expr.Matches.
-func (r *Record) Matches(s Selector) expr.Value {
+// Matches is Value for dialect 3, in which a JSON path yields a value of the kind expr.Matches. With bare,
+// a single scalar stays as it is.
+func (r *Record) Matches(s Selector, bare bool) expr.Value {
 	if s.kind != selectsPath {
 		return r.Value(s, multiValueDialect)
 	}
@@ -78,6 +91,9 @@ func (r *Record) Matches(s Selector) expr.Value {
 		return expr.Value{}
 	}
 	first := matches[0].Value
+	if bare && len(matches) == 1 && !isContainer(first) {
+		return c.scalar(first)
+	}
 	if first.Kind() == document.Array {
 		if element, _ := c.doc.Element(first, 0); element != nil {
 			first = element

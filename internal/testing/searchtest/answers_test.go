@@ -179,3 +179,39 @@ func TestVamanaIsServedByHNSW(t *testing.T) {
 	FT.INFO near -> ~algorithm HNSW ~ M 20 ef_construction 90 ef_runtime 30]~
 	FT.CREATE small SCHEMA v VECTOR SVS-VAMANA 8 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2 COMPRESSION LVQ8 -> ERR COMPRESSION is not supported~`)
 }
+
+const dialect3Replies = `
+	FT.CREATE runs ON JSON PREFIX 1 r: SCHEMA $.laps AS laps NUMERIC SORTABLE $.who[*] AS who TAG
+	JSON.SET r:1 $ '{"laps":[10,1],"who":["ida","max"]}'
+	JSON.SET r:2 $ '{"laps":[9,50],"who":["ida"]}'
+	JSON.SET r:3 $ '{"laps":100,"who":["ida"]}'
+	FT.AGGREGATE runs * SORTBY 1 @laps DIALECT 3 -> [3 [laps [[9,50]]] [laps [[10,1]]] [laps 100]]
+	FT.AGGREGATE runs * FILTER @laps==10 APPLY upper(@who) AS first DIALECT 3 -> [1 [laps [[10,1]] who ["ida","max"] first IDA]]
+	FT.AGGREGATE runs * GROUPBY 1 @who REDUCE SUM 1 @laps AS sum DIALECT 3 -> [2 [who ["ida","max"] sum 10] [who ["ida"] sum 109]]
+	FT.AGGREGATE runs * SORTBY 1 @laps DIALECT 2 -> [3 [laps 9] [laps 10] [laps 100]]`
+
+func TestDialect3ShowsAllValuesAndComputesWithTheFirst(t *testing.T) {
+	checkAnswers(t, dialect3Replies)
+}
+
+func TestReturnedNumbers(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE bills SCHEMA a NUMERIC b NUMERIC c NUMERIC d TAG
+	HSET b:1 a 19.90 b 20.0 c 12345678901234567890 d 1.0
+	FT.SEARCH bills * RETURN 4 a b c d -> [1 b:1 [a 19.9 b 20 c 12345678901234567890 d 1.0]]
+	FT.SEARCH bills * -> [1 b:1 [a 19.90 b 20.0 ~]]`)
+}
+
+func TestDirectivesOfQueries(t *testing.T) {
+	checkAnswers(t, shopData+`
+	FT.CONFIG SET MAX_AGGREGATE_GROUPS 2 -> OK
+	FT.AGGREGATE shop red GROUPBY 1 @kind -> [2 ~]
+	FT.AGGREGATE shop * GROUPBY 1 @kind -> ERR GROUPBY has more than 2 groups~
+	CONFIG SET search-bm25std-tanh-factor 100 -> OK
+	FT.SEARCH shop * NOCONTENT WITHSCORES SCORER BM25STD.TANH LIMIT 0 1 -> [4 p:1 0.00999~]
+	FT.SEARCH shop * NOCONTENT WITHSCORES SCORER BM25STD.TANH BM25STD_TANH_FACTOR 1 LIMIT 0 1 -> [4 p:1 0.76~]
+	CONFIG SET search-on-oom fail -> OK
+	FT.SEARCH shop hat NOCONTENT -> [1 p:4]
+	CONFIG SET maxmemory 1 -> OK
+	FT.SEARCH shop hat NOCONTENT -> OOM Not enough memory ~`)
+}

@@ -207,7 +207,7 @@ func TestCursorsGetHalfOfMaxmemory(t *testing.T) {
 	expectReplies(n, shopData)
 	const size = 4 << 20
 	n.line("HSET p:4 long", strings.Repeat("x", size))
-	const open = "FT.AGGREGATE shop * LOAD 1 long GROUPBY 1 @long WITHCURSOR COUNT 1"
+	const open = "FT.AGGREGATE shop * LOAD 1 long APPLY exists(@long) AS has GROUPBY 2 @has @long WITHCURSOR COUNT 1"
 	id := n.line(open).Elems[1].Str
 	require.Greater(t, infoNumber(n, "search", "search_used_memory_cursors"), size)
 	n.line("FT.CURSOR DEL shop", id)

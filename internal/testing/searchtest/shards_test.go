@@ -167,3 +167,8 @@ func TestShardsKeepDatabasesAndTenantsApart(t *testing.T) {
 		play()
 	}
 }
+
+func TestDialect3AcrossShards(t *testing.T) {
+	t.Parallel()
+	expectReplies(startShards(t, func() []string { return nil }).proxy(), dialect3Replies)
+}

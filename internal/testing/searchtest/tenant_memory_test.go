@@ -48,7 +48,7 @@ func TestIndexesOfAFullTenant(t *testing.T) {
 
 func TestCursorsOfAllDatabasesShareTheLimits(t *testing.T) {
 	t.Parallel()
-	const password, open = "password-of-the-small-tenant", "FT.AGGREGATE i * LOAD 1 long GROUPBY 1 @long WITHCURSOR COUNT 1"
+	const password, open = "password-of-the-small-tenant", "FT.AGGREGATE i * LOAD 1 long APPLY exists(@long) AS has GROUPBY 2 @has @long WITHCURSOR COUNT 1"
 	fill := func(n *node) {
 		for db := range 2 {
 			n.script(fmt.Sprintf("SELECT %d; FT.CREATE i SCHEMA t TAG; HSET a t x", db))
