@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"clusternode/internal/search/schema"
+	"clusternode/internal/search/shape"
 )
 
 // Limits of one query.
@@ -41,6 +42,7 @@ type parser struct {
 	depth       int
 	clauses     int
 	substituted int
+	shapes      shape.Parser
 	// ownDistance has the intersections to which SLOP and INORDER do not apply.
 	ownDistance map[*And]bool
 }

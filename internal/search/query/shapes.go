@@ -41,7 +41,7 @@ func (p *parser) shape(name fieldName, relation shape.Relation) Node {
 		return &None{}
 	}
 	var err error
-	if n.Shape, err = shape.Parse(n.WKT, p.def.Fields[n.Field].System); err != nil {
+	if n.Shape, err = p.shapes.Parse(n.WKT, p.def.Fields[n.Field].System); err != nil {
 		p.failAt(start, "Error querying geoshape index", err.Error())
 	}
 	return n

@@ -57,14 +57,18 @@ func toPolygon(rings []ring) geom.Polygon {
 const (
 	baseOverlaps    = 1 << 20
 	overlapsPerEdge = 16
+	// The library also reads both rings of each pair whose boxes overlap, such as the boundary and a hole.
+	// verticesPerOverlap of their vertices count as one overlap.
+	verticesPerOverlap = 4
+	// A polygon with up to fewVertices is cheap in any form.
+	fewVertices = 64
 )
 
-var errIntricate = errors.New("the polygon has too many long edges close to each other; simplify or divide it")
+var errIntricate = errors.New("the polygon has too many holes or too many long edges close to each other; simplify or divide it")
 
 // checkFlat returns the bounding box of a valid polygon.
-func checkFlat(rings []ring) (box Box, err error) {
-	p := &flatPolygon{rings: rings}
-	if p.isIntricate() {
+func (ps *Parser) checkFlat(rings []ring) (box Box, err error) {
+	if ps.isIntricate(rings) {
 		return box, errIntricate
 	}
 	polygon := toPolygon(rings)
@@ -72,23 +76,45 @@ func checkFlat(rings []ring) (box Box, err error) {
 	return box, polygon.Validate()
 }
 
-func (p *flatPolygon) isIntricate() bool {
+// isIntricate charges the validation of a polygon, and reports whether that exceeds the limit.
+func (ps *Parser) isIntricate(rings []ring) bool {
 	count := 0
-	for _, r := range p.rings {
+	for _, r := range rings {
 		count += len(r)
 	}
-	room := baseOverlaps + overlapsPerEdge*count
-	if count <= room/count {
+	if count <= fewVertices {
 		return false
 	}
+	ps.overlaps += ringOverlaps(rings) - overlapsPerEdge*count
+	p := &flatPolygon{rings: rings}
 	for e := range p.allEdges {
 		for range p.edgesIn(e.box()) {
-			if room--; room < 0 {
+			if ps.overlaps++; ps.overlaps > baseOverlaps {
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// ringOverlaps returns the cost of comparing the rings with each other.
+func ringOverlaps(rings []ring) int {
+	var vertices int64
+	boxes := make([]Box, len(rings))
+	for i, r := range rings {
+		box := Box{r[0], r[0]}
+		for _, v := range r {
+			box.Min = geom.XY{X: min(box.Min.X, v.X), Y: min(box.Min.Y, v.Y)}
+			box.Max = geom.XY{X: max(box.Max.X, v.X), Y: max(box.Max.Y, v.Y)}
+		}
+		boxes[i] = box
+		for j := range i {
+			if box.overlaps(boxes[j]) {
+				vertices += int64(len(r) + len(rings[j]))
+			}
+		}
+	}
+	return int(vertices / verticesPerOverlap)
 }
 
 func (p *flatPolygon) area() geom.Geometry {

@@ -20,8 +20,18 @@ const (
 	maxCoordinate = 1e100
 )
 
-// Parse reads a POINT or a POLYGON in WKT. It closes open rings, and accepts either orientation.
+// A Parser limits the total cost of validating several shapes, such as those of a query.
+type Parser struct {
+	overlaps int // those beyond overlapsPerEdge
+}
+
+// Parse is Parser.Parse for a single shape.
 func Parse(wkt string, system schema.CoordinateSystem) (Shape, error) {
+	return new(Parser).Parse(wkt, system)
+}
+
+// Parse reads a POINT or a POLYGON in WKT. It closes open rings, and accepts either orientation.
+func (ps *Parser) Parse(wkt string, system schema.CoordinateSystem) (Shape, error) {
 	if len(wkt) > maxText || strings.Count(wkt, ",") >= maxVertices || strings.Count(wkt, "(") > maxRings+1 {
 		return nil, fmt.Errorf("a shape can have at most %d vertices, %d rings and %d bytes", maxVertices, maxRings, maxText)
 	}
@@ -42,9 +52,9 @@ func Parse(wkt string, system schema.CoordinateSystem) (Shape, error) {
 		}
 		rings = append(rings, r)
 	}
-	check := checkFlat
+	check := ps.checkFlat
 	if system == schema.Spherical {
-		check = checkSpherical
+		check = ps.checkSpherical
 	}
 	box, err := check(rings)
 	if err != nil {

@@ -146,6 +146,34 @@ func TestOnlyIntricatePolygonsAreRefused(t *testing.T) {
 	}
 }
 
+// nestedAngles has L-shaped holes. Their boxes overlap, but those of their edges do not.
+func nestedAngles(holes int) string {
+	wkt := "POLYGON((-1 -1, 30 -1, 30 30, -1 30)"
+	for i := 1; i <= holes; i++ {
+		wkt += fmt.Sprintf(",(%[1]g 0, %[2]g 0, %[2]g %[2]g, 0 %[2]g, 0 %[1]g, %[1]g %[1]g)", float64(i)/100, float64(i)/100+0.005)
+	}
+	return wkt + ")"
+}
+
+func TestComparisonsOfRingsAreLimited(t *testing.T) {
+	for _, system := range []schema.CoordinateSystem{schema.FlatSystem, schema.Spherical} {
+		_, err := Parse(nestedAngles(20), system)
+		require.NoError(t, err)
+	}
+	_, err := Parse(nestedAngles(900), schema.FlatSystem)
+	require.ErrorIs(t, err, errIntricate)
+}
+
+func TestShapesOfOneParserShareTheLimit(t *testing.T) {
+	parser := Parser{overlaps: baseOverlaps - 30_000}
+	_, err := parser.Parse(nestedAngles(130), schema.FlatSystem)
+	require.NoError(t, err)
+	_, err = parser.Parse(nestedAngles(130), schema.FlatSystem)
+	require.ErrorIs(t, err, errIntricate)
+	_, err = parser.Parse(nestedAngles(1), schema.FlatSystem)
+	require.NoError(t, err)
+}
+
 func FuzzShapes(f *testing.F) {
 	f.Add("POLYGON((0 0, 9 0, 9 9, 0 9), (1 1, 2 1, 0 2))", "polygon((0 0, 9 0, 1e-3 5, 0 0))", true)
 	f.Add("POINT(-180 90)", "POLYGON((0 80, 120 80, -120 80))", false)

@@ -55,7 +55,7 @@ var errTooWide = errors.New("a polygon on the sphere must lie within 90 degrees 
 
 // checkSpherical returns the bounding box of a valid polygon. S2 does not find crossing edges, so the polygon
 // is validated in the gnomonic projection, in which great circles are straight.
-func checkSpherical(rings []ring) (Box, error) {
+func (ps *Parser) checkSpherical(rings []ring) (Box, error) {
 	loops := toLoops(rings)
 	center := centerOf(loops[0])
 	east := center.Ortho()
@@ -73,7 +73,7 @@ func checkSpherical(rings []ring) (Box, error) {
 			projected[i] = append(projected[i], geom.XY{X: v.Dot(east) / height, Y: v.Dot(north) / height})
 		}
 	}
-	if (&flatPolygon{rings: projected}).isIntricate() {
+	if ps.isIntricate(projected) {
 		return Box{}, errIntricate
 	}
 	polygon := toPolygon(projected)
