@@ -71,6 +71,24 @@ func TestCJKQueries(t *testing.T) {
 	}
 }
 
+func TestCJKAlternativesWithSlop(t *testing.T) {
+	synonyms := func(def *schema.Definition) {
+		def.Synonyms = map[string][]string{"친구를": {"g"}, "동무를": {"g"}, "pal": {"g"}}
+	}
+	indexes := cjkIndexes(t, synonyms, "나는 친구를 만났다", "나는 pal 만났다", "친구를 어제 구를 만났다", "we 친구를 met")
+	for text, want := range map[string][]int{
+		"나는 (친구를|개를) 만났다": {0, 1}, "나는 동무를 만났다": {0, 1}, "나는 pal 만났다": {0, 1},
+		"(친구를|개를) 만났다": {0, 1}, "(we|they) 친구를 met": {3}, "(we|나는) (친구를|개를) (met|만났다)": {0, 1, 3},
+	} {
+		for _, ix := range indexes {
+			require.Equal(t, want, matchingIDs(t, ix, "("+text+")=>{$slop:0; $inorder:true}"), "%s in %s", text, ix.def.Language)
+		}
+	}
+	tooMany := parse(t, indexes[0].def, "("+strings.Repeat("(나는|너는) ", 70)+")=>{$slop:0}")
+	_, err := published(t, indexes[0]).Search(t.Context(), &Request{Query: tooMany})
+	require.ErrorContains(t, err, "too many combinations")
+}
+
 func TestCJKWithoutOffsets(t *testing.T) {
 	for _, ix := range cjkIndexes(t, func(def *schema.Definition) { def.NoOffsets = true }, "東京都の天気", "京都") {
 		require.Equal(t, []int{0}, matchingIDs(t, ix, "東京都"))

@@ -40,6 +40,9 @@ func WithGrams(root Node, def *schema.Definition, groups map[string][]string, la
 	if r.pieces > MaxClauses {
 		return nil, errTooManyPieces
 	}
+	if r.tooManyChoices && r.allSplit { // release 0.4.0 answered such queries for the other indexes
+		return nil, errTooManyChoices
+	}
 	return root, nil
 }
 
@@ -54,6 +57,9 @@ type rewriter struct {
 	splitter text.Splitter
 	pieces   int
 	located  bool // an enclosing intersection compares positions
+
+	copied         int // the size of the intersections that choices has made
+	tooManyChoices bool
 }
 
 // A run is a word, or else consecutive CJK characters.
@@ -225,14 +231,23 @@ func (r *rewriter) patternSteps(n *Expansion, toEnd bool) []Node {
 }
 
 func (r *rewriter) intersection(n *And) Node {
-	comparesPositions := n.InOrder || n.Slop != AnySlop
-	if comparesPositions && r.anySplit {
+	or := &Or{}
+	for _, choice := range r.choices(n) {
+		or.add(r.oneIntersection(choice))
+	}
+	return simplest(or)
+}
+
+func (n *And) comparesPositions() bool { return n.InOrder || n.Slop != AnySlop }
+
+func (r *rewriter) oneIntersection(n *And) Node {
+	if n.comparesPositions() && r.anySplit {
 		if flat := r.flatten(n); flat != nil {
 			return flat
 		}
 	}
 	outer := r.located
-	r.located = outer || comparesPositions
+	r.located = outer || n.comparesPositions()
 	and := *n
 	and.Children = r.rewriteAll(n.Children)
 	r.located = outer
