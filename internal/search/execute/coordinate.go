@@ -212,5 +212,7 @@ func (c *call) runRound(ctx context.Context, round *fanout.Round, options shard.
 	if ran || err != nil {
 		return err
 	}
+	c.executor.memories.Store(c.x, c.command.Memory)
+	defer c.executor.memories.Delete(c.x)
 	return evaluate(shard.NewGroup(c.plan, c.index.Version, round, options))
 }

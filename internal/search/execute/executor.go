@@ -55,6 +55,7 @@ type Executor struct {
 	stop         context.CancelFunc
 	watchingStop sync.Once
 	cancels      sync.Map // a client's ID -> the context.CancelFunc of its query
+	memories     sync.Map // the *command.Ctx of a query with several shards -> its *tenant.QueryMemory
 
 	queries, failures, timeouts, nanoseconds atomic.Int64
 }
@@ -194,8 +195,12 @@ func (e *Executor) answerQuery(ctx context.Context, r *fanout.Request) ([]byte, 
 	if q.Command.ResultBytes > 0 {
 		q.Command.MaxBytes = min(q.Command.MaxBytes, q.Command.ResultBytes)
 	}
-	q.Command.Memory = r.Caller.Env.Tenants.Account(r.DB).NewQuery()
-	defer q.Command.Memory.Release()
+	if memory, ok := e.memories.Load(r.Caller); ok { // otherwise the query could wait for its own memory
+		q.Command.Memory = memory.(*tenant.QueryMemory)
+	} else {
+		q.Command.Memory = r.Caller.Env.Tenants.Account(r.DB).NewQuery()
+		defer q.Command.Memory.Release()
+	}
 	return q.Answer(fanout.Paced(ctx, r.Caller), reader)
 }
 
