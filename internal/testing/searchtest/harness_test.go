@@ -23,14 +23,14 @@ func TestMain(m *testing.M) {
 type node struct {
 	Addr, Port, Dir string
 
-	t      *testing.T
+	t      testing.TB
 	args   []string
 	server *server.Server
 	conn   *testserver.Conn
 }
 
 // startNode starts a node with directives such as "appendonly yes".
-func startNode(t *testing.T, directives ...string) *node {
+func startNode(t testing.TB, directives ...string) *node {
 	t.Helper()
 	port, err := testserver.FreePort()
 	require.NoError(t, err)
