@@ -9,11 +9,12 @@ import (
 
 // Causes of a failover that was requested.
 const (
-	causeManual   = "CLUSTER FAILOVER was run on it."
-	causeForce    = "CLUSTER FAILOVER FORCE was run on it."
-	causeTakeover = "CLUSTER FAILOVER TAKEOVER was run on it, so there was no vote."
-	causeShutdown = "The primary was shutting down and requested a failover."
-	causeRestart  = "The primary had restarted and may have lost data, so it requested a failover."
+	causeManual    = "CLUSTER FAILOVER was run on it."
+	causeForce     = "CLUSTER FAILOVER FORCE was run on it."
+	causeTakeover  = "CLUSTER FAILOVER TAKEOVER was run on it, so there was no vote."
+	causeAutopilot = "The autopilot requested it."
+	causeShutdown  = "The primary was shutting down and requested a failover."
+	causeRestart   = "The primary had restarted and may have lost data, so it requested a failover."
 )
 
 // requestCause is why the primary p has sent stepTake.

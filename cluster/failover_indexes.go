@@ -11,12 +11,28 @@ import (
 // indexesBehind reports whether this replica may lack a search index that its primary p serves.
 func (c *core) indexesBehind(p *node) bool { return c.data.Indexes.Behind(p.rec.indexes) }
 
+// postponesFailover ends a planned failover during which a build has begun, as after a full resynchronization.
+// The autopilot repeats its request by itself.
+func (m *Machine) postponesFailover() bool {
+	p, cause := m.nodes[m.self.rec.Primary], m.failover.manual.cause
+	planned := cause == causeManual || cause == causeAutopilot
+	if !planned || p == nil || !m.indexesBehind(p) {
+		return false
+	}
+	m.logf(LogNotice, "The manual failover will start again when the search indexes are built.")
+	m.endManualFailover()
+	if cause == causeManual {
+		m.failover.postponedFor = p.id
+	}
+	return true
+}
+
 // tickPostponedFailover begins a manual failover that has waited for indexes, unless the shard has changed since.
 func (m *Machine) tickPostponedFailover() {
 	p := m.nodes[m.failover.postponedFor]
 	switch {
-	case p == nil:
-	case p.id != m.self.rec.Primary || p.fail || m.data.Diverged:
+	case m.failover.postponedFor == "":
+	case p == nil || p.id != m.self.rec.Primary || p.fail || m.data.Diverged:
 		m.logf(LogWarning, "The manual failover that was waiting for search indexes is canceled.")
 		m.failover.postponedFor = ""
 	case !m.indexesBehind(p):

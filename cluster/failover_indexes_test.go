@@ -31,6 +31,22 @@ func TestManualFailoverWaitsForIndexes(t *testing.T) {
 	}
 }
 
+func TestManualFailoverWaitsForABuildThatBeginsMeanwhile(t *testing.T) {
+	h := newManualFailoverShard(t)
+	h.has(h.primary, 7, 200)
+	h.failover()
+	h.awaitPause()
+	h.call(h.replica, func(m *Machine) {
+		m.SetData(Data{History: 7, Next: 7, Offset: 200, Synced: true, FromPrimary: true, Indexes: indexstate.Restoring})
+		m.Reached(h.now)
+	})
+	h.run(time.Second)
+	require.False(t, h.replica.m.self.primary())
+	require.LessOrEqual(t, h.primary.held, h.now, "writes are still paused")
+	h.setIndexes(h.replica, indexstate.Ready)
+	h.until(3*manualFailoverTimeout, "the failover", func() bool { return h.primaryOf(0) == h.replica })
+}
+
 func TestFailoversThatDoNotWaitForIndexes(t *testing.T) {
 	for name, begin := range map[string]func(h manualFailoverShard){
 		"the primary builds the new index too": func(h manualFailoverShard) {

@@ -263,6 +263,9 @@ func (m *Machine) Reached(now time.Duration) {
 	if h := &m.failover.manual; h.stage != manualWaiting || !h.paused || m.now >= h.until || !m.data.Has(h.end) || m.dataset.foreign {
 		return
 	}
+	if m.postponesFailover() {
+		return
+	}
 	m.logf(LogNotice, "All master replication stream processed, manual failover can start.")
 	m.failover.manual.stage = manualForced
 	if m.hasVotes() {

@@ -91,7 +91,7 @@ func (ap *pilot) takeStep(step *autopilot.Step) error {
 		if ap.indexesBehind(target) {
 			return errNotYet
 		}
-		ap.host.beginManualFailover(target, "The autopilot requested it.")
+		ap.host.beginManualFailover(target, causeAutopilot)
 	case autopilot.Assign:
 		if ap.doc.pilot.formed || !ap.self.primary() {
 			return errNotYet

@@ -6,7 +6,6 @@ import (
 	"clusternode/cluster"
 	"clusternode/internal/archive"
 	"clusternode/internal/netx/pausing"
-	"clusternode/replication/failover"
 	"clusternode/slots"
 )
 
@@ -34,7 +33,7 @@ func (h archiveHost) ReplaceClusterID(old string) {
 
 func (h archiveHost) Node() archive.Node {
 	s := h.s
-	paused := s.repl.failover.State() != failover.None || s.pause.Wanted(pausing.ForFailover) || s.pause.Wanted(pausing.ForShutdown)
+	paused := s.pause.Wanted(pausing.ForFailover) || s.pause.Wanted(pausing.ForShutdown)
 	var n archive.Node
 	n.Serving, n.Draining, n.Stopping = !s.repl.Replica.Load(), paused || s.ending(), s.life.leaving.underWay()
 	n.Diverged, n.Mismatch, n.Replicas = s.repl.link.Diverged() != "", s.repl.link.Verifier().Status().Mismatch, len(s.repl.primary.Followers())

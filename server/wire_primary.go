@@ -35,7 +35,7 @@ func (h primaryHost) InKeyspace(f func()) {
 }
 
 func (h primaryHost) Draining() bool {
-	return h.s.repl.failover.State() != failover.None || h.s.life.leaving.underWay() || h.s.pause.Wanted(pausing.ForFailover)
+	return h.s.life.leaving.underWay() || h.s.pause.Wanted(pausing.ForFailover)
 }
 
 func (h primaryHost) IDChanged(id string, offset int64) {

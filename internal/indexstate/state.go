@@ -9,7 +9,8 @@ type State uint8
 // The states, from the best to the worst.
 const (
 	Ready State = iota
-	// Building means that the node has been building a new index, or adding fields to one, for a while.
+	// Building means that the node has been building a new index or adding fields to one for a while, or that an
+	// index is seconds behind the keys.
 	Building
 	// Restoring means that the node has loaded its data, and is building the indexes that existed before.
 	Restoring

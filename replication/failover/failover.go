@@ -3,6 +3,7 @@ package failover
 import (
 	"errors"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -145,7 +146,7 @@ func (o *Failover) Begin(call *command.FailoverCall) {
 	if call.Timeout > 0 {
 		o.until = time.Now().Add(time.Duration(min(call.Timeout, maxTimeout)) * time.Millisecond)
 	}
-	o.postponed = true
+	o.postponed = false
 	o.mu.Unlock()
 	o.at.Store(int32(WaitingForSync))
 	o.updatePause(o.node.Host.Targets())
@@ -156,7 +157,7 @@ func (o *Failover) Begin(call *command.FailoverCall) {
 // because its timeout would then lose writes.
 func (o *Failover) awaitsIndexesLocked(targets []Target) (waits bool) {
 	for _, t := range targets {
-		if !t.Online || o.host != "" && (t.Host != o.host || t.Port != o.port) {
+		if !o.mayTakeOverLocked(t) {
 			continue
 		}
 		if !t.LacksIndexes {
@@ -171,15 +172,22 @@ func (o *Failover) awaitsIndexesLocked(targets []Target) (waits bool) {
 func (o *Failover) updatePause(targets []Target) {
 	o.mu.Lock()
 	was, postponed := o.postponed, o.awaitsIndexesLocked(targets)
+	gone := !slices.ContainsFunc(targets, o.mayTakeOverLocked)
 	o.postponed = postponed
 	o.mu.Unlock()
 	switch {
 	case postponed:
 		o.node.Log.Notice("FAILOVER waits until the replica has built its search indexes. Writes continue meanwhile.")
 		o.node.Host.ResumeWrites()
-	case was:
+	case was && gone:
+		o.Abort("Replica disconnected while it was building its search indexes")
+	default:
 		o.node.Host.PauseWrites()
 	}
+}
+
+func (o *Failover) mayTakeOverLocked(t Target) bool {
+	return t.Online && (o.host == "" || t.Host == o.host && t.Port == o.port)
 }
 
 // watch looks each tenth of a second how far the replica is, until the
@@ -236,6 +244,9 @@ func (o *Failover) step() {
 	}
 	targets, offset := o.node.Host.Targets(), o.node.Repl.Stream.Offset()
 	o.updatePause(targets)
+	if o.State() == None {
+		return
+	}
 	o.mu.Lock()
 	late, force := o.lateLocked(), o.force
 	t := o.caughtUpLocked(targets, offset)

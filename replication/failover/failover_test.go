@@ -24,12 +24,13 @@ type node struct {
 	ks       *keyspace.Keyspace
 	repl     replstate.State
 	acked    atomic.Int64
+	gone     atomic.Bool
 	paused   atomic.Bool
 	building atomic.Bool // the replica lacks search indexes
 }
 
 func (n *node) Targets() []Target {
-	return []Target{{Host: "replica", Port: 7000, Online: true, Acked: n.acked.Load(), LacksIndexes: n.building.Load()}}
+	return []Target{{Host: "replica", Port: 7000, Online: !n.gone.Load(), Acked: n.acked.Load(), LacksIndexes: n.building.Load()}}
 }
 func (n *node) PauseWrites()       { n.paused.Store(true) }
 func (n *node) ResumeWrites()      { n.paused.Store(false) }
@@ -130,6 +131,12 @@ func TestWritesContinueWhileTheTargetBuildsIndexes(t *testing.T) {
 
 		n = newNode(t)
 		n.building.Store(true)
+		n.begin(t, command.FailoverCall{})
+		n.gone.Store(true)
+		n.await(t, None)
+		require.False(t, n.paused.Load())
+
+		n.gone.Store(false)
 		n.begin(t, command.FailoverCall{Host: "replica", Port: 7000, Timeout: 60_000, Force: true})
 		require.True(t, n.paused.Load())
 	})

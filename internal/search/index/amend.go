@@ -39,6 +39,9 @@ func (ix *Index) fieldDigests(doc *Document) segment.FieldDigests {
 
 // updateInPlace makes a stored document equal to doc, if it is so already or amendments suffice.
 func (ix *Index) updateInPlace(part *segment.Part, stored uint32, doc *Document) bool {
+	if part.Slot(stored) != doc.Slot { // the file is from a node with other pinned databases
+		return false
+	}
 	differs := part.Digest(stored) != doc.Digest
 	if differs && (ix.check(doc) != nil || !ix.canAmend(part.FieldDigests(stored), doc)) {
 		return false

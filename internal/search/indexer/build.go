@@ -15,6 +15,7 @@ const (
 	keysPerLock = 128  // keys that a scan visits under one lock
 	keysPerStep = 8192 // keys that it visits between two batches
 	// keysPerExtensionBatch limits the keys that an extension queues at once, because queries wait for them.
+	// Beside many writes it queues more, so that it keeps a share of the writer.
 	keysPerExtensionBatch = 32
 )
 
@@ -58,7 +59,7 @@ func (w *writer) takeTasks() bool {
 		}
 		l.index = index.New(def, l.arena)
 		l.queue.clear()
-		l.failures = failures{}
+		l.failures, l.lag = failures{}, lag{}
 		l.usage.measure(index.Info{})
 		l.build = build{running: true, keys: keys, began: time.Now(), progressed: time.Now()}
 		l.extension, l.savedSegments = extension{}, index.Sealed{}
@@ -97,7 +98,7 @@ func (w *writer) continueScan() {
 	l.build.scanning = w.scan.loadsGraphs && len(w.scan.slots) > 0
 	s, b, limit := &w.scan, &l.build, maxQueued/4
 	if l.extension.running && !l.build.running {
-		s, b, limit = &w.extension, &l.extension.build, keysPerExtensionBatch
+		s, b, limit = &w.extension, &l.extension.build, min(max(keysPerExtensionBatch, l.queue.length/2), limit)
 		b.scanning = len(s.slots) > 0
 	}
 	w.paused = l.pausedLocked(b)

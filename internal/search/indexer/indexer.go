@@ -94,6 +94,7 @@ func (in *Indexer) Drop(db int, name string) {
 	defer in.mu.Unlock()
 	if l := in.findLocked(db, name); l != nil {
 		in.dropLocked(l)
+		in.saver.dropped = true
 		in.updateFilesLocked(false)
 	}
 }

@@ -37,6 +37,7 @@ type liveIndex struct {
 	todo      tasks
 	build     build
 	extension extension
+	lag       lag
 	restoring bool // the shard has served the index before this build
 	// seed is a view of the index that this one replaces. Its graphs are reused.
 	seed *index.View

@@ -13,6 +13,7 @@ type saver struct {
 	running, stopped bool
 	due              bool // the files must be updated once more
 	saves            bool // that includes writing them
+	dropped          bool // an index was dropped, perhaps too early to remove its files
 	err              error
 }
 
@@ -20,7 +21,7 @@ type saver struct {
 func (in *Indexer) Save() {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if len(in.databases) > 0 {
+	if len(in.databases) > 0 || in.saver.dropped {
 		in.updateFilesLocked(true)
 	}
 }

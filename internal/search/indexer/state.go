@@ -12,7 +12,38 @@ const (
 	briefBuild = time.Second
 	// stalledAfter is how long a build may make no progress, for example behind an endless script.
 	stalledAfter = 30 * time.Second
+	// maxLag is how long a change may stay queued before the index counts as being built.
+	maxLag = 2 * time.Second
 )
+
+// lag measures how long changes stay in the queue, one at a time. Nothing limits the queue of a replica.
+type lag struct {
+	seq                uint64 // the change that is being measured
+	queued, progressed time.Time
+	tooLong            bool
+}
+
+// noteProgressLocked is called when the oldest change has been published. ofScan means that a scan was waiting for it.
+func (l *liveIndex) noteProgressLocked(ofScan bool) {
+	now, lag := time.Now(), &l.lag
+	if ofScan {
+		l.build.progressed, l.extension.progressed = now, now
+	}
+	lag.progressed = now
+	wasTooLong := lag.tooLong
+	late := lag.seq != 0 && now.Sub(lag.queued) > maxLag
+	switch {
+	case l.queue.length == 0:
+		lag.seq, lag.tooLong = 0, false
+	case l.queue.passed(lag.seq):
+		lag.seq, lag.queued, lag.tooLong = l.queue.seq, now, late
+	case late:
+		lag.tooLong = true
+	}
+	if lag.tooLong && !wasTooLong && !chans.IsClosed(l.closed) {
+		l.owner.building.Store(l, nil)
+	}
+}
 
 // State is cheap while no index is being built.
 func (in *Indexer) State() (worst indexstate.State) {
@@ -32,11 +63,13 @@ func (l *liveIndex) state() indexstate.State {
 		b = &l.build
 	}
 	switch {
-	case chans.IsClosed(l.closed) || !l.todo.rebuild && !b.running:
+	case chans.IsClosed(l.closed) || !l.todo.rebuild && !b.running && !l.lag.tooLong:
 		l.owner.building.Delete(l)
+	case !l.isNewLocked() && l.lag.tooLong && time.Since(l.lag.progressed) <= stalledAfter:
+		return indexstate.Building
 	case l.todo.rebuild && l.restoring:
 		return indexstate.Restoring
-	case l.todo.rebuild || l.pausedLocked(b) || time.Since(b.progressed) > stalledAfter:
+	case l.todo.rebuild || !b.running || l.pausedLocked(b) || time.Since(b.progressed) > stalledAfter:
 	case l.restoring:
 		return indexstate.Restoring
 	case time.Since(b.began) > briefBuild:

@@ -3,6 +3,7 @@ package indexer
 import (
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -46,4 +47,22 @@ func TestState(t *testing.T) {
 		f.ks.FlushDB(0, false)
 		require.NotEqual(t, indexstate.Restoring, f.State())
 	})
+}
+
+func TestLaggingIndexCountsAsBuilding(t *testing.T) {
+	f := newFixture(t, 0)
+	l := f.find(0, "i")
+	f.locked(func() {
+		f.locked(func() {
+			f.put("k0", "0", alone)
+			f.put("k1", "1", alone)
+			f.put("k2", "2", alone)
+			l.mu.Lock()
+			l.lag.seq, l.lag.queued = l.queue.seq, time.Now().Add(-2*maxLag)
+			l.mu.Unlock()
+		}, "k0", "k1")
+		poll.Until(t, func() bool { return f.State() == indexstate.Building }, "the lag")
+	}, "k2")
+	f.read(Scope{})
+	require.Equal(t, indexstate.Ready, f.State())
 }

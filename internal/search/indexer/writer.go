@@ -118,8 +118,12 @@ func (w *writer) publish() {
 	l.index.Publish()
 	info := infoOf(l.index)
 	l.mu.Lock()
+	oldest := l.queue.first
 	for _, c := range w.batch.taken {
 		l.queue.remove(c)
+	}
+	if l.queue.first != oldest {
+		l.noteProgressLocked(oldest.seq <= max(w.scan.lastQueued, w.extension.lastQueued))
 	}
 	if len(w.batch.taken) > 0 || l.build.running {
 		l.version++

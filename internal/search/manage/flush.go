@@ -62,7 +62,7 @@ func (m *Manager) DropAfterFlush(x *command.Ctx) error {
 		})
 	}
 	if err != nil {
-		return errtext.Phrase("ERR The keys were deleted, but the search indexes may not have been dropped. Repeat the command: %v", err)
+		return errtext.Phrase("ERR The keys were deleted, but the search indexes may still exist. Use FT.DROPINDEX for them. The cause: %v", err)
 	}
 	return nil
 }
