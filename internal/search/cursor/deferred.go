@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// loadingTime is how long a cursor does not count as idle between Read and Advance. A read that fails never advances.
+const loadingTime = time.Minute
+
 // Progress is the outcome of reading a deferred cursor.
 type Progress struct {
 	Reads    int      // Batch.Reads
@@ -33,6 +36,7 @@ func (t *Table) Advance(owner Owner, id uint64, p Progress) (found, overtaken bo
 	c.Deferred = bytes.Clone(p.Deferred)
 	c.reads++
 	c.used = time.Now()
+	c.timer.Reset(c.MaxIdle)
 	c.bytes += growth
 	t.charge(c.DB, growth)
 	return true, false

@@ -171,7 +171,7 @@ func (t *Table) Read(owner Owner, id uint64, count int) (b Batch, found bool) {
 		c.Count = count
 	}
 	if c.Deferred != nil {
-		c.used = time.Now()
+		c.used = time.Now().Add(loadingTime)
 		rows := slices.Clone(c.rows[:min(c.Count, len(c.rows))])
 		return Batch{Total: c.Total, Rows: rows, More: len(rows) < len(c.rows), Deferred: c.Deferred, Reads: c.reads, Count: c.Count}, true
 	}

@@ -55,6 +55,22 @@ func TestIdleCursorsExpire(t *testing.T) {
 	})
 }
 
+func TestCursorIsNotIdleWhileItsRowsAreLoaded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		table, query := newTable(t), []byte("query")
+		id, _ := table.Open(Options{Owner: owner, Count: 2, MaxIdle: time.Second, Deferred: query, MaxCursors: 1, MaxBytes: 4000}, make([][]byte, 8))
+		table.Read(owner, id, 0)
+		time.Sleep(5 * time.Second)
+		if found, _ := table.Advance(owner, id, Progress{Consumed: 2, Deferred: query}); !found {
+			t.Error("the cursor expired during a read")
+		}
+		time.Sleep(2 * time.Second)
+		if _, found := table.Read(owner, id, 0); found {
+			t.Error("the cursor did not expire after the read")
+		}
+	})
+}
+
 func TestLimits(t *testing.T) {
 	table := newTable(t)
 	for i, step := range []struct {
