@@ -35,6 +35,9 @@ func (q *QueryMemory) Use(bytes int64) error {
 	return q.grow(bytes + SmallWork/queryFactor)
 }
 
+// UseOnce is Use for memory that is neither sorted nor encoded, such as that of a compiled query.
+func (q *QueryMemory) UseOnce(bytes int64) error { return q.Use(bytes / queryFactor) }
+
 func (q *QueryMemory) grow(bytes int64) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()

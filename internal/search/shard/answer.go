@@ -81,7 +81,7 @@ func (q *Question) fits(p *plan.Plan) bool {
 func (l *Local) encodedStatistics(ctx context.Context, selection int) ([]byte, error) {
 	start := time.Now()
 	r := l.plan.Selections[selection].Request
-	r.HoldPlan = l.plan.Memory.Use
+	r.HoldPlan = l.plan.Memory.UseOnce
 	statistics, err := l.reader.View().Statistics(ctx, &r)
 	if err != nil {
 		return nil, err

@@ -163,7 +163,7 @@ type loadFunc func(ctx context.Context, key string, slot slots.Slot) (*source.Re
 func (l *Local) request(ctx context.Context, selection int, load loadFunc) (*index.Request, error) {
 	s := &l.plan.Selections[selection]
 	r := s.Request
-	r.Statistics, r.HoldPlan = l.statistics, l.plan.Memory.Use
+	r.Statistics, r.HoldPlan = l.statistics, l.plan.Memory.UseOnce
 	if r.Sort.By == index.ByField && !index.HasColumn(&l.plan.Def.Fields[r.Sort.Index]) {
 		selector, err := l.reader.Source().Select(l.plan.Def.Fields[r.Sort.Index].Name)
 		if err != nil {
