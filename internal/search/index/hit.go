@@ -38,8 +38,16 @@ func (h *Hit) Column(field int) Scalar { return h.view.column(h.address, field).
 
 // column returns a value whose text is valid until the view is released.
 func (v *View) column(at segment.Address, field int) Scalar {
-	value := v.corpus.Parts[at.Part].Value(field, at.Doc)
-	switch kind := v.Definition().Fields[field].Type; {
+	return firstScalar(v.Definition().Fields[field].Type, v.corpus.Parts[at.Part].Value(field, at.Doc))
+}
+
+// ColumnOf returns what Hit.Column would return for a document with this value.
+func ColumnOf(field *schema.Field, value *Value) Scalar {
+	return firstScalar(field.Type, appendColumn(nil, field, value))
+}
+
+func firstScalar(kind schema.FieldType, value segment.Value) Scalar {
+	switch {
 	case len(value) == 0 || kind == schema.Vector:
 		return Scalar{}
 	case kind == schema.Numeric:

@@ -88,7 +88,7 @@ func (p *Plan) indexHas(input aggregate.Input) bool {
 	if input.Implicit && field.Sortable {
 		return true
 	}
-	return p.Def.On == schema.Hash && !Folded(field)
+	return p.Def.On == schema.Hash && !folded(field)
 }
 
 // MultiValues reports whether the JSON values of a pipeline have the kind expr.Matches.
@@ -96,7 +96,7 @@ func (p *Plan) MultiValues() bool {
 	return p.Def.On == schema.JSON && (p.Expand || p.AllMatches && p.Dialect >= multiValueDialect)
 }
 
-// Folded reports whether the sort keys of a field are in lower case.
-func Folded(field *schema.Field) bool {
+// folded reports whether the sort keys of a field are in lower case.
+func folded(field *schema.Field) bool {
 	return field.Type != schema.Numeric && field.Sortable && !field.Unnormalized && !field.CaseSensitive
 }

@@ -10,8 +10,6 @@ import (
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/plan"
-	"clusternode/internal/search/schema"
-	"clusternode/internal/search/text"
 )
 
 // Aggregate implements Evaluator. It reads no keys if the index has all values of the pipeline.
@@ -83,15 +81,4 @@ func scalarValue(s index.Scalar) expr.Value {
 		return expr.Str(s.Text)
 	}
 	return expr.Value{}
-}
-
-// asIndexed converts the stored value of a field to the one in the index.
-func asIndexed(field *schema.Field, v expr.Value) expr.Value {
-	if v.Kind == expr.Null {
-		return expr.Value{}
-	}
-	if v.Kind == expr.String && plan.Folded(field) {
-		return expr.Str(text.Fold(v.Str))
-	}
-	return v
 }

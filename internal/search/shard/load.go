@@ -72,7 +72,8 @@ func (l *Local) storedValue(ctx context.Context, record *source.Record, i int) (
 		}
 		return record.Value(l.selectors[i], l.plan.Dialect), nil
 	case plan.Indexed:
-		return asIndexed(&l.plan.Def.Fields[column.Index], record.Value(l.selectors[i], firstValue)), nil
+		value, err := record.Column(column.Index)
+		return scalarValue(value), err
 	case plan.AllFields:
 		return l.allFields(ctx, record)
 	case plan.Explanation:

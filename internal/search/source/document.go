@@ -41,6 +41,18 @@ func (r *Record) Document() (*index.Document, error) {
 	return doc, nil
 }
 
+// Column returns the value that the index has for an attribute of this key. See index.HasColumn.
+func (r *Record) Column(i int) (index.Scalar, error) {
+	fields := r.source.def.Fields
+	if r.doc.Values == nil {
+		r.doc.Values = make([]index.Value, len(fields))
+	}
+	if err := r.extract(i); err != nil {
+		return index.Scalar{}, &FieldError{Field: fields[i].Name, Err: err}
+	}
+	return index.ColumnOf(&fields[i], &r.doc.Values[i]), nil
+}
+
 func (r *Record) extract(i int) error {
 	field, selector, to := &r.source.def.Fields[i], r.source.fields[i], &r.doc.Values[i]
 	*to = index.Value{Strings: to.Strings[:0], Numbers: to.Numbers[:0], Points: to.Points[:0], Vectors: to.Vectors[:0]}

@@ -201,3 +201,35 @@ func TestQueriesAndCursorsEvictNoKeys(t *testing.T) {
 	n.line("SET other key")
 	require.Equal(t, "0", n.info("stats", "evicted_keys"))
 }
+
+func TestLargeCursorsHaveTheSortKeysOfJSON(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.line("FT.CREATE orders ON JSON SCHEMA $.paid AS paid TAG SORTABLE $.sizes AS size NUMERIC SORTABLE $.tags AS tag TAG SORTABLE")
+	var commands [][]string
+	for i := range orders {
+		order := fmt.Sprintf(`{"paid":%t,"sizes":[%d,3],"tags":["A","b"],"note":%q}`, i%2 == 0, i, strings.Repeat("x", 1000))
+		commands = append(commands, []string{"JSON.SET", orderKey(i), "$", order})
+	}
+	sendTogether(n, commands...)
+	for _, steps := range []string{"FILTER @paid=='true'", "APPLY @size+1 AS next", "SORTBY 2 @tag @size MAX 600"} {
+		query := "FT.AGGREGATE orders * LOAD 1 $.note " + steps
+		want, got := n.line(query).Elems[1:], export(n.line(query, "WITHCURSOR"), func(int) *node { return n })
+		require.Equal(t, len(want), len(got), steps)
+		require.Equal(t, want, got, steps)
+	}
+}
+
+func TestPatternsWorkOnAFullNode(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, "maxmemory-policy allkeys-lru")
+	n.line("FT.CREATE words SCHEMA a TEXT NOSTEM b TEXT NOSTEM c TEXT NOSTEM")
+	var words strings.Builder
+	for i := range 9000 {
+		fmt.Fprintf(&words, "aa%d bb%d ", i, i)
+	}
+	n.line("HSET doc", "a", words.String(), "b", words.String(), "c", words.String())
+	n.line("FT.SEARCH words * LIMIT 0 0")
+	n.line("CONFIG SET maxmemory", strconv.Itoa(infoNumber(n, "memory", "used_memory")+4<<20))
+	require.Equal(t, "1", n.line("FT.SEARCH words", "aa* bb*", "NOCONTENT").Elems[0].Str)
+}
