@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/testing/golden"
+	"clusternode/internal/indexstate"
 	"clusternode/slots"
 )
 
@@ -67,6 +68,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("zone", Record{Zone: "eu-1a"})
 	check("voters", Record{voters: 5, witness: true, abstains: true})
 	check("directory", Record{directory: directoryRecord{3<<32 | 300, rollbackBlocked, true}})
+	check("indexes", Record{indexes: indexstate.Restoring})
 	check("shares", Record{shares: true})
 	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false}, true, false, true, false, false}})
 	check("in-sync", Record{sync: syncRecord{

@@ -24,15 +24,10 @@ type extension struct {
 func (l *liveIndex) adopt(def *schema.Definition, compiled *source.Source) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if !def.Extends(l.def) {
+		return false
+	}
 	oldFields := len(l.def.Fields)
-	if len(def.Fields) < oldFields {
-		return false
-	}
-	candidate := *def
-	candidate.Synonyms, candidate.Fields = l.def.Synonyms, def.Fields[:oldFields]
-	if !reflect.DeepEqual(&candidate, l.def) {
-		return false
-	}
 	if len(def.Fields) > oldFields {
 		if l.extension.running {
 			oldFields = l.extension.oldFields

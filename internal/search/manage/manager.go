@@ -105,11 +105,12 @@ func (m *Manager) install(next *catalog.Set) {
 	}
 	m.current.Store(next)
 	for _, x := range previous.All() {
-		if next.Get(x.DB, x.Name) != nil {
-			continue
+		now := next.Get(x.DB, x.Name)
+		if now == nil {
+			m.o.Indexer.Drop(x.DB, x.Name)
 		}
-		m.o.Indexer.Drop(x.DB, x.Name)
-		if m.cursors != nil {
+		remains := now == x || now != nil && now.Extends(x.Definition) // one update may drop an index and create another
+		if !remains && m.cursors != nil {
 			m.cursors.DropCursors(x.DB, x.Name)
 		}
 	}

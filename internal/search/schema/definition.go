@@ -1,5 +1,7 @@
 package schema
 
+import "reflect"
+
 // KeyType is the type of the keys that an index covers.
 type KeyType uint8
 
@@ -55,6 +57,16 @@ func (d *Definition) HasPhonetic() bool {
 		}
 	}
 	return false
+}
+
+// Extends reports whether d is older with at most more fields and other synonyms, as after FT.ALTER and FT.SYNUPDATE.
+func (d *Definition) Extends(older *Definition) bool {
+	if len(d.Fields) < len(older.Fields) {
+		return false
+	}
+	before := *d
+	before.Synonyms, before.Fields = older.Synonyms, d.Fields[:len(older.Fields)]
+	return reflect.DeepEqual(&before, older)
 }
 
 // FieldType says how a field is indexed.

@@ -142,3 +142,18 @@ func TestOnlyLoadedIndexesAreRestoring(t *testing.T) {
 	require.Equal(t, "10", n.count("*"))
 	require.Empty(t, n.info("replication", "search_index_state"))
 }
+
+func TestCursorEndsWithAReplacedDefinition(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	fillArticles(n, 10)
+	n.line("FT.CREATE i SCHEMA color TAG")
+	n.line("SAVE")
+	n.line("FT.DROPINDEX i")
+	n.line("FT.CREATE i SCHEMA body TEXT")
+	cursor := n.line("FT.AGGREGATE i * WITHCURSOR COUNT 1").Elems[1].Str
+	n.line("FT.ALTER i SCHEMA ADD likes NUMERIC")
+	n.line("FT.CURSOR READ i", cursor)
+	n.line("DEBUG RELOAD NOSAVE")
+	require.Contains(t, n.try("FT.CURSOR", "READ", "i", cursor).Str, "Cursor not found")
+}
