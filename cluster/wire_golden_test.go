@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/datasafety/recency"
-	"clusternode/internal/testing/golden"
 	"clusternode/internal/indexstate"
+	"clusternode/internal/testing/golden"
 	"clusternode/slots"
 )
 
