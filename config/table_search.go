@@ -19,7 +19,7 @@ var searchTable = []row{
 		extension("Whether flushing a whole database or tenant of a cluster drops its [search indexes](search.md#flushes). A standalone server always does."),
 	integer("search-index-cursor-limit", 128, 0, math.MaxInt64).shared().
 		extension("The most open cursors of one index on a node."),
-	integer("search-max-aggregate-groups", 0, 0, math.MaxInt32).shared().
+	integer("search-max-aggregate-groups", 0, 0, math.MaxInt64).shared().
 		extension("The most groups of one GROUPBY; 0 is no limit. A query with more fails."),
 	integer("search-max-aggregate-results", math.MaxInt32, -1, math.MaxInt64).shared().
 		extension("The most rows that FT.AGGREGATE may return; -1 is no limit."),
@@ -31,8 +31,8 @@ var searchTable = []row{
 		extension("The highest offset plus count in the LIMIT of FT.SEARCH; -1 is no limit."),
 	integer("search-min-prefix", 2, 1, math.MaxInt64).shared().
 		extension("The fewest characters of a prefix in a query."),
-	choice("search-on-oom", "ignore", "ignore", "fail").shared().
-		extension("Whether a node refuses to coordinate queries while its memory exceeds maxmemory."),
+	choice("search-on-oom", "ignore", "ignore", "fail", "return").shared().
+		extension("Whether a node refuses to coordinate queries while its memory exceeds maxmemory. With `ignore` and `return` it returns their whole results."),
 	choice("search-on-timeout", "fail", "fail", "return").shared().
 		extension("Whether a query that times out fails, or may return an incomplete result."),
 	integer("search-timeout", 10_000, 0, math.MaxInt64).shared().

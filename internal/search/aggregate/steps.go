@@ -1,7 +1,6 @@
 package aggregate
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -41,9 +40,8 @@ type (
 		args     []string
 	}
 	sortStep struct {
-		by     []sortProperty
-		max    int // 0 if there is no MAX
-		hasMax bool
+		by  []sortProperty
+		max int // 0 if there is no MAX
 	}
 	sortProperty struct {
 		name       string
@@ -88,8 +86,7 @@ func (s *Steps) Parse(args [][]byte) (used int, err error) {
 	return len(args) - len(a.Rest), nil
 }
 
-// add appends a step. As in Redis, the first SORTBY takes effect before a LIMIT directly ahead of it,
-// and its MAX replaces the count of that LIMIT.
+// add appends a step. As in Redis, the first SORTBY takes effect before a LIMIT directly ahead of it.
 func (s *Steps) add(next step) {
 	s.list = append(s.list, next)
 	n := len(s.list)
@@ -97,14 +94,9 @@ func (s *Steps) add(next step) {
 	for i := n - 3; swap && i >= 0 && !is[groupStep](s.list[i]); i-- {
 		swap = !is[sortStep](s.list[i])
 	}
-	if !swap {
-		return
+	if swap {
+		s.list[n-2], s.list[n-1] = next, s.list[n-2]
 	}
-	limit := s.list[n-2].(limitStep)
-	if sort := next.(sortStep); sort.hasMax && limit.count > 0 {
-		limit.count = cmp.Or(sort.max, defaultSorted)
-	}
-	s.list[n-2], s.list[n-1] = next, limit
 }
 
 func is[T step](s step) bool {
@@ -217,7 +209,7 @@ func (a *arguments) sort() sortStep {
 			a.fail("Missing prefix: name requires '@' prefix, JSON path require '$' prefix, got: " + clip(arg) + " in SORTBY")
 		}
 	}
-	if s.hasMax = a.Accept("MAX"); s.hasMax {
+	if a.Accept("MAX") {
 		s.max = a.count()
 	}
 	return s

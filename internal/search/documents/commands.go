@@ -100,7 +100,7 @@ func (c *call) writeFields(k *command.Key) {
 		return
 	}
 	var fields [][]byte
-	c.record.All(1, func(name, value []byte) { fields = append(fields, name, value) })
+	c.record.Shown(1, func(name, value []byte) { fields = append(fields, name, value) })
 	c.x.W.Array(len(fields))
 	for _, text := range fields {
 		c.x.W.Bulk(text)

@@ -57,7 +57,8 @@ func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*c
 		MaxResults: s.MaxSearchResults, MaxRows: s.MaxAggregateResults,
 	}
 	if e.upgraded() {
-		query.AllMatches, query.TanhFactor, query.MaxGroups = true, s.TanhFactor, s.MaxGroups
+		query.AllMatches, query.ScoresTags = true, true
+		query.TanhFactor, query.MaxGroups = s.TanhFactor, s.MaxGroups
 	}
 	return e.callFor(x, string(x.Args[1]), query, x.Env.Tenants.Account(x.C.DB).NewQuery())
 }

@@ -58,7 +58,11 @@ func configSet(x *command.Ctx) {
 		x.W.Error(fmt.Sprintf("ERR The search option %.100q is not supported. FT.CONFIG GET * lists the options", x.Args[2]))
 		return
 	}
-	switch err := x.Env.Config.Set(x, []config.Pair{{Name: options[i].directive, Value: string(x.Args[3])}}); err {
+	value := string(x.Args[3])
+	if value == "unlimited" && strings.HasSuffix(options[i].name, "RESULTS") {
+		value = "-1"
+	}
+	switch err := x.Env.Config.Set(x, []config.Pair{{Name: options[i].directive, Value: value}}); err {
 	case nil, config.ErrLoading:
 		reply(x, err)
 	default:

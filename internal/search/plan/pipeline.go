@@ -75,7 +75,7 @@ func (p *Plan) columnFor(input aggregate.Input, provided []Column) Column {
 		}
 	}
 	isSortKey := input.Kind == aggregate.Field && input.Implicit && p.Def.Fields[input.Field].Sortable
-	return Column{Origin: Value, Identifier: input.Name, Bare: isSortKey}
+	return Column{Origin: Value, Identifier: input.Name, Index: input.Field, Bare: isSortKey}
 }
 
 // indexHas reports whether the index has the value of a field in the form that an input needs. LOAD

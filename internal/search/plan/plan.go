@@ -37,6 +37,8 @@ type Command struct {
 
 	// AllMatches makes a pipeline show all matches of a JSON path from dialect 3 on.
 	AllMatches bool
+	// ScoresTags lets tags add to scores.
+	ScoresTags bool
 	// TanhFactor is the default for BM25STD.TANH, or 0 for 4. MaxGroups limits each GROUPBY, unless it is 0.
 	TanhFactor, MaxGroups int
 	// ResultBytes, if not 0, lowers the MaxBytes of the shards.
@@ -108,7 +110,7 @@ type Column struct {
 	Name       string
 	Identifier string // an attribute, a hash field or a JSON path
 	Index      int
-	// Bare makes a single JSON value appear without the array of dialect 3.
+	// Bare makes a single JSON value appear as the sort key of the field Index, without the array of dialect 3.
 	Bare bool
 }
 
@@ -211,7 +213,7 @@ func (p *Plan) selectMain(r *request.Common) (*Selection, error) {
 		Query: q, Language: cmp.Or(r.Language, p.Def.Language),
 		TanhFactor: float64(cmp.Or(r.TanhFactor, p.TanhFactor)), MaxExpansions: p.MaxExpansions,
 	}}
-	s.UnscoredTags = !ranksByTags(p.Def, q)
+	s.UnscoredTags = !p.ScoresTags || !ranksByTags(p.Def, q)
 	switch name := cmp.Or(r.Scorer, p.Scorer); name {
 	case "BM25STD.NORM":
 		p.Normalized = true

@@ -121,8 +121,8 @@ func (p *parser) tags(name fieldName) Node {
 	for more := true; more; more = p.accept("|") {
 		p.countClause()
 		start := p.pos
-		isParam := p.accept("$")
-		p.pos = start
+		ahead := p.scanner
+		isParam := ahead.accept("$")
 		tag := p.tag()
 		if n.Field < 0 || p.tooShort(tag) {
 			continue
@@ -135,6 +135,12 @@ func (p *parser) tags(name fieldName) Node {
 			tag.Text = text.Fold(tag.Text)
 		}
 		n.Any = append(n.Any, tag)
+		if raw := p.Params[ahead.word()]; isParam && tag.Kind == Exact && !tag.Spaced && raw != unescape(raw) {
+			if !f.CaseSensitive { // a program may also pass text with backslashes as it is
+				raw = text.Fold(raw)
+			}
+			n.Any = append(n.Any, Pattern{Text: raw})
+		}
 	}
 	p.expect("}")
 	if len(n.Any) == 0 {

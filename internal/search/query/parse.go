@@ -123,7 +123,7 @@ func (p *parser) atFiller() bool {
 	case '\'':
 		return !p.atSingleQuotes()
 	case '\\':
-		return !p.termAt(0)
+		return !p.wordAt(0)
 	case '@', '$':
 		return !p.wordAt(1)
 	default:
@@ -193,7 +193,7 @@ func simplest(n Node) Node {
 
 func (p *parser) atOperand() bool {
 	p.skipFiller()
-	return p.termAt(0) || strings.IndexByte(`("'@$%*-~`, p.peek(0)) >= 0
+	return p.wordAt(0) || strings.IndexByte(`("'@$%*-~`, p.peek(0)) >= 0
 }
 
 // operand parses one clause with its attributes.

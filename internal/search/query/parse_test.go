@@ -51,7 +51,7 @@ var parsed = []struct {
 	{2, `don't 'x y'`, `INTERSECT { don t EXACT { x y } }`},
 	{2, `ab* *cd *ef* w'g?h' %%ij%% k*`, `INTERSECT { PREFIX{ab*} SUFFIX{*cd} INFIX{*ef*} WILDCARD{g?h} FUZZY{ij} <empty> }`},
 	{1, `@n:[3..inf] @n:[- 2 + 4]`, `INTERSECT { NUMERIC {3 <= @n <= inf} NUMERIC {-2 <= @n <= 4} }`},
-	{2, `up\down x\\y`, `INTERSECT { up down x\y }`},
+	{2, `up\down x\\y`, `INTERSECT { up\down x\y }`},
 	{2, `@tag:{$n $w | size $n | only $5}`, `TAG:@tag { INTERSECT { 5 a|b } INTERSECT { size 5 } INTERSECT { only $5 } }`},
 	{2, `@tag:{x}=>{$weight:2; $inorder:true}`, `TAG:@tag { x } => { $weight: 2; $inorder: true; }`},
 	{2, `$w -1.5`, `INTERSECT { a|b -1.5 }`},

@@ -119,20 +119,6 @@ func (s *scanner) word() string {
 	return unescape(s.src[start:s.pos])
 }
 
-// termAt is wordAt for a term, in which only punctuation and spaces can be escaped. Another backslash
-// separates words.
-func (s *scanner) termAt(n int) bool {
-	return isWordByte(s.peek(n)) || s.escapeAt(n) && isEscapable(s.peek(n+1))
-}
-
-func (s *scanner) termText() string {
-	start := s.pos
-	for s.termAt(0) {
-		s.advance()
-	}
-	return unescape(s.src[start:s.pos])
-}
-
 func isEscapable(c byte) bool { return !isWordByte(c) || c == '_' }
 
 // advance skips one byte, or an escape.
@@ -174,7 +160,7 @@ func (s *scanner) numberLength() int {
 		for n++; isDigit(s.peek(n)); n++ {
 		}
 	}
-	if s.termAt(n) {
+	if s.wordAt(n) {
 		return 0
 	}
 	return n

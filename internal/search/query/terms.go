@@ -23,7 +23,7 @@ func (p *parser) textClause() Node {
 		return p.fuzzy()
 	case p.atWildcard():
 		return p.expansion(p.wildcard())
-	case p.at("*") && !p.termAt(1) && p.peek(1) != '$':
+	case p.at("*") && !p.wordAt(1) && p.peek(1) != '$':
 		if p.inModifier || p.legacy() && p.depth > 1 {
 			p.fail("* needs a prefix or a suffix here")
 		}
@@ -64,16 +64,16 @@ func (p *parser) wordOrParam() string {
 		p.pos += n
 		return p.src[p.pos-n : p.pos]
 	}
-	if !p.termAt(0) {
+	if !p.wordAt(0) {
 		p.fail("expected a term")
 	}
-	return p.termText()
+	return p.word()
 }
 
 func (p *parser) atPlainWord() bool {
 	p.skipFiller()
 	ahead := p.scanner
-	return ahead.termText() != "" && !ahead.at("*")
+	return ahead.word() != "" && !ahead.at("*")
 }
 
 // wordList parses consecutive words, which dialect 1 treats as one operand.

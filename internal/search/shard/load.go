@@ -68,7 +68,12 @@ func (l *Local) storedValue(ctx context.Context, record *source.Record, i int) (
 		}
 	case plan.Value:
 		if l.plan.MultiValues() {
-			return record.Matches(l.selectors[i], column.Bare), nil
+			value := record.Matches(l.selectors[i], column.Bare)
+			if !column.Bare || value.Kind == expr.Matches {
+				return value, nil
+			}
+			sortKey, err := record.Column(column.Index)
+			return scalarValue(sortKey), err
 		}
 		return record.Value(l.selectors[i], l.plan.Dialect), nil
 	case plan.Indexed:
@@ -101,9 +106,13 @@ func (l *Local) formatted(ctx context.Context, name string, value []byte) (expr.
 func (l *Local) allFields(ctx context.Context, record *source.Record) (expr.Value, error) {
 	var text strings.Builder
 	var list []expr.Value
+	each := record.All
+	if l.plan.Pipeline == nil {
+		each = record.Shown
+	}
 	if l.plan.Def.On == schema.Hash { // JSON has one field, which is costly to produce
 		count, size := 0, 0
-		record.All(l.plan.Dialect, func(name, value []byte) {
+		each(l.plan.Dialect, func(name, value []byte) {
 			count += 2
 			size += len(name) + len(value)
 		})
@@ -113,7 +122,7 @@ func (l *Local) allFields(ctx context.Context, record *source.Record) (expr.Valu
 		text.Grow(size)
 		list = slices.Grow(list, count)
 	}
-	record.All(l.plan.Dialect, func(name, value []byte) {
+	each(l.plan.Dialect, func(name, value []byte) {
 		at := text.Len()
 		text.Write(name)
 		text.Write(value)

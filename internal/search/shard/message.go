@@ -100,11 +100,12 @@ func (q *Question) code(c *coder) {
 // isExtended reports whether a command has a field that release 0.4.0 cannot decode.
 func isExtended(command *plan.Command) bool {
 	defers := command.ResultBytes > 0 || command.Ordering != nil
-	return defers || command.AllMatches || command.TanhFactor > 0 || command.MaxGroups > 0
+	return defers || command.AllMatches || command.ScoresTags || command.TanhFactor > 0 || command.MaxGroups > 0
 }
 
 func codeNewDefaults(c *coder, command *plan.Command) {
 	c.flag(&command.AllMatches)
+	c.flag(&command.ScoresTags)
 	c.count(&command.TanhFactor)
 	c.count(&command.MaxGroups)
 }

@@ -109,6 +109,9 @@ func (c *jsonCopy) find(s Selector) []jsonpath.Match {
 	defer func() { c.doc.Budget = math.MaxInt64 }()
 	defer catchTooExpensive(&c.err)
 	matches := c.finder.Find(&c.doc, c.pathOf(s))
+	if len(matches) == 0 && s.fallback != nil {
+		matches = c.finder.Find(&c.doc, c.pathOf(*s.fallback))
+	}
 	room := size + maxRepeatedBytes
 	for _, m := range matches {
 		if room -= len(m.Value); room < 0 {

@@ -133,7 +133,16 @@ func (c *jsonCopy) scalar(v document.Value) expr.Value {
 	return expr.Value{Kind: expr.Null}
 }
 
-// All calls f with each field of a hash that is not hidden, or with a JSON document as "$".
+// Shown is All without the fields of the score and the language, unless they are attributes.
+func (r *Record) Shown(dialect int, f func(name, value []byte)) {
+	r.All(dialect, func(name, value []byte) {
+		if r.json != nil || !slices.Contains(r.source.hidden, string(name)) {
+			f(name, value)
+		}
+	})
+}
+
+// All calls f with each field of a hash except the payload, or with a JSON document as "$".
 func (r *Record) All(dialect int, f func(name, value []byte)) {
 	if c := r.json; c != nil {
 		if dialect >= multiValueDialect {
@@ -143,8 +152,9 @@ func (r *Record) All(dialect int, f func(name, value []byte)) {
 		}
 		return
 	}
+	payload := r.source.payload
 	for i := range r.hash.fields {
-		if name, value := r.hash.at(i); !slices.Contains(r.source.hidden, string(name)) {
+		if name, value := r.hash.at(i); payload.kind == selectsNothing || !bytes.Equal(name, payload.name) {
 			f(name, value)
 		}
 	}

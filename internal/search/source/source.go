@@ -20,7 +20,7 @@ type Source struct {
 	fields                   []Selector // in the order of the schema
 	score, language, payload Selector
 
-	// hidden names the fields that a reply with all fields leaves out.
+	// hidden names the fields of the score and the language, unless they are attributes.
 	hidden []string
 
 	filter       *expr.Expr // nil accepts every key
@@ -41,6 +41,8 @@ type Selector struct {
 	numeric bool // it is a NUMERIC attribute
 	// path is nil for a JSON path that goroutines cannot share, because its filters may cache patterns.
 	path *jsonpath.Path
+	// fallback, if not nil, is used if the path selects nothing.
+	fallback *Selector
 }
 
 type selectorKind uint8
@@ -73,7 +75,9 @@ func New(def *schema.Definition) (*Source, error) {
 	if s.payload, err = s.compileOptional(def.PayloadField); err != nil {
 		return nil, err
 	}
-	s.hidden = slices.DeleteFunc([]string{def.ScoreField, def.LanguageField, def.PayloadField}, func(name string) bool { return name == "" })
+	s.hidden = slices.DeleteFunc([]string{def.ScoreField, def.LanguageField}, func(name string) bool {
+		return name == "" || slices.ContainsFunc(def.Fields, func(f schema.Field) bool { return f.Path == name })
+	})
 	if def.Filter != "" {
 		if s.filter, err = expr.CompileCondition(def.Filter, s.addFilterInput); err != nil {
 			return nil, err
@@ -104,15 +108,18 @@ func (s *Source) compileOptional(name string) (Selector, error) {
 	return s.compile(name)
 }
 
-var undotted = regexp.MustCompile(`^\$(\w+)`)
+var undotted = regexp.MustCompile(`^\$\w`)
 
 func (s *Source) compile(name string) (Selector, error) {
 	selector := Selector{kind: selectsField, name: []byte(name)}
 	if s.def.On == schema.Hash {
 		return selector, nil
 	}
-	// Redis reads $name as $.name. It is also the legacy path of a member such as $type, so both are selected.
-	selector.name = undotted.ReplaceAll(selector.name, []byte(`$$["$$${1}","${1}"]`))
+	if undotted.MatchString(name) { // the legacy path of a member such as $type, which Redis reads as $.type
+		if dotted, err := s.compile("$." + name[1:]); err == nil {
+			selector.fallback = &dotted
+		}
+	}
 	path, err := parsePath(selector.name)
 	if err != nil {
 		return Selector{}, fmt.Errorf("%s '%.200s': %s", "Invalid JSONPath", name, strings.TrimPrefix(err.Error(), "ERR "))

@@ -87,7 +87,7 @@ func TestDefinitionDetails(t *testing.T) {
 	checkAnswers(t, `
 	FT.CREATE books PREFIX 1 b: ASYNC NOSCOREIDX SCORE_FIELD rank LANGUAGE_FIELD lang SCHEMA title TEXT lang TAG at GEO
 	HSET b:1 title dune rank 0.5 lang english
-	FT.SEARCH books dune -> [1 b:1 [title dune]]
+	FT.SEARCH books dune -> [1 b:1 [title dune lang english]]
 	FT.SEARCH books dune RETURN 1 rank -> [1 b:1 [rank 0.5]]
 	HSET b:2 at 200,0
 	FT.INFO books -> ~Invalid geo coordinates: 200.000000, 0.000000 last indexing error key b:2 background indexing status OK]~
@@ -97,7 +97,24 @@ func TestDefinitionDetails(t *testing.T) {
 	FT.CREATE loose ON JSON SCHEMA $type AS kind TAG
 	JSON.SET j:1 $ '{"type":"cat"}'
 	JSON.SET j:2 $ '{"$type":"cat"}'
+	JSON.SET j:3 $ '{"$type":"dog","type":"cat"}'
 	FT.SEARCH loose @kind:{cat} NOCONTENT -> [2 j:1 j:2]`)
+}
+
+// Release 0.4.0 gave these answers, and programs may rely on them.
+func TestEarlierAnswersRemain(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE users PREFIX 1 u: SCORE_FIELD rank LANGUAGE_FIELD lang SCHEMA name TEXT share TAG lang TAG
+	HSET u:1 name 'corp\\alice' share '\\srv\home' lang german rank 0.5
+	FT.SEARCH users corp\alice NOCONTENT -> [1 u:1]
+	FT.SEARCH users @share:{$p} NOCONTENT PARAMS 2 p \\srv\home DIALECT 2 -> [1 u:1]
+	FT.SEARCH users * -> [1 u:1 [name ~ lang german]]
+	FT.AGGREGATE users * LOAD * -> [1 [name ~ lang german rank 0.5]]
+	FT.CREATE flags ON JSON SCHEMA $.on AS on TAG SORTABLE
+	JSON.SET f:1 $ '{"on":true}'
+	FT.AGGREGATE flags * FILTER '@on=="true"' DIALECT 3 -> [1 [on true]]
+	FT.CONFIG SET MAXSEARCHRESULTS unlimited -> OK
+	CONFIG SET search-on-oom return search-max-aggregate-groups 4294967296 -> OK`)
 }
 
 func TestFilterOptions(t *testing.T) {
@@ -117,7 +134,7 @@ func TestPipelineDetails(t *testing.T) {
 	checkAnswers(t, shopData+`
 	FT.AGGREGATE shop hat GROUPBY 0 REDUCE SUM 1 @price AS sum -> [1 [sum nan]]
 	FT.AGGREGATE shop dress APPLY -@price/0 AS x APPLY upper(@price) AS y -> [1 [price 20 x -inf y nil]]
-	FT.AGGREGATE shop * LIMIT 0 1 SORTBY 1 @price MAX 2 -> [4 [price 10] [price 20]]
+	FT.AGGREGATE shop * LIMIT 0 1 SORTBY 1 @price MAX 2 -> [4 [price 10]]
 	FT.AGGREGATE shop hat LOAD * LOAD 1 @__key -> [1 [__key p:4 title hat v d]]
 	FT.AGGREGATE shop * APPLY price AS x -> ERR ~Unknown symbol 'price'~
 	FT.AGGREGATE shop * HIGHLIGHT -> ERR HIGHLIGHT is not supported on FT.AGGREGATE
