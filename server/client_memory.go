@@ -37,7 +37,6 @@ type weight struct {
 	ofTenant    int64                         // the part of bytes that is in accounting.ofTenants
 	charge      tenant.Charge
 	reclaimable atomic.Int64 // the part of charge that closing the connection frees
-	replies     queryReplies
 }
 
 const leastClientsMax = 128 << 10 // with less nobody could talk to the node
@@ -132,20 +131,22 @@ func (w *worker) weigh(c *conn) {
 	} else {
 		last = c.lastCmd
 	}
-	var spared int64
-	if owner != nil {
-		spared = max(n-command.ConnBytes, 0)
-	} else if replies := &c.weight.replies; replies.concern(last) {
-		spared = replies.update(last, int64(c.unread()+c.proxy.usage().Output), w.s.env.Tenants.Account(0))
+	account, replies := owner, int64(0)
+	queried := c.servesQueries || last != nil && last.QueriesDB
+	if charged := c.weight.charge.Bytes(); owner == nil && (queried || charged > 0) {
+		account = w.s.env.Tenants.Account(0)
+		replies = queryReplyBytes(int64(c.unread()+c.proxy.usage().Output), charged, account)
 	}
-	c.weight.set(n, spared)
-	if owner != nil {
+	if owner == nil {
+		c.weight.set(n, replies)
+	} else {
+		c.weight.set(n, max(n-command.ConnBytes, 0))
 		hidden := c.parser.Arguments()*proxy.ArgumentBytes + c.out.Retained() + c.proxy.hiddenMemory(c.readPaused, c.out.Len() > 0)
 		charge = (n + int64(hidden)) &^ (chargeUnit - 1)
 	}
 	limits := &w.s.clients.limit
 	limit := limits.bytes.Load()
-	if limit == 0 && charge == 0 && c.weight.charge.Bytes() == 0 && c.weight.class.Load() == 0 {
+	if limit == 0 && charge+replies == 0 && c.weight.charge.Bytes() == 0 && c.weight.class.Load() == 0 {
 		return
 	}
 	evictable := charge > 0 || limit > 0 && !c.closing && !c.sparedEviction()
@@ -158,7 +159,7 @@ func (w *worker) weigh(c *conn) {
 		c.weight.client = c
 	}
 	limits.rank(&c.weight, evictable)
-	c.weight.charge.Set(owner, charge)
+	c.weight.charge.Set(account, charge+replies)
 	if limit > 0 {
 		limits.enforce(limit, w.s.clientMemory)
 	}
@@ -186,7 +187,6 @@ func (g *weight) set(n, ofTenant int64) {
 func (cs *clientSet) unweigh(g *weight) {
 	cs.limit.rank(g, false)
 	g.set(0, 0)
-	g.replies.charge.Release()
 	g.charge.Release()
 	cs.limit.forget(g)
 }

@@ -1,32 +1,13 @@
 package server
 
-import (
-	"clusternode/command"
-	"clusternode/internal/tenant"
-)
+import "clusternode/internal/tenant"
 
-// queryReplies counts the unread replies to a connection's queries as working memory, so that they evict no keys.
-// Only the connection's owner uses it.
-type queryReplies struct {
-	ofNode  bool // another node sends its queries on the connection
-	pending bool // the output may have the reply to a query
-	charge  tenant.Charge
-}
-
-// concern reports whether update must be called for a connection whose last command, which may be nil, is this.
-func (q *queryReplies) concern(last *command.Spec) bool { return q.pending || q.follow(last) }
-
-func (q *queryReplies) follow(last *command.Spec) bool {
-	return q.ofNode || last != nil && last.QueriesDB
-}
-
-// update returns how many bytes of the output do not count toward maxmemory.
-func (q *queryReplies) update(last *command.Spec, output int64, account *tenant.Tenant) int64 {
-	q.pending = q.follow(last) || output > 0
+// queryReplyBytes returns how much of a connection's output, which may have replies to queries, is working memory of
+// an account. That part evicts no keys. charged is the previous result.
+func queryReplyBytes(output, charged int64, account *tenant.Tenant) int64 {
 	output &^= chargeUnit - 1
-	if output > q.charge.Bytes() && account.Overdrawn() { // clients that do not read must not exhaust the node
-		return q.charge.Bytes()
+	if output > charged && account.Overdrawn() { // clients that do not read must not exhaust the node
+		return charged
 	}
-	q.charge.Set(account, output)
-	return q.charge.Bytes()
+	return output
 }
