@@ -83,6 +83,9 @@ func runFailover(s *session) (any, error) {
 			}
 			begun = time.Now()
 		}
+		if err := v.AwaitsIndexes(n); err != nil && !s.o.force && !s.o.takeover { // a build has begun since
+			return err
+		}
 		return fmt.Errorf("%s is still a replica: see its log for the reason. Use --force if its primary is down, or --takeover if no majority of primaries is reachable", n.Addr)
 	})
 	lost := len(v.LostPrimaries())

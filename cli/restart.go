@@ -26,7 +26,10 @@ and _ : . -
 The next node follows when the node runs a new process and the cluster is
 healthy: all nodes agree, replicas are synchronized and in sync, and all voters
 are reachable. The autopilot is not needed. The first failure stops the run, and
-the error has the --skip option that continues it.`,
+the error has the --skip option that continues it.
+
+The run also waits for search indexes that a node is building, regardless of
+--timeout, while the build makes progress.`,
 	example: "clusternode cluster restart 10.0.0.1:7000 \\\n" +
 		"    --exec 'ssh {host} sudo systemctl restart clusternode'",
 	options: []string{"exec", "skip", "dry-run", "timeout", "force", "yes"},

@@ -33,10 +33,11 @@ type election struct {
 // failoverState is what outlasts a single election.
 type failoverState struct {
 	// On a replica.
-	postponedFor string // the primary that it will replace once it has its search indexes
-	manual       manualFailover
-	attempt      uint64 // numbers its manual failovers, and also grows across restarts
-	hindrance    string // why it cannot be elected, as last logged
+	postponedFor  string // the primary that it will replace once it has its search indexes
+	postponedBoot Boot   // of that primary
+	manual        manualFailover
+	attempt       uint64 // numbers its manual failovers, and also grows across restarts
+	hindrance     string // why it cannot be elected, as last logged
 
 	// On a primary.
 	yielding  yielding

@@ -121,7 +121,7 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 	wasPostponed := m.failover.postponedFor != ""
 	m.failover.postponedFor = ""
 	if mode == FailoverAgreed && m.indexesBehind(p) {
-		m.failover.postponedFor = p.id
+		m.failover.postponedFor, m.failover.postponedBoot = p.id, p.rec.Version.Boot
 		if !wasPostponed {
 			m.logf(LogNotice, "Manual failover user request accepted. It will start when the search indexes are built.")
 		}

@@ -85,7 +85,7 @@ func (ap *pilot) advancePilot(p *pilotDocument) {
 		state := ap.autopilotState(p)
 		p.goal.Retiring = state.StillRetiring()
 		ap.trackUneven(&state)
-		plan = ap.awaitDisks(autopilot.Next(&state))
+		plan = ap.awaitIndexes(ap.awaitDisks(autopilot.Next(&state)))
 	}
 	observing := slices.ContainsFunc(ap.order, func(n *node) bool { return n.rec.pilot.Mode == AutopilotObserve })
 	if plan.Step != p.step || observing != p.observing || plan.Step.Kind != autopilot.None && !observing {
@@ -113,6 +113,19 @@ func (ap *pilot) awaitDisks(plan autopilot.Plan) autopilot.Plan {
 		}
 	}
 	return plan
+}
+
+// awaitIndexes holds a failover back while the replica builds search indexes, which may take longer than a step.
+func (ap *pilot) awaitIndexes(plan autopilot.Plan) autopilot.Plan {
+	if ap.lacksIndexes(&plan.Step) {
+		return autopilot.Plan{WaitsFor: "node " + ap.describe(plan.Step.Node) + " to build its search indexes"}
+	}
+	return plan
+}
+
+func (ap *pilot) lacksIndexes(step *autopilot.Step) bool {
+	n, target := ap.nodes[step.Node], ap.nodes[step.Target]
+	return step.Kind == autopilot.Failover && n != nil && target != nil && n.rec.indexes.Behind(target.rec.indexes)
 }
 
 // endStep reports whether the current step is over, and counts it if it has failed.
@@ -178,7 +191,7 @@ func (ap *pilot) stepMoot(step *autopilot.Step) bool {
 		return !n.fail || !ap.dispensable(n)
 	case step.Kind == autopilot.Assign: // it may have claimed the slots, so only its replacement ends the step
 		return !n.primary() || n.fail && ap.replacement(n) != nil
-	case !n.reachable() || ap.stepBoots() != ap.boots:
+	case !n.reachable() || ap.stepBoots() != ap.boots || ap.lacksIndexes(step):
 		return true
 	case step.Kind == autopilot.Revive:
 		return !target.fail

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/autopilot"
+	"clusternode/internal/indexstate"
 )
 
 func TestPilotPausesAfterRepeatedFailures(t *testing.T) {
@@ -22,4 +23,18 @@ func TestPilotPausesAfterRepeatedFailures(t *testing.T) {
 		require.True(t, m.pilot.endStep(&doc))
 	}
 	require.Regexp(t, `^3 steps failed in a row\. The last was: Assigning .* The cause: the disk is full\.$`, doc.paused)
+}
+
+func TestPilotWaitsForIndexesWithoutFailing(t *testing.T) {
+	h := newManualFailoverShard(t)
+	plan := autopilot.Plan{Step: autopilot.Step{Kind: autopilot.Failover, Node: h.replica.m.ID(), Target: h.primary.m.ID()}}
+	ap := &h.primary.m.pilot
+	require.Equal(t, plan, ap.awaitIndexes(plan))
+	h.setIndexes(h.replica, indexstate.Restoring)
+	require.Contains(t, ap.awaitIndexes(plan).WaitsFor, "search indexes")
+
+	doc := pilotDocument{step: plan.Step}
+	ap.boots = ap.stepBoots()
+	require.True(t, ap.endStep(&doc), "a step that has begun is planned again")
+	require.Zero(t, doc.failures)
 }

@@ -302,6 +302,9 @@ func (r *Restart) promote(replica *Node, primary string) error {
 			}
 			begun = time.Now()
 		}
+		if err := v.AwaitsIndexes(n); err != nil { // a build has begun since
+			return err
+		}
 		return fmt.Errorf("%s is still a replica: see its log for the reason", n.Addr)
 	})
 	if err == nil {

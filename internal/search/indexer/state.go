@@ -18,9 +18,14 @@ const (
 
 // lag measures how long changes stay in the queue, one at a time. Nothing limits the queue of a replica.
 type lag struct {
-	seq                uint64 // the change that is being measured
-	queued, progressed time.Time
-	tooLong            bool
+	seq     uint64 // the change that is being measured
+	queued  time.Time
+	tooLong bool
+
+	// While the lag is too long, only a queue that gets shorter makes progress. Waiting for any other would not end.
+	progressed time.Time
+	length     int // the longest, or since shrank is set, that at the last progress
+	shrank     bool
 }
 
 // noteProgressLocked is called when the oldest change has been published. ofScan means that a scan was waiting for it.
@@ -29,7 +34,6 @@ func (l *liveIndex) noteProgressLocked(ofScan bool) {
 	if ofScan {
 		l.build.progressed, l.extension.progressed = now, now
 	}
-	lag.progressed = now
 	wasTooLong := lag.tooLong
 	late := lag.seq != 0 && now.Sub(lag.queued) > maxLag
 	switch {
@@ -40,8 +44,15 @@ func (l *liveIndex) noteProgressLocked(ofScan bool) {
 	case late:
 		lag.tooLong = true
 	}
-	if lag.tooLong && !wasTooLong && !chans.IsClosed(l.closed) {
+	switch length := l.queue.length; {
+	case !lag.tooLong || chans.IsClosed(l.closed):
+	case !wasTooLong:
+		lag.progressed, lag.length, lag.shrank = now, length, false
 		l.owner.building.Store(l, nil)
+	case length < lag.length-lag.length/20:
+		lag.progressed, lag.length, lag.shrank = now, length, true
+	case !lag.shrank:
+		lag.length = max(lag.length, length)
 	}
 }
 

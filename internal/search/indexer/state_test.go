@@ -66,3 +66,20 @@ func TestLaggingIndexCountsAsBuilding(t *testing.T) {
 	f.read(Scope{})
 	require.Equal(t, indexstate.Ready, f.State())
 }
+
+func TestLagThatDoesNotShrinkIsNotAwaited(t *testing.T) {
+	l := &liveIndex{owner: new(Indexer), closed: make(chan struct{})}
+	l.queue = queue{first: &change{seq: 1}, seq: 9000, length: 9000}
+	l.lag = lag{seq: 5000, queued: time.Now().Add(-2 * maxLag)}
+	l.noteProgressLocked(false)
+	require.Equal(t, indexstate.Building, l.state())
+
+	l.lag.progressed = l.lag.progressed.Add(-2 * stalledAfter)
+	l.queue.length = 20_000
+	l.noteProgressLocked(false)
+	require.Equal(t, indexstate.Ready, l.state())
+
+	l.queue.length = 15_000
+	l.noteProgressLocked(false)
+	require.Equal(t, indexstate.Building, l.state())
+}

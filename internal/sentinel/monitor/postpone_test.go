@@ -38,3 +38,15 @@ func TestAutomaticFailoverPrefersIndexes(t *testing.T) {
 		require.True(t, w.nodes[ready].writable())
 	}
 }
+
+func TestForcedFailoverOfADeadPrimaryDoesNotWaitForIndexes(t *testing.T) {
+	w := deploy(t, 1, oneReplica)
+	w.nodes[1].restoring, w.manual = true, true
+	w.sentinels[1].kill()
+	w.sentinels[2].kill()
+	w.nodes[0].kill()
+	w.run(100)
+	require.Equal(t, "OK", w.sentinels[0].command("failover", "g0").Str)
+	w.run(10_000)
+	require.True(t, w.nodes[1].writable())
+}

@@ -84,7 +84,7 @@ func (m *Machine) stepSelection(g *group) {
 		m.abort(g, "-failover-abort-no-good-slave")
 		return
 	}
-	if f.kind != automatic && !g.primary.sdown() && lacksIndexes(f.promoted) {
+	if f.kind != automatic && !g.primary.sdown() && m.responsive(g.primary) && lacksIndexes(f.promoted) {
 		m.postpone(g)
 		return
 	}
