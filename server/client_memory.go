@@ -132,10 +132,9 @@ func (w *worker) weigh(c *conn) {
 		last = c.lastCmd
 	}
 	account, replies := owner, int64(0)
-	queried := c.servesQueries || last != nil && last.QueriesDB
-	if charged := c.weight.charge.Bytes(); owner == nil && (queried || charged > 0) {
+	if owner == nil && c.queries.concern(last) {
 		account = w.s.env.Tenants.Account(0)
-		replies = queryReplyBytes(int64(c.unread()+c.proxy.usage().Output), charged, account)
+		replies = c.queries.update(last, int64(c.unread()+c.proxy.usage().Output), c.weight.charge.Bytes(), account)
 	}
 	if owner == nil {
 		c.weight.set(n, replies)

@@ -59,7 +59,7 @@ type conn struct {
 	tls   *netx.TLSConn // nil without TLS; only tr reads and writes it
 	proxy proxyRole
 
-	servesQueries    bool        // another node sends its queries on the connection
+	queries          queryReplies
 	certificateWaits bool        // see applyCertificate
 	changesUsers     atomic.Bool // its command waits for a change of the shared users, and gets the reply in any case
 

@@ -16,8 +16,8 @@ func (w *worker) serveFanout(c *conn, args [][]byte) {
 		w.reject(c, nil, text)
 		return
 	}
-	if !c.servesQueries { // the connection's owner gets here before a pooled worker does
-		c.servesQueries = true
+	if !c.queries.ofNode { // the connection's owner gets here before a pooled worker does
+		c.queries.ofNode = true
 	}
 	if w.l != nil {
 		w.offload(c, args)
