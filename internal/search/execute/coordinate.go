@@ -50,6 +50,11 @@ type result struct {
 }
 
 func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*call, error) {
+	return e.callFor(x, string(x.Args[1]), e.newCommand(x, kind, args), x.Env.Tenants.Account(x.C.DB).NewQuery())
+}
+
+// newCommand adds this node's defaults to a query.
+func (e *Executor) newCommand(x *command.Ctx, kind request.Kind, args [][]byte) plan.Command {
 	s := e.options.Settings.Load()
 	query := plan.Command{
 		Kind: kind, Args: args, RESP2: x.W.Proto != 3, Dialect: s.Dialect, Scorer: s.Scorer,
@@ -60,7 +65,7 @@ func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*c
 		query.AllMatches, query.ScoresTags = true, true
 		query.TanhFactor, query.MaxGroups = s.TanhFactor, s.MaxGroups
 	}
-	return e.callFor(x, string(x.Args[1]), query, x.Env.Tenants.Account(x.C.DB).NewQuery())
+	return query
 }
 
 // callFor gives a command this node's limit on memory, and plans it.

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"clusternode/cluster"
 	"clusternode/command"
@@ -84,7 +85,11 @@ func (c *call) openCursor(rows reply.Rows, from int) (uint64, error) {
 		for _, property := range rows.Row(i) {
 			pairs = append(pairs, expr.Str(property.Name), property.Value)
 		}
-		buffer = aggregate.AppendRow(buffer[:0], aggregate.Row{Values: pairs})
+		row := aggregate.Row{Values: pairs}
+		if rows.Keys != nil {
+			row.Key = rows.Keys[i]
+		}
+		buffer = aggregate.AppendRow(buffer[:0], row)
 		if size += int64(len(buffer)); size > c.settings.MaxQueryMemory {
 			return 0, cursor.ErrTooLarge
 		}
@@ -111,12 +116,18 @@ func (c *call) cursorOptions(total int) cursor.Options {
 
 // decodeBatch decodes one row at a time, so that the reply is the only copy of all.
 func decodeBatch(batch cursor.Batch) (reply.Rows, error) {
-	for _, encoded := range batch.Rows {
-		if _, _, err := aggregate.ReadRow(encoded); err != nil {
+	keys := make([]string, len(batch.Rows))
+	for i, encoded := range batch.Rows {
+		row, _, err := aggregate.ReadRow(encoded)
+		if err != nil {
 			return reply.Rows{}, err
 		}
+		keys[i] = row.Key
 	}
-	return reply.Rows{Total: batch.Total, Count: len(batch.Rows), Row: func(i int) []aggregate.Property {
+	if !slices.ContainsFunc(keys, func(key string) bool { return key != "" }) { // groups, or rows that release 0.4.0 has stored
+		keys = nil
+	}
+	return reply.Rows{Keys: keys, Total: batch.Total, Count: len(batch.Rows), Row: func(i int) []aggregate.Property {
 		row, _, _ := aggregate.ReadRow(batch.Rows[i])
 		properties := make([]aggregate.Property, len(row.Values)/2)
 		for j := range properties {
@@ -149,6 +160,7 @@ func (e *Executor) cursorCommand(x *command.Ctx) error {
 	if err != nil {
 		return err
 	}
+	rows = e.withoutDeleted(x, r.Index, rows)
 	if !more {
 		r.ID = 0
 	}

@@ -231,6 +231,9 @@ func (e *Executor) readDeferred(x *command.Ctx, index string, b cursor.Batch, me
 		p.Deferred = shard.Encode(&d)
 	}
 	rows.Total = b.Total
+	if c.plan.Selections[plan.Main].Loads { // loading has left out the deleted documents
+		rows.Keys = nil
+	}
 	return rows, p, nil
 }
 

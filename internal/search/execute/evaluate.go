@@ -145,7 +145,11 @@ func (c *call) runPipeline(ctx context.Context, into int, rows []aggregate.Row) 
 
 func (c *call) output(r *aggregate.Result) reply.Rows {
 	present := c.plan.Presenter()
-	return reply.Rows{Expand: c.plan.Expand, Total: r.Total, Count: len(r.Rows), Row: func(i int) []aggregate.Property {
+	rows := reply.Rows{Expand: c.plan.Expand, Total: r.Total, Count: len(r.Rows), Row: func(i int) []aggregate.Property {
 		return present(c.plan.Pipeline.Output(r.Rows[i]))
 	}}
+	if c.plan.Cursor != nil && !c.plan.Pipeline.Grouped() {
+		rows.Keys = keysOf(r.Rows)
+	}
+	return rows
 }

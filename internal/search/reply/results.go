@@ -13,6 +13,8 @@ type Rows struct {
 	Expand       bool // FORMAT EXPAND
 	Total, Count int
 	Row          func(i int) []aggregate.Property
+	// Keys has the key of each row's document, if a cursor must check that it still exists. Otherwise it is nil.
+	Keys []string
 }
 
 // Aggregate writes the reply of FT.AGGREGATE without a cursor.

@@ -88,3 +88,24 @@ func TestCursorsSurviveAReshardAndAFailover(t *testing.T) {
 	rest := export(owner.line("FT.CURSOR READ orders", sorted.Elems[1].Str), func(int) *node { return target.node })
 	requireEachOrderOnce(t, append(rows, rest...))
 }
+
+func TestSmallCursorsOnSeveralShards(t *testing.T) {
+	t.Parallel()
+	c := startShards(t, func() []string { return nil })
+	owner, other, proxy := c.nodes[0].node, c.nodes[1].node, c.proxy()
+	owner.line("FT.CREATE items SCHEMA v TAG")
+	for i := range 8 {
+		proxy.line("HSET item:" + strconv.Itoa(i) + " v " + strconv.Itoa(i))
+	}
+	for _, n := range c.nodes {
+		poll.Until(t, func() bool { return !n.try("FT.SEARCH", "items", "*").IsError() }, "the index")
+	}
+	id := owner.line("FT.AGGREGATE items * LOAD 1 v WITHCURSOR COUNT 1").Elems[1].Str
+	for _, i := range []int{1, 3, 4, 6} {
+		proxy.line("DEL item:" + strconv.Itoa(i))
+	}
+	// A transaction cannot ask the other shards.
+	inTransaction := sendTogether(owner, []string{"MULTI"}, []string{"FT.CURSOR", "READ", "items", id}, []string{"EXEC"})[2]
+	require.Equal(t, "[[8 [v 1]] "+id+"]", outline(inTransaction.Elems[0]))
+	require.Equal(t, "[[8 [v 2] [v 5] [v 7]] 0]", outline(other.line("FT.CURSOR READ items "+id+" COUNT 9")))
+}

@@ -233,3 +233,31 @@ func TestPatternsWorkOnAFullNode(t *testing.T) {
 	n.line("CONFIG SET maxmemory", strconv.Itoa(infoNumber(n, "memory", "used_memory")+4<<20))
 	require.Equal(t, "1", n.line("FT.SEARCH words", "aa* bb*", "NOCONTENT").Elems[0].Str)
 }
+
+func TestCursorsSkipDeletedDocuments(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	for pipeline, want := range map[string]string{
+		"LOAD 1 @__key":             "[[4 [__key p:2] [__key p:4]] 0]",
+		"LOAD 1 v":                  "[[4 [v b] [v d]] 0]",
+		"LOAD 1 v SORTBY 2 @v DESC": "[[4 [v b] [v a]] 0]",
+		"LOAD 1 v GROUPBY 1 @v":     "[[4 [v b] [v c] [v d]] 0]",
+	} {
+		n.line("FLUSHALL")
+		expectReplies(n, shopData)
+		id := n.line("FT.AGGREGATE shop * " + pipeline + " WITHCURSOR COUNT 1").Elems[1].Str
+		n.line("DEL p:3")
+		require.Equal(t, want, outline(n.line("FT.CURSOR READ shop "+id+" COUNT 9")), pipeline)
+	}
+}
+
+// The result is too large for a cursor that holds rows.
+func TestCursorOfKeysSkipsDeletedDocuments(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.line("FT.CREATE many SCHEMA v TAG")
+	n.do("EVAL", "for i = 1, 9000 do redis.call('HSET', 'item:' .. i, 'v', 'x') end", "0")
+	id := n.line("FT.AGGREGATE many * LOAD 1 @__key WITHCURSOR COUNT 1").Elems[1].Str
+	n.do("EVAL", "for i = 1, 8999 do redis.call('DEL', 'item:' .. i) end", "0")
+	require.Equal(t, "[[9000 [__key item:9000]] 0]", outline(n.line("FT.CURSOR READ many "+id+" COUNT 10000")))
+}

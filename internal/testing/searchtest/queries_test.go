@@ -183,7 +183,7 @@ func TestCursorCommands(t *testing.T) {
 		AUTH other x
 		FT.CURSOR READ shop ID -> ERR Cursor not found~
 		AUTH default x
-		DEL p:2
+		HSET p:2 v z
 		EVAL 'return redis.call("FT.CURSOR", "READ", "shop", tostring(ID))' 0 -> [[4 [v b]] ID]
 		HSET p:2 v b
 		FT.ALIASADD store shop
