@@ -215,6 +215,20 @@ func (t *Table) Retain(keep func(db int, index string) bool) {
 	}
 }
 
+// Collect removes the cursors of an index that are idle for too long, without waiting for their timers.
+// It returns their number.
+func (t *Table) Collect(db int, index string) (removed int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, c := range t.databases[db] {
+		if c.Index == index && time.Since(c.used) >= c.MaxIdle {
+			t.remove(id, c)
+			removed++
+		}
+	}
+	return removed
+}
+
 // Totals returns the number and the memory of all cursors.
 func (t *Table) Totals() (count, bytes int64) {
 	t.mu.Lock()

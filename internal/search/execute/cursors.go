@@ -171,6 +171,15 @@ func (e *Executor) cursorCommand(x *command.Ctx) error {
 	return nil
 }
 
+// collectCursors is FT.CURSOR GC. As in Redis, it concerns this node, and its cursor ID is a placeholder.
+func (e *Executor) collectCursors(x *command.Ctx) error {
+	ix, err := e.lookup(x, string(x.Args[2]))
+	if err == nil {
+		x.W.Int(int64(e.cursors.Collect(x.C.DB, ix.Name)))
+	}
+	return err
+}
+
 // readCursor consumes the rows of a deferred cursor only after it has loaded them, so that a failed read
 // can be repeated.
 func (e *Executor) readCursor(x *command.Ctx, r request.Cursor, memory *tenant.QueryMemory) (rows reply.Rows, more bool, err error) {

@@ -27,6 +27,7 @@ func (e *Executor) Handlers() map[string]command.Handler {
 		"ft.explain":     replying(e.explain((*resp.Writer).BulkString)),
 		"ft.explaincli":  replying(e.explain(writeLines)),
 		"ft.cursor|read": replying(e.cursorCommand),
+		"ft.cursor|gc":   replying(e.collectCursors),
 		"ft.cursor|del":  replying(e.cursorCommand),
 	}
 }

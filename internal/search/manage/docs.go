@@ -76,5 +76,6 @@ var docs = map[string]command.Doc{
 	"ft.tagvals":     {Since: "1.0.0", Complexity: "O(N), N the tags", Summary: "Lists the distinct values of a TAG field.", Args: "index field"},
 	"ft.cursor":      {Since: "1.1.0", Complexity: bySubcommand, Summary: "Commands for the cursors of FT.AGGREGATE."},
 	"ft.cursor|read": {Since: "1.1.0", Complexity: "O(N), N the returned rows", Summary: "Returns the next rows of a cursor.", Args: "index cursor:int [COUNT=count:int]"},
+	"ft.cursor|gc":   {Since: "1.1.0", Complexity: "O(N), N the cursors", Summary: "Removes the expired cursors of an index on this node.", Args: "index cursor:int"},
 	"ft.cursor|del":  {Since: "1.1.0", Summary: "Closes a cursor.", Args: "index cursor:int"},
 }

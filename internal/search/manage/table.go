@@ -58,7 +58,7 @@ var Queries = &command.Family{
 		querying("ft.explaincli", -3),
 		querying("ft.tagvals", 3),
 		querying("ft.spellcheck", -3),
-		{Name: "ft.cursor", Arity: -2, Subs: []*command.Spec{querying("read", -4), querying("del", 4)}},
+		{Name: "ft.cursor", Arity: -2, Subs: []*command.Spec{querying("read", -4), querying("del", 4), querying("gc", 4)}},
 	},
 }
 

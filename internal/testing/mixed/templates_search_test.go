@@ -19,7 +19,7 @@ func init() {
 		"FT.CONFIG GET '*'", "FT.CONFIG SET DEFAULT_DIALECT (1 | 2)", "FT.CONFIG HELP",
 		"FT.SPELLCHECK" + name + "value", "FT.DICTADD 'd' value", "FT.DICTDEL 'd' value", "FT.DICTDUMP 'd'",
 		"FT.SEARCH" + name + query + "[WITHSCORES] [SORTBY member]", "FT.AGGREGATE" + name + query + "LOAD '*' [WITHCURSOR COUNT 1]",
-		"FT.CURSOR READ" + name + "count", "FT.CURSOR DEL" + name + "count", "FT.PROFILE" + name + "SEARCH QUERY" + query,
+		"FT.CURSOR READ" + name + "count", "FT.CURSOR DEL" + name + "count", "FT.CURSOR GC" + name + "count", "FT.PROFILE" + name + "SEARCH QUERY" + query,
 		"FT.EXPLAIN" + name + query, "FT.EXPLAINCLI" + name + query, "FT.TAGVALS" + name + "member",
 		"FT.HYBRID" + name + "SEARCH" + query + "VSIM '@v' value",
 	}})

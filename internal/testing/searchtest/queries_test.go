@@ -193,6 +193,7 @@ func TestCursorCommands(t *testing.T) {
 		FT.CURSOR READ shop ID COUNT 3 -> [[4 [v b] [v c] [v d]] ID]
 		FT.CURSOR READ shop ID -> [[0] 0]`)
 	withCursor(`
+		FT.CURSOR GC shop 0 -> 0
 		FT.CURSOR DEL shop ID -> OK
 		FT.CURSOR DEL shop ID -> ERR Cursor does not exist`)
 	withCursor(`
