@@ -1,6 +1,7 @@
 package aggregate
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -34,6 +35,7 @@ const (
 	Field                      // a field of the schema
 	Path                       // a hash field or JSON path that is not in the schema
 	AllFields                  // LOAD *, as an array of names and values
+	Terms                      // expr.MatchedTerms
 )
 
 // Input is a value that the pipeline needs from each document.
@@ -152,6 +154,9 @@ func (p *planner) inputFor(name string) Input {
 	if name == "__key" {
 		return Input{Kind: Key, Name: name}
 	}
+	if name == expr.MatchedTerms {
+		return Input{Kind: Terms, Name: name}
+	}
 	return Input{Kind: Path, Name: name}
 }
 
@@ -171,6 +176,8 @@ func (p *planner) resolve(property string) (int, error) {
 	}
 	in := p.inputFor(name)
 	switch {
+	case p.grouped && in.Kind == Terms:
+		return 0, errors.New("matched_terms() cannot follow GROUPBY, because a group is no document")
 	case p.grouped:
 		return 0, propertyError(name, "not loaded nor in pipeline")
 	case in.Kind == Path && p.stage.columns.allFields == noColumn:
@@ -285,11 +292,25 @@ type Property struct {
 // Grouped reports whether the rows of the result are groups.
 func (p *Plan) Grouped() bool { return p.output != p.stages[0].columns }
 
+// SortKey returns the first value by which a row of the result was last sorted. It is missing without SORTBY.
+func (p *Plan) SortKey(row Row) expr.Value {
+	for _, s := range slices.Backward(p.stages) {
+		if s.grouping != nil {
+			break
+		}
+		if by := s.arrangement.by; len(by) > 0 {
+			return row.Values[by[0].column].First()
+		}
+	}
+	return expr.Value{}
+}
+
 // Output returns the properties of a row of the result. As in Redis, those of LOAD * come last.
 func (p *Plan) Output(row Row) []Property {
 	properties := make([]Property, 0, len(row.Values))
 	for column, v := range row.Values {
-		if column != p.output.allFields && v.Kind != expr.Missing {
+		hidden := column == p.output.allFields || p.output.names[column] == expr.MatchedTerms
+		if !hidden && v.Kind != expr.Missing {
 			properties = append(properties, Property{p.output.names[column], v})
 		}
 	}

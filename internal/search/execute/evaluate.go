@@ -148,6 +148,9 @@ func (c *call) output(r *aggregate.Result) reply.Rows {
 	rows := reply.Rows{Expand: c.plan.Expand, Total: r.Total, Count: len(r.Rows), Row: func(i int) []aggregate.Property {
 		return present(c.plan.Pipeline.Output(r.Rows[i]))
 	}}
+	if c.plan.SortKeys {
+		rows.SortKey = func(i int) expr.Value { return c.plan.Pipeline.SortKey(r.Rows[i]) }
+	}
 	if c.plan.Cursor != nil && !c.plan.Pipeline.Grouped() {
 		rows.Keys = keysOf(r.Rows)
 	}

@@ -244,7 +244,9 @@ func (c *compiler) property() evaluator {
 // call parses what follows the opening parenthesis of a function call.
 func (c *compiler) call(name string, start int) evaluator {
 	f, ok := functions()[name]
-	if !ok {
+	if name == "matched_terms" && !c.strict { // a condition on a key has no query
+		f = c.matchedTerms()
+	} else if !ok {
 		c.failAt(start, "Unknown function name '"+clip(name)+"'")
 	}
 	var args []evaluator

@@ -78,6 +78,20 @@ func (s *Style) Format(ctx context.Context, value []byte, maxBytes int64) (strin
 	return out.String(), nil
 }
 
+// AppendMatches appends the matches in a value that terms lacks, in lower case, until it has limit of them.
+func (s *Style) AppendMatches(ctx context.Context, terms []string, limit int, value []byte, maxBytes int64) ([]string, error) {
+	words, err := s.split(ctx, value, maxBytes)
+	for _, w := range words {
+		if w.match == 0 || len(terms) >= limit {
+			continue
+		}
+		if term := text.Fold(string(value[w.start:w.end])); !slices.Contains(terms, term) {
+			terms = append(terms, term)
+		}
+	}
+	return terms, err
+}
+
 // scan numbers the distinct matches in one value.
 type scan struct {
 	ctx     context.Context

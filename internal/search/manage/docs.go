@@ -19,7 +19,7 @@ const (
 		"[SORTBY=sortby{field [order(ASC|DESC)]}] " + queryArgs + " [DIALECT=dialect:int]"
 	pipelineArgs = "[LOAD=load{count [field...]}] [GROUPBY=groupby{count:int [property...] [REDUCE=reduce{function count:int [argument...] [AS=name]}...+]}...+] " +
 		"[SORTBY=sortby{count:int by{property [order(ASC|DESC)]}... [MAX=max:int]}] [APPLY=apply{expression AS=name}...+] [FILTER=filter...+] " + queryArgs
-	aggregateArgs = "index query [VERBATIM] [ADDSCORES] [SCORER=scorer] " + pipelineArgs +
+	aggregateArgs = "index query [VERBATIM] [ADDSCORES] [WITHSORTKEYS] [SCORER=scorer] " + pipelineArgs +
 		" [WITHCURSOR=cursor{[COUNT=count:int] [MAXIDLE=idle:int]}] [DIALECT=dialect:int]"
 	hybridArgs = "index SEARCH=search{query [SCORER=scorer] [YIELD_SCORE_AS=name]} " +
 		"VSIM=vsim{field vector [method{kind(KNN|RANGE) count:int argument...}] [FILTER=filter] [YIELD_SCORE_AS=name]} " +

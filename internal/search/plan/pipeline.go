@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"clusternode/internal/search/aggregate"
+	"clusternode/internal/search/highlight"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/request"
 	"clusternode/internal/search/schema"
@@ -27,6 +28,10 @@ func (p *Plan) aggregate() error {
 	}
 	if p.Expand && p.Cursor != nil {
 		return errors.New("FORMAT EXPAND is not supported with WITHCURSOR")
+	}
+	p.SortKeys = r.WithSortKeys
+	if p.SortKeys && p.Cursor != nil {
+		return errors.New("WITHSORTKEYS is not supported with WITHCURSOR")
 	}
 	s.Scores = r.AddScores
 	s.Sort.By = index.ByKey
@@ -64,6 +69,9 @@ func (p *Plan) columnFor(input aggregate.Input, provided []Column) Column {
 	switch {
 	case input.Kind == aggregate.Key:
 		return Column{Origin: Key}
+	case input.Kind == aggregate.Terms:
+		p.addMatchers()
+		return Column{Origin: Terms}
 	case input.Kind == aggregate.AllFields:
 		return Column{Origin: AllFields}
 	case input.Kind == aggregate.Field && p.indexHas(input):
@@ -76,6 +84,16 @@ func (p *Plan) columnFor(input aggregate.Input, provided []Column) Column {
 	}
 	isSortKey := input.Kind == aggregate.Field && input.Implicit && p.Def.Fields[input.Field].Sortable
 	return Column{Origin: Value, Identifier: input.Name, Index: input.Field, Bare: isSortKey}
+}
+
+func (p *Plan) addMatchers() {
+	newStyle := p.styleMaker(&p.Selections[Main])
+	p.Matchers = make([]*highlight.Style, len(p.Def.Fields))
+	for i, field := range p.Def.Fields {
+		if field.Type == schema.Text && !field.NoIndex {
+			p.Matchers[i] = newStyle(i)
+		}
+	}
 }
 
 // indexHas reports whether the index has the value of a field in the form that an input needs. LOAD

@@ -63,8 +63,12 @@ type Plan struct {
 	Search *request.Search
 	// Styles format TEXT fields by their name in the reply.
 	Styles map[string]*highlight.Style
+	// Matchers find the words for the origin Terms. They are nil except at the positions of indexed TEXT fields.
+	Matchers []*highlight.Style
 
 	Pipeline *aggregate.Plan
+	// SortKeys is WITHSORTKEYS in FT.AGGREGATE.
+	SortKeys bool
 	Cursor   *request.WithCursor
 	Hybrid   *request.Hybrid
 
@@ -102,6 +106,7 @@ const (
 	AllFields        // a list of names and values
 	Payload
 	Explanation // of the score
+	Terms       // the words that match the query of Main
 )
 
 // Column is a value that is needed from each document.

@@ -13,15 +13,24 @@ type Rows struct {
 	Expand       bool // FORMAT EXPAND
 	Total, Count int
 	Row          func(i int) []aggregate.Property
+	SortKey      func(i int) expr.Value // nil without WITHSORTKEYS
 	// Keys has the key of each row's document, if a cursor must check that it still exists. Otherwise it is nil.
 	Keys []string
 }
 
 // Aggregate writes the reply of FT.AGGREGATE without a cursor.
 func Aggregate(w *resp.Writer, rows Rows, warnings []string) {
-	beginResults(w, rows.Total, rows.Count, 1, rows.Expand)
+	parts := 1
+	if rows.SortKey != nil {
+		parts++
+	}
+	beginResults(w, rows.Total, rows.Count, parts, rows.Expand)
 	for i := range rows.Count {
-		beginResult(w, 1)
+		beginResult(w, parts)
+		if rows.SortKey != nil {
+			label(w, "sortkey")
+			rowSortKey(w, rows.SortKey(i))
+		}
 		label(w, "extra_attributes")
 		if rows.Expand {
 			expandedProperties(w, rows.Row(i))
@@ -31,6 +40,18 @@ func Aggregate(w *resp.Writer, rows Rows, warnings []string) {
 		endResult(w)
 	}
 	endResults(w, rows.Total, warnings)
+}
+
+// rowSortKey writes # and a number, or $ and a string.
+func rowSortKey(w *resp.Writer, key expr.Value) {
+	switch key.Kind {
+	case expr.Number:
+		w.BulkString("#" + key.Text())
+	case expr.String:
+		w.BulkString("$" + key.Str)
+	default:
+		w.Null()
+	}
 }
 
 // Cursor writes rows, and the ID of the cursor that has the next ones, or 0.

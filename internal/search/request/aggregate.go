@@ -10,9 +10,10 @@ import (
 // Aggregate is FT.AGGREGATE.
 type Aggregate struct {
 	Common
-	AddScores bool
-	Steps     aggregate.Steps
-	Cursor    *WithCursor
+	AddScores    bool
+	WithSortKeys bool
+	Steps        aggregate.Steps
+	Cursor       *WithCursor
 }
 
 // WithCursor is the option WITHCURSOR.
@@ -30,6 +31,8 @@ func ParseAggregate(args [][]byte) (*Aggregate, error) {
 		switch {
 		case s.accept("ADDSCORES"):
 			r.AddScores = true
+		case s.accept("WITHSORTKEYS"):
+			r.WithSortKeys = true
 		case s.accept("WITHCURSOR"):
 			r.Cursor = parseWithCursor(s)
 		case s.step(&r.Steps):

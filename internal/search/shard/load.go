@@ -83,12 +83,41 @@ func (l *Local) storedValue(ctx context.Context, record *source.Record, i int) (
 		return l.allFields(ctx, record)
 	case plan.Explanation:
 		return l.explainScore(ctx, record)
+	case plan.Terms:
+		return l.matchedTerms(ctx, record)
 	case plan.Payload:
 		if payload, ok := record.Payload(); ok {
 			return expr.Str(string(payload)), nil
 		}
 	}
 	return expr.Value{}, nil
+}
+
+// matchedTerms returns the words of a document that the query selects, in the order of the schema and the text.
+func (l *Local) matchedTerms(ctx context.Context, record *source.Record) (expr.Value, error) {
+	doc, err := record.Document()
+	if doc == nil {
+		return expr.Value{}, err
+	}
+	var terms []string
+	for field, matcher := range l.plan.Matchers {
+		if matcher == nil {
+			continue
+		}
+		for _, value := range doc.Values[field].Strings {
+			if terms, err = matcher.AppendMatches(ctx, terms, expr.MaxMatchedTerms, value, l.budget.left); err != nil {
+				return expr.Value{}, err
+			}
+		}
+	}
+	if terms == nil {
+		return expr.Value{}, nil
+	}
+	list := make([]expr.Value, len(terms))
+	for i, term := range terms {
+		list[i] = expr.Str(term)
+	}
+	return expr.List(list), nil
 }
 
 func (l *Local) formatted(ctx context.Context, name string, value []byte) (expr.Value, error) {

@@ -66,7 +66,7 @@ func NewLocal(p *plan.Plan, reader *indexer.Reader, o Options) (*Local, error) {
 	wholeKeys := false
 	for i, column := range p.Columns {
 		switch column.Origin {
-		case plan.AllFields:
+		case plan.AllFields, plan.Terms:
 			wholeKeys = true
 		case plan.Text, plan.Value, plan.Indexed:
 			var err error

@@ -232,3 +232,27 @@ func TestDirectivesOfQueries(t *testing.T) {
 	CONFIG SET maxmemory 1 -> OK
 	FT.SEARCH shop hat NOCONTENT -> OOM Not enough memory ~`)
 }
+
+func TestMatchedTerms(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE notes SCHEMA head TEXT body TEXT n NUMERIC
+	HSET n:1 head 'Boats sail' body 'a boat on the river, the River' n 1
+	HSET n:2 head road body sail n 2
+	FT.AGGREGATE notes 'boat riv*' APPLY matched_terms() AS m -> [1 [m [boats boat river]]]
+	FT.AGGREGATE notes 'boat riv*' APPLY matched_terms(2) AS m APPLY matched_terms(0) AS all -> [1 [m [boats boat] all [boats boat river]]]
+	FT.AGGREGATE notes '@head:(sail|road)' LOAD 1 n APPLY matched_terms() AS m -> [2 [n 1 m [sail]] [n 2 m [road]]]
+	FT.AGGREGATE notes 'sail|road' APPLY matched_terms() AS m GROUPBY 1 @m REDUCE COUNT 0 AS c -> [2 [m road c 1] [m sail c 2]]
+	FT.AGGREGATE notes '@n:[2 2]' APPLY exists(matched_terms()) AS m -> [1 [m 0]]
+	FT.AGGREGATE notes sail GROUPBY 1 @n APPLY matched_terms() AS m -> ERR matched_terms() cannot follow GROUPBY~
+	FT.CREATE other FILTER matched_terms() SCHEMA head TEXT -> ERR ~Unknown function name~`)
+}
+
+func TestSortKeysOfAggregations(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE notes SCHEMA head TEXT n NUMERIC
+	HSET n:1 head x n 1
+	HSET n:2 head x n 2.5
+	FT.AGGREGATE notes * WITHSORTKEYS SORTBY 2 @n DESC -> [2 #2.5 [n 2.5] #1 [n 1]]
+	FT.AGGREGATE notes * WITHSORTKEYS GROUPBY 1 @head SORTBY 1 @head APPLY 1 AS one -> [1 $x [head x one 1]]
+	FT.AGGREGATE notes * WITHSORTKEYS WITHCURSOR -> ERR WITHSORTKEYS is not supported with WITHCURSOR`)
+}
