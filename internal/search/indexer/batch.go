@@ -29,6 +29,7 @@ func (w *writer) indexBatch() bool {
 	b := &w.batch
 	*b = batch{candidates: w.oldestChanges(b.candidates[:0]), taken: b.taken[:0]}
 	clear(w.busy)
+	began := time.Now()
 	for _, c := range b.candidates {
 		if len(b.taken) >= batchSize || b.abandoned {
 			break
@@ -38,6 +39,9 @@ func (w *writer) indexBatch() bool {
 		}
 	}
 	w.completeGroups()
+	if len(b.taken) > 0 {
+		w.live.spent.Add(int64(time.Since(began)))
+	}
 	return !b.abandoned
 }
 

@@ -28,6 +28,7 @@ type liveIndex struct {
 	closed chan struct{} // closed under mu when the index is dropped or redefined
 	writes atomic.Uint64 // counts all reports from the keyspace; changed under mu
 	uses   atomic.Int64
+	spent  atomic.Int64 // the nanoseconds of the writer's batches
 
 	mu  sync.Mutex
 	def *schema.Definition // changed only by adopt, which holds Indexer.mu too

@@ -67,7 +67,7 @@ func (in *Indexer) Status(db int, name string) (Status, bool) {
 	f := &l.failures
 	s := Status{
 		Memory: l.memoryLocked(), Uses: l.uses.Load(),
-		Indexing: l.buildingLocked(), Progress: l.progressLocked(), IndexingTime: l.build.took,
+		Indexing: l.buildingLocked(), Progress: l.progressLocked(), IndexingTime: time.Duration(l.spent.Load()),
 		Paused:   l.pausedLocked(&l.build) || l.pausedLocked(&l.extension.build),
 		Failures: f.all.Count, LastError: f.all.LastError, LastErrorKey: f.all.LastKey, FieldFailures: maps.Clone(f.byField),
 	}

@@ -84,7 +84,7 @@ func (m *Manager) handleInfo(x *command.Ctx) {
 	}
 	info := objectOf(slices.Concat([]property{
 		{"index_name", index.Name},
-		{"index_options", index.Flags()},
+		{"index_options", describeOptions(index.Definition)},
 		{"index_definition", describeKeys(index.Definition)},
 		{"attributes", attributes},
 	}, s.describe()))
@@ -95,6 +95,17 @@ func (m *Manager) handleInfo(x *command.Ctx) {
 	info.add("Index Errors", s.describeErrors())
 	info.add("field statistics", fieldStatistics)
 	info.write(x.W)
+}
+
+// narrowTextFields is the most TEXT fields that an index of Redis has without the option MAXTEXTFIELDS.
+const narrowTextFields = 32
+
+// describeOptions adds MAXTEXTFIELDS to the options of an index whose schema needs it in Redis.
+func describeOptions(d *schema.Definition) []string {
+	if d.TextFields() > narrowTextFields {
+		return append(d.Flags(), "MAXTEXTFIELDS")
+	}
+	return d.Flags()
 }
 
 func describeKeys(d *schema.Definition) object {

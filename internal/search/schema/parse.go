@@ -124,7 +124,7 @@ func (d *Definition) WithFields(args []string) (*Definition, error) {
 			a.fail("Duplicate field in schema - %.100s", f.Name)
 		case len(next.Fields) == MaxFields:
 			a.fail("Schema is limited to %d fields", MaxFields)
-		case f.Type == Text && next.textFields() == MaxTextFields:
+		case f.Type == Text && next.TextFields() == MaxTextFields:
 			a.fail("Schema is limited to %d TEXT fields", MaxTextFields)
 		}
 		next.Fields = append(next.Fields, f)
@@ -138,7 +138,8 @@ func (d *Definition) WithFields(args []string) (*Definition, error) {
 	return &next, nil
 }
 
-func (d *Definition) textFields() (n int) {
+// TextFields returns the number of TEXT fields.
+func (d *Definition) TextFields() (n int) {
 	for i := range d.Fields {
 		if d.Fields[i].Type == Text {
 			n++

@@ -1,6 +1,7 @@
 package searchtest_test
 
 import (
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -255,4 +256,21 @@ func TestSortKeysOfAggregations(t *testing.T) {
 	FT.AGGREGATE notes * WITHSORTKEYS SORTBY 2 @n DESC -> [2 #2.5 [n 2.5] #1 [n 1]]
 	FT.AGGREGATE notes * WITHSORTKEYS GROUPBY 1 @head SORTBY 1 @head APPLY 1 AS one -> [1 $x [head x one 1]]
 	FT.AGGREGATE notes * WITHSORTKEYS WITHCURSOR -> ERR WITHSORTKEYS is not supported with WITHCURSOR`)
+}
+
+func TestInfoOfWideSchemaAndIndexingTime(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	create := "FT.CREATE wide SCHEMA"
+	for i := range 32 {
+		create += " f" + strconv.Itoa(i) + " TEXT"
+	}
+	expectReplies(n, create+`
+	FT.SEARCH wide * -> [0]
+	FT.INFO wide -> ~index_options [] ~total_indexing_time 0 ~
+	FT.ALTER wide SCHEMA ADD last TEXT
+	HSET w:1 last word
+	FT.SEARCH wide word NOCONTENT -> [1 w:1]
+	FT.INFO wide -> ~index_options [MAXTEXTFIELDS] ~`)
+	require.NotContains(t, outline(n.line("FT.INFO wide")), "total_indexing_time 0 ")
 }
