@@ -94,9 +94,10 @@ func (c boolCodec) lines(name string, v, def Value) []line {
 // enumCodec keeps the place of the name in num; with many set, it is a set of
 // names as bits, the first name being the empty set.
 type enumCodec struct {
-	names []string
-	many  bool
-	same  map[string]string // names that are another one's second name
+	refusal string // precedes the error for a word that is no name
+	names   []string
+	many    bool
+	same    map[string]string // names that are another one's second name
 }
 
 func (enumCodec) kind() string { return "one of" }
@@ -125,7 +126,7 @@ func (c enumCodec) parse(words []string, _ Value) (Value, error) {
 	for _, w := range words {
 		n, ok := c.find(w)
 		if !ok {
-			return Value{}, wording("argument(s) must be one of the following: " + strings.Join(c.names, ", "))
+			return Value{}, wording(c.refusal + "argument(s) must be one of the following: " + strings.Join(c.names, ", "))
 		}
 		v.num |= n
 	}

@@ -150,3 +150,11 @@ func Lookup(name string) *Directive {
 	}
 	return byName[strings.ToLower(name)]
 }
+
+// Describe returns what a directive that Redis 7.2 lacks is for, in Markdown. It is empty for other names.
+func Describe(name string) string {
+	if d := byName[name]; d != nil {
+		return d.description
+	}
+	return ""
+}

@@ -23,6 +23,7 @@ var moduleSettings = map[string]string{
 	"minprefix": "search-min-prefix", "maxexpansions": "search-max-prefix-expansions", "maxprefixexpansions": "search-max-prefix-expansions",
 	"maxsearchresults": "search-max-search-results", "maxaggregateresults": "search-max-aggregate-results",
 	"bm25std_tanh_factor": "search-bm25std-tanh-factor", "max_aggregate_groups": "search-max-aggregate-groups",
+	"multi_text_slop": "search-multi-text-slop",
 	"cursor_max_idle": "search-cursor-max-idle", "index_cursor_limit": "search-index-cursor-limit",
 	"compaction_policy": "ts-compaction-policy", "retention_policy": "ts-retention-policy", "duplicate_policy": "ts-duplicate-policy",
 	"chunk_size_bytes": "ts-chunk-size-bytes", "encoding": "ts-encoding", "chunk_type": "ts-encoding",

@@ -49,6 +49,14 @@ func choice(name, def string, names ...string) row {
 	return newRow(name, c, Value{num: v})
 }
 
+// refusing gives a choice the words with which Redis refuses other values.
+func (r row) refusing(words string) row {
+	c := r.codec.(enumCodec)
+	c.refusal = words + ": "
+	r.codec = c
+	return r
+}
+
 // text takes any string.
 func text(name, def string) row { return newRow(name, textCodec{}, Value{str: def}) }
 

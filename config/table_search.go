@@ -13,7 +13,8 @@ var searchTable = []row{
 		extension("The rows that a cursor returns without COUNT."),
 	integer("search-default-dialect", 1, 1, 4).shared().
 		extension("The dialect of a query without DIALECT."),
-	choice("search-default-scorer", "BM25STD", "BM25STD", "BM25STD.NORM", "BM25STD.TANH", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE").shared().
+	choice("search-default-scorer", "BM25STD", "BM25STD", "BM25STD.NORM", "BM25STD.TANH", "BM25", "TFIDF", "TFIDF.DOCNORM", "DISMAX", "DOCSCORE", "HAMMING").
+		refusing("Invalid default scorer value").shared().
 		extension("The scoring function of a query without SCORER."),
 	yesNo("search-flush-drops-indexes", false).shared().
 		extension("Whether flushing a whole database or tenant of a cluster drops its [search indexes](search.md#flushes). A standalone server always does."),
@@ -31,6 +32,8 @@ var searchTable = []row{
 		extension("The highest offset plus count in the LIMIT of FT.SEARCH; -1 is no limit."),
 	integer("search-min-prefix", 2, 1, math.MaxInt64).shared().
 		extension("The fewest characters of a prefix in a query."),
+	integer("search-multi-text-slop", 100, 0, 1000).fixed().
+		extension("The distance between the strings of a JSON array in a TEXT field, for phrases and SLOP. All nodes of a cluster need the same value."),
 	choice("search-on-oom", "ignore", "ignore", "fail", "return").shared().
 		extension("Whether a node refuses to coordinate queries while its memory exceeds maxmemory. With `ignore` and `return` it returns their whole results."),
 	choice("search-on-timeout", "fail", "fail", "return").shared().

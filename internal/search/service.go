@@ -1,12 +1,15 @@
 package search
 
 import (
+	"strconv"
+
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/datatype/timeseries/bylabel"
 	"clusternode/internal/fanout"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/execute"
+	"clusternode/internal/search/index"
 	"clusternode/internal/search/indexer"
 	"clusternode/internal/search/manage"
 	"clusternode/internal/search/settings"
@@ -53,9 +56,14 @@ type Service struct {
 // New creates the service.
 func New(o Options) *Service {
 	s := &Service{Settings: settings.New(o.Config), options: o, handlers: map[string]command.Handler{}}
+	gap := max(o.Config.Int("search-multi-text-slop"), 1) // as in Redis, two words never share a position
+	release := o.Release
+	if gap != index.DefaultValueGap {
+		release += " gap " + strconv.FormatInt(gap, 10)
+	}
 	s.Indexer = indexer.New(indexer.Options{
-		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded, Starting: o.Starting, Overfull: s.overfull,
-		Files: &indexer.Files{FS: o.FS, Config: o.Config, Log: o.Log, Release: o.Release},
+		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded, Starting: o.Starting, Overfull: s.overfull, ValueGap: uint32(gap),
+		Files: &indexer.Files{FS: o.FS, Config: o.Config, Log: o.Log, Release: release},
 	})
 	s.wireCatalog()
 	s.wireExecute()

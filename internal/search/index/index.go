@@ -19,6 +19,7 @@ type Index struct {
 	synonyms  match.Synonyms
 	allocator memory.Allocator
 	languages []string
+	valueGap  uint32
 
 	parts     []*segment.Part
 	buffer    *segment.Buffer  // the part that takes new documents, or nil
@@ -46,6 +47,7 @@ type Index struct {
 func New(def *schema.Definition, allocator memory.Allocator) *Index {
 	ix := &Index{
 		allocator:    allocator,
+		valueGap:     DefaultValueGap,
 		merging:      merging{maxBuffer: maxBufferBytes},
 		vectorMemory: meter{Allocator: allocator},
 		isStopWord:   text.StopWords(def),
@@ -127,7 +129,7 @@ func (ix *Index) publish() {
 		heapBytes += part.HeapBytes()
 	}
 	ix.charge(heapBytes)
-	view := &View{merges: ix.merging.finished, unconfirmed: ix.loaded.count, vectorMemory: &ix.vectorMemory, corpus: match.Corpus{
+	view := &View{valueGap: ix.valueGap, merges: ix.merging.finished, unconfirmed: ix.loaded.count, vectorMemory: &ix.vectorMemory, corpus: match.Corpus{
 		Definition: ix.def, Synonyms: ix.synonyms, Languages: slices.Clip(ix.languages), Parts: parts, Layers: []match.Layer{layer},
 	}}
 	ix.replaceView(view.retain())

@@ -17,9 +17,15 @@ const (
 	maxTextBytes = 64 << 20
 	maxValues    = 1 << 20
 
-	// valueGap separates the positions of the strings of a JSON array, like Redis' MULTI_TEXT_SLOP.
-	valueGap = 100
+	// DefaultValueGap separates the positions of the strings of a JSON array. See SetValueGap.
+	DefaultValueGap = 100
 )
+
+// SetValueGap sets the distance between the strings of a JSON array, which is from 1 to 1,000. The index must be empty.
+func (ix *Index) SetValueGap(gap uint32) {
+	ix.valueGap = gap
+	ix.unpublished = true
+}
 
 // Put adds or replaces a document. It keeps the stored one if that can be brought up to date. After an
 // error, the index has no document with this key.
@@ -147,7 +153,7 @@ func addTerms(b *segment.Buffer, i int, field *schema.Field, value *Value) {
 func (ix *Index) addText(field int, values [][]byte, position uint32) uint32 {
 	for i, value := range values {
 		if i > 0 {
-			position += valueGap - 1
+			position += ix.valueGap - 1
 		}
 		if len(value) == 0 && ix.def.Fields[field].IndexEmpty {
 			ix.buffer.AddWord(field, nil, position)

@@ -20,6 +20,7 @@ type View struct {
 	references atomic.Int64
 	bases      []*View // those whose memory a derived view uses
 
+	valueGap     uint32
 	merges       int64
 	unconfirmed  int64 // loaded documents that do not count yet
 	vectorMemory *meter
@@ -52,7 +53,7 @@ func (v *View) Release() {
 }
 
 func (v *View) derive() *View {
-	derived := &View{corpus: v.corpus, bases: []*View{v.retain()}, merges: v.merges, vectorMemory: v.vectorMemory}
+	derived := &View{corpus: v.corpus, bases: []*View{v.retain()}, valueGap: v.valueGap, merges: v.merges, vectorMemory: v.vectorMemory}
 	derived.corpus.Parts = slices.Clone(v.corpus.Parts)
 	return derived.retain()
 }
@@ -111,6 +112,7 @@ func (v *View) Only(docs []*Document) *View {
 	}
 	private := New(&def, new(memory.Heap))
 	defer private.Close()
+	private.SetValueGap(v.valueGap)
 	private.def, private.synonyms, private.languages = v.Definition(), v.corpus.Synonyms, v.corpus.Languages
 	for _, doc := range docs {
 		_ = private.Put(doc) // the failure is reported when the real index gets the document

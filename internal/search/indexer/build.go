@@ -57,7 +57,7 @@ func (w *writer) takeTasks() bool {
 		if old != nil && l.seed == nil && !w.scan.loadsGraphs && keys > 0 {
 			l.seed = viewWithGraphs(old)
 		}
-		l.index = index.New(def, l.arena)
+		l.index = l.owner.newIndex(def, l.arena)
 		l.queue.clear()
 		l.failures, l.lag = failures{}, lag{}
 		l.usage.measure(index.Info{})

@@ -21,7 +21,8 @@ type Files struct {
 	FS     vfs.FS
 	Config *config.Config
 	Log    *redislog.Logger
-	// Release is the server's version. Segments of another one are not used, because their words may differ.
+	// Release is the server's version, with the directives that affect indexing. Segments of another one
+	// are not used, because their words or positions may differ.
 	Release string
 }
 

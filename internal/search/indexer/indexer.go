@@ -4,6 +4,7 @@ import (
 	"runtime"
 	"sync"
 
+	"clusternode/internal/search/index"
 	"clusternode/internal/search/memory"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/settings"
@@ -22,6 +23,8 @@ type Options struct {
 	// Overfull reports whether a database is so far above a memory limit that builds must pause. It must
 	// not wait, and may be nil.
 	Overfull func(db int) bool
+	// ValueGap is for index.Index.SetValueGap. 0 means the default.
+	ValueGap uint32
 	// Files stores segments and graphs. If it is nil, they are not saved.
 	Files *Files
 }
@@ -47,6 +50,15 @@ func New(o Options) *Indexer {
 		options: o, executors: executors{ks: o.KS}, turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
 		databases: map[int]*database{},
 	}
+}
+
+func (in *Indexer) newIndex(def *schema.Definition, allocator memory.Allocator) *index.Index {
+	ix := index.New(def, allocator)
+	if gap := in.options.ValueGap; gap != 0 {
+		ix.SetValueGap(gap)
+		ix.Publish()
+	}
+	return ix
 }
 
 // Set creates or redefines the index with def's name, and builds it in the background. An index whose

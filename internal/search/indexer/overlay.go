@@ -40,7 +40,7 @@ func (r *Reader) overlayChanges(ctx context.Context) error {
 		}
 	}
 	if r.view == nil {
-		empty := index.New(r.def, new(memory.Heap))
+		empty := r.live.owner.newIndex(r.def, new(memory.Heap))
 		empty.Publish()
 		r.view = empty.Acquire()
 		empty.Close()

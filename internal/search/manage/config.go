@@ -26,12 +26,18 @@ var options = []option{
 	{"MAXSEARCHRESULTS", "search-max-search-results"},
 	{"MAX_AGGREGATE_GROUPS", "search-max-aggregate-groups"},
 	{"MINPREFIX", "search-min-prefix"},
+	{"MULTI_TEXT_SLOP", "search-multi-text-slop"},
 	{"ON_OOM", "search-on-oom"},
 	{"ON_TIMEOUT", "search-on-timeout"},
 	{"TIMEOUT", "search-timeout"},
 }
 
 func configGet(x *command.Ctx) {
+	writeOptions(x, 1, func(o option) { x.W.BulkString(o.value(x)) })
+}
+
+// writeOptions writes the options that match the command's pattern. In RESP2, write adds that many elements to each.
+func writeOptions(x *command.Ctx, elements int, write func(option)) {
 	pattern := []byte(strings.ToUpper(string(x.Args[2])))
 	found := slices.DeleteFunc(slices.Clone(options), func(o option) bool { return !glob.Match(pattern, []byte(o.name)) })
 	if x.W.Proto == 3 {
@@ -41,15 +47,33 @@ func configGet(x *command.Ctx) {
 	}
 	for _, o := range found {
 		if x.W.Proto != 3 {
-			x.W.Array(2)
+			x.W.Array(1 + elements)
 		}
 		x.W.BulkString(o.name)
-		value := x.Env.Config.Get(o.directive)[0].Value
-		if value == "-1" && strings.HasSuffix(o.name, "RESULTS") {
-			value = "unlimited"
-		}
-		x.W.BulkString(value)
+		write(o)
 	}
+}
+
+func (o option) value(x *command.Ctx) string {
+	value := x.Env.Config.Get(o.directive)[0].Value
+	if value == "-1" && strings.HasSuffix(o.name, "RESULTS") {
+		return "unlimited"
+	}
+	return value
+}
+
+// refusal words an error of CONFIG SET as the FT.CONFIG of Redis does.
+func (o option) refusal(err error) string {
+	_, cause, _ := strings.Cut(err.Error(), " - argument ")
+	switch {
+	case strings.HasPrefix(cause, "must be between"):
+		return "Value is outside acceptable bounds: " + o.name + " " + cause
+	case strings.HasPrefix(cause, "couldn't be parsed"):
+		return "Could not convert argument to expected type: " + o.name + " " + cause
+	case strings.HasSuffix(err.Error(), "immutable config"):
+		return "Not modifiable at runtime: set " + o.directive + " and restart the node"
+	}
+	return err.Error()
 }
 
 func configSet(x *command.Ctx) {
@@ -66,14 +90,20 @@ func configSet(x *command.Ctx) {
 	case nil, config.ErrLoading:
 		reply(x, err)
 	default:
-		x.W.Error("ERR " + err.Error())
+		x.W.Error("ERR " + options[i].refusal(err))
 	}
 }
 
 func configHelp(x *command.Ctx) {
+	if len(x.Args) > 2 {
+		describeConfig(x)
+		return
+	}
 	lines := []string{
 		"GET <pattern>",
 		"    Return the options that match the pattern, and their values.",
+		"HELP <pattern>",
+		"    Describe the options that match the pattern.",
 		"SET <option> <value>",
 		"    Change an option of this node. Each stands for a directive:",
 	}
@@ -81,4 +111,16 @@ func configHelp(x *command.Ctx) {
 		lines = append(lines, "    * "+o.name+": "+o.directive)
 	}
 	x.W.Help("FT.CONFIG", lines)
+}
+
+func describeConfig(x *command.Ctx) {
+	writeOptions(x, 4, func(o option) {
+		if x.W.Proto == 3 {
+			x.W.Map(2)
+		}
+		x.W.SimpleString("Description")
+		x.W.BulkString(config.Describe(o.directive))
+		x.W.SimpleString("Value")
+		x.W.BulkString(o.value(x))
+	})
 }

@@ -53,7 +53,7 @@ var docs = map[string]command.Doc{
 	"ft.config":      {Since: "1.0.0", Complexity: bySubcommand, Summary: "The search directives under their earlier names."},
 	"ft.config|get":  {Since: "1.0.0", Summary: "Returns the search options that match a pattern.", Args: "option"},
 	"ft.config|set":  {Since: "1.0.0", Summary: "Changes a search option of this node.", Args: "option value"},
-	"ft.config|help": {Since: "1.0.0", Summary: "Describes the subcommands."},
+	"ft.config|help": {Since: "1.0.0", Summary: "Describes the subcommands, or the options that match a pattern.", Args: "[option]"},
 
 	"ft._createifnx":   {Since: "2.0.0", Complexity: byKeys, Summary: "FT.CREATE, unless the index exists.", Args: createArgs},
 	"ft._alterifnx":    {Since: "2.0.0", Complexity: byKeys, Summary: "FT.ALTER, unless the fields exist.", Args: alterArgs},

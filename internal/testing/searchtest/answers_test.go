@@ -274,3 +274,29 @@ func TestInfoOfWideSchemaAndIndexingTime(t *testing.T) {
 	FT.INFO wide -> ~index_options [MAXTEXTFIELDS] ~`)
 	require.NotContains(t, outline(n.line("FT.INFO wide")), "total_indexing_time 0 ")
 }
+
+func TestConfigHelpAndRefusals(t *testing.T) {
+	t.Parallel()
+	expectReplies(startNode(t), shopData+`
+	FT.CONFIG HELP minprefix -> [[MINPREFIX Description The fewest characters ~ Value 2]]
+	FT.CONFIG HELP nothing -> []
+	FT.CONFIG SET DEFAULT_DIALECT 9 -> ERR Value is outside acceptable bounds: DEFAULT_DIALECT must be between 1 and 4~
+	FT.CONFIG SET TIMEOUT soon -> ERR Could not convert argument to expected type: TIMEOUT ~
+	FT.CONFIG SET MULTI_TEXT_SLOP 5 -> ERR Not modifiable at runtime: set search-multi-text-slop~
+	FT.CONFIG SET DEFAULT_SCORER best -> ERR ~Invalid default scorer value~HAMMING
+	FT.CONFIG SET DEFAULT_SCORER hamming -> OK
+	FT.CREATE bits PREFIX 1 b: PAYLOAD_FIELD p SCHEMA t TEXT
+	HSET b:1 t x p a
+	HSET b:2 t x p c
+	FT.SEARCH bits * PAYLOAD c WITHSCORES NOCONTENT -> [2 b:2 1 b:1 0.5]`)
+}
+
+func TestMultiTextSlop(t *testing.T) {
+	t.Parallel()
+	expectReplies(startNode(t, "search-multi-text-slop 3"), `
+	FT.CREATE lists ON JSON SCHEMA $.items AS items TEXT
+	JSON.SET l:1 $ '{"items":["tea","milk"]}'
+	FT.SEARCH lists 'tea milk' NOCONTENT SLOP 1 -> [0]
+	FT.SEARCH lists 'tea milk' NOCONTENT SLOP 2 -> [1 l:1]
+	EVAL 'redis.call("JSON.SET", "l:2", "$", ARGV[1]) return redis.call("FT.SEARCH", "lists", "rice salt", "NOCONTENT", "SLOP", 2)' 0 '{"items":["rice","salt"]}' -> [1 l:2]`)
+}
