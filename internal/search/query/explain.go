@@ -153,6 +153,7 @@ func (e *explainer) weighted(n *Weighted) {
 
 func (e *explainer) tag(tag Pattern) {
 	if !tag.Spaced || tag.Kind != Exact {
+		tag.Text = cmp.Or(tag.Escaped, tag.Text)
 		e.line("  %s", describe(tag))
 		return
 	}
@@ -182,8 +183,16 @@ func (e *explainer) intersection(n *And) {
 	case attributes != "":
 		e.block(modifier+"INTERSECT {", n.Children, "} => {"+attributes+" }")
 	default:
-		e.block(modifier+"INTERSECT {", n.Children, "}")
+		e.block(modifier+"INTERSECT {", n.shown(), "}")
 	}
+}
+
+// shown returns the clauses of an intersection without distances, as Explain groups them.
+func (n *And) shown() []Node {
+	if n.Written != nil {
+		return n.Written
+	}
+	return n.Children
 }
 
 func (e *explainer) term(n *Term) {

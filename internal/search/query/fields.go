@@ -168,7 +168,7 @@ func (p *parser) tagText() Pattern {
 		}
 	}
 	var text strings.Builder
-	words := 0
+	words, raw := 0, ""
 	for end := p.pos; ; end = p.pos {
 		if p.skipSpaces(); p.atTagEnd() {
 			break
@@ -176,12 +176,17 @@ func (p *parser) tagText() Pattern {
 		if words++; words > 1 {
 			text.WriteString(p.src[end:p.pos])
 		}
-		text.WriteString(unescape(p.tagWord(words == 1)))
+		raw = p.tagWord(words == 1)
+		text.WriteString(unescape(raw))
 	}
 	if words == 0 {
 		p.fail("expected a tag")
 	}
-	return Pattern{Text: text.String(), Spaced: words > 1}
+	tag := Pattern{Text: text.String(), Spaced: words > 1}
+	if words == 1 && raw != tag.Text {
+		tag.Escaped = raw
+	}
+	return tag
 }
 
 func (p *parser) atTagEnd() bool { return p.done() || strings.IndexByte("{}|*", p.peek(0)) >= 0 }

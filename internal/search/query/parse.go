@@ -169,13 +169,30 @@ func (or *Or) add(n Node) {
 
 func (p *parser) intersection(operand func() Node) Node {
 	and := And{Slop: AnySlop}
+	var written []Node
 	for more := true; more; more = p.atOperand() {
 		n := operand()
-		if inner, ok := n.(*And); ok && !p.ownDistance[inner] {
-			and.Children = append(and.Children, inner.Children...)
-		} else if n != nil {
-			and.Children = append(and.Children, n)
+		if n == nil {
+			continue
 		}
+		inner, ok := n.(*And)
+		if !ok || p.ownDistance[inner] {
+			and.Children, written = append(and.Children, n), append(written, n)
+			continue
+		}
+		and.Children = append(and.Children, inner.Children...)
+		// Redis shows a group if it has a field, or joins an intersection that already has two clauses.
+		if len(written) >= 2 || !slices.Equal(sharedFields(inner), p.fields) && sharedFields(inner) != nil {
+			written = append(written, inner)
+		} else {
+			written = append(written, inner.shown()...)
+		}
+	}
+	if len(written) == 1 { // the group is the whole intersection
+		return written[0]
+	}
+	if len(written) < len(and.Children) {
+		and.Written = written
 	}
 	return simplest(&and)
 }

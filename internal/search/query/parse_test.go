@@ -55,7 +55,7 @@ var parsed = []struct {
 	{2, `@tag:{$n $w | size $n | only $5}`, `TAG:@tag { INTERSECT { 5 a|b } INTERSECT { size 5 } INTERSECT { only $5 } }`},
 	{2, `@tag:{x}=>{$weight:2; $inorder:true}`, `TAG:@tag { x } => { $weight: 2; $inorder: true; }`},
 	{2, `$w -1.5`, `INTERSECT { a|b -1.5 }`},
-	{2, `@tag:{ New York | a\|b | me@x.org | "q}" | pre* | $w }`, `TAG:@tag { INTERSECT { new york } a|b me@x.org q} PREFIX{pre*} a|b }`},
+	{2, `@tag:{ New York | a\|b | me@x.org | "q}" | pre* | $w }`, `TAG:@tag { INTERSECT { new york } a\|b me@x.org q} PREFIX{pre*} a|b }`},
 	{2, `@id:{Ab|""} @u:"" ismissing(@u)`, `INTERSECT { TAG:@id { Ab "" } @u:"" ISMISSING{u} }`},
 	{2, `@n:[(-$n, +inf]`, `NUMERIC {-5 < @n <= inf}`},
 	{2, `@n:[1e1]|@n!=2|(@n < $n)`, `UNION { NUMERIC {10 <= @n <= 10} NOT{ NUMERIC {2 <= @n <= 2} } NUMERIC {-inf <= @n < 5} }`},

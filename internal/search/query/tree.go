@@ -50,6 +50,8 @@ type Pattern struct {
 	Distance int // the Levenshtein distance of Fuzzy, from 1 to 3
 	// Spaced says that a tag was written as several words. It matters only to Explain.
 	Spaced bool
+	// Escaped is a tag of one word as it was written, if it has escapes. It matters only to Explain.
+	Escaped string
 }
 
 // Expansion matches any word that its pattern selects.
@@ -67,6 +69,9 @@ type And struct {
 	Children []Node
 	Slop     int // the most words that may stand between the children, in total
 	InOrder  bool
+	// Written has the same clauses as Children, with the groups that were merged into it. It matters only
+	// to Explain, and is nil without such groups.
+	Written []Node
 }
 
 // Or matches the documents that any child matches.

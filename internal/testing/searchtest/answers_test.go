@@ -2,6 +2,7 @@ package searchtest_test
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -299,4 +300,19 @@ func TestMultiTextSlop(t *testing.T) {
 	FT.SEARCH lists 'tea milk' NOCONTENT SLOP 1 -> [0]
 	FT.SEARCH lists 'tea milk' NOCONTENT SLOP 2 -> [1 l:1]
 	EVAL 'redis.call("JSON.SET", "l:2", "$", ARGV[1]) return redis.call("FT.SEARCH", "lists", "rice salt", "NOCONTENT", "SLOP", 2)' 0 '{"items":["rice","salt"]}' -> [1 l:2]`)
+}
+
+func TestExplainShowsGroupsAndEscapes(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	n.line("FT.CREATE notes SCHEMA head TEXT kind TAG")
+	for query, want := range map[string]string{
+		"(b c) d e":       "INTERSECT { b c d e }",
+		"b c (d e)":       "INTERSECT { b c INTERSECT { d e } }",
+		"@head:(b c) d":   "INTERSECT { @head:INTERSECT { @head:b @head:c } d }",
+		`@kind:{re\-use}`: `TAG:@kind { re\-use }`,
+	} {
+		lines := n.do("FT.EXPLAIN", "notes", query, "VERBATIM", "DIALECT", "2").Str
+		require.Equal(t, want, strings.Join(strings.Fields(lines), " "))
+	}
 }
