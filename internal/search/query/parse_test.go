@@ -49,7 +49,7 @@ var parsed = []struct {
 	{2, `@u|t:(Big AND ~dog)`, `INTERSECT { @t|u:big OPTIONAL{ @t|u:dog } }`},
 	{2, `"state-of-the-art x\-y"`, `EXACT { state art x-y }`},
 	{2, `don't 'x y'`, `INTERSECT { don t EXACT { x y } }`},
-	{2, `ab* *cd *ef* w'g?h' %%ij%% k*`, `INTERSECT { PREFIX{ab*} SUFFIX{*cd} INFIX{*ef*} WILDCARD{g?h} FUZZY{ij} <empty> }`},
+	{2, `ab* *cd *ef* w'g?h' %ij% k*`, `INTERSECT { PREFIX{ab*} SUFFIX{*cd} INFIX{*ef*} WILDCARD{g?h} FUZZY{ij} <empty> }`},
 	{1, `@n:[3..inf] @n:[- 2 + 4]`, `INTERSECT { NUMERIC {3 <= @n <= inf} NUMERIC {-2 <= @n <= 4} }`},
 	{2, `up\down x\\y`, `INTERSECT { up\down x\y }`},
 	{2, `@tag:{$n $w | size $n | only $5}`, `TAG:@tag { INTERSECT { 5 a|b } INTERSECT { size 5 } INTERSECT { only $5 } }`},

@@ -3,6 +3,7 @@ package query
 import (
 	"fmt"
 	"slices"
+	"unicode/utf8"
 
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/text"
@@ -152,12 +153,8 @@ const needsIndexEmpty = "Use `INDEXEMPTY` in field creation in order to index an
 
 func (p *parser) emptyText() Node {
 	p.needDialect2("an empty string")
-	for i := range p.def.Fields {
-		f := &p.def.Fields[i]
-		searched := f.Type == schema.Text && (p.fields == nil || slices.Contains(p.fields, i))
-		if searched && f.IndexEmpty {
-			return &Term{Fields: p.fields, Verbatim: true}
-		}
+	if p.searchesEmpty() {
+		return &Term{Fields: p.fields, Verbatim: true}
 	}
 	if p.inModifier {
 		p.fail(needsIndexEmpty)
@@ -165,17 +162,35 @@ func (p *parser) emptyText() Node {
 	return &None{}
 }
 
+// searchesEmpty reports whether one of the searched TEXT fields has INDEXEMPTY.
+func (p *parser) searchesEmpty() bool {
+	for i := range p.def.Fields {
+		f := &p.def.Fields[i]
+		searched := f.Type == schema.Text && (p.fields == nil || slices.Contains(p.fields, i))
+		if searched && f.IndexEmpty {
+			return true
+		}
+	}
+	return false
+}
+
 func (p *parser) fuzzy() Node {
 	pattern := Pattern{Kind: Fuzzy}
 	for pattern.Distance < maxFuzzyDistance && p.accept("%") {
 		pattern.Distance++
 	}
-	pattern.Text = p.wordOrParam()
+	if isEmpty := !p.legacy() && (p.take(`""`) || p.take("''")); !isEmpty {
+		pattern.Text = p.wordOrParam()
+	}
 	p.checkLength(pattern)
 	for range pattern.Distance {
 		p.expect("%")
 	}
-	return p.expansion(pattern)
+	words := p.expansion(pattern)
+	if reachesEmpty := utf8.RuneCountInString(pattern.Text) <= pattern.Distance; reachesEmpty && !p.legacy() && p.searchesEmpty() {
+		return &Or{Children: []Node{words, p.emptyText()}} // no pattern selects the empty word
+	}
+	return words
 }
 
 func (p *parser) atWildcard() bool { return !p.legacy() && p.at("w'") }

@@ -316,3 +316,15 @@ func TestExplainShowsGroupsAndEscapes(t *testing.T) {
 		require.Equal(t, want, strings.Join(strings.Fields(lines), " "))
 	}
 }
+
+func TestFuzzyTermsAndEmptyValues(t *testing.T) {
+	checkAnswers(t, `
+	FT.CREATE notes SCHEMA head TEXT INDEXEMPTY body TEXT
+	HSET n:1 head '' body ''
+	HSET n:2 head ox
+	FT.SEARCH notes %o% LIMIT 0 0 DIALECT 2 -> [2]
+	FT.SEARCH notes %o% NOCONTENT DIALECT 1 -> [1 n:2]
+	FT.SEARCH notes %ax% NOCONTENT DIALECT 2 -> [1 n:2]
+	FT.SEARCH notes @body:%o% NOCONTENT DIALECT 2 -> [0]
+	FT.SEARCH notes '%""%' NOCONTENT DIALECT 2 -> [1 n:1]`)
+}
