@@ -52,6 +52,7 @@ func TestOnlyNewOptionsNeedTheExtendedFormat(t *testing.T) {
 	for command, undo := range map[string]string{
 		"FT.CREATE x LANGUAGE Korean SCHEMA t TEXT":                "FT.DROPINDEX x",
 		"FT.CREATE x SCHEMA s GEOSHAPE flat AS flat GEOSHAPE FLAT": "FT.DROPINDEX x",
+		"FT.CREATE x LANGUAGE hindi SCHEMA t TEXT":                 "FT.DROPINDEX x",
 		"FT.DICTADD i a b": "FT.DICTDEL i b a",
 		"FT.ALTER i SCHEMA ADD p TEXT PHONETIC dm:fr": "FT.DROPINDEX i",
 	} {

@@ -31,7 +31,8 @@ func (d *Definition) Arguments() []string {
 // IsExtended reports whether d has an option that release 0.4.0 lacks. A cluster refuses such a definition
 // until all members are upgraded. Every new option must be listed here, and Arguments must omit it while it is unused.
 func (d *Definition) IsExtended() bool {
-	return IsCJK(d.Language) || d.HasPhonetic() || slices.ContainsFunc(d.Fields, func(f Field) bool { return f.Type == GeoShape })
+	isNewLanguage := IsCJK(d.Language) || d.Language == "hindi"
+	return isNewLanguage || d.HasPhonetic() || slices.ContainsFunc(d.Fields, func(f Field) bool { return f.Type == GeoShape })
 }
 
 // IsCJK reports whether a language, in lower case, is Chinese, Japanese or Korean.

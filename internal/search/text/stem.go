@@ -64,6 +64,8 @@ func stemmer(language string) func(*snowballstem.Env) bool {
 		return french.Stem
 	case "german":
 		return german.Stem
+	case "hindi":
+		return stemHindi
 	case "hungarian":
 		return hungarian.Stem
 	case "irish":
