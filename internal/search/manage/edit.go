@@ -1,6 +1,7 @@
 package manage
 
 import (
+	"errors"
 	"strings"
 
 	"clusternode/command"
@@ -41,11 +42,21 @@ func editOf(x *command.Ctx) (catalog.Edit, error) {
 	}
 	for _, arg := range x.Args[1:] {
 		if size += len(arg) + 1; size > limit+schema.MaxName+1 {
-			return e, errtext.Phrase("ERR The arguments of %s are limited to %d bytes", strings.ToUpper(e.Name), limit)
+			return e, tooLarge(e, limit)
 		}
 		e.Args = append(e.Args, string(arg))
 	}
 	return e, nil
+}
+
+// tooLarge refuses an edit that has only the arguments within the limit. It names their number of fields if that is the cause.
+func tooLarge(e catalog.Edit, limit int) error {
+	if e.Name == "ft.create" && len(e.Args) > 0 {
+		if _, err := schema.Parse(e.Args[0], e.Args[1:]); errors.Is(err, schema.ErrTooManyFields) {
+			return err
+		}
+	}
+	return errtext.Phrase("ERR The arguments of %s are limited to %d bytes", strings.ToUpper(e.Name), limit)
 }
 
 // plan is Edit.Plan with the checks of permissions, expressions and limits.

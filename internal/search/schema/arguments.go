@@ -47,6 +47,16 @@ func (a *arguments) integer(option string, lowest, highest int) int {
 	return n
 }
 
+// vectorSize reads an attribute that determines the memory of each vector.
+func (a *arguments) vectorSize(option string, lowest, highest int) int {
+	if len(a.Rest) > 0 {
+		if n, _ := strconv.Atoi(a.Rest[0]); n > highest {
+			a.fail("Vector index element size is too large: %s must be an integer from %d to %d, not %.100q", option, lowest, highest, a.Rest[0])
+		}
+	}
+	return a.integer(option, lowest, highest)
+}
+
 func (a *arguments) number(option string, highest float64) float64 {
 	word := a.value(option)
 	n, err := strconv.ParseFloat(word, 64)

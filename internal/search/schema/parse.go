@@ -12,6 +12,9 @@ import (
 // ErrSkipInitialScan refuses the option SKIPINITIALSCAN.
 const ErrSkipInitialScan = errtext.Wording("ERR SKIPINITIALSCAN is not supported: an index always covers all matching keys. Leave the option out")
 
+// ErrTooManyFields refuses a schema with more than MaxFields fields.
+var ErrTooManyFields = errtext.Phrase("ERR Schema is limited to %d fields", MaxFields)
+
 const errTemporary = errtext.Wording("ERR TEMPORARY is not supported: give the keys a TTL, and remove the index with FT.DROPINDEX")
 
 // Parse reads the arguments of FT.CREATE that follow the name. Its errors are complete replies.
@@ -123,7 +126,7 @@ func (d *Definition) WithFields(args []string) (*Definition, error) {
 		case next.FieldIndex(f.Name) >= 0:
 			a.fail("Duplicate field in schema - %.100s", f.Name)
 		case len(next.Fields) == MaxFields:
-			a.fail("Schema is limited to %d fields", MaxFields)
+			a.Fail(ErrTooManyFields)
 		case f.Type == Text && next.TextFields() == MaxTextFields:
 			a.fail("Schema is limited to %d TEXT fields", MaxTextFields)
 		}

@@ -120,13 +120,13 @@ func (v *VectorOptions) readAttribute(a *arguments, name string) {
 	case name == "TYPE":
 		v.Type = ElementType(a.choice(name, elementTypeNames))
 	case name == "DIM":
-		v.Dim = a.integer(name, 1, MaxDim)
+		v.Dim = a.vectorSize(name, 1, MaxDim)
 	case name == "DISTANCE_METRIC":
 		v.Metric = Metric(a.choice(name, metricNames))
 	case name == "INITIAL_CAP", name == "BLOCK_SIZE": // hints for Redis' allocator, without an effect on results
 		a.integer(name, 0, math.MaxInt)
 	case graph && name == "M":
-		v.M = a.integer(name, 2, MaxM)
+		v.M = a.vectorSize(name, 2, MaxM)
 	case graph && name == "EF_CONSTRUCTION":
 		v.EFConstruction = a.integer(name, 1, MaxEF)
 	case graph && name == "EF_RUNTIME":

@@ -5,7 +5,7 @@ package schema
 func (v *VectorOptions) readVamanaAttribute(a *arguments, name string) bool {
 	switch name {
 	case "GRAPH_MAX_DEGREE":
-		v.M = max(2, (a.integer(name, 1, 2*MaxM)+1)/2)
+		v.M = max(2, (a.vectorSize(name, 1, 2*MaxM)+1)/2)
 	case "CONSTRUCTION_WINDOW_SIZE":
 		v.EFConstruction = a.integer(name, 1, MaxEF)
 	case "SEARCH_WINDOW_SIZE":

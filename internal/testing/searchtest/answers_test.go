@@ -328,3 +328,14 @@ func TestFuzzyTermsAndEmptyValues(t *testing.T) {
 	FT.SEARCH notes @body:%o% NOCONTENT DIALECT 2 -> [0]
 	FT.SEARCH notes '%""%' NOCONTENT DIALECT 2 -> [1 n:1]`)
 }
+
+func TestErrorsOfLargeSchemas(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	create := []string{"FT.CREATE", "wide", "SCHEMA"}
+	for i := range 5000 {
+		create = append(create, strings.Repeat("f", 300)+strconv.Itoa(i), "TAG")
+	}
+	require.Contains(t, n.try(create...).Str, "Schema is limited to 1024 fields")
+	expectReplies(n, "FT.CREATE v SCHEMA v VECTOR FLAT 6 TYPE INT8 DIM 40000 DISTANCE_METRIC L2 -> ERR Vector index element size is too large: DIM ~")
+}
