@@ -2,6 +2,7 @@ package documents
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -131,7 +132,7 @@ func (c *call) add() error {
 func (c *call) holds(condition string) (bool, error) {
 	var row []expr.Value
 	columns := map[string]int{}
-	e, err := expr.CompileCondition(condition, func(name string) (int, error) {
+	e, err := expr.CompileGuard(condition, func(name string) (int, error) {
 		if column, known := columns[name]; known {
 			return column, nil
 		}
@@ -146,6 +147,9 @@ func (c *call) holds(condition string) (bool, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), conditionTimeout)
 	defer cancel()
 	v, err := e.Eval(ctx, row)
+	if errors.Is(err, expr.ErrMissing) {
+		return false, nil
+	}
 	return v.True(), err
 }
 

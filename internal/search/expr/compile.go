@@ -2,6 +2,7 @@ package expr
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -36,6 +37,24 @@ func CompileCondition(text string, resolve func(name string) (column int, err er
 	return compile(&compiler{src: text, resolve: resolve, strict: true})
 }
 
+// ErrMissing is the failure of an expression of CompileGuard that passes a missing property to a function.
+var ErrMissing = errors.New("a property is missing")
+
+// CompileGuard is CompileCondition for a conditional write. Only exists and case accept a missing property.
+func CompileGuard(text string, resolve func(name string) (column int, err error)) (*Expr, error) {
+	return compile(&compiler{src: text, resolve: resolve, strict: true, guard: true})
+}
+
+func required(arg evaluator) evaluator {
+	return func(ctx context.Context, row []Value) (Value, error) {
+		v, err := arg(ctx, row)
+		if err == nil && v.Kind == Missing {
+			return null, ErrMissing
+		}
+		return v, err
+	}
+}
+
 func compile(c *compiler) (*Expr, error) {
 	var columns []int
 	resolve := c.resolve
@@ -63,6 +82,7 @@ type compiler struct {
 	resolve func(string) (int, error)
 	params  map[string]string
 	strict  bool // see CompileCondition
+	guard   bool // see CompileGuard
 
 	pos, depth, operands int
 	err                  error
@@ -261,6 +281,11 @@ func (c *compiler) call(name string, start int) evaluator {
 	}
 	if c.err != nil {
 		return nil
+	}
+	if c.guard && name != "exists" && name != "case" {
+		for i, arg := range args {
+			args[i] = required(arg)
+		}
 	}
 	return f.bind(name, args)
 }

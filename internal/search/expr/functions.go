@@ -115,6 +115,9 @@ func toNumber(args []Value) (Value, error) {
 	}
 	x, ok := args[0].Float()
 	if !ok {
+		if args[0].Kind == String {
+			return null, fmt.Errorf("cannot convert string '%s' to a number", clip(args[0].Str))
+		}
 		return null, notNumber(args[0])
 	}
 	return Num(x), nil

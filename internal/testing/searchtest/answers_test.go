@@ -339,3 +339,13 @@ func TestErrorsOfLargeSchemas(t *testing.T) {
 	require.Contains(t, n.try(create...).Str, "Schema is limited to 1024 fields")
 	expectReplies(n, "FT.CREATE v SCHEMA v VECTOR FLAT 6 TYPE INT8 DIM 40000 DISTANCE_METRIC L2 -> ERR Vector index element size is too large: DIM ~")
 }
+
+func TestConditionalAddWithMissingField(t *testing.T) {
+	t.Parallel()
+	expectReplies(startNode(t), `
+	FT.CREATE notes SCHEMA head TEXT body TEXT
+	HSET n:1 head tea
+	FT.ADD notes n:1 1 REPLACE PARTIAL IF !strlen(@body) FIELDS head milk -> NOADD
+	FT.ADD notes n:1 1 REPLACE PARTIAL IF to_number(@head) FIELDS head milk -> ~cannot convert string 'tea'~
+	FT.ADD notes n:1 1 REPLACE PARTIAL IF !exists(@body) FIELDS head milk -> OK`)
+}
