@@ -93,7 +93,7 @@ func define(db int, d *schema.Definition) sharedstate.Change {
 }
 
 func joinWords(words ...string) string {
-	var b []byte
+	b := make([]byte, 0, 128) // on the stack; an edit encodes the name of every entry
 	for _, word := range words {
 		b = append(binary.AppendUvarint(b, uint64(len(word))), word...)
 	}
@@ -104,6 +104,9 @@ func joinWords(words ...string) string {
 const maxWords = 1 << 20
 
 func splitWords(text string) (words []string, ok bool) {
+	if text != "" {
+		words = make([]string, 0, 4) // enough for the name of an entry
+	}
 	for text != "" {
 		length, n := binary.Uvarint([]byte(text[:min(len(text), binary.MaxVarintLen32)]))
 		if n <= 0 || length > uint64(len(text)-n) || len(words) == maxWords {
