@@ -32,8 +32,8 @@ var searchTable = []row{
 		extension("The highest offset plus count in the LIMIT of FT.SEARCH; -1 is no limit."),
 	integer("search-min-prefix", 2, 1, math.MaxInt64).shared().
 		extension("The fewest characters of a prefix in a query."),
-	integer("search-multi-text-slop", 100, 0, 1000).fixed().
-		extension("The distance between the strings of a JSON array in a TEXT field, for phrases and SLOP. All nodes of a cluster need the same value."),
+	integer("search-multi-text-slop", 100, 0, math.MaxInt64).fixed().
+		extension("The distance between the strings of a JSON array in a TEXT field, for phrases and SLOP. A value above 1000 counts as 1000. All nodes of a cluster need the same value."),
 	choice("search-on-oom", "ignore", "ignore", "fail", "return").shared().
 		extension("Whether a node refuses to coordinate queries while its memory exceeds maxmemory. With `ignore` and `return` it returns their whole results."),
 	choice("search-on-timeout", "fail", "fail", "return").shared().

@@ -53,10 +53,17 @@ type Service struct {
 	handlers map[string]command.Handler
 }
 
+// maxValueGap keeps the positions of a document below 1<<31.
+const maxValueGap = 1000
+
 // New creates the service.
 func New(o Options) *Service {
 	s := &Service{Settings: settings.New(o.Config), options: o, handlers: map[string]command.Handler{}}
 	gap := max(o.Config.Int("search-multi-text-slop"), 1) // as in Redis, two words never share a position
+	if gap > maxValueGap {
+		o.Log.Warning("search-multi-text-slop %d is too high, so %d is used", gap, maxValueGap)
+		gap = maxValueGap
+	}
 	release := o.Release
 	if gap != index.DefaultValueGap {
 		release += " gap " + strconv.FormatInt(gap, 10)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"time"
 
 	"clusternode/command"
 	"clusternode/internal/search/aggregate"
@@ -14,6 +15,9 @@ import (
 
 // keysPerCheck keeps the query that looks for deleted documents small.
 const keysPerCheck = 4096
+
+// checkTimeout is short, because a client that gives up on the read would lose its rows.
+const checkTimeout = 500 * time.Millisecond
 
 // withoutDeleted leaves out the rows of a cursor whose documents are no longer in the index. The cursor
 // has already given up the rows, so a check that fails keeps all of them: they were correct for the query.
@@ -38,7 +42,7 @@ func (e *Executor) withoutDeleted(x *command.Ctx, index string, rows reply.Rows)
 func (e *Executor) indexedKeys(x *command.Ctx, index string, keys []string) (map[string]bool, error) {
 	memory := x.Env.Tenants.Account(x.C.DB).NewQuery()
 	defer memory.Release()
-	ctx, cancel := e.QueryContext(x, e.options.Settings.Load().Timeout)
+	ctx, cancel := e.QueryContext(x, checkTimeout)
 	defer cancel()
 	indexed := make(map[string]bool, len(keys))
 	for chunk := range slices.Chunk(keys, keysPerCheck) {

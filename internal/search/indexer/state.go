@@ -14,6 +14,8 @@ const (
 	stalledAfter = 30 * time.Second
 	// maxLag is how long a change may stay queued before the index counts as being built.
 	maxLag = 2 * time.Second
+	// maxRises is how many bursts of writes prolong the wait for an index that lags.
+	maxRises = 3
 )
 
 // lag measures how long changes stay in the queue, one at a time. Nothing limits the queue of a replica.
@@ -24,7 +26,8 @@ type lag struct {
 
 	// While the lag is too long, only a queue that gets shorter makes progress. Waiting for any other would not end.
 	progressed time.Time
-	length     int // the longest, or since shrank is set, that at the last progress
+	length     int // the longest since then
+	rises      int // how often the queue has grown again after it was shorter
 	shrank     bool
 }
 
@@ -47,12 +50,15 @@ func (l *liveIndex) noteProgressLocked(ofScan bool) {
 	switch length := l.queue.length; {
 	case !lag.tooLong || chans.IsClosed(l.closed):
 	case !wasTooLong:
-		lag.progressed, lag.length, lag.shrank = now, length, false
+		lag.progressed, lag.length, lag.rises, lag.shrank = now, length, 0, false
 		l.owner.building.Store(l, nil)
 	case length < lag.length-lag.length/20:
 		lag.progressed, lag.length, lag.shrank = now, length, true
 	case !lag.shrank:
 		lag.length = max(lag.length, length)
+	case length > 2*lag.length && lag.rises < maxRises:
+		lag.length, lag.shrank = length, false
+		lag.rises++
 	}
 }
 

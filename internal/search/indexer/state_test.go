@@ -82,4 +82,10 @@ func TestLagThatDoesNotShrinkIsNotAwaited(t *testing.T) {
 	l.queue.length = 15_000
 	l.noteProgressLocked(false)
 	require.Equal(t, indexstate.Building, l.state())
+
+	l.lag.progressed = l.lag.progressed.Add(-2 * stalledAfter)
+	for _, l.queue.length = range []int{500_000, 400_000} { // a burst that drains
+		l.noteProgressLocked(false)
+	}
+	require.Equal(t, indexstate.Building, l.state())
 }

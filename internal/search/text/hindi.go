@@ -3,9 +3,11 @@ package text
 import (
 	"strings"
 	"sync"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/blevesearch/snowballstem"
+	"github.com/blevesearch/snowballstem/english"
 )
 
 // Hindi is stemmed by the method of Ramanathan and Rao: the longest inflectional ending is removed.
@@ -32,6 +34,9 @@ var hindiEndings = sync.OnceValue(func() map[string]bool {
 // stemHindi keeps at least one character. In hindiEndings, true marks the endings that need a consonant before them.
 func stemHindi(env *snowballstem.Env) bool {
 	word, previous := env.Current(), rune(0)
+	if !strings.ContainsFunc(word, func(r rune) bool { return unicode.Is(unicode.Devanagari, r) }) {
+		return english.Stem(env) // Hindi text often has English words
+	}
 	for i, r := range word {
 		needsConsonant, isEnding := hindiEndings()[word[i:]]
 		if i > 0 && isEnding && (!needsConsonant || isDevanagariConsonant(previous)) {

@@ -13,7 +13,7 @@ func TestHindiInflectionsShareAStem(t *testing.T) {
 		"किताब": "किताब किताबें किताबों",
 		"चल":    "चलना चलता चलती चलते चलेगा चलकर",
 		"माल":   "माला मालाएं मालाओं",
-		"house": "house",
+		"run":   "runs running",
 	} {
 		for word := range strings.FieldsSeq(words) {
 			require.Equal(t, stem, Stem("hindi", word), word)
