@@ -115,8 +115,8 @@ func (a *Automaton) CanBegin(prefix []byte) bool {
 		if c != utf8.RuneError && a.reusable == len(steps) {
 			a.reusable++
 		}
-		for _, b := range prefix[last.end:next.end] {
-			text = append(text, b)
+		for i := last.end; i < next.end; i++ { // one to four bytes, for which a call of memmove is slower
+			text = append(text, prefix[i])
 		}
 		steps, last = append(steps, next), next
 	}

@@ -104,7 +104,7 @@ func addString(to *index.Value, field *schema.Field, value []byte) error {
 	case field.Type == schema.GeoShape:
 		s, err := shape.Parse(string(value), field.System)
 		if err != nil {
-			return fmt.Errorf("Error indexing geoshape: %w", err) //lint:ignore ST1005 Redis' words
+			return fmt.Errorf("Error indexing geoshape: %w", err)
 		}
 		to.Strings = append(to.Strings, s)
 	case field.Type == schema.Numeric:
