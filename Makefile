@@ -94,7 +94,7 @@ bench-scaling: ## measure throughput on 1, 2, 4, ... CPUs against the same serve
 workloads: ## compare memory, CPU and hit rate with the same servers on random applications; accepts BENCHFLAGS
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench workloads $(BENCHFLAGS)
 
-docs: ## regenerate docs/directives.md, docs/cli.md and the Helm chart's list of directives
+docs: ## regenerate docs/reference/directives.md, docs/reference/cli.md and the Helm chart's list of directives
 	go test -count=1 ./config ./cmd/clusternode -run TestReferenceIsCurrent -update
 
 lint: ## run gofmt, go vet and staticcheck

@@ -17,7 +17,7 @@
 //	go run ./bench -sections bullmq                  needs Node.js and npm
 //	go run ./bench -sections proxy -against redis88  needs twemproxy
 //	go run ./bench -sections archive                 the archive on against off; needs SeaweedFS
-//	go run ./bench workloads                         random applications; see uneven.go and docs/workloads.md
+//	go run ./bench workloads                         random applications; see uneven.go and bench/workloads.md
 //
 // # How a run works
 //
@@ -41,7 +41,7 @@
 //
 // The results go to standard output as tables, to -json with the value of every round, and to -svg as a chart.
 // summary.go selects the rows for the chart and the manual, and results.go renders all of them.
-// docs/benchmarks.md describes the method's limits.
+// docs/reference/benchmarks.md describes the method's limits.
 //
 // # Adding a measurement
 //

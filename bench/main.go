@@ -139,7 +139,7 @@ func run() error {
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")
 		jsonPath  = flag.String("json", "", "write the results as JSON after each section; -record and -update default to a temporary file")
 		svgPath   = flag.String("svg", "", "write a chart")
-		record    = flag.Bool("record", false, "replace the results in bench/, docs/benchmarks.md and README.md")
+		record    = flag.Bool("record", false, "replace the results in bench/, docs/reference/benchmarks.md and README.md")
 		update    = flag.Bool("update", false, "like -record, but keep the recorded rows that this run does not measure")
 	)
 	flag.Parse()

@@ -28,7 +28,7 @@ const (
 // recordedFiles returns, by path, what the chart and the pages that show the report must contain.
 func (r *Report) recordedFiles(root string) (map[string]string, error) {
 	files := map[string]string{filepath.Join(root, resultsChart): r.chart(), filepath.Join(root, resultsPage): r.page()}
-	for page, text := range map[string]string{"docs/benchmarks.md": r.table(), "README.md": r.headline()} {
+	for page, text := range map[string]string{"docs/reference/benchmarks.md": r.table(), "README.md": r.headline()} {
 		path := filepath.Join(root, page)
 		old, err := os.ReadFile(path)
 		if err != nil {

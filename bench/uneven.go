@@ -17,7 +17,7 @@ import (
 	"clusternode/internal/testing/appgen"
 )
 
-// unevenName is the subcommand behind `make workloads`, which docs/workloads.md describes.
+// unevenName is the subcommand behind `make workloads`, which bench/workloads.md describes.
 const unevenName = "workloads"
 
 // quickFactor is by how much -quick divides the data and the time.

@@ -15,7 +15,7 @@ waits for, as HOST:PORT knows it.
 
 "pause" stops it from starting further steps, until "resume". Failovers
 continue. Pause it before you move slots or replicas by hand. It also pauses by
-itself after three steps have failed in a row. See docs/autopilot.md.`,
+itself after three steps have failed in a row. See docs/operate/autopilot.md.`,
 	example: "clusternode cluster autopilot status 10.0.0.1:7000\n" +
 		"clusternode cluster autopilot pause 10.0.0.1:7000",
 	run: runAutopilot,

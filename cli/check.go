@@ -20,7 +20,7 @@ var checkSubcommand = subcommand{
 	description: `Queries every node, lists the nodes, and checks that every shard accepts reads
 and writes, would survive the loss of its primary, and can save its data, and
 that the nodes agree on slots, users, functions and important settings. Each
-finding has its cause and a way to repair it. docs/health.md lists them.
+finding has its cause and a way to repair it. docs/reference/health.md lists them.
 
 A state that may be deliberate, such as a shard without replicas or a running
 reshard, is a warning. A problem that may be momentary is reported only if it

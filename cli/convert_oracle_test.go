@@ -14,7 +14,7 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-// TestReplaceAllBinaries follows docs/migrating.md: it converts a cluster to clusternode and back.
+// TestReplaceAllBinaries follows docs/data/migrating.md: it converts a cluster to clusternode and back.
 func TestReplaceAllBinaries(t *testing.T) {
 	t.Parallel()
 	ours, err := testserver.Ours()

@@ -30,7 +30,7 @@ func explain(err error) error {
 	case strings.HasPrefix(text, "WRONGPASS"):
 		advice = "check --user and the password (-a, --askpass or REDISCLI_AUTH), which must be valid on every node"
 	case strings.HasPrefix(text, "NOPERM"):
-		advice = "use --user to select a user with this permission (see docs/acl.md)"
+		advice = "use --user to select a user with this permission (see docs/security/acl.md)"
 	case strings.Contains(text, "without any password configured"):
 		advice = "the node has no password: omit -a and --askpass, and unset REDISCLI_AUTH"
 	case strings.HasPrefix(text, "MOVED"):

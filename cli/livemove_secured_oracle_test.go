@@ -18,7 +18,7 @@ import (
 	"clusternode/slots"
 )
 
-// securedSide is a cluster on which only the users of docs/migrating.md can log in. The test's own connections are
+// securedSide is a cluster on which only the users of docs/data/migrating.md can log in. The test's own connections are
 // older than that rule.
 type securedSide struct {
 	name    string // makes the passwords differ from those of the other side
@@ -50,7 +50,7 @@ func startSecuredSide(t *testing.T, name string, withTLS bool) *securedSide {
 	got := run(t, append([]string{"create", "--yes"}, addresses(d.servers)...)...)
 	require.Zero(t, got.status, got)
 
-	page, err := os.ReadFile("../docs/migrating.md")
+	page, err := os.ReadFile("../docs/data/migrating.md")
 	require.NoError(t, err)
 	users := regexp.MustCompile(`(?m)^ACL SETUSER .*`).FindAllString(string(page), -1)
 	require.Len(t, users, 2)

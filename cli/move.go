@@ -316,7 +316,7 @@ func migrateFailed(text string) error {
 	case strings.Contains(text, "DB index is out of range"), strings.Contains(text, "SELECT is not allowed"):
 		text += "; the target lacks this database: restart it with the source's cluster-databases"
 	case strings.Contains(text, "DUMP payload version"):
-		text += "; the target cannot read the source's RDB version (see docs/migrating.md)"
+		text += "; the target cannot read the source's RDB version (see docs/data/migrating.md)"
 	}
 	return errors.New("MIGRATE: " + text)
 }

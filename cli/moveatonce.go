@@ -75,7 +75,7 @@ func (m *mover) atOnce(from, to *topology.Node, group []slots.Slot) error {
 			return m.groups(from, to, group)
 		case strings.Contains(failed.why, "NOPERM"), strings.Contains(failed.why, "WRONGPASS"):
 			return fmt.Errorf("%s cannot migrate slots to %s: %w\nAtomic slot migration authenticates with the source's masteruser and masterauth. "+
-				"Correct them or that user's permissions on the target (see docs/acl.md), or use --key-by-key", from.Addr, to.Addr, err)
+				"Correct them or that user's permissions on the target (see docs/security/acl.md), or use --key-by-key", from.Addr, to.Addr, err)
 		case strings.Contains(failed.why, "maxmemory"): // a retry would only fill the target again
 			return fmt.Errorf("%s reached maxmemory while importing %s from %s, which keeps the keys (%s moved before). "+
 				"Raise maxmemory on the target or, if its maxmemory-policy evicts, use --key-by-key to let it evict keys",

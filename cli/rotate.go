@@ -12,7 +12,7 @@ import (
 const rotationHelp = `
 
 Every node must be reachable. Each step is saved in the nodes' files, and both
-runs can be repeated after an interruption. See docs/rotation.md.`
+runs can be repeated after an interruption. See docs/security/rotation.md.`
 
 var rotatePasswordSubcommand = subcommand{
 	name: "rotate-password", args: "HOST:PORT", least: 1, most: 1,

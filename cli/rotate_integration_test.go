@@ -48,7 +48,7 @@ func TestRotateWithoutSaving(t *testing.T) {
 	g := startRotating(t, oldSecrets, "")
 	values := strings.NewReplacer("OLD", oldValue, ">NEW", config.Quote(">"+newValue), "NEW", config.Quote(newValue))
 	saved := map[string]string{"rotate-password": "requirepass OLD\nmasterauth OLD"}
-	page, err := os.ReadFile("../docs/rotation.md")
+	page, err := os.ReadFile("../docs/security/rotation.md")
 	require.NoError(t, err)
 	for _, line := range rotationRuns {
 		name, _, finish := strings.Cut(line, " ")
@@ -73,7 +73,7 @@ func TestRotateWithoutSaving(t *testing.T) {
 	require.NotContains(t, string(main), "hunter")
 }
 
-// TestRotateAsAnotherUser has only the permissions that docs/rotation.md lists.
+// TestRotateAsAnotherUser has only the permissions that docs/security/rotation.md lists.
 func TestRotateAsAnotherUser(t *testing.T) {
 	t.Parallel()
 	g := startRotating(t, oldSecrets+"user admin on >hunter-admin +info +dbsize +cluster|nodes +cluster|info +config +acl|list +acl|setuser +acl|save\n", "")

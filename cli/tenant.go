@@ -35,7 +35,7 @@ the usage, summed over the shards. "remove" deletes a tenant and all its keys.
 with --finish to remove the older ones.
 
 Tenants need fixed voters, an authenticated cluster bus, a password for the
-default user and proxy-port. See docs/tenants.md.`,
+default user and proxy-port. See docs/develop/tenants.md.`,
 	example: "clusternode cluster tenant 10.0.0.1:7000 add jobs --maxmemory 1gb\n" +
 		"clusternode cluster tenant 10.0.0.1:7000 set jobs --rate-limit 5000\n" +
 		"clusternode cluster tenant 10.0.0.1:7000 list",

@@ -58,7 +58,7 @@ type Directive struct {
 	check  func(v Value) error // what the codec cannot know; nil: nothing
 	index  int                 // place in Directives and in a Config's cells
 
-	description string // of an extension, in Markdown, for docs/directives.md
+	description string // of an extension, in Markdown, for docs/reference/directives.md
 }
 
 // Immutable reports that CONFIG SET refuses it.

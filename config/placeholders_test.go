@@ -39,7 +39,7 @@ func TestSentinelWithPlaceholder(t *testing.T) {
 func TestPlaceholdersOfTheManual(t *testing.T) {
 	use := regexp.MustCompile(`(?:requirepass|cluster-secret|cluster-secret-alternate) ([A-Z][A-Z_]+)\b`)
 	found := 0
-	for _, pattern := range []string{"../*.md", "../docs/*.md", "../packaging/*.conf"} {
+	for _, pattern := range []string{"../*.md", "../docs/*/*.md", "../packaging/*.conf"} {
 		paths, err := filepath.Glob(pattern)
 		require.NoError(t, err)
 		for _, path := range paths {

@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/directives.md")
+var update = flag.Bool("update", false, "rewrite docs/reference/directives.md")
 
-const referencePath = "../docs/directives.md"
+const referencePath = "../docs/reference/directives.md"
 
 const referenceIntro = `# Directive reference
 
@@ -141,7 +141,7 @@ func acceptedNumbers(c intCodec) string {
 	return s
 }
 
-// reference renders docs/directives.md.
+// reference renders docs/reference/directives.md.
 func reference() string {
 	var b strings.Builder
 	b.WriteString(referenceIntro)
@@ -175,7 +175,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 	}
 	got, err := os.ReadFile(referencePath)
 	require.NoError(t, err)
-	require.Equal(t, reference(), string(got), "docs/directives.md is out of date; run make docs")
+	require.Equal(t, reference(), string(got), "docs/reference/directives.md is out of date; run make docs")
 }
 
 func TestReferenceIsComplete(t *testing.T) {

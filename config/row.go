@@ -75,7 +75,7 @@ func (r row) local() row  { return r.flag(perNode) }
 
 func (r row) checked(f func(Value) error) row { r.check = f; return r }
 
-// extension marks a built directive that Redis 7.2 does not have, and describes it for docs/directives.md.
+// extension marks a built directive that Redis 7.2 does not have, and describes it for docs/reference/directives.md.
 func (r row) extension(description string) row { r.description = description; return r.flag(extension) }
 
 // without marks a directive whose object does not exist here; why says why.

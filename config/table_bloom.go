@@ -8,13 +8,13 @@ import (
 // bloomTable has the defaults of Bloom and cuckoo filters, as in Redis 8.
 var bloomTable = []row{
 	special("bf-error-rate", rateCodec{}, Value{num: int64(math.Float64bits(0.01))}).shared().
-		extension("The error rate of a [Bloom filter](bloom.md) that is created without one, above 0 and below 1."),
+		extension("The error rate of a [Bloom filter](../develop/data-types.md#bloom-filters) that is created without one, above 0 and below 1."),
 	integer("bf-expansion-factor", 2, 0, 32768).shared().
 		extension("Its expansion rate; 0 makes it non-scaling."),
 	integer("bf-initial-size", 100, 1, 1<<30).shared().
 		extension("Its capacity."),
 	integer("cf-bucket-size", 2, 1, 255).shared().
-		extension("The bucket size of a [cuckoo filter](sketches.md#cuckoo-filters) that is created without one."),
+		extension("The bucket size of a [cuckoo filter](../develop/data-types.md#cuckoo-filters) that is created without one."),
 	integer("cf-expansion-factor", 1, 0, 32768).shared().
 		extension("Its expansion rate; 0 makes it non-scaling."),
 	integer("cf-initial-size", 1024, 2, 1<<30).shared().

@@ -16,7 +16,7 @@ var clusterTable = []row{
 	yesNo("cluster-allow-reads-when-down", false).shared(),
 	yesNo("cluster-allow-pubsubshard-when-down", true).shared(),
 	choice("cluster-durability", "async", "async", "sync").shared().
-		extension("With `sync`, a primary replies when its in-sync replicas have the write. See [Synchronous replication](durability.md)."),
+		extension("With `sync`, a primary replies when its in-sync replicas have the write. See [Synchronous replication](../data/durability.md)."),
 	integer("cluster-min-in-sync-replicas", 0, 0, 31).shared().
 		extension("The number of replicas below which an in-sync set does not shrink. A shard with fewer replies NOREPLICAS."),
 	integer("cluster-voters", 0, 0, maxInt32).fixed().checked(voterCount).
@@ -45,14 +45,14 @@ var clusterTable = []row{
 	optional("cluster-announce-human-nodename").checked(nodeName).local(),
 	choice("cluster-preferred-endpoint-type", "ip", "ip", "hostname", "unknown-endpoint").shared(),
 	special("cluster-listener", listenerCodec{}, Value{}).flag(manyWords | adds).fixed().
-		extension("Opens another client port for clients that reach the nodes at other addresses. May be repeated; see [Docker](docker.md#addresses)."),
+		extension("Opens another client port for clients that reach the nodes at other addresses. May be repeated; see [Docker](../start/docker.md#addresses)."),
 	// For a node without a nodes.conf: whom it meets, as host:port, and which shard it joins.
 	special("cluster-seeds", seedsCodec{textCodec{optional: true}}, Value{}).flag(manyWords).fixed().
 		extension("Nodes to meet, as `host:port[@busport]`, separated by spaces or commas. The lines of one file add up. Used by a node that has no `nodes.conf` or has lost contact with its cluster."),
 	optional("cluster-shard-name").fixed().checked(nodeName).
 		extension("The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard that it was in before it lost its `nodes.conf`, or else the one with the fewest working replicas."),
 	optional("availability-zone").checked(zoneName).local().
-		extension("The node's [availability zone](zones.md), as in Valkey."),
+		extension("The node's [availability zone](../operate/cluster.md#availability-zones), as in Valkey."),
 	yesNo("auto-failover-on-shutdown", true).shared().
 		extension("A cluster primary fails over to a replica before it shuts down. Valkey 9 has this directive too, but disables it by default."),
 	yesNo("cluster-slot-stats-enabled", false).shared().

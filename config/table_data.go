@@ -9,10 +9,10 @@ var persistenceTable = []row{
 	// The version of the format that is written: 11 is that of Redis 7.2, 10 that of 7.0, which reads no other.
 	// 80 is that of Valkey 9.
 	integer("rdb-version", 11, 10, 80).checked(writableRDBVersion).shared().
-		extension("The RDB version of files and full resynchronizations. Redis 7.0 needs 10, which omits hash field TTLs. With 11, version 12 is written while any hash field has a TTL, and version 14 while there is an [extended stream](streams.md#files-and-payloads); neither can be set. Valkey 9 needs 80 for hash field TTLs."),
+		extension("The RDB version of files and full resynchronizations. Redis 7.0 needs 10, which omits hash field TTLs. With 11, version 12 is written while any hash field has a TTL, and version 14 while there is an [extended stream](../develop/data-types.md#files-and-payloads); neither can be set. Valkey 9 needs 80 for hash field TTLs."),
 	yesNo("rdb-del-sync-files", false).shared(),
 	yesNo("retain-replaced-files", true).local().
-		extension("Keeps [replaced data files](persistence.md#retained-files) for a day if they may be the last copy."),
+		extension("Keeps [replaced data files](../data/persistence.md#retained-files) for a day if they may be the last copy."),
 	yesNo("rdb-save-incremental-fsync", true).shared(),
 	yesNo("stop-writes-on-bgsave-error", true).shared(),
 	choice("sanitize-dump-payload", "no", "no", "yes", "clients").without("every payload is fully validated").shared(),
@@ -55,13 +55,13 @@ var replicationTable = []row{
 	integer("repl-diskless-sync-max-replicas", 0, 0, maxInt32).shared(),
 	choice("repl-diskless-load", "disabled", "disabled", "on-empty-db", "swapdb").shared(),
 	memory("repl-disk-buffer-limit", 32*gib, 0, maxInt64).shared().
-		extension("The most disk space for [writes during full resynchronizations](replication.md#writes-during-a-full-resynchronization). 0 keeps them in memory."),
+		extension("The most disk space for [writes during full resynchronizations](../data/replication.md#writes-during-a-full-resynchronization). 0 keeps them in memory."),
 	integer("repl-ping-replica-period", 10, 1, maxInt32).alias("repl-ping-slave-period").shared(),
 	special("repl-foreign-types", foreignTypes, Value{num: 1}).flag(manyWords).shared().
-		extension("The [data types](upgrading.md#new-data-types) that Redis and Valkey replicas have."),
+		extension("The [data types](../operate/upgrading.md#new-data-types) that Redis and Valkey replicas have."),
 	integer("repl-timeout", 60, 1, maxInt32).shared(),
 	integer("repl-verify-interval", 0, 0, maxInt32).shared().
-		extension("Seconds between [verifications](verify.md#on-a-schedule) of a primary's replicas. 0 turns them off."),
+		extension("Seconds between [verifications](../data/replication.md#on-a-schedule) of a primary's replicas. 0 turns them off."),
 	yesNo("repl-disable-tcp-nodelay", false).shared(),
 	special("repl-backlog-size", intCodec{min: 1, max: maxInt64, unit: unitBytes, lowest: 16 * kib}, Value{num: mib}).shared(),
 	integer("repl-backlog-ttl", 3600, 0, maxInt64).shared(),

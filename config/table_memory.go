@@ -18,7 +18,7 @@ var memoryTable = []row{
 	integer("lfu-decay-time", 1, 0, maxInt32).shared(),
 	integer("active-expire-effort", 1, 1, 10).shared(),
 	yesNo("import-mode", false).local().
-		extension("Suspends expiration and eviction while a tool such as `cluster sync` writes to the node, as in Valkey. See [Import mode](migrating.md#import-mode)."),
+		extension("Suspends expiration and eviction while a tool such as `cluster sync` writes to the node, as in Valkey. See [Import mode](../data/migrating.md#import-mode)."),
 	yesNo("lazyfree-lazy-eviction", false).shared(),
 	yesNo("lazyfree-lazy-expire", false).shared(),
 	yesNo("lazyfree-lazy-server-del", false).shared(),
@@ -52,7 +52,7 @@ var encodingTable = []row{
 	memory("stream-node-max-bytes", 4096, 0, maxInt64).shared(),
 	integer("stream-node-max-entries", 100, 0, maxInt64).shared(),
 	integer("stream-idmp-duration", 100, 1, 86400).shared().
-		extension("For how many seconds a [stream](streams.md) keeps the record of an idempotent XADD, as in Redis 8.8."),
+		extension("For how many seconds a [stream](../develop/data-types.md#stream-features-of-redis-88) keeps the record of an idempotent XADD, as in Redis 8.8."),
 	integer("stream-idmp-maxsize", 100, 1, 10000).shared().
 		extension("How many such records a stream keeps for each producer."),
 }

@@ -44,17 +44,17 @@ var netTable = []row{
 	integer("proxy-tls-port", 0, 0, 65535).fixed().
 		extension("The same for TLS clients. It requires `tls-port`."),
 	integer("dashboard-port", 0, 0, 65535).local().
-		extension("The HTTP port of the [dashboard](dashboard.md); 0 disables it."),
+		extension("The HTTP port of the [dashboard](../operate/dashboard.md); 0 disables it."),
 	special("dashboard-bind", addressCodec{}, Value{}).flag(manyWords).local().
 		extension("The addresses of the dashboard. If empty, those of `bind`."),
 	special("dashboard-hosts", addressCodec{}, Value{}).flag(manyWords).local().
 		extension("Further host names by which browsers may reach the dashboard."),
 	integer("metrics-port", 0, 0, 65535).local().
-		extension("The HTTP port for `/metrics`, `/healthz`, `/livez` and `/readyz`; 0 disables it. See [Monitoring](monitoring.md)."),
+		extension("The HTTP port for `/metrics`, `/healthz`, `/livez` and `/readyz`; 0 disables it. See [Monitoring](../operate/monitoring.md)."),
 	special("metrics-bind", addressCodec{}, Value{}).flag(manyWords).local().
 		extension("The addresses of the metrics listener. If empty, those of `bind`."),
 	yesNo("metrics-tls", false).local().
-		extension("Serves `metrics-port` with [TLS](tls.md#the-http-port)."),
+		extension("Serves `metrics-port` with [TLS](../security/tls.md#the-http-port)."),
 	integer("tracking-table-max-keys", 1000000, 0, maxInt64).shared(),
 }
 
@@ -65,7 +65,7 @@ var tlsTable = []row{
 	yesNo("tls-replication", false).local(),
 	choice("tls-auth-clients", "yes", "no", "yes", "optional").local(),
 	choice("tls-auth-clients-user", "off", "off", "CN", "URI").local().
-		extension("The field of a client certificate that names its ACL user, as in Redis 8.8 and Valkey 9.1. See [TLS](tls.md#client-certificates)."),
+		extension("The field of a client certificate that names its ACL user, as in Redis 8.8 and Valkey 9.1. See [TLS](../security/tls.md#client-certificates)."),
 	yesNo("tls-prefer-server-ciphers", false).without("the TLS library chooses among the allowed ciphers by security and hardware support").local(),
 	yesNo("tls-session-caching", true).local(),
 	integer("tls-session-cache-size", 20*1024, 0, maxInt32).without("clients keep their sessions as tickets, so there is no cache").local(),

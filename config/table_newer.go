@@ -27,7 +27,7 @@ var newerTable = markNewer([]row{
 		extension("The number of bytes that such an entry keeps of each argument."),
 	memory("aof-load-corrupt-tail-max-size", 0, 0, maxInt64).without("a corrupt AOF is never truncated automatically").shared(),
 	integer("array-slice-size", 4096, 256, 65536).checked(powerOfTwo("array-slice-size")).shared().
-		extension("The number of indexes that [ARINFO](arrays.md#differences-from-redis) counts as one slice, a power of two. It does not change how arrays are stored."),
+		extension("The number of indexes that [ARINFO](../develop/data-types.md#differences-from-redis-arrays) counts as one slice, a power of two. It does not change how arrays are stored."),
 	integer("array-sparse-kmax", 10, 0, 256).shared().
 		extension("The most elements in a slice that ARINFO counts as sparse."),
 	integer("array-sparse-kmin", 5, 0, 256).without("arrays have no separate sparse encoding").shared(),

@@ -17,7 +17,7 @@ var searchTable = []row{
 		refusing("Invalid default scorer value").shared().
 		extension("The scoring function of a query without SCORER."),
 	yesNo("search-flush-drops-indexes", false).shared().
-		extension("Whether flushing a whole database or tenant of a cluster drops its [search indexes](search.md#flushes). A standalone server always does."),
+		extension("Whether flushing a whole database or tenant of a cluster drops its [search indexes](../develop/search.md#flushes). A standalone server always does."),
 	integer("search-index-cursor-limit", 128, 0, math.MaxInt64).shared().
 		extension("The most open cursors of one index on a node."),
 	integer("search-max-aggregate-groups", 0, 0, math.MaxInt64).shared().

@@ -11,9 +11,9 @@ import (
 // timeSeriesTable has the defaults of time series, as in Redis 8.
 var timeSeriesTable = []row{
 	integer("ts-chunk-size-bytes", 4096, 48, 1<<20).checked(checkChunkSize).shared().
-		extension("The CHUNK_SIZE of a [time series](time-series.md) that is created without one; a multiple of 8."),
+		extension("The CHUNK_SIZE of a [time series](../develop/time-series.md) that is created without one; a multiple of 8."),
 	optional("ts-compaction-policy").checked(checkCompactionPolicy).shared().
-		extension("The [compaction rules](time-series.md#defaults) of a series that TS.ADD, TS.INCRBY or TS.DECRBY creates."),
+		extension("The [compaction rules](../develop/time-series.md#defaults) of a series that TS.ADD, TS.INCRBY or TS.DECRBY creates."),
 	choice("ts-duplicate-policy", "block", "block", "last", "first", "min", "max", "sum").shared().
 		extension("The DUPLICATE_POLICY of a series that is created without one."),
 	choice("ts-encoding", "compressed", "compressed", "uncompressed").shared().

@@ -252,7 +252,7 @@ func (c *crowd) grow(t *testing.T) (took time.Duration, missed int, exchanged in
 }
 
 // TestCrowd measures memberlist as the bus uses it: CROWD="100 500 1000 2000" go test -v -run Crowd ./gossip
-// prints the gossip table of docs/measurements.md. CROWD_SECONDS is how long the nodes are listened to when nothing happens.
+// prints the gossip table of bench/measurements.md. CROWD_SECONDS is how long the nodes are listened to when nothing happens.
 func TestCrowd(t *testing.T) {
 	seconds, _ := strconv.Atoi(cmp.Or(os.Getenv("CROWD_SECONDS"), "1"))
 	for word := range strings.FieldsSeq(cmp.Or(os.Getenv("CROWD"), "20")) {

@@ -16,7 +16,7 @@
 //
 // # Versions
 //
-// The package reads Redis' versions up to 17 and Valkey's versions 80 and 81. docs/migrating.md
+// The package reads Redis' versions up to 17 and Valkey's versions 80 and 81. docs/data/migrating.md
 // lists the values in them that cannot be loaded. It writes these versions:
 //
 //	11  Redis 7.2  by default, because more servers can read it than the later ones

@@ -191,7 +191,7 @@ func TestRedisTLSNodesConf(t *testing.T) {
 	require.Contains(t, string(saved), peer)
 }
 
-// The procedure of docs/tls.md, on a running primary and its replica.
+// The procedure of docs/security/tls.md, on a running primary and its replica.
 func TestRunningClusterTurnsTLSOn(t *testing.T) {
 	t.Parallel()
 	tc := newTLSCluster(t)

@@ -3,7 +3,7 @@
 //
 //	clusternode [redis.conf|-] [--directive value ...]
 //
-// docs/cli.md lists the subcommands. Each one returns an exit status and parses its own arguments,
+// docs/reference/cli.md lists the subcommands. Each one returns an exit status and parses its own arguments,
 // because cobra's parser accepts neither directives nor the released single-dash options.
 //
 // # Where to start

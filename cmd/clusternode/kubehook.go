@@ -15,7 +15,7 @@ func kubeHookCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "kube-hook check FILE DIRECTIVE... | new FILE | rollout NAME",
 		Short: "run a Job of the Helm chart",
-		Long: `The Helm chart runs this in its Jobs. See docs/kubernetes.md.
+		Long: `The Helm chart runs this in its Jobs. See docs/start/kubernetes.md.
 
 check fails if a directive is invalid, or if the directives would remove, pin or
 unpin a database of the installed configuration FILE, which may be missing.

@@ -13,11 +13,11 @@ import (
 	"clusternode/internal/admin/cmdhelp"
 )
 
-var update = flag.Bool("update", false, "rewrite docs/cli.md and the files in testdata")
+var update = flag.Bool("update", false, "rewrite docs/reference/cli.md and the files in testdata")
 
 const referenceIntro = `# Command-line reference
 
-This page is generated from the help of each command by ` + "`make docs`" + `. [Cluster administration](cluster.md) explains the tasks, and the [directive reference](directives.md) lists the directives.
+This page is generated from the help of each command by ` + "`make docs`" + `. [Cluster administration](../operate/cluster.md) explains the tasks, and the [directive reference](#directive-reference) lists the directives.
 `
 
 // allCommands returns a command and all commands below it.
@@ -30,7 +30,7 @@ func allCommands(c *cobra.Command) []*cobra.Command {
 }
 
 func TestReferenceIsCurrent(t *testing.T) {
-	const path = "../../docs/cli.md"
+	const path = "../../docs/reference/cli.md"
 	page := referenceIntro
 	for _, c := range allCommands(rootCommand(nil, nil)) {
 		help := cmdhelp.Text(c)
@@ -47,7 +47,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 	}
 	got, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.Equal(t, page, string(got), "docs/cli.md is out of date; run make docs")
+	require.Equal(t, page, string(got), "docs/reference/cli.md is out of date; run make docs")
 }
 
 func TestHelpFitsTerminal(t *testing.T) {

@@ -3,7 +3,7 @@
 #   docker compose up --detach
 #   docker compose exec node /clusternode cluster archive s3://backups/example list
 #
-# Clients run on the Compose network and connect to node:6379. No port is published. docs/docker.md shows how to restore.
+# Clients run on the Compose network and connect to node:6379. No port is published. docs/start/docker.md shows how to restore.
 # S3_ACCESS_KEY and S3_SECRET_KEY, from the environment or an .env file, replace the example's credentials.
 
 x-credentials: &credentials

@@ -4,7 +4,7 @@
 #   docker compose up --detach --scale node=8
 #   docker compose exec node /clusternode cluster scale node:6379 --shards 4
 #
-# Clients run on the Compose network and connect to node:6379. Read docs/docker.md before you remove containers.
+# Clients run on the Compose network and connect to node:6379. Read docs/start/docker.md before you remove containers.
 #
 # Optional variables, from the environment or an .env file:
 #

@@ -1,4 +1,4 @@
-# See docs/kubernetes.md.
+# See docs/start/kubernetes.md.
 
 # The cluster has shards * (1 + replicas) pods, and needs at least three. Change these with `helm upgrade`.
 shards: 3

@@ -23,7 +23,7 @@ func Parse(lines []string) (map[string]string, error) {
 		}
 		d := config.Lookup(words[0])
 		if d == nil || !d.Shareable() {
-			return nil, fmt.Errorf("%q is not a directive that can be shared (see docs/shared.md)", words[0])
+			return nil, fmt.Errorf("%q is not a directive that can be shared (see docs/operate/shared.md)", words[0])
 		}
 		names = append(names, d.Name)
 	}

@@ -51,7 +51,7 @@ func Check(installed string, directives []string) error {
 	if next.count < now.count || min(next.sharded(), now.count) != now.sharded() {
 		return fmt.Errorf("this revision would remove, pin or unpin existing databases, so its pods could not start. "+
 			"Use helm upgrade with config.cluster-databases=%d and config.cluster-pinned-from=%d instead. "+
-			"After a refused rollback, first see Rollbacks in docs/kubernetes.md", now.count, now.pinnedFrom)
+			"After a refused rollback, first see Rollbacks in docs/start/kubernetes.md", now.count, now.pinnedFrom)
 	}
 	return nil
 }

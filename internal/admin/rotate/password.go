@@ -92,10 +92,10 @@ func readDefaultUser(n *topology.Node) (u defaultUser, err error) {
 	}
 	switch {
 	case !slices.Contains(u.rules, "on"):
-		return u, fmt.Errorf("the default user is off on %s. For other users, see docs/rotation.md", n.Addr)
+		return u, fmt.Errorf("the default user is off on %s. For other users, see docs/security/rotation.md", n.Addr)
 	case len(u.hashes) == 0:
 		return u, fmt.Errorf("the default user has no password on %s, and a first one would lock out its clients. "+
-			"To set one, see docs/rotation.md", n.Addr)
+			"To set one, see docs/security/rotation.md", n.Addr)
 	}
 	return u, nil
 }

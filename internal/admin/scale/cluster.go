@@ -197,7 +197,7 @@ func (c *Cluster) Pause(pause bool) error {
 func (c *Cluster) checkStarted() error {
 	switch a := c.Status(); {
 	case !a.Enabled():
-		return fmt.Errorf("the autopilot is off on %s. Start all nodes with cluster-autopilot yes (see docs/autopilot.md), "+
+		return fmt.Errorf("the autopilot is off on %s. Start all nodes with cluster-autopilot yes (see docs/operate/autopilot.md), "+
 			"or change the cluster with add-node, rebalance and del-node", c.node.Addr)
 	case !a.Started():
 		return fmt.Errorf("the autopilot does not run yet. %s", a.Activity())

@@ -394,6 +394,6 @@ func SameBus(nodes []*Node) error {
 		return nil
 	}
 	return fmt.Errorf("%s runs clusternode and %s runs Redis or Valkey. They cannot be in one cluster, because their cluster bus protocols differ. "+
-		"Nothing was changed. To migrate, use clusternode cluster sync, or replace the binaries of all nodes at once (see docs/migrating.md)",
+		"Nothing was changed. To migrate, use clusternode cluster sync, or replace the binaries of all nodes at once (see docs/data/migrating.md)",
 		ours[0].Addr, others[0].Addr)
 }

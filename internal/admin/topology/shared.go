@@ -146,7 +146,7 @@ func (v *View) CheckSharing() error {
 	case err != nil:
 		return err
 	case !v.Voters().Fixed():
-		return errors.New("sharing needs fixed voters, and this cluster has none (see docs/voters.md)")
+		return errors.New("sharing needs fixed voters, and this cluster has none (see docs/operate/failover.md)")
 	case n.busIsOpen():
 		return fmt.Errorf("sharing needs an authenticated cluster bus, and %s has neither cluster-secret nor tls-cluster", n.Addr)
 	}

@@ -6,5 +6,5 @@
 //
 // Start reading at commands.go and call.go. type.go and cbor.go have the RDB formats, and rewrite.go the AOF
 // rewrite. Read effects.go and package dialect before you change the result of a write.
-// docs/json.md is the manual.
+// docs/develop/json.md is the manual.
 package json

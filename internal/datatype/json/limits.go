@@ -21,7 +21,7 @@ const (
 	trial
 )
 
-// The limits of a client's command. Work is in the units of document.Doc.Budget. docs/json.md lists them.
+// The limits of a client's command. Work is in the units of document.Doc.Budget. docs/develop/json.md lists them.
 const (
 	baseWork     = 5_000_000
 	workPerByte  = 8    // of the documents

@@ -83,7 +83,7 @@ func (g readScript) fill() (lines []string) {
 	return lines
 }
 
-// options avoids the errors of the module that docs/time-series-queries.md lists.
+// options avoids the errors of the module that docs/develop/time-series.md lists.
 func (g readScript) options(command, aggregators string, several bool) string {
 	start := g.IntN(scriptSpan)
 	from, to := g.word(fmt.Sprint("- ", start, start/3)), strconv.Itoa(start+g.IntN(scriptSpan))

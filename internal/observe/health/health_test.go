@@ -211,7 +211,7 @@ func TestAlertRulesCoverTheCatalog(t *testing.T) {
 }
 
 func TestDocsListTheCatalog(t *testing.T) {
-	docs := read(t, "docs/health.md")
+	docs := read(t, "docs/reference/health.md")
 	for _, s := range Catalog {
 		row := regexp.MustCompile("(?m)^\\| `" + string(s.Kind) + "` .*").FindString(docs)
 		cells := strings.Split(row, " | ")

@@ -8,7 +8,7 @@ import (
 	"clusternode/internal/overview"
 )
 
-// api is the JSON API of the dashboard. docs/dashboard.md describes it.
+// api is the JSON API of the dashboard. docs/operate/dashboard.md describes it.
 type api struct {
 	host     DashboardHost
 	feeds    *feeds

@@ -52,7 +52,7 @@ func TestAlertRules(t *testing.T) {
 		name, body, _ := strings.Cut(c, "\n")
 		cases[name] = body
 	}
-	docs := readText(t, "../../../docs/monitoring.md")
+	docs := readText(t, "../../../docs/operate/monitoring.md")
 	for name, rule := range alertRules(t) {
 		require.Contains(t, rule, "summary: ", name)
 		require.Contains(t, cases[name], "exp_samples: []", "%s has no quiet case", name)

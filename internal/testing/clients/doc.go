@@ -31,7 +31,7 @@
 //
 // RedisVL and Redis OM write and query through a failover and a reshard (search_test.go).
 //
-// The secured cluster (secured_test.go) has only TLS ports and the least-privilege users of docs/acl.md. Every subcommand of
+// The secured cluster (secured_test.go) has only TLS ports and the least-privilege users of docs/security/acl.md. Every subcommand of
 // `clusternode cluster` runs on it, and redis-py, Jedis and go-redis write to it through failovers and slot migrations.
 //
 // The Sentinel clients of redis-py, Jedis and go-redis write while the primary is killed, with and without passwords (sentinel_test.go).

@@ -55,7 +55,7 @@ func startBalancedCluster(t *testing.T) *balancedCluster {
 // startHAProxy uses the configuration of the manual, with other addresses.
 func (c *balancedCluster) startHAProxy() {
 	t := c.t
-	page, err := os.ReadFile("../../../docs/draining.md")
+	page, err := os.ReadFile("../../../docs/operate/restart.md")
 	require.NoError(t, err)
 	_, block, _ := strings.Cut(string(page), "```haproxy\n")
 	block, _, _ = strings.Cut(block, "```")

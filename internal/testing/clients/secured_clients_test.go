@@ -82,7 +82,7 @@ func TestClientsOnSecuredCluster(t *testing.T) {
 	c.admin("check", entry)
 }
 
-// TestExporterAsMonitoringUser: redis_exporter works with the monitoring user of docs/acl.md.
+// TestExporterAsMonitoringUser: redis_exporter works with the monitoring user of docs/security/acl.md.
 func TestExporterAsMonitoringUser(t *testing.T) {
 	c := startSecuredNodes(t, 1, "60000")
 	port := freePort(t)

@@ -24,7 +24,7 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-// securedCluster has only TLS ports, requires client certificates, and has the least-privilege users of docs/acl.md.
+// securedCluster has only TLS ports, requires client certificates, and has the least-privilege users of docs/security/acl.md.
 type securedCluster struct {
 	t       *testing.T
 	certs   certgen.Files
@@ -32,14 +32,14 @@ type securedCluster struct {
 	nodes   []*testserver.Server
 }
 
-// passwordOf returns the password that docs/acl.md gives a user.
+// passwordOf returns the password that docs/security/acl.md gives a user.
 func passwordOf(user string) string { return user + "-password" }
 
 func documentedUsers(t *testing.T) string {
-	page, err := os.ReadFile("../../../docs/acl.md")
+	page, err := os.ReadFile("../../../docs/security/acl.md")
 	require.NoError(t, err)
 	block := regexp.MustCompile("(?s)## Least-privilege users.*?```\n(.*?)```").FindSubmatch(page)
-	require.NotNil(t, block, "docs/acl.md has no least-privilege users")
+	require.NotNil(t, block, "docs/security/acl.md has no least-privilege users")
 	return string(block[1])
 }
 

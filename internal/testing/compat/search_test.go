@@ -59,7 +59,7 @@ func TestSearchNeedsTheUpgradeOfEveryNode(t *testing.T) {
 	poll.Contains(t, "this cluster has search indexes", func() string { return first.Log() }, "the refusal")
 	outsider.Kill()
 
-	// The rollback of docs/upgrading.md.
+	// The rollback of docs/operate/upgrading.md.
 	do(t, first, "FT.DROPINDEX", "i")
 	awaitFormat("2")
 	replaceOld(thirdRelease.binary(t))

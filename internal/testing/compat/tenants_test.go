@@ -80,7 +80,7 @@ func TestTenantsNeedTheUpgradeOfEveryNode(t *testing.T) {
 	require.NotContains(t, do(t, first, "CLUSTER", "NODES").Str, nodeID(t, outsider))
 	outsider.Kill()
 
-	// The rollback of docs/upgrading.md.
+	// The rollback of docs/operate/upgrading.md.
 	admin(t, current(t), "tenant", first.Addr, "remove", "a", "--yes")
 	awaitReply(first, "CLUSTER", "TENANT", "DISABLE")
 	awaitFormat("2")

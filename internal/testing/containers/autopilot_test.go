@@ -16,7 +16,7 @@ import (
 
 const autopilotProject = "clusternode-autopilot-test"
 
-// TestAutopilotExample: examples/autopilot forms a cluster, with a proxy. With SOAK, it also grows and shrinks as docs/docker.md shows.
+// TestAutopilotExample: examples/autopilot forms a cluster, with a proxy. With SOAK, it also grows and shrinks as docs/start/docker.md shows.
 func TestAutopilotExample(t *testing.T) {
 	root, err := testserver.ModuleRoot()
 	require.NoError(t, err)

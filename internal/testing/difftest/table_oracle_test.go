@@ -120,7 +120,7 @@ func TestCommandTable(t *testing.T) {
 func isModuleFlag(flag testserver.Value) bool { return flag.Str == "module" }
 
 // asBuiltIn removes the intended differences from a command that Redis has in a module: the flag, and the
-// categories and key specifications that docs/vector-sets.md describes.
+// categories and key specifications that docs/develop/data-types.md describes.
 func asBuiltIn(theirs, ours testserver.Value) testserver.Value {
 	if flags := &theirs.Elems[2].Elems; slices.ContainsFunc(*flags, isModuleFlag) {
 		*flags = slices.DeleteFunc(*flags, isModuleFlag)

@@ -105,7 +105,7 @@ func (s session) value(key string) string {
 var localFields = []string{
 	"radix-tree-keys", "radix-tree-nodes",
 	"seen-time", "active-time", // no command sets them
-	"idmp-duration", "idmp-maxsize", "iids-added", "iids-duplicates", // see docs/streams.md
+	"idmp-duration", "idmp-maxsize", "iids-added", "iids-duplicates", // see docs/develop/data-types.md
 }
 
 // streamLines appends the fields of a stream, a group or a consumer.

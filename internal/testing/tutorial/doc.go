@@ -1,4 +1,4 @@
-// Package tutorial tests docs/tutorial.md and the runbooks. It needs Bash, OpenSSL and redis-cli:
+// Package tutorial tests docs/start/tutorial.md and the runbooks. It needs Bash, OpenSSL and redis-cli:
 //
 //	go test -tags integration ./internal/testing/tutorial
 //
@@ -6,7 +6,7 @@
 // place of the build. Each must succeed and print the text block that follows it, or nothing if there is none. In a text
 // block, a line with only "..." matches any output. Spacing, the ports of addresses, node IDs and epochs may differ.
 //
-// The runbooks run on nodes with the configuration of docs/production.md. A test names each sh block by its page and
+// The runbooks run on nodes with the configuration of docs/start/production.md. A test names each sh block by its page and
 // heading, and itself starts and stops nodes where the text says so.
 //
 // Start reading at tutorial_test.go or runbooks_linux_test.go.

@@ -31,7 +31,7 @@ func TestUndoingFlushallSparesTenants(t *testing.T) {
 	inTenant("MSET changed new added new")
 	p.awaitArchive(1)
 
-	const flushall = "archive-restore.md#Recover from FLUSHALL"
+	const flushall = "data/archive.md#Recover from FLUSHALL"
 	found := flushTime.FindStringSubmatch(p.run(flushall, 0))
 	require.NotNil(t, found)
 	p.values["TIME"] = found[1]

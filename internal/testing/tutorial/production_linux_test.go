@@ -51,7 +51,7 @@ func block(t *testing.T, section string, number int) string {
 	return blocks[number][2]
 }
 
-// production is the cluster of docs/production.md. Each machine is a loopback address.
+// production is the cluster of docs/start/production.md. Each machine is a loopback address.
 type production struct {
 	*testing.T
 	binary   testserver.Binary
@@ -84,7 +84,7 @@ func startEmpty(t *testing.T, directives string) *production {
 
 	seed, err := testserver.FreePort()
 	require.NoError(t, err)
-	p.config = perMachine.ReplaceAllString(block(t, "production.md#Configure each node", 0), "") + "repl-diskless-sync-delay 0\n" + directives
+	p.config = perMachine.ReplaceAllString(block(t, "start/production.md#Configure each node", 0), "") + "repl-diskless-sync-delay 0\n" + directives
 	p.values["HOST:PORT"] = fmt.Sprint("127.0.0.1:", seed)
 	p.startAt(seed, "node-1")
 	for i := 2; i <= 6; i++ {
@@ -92,7 +92,7 @@ func startEmpty(t *testing.T, directives string) *production {
 	}
 	p.awaitShards(3)
 	p.values["10.0.0.1:6379"] = p.nodes[0].Addr
-	p.run("production.md#Create the cluster", 0)
+	p.run("start/production.md#Create the cluster", 0)
 	p.config = strings.Replace(p.config, "cluster-autopilot yes", "cluster-autopilot join", 1)
 	return p
 }
@@ -228,7 +228,7 @@ func (p *production) awaitShards(shards int) *topology.View {
 func (p *production) verify(shards int) *topology.View {
 	p.Helper()
 	v := p.awaitShards(shards)
-	p.run("runbooks.md#Runbooks", 0)
+	p.run("operate/runbooks.md#Runbooks", 0)
 	require.Equal(p, keys, strings.Count(p.onKeys("GET key%d"), "kept"))
 	return v
 }

@@ -19,17 +19,17 @@ func TestRunbookReplaceAndBalance(t *testing.T) {
 	p := startProduction(t)
 	p.values["NODE"] = p.kill(p.verify(3).Primaries()[0].Addr).Addr
 	p.start("node-7")
-	p.run("runbooks.md#Replace a lost node", 0)
+	p.run("operate/runbooks.md#Replace a lost node", 0)
 
 	p.values["NODE"] = p.verify(3).Primaries()[2].Addr
 	p.start("node-8")
-	p.run("runbooks.md#Replace a working node", 0)
+	p.run("operate/runbooks.md#Replace a working node", 0)
 	p.kill(p.values["NODE"])
 	p.verify(3)
 
-	require.Contains(t, p.run("runbooks.md#Relieve a busy shard", 0), "balanced by load")
+	require.Contains(t, p.run("operate/runbooks.md#Relieve a busy shard", 0), "balanced by load")
 	p.values["NODE"] = p.verify(3).Filter((*topology.Node).Replica)[0].Primary
-	require.Contains(t, p.run("runbooks.md#Work by hand", 0), "Migrated 10 slots")
+	require.Contains(t, p.run("operate/runbooks.md#Work by hand", 0), "Migrated 10 slots")
 }
 
 func TestRunbookScale(t *testing.T) {
@@ -37,10 +37,10 @@ func TestRunbookScale(t *testing.T) {
 	p := startProduction(t)
 	p.start("node-7")
 	p.start("node-8")
-	p.run("runbooks.md#Add a shard", 0)
+	p.run("operate/runbooks.md#Add a shard", 0)
 	p.verify(4)
 
-	_, retired, _ := strings.Cut(p.run("runbooks.md#Remove a shard", 0), "can be stopped now:")
+	_, retired, _ := strings.Cut(p.run("operate/runbooks.md#Remove a shard", 0), "can be stopped now:")
 	for _, m := range slices.Clone(p.nodes) {
 		if strings.Contains(retired, m.name) || strings.Contains(retired, m.Addr) {
 			p.kill(m.Addr)
@@ -54,17 +54,17 @@ func TestRunbookRotateAndRestart(t *testing.T) {
 	t.Parallel()
 	p := startProduction(t)
 	p.must("clusternode cluster configure HOST:PORT 'cluster-shared-users yes'")
-	p.run("rotation.md#Rotate a password", 0)
-	p.run("rotation.md#Rotate a password", 1)
+	p.run("security/rotation.md#Rotate a password", 0)
+	p.run("security/rotation.md#Rotate a password", 1)
 	output, _ := p.shell("clusternode cluster check HOST:PORT")
 	require.Contains(t, output, "WRONGPASS")
 	p.values["PASSWORD"] = p.must("cat new-password")
-	p.run("rotation.md#Rotate the cluster secret", 0)
+	p.run("security/rotation.md#Rotate the cluster secret", 0)
 	p.values["SECRET"] = p.must("cat new-secret")
 
 	p.editFiles(func(text string) string { return text + "cluster-databases 16\ncluster-pinned-from 1\n" })
 	p.verify(3)
-	require.Contains(t, p.run("upgrading.md#Upgrade a cluster", 0), "Restarted 6 nodes")
+	require.Contains(t, p.run("operate/upgrading.md#Upgrade a cluster", 0), "Restarted 6 nodes")
 	p.start("node-7") // It needs the new values to join.
 	v := p.verify(3)
 	require.EqualValues(t, 1, v.Nodes[0].Pinning)
@@ -102,7 +102,7 @@ func TestRunbookLostVoters(t *testing.T) {
 	advice, _ := p.shell("clusternode cluster check HOST:PORT")
 	require.Contains(t, advice, "pauses the autopilot")
 
-	const section = "runbooks.md#Recover from the loss of most voters"
+	const section = "operate/runbooks.md#Recover from the loss of most voters"
 	require.Contains(t, p.run(section, 0), "The autopilot is now paused")
 	p.await((*topology.View).Unsettled)
 	advice, _ = p.shell("clusternode cluster check HOST:PORT")
@@ -124,7 +124,7 @@ func TestRunbookLostShard(t *testing.T) {
 	lost := []*machine{p.kill(v.ReplicasOf(primary.ID)[0].Addr), p.kill(primary.Addr)}
 	p.awaitFailure()
 	p.values["0-5460"] = strings.ReplaceAll(primary.Slots.String(), " ", ",")
-	const section = "backup.md#Recover a lost shard"
+	const section = "data/backup.md#Recover a lost shard"
 	output, _ := p.shell(block(t, section, 0)) // It fails unless the autopilot has already forgotten the nodes.
 	require.Contains(t, output, "--slots "+p.values["0-5460"])
 	p.run(section, 1)
@@ -139,7 +139,7 @@ func TestRunbookWithoutAutopilot(t *testing.T) {
 	p := startProduction(t)
 	directives := regexp.MustCompile(`(?m)^cluster-(autopilot|shards|replicas|seeds) .*\n`)
 	p.editFiles(func(text string) string { return directives.ReplaceAllString(text, "") })
-	p.run("restart.md#Rolling restart", 0)
+	p.run("operate/restart.md#Rolling restart", 0)
 	p.await(func(v *topology.View) error {
 		if slices.ContainsFunc(v.Nodes, func(n *topology.Node) bool { return n.Autopilot.Enabled() }) {
 			return errors.New("the autopilot is still on")
@@ -149,6 +149,6 @@ func TestRunbookWithoutAutopilot(t *testing.T) {
 	p.values["NODE"] = p.kill(p.verify(3).Filter((*topology.Node).Replica)[0].Addr).Addr
 	p.awaitFailure()
 	p.values["NEW_HOST:PORT"] = p.start("node-7").Addr
-	p.run("runbooks.md#Replace a lost node", 1)
+	p.run("operate/runbooks.md#Replace a lost node", 1)
 	p.verify(3)
 }

@@ -72,7 +72,7 @@ func TestTutorial(t *testing.T) {
 }
 
 func readSteps(t *testing.T) []step {
-	page, err := os.ReadFile("../../../docs/tutorial.md")
+	page, err := os.ReadFile("../../../docs/start/tutorial.md")
 	require.NoError(t, err)
 	var steps []step
 	previous := ""

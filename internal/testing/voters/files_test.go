@@ -63,7 +63,7 @@ func TestAVoterWithADamagedRaftFileRejoins(t *testing.T) {
 		require.ErrorContains(t, err, "rejoin with a new ID")
 	}
 
-	// The steps of docs/voters.md.
+	// The steps of docs/operate/failover.md.
 	for _, name := range []string{conf, raft, "dump.rdb"} {
 		require.NoError(t, os.RemoveAll(filepath.Join(victim.Dir, name)))
 	}

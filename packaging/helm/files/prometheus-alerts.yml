@@ -1,4 +1,4 @@
-# Prometheus alert rules for clusternode's nodes and sentinels. See docs/monitoring.md.
+# Prometheus alert rules for clusternode's nodes and sentinels. See docs/operate/monitoring.md.
 #
 # Give each cluster its own job or target label, because the alerts about a whole cluster combine all instances whose
 # other labels are equal. The rules expect a scrape interval of at most one minute.

@@ -29,7 +29,7 @@ maxmemory {{ . }}
 {{- include "clusternode.checkDirective" $name }}
 {{- /* The nodes accept the directives of Redis' modules, with a warning. */}}
 {{- if not (or (has $name $known) (kindIs "invalid" $value) (regexMatch "^(search|ts|bf|cf)-" $name)) }}
-{{- fail (printf "config.%s is not a directive. Check its spelling in docs/directives.md" $name) }}
+{{- fail (printf "config.%s is not a directive. Check its spelling in docs/reference/directives.md" $name) }}
 {{- end }}
 {{- if kindIs "slice" $value }}
 {{- range $value }}
