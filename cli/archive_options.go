@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/encoding/units"
 )
 
 // restoreOptions are those that only restore and archive take.
@@ -42,15 +43,15 @@ func setAt(o *options, v string) (err error) {
 	o.restore.at, o.restore.before = time.Time{}, time.Time{}
 	o.restore.latest = v == "latest"
 	if limit, ok := strings.CutPrefix(v, "before:"); ok {
-		o.restore.before, err = parseTime(limit, time.Now())
+		o.restore.before, err = units.ParseTime(limit, time.Now())
 	} else if !o.restore.latest {
-		o.restore.at, err = parseTime(v, time.Now())
+		o.restore.at, err = units.ParseTime(v, time.Now())
 	}
 	return err
 }
 
 func setSince(o *options, v string) (err error) {
-	o.restore.since, err = parseTime(v, time.Now())
+	o.restore.since, err = units.ParseSince(v, time.Now())
 	return err
 }
 

@@ -338,19 +338,3 @@ func TestArchiveIsAwaitedAndInterrupted(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrClosed)
 	require.Equal(t, ",,", r.abc())
 }
-
-func TestParseTime(t *testing.T) {
-	now := time.UnixMilli(archiveEpoch)
-	for text, want := range map[string]time.Duration{
-		"now": 0, "1700000001.25": 1250 * time.Millisecond, archiveTime(7): 7 * time.Millisecond, archiveTime(0) + ".": 0,
-		"2023-11-14 23:13:20+01:00": 0, "-90s": -90 * time.Second, "-1d2h": -26 * time.Hour, "2d ago": -48 * time.Hour,
-	} {
-		got, err := parseTime(text, now)
-		require.NoError(t, err)
-		require.Equal(t, want, got.Sub(now), text)
-	}
-	for _, text := range []string{"", "-", "-5", "5m", "--5m", "0", "20231114", "1700000000000", "2023-11-14", "2023-11-14T22:13:20", "0001-01-01T00:00:00Z"} {
-		_, err := parseTime(text, now)
-		require.Error(t, err, text)
-	}
-}

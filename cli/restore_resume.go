@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/encoding/units"
 	"clusternode/slots"
 )
 
@@ -64,7 +65,7 @@ func resumeArguments(o *options, addr string, r *backup.RestoreResult) []string 
 func withAbsoluteTime(err error, o *options) error {
 	relative := slices.ContainsFunc(o.typed, func(t typedOption) bool {
 		value := strings.TrimPrefix(t.value, "before:")
-		_, isAge := parseAge(value)
+		_, isAge := units.ParseAge(value)
 		return t.name == "at" && (isAge || value == "now")
 	})
 	if !relative || errors.As(err, new(*topology.UsageError)) {
@@ -83,7 +84,7 @@ func (r *restoreOptions) addSlotTime(ranges, text string) error {
 	if err != nil || set.Empty() {
 		return fmt.Errorf("%q must be slots or ranges, such as 0-5460,6000", ranges)
 	}
-	at, err := parseTime(text, time.Now())
+	at, err := units.ParseTime(text, time.Now())
 	if err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func (r *restoreOptions) addSlotTime(ranges, text string) error {
 	return nil
 }
 
-// formatTime is the inverse of parseTime, to the millisecond that archives record.
+// formatTime is the inverse of units.ParseTime, to the millisecond that archives record.
 func formatTime(t time.Time) string {
 	return t.UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano)
 }
