@@ -17,7 +17,7 @@ var update = flag.Bool("update", false, "rewrite docs/reference/cli.md and the f
 
 const referenceIntro = `# Command-line reference
 
-This page is generated from the help of each command by ` + "`make docs`" + `. [Cluster administration](../operate/cluster.md) explains the tasks, and the [directive reference](#directive-reference) lists the directives.
+This page is generated from the help of each command by ` + "`make docs`" + `. [Cluster administration](../operate/cluster.md) explains the tasks, and the [directive reference](directives.md) lists the directives.
 `
 
 // allCommands returns a command and all commands below it.
