@@ -4,6 +4,7 @@
 // Most of the work is in the packages under internal/admin. There, client connects to a node and
 // recovers from lost connections, and topology reads, checks and forms a cluster. backup, compare,
 // configure, datasync, monitor, rolling, rotate and scale implement the larger subcommands.
+// replay imports the server, which registers the data types for the engines that read values.
 //
 // # Terms
 //

@@ -3,7 +3,6 @@ package cli
 import (
 	"strings"
 
-	"clusternode/config"
 	"clusternode/internal/admin/rotate"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
@@ -126,8 +125,7 @@ func (c credential) read(s *session) (text string, err error) {
 		}
 	default:
 		if text, err = rotate.ReadSecretFile(file); err != nil {
-			// The name is left out, in case it is the value itself.
-			return "", topology.Usagef("cannot read the file of --new-file: %v", config.Reason(err))
+			return "", topology.Usagef("cannot read the file of --new-file: %v", err)
 		}
 	}
 	return strings.TrimRight(text, "\r\n"), nil

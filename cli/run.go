@@ -14,7 +14,6 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/admin/topology"
-	_ "clusternode/internal/datatype/all" // for the engines that read values
 	"clusternode/internal/encoding/safetext"
 )
 

@@ -4,19 +4,21 @@ import (
 	"io"
 	"os"
 
+	"clusternode/config"
 	"clusternode/internal/encoding/textfile"
 )
 
 // ReadSecretFile returns the text of a file with a password or a secret. It cuts off one that is far too long.
+// Errors leave out the name, in case it is the value itself.
 func ReadSecretFile(name string) (string, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return "", err
+		return "", config.Reason(err)
 	}
 	defer f.Close()
 	content, err := io.ReadAll(io.LimitReader(f, 4*MaxLength)) // too long in any encoding
 	if err == nil {
 		content, err = textfile.Decode(content)
 	}
-	return string(content), err
+	return string(content), config.Reason(err)
 }
