@@ -214,13 +214,18 @@ func TestDocsListTheCatalog(t *testing.T) {
 	docs := read(t, "docs/reference/health.md")
 	for _, s := range Catalog {
 		row := regexp.MustCompile("(?m)^\\| `" + string(s.Kind) + "` .*").FindString(docs)
-		cells := strings.Split(row, " | ")
-		require.Len(t, cells, 6, s.Kind)
-		require.Equal(t, s.Warning, strings.HasPrefix(cells[3], "Warning"), row)
-		if s.Alert == "" {
-			require.Contains(t, cells[5], "None", row)
-		} else {
-			require.Contains(t, cells[5], "`"+s.Alert+"`", row)
+		cells := strings.Split(row, " |")
+		require.Len(t, cells, 6, "%s needs a row with its kind, state, repair, level and alert", s.Kind)
+		level, alert := cells[3], cells[4]
+		require.Equal(t, s.Warning, strings.HasPrefix(level, " Warning"), row)
+		switch {
+		case s.Alert == "":
+			require.Equal(t, " None", alert, row)
+		case alert == "": // The page defines the alert of each level.
+			name, _, _ := strings.Cut(strings.TrimSpace(level), ";")
+			require.Equal(t, "Clusternode"+name, s.Alert, row)
+		default:
+			require.Contains(t, alert, "`"+s.Alert+"`", row)
 		}
 	}
 	for _, name := range slices.Concat(ClusterSettings, ShardSettings) {

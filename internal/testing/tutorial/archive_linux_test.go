@@ -46,7 +46,7 @@ func TestArchiveRestore(t *testing.T) {
 	}
 	p := start()
 	count := func(value string) int { return strings.Count(p.onKeys("GET key%d"), value) }
-	require.Regexp(t, "^age1", p.run("data/archive.md#Keys", 0))
+	require.Regexp(t, "^age1", p.run("data/archive.md#Encryption", 0))
 	p.onKeys("SET key%d kept")
 	p.must("clusternode cluster configure HOST:PORT 'slowlog-max-len 7'")
 	p.awaitArchive(1)
