@@ -63,6 +63,7 @@ var ClusterSpecs = []*Spec{
 		{Name: "getkeysinslot", Arity: 4, Flags: clusterRead, Tips: changesWithTime, Lock: LockScan, Handler: inCluster(clusterGetKeys)},
 		{Name: "help", Arity: 2, Flags: helpFlags, Handler: inCluster(clusterHelp)},
 		{Name: "info", Arity: 2, Flags: clusterRead, Tips: changesWithTime, Handler: inCluster(clusterInfo)},
+		{Name: "keysample", Arity: -3, Flags: Admin | NoScript | Stale | SkipSlowlog, Tips: changesWithTime, Lock: LockScan, Handler: inCluster(clusterKeySample)},
 		{Name: "keyslot", Arity: 3, Flags: clusterRead, Handler: inCluster(clusterKeySlot)},
 		{Name: "links", Arity: 2, Flags: clusterRead, Tips: changesWithTime, Handler: inCluster(clusterLinks)},
 		{Name: "meet", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterMeet)},

@@ -23,6 +23,7 @@ var clusterDocs = map[string]doc{
 	"cluster|getslotmigrations":     {since: "9.0.0", complexity: "O(N), N the migrations", summary: "The status of running and recent atomic slot migrations."},
 	"cluster|help":                  {since: "5.0.0", summary: "Describes the subcommands."},
 	"cluster|info":                  {since: "3.0.0", summary: "The state of the cluster, as this node sees it."},
+	"cluster|keysample":             {since: "7.2.0", complexity: "O(1) for a call, O(N) for a full iteration over N keys", summary: "Measures the memory of keys with a cursor, and names a sample and the largest.", args: "cursor:int [BYTES=bytes-per-sample:int] [KEYS=keys-per-sample:int] [LARGEST=count:int] [ABOVE=bytes:int]"},
 	"cluster|keyslot":               {since: "3.0.0", complexity: "O(N), N the bytes of the key", summary: "The slot of a key.", args: "key"},
 	"cluster|links":                 {since: "7.0.0", complexity: "O(N), N the nodes", summary: "The cluster bus links to other nodes."},
 	"cluster|meet":                  {since: "3.0.0", summary: "Starts a handshake with another node to join it to the cluster.", history: []string{"4.0.0 cluster-bus-port"}, args: "ip port:int [cluster-bus-port:int@4.0.0]"},

@@ -98,6 +98,8 @@ var infoDifferences = map[string]string{
 	"8 cluster|slot-stats":           "new in 8.2, and in Valkey 8.0",
 	"7 cluster|events":               "only in clusternode",
 	"8 cluster|events":               "only in clusternode",
+	"7 cluster|keysample":            "only in clusternode",
+	"8 cluster|keysample":            "only in clusternode",
 	"7 cluster|config":               "only in clusternode",
 	"8 cluster|config":               "only in clusternode",
 	"7 cluster|shared":               "only in clusternode",

@@ -53,6 +53,7 @@ var tableDiffers = map[string]string{
 	"cluster|autopilot":             "only in clusternode",
 	"cluster|tenant":                "only in clusternode",
 	"cluster|voters":                "only in clusternode",
+	"cluster|keysample":             "only in clusternode",
 	"cluster|events":                "only in clusternode",
 	"cluster|migrateslots":          "in Valkey since 9.0",
 	"cluster|getslotmigrations":     "in Valkey since 9.0",
