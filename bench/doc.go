@@ -41,7 +41,7 @@
 //
 // The results go to standard output as tables, to -json with the value of every round, and to -svg as a chart.
 // summary.go selects the rows for the chart and the manual, and results.go renders all of them.
-// docs/reference/benchmarks.md describes the method's limits.
+// bench/README.md describes the method's limits.
 //
 // # Adding a measurement
 //

@@ -11,7 +11,7 @@ import (
 // page renders all results in Markdown, with the losses first.
 func (r *Report) page() string {
 	var b strings.Builder
-	b.WriteString("# Benchmark results\n\n`make bench BENCHFLAGS=-record` generates this page. [Benchmarks](../docs/reference/benchmarks.md) describes " +
+	b.WriteString("# Benchmark results\n\n`make bench BENCHFLAGS=-record` generates this page. [The benchmark tool](README.md) describes " +
 		"the method and the workloads, and [results.json](results.json) has the value of every round.\n\n")
 	b.WriteString(r.provenance() + "\n\n")
 	for _, failure := range r.Failures {
