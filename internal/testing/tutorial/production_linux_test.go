@@ -36,7 +36,7 @@ const (
 var (
 	heading     = regexp.MustCompile(`(?m)^#+ `)
 	indentation = regexp.MustCompile(`(?m)^ +`)
-	placeholder = regexp.MustCompile(`\b(NEW_HOST:PORT|HOST:PORT|NODE|DIR|URL|TIME|LINEAGE|PASSWORD|SECRET|0-5460|10\.0\.0\.1:6379)\b`)
+	placeholder = regexp.MustCompile(`\b(NEW_HOST:PORT|HOST:PORT|NODE|DIR|URL|TIME|INTERVAL|LINEAGE|PASSWORD|SECRET|0-5460|10\.0\.0\.1:6379)\b`)
 	perMachine  = regexp.MustCompile(`(?m)^(bind|port|dir|metrics-port|cluster-seeds) .*\n`)
 )
 

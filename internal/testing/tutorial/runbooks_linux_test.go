@@ -149,6 +149,6 @@ func TestRunbookWithoutAutopilot(t *testing.T) {
 	p.values["NODE"] = p.kill(p.verify(3).Filter((*topology.Node).Replica)[0].Addr).Addr
 	p.awaitFailure()
 	p.values["NEW_HOST:PORT"] = p.start("node-7").Addr
-	p.run("operate/runbooks.md#Replace a lost node", 1)
+	p.run("operate/runbooks.md#Without the autopilot", 0)
 	p.verify(3)
 }
