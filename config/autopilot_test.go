@@ -57,3 +57,35 @@ func TestRewriteKeepsEditsForTheNextStart(t *testing.T) {
 	require.NoError(t, os.Remove(path))
 	require.Equal(t, []string{"observe", "3"}, nextStart("cluster-autopilot", "cluster-shards"))
 }
+
+func TestRecordJoin(t *testing.T) {
+	const before = "cluster-enabled yes\r\n# cluster-autopilot once\r\n  CLUSTER-AUTOPILOT \"once\"\r\nhz 11"
+	included := writeFile(t, "common.conf", before)
+	require.NoError(t, os.Chmod(included, 0o600))
+	c := New()
+	_, err := c.Load([]string{writeFile(t, "redis.conf", "include "+Quote(included))}, nil)
+	require.NoError(t, err)
+	require.NoError(t, c.Set([]Pair{{"hz", "12"}}, true))
+
+	require.NoError(t, os.Rename(included, included+".away"))
+	require.ErrorContains(t, c.RecordJoin(), "cannot rewrite "+included)
+	require.Equal(t, "once", c.String("cluster-autopilot"))
+	require.NoError(t, os.Rename(included+".away", included))
+
+	require.NoError(t, c.RecordJoin())
+	require.Equal(t, "join", c.String("cluster-autopilot"))
+	after, err := os.ReadFile(included)
+	require.NoError(t, err)
+	require.Equal(t, "cluster-enabled yes\r\n# cluster-autopilot once\r\ncluster-autopilot join\r\nhz 11", string(after))
+	info, err := os.Stat(included)
+	require.NoError(t, err)
+	require.EqualValues(t, 0o600, info.Mode().Perm())
+	require.ErrorContains(t, c.Set([]Pair{{"cluster-autopilot", "once"}}, true), "only for the configuration file")
+
+	c = New()
+	_, err = c.Load([]string{"--cluster-enabled", "yes", "--cluster-autopilot", "once"}, nil)
+	require.NoError(t, err)
+	require.ErrorContains(t, c.RecordJoin(), "does not come from a file")
+	require.NoError(t, c.Set([]Pair{{"cluster-autopilot", "join"}}, true))
+	require.NoError(t, c.RecordJoin())
+}

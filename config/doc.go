@@ -48,7 +48,8 @@
 //   - codec.go, number.go, duration.go, special.go and notify.go have the codecs. check.go and
 //     archive.go have further validation.
 //   - load.go reads files, and args.go the command line. get.go, set.go and rewrite.go implement
-//     CONFIG, and override.go the overrides.
+//     CONFIG, and override.go the overrides. load_derived.go computes values that depend on the
+//     machine, and autopilot.go changes the mode of the autopilot.
 //   - sentinel.go changes some defaults in sentinel mode and collects the "sentinel" lines.
 //     sentinel_rewrite.go saves a sentinel's state.
 package config

@@ -20,6 +20,8 @@ type origin struct {
 	source string // a path, "stdin" or "command line"
 	line   int    // from 1, as Redis counts; see loader.text
 	text   string // the trimmed line
+
+	derived *Value // what the line's value was computed to be, if it is derived
 }
 
 // inFile reports whether the line is in the configuration file or in an included one.
@@ -156,7 +158,7 @@ func (l *loader) lines(text []segment) error {
 	number := 1
 	for _, s := range text {
 		for line := range strings.SplitSeq(s.text, "\n") {
-			o := origin{s.source, number, strings.Trim(line, " \t\r\n")}
+			o := origin{source: s.source, line: number, text: strings.Trim(line, " \t\r\n")}
 			if directive, err := l.line(o); err != nil {
 				return l.fail(o, directive, err)
 			}
@@ -204,10 +206,15 @@ func (l *loader) line(o origin) (string, error) {
 
 // set gives a directive its value.
 func (l *loader) set(d *Directive, words []string, o origin) error {
-	words, err := l.translate(d, words)
+	written, err := l.translate(d, words)
 	if err != nil {
 		return err
 	}
+	words, err = derive(d, written, o)
+	if err != nil {
+		return err
+	}
+	isDerived := !slices.Equal(words, written)
 	if d.is(manyWords) && len(words) == 1 { // "normal 1mb 0 0" quoted, or as one argument
 		words = strings.Split(words[0], " ")
 	}
@@ -224,6 +231,9 @@ func (l *loader) set(d *Directive, words []string, o origin) error {
 	v, err := d.read(words, prev)
 	if err != nil {
 		return err
+	}
+	if isDerived {
+		o.derived = &v
 	}
 	l.c.put(d, v)
 	l.c.origins[d.index] = o
@@ -243,7 +253,7 @@ func (d *Directive) read(words []string, prev Value) (Value, error) {
 func (l *loader) other(name string, words []string, o origin) error {
 	switch {
 	case name == "include" && len(words) == 2:
-		return l.include(words[1])
+		return l.include(words[1], o)
 	case name == "rename-command" && len(words) == 3:
 		l.c.renames = append(l.c.renames, Rename{From: words[1], To: words[2], at: o})
 		return nil
@@ -274,7 +284,11 @@ func (l *loader) other(name string, words []string, o origin) error {
 }
 
 // include reads other files in place. A relative path is relative to dir.
-func (l *loader) include(path string) error {
+func (l *loader) include(path string, o origin) error {
+	path, err := expandConfigDir(path, o)
+	if err != nil {
+		return err
+	}
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(l.c.value(byName["dir"]).str, path)
 	}
@@ -283,10 +297,8 @@ func (l *loader) include(path string) error {
 		return err
 	}
 	for _, s := range text {
-		for _, o := range l.open {
-			if o == s.source {
-				return wordingf("The file '%s' includes itself", s.source)
-			}
+		if slices.Contains(l.open, s.source) {
+			return wordingf("The file '%s' includes itself", s.source)
 		}
 	}
 	if len(l.open) >= maxIncludeDepth {

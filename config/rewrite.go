@@ -41,6 +41,9 @@ func (c *Config) Rewrite() error {
 		if d.editedInFile() && c.origins[d.index].source == setAtRunTime {
 			c.origins[d.index] = origin{source: c.file}
 		}
+		if !c.stillDerived(d) { // Its line has been replaced.
+			c.origins[d.index].derived = nil
+		}
 	}
 	return nil
 }
@@ -61,7 +64,7 @@ func (c *Config) fromFiles(d *Directive) bool {
 func (c *Config) rewritten(old string) string {
 	p := readPage(old)
 	for _, d := range Directives {
-		if old != "" && d.editedInFile() && c.fromFiles(d) {
+		if old != "" && (d.editedInFile() && c.fromFiles(d) || c.stillDerived(d)) {
 			continue
 		}
 		v := c.ownValue(d)

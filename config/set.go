@@ -64,15 +64,6 @@ func (c *Config) Set(pairs []Pair, loopback bool) error {
 	return nil
 }
 
-// checkAutopilotMode allows only changes among yes, join and observe.
-func (c *Config) checkAutopilotMode(staged map[*Directive]Value) error {
-	d := byName["cluster-autopilot"]
-	if v, ok := staged[d]; ok && v.equal(d.def) != c.value(d).equal(d.def) {
-		return &SetError{Arg: d.Name, Reason: "turning the autopilot on or off needs a restart"}
-	}
-	return nil
-}
-
 // ErrLoading is the error for a change that has to wait until the dataset is loaded.
 var ErrLoading error = wording(resp.ErrLoading)
 

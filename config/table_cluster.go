@@ -23,8 +23,8 @@ var clusterTable = []row{
 		extension("With 3 or 5, that many fixed nodes vote instead of the primaries. It only starts the mode; CLUSTER VOTERS SET changes it."),
 	yesNo("cluster-witness", false).fixed().
 		extension("Makes the node a witness, which can vote but has no slots, replicas or keys."),
-	choice("cluster-autopilot", "no", "no", "yes", "join", "observe").local().
-		extension("With `yes`, the nodes form, repair and resize their cluster. `join` never founds a cluster, and `observe` only reports what it would do. A change from or to `no` needs a restart."),
+	choice("cluster-autopilot", "no", "no", "yes", "join", "observe", "once").local().
+		extension("With `yes`, the nodes form, repair and resize their cluster. `join` never founds a cluster, `once` is like `yes` and rewrites itself to `join` when the cluster has formed, and `observe` only reports what it would do. A change from or to `no` needs a restart."),
 	integer("cluster-shards", 0, 0, 16384).fixed().
 		extension("The number of shards that the autopilot starts with. With 0, an existing cluster keeps its shards and replicas, and no new one is founded."),
 	integer("cluster-replicas", 1, 0, 31).fixed().

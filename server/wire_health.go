@@ -34,6 +34,7 @@ func (r *reading) health() *health.Report {
 		Replica: r.isReplica(), Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(), RefusedReplica: s.repl.primary.TypeRefusal(),
 		Archive: r.archive().Health(), Search: s.search.Info().Health(), DiskHangs: s.log.DiskWait() > logHangLimit,
 		FullSync: s.repl.primary.FullSyncHealth(), Expiration: health.Expiration{Behind: s.ks.HouseStats().ExpireBehind},
+		Certificate: s.net.tls.Health(),
 	}
 	for _, set := range s.repl.link.Retained().Sets() {
 		f.Retained.Sets = append(f.Retained.Sets, health.RetainedSet{Reason: set.Reason, Expires: set.Expires, Permanent: set.Permanent()})

@@ -16,6 +16,7 @@ import (
 
 var autopilotModes = map[string]cluster.AutopilotMode{
 	"no": cluster.AutopilotOff, "yes": cluster.AutopilotOn, "join": cluster.AutopilotJoin, "observe": cluster.AutopilotObserve,
+	"once": cluster.AutopilotOn,
 }
 
 // readAutopilot reads the directives of the autopilot. Only the mode can change later, but not from or to "no".
@@ -48,6 +49,7 @@ func (b *Member) ServeAutopilot(h AutopilotHost, files vfs.FS) {
 		b.tasks.Go(func() { b.reportCosts(h) })
 		b.tasks.Go(func() { b.reportSizes(h) })
 		b.tasks.Go(func() { b.rejoinWhenForgotten(h, files) })
+		b.tasks.Go(b.recordJoinWhenFormed)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/redislog"
 )
 
@@ -54,6 +55,23 @@ func (s *State) PeerConfig() *tls.Config { return s.currentTLS().Peer }
 
 // ClientConfig is like ServerConfig, for connecting to another node.
 func (s *State) ClientConfig() *tls.Config { return s.currentTLS().Client }
+
+// Health describes the certificate that expires first. It takes no lock.
+func (s *State) Health() health.Certificate {
+	t := s.currentTLS()
+	if t.Cert == nil || !s.inUse() {
+		return health.Certificate{}
+	}
+	first := t.Cert
+	if t.ClientCert.NotAfter.Before(first.NotAfter) {
+		first = t.ClientCert
+	}
+	return health.Certificate{Expires: first.NotAfter, Left: time.Until(first.NotAfter), Lifetime: first.NotAfter.Sub(first.NotBefore)}
+}
+
+func (s *State) inUse() bool {
+	return s.cfg.Int("tls-port") != 0 || s.cfg.Bool("tls-replication") || s.cfg.Bool("tls-cluster") || s.cfg.Bool("metrics-tls")
+}
 
 func (s *State) currentTLS() netx.TLS {
 	if t := s.current.Load(); t != nil {
@@ -105,7 +123,8 @@ func (s *State) configureTLS() error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.watched = c.Int("tls-port") != 0 || settings.VerifiesNodes || c.Bool("metrics-tls"); !s.watched {
+	s.watched = s.inUse()
+	if !s.watched {
 		return nil
 	}
 	if err := s.loadTLS(settings); err != nil {

@@ -3,7 +3,19 @@ package health
 import "strings"
 
 // Autopilot is the state of the autopilot, as CLUSTER AUTOPILOT gives it.
-type Autopilot struct{ State, WaitsFor, Paused string }
+type Autopilot struct {
+	State, WaitsFor, Paused string
+
+	JoinNotRecorded string // why this node cannot change "cluster-autopilot once" to "join"
+}
+
+// judge finds the states that concern only this node.
+func (a Autopilot) judge(l *findings) {
+	if a.JoinNotRecorded != "" {
+		l.add(JoinNotRecorded, "CONFIG SET cluster-autopilot join", "cannot record that its cluster has formed (%s). If all nodes lost their data directories, "+
+			"they would found an empty cluster. Replace once with join in its cluster-autopilot directive, and run:", a.JoinNotRecorded)
+	}
+}
 
 // Findings judges the autopilot. The texts are about the cluster, so they do not follow the name of a node.
 func (a Autopilot) Findings() []Finding {

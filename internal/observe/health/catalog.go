@@ -45,6 +45,12 @@ const (
 	KeepsData        Kind = "replica-keeps-data"
 )
 
+// The states of a node's own files, which it finds in itself.
+const (
+	JoinNotRecorded     Kind = "autopilot-join-not-recorded"
+	CertificateExpiring Kind = "certificate-expiring"
+)
+
 // The states that are found by comparing nodes.
 const (
 	Unreachable     Kind = "unreachable"
@@ -185,6 +191,8 @@ var Catalog = []State{
 
 	{Kind: AutopilotPaused, Warning: true, Compared: true, Alert: "ClusternodeAutopilotPaused"},
 	{Kind: AutopilotWaiting, Warning: true, Compared: true, Alert: "ClusternodeAutopilotWaiting"},
+	{Kind: JoinNotRecorded, Warning: true, Alert: WarningAlert},
+	{Kind: CertificateExpiring, Warning: true, Alert: WarningAlert},
 
 	{Kind: SharedLagging, Alert: ProblemAlert},
 	{Kind: SharedWaiting, Warning: true, Alert: WarningAlert},

@@ -50,6 +50,7 @@ type Facts struct {
 	FullSync               FullSync
 	Expiration             Expiration
 	Search                 Search
+	Certificate            Certificate
 	Layout                 *Layout // of the cluster; may be nil
 	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing
 	MovingKeys, BusExposed bool    // a MIGRATE is running; only the bus lacks authentication

@@ -50,6 +50,8 @@ func (f *Facts) Findings() []Finding {
 	f.Archive.judge(&l)
 	f.Retained.judge(&l)
 	f.Search.judge(&l)
+	f.Certificate.judge(&l)
+	f.Autopilot.judge(&l)
 	f.Tenants.judge(&l, f.MaxMemory)
 	f.Shared.judge(&l)
 	f.Shared.adaptCommands(l)

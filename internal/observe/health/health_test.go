@@ -65,7 +65,10 @@ var examples = map[Kind]Facts{
 	IdleWitness:      {Layout: layoutOf("p r:p w")},
 	AutopilotPaused:  {Autopilot: Autopilot{State: "paused", Paused: "An operator has paused it."}},
 	AutopilotWaiting: {Autopilot: Autopilot{State: "forming", WaitsFor: "6 nodes"}},
-	VotersInOneZone:  {Layout: layoutOf("p*@a r*:p@a s*:p@b t:p@c")},
+	JoinNotRecorded:  {Autopilot: Autopilot{State: "idle", JoinNotRecorded: "Read-only file system"}},
+
+	CertificateExpiring: {Certificate: Certificate{Expires: time.Unix(1e9, 0), Left: renewalTime, Lifetime: 12 * renewalTime}},
+	VotersInOneZone:     {Layout: layoutOf("p*@a r*:p@a s*:p@b t:p@c")},
 
 	ArchiveStoreFailing:      {Archive: Archive{Error: "Access Denied."}},
 	ArchiveBehind:            {Archive: Archive{Age: time.Minute, MaxDelay: time.Second}},
@@ -137,6 +140,7 @@ func TestHealthyFacts(t *testing.T) {
 		{Layout: &Layout{Members: []Member{{Up: true, Witness: true}}, Wanted: 3, WaitsFor: "slots"}},
 		{Spare: true, Synchronous: true, TooFewReplicas: true, Autopilot: Autopilot{State: "idle"}},
 		{Autopilot: Autopilot{State: "observing", WaitsFor: "more nodes"}},
+		{Certificate: Certificate{Expires: time.Unix(1e9, 0), Left: 8 * time.Hour, Lifetime: 24 * time.Hour}},
 		{Archive: Archive{Age: 70 * time.Second, MaxDelay: time.Minute}},
 		{Archive: Archive{Starting: true, Age: time.Second}},
 		{Expiration: Expiration{Behind: expirationPatience - 1}},

@@ -8,6 +8,3 @@ func ResidentBytes() int64 {
 	_, mapped := GoHeap()
 	return mapped
 }
-
-// SystemMemory is the size of the machine's memory in bytes: unknown here.
-func SystemMemory() int64 { return 0 }
