@@ -1,7 +1,7 @@
 # The .deb and .rpm packages. packaging/dist runs nfpm in a directory that holds the files named by src.
 #
 # A package must own nothing under /etc or /var, because the package manager deletes what a package owns.
-# scripts/postinstall creates the configuration files, and systemd creates the data directory.
+# scripts/postinstall creates the configuration files and the data directory.
 name: clusternode
 version: ${VERSION}
 arch: ${ARCH}
@@ -18,6 +18,7 @@ umask: 0o022
 contents:
   - {src: clusternode, dst: /usr/bin/clusternode}
   - {src: clusternode.service, dst: /usr/lib/systemd/system/clusternode.service}
+  - {src: clusternode@.service, dst: /usr/lib/systemd/system/clusternode@.service}
   - {src: clusternode-sentinel.service, dst: /usr/lib/systemd/system/clusternode-sentinel.service}
   # The link is not in /usr/bin, where the Redis packages have a file of the same name.
   - {dst: /usr/lib/clusternode, type: dir}

@@ -14,6 +14,8 @@
 //   - serve.go runs a node: startup, signals and shutdown. title.go sets the process title, and
 //     oom.go the OOM score.
 //   - health.go and completion.go implement those subcommands.
+//   - setup.go parses the command line of init and calls internal/admin/setup. setup_steps.go
+//     prints what to do next.
 //   - checkrdb.go and checkaof.go call internal/admin/filecheck, and cluster.go calls package cli.
 //     `clusternode local` is in internal/admin/local, and kubehook.go calls internal/admin/kubehook.
 package main

@@ -72,7 +72,7 @@ func newConfig(program string) *config.Config {
 }
 
 // shadowedByFiles are the subcommands whose names the first release accepted as configuration files.
-var shadowedByFiles = []string{"help", "version", "kube-hook", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}
+var shadowedByFiles = []string{"help", "version", "kube-hook", "init", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}
 
 func isFile(path string) bool {
 	info, err := os.Stat(path)
@@ -97,6 +97,7 @@ clusternode --port 7777 --cluster-enabled yes
 clusternode /etc/redis/sentinel.conf --sentinel
 echo 'maxmemory 128mb' | clusternode -
 clusternode local --primaries 3 --port 7000
+clusternode init --out cluster 10.0.0.{1..6}
 clusternode cluster check 127.0.0.1:7000`,
 		Args:               cobra.ArbitraryArgs,
 		DisableFlagParsing: true,
@@ -123,6 +124,7 @@ clusternode cluster check 127.0.0.1:7000`,
 		hidePasswords()
 		return local.Run(args, os.Stdout, os.Stderr)
 	})
+	add(initCommand(), func(args []string) int { return runInit(args, os.Stdout, os.Stderr) })
 	root.AddCommand(cli.Command(func() { *status = runCluster(line[1:]) }))
 	add(healthCommand(), func(args []string) int { return runHealth(args, os.Stderr) })
 	add(checkRDBCommand(), func(args []string) int { return runCheckRDB(args, os.Stdout, os.Stderr) })

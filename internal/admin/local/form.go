@@ -25,7 +25,13 @@ func (c *localCluster) form() error {
 		}
 		v.Nodes = append(v.Nodes, &topology.Node{Addr: conn.Addr, Conn: conn, Dataless: true})
 	}
-	fresh, err := c.fresh(v)
+	var fresh bool
+	var err error
+	if c.o.all {
+		err = awaitAutopilot(v)
+	} else {
+		fresh, err = c.fresh(v)
+	}
 	if err == nil && fresh { // in an old cluster, a former replica may be a primary now
 		err = c.create(v)
 	}

@@ -182,6 +182,9 @@ type localCluster struct {
 
 // startLocal starts the nodes and returns when the cluster is ok. A signal ends it.
 func startLocal(o localOptions, signals <-chan os.Signal, stderr io.Writer) (*localCluster, error) {
+	if o.all && !o.proxyPortGiven {
+		o.avoidBusyProxyPorts()
+	}
 	if err := portsFree(o); err != nil {
 		return nil, err
 	}

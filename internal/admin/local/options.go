@@ -31,11 +31,13 @@ type localOptions struct {
 	sentinel     bool
 	sentinelPort int // of the first sentinel
 
-	proxy     bool
-	proxyPort int // of the first node
+	proxy          bool
+	proxyPort      int // of the first node
+	proxyPortGiven bool
 
 	tenants   []string // of --tenant
 	search    bool
+	all       bool
 	passwords passwords
 
 	// Derived from the directives by applyDirectives.
@@ -72,6 +74,10 @@ Its port is --port + 20000, or --port - 20000 if that would exceed 65535.
 --dashboard-port chooses another, and 0 turns the dashboard off. If the port is
 in use, a free one is taken. When the node stops, another serves the same URL.
 
+--all turns on what "clusternode init" does, except for the password and TLS:
+the autopilot, synchronous replication, shared users, the proxy and search. The
+autopilot chooses the primaries. If port 6379 is busy, the proxy takes another.
+
 --tenant prints a URL that works like a private Redis server. It implies --proxy
 and --cluster-voters 3, and generates a password for the default user unless one
 is given. With --dir, the generated passwords are kept in passwords.json.
@@ -97,7 +103,7 @@ sentinels instead of a cluster. The sentinels share the nodes' address,
 password, TLS and log settings, and take the next metrics ports. Other
 directives apply only to the nodes, and cluster and dashboard directives are
 refused. With --dir, the last primary is the primary again after a restart.`,
-		Example: "clusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --tenant jobs --tenant cache\nclusternode local --search\nclusternode local --proxy\nclusternode local --sentinel",
+		Example: "clusternode local --all\nclusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --tenant jobs --tenant cache\nclusternode local --search\nclusternode local --proxy\nclusternode local --sentinel",
 	}
 	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
 	return c
@@ -106,6 +112,7 @@ refused. With --dir, the last primary is the primary again after a restart.`,
 func localFlags(o *localOptions) *flag.FlagSet {
 	f := flag.NewFlagSet("local", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
+	f.BoolVar(&o.all, "all", false, "turn on every feature of the recommended set-up that needs no password")
 	f.IntVar(&o.primaries, "primaries", 3, "run `N` primaries")
 	f.IntVar(&o.replicas, "replicas", 1, "run `N` replicas per primary")
 	f.IntVar(&o.port, "port", 7000, "client `PORT` of the first node")
@@ -146,6 +153,10 @@ func parseLocal(args []string) (o localOptions, err error) {
 		err = fmt.Errorf("--replicas must be between 0 and %d", maxReplicas)
 	case o.port < 1 || o.port > 65536-busOffset-o.nodes():
 		err = fmt.Errorf("--port must be between 1 and %d, to leave room for all client and cluster bus ports", 65536-busOffset-o.nodes())
+	}
+	o.proxyPortGiven = given["proxy-port"]
+	if err == nil {
+		err = o.prepareAll()
 	}
 	if err == nil {
 		err = o.prepareTenants()
@@ -274,7 +285,7 @@ func (o *localOptions) nodeConfig(port int, dir string, extra ...string) (cfg *c
 	if o.password != "" && !o.sentinel { // A password alone would leave the cluster bus open.
 		args = append(args, "--cluster-secret", o.password)
 	}
-	args = slices.Concat(args, o.tlsDirectives(port), o.proxyDefaults(), o.tenantDefaults(), o.searchDefaults(), o.proxyDirectives(port), o.directives, extra)
+	args = slices.Concat(args, o.tlsDirectives(port), o.allDefaults(), o.seeds(), o.proxyDefaults(), o.tenantDefaults(), o.searchDefaults(), o.proxyDirectives(port), o.directives, extra)
 	if o.password != "" {
 		args = append(args, "--masterauth", o.password)
 	}
@@ -296,6 +307,11 @@ type refusal struct{ reason, names string }
 var refusedWithSentinel = []refusal{
 	{"--sentinel runs no cluster", "cluster-* dashboard-* auto-failover-on-shutdown"},
 	{"local sets up replication itself", "replicaof replica-announce-ip replica-announced"},
+}
+
+var refusedWithAll = []refusal{
+	{"with --all, use the options --primaries and --replicas", "cluster-shards cluster-replicas"},
+	{"--all forms the cluster with the autopilot", "cluster-autopilot"},
 }
 
 var refusedLocally = []refusal{
@@ -328,6 +344,9 @@ func (o *localOptions) applyDirectives(stderr io.Writer) error {
 		return err
 	}
 	refused := refusedLocally
+	if o.all {
+		refused = slices.Concat(refusedWithAll, refused)
+	}
 	if o.sentinel {
 		refused = slices.Concat(refusedWithSentinel, refused)
 	}

@@ -1,7 +1,8 @@
-// Package certgen creates a throwaway certificate authority and certificates signed
-// by it, for tests and local clusters. The authority's key is never written to disk.
+// Package certgen creates a certificate authority and certificates signed by it, for
+// `clusternode init`, local clusters and tests.
 //
-// WriteFiles covers the common case: one certificate that serves as both a server and a
-// client certificate for the loopback addresses. NewCA and CA.Issue give control over
-// names and expiration. All keys are ECDSA P-256.
+// WriteFiles covers the throwaway case: one certificate that serves as both a server and a
+// client certificate for the loopback addresses, without the authority's key. NewCA and
+// CA.Issue give control over names and expiration. CA.KeyPEM and LoadCA keep an authority
+// for later. All new keys are ECDSA P-256.
 package certgen

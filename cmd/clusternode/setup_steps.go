@@ -1,0 +1,130 @@
+package main
+
+import (
+	"fmt"
+	"net"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"clusternode/internal/admin/setup"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
+)
+
+// packageFolders is where the unit clusternode@.service looks for a node's folder.
+const packageFolders = "/var/lib/clusternode/"
+
+// nextSteps says what init has done, and what to type next.
+type nextSteps struct {
+	*setup.Result
+	dir  string
+	text strings.Builder
+}
+
+func (s *nextSteps) sayf(format string, args ...any) { fmt.Fprintf(&s.text, format+"\n", args...) }
+
+func (s *nextSteps) command(words ...string) { s.sayf("  %s", topology.ShellCommand(words)) }
+
+func (s *nextSteps) afterWrite() {
+	if len(s.Kept) > 0 {
+		s.sayf("%s already has %s of these. Their folders are unchanged.", s.dir, errtext.Count(len(s.Kept), "node"))
+	}
+	switch {
+	case s.Founded:
+		s.describeCluster()
+		s.howToStart()
+		s.howToUse()
+	case len(s.Written) > 0:
+		s.sayf("Added %s to the cluster in %s.", errtext.Count(len(s.Written), "node"), s.dir)
+		s.howToStart()
+		s.sayf("\nA new node replaces a lost one, or waits as a spare. To use spares for more shards:")
+		s.exportProfile()
+		s.command("clusternode", "cluster", "scale", "--shards", "N")
+	default:
+		s.sayf("To write a folder again with the current secrets, first move it away.\nTo renew the certificates, use --renew.")
+	}
+}
+
+func (s *nextSteps) describeCluster() {
+	shards, _ := strconv.Atoi(s.Directive("cluster-shards")) // init has written both
+	replicas, _ := strconv.Atoi(s.Directive("cluster-replicas"))
+	size := errtext.Count(shards, "shard") + " with " + errtext.Count(replicas, "replica")
+	if shards > 1 {
+		size += " each"
+	}
+	if spares := len(s.Written) - shards*(1+replicas); spares > 0 {
+		size += ", and " + errtext.Count(spares, "spare")
+	}
+	s.sayf("Wrote %s to %s: %s.", errtext.Count(len(s.Written), "node"), s.dir, size)
+	s.sayf("Keep that directory private, and back it up. It has the password and the CA's key.")
+	s.sayf("The certificates are valid until %s.", s.Expires.UTC().Format(time.RFC3339))
+}
+
+func (s *nextSteps) howToStart() {
+	if strings.HasPrefix(s.Directive("archive-url"), "s3:") {
+		s.sayf("\nThe nodes need credentials for the archive: an instance role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.\n" +
+			"The package's service reads NAME=VALUE lines from the file named environment in a node's folder.")
+	}
+	if s.Written[0].Local() {
+		s.sayf("\nStart the nodes:")
+		for _, n := range s.Written {
+			s.command("clusternode", asArgument(s.Conf(n)), "--daemonize", "yes", "--pidfile", "node.pid", "--logfile", "node.log")
+		}
+		return
+	}
+	s.sayf("\nInstall the clusternode package on each host. Then copy its folder there, and start the node:")
+	for _, n := range s.Written {
+		s.command("scp", "-rp", asArgument(s.Folder(n)), remote(n, packageFolders))
+		s.command("ssh", "root@"+n.Host, "systemctl", "enable", "--now", "clusternode@"+n.Name())
+	}
+	s.sayf("Without the package, copy the folder anywhere, and run: clusternode FOLDER/clusternode.conf")
+}
+
+func (s *nextSteps) howToUse() {
+	first := s.Written[0]
+	s.sayf("\nThe cluster forms when all nodes run. Wait for that, and get a URL for an application:")
+	s.exportProfile()
+	s.command("clusternode", "cluster", "scale", "--initial")
+	add := []string{"clusternode", "cluster", "tenant", "add", "app"}
+	if policy := s.Directive("maxmemory-policy"); policy != "" && policy != "noeviction" {
+		add = append(add, "--sharded", "--maxmemory-policy", policy)
+	}
+	s.command(add...)
+	s.sayf("\nApplications need only that URL and %s.", s.Authority())
+	if port := s.Port(first, "dashboard-port"); port != 0 {
+		s.sayf("The dashboard is at https://%s/, for the user default with the password in %s.", net.JoinHostPort(first.Host, strconv.Itoa(port)), s.Profile())
+	}
+}
+
+func (s *nextSteps) exportProfile() {
+	path, err := filepath.Abs(s.Profile())
+	if err != nil {
+		path = s.Profile()
+	}
+	s.sayf("  export CLUSTERNODE_PROFILE=%s", topology.ShellCommand([]string{path}))
+}
+
+func (s *nextSteps) afterRenewal() {
+	s.sayf("Renewed %s, until %s.", errtext.Count(len(s.Written), "certificate"), s.Expires.UTC().Format(time.RFC3339))
+	if s.Written[0].Local() {
+		s.sayf("Nodes that run from %s load them within seconds.", s.dir)
+		return
+	}
+	s.sayf("\nCopy only node.crt into each node's folder. The node loads it within seconds, without a restart:")
+	for _, n := range s.Written {
+		s.command("scp", asArgument(s.Certificate(n)), remote(n, packageFolders+n.Name()+"/"))
+	}
+}
+
+// remote is a path on a node's host, for scp.
+func remote(n setup.Node, path string) string { return "root@" + net.JoinHostPort(n.Host, path) }
+
+// asArgument keeps a relative path from being taken for an option or a remote path.
+func asArgument(path string) string {
+	if !filepath.IsAbs(path) && (strings.HasPrefix(path, "-") || strings.Contains(path, ":")) {
+		return "./" + path
+	}
+	return path
+}

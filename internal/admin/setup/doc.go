@@ -1,0 +1,18 @@
+// Package setup defines the recommended set-up of a cluster, and writes it to a directory for `clusternode init`.
+//
+// The directory stays with the operator, and each node gets only its own folder:
+//
+//	ca.crt, ca.key   the certificate authority
+//	profile          the addresses and the password, for the tools
+//	template.conf    the directives that all nodes have; added nodes get them too
+//	HOST-PORT/       clusternode.conf, ca.crt, node.crt, node.key and data/
+//
+// # Invariants
+//
+// No file with a secret is replaced. Adding a node creates a folder and appends its address to the profile. A renewal
+// replaces only node.crt, and keeps the key. Everything is validated before the first file is written, and a failed
+// run removes what it has created.
+//
+// Start with recommended.go, which lists the directives, and write.go. nodes.go parses the hosts and assigns their
+// ports, conf.go builds the configuration files, certificates.go signs, and secrets.go asks a running cluster.
+package setup

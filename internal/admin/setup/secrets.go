@@ -1,0 +1,81 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"time"
+
+	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/profile"
+	"clusternode/internal/netx/certgen"
+)
+
+// secrets admit a node to its cluster.
+type secrets struct{ password, cluster string }
+
+// askLimit bounds the wait for a running node.
+const askLimit = 5 * time.Second
+
+// currentSecrets asks the cluster, because its secrets may have been rotated. If no node is reachable, it returns those
+// of the directory, with a warning.
+func (r *Result) currentSecrets(ctx context.Context, access profile.Profile, ca *certgen.CA) (secrets, error) {
+	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	defer cancel()
+	type answer struct {
+		secrets secrets
+		err     error
+	}
+	answers := make(chan answer, len(access.Nodes))
+	for _, address := range access.Nodes {
+		go func() {
+			s, err := askSecrets(ctx, address, access, ca)
+			answers <- answer{s, err}
+		}()
+	}
+	var refusal error
+	for range access.Nodes {
+		a := <-answers
+		if a.err == nil {
+			return a.secrets, nil
+		}
+		if client.ErrorReply(a.err) != "" {
+			refusal = a.err
+		}
+	}
+	if refusal != nil {
+		return secrets{}, fmt.Errorf("cannot read the cluster's current secrets: %w. Correct the password in %s", refusal, r.Profile())
+	}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return secrets{}, ctx.Err()
+	}
+	stored := secrets{access.Password, r.template.value("cluster-secret")}
+	if stored.password == "" || stored.cluster == "" || cmp.Or(access.User, "default") != "default" {
+		return secrets{}, fmt.Errorf("no node is reachable, and %s lacks the default user's password or the cluster-secret", r.dir)
+	}
+	r.Warnings = append(r.Warnings, fmt.Sprintf("No running node told its secrets, so the new files have the password of %s and the cluster-secret of %s. If those have been rotated, correct the new files.",
+		r.Profile(), filepath.Join(r.dir, templateFile)))
+	return stored, nil
+}
+
+func askSecrets(ctx context.Context, address string, access profile.Profile, ca *certgen.CA) (secrets, error) {
+	secure := ca.ClientConfig()
+	secure.ServerName, _, _ = net.SplitHostPort(address) // Dial reports an invalid address
+	c, err := client.Dial(ctx, address, client.Credentials{User: access.User, Password: access.Password, TLS: secure})
+	if err != nil {
+		return secrets{}, err
+	}
+	defer c.Close()
+	password, err := c.ConfigValue("masterauth")
+	if err != nil {
+		return secrets{}, err
+	}
+	secret, err := c.ConfigValue("cluster-secret")
+	if err == nil && (password == "" || secret == "") {
+		err = fmt.Errorf("%s does not tell its masterauth and cluster-secret", address)
+	}
+	return secrets{password, secret}, err
+}

@@ -1,0 +1,319 @@
+package setup
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"clusternode/internal/admin/profile"
+	"clusternode/internal/encoding/textfile"
+	"clusternode/internal/netx/certgen"
+)
+
+// Options describe a new cluster, or nodes to add to one.
+type Options struct {
+	Dir   string
+	Nodes []Node
+	Names []string // further host names and addresses for the certificates
+
+	// For a directory that exists, these must be unset or agree with its template.
+	Cache            bool
+	Archive          string
+	Shards, Replicas *int
+	Directives       []string // lines that replace or add to the recommended ones
+}
+
+// Result says what Write or Renew has done.
+type Result struct {
+	Founded  bool   // the directory was new
+	Written  []Node // the nodes with a new folder or certificate
+	Kept     []Node // those whose folder existed, and is unchanged
+	Expires  time.Time
+	Warnings []string
+
+	dir      string
+	template lines
+}
+
+// Conf returns the path of a node's configuration file.
+func (r *Result) Conf(n Node) string { return filepath.Join(r.Folder(n), confFile) }
+
+// Folder returns the path of a node's folder.
+func (r *Result) Folder(n Node) string { return filepath.Join(r.dir, n.Name()) }
+
+// Certificate returns the path of a node's certificate.
+func (r *Result) Certificate(n Node) string { return filepath.Join(r.Folder(n), nodeCertFile) }
+
+// Profile returns the path of the profile.
+func (r *Result) Profile() string { return filepath.Join(r.dir, profileFile) }
+
+// Authority returns the path of the CA's certificate.
+func (r *Result) Authority() string { return filepath.Join(r.dir, caCertFile) }
+
+// Directive returns the value that all nodes have for a directive, or "" if their files do not set it.
+func (r *Result) Directive(name string) string { return r.template.value(name) }
+
+// Port returns a node's value of a directive such as dashboard-port.
+func (r *Result) Port(n Node, directive string) int { return n.port(directive, r.template) }
+
+// Write creates the directory of a new cluster. If it exists, Write adds the nodes that have no folder there.
+func Write(ctx context.Context, o Options) (*Result, error) {
+	chosen, err := o.chosen()
+	if err != nil {
+		return nil, err
+	}
+	begun := slices.ContainsFunc([]string{caKeyFile, caCertFile, templateFile, profileFile}, func(name string) bool { return exists(filepath.Join(o.Dir, name)) })
+	w := &writer{dir: o.Dir}
+	r := &Result{dir: o.Dir, Founded: !begun}
+	if begun {
+		err = o.add(ctx, chosen, w, r)
+	} else {
+		err = o.found(chosen, w, r)
+	}
+	if err == nil && len(r.Written) > 0 {
+		err = syncDir(o.Dir)
+	}
+	if err != nil {
+		w.undo()
+		return nil, err
+	}
+	return r, nil
+}
+
+func (o *Options) found(chosen lines, w *writer, r *Result) (err error) {
+	r.template, err = o.newTemplate(chosen)
+	if err != nil {
+		return err
+	}
+	if err := r.check(o.Nodes); err != nil {
+		return err
+	}
+	ca, err := newAuthority()
+	if err != nil {
+		return err
+	}
+	caKey, err := ca.KeyPEM()
+	if err != nil {
+		return err
+	}
+	conf := nodeConf{template: r.template, autopilot: "once", seeds: o.Nodes, secrets: secrets{rand.Text(), r.template.value("cluster-secret")}}
+	access := profile.Profile{Password: conf.secrets.password, TLS: true, CACert: caCertFile}
+	for _, n := range o.Nodes {
+		access.Nodes = append(access.Nodes, n.Addr())
+	}
+	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
+		return err
+	}
+	const header = "# clusternode init copies these directives into the file of each node that it adds.\n"
+	for _, f := range []file{{caKeyFile, caKey, private}, {caCertFile, ca.PEM, public}, {templateFile, []byte(header + r.template.text()), private}} {
+		if err := w.file(f); err != nil {
+			return err
+		}
+	}
+	if err := r.writeNodes(w, o.Nodes, conf, ca, o.Names); err != nil {
+		return err
+	}
+	// The profile comes last, so that the directory of an interrupted run does not pass for a cluster.
+	return w.file(file{profileFile, []byte(access.Text()), private})
+}
+
+func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) error {
+	access, members, err := r.open()
+	if err != nil {
+		return err
+	}
+	if err := r.checkAgreement(chosen); err != nil {
+		return err
+	}
+	var added, unlisted []Node
+	for _, n := range o.Nodes {
+		if exists(r.Folder(n)) {
+			r.Kept = append(r.Kept, n)
+			continue
+		}
+		added = append(added, n)
+		if !slices.ContainsFunc(members, func(m Node) bool { return m.Addr() == n.Addr() }) {
+			unlisted = append(unlisted, n)
+		}
+	}
+	if err := r.checkKept(o.Names); err != nil || len(added) == 0 {
+		return err
+	}
+	all := slices.Concat(members, unlisted)
+	if err := errors.Join(checkNodes(added, r.template), r.check(all)); err != nil {
+		return err
+	}
+	ca, err := r.loadAuthority()
+	if err != nil {
+		return err
+	}
+	current, err := r.currentSecrets(ctx, access, ca)
+	if err != nil {
+		return err
+	}
+	conf := nodeConf{template: r.template, autopilot: "join", seeds: all, secrets: current}
+	if err := r.writeNodes(w, added, conf, ca, slices.Concat(r.sharedNames(members), o.Names)); err != nil {
+		return err
+	}
+	return r.list(unlisted)
+}
+
+// open reads the template and the profile of an existing directory.
+func (r *Result) open() (access profile.Profile, members []Node, err error) {
+	for _, name := range []string{caCertFile, templateFile, profileFile} {
+		if !exists(filepath.Join(r.dir, name)) {
+			return access, nil, fmt.Errorf("%s is missing. Put it back, or choose an empty directory for a new cluster", filepath.Join(r.dir, name))
+		}
+	}
+	text, err := os.ReadFile(filepath.Join(r.dir, templateFile))
+	if err == nil {
+		text, err = textfile.Decode(text)
+	}
+	if err != nil {
+		return access, nil, fmt.Errorf("cannot read %s: %w", templateFile, err)
+	}
+	for line := range strings.Lines(string(text)) {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			r.template = append(r.template, line)
+		}
+	}
+	access, err = profile.Read(r.Profile())
+	if err != nil {
+		return access, nil, err
+	}
+	for _, address := range access.Nodes {
+		n, err := ParseNode(address)
+		if err != nil {
+			return access, nil, fmt.Errorf("%s: %w", r.Profile(), err)
+		}
+		if !slices.Contains(members, n) {
+			members = append(members, n)
+		}
+	}
+	return access, members, nil
+}
+
+// checkAgreement refuses options that the nodes of an existing cluster do not have.
+func (r *Result) checkAgreement(chosen lines) error {
+	for _, wanted := range chosen {
+		name, args := split(wanted)
+		agrees := func(line string) bool {
+			hasName, hasArgs := split(line)
+			return hasName == name && slices.Equal(hasArgs, args)
+		}
+		if slices.ContainsFunc(r.template, agrees) {
+			continue
+		}
+		if name == "cluster-shards" || name == "cluster-replicas" {
+			return errors.New("--shards and --replicas are only for a new cluster. Add the nodes without them, and then run clusternode cluster scale")
+		}
+		return fmt.Errorf("the cluster in %s was set up with another value of %s. Change it on the running nodes and in %s, or choose an empty directory for a new cluster",
+			r.dir, name, filepath.Join(r.dir, templateFile))
+	}
+	return nil
+}
+
+// checkKept refuses options that would have no effect on the nodes that exist.
+func (r *Result) checkKept(names []string) error {
+	for _, n := range r.Kept {
+		for _, name := range names {
+			if !r.certifies(n, name) {
+				return fmt.Errorf("the certificate of %s lacks the name %s. To add it, use --renew with --san", n.Addr(), name)
+			}
+		}
+		conf, err := os.ReadFile(r.Conf(n))
+		if err != nil {
+			return fmt.Errorf("%w. Move %s away to write it again", err, r.Folder(n))
+		}
+		if n.Zone != "" && lines(strings.Split(string(conf), "\n")).value("availability-zone") != n.Zone {
+			return fmt.Errorf("%s exists with another zone. Change availability-zone in its file", n.Addr())
+		}
+	}
+	return nil
+}
+
+// check validates the template for all nodes of the cluster.
+func (r *Result) check(nodes []Node) (err error) {
+	r.Warnings, err = r.template.check()
+	if err != nil {
+		return err
+	}
+	if err := checkNodes(nodes, r.template); err != nil {
+		return err
+	}
+	crowd := mostPerMachine(nodes)
+	if dir := r.template.value("dir"); dir != "" && crowd > 1 && !strings.HasPrefix(dir, "{config-dir}") {
+		return errors.New("nodes that share a host cannot have the same dir")
+	}
+	for _, n := range nodes {
+		if n.Zone != "" && r.template.has("availability-zone") {
+			return errors.New("--zone cannot be combined with an availability-zone for all nodes")
+		}
+		if _, err := (lines{"cluster-enabled yes", line("availability-zone", n.Zone)}).check(); err != nil {
+			return err
+		}
+	}
+	share, isShare := strings.CutSuffix(r.template.value("maxmemory"), "%")
+	percent, _ := strconv.ParseFloat(share, 64) // check has accepted it
+	if total, safe := percent*float64(crowd), r.template.machinePercent(); isShare && total > safe+0.01 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("With maxmemory %s%%, the nodes of one host may take %.0f%% of its memory, but only %.0f%% is safe. Lower maxmemory in all files.",
+			share, total, safe))
+	}
+	return nil
+}
+
+func (r *Result) writeNodes(w *writer, nodes []Node, conf nodeConf, ca *certgen.CA, names []string) error {
+	for _, n := range nodes {
+		request, err := certificateFor(n, names, ca)
+		if err != nil {
+			return err
+		}
+		pair, err := ca.Issue(request)
+		if err != nil {
+			return err
+		}
+		files := []file{
+			{confFile, []byte(conf.text(n)), private}, {nodeKeyFile, pair.KeyPEM, private},
+			{nodeCertFile, pair.CertPEM, public}, {caCertFile, ca.PEM, public},
+		}
+		if err := w.folder(n.Name(), files); err != nil {
+			return err
+		}
+		r.Written, r.Expires = append(r.Written, n), request.NotAfter
+	}
+	return nil
+}
+
+// list appends nodes to the profile.
+func (r *Result) list(nodes []Node) error {
+	if len(nodes) == 0 {
+		return nil
+	}
+	var more profile.Profile
+	for _, n := range nodes {
+		more.Nodes = append(more.Nodes, n.Addr())
+	}
+	old, err := os.ReadFile(r.Profile())
+	if err != nil {
+		return err
+	}
+	if slices.Contains(old, 0) {
+		return fmt.Errorf("cannot add to %s, because it is not UTF-8. Save it as UTF-8", r.Profile())
+	}
+	text := more.Text()
+	if !strings.HasSuffix(string(old), "\n") {
+		text = "\n" + text
+	}
+	f, err := os.OpenFile(r.Profile(), os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	return finish(f, []byte(text))
+}
