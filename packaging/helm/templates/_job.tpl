@@ -1,12 +1,16 @@
 {{/*
 A hook Job. It takes a dict:
   root, name, events, weight, args
+  argo       Its phases and wave under Argo CD, if they differ from events and weight.
   connects   It is a `clusternode cluster` command, and gets the address and credentials of the nodes.
   usesAPI    It has the service account of its name.
   once       A failure is final.
   store      The values with which it reaches a store.
   resources  They replace hooks.resources.
   tenantSecret  The Secret with a tenant's password.
+
+Argo CD starts a later wave, and Helm's post-install and post-upgrade hooks, only when all pods are ready. A Job that
+must also run while a pod is not ready therefore belongs in wave 0 of the phase Sync, with the StatefulSet.
 */}}
 {{- define "clusternode.job" -}}
 {{- $job := . -}}
@@ -25,7 +29,12 @@ metadata:
     {{- include "clusternode.labels" . | nindent 4 }}
   annotations:
     {{- $own := dict "helm.sh/hook" $job.events "helm.sh/hook-weight" (toString $job.weight) "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
-    {{- merge $own ($hooks.annotations | default dict) | toYaml | nindent 4 }}
+    {{- $given := $hooks.annotations | default dict }}
+    {{- if and $job.argo (not (hasKey $given "argocd.argoproj.io/hook")) }}
+    {{- $_ := set $own "argocd.argoproj.io/hook" $job.argo.phases }}
+    {{- $_ = set $own "argocd.argoproj.io/sync-wave" (toString $job.argo.wave) }}
+    {{- end }}
+    {{- merge $own $given | toYaml | nindent 4 }}
 spec:
   backoffLimit: {{ if $job.once }}0{{ else }}3{{ end }}
   template:

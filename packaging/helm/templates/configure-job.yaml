@@ -11,5 +11,6 @@
 {{- $args = append $args (print "--unset=" .) }}
 {{- end }}
 {{- end }}
-{{ include "clusternode.job" (dict "root" . "name" "configure" "events" "post-install,pre-upgrade,pre-rollback" "weight" -1 "args" $args "connects" true) }}
+{{- $argo := dict "phases" "PreSync,Sync" "wave" 0 }}
+{{ include "clusternode.job" (dict "root" . "name" "configure" "events" "post-install,pre-upgrade,pre-rollback" "weight" -1 "argo" $argo "args" $args "connects" true) }}
 {{- end }}

@@ -7,7 +7,9 @@
 # Replaces each outdated pod while all others are ready. It also waits for new pods, which `helm --wait` does not do
 # under the strategy OnDelete.
 {{- $args := list "kube-hook" "rollout" $name }}
-{{ include "clusternode.job" (dict "root" . "name" "rollout" "events" "post-install,post-upgrade,post-rollback" "weight" 0 "args" $args "usesAPI" true) }}
+{{- /* Within a wave, Argo CD applies the Role and the StatefulSet before it creates a Job. */}}
+{{- $argo := dict "phases" "Sync" "wave" 0 }}
+{{ include "clusternode.job" (dict "root" . "name" "rollout" "events" "post-install,post-upgrade,post-rollback" "weight" 0 "argo" $argo "args" $args "usesAPI" true) }}
 ---
 apiVersion: v1
 kind: ServiceAccount
