@@ -1,4 +1,4 @@
-# See docs/start/kubernetes.md.
+# See docs/start/kubernetes.md. values-recommended.yaml has the recommended set-up.
 
 # The cluster has shards * (1 + replicas) pods, and needs at least three. Change these with `helm upgrade`.
 shards: 3
@@ -40,11 +40,26 @@ auth:
   # A Secret with the keys `password` and `secrets.conf`. If empty, the chart generates one.
   existingSecret: ""
 
+# With existingSecret or generate, clients, replication and the cluster bus use only TLS. Choose at the installation.
 tls:
-  # A Secret with the keys `tls.crt`, `tls.key` and `ca.crt`. If set, clients, replication and the cluster bus use only TLS.
+  # A Secret with the keys `tls.crt`, `tls.key` and `ca.crt`.
   existingSecret: ""
+  # Generates a CA and a certificate, and keeps them across upgrades. Argo CD needs existingSecret instead.
+  generate: false
+  # Further DNS names and IP addresses for the generated certificate, such as that of a load balancer.
+  extraNames: []
+  # Any new text, such as the date, renews the generated certificate.
+  renewal: ""
   # Whether clients need a certificate.
   authClients: true
+
+# The Service NAME-dashboard, on port 8080.
+dashboard:
+  enabled: false
+
+# Sets CLUSTERNODE_PROFILE in the pods, so that the tools need no address or TLS options under `kubectl exec`.
+profile:
+  enabled: false
 
 # Continuous backup. A change restarts the pods one at a time.
 archive:

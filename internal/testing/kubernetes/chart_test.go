@@ -19,6 +19,8 @@ import (
 	"clusternode/internal/admin/configure"
 )
 
+const recommended = chart + "/values-recommended.yaml"
+
 // run returns the output of a command that must succeed.
 func run(t *testing.T, name string, args ...string) string {
 	t.Helper()
@@ -35,8 +37,13 @@ type manifests map[string]any
 
 func render(t *testing.T, args ...string) manifests {
 	t.Helper()
+	return parseManifests(t, run(t, "helm", append([]string{"template", "db", chart, "--namespace", "apps"}, args...)...))
+}
+
+func parseManifests(t *testing.T, output string) manifests {
+	t.Helper()
 	objects := manifests{}
-	for text := range strings.SplitSeq(run(t, "helm", append([]string{"template", "db", chart, "--namespace", "apps"}, args...)...), "\n---\n") {
+	for text := range strings.SplitSeq(output, "\n---\n") {
 		var object any
 		require.NoError(t, yaml.Unmarshal([]byte(text), &object))
 		objects[at(object, "kind").(string)+strings.TrimPrefix(at(object, "metadata", "name").(string), "db-clusternode")] = object
@@ -80,6 +87,7 @@ func decode(t *testing.T, value any) string {
 func TestChartLint(t *testing.T) {
 	run(t, "helm", "lint", "--strict", chart)
 	run(t, "helm", "lint", "--strict", chart, "--values", "testdata/values.yaml")
+	run(t, "helm", "lint", "--strict", chart, "--values", recommended)
 }
 
 func TestChartDefaults(t *testing.T) {
@@ -196,31 +204,36 @@ func TestChartOptions(t *testing.T) {
 
 func TestChartRefusals(t *testing.T) {
 	for values, message := range map[string]string{
-		"shards=0":                              "/shards",
-		"shards=many":                           "/shards",
-		"shard=4":                               "'shard' not allowed",
-		"replicas=-1":                           "/replicas",
-		"shards=1":                              "needs 3 pods",
-		"balance=keys":                          "/balance",
-		"persistence.size=8GB":                  "/persistence/size",
-		"auth.password=x":                       "'password' not allowed",
-		"metrics.serviceMonitor.interval=5m":    "/interval",
-		"config.cluster-autopilot=no":           "/config/cluster-autopilot",
-		"config.requirepass=x":                  "secret in a ConfigMap",
-		"config.cluster-secret=x":               "secret in a ConfigMap",
-		"config.RequirePass=x":                  "RequirePass",
-		"config.maxmemory=1gb\nrequirepass x":   "/config/maxmemory",
-		"config.save={60 1\nrequirepass x,9 9}": "/config/save",
-		"config.cluster-shards=4":               "Use the value shards",
-		"config.tls-port=6380":                  "Use the values under tls",
-		"config.cluster-node-timeout=499":       "at least 500",
-		"config.proxy-port=6380":                "Use the value proxy.enabled",
-		"proxy.serviceType=None":                "/proxy/serviceType",
-		"config.tcp-backlgo=1":                  "config.tcp-backlgo is not a directive",
-		"resources.limits.memory=4GB":           "must be a quantity",
-		"updateStrategy=OnDelete":               "/updateStrategy",
-		`hooks.annotations.helm\.sh/hook=test`:  "helm.sh/hook",
-		"config.port=7000":                      "config.port cannot be set",
+		"shards=0":                                        "/shards",
+		"shards=many":                                     "/shards",
+		"shard=4":                                         "'shard' not allowed",
+		"replicas=-1":                                     "/replicas",
+		"shards=1":                                        "needs 3 pods",
+		"balance=keys":                                    "/balance",
+		"persistence.size=8GB":                            "/persistence/size",
+		"auth.password=x":                                 "'password' not allowed",
+		"metrics.serviceMonitor.interval=5m":              "/interval",
+		"config.cluster-autopilot=no":                     "/config/cluster-autopilot",
+		"config.requirepass=x":                            "secret in a ConfigMap",
+		"config.cluster-secret=x":                         "secret in a ConfigMap",
+		"config.RequirePass=x":                            "RequirePass",
+		"config.maxmemory=1gb\nrequirepass x":             "/config/maxmemory",
+		"config.save={60 1\nrequirepass x,9 9}":           "/config/save",
+		"config.cluster-shards=4":                         "Use the value shards",
+		"config.tls-port=6380":                            "Use the values under tls",
+		"config.cluster-node-timeout=499":                 "at least 500",
+		"config.proxy-port=6380":                          "Use the value proxy.enabled",
+		"proxy.serviceType=None":                          "/proxy/serviceType",
+		"config.tcp-backlgo=1":                            "config.tcp-backlgo is not a directive",
+		"resources.limits.memory=4GB":                     "must be a quantity",
+		"updateStrategy=OnDelete":                         "/updateStrategy",
+		`hooks.annotations.helm\.sh/hook=test`:            "helm.sh/hook",
+		"tls.generate=true,tls.existingSecret=a":          "set tls.generate=false",
+		"tls.renewal=1":                                   "only to a generated certificate",
+		"tls.generate=true,tls.extraNames={a b}":          "/tls/extraNames",
+		"tls.generate=true,tls.extraNames={10.0.0.256}":   "10.0.0.256",
+		"dashboard.enabled=true,config.dashboard-port=80": "set by dashboard.enabled",
+		"config.port=7000":                                "config.port cannot be set",
 	} {
 		t.Run(values, func(t *testing.T) {
 			t.Parallel()

@@ -4,7 +4,7 @@ dir /data
 metrics-port 9121
 cluster-enabled yes
 cluster-seeds {{ include "clusternode.domain" . }}:6379
-{{- if .Values.tls.existingSecret }}
+{{- if include "clusternode.tlsSecret" . }}
 port 0
 tls-port 6379
 tls-cert-file /etc/clusternode/tls/tls.crt
@@ -17,6 +17,9 @@ cluster-preferred-endpoint-type hostname
 {{- end }}
 {{- if (.Values.proxy).enabled }}
 {{ include "clusternode.proxyConfig" . }}
+{{- end }}
+{{- if (.Values.dashboard).enabled }}
+{{ include "clusternode.dashboardConfig" . }}
 {{- end }}
 {{- with include "clusternode.derivedMaxmemory" . }}
 maxmemory {{ . }}

@@ -18,7 +18,7 @@ must also run while a pod is not ready therefore belongs in wave 0 of the phase 
 {{- with .root -}}
 {{- $name := printf "%s-%s" (include "clusternode.name" .) $job.name -}}
 {{- $hooks := .Values.hooks | default dict -}}
-{{- $tls := and $job.connects .Values.tls.existingSecret -}}
+{{- $tls := and $job.connects (include "clusternode.tlsSecret" .) -}}
 {{- /* Argo CD renders every revision as an installation, and runs pre-upgrade hooks before the first, when no object exists. */ -}}
 {{- $early := and .Release.IsInstall (contains "pre-upgrade" $job.events) -}}
 apiVersion: batch/v1

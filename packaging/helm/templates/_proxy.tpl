@@ -1,6 +1,6 @@
 {{/* The proxy's directives. config overrides the two that define the databases. */}}
 {{- define "clusternode.proxyConfig" -}}
-{{ ternary "proxy-tls-port" "proxy-port" (not (empty .Values.tls.existingSecret)) }} 6380
+{{ ternary "proxy-tls-port" "proxy-port" (not (empty (include "clusternode.tlsSecret" .))) }} 6380
 {{- range $name, $value := dict "cluster-databases" 16 "cluster-pinned-from" 1 }}
 {{- if kindIs "invalid" (index $.Values.config $name) }}
 {{ $name }} {{ $value }}

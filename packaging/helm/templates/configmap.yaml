@@ -14,3 +14,15 @@ data:
     cluster-replicas {{ int .Values.replicas }}
     cluster-balance {{ .Values.balance }}
     {{- include "clusternode.config" . | nindent 4 }}
+  {{- if (.Values.profile).enabled }}
+  {{- /* The tools take the password from REDISCLI_AUTH. */}}
+  profile: |
+    nodes {{ include "clusternode.domain" . }}:6379
+    {{- if include "clusternode.tlsSecret" . }}
+    tls yes
+    sni {{ include "clusternode.domain" . }}
+    cacert /etc/clusternode/tls/ca.crt
+    cert /etc/clusternode/tls/tls.crt
+    key /etc/clusternode/tls/tls.key
+    {{- end }}
+  {{- end }}

@@ -44,3 +44,19 @@ spec:
   ports:
     - {name: redis, port: 6379, targetPort: proxy}
 {{- end }}
+{{- if (.Values.dashboard).enabled }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "clusternode.name" . }}-dashboard
+  labels:
+    {{- include "clusternode.labels" . | nindent 4 }}
+spec:
+  # A login is valid only on the node that has accepted it.
+  sessionAffinity: ClientIP
+  selector:
+    {{- include "clusternode.selector" . | nindent 4 }}
+  ports:
+    - {name: dashboard, port: 8080, targetPort: dashboard}
+{{- end }}

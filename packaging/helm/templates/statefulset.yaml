@@ -77,6 +77,9 @@ spec:
             - name: REDISCLI_AUTH
               valueFrom:
                 secretKeyRef: {name: {{ include "clusternode.secret" . | quote }}, key: password}
+            {{- if (.Values.profile).enabled }}
+            - {name: CLUSTERNODE_PROFILE, value: /etc/clusternode/config/profile}
+            {{- end }}
             {{- with include "clusternode.storeEnv" $store }}{{ trim . | nindent 12 }}{{ end }}
           ports:
             - {name: redis, containerPort: 6379}
@@ -84,6 +87,9 @@ spec:
             - {name: metrics, containerPort: 9121}
             {{- if (.Values.proxy).enabled }}
             - {name: proxy, containerPort: 6380}
+            {{- end }}
+            {{- if (.Values.dashboard).enabled }}
+            - {name: dashboard, containerPort: 8080}
             {{- end }}
           readinessProbe:
             httpGet: {path: /readyz, port: metrics}
@@ -104,7 +110,7 @@ spec:
             - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/clusternode/config, readOnly: true}
             - {name: auth, mountPath: /etc/clusternode/auth, readOnly: true}
-            {{- if .Values.tls.existingSecret }}
+            {{- if include "clusternode.tlsSecret" . }}
             - {name: tls, mountPath: /etc/clusternode/tls, readOnly: true}
             {{- end }}
             {{- with include "clusternode.storeMounts" $store }}{{ trim . | nindent 12 }}{{ end }}
@@ -120,7 +126,7 @@ spec:
             defaultMode: 288 # 0440
             items:
               - {key: secrets.conf, path: secrets.conf}
-        {{- with .Values.tls.existingSecret }}
+        {{- with include "clusternode.tlsSecret" . }}
         - name: tls
           secret:
             secretName: {{ quote . }}

@@ -8,7 +8,7 @@
 {{- if not $tenant.existingSecret }}
 {{- $old := (lookup "v1" "Secret" $.Release.Namespace $secret).data | default dict }}
 {{- $password := get $old "password" | b64dec | trimSuffix "\n" | default (printf "%s.%s" $name (randAlphaNum 32)) }}
-{{- $scheme := ternary "redis" "rediss" (empty $.Values.tls.existingSecret) }}
+{{- $scheme := ternary "redis" "rediss" (empty (include "clusternode.tlsSecret" $)) }}
 {{- $url := printf "%s://%s:%s@%s-proxy.%s.svc.%s:6379" $scheme $name (urlquery $password | replace "+" "%20") $release $.Release.Namespace $.Values.clusterDomain }}
 {{- if ne (get $old "url") (b64enc $url) }}
 ---
