@@ -75,7 +75,11 @@ func TestChartDerivesMaxmemory(t *testing.T) {
 		require.NotContains(t, m.shared(t), "maxmemory")
 		require.Contains(t, m.args("Job-configure"), "--unset=maxmemory")
 	}
-	m := render(t, "--set", "resources.limits.memory=1Gi,config.maxmemory=0")
+	m := render(t, "--set", "resources.limits.memory=1Gi,config.maxmemory=50%")
+	require.NotContains(t, m.shared(t), "maxmemory", "the Job would take the share of its own memory")
+	require.Contains(t, m.args("Job-configure"), "--unset=maxmemory")
+
+	m = render(t, "--set", "resources.limits.memory=1Gi,config.maxmemory=0")
 	require.Zero(t, m.load(t, "").Int("maxmemory"))
 	require.Equal(t, "0", m.shared(t)["maxmemory"])
 	require.NotContains(t, m.args("Job-configure"), "--unset=maxmemory")

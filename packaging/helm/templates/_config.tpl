@@ -62,7 +62,7 @@ include /etc/clusternode/auth/secrets.conf
 {{- $shareable = without $shareable . -}}
 {{- end -}}
 {{- /* A derived value must not reach the pods that still have a lower limit. */ -}}
-{{- if include "clusternode.derivedMaxmemory" . -}}
+{{- if include "clusternode.maxmemoryPerPod" . -}}
 {{- $shareable = without $shareable "maxmemory" -}}
 {{- end -}}
 {{- range include "clusternode.config" . | splitList "\n" -}}

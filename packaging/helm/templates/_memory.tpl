@@ -9,6 +9,11 @@
 {{- end -}}
 {{- end }}
 
+{{/* Not empty if maxmemory depends on each pod's own memory limit, and so must not be shared. */}}
+{{- define "clusternode.maxmemoryPerPod" -}}
+{{- if or (include "clusternode.derivedMaxmemory" .) (hasSuffix "%" (toString .Values.config.maxmemory)) }}true{{ end -}}
+{{- end }}
+
 {{/* Converts a Kubernetes quantity, such as 1.5Gi or 2e9. */}}
 {{- define "clusternode.bytes" -}}
 {{- $text := toString . -}}

@@ -3,7 +3,7 @@
 # before anything changes. It also runs after an installation, whose volumes may have the settings of an earlier one.
 # A removed directive is reset to its default. Unsetting it would bring back the value that each pod read at its start.
 {{- $args := concat (list "configure") (include "clusternode.sharedLines" . | fromJsonArray) (list "--reset" "--timeout=300000") }}
-{{- if include "clusternode.derivedMaxmemory" . }}
+{{- if include "clusternode.maxmemoryPerPod" . }}
 {{- $args = append $args "--unset=maxmemory" }}
 {{- end }}
 {{- if (.Values.archive).url }}
