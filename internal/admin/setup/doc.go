@@ -15,4 +15,5 @@
 //
 // Start with recommended.go, which lists the directives, and write.go. nodes.go parses the hosts and assigns their
 // ports, conf.go builds the configuration files, certificates.go signs, and secrets.go asks a running cluster.
+// volumes.go handles folders that are mount points.
 package setup

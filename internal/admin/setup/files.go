@@ -58,6 +58,9 @@ func (w *writer) file(f file) error {
 
 // folder creates a node's folder. It gets its name only when it is complete.
 func (w *writer) folder(name string, files []file) error {
+	if isEmptyDir(filepath.Join(w.dir, name)) {
+		return w.fill(name, files)
+	}
 	temp, err := os.MkdirTemp(w.dir, "."+name+".")
 	if err != nil {
 		return err

@@ -78,7 +78,7 @@ func Write(ctx context.Context, o Options) (*Result, error) {
 		err = o.found(chosen, w, r)
 	}
 	if err == nil && len(r.Written) > 0 {
-		err = syncDir(o.Dir)
+		err = errors.Join(w.giveToOwner(r.Written), syncDir(o.Dir))
 	}
 	if err != nil {
 		w.undo()
@@ -134,7 +134,7 @@ func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) e
 	}
 	var added, unlisted []Node
 	for _, n := range o.Nodes {
-		if exists(r.Folder(n)) {
+		if exists(r.Folder(n)) && !isEmptyDir(r.Folder(n)) {
 			r.Kept = append(r.Kept, n)
 			continue
 		}
