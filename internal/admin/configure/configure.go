@@ -25,6 +25,9 @@ func Parse(lines []string) (map[string]string, error) {
 		if d == nil || !d.Shareable() {
 			return nil, fmt.Errorf("%q is not a directive that can be shared (see docs/operate/shared.md)", words[0])
 		}
+		if d.Name == "maxmemory" && strings.Contains(words[1], "%") { // Load would take the share of this machine.
+			return nil, errors.New("a shared maxmemory must be a size, such as 4gb. A percentage works only in each node's configuration file")
+		}
 		names = append(names, d.Name)
 	}
 	cfg := config.New()

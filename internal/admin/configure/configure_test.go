@@ -22,6 +22,7 @@ func TestParse(t *testing.T) {
 		"maxmemory much":                     `invalid directive "maxmemory much"`,
 		"requirepass swordfish":              `"requirepass" is not a directive that can be shared`,
 		"include other.conf":                 `"include" is not`,
+		"maxmemory 35%":                      "must be a size",
 		"dir /":                              `"dir" is not`,
 	} {
 		_, err := Parse([]string{line})
