@@ -8,7 +8,9 @@
 config:
   cluster-node-timeout: 2000
   cluster-durability: sync
+  repl-backlog-size: 32mb
   repl-verify-interval: 86400
+  maxmemory-clients: 25%
   reported-redis-version: 8.8.0
 
 # With cert-manager or Argo CD, set generate to false, and name a Secret in existingSecret.
