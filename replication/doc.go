@@ -3,7 +3,7 @@
 // and both sides of the handshake. It follows Redis' documentation and the observed behavior of
 // Redis 7.2.
 //
-// A running node uses it through subpackages, whose APIs are unstable. replication/primary feeds
+// A running node uses it through subpackages. replication/primary feeds
 // replicas, and replication/replica replicates a primary. They share the stream and the IDs in
 // replication/replstate. replication/failover implements FAILOVER.
 //

@@ -7,5 +7,5 @@
 // The state machine's callbacks run on the bus's driver goroutine, which must not wait. Whatever needs the gate or
 // takes time therefore runs on a goroutine of its own. Applying a slot table to keys and clients is the server's work.
 //
-// The API of this package is unstable: it may change in any release. Start reading at member.go.
+// Start reading at member.go.
 package member

@@ -1,4 +1,4 @@
-// Package transfer moves keys and slots from a running node to another. Its API is unstable: it may change in any release.
+// Package transfer moves keys and slots from a running node to another.
 //
 // # Atomic slot migration
 //

@@ -10,6 +10,4 @@
 // while it is held.
 //
 // Start reading at Begin and step in failover.go.
-//
-// The API of this package is unstable: it may change in any release.
 package failover

@@ -19,6 +19,4 @@
 // workers share at the reply barrier. acks.go serves WAIT, and cron.go handles pings and timeouts.
 // catchup.go follows a full resynchronization until the replica has caught up. Meanwhile disk_buffer.go keeps its stream
 // on disk, within the space that disk_budget.go allows.
-//
-// The API of this package is unstable: it may change in any release.
 package primary

@@ -20,6 +20,4 @@
 // receipts.go acknowledges that queue in a synchronous shard. guard.go asks whether data may be replaced, and
 // retain.go keeps the files of replaced data. expiry.go expires the keys that clients write to a writable
 // replica. stats.go and data_age.go report to INFO and to the cluster. verify.go connects package verify.
-//
-// The API of this package is unstable: it may change in any release.
 package replica

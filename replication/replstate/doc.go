@@ -5,6 +5,4 @@
 // with the data that they describe. Other code may read each of them at any time.
 //
 // Timeout applies repl-timeout, and follows CONFIG SET during a wait.
-//
-// The API of this package is unstable: it may change in any release.
 package replstate
