@@ -31,7 +31,7 @@ the error has the --skip option that continues it.
 The run also waits for search indexes that a node is building, regardless of
 --timeout, while the build makes progress.`,
 	example: "clusternode cluster restart 10.0.0.1:7000 \\\n" +
-		"    --exec 'ssh {host} sudo systemctl restart clusternode'",
+		"    --exec 'ssh {host} sudo systemctl restart clusternode@{name}'",
 	options: []string{"exec", "skip", "dry-run", "timeout", "force", "yes"},
 	means: map[string][2]string{
 		"timeout": {"MILLISECONDS", "limit of each command and each wait (default 600000)"},

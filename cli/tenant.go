@@ -44,7 +44,7 @@ default user and proxy-port. See docs/develop/tenants.md.`,
 		"new-file":  {"FILE", "read the tenant's password from this file; - is standard input"},
 		"if-needed": {"", "if the tenant exists, apply the given limits and add the given password"},
 		"finish":    {"", "remove all passwords but the newest"},
-		"timeout":   {"MILLISECONDS", "wait this long for a new cluster to form (default: no wait)"},
+		"timeout":   {"MILLISECONDS", "wait this long for a new cluster to form (default: a minute, if the autopilot is forming it)"},
 	},
 	run: runTenant,
 }

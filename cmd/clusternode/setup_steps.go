@@ -84,9 +84,8 @@ func (s *nextSteps) howToStart() {
 
 func (s *nextSteps) howToUse() {
 	first := s.Written[0]
-	s.sayf("\nThe cluster forms when all nodes run. Wait for that, and get a URL for an application:")
+	s.sayf("\nThe cluster forms when all nodes run. Then get a URL for an application:")
 	s.exportProfile()
-	s.command("clusternode", "cluster", "scale", "--initial")
 	add := []string{"clusternode", "cluster", "tenant", "add", "app"}
 	if policy := s.Directive("maxmemory-policy"); policy != "" && policy != "noeviction" {
 		add = append(add, "--sharded", "--maxmemory-policy", policy)

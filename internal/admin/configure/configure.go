@@ -64,6 +64,12 @@ func ParseUnset(names []string, wanted map[string]string) (unset []string, err e
 	return unset, nil
 }
 
+// formationWait is how long Connect waits at least, once it has found that the autopilot is forming the cluster.
+const formationWait = time.Minute
+
+// errForming means that the nodes run, but have no voters or slots yet.
+var errForming = errors.New("the cluster has not formed yet")
+
 // Connect returns a view of a cluster that can share settings. It waits up to limit for the nodes to start and for their
 // voters to be chosen.
 func Connect(a *topology.Access, addr string, limit time.Duration) (v *topology.View, err error) {
@@ -71,20 +77,27 @@ func Connect(a *topology.Access, addr string, limit time.Duration) (v *topology.
 		return nil, err
 	}
 	var final error
-	err = a.Await(limit, func() error {
+	look := func() error {
 		if v, err = a.Look(addr); err != nil {
 			return err
 		}
 		final = v.CheckSharing()
-		if voters := v.Voters(); !voters.Fixed() && (voters.Wanted > 0 || v.Autopilot().Enabled()) || voters.State == "starting" {
+		if err := starting(v); err != nil {
 			v.Close()
-			return errors.New("sharing needs fixed voters, and those of this cluster have not started yet")
+			return err
 		}
 		if final != nil {
 			v.Close()
 		}
 		return nil
-	})
+	}
+	err = a.Await(limit, look)
+	if limit == 0 && errors.Is(err, errForming) {
+		if a.Note != nil {
+			a.Note("Waiting up to a minute for the cluster to form.")
+		}
+		err = a.Await(formationWait, look)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -92,6 +105,24 @@ func Connect(a *topology.Access, addr string, limit time.Duration) (v *topology.
 		return nil, final
 	}
 	return v, nil
+}
+
+// starting returns an error if a new cluster is not ready yet.
+func starting(v *topology.View) error {
+	pilot, voters := v.Autopilot(), v.Voters()
+	unused := !slices.ContainsFunc(v.Nodes, func(n *topology.Node) bool { return n.Conn == nil || n.Keys > 0 })
+	assigning := pilot.State == "working" && unused && v.Unsettled() != nil
+	switch {
+	case pilot.State == "forming" || assigning:
+		return fmt.Errorf("%w. %s", errForming, pilot.Activity())
+	case voters.Fixed() && voters.State != "starting":
+		return nil
+	case pilot.Enabled():
+		return fmt.Errorf("%w. %s", errForming, pilot.Activity())
+	case voters.Wanted > 0 || voters.State == "starting":
+		return errors.New("sharing needs fixed voters, and those of this cluster have not started yet")
+	}
+	return nil
 }
 
 // Plan is what makes the shared settings equal to the wanted ones.

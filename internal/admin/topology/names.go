@@ -45,7 +45,7 @@ func (v *View) HumanName(n *Node) string {
 
 // Label is how a table shows a node: its address, and its name if it has one.
 func Label(addr, name string) string {
-	if name == "" {
+	if name == "" || name == strings.Replace(addr, ":", "-", 1) { // init names nodes after their addresses.
 		return addr
 	}
 	return addr + " (" + safetext.Line(name) + ")"

@@ -53,6 +53,8 @@
 // Sentinel tests use a Deployment in place of a Cluster: three hosts that each run a node and a sentinel (deployment.go, sentinel.go),
 // optionally with mock DNS servers (resolver.go) or a virtual IP that a client-reconfig-script moves (virtualip.go).
 //
+// production_test.go runs docs/start/production.md on hosts with stand-ins for ssh, scp and systemctl (production_hosts_test.go).
+//
 // The judges (judge of appends.go, linearizable of registers.go, overlaps of watch.go) are pure functions with tests of their own,
 // and stories with redis-server show that they find what is wrong: it loses a data set when a primary comes back empty at once, and
 // takes writes that waited for a stopped primary.

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/setup"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
@@ -34,10 +35,10 @@ const (
 )
 
 var (
+	perMachine  = regexp.MustCompile(`(?m)^(bind|port|dir|cluster-seeds) .*\n`)
 	heading     = regexp.MustCompile(`(?m)^#+ `)
 	indentation = regexp.MustCompile(`(?m)^ +`)
-	placeholder = regexp.MustCompile(`\b(NEW_HOST:PORT|HOST:PORT|NODE|DIR|URL|TIME|INTERVAL|LINEAGE|PASSWORD|SECRET|0-5460|10\.0\.0\.1:6379)\b`)
-	perMachine  = regexp.MustCompile(`(?m)^(bind|port|dir|metrics-port|cluster-seeds) .*\n`)
+	placeholder = regexp.MustCompile(`\b(NEW_HOST:PORT|HOST:PORT|NODE|DIR|URL|TIME|INTERVAL|LINEAGE|PASSWORD|SECRET|0-5460)\b`)
 )
 
 // block returns a code block of a section such as "page.md#Heading". The first has the number 0.
@@ -51,7 +52,7 @@ func block(t *testing.T, section string, number int) string {
 	return blocks[number][2]
 }
 
-// production is the cluster of docs/start/production.md. Each machine is a loopback address.
+// production is the recommended set-up, without TLS. Each machine is a loopback address.
 type production struct {
 	*testing.T
 	binary   testserver.Binary
@@ -84,16 +85,18 @@ func startEmpty(t *testing.T, directives string) *production {
 
 	seed, err := testserver.FreePort()
 	require.NoError(t, err)
-	p.config = perMachine.ReplaceAllString(block(t, "start/production.md#Configure each node", 0), "") + "repl-diskless-sync-delay 0\n" + directives
+	p.config = perMachine.ReplaceAllString(block(t, "reference/configuration.md#A cluster node", 0), "")
+	for _, d := range setup.Recommended() {
+		p.config += d.Name + " " + d.Value + "\n"
+	}
+	p.config += directives
 	p.values["HOST:PORT"] = fmt.Sprint("127.0.0.1:", seed)
 	p.startAt(seed, "node-1")
 	for i := 2; i <= 6; i++ {
 		p.start(fmt.Sprint("node-", i))
 	}
 	p.awaitShards(3)
-	p.values["10.0.0.1:6379"] = p.nodes[0].Addr
-	p.run("start/production.md#Create the cluster", 0)
-	p.config = strings.Replace(p.config, "cluster-autopilot yes", "cluster-autopilot join", 1)
+	p.config = strings.Replace(p.config, "cluster-autopilot once", "cluster-autopilot join", 1)
 	return p
 }
 
@@ -158,7 +161,7 @@ func (p *production) shell(commands string) (string, error) {
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
 		fmt.Fprintln(&output, lines.Text())
 		for _, m := range p.nodes {
-			if lines.Text() == m.host+" sudo systemctl restart clusternode" {
+			if lines.Text() == m.host+" sudo systemctl restart clusternode@"+m.name {
 				assert.NoError(p, m.Stop(patience))
 				assert.NoError(p, m.Restart())
 			}

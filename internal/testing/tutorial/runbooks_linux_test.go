@@ -53,7 +53,6 @@ func TestRunbookScale(t *testing.T) {
 func TestRunbookRotateAndRestart(t *testing.T) {
 	t.Parallel()
 	p := startProduction(t)
-	p.must("clusternode cluster configure HOST:PORT 'cluster-shared-users yes'")
 	p.run("security/rotation.md#Rotate a password", 0)
 	p.run("security/rotation.md#Rotate a password", 1)
 	output, _ := p.shell("clusternode cluster check HOST:PORT")
@@ -62,12 +61,12 @@ func TestRunbookRotateAndRestart(t *testing.T) {
 	p.run("security/rotation.md#Rotate the cluster secret", 0)
 	p.values["SECRET"] = p.must("cat new-secret")
 
-	p.editFiles(func(text string) string { return text + "cluster-databases 16\ncluster-pinned-from 1\n" })
+	p.editFiles(func(text string) string { return text + "cluster-databases 20\n" })
 	p.verify(3)
 	require.Contains(t, p.run("operate/upgrading.md#Upgrade a cluster", 0), "Restarted 6 nodes")
 	p.start("node-7") // It needs the new values to join.
-	v := p.verify(3)
-	require.EqualValues(t, 1, v.Nodes[0].Pinning)
+	p.verify(3)
+	require.Equal(t, len(p.nodes), strings.Count(p.must("clusternode cluster call HOST:PORT CONFIG GET cluster-databases"), " 20"))
 }
 
 // shardOf returns the ID of the primary of a node's shard.
