@@ -62,7 +62,7 @@ func (o *localOptions) avoidBusyProxyPorts() {
 }
 
 // awaitAutopilot waits until the autopilot has formed the cluster of --all, or has found it again.
-func awaitAutopilot(v *topology.View) error {
+func (c *localCluster) awaitAutopilot(v *topology.View) error {
 	return await("the autopilot did not form the cluster", func() error {
 		if err := v.Each(v.Nodes, (*topology.Node).Refresh); err != nil {
 			return err
@@ -71,7 +71,21 @@ func awaitAutopilot(v *topology.View) error {
 			if a := n.Autopilot; !a.Started() || a.State == "working" {
 				return fmt.Errorf("%s: %s", n.Addr, a.Activity())
 			}
+			if err := c.sharingPending(n); err != nil {
+				return err
+			}
 		}
 		return v.Unsettled()
 	})
+}
+
+// sharingPending returns an error while a new user or library would not reach all nodes yet.
+func (c *localCluster) sharingPending(n *topology.Node) error {
+	shared, err := n.SharedSettings()
+	for _, name := range []string{topology.UsersSwitch, topology.FunctionsSwitch} {
+		if err == nil && shared[name] == "" && c.configs[0].Bool(name) {
+			err = fmt.Errorf("%s has not turned on %s", n.Addr, name)
+		}
+	}
+	return err
 }

@@ -28,7 +28,7 @@ func (c *localCluster) form() error {
 	var fresh bool
 	var err error
 	if c.o.all {
-		err = awaitAutopilot(v)
+		err = c.awaitAutopilot(v)
 	} else {
 		fresh, err = c.fresh(v)
 	}

@@ -89,7 +89,7 @@ func startEmpty(t *testing.T, directives string) *production {
 	for _, d := range setup.Recommended() {
 		p.config += d.Name + " " + d.Value + "\n"
 	}
-	p.config += directives
+	p.config += "cluster-node-timeout 5000\n" + directives // Several clusters share this machine.
 	p.values["HOST:PORT"] = fmt.Sprint("127.0.0.1:", seed)
 	p.startAt(seed, "node-1")
 	for i := 2; i <= 6; i++ {
