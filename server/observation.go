@@ -23,11 +23,14 @@ type observation struct {
 // noteSlow tells the slow log and the latency monitor of a command that took
 // as long as one of them waits for.
 func (w *worker) noteSlow(c *conn, spec *command.Spec, args [][]byte, nanos int64) {
-	addr := c.addr
-	if client := c.proxy.identity(); client != nil && c.scope.space() != 0 { // its log must not reveal a node's address
-		addr = client.Addr
+	from := latency.Origin{Peer: c.addr}
+	if client := c.proxy.identity(); client != nil {
+		from.Declared = client.Addr
 	}
-	w.s.obs.latency.NoteSlow(spec, args, nanos, addr, &c.Client)
+	if t := w.s.env.Tenants.OfDB(c.DB); t != nil {
+		from.Tenant = t.Definition().Name
+	}
+	w.s.obs.latency.NoteSlow(spec, args, nanos, from, &c.Client)
 }
 
 // noteKeyUsage counts the command that ran for HOTKEYS. A script counts as a whole, for its declared keys.

@@ -68,7 +68,7 @@ func (t *Tracker) namedLog(x *command.Ctx) *slowlog {
 func (t *Tracker) handleCommandlogGet(x *command.Ctx) {
 	if count, ok := command.CommandlogCount(x); ok {
 		if l := t.namedLog(x); l != nil {
-			l.reply(x.W, count)
+			l.reply(x.W, count, false)
 		}
 	}
 }

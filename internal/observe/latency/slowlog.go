@@ -1,6 +1,8 @@
 package latency
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -28,6 +30,35 @@ type slowEntry struct {
 	amount     int64 // microseconds or bytes
 	args       [][]byte
 	addr, name string
+	sender     sender // only in the slow log
+}
+
+// Origin says where a slow command came from.
+type Origin struct {
+	Peer     string // the address of the connection
+	Declared string // the address of the client that a proxy sent it for, or ""
+	Tenant   string // the owner of the selected database, or ""
+}
+
+// sender is what SLOWLOG GET WITHUSER adds to an entry.
+type sender struct {
+	user, tenant string
+	client       string // the client's own address
+	via          string // the address of another node's proxy, which has reported client
+}
+
+// addSlow adds a command to the node's slow log, and to that of its tenant.
+func (t *Tracker) addSlow(spec *command.Spec, args [][]byte, micros int64, from Origin, c *command.Client) {
+	e := t.newEntry(spec, args, micros, from.Peer, c.Name)
+	e.sender = sender{user: c.User, tenant: from.Tenant, client: cmp.Or(from.Declared, from.Peer)}
+	if c.Has(command.ClientTenant) {
+		e.addr = e.sender.client
+		t.slowlogOf(c).add(new(*e)) // without via, because a tenant must not learn a node's address
+	}
+	if e.sender.client != from.Peer {
+		e.sender.via = from.Peer
+	}
+	t.slowlog.add(e)
 }
 
 // add keeps a command, and forgets the oldest ones above slowlog-max-len.
@@ -95,18 +126,27 @@ func trimmedArgs(args [][]byte, maxArgs, maxBytes int) [][]byte {
 }
 
 func (t *Tracker) handleSlowlogGet(x *command.Ctx) {
-	if count, ok := command.SlowlogCount(x); ok {
-		t.slowlogOf(x.C).reply(x.W, count)
+	withUser := len(x.Args) == 4 && bytes.EqualFold(x.Args[3], []byte("withuser"))
+	parseCount := command.SlowlogCount
+	if withUser {
+		parseCount = command.CommandlogCount
+	}
+	if count, ok := parseCount(x); ok {
+		t.slowlogOf(x.C).reply(x.W, count, withUser)
 	}
 }
 
 // reply writes the last count entries, the newest first.
-func (l *slowlog) reply(w *resp.Writer, count int64) {
+func (l *slowlog) reply(w *resp.Writer, count int64, withUser bool) {
+	fields := 6
+	if withUser {
+		fields += 4
+	}
 	list := l.newest(count)
 	w.Array(len(list))
 	for i := range list {
 		e := list[len(list)-1-i]
-		w.Array(6)
+		w.Array(fields)
 		w.Int(e.id)
 		w.Int(e.unix)
 		w.Int(e.amount)
@@ -116,6 +156,12 @@ func (l *slowlog) reply(w *resp.Writer, count int64) {
 		}
 		w.BulkString(e.addr)
 		w.BulkString(e.name)
+		if withUser {
+			w.BulkString(e.sender.user)
+			w.BulkString(e.sender.tenant)
+			w.BulkString(e.sender.client)
+			w.BulkString(e.sender.via)
+		}
 	}
 }
 

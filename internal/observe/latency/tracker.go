@@ -84,14 +84,10 @@ func nanos(n int64, unit time.Duration, off int64) int64 {
 }
 
 // NoteSlow tells the slow log and the latency monitor of a command that took
-// as long as one of them waits for. addr is the address of the client.
-func (t *Tracker) NoteSlow(spec *command.Spec, args [][]byte, nanos int64, addr string, c *command.Client) {
+// as long as one of them waits for.
+func (t *Tracker) NoteSlow(spec *command.Spec, args [][]byte, nanos int64, from Origin, c *command.Client) {
 	if nanos >= t.slowlog.threshold.Load() && t.slowlog.maxLen.Load() > 0 && !spec.Is(command.SkipSlowlog) && !isDashboardPoll(spec, c.Name) {
-		e := t.newEntry(spec, args, nanos/int64(time.Microsecond), addr, c.Name)
-		if c.Has(command.ClientTenant) {
-			t.slowlogOf(c).add(new(*e))
-		}
-		t.slowlog.add(e)
+		t.addSlow(spec, args, nanos/int64(time.Microsecond), from, c)
 	}
 	event := eventCommand
 	if spec.Is(command.Fast) {

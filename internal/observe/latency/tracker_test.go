@@ -32,7 +32,7 @@ func call(tr *Tracker, line string) string {
 func noteSlow(tr *Tracker, line string, took time.Duration) {
 	args := bytes.Fields([]byte(line))
 	spec, _ := tr.table.Resolve(args)
-	tr.NoteSlow(spec, args, int64(took), "127.0.0.1:5", &command.Client{Name: "app"})
+	tr.NoteSlow(spec, args, int64(took), Origin{Peer: "127.0.0.1:5"}, &command.Client{Name: "app"})
 }
 
 func TestSlowlogKeepsNewestWithoutSecrets(t *testing.T) {
