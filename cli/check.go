@@ -10,7 +10,6 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
-	"clusternode/internal/observe/health"
 	"clusternode/slots"
 )
 
@@ -48,7 +47,7 @@ type checkResult struct {
 	Warnings   []topology.Problem          `json:"warnings,omitempty"`
 	Durability []topology.DurabilityReport `json:"durability,omitempty"`
 	Voters     *topology.Voters            `json:"voters,omitempty"`
-	Critical   []health.Risk               `json:"critical,omitzero"`
+	Critical   []topology.Risk             `json:"critical,omitzero"`
 	Autopilot  *topology.Autopilot         `json:"autopilot,omitempty"` // unless it is off
 	Shared     *topology.Shared            `json:"shared,omitempty"`    // unless it is empty
 	Archive    *topology.Archive           `json:"archive,omitempty"`   // unless it is off
@@ -109,7 +108,7 @@ func runCheck(s *session) (any, error) {
 		found = append(found, strays...)
 	}
 	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical, pilot, shared, archive}
-	if len(found) == 0 && slices.ContainsFunc(warnings, func(w topology.Problem) bool { return w.Kind == health.Resharding }) {
+	if len(found) == 0 && slices.ContainsFunc(warnings, func(w topology.Problem) bool { return w.Kind == topology.KindResharding }) {
 		s.out.okf("No problems were found, as far as that can be told while slots are moving.")
 		return result, nil
 	}

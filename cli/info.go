@@ -14,7 +14,7 @@ var infoSubcommand = subcommand{
 	description: `Prints the number of keys, slots and replicas of each primary.`,
 	example: "clusternode cluster info 7000\n" +
 		"clusternode cluster info 7000 --json",
-	run: runInfo,
+	run: inspecting(runInfo),
 }
 
 type infoResult struct {
@@ -23,8 +23,8 @@ type infoResult struct {
 	KeysPerSlot float64               `json:"keys_per_slot"`
 }
 
-func runInfo(s *session) (any, error) {
-	v, err := s.Look(s.target())
+func runInfo(s *inspection) (any, error) {
+	v, err := s.Look(s.addr)
 	if err != nil {
 		return nil, err
 	}

@@ -58,7 +58,8 @@ type options struct {
 	scope        topology.Scope
 	noFunctions  bool
 
-	count int // refreshes; 0: until somebody interrupts
+	count      int  // refreshes or rows; 0: the default
+	byDuration bool // the order of slowlog
 
 	copy        bool               // the source keeps its keys
 	fromWho     client.Credentials // of the server that import reads
@@ -231,6 +232,7 @@ var optionTable = []option{
 	{[]string{"skip-tenant"}, "NAME,...", "leave out these tenants of the source", addSkippedTenants},
 	{[]string{"no-functions"}, "", "with --tenant, leave out the source's function libraries", flagTo(func(o *options) *bool { return &o.noFunctions })},
 	{[]string{"count"}, "N", "exit after N refreshes", numberTo(1, func(o *options) *int { return &o.count })},
+	{[]string{"sort"}, "ORDER", "time (default) or duration", setSort},
 	{[]string{"shards"}, "N", "number of shards", numberTo(1, func(o *options) *int { return &o.shards })},
 	{[]string{"balance"}, "METRIC", "what to balance: slots, memory or load", setBalance},
 	{[]string{"remove"}, "NODE", "retire this name, ID or HOST:PORT; may be repeated", func(o *options, v string) error {

@@ -48,7 +48,7 @@ func (v *subcommand) option(name string) option {
 }
 
 // subcommands in the order of help.
-var subcommands = []*subcommand{&createSubcommand, &checkSubcommand, &infoSubcommand, &watchSubcommand, &eventsSubcommand, &callSubcommand, &configureSubcommand, &tenantSubcommand, &addNodeSubcommand, &delNodeSubcommand, &reshardSubcommand, &rebalanceSubcommand, &fixSubcommand, &importSubcommand, &compareSubcommand, &verifySubcommand, &syncSubcommand, &backupSubcommand, &restoreSubcommand, &archiveSubcommand, &failoverSubcommand, &votersSubcommand, &scaleSubcommand, &autopilotSubcommand, &restartSubcommand, &rotatePasswordSubcommand, &rotateSecretSubcommand, &setTimeoutSubcommand}
+var subcommands = []*subcommand{&createSubcommand, &checkSubcommand, &infoSubcommand, &watchSubcommand, &eventsSubcommand, &memorySubcommand, &slowlogSubcommand, &reportSubcommand, &callSubcommand, &configureSubcommand, &tenantSubcommand, &addNodeSubcommand, &delNodeSubcommand, &reshardSubcommand, &rebalanceSubcommand, &fixSubcommand, &importSubcommand, &compareSubcommand, &verifySubcommand, &syncSubcommand, &backupSubcommand, &restoreSubcommand, &archiveSubcommand, &failoverSubcommand, &votersSubcommand, &scaleSubcommand, &autopilotSubcommand, &restartSubcommand, &rotatePasswordSubcommand, &rotateSecretSubcommand, &setTimeoutSubcommand}
 
 // Streams are what a subcommand reads and prints to.
 type Streams struct {
@@ -114,7 +114,7 @@ func Run(ctx context.Context, args []string, std Streams) int {
 func (s *session) given(name string) bool { return slices.Contains(s.used, findOption(name)) }
 
 // reporting are the subcommands that show a temporary error reply, and do not wait for it to pass.
-var reporting = []string{"check", "info", "watch", "events", "call"}
+var reporting = []string{"check", "info", "watch", "events", "memory", "slowlog", "report", "call"}
 
 func (s *session) perform(v *subcommand) int {
 	if s.notInstalled() {

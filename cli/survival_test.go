@@ -75,7 +75,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 			branch := newBranch(t, archive, "0-16383")
 			branch.base("a=1")
 			branch.segment("INCR a")
-			expand := strings.NewReplacer("$archive", "file://"+archive, "$secret", secret, "$0", nodes[0].Addr, "$1", nodes[1].Addr, "$2", nodes[2].Addr, "$3", nodes[3].Addr, "$single", server.Addr, "$dir", t.TempDir())
+			expand := strings.NewReplacer("$report", filepath.Join(t.TempDir(), "report.json"), "$archive", "file://"+archive, "$secret", secret, "$0", nodes[0].Addr, "$1", nodes[1].Addr, "$2", nodes[2].Addr, "$3", nodes[3].Addr, "$single", server.Addr, "$dir", t.TempDir())
 			covered := map[string]bool{"scale": true, "rotate-password": true, "tenant": true} // Their own tests have the autopilot and a password.
 			for _, step := range []struct {
 				before func()
@@ -89,6 +89,9 @@ func TestSubcommandsSurvive(t *testing.T) {
 				{nil, "info $0", fmt.Sprint(keys, " keys")},
 				{nil, "watch $0 --count 1", "keys"},
 				{nil, "events $0", ""},
+				{nil, "memory $0", "list*"},
+				{nil, "slowlog $0", ""},
+				{nil, "report $0 --to $report", "3 nodes"},
 				{nil, "call $0 DBSIZE", ""},
 				{nil, "set-timeout $0 60000", "on 3 nodes"},
 				{nil, "reshard $0 --from $2 --to $1 --slots 2 --key-by-key", "Migrated 2 slots with 1 key"},

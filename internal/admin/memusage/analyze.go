@@ -18,8 +18,9 @@ const (
 	// MaxRows is the largest Options.Rows.
 	MaxRows = 1000
 
-	// clusterSample is the number of key names that are read from all nodes together, and leastNodeSample from each.
-	clusterSample   = 120_000
+	// clusterSample is the size of the sample of all nodes together, and leastNodeSample of each. CLUSTER KEYSAMPLE draws
+	// that many keys by size, and as many again uniformly.
+	clusterSample   = 50_000
 	leastNodeSample = 5_000
 )
 

@@ -81,6 +81,7 @@ func (s *survey) fitKeys(available int64) int64 {
 		return int64(math.Round(bytes))
 	}
 	factor := float64(available) / bytes
+	s.grew = !s.estimated && factor < 1-leastUnattributedShare
 	for of, total := range s.totals {
 		s.totals[of] = amount{total.keys, total.bytes * factor}
 	}

@@ -13,6 +13,7 @@ const (
 
 	maxSegments     = 8
 	maxSegmentBytes = 40 // a longer segment is an ID
+	leastHexDigits  = 8  // so that "feed123" is a word with a number
 
 	// A position with more than maxVariants different segments holds IDs or names. Only those segments stay that have a
 	// large share of the keys or of the memory. A cluster can have many applications, so less is enough at the start.
@@ -156,8 +157,9 @@ func mask(segment string) string {
 	}
 	start := strings.LastIndexAny(segment[:digit], wordSeparators) + 1
 	// In "user123" the letters are a word. In "f3a9" and in the "ab123456" of a UUID they are part of the ID.
-	inID := strings.ContainsFunc(number, unicode.IsLetter) || strings.Trim(segment[start:digit], "abcdefABCDEF") == "" && len(number) > 2
-	if inID {
+	letters := segment[start:digit]
+	hexadecimal := strings.Trim(letters, "abcdefABCDEF") == "" && len(letters)+len(number) >= leastHexDigits
+	if hexadecimal || strings.ContainsFunc(number, unicode.IsLetter) {
 		return segment[:start] + wildcard
 	}
 	return segment[:digit] + wildcard

@@ -84,6 +84,9 @@ func summarize(surveys []*survey, names tenantNames, o Options) *Result {
 		if s.analyzed && s.estimated {
 			estimated = append(estimated, node.Addr)
 		}
+		if s.grew {
+			r.Notes = append(r.Notes, "The data of "+node.Addr+" grew during the analysis. Its totals are scaled down to its earlier used_memory.")
+		}
 		for _, p := range node.Parts {
 			all[p.Name] += p.Bytes
 		}

@@ -43,6 +43,7 @@ type survey struct {
 	indexBytes int64
 	analyzed   bool
 	estimated  bool // some keys were not measured
+	grew       bool // the measured keys were much larger than used_memory had been
 
 	totals  map[class]amount
 	samples []sample

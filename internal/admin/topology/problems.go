@@ -32,6 +32,7 @@ const (
 	kindDurability   = health.Durability
 	KindOpenBus      = health.OpenBus
 	KindZones        = health.Zones
+	KindResharding   = health.Resharding
 )
 
 // claims are the slots with the nodes that call them theirs.

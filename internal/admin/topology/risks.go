@@ -10,6 +10,9 @@ import (
 	"clusternode/internal/observe/health"
 )
 
+// Risk is a node or a zone whose loss would stop a shard.
+type Risk = health.Risk
+
 // layout describes the votes and the shards, without the zones and without which replicas can be elected.
 func (v *View) layout() *health.Layout {
 	voters := v.Voters()

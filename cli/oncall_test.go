@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/bugreport"
+	"clusternode/internal/admin/monitor"
+)
+
+func decodeJSON[T any](t *testing.T, text string) (result T) {
+	t.Helper()
+	require.NoError(t, json.Unmarshal([]byte(text), &result), text)
+	return result
+}
+
+// writeReport returns the report and the text of its file.
+func writeReport(t *testing.T, args ...string) (bugreport.Report, string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "report.json")
+	got := run(t, append([]string{"report", "--to", path}, args...)...)
+	require.Zero(t, got.status, got)
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	return decodeJSON[bugreport.Report](t, string(text)), string(text)
+}
+
+func TestReportFile(t *testing.T) {
+	m := newMockCluster(t)
+	path := filepath.Join(t.TempDir(), "report.json")
+	require.Contains(t, run(t, "report", m.addrs[0], "--to", path).out, "3 of 3 nodes")
+	file, err := os.Stat(path)
+	require.NoError(t, err)
+	require.EqualValues(t, 0o600, file.Mode().Perm())
+
+	require.NoError(t, os.WriteFile(path, []byte("mine"), 0o600))
+	require.Contains(t, run(t, "report", m.addrs[0], "--to", path).err, "never overwrites")
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, "mine", string(text))
+
+	m.intercept(func(string) string { return "-NOAUTH Authentication required.\r\n" })
+	require.Equal(t, exitProblems, run(t, "report", m.addrs[0], "--to", path+"2").status)
+	require.NoFileExists(t, path+"2")
+}
+
+func TestReportWhileAllNodesLoad(t *testing.T) {
+	m := newMockCluster(t)
+	shards := "*1\r\n*2\r\n+nodes\r\n*3\r\n"
+	for i, addr := range m.addrs[:3] {
+		host, port, _ := net.SplitHostPort(addr)
+		shards += fmt.Sprintf("*6\r\n+id\r\n+%040d\r\n+ip\r\n+%s\r\n+port\r\n:%s\r\n", i, host, port)
+	}
+	m.intercept(func(command string) string {
+		switch command {
+		case "CLUSTER SHARDS":
+			return shards
+		case "INFO", "INFO server":
+			return bulk("loading:1\r\n")
+		}
+		return "-LOADING canary\r\n"
+	})
+	report, text := writeReport(t, m.addrs[0])
+	require.Len(t, report.Nodes, 3)
+	for _, n := range report.Nodes {
+		require.Equal(t, "1", n.Info["loading"])
+		require.Contains(t, report.Missing, bugreport.Gap{Address: n.Address, What: "CLUSTER NODES", Reason: "error reply LOADING"})
+	}
+	require.NotContains(t, text, "canary")
+}
+
+func TestSlowlogOfOlderNodes(t *testing.T) {
+	m := newMockCluster(t)
+	entry := func(id, second, micros int, key string) string {
+		// Some servers have a seventh element.
+		return fmt.Sprintf("*7\r\n:%d\r\n:%d\r\n:%d\r\n*2\r\n+GET\r\n%s+10.0.0.9:5\r\n+app\r\n:2\r\n", id, second, micros, bulk(key))
+	}
+	log := "*2\r\n" + entry(8, 2000, 11000, "a b\x1b") + entry(7, 1000, 90000, strings.Repeat("k", 500))
+	slowlog := func(args ...string) ran {
+		replies := []string{"-ERR syntax\r\n", log}
+		m.intercept(func(command string) (reply string) {
+			if command == "SLOWLOG" {
+				reply, replies = replies[0], replies[1:]
+			}
+			return reply
+		})
+		return run(t, append([]string{"slowlog", m.addrs[3]}, args...)...)
+	}
+	got := slowlog()
+	require.Regexp(t, `(?s)11\.0 ms.*GET "a b\\x1b"\s+user unknown, client 10.0.0.9:5 \(app\).*90\.0 ms.*--json has more.*do not record the user`, got.out)
+
+	slowest := decodeJSON[monitor.SlowLog](t, slowlog("--sort", "duration", "--count", "1", "--json").out)
+	require.Equal(t, 2, slowest.Matching)
+	require.Len(t, slowest.Entries, 1)
+	require.EqualValues(t, 90000, slowest.Entries[0].Microseconds)
+
+	require.Equal(t, 1, decodeJSON[monitor.SlowLog](t, slowlog("--since", "1970-01-01T00:33:20.5Z", "--json").out).Matching)
+	require.Contains(t, slowlog("--since", "1970-01-01T00:00:01Z").out, "start later than requested")
+	require.Contains(t, slowlog("--tenant", "default").out, "are left out")
+	require.Equal(t, exitUsage, slowlog("--sort", "size").status)
+}
