@@ -34,7 +34,7 @@ func derive(d *Directive, words []string, o origin) ([]string, error) {
 	word := words[0]
 	var err error
 	switch {
-	case d.Name == "maxmemory" && strings.HasSuffix(word, "%"):
+	case (d.Name == "maxmemory" || d.Name == "repl-backlog-size") && strings.HasSuffix(word, "%"):
 		word, err = shareOfMemory(word, osproc.SystemMemory())
 	case slices.Contains(pathDirectives, d.Name):
 		word, err = expandConfigDir(word, o)
@@ -60,7 +60,7 @@ func shareOfMemory(word string, total int64) (string, error) {
 	case !percentage().MatchString(word) || percent == 0 || percent > 100:
 		return "", wording("a percentage must be above 0% and at most 100%")
 	case total <= 0:
-		return "", wording("the size of this machine's memory is unknown: give maxmemory in bytes")
+		return "", wording("the size of this machine's memory is unknown: give the value in bytes")
 	}
 	// Equal machines report slightly different sizes, but the nodes of a shard should have the same limit.
 	const significantBits = 5

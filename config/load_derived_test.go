@@ -28,7 +28,7 @@ func TestShareOfMemory(t *testing.T) {
 		require.ErrorContains(t, err, "above 0%", word)
 	}
 	_, err := shareOfMemory("5%", 0)
-	require.ErrorContains(t, err, "give maxmemory in bytes")
+	require.ErrorContains(t, err, "give the value in bytes")
 }
 
 func TestDerivedValues(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/admin/topology"
+	"clusternode/slots"
 )
 
 // Parse reads lines of a configuration file, and returns the values as CONFIG SET takes them. Its errors never repeat
@@ -25,8 +26,8 @@ func Parse(lines []string) (map[string]string, error) {
 		if d == nil || !d.Shareable() {
 			return nil, fmt.Errorf("%q is not a directive that can be shared (see docs/operate/shared.md)", words[0])
 		}
-		if d.Name == "maxmemory" && strings.Contains(words[1], "%") { // Load would take the share of this machine.
-			return nil, errors.New("a shared maxmemory must be a size, such as 4gb. A percentage works only in each node's configuration file")
+		if (d.Name == "maxmemory" || d.Name == "repl-backlog-size") && strings.Contains(words[1], "%") { // Load would take the share of this machine.
+			return nil, fmt.Errorf("a shared %s must be a size, such as 1gb. A percentage works only in each node's configuration file", d.Name)
 		}
 		names = append(names, d.Name)
 	}
@@ -111,7 +112,11 @@ func Connect(a *topology.Access, addr string, limit time.Duration) (v *topology.
 func starting(v *topology.View) error {
 	pilot, voters := v.Autopilot(), v.Voters()
 	unused := !slices.ContainsFunc(v.Nodes, func(n *topology.Node) bool { return n.Conn == nil || n.Keys > 0 })
-	assigning := pilot.State == "working" && unused && v.Unsettled() != nil
+	assigned := 0
+	for _, n := range v.Nodes {
+		assigned += n.Slots.Len()
+	}
+	assigning := pilot.Active() && unused && (assigned < slots.Count || pilot.State == "working" && v.Unsettled() != nil)
 	switch {
 	case pilot.State == "forming" || assigning:
 		return fmt.Errorf("%w. %s", errForming, pilot.Activity())

@@ -145,8 +145,12 @@ func (o *Options) newTemplate(chosen lines) (lines, error) {
 		template = append(template, line(p.Name, p.Value))
 	}
 	// All nodes get the same share, because any two of them may hold the same shard.
-	percent := template.with(chosen).machinePercent() / float64(mostPerMachine(o.Nodes))
-	template = append(template, "maxmemory "+strconv.FormatFloat(math.Floor(percent*100)/100, 'f', -1, 64)+"%")
+	share := func(percent float64) string {
+		return strconv.FormatFloat(math.Floor(percent*1000/float64(mostPerMachine(o.Nodes)))/1000, 'f', -1, 64) + "%"
+	}
+	if !chosen.has("maxmemory") { // A backlog of this size might fill a limit that the user has chosen.
+		template = append(template, "maxmemory "+share(template.with(chosen).machinePercent()), "repl-backlog-size "+share(backlogPercent))
+	}
 	template = append(template, tlsEverywhere...).with(chosen)
 	return append(template, line("cluster-secret", rand.Text())), nil
 }

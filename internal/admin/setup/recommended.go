@@ -13,7 +13,6 @@ func Recommended() []config.Pair {
 		{Name: "cluster-shared-functions", Value: "yes"},
 		{Name: "cluster-databases", Value: "16"},
 		{Name: "cluster-pinned-from", Value: "1"},
-		{Name: "repl-backlog-size", Value: "32mb"},
 		{Name: "repl-verify-interval", Value: "86400"},
 		{Name: "maxmemory-clients", Value: "25%"},
 		{Name: "reported-redis-version", Value: "8.8.0"},
@@ -34,6 +33,9 @@ func memoryPercent(synchronous bool) float64 {
 	}
 	return 60
 }
+
+// backlogPercent is the same for repl-backlog-size. The backlog counts toward maxmemory.
+const backlogPercent = 1
 
 // minNodes is the number of fixed voters.
 const minNodes = 3

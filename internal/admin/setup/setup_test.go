@@ -129,7 +129,7 @@ func TestSizeAndMemory(t *testing.T) {
 		{"a b c d e f", Options{Replicas: new(2)}, "2 2 35%"},
 		{"a b c", Options{Replicas: new(0), Cache: true}, "3 0 60%"},
 		{"a a:6380 b c", Options{}, "2 1 17.5%"},
-		{"127.0.0.1 127.0.0.2 127.0.0.3", Options{}, "1 2 11.66%"},
+		{"127.0.0.1 127.0.0.2 127.0.0.3", Options{}, "1 2 11.666%"},
 		{"a b c", Options{Directives: []string{"MAXMEMORY 1gb"}}, "1 2 1gb"},
 		{"a b c", Options{Directives: []string{"cluster-durability async"}}, "1 2 60%"},
 	} {
