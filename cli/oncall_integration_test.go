@@ -221,6 +221,14 @@ func TestOnCall(t *testing.T) {
 	})
 }
 
+func TestReportOfAClusterThatIsDown(t *testing.T) {
+	t.Parallel()
+	report, _ := writeReport(t, testserver.StartNodes(t, ourBinary(t), 1)[0].Addr)
+	require.Equal(t, "fail", report.Nodes[0].Info["cluster_state"])
+	require.NotEmpty(t, report.Problems)
+	require.Empty(t, report.Missing)
+}
+
 func TestMemoryReadsAReplicaOfALostPrimary(t *testing.T) {
 	t.Parallel()
 	g := (&votingNodes{t: t}).startSteady(2, "--cluster-voters", "0")

@@ -51,7 +51,7 @@ func TestReportFile(t *testing.T) {
 	require.NoFileExists(t, path+"2")
 }
 
-func TestReportWhileAllNodesLoad(t *testing.T) {
+func TestReportWhileNodesLoad(t *testing.T) {
 	m := newMockCluster(t)
 	shards := "*1\r\n*2\r\n+nodes\r\n*3\r\n"
 	for i, addr := range m.addrs[:3] {
@@ -73,7 +73,24 @@ func TestReportWhileAllNodesLoad(t *testing.T) {
 		require.Equal(t, "1", n.Info["loading"])
 		require.Contains(t, report.Missing, bugreport.Gap{Address: n.Address, What: "CLUSTER NODES", Reason: "error reply LOADING"})
 	}
+	require.Contains(t, text, "the findings of check")
 	require.NotContains(t, text, "canary")
+
+	// Only the first look fails, so the cluster is found through another node.
+	refused := false
+	m.intercept(func(command string) string {
+		switch {
+		case command == "CLUSTER SHARDS":
+			return shards
+		case command == "CLUSTER NODES" && !refused:
+			refused = true
+			return "-LOADING canary\r\n"
+		}
+		return ""
+	})
+	report, _ = writeReport(t, m.addrs[0])
+	require.Len(t, report.Nodes, 3)
+	require.Empty(t, report.Missing)
 }
 
 func TestSlowlogOfOlderNodes(t *testing.T) {

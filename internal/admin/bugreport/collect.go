@@ -36,6 +36,9 @@ func Collect(access *topology.Access, addr string) (*Report, error) {
 	r.readNodes(access, v)
 	if len(v.Alive()) > 0 {
 		r.addFindings(access, v)
+	} else { // Empty lists of findings would look healthy.
+		refusal := v.Nodes[0].Err
+		r.Missing = append(r.Missing, Gap{Address: v.Nodes[0].Addr, What: "the findings of check", Reason: reasonOf(refusal), Err: refusal})
 	}
 	if access.Ctx.Err() != nil {
 		return nil, errors.New("interrupted while reading the nodes")
