@@ -1,6 +1,6 @@
 // Package containers tries docker-compose.yml as its users do: with a real engine, a client on the host and one in a container.
 //
-// sentinel_test.go, autopilot_test.go and archive_test.go do the same for the files under examples, whose clients are all in containers.
+// recommended_test.go, sentinel_test.go, autopilot_test.go and archive_test.go do the same for the files under examples.
 //
 // The tests have the build tag docker. `.ci/docker` runs them; it starts an engine where none runs.
 //
