@@ -91,15 +91,20 @@ func TestRecommendedExample(t *testing.T) {
 		conn.Close()
 	})
 
-	// All containers are new, and one has lost its volume.
-	compose("down", "--timeout", "0")
-	docker(t, "volume", "rm", name+"_node-1")
-	compose("up", "--detach")
-	poll.Passes(t, func(attempt *poll.Attempt) {
+	keepsGreeting := func(attempt *poll.Attempt) {
 		greeting, err := app.Get(t.Context(), "greeting").Result()
 		require.NoError(attempt, err)
 		require.Equal(attempt, "hello", greeting)
-	})
+	}
+	compose("down", "--timeout", "0")
+	compose("up", "--detach")
+	poll.Passes(t, keepsGreeting)
+	tool("scale")
+
+	compose("rm", "--stop", "--force", "node-1", "init") // Docker keeps a volume that a container mounts.
+	docker(t, "volume", "rm", name+"_node-1")
+	compose("up", "--detach")
+	poll.Passes(t, keepsGreeting)
 }
 
 func dashboardShowsCluster(t *testing.T, secure *tls.Config, password string) {
