@@ -8,7 +8,7 @@
 config:
   cluster-node-timeout: 2000
   cluster-durability: sync
-  repl-backlog-size: 32mb
+  repl-backlog-size: 1%
   repl-verify-interval: 86400
   maxmemory-clients: 25%
   reported-redis-version: 8.8.0

@@ -51,6 +51,7 @@ func TestChartRecommendedAgreesWithInit(t *testing.T) {
 	for _, port := range []string{"tls-port", "proxy-tls-port", "metrics-port", "dashboard-port"} {
 		require.NotZero(t, pod.Int(port), port)
 	}
+	require.NotContains(t, m.shared(t), "repl-backlog-size", "the Job would take the share of its own memory")
 	require.NoError(t, kubehook.Check(filepath.Join(t.TempDir(), "missing"), m.args("Job-check")[3:]))
 }
 

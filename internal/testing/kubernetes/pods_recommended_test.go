@@ -21,8 +21,9 @@ import (
 func TestPodsRecommended(t *testing.T) {
 	r := newRelease(t, "ready-clusternode")
 	install := func(t *testing.T) {
+		// The private Kubernetes cannot enforce memory limits.
 		r.helm(t, "install", r.chart, "--values", r.chart+"/values-recommended.yaml",
-			"--set", threePods+",resources.requests.memory=256Mi,tenants.app.maxmemory=100mb")
+			"--set", threePods+",resources.limits=null,resources.requests.memory=256Mi,tenants.app.maxmemory=100mb")
 	}
 	install(t)
 	roots := x509.NewCertPool()

@@ -62,8 +62,8 @@ include /etc/clusternode/auth/secrets.conf
 {{- $shareable = without $shareable . -}}
 {{- end -}}
 {{- /* A derived value must not reach the pods that still have a lower limit. */ -}}
-{{- if include "clusternode.maxmemoryPerPod" . -}}
-{{- $shareable = without $shareable "maxmemory" -}}
+{{- range include "clusternode.perPodDirectives" . | fromJsonArray -}}
+{{- $shareable = without $shareable . -}}
 {{- end -}}
 {{- range include "clusternode.config" . | splitList "\n" -}}
 {{- if regexMatch "^cluster-node-timeout [0-4]?[0-9]{1,2}$" . -}}

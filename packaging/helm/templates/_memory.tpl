@@ -9,9 +9,18 @@
 {{- end -}}
 {{- end }}
 
-{{/* Not empty if maxmemory depends on each pod's own memory limit, and so must not be shared. */}}
-{{- define "clusternode.maxmemoryPerPod" -}}
-{{- if or (include "clusternode.derivedMaxmemory" .) (hasSuffix "%" (toString .Values.config.maxmemory)) }}true{{ end -}}
+{{/* The directives that depend on each pod's own memory, and so must not be shared, as a JSON array. */}}
+{{- define "clusternode.perPodDirectives" -}}
+{{- $names := list -}}
+{{- if include "clusternode.derivedMaxmemory" . -}}
+{{- $names = list "maxmemory" -}}
+{{- end -}}
+{{- range list "maxmemory" "repl-backlog-size" -}}
+{{- if get $.Values.config . | toString | hasSuffix "%" -}}
+{{- $names = append $names . -}}
+{{- end -}}
+{{- end -}}
+{{- toJson $names -}}
 {{- end }}
 
 {{/* Converts a Kubernetes quantity, such as 1.5Gi or 2e9. */}}

@@ -3,8 +3,8 @@
 # before anything changes. It also runs after an installation, whose volumes may have the settings of an earlier one.
 # A removed directive is reset to its default. Unsetting it would bring back the value that each pod read at its start.
 {{- $args := concat (list "configure") (include "clusternode.sharedLines" . | fromJsonArray) (list "--reset" "--timeout=300000") }}
-{{- if include "clusternode.maxmemoryPerPod" . }}
-{{- $args = append $args "--unset=maxmemory" }}
+{{- range include "clusternode.perPodDirectives" . | fromJsonArray }}
+{{- $args = append $args (print "--unset=" .) }}
 {{- end }}
 {{- if (.Values.archive).url }}
 {{- range include "clusternode.archiveDirectives" . | splitList " " }}
