@@ -57,6 +57,7 @@ func TestChartRecommendedAgreesWithInit(t *testing.T) {
 
 func TestChartProfile(t *testing.T) {
 	const domain = "db-clusternode-nodes.apps.svc.cluster.local"
+	nodes := []string{"db-clusternode-0." + domain + ":6379", "db-clusternode-1." + domain + ":6379", "db-clusternode-2." + domain + ":6379"}
 	read := func(m manifests) profile.Profile {
 		require.Equal(t, "/etc/clusternode/config/profile", at(m.env("StatefulSet"), "CLUSTERNODE_PROFILE", "value"))
 		file := filepath.Join(t.TempDir(), "profile")
@@ -66,11 +67,11 @@ func TestChartProfile(t *testing.T) {
 		return p
 	}
 	require.NotContains(t, render(t).env("StatefulSet"), "CLUSTERNODE_PROFILE")
-	require.Equal(t, profile.Profile{Nodes: []string{domain + ":6379"}}, read(render(t, "--set", "profile.enabled=true")))
+	require.Equal(t, profile.Profile{Nodes: nodes}, read(render(t, "--set", "profile.enabled=true")))
 
 	m := render(t, "--values", recommended)
 	cfg := m.load(t, "")
-	require.Equal(t, profile.Profile{Nodes: []string{domain + ":6379"}, TLS: true, SNI: domain,
+	require.Equal(t, profile.Profile{Nodes: nodes, TLS: true, SNI: domain,
 		CACert: cfg.String("tls-ca-cert-file"), Cert: cfg.String("tls-cert-file"), Key: cfg.String("tls-key-file")}, read(m))
 }
 

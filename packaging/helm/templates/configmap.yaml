@@ -15,9 +15,11 @@ data:
     cluster-balance {{ .Values.balance }}
     {{- include "clusternode.config" . | nindent 4 }}
   {{- if (.Values.profile).enabled }}
-  {{- /* The tools take the password from REDISCLI_AUTH. */}}
+  {{- /* The tools take the password from REDISCLI_AUTH. They print these addresses in advice, so each must lead to one node. */}}
   profile: |
-    nodes {{ include "clusternode.domain" . }}:6379
+    {{- range until 3 }}
+    nodes {{ include "clusternode.name" $ }}-{{ . }}.{{ include "clusternode.domain" $ }}:6379
+    {{- end }}
     {{- if include "clusternode.tlsSecret" . }}
     tls yes
     sni {{ include "clusternode.domain" . }}
