@@ -194,6 +194,7 @@ func (l *loader) line(o origin) (string, error) {
 	for i, w := range split {
 		words[i] = string(w)
 	}
+	l.warnInvisible(words, o)
 	name := strings.ToLower(words[0])
 	if d := byName[name]; d != nil {
 		return name, l.set(d, words[1:], o)

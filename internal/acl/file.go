@@ -52,6 +52,24 @@ func ParseFile(o Options, path string, content []byte) ([]*User, error) {
 	return users, nil
 }
 
+// fileWarnings describes the invisible characters around the passwords of a valid ACL file.
+func fileWarnings(path string, content []byte) (warnings []string) {
+	text, _ := textfile.Decode(content) // ParseFile has reported an error.
+	for i, line := range strings.Split(string(text), "\n") {
+		words := strings.Split(strings.Trim(line, " \t\r"), " ")
+		if words[0] != "user" || len(words) < 2 {
+			continue
+		}
+		for _, rule := range words[2:] {
+			password, isPassword := strings.CutPrefix(rule, ">")
+			if found := textfile.InvisibleEdges(password); isPassword && found != "" && len(warnings) < maxFileErrors {
+				warnings = append(warnings, safetext.Line(fmt.Sprintf("A password of user %q (%s, line %d) %s", words[1], path, i+1, found)))
+			}
+		}
+	}
+	return warnings
+}
+
 // FormatFile returns the content of an ACL file with these users.
 func FormatFile(users []*User) string {
 	var b strings.Builder

@@ -144,6 +144,9 @@ func (s *Store) loadACLFile() error {
 	if err != nil {
 		return err
 	}
+	for _, warning := range fileWarnings(s.file, content) {
+		s.log.Warning("%s", warning)
+	}
 	if r, _ := filesum.CheckCompanion(s.file); r.State != filesum.Intact { // the next start must accept this edit too
 		filesum.RemoveCompanion(s.file)
 	}
