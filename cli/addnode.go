@@ -24,6 +24,8 @@ A clusternode node cannot join a Redis or Valkey cluster, or the reverse.`,
 	example: "clusternode cluster add-node 10.0.0.7:7000 10.0.0.1:7000 --replica",
 	options: []string{"replica", "primary-id"},
 	run:     runAddNode,
+
+	addressLast: true,
 }
 
 func runAddNode(s *session) (any, error) {

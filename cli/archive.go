@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,7 +17,8 @@ import (
 var archiveSubcommand = subcommand{
 	name: "archive", args: "URL list|verify|flushes", least: 2, most: 2,
 	summary: "List and verify the restore points of a continuous backup",
-	description: `Reads the archive at an archive-url. It needs no running node.
+	description: `Reads the archive at an archive-url, or in a directory. It needs no running
+node. With a profile and no URL, it asks the nodes for their archive-url.
 
 list shows each lineage, with the periods that can be restored and their gaps.
 
@@ -35,6 +37,39 @@ key for archive-encryption-key.`,
 	options: []string{"lineage", "slots", "tenant", "since", "identity", "rename-command", "max-memory", "s3-endpoint", "s3-region"},
 	means:   map[string][2]string{"slots": {"RANGES", "list the periods of only these slots"}},
 	run:     runArchive,
+
+	split:       splitArchive,
+	fromProfile: locateArchive,
+}
+
+// splitArchive takes the URL or the directory of the archive for the address.
+func splitArchive(words []string, _ *loadedProfile) (arguments, error) {
+	if _, isAction := archiveActions[words[0]]; !isAction {
+		return addressAt(words, 0), nil
+	}
+	if len(words) > 1 {
+		return addressAt(words, 1), nil
+	}
+	return arguments{rest: words}, nil
+}
+
+// locateArchive asks the profile's cluster where it archives.
+func locateArchive(a *topology.Access, o *options, action []string) ([]string, error) {
+	v, err := o.loaded.look(a)
+	if err != nil {
+		return nil, fmt.Errorf("%w\nTo read the archive without a node, specify its URL", err)
+	}
+	defer v.Close()
+	url, endpoint, region, lineage := v.ArchiveLocation()
+	if url == "" {
+		return nil, errors.New("no reachable node reports an archive-url: specify the URL of the archive")
+	}
+	o.s3Endpoint = cmp.Or(o.s3Endpoint, endpoint)
+	o.s3Region = cmp.Or(o.s3Region, region)
+	if action[0] != "list" {
+		o.restore.lineage = cmp.Or(o.restore.lineage, lineage)
+	}
+	return append([]string{url}, action...), nil
 }
 
 // archiveActions has the options of each action, other than those of the store.
@@ -58,10 +93,18 @@ func runArchive(s *session) (any, error) {
 	if !ok {
 		return nil, topology.Usagef("specify the URL, and then list, verify or flushes")
 	}
-	if err := allowOnly(s.used, s.args[1], slices.Concat(action.options, []string{"s3-endpoint", "s3-region"})); err != nil {
+	allowed := slices.Concat(action.options, []string{"s3-endpoint", "s3-region"})
+	if s.o.loaded.choseAddress() {
+		allowed = append(allowed, everySubcommand...)
+	}
+	if err := allowOnly(s.used, s.args[1], allowed); err != nil {
 		return nil, err
 	}
-	a, err := s.openArchive(s.args[0])
+	url, err := backup.LocateArchive(s.args[0])
+	if err != nil {
+		return nil, topology.Usagef("%v", err)
+	}
+	a, err := s.openArchive(url)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +116,7 @@ func runArchive(s *session) (any, error) {
 // allowOnly also refuses the options for connections to nodes, which do not apply to a store.
 func allowOnly(used []*option, action string, names []string) error {
 	for _, p := range used {
-		if name := p.names[0]; !slices.Contains(slices.Concat(names, anySubcommand, []string{"quiet", "json"}), name) {
+		if name := p.names[0]; !slices.Contains(slices.Concat(names, anySubcommand, []string{"quiet", "json", "profile"}), name) {
 			return topology.Usagef("archive %s does not take --%s", action, name)
 		}
 	}

@@ -19,6 +19,9 @@ itself after three steps have failed in a row. See docs/operate/autopilot.md.`,
 	example: "clusternode cluster autopilot status 10.0.0.1:7000\n" +
 		"clusternode cluster autopilot pause 10.0.0.1:7000",
 	run: runAutopilot,
+
+	addressLast: true,
+	split:       aroundAction(action{name: "status"}, action{name: "pause"}, action{name: "resume"}),
 }
 
 func runAutopilot(s *session) (any, error) {

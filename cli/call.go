@@ -22,8 +22,10 @@ key's slot; the other nodes reply with MOVED.
 Put options before the command, or use their --cluster- spelling. The exit
 status is 1 if a node is unreachable or replies with an error.`,
 	example: "clusternode cluster call 127.0.0.1:7000 CONFIG SET maxmemory 1gb",
-	options: []string{"only-primaries", "only-replicas"},
+	options: []string{"only-primaries", "only-replicas", "one-node"},
 	run:     runCall,
+
+	split: splitCall,
 }
 
 type callReply struct {
@@ -36,6 +38,9 @@ func runCall(s *session) (any, error) {
 	if s.o.onlyPrimaries && s.o.onlyReplicas {
 		return nil, topology.Usagef("--only-primaries and --only-replicas are mutually exclusive")
 	}
+	if s.o.oneNode && (s.o.onlyPrimaries || s.o.onlyReplicas || s.o.loaded.choseAddress()) {
+		return nil, topology.Usagef("--one-node needs the node's address, and excludes --only-primaries and --only-replicas")
+	}
 	v, err := s.Look(s.args[0])
 	if err != nil {
 		return nil, err
@@ -44,6 +49,13 @@ func runCall(s *session) (any, error) {
 	nodes := v.Filter(func(n *topology.Node) bool {
 		return !(s.o.onlyPrimaries && (n.Replica() || n.Witness) || s.o.onlyReplicas && !n.Replica())
 	})
+	if s.o.oneNode {
+		n, err := s.Find(v, s.args[0])
+		if err != nil {
+			return nil, err
+		}
+		nodes = []*topology.Node{n}
+	}
 	results := make([]callReply, len(nodes))
 	replies := make([]resp.Value, len(nodes))
 	at := map[*topology.Node]int{}

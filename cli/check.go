@@ -19,7 +19,8 @@ var checkSubcommand = subcommand{
 	description: `Queries every node, lists the nodes, and checks that every shard accepts reads
 and writes, would survive the loss of its primary, and can save its data, and
 that the nodes agree on slots, users, functions and important settings. Each
-finding has its cause and a way to repair it. docs/reference/health.md lists them.
+finding has its cause and a way to repair it.
+docs/reference/health.md lists them.
 
 A state that may be deliberate, such as a shard without replicas or a running
 reshard, is a warning. A problem that may be momentary is reported only if it
@@ -53,13 +54,8 @@ type checkResult struct {
 	Archive    *topology.Archive           `json:"archive,omitempty"`   // unless it is off
 }
 
-// target is the address of the cluster, which redis-cli also takes as two words.
-func (s *session) target() string {
-	if len(s.args) == 2 {
-		return s.args[0] + ":" + s.args[1]
-	}
-	return s.args[0]
-}
+// target is the address of the cluster.
+func (s *session) target() string { return s.args[0] }
 
 func runCheck(s *session) (any, error) {
 	v, err := s.Look(s.target())

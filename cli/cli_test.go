@@ -48,7 +48,7 @@ func TestWrongUsage(t *testing.T) {
 		"create --cluster-replicas -1 a:1": `--replicas: "-1" must be an integer of at least 0`,
 		"create a:1 --replicas":            "--replicas needs a value: --replicas N",
 		"create --yes=1 a:1":               "--yes=1 takes no value",
-		"check nowhere":                    `"nowhere" is not HOST:PORT`,
+		"check no/where":                   `"no/where" is not HOST:PORT`,
 		"check host:0":                     `"host:0" is not HOST:PORT`,
 		"call --only-masters --only-replicas 7000 PING": "are mutually exclusive",
 	} {

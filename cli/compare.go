@@ -32,20 +32,17 @@ there is a difference. The first 1000 differences are listed.`,
 	example: "clusternode cluster compare old.example:6379 10.0.0.4:7000",
 	options: slices.Concat(sourceOptions, []string{"ttl-tolerance", "map-db", "tenant", "from-tenant", "no-functions"}),
 	run:     runCompare,
+
+	addressLast: true,
 }
 
 func runCompare(s *session) (any, error) {
 	if s.o.noFunctions && !s.o.scope.IntoTenant() {
 		return nil, topology.Usagef("--no-functions requires --tenant")
 	}
-	who, err := s.sourceCredentials()
+	who, err := s.o.sourceCredentials()
 	if err != nil {
 		return nil, err
-	}
-	for _, addr := range s.args {
-		if _, err := topology.ParseTarget(addr); err != nil {
-			return nil, err
-		}
 	}
 	var bar *progress
 	r, err := compare.Run(s.Access, compare.Options{

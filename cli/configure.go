@@ -21,11 +21,14 @@ DIRECTIVE is one line of a configuration file.
 cluster-shared-users and cluster-shared-functions change only if they are
 given. If a directive is invalid or cannot be shared, nothing is changed.
 
-It needs fixed voters and an authenticated cluster bus. See docs/operate/shared.md.`,
+It needs fixed voters and an authenticated cluster bus.
+See docs/operate/shared.md.`,
 	example: "clusternode cluster configure 10.0.0.1:7000 'maxmemory 4gb' 'save 900 1'",
 	options: []string{"reset", "unset", "installed-marker", "dry-run", "timeout", "yes"},
 	means:   map[string][2]string{"timeout": {"MILLISECONDS", "wait this long for a new cluster to form (default: a minute, if the autopilot is forming it)"}},
 	run:     runConfigure,
+
+	split: splitConfigure,
 }
 
 func runConfigure(s *session) (any, error) {

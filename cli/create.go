@@ -28,12 +28,16 @@ replication, it also waits until all replicas are in sync.
 A cluster needs three primaries, unless the nodes set cluster-voters. Then one
 primary with two replicas is enough for automatic failover, and create waits
 until the fixed voters are active. A node with cluster-witness yes can replace
-one of the replicas. It gets no slots and does not count for --replicas.`,
+one of the replicas. It gets no slots and does not count for --replicas.
+
+With a profile and no address, it uses all nodes of the profile.`,
 	example: "clusternode cluster create --replicas 1 \\\n" +
 		"    10.0.0.1:7000 10.0.0.2:7000 10.0.0.3:7000 \\\n" +
 		"    10.0.0.4:7000 10.0.0.5:7000 10.0.0.6:7000",
 	options: []string{"replicas", "durability", "yes", "if-needed"},
 	run:     runCreate,
+
+	fromProfile: func(_ *topology.Access, o *options, _ []string) ([]string, error) { return o.loaded.addrs(), nil },
 }
 
 // runCreate makes the cluster in an order that lets the news travel fast: slots are owned before the nodes meet, so that their first

@@ -8,7 +8,6 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
-	"clusternode/internal/netx"
 	"clusternode/migration"
 )
 
@@ -59,7 +58,7 @@ func runDelNode(s *session) (any, error) {
 			return nil, err
 		}
 		// Clients that do not know yet who has the slots now are told so only while the node is in the cluster.
-		if !netx.Sleep(s.Ctx.Done(), clientsLearn) {
+		if !s.Sleep(clientsLearn) {
 			return nil, errors.New("interrupted: the node was drained but is still in the cluster; run del-node again to remove it")
 		}
 		v.Close() // roles have changed: who has lost all slots may follow who has them now

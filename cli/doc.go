@@ -31,6 +31,9 @@
 //
 //   - options.go defines and parses all options, because they have the syntax of redis-cli. help.go
 //     describes the subcommands to cobra for help and completion.
+//   - arguments.go finds the cluster's address among the arguments, addresses.go replaces URLs and
+//     hosts with HOST:PORT, and profile.go supplies what is missing. proxyport.go says what to
+//     type instead of a proxy port.
 //   - move.go migrates slots key by key, moveatonce.go migrates them atomically, and twins.go
 //     resolves duplicate keys. fix.go repairs slots, and import*.go import keys. Package migration
 //     plans which slots move.

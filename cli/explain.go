@@ -24,9 +24,11 @@ func explain(err error) error {
 	advice := ""
 	switch text := reply.Text; {
 	case strings.Contains(text, "cluster support disabled"):
-		advice = "the node is not in cluster mode: start it with --cluster-enabled yes"
+		advice = "the node is not in cluster mode: start it with --cluster-enabled yes, or, if this is a proxy port, specify its client port"
+	case strings.Contains(text, "the password of a tenant"):
+		advice = "this tool needs an administrator's login here; backup, restore, sync and compare select a tenant with --tenant"
 	case strings.HasPrefix(text, "NOAUTH"):
-		advice = "specify the password with -a, --askpass or REDISCLI_AUTH"
+		advice = "specify the password with -a, --askpass or REDISCLI_AUTH, or use --profile"
 	case strings.HasPrefix(text, "WRONGPASS"):
 		advice = "check --user and the password (-a, --askpass or REDISCLI_AUTH), which must be valid on every node"
 	case strings.HasPrefix(text, "NOPERM"):

@@ -20,7 +20,8 @@ var failoverSubcommand = subcommand{
 	summary: "Promote a replica to primary",
 	description: `Promotes a replica with a manual failover, and waits until all nodes agree. No
 writes are lost, because the primary pauses them until the replica has caught
-up. If HOST:PORT is a primary, one of its replicas is promoted.
+up. If HOST:PORT is a primary, one of its replicas is promoted. With a
+profile, an ID or a name works too, and a cluster with one shard needs neither.
 
 If the primary is down, specify the replica and --force, or --takeover if no
 majority of primaries is reachable. Both can lose writes. With synchronous
@@ -31,6 +32,30 @@ good, see "voters force".`,
 	example: "clusternode cluster failover 10.0.0.4:7000",
 	options: []string{"force", "takeover"},
 	run:     runFailover,
+
+	split:       splitFailover,
+	fromProfile: chooseFailoverNode,
+}
+
+// chooseFailoverNode finds the named node in the profile's cluster. It never chooses among several shards.
+func chooseFailoverNode(a *topology.Access, o *options, names []string) ([]string, error) {
+	v, err := o.loaded.look(a)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	if len(names) > 0 {
+		n, err := a.Find(v, names[0])
+		if err != nil {
+			return nil, err
+		}
+		return []string{n.Addr}, nil
+	}
+	owners := v.Filter(func(n *topology.Node) bool { return !n.Replica() && !n.Slots.Empty() })
+	if len(owners) != 1 || o.force || o.takeover {
+		return nil, topology.Usagef("specify the replica to promote, by its address, ID or name. To list the nodes, run:%s", v.Command("check"))
+	}
+	return []string{owners[0].Addr}, nil
 }
 
 func runFailover(s *session) (any, error) {
@@ -119,13 +144,13 @@ func followsPrimary(n *topology.Node) error {
 // named and no other.
 func (s *session) nextPrimary(addr string) (*topology.View, *topology.Node, error) {
 	v, err := s.Look(addr)
-	if errors.As(err, new(*topology.UsageError)) || client.ErrorReply(err) != "" {
+	if errors.As(err, new(*topology.UsageError)) || errors.As(err, new(*topology.ProxyPortError)) || client.ErrorReply(err) != "" {
 		return nil, nil, err
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("%w\nIf this is a failed primary, specify the address of its replica and --force", err)
 	}
-	n, err := v.Find(addr)
+	n, err := s.Find(v, addr)
 	if err == nil && n.Witness {
 		err = witnessError(n)
 	}

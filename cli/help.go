@@ -6,7 +6,15 @@ import (
 )
 
 const overallDescription = `Administers a cluster of clusternode, Redis or Valkey nodes through their client
-ports. HOST:PORT is any node of the cluster; PORT alone means 127.0.0.1:PORT.
+ports. HOST:PORT is any node of the cluster. It may also be a PORT on this
+machine, a HOST with port 6379, or a URL: redis://USER:PASSWORD@HOST:PORT, or
+rediss:// for TLS. It may stand before or after an action such as "list".
+
+With --profile FILE or CLUSTERNODE_PROFILE, leave out the address, the password
+and the TLS options. The first node of the profile that answers is used.
+
+A time may be an age such as '10m ago', a size 1.5gb or 1GiB, and MILLISECONDS a
+duration such as 30s.
 
 Options may appear anywhere and may be spelled as in redis-cli, for example
 --cluster-replicas for --replicas. Add --help to a subcommand for its options.

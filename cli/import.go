@@ -29,9 +29,13 @@ With --copy the source keeps its keys. Later writes are not copied, so stop
 its clients first. A key that is already on the target with the same value and
 TTL counts as imported. A different one stops the import, unless you add
 --replace. The import fails if a primary evicts imported keys, restarts or fails
-over meanwhile.`,
+over meanwhile.
+
+MIGRATE shows the target's password to the source. So with the password of a
+profile, the keys pass through this tool instead, with DUMP and RESTORE. They
+also do if only one side has TLS. Without --from-tls, --tls applies to both.`,
 	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379 --copy",
-	options: []string{"from", "from-user", "from-pass", "from-askpass", "copy", "replace", "yes", "timeout", "pipeline"},
+	options: slices.Concat([]string{"from", "copy", "replace", "yes", "timeout", "pipeline"}, sourceOptions),
 	means:   map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
 	run:     runImport,
 }
@@ -51,6 +55,7 @@ type importer struct {
 	copied map[[2]uint64]struct{}          // hashes of keys, as SCAN may name one twice; nil: that does no harm
 	seeds  [2]maphash.Seed
 
+	relay   *relay // nil if the source sends the keys itself; its target is not set
 	pinning slots.Pinning
 	losses  *backup.ImportLosses
 }
@@ -64,7 +69,7 @@ func runImport(s *session) (any, error) {
 	}
 	source, sizes, err := s.importSource()
 	if err != nil {
-		return nil, explainSource(err)
+		return nil, explainSourceSide(err)
 	}
 	defer source.Conn.Close()
 	v, err := s.lookServed()
@@ -94,6 +99,9 @@ func runImport(s *session) (any, error) {
 		return nil, err
 	}
 	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.Keys)}, source: source, pinning: pinning, keys: map[*topology.Node][]resp.Value{}}
+	if p := s.o.loaded; p != nil && p.gavePassword || s.o.tls.on != s.o.fromTLS.on {
+		im.relay = &relay{source: source.Conn, copy: s.o.copy, timeout: client.Timeout + 10*s.o.timeout}
+	}
 	if s.o.copy && !s.o.replace {
 		im.copied, im.seeds = map[[2]uint64]struct{}{}, [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
 	}
@@ -136,7 +144,11 @@ func (s *session) importSource() (n *topology.Node, sizes map[int]int, err error
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := client.Dial(s.Ctx, addr, s.o.fromWho)
+	who, err := s.o.sourceCredentials()
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := client.Dial(s.Ctx, addr, who)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -146,6 +158,8 @@ func (s *session) importSource() (n *topology.Node, sizes map[int]int, err error
 	case err != nil:
 	case strings.Contains(info, "cluster_enabled:1"):
 		err = fmt.Errorf("%s is a cluster node, and import needs a standalone server: use backup and restore to copy a cluster", addr)
+	case topology.IsProxyPort(info):
+		err = fmt.Errorf("%s is the proxy port of a cluster, and import needs a standalone server: use the sync subcommand to copy from a cluster or from one of its tenants", addr)
 	case strings.Contains(info, "role:slave"):
 		err = fmt.Errorf("%s is a replica: specify its primary with --from", addr)
 	}
@@ -240,7 +254,7 @@ func (im *importer) copyNew(to *topology.Node, keys []resp.Value) error {
 		return err
 	}
 	if err != nil || len(existing) > 0 {
-		return im.sendKeys(im.source, to, keys, false)
+		return im.transfer(to, keys, false)
 	}
 	sent := false
 	return im.source.Conn.Retry(func() error {
@@ -254,6 +268,16 @@ func (im *importer) copyNew(to *topology.Node, keys []resp.Value) error {
 		if len(missing) == 0 {
 			return nil
 		}
-		return im.sendKeys(im.source, to, missing, false)
+		return im.transfer(to, missing, false)
 	})
+}
+
+// transfer sends keys once. With a relay, the caller must have selected the database on the target.
+func (im *importer) transfer(to *topology.Node, keys []resp.Value, replace bool) error {
+	if im.relay == nil {
+		return im.sendKeys(im.source, to, keys, replace)
+	}
+	r := *im.relay
+	r.target, r.replace = to.Conn, replace
+	return r.send(client.ElementTexts(resp.Value{Elems: keys}))
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"time"
 
@@ -40,7 +41,7 @@ func (im *importer) deliver(to *topology.Node, keys []resp.Value) error {
 				return err
 			}
 			if len(keys) == count {
-				if failures++; failures == importAttempts || !im.pause(failures) {
+				if failures++; failures == importAttempts || !im.s.Backoff(failures) {
 					return err
 				}
 			}
@@ -53,7 +54,10 @@ func (im *importer) sendOnce(to *topology.Node, keys []resp.Value) error {
 	if im.copied != nil {
 		return to.InDatabase(im.db, func() error { return im.copyNew(to, keys) })
 	}
-	return im.sendKeys(im.source, to, keys, im.s.o.replace)
+	if im.relay != nil {
+		return to.InDatabase(im.db, func() error { return im.transfer(to, keys, im.s.o.replace) })
+	}
+	return im.transfer(to, keys, im.s.o.replace)
 }
 
 // withoutImported returns the keys that are still to be sent. Those that are identical on the target count as
@@ -75,33 +79,38 @@ func (im *importer) withoutImported(to *topology.Node, keys []resp.Value) (left 
 	}); err != nil {
 		return nil, fmt.Errorf("cannot compare the existing keys: %w", err)
 	}
-	del := []string{"DEL"}
+	var identical []string
 	for i, state := range states {
 		switch {
 		case state.Identical:
-			del = append(del, names[i])
+			identical = append(identical, names[i])
 		case state.Conflict != "":
 			return nil, fmt.Errorf("key %.200q: %s", names[i], state.Conflict)
 		case state.OnSource:
 			left = append(left, keys[i])
 		}
 	}
-	if im.s.o.copy || len(del) == 1 {
+	if im.s.o.copy || len(identical) == 0 {
 		return left, nil
 	}
-	// EXEC is sent apart, so that it fails on a connection that has replaced the watching one.
-	if _, err := source.All([]string{"MULTI"}, del); err != nil {
-		return nil, err
-	}
-	if source.Socket != watching {
-		return nil, client.LostError{Cause: errors.New(im.source.Addr + " closed the connection")}
-	}
-	replies, err := source.Exchange(client.Timeout, [][]string{{"EXEC"}})
-	switch {
+	switch deleted, err := deleteWatched(source, watching, identical); {
 	case err != nil:
 		return nil, err
-	case len(replies[0].Elems) == 1 && !replies[0].Elems[0].IsError():
+	case deleted:
 		return left, nil
 	}
-	return keys, nil // a key has changed since it was compared, or the connection has
+	return keys, nil
+}
+
+// deleteWatched deletes keys, unless a watched key has changed, or the connection that watches them.
+func deleteWatched(source *client.Conn, watching net.Conn, keys []string) (deleted bool, err error) {
+	// EXEC is sent apart, so that it fails on a connection that has replaced the watching one.
+	if _, err := source.All([]string{"MULTI"}, append([]string{"DEL"}, keys...)); err != nil {
+		return false, err
+	}
+	if source.Socket != watching {
+		return false, client.LostError{Cause: errors.New(source.Addr + " closed the connection")}
+	}
+	replies, err := source.Exchange(client.Timeout, [][]string{{"EXEC"}})
+	return err == nil && len(replies[0].Elems) == 1 && !replies[0].Elems[0].IsError(), err
 }

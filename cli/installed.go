@@ -1,32 +1,35 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"net"
 	"os"
+	"slices"
 	"time"
-
-	"clusternode/internal/admin/topology"
 )
 
 // notInstalled implements --installed-marker. A failed connection alone is not enough, because a deployment tool would
 // then remove nodes from a cluster that is only unreachable.
-func (s *session) notInstalled() bool {
-	if s.o.installedMarker == "" {
+func notInstalled(ctx context.Context, o *options, given arguments) bool {
+	if o.installedMarker == "" {
 		return false
 	}
-	if _, err := os.Stat(s.o.installedMarker); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(o.installedMarker); !errors.Is(err, fs.ErrNotExist) {
 		return false
 	}
-	addr, err := topology.ParseTarget(s.args[0])
-	if err != nil {
-		return false
+	addrs := given.address
+	if addrs == nil {
+		addrs = o.loaded.addrs()
 	}
-	dialer := net.Dialer{Timeout: 10 * time.Second}
-	conn, err := dialer.DialContext(s.Ctx, "tcp", addr)
-	if err == nil {
-		conn.Close()
+	accepts := func(addr string) bool {
+		dialer := net.Dialer{Timeout: 10 * time.Second}
+		conn, err := dialer.DialContext(ctx, "tcp", addr)
+		if err == nil {
+			conn.Close()
+		}
+		return err == nil
 	}
-	return err != nil && s.Ctx.Err() == nil
+	return !slices.ContainsFunc(addrs, accepts) && ctx.Err() == nil
 }

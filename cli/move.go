@@ -307,7 +307,9 @@ func (m *mover) migrate(from, to *topology.Node, keys []resp.Value, replace bool
 	return args
 }
 
-func migrateFailed(text string) error {
+func migrateFailed(text string) error { return errors.New("MIGRATE: " + withMigrateAdvice(text)) }
+
+func withMigrateAdvice(text string) string {
 	switch {
 	case strings.Contains(text, "BUSYKEY"):
 		text += "; the key already exists on the target: --replace overwrites it with the source's value"
@@ -318,5 +320,5 @@ func migrateFailed(text string) error {
 	case strings.Contains(text, "DUMP payload version"):
 		text += "; the target cannot read the source's RDB version (see docs/data/migrating.md)"
 	}
-	return errors.New("MIGRATE: " + text)
+	return text
 }

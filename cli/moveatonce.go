@@ -11,7 +11,6 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
-	"clusternode/internal/netx"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -80,7 +79,7 @@ func (m *mover) atOnce(from, to *topology.Node, group []slots.Slot) error {
 			return fmt.Errorf("%s reached maxmemory while importing %s from %s, which keeps the keys (%s moved before). "+
 				"Raise maxmemory on the target or, if its maxmemory-policy evicts, use --key-by-key to let it evict keys",
 				to.Addr, errtext.Count(len(group), "slot"), from.Addr, errtext.Count(m.moved, "slot"))
-		case try == triesAtOnce || !m.pause(try):
+		case try == triesAtOnce || !m.s.Backoff(try):
 			return fmt.Errorf("failed to migrate %s from %s to %s: %w", errtext.Count(len(group), "slot"), from.Addr, to.Addr, err)
 		}
 	}
@@ -93,17 +92,10 @@ func (m *mover) whenSynchronous(to *topology.Node, move func() error) error {
 	for refusals := 1; ; refusals++ {
 		err := move()
 		early := err != nil && strings.Contains(err.Error(), "but the target does not yet") && to.Setting("cluster-durability") == "sync"
-		if !early || refusals > waits || !m.pause(refusals) {
+		if !early || refusals > waits || !m.s.Backoff(refusals) {
 			return err
 		}
 	}
-}
-
-// pause waits after a failed attempt, longer each time, so that one event does not use up all attempts.
-// It reports false after an interrupt.
-func (m *mover) pause(failures int) bool {
-	netx.Sleep(m.s.Ctx.Done(), netx.Backoff(failures, 25*time.Millisecond, time.Second))
-	return m.s.Ctx.Err() == nil
 }
 
 // once begins a move and waits for its end.

@@ -3,6 +3,8 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -10,6 +12,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/encoding/units"
 )
 
 // options are all that subcommands take; each subcommand names those that it reads.
@@ -20,12 +23,16 @@ type options struct {
 	quiet, json, yes, help bool
 	typed                  []typedOption // in the order of the command line
 
+	profile string         // its path, or ""
+	loaded  *loadedProfile // nil without a profile
+
 	replicas      int    // of each primary
 	durability    string // for cluster-durability; "": as the nodes are configured
 	ifNeeded      bool   // a cluster that is there already is fine
 	strays        bool   // look for keys that are not where their slot is
 	onlyPrimaries bool
 	onlyReplicas  bool
+	oneNode       bool
 	asReplica     bool
 	primary       string
 	keyByKey      bool
@@ -87,7 +94,12 @@ type options struct {
 }
 
 func defaults(getenv func(string) string) options {
-	return options{who: client.Credentials{Password: getenv("REDISCLI_AUTH"), Advise: explain}, fromWho: client.Credentials{Advise: explain}, timeout: time.Minute, pipeline: 100, threshold: 2, by: "slots"}
+	return options{profile: getenv(profileVariable), who: client.Credentials{Password: getenv("REDISCLI_AUTH"), Advise: explain}, fromWho: client.Credentials{Advise: explain}, timeout: time.Minute, pipeline: 100, threshold: 2, by: "slots"}
+}
+
+// has reports whether the command line has an option.
+func (o *options) has(name string) bool {
+	return slices.ContainsFunc(o.typed, func(t typedOption) bool { return t.name == name })
 }
 
 // option is one word of the command line. Every name is accepted with the prefix --cluster-, too, as redis-cli has it.
@@ -136,13 +148,23 @@ func numberTo(least int, field func(o *options) *int) func(*options, string) err
 
 func millisecondsTo(field func(o *options) *time.Duration) func(*options, string) error {
 	return func(o *options, v string) error {
-		n, err := strconv.Atoi(v)
-		if err != nil || n < 1 {
-			return fmt.Errorf("%q must be a positive number of milliseconds", v)
+		n, ok := parseMilliseconds(v)
+		if !ok || n < 1 {
+			return fmt.Errorf("%q must be a positive number of milliseconds, or a duration such as 30s", v)
 		}
 		*field(o) = time.Duration(n) * time.Millisecond
 		return nil
 	}
+}
+
+// parseMilliseconds reads a number of milliseconds, or a duration such as 30s, which it rounds up.
+func parseMilliseconds(text string) (int, bool) {
+	if d, ok := units.ParseDuration(text); ok {
+		milliseconds := math.Ceil(float64(d) / float64(time.Millisecond))
+		return int(min(milliseconds, math.MaxInt32)), milliseconds <= math.MaxInt32
+	}
+	n, err := strconv.Atoi(text)
+	return n, err == nil
 }
 
 func setThreshold(o *options, v string) (err error) {
@@ -153,12 +175,13 @@ func setThreshold(o *options, v string) (err error) {
 }
 
 // everySubcommand are the options that all subcommands take.
-var everySubcommand = []string{"pass", "user", "askpass", "tls", "cacert", "cert", "key", "sni", "insecure", "quiet", "json", "help"}
+var everySubcommand = []string{"profile", "pass", "user", "askpass", "tls", "cacert", "cert", "key", "sni", "insecure", "quiet", "json", "help"}
 
 // anySubcommand are options that subcommands accept without listing them, as redis-cli does: there is nothing to ask, or it is done in any case.
 var anySubcommand = []string{"yes", "search-multiple-owners"}
 
 var optionTable = []option{
+	{[]string{"profile"}, "FILE", "the cluster's addresses, login and TLS files (default: $CLUSTERNODE_PROFILE)", textTo(func(o *options) *string { return &o.profile })},
 	{[]string{"pass", "a"}, "PASSWORD", "password; prefer the REDISCLI_AUTH environment variable", textTo(func(o *options) *string { return &o.who.Password })},
 	{[]string{"user"}, "NAME", "ACL user name", textTo(func(o *options) *string { return &o.who.User })},
 	{[]string{"askpass"}, "", "read the password from standard input", flagTo(func(o *options) *bool { return &o.askPass })},
@@ -183,7 +206,7 @@ var optionTable = []option{
 	{[]string{"missing-only"}, "", "restore only the keys that do not exist", flagTo(func(o *options) *bool { return &o.missingOnly })},
 	{[]string{"s3-endpoint"}, "URL", "address of an S3-compatible server (default: AWS_ENDPOINT_URL, or AWS)", textTo(func(o *options) *string { return &o.s3Endpoint })},
 	{[]string{"s3-region"}, "NAME", "region of the bucket (default: AWS_REGION)", textTo(func(o *options) *string { return &o.s3Region })},
-	{[]string{"at"}, "TIME", "point of the archive: RFC 3339, Unix seconds, an age such as -10m, before:TIME, or latest", setAt},
+	{[]string{"at"}, "TIME", "point of the archive: RFC 3339, Unix seconds, an age such as '10m ago', before:TIME, or latest", setAt},
 	{[]string{"since"}, "TIME", "where flushes begins to search (default -1h)", setSince},
 	{[]string{"lineage"}, "ID", "which cluster's archive to use, if the URL has several", textTo(func(o *options) *string { return &o.restore.lineage })},
 	{[]string{"identity"}, "FILE", "private keys of an encrypted archive; may be repeated", addIdentity},
@@ -266,6 +289,7 @@ var optionTable = []option{
 	tenantSetting("rate-limit", "N", "limit of commands per second"),
 	tenantSetting("script-time-limit", "MS", "milliseconds after which a script is ended (default 5000)"),
 	tenantSetting("notify-keyspace-events", "FLAGS", "keyspace notifications; the tenant can change them"),
+	{[]string{"one-node"}, "", "run only on the node at HOST:PORT", flagTo(func(o *options) *bool { return &o.oneNode })},
 	{[]string{"only-replicas"}, "", "run on replicas only", flagTo(func(o *options) *bool { return &o.onlyReplicas })},
 }
 
@@ -303,6 +327,16 @@ func optionName(word string) (name string, ok bool) {
 	return name, ok && len(name) == 1 && (name[0] < '0' || name[0] > '9')
 }
 
+// restOfAge returns the following words that complete an unquoted age, as in --at 10 minutes ago.
+func restOfAge(value string, following []string) []string {
+	words := following[:slices.Index(following, "ago")+1]
+	first := value[strings.LastIndexAny(value, ":@")+1:] // after before: or SLOTS@
+	if _, ok := units.ParseAge(first + " " + strings.Join(words, " ")); !ok {
+		return nil
+	}
+	return words
+}
+
 // parseArgs sorts the command line into options and other words. Options may stand anywhere, before the subcommand, too, as they do with
 // redis-cli. The command of the subcommand call keeps its own: there only words with the prefix --cluster- are options.
 func parseArgs(args []string, o *options) (words []string, used []*option, err error) {
@@ -332,6 +366,11 @@ func parseArgs(args []string, o *options) (words []string, used []*option, err e
 				return nil, nil, topology.Usagef("%s needs a value: %s", args[i-1], p.spelling())
 			}
 			value = args[i]
+		}
+		if p.names[0] == "at" || p.names[0] == "since" {
+			more := restOfAge(value, args[i+1:])
+			value = strings.Join(append([]string{value}, more...), " ")
+			i += len(more)
 		}
 		if err := p.set(o, value); err != nil {
 			return nil, nil, topology.Usagef("--%s: %v", name, err)

@@ -19,10 +19,10 @@ its TTL to the primary that owns its slot. The cluster may have any number of
 nodes and may already hold keys. Function libraries are loaded into every
 primary first. An AOF is replayed in memory, and needs space in TMPDIR.
 
-With the URL of an archive, it restores the time --at, or else each slot's
-latest point. That point is first rebuilt in TMPDIR, so a gap, a damaged object
-or a wrong key changes nothing. A target that is in use keeps its settings and
-users. The target may also be a standalone primary.
+With an archive's URL or directory, it restores the time --at, or else each
+slot's latest point. That point is first rebuilt in TMPDIR, so a gap, a damaged
+object or a wrong key changes nothing. A target that is in use keeps its
+settings and users. The target may also be a standalone primary.
 
 To recover a lost shard, use --slots with --missing-only. Each of them restores
 only keys, and leaves libraries, users and settings alone. --missing-only keeps
@@ -132,7 +132,10 @@ func checkTenantOptions(o *options) error {
 }
 
 // restoreFromSource finds out what --from names, and restores it.
-func (s *session) restoreFromSource(o backup.RestoreOptions) (*backup.RestoreResult, error) {
+func (s *session) restoreFromSource(o backup.RestoreOptions) (_ *backup.RestoreResult, err error) {
+	if o.From, err = backup.LocateSource(o.From); err != nil {
+		return nil, err
+	}
 	if backup.IsURL(o.From) {
 		a, err := s.openArchive(o.From)
 		if err != nil {
@@ -151,7 +154,7 @@ func (s *session) restoreFromSource(o backup.RestoreOptions) (*backup.RestoreRes
 	} else if err := refuseOptions(s.used, "a path", "s3-endpoint", "s3-region"); err != nil {
 		return nil, err
 	}
-	const what = "a backup or a file. For an archive, specify its s3:// or file:// URL with --from"
+	const what = "a backup or a file. For an archive, specify its directory or its URL with --from"
 	if err := refuseOptions(s.used, what, "at", "lineage", "identity", "rename-command"); err != nil {
 		return nil, err
 	}

@@ -20,12 +20,16 @@ type typedOption struct {
 	hasValue    bool
 }
 
+// ofConnection reports whether the option says how to connect to the cluster.
+func (t typedOption) ofConnection() bool {
+	return slices.Contains(everySubcommand, t.name) && t.name != "json" && t.name != "quiet"
+}
+
 // resumeArguments returns the arguments that finish a failed restore at the same point, without connection options.
 func resumeArguments(o *options, addr string, r *backup.RestoreResult) []string {
 	args := []string{cmp.Or(r.Resume.Addr, addr)}
 	for _, t := range o.typed {
-		ofConnection := slices.Contains(everySubcommand, t.name) && t.name != "json" && t.name != "quiet"
-		if ofConnection || slices.Contains([]string{"at", "lineage", "shared"}, t.name) {
+		if t.ofConnection() || slices.Contains([]string{"at", "lineage", "shared"}, t.name) {
 			continue
 		}
 		args = append(args, "--"+t.name)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"strings"
 	"time"
 
@@ -13,6 +14,10 @@ func (s *session) lookAtTarget() (*topology.View, error) {
 	v, err := s.lookBetweenSteps()
 	if reply := client.ErrorReply(err); strings.Contains(reply, "cluster support disabled") || strings.HasPrefix(reply, "ERR unknown command") {
 		v, _, err = s.LookSide(s.target(), s.Who) // It refuses a replica and a sentinel.
+	}
+	// A proxy port can take keys as a standalone server does, but it shows neither tenants nor memory limits.
+	if proxy, ok := errors.AsType[*topology.ProxyPortError](err); ok && !s.o.scope.IntoTenant() && (!s.o.dryRun || proxy.Tenant != "") {
+		v, _, err = s.LookSide(s.target(), s.Who)
 	}
 	return v, err
 }

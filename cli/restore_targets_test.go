@@ -18,8 +18,8 @@ func TestRestoreThroughProxyNoticesEvictions(t *testing.T) {
 	succeed(t, "backup", source.Addr, "--to", dir)
 	port, err := testserver.FreePort()
 	require.NoError(t, err)
-	proxy := strconv.Itoa(port)
-	g := (&votingNodes{t: t}).startSteady(2).startSteady(1, "--proxy-port", proxy)
+	proxy := forwardPort(t, "127.0.0.1:"+strconv.Itoa(port), nil) // Otherwise restore would use the client port.
+	g := (&votingNodes{t: t}).startSteady(2).startSteady(1, "--proxy-port", strconv.Itoa(port))
 	g.must("create $0 $1 $2")
 	leaveRoom(t, g.nodes[0], 2<<20, "allkeys-lru")
 
@@ -27,7 +27,7 @@ func TestRestoreThroughProxyNoticesEvictions(t *testing.T) {
 	failed := run(t, "restore", proxy, "--from", dir, "--yes")
 	doAll(t, g.nodes[0], "CONFIG SET maxmemory 0")
 	resume(t, failed)
-	size, err := testserver.Do("127.0.0.1:"+proxy, "DBSIZE")
+	size, err := testserver.Do(proxy, "DBSIZE")
 	require.NoError(t, err)
 	require.Equal(t, "1500", size.Str)
 	require.Contains(t, dry.err, "is a proxy port")

@@ -19,7 +19,8 @@ var rotatePasswordSubcommand = subcommand{
 	description: `Adds a password to the default user on every node. When all clients use it,
 run the command again with --finish, which updates masterauth and requirepass
 and removes all other passwords of that user. Both runs read the new password
-from --new-file or from the environment variable CLUSTERNODE_NEW_PASSWORD.` + rotationHelp,
+from --new-file or from the environment variable CLUSTERNODE_NEW_PASSWORD.
+--finish also writes it to the profile, if that logs in as the default user.` + rotationHelp,
 	example: "clusternode cluster rotate-password 10.0.0.1:7000 --new-file new\n" +
 		"clusternode cluster rotate-password 10.0.0.1:7000 --new-file new --finish",
 	options: []string{"new-file", "finish", "no-save", "force", "yes"},
@@ -92,6 +93,15 @@ func (c credential) rotate(s *session) (any, error) {
 			return nil, err
 		}
 	}
+	if o.Finish && c.name == "password" {
+		changed, err := s.o.loaded.keepWorking(r, o.New)
+		if err != nil {
+			return nil, err
+		}
+		if changed {
+			s.out.sayf("The profile %s now has the new password. Update its copies too.", s.o.profile)
+		}
+	}
 	if err := r.Run(); err != nil {
 		return nil, err
 	}
@@ -128,5 +138,9 @@ func (c credential) read(s *session) (text string, err error) {
 			return "", topology.Usagef("cannot read the file of --new-file: %v", err)
 		}
 	}
-	return strings.TrimRight(text, "\r\n"), nil
+	text = strings.TrimRight(text, "\r\n")
+	if warning := rotate.Warning(c.name, text); warning != "" {
+		s.out.prompt("Warning: " + warning + "\n")
+	}
+	return text, nil
 }

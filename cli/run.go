@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"clusternode/internal/admin/client"
@@ -36,6 +37,12 @@ type subcommand struct {
 	least       int                  // number of words after the subcommand
 	most        int                  // -1 for any
 	run         func(*session) (result any, err error)
+
+	// The address of the cluster is the first word, unless one of these is set. least and most count it.
+	addressLast bool
+	split       splitter
+	// fromProfile returns the arguments if the command line has no address, and any node of the profile would not do.
+	fromProfile func(a *topology.Access, o *options, rest []string) ([]string, error)
 }
 
 // option is one of the subcommand's, with the words that help has for it.
@@ -85,12 +92,16 @@ func Run(ctx context.Context, args []string, std Streams) int {
 	}
 	var v *subcommand
 	if err == nil && len(words) > 0 {
-		v, err = findSubcommand(words[0], words[1:], used, o.help)
+		v, err = findSubcommand(words[0], used)
+	}
+	var given arguments
+	if err == nil && v != nil && !o.help {
+		given, err = readArguments(v, words[1:], &o)
 	}
 	switch {
 	case err != nil:
 		fmt.Fprintf(std.Err, "%s\nRun 'clusternode help cluster [SUBCOMMAND]' for usage.\n",
-			wrap("clusternode cluster: "+safetext.Line(safetext.HideCredentials(err.Error()))))
+			wrap("clusternode cluster: "+safetext.Line(hideLogins(err, args).Error())))
 		return exitUsage
 	case o.help:
 		topic, _, _ := Command(nil).Find(words[:min(1, len(words))]) // findSubcommand has checked the name
@@ -100,14 +111,40 @@ func Run(ctx context.Context, args []string, std Streams) int {
 		fmt.Fprint(std.Err, cmdhelp.Text(Command(nil)))
 		return exitUsage
 	}
-	s := &session{o: o, used: used, args: words[1:], in: bufio.NewReader(std.In), out: newPrinter(std, o), std: std, settings: topology.NewSettingLog(std.Getenv)}
+	s := &session{o: o, used: used, in: bufio.NewReader(std.In), out: newPrinter(std, o), std: std, settings: topology.NewSettingLog(std.Getenv)}
 	defer s.settings.Close()
 	s.retries = &client.RetryPolicy{}
 	if !slices.Contains(reporting, v.name) {
 		s.retries = &client.RetryPolicy{Wait: client.LongWait, Interrupt: ctx.Done(), Notify: s.out.waiting}
 	}
-	s.Ctx, s.Flags, s.Note = client.WithRetries(ctx, s.retries), connectionFlags(o, std.Getenv), s.out.sayf
-	return s.perform(v)
+	s.Ctx, s.Note = client.WithRetries(ctx, s.retries), s.out.sayf
+	return s.perform(v, given, args)
+}
+
+// readArguments loads the profile into o, and finds the address of the cluster among the words after the subcommand.
+func readArguments(v *subcommand, words []string, o *options) (_ arguments, err error) {
+	if withoutCluster := v.name == "archive" && len(words) > 1; !withoutCluster {
+		if o.loaded, err = loadProfile(o.profile); err != nil {
+			return arguments{}, err
+		}
+	}
+	return v.splitArguments(words, o.loaded)
+}
+
+// hideLogins removes the logins of the command line's URLs from an error, wherever those URLs were misplaced.
+func hideLogins(err error, args []string) error {
+	if err == nil {
+		return nil
+	}
+	message := err.Error()
+	for _, word := range args {
+		_, rest, isURL := strings.Cut(word, "://")
+		if end := strings.LastIndexByte(rest, '@'); isURL && end > 0 {
+			quoted := strings.Trim(strconv.Quote(rest[:end]+"@"), `"`)
+			message = strings.NewReplacer(rest[:end]+"@", safetext.Redacted+"@", quoted, safetext.Redacted+"@").Replace(message)
+		}
+	}
+	return errors.New(safetext.HideCredentials(message))
 }
 
 // given reports whether the command line has an option.
@@ -116,23 +153,9 @@ func (s *session) given(name string) bool { return slices.Contains(s.used, findO
 // reporting are the subcommands that show a temporary error reply, and do not wait for it to pass.
 var reporting = []string{"check", "info", "watch", "events", "memory", "slowlog", "report", "call"}
 
-func (s *session) perform(v *subcommand) int {
-	if s.notInstalled() {
-		s.out.okf("The cluster is not installed yet, so nothing was changed.")
-		s.out.result(nil, nil)
-		return exitOK
-	}
-	var result any
-	secure, err := s.o.tls.config()
-	s.o.who.TLS, s.o.fromWho.TLS = secure, secure
-	if err == nil {
-		err = s.askPasswords()
-	}
-	if err == nil {
-		s.Who = s.o.who
-		result, err = v.run(s)
-	}
-	s.out.result(result, err)
+func (s *session) perform(v *subcommand, given arguments, line []string) int {
+	result, err := s.connectAndRun(v, given)
+	s.out.result(result, hideLogins(err, line))
 	var usage *topology.UsageError
 	switch {
 	case errors.As(err, &usage):
@@ -143,6 +166,31 @@ func (s *session) perform(v *subcommand) int {
 	return exitOK
 }
 
+func (s *session) connectAndRun(v *subcommand, given arguments) (result any, err error) {
+	if s.Flags, s.Profile, err = resolveLogins(v, &given, &s.o, s.std.Getenv); err != nil {
+		return nil, err
+	}
+	for _, text := range s.o.loaded.warnings(s.o.tls.on) {
+		s.out.prompt("Warning: " + text + "\n")
+	}
+	if notInstalled(s.Ctx, &s.o, given) {
+		s.out.okf("The cluster is not installed yet, so nothing was changed.")
+		return nil, nil
+	}
+	if s.o.who.TLS, err = s.o.tls.config(); err != nil {
+		return nil, err
+	}
+	if err := s.askPasswords(); err != nil {
+		return nil, err
+	}
+	s.Who = s.o.who
+	if s.args, err = resolveArguments(v, given, &s.Access, &s.o); err != nil {
+		return nil, err
+	}
+	result, err = v.run(s)
+	return result, adviseClientPort(err, v, s.args, &s.o, s.Flags)
+}
+
 // lookupSubcommand returns the subcommand with the given name, or nil.
 func lookupSubcommand(name string) *subcommand {
 	if at := slices.IndexFunc(subcommands, func(v *subcommand) bool { return v.name == name }); at >= 0 {
@@ -151,8 +199,8 @@ func lookupSubcommand(name string) *subcommand {
 	return nil
 }
 
-// findSubcommand also says whether the subcommand can do with these words and options.
-func findSubcommand(name string, args []string, used []*option, help bool) (*subcommand, error) {
+// findSubcommand also says whether the subcommand takes these options.
+func findSubcommand(name string, used []*option) (*subcommand, error) {
 	v := lookupSubcommand(name)
 	if v == nil {
 		if similar := cmdhelp.Suggest(Command(nil), name); len(similar) > 0 {
@@ -164,9 +212,6 @@ func findSubcommand(name string, args []string, used []*option, help bool) (*sub
 		if !slices.Contains(slices.Concat(v.options, everySubcommand, anySubcommand), p.names[0]) {
 			return nil, topology.Usagef("%s does not take --%s", name, p.names[0])
 		}
-	}
-	if !help && (len(args) < v.least || v.most >= 0 && len(args) > v.most) {
-		return nil, topology.Usagef("usage: clusternode cluster %s", v.use())
 	}
 	return v, nil
 }

@@ -25,7 +25,8 @@ confirmation. It retires the nodes whose names have the highest numbers, or
 those given with --remove. Stop them when the command has succeeded. --remove
 without a smaller size replaces a node with a spare.
 
-It fails if the autopilot is off, paused or observing. See docs/operate/autopilot.md.`,
+It fails if the autopilot is off, paused or observing.
+See docs/operate/autopilot.md.`,
 	example: "clusternode cluster scale 10.0.0.1:7000 --shards 4 --replicas 1\n" +
 		"clusternode cluster scale 10.0.0.1:7000 --shards 2 --dry-run\n" +
 		"clusternode cluster scale 10.0.0.1:7000 --remove 10.0.0.5:7000",

@@ -16,17 +16,17 @@ var sourceSpelling = strings.NewReplacer("--tls", "--from-tls", "--cacert", "--f
 	"--key", "--from-key", "--sni", "--from-sni", "--insecure", "--from-insecure")
 
 // sourceCredentials returns what sourceOptions specify. The target's options do not apply to the source.
-func (s *session) sourceCredentials() (client.Credentials, error) {
-	secure, err := s.o.fromTLS.config()
+func (o *options) sourceCredentials() (client.Credentials, error) {
+	secure, err := o.fromTLS.config()
 	if err != nil {
 		return client.Credentials{}, topology.Usagef("%s", sourceSpelling.Replace(err.Error()))
 	}
-	return client.Credentials{User: s.o.fromWho.User, Password: s.o.fromWho.Password, TLS: secure, Advise: explain}, nil
+	return client.Credentials{User: o.fromWho.User, Password: o.fromWho.Password, TLS: secure, Advise: explain}, nil
 }
 
 // explainSourceSide makes the advice in an error of the source name sourceOptions.
 func explainSourceSide(err error) error {
-	if err == nil || errors.As(err, new(*topology.UsageError)) {
+	if err == nil || errors.As(err, new(*topology.UsageError)) || errors.As(err, new(*topology.ProxyPortError)) {
 		return err
 	}
 	if client.IsLost(err) {

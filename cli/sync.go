@@ -54,7 +54,7 @@ func runSync(s *session) (any, error) {
 	case s.o.noFunctions && !s.o.scope.IntoTenant():
 		return nil, topology.Usagef("--no-functions requires --tenant")
 	}
-	sourceWho, err := s.sourceCredentials()
+	sourceWho, err := s.o.sourceCredentials()
 	if err != nil {
 		return nil, err
 	}

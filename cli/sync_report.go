@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/encoding/units"
 )
 
 // syncEvent is one line of sync --json.
@@ -118,6 +119,6 @@ func (r *syncReport) cutover(target string, drain time.Duration, pauseEnds time.
 	r.finish(syncEvent{Event: "cutover", DrainMS: &ms, PauseEnds: pauseEnds.UTC().Truncate(time.Millisecond)}, func() {
 		r.out.okf("The target has every write of the source (drained in %v).", drain.Round(time.Millisecond))
 		r.out.sayf("Switch the clients to %s now. Writes on the source are paused until %s (%v from now). Later writes to it are not copied.",
-			target, datasync.ClockTime(pauseEnds), time.Until(pauseEnds).Truncate(time.Second))
+			target, units.FormatLocalSecond(pauseEnds), time.Until(pauseEnds).Truncate(time.Second))
 	})
 }

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"clusternode/internal/admin/configure"
 	"clusternode/internal/admin/tenants"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/encoding/units"
 	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
 	"clusternode/metrics"
@@ -35,7 +37,7 @@ the usage, summed over the shards. "remove" deletes a tenant and all its keys.
 with --finish to remove the older ones.
 
 Tenants need fixed voters, an authenticated cluster bus, a password for the
-default user and proxy-port. See docs/develop/tenants.md.`,
+default user, and proxy-port or proxy-tls-port. See docs/develop/tenants.md.`,
 	example: "clusternode cluster tenant 10.0.0.1:7000 add jobs --maxmemory 1gb\n" +
 		"clusternode cluster tenant 10.0.0.1:7000 set jobs --rate-limit 5000\n" +
 		"clusternode cluster tenant 10.0.0.1:7000 list",
@@ -47,11 +49,27 @@ default user and proxy-port. See docs/develop/tenants.md.`,
 		"timeout":   {"MILLISECONDS", "wait this long for a new cluster to form (default: a minute, if the autopilot is forming it)"},
 	},
 	run: runTenant,
+
+	split: aroundAction(action{name: "list", operand: isTenantName, optional: true}, action{name: "add", operand: isTenantName},
+		action{name: "set", operand: isTenantName}, action{name: "remove", operand: isTenantName}, action{name: "rotate-password", operand: isTenantName}),
 }
+
+// isTenantName only tells a name from an address. tenants.Request checks it.
+func isTenantName(word string) bool { return !strings.ContainsAny(word, ".:") }
 
 // tenantSetting is the option for one of tenantSettings.
 func tenantSetting(name, arg, help string) option {
 	return option{[]string{name}, arg, help, func(o *options, value string) error {
+		switch name { // The nodes take only the syntax of redis.conf.
+		case "maxmemory":
+			if bytes, err := units.ParseSize(value); err == nil {
+				value = strconv.FormatInt(bytes, 10)
+			}
+		case "script-time-limit":
+			if milliseconds, ok := parseMilliseconds(value); ok {
+				value = strconv.Itoa(milliseconds)
+			}
+		}
 		o.tenantSettings = append(o.tenantSettings, name, value)
 		return nil
 	}}
@@ -142,7 +160,7 @@ func (r *tenantRun) add() (any, error) {
 
 func (r *tenantRun) printLogin(login tenants.Login) {
 	if login.URL == "" {
-		r.out.warnAlways("No node reports a proxy port, so no client can connect. Set proxy-port on the nodes, and restart them.")
+		r.out.warnAlways("No node reports a proxy port, so no client can connect. Set proxy-port or proxy-tls-port on the nodes, and restart them.")
 	} else {
 		r.out.verbatim("URL:      " + login.URL)
 	}

@@ -26,9 +26,9 @@ directive is shared, it changes the shared value instead.`,
 const leastTimeout = 100
 
 func runSetTimeout(s *session) (any, error) {
-	ms, err := strconv.Atoi(s.args[1])
-	if err != nil || ms < leastTimeout {
-		return nil, topology.Usagef("invalid timeout %q: must be an integer of at least %d milliseconds", s.args[1], leastTimeout)
+	ms, ok := parseMilliseconds(s.args[1])
+	if !ok || ms < leastTimeout {
+		return nil, topology.Usagef("invalid timeout %q: must be an integer of at least %d milliseconds, or a duration such as 5s", s.args[1], leastTimeout)
 	}
 	v, err := s.Look(s.args[0])
 	if err != nil {

@@ -3,8 +3,8 @@ package cli
 import (
 	"crypto/tls"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/netx"
 )
 
 // tlsOptions are those of redis-cli.
@@ -21,26 +21,9 @@ func (o *tlsOptions) config() (*tls.Config, error) {
 		}
 		return nil, nil
 	}
-	c := &tls.Config{ServerName: o.sni, InsecureSkipVerify: o.insecure}
-	if o.cacert != "" && !o.insecure {
-		roots, err := netx.ReadAuthorities(o.cacert)
-		if err != nil {
-			return nil, topology.Usagef("--cacert: %v", err)
-		}
-		// Nodes are known by addresses that change, which certificates of one's own seldom name. So, as redis-cli has it, who signed
-		// them is enough. With the authorities of the system it is not: they sign for everybody.
-		c.InsecureSkipVerify = true
-		c.VerifyConnection = func(s tls.ConnectionState) error { return roots.VerifyServer(s.PeerCertificates) }
-	}
-	if (o.cert == "") != (o.key == "") {
-		return nil, topology.Usagef("--cert and --key must be used together")
-	}
-	if o.cert != "" {
-		pair, err := netx.ReadKeyPair(o.cert, o.key)
-		if err != nil {
-			return nil, topology.Usagef("--cert %s, --key %s: %v", o.cert, o.key, err)
-		}
-		c.Certificates = []tls.Certificate{pair}
+	c, err := client.TLSOptions{Insecure: o.insecure, SNI: o.sni, CACert: o.cacert, Cert: o.cert, Key: o.key}.Config()
+	if err != nil {
+		return nil, topology.Usagef("%v", err)
 	}
 	return c, nil
 }

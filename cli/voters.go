@@ -25,12 +25,34 @@ node to another one; ID may also be an ID prefix or HOST:PORT.
 "force" recovers from the permanent loss of a majority of the fixed voters:
 HOST:PORT becomes the only voter, and other nodes are added as they are
 available. If the lost voters still run, two primaries may serve the same slots
-and acknowledged writes may be lost, even with synchronous replication.`,
+and acknowledged writes may be lost, even with synchronous replication. With a
+profile and no address, "force" uses the reachable node with the newest state.`,
 	example: "clusternode cluster voters 10.0.0.1:7000\n" +
 		"clusternode cluster voters 10.0.0.1:7000 set 3\n" +
 		"clusternode cluster voters 10.0.0.1:7000 remove 10.0.0.3:7000",
 	options: []string{"yes"},
 	run:     runVoters,
+
+	split:       aroundAction(action{name: "set", operand: isDigit}, action{name: "remove", operand: isHex}, action{name: "force"}),
+	fromProfile: chooseVotersNode,
+}
+
+func isDigit(word string) bool { return len(word) == 1 && word[0] >= '0' && word[0] <= '9' }
+
+func isHex(word string) bool { return strings.Trim(word, "0123456789abcdefABCDEF") == "" }
+
+// chooseVotersNode gives "force" the node that check recommends.
+func chooseVotersNode(a *topology.Access, o *options, words []string) ([]string, error) {
+	if len(words) == 0 || !strings.EqualFold(words[0], "force") {
+		addr, err := o.loaded.entry(a, o)
+		return append([]string{addr}, words...), err
+	}
+	v, err := o.loaded.look(a)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	return append([]string{v.NewestVoter().Addr}, words...), nil
 }
 
 type votersResult struct {

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/monitor"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/encoding/units"
 	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
 	"clusternode/metrics"
@@ -157,7 +158,7 @@ func (st *watchState) summary() string {
 			lag = max(lag, *n.Lag)
 		}
 	}
-	text := fmt.Sprintf("%s  %d of %d slots, %s, %d ops/s, %s", st.Time.Local().Format(time.TimeOnly), st.Served, slots.Count, errtext.Count(st.Keys, "key"), st.Ops, metrics.Human(st.Memory))
+	text := fmt.Sprintf("%s  %d of %d slots, %s, %d ops/s, %s", units.FormatLocalSecond(st.Time), st.Served, slots.Count, errtext.Count(st.Keys, "key"), st.Ops, metrics.Human(st.Memory))
 	if lag > 0 {
 		text += ", max lag " + metrics.Human(lag)
 	}

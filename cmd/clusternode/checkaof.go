@@ -6,22 +6,26 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"clusternode/internal/admin/cmdhelp"
 	"clusternode/internal/admin/filecheck"
+	"clusternode/internal/encoding/units"
 )
 
 func checkAOFCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "check-aof [option ...] FILE|MANIFEST",
+		Use:   "check-aof [option ...] FILE|MANIFEST|DIR",
 		Short: "validate or truncate an append-only file",
 		Long: `Validates an append-only file, or all files of a manifest, as redis-check-aof
 does, and prints the offset up to which each file is valid. Commands are parsed
 but not executed. An RDB preamble is validated as by check-rdb. The checksums
-that clusternode writes are verified too.
+that clusternode writes are verified too. DIR is the directory of the AOF or of
+the node.
 
 Stop the node before truncating its files. The exit status is 0 if the files are
 valid or were repaired, and 1 otherwise.`,
@@ -61,7 +65,14 @@ func checkAOFFlags(o *filecheck.AOFOptions) *flag.FlagSet {
 	f := flag.NewFlagSet("check-aof", flag.ContinueOnError)
 	f.BoolVar(&o.Fix, "fix", false, "truncate the last file at the first error, after confirmation")
 	f.BoolVar(&o.AcceptEdits, "accept-edits", false, "let a node load files whose checksums fail because you have edited them")
-	f.Int64Var(&o.Until, "truncate-to-timestamp", 0,
-		"remove writes after the Unix time `SECONDS`, without confirmation; requires aof-timestamp-enabled")
+	f.Func("truncate-to-timestamp", "remove writes after `TIME` (Unix seconds, RFC 3339 or an age such as '10m ago'), without confirmation; requires aof-timestamp-enabled",
+		func(text string) (err error) {
+			if o.Until, err = strconv.ParseInt(text, 0, 64); err == nil {
+				return nil
+			}
+			until, err := units.ParseTime(text, time.Now())
+			o.Until = until.Unix()
+			return err
+		})
 	return f
 }

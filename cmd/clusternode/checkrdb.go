@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -13,11 +12,14 @@ import (
 
 func checkRDBCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "check-rdb FILE",
-		Short: "validate an RDB file",
+		Use:   "check-rdb FILE|DIR",
+		Short: "validate an RDB file or a backup",
 		Long: `Validates an RDB file, as redis-check-rdb does, and prints its metadata and key
 counts. For a corrupt file, it prints the offset, key and type at which decoding
 failed. It holds one value in memory at a time and skips module data.
+
+For a directory, it validates each RDB file. For that of a backup, it also
+compares the files with the list and the checksums in backup.json.
 
 It names keys whose type is not supported, such as those of other modules.
 The exit status is 0 if the file is valid and has no such key, and 1 otherwise.`,
@@ -30,13 +32,11 @@ func runCheckRDB(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprint(stderr, cmdhelp.Text(checkRDBCommand()))
 		return 1
 	}
-	f, err := os.Open(args[0])
+	valid, err := filecheck.RDBPath(args[0], linesTo(stdout))
 	if err != nil {
 		fmt.Fprintln(stderr, err)
-		return 1
 	}
-	defer f.Close()
-	if r := filecheck.RDB(args[0], f, linesTo(stdout)); !r.Valid || r.Unsupported > 0 {
+	if !valid {
 		return 1
 	}
 	return 0

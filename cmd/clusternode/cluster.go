@@ -37,6 +37,9 @@ func titleWithoutPasswords(args []string) (title string, secret bool) {
 		if strings.HasPrefix(args[i], ">") { // an ACL rule that adds a password
 			return strings.Join(args[:i], " ") + " " + safetext.Redacted, true
 		}
+		if scheme, rest, isURL := strings.Cut(args[i], "://"); isURL && strings.ContainsAny(rest, "@?") && !safetext.SuggestsSecret(scheme) {
+			return strings.Join(args[:i], " ") + " " + scheme + "://" + safetext.Redacted, true
+		}
 		if name, _, _ := strings.Cut(args[i], "="); strings.TrimLeft(name, "-") == "a" || safetext.SuggestsSecret(name) {
 			return strings.Join(args[:i], " ") + " " + name + " " + safetext.Redacted, true
 		}

@@ -29,6 +29,8 @@ func TestTitleWithoutPasswords(t *testing.T) {
 	for line, want := range map[string]string{
 		"cluster watch 7000":                         "",
 		"cluster watch 7000 -a pw":                   "cluster watch 7000 -a (redacted)",
+		"cluster watch redis://u:secret@db":          "cluster watch redis://(redacted)",
+		"cluster sync 7000 --from=rediss://pw@db":    "cluster sync 7000 --from=rediss://(redacted)",
 		"local --user app on >pw":                    "local --user app on (redacted)",
 		"cluster import --from-pass=pw 7000":         "cluster import --from-pass (redacted)",
 		"cluster call 7000 CONFIG SET masterauth pw": "cluster call 7000 CONFIG SET masterauth (redacted)",

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"strconv"
 	"strings"
 	"syscall"
 
@@ -16,25 +15,24 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/cmdhelp"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/netx"
 )
 
-// defaultPort is where a node serves that is told nothing.
-const defaultPort = 6379
-
 func healthCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "health [PORT]",
-		Short: "check that a node on this machine responds",
-		Long: `Sends PING to 127.0.0.1:PORT (default 6379), for container health checks. A node
-that requires a password or a client certificate, is at maxclients, or has lost
-its primary, is healthy; a node that is loading its data or cannot execute
+		Use:   "health [PORT|HOST:PORT|URL]",
+		Short: "check that a node responds",
+		Long: `Sends PING to a node (default 127.0.0.1:6379), for container health checks. A
+node that requires a password or a client certificate, is at maxclients, or has
+lost its primary, is healthy; a node that is loading its data or cannot execute
 commands is not. For a sentinel, give its port, usually 26379.
 
 If the node closes the connection, the check is repeated with TLS. The node may
 log failed handshakes; --tls, with --cert and --key if it requires them, avoids
-that. The node's certificate is not verified.
+that. So does a rediss:// URL. The node's certificate is not verified, so the
+login of a URL is never sent.
 
 The exit status is 0 if the node is healthy, 1 if it is not, and 2 if the
 command line is invalid.`,
@@ -46,7 +44,7 @@ command line is invalid.`,
 
 // healthOptions is the command line of health.
 type healthOptions struct {
-	port      int
+	addr      string
 	tls       bool
 	cert, key string
 }
@@ -60,30 +58,44 @@ func healthFlags(o *healthOptions) *flag.FlagSet {
 	return f
 }
 
-// parseHealth accepts options before and after the port.
-func parseHealth(args []string) (o healthOptions, ok bool) {
+// parseHealth accepts options before and after the address.
+func parseHealth(args []string) (o healthOptions, err error) {
 	f := healthFlags(&o)
-	o.port = defaultPort
-	err := f.Parse(args)
-	if err == nil && f.NArg() > 0 {
-		n, bad := strconv.ParseUint(f.Arg(0), 10, 16)
-		o.port, err = int(n), errors.Join(bad, f.Parse(f.Args()[1:]))
+	node := topology.Address{Host: "127.0.0.1"}
+	if err := f.Parse(args); err != nil {
+		return o, err
 	}
-	o.tls = o.tls || o.cert != ""
-	return o, err == nil && f.NArg() == 0 && o.port != 0 && (o.cert == "") == (o.key == "")
+	if f.NArg() > 0 {
+		if node, err = topology.ParseAddress(f.Arg(0)); err != nil {
+			return o, err
+		}
+		if err := f.Parse(f.Args()[1:]); err != nil {
+			return o, err
+		}
+	}
+	o.addr = node.HostPort()
+	o.tls = o.tls || o.cert != "" || node.TLS
+	switch {
+	case f.NArg() > 0:
+		return o, errors.New("specify only one address")
+	case (o.cert == "") != (o.key == ""):
+		return o, errors.New("--cert and --key must be used together")
+	case node.Database != "" && node.Database != "0":
+		return o, fmt.Errorf("the check is not limited to one database: remove /%s from the URL", node.Database)
+	}
+	return o, nil
 }
 
 // runHealth is the subcommand health, which an image without a shell needs; it returns the exit status.
 func runHealth(args []string, stderr io.Writer) int {
-	o, ok := parseHealth(args)
-	if !ok {
-		fmt.Fprintln(stderr, cmdhelp.Usage(healthCommand()))
+	o, err := parseHealth(args)
+	if err != nil {
+		fmt.Fprintf(stderr, "clusternode health: %s\n%s\n", safetext.Line(safetext.HideCredentials(err.Error())), cmdhelp.Usage(healthCommand()))
 		return 2
 	}
-	var err error
 	if o.tls {
 		err = o.pingTLS()
-	} else if err = ping(o.port, nil); closedByPeer(err) {
+	} else if err = ping(o.addr, nil); closedByPeer(err) {
 		if tlsErr := o.pingTLS(); tlsErr == nil {
 			err = nil
 		} else {
@@ -93,13 +105,14 @@ func runHealth(args []string, stderr io.Writer) int {
 	if err == nil {
 		return 0
 	}
-	fmt.Fprintf(stderr, "clusternode health: port %d: %s\n", o.port, safetext.Line(err.Error()))
+	_, port, _ := net.SplitHostPort(o.addr)
+	fmt.Fprintf(stderr, "clusternode health: port %s: %s\n", port, safetext.Line(err.Error()))
 	return 1
 }
 
 // ping returns nil if the node is healthy, which includes refusing this client or waiting for its primary.
-func ping(port int, secure *tls.Config) error {
-	c, err := client.Dial(context.Background(), net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), client.Credentials{TLS: secure})
+func ping(addr string, secure *tls.Config) error {
+	c, err := client.Dial(context.Background(), addr, client.Credentials{TLS: secure})
 	if err != nil {
 		return err
 	}
@@ -127,8 +140,8 @@ func (o *healthOptions) pingTLS() error {
 		}
 	}
 	asked := false
-	err := ping(o.port, &tls.Config{
-		InsecureSkipVerify: true, // The peer is on this machine and receives no secret.
+	err := ping(o.addr, &tls.Config{
+		InsecureSkipVerify: true, // The peer receives no secret.
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			asked = true
 			return &pair, nil

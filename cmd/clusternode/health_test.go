@@ -21,11 +21,13 @@ func TestHealth(t *testing.T) {
 		status, out := run(t, "health", strconv.Itoa(port))
 		require.Zero(t, status, name)
 		require.Empty(t, out, name)
+		status, out = run(t, "health", "redis://:wrong@localhost:"+strconv.Itoa(port))
+		require.Zero(t, status, out)
 	}
 	status, out := run(t, "health", strconv.Itoa(freePorts(t, 1)))
 	require.Equal(t, 1, status)
 	require.Contains(t, out, "connection refused")
-	for _, wrong := range [][]string{{"x"}, {"0"}, {"1", "2"}, {"--cert", "a"}, {"--bogus"}} {
+	for _, wrong := range [][]string{{"x y"}, {"redis://127.0.0.1:1/2"}, {"0"}, {"1", "2"}, {"--cert", "a"}, {"--bogus"}} {
 		status, out = run(t, append([]string{"health"}, wrong...)...)
 		require.Equal(t, 2, status)
 		require.Contains(t, out, "Usage: clusternode health")

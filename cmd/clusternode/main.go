@@ -126,7 +126,10 @@ clusternode cluster check 127.0.0.1:7000`,
 	})
 	add(initCommand(), func(args []string) int { return runInit(args, os.Stdout, os.Stderr) })
 	root.AddCommand(cli.Command(func() { *status = runCluster(line[1:]) }))
-	add(healthCommand(), func(args []string) int { return runHealth(args, os.Stderr) })
+	add(healthCommand(), func(args []string) int {
+		hidePasswords()
+		return runHealth(args, os.Stderr)
+	})
 	add(checkRDBCommand(), func(args []string) int { return runCheckRDB(args, os.Stdout, os.Stderr) })
 	add(checkAOFCommand(), func(args []string) int { return runCheckAOF(args, os.Stdin, os.Stdout, os.Stderr) })
 	add(kubeHookCommand(), func(args []string) int { return runKubeHook(args, os.Stdout, os.Stderr) })

@@ -3,11 +3,10 @@ package backup
 import (
 	"errors"
 	"fmt"
-	"math"
 	"runtime"
 	"runtime/debug"
 
-	"clusternode/config"
+	"clusternode/internal/encoding/units"
 )
 
 // The memory of the process is its code, the Go heap, and the data of the replay, which is outside that heap.
@@ -27,11 +26,14 @@ var ErrMemory = errors.New("raise --max-memory")
 
 // ParseMaxMemory reads a size such as 256mb.
 func ParseMaxMemory(text string) (int64, error) {
-	n, ok := config.ParseMemory(text)
-	if !ok || n < minMemory || n > math.MaxInt64 {
+	n, err := units.ParseSize(text)
+	if err != nil {
+		return 0, err
+	}
+	if n < minMemory {
 		return 0, fmt.Errorf("%q must be a size of at least %dmb, because it includes the tool itself", text, minMemory>>20)
 	}
-	return int64(n), nil
+	return n, nil
 }
 
 // memoryBound is the most bytes that the process may occupy, or 0.

@@ -135,7 +135,7 @@ func dirSource(dir string) (src source, err error) {
 		info, err := os.Stat(path)
 		isDir := err == nil && info.IsDir()
 		switch {
-		case isDir && setAside().MatchString(name):
+		case isDir && (setAside().MatchString(name) || BackupAt(path) != "" || IsArchiveDir(path)):
 			src.others = append(src.others, path)
 		case isDir:
 			found, err := manifestsIn(path)

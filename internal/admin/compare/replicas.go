@@ -105,6 +105,9 @@ func (c *verification) look() (err error) {
 		c.tenants, _ = c.view.TenantRefs() // without their names, tenants are shown by number
 		return nil
 	}
+	if errors.As(err, new(*topology.ProxyPortError)) {
+		return err
+	}
 	if c.view, _, err = c.access.LookSide(c.o.Address, c.access.Who); err != nil || !c.view.Nodes[0].Standalone() {
 		return err
 	}

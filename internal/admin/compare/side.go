@@ -45,6 +45,10 @@ func openCompareSide(s topology.Access, addr string, who client.Credentials) (*c
 	if err != nil {
 		return nil, err
 	}
+	if proxy := v.Proxy; proxy != nil && (proxy.Tenant != "" || proxy.Tenants) { // It hides the tenants, and a tenant's indexes.
+		v.Close()
+		return nil, proxy
+	}
 	side := &compareSide{ctx: s.Ctx, v: v, keys: map[int]int{}, standalone: standalone, explain: func(err error) error { return err }}
 	if side.pinning, err = v.Pinning(); err == nil {
 		side.tenants, err = v.TenantRefs()

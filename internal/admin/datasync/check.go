@@ -35,12 +35,18 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 		return 0, 0, y.o.ExplainSource(err)
 	}
 	defer sourceView.Close()
+	if err := sourceView.NeedsClientPort(); err != nil {
+		return 0, 0, err
+	}
 	y.source = newSide(sourceView, y.o.SourceWho, standalone)
 	targetView, standalone, err := s.LookSide(y.o.Target, s.Who)
 	if err != nil {
 		return 0, 0, err
 	}
 	defer targetView.Close()
+	if proxy := targetView.Proxy; proxy != nil && (proxy.Tenant == "" || y.o.Scope.IntoTenant()) { // A tenant's own login can take a copy.
+		return 0, 0, proxy
+	}
 	y.target = newSyncTarget(newSide(targetView, s.Who, standalone), y.o.Settings, y.report.Notice)
 	if err := s.RestoreSettings(y.o.Settings, targetView); err != nil {
 		return 0, 0, err

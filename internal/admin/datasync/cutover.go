@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/encoding/units"
 )
 
 const (
@@ -89,7 +90,7 @@ func (y *Syncer) unpause(p *sourcePause) {
 		})
 	})
 	if err != nil {
-		y.report.Notice(fmt.Sprintf("Writes on the source may stay paused until %s: %v", ClockTime(p.ends), err))
+		y.report.Notice(fmt.Sprintf("Writes on the source may stay paused until %s: %v", units.FormatLocalSecond(p.ends), err))
 	}
 }
 

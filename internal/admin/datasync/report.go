@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"clusternode/internal/encoding/safetext"
 	"clusternode/slots"
@@ -84,9 +83,6 @@ func (y *Syncer) differs(why Difference, key []byte) {
 	y.mu.Unlock()
 	y.report.Notice(text)
 }
-
-// ClockTime formats the end of a pause.
-func ClockTime(t time.Time) string { return t.Format("15:04:05 MST") }
 
 // shortSlots names a shard by its first slot range.
 func shortSlots(set *slots.Set) string {

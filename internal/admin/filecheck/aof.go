@@ -23,10 +23,11 @@ type AOFOptions struct {
 	AcceptEdits bool // record in the manifest that checksum mismatches are edits
 }
 
-// AOF validates an append-only file, or all files of a manifest, and reports whether they are valid or were repaired.
-// It passes each line of its report to report.
+// AOF validates an append-only file, or all files of a manifest or of a directory's AOF, and reports whether they are
+// valid or were repaired. It passes each line of its report to report.
 func AOF(path string, o AOFOptions, report func(line string)) (valid bool) {
-	return (&logCheck{o, report}).run(path)
+	path, ok := locateAOF(path, report)
+	return ok && (&logCheck{o, report}).run(path)
 }
 
 // logCheck checks an append-only file. Its words are those of redis-check-aof. Its

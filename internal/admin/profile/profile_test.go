@@ -66,3 +66,26 @@ func FuzzParse(f *testing.F) {
 		require.Equal(t, p, again)
 	})
 }
+
+func TestSetPasswordKeepsTheRest(t *testing.T) {
+	for old, want := range map[string]string{
+		"# prod\npassword a\ncacert ca.crt\nPassword b": "# prod\npassword \"new one\"\ncacert ca.crt\n",
+		"tls yes": "tls yes\npassword \"new one\"\n",
+	} {
+		path := write(t, old)
+		require.NoError(t, SetPassword(path, "new one"))
+		got, err := os.ReadFile(path)
+		require.NoError(t, err)
+		require.Equal(t, want, string(got))
+		require.Empty(t, Warnings(path, Profile{Password: "new one"}))
+	}
+}
+
+func TestWarnings(t *testing.T) {
+	path := write(t, "")
+	require.NoError(t, os.Chmod(path, 0o640))
+	require.Empty(t, Warnings(path, Profile{}))
+	text := strings.Join(Warnings(path, Profile{Password: "hunter2\u200b"}), "\n")
+	require.Regexp(t, `(?s)chmod 600.*ends with a zero-width space`, text)
+	require.NotContains(t, text, "hunter2")
+}

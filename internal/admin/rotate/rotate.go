@@ -36,6 +36,14 @@ type Rotation struct {
 	steps    []step
 }
 
+// IncludesAny reports whether one of the addresses is that of a rotating node.
+func (r *Rotation) IncludesAny(addrs []string) bool {
+	return slices.ContainsFunc(addrs, func(addr string) bool {
+		_, err := r.access.Find(r.view, addr)
+		return err == nil
+	})
+}
+
 // step is one change of all nodes.
 type step struct {
 	ready    func(*topology.Node) error // is awaited on all nodes first; may be nil

@@ -22,3 +22,11 @@ func ReadSecretFile(name string) (string, error) {
 	}
 	return string(content), config.Reason(err)
 }
+
+// Warning describes invisible characters around a new password or secret, or returns "".
+func Warning(kind, value string) string {
+	if found := textfile.InvisibleEdges(value); found != "" {
+		return "The new " + kind + " " + found + "."
+	}
+	return ""
+}

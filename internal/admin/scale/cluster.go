@@ -37,13 +37,12 @@ func Connect(s *topology.Access, addr string) (*Cluster, error) {
 		return nil, err
 	}
 	c := &Cluster{access: *s, entry: entry, members: map[string]bool{}, names: map[string]string{}}
-	conn, err := client.Dial(s.Ctx, entry, s.Who)
+	err = topology.Enter(s.Ctx, entry, s.Who, func(conn *client.Conn) error {
+		c.entry = conn.Addr
+		c.node = &topology.Node{Addr: conn.Addr, Conn: conn, Dataless: true}
+		return c.refresh()
+	})
 	if err != nil {
-		return nil, err
-	}
-	c.node = &topology.Node{Addr: entry, Conn: conn, Dataless: true}
-	if err := c.refresh(); err != nil {
-		conn.Close()
 		return nil, err
 	}
 	return c, nil

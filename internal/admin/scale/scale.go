@@ -99,7 +99,7 @@ func (c *Cluster) Plan(r Request) (*Plan, error) {
 	return p, nil
 }
 
-// resolve returns the ID for an address or an ID prefix. Anything else is a name, which only the nodes know.
+// resolve returns the ID for an address, an ID prefix, or a host that has only one node. Anything else is a name, which only the nodes know.
 func (c *Cluster) resolve(name string) (string, error) {
 	addr, bad := topology.ParseTarget(name)
 	var found []string
@@ -114,7 +114,7 @@ func (c *Cluster) resolve(name string) (string, error) {
 	case len(found) > 1:
 		return "", fmt.Errorf("%q matches %d nodes: specify the full node ID, which check --json prints", name, len(found))
 	case bad != nil || !strings.Contains(name, ":"):
-		return name, nil
+		return cmp.Or(c.onlyNodeOn(name), name), nil
 	}
 	n, err := topology.Ask(c.access.Ctx, addr, c.access.Who) // The nodes may know it by another address.
 	if err != nil {
@@ -207,4 +207,22 @@ func (c *Cluster) activity() string {
 		return a.Step + " " + a.Reason
 	}
 	return fmt.Sprintf("%s Now %s have %d to %d slots.", a.Step, errtext.Count(len(owned), "shard"), slices.Min(owned), slices.Max(owned))
+}
+
+// onlyNodeOn returns the ID of the only node on a host, or "". A node's name has precedence over a host.
+func (c *Cluster) onlyNodeOn(host string) string {
+	if slices.ContainsFunc(c.node.Peers, func(l topology.Line) bool { return c.node.Names.Of(l.ID) == host }) {
+		return ""
+	}
+	hosts := append(c.access.ResolveHost(host), host)
+	var found []string
+	for _, l := range c.node.Peers {
+		if slices.Contains(hosts, l.Host) {
+			found = append(found, l.ID)
+		}
+	}
+	if len(found) != 1 {
+		return ""
+	}
+	return found[0]
 }

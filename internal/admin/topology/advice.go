@@ -26,8 +26,11 @@ func CommandLine(flags []string, subcommand string, args ...string) string {
 	return shellLine(slices.Concat([]string{"clusternode", "cluster", subcommand}, flags, args))
 }
 
-// nodeCommand formats a Redis command for one node. redis-cli has the same connection options.
+// nodeCommand formats a Redis command for one node. redis-cli has the same connection options, except for the profile.
 func (v *View) nodeCommand(n *Node, command ...string) string {
+	if v.Profile {
+		return CommandLine(v.Flags, "call", append([]string{"--one-node", n.Addr}, command...)...)
+	}
 	host, port, _ := net.SplitHostPort(n.Addr)
 	return shellLine(slices.Concat([]string{"redis-cli", "-h", host, "-p", port}, v.Flags, command))
 }
@@ -142,9 +145,7 @@ func (v *View) forceAdvice() string {
 	if l.Abstaining = nil; l.HasMajority() {
 		return "A majority of the voters is reachable, but some of them cannot vote. Repair those first, as check describes."
 	}
-	n := slices.MaxFunc(v.Alive(), func(a, b *Node) int {
-		return cmp.Or(a.Voters.Compare(b.Voters), cmp.Compare(a.Shared.Applied, b.Shared.Applied))
-	})
+	n := v.NewestVoter()
 	pauses := ""
 	if v.Autopilot().Active() {
 		pauses = "That pauses the autopilot until you resume it. "

@@ -119,7 +119,7 @@ func (l *Line) AddSlots(word string) error {
 	return nil
 }
 
-// ParseTarget reads an address that the user typed; a port alone means this machine.
+// ParseTarget reads an address with a port; a port alone means this machine. ParseAddress reads the other forms.
 func ParseTarget(text string) (string, error) {
 	if _, err := strconv.Atoi(text); err == nil {
 		text = "127.0.0.1:" + text

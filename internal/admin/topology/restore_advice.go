@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/encoding/units"
 	"clusternode/internal/errtext"
 	"clusternode/slots"
 )
@@ -32,7 +33,7 @@ func (v *View) archiveRestoreAdvice(lost *slots.Set) string {
 		add("--s3-region", n.directive("archive-region"))
 	}
 	add("--lineage", client.InfoField(info, "archive_lineage"))
-	add("--at", "before:"+v.earliestClock().UTC().Format("2006-01-02T15:04:05.000Z"))
+	add("--at", "before:"+units.FormatTime(v.earliestClock()))
 	if lost.Len() < slots.Count {
 		add("--slots", strings.ReplaceAll(lost.String(), " ", ","))
 		args = append(args, "--missing-only")
@@ -48,6 +49,20 @@ func (v *View) archiveRestoreAdvice(lost *slots.Set) string {
 	}
 	return fmt.Sprintf("No reachable node has keys of %s. To refill only those from the archive, run this after the repair%s:%s",
 		errtext.Count(lost.Len(), "uncovered slot"), missing, v.Command("restore", args...))
+}
+
+// ArchiveLocation returns archive-url, archive-endpoint and archive-region of the nodes, and the cluster's lineage.
+// url is "" if no reachable node archives, or if the user may not run CONFIG GET.
+func (v *View) ArchiveLocation() (url, endpoint, region, lineage string) {
+	n, info := v.archivingNode()
+	if n == nil {
+		return "", "", "", ""
+	}
+	url = n.directive("archive-url")
+	if strings.HasPrefix(url, "s3:") {
+		endpoint, region = n.directive("archive-endpoint"), n.directive("archive-region")
+	}
+	return url, endpoint, region, client.InfoField(info, "archive_lineage")
 }
 
 // archivingNode returns a node with the most common archive-url and lineage, and its INFO archive. It may return nil.

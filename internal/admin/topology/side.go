@@ -11,7 +11,8 @@ import (
 )
 
 // LookSide returns the view of a cluster in which every slot has an owner that answers. A standalone
-// server is returned as a single primary that owns all slots.
+// server is returned as a single primary that owns all slots. So is a proxy port if the node's client port cannot be
+// used instead; see NeedsClientPort.
 func (s *Access) LookSide(addr string, who client.Credentials) (v *View, standalone bool, err error) {
 	if addr, err = ParseTarget(addr); err != nil {
 		return nil, false, err
@@ -21,8 +22,15 @@ func (s *Access) LookSide(addr string, who client.Credentials) (v *View, standal
 		return nil, false, err
 	}
 	info, err := c.Text("INFO")
-	if err == nil && client.InfoField(info, "cluster_enabled") != "1" {
+	standalone = client.InfoField(info, "cluster_enabled") != "1"
+	var proxy *ProxyPortError
+	if IsProxyPort(info) {
+		addr, proxy = leaveProxy(s.Ctx, c, who, info)
+		standalone = proxy != nil
+	}
+	if err == nil && standalone {
 		if v, err = standaloneView(c, info); err == nil {
+			v.Proxy = proxy
 			c.Endure()
 			return v, true, nil
 		}

@@ -66,6 +66,9 @@ type View struct {
 	Zones  map[*Node]string // of the nodes that have one; set by readZones
 	Builds map[*Node]Build  // set by readZones
 
+	Profile bool            // recommended commands get their login from a profile
+	Proxy   *ProxyPortError // set by LookSide if the only node is a proxy port
+
 	takeoverFirst bool // Diagnose has found a replica that awaitsTakeover
 	copyFirst     bool // or a node that isCopy
 }
@@ -80,7 +83,7 @@ func (s *Access) Look(addr string) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &View{Nodes: []*Node{seed}, Flags: s.Flags}
+	v := &View{Nodes: []*Node{seed}, Flags: s.Flags, Profile: s.Profile}
 	for _, l := range seed.Peers {
 		if l.ID != seed.ID && !l.Has("handshake") {
 			v.Nodes = append(v.Nodes, &Node{Line: l, Addr: l.Address(seed)})
@@ -164,18 +167,16 @@ func (l *Line) Address(seed *Node) string {
 	return net.JoinHostPort(host, strconv.Itoa(l.Port))
 }
 
-// Ask connects to a node and reads what it says.
-func Ask(ctx context.Context, addr string, who client.Credentials) (*Node, error) {
-	c, err := client.Dial(ctx, addr, who)
+// Ask connects to a node and reads what it says. From a proxy port, it continues on the node's client port.
+func Ask(ctx context.Context, addr string, who client.Credentials) (n *Node, err error) {
+	err = Enter(ctx, addr, who, func(c *client.Conn) error {
+		n = &Node{Addr: c.Addr, Conn: c}
+		return n.Refresh()
+	})
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{Addr: addr, Conn: c}
-	if err := n.Refresh(); err != nil {
-		c.Close()
-		return nil, err
-	}
-	c.Endure()
+	n.Conn.Endure()
 	return n, nil
 }
 
@@ -285,38 +286,6 @@ func (v *View) Filter(keep func(*Node) bool) []*Node {
 
 func (v *View) ReplicasOf(id string) []*Node {
 	return v.Filter(func(n *Node) bool { return n.Primary == id })
-}
-
-// Find takes an address, an id or the beginning of one.
-func (v *View) Find(name string) (*Node, error) {
-	var found []*Node
-	if addr, err := ParseTarget(name); err == nil {
-		found = v.Filter(func(n *Node) bool { return n.Addr == addr })
-	}
-	if len(found) == 0 {
-		found = v.Filter(func(n *Node) bool { return name != "" && strings.HasPrefix(n.ID, strings.ToLower(name)) })
-	}
-	switch len(found) {
-	case 0:
-		return nil, fmt.Errorf("no node of the cluster matches %q. Specify a node ID, an ID prefix or HOST:PORT. To list the nodes, run:%s", name, v.Command("check"))
-	case 1:
-		return found[0], nil
-	}
-	return nil, fmt.Errorf("%q matches %d nodes: specify HOST:PORT or the full node ID, which check --json prints", name, len(found))
-}
-
-// Find also takes other addresses than the nodes give each other, as host names are: who answers there says its id.
-func (s *Access) Find(v *View, name string) (*Node, error) {
-	n, err := v.Find(name)
-	if addr, bad := ParseTarget(name); err != nil && bad == nil {
-		if asked, bad := Ask(s.Ctx, addr, s.Who); bad == nil {
-			asked.Conn.Close()
-			if n, bad := v.Find(asked.ID); bad == nil {
-				return n, nil
-			}
-		}
-	}
-	return n, err
 }
 
 // SlotWords prints slots as arguments of a command.

@@ -132,3 +132,10 @@ func (v *View) StopVoters(nodes []*Node) error {
 		return err
 	})
 }
+
+// NewestVoter returns the reachable node with which "voters force" loses the fewest changes.
+func (v *View) NewestVoter() *Node {
+	return slices.MaxFunc(v.Alive(), func(a, b *Node) int {
+		return cmp.Or(a.Voters.Compare(b.Voters), cmp.Compare(a.Shared.Applied, b.Shared.Applied))
+	})
+}

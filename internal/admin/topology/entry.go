@@ -1,0 +1,67 @@
+package topology
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"clusternode/internal/admin/client"
+)
+
+// headStart is how long FirstAnswering waits for a node before it also tries the next one.
+const headStart = 500 * time.Millisecond
+
+var errNoMember = errors.New("the node belongs to no cluster")
+
+// FirstAnswering returns the first address at which a member of a cluster answers. If there is none, it returns the first
+// at which a node replies at all, so that the caller's command shows what is wrong.
+func (s *Access) FirstAnswering(addrs []string) (string, error) {
+	ctx, cancel := context.WithCancel(s.Ctx)
+	defer cancel()
+	errs, finished := make([]error, len(addrs)), make(chan int, len(addrs))
+	for next, running := 0, 0; next < len(addrs) || running > 0; {
+		var tryNext <-chan time.Time
+		if next < len(addrs) {
+			go func(i int) {
+				errs[i] = askMembership(ctx, addrs[i], s.Who)
+				finished <- i
+			}(next)
+			next++
+			running++
+			tryNext = time.After(headStart)
+		}
+		select {
+		case i := <-finished:
+			if errs[i] == nil {
+				return addrs[i], nil
+			}
+			running--
+		case <-tryNext:
+		}
+	}
+	if s.Ctx.Err() != nil {
+		return "", errors.New("interrupted while connecting")
+	}
+	for i, err := range errs {
+		if errors.Is(err, errNoMember) || client.ErrorReply(err) != "" {
+			return addrs[i], nil
+		}
+	}
+	return "", fmt.Errorf("no node of the profile answers:\n%w", errors.Join(errs...))
+}
+
+// askMembership fails for a node that has not joined yet, or that was removed.
+func askMembership(ctx context.Context, addr string, who client.Credentials) error {
+	c, err := client.DialOnce(ctx, addr, who)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	defer context.AfterFunc(ctx, c.Close)()
+	info, err := c.Text("CLUSTER", "INFO")
+	if err == nil && client.InfoNumber(info, "cluster_known_nodes") < 2 && client.InfoNumber(info, "cluster_slots_assigned") == 0 {
+		return errNoMember
+	}
+	return err
+}
