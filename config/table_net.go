@@ -40,7 +40,7 @@ var netTable = []row{
 	yesNo("io-threads-do-reads", false).fixed().without("every I/O thread always reads and parses its own connections"),
 	optional("requirepass").flag(sensitive).local(),
 	integer("proxy-port", 0, 0, 65535).fixed().
-		extension("The port on which the cluster looks like one standalone server; 0 disables it. It requires `cluster-enabled` and `port`."),
+		extension("The port on which the cluster looks like one standalone server; 0 disables it. It requires `cluster-enabled` and `port`. A TLS-only node uses `proxy-tls-port` instead."),
 	integer("proxy-tls-port", 0, 0, 65535).fixed().
 		extension("The same for TLS clients. It requires `tls-port`."),
 	integer("dashboard-port", 0, 0, 65535).local().

@@ -45,7 +45,7 @@ func (s *Server) refuseFewerDatabases(r *replication.Replconf) string {
 	n := s.env.ClusterDatabases
 	switch {
 	case r != nil && r.Standalone() && (len(s.env.Tenants.All()) > 0 || s.ks.HasTenantKeys()):
-		return "ERR This cluster has tenants, whose databases only its own nodes can replicate. Use 'clusternode sync' to copy data to another server."
+		return "ERR This cluster has tenants, whose databases only its own nodes can replicate. Use 'clusternode cluster sync' to copy data to another server."
 	case n > 1 && r != nil && r.ClusterDatabases >= n && slots.Pinning(r.PinnedFrom).Among(n) != s.env.Pinning:
 		return fmt.Sprintf("ERR The replica has cluster-pinned-from %d, but its master has %d. Restart them with the same value.", r.PinnedFrom, s.env.Pinning)
 	case n <= 1 || r == nil || r.ClusterDatabases >= n:

@@ -216,7 +216,7 @@ func (s *Service) CheckDB(db int) error {
 		if s.ks.AcceptsTenants() {
 			return nil
 		}
-		return errors.New("the data has keys of tenants, which only a cluster node can load: set cluster-enabled yes, or export one tenant with 'clusternode backup --tenant'")
+		return errors.New("the data has keys of tenants, which only a cluster node can load: set cluster-enabled yes, or export one tenant with 'clusternode cluster backup HOST:PORT --to DIR --tenant NAME'")
 	}
 	if n := s.ks.Databases(); db >= n {
 		s.log.Warning("FATAL: Data file was created with a Redis server configured to handle more than %d databases. Exiting", n)

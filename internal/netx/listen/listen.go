@@ -144,8 +144,10 @@ func (s *Set) checkProxy(l *Listener) error {
 	case !l.Proxy:
 	case !s.cfg.Bool("cluster-enabled"):
 		return fmt.Errorf("proxy-%s requires cluster-enabled yes", port)
+	case s.cfg.Int(port) == 0 && l.TLS:
+		return errors.New("proxy-tls-port requires tls-port, because the nodes forward commands to each other's tls-port. Set tls-port, or use proxy-port for clients without TLS")
 	case s.cfg.Int(port) == 0:
-		return fmt.Errorf("proxy-%s requires %[1]s, because the nodes forward commands to each other's %[1]s", port)
+		return errors.New("proxy-port requires port, because the nodes forward commands to each other's port. On a TLS-only node, use proxy-tls-port instead of proxy-port")
 	}
 	return nil
 }
