@@ -56,8 +56,10 @@ func setSince(o *options, v string) (err error) {
 }
 
 func setMaxMemory(o *options, v string) (err error) {
-	o.restore.maxMemory, err = backup.ParseMaxMemory(v)
-	return err
+	if o.restore.maxMemory, err = units.ParseSize(v); err != nil {
+		return err
+	}
+	return backup.CheckMaxMemory(o.restore.maxMemory)
 }
 
 func addDatabases(o *options, v string) error {

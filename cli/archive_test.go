@@ -99,7 +99,7 @@ func TestArchivePoints(t *testing.T) {
 	require.Equal(t, "other", r.do("GET a").Str)
 
 	for _, options := range []string{"--at 2026-01-01T10:00:00", "--db -1", "--max-memory 1mb", "--shared --no-shared", "--shared --db 0",
-		"--identity " + r.archive, "--s3-region x", "--at latest --from " + r.archive} {
+		"--identity " + r.archive, "--s3-region x", "--at latest --from " + t.TempDir()} {
 		r.restore(exitUsage, options)
 	}
 	for _, action := range []string{"show", "list --since now", "verify --slots 1", "list --insecure"} {

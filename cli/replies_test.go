@@ -135,7 +135,7 @@ func TestDelNodeLosesSeedAfterDrain(t *testing.T) {
 }
 
 func TestUsageErrorsHidePasswords(t *testing.T) {
-	for _, line := range []string{"check --password=hunter2", "check --askpass=hunter2", "check --json redis://user:hunter2@localhost"} {
+	for _, line := range []string{"check --password=hunter2", "check --askpass=hunter2", "check --json redis://user:hunter2@localhost:0"} {
 		got := run(t, strings.Fields(line)...)
 		require.Equal(t, exitUsage, got.status, line)
 		require.NotContains(t, got.out+got.err, "hunter2")

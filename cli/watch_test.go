@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 	"time"
 
@@ -33,10 +34,10 @@ func subjects(t *testing.T, now time.Time) map[string]*monitor.Member {
 func TestWatchState(t *testing.T) {
 	now := time.Date(2024, 2, 29, 12, 0, 0, 0, time.Local)
 	st := stateOf(subjects(t, now), now)
-	require.Equal(t, `12:00:00  15001 of 16384 slots, 20 keys, 10 ops/s, 4.00K, max lag 4.00K, 1 of 4
-  nodes unreachable, migrating slots
-
-ADDRESS  SLOTS    KEYS  OPS/S  MEMORY  CLIENTS  LAG    STATE
+	summary, table, _ := strings.Cut(st.text(), "\n\n")
+	require.Equal(t, now.Format(time.RFC3339)+"  15001 of 16384 slots, 20 keys, 10 ops/s, 4.00K, max lag 4.00K, 1 of 4 nodes unreachable, migrating slots",
+		unwrapped(t, summary))
+	require.Equal(t, `ADDRESS  SLOTS    KEYS  OPS/S  MEMORY  CLIENTS  LAG    STATE
 a:1      10000    10    5      2.00K   3        -      ok
   d:1    replica  10    5      2.00K   3        4.00K  ok
 b:1      5001     10    5      2.00K   3        -      ok
@@ -45,7 +46,7 @@ c:1      1383     -     -      -       -        -      no reply 5 s, failed
 Slot migrations:
 a:1 -> b:1  100-200  snapshotting: 3 of 4 keys sent
 a:1 -> b:1  7-8  key by key
-`, st.text())
+`, table)
 }
 
 func TestWatchExpectsFailover(t *testing.T) {

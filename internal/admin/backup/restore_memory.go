@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
-
-	"clusternode/internal/encoding/units"
 )
 
 // The memory of the process is its code, the Go heap, and the data of the replay, which is outside that heap.
@@ -24,16 +22,12 @@ const (
 // ErrMemory ends the error for data that does not fit into the user's bound.
 var ErrMemory = errors.New("raise --max-memory")
 
-// ParseMaxMemory reads a size such as 256mb.
-func ParseMaxMemory(text string) (int64, error) {
-	n, err := units.ParseSize(text)
-	if err != nil {
-		return 0, err
+// CheckMaxMemory refuses a bound that is too low.
+func CheckMaxMemory(bytes int64) error {
+	if bytes < minMemory {
+		return fmt.Errorf("the size must be at least %dmb, because it includes the tool itself", minMemory>>20)
 	}
-	if n < minMemory {
-		return 0, fmt.Errorf("%q must be a size of at least %dmb, because it includes the tool itself", text, minMemory>>20)
-	}
-	return n, nil
+	return nil
 }
 
 // memoryBound is the most bytes that the process may occupy, or 0.
