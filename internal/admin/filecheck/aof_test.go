@@ -46,7 +46,7 @@ func TestCheckAOFReasons(t *testing.T) {
 		require.False(t, valid)
 	}
 	text, valid := checkAOF(".", false)
-	require.Equal(t, "Cannot read file: .\n", text)
+	require.Equal(t, ". is a directory without RDB files or an AOF\n", text)
 	require.False(t, valid)
 }
 
