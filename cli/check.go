@@ -29,11 +29,11 @@ lasts for three seconds.
 With synchronous replication, it lists each shard's in-sync replicas and commit
 lag. It also shows which version each node runs, to follow a rolling upgrade.
 
-It names the voters, and each single node or availability zone that the cluster
-could not lose. That alone is neither a problem nor a warning. It also says
-what the autopilot is doing, and what it waits for. If the nodes share settings,
-users or libraries, it names those that lag or cannot apply a value. With
-archive-url, it shows the age of the latest restore point.
+It names the voters, and each node or availability zone that is a single point
+of failure. That alone is neither a problem nor a warning. It also says what the
+autopilot is doing, and what it waits for. If the nodes share settings, users or
+libraries, it names those that lag or cannot apply a value. With archive-url, it
+shows the age of the latest restore point.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,

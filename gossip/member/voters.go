@@ -18,7 +18,7 @@ func (b *Member) CheckWitness(filled *slots.Set) error {
 	return nil
 }
 
-// Voting is what one view says about the voters, and about the nodes and zones that the cluster could not lose.
+// Voting is what one view says about the voters, and about the nodes and zones that are single points of failure.
 type Voting struct {
 	cluster.Voters
 	view          *cluster.View

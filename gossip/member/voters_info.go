@@ -41,13 +41,13 @@ func VotingMetrics() []metrics.Item[*Voting] {
 		list("cluster_former_voter_ids", func(s *Voting) []string { return s.Former }),
 		list("cluster_abstaining_voter_ids", func(s *Voting) []string { return s.Abstaining }),
 		list("cluster_witness_ids", func(s *Voting) []string { return s.Witnesses }),
-		series("cluster_critical_node", "Whether the cluster could not lose this node.", func(s *Voting) int { return s.listsSelf(s.criticalNodes) }),
-		series("cluster_critical_nodes", "Number of single nodes that the cluster could not lose.", func(s *Voting) int { return len(s.criticalNodes) }),
+		series("cluster_critical_node", "Whether this node is a single point of failure.", func(s *Voting) int { return s.listsSelf(s.criticalNodes) }),
+		series("cluster_critical_nodes", "Number of nodes that are single points of failure.", func(s *Voting) int { return len(s.criticalNodes) }),
 		list("cluster_critical_node_ids", func(s *Voting) []string { return s.criticalNodes[:min(len(s.criticalNodes), criticalShown)] }),
 		list("cluster_critical_zones", func(s *Voting) []string { return s.criticalZones }),
 		list("cluster_node_names", (*Voting).nodeNames),
 		labeled("cluster_voters_state", "State of the fixed voters, as a label.", "state", func(s *Voting) []string { return []string{s.State} }),
-		labeled("cluster_critical_zone", "An availability zone that the cluster could not lose.", "zone", func(s *Voting) []string { return s.criticalZones }),
+		labeled("cluster_critical_zone", "An availability zone that is a single point of failure.", "zone", func(s *Voting) []string { return s.criticalZones }),
 	}
 }
 

@@ -62,7 +62,7 @@ func (v *View) VoterProblems() (problems, warnings []Problem) {
 	return problems, warnings
 }
 
-// Risks lists the single nodes and zones that the cluster could not lose. Call ReadZones first.
+// Risks lists the nodes and zones that are single points of failure. Call ReadZones first.
 func (v *View) Risks() []health.Risk {
 	l := v.zonedLayout()
 	_ = v.Each(v.Filter(func(n *Node) bool { return n.Replica() }), func(n *Node) error { // it returns no error
@@ -105,25 +105,25 @@ func (v *View) DescribeRisks(risks []health.Risk) (lines []string) {
 	for _, r := range risks {
 		why := v.consequences(r)
 		if r.Zone != "" {
-			zones = append(zones, fmt.Sprintf("The cluster could not lose availability zone %s: %s.", r.Zone, why))
+			zones = append(zones, fmt.Sprintf("Availability zone %s is a single point of failure: without it, %s.", r.Zone, why))
 		} else if nodes[why] = append(nodes[why], r.Node); len(nodes[why]) == 1 {
 			reasons = append(reasons, why)
 		}
 	}
 	for _, why := range reasons {
-		which := v.namesOf(nodes[why], commandsShown)
+		which := "Node"
 		if len(nodes[why]) > 1 {
-			which = "any one of " + which
+			which = "Each of"
 		}
-		lines = append(lines, fmt.Sprintf("The cluster could not lose %s: %s.", which, why))
+		lines = append(lines, fmt.Sprintf("%s %s is a single point of failure: without it, %s.", which, v.namesOf(nodes[why], commandsShown), why))
 	}
 	switch l := v.layout(); {
 	case len(risks) > 0, len(v.gaps()) > 0:
 	case !l.HasMajority() || slices.ContainsFunc(l.Members, func(m health.Member) bool { return m.OwnsSlots && !m.Up }):
 	case len(v.Zones) < len(v.Alive()):
-		lines = append(lines, "The cluster could lose any single node.")
+		lines = append(lines, "The cluster would survive the loss of any single node.")
 	default:
-		lines = append(lines, "The cluster could lose any single node or availability zone.")
+		lines = append(lines, "The cluster would survive the loss of any single node or availability zone.")
 	}
 	return append(lines, zones...)
 }

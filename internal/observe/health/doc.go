@@ -6,7 +6,7 @@
 // sections of INFO.
 //
 // A [Layout] describes a whole cluster, as a node or a tool sees it. It judges the fixed voters, and finds the nodes and
-// zones that the cluster could not lose.
+// zones that are single points of failure.
 //
 // Start reading at catalog.go, then findings.go.
 package health

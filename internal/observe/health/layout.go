@@ -40,7 +40,7 @@ type Risk struct {
 	NotPromotable []string `json:"no_promotable_replica,omitempty"`
 }
 
-// Risks lists the nodes, and then the zones, that the cluster could not lose in addition to the nodes that are down.
+// Risks lists the nodes, and then the zones, that are single points of failure, given the nodes that are down.
 // What is lost already is not a risk.
 func (l *Layout) Risks() []Risk {
 	var owners []*Member

@@ -50,7 +50,7 @@ func TestShardWithAWitness(t *testing.T) {
 	require.Equal(t, []string{witness.id}, r.Voters.Witnesses)
 	require.True(t, slices.ContainsFunc(r.Nodes, func(n topology.NodeReport) bool { return n.ID == witness.id && n.Role == "witness" && n.Votes }))
 	_, text := primary.admin("check")
-	require.Contains(t, strings.Join(strings.Fields(text), " "), "could not lose availability zone b: no majority of the voters would be left.")
+	require.Contains(t, strings.Join(strings.Fields(text), " "), "Availability zone b is a single point of failure: without it, no majority of the voters would be left.")
 	require.Equal(t, "ok", witness.info("health_status"))
 	require.Equal(t, "b", primary.info("cluster_critical_zones"))
 	page := witness.serve("metrics-port")("/metrics")
