@@ -27,10 +27,14 @@ func wireEvents(events ...string) string {
 func TestEventsNotes(t *testing.T) {
 	const unknown = "-ERR unknown subcommand 'EVENTS'. Try CLUSTER HELP.\r\n"
 	m := newMockCluster(t)
+	scope := bulk("all")
 	events := func(replies []string, args ...string) ran {
 		m.intercept(func(command string) (reply string) {
 			if command == "CLUSTER EVENTS" {
 				reply, replies = replies[0], replies[1:]
+			}
+			if command == "CLUSTER EVENTS SCOPE" {
+				reply = scope
 			}
 			return reply
 		})
@@ -50,6 +54,15 @@ func TestEventsNotes(t *testing.T) {
 	require.Len(t, result.Events, 2)
 	require.Equal(t, overview.Event{Time: 1000, Kind: overview.EventElection, Node: "1", Text: "Event 1.", Cause: "Earlier."}, result.Events[0])
 	require.Len(t, result.Notes, 1)
+
+	scope = "-ERR syntax error\r\n"
+	got = events([]string{two, two, two}, "--since", "1970-01-01T00:00:02Z", "--kind", "election,flush")
+	require.Zero(t, got.status, got.err)
+	require.Contains(t, got.out, "Event 2.")
+	require.NotContains(t, got.out, "Event 1.")
+	require.Contains(t, got.out, "0.4.0")
+	require.Equal(t, exitProblems, events([]string{two, two, two}, "--kind", "flush").status)
+	require.Contains(t, events(nil, "--kind", "flushes").err, "not a kind of event")
 
 	got = events([]string{unknown, unknown, unknown})
 	require.Equal(t, exitProblems, got.status)

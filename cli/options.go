@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/encoding/units"
+	"clusternode/internal/overview"
 )
 
 // options are all that subcommands take; each subcommand names those that it reads.
@@ -67,6 +68,7 @@ type options struct {
 
 	count      int  // refreshes or rows; 0: the default
 	byDuration bool // the order of slowlog
+	eventKinds []overview.EventKind
 
 	copy        bool               // the source keeps its keys
 	fromWho     client.Credentials // of the server that import reads
@@ -208,6 +210,7 @@ var optionTable = []option{
 	{[]string{"s3-region"}, "NAME", "region of the bucket (default: AWS_REGION)", textTo(func(o *options) *string { return &o.s3Region })},
 	{[]string{"at"}, "TIME", "point of the archive: RFC 3339, Unix seconds, an age such as '10m ago', before:TIME, or latest", setAt},
 	{[]string{"since"}, "TIME", "where flushes begins to search (default -1h)", setSince},
+	{[]string{"kind"}, "KINDS", "show only events of these kinds, such as flush,user", setKinds},
 	{[]string{"lineage"}, "ID", "which cluster's archive to use, if the URL has several", textTo(func(o *options) *string { return &o.restore.lineage })},
 	{[]string{"identity"}, "FILE", "private keys of an encrypted archive; may be repeated", addIdentity},
 	{[]string{"rename-command"}, "OLD=NEW", "a rename-command directive of the archive's nodes; may be repeated", addRename},

@@ -2,8 +2,10 @@ package command
 
 import (
 	"math"
+	"slices"
 
 	"clusternode/cluster"
+	"clusternode/internal/timeline"
 	"clusternode/resp"
 )
 
@@ -12,7 +14,8 @@ type EventSource interface {
 	Events(since int64) []cluster.Event
 }
 
-// clusterEvents is CLUSTER EVENTS [SINCE unix-time-milliseconds].
+// clusterEvents is CLUSTER EVENTS [SINCE unix-time-milliseconds] for a user without @admin. Package internal/audit
+// handles the other users and forms.
 func clusterEvents(c *Ctx) {
 	var since int64
 	if len(c.Args) > 2 {
@@ -30,18 +33,5 @@ func clusterEvents(c *Ctx) {
 		c.W.Error("ERR This node does not record cluster events")
 		return
 	}
-	text, number := c.writeTextField, c.writeNumberField
-	events := source.Events(since)
-	c.W.Array(len(events))
-	for _, e := range events {
-		c.W.Map(8)
-		text("id", e.ID)
-		number("time", e.Time)
-		number("updated", e.Updated)
-		text("kind", string(e.Kind))
-		text("node", e.Node)
-		text("text", e.Text)
-		text("cause", e.Cause)
-		number("rank", int64(e.Rank))
-	}
+	timeline.WriteReply(c.W, slices.DeleteFunc(slices.Clone(source.Events(since)), cluster.Event.IsChange))
 }

@@ -33,6 +33,7 @@ func (s *Spec) preparePinned() {
 		locked := *s
 		locked.Lock = LockKeys
 		locked.Traits |= trait.WholeDB
+		locked.Handler = func(c *Ctx) { s.Handler(c) } // the server may wrap it
 		s.slotFlush = &locked
 	case "keys", "scan", "randomkey":
 		locked := *s

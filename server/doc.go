@@ -118,6 +118,7 @@
 //	info*.go         the one table of metrics for INFO and Prometheus; reading.go samples their sources
 //	meter.go         the counters of a worker; totals.go sums and resets them
 //	observation.go   the slow log and HOTKEYS; monitor.go has MONITOR
+//	wire_audit.go    the record of who flushed data or changed the configuration
 //
 // # Ownership
 //

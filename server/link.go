@@ -43,9 +43,9 @@ func (s *Server) judgeData() {
 // followsClient reports whether a client that wants to become a replica is the node's
 // own primary. Two nodes that were told to follow each other may both find the other's
 // link up for a moment, and would be content with that for ever.
-func (s *Server) followsClient(c *conn) bool {
-	ip, _, _ := net.SplitHostPort(c.addr)
-	return c.replconf != nil && s.repl.link.IsPrimary(ip, c.replconf.IP, c.replconf.Port)
+func (r *replicationState) followsClient(addr string, about *replication.Replconf) bool {
+	ip, _, _ := net.SplitHostPort(addr)
+	return about != nil && r.link.IsPrimary(ip, about.IP, about.Port)
 }
 
 // follow makes the node a replica of a primary. If it is that already, nothing

@@ -151,6 +151,8 @@ func (w *worker) flushSlots(c *conn, spec *command.Spec) (v verdict, stopped boo
 		w.offload(c, w.cx.Args)
 		return finished, true
 	}
+	began := time.Now()
+	dirty := w.meter.keys.Dirty
 	w.s.repl.archive.Flushing()
 	for s := slots.Slot(0); s < slots.Count && !stopped; s++ {
 		w.x.Pin()
@@ -169,6 +171,9 @@ func (w *worker) flushSlots(c *conn, spec *command.Spec) (v verdict, stopped boo
 		w.x.Yield()
 	}
 	w.s.trackingFlushed(w, c) // the rest of the command may be refused
+	if w.meter.keys.Dirty != dirty {
+		w.s.obs.changes.PartialFlush(&w.cx, began)
+	}
 	return v, stopped
 }
 

@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
+	"clusternode/internal/audit"
 	"clusternode/internal/observe/hotkeys"
 	"clusternode/internal/observe/latency"
 	"clusternode/resp"
@@ -16,6 +17,7 @@ type observation struct {
 	latency  latency.Tracker
 	hotkeys  hotkeys.Tracker
 	monitors monitors
+	changes  audit.Recorder
 	// nextHTTPWarning is the earliest time, by sinceStart, at which dropHTTP logs again.
 	nextHTTPWarning atomic.Int64
 }

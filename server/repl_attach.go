@@ -73,7 +73,7 @@ func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
 		return "NOMASTERLINK Can't SYNC while failing over"
 	case s.recovering(), s.repl.link.Edited() && !s.repl.Replica.Load(): // it may have less than the replica
 		return resp.ErrLoading
-	case s.repl.Replica.Load() && (!s.repl.link.Up() || s.followsClient(c)):
+	case s.repl.Replica.Load() && (!s.repl.link.Up() || s.repl.followsClient(c.addr, about)):
 		return "NOMASTERLINK Can't SYNC while not connected with my master"
 	case len(x.W.Buf) > 0 || c.held.n > 0 || !goroutines && c.out.Len() > 0: // what a goroutine still writes comes first anyway
 		return "ERR SYNC and PSYNC are invalid with pending output"

@@ -255,6 +255,7 @@ func (s *Server) openNetwork() error {
 	if err := s.openBus(); err != nil {
 		return err
 	}
+	recordChanges(s) // the bus has added the variants of shared commands
 	return s.openHTTP()
 }
 
@@ -314,6 +315,7 @@ func (s *Server) Start() {
 	}
 	s.net.page.Serve()
 	s.tasks.Go(s.cron)
+	s.tasks.Go(func() { s.obs.changes.Run(s.life.stopping) })
 	go s.life.watchdog.Run(watchdogHost{s}, s.ks, s.cfg, s.log, s.life.done) // it also watches the teardown
 	close(s.life.begun)
 }

@@ -7,10 +7,10 @@ import (
 	"net/http"
 	"sync"
 
-	"clusternode/internal/admin/monitor"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/observe/web"
 	"clusternode/internal/sentinel"
 	"clusternode/metrics"
 )
@@ -24,7 +24,8 @@ func (s *Server) openHTTP() error {
 		return err
 	}
 	s.net.page.AddProbes(func() string { return (&health.Facts{Stall: s.stall()}).NotLive() }, s.notReady)
-	return s.net.page.OpenDashboard(webHost{s}, monitor.Run)
+	s.net.page.IsAdmin = s.access.Users.IsAdmin
+	return s.net.page.OpenDashboard(webHost{s}, web.Poll)
 }
 
 // webHost implements web.Host and web.DashboardHost.

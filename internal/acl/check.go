@@ -167,6 +167,20 @@ func (u *User) MayListen(name string, isPattern bool) bool {
 	return slices.ContainsFunc(u.selectors, func(s *Selector) bool { return s.allowsChannel([]byte(name), isPattern) })
 }
 
+// MayRun reports whether any selector allows a command, which is given by its full name, for some arguments.
+func (u *User) MayRun(name string) bool {
+	return slices.ContainsFunc(u.selectors, func(s *Selector) bool {
+		spec := s.catalog.byName[name]
+		return spec != nil && s.allowed[spec.ID()]
+	})
+}
+
+// IsAdmin reports whether the user counts as having @admin. A user keeps only the commands of a category, and may lack
+// some, such as DEBUG. The test is therefore for those that reveal users, their addresses and settings.
+func (u *User) IsAdmin() bool {
+	return u.MayRun("acl|list") && u.MayRun("acl|log") && u.MayRun("config|get")
+}
+
 // unrestricted reports whether every check would succeed.
 func (u *User) unrestricted() bool {
 	return slices.ContainsFunc(u.selectors, func(s *Selector) bool {

@@ -104,6 +104,12 @@ func (r *Registry) Authenticate(name string, password []byte) *Account {
 	return a
 }
 
+// IsAdmin is User.IsAdmin for an enabled user, and otherwise false.
+func (r *Registry) IsAdmin(name string) bool {
+	a := r.FindActive(name)
+	return a != nil && a.User().IsAdmin()
+}
+
 // Users returns all users, sorted by name.
 func (r *Registry) Users() []*User { return r.list(true) }
 

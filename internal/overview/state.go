@@ -18,6 +18,10 @@ type State struct {
 	SlowLog    []SlowEntry `json:"slow_log"` // the newest first
 	Events     []Event     `json:"events"`   // the newest first
 	History    []Sample    `json:"history"`  // the oldest first
+
+	Indexes       int64 `json:"indexes"`        // the number of search indexes
+	Admin         bool  `json:"admin"`          // the user has @admin on the node that serves the page
+	ChangesHidden bool  `json:"changes_hidden"` // Events lacks changes, because the user lacks @admin on some nodes
 }
 
 // Status is the state of the whole cluster.
@@ -81,7 +85,7 @@ type Scaling struct {
 	Total int `json:"slots_total"`
 }
 
-// Critical is a node or an availability zone that the cluster could not lose.
+// Critical is a node or an availability zone that is a single point of failure.
 type Critical struct {
 	Node          string   `json:"node,omitempty"` // its ID; either this or Zone is set
 	Zone          string   `json:"availability_zone,omitempty"`
@@ -176,27 +180,6 @@ type SlowEntry struct {
 	Arguments    []string `json:"arguments"`
 	Client       string   `json:"client"`
 	ClientName   string   `json:"client_name"`
-}
-
-// EventKind classifies an event.
-type EventKind string
-
-const (
-	EventFailure          EventKind = "failure"
-	EventRecovery         EventKind = "recovery"
-	EventElection         EventKind = "election"
-	EventReplicaMigration EventKind = "replica-migration"
-	EventSlotMigration    EventKind = "slot-migration"
-	EventAutopilot        EventKind = "autopilot"
-)
-
-// Event is something that has happened to the cluster.
-type Event struct {
-	Time  int64     `json:"time"`
-	Kind  EventKind `json:"kind"`
-	Node  string    `json:"node"`  // the ID of the node that it is about
-	Text  string    `json:"text"`  // what happened, as a sentence
-	Cause string    `json:"cause"` // why, as a sentence
 }
 
 // Sample is one point of the charts. A nil value is unknown or undefined.

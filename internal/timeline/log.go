@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"slices"
 	"sort"
 	"sync"
@@ -8,8 +9,12 @@ import (
 	"clusternode/internal/overview"
 )
 
-// Capacity is the number of events that a node keeps.
+// Capacity is the number of changes that a node keeps, and also that of its other events.
 const Capacity = 1000
+
+// keptChanges is how many changes remain when there are too many. A client may hold the global lock while it adds one, so
+// only a few of them must pay for the trimming.
+const keptChanges = Capacity * 9 / 10
 
 // Rank orders the accounts of one event by how much their nodes know about its cause. The values appear in replies.
 type Rank int64
@@ -32,24 +37,38 @@ type Entry struct {
 type Log struct {
 	mu      sync.Mutex
 	entries []Entry // ordered by Updated
+	changes int     // how many of them are changes
 }
 
-// Record adds an entry at a time in Unix milliseconds. It replaces an entry with the same ID, but keeps that one's Time.
+// Record adds an entry at a time in Unix milliseconds, which is also its Time unless it has one. It replaces an entry with
+// the same ID, but keeps that one's Time.
 func (l *Log) Record(now int64, e Entry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if n := len(l.entries); n > 0 { // a reader must miss nothing when the clock goes back
 		now = max(now, l.entries[n-1].Updated)
 	}
-	e.Time, e.Updated = now, now
+	e.Time = cmp.Or(e.Time, now)
+	e.Updated = now
+	isNew := true
 	for i := len(l.entries) - 1; i >= 0; i-- {
 		if l.entries[i].ID == e.ID {
 			e.Time = l.entries[i].Time
 			l.entries = slices.Delete(l.entries, i, i+1)
+			isNew = false
 			break
 		}
 	}
-	l.entries = Trim(append(l.entries, e), Capacity, func(e Entry) overview.Event { return e.Event })
+	l.entries = append(l.entries, e)
+	if isNew && e.IsChange() {
+		l.changes++
+	}
+	if l.changes > Capacity {
+		l.changes = keptChanges
+	} else if len(l.entries)-l.changes <= Capacity {
+		return
+	}
+	l.entries = trim(l.entries, l.changes, Capacity, func(e Entry) overview.Event { return e.Event })
 }
 
 // Since returns the entries that were recorded or updated at or after a time, in that order.
@@ -65,36 +84,5 @@ func (l *Log) Clear() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.entries = nil
-}
-
-// fairShare is how many events of one kind about one node are kept in preference to older events.
-const fairShare = 50
-
-// Trim shortens a list, which has the oldest event first, in place to at most limit. It first drops the oldest events of
-// nodes that exceed their fair share, so that a flapping node does not displace everything else.
-func Trim[E any](list []E, limit int, event func(E) overview.Event) []E {
-	excess := len(list) - limit
-	if excess <= 0 {
-		return list
-	}
-	type subject struct {
-		node string
-		kind overview.EventKind
-	}
-	subjectOf := func(e E) subject { return subject{event(e).Node, event(e).Kind} }
-	counts := map[subject]int{}
-	for _, e := range list {
-		counts[subjectOf(e)]++
-	}
-	kept := list[:0]
-	for _, e := range list {
-		if s := subjectOf(e); excess > 0 && counts[s] > fairShare {
-			counts[s]--
-			excess--
-		} else {
-			kept = append(kept, e)
-		}
-	}
-	clear(list[len(kept):])
-	return slices.Delete(kept, 0, excess)
+	l.changes = 0
 }

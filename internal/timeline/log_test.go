@@ -52,3 +52,26 @@ func TestOldestEventsAreDropped(t *testing.T) {
 	require.Len(t, all, Capacity)
 	require.Equal(t, "10", all[0])
 }
+
+func TestFloodsOfChangesKeepOtherEvents(t *testing.T) {
+	var l Log
+	record := func(id string, kind overview.EventKind, user, tenant string) {
+		l.Record(1, Entry{ID: id, Event: overview.Event{Kind: kind, Text: id, Change: overview.Change{User: user, Tenant: tenant, Client: "c"}}})
+	}
+	l.Record(1, entry("failure", "n"))
+	record("setting", overview.EventSetting, "admin", "")
+	record("flush", overview.EventFlush, "admin", "")
+	record("quiet tenant", overview.EventFlush, "quiet", "quiet")
+	for i := range Capacity + 50 {
+		record("busy"+strconv.Itoa(i), overview.EventFlush, "busy", "busy")
+	}
+	all := ids(l.Since(0))
+	require.Len(t, all, 1+keptChanges+52)
+	require.Equal(t, []string{"failure", "setting", "flush", "quiet tenant", "busy101"}, all[:5])
+
+	for i := range Capacity + 50 {
+		name := strconv.Itoa(i)
+		record(name, overview.EventFlush, name, name)
+	}
+	require.Equal(t, []string{"failure", "setting", "flush"}, ids(l.Since(0))[:3], "many tenants")
+}

@@ -24,6 +24,7 @@ type writer struct {
 	found   *surveyed
 	tenants *tenantRestore
 	shared  *sharedRestore
+	event   restoreEvent
 
 	result  *RestoreResult // nil until the checks have passed
 	pending slots.Set      // the slots whose keys must be sent
@@ -33,6 +34,13 @@ type writer struct {
 }
 
 func (w *writer) run() (*RestoreResult, error) {
+	w.event.run = w.restoreRun
+	result, err := w.runPasses()
+	w.event.end(result, err)
+	return result, err
+}
+
+func (w *writer) runPasses() (*RestoreResult, error) {
 	w.pending = *slots.Full()
 	w.sent = newLedger()
 	err := w.pass()
@@ -140,6 +148,9 @@ func (w *writer) begin() error {
 	}
 	w.target.watch.Evicted = 0
 	w.result = &RestoreResult{Refused: []string{}, Libraries: []string{}, Types: w.found.unsupported, Modules: w.found.modules}
+	if !w.DryRun {
+		w.event.start()
+	}
 	return nil
 }
 

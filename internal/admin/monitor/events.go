@@ -2,11 +2,11 @@ package monitor
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strconv"
 
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
 	"clusternode/internal/timeline"
 	"clusternode/resp"
@@ -14,24 +14,40 @@ import (
 )
 
 const (
+	// MaxMergedEvents limits the changes, and also the other events.
 	MaxMergedEvents = 2 * timeline.Capacity
 	maxEventField   = 1024 // bytes
+	// fanOutWindow is the time, in milliseconds, within which equal changes of different nodes count as one action. A
+	// proxy, a cluster client and `cluster call` all send such a command to each node.
+	fanOutWindow = 5000
 )
+
+// ScopeCommand asks a node whether the user gets its changes. Release 0.4.0, which has none, replies with a syntax error.
+var ScopeCommand = []string{"CLUSTER", "EVENTS", "SCOPE"}
 
 // EventLog merges the replies of many nodes to CLUSTER EVENTS, and keeps one account of each event. The zero value is
 // empty. It is not safe for concurrent use.
 type EventLog struct {
-	cursors map[string]int64 // by node ID: the latest update that the node has reported
-	byID    map[string]*mergedEvent
-	added   int64
-	sorted  []*mergedEvent // the oldest first; nil after a change
+	cursors  map[string]int64 // by node ID: the latest update that the node has reported
+	events   []*mergedEvent
+	byID     map[string]*mergedEvent
+	byAction map[action][]*mergedEvent
+	added    int64
+	sorted   bool // events has the oldest first
 }
 
 type mergedEvent struct {
 	timeline.Entry
 	reporter string
-	order    int64 // keeps a cause before its effect within one millisecond
+	order    int64    // keeps a cause before its effect within one millisecond
+	ids      []string // of all accounts
+	nodes    []string // that have recorded a change
 }
+
+// action is the same for the changes that one command causes on several nodes. A cluster client has another port for each.
+type action struct{ user, host, text string }
+
+func actionOf(e timeline.Entry) action { return action{e.User, e.ClientHost(), e.Text} }
 
 // Command returns the command that asks a node for what is new.
 func (l *EventLog) Command(nodeID string) []string {
@@ -47,7 +63,8 @@ func (l *EventLog) Add(nodeID string, reply resp.Value) {
 		return
 	}
 	if l.byID == nil {
-		l.cursors, l.byID = map[string]int64{}, map[string]*mergedEvent{}
+		l.cursors = map[string]int64{}
+		l.keep(nil)
 	}
 	if len(l.cursors) > slots.MaxNodes { // most belong to nodes that have gone
 		clear(l.cursors)
@@ -55,6 +72,7 @@ func (l *EventLog) Add(nodeID string, reply resp.Value) {
 	// SINCE is inclusive, so only a node that has lost its events replies with none. It is then asked from the
 	// beginning, because its clock may have gone back.
 	var cursor int64
+	added := l.added
 	for _, v := range reply.Elems[max(len(reply.Elems)-MaxMergedEvents, 0):] {
 		if e, ok := parseEvent(v); ok {
 			cursor = max(cursor, e.Updated)
@@ -62,51 +80,112 @@ func (l *EventLog) Add(nodeID string, reply resp.Value) {
 		}
 	}
 	l.cursors[nodeID] = cursor
-	if len(l.byID) > MaxMergedEvents {
-		l.trim()
+	if l.added > added && len(l.events) > MaxMergedEvents {
+		l.keep(timeline.Trim(l.oldestFirst(), MaxMergedEvents, (*mergedEvent).event))
+	}
+}
+
+// ForgetChanges drops all changes, after the user's permissions have changed. Each node is then asked from the beginning.
+func (l *EventLog) ForgetChanges() {
+	if l.byID != nil {
+		l.keep(slices.DeleteFunc(l.events, (*mergedEvent).IsChange))
+		clear(l.cursors)
+	}
+}
+
+// keep replaces the events.
+func (l *EventLog) keep(events []*mergedEvent) {
+	l.events = events
+	l.byID = map[string]*mergedEvent{}
+	l.byAction = map[action][]*mergedEvent{}
+	for _, m := range events {
+		l.index(m)
+	}
+}
+
+func (l *EventLog) index(m *mergedEvent) {
+	for _, id := range m.ids {
+		l.byID[id] = m
+	}
+	if m.IsChange() && m.Kind != overview.EventRestore { // a restore has the same ID on all nodes
+		l.byAction[actionOf(m.Entry)] = append(l.byAction[actionOf(m.Entry)], m)
 	}
 }
 
 // merge keeps the account with the highest rank, and the earliest of those. A node may update its own account.
 func (l *EventLog) merge(reporter string, e timeline.Entry) {
-	switch old := l.byID[e.ID]; {
-	case old == nil:
-		l.added++
-		l.byID[e.ID] = &mergedEvent{e, reporter, l.added}
-	case old.Entry == e:
-		return
-	case e.Rank > old.Rank, e.Rank == old.Rank && (e.Time < old.Time || e.Time == old.Time && reporter == old.reporter):
-		old.Entry, old.reporter = e, reporter
-	default:
-		return
+	m := l.byID[e.ID]
+	if m == nil {
+		m = l.place(reporter, e)
 	}
-	l.sorted = nil
+	if e.IsChange() && !slices.Contains(m.nodes, e.Node) {
+		m.nodes = append(m.nodes, e.Node)
+	}
+	isEarlier := e.Time < m.Time || e.Time == m.Time && reporter == m.reporter
+	if m.Entry != e && (e.Rank > m.Rank || e.Rank == m.Rank && isEarlier) {
+		m.Entry = e
+		m.reporter = reporter
+		l.sorted = false
+	}
 }
 
-func (l *EventLog) trim() {
-	all := l.oldestFirst()
-	l.sorted = timeline.Trim(all, MaxMergedEvents, func(e *mergedEvent) overview.Event { return e.Event })
-	clear(l.byID)
-	for _, e := range l.sorted {
-		l.byID[e.ID] = e
+// place returns the event for an account with a new ID. That is the nearest equal change of other nodes, or a new event.
+func (l *EventLog) place(reporter string, e timeline.Entry) *mergedEvent {
+	distance := func(m *mergedEvent) int64 { return max(m.Time-e.Time, e.Time-m.Time) }
+	var nearest *mergedEvent
+	for _, m := range l.byAction[actionOf(e)] {
+		fits := distance(m) <= fanOutWindow && !slices.Contains(m.nodes, e.Node)
+		if fits && (nearest == nil || distance(m) < distance(nearest)) {
+			nearest = m
+		}
 	}
+	if nearest != nil {
+		nearest.ids = append(nearest.ids, e.ID)
+		l.byID[e.ID] = nearest
+		return nearest
+	}
+	l.added++
+	m := &mergedEvent{Entry: e, reporter: reporter, order: l.added, ids: []string{e.ID}}
+	l.events = append(l.events, m)
+	l.sorted = false
+	l.index(m)
+	return m
 }
 
 func (l *EventLog) oldestFirst() []*mergedEvent {
-	if l.sorted == nil {
-		l.sorted = slices.SortedFunc(maps.Values(l.byID), func(a, b *mergedEvent) int {
+	if !l.sorted {
+		slices.SortFunc(l.events, func(a, b *mergedEvent) int {
 			return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.order, b.order))
 		})
+		l.sorted = true
 	}
-	return l.sorted
+	return l.events
 }
 
-// Newest returns up to n events, the newest first, in a new slice that is not nil.
+func (m *mergedEvent) event() overview.Event { return m.Event }
+
+// Newest returns up to n changes and up to n other events, the newest first, in a new slice that is not nil. If there are
+// more changes, it leaves out those of the busiest users first.
 func (l *EventLog) Newest(n int) []overview.Event {
-	all := l.oldestFirst()
-	events := make([]overview.Event, min(max(n, 0), len(all)))
-	for i := range events {
-		events[i] = all[len(all)-1-i].Event
+	var selected []*mergedEvent
+	others := 0
+	for _, m := range slices.Backward(l.oldestFirst()) {
+		if !m.IsChange() {
+			others++
+		}
+		if m.IsChange() || others <= n {
+			selected = append(selected, m)
+		}
+	}
+	slices.Reverse(selected)
+	events := []overview.Event{}
+	for _, m := range slices.Backward(timeline.Trim(selected, max(n, 0), (*mergedEvent).event)) {
+		e := m.Event
+		e.Nodes = len(m.nodes)
+		if e.Nodes > 1 && e.Kind != overview.EventRestore {
+			e.Cause += " It also ran on " + errtext.Count(e.Nodes-1, "other node") + "."
+		}
+		events = append(events, e)
 	}
 	return events
 }
@@ -136,6 +215,18 @@ func parseEvent(v resp.Value) (e timeline.Entry, ok bool) {
 			e.Text = value
 		case "cause":
 			e.Cause = value
+		case "user":
+			e.User = value
+		case "tenant":
+			e.Tenant = value
+		case "client":
+			e.Client = value
+		case "via":
+			e.Via = value
+		case "repeats":
+			e.Repeats = eventNumber(value)
+		case "last-repeat":
+			e.LastRepeat = eventNumber(value)
 		}
 	}
 	return e, e.ID != "" && e.Time > 0 && e.Updated > 0 && e.Kind != "" && e.Text != ""

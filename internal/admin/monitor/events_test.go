@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/overview"
+	"clusternode/internal/timeline"
 	"clusternode/resp"
 )
 
@@ -96,3 +97,34 @@ func wireEvents(events ...string) string {
 }
 
 func bulk(text string) string { return fmt.Sprintf("$%d\r\n%s\r\n", len(text), text) }
+
+func TestEqualChangesOfNodesAreOneEvent(t *testing.T) {
+	var l EventLog
+	flush := func(node, user string, time int64) {
+		var w resp.Writer
+		change := overview.Change{User: user, Client: fmt.Sprint("192.0.2.1:", time)}
+		event := overview.Event{Time: time, Kind: overview.EventFlush, Node: node, Text: "FLUSHALL", Change: change}
+		timeline.WriteReply(&w, []timeline.Entry{{ID: fmt.Sprint(node, time), Updated: time, Event: event}})
+		for range 2 { // SINCE repeats the last event
+			l.Add(node, readReply(t, string(w.Buf)))
+		}
+	}
+	summary := func(n int) (lines []string) {
+		for _, e := range l.Newest(n) {
+			lines = append(lines, fmt.Sprint(e.Kind, " ", e.Time, " ", e.Nodes))
+		}
+		return lines
+	}
+	l.Add("a", readReply(t, wireEvents(wireEvent("1", 1, 1, 0, ""))))
+	flush("a", "ann", 101)
+	flush("a", "ann", 200)
+	flush("b", "ann", 100)
+	flush("b", "ann", 201)
+	flush("c", "bob", 202)
+	flush("c", "ann", 9000)
+	require.Equal(t, []string{"flush 9000 1", "flush 202 1", "flush 200 2", "flush 100 2", "election 1 0"}, summary(10))
+	require.Equal(t, []string{"flush 9000 1", "flush 202 1", "election 1 0"}, summary(2))
+	l.ForgetChanges()
+	require.Equal(t, []string{"election 1 0"}, summary(10))
+	require.Equal(t, []string{"CLUSTER", "EVENTS"}, l.Command("a"))
+}

@@ -27,6 +27,8 @@ const (
 	probeMigrations probe = "CLUSTER GETSLOTMIGRATIONS"
 	probeSlowLog    probe = "SLOWLOG GET"
 	probeEvents     probe = "CLUSTER EVENTS"
+	probeScope      probe = "CLUSTER EVENTS SCOPE"
+	probeSearch     probe = "INFO search"
 	probeSlots      probe = "CLUSTER SLOT-STATS"
 )
 
@@ -47,6 +49,8 @@ type polled struct {
 	rates     rates
 	slots     slotReadings
 	refused   map[probe]refusal
+
+	hidesChanges bool // the user lacks @admin there
 }
 
 // refusal is an error reply to a probe, which is then left out for a while.
@@ -70,8 +74,9 @@ type question struct {
 	id, addr string
 	probes   []probe
 	commands [][]string
-	members  bool // it wants the whole CLUSTER NODES reply
-	slots    bool // it asks only for CLUSTER SLOT-STATS
+	events   []string // its CLUSTER EVENTS
+	members  bool     // it wants the whole CLUSTER NODES reply
+	slots    bool     // it asks only for CLUSTER SLOT-STATS
 }
 
 func (m *poller) slotsQuestion(p *polled) question {
@@ -102,7 +107,14 @@ func (m *poller) question(p *polled, now time.Time) question {
 		add(probeTenants, "INFO", "tenants")
 	}
 	add(probeSlowLog, "SLOWLOG", "GET", strconv.Itoa(slowLogPerNode))
-	add(probeEvents, m.events.Command(p.id)...)
+	q.events = m.events.Command(p.id)
+	add(probeEvents, q.events...)
+	if p.last != nil && p.refused[probeEvents].text == "" { // it needs the same permission
+		add(probeScope, ScopeCommand...)
+	}
+	if p == m.entry && p.last != nil && p.last.info != "" {
+		add(probeSearch, "INFO", "search")
+	}
 	if p.last == nil || !p.last.own.Replica() {
 		add(probeState, "CLUSTER", "INFO")
 		add(probeMigrations, "CLUSTER", "GETSLOTMIGRATIONS")
@@ -116,15 +128,18 @@ type reading struct {
 	err error // if set, nothing else is
 
 	skimmed
-	topology   []topology.Line // only from the lead
-	info       string          // "" if it was refused
-	tenants    string          // apart from info, which is searched for each field
-	down       bool            // its cluster_state is fail
-	migrations []overview.Migration
-	slowLog    []overview.SlowEntry
-	events     resp.Value
-	slots      *slotReading
-	errors     map[probe]string // of each probe that was sent; "" if it succeeded
+	topology    []topology.Line // only from the lead
+	info        string          // "" if it was refused
+	tenants     string          // apart from info, which is searched for each field
+	down        bool            // its cluster_state is fail
+	migrations  []overview.Migration
+	slowLog     []overview.SlowEntry
+	events      resp.Value
+	eventsAsked []string // the command that events answers
+	scope       string   // "" if it is unknown
+	indexes     int64    // only from the entry
+	slots       *slotReading
+	errors      map[probe]string // of each probe that was sent; "" if it succeeded
 }
 
 // take records a reading.
@@ -133,7 +148,7 @@ func (m *poller) take(l *pollLink, r *reading) {
 	l.asking = false
 	for name, text := range r.errors {
 		switch delete(p.refused, name); {
-		case isRefusal(text):
+		case isRefusal(text), name == probeScope && strings.HasPrefix(text, "ERR syntax"):
 			p.refused[name] = refusal{text, r.at.Add(deniedPause)}
 		case text != "":
 			p.refused[name] = refusal{text: text}
@@ -151,6 +166,7 @@ func (m *poller) take(l *pollLink, r *reading) {
 	}
 	if p.err = r.err; refusesUser(r.err) {
 		p.last, p.slots, p.retryAt = nil, slotReadings{}, r.at.Add(deniedPause)
+		m.setHidesChanges(p, true)
 	}
 	if r.err != nil {
 		clear(p.refused)
@@ -164,10 +180,30 @@ func (m *poller) take(l *pollLink, r *reading) {
 	if p == m.lead && r.topology != nil {
 		m.topology = r.topology
 	}
-	m.events.Add(p.id, r.events)
-	r.events = resp.Value{}
+	m.takeEvents(p, r)
 	p.rates.add(r.info, r.at)
 	p.last = r
+}
+
+// takeEvents merges the events of a reading, unless the user's permissions have changed since it was requested.
+func (m *poller) takeEvents(p *polled, r *reading) {
+	hid := p.hidesChanges
+	if strings.HasPrefix(r.errors[probeEvents], "NOPERM") {
+		m.setHidesChanges(p, true)
+	} else if _, asked := r.errors[probeScope]; asked {
+		m.setHidesChanges(p, r.scope == overview.ScopeCluster)
+	}
+	if p.hidesChanges == hid && slices.Equal(r.eventsAsked, m.events.Command(p.id)) {
+		m.events.Add(p.id, r.events)
+	}
+	r.events = resp.Value{}
+}
+
+func (m *poller) setHidesChanges(p *polled, hides bool) {
+	if p.hidesChanges != hides {
+		p.hidesChanges = hides
+		m.events.ForgetChanges()
+	}
 }
 
 // isRefusal reports whether an error reply will stay the same when the command is repeated.
@@ -211,6 +247,11 @@ func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 			r.slowLog = slowEntries(r.own.ID, v)
 		case probeEvents:
 			r.events = v
+			r.eventsAsked = q.events
+		case probeScope:
+			r.scope = v.Str
+		case probeSearch:
+			r.indexes = client.InfoNumber(v.Str, "search_number_of_indexes")
 		}
 	}
 	return r, nil

@@ -15,7 +15,7 @@ import (
 	"clusternode/slots"
 )
 
-// eventsShown is the length of the timeline.
+// eventsShown limits the changes in the timeline, and also its other events.
 const eventsShown = 200
 
 // state describes the cluster by the latest readings.
@@ -60,8 +60,10 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 		if p == m.entry {
 			st.Self = n.ID
 		}
+		st.ChangesHidden = st.ChangesHidden || p.hidesChanges
 		if p.last != nil {
 			st.SlowLog = append(st.SlowLog, p.last.slowLog...)
+			st.Indexes = max(st.Indexes, p.last.indexes)
 		}
 		if m.current(p, now) && !n.Replica() {
 			st.Migrations = append(append(st.Migrations, p.last.migrations...), keyByKeyMigrations(&n.Line)...)
@@ -73,7 +75,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	return st
 }
 
-// describeVoters says who votes, and what the cluster could not lose. It needs the zones, which problems reads.
+// describeVoters says who votes, and what is a single point of failure. It needs the zones, which problems reads.
 func describeVoters(v *polledView, s topology.Voters) (overview.Voters, []overview.Critical) {
 	out := overview.Voters{State: s.State, Wanted: s.Wanted, IDs: append([]string{}, s.IDs...), Reachable: s.Reachable, Quorum: s.Quorum, Text: []string{}}
 	critical := []overview.Critical{}
@@ -237,6 +239,9 @@ func (m *dashboard) notes() []string {
 		}
 		for name, r := range p.refused {
 			switch {
+			case name == probeScope && strings.HasPrefix(r.text, "ERR syntax"):
+				refusing["Flushes and other changes are not recorded by clusternode 0.4.0 or earlier, which runs"]++
+			case name == probeScope: // it fails like CLUSTER EVENTS
 			case strings.HasPrefix(r.text, "NOPERM"):
 				refusing[fmt.Sprintf("This user may not run %s", name)]++
 			case isRefusal(r.text):

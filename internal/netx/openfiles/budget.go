@@ -8,12 +8,17 @@ import (
 	"clusternode/config"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx/reserve"
-	"clusternode/internal/observe/web"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/osproc"
 )
 
 // File descriptors that clients cannot have.
+// These limit the connections of each HTTP listener.
+const (
+	MetricsConns   = 8
+	DashboardConns = 128 // a page uses one or two after it has loaded
+)
+
 const (
 	// baseFiles covers the standard streams, the Go runtime and the log (10), the RDB, AOF,
 	// snapshot and configuration files that can be open together (13), the unix socket, the link to
@@ -61,10 +66,10 @@ func (b Budget) reserved() uint64 {
 		n += 2 * addresses
 	}
 	if c.Int("metrics-port") != 0 {
-		n += (1 + web.MaxConns) * cmp.Or(len(c.Strings("metrics-bind")), addresses)
+		n += (1 + MetricsConns) * cmp.Or(len(c.Strings("metrics-bind")), addresses)
 	}
 	if c.Int("dashboard-port") != 0 {
-		n += dashboardFiles + (1+web.MaxDashboardConns)*cmp.Or(len(c.Strings("dashboard-bind")), addresses)
+		n += dashboardFiles + (1+DashboardConns)*cmp.Or(len(c.Strings("dashboard-bind")), addresses)
 	}
 	return uint64(n)
 }

@@ -102,6 +102,7 @@ func isDashboardPoll(spec *command.Spec, client string) bool {
 	return client == overview.ClientName && slices.Contains([]string{
 		"hello", "auth", "select", "info", "slowlog|get", "acl|list", "function|list", "config|get",
 		"cluster|nodes", "cluster|info", "cluster|events", "cluster|slot-stats", "cluster|getslotmigrations",
+		"ft._list", "ft._dump", "ft.info", "memory|stats",
 	}, spec.FullName())
 }
 

@@ -13,6 +13,8 @@ type api struct {
 	host     DashboardHost
 	feeds    *feeds
 	sessions sessions
+	isAdmin  func(user string) bool
+	sampling chan struct{} // held during a sample of the keys; capacity 1
 }
 
 // firstStateWait is how long the first viewer waits for the first poll.
@@ -25,6 +27,9 @@ func (a *api) register(mux *http.ServeMux) {
 		"GET /api/v1/session":    a.authenticated(serveSession),
 		"GET /api/v1/state":      a.authenticated(a.serveState),
 		"GET /api/v1/slots":      a.authenticated(a.serveSlots),
+		"GET /api/v1/indexes":    a.authenticated(a.serveIndexes),
+		"GET /api/v1/memory":     a.authenticated(a.serveMemory),
+		"POST /api/v1/memory":    a.authenticated(a.serveMemory),
 	} {
 		mux.HandleFunc(pattern, func(w http.ResponseWriter, req *http.Request) {
 			// "none" is the address bar. Programs do not send the header.
@@ -48,12 +53,17 @@ func (a *api) serveState(w http.ResponseWriter, req *http.Request, who login) {
 	case <-req.Context().Done():
 	case <-time.After(firstStateWait):
 	}
-	state := f.state.Load()
-	if state == nil {
+	states := f.state.Load()
+	if states == nil {
 		writeError(w, http.StatusServiceUnavailable, "the nodes have not been polled yet")
 		return
 	}
-	if w.Header().Set("ETag", state.tag); req.Header.Get("If-None-Match") == state.tag {
+	state := states.restricted
+	if a.isAdmin(who.User) { // the user may have lost @admin since the last poll
+		state = states.full
+	}
+	w.Header().Set("ETag", state.tag)
+	if req.Header.Get("If-None-Match") == state.tag {
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}

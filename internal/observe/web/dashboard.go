@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx/openfiles"
 )
 
 // DashboardHost is what the dashboard needs from a node. No method may enter the keyspace.
@@ -26,9 +27,7 @@ type DashboardHost interface {
 }
 
 const (
-	// MaxDashboardConns is the number of connections per listener. A page uses one or two after it has loaded.
-	MaxDashboardConns = 128
-	dashboardIdle     = 10 * time.Second
+	dashboardIdle = 10 * time.Second
 	// dashboardHeaders leaves room for the cookies of other applications on the same host.
 	dashboardHeaders = 64 << 10
 )
@@ -42,13 +41,14 @@ var assets embed.FS
 // OpenDashboard is Open for dashboard-port, and follows it.
 func (s *Server) OpenDashboard(host DashboardHost, monitor Monitor) error {
 	s.feeds.monitor, s.feeds.entry, s.feeds.log = monitor, host.Entry, s.log
-	api := &api{host: host, feeds: &s.feeds}
+	api := &api{host: host, feeds: &s.feeds, sampling: make(chan struct{}, 1)}
+	api.isAdmin = func(user string) bool { return s.IsAdmin != nil && s.IsAdmin(user) }
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, req *http.Request) { serveAsset(w, req, "index.html") })
 	mux.HandleFunc("GET /assets/{name...}", func(w http.ResponseWriter, req *http.Request) { serveAsset(w, req, req.PathValue("name")) })
 	api.register(mux)
 	s.dashboard = port{
-		name: "dashboard", s: s, handler: s.counted(s.guarded(mux)), maxConns: MaxDashboardConns, idle: dashboardIdle, headers: dashboardHeaders,
+		name: "dashboard", s: s, handler: s.counted(s.guarded(mux)), maxConns: openfiles.DashboardConns, idle: dashboardIdle, headers: dashboardHeaders,
 	}
 	s.cfg.HookAll(s.readHostNames, "dashboard-hosts", "cluster-announce-hostname")
 	_ = s.readHostNames() // cannot fail

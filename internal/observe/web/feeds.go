@@ -5,16 +5,23 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/admin/monitor"
 	"clusternode/internal/overview"
 	"clusternode/internal/redislog"
 )
 
 // Monitor polls a cluster until ctx ends or it fails, and returns the cause.
 type Monitor func(ctx context.Context, source overview.Source, sink overview.Sink) error
+
+// Poll is the Monitor for a real cluster.
+func Poll(ctx context.Context, source overview.Source, sink overview.Sink) error {
+	return monitor.Run(ctx, source, sink)
+}
 
 const (
 	// maxFeeds bounds the polling: each feed has a connection to every node.
@@ -41,15 +48,30 @@ type feeds struct {
 
 // feed is what a monitor has reported last. It implements overview.Sink.
 type feed struct {
+	source overview.Source
 	ctx    context.Context
 	cancel context.CancelFunc
 	linger *time.Timer
 	viewed time.Time // guarded by feeds.mu
 
 	ready       chan struct{} // closed with the first state
-	state       atomic.Pointer[document]
+	state       atomic.Pointer[stateDocuments]
 	slots       atomic.Pointer[map[overview.SlotMetric]*document]
 	slotsViewed atomic.Pointer[time.Time]
+
+	memory, indexes, adminIndexes report
+}
+
+// stateDocuments are one state for a viewer with and without @admin on this node.
+type stateDocuments struct{ full, restricted *document }
+
+func newStateDocuments(state *overview.State) *stateDocuments {
+	full := *state
+	full.Admin = true
+	restricted := *state
+	restricted.ChangesHidden = true
+	restricted.Events = slices.DeleteFunc(slices.Clone(state.Events), overview.Event.IsChange)
+	return &stateDocuments{newDocument(&full), newDocument(&restricted)}
 }
 
 // document is a JSON reply. It is encoded once, when it is first requested.
@@ -91,7 +113,7 @@ func (fs *feeds) makeRoom() bool {
 }
 
 func (fs *feeds) start(who login) *feed {
-	f := &feed{ready: make(chan struct{})}
+	f := &feed{source: overview.Source{Entry: fs.entry, User: who.User, Password: who.Password}, ready: make(chan struct{})}
 	f.ctx, f.cancel = context.WithCancel(context.Background())
 	end := func() {
 		fs.mu.Lock()
@@ -106,7 +128,7 @@ func (fs *feeds) start(who login) *feed {
 	}
 	fs.byLogin[who] = f
 	fs.running.Go(func() {
-		err := fs.monitor(f.ctx, overview.Source{Entry: fs.entry, User: who.User, Password: who.Password}, f)
+		err := fs.monitor(f.ctx, f.source, f)
 		if f.ctx.Err() == nil {
 			fs.log.Warning("The dashboard's polling has failed, and restarts with the next request: %v", err)
 			end()
@@ -148,7 +170,7 @@ func (fs *feeds) close() {
 }
 
 func (f *feed) SetState(state *overview.State) {
-	if f.ctx.Err() == nil && f.state.Swap(newDocument(state)) == nil { // the end interrupts the polls
+	if f.ctx.Err() == nil && f.state.Swap(newStateDocuments(state)) == nil { // the end interrupts the polls
 		close(f.ready)
 	}
 }

@@ -33,10 +33,17 @@ type sessionReply struct {
 	Token     string `json:"token,omitempty"`
 }
 
+const errNotJSON = "Content-Type must be application/json"
+
+// sendsJSON reports whether a request has a type that a form on another site cannot send.
+func sendsJSON(req *http.Request) bool {
+	kind, _, _ := mime.ParseMediaType(req.Header.Get("Content-Type"))
+	return kind == "application/json"
+}
+
 func (a *api) logIn(w http.ResponseWriter, req *http.Request) {
-	// A form on another site cannot send this type.
-	if kind, _, _ := mime.ParseMediaType(req.Header.Get("Content-Type")); kind != "application/json" {
-		writeError(w, http.StatusUnsupportedMediaType, "Content-Type must be application/json")
+	if !sendsJSON(req) {
+		writeError(w, http.StatusUnsupportedMediaType, errNotJSON)
 		return
 	}
 	var who login

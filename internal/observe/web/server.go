@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/netx/openfiles"
 	"clusternode/internal/redislog"
 )
 
@@ -31,6 +32,9 @@ type Host interface {
 
 // Server serves HTTP on metrics-port and dashboard-port. The zero value is ready for Open or Close.
 type Server struct {
+	// IsAdmin reports whether a viewer of the dashboard has @admin. If it is nil, none has. Set it before Serve.
+	IsAdmin func(user string) bool
+
 	// constant after Open
 	cfg    *config.Config
 	log    *redislog.Logger
@@ -48,7 +52,6 @@ type Server struct {
 
 // Limits of the HTTP side: it shall cost next to nothing, whoever connects.
 const (
-	MaxConns    = 8               // per listener of metrics-port; their descriptors are among the reserved ones
 	metricsIdle = 3 * time.Minute // between scrapes on one connection
 )
 
@@ -60,7 +63,7 @@ func (s *Server) Open(cfg *config.Config, log *redislog.Logger, host Host, metri
 	mux.Handle("GET /metrics", metrics)
 	mux.Handle("GET /healthz", check(host.Health))
 	s.routes = mux
-	s.metrics = port{name: "metrics", s: s, handler: s.counted(s.welcomed(mux)), maxConns: MaxConns, idle: metricsIdle}
+	s.metrics = port{name: "metrics", s: s, handler: s.counted(s.welcomed(mux)), maxConns: openfiles.MetricsConns, idle: metricsIdle}
 	move := func() error { return s.metrics.move(cfg.Bool("metrics-tls")) }
 	cfg.HookAll(move, "metrics-port", "metrics-bind", "metrics-tls", "bind")
 	return move()

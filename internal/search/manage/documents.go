@@ -30,7 +30,7 @@ func (m *Manager) deleteDocuments(x *command.Ctx, target *catalog.Index) error {
 		return err
 	})
 	if err != nil {
-		return errtext.Phrase("%s. The index was kept, but some of its documents may have been deleted. Repeat the command",
+		return errtext.Phrase("%s. The index was kept, but "+errtext.MayHaveDeleted,
 			strings.TrimSuffix(withCode(err).Error(), "."))
 	}
 	return nil

@@ -70,6 +70,9 @@ func (r Routes) Shared(c *command.Client, spec *command.Spec, args [][]byte) *co
 	return nil
 }
 
+// Variant returns the spec that Shared may return for a command, or nil.
+func (r Routes) Variant(spec *command.Spec) *command.Spec { return r[spec].shared }
+
 // awaitLibraries delays the calls that have word as the argument at an index.
 func awaitLibraries(spec *command.Spec, functions *Functions, index int, word string) {
 	next := spec.Handler

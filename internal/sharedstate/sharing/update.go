@@ -32,7 +32,7 @@ type timeoutError struct {
 
 func (e *timeoutError) Error() string {
 	if e.proposed {
-		return "ERR The change may still take effect: timed out waiting for " + e.waitsFor
+		return "ERR The change " + errtext.MayStillTakeEffect + ": timed out waiting for " + e.waitsFor
 	}
 	return "ERR Nothing was changed: timed out waiting for " + e.waitsFor
 }
@@ -169,7 +169,7 @@ func (s *Service) awaitApplied(end time.Time, version uint64) error {
 	}
 	for !s.applied.Load().includes(version) {
 		if !s.pause(began, end) {
-			return errtext.Wording("ERR The change was committed, but this node has not applied it yet. See CLUSTER SHARED STATUS.")
+			return errtext.Wording("ERR The change " + errtext.WasCommitted + ", but this node has not applied it yet. See CLUSTER SHARED STATUS.")
 		}
 	}
 	_ = s.ask(time.Now().Add(laggards), func(m *cluster.Machine, now, _ time.Duration) error {

@@ -270,7 +270,7 @@ func TestVotersAndWitnessAreShown(t *testing.T) {
 	t.Parallel()
 	s := healthyState(1)
 	s.Nodes = append(s.Nodes, overview.Node{ID: strings.Repeat("f", 40), Address: "10.0.2.1:6379", Role: "witness", Slots: [][2]int{}, State: overview.NodeOK})
-	s.Voters = overview.Voters{State: "on", Wanted: 3, Reachable: 3, Quorum: 2, Text: []string{"The cluster could not lose availability zone " + markup("a")}}
+	s.Voters = overview.Voters{State: "on", Wanted: 3, Reachable: 3, Quorum: 2, Text: []string{"Availability zone " + markup("a") + " is a single point of failure."}}
 	for i := range s.Nodes {
 		s.Nodes[i].Votes, s.Voters.IDs = true, append(s.Voters.IDs, s.Nodes[i].ID)
 	}

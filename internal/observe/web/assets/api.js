@@ -71,3 +71,6 @@ export function logOut() {
 
 export const readState = etag => request('GET', 'state', {etag});
 export const readSlots = async metric => (await request('GET', `slots?metric=${metric}`)).data;
+export const readIndexes = async () => (await request('GET', 'indexes')).data;
+export const readMemory = async () => (await request('GET', 'memory')).data;
+export const sampleMemory = async () => (await request('POST', 'memory', {body: {}})).data;

@@ -1,7 +1,7 @@
 // The charts of the cluster's history. uPlot is a global, from its own script.
 
 import {byId, h, render} from './dom.js';
-import {bytes, clock, compact, integer, microseconds, missing, percent} from './format.js';
+import {bytes, clock, compact, integer, microseconds, missing, percent, timestamp} from './format.js';
 import {onThemeChange, themeValue} from './theme.js';
 
 const height = 116;
@@ -31,7 +31,7 @@ function showValue(chart) {
   const [value, replicas] = chart.fields.map(field => sample?.[field] == null ? missing : chart.format(sample[field]));
   render(chart.caption,
     h('h2', null, chart.title),
-    h('p', null, h('strong', null, value), h('span', {class: 'muted'}, index !== null && sample ? `at ${clock(sample.time)}` : chart.scope)),
+    h('p', null, h('strong', null, value), h('span', {class: 'muted'}, index !== null && sample ? `${timestamp(sample.time)}` : chart.scope)),
     replicas && h('span', {class: 'muted second'}, h('span', {class: 'dashes'}), `replicas ${replicas}`));
 }
 

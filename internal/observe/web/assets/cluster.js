@@ -21,7 +21,7 @@ export function condition(node) {
   if (node.failed) return {level: 'bad', text: node.state === 'stale' ? 'Failed, stale' : 'Failed'};
   if (node.unserved) return {level: 'bad', text: 'Not serving'};
   switch (node.state) {
-    case 'ok': return {level: 'ok', text: 'OK'};
+    case 'ok': return node.onlyCopy ? {level: 'warning', text: 'Only copy'} : {level: 'ok', text: 'OK'};
     case 'stale': return {level: 'warning', text: 'Stale'};
     case 'denied': return {level: 'warning', text: 'Denied'};
     case 'connecting': return {level: 'unknown', text: 'Connecting'};
@@ -37,6 +37,19 @@ function severity(node) {
   return troubled ? 1 : 0;
 }
 
+// A node that refuses the viewer still counts, because that is no fault of the cluster.
+const hasCurrentCopy = node => !node.failed && node.state !== 'stale' && node.replication?.link_up !== false;
+
+// assignLabels gives each node a short label: its name, or its address too if another node has the same name.
+function assignLabels(nodes) {
+  const uses = new Map();
+  for (const {name} of nodes) uses.set(name, (uses.get(name) ?? 0) + 1);
+  for (const node of nodes) {
+    node.uniqueName = uses.get(node.name) === 1 ? node.name : undefined;
+    node.label = node.uniqueName || labelOf(node);
+  }
+}
+
 function groupShards(nodes) {
   const shards = new Map();
   for (const node of nodes) {
@@ -46,7 +59,11 @@ function groupShards(nodes) {
     if (node.id === id) shard.primary = node;
     shard.nodes.push(node);
     shard.slots += countSlots(node.slots);
-    shard.severity = Math.max(shard.severity, severity(node));
+  }
+  for (const shard of shards.values()) {
+    const copies = shard.nodes.filter(hasCurrentCopy);
+    if (shard.slots > 0 && copies.length === 1) copies[0].onlyCopy = true;
+    shard.severity = Math.max(...shard.nodes.map(severity));
   }
   return [...shards.values()];
 }
@@ -72,6 +89,7 @@ function assignColors(shards) {
 
 export function describeCluster(state) {
   const nodes = new Map(state.nodes.map(node => [node.id, node]));
+  assignLabels(state.nodes);
   const shards = groupShards(state.nodes);
   assignColors(shards);
   const owners = new Int16Array(slotCount).fill(-1); // indexes of shards

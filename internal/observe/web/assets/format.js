@@ -4,7 +4,6 @@ const grouped = new Intl.NumberFormat('en-US', {maximumFractionDigits: 0});
 const rounded = new Intl.NumberFormat('en-US', {maximumSignificantDigits: 3});
 const shortened = new Intl.NumberFormat('en-US', {notation: 'compact', maximumSignificantDigits: 3});
 const timeOfDay = new Intl.DateTimeFormat('en-US', {hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23'});
-const dayOfYear = new Intl.DateTimeFormat('en-US', {month: 'short', day: 'numeric'});
 
 export const missing = '–';
 export const integer = n => grouped.format(n);
@@ -32,11 +31,20 @@ export function duration(milliseconds) {
 
 export const clock = time => timeOfDay.format(time);
 
-// moment includes the date unless it is the date of now.
-export function moment(time, now) {
-  const today = new Date(time).toDateString() === new Date(now).toDateString();
-  return today ? clock(time) : `${dayOfYear.format(time)}, ${clock(time)}`;
+// zoneOffset is that of the browser at a time, such as +01:00.
+export function zoneOffset(time) {
+  const minutes = -new Date(time).getTimezoneOffset();
+  const digits = n => String(n).padStart(2, '0');
+  return `${minutes < 0 ? '-' : '+'}${digits(Math.floor(Math.abs(minutes) / 60))}:${digits(Math.abs(minutes) % 60)}`;
 }
+
+// preciseTimestamp is the local time in RFC 3339 with milliseconds, which `clusternode cluster restore --at` accepts.
+export function preciseTimestamp(time) {
+  const minutes = new Date(time).getTimezoneOffset();
+  return new Date(time - minutes * 60000).toISOString().replace('Z', minutes ? zoneOffset(time) : 'Z');
+}
+
+export const timestamp = time => preciseTimestamp(time).replace(/\.\d+/, '');
 
 export function slotRanges(ranges, limit = 2) {
   const shown = ranges.slice(0, limit).map(([first, last]) => first === last ? first : `${first}–${last}`).join(', ');

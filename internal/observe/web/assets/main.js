@@ -4,9 +4,11 @@ import {forgetToken, hasToken, logOut, readSession, readState} from './api.js';
 import {showCharts} from './charts.js';
 import {describeCluster, noCluster} from './cluster.js';
 import {byId, render} from './dom.js';
-import {duration, sentence} from './format.js';
+import {duration, sentence, zoneOffset} from './format.js';
 import {showHealth, statusOf} from './health.js';
+import {showIndexes} from './indexes.js';
 import {hideLogin, offerAnonymous, showLogin} from './login.js';
+import {showMemory} from './memory.js';
 import {showMigrations} from './migrations.js';
 import {poll} from './poll.js';
 import {showProblems} from './problems.js';
@@ -17,7 +19,9 @@ import {showTenants} from './tenants.js';
 import {showTimeline} from './timeline.js';
 
 const interval = 1000;
-const views = [showHealth, showProblems, showCharts, showSlotMap, showMigrations, showTimeline, showShards, showTenants, showSlowLog];
+const views = [
+  showHealth, showProblems, showCharts, showSlotMap, showMigrations, showTimeline, showShards, showTenants, showMemory, showIndexes, showSlowLog,
+];
 
 let stopPolling = null;
 let shown = noCluster;
@@ -28,6 +32,7 @@ function show(cluster) {
   byId('dashboard').hidden = cluster === noCluster;
   byId('loading').hidden = true;
   render(byId('self'), cluster.state.self && `served by ${cluster.nameOf(cluster.state.self)}`);
+  render(byId('zone'), cluster !== noCluster && `Times in UTC${zoneOffset(cluster.state.time)}`);
   views.forEach(view => view(cluster));
 }
 

@@ -19,12 +19,12 @@ function nameCell(node, shard) {
   return h('div', {class: 'node'},
     h('span', {class: isPrimary ? `swatch shard-${shard.color ?? 'none'}` : 'branch'}),
     h('div', null,
-      h('span', {class: 'name'}, node.name || node.address || 'No address'),
+      h('span', {class: 'name'}, node.uniqueName || node.address || 'No address'),
       node.id === cluster.state.self && h('span', {class: 'tag'}, 'this node'),
       node.votes && cluster.state.voters.state !== 'off' && h('span', {class: 'tag', key: 'voter'}, 'voter'),
       isPrimary && shard === keyOwner() && h('span', {class: 'tag accent', key: 'owner'}, 'owns the key'),
       h('small', null,
-        node.name && `${node.address || 'No address'} · `,
+        node.name && `${node.uniqueName ? node.address || 'No address' : node.name} · `,
         h('span', {title: node.metrics ? `${node.id}, version ${node.metrics.version}` : node.id}, node.id.slice(0, 8)),
         node.hostname && ` · ${node.hostname}`)));
 }

@@ -90,7 +90,7 @@ function paintLabels(context, grid, cluster, scale) {
     const box = grid.boxes(first, last).find(([, , , height]) => height >= 18 * scale);
     if (!box) continue;
     const primary = cluster.shards[owner]?.primary;
-    const text = primary ? (primary.name || primary.address) + downNote(primary) : 'No owner';
+    const text = primary ? primary.label + downNote(primary) : 'No owner';
     const [, y, width, height] = box;
     const middle = y + height / 2;
     const length = Math.min(context.measureText(text).width, width - 32 * scale);

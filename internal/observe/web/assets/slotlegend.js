@@ -12,7 +12,7 @@ const hint = (...text) => h('p', {class: 'hint muted'}, icon('info'), h('span', 
 
 function ownerItems(owners) {
   if (owners.length > mostColoredOwners) return h('li', {class: 'muted'}, `${integer(owners.length)} primaries in alternating tones`);
-  return owners.map(shard => item(isDown(shard.primary) ? 'cross' : `shard-${shard.color}`, shard.primary.name || shard.primary.address, count(shard.slots, 'slot')));
+  return owners.map(shard => item(isDown(shard.primary) ? 'cross' : `shard-${shard.color}`, shard.primary.label, count(shard.slots, 'slot')));
 }
 
 function heatItems({values, most, format}) {

@@ -66,7 +66,7 @@ function draw() {
   // Most updates change only metrics of nodes, which the map does not show.
   const layout = JSON.stringify([
     selected?.id,
-    cluster.shards.map(({primary, color}) => primary && [primary.name, primary.address, downNote(primary), primary.slots, color]),
+    cluster.shards.map(({primary, color}) => primary && [primary.label, downNote(primary), primary.slots, color]),
     cluster.state.migrations.map(migration => migration.slots),
   ]);
   if (painted.layout === layout && painted.heat === heat) return;

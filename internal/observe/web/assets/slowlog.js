@@ -1,7 +1,7 @@
 // The slow logs of all nodes.
 
 import {byId, h, render} from './dom.js';
-import {microseconds, moment} from './format.js';
+import {microseconds, timestamp} from './format.js';
 import {pager} from './pager.js';
 import {cells, table} from './table.js';
 
@@ -12,7 +12,7 @@ let cluster;
 const quote = argument => /^[^\s"]+$/.test(argument) ? argument : `"${argument.replaceAll('"', '\\"')}"`;
 
 const columns = [
-  {title: 'Time', class: 'time', cell: entry => moment(entry.time, cluster.state.time)},
+  {title: 'Time', class: 'time', cell: entry => timestamp(entry.time)},
   {title: 'Duration', class: 'number duration', cell: entry => microseconds(entry.duration_us)},
   {title: 'Command', class: 'wide', cell: entry => h('code', null, entry.arguments.map(quote).join(' '))},
   {title: 'Node', class: 'address', cell: entry => cluster.nameOf(entry.node)},

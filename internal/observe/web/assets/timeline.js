@@ -1,7 +1,7 @@
-// Failures, elections and migrations, with their causes.
+// Failures, elections and migrations with their causes, and the changes that clients have made.
 
 import {byId, h, icon, render} from './dom.js';
-import {moment} from './format.js';
+import {preciseTimestamp} from './format.js';
 import {pager} from './pager.js';
 
 const kinds = {
@@ -11,12 +11,23 @@ const kinds = {
   'replica-migration': {level: 'info', shape: 'move', label: 'Replica migration'},
   'slot-migration': {level: 'info', shape: 'move', label: 'Slot migration'},
   'autopilot': {level: 'info', shape: 'info', label: 'Autopilot'},
+  'flush': {level: 'warning', shape: 'warning', label: 'Flush'},
+  'restore': {level: 'warning', shape: 'promote', label: 'Restore'},
+  'user': {level: 'unknown', shape: 'info', label: 'User'},
+  'tenant': {level: 'unknown', shape: 'info', label: 'Tenant'},
+  'index': {level: 'unknown', shape: 'info', label: 'Index'},
+  'function': {level: 'unknown', shape: 'info', label: 'Function'},
+  'setting': {level: 'unknown', shape: 'info', label: 'Setting'},
 };
 
-const pages = pager('timeline-pager', 50, 'events', () => {
-  draw();
-  byId('timeline').parentElement.scrollTop = 0;
-});
+// Only a change has a client.
+const filters = {
+  all: {accepts: () => true, empty: 'No events to show.'},
+  cluster: {accepts: event => !event.client, empty: 'No failures, elections or migrations to show.'},
+  changes: {accepts: event => event.client, empty: 'No flushes, restores or other changes to show.'},
+};
+
+const pages = pager('timeline-pager', 50, 'events', drawFromTop);
 let state;
 
 // foldSteps merges adjacent equal steps of the autopilot, such as the batches of a migration, into the newest one.
@@ -35,17 +46,29 @@ function entry(event) {
   return h('li', {key: `${event.time} ${event.kind} ${event.node}`, 'data-kind': event.kind},
     h('span', {class: `emblem ${level}`}, icon(shape)),
     h('div', null,
-      h('div', {class: 'heading'}, h('strong', null, event.times > 1 ? `${label}, ${event.times} times` : label), h('time', {class: 'muted'}, moment(event.time, state.time))),
+      h('div', {class: 'heading'}, h('strong', null, event.times > 1 ? `${label}, ${event.times} times` : label), h('time', {class: 'muted'}, preciseTimestamp(event.time))),
       h('p', null, event.text),
       event.cause && h('p', {class: 'muted cause'}, event.cause)));
 }
 
 function draw() {
-  render(byId('timeline'), pages.select(foldSteps(state.events)).map(entry),
-    state.events.length === 0 && h('li', {class: 'empty'}, 'No failures, elections or migrations to show.'));
+  const filter = filters[byId('timeline-filter').querySelector(':checked').value];
+  const events = state.events.filter(filter.accepts);
+  byId('timeline-hidden').hidden = !state.changes_hidden;
+  render(byId('timeline'), pages.select(foldSteps(events)).map(entry), events.length === 0 && h('li', {class: 'empty'}, filter.empty));
+}
+
+function drawFromTop() {
+  draw();
+  byId('timeline').parentElement.scrollTop = 0;
 }
 
 export function showTimeline(cluster) {
   state = cluster.state;
   draw();
 }
+
+byId('timeline-filter').addEventListener('change', () => {
+  pages.rewind();
+  drawFromTop();
+});
