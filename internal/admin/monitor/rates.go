@@ -20,7 +20,7 @@ func (c *counters) add(o counters) {
 }
 
 // unmeasured are the commands of monitoring and replication. They would dominate the charts of an idle cluster.
-var unmeasured = []string{"info", "cluster", "slowlog", "acl", "config", "function", "auth", "replconf", "psync"}
+var unmeasured = []string{"info", "cluster", "slowlog", "acl", "config", "function", "auth", "replconf", "psync", "ft.info", "ft._list", "ft._dump"}
 
 func parseCounters(info string) counters {
 	c := counters{hits: float64(client.InfoNumber(info, "keyspace_hits")), misses: float64(client.InfoNumber(info, "keyspace_misses"))}
