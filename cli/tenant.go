@@ -155,7 +155,17 @@ func (r *tenantRun) add() (any, error) {
 	}
 	r.out.okf("Tenant %s is ready.", r.Name)
 	r.printLogin(login)
+	r.warnIfCacheNeverEvicts()
 	return login, nil
+}
+
+// warnIfCacheNeverEvicts tells that a tenant does not inherit the eviction policy of the nodes.
+func (r *tenantRun) warnIfCacheNeverEvicts() {
+	policy := r.view.SharingNode().Setting("maxmemory-policy")
+	if r.given("maxmemory-policy") || r.given("if-needed") || policy == "" || policy == "noeviction" {
+		return
+	}
+	r.out.warnAlways("Unlike the nodes, this tenant never evicts keys. To make it a cache, run:" + r.view.Command("tenant", "set", r.Name, "--maxmemory-policy", policy))
 }
 
 func (r *tenantRun) printLogin(login tenants.Login) {

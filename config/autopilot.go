@@ -10,16 +10,11 @@ import (
 	"clusternode/resp"
 )
 
-// checkAutopilotMode allows only changes among yes, join and observe, and from once to one of them.
+// checkAutopilotMode allows only changes among yes, once, join and observe.
 func (c *Config) checkAutopilotMode(staged map[*Directive]Value) error {
 	d := byName["cluster-autopilot"]
-	switch v, ok := staged[d]; {
-	case !ok || v.equal(c.value(d)):
-		return nil
-	case v.equal(d.def) || c.value(d).equal(d.def):
+	if v, ok := staged[d]; ok && v.equal(d.def) != c.value(d).equal(d.def) {
 		return &SetError{Arg: d.Name, Reason: "turning the autopilot on or off needs a restart"}
-	case d.codec.format(v) == "once":
-		return &SetError{Arg: d.Name, Reason: "'once' is only for the configuration file of a new node"}
 	}
 	return nil
 }
@@ -33,12 +28,17 @@ func (c *Config) RecordJoin() error {
 	if d.codec.format(c.value(d)) != "once" {
 		return nil
 	}
-	o := c.origins[d.index]
-	if !o.inFile() {
+	path := c.origins[d.index].source
+	switch {
+	case path == setAtRunTime:
+		path = c.file
+	case !c.origins[d.index].inFile():
 		return errors.New("the directive does not come from a file")
 	}
-	if err := recordJoinIn(o.source); err != nil {
-		return fmt.Errorf("cannot rewrite %s: %w", o.source, Reason(err))
+	if path != "" {
+		if err := recordJoinIn(path); err != nil {
+			return fmt.Errorf("cannot rewrite %s: %w", path, Reason(err))
+		}
 	}
 	join, err := d.read([]string{"join"}, Value{})
 	if err != nil {

@@ -80,7 +80,9 @@ func TestRecordJoin(t *testing.T) {
 	info, err := os.Stat(included)
 	require.NoError(t, err)
 	require.EqualValues(t, 0o600, info.Mode().Perm())
-	require.ErrorContains(t, c.Set([]Pair{{"cluster-autopilot", "once"}}, true), "only for the configuration file")
+	require.NoError(t, c.Set([]Pair{{"cluster-autopilot", "once"}}, true))
+	require.NoError(t, c.RecordJoin())
+	require.Equal(t, "join", c.String("cluster-autopilot"))
 
 	c = New()
 	_, err = c.Load([]string{"--cluster-enabled", "yes", "--cluster-autopilot", "once"}, nil)

@@ -29,7 +29,7 @@ func (s *nextSteps) command(words ...string) { s.sayf("  %s", topology.ShellComm
 
 func (s *nextSteps) afterWrite() {
 	if len(s.Kept) > 0 {
-		s.sayf("%s already has %s of these. Their folders are unchanged.", s.dir, errtext.Count(len(s.Kept), "node"))
+		s.sayf("Left %s in %s unchanged.", errtext.Count(len(s.Kept), "existing folder"), s.dir)
 	}
 	switch {
 	case s.Founded:

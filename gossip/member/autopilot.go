@@ -49,7 +49,7 @@ func (b *Member) ServeAutopilot(h AutopilotHost, files vfs.FS) {
 		b.tasks.Go(func() { b.reportCosts(h) })
 		b.tasks.Go(func() { b.reportSizes(h) })
 		b.tasks.Go(func() { b.rejoinWhenForgotten(h, files) })
-		b.tasks.Go(b.recordJoinWhenFormed)
+		b.serveOnce()
 	}
 }
 

@@ -1,7 +1,29 @@
 package member
 
-// recordJoinWhenFormed implements "cluster-autopilot once". It tries again after a failure, so that the warning ends when
-// an operator has made the file writable or has edited it.
+// serveOnce implements "cluster-autopilot once", from the file or from CONFIG SET.
+func (b *Member) serveOnce() {
+	changed := make(chan struct{}, 1)
+	b.cfg.Hook("cluster-autopilot", func() error {
+		select {
+		case changed <- struct{}{}:
+		default:
+		}
+		return nil
+	})
+	b.tasks.Go(func() {
+		for {
+			b.recordJoinWhenFormed()
+			select {
+			case <-changed:
+			case <-b.stopping:
+				return
+			}
+		}
+	})
+}
+
+// recordJoinWhenFormed tries again after a failure, so that the warning ends when an operator has made the file writable
+// or has edited it.
 func (b *Member) recordJoinWhenFormed() {
 	defer b.joinNotRecorded.Store(nil)
 	for b.cfg.String("cluster-autopilot") == "once" && b.sleep(gatherEvery) {

@@ -116,7 +116,7 @@ func starting(v *topology.View) error {
 	for _, n := range v.Nodes {
 		assigned += n.Slots.Len()
 	}
-	assigning := pilot.Active() && unused && (assigned < slots.Count || pilot.State == "working" && v.Unsettled() != nil)
+	assigning := (pilot.Active() || pilot.State == "starting") && unused && (assigned < slots.Count || pilot.State == "working" && v.Unsettled() != nil)
 	switch {
 	case pilot.State == "forming" || assigning:
 		return fmt.Errorf("%w. %s", errForming, pilot.Activity())

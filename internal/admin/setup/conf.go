@@ -73,11 +73,12 @@ func (l lines) text() string { return strings.Join(l, "\n") + "\n" }
 
 // reserved are the directives that Options.Directives must not have, by the reason.
 var reserved = map[string][]string{
-	"give each node as HOST:PORT":        {"port", "tls-port", "cluster-port", "cluster-seeds", "cluster-announce-ip", "cluster-announce-hostname", "cluster-announce-human-nodename"},
-	"use --shards and --replicas":        {"cluster-shards", "cluster-replicas"},
-	"init generates the secrets":         {"requirepass", "masterauth", "masteruser", "cluster-secret"},
-	"init generates the certificates":    {"tls-cert-file", "tls-key-file", "tls-ca-cert-file"},
-	"the set-up and its profile need it": {"cluster-enabled", "cluster-autopilot", "cluster-witness", "tls-cluster", "tls-replication", "tls-auth-clients"},
+	"give each node as HOST:PORT":                          {"port", "tls-port", "cluster-port", "cluster-seeds", "cluster-announce-ip", "cluster-announce-hostname", "cluster-announce-human-nodename"},
+	"the set-up has only TLS ports, so use proxy-tls-port": {"proxy-port"},
+	"use --shards and --replicas":                          {"cluster-shards", "cluster-replicas"},
+	"init generates the secrets":                           {"requirepass", "masterauth", "masteruser", "cluster-secret"},
+	"init generates the certificates":                      {"tls-cert-file", "tls-key-file", "tls-ca-cert-file"},
+	"the set-up and its profile need it":                   {"cluster-enabled", "cluster-autopilot", "cluster-witness", "tls-cluster", "tls-replication", "tls-auth-clients"},
 }
 
 // chosen returns the directives that the options ask for.
@@ -162,8 +163,14 @@ func (l lines) machinePercent() float64 {
 
 // check returns an error if a node would refuse the directives, and the warnings that it would log.
 func (l lines) check() (warnings []string, err error) {
-	// Loading would look for these files, or create them, on this machine.
-	portable := slices.DeleteFunc(l.without(lines{"dir", "logfile", "include"}), func(line string) bool { return strings.Contains(line, "{config-dir}") })
+	var portable lines
+	for _, text := range l {
+		name, args := split(text)
+		// Loading would look for these files, or create them, on this machine.
+		if len(args) != 1 || args[0] == "" || !slices.Contains([]string{"dir", "logfile", "include"}, name) {
+			portable = append(portable, strings.ReplaceAll(text, "{config-dir}", "/"))
+		}
+	}
 	warnings, err = config.New().Load([]string{"-"}, strings.NewReader(append(portable, "cluster-autopilot join").text()))
 	if invalid, ok := errors.AsType[*config.FileError](err); ok {
 		return nil, fmt.Errorf("invalid directive %s: %s", safetext.Line(invalid.Directive), invalid.Reason)

@@ -22,7 +22,7 @@ func Recommended() []config.Pair {
 // tlsEverywhere needs no client certificate from applications and browsers. The cluster bus always requires one.
 var tlsEverywhere = lines{"port 0", "tls-cluster yes", "tls-replication yes", "metrics-tls yes", "tls-auth-clients no"}
 
-// forCache trades durability for memory and latency, and recovers from any loss without an operator.
+// forCache trades durability for memory and latency, and recovers from lost shards and voters without an operator.
 var forCache = lines{"cluster-durability async", "appendonly no", `save ""`, "maxmemory-policy allkeys-lru", "cluster-accept-data-loss yes"}
 
 // memoryPercent is the part of a machine's memory that all its nodes together get as maxmemory. A synchronous replica

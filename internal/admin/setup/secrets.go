@@ -47,7 +47,7 @@ func (r *Result) currentSecrets(ctx context.Context, access profile.Profile, ca 
 		}
 	}
 	if refusal != nil {
-		return secrets{}, fmt.Errorf("cannot read the cluster's current secrets: %w. Correct the password in %s", refusal, r.Profile())
+		return secrets{}, fmt.Errorf("the cluster does not accept the login in %s, so its current secrets cannot be read: %w", r.Profile(), refusal)
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return secrets{}, ctx.Err()
@@ -56,8 +56,10 @@ func (r *Result) currentSecrets(ctx context.Context, access profile.Profile, ca 
 	if stored.password == "" || stored.cluster == "" || cmp.Or(access.User, "default") != "default" {
 		return secrets{}, fmt.Errorf("no node is reachable, and %s lacks the default user's password or the cluster-secret", r.dir)
 	}
-	r.Warnings = append(r.Warnings, fmt.Sprintf("No running node told its secrets, so the new files have the password of %s and the cluster-secret of %s. If those have been rotated, correct the new files.",
-		r.Profile(), filepath.Join(r.dir, templateFile)))
+	r.Warnings = append(r.Warnings, fmt.Sprintf("No node answered, so the new files have the password of %s and the cluster-secret of %s. "+
+		"If the running nodes have others, correct the new files.", r.Profile(), filepath.Join(r.dir, templateFile)),
+		fmt.Sprintf("A new cluster forms only when all hosts of the first run have started. If one of those was a mistake, and the cluster has never run, "+
+			"delete %s and run init again with all hosts.", r.dir))
 	return stored, nil
 }
 

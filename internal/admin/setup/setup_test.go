@@ -159,6 +159,9 @@ func TestRefusalsWriteNothing(t *testing.T) {
 		{"a b c", set("maxmemroy 1gb"), "invalid directive maxmemroy"},
 		{"a b c", set("hz 1\nport 1"), "one line"},
 		{"a b c", set("primaryauth hidden"), "init generates the secrets"},
+		{"a b c", set("dir"), "wrong number of arguments"},
+		{"a b c", set("hz {config-dir}"), "invalid directive hz"},
+		{"a b c", set("proxy-port 6380"), "use proxy-tls-port"},
 		{"a a:6380 b", set("dir /data"), "the same dir"},
 		{"a a:6380 b", set("metrics-port 9121"), "would both be 9121"},
 	} {
@@ -198,7 +201,7 @@ func TestAddAndRenew(t *testing.T) {
 	added, err := Write(t.Context(), Options{Dir: o.Dir, Nodes: nodes[2:]})
 	require.NoError(t, err)
 	require.Equal(t, nodes[3:], added.Written)
-	require.Len(t, added.Warnings, 2, "the host is overcommitted, and the secrets are unconfirmed")
+	require.Regexp(t, "of its memory.*No node answered.*has never run", strings.Join(added.Warnings, " "))
 	old, c := load(t, first.Conf(nodes[0])), load(t, added.Conf(nodes[3]))
 	require.Equal(t, "join", c.String("cluster-autopilot"))
 	for _, name := range []string{"requirepass", "cluster-secret", "maxmemory-policy"} {

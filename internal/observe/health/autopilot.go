@@ -25,6 +25,9 @@ func (a Autopilot) Findings() []Finding {
 	case a.State == "paused":
 		found.add(AutopilotPaused, "CLUSTER AUTOPILOT RESUME", "the autopilot is paused, so it repairs nothing. %s To resume it, run:", a.Paused)
 	case waitsFor == "":
+	case a.State == "forming" && strings.HasSuffix(waitsFor, "as no node has cluster-autopilot yes"):
+		found.add(AutopilotWaiting, "", "the cluster has not formed. The autopilot is waiting for %s. "+
+			"If all nodes have lost their data, follow \"Recover from the loss of all nodes\" in docs/start/production.md.", waitsFor)
 	case a.State == "forming":
 		found.add(AutopilotWaiting, "", "the cluster has not formed. The autopilot is waiting for %s.", waitsFor)
 	case a.State == "starting":

@@ -115,7 +115,10 @@ func TestProductionPage(t *testing.T) {
 	s.requireWrites(app, written)
 
 	s.addNodeAfterRotation()
+	lineage := regexp.MustCompile(`Lineage (\w+)`).FindStringSubmatch(s.must("clusternode cluster archive " + archive + " list"))[1]
 	s.loseAllData()
+	s.must("clusternode cluster restore --from " + archive + " --lineage " + lineage)
+	s.requireWrites(s.application(s.hosts[0], link), written)
 }
 
 func (s *site) openDashboard() {
@@ -233,7 +236,7 @@ func (s *site) addNodeAfterRotation() {
 	s.awaitHealthy()
 }
 
-// loseAllData empties the data directories. The nodes must not found a second cluster.
+// loseAllData empties the data directories. The nodes found a second cluster only when they are told to.
 func (s *site) loseAllData() {
 	for _, host := range s.hosts {
 		s.kill(host)
@@ -243,7 +246,17 @@ func (s *site) loseAllData() {
 		require.NoError(s, errors.Join(os.RemoveAll(data), os.Mkdir(data, 0o700)))
 		s.start(host)
 	}
-	require.Contains(s, s.do(s.admin(s.hosts[0]), "CLUSTER", "AUTOPILOT"), "a seed that belongs to a cluster")
+	require.NoError(s, poll.Every(250*time.Millisecond, poll.Limit).Wait(func() error {
+		if info := s.do(s.admin(s.hosts[0]), "CLUSTER", "INFO"); !strings.Contains(info, "cluster_known_nodes:7") {
+			return errors.New(info)
+		}
+		return nil
+	}))
+	const section = "Recover from the loss of all nodes"
+	advice, _ := s.shell("clusternode cluster check")
+	require.Contains(s, strings.Join(strings.Fields(advice), " "), section)
+	s.must(s.block(section, 0))
+	s.awaitHealthy()
 }
 
 // TestProductionPageWithNames sets up a cache on hosts with names. Redirections must match the certificates.

@@ -1,0 +1,58 @@
+package main_test
+
+import (
+	"path/filepath"
+	"strconv"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+)
+
+func TestInitUsage(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "out")
+	for want, args := range map[string][]string{
+		"name the hosts":             {},
+		"must come before the hosts": {"a", "b", "c", "--zone", "z"},
+		"takes only --out":           {"--renew", "--cache"},
+		"it is empty":                {"--archive", "", "a", "b", "c"},
+		"without a scheme":           {"redis://u:hidden@a", "b", "c"},
+	} {
+		status, output := run(t, append([]string{"init", "--out", dir}, args...)...)
+		require.Equal(t, 2, status)
+		require.Contains(t, output, want)
+		require.NotContains(t, output, "hidden")
+	}
+	require.NoDirExists(t, dir)
+}
+
+// TestInitOnOneHost adds a tenant while the cluster forms. One node gets its mode from the command line, and cannot record join.
+func TestInitOnOneHost(t *testing.T) {
+	t.Parallel()
+	dir, port := t.TempDir(), freePorts(t, 3)
+	args := []string{"init", "--out", dir, "--cache", "--set", "proxy-tls-port 0", "--set", "metrics-port 0", "--set", "dashboard-port 0"}
+	for i := range 3 {
+		args = append(args, "127.0.0.1:"+strconv.Itoa(port+i))
+	}
+	status, output := run(t, args...)
+	require.Zero(t, status, output)
+	require.Contains(t, output, "tenant add app --sharded --maxmemory-policy allkeys-lru")
+	conf := func(i int) string { return filepath.Join(dir, "127.0.0.1-"+strconv.Itoa(port+i), "clusternode.conf") }
+	launch(t, nil, conf(0), "--cluster-autopilot", "once").prints("Ready to accept")
+	launch(t, nil, conf(1)).prints("Ready to accept")
+	last := launch(t, nil, conf(2))
+	last.prints("Ready to accept")
+
+	profile := "--profile=" + filepath.Join(dir, "profile")
+	status, output = run(t, "cluster", "tenant", "add", "jobs", profile)
+	require.Zero(t, status, output)
+	require.Contains(t, output, "never evicts")
+	last.prints("now has cluster-autopilot join")
+	require.Contains(t, readFile(t, conf(2)), "\ncluster-autopilot join\n")
+	poll.Contains(t, `"autopilot-join-not-recorded"`, func() string {
+		_, output := run(t, "cluster", "check", "--json", profile)
+		return output
+	})
+}
