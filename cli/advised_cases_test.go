@@ -287,6 +287,11 @@ var adviceCases = []adviceCase{
 		p.startPiloted().startPiloted().startPiloted().awaitAutopilot("idle", p.nodes...)
 		p.cure("no-replica")
 	}},
+	{"once", []string{"$0 CONFIG SET cluster-autopilot join"}, func(p *patient) {
+		p.startPiloted("--cluster-autopilot", "once").startPiloted().startPiloted().awaitAutopilot("idle", p.nodes...)
+		p.fill()
+		p.cure("autopilot-join-not-recorded")
+	}},
 	{"replica", []string{
 		"add-node NEW_HOST:PORT $0 --replica", "$1 CONFIG SET cluster-replica-no-failover no", "$0 CONFIG SET appendonly yes",
 		"$0 CONFIG SET min-replicas-to-write 1", "$1 CONFIG SET masterauth PASSWORD", "$1 CLIENT KILL TYPE master", "$0 SHUTDOWN ABORT",

@@ -97,7 +97,7 @@ clusternode --port 7777 --cluster-enabled yes
 clusternode /etc/redis/sentinel.conf --sentinel
 echo 'maxmemory 128mb' | clusternode -
 clusternode local --primaries 3 --port 7000
-clusternode init --out cluster 10.0.0.{1..6}
+clusternode init --out prod 10.0.0.{1..6}
 clusternode cluster check 127.0.0.1:7000`,
 		Args:               cobra.ArbitraryArgs,
 		DisableFlagParsing: true,

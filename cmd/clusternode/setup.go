@@ -38,12 +38,12 @@ keys. See docs/start/production.md.
 
 The exit status is 0 on success, 1 if the files could not be written, and 2 if
 the command line is invalid.`,
-		Example: `clusternode init --out cluster 10.0.0.{1..6}
-clusternode init --out cluster --archive s3://bucket/prefix db{1..6}.internal
-clusternode init --out cluster --zone a a1 a2 --zone b b1 b2 --zone c c1 c2
-clusternode init --out cluster --cache 127.0.0.1:{7000..7005}
-clusternode init --out cluster 10.0.0.7 10.0.0.8
-clusternode init --out cluster --renew`,
+		Example: `clusternode init --out prod 10.0.0.{1..6}
+clusternode init --out prod --archive s3://bucket/prefix db{1..6}.internal
+clusternode init --out prod --zone a a1 a2 --zone b b1 b2 --zone c c1 c2
+clusternode init --out prod --cache 127.0.0.1:{7000..7005}
+clusternode init --out prod 10.0.0.7 10.0.0.8
+clusternode init --out prod --renew`,
 	}
 	c.Flags().AddGoFlagSet(initFlags(new(initOptions)))
 	return c

@@ -32,7 +32,7 @@ func (s *site) setUp(options string) *url.URL {
 	s.must(s.block("Start the nodes", 0))
 	link, err := url.Parse(regexp.MustCompile(`rediss://\S+`).FindString(s.must(s.block("Get a URL", 0))))
 	require.NoError(s, err)
-	s.env = append(s.env, "CLUSTERNODE_PROFILE="+s.dir+"/cluster/profile", "URL="+link.String())
+	s.env = append(s.env, "CLUSTERNODE_PROFILE="+s.dir+"/prod/profile", "URL="+link.String())
 	require.Contains(s, s.must(s.block("Get a URL", 1)), "OK")
 	require.Contains(s, s.hosts, link.Hostname(), "the certificate must have the URL's host")
 	s.awaitHealthy()
@@ -54,7 +54,7 @@ func (s *site) awaitHealthy() {
 // strictTLS verifies the name of the server, as applications do, and has no client certificate.
 func (s *site) strictTLS(name string) *tls.Config {
 	roots := x509.NewCertPool()
-	require.True(s, roots.AppendCertsFromPEM([]byte(s.read("cluster/ca.crt"))))
+	require.True(s, roots.AppendCertsFromPEM([]byte(s.read("prod/ca.crt"))))
 	return &tls.Config{RootCAs: roots, ServerName: name}
 }
 
@@ -71,7 +71,7 @@ func (s *site) application(host string, link *url.URL) *client.Conn {
 }
 
 func (s *site) password() string {
-	p, err := profile.Read(s.dir + "/cluster/profile")
+	p, err := profile.Read(s.dir + "/prod/profile")
 	require.NoError(s, err)
 	return p.Password
 }
@@ -92,7 +92,7 @@ func TestProductionPage(t *testing.T) {
 	archive := "file://" + s.dir + "/archive"
 	link := s.setUp("--archive " + archive + " --san redis.test")
 	for _, host := range s.hosts[:6] {
-		written := s.read("cluster/" + host + "-6379/clusternode.conf")
+		written := s.read("prod/" + host + "-6379/clusternode.conf")
 		require.Equal(t, strings.Replace(written, "cluster-autopilot once", "cluster-autopilot join", 1), s.read(s.folder(host)+"clusternode.conf"))
 		s.must("ssh root@" + host + " clusternode health")
 	}
