@@ -1,8 +1,7 @@
 # The recommended set-up: three shards with a replica each, TLS, a password and the proxy. See docs/start/docker.md.
 #
 #   docker compose up --detach
-#   docker compose run --rm tools cluster scale --initial
-#   docker compose run --rm tools cluster tenant add app
+#   docker compose run --rm tools cluster tenant add app --timeout 60000
 #   docker compose cp node-1:/data/ca.crt .
 #
 # Containers on the Compose network use the printed URL as it is. On the host, replace its host name with localhost.

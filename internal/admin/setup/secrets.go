@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"clusternode/internal/admin/client"
@@ -22,7 +24,7 @@ const askLimit = 5 * time.Second
 
 // currentSecrets asks the cluster, because its secrets may have been rotated. If no node is reachable, it returns those
 // of the directory, with a warning.
-func (r *Result) currentSecrets(ctx context.Context, access profile.Profile, ca *certgen.CA) (secrets, error) {
+func (r *Result) currentSecrets(ctx context.Context, access profile.Profile, members []Node, ca *certgen.CA) (secrets, error) {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	type answer struct {
@@ -52,15 +54,33 @@ func (r *Result) currentSecrets(ctx context.Context, access profile.Profile, ca 
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return secrets{}, ctx.Err()
 	}
-	stored := secrets{access.Password, r.template.value("cluster-secret")}
+	clusterSecret, source := r.storedClusterSecret(members)
+	stored := secrets{access.Password, clusterSecret}
 	if stored.password == "" || stored.cluster == "" || cmp.Or(access.User, "default") != "default" {
 		return secrets{}, fmt.Errorf("no node is reachable, and %s lacks the default user's password or the cluster-secret", r.dir)
 	}
 	r.Warnings = append(r.Warnings, fmt.Sprintf("No node answered, so the new files have the password of %s and the cluster-secret of %s. "+
-		"If the running nodes have others, correct the new files.", r.Profile(), filepath.Join(r.dir, templateFile)),
+		"If the running nodes have others, correct the new files.", r.Profile(), source),
 		fmt.Sprintf("A new cluster forms only when all hosts of the first run have started. If one of those was a mistake, and the cluster has never run, "+
 			"delete %s and run init again with all hosts.", r.dir))
 	return stored, nil
+}
+
+// storedClusterSecret prefers the newest file of a node to the template. If the node runs from it, a rotation has changed it.
+func (r *Result) storedClusterSecret(members []Node) (secret, source string) {
+	secret, source = r.template.value("cluster-secret"), filepath.Join(r.dir, templateFile)
+	var newest time.Time
+	for _, n := range members {
+		info, err := os.Stat(r.Conf(n))
+		if err != nil || !info.ModTime().After(newest) {
+			continue
+		}
+		conf, _ := os.ReadFile(r.Conf(n)) // An unreadable file has no secret.
+		if found := lines(strings.Split(string(conf), "\n")).value("cluster-secret"); found != "" {
+			secret, source, newest = found, r.Conf(n), info.ModTime()
+		}
+	}
+	return secret, source
 }
 
 func askSecrets(ctx context.Context, address string, access profile.Profile, ca *certgen.CA) (secrets, error) {

@@ -176,7 +176,7 @@ func TestRefusalsWriteNothing(t *testing.T) {
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "b-6379"), 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "b-6379", nodeKeyFile), []byte("old"), private))
 	_, err := Write(t.Context(), Options{Dir: dir, Nodes: parseAll(t, "a b c")})
-	require.Error(t, err)
+	require.ErrorContains(t, err, "Restore those from a backup")
 	require.Equal(t, map[string]string{"b-6379/node.key": "old"}, snapshot(t, dir))
 }
 
@@ -229,6 +229,19 @@ func TestAddAndRenew(t *testing.T) {
 	require.NoError(t, os.Remove(filepath.Join(o.Dir, caKeyFile)))
 	_, err = Write(t.Context(), o)
 	require.ErrorContains(t, err, "ca.key is missing")
+}
+
+func TestAddTakesARotatedSecretFromAStoppedNode(t *testing.T) {
+	nodes := silentNodes(t, 4)
+	r, err := Write(t.Context(), Options{Dir: t.TempDir(), Nodes: nodes[:3]})
+	require.NoError(t, err)
+	rotated := load(t, r.Conf(nodes[1]))
+	require.NoError(t, rotated.Set([]config.Pair{{Name: "cluster-secret", Value: "rotated secret"}}, true))
+	require.NoError(t, rotated.Rewrite())
+	require.NoError(t, os.Chtimes(r.Conf(nodes[1]), time.Time{}, time.Now().Add(time.Hour)))
+	r, err = Write(t.Context(), Options{Dir: r.dir, Nodes: nodes})
+	require.NoError(t, err)
+	require.Equal(t, "rotated secret", load(t, r.Conf(nodes[3])).String("cluster-secret"))
 }
 
 // FuzzParseNode: an accepted host is safe in a path and a configuration file, and survives the profile.

@@ -95,6 +95,12 @@ func (o *Options) found(chosen lines, w *writer, r *Result) (err error) {
 	if err := r.check(o.Nodes); err != nil {
 		return err
 	}
+	for _, n := range o.Nodes {
+		if folder := r.Folder(n); exists(folder) && !isEmptyDir(folder) {
+			return fmt.Errorf("%s has files, but %s lacks %s and the other files of a cluster. Restore those from a backup, or choose an empty directory for a new cluster. "+
+				"An existing node starts without them", folder, o.Dir, caKeyFile)
+		}
+	}
 	ca, err := newAuthority()
 	if err != nil {
 		return err
@@ -154,7 +160,7 @@ func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) e
 	if err != nil {
 		return err
 	}
-	current, err := r.currentSecrets(ctx, access, ca)
+	current, err := r.currentSecrets(ctx, access, members, ca)
 	if err != nil {
 		return err
 	}

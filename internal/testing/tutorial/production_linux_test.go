@@ -161,7 +161,7 @@ func (p *production) shell(commands string) (string, error) {
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
 		fmt.Fprintln(&output, lines.Text())
 		for _, m := range p.nodes {
-			if lines.Text() == m.host+" sudo systemctl restart clusternode@"+m.name {
+			if strings.TrimSuffix(lines.Text(), "@"+m.name) == m.host+" sudo systemctl restart clusternode" {
 				assert.NoError(p, m.Stop(patience))
 				assert.NoError(p, m.Restart())
 			}

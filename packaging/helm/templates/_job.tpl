@@ -30,7 +30,7 @@ metadata:
   annotations:
     {{- $own := dict "helm.sh/hook" $job.events "helm.sh/hook-weight" (toString $job.weight) "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
     {{- $given := $hooks.annotations | default dict }}
-    {{- if and $job.argo (not (hasKey $given "argocd.argoproj.io/hook")) }}
+    {{- if and $job.argo (not (hasKey $given "argocd.argoproj.io/hook")) (not (hasKey $given "argocd.argoproj.io/sync-wave")) }}
     {{- $_ := set $own "argocd.argoproj.io/hook" $job.argo.phases }}
     {{- $_ = set $own "argocd.argoproj.io/sync-wave" (toString $job.argo.wave) }}
     {{- end }}

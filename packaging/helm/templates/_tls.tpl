@@ -52,7 +52,7 @@ The objects of tls.generate that must be created or replaced. It takes a dict:
 {{- $authority = buildCustomCert (get .ca.data "ca.crt") (get .ca.data "ca.key") -}}
 {{- end -}}
 {{- else if .certificate -}}
-{{- if $requested -}}
+{{- if or $requested $due -}}
 {{- fail (printf "the certificate cannot be renewed, because the Secret %[1]s-ca is missing. Restore that Secret, or keep the certificate with tls.generate=false and tls.existingSecret=%[1]s-tls" $name) -}}
 {{- end -}}
 {{- else if .running -}}
