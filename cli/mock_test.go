@@ -71,6 +71,9 @@ func (m *mockCluster) serve(self int, nc net.Conn) {
 		if command == "CLUSTER" || command == "INFO" && len(request.Elems) == 2 && request.Elems[1].Str == "server" {
 			command += " " + request.Elems[1].Str
 		}
+		if command == "CLUSTER EVENTS" && len(request.Elems) == 3 {
+			command += " " + request.Elems[2].Str
+		}
 		reply := m.reply(self, command)
 		if reply == disconnect {
 			out.Flush()
