@@ -6,8 +6,8 @@
 // place of the build. Each must succeed and print the text block that follows it, or nothing if there is none. In a text
 // block, a line with only "..." matches any output. Spacing, the ports of addresses, node IDs and epochs may differ.
 //
-// The runbooks run on nodes with the recommended directives. A test names each sh block by its page and
-// heading, and itself starts and stops nodes where the text says so.
+// The runbooks run on nodes with the recommended directives, and with a profile. A test names each sh block by its
+// page and heading, and itself starts and stops nodes where the text says so.
 //
 // Package chaos tests docs/start/production.md, which needs several hosts.
 //

@@ -143,6 +143,13 @@ func (p *production) editFiles(edit func(string) string) {
 	}
 }
 
+// writeProfile writes a profile with the current seed and password, and returns its path.
+func (p *production) writeProfile() string {
+	path := filepath.Join(p.home, "profile")
+	require.NoError(p, os.WriteFile(path, []byte(p.expand("nodes HOST:PORT\npassword PASSWORD\n")), 0o600))
+	return path
+}
+
 // shell runs commands, answers their questions with yes, and restarts the nodes that they name to ssh.
 func (p *production) shell(commands string) (string, error) {
 	commands = p.expand(commands)
@@ -152,6 +159,7 @@ func (p *production) shell(commands string) (string, error) {
 	sh := exec.CommandContext(ctx, "bash", "--norc", "-ec", "exec < <(yes yes 2>/dev/null) 2>&1\n"+commands)
 	sh.Dir = p.home
 	sh.Env = []string{"HOME=" + p.home, "PATH=" + p.home + ":" + os.Getenv("PATH"), "REDISCLI_AUTH=" + p.values["PASSWORD"]}
+	sh.Env = append(sh.Env, "CLUSTERNODE_PROFILE="+p.writeProfile())
 	sh.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	sh.Cancel = func() error { return syscall.Kill(-sh.Process.Pid, syscall.SIGKILL) }
 	pipe, err := sh.StdoutPipe()
