@@ -26,8 +26,8 @@ The prefixes are estimated from a sample. The other numbers are measured, except
 on large Redis, Valkey and 0.4.0 nodes, which are sampled at random. The output
 says which applies.
 
-If a primary is down, one of its replicas is read. The exit status is 1 if the
-keys of a shard are missing.`,
+If a primary is down, its most recent synchronized replica is read. The exit
+status is 1 if the keys of a shard are missing.`,
 	example: "clusternode cluster memory 7000\n" +
 		"clusternode cluster memory 7000 --tenant jobs --count 50",
 	options: []string{"tenant", "count"},
@@ -41,12 +41,12 @@ func runMemory(s *inspection) (any, error) {
 	if s.o.count > memusage.MaxRows {
 		return nil, topology.Usagef("--count must be at most %d", memusage.MaxRows)
 	}
-	v, err := s.Look(s.addr)
+	v, err := s.LookPastRefusal(s.addr)
 	if err != nil {
 		return nil, err
 	}
 	defer v.Close()
-	result, err := memusage.Analyze(s.Ctx, v, memusage.Options{Tenant: s.o.scope.Tenant, Rows: s.o.count})
+	result, err := memusage.Analyze(s.Ctx, v.View, memusage.Options{Tenant: s.o.scope.Tenant, Rows: s.o.count})
 	if err != nil {
 		return nil, err
 	}

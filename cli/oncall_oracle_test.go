@@ -3,12 +3,15 @@
 package cli
 
 import (
+	"net"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/memusage"
 	"clusternode/internal/admin/monitor"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -50,4 +53,35 @@ func TestOnCallWithOtherServers(t *testing.T) {
 			require.Contains(t, run(t, "memory", node.Addr, "--user", "reader", "-a", "pw").err, "@admin")
 		})
 	}
+}
+
+func TestMemoryOfRedisWithAnOpenSlot(t *testing.T) {
+	t.Parallel()
+	bin, err := testserver.Oracle("redis72")
+	require.NoError(t, err)
+	nodes := testserver.StartCluster(t, bin, 2)
+	source, target := nodes[0], nodes[1]
+	do := func(node *testserver.Server, args ...string) string {
+		reply, err := node.Do(args...)
+		require.NoError(t, err)
+		require.False(t, reply.IsError(), reply.Str)
+		return reply.Str
+	}
+	const slot = "3300" // of the hash tag
+	do(source, "MSET", "{b}1", "x", "{b}2", "x", "{b}3", "x")
+	do(target, "CLUSTER", "SETSLOT", slot, "IMPORTING", do(source, "CLUSTER", "MYID"))
+	do(source, "CLUSTER", "SETSLOT", slot, "MIGRATING", do(target, "CLUSTER", "MYID"))
+	host, port, _ := net.SplitHostPort(target.Addr)
+	do(source, "MIGRATE", host, port, "", "0", "5000", "KEYS", "{b}1", "{b}2")
+	r := decodeJSON[memusage.Result](t, run(t, "memory", source.Addr, "--json").out)
+	require.True(t, r.Exact)
+	require.EqualValues(t, 3, r.Total.Keys)
+
+	do(source, "CLUSTER", "DELSLOTS", "0")
+	poll.Until(t, func() bool { return strings.Contains(do(source, "CLUSTER", "INFO"), "cluster_state:fail") })
+	got := run(t, "memory", source.Addr)
+	require.Equal(t, exitProblems, got.status)
+	require.Contains(t, got.out+got.err, "cluster-allow-reads-when-down")
+	do(source, "CONFIG", "SET", "cluster-allow-reads-when-down", "yes")
+	require.EqualValues(t, 3, decodeJSON[memusage.Result](t, run(t, "memory", source.Addr, "--json").out).Total.Keys)
 }

@@ -12,7 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/bugreport"
+	"clusternode/internal/admin/memusage"
 	"clusternode/internal/admin/monitor"
+	"clusternode/internal/testing/testserver"
 )
 
 func decodeJSON[T any](t *testing.T, text string) (result T) {
@@ -51,13 +53,35 @@ func TestReportFile(t *testing.T) {
 	require.NoFileExists(t, path+"2")
 }
 
-func TestReportWhileNodesLoad(t *testing.T) {
+func TestReportFindsAnotherNodeOfTheProfile(t *testing.T) {
 	m := newMockCluster(t)
+	port, err := testserver.FreePort()
+	require.NoError(t, err)
+	down := fmt.Sprint("127.0.0.1:", port)
+	path := filepath.Join(t.TempDir(), "profile")
+	require.NoError(t, os.WriteFile(path, []byte("nodes "+down+" "+m.addrs[0]), 0o600))
+	for _, args := range [][]string{{"--profile", path}, {"--profile", path, down}} {
+		report, _ := writeReport(t, args...)
+		require.Len(t, report.Nodes, 3)
+	}
+
+	require.NoError(t, os.WriteFile(path, []byte("nodes "+m.addrs[0]), 0o600))
+	require.Contains(t, run(t, "report", "--profile", path, down, "--to", path+".json").err, "unreachable")
+}
+
+// shardsReply is a reply to CLUSTER SHARDS.
+func shardsReply(m *mockCluster) string {
 	shards := "*1\r\n*2\r\n+nodes\r\n*3\r\n"
 	for i, addr := range m.addrs[:3] {
 		host, port, _ := net.SplitHostPort(addr)
 		shards += fmt.Sprintf("*6\r\n+id\r\n+%040d\r\n+ip\r\n+%s\r\n+port\r\n:%s\r\n", i, host, port)
 	}
+	return shards
+}
+
+func TestReportWhileNodesLoad(t *testing.T) {
+	m := newMockCluster(t)
+	shards := shardsReply(m)
 	m.intercept(func(command string) string {
 		switch command {
 		case "CLUSTER SHARDS":
@@ -122,4 +146,47 @@ func TestSlowlogOfOlderNodes(t *testing.T) {
 	require.Contains(t, slowlog("--since", "1970-01-01T00:00:01Z").out, "start later than requested")
 	require.Contains(t, slowlog("--tenant", "default").out, "are left out")
 	require.Equal(t, exitUsage, slowlog("--sort", "size").status)
+}
+
+func TestSlowlogWhileNodesLoad(t *testing.T) {
+	m := newMockCluster(t)
+	replies := map[string]string{
+		"CLUSTER NODES": "-LOADING now\r\n", "CLUSTER SHARDS": shardsReply(m),
+		"SLOWLOG": "*1\r\n*10\r\n:0\r\n:9\r\n:20000\r\n*1\r\n+DEL\r\n+10.0.0.1:7000\r\n+\r\n+(superuser)\r\n+jobs\r\n+10.0.0.1:7000\r\n+\r\n",
+	}
+	m.intercept(func(command string) string { return replies[command] })
+	got := run(t, "slowlog", m.addrs[0])
+	require.Equal(t, 3, strings.Count(got.out, "replicated from 10.0.0.1:7000, tenant jobs"), got)
+	report, _ := writeReport(t, m.addrs[0])
+	require.Equal(t, "del", report.Nodes[0].SlowLog[0].Command, "a name that is not in the command statistics")
+
+	m.intercept(func(command string) string {
+		if command == "CLUSTER SHARDS" {
+			return "-LOADING now\r\n"
+		}
+		return replies[command]
+	})
+	log := decodeJSON[monitor.SlowLog](t, run(t, "slowlog", m.addrs[0], "--json").out)
+	require.Len(t, log.Entries, 1)
+	require.Contains(t, log.Notes[0], "all other nodes are missing")
+}
+
+func TestMemoryCountsSkippedKeys(t *testing.T) {
+	m := newMockCluster(t)
+	moved := "-MOVED 1 " + m.addrs[3] + "\r\n"
+	replies := map[string]string{
+		"CLUSTER KEYSAMPLE": "-ERR unknown subcommand\r\n", "CLUSTER SHARDS": shardsReply(m), "INFO": bulk("db0:keys=1\r\n"),
+		"MEMORY": moved, "TYPE": moved, "PTTL": moved,
+	}
+	loading := true // only at the first look
+	m.intercept(func(command string) string {
+		if command == "CLUSTER NODES" && loading {
+			loading = false
+			return "-LOADING now\r\n"
+		}
+		return replies[command]
+	})
+	r := decodeJSON[memusage.Result](t, run(t, "memory", m.addrs[0], "--json").out)
+	require.False(t, r.Exact)
+	require.Contains(t, r.Notes[0], "1 key of")
 }

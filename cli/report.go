@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/bugreport"
+	"clusternode/internal/admin/replay"
 	"clusternode/internal/errtext"
 )
 
@@ -40,7 +41,7 @@ type reportResult struct {
 
 func runReport(s *inspection) (any, error) {
 	path := cmp.Or(s.o.to, bugreport.DefaultName(time.Now()))
-	report, err := bugreport.Write(s.Access, s.addr, path)
+	report, err := bugreport.Write(s.Access, reportEntry(s), path, replay.CommandNames())
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +57,21 @@ func runReport(s *inspection) (any, error) {
 	s.out.okf("Wrote the state of %d of %s to %s", result.Answering, errtext.Count(result.Nodes, "node"), path)
 	s.out.sayf("The file has the nodes' addresses, but no secrets, keys or values.")
 	return result, nil
+}
+
+// reportEntry returns the given address, or another node of the profile if the given one is in the profile and does not
+// answer as a member. An address outside the profile may belong to another cluster.
+func reportEntry(s *inspection) string {
+	p := s.o.loaded
+	if p == nil || p.choseAddress() || !slices.Contains(p.addrs(), s.addr) {
+		return s.addr
+	}
+	others := slices.DeleteFunc(p.addrs(), func(addr string) bool { return addr == s.addr })
+	addr, err := s.FirstAnswering(append([]string{s.addr}, others...))
+	if err != nil {
+		return s.addr // The report fails with this node's error.
+	}
+	return addr
 }
 
 // describeGaps gives the commands that failed for one reason one sentence.

@@ -48,13 +48,8 @@ func setSort(o *options, order string) error {
 }
 
 func runSlowlog(s *inspection) (any, error) {
-	v, err := s.Look(s.addr)
-	if err != nil {
-		return nil, err
-	}
-	defer v.Close()
 	query := monitor.SlowQuery{Count: cmp.Or(s.o.count, slowlogEntries), Since: s.o.restore.since, Tenant: s.o.scope.Tenant, ByDuration: s.o.byDuration}
-	log, err := monitor.ReadSlowLog(s.Ctx, v, query)
+	log, err := monitor.ReadSlowLog(s.Access, s.addr, query)
 	if err != nil {
 		return nil, err
 	}
@@ -96,9 +91,12 @@ func abridge(command string) string {
 }
 
 func describeSender(e monitor.SlowCommand) string {
-	parts := []string{"user " + cmp.Or(e.User, "unknown")}
+	tenant := ""
 	if e.Tenant != "" {
-		parts = append(parts, "tenant "+e.Tenant)
+		tenant = ", tenant " + e.Tenant
+	}
+	if e.Replicated {
+		return "replicated from " + e.Client + tenant
 	}
 	client := "client " + cmp.Or(e.Client, "unknown")
 	if e.ClientName != "" {
@@ -107,5 +105,5 @@ func describeSender(e monitor.SlowCommand) string {
 	if e.Via != "" {
 		client += " via " + e.Via
 	}
-	return strings.Join(append(parts, client), ", ")
+	return "user " + cmp.Or(e.User, "unknown") + tenant + ", " + client
 }

@@ -12,7 +12,9 @@ import (
 // Bounds of one call of CLUSTER KEYSAMPLE.
 const (
 	sampleKeysPerCall = 8192
-	sampleKeysPerLock = 128 // so that a client waits only microseconds for its slot
+	// sampleKeysPerLock bounds the keys, not the time. As in MEMORY USAGE, measuring a stream takes time in proportion
+	// to its consumers, and the slot stays locked meanwhile.
+	sampleKeysPerLock = 128
 	sampleNameBytes   = 256
 	sampleMaxLargest  = 1000
 )

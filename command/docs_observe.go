@@ -29,7 +29,7 @@ var observeDocs = map[string]doc{
 	"lolwut":            {since: "5.0.0", complexity: noComplexity, summary: "Draws a picture and names the version.", args: "[VERSION=version:int]"},
 	"monitor":           {since: "1.0.0", complexity: noComplexity, summary: "Shows every command that the server runs from now on."},
 	"slowlog":           {since: "2.2.12", complexity: "depends on the subcommand", summary: "Inspects and resets the slow log."},
-	"slowlog|get":       {since: "2.2.12", complexity: "O(N), N the entries returned", summary: "The latest slow log entries.", history: []string{"4.0.0 the client's address and name"}, args: "[count:int]"},
+	"slowlog|get":       {since: "2.2.12", complexity: "O(N), N the entries returned", summary: "The latest slow log entries.", history: []string{"4.0.0 the client's address and name"}, args: "[options{count:int [WITHUSER]}]"},
 	"slowlog|help":      {since: "6.2.0", summary: "Describes the subcommands."},
 	"slowlog|len":       {since: "2.2.12", summary: "The number of slow log entries."},
 	"slowlog|reset":     {since: "2.2.12", complexity: "O(N), N the entries", summary: "Clears the slow log."},

@@ -159,6 +159,7 @@ var docDifferences = map[string]string{
 	"8 client|list":    "options of Valkey",
 	"8 bgsave":         "options of Valkey",
 	"8 shutdown":       "options of Valkey",
+	"8 slowlog|get":    "WITHUSER is only in clusternode",
 
 	"8 xadd":         "options of 8.8",
 	"8 xtrim":        "options of 8.8",

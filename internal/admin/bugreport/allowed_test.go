@@ -3,6 +3,7 @@ package bugreport
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,12 +21,14 @@ func requireNoCanary(t *testing.T, v any) {
 	require.NotContains(t, strings.ToLower(string(text)), "canary")
 }
 
+var textKinds = []string{"string", "directory", "list of keys", "list of addresses", "list of <port> announce <host:port>", "<host> <port>"}
+
 func TestAllowedDirectivesTakeNoText(t *testing.T) {
 	for name := range directives {
 		d := config.Lookup(name)
 		require.NotNil(t, d, name)
 		require.False(t, d.Sensitive(), name)
-		require.NotContains(t, []string{"string", "directory", "list of keys", "list of addresses"}, d.Kind(), name)
+		require.NotContains(t, textKinds, d.Kind(), name)
 	}
 }
 
@@ -89,4 +92,31 @@ func FuzzAddInfo(f *testing.F) {
 		n.addInfo(name + ":" + value + "/canary")
 		requireNoCanary(t, n)
 	})
+}
+
+func TestCommandNamesWithoutStatistics(t *testing.T) {
+	n := Node{Info: Fields{"cmdstat_MODULE.CMD": "calls=1"}}
+	for line, want := range map[string]string{
+		"GET canary": "get", "config SET canary": "config|set", "CONFIG canary": "config",
+		"module.cmd canary": "MODULE.CMD", "canary get": withheld, "": withheld,
+	} {
+		require.Equal(t, want, n.commandName(strings.Fields(line), Commands{"get": true, "config": true, "config|set": true}), line)
+	}
+}
+
+func TestBusCountersAreKept(t *testing.T) {
+	for _, kind := range strings.Fields("ping auth-req raft sync voters shared origin document want meetack openslots openslots-ack") {
+		var n Node
+		name := "cluster_stats_messages_" + kind
+		n.addInfo(name + "_sent:1\n" + name + "_received:canary")
+		require.Equal(t, Fields{name + "_sent": "1", name + "_received": withheld}, n.Info)
+	}
+}
+
+func TestDirectivesWithoutTextAreAllowed(t *testing.T) {
+	for _, d := range config.Directives {
+		if !directives[d.Name] && !d.Sensitive() && !slices.Contains(textKinds, d.Kind()) {
+			t.Errorf("directives.txt lacks %s (%s)", d.Name, d.Kind())
+		}
+	}
 }

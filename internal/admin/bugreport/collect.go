@@ -3,9 +3,7 @@ package bugreport
 import (
 	"context"
 	"errors"
-	"net"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -14,26 +12,26 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/units"
 	"clusternode/resp"
-	"clusternode/slots"
 )
 
 // Collect reads all nodes of the cluster that has a node at addr. It fails only if that node is unreachable, refuses the
 // login, or is not in cluster mode.
-func Collect(access *topology.Access, addr string) (*Report, error) {
+func Collect(access *topology.Access, addr string, builtin Commands) (*Report, error) {
 	r := &Report{
 		Format: format, CreatedAt: units.FormatTime(time.Now()),
 		Missing: []Gap{}, Problems: []string{}, Warnings: []string{}, Events: []Event{},
 	}
-	v, err := access.Look(addr)
-	if refusesForNow(err) {
-		v, err = r.lookPast(access, addr, err)
-	}
+	found, err := access.LookPastRefusal(addr)
 	if err != nil {
 		return nil, err
 	}
+	v := found.View
+	if found.ListErr != nil {
+		r.Missing = append(r.Missing, Gap{Address: v.Nodes[0].Addr, What: "the list of nodes", Reason: reasonOf(found.ListErr), Err: found.ListErr})
+	}
 	defer v.Close()
 	defer context.AfterFunc(access.Ctx, v.Close)()
-	r.readNodes(access, v)
+	r.readNodes(access, v, builtin)
 	if len(v.Alive()) > 0 {
 		r.addFindings(access, v)
 	} else { // Empty lists of findings would look healthy.
@@ -46,73 +44,12 @@ func Collect(access *topology.Access, addr string) (*Report, error) {
 	return r, nil
 }
 
-// refusesForNow reports whether a node has refused one command, and may still answer others.
-func refusesForNow(err error) bool {
-	reply := client.ErrorReply(err)
-	return client.IsTransientReply(reply) || strings.HasPrefix(reply, "NOPERM")
-}
-
-// lookPast finds the cluster of a node that refuses CLUSTER NODES or DBSIZE, as it does while it loads its data. If all
-// nodes refuse, the view has their addresses and errors.
-func (r *Report) lookPast(access *topology.Access, addr string, refusal error) (*topology.View, error) {
-	addr, err := topology.ParseTarget(addr)
-	if err != nil {
-		return nil, err
-	}
-	c, err := client.Dial(access.Ctx, addr, access.Who)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	shards, err := c.Do("CLUSTER", "SHARDS")
-	v := &topology.View{Nodes: membersOf(shards, c)}
-	if len(v.Nodes) == 0 {
-		if err == nil {
-			err = errInvalid
-		}
-		r.Missing = append(r.Missing, Gap{Address: addr, What: "the list of nodes", Reason: reasonOf(err), Err: err})
-		return &topology.View{Nodes: []*topology.Node{{Addr: addr, Err: refusal}}}, nil
-	}
-	_ = v.Each(v.Nodes, func(n *topology.Node) error { // Each node has its error.
-		var asked *topology.Node
-		asked, n.Err = topology.Ask(access.Ctx, n.Addr, access.Who)
-		if n.Err == nil {
-			asked.Conn.Close()
-		}
-		return nil
-	})
-	for _, n := range v.Nodes {
-		if n.Err == nil {
-			return access.Look(n.Addr)
-		}
-	}
-	return v, nil
-}
-
-// membersOf reads the reply to CLUSTER SHARDS that came on a connection.
-func membersOf(shards resp.Value, c *client.Conn) (nodes []*topology.Node) {
-	for _, shard := range shards.Elems {
-		for _, member := range client.Field(shard, "nodes").Elems {
-			host := client.FieldOf(member, "ip")
-			if host == "" { // A node that has met no other does not know its own address.
-				host, _, _ = net.SplitHostPort(c.Addr)
-			}
-			port := client.FieldOf(member, "port")
-			if tlsPort := client.FieldOf(member, "tls-port"); tlsPort != "" && (c.Secure || port == "") {
-				port = tlsPort
-			}
-			nodes = append(nodes, &topology.Node{Line: topology.Line{ID: client.FieldOf(member, "id")}, Addr: net.JoinHostPort(host, port)})
-		}
-	}
-	return nodes[:min(len(nodes), slots.MaxNodes)]
-}
-
-func (r *Report) readNodes(access *topology.Access, v *topology.View) {
+func (r *Report) readNodes(access *topology.Access, v *topology.View, builtin Commands) {
 	var mu sync.Mutex // guards events
 	var events monitor.EventLog
 	r.Nodes = make([]*Node, len(v.Nodes))
 	_ = v.Each(v.Nodes, func(member *topology.Node) error { // Each node has its gaps.
-		n, reply := readNode(access, member)
+		n, reply := readNode(access, member, builtin)
 		r.Nodes[slices.Index(v.Nodes, member)] = n
 		mu.Lock()
 		defer mu.Unlock()
@@ -133,24 +70,16 @@ func (r *Report) readNodes(access *topology.Access, v *topology.View) {
 }
 
 // readNode also returns the node's reply to CLUSTER EVENTS.
-func readNode(access *topology.Access, member *topology.Node) (n *Node, events resp.Value) {
+func readNode(access *topology.Access, member *topology.Node, builtin Commands) (n *Node, events resp.Value) {
 	n = &Node{Address: member.Addr}
 	if member.ID != "" {
 		n.ID = inForm(nodeID, member.ID)
 	}
-	c, err := member.Conn, member.Err
-	if c == nil && refusesForNow(err) {
-		c, err = client.Dial(access.Ctx, member.Addr, access.Who)
-		if err == nil {
-			defer c.Close()
-			defer context.AfterFunc(access.Ctx, c.Close)()
-		}
-	}
+	err := access.WithConn(member, func(c *client.Conn) { events = (&interview{node: n, conn: c}).read(builtin) })
 	if err != nil {
 		n.noteGap(Everything, err)
-		return n, resp.Value{}
 	}
-	return n, (&interview{node: n, conn: c}).read()
+	return n, events
 }
 
 func (r *Report) addFindings(access *topology.Access, v *topology.View) {

@@ -17,7 +17,7 @@ func DefaultName(now time.Time) string {
 }
 
 // Write collects a report into a new file that only its owner can read. It leaves no file behind if it fails.
-func Write(access *topology.Access, addr, path string) (*Report, error) {
+func Write(access *topology.Access, addr, path string, builtin Commands) (*Report, error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
 		return nil, fmt.Errorf("%s exists, and a report never overwrites a file: remove it, or choose another name with --to", path)
@@ -25,7 +25,7 @@ func Write(access *topology.Access, addr, path string) (*Report, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot create the report (%w): choose another file with --to", err)
 	}
-	report, err := Collect(access, addr)
+	report, err := Collect(access, addr, builtin)
 	if err == nil {
 		encoder := json.NewEncoder(file)
 		encoder.SetIndent("", " ")

@@ -25,6 +25,9 @@ var tenantParts = numbers(`number slot passwords maxmemory maxclients rate_limit
 	throttled_commands keyspace_hits keyspace_misses expired_keys evicted_keys working_memory refused_commands evicted_clients`).
 	and(word, "maxmemory_policy")
 
+// busCounter matches the counters of each type of cluster bus message. The types are the server's own words.
+var busCounter = regexp.MustCompile(`^cluster_stats_messages_([a-z-]{1,32}_)?(sent|received)$`)
+
 // operatingSystem matches the start of the field os. The rest is the name of the kernel's build, which can be any text.
 var operatingSystem = regexp.MustCompile(`^\w{1,16} [0-9]{1,4}(\.[0-9]{1,4}){0,2}`)
 
@@ -69,7 +72,7 @@ func (n *Node) addInfo(text string) {
 func filterInfoField(name, value string) (allowed string, ok bool) {
 	code, isError := strings.CutPrefix(name, "errorstat_")
 	switch {
-	case infoNumbers[name]:
+	case infoNumbers[name], busCounter.MatchString(name):
 		return inForm(number, value), true
 	case infoWords[name]:
 		return inForm(words, value), true

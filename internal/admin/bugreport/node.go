@@ -40,7 +40,7 @@ func (i *interview) ask(args ...string) resp.Value {
 var errSkipped = errors.New("the connection had failed")
 
 // read fills the node, and returns its reply to CLUSTER EVENTS.
-func (i *interview) read() (events resp.Value) {
+func (i *interview) read(builtin Commands) (events resp.Value) {
 	n := i.node
 	var info []string
 	for _, section := range []string{"everything", "health", "search", "tenants"} {
@@ -62,7 +62,7 @@ func (i *interview) read() (events resp.Value) {
 	n.Links = filterRecords(i.ask("CLUSTER", "LINKS"), linkFields)
 	n.Migrations = filterRecords(i.ask("CLUSTER", "GETSLOTMIGRATIONS"), migrationFields)
 	n.Latency = filterLatency(i.ask("LATENCY", "LATEST"))
-	n.SlowLog = n.filterSlowLog(i.ask("SLOWLOG", "GET", "128"))
+	n.SlowLog = n.filterSlowLog(i.ask("SLOWLOG", "GET", "128"), builtin)
 	return i.ask("CLUSTER", "EVENTS")
 }
 

@@ -55,23 +55,30 @@ func filterLatency(reply resp.Value) (records []Fields) {
 func formatSecond(v resp.Value) string { return units.FormatTime(time.Unix(client.IntegerOf(v), 0)) }
 
 // filterSlowLog needs the node's Info.
-func (n *Node) filterSlowLog(reply resp.Value) (entries []Slow) {
+func (n *Node) filterSlowLog(reply resp.Value, builtin Commands) (entries []Slow) {
 	for _, e := range elements(reply) {
 		if len(e.Elems) >= 4 {
-			entries = append(entries, Slow{formatSecond(e.Elems[1]), client.IntegerOf(e.Elems[2]), n.commandName(client.ElementTexts(e.Elems[3]))})
+			entries = append(entries, Slow{formatSecond(e.Elems[1]), client.IntegerOf(e.Elems[2]), n.commandName(client.ElementTexts(e.Elems[3]), builtin)})
 		}
 	}
 	return entries
 }
 
-// commandName returns only names that are in the node's command statistics. The new name of a renamed command is a secret.
-func (n *Node) commandName(args []string) string {
+// Commands has the full names of the built-in commands, such as "config|get".
+type Commands map[string]bool
+
+// commandName returns only the names of built-in commands and those in the node's command statistics. The new name of a
+// renamed command is a secret.
+func (n *Node) commandName(args []string, builtin Commands) string {
 	for count := min(len(args), 2); count > 0; count-- {
 		name := strings.Join(args[:count], "|")
 		for _, spelling := range []string{strings.ToLower(name), strings.ToUpper(name)} { // Some modules use upper case.
 			if _, counted := n.Info["cmdstat_"+spelling]; counted {
 				return spelling
 			}
+		}
+		if builtin[strings.ToLower(name)] {
+			return strings.ToLower(name)
 		}
 	}
 	return withheld

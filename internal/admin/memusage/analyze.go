@@ -56,7 +56,7 @@ func Analyze(ctx context.Context, v *topology.View, o Options) (*Result, error) 
 	}
 	budget := max(clusterSample/int64(max(len(sources), 1)), leastNodeSample)
 	_ = v.Each(sources, func(n *topology.Node) error {
-		surveys[n].err = surveys[n].measure(selected, budget)
+		surveys[n].err = explainClusterDown(surveys[n].measure(selected, budget))
 		return nil
 	})
 	if ctx.Err() != nil {
@@ -73,33 +73,15 @@ func Analyze(ctx context.Context, v *topology.View, o Options) (*Result, error) 
 		failures = append(failures, s.err)
 	}
 	if !slices.ContainsFunc(all, func(s *survey) bool { return s.analyzed }) {
+		for _, note := range notes {
+			failures = append(failures, errors.New(note))
+		}
 		return nil, errors.Join(errors.New("no primary reported its keys"), errors.Join(failures...))
 	}
 	result := summarize(all, names, o)
 	result.Notes = append(result.Notes, notes...)
 	result.noteFailures(v, surveys)
 	return result, nil
-}
-
-// chooseSources returns one node of each shard that has any that answers.
-func chooseSources(v *topology.View, surveys map[*topology.Node]*survey) (sources []*topology.Node, notes []string) {
-	answers := func(n *topology.Node) bool { return n.Conn != nil && surveys[n].err == nil }
-	for _, n := range v.Nodes {
-		if n.Replica() || n.Witness {
-			continue
-		}
-		if answers(n) {
-			sources = append(sources, n)
-			continue
-		}
-		replicas := v.ReplicasOf(n.ID)
-		at := slices.IndexFunc(replicas, answers)
-		if at >= 0 && !n.Slots.Empty() {
-			sources = append(sources, replicas[at])
-			notes = append(notes, fmt.Sprintf("The replica %s was read in place of its primary %s.", replicas[at].Addr, n.Addr))
-		}
-	}
-	return sources, notes
 }
 
 // noteFailures names the nodes that failed, and sets Complete.
@@ -117,6 +99,15 @@ func (r *Result) noteFailures(v *topology.View, surveys map[*topology.Node]*surv
 			r.Notes = append(r.Notes, fmt.Sprintf("The keys of the shard of %s are missing: %v", n.Addr, err))
 		}
 	}
+}
+
+// explainClusterDown adds the cause and the remedy to a CLUSTERDOWN reply, which CLUSTER KEYSAMPLE never gets.
+func explainClusterDown(err error) error {
+	if !strings.HasPrefix(client.ErrorReply(err), "CLUSTERDOWN The cluster is down") {
+		return err
+	}
+	return fmt.Errorf("%w. The node is running, but Redis, Valkey and clusternode 0.4.0 or older measure no keys while the cluster is down. "+
+		"Repair the cluster first, or run CONFIG SET cluster-allow-reads-when-down yes on this node, which also lets applications read possibly stale data", err)
 }
 
 // denied turns a NOPERM reply into ErrNotAdmin.

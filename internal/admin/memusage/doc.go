@@ -5,6 +5,6 @@
 // estimated from that sample (walk.go). Redis, Valkey and release 0.4.0 are scanned if they have few keys, and otherwise
 // sampled with RANDOMKEY (probe.go).
 //
-// survey.go has what is known of one node, parts.go divides its used_memory, prefix.go groups key names, and summary.go
-// adds the nodes up to a [Result].
+// sources.go chooses the nodes, survey.go has what is known of one, parts.go divides its used_memory, prefix.go groups key
+// names, and summary.go adds the nodes up to a [Result].
 package memusage

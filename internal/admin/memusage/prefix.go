@@ -13,7 +13,8 @@ const (
 
 	maxSegments     = 8
 	maxSegmentBytes = 40 // a longer segment is an ID
-	leastHexDigits  = 8  // so that "feed123" is a word with a number
+	uuidBytes       = 36
+	leastHexDigits  = 8 // so that "feed123" is a word with a number
 
 	// A position with more than maxVariants different segments holds IDs or names. Only those segments stay that have a
 	// large share of the keys or of the memory. A cluster can have many applications, so less is enough at the start.
@@ -23,6 +24,9 @@ const (
 
 	// maxNumbered is how many segments such as "v1" and "v2" can differ only in a number, and still be kept apart.
 	maxNumbered = 4
+
+	// leastWordSamples is how often a segment such as "s3cache" must occur to count as a word, although it looks like an ID.
+	leastWordSamples = 10
 )
 
 // member is a sampled key whose name is being consumed from the left.
@@ -96,27 +100,73 @@ func labelMembers(prefix string, members []member) {
 			m.label = m.token.text
 		}
 	}
+	keepCommonWords(prefix, members)
 	// "session_alice" first gets the chance to join "session_*".
 	replaceRareLabels(prefix, members, firstWord)
 	replaceRareLabels(prefix, members, func(string) string { return wildcard })
 }
 
-// replaceRareLabels generalizes the labels that name single keys or entities instead of a kind of keys.
-func replaceRareLabels(prefix string, members []member, generalize func(label string) string) {
-	type tally struct {
-		samples int
-		amount
-	}
-	var all amount
-	byLabel := map[string]tally{}
+// tally counts the sampled keys that have something in common, and adds up what they stand for.
+type tally struct {
+	samples int
+	amount
+}
+
+func tallyBy(members []member, group func(member) string) (groups map[string]tally, all amount) {
+	groups = map[string]tally{}
 	for _, m := range members {
 		all = all.plus(m.key.standsFor)
-		byLabel[m.label] = tally{byLabel[m.label].samples + 1, byLabel[m.label].plus(m.key.standsFor)}
+		name := group(m)
+		groups[name] = tally{groups[name].samples + 1, groups[name].plus(m.key.standsFor)}
 	}
-	least := leastShare
+	return groups, all
+}
+
+// leastShareAfter is the share of the keys or of the memory with which a segment stays in a prefix.
+func leastShareAfter(prefix string) float64 {
 	if prefix == "" {
-		least = leastRootShare
+		return leastRootShare
 	}
+	return leastShare
+}
+
+// keepCommonWords undoes the mask of segments such as "s3cache" and "2fa" that have a real share of the keys or of the
+// memory. A longer series such as "shard0" to "shard15" stays masked.
+func keepCommonWords(prefix string, members []member) {
+	byText, all := tallyBy(members, func(m member) string { return m.token.text })
+	least := leastShareAfter(prefix)
+	series := map[string][]string{} // the common segments that differ only in their digits
+	for text, t := range byText {
+		hasShare := t.keys >= least*all.keys || t.bytes >= least*all.bytes
+		if t.samples >= leastWordSamples && hasShare && mayBeWord(text) {
+			letters := strings.Join(strings.FieldsFunc(text, unicode.IsDigit), "")
+			series[letters] = append(series[letters], text)
+		}
+	}
+	kept := map[string]bool{}
+	for _, texts := range series {
+		for _, text := range texts {
+			kept[text] = len(texts) <= maxNumbered
+		}
+	}
+	for i, m := range members {
+		if kept[m.token.text] {
+			members[i].label = m.token.text
+		}
+	}
+}
+
+// mayBeWord excludes numbers, hexadecimal IDs, UUIDs, email addresses and binary data.
+func mayBeWord(segment string) bool {
+	hexadecimal := len(segment) >= leastHexDigits && isHexadecimal(segment)
+	readable := len(segment) <= maxSegmentBytes && isText(segment) && !strings.Contains(segment, "@")
+	return readable && !hexadecimal && strings.ContainsFunc(segment, unicode.IsLetter)
+}
+
+// replaceRareLabels generalizes the labels that name single keys or entities instead of a kind of keys.
+func replaceRareLabels(prefix string, members []member, generalize func(label string) string) {
+	byLabel, all := tallyBy(members, func(m member) string { return m.label })
+	least := leastShareAfter(prefix)
 	afterID := strings.Contains(prefix, wildcard)
 	for i := range members {
 		m := &members[i]
@@ -141,7 +191,8 @@ func firstWord(label string) string {
 
 // mask replaces what looks like an ID in a segment, and all that follows it, with a wildcard.
 func mask(segment string) string {
-	if !isText(segment) || strings.Contains(segment, "@") {
+	uuid := len(segment) == uuidBytes && isHexadecimal(segment) // Its first group may have no digit.
+	if uuid || !isText(segment) || strings.Contains(segment, "@") {
 		return wildcard
 	}
 	digit := strings.IndexFunc(segment, unicode.IsDigit)
@@ -177,6 +228,10 @@ func isNumberedWord(segment string) bool {
 		}
 	}
 	return digits > 0 && digits <= 2 && len(segment) <= maxSegmentBytes && isText(segment) && !strings.Contains(segment, "@")
+}
+
+func isHexadecimal(segment string) bool {
+	return strings.Trim(segment, "0123456789abcdefABCDEF-") == ""
 }
 
 func isText(segment string) bool {

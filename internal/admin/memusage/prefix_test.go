@@ -61,6 +61,10 @@ func TestPrefixesOfFewKeys(t *testing.T) {
 	require.Equal(t, map[string]int{"*": 2, "queue:*": 2, "user:*:cart": 1}, prefixesOf("", "leaderboard", "queue:mail", "queue:sms", "user:7:cart"))
 }
 
+func TestUUIDThatStartsWithLetters(t *testing.T) {
+	require.Equal(t, "*", mask("fbbeaddc-1f2e-4d3c-8b4a-0123456789ab"))
+}
+
 func TestManyApplicationsKeepTheirPrefixes(t *testing.T) {
 	var names []string
 	for app := range 100 {
@@ -82,4 +86,24 @@ func FuzzGroupByPrefix(f *testing.F) {
 		}
 		require.Len(t, names, assigned)
 	})
+}
+
+func TestCommonSegmentsWithDigitsAreKept(t *testing.T) {
+	const each = 200
+	var names []string
+	want := map[string]int{"*:x": 20, "shard*:*": 8 * each, "org:*:*": 2 * each}
+	for i := range 20 {
+		names = append(names, fmt.Sprintf("%08x-1f2e-4d3c-8b4a-0123456789ab:x", 0x9e3779b1*uint32(i+1)))
+	}
+	for i := range each {
+		for _, word := range []string{"s3cache", "b2b", "oauth2token", "2fa", "e2e", "sha256", "h264", "app:2fa"} {
+			names = append(names, fmt.Sprint(word, ":", i))
+			want[word+":*"] = each
+		}
+		for shard := range 8 {
+			names = append(names, fmt.Sprintf("shard%d:%d", shard, i))
+		}
+		names = append(names, fmt.Sprint("org:42:", i), fmt.Sprint("org:9e3779b1-1f2e-4d3c-8b4a-0123456789ab:", i))
+	}
+	require.Equal(t, want, prefixesOf(names...))
 }

@@ -112,52 +112,82 @@ func (s *survey) probeHeavySlots(db int, seen map[string]bool) (keys []sample, e
 	return keys, nil
 }
 
-// probe measures the keys that are not in seen, and adds them to it. It leaves out those that were deleted or migrated.
-func (s *survey) probe(db int, names []resp.Value, seen map[string]bool) (keys []sample, err error) {
-	const perKey = 3
-	var commands [][]string
+// probe measures the keys that are not in seen, and adds them to it. It leaves out those that were deleted, and counts
+// those that the node redirects as skipped.
+func (s *survey) probe(db int, names []resp.Value, seen map[string]bool) ([]sample, error) {
+	var unseen []string
 	for _, name := range names {
 		if !name.Null && !seen[name.Str] {
 			seen[name.Str] = true
-			commands = append(commands, []string{"MEMORY", "USAGE", name.Str}, []string{"TYPE", name.Str}, []string{"PTTL", name.Str})
+			unseen = append(unseen, name.Str)
 		}
 	}
-	for batch := range slices.Chunk(commands, perKey*probeBatch) {
-		replies, err := s.node.Conn.Exchange(client.Timeout, batch)
+	keys, redirected, err := s.probeNames(db, unseen, false)
+	if err != nil {
+		return nil, err
+	}
+	// The keys that have arrived in an importing slot get MOVED without ASKING.
+	imported, redirected, err := s.probeNames(db, redirected, true)
+	s.skipped += len(redirected)
+	return append(keys, imported...), err
+}
+
+// probeNames measures keys, and returns the names of those that got MOVED or ASK.
+func (s *survey) probeNames(db int, names []string, asking bool) (keys []sample, redirected []string, err error) {
+	const perKey = 3
+	for batch := range slices.Chunk(names, probeBatch) {
+		var commands [][]string
+		for _, name := range batch {
+			commands = append(commands, []string{"MEMORY", "USAGE", name}, []string{"TYPE", name}, []string{"PTTL", name})
+		}
+		replies, err := s.exchange(commands, asking)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		for i := 0; i < len(batch); i += perKey {
-			key, exists, err := s.parseProbe(db, batch[i][2], replies[i:i+perKey])
-			if err != nil {
-				return nil, err
-			}
-			if exists {
-				keys = append(keys, key)
+		for i, name := range batch {
+			own := replies[i*perKey : (i+1)*perKey]
+			failed := slices.IndexFunc(own, func(reply resp.Value) bool { return reply.IsError() })
+			switch {
+			case failed < 0:
+				if key, exists := parseProbe(db, name, own); exists {
+					keys = append(keys, key)
+				}
+			case strings.HasPrefix(own[failed].Str, "MOVED ") || strings.HasPrefix(own[failed].Str, "ASK "):
+				redirected = append(redirected, name)
+			default:
+				return nil, nil, s.node.Conn.Refused(own[failed].Str)
 			}
 		}
 	}
-	return keys, nil
+	return keys, redirected, nil
+}
+
+// exchange returns one reply for each command. If asking is set, it sends ASKING before each.
+func (s *survey) exchange(commands [][]string, asking bool) ([]resp.Value, error) {
+	if !asking {
+		return s.node.Conn.Exchange(client.Timeout, commands)
+	}
+	var pairs [][]string
+	for _, args := range commands {
+		pairs = append(pairs, []string{"ASKING"}, args)
+	}
+	all, err := s.node.Conn.Exchange(client.Timeout, pairs)
+	var replies []resp.Value
+	for pair := range slices.Chunk(all, 2) {
+		replies = append(replies, pair[1]) // If ASKING was refused, the command is redirected again.
+	}
+	return replies, err
 }
 
 // parseProbe reads the replies to MEMORY USAGE, TYPE and PTTL.
-func (s *survey) parseProbe(db int, name string, replies []resp.Value) (key sample, exists bool, err error) {
-	for _, reply := range replies {
-		switch {
-		case !reply.IsError():
-		case strings.HasPrefix(reply.Str, "MOVED ") || strings.HasPrefix(reply.Str, "ASK "):
-			return sample{}, false, nil
-		default:
-			return sample{}, false, s.node.Conn.Refused(reply.Str)
-		}
-	}
+func parseProbe(db int, name string, replies []resp.Value) (key sample, exists bool) {
 	const missing = -2
 	bytes, ttl := client.IntegerOf(replies[0]), client.IntegerOf(replies[2])
 	key = sample{
 		class: class{db, replies[1].Str, ttl >= 0}, name: name[:min(len(name), maxNameBytes)], shortened: len(name) > maxNameBytes,
 		bytes: bytes, standsFor: amount{1, float64(bytes)},
 	}
-	return key, bytes > 0 && ttl != missing && key.typ != "none", nil
+	return key, bytes > 0 && ttl != missing && key.typ != "none"
 }
 
 func (s *survey) addProbed(keys []sample) {

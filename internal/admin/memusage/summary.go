@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/errtext"
 	"clusternode/metrics"
 	"clusternode/slots"
 )
@@ -74,6 +75,7 @@ func summarize(surveys []*survey, names tenantNames, o Options) *Result {
 	r := &Result{Notes: []string{}}
 	var analyzed []*survey
 	var estimated []string
+	skipped := false
 	all := parts{}
 	for _, s := range surveys {
 		node := s.describe()
@@ -83,6 +85,11 @@ func summarize(surveys []*survey, names tenantNames, o Options) *Result {
 		}
 		if s.analyzed && s.estimated {
 			estimated = append(estimated, node.Addr)
+		}
+		if s.analyzed && s.skipped > 0 {
+			skipped = true
+			r.Notes = append(r.Notes, fmt.Sprintf("%s of %s could not be measured, because the node does not serve their slots. "+
+				"If slots are migrating, run the command again afterwards.", errtext.Count(s.skipped, "key"), node.Addr))
 		}
 		if s.grew {
 			r.Notes = append(r.Notes, "The data of "+node.Addr+" grew during the analysis. Its totals are scaled down to its earlier used_memory.")
@@ -94,15 +101,15 @@ func summarize(surveys []*survey, names tenantNames, o Options) *Result {
 	}
 	r.UsedMemory = all.sum()
 	r.Parts = all.list()
-	r.Exact = len(estimated) == 0
+	r.Exact = len(estimated) == 0 && !skipped
 	r.addTotals(analyzed, names)
 	r.addPrefixes(analyzed, names, cmp.Or(o.Rows, defaultPrefixes))
 	r.addLargest(analyzed, names, cmp.Or(o.Rows, defaultLargest))
-	if !r.Exact {
+	if len(estimated) > 0 {
 		r.Notes = append(r.Notes, "These nodes were sampled at random, which can miss rare large keys, because they lack CLUSTER KEYSAMPLE "+
 			"(Redis, Valkey, or clusternode 0.4.0 or older): "+strings.Join(estimated, ", ")+".")
 	}
-	r.noteUnattributed()
+	r.noteUnattributed(len(estimated) > 0)
 	return r
 }
 
@@ -123,13 +130,13 @@ func (s *survey) describe() Node {
 	return node
 }
 
-func (r *Result) noteUnattributed() {
+func (r *Result) noteUnattributed(sampledRandomly bool) {
 	bytes := bytesOf(r.Parts, PartUnattributed)
 	if bytes == 0 {
 		return
 	}
 	cause := "They are probably in keys that are being imported or freed, or that were deleted during the analysis."
-	if !r.Exact {
+	if sampledRandomly {
 		cause = "They are probably in a few large keys. To find those, scan each primary with redis-cli --memkeys."
 	}
 	r.Notes = append(r.Notes, fmt.Sprintf("%s of data are not in the keys that were read. %s", metrics.Human(bytes), cause))

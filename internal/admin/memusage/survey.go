@@ -4,9 +4,11 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/resp"
 )
 
 // leastDatabaseSample gives a small database enough key names for its prefixes, whatever the others have.
@@ -39,10 +41,11 @@ type survey struct {
 	maxLargest int
 
 	err        error
-	info       string // INFO memory, keyspace and tenants
+	info       string // INFO memory, keyspace, tenants and replication
 	indexBytes int64
 	analyzed   bool
 	estimated  bool // some keys were not measured
+	skipped    int  // the number of keys that the node has listed, but redirected to another node
 	grew       bool // the measured keys were much larger than used_memory had been
 
 	totals  map[class]amount
@@ -52,21 +55,28 @@ type survey struct {
 
 func (s *survey) readInfo() error {
 	// Before Redis 7, INFO takes one section.
-	replies, err := s.node.Conn.All([]string{"INFO", "memory"}, []string{"INFO", "keyspace"}, []string{"INFO", "tenants"})
+	replies, err := s.node.Conn.All([]string{"INFO", "memory"}, []string{"INFO", "keyspace"}, []string{"INFO", "tenants"}, []string{"INFO", "replication"})
 	if err != nil {
 		return err
 	}
-	s.info = replies[0].Str + "\n" + replies[1].Str + "\n" + replies[2].Str
+	s.info = strings.Join(client.ElementTexts(resp.Value{Elems: replies}), "\n")
 	return nil
 }
 
-// measure reads the selected databases, with about budget key names in all.
-func (s *survey) measure(selected func(db int) bool, budget int64) error {
+// keysByDatabase returns the number of keys in each database that has any.
+func (s *survey) keysByDatabase() map[int]int64 {
 	keys := map[int]int64{0: client.InfoPart(client.InfoField(s.info, "db0"), "keys")}
 	for db, n := range client.ParseKeyspace(s.info) {
 		keys[db] = int64(n)
 	}
-	maps.DeleteFunc(keys, func(db int, n int64) bool { return n <= 0 || !selected(db) })
+	maps.DeleteFunc(keys, func(_ int, n int64) bool { return n <= 0 })
+	return keys
+}
+
+// measure reads the selected databases, with about budget key names in all.
+func (s *survey) measure(selected func(db int) bool, budget int64) error {
+	keys := s.keysByDatabase()
+	maps.DeleteFunc(keys, func(db int, _ int64) bool { return !selected(db) })
 	var nodeKeys int64
 	for _, n := range keys {
 		nodeKeys += n

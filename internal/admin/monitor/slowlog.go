@@ -21,6 +21,9 @@ import (
 // maxSlowEntries is how many entries are read from one node.
 const maxSlowEntries = 10_000
 
+// applierUser is the user of the commands that a node gets through replication.
+const applierUser = "(superuser)"
+
 // SlowQuery selects entries of the slow logs.
 type SlowQuery struct {
 	Count      int
@@ -36,6 +39,8 @@ type SlowCommand struct {
 	User    string `json:"user,omitempty"`   // "" if the node does not record it
 	Tenant  string `json:"tenant,omitempty"` // the owner of the selected database
 	Via     string `json:"via,omitempty"`    // the address of another node's proxy, which has reported Client
+	// Replicated means that the node has applied a command of the node at Client: its primary, or the source of a slot migration.
+	Replicated bool `json:"replicated,omitempty"`
 }
 
 // SlowLog is the merged slow log of a cluster.
@@ -53,17 +58,36 @@ type nodeSlowLog struct {
 	err       error
 }
 
-// ReadSlowLog merges the slow logs of all nodes. It fails only if no node reports its log. It closes v if ctx ends.
-func ReadSlowLog(ctx context.Context, v *topology.View, q SlowQuery) (*SlowLog, error) {
-	defer context.AfterFunc(ctx, v.Close)()
+// ReadSlowLog merges the slow logs of all nodes of the cluster that has a node at addr, including those that are loading.
+// It fails only if no node reports its log.
+func ReadSlowLog(access *topology.Access, addr string, q SlowQuery) (*SlowLog, error) {
+	found, err := access.LookPastRefusal(addr)
+	if err != nil {
+		return nil, err
+	}
+	v := found.View
+	defer v.Close()
+	defer context.AfterFunc(access.Ctx, v.Close)()
 	merged := &SlowLog{Entries: []SlowCommand{}, Notes: []string{}}
+	if found.ListErr != nil {
+		merged.Notes = append(merged.Notes, "The slow logs of all other nodes are missing, because the given node does not list them: "+found.ListErr.Error())
+	}
+	members := map[string]bool{}
+	for _, n := range v.Nodes {
+		members[n.Addr] = true
+	}
 	var failures []error
 	var gaps slowLogGaps
 	// Batches bound the memory for replies.
 	for batch := range slices.Chunk(v.Nodes, 32) {
 		logs := make([]nodeSlowLog, len(batch))
 		_ = v.Each(batch, func(n *topology.Node) error { // Each log has its error.
-			logs[slices.Index(batch, n)] = readSlowLog(n)
+			log := &logs[slices.Index(batch, n)]
+			err := access.WithConn(n, func(c *client.Conn) { *log = readSlowLog(n, c) })
+			if err != nil {
+				log.err = err
+			}
+			log.markReplicated(members)
 			return nil
 		})
 		for i, log := range logs {
@@ -77,7 +101,7 @@ func ReadSlowLog(ctx context.Context, v *topology.View, q SlowQuery) (*SlowLog, 
 		}
 	}
 	switch {
-	case ctx.Err() != nil:
+	case access.Ctx.Err() != nil:
 		return nil, errors.New("interrupted while reading the slow logs")
 	case len(failures) == len(v.Nodes):
 		return nil, fmt.Errorf("no node reported its slow log:\n%w", errors.Join(failures...))
@@ -89,22 +113,27 @@ func ReadSlowLog(ctx context.Context, v *topology.View, q SlowQuery) (*SlowLog, 
 }
 
 func lacksTenant(v *topology.View, name string) bool {
-	if name == "" || name == topology.NoTenant {
+	if name == "" || name == topology.NoTenant || len(v.Alive()) == 0 {
 		return false
 	}
 	tenants, err := v.TenantUsage()
 	return err == nil && !slices.ContainsFunc(tenants, func(t overview.Tenant) bool { return t.Name == name })
 }
 
-func readSlowLog(n *topology.Node) (log nodeSlowLog) {
-	if n.Conn == nil {
-		return nodeSlowLog{err: n.Err}
+// markReplicated needs the addresses of the nodes. A node that records no users shows its primary's client port as the client.
+func (log *nodeSlowLog) markReplicated(members map[string]bool) {
+	for i := range log.entries {
+		e := &log.entries[i]
+		e.Replicated = e.User == applierUser && e.Client != "" || log.anonymous && members[e.Client]
 	}
+}
+
+func readSlowLog(n *topology.Node, c *client.Conn) (log nodeSlowLog) {
 	count := strconv.Itoa(maxSlowEntries)
-	reply, err := n.Conn.Do("SLOWLOG", "GET", count, "WITHUSER")
+	reply, err := c.Do("SLOWLOG", "GET", count, "WITHUSER")
 	if strings.HasPrefix(client.ErrorReply(err), "ERR") {
 		log.anonymous = true
-		reply, err = n.Conn.Do("SLOWLOG", "GET", count)
+		reply, err = c.Do("SLOWLOG", "GET", count)
 	}
 	if err == nil && reply.Type != '*' {
 		err = &client.ReplyError{Addr: n.Addr, Text: "the reply to SLOWLOG GET is not a list"}
@@ -117,7 +146,7 @@ func readSlowLog(n *topology.Node) (log nodeSlowLog) {
 			log.entries = append(log.entries, e)
 		}
 	}
-	settings, _ := n.Conn.Do("CONFIG", "GET", "slowlog-*") // The user may lack the permission.
+	settings, _ := c.Do("CONFIG", "GET", "slowlog-*") // The user may lack the permission.
 	log.off = strings.HasPrefix(client.FieldOf(settings, "slowlog-log-slower-than"), "-") || client.FieldOf(settings, "slowlog-max-len") == "0"
 	return log
 }

@@ -16,6 +16,15 @@ import (
 
 var commandTable = sync.OnceValue(func() *command.Table { return command.NewTable(nil, command.Families()...) })
 
+// CommandNames returns the full names of this release's commands, such as "config|get".
+func CommandNames() map[string]bool {
+	names := map[string]bool{}
+	for _, spec := range commandTable().Specs() {
+		names[spec.FullName()] = true
+	}
+	return names
+}
+
 var errMalformed = errors.New("a command is malformed")
 
 // readStream copies the commands that change the job's slots to the journals.
