@@ -19,7 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/admin/client"
+	adminclient "clusternode/internal/admin/client"
 	"clusternode/internal/admin/profile"
 	"clusternode/internal/testing/poll"
 	"clusternode/slots"
@@ -58,14 +58,14 @@ func (s *site) strictTLS(name string) *tls.Config {
 	return &tls.Config{RootCAs: roots, ServerName: name}
 }
 
-func (s *site) dial(host, port, user, password string) *client.Conn {
-	c, err := client.Dial(s.Context(), s.addrs[host]+":"+port, client.Credentials{User: user, Password: password, TLS: s.strictTLS(host)})
+func (s *site) dial(host, port, user, password string) *adminclient.Conn {
+	c, err := adminclient.Dial(s.Context(), s.addrs[host]+":"+port, adminclient.Credentials{User: user, Password: password, TLS: s.strictTLS(host)})
 	require.NoError(s, err)
 	s.Cleanup(c.Close)
 	return c
 }
 
-func (s *site) application(host string, link *url.URL) *client.Conn {
+func (s *site) application(host string, link *url.URL) *adminclient.Conn {
 	password, _ := link.User.Password()
 	return s.dial(host, link.Port(), link.User.Username(), password)
 }
@@ -76,9 +76,9 @@ func (s *site) password() string {
 	return p.Password
 }
 
-func (s *site) admin(host string) *client.Conn { return s.dial(host, "6379", "", s.password()) }
+func (s *site) admin(host string) *adminclient.Conn { return s.dial(host, "6379", "", s.password()) }
 
-func (s *site) do(c *client.Conn, command ...string) string {
+func (s *site) do(c *adminclient.Conn, command ...string) string {
 	s.Helper()
 	reply, err := c.Do(command...)
 	require.NoError(s, err, command)
@@ -133,10 +133,11 @@ func (s *site) openDashboard() {
 }
 
 // failOverUnderWrites kills the primary of the tenant, and returns a connection and the numbers of the acknowledged writes.
-func (s *site) failOverUnderWrites(link *url.URL) (app *client.Conn, acknowledged []int) {
+func (s *site) failOverUnderWrites(link *url.URL) (app *adminclient.Conn, acknowledged []int) {
 	list, err := s.admin(s.hosts[0]).Do("CLUSTER", "TENANT", "LIST")
 	require.NoError(s, err)
-	slot := client.Field(list.Elems[0], "slot").Int
+	slot, err := strconv.Atoi(adminclient.FieldOf(list.Elems[0], "slot"))
+	require.NoError(s, err)
 	var primary, other string
 	for _, host := range s.hosts[:6] {
 		if _, err := s.admin(host).Do("GET", keyInSlot(slots.Slot(slot))); err == nil {
@@ -180,7 +181,7 @@ func keyInSlot(slot slots.Slot) string {
 	}
 }
 
-func (s *site) requireWrites(app *client.Conn, numbers []int) {
+func (s *site) requireWrites(app *adminclient.Conn, numbers []int) {
 	s.Helper()
 	for _, n := range numbers {
 		value, err := app.Text("HGET", fmt.Sprint("n:", n), "n")
@@ -271,5 +272,5 @@ func TestProductionPageWithNames(t *testing.T) {
 	for i, c := 0, s.admin(s.hosts[0]); err == nil; i++ {
 		_, err = c.Do("SET", strconv.Itoa(i), "x")
 	}
-	require.Regexp(t, `^MOVED \d+ db\d\.cache\.test:6379$`, client.ErrorReply(err))
+	require.Regexp(t, `^MOVED \d+ db\d\.cache\.test:6379$`, adminclient.ErrorReply(err))
 }
