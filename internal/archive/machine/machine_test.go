@@ -52,6 +52,20 @@ func (p *testPrimary) execute() {
 	}
 }
 
+// The event of a flush has the time MarkTime, so that must restore the point before it.
+func TestAFlushOfAnIdleShardIsLaterThanThePresent(t *testing.T) {
+	p := newTestPrimary()
+	p.tick(300 * time.Millisecond)
+	p.in.Now = p.in.Now.Add(10 * time.Millisecond)
+	p.Flushing(&p.in)
+	p.execute()
+	flushed := MarkTime(p.in.Now)
+	p.in.Stream.Offset += 10
+	p.in.Stream.LastWrite = flushed
+	p.tick(TickInterval)
+	require.Equal(t, flushed+1, p.marks[0].LastWrite.Time)
+}
+
 func TestAReplicaWithOtherDataTakesNoBase(t *testing.T) {
 	replica := Stream{Replica: true}
 	require.True(t, canSnapshot(&Input{Node: Node{Mismatch: true}}), "a promoted replica serves its data")

@@ -175,7 +175,8 @@ func (m *Machine) Flushing(in *Input) {
 	}
 	b.markedAt = time.Time{}
 	m.mark(in, false)
-	b.markTime++ // a mark with the same time would hide this one
+	// The flush gets a later time than the present, also if no mark was due. It would otherwise hide this point.
+	b.markTime = b.timeOf(in.Now) + 1
 }
 
 // Owns reports whether a primary's layout has a slot.
