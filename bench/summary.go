@@ -102,9 +102,9 @@ func (r *Report) table() string {
 		}
 		shown += len(losses(group.rows))
 	}
-	fmt.Fprintf(&b, "\nLosses that this table does not show: [%d](../%s#losses). %s\n", len(losses(r.Rows))-shown, resultsPage, tally(r.Rows))
+	fmt.Fprintf(&b, "\nLosses that this table does not show: [%d](../../%s#losses). %s\n", len(losses(r.Rows))-shown, resultsPage, tally(r.Rows))
 	if rows := r.againstBaseline(); len(rows) > 0 {
-		fmt.Fprintf(&b, "\nThe [baseline](../%s#losses-to-the-baseline) is clusternode %s. %s\n", resultsPage, r.baselineVersion(), tally(rows))
+		fmt.Fprintf(&b, "\nThe [baseline](../../%s#losses-to-the-baseline) is clusternode %s. %s\n", resultsPage, r.baselineVersion(), tally(rows))
 	}
 	return b.String()
 }

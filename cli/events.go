@@ -24,8 +24,8 @@ the oldest first. It merges the events of all reachable nodes. A node forgets
 its events when it restarts.
 
 A user with @admin also sees who flushed or restored data, and who changed
-users, tenants, indexes, functions or settings. With the time of a flush,
-'restore --at' restores the point just before it.
+users, tenants, indexes, functions or settings. To undo a flush, take the time
+for 'restore --at' from 'archive flushes', which covers every shard.
 
 The kinds are failure, recovery, election, replica-migration, slot-migration,
 autopilot, flush, restore, user, tenant, index, function and setting.

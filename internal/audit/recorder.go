@@ -104,7 +104,7 @@ func (r *Recorder) around(next command.Handler) command.Handler {
 		if failure != "" && !errtext.MayHaveTakenEffect(failure) || string(reply) == ":0\r\n" {
 			return
 		}
-		if rule.kind == overview.EventFlush && r.endsPartialFlush(x.C.ID) {
+		if rule.kind == overview.EventFlush && r.endsPartialFlush(partialFlush{x.C.ID, spec.FullName(), x.C.DB}) {
 			return
 		}
 		c := r.describe(x, rule, spec, args, began)
@@ -123,23 +123,31 @@ func isInternal(c *command.Client) bool {
 	return c.Has(command.ClientPrimary | command.ClientImports)
 }
 
+// partialFlush identifies a flush that is recorded already.
+type partialFlush struct {
+	clientID int64
+	command  string
+	db       int
+}
+
 // PartialFlush records the bound flush, which has deleted keys since began although its handler has not run yet.
 func (r *Recorder) PartialFlush(x *command.Ctx, began time.Time) {
 	if isInternal(x.C) {
 		return
 	}
-	r.endsPartialFlush(x.C.ID)
+	flush := partialFlush{x.C.ID, x.Spec.FullName(), x.C.DB}
+	r.endsPartialFlush(flush)
 	r.record(r.describe(x, rules[x.Spec.FullName()], x.Spec, x.Args, began))
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.window.partialFlushes = append(r.window.partialFlushes, x.C.ID)
+	r.window.partialFlushes = append(r.window.partialFlushes, flush)
 }
 
 // endsPartialFlush reports, once, whether PartialFlush has recorded a client's flush.
-func (r *Recorder) endsPartialFlush(clientID int64) bool {
+func (r *Recorder) endsPartialFlush(flush partialFlush) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	i := slices.Index(r.window.partialFlushes, clientID)
+	i := slices.Index(r.window.partialFlushes, flush)
 	if i >= 0 {
 		r.window.partialFlushes = slices.Delete(r.window.partialFlushes, i, i+1)
 	}

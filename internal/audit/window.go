@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"strings"
 	"time"
 
 	"clusternode/internal/errtext"
@@ -27,7 +28,7 @@ const (
 type window struct {
 	series         map[seriesKey]*series
 	lines          map[source]lineCount
-	partialFlushes []int64 // client IDs
+	partialFlushes []partialFlush
 }
 
 // seriesKey is the same for equal changes. It lacks the client's port, because a client may reconnect for each command.
@@ -124,7 +125,8 @@ func (r *Recorder) Run(stop <-chan struct{}) {
 func (r *Recorder) write(c change) {
 	var details any = ""
 	if c.details != "" {
-		details = redislog.UserData(c.details)
+		c.action += " "
+		details = redislog.UserData(strings.TrimPrefix(c.details, " "))
 	}
 	note := ""
 	if c.note != "" {
