@@ -165,6 +165,7 @@ func useDatabases(v *subcommand, o *options, source, target string) error {
 	case maps && len(o.databases) > 0:
 		return topology.Usagef("--map-db and a database number in a URL are mutually exclusive")
 	case maps && source != "" && target != "":
+		o.typed = append(o.typed, typedOption{"map-db", source + "=" + target, true}) // Recommended commands have no URLs.
 		return o.databases.Add(source + "=" + target)
 	case maps:
 		return topology.Usagef("only one URL has a database number. To use all databases, remove /%s. To use only that one, replace it with --map-db %s=%s",

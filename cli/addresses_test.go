@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/topology"
 )
 
 func writeProfile(t *testing.T, text string) string {
@@ -124,6 +126,82 @@ func TestMisplacedURLsHideTheirPasswords(t *testing.T) {
 			require.NotContains(t, got.out+got.err, "hunter", args)
 		}
 	}
+}
+
+func TestMistypedURLsHideTheirPasswords(t *testing.T) {
+	const url = "redis:/default:hunter"
+	m := newMockCluster(t)
+	for _, args := range [][]string{{url}, {"info", url}, {"del-node", m.addrs[0], url}} {
+		got := run(t, args...)
+		require.NotZero(t, got.status, got)
+		require.NotContains(t, got.out+got.err, "hunter", args)
+	}
+	require.NotContains(t, run(t, "info", "ops:hunter@db").err, "redacted")
+}
+
+func TestOptionsInsideACommand(t *testing.T) {
+	env := map[string]string{profileVariable: writeProfile(t, "nodes n1:7001")}
+	for _, command := range []string{"ECHO -x", "SET k -x", "eval s 0 --foo", "DEL --replace k", "SET k --", "SET -- v"} {
+		for prefix, address := range map[string]string{"call ": "ENTRY ", "call n1 -q ": "n1:7001 ", "call 7000 ": "127.0.0.1:7000 "} {
+			got, err := resolve(prefix+command, env)
+			require.NoError(t, err, command)
+			require.Equal(t, address+command, got.args)
+		}
+	}
+	for _, command := range []string{"ACL DELUSER bob --profile other", "DBSIZE --profile other", "del -q k", "GET k -a hunter", "GET k --pass=hunter", "FLUSHALL SYNC --only-masters"} {
+		_, err := resolve("call "+command, env)
+		require.ErrorContains(t, err, "put options before the command", command)
+		require.NotContains(t, err.Error(), "hunter")
+		for prefix, address := range map[string]string{"call -- ": "ENTRY ", "call a:1 ": "a:1 "} {
+			got, err := resolve(prefix+command, env)
+			require.NoError(t, err, command)
+			require.Equal(t, address+command, got.args)
+		}
+	}
+}
+
+func TestProxyPortAdviceKeepsTheScope(t *testing.T) {
+	const tenantURL = "redis://jobs:hunter@p:1"
+	advise := func(line string, proxy topology.ProxyPortError) error {
+		line = strings.ReplaceAll(line, "$J", tenantURL)
+		r, err := resolve(line, nil)
+		require.NoError(t, err, line)
+		v := lookupSubcommand(strings.Fields(line)[0])
+		return adviseClientPort(&proxy, v, strings.Fields(r.args), &r.options, &topology.Access{Flags: strings.Fields(r.flags)})
+	}
+	tenant := topology.ProxyPortError{Addr: "p:1", Tenant: "jobs"}
+	for line, want := range map[string]string{
+		"call $J FLUSHALL":                 "redis-cli -u URL",
+		"import $J --from x":               "sync --tenant",
+		"sync $J --from x --replace":       "--from-tenant",
+		"compare $J $J --tenant jobs":      "--from-tenant",
+		"backup $J --to d --tenant others": "administrator",
+		"tenant $J remove others":          "administrator",
+		"configure $J --reset":             "administrator",
+	} {
+		err := advise(line, tenant)
+		require.ErrorContains(t, err, want, line)
+		require.Empty(t, recommended(err.Error()), line)
+	}
+	for line, want := range map[string]string{
+		"sync $J/0 --from redis://x/3 --tenant jobs --replace": "sync --from x:6379 --tenant jobs --replace --map-db '3=0' --askpass HOST:PORT",
+		"sync redis://x/3 --from $J/0 --tenant t":              "sync --from HOST:PORT --tenant t --map-db '0=3' --from-askpass --from-tenant jobs x:6379",
+		"compare redis://x/3 $J/0 --from-tenant t":             "compare --from-tenant t --map-db '3=0' --askpass --tenant jobs x:6379 HOST:PORT",
+	} {
+		require.Equal(t, []string{want}, recommended(advise(line, tenant).Error()), line)
+	}
+	balanced := topology.ProxyPortError{Addr: "p:1", ClientAddr: "n:2"}
+	for line, want := range map[string]string{
+		"sync redis://p:1/1 --from redis://x/3": "sync --from x:6379 --map-db '3=1' n:2",
+		"rebalance p:1 --weight a=1 b=0":        "rebalance --weight 'a=1' --weight 'b=0' n:2",
+		"call p:1 SET k p:1":                    "call n:2 SET k p:1",
+		"call p:1 SET k $J":                     "call n:2",
+		"call -- p:1 DEL --cluster-yes":         "call -- n:2 DEL --cluster-yes",
+	} {
+		require.Equal(t, []string{want}, recommended(advise(line, balanced).Error()), line)
+	}
+	balanced.ClientTLS = true
+	require.Equal(t, []string{"import --tls --from redis://x:6379 n:2"}, recommended(advise("import rediss://p:1 --from x", balanced).Error()))
 }
 
 func TestTimesAndSizesInOptions(t *testing.T) {

@@ -114,14 +114,43 @@ func (a action) chooseAddress(words []string, p *loadedProfile) (arguments, erro
 	return arguments{}, topology.Usagef("cannot tell which word after %q is the cluster's address: put the address before %q", a.name, a.name)
 }
 
-// splitCall tells a host from a command, such as JSON.GET. Without a profile, the first word must be the address.
+// startsCommand tells a command, such as JSON.GET, from a host. Without a profile, only a word in capitals is a command.
+func startsCommand(word string, p *loadedProfile) bool {
+	inCapitals := strings.Trim(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ._") == ""
+	return !isPort(word) && !isClearAddress(word, p) && (p != nil || inCapitals)
+}
+
 func splitCall(words []string, p *loadedProfile) (arguments, error) {
-	first := words[0]
-	isCommand := strings.Trim(first, "ABCDEFGHIJKLMNOPQRSTUVWXYZ._") == ""
-	if isPort(first) || isClearAddress(first, p) || p == nil && !isCommand {
-		return addressAt(words, 0), nil
+	if startsCommand(words[0], p) {
+		return arguments{rest: words}, nil
 	}
-	return arguments{rest: words}, nil
+	return addressAt(words, 0), nil
+}
+
+// inCallCommand reports whether the words so far include the name of the command that call sends.
+func inCallCommand(words []string, o *options) bool {
+	if len(words) < 2 || words[0] != "call" {
+		return false
+	}
+	if len(words) > 2 {
+		return true
+	}
+	_ = o.loadProfile() // readArguments reports the error, unless a later option names another profile.
+	return startsCommand(words[1], o.loaded)
+}
+
+// refuseOptionsIn is for a command without an address. If an option such as --profile were sent as an argument, the
+// command would run on another cluster, or on more nodes, than the user has meant.
+func refuseOptionsIn(command []string, v *subcommand) error {
+	own := slices.Concat(v.options, everySubcommand, anySubcommand)
+	for _, word := range command {
+		spelling, _, _ := strings.Cut(word, "=") // The value may be a password.
+		name, isOption := optionName(spelling)
+		if p := findOption(name); isOption && p != nil && slices.Contains(own, p.names[0]) {
+			return topology.Usagef("the command contains %s, which is an option of call: put options before the command. To send it as an argument, put -- before the command", spelling)
+		}
+	}
+	return nil
 }
 
 // splitConfigure tells an address from a line of a configuration file.

@@ -19,8 +19,10 @@ var callSubcommand = subcommand{
 each reply. A command with a key succeeds only on the primary that owns the
 key's slot; the other nodes reply with MOVED.
 
-Put options before the command, or use their --cluster- spelling. The exit
-status is 1 if a node is unreachable or replies with an error.`,
+Put options before the command, or use their --cluster- spelling. Without an
+address, a command that contains an option of call is refused, unless -- stands
+before the command. The exit status is 1 if a node is unreachable or replies
+with an error.`,
 	example: "clusternode cluster call 127.0.0.1:7000 CONFIG SET maxmemory 1gb",
 	options: []string{"only-primaries", "only-replicas", "one-node"},
 	run:     runCall,

@@ -33,7 +33,9 @@ over meanwhile.
 
 MIGRATE shows the target's password to the source. So with the password of a
 profile, the keys pass through this tool instead, with DUMP and RESTORE. They
-also do if only one side has TLS. Without --from-tls, --tls applies to both.`,
+also do if only one side has TLS. Without --from-tls, --tls applies to both.
+This tool cannot move a key that is written more often than it can be copied.
+It moves all other keys, leaves those on the source, names them, and fails.`,
 	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379 --copy",
 	options: slices.Concat([]string{"from", "copy", "replace", "yes", "timeout", "pipeline"}, sourceOptions),
 	means:   map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
@@ -100,7 +102,7 @@ func runImport(s *session) (any, error) {
 	}
 	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.Keys)}, source: source, pinning: pinning, keys: map[*topology.Node][]resp.Value{}}
 	if p := s.o.loaded; p != nil && p.gavePassword || s.o.tls.on != s.o.fromTLS.on {
-		im.relay = &relay{source: source.Conn, copy: s.o.copy, timeout: client.Timeout + 10*s.o.timeout}
+		im.relay = &relay{source: source.Conn, copy: s.o.copy, timeout: client.Timeout + 10*s.o.timeout, changing: map[databaseKey]bool{}}
 	}
 	if s.o.copy && !s.o.replace {
 		im.copied, im.seeds = map[[2]uint64]struct{}{}, [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
@@ -121,6 +123,9 @@ func runImport(s *session) (any, error) {
 		}
 	}
 	im.progress.end()
+	if err == nil && im.relay != nil {
+		err = im.relay.changingError()
+	}
 	result := &importResult{Keys: im.progress.done, Left: left}
 	if err != nil {
 		if result.Keys > 0 && (s.Ctx.Err() == nil || !s.o.copy) { // The next run will not know these keys.
@@ -239,6 +244,9 @@ func (im *importer) send(to *topology.Node) error {
 	keys = slices.CompactFunc(keys, func(a, b resp.Value) bool { return a.Str == b.Str })
 	err := im.deliver(to, keys)
 	if err == nil {
+		if im.relay != nil {
+			keys = slices.DeleteFunc(keys, func(k resp.Value) bool { return im.relay.changing[databaseKey{im.db, k.Str}] })
+		}
 		im.losses.Record(im.db, keys)
 		im.progress.add(len(keys), "to "+to.Addr)
 	}
@@ -279,5 +287,6 @@ func (im *importer) transfer(to *topology.Node, keys []resp.Value, replace bool)
 	}
 	r := *im.relay
 	r.target, r.replace = to.Conn, replace
+	r.db = im.db
 	return r.send(client.ElementTexts(resp.Value{Elems: keys}))
 }

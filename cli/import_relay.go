@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
+	"clusternode/internal/errtext"
 )
 
 // relay does the work of MIGRATE through this process. The source then needs neither the target's password nor a
@@ -17,39 +19,105 @@ type relay struct {
 	source, target *client.Conn
 	copy, replace  bool
 	timeout        time.Duration // of each step
+	db             int
+	changing       map[databaseKey]bool // the keys that were left on the source; shared by the copies of a relay
+}
+
+type databaseKey struct {
+	db   int
+	name string
 }
 
 // send copies or moves keys. As with MIGRATE, a key that the target refuses is an error and stays on the source.
-func (r relay) send(keys []string) (refusal error) {
-	var stale []string // The target has copies of these keys from an earlier attempt.
-	for range importAttempts {
-		if !r.copy {
-			if _, err := r.source.Do(append([]string{"WATCH"}, keys...)...); err != nil {
-				return err
-			}
-		}
-		watching := r.source.Socket
-		stored, err := r.store(keys, stale)
-		refusal = errors.Join(refusal, err)
-		if r.copy {
-			return refusal
-		}
-		if len(stored) == 0 {
-			r.source.Failed = true // a new connection has no WATCH
-			return refusal
-		}
-		deleted, err := deleteWatched(r.source, watching, stored)
+func (r relay) send(keys []string) error {
+	if r.copy {
+		_, refusal := r.store(keys, nil)
+		return refusal
+	}
+	for _, key := range keys {
+		delete(r.changing, databaseKey{r.db, key})
+	}
+	again, refusal, err := r.moveOnce(keys, nil)
+	if err != nil {
+		return err
+	}
+	return errors.Join(refusal, r.moveAgain(again))
+}
+
+// moveOnce moves keys. If one of them changes meanwhile, it returns those that are now on both sides.
+func (r relay) moveOnce(keys, stale []string) (again []string, refusal, err error) {
+	if _, err := r.source.Do(append([]string{"WATCH"}, keys...)...); err != nil {
+		return nil, nil, err
+	}
+	watching := r.source.Socket
+	stored, refusal := r.store(keys, stale)
+	if len(stored) == 0 {
+		r.source.Failed = true // a new connection has no WATCH
+		return nil, refusal, nil
+	}
+	deleted, err := deleteWatched(r.source, watching, stored)
+	if err != nil {
+		r.source.Failed = true
+		return nil, nil, err
+	}
+	if deleted {
+		return nil, refusal, nil
+	}
+	return stored, refusal, nil
+}
+
+// moveAgain moves keys of which the target has stale copies. It halves them, so that a key that keeps changing holds
+// back no other key.
+func (r relay) moveAgain(keys []string) error {
+	switch len(keys) {
+	case 0:
+		return nil
+	case 1:
+		return r.moveAlone(keys[0])
+	}
+	var failure error
+	for half := range slices.Chunk(keys, (len(keys)+1)/2) {
+		again, refusal, err := r.moveOnce(half, half)
 		if err != nil {
-			r.source.Failed = true
 			return err
 		}
-		if deleted {
-			return refusal
-		}
-		keys = stored
-		stale = stored
+		failure = errors.Join(failure, refusal, r.moveAgain(again))
 	}
-	return errors.New("keys kept changing on the source while they were moved: stop its clients, and run import again with --replace")
+	return failure
+}
+
+// moveAlone leaves a key that keeps changing on the source, and deletes its stale copy.
+func (r relay) moveAlone(key string) error {
+	keys := []string{key}
+	for range importAttempts {
+		again, refusal, err := r.moveOnce(keys, keys)
+		if err != nil || len(again) == 0 {
+			return errors.Join(err, refusal)
+		}
+	}
+	if _, err := r.target.Do("DEL", key); err != nil {
+		return fmt.Errorf("key %.200q keeps changing on the source, and its outdated copy remains on the target: %w", key, err)
+	}
+	r.changing[databaseKey{r.db, key}] = true
+	return nil
+}
+
+// changingError names the keys that were left on the source. It returns nil if there are none.
+func (r relay) changingError() error {
+	const listed = 20
+	if len(r.changing) == 0 {
+		return nil
+	}
+	var lines []string
+	for k := range r.changing {
+		lines = append(lines, fmt.Sprintf("\n%s%.200q in database %d", topology.CommandIndent, k.name, k.db))
+	}
+	slices.Sort(lines)
+	if len(lines) > listed {
+		lines = append(lines[:listed], fmt.Sprintf("\nand %d more", len(lines)-listed))
+	}
+	return fmt.Errorf("%s kept changing, and stayed only on %s:%s\nStop the source's clients, and run import again",
+		errtext.Count(len(r.changing), "key"), r.source.Addr, strings.Join(lines, ""))
 }
 
 // store writes the current values of keys to the target, and returns the keys that it has written.

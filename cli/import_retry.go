@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -98,8 +99,18 @@ func (im *importer) withoutImported(to *topology.Node, keys []resp.Value) (left 
 		return nil, err
 	case deleted:
 		return left, nil
+	case len(keys) == 1:
+		return keys, nil
 	}
-	return keys, nil
+	left = nil
+	for half := range slices.Chunk(keys, (len(keys)+1)/2) { // A key that keeps changing must not hold back the others.
+		rest, err := im.withoutImported(to, half)
+		if err != nil {
+			return nil, err
+		}
+		left = append(left, rest...)
+	}
+	return left, nil
 }
 
 // deleteWatched deletes keys, unless a watched key has changed, or the connection that watches them.

@@ -23,6 +23,7 @@ type options struct {
 	askPass                bool
 	quiet, json, yes, help bool
 	typed                  []typedOption // in the order of the command line
+	endOfOptions           bool          // the command line has --
 
 	profile string         // its path, or ""
 	loaded  *loadedProfile // nil without a profile
@@ -345,9 +346,10 @@ func restOfAge(value string, following []string) []string {
 func parseArgs(args []string, o *options) (words []string, used []*option, err error) {
 	for i := 0; i < len(args); i++ {
 		name, isOption := optionName(args[i])
-		inCommand := len(words) > 2 && words[0] == "call"
+		inCommand := strings.HasPrefix(args[i], "-") && inCallCommand(words, o)
 		if !isOption || inCommand && !strings.HasPrefix(args[i], "--cluster-") {
 			if args[i] == "--" && !inCommand {
+				o.endOfOptions = true
 				return append(words, args[i+1:]...), used, nil
 			}
 			words = append(words, args[i])
@@ -378,13 +380,14 @@ func parseArgs(args []string, o *options) (words []string, used []*option, err e
 		if err := p.set(o, value); err != nil {
 			return nil, nil, topology.Usagef("--%s: %v", name, err)
 		}
+		used = append(used, p)
+		o.typed = append(o.typed, typedOption{p.names[0], value, p.arg != ""})
 		if p.names[0] == "weight" { // redis-cli takes a list of words
 			for ; i+1 < len(args) && strings.Contains(args[i+1], "=") && !strings.HasPrefix(args[i+1], "-"); i++ {
 				o.weights = append(o.weights, args[i+1])
+				o.typed = append(o.typed, typedOption{"weight", args[i+1], true})
 			}
 		}
-		used = append(used, p)
-		o.typed = append(o.typed, typedOption{p.names[0], value, p.arg != ""})
 	}
 	return words, used, nil
 }

@@ -44,6 +44,14 @@ func loadProfile(path string) (*loadedProfile, error) {
 	return p, nil
 }
 
+// loadProfile reads the profile that o names, unless it has been read. The file may be a pipe.
+func (o *options) loadProfile() (err error) {
+	if o.loaded == nil || o.loaded.path != o.profile {
+		o.loaded, err = loadProfile(o.profile)
+	}
+	return err
+}
+
 // choseAddress reports whether the address of the cluster comes from the profile. p may be nil.
 func (p *loadedProfile) choseAddress() bool { return p != nil && p.gaveAddress }
 

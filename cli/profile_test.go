@@ -163,6 +163,42 @@ func TestRelayLosesNoConcurrentWrite(t *testing.T) {
 	require.Equal(t, "new", doAll(t, target, "GET changed").Str)
 }
 
+func TestImportMovesAllButAChangingKey(t *testing.T) {
+	t.Parallel()
+	g := startRotating(t, oldSecrets, "")
+	path := writeProfile(t, "nodes "+g.nodes[0].Addr+"\npassword "+oldValue)
+	source := startWithDebug(t, ourBinary(t), "")
+	doAll(t, source, "DEBUG POPULATE 20")
+	withProfile(t, path, "import --copy --yes --from "+source.Addr) // These keys are compared, and not sent again.
+	doAll(t, source, "DEBUG POPULATE 250; SET hot 0")
+	var mu sync.Mutex
+	addr := forwardPort(t, source.Addr, func(request string) {
+		mu.Lock()
+		defer mu.Unlock()
+		if strings.Contains(request, "MULTI") {
+			source.Do("INCR", "hot")
+		}
+	})
+
+	got := run(t, "import", "--profile", path, "--yes", "--from", addr)
+	require.Equal(t, exitProblems, got.status, got)
+	require.Contains(t, got.err, `"hot" in database 0`)
+	require.Contains(t, got.err, "Imported 250 keys")
+	require.Contains(t, withProfile(t, path, "call --only-primaries DBSIZE").out, ": 250\n")
+	require.Contains(t, withProfile(t, path, "import --yes --from "+source.Addr).out, "1 key imported")
+}
+
+func TestCreateTakesTheNodesOfTheProfile(t *testing.T) {
+	t.Parallel()
+	var addrs []string
+	for _, n := range testserver.StartNodes(t, ourBinary(t), 3, "--requirepass", oldValue) {
+		addrs = append(addrs, n.Addr)
+	}
+	path := writeProfile(t, "nodes "+strings.Join(addrs, " ")+"\npassword "+oldValue)
+	withProfile(t, path, "create --yes")
+	require.Equal(t, 3, strings.Count(withProfile(t, path, "call CLUSTER INFO").out, "cluster_size:3"))
+}
+
 func TestSubcommandsRecognizeProxyPorts(t *testing.T) {
 	t.Parallel()
 	port, err := testserver.FreePort()

@@ -10,27 +10,32 @@ import (
 	"clusternode/internal/encoding/safetext"
 )
 
-// adviseClientPort adds the command to type to an error about a proxy port.
-func adviseClientPort(err error, v *subcommand, args []string, o *options, flags []string) error {
+// adviseClientPort adds the command to type to an error about a proxy port. That command must work on the same data as
+// the typed one. If there is no such command, the advice has none.
+func adviseClientPort(err error, v *subcommand, args []string, o *options, access *topology.Access) error {
 	proxy, ok := errors.AsType[*topology.ProxyPortError](err)
 	if !ok {
 		return err
 	}
-	isSource := o.from == proxy.Addr || v.name == "compare" && args[0] == proxy.Addr
+	source, target := sides(v, args, o)
+	isSource := source == proxy.Addr
 	side := "--"
 	if isSource {
 		side = "--from-"
 	}
 	addr := proxy.ClientAddr
-	line := slices.Concat(flags, sourceFlags(o), repeatedOptions(o))
+	line := slices.Concat(access.Flags, sourceFlags(o), repeatedOptions(o))
 	switch {
 	case proxy.Tenant != "":
+		if source == target || !canSelectTenant(v, o, proxy.Tenant, isSource) { // With one address, the side is unknown.
+			return withTenantAlternative(err, v)
+		}
 		addr = "HOST:PORT"
 		line = withoutFlags(line, side, "user", "askpass")
-		if isSource || o.loaded == nil {
+		if isSource || !access.Profile {
 			line = append(line, side+"askpass")
 		}
-		if option := side + "tenant"; slices.Contains(v.options, option[2:]) && !slices.Contains(line, option) {
+		if option := side + "tenant"; !o.has(option[2:]) {
 			line = append(line, option, proxy.Tenant)
 		}
 	case !proxy.ClientTLS:
@@ -38,9 +43,21 @@ func adviseClientPort(err error, v *subcommand, args []string, o *options, flags
 	case !slices.Contains(line, side+"tls") && (isSource || !o.tls.on):
 		line = append(line, side+"tls", side+"cacert", "FILE")
 	}
+	if v.name == "import" && slices.Contains(line, "--tls") && !o.fromTLS.on { // --tls would apply to the source, too.
+		line = append(withoutFlags(line, "--", "from"), "--from", "redis://"+o.from)
+	}
+	if o.endOfOptions {
+		line = append(line, "--")
+	}
 	intro := "Run:"
-	if mayHaveSecret(v, args) {
-		intro, args = "Run this, followed by the other arguments:", args[:1]
+	var data []string // may contain the address without meaning the node
+	switch {
+	case mayHaveSecret(v, args):
+		intro = "Run this, followed by the other arguments:"
+		args = args[:1]
+	case v.name == "call":
+		data = args[1:]
+		args = args[:1]
 	}
 	line = append(line, args...)
 	for i, word := range line {
@@ -48,13 +65,54 @@ func adviseClientPort(err error, v *subcommand, args []string, o *options, flags
 			line[i] = addr
 		}
 	}
-	return fmt.Errorf("%w\n%s%s", err, intro, topology.CommandLine(nil, v.name, line...))
+	return fmt.Errorf("%w\n%s%s", err, intro, topology.CommandLine(nil, v.name, append(line, data...)...))
+}
+
+// sides returns the addresses of a subcommand that has a source. For other subcommands, source is empty.
+func sides(v *subcommand, args []string, o *options) (source, target string) {
+	switch v.name {
+	case "compare":
+		return args[0], args[1]
+	case "sync", "import":
+		return o.from, args[0]
+	}
+	return "", args[0]
+}
+
+// canSelectTenant reports whether --tenant or --from-tenant limits an administrator to what the tenant's login has selected.
+func canSelectTenant(v *subcommand, o *options, tenant string, isSource bool) bool {
+	option, typed := "tenant", o.scope.Tenant
+	if isSource {
+		option, typed = "from-tenant", o.scope.FromTenant
+	}
+	switch {
+	case !slices.Contains(v.options, option):
+		return false
+	case typed != "":
+		return typed == tenant
+	case !isSource && (v.name == "sync" || v.name == "compare"): // Without --from-tenant, --tenant also changes the source.
+		return o.scope.FromTenant != ""
+	}
+	return true
+}
+
+// withTenantAlternative says how a tenant can do the work of a subcommand.
+func withTenantAlternative(err error, v *subcommand) error {
+	switch v.name {
+	case "call":
+		return fmt.Errorf("%w\nWith an administrator's login, call does not run in the tenant's databases. To run a command there, use redis-cli -u URL with the tenant's URL", err)
+	case "import":
+		return fmt.Errorf("%w\nWith an administrator's login, import does not write to the tenant's databases. To copy a server into a tenant, use sync --tenant NAME", err)
+	case "sync", "compare":
+		return fmt.Errorf("%w\nWith an administrator's login, select the target's tenant with --tenant, and the source's with --from-tenant", err)
+	}
+	return err
 }
 
 // mayHaveSecret reports whether the arguments are a command or directives that may contain a password.
 func mayHaveSecret(v *subcommand, args []string) bool {
 	suspect := func(word string) bool {
-		return safetext.SuggestsSecret(word) || strings.EqualFold(word, "acl") || strings.HasPrefix(word, ">")
+		return safetext.SuggestsSecret(word) || strings.EqualFold(word, "acl") || strings.HasPrefix(word, ">") || withoutLogin(word) != word
 	}
 	return (v.name == "call" || v.name == "configure") && slices.ContainsFunc(args[1:], suspect)
 }

@@ -122,9 +122,14 @@ func Run(ctx context.Context, args []string, std Streams) int {
 }
 
 // readArguments loads the profile into o, and finds the address of the cluster among the words after the subcommand.
-func readArguments(v *subcommand, words []string, o *options) (_ arguments, err error) {
+func readArguments(v *subcommand, words []string, o *options) (arguments, error) {
 	if withoutCluster := v.name == "archive" && len(words) > 1; !withoutCluster {
-		if o.loaded, err = loadProfile(o.profile); err != nil {
+		if err := o.loadProfile(); err != nil {
+			return arguments{}, err
+		}
+	}
+	if v.name == "call" && len(words) > 0 && !o.endOfOptions && startsCommand(words[0], o.loaded) {
+		if err := refuseOptionsIn(words, v); err != nil {
 			return arguments{}, err
 		}
 	}
@@ -138,6 +143,9 @@ func hideLogins(err error, args []string) error {
 	}
 	message := err.Error()
 	for _, word := range args {
+		if topology.IsMistypedURL(word) {
+			message = strings.ReplaceAll(message, strconv.Quote(word), safetext.Redacted)
+		}
 		_, rest, isURL := strings.Cut(word, "://")
 		if end := strings.LastIndexByte(rest, '@'); isURL && end > 0 {
 			quoted := strings.Trim(strconv.Quote(rest[:end]+"@"), `"`)
@@ -188,7 +196,7 @@ func (s *session) connectAndRun(v *subcommand, given arguments) (result any, err
 		return nil, err
 	}
 	result, err = v.run(s)
-	return result, adviseClientPort(err, v, s.args, &s.o, s.Flags)
+	return result, adviseClientPort(err, v, s.args, &s.o, &s.Access)
 }
 
 // lookupSubcommand returns the subcommand with the given name, or nil.

@@ -49,6 +49,17 @@ func IsNodeURL(text string) bool {
 	return isURL && known
 }
 
+// IsMistypedURL reports whether text starts with the scheme of a node's URL and a colon, but is neither a URL nor a host
+// of that name with a port. Such text may contain a password.
+func IsMistypedURL(text string) bool {
+	scheme, rest, hasColon := strings.Cut(text, ":")
+	_, known := schemes[strings.ToLower(scheme)]
+	return hasColon && known && !IsNodeURL(text) && !isDigits(rest)
+}
+
+// loginSyntax shows no complete URL, because the login of a URL in an error is redacted.
+const loginSyntax = "To include a login, use a redis:// URL, and put USER:PASSWORD and an @ before the host"
+
 // ParseAddress reads an address. Its errors never repeat text that may contain a password.
 func ParseAddress(text string) (Address, error) {
 	if strings.Contains(text, "://") {
@@ -63,8 +74,11 @@ func ParseAddress(text string) (Address, error) {
 	if host, ok := parseHost(text); ok {
 		return Address{Host: host}, nil
 	}
+	if IsMistypedURL(text) {
+		return Address{}, Usagef("the address is neither HOST:PORT nor a URL: a URL has two slashes after its scheme, as in redis://HOST:PORT")
+	}
 	if strings.ContainsAny(text, "@=") {
-		return Address{}, Usagef("the address is not HOST:PORT. To include a login, write redis://USER:PASSWORD@HOST:PORT")
+		return Address{}, Usagef("the address is not HOST:PORT. %s", loginSyntax)
 	}
 	return Address{}, Usagef("%.200q is not HOST:PORT, HOST, PORT or a redis:// URL", text)
 }
@@ -109,7 +123,7 @@ func parseURL(text string) (Address, error) {
 	}
 	host, ok := parseHost(hostPort)
 	if !ok {
-		return Address{}, Usagef("the URL has no valid host and port: write redis://USER:PASSWORD@HOST:PORT")
+		return Address{}, Usagef("the URL has no valid host and port: write redis://HOST:PORT. %s", loginSyntax)
 	}
 	a.Host = host
 	return a, nil

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/encoding/safetext"
 )
 
 var validAddresses = map[string]Address{
@@ -16,6 +18,7 @@ var validAddresses = map[string]Address{
 	"fd00::2":                          {Host: "fd00::2"},
 	"::1:7000":                         {Host: "::1", Port: 7000},
 	"10.0.0.1:7000@17000,name":         {Host: "10.0.0.1", Port: 7000},
+	"redis:7000":                       {Host: "redis", Port: 7000},
 	"redis://db":                       {Host: "db", URL: true},
 	"REDISS://db:1/":                   {Host: "db", Port: 1, URL: true, TLS: true},
 	"valkey://ops:p%40ss%2F+@db/03":    {Host: "db", URL: true, User: "ops", Password: "p@ss/+", Database: "3"},
@@ -35,10 +38,12 @@ func TestParseAddress(t *testing.T) {
 		"", "0", "65536", "10.0.0", "db:", "-db", "a b", "a/b", "ops:hunter@db:1", "db:1,password=hunter", "http://ops:hunter@db",
 		"redis://", "redis://:hunter", "redis://ops:hunter", "redis://:hunter%@db", "redis://db?password=hunter", "redis://db?password=hunter@x",
 		"redis://:hunter@db/hunter", "redis://:hunter@db:0", "redis:/:hunter@db",
+		"redis:/default:hunter", "VALKEYS:hunter",
 	} {
 		_, err := ParseAddress(text)
 		require.ErrorAs(t, err, new(*UsageError), text)
 		require.NotContains(t, err.Error(), "hunter")
+		require.Equal(t, err.Error(), safetext.HideCredentials(err.Error()))
 	}
 }
 
@@ -74,4 +79,26 @@ func TestFindTakesNamesAndHosts(t *testing.T) {
 	}
 	_, err := v.Find("10.0.0.2")
 	require.ErrorContains(t, err, "matches 2 nodes")
+}
+
+func TestFindDoesNotPreferAnIDPrefix(t *testing.T) {
+	v := &View{Nodes: []*Node{
+		{Line: Line{ID: "e111"}, Addr: "db1:1", Names: "db12 e,f333 f"},
+		{Line: Line{ID: "db12"}, Addr: "10.0.0.2:1"},
+		{Line: Line{ID: "f333"}, Addr: "10.0.0.3:1"},
+	}}
+	for _, name := range []string{"e", "db1"} {
+		_, err := v.Find(name)
+		require.ErrorContains(t, err, "matches 2 nodes", name)
+	}
+	for name, want := range map[string]string{"f": "f333", "e1": "e111", "db12": "db12"} {
+		n, err := v.Find(name)
+		require.NoError(t, err)
+		require.Equal(t, want, n.ID)
+	}
+}
+
+func TestRedisCLIAdviceHasNoProfile(t *testing.T) {
+	v := &View{Flags: []string{"--profile", "", "--askpass"}}
+	require.Equal(t, "redis-cli -h a -p 1 --askpass SAVE", strings.TrimSpace(v.nodeCommand(&Node{Addr: "a:1"}, "SAVE")))
 }

@@ -32,7 +32,11 @@ func (v *View) nodeCommand(n *Node, command ...string) string {
 		return CommandLine(v.Flags, "call", append([]string{"--one-node", n.Addr}, command...)...)
 	}
 	host, port, _ := net.SplitHostPort(n.Addr)
-	return shellLine(slices.Concat([]string{"redis-cli", "-h", host, "-p", port}, v.Flags, command))
+	flags := v.Flags
+	if len(flags) >= 2 && flags[0] == "--profile" { // It turns off the profile of the environment.
+		flags = flags[2:]
+	}
+	return shellLine(slices.Concat([]string{"redis-cli", "-h", host, "-p", port}, flags, command))
 }
 
 func shellLine(words []string) string { return "\n" + CommandIndent + ShellCommand(words) }

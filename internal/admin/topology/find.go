@@ -15,17 +15,15 @@ func (v *View) matching(name string) []*Node {
 		return nil
 	}
 	addr, _ := ParseTarget(name) // "" matches no node
-	for _, matches := range []func(*Node) bool{
-		func(n *Node) bool { return addr != "" && n.Addr == addr },
-		func(n *Node) bool { return strings.HasPrefix(n.ID, strings.ToLower(name)) },
-		func(n *Node) bool { return v.HumanName(n) == name },
-		func(n *Node) bool { return n.isOn(name) },
-	} {
-		if found := v.Filter(matches); len(found) > 0 {
-			return found
-		}
+	if exact := v.Filter(func(n *Node) bool { return addr != "" && n.Addr == addr || strings.EqualFold(n.ID, name) }); len(exact) > 0 {
+		return exact
 	}
-	return nil
+	named := v.Filter(func(n *Node) bool { return v.HumanName(n) == name })
+	if len(named) == 0 {
+		named = v.Filter(func(n *Node) bool { return n.isOn(name) })
+	}
+	// A name such as db1 may also be the beginning of another node's ID.
+	return v.Filter(func(n *Node) bool { return slices.Contains(named, n) || strings.HasPrefix(n.ID, strings.ToLower(name)) })
 }
 
 // isOn reports whether the node announces a host, or was reached there.
@@ -41,7 +39,7 @@ func (v *View) only(name string, found []*Node) (*Node, error) {
 	case 1:
 		return found[0], nil
 	}
-	return nil, fmt.Errorf("%q matches %d nodes: specify HOST:PORT or the full node ID, which check --json prints", name, len(found))
+	return nil, fmt.Errorf("%q matches %d nodes by ID, name or host (%s): specify HOST:PORT or the full node ID, which check --json prints", name, len(found), names(found))
 }
 
 // Find also takes other addresses than the nodes give each other, as host names are: who answers there says its id.
