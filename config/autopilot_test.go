@@ -1,7 +1,9 @@
 package config
 
 import (
+	"cmp"
 	"os"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -62,6 +64,8 @@ func TestRecordJoin(t *testing.T) {
 	const before = "cluster-enabled yes\r\n# cluster-autopilot once\r\n  CLUSTER-AUTOPILOT \"once\"\r\nhz 11"
 	included := writeFile(t, "common.conf", before)
 	require.NoError(t, os.Chmod(included, 0o600))
+	owner := cmp.Or(os.Geteuid(), 65532) // Root rewrites the file of another user.
+	require.NoError(t, os.Chown(included, owner, -1))
 	c := New()
 	_, err := c.Load([]string{writeFile(t, "redis.conf", "include "+Quote(included))}, nil)
 	require.NoError(t, err)
@@ -80,6 +84,7 @@ func TestRecordJoin(t *testing.T) {
 	info, err := os.Stat(included)
 	require.NoError(t, err)
 	require.EqualValues(t, 0o600, info.Mode().Perm())
+	require.EqualValues(t, owner, info.Sys().(*syscall.Stat_t).Uid)
 	require.NoError(t, c.Set([]Pair{{"cluster-autopilot", "once"}}, true))
 	require.NoError(t, c.RecordJoin())
 	require.Equal(t, "join", c.String("cluster-autopilot"))

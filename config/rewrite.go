@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"clusternode/internal/encoding/textfile"
 	"clusternode/resp"
@@ -185,8 +186,10 @@ func replaceFile(path, content string) error { return replaceFileAs(path, conten
 
 // replaceFileAs is replaceFile with the permissions for a file that does not exist.
 func replaceFileAs(path, content string, mode os.FileMode) (err error) {
+	var owner *syscall.Stat_t
 	if info, err := os.Stat(path); err == nil {
 		mode = info.Mode().Perm()
+		owner, _ = info.Sys().(*syscall.Stat_t)
 		// The file, not a link to it, is what the user edits.
 		if real, err := filepath.EvalSymlinks(path); err == nil {
 			path = real
@@ -201,6 +204,9 @@ func replaceFileAs(path, content string, mode os.FileMode) (err error) {
 			os.Remove(f.Name())
 		}
 	}()
+	if owner != nil && os.Geteuid() == 0 { // Its owner could no longer read a private file that root has replaced.
+		_ = f.Chown(int(owner.Uid), int(owner.Gid)) // A container may lack the capability.
+	}
 	_, err = f.WriteString(content)
 	if err == nil {
 		err = f.Chmod(mode)

@@ -31,7 +31,7 @@ func TestInitUsage(t *testing.T) {
 // TestInitOnOneHost adds a tenant while the cluster forms. One node gets its mode from the command line, and cannot record join.
 func TestInitOnOneHost(t *testing.T) {
 	t.Parallel()
-	dir, port := t.TempDir(), freePorts(t, 3)
+	dir, port := t.TempDir(), freePorts(t, 4)
 	args := []string{"init", "--out", dir, "--cache", "--set", "proxy-tls-port 0", "--set", "metrics-port 0", "--set", "dashboard-port 0"}
 	for i := range 3 {
 		args = append(args, "127.0.0.1:"+strconv.Itoa(port+i))
@@ -41,6 +41,9 @@ func TestInitOnOneHost(t *testing.T) {
 	require.Contains(t, output, "tenant add app --sharded --maxmemory-policy allkeys-lru")
 	conf := func(i int) string { return filepath.Join(dir, "127.0.0.1-"+strconv.Itoa(port+i), "clusternode.conf") }
 	launch(t, nil, conf(0), "--cluster-autopilot", "once").prints("Ready to accept")
+	status, output = run(t, "init", "--out", dir, "127.0.0.1:"+strconv.Itoa(port+3))
+	require.Zero(t, status, output)
+	require.Contains(t, output, "No member of the cluster answered", "a node that has not joined may have outdated secrets")
 	launch(t, nil, conf(1)).prints("Ready to accept")
 	last := launch(t, nil, conf(2))
 	last.prints("Ready to accept")

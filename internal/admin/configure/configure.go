@@ -122,8 +122,10 @@ func starting(v *topology.View) error {
 		return fmt.Errorf("%w. %s", errForming, pilot.Activity())
 	case voters.Fixed() && voters.State != "starting":
 		return nil
-	case pilot.Enabled():
+	case pilot.Enabled() && assigned < slots.Count:
 		return fmt.Errorf("%w. %s", errForming, pilot.Activity())
+	case pilot.Enabled():
+		return fmt.Errorf("sharing needs fixed voters, and those of this cluster have not started yet. %s", pilot.Activity())
 	case voters.Wanted > 0 || voters.State == "starting":
 		return errors.New("sharing needs fixed voters, and those of this cluster have not started yet")
 	}

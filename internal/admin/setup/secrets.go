@@ -44,7 +44,7 @@ func (r *Result) currentSecrets(ctx context.Context, access profile.Profile, mem
 		if a.err == nil {
 			return a.secrets, nil
 		}
-		if client.ErrorReply(a.err) != "" {
+		if reply := client.ErrorReply(a.err); reply != "" && !client.IsTransientReply(reply) {
 			refusal = a.err
 		}
 	}
@@ -59,7 +59,7 @@ func (r *Result) currentSecrets(ctx context.Context, access profile.Profile, mem
 	if stored.password == "" || stored.cluster == "" || cmp.Or(access.User, "default") != "default" {
 		return secrets{}, fmt.Errorf("no node is reachable, and %s lacks the default user's password or the cluster-secret", r.dir)
 	}
-	r.Warnings = append(r.Warnings, fmt.Sprintf("No node answered, so the new files have the password of %s and the cluster-secret of %s. "+
+	r.Warnings = append(r.Warnings, fmt.Sprintf("No member of the cluster answered, so the new files have the password of %s and the cluster-secret of %s. "+
 		"If the running nodes have others, correct the new files.", r.Profile(), source),
 		fmt.Sprintf("A new cluster forms only when all hosts of the first run have started. If one of those was a mistake, and the cluster has never run, "+
 			"delete %s and run init again with all hosts.", r.dir))
@@ -91,6 +91,13 @@ func askSecrets(ctx context.Context, address string, access profile.Profile, ca 
 		return secrets{}, err
 	}
 	defer c.Close()
+	info, err := c.Text("CLUSTER", "INFO")
+	if err != nil {
+		return secrets{}, err
+	}
+	if client.InfoField(info, "cluster_slots_assigned") == "0" { // An outdated secret may be what keeps it out.
+		return secrets{}, fmt.Errorf("%s is not a member of a cluster", address)
+	}
 	password, err := c.ConfigValue("masterauth")
 	if err != nil {
 		return secrets{}, err

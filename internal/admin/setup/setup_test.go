@@ -201,7 +201,7 @@ func TestAddAndRenew(t *testing.T) {
 	added, err := Write(t.Context(), Options{Dir: o.Dir, Nodes: nodes[2:]})
 	require.NoError(t, err)
 	require.Equal(t, nodes[3:], added.Written)
-	require.Regexp(t, "of its memory.*No node answered.*has never run", strings.Join(added.Warnings, " "))
+	require.Regexp(t, "of its memory.*No member of the cluster answered.*has never run", strings.Join(added.Warnings, " "))
 	old, c := load(t, first.Conf(nodes[0])), load(t, added.Conf(nodes[3]))
 	require.Equal(t, "join", c.String("cluster-autopilot"))
 	for _, name := range []string{"requirepass", "cluster-secret", "maxmemory-policy"} {
