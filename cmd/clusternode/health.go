@@ -69,6 +69,10 @@ func parseHealth(args []string) (o healthOptions, err error) {
 		if node, err = topology.ParseAddress(f.Arg(0)); err != nil {
 			return o, err
 		}
+		// A single word is more likely a mistyped port, which has always been a usage error.
+		if word := f.Arg(0); word == node.Host && word != "localhost" && !strings.ContainsAny(word, ".:") {
+			return o, fmt.Errorf("%q is not a port. For a host with that name, write %s", word, node.HostPort())
+		}
 		if err := f.Parse(f.Args()[1:]); err != nil {
 			return o, err
 		}

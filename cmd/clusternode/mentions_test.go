@@ -21,7 +21,7 @@ import (
 var foreignNames = []string{
 	"CONFIG FILE", "cluster-bus-port", // in an error of Redis, and an argument of CLUSTER MEET
 	"--memkeys", "--intrinsic-latency", // of redis-cli
-	"--stop-timeout", "--delete-emptydir-data", "--no-hooks", "--reuse-values", "--reset-then-reuse-values", // of docker, kubectl and helm
+	"--env-file", "--stop-timeout", "--delete-emptydir-data", "--no-hooks", "--reuse-values", "--reset-then-reuse-values", // of docker, kubectl and helm
 	"BF.LOAD", "FT.DEBUG", "FT.SYNADD", "search-monitor-expiration", // named as unsupported
 }
 

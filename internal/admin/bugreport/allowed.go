@@ -2,7 +2,6 @@ package bugreport
 
 import (
 	_ "embed"
-	"regexp"
 	"strings"
 
 	"clusternode/config"
@@ -26,11 +25,11 @@ var (
 
 // The forms of allowed values.
 var (
-	number    = regexp.MustCompile(`^-?[0-9]{1,20}(\.[0-9]{1,20})?%?$`)
-	word      = regexp.MustCompile(`^[\w.|-]{0,64}$`)
-	words     = regexp.MustCompile(`^[\w.,%$+ -]*$`)
-	nodeID    = regexp.MustCompile(`^[0-9a-f]{40}$`)
-	slotsText = regexp.MustCompile(`^[0-9 ,-]*$`)
+	number    = lazily(`^-?[0-9]{1,20}(\.[0-9]{1,20})?%?$`)
+	word      = lazily(`^[\w.|-]{0,64}$`)
+	words     = lazily(`^[\w.,%$+ -]*$`)
+	nodeID    = lazily(`^[0-9a-f]{40}$`)
+	slotsText = lazily(`^[0-9 ,-]*$`)
 )
 
 // maxValueBytes bounds a value. The IDs of all voters fit.
@@ -50,7 +49,7 @@ func readList(file string) map[string]bool {
 }
 
 // inForm returns a value if it has the form, and otherwise withheld.
-func inForm(form *regexp.Regexp, value string) string {
+func inForm(form pattern, value string) string {
 	if len(value) > maxValueBytes || !form.MatchString(value) {
 		return withheld
 	}
@@ -58,7 +57,7 @@ func inForm(form *regexp.Regexp, value string) string {
 }
 
 // forms are the allowed fields of one kind of record.
-type forms map[string]*regexp.Regexp
+type forms map[string]pattern
 
 // numbers allows numeric fields.
 func numbers(names string) forms {
@@ -70,7 +69,7 @@ func numbers(names string) forms {
 }
 
 // and allows more fields.
-func (f forms) and(form *regexp.Regexp, names string) forms {
+func (f forms) and(form pattern, names string) forms {
 	for name := range strings.FieldsSeq(names) {
 		f[name] = form
 	}

@@ -2,7 +2,6 @@ package bugreport
 
 import (
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -11,14 +10,14 @@ import (
 
 // The allowed parts of INFO fields such as "db0:keys=1,expires=0", by the form of the field's name.
 var infoRecords = []struct {
-	name  *regexp.Regexp
+	name  pattern
 	parts forms
 }{
-	{regexp.MustCompile(`^db[0-9]{1,10}$`), numbers("keys expires avg_ttl subexpiry")},
-	{regexp.MustCompile(`^slave[0-9]{1,5}$`), numbers("port offset lag").and(word, "state")},
+	{lazily(`^db[0-9]{1,10}$`), numbers("keys expires avg_ttl subexpiry")},
+	{lazily(`^slave[0-9]{1,5}$`), numbers("port offset lag").and(word, "state")},
 	// These have the original name of a command, even after rename-command.
-	{regexp.MustCompile(`^cmdstat_[\w.|-]{1,64}$`), numbers("calls usec usec_per_call rejected_calls failed_calls")},
-	{regexp.MustCompile(`^latency_percentiles_usec_[\w.|-]{1,64}$`), numbers("p50 p99 p99.9")},
+	{lazily(`^cmdstat_[\w.|-]{1,64}$`), numbers("calls usec usec_per_call rejected_calls failed_calls")},
+	{lazily(`^latency_percentiles_usec_[\w.|-]{1,64}$`), numbers("p50 p99 p99.9")},
 }
 
 var tenantParts = numbers(`number slot passwords maxmemory maxclients rate_limit used_memory keys expires clients rejected_connections commands
@@ -26,10 +25,10 @@ var tenantParts = numbers(`number slot passwords maxmemory maxclients rate_limit
 	and(word, "maxmemory_policy")
 
 // busCounter matches the counters of each type of cluster bus message. The types are the server's own words.
-var busCounter = regexp.MustCompile(`^cluster_stats_messages_([a-z-]{1,32}_)?(sent|received)$`)
+var busCounter = lazily(`^cluster_stats_messages_([a-z-]{1,32}_)?(sent|received)$`)
 
 // operatingSystem matches the start of the field os. The rest is the name of the kernel's build, which can be any text.
-var operatingSystem = regexp.MustCompile(`^\w{1,16} [0-9]{1,4}(\.[0-9]{1,4}){0,2}`)
+var operatingSystem = lazily(`^\w{1,16} [0-9]{1,4}(\.[0-9]{1,4}){0,2}`)
 
 // findingFields maps the fields of INFO health to their kinds.
 var findingFields = func() map[string]string {

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 
 	"clusternode/internal/netx/netaddr"
 )
@@ -129,11 +130,11 @@ func parseURL(text string) (Address, error) {
 	return a, nil
 }
 
-var hostname = regexp.MustCompile(`^\w[\w.-]{0,252}$`)
+var hostname = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\w[\w.-]{0,252}$`) })
 
 func isHost(text string) bool {
 	_, err := netip.ParseAddr(text)
-	return err == nil || hostname.MatchString(text)
+	return err == nil || hostname().MatchString(text)
 }
 
 // parseHost reads a host without a port.
@@ -143,9 +144,9 @@ func parseHost(text string) (host string, ok bool) {
 		literal = text[1 : len(text)-1]
 	}
 	if ip, err := netip.ParseAddr(literal); err == nil {
-		return ip.String(), ip.Zone() == "" || hostname.MatchString(ip.Zone())
+		return ip.String(), ip.Zone() == "" || hostname().MatchString(ip.Zone())
 	}
-	return text, hostname.MatchString(text) && !isDigits(strings.ReplaceAll(text, ".", ""))
+	return text, hostname().MatchString(text) && !isDigits(strings.ReplaceAll(text, ".", ""))
 }
 
 func isDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
