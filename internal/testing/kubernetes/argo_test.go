@@ -134,6 +134,7 @@ func TestChartArgoCDWithOwnAnnotations(t *testing.T) {
 	for _, wave := range []string{"-5", "5"} {
 		app := renderApplication(t, "--set-string", annotation+"sync-wave="+wave)
 		require.Contains(t, app.outline("Job", "StatefulSet"), "Sync: Job-configure Job-install Job-rollout StatefulSet")
+		require.Equal(t, []string{"PreSync: Job-check", "PreSync: Job-configure"}, app.outline("Job")[:2])
 	}
 	require.Empty(t, renderApplication(t, "--set", annotation+"hook=Skip").outline("Job"))
 }

@@ -30,9 +30,12 @@ metadata:
   annotations:
     {{- $own := dict "helm.sh/hook" $job.events "helm.sh/hook-weight" (toString $job.weight) "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
     {{- $given := $hooks.annotations | default dict }}
-    {{- if and $job.argo (not (hasKey $given "argocd.argoproj.io/hook")) (not (hasKey $given "argocd.argoproj.io/sync-wave")) }}
+    {{- if and $job.argo (not (hasKey $given "argocd.argoproj.io/hook")) }}
     {{- $_ := set $own "argocd.argoproj.io/hook" $job.argo.phases }}
     {{- $_ = set $own "argocd.argoproj.io/sync-wave" (toString $job.argo.wave) }}
+    {{- else if and (hasPrefix "pre-" $job.events) (hasKey $given "argocd.argoproj.io/sync-wave") (not (hasKey $given "argocd.argoproj.io/hook")) }}
+    {{- /* The checks must stay ahead of the Jobs that change the cluster. */}}
+    {{- $_ := set $own "argocd.argoproj.io/sync-wave" (toString $job.weight) }}
     {{- end }}
     {{- merge $own $given | toYaml | nindent 4 }}
 spec:
