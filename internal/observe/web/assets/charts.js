@@ -31,7 +31,7 @@ function showValue(chart) {
   const [value, replicas] = chart.fields.map(field => sample?.[field] == null ? missing : chart.format(sample[field]));
   render(chart.caption,
     h('h2', null, chart.title),
-    h('p', null, h('strong', null, value), h('span', {class: 'muted'}, index !== null && sample ? `${timestamp(sample.time)}` : chart.scope)),
+    h('p', null, h('strong', null, value), h('span', {class: 'muted'}, index !== null && sample ? `at ${timestamp(sample.time)}` : chart.scope)),
     replicas && h('span', {class: 'muted second'}, h('span', {class: 'dashes'}), `replicas ${replicas}`));
 }
 
