@@ -2,7 +2,10 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -70,6 +73,32 @@ func TestAdviceFromAnEmptyNodeToANewShard(t *testing.T) {
 	require.Zero(t, run(t, "add-node", nodes[1].Addr, nodes[0].Addr).status)
 	for i, primary := range nodes[:2] { // first the shard that has data to lose
 		require.Contains(t, run(t, "add-node", nodes[2+i].Addr, nodes[0].Addr, "--replica").out, "replica of "+primary.Addr)
+	}
+}
+
+// A primary waits for the voters at each change of its in-sync set, and a new primary for its replicas.
+func TestCheckReportsAWaitingPrimaryOnlyIfItLasts(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []health.Kind{health.Durability, health.TooFewReplicas} {
+		for _, lasts := range []bool{false, true} {
+			t.Run(fmt.Sprint(kind, " ", lasts), func(t *testing.T) {
+				t.Parallel()
+				m, looks := newMockCluster(t), 0
+				m.intercept(func(command string) string {
+					if command != "INFO health" {
+						return ""
+					}
+					looks++
+					if looks > 1 && !lasts {
+						return ""
+					}
+					return bulk("# Health\r\nhealth_status:problem\r\nproblem_" + strings.ReplaceAll(string(kind), "-", "_") + ":waits\r\n")
+				})
+				var result checkResult
+				require.NoError(t, json.Unmarshal([]byte(run(t, "check", "--json", m.addrs[0]).out), &result))
+				require.Equal(t, lasts, slices.Contains(kindsOf(result.Problems), kind), result.Problems)
+			})
+		}
 	}
 }
 

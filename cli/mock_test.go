@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -68,7 +69,7 @@ func (m *mockCluster) serve(self int, nc net.Conn) {
 			continue
 		}
 		command := request.Elems[0].Str
-		if command == "CLUSTER" || command == "INFO" && len(request.Elems) == 2 && request.Elems[1].Str == "server" {
+		if command == "CLUSTER" || command == "INFO" && len(request.Elems) == 2 && slices.Contains([]string{"server", "health"}, request.Elems[1].Str) {
 			command += " " + request.Elems[1].Str
 		}
 		if command == "CLUSTER EVENTS" && len(request.Elems) == 3 {
@@ -99,7 +100,7 @@ func (m *mockCluster) reply(self int, command string) string {
 	switch command {
 	case "CLUSTER NODES":
 		return bulk(m.nodes(self))
-	case "INFO", "INFO server", "CLUSTER INFO":
+	case "INFO", "INFO server", "INFO health", "CLUSTER INFO":
 		return bulk("cluster_state:ok\r\nmaster_link_status:up\r\n")
 	case "DBSIZE", "CLUSTER COUNTKEYSINSLOT":
 		return ":0\r\n"

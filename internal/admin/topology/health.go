@@ -20,10 +20,13 @@ const (
 	commandsShown = 6
 )
 
-// Momentary reports whether a problem also appears for a moment in a healthy cluster, as during a slot migration or
-// a manual failover, or because the nodes are not asked at the same instant.
+// Momentary reports whether a problem also appears for a moment in a healthy cluster, as during a slot migration, a
+// manual failover or a change of an in-sync set, or because the nodes are not asked at the same instant.
 func Momentary(kind health.Kind) bool {
-	return OfSlots(kind) || slices.Contains([]health.Kind{health.LinkDown, health.BusLinkDown, health.ClusterDown, health.Lagging, health.AOFBehind, health.Recovering, health.SharedLagging}, kind)
+	return OfSlots(kind) || slices.Contains([]health.Kind{
+		health.LinkDown, health.BusLinkDown, health.ClusterDown, health.Lagging, health.AOFBehind, health.Recovering,
+		health.SharedLagging, health.Durability, health.TooFewReplicas,
+	}, kind)
 }
 
 func OfSlots(kind health.Kind) bool {
