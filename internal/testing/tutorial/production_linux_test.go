@@ -211,7 +211,7 @@ func (p *production) await(ready func(*topology.View) error) *topology.View {
 	return v
 }
 
-// awaitShards waits for a settled cluster whose members are the running nodes, and whose shards have a current replica.
+// awaitShards waits for a settled cluster whose members are the running nodes, and whose shards have a replica that can be elected.
 func (p *production) awaitShards(shards int) *topology.View {
 	p.Helper()
 	return p.await(func(v *topology.View) error {
@@ -223,8 +223,12 @@ func (p *production) awaitShards(shards int) *topology.View {
 			if a := n.Autopilot; a.Enabled() && a.State != "idle" || n.Voters.State != "on" || n.Voters.Reachable != 3 {
 				return fmt.Errorf("%s has the voters %+v. %s", n.Addr, n.Voters, a.Activity())
 			}
-			if replicas := v.ReplicasOf(n.ID); !n.Slots.Empty() && len(replicas) == 1 && replicas[0].Keys == n.Keys &&
-				client.InfoField(replicas[0].ReplicationInfo(), "master_link_status") == "up" {
+			replicas := v.ReplicasOf(n.ID)
+			if n.Slots.Empty() || len(replicas) != 1 || replicas[0].Keys != n.Keys {
+				continue
+			}
+			info := replicas[0].ReplicationInfo()
+			if client.InfoField(info, "master_link_status") == "up" && !topology.OutOfSync(info) {
 				complete++
 			}
 		}
