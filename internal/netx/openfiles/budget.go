@@ -12,13 +12,13 @@ import (
 	"clusternode/internal/sys/osproc"
 )
 
-// File descriptors that clients cannot have.
 // These limit the connections of each HTTP listener.
 const (
 	MetricsConns   = 8
 	DashboardConns = 128 // a page uses one or two after it has loaded
 )
 
+// File descriptors that clients cannot have.
 const (
 	// baseFiles covers the standard streams, the Go runtime and the log (10), the RDB, AOF,
 	// snapshot and configuration files that can be open together (13), the unix socket, the link to
