@@ -4,6 +4,8 @@ package cli
 
 import (
 	"fmt"
+	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -139,6 +141,22 @@ func TestOnCall(t *testing.T) {
 		}
 		c.admin("call $0 ACL SETUSER canary-reader on >canary ~canary* +@all -@admin")
 		c.refused("memory $0 --user canary-reader -a canary", "@admin")
+	})
+
+	t.Run("the manual's user", func(t *testing.T) {
+		page, err := os.ReadFile("../docs/operate/on-call.md")
+		require.NoError(t, err)
+		rules := regexp.MustCompile(`ACL SETUSER oncall .*`).FindString(string(page))
+		c.admin("call $0 " + rules)
+		const login = " --user oncall -a PASSWORD"
+		require.Contains(t, c.must("events $0 --kind user"+login), "ran ACL SETUSER oncall")
+		require.Empty(t, decodeJSON[monitor.SlowLog](t, c.must("slowlog $0 --json"+login)).Notes)
+		report, _ := writeReport(t, c.words("$0"+login)...)
+		require.Empty(t, report.Missing)
+
+		require.Contains(t, string(page), "With tenants, `memory` also needs `+cluster|tenant`")
+		c.admin("call $0 ACL SETUSER oncall +cluster|tenant")
+		require.EqualValues(t, small+103, decodeJSON[memusage.Result](t, c.must("memory $0 --json"+login)).Total.Keys)
 	})
 
 	t.Run("slowlog", func(t *testing.T) {
