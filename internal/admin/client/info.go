@@ -49,3 +49,39 @@ func InfoPart(value, name string) int64 {
 	}
 	return 0
 }
+
+// KeyspaceInfo returns INFO, or one of its sections, with the lines of INFO keyspace. Some managed services omit those
+// lines, so it asks them with DBSIZE. c must be in database 0.
+func (c *Conn) KeyspaceInfo(section ...string) (string, error) {
+	const mostDatabases = 1 << 16
+	info, err := c.Text(append([]string{"INFO"}, section...)...)
+	if err != nil || strings.Contains(info, "# Keyspace") || InfoField(info, "db0") != "" {
+		return info, err
+	}
+	// A service with one database may accept every SELECT, and ignore it.
+	_, err = c.Do("SELECT", "-1")
+	single, selected := err == nil, false
+	for db := 0; db < mostDatabases; db++ {
+		size, err := c.Do("DBSIZE")
+		if err != nil {
+			return "", err
+		}
+		info += fmt.Sprintf("\r\ndb%d:keys=%d,expires=0\r\n", db, IntegerOf(size))
+		if single {
+			break
+		}
+		_, err = c.Do("SELECT", strconv.Itoa(db+1))
+		if reply := ErrorReply(err); reply != "" && !IsTransientReply(reply) {
+			break
+		}
+		if err != nil {
+			return "", err
+		}
+		selected = true
+	}
+	if !selected {
+		return info, nil
+	}
+	_, err = c.Do("SELECT", "0")
+	return info, err
+}
