@@ -67,6 +67,8 @@ type options struct {
 	scope        topology.Scope
 	noFunctions  bool
 
+	allowMissingIndexes bool
+
 	count      int  // refreshes or rows; 0: the default
 	byDuration bool // the order of slowlog
 	eventKinds []overview.EventKind
@@ -258,6 +260,7 @@ var optionTable = []option{
 	{[]string{"from-tenant"}, "NAME", "tenant of the source, if it differs from --tenant", nameTo(func(o *options) *string { return &o.scope.FromTenant })},
 	{[]string{"skip-tenant"}, "NAME,...", "leave out these tenants of the source", addSkippedTenants},
 	{[]string{"no-functions"}, "", "with --tenant, leave out the source's function libraries", flagTo(func(o *options) *bool { return &o.noFunctions })},
+	{[]string{"allow-missing-indexes"}, "", "succeed even if a search index cannot be copied", flagTo(func(o *options) *bool { return &o.allowMissingIndexes })},
 	{[]string{"count"}, "N", "exit after N refreshes", numberTo(1, func(o *options) *int { return &o.count })},
 	{[]string{"sort"}, "ORDER", "time (default) or duration", setSort},
 	{[]string{"shards"}, "N", "number of shards", numberTo(1, func(o *options) *int { return &o.shards })},

@@ -36,7 +36,7 @@ cutover needs. If it is killed, the next sync restores the target's settings.
 The source's data is buffered in $TMPDIR. The --from-* options apply to the
 source, and the other connection options to the target.`,
 	example: "clusternode cluster sync 10.0.0.4:7000 --from old.example:6379 --cutover",
-	options: slices.Concat([]string{"from", "cutover", "pause", "map-db", "tenant", "from-tenant", "no-functions", "replace", "yes"}, sourceOptions),
+	options: slices.Concat([]string{"from", "cutover", "pause", "map-db", "tenant", "from-tenant", "no-functions", "allow-missing-indexes", "replace", "yes"}, sourceOptions),
 	means: map[string][2]string{
 		"from":    {"HOST:PORT", "any node of the source cluster, or a standalone primary"},
 		"replace": {"", "delete the keys and function libraries that the target has"},
@@ -61,7 +61,7 @@ func runSync(s *session) (any, error) {
 	report := &syncReport{out: s.out, readLine: s.readLine}
 	y := datasync.New(&s.Access, datasync.Options{
 		Source: s.o.from, Target: s.args[0], SourceWho: sourceWho, Replace: s.o.replace, Databases: s.o.databases,
-		Scope: s.o.scope, NoFunctions: s.o.noFunctions,
+		Scope: s.o.scope, NoFunctions: s.o.noFunctions, AllowMissingIndexes: s.o.allowMissingIndexes,
 		Cutover: s.o.cutover, Confirmed: s.o.yes, Pause: cmp.Or(s.o.pause, time.Minute),
 		Retries: s.retries, Settings: s.settings, ExplainSource: explainSourceSide, ExplainSourceReply: explainSource,
 	}, report)

@@ -20,6 +20,7 @@ type syncEvent struct {
 	DrainMS   *int64                   `json:"drain_ms,omitempty"`
 	PauseEnds time.Time                `json:"pause_ends,omitzero"`
 	Warnings  []string                 `json:"warnings,omitempty"`
+	Indexes   []string                 `json:"indexes_left_out,omitempty"`
 	Shards    []datasync.ShardProgress `json:"shards"`
 }
 
@@ -76,6 +77,10 @@ func (r *syncReport) Notice(text string) {
 // finish emits the last event of a successful run. The shards must have stopped.
 func (r *syncReport) finish(e syncEvent, text func()) {
 	e.Warnings = r.syncer.Warnings()
+	e.Indexes = r.syncer.MissingIndexes()
+	for _, index := range e.Indexes {
+		e.Warnings = append(e.Warnings, "The search index "+index+" is not copied.")
+	}
 	r.emit(e, func() {
 		for _, warning := range e.Warnings {
 			r.out.warning(warning)

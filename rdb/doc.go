@@ -92,4 +92,5 @@
 //   - Files: file.go (layout and opcodes), file_reader.go, file_writer.go and source.go (windows).
 //   - Other types: registered.go calls the formats of package datatype. unsupported.go and newer.go
 //     refuse values, and skip.go and module.go skip them.
+//   - Other servers: enterprise.go (opcodes of Redis Enterprise) and valkey_search.go (its AUX record).
 package rdb

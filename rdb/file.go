@@ -21,6 +21,7 @@ import (
 //	    247 ID, parts             data of a module
 //	    253 seconds 4 | 252 milliseconds 8    when the next key expires
 //	    248 n | 249 byte          seconds the next key was not used; how often it was
+//	    107 n | 121 n             in Redis Enterprise: see enterprise.go
 //	    kind key value
 //	255, and from version 5 on the CRC of all before, 8 bytes, or 0: none
 const (

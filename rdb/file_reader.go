@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"clusternode/internal/datatype"
+	"clusternode/internal/search/valkey"
 	"clusternode/object"
 )
 
@@ -108,7 +109,8 @@ type Item struct {
 	Kind ItemKind
 	// Name is that of a fact or of a module, or the key.
 	Name []byte
-	// Text is the value of a fact, or the code of a library.
+	// Text is the value of a fact, or the code of a library. For the AUX record of valkey-search, it has the
+	// definitions of the indexes in an internal form.
 	Text []byte
 	DB   int // of ItemDB and ItemKey
 	Slot int
@@ -168,6 +170,13 @@ func (r *FileReader) item() (Item, error) {
 			}
 			continue
 		}
+		skipped, err := r.in.enterpriseOpcode(op)
+		if err != nil {
+			return Item{}, err
+		}
+		if skipped {
+			continue
+		}
 		if op < opKeyMetadata || op == opKeyMetadata && r.in.version < versionKeyMetadata {
 			return r.keyItem(kind(op))
 		}
@@ -198,8 +207,11 @@ func (r *FileReader) begin() error {
 		return err
 	}
 	text := string(b)
-	digits, valkey := strings.CutPrefix(text, signatureValkey)
-	if !valkey {
+	if strings.HasPrefix(text, gzipSignature) {
+		return gzipError{}
+	}
+	digits, isValkey := strings.CutPrefix(text, signatureValkey)
+	if !isValkey {
 		var ok bool
 		if digits, ok = strings.CutPrefix(text, signature); !ok {
 			return ErrNoFile
@@ -210,7 +222,7 @@ func (r *FileReader) begin() error {
 		return ErrNoFile
 	}
 	r.in.version = int(version)
-	if version < 1 || !Readable(int(version)) || valkey != (version >= versionValkey) {
+	if version < 1 || !Readable(int(version)) || isValkey != (version >= versionValkey) {
 		return &VersionError{int(version)}
 	}
 	return nil
@@ -400,6 +412,10 @@ func (r *FileReader) moduleAux() (Item, error) {
 	id, err := r.in.number()
 	if err != nil {
 		return Item{}, err
+	}
+	if moduleName(id) == valkey.RecordName {
+		text, empty, err := r.in.valkeySearchRecord(moduleVersion(id))
+		return Item{Kind: ItemModuleAux, Name: []byte(valkey.RecordName), Text: text, Empty: empty}, err
 	}
 	empty, err := r.in.skipModuleAux()
 	if err == nil && !empty && !r.modules && !IsSearchRecord(moduleName(id)) {

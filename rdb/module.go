@@ -1,6 +1,10 @@
 package rdb
 
-import "fmt"
+import (
+	"fmt"
+
+	"clusternode/internal/search/valkey"
+)
 
 // ModuleError is returned for data of a module: this server has none.
 type ModuleError struct {
@@ -21,9 +25,11 @@ func (e *ModuleError) Error() string {
 // Unwrap makes it an ErrCorrupt: it is no value that can be.
 func (e *ModuleError) Unwrap() error { return ErrCorrupt }
 
-// IsSearchRecord reports whether the name of an ItemModuleAux is one under which Redis saves the definitions of
-// search indexes, or spelling dictionaries. The keys of the file are complete without such a record.
-func IsSearchRecord(name string) bool { return name == "ft_index0" || name == "scdtype00" }
+// IsSearchRecord reports whether the name of an ItemModuleAux is one under which Redis or Valkey saves the definitions
+// of search indexes, or spelling dictionaries. The keys of the file are complete without such a record.
+func IsSearchRecord(name string) bool {
+	return name == "ft_index0" || name == "scdtype00" || name == valkey.RecordName
+}
 
 // nameLetters are what the names of module types consist of, six bits each.
 const nameLetters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"

@@ -71,7 +71,7 @@ func (slotImportError) Unwrap() error { return ErrCorrupt }
 // damage. A new copy of the same data set fails in the same way.
 func IsUnsupported(err error) bool {
 	return errors.As(err, new(*UnsupportedError)) || errors.As(err, new(*ModuleError)) ||
-		errors.As(err, new(*VersionError)) || errors.Is(err, ErrSlotImport)
+		errors.As(err, new(*VersionError)) || errors.Is(err, ErrSlotImport) || errors.Is(err, gzipError{})
 }
 
 // isUnsupported reports whether k is a known kind that cannot be loaded without a registered type.

@@ -72,7 +72,7 @@ var rules = map[string]rule{
 	"cluster|tenant setfunctions": {kind: overview.EventTenant, shown: first(2)},
 	"cluster|tenant disable":      {kind: overview.EventTenant, shown: first(1)},
 
-	"ft.create": indexRule, "ft._createifnx": indexRule,
+	"ft.create": indexRule, "ft._createifnx": indexRule, "ft.internal_update": indexRule,
 	"ft.alter": indexRule, "ft._alterifnx": indexRule,
 	"ft.dropindex": indexRule, "ft._dropindexifx": indexRule,
 	"ft.drop": indexRule, "ft._dropifx": indexRule,

@@ -16,12 +16,13 @@ type Info struct {
 	fanout  fanout.Stats
 
 	dictionaries int64
+	skipped      int64
 }
 
 // Info takes no lock of the keyspace.
 func (s *Service) Info() *Info {
 	return &Info{indexes: s.Indexer.Totals(), queries: s.Executor.Stats(), fanout: s.options.Fanout.Stats(),
-		dictionaries: int64(s.Definitions.Indexes().CountDictionaries())}
+		dictionaries: int64(s.Definitions.Indexes().CountDictionaries()), skipped: s.Definitions.Skipped()}
 }
 
 // Health returns what the health checks judge.
@@ -48,6 +49,8 @@ func Metrics() []metrics.Item[*Info] {
 		metrics.Gauge("search_number_of_indexes", func(i *Info) int64 { return i.indexes.Indexes }).As("search_number_of_indexes"),
 		metrics.Gauge("search_dictionaries", func(i *Info) int64 { return i.dictionaries }).As("search_dictionaries").
 			When(func(i *Info) bool { return i.dictionaries > 0 }),
+		metrics.Counter("search_skipped_definitions", func(i *Info) int64 { return i.skipped }).As("search_skipped_definitions_total").
+			When(func(i *Info) bool { return i.skipped > 0 }),
 		gauge("indexes_building", "indexes_building", func(i *Info) int64 { return i.indexes.Building }),
 		gauge("documents", "documents", func(i *Info) int64 { return i.indexes.Documents }),
 		gauge("queued_keys", "queued_keys", func(i *Info) int64 { return i.indexes.Queued }),

@@ -175,11 +175,7 @@ func (l *loader) items() error {
 		case rdb.ItemAux:
 			l.fact(string(it.Name), string(it.Text))
 		case rdb.ItemModuleAux:
-			if it.Empty {
-				l.s.log.Warning("Skipped an AUX record of the module '%s', which holds no data", it.Name)
-			} else {
-				l.s.log.Warning("Skipped the search indexes or dictionaries of Redis ('%s'). All keys are loaded. Create the indexes again with FT.CREATE", it.Name)
-			}
+			l.moduleRecord(it)
 		case rdb.ItemDB:
 			if err = l.s.CheckDB(it.DB); err == nil {
 				l.usePolicyOf(it.DB)

@@ -181,13 +181,16 @@ func (s *restoreRun) restorePath() (*RestoreResult, error) {
 		return nil, fmt.Errorf("cannot replay the AOF: %w; nothing was changed", err)
 	}
 	defer work.Close()
-	replayed, torn, err := s.replay(src, work)
+	replayed, lost, err := s.replay(src, work)
 	if err != nil {
 		return nil, fmt.Errorf("%w; nothing was changed", err)
 	}
+	for _, warning := range lost.Indexes {
+		s.indexes.AddUnnamed("while replaying the AOF: " + warning)
+	}
 	result, err := s.restoreFiles([]dump{replayed}, len(src.aofs[0].manifest.Files()))
 	if result != nil {
-		result.TornBytes = torn
+		result.TornBytes = lost.TornBytes
 	}
 	return result, err
 }

@@ -21,14 +21,16 @@ func (w *writer) restoreIndexes() error {
 	if err := w.indexes.Unreadable; err != nil {
 		result.IndexesLeftOut = append(result.IndexesLeftOut, "of unknown names ("+err.Error()+")")
 	}
-	wanted, err := w.indexes.Set.Renumber(func(source int) (int, bool) {
+	target := func(source int) (int, bool) {
 		db, placed := found.target(source)
 		return db, placed && found.hasDatabase(source)
-	})
+	}
+	result.IndexesLeftOut = append(result.IndexesLeftOut, w.indexes.Missing(target)...)
+	wanted, err := w.indexes.Set.Renumber(target)
 	if err != nil || wanted == nil {
 		return err
 	}
-	leftOut, err := indexes.Copy{Wanted: wanted, Replace: w.Replace, DryRun: w.DryRun}.To(anyPrimary(w.target.view).Conn)
+	leftOut, err := indexes.Copy{Wanted: wanted, Origin: w.indexes.Origin, Replace: w.Replace, DryRun: w.DryRun}.To(anyPrimary(w.target.view).Conn)
 	if err == nil {
 		result.Indexes = len(wanted.All()) - indexes.CountIndexes(leftOut)
 	}

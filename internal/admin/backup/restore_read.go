@@ -157,9 +157,11 @@ func (s *restoreRun) survey(dumps []dump) (*surveyed, error) {
 			switch {
 			case indexes.IsField(it):
 				s.indexes.Add(it, d.exported)
+			case indexes.IsValkeyRecord(it):
+				s.indexes.AddValkey(it)
 			case it.Kind == rdb.ItemFunction:
 				libraries = append(libraries, script.StoredLibrary{Name: script.LibraryName(it.Text), Code: slices.Clone(it.Text)})
-			case it.Kind == rdb.ItemModuleAux && !slices.Contains(found.modules, string(it.Name)):
+			case it.Kind == rdb.ItemModuleAux && !it.Empty && !slices.Contains(found.modules, string(it.Name)):
 				found.modules = append(found.modules, string(it.Name))
 			case it.Kind == rdb.ItemSlotImport && d.slots == nil: // an index tells which keys are of other shards
 				return fmt.Errorf("%s: %w", d.name, rdb.ErrSlotImport)

@@ -14,6 +14,9 @@ func (side *compareSide) readIndexes() (err error) {
 	for _, x := range side.indexes.Set.All() {
 		side.keys[x.DB] += 0
 	}
+	for _, s := range side.indexes.Unsupported {
+		side.keys[s.DB] += 0
+	}
 	for _, d := range side.indexes.Set.Dictionaries() {
 		side.keys[d.DB] += 0
 	}
@@ -22,8 +25,10 @@ func (side *compareSide) readIndexes() (err error) {
 
 // indexNames returns the names of a database's search indexes.
 func (side *compareSide) indexNames(db int) (names []string) {
-	if db == 0 {
-		names = slices.Collect(maps.Keys(side.indexes.Unsupported))
+	for _, s := range side.indexes.Unsupported {
+		if s.DB == db {
+			names = append(names, s.Name)
+		}
 	}
 	for _, x := range side.indexes.Set.All() {
 		if x.DB == db {
@@ -80,10 +85,10 @@ func (c *comparison) indexDifference(name string) string {
 	a, b := source.Set.Get(c.db.source, name), target.Set.Get(c.db.target, name)
 	switch {
 	case a == nil:
-		return "cannot be compared: " + source.Unsupported[name]
+		return "cannot be compared: " + source.Reason(c.db.source, name)
 	case b == nil:
-		return "cannot be compared: " + target.Unsupported[name]
-	case !indexes.SameSchema(a, b, source.Foreign || target.Foreign):
+		return "cannot be compared: " + target.Reason(c.db.target, name)
+	case !indexes.SameSchema(a, b, max(source.Origin, target.Origin)):
 		return "the definitions differ; see FT.INFO"
 	case !maps.EqualFunc(a.Synonyms, b.Synonyms, slices.Equal):
 		return "the synonyms differ; see FT.SYNDUMP"

@@ -3,7 +3,6 @@ package datasync
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -14,9 +13,12 @@ import (
 	"clusternode/internal/search/catalog"
 )
 
-// indexPollInterval is the time between two looks at the search indexes of clusternode. In a cluster, their
-// changes are not in the replication stream.
-const indexPollInterval = 2 * time.Second
+// The time between two looks at the source's search indexes. Their changes are not in the replication stream of every
+// cluster, and there may be no stream. Other servers than clusternode need several commands for each index.
+const (
+	indexPollInterval        = 2 * time.Second
+	foreignIndexPollInterval = 10 * time.Second
+)
 
 // indexCopy is the state of the search indexes. Like function libraries, they are compared and not replayed.
 type indexCopy struct {
@@ -24,42 +26,70 @@ type indexCopy struct {
 
 	// Only the main loop uses these.
 	copied   *catalog.Set // with the target's database numbers
+	missing  []string     // describes what the target lacked at the last look
 	nextPoll time.Time    // zero unless the source must be polled
 	warned   map[string]bool
 }
 
-// sourceIndexes returns the copy that the target needs, and warns of what it lacks.
-func (y *Syncer) sourceIndexes() (c indexes.Copy, err error) {
-	var found indexes.Found
-	err = y.onPrimary(y.source, func(conn *client.Conn) (err error) {
-		found, err = indexes.Read(conn)
-		return err
-	})
-	if err != nil {
-		return c, err
+// MissingIndexes describes the source's search indexes that are not on the target. Run must have returned.
+func (y *Syncer) MissingIndexes() []string { return y.indexes.missing }
+
+// requireIndexes fails if the target lacks an index, unless the user has accepted that.
+func (y *Syncer) requireIndexes() error {
+	if y.o.AllowMissingIndexes {
+		return nil
 	}
-	if found.HasSearch && !found.Foreign {
+	return indexes.MissingError(y.indexes.missing)
+}
+
+// sourceIndexes returns the copy that the target needs, and describes the indexes that cannot be part of it.
+func (y *Syncer) sourceIndexes() (c indexes.Copy, missing []string, err error) {
+	found, listed, err := y.readIndexes()
+	if err != nil {
+		return c, nil, err
+	}
+	if found.HasSearch && found.Foreign {
+		y.indexes.nextPoll = time.Now().Add(foreignIndexPollInterval)
+	} else if found.HasSearch {
 		y.indexes.nextPoll = time.Now().Add(indexPollInterval)
 	}
 	databases := y.target.accepts.Layout.Databases
 	if _, copied := databases.Target(0); copied {
-		y.warnOfForeignIndexes(found)
+		for _, text := range found.Caveats() {
+			y.warnOnce(text)
+		}
 	}
-	wanted, err := found.Set.Renumber(databases.Target)
-	return indexes.Copy{Wanted: wanted, Previous: y.indexes.copied, Replace: true, Foreign: found.Foreign}, err
+	c = indexes.Copy{Wanted: y.indexes.copied, Previous: y.indexes.copied, Replace: true, Origin: found.Origin}
+	if listed { // Otherwise the target keeps what it has.
+		c.Wanted, err = found.Set.Renumber(databases.Target)
+	}
+	return c, found.Missing(databases.Target), err
 }
 
-func (y *Syncer) warnOfForeignIndexes(found indexes.Found) {
-	for _, name := range slices.Sorted(maps.Keys(found.Unsupported)) {
-		y.warnOnce(fmt.Sprintf("The search index %.100q is not copied: %s. Create it on the target with FT.CREATE.", name, found.Unsupported[name]))
+// readIndexes asks one primary of clusternode, or all primaries of another server.
+func (y *Syncer) readIndexes() (all indexes.Found, listed bool, err error) {
+	primaries, err := y.source.primaries(y.ctx)
+	if err != nil {
+		return all, false, err
 	}
-	if found.AliasesUnknown {
-		y.warnOnce("The source cannot list the aliases of its search indexes. If it has any, add them on the target with FT.ALIASADD.")
+	listed = true
+	for i, p := range primaries {
+		if i > 0 && !all.Foreign {
+			break
+		}
+		err := y.source.each(y.ctx, []string{p.addr}, func(conn *client.Conn) error {
+			found, complete, err := indexes.ReadOrSkip(conn)
+			if err != nil {
+				return err
+			}
+			listed = listed && complete
+			return all.Merge(found)
+		})
+		if err != nil {
+			return all, false, retryable(err)
+		}
 	}
-	if found.Foreign && found.Set != nil {
-		y.warnOnce("Search indexes are copied as FT.INFO shows them, which may omit EF_RUNTIME, EPSILON, PHONETIC and TEMPORARY.")
-		y.warnOnce("The source cannot list its dictionaries for spell checking. If it has any, copy them with FT.DICTDUMP and FT.DICTADD.")
-	}
+	return all, listed, nil
 }
 
 func (y *Syncer) warnOnce(text string) {
@@ -79,26 +109,37 @@ func (y *Syncer) onPrimary(d *side, f func(*client.Conn) error) error {
 	return retryable(d.each(y.ctx, primaryAddrs(all[:1]), f))
 }
 
-// checkIndexes refuses to overwrite the target's search indexes without Replace.
+// checkIndexes refuses to leave out a search index, and to overwrite one of the target without Replace.
 func (y *Syncer) checkIndexes(_, targets []syncNode) error {
-	c, err := y.sourceIndexes()
-	if err != nil || c.Wanted == nil {
+	c, missing, err := y.sourceIndexes()
+	if err != nil {
 		return y.o.ExplainSource(err)
 	}
-	existing, err := indexes.Read(targets[0].Conn)
-	if err != nil || y.o.Replace {
+	if c.Wanted != nil {
+		existing, err := indexes.Read(targets[0].Conn)
+		if err != nil {
+			return err
+		}
+		for _, x := range c.Wanted.All() {
+			if !existing.HasSearch {
+				missing = append(missing, indexes.Label(x)+" ("+indexes.NoSearch+")")
+			} else if conflict := c.Conflict(existing, x); conflict != "" && !y.o.Replace {
+				return fmt.Errorf("cannot copy the search index %s: %s. Drop that index, or use --replace", indexes.Label(x), conflict)
+			}
+		}
+	}
+	y.indexes.missing = missing
+	if err := y.requireIndexes(); err != nil {
 		return err
 	}
-	for _, x := range c.Wanted.All() {
-		if conflict := c.Conflict(existing, x); conflict != "" {
-			return fmt.Errorf("cannot copy the search index %s: %s. Drop that index, or use --replace", indexes.Label(x), conflict)
-		}
+	for _, text := range missing {
+		y.report.Warning("The search index " + text + " will not be copied.")
 	}
 	return nil
 }
 
-// syncIndexes gives the target the source's search indexes. One that the target refuses does not stop the
-// sync, and is tried again.
+// syncIndexes gives the target the source's search indexes. One that cannot be copied is tried again until the
+// cutover. There final is set: the definitions are always read again, and a missing index is an error.
 func (y *Syncer) syncIndexes(final bool) error {
 	s := &y.indexes
 	due := !s.nextPoll.IsZero() && time.Now().After(s.nextPoll)
@@ -106,11 +147,11 @@ func (y *Syncer) syncIndexes(final bool) error {
 		return nil
 	}
 	s.nextPoll = time.Time{}
-	var leftOut []string
-	c, err := y.sourceIndexes()
+	c, missing, err := y.sourceIndexes()
 	if err == nil && (c.Wanted != nil || c.Previous != nil) {
-		err = y.onPrimary(y.target.side, func(conn *client.Conn) (err error) {
-			leftOut, err = c.To(conn)
+		err = y.onPrimary(y.target.side, func(conn *client.Conn) error {
+			refused, err := c.To(conn)
+			missing = append(missing, refused...)
 			return err
 		})
 	}
@@ -119,11 +160,25 @@ func (y *Syncer) syncIndexes(final bool) error {
 		return err
 	}
 	s.copied = c.Wanted
-	for _, text := range leftOut {
-		s.nextPoll = time.Now().Add(indexPollInterval)
-		y.warnOnce("The target has refused the search index " + text + ". Sync keeps trying; check FT._LIST before you switch the clients.")
+	y.noteMissingIndexes(missing)
+	if final {
+		return y.requireIndexes()
 	}
 	return nil
+}
+
+func (y *Syncer) noteMissingIndexes(missing []string) {
+	consequence := "Sync keeps trying, and fails instead of cutting over without it."
+	if y.o.AllowMissingIndexes {
+		consequence = "Sync keeps trying."
+	}
+	for _, text := range missing {
+		y.indexes.nextPoll = time.Now().Add(indexPollInterval)
+		if !slices.Contains(y.indexes.missing, text) {
+			y.report.Notice("The search index " + text + " is not copied. " + consequence)
+		}
+	}
+	y.indexes.missing = missing
 }
 
 // syncDefinitions copies what is not in keys.
@@ -136,7 +191,7 @@ func (y *Syncer) syncDefinitions(final bool) error {
 
 func (sh *syncShard) IndexesChanged() { sh.y.indexes.stale.Store(true) }
 
-// searchCommand returns the name of a command with which Redis changes an index or a dictionary, or "".
+// searchCommand returns the name of a command with which Redis or Valkey changes an index or a dictionary, or "".
 func searchCommand(name string) string {
 	name = strings.TrimPrefix(name, "_") // as the nodes of a cluster send it to each other
 	if strings.HasPrefix(name, "ft.") && catalog.IsEdit(name) {

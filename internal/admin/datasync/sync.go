@@ -24,6 +24,8 @@ type Options struct {
 	// Scope names the tenants. The numbers in Databases are those that their clients see.
 	Scope       topology.Scope
 	NoFunctions bool // copy a source with function libraries into a tenant, without them
+	// AllowMissingIndexes lets sync succeed although a search index cannot be copied.
+	AllowMissingIndexes bool
 
 	Cutover   bool
 	Confirmed bool          // cut over without Reporter.AskCutover
@@ -110,7 +112,7 @@ func (y *Syncer) Run() (*Cutover, error) {
 	case !copied:
 		return nil, errors.Join(errors.New("interrupted before all shards were copied. "+restart), releaseErr)
 	}
-	return nil, releaseErr
+	return nil, errors.Join(y.requireIndexes(), releaseErr)
 }
 
 func (y *Syncer) stopShards() {

@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/search/catalog"
+	"clusternode/internal/search/valkey"
 	"clusternode/object"
 	"clusternode/rdb"
 )
@@ -123,7 +124,9 @@ func (c *fileCheck) item() error {
 		c.say("Selecting DB ID %d", it.DB)
 	case rdb.ItemModuleAux:
 		c.say("MODULE AUX for: %s", it.Name)
-		if !it.Empty && rdb.IsSearchRecord(string(it.Name)) {
+		if string(it.Name) == valkey.RecordName {
+			c.valkeyIndexes(it.Text)
+		} else if !it.Empty && rdb.IsSearchRecord(string(it.Name)) {
 			c.say("clusternode skips this record of Redis' search module. Create the indexes again with FT.CREATE")
 		} else if !it.Empty {
 			c.say("This record holds data, so clusternode cannot load the file")
@@ -152,6 +155,15 @@ func (c *fileCheck) searchIndexes(saved string) {
 	}
 	for _, problem := range set.Invalid() {
 		c.say("clusternode cannot use %s", problem)
+	}
+}
+
+// valkeyIndexes names the indexes in the record of valkey-search.
+func (c *fileCheck) valkeyIndexes(record []byte) {
+	set, skipped := catalog.ReadValkey(record)
+	c.searchIndexes(set.Encode())
+	for _, s := range skipped {
+		c.say("clusternode skips the search index %s. Create it again with FT.CREATE", s)
 	}
 }
 

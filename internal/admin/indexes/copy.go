@@ -20,11 +20,14 @@ type Copy struct {
 	Previous *catalog.Set
 	// Replace allows an index with another definition to be created again, and an alias to be moved.
 	Replace bool
-	// Foreign means that Wanted is from Redis.
-	Foreign bool
+	// Origin is that of Wanted.
+	Origin Origin
 	// DryRun makes To create nothing. It excludes Previous.
 	DryRun bool
 }
+
+// NoSearch is the reason for everything that a target without the FT commands lacks.
+const NoSearch = "the target does not support search"
 
 // Label names an index in a message.
 func Label(x *catalog.Index) string { return label(x.DB, x.Name) }
@@ -36,29 +39,38 @@ func label(db int, name string) string {
 	return fmt.Sprintf("%.100q", name)
 }
 
-// SameSchema compares two definitions without their synonyms. If one is from Redis, it leaves out what FT.INFO may omit.
-func SameSchema(a, b *catalog.Index, foreign bool) bool {
-	if !foreign {
-		// Not by Layout: an earlier release may have stored the same definition with other words.
-		return slices.Equal(a.Arguments(), b.Arguments())
-	}
-	return slices.Equal(reported(*a.Definition), reported(*b.Definition))
+// SameSchema compares two definitions without their synonyms, and without what the origin does not report.
+func SameSchema(a, b *catalog.Index, origin Origin) bool {
+	// Not by Layout: an earlier release may have stored the same definition with other words.
+	return slices.Equal(reported(*a.Definition, origin), reported(*b.Definition, origin))
 }
 
-func reported(d schema.Definition) []string {
+func reported(d schema.Definition, origin Origin) []string {
+	if origin == FromClusternode {
+		return d.Arguments()
+	}
 	d.StopWords = slices.Compact(slices.Sorted(slices.Values(d.StopWords)))
 	d.Fields = slices.Clone(d.Fields)
 	for i := range d.Fields {
-		v := &d.Fields[i].Vector
-		v.EFRuntime, v.Epsilon = 0, 0
-		d.Fields[i].Phonetic = ""
+		f := &d.Fields[i]
+		if origin == FromValkey {
+			f.Sortable = false
+			f.Unnormalized = false
+		} else {
+			f.Vector.EFRuntime = 0
+			f.Vector.Epsilon = 0
+			f.Phonetic = ""
+		}
+	}
+	if origin == FromValkey {
+		slices.SortFunc(d.Fields, func(a, b schema.Field) int { return strings.Compare(a.Name, b.Name) })
 	}
 	return d.Arguments()
 }
 
 // Conflict says what the target has in the place of a wanted index, or returns "".
 func (c Copy) Conflict(target Found, x *catalog.Index) string {
-	if old := target.Set.Get(x.DB, x.Name); old != nil && !SameSchema(old, x, c.Foreign || target.Foreign) {
+	if old := target.Set.Get(x.DB, x.Name); old != nil && !SameSchema(old, x, max(c.Origin, target.Origin)) {
 		return "the target has another definition with this name"
 	}
 	for _, alias := range c.Wanted.Aliases(x) {
@@ -112,7 +124,7 @@ func (c Copy) removals(target *catalog.Set, x *catalog.Index) (commands [][]stri
 
 func (c Copy) create(conn *client.Conn, target Found, x *catalog.Index) (refusal string, err error) {
 	if !target.HasSearch {
-		return "the target does not support search", nil
+		return NoSearch, nil
 	}
 	if conflict := c.Conflict(target, x); conflict != "" && !c.Replace {
 		return conflict + "; use --replace", nil
@@ -134,7 +146,7 @@ func (c Copy) additions(target Found, x *catalog.Index) [][]string {
 	if old == nil {
 		return commands
 	}
-	if !SameSchema(old, x, c.Foreign || target.Foreign) || c.Replace && !hasSynonyms(x, old) { // No command removes a synonym.
+	if !SameSchema(old, x, max(c.Origin, target.Origin)) || c.Replace && !hasSynonyms(x, old) { // No command removes a synonym.
 		commands = slices.Insert(commands, 0, []string{"FT.DROPINDEX", x.Name})
 		for _, alias := range target.Set.Aliases(old) {
 			if isTargetsOwn := c.Previous.Aliased(x.DB, alias) == nil && c.Wanted.Aliased(x.DB, alias) == nil; isTargetsOwn {

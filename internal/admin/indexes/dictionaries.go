@@ -32,7 +32,7 @@ func (c Copy) copyDictionaries(conn *client.Conn, target Found) (leftOut []strin
 	for _, d := range slices.Concat(dropped, c.Wanted.Dictionaries()) {
 		label := dictionaryLabel + label(d.DB, d.Name)
 		if !target.HasSearch {
-			leftOut = append(leftOut, label+" (the target does not support search)")
+			leftOut = append(leftOut, label+" ("+NoSearch+")")
 			continue
 		}
 		if c.DryRun {

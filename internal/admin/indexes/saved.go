@@ -6,6 +6,7 @@ import (
 
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/search/catalog"
+	"clusternode/internal/search/valkey"
 	"clusternode/internal/sharedstate"
 	"clusternode/rdb"
 	"clusternode/slots"
@@ -17,8 +18,11 @@ type Saved struct {
 	Set *catalog.Set
 	// Unreadable says why some are missing. That must not keep the keys from being restored.
 	Unreadable error
+	// Origin is FromValkey if a file has the record of valkey-search.
+	Origin Origin
 
-	fromState bool // the fields of files are older, and are ignored
+	skipped   []catalog.Skipped // of Redis or Valkey
+	fromState bool              // the fields of files are older, and are ignored
 }
 
 // InState returns the definitions of a shared state, or notes why that could not be read.
@@ -57,6 +61,34 @@ func (s *Saved) Add(field rdb.Item, exported slots.Tenant) {
 		return
 	}
 	s.Set = set
+}
+
+// IsValkeyRecord reports whether an item of an RDB file has the definitions of valkey-search.
+func IsValkeyRecord(it rdb.Item) bool {
+	return it.Kind == rdb.ItemModuleAux && string(it.Name) == valkey.RecordName
+}
+
+// AddValkey adds the definitions of such an item.
+func (s *Saved) AddValkey(record rdb.Item) {
+	set, skipped := catalog.ReadValkey(record.Text)
+	all := Found{Set: s.Set, Unsupported: s.skipped}
+	if err := all.Merge(Found{Set: set, Unsupported: skipped, Origin: FromValkey}); err != nil {
+		s.Unreadable = err
+		return
+	}
+	s.Set = all.Set
+	s.skipped = all.Unsupported
+	s.Origin = FromValkey
+}
+
+// AddUnnamed notes why an index is missing that no file describes.
+func (s *Saved) AddUnnamed(reason string) {
+	s.skipped = append(s.skipped, catalog.Skipped{Reason: reason})
+}
+
+// Missing describes the indexes of another server that Set lacks, as Found.Missing does.
+func (s *Saved) Missing(copied func(db int) (int, bool)) []string {
+	return describeSkipped(s.skipped, copied)
 }
 
 // Export encodes a field with only one tenant's definitions, in the databases 0 to 15. It is nil if there are none.

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
+	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/scratch"
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
@@ -31,30 +32,31 @@ type Loader struct {
 }
 
 // Convert replays the AOF files that m lists in dir, and returns the name of an RDB file in work with the result. It also
-// returns the size of an incomplete write at the end of the AOF, which it skips as a starting node does.
-func (Loader) Convert(ctx context.Context, dir string, m *aof.Manifest, work *scratch.FS) (out string, torn int64, err error) {
+// returns what it has skipped, as a starting node does.
+func (Loader) Convert(ctx context.Context, dir string, m *aof.Manifest, work *scratch.FS) (out string, lost backup.Unconverted, err error) {
 	home, own := work.MkdirTemp("replayed-")
 	staged := newStagedFS(own, vfs.OS)
 	size, err := staged.stageAOF(dir, m)
 	if err != nil {
-		return "", 0, err
+		return "", lost, err
 	}
 	n, err := start(ctx, staged, "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0")
 	if err != nil {
-		return "", 0, err
+		return "", lost, err
 	}
 	defer n.close()
 	report := n.log.report()
 	if report.failure != "" {
-		return "", 0, fmt.Errorf("a command failed, so the data would be incomplete: %s", report.failure)
+		return "", lost, fmt.Errorf("a command failed, so the data would be incomplete: %s", report.failure)
 	}
 	if err := n.save(ctx); err != nil {
-		return "", 0, err
+		return "", lost, err
 	}
 	if report.truncated {
-		torn = size - report.validBytes
+		lost.TornBytes = size - report.validBytes
 	}
-	return home + dumpPath, torn, nil
+	lost.Indexes = report.indexes
+	return home + dumpPath, lost, nil
 }
 
 // Digest returns a text that is equal for RDB files with the same keys and values.

@@ -28,7 +28,7 @@ type Edit struct {
 	DB   int
 	Name string   // in lower case
 	Args []string // after the name
-	// Foreign means that Redis has executed the command. See schema.ParseForeign.
+	// Foreign means that Redis or Valkey has executed the command. See schema.ParseForeign.
 	Foreign bool
 }
 
@@ -77,6 +77,8 @@ func planner(name string) (plan func(Edit, *Set) (Plan, error), minArgs int) {
 	switch name {
 	case "ft.create", "ft._createifnx":
 		return Edit.create, 1
+	case "ft.internal_update":
+		return Edit.internalUpdate, 2
 	case "ft.alter", "ft._alterifnx":
 		return Edit.alter, 2
 	case "ft.dropindex", "ft._dropindexifx", "ft.drop", "ft._dropifx":
@@ -116,7 +118,11 @@ func (e Edit) create(s *Set) (Plan, error) {
 	if s.stores(e.DB, e.Args[0]) {
 		return Plan{}, ErrIndexExists
 	}
-	d, unsupported, err := schema.ParseForeign(e.Args[0], e.Args[1:])
+	parse := schema.ParseForeign
+	if e.Foreign && e.Name == "ft.create" { // Redis replicates FT._CREATEIFNX instead.
+		parse = schema.ParseValkey
+	}
+	d, unsupported, err := parse(e.Args[0], e.Args[1:])
 	if err != nil {
 		return Plan{}, err
 	}

@@ -62,6 +62,8 @@ var docs = map[string]command.Doc{
 	"ft._dropindexifx": {Since: "2.0.0", Complexity: byDeleted, Summary: "FT.DROPINDEX, if the index exists.", Args: "index [DD]"},
 	"ft._dropifx":      {Since: "2.0.0", Complexity: byDeleted, Summary: "FT.DROP, if the index exists.", Args: "index [KEEPDOCS]"},
 
+	"ft.internal_update": {Since: "8.4.0", Complexity: byKeys, Summary: "Creates or drops an index. Only a Valkey primary may send it.", Args: "id entry header"},
+
 	"ft.spellcheck": {Since: "1.4.0", Complexity: "O(N), N the similar words and the words of the dictionaries", Summary: "Suggests corrections for the terms of a query.", Args: spellArgs},
 	"ft.dictadd":    {Since: "1.4.0", Complexity: byWords, Summary: "Adds words to a dictionary for spell checking.", Args: "dictionary term..."},
 	"ft.dictdel":    {Since: "1.4.0", Complexity: byWords, Summary: "Deletes words from a dictionary.", Args: "dictionary term..."},

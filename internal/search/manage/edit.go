@@ -103,7 +103,7 @@ func (m *Manager) emptyFirst(x *command.Ctx, e catalog.Edit) (catalog.Edit, erro
 	return catalog.Edit{DB: e.DB, Name: "ft._dropindexifx", Args: []string{p.Emptied.Name}}, m.deleteDocuments(x, p.Emptied)
 }
 
-// replay runs a command of a Redis primary, or from its AOF. An error marks the replica as diverged,
+// replay runs a command of a Redis or Valkey primary, or from its AOF. An error marks the replica as diverged,
 // so it is returned only if the keys may differ.
 func (m *Manager) replay(x *command.Ctx, e catalog.Edit) error {
 	var err error = errtext.Wording("a cluster takes its indexes from the shared state")
@@ -111,6 +111,7 @@ func (m *Manager) replay(x *command.Ctx, e catalog.Edit) error {
 		_, err = m.commitStandalone(x, e)
 	}
 	if err != nil {
+		m.NoteSkipped(1)
 		m.o.Log.Warning("Skipped %s %.100q from the primary or the AOF: %s", strings.ToUpper(e.Name), e.Args[0], redislog.UserData(err.Error()))
 	}
 	if e.DeletesDocuments() {

@@ -55,6 +55,7 @@ type Manager struct {
 	installing sync.Mutex // orders the changes of current and of the indexer
 	current    atomic.Pointer[catalog.Set]
 	repeats    repeats
+	skipped    atomic.Int64
 }
 
 // New returns a manager without indexes.

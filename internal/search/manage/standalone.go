@@ -88,6 +88,12 @@ func (m *Manager) Loaded(saved string, merge bool) {
 	}
 }
 
+// NoteSkipped counts definitions of another server that were not applied. The caller logs them.
+func (m *Manager) NoteSkipped(count int) { m.skipped.Add(int64(count)) }
+
+// Skipped returns that count since the node started.
+func (m *Manager) Skipped() int64 { return m.skipped.Load() }
+
 // applyMessage never fails, because the keys are usable without their indexes.
 func (m *Manager) applyMessage(base *catalog.Set, message string) {
 	next, err := base.Apply(message)
@@ -106,6 +112,7 @@ func (m *Manager) applyMessage(base *catalog.Set, message string) {
 	m.install(next.Without(func(db int) bool {
 		exists := db < ks.Databases() || slots.TenantOf(db) != 0 && ks.AcceptsTenants()
 		if !exists {
+			m.NoteSkipped(1)
 			m.o.Log.Warning("Skipped a search index, alias or synonym group of database %d, which this server does not have", db)
 		}
 		return !exists

@@ -43,6 +43,9 @@ var Family = &command.Family{
 		{Name: "ft._aliasdelifx", Arity: 2, Flags: command.Write, Traits: trait.Scoped, Lock: command.LockGate},
 		dropping("ft._dropindexifx"),
 		dropping("ft._dropifx"),
+
+		// A Valkey primary in cluster mode sends this instead of FT.CREATE and FT.DROPINDEX.
+		adding("ft.internal_update", 4),
 	},
 }
 

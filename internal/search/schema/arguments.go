@@ -10,7 +10,14 @@ import (
 )
 
 // arguments reads the words of a command. The first error sticks, and ends the input.
-type arguments struct{ argscan.Scanner[string] }
+type arguments struct {
+	argscan.Scanner[string]
+	valkey *valkeyOptions // nil unless the command is that of valkey-search
+}
+
+func newArguments(words []string) *arguments {
+	return &arguments{Scanner: argscan.Scanner[string]{Rest: words}}
+}
 
 func (a *arguments) fail(format string, args ...any) { a.Fail(errtext.Phrase("ERR "+format, args...)) }
 

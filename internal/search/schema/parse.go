@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/encoding/argscan"
 	"clusternode/internal/errtext"
 )
 
@@ -33,11 +32,14 @@ func Parse(name string, args []string) (*Definition, error) {
 // ParseForeign is Parse for a command that Redis has already executed. It leaves out SKIPINITIALSCAN
 // and TEMPORARY, which an index can do without, and describes that in unsupported.
 func ParseForeign(name string, args []string) (d *Definition, unsupported, err error) {
+	return parse(name, newArguments(args))
+}
+
+func parse(name string, a *arguments) (d *Definition, unsupported, err error) {
 	if err := CheckName("an index", name); err != nil {
 		return nil, nil, err
 	}
 	d = &Definition{Name: name, Language: DefaultLanguage, Score: 1}
-	a := &arguments{argscan.Scanner[string]{Rest: args}}
 	for a.Err == nil && !a.accept("SCHEMA") {
 		switch {
 		case a.accept("SKIPINITIALSCAN"):
@@ -56,7 +58,7 @@ func ParseForeign(name string, args []string) (d *Definition, unsupported, err e
 		d.Prefixes = []string{""}
 	}
 	d.NoHighlight = d.NoHighlight || d.NoOffsets
-	d, err = d.WithFields(a.Rest)
+	d, err = d.withFields(a)
 	return d, unsupported, err
 }
 
@@ -72,7 +74,7 @@ func (d *Definition) readOption(a *arguments) {
 	switch {
 	case len(a.Rest) == 0:
 		a.fail("No schema found: the fields must follow the word SCHEMA")
-	case a.acceptFlag(d.flags()):
+	case a.acceptFlag(d.flags()), d.readValkeyOption(a):
 	case a.accept("MAXTEXTFIELDS"): // every index can grow to MaxTextFields
 	case a.accept("ASYNC"): // every index is built in the background
 	case a.accept("NOSCOREIDX"): // no index has the lists by score that RediSearch 1 had
@@ -114,10 +116,13 @@ func (d *Definition) readOption(a *arguments) {
 
 // WithFields returns a copy of d with more fields. args are the words after SCHEMA or SCHEMA ADD.
 func (d *Definition) WithFields(args []string) (*Definition, error) {
+	return d.withFields(newArguments(args))
+}
+
+func (d *Definition) withFields(a *arguments) (*Definition, error) {
 	next := *d
 	next.Fields = slices.Clone(d.Fields)
-	a := &arguments{argscan.Scanner[string]{Rest: args}}
-	if len(args) == 0 {
+	if len(a.Rest) == 0 {
 		a.fail("Fields arguments are missing: the schema needs at least one field")
 	}
 	for len(a.Rest) > 0 {

@@ -5,8 +5,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-
-	"clusternode/internal/encoding/argscan"
 )
 
 // maxVectorArguments is far more than there are attributes.
@@ -63,7 +61,7 @@ func (f *Field) readOption(a *arguments, on KeyType) bool {
 	case f.Type == Tag && a.accept("SEPARATOR"):
 		f.Separator = readSeparator(a, on)
 	default:
-		return a.acceptFlag(f.flags())
+		return a.acceptFlag(f.flags()) || f.readValkeyOption(a)
 	}
 	return true
 }
@@ -95,7 +93,7 @@ func readVector(a *arguments) VectorOptions {
 	if v.Algorithm == HNSW {
 		v = VectorOptions{Algorithm: HNSW, M: defaultM, EFConstruction: defaultEFConstruction, EFRuntime: DefaultEFRuntime, Epsilon: DefaultEpsilon}
 	}
-	attributes := &arguments{argscan.Scanner[string]{Rest: a.list("the vector attributes", maxVectorArguments)}}
+	attributes := newArguments(a.list("the vector attributes", maxVectorArguments))
 	var given []string
 	for len(attributes.Rest) > 0 {
 		name := strings.ToUpper(attributes.value("VECTOR"))

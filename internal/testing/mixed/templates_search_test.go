@@ -14,7 +14,7 @@ func init() {
 		"FT.DROPINDEX 'j' [DD]", "FT._DROPINDEXIFX" + name, "FT.DROP 'j' [KEEPDOCS]", "FT._DROPIFX 'j' KEEPDOCS",
 		"FT.ALIASADD 'alias'" + name, "FT._ALIASADDIFNX 'alias'" + name, "FT.ALIASUPDATE 'alias'" + name,
 		"FT.ALIASDEL 'alias'", "FT._ALIASDELIFX 'alias'", "FT.ALIASLIST" + name,
-		"FT.SYNUPDATE" + name + "member member...", "FT.SYNDUMP" + name, "FT.INFO" + name, "FT._LIST", "FT._DUMP",
+		"FT.SYNUPDATE" + name + "member member...", "FT.SYNDUMP" + name, "FT.INFO" + name, "FT._LIST", "FT._DUMP", "FT.INTERNAL_UPDATE" + name + "value value",
 		"FT.ADD" + name + "key 1 [REPLACE [PARTIAL]] FIELDS member value", "FT.DEL" + name + "key", "FT.GET" + name + "key", "FT.MGET" + name + "key",
 		"FT.CONFIG GET '*'", "FT.CONFIG SET DEFAULT_DIALECT (1 | 2)", "FT.CONFIG HELP",
 		"FT.SPELLCHECK" + name + "value", "FT.DICTADD 'd' value", "FT.DICTDEL 'd' value", "FT.DICTDUMP 'd'",

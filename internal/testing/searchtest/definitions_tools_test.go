@@ -9,7 +9,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/valkeysearch"
 	"clusternode/resp"
 )
 
@@ -147,28 +147,7 @@ func TestSyncFollowsDefinitions(t *testing.T) {
 	target.requireDocuments("shelf", 20)
 }
 
-// nested encodes words as a reply. Brackets enclose an array, and single quotes are removed.
-func nested(text string) string {
-	type array struct {
-		length int
-		body   string
-	}
-	open := []array{{}}
-	for word := range strings.FieldsSeq(text) {
-		if word == "[" {
-			open = append(open, array{})
-			continue
-		}
-		element := "+" + strings.Trim(word, "'") + "\r\n"
-		if last := open[len(open)-1]; word == "]" {
-			element = "*" + strconv.Itoa(last.length) + "\r\n" + last.body
-			open = open[:len(open)-1]
-		}
-		open[len(open)-1].length++
-		open[len(open)-1].body += element
-	}
-	return open[0].body
-}
+var nested = valkeysearch.Reply
 
 // disguise relays connections to a node, but answers some commands itself. Those must not be pipelined.
 func disguise(t *testing.T, n *node, replies map[string]string) (addr string) {
@@ -222,8 +201,10 @@ func TestSyncReadsDefinitionsOfRedis(t *testing.T) {
 		"FT.SYNDUMP graphs":     nested("[ ]"),
 		"FT.ALIASLIST graphs":   "-ERR unknown command 'FT.ALIASLIST'\r\n",
 	})
-	output := requireTool(t, "sync "+target.Addr+" --yes --cutover --from "+addr)
-	require.Contains(t, output, `"graphs" is not copied: COMPRESSION is not supported`)
+	sync := "sync " + target.Addr + " --yes --cutover --from " + addr
+	requireToolFails(t, sync, "--allow-missing-indexes")
+	output := requireTool(t, sync+" --allow-missing-indexes")
+	require.Contains(t, output, `"graphs" (COMPRESSION is not supported`)
 	require.Contains(t, output, "cannot list the aliases")
 	target.requireDocuments("shop", 1)
 	requireToolFails(t, "compare "+addr+" "+target.Addr, "found 1 difference")
