@@ -227,7 +227,7 @@ func TestProfileSuppliesTheAddress(t *testing.T) {
 		"voters set 3": "ENTRY set 3", "voters remove n1:7001": "ENTRY remove n1:7001", "autopilot pause": "pause ENTRY", "archive verify": "ENTRY verify",
 	}
 	for _, v := range subcommands {
-		if v.least == 1 {
+		if v.least == 1 && !v.withoutProfile {
 			lines[v.name] = "ENTRY"
 		}
 	}

@@ -44,6 +44,8 @@ func (v *subcommand) splitArguments(words []string, p *loadedProfile) (a argumen
 		return a, topology.Usagef("usage: clusternode cluster %s", v.use())
 	case a.address != nil:
 		return a, nil
+	case v.withoutProfile:
+		return a, topology.Usagef("usage: clusternode cluster %s", v.use())
 	case p == nil:
 		return a, topology.Usagef("usage: clusternode cluster %s. With --profile FILE or %s, the cluster's address can be left out", v.use(), profileVariable)
 	case len(p.nodes) == 0:

@@ -2,8 +2,8 @@
 // uses only RESP on the client ports, so it also works with Redis and Valkey.
 //
 // Most of the work is in the packages under internal/admin. There, client connects to a node and
-// recovers from lost connections, and topology reads, checks and forms a cluster. backup, compare,
-// configure, datasync, monitor, rolling, rotate and scale implement the larger subcommands.
+// recovers from lost connections, and topology reads, checks and forms a cluster. assess, backup,
+// compare, configure, datasync, monitor, rolling, rotate and scale implement the larger subcommands.
 // replay imports the server, which registers the data types for the engines that read values.
 //
 // # Terms

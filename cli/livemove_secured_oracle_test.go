@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -121,7 +122,9 @@ func TestMoveWithTLSAndUsers(t *testing.T) {
 				source.onAll(t, "CLIENT", "UNPAUSE")
 			}
 			for _, denials := range slices.Concat(old.onAll(t, "ACL", "LOG"), ours.onAll(t, "ACL", "LOG")) {
-				require.Empty(t, denials.Elems, denials.String())
+				for _, denial := range denials.Elems { // Sync warns of the source's settings if it may read them.
+					require.Equal(t, "config|get", client.FieldOf(denial, "object"), denial.String())
+				}
 			}
 
 			// One side's TLS options do not apply to the other, and an error names the options of its side.

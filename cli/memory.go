@@ -11,7 +11,6 @@ import (
 	"clusternode/internal/admin/memusage"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
-	"clusternode/metrics"
 )
 
 var memorySubcommand = subcommand{
@@ -95,10 +94,10 @@ func (p memoryPrinter) printParts() {
 	case p.tenant == topology.NoTenant:
 		subject = "The databases of no tenant use"
 	}
-	p.out.sayf("%s %s, not counting replicas.", subject, metrics.Human(p.UsedMemory))
+	p.out.sayf("%s %s, not counting replicas.", subject, topology.FormatBytes(p.UsedMemory))
 	var rows [][]string
 	for _, part := range p.Parts {
-		rows = append(rows, []string{string(part.Name), metrics.Human(part.Bytes), percentOf(part.Bytes, p.UsedMemory)})
+		rows = append(rows, []string{string(part.Name), topology.FormatBytes(part.Bytes), percentOf(part.Bytes, p.UsedMemory)})
 	}
 	p.table("USE MEMORY SHARE", rows)
 }
@@ -108,12 +107,12 @@ func (p memoryPrinter) printNodes() {
 	slices.SortStableFunc(nodes, func(a, b memusage.Node) int { return cmp.Compare(b.UsedMemory, a.UsedMemory) })
 	var rows [][]string
 	for _, n := range nodes[:min(len(nodes), p.rows)] {
-		row := []string{n.Addr, n.Role, metrics.Human(n.UsedMemory), metrics.Human(n.RSS), "-"}
+		row := []string{n.Addr, n.Role, topology.FormatBytes(n.UsedMemory), topology.FormatBytes(n.RSS), "-"}
 		switch {
 		case n.UsedMemory == 0:
 			row = []string{n.Addr, n.Role, "?", "?", "?"}
 		case n.MaxMemory > 0:
-			row[len(row)-1] = metrics.Human(n.MaxMemory)
+			row[len(row)-1] = topology.FormatBytes(n.MaxMemory)
 		}
 		rows = append(rows, row)
 	}
@@ -129,7 +128,7 @@ func (p memoryPrinter) printOmitted(total int, what string) {
 
 func (p memoryPrinter) printKeys() {
 	p.out.sayf("\nKeys: %d, with %s. Without a TTL: %s of the memory, %s of the keys.", p.Total.Keys,
-		metrics.Human(p.Total.Bytes), percentOf(p.Total.BytesWithoutTTL, p.Total.Bytes), percentOf(p.Total.KeysWithoutTTL, p.Total.Keys))
+		topology.FormatBytes(p.Total.Bytes), percentOf(p.Total.BytesWithoutTTL, p.Total.Bytes), percentOf(p.Total.KeysWithoutTTL, p.Total.Keys))
 	place := p.placeColumns()
 	if place.tenant {
 		p.printGroups("TENANT", p.Tenants, placeColumns{})
@@ -177,7 +176,7 @@ func (c placeColumns) head() string { return strings.Join(c.cells("TENANT", "DB"
 const usageHead = " MEMORY SHARE KEYS NO-TTL "
 
 func (p memoryPrinter) usageCells(u memusage.Usage) []string {
-	return []string{metrics.Human(u.Bytes), percentOf(u.Bytes, p.Total.Bytes), strconv.FormatInt(u.Keys, 10), percentOf(u.BytesWithoutTTL, u.Bytes)}
+	return []string{topology.FormatBytes(u.Bytes), percentOf(u.Bytes, p.Total.Bytes), strconv.FormatInt(u.Keys, 10), percentOf(u.BytesWithoutTTL, u.Bytes)}
 }
 
 func (p memoryPrinter) printGroups(title string, groups []memusage.Group, place placeColumns) {
@@ -211,7 +210,7 @@ func (p memoryPrinter) printLargest(place placeColumns) {
 		if key.HasTTL {
 			ttl = "yes"
 		}
-		cells := []string{metrics.Human(key.Bytes), key.Type, ttl, key.Node}
+		cells := []string{topology.FormatBytes(key.Bytes), key.Type, ttl, key.Node}
 		rows = append(rows, slices.Concat(cells, place.cells(key.Tenant, strconv.Itoa(key.DB)), []string{cmp.Or(key.Name, `""`)}))
 	}
 	title := " LARGEST-KEYS"

@@ -73,6 +73,9 @@ type options struct {
 	byDuration bool // the order of slowlog
 	eventKinds []overview.EventKind
 
+	monitor time.Duration // how long assess watches MONITOR
+	rate    int           // keys per second
+
 	copy        bool               // the source keeps its keys
 	fromWho     client.Credentials // of the server that import reads
 	fromAskPass bool
@@ -261,6 +264,8 @@ var optionTable = []option{
 	{[]string{"skip-tenant"}, "NAME,...", "leave out these tenants of the source", addSkippedTenants},
 	{[]string{"no-functions"}, "", "with --tenant, leave out the source's function libraries", flagTo(func(o *options) *bool { return &o.noFunctions })},
 	{[]string{"allow-missing-indexes"}, "", "succeed even if a search index cannot be copied", flagTo(func(o *options) *bool { return &o.allowMissingIndexes })},
+	{[]string{"monitor"}, "MILLISECONDS", "watch MONITOR for this long, such as 60s, to find commands across slots", millisecondsTo(func(o *options) *time.Duration { return &o.monitor })},
+	{[]string{"rate"}, "KEYS", "read at most this many keys per second", numberTo(1, func(o *options) *int { return &o.rate })},
 	{[]string{"count"}, "N", "exit after N refreshes", numberTo(1, func(o *options) *int { return &o.count })},
 	{[]string{"sort"}, "ORDER", "time (default) or duration", setSort},
 	{[]string{"shards"}, "N", "number of shards", numberTo(1, func(o *options) *int { return &o.shards })},

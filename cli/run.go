@@ -43,6 +43,8 @@ type subcommand struct {
 	split       splitter
 	// fromProfile returns the arguments if the command line has no address, and any node of the profile would not do.
 	fromProfile func(a *topology.Access, o *options, rest []string) ([]string, error)
+	// withoutProfile means that the address is that of another server, which must not get the profile's password.
+	withoutProfile bool
 }
 
 // option is one of the subcommand's, with the words that help has for it.
@@ -55,7 +57,7 @@ func (v *subcommand) option(name string) option {
 }
 
 // subcommands in the order of help.
-var subcommands = []*subcommand{&createSubcommand, &checkSubcommand, &infoSubcommand, &watchSubcommand, &eventsSubcommand, &memorySubcommand, &slowlogSubcommand, &reportSubcommand, &callSubcommand, &configureSubcommand, &tenantSubcommand, &addNodeSubcommand, &delNodeSubcommand, &reshardSubcommand, &rebalanceSubcommand, &fixSubcommand, &importSubcommand, &compareSubcommand, &verifySubcommand, &syncSubcommand, &backupSubcommand, &restoreSubcommand, &archiveSubcommand, &failoverSubcommand, &votersSubcommand, &scaleSubcommand, &autopilotSubcommand, &restartSubcommand, &rotatePasswordSubcommand, &rotateSecretSubcommand, &setTimeoutSubcommand}
+var subcommands = []*subcommand{&createSubcommand, &checkSubcommand, &infoSubcommand, &watchSubcommand, &eventsSubcommand, &memorySubcommand, &slowlogSubcommand, &reportSubcommand, &callSubcommand, &configureSubcommand, &tenantSubcommand, &addNodeSubcommand, &delNodeSubcommand, &reshardSubcommand, &rebalanceSubcommand, &fixSubcommand, &assessSubcommand, &importSubcommand, &compareSubcommand, &verifySubcommand, &syncSubcommand, &backupSubcommand, &restoreSubcommand, &archiveSubcommand, &failoverSubcommand, &votersSubcommand, &scaleSubcommand, &autopilotSubcommand, &restartSubcommand, &rotatePasswordSubcommand, &rotateSecretSubcommand, &setTimeoutSubcommand}
 
 // Streams are what a subcommand reads and prints to.
 type Streams struct {
@@ -123,6 +125,12 @@ func Run(ctx context.Context, args []string, std Streams) int {
 
 // readArguments loads the profile into o, and finds the address of the cluster among the words after the subcommand.
 func readArguments(v *subcommand, words []string, o *options) (arguments, error) {
+	if v.withoutProfile {
+		if o.has("profile") && o.profile != "" {
+			return arguments{}, topology.Usagef("%s takes no profile: specify the source's address and connection options", v.name)
+		}
+		o.profile = ""
+	}
 	if withoutCluster := v.name == "archive" && len(words) > 1; !withoutCluster {
 		if err := o.loadProfile(); err != nil {
 			return arguments{}, err

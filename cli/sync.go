@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
@@ -67,7 +68,7 @@ func runSync(s *session) (any, error) {
 	}, report)
 	defer y.Close()
 	report.syncer = y
-	if err := s.confirmSync(y); err != nil {
+	if err := s.confirmSync(y, sourceWho, report); err != nil {
 		return nil, err
 	}
 	if s.out.json {
@@ -88,10 +89,13 @@ func runSync(s *session) (any, error) {
 }
 
 // confirmSync checks both sides and asks before the copy.
-func (s *session) confirmSync(y *datasync.Syncer) error {
+func (s *session) confirmSync(y *datasync.Syncer, sourceWho client.Credentials, report *syncReport) error {
 	keys, existing, err := y.Prepare()
 	if err != nil {
 		return err
+	}
+	for _, text := range syncWarnings(&s.Access, &s.o, s.args[0], sourceWho) {
+		report.Notice(text)
 	}
 	question := fmt.Sprintf("Copy %s from %s to %s", errtext.Count(keys, "key"), describeTenant(s.o.scope.FromTenant, s.o.from), describeTenant(s.o.scope.Tenant, s.args[0]))
 	if existing > 0 {

@@ -14,7 +14,6 @@ import (
 	"clusternode/internal/encoding/units"
 	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
-	"clusternode/metrics"
 )
 
 var (
@@ -255,12 +254,12 @@ func (r *tenantRun) list() (any, error) {
 	}
 	var rows [][]string
 	for _, t := range list {
-		where, memory, clients, rate := cmp.Or(t.Primary, "-"), metrics.Human(t.Memory), strconv.FormatInt(t.Clients, 10), "-"
+		where, memory, clients, rate := cmp.Or(t.Primary, "-"), topology.FormatBytes(t.Memory), strconv.FormatInt(t.Clients, 10), "-"
 		if t.Sharded {
 			where = "all"
 		}
 		if t.MaxMemory > 0 {
-			memory += "/" + metrics.Human(t.MaxMemory)
+			memory += "/" + topology.FormatBytes(t.MaxMemory)
 		}
 		if t.MaxClients > 0 {
 			clients += fmt.Sprint("/", t.MaxClients)

@@ -14,7 +14,6 @@ import (
 	"clusternode/internal/encoding/units"
 	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
-	"clusternode/metrics"
 	"clusternode/slots"
 )
 
@@ -158,9 +157,9 @@ func (st *watchState) summary() string {
 			lag = max(lag, *n.Lag)
 		}
 	}
-	text := fmt.Sprintf("%s  %d of %d slots, %s, %d ops/s, %s", units.FormatLocalSecond(st.Time), st.Served, slots.Count, errtext.Count(st.Keys, "key"), st.Ops, metrics.Human(st.Memory))
+	text := fmt.Sprintf("%s  %d of %d slots, %s, %d ops/s, %s", units.FormatLocalSecond(st.Time), st.Served, slots.Count, errtext.Count(st.Keys, "key"), st.Ops, topology.FormatBytes(st.Memory))
 	if lag > 0 {
-		text += ", max lag " + metrics.Human(lag)
+		text += ", max lag " + topology.FormatBytes(lag)
 	}
 	if silent > 0 {
 		text += fmt.Sprintf(", %d of %s unreachable", silent, errtext.Count(len(st.Nodes), "node"))
@@ -190,10 +189,10 @@ func (st *watchState) text() string {
 			row[1] = strconv.Itoa(n.SlotCount)
 		}
 		if n.Answers {
-			row[2], row[3], row[4], row[5] = strconv.Itoa(n.Keys), strconv.FormatInt(n.Ops, 10), metrics.Human(n.Memory), strconv.FormatInt(n.Clients, 10)
+			row[2], row[3], row[4], row[5] = strconv.Itoa(n.Keys), strconv.FormatInt(n.Ops, 10), topology.FormatBytes(n.Memory), strconv.FormatInt(n.Clients, 10)
 		}
 		if n.Lag != nil {
-			row[6] = metrics.Human(*n.Lag)
+			row[6] = topology.FormatBytes(*n.Lag)
 		}
 		rows = append(rows, row)
 	}

@@ -22,6 +22,7 @@ var staysBelow = map[string]string{
 	"internal/encoding":     "slots",
 	"internal/netx":         "keyspace",
 	"internal/admin":        "command",
+	"internal/admin/assess": "cli", // runs a server
 	"internal/admin/local":  "cli", // runs servers
 	"internal/admin/replay": "cli", // runs a server
 	"gossip":                "command",

@@ -26,11 +26,16 @@ func (f *Converter) Memory(key, payload []byte, hasTTL bool) (int64, error) {
 		return 0, err
 	}
 	defer v.Free(f.space)
-	entry := entryHeader + len(key) + len(v.Bytes)
+	return EntryMemory(len(key)+len(v.Bytes), hasTTL) + int64(object.Bytes(f.space, v.Type, v.Enc, v.Bytes)), nil
+}
+
+// EntryMemory estimates the bytes of a key without trees, such as a string. length is that of its name and its value.
+func EntryMemory(length int, hasTTL bool) int64 {
+	entry := entryHeader + length
 	if hasTTL {
 		entry += expiration
 	}
-	return int64(arena.BlockSize(entry) + tableShare + object.Bytes(f.space, v.Type, v.Enc, v.Bytes)), nil
+	return int64(arena.BlockSize(entry) + tableShare)
 }
 
 // LastFieldExpiration returns when a hash loses its last field, in Unix milliseconds. The result is 0 if a field has

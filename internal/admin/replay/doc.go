@@ -1,7 +1,8 @@
 // Package replay turns an AOF, or a snapshot and a replication stream, into RDB files for `clusternode cluster restore`.
 //
 // It runs a standalone server inside this process (replay.go). That server keeps its files in a scratch.FS (stage.go), and
-// listens only on a Unix socket in a private directory. The source files are never written.
+// listens only on a Unix socket in a private directory. The source files are never written. [StartEmpty] gives
+// `cluster assess` such a server.
 //
 // # Streams
 //

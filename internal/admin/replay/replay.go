@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"clusternode/aof"
 	"clusternode/config"
 	"clusternode/internal/admin/backup"
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/scratch"
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
@@ -76,6 +78,24 @@ func (Loader) Digest(ctx context.Context, files vfs.FS, name string) (string, er
 	}
 	defer n.close()
 	return n.do(ctx, "DEBUG DIGEST")
+}
+
+// StartEmpty runs a private server without keys until stop is called, and connects to it.
+func StartEmpty(ctx context.Context, directives ...string) (c *client.Conn, stop func(), err error) {
+	files, err := scratch.New()
+	if err != nil {
+		return nil, nil, err
+	}
+	n, err := start(ctx, files, directives...)
+	if err != nil {
+		files.Close()
+		return nil, nil, err
+	}
+	stop = func() {
+		n.close()
+		files.Close()
+	}
+	return &client.Conn{Addr: "the private server", Socket: n.conn, In: bufio.NewReader(n.conn)}, stop, nil
 }
 
 // node is a private server.

@@ -158,7 +158,7 @@ func (o *Options) newTemplate(chosen lines) (lines, error) {
 
 // machinePercent is memoryPercent for these directives.
 func (l lines) machinePercent() float64 {
-	return memoryPercent(strings.EqualFold(l.value("cluster-durability"), "sync") || strings.EqualFold(l.value("repl-diskless-load"), "swapdb"))
+	return MemoryPercent(strings.EqualFold(l.value("cluster-durability"), "sync") || strings.EqualFold(l.value("repl-diskless-load"), "swapdb"))
 }
 
 // check returns an error if a node would refuse the directives, and the warnings that it would log.

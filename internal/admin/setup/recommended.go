@@ -25,9 +25,9 @@ var tlsEverywhere = lines{"port 0", "tls-cluster yes", "tls-replication yes", "m
 // forCache trades durability for memory and latency, and recovers from lost shards and voters without an operator.
 var forCache = lines{"cluster-durability async", "appendonly no", `save ""`, "maxmemory-policy allkeys-lru", "cluster-accept-data-loss yes"}
 
-// memoryPercent is the part of a machine's memory that all its nodes together get as maxmemory. A synchronous replica
+// MemoryPercent is the part of a machine's memory that all its nodes together get as maxmemory. A synchronous replica
 // holds two data sets during a full resynchronization. docs/start/production.md has the reasoning.
-func memoryPercent(synchronous bool) float64 {
+func MemoryPercent(synchronous bool) float64 {
 	if synchronous {
 		return 35
 	}

@@ -4,8 +4,12 @@ import (
 	"fmt"
 	"strings"
 
+	"clusternode/metrics"
 	"clusternode/slots"
 )
+
+// FormatBytes writes a size as INFO does, such as "1.50M".
+func FormatBytes(n int64) string { return metrics.Human(n) }
 
 // Abridged keeps a list of ranges on its line.
 func Abridged(ranges string) string {

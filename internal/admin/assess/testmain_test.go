@@ -1,0 +1,9 @@
+package assess
+
+import (
+	"testing"
+
+	"clusternode/internal/testing/testrun"
+)
+
+func TestMain(m *testing.M) { testrun.Main(m, 1) }
