@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -60,6 +61,9 @@ func runBackup(s *session) (any, error) {
 	defer v.Close()
 	o.Standalone = standalone
 	index, err := backup.Write(&s.Access, v, o)
+	if errors.Is(err, backup.ErrNoPSYNC) {
+		return nil, adviseWithoutPSYNC(err, &s.o, s.target())
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +87,8 @@ func runBackup(s *session) (any, error) {
 func (s *session) lookForBackup() (v *topology.View, standalone bool, err error) {
 	const limit = 10 * time.Second
 	v, err = s.Look(s.target())
-	if strings.Contains(client.ErrorReply(err), "cluster support disabled") {
+	reply := client.ErrorReply(err)
+	if strings.Contains(reply, "cluster support disabled") || client.IsForbidden(reply) { // A managed service may withhold CLUSTER.
 		return s.LookSide(s.target(), s.Who)
 	} else if err != nil {
 		return nil, false, err

@@ -24,6 +24,7 @@ var importSubcommand = subcommand{
 own their slots. The source sends them with MIGRATE, so it must be able to
 reach the nodes. To resume an interrupted import, run it again. Each key keeps
 its database number. Databases that the cluster lacks are skipped and reported.
+Search indexes are copied after the keys.
 
 With --copy the source keeps its keys. Later writes are not copied, so stop
 its clients first. A key that is already on the target with the same value and
@@ -33,11 +34,12 @@ over meanwhile.
 
 MIGRATE shows the target's password to the source. So with the password of a
 profile, the keys pass through this tool instead, with DUMP and RESTORE. They
-also do if only one side has TLS. Without --from-tls, --tls applies to both.
+also do if the source refuses MIGRATE, as managed services do, or if only one
+side has TLS. Without --from-tls, --tls applies to both.
 This tool cannot move a key that is written more often than it can be copied.
 It moves all other keys, leaves those on the source, names them, and fails.`,
 	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379 --copy",
-	options: slices.Concat([]string{"from", "copy", "replace", "yes", "timeout", "pipeline"}, sourceOptions),
+	options: slices.Concat([]string{"from", "copy", "replace", "allow-missing-indexes", "yes", "timeout", "pipeline"}, sourceOptions),
 	means:   map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
 	run:     runImport,
 }
@@ -46,6 +48,7 @@ It moves all other keys, leaves those on the source, names them, and fails.`,
 type importResult struct {
 	Keys int `json:"keys_imported"`
 	Left int `json:"keys_in_other_databases"` // that the cluster lacks
+	backup.ImportedIndexes
 }
 
 // importer has a server send its keys.
@@ -65,11 +68,16 @@ type importer struct {
 // scanCount is how many keys of the source are looked at in one step.
 const scanCount = 1000
 
+var errImportFromCluster = errors.New("a cluster node, and import needs a standalone server")
+
 func runImport(s *session) (any, error) {
 	if s.o.from == "" {
 		return nil, topology.Usagef("--from HOST:PORT is required: specify the server to import from")
 	}
 	source, sizes, err := s.importSource()
+	if errors.Is(err, errImportFromCluster) {
+		return nil, fmt.Errorf("%w. Sync can copy a cluster:%s", err, syncInsteadOfImport(&s.o, s.target(), s.Flags))
+	}
 	if err != nil {
 		return nil, explainSourceSide(err)
 	}
@@ -97,12 +105,16 @@ func runImport(s *session) (any, error) {
 	if left > 0 {
 		s.out.problem(fmt.Sprintf("%s will remain on %s, in databases that the cluster lacks (see cluster-databases)", errtext.Count(left, "key"), source.Addr))
 	}
+	indexes := backup.ImportIndexes{Source: source.Conn, Target: v, Replace: s.o.replace, AllowMissing: s.o.allowMissingIndexes}
+	if _, err := indexes.Check(); err != nil {
+		return nil, fmt.Errorf("%w; nothing was changed", err)
+	}
 	if err := s.confirmFor(v, fmt.Sprintf("Import %s from %s?", errtext.Count(source.Keys, "key"), source.Addr)); err != nil {
 		return nil, err
 	}
 	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.Keys)}, source: source, pinning: pinning, keys: map[*topology.Node][]resp.Value{}}
 	if p := s.o.loaded; p != nil && p.gavePassword || s.o.tls.on != s.o.fromTLS.on {
-		im.relay = &relay{source: source.Conn, copy: s.o.copy, timeout: client.Timeout + 10*s.o.timeout, changing: map[databaseKey]bool{}}
+		im.relay = newRelay(source.Conn, &s.o)
 	}
 	if s.o.copy && !s.o.replace {
 		im.copied, im.seeds = map[[2]uint64]struct{}{}, [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
@@ -131,16 +143,39 @@ func runImport(s *session) (any, error) {
 		if result.Keys > 0 && (s.Ctx.Err() == nil || !s.o.copy) { // The next run will not know these keys.
 			err = errors.Join(err, im.losses.Finish(s.target(), s.out.warnAlways))
 		}
-		return result, fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, errtext.Count(result.Keys, "key"), source.Addr)
+		err = fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, errtext.Count(result.Keys, "key"), source.Addr)
+		if errors.Is(err, errDumpRefused) {
+			err = fmt.Errorf("%w\nSync can read keys without DUMP:%s", err, syncInsteadOfImport(&s.o, s.target(), s.Flags))
+		}
+		return result, err
 	}
 	if err := im.losses.Finish(s.target(), s.out.warnAlways); err != nil {
 		return result, err
 	}
 	s.out.okf("%s imported.", errtext.Count(result.Keys, "key"))
+	result.ImportedIndexes, err = importIndexes(indexes, s.out)
 	if left > 0 {
-		err = fmt.Errorf("skipped %s outside database 0", errtext.Count(left, "key"))
+		err = errors.Join(fmt.Errorf("skipped %s outside database 0", errtext.Count(left, "key")), err)
 	}
 	return result, err
+}
+
+// importIndexes follows the keys, which are written faster without indexes.
+func importIndexes(indexes backup.ImportIndexes, out *printer) (backup.ImportedIndexes, error) {
+	result, err := indexes.Copy()
+	if err != nil {
+		return result, fmt.Errorf("%w\nTo try the indexes again, repeat the import", err)
+	}
+	for _, text := range result.Warnings {
+		out.warnAlways(text)
+	}
+	for _, index := range result.LeftOut {
+		out.warnAlways("The search index " + index + " is not copied.")
+	}
+	if result.Count > 0 {
+		out.sayf("Search indexes imported: %d. The nodes build them in the background; FT.INFO shows the progress.", result.Count)
+	}
+	return result, nil
 }
 
 // importSource connects to the server that has the keys. sizes has their number in each database besides 0.
@@ -162,7 +197,7 @@ func (s *session) importSource() (n *topology.Node, sizes map[int]int, err error
 	switch {
 	case err != nil:
 	case strings.Contains(info, "cluster_enabled:1"):
-		err = fmt.Errorf("%s is a cluster node, and import needs a standalone server: use backup and restore to copy a cluster", addr)
+		err = fmt.Errorf("%s is %w", addr, errImportFromCluster)
 	case topology.IsProxyPort(info):
 		err = fmt.Errorf("%s is the proxy port of a cluster, and import needs a standalone server: use the sync subcommand to copy from a cluster or from one of its tenants", addr)
 	case strings.Contains(info, "role:slave"):

@@ -23,6 +23,10 @@ type relay struct {
 	changing       map[databaseKey]bool // the keys that were left on the source; shared by the copies of a relay
 }
 
+func newRelay(source *client.Conn, o *options) *relay {
+	return &relay{source: source, copy: o.copy, timeout: client.Timeout + 10*o.timeout, changing: map[databaseKey]bool{}}
+}
+
 type databaseKey struct {
 	db   int
 	name string
@@ -135,6 +139,8 @@ func (r relay) store(keys, stale []string) (stored []string, refusal error) {
 		switch milliseconds := client.IntegerOf(ttl); {
 		case ttl.IsError():
 			return nil, fmt.Errorf("PTTL: %w", r.source.Refused(ttl.Str))
+		case payload.IsError() && client.IsForbidden(payload.Str):
+			return nil, fmt.Errorf("%w: %.200s", errDumpRefused, payload.Str)
 		case payload.IsError():
 			return nil, fmt.Errorf("DUMP: %w", r.source.Refused(payload.Str))
 		case payload.Str != "" && milliseconds != -2:

@@ -30,6 +30,10 @@ func (im *importer) deliver(to *topology.Node, keys []resp.Value) error {
 			switch {
 			case err == nil:
 				return nil
+			case im.relay == nil && refusesMigrate(err): // The reply is not shown, because it can quote the target's password.
+				im.s.out.sayf("%s refuses MIGRATE, so the keys pass through this tool.", im.source.Addr)
+				im.relay = newRelay(im.source.Conn, &im.s.o)
+				continue
 			case strings.Contains(err.Error(), "BUSYKEY"):
 				left, why := im.withoutImported(to, keys)
 				if client.IsTemporary(why) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -236,12 +237,27 @@ func (s *backupRun) requestData(addr string, f *File, begun func()) (payload *re
 		err = c.Refused(refusal)
 	case client.IsDisconnect(err):
 		err = client.LostError{Cause: err}
+	case answer.Kind == replication.AnswerSync && isWithheld(err):
+		err = fmt.Errorf("%w: %w", ErrNoPSYNC, err)
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("cannot get a snapshot from %s: %w", addr, err)
 	}
 	f.History, f.Offset = answer.ID, answer.Offset
 	return payload, release, nil
+}
+
+// ErrNoPSYNC is in the chain of the error for a node that does not let the user replicate it.
+var ErrNoPSYNC = errors.New("it refuses PSYNC and SYNC")
+
+// isWithheld reports whether the reply to SYNC denies the command itself, in the words of Redis or a managed service.
+func isWithheld(err error) bool {
+	if !errors.As(err, new(*replication.RefusedError)) {
+		return false
+	}
+	text := strings.ToLower(err.Error())
+	return slices.ContainsFunc([]string{"noperm", "unknown command", "not allowed", "not supported", "unsupported", "disabled"},
+		func(words string) bool { return strings.Contains(text, words) })
 }
 
 // save copies a dump file and reads it on the way, so that what is on the disk is whole.

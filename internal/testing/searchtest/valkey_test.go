@@ -5,7 +5,9 @@ package searchtest_test
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"io"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,7 +17,9 @@ import (
 
 	"clusternode/cli"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/valkeysearch"
+	"clusternode/resp"
 )
 
 const (
@@ -167,4 +171,62 @@ func TestSyncFailsForAnIndexThatAppearsLater(t *testing.T) {
 			source.line("SET writable yes")
 		})
 	}
+}
+
+func TestImportCopiesIndexes(t *testing.T) {
+	t.Parallel()
+	source, target := startNode(t), startSharing(t)[0]
+	source.script(defineBooksAndTerms)
+	source.addBooks(20)
+	denied := disguise(t, source, map[string]string{valkeyInfo: withValkeyIndex, "FT._LIST": "-NOPERM no\r\n"})
+	imports := "import " + target.Addr + " --yes --copy --from "
+	requireToolFails(t, imports+denied, "--allow-missing-indexes")
+	require.Equal(t, "0", target.line("DBSIZE").Str)
+	require.Contains(t, requireTool(t, imports+denied+" --allow-missing-indexes --json"), `"indexes_left_out"`)
+
+	require.Contains(t, requireTool(t, imports+source.Addr), "Search indexes imported: 1")
+	awaitDefinitions(source.definitions(), target)
+	target.requireDocuments("shelf", 20)
+}
+
+// valkeyPrimary accepts one replica, and sends it a file and a stream.
+func valkeyPrimary(t *testing.T, file, stream []byte) (port string) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	t.Cleanup(func() { listener.Close() })
+	go func() {
+		conn, err := listener.Accept()
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+		for in := bufio.NewReader(conn); ; {
+			v, err := resp.ReadValue(in, resp.DefaultReplyLimits)
+			if err != nil {
+				return
+			}
+			if words := strings.Join(client.ElementTexts(v), " "); strings.HasPrefix(words, "PSYNC") {
+				fmt.Fprintf(conn, "+FULLRESYNC %040d 0\r\n$%d\r\n%s%s", 1, len(file), file, stream)
+			} else if !strings.HasPrefix(words, "REPLCONF ACK") {
+				fmt.Fprint(conn, "+OK\r\n")
+			}
+		}
+	}()
+	_, port, _ = net.SplitHostPort(listener.Addr().String())
+	return port
+}
+
+func TestReplicaOfValkeyFollowsIndexes(t *testing.T) {
+	t.Parallel()
+	stream := client.EncodeCommands(
+		append([]string{"FT.INTERNAL_UPDATE"}, valkeysearch.Update("{2}old", "")...),
+		strings.Fields("FT.CREATE custom PUNCTUATION ,. SCHEMA t TEXT"),
+		strings.Fields("SET done yes"),
+	)
+	replica := startNode(t)
+	replica.do("REPLICAOF", "127.0.0.1", valkeyPrimary(t, valkeysearch.File(valkeysearch.Schema("i", 0), valkeysearch.Schema("old", 2)), stream))
+	poll.Equal(t, "yes", func() string { return replica.try("GET", "done").Str }, "the stream")
+	require.Equal(t, sampleDefinitions(t), replica.definitions())
+	require.Equal(t, "1", replica.info("search", "search_skipped_definitions"))
+	require.Empty(t, replica.info("replication", "replica_diverged"))
 }

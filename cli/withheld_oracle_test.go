@@ -1,0 +1,96 @@
+//go:build oracle
+
+package cli
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/managed"
+	"clusternode/internal/testing/testserver"
+)
+
+// addRestrictedUser creates the user u with the password pw.
+func addRestrictedUser(t *testing.T, s *testserver.Server, rules ...string) {
+	doAll(t, s, "ACL SETUSER u reset on >pw "+strings.Join(rules, " "))
+}
+
+func TestImportFromManagedServices(t *testing.T) {
+	t.Parallel()
+	redis72, err := testserver.Oracle("redis72")
+	require.NoError(t, err)
+	source := testserver.Start(t, redis72, testserver.Options{})
+	target := testserver.StartCluster(t, ourBinary(t), 1, "--cluster-databases", "2")[0]
+	imports := func(more ...string) ran {
+		return run(t, append([]string{"import", target.Addr, "--from", source.Addr, "--from-user", "u", "--from-pass", "pw", "--yes"}, more...)...)
+	}
+	for _, service := range slices.DeleteFunc(managed.Services(), func(s managed.Service) bool { return !s.Standalone }) {
+		addRestrictedUser(t, source, service.Rules()...)
+		for _, options := range [][]string{{"--copy"}, nil} {
+			doAll(t, target, "FLUSHALL")
+			doAll(t, source, "FLUSHALL; SET a 1 EX 100000; HSET h f v")
+			if !service.OneDatabase {
+				doAll(t, source, "SELECT 1; RPUSH l x")
+			}
+			got := imports(options...)
+			require.Zero(t, got.status, "%s: %v", service.Name, got)
+			require.Contains(t, got.out, "refuses MIGRATE")
+			require.Contains(t, doAll(t, target, "INFO keyspace").Str, "db0:keys=2,expires=1")
+			require.Equal(t, service.OneDatabase, doAll(t, target, "SELECT 1; LLEN l").Str == "0")
+			require.Equal(t, options == nil, doAll(t, source, "DBSIZE").Str == "0")
+		}
+	}
+
+	doAll(t, target, "FLUSHALL")
+	doAll(t, source, "SET a 1")
+	addRestrictedUser(t, source, append(managed.Named("elasticache").Rules(), "-dump")...)
+	got := imports()
+	require.Equal(t, exitProblems, got.status, got)
+	require.Equal(t, []string{"sync " + target.Addr + " --from " + source.Addr + " --from-user u --from-askpass --cutover"}, recommended(got.err), got)
+	require.Equal(t, "1", doAll(t, source, "DBSIZE").Str)
+}
+
+func TestBackupOfManagedServicesGivesAdvice(t *testing.T) {
+	t.Parallel()
+	redis72, err := testserver.Oracle("redis72")
+	require.NoError(t, err)
+	standalone := testserver.Start(t, redis72, testserver.Options{})
+	cluster := testserver.StartCluster(t, redis72, 1)[0]
+	for _, service := range managed.Services() {
+		for source, offered := range map[*testserver.Server]bool{standalone: service.Standalone, cluster: service.Cluster} {
+			if !offered {
+				continue
+			}
+			addRestrictedUser(t, source, service.Rules()...)
+			dir := t.TempDir()
+			got := run(t, "backup", source.Addr, "--user", "u", "-a", "pw", "--to", dir)
+			require.Equal(t, exitProblems, got.status, got)
+			require.Equal(t, []string{
+				"sync NEW_HOST:PORT --from " + source.Addr + " --from-user u --from-askpass --cutover", "restore NEW_HOST:PORT --from FILE",
+			}, recommended(got.err), "%s: %v", service.Name, got)
+			files, err := os.ReadDir(dir)
+			require.NoError(t, err)
+			require.Empty(t, files)
+		}
+	}
+	got := run(t, "import", cluster.Addr, "--from", cluster.Addr)
+	require.Equal(t, []string{"sync " + cluster.Addr + " --from " + cluster.Addr + " --cutover"}, recommended(got.err), got)
+}
+
+func TestImportWithoutTheMigrateCommand(t *testing.T) {
+	t.Parallel()
+	redis72, err := testserver.Oracle("redis72")
+	require.NoError(t, err)
+	source := testserver.Start(t, redis72, testserver.Options{Args: []string{"--rename-command", "MIGRATE", ""}})
+	target := testserver.StartCluster(t, ourBinary(t), 1)[0]
+	doAll(t, source, "SET a 1")
+	doAll(t, target, "ACL SETUSER admin on >secret ~* +@all")
+	got := run(t, "import", target.Addr, "--user", "admin", "-a", "secret", "--from", source.Addr, "--yes")
+	require.Zero(t, got.status, got)
+	require.NotContains(t, got.out+got.err, "secret")
+	require.Equal(t, "1", doAll(t, target, "GET a").Str)
+}
