@@ -117,7 +117,9 @@ func (p assessPrinter) print() {
 
 func (p assessPrinter) printFindings() {
 	p.out.verbatim("")
-	if p.OK {
+	if p.OK && len(p.Unknown) > 0 {
+		p.out.okf("Nothing was found that prevents the move, but some things could not be checked. They are listed at the end.")
+	} else if p.OK {
 		p.out.okf("Nothing was found that prevents the move.")
 	}
 	for _, f := range p.Findings {
@@ -138,7 +140,7 @@ func (p assessPrinter) printMemory() {
 	if !m.Reliable {
 		text += ", which may be off by more than 15%"
 	}
-	text += fmt.Sprintf(", from %d scanned and %d measured keys.", m.ScannedKeys, m.MeasuredKeys)
+	text += fmt.Sprintf(", from a scan of %s and a sample of %d.", errtext.Count(int(m.ScannedKeys), "key"), m.MeasuredKeys)
 	if p.Source.UsedMemory > 0 {
 		text += " The source uses " + topology.FormatBytes(p.Source.UsedMemory) + "."
 	}

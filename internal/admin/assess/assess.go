@@ -79,6 +79,9 @@ func (r *assessment) run() (*Report, error) {
 	if s.indexBytes, err = s.checkIndexes(n); err != nil {
 		return nil, err
 	}
+	if err := s.checkUsers(r.access.Who.User, n); err != nil {
+		return nil, err
+	}
 	permits, err := r.probe()
 	if err != nil {
 		return nil, err
@@ -238,7 +241,7 @@ func (r *assessment) measure(e *estimator, keys []*sampledKey, permits allowed.S
 	m.share = func(key *sampledKey) float64 { return e.weight(key) * key.size / total }
 	m.sizing = e.sizing
 	m.fieldTTLs = permits.FieldTTLs
-	m.dumpRefused.Store(!permits.Dump)
+	m.mayDump = permits.Dump
 	if err := r.source.eachPrimary(func(p *primary) error { return m.measure(p, keys) }); err != nil {
 		return err
 	}

@@ -15,8 +15,10 @@ import (
 
 // These bound what is read from the source.
 const (
-	// keysAtOnce is the number of keys that share a pipeline.
-	keysAtOnce = 16
+	// batchBytes bounds the keys that share a pipeline, because Redis serves no other client meanwhile.
+	batchBytes = 256 << 10
+	// mostDumpBytes is the largest value that is read with DUMP.
+	mostDumpBytes = 256 << 10
 	// A collection is read up to leastKeyBytes, plus its share of sharedBytes, but at most mostKeyBytes.
 	leastKeyBytes = 8 << 10
 	sharedBytes   = 32 << 20
@@ -31,9 +33,9 @@ type meter struct {
 	sizing sizing
 	share  func(*sampledKey) float64 // of all data, that a key represents
 
-	wholeLeft   atomic.Int64
-	dumpRefused atomic.Bool
-	fieldTTLs   bool // the source may have hash field TTLs
+	wholeLeft atomic.Int64
+	mayDump   bool
+	fieldTTLs bool // the source may have hash field TTLs
 
 	mu         sync.Mutex // guards what follows
 	private    *client.Conn
@@ -67,13 +69,35 @@ func (m *meter) measure(p *primary, keys []*sampledKey) error {
 		if selected, err := p.use(db); !selected {
 			return err
 		}
-		for batch := range slices.Chunk(own, keysAtOnce) {
-			if err := m.measureBatch(p.Conn, batch); err != nil {
+		for len(own) > 0 {
+			count := m.batchLength(own)
+			if err := m.measureBatch(p.Conn, own[:count]); err != nil {
 				return err
 			}
+			own = own[count:]
 		}
 	}
 	return nil
+}
+
+// batchLength returns how many of the keys are read together.
+func (m *meter) batchLength(keys []*sampledKey) (count int) {
+	const perKey = 2 << 10
+	for bytes := 0.0; count < len(keys) && bytes < batchBytes; count++ {
+		key := keys[count]
+		bytes += perKey
+		if valueTypes[key.typ].dumps {
+			bytes += key.size
+		} else if key.typ != "string" { // Only its length is read.
+			bytes += min(key.size, float64(m.budget(key)))
+		}
+	}
+	return count
+}
+
+// budget returns how many bytes of a collection may be read.
+func (m *meter) budget(key *sampledKey) int {
+	return min(leastKeyBytes+int(sharedBytes*m.share(key)), mostKeyBytes)
 }
 
 // measureBatch runs a coroutine for each key, and sends the next command of all of them in one pipeline.
@@ -162,11 +186,6 @@ func replyBytes(v resp.Value) int {
 	return n
 }
 
-// budget returns how many bytes of a collection may be read.
-func (p *probe) budget() int {
-	return min(leastKeyBytes+int(sharedBytes*p.meter.share(p.sampledKey)), mostKeyBytes)
-}
-
 // mayReadWhole charges a value that cannot be read in parts.
 func (p *probe) mayReadWhole(size float64) bool {
 	return size <= mostKeyBytes && p.meter.wholeLeft.Add(-int64(size)) >= 0
@@ -175,12 +194,11 @@ func (p *probe) mayReadWhole(size float64) bool {
 // restore measures a value through DUMP.
 func (p *probe) restore(size float64) float64 {
 	m := p.meter
-	if m.dumpRefused.Load() || !p.mayReadWhole(size) {
+	if !m.mayDump || size > mostDumpBytes || !p.mayReadWhole(size) {
 		return 0
 	}
 	payload := p.ask("DUMP", p.name)
 	if payload.IsError() || payload.Null {
-		m.dumpRefused.Store(payload.IsError() && !isRedirection(payload))
 		m.wholeLeft.Add(int64(size))
 		return 0
 	}

@@ -10,6 +10,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/errtext"
 )
 
 // carriedPatterns match the directives that applications notice. The new cluster gets the source's values of these, and no
@@ -111,4 +112,14 @@ func (s settings) line(name string) string {
 		value = config.Quote(value)
 	}
 	return name + " " + value
+}
+
+// checkUsers notes the ACL users other than the default one and the tool's own.
+func (s *source) checkUsers(own string, n *notes) error {
+	reply, _, err := ask(s.primaries[0].Conn, "ACL", "USERS")
+	users := slices.DeleteFunc(client.ElementTexts(reply), func(name string) bool { return name == "default" || name == own })
+	if len(users) > 0 {
+		n.find(Note, KindSetting, "users", "The source has %s. Users are not copied, and all clients of a tenant have the same permissions.", errtext.Count(len(users), "other ACL user"))
+	}
+	return err
 }

@@ -107,7 +107,7 @@ func (s *source) readCalls(n *notes) error {
 		return nil
 	}
 	n.miss("the commands in use", "the source does not report INFO commandstats",
-		"Add --monitor 60s, or compare the application's commands with docs/reference/compatibility.md.")
+		"Compare the application's commands with docs/reference/compatibility.md. --monitor finds those that run while it watches.")
 	return nil
 }
 

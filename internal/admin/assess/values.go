@@ -58,7 +58,7 @@ const (
 // readSteps calls read with growing counts, until that returns false or the key's budget is used up. read also returns the
 // number of elements so far.
 func (p *probe) readSteps(read func(count int) (elements int, more bool)) {
-	budget := p.budget()
+	budget := p.meter.budget(p.sampledKey)
 	for count := firstStep; ; {
 		elements, more := read(count)
 		if !more || p.fetched >= budget {

@@ -92,7 +92,7 @@ func measureVectorSet(p *probe, _ int64, info resp.Value) float64 {
 	size := integerField(info, "size")
 	components := min(integerField(info, "vector-dim"), mostComponents)
 	quantization := map[string]string{"int8": "Q8", "bin": "BIN", "f32": "NOQUANT"}[client.FieldOf(info, "quant-type")]
-	count := min(mostElements, firstStep+p.budget()/int(max(components, 1)*4))
+	count := min(mostElements, firstStep+p.meter.budget(p.sampledKey)/int(max(components, 1)*4))
 	names := client.ElementTexts(p.ask("VRANDMEMBER", p.name, strconv.Itoa(count)))
 	var attributes []string
 	if integerField(info, "attributes-count") > 0 {
