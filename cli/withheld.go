@@ -24,7 +24,7 @@ func refusesMigrate(err error) bool {
 // syncInsteadOfImport returns the command, on a line of its own, that copies from the source of import.
 func syncInsteadOfImport(o *options, target string, targetFlags []string) string {
 	args := slices.Concat([]string{target, "--from", o.from}, sourceFlags(o), []string{"--cutover"})
-	return "\n" + topology.CommandIndent + topology.CommandLine(targetFlags, "sync", args...)
+	return topology.CommandLine(targetFlags, "sync", args...)
 }
 
 // adviseWithoutPSYNC extends the error of a backup whose source sends no snapshot.
@@ -34,6 +34,6 @@ func adviseWithoutPSYNC(err error, o *options, addr string) error {
 	sync := topology.CommandLine(nil, "sync", slices.Concat([]string{target, "--from", addr}, source, []string{"--cutover"})...)
 	restore := topology.CommandLine(nil, "restore", target, "--from", "FILE")
 	return fmt.Errorf("%w\nA backup needs PSYNC. Use --user to select a user with that permission, if there is one. "+
-		"A managed service has none: copy its data into an empty cluster,\n%s\nor export an RDB file with the service's own tools, and restore that:\n%s",
-		err, topology.CommandIndent+sync, topology.CommandIndent+restore)
+		"A managed service has none: copy its data into an empty cluster,%s\nor export an RDB file with the service's own tools, and restore that:%s",
+		err, sync, restore)
 }

@@ -217,7 +217,7 @@ func (c *fileCheck) failed(err error) {
 	case errors.Is(err, rdb.ErrChecksum):
 		c.doing = "check-sum"
 		c.say("RDB CRC error")
-	case errors.Is(err, rdb.ErrNoFile):
+	case errors.Is(err, rdb.ErrNoFile) && !rdb.IsUnsupported(err):
 		c.say("Wrong signature trying to load DB from file")
 	case errors.As(err, &version):
 		c.say("%v", version)
