@@ -2,9 +2,12 @@ package server
 
 import (
 	"path/filepath"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/vfs"
@@ -52,4 +55,46 @@ func TestDumpIsClosedIfReplicaLeavesDuringSave(t *testing.T) {
 	poll.Until(t, func() bool { return n.s.counters.clients.Load() == 0 }, "the replica to leave")
 	proceed()
 	poll.Until(t, dump.closed.Load, "the file to be closed")
+}
+
+func TestSaveEndsWithItsLastReplica(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		name, rules string
+		bgsave      bool
+		continues   bool
+	}{
+		{name: "only for replicas"},
+		{name: "with save rules", rules: "3600 1000", continues: true},
+		{name: "begun by BGSAVE", bgsave: true, continues: true},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			n := startNode(t, !haveLoops, "--repl-diskless-sync", "no", "--save", tc.rules)
+			c := n.dial()
+			replicas := []*fakeReplica{n.attach()} // a save can be joined only if there is a backlog
+			c.do("SET", "k", "v")
+			c.do("CONFIG", "SET", "rdb-key-save-delay", "1000000000")
+			poll.Equal(t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })
+			if tc.bgsave {
+				require.Equal(t, "+Background saving started", c.do("BGSAVE"))
+			}
+			for range 2 {
+				r := n.asks("?", -1, "capa", "psync2")
+				require.Contains(t, r.line(), "+FULLRESYNC")
+				replicas = append(replicas, r)
+			}
+			for i, r := range replicas {
+				require.Equal(t, "1", c.infoField("rdb_bgsave_in_progress"))
+				r.nc.Close()
+				poll.Equal(t, strconv.Itoa(len(replicas)-i-1), func() string { return c.infoField("connected_slaves") })
+			}
+			if tc.continues {
+				poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 })
+				c.do("CONFIG", "SET", "rdb-key-save-delay", "0")
+			}
+			poll.Equal(t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })
+			require.Equal(t, tc.continues, c.infoField("rdb_changes_since_last_save") == "0")
+			require.Equal(t, "ok", c.infoField("rdb_last_bgsave_status"))
+		})
+	}
 }

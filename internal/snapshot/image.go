@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"strconv"
 	"time"
 
@@ -35,6 +34,8 @@ type image struct {
 
 	each func(emit func(*keyspace.Record) error) error
 	size func(db int) (keys, expires int)
+	// canceled reports whether the snapshot was canceled. It is nil under the gate.
+	canceled func() bool
 	// pieceEnds is called between two keys when commands of a moderate size were written; nil: nobody.
 	pieceEnds func() error
 }
@@ -208,7 +209,7 @@ func (m *image) writeKeys(w *rdb.FileWriter) error {
 	policy := s.cfg.String("maxmemory-policy")
 	k := keyWriter{w: w, size: m.size, db: -1, begun: map[int]bool{}}
 	k.now, k.decay = m.began.UnixMilli(), int(s.cfg.Int("lfu-decay-time"))
-	pace := pacer{delay: s.saves.saveDelay}
+	pace := pacer{delay: s.saves.saveDelay, canceled: m.canceled}
 	return m.each(func(r *keyspace.Record) error {
 		pace.wait()
 		if r.DB != k.db {
@@ -267,33 +268,6 @@ func entryOf(r *keyspace.Record) rdb.Entry {
 // policyIs reports whether maxmemory-policy counts in the given way.
 func policyIs(policy, kind string) bool {
 	return policy == "allkeys-"+kind || policy == "volatile-"+kind
-}
-
-// pacer waits as rdb-key-save-delay and key-load-delay say: so many microseconds
-// for each key; -n is one for every n-th key on average. It sleeps for what has
-// come together.
-type pacer struct {
-	delay config.Var
-	owed  time.Duration
-}
-
-// sleepAtLeast is a sleep that the system can do with some precision.
-const sleepAtLeast = time.Millisecond
-
-func (p *pacer) wait() {
-	d := p.delay.Load()
-	switch {
-	case d == 0:
-		return
-	case d > 0:
-		p.owed += time.Duration(d) * time.Microsecond
-	case rand.Int64N(-d) == 0:
-		p.owed += time.Microsecond
-	}
-	if p.owed >= sleepAtLeast {
-		time.Sleep(p.owed)
-		p.owed = 0
-	}
 }
 
 // lruBits are the bits of the clock that keys are stamped with.

@@ -124,6 +124,9 @@ func newLoader(s *Service, r io.Reader, size int64, o LoadOptions) *loader {
 	l.r.SetChecksum(s.VerifiesChecksum())
 	l.usePolicyOf(0)
 	l.pace.delay = s.saves.loadDelay
+	if o.Loading != nil {
+		l.pace.canceled = o.Loading.canceled
+	}
 	l.inserts = newInserters(s, o)
 	l.space = l.build
 	return l

@@ -1,11 +1,13 @@
 package snapshot
 
 import (
+	"errors"
 	"io"
 	"time"
 
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
+	"clusternode/rdb"
 	"clusternode/replication"
 )
 
@@ -39,6 +41,9 @@ func (s *Service) LoadAtStart(f io.Reader, l *Loading, replica bool, expired fun
 	st, result, err := s.Load(f, l.Size, o)
 	if err == nil {
 		s.log.Notice("DB loaded from disk: %.3f seconds", time.Since(began).Seconds())
+	}
+	if errors.Is(err, rdb.ErrChecksum) {
+		s.log.Warning("Wrong RDB checksum (RDB CRC error).") // scripts look for these words of Redis
 	}
 	return st, result, err
 }

@@ -48,6 +48,8 @@ func (l *Loading) End() {
 // connection ends that, too.
 func (l *Loading) Cancel(err error) { l.stop.CompareAndSwap(nil, &err) }
 
+func (l *Loading) canceled() bool { return l.stop.Load() != nil }
+
 // Advance records how many bytes were read, and returns the error given to Cancel, if any.
 // Only the goroutine that loads calls it.
 func (l *Loading) Advance(loaded int64) error {

@@ -88,6 +88,8 @@ type FileRequest struct {
 	Done       func(file string, err error)
 	save       bool // it is to stay: not for replicas only
 	background bool // not SAVE: an error keeps the node from taking writes
+
+	withdrawn atomic.Bool
 }
 
 var (
@@ -144,6 +146,28 @@ func (s *Service) RequestFile(r *FileRequest) {
 	}
 }
 
+// WithdrawFile says that the file is no longer needed. As in Redis, a save that nobody else waits for
+// is canceled, unless the node has save rules. Done is still called.
+func (s *Service) WithdrawFile(r *FileRequest) {
+	t := &s.snaps
+	r.withdrawn.Store(true)
+	t.mu.Lock()
+	at := slices.IndexFunc(t.queue, func(w *wish) bool { return w.file == r })
+	if at >= 0 {
+		t.queue = slices.Delete(t.queue, at, at+1)
+		go activity.File(func() { r.Done("", ErrCanceled) })
+	}
+	run := t.run
+	t.mu.Unlock()
+	if run == nil || s.HasSaveRules() || !run.abandonFile() {
+		return
+	}
+	s.log.Notice("Canceling the background save, because no replica waits for it any more.")
+	if len(run.outs) == 1 {
+		run.turn.cancel()
+	}
+}
+
 // current is the snapshot that is being taken, nil if there is none.
 func (t *snapshots) current() *snapshotRun {
 	t.mu.Lock()
@@ -181,7 +205,7 @@ func (s *Service) Cancel(r *Request) {
 	run := t.run
 	t.mu.Unlock()
 	if run != nil && len(run.outs) == 1 && run.outs[0].r == r { // nobody else wants it
-		run.snap.Close()
+		run.turn.cancel()
 	}
 }
 
@@ -311,6 +335,7 @@ func (s *Service) beginSnapshot() *snapshotRun {
 	run.turn.moves = form.Base == SlotCommands
 	run.size = snap.Keys
 	run.each = run.turn.each
+	run.canceled = run.turn.canceled.Load
 	group := t.take(snap.Done(), form)
 	if len(group) == 0 { // they went away
 		snap.Close()
@@ -372,7 +397,7 @@ func (s *Service) Stop() {
 		w.fail(errtext.ErrStopping)
 	}
 	if run != nil {
-		run.snap.Close()
+		run.turn.cancel()
 	}
 	if l := s.loads.now.Load(); l != nil {
 		l.Cancel(errtext.ErrStopping)

@@ -82,6 +82,17 @@ func (run *snapshotRun) takeIn(r *FileRequest) bool {
 	return true
 }
 
+// abandonFile cancels the file if all requests for it were withdrawn, and reports whether it did.
+func (run *snapshotRun) abandonFile() bool {
+	run.mu.Lock()
+	defer run.mu.Unlock()
+	wanted := slices.ContainsFunc(run.files, func(r *FileRequest) bool { return !r.withdrawn.Load() })
+	if run.file == nil || run.over || wanted {
+		return false
+	}
+	return !run.file.canceled.Swap(true)
+}
+
 // shut lets nobody else take part: the history of replication does not go on from the data in the file.
 func (run *snapshotRun) shut() {
 	run.mu.Lock()

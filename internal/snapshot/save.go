@@ -185,6 +185,6 @@ func (s *Service) CancelSave(why string) {
 	s.log.Warning("%s", why)
 	run.file.cancel()
 	if len(run.outs) == 1 {
-		run.snap.Close()
+		run.turn.cancel()
 	}
 }

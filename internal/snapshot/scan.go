@@ -42,7 +42,7 @@ func (s *Service) BeginScan() (*Scan, error) {
 
 // Run calls emit with each key, paced like a snapshot, and returns when the keyspace can take another snapshot.
 func (c *Scan) Run(emit func(*keyspace.Record) error) (err error) {
-	pace := pacer{delay: c.s.saves.saveDelay}
+	pace := pacer{delay: c.s.saves.saveDelay, canceled: c.turn.canceled.Load}
 	each := func(r *keyspace.Record) error {
 		pace.wait()
 		return emit(r)
@@ -62,7 +62,7 @@ func (c *Scan) Run(emit func(*keyspace.Record) error) (err error) {
 }
 
 // Cancel makes Run return ErrBusy. It does not wait.
-func (c *Scan) Cancel() { c.snap.Close() }
+func (c *Scan) Cancel() { c.turn.cancel() }
 
 // CancelScan cancels the scan in progress, if there is one.
 func (s *Service) CancelScan() {

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"sync/atomic"
 	"time"
 
 	"clusternode/internal/sys/cpus"
@@ -15,6 +16,8 @@ type turn struct {
 	snap  *keyspace.Snapshot
 	moves bool // it is sent to the target of a slot migration
 	sends bool // it is streamed to replicas
+
+	canceled *atomic.Bool // see cancel
 
 	buffered    func() int64 // the bytes of writes that are kept until the snapshot ends
 	maxBuffered int64        // see urgency
@@ -69,7 +72,7 @@ func (s *Service) newTurn(snap *keyspace.Snapshot) turn {
 	stream := s.repl.Stream
 	start := stream.Offset()
 	return turn{
-		s: s, snap: snap, since: time.Now(), pendingFree: s.ks.PendingFree(),
+		s: s, snap: snap, canceled: new(atomic.Bool), since: time.Now(), pendingFree: s.ks.PendingFree(),
 		buffered: func() int64 { return stream.Offset() - start }, maxBuffered: int64(max(limit/limitDivisor, 1)),
 	}
 }
@@ -128,4 +131,10 @@ func (t *turn) restAfter(worked time.Duration, cpus int, urgency float64) time.D
 		rest = 2 * t.yielded
 	}
 	return time.Duration(float64(min(rest, restAtMost)) * (1 - urgency))
+}
+
+// cancel ends the snapshot, also during rdb-key-save-delay. Any goroutine may call it, and it does not wait.
+func (t *turn) cancel() {
+	t.snap.Close()
+	t.canceled.Store(true)
 }

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/commit"
 	"clusternode/internal/netx"
+	"clusternode/internal/snapshot"
 	"clusternode/replication"
 )
 
@@ -48,6 +49,8 @@ type Replica struct {
 	waited   atomic.Int64  // since when it waits for a snapshot
 	cursor   atomic.Pointer[replication.Cursor]
 	released atomic.Bool // it is not among the replicas any more
+
+	file atomic.Pointer[snapshot.FileRequest] // of a full resynchronization from disk, or nil
 
 	catchUp catchUp
 
@@ -229,6 +232,9 @@ func (p *Primary) forgetReplica(r *Replica) {
 	if nobodys := p.queue.leave(r); nobodys != nil {
 		p.snaps.Cancel(nobodys)
 	}
+	if file := r.file.Load(); file != nil {
+		p.snaps.WithdrawFile(file)
+	}
 	p.CountGoodReplicas()
 	p.log.Notice("Connection with replica %s lost.", r.name)
 }
@@ -243,6 +249,24 @@ func (p *Primary) ReplicasBehind() (behind, all int) {
 		}
 	}
 	return behind, all
+}
+
+// LogShutdown names the replicas that may lack writes when the node exits, in the words of Redis.
+func (p *Primary) LogShutdown() {
+	offset := p.repl.Stream.Offset()
+	replicas := p.replicas.all()
+	inSync := 0
+	for _, r := range replicas {
+		status := r.Status()
+		if status.Online && status.Acked == offset {
+			inSync++
+			continue
+		}
+		p.log.Notice("Lagging replica %s reported offset %d behind master, lag=%d, state=%s.", r.name, offset-status.Acked, status.Lag, status.State)
+	}
+	if len(replicas) > 0 {
+		p.log.Notice("%d of %d replicas are in sync when shutting down.", inSync, len(replicas))
+	}
 }
 
 // ReplicaCount is how many replicas are connected.

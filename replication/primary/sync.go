@@ -47,7 +47,9 @@ func (p *Primary) requestSync(r *Replica) {
 		return
 	}
 	p.log.Notice("Starting BGSAVE for SYNC with target: disk")
-	p.snaps.RequestFile(newFileSync(r).request())
+	req := newFileSync(r).request()
+	r.file.Store(req)
+	p.snaps.RequestFile(req)
 }
 
 // form is the form of the snapshot that the replica wants.
@@ -328,7 +330,9 @@ func (b *fileSync) request() *snapshot.FileRequest {
 			err = errtext.Wording("FLUSHALL or DEBUG RELOAD may have replaced the RDB file")
 		}
 		if err != nil {
-			p.log.Warning("SYNC failed. BGSAVE child returned an error: %v", err)
+			if !r.released.Load() {
+				p.log.Warning("SYNC failed. BGSAVE child returned an error: %v", err)
+			}
 			close(b.ready)
 		} else {
 			b.ready <- f
