@@ -38,7 +38,18 @@ func (d *driver) links() []cluster.LinkInfo {
 	return infos
 }
 
-// lastOverflow is when a link to the node was last closed for exceeding
+// noteOverflow records that messages for a node were dropped while they waited for a bulk link. Redis has
+// only one link, and would have closed it for exceeding cluster-link-sendbuf-limit.
+func (m *mesh) noteOverflow(id string) {
+	m.stats.overflows.Add(1)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if p := m.peers[id]; p != nil {
+		p.overflowed = time.Now()
+	}
+}
+
+// lastOverflow is when the messages for the node last exceeded
 // cluster-link-sendbuf-limit. Redis shows that as a new "to" link.
 func (m *mesh) lastOverflow(id string) time.Time {
 	m.mu.Lock()

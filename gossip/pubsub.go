@@ -54,6 +54,7 @@ type pubsubPeer struct {
 	mu      sync.Mutex
 	waiting []waitingMessage // for the next link
 	size    int              // bytes in waiting
+	full    bool             // waiting has exceeded its limit since it was last empty
 	sent    sentCount
 }
 
@@ -155,6 +156,9 @@ func (p *pubsubPeer) send(m *mesh, msg waitingMessage) bool {
 		p.sent.dropped |= msg.kind
 		return false
 	}
+	if len(p.waiting) == 0 {
+		p.full = false
+	}
 	for _, b := range msg.bodies {
 		p.size += len(b)
 	}
@@ -164,6 +168,10 @@ func (p *pubsubPeer) send(m *mesh, msg waitingMessage) bool {
 	for p.size > limit && len(p.waiting) > 1 {
 		p.dropLocked(1)
 		m.stats.droppedLate.Add(1)
+		if !p.full {
+			p.full = true
+			m.noteOverflow(p.id)
+		}
 	}
 	m.wantBulk(p.id)
 	return true

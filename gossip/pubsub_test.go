@@ -262,6 +262,8 @@ func TestWaitingMessagesAreBounded(t *testing.T) {
 	}
 	require.Len(t, p.waiting, 4)
 	require.EqualValues(t, 6, a.stats.droppedLate.Load())
+	require.EqualValues(t, 1, a.stats.overflows.Load(), "a full queue counts once")
+	require.NotZero(t, a.mesh.lastOverflow(b.name.id))
 	p.send(a.mesh, waitingMessage{InChannels, [][]byte{make([]byte, 2*maxWaiting)}})
 	require.Len(t, p.waiting, 1, "one that is longer than that")
 }

@@ -22,7 +22,7 @@ type Stats struct {
 	DroppedHostile           uint64 // frames that are forged, too long or malformed
 	DroppedUnknown           uint64 // frames of an unknown type, or of a node that may not send them
 	DroppedLate              uint64 // memberlist packets and deltas that found a queue full
-	Overflows                uint64 // links closed for exceeding cluster-link-sendbuf-limit
+	Overflows                uint64 // links, or queues that waited for one, that exceeded cluster-link-sendbuf-limit
 	Twins                    uint64 // sightings of a second live process with one node id
 }
 
