@@ -70,6 +70,9 @@ func (m *Machine) stepReports(from *node, ids []string) {
 		if m.inRotation(n) {
 			n.nextPing = m.now
 		}
+		if n.reports[from.id] == 0 {
+			m.logf(LogVerbose, "Node %s reported node %s as not reachable.", from.label(), n.label())
+		}
 		n.reports[from.id] = m.now
 		m.judge(n)
 	}

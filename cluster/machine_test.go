@@ -395,6 +395,10 @@ func TestFailNeedsMajority(t *testing.T) {
 	report("6", x.id)
 	report("2", x.id)
 	require.False(t, x.fail, "two of five voters")
+	logged := LogLine{LogVerbose, "Node " + id40("2") + " () reported node " + x.id + " () as not reachable."}
+	require.Contains(t, m.Ready().Log, logged)
+	report("2", x.id)
+	require.NotContains(t, m.Ready().Log, logged, "a repeated report")
 	n, err := m.FailureReports(m.now, x.id)
 	require.NoError(t, err)
 	require.Equal(t, 2, n)
