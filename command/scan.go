@@ -286,10 +286,10 @@ func scan(c *Ctx) {
 		key := e.Key()
 		switch {
 		case !budget.spend(c, key):
-		case o.typ != nil && !equalFold(o.typ, typeName(e)):
 		case o.pattern != nil && !glob.Match(o.pattern, key):
-		case c.expired(e):
+		case c.expired(e): // Redis 7.2 deletes it whatever its type
 			gone = append(gone, c.noteExpired(s, key))
+		case o.typ != nil && !equalFold(o.typ, typeName(e)):
 		default:
 			list.add(key)
 		}

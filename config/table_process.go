@@ -24,7 +24,7 @@ var processTable = []row{
 	text("proc-title-template", "{title} {listen-addr} {server-mode}").checked(titleTemplate).local(),
 	text("locale-collate", "").without("strings are compared bytewise").shared(),
 	text("ignore-warnings", "").without("there are no kernel warnings to suppress").shared(),
-	yesNo("crash-log-enabled", true).without("crashes are reported by the Go runtime").shared(),
+	yesNo("crash-log-enabled", true).shared(),
 	yesNo("crash-memcheck-enabled", true).without("crashes are reported by the Go runtime").shared(),
 	yesNo("use-exit-on-panic", false).flag(hidden).without("crashes are reported by the Go runtime").shared(),
 	yesNo("disable-thp", true).fixed().without("snapshots do not fork, so transparent huge pages are harmless"),

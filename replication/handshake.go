@@ -219,7 +219,7 @@ func (h handshake) understand(o *HandshakeOptions, line string) (Answer, error) 
 	case strings.HasPrefix(line, "+CONTINUE"):
 		return h.continues(o, line)
 	case o.Failover:
-		return Answer{}, h.fail("Failover target rejected psync request")
+		return Answer{}, h.fail("The failover target refused PSYNC (reply: %s)", line)
 	case strings.HasPrefix(line, "-NOMASTERLINK"), strings.HasPrefix(line, "-LOADING"):
 		h.log(notice("Master is currently unable to PSYNC but should be in the future: %s", line))
 		return Answer{Kind: AnswerLater, Text: line}, nil

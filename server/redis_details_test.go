@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -139,4 +140,63 @@ func TestDisableDenyScripts(t *testing.T) {
 		require.Equal(t, "+OK", c.do("DEBUG", "SET-DISABLE-DENY-SCRIPTS", "0"))
 		require.Contains(t, call("DEBUG", "SLEEP", "0"), forbidden)
 	})
+}
+
+func TestScanDeletesExpiredKeysOfOtherTypes(t *testing.T) {
+	c := startNode(t, !haveLoops).dial()
+	c.do("DEBUG", "SET-ACTIVE-EXPIRE", "0")
+	c.do("SET", "a", "v", "PX", "1")
+	c.do("SET", "b", "v", "PX", "1")
+	c.do("DEBUG", "SLEEP", "0.003") // the keys have expired afterwards
+	require.Equal(t, `*[$"0" *[]]`, c.do("SCAN", "0", "MATCH", "a*", "TYPE", "hash", "COUNT", "100"))
+	require.Equal(t, ":1", c.do("DBSIZE"), "only the key that matches the pattern is deleted")
+}
+
+func TestListenersCloseBeforeTheShutdownCaller(t *testing.T) {
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		for _, busy := range []bool{false, true} {
+			n := start("--busy-reply-threshold", "1")
+			c := n.dial()
+			if busy {
+				n.dial().send("EVAL", endlessScript, "0")
+				poll.Until(t, n.s.scriptBusy)
+			}
+			c.send("SHUTDOWN", "NOSAVE")
+			require.True(t, c.closed())
+			require.NoFileExists(t, n.path)
+		}
+	})
+}
+
+func TestCanceledSaveEndsDespiteKeyDelay(t *testing.T) {
+	c := startNode(t, !haveLoops, "--rdb-key-save-delay", "1000000000").dial()
+	c.do("SET", "k", "v")
+	for _, end := range [][]string{{"BGSAVE", "CANCEL"}, {"CONFIG", "SET", "rdb-key-save-delay", "0"}} {
+		require.Equal(t, "+Background saving started", c.do("BGSAVE"))
+		poll.Equal(t, "1", func() string { return c.infoField("current_save_keys_total") })
+		c.do(end...)
+		poll.Equal(t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })
+	}
+}
+
+func TestLoadingTakesPrecedenceOverBusy(t *testing.T) {
+	n := startNode(t, !haveLoops, "--busy-reply-threshold", "1")
+	c := n.dial()
+	n.dial().send("EVAL", endlessScript, "0")
+	poll.Until(t, n.s.scriptBusy)
+	require.Contains(t, c.do("GET", "k"), "-BUSY ")
+	n.s.deny(denyLoading, true)
+	require.Contains(t, c.do("GET", "k"), "-LOADING ")
+	require.Contains(t, c.do("INFO"), "-BUSY ")
+	require.Equal(t, "+OK", c.do("SCRIPT", "KILL"))
+}
+
+func TestNoReplicaMemoryWithoutReplicas(t *testing.T) {
+	n := startNode(t, !haveLoops, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "16384")
+	c := n.dial()
+	n.attach().nc.Close()
+	poll.Equal(t, "0", func() string { return c.infoField("connected_slaves") })
+	c.do("SET", "k", strings.Repeat("v", 100_000))
+	require.Equal(t, "0", c.infoField("mem_clients_slaves"))
+	require.NotEqual(t, "0", c.infoField("mem_replication_backlog"))
 }

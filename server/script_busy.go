@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
+	"clusternode/resp"
 )
 
 var errScriptKilled = errtext.Wording("ERR Script killed by user with SCRIPT KILL...")
@@ -225,6 +226,9 @@ func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
 		}
 	case spec.Is(command.AllowBusy):
 		return false
+	case c.scope.denials()&denyLoading != 0 && !spec.Is(command.Loading): // as in Redis, for a slow script in the AOF
+		w.reject(c, spec, resp.ErrLoading)
+		return true
 	}
 	w.reject(c, spec, c.scope.busyReply())
 	return true

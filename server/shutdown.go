@@ -144,6 +144,7 @@ func (run *shutdownRun) carry() {
 		close(run.decided)
 		return
 	}
+	s.net.listeners.Close() // a script takes the end of its connection to mean that the port is free
 	close(run.decided)
 	s.Close()
 }
@@ -185,9 +186,7 @@ func (run *shutdownRun) prepare() (err error) {
 			return err
 		}
 	}
-	if behind, all := s.repl.primary.ReplicasBehind(); all > 0 {
-		s.log.Notice("%d of %d replicas are in sync when shutting down.", all-behind, all)
-	}
+	s.repl.primary.LogShutdown()
 	if err := run.settleAOF(); err != nil {
 		return err
 	}

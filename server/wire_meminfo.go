@@ -22,6 +22,9 @@ func (r *reading) memory() *meminfo.Usage {
 		}
 		m.ReplBuffers = r.s.repl.primary.BufferBytes()
 		m.Backlog = r.s.repl.primary.BacklogBytes()
+		if m.Backlog > 0 && r.s.repl.primary.ReplicaCount() == 0 {
+			m.Backlog = m.ReplBuffers // it consists of whole blocks, so it can exceed repl-backlog-size
+		}
 		m.Replicas = m.ReplBuffers - m.Backlog
 		m.Total = m.Used() + m.Clients + r.s.notesMemory()
 		r.s.counters.peak.Raise(m.Total)

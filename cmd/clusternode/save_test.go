@@ -96,6 +96,7 @@ func TestCorruptFile(t *testing.T) {
 		require.Equal(t, 1, status, name)
 		require.Contains(t, out, "Error reading dump.rdb (the file is not changed): at offset ", name)
 		require.Contains(t, out, "# Fatal error loading the DB, check server logs. Exiting.", name)
+		require.Equal(t, name == "checksum", strings.Contains(out, "Wrong RDB checksum (RDB CRC error)."), name)
 		if name == "cut" {
 			require.Contains(t, out, `key "somekey"`)
 		}
@@ -103,6 +104,19 @@ func TestCorruptFile(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, damaged, left)
 	}
+}
+
+func TestSecondSIGINTRemovesTheUnfinishedFile(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	p, c := serveIn(t, dir, "--rdb-key-save-delay", "1000", "--rdbcompression", "no")
+	require.Equal(t, "+OK", c.do("DEBUG", "POPULATE", "100000", "key", "1000"))
+	p.signal(syscall.SIGINT)
+	temp := filepath.Join(dir, "temp-"+strconv.Itoa(p.cmd.Process.Pid)+".rdb")
+	poll.Until(t, func() bool { _, err := os.Stat(temp); return err == nil }, "the final save")
+	p.signal(syscall.SIGINT)
+	require.Equal(t, 1, p.wait())
+	require.NoFileExists(t, temp)
 }
 
 // TestKilledWhileSaving: the old file is whole, and the next start removes what

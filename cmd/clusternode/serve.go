@@ -15,6 +15,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/redislog"
+	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/cpus"
 	"clusternode/internal/sys/daemon"
 	"clusternode/server"
@@ -151,6 +152,7 @@ func (n *node) serve() error {
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
 	n.applyEnds()
 	n.applyTitle()
+	n.applyCrashLog()
 	n.cfg.Hook("dir", func() error {
 		if err := os.Chdir(n.cfg.String("dir")); err != nil {
 			return config.Reason(err)
@@ -195,6 +197,8 @@ func (n *node) await(s *server.Server, signals <-chan os.Signal) error {
 			default:
 				if sig == syscall.SIGINT {
 					n.log.Warning("You insist... exiting now.")
+					// The final save may be under way. If this fails, the next start removes the file.
+					_ = os.Remove(filepath.Join(n.cfg.String("dir"), snapshot.TempName(os.Getpid())))
 					return errInsisted
 				}
 			}
@@ -239,6 +243,17 @@ func (n *node) applyEnds() {
 		_ = apply() // it cannot fail
 		n.cfg.Hook(directive, apply)
 	}
+}
+
+// applyCrashLog puts crash-log-enabled into effect, now and at CONFIG SET. The message of a panic may quote
+// user data, which nothing can remove from the report.
+func (n *node) applyCrashLog() {
+	apply := func() error {
+		n.log.LogCrashes(n.cfg.Bool("crash-log-enabled") && !n.cfg.Bool("hide-user-data-from-log"))
+		return nil
+	}
+	_ = apply() // it cannot fail
+	n.cfg.HookAll(apply, "crash-log-enabled", "hide-user-data-from-log")
 }
 
 // shutdownFlags reads the words of shutdown-on-sigint and -sigterm.

@@ -20,5 +20,5 @@
 // each, told apart by their prefix. Level and role are atomic, the sinks are
 // guarded by a mutex that is held for one line.
 //
-// Start reading in logger.go.
+// Start reading in logger.go. crash.go sends the crash reports of the Go runtime to the file.
 package redislog

@@ -42,6 +42,8 @@ type Logger struct {
 	out io.Writer  // used if file is ""
 	sys syslogWriter
 	buf []byte
+
+	crashes bool // see LogCrashes
 }
 
 // New makes a Logger. It never fails: a syslog that cannot be reached is
@@ -199,15 +201,22 @@ func (l *Logger) write(b []byte) error {
 		return err
 	}
 	defer l.watch.Start().Stop()
-	f, err := os.OpenFile(l.file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	f, err := l.openFile()
 	if err != nil {
 		return err
+	}
+	if l.crashes {
+		l.directCrashes(f)
 	}
 	_, err = f.Write(b)
 	if e := f.Close(); err == nil {
 		err = e
 	}
 	return err
+}
+
+func (l *Logger) openFile() (*os.File, error) {
+	return os.OpenFile(l.file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
 }
 
 // DiskWait returns how long the running write to the log file has taken, or 0 if there is none.

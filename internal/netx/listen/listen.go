@@ -288,9 +288,13 @@ func (s *Set) AnnounceReady() {
 	}
 }
 
-// Close closes all listeners.
+// Close closes all listeners. Further calls do nothing, because another process may own the Unix socket's path by then.
 func (s *Set) Close() {
 	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.closed {
+		return
+	}
 	s.closed = true
 	for _, ln := range s.listeners {
 		if ln.Network == "unix" {
@@ -298,5 +302,4 @@ func (s *Set) Close() {
 		}
 		ln.Close()
 	}
-	s.mu.Unlock()
 }

@@ -156,6 +156,8 @@ func TestOOMScore(t *testing.T) {
 		require.NoError(t, o.Apply(c.mode, c.value))
 		require.Equal(t, c.want, read())
 	}
+	unwritable := OOMScore{path: t.TempDir(), touched: true}
+	require.ErrorContains(t, unwritable.Apply("yes", 1), "Failed to set current oom_score_adj: ")
 	require.Error(t, (&OOMScore{path: path + "x"}).Apply("yes", 1))
 	require.NoError(t, os.WriteFile(path, []byte("?"), 0o600))
 	require.Error(t, (&OOMScore{path: path}).Apply("yes", 1))

@@ -5,6 +5,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"clusternode/internal/errtext"
 )
 
 // oomFile is the kernel's knob; see proc(5).
@@ -48,7 +50,7 @@ func (o *OOMScore) Apply(mode string, value int) error {
 	score = max(-1000, min(1000, score))
 	o.touched = true
 	if err := os.WriteFile(path, []byte(strconv.Itoa(score)), 0); err != nil {
-		return fmt.Errorf("oom_score_adj cannot be written: %w", err)
+		return errtext.Phrase("Failed to set current oom_score_adj: %v", err)
 	}
 	o.touched = mode != "no" // from here on the score is the operator's again
 	return nil
