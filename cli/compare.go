@@ -6,7 +6,6 @@ import (
 	"strconv"
 
 	"clusternode/internal/admin/compare"
-	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
 )
@@ -37,9 +36,6 @@ there is a difference. The first 1000 differences are listed.`,
 }
 
 func runCompare(s *session) (any, error) {
-	if s.o.noFunctions && !s.o.scope.IntoTenant() {
-		return nil, topology.Usagef("--no-functions requires --tenant")
-	}
 	who, err := s.o.sourceCredentials()
 	if err != nil {
 		return nil, err

@@ -284,7 +284,7 @@ func TestCompareFailsOnUnreadableData(t *testing.T) {
 	}
 	_, err := hidden.Do("FN", "LOAD", moveLibrary)
 	require.NoError(t, err)
-	fails("compare needs FUNCTION LIST", hidden.Addr, target.Addr)
+	fails("FUNCTION LIST is denied, renamed or disabled", hidden.Addr, target.Addr)
 
 	a, b := newRoutedClient(t, source), newRoutedClient(t, target)
 	a.must(t, "k", "ARSET $k 0 a; ACL SETUSER limited on >pass ~other +@all")

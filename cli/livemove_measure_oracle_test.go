@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -63,6 +64,55 @@ func TestMeasureSync(t *testing.T) {
 		require.GreaterOrEqual(t, result.TargetKeys, keys)
 		t.Logf("compare: %.2f s", time.Since(began).Seconds())
 	}
+}
+
+// TestMeasureScan compares the first copy without PSYNC with that with it, and the estimated outage with the real one:
+//
+//	KEYS=5000000 go test -tags oracle ./cli -run TestMeasureScan -v -timeout 1h
+//
+// SHARDS is the number of the source's shards, by default 3.
+func TestMeasureScan(t *testing.T) {
+	if os.Getenv("KEYS") == "" {
+		t.Skip("set KEYS to the number of keys")
+	}
+	keys, err := strconv.Atoi(os.Getenv("KEYS"))
+	require.NoError(t, err)
+	shards, err := strconv.Atoi(cmp.Or(os.Getenv("SHARDS"), "3"))
+	require.NoError(t, err)
+	directives := []string{"--cluster-node-timeout", moveNodeTimeout, "--repl-diskless-sync-delay", "0"}
+	source := testserver.StartCluster(t, serverBinary(t, cmp.Or(os.Getenv("SOURCE"), "redis88")), shards, directives...)
+	populateShards(t, source, keys)
+	cpu := func(servers []*testserver.Server) (seconds float64) {
+		for _, s := range servers {
+			for _, field := range []string{"used_cpu_user", "used_cpu_sys", "used_cpu_user_children", "used_cpu_sys_children"} {
+				used, _ := strconv.ParseFloat(serverInfo(s, field), 64) // 0 if it is missing
+				seconds += used
+			}
+		}
+		return seconds
+	}
+	took := map[string]time.Duration{}
+	for _, method := range []string{"psync", "scan"} {
+		target := create(t, serverBinary(t, "ours"), 4, "0", directives...)
+		began, sourceCPU := time.Now(), cpu(source)
+		p := startSyncProcess(t, target[0].Addr, source[0].Addr, "--method", method, "--rate", "0")
+		p.await(t, "synced", time.Hour)
+		took[method] = time.Since(began)
+		require.Equal(t, keys, countKeys(t, target))
+		t.Logf("%s: first copy %.2f s; CPU of the source %.1f s, of the target %.1f s", method, took[method].Seconds(), cpu(source)-sourceCPU, cpu(target))
+		if method == "scan" {
+			t.Logf("scan: estimated outage %d ms", *p.await(t, "estimate", time.Hour).OutageMS)
+		}
+		drain := *p.cutOver(t).DrainMS
+		usage := p.cmd.ProcessState.SysUsage().(*syscall.Rusage)
+		t.Logf("%s: outage %d ms; peak resident memory of sync %.1f MiB (target: under 256), CPU %.1f s",
+			method, drain, float64(usage.Maxrss)/(1<<10), (p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime()).Seconds())
+		onAll(t, source, "CLIENT", "UNPAUSE")
+		for _, s := range target {
+			s.Crash()
+		}
+	}
+	t.Logf("ratio of the first copies: %.2f (target: at most 2)", took["scan"].Seconds()/took["psync"].Seconds())
 }
 
 func countKeys(t *testing.T, primaries []*testserver.Server) (keys int) {

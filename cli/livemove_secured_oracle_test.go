@@ -106,11 +106,12 @@ func TestMoveWithTLSAndUsers(t *testing.T) {
 			old, ours := startSecuredSide(t, name, withTLS), startSecuredSide(t, "ours", true)
 			old.onAll(t, "FUNCTION", "LOAD", moveLibrary)
 			writes := writesFor(name)
-			for round, way := range [][2]*securedSide{{old, ours}, {ours, old}} {
+			for round, way := range [][2]*securedSide{{old, ours}, {ours, old}, {old, ours}} {
 				source, target := way[0], way[1]
 				options := slices.Concat(source.asSource(), target.asTarget())
+				method := []string{"psync", "scan"}[round/2]
 				source.write(t, writes, 2*round)
-				p := startSyncProcess(t, target.addr, source.addr, append(options, "--replace")...)
+				p := startSyncProcess(t, target.addr, source.addr, append(options, "--replace", "--method", method)...)
 				p.await(t, "synced", movePatience)
 				source.write(t, writes, 2*round+1)
 				if source.name == "valkey91" { // Sync lists the slot's keys on the target.

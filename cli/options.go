@@ -83,6 +83,7 @@ type options struct {
 
 	cutover bool
 	pause   time.Duration // of writes on the source, at the cutover
+	sync    syncOptions
 
 	shards               int
 	balance              string
@@ -249,6 +250,8 @@ var optionTable = []option{
 	{[]string{"from-insecure"}, "", "skip verification of the source's certificates", flagTo(func(o *options) *bool { return &o.fromTLS.insecure })},
 	{[]string{"cutover"}, "", "when the target has caught up, pause writes on the source and finish", flagTo(func(o *options) *bool { return &o.cutover })},
 	{[]string{"pause"}, "MILLISECONDS", "how long --cutover pauses writes (default 60000)", millisecondsTo(func(o *options) *time.Duration { return &o.pause })},
+	{[]string{"method"}, "METHOD", "psync or scan (default: psync if the source allows it)", setMethod},
+	{[]string{"enable-notifications"}, "", "let sync set the source's notify-keyspace-events while it runs", flagTo(func(o *options) *bool { return &o.sync.notifications })},
 	{[]string{"replica", "slave"}, "", "add the node as a replica", flagTo(func(o *options) *bool { return &o.asReplica })},
 	{[]string{"primary-id", "master-id"}, "NODE", "primary to replicate (default: the one with the fewest replicas)", textTo(func(o *options) *string { return &o.primary })},
 	{[]string{"key-by-key"}, "", "migrate with MIGRATE, not atomically; a full target may evict keys", flagTo(func(o *options) *bool { return &o.keyByKey })},
@@ -262,10 +265,10 @@ var optionTable = []option{
 	{[]string{"tenant"}, "NAME", "use only this tenant; \"default\" means the databases of no tenant", nameTo(func(o *options) *string { return &o.scope.Tenant })},
 	{[]string{"from-tenant"}, "NAME", "tenant of the source, if it differs from --tenant", nameTo(func(o *options) *string { return &o.scope.FromTenant })},
 	{[]string{"skip-tenant"}, "NAME,...", "leave out these tenants of the source", addSkippedTenants},
-	{[]string{"no-functions"}, "", "with --tenant, leave out the source's function libraries", flagTo(func(o *options) *bool { return &o.noFunctions })},
+	{[]string{"no-functions"}, "", "leave out the source's function libraries", flagTo(func(o *options) *bool { return &o.noFunctions })},
 	{[]string{"allow-missing-indexes"}, "", "succeed even if a search index cannot be copied", flagTo(func(o *options) *bool { return &o.allowMissingIndexes })},
 	{[]string{"monitor"}, "MILLISECONDS", "watch MONITOR for this long, such as 60s, to find commands across slots", millisecondsTo(func(o *options) *time.Duration { return &o.monitor })},
-	{[]string{"rate"}, "KEYS", "read at most this many keys per second", numberTo(1, func(o *options) *int { return &o.rate })},
+	{[]string{"rate"}, "KEYS", "read at most this many keys per second", setRate},
 	{[]string{"count"}, "N", "exit after N refreshes", numberTo(1, func(o *options) *int { return &o.count })},
 	{[]string{"sort"}, "ORDER", "time (default) or duration", setSort},
 	{[]string{"shards"}, "N", "number of shards", numberTo(1, func(o *options) *int { return &o.shards })},

@@ -64,6 +64,8 @@ encoding.`,
 		"slots":   {"RANGES", "restore only these slots, such as 0-5460,6000"},
 		"dry-run": {"", "read everything, and report what would change and whether it fits"},
 		"replace": {"", "overwrite keys, libraries, shared settings and users"},
+
+		"no-functions": {"", "with --tenant, leave out the source's function libraries"},
 	},
 	run: runRestore,
 }

@@ -3,7 +3,9 @@ package cli
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/internal/admin/client"
@@ -17,13 +19,19 @@ var syncSubcommand = subcommand{
 	summary: "Copy a running cluster or server, and replicate its writes",
 	description: `Copies the keys, TTLs and function libraries of the source into the empty
 cluster at HOST:PORT, and then replicates its writes until interrupted. Either
-side may be Redis 7.0 or later, Valkey or clusternode, with any number of
-shards. It continues after lost connections and failovers. Do not reshard the
-source or write to the target meanwhile.
+side may be Redis, Valkey or clusternode, with any number of shards. It
+continues after lost connections and failovers. Do not reshard the source or
+write to the target meanwhile.
+
+If the source withholds PSYNC, as managed services do, or is older than Redis
+7.0, sync copies with SCAN and copies changed keys again. --rate limits the
+load on the source; each KiB of a value counts as one more key.
 
 With --cutover it asks again when the target has caught up. Then it pauses
 writes on the source, applies the last ones, and says when to switch clients.
---yes answers both questions, so the pause starts without further notice.
+Without PSYNC, it compares all keys during the pause, and estimates that time
+first. If the source withholds CLIENT PAUSE, you must stop its writers.
+--yes answers both questions, so the cutover starts without further notice.
 
 --map-db 0=1 copies only database 0, into database 1 of the target, which may
 be pinned. The target keeps its other databases and function libraries.
@@ -37,13 +45,44 @@ cutover needs. If it is killed, the next sync restores the target's settings.
 The source's data is buffered in $TMPDIR. The --from-* options apply to the
 source, and the other connection options to the target.`,
 	example: "clusternode cluster sync 10.0.0.4:7000 --from old.example:6379 --cutover",
-	options: slices.Concat([]string{"from", "cutover", "pause", "map-db", "tenant", "from-tenant", "no-functions", "allow-missing-indexes", "replace", "yes"}, sourceOptions),
+	options: slices.Concat([]string{"from", "cutover", "pause", "method", "rate", "enable-notifications", "map-db", "tenant", "from-tenant", "no-functions", "allow-missing-indexes", "replace", "yes"}, sourceOptions),
 	means: map[string][2]string{
 		"from":    {"HOST:PORT", "any node of the source cluster, or a standalone primary"},
 		"replace": {"", "delete the keys and function libraries that the target has"},
+		"rate":    {"KEYS", fmt.Sprintf("keys to read per second from each shard; 0 for no limit (default %d)", datasync.DefaultRate)},
 		"yes":     {"", "do not ask before the copy or the cutover"},
 	},
 	run: runSync,
+}
+
+// syncOptions say how sync reads the source.
+type syncOptions struct {
+	method        datasync.Method
+	notifications bool
+}
+
+func setMethod(o *options, v string) error {
+	o.sync.method = datasync.Method(strings.ToLower(v))
+	if o.sync.method != datasync.PSYNC && o.sync.method != datasync.Scan {
+		return fmt.Errorf("%q must be psync or scan", v)
+	}
+	return nil
+}
+
+// noRateLimit is the value of --rate 0.
+const noRateLimit = math.MaxInt32
+
+func setRate(o *options, v string) error {
+	err := numberTo(0, func(o *options) *int { return &o.rate })(o, v)
+	o.rate = min(cmp.Or(o.rate, noRateLimit), noRateLimit)
+	return err
+}
+
+func syncRate(given int) int {
+	if given == noRateLimit {
+		return 0
+	}
+	return cmp.Or(given, datasync.DefaultRate)
 }
 
 func runSync(s *session) (any, error) {
@@ -52,8 +91,6 @@ func runSync(s *session) (any, error) {
 		return nil, topology.Usagef("--from HOST:PORT is required: specify a node of the source")
 	case s.o.pause != 0 && !s.o.cutover:
 		return nil, topology.Usagef("--pause requires --cutover")
-	case s.o.noFunctions && !s.o.scope.IntoTenant():
-		return nil, topology.Usagef("--no-functions requires --tenant")
 	}
 	sourceWho, err := s.o.sourceCredentials()
 	if err != nil {
@@ -63,7 +100,9 @@ func runSync(s *session) (any, error) {
 	y := datasync.New(&s.Access, datasync.Options{
 		Source: s.o.from, Target: s.args[0], SourceWho: sourceWho, Replace: s.o.replace, Databases: s.o.databases,
 		Scope: s.o.scope, NoFunctions: s.o.noFunctions, AllowMissingIndexes: s.o.allowMissingIndexes,
-		Cutover: s.o.cutover, Confirmed: s.o.yes, Pause: cmp.Or(s.o.pause, time.Minute),
+		Method: s.o.sync.method, Rate: syncRate(s.o.rate), EnableNotifications: s.o.sync.notifications,
+		AskAgain: s.out.terminal && !s.o.yes,
+		Cutover:  s.o.cutover, Confirmed: s.o.yes, Pause: cmp.Or(s.o.pause, time.Minute),
 		Retries: s.retries, Settings: s.settings, ExplainSource: explainSourceSide, ExplainSourceReply: explainSource,
 	}, report)
 	defer y.Close()
@@ -82,6 +121,8 @@ func runSync(s *session) (any, error) {
 		report.failed(err)
 	case cutover != nil:
 		report.cutover(describeTenant(s.o.scope.Tenant, s.args[0]), cutover.Drain, cutover.PauseEnds)
+	case y.Progress()[0].Method == datasync.Scan:
+		report.stopped("Stopped without a cutover, so the target may lack changes that the source did not report. Check it with compare while writes are stopped. To start again, run sync with --replace.")
 	default:
 		report.stopped("Stopped. Later writes to the source are not copied. To start again, run sync with --replace.")
 	}

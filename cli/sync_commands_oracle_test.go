@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/datasync"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -81,22 +82,41 @@ func TestSyncCarriesCommands(t *testing.T) {
 func TestSyncNamesWhatItCannotCarry(t *testing.T) {
 	t.Parallel()
 	source, target := startStandalone(t, "redis88"), startStandalone(t, "valkey91")
-	for commands, want := range map[string]string{
-		"VADD v VALUES 1 1 e":                   `VADD: key "v": the target does not have this command`,
-		"ARSET r 0 x":                           `ARSET: key "r": the target does not have this command`,
-		"XADD s 1 f v; XDELEX s IDS 1 1":        `XDELEX: key "s": the target does not have this command`,
-		"XADD s 1 f v; XTRIM s MAXLEN 0 DELREF": "the target does not have the option DELREF",
-	} {
+	for commands, want := range map[string]string{"VADD v VALUES 1 1 e": "vectorset", "ARSET r 0 x": "array"} {
 		source.on(source.servers[0], "FLUSHALL")
 		r := startSync(t, target, source, "--yes", "--replace")
 		r.await("synced", "")
 		source.on(source.servers[0], commands)
-		r.await("error", want)
+		r.await("error", "of type "+want)
 		require.Equal(t, exitProblems, r.wait())
-		if strings.HasPrefix(want, "VADD") { // Now the value is in the snapshot.
-			startSync(t, target, source, "--yes", "--replace").await("error", `key "v"`)
-		}
+		// Now the value is in the snapshot, and SCAN finds it.
+		startSync(t, target, source, "--yes", "--replace").await("error", "of type "+want)
+		startSync(t, target, source, "--yes", "--replace", "--method", "scan").await("error", "of type "+want)
 	}
+}
+
+// Each target lacks some of these commands, or one of their forms.
+func TestSyncCopiesKeysOfUnknownCommands(t *testing.T) {
+	t.Parallel()
+	source, target := startStandalone(t, "redis88"), startStandalone(t, "redis72")
+	source.on(source.servers[0], "XADD s 1 f v; XADD s 2 f v; XADD s 3 f v; XADD t 1 f v; SET a x; SET b y")
+	r := startSync(t, target, source, "--cutover")
+	r.sayYes()
+	r.await("synced", "")
+	source.on(source.servers[0], "XDELEX s IDS 1 1; XADD s 4 f v; COPY s copy; MOVE copy 1; RENAME s renamed; XTRIM t MAXLEN 0 DELREF; XADD t 2 f v")
+	r.await("notice", "XDELEX: the target does not have it. The application itself will need that command")
+	r.await("notice", "XTRIM: the target does not have the option DELREF")
+	source.on(source.servers[0], "MULTI; INCR {d}n; BITOP DIFF {d}d a b; EXEC; APPEND {d}d z; INCR {d}n")
+	r.await("notice", "copying the shard again")
+	for shard := (datasync.ShardProgress{}); shard.Copies < 2 || shard.State != datasync.Streaming; {
+		shard = r.await("progress", "").Shards[0]
+	}
+	source.on(source.servers[0], "BITOP ONE e a b; COPY e f")
+	r.await("notice", "BITOP: the target does not accept one of its forms")
+	r.sayYes()
+	r.await("cutover", "")
+	require.Zero(t, r.wait())
+	requireSameData(t, source, target)
 }
 
 func TestSyncCarriesFlushSlot(t *testing.T) {

@@ -16,8 +16,7 @@ func TestSyncChecksCommandsFirst(t *testing.T) {
 	source.do(from, "FUNCTION", "LOAD", syncTestLibrary)
 	target.on(to, "SET old v")
 	for _, c := range []struct{ source, target, needs string }{
-		{source: "-client|pause", needs: "CLIENT PAUSE and CLIENT UNPAUSE"},
-		{source: "-client|unpause", needs: "CLIENT PAUSE and CLIENT UNPAUSE"},
+		{source: "-psync -scan", needs: "SCAN"},
 		{target: "-client|kill", needs: "CLIENT KILL"},
 		{target: "-client|import-source", needs: "CLIENT IMPORT-SOURCE"},
 		{target: "-config|set", needs: "CONFIG SET"},

@@ -18,6 +18,7 @@ type syncEvent struct {
 	Message   string                   `json:"message,omitempty"`
 	Error     string                   `json:"error,omitempty"`
 	DrainMS   *int64                   `json:"drain_ms,omitempty"`
+	OutageMS  *int64                   `json:"outage_ms,omitempty"`
 	PauseEnds time.Time                `json:"pause_ends,omitzero"`
 	Warnings  []string                 `json:"warnings,omitempty"`
 	Indexes   []string                 `json:"indexes_left_out,omitempty"`
@@ -51,13 +52,18 @@ func (r *syncReport) emit(e syncEvent, text func()) {
 func (r *syncReport) Progress(asking bool) {
 	shards := r.syncer.Progress()
 	var rows [][]string
-	states, every := "", showElsewhere
+	states, every, header := "", showElsewhere, "SOURCE SLOTS STATE KEYS LAG COPIES"
 	for _, p := range shards {
 		states += string(p.State)
 		if p.State == datasync.Copying && r.out.terminal {
 			every = 2 * time.Second
 		}
-		rows = append(rows, []string{p.Source, p.Name, string(p.State), fmt.Sprintf("%d/%d", p.Keys, p.Total), datasync.ByteSize(p.Lag), strconv.Itoa(p.Copies)})
+		row := []string{p.Source, p.Name, string(p.State), fmt.Sprintf("%d/%d", p.Keys, p.Total), datasync.ByteSize(p.Lag), strconv.Itoa(p.Copies)}
+		if p.Method == datasync.Scan {
+			header, row[4] = "SOURCE SLOTS STATE KEYS CHANGED COPIES COMPARED", strconv.FormatInt(p.Pending, 10)
+			row = append(row, strconv.FormatInt(p.Compared, 10))
+		}
+		rows = append(rows, row)
 	}
 	if r.out.json {
 		every, asking = time.Second, false
@@ -66,7 +72,7 @@ func (r *syncReport) Progress(asking bool) {
 		return
 	}
 	r.states, r.shown = states, time.Now()
-	r.emit(syncEvent{Event: "progress"}, func() { r.out.table("SOURCE SLOTS STATE KEYS LAG COPIES", rows) })
+	r.emit(syncEvent{Event: "progress"}, func() { r.out.table(header, rows) })
 }
 
 func (r *syncReport) Notice(text string) {
@@ -90,10 +96,14 @@ func (r *syncReport) finish(e syncEvent, text func()) {
 }
 
 // AskCutover is like session.confirm, but does not wait for the answer.
-func (r *syncReport) AskCutover() <-chan bool {
+func (r *syncReport) AskCutover(pauses bool) <-chan bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.out.prompt("Pause writes on the source and cut over? (yes or no): ")
+	if pauses {
+		r.out.prompt("Pause writes on the source and cut over? (yes or no): ")
+	} else {
+		r.out.prompt("Stop all clients that write to the source. Have they stopped? (yes or no): ")
+	}
 	answer := make(chan bool, 1)
 	go func() {
 		line, _ := r.readLine() // The end of the input is not yes.
@@ -111,6 +121,13 @@ func (r *syncReport) Synced() {
 	r.emit(syncEvent{Event: "synced"}, func() { r.out.okf("All shards are copied. Replicating writes.") })
 }
 
+func (r *syncReport) Outage(estimate time.Duration) {
+	ms := estimate.Milliseconds()
+	r.emit(syncEvent{Event: "estimate", OutageMS: &ms}, func() {
+		r.out.sayf("The cutover compares all keys while writes are stopped. That will take about %v, before you can switch the clients.", max(estimate.Round(time.Second), time.Second))
+	})
+}
+
 func (r *syncReport) stopped(text string) {
 	r.finish(syncEvent{Event: "stopped", Message: text}, func() { r.out.sayf("%s", text) })
 }
@@ -123,6 +140,10 @@ func (r *syncReport) cutover(target string, drain time.Duration, pauseEnds time.
 	ms := drain.Milliseconds()
 	r.finish(syncEvent{Event: "cutover", DrainMS: &ms, PauseEnds: pauseEnds.UTC().Truncate(time.Millisecond)}, func() {
 		r.out.okf("The target has every write of the source (drained in %v).", drain.Round(time.Millisecond))
+		if pauseEnds.IsZero() {
+			r.out.sayf("Start the clients on %s now. The source is not paused, and later writes to it are not copied.", target)
+			return
+		}
 		r.out.sayf("Switch the clients to %s now. Writes on the source are paused until %s (%v from now). Later writes to it are not copied.",
 			target, units.FormatLocalSecond(pauseEnds), time.Until(pauseEnds).Truncate(time.Second))
 	})

@@ -3,6 +3,7 @@ package cli
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -28,6 +29,7 @@ type syncSide struct {
 	t       *testing.T
 	servers []*testserver.Server
 	client  redis.UniversalClient
+	front   string // the address for the tools, if it is not that of the first server
 }
 
 // startSyncSide starts a standalone server if shards is 0.
@@ -53,7 +55,7 @@ func startSyncSide(t *testing.T, shards, replicas int, args ...string) *syncSide
 	return d
 }
 
-func (d *syncSide) addr() string { return d.servers[0].Addr }
+func (d *syncSide) addr() string { return cmp.Or(d.front, d.servers[0].Addr) }
 
 func (d *syncSide) do(s *testserver.Server, args ...string) testserver.Value {
 	d.t.Helper()
@@ -262,9 +264,12 @@ func TestSyncRefusesAndStops(t *testing.T) {
 	single.onPrimaries("FUNCTION", "LOAD", syncTestLibrary)
 	awaitSameContents(t, single, cluster)
 	single.onPrimaries("RENAME", "a", "b")
-	e := r.await("error", "CROSSSLOT")
+	e := r.await("notice", "RENAME: its keys are in several slots")
 	require.Equal(t, datasync.Streaming, e.Shards[0].State)
-	require.Equal(t, exitProblems, r.wait())
+	awaitSameContents(t, single, cluster)
+	r.interrupt()
+	require.Len(t, r.await("stopped", "").Warnings, 1)
+	require.Zero(t, r.wait())
 
 	r = startSync(t, single, cluster, "--replace", "--yes")
 	r.await("synced", "")

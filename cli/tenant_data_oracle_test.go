@@ -307,7 +307,7 @@ func TestSyncWithTenants(t *testing.T) {
 		require.NotContains(t, c.tool("call $0 CONFIG GET import-mode"), "yes")
 		if name != "default" {
 			redis.on(from, "SWAPDB 0 4")
-			r.await("notice", "cannot be swapped")
+			r.await("notice", "cannot swap these databases")
 			require.NoError(t, c.access.Await(time.Minute, func() error {
 				if c.in(name, 4, "GET a") != "1" {
 					return os.ErrNotExist

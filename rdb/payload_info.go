@@ -40,6 +40,20 @@ func (p PayloadInfo) MayLink() bool {
 	return t != nil && t.Links != nil
 }
 
+// TypeName returns the name of the value's type as TYPE does, if that is a registered type, and otherwise "".
+func (p PayloadInfo) TypeName() string {
+	var id []byte
+	if p.kind == kindModule {
+		id = make([]byte, 9)
+		n, _ := p.in.ReadAt(id, 1) // a short ID has no type
+		id = id[:n]
+	}
+	if t, _, _ := NewReader(id, p.Version).registered(p.kind); t != nil {
+		return t.Name
+	}
+	return ""
+}
+
 // HasFieldTTLs reports whether the value is a hash in a form that has field TTLs.
 func (p PayloadInfo) HasFieldTTLs() bool { return p.kind >= kindHashTTLOld && p.kind <= kindPackTTL }
 

@@ -80,13 +80,12 @@ func Probe(ctx context.Context, addr string, who client.Credentials, owned *slot
 }
 
 func (s *Source) probeCommands(c *client.Conn) error {
-	replies, err := try(c, []string{"SCAN", "0", "COUNT", "1"}, []string{"CLIENT", "PAUSE", "invalid", "WRITE"},
-		[]string{"CONFIG", "GET", NotifyDirective}, []string{"DISCARD"})
+	replies, err := try(c, []string{"SCAN", "0", "COUNT", "1"}, []string{"CONFIG", "GET", NotifyDirective})
 	if err != nil {
 		return err
 	}
-	s.Scan, s.Pause = !replies[0].IsError(), accepted(replies[1])
-	if setting := replies[2].Elems; len(setting) == 2 {
+	s.Scan = !replies[0].IsError()
+	if setting := replies[1].Elems; len(setting) == 2 {
 		s.Notifies = ReportsAllWrites(setting[1].Str)
 		refusal, err := try(c, []string{"CONFIG", "SET", NotifyDirective, "?"})
 		if err != nil {
@@ -94,15 +93,25 @@ func (s *Source) probeCommands(c *client.Conn) error {
 		}
 		s.Configure = !client.IsForbidden(refusal[0].Str)
 	}
-	if !s.Pause || client.IsForbidden(replies[3].Str) { // Then there is no safe way to try UNPAUSE, and a pause also ends by itself.
-		return nil
-	}
-	if replies, err = try(c, []string{"MULTI"}); err != nil || replies[0].IsError() {
-		return err
-	}
-	replies, err = try(c, []string{"CLIENT", "UNPAUSE"}, []string{"DISCARD"}) // If it ran, it would end another client's pause.
-	s.Pause = err == nil && !client.IsForbidden(replies[0].Str)
+	s.Pause, err = ProbePause(c)
 	return err
+}
+
+// ProbePause reports whether a node allows CLIENT PAUSE with WRITE, and CLIENT UNPAUSE. It tries the latter in a
+// transaction that it discards, because it would end another client's pause.
+func ProbePause(c *client.Conn) (bool, error) {
+	replies, err := try(c, []string{"CLIENT", "PAUSE", "invalid", "WRITE"}, []string{"DISCARD"})
+	if err != nil || !accepted(replies[0]) {
+		return false, err
+	}
+	if client.IsForbidden(replies[1].Str) { // There is no safe way to try it, and a pause also ends by itself.
+		return true, nil
+	}
+	if replies, err = try(c, []string{"MULTI"}, []string{"DISCARD"}); err != nil || replies[0].IsError() {
+		return err == nil, err
+	}
+	replies, err = try(c, []string{"MULTI"}, []string{"CLIENT", "UNPAUSE"}, []string{"DISCARD"})
+	return err == nil && !client.IsForbidden(replies[1].Str), err
 }
 
 // accepted reports whether a command with an invalid number got past the checks of its name and permissions.

@@ -80,3 +80,18 @@ func (c *Conn) ConfigValue(name string) (string, error) {
 	}
 	return v.Elems[1].Str, nil
 }
+
+// IsKeyChanged reports whether an error reply to a read says that the key is gone, or has another type or other groups.
+func IsKeyChanged(reply string) bool {
+	code, _, _ := strings.Cut(reply, " ")
+	return code == "WRONGTYPE" || code == "NOGROUP" || strings.HasPrefix(reply, "ERR no such key") || strings.HasPrefix(reply, "ERR TSDB: the key") ||
+		strings.Contains(reply, "wrong Redis type")
+}
+
+// Milliseconds returns the Unix time in a reply of TIME, or 0.
+func Milliseconds(time resp.Value) int64 {
+	if len(time.Elems) != 2 {
+		return 0
+	}
+	return IntegerOf(time.Elems[0])*1000 + IntegerOf(time.Elems[1])/1000
+}

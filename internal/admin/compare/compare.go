@@ -82,6 +82,9 @@ type Options struct {
 	// Scope names the tenants. The numbers in Databases are those that their clients see.
 	Scope topology.Scope
 
+	// Sync is nil for `cluster compare`.
+	Sync *Sync
+
 	Began    func(keys int)     // with the keys of both sides
 	Progress func(keys, db int) // with the keys that were read since the last call
 	Found    func(text string)  // with each difference that the result lists
@@ -90,13 +93,13 @@ type Options struct {
 // Run compares two sides; a has the credentials of the target. The result is nil if the comparison did not
 // begin, and incomplete if there is an error.
 func Run(a topology.Access, o Options) (*Result, error) {
-	source, err := openCompareSide(a, o.Source, o.SourceWho)
+	source, err := openCompareSide(a, o.Source, o.SourceWho, o.Sync != nil)
 	if err != nil {
 		return nil, o.ExplainSource(err)
 	}
 	defer source.v.Close()
 	source.explain = o.ExplainSource
-	target, err := openCompareSide(a, o.Target, a.Who)
+	target, err := openCompareSide(a, o.Target, a.Who, o.Sync != nil)
 	if err != nil {
 		return nil, err
 	}
@@ -114,12 +117,27 @@ func Run(a topology.Access, o Options) (*Result, error) {
 	}
 	o.Began(keys)
 	c.result.Differences = []Difference{}
-	return &c.result, c.run()
+	if err = c.run(); errors.Is(err, errGaveUp) {
+		err = nil
+	}
+	return &c.result, err
+}
+
+// differs is summaryPair.differs with the tolerance that the sides need.
+func (c *comparison) differs(p *summaryPair) (DifferenceKind, string) {
+	if c.source.inexactTTLs || c.target.inexactTTLs {
+		return p.differs(max(c.o.TTLTolerance, time.Second))
+	}
+	return p.differs(c.o.TTLTolerance)
 }
 
 func (c *comparison) run() error {
 	for _, c.db = range c.pairs {
-		c.compareIndexes()
+		if c.o.Sync == nil {
+			c.compareIndexes()
+		} else if c.db.source == noDB {
+			continue
+		}
 		if err := errors.Join(c.source.selectDB(c.db.source), c.target.selectDB(c.db.target)); err != nil {
 			return err
 		}
@@ -146,12 +164,12 @@ func (c *comparison) compareKeys(keys []string) error {
 		return err
 	}
 	for i, key := range keys {
-		if kind, _ := pairs[i].differs(c.o.TTLTolerance); kind != "" {
+		if kind, _ := c.differs(&pairs[i]); kind != "" {
 			c.suspect(key)
 		}
 	}
 	c.result.SourceKeys += len(keys)
-	return c.advance(len(keys))
+	return c.advance(keys, true)
 }
 
 // findExtraKeys looks for keys of the target that the source lacks. compareKeys has seen the others.
@@ -166,7 +184,7 @@ func (c *comparison) findExtraKeys(keys []string) error {
 		}
 	}
 	c.result.TargetKeys += len(keys)
-	return c.advance(len(keys))
+	return c.advance(keys, false)
 }
 
 func (c *comparison) suspect(key string) {
@@ -174,8 +192,13 @@ func (c *comparison) suspect(key string) {
 	c.suspectBytes += len(key)
 }
 
-func (c *comparison) advance(keys int) error {
-	c.o.Progress(keys, c.db.shown)
+func (c *comparison) advance(keys []string, ofSource bool) error {
+	c.o.Progress(len(keys), c.db.shown)
+	if r := c.o.Sync; r != nil && len(keys) > 0 {
+		if err := r.Read(Page{c.db.source, keys, ofSource, c.source.bytes.Swap(0)}); err != nil {
+			return err
+		}
+	}
 	if len(c.suspects) < maxSuspects && c.suspectBytes < maxSuspectBytes {
 		return nil
 	}
@@ -184,14 +207,34 @@ func (c *comparison) advance(keys int) error {
 
 // read summarizes keys on both sides at the same time.
 func (c *comparison) read(keys []string) ([]summaryPair, error) {
+	pairs, err := c.readWith(keys, (*keyReader).readKey)
+	var documents []string
+	var at []int
+	for i := range pairs {
+		a, b := &pairs[i].source, &pairs[i].target
+		if a.typ == jsonType && b.typ == jsonType && (a.unsupported || b.unsupported) {
+			documents, at = append(documents, keys[i]), append(at, i)
+		}
+	}
+	if len(documents) == 0 {
+		return pairs, err
+	}
+	texts, err := c.readWith(documents, (*keyReader).readDocument)
+	for i := range texts {
+		pairs[at[i]] = texts[i]
+	}
+	return pairs, err
+}
+
+func (c *comparison) readWith(keys []string, start func(*keyReader)) ([]summaryPair, error) {
 	var target []keySummary
 	done := make(chan error)
 	go func() {
 		var err error
-		target, err = c.target.summarize(keys, (*keyReader).readKey)
+		target, err = c.target.summarize(keys, start)
 		done <- err
 	}()
-	source, err := c.source.summarize(keys, (*keyReader).readKey)
+	source, err := c.source.summarize(keys, start)
 	if other := <-done; err == nil {
 		err = other
 	}
@@ -210,6 +253,9 @@ func (c *comparison) recheck() error {
 	keys := slices.Sorted(maps.Keys(c.suspects))
 	clear(c.suspects)
 	c.suspectBytes = 0
+	if c.o.Sync != nil {
+		return c.repair(keys)
+	}
 	var before []summaryPair
 	for round := 1; len(keys) > 0; round++ {
 		if err := sleep(c.ctx, recheckDelays[round-1]); err != nil {
@@ -221,7 +267,7 @@ func (c *comparison) recheck() error {
 		}
 		left := 0
 		for i, key := range keys {
-			kind, detail := pairs[i].differs(c.o.TTLTolerance)
+			kind, detail := c.differs(&pairs[i])
 			switch {
 			case kind == "":
 			case round >= settledAfter && pairs[i] == before[i] && kind != DiffersChanging:
@@ -271,7 +317,7 @@ func (c *comparison) report(d Difference, subject string) {
 
 // compareLibraries requires each function library to be the same on all primaries of both sides.
 func (c *comparison) compareLibraries() error {
-	if c.o.NoFunctions {
+	if c.o.NoFunctions || c.o.Sync != nil {
 		return nil
 	}
 	found, err := c.libraryDifferences()
@@ -293,7 +339,7 @@ func (c *comparison) libraryDifferences() (found []Difference, err error) {
 	}
 	sets, all := map[*topology.Node]topology.LibrarySet{}, topology.LibrarySet{}
 	for _, side := range []*compareSide{c.source, c.target} {
-		more, err := side.v.Libraries()
+		more, err := side.v.LibrariesIfAny()
 		if err != nil {
 			return nil, side.explain(err)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/admin/allowed"
 	"clusternode/internal/admin/client"
 )
 
@@ -41,14 +42,14 @@ func summarizeOn(ctx context.Context, c *client.Conn, keys []string) (summaries 
 	if err != nil {
 		return nil, err
 	}
-	fieldTTLs := len(known.Elems) == 1 && !known.Elems[0].Null
+	reads := allowed.Reads{Dump: true, FieldTTLs: len(known.Elems) == 1 && !known.Elems[0].Null}
 	for batch := range slices.Chunk(keys, pipelineWeight) {
 		var sums []keySummary
 		if err := c.Retry(func() error {
 			p := &readPipeline{conn: c}
 			sums = make([]keySummary, len(batch))
 			for i, key := range batch {
-				(&keyReader{p: p, key: key, sum: &sums[i], fieldTTLs: fieldTTLs, relativeTTL: true}).readKey()
+				(&keyReader{p: p, key: key, sum: &sums[i], reads: reads, relativeTTL: true}).readKey()
 			}
 			return p.run(ctx)
 		}); err != nil {

@@ -49,6 +49,7 @@ type readPipeline struct {
 	conn    *client.Conn
 	pending []readRequest       // The newest run first, so that few values are in progress.
 	decoder *dumpconv.Converter // nil until a value is read with DUMP
+	bytes   int64               // of the strings in all replies
 }
 
 func (p *readPipeline) run(ctx context.Context) error {
@@ -96,6 +97,7 @@ func (p *readPipeline) receive(r readRequest) error {
 	if err != nil {
 		return c.Fail(err)
 	}
+	p.bytes += int64(in.size)
 	if !v.IsError() {
 		if err := r.then(v, in.size); err != nil {
 			return fmt.Errorf("%s: %s of key %q: %w", c.Addr, r.args[0], r.key(), err)
@@ -103,7 +105,7 @@ func (p *readPipeline) receive(r readRequest) error {
 		return nil
 	}
 	switch code, _, _ := strings.Cut(v.Str, " "); {
-	case code == "WRONGTYPE", code == "NOGROUP", strings.HasPrefix(v.Str, "ERR no such key"), strings.HasPrefix(v.Str, "ERR TSDB: the key"):
+	case client.IsKeyChanged(v.Str):
 		r.sum.torn = true
 		return nil
 	case code == "MOVED", code == "ASK":
@@ -116,7 +118,7 @@ func (r *readRequest) key() string {
 	if r.args[0] == "XINFO" {
 		return r.args[2]
 	}
-	return r.args[1]
+	return r.args[min(1, len(r.args)-1)]
 }
 
 // hashingReader reads one RESP2 reply without holding its long strings in memory.

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/admin/allowed"
+	"clusternode/internal/admin/client"
 	"clusternode/internal/datatype"
 	"clusternode/internal/encoding/hll"
 	"clusternode/resp"
@@ -23,10 +25,10 @@ var errUnexpectedReply = errors.New("unexpected reply")
 
 // keyReader fills the summary of one key with read commands. DUMP would depend on the encoding and on the RDB version.
 type keyReader struct {
-	p         *readPipeline
-	key       string
-	sum       *keySummary
-	fieldTTLs bool // the server has HPEXPIRETIME
+	p     *readPipeline
+	key   string
+	sum   *keySummary
+	reads allowed.Reads
 	// relativeTTL reads PTTL, which all versions have, and does not depend on the server's clock.
 	relativeTTL bool
 }
@@ -58,21 +60,38 @@ func (r *keyReader) withType(then func()) {
 	})
 }
 
-// readKey reads the whole key.
-func (r *keyReader) readKey() {
+// withTTL reads the type and the expiration time.
+func (r *keyReader) withTTL(then func()) {
 	r.withType(func() {
+		var now int64
 		command := "PEXPIRETIME"
-		if r.relativeTTL {
+		if r.relativeTTL || !r.reads.ExpireTime {
 			command = "PTTL"
 		}
+		if command == "PTTL" && !r.relativeTTL {
+			r.request(0, keepNone, []string{"TIME"}, func(v resp.Value, _ int) error {
+				now = client.Milliseconds(v)
+				return nil
+			})
+		}
 		r.request(0, keepNone, []string{command, r.key}, func(v resp.Value, _ int) (err error) {
+			if r.relativeTTL {
+				now = time.Now().UnixMilli()
+			}
 			if r.sum.expireAt, err = strconv.ParseInt(v.Str, 10, 64); r.sum.expireAt == -2 {
 				r.sum.torn = true
-			} else if r.relativeTTL && r.sum.expireAt >= 0 {
-				r.sum.expireAt += time.Now().UnixMilli()
+			} else if r.sum.expireAt >= 0 {
+				r.sum.expireAt += now
 			}
 			return err
 		})
+		then()
+	})
+}
+
+// readKey reads the whole key.
+func (r *keyReader) readKey() {
+	r.withTTL(func() {
 		switch r.sum.typ {
 		case "string":
 			r.readString(page{firstPageBytes, 1})
@@ -87,7 +106,7 @@ func (r *keyReader) readKey() {
 		case "stream":
 			r.readStream()
 		default:
-			if t := datatype.ByName(r.sum.typ); t != nil {
+			if t := datatype.ByName(r.sum.typ); t != nil && r.reads.Dump {
 				r.readRegistered(t)
 			} else {
 				r.sum.unsupported = true
@@ -199,7 +218,7 @@ func (r *keyReader) readHash(cursor string, p page) {
 				*r.sum = keySummary{}
 			}
 		}
-		if !r.fieldTTLs || len(pairs) == 0 {
+		if !r.reads.FieldTTLs || len(pairs) == 0 {
 			finish(nil)
 			return nil
 		}

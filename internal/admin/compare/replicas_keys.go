@@ -111,7 +111,7 @@ func (c *verification) differences(primary, replica []digest.Entry) (found []Dif
 func summaryOf(s digest.Summary) keySummary {
 	return keySummary{
 		typ: s.Type, expireAt: s.ExpireAt, size: s.Size, value: contentHash{s.Value}, fieldTTLs: contentHash{s.FieldTTLs},
-		streamIDs: contentHash{s.StreamIDs}, groups: contentHash{s.Groups}, idmp: [2]string{fmt.Sprint(s.IdmpLimits)},
+		counters: contentHash{s.StreamIDs, 1}, groups: contentHash{s.Groups}, idmp: [2]string{fmt.Sprint(s.IdmpLimits)},
 		consumers: contentHash{s.Consumers}, deliveries: contentHash{s.Deliveries}, entriesRead: contentHash{s.EntriesRead},
 	}
 }

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
+	"clusternode/internal/admin/allowed"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/indexes"
 	"clusternode/internal/admin/topology"
@@ -27,25 +29,28 @@ type compareSide struct {
 	tenants    topology.TenantRefs
 	pinning    slots.Pinning
 	db         int // selected
+
+	inexactTTLs bool         // a shard tells only the remaining time
+	bytes       atomic.Int64 // read
 }
 
 // compareShard is a primary that owns slots.
 type compareShard struct {
 	*topology.Node
-	runID     string
-	fieldTTLs bool // it has HPEXPIRETIME
-	db        int
-	lacksDB   bool // it does not have the database that is being compared
+	runID   string
+	reads   allowed.Reads
+	db      int
+	lacksDB bool // it does not have the database that is being compared
 }
 
 func ownsSlots(n *topology.Node) bool { return n.Conn != nil && !n.Replica() && !n.Slots.Empty() }
 
-func openCompareSide(s topology.Access, addr string, who client.Credentials) (*compareSide, error) {
+func openCompareSide(s topology.Access, addr string, who client.Credentials, onlyKeys bool) (*compareSide, error) {
 	v, standalone, err := s.LookSide(addr, who)
 	if err != nil {
 		return nil, err
 	}
-	if proxy := v.Proxy; proxy != nil && (proxy.Tenant != "" || proxy.Tenants) { // It hides the tenants, and a tenant's indexes.
+	if proxy := v.Proxy; proxy != nil && !onlyKeys && (proxy.Tenant != "" || proxy.Tenants) { // It hides the tenants, and a tenant's indexes.
 		v.Close()
 		return nil, proxy
 	}
@@ -63,6 +68,9 @@ func openCompareSide(s topology.Access, addr string, who client.Credentials) (*c
 			return nil, err
 		}
 	}
+	if onlyKeys {
+		return side, nil
+	}
 	if err := side.readIndexes(); err != nil {
 		v.Close()
 		return nil, err
@@ -74,22 +82,20 @@ func (side *compareSide) addShard(n *topology.Node) error {
 	if len(n.Migrating)+len(n.Importing) > 0 {
 		return fmt.Errorf("%s is migrating slots: compare when the migration has finished", n.Addr)
 	}
-	replies, err := n.Conn.All([]string{"INFO"}, []string{"COMMAND", "INFO", "pexpiretime", "hpexpiretime", "function"})
+	info, err := n.Conn.KeyspaceInfo()
 	if err != nil {
 		return err
 	}
-	info, known := replies[0].Str, replies[1].Elems
-	if len(known) != 3 || known[0].Null {
-		return fmt.Errorf("%s does not have PEXPIRETIME: compare needs Redis 7.0 or later", n.Addr)
+	reads, err := allowed.ProbeReads(n.Conn, &n.Slots)
+	if err != nil {
+		return err
 	}
-	if known[2].Null && client.InfoNumber(info, "number_of_libraries") > 0 {
-		return fmt.Errorf("%s has function libraries, but FUNCTION is renamed or disabled: compare needs FUNCTION LIST", n.Addr)
-	}
+	side.inexactTTLs = side.inexactTTLs || reads.Keys && !reads.ExpireTime
 	// Servers before 7.2 refuse this. The comparison then counts as an access for eviction.
 	if _, err := n.Conn.Do("CLIENT", "NO-TOUCH", "ON"); err != nil && client.ErrorReply(err) == "" {
 		return err
 	}
-	shard := &compareShard{Node: n, runID: client.InfoField(info, "run_id"), fieldTTLs: !known[1].Null}
+	shard := &compareShard{Node: n, runID: client.InfoField(info, "run_id"), reads: reads}
 	side.shards = append(side.shards, shard)
 	for slot := range n.Slots.All() {
 		side.owners[slot] = shard
@@ -189,8 +195,9 @@ func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]key
 				p := &readPipeline{conn: n.Conn}
 				for _, i := range batch {
 					summaries[i] = keySummary{}
-					start(&keyReader{p: p, key: keys[i], sum: &summaries[i], fieldTTLs: shards[n].fieldTTLs})
+					start(&keyReader{p: p, key: keys[i], sum: &summaries[i], reads: shards[n].reads})
 				}
+				defer func() { side.bytes.Add(p.bytes) }()
 				return p.run(side.ctx)
 			})
 			if err != nil {

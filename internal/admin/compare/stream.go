@@ -11,7 +11,10 @@ import (
 // XADD remembers. It also leaves out lag, which versions derive differently from the same data.
 func (r *keyReader) readStream() {
 	r.request(1, keepNone, []string{"XINFO", "STREAM", r.key}, func(v resp.Value, _ int) error {
-		r.sum.streamIDs.add(0, client.FieldOf(v, "last-generated-id"), client.FieldOf(v, "max-deleted-entry-id"), client.FieldOf(v, "entries-added"))
+		r.sum.lastID.add(0, client.FieldOf(v, "last-generated-id"))
+		if added := client.FieldOf(v, "entries-added"); added != "" {
+			r.sum.counters.add(0, client.FieldOf(v, "max-deleted-entry-id"), added)
+		}
 		r.sum.idmp = [2]string{client.FieldOf(v, "idmp-duration"), client.FieldOf(v, "idmp-maxsize")}
 		return nil
 	})
@@ -28,8 +31,12 @@ func (r *keyReader) readStream() {
 	})
 }
 
-// lastStreamID has no successor, so a range cannot start after it.
-const lastStreamID = "18446744073709551615-18446744073709551615"
+// after returns the start of the range that follows an ID. ok is false if there is none.
+func after(id string) (start string, ok bool) {
+	parsed, valid := client.ParseStreamID(id)
+	next, ok := parsed.Next()
+	return next.String(), valid && ok
+}
 
 func (r *keyReader) readEntries(start string, p page) {
 	r.request(p.weight, keepNone, []string{"XRANGE", r.key, start, "+", "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
@@ -44,8 +51,8 @@ func (r *keyReader) readEntries(start string, p page) {
 			}
 			r.sum.size++
 		}
-		if len(v.Elems) == p.count && id != lastStreamID {
-			r.readEntries("("+id, p.next(size))
+		if next, ok := after(id); ok && len(v.Elems) == p.count {
+			r.readEntries(next, p.next(size))
 		}
 		return nil
 	})
@@ -72,8 +79,8 @@ func (r *keyReader) readPending(group, start string, p page) {
 			r.sum.groups.add(0, "pending", group, id, consumer)
 			r.sum.deliveries.add(0, group, id, deliveries)
 		}
-		if len(v.Elems) == p.count && id != lastStreamID {
-			r.readPending(group, "("+id, p.next(size))
+		if next, ok := after(id); ok && len(v.Elems) == p.count {
+			r.readPending(group, next, p.next(size))
 		}
 		return nil
 	})

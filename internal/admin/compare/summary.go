@@ -49,7 +49,8 @@ type keySummary struct {
 	size      int64 // bytes of a string, elements of other types
 	value     contentHash
 	fieldTTLs contentHash
-	streamIDs contentHash // last ID, highest deleted ID and number of entries ever added
+	lastID    contentHash
+	counters  contentHash // highest deleted ID and number of entries ever added; zero before Redis 7.0
 	idmp      [2]string   // idmp-duration and idmp-maxsize; empty if the server does not have them
 	groups    contentHash // consumer groups with their last delivered IDs, and pending entries with their owners
 
@@ -65,6 +66,7 @@ type summaryPair struct{ source, target keySummary }
 // differs returns the most important difference, or "" if there is none.
 func (p *summaryPair) differs(ttlTolerance time.Duration) (kind DifferenceKind, detail string) {
 	a, b := &p.source, &p.target
+	haveCounters := a.counters != contentHash{} && b.counters != contentHash{}
 	switch {
 	case a.torn || b.torn:
 		return DiffersChanging, "changed while it was read"
@@ -82,7 +84,7 @@ func (p *summaryPair) differs(ttlTolerance time.Duration) (kind DifferenceKind, 
 		return DiffersValue, fmt.Sprintf("the length of this %s is %d on the source and %d on the target", a.typ, a.size, b.size)
 	case a.value != b.value:
 		return DiffersValue, "the content of this " + a.typ + " differs"
-	case a.streamIDs != b.streamIDs:
+	case a.lastID != b.lastID, haveCounters && a.counters != b.counters:
 		return DiffersValue, "last-generated-id, max-deleted-entry-id or entries-added of this stream differs"
 	case a.groups != b.groups:
 		return DiffersGroups, "the consumer groups, their last delivered IDs or their pending entries differ"
@@ -96,7 +98,7 @@ func (p *summaryPair) differs(ttlTolerance time.Duration) (kind DifferenceKind, 
 		return DiffersGroupStats, "a consumer without pending entries exists on only one side"
 	case a.deliveries != b.deliveries:
 		return DiffersGroupStats, "the delivery counts of pending entries differ"
-	case a.entriesRead != b.entriesRead:
+	case haveCounters && a.entriesRead != b.entriesRead:
 		return DiffersGroupStats, "entries-read of a consumer group differs"
 	}
 	return "", ""

@@ -34,7 +34,7 @@ func (c *comparison) choose() error {
 	}
 	c.from, c.to = from.Number, to.Number
 	c.addPairs(cmp.Or(from.Name, to.Name), &from, &to)
-	if !c.o.Scope.Whole() || len(c.o.Databases) > 0 {
+	if !c.o.Scope.Whole() || len(c.o.Databases) > 0 || c.o.Sync != nil {
 		return nil
 	}
 	// Names pair the tenants, because one that sync has filled has an ID of its own.

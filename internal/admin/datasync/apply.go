@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"time"
 
 	"clusternode/internal/datatype/json/dialect"
 	"clusternode/rdb"
@@ -27,19 +28,42 @@ type applier struct {
 	value  blob
 	writes int64
 
+	cleared bool // the target has no keys of an earlier copy
+
 	dialect dialect.Dialect // of the source's JSON commands
+
+	// A command with several keys is recorded, and then read again.
+	whole  blob
+	record *bufio.Writer
+	replay *bufio.Reader
+
+	aside *copier // for stale keys; nil until it is needed
+}
+
+func (a *applier) close() {
+	a.value.reset()
+	a.whole.reset()
+	a.closeCopier()
+}
+
+// clearFirst deletes what the target has in the shard's slots, before the first key is sent.
+func (a *applier) clearFirst() error {
+	if a.dirty {
+		if err := a.host.Clear(a.ctx, AllDatabases, a.slots); err != nil {
+			return err
+		}
+	}
+	a.dirty, a.cleared = true, true
+	return nil
 }
 
 func (a *applier) run(in *receiver) error {
 	if err := a.out.awaitInput(in.snapshot); err != nil {
 		return err
 	}
-	if a.dirty {
-		if err := a.host.Clear(a.ctx, AllDatabases, a.slots); err != nil {
-			return err
-		}
+	if err := a.clearFirst(); err != nil {
+		return err
 	}
-	a.dirty = true
 	if err := a.applySnapshot(in.snapshot); err != nil {
 		return err
 	}
@@ -121,7 +145,12 @@ func (a *applier) applyStream(from *spool, start int64) error {
 			if err := a.out.wait(); err != nil {
 				return err
 			}
-			a.update(func(st *Status) { st.Applied, st.Writes, st.copied = in.offset, a.writes, true })
+			if err := a.copyStale(in.offset); err != nil {
+				return err
+			}
+			a.update(func(st *Status) {
+				st.Applied, st.Writes, st.Pending, st.copied = in.offset, a.writes, int64(len(a.out.stale.waiting)), true
+			})
 			if idle && !a.caughtUp {
 				a.caughtUp = true
 				a.host.CaughtUp()
@@ -129,13 +158,35 @@ func (a *applier) applyStream(from *spool, start int64) error {
 			confirmAt = in.offset + confirmBytes
 			a.out.keepAlive()
 		}
+		var err error
 		if idle {
-			if err := a.out.awaitInput(from); err != nil {
-				return err
-			}
+			err = a.awaitWork(from)
+		} else {
+			err = a.applyCommand(in)
 		}
-		if err := a.applyCommand(in); err != nil {
+		if err != nil {
 			return err
 		}
 	}
+}
+
+// awaitWork returns when the stream may have data, or stale keys may be due. Meanwhile it runs the Syncer's jobs.
+func (a *applier) awaitWork(from *spool) error {
+	if a.out.inTransaction {
+		return a.out.awaitInput(from)
+	}
+	var due <-chan time.Time
+	if len(a.out.stale.waiting) > 0 {
+		due = time.After(drainPollInterval)
+	}
+	select {
+	case <-from.written:
+	case <-due:
+	case <-a.out.pings.C:
+		a.out.ping()
+	case j := <-a.jobs:
+		j.done <- a.withCopier(j.run)
+	case <-a.ctx.Done():
+	}
+	return context.Cause(a.ctx)
 }

@@ -6,13 +6,13 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
+	"clusternode/internal/admin/allowed"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/admin/keyspec"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -52,6 +52,12 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 		return 0, 0, err
 	}
 
+	if y.o.EnableNotifications {
+		if err := s.RestoreSettings(y.o.Settings, sourceView); err != nil {
+			return 0, 0, y.o.ExplainSource(err)
+		}
+	}
+
 	layout := &y.target.accepts.Layout
 	if layout.Source, err = sourceView.Pinning(); err != nil {
 		return 0, 0, err
@@ -78,14 +84,16 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 	s.Note("Source: %s.", describeSide(sources))
 	s.Note("Target: %s.", describeSide(targets))
 	for _, check := range []func(sources, targets []syncNode) error{
-		checkDistinct, checkVersions, y.checkEmpty, y.checkDatabases, y.checkMemory, y.checkTenantMemory,
+		checkDistinct, checkVersions, y.chooseMethod, y.checkEmpty, y.checkDatabases, y.checkMemory, y.checkTenantMemory,
 		y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover,
 	} {
 		if err := y.retry(func() error { return check(sources, targets) }); err != nil {
 			return 0, 0, fmt.Errorf("%w; nothing was changed", err)
 		}
 	}
-	y.warnOfFilterDefaults(sources, targets)
+	if y.from.Method == PSYNC {
+		y.warnOfFilterDefaults(sources, targets)
+	}
 	for _, n := range sources {
 		left := n.otherKeys
 		if layout.skipsTenants {
@@ -94,11 +102,11 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 		if left > 0 {
 			y.report.Warning(fmt.Sprintf("%s has %s in databases that --map-db does not name. They are not copied.", n.Addr, errtext.Count(int(left), "key")))
 		}
-		if client.InfoField(n.info, "min_slaves_good_slaves") != "" {
+		if y.from.Method == PSYNC && client.InfoField(n.info, "min_slaves_good_slaves") != "" {
 			y.report.Warning(fmt.Sprintf("%s counts sync as a replica for min-replicas-to-write. Raise that directive by one while sync runs.", n.Addr))
 		}
 		sh := &syncShard{y: y, slots: n.Slots, keys: n.keys, source: primary{addr: n.Addr, runID: client.InfoField(n.info, "run_id")}}
-		sh.engine = NewShard(sh, &sh.slots, &y.target.accepts, y.o.Replace)
+		sh.engine = NewShard(sh, &sh.slots, &y.from, &y.target.accepts, y.o.Replace)
 		y.shards = append(y.shards, sh)
 	}
 	return totalKeys(sources), totalKeys(targets), nil
@@ -135,7 +143,7 @@ func syncNodes(v *topology.View, mapped func(db int) (int, bool)) (nodes []syncN
 			continue
 		}
 		found := syncNode{Node: n, ofTenant: map[slots.Tenant]int64{}}
-		if found.info, err = n.Conn.Text("INFO"); err != nil {
+		if found.info, err = n.Conn.KeyspaceInfo(); err != nil {
 			return nil, err
 		}
 		for _, db := range databasesIn(found.info) {
@@ -202,12 +210,10 @@ func checkDistinct(sources, targets []syncNode) error {
 	return nil
 }
 
-// checkVersions requires Redis 7.0, since which the replication stream has only the effects of scripts and absolute TTLs.
-func checkVersions(sources, targets []syncNode) error {
-	for _, n := range slices.Concat(sources, targets) {
-		major, _, _ := strings.Cut(client.InfoField(n.info, "redis_version"), ".")
-		if number, _ := strconv.Atoi(major); number < 7 { // 0 if it is missing
-			return fmt.Errorf("%s runs %s, and sync requires Redis 7.0 or later", n.Addr, n.product())
+func checkVersions(_, targets []syncNode) error {
+	for _, n := range targets {
+		if allowed.MajorVersion(n.info) < 7 {
+			return fmt.Errorf("%s runs %s, and the target of sync must be Redis 7.0 or later", n.Addr, n.product())
 		}
 	}
 	return nil
@@ -271,6 +277,9 @@ func (y *Syncer) learnTarget(_, targets []syncNode) error {
 	t := &y.target.accepts
 	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpconv.Versions), 1<<62
 	why := "The target has no import-mode. Its TTLs"
+	if t.WholeValues = y.from.Method == Scan; t.WholeValues {
+		t.ImportMode = false
+	}
 	if y.target.tenants.onTarget { // Import mode would stop the expiration and eviction of their keys.
 		t.ImportMode, why = false, "The target has tenants, so import-mode stays off. The copied TTLs"
 	}
@@ -299,28 +308,10 @@ func (y *Syncer) learnTarget(_, targets []syncNode) error {
 		bytes, _ := strconv.ParseInt(limit, 10, 64) // 0 if the node does not tell
 		t.MaxArgument = min(t.MaxArgument, cmp.Or(bytes, dumpconv.DefaultMaxPayload))
 	}
-	if !t.ImportMode {
+	if t.shiftsTTLs() {
 		y.s.Note("%s will be about 1,100 years too long until sync ends.", why)
 	}
 	commands, err := targets[0].Conn.Do("COMMAND")
-	t.FirstKey = firstKeys(commands)
+	t.Commands = keyspec.Parse(commands)
 	return err
-}
-
-// firstKeys takes the position of each command's first key from a reply of COMMAND. A container such as XGROUP gets
-// that of its subcommands.
-func firstKeys(commands resp.Value) map[string]int {
-	const nameAt, firstKeyAt, subcommandsAt = 0, 3, 9
-	positions := map[string]int{}
-	for _, c := range commands.Elems {
-		if len(c.Elems) <= subcommandsAt {
-			continue
-		}
-		position, _ := strconv.Atoi(c.Elems[firstKeyAt].Str) // an integer reply
-		for _, inner := range firstKeys(c.Elems[subcommandsAt]) {
-			position = max(position, inner)
-		}
-		positions[strings.ToLower(c.Elems[nameAt].Str)] = max(position, 0)
-	}
-	return positions
 }

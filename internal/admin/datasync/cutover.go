@@ -1,15 +1,15 @@
 package datasync
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strconv"
 	"time"
 
-	"clusternode/internal/admin/client"
-	"clusternode/internal/encoding/units"
+	"clusternode/internal/admin/compare"
+	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
 )
 
 const (
@@ -22,92 +22,72 @@ const (
 // Cutover describes a successful cutover.
 type Cutover struct {
 	Drain     time.Duration // from the start of the pause until the target was ready
-	PauseEnds time.Time     // when the source accepts writes again
+	PauseEnds time.Time     // when the source accepts writes again; zero if it could not be paused
 }
 
-// sourcePause is a CLIENT PAUSE on nodes of the source.
-type sourcePause struct {
-	addrs       []string
-	began, ends time.Time // No node resumes before ends.
-}
-
-// drain pauses writes on the source and waits until the target has all of them. After an error the source is not paused.
+// drain stops writes on the source and waits until the target has all of them. After an error the source is not paused.
 func (y *Syncer) drain() (_ *sourcePause, err error) {
+	y.passes.stop()
 	if err := y.syncDefinitions(true); err != nil { // This fails before the pause if it can.
 		return nil, err
 	}
-	replicas := y.source.replicas(y.ctx)
+	var replicas []string
+	if y.from.Pause {
+		replicas = y.source.replicas(y.ctx)
+	}
 	sources, err := y.poll()
 	if err != nil {
 		return nil, err
 	}
-	p := &sourcePause{began: time.Now()}
-	p.ends = p.began.Add(y.o.Pause)
-	defer func() {
-		if err != nil {
-			y.unpause(p)
-		}
-	}()
-	if err := y.pause(p, primaryAddrs(sources)); err != nil {
-		return nil, retryable(fmt.Errorf("cannot pause writes on the source: %w", err))
+	p, err := y.stopWrites(sources)
+	switch {
+	case err != nil:
+	case y.from.Method == Scan:
+		err = y.drainByComparison(p, replicas)
+	default:
+		err = y.drainStreams(p, replicas)
 	}
-	writes, err := y.awaitOffsets(p, sources)
 	if err != nil {
-		return nil, err
+		y.resume(p)
 	}
-	// A replica that is promoted during the pause must not accept writes either. Redis applies no writes on a paused
-	// replica, so the replicas are paused last.
-	if err := y.pause(p, replicas); err != nil {
-		y.report.Notice(fmt.Sprintf("A replica of the source is not paused, and would accept writes after a failover: %v", err))
+	return p, err
+}
+
+func (y *Syncer) drainStreams(p *sourcePause, replicas []string) error {
+	writes, err := y.awaitOffsets(p)
+	if err != nil {
+		return cmp.Or(y.requireNoWrites(y.ctx, p), err)
 	}
+	y.pauseReplicas(p, replicas)
 	if err := y.syncDefinitions(true); err != nil {
-		return nil, err
+		return err
 	}
+	y.awaitQuietTime(p)
 	for { // The drain is complete when another look finds no more writes.
-		again, err := y.awaitOffsets(p, sources)
-		if err != nil || again == writes {
-			return p, err
+		again, err := y.awaitOffsets(p)
+		switch err = cmp.Or(y.requireNoWrites(y.ctx, p), err); {
+		case err != nil || again == writes:
+			return err
+		case !y.from.Pause && p.counts == nil:
+			return errWritersGoOn
+		case !y.from.Pause: // The writes were expirations, which need not end.
+			return nil
 		}
 		writes = again
 	}
 }
 
-func (y *Syncer) pause(p *sourcePause, addrs []string) error {
-	p.addrs = append(p.addrs, addrs...)
-	return y.source.each(y.ctx, addrs, func(c *client.Conn) error {
-		_, err := c.Do("CLIENT", "PAUSE", strconv.FormatInt(y.o.Pause.Milliseconds(), 10), "WRITE")
-		return err
-	})
-}
-
-func (y *Syncer) unpause(p *sourcePause) {
-	slices.Sort(p.addrs)
-	addrs := slices.Compact(p.addrs)
-	err := y.retry(func() error {
-		return y.source.each(context.WithoutCancel(y.ctx), addrs, func(c *client.Conn) error {
-			_, err := c.Do("CLIENT", "UNPAUSE")
-			return err
-		})
-	})
-	if err != nil {
-		y.report.Notice(fmt.Sprintf("Writes on the source may stay paused until %s: %v", units.FormatLocalSecond(p.ends), err))
-	}
-}
-
 // awaitOffsets waits until each shard has applied the current offset of its primary, which must be a paused one. It
 // returns the number of writes that all shards have applied.
-func (y *Syncer) awaitOffsets(p *sourcePause, paused []primary) (writes int64, err error) {
+func (y *Syncer) awaitOffsets(p *sourcePause) (writes int64, err error) {
 	sources, err := y.poll()
 	if err != nil {
 		return 0, err
 	}
 	for _, sh := range y.shards {
 		source, err := sh.primaryIn(sources)
-		if err != nil {
+		if err = cmp.Or(err, p.requireSamePrimary(source)); err != nil {
 			return 0, err
-		}
-		if !slices.ContainsFunc(paused, func(old primary) bool { return old.runID == source.runID && old.replID == source.replID }) {
-			return 0, Transient(fmt.Errorf("%s became a primary of the source during the pause", source.addr))
 		}
 		for {
 			st := sh.engine.Status()
@@ -116,10 +96,10 @@ func (y *Syncer) awaitOffsets(p *sourcePause, paused []primary) (writes int64, e
 				return 0, context.Cause(y.ctx)
 			case st.State() != Streaming || st.ReplicationID != source.replID:
 				return 0, Transient(fmt.Errorf("the shard with slots %s lost a connection during the pause", shortSlots(&sh.slots)))
-			case time.Since(p.began) > y.o.Pause/2:
+			case time.Since(p.began) > y.drainLimit():
 				return 0, Transient(errors.New("the target did not catch up within half of --pause"))
 			}
-			if st.Applied >= source.offset {
+			if st.Applied >= source.offset && st.Pending == 0 {
 				writes += st.Writes
 				break
 			}
@@ -129,26 +109,100 @@ func (y *Syncer) awaitOffsets(p *sourcePause, paused []primary) (writes int64, e
 	return writes, nil
 }
 
+// drainLimit is how long the replication streams may take to reach the target.
+func (y *Syncer) drainLimit() time.Duration {
+	if y.from.Pause {
+		return y.o.Pause / 2
+	}
+	return y.o.Pause/2 + quietTime
+}
+
+// drainByComparison makes a pass in which every key must end up equal.
+func (y *Syncer) drainByComparison(p *sourcePause, replicas []string) error {
+	ctx, stop := y.keepPaused(y.ctx, p)
+	defer stop()
+	y.report.Notice("Comparing all keys. Writes on the source must stay stopped.")
+	for _, sh := range y.shards { // From here on, a scanner copies only what the comparison asks for.
+		if err := sh.engine.do(ctx, func(*copier) error { return nil }); err != nil {
+			return err
+		}
+	}
+	unseen := !y.from.Pause && p.counts == nil // Then only the data can show that writers go on.
+	if !unseen {
+		y.awaitQuietTime(p)
+	}
+	if err := y.requireNoWrites(ctx, p); err != nil { // This spares a comparison that cannot succeed.
+		return err
+	}
+	err := y.requireEqual(ctx, compare.Final, unseen)
+	if err == nil && unseen {
+		netx.Sleep(ctx.Done(), quietTime)
+		err = y.requireEqual(ctx, compare.Unchanged, unseen)
+	}
+	if err = cmp.Or(context.Cause(ctx), y.requireNoWrites(ctx, p), err); err != nil {
+		return err
+	}
+	if err := y.syncDefinitions(true); err != nil {
+		return err
+	}
+	y.pauseReplicas(p, replicas)
+	sources, err := y.poll()
+	if err != nil {
+		return err
+	}
+	return y.confirmComparison(ctx, p, sources)
+}
+
+func (y *Syncer) requireEqual(ctx context.Context, mode compare.Mode, mayBeWritten bool) error {
+	_, result, err := y.compare(ctx, mode)
+	if err != nil || result.Count == 0 {
+		return err
+	}
+	first := result.Differences[0]
+	if mayBeWritten {
+		return fmt.Errorf("%w, it seems. Key %.100q in database %d differs: %s", errWritersGoOn, *first.Key, *first.DB, first.Detail)
+	}
+	return fmt.Errorf("the comparison found %s that a new copy did not remove. The first is key %.100q in database %d: %s",
+		errtext.Count(result.Count, "difference"), *first.Key, *first.DB, first.Detail)
+}
+
+// confirmComparison verifies that both sides are still what was compared, and gives the operator a whole pause.
+func (y *Syncer) confirmComparison(ctx context.Context, p *sourcePause, sources []primary) error {
+	for _, sh := range y.shards {
+		source, err := sh.primaryIn(sources)
+		if err = cmp.Or(err, p.requireSamePrimary(source)); err != nil {
+			return err
+		}
+		if sh.engine.Status().State() != Streaming || y.copies() != p.copies {
+			return Transient(errors.New("a shard lost a connection during the comparison"))
+		}
+	}
+	if err := y.renew(ctx, p); err != nil {
+		return Transient(err)
+	}
+	return y.requireNoWrites(ctx, p)
+}
+
 // finishCutover releases the target, and verifies that neither side has changed since the drain.
 func (y *Syncer) finishCutover(p *sourcePause) (*Cutover, error) {
-	y.stopShards()
 	ctx := context.WithoutCancel(y.ctx)
-	y.recopyInexact(ctx, p)
-	err := y.target.release(ctx, y.shards, y.report.Notice)
+	y.recopyInexact(p)
+	y.stopShards()
+	err := y.release(ctx)
 	if err == nil {
-		err = y.verifyDrained(ctx)
+		err = y.verifyDrained(ctx, p)
 	}
-	if err == nil && time.Now().After(p.ends) {
+	if err == nil && y.from.Pause && time.Now().After(p.ends) {
 		err = errors.New("the pause ended before the target was ready: use a longer --pause")
 	}
 	if err != nil {
-		y.unpause(p)
+		y.resume(p)
 		return nil, fmt.Errorf("the cutover failed: %w\nKeep the clients on the source. To start again, run sync with --replace", err)
 	}
 	return &Cutover{Drain: time.Since(p.began), PauseEnds: p.ends}, nil
 }
 
-func (y *Syncer) verifyDrained(ctx context.Context) error {
+func (y *Syncer) verifyDrained(ctx context.Context, p *sourcePause) error {
 	if cause := context.Cause(y.ctx); !errors.Is(cause, context.Canceled) {
 		return cause
 	}
@@ -173,5 +227,8 @@ func (y *Syncer) verifyDrained(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	if y.from.Method == Scan {
+		return y.confirmComparison(ctx, p, sources)
+	}
+	return y.requireNoWrites(ctx, p)
 }

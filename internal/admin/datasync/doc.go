@@ -1,10 +1,22 @@
 // Package datasync is the engine of `clusternode cluster sync`. A [Shard] replicates one shard of the source with
 // PSYNC, and applies its snapshot and its replication stream to the target as an ordinary client.
 //
-// A [Syncer] checks both sides (check.go, preflight.go) and runs a Shard for each shard of the source. Its main loop
-// (sync.go) polls both sides (side.go) to notice failovers and resharding. host.go connects the shards, target.go
-// changes and restores the target's settings, and cutover.go ends the synchronization. recopy.go then copies the keys
-// that commands cannot reproduce. functions.go and indexes.go copy function libraries and search indexes.
+// A [Syncer] checks both sides (check.go, method.go, preflight.go) and runs a Shard for each shard of the source. Its
+// main loop (sync.go) polls both sides (side.go) to notice failovers and resharding. host.go connects the shards,
+// settings.go changes and restores directives, and cutover.go ends the synchronization while writes are stopped
+// (pause.go, writes.go). functions.go and indexes.go copy function libraries and search indexes.
+//
+// # Copying keys
+//
+// A copier (copier.go) replaces keys on the target with their current values. It has three users: stale.go, for
+// commands that the target cannot apply; recopy.go, for commands that do not reproduce their keys exactly; and scan.go.
+//
+// # Without PSYNC
+//
+// A scanner (scan.go) then takes the place of the receiver. It copies all keys, and again those that the source reports
+// (watch.go). Reports get lost, so nothing relies on them: passes.go compares both sides and repairs the target, and
+// only such a pass without writes makes the result exact. Whole values may be sent twice and may expire on the target,
+// so the next two sections apply only to PSYNC.
 //
 // # Exactly once
 //

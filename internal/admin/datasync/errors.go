@@ -20,6 +20,19 @@ func Transient(err error) error {
 // IsTransient reports whether err was marked with Transient.
 func IsTransient(err error) bool { return errors.As(err, new(transientError)) }
 
+// fatal marks an error that retryable must not mark as transient.
+type fatal struct{ error }
+
+// unfitError says why a DUMP payload cannot go to the target.
+type unfitError struct{ error }
+
+// refusedForm says that the target does not understand a command as the source has sent it. The commands are those of
+// the transaction, if the reply does not show which one it was.
+type refusedForm struct {
+	error
+	commands []string
+}
+
 // ErrResharded is in the chain of the error for a source whose slots have moved between shards.
 var ErrResharded = errors.New("the source is being resharded, which sync cannot follow")
 
@@ -50,6 +63,8 @@ const (
 	noIdempotency        Difference = "the target has no idempotent XADD, so idempotency records and limits are not copied"
 	reducedStream        Difference = "the target lacks the stream features of Redis 8.8, so idempotency records and limits are not copied, and NACKed entries go to the consumer nacked"
 	largeIdempotentEntry Difference = "the idempotency record of an IDMPAUTO entry over 8 MiB is not copied"
+	unreadableRecords    Difference = "idempotency records cannot be read without DUMP, and are not copied"
+	groupStats           Difference = "the target does not keep the delivery counts, the idle consumers or the entries-read of a consumer group exactly"
 	staleRecord          Difference = "the target still had an older idempotency record for a message, and may not detect a retry of it"
 	moduleMetadata       Difference = "metadata that a module has attached to a key is not copied"
 )

@@ -26,10 +26,12 @@ func OriginalExpiry(at int64) (original int64, shifted bool) {
 	return at, false
 }
 
+func (t *Target) shiftsTTLs() bool { return !t.ImportMode && !t.WholeValues }
+
 // expiry returns the time to give the target for an expiration time of the source, in Unix milliseconds.
 func (t *Target) expiry(at int64) (int64, error) {
 	at = max(at, 1) // Commands reject lower times, or take 0 for no TTL.
-	if t.ImportMode {
+	if !t.shiftsTTLs() {
 		return at, nil
 	}
 	return shiftExpiry(at)
@@ -46,7 +48,7 @@ const (
 
 // noteExpiry tells the host about a key that may get a shifted expiration time.
 func (a *applier) noteExpiry(key []byte, kind TTLKind) {
-	if !a.target.ImportMode {
+	if a.target.shiftsTTLs() {
 		db, _ := a.target.Layout.target(a.out.db)
 		a.host.Shifted(db, key, kind)
 	}

@@ -17,7 +17,7 @@ import (
 // being deployed, the target stays as it is; that is an error only for the final call.
 func (y *Syncer) syncFunctions(final bool) (err error) {
 	// The changes of a tenant's libraries are in no replication stream.
-	pollDue := y.target.tenants.from.Number != 0 && time.Since(y.funcsReadAt) > indexPollInterval
+	pollDue := (y.target.tenants.from.Number != 0 || y.from.Method == Scan) && time.Since(y.funcsReadAt) > indexPollInterval
 	if y.o.NoFunctions || !y.staleFuncs.Swap(false) && !final && !pollDue {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (y *Syncer) sourceLibraries() (all topology.LibrarySet, conflict, err error
 	var mu sync.Mutex
 	all = topology.LibrarySet{}
 	err = y.source.each(y.ctx, primaryAddrs(sources), func(c *client.Conn) error {
-		set, err := (&topology.Node{Conn: c}).Libraries()
+		set, err := (&topology.Node{Conn: c}).LibrariesIfAny()
 		mu.Lock()
 		defer mu.Unlock()
 		for name, code := range set {

@@ -4,13 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"clusternode/internal/admin/allowed"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/sys/chans"
 	"clusternode/slots"
 )
@@ -30,7 +32,8 @@ type syncShard struct {
 	// Only the engine's applier uses this, or the main loop after the engine has stopped.
 	clients []targetClient // connections to the target on which commands may still be in flight
 
-	keys int64 // on the source, at the start
+	keys     int64        // on the source, at the start
+	compared atomic.Int64 // keys, in the current pass
 
 	mu     sync.Mutex // guards what follows
 	conns  shardConnections
@@ -97,6 +100,9 @@ func (sh *syncShard) followTarget(before shardConnections, targets []primary) er
 
 // lag returns how many bytes of the source's stream the target has not applied.
 func (sh *syncShard) lag(st Status) int64 {
+	if sh.y.from.Method == Scan {
+		return 0
+	}
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 	end := st.Received
@@ -111,27 +117,48 @@ func (sh *syncShard) lags() bool {
 	return st.State() != Streaming || sh.lag(st) > caughtUpBytes
 }
 
-func (sh *syncShard) DialSource(ctx context.Context) (net.Conn, string, error) {
+func (sh *syncShard) DialSource(ctx context.Context) (*client.Conn, SourceNode, error) {
 	sources, err := sh.y.source.primaries(ctx)
 	if err != nil {
-		return nil, "", err
+		return nil, SourceNode{}, err
 	}
 	p, err := sh.primaryIn(sources)
 	if err != nil {
-		return nil, "", err
+		return nil, SourceNode{}, err
 	}
-	c, err := client.DialOnce(ctx, p.addr, sh.y.source.who)
+	c, err := sh.DialReader(ctx, p.addr)
 	if err != nil {
-		return nil, "", retryable(err)
+		return nil, SourceNode{}, err
 	}
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 	if slices.ContainsFunc(sh.conns.targets, func(t primary) bool { return t.runID == p.runID }) {
 		c.Close()
-		return nil, "", errSameNode(p.addr)
+		return nil, SourceNode{}, errSameNode(p.addr)
 	}
 	sh.conns.source = c
-	return c.Socket, p.addr, nil
+	return c, SourceNode{p.addr, p.runID, p.replID}, nil
+}
+
+func (sh *syncShard) DialReader(ctx context.Context, addr string) (*client.Conn, error) {
+	c, err := client.DialOnce(ctx, addr, sh.y.source.who)
+	return c, retryable(err)
+}
+
+func (sh *syncShard) DialWatcher(ctx context.Context, node SourceNode) (*client.Conn, error) {
+	c, err := sh.DialReader(ctx, node.Addr)
+	if err != nil || !sh.y.from.notifications {
+		return c, err
+	}
+	flags, err := c.ConfigValue(allowed.NotifyDirective)
+	if err == nil && !allowed.ReportsAllWrites(flags) {
+		err = sh.y.sourceSettings.set(c, node.RunID, topology.SettingChange{Name: allowed.NotifyDirective, Original: flags, Temporary: allWrites(flags)})
+	}
+	if err != nil {
+		c.Close()
+		return nil, retryable(fmt.Errorf("cannot turn on keyspace notifications: %w", err))
+	}
+	return c, nil
 }
 
 func errSameNode(addr string) error {
@@ -288,9 +315,11 @@ func (sh *syncShard) Shifted(db int64, key []byte, kind TTLKind) {
 	sh.y.target.shifted.add(db, key, kind)
 }
 
-func (sh *syncShard) CaughtUp() {
-	chans.Notify(sh.y.wake)
-}
+func (sh *syncShard) CaughtUp() { sh.y.wakeUp() }
+
+func (sh *syncShard) ChangesLost() { chans.Notify(sh.y.passes.wanted) }
+
+func (sh *syncShard) LeftOut(command, why string) { sh.y.leftOut(command, why) }
 
 func (sh *syncShard) Differs(why Difference, key []byte) { sh.y.differs(why, key) }
 

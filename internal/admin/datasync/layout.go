@@ -1,9 +1,6 @@
 package datasync
 
 import (
-	"cmp"
-	"errors"
-
 	"clusternode/internal/admin/topology"
 	"clusternode/slots"
 )
@@ -70,31 +67,23 @@ func (l *Layout) share(source syncNode, target *slots.Set) float64 {
 	return keys / float64(max(source.keys, 1))
 }
 
-var errFromOtherDatabase = errors.New("it brings keys from a database that is not copied: add that database to --map-db")
-
 // applyMapped takes the commands that name databases, and those of databases that are not copied.
 // It reports false for any other, without reading an argument.
 func (a *applier) applyMapped(name string, in *commandReader) (done bool, err error) {
 	switch name {
-	case "function", "cluster", "trimslots":
+	case "function", "cluster", "trimslots", "move", "copy":
 		return false, nil
 	case "flushall": // It leaves the source's tenants alone.
 		return a.target.Layout.from != 0, nil
-	case "move":
-		return true, a.moveMapped(in)
-	case "copy":
-		return true, a.copyMapped(in)
 	case "swapdb":
 		for range 2 {
 			db, err := in.number()
 			if err != nil {
 				return true, err
 			}
-			switch _, copied := a.target.Layout.target(db); {
-			case copied && (a.target.Layout.from != 0 || a.target.Layout.to != 0):
-				return true, Transient(errors.New("a tenant's databases cannot be swapped"))
-			case copied:
-				return true, errors.New("it cannot be applied with --map-db")
+			if _, copied := a.target.Layout.target(db); copied {
+				a.host.LeftOut(name, lacksSwap)
+				return true, errSwap
 			}
 		}
 		return true, nil
@@ -104,61 +93,4 @@ func (a *applier) applyMapped(name string, in *commandReader) (done bool, err er
 		err = a.target.Layout.omission(a.out.db)
 	}
 	return !copied, err
-}
-
-// moveMapped applies MOVE key db.
-func (a *applier) moveMapped(in *commandReader) (err error) {
-	if a.key, err = in.word(a.key); err != nil {
-		return err
-	}
-	db, err := in.number()
-	if err = cmp.Or(err, a.target.Layout.omission(db)); err != nil {
-		return err
-	}
-	_, from := a.target.Layout.target(a.out.db)
-	db, to := a.target.Layout.target(db)
-	var l *link
-	switch {
-	case from && to:
-		if l, err = a.out.keyCommand("move", a.key, 1); err == nil {
-			l.number(db)
-		}
-	case from:
-		_, err = a.out.keyCommand("del", a.key, 0)
-	case to:
-		err = errFromOtherDatabase
-	}
-	return keyError(a.key, err)
-}
-
-// copyMapped applies COPY key destination [DB db] [REPLACE].
-func (a *applier) copyMapped(in *commandReader) (err error) {
-	if a.key, err = in.word(a.key); err != nil {
-		return err
-	}
-	destination, err := in.word(nil)
-	db := a.out.db
-	for err == nil && in.left > 0 {
-		var option string
-		if option, err = in.keyword(); err == nil && option == "db" {
-			db, err = in.number()
-		}
-	}
-	if err = cmp.Or(err, a.target.Layout.omission(db)); err != nil {
-		return err
-	}
-	_, from := a.target.Layout.target(a.out.db)
-	db, to := a.target.Layout.target(db)
-	switch {
-	case !to:
-		return nil
-	case !from:
-		return keyError(a.key, errFromOtherDatabase)
-	}
-	a.inexact.follow(a.key, destination)
-	l, err := a.out.textCommand("copy", a.key, 1, string(destination), "REPLACE", "DB")
-	if err == nil {
-		l.number(db)
-	}
-	return keyError(a.key, err)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -31,7 +32,8 @@ type batch struct {
 
 type sentCommand struct {
 	name   string
-	keyEnd int // in batch.keys
+	keyEnd int    // in batch.keys
+	typ    string // of the value, if not every target has it
 }
 
 // link is a pipelined connection to a primary of the target. The applier writes, and readReplies reads.
@@ -43,6 +45,8 @@ type link struct {
 	fail func(error) // abandons the copy
 
 	differs func(Difference, []byte)
+
+	queued []string // the commands of the open transaction; only readReplies uses it
 
 	next       *batch
 	sent, free chan *batch
@@ -90,6 +94,13 @@ func (l *link) command(name string, key []byte, args int64) {
 	l.text(name)
 }
 
+// describe adds the type of its value to the error for the last command.
+func (l *link) describe(typ string) {
+	if l.next != nil {
+		l.next.commands[len(l.next.commands)-1].typ = typ
+	}
+}
+
 // flush sends the buffered commands, which must be complete.
 func (l *link) flush() {
 	if len(l.next.commands) == 0 {
@@ -130,6 +141,11 @@ func (l *link) check(in *bufio.Reader, b *batch) error {
 	for _, c := range b.commands {
 		key := b.keys[keyStart:c.keyEnd]
 		keyStart = c.keyEnd
+		if c.name == "multi" {
+			l.queued = l.queued[:0]
+		} else if c.name != "exec" && !slices.Contains(l.queued, c.name) {
+			l.queued = append(l.queued, c.name)
+		}
 		refusal, err := skipReply(in, 0)
 		switch {
 		case err != nil:
@@ -137,30 +153,42 @@ func (l *link) check(in *bufio.Reader, b *batch) error {
 		case refusal == staleRecordReply:
 			l.differs(staleRecord, key)
 		case refusal != "":
-			return l.refused(c.name, key, refusal)
+			return l.refused(c, key, refusal)
 		}
 	}
 	return nil
 }
 
 // refused returns the error for an error reply.
-func (l *link) refused(name string, key []byte, reply string) error {
-	what := strings.ToUpper(name)
+func (l *link) refused(c sentCommand, key []byte, reply string) error {
+	name, what := c.name, strings.ToUpper(c.name)
 	if len(key) > 0 {
 		what += fmt.Sprintf(" of key %q", key)
+	}
+	if c.typ != "" {
+		what += " of type " + c.typ
 	}
 	err := fmt.Errorf("target node %s refused %s: %s", l.addr, what, safetext.Line(safetext.HideArguments(reply)))
 	switch {
 	case client.IsTransientReply(reply):
 		return Transient(err)
-	case strings.HasPrefix(reply, "CROSSSLOT"):
-		return fmt.Errorf("%w; this cross-slot command cannot be split, so give its keys a common hash tag", err)
+	case isUnknownForm(reply) && name == "exec":
+		return refusedForm{err, slices.Clone(l.queued)}
+	case isUnknownForm(reply):
+		return refusedForm{err, []string{name}}
 	case name == "select":
 		return fmt.Errorf("%w; the source uses a database that the target lacks, so raise cluster-databases or databases", err)
 	case strings.HasPrefix(reply, "OOM"):
 		return fmt.Errorf("%w; raise maxmemory on the target, or that of its tenant", err)
 	}
 	return err
+}
+
+// isUnknownForm reports whether an error reply is about the form of a command, and not about the data.
+func isUnknownForm(reply string) bool {
+	reply = strings.ToLower(reply)
+	return slices.ContainsFunc([]string{"crossslot", "syntax error", "wrong number of arguments", "unknown subcommand", "unknown argument", "unsupported option"},
+		func(text string) bool { return strings.Contains(reply, text) })
 }
 
 // staleRecordReply is an error reply that is tolerated. XIDMPRECORD gets it if the source has expired a record

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strconv"
 
+	"clusternode/internal/admin/allowed"
 	"clusternode/internal/admin/client"
 )
 
@@ -61,10 +62,15 @@ func (y *Syncer) checkCutover(sources, _ []syncNode) error {
 	if !y.o.Cutover {
 		return nil
 	}
-	for _, n := range sources {
-		if err := requirePause(n.Conn); err != nil {
-			return fmt.Errorf("--cutover needs CLIENT PAUSE and CLIENT UNPAUSE on the source: %w", y.o.ExplainSourceReply(err))
+	if !y.from.Pause {
+		var addrs []string
+		for _, n := range sources {
+			addrs = append(addrs, n.Addr)
 		}
+		counts, err := y.countWrites(y.ctx, addrs)
+		y.countsWrites = counts != nil
+		y.warn("The source withholds CLIENT PAUSE WRITE or CLIENT UNPAUSE. You must stop its writers yourself before the cutover, and keep them stopped.")
+		return y.o.ExplainSourceReply(err)
 	}
 	if err := y.source.each(y.ctx, y.source.replicas(y.ctx), requirePause); err != nil {
 		y.warn(fmt.Sprintf("The cutover may be unable to pause a replica of the source, which would then accept writes after a failover: %v", y.o.ExplainSourceReply(err)))
@@ -72,8 +78,12 @@ func (y *Syncer) checkCutover(sources, _ []syncNode) error {
 	if n := sources[0]; y.source.standalone && client.InfoNumber(n.info, "pubsub_channels") > 0 {
 		// Sentinel's PUBLISH waits for the end of the pause, and its PINGs wait behind that.
 		v, err := n.Conn.Do("PUBSUB", "NUMSUB", "__sentinel__:hello")
-		const risk = "the pause can make the sentinels report it as down and fail over. Before the cutover, set down-after-milliseconds above %d on every sentinel with SENTINEL SET."
-		switch pause := y.o.Pause.Milliseconds(); {
+		const risk = "the pause can make the sentinels report it as down and fail over. Before the cutover, set down-after-milliseconds above %s on every sentinel with SENTINEL SET."
+		pause := strconv.FormatInt(y.o.Pause.Milliseconds(), 10)
+		if y.from.Method == Scan {
+			pause += " plus the estimated outage"
+		}
+		switch {
 		case err != nil || len(v.Elems) != 2:
 			y.warn(fmt.Sprintf("If Sentinel monitors %s, "+risk, n.Addr, pause))
 		case v.Elems[1].Str != "0":
@@ -83,15 +93,12 @@ func (y *Syncer) checkCutover(sources, _ []syncNode) error {
 	return nil
 }
 
-// requirePause tries CLIENT UNPAUSE in a transaction that it discards, because it would end another client's pause.
 func requirePause(c *client.Conn) error {
-	if err := requireCommands(c, []string{"CLIENT", "PAUSE", "invalid", "WRITE"}); err != nil {
-		return err
+	pauses, err := allowed.ProbePause(c)
+	if err == nil && !pauses {
+		err = fmt.Errorf("%s withholds CLIENT PAUSE or CLIENT UNPAUSE", c.Addr)
 	}
-	if requireCommands(c, []string{"DISCARD"}) != nil || requireCommands(c, []string{"MULTI"}, []string{"DISCARD"}) != nil {
-		return nil // There is no safe way to try it, and a pause also ends by itself.
-	}
-	return requireCommands(c, []string{"MULTI"}, []string{"CLIENT", "UNPAUSE"}, []string{"DISCARD"})
+	return err
 }
 
 // keyMemory is the memory that the node's keys take, including their hash tables.

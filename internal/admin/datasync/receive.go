@@ -71,10 +71,11 @@ func (r *receiver) run(ctx context.Context) (err error) {
 
 func (r *receiver) connect(ctx context.Context, ask replication.Request) (f *feed, err error) {
 	err = r.retry(ctx, "source", func() error {
-		conn, addr, err := r.host.DialSource(ctx)
+		c, node, err := r.host.DialSource(ctx)
 		if err != nil {
 			return err
 		}
+		conn, addr := c.Socket, node.Addr
 		defer context.AfterFunc(ctx, func() { conn.Close() })()
 		f = &feed{addr: addr, wire: replication.NewWire(conn, func() time.Duration { return linkTimeout }, nil)}
 		if err = f.handshake(ask); err != nil {

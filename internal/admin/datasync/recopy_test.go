@@ -12,7 +12,7 @@ import (
 
 func TestDocumentsOfRedisAreCopiedAgainUpToALimit(t *testing.T) {
 	r := new(recorder)
-	a := &applier{Shard: NewShard(r, slots.Full(), new(Target), false), key: []byte("k")}
+	a := &applier{Shard: NewShard(r, slots.Full(), new(Source), new(Target), false), key: []byte("k")}
 	a.notePackedFloats()
 	require.Empty(t, a.inexact.names, "only Redis packs floats")
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"clusternode/internal/encoding/safetext"
 	"clusternode/slots"
@@ -19,8 +20,11 @@ type Reporter interface {
 	Progress(asking bool)
 	// Synced says that all shards have caught up for the first time.
 	Synced()
-	// AskCutover asks whether to cut over, and does not wait for the answer.
-	AskCutover() <-chan bool
+	// Outage says for how long a cutover with a comparison will probably need writes to be stopped.
+	Outage(estimate time.Duration)
+	// AskCutover asks whether to cut over, and does not wait for the answer. Unless sync pauses the source, the user
+	// must stop the writers first.
+	AskCutover(pauses bool) <-chan bool
 	// OutputLost reports whether the user can no longer be told when to switch clients, which prevents the cutover.
 	OutputLost() bool
 }
@@ -36,6 +40,10 @@ type ShardProgress struct {
 	Offset int64  `json:"offset"`
 	Lag    int64  `json:"lag_bytes"`
 	Copies int    `json:"copies"`
+
+	Method   Method `json:"method"`
+	Pending  int64  `json:"keys_pending"`
+	Compared int64  `json:"keys_compared"`
 }
 
 // Progress returns the state of each shard. It is safe for concurrent use after Prepare.
@@ -47,7 +55,7 @@ func (y *Syncer) Progress() (all []ShardProgress) {
 		sh.mu.Unlock()
 		all = append(all, ShardProgress{
 			Name: shortSlots(&sh.slots), Source: source, Slots: sh.slots.String(), State: st.State(), Keys: st.Keys, Total: max(sh.keys, st.Keys),
-			Offset: st.Applied, Lag: sh.lag(st), Copies: st.Copies,
+			Offset: st.Applied, Lag: sh.lag(st), Copies: st.Copies, Method: y.from.Method, Pending: st.Pending, Compared: sh.compared.Load(),
 		})
 		if st.State() == Streaming {
 			all[len(all)-1].Total = st.Keys
@@ -80,6 +88,21 @@ func (y *Syncer) differs(why Difference, key []byte) {
 	}
 	text := fmt.Sprintf("Key %.100q and later ones may differ: %s.", key, why)
 	y.differences, y.warnings = append(y.differences, why), append(y.warnings, text)
+	y.mu.Unlock()
+	y.report.Notice(text)
+}
+
+// leftOut reports the first use of each command that is not applied, and keeps it for Warnings.
+func (y *Syncer) leftOut(command, why string) {
+	const mostReported = 100
+	use := [2]string{command, why}
+	y.mu.Lock()
+	if slices.Contains(y.skipped, use) || len(y.skipped) == mostReported {
+		y.mu.Unlock()
+		return
+	}
+	text := fmt.Sprintf("Sync copies keys again instead of applying %s: %s.", safetext.Line(strings.ToUpper(string(shown([]byte(command))))), why)
+	y.skipped, y.warnings = append(y.skipped, use), append(y.warnings, text)
 	y.mu.Unlock()
 	y.report.Notice(text)
 }

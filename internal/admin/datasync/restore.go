@@ -13,6 +13,8 @@ import (
 // maxConverted bounds the payloads that are converted for the target, which happens in memory.
 const maxConverted = 24 << 20
 
+var errNoFieldTTLs = errors.New("the hash has field TTLs, which the target does not support")
+
 // keyMetadata is what RESTORE sets besides the value.
 type keyMetadata struct {
 	expireAt   int64 // for the target; 0 for none
@@ -29,15 +31,18 @@ func (a *applier) restore(meta keyMetadata) error {
 		return a.restoreFields(meta.expireAt, payload)
 	}
 	var converted []byte
-	if !slices.Contains(a.target.Versions, payload.Version) {
+	if !slices.Contains(a.target.Versions, payload.Version) && payload.Version >= dumpconv.Versions[0] { // Every target reads older ones.
 		a.target.converting.Lock()
 		defer a.target.converting.Unlock()
 		if converted, err = a.convert(payload.Version); err != nil {
-			return err
+			if name := payload.TypeName(); name != "" {
+				err = fmt.Errorf("the value is of type %s: %w", name, err)
+			}
+			return unfitError{err}
 		}
 	}
 	if a.value.size > a.target.MaxArgument {
-		return fmt.Errorf("the serialized value has %d bytes: raise proto-max-bulk-len and client-query-buffer-limit on the target above that", a.value.size)
+		return unfitError{fmt.Errorf("the serialized value has %d bytes: raise proto-max-bulk-len and client-query-buffer-limit on the target above that", a.value.size)}
 	}
 	if payload.MayLink() {
 		if err := a.requireLinksInSlot(); err != nil {
@@ -52,6 +57,7 @@ func (a *applier) restore(meta keyMetadata) error {
 	if err != nil {
 		return err
 	}
+	l.describe(payload.TypeName())
 	l.number(meta.expireAt)
 	if converted != nil {
 		l.bytes(converted)
@@ -84,7 +90,7 @@ func (a *applier) convert(version int) ([]byte, error) {
 // it, and RESTORE may drop fields whose time has passed.
 func (a *applier) restoreFields(expireAt int64, payload rdb.PayloadInfo) error {
 	if !a.target.has("hpexpireat") {
-		return errors.New("the hash has field TTLs, which the target does not support")
+		return errNoFieldTTLs
 	}
 	if _, err := a.out.keyCommand("unlink", a.key, 0); err != nil {
 		return err

@@ -1,8 +1,10 @@
 package datasync
 
 import (
+	"bufio"
 	"context"
 	"fmt"
+	"io"
 	"sync"
 	"time"
 
@@ -28,6 +30,14 @@ type router struct {
 	layout Layout
 	db     int64 // of the following commands, on the source
 
+	used     map[int64]bool // the source's databases that may have keys on the target
+	lastUsed int64
+
+	// Commands on stale keys go to void, unless they copy the key.
+	stale   staleKeys
+	void    *link
+	copying bool
+
 	// A transaction of the source becomes one transaction for each run of commands on the same slot.
 	inTransaction bool
 	open          *link // has received MULTI
@@ -37,7 +47,8 @@ type router struct {
 
 // newRouter takes over the connections of primaries that together own the shard's slots.
 func newRouter(ctx context.Context, fail func(error), differs func(Difference, []byte), shard *slots.Set, primaries []Primary) *router {
-	r := &router{ctx: ctx, slots: shard, pings: time.NewTicker(pingInterval)}
+	r := &router{ctx: ctx, slots: shard, pings: time.NewTicker(pingInterval), used: map[int64]bool{}, lastUsed: -1}
+	r.void = &link{encoder: encoder{bufio.NewWriter(io.Discard)}}
 	for i, p := range primaries {
 		l := newLink(p, max(routerBuffers/len(primaries), 4<<10), fail, differs)
 		r.links = append(r.links, l)
@@ -65,11 +76,27 @@ func (r *router) owns(db int64, key []byte) bool {
 	return copied && r.slots.Has(r.layout.Source.Of(int(db), key))
 }
 
-// command starts a command on the owner of key. The caller writes the arguments, including the key.
-func (r *router) command(name string, key []byte, args int64) (*link, error) {
+// requireOwned returns the slot that a key of the current database has on the source.
+func (r *router) requireOwned(key []byte) (slots.Slot, error) {
 	slot := r.layout.Source.Of(int(r.db), key)
 	if !r.slots.Has(slot) {
-		return nil, fmt.Errorf("%w: the shard wrote to key %q in slot %d, which it did not own", ErrResharded, shown(key), slot)
+		return 0, fmt.Errorf("%w: the shard wrote to key %q in slot %d, which it did not own", ErrResharded, shown(key), slot)
+	}
+	return slot, nil
+}
+
+// command starts a command on the owner of key. The caller writes the arguments, including the key.
+func (r *router) command(name string, key []byte, args int64) (*link, error) {
+	slot, err := r.requireOwned(key)
+	if err != nil {
+		return nil, err
+	}
+	if !r.copying && r.stale.has(key) {
+		r.stale.add(string(key))
+		return r.void, nil
+	}
+	if r.db != r.lastUsed {
+		r.used[r.db], r.lastUsed = true, r.db
 	}
 	db, _ := r.layout.target(r.db)
 	if !r.layout.keepsSlots() {

@@ -6,6 +6,8 @@ import (
 	"io"
 
 	"clusternode/internal/admin/client"
+	"clusternode/rdb"
+	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -69,24 +71,60 @@ func (a *applier) incrementSeries(name string, in *commandReader) error {
 		isTime = bytes.EqualFold(word, []byte("TIMESTAMP"))
 	}
 	if !exact {
-		a.inexact.series = true
-		a.inexact.add(a.key)
+		a.inexact.addSeries(a.key)
 	}
 	return nil
 }
 
-// addLinkedSeries adds a series and its destinations to found.
-func addLinkedSeries(source *client.Conn, key string, found map[string]client.SeriesLinks) error {
-	if _, known := found[key]; known {
+// readLinks returns the compaction rules in which a series takes part. It returns none for a key that has changed.
+func (k *copier) readLinks(keys []string) (map[string]client.SeriesLinks, error) {
+	for _, key := range keys {
+		k.request("TS.INFO", key)
+	}
+	err := k.send()
+	links := map[string]client.SeriesLinks{}
+	for i := 0; i < len(keys) && err == nil; i++ {
+		var info resp.Value
+		if info, err = k.reply(); errors.Is(err, errChanged) {
+			err = nil
+		}
+		links[keys[i]] = client.ParseSeriesLinks(info)
+	}
+	return links, err
+}
+
+// copySeries copies time series from Redis, whose DUMP omits their rules.
+func (k *copier) copySeries(keys []string) error {
+	if len(keys) == 0 {
 		return nil
 	}
-	info, err := source.Do("TS.INFO", key)
+	links, err := k.readLinks(keys)
 	if err != nil {
 		return err
 	}
-	found[key] = client.ParseSeriesLinks(info)
-	for _, rule := range found[key].Rules {
-		found[rule.Destination] = client.SeriesLinks{Source: key, HasSource: true}
+	return k.dump(keys, func(key string, meta keyMetadata) error {
+		payload, err := rdb.InspectPayload(&k.value, k.value.size)
+		if err == nil && payload.MayLink() && (links[key].HasSource || len(links[key].Rules) > 0) {
+			err = k.addLinks(links[key])
+		}
+		if err != nil {
+			return err
+		}
+		return k.restore(meta)
+	})
+}
+
+// addLinks changes the payload in k.value.
+func (k *copier) addLinks(links client.SeriesLinks) error {
+	k.target.converting.Lock()
+	defer k.target.converting.Unlock()
+	payload, err := io.ReadAll(k.value.reader())
+	if err == nil {
+		payload, err = k.target.Converter.LinkSeries(payload, links)
 	}
-	return nil
+	if err == nil {
+		k.value.reset()
+		_, err = k.value.Write(payload)
+	}
+	return err
 }

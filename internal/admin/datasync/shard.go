@@ -2,13 +2,16 @@ package datasync
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/admin/keyspec"
 	"clusternode/internal/netx"
 	"clusternode/slots"
 )
@@ -29,7 +32,11 @@ const AllDatabases = -1
 type Host interface {
 	// DialSource returns an authenticated connection to the shard's current primary. The host may close it to make
 	// the shard reconnect.
-	DialSource(ctx context.Context) (conn net.Conn, addr string, err error)
+	DialSource(ctx context.Context) (*client.Conn, SourceNode, error)
+	// DialReader returns another connection to a node of the source.
+	DialReader(ctx context.Context, addr string) (*client.Conn, error)
+	// DialWatcher is DialReader that also turns on keyspace notifications, if the user has asked for that.
+	DialWatcher(ctx context.Context, node SourceNode) (*client.Conn, error)
 	// DialTarget connects to the target's primaries that own the shard's slots, and ensures that no command sent on
 	// earlier connections can still run. The host calls abandon if one of them is replaced.
 	DialTarget(ctx context.Context, abandon func(error)) ([]Primary, error)
@@ -43,11 +50,18 @@ type Host interface {
 	FunctionsChanged()
 	// IndexesChanged says the same of the search indexes.
 	IndexesChanged()
+	// ChangesLost says that keys may have changed that a scanner will not copy.
+	ChangesLost()
+	// LeftOut says why a command of the replication stream is not applied. Its keys are copied again.
+	LeftOut(command, why string)
 	// Notice tells the user about an event that the shard handles.
 	Notice(text string)
 	// Differs reports a key that may differ on the target. It is called concurrently.
 	Differs(why Difference, key []byte)
 }
+
+// SourceNode identifies a primary of the source. A managed service may withhold the IDs.
+type SourceNode struct{ Addr, RunID, ReplicationID string }
 
 // Primary is a connection to a primary of the target.
 type Primary struct {
@@ -60,8 +74,10 @@ type Primary struct {
 type Target struct {
 	// ImportMode says that the nodes expire nothing by themselves.
 	ImportMode bool
-	// FirstKey has the position of the first key for each command name in lower case; 0 if it has no fixed one.
-	FirstKey map[string]int
+	// WholeValues says that they get only whole values, so it does no harm if they expire keys by themselves.
+	WholeValues bool
+	// Commands are those that they have.
+	Commands keyspec.Table
 	// MaxArgument is proto-max-bulk-len.
 	MaxArgument int64
 	// Versions are the accepted versions of DUMP payloads.
@@ -78,8 +94,7 @@ type Target struct {
 }
 
 func (t *Target) has(command string) bool {
-	_, found := t.FirstKey[command]
-	return found
+	return t.Commands[command] != nil
 }
 
 // State is what a shard is doing.
@@ -102,6 +117,8 @@ type Status struct {
 	Received      int64 // replication offset received
 	Applied       int64 // replication offset that the target has confirmed; 0 until the snapshot is applied
 	Writes        int64 // commands up to Applied that changed data
+	Pending       int64 // keys that must be copied again
+	DelayedBytes  int64 // of the large values among them
 
 	connected, copied bool
 }
@@ -121,22 +138,30 @@ func (s Status) State() State {
 type Shard struct {
 	host   Host
 	slots  *slots.Set
+	source *Source
 	target *Target
+
+	throttle throttle
+	jobs     chan job
 
 	// Only the current copy uses these.
 	dirty    bool  // the target may have keys in the slots
 	caughtUp bool  // the copy has applied all that was received, at least once
 	granted  *feed // a full resynchronization that the previous copy was offered
 
-	inexact inexactKeys // used by the current copy, and by the cutover after Run has returned
+	inexact inexactKeys
+	refused map[string]bool // commands that the target has not understood
 
 	mu     sync.Mutex // guards status
 	status Status
 }
 
 // NewShard returns the shard with the given slots. With replace, the first copy deletes the target's keys in them.
-func NewShard(host Host, owned *slots.Set, target *Target, replace bool) *Shard {
-	return &Shard{host: host, slots: owned, target: target, dirty: replace}
+func NewShard(host Host, owned *slots.Set, source *Source, target *Target, replace bool) *Shard {
+	return &Shard{
+		host: host, slots: owned, source: source, target: target, dirty: replace,
+		throttle: throttle{rate: source.Rate}, jobs: make(chan job), refused: map[string]bool{},
+	}
 }
 
 // Status may be called at any time.
@@ -161,7 +186,7 @@ func (s *Shard) Run(ctx context.Context) error {
 	}()
 	for failed := 0; ; failed++ {
 		s.caughtUp = false
-		err := s.copy(ctx)
+		err := s.learnRefusal(s.copy(ctx))
 		if s.caughtUp {
 			failed = 0
 		}
@@ -179,6 +204,23 @@ func (s *Shard) Run(ctx context.Context) error {
 	}
 }
 
+// learnRefusal makes the next copy leave out the commands that the target has not understood. It is too late for this
+// copy, because later commands may have read their keys.
+func (s *Shard) learnRefusal(err error) error {
+	var form refusedForm
+	if s.source.Method != PSYNC || !errors.As(err, &form) {
+		return err
+	}
+	known := len(s.refused)
+	for _, name := range form.commands {
+		s.refused[name] = true
+	}
+	if len(s.refused) == known {
+		return fmt.Errorf("%w; --method scan copies keys instead of commands", err)
+	}
+	return Transient(err)
+}
+
 // copy makes a full copy and applies the stream after it, until an error occurs.
 func (s *Shard) copy(ctx context.Context) error {
 	ctx, abandon := context.WithCancelCause(ctx)
@@ -194,12 +236,16 @@ func (s *Shard) copy(ctx context.Context) error {
 	out := newRouter(ctx, abandon, s.host.Differs, s.slots, primaries)
 	defer out.close()
 	out.layout = s.target.Layout
+	a := &applier{Shard: s, ctx: ctx, out: out}
+	defer a.close()
+	if s.source.Method == Scan {
+		abandon(a.runScan())
+		return context.Cause(ctx)
+	}
+
 	in := &receiver{Shard: s, snapshot: newSpool(ctx), stream: newSpool(ctx)}
 	defer in.snapshot.close()
 	defer in.stream.close()
-	a := &applier{Shard: s, ctx: ctx, out: out}
-	defer a.value.reset()
-
 	var receiving sync.WaitGroup
 	receiving.Go(func() { abandon(in.run(ctx)) })
 	abandon(a.run(in))

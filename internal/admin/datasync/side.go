@@ -47,6 +47,7 @@ type sideNode struct {
 type side struct {
 	who        client.Credentials
 	standalone bool
+	info       []string // the command that describes a node
 
 	mu      sync.Mutex           // guards what follows, and is held during I/O
 	members map[string]*sideNode // by node ID, or by address if standalone
@@ -57,6 +58,7 @@ type side struct {
 
 func newSide(v *topology.View, who client.Credentials, standalone bool) *side {
 	d := &side{who: who, standalone: standalone, members: map[string]*sideNode{}, current: v.Nodes[0].Addr, settled: true}
+	d.info = []string{"INFO", "server", "replication"}
 	for _, n := range v.Nodes {
 		d.members[cmp.Or(n.ID, n.Addr)] = &sideNode{addr: n.Addr, failing: n.Conn == nil}
 	}
@@ -115,7 +117,7 @@ func (d *side) each(ctx context.Context, addrs []string, f func(*client.Conn) er
 
 // probe asks a node to describe itself.
 func (d *side) probe(ctx context.Context, m *sideNode) {
-	commands := [][]string{{"INFO", "server", "replication"}, {"CLUSTER", "INFO"}, {"CLUSTER", "NODES"}}
+	commands := [][]string{d.info, {"CLUSTER", "INFO"}, {"CLUSTER", "NODES"}}
 	if d.standalone {
 		commands = commands[:1]
 	}

@@ -30,8 +30,12 @@ func tempError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("cannot buffer the source's data: %w; set TMPDIR to a directory with enough free space", err)
+	return tempFileError{fmt.Errorf("cannot buffer the source's data: %w; set TMPDIR to a directory with enough free space", err)}
 }
+
+type tempFileError struct{ error }
+
+func (e tempFileError) Unwrap() error { return e.error }
 
 type segment struct {
 	file *os.File

@@ -24,6 +24,7 @@ const rivalLimit = time.Minute
 func (d *side) standalonePrimary(ctx context.Context) ([]primary, error) {
 	m := d.members[d.current]
 	if d.probe(ctx, m); !m.isPrimary() {
+		m.disconnect() // A managed service gives the address to the new primary.
 		next := d.successor(ctx, m)
 		if next == nil {
 			return nil, cmp.Or(m.err, fmt.Errorf("%s has become a replica", m.addr))

@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/sys/chans"
 )
 
 // Options say what a [Syncer] copies and how it ends.
@@ -23,11 +24,16 @@ type Options struct {
 	Databases topology.DatabaseMap
 	// Scope names the tenants. The numbers in Databases are those that their clients see.
 	Scope       topology.Scope
-	NoFunctions bool // copy a source with function libraries into a tenant, without them
+	NoFunctions bool // leave out function libraries
 	// AllowMissingIndexes lets sync succeed although a search index cannot be copied.
 	AllowMissingIndexes bool
 
+	Method              Method
+	Rate                int  // keys per second that are read from a shard; 0 for no limit
+	EnableNotifications bool // allows a change of the source's notify-keyspace-events
+
 	Cutover   bool
+	AskAgain  bool          // if the writers have not stopped; otherwise sync fails
 	Confirmed bool          // cut over without Reporter.AskCutover
 	Pause     time.Duration // of writes on the source, at the cutover
 
@@ -50,13 +56,19 @@ type Syncer struct {
 	s      *topology.Access
 	o      Options
 	source *side
+	from   Source
 	target *syncTarget
 	shards []*syncShard
 	report Reporter
 
-	mu          sync.Mutex // guards differences and warnings
+	sourceSettings changedSettings
+	passes         passes
+	countsWrites   bool // the source has statistics that show writes
+
+	mu          sync.Mutex // guards differences, skipped and warnings
 	differences []Difference
-	warnings    []string // those of the checks about the cutover, and one for each difference
+	skipped     [][2]string // commands, and why
+	warnings    []string    // those of the checks about the cutover, and one for each difference
 
 	ctx         context.Context // ends with an interrupt, the first error or stopShards
 	fail        context.CancelCauseFunc
@@ -71,6 +83,8 @@ type Syncer struct {
 // New returns a Syncer that reaches the target through a. It describes both sides to a.Note, which must be set.
 func New(a *topology.Access, o Options, report Reporter) *Syncer {
 	y := &Syncer{s: a, o: o, report: report, wake: make(chan struct{}, 1)}
+	y.sourceSettings = changedSettings{name: "source", log: o.Settings, warn: report.Notice}
+	y.passes.wanted = make(chan struct{}, 1)
 	y.indexes.warned = map[string]bool{}
 	y.ctx, y.fail = context.WithCancelCause(client.WithRetries(a.Ctx, &client.RetryPolicy{})) // Polls must not wait for a node.
 	return y
@@ -104,7 +118,7 @@ func (y *Syncer) Run() (*Cutover, error) {
 	err = cmp.Or(context.Cause(y.ctx), err)
 	y.stopShards()
 	copied := !slices.ContainsFunc(y.shards, func(sh *syncShard) bool { return sh.engine.Status().State() != Streaming })
-	releaseErr := y.target.release(context.WithoutCancel(y.ctx), y.shards, y.report.Notice)
+	releaseErr := y.release(context.WithoutCancel(y.ctx))
 	const restart = "To start again, run sync with --replace"
 	switch {
 	case y.s.Ctx.Err() == nil:
@@ -117,14 +131,22 @@ func (y *Syncer) Run() (*Cutover, error) {
 
 func (y *Syncer) stopShards() {
 	y.fail(nil)
+	y.passes.stop()
 	y.running.Wait()
 }
+
+// release restores the settings of both sides. The shards must have stopped.
+func (y *Syncer) release(ctx context.Context) error {
+	return errors.Join(y.target.release(ctx, y.shards), y.sourceSettings.restore(ctx, y.source))
+}
+
+func (y *Syncer) wakeUp() { chans.Notify(y.wake) }
 
 // replicate watches the shards. It returns without an error when the source is paused and the target has all writes.
 func (y *Syncer) replicate() (*sourcePause, error) {
 	var answer <-chan bool
-	announced, wanted, failures := false, y.o.Cutover && y.o.Confirmed, 0
-	listed, obstacle := y.target.accepts.ImportMode, ""
+	announced, offered, wanted, failures := false, !y.o.Cutover, y.o.Cutover && y.o.Confirmed, 0
+	listed, obstacle := !y.target.accepts.shiftsTTLs(), ""
 	for {
 		select {
 		case <-y.ctx.Done():
@@ -154,8 +176,14 @@ func (y *Syncer) replicate() (*sourcePause, error) {
 		if !announced {
 			announced = true
 			y.report.Synced()
-			if y.o.Cutover && !wanted {
-				answer = y.report.AskCutover()
+		}
+		y.startPasses()
+		if !offered {
+			if offered = y.showOutage(); !offered {
+				continue
+			}
+			if !wanted {
+				answer = y.report.AskCutover(y.from.Pause)
 			}
 		}
 		if wanted && !listed {
@@ -171,12 +199,26 @@ func (y *Syncer) replicate() (*sourcePause, error) {
 		}
 		if wanted {
 			paused, err := y.drain()
+			if errors.Is(err, errWritersGoOn) && y.o.AskAgain {
+				y.report.Notice(fmt.Sprintf("The cutover has failed: %v. Keep the clients on the source. Sync continues.", err))
+				wanted, answer = false, y.report.AskCutover(y.from.Pause)
+				continue
+			}
 			if failures++; !IsTransient(err) || failures == maxCutovers || y.ctx.Err() != nil {
 				return paused, err
 			}
 			y.report.Notice(fmt.Sprintf("The cutover will be tried again: %v", err))
 		}
 	}
+}
+
+// showOutage reports false if it is too early to offer the cutover.
+func (y *Syncer) showOutage() bool {
+	estimate, known := y.outage()
+	if known {
+		y.report.Outage(estimate)
+	}
+	return known || y.from.Method == PSYNC
 }
 
 // poll looks at both sides, makes the shards follow failovers, and returns the source's primaries. The error is
@@ -217,6 +259,9 @@ func (y *Syncer) retry(step func() error) error { return y.o.Retries.Run(y.o.Ret
 
 // retryable marks an error as transient, unless it is an error reply that a new attempt would get again.
 func retryable(err error) error {
+	if errors.As(err, new(fatal)) {
+		return err
+	}
 	if reply := client.ErrorReply(err); reply != "" && !client.IsTransientReply(reply) && !client.IsTemporaryReply(reply) {
 		return err
 	}

@@ -19,24 +19,22 @@ type syncTarget struct {
 	*side
 	accepts Target
 
-	shifted shiftedKeys
-	tenants tenancy
-	log     *topology.SettingLog
-	warn    func(string)
+	shifted  shiftedKeys
+	tenants  tenancy
+	settings changedSettings // those that keep a node from removing keys by itself
 
-	changing sync.Mutex         // guards what follows, and is held while a setting changes
-	changed  map[string]setting // by address
-	guarded  map[string]bool    // run IDs of the nodes that were seen to keep their keys
+	changing sync.Mutex      // guards guarded, and is held while a setting changes
+	guarded  map[string]bool // run IDs of the nodes that were seen to keep their keys
 }
-
-// setting is a directive that keeps a node from removing keys by itself.
-type setting struct{ name, original, runID string }
 
 // targetClient identifies a connection to the target.
 type targetClient struct{ runID, id string }
 
 func newSyncTarget(d *side, log *topology.SettingLog, warn func(string)) *syncTarget {
-	return &syncTarget{side: d, accepts: Target{Converter: dumpconv.NewConverter(), Standalone: d.standalone}, log: log, warn: warn, changed: map[string]setting{}, guarded: map[string]bool{}}
+	return &syncTarget{
+		side: d, accepts: Target{Converter: dumpconv.NewConverter(), Standalone: d.standalone},
+		settings: changedSettings{name: "target", log: log, warn: warn}, guarded: map[string]bool{},
+	}
 }
 
 func (t *syncTarget) close() {
@@ -99,15 +97,7 @@ func (t *syncTarget) keepKeys(c *client.Conn, runID string) error {
 		if t.guarded[runID] {
 			return fmt.Errorf("%s is no longer %s on target node %s, so it may have removed keys", name, wanted, c.Addr)
 		}
-		t.changed[c.Addr] = setting{name, current, runID} // It may take effect even if the reply is lost.
-		if err := t.log.Record(c, runID, topology.SettingChange{Name: name, Original: current, Temporary: wanted}); err != nil {
-			t.warn(err.Error())
-		}
-		if _, err := c.Do("CONFIG", "SET", name, wanted); err != nil {
-			if client.ErrorReply(err) != "" {
-				delete(t.changed, c.Addr)
-				t.log.Forget(runID, name)
-			}
+		if err := t.settings.set(c, runID, topology.SettingChange{Name: name, Original: current, Temporary: wanted}); err != nil {
 			return retryable(fmt.Errorf("cannot set %s to %s, which keeps the target from removing keys during the sync: %w", name, wanted, err))
 		}
 	}
@@ -116,9 +106,9 @@ func (t *syncTarget) keepKeys(c *client.Conn, runID string) error {
 }
 
 // release returns the target to normal operation. The shards must have stopped.
-func (t *syncTarget) release(ctx context.Context, shards []*syncShard, warn func(string)) error {
+func (t *syncTarget) release(ctx context.Context, shards []*syncShard) error {
 	err := persist(func() error { return t.finishWrites(ctx, shards) })
-	if err != nil && !t.accepts.ImportMode {
+	if err != nil && t.accepts.shiftsTTLs() {
 		err = fmt.Errorf("cannot restore the TTLs on the target, so its keys may never expire; sync again with --replace before you use them: %w", err)
 	}
 	if err == nil && t.tenants.to.Number != 0 {
@@ -127,7 +117,7 @@ func (t *syncTarget) release(ctx context.Context, shards []*syncShard, warn func
 			err = t.checkEvictions(ctx, primaries, true)
 		}
 	}
-	return errors.Join(err, t.restoreSettings(ctx, warn))
+	return errors.Join(err, t.settings.restore(ctx, t.side))
 }
 
 // persist waits out temporary errors even after an interrupt, which is how sync usually ends.
@@ -146,7 +136,7 @@ func (t *syncTarget) finishWrites(ctx context.Context, shards []*syncShard) erro
 			err = errors.Join(err, sh.killClients(c, p))
 		}
 		killing.Unlock()
-		if err != nil || t.accepts.ImportMode {
+		if err != nil || !t.accepts.shiftsTTLs() {
 			return err
 		}
 		return t.restoreTTLs(c, p)
@@ -173,30 +163,6 @@ func (t *syncTarget) eachOwner(ctx context.Context, primaries []primary, f func(
 	}
 	all.Wait()
 	return errors.Join(errs...)
-}
-
-// restoreSettings fails if a node that answers keeps a changed setting. A node that is down loses the change when it
-// restarts, so it only gets a warning.
-func (t *syncTarget) restoreSettings(ctx context.Context, warn func(string)) (failed error) {
-	for addr, s := range t.changed {
-		err := persist(func() error {
-			return t.each(ctx, []string{addr}, func(c *client.Conn) error {
-				_, err := c.DoWithin(probeLimit, "CONFIG", "SET", s.name, s.original)
-				return err
-			})
-		})
-		if err == nil {
-			t.log.Forget(s.runID, s.name)
-			continue
-		}
-		err = fmt.Errorf("cannot restore a setting of the target; run CONFIG SET %s %s on %s: %w", s.name, s.original, addr, err)
-		if client.ErrorReply(err) == "" && t.isDown(addr) {
-			warn(err.Error())
-		} else {
-			failed = errors.Join(failed, err)
-		}
-	}
-	return failed
 }
 
 // database is a line of INFO keyspace.

@@ -44,7 +44,7 @@ func TestSyncVerifiesListedTTLs(t *testing.T) {
 	require.Len(t, target.shifted.lists, 1)
 	target.shifted.add(0, []byte("listed"), KeyTTL)
 	do(t, s, "COPY listed copied")
-	require.NoError(t, target.release(t.Context(), nil, nil))
+	require.NoError(t, target.release(t.Context(), nil))
 	for _, key := range []string{"listed", "copied"} {
 		require.Equal(t, at, do(t, s, "PEXPIRETIME "+key).Str)
 	}
@@ -56,7 +56,7 @@ func TestSyncNoticesEviction(t *testing.T) {
 	target := standaloneTarget(t, s.Addr)
 	require.NoError(t, target.listShifted(t.Context()))
 	do(t, s, "CONFIG SET maxmemory 1gb")
-	require.ErrorContains(t, target.release(t.Context(), nil, nil), "may have removed keys")
+	require.ErrorContains(t, target.release(t.Context(), nil), "may have removed keys")
 }
 
 // A shard flushes a node that it believes to have only its slots, after another shard has begun to write to it.
@@ -68,7 +68,7 @@ func TestSyncFlushWithOutdatedSlots(t *testing.T) {
 	abandoned := make([]bool, 2)
 	for i := range abandoned {
 		sh := &syncShard{y: y, slots: *slots.Full()}
-		sh.engine = NewShard(sh, &sh.slots, &y.target.accepts, false)
+		sh.engine = NewShard(sh, &sh.slots, new(Source), &y.target.accepts, false)
 		y.shards = append(y.shards, sh)
 		primaries, err := sh.DialTarget(t.Context(), func(err error) { abandoned[i] = IsTransient(err) })
 		require.NoError(t, err)

@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"strings"
 
+	"clusternode/internal/admin/keyspec"
 	"clusternode/internal/datatype/json/dialect"
 	"clusternode/slots"
 )
 
 var (
-	errRelativeTTL    = errors.New("its expiration time is not in absolute milliseconds, so it cannot be replayed exactly")
-	errUnknownCommand = errors.New("the target does not have this command")
+	errRelativeTTL    error = unreplayable{errors.New("its expiration time is not in absolute milliseconds")}
+	errUnknownCommand error = unreplayable{errors.New(lacksCommand)}
 )
 
 // applyCommand translates one command of the replication stream. A command is in the stream only if it took effect,
@@ -73,19 +74,29 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 		return a.atomically(in.left > 2, func() error { return a.setPairs(in, setExpiry{}) })
 	case "ts.madd":
 		return a.atomically(in.left > 3, func() error { return a.addSamples(in) })
-	case "msetex":
-		return a.atomically(true, func() error { return a.msetex(in) })
-	case "expire", "pexpire", "expireat", "setex", "psetex", "getex", "increx", "hexpire", "hpexpire", "hexpireat", "hgetex":
-		return errRelativeTTL
+	case "move", "copy":
+		return a.applyAcrossDatabases(name, in)
 	}
-	position, known := a.target.FirstKey[strings.TrimSuffix(name, "-asking")]
-	switch {
-	case !known && in.left == 0:
-		return errUnknownCommand
-	case !known: // Most commands have a key there, and some can be replaced.
-		position = 1
-	case position == 0:
-		return errors.New("sync cannot tell which slot it changes")
+	if c := a.target.Commands[name]; c == nil || c.SeveralKeys || c.FirstKey == 0 || a.refused[name] || c.Subcommands {
+		return a.applyWhole(name, in)
+	}
+	err := a.applyKnown(name, in)
+	if err == nil {
+		return nil
+	}
+	return a.orLeaveOut(name, err, []keyspec.Key{{Name: string(a.key), Written: true}})
+}
+
+// applyKnown applies a command that the target has, or that can be replaced.
+func (a *applier) applyKnown(name string, in *commandReader) error {
+	if name == "msetex" {
+		return a.atomically(true, func() error { return a.msetex(in) })
+	}
+	position := 1
+	if c := a.target.Commands[name]; c != nil && c.FirstKey > 0 {
+		position = c.FirstKey
+	} else if c != nil {
+		return unreplayable{errors.New("its keys have no fixed position")}
 	}
 	var before [][]byte
 	for range position - 1 {
@@ -102,10 +113,11 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 	return keyError(a.key, a.applyToKey(name, before, in))
 }
 
-// applyToKey applies a command whose arguments have been read up to its first key. The target checks that any
-// other keys are in the same slot.
+// applyToKey applies a command whose arguments have been read up to its first key.
 func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) error {
 	switch name {
+	case "expire", "pexpire", "expireat", "setex", "psetex", "getex", "increx", "hexpire", "hpexpire", "hexpireat", "hgetex":
+		return errRelativeTTL
 	case "restore", "restore-asking":
 		return a.atomically(true, func() error { return a.restoreCommand(in) })
 	case "hsetex":
@@ -134,8 +146,6 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 		return a.xadd(in)
 	case "xtrim":
 		return a.xtrim(in)
-	case "copy":
-		return a.copyKey(in)
 	case "ts.incrby", "ts.decrby":
 		return a.incrementSeries(name, in)
 	case "topk.add", "topk.incrby", "tdigest.add", "tdigest.merge":
@@ -174,20 +184,6 @@ func (a *applier) rename(in *commandReader) error {
 	return err
 }
 
-func (a *applier) copyKey(in *commandReader) error {
-	to, err := in.word(nil)
-	if err != nil {
-		return err
-	}
-	a.inexact.follow(a.key, to)
-	l, err := a.out.keyCommand("copy", a.key, 1+in.left)
-	if err != nil {
-		return err
-	}
-	l.bytes(to)
-	return in.forward(l.encoder, in.left)
-}
-
 // setAside copies the next n arguments into a.value, in the encoding of RESP.
 func (a *applier) setAside(in *commandReader, n int64) error {
 	a.value.reset()
@@ -204,11 +200,11 @@ func (a *applier) atomically(several bool, apply func() error) error {
 		return apply()
 	}
 	a.out.setTransaction(true)
-	if err := apply(); err != nil {
-		return err
+	err := apply()
+	if err == nil || errors.As(err, new(unreplayable)) {
+		a.out.setTransaction(false)
 	}
-	a.out.setTransaction(false)
-	return nil
+	return err
 }
 
 func (a *applier) clear(db int64, only *slots.Set) error {
@@ -216,14 +212,19 @@ func (a *applier) clear(db int64, only *slots.Set) error {
 	if err := a.out.wait(); err != nil {
 		return err
 	}
+	a.out.stale.redo()
 	defer a.host.IndexesChanged() // A flush may drop them on either side.
 	return a.host.Clear(a.ctx, db, only)
 }
 
+// errSwap needs a new copy.
+var errSwap = Transient(errors.New("the target cannot swap these databases"))
+
 // swapDatabases is exact only if this shard is the whole source. A target in cluster mode refuses the command.
 func (a *applier) swapDatabases(in *commandReader) error {
-	if a.slots.Len() != slots.Count {
-		return errors.New("it cannot be limited to the slots of one shard")
+	if a.slots.Len() != slots.Count || !a.target.Standalone {
+		a.host.LeftOut("swapdb", lacksSwap)
+		return errSwap
 	}
 	first, err := in.number()
 	if err != nil {
@@ -234,6 +235,8 @@ func (a *applier) swapDatabases(in *commandReader) error {
 		return err
 	}
 	a.out.exec()
+	a.out.stale.redo()
+	a.out.used[first], a.out.used[second] = true, true
 	for _, l := range a.out.links {
 		l.command("swapdb", nil, 2)
 		l.number(first)

@@ -60,11 +60,11 @@ func (a *applier) trimArguments(o *streamOptions) ([]string, error) {
 	case o.strategy == "":
 		return nil, nil
 	case o.sign == "~":
-		return nil, errors.New("it trims approximately, so it cannot be replayed exactly")
+		return nil, unreplayable{errors.New("it trims approximately")}
 	case o.policy == "":
 		return []string{o.strategy, o.threshold}, nil
 	case !a.target.has("xdelex"):
-		return nil, fmt.Errorf("the target does not have the option %s", strings.ToUpper(o.policy))
+		return nil, unreplayable{fmt.Errorf("the target does not have the option %s. The application itself will need that option", strings.ToUpper(o.policy))}
 	case o.strategy == "minid" && o.sign == "=", // Redis has probably replaced "~".
 		o.strategy == "maxlen" && o.policy == "acked": // The result depends on the sizes of the stream's nodes.
 		a.host.Differs(inexactTrim, a.key)
@@ -95,7 +95,7 @@ func (a *applier) xadd(in *commandReader) error {
 	case o.id == "*" && o.producer != nil: // Redis replicates a duplicate like this. It has no effect.
 		return nil
 	case o.id == "" || strings.Contains(o.id, "*"):
-		return errors.New("it has no explicit ID, so it cannot be replayed exactly")
+		return unreplayable{errors.New("it has no explicit ID")}
 	}
 	trim, err := a.trimArguments(&o)
 	switch {

@@ -3,17 +3,21 @@ package datasync
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/admin/keyspec"
 	"clusternode/internal/encoding/idmp"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -28,6 +32,47 @@ type recorder struct {
 
 	mu          sync.Mutex // guards differences
 	differences []Difference
+
+	leftOut []string // commands, with the reasons
+	stale   []string // keys, sorted
+}
+
+func (r *recorder) LeftOut(command, why string) { r.leftOut = append(r.leftOut, command+": "+why) }
+
+func (r *recorder) DialReader(context.Context, string) (*client.Conn, error) {
+	return nil, errors.New("there is no source")
+}
+
+// commandTable describes commands as COMMAND does. Each has a name, and the positions of its first and last key.
+// The first key of a name that ends with "store" is written, and its others are read.
+func commandTable(commands string) keyspec.Table {
+	value := func(parts ...any) (v resp.Value) {
+		for _, part := range parts {
+			inner, nested := part.(resp.Value)
+			if !nested {
+				inner.Str = fmt.Sprint(part)
+			}
+			v.Elems = append(v.Elems, inner)
+		}
+		return v
+	}
+	spec := func(flag string, first, last int) resp.Value {
+		return value("flags", value(flag), "begin_search", value("spec", value("index", first)), "find_keys", value("spec", value("lastkey", last, "keystep", 1)))
+	}
+	var reply resp.Value
+	for command := range strings.SplitSeq(commands, ",") {
+		name, first, last := "", 1, 1
+		_, _ = fmt.Sscan(command, &name, &first, &last) // The positions are optional.
+		specs := value(spec("RW", first, last-first))
+		if strings.HasSuffix(name, "store") && last < 0 {
+			specs = value(spec("OW", 1, 0), spec("RO", 2, -1))
+		}
+		if name == "msetex" {
+			specs.Elems[0].Elems[5] = value("type", "keynum", "spec", value("firstkey", 1, "keystep", 2))
+		}
+		reply.Elems = append(reply.Elems, value(name, 0, value("write"), first, last, 1, value(), value(), specs, value()))
+	}
+	return keyspec.Parse(reply)
 }
 
 func (r *recorder) Clear(_ context.Context, db int64, only *slots.Set) error {
@@ -91,14 +136,16 @@ func (r *recorder) translate(stream []byte, importMode bool) error {
 	target := &Target{
 		ImportMode: importMode, MaxArgument: 1 << 30, Versions: []int{14},
 		Converter: dumpconv.NewConverter(),
-		FirstKey:  map[string]int{"set": 1, "incr": 1, "pexpireat": 1, "xadd": 1, "xtrim": 1, "xgroup": 2, "restore": 1, "rename": 1, "eval": 0},
+		Commands:  commandTable("set,incr,expire,pexpireat,xadd,xtrim,xgroup 2 2,restore,rename 1 2,eval 0 0,sunionstore 1 -1"),
 	}
 	defer target.Converter.Close()
 	if !r.old {
-		maps.Copy(target.FirstKey, map[string]int{"hpexpireat": 1, "hsetex": 1, "xdelex": 1, "xnack": 1, "xcfgset": 1, "xidmprecord": 1})
+		maps.Copy(target.Commands, commandTable("hpexpireat,hsetex,xdelex,xnack,xcfgset,xidmprecord"))
 	}
-	a := &applier{Shard: NewShard(r, owned, target, false), ctx: ctx, out: newRouter(ctx, abandon, r.Differs, owned, []Primary{{Addr: "node", Slots: slots.Full(), Conn: near}})}
-	defer func() { abandon(nil); a.out.close(); a.value.reset(); <-served }()
+	source := &Source{Method: PSYNC, Commands: commandTable("msetex 1 -1,hsetex,hgetdel,xnack,xcfgset,xidmprecord,newstore 1 -1")}
+	a := &applier{Shard: NewShard(r, owned, source, target, false), ctx: ctx, out: newRouter(ctx, abandon, r.Differs, owned, []Primary{{Addr: "node", Slots: slots.Full(), Conn: near}})}
+	defer func() { r.stale = slices.Sorted(maps.Keys(a.out.stale.copies)) }()
+	defer func() { abandon(nil); a.out.close(); a.close(); <-served }()
 	in := &commandReader{in: bufio.NewReader(strings.NewReader(string(stream)))}
 	for in.offset < int64(len(stream)) {
 		if err := a.applyCommand(in); err != nil {
@@ -152,11 +199,37 @@ func TestTranslateForOldTarget(t *testing.T) {
 	require.Equal(t, []string{"xadd s 5-1 f v", "hset h f 1.5"}, r.commands)
 	require.Equal(t, []Difference{noIdempotency, noIdempotency, noIdempotency}, r.differences)
 	for stream, want := range map[string]string{
-		"XTRIM s MAXLEN 1 DELREF":      `XTRIM: key "s": the target does not have the option DELREF`,
-		"XNACK s g FAIL IDS 1 1":       `XNACK: key "s": the target does not have this command`,
-		"HSETEX h PXAT 5 FIELDS 1 f v": "the target does not have this command",
+		"XTRIM s MAXLEN 1 DELREF":      "xtrim: the target does not have the option DELREF",
+		"XNACK s g FAIL IDS 1 1":       "xnack: the target does not have it",
+		"HSETEX s PXAT 5 FIELDS 1 f v": "hsetex: the target does not have it",
 	} {
-		require.ErrorContains(t, (&recorder{old: true}).translate(encode(stream), true), want)
+		r := &recorder{old: true}
+		require.NoError(t, r.translate(encode(stream), true))
+		require.Contains(t, strings.Join(r.leftOut, ""), want)
+		require.Equal(t, []string{"s"}, r.stale)
+	}
+}
+
+func TestTranslateLeavesOut(t *testing.T) {
+	for _, c := range []struct{ stream, sent, stale, why string }{
+		{"XADD s * f v; XADD s 9 f v; INCR a", "incr a", "s", "no explicit ID"},
+		{"XTRIM s MAXLEN ~ 1", "", "s", "approximately"},
+		{"XTRIM s NEW", "", "s", `option "new" is unknown`},
+		{"SET a 1 EX 5; EXPIRE b 5", "", "a b", "absolute milliseconds"},
+		{"SET a 1 IFEQ KEEPTTL", "", "a", "the operand of a comparison"},
+		{"RESTORE a 0 x NEW; INCR b", "incr b", "a", `"new" is unknown`},
+		{"MSETEX 2 a 1 b 2 NEW; INCR c", "incr c", "a b", `"new" is unknown`},
+		{"RENAME {a}1 {a}2; RENAME a b; MSET a 1 c 2; DEL b", "rename {a}1 {a}2; multi; set c 2; exec", "a b", "several slots"},
+		// Keys that are only read stay exact. Those that are computed from a stale key do not.
+		{"NEWSTORE {a}1 {a}2; INCR {a}2; SUNIONSTORE {a}3 {a}1 {a}2; SUNIONSTORE {a}4 {a}2", "incr {a}2; sunionstore {a}4 {a}2", "{a}1 {a}3", "does not have it"},
+		{"SUNIONSTORE {a}1 b; COPY {a}1 {a}2 DB 3; COPY {a}4 {a}1; MOVE {a}1 2; MOVE b 2", "move b 2", "{a}1 {a}2", "several slots"},
+		{"MULTI; INCR a; NEWSTORE b c; INCR a; EXEC", "multi; incr a; incr a; exec", "b", "does not have it"},
+	} {
+		r := new(recorder)
+		require.NoError(t, r.translate(encode(c.stream), true), c.stream)
+		require.Equal(t, c.sent, strings.Join(r.commands, "; "))
+		require.Equal(t, c.stale, strings.Join(r.stale, " "))
+		require.Contains(t, strings.Join(r.leftOut, ""), c.why)
 	}
 }
 
@@ -197,15 +270,9 @@ func TestTranslateStops(t *testing.T) {
 		"TRIMSLOTS RANGES 1 0 5":  "being resharded",
 		"CLUSTER SYNCSLOTS CONF":  "being resharded",
 		"CLUSTER FLUSHSLOT 16384": "out of range",
-		"XADD s * f v":            "no explicit ID",
-		"XTRIM s MAXLEN ~ 1":      "approximately",
-		"XTRIM s NEW":             `unknown option "new"`,
-		"EVAL x 0":                "which slot",
-		"SET a 1 EX 5":            "absolute milliseconds",
-		"EXPIRE a 5":              "absolute milliseconds",
-		"SET a 1 IFEQ KEEPTTL":    "the operand or the option",
-		"SET a 1 NEW":             `unknown option "new"`,
-		"SWAPDB 0 1":              "one shard",
+		"EVAL x 0":                "does not tell its keys",
+		"UNHEARD a":               "--method scan",
+		"RENAME a foreign":        "being resharded",
 		"MSET a 1 b":              "too few arguments",
 	} {
 		err := new(recorder).translate(encode(stream), true)
@@ -219,7 +286,7 @@ func TestReplies(t *testing.T) {
 		stream, reply, want string
 		transient           bool
 	}{
-		{"RENAME a b", "-CROSSSLOT no\r\n", `refused RENAME of key "a": CROSSSLOT`, false},
+		{"INCR a", "-ERR syntax error\r\n", `refused INCR of key "a": ERR syntax error`, false},
 		{"INCR a", "*2\r\n$3\r\n-no\r\n-WRONGTYPE no\r\n", "WRONGTYPE", false},
 		{"INCR a", "-MOVED 1 other:1\r\n", "MOVED", true},
 		{"INCR a", "*2\r\n-" + staleRecordReply + "\r\n-OOM no\r\n", "raise maxmemory", false},
@@ -235,6 +302,7 @@ func FuzzTranslate(f *testing.F) {
 	f.Add(encode("MULTI; SET a 1 PXAT 5; MSETEX 1 a b KEEPTTL; HSETEX h FIELDS 1 f v; EXEC; XADD s MAXLEN ~ 1 1-1 f v"))
 	f.Add(encode("RESTORE a 5 \x16\x01\x00\x01f\x01v\x0c\x00checksum ABSTTL; XGROUP CREATE s g 0; DEL a b"))
 	f.Add(encode("XADD s IDMPAUTO p MINID = 1 LIMIT 5 ACKED 1-1 f v; HPEXPIREAT h 5 FIELDS 1 f NX; CLUSTER FLUSHSLOT 1; TRIMSLOTS RANGES 1 5 4"))
+	f.Add(encode("NEWSTORE a b c; RENAME a b; COPY b c DB 1 REPLACE; MOVE c 2; SUNIONSTORE d a"))
 	f.Fuzz(func(t *testing.T, stream []byte) {
 		r := new(recorder)
 		if r.translate(stream, false) == nil {

@@ -55,13 +55,13 @@ func discardOperand(in *commandReader) error {
 		return err
 	}
 	if strings.EqualFold(operand.String(), "keepttl") {
-		return errors.New("KEEPTTL follows a comparison, and the stream does not show whether it is the operand or the option")
+		return unreplayable{errors.New("the stream does not show whether KEEPTTL is the operand of a comparison or the option")}
 	}
 	return nil
 }
 
 func unknownOption(option string) error {
-	return fmt.Errorf("unknown option %q", shown([]byte(option)))
+	return unreplayable{fmt.Errorf("its option %q is unknown. The application itself may need that option", shown([]byte(option)))}
 }
 
 // readExpiry reads an absolute time and converts it for the target.

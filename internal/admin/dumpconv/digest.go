@@ -31,3 +31,8 @@ func (f *Converter) decode(payload []byte, use func(*datatype.Type, datatype.Val
 	}
 	return nil
 }
+
+// Check returns an error if clusternode cannot decode a payload.
+func (f *Converter) Check(payload []byte) error {
+	return f.decode(payload, func(*datatype.Type, datatype.Value) {})
+}

@@ -19,6 +19,8 @@ type Command struct {
 	FirstKey int
 	// SeveralKeys says that the command, or one of its subcommands, may have more than one key.
 	SeveralKeys bool
+	// Subcommands says that it is a container.
+	Subcommands bool
 
 	specs []spec // nil: they are not conclusive
 }
@@ -69,6 +71,7 @@ func (t Table) add(entry resp.Value) *Command {
 	c.specs = parseSpecs(entry.Elems[specsAt], movable)
 	for _, inner := range entry.Elems[subcommandsAt].Elems {
 		sub := t.add(inner)
+		c.Subcommands = true
 		c.FirstKey, c.SeveralKeys = max(c.FirstKey, sub.FirstKey), c.SeveralKeys || sub.SeveralKeys
 	}
 	return c

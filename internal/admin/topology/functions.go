@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"clusternode/internal/admin/client"
+	"clusternode/resp"
 )
 
 // Unless they are shared, function libraries are replicated only within a shard, so each primary needs its own copy.
@@ -21,22 +22,48 @@ func (n *Node) Libraries() (LibrarySet, error) {
 	if err != nil && !strings.HasPrefix(client.ErrorReply(err), "ERR unknown command") {
 		return nil, err
 	}
+	return librariesIn(list), nil
+}
+
+func librariesIn(list resp.Value) LibrarySet {
 	set := LibrarySet{}
 	for _, library := range list.Elems {
 		fields := client.FieldTexts(library)
 		set[fields["library_name"]] = fields["library_code"]
 	}
-	return set, nil
+	return set
+}
+
+// LibrariesIfAny is Libraries for a node that may withhold FUNCTION. It fails only if INFO counts libraries.
+func (n *Node) LibrariesIfAny() (LibrarySet, error) {
+	list, err := n.Conn.Do("FUNCTION", "LIST", "WITHCODE")
+	if reply := client.ErrorReply(err); reply == "" || client.IsTransientReply(reply) || client.IsTemporaryReply(reply) {
+		return librariesIn(list), err
+	}
+	info, infoErr := n.Conn.Text("INFO", "memory")
+	if infoErr != nil || client.InfoNumber(info, "number_of_libraries") == 0 {
+		return LibrarySet{}, infoErr
+	}
+	return nil, fmt.Errorf("%s has function libraries, but FUNCTION LIST is denied, renamed or disabled: allow it, or leave them out with --no-functions", n.Addr)
 }
 
 // Libraries returns the function libraries of each primary that lists them, and the errors of the others.
 func (v *View) Libraries() (map[*Node]LibrarySet, error) { return v.librariesOf(v.Primaries()) }
 
+// LibrariesIfAny is Libraries for nodes that may withhold FUNCTION.
+func (v *View) LibrariesIfAny() (map[*Node]LibrarySet, error) {
+	return v.listLibraries(v.Primaries(), (*Node).LibrariesIfAny)
+}
+
 func (v *View) librariesOf(primaries []*Node) (map[*Node]LibrarySet, error) {
+	return v.listLibraries(primaries, (*Node).Libraries)
+}
+
+func (v *View) listLibraries(primaries []*Node, list func(*Node) (LibrarySet, error)) (map[*Node]LibrarySet, error) {
 	var mu sync.Mutex
 	sets := map[*Node]LibrarySet{}
 	err := v.Each(primaries, func(n *Node) error {
-		set, err := n.Libraries()
+		set, err := list(n)
 		if err == nil {
 			mu.Lock()
 			defer mu.Unlock()

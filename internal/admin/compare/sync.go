@@ -1,0 +1,88 @@
+package compare
+
+import (
+	"errors"
+	"time"
+
+	"clusternode/internal/admin/client"
+)
+
+// Sync makes a comparison a part of `cluster sync`. It then covers only the keys that sync copies, and ends with
+// the first keys that it reports.
+type Sync struct {
+	Mode Mode
+	// Copy copies keys of a database of the source again, or deletes them on the target.
+	Copy func(db int, keys []string) error
+	// Read is called after each page, and may wait.
+	Read func(Page) error
+	// StatsDiffer takes the keys with a difference of the kind [DiffersGroupStats], which are not reported.
+	StatsDiffer func(key string)
+}
+
+// Mode says what a Sync does with a key that differs.
+type Mode int
+
+const (
+	// Live copies it, and reports nothing. Clients are writing.
+	Live Mode = iota
+	// Final copies it, and reports it if it still differs.
+	Final
+	// Unchanged copies nothing, and reports it.
+	Unchanged
+)
+
+// Page is some keys that a scan has returned. There is at least one.
+type Page struct {
+	DB       int // of the source
+	Keys     []string
+	OfSource bool  // otherwise the scan was that of the target
+	Bytes    int64 // read from the source
+}
+
+// repairDelays are the waits before each further reading. A key or field that expires while it is read needs several.
+var repairDelays = [...]time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond, 400 * time.Millisecond, time.Second}
+
+func (c *comparison) repair(keys []string) error {
+	r := c.o.Sync
+	for round := 1; len(keys) > 0; round++ {
+		if r.Mode != Unchanged {
+			if err := r.Copy(c.db.source, keys); err != nil || r.Mode == Live {
+				return err
+			}
+		}
+		if err := sleep(c.ctx, repairDelays[round-1]); err != nil {
+			return err
+		}
+		pairs, err := c.read(keys)
+		if err != nil {
+			return err
+		}
+		now, err := c.target.shards[0].Conn.Do("TIME")
+		if err != nil && client.ErrorReply(err) == "" {
+			return err
+		}
+		left := 0
+		for i, key := range keys {
+			kind, detail := c.differs(&pairs[i])
+			switch at := pairs[i].source.expireAt; {
+			case kind == "":
+			case kind == DiffersMissing && at > 0 && at <= client.Milliseconds(now): // The target's clock is ahead.
+			case round == len(repairDelays) && kind == DiffersGroupStats:
+				r.StatsDiffer(key)
+			case round == len(repairDelays):
+				c.reportKey(key, kind, detail)
+			default:
+				keys[left] = key
+				left++
+			}
+		}
+		keys = keys[:left]
+	}
+	if c.result.Count > 0 {
+		return errGaveUp
+	}
+	return nil
+}
+
+// errGaveUp ends a Sync, because the other keys cannot change its outcome.
+var errGaveUp = errors.New("a key differs")
