@@ -240,6 +240,7 @@ func (r *assessment) measure(e *estimator, keys []*sampledKey, permits allowed.S
 	total := e.totalSize()
 	m.share = func(key *sampledKey) float64 { return e.weight(key) * key.size / total }
 	m.sizing = e.sizing
+	m.exactSizes = e.sizing == byMemoryUsage && r.source.Server == "clusternode"
 	m.fieldTTLs = permits.FieldTTLs
 	m.mayDump = permits.Dump
 	if err := r.source.eachPrimary(func(p *primary) error { return m.measure(p, keys) }); err != nil {

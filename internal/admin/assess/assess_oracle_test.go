@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"os"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -45,5 +46,23 @@ func TestReferenceServers(t *testing.T) {
 			checkManagedServices(t, source)
 			checkMonitor(t, source)
 		})
+	}
+}
+
+// TestHugeElement has values of which MEMORY USAGE and a partial read see either too much or too little.
+func TestHugeElement(t *testing.T) {
+	bin, err := testserver.Oracle("redis72")
+	require.NoError(t, err)
+	for _, position := range []int{0, 10_000} {
+		source := testserver.Start(t, bin, testserver.Options{})
+		load(t, source.Addr, func(l *loader) {
+			l.collection(3, "list", position, 500)
+			l.do("RPUSH list %s", strings.Repeat("x", 30<<20))
+			l.collection(3, "list", 20_000-position, 500)
+		})
+		want := realMemory(t, source)
+		if m := assessAs(t, source, "", Options{}).Memory; m.Reliable {
+			require.InEpsilon(t, want, m.Bytes, 0.15, position)
+		}
 	}
 }

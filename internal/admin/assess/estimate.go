@@ -24,8 +24,12 @@ const (
 	largeValue = 16 << 10
 	// leastDoubt is the number of bytes below which an error does not matter, and used_memory says nothing about the keys.
 	leastDoubt = 4 << 20
+	// unexplainedShare is the part of a source's data that MEMORY USAGE plausibly leaves out.
+	unexplainedShare = 0.25
 	// mostSaving is the factor by which a source's memory plausibly exceeds ours.
 	mostSaving = 5
+	// mostGrowth is the factor by which ours plausibly exceeds a source's.
+	mostGrowth = 1.5
 
 	memoryGap = "the memory within 15%"
 )
@@ -137,6 +141,11 @@ func (e *estimator) estimate(keys []*sampledKey, n *notes) estimate {
 		n.miss(memoryGap, "the sampled values differ too much in size", allowMemory)
 	case e.sizing == byLength && e.source.dataBytes()-leastDoubt > mostSaving*bytes:
 		n.miss(memoryGap, "the source uses far more memory than the lengths of its keys explain", allowMemory)
+	case e.source.UsedMemory > 0 && bytes > mostGrowth*e.source.dataBytes()+leastDoubt:
+		n.miss(memoryGap, "the estimate is far above the source's memory, so the sample may have had a rare huge element", "Run assess again, and compare the results.")
+	case e.sizing == byMemoryUsage && e.unexplainedBytes(keys) > max(unexplainedShare*e.source.dataBytes(), margin):
+		n.miss(memoryGap, "the source uses more memory than its keys report, which may be in a few huge elements of large collections",
+			"Read used_memory on the new cluster before the cutover.")
 	default:
 		result.Reliable = true
 	}
@@ -251,6 +260,19 @@ func (e *estimator) missedBytes(bytes float64) float64 {
 		outlierSize += key.size
 	}
 	return rest * outlierBytes / outlierSize
+}
+
+// unexplainedBytes returns the source's memory that neither the sizes nor the measurements of the keys account for.
+func (e *estimator) unexplainedBytes(keys []*sampledKey) float64 {
+	data := e.source.dataBytes()
+	bytes := data - e.source.tableBytes() - e.totalSize()
+	for _, key := range keys {
+		// MEMORY USAGE extrapolates from five elements, so it can be far too low or too high.
+		if key.bytes > key.size || key.size > 2*data {
+			bytes -= e.weight(key) * (key.bytes - key.size)
+		}
+	}
+	return bytes
 }
 
 // dataBytes returns the source's used_memory without its buffers, scripts and indexes.

@@ -65,7 +65,7 @@ func checkEstimates(t *testing.T, source *testserver.Server, set dataSet, keys i
 	want := realMemory(t, source)
 	for _, rules := range []string{"", "-dump -memory -object -config"} {
 		began := time.Now()
-		m := assessAs(t, source, rules, Options{}).Memory
+		m := assessAs(t, source, rules, Options{ScanTime: time.Hour}).Memory
 		t.Logf("%q: real %.1f MiB, error %+.1f%%, reliable %v, %d keys in %v", rules, want/(1<<20), 100*(float64(m.Bytes)/want-1), m.Reliable, m.ScannedKeys, time.Since(began).Round(time.Millisecond))
 		assert.InEpsilon(t, want, m.Bytes, 0.15, "%q: %+v", rules, m.Types)
 	}

@@ -31,7 +31,9 @@ const (
 type meter struct {
 	access *topology.Access
 	sizing sizing
-	share  func(*sampledKey) float64 // of all data, that a key represents
+	// exactSizes means that the sizes are from MEMORY USAGE of clusternode, which is better than a part of a value.
+	exactSizes bool
+	share      func(*sampledKey) float64 // of all data, that a key represents
 
 	wholeLeft atomic.Int64
 	mayDump   bool
@@ -237,6 +239,9 @@ func (p *probe) storePart(read int, length int64, commands ...[]string) float64 
 	}
 	if int64(read) >= length {
 		return p.store(commands...)
+	}
+	if p.meter.exactSizes {
+		return p.size
 	}
 	bytes := p.store(slices.Concat([][]string{p.meter.unpacked}, commands, [][]string{p.meter.packed})...)
 	if bytes == 0 {

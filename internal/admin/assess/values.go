@@ -69,8 +69,18 @@ func (p *probe) readSteps(read func(count int) (elements int, more bool)) {
 	}
 }
 
-func (p *probe) hasHugeElements(length int64) bool {
-	return p.meter.sizing == byMemoryUsage && p.size > hugeElement*float64(length)
+// hugeElementBytes returns the size of a short collection whose elements are too large to read, and otherwise 0. It asks
+// again, because the scan's MEMORY USAGE has extrapolated from five elements.
+func (p *probe) hugeElementBytes(length int64) float64 {
+	limit := hugeElement * float64(length)
+	if p.meter.sizing != byMemoryUsage || length == 0 || length > lastStep || p.size <= limit {
+		return 0
+	}
+	exact := float64(client.IntegerOf(p.ask("MEMORY", "USAGE", p.name, "SAMPLES", "0")))
+	if exact <= limit {
+		return 0
+	}
+	return exact
 }
 
 func measureString(p *probe, length int64, _ resp.Value) float64 {
@@ -93,8 +103,8 @@ func (p *probe) scanElements(command string, width int) (words []string) {
 }
 
 func measureHash(p *probe, length int64, _ resp.Value) float64 {
-	if p.hasHugeElements(length) {
-		return p.size
+	if bytes := p.hugeElementBytes(length); bytes > 0 {
+		return bytes
 	}
 	words := p.scanElements("HSCAN", 2)
 	commands := [][]string{append([]string{"HSET", p.name}, words...)}
@@ -125,16 +135,16 @@ func (p *probe) volatileFields(fieldsAndValues []string) (volatile []string) {
 }
 
 func measureSet(p *probe, length int64, _ resp.Value) float64 {
-	if p.hasHugeElements(length) {
-		return p.size
+	if bytes := p.hugeElementBytes(length); bytes > 0 {
+		return bytes
 	}
 	members := p.scanElements("SSCAN", 1)
 	return p.storePart(len(members), length, append([]string{"SADD", p.name}, members...))
 }
 
 func measureSortedSet(p *probe, length int64, _ resp.Value) float64 {
-	if p.hasHugeElements(length) {
-		return p.size
+	if bytes := p.hugeElementBytes(length); bytes > 0 {
+		return bytes
 	}
 	words := p.scanElements("ZSCAN", 2)
 	slices.Reverse(words) // ZADD takes the score first.
@@ -143,8 +153,8 @@ func measureSortedSet(p *probe, length int64, _ resp.Value) float64 {
 
 // measureList reads a long list at random positions, because old and new elements may differ in size.
 func measureList(p *probe, length int64, _ resp.Value) float64 {
-	if p.hasHugeElements(length) {
-		return p.size
+	if bytes := p.hugeElementBytes(length); bytes > 0 {
+		return bytes
 	}
 	var elements []string
 	p.readSteps(func(count int) (int, bool) {
@@ -164,8 +174,8 @@ func measureList(p *probe, length int64, _ resp.Value) float64 {
 
 // measureStream reads the oldest and the newest entries, and adds the pending entries of the groups.
 func measureStream(p *probe, length int64, _ resp.Value) float64 {
-	if length > 0 && p.hasHugeElements(length) {
-		return p.size
+	if bytes := p.hugeElementBytes(length); bytes > 0 {
+		return bytes
 	}
 	var oldest, newest []resp.Value
 	p.readSteps(func(count int) (int, bool) {
