@@ -148,13 +148,16 @@ func (p assessPrinter) printMemory() {
 	for _, t := range m.Types {
 		rows = append(rows, []string{t.Type, strconv.FormatInt(t.Keys, 10), topology.FormatBytes(t.Bytes)})
 	}
+	if m.Correction > 0 {
+		rows = append(rows, []string{"(not scanned)", "-", topology.FormatBytes(m.Correction)})
+	}
 	if m.IndexBytes > 0 {
 		rows = append(rows, []string{"(search indexes)", "-", topology.FormatBytes(m.IndexBytes)})
 	}
 	p.out.sayf("%s", text)
 	if len(rows) > 0 {
 		p.out.table("TYPE KEYS MEMORY", rows)
-		p.out.sayf("The largest key takes %s, and the largest hash slot %s.", topology.FormatBytes(m.LargestKey), topology.FormatBytes(m.LargestSlot))
+		p.out.sayf("The largest scanned key takes %s, and the largest hash slot %s.", topology.FormatBytes(m.LargestKey), topology.FormatBytes(m.LargestSlot))
 	}
 	p.out.sayf("\nSuggested size: %s on %d hosts with %d GiB of memory each. A node then has a maxmemory of %s, and up to %s of data.",
 		errtext.Count(size.Shards, "shard"), size.Hosts, size.HostMemory>>30, topology.FormatBytes(size.MaxMemory), topology.FormatBytes(size.ShardData))

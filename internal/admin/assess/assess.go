@@ -17,7 +17,7 @@ import (
 
 // The defaults of Options.
 const (
-	DefaultRate     = 40_000
+	DefaultRate     = 25_000
 	DefaultScanTime = 5 * time.Minute
 )
 

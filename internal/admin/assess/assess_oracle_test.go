@@ -14,23 +14,32 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-// TestEstimateOfReferenceServers gives the results in bench/measurements.md with KEYS=1000000.
+// TestEstimateOfReferenceServers gives the results in bench/measurements.md with KEYS=2000000. Without KEYS, each data
+// set is small, and is tried on one server.
 func TestEstimateOfReferenceServers(t *testing.T) {
 	keys, err := strconv.Atoi(cmp.Or(os.Getenv("KEYS"), "20000"))
 	require.NoError(t, err)
-	for _, name := range []string{"redis72", "redis88", "valkey91"} {
-		bin, err := testserver.Oracle(name)
-		require.NoError(t, err)
-		for _, set := range dataSets {
-			if set.ours && name != "redis88" {
-				continue
-			}
+	full := os.Getenv("KEYS") != ""
+	oracles := []string{"redis88", "redis72", "valkey91"}
+	for i, set := range dataSets {
+		names := oracles
+		switch {
+		case set.ours && !full:
+			continue
+		case set.ours:
+			names = []string{"clusternode"}
+		case !full:
+			names = []string{oracles[i%len(oracles)]}
+		}
+		for _, name := range names {
 			t.Run(name+"/"+set.name, func(t *testing.T) {
 				t.Parallel()
 				if set.ours {
 					checkEstimates(t, startOurs(t), set, keys)
 					return
 				}
+				bin, err := testserver.Oracle(name)
+				require.NoError(t, err)
 				checkEstimates(t, testserver.Start(t, bin, testserver.Options{}), set, keys)
 			})
 		}

@@ -123,6 +123,7 @@ func (e *estimator) estimate(keys []*sampledKey, n *notes) estimate {
 	slices.SortStableFunc(result.Types, func(a, b TypeMemory) int { return cmp.Compare(b.Bytes, a.Bytes) })
 	e.distribute(keys, &result)
 	missed := e.missedBytes(bytes)
+	result.Correction = int64(missed)
 	result.Bytes = int64(bytes + missed)
 
 	margin := max(tolerance*float64(result.Bytes), leastDoubt)

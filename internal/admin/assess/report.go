@@ -96,8 +96,10 @@ type Placement struct {
 type Memory struct {
 	Bytes int64 `json:"bytes"` // includes IndexBytes
 	// Reliable means that the error is expected to be below 15%. Otherwise a Gap says why not.
-	Reliable     bool         `json:"reliable"`
-	IndexBytes   int64        `json:"index_bytes"`
+	Reliable   bool  `json:"reliable"`
+	IndexBytes int64 `json:"index_bytes"`
+	// Correction is the part of Bytes that comes from the source's used_memory, after an incomplete scan. It may be negative.
+	Correction   int64        `json:"correction_bytes"`
 	ScannedKeys  int64        `json:"scanned_keys"`
 	MeasuredKeys int          `json:"measured_keys"`
 	Types        []TypeMemory `json:"types"`
