@@ -33,7 +33,7 @@ The exit status is 1 if the move or the application would fail.`,
 		"clusternode cluster assess rediss://old.example:6380 --monitor 60s --json",
 	options: []string{"monitor", "rate", "timeout"},
 	means: map[string][2]string{
-		"rate":    {"KEYS", fmt.Sprintf("keys to scan per second on each primary (default %d)", assess.DefaultRate)},
+		"rate":    {"KEYS", fmt.Sprintf("keys to scan per second on each primary; 0 for no limit (default %d)", assess.DefaultRate)},
 		"timeout": {"MILLISECONDS", fmt.Sprintf("end the scan after this time, and estimate the rest (default %d)", assess.DefaultScanTime.Milliseconds())},
 	},
 	withoutProfile: true,

@@ -26,7 +26,7 @@ func TestCommandsOfAssess(t *testing.T) {
 		"pinned tenant": {
 			"--databases 32 --notify-keyspace-events E$ --hash-max-listpack-entries 999", "SET a 1;RENAME a b;SELECT 20;HSET h f v", "--map-db '0=0,20=1'",
 		},
-		"sharded cache": {"--maxmemory-policy allkeys-lfu", "MSET a 1 b 2", "--sharded"},
+		"managed cache": {"--maxmemory-policy allkeys-lfu", "MSET a 1 b 2;ACL SETUSER default -psync -config -dump -memory", "--sharded"},
 		"cluster":       {"--cluster-enabled yes --cluster-databases 20", "CLUSTER ADDSLOTSRANGE 0 16383;SET a 1;SELECT 17;SET b 1", "cluster-databases 18"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -35,7 +35,7 @@ func TestCommandsOfAssess(t *testing.T) {
 			conn, err := source.Dial()
 			require.NoError(t, err)
 			defer conn.Close()
-			for command := range strings.SplitSeq(c.commands+";CONFIG SET requirepass old-secret", ";") {
+			for command := range strings.SplitSeq(c.commands+";ACL SETUSER default resetpass >old-secret", ";") {
 				poll.Until(t, func() bool { // A new cluster is down for a moment.
 					reply, err := conn.Do(strings.Fields(command)...)
 					return err == nil && !reply.IsError()
@@ -48,6 +48,12 @@ func TestCommandsOfAssess(t *testing.T) {
 			var report assess.Report
 			require.NoError(t, json.Unmarshal([]byte(output), &report))
 			require.Contains(t, followSteps(t, report), "No differences in 2 keys")
+
+			_, output = run(t, "cluster", "assess", "redis://:old-secret@"+source.Addr, "--json")
+			var later assess.Report
+			require.NoError(t, json.Unmarshal([]byte(output), &later))
+			require.Equal(t, report.Findings, later.Findings, "the tools' commands are not the application's")
+			require.Equal(t, report.Placement, later.Placement)
 		})
 	}
 }

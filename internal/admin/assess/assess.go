@@ -271,6 +271,9 @@ func (s *source) method(permits allowed.Source, n *notes) string {
 		return "PSYNC"
 	}
 	n.find(Note, KindSource, "psync", "Without PSYNC, the cutover compares all keys while writes are stopped. Sync estimates that time before it asks.")
+	if permits.Feed() == allowed.Passes && permits.Subscribe && permits.Configure {
+		n.find(Note, KindSource, "notifications", "With --enable-notifications, sync sets notify-keyspace-events on the source, and needs no repeated passes.")
+	}
 	reads := "SCAN and DUMP"
 	if !permits.Dump {
 		reads = "SCAN and reads by type"
