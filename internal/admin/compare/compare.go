@@ -141,10 +141,10 @@ func (c *comparison) run() error {
 		if err := errors.Join(c.source.selectDB(c.db.source), c.target.selectDB(c.db.target)); err != nil {
 			return err
 		}
-		if err := c.source.scan(c.compareKeys); err != nil {
+		if err := c.source.scan(c.o.Sync.part(), c.compareKeys); err != nil {
 			return err
 		}
-		if err := c.target.scan(c.findExtraKeys); err != nil {
+		if err := c.target.scan(c.o.Sync.part(), c.findExtraKeys); err != nil {
 			return err
 		}
 		if err := c.recheck(); err != nil {
@@ -174,11 +174,15 @@ func (c *comparison) compareKeys(keys []string) error {
 
 // findExtraKeys looks for keys of the target that the source lacks. compareKeys has seen the others.
 func (c *comparison) findExtraKeys(keys []string) error {
-	found, err := c.source.summarize(keys, (*keyReader).readType)
+	doubtful, err := c.source.mayLack(keys)
 	if err != nil {
 		return err
 	}
-	for i, key := range keys {
+	found := make([]keySummary, len(doubtful))
+	if err := c.source.summarize(doubtful, (*keyReader).readType, func(i int) *keySummary { return &found[i] }); err != nil {
+		return err
+	}
+	for i, key := range doubtful {
 		if found[i].typ == "" {
 			c.suspect(key)
 		}
@@ -227,23 +231,15 @@ func (c *comparison) read(keys []string) ([]summaryPair, error) {
 }
 
 func (c *comparison) readWith(keys []string, start func(*keyReader)) ([]summaryPair, error) {
-	var target []keySummary
+	pairs := make([]summaryPair, len(keys))
 	done := make(chan error)
-	go func() {
-		var err error
-		target, err = c.target.summarize(keys, start)
-		done <- err
-	}()
-	source, err := c.source.summarize(keys, start)
+	go func() { done <- c.target.summarize(keys, start, func(i int) *keySummary { return &pairs[i].target }) }()
+	err := c.source.summarize(keys, start, func(i int) *keySummary { return &pairs[i].source })
 	if other := <-done; err == nil {
 		err = other
 	}
 	if err != nil {
 		return nil, err
-	}
-	pairs := make([]summaryPair, len(keys))
-	for i := range pairs {
-		pairs[i] = summaryPair{source[i], target[i]}
 	}
 	return pairs, nil
 }

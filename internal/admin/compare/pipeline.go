@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -50,6 +51,10 @@ type readPipeline struct {
 	pending []readRequest       // The newest run first, so that few values are in progress.
 	decoder *dumpconv.Converter // nil until a value is read with DUMP
 	bytes   int64               // of the strings in all replies
+
+	group      []readRequest // in flight
+	out        resp.Writer
+	extendedAt int64 // bytes when the deadline was last extended
 }
 
 func (p *readPipeline) run(ctx context.Context) error {
@@ -59,7 +64,7 @@ func (p *readPipeline) run(ctx context.Context) error {
 			p.decoder = nil
 		}
 	}()
-	var w resp.Writer
+	w := &p.out
 	for len(p.pending) > 0 {
 		if ctx.Err() != nil {
 			return errors.New("interrupted")
@@ -68,7 +73,8 @@ func (p *readPipeline) run(ctx context.Context) error {
 		for weight := 0; first > 0 && weight < pipelineWeight; weight += p.pending[first].weight {
 			first--
 		}
-		group := slices.Clone(p.pending[first:])
+		p.group = append(p.group[:0], p.pending[first:]...)
+		group := p.group
 		p.pending = slices.Delete(p.pending, first, len(p.pending))
 		w.Buf = w.Buf[:0]
 		for _, r := range group {
@@ -89,8 +95,11 @@ func (p *readPipeline) run(ctx context.Context) error {
 
 func (p *readPipeline) receive(r readRequest) error {
 	c := p.conn
-	if err := c.Socket.SetDeadline(time.Now().Add(time.Minute)); err != nil {
-		return c.Fail(err)
+	if c.In.Buffered() == 0 || r.weight == pageWeight || p.bytes-p.extendedAt > pageBytes { // Most replies need no read.
+		p.extendedAt = p.bytes
+		if err := c.Socket.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+			return c.Fail(err)
+		}
 	}
 	in := hashingReader{in: c.In, keep: r.keep}
 	v, err := in.read(0, 0)
@@ -144,6 +153,7 @@ func (h *hashingReader) read(depth, index int) (resp.Value, error) {
 	case v.Type == '$':
 		v.Str, err = h.readString(n, h.keep == keepAll || h.keep == keepFields && depth == 2 && index%2 == 0)
 	default:
+		v.Elems = make([]resp.Value, 0, min(n, firstPageElements))
 		for i := 0; i < n && err == nil; i++ {
 			var e resp.Value
 			e, err = h.read(depth+1, i)
@@ -155,6 +165,11 @@ func (h *hashingReader) read(depth, index int) (resp.Value, error) {
 
 func (h *hashingReader) readString(n int, keep bool) (string, error) {
 	h.size += n
+	if (n <= maxLiteral || keep) && n <= h.in.Buffered() {
+		whole, _ := h.in.Peek(n) // It is buffered.
+		literal := string(whole)
+		return literal, client.ReadBulk(h.in, io.Discard, int64(n))
+	}
 	var text strings.Builder
 	var err error
 	switch {

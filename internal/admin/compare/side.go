@@ -37,10 +37,12 @@ type compareSide struct {
 // compareShard is a primary that owns slots.
 type compareShard struct {
 	*topology.Node
-	runID   string
-	reads   allowed.Reads
-	db      int
-	lacksDB bool // it does not have the database that is being compared
+	rank     int // from 1, in the order of the first slots
+	pipeline readPipeline
+	runID    string
+	reads    allowed.Reads
+	db       int
+	lacksDB  bool // it does not have the database that is being compared
 }
 
 func ownsSlots(n *topology.Node) bool { return n.Conn != nil && !n.Replica() && !n.Slots.Empty() }
@@ -66,6 +68,13 @@ func openCompareSide(s topology.Access, addr string, who client.Credentials, onl
 		if err := side.addShard(n); err != nil {
 			v.Close()
 			return nil, err
+		}
+	}
+	ranked := 0
+	for _, shard := range side.owners {
+		if shard != nil && shard.rank == 0 {
+			ranked++
+			shard.rank = ranked
 		}
 	}
 	if onlyKeys {
@@ -138,9 +147,9 @@ func (side *compareSide) selectDB(db int) error {
 const scanBatch = "1000"
 
 // scan passes all keys of the selected database to visit, some at a time.
-func (side *compareSide) scan(visit func(keys []string) error) error {
+func (side *compareSide) scan(part Part, visit func(keys []string) error) error {
 	for _, shard := range side.shards {
-		if side.pinning.Pins(side.db) && side.owners[slots.OfDatabase(side.db)] != shard {
+		if !part.has(shard.rank) || side.pinning.Pins(side.db) && side.owners[slots.OfDatabase(side.db)] != shard {
 			continue
 		}
 		for cursor, more := "0", !shard.lacksDB; more; more = cursor != "0" {
@@ -155,7 +164,7 @@ func (side *compareSide) scan(visit func(keys []string) error) error {
 				return fmt.Errorf("%s: unexpected reply to SCAN", shard.Addr)
 			}
 			cursor = v.Elems[0].Str
-			var keys []string
+			keys := make([]string, 0, len(v.Elems[1].Elems))
 			for _, key := range v.Elems[1].Elems {
 				if side.owner(key.Str) == shard { // Clients cannot reach any other key.
 					keys = append(keys, key.Str)
@@ -174,9 +183,8 @@ func (side *compareSide) owner(key string) *compareShard {
 }
 
 // summarize reads each key from its owner, on all shards at the same time.
-func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]keySummary, error) {
-	summaries := make([]keySummary, len(keys))
-	owned := map[*topology.Node][]int{}
+func (side *compareSide) summarize(keys []string, start func(*keyReader), into func(i int) *keySummary) error {
+	owned := make([][]int, len(side.shards)+1) // by rank
 	shards := map[*topology.Node]*compareShard{}
 	var nodes []*topology.Node
 	for i, key := range keys {
@@ -184,29 +192,32 @@ func (side *compareSide) summarize(keys []string, start func(*keyReader)) ([]key
 		if shard.lacksDB {
 			continue
 		}
-		if shards[shard.Node] == nil {
+		if owned[shard.rank] == nil {
 			shards[shard.Node], nodes = shard, append(nodes, shard.Node)
 		}
-		owned[shard.Node] = append(owned[shard.Node], i)
+		owned[shard.rank] = append(owned[shard.rank], i)
 	}
 	err := side.v.Each(nodes, func(n *topology.Node) error {
-		for batch := range slices.Chunk(owned[n], pipelineWeight) {
+		shard := shards[n]
+		p := &shard.pipeline
+		readers := make([]keyReader, min(len(owned[shard.rank]), pipelineWeight))
+		for batch := range slices.Chunk(owned[shard.rank], pipelineWeight) {
 			err := n.Conn.Retry(func() error {
-				p := &readPipeline{conn: n.Conn}
-				for _, i := range batch {
-					summaries[i] = keySummary{}
-					start(&keyReader{p: p, key: keys[i], sum: &summaries[i], reads: shards[n].reads})
+				p.conn, p.pending, p.bytes, p.extendedAt = n.Conn, p.pending[:0], 0, 0
+				for at, i := range batch {
+					readers[at] = keyReader{p: p, key: keys[i], sum: into(i), reads: shard.reads}
+					*readers[at].sum = keySummary{}
+					start(&readers[at])
 				}
-				defer func() { side.bytes.Add(p.bytes) }()
 				return p.run(side.ctx)
 			})
-			if err != nil {
+			if side.bytes.Add(p.bytes); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
-	return summaries, side.explain(err)
+	return side.explain(err)
 }
 
 // requireSameOwners fails if slots have moved since the side was opened, because the scan may then have missed keys.

@@ -11,12 +11,27 @@ import (
 // the first keys that it reports.
 type Sync struct {
 	Mode Mode
+	Part Part
 	// Copy copies keys of a database of the source again, or deletes them on the target.
 	Copy func(db int, keys []string) error
 	// Read is called after each page, and may wait.
 	Read func(Page) error
 	// StatsDiffer takes the keys with a difference of the kind [DiffersGroupStats], which are not reported.
 	StatsDiffer func(key string)
+}
+
+// Part is one of several comparisons that together cover all keys. Each scans some shards of both sides. The zero value
+// is the whole.
+type Part struct{ Index, Count int }
+
+func (p Part) has(rank int) bool { return p.Count == 0 || rank%p.Count == p.Index }
+
+// part works on nil.
+func (s *Sync) part() Part {
+	if s == nil {
+		return Part{}
+	}
+	return s.Part
 }
 
 // Mode says what a Sync does with a key that differs.

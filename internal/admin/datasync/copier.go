@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/rdb"
 	"clusternode/resp"
@@ -181,6 +182,9 @@ func (k *copier) dumpAll(keys []string) error {
 	var series []string
 	unfit := map[string]error{}
 	err := k.dump(keys, func(key string, meta keyMetadata) error {
+		if value, plain := dumpconv.PlainString(k.value.memory); plain && k.value.file == nil {
+			return k.sendSet(setExpiry{at: meta.expireAt}, func(to encoder) error { to.bytes(value); return nil })
+		}
 		payload, err := rdb.InspectPayload(&k.value, k.value.size)
 		links := err == nil && payload.MayLink()
 		if links && k.source.Method == PSYNC { // Its destinations miss the commands that are left out.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -22,6 +23,8 @@ const (
 	shortRest = time.Second
 	// longRest is the least time between two passes otherwise.
 	longRest = time.Minute
+	// maxParts bounds the comparisons that run at the same time. Each connects to all nodes.
+	maxParts = 4
 	// largeBytesPerSecond is how fast a large value is assumed to be copied and compared again.
 	largeBytesPerSecond = 32 << 20
 )
@@ -150,6 +153,36 @@ func (y *Syncer) compare(ctx context.Context, mode compare.Mode) (cost passCost,
 	for _, sh := range y.shards {
 		sh.compared.Store(0)
 	}
+	count := min(max(len(y.shards), len(targets)), max(runtime.GOMAXPROCS(0), 2), maxParts)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var mu sync.Mutex
+	var running sync.WaitGroup
+	result = new(compare.Result)
+	for i := range count {
+		running.Go(func() {
+			part, found, err := y.comparePart(ctx, sources[0].addr, targets[0].addr, mode, compare.Part{Index: i, Count: count})
+			if err != nil {
+				cancel(err)
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			cost = passCost{max(cost.busy, part.busy), cost.keys + part.keys, cost.different + part.different}
+			result.Count, result.Differences = result.Count+found.Count, append(result.Differences, found.Differences...)
+		})
+	}
+	done := make(chan struct{})
+	go func() { running.Wait(); close(done) }()
+	for netx.Sleep(done, syncPollInterval) {
+		if mode != compare.Live { // Otherwise the main loop does it.
+			y.report.Progress(false)
+		}
+	}
+	return cost, result, context.Cause(ctx)
+}
+
+func (y *Syncer) comparePart(ctx context.Context, source, target string, mode compare.Mode, part compare.Part) (cost passCost, result *compare.Result, err error) {
 	began, waited := time.Now(), time.Duration(0)
 	unmeasured := func(f func() error) error {
 		defer func(from time.Time) { waited += time.Since(from) }(time.Now())
@@ -158,10 +191,11 @@ func (y *Syncer) compare(ctx context.Context, mode compare.Mode) (cost passCost,
 	access := *y.s
 	access.Ctx, access.Note = client.WithRetries(ctx, &client.RetryPolicy{}), nil
 	result, err = compare.Run(access, compare.Options{
-		Source: sources[0].addr, Target: targets[0].addr, SourceWho: y.o.SourceWho, ExplainSource: y.o.ExplainSourceReply,
+		Source: source, Target: target, SourceWho: y.o.SourceWho, ExplainSource: y.o.ExplainSourceReply,
 		Databases: y.o.Databases, Scope: y.o.Scope,
 		Began: func(int) {}, Progress: func(int, int) {}, Found: func(string) {},
 		Sync: &compare.Sync{
+			Part:        part,
 			Mode:        mode,
 			StatsDiffer: func(key string) { y.differs(groupStats, []byte(key)) },
 			Copy: func(db int, keys []string) error {
@@ -169,9 +203,6 @@ func (y *Syncer) compare(ctx context.Context, mode compare.Mode) (cost passCost,
 				return unmeasured(func() error { return y.copyAgain(ctx, int64(db), keys) })
 			},
 			Read: func(page compare.Page) error {
-				if mode != compare.Live {
-					y.report.Progress(false)
-				}
 				return unmeasured(func() error { return y.paceComparison(ctx, page) })
 			},
 		},
