@@ -112,7 +112,7 @@ func TestSyncCopiesKeysOfUnknownCommands(t *testing.T) {
 		shard = r.await("progress", "").Shards[0]
 	}
 	source.on(source.servers[0], "BITOP ONE e a b; COPY e f")
-	r.await("notice", "BITOP: the target does not accept one of its forms")
+	r.await("notice", "BITOP: the target has refused one of its forms")
 	r.sayYes()
 	r.await("cutover", "")
 	require.Zero(t, r.wait())

@@ -63,6 +63,9 @@ func (r *syncReport) Progress(asking bool) {
 			header, row[4] = "SOURCE SLOTS STATE KEYS CHANGED COPIES COMPARED", strconv.FormatInt(p.Pending, 10)
 			row = append(row, strconv.FormatInt(p.Compared, 10))
 		}
+		if p.Method == datasync.PSYNC && p.Pending > 0 {
+			row[4] += fmt.Sprintf(" (%d keys)", p.Pending)
+		}
 		rows = append(rows, row)
 	}
 	if r.out.json {

@@ -333,3 +333,21 @@ func TestRestrictedSourcesMove(t *testing.T) {
 		})
 	}
 }
+
+// Redis evicts keys to make room for the replies that wait in its buffers.
+func TestScanDoesNotMakeTheSourceEvict(t *testing.T) {
+	t.Parallel()
+	source := startRedis72(t, "")
+	from := source.servers[0]
+	source.do(from, "EVAL", `for i = 1, 60 do for j = 1, 64 do redis.call('rpush', i, string.rep('x', 16000)) end end`, "0")
+	used, err := strconv.Atoi(serverInfo(from, "used_memory"))
+	require.NoError(t, err)
+	source.on(from, fmt.Sprint("CONFIG SET rdbcompression no maxmemory-policy allkeys-lru maxmemory ", used+16<<20))
+	for _, rules := range []string{"-psync", "-psync -dump", "-psync -memory", "-psync -dump -memory"} {
+		target := startSyncSide(t, 0, 0)
+		got := run(t, slices.Concat([]string{"sync", target.addr(), "--from", source.addr(), "--cutover", "--yes", "--rate", "0"}, source.restrict(rules))...)
+		require.Zero(t, got.status, got)
+		require.Equal(t, "0", serverInfo(from, "evicted_keys"), rules)
+		source.on(from, "CLIENT UNPAUSE")
+	}
+}

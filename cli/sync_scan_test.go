@@ -263,3 +263,14 @@ func TestCutoverFailsIfThePauseLapses(t *testing.T) {
 	r.await("error", "use a longer --pause")
 	require.Equal(t, exitProblems, r.wait())
 }
+
+// Fields keep expiring while writes are paused, so no two readings of this hash are equal.
+func TestCutoverWithExpiringFields(t *testing.T) {
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
+	source.do(source.servers[0], "EVAL", "for i = 1, 30000 do redis.call('hsetex', 'sessions', 'PX', 2 * i, 'FIELDS', 1, i, 'v') end", "0")
+	source.on(source.servers[0], "HSET sessions lasting v")
+	got := run(t, "sync", target.addr(), "--from", source.addr(), "--method", "scan", "--rate", "0", "--cutover", "--yes")
+	require.Zero(t, got.status, got)
+	require.Equal(t, "v", target.do(target.servers[0], "HGET", "sessions", "lasting").Str)
+}

@@ -57,3 +57,23 @@ func TestRestoreReportsLostCompactionRules(t *testing.T) {
 	got = run(t, "restore", side.addr(), "--from", dir, "--replace", "--yes")
 	require.Zero(t, got.status, got)
 }
+
+// A command that is left out may change other series through their rules.
+func TestSyncCopiesLinkedSeriesAgain(t *testing.T) {
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 3, 0, "--cluster-databases", "2")
+	for _, writes := range []string{
+		"MULTI; RENAME x {a}e; RENAME {a}d {a}e; EXEC",
+		"MULTI; SELECT 1; SET x 1; RENAME x {a}s; SELECT 0; TS.ADD {a}s 15 1; TS.ADD {a}s 25 1; DEL {a}s; EXEC",
+	} {
+		source.on(source.servers[0], "CLIENT UNPAUSE; FLUSHALL; TS.CREATE {a}s; TS.CREATE {a}d; TS.CREATERULE {a}s {a}d AGGREGATION sum 10; TS.ADD {a}s 1 1; SET x 1")
+		r := startSync(t, target, source, "--cutover", "--replace")
+		r.sayYes()
+		r.await("synced", "")
+		source.on(source.servers[0], writes)
+		r.sayYes()
+		r.await("cutover", "")
+		require.Zero(t, r.wait())
+		requireSameData(t, source, target)
+	}
+}

@@ -179,6 +179,15 @@ func (r *runningSync) await(event, text string) syncEvent {
 	}
 }
 
+// awaitNoLag waits for a report after those that have been printed.
+func (r *runningSync) awaitNoLag() {
+	for len(r.events) > 0 {
+		<-r.events
+	}
+	for r.await("progress", "").Shards[0].Lag > 0 {
+	}
+}
+
 func (r *runningSync) wait() int {
 	for range r.events {
 	}
@@ -267,6 +276,7 @@ func TestSyncRefusesAndStops(t *testing.T) {
 	e := r.await("notice", "RENAME: its keys are in several slots")
 	require.Equal(t, datasync.Streaming, e.Shards[0].State)
 	awaitSameContents(t, single, cluster)
+	r.awaitNoLag()
 	r.interrupt()
 	require.Len(t, r.await("stopped", "").Warnings, 1)
 	require.Zero(t, r.wait())
@@ -278,4 +288,28 @@ func TestSyncRefusesAndStops(t *testing.T) {
 	require.Zero(t, got.status, got)
 	r.await("error", "being resharded")
 	require.Equal(t, exitProblems, r.wait())
+}
+
+// One script makes more keys stale than sync holds in memory.
+func TestSyncCopiesManyKeysAgain(t *testing.T) {
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 3, 0)
+	const rename = "for i = 1, ARGV[1] do local k = string.rep('k', 4000) .. i redis.call('set', k, i) redis.call('rename', k, k .. 'b') end"
+	r := startSync(t, target, source, "--yes", "--rate", "10")
+	r.await("synced", "")
+	source.onPrimaries("EVAL", rename, "0", "500")
+	for r.await("progress", "").Shards[0].Pending == 0 {
+	}
+	r.interrupt()
+	r.await("error", "keys waited to be copied again")
+	require.Equal(t, exitProblems, r.wait())
+
+	r = startSync(t, target, source, "--cutover", "--replace", "--rate", "0")
+	r.sayYes()
+	r.await("synced", "")
+	source.onPrimaries("EVAL", rename, "0", "4000")
+	source.onPrimaries("APPEND", strings.Repeat("k", 4000)+"4000b", "x")
+	r.sayYes()
+	require.Equal(t, 1, r.await("cutover", "").Shards[0].Copies)
+	requireSameData(t, source, target)
 }

@@ -20,8 +20,11 @@ import (
 const (
 	// pipelineWeight limits the requests in flight, and with them the server's output buffer.
 	pipelineWeight = 256
-	// pageWeight is the weight of a request for a further page of a large value. Other requests weigh 1.
+	// pageWeight is the weight of a request for a further page of a large value. A first page weighs by its
+	// expected size, and other requests 1 or nothing.
 	pageWeight = 32
+	// weightBytes is the size of a reply that has the weight 1.
+	weightBytes = 16 << 10
 	// maxLiteral is the length above which a string in a reply is replaced by its hash.
 	maxLiteral = 96
 )
@@ -40,6 +43,7 @@ type readRequest struct {
 	args   []string
 	keep   keepPolicy
 	weight int
+	first  bool // it asks for the first page of a value, whose size is only a guess
 	sum    *keySummary
 	// then may add requests. size is the number of bytes in the reply's strings.
 	then func(v resp.Value, size int) error
@@ -47,6 +51,9 @@ type readRequest struct {
 
 // readPipeline runs requests on one connection and holds one reply at a time.
 type readPipeline struct {
+	// firstPages is how many of them may be in flight. It grows while they turn out to be small.
+	firstPages int
+
 	conn    *client.Conn
 	pending []readRequest       // The newest run first, so that few values are in progress.
 	decoder *dumpconv.Converter // nil until a value is read with DUMP
@@ -70,8 +77,11 @@ func (p *readPipeline) run(ctx context.Context) error {
 			return errors.New("interrupted")
 		}
 		first := len(p.pending)
-		for weight := 0; first > 0 && weight < pipelineWeight; weight += p.pending[first].weight {
-			first--
+		pages := 0
+		for weight := 0; first > 0 && weight < pipelineWeight && pages <= p.firstPages; weight += p.pending[first].weight {
+			if first--; p.pending[first].first {
+				pages++
+			}
 		}
 		p.group = append(p.group[:0], p.pending[first:]...)
 		group := p.group
@@ -83,11 +93,19 @@ func (p *readPipeline) run(ctx context.Context) error {
 		if _, err := p.conn.Send(time.Minute, w.Buf, 0); err != nil {
 			return err
 		}
+		var largest int64
 		for _, r := range group {
+			before := p.bytes
 			if err := p.receive(r); err != nil {
 				p.conn.Failed = true // Replies are left unread.
 				return err
 			}
+			if r.first {
+				largest = max(largest, p.bytes-before, 1)
+			}
+		}
+		if largest > 0 {
+			p.firstPages = min(2*p.firstPages+2, pipelineWeight, int(pipelineWeight*weightBytes/largest))
 		}
 	}
 	return nil
@@ -124,7 +142,7 @@ func (p *readPipeline) receive(r readRequest) error {
 }
 
 func (r *readRequest) key() string {
-	if r.args[0] == "XINFO" {
+	if r.args[0] == "XINFO" || r.args[0] == "MEMORY" {
 		return r.args[2]
 	}
 	return r.args[min(1, len(r.args)-1)]

@@ -31,20 +31,44 @@ type keyReader struct {
 	reads allowed.Reads
 	// relativeTTL reads PTTL, which all versions have, and does not depend on the server's clock.
 	relativeTTL bool
+	// horizon is the time up to which expiring hash fields are left out, or 0.
+	horizon int64
 }
 
 // page is how much of a value one request asks for.
-type page struct{ count, weight int }
-
-var firstPage = page{firstPageElements, 1}
+type page struct {
+	count, weight int
+	first         bool
+}
 
 // next returns the page that follows one whose reply had size bytes.
 func (p page) next(size int) page {
-	return page{max(1, min(p.count*pageBytes/max(size, 1), p.count*4, maxPageElements)), pageWeight}
+	return page{max(1, min(p.count*pageBytes/max(size, 1), p.count*4, maxPageElements)), pageWeight, false}
 }
 
 func (r *keyReader) request(weight int, keep keepPolicy, args []string, then func(v resp.Value, size int) error) {
-	r.p.pending = append(r.p.pending, readRequest{args: args, keep: keep, weight: weight, sum: r.sum, then: then})
+	r.requestPage(page{weight: weight}, keep, args, then)
+}
+
+func (r *keyReader) requestPage(p page, keep keepPolicy, args []string, then func(v resp.Value, size int) error) {
+	r.p.pending = append(r.p.pending, readRequest{args: args, keep: keep, weight: p.weight, first: p.first, sum: r.sum, then: then})
+}
+
+// withFirstPage chooses that of a collection by its size, because the server buffers all replies, and may evict keys
+// to make room for them.
+func (r *keyReader) withFirstPage(then func(page)) {
+	if !r.reads.MemoryUsage {
+		then(page{firstPageElements, 1, true})
+		return
+	}
+	r.request(0, keepNone, []string{"MEMORY", "USAGE", r.key}, func(v resp.Value, _ int) error {
+		if size := client.IntegerOf(v); size > pageBytes {
+			then(page{1, pageWeight, true})
+		} else {
+			then(page{firstPageElements, 1 + int(max(size, 0)/weightBytes), true})
+		}
+		return nil
+	})
 }
 
 // readType reads only whether the key exists, and its type.
@@ -94,17 +118,17 @@ func (r *keyReader) readKey() {
 	r.withTTL(func() {
 		switch r.sum.typ {
 		case "string":
-			r.readString(page{firstPageBytes, 1})
+			r.readString(page{firstPageBytes, 1, true})
 		case "list":
-			r.readList(firstPage)
+			r.withFirstPage(r.readList)
 		case "zset":
-			r.readSortedSet(firstPage)
+			r.withFirstPage(r.readSortedSet)
 		case "set":
-			r.readSet("0", firstPage)
+			r.withFirstPage(func(p page) { r.readSet("0", p) })
 		case "hash":
-			r.readHash("0", firstPage)
+			r.withFirstPage(func(p page) { r.readHash("0", p) })
 		case "stream":
-			r.readStream()
+			r.withFirstPage(r.readStream)
 		default:
 			if t := datatype.ByName(r.sum.typ); t != nil && r.reads.Dump {
 				r.readRegistered(t)
@@ -125,7 +149,7 @@ func (r *keyReader) readString(p page) {
 	if first {
 		keep = keepAll
 	}
-	r.request(p.weight, keep, r.rangeOf("GETRANGE", p), func(v resp.Value, size int) error {
+	r.requestPage(p, keep, r.rangeOf("GETRANGE", p), func(v resp.Value, size int) error {
 		if first && size < p.count {
 			if registers, ok := hllRegisters(v.Str); ok {
 				r.sum.size = hll.Registers
@@ -135,7 +159,7 @@ func (r *keyReader) readString(p page) {
 		}
 		r.sum.value.add(r.sum.size, v.Str)
 		if r.sum.size += int64(size); size == p.count {
-			r.readString(page{pageBytes, pageWeight})
+			r.readString(page{pageBytes, pageWeight, false})
 		}
 		return nil
 	})
@@ -152,7 +176,7 @@ func hllRegisters(value string) (registers string, ok bool) {
 }
 
 func (r *keyReader) readList(p page) {
-	r.request(p.weight, keepNone, r.rangeOf("LRANGE", p), func(v resp.Value, size int) error {
+	r.requestPage(p, keepNone, r.rangeOf("LRANGE", p), func(v resp.Value, size int) error {
 		for _, e := range v.Elems {
 			r.sum.value.add(r.sum.size, e.Str)
 			r.sum.size++
@@ -165,7 +189,7 @@ func (r *keyReader) readList(p page) {
 }
 
 func (r *keyReader) readSortedSet(p page) {
-	r.request(p.weight, keepNone, append(r.rangeOf("ZRANGE", p), "WITHSCORES"), func(v resp.Value, size int) error {
+	r.requestPage(p, keepNone, append(r.rangeOf("ZRANGE", p), "WITHSCORES"), func(v resp.Value, size int) error {
 		for i := 1; i < len(v.Elems); i += 2 {
 			// Versions print the same score differently, and some encodings drop the sign of -0.
 			score, err := strconv.ParseFloat(v.Elems[i].Str, 64)
@@ -188,7 +212,7 @@ func (r *keyReader) readSortedSet(p page) {
 // readSet and readHash count an element twice if a scan repeats it. That happens only while
 // the table is resized, and the key is then read again like any other that differs.
 func (r *keyReader) readSet(cursor string, p page) {
-	r.request(p.weight, keepNone, []string{"SSCAN", r.key, cursor, "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
+	r.requestPage(p, keepNone, []string{"SSCAN", r.key, cursor, "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
 		if len(v.Elems) != 2 {
 			return errUnexpectedReply
 		}
@@ -204,7 +228,7 @@ func (r *keyReader) readSet(cursor string, p page) {
 }
 
 func (r *keyReader) readHash(cursor string, p page) {
-	r.request(p.weight, keepFields, []string{"HSCAN", r.key, cursor, "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
+	r.requestPage(p, keepFields, []string{"HSCAN", r.key, cursor, "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
 		if len(v.Elems) != 2 || len(v.Elems[1].Elems)%2 != 0 {
 			return errUnexpectedReply
 		}
@@ -245,7 +269,7 @@ func (r *keyReader) addFields(pairs, expiries []resp.Value) {
 		if expiries != nil {
 			expiry = expiries[i/2].Str
 		}
-		if expiry == "-2" {
+		if expiry == "-2" || expiry != "-1" && client.IntegerOf(expiries[i/2]) <= r.horizon {
 			continue
 		}
 		if expiry != "-1" {

@@ -9,8 +9,8 @@ import (
 
 // readStream leaves out what depends on a server's clock: idle times and the IDs that idempotent
 // XADD remembers. It also leaves out lag, which versions derive differently from the same data.
-func (r *keyReader) readStream() {
-	r.request(1, keepNone, []string{"XINFO", "STREAM", r.key}, func(v resp.Value, _ int) error {
+func (r *keyReader) readStream(first page) {
+	r.requestPage(first, keepNone, []string{"XINFO", "STREAM", r.key}, func(v resp.Value, _ int) error {
 		r.sum.lastID.add(0, client.FieldOf(v, "last-generated-id"))
 		if added := client.FieldOf(v, "entries-added"); added != "" {
 			r.sum.counters.add(0, client.FieldOf(v, "max-deleted-entry-id"), added)
@@ -18,14 +18,14 @@ func (r *keyReader) readStream() {
 		r.sum.idmp = [2]string{client.FieldOf(v, "idmp-duration"), client.FieldOf(v, "idmp-maxsize")}
 		return nil
 	})
-	r.readEntries("-", firstPage)
+	r.readEntries("-", first)
 	r.request(1, keepAll, []string{"XINFO", "GROUPS", r.key}, func(v resp.Value, _ int) error {
 		for _, group := range v.Elems {
 			name := client.FieldOf(group, "name")
 			r.sum.groups.add(0, "group", name, client.FieldOf(group, "last-delivered-id"))
 			r.sum.entriesRead.add(0, name, client.FieldOf(group, "entries-read"))
 			r.readConsumers(name)
-			r.readPending(name, "-", firstPage)
+			r.readPending(name, "-", page{firstPageElements, 1, false})
 		}
 		return nil
 	})
@@ -39,7 +39,7 @@ func after(id string) (start string, ok bool) {
 }
 
 func (r *keyReader) readEntries(start string, p page) {
-	r.request(p.weight, keepNone, []string{"XRANGE", r.key, start, "+", "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
+	r.requestPage(p, keepNone, []string{"XRANGE", r.key, start, "+", "COUNT", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
 		var id string
 		for _, entry := range v.Elems {
 			if len(entry.Elems) != 2 {
@@ -68,7 +68,7 @@ func (r *keyReader) readConsumers(group string) {
 }
 
 func (r *keyReader) readPending(group, start string, p page) {
-	r.request(p.weight, keepNone, []string{"XPENDING", r.key, group, start, "+", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
+	r.requestPage(p, keepNone, []string{"XPENDING", r.key, group, start, "+", strconv.Itoa(p.count)}, func(v resp.Value, size int) error {
 		var id string
 		for _, entry := range v.Elems {
 			if len(entry.Elems) != 4 {

@@ -3,8 +3,6 @@ package compare
 import (
 	"errors"
 	"time"
-
-	"clusternode/internal/admin/client"
 )
 
 // Sync makes a comparison a part of `cluster sync`. It then covers only the keys that sync copies, and ends with
@@ -68,12 +66,8 @@ func (c *comparison) repair(keys []string) error {
 		if err := sleep(c.ctx, repairDelays[round-1]); err != nil {
 			return err
 		}
-		pairs, err := c.read(keys)
+		pairs, now, err := c.readAgain(keys, round)
 		if err != nil {
-			return err
-		}
-		now, err := c.target.shards[0].Conn.Do("TIME")
-		if err != nil && client.ErrorReply(err) == "" {
 			return err
 		}
 		left := 0
@@ -81,7 +75,7 @@ func (c *comparison) repair(keys []string) error {
 			kind, detail := c.differs(&pairs[i])
 			switch at := pairs[i].source.expireAt; {
 			case kind == "":
-			case kind == DiffersMissing && at > 0 && at <= client.Milliseconds(now): // The target's clock is ahead.
+			case kind == DiffersMissing && at > 0 && at <= now: // The target's clock is ahead.
 			case round == len(repairDelays) && kind == DiffersGroupStats:
 				r.StatsDiffer(key)
 			case round == len(repairDelays):

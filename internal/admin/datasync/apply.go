@@ -44,6 +44,7 @@ func (a *applier) close() {
 	a.value.reset()
 	a.whole.reset()
 	a.closeCopier()
+	a.out.stale.spilled.waiting.Close()
 }
 
 // clearFirst deletes what the target has in the shard's slots, before the first key is sent.
@@ -149,7 +150,7 @@ func (a *applier) applyStream(from *spool, start int64) error {
 				return err
 			}
 			a.update(func(st *Status) {
-				st.Applied, st.Writes, st.Pending, st.copied = in.offset, a.writes, int64(len(a.out.stale.waiting)), true
+				st.Applied, st.Writes, st.Pending, st.copied = in.offset, a.writes, a.out.stale.pending(), true
 			})
 			if idle && !a.caughtUp {
 				a.caughtUp = true
@@ -176,7 +177,7 @@ func (a *applier) awaitWork(from *spool) error {
 		return a.out.awaitInput(from)
 	}
 	var due <-chan time.Time
-	if len(a.out.stale.waiting) > 0 {
+	if a.out.stale.pending() > 0 {
 		due = time.After(drainPollInterval)
 	}
 	select {

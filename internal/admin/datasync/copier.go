@@ -25,7 +25,7 @@ const (
 	requestBytes = 32 << 10
 	// largeValue is the size from which a value is read in pages, because DUMP would block the source for long.
 	largeValue = 8 << 20
-	// guessedSize is the least size of a value that the source does not measure.
+	// guessedSize is the size of a value that the source does not measure.
 	guessedSize = 64 << 10
 	// missing is the size of a key that does not exist.
 	missing = -1
@@ -40,7 +40,8 @@ type copier struct {
 	conn     *client.Conn
 	db       int64 // selected on conn
 	requests resp.Writer
-	guess    int64            // of the next value's size
+	bytes    int64            // of the values that were read
+	excess   int64            // how many times larger than their estimates values have recently been
 	modules  map[[9]byte]bool // the IDs of module payloads that clusternode has read
 	// skipLarge is asked before a large value is read. It may be nil.
 	skipLarge func(db int64, key string, size int64) bool
@@ -53,7 +54,7 @@ func newCopier(a *applier, conn *client.Conn) (*copier, error) {
 		conn.Close()
 		return nil, Transient(err)
 	}
-	return &copier{applier: a, conn: conn, guess: groupBytes, modules: map[[9]byte]bool{}, unwatch: context.AfterFunc(a.ctx, conn.Close)}, nil
+	return &copier{applier: a, conn: conn, excess: groupBytes / guessedSize, modules: map[[9]byte]bool{}, unwatch: context.AfterFunc(a.ctx, conn.Close)}, nil
 }
 
 func (k *copier) close() {
@@ -118,8 +119,8 @@ func (k *copier) copyBatch(keys []string) error {
 	if err != nil {
 		return err
 	}
-	var group, other []string
-	var total int64
+	var group []string
+	var estimate int64
 	for i, key := range keys {
 		switch size := sizes[i]; {
 		case size == missing:
@@ -127,20 +128,36 @@ func (k *copier) copyBatch(keys []string) error {
 		case size >= largeValue && k.skipLarge != nil && k.skipLarge(k.db, key, size):
 		case size >= largeValue:
 			err = k.copyByType([]string{key}, nil)
-		case !k.source.Dump:
-			other = append(other, key)
 		default:
-			group, total = append(group, key), total+cmp.Or(size, k.guess)
+			group, estimate = append(group, key), estimate+cmp.Or(size, guessedSize)
 		}
-		if err == nil && (total >= groupBytes || i == len(keys)-1) {
-			err = k.dumpAll(group)
-			group, total = group[:0], 0
+		if err == nil && len(group) > 0 && (estimate*k.excess >= groupBytes || i == len(keys)-1) {
+			err = k.copyGroup(group, estimate)
+			group, estimate = group[:0], 0
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return k.copyByType(other, nil)
+	return nil
+}
+
+// copyGroup also learns how wrong the estimates are. MEMORY USAGE looks at only a few elements of a collection.
+func (k *copier) copyGroup(keys []string, estimate int64) (err error) {
+	before := k.bytes
+	if k.source.Dump {
+		err = k.dumpAll(keys)
+	} else {
+		err = k.copyByType(keys, nil)
+	}
+	k.excess = max(1, k.excess/2, min((k.bytes-before)/estimate, groupBytes))
+	return err
+}
+
+// spend counts what was read from the source.
+func (k *copier) spend(keys int, bytes int64) {
+	k.bytes += bytes
+	k.throttle.spend(keys, bytes)
 }
 
 // measure returns the memory that each key takes, or 0 if the source does not tell.
@@ -249,14 +266,14 @@ func (k *copier) dump(keys []string, f func(key string, meta keyMetadata) error)
 	if err := k.send(); err != nil {
 		return err
 	}
-	var total, largest int64
+	var total int64
 	for _, key := range keys {
 		k.key = append(k.key[:0], key...)
 		at, exists, err := k.readExpiry()
 		if err == nil {
 			err = k.readPayload()
 		}
-		total, largest = total+k.value.size, max(largest, k.value.size)
+		total += k.value.size
 		switch {
 		case err != nil:
 		case !exists || k.value.size == 0:
@@ -268,8 +285,7 @@ func (k *copier) dump(keys []string, f func(key string, meta keyMetadata) error)
 			return keyError([]byte(key), err)
 		}
 	}
-	k.guess = max(guessedSize, largest, k.guess/2)
-	k.throttle.spend(0, total)
+	k.spend(0, total)
 	return nil
 }
 

@@ -108,6 +108,9 @@ func (k *copier) readTypes(keys []string) ([]pagedValue, error) {
 			return nil, keyError([]byte(key), err)
 		}
 		values[i] = pagedValue{key: key, typ: typ.Str, expireAt: at, cursor: "0", count: firstPageElements}
+		if len(keys) == 1 { // It may be large.
+			values[i].count = 1
+		}
 		if !exists {
 			values[i].typ = "none"
 		} else if typ.Str == "string" {
@@ -157,7 +160,7 @@ func (k *copier) copyPages(p *pagedValue, page resp.Value) error {
 // writePage adds a page to the value on the target, and advances p.
 func (k *copier) writePage(p *pagedValue, page resp.Value) error {
 	if p.typ == "string" {
-		k.throttle.spend(0, int64(len(page.Str)))
+		k.spend(0, int64(len(page.Str)))
 		p.done, p.count = len(page.Str) < p.count, pageBytes
 		p.position += len(page.Str)
 		return k.write("append", page.Str)
@@ -201,7 +204,7 @@ func (k *copier) spendOn(elements []string) (bytes int64) {
 	for _, e := range elements {
 		bytes += int64(len(e))
 	}
-	k.throttle.spend(len(elements)/elementsPerKey, bytes)
+	k.spend(len(elements)/elementsPerKey, bytes)
 	return bytes
 }
 
@@ -263,6 +266,6 @@ func (k *copier) copyDocument(key string) error {
 	if err != nil || text.Null {
 		return err
 	}
-	k.throttle.spend(0, int64(len(text.Str)))
+	k.spend(0, int64(len(text.Str)))
 	return k.write("json.set", "$", text.Str)
 }

@@ -98,7 +98,8 @@ func (sh *syncShard) followTarget(before shardConnections, targets []primary) er
 	return nil
 }
 
-// lag returns how many bytes of the source's stream the target has not applied.
+// lag returns how many bytes of the source's stream the target has not applied. Each key that must be copied again
+// counts as one, so that no lag means no missing write.
 func (sh *syncShard) lag(st Status) int64 {
 	if sh.y.from.Method == Scan {
 		return 0
@@ -109,7 +110,7 @@ func (sh *syncShard) lag(st Status) int64 {
 	if sh.source.replID == st.ReplicationID {
 		end = max(end, sh.source.offset)
 	}
-	return end - max(st.Start, st.Applied)
+	return end - max(st.Start, st.Applied) + st.Pending
 }
 
 func (sh *syncShard) lags() bool {
@@ -141,7 +142,9 @@ func (sh *syncShard) DialSource(ctx context.Context) (*client.Conn, SourceNode, 
 }
 
 func (sh *syncShard) DialReader(ctx context.Context, addr string) (*client.Conn, error) {
-	c, err := client.DialOnce(ctx, addr, sh.y.source.who)
+	who := sh.y.source.who
+	who.Advise = nil // It would name the options of the target.
+	c, err := client.DialOnce(ctx, addr, who)
 	return c, retryable(err)
 }
 

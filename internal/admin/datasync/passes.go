@@ -84,6 +84,9 @@ func (y *Syncer) repeatPasses(ctx context.Context) error {
 		}
 		began := time.Now()
 		cost, _, err := y.compare(ctx, compare.Live)
+		if slices.ContainsFunc(y.shards, func(sh *syncShard) bool { return sh.compared.Load() > 0 }) && time.Since(began) > longRest {
+			failing = time.Time{} // It has worked for a while.
+		}
 		switch {
 		case err == nil:
 			failing, told = time.Time{}, false

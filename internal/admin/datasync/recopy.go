@@ -140,7 +140,7 @@ func (k *copier) recopyInexact(deadline time.Time) error {
 	return err
 }
 
-// chooseInexact returns the keys that have an inexact type, and the destinations of series.
+// chooseInexact returns the keys that have an inexact type, and the series that are linked with them.
 func (k *copier) chooseInexact(keys []string) (inexact []string, err error) {
 	values, err := k.readTypes(keys)
 	if err != nil {
@@ -158,6 +158,9 @@ func (k *copier) chooseInexact(keys []string) (inexact []string, err error) {
 	links, err := k.readLinks(series)
 	for _, key := range series {
 		inexact = append(inexact, key)
+		if links[key].HasSource { // Its rule names this key.
+			inexact = append(inexact, links[key].Source)
+		}
 		for _, rule := range links[key].Rules {
 			inexact = append(inexact, rule.Destination)
 		}

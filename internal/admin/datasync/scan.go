@@ -42,18 +42,21 @@ type scanner struct {
 func (a *applier) runScan() error {
 	s := &scanner{applier: a, changes: changedKeys{limit: a.source.changeLimit()}, large: map[changedKey]time.Time{}, delayed: map[changedKey]int64{}}
 	a.update(func(st *Status) { *st = Status{Source: st.Source, Copies: st.Copies + 1} })
-	for s.progressed = time.Now(); ; {
+	for failing := (time.Time{}); ; {
 		err := s.retry(a.ctx, "source", s.connect)
 		if err == nil {
 			err = s.run()
 		}
 		s.disconnect()
+		if failing.IsZero() || s.progressed.After(failing) {
+			failing = time.Now()
+		}
 		switch {
 		case a.ctx.Err() != nil:
 			return context.Cause(a.ctx)
 		case !IsTransient(err):
 			return err
-		case time.Since(s.progressed) > outageLimit:
+		case time.Since(failing) > outageLimit:
 			return fmt.Errorf("the source has been unreadable for %v: %v", outageLimit, err)
 		}
 		s.update(func(st *Status) { st.connected = false })
@@ -185,6 +188,7 @@ func (s *scanner) copyPage(db int64) error {
 // change behind the comparison.
 func (s *scanner) copyChanges() error {
 	if s.throttle.isLifted() {
+		s.progressed = time.Now()
 		return nil
 	}
 	for key, at := range s.large {
@@ -275,6 +279,7 @@ func (s *scanner) idle(wait time.Duration, serve bool) error {
 			if j.done <- err; err != nil {
 				return err
 			}
+			s.progressed = time.Now()
 		case <-s.ctx.Done():
 			return context.Cause(s.ctx)
 		case <-time.After(min(time.Until(until), roundInterval)):

@@ -38,6 +38,16 @@ func (s *changedSettings) set(c *client.Conn, runID string, change topology.Sett
 		delete(s.changed, c.Addr)
 		s.log.Forget(runID, change.Name)
 	}
+	if err != nil {
+		return err
+	}
+	shown, err := c.ConfigValue(change.Name) // A later run must recognize the value.
+	if shown != "" && shown != change.Temporary {
+		change.Temporary = shown
+		if err := s.log.Record(c, runID, change); err != nil {
+			s.warn(err.Error())
+		}
+	}
 	return err
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -213,7 +214,7 @@ func (s *Shard) learnRefusal(err error) error {
 	}
 	known := len(s.refused)
 	for _, name := range form.commands {
-		s.refused[name] = true
+		s.refused[strings.ToLower(name)] = true
 	}
 	if len(s.refused) == known {
 		return fmt.Errorf("%w; --method scan copies keys instead of commands", err)
@@ -235,7 +236,7 @@ func (s *Shard) copy(ctx context.Context) error {
 	}
 	out := newRouter(ctx, abandon, s.host.Differs, s.slots, primaries)
 	defer out.close()
-	out.layout = s.target.Layout
+	out.layout, out.stale.limit = s.target.Layout, s.source.changeLimit()
 	a := &applier{Shard: s, ctx: ctx, out: out}
 	defer a.close()
 	if s.source.Method == Scan {

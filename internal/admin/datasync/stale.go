@@ -1,6 +1,7 @@
 package datasync
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -24,6 +25,12 @@ type staleKeys struct {
 	waiting []string              // the keys that must be copied
 	rounds  []*staleCopy          // oldest first
 	bytes   int
+	limit   int // of bytes
+	spilled spilledKeys
+	lost    bool // copies of spilled keys are no longer valid, and their names are gone
+
+	writes  int64     // that were left out
+	failing time.Time // since when the rounds fail
 	due     time.Time // of the next round
 	retry   time.Time // after a failed one
 }
@@ -37,13 +44,23 @@ type staleCopy struct {
 
 func (s *staleKeys) has(key []byte) bool {
 	_, stale := s.copies[string(key)]
-	return stale
+	return stale || s.spilled.mayHave(key)
 }
+
+func (s *staleKeys) any() bool { return len(s.copies) > 0 || s.spilled.filter != nil }
+
+// pending returns the number of keys that must be copied. A spilled one may be counted several times.
+func (s *staleKeys) pending() int64 { return int64(len(s.waiting)) + s.spilled.waiting.Len() }
 
 // add notes a write that the target does not get.
 func (s *staleKeys) add(key string) {
+	s.writes++
 	copied, stale := s.copies[key]
 	if stale && copied == nil {
+		return
+	}
+	if !stale && s.bytes > s.limit {
+		s.spilled.add(key)
 		return
 	}
 	if s.copies == nil {
@@ -68,14 +85,18 @@ func (s *staleKeys) redo() {
 	for key := range s.copies {
 		s.add(key)
 	}
-	s.rounds = nil
+	s.rounds, s.lost = nil, s.lost || s.spilled.copied != nil
 }
 
 // advance forgets the keys whose copies are exact at an offset of the stream. A copy from before a failover may have
 // writes that the new primary lacks.
 func (s *staleKeys) advance(replicationID string, offset int64) {
-	if slices.ContainsFunc(s.rounds, func(r *staleCopy) bool { return r.replicationID != replicationID }) {
+	outdated := func(r *staleCopy) bool { return r != nil && r.replicationID != replicationID }
+	if slices.ContainsFunc(s.rounds, outdated) || outdated(s.spilled.copied) {
 		s.redo()
+	}
+	if last := s.spilled.copied; last != nil && last.offset <= offset && s.spilled.waiting.Len() == 0 {
+		s.spilled.filter, s.spilled.copied = nil, nil
 	}
 	for ; len(s.rounds) > 0 && s.rounds[0].offset <= offset; s.rounds = s.rounds[1:] {
 		for _, key := range s.rounds[0].names {
@@ -90,29 +111,75 @@ func (s *staleKeys) advance(replicationID string, offset int64) {
 // copyStale copies some stale keys if that is due. The target has confirmed the stream up to offset.
 func (a *applier) copyStale(offset int64) error {
 	s := &a.out.stale
-	s.advance(a.Status().ReplicationID, offset)
-	if s.bytes > a.source.changeLimit() {
-		return Transient(errors.New("too many keys have to be copied again; a higher --rate may help"))
-	}
-	now := time.Now()
-	if len(s.waiting) == 0 || now.Before(s.retry) || a.throttle.delay() > 0 || now.Before(s.due) && !a.throttle.isLifted() {
+	if !s.any() {
 		return nil
 	}
-	round := &staleCopy{names: slices.Clone(s.waiting[:min(len(s.waiting), a.throttle.batch())])}
+	st, now := a.Status(), time.Now()
+	if s.advance(st.ReplicationID, offset); s.lost {
+		return Transient(errors.New("the source has failed over or was flushed while many keys were being copied again"))
+	}
+	var err error
+	switch {
+	case now.Before(s.retry), a.throttle.delay() > 0:
+		return nil
+	case s.spilled.waiting.Len() > 0 && st.Received-offset < confirmBytes: // A backlog would only add to them.
+		err = a.withCopier(func(k *copier) error { return k.copySpilled(offset) })
+	case len(s.waiting) > 0 && (now.After(s.due) || a.throttle.isLifted()):
+		err = a.withCopier(func(k *copier) error { return k.copyWaiting(offset) })
+	default:
+		return nil
+	}
+	switch {
+	case err == nil:
+		s.failing = time.Time{}
+		s.advance(a.Status().ReplicationID, offset)
+	case a.ctx.Err() != nil:
+	case !IsTransient(err), !s.failing.IsZero() && time.Since(s.failing) > outageLimit:
+		return fmt.Errorf("a command that the target cannot apply has changed keys, and sync cannot read them from the source: %v", err)
+	default:
+		if s.failing.IsZero() {
+			s.failing = now
+			a.host.Notice(fmt.Sprintf("waiting to copy keys again: %v", err))
+		}
+		s.retry = time.Now().Add(retryInterval)
+	}
+	return a.out.wait()
+}
+
+func (k *copier) copyWaiting(applied int64) error {
+	s := &k.out.stale
+	round := &staleCopy{names: slices.Clone(s.waiting[:min(len(s.waiting), k.throttle.batch())])}
 	if len(round.names) == len(s.waiting) {
 		s.due = time.Now().Add(roundInterval)
 	}
-	err := a.withCopier(func(k *copier) error { return k.copyRound(round, offset) })
-	if IsTransient(err) && a.ctx.Err() == nil { // The receiver reports an outage, and ends a long one.
-		s.retry = time.Now().Add(retryInterval)
-		return a.out.wait()
+	err := k.copyRound(round, applied)
+	if err == nil {
+		s.copied(round)
 	}
-	if err != nil {
-		return fmt.Errorf("cannot copy a key again after a command that the target cannot apply: %w", err)
+	return err
+}
+
+// copySpilled copies all of them. The stream waits in its spool meanwhile.
+func (k *copier) copySpilled(applied int64) error {
+	s, left := &k.out.stale, k.out.stale.pending()
+	var last staleCopy
+	err := s.spilled.waiting.Pages(k.throttle.batch(), func(names []string) error {
+		k.update(func(st *Status) { st.Pending = left })
+		round := staleCopy{names: names}
+		if err := cmp.Or(k.pace(), k.copyRound(&round, applied)); err != nil {
+			return err
+		}
+		if last.replicationID != "" && last.replicationID != round.replicationID {
+			return Transient(errors.New("the source has failed over"))
+		}
+		last.replicationID, last.offset, left = round.replicationID, round.offset, left-int64(len(names))
+		return nil
+	})
+	if err == nil {
+		s.spilled.waiting.Close()
+		s.spilled.copied = &last
 	}
-	s.copied(round)
-	s.advance(a.Status().ReplicationID, offset)
-	return a.out.wait()
+	return err
 }
 
 func (k *copier) copyRound(round *staleCopy, applied int64) error {

@@ -12,7 +12,7 @@ import (
 )
 
 func TestStaleKeysEndAtTheOffsetOfTheirCopy(t *testing.T) {
-	var s staleKeys
+	s := staleKeys{limit: 1 << 20}
 	copyAll := func(id string, offset int64) { s.copied(&staleCopy{id, offset, s.waiting}) }
 	s.add("quiet")
 	s.add("busy")
@@ -31,6 +31,25 @@ func TestStaleKeysEndAtTheOffsetOfTheirCopy(t *testing.T) {
 	s.advance("new", 300)
 	require.Empty(t, s.copies)
 	require.Zero(t, s.bytes)
+}
+
+func TestStaleKeysSpill(t *testing.T) {
+	var s staleKeys
+	defer s.spilled.waiting.Close()
+	s.add("held")
+	s.add("spilled")
+	require.True(t, s.has([]byte("spilled")))
+	require.EqualValues(t, 2, s.pending())
+	s.spilled.waiting.Close()
+	s.spilled.copied = &staleCopy{replicationID: "id", offset: 100}
+	s.advance("id", 99)
+	require.True(t, s.has([]byte("spilled")))
+	s.advance("id", 100)
+	require.False(t, s.has([]byte("spilled")) || s.lost)
+
+	s.spilled.copied = &staleCopy{replicationID: "id", offset: 200}
+	s.advance("new", 200)
+	require.True(t, s.lost)
 }
 
 func TestThrottleCountsKeysAndBytes(t *testing.T) {

@@ -123,6 +123,8 @@ func (y *Syncer) Run() (*Cutover, error) {
 	switch {
 	case y.s.Ctx.Err() == nil:
 		return nil, errors.Join(fmt.Errorf("%w\nThe target is incomplete, and the source's data is unchanged. %s", err, restart), releaseErr)
+	case y.from.Method == PSYNC && slices.ContainsFunc(y.shards, func(sh *syncShard) bool { return sh.engine.Status().Pending > 0 }):
+		return nil, errors.Join(errors.New("interrupted while keys waited to be copied again, so the target lacks earlier writes. "+restart), releaseErr)
 	case !copied:
 		return nil, errors.Join(errors.New("interrupted before all shards were copied. "+restart), releaseErr)
 	}

@@ -34,7 +34,12 @@ func (a *applier) applyCommand(in *commandReader) error {
 		a.out.db, err = in.number()
 	default:
 		a.writes++
+		leftOut := a.out.stale.writes
 		err = a.applyWrite(name, in)
+		if a.out.stale.writes > leftOut && strings.HasPrefix(name, "ts.") { // It may have changed any other series, through a rule.
+			a.inexact.addSeries(a.key)
+			a.inexact.scan = true
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("cannot apply %s: %w", strings.ToUpper(string(shown([]byte(name)))), err)
@@ -77,7 +82,8 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 	case "move", "copy":
 		return a.applyAcrossDatabases(name, in)
 	}
-	if c := a.target.Commands[name]; c == nil || c.SeveralKeys || c.FirstKey == 0 || a.refused[name] || c.Subcommands {
+	c := a.target.Commands[name]
+	if oneKey := translated[name] && name != "msetex" || c != nil && !c.SeveralKeys && c.FirstKey > 0 && !c.Subcommands; !oneKey || a.refused[name] {
 		return a.applyWhole(name, in)
 	}
 	err := a.applyKnown(name, in)

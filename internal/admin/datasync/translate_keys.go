@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,8 +50,9 @@ func (a *applier) applyWhole(name string, in *commandReader) error {
 		return a.leaveOut(name, lacksOption, keys)
 	case a.crossesSlots(keys) && name != "msetex": // That is sent as several SETs.
 		return a.leaveOut(name, crossesSlots, keys)
-	case name == "sort", slices.ContainsFunc(keys, func(key keyspec.Key) bool { return a.out.stale.has([]byte(key.Name)) }):
-		return a.leaveOut(name, "", keys) // SORT may read any key.
+	case name == "sort" && usesPatterns(args) && (a.out.stale.any() || !a.holdsDatabase()),
+		slices.ContainsFunc(keys, func(key keyspec.Key) bool { return a.out.stale.has([]byte(key.Name)) }):
+		return a.leaveOut(name, "", keys)
 	}
 	a.replay.Reset(a.whole.reader())
 	err = a.applyKnown(name, &commandReader{in: a.replay, left: count})
@@ -69,7 +71,7 @@ func (a *applier) orLeaveOut(name string, err error, keys []keyspec.Key) error {
 // Reasons to leave out a command.
 const (
 	lacksCommand = "the target does not have it. The application itself will need that command"
-	lacksOption  = "the target does not accept one of its forms. The application itself will need that form"
+	lacksOption  = "the target has refused one of its forms, or a transaction with it. The application itself will need what was refused"
 	lacksSwap    = "a cluster or tenant cannot swap databases. The application itself will have to do without that"
 	crossesSlots = "its keys are in several slots. The application itself will need hash tags, or a pinned tenant or database"
 )
@@ -113,7 +115,10 @@ const omitted = "clusternode: an argument that sync does not hold in memory"
 
 // keysOf uses the descriptions of the command, and asks the source if they are not conclusive.
 func (a *applier) keysOf(args []string) ([]keyspec.Key, error) {
-	keys, ok := a.target.Commands.Find(args).Keys(args)
+	keys, ok := knownKeys(args)
+	if !ok {
+		keys, ok = a.target.Commands.Find(args).Keys(args)
+	}
 	if !ok {
 		keys, ok = a.source.Commands.Find(args).Keys(args)
 	}
@@ -136,6 +141,57 @@ func (a *applier) keysOf(args []string) ([]keyspec.Key, error) {
 		return nil, errors.New("it is too large to find its keys; --method scan does not need them")
 	}
 	return keys, nil
+}
+
+// knownKeys covers SORT, whose descriptions are never conclusive, and MSETEX, which the target need not have.
+func knownKeys(args []string) (keys []keyspec.Key, ok bool) {
+	if len(args) < 2 {
+		return nil, false
+	}
+	switch args[0] {
+	case "sort":
+		keys = []keyspec.Key{{Name: args[1]}}
+		for option, value := range sortOptions(args) {
+			if option == "store" {
+				keys = append(keys[:1], keyspec.Key{Name: value, Written: true})
+			}
+		}
+	case "msetex":
+		count, _ := strconv.Atoi(args[1]) // 0 if it is invalid
+		for i := 0; i < count && 2+2*i < len(args); i++ {
+			keys = append(keys, keyspec.Key{Name: args[2+2*i], Written: true})
+		}
+	}
+	return keys, keys != nil
+}
+
+// sortOptions yields BY, GET and STORE in lower case, with their values.
+func sortOptions(args []string) iter.Seq2[string, string] {
+	return func(yield func(option, value string) bool) {
+		for i := 2; i+1 < len(args); i++ {
+			if option := strings.ToLower(args[i]); option == "by" || option == "get" || option == "store" {
+				if i++; !yield(option, args[i]) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// usesPatterns reports whether a SORT may read any key.
+func usesPatterns(args []string) bool {
+	for option, value := range sortOptions(args) {
+		if option != "store" && (strings.Contains(value, "*") || value == omitted) {
+			return true
+		}
+	}
+	return false
+}
+
+// holdsDatabase reports whether one node of the target has all keys of the current database.
+func (a *applier) holdsDatabase() bool {
+	db, _ := a.target.Layout.target(a.out.db)
+	return a.target.Standalone || a.target.Layout.Target.Pins(int(db))
 }
 
 func (k *copier) askKeys(args []string) (keys []keyspec.Key, err error) {
@@ -199,6 +255,8 @@ func (a *applier) applyAcrossDatabases(name string, in *commandReader) error {
 		a.out.stale.add(destination)
 	case !a.target.Standalone && layout.Target.Of(int(fromDB), a.key) != layout.Target.Of(int(toDB), []byte(destination)):
 		err = a.leaveOut(name, crossesSlots, written)
+	case a.refused[name]:
+		err = a.leaveOut(name, lacksOption, written)
 	case name == "move":
 		_, err = a.out.textCommand("move", a.key, 0, strconv.FormatInt(toDB, 10))
 	case fromDB == toDB: // A cluster with one database may refuse the option.

@@ -67,9 +67,6 @@ func commandTable(commands string) keyspec.Table {
 		if strings.HasSuffix(name, "store") && last < 0 {
 			specs = value(spec("OW", 1, 0), spec("RO", 2, -1))
 		}
-		if name == "msetex" {
-			specs.Elems[0].Elems[5] = value("type", "keynum", "spec", value("firstkey", 1, "keystep", 2))
-		}
 		reply.Elems = append(reply.Elems, value(name, 0, value("write"), first, last, 1, value(), value(), specs, value()))
 	}
 	return keyspec.Parse(reply)
@@ -136,14 +133,15 @@ func (r *recorder) translate(stream []byte, importMode bool) error {
 	target := &Target{
 		ImportMode: importMode, MaxArgument: 1 << 30, Versions: []int{14},
 		Converter: dumpconv.NewConverter(),
-		Commands:  commandTable("set,incr,expire,pexpireat,xadd,xtrim,xgroup 2 2,restore,rename 1 2,eval 0 0,sunionstore 1 -1"),
+		Commands:  commandTable("set,incr,expire,pexpireat,xadd,xtrim,xgroup 2 2,restore,rename 1 2,eval 0 0,sunionstore 1 -1,sort 1 -1"),
 	}
 	defer target.Converter.Close()
 	if !r.old {
 		maps.Copy(target.Commands, commandTable("hpexpireat,hsetex,xdelex,xnack,xcfgset,xidmprecord"))
 	}
-	source := &Source{Method: PSYNC, Commands: commandTable("msetex 1 -1,hsetex,hgetdel,xnack,xcfgset,xidmprecord,newstore 1 -1")}
+	source := &Source{Method: PSYNC, Commands: commandTable("xnack,newstore 1 -1")}
 	a := &applier{Shard: NewShard(r, owned, source, target, false), ctx: ctx, out: newRouter(ctx, abandon, r.Differs, owned, []Primary{{Addr: "node", Slots: slots.Full(), Conn: near}})}
+	a.out.stale.limit = 1 << 20
 	defer func() { r.stale = slices.Sorted(maps.Keys(a.out.stale.copies)) }()
 	defer func() { abandon(nil); a.out.close(); a.close(); <-served }()
 	in := &commandReader{in: bufio.NewReader(strings.NewReader(string(stream)))}
@@ -223,6 +221,7 @@ func TestTranslateLeavesOut(t *testing.T) {
 		// Keys that are only read stay exact. Those that are computed from a stale key do not.
 		{"NEWSTORE {a}1 {a}2; INCR {a}2; SUNIONSTORE {a}3 {a}1 {a}2; SUNIONSTORE {a}4 {a}2", "incr {a}2; sunionstore {a}4 {a}2", "{a}1 {a}3", "does not have it"},
 		{"SUNIONSTORE {a}1 b; COPY {a}1 {a}2 DB 3; COPY {a}4 {a}1; MOVE {a}1 2; MOVE b 2", "move b 2", "{a}1 {a}2", "several slots"},
+		{"SORT {a}1 BY nosort STORE {a}2; SORT {a}1 GET w_* STORE {a}3; SORT {a}1 STORE {a}4 STORE b", "sort {a}1 BY nosort STORE {a}2", "b {a}3", "several slots"},
 		{"MULTI; INCR a; NEWSTORE b c; INCR a; EXEC", "multi; incr a; incr a; exec", "b", "does not have it"},
 	} {
 		r := new(recorder)

@@ -172,14 +172,10 @@ func (w *watcher) close() {
 	<-w.ended
 }
 
-// allWrites adds to a value of notify-keyspace-events what sync needs. It returns the form that CONFIG GET shows, so
-// that a later run recognizes it.
+// allWrites adds to a value of notify-keyspace-events what sync needs.
 func allWrites(flags string) string {
-	all := "A"
-	for _, flag := range "nocKEm" {
-		if strings.ContainsRune(flags, flag) || flag == 'E' && !strings.Contains(flags, "K") {
-			all += string(flag)
-		}
+	if strings.ContainsAny(flags, "KE") {
+		return flags + "A"
 	}
-	return all
+	return flags + "AE"
 }

@@ -146,6 +146,9 @@ func (s *spec) positions(args []string) (first, last int, ok bool) {
 			return 0, -1, true
 		}
 		first += at + 1
+		if slices.ContainsFunc(args[first:], func(arg string) bool { return strings.EqualFold(arg, s.keyword) }) {
+			return 0, 0, false // The command may use either.
+		}
 	}
 	switch {
 	case s.counted:

@@ -37,7 +37,7 @@ func checkKeys(t *testing.T, bin testserver.Binary, more ...string) {
 		}
 		require.True(t, table.Find(args).Write, command)
 	}
-	for _, command := range []string{"SORT a STORE d", "NEW a", "ZUNIONSTORE d 3 a", "RENAME a"} {
+	for _, command := range []string{"SORT a STORE d", "NEW a", "GEORADIUS a 1 1 1 m STORE d STORE e", "ZUNIONSTORE d 3 a", "RENAME a"} {
 		_, ok := table.Find(strings.Fields(command)).Keys(strings.Fields(command))
 		require.False(t, ok, command)
 	}
