@@ -29,11 +29,14 @@ func TestKilledClientsGetNothingOfLaterCommands(t *testing.T) {
 				require.Equal(t, "+OK", monitor.do("MONITOR"))
 
 				c.raw(encode("MULTI") + encode(kill...) + encode("PUBLISH", "news", "secret") +
-					encode("SET", "secret", strings.Repeat("x", 200_000)) + encode("EXEC"))
-				for range 4 {
+					encode("SET", "secret", strings.Repeat("x", 200_000)) + encode("INFO", "replication", "memory") + encode("EXEC"))
+				for range 5 {
 					c.read()
 				}
-				require.Regexp(t, `^\*\[:[13] :0 \+OK\]$`, c.read())
+				replies := c.read()
+				require.Regexp(t, `^\*\[:[13] :0 \+OK `, replies)
+				require.Regexp(t, `connected_slaves:0\b`, replies)
+				require.Regexp(t, `mem_clients_slaves:0\b`, replies)
 				for _, killed := range []*testClient{replica.testClient, subscriber, monitor} {
 					require.False(t, strings.Contains(killed.rest(), "secret"))
 				}

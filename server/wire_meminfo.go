@@ -22,7 +22,7 @@ func (r *reading) memory() *meminfo.Usage {
 		}
 		m.ReplBuffers = r.s.repl.primary.BufferBytes()
 		m.Backlog = r.s.repl.primary.BacklogBytes()
-		if m.Backlog > 0 && r.s.repl.primary.ReplicaCount() == 0 {
+		if m.Backlog > 0 && len(r.s.repl.primary.Replicas()) == 0 {
 			m.Backlog = m.ReplBuffers // it consists of whole blocks, so it can exceed repl-backlog-size
 		}
 		m.Replicas = m.ReplBuffers - m.Backlog

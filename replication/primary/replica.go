@@ -118,6 +118,12 @@ func replicaName(ip string, port int) string {
 
 func (r *Replica) is(t replicaState) bool { return replicaState(r.state.Load()) == t }
 
+func (r *Replica) isDead() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.dead
+}
+
 // give hands it what it gets. It reports false if the replica has gone.
 func (r *Replica) give(st syncStart) bool {
 	r.mu.Lock()

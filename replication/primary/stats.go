@@ -2,6 +2,7 @@ package primary
 
 import (
 	"net"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -93,7 +94,10 @@ func (r *Replica) Pending() (bytes, buffers int) {
 }
 
 // Replicas returns the connected replicas, in the order in which they came.
-func (p *Primary) Replicas() []*Replica { return p.replicas.all() }
+// It omits those whose connections are being closed, such as after CLIENT KILL.
+func (p *Primary) Replicas() []*Replica {
+	return slices.DeleteFunc(p.replicas.all(), (*Replica).isDead)
+}
 
 // RequiresReplicas reports whether min-replicas-to-write is in effect.
 func (p *Primary) RequiresReplicas() bool { return p.minReplicas.Load() > 0 && p.maxLag.Load() > 0 }
