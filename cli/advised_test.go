@@ -215,6 +215,8 @@ func TestEveryAdvisedCommandHasACase(t *testing.T) {
 		"CONFIG SET retain-replaced-files no",
 		// internal/testing/voters/copies_test.go runs these.
 		"CLUSTER ACCEPTROLLBACK", "CLUSTER FAILOVER TAKEOVER",
+		// internal/testing/searchtest/valkey_test.go runs this.
+		"CONFIG RESETSTAT",
 	}
 	for _, c := range adviceCases {
 		covered = append(covered, c.commands...)

@@ -122,7 +122,10 @@ func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
 func (c configStore) Rewrite() error { return c.s.access.RewriteConfig() }
 
 // ResetStat implements command.ConfigStore; the world is stopped.
-func (c configStore) ResetStat() { c.s.resetStat() }
+func (c configStore) ResetStat() {
+	c.s.resetStat()
+	c.s.search.Definitions.ResetSkipped() // not in resetStat, which also runs after an AOF is loaded
+}
 
 func rootName(spec *command.Spec) string {
 	if p := spec.Parent(); p != nil {

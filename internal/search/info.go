@@ -27,7 +27,7 @@ func (s *Service) Info() *Info {
 
 // Health returns what the health checks judge.
 func (i *Info) Health() health.Search {
-	return health.Search{LongestBuild: i.indexes.LongestBuild, LongestQueue: i.indexes.LongestQueue, SaveError: i.indexes.SaveError}
+	return health.Search{LongestBuild: i.indexes.LongestBuild, LongestQueue: i.indexes.LongestQueue, SaveError: i.indexes.SaveError, Skipped: i.skipped}
 }
 
 // StateField is the field of INFO replication by which sentinels and tools know to wait for indexes.

@@ -123,6 +123,7 @@ const (
 	SearchBuilding   Kind = "search-building"
 	SearchBehind     Kind = "search-behind"
 	SearchSaveFailed Kind = "search-save-failed"
+	SearchSkipped    Kind = "search-skipped"
 )
 
 // The alerts for the states that have no alert of their own.
@@ -209,6 +210,7 @@ var Catalog = []State{
 	{Kind: SearchBuilding, Warning: true, Alert: WarningAlert},
 	{Kind: SearchBehind, Warning: true, Alert: WarningAlert},
 	{Kind: SearchSaveFailed, Warning: true, Alert: WarningAlert},
+	{Kind: SearchSkipped, Warning: true, Alert: WarningAlert},
 
 	{Kind: RDBSaveFailed, Alert: "ClusternodeRDBSaveFailed"},
 	{Kind: AOFWriteFailed, Alert: "ClusternodeAOFWriteFailed"},

@@ -80,6 +80,7 @@ var examples = map[Kind]Facts{
 	SearchBuilding:   {Search: Search{LongestBuild: time.Minute}},
 	SearchBehind:     {Search: Search{LongestQueue: 1 << 20}},
 	SearchSaveFailed: {Search: Search{SaveError: "no space left on device"}},
+	SearchSkipped:    {Search: Search{Skipped: 1}},
 
 	TenantsUnprotected:   {Tenants: Tenants{Unprotected: true}},
 	TenantsOvercommitted: {MaxMemory: 1000, Tenants: Tenants{Promised: 1001}},

@@ -12,6 +12,7 @@ type Search struct {
 	LongestBuild time.Duration // of the builds that are running
 	LongestQueue int64         // keys that wait for one index
 	SaveError    string
+	Skipped      int64 // index records and commands of Redis or Valkey that were not applied
 }
 
 const (
@@ -33,5 +34,10 @@ func (s *Search) judge(l *findings) {
 	if s.SaveError != "" {
 		l.add(SearchSaveFailed, "", "could not save a search index (%s), so a restart will have to build it again. "+
 			"Check the disk. The next save or AOF rewrite tries again.", s.SaveError)
+	}
+	if s.Skipped > 0 {
+		l.add(SearchSkipped, "CONFIG RESETSTAT", "has skipped search index definitions of Redis or Valkey (%d), so indexes may be missing. Its log has the details. "+
+			"Create those that you need with FT.CREATE, on a standalone replica after its promotion. "+
+			"Run BGSAVE, or BGREWRITEAOF with an AOF, so that a restart does not read them again. Then clear this warning with:", s.Skipped)
 	}
 }

@@ -91,8 +91,11 @@ func (m *Manager) Loaded(saved string, merge bool) {
 // NoteSkipped counts definitions of another server that were not applied. The caller logs them.
 func (m *Manager) NoteSkipped(count int) { m.skipped.Add(int64(count)) }
 
-// Skipped returns that count since the node started.
+// Skipped returns that count since the node started, or since ResetSkipped.
 func (m *Manager) Skipped() int64 { return m.skipped.Load() }
+
+// ResetSkipped is for CONFIG RESETSTAT, with which an operator acknowledges the loss.
+func (m *Manager) ResetSkipped() { m.skipped.Store(0) }
 
 // applyMessage never fails, because the keys are usable without their indexes.
 func (m *Manager) applyMessage(base *catalog.Set, message string) {

@@ -80,6 +80,7 @@ func TestValkeyFilesBringTheirIndexes(t *testing.T) {
 			require.Equal(t, want, n.definitions())
 			require.Equal(t, "v", n.line("GET k").Str)
 			require.Equal(t, c.skipped, n.info("search", "search_skipped_definitions"))
+			require.Equal(t, c.skipped != "", strings.Contains(n.line("INFO health").Str, "search_skipped"))
 			n.do("JSON.SET", "d:1", "$", `{"s":"a,b","n":1}`)
 			n.requireDocuments("i", 1)
 			n.rejects("FT.INTERNAL_UPDATE i entry header", "only from a Valkey primary")
@@ -229,4 +230,39 @@ func TestReplicaOfValkeyFollowsIndexes(t *testing.T) {
 	require.Equal(t, sampleDefinitions(t), replica.definitions())
 	require.Equal(t, "1", replica.info("search", "search_skipped_definitions"))
 	require.Empty(t, replica.info("replication", "replica_diverged"))
+}
+
+func TestCheckWarnsOfSkippedDefinitions(t *testing.T) {
+	t.Parallel()
+	dir := writeFile(t, "dump.rdb", valkeysearch.File(valkeysearch.Schema("i", 0)))
+	n := startNode(t, "dir "+dir, "cluster-enabled yes")
+	check := func() string {
+		output, _ := runTool(t.Context(), t, "check "+n.Addr)
+		return output
+	}
+	require.Contains(t, check(), "has skipped search index definitions")
+	require.Contains(t, check(), "CONFIG RESETSTAT")
+	n.line("SAVE")
+	n.line("CONFIG RESETSTAT")
+	require.NotContains(t, check(), "has skipped")
+	n.restart()
+	require.NotContains(t, check(), "has skipped")
+}
+
+// Only valkey-search writes a plain FT.CREATE, so only that form gets its default separator.
+func TestReplayedJSONTagsKeepTheirServersSeparator(t *testing.T) {
+	t.Parallel()
+	const schema = " j ON JSON SCHEMA $.t AS t TAG"
+	matches := func(n *node) string {
+		n.do("JSON.SET", "d", "$", `{"t":"a,b"}`)
+		return n.line("FT.SEARCH j @t:{a} NOCONTENT").Elems[0].Str
+	}
+	own := startNode(t, "appendonly yes")
+	own.line("FT.CREATE" + schema)
+	own.restart()
+	require.Equal(t, "0", matches(own))
+	for command, want := range map[string]string{"FT._CREATEIFNX": "0", "FT.CREATE": "1"} {
+		dir := writeFile(t, "appendonly.aof", client.EncodeCommands(strings.Fields(command+schema)))
+		require.Equal(t, want, matches(startNode(t, "dir "+dir, "appendonly yes")), command)
+	}
 }
