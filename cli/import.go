@@ -76,7 +76,7 @@ func runImport(s *session) (any, error) {
 	}
 	source, sizes, err := s.importSource()
 	if errors.Is(err, errImportFromCluster) {
-		return nil, fmt.Errorf("%w. Sync can copy a cluster:%s", err, syncInsteadOfImport(&s.o, s.target(), s.Flags))
+		return nil, fmt.Errorf("%w. Sync can copy a cluster%s", err, syncInsteadOfImport(s))
 	}
 	if err != nil {
 		return nil, explainSourceSide(err)
@@ -106,14 +106,24 @@ func runImport(s *session) (any, error) {
 		s.out.problem(fmt.Sprintf("%s will remain on %s, in databases that the cluster lacks (see cluster-databases)", errtext.Count(left, "key"), source.Addr))
 	}
 	indexes := backup.ImportIndexes{Source: source.Conn, Target: v, Replace: s.o.replace, AllowMissing: s.o.allowMissingIndexes}
-	if _, err := indexes.Check(); err != nil {
-		return nil, fmt.Errorf("%w; nothing was changed", err)
+	expected, err := indexes.Check()
+	if err != nil {
+		return nil, err
+	}
+	for _, index := range expected.LeftOut {
+		s.out.sayf("The search index %s will not be copied.", index)
+	}
+	relayed := s.o.loaded != nil && s.o.loaded.gavePassword || s.o.tls.on != s.o.fromTLS.on
+	if source.Keys > 0 {
+		if err := checkDump(source.Conn, relayed); err != nil {
+			return nil, adviseWithoutDump(s, fmt.Errorf("%w; nothing was changed", err))
+		}
 	}
 	if err := s.confirmFor(v, fmt.Sprintf("Import %s from %s?", errtext.Count(source.Keys, "key"), source.Addr)); err != nil {
 		return nil, err
 	}
 	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.Keys)}, source: source, pinning: pinning, keys: map[*topology.Node][]resp.Value{}}
-	if p := s.o.loaded; p != nil && p.gavePassword || s.o.tls.on != s.o.fromTLS.on {
+	if relayed {
 		im.relay = newRelay(source.Conn, &s.o)
 	}
 	if s.o.copy && !s.o.replace {
@@ -144,10 +154,7 @@ func runImport(s *session) (any, error) {
 			err = errors.Join(err, im.losses.Finish(s.target(), s.out.warnAlways))
 		}
 		err = fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, errtext.Count(result.Keys, "key"), source.Addr)
-		if errors.Is(err, errDumpRefused) {
-			err = fmt.Errorf("%w\nSync can read keys without DUMP:%s", err, syncInsteadOfImport(&s.o, s.target(), s.Flags))
-		}
-		return result, err
+		return result, adviseWithoutDump(s, err)
 	}
 	if err := im.losses.Finish(s.target(), s.out.warnAlways); err != nil {
 		return result, err

@@ -21,10 +21,62 @@ func refusesMigrate(err error) bool {
 	return ok && !strings.HasPrefix(reply, client.TargetReplied) && (strings.HasPrefix(reply, "ERR ") || strings.HasPrefix(reply, "NOPERM"))
 }
 
-// syncInsteadOfImport returns the command, on a line of its own, that copies from the source of import.
-func syncInsteadOfImport(o *options, target string, targetFlags []string) string {
-	args := slices.Concat([]string{target, "--from", o.from}, sourceFlags(o), []string{"--cutover"})
-	return topology.CommandLine(targetFlags, "sync", args...)
+// checkDump fails if the keys must pass through this tool and the source refuses DUMP. It changes nothing.
+func checkDump(source *client.Conn, relayed bool) error {
+	_, err := source.Do("DUMP", "clusternode:probe")
+	reply := client.ErrorReply(err)
+	if reply == "" {
+		return err
+	}
+	onlyThisKey := strings.Contains(reply, "permissions to access")
+	if !client.IsForbidden(reply) || onlyThisKey {
+		return nil
+	}
+	if !relayed {
+		_, err := source.Do("MIGRATE", "", "0", "", "0", "1", "KEYS") // Without keys, it connects to nothing.
+		if !client.IsForbidden(client.ErrorReply(err)) {
+			return nil
+		}
+	}
+	reply, _, _ = strings.Cut(reply, "; ") // The advice after that names the options of the target.
+	return fmt.Errorf("%w: %.200s", errDumpRefused, reply)
+}
+
+// adviseWithoutDump extends an error of import that was caused by a refused DUMP.
+func adviseWithoutDump(s *session, err error) error {
+	if !errors.Is(err, errDumpRefused) {
+		return err
+	}
+	return fmt.Errorf("%w\nSync can read keys without DUMP%s", err, syncInsteadOfImport(s))
+}
+
+// syncInsteadOfImport ends a sentence with the command that copies from the source of import. Unlike import, sync
+// refuses a target with data. Its --replace deletes all of that, so import's is not carried over.
+func syncInsteadOfImport(s *session) string {
+	args := slices.Concat([]string{s.target(), "--from", s.o.from}, sourceFlags(&s.o), []string{"--cutover"})
+	if s.o.allowMissingIndexes {
+		args = append(args, "--allow-missing-indexes")
+	}
+	if !hasData(&s.Access, s.target()) {
+		return ":" + topology.CommandLine(s.Flags, "sync", args...)
+	}
+	return ", but only into empty databases, and the target has keys or function libraries. The --replace of sync would delete them. " +
+		"To keep them, use another cluster, a new tenant with --tenant NAME, or an empty database (see cluster-databases) " +
+		"with one --map-db for each database of the source:" +
+		topology.CommandLine(s.Flags, "sync", append(args, "--map-db", "0=EMPTY_DB")...)
+}
+
+// hasData reports whether a cluster is known to have keys or function libraries.
+func hasData(a *topology.Access, addr string) bool {
+	v, err := a.Look(addr)
+	if err != nil {
+		return false
+	}
+	defer v.Close()
+	return slices.ContainsFunc(v.Alive(), func(n *topology.Node) bool {
+		libraries, err := n.Conn.Do("FUNCTION", "LIST")
+		return n.Keys > 0 || err == nil && len(libraries.Elems) > 0
+	})
 }
 
 // adviseWithoutPSYNC extends the error of a backup whose source sends no snapshot.

@@ -44,14 +44,70 @@ func TestImportFromManagedServices(t *testing.T) {
 			require.Equal(t, options == nil, doAll(t, source, "DBSIZE").Str == "0")
 		}
 	}
+}
 
-	doAll(t, target, "FLUSHALL")
-	doAll(t, source, "SET a 1")
-	addRestrictedUser(t, source, append(managed.Named("elasticache").Rules(), "-dump")...)
-	got := imports()
-	require.Equal(t, exitProblems, got.status, got)
-	require.Equal(t, []string{"sync " + target.Addr + " --from " + source.Addr + " --from-user u --from-askpass --cutover"}, recommended(got.err), got)
-	require.Equal(t, "1", doAll(t, source, "DBSIZE").Str)
+// runAdvisedSync runs the first command of an error, with values for its placeholders and the password pw.
+func runAdvisedSync(t *testing.T, failed ran, placeholders ...string) {
+	t.Helper()
+	require.Equal(t, exitProblems, failed.status, failed)
+	require.NotEmpty(t, recommended(failed.err), failed)
+	command := strings.NewReplacer(append(placeholders, "'", "")...).Replace(recommended(failed.err)[0])
+	got := runWith(t, "pw\n", nil, append(strings.Fields(command), "--yes")...)
+	require.Zero(t, got.status, "%s: %v", command, got)
+}
+
+func TestSyncThatImportAdvises(t *testing.T) {
+	t.Parallel()
+	redis72, err := testserver.Oracle("redis72")
+	require.NoError(t, err)
+	for name, c := range map[string]struct{ targetData, db, kept string }{
+		"empty":     {"PING", "0", "1"},
+		"keys":      {"SET other 1", "1", "1"},
+		"functions": {"", "1", "0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			source := testserver.Start(t, redis72, testserver.Options{})
+			target := testserver.StartCluster(t, ourBinary(t), 1, "--cluster-databases", "2")[0]
+			doAll(t, source, "SET a 1")
+			addRestrictedUser(t, source, append(managed.Named("elasticache").Rules(), "-dump")...)
+			if c.targetData == "" {
+				mustDo(t, target, "FUNCTION", "LOAD", "#!lua name=own\nredis.register_function('f', function() return 1 end)")
+			} else {
+				doAll(t, target, c.targetData)
+			}
+			// Without --yes and input, a prompt would end the import.
+			got := run(t, "import", target.Addr, "--from", source.Addr, "--from-user", "u", "--from-pass", "pw", "--allow-missing-indexes", "--replace")
+			require.Contains(t, got.err, "refuses DUMP")
+			require.NotContains(t, got.err, " --user")
+			require.Contains(t, recommended(got.err)[0], "--allow-missing-indexes")
+			require.NotContains(t, recommended(got.err)[0], "--replace")
+			runAdvisedSync(t, got, "EMPTY_DB", c.db)
+			require.Equal(t, "1", doAll(t, target, "SELECT "+c.db+"; GET a").Str)
+			require.Equal(t, c.kept, doAll(t, target, "SELECT 0; DBSIZE").Str)
+		})
+	}
+	t.Run("cluster", func(t *testing.T) {
+		source := testserver.StartCluster(t, redis72, 1)[0]
+		target := testserver.StartCluster(t, ourBinary(t), 1)[0]
+		doAll(t, source, "SET a 1")
+		runAdvisedSync(t, run(t, "import", target.Addr, "--from", source.Addr))
+		require.Equal(t, "1", doAll(t, target, "GET a").Str)
+	})
+}
+
+func TestImportNeedsOnlyOneOfDumpAndMigrate(t *testing.T) {
+	t.Parallel()
+	redis72, err := testserver.Oracle("redis72")
+	require.NoError(t, err)
+	source := testserver.Start(t, redis72, testserver.Options{})
+	target := testserver.StartCluster(t, ourBinary(t), 1)[0]
+	for key, rules := range map[string]string{"a": "~* +@all -dump", "b": "~b +@all -migrate"} {
+		doAll(t, source, "SET "+key+" 1")
+		addRestrictedUser(t, source, rules)
+		got := run(t, "import", target.Addr, "--from", source.Addr, "--from-user", "u", "--from-pass", "pw", "--yes")
+		require.Zero(t, got.status, got)
+		require.Equal(t, "1", doAll(t, target, "GET "+key).Str)
+	}
 }
 
 func TestBackupOfManagedServicesGivesAdvice(t *testing.T) {
@@ -77,8 +133,11 @@ func TestBackupOfManagedServicesGivesAdvice(t *testing.T) {
 			require.Empty(t, files)
 		}
 	}
-	got := run(t, "import", cluster.Addr, "--from", cluster.Addr)
-	require.Equal(t, []string{"sync " + cluster.Addr + " --from " + cluster.Addr + " --cutover"}, recommended(got.err), got)
+	target := testserver.StartCluster(t, ourBinary(t), 1)[0]
+	doAll(t, standalone, "SET a 1")
+	addRestrictedUser(t, standalone, managed.Named("elasticache").Rules()...)
+	runAdvisedSync(t, run(t, "backup", standalone.Addr, "--user", "u", "-a", "pw", "--to", t.TempDir()), "NEW_HOST:PORT", target.Addr)
+	require.Equal(t, "1", doAll(t, target, "GET a").Str)
 }
 
 func TestImportWithoutTheMigrateCommand(t *testing.T) {

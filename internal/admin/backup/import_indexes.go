@@ -28,7 +28,13 @@ type ImportedIndexes struct {
 }
 
 // Check finds the indexes that are known to be left out, and changes nothing.
-func (im ImportIndexes) Check() (ImportedIndexes, error) { return im.run(true) }
+func (im ImportIndexes) Check() (ImportedIndexes, error) {
+	result, err := im.run(true)
+	if err != nil {
+		err = fmt.Errorf("%w; nothing was changed%s", err, indexes.AdviseTarget(anyPrimary(im.Target).Conn, im.Target.Flags))
+	}
+	return result, err
+}
 
 // Copy reads the indexes again, and creates them.
 func (im ImportIndexes) Copy() (ImportedIndexes, error) { return im.run(false) }

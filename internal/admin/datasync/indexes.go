@@ -121,15 +121,21 @@ func (y *Syncer) checkIndexes(_, targets []syncNode) error {
 			return err
 		}
 		for _, x := range c.Wanted.All() {
-			if !existing.HasSearch {
-				missing = append(missing, indexes.Label(x)+" ("+indexes.NoSearch+")")
-			} else if conflict := c.Conflict(existing, x); conflict != "" && !y.o.Replace {
+			if conflict := c.Conflict(existing, x); conflict != "" && !y.o.Replace {
 				return fmt.Errorf("cannot copy the search index %s: %s. Drop that index, or use --replace", indexes.Label(x), conflict)
 			}
 		}
+		refused, err := indexes.Copy{Wanted: c.Wanted, Replace: true, Origin: c.Origin, DryRun: true}.To(targets[0].Conn)
+		if err != nil {
+			return err
+		}
+		missing = append(missing, refused...)
 	}
 	y.indexes.missing = missing
 	if err := y.requireIndexes(); err != nil {
+		if advice := indexes.AdviseTarget(targets[0].Conn, y.s.Flags); advice != "" {
+			return fmt.Errorf("%w%s\nThen run sync again", err, advice) // The caller extends the last line.
+		}
 		return err
 	}
 	for _, text := range missing {

@@ -24,6 +24,8 @@ type Copy struct {
 	Origin Origin
 	// DryRun makes To create nothing. It excludes Previous.
 	DryRun bool
+
+	expectedRefusal string // of every change, in a dry run
 }
 
 // NoSearch is the reason for everything that a target without the FT commands lacks.
@@ -91,6 +93,13 @@ func (c Copy) To(conn *client.Conn) (leftOut []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.DryRun && target.HasSearch {
+		lacking, err := readPrerequisites(conn)
+		if err != nil {
+			return nil, err
+		}
+		c.expectedRefusal = lacking.refusal()
+	}
 	for _, x := range c.Previous.All() {
 		if err := run(conn, x.DB, c.removals(target.Set, x)); err != nil {
 			return nil, fmt.Errorf("cannot remove the search index %s or its alias: %w", Label(x), err)
@@ -129,10 +138,11 @@ func (c Copy) create(conn *client.Conn, target Found, x *catalog.Index) (refusal
 	if conflict := c.Conflict(target, x); conflict != "" && !c.Replace {
 		return conflict + "; use --replace", nil
 	}
-	if c.DryRun {
-		return "", nil
+	commands := c.additions(target, x)
+	if c.DryRun && len(commands) > 0 {
+		return c.expectedRefusal, nil
 	}
-	err = run(conn, x.DB, c.additions(target, x))
+	err = run(conn, x.DB, commands)
 	if reply := client.ErrorReply(err); reply != "" && !client.IsTransientReply(reply) {
 		return strings.TrimPrefix(reply, "ERR "), nil
 	}

@@ -35,10 +35,14 @@ func (c Copy) copyDictionaries(conn *client.Conn, target Found) (leftOut []strin
 			leftOut = append(leftOut, label+" ("+NoSearch+")")
 			continue
 		}
+		edits := c.dictionaryEdits(target, d.DB, d.Name)
+		if c.expectedRefusal != "" && len(edits) > 0 {
+			leftOut = append(leftOut, label+" ("+c.expectedRefusal+")")
+		}
 		if c.DryRun {
 			continue
 		}
-		err := run(conn, d.DB, c.dictionaryEdits(target, d.DB, d.Name))
+		err := run(conn, d.DB, edits)
 		if reply := client.ErrorReply(err); reply != "" && !client.IsTransientReply(reply) {
 			leftOut = append(leftOut, label+" ("+strings.TrimPrefix(reply, "ERR ")+")")
 		} else if err != nil {
