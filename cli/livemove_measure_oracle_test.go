@@ -70,7 +70,7 @@ func TestMeasureSync(t *testing.T) {
 //
 //	KEYS=5000000 go test -tags oracle ./cli -run TestMeasureScan -v -timeout 1h
 //
-// SHARDS is the number of the source's shards, by default 3.
+// SHARDS is the number of the source's shards, by default 3. TYPE=hash copies hashes, and ONLY_COPY=1 omits the cutovers.
 func TestMeasureScan(t *testing.T) {
 	if os.Getenv("KEYS") == "" {
 		t.Skip("set KEYS to the number of keys")
@@ -99,7 +99,15 @@ func TestMeasureScan(t *testing.T) {
 		p.await(t, "synced", time.Hour)
 		took[method] = time.Since(began)
 		require.Equal(t, keys, countKeys(t, target))
-		t.Logf("%s: first copy %.2f s; CPU of the source %.1f s, of the target %.1f s", method, took[method].Seconds(), cpu(source)-sourceCPU, cpu(target))
+		t.Logf("%s: first copy %.2f s; CPU of the source %.1f s, of the target %.1f s, of sync %.1f s",
+			method, took[method].Seconds(), cpu(source)-sourceCPU, cpu(target), processCPU(t, p.cmd.Process.Pid))
+		if os.Getenv("ONLY_COPY") != "" {
+			require.NoError(t, p.cmd.Process.Kill())
+			for _, s := range target {
+				s.Crash()
+			}
+			continue
+		}
 		if method == "scan" {
 			t.Logf("scan: estimated outage %d ms", *p.await(t, "estimate", time.Hour).OutageMS)
 		}
@@ -126,7 +134,7 @@ func countKeys(t *testing.T, primaries []*testserver.Server) (keys int) {
 	return keys
 }
 
-// populateShards writes strings to nodes from testserver.StartCluster. The values do not compress.
+// populateShards writes strings, or hashes with TYPE=hash, to nodes from testserver.StartCluster. The values do not compress.
 func populateShards(t *testing.T, shards []*testserver.Server, keys int) {
 	var conns []*testserver.Conn
 	for _, s := range shards {
@@ -146,8 +154,18 @@ func populateShards(t *testing.T, shards []*testserver.Server, keys int) {
 		if k%10 != 0 {
 			args = args[:3]
 		}
+		var expire []string
+		if os.Getenv("TYPE") == "hash" {
+			if len(args) > 3 {
+				expire = []string{"EXPIRE", args[1], args[4]}
+			}
+			args = []string{"HSET", args[1], "a", args[2][:25], "b", args[2][25:50], "c", args[2][50:75], "d", args[2][75:]}
+		}
 		i := ((int(slots.Of([]byte(args[1])))+1)*len(shards) - 1) / slots.Count
-		if batches[i] = testserver.AppendCommand(batches[i], args...); len(batches[i]) > 256<<10 {
+		if batches[i] = testserver.AppendCommand(batches[i], args...); expire != nil {
+			batches[i] = testserver.AppendCommand(batches[i], expire...)
+		}
+		if len(batches[i]) > 256<<10 {
 			require.NoError(t, conns[i].SendRaw(batches[i]))
 			batches[i] = batches[i][:0]
 		}
@@ -211,4 +229,15 @@ func peakMemory(t *testing.T, pid int) (bytes int64) {
 	_, err = fmt.Sscan(rest, &bytes)
 	require.NoError(t, err)
 	return bytes << 10
+}
+
+// processCPU returns the seconds of CPU time that a running process has used.
+func processCPU(t *testing.T, pid int) float64 {
+	const userAt, ticksPerSecond = 11, 100
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	require.NoError(t, err)
+	var user, system float64
+	_, err = fmt.Sscan(strings.Join(strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))[userAt:], " "), &user, &system)
+	require.NoError(t, err)
+	return (user + system) / ticksPerSecond
 }

@@ -1,6 +1,7 @@
 package datasync
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -54,6 +55,7 @@ func newCopier(a *applier, conn *client.Conn) (*copier, error) {
 		conn.Close()
 		return nil, Transient(err)
 	}
+	conn.In = bufio.NewReaderSize(conn.Socket, 64<<10) // Nothing is buffered between commands.
 	return &copier{applier: a, conn: conn, excess: groupBytes / guessedSize, modules: map[[9]byte]bool{}, unwatch: context.AfterFunc(a.ctx, conn.Close)}, nil
 }
 
