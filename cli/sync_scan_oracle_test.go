@@ -136,7 +136,8 @@ func readValue(t *testing.T, c *client.Conn, key string) (text string, expiry in
 	var parts []string
 	switch typ := do("TYPE $k").Str; typ {
 	case "string":
-		if parts = append(parts, do("GET $k").Str); strings.HasPrefix(parts[0], "HYLL") && len(parts[0]) >= 16 {
+		parts = append(parts, do("GET $k").Str)
+		if strings.HasPrefix(parts[0], "HYLL") && len(parts[0]) >= 16 {
 			parts[0] = parts[0][:8] + parts[0][16:] // without the cached count
 		}
 	case "set":
@@ -300,7 +301,8 @@ func TestRestrictedSourcesMove(t *testing.T) {
 						d.do(servers[0], "FAILOVER")
 					}
 					d.awaitInfo(servers[0], "master_link_status", "up")
-					if servers[0], servers[1] = servers[1], servers[0]; front != nil {
+					servers[0], servers[1] = servers[1], servers[0]
+					if front != nil {
 						front.backend.Store(&servers[0].Addr)
 					}
 				},

@@ -79,7 +79,8 @@ func (p *readPipeline) run(ctx context.Context) error {
 		first := len(p.pending)
 		pages := 0
 		for weight := 0; first > 0 && weight < pipelineWeight && pages <= p.firstPages; weight += p.pending[first].weight {
-			if first--; p.pending[first].first {
+			first--
+			if p.pending[first].first {
 				pages++
 			}
 		}

@@ -211,7 +211,8 @@ func (side *compareSide) summarize(keys []string, start func(*keyReader), into f
 				}
 				return p.run(side.ctx)
 			})
-			if side.bytes.Add(p.bytes); err != nil {
+			side.bytes.Add(p.bytes)
+			if err != nil {
 				return err
 			}
 		}

@@ -277,7 +277,8 @@ func (y *Syncer) learnTarget(_, targets []syncNode) error {
 	t := &y.target.accepts
 	t.ImportMode, t.Versions, t.MaxArgument = true, slices.Clone(dumpconv.Versions), 1<<62
 	why := "The target has no import-mode. Its TTLs"
-	if t.WholeValues = y.from.Method == Scan; t.WholeValues {
+	t.WholeValues = y.from.Method == Scan
+	if t.WholeValues {
 		t.ImportMode = false
 	}
 	if y.target.tenants.onTarget { // Import mode would stop the expiration and eviction of their keys.

@@ -240,7 +240,8 @@ func (k *copier) requireKnownModule() error {
 	if head := k.value.memory; len(head) <= len(id) || head[0] != moduleKind || k.value.size > maxConverted {
 		return nil
 	}
-	if copy(id[:], k.value.memory[1:]); k.modules[id] {
+	copy(id[:], k.value.memory[1:])
+	if k.modules[id] {
 		return nil
 	}
 	k.target.converting.Lock()
@@ -332,7 +333,8 @@ func (k *copier) readExpiry() (at int64, exists bool, err error) {
 		if err != nil {
 			return 0, false, err
 		}
-		if now = client.Milliseconds(v); now == 0 {
+		now = client.Milliseconds(v)
+		if now == 0 {
 			return 0, false, k.unexpected("TIME")
 		}
 	}

@@ -112,7 +112,8 @@ func (s *streamCopy) copyEntries() error {
 		if err := s.addPlaceholders(&id); err != nil {
 			return err
 		}
-		if s.length++; s.length == 1 {
+		s.length++
+		if s.length == 1 {
 			s.first = id
 		}
 		s.last = id

@@ -68,7 +68,8 @@ func (k *copier) copyByType(keys []string, unfit map[string]error) error {
 		}
 		for i := range values {
 			p := &values[i]
-			switch k.key = append(k.key[:0], p.key...); {
+			k.key = append(k.key[:0], p.key...)
+			switch {
 			case p.done:
 			case p.typ == "none":
 				err = k.remove(p.key)

@@ -276,7 +276,8 @@ func (s *scanner) idle(wait time.Duration, serve bool) error {
 		select {
 		case j := <-jobs:
 			err := j.run(s.from)
-			if j.done <- err; err != nil {
+			j.done <- err
+			if err != nil {
 				return err
 			}
 			s.progressed = time.Now()

@@ -115,7 +115,8 @@ func (a *applier) copyStale(offset int64) error {
 		return nil
 	}
 	st, now := a.Status(), time.Now()
-	if s.advance(st.ReplicationID, offset); s.lost {
+	s.advance(st.ReplicationID, offset)
+	if s.lost {
 		return Transient(errors.New("the source has failed over or was flushed while many keys were being copied again"))
 	}
 	var err error

@@ -181,7 +181,8 @@ func (y *Syncer) replicate() (*sourcePause, error) {
 		}
 		y.startPasses()
 		if !offered {
-			if offered = y.showOutage(); !offered {
+			offered = y.showOutage()
+			if !offered {
 				continue
 			}
 			if !wanted {

@@ -170,7 +170,8 @@ func sortOptions(args []string) iter.Seq2[string, string] {
 	return func(yield func(option, value string) bool) {
 		for i := 2; i+1 < len(args); i++ {
 			if option := strings.ToLower(args[i]); option == "by" || option == "get" || option == "store" {
-				if i++; !yield(option, args[i]) {
+				i++
+				if !yield(option, args[i]) {
 					return
 				}
 			}
@@ -242,7 +243,8 @@ func (a *applier) applyAcrossDatabases(name string, in *commandReader) error {
 	}
 	fromDB, from := layout.target(a.out.db)
 	toDB, to := layout.target(db)
-	if a.key = append(a.key[:0], key...); to {
+	a.key = append(a.key[:0], key...)
+	if to {
 		a.out.used[db] = true
 	}
 	written := []keyspec.Key{{Name: destination, Written: true}}
