@@ -353,3 +353,15 @@ func TestScanDoesNotMakeTheSourceEvict(t *testing.T) {
 		source.on(from, "CLIENT UNPAUSE")
 	}
 }
+
+func TestScanFollowsATenant(t *testing.T) {
+	t.Parallel()
+	site, target := startTenantSite(t), startSyncSide(t, 0, 0)
+	site.change("ADD app SHARDED")
+	site.in("app", 0, "SET a 1; SET b 1")
+	r := startSync(t, target, &syncSide{t: t, servers: site.nodes}, "--from-pass", "pw", "--from-tenant", "app", "--method", "scan", "--yes")
+	r.await("notice", "has found no difference")
+	site.in("app", 0, "SET a 2")
+	r.await("notice", "has found no difference")
+	require.Equal(t, "2", target.do(target.servers[0], "GET", "a").Str)
+}

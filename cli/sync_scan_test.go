@@ -274,3 +274,17 @@ func TestCutoverWithExpiringFields(t *testing.T) {
 	require.Zero(t, got.status, got)
 	require.Equal(t, "v", target.do(target.servers[0], "HGET", "sessions", "lasting").Str)
 }
+
+func TestCompareAsAUserWithAKeyPattern(t *testing.T) {
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
+	for _, side := range []*syncSide{source, target} {
+		side.restrict("resetkeys ~app:* -time")
+		side.on(side.servers[0], "HSET app:h f v; BF.ADD app:filter x")
+	}
+	args := []string{"compare", source.addr(), target.addr(), "--from-user", "mover", "--from-pass", "secret", "--user", "mover", "-a", "secret"}
+	got := run(t, args...)
+	require.Zero(t, got.status, got)
+	source.on(source.servers[0], "HEXPIRE app:h 9000 FIELDS 1 f")
+	require.Contains(t, run(t, args...).out, "field TTLs differ")
+}

@@ -32,7 +32,7 @@ func checkProbe(t *testing.T, bin testserver.Binary, fieldTTLs bool) {
 		"-discard":         func(*Source) {},
 		"-psync":           func(s *Source) { s.Replicate = false },
 		"-replconf":        func(s *Source) { s.Replicate = false },
-		"resetkeys ~app:*": func(s *Source) { s.Reads = Reads{} },
+		"resetkeys ~app:*": func(s *Source) { s.Keys = false },
 		"-scan":            func(s *Source) { s.Scan = false },
 		"-dump":            func(s *Source) { s.Dump = false },
 		"-memory":          func(s *Source) { s.MemoryUsage = false },

@@ -25,12 +25,15 @@ func ProbeReads(c *client.Conn, owned *slots.Set) (r Reads, err error) {
 	if err != nil {
 		return r, err
 	}
-	if replies[0].IsError() {
-		return r, nil
-	}
 	// A server that has field TTLs and denies the command must fail later, or they would be lost.
-	fieldTTLs := !replies[4].IsError() || strings.HasPrefix(replies[4].Str, "NOPERM") || strings.HasPrefix(replies[4].Str, "WRONGTYPE")
-	return Reads{Keys: true, Dump: !replies[1].IsError(), MemoryUsage: !replies[2].IsError(), ExpireTime: !replies[3].IsError(), FieldTTLs: fieldTTLs}, nil
+	fieldTTLs := runs(replies[4]) || strings.HasPrefix(replies[4].Str, "NOPERM")
+	return Reads{Keys: !replies[0].IsError(), Dump: runs(replies[1]), MemoryUsage: runs(replies[2]), ExpireTime: runs(replies[3]), FieldTTLs: fieldTTLs}, nil
+}
+
+// runs reports whether a reply shows that the command works, perhaps only for other keys. A server checks the
+// permission for the command before that for its keys.
+func runs(v resp.Value) bool {
+	return !v.IsError() || strings.HasPrefix(v.Str, "WRONGTYPE") || strings.HasPrefix(v.Str, "NOPERM") && strings.Contains(v.Str, "permissions to access")
 }
 
 // try returns the replies to commands. It fails on one that says nothing about the command.

@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -67,7 +66,6 @@ type comparison struct {
 	db           databasePair
 	suspects     map[string]struct{} // keys of db that differed when they were first read
 	suspectBytes int
-	rereading    time.Duration // what the last round took
 }
 
 // Options say what to compare. All of the functions are required.
@@ -211,25 +209,6 @@ func (c *comparison) advance(keys []string, ofSource bool) error {
 	return c.recheck()
 }
 
-// readAgain reads keys that have differed, and returns the later of both sides' clocks. Hash fields expire while they
-// are read, even without writes. From the second round on, it leaves out those that may expire before it has finished.
-func (c *comparison) readAgain(keys []string, round int) (pairs []summaryPair, now int64, err error) {
-	for _, side := range []*compareSide{c.source, c.target} {
-		clock, err := side.shards[0].Conn.Do("TIME")
-		if err != nil && client.ErrorReply(err) == "" {
-			return nil, 0, side.explain(err)
-		}
-		now = max(now, cmp.Or(client.Milliseconds(clock), time.Now().UnixMilli()))
-	}
-	var horizon int64
-	if round > 1 {
-		horizon = now + int64(round)*(2*c.rereading+250*time.Millisecond).Milliseconds()
-	}
-	defer func(began time.Time) { c.rereading = time.Since(began) }(time.Now())
-	pairs, err = c.read(keys, horizon)
-	return pairs, now, err
-}
-
 // read summarizes keys on both sides at the same time.
 func (c *comparison) read(keys []string, horizon int64) ([]summaryPair, error) {
 	pairs, err := c.readWith(keys, func(r *keyReader) {
@@ -281,7 +260,7 @@ func (c *comparison) recheck() error {
 		if err := sleep(c.ctx, recheckDelays[round-1]); err != nil {
 			return err
 		}
-		pairs, _, err := c.readAgain(keys, round)
+		pairs, err := c.read(keys, 0)
 		if err != nil {
 			return err
 		}

@@ -99,7 +99,7 @@ func (side *compareSide) addShard(n *topology.Node) error {
 	if err != nil {
 		return err
 	}
-	side.inexactTTLs = side.inexactTTLs || reads.Keys && !reads.ExpireTime
+	side.inexactTTLs = side.inexactTTLs || !reads.ExpireTime
 	// Servers before 7.2 refuse this. The comparison then counts as an access for eviction.
 	if _, err := n.Conn.Do("CLIENT", "NO-TOUCH", "ON"); err != nil && client.ErrorReply(err) == "" {
 		return err

@@ -1,8 +1,12 @@
 package compare
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 	"time"
+
+	"clusternode/internal/admin/client"
 )
 
 // Sync makes a comparison a part of `cluster sync`. It then covers only the keys that sync copies, and ends with
@@ -57,6 +61,7 @@ var repairDelays = [...]time.Duration{0, 10 * time.Millisecond, 100 * time.Milli
 
 func (c *comparison) repair(keys []string) error {
 	r := c.o.Sync
+	var slowest time.Duration // reading of a batch
 	for round := 1; len(keys) > 0; round++ {
 		if r.Mode != Unchanged {
 			if err := r.Copy(c.db.source, keys); err != nil || r.Mode == Live {
@@ -66,31 +71,55 @@ func (c *comparison) repair(keys []string) error {
 		if err := sleep(c.ctx, repairDelays[round-1]); err != nil {
 			return err
 		}
-		pairs, now, err := c.readAgain(keys, round)
-		if err != nil {
-			return err
-		}
-		left := 0
-		for i, key := range keys {
-			kind, detail := c.differs(&pairs[i])
-			switch at := pairs[i].source.expireAt; {
-			case kind == "":
-			case kind == DiffersMissing && at > 0 && at <= now: // The target's clock is ahead.
-			case round == len(repairDelays) && kind == DiffersGroupStats:
-				r.StatsDiffer(key)
-			case round == len(repairDelays):
-				c.reportKey(key, kind, detail)
-			default:
-				keys[left] = key
-				left++
+		// Hash fields expire while they are read, even without writes. Those that may do so are left out. The key has
+		// been copied or found equal since the writes stopped.
+		margin := time.Duration(round-1) * (4*slowest + 250*time.Millisecond)
+		var left []string
+		for batch := range slices.Chunk(keys, pipelineWeight) {
+			began := time.Now()
+			different, err := c.readAgain(batch, margin, round == len(repairDelays))
+			if err != nil {
+				return err
 			}
+			left, slowest = append(left, different...), max(slowest, time.Since(began))
 		}
-		keys = keys[:left]
+		keys = left
 	}
 	if c.result.Count > 0 {
 		return errGaveUp
 	}
 	return nil
+}
+
+// readAgain returns the keys that differ, or reports them in the last round. It leaves out hash fields that expire
+// within the margin.
+func (c *comparison) readAgain(keys []string, margin time.Duration, last bool) (different []string, err error) {
+	var now, horizon int64 // by the later of both clocks
+	for _, side := range []*compareSide{c.source, c.target} {
+		clock, err := side.shards[0].Conn.Do("TIME")
+		if err != nil && client.ErrorReply(err) == "" {
+			return nil, side.explain(err)
+		}
+		now = max(now, cmp.Or(client.Milliseconds(clock), time.Now().UnixMilli()))
+	}
+	if margin > 0 {
+		horizon = now + margin.Milliseconds()
+	}
+	pairs, err := c.read(keys, horizon)
+	for i := range pairs {
+		kind, detail := c.differs(&pairs[i])
+		switch at := pairs[i].source.expireAt; {
+		case kind == "":
+		case kind == DiffersMissing && at > 0 && at <= now: // The target's clock is ahead.
+		case !last:
+			different = append(different, keys[i])
+		case kind == DiffersGroupStats:
+			c.o.Sync.StatsDiffer(keys[i])
+		default:
+			c.reportKey(keys[i], kind, detail)
+		}
+	}
+	return different, err
 }
 
 // errGaveUp ends a Sync, because the other keys cannot change its outcome.

@@ -226,7 +226,7 @@ func (y *Syncer) checkEmpty(_, targets []syncNode) error {
 	}
 	for _, n := range targets {
 		if n.keys > 0 {
-			return fmt.Errorf("the target is not empty: %s has %s. Use --replace to delete the target's data", n.Addr, errtext.Count(int(n.keys), "key"))
+			return fmt.Errorf("the target is not empty: %s has %s. Copy into an empty database or tenant with --map-db or --tenant, or use --replace to delete the target's data", n.Addr, errtext.Count(int(n.keys), "key"))
 		}
 		if y.o.NoFunctions {
 			continue

@@ -82,8 +82,14 @@ func (y *Syncer) chooseMethod(sources, _ []syncNode) error {
 
 func (y *Syncer) chooseFeed() error {
 	s := &y.from
+	fromTenant := y.target.tenants.from.Number != 0
+	if fromTenant { // Only its own clients learn of its changes.
+		s.Tracking, s.Subscribe = false, false
+	}
 	switch {
 	case !y.o.EnableNotifications:
+	case fromTenant:
+		return errors.New("--enable-notifications does not work with a tenant as the source")
 	case s.Feed() != allowed.Passes:
 		y.s.Note("--enable-notifications is not needed, because sync can use %s.", s.Feed())
 	case !s.Configure || !s.Subscribe:

@@ -105,8 +105,12 @@ func (y *Syncer) repeatPasses(ctx context.Context) error {
 // rest publishes the cost of a pass, and returns when the next one is due.
 func (y *Syncer) rest(ctx context.Context, cost passCost, took time.Duration) {
 	y.passes.mu.Lock()
+	before := y.passes.last
 	y.passes.last = &cost
 	y.passes.mu.Unlock()
+	if !y.o.Cutover && cost.different == 0 && (before == nil || before.different > 0 || y.from.Feed() != allowed.Passes) {
+		y.report.Notice("The last pass has found no difference.")
+	}
 	y.wakeUp()
 	if y.from.Feed() == allowed.Passes {
 		return
