@@ -97,6 +97,9 @@ func (p assessPrinter) print() {
 	p.out.sayf("Source: %s %s, %s, with %s.", p.Source.Server, p.Source.Version, shape, errtext.Count(int(p.Source.Keys), "key"))
 	p.printFindings()
 	p.out.sayf("\nPinned tenant needed: %s. %s", p.Placement.Pinned, p.Placement.Reason)
+	if watched := p.Placement.MonitoredMillis; watched > 0 {
+		p.out.sayf("MONITOR showed %s in %.1f seconds.", errtext.Count(int(p.Placement.Monitored), "command"), float64(watched)/1000)
+	}
 	p.printMemory()
 	p.out.sayf("\nSync will copy with: %s.", p.Method)
 	for i, step := range p.Steps {

@@ -52,6 +52,9 @@ func Complete(before []string) (out []Candidate) {
 		return nil
 	}
 	for _, name := range slices.Concat(v.options, everySubcommand) {
+		if name == "profile" && v.withoutProfile {
+			continue
+		}
 		out = append(out, Candidate{"--" + name, v.option(name).help})
 	}
 	return out

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -19,7 +20,8 @@ func TestComplete(t *testing.T) {
 		require.Contains(t, words(""), v.name)
 		require.Contains(t, words("-a secret"), v.name)
 		for _, name := range append(v.options, everySubcommand...) {
-			require.Contains(t, words("--yes "+v.name+" 7000"), "--"+name)
+			refused := name == "profile" && v.withoutProfile
+			require.Equal(t, !refused, slices.Contains(words("--yes "+v.name+" 7000"), "--"+name), "%s --%s", v.name, name)
 		}
 	}
 	require.NotContains(t, words("backup"), "--weight")

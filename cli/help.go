@@ -49,6 +49,10 @@ func Command(run func()) *cobra.Command {
 			p := v.option(name)
 			p.describe(sub.Flags())
 		}
+		if v.withoutProfile { // A hidden flag of its own takes the place of the inherited one.
+			findOption("profile").describe(sub.Flags())
+			sub.Flags().Lookup("profile").Hidden = true
+		}
 		cluster.AddCommand(sub)
 	}
 	return cluster

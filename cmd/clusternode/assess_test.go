@@ -111,4 +111,6 @@ func TestAssessDoesNotUseTheProfile(t *testing.T) {
 	status, output := run(t, "cluster", "assess", source.Addr, "--profile", profile)
 	require.Equal(t, 2, status)
 	require.Contains(t, output, "assess takes no profile")
+	_, output = run(t, "cluster", "assess", "--help")
+	require.NotContains(t, output, "--profile")
 }

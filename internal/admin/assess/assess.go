@@ -119,7 +119,6 @@ func (r *assessment) monitor() (*traffic, error) {
 	if r.Monitor == 0 {
 		return nil, nil
 	}
-	const what = "the commands that MONITOR shows"
 	all := newTraffic()
 	var mu sync.Mutex // guards all, watched and r.notes
 	watched := false
@@ -132,17 +131,18 @@ func (r *assessment) monitor() (*traffic, error) {
 		watched = watched || permitted
 		switch {
 		case errors.Is(err, errMonitorEnded):
-			r.notes.miss(what, err.Error(), "Run assess again.")
+			r.notes.miss(monitorGap, err.Error(), "Run assess again.")
 		case err != nil:
 			return err
 		case !permitted:
-			r.notes.miss(what, "the source withholds MONITOR", "Use a user with +monitor, or run the application's tests against a sharded tenant and look for CROSSSLOT errors.")
+			r.notes.miss(monitorGap, "the source withholds MONITOR", "Use a user with +monitor, or run the application's tests against a sharded tenant and look for CROSSSLOT errors.")
 		}
 		return nil
 	})
 	if err != nil || !watched {
 		return nil, err
 	}
+	all.reportGaps(&r.notes)
 	for name, count := range all.calls {
 		parent, _, _ := strings.Cut(name, "|") // Redis 6 counts no subcommands.
 		if r.source.calls[name]+r.source.calls[parent] == 0 {
@@ -249,6 +249,7 @@ func (r *assessment) measure(e *estimator, keys []*sampledKey, permits allowed.S
 	if m.err != nil {
 		return fmt.Errorf(failed, m.err)
 	}
+	e.exhausted = m.exhausted.Load()
 	for typ, reason := range m.unloadable {
 		r.notes.find(Problem, KindType, typ+"-format", "clusternode cannot load the source's values of the type %s: %s.", typ, reason)
 	}
@@ -259,18 +260,19 @@ func (r *assessment) measure(e *estimator, keys []*sampledKey, permits allowed.S
 func (s *source) method(permits allowed.Source, n *notes) string {
 	if s.view.Proxy != nil {
 		n.find(Warning, KindSource, "proxy", "The source is a proxy port of clusternode. Give sync a node's client port and an administrator's login, and select a tenant with --from-tenant.")
+		return "none"
 	}
 	if !permits.Replicate && !(permits.Scan && permits.Keys) {
-		n.find(Problem, KindSource, "permissions", "This user may neither replicate the source nor scan all its keys. Give sync the user of docs/data/migrating.md.")
+		n.find(Problem, KindSource, "permissions", "This user may neither replicate the source nor scan all its keys. Give sync the user of docs/data/migrating.md#users-and-tls.")
 		return "none"
 	}
 	if !permits.Pause {
-		n.find(Warning, KindSource, "pause", "The source does not allow CLIENT PAUSE with WRITE, so you must stop the application's writes yourself for the cutover.")
+		n.find(Warning, KindSource, "pause", "The source does not allow CLIENT PAUSE with WRITE, so you must stop the application's writes yourself for the cutover. See docs/data/managed.md#without-client-pause.")
 	}
 	if permits.Replicate {
 		return "PSYNC"
 	}
-	n.find(Note, KindSource, "psync", "Without PSYNC, the cutover compares all keys while writes are stopped. Sync estimates that time before it asks.")
+	n.find(Note, KindSource, "psync", "The source withholds PSYNC or is older than Redis 7.0, so the cutover compares all keys while writes are stopped. Sync estimates that time before it asks. See docs/data/managed.md.")
 	if permits.Feed() == allowed.Passes && permits.Subscribe && permits.Configure {
 		n.find(Note, KindSource, "notifications", "With --enable-notifications, sync sets notify-keyspace-events on the source, and needs no repeated passes.")
 	}

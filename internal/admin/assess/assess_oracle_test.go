@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -73,5 +74,60 @@ func TestHugeElement(t *testing.T) {
 		if m := assessAs(t, source, "", Options{}).Memory; m.Reliable {
 			require.InEpsilon(t, want, m.Bytes, 0.15, position)
 		}
+	}
+}
+
+func startRedis(t *testing.T) *testserver.Server {
+	bin, err := testserver.Oracle("redis72")
+	require.NoError(t, err)
+	return testserver.Start(t, bin, testserver.Options{})
+}
+
+func TestSourceDoesNotEvict(t *testing.T) {
+	source := startRedis(t)
+	load(t, source.Addr, func(l *loader) {
+		for i := range 60 {
+			l.do("HSET h%d body %s n 1", i, strings.Repeat("x", 300_000))
+		}
+	})
+	used := client.InfoNumber(do(t, source, "INFO memory"), "used_memory")
+	do(t, source, "CONFIG SET maxmemory-policy allkeys-lru maxmemory "+formatInt(used+2<<20))
+	for _, rules := range []string{"", "-memory"} {
+		assessAs(t, source, rules, Options{})
+		require.Zero(t, client.InfoNumber(do(t, source, "INFO stats"), "evicted_keys"), rules)
+	}
+}
+
+func TestUnevenCollections(t *testing.T) {
+	for name, c := range map[string]struct {
+		command        string
+		keys, elements int
+		size           func(i int) int
+		needsMemory    bool
+	}{
+		"halves of lists":    {"RPUSH k%d %[3]s", 500, 100, func(i int) int { return 1500 - i/50*1400 }, false},
+		"middle of a stream": {"XADD k%d %d-1 f %s", 1, 30_000, func(i int) int { return 300 + i/10_000%2*600 }, false},
+		"bursts in a stream": {"XADD k%d * f %[3]s", 1, 30_000, func(i int) int { return 300 + i/10_000%2*600 }, true},
+		"one huge element":   {"RPUSH k%d %[3]s", 1, 50_000, func(i int) int { return map[bool]int{true: 8 << 20, false: 500}[i == 25_000] }, true},
+		"one huge field":     {"HSET k%d %d %s", 1, 50_000, func(i int) int { return map[bool]int{true: 8 << 20, false: 500}[i == 25_000] }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			source := startRedis(t)
+			load(t, source.Addr, func(l *loader) {
+				for i := range c.keys * c.elements {
+					l.do(c.command, i/c.elements, i, strings.Repeat("x", c.size(i%c.elements)))
+				}
+			})
+			want := realMemory(t, source)
+			for _, rules := range []string{"", "-memory"} {
+				m := assessAs(t, source, rules, Options{}).Memory
+				t.Logf("%q: error %+.1f%%, reliable %v", rules, 100*(float64(m.Bytes)/want-1), m.Reliable)
+				if !m.Reliable && (c.needsMemory && rules != "" || strings.Contains(c.command, "*")) {
+					continue
+				}
+				require.InEpsilon(t, want, m.Bytes, 0.15)
+			}
+		})
 	}
 }

@@ -31,7 +31,7 @@ func checkManagedServices(t *testing.T, source *testserver.Server) {
 	want := assessAs(t, source, "", Options{})
 	require.Equal(t, "PSYNC", want.Method)
 	require.Empty(t, want.Unknown)
-	require.Subset(t, []string{"note without-effect"}, namesOf(want.Findings)) // Valkey has other defaults.
+	require.Subset(t, []string{"note without-effect", "note not-carried"}, namesOf(want.Findings)) // Valkey has other defaults.
 	for _, service := range managed.Services() {
 		got := assessAs(t, source, strings.Join(service.Rules()[3:], " "), Options{Monitor: time.Millisecond})
 		require.True(t, got.OK, service.Name)
@@ -97,7 +97,7 @@ func TestClusterWithAHashTag(t *testing.T) {
 	require.EqualValues(t, 3001, report.Source.Keys)
 	require.Equal(t, NotNeeded, report.Placement.Pinned)
 	require.InEpsilon(t, report.Memory.Bytes, report.Size.ShardData, 0.1)
-	require.Equal(t, []string{"warning slot"}, namesOf(report.Findings))
+	require.Equal(t, []string{"warning slot", "note not-carried"}, namesOf(report.Findings)) // The test cluster has its own timeouts.
 
 	source := startOurs(t)
 	do(t, source, "SET a 1; RENAME a b; SWAPDB 1 2")

@@ -25,11 +25,11 @@ const (
 	// leastDoubt is the number of bytes below which an error does not matter, and used_memory says nothing about the keys.
 	leastDoubt = 4 << 20
 	// unexplainedShare is the part of a source's data that MEMORY USAGE plausibly leaves out.
-	unexplainedShare = 0.25
+	unexplainedShare = 0.12
 	// mostSaving is the factor by which a source's memory plausibly exceeds ours.
 	mostSaving = 5
 	// mostGrowth is the factor by which ours plausibly exceeds a source's.
-	mostGrowth = 1.5
+	mostGrowth = 1.25
 
 	memoryGap = "the memory within 15%"
 )
@@ -37,8 +37,8 @@ const (
 // estimate is the memory of the data in clusternode, and its distribution.
 type estimate struct {
 	Memory
-	bySlot      []float64
-	largeValues float64 // the number of values above largeValue
+	bySlot []float64
+	large  amount // the strings, elements and other allocations above largeValue
 }
 
 // estimator combines the totals of a census with its measured keys.
@@ -46,6 +46,8 @@ type estimator struct {
 	*census
 	source *source
 	sizing sizing
+	// exhausted means that totalBytes did not suffice for the sample.
+	exhausted bool
 
 	totals   map[string]amount  // by type, for the whole source
 	ratios   map[string]float64 // bytes here for each byte of size, by type
@@ -127,6 +129,13 @@ func (e *estimator) estimate(keys []*sampledKey, n *notes) estimate {
 	result.Bytes = int64(bytes + missed)
 
 	margin := max(tolerance*float64(result.Bytes), leastDoubt)
+	bounds := e.extent(keys)
+	var doubt float64
+	for _, key := range keys {
+		if key.priority > 0 {
+			doubt += e.weight(key) * key.doubt
+		}
+	}
 	const allowMemory = "Use a user with +memory|usage, or read used_memory on the new cluster before the cutover."
 	switch {
 	case e.refused > 0 || slices.ContainsFunc(e.parts, func(p *part) bool { return p.withheld }):
@@ -135,15 +144,19 @@ func (e *estimator) estimate(keys []*sampledKey, n *notes) estimate {
 		n.miss(memoryGap, fmt.Sprintf("the scanned keys do not explain %s of the source's memory, which may be in large keys", topology.FormatBytes(int64(math.Abs(missed)))), e.advice)
 	case !e.complete() && (e.sizing != byMemoryUsage || e.source.UsedMemory == 0):
 		n.miss(memoryGap, "the scan was incomplete, and without MEMORY USAGE and INFO memory nothing shows what it has missed", e.advice)
+	case e.exhausted:
+		n.miss(memoryGap, "the sampled values are so large that only some were read", "Read used_memory on the new cluster before the cutover.")
 	case guessed > margin:
 		n.miss(memoryGap, "values of these types were too large or could not be read, and count with an assumed size: "+strings.Join(unread, ", "),
 			"Use a user with +@read, or read used_memory on the new cluster before the cutover.")
+	case doubt > tolerance*bytes && bytes > leastDoubt:
+		n.miss(memoryGap, "the entries of large streams differ in size over time, and only a part was read", "Read used_memory on the new cluster before the cutover.")
 	case 2*math.Sqrt(variance) > margin:
 		n.miss(memoryGap, "the sampled values differ too much in size", allowMemory)
-	case e.sizing == byLength && e.source.dataBytes()-leastDoubt > mostSaving*bytes:
-		n.miss(memoryGap, "the source uses far more memory than the lengths of its keys explain", allowMemory)
-	case e.source.UsedMemory > 0 && bytes > mostGrowth*e.source.dataBytes()+leastDoubt:
-		n.miss(memoryGap, "the estimate is far above the source's memory, so the sample may have had a rare huge element", "Run assess again, and compare the results.")
+	case e.sizing == byLength && e.source.dataBytes() > bounds.most+margin:
+		n.miss(memoryGap, "the source uses more memory than the sampled elements explain, which may be in a few huge ones", allowMemory)
+	case e.source.UsedMemory > 0 && max(bytes/mostGrowth, bounds.least) > e.source.dataBytes()+leastDoubt:
+		n.miss(memoryGap, "the estimate is above the source's memory, so the sample may have had a rare huge element", "Run assess again, and compare the results.")
 	case e.sizing == byMemoryUsage && e.unexplainedBytes(keys) > max(unexplainedShare*e.source.dataBytes(), margin):
 		n.miss(memoryGap, "the source uses more memory than its keys report, which may be in a few huge elements of large collections",
 			"Read used_memory on the new cluster before the cutover.")
@@ -219,9 +232,12 @@ func (e *estimator) distribute(keys []*sampledKey, result *estimate) {
 		inSlot[slot]++
 		largestIn[slot] = max(largestIn[slot], bytes)
 		result.LargestKey = max(result.LargestKey, int64(bytes))
-		if key.typ == "string" && bytes > largeValue {
-			result.largeValues += weight
+		large := key.large
+		if _, hasElements := layouts[key.typ]; !hasElements && bytes > largeValue {
+			large = amount{1, bytes}
 		}
+		result.large.keys += weight * large.keys
+		result.large.size += weight * large.size
 	}
 	const significant = 10 // Fewer sampled keys share a slot by chance.
 	for slot, bytes := range result.bySlot {
@@ -263,13 +279,33 @@ func (e *estimator) missedBytes(bytes float64) float64 {
 	return rest * outlierBytes / outlierSize
 }
 
+// extent returns the range of the source's memory that the measured keys imply.
+func (e *estimator) extent(keys []*sampledKey) (sum extent) {
+	var size float64
+	for _, key := range keys {
+		if key.bytes > 0 && key.priority > 0 {
+			w := e.weight(key)
+			size += w * key.size
+			sum.least += w * key.extent.least
+			sum.most += w * cmp.Or(key.extent.most, mostSaving*key.bytes)
+		}
+	}
+	if size == 0 {
+		return sum
+	}
+	scale := e.totalSize() / size
+	return extent{scale * sum.least, scale*sum.most + e.source.tableBytes()}
+}
+
 // unexplainedBytes returns the source's memory that neither the sizes nor the measurements of the keys account for.
 func (e *estimator) unexplainedBytes(keys []*sampledKey) float64 {
 	data := e.source.dataBytes()
 	bytes := data - e.source.tableBytes() - e.totalSize()
 	for _, key := range keys {
 		// MEMORY USAGE extrapolates from five elements, so it can be far too low or too high.
-		if key.bytes > key.size || key.size > 2*data {
+		if key.exact > 0 {
+			bytes -= e.weight(key) * (key.exact - key.size)
+		} else if key.bytes > key.size || key.size > 2*data {
 			bytes -= e.weight(key) * (key.bytes - key.size)
 		}
 	}

@@ -155,3 +155,40 @@ func TestSuggestedSize(t *testing.T) {
 		require.Equal(t, c.wantFinding, namesOf(n.findings), c)
 	}
 }
+
+func TestLimitsOfClients(t *testing.T) {
+	var n notes
+	const buffers = "normal 0 0 0 slave 268435456 67108864 60 pubsub 0 0 0"
+	carried := compareSettings(map[string]string{
+		"maxclients": "20000", "appendfsync": "always", "client-output-buffer-limit": buffers, "min-replicas-to-write": "1", "port": "1",
+	}, false, &n)
+	require.Equal(t, settings{"maxclients": "20000", "appendfsync": "always", "client-output-buffer-limit": buffers}, carried)
+	require.Contains(t, n.findings[0].Message, ": min-replicas-to-write.")
+	fakeSource("connected_clients:15000\n").checkClients(carried, &n)
+	require.Equal(t, []string{"note not-carried"}, namesOf(n.findings))
+
+	n = notes{}
+	carried = compareSettings(map[string]string{"maxclients": "3000", "appendfsync": "no"}, false, &n)
+	require.Contains(t, n.findings[0].Message, ": appendfsync, maxclients.")
+	fakeSource("connected_clients:15000\n").checkClients(carried, &n)
+	require.Equal(t, settings{"maxclients": "30000"}, carried)
+}
+
+func TestLargeElementsCountForAPinnedTenant(t *testing.T) {
+	key := &sampledKey{part: &part{complete: true}, typ: "hash", size: 1, bytes: 12e9}
+	p := &probe{sampledKey: key}
+	p.describe([][]string{{"a", strings.Repeat("x", 20_000)}, {"b", "small"}}, 1_200_000)
+	memory := estimate{Memory: Memory{Bytes: 12e9}, bySlot: make([]float64, slots.Count)}
+	newEstimator(fakeSource(""), newCensus(0), byLength).distribute([]*sampledKey{key}, &memory)
+	var n notes
+	newPlan(fakeSource(""), Needed, settings{}, memory, &n)
+	require.Equal(t, []string{"problem pinned"}, namesOf(n.findings))
+}
+
+func TestNoSyncCommandForAProxyPort(t *testing.T) {
+	s := fakeSource("")
+	s.view.Proxy = &topology.ProxyPortError{Tenant: "app"}
+	for _, step := range newPlan(s, Needed, settings{}, estimate{}, &notes{}).steps(nil) {
+		require.NotContains(t, step.Command, s.Addr)
+	}
+}

@@ -2,6 +2,7 @@ package assess
 
 import (
 	"iter"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
@@ -15,8 +16,10 @@ import (
 
 // These bound what is read from the source.
 const (
-	// batchBytes bounds the keys that share a pipeline, because Redis serves no other client meanwhile.
-	batchBytes = 256 << 10
+	// batchKeys is the number of keys that are measured at the same time.
+	batchKeys = 128
+	// totalBytes is the size of all replies after which no more elements are read.
+	totalBytes = 256 << 20
 	// mostDumpBytes is the largest value that is read with DUMP.
 	mostDumpBytes = 256 << 10
 	// A collection is read up to leastKeyBytes, plus its share of sharedBytes, but at most mostKeyBytes.
@@ -36,6 +39,8 @@ type meter struct {
 	share      func(*sampledKey) float64 // of all data, that a key represents
 
 	wholeLeft atomic.Int64
+	totalLeft atomic.Int64
+	exhausted atomic.Bool // a key was left out because of totalBytes
 	mayDump   bool
 	fieldTTLs bool // the source may have hash field TTLs
 
@@ -50,6 +55,7 @@ type meter struct {
 func newMeter(a *topology.Access, private *client.Conn) (*meter, error) {
 	m := &meter{access: a, private: private, unloadable: map[string]string{}, packed: []string{"CONFIG", "SET"}, unpacked: []string{"CONFIG", "SET"}}
 	m.wholeLeft.Store(wholeBytes)
+	m.totalLeft.Store(totalBytes)
 	for _, name := range []string{"hash-max-listpack-entries", "set-max-listpack-entries", "set-max-intset-entries", "zset-max-listpack-entries", "list-max-listpack-size"} {
 		value, err := private.ConfigValue(name)
 		if err != nil {
@@ -63,6 +69,11 @@ func newMeter(a *topology.Access, private *client.Conn) (*meter, error) {
 
 // measure sets the bytes of those keys that are on a primary, and that it can read.
 func (m *meter) measure(p *primary, keys []*sampledKey) error {
+	depth, _, err := ask(p.Conn, "CONFIG", "GET", "list-compress-depth")
+	if err != nil {
+		return err
+	}
+	r := &reader{meter: m, conn: p.Conn, window: newWindow(p.room()), room: p.room(), mayCompress: client.FieldOf(depth, "list-compress-depth") != "0"}
 	for _, db := range p.databases() {
 		own := slices.DeleteFunc(slices.Clone(keys), func(key *sampledKey) bool { return key.part.primary != p || key.part.db != db })
 		if len(own) == 0 {
@@ -71,30 +82,14 @@ func (m *meter) measure(p *primary, keys []*sampledKey) error {
 		if selected, err := p.use(db); !selected {
 			return err
 		}
-		for len(own) > 0 {
-			count := m.batchLength(own)
-			if err := m.measureBatch(p.Conn, own[:count]); err != nil {
+		rand.Shuffle(len(own), func(i, j int) { own[i], own[j] = own[j], own[i] }) // totalBytes may leave out the last ones.
+		for batch := range slices.Chunk(own, batchKeys) {
+			if err := r.measureBatch(batch); err != nil {
 				return err
 			}
-			own = own[count:]
 		}
 	}
 	return nil
-}
-
-// batchLength returns how many of the keys are read together.
-func (m *meter) batchLength(keys []*sampledKey) (count int) {
-	const perKey = 2 << 10
-	for bytes := 0.0; count < len(keys) && bytes < batchBytes; count++ {
-		key := keys[count]
-		bytes += perKey
-		if valueTypes[key.typ].dumps {
-			bytes += key.size
-		} else if key.typ != "string" { // Only its length is read.
-			bytes += min(key.size, float64(m.budget(key)))
-		}
-	}
-	return count
 }
 
 // budget returns how many bytes of a collection may be read.
@@ -102,56 +97,90 @@ func (m *meter) budget(key *sampledKey) int {
 	return min(leastKeyBytes+int(sharedBytes*m.share(key)), mostKeyBytes)
 }
 
-// measureBatch runs a coroutine for each key, and sends the next command of all of them in one pipeline.
-func (m *meter) measureBatch(c *client.Conn, keys []*sampledKey) error {
+// reader reads the sampled values of one primary.
+type reader struct {
+	meter       *meter
+	conn        *client.Conn
+	window      *window
+	room        int64 // see primary.room
+	mayCompress bool  // the nodes of lists
+}
+
+// request is a command for the source.
+type request struct {
+	args  []string
+	reads int // its part of the window; 0 if it is quick and its reply is short
+}
+
+// measureBatch runs a coroutine for each key, and sends as many of their next commands in a pipeline as the window allows.
+func (r *reader) measureBatch(keys []*sampledKey) error {
 	var active []*probe
 	for _, key := range keys {
-		p := &probe{sampledKey: key, meter: m}
+		p := &probe{sampledKey: key, reader: r}
 		next, stop := iter.Pull(p.run)
 		defer stop()
 		p.next = next
+		p.request, _ = next()
 		active = append(active, p)
 	}
-	for {
+	for len(active) > 0 {
 		var commands [][]string
-		var waiting []*probe
+		var sent []*probe
+		reads := 0
 		for _, p := range active {
-			if args, more := p.next(); more {
-				commands = append(commands, args)
-				waiting = append(waiting, p)
+			if p.request.reads == 0 || reads == 0 || reads+p.request.reads <= r.window.reads {
+				reads += p.request.reads
+				commands = append(commands, p.request.args)
+				sent = append(sent, p)
 			}
 		}
-		if len(waiting) == 0 {
-			return nil
+		// Redis evicts before it runs a command, so nothing may follow a large reply in a pipeline with a single read.
+		if last := slices.IndexFunc(sent, func(p *probe) bool { return p.request.reads > 0 }); last >= 0 {
+			end := len(sent) - 1
+			sent[last], sent[end] = sent[end], sent[last]
+			commands[last], commands[end] = commands[end], commands[last]
 		}
 		began := time.Now()
-		replies, err := c.Exchange(client.Timeout, commands)
+		replies, err := r.conn.Exchange(client.Timeout, commands)
 		if err != nil {
 			return err
 		}
-		for i, p := range waiting {
-			p.reply = replies[i]
-		}
-		active = waiting
-		if err := pace(m.access, began, 0); err != nil {
+		if err := pace(r.meter.access, began, 0); err != nil {
 			return err
 		}
+		largest := 0
+		for i, p := range sent {
+			size := replyBytes(replies[i])
+			largest = max(largest, size)
+			r.meter.totalLeft.Add(-int64(size))
+			p.reply = replies[i]
+			p.request, _ = p.next()
+		}
+		if reads > 0 {
+			r.window.adjust(largest)
+		}
+		active = slices.DeleteFunc(active, func(p *probe) bool { return p.request.args == nil })
 	}
+	return nil
 }
 
 // probe measures one key.
 type probe struct {
 	*sampledKey
-	meter  *meter
+	*reader
 	hasTTL bool
+	// expected is the likely size on the source, if that can be told more closely than by the extent. Otherwise it is 0.
+	expected float64
 
-	next    func() ([]string, bool)
-	yield   func([]string) bool // nil after the batch has failed
+	next    func() (request, bool)
+	yield   func(request) bool // nil after the batch has failed
+	request request            // without args after the last one
 	reply   resp.Value
-	fetched int // bytes of the replies
+	fetched int  // bytes of the replies to reads
+	starved bool // a read was left out because of totalBytes
 }
 
-func (p *probe) run(yield func([]string) bool) {
+func (p *probe) run(yield func(request) bool) {
 	const missing = -2
 	p.yield = yield
 	ttl := client.IntegerOf(p.ask("PTTL", p.name))
@@ -167,15 +196,31 @@ func (p *probe) run(yield func([]string) bool) {
 	if p.bytes == 0 && !reply.IsError() && t.measure != nil {
 		p.bytes = t.measure(p, t.length(reply), reply)
 	}
+	if p.starved {
+		p.bytes = 0
+		p.meter.exhausted.Store(true)
+	}
 }
 
-// ask sends a command to the source.
-func (p *probe) ask(args ...string) resp.Value {
-	if p.yield == nil || !p.yield(args) {
+// ask sends a command with a short reply to the source.
+func (p *probe) ask(args ...string) resp.Value { return p.send(request{args: args}) }
+
+// read sends a command whose reply may have any size.
+func (p *probe) read(args ...string) resp.Value {
+	if p.meter.totalLeft.Load() <= 0 {
+		p.starved = true
+		return resp.Value{Type: '-'}
+	}
+	reply := p.send(request{args, 1})
+	p.fetched += replyBytes(reply)
+	return reply
+}
+
+func (p *probe) send(r request) resp.Value {
+	if p.yield == nil || !p.yield(r) {
 		p.yield = nil
 		return resp.Value{Type: '-'}
 	}
-	p.fetched += replyBytes(p.reply)
 	return p.reply
 }
 
@@ -190,7 +235,8 @@ func replyBytes(v resp.Value) int {
 
 // mayReadWhole charges a value that cannot be read in parts.
 func (p *probe) mayReadWhole(size float64) bool {
-	return size <= mostKeyBytes && p.meter.wholeLeft.Add(-int64(size)) >= 0
+	limit := min(max(p.room/4, mostDumpBytes), mostKeyBytes)
+	return size <= float64(limit) && p.meter.wholeLeft.Add(-int64(size)) >= 0
 }
 
 // restore measures a value through DUMP.
@@ -199,7 +245,7 @@ func (p *probe) restore(size float64) float64 {
 	if !m.mayDump || size > mostDumpBytes || !p.mayReadWhole(size) {
 		return 0
 	}
-	payload := p.ask("DUMP", p.name)
+	payload := p.read("DUMP", p.name)
 	if payload.IsError() || payload.Null {
 		m.wholeLeft.Add(int64(size))
 		return 0
@@ -248,5 +294,5 @@ func (p *probe) storePart(read int, length int64, commands ...[]string) float64 
 		return 0
 	}
 	fixed := float64(keyOverhead + len(p.name))
-	return fixed + (bytes-fixed)*float64(length)/float64(read)
+	return p.corrected(fixed+(bytes-fixed)*float64(length)/float64(read), length)
 }

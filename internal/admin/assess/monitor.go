@@ -2,12 +2,10 @@ package assess
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -23,17 +21,20 @@ const (
 	// MONITOR ends early after this much output from one primary, which bounds its load and its output buffer.
 	maxMonitorLines = 1_000_000
 	maxMonitorBytes = 256 << 20
-	// maxMonitorLine is the length at which a line is cut. Later keys are not seen.
-	maxMonitorLine = 1 << 20
 	// maxTracked bounds the open transactions and the command names that are remembered.
 	maxTracked = 10_000
+
+	monitorGap = "the commands that MONITOR shows"
 )
 
 // traffic is what MONITOR has shown. It keeps no argument.
 type traffic struct {
-	lines     int64
-	calls     map[string]int64
-	crossSlot map[string]int64
+	lines      int64
+	calls      map[string]int64
+	crossSlot  map[string]int64
+	unchecked  int64         // calls whose keys were too long or too many to read
+	watched    time.Duration // the shortest time of any primary
+	endedEarly bool
 
 	transactions map[string]*unit // by client, from WATCH or MULTI to EXEC
 	script       *unit            // the last command, if it is a script; the script's own commands follow it
@@ -45,6 +46,7 @@ type unit struct {
 	slot    slots.Slot
 	hasSlot bool
 	crosses bool
+	keyless bool  // a script that has declared no keys
 	isOpen  bool  // MULTI has been sent
 	within  *unit // the transaction of a script
 }
@@ -67,21 +69,31 @@ func (t *traffic) watch(ctx context.Context, addr string, who client.Credentials
 		return true, err
 	}
 	defer context.AfterFunc(ctx, c.Close)()
-	in := bufio.NewReaderSize(c.In, maxMonitorLine)
+	return true, t.read(ctx, c.In, limit)
+}
+
+// read takes lines until the deadline of the connection, which is after limit.
+func (t *traffic) read(ctx context.Context, in *bufio.Reader, limit time.Duration) error {
+	began := time.Now()
+	defer func() { t.watched = min(time.Since(began), limit) }()
+	var buffer []byte
 	for read := 0; t.lines < maxMonitorLines && read < maxMonitorBytes; {
-		line, err := client.ReadElement(in)
+		line, length, err := readMonitorLine(in, buffer[:0])
 		switch {
 		case ctx.Err() != nil:
-			return true, ctx.Err()
+			return ctx.Err()
 		case errors.Is(err, os.ErrDeadlineExceeded):
-			return true, nil
-		case err != nil: // The error may quote a value.
-			return true, errMonitorEnded
+			return nil
+		case err != nil:
+			t.endedEarly = true
+			return errMonitorEnded
 		}
-		read += len(line.Text)
-		t.add(line.Text)
+		read += length
+		buffer = line
+		t.add(line)
 	}
-	return true, nil
+	t.endedEarly = true
+	return nil
 }
 
 var errMonitorEnded = errors.New("the connection of MONITOR ended early")
@@ -104,6 +116,9 @@ func (t *traffic) add(line []byte) {
 	if spec == nil {
 		return
 	}
+	if len(line) >= maxMonitorLine {
+		t.unchecked++
+	}
 	if sender == "lua" {
 		for u := t.script; u != nil; u = u.within {
 			t.include(u, spec, args, true)
@@ -119,9 +134,14 @@ func (t *traffic) add(line []byte) {
 	if transaction != nil {
 		t.include(transaction, spec, args, true)
 	}
-	if strings.HasPrefix(name, "eval") || strings.HasPrefix(name, "fcall") {
+	if isScript(name) {
+		own.keyless = len(args) > 2 && string(args[2]) == "0"
 		t.script = own
 	}
+}
+
+func isScript(name string) bool {
+	return strings.HasPrefix(name, "eval") || strings.HasPrefix(name, "fcall")
 }
 
 // followTransaction returns the transaction that a client's command belongs to, or nil.
@@ -148,7 +168,8 @@ func (t *traffic) followTransaction(sender, name string) *unit {
 	return u
 }
 
-// include adds a command's keys to a unit, and counts the unit when it first needs a second slot.
+// include adds a command's keys to a unit, and counts the unit when it first needs a second slot. A script that
+// declares no keys has no slot at all.
 func (t *traffic) include(u *unit, spec *command.Spec, args [][]byte, nested bool) {
 	if u.crosses || spec.Is(command.PubSub) || isToolCommand(spec.FullName()) || !spec.ArityOK(len(args)) {
 		return
@@ -157,6 +178,13 @@ func (t *traffic) include(u *unit, spec *command.Spec, args [][]byte, nested boo
 	u.crosses = readsOtherKeys || nested && spec.Traits.Has(trait.EveryShard|trait.EveryShardAlways)
 	positions, _ := spec.KeyPositions(args, nil)
 	for _, key := range positions {
+		u.crosses = u.crosses || u.keyless
+		if len(args[key.Arg]) >= maxArgument {
+			if nested || len(positions) > 1 || isScript(u.name) {
+				t.unchecked++
+			}
+			continue
+		}
 		slot := slots.Of(args[key.Arg])
 		u.crosses = u.crosses || u.hasSlot && slot != u.slot
 		u.slot = slot
@@ -167,42 +195,30 @@ func (t *traffic) include(u *unit, spec *command.Spec, args [][]byte, nested boo
 	}
 }
 
+// reportGaps says what MONITOR has left out.
+func (t *traffic) reportGaps(n *notes) {
+	const advice = "Run the application's tests against a sharded tenant, and look for CROSSSLOT errors."
+	if t.endedEarly {
+		reason := fmt.Sprintf("MONITOR ended after %v, at its limit of a million commands or 256 MiB", t.watched.Round(time.Millisecond))
+		n.miss(monitorGap, reason, advice)
+	}
+	if t.unchecked > 0 {
+		n.miss("the slots of all keys that MONITOR showed", "some commands had very long key names or too many arguments", advice)
+	}
+}
+
 // merge adds the counts of another primary.
 func (t *traffic) merge(other *traffic) {
 	t.lines += other.lines
+	t.unchecked += other.unchecked
+	t.endedEarly = t.endedEarly || other.endedEarly
+	if t.watched == 0 || other.watched > 0 && other.watched < t.watched {
+		t.watched = other.watched
+	}
 	for name, count := range other.calls {
 		t.calls[name] += count
 	}
 	for name, count := range other.crossSlot {
 		t.crossSlot[name] += count
 	}
-}
-
-// parseMonitorLine reads a line such as `1700000000.000001 [0 127.0.0.1:5000] "get" "k"`. An argument that is cut off is left out.
-func parseMonitorLine(line []byte) (sender string, args [][]byte) {
-	head, rest, found := bytes.Cut(line, []byte(`] "`))
-	words := bytes.Fields(head)
-	if !found || len(words) < 3 {
-		return "", nil
-	}
-	var arg []byte
-	for i := 0; i < len(rest); i++ {
-		switch c := rest[i]; {
-		case c == '"':
-			args = append(args, slices.Clip(arg))
-			arg = arg[len(arg):]
-			i += len(` "`)
-		case c != '\\':
-			arg = append(arg, c)
-		default:
-			escape := string(rest[i:min(i+len(`\x00`), len(rest))])
-			value, _, tail, err := strconv.UnquoteChar(escape, '"')
-			if err != nil {
-				return string(words[2]), args
-			}
-			arg = append(arg, byte(value))
-			i += len(escape) - len(tail) - 1
-		}
-	}
-	return string(words[2]), args
 }

@@ -1,9 +1,14 @@
 package assess
 
 import (
+	"bufio"
 	"fmt"
+	"io"
+	"os"
 	"strings"
 	"testing"
+	"testing/iotest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -24,8 +29,11 @@ func TestCrossSlotCalls(t *testing.T) {
 		"c multi; c incr a; c publish b m; c exec":                    {},
 		"c evalsha x 1 a; lua get a; c get b":                         {},
 		"c evalsha x 1 a; lua get b":                                  {"evalsha": 1},
+		"c eval x 0; lua incr a":                                      {"eval": 1},
+		"c fcall_ro f 0; lua get a; lua get a":                        {"fcall_ro": 1},
+		"c eval x 0; lua time; lua publish a m":                       {},
 		"c eval x 0; lua keys *":                                      {"eval": 1},
-		"c multi; c incr a; c fcall f 0; lua get b; c exec":           {"exec": 1},
+		"c multi; c incr a; c fcall f 1 b; lua get b; c exec":         {"exec": 1},
 		"c rename a; c eval x 9 a; c unknown a b; lua get a; c xread": {},
 	} {
 		seen := newTraffic()
@@ -49,7 +57,40 @@ func FuzzMonitorLine(f *testing.F) {
 	f.Add([]byte(`1.5 [0 c] "xread" "streams" "a"`))
 	f.Fuzz(func(t *testing.T, line []byte) {
 		seen := newTraffic()
-		seen.add(line)
+		_ = seen.read(t.Context(), bufio.NewReader(strings.NewReader(string(line)+"\n")), time.Second) // It ends with the input.
 		require.LessOrEqual(t, int64(len(seen.crossSlot)), seen.lines)
 	})
+}
+
+func TestVerdictAfterLongLines(t *testing.T) {
+	long := strings.Repeat(`x\"\xff\\`, 600_000)
+	for args, want := range map[string]Need{
+		`"a" "` + long + `" "b" "y"`:                              Needed,
+		`"a" "` + long + `" "{a}b" "y"`:                           NotNeeded,
+		`"a" "x" "` + long + `{a}" "y"`:                           ProbablyNeeded,
+		strings.Repeat(`"a" "`+long[:900]+`" `, 5000) + `"b" "y"`: ProbablyNeeded,
+	} {
+		line := `+1.5 [0 c] "msetnx" ` + args + "\r\n"
+		seen := newTraffic()
+		in := io.MultiReader(strings.NewReader(line), iotest.ErrReader(os.ErrDeadlineExceeded))
+		require.NoError(t, seen.read(t.Context(), bufio.NewReader(in), time.Second))
+		require.Equal(t, want, fakeSource(statistics("msetnx")).placement(seen).Pinned)
+		var n notes
+		seen.reportGaps(&n)
+		require.Equal(t, want == ProbablyNeeded, len(n.gaps) == 1)
+	}
+}
+
+func TestEarlyEndOfMonitor(t *testing.T) {
+	seen := newTraffic()
+	seen.lines = maxMonitorLines - 1
+	in := strings.NewReader(`+1.5 [0 c] "rename" "a" "{a}"` + "\r\n")
+	require.NoError(t, seen.read(t.Context(), bufio.NewReader(in), time.Hour))
+	all := newTraffic()
+	all.merge(seen)
+	require.Less(t, all.watched, time.Hour)
+	require.Equal(t, ProbablyNeeded, fakeSource(statistics("rename")).placement(all).Pinned)
+	var n notes
+	all.reportGaps(&n)
+	require.Contains(t, n.gaps[0].Reason, "MONITOR ended after")
 }

@@ -34,6 +34,7 @@ func (s *source) placement(seen *traffic) Placement {
 	p := Placement{CrossSlot: map[string]int64{}}
 	if seen != nil {
 		p.Monitored = seen.lines
+		p.MonitoredMillis = seen.watched.Milliseconds()
 	}
 	if s.Cluster {
 		p.Pinned = NotNeeded
@@ -54,7 +55,7 @@ func (s *source) placement(seen *traffic) Placement {
 	case seen != nil && len(seen.crossSlot) > 0:
 		p.Pinned = Needed
 		p.CrossSlot = seen.crossSlot
-		p.Reason = "MONITOR showed calls that use several slots, which a sharded database refuses: " + countsOf(slices.Sorted(maps.Keys(seen.crossSlot)), seen.crossSlot) + "."
+		p.Reason = "MONITOR showed calls that use several slots or undeclared keys, which a sharded database refuses: " + countsOf(slices.Sorted(maps.Keys(seen.crossSlot)), seen.crossSlot) + "."
 	case len(unseen) > 0:
 		p.Pinned = ProbablyNeeded
 		p.Reason = "The application uses commands that a sharded database refuses if their keys are in several slots: " + countsOf(unseen, s.calls) + "."
@@ -64,6 +65,9 @@ func (s *source) placement(seen *traffic) Placement {
 	case !s.hasStatistics:
 		p.Pinned = NeedUnknown
 		p.Reason = "The source has no command statistics, so a pinned tenant is the safe choice."
+	case len(suspects) > 0 && (seen.endedEarly || seen.unchecked > 0):
+		p.Pinned = ProbablyNeeded
+		p.Reason = "MONITOR showed no call across slots, but not all calls of these commands could be checked: " + countsOf(suspects, seen.calls) + "."
 	case len(suspects) > 0:
 		p.Pinned = NotNeeded
 		p.Reason = "Each call that MONITOR showed of these commands stayed in one slot: " + countsOf(suspects, seen.calls) + ". Calls at other times may differ."

@@ -52,6 +52,7 @@ func newPlan(s *source, need Need, carried settings, memory estimate, n *notes) 
 	if !p.pinned && !s.Cluster {
 		s.checkSplitCommands(n)
 	}
+	s.checkClients(carried, n)
 	p.checkDatabases(n)
 	p.chooseSize(memory, n)
 	return p
@@ -91,9 +92,11 @@ func (p *plan) chooseSize(memory estimate, n *notes) {
 	if slot := float64(memory.LargestSlot); shards > 1 && slot > total/float64(shards)/2 && slot > leastDoubt {
 		n.find(Warning, KindSize, "slot", "One key or hash tag takes %s. It cannot be divided among shards, so the hosts are sized for the shard that has it.", topology.FormatBytes(memory.LargestSlot))
 	}
-	if p.pinned && p.tenant && (total > pinnedBytes || memory.largeValues > pinnedLargeValues) {
-		n.find(Problem, KindSize, "pinned", "A pinned tenant holds at most 32 GiB, or about 500,000 values larger than 16 KiB, and the data is %s with %.0f such values. "+
-			"Divide it among several tenants, or give the keys of each command one hash tag and use a sharded tenant.", topology.FormatBytes(memory.Bytes), memory.largeValues)
+	// An arena has one table for its pages of small values and for its large values.
+	usedShare := max(total-memory.large.size, 0)/pinnedBytes + memory.large.keys/pinnedLargeValues
+	if p.pinned && p.tenant && (total > pinnedBytes || usedShare > 1) {
+		n.find(Problem, KindSize, "pinned", "A pinned tenant holds at most 32 GiB, or about 500,000 values or elements larger than 16 KiB, and the data is %s with %.0f such values. "+
+			"Divide it among several tenants, or give the keys of each command one hash tag and use a sharded tenant.", topology.FormatBytes(memory.Bytes), memory.large.keys)
 	}
 	if limit := p.source.sum("maxmemory"); limit > 2*p.source.UsedMemory && limit > p.size.MaxMemory*int64(shards) {
 		n.find(Note, KindSize, "growth", "The size is for today's data. The source may grow to its maxmemory of %s; if you expect that, choose larger hosts.", topology.FormatBytes(limit))
@@ -129,6 +132,9 @@ func (p *plan) steps(sourceFlags []string) []Step {
 		steps = append(steps, Step{"Create the tenant, which prints the application's URL", clusterCommand("tenant", p.tenantArguments()...)})
 	} else {
 		steps = append(steps, Step{"Repeat this until it reports no problem, and create the application's ACL users, which are not copied", clusterCommand("check")})
+	}
+	if p.source.view.Proxy != nil { // The address and the login that sync needs are unknown.
+		return append(steps, Step{Description: "Copy the data from a node's client port with an administrator's login, as in docs/develop/tenants.md#move-a-tenant-out"})
 	}
 	if p.source.view.Shared().Tenants > 0 {
 		scope = append(scope, "--from-tenant", topology.NoTenant, "--tenant", topology.NoTenant)

@@ -88,6 +88,8 @@ type Placement struct {
 	Reason string `json:"reason"`
 	// Monitored is the number of commands that MONITOR has shown.
 	Monitored int64 `json:"monitored_commands"`
+	// MonitoredMillis is how long it has watched.
+	MonitoredMillis int64 `json:"monitored_ms"`
 	// CrossSlot counts, by command, the calls among them that a sharded database would refuse.
 	CrossSlot map[string]int64 `json:"cross_slot"`
 }

@@ -14,6 +14,10 @@ type sampledKey struct {
 
 	priority float64
 	bytes    float64 // in clusternode; 0 unless it has been measured
+	extent   extent  // zero if it is unknown
+	exact    float64 // the size on the source from all elements, or 0
+	doubt    float64 // the part of bytes that rests on a sample which may be biased
+	large    amount  // the elements above largeValue
 }
 
 // sample is a priority sample (Duffield, Lund and Thorup, 2007). A key's priority is its size divided by a uniform random

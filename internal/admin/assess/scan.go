@@ -20,6 +20,8 @@ const (
 	maxTypes = 256
 	// keyOverhead approximates what a key takes besides its name and its elements.
 	keyOverhead = 32
+	// mostKeyOverhead is the most that it takes for that in Redis or Valkey.
+	mostKeyOverhead = 112
 )
 
 // census is the result of a scan of all primaries.
@@ -129,7 +131,7 @@ func (s *scanner) scanPrimary(p *primary) error {
 	return nil
 }
 
-// scanPart reads at least one batch.
+// scanPart reads at least scanBatch keys.
 func (s *scanner) scanPart(part *part, deadline time.Time, maxKeys int64) error {
 	selected, err := part.primary.use(part.db)
 	if !selected {
@@ -137,9 +139,10 @@ func (s *scanner) scanPart(part *part, deadline time.Time, maxKeys int64) error 
 		return err
 	}
 	c := part.primary.Conn
+	count := 1
 	for cursor := "0"; ; {
 		began := time.Now()
-		reply, allowed, err := ask(c, "SCAN", cursor, "COUNT", strconv.Itoa(min(scanBatch, s.rate)))
+		reply, allowed, err := ask(c, "SCAN", cursor, "COUNT", strconv.Itoa(count))
 		if !allowed {
 			part.withheld = true
 			return err
@@ -153,9 +156,12 @@ func (s *scanner) scanPart(part *part, deadline time.Time, maxKeys int64) error 
 		}
 		cursor = reply.Elems[0].Str
 		part.complete = cursor == "0"
-		if part.complete || part.scanned >= maxKeys || time.Now().After(deadline) {
+		most := min(scanBatch, s.rate)
+		hasBatch := part.scanned >= int64(most) || len(names) == 0 && count == most
+		if part.complete || part.scanned >= maxKeys || hasBatch && time.Now().After(deadline) {
 			return nil
 		}
+		count = nextCount(count, replyBytes(reply.Elems[1])/max(len(names), 1), most)
 		if err := pace(s.access, began, time.Duration(len(names))*time.Second/time.Duration(s.rate)); err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"cmp"
 	"maps"
 	"path"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/errtext"
+	"clusternode/resp"
 )
 
 // carriedPatterns match the directives that applications notice. The new cluster gets the source's values of these, and no
@@ -18,13 +20,38 @@ import (
 var carriedPatterns = []string{
 	"*-max-listpack-*", "set-max-intset-entries", "stream-node-max-*", "hll-sparse-max-bytes", "proto-max-bulk-len",
 	"client-query-buffer-limit", "busy-reply-threshold", "timeout", "lfu-*", "maxmemory-policy", "notify-keyspace-events", "bf-*", "cf-*", "ts-*",
+	"client-output-buffer-limit", "maxmemory-samples", "tcp-keepalive", "tracking-table-max-keys",
 }
 
-func isCarried(name string) bool {
-	return slices.ContainsFunc(carriedPatterns, func(pattern string) bool {
+// deploymentPatterns match the directives that describe a host or a topology, and that init chooses by itself.
+var deploymentPatterns = []string{
+	"port", "*-port", "bind*", "*-bind", "dir", "*file", "*filename", "appenddirname", "appendonly", "save", "databases", "maxmemory", "io-threads",
+	"daemonize", "supervised", "protected-mode", "unixsocket*", "enable-*", "log*", "syslog-*", "*proc-title*", "always-show-logo",
+	"requirepass", "master*", "replicaof", "repl-diskless-*", "replica-announce*", "tls-*", "cluster-announce-*", "cluster-enabled", "cluster-secret*", "cluster-seeds",
+}
+
+func matchesAny(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
 		matches, _ := path.Match(pattern, name) // The patterns are valid.
 		return matches
 	})
+}
+
+// isCarried leaves out the values of maxclients and appendfsync that are weaker than our defaults.
+func isCarried(d *config.Directive, value string) bool {
+	switch d.Name {
+	case "maxclients":
+		return number(value) > number(d.Default())
+	case "appendfsync":
+		return value == "always"
+	}
+	return matchesAny(carriedPatterns, d.Name) && !d.Sensitive() && !safetext.SuggestsSecret(d.Name)
+}
+
+// number returns 0 for an invalid value.
+func number(value string) int64 {
+	n, _ := resp.ParseInt([]byte(value))
+	return n
 }
 
 // settings are the source's values of carried directives that differ from our defaults.
@@ -50,7 +77,7 @@ func (s *source) checkSettings(n *notes) (settings, error) {
 // compareSettings prints no value of its own accord, because directives may hold secrets.
 func compareSettings(values map[string]string, ours bool, n *notes) settings {
 	carried := settings{}
-	var unknown, ignored []string
+	var unknown, ignored, left []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		value := values[name]
 		d := config.Lookup(name)
@@ -64,9 +91,14 @@ func compareSettings(values map[string]string, ours bool, n *notes) settings {
 			n.find(Warning, KindSetting, d.Name, "The source sets %s, but clusternode lacks that feature: %s.", d.Name, d.Part)
 		case d.Status != config.Built:
 			ignored = append(ignored, d.Name)
-		case isCarried(d.Name) && !d.Sensitive() && !safetext.SuggestsSecret(d.Name):
+		case isCarried(d, value):
 			carried.add(d, value, n)
+		case !matchesAny(deploymentPatterns, d.Name):
+			left = append(left, d.Name)
 		}
+	}
+	if left = slices.Compact(slices.Sorted(slices.Values(left))); len(left) > 0 {
+		n.find(Note, KindSetting, "not-carried", "These directives differ from our defaults, and the commands do not set them: %s. Give init those that you need with --set.", strings.Join(left, ", "))
 	}
 	if ignored = slices.Compact(slices.Sorted(slices.Values(ignored))); len(ignored) > 0 && !ours {
 		n.find(Note, KindSetting, "without-effect", "These directives differ from our defaults, and have no effect here: %s. See docs/reference/directives.md.", listOf(ignored))
@@ -112,6 +144,20 @@ func (s settings) line(name string) string {
 		value = config.Quote(value)
 	}
 	return name + " " + value
+}
+
+// checkClients raises maxclients if the connections of one primary would nearly fill a node.
+func (s *source) checkClients(carried settings, n *notes) {
+	const name = "maxclients"
+	limit := number(cmp.Or(carried[name], config.Lookup(name).Default()))
+	var clients int64
+	for _, p := range s.primaries {
+		clients = max(clients, min(client.InfoNumber(p.info, "connected_clients"), 1<<30))
+	}
+	if clients > limit*4/5 {
+		carried[name] = formatInt(2 * clients)
+		n.find(Warning, KindSetting, name, "The source has %d connections, and a node would accept %d. The commands set maxclients to %d, so allow the nodes that many open files.", clients, limit, 2*clients)
+	}
 }
 
 // checkUsers notes the ACL users other than the default one and the tool's own.

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -48,9 +47,11 @@ var valueTypes = map[string]valueType{
 }
 
 const (
-	// firstStep and lastStep bound the elements that one command asks for.
-	firstStep = 16
+	// lastStep bounds the elements that one command asks for, and tightStep does if the source is near its maxmemory.
 	lastStep  = 1000
+	tightStep = 100
+	// mostSteps bounds the commands for one value.
+	mostSteps = 300
 	// hugeElement is the mean size from which elements are not read. They take the same memory in any server.
 	hugeElement = 64 << 10
 )
@@ -59,13 +60,22 @@ const (
 // number of elements so far.
 func (p *probe) readSteps(read func(count int) (elements int, more bool)) {
 	budget := p.meter.budget(p.sampledKey)
-	for count := firstStep; ; {
+	most := lastStep
+	if p.room < roomPerRead {
+		most = tightStep
+	}
+	count := 1
+	// The count follows the largest elements so far. Following the latest ones would bias reads at spread positions.
+	largest := 1
+	for range mostSteps {
+		before := p.fetched
 		elements, more := read(count)
 		if !more || p.fetched >= budget {
 			return
 		}
-		fit := (budget - p.fetched) / (p.fetched/max(elements, 1) + 1)
-		count = min(fit+1, lastStep)
+		mean := p.fetched/max(elements, 1) + 1
+		largest = max(largest, mean, (p.fetched-before)/count)
+		count = nextCount(count, largest, min((budget-p.fetched)/mean+1, most))
 	}
 }
 
@@ -76,22 +86,25 @@ func (p *probe) hugeElementBytes(length int64) float64 {
 	if p.meter.sizing != byMemoryUsage || length == 0 || length > lastStep || p.size <= limit {
 		return 0
 	}
-	exact := float64(client.IntegerOf(p.ask("MEMORY", "USAGE", p.name, "SAMPLES", "0")))
+	exact := p.exactSize(length)
 	if exact <= limit {
 		return 0
 	}
+	p.large = amount{float64(length), exact}
 	return exact
 }
 
 func measureString(p *probe, length int64, _ resp.Value) float64 {
-	return float64(dumpconv.EntryMemory(len(p.name)+int(min(length, 1<<40)), p.hasTTL))
+	size := len(p.name) + int(min(length, 1<<40))
+	p.extent.most = float64(allocation(size) + mostKeyOverhead)
+	return float64(dumpconv.EntryMemory(size, p.hasTTL))
 }
 
 // scanElements returns a part of a hash, set or sorted set. Each element has width words.
 func (p *probe) scanElements(command string, width int) (words []string) {
 	cursor := "0"
 	p.readSteps(func(count int) (int, bool) {
-		reply := p.ask(command, p.name, cursor, "COUNT", strconv.Itoa(count))
+		reply := p.read(command, p.name, cursor, "COUNT", strconv.Itoa(count))
 		if len(reply.Elems) != 2 {
 			return 0, false
 		}
@@ -107,8 +120,11 @@ func measureHash(p *probe, length int64, _ resp.Value) float64 {
 		return bytes
 	}
 	words := p.scanElements("HSCAN", 2)
+	p.describe(slices.Collect(slices.Chunk(words, 2)), length)
 	commands := [][]string{append([]string{"HSET", p.name}, words...)}
 	if volatile := p.volatileFields(words); len(volatile) > 0 {
+		const mostPerTTL = 64 // bytes on the source
+		p.extent.most += mostPerTTL * float64(length)
 		commands = append(commands, append([]string{"HEXPIRE", p.name, "86400", "FIELDS", strconv.Itoa(len(volatile))}, volatile...))
 	}
 	return p.storePart(len(words)/2, length, commands...)
@@ -124,7 +140,7 @@ func (p *probe) volatileFields(fieldsAndValues []string) (volatile []string) {
 		for pair := range slices.Chunk(pairs, 2) {
 			fields = append(fields, pair[0])
 		}
-		ttls := p.ask(append([]string{"HPTTL", p.name, "FIELDS", strconv.Itoa(len(fields))}, fields...)...).Elems
+		ttls := p.read(append([]string{"HPTTL", p.name, "FIELDS", strconv.Itoa(len(fields))}, fields...)...).Elems
 		for i, ttl := range ttls[:min(len(ttls), len(fields))] {
 			if client.IntegerOf(ttl) > 0 {
 				volatile = append(volatile, fields[i])
@@ -139,6 +155,7 @@ func measureSet(p *probe, length int64, _ resp.Value) float64 {
 		return bytes
 	}
 	members := p.scanElements("SSCAN", 1)
+	p.describe(slices.Collect(slices.Chunk(members, 1)), length)
 	return p.storePart(len(members), length, append([]string{"SADD", p.name}, members...))
 }
 
@@ -147,85 +164,13 @@ func measureSortedSet(p *probe, length int64, _ resp.Value) float64 {
 		return bytes
 	}
 	words := p.scanElements("ZSCAN", 2)
+	var members [][]string
+	for pair := range slices.Chunk(words, 2) {
+		members = append(members, pair[:1])
+	}
+	p.describe(members, length)
 	slices.Reverse(words) // ZADD takes the score first.
 	return p.storePart(len(words)/2, length, append([]string{"ZADD", p.name}, words...))
-}
-
-// measureList reads a long list at random positions, because old and new elements may differ in size.
-func measureList(p *probe, length int64, _ resp.Value) float64 {
-	if bytes := p.hugeElementBytes(length); bytes > 0 {
-		return bytes
-	}
-	var elements []string
-	p.readSteps(func(count int) (int, bool) {
-		first := int64(len(elements))
-		if length > lastStep {
-			count = min(count, lastStep/4)
-			first = rand.Int64N(length - int64(count) + 1)
-		}
-		reply := p.ask("LRANGE", p.name, formatInt(first), formatInt(first+int64(count)-1))
-		elements = append(elements, client.ElementTexts(reply)...)
-		return len(elements), len(reply.Elems) > 0 && int64(len(elements)) < length
-	})
-	elements = elements[:min(int64(len(elements)), max(length, 0))]
-	push := append([]string{"RPUSH", p.name}, elements...)
-	return p.storePart(len(elements), length, push)
-}
-
-// measureStream reads the oldest and the newest entries, and adds the pending entries of the groups.
-func measureStream(p *probe, length int64, _ resp.Value) float64 {
-	if bytes := p.hugeElementBytes(length); bytes > 0 {
-		return bytes
-	}
-	var oldest, newest []resp.Value
-	p.readSteps(func(count int) (int, bool) {
-		list, args := &oldest, []string{"XRANGE", p.name, "-", "+"}
-		if len(newest) < len(oldest) {
-			list, args = &newest, []string{"XREVRANGE", p.name, "+", "-"}
-		}
-		skip := min(len(*list), 1) // Exclusive ranges need Redis 6.2.
-		if skip > 0 {
-			args[2] = entryID((*list)[len(*list)-1])
-		}
-		count = int(min(int64(count), length-int64(len(oldest)+len(newest))))
-		found := p.ask(append(args, "COUNT", strconv.Itoa(count+skip))...).Elems
-		*list = append(*list, found[min(skip, len(found)):]...)
-		read := len(oldest) + len(newest)
-		return read, len(found) > skip && int64(read) < length
-	})
-	slices.Reverse(newest)
-	var commands [][]string
-	for _, entry := range slices.Concat(oldest, newest) {
-		if len(entry.Elems) == 2 {
-			commands = append(commands, append([]string{"XADD", p.name, entryID(entry)}, client.ElementTexts(entry.Elems[1])...))
-		}
-	}
-	read := len(commands)
-	var pending int64
-	groups := p.ask("XINFO", "GROUPS", p.name).Elems
-	createGroup := []string{"XGROUP", "CREATE", p.name, "group", "0", "MKSTREAM"}
-	for _, group := range groups {
-		pending += client.IntegerOf(client.Field(group, "pending"))
-	}
-	if read == 0 {
-		return p.store(createGroup)
-	}
-	bytes := p.storePart(read, length, commands...)
-	if len(groups) == 0 || bytes == 0 {
-		return bytes
-	}
-	plain := p.store(commands...)
-	commands = append(commands, createGroup)
-	withGroup := p.store(commands...)
-	withPending := p.store(append(commands, []string{"XREADGROUP", "GROUP", "group", "consumer", "STREAMS", p.name, ">"})...)
-	return bytes + max(withGroup-plain, 0)*float64(len(groups)) + max(withPending-withGroup, 0)*float64(pending)/float64(read)
-}
-
-func entryID(entry resp.Value) string {
-	if len(entry.Elems) == 0 {
-		return ""
-	}
-	return entry.Elems[0].Str
 }
 
 func formatInt(n int64) string { return strconv.FormatInt(n, 10) }

@@ -41,7 +41,7 @@ func measureSketch(p *probe, tableBytes int64, _ resp.Value) float64 {
 
 func measureJSON(p *probe, memory int64, _ resp.Value) float64 {
 	if p.mayReadWhole(float64(memory)) {
-		return p.store([]string{"JSON.SET", p.name, "$", p.ask("JSON.GET", p.name).Str})
+		return p.store([]string{"JSON.SET", p.name, "$", p.read("JSON.GET", p.name).Str})
 	}
 	return 0
 }
@@ -70,7 +70,7 @@ func measureSeries(p *probe, samples int64, info resp.Value) float64 {
 	read := 0
 	from := int64(0)
 	p.readSteps(func(count int) (int, bool) {
-		found := p.ask("TS.RANGE", p.name, formatInt(from), "+", "COUNT", strconv.Itoa(count)).Elems
+		found := p.read("TS.RANGE", p.name, formatInt(from), "+", "COUNT", strconv.Itoa(count)).Elems
 		for _, sample := range found {
 			if len(sample.Elems) == 2 {
 				add = append(add, p.name, sample.Elems[0].Str, sample.Elems[1].Str)
@@ -88,16 +88,16 @@ func measureSeries(p *probe, samples int64, info resp.Value) float64 {
 
 // measureVectorSet gives random vectors to some of the set's elements, because the memory does not depend on their components.
 func measureVectorSet(p *probe, _ int64, info resp.Value) float64 {
-	const mostElements, mostComponents, mostAttributes = 200, 1 << 16, 16
+	const leastElements, mostElements, mostComponents, mostAttributes = 16, 200, 1 << 16, 16
 	size := integerField(info, "size")
 	components := min(integerField(info, "vector-dim"), mostComponents)
 	quantization := map[string]string{"int8": "Q8", "bin": "BIN", "f32": "NOQUANT"}[client.FieldOf(info, "quant-type")]
-	count := min(mostElements, firstStep+p.meter.budget(p.sampledKey)/int(max(components, 1)*4))
-	names := client.ElementTexts(p.ask("VRANDMEMBER", p.name, strconv.Itoa(count)))
+	count := min(mostElements, leastElements+p.meter.budget(p.sampledKey)/int(max(components, 1)*4))
+	names := client.ElementTexts(p.read("VRANDMEMBER", p.name, strconv.Itoa(count)))
 	var attributes []string
 	if integerField(info, "attributes-count") > 0 {
 		for _, name := range names[:min(len(names), mostAttributes)] {
-			attributes = append(attributes, p.ask("VGETATTR", p.name, name).Str)
+			attributes = append(attributes, p.read("VGETATTR", p.name, name).Str)
 		}
 	}
 	var commands [][]string
@@ -121,7 +121,7 @@ func measureArray(p *probe, length int64, _ resp.Value) float64 {
 	from := uint64(0)
 	p.readSteps(func(count int) (int, bool) {
 		before := len(words)
-		for _, element := range p.ask("ARSCAN", p.name, strconv.FormatUint(from, 10), lastIndex, "LIMIT", strconv.Itoa(count)).Elems {
+		for _, element := range p.read("ARSCAN", p.name, strconv.FormatUint(from, 10), lastIndex, "LIMIT", strconv.Itoa(count)).Elems {
 			if len(element.Elems) == 0 {
 				words = append(words, element.Str)
 			}
