@@ -131,3 +131,14 @@ func TestUnevenCollections(t *testing.T) {
 		})
 	}
 }
+
+// TestPendingEntries has a stream whose size the source overstates, which must not count as missed elements.
+func TestPendingEntries(t *testing.T) {
+	source := startRedis(t)
+	load(t, source.Addr, func(l *loader) {
+		l.collection(4, "jobs", 80_000, 10)
+		l.do("XGROUP CREATE jobs workers 0")
+		l.do("XREADGROUP GROUP workers one COUNT 30000 STREAMS jobs >")
+	})
+	require.InEpsilon(t, realMemory(t, source), assessAs(t, source, "", Options{}).Memory.Bytes, 0.15)
+}

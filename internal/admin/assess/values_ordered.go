@@ -181,7 +181,7 @@ func unevenness(entries [][]string) float64 {
 
 // measureStream adds the pending entries of the groups.
 func measureStream(p *probe, length int64, _ resp.Value) float64 {
-	const mostPerPending, mostPerGroup = 256, 4 << 10 // bytes on the source
+	const mostPerPending, mostPerGroup = 1 << 10, 4 << 10 // MEMORY USAGE of Redis 7 overstates them.
 	if bytes := p.hugeElementBytes(length); bytes > 0 {
 		return bytes
 	}
