@@ -30,6 +30,8 @@ const (
 	mostSaving = 5
 	// mostGrowth is the factor by which ours plausibly exceeds a source's.
 	mostGrowth = 1.25
+	// implausibleGrowth is the factor from which the source's memory is a better estimate.
+	implausibleGrowth = 3
 
 	memoryGap = "the memory within 15%"
 )
@@ -39,6 +41,21 @@ type estimate struct {
 	Memory
 	bySlot []float64
 	large  amount // the strings, elements and other allocations above largeValue
+}
+
+// scale multiplies all sizes by a factor.
+func (e *estimate) scale(factor float64) {
+	sizes := []*int64{&e.Bytes, &e.LargestKey, &e.LargestSlot}
+	for i := range e.Types {
+		sizes = append(sizes, &e.Types[i].Bytes)
+	}
+	for _, size := range sizes {
+		*size = int64(factor * float64(*size))
+	}
+	for slot := range e.bySlot {
+		e.bySlot[slot] *= factor
+	}
+	e.large = amount{factor * e.large.keys, factor * e.large.size}
 }
 
 // estimator combines the totals of a census with its measured keys.
@@ -162,6 +179,12 @@ func (e *estimator) estimate(keys []*sampledKey, n *notes) estimate {
 			"Read used_memory on the new cluster before the cutover.")
 	default:
 		result.Reliable = true
+	}
+	// A huge element in the part of a long collection can multiply the estimate. The source's total shows by how much.
+	data := e.source.dataBytes()
+	hasRareElement := e.source.UsedMemory > 0 && (bounds.least > data || result.large.size > data)
+	if !result.Reliable && missed == 0 && hasRareElement && bytes > implausibleGrowth*data+leastDoubt {
+		result.scale(data / bytes)
 	}
 	return result
 }

@@ -192,3 +192,17 @@ func TestNoSyncCommandForAProxyPort(t *testing.T) {
 		require.NotContains(t, step.Command, s.Addr)
 	}
 }
+
+func TestRareElementDoesNotMultiplyTheEstimate(t *testing.T) {
+	c := newCensus(1)
+	c.parts = []*part{{complete: true, types: map[string]amount{}}}
+	c.add(sampledKey{part: c.parts[0], name: "k", typ: "list", size: 1e6})
+	key := c.sample.keys[0]
+	key.bytes = 1e9
+	key.large = amount{100, 9e8}
+	s := fakeSource("")
+	s.UsedMemory = 40e6
+	m := newEstimator(s, c, byLength).estimate(c.sample.keys, &notes{})
+	require.False(t, m.Reliable)
+	require.InEpsilon(t, 40e6, m.Bytes, 0.01)
+}
