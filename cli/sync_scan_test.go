@@ -167,7 +167,7 @@ func TestScanCopiesLargeValuesInPages(t *testing.T) {
 	for i = 1, 100 do redis.call('rpush', 'large', string.rep(i % 10, 100000)) end`, "0")
 	source.on(from, "SETRANGE text 9000000 x; SETRANGE page 32767 x; EXPIRE large 9000; XADD last 18446744073709551615-18446744073709551615 f v")
 	source.do(from, "SET", "", "")
-	for _, rules := range []string{"-psync", "-psync -dump", "-psync -memory"} {
+	for _, rules := range []string{"-psync", "-psync -dump -mget", "-psync -memory"} {
 		target, front := startSyncSide(t, 0, 0), startEndpoint(t, source.addr())
 		var dumped atomic.Bool
 		front.before.Store(new(func(args []string) {

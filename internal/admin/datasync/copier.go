@@ -44,6 +44,8 @@ type copier struct {
 	bytes    int64            // of the values that were read
 	excess   int64            // how many times larger than their estimates values have recently been
 	modules  map[[9]byte]bool // the IDs of module payloads that clusternode has read
+	// skipStrings is how many more batches are not tried with MGET.
+	skipStrings int
 	// skipLarge is asked before a large value is read. It may be nil.
 	skipLarge func(db int64, key string, size int64) bool
 	unwatch   func() bool
@@ -121,10 +123,26 @@ func (k *copier) copyBatch(keys []string) error {
 	if err != nil {
 		return err
 	}
+	var small []string
+	for i, key := range keys {
+		if 0 < sizes[i] && sizes[i] <= smallString {
+			small = append(small, key)
+		}
+	}
+	others, err := k.copyStrings(small)
+	if err != nil {
+		return err
+	}
 	var group []string
 	var estimate int64
 	for i, key := range keys {
-		switch size := sizes[i]; {
+		size := sizes[i]
+		copied := 0 < size && size <= smallString
+		if copied && len(others) > 0 && others[0] == key {
+			others, copied = others[1:], false
+		}
+		switch {
+		case copied:
 		case size == missing:
 			err = k.remove(key)
 		case size >= largeValue && k.skipLarge != nil && k.skipLarge(k.db, key, size):
@@ -273,13 +291,14 @@ func (k *copier) dump(keys []string, f func(key string, meta keyMetadata) error)
 	for _, key := range keys {
 		k.key = append(k.key[:0], key...)
 		at, exists, err := k.readExpiry()
+		found := false
 		if err == nil {
-			err = k.readPayload()
+			found, err = k.readBulk("DUMP")
 		}
 		total += k.value.size
 		switch {
 		case err != nil:
-		case !exists || k.value.size == 0:
+		case !exists || !found:
 			err = k.remove(key)
 		default:
 			err = f(key, keyMetadata{expireAt: at, idle: -1, freq: -1})
@@ -292,27 +311,29 @@ func (k *copier) dump(keys []string, f func(key string, meta keyMetadata) error)
 	return nil
 }
 
-func (k *copier) readPayload() error {
+// readBulk reads the reply to a command into k.value. found is false for null.
+func (k *copier) readBulk(command string) (found bool, err error) {
 	k.value.reset()
 	e, err := k.element()
 	switch {
 	case err != nil:
-		return err
+		return false, err
 	case e.Type != '$':
-		return k.unexpected("DUMP")
+		return false, k.unexpected(command)
 	case e.N < 0:
-		return nil
+		return false, nil
 	}
 	if e.N > blobMemory { // Allow for a slow network.
 		const leastBytesPerSecond = 1 << 20
 		if err := k.conn.Socket.SetDeadline(time.Now().Add(linkTimeout + time.Duration(e.N/leastBytesPerSecond)*time.Second)); err != nil {
-			return Transient(k.conn.Fail(err))
+			return false, Transient(k.conn.Fail(err))
 		}
 	}
-	if err = client.ReadBulk(k.conn.In, &k.value, e.N); err != nil && !errors.As(err, new(tempFileError)) {
-		return Transient(k.conn.Fail(err))
+	err = client.ReadBulk(k.conn.In, &k.value, e.N)
+	if err != nil && !errors.As(err, new(tempFileError)) {
+		return false, Transient(k.conn.Fail(err))
 	}
-	return err
+	return true, err
 }
 
 // requestExpiry asks for what readExpiry reads. Servers before 7.0 tell only the remaining time.

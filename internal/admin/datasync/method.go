@@ -22,10 +22,11 @@ const (
 // Source describes what the source's nodes allow. All shards share it.
 type Source struct {
 	allowed.Source
-	Method   Method
-	Ours     bool          // it is clusternode
-	Commands keyspec.Table // empty if it withholds COMMAND
-	Rate     int           // keys per second and shard; 0 for no limit
+	Method     Method
+	Standalone bool
+	Ours       bool          // it is clusternode
+	Commands   keyspec.Table // empty if it withholds COMMAND
+	Rate       int           // keys per second and shard; 0 for no limit
 
 	shards        int
 	notifications bool // sync turns them on
@@ -56,6 +57,7 @@ func (y *Syncer) chooseMethod(sources, _ []syncNode) error {
 	}
 	s.Commands, s.Ours = keyspec.Parse(commands), client.InfoField(sources[0].info, "clusternode_version") != ""
 	s.Method, s.Rate, s.shards = y.o.Method, y.o.Rate, len(sources)
+	s.Standalone = y.source.standalone
 	noStream := "the source withholds PSYNC or REPLCONF"
 	if allowed.MajorVersion(sources[0].info) < 7 {
 		noStream = fmt.Sprintf("the source runs %s, and PSYNC needs 7.0 or later", sources[0].product())
