@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// DefaultRate is how many keys sync reads from a shard in a second. It takes about a tenth of Redis' thread.
+	// DefaultRate is how many keys sync reads from a shard in a second. That takes 10 to 20% of Redis' thread.
 	DefaultRate = 25_000
 	// bytesPerKey is how much of a value counts as one more key.
 	bytesPerKey = 1 << 10
