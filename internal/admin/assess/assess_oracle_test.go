@@ -142,3 +142,16 @@ func TestPendingEntries(t *testing.T) {
 	})
 	require.InEpsilon(t, realMemory(t, source), assessAs(t, source, "", Options{}).Memory.Bytes, 0.15)
 }
+
+func TestCompressedLists(t *testing.T) {
+	for _, random := range []int{0, 100_000} {
+		source := startRedis(t)
+		do(t, source, "CONFIG SET list-compress-depth 1")
+		load(t, source.Addr, func(l *loader) {
+			for i := range 120 {
+				l.do("RPUSH k%d %s", i%4, l.text(random)+strings.Repeat("x", 300_000))
+			}
+		})
+		require.InEpsilon(t, realMemory(t, source), float64(assessAs(t, source, "", Options{}).Memory.Bytes), tolerance, random)
+	}
+}

@@ -147,8 +147,11 @@ func (e *estimator) estimate(keys []*sampledKey, n *notes) estimate {
 
 	margin := max(tolerance*float64(result.Bytes), leastDoubt)
 	bounds := e.extent(keys)
-	var doubt float64
+	var doubt, compressible float64
 	for _, key := range keys {
+		if key.compressible {
+			compressible += e.weight(key) * key.bytes
+		}
 		if key.priority > 0 {
 			doubt += e.weight(key) * key.doubt
 		}
@@ -172,8 +175,11 @@ func (e *estimator) estimate(keys []*sampledKey, n *notes) estimate {
 		n.miss(memoryGap, "the sampled values differ too much in size", allowMemory)
 	case e.sizing == byLength && e.source.dataBytes() > bounds.most+margin:
 		n.miss(memoryGap, "the source uses more memory than the sampled elements explain, which may be in a few huge ones", allowMemory)
+	case e.source.UsedMemory > 0 && compressible > e.source.dataBytes()+leastDoubt:
+		n.miss(memoryGap, "the lists take more memory here than all data on the source, which list-compress-depth or a rare huge element can cause",
+			"Read used_memory on the new cluster before the cutover.")
 	case e.source.UsedMemory > 0 && max(bytes/mostGrowth, bounds.least) > e.source.dataBytes()+leastDoubt:
-		n.miss(memoryGap, "the estimate is above the source's memory, so the sample may have had a rare huge element", "Run assess again, and compare the results.")
+		n.miss(memoryGap, "the sample suggests more memory than the source uses, so it may have had a rare huge element", "Run assess again, and compare the results.")
 	case e.sizing == byMemoryUsage && e.unexplainedBytes(keys) > max(unexplainedShare*e.source.dataBytes(), margin):
 		n.miss(memoryGap, "the source uses more memory than its keys report, which may be in a few huge elements of large collections",
 			"Read used_memory on the new cluster before the cutover.")
@@ -182,7 +188,7 @@ func (e *estimator) estimate(keys []*sampledKey, n *notes) estimate {
 	}
 	// A huge element in the part of a long collection can multiply the estimate. The source's total shows by how much.
 	data := e.source.dataBytes()
-	hasRareElement := e.source.UsedMemory > 0 && (bounds.least > data || result.large.size > data)
+	hasRareElement := e.source.UsedMemory > 0 && (bounds.least > data || result.large.size-compressible > data)
 	if !result.Reliable && missed == 0 && hasRareElement && bytes > implausibleGrowth*data+leastDoubt {
 		result.scale(data / bytes)
 	}

@@ -7,6 +7,8 @@ import (
 
 // sampledKey is a key that a scan has found.
 type sampledKey struct {
+	compressible bool // it is a list that the source may have compressed, so it can be any times larger here
+
 	part *part
 	name string
 	typ  string

@@ -57,8 +57,19 @@ func (p *probe) listFits(length int64, positions *spread) bool {
 	return true
 }
 
+// isCompressed reports whether the middle element of a list is much larger than its share of the list's memory.
+func (p *probe) isCompressed(bytes float64, length int64) bool {
+	const mostRead = 8 << 20
+	mean := bytes / float64(length)
+	if !p.mayCompress || length < 3 || mean > min(mostRead, float64(p.room)/4) {
+		return false
+	}
+	return float64(len(p.read("LINDEX", p.name, formatInt(length/2)).Str)) > (1+tolerance)*mean
+}
+
 func measureList(p *probe, length int64, _ resp.Value) float64 {
-	if bytes := p.hugeElementBytes(length); bytes > 0 || length <= 0 {
+	p.compressible = p.mayCompress
+	if bytes := p.hugeElementBytes(length); length <= 0 || bytes > 0 && !p.isCompressed(bytes, length) {
 		return bytes
 	}
 	var elements []string
