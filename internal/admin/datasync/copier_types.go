@@ -82,7 +82,10 @@ func (k *copier) copyByType(keys []string, unfit map[string]error) error {
 			default:
 				err = k.copyWithoutPages(p, unfit[p.key])
 			}
-			if err != nil && !errors.Is(err, errChanged) {
+			if errors.Is(err, errChanged) { // If it has expired, nothing else would remove what was written so far.
+				err = k.remove(p.key)
+			}
+			if err != nil {
 				return keyError([]byte(p.key), err)
 			}
 		}
