@@ -83,6 +83,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				prints string
 			}{
 				{nil, "create $0 $1 $2", "is ready"},
+				{nil, "assess $single", fmt.Sprint(keys, " keys")},
 				{nil, "import $0 --from $single --copy", fmt.Sprint(keys, " keys imported")},
 				{nil, "sync $0 --from $single --replace --cutover", "Switch the clients"},
 				{func() { single.do(server, "CLIENT", "UNPAUSE") }, "check $0", "slots are covered"},

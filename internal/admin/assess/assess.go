@@ -155,7 +155,11 @@ func (r *assessment) monitor() (*traffic, error) {
 // probe returns what all primaries allow.
 func (r *assessment) probe() (all allowed.Source, err error) {
 	for i, p := range r.source.primaries {
-		own, err := allowed.Probe(r.access.Ctx, p.Addr, r.access.Who, &p.Slots)
+		var own allowed.Source
+		err := p.Conn.Retry(func() (err error) {
+			own, err = allowed.Probe(r.access.Ctx, p.Addr, r.access.Who, &p.Slots)
+			return err
+		})
 		if err != nil {
 			return all, err
 		}
