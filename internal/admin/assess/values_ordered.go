@@ -2,12 +2,10 @@ package assess
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"strconv"
-	"strings"
 
 	"clusternode/internal/admin/client"
 	"clusternode/resp"
@@ -98,47 +96,38 @@ func measureList(p *probe, length int64, _ resp.Value) float64 {
 	return p.storePart(len(elements), length, append([]string{"RPUSH", p.name}, elements...))
 }
 
-type streamID struct{ ms, seq uint64 }
-
-func (id streamID) String() string { return fmt.Sprintf("%d-%d", id.ms, id.seq) }
-
 // entryID returns 0-0, which no entry has, for an invalid reply.
-func entryID(entry resp.Value) streamID {
+func entryID(entry resp.Value) client.StreamID {
 	if len(entry.Elems) != 2 {
-		return streamID{}
+		return client.StreamID{}
 	}
-	msText, seqText, _ := strings.Cut(entry.Elems[0].Str, "-")
-	ms, msErr := strconv.ParseUint(msText, 10, 64)
-	seq, seqErr := strconv.ParseUint(seqText, 10, 64)
-	if msErr != nil || seqErr != nil {
-		return streamID{}
-	}
-	return streamID{ms, seq}
+	id, _ := client.ParseStreamID(entry.Elems[0].Str)
+	return id
 }
 
 // between returns the ID at a fraction of a stream, if its entries were added at a steady rate.
-func between(first, last streamID, length int64, fraction float64) streamID {
-	span := float64(last.ms - first.ms)
+func between(first, last client.StreamID, length int64, fraction float64) client.StreamID {
+	span := float64(last.Time - first.Time)
 	if span == 0 {
-		return streamID{first.ms, first.seq + uint64(fraction*float64(last.seq-first.seq))}
+		return client.StreamID{Time: first.Time, Sequence: first.Sequence + uint64(fraction*float64(last.Sequence-first.Sequence))}
 	}
 	ms, within := math.Modf(fraction * (span + 1))
 	perMillisecond := float64(length) / span
-	return streamID{first.ms + uint64(ms), uint64(within * perMillisecond)}
+	return client.StreamID{Time: first.Time + uint64(ms), Sequence: uint64(within * perMillisecond)}
 }
 
 // readEntries returns entries of a stream in the order of their IDs.
 func (p *probe) readEntries(length int64) (entries []resp.Value) {
 	const mostMisses = 100
 	misses := 0
-	seen := map[streamID]bool{{}: true}
-	var first, last, latest streamID
+	seen := map[client.StreamID]bool{{}: true}
+	var first, last, latest client.StreamID
 	positions := spread(rand.Float64())
 	p.readSteps(func(count int) (int, bool) {
-		from := streamID{latest.ms, latest.seq + 1}
+		from := client.StreamID{Time: latest.Time, Sequence: latest.Sequence + 1}
 		run := p.runLength(len(entries), length)
 		if run > 0 {
-			if last == (streamID{}) {
+			if last == (client.StreamID{}) {
 				last = first
 				for _, entry := range p.read("XREVRANGE", p.name, "+", "-", "COUNT", "1").Elems {
 					last = entryID(entry)
@@ -164,7 +153,7 @@ func (p *probe) readEntries(length int64) (entries []resp.Value) {
 	})
 	slices.SortFunc(entries, func(a, b resp.Value) int {
 		x, y := entryID(a), entryID(b)
-		return cmp.Or(cmp.Compare(x.ms, y.ms), cmp.Compare(x.seq, y.seq))
+		return x.Compare(y)
 	})
 	return entries
 }
