@@ -205,6 +205,7 @@ func TestCutoverWithoutPause(t *testing.T) {
 			require.Zero(t, got.status, got)
 			require.Contains(t, got.out+got.err, "Stop all clients that write to the source")
 			require.Contains(t, got.out, "The source is not paused")
+			require.Equal(t, name == "no statistics", strings.Contains(got.out, "can miss a single write"))
 			requireSameData(t, source, target)
 		})
 	}

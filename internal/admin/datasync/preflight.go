@@ -70,6 +70,9 @@ func (y *Syncer) checkCutover(sources, _ []syncNode) error {
 		counts, err := y.countWrites(y.ctx, addrs)
 		y.countsWrites = counts != nil
 		y.warn("The source withholds CLIENT PAUSE WRITE or CLIENT UNPAUSE. You must stop its writers yourself before the cutover, and keep them stopped.")
+		if err == nil && counts == nil && y.from.Method == Scan {
+			y.warn("The source has no command statistics. The cutover notices a client that keeps writing, but can miss a single write.")
+		}
 		return y.o.ExplainSourceReply(err)
 	}
 	if err := y.source.each(y.ctx, y.source.replicas(y.ctx), requirePause); err != nil {
