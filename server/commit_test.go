@@ -30,9 +30,11 @@ func awaitInSync(t *testing.T, p *restartable, replicas string) {
 	}, "in-sync replicas")
 }
 
-// stall keeps a replica from applying its stream until the result is called.
+// stall keeps a replica from applying its stream until the result is called. The replica first applies the writes for
+// which it has sent receipts. A read or a role change would otherwise override the pause, and apply later writes too.
 func stall(t *testing.T, r *restartable) (resume func()) {
 	require.Equal(t, "+OK", r.do("CLIENT", "PAUSE", "600000", "WRITE"))
+	r.s.repl.link.AwaitApplied(nil)
 	return func() { require.Equal(t, "+OK", r.do("CLIENT", "UNPAUSE")) }
 }
 
