@@ -170,6 +170,7 @@ func (m *Machine) rawRecord(id string) []byte {
 func (m *Machine) Tick(now time.Duration) {
 	m.at(now)
 	m.wakeUp()
+	m.timers.lastTick = m.now
 	m.tickMeets()
 	m.tickDiskHang()
 	m.tickHeartbeats()
@@ -208,10 +209,10 @@ func (m *Machine) Tick(now time.Duration) {
 // nodes, and this node must learn what it has missed before it serves again.
 func (m *Machine) wakeUp() {
 	slept := m.now - m.timers.lastTick
-	m.timers.lastTick = m.now
 	if slept <= m.cfg.NodeTimeout/2 {
 		return
 	}
+	m.timers.lastTick = m.now
 	for _, n := range m.order {
 		n.since = 0 // replies that arrive now were sent before the pause ended
 		n.nextPing = m.now

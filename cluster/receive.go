@@ -6,6 +6,7 @@ import "time"
 // caller should close the link.
 func (m *Machine) Step(now time.Duration, from string, body []byte) error {
 	m.at(now)
+	m.wakeUp() // the messages that were queued during a suspension may be handled before the next tick
 	if len(body) == 0 || len(body) > MaxMessage || from == m.self.id {
 		return ErrWire
 	}

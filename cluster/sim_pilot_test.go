@@ -318,6 +318,34 @@ func TestSimulationPilotForgets(t *testing.T) {
 	})
 }
 
+// A node that was forgotten while it was suspended rejoins, even if it reads old replies before its next tick.
+func TestSuspendedNodeIsNotDismissed(t *testing.T) {
+	s := newPilotSim(t, 1, 1, 2, "abc")
+	s.awaitPlan(1, 2)
+	s.addPods("d")
+	s.awaitPlan(1, 2)
+	spare := s.nodes[3]
+	m := spare.m
+	timeout := m.cfg.NodeTimeout
+	var replies []func()
+	for _, voter := range s.nodes[:3] {
+		n := m.nodes[voter.id()]
+		m.ping(n)
+		h := voter.m.heartbeat()
+		h.token = n.token
+		replies = append(replies, func() { s.must(m.Step(s.clock(spare), n.id, h.append(nil, kindPong))) })
+	}
+	spare.paused = forever
+	s.run(2 * timeout)
+	s.call(s.primaryOf(0), func(p *Machine) { s.must(p.Forget(s.now, m.ID())) })
+
+	for _, reply := range replies {
+		reply()
+	}
+	s.must(m.Merge(s.clock(spare), appendMember([]byte{deltaFormat}, m.ID(), s.primaryOf(0).m.members[m.ID()])))
+	require.NotNil(t, m.ForgottenConf(), "the node does not start over")
+}
+
 // A shard without any copy waits for an operator, unless it is a cache that accepts the loss.
 func TestSimulationPilotLostShard(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {

@@ -55,6 +55,7 @@ func TestPulse(t *testing.T) {
 	v := m.view()
 	n := m.nodes[id40("4")]
 	h := heartbeat{token: n.token, record: m.self.rec.Version, clear: true}
+	m.timers.lastTick = 3 * time.Second // a long gap would count as a suspension
 	require.NoError(t, m.Step(3*time.Second, n.id, h.append(nil, kindPong)))
 	require.Contains(t, string(v.AppendNodes(nil, Entrance{})), " slave,nofailover "+id40("2")+" 0 1003000 102 connected")
 	m.LinkDown(4*time.Second, n.id)
