@@ -336,6 +336,31 @@ func TestRestrictedSourcesMove(t *testing.T) {
 	}
 }
 
+// A key may be deleted or replaced between two of the commands with which sync and compare read it.
+func TestReadsOfAChangedKeyAreRecognized(t *testing.T) {
+	t.Parallel()
+	core := "GETRANGE $k 0 1;LRANGE $k 0 1;ZRANGE $k 0 1;SSCAN $k 0;HSCAN $k 0;HPEXPIRETIME $k FIELDS 1 f;" +
+		"XINFO STREAM $k;XINFO GROUPS $k;XINFO CONSUMERS $k g;XRANGE $k - +;XPENDING $k g - + 1"
+	for server, reads := range map[string]string{"redis88": core, "valkey91": core, "ours": core + ";JSON.GET $k;TS.INFO $k"} {
+		s := testserver.Start(t, serverBinary(t, server), testserver.Options{})
+		(&syncSide{t: t}).on(s, "SET string 1; RPUSH list 1; XADD stream * f 1")
+		c, err := client.Dial(t.Context(), s.Addr, client.Credentials{})
+		require.NoError(t, err)
+		defer c.Close()
+		for read := range strings.SplitSeq(reads, ";") {
+			refusals := 0
+			for _, key := range []string{"missing", "string", "list", "stream"} {
+				_, err := c.Do(commandFor(key, read)...)
+				if err != nil {
+					refusals++
+					require.True(t, client.IsKeyChanged(client.ErrorReply(err)), "%s, %s: %v", server, key, err)
+				}
+			}
+			require.NotZero(t, refusals, "%s: %s", server, read)
+		}
+	}
+}
+
 // Redis evicts keys to make room for the replies that wait in its buffers.
 func TestScanDoesNotMakeTheSourceEvict(t *testing.T) {
 	t.Parallel()

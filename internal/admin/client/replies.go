@@ -83,7 +83,7 @@ func (c *Conn) ConfigValue(name string) (string, error) {
 
 // IsKeyChanged reports whether an error reply to a read says that the key is gone, or has another type or other groups.
 func IsKeyChanged(reply string) bool {
-	code, _, _ := strings.Cut(reply, " ")
+	code, _, _ := strings.Cut(strings.TrimPrefix(reply, "ERR "), " ") // time series commands put ERR before WRONGTYPE
 	return code == "WRONGTYPE" || code == "NOGROUP" || strings.HasPrefix(reply, "ERR no such key") || strings.HasPrefix(reply, "ERR TSDB: the key") ||
 		strings.Contains(reply, "wrong Redis type")
 }
