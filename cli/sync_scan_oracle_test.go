@@ -361,6 +361,36 @@ func TestReadsOfAChangedKeyAreRecognized(t *testing.T) {
 	}
 }
 
+// In Valkey, COPY of a hash whose fields have all expired creates an empty hash, which RESTORE refuses.
+func TestScanSkipsAnEmptyHash(t *testing.T) {
+	t.Parallel()
+	from := testserver.Start(t, serverBinary(t, "valkey91"), testserver.Options{Args: []string{"--enable-debug-command", "yes"}})
+	source, target := &syncSide{t: t, servers: []*testserver.Server{from}}, startSyncSide(t, 0, 0)
+	source.on(from, "DEBUG SET-ACTIVE-EXPIRE 0; SET kept 1; HSETEX h PX 1 FIELDS 1 f v; DEBUG SLEEP 0.01; COPY h empty")
+	got := run(t, slices.Concat([]string{"sync", target.addr(), "--from", source.addr(), "--cutover", "--yes"}, source.restrict("-psync"))...)
+	require.Zero(t, got.status, got)
+	require.Equal(t, []string{"kept"}, client.ElementTexts(target.do(target.servers[0], "KEYS", "*")))
+}
+
+// Keys get TTLs just before the cutover, and expire during its comparison. The source's scan no longer returns them then.
+func TestScanLeavesNoKeyThatExpiresDuringTheCutover(t *testing.T) {
+	t.Parallel()
+	const keys = 20_000
+	source, target := startRedis72(t, ""), startSyncSide(t, 3, 0)
+	from := source.servers[0]
+	source.do(from, "EVAL", `for i = 1, ARGV[1] do redis.call('set', i, 1) end`, "0", strconv.Itoa(keys))
+	p := startSyncProcess(t, target.addr(), source.addr(), source.restrict("-psync -client|tracking -psubscribe")...)
+	p.await(t, "estimate", movePatience)
+	source.do(from, "EVAL", `for i = 1, ARGV[1] do redis.call('pexpire', i, 50 + i % 1000) end`, "0", strconv.Itoa(keys))
+	p.cutOver(t)
+	for _, s := range target.servers {
+		count := target.do(s, "EVAL", `local n = 0
+			for _, key in ipairs(redis.call('keys', '*')) do if redis.call('pttl', key) == -1 then n = n + 1 end end
+			return n`, "0")
+		require.Zero(t, client.IntegerOf(count), "keys without a TTL")
+	}
+}
+
 // Redis evicts keys to make room for the replies that wait in its buffers.
 func TestScanDoesNotMakeTheSourceEvict(t *testing.T) {
 	t.Parallel()

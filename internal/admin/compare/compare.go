@@ -132,6 +132,7 @@ func (c *comparison) differs(p *summaryPair) (DifferenceKind, string) {
 }
 
 func (c *comparison) run() error {
+	part := c.o.Sync.part()
 	for _, c.db = range c.pairs {
 		if c.o.Sync == nil {
 			c.compareIndexes()
@@ -141,11 +142,15 @@ func (c *comparison) run() error {
 		if err := errors.Join(c.source.selectDB(c.db.source), c.target.selectDB(c.db.target)); err != nil {
 			return err
 		}
-		if err := c.source.scan(c.o.Sync.part(), c.compareKeys); err != nil {
-			return err
+		if part.scansSource() {
+			if err := c.source.scan(part, c.compareKeys); err != nil {
+				return err
+			}
 		}
-		if err := c.target.scan(c.o.Sync.part(), c.findExtraKeys); err != nil {
-			return err
+		if part.scansTarget() {
+			if err := c.target.scan(part, c.findExtraKeys); err != nil {
+				return err
+			}
 		}
 		if err := c.recheck(); err != nil {
 			return err

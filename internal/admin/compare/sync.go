@@ -22,9 +22,18 @@ type Sync struct {
 	StatsDiffer func(key string)
 }
 
-// Part is one of several comparisons that together cover all keys. Each scans some shards of both sides. The zero value
+// Part is one of several comparisons that together cover all keys. Each scans some shards of one side. The zero value
 // is the whole.
-type Part struct{ Index, Count int }
+//
+// All parts of the source must end before one of the target begins. Otherwise a key could still exist when the target's
+// scan asks for it, and have expired when the source's scan reaches it. Neither would then examine it.
+type Part struct {
+	Index, Count int
+	OfSource     bool
+}
+
+func (p Part) scansSource() bool { return p.Count == 0 || p.OfSource }
+func (p Part) scansTarget() bool { return p.Count == 0 || !p.OfSource }
 
 func (p Part) has(rank int) bool { return p.Count == 0 || rank%p.Count == p.Index }
 

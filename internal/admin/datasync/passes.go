@@ -160,15 +160,27 @@ func (y *Syncer) compare(ctx context.Context, mode compare.Mode) (cost passCost,
 	for _, sh := range y.shards {
 		sh.compared.Store(0)
 	}
-	count := min(max(len(y.shards), len(targets)), max(runtime.GOMAXPROCS(0), 2), maxParts)
+	source, target := sources[0].addr, targets[0].addr
+	cost, result, err = y.compareSide(ctx, source, target, mode, compare.Part{Count: partsFor(len(y.shards)), OfSource: true})
+	if err != nil || result.Count > 0 {
+		return cost, result, err
+	}
+	extra, result, err := y.compareSide(ctx, source, target, mode, compare.Part{Count: partsFor(len(targets))})
+	return passCost{cost.busy + extra.busy, cost.keys, cost.different + extra.different}, result, err
+}
+
+func partsFor(shards int) int { return min(shards, max(runtime.GOMAXPROCS(0), 2), maxParts) }
+
+// compareSide runs all parts of one side at the same time.
+func (y *Syncer) compareSide(ctx context.Context, source, target string, mode compare.Mode, side compare.Part) (cost passCost, result *compare.Result, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var mu sync.Mutex
 	var running sync.WaitGroup
 	result = new(compare.Result)
-	for i := range count {
+	for i := range side.Count {
 		running.Go(func() {
-			part, found, err := y.comparePart(ctx, sources[0].addr, targets[0].addr, mode, compare.Part{Index: i, Count: count})
+			part, found, err := y.comparePart(ctx, source, target, mode, compare.Part{Index: i, Count: side.Count, OfSource: side.OfSource})
 			if err != nil {
 				cancel(err)
 				return

@@ -27,6 +27,10 @@ func (a *applier) restore(meta keyMetadata) error {
 	if err != nil {
 		return err
 	}
+	if dumpconv.IsEmptyHash(a.value.memory) && a.value.file == nil {
+		_, err := a.out.keyCommand("unlink", a.key, 0)
+		return err
+	}
 	if payload.HasFieldTTLs() {
 		return a.restoreFields(meta.expireAt, payload)
 	}

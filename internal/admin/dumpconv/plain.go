@@ -2,11 +2,19 @@ package dumpconv
 
 import "encoding/binary"
 
+const payloadFooter = 2 + 8 // the version and the checksum
+
+// IsEmptyHash reports whether a payload is that of a hash without fields, which RESTORE refuses. Valkey creates one when
+// it copies a hash whose fields have all expired.
+func IsEmptyHash(payload []byte) bool {
+	const hashKind = 4
+	return len(payload) == 2+payloadFooter && payload[0] == hashKind && payload[1] == 0
+}
+
 // PlainString returns the value in the payload of a string that is neither compressed nor encoded as an integer. SET
 // costs a node much less than RESTORE. It does not verify the checksum.
 func PlainString(payload []byte) (value []byte, ok bool) {
-	const footer = 2 + 8 // the version and the checksum
-	if len(payload) < 2+footer || payload[0] != 0 {
+	if len(payload) < 2+payloadFooter || payload[0] != 0 {
 		return nil, false
 	}
 	var start, size int
@@ -20,7 +28,7 @@ func PlainString(payload []byte) (value []byte, ok bool) {
 	default:
 		return nil, false
 	}
-	if size < 0 || size != len(payload)-footer-start {
+	if size < 0 || size != len(payload)-payloadFooter-start {
 		return nil, false
 	}
 	return payload[start : start+size], true
