@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -123,6 +124,9 @@ func (m *Machine) reset(hard bool) {
 	m.voters.reset()
 	m.sharing.reset()
 	m.pilot.reset()
+	m.regions.regionsState = regionsState{}
+	m.self.rec.region = region.Record{Name: m.cfg.Region, First: m.cfg.ActiveRegion}
+	m.files.origins.forgetPromotions()
 	m.lease.carried, m.lease.carriedAt = 0, 0
 	m.resetPinning()
 	if !m.self.primary() {

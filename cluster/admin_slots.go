@@ -26,6 +26,9 @@ func (m *Machine) AddSlots(now time.Duration, ranges []slots.Range) error {
 			return err
 		}
 	}
+	if !m.self.owner() && !m.doc.standby(m.self) { // a standby's keys may be those of a region that was given up
+		m.self.rec.region.Claims = m.doc.regions.Promotion
+	}
 	eachSlot(ranges, func(s slots.Slot) {
 		delete(m.importing, s)
 		m.bind(s, m.self)
@@ -239,6 +242,9 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 		m.files.redundant.slots.Add(s)
 	}
 	reassigned := m.slotRepl.assigned[s] != nil
+	if n == m.self && !n.owner() && !m.doc.standby(n) {
+		n.rec.region.Claims = m.doc.regions.Promotion
+	}
 	m.bind(s, n)
 	if n == m.self {
 		m.events.slots.command |= movedBySetSlot

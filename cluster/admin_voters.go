@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/autopilot"
+	"clusternode/internal/region"
 )
 
 const (
@@ -43,6 +44,8 @@ func (fv *fixedVoters) setVoters(n int) error {
 		return errVotersCount
 	case n == 0 && (d.pilot.on || fv.pilot.wantsVoters()):
 		return errPilotVoters
+	case n == 0 && d.regions.On():
+		return errVotersRegions
 	case n == 0 && !d.shared.empty():
 		return errSharedInUse
 	case n == 0 && !d.active():
@@ -72,7 +75,7 @@ func (fv *fixedVoters) olderRelease(n *node) bool {
 func (fv *fixedVoters) cancelStart() error {
 	fv.start.until = 0
 	if wanted, proposer := fv.wantedStart(); wanted > 0 {
-		return Error("ERR Fixed voters have not started yet, but node " + fv.describe(proposer.id) + " has cluster-voters in its configuration. Restart it without that directive")
+		return Error("ERR Fixed voters have not started yet, but node " + fv.describe(proposer.id) + " has cluster-voters or cluster-active-region in its configuration. Restart it without that directive")
 	}
 	if fv.start.accepted.by != "" {
 		return fv.pending()
@@ -123,7 +126,13 @@ func (fv *fixedVoters) stepRequest(o *votersMessage) {
 	switch {
 	case o.step == votersRemove && o.node != "":
 		next.excluded = fv.excluding(o.node)
-	case o.step == votersSet && (o.number == 0 && !fv.doc.pilot.on && fv.doc.shared.empty() || o.number == 3 || o.number == 5):
+	case o.step == votersRegion && fv.doc.wanted > 0:
+		var err error
+		next.regions, err = fv.regionState().Change(region.Request{Action: region.Action(o.number), Name: o.region})
+		if err != nil || next.regions.Equal(&fv.doc.regions) {
+			return
+		}
+	case o.step == votersSet && (o.number == 0 && !fv.doc.pilot.on && fv.doc.shared.empty() && !fv.doc.regions.On() || o.number == 3 || o.number == 5):
 		next.wanted = int(o.number)
 	default:
 		return
@@ -164,14 +173,14 @@ func (fv *fixedVoters) forceVoters(pause string) error {
 	*f = forcing{}
 	fv.logf(LogWarning, "CLUSTER VOTERS FORCE gives up the guarantees of the lost voters: if they are still running, two primaries may serve a slot. "+
 		"Acknowledged writes and recent changes of the cluster document may be lost.")
-	fv.becomeOnlyVoter(pause)
+	fv.becomeOnlyVoter(pause, d.regions)
 	return nil
 }
 
 // becomeOnlyVoter begins a generation without the consent of the present voters.
-func (fv *fixedVoters) becomeOnlyVoter(pause string) {
+func (fv *fixedVoters) becomeOnlyVoter(pause string, regions region.Document) {
 	d := &fv.doc
-	next := document{gen: generation{min(d.gen.counter+1, maxCount), fv.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, pilot: d.pilot, shared: d.shared, unknown: d.unknown}
+	next := document{gen: generation{min(d.gen.counter+1, maxCount), fv.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, pilot: d.pilot, shared: d.shared, regions: regions, unknown: d.unknown}
 	if p := &next.pilot; p.on {
 		p.step, p.paused = autopilot.Step{}, pause
 		p.settled = false

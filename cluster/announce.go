@@ -22,6 +22,7 @@ func (m *Machine) announce() {
 	r.Hostname, r.HumanName = c.AnnounceHostname, c.AnnounceHumanNodename
 	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover || m.data.Diverged || m.self.rolledBack(), c.ShardName, c.Outer
 	r.Zone, r.Diverged = c.Zone, m.data.Diverged
+	r.region.Name, r.region.First = c.Region, c.ActiveRegion
 	r.sync.wanted = c.Synchronous
 	r.voters, r.witness = c.Voters, c.Witness
 	if r.pilot.AutopilotConfig = c.Autopilot; c.Autopilot.Mode == AutopilotOff {

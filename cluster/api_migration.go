@@ -26,7 +26,8 @@ func (m *Machine) EndImport(now time.Duration, set *slots.Set) {
 	m.migration.endImport(set)
 }
 
-// Take asks the source to release slots whose keys have all been imported.
+// Take asks the source to release slots whose keys have all been imported. With regions, call SetData first: the
+// standbys must reach that offset.
 func (m *Machine) Take(now time.Duration, from string, set *slots.Set) error {
 	m.at(now)
 	return m.migration.take(from, set)

@@ -6,6 +6,9 @@ import "time"
 // wanted size. Like CLUSTER FAILOVER TAKEOVER, it gives up the guarantees of the leases and of synchronous replication.
 func (m *Machine) ForceVoters(now time.Duration) error {
 	m.at(now)
+	if m.doc.standby(m.self) {
+		return errForceStandby
+	}
 	return m.voters.forceVoters("CLUSTER VOTERS FORCE may have lost changes of the goal. Check it, then resume.")
 }
 

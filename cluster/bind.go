@@ -18,8 +18,8 @@ import (
 //     node keeps the slot, and takes a greater configEpoch.
 //   - If this node has released it in a migration, it is unchanged while the target's claim is provisional.
 //
-// The best claimant has the greatest configEpoch or, more exactly, node.rank. Until an epoch collision is resolved, the
-// smallest ID wins. CLUSTER commands edit bindings directly. This node claims exactly the slots that are bound to it.
+// The best claimant has the greatest configEpoch or, more exactly, node.rank, in which the promotion of a region counts
+// first. Until an epoch collision is resolved, the smallest ID wins. CLUSTER commands edit bindings directly. This node claims exactly the slots that are bound to it.
 
 // bind sets the owner of a slot. n may be nil.
 func (m *Machine) bind(s slots.Slot, n *node) {
@@ -124,7 +124,7 @@ func (m *Machine) followImportSource(s slots.Slot, n *node) bool {
 	if from == nil {
 		return true
 	}
-	replaced := tookPlace(n, from) || n.rec.Shard == from.rec.Shard && n.rank(s) > from.rank(s)
+	replaced := tookPlace(n, from) || n.rec.Shard == from.rec.Shard && n.rank(s).beats(from.rank(s))
 	if m.bound[s] != from || !replaced {
 		return false
 	}
@@ -135,9 +135,9 @@ func (m *Machine) followImportSource(s slots.Slot, n *node) bool {
 // acceptsClaim reports whether n takes a slot from its present owner.
 func (m *Machine) acceptsClaim(r *rebinding, s slots.Slot, n *node) bool {
 	switch owner := m.bound[s]; {
-	case owner != nil && m.claimsNow(owner, s) && n.rank(s) <= owner.rank(s):
+	case owner != nil && m.claimsNow(owner, s) && !n.rank(s).beats(owner.rank(s)):
 		return false
-	case owner != m.self:
+	case owner != m.self, n.rec.region.Claims > owner.rec.region.Claims:
 		return true
 	case n.claimsProvisionally(s):
 		return !m.migration.released(s)
@@ -215,7 +215,7 @@ func (m *Machine) findBest() *slots.Set {
 		}
 		chances := m.chances(n)
 		for s := range chances.All() {
-			if !claimed.Has(s) || n.rank(s) > m.best[s].rank(s) {
+			if !claimed.Has(s) || n.rank(s).beats(m.best[s].rank(s)) {
 				m.best[s] = n
 			}
 			claimed.Add(s)
@@ -234,7 +234,7 @@ func (m *Machine) chances(n *node) slots.Set {
 	}
 	for _, o := range m.order {
 		switch {
-		case o.owned == 0 || o.rec.TrialOf != "" || o.claimEpoch() < n.claimEpoch():
+		case o.owned == 0 || o.rec.TrialOf != "" || n.finalRank().beats(o.finalRank()):
 		case o == m.self:
 			chances.Subtract(&o.slots)
 		case o.primary():
@@ -264,7 +264,7 @@ func (m *Machine) markBadClaims() {
 // keep claiming it while the target's claim is provisional.
 func (m *Machine) outranked(n *node, s slots.Slot) bool {
 	o := m.bound[s]
-	return o != nil && o.rank(s) > n.rank(s) && !o.claimsProvisionally(s)
+	return o != nil && o.rank(s).beats(n.rank(s)) && !o.claimsProvisionally(s)
 }
 
 // sendWinners tells a primary with an outdated claim who owns its slots now.

@@ -40,10 +40,12 @@ const (
 	// CapExtendedSearch: the node understands the search entries that have sharedstate.ExtendedSearchFormat.
 	// It also answers queries with wide patterns, and loads the rows of cursors as they are read.
 	CapExtendedSearch
+	// CapRegions: the node follows the rules for standby regions, and ranks claims by their promotion. See regions.go.
+	CapRegions
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions | CapExtendedSearch
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions | CapExtendedSearch | CapRegions
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

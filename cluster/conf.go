@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -33,7 +34,7 @@ import (
 //	node-foreign   1: this replica may still have the data of another shard
 //	node-unsaved   1: the AOF of this primary lacks data that it has taken over
 //	node-promoted  offset at which a replication ID begins that node-past lacks: see files_promotion.go
-//	node-origins   id:epoch:boot:resumed:offset,... where those of node-past began: see historyOrigin
+//	node-origins   id:epoch:boot:resumed:offset[:promotion],... where those of node-past began: see historyOrigin
 //	node-final-save id:offset of a node that has saved more at its shutdown: see copies_saved.go
 //	node-stale     1: this replica's data is older than cluster-replica-validity-factor allows
 //	node-incoming  slots,... that have keys which are not the node's: they come in (migration.go) or are being deleted
@@ -48,6 +49,7 @@ import (
 //	node-copied    1: this node has copied the old voters' state in the document's round: see voters_copy.go
 //	node-raft      serial:id of the Raft file, and this node's Raft ID or 0: see voters_file.go
 //	node-pinned    cluster-pinned-from:state, where the state is open or closed: see pinning.go
+//	node-regions   id:hex,... the regions of the nodes, and the promotions of their claims: see encodeRegion
 //	node-saves     id:counter:rollback:refuses,... see directoryRecord
 //	node-members   id:version:state[:boot.nonce.seq],... membership (state m or f) and record versions
 const (
@@ -64,6 +66,7 @@ const (
 	varStale   = "node-stale"
 	varSaves   = "node-saves"
 	varPinned  = "node-pinned"
+	varRegions = "node-regions"
 
 	varIncoming          = "node-incoming"
 	varProvisionalClaim  = "node-trial"
@@ -124,11 +127,12 @@ func (m *Machine) conf() []byte {
 		}
 	}
 	b = m.migration.appendConf(b)
-	b = m.appendConfFences(b)
+	b = appendConfFences(b, m.order)
 	b = m.sync.appendConf(b)
 	b = m.appendConfDirectories(b)
 	b = m.voters.appendConf(b)
-	b = m.appendConfAliases(b)
+	b = appendConfRegions(b, m.order)
+	b = appendConfAliases(b, m.order, m.self)
 	b = m.pinned.appendConf(b)
 	b = m.slotRepl.copy.appendConf(b)
 	b = append(b, " "+varMembers+" "...)
@@ -252,6 +256,7 @@ type Saved struct {
 	pinning pinning
 
 	directories map[string]directoryRecord // by node
+	regions     map[string]region.Record   // by node
 }
 
 // SavedNode is one node's line.
@@ -418,6 +423,8 @@ func (m *Machine) restoreNode(s *Saved, sn *SavedNode) {
 	n.rec = sn.Record
 	n.rec.Version, n.rec.fence, n.rec.sync = s.Versions[sn.ID], s.fences[sn.ID], s.sync[sn.ID]
 	n.rec.directory = s.directories[sn.ID]
+	n.rec.region = s.regions[sn.ID]
+	n.rec.region.Synced = n.rec.region.Synced && sn.ID != s.Self
 	if alias, ok := s.aliases[sn.ID]; ok {
 		n.rec.HostAlias = alias
 	}

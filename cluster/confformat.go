@@ -9,7 +9,7 @@ import (
 // confFormat is the newest version of nodes.conf that this release reads and
 // writes. Raise it only for a change that older releases must not
 // ignore: they skip unknown variables and address fields.
-const confFormat = 4
+const confFormat = 5
 
 // formatGuard is the first line in format 2. Redis and the first release skip node-format, but cannot parse this line.
 const formatGuard = "needs-fixed-voters"
@@ -17,12 +17,14 @@ const formatGuard = "needs-fixed-voters"
 // pinningGuard does the same in format 3.
 const pinningGuard = "needs-pinned-databases"
 
-// confFormat is 2 only with fixed voters, 3 only with pinned databases and 4 only with tenants or search indexes, so
-// that other clusters can be downgraded.
+// confFormat is 2 only with fixed voters, 3 only with pinned databases, 4 only with tenants or search indexes and 5 only
+// with regions, so that other clusters can be downgraded.
 func (m *Machine) confFormat() int {
 	switch {
-	case m.sharing.requires() != 0:
+	case m.doc.regions.Binds():
 		return confFormat
+	case m.sharing.requires() != 0:
+		return 4
 	case m.pinned.from > 0:
 		return 3
 	case m.voters.needsNewFormat():

@@ -17,8 +17,8 @@ func TestConfFormatVersion(t *testing.T) {
 	}
 	require.NoError(t, parse("", current))
 	require.NoError(t, parse("", ""))
-	require.ErrorContains(t, parse("", " node-format 5"), "format version 5")
-	require.ErrorContains(t, parse("a line in a new syntax\n", " node-format 5"), "format version 5")
+	require.ErrorContains(t, parse("", " node-format 6"), "format version 6")
+	require.ErrorContains(t, parse("a line in a new syntax\n", " node-format 6"), "format version 6")
 	for _, bad := range []string{"0", "-1", "one"} {
 		require.ErrorContains(t, parse("", " node-format "+bad), "must be an integer")
 	}

@@ -49,6 +49,9 @@ type Config struct {
 	Voters  int  // cluster-voters
 	Witness bool // cluster-witness
 
+	Region       string // cluster-region
+	ActiveRegion string // cluster-active-region
+
 	Autopilot AutopilotConfig
 
 	// Databases is cluster-databases; 0 means 1.

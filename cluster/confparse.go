@@ -129,6 +129,8 @@ func (s *Saved) parseVars(words []string) error {
 			err = s.parseAliases(value)
 		case name == varSync:
 			err = s.parseSync(value)
+		case name == varRegions:
+			err = s.parseRegions(value)
 		case name == varSaves:
 			err = s.parseDirectories(value)
 		case name == varFences:

@@ -38,12 +38,19 @@ func (o originMessage) append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint32(b, o.history)
 	b = binary.BigEndian.AppendUint32(b, o.resumed)
 	b = binary.BigEndian.AppendUint64(b, o.generation.Epoch)
-	return binary.BigEndian.AppendUint64(b, o.generation.Boot)
+	b = binary.BigEndian.AppendUint64(b, o.generation.Boot)
+	if o.generation.Promotion != 0 { // then every member has CapRegions
+		b = binary.BigEndian.AppendUint64(b, o.generation.Promotion)
+	}
+	return b
 }
 
 func parseOrigin(body []byte) (originMessage, error) {
 	r := reader{b: body}
 	o := originMessage{r.u32(), r.u32(), recency.Generation{Epoch: r.u64(), Boot: r.u64()}}
+	if len(r.b) > 0 {
+		o.generation.Promotion = r.u64()
+	}
 	return o, r.end()
 }
 

@@ -42,6 +42,11 @@ func (h historyOrigins) noneAfter(g recency.Generation) bool {
 	return g.Known()
 }
 
+// forgetPromotions is called when the node leaves its cluster, because another one counts its own.
+func (h historyOrigins) forgetPromotions() {
+	maps.DeleteFunc(h, func(_ uint32, origin historyOrigin) bool { return origin.generation.Promotion != 0 })
+}
+
 // loadedFile describes the data file that this incarnation has loaded, until its ID is among the node's histories.
 type loadedFile struct {
 	history uint32 // anonymousHistory if the file has keys but no replication ID
@@ -53,10 +58,15 @@ const anonymousHistory = 1
 
 // noteOrigin is called when p, this node or its primary, serves under d.Next.
 func (c shardCopies) noteOrigin(p *node, d *Data) {
-	if _, known := c.files.origins[d.Next]; known || p == nil || c.stage(d.Next) == 0 {
+	if p == nil || c.stage(d.Next) == 0 {
 		return
 	}
-	origin := historyOrigin{generation: recency.Generation{Epoch: p.acceptedEpoch(), Boot: p.rec.Version.Boot.Counter}}
+	promotion := uint64(p.rec.region.Claims)
+	// A primary that was already in a promoted region keeps its replication ID.
+	if old, known := c.files.origins[d.Next]; known && (old.generation.Promotion >= promotion || !p.owner()) {
+		return
+	}
+	origin := historyOrigin{generation: recency.Generation{Epoch: p.acceptedEpoch(), Boot: p.rec.Version.Boot.Counter, Promotion: promotion}}
 	if p == c.self {
 		origin.generation.Boot = c.own.boot.Counter
 	} else if c.stage(d.Previous) != 0 {
@@ -90,6 +100,9 @@ func (h historyOrigins) appendConf(b []byte) []byte {
 	for _, id := range sortedKeys(h) {
 		o := h[id]
 		b = fmt.Appendf(b, "%s%d:%d:%d:%d:%d", sep, id, o.generation.Epoch, o.generation.Boot, o.resumed, o.caughtUp)
+		if o.generation.Promotion != 0 { // only in format 5
+			b = fmt.Appendf(b, ":%d", o.generation.Promotion)
+		}
 		sep = ","
 	}
 	return b
@@ -98,10 +111,10 @@ func (h historyOrigins) appendConf(b []byte) []byte {
 // parseOrigins reads the value of node-origins.
 func parseOrigins(text string) (historyOrigins, error) {
 	origins := historyOrigins{}
-	bits := [...]int{32, 64, 64, 32, 63}
+	bits := [...]int{32, 64, 64, 32, 63, 62}
 	for item := range strings.SplitSeq(text, ",") {
 		fields := strings.Split(item, ":")
-		if len(fields) != len(bits) || len(origins) >= maxPast {
+		if len(fields) < len(bits)-1 || len(fields) > len(bits) || len(origins) >= maxPast {
 			return nil, fmt.Errorf("bad entry %.100q", item)
 		}
 		var n [len(bits)]uint64
@@ -111,7 +124,7 @@ func parseOrigins(text string) (historyOrigins, error) {
 				return nil, fmt.Errorf("bad entry %.100q", item)
 			}
 		}
-		origins[uint32(n[0])] = historyOrigin{recency.Generation{Epoch: n[1], Boot: n[2]}, uint32(n[3]), int64(n[4])}
+		origins[uint32(n[0])] = historyOrigin{recency.Generation{Epoch: n[1], Boot: n[2], Promotion: n[5]}, uint32(n[3]), int64(n[4])}
 	}
 	return origins, nil
 }

@@ -23,6 +23,9 @@ func (c *core) recordKnowledge() knowledge {
 				if term, counter := c.toldSet(n); counter != 0 { // so the winner of an election knows every confirmed in-sync set
 					rank = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(rank, term), counter)
 				}
+				if promotion := n.rec.region.Claims; promotion != 0 {
+					rank = binary.BigEndian.AppendUint64(rank, uint64(promotion))
+				}
 				c.hashes.voters += uint32(hash64(rank))
 			}
 		}

@@ -26,6 +26,8 @@ func (m *Machine) betterHeir(n, best *node) bool {
 		return true
 	case n.rec.Diverged != best.rec.Diverged:
 		return best.rec.Diverged
+	case m.doc.standby(best) && !m.doc.standby(n):
+		return !m.copies().newer(best, n)
 	}
 	return m.copies().newer(n, best)
 }

@@ -41,7 +41,7 @@
 //	admin_*.go, view*.go      CLUSTER commands that change state, and those that read it
 //	events*.go                CLUSTER EVENTS
 //
-// Five parts have types of their own. A part embeds the core. It calls Machine and the other parts only through the
+// Six parts have types of their own. A part embeds the core. It calls Machine and the other parts only through the
 // small interfaces among its fields. Its exported entry points are in api_*.go.
 // Give a new concern such a type.
 //
@@ -50,6 +50,7 @@
 //	migrator     migration*.go  the transfer of ownership in an atomic slot migration; migration.go has the protocol
 //	pilot        pilot*.go      commits and executes the steps that package autopilot plans
 //	sharing      shared*.go     replicates the shared settings, users and libraries
+//	regions      regions*.go    standby regions: the switch, the promotion, and what reshards wait for
 //
 // sim_test.go is the simulation. To test a new situation, add a script to testdata/cluster (see story_test.go).
 //

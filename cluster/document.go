@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"clusternode/internal/region"
 	"clusternode/internal/sharedstate/raftdoc"
 )
 
@@ -91,8 +92,9 @@ type document struct {
 	voters, outgoing, learners seats
 	excluded                   []string // nodes named by CLUSTER VOTERS REMOVE
 
-	pilot  pilotDocument
-	shared sharedRef
+	pilot   pilotDocument
+	shared  sharedRef
+	regions region.Document
 
 	unknown []byte           // fields of newer releases, which every change keeps
 	at      raftdoc.Position // a committed position of the log with this content
@@ -105,7 +107,11 @@ func (d *document) active() bool { return d.phase != phaseOff }
 // joint reports whether two majorities are needed, and the new voters copy the state of the old ones.
 func (d *document) joint() bool { return d.active() && d.phase != phaseOn }
 
+// newer compares the promotions first, so that the voters of a lost region cannot undo one, whatever they have committed.
 func (d *document) newer(o *document) bool {
+	if d.regions.Promotion != o.regions.Promotion {
+		return d.regions.Promotion > o.regions.Promotion
+	}
 	return o.gen.less(d.gen) || d.gen == o.gen && d.version > o.version
 }
 
@@ -176,7 +182,7 @@ func (d *document) append(b []byte) []byte {
 // appendContent encodes what Raft replicates. Newer releases may add fields at the end.
 //
 //	format 1 | generation | version, round, phase, wanted, last Raft ID: uvarint |
-//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20... | autopilot | shared state | [fillingMark]
+//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20... | autopilot | shared state | [fillingMark] | [regions]
 func (d *document) appendContent(b []byte) []byte {
 	b = d.gen.append(append(b, documentFormat))
 	for _, n := range [...]uint64{d.version, d.round, uint64(d.phase), uint64(d.wanted), d.lastRaftID} {
@@ -195,7 +201,7 @@ func (d *document) appendContent(b []byte) []byte {
 	if b = d.shared.append(d.pilot.append(b)); d.pilot.filling {
 		b = append(b, fillingMark...)
 	}
-	return append(b, d.unknown...)
+	return append(appendRegions(b, &d.regions), d.unknown...)
 }
 
 func parseDocument(b []byte) (document, error) {
@@ -223,6 +229,10 @@ func parseContent(b []byte, at raftdoc.Position) (document, error) {
 		return document{}, ErrWire
 	}
 	r.b, d.pilot.filling = bytes.CutPrefix(r.b, []byte(fillingMark))
+	d.regions = r.regions()
+	if r.bad {
+		return document{}, ErrWire
+	}
 	d.unknown = append(d.unknown, r.b...)
 	return d, nil
 }

@@ -151,6 +151,12 @@ func (m *Machine) hindrance(p *node) string {
 	if m.self.rolledBack() {
 		return "This replica was started from an old copy of its directory."
 	}
+	if m.doc.superseded(p) {
+		return awaitsPromotion
+	}
+	if m.doc.standby(m.self) && m.failover.manual.stage == manualNone && !m.pilot.revives(p) {
+		return isStandby
+	}
 	if !m.sync.electable(p) {
 		return "This replica is not in the in-sync set of its master, so it may lack acknowledged writes."
 	}
@@ -189,6 +195,10 @@ func (m *Machine) whyIneligible(p *node) string {
 	switch {
 	case m.cfg.ReplicaNoFailover:
 		return "cluster-replica-no-failover is set."
+	case m.doc.standby(m.self):
+		return isStandby
+	case m.doc.obsolete(m.self) && d.Offset > 0:
+		return hasObsoleteData
 	case d.Diverged:
 		return "This replica could not apply a command of its master. Use CLUSTER FAILOVER FORCE to promote it anyway."
 	case !d.Synced:
@@ -436,6 +446,8 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	m.inheritOpenSlots(p)
 	m.self.rec.Primary = ""
 	m.self.rec.fence = epochFence{replaced: p.id, replacedAt: epoch}
+	m.self.rec.region.Claims, m.self.rec.region.Imported = p.rec.region.Claims, p.rec.region.Imported
+	m.self.rec.region.Synced = false
 	m.trackUnsaved()
 	m.beginPromotion(p)
 	m.sync.inheritSet(p, epoch)

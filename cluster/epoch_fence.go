@@ -105,9 +105,9 @@ func (r *reader) fence() epochFence {
 	return epochFence{r.uvarint(maxEpoch), r.optionalID(), r.uvarint(maxEpoch)}
 }
 
-func (m *Machine) appendConfFences(b []byte) []byte {
+func appendConfFences(b []byte, nodes []*node) []byte {
 	sep := " " + varFences + " "
-	for _, n := range m.order {
+	for _, n := range nodes {
 		if f := n.rec.fence; f != (epochFence{}) {
 			b = fmt.Appendf(b, "%s%s:%d:%s:%d", sep, n.id, f.provisional, f.replaced, f.replacedAt)
 			sep = ","

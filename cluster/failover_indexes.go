@@ -12,10 +12,10 @@ import (
 func (c *core) indexesBehind(p *node) bool { return c.data.Indexes.Behind(p.rec.indexes) }
 
 // postponesFailover ends a planned failover during which a build has begun, as after a full resynchronization.
-// The autopilot repeats its request by itself.
+// The autopilot and a region switch repeat their requests by themselves.
 func (m *Machine) postponesFailover() bool {
 	p, cause := m.nodes[m.self.rec.Primary], m.failover.manual.cause
-	planned := cause == causeManual || cause == causeAutopilot
+	planned := cause == causeManual || cause == causeAutopilot || cause == causeRegion
 	if !planned || p == nil || !m.indexesBehind(p) {
 		return false
 	}

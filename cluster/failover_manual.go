@@ -108,6 +108,10 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		return errFailoverPrimary
 	case p == nil:
 		return errFailoverUnknown
+	case m.doc.superseded(p):
+		return errFailoverSuperseded
+	case mode == FailoverAgreed && m.doc.standby(m.self):
+		return errFailoverStandby
 	case mode == FailoverAgreed && (p.fail || !p.link):
 		return errFailoverDown
 	case mode == FailoverAgreed && m.data.Diverged:
@@ -136,7 +140,7 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		m.lease.electedAt, m.lease.votesLast = m.now, m.cfg.lease() // the command stands in for the votes
 		m.emitPromotion(m.self, p, min(m.epochs.current+1, maxEpoch), m.rankAbout(m.self), causeTakeover)
 		m.takeOver(p, min(m.epochs.current+1, maxEpoch), true)
-		m.sync.abandonSet(m.self.epoch())
+		m.sync.abandonSet(m.self.epoch(), "CLUSTER FAILOVER TAKEOVER")
 		m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	case FailoverForce:
 		m.logf(LogNotice, "Forced failover user request accepted.")
@@ -180,7 +184,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 		if n.rec.Primary != m.self.id || n.fail || n.pfail || !n.link || n.rec.NoFailover || n.pulse.offset.Load() == 0 || !m.sync.mayReplace(n.incarnation(), m.self) {
 			continue
 		}
-		if m.copies().betterSuccessor(n, best) {
+		if !m.doc.standby(n) && m.copies().betterSuccessor(n, best) {
 			best = n
 		}
 	}

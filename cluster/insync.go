@@ -172,7 +172,7 @@ func (is *inSyncSet) startSync(wanted bool) (waitsFor string) {
 	is.starting = cmp.Or(is.starting, is.now)
 	is.reviseJoining()
 	behind := func(n *node) bool {
-		return n.rec.Primary == is.self.id && n.link && !is.progressOf(n.incarnation()).CaughtUp
+		return n.rec.Primary == is.self.id && n.link && !is.doc.remote(n, is.self) && !is.progressOf(n.incarnation()).CaughtUp
 	}
 	if !slices.ContainsFunc(is.order, behind) || is.now-is.starting >= startPatience {
 		is.self.rec.sync.term, is.starting = max(is.self.rec.sync.term, is.self.rec.fence.replacedAt, is.self.replacedAt), 0
@@ -224,7 +224,10 @@ func (is *inSyncSet) unresponsive(i incarnation) bool {
 func (is *inSyncSet) reviseJoining() {
 	members := is.self.rec.sync.members.all()
 	eligible := func(n *node) bool {
-		return n != nil && n.rec.Primary == is.self.id && !n.rec.sync.leaving && !is.barred(n) && is.progressOf(n.incarnation()).Online && !is.unresponsive(n.incarnation())
+		if n == nil || is.doc.remote(n, is.self) {
+			return false
+		}
+		return n.rec.Primary == is.self.id && !n.rec.sync.leaving && !is.barred(n) && is.progressOf(n.incarnation()).Online && !is.unresponsive(n.incarnation())
 	}
 	is.joining = slices.DeleteFunc(is.joining, func(i incarnation) bool {
 		is.delayRejoin(i)
@@ -267,7 +270,7 @@ func (is *inSyncSet) nextMembers(members []incarnation) []incarnation {
 			next = append(next, i)
 		case is.unresponsive(i):
 			unresponsive = append(unresponsive, i)
-		case n.rec.sync.leaving:
+		case n.rec.sync.leaving, is.doc.remote(n, is.self):
 			leaving = append(leaving, i)
 		default:
 			next = append(next, i)

@@ -52,12 +52,12 @@ func (is *inSyncSet) inheritSet(p *node, epoch uint64) {
 	}
 }
 
-// abandonSet is inheritSet for CLUSTER FAILOVER TAKEOVER.
-func (is *inSyncSet) abandonSet(epoch uint64) {
+// abandonSet is inheritSet for CLUSTER FAILOVER TAKEOVER and the promotion of a region. cause names which it is.
+func (is *inSyncSet) abandonSet(epoch uint64, cause string) {
 	if is.self.rec.sync.on() {
-		is.logf(LogWarning, "CLUSTER FAILOVER TAKEOVER gives up the guarantee of synchronous replication: acknowledged writes may be lost")
+		is.logf(LogWarning, "%s gives up the guarantee of synchronous replication: acknowledged writes may be lost", cause)
 		for _, i := range is.self.rec.sync.members.all() {
-			is.host.noteRemoval(i.id, "CLUSTER FAILOVER TAKEOVER began a new set.")
+			is.host.noteRemoval(i.id, cause+" began a new set.")
 		}
 		is.self.rec.sync.members, is.self.rec.sync.former = "", ""
 		is.beginTerm(epoch, nil)
@@ -87,13 +87,17 @@ func (is *inSyncSet) superseded() bool { return slices.ContainsFunc(is.order, is
 
 func (is *inSyncSet) supersedes(n *node) bool {
 	s := &is.self.rec.sync
-	return is.self.primary() && s.on() && n.primary() && n.rec.Shard == is.self.rec.Shard && n.rec.sync.term > s.term && !is.doubts(n)
+	laterTerm := n.rec.sync.term > s.term && n.rec.region.Claims >= is.self.rec.region.Claims
+	return is.self.primary() && s.on() && n.primary() && n.rec.Shard == is.self.rec.Shard && laterTerm && !is.doubts(n)
 }
 
 // checkKeyByKey refuses a key-by-key migration of a synchronous shard: a failover can undo its SETSLOT NODE.
 func (is *inSyncSet) checkKeyByKey(other *node) error {
 	if is.self.rec.sync.binds() || is.starting != 0 || other.rec.sync.binds() {
 		return errKeyByKey
+	}
+	if is.doc.regions.On() { // the standbys would get the keys and their deletion in different streams
+		return errKeyByKeyRegions
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func (m *Machine) displaced() []string {
 // Otherwise a replaced primary, which needs no lease, would serve with its old slot table.
 func (m *Machine) renewLease() {
 	m.lease.end = m.leaseEnds()
-	if m.now < m.lease.notBefore || m.whyDistrusted() != "" {
+	if m.now < m.lease.notBefore || m.whyDistrusted() != "" || m.doc.superseded(m.self) {
 		m.lease.end = 0
 	}
 	if m.recovery.on {

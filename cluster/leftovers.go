@@ -26,7 +26,7 @@ func (m *Machine) leavesKeysBehind(primary *node, s slots.Slot) bool {
 // hasSuccessor reports whether another node has replaced primary in a failover, and so has its keys.
 func (m *Machine) hasSuccessor(primary *node) bool {
 	for _, n := range m.order {
-		if n != primary && n != m.self && n.primary() && n.rec.Shard == primary.rec.Shard && n.claimEpoch() > primary.claimEpoch() {
+		if n != primary && n != m.self && n.primary() && n.rec.Shard == primary.rec.Shard && n.finalRank().beats(primary.finalRank()) {
 			return true
 		}
 	}

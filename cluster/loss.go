@@ -8,7 +8,7 @@ import (
 
 // loss holds the slots whose keys must be deleted because another node owns them now. The deletion waits until a
 // majority of the voters knows that. Before, a replica of this node could be elected for these slots after it has
-// replicated the deletion.
+// replicated the deletion. It also waits for the standbys of other regions, see regions_reshard.go.
 type loss struct {
 	slots slots.Set
 	seq   uint64    // of the record that a majority has to know
@@ -44,6 +44,9 @@ func (m *Machine) deleteLost() {
 	if !m.noVoters() && !m.quorate(func(n *node) bool { return n == m.self || n.knows >= l.seq }, nil) {
 		return
 	}
+	if !m.regions.mayDelete(&l.slots, l.seq) {
+		return
+	}
 	gone := l.slots
 	l.slots, l.open = slots.Set{}, !l.next.Empty()
 	for s := range gone.All() {
@@ -76,7 +79,7 @@ func (m *Machine) Deleted(now time.Duration, set *slots.Set) {
 // forgetMoves drops all migrations and pending deletions. On a replica, the primary decides which keys are deleted.
 func (m *Machine) forgetMoves() {
 	m.migration.reset()
-	m.doomed, m.loss = slots.Set{}, loss{}
+	m.doomed, m.loss, m.regions.deletion = slots.Set{}, loss{}, deletionCheck{}
 }
 
 // provisionalClaimEnded completes a migration whose source this node has replaced. It deletes the keys if the target

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -19,6 +20,7 @@ type Machine struct {
 	migration migrator
 	pilot     pilot
 	sharing   sharing
+	regions   regions
 
 	// Slots.
 	best     [slots.Count]*node // scratch space of bindClaims
@@ -101,11 +103,12 @@ func New(cfg Config, saved *Saved, now time.Duration, seed uint64) *Machine {
 
 func (m *Machine) connectParts() {
 	c := &m.core
-	m.voters = fixedVoters{core: c, host: m, pilot: &m.pilot, sharing: &m.sharing}
+	m.voters = fixedVoters{core: c, host: m, pilot: &m.pilot, sharing: &m.sharing, regions: &m.regions}
 	m.sync = inSyncSet{core: c, host: m, migration: &m.migration}
-	m.migration = migrator{core: c, host: m, sync: &m.sync}
+	m.migration = migrator{core: c, host: m, sync: &m.sync, standbys: &m.regions}
 	m.pilot = pilot{core: c, host: m, voters: &m.voters, sync: &m.sync, migration: &m.migration}
 	m.sharing = sharing{core: c, voters: &m.voters, pilot: &m.pilot}
+	m.regions = regions{core: c, host: m, voters: &m.voters, sync: &m.sync, gauge: new(region.Gauge)}
 }
 
 // Configure applies a changed configuration.
@@ -140,32 +143,6 @@ func (m *Machine) Boot() Boot { return m.own.boot }
 // TickEvery returns the interval between calls of Tick. It depends on cluster-node-timeout.
 func (m *Machine) TickEvery() time.Duration { return m.cfg.tickEvery() }
 
-// State encodes all memberships and records as one delta, for memberlist's push/pull. It may be longer than MaxMessage.
-func (m *Machine) State() []byte {
-	b := []byte{deltaFormat}
-	for _, id := range m.sortedMembers() {
-		b = m.appendNode(b, id)
-	}
-	return b
-}
-
-// rawRecord returns the encoded record of a member, or nil if there is none to forward. A record from nodes.conf is
-// forwarded only if its node has failed, because that node may never send it again.
-func (m *Machine) rawRecord(id string) []byte {
-	if id == m.self.id {
-		return m.own.encoded
-	}
-	n := m.nodes[id]
-	if n == nil {
-		return nil
-	}
-	failed := n.fail || n.pfail && m.pilot.recovering() // without the voters, no node becomes FAIL
-	if n.raw == nil && failed && n.rec.Version != (Version{}) {
-		return n.recalledRecord()
-	}
-	return n.raw
-}
-
 // Tick runs the timers. See TickEvery.
 func (m *Machine) Tick(now time.Duration) {
 	m.at(now)
@@ -180,6 +157,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.tickRollback()
 	m.tickRestartRecovery()
 	m.sync.tick()
+	m.regions.tick()
 	m.tickManualFailover()
 	m.migration.tick()
 	m.slotRepl.due = true
@@ -286,16 +264,6 @@ func (m *Machine) Ready() Ready {
 	out := m.out
 	m.out = Ready{}
 	return out
-}
-
-// appendNode appends a node's membership and record to a delta.
-func (m *Machine) appendNode(b []byte, id string) []byte {
-	e := m.members[id]
-	b = appendMember(b, id, e)
-	if raw := m.rawRecord(id); raw != nil && !e.Forgotten {
-		b = appendRecord(b, raw)
-	}
-	return b
 }
 
 // writeRecord encodes the next version of this node's record.

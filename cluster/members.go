@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -138,6 +139,9 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 	if rec.Recalled && rec.sync == (syncRecord{}) { // the nodes.conf of an older release has no in-sync sets
 		n.rec.sync = old.sync
 	}
+	if rec.Recalled && rec.region == (region.Record{}) { // nor does it have regions
+		n.rec.region = old.region
+	}
 	if n.rec.Host == "" { // it does not know where it is; we do
 		n.rec.Host = cmp.Or(m.ends[n.id].remote, old.Host)
 	}
@@ -195,7 +199,7 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	m.adoptCluster(n.rec.Cluster)
 	m.resolveCollision(n)
 	m.foldChain()
-	if m.doc.pilot.on {
+	if m.doc.pilot.on || m.doc.regions.Switching() {
 		m.voters.planAgain()
 	}
 }

@@ -35,6 +35,7 @@ const (
 	kindShared                         // see shared_wire.go
 	kindRollback                       // see rollback.go
 	kindOrigin                         // see copies.go
+	kindRegion                         // see regions_wire.go
 	kinds
 )
 
@@ -45,7 +46,7 @@ var kindNames = [kinds]string{
 	kindAsk: "auth-req", kindVote: "auth-ack", kindManualFailover: "mfstart", kindMove: "slotmove",
 	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
 	kindDocument: "document", kindRaft: "raft", kindVoters: "voters", kindAutopilot: "autopilot", kindShared: "shared",
-	kindRollback: "rollback", kindOrigin: "origin",
+	kindRollback: "rollback", kindOrigin: "origin", kindRegion: "region",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -60,6 +61,10 @@ type migrator struct {
 	sync interface {
 		checkSyncTarget(source, target *node) error
 		superseded() bool
+	}
+	standbys interface {
+		ownCopy() region.Copy
+		haveImport(from string, end region.Mark) bool
 	}
 }
 
@@ -134,12 +139,25 @@ func (n *node) claimsProvisionally(s slots.Slot) bool {
 	return n.rec.TrialOf != "" && n.rec.Incoming.Has(s)
 }
 
-// rank orders the claims to a slot by configEpoch. A provisional claim ranks just above the configEpoch of the source.
-func (n *node) rank(s slots.Slot) uint64 {
+// claimRank orders the claims to a slot: by the promotion of their region, and then by configEpoch.
+type claimRank struct {
+	promotion region.Promotion
+	epoch     uint64 // doubled, so that a provisional claim fits between two
+}
+
+func (r claimRank) beats(o claimRank) bool {
+	return r.promotion > o.promotion || r.promotion == o.promotion && r.epoch > o.epoch
+}
+
+// finalRank is the rank of a node's claims that are not provisional.
+func (n *node) finalRank() claimRank { return claimRank{n.rec.region.Claims, 2 * n.claimEpoch()} }
+
+// rank is that of a node's claim to a slot. A provisional claim ranks just above the configEpoch of the source.
+func (n *node) rank(s slots.Slot) claimRank {
 	if n.claimsProvisionally(s) {
-		return 2*n.rec.TrialOver + 1
+		return claimRank{n.rec.region.Claims, 2*n.rec.TrialOver + 1}
 	}
-	return 2 * n.claimEpoch()
+	return n.finalRank()
 }
 
 // movePatience is how long the target tries, counted from its first "want"; the source asks the

@@ -66,6 +66,9 @@ func (mg *migrator) canGive(to string, set *slots.Set) error {
 	if err := mg.sync.checkSyncTarget(mg.self, n); err != nil {
 		return err
 	}
+	if err := mg.regionState().CheckMigration(mg.self.id, to); err != nil {
+		return err
+	}
 	return mg.checkDatabases(mg.self, n)
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -14,6 +15,8 @@ type incomingMigration struct {
 	token uint64
 	began time.Duration // when it asked for the slots first
 	again time.Duration // when it asks once more
+	end   region.Mark   // of the imported keys in this node's stream
+	asked bool          // the standbys have these keys, so it has asked
 
 	// Set when the slots are claimed provisionally.
 	seq    uint64        // of the record that says so; 0: they are not
@@ -40,6 +43,9 @@ func (mg *migrator) beginImport(from string, set *slots.Set) error {
 		return err
 	}
 	if err := mg.checkPinning(n, mg.self); err != nil {
+		return err
+	}
+	if err := mg.regionState().CheckMigration(from, mg.self.id); err != nil {
 		return err
 	}
 	for s := range set.All() {
@@ -97,12 +103,25 @@ func (mg *migrator) take(from string, set *slots.Set) error {
 		}
 	}
 	mg.incoming = incomingMigration{from: from, slots: *set, token: mg.rand.Uint64() | 1, began: mg.now}
+	if mg.doc.regions.On() {
+		data := mg.standbys.ownCopy().Data
+		mg.incoming.end = region.Mark{History: mg.data.History, Generation: data.Generation, Offset: mg.data.Offset}
+		for _, n := range mg.order {
+			if acrossRegions(n, mg.self) {
+				mg.host.ping(n)
+			}
+		}
+	}
 	mg.askForSlots()
 	return nil
 }
 
 func (mg *migrator) askForSlots() {
 	t := &mg.incoming
+	t.asked = t.asked || mg.standbys.haveImport(t.from, t.end)
+	if !t.asked {
+		return
+	}
 	t.again = mg.now + mg.cfg.NodeTimeout/askEvery
 	mg.tellMove(t.from, moveMessage{step: moveWant, token: t.token, epoch: mg.epochs.current, slots: t.slots})
 }
@@ -113,6 +132,8 @@ func (mg *migrator) tickIncoming() {
 	case t.from == "":
 	case t.seq != 0 && mg.settled():
 		mg.finishIncoming()
+	case !t.back && !t.asked && mg.now-t.began >= mg.cfg.movePatience():
+		mg.abortIncoming("timed out waiting for a standby to receive the keys")
 	case !t.back && mg.now-t.began >= mg.cfg.movePatience():
 		mg.abortIncoming("timed out waiting for confirmation from a majority of the " + mg.votersNoun())
 	case t.seq == 0 && mg.now >= t.again:
@@ -133,6 +154,13 @@ func (mg *migrator) stepGiven(from *node, o *moveMessage) {
 		mg.abortIncoming("the epoch of the request is stale")
 		return
 	}
+	// A claim keeps the promotion of its source, so that no migration carries old data into a later one.
+	own, its := &mg.self.rec.region, from.rec.region.Claims
+	if its < mg.doc.regions.Promotion || mg.self.owner() && own.Claims != its {
+		mg.abortIncoming("a region was promoted")
+		return
+	}
+	own.Claims, own.Imported = its, t.end
 	mg.makeProvisionalClaim(o.over, o.epoch)
 }
 
@@ -163,11 +191,13 @@ func (mg *migrator) makeProvisionalClaim(over, epoch uint64) {
 	}
 }
 
-// noteClaimAnswer is called when a voter has replied "clear". If the heartbeat was sent before the provisional claim,
-// it sends another at once.
+// noteClaimAnswer is called when a node has answered a heartbeat. It may be a standby that has the imported keys, or a
+// voter. If the heartbeat to a voter was sent before the provisional claim, it sends another at once.
 func (mg *migrator) noteClaimAnswer(n *node, sent time.Duration) {
 	t := &mg.incoming
 	switch {
+	case t.from != "" && t.seq == 0 && !t.asked && n.rec.Primary == mg.self.id:
+		mg.askForSlots()
 	case t.seq == 0 || !mg.primariesVote() && !mg.votes(n):
 	case !t.knownTo(n) && sent <= t.at:
 		mg.host.ping(n)
@@ -213,7 +243,7 @@ func (mg *migrator) finishIncoming() {
 func (mg *migrator) beingReplaced() bool {
 	return slices.ContainsFunc(mg.order, func(n *node) bool {
 		successor := n.rec.fence.replaced == mg.self.id && n.rec.Shard == mg.self.rec.Shard && n.id != mg.incoming.from
-		return successor && n.claimEpoch() > mg.self.claimEpoch() && claimsAny(n, &mg.self.slots)
+		return successor && n.finalRank().beats(mg.self.finalRank()) && claimsAny(n, &mg.self.slots)
 	})
 }
 

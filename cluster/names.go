@@ -39,10 +39,10 @@ func (r *Record) announcedHost() string { return cmp.Or(r.HostAlias, r.Host) }
 
 func (r *Record) busAddress() Address { return Address{r.announcedHost(), r.BusPort} }
 
-func (m *Machine) appendConfAliases(b []byte) []byte {
+func appendConfAliases(b []byte, nodes []*node, self *node) []byte {
 	sep := " " + varAliases + " "
-	for _, n := range m.order {
-		if n != m.self && n.rec.HostAlias != "" {
+	for _, n := range nodes {
+		if n != self && n.rec.HostAlias != "" {
 			b = fmt.Appendf(b, "%s%s:%s", sep, n.id, n.rec.HostAlias)
 			sep = ","
 		}

@@ -94,7 +94,7 @@ func (m *Machine) claimedElsewhere(s slots.Slot) bool {
 	old := m.nodes[m.failover.deposed]
 	oldClaims := old != nil && old.rec.Shard == m.self.rec.Shard && old.claims(s)
 	for _, n := range m.order {
-		if n.claims(s) && !(oldClaims && (n == old || n.rank(s) < old.rank(s))) {
+		if n.claims(s) && !(oldClaims && (n == old || old.rank(s).beats(n.rank(s)))) {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/internal/autopilot"
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -63,7 +64,7 @@ type pilot struct {
 		proposeDocument(next *document)
 		planAgain()
 		startSoon()
-		becomeOnlyVoter(pause string)
+		becomeOnlyVoter(pause string, regions region.Document)
 		obstacle() string
 	}
 	sync interface {

@@ -107,6 +107,8 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 		return m.sharing.step(n, body)
 	case kindVoters:
 		return m.voters.step(n, body)
+	case kindRegion:
+		return m.regions.step(n, body)
 	case kindOrigin:
 		o, err := parseOrigin(body)
 		if err == nil {

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"clusternode/internal/indexstate"
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -65,6 +66,7 @@ type Record struct {
 	pilot    pilotRecord
 	pinning  pinning
 	indexes  indexstate.State
+	region   region.Record
 }
 
 // MaxListeners bounds cluster-listener: their endpoints are part of the record.
@@ -120,6 +122,7 @@ const (
 	tagPinning // uvarint, state
 	tagDirectory
 	tagIndexes
+	tagRegion
 )
 
 // Append encodes the record:
@@ -214,6 +217,7 @@ func (r *Record) Append(b []byte) []byte {
 	if r.indexes != indexstate.Ready {
 		field(tagIndexes, []byte{byte(r.indexes)})
 	}
+	field(tagRegion, encodeRegion(&r.region))
 	return b
 }
 
@@ -369,6 +373,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.directory = f.directoryRecord()
 	case tagIndexes:
 		r.indexes = f.indexState()
+	case tagRegion:
+		r.region = f.regionRecord()
 	case tagWitness:
 		r.witness = f.byte() != 0
 	case tagShares:

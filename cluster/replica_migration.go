@@ -18,18 +18,18 @@ type ZoneMigration interface {
 	NextInZones(replicas map[string][]string, orphans map[string]time.Duration, zones map[string]string, barrier int, nodeTimeout time.Duration) (replica, to string)
 }
 
-func (m *Machine) nextReplicaMigration(replicas map[string][]string, orphans map[string]time.Duration) (replica, to string) {
-	zoned, ok := m.cfg.Migration.(ZoneMigration)
+func (c *Config) nextReplicaMigration(nodes []*node, replicas map[string][]string, orphans map[string]time.Duration) (replica, to string) {
+	zoned, ok := c.Migration.(ZoneMigration)
 	if !ok {
-		return m.cfg.Migration.Next(replicas, orphans, m.cfg.MigrationBarrier, m.cfg.NodeTimeout)
+		return c.Migration.Next(replicas, orphans, c.MigrationBarrier, c.NodeTimeout)
 	}
 	zones := make(map[string]string)
-	for _, n := range m.order {
+	for _, n := range nodes {
 		if n.rec.Zone != "" {
 			zones[n.id] = n.rec.Zone
 		}
 	}
-	return zoned.NextInZones(replicas, orphans, zones, m.cfg.MigrationBarrier, m.cfg.NodeTimeout)
+	return zoned.NextInZones(replicas, orphans, zones, c.MigrationBarrier, c.NodeTimeout)
 }
 
 // tickReplicaMigration moves this replica to an orphan if it is the one that can be spared. Every
@@ -41,7 +41,7 @@ func (m *Machine) tickReplicaMigration() {
 	}
 	// While something is wrong nobody moves, and afterwards those who were away have time
 	// to come back.
-	calm := m.status.ok && !p.fail && !p.pfail && m.failover.manual.stage == manualNone
+	calm := m.status.ok && !p.fail && !p.pfail && m.failover.manual.stage == manualNone && !m.doc.regions.Switching()
 	replicas := m.workingReplicas()
 	orphans := make(map[string]time.Duration)
 	for _, n := range m.order {
@@ -56,7 +56,7 @@ func (m *Machine) tickReplicaMigration() {
 	}
 	replica, to := "", ""
 	if len(orphans) > 0 && m.cfg.Migration != nil && m.cfg.AllowReplicaMigration && !m.piloted() {
-		replica, to = m.nextReplicaMigration(replicas, orphans)
+		replica, to = m.cfg.nextReplicaMigration(m.order, replicas, orphans)
 	}
 	switch {
 	case replica != m.self.id:
@@ -77,18 +77,19 @@ func (m *Machine) tickReplicaMigration() {
 func (m *Machine) spared(p *node, replicas []string) bool {
 	stay := 0
 	for _, id := range replicas {
-		if n := m.nodes[id]; n != m.self && n.answered > m.timers.leaving && m.sync.mayReplace(n.incarnation(), p) && !n.rec.sync.leaving {
+		if n := m.nodes[id]; n != m.self && n.answered > m.timers.leaving && (m.doc.standby(n) || m.sync.mayReplace(n.incarnation(), p)) && !n.rec.sync.leaving {
 			stay++
 		}
 	}
 	return p.answered > m.timers.leaving && stay >= max(m.cfg.MigrationBarrier, 1)
 }
 
-// workingReplicas lists by primary who could take its place.
+// workingReplicas lists by primary who could take its place. With regions, only the replicas in this node's region count.
 func (m *Machine) workingReplicas() map[string][]string {
 	replicas := make(map[string][]string)
 	for _, n := range m.order {
-		if p := m.nodes[n.rec.Primary]; p != nil && !p.fail && !p.pfail && !n.fail && !n.rec.NoFailover {
+		elsewhere := m.doc.regions.On() && n.rec.region.Name != m.self.rec.region.Name
+		if p := m.nodes[n.rec.Primary]; p != nil && !p.fail && !p.pfail && !n.fail && !n.rec.NoFailover && !elsewhere {
 			replicas[p.id] = append(replicas[p.id], n.id)
 		}
 	}

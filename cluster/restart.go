@@ -111,6 +111,7 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 			continue
 		}
 		switch offset, answers := n.pulse.offset.Load(), n.link && !m.silent(n); {
+		case m.doc.obsolete(n): // its data would undo the promotion
 		case n.loading && answers, m.isStalled(n):
 			unknown, loading = true, true
 		case offset == 0: // whoever had failed before this life may be starting, too
@@ -148,7 +149,7 @@ func (m *Machine) awaitsDecision() bool {
 	for _, n := range m.order {
 		undecided := n.id == m.recovery.rival && n.rec.Primary == m.self.id && !c.replacedByEmptyNode(n)
 		if m.reportsData(n) {
-			undecided = c.compare(n) == recency.Undecided
+			undecided = c.compare(n) == recency.Undecided && !m.doc.obsolete(n)
 		}
 		if undecided && !m.cfg.Autopilot.AcceptDataLoss && (rival == "" || n.id == m.recovery.rival) {
 			rival = n.id

@@ -57,7 +57,7 @@ func (m *Machine) newestCopy() (best *node) {
 			if members != (s.members.hasID(n.id) || s.former.hasID(n.id)) || !m.reportsData(n) || its == 0 || !members && its <= offset {
 				continue
 			}
-			if !members && best != nil && m.stage(n.history) == 0 {
+			if !members && (best != nil && m.stage(n.history) == 0 || m.doc.obsolete(n)) {
 				continue
 			}
 			if m.hasMore(n) && m.betterHeir(n, best) {
@@ -77,6 +77,9 @@ func (m *Machine) nominate(n *node) {
 	m.recovery.waitsFor = fmt.Sprintf("replica %s to take over, as this node has restarted", m.describe(n.id))
 	if n.rec.Diverged || n.pulse.offset.Load() == 0 {
 		m.recovery.waitsFor = fmt.Sprintf("a decision about replica %s, which may have newer data but has diverged: "+
+			"keep its data with CLUSTER FAILOVER TAKEOVER, or discard it with CLUSTER FORGET", m.describe(n.id))
+	} else if m.doc.remote(n, m.self) && !s.members.hasID(n.id) {
+		m.recovery.waitsFor = fmt.Sprintf("a decision about standby %s, which has newer data than any node of the in-sync set: "+
 			"keep its data with CLUSTER FAILOVER TAKEOVER, or discard it with CLUSTER FORGET", m.describe(n.id))
 	} else if members := withoutID(s.members.all(), n.id); !s.members.has(n.incarnation()) {
 		m.sync.propose(append(members[:min(len(members), maxInSync-1)], n.incarnation()))

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -38,9 +40,14 @@ func (m *Machine) followsTaker(mine, taker *node) bool {
 }
 
 // followSuccessor makes a replaced primary a replica if its successor's set includes it, and reports whether it did.
-// It must keep its data and its shard, also if some of its slots have moved on to other nodes.
+// It must keep its data and its shard, also if some of its slots have moved on to other nodes. After the promotion of a
+// region, so does every node whose primary is from before it.
 func (m *Machine) followSuccessor() bool {
+	mine := cmp.Or(m.shardPrimary(), m.self)
 	at := slices.IndexFunc(m.order, func(n *node) bool {
+		if n.rec.region.Claims > mine.rec.region.Claims && n != m.self && n.owner() && n.rec.Shard == m.self.rec.Shard {
+			return true
+		}
 		return m.sync.supersedes(n) && (n.rec.sync.members.hasID(m.self.id) || n.rec.sync.former.hasID(m.self.id))
 	})
 	if at < 0 {
@@ -74,7 +81,7 @@ func (m *Machine) becomeReplica(of *node) {
 	m.setRefusal(false)
 	m.files.directory.ordered, m.files.releasing, m.files.promotion = false, false, pendingPromotion{}
 	m.sync.reset()
-	r.Primary, r.WantsReplica = of.id, false
+	r.Primary, r.WantsReplica, r.region.Synced = of.id, false, false
 	m.joinShard(of.rec.Shard)
 	clear(m.importing)
 	clear(m.migrating)
@@ -90,6 +97,7 @@ func (m *Machine) becomePrimary() {
 	m.self.rec.Primary, m.slotRepl.copy = "", nil
 	m.self.rec.Shard = randomID(m.rand)
 	m.self.rec.sync.forgetSet()
+	m.self.rec.region.Imported = region.Mark{}
 	m.dirty.record, m.dirty.claims, m.dirty.state, m.dirty.view = true, true, true, true
 	m.save(true)
 	m.resolveCollisions()
@@ -133,6 +141,7 @@ func (m *Machine) joinShard(id string) {
 		m.changeShardHistories(id)
 		m.self.rec.Shard = id
 		m.self.rec.sync.forgetSet()
+		m.self.rec.region.Imported = region.Mark{}
 		m.dataset.foreign, m.dirty.record, m.dirty.view = true, true, true
 		m.data.FromPrimary = false
 		m.SetData(m.data)

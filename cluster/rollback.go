@@ -120,6 +120,7 @@ func (m *Machine) resumeRole(last *Record) {
 	m.recovery = restartRecovery{on: true} // joinShard must not take the old data for that of the new shard
 	m.joinShard(last.Shard)
 	r.ConfigEpoch, r.fence, r.sync, r.WantsReplica = last.ConfigEpoch, last.fence, last.sync, last.WantsReplica
+	r.region.Claims, r.region.Imported = last.region.Claims, last.region.Imported
 	r.sync.wanted, r.sync.leaving = m.cfg.Synchronous, false
 	m.epochs.current = max(m.epochs.current, r.ConfigEpoch)
 	m.lease.mustKnow, m.epochs.pending = m.own.seq+1, pendingEpoch{r.ConfigEpoch, m.own.seq + 1}
@@ -226,7 +227,7 @@ func (m *Machine) currentCopy() (best *node) {
 	set := &m.self.rec.sync
 	own := min(m.data.Offset, m.files.directory.loadedEnd-1) // without what it wrote before it learned of the rollback
 	for _, n := range m.order {
-		complete := n.rec.directory.rollback == rollbackNone && (!set.on() || set.members.hasID(n.id))
+		complete := n.rec.directory.rollback == rollbackNone && (!set.on() || set.members.hasID(n.id)) && !m.doc.obsolete(n)
 		if complete && m.reportsData(n) && n.pulse.offset.Load() >= max(own, 1) && m.betterHeir(n, best) {
 			best = n
 		}

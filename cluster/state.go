@@ -37,6 +37,10 @@ func (m *Machine) updateState() {
 		m.setState(false, "this node was started from an old copy of its directory")
 		return
 	}
+	if m.doc.regions.Promotion != 0 && slices.ContainsFunc(m.order, m.doc.superseded) && (m.cfg.RequireFullCoverage || m.doc.superseded(m.self)) {
+		m.setState(false, "the promotion of region "+m.doc.regions.Promoted+" has not reached every shard")
+		return
+	}
 	if why := m.whyDistrusted(); why != "" {
 		m.setState(false, why)
 		return

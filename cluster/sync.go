@@ -124,3 +124,40 @@ func (m *Machine) sendRecords(to string, ids []string) {
 func (m *Machine) want(id string) {
 	m.send(id, kindWant, appendIDs(nil, kindWant, []string{id}))
 }
+
+// State encodes all memberships and records as one delta, for memberlist's push/pull. It may be longer than MaxMessage.
+func (m *Machine) State() []byte {
+	b := []byte{deltaFormat}
+	for _, id := range m.sortedMembers() {
+		b = m.appendNode(b, id)
+	}
+	return b
+}
+
+// rawRecord returns the encoded record of a member, or nil if there is none to forward. A record from nodes.conf is
+// forwarded only if its node has failed, because that node may never send it again.
+func (m *Machine) rawRecord(id string) []byte {
+	if id == m.self.id {
+		return m.own.encoded
+	}
+	n := m.nodes[id]
+	if n == nil {
+		return nil
+	}
+	// Without the voters, no node becomes FAIL.
+	failed := n.fail || n.pfail && (m.pilot.recovering() || m.doc.regions.On() && !m.listsAgree((*node).reachable))
+	if n.raw == nil && failed && n.rec.Version != (Version{}) {
+		return n.recalledRecord()
+	}
+	return n.raw
+}
+
+// appendNode appends a node's membership and record to a delta.
+func (m *Machine) appendNode(b []byte, id string) []byte {
+	e := m.members[id]
+	b = appendMember(b, id, e)
+	if raw := m.rawRecord(id); raw != nil && !e.Forgotten {
+		b = appendRecord(b, raw)
+	}
+	return b
+}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"clusternode/internal/commit"
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -28,6 +29,7 @@ type View struct {
 	voters    Voters
 	autopilot Autopilot
 	shared    Shared
+	regions   region.Status
 
 	directory directoryRecord
 	oldKeys   bool
@@ -91,6 +93,7 @@ func (m *Machine) view() *View {
 	}
 	m.sync.viewDurability(v)
 	v.voters, v.autopilot, v.shared = m.voters.view(), m.pilot.view(), m.sharing.view()
+	v.regions = m.regions.view(m.regionState(), m.self.id)
 	v.directory, v.oldKeys = m.self.rec.directory, m.files.directory.oldKeys
 	v.foreign, v.redundant = m.dataset.foreign, m.files.redundant.slots
 	v.diskHangs = m.diskHangs()
@@ -113,7 +116,7 @@ func (m *Machine) view() *View {
 		v.nodes[i] = viewNode{
 			id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
 			hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, primaryIs: -1, boot: r.Version.Boot,
-			epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, noFailover: r.NoFailover, ranges: n.ranges, pulse: n.pulse,
+			epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, noFailover: r.NoFailover || !n.primary() && m.doc.standby(n), ranges: n.ranges, pulse: n.pulse,
 			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, pinning: r.pinning.from, zone: r.Zone, diverged: r.Diverged,
 		}
 		if n == m.self {

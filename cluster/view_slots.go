@@ -5,7 +5,7 @@ import "clusternode/slots"
 // SlotRange is one entry of CLUSTER SLOTS.
 type SlotRange struct {
 	slots.Range
-	Nodes []SlotNode // the primary first, then the replicas that have data and have not failed
+	Nodes []SlotNode // the primary first, then the replicas that have data and have not failed, except the standbys of other regions
 }
 
 // SlotNode is a node in an entry of CLUSTER SLOTS.
@@ -21,7 +21,7 @@ type SlotNode struct {
 func (v *View) Slots(by Entrance) []SlotRange {
 	replicas := make([][]int, len(v.nodes))
 	for i := range v.nodes {
-		if n := &v.nodes[i]; !n.isPrimary() && n.primaryIs >= 0 && !n.fail && !n.diverged && n.pulse.offset.Load() != 0 {
+		if n := &v.nodes[i]; !n.isPrimary() && n.primaryIs >= 0 && !n.fail && !n.diverged && n.pulse.offset.Load() != 0 && !v.regions.Distant(n.id) {
 			replicas[n.primaryIs] = append(replicas[n.primaryIs], i)
 		}
 	}
@@ -82,12 +82,16 @@ type ShardNode struct {
 	Zone          string // availability-zone
 }
 
-// Shards is CLUSTER SHARDS: the nodes by shard id.
+// Shards is CLUSTER SHARDS: the nodes by shard id. Clients read from the replicas in it, so it leaves out the standbys of
+// other regions.
 func (v *View) Shards(by Entrance) []Shard {
 	at := map[string]int{}
 	var out []Shard
 	for i := range v.nodes {
 		n := &v.nodes[i]
+		if !n.isPrimary() && v.regions.Distant(n.id) {
+			continue
+		}
 		shard, known := at[n.shard]
 		if !known || n.shard == "" {
 			shard = len(out)

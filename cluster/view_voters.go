@@ -100,6 +100,8 @@ func (fv *fixedVoters) votersWaitFor(wanted int) (why string) {
 		return "this node to rejoin with CLUSTER MEET, or to be reset: it was removed from the cluster"
 	case !fv.listsAgree(anyNode) && slices.ContainsFunc(fv.order, func(n *node) bool { return n.rec.abstains }):
 		return "a decision about the voters, of which a majority has lost its state. To choose new ones, run CLUSTER ACCEPTROLLBACK"
+	case !fv.listsAgree((*node).reachable) && d.standby(fv.self):
+		return "a majority of the voters to respond: start them, or give their region up with 'clusternode cluster region HOST:PORT promote NAME'"
 	case !fv.listsAgree((*node).reachable):
 		return "a majority of the voters to respond: start them, or give them up with CLUSTER VOTERS FORCE"
 	case wanted == 0:
@@ -107,6 +109,9 @@ func (fv *fixedVoters) votersWaitFor(wanted int) (why string) {
 	case d.phase == phaseStarting:
 		return fv.absentMember(anyNode)
 	case len(d.voters) < wanted && len(fv.chooseVoters(wanted, d.excluded)) < wanted:
+		if d.regions.On() {
+			return fmt.Sprintf("%d reachable nodes in region '%s'", wanted, d.regions.Active)
+		}
 		return fmt.Sprintf("%d reachable nodes", wanted)
 	}
 	return ""
@@ -126,7 +131,9 @@ func (fv *fixedVoters) emitVoters(old *document) {
 		}
 		slices.Sort(names)
 		text, cause = "The voters are now "+strings.Join(names, ", ")+".", fmt.Sprintf("The cluster keeps %d fixed voters.", d.wanted)
-		if d.round == 1 && fv.piloted() { // FORCE would have paused the autopilot
+		if d.regions.Promotion != old.regions.Promotion {
+			cause = "The promotion of region " + d.regions.Promoted + " gave up the previous voters."
+		} else if d.round == 1 && fv.piloted() { // FORCE would have paused the autopilot
 			cause = "A majority of the previous voters lost its state."
 		} else if d.round == 1 {
 			cause = "CLUSTER VOTERS FORCE gave up the previous voters."

@@ -144,6 +144,10 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "it has a different view of the voting masters", false
 	case m.barred(from):
 		return "it is being forgotten", false
+	case m.doc.superseded(p):
+		return "the promotion of a region has not reached its shard", false
+	case !a.forced && m.doc.standby(from):
+		return "it is a standby", false
 	case m.migration.abstains(from):
 		return "a slot migration that changes the voting masters is undecided", false
 	case !m.sync.mayReplace(from.incarnation(), p):
@@ -162,7 +166,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "too many elections are unresolved", false
 	}
 	for s := range a.slots.All() {
-		if o := m.bound[s]; o != nil && o.rank(s) > 2*a.claimed && !(o == p && o.claimsProvisionally(s)) { // the successor inherits provisional claims
+		if o := m.bound[s]; o != nil && o.rank(s).beats(claimRank{p.rec.region.Claims, 2 * a.claimed}) && !(o == p && o.claimsProvisionally(s)) { // the successor inherits provisional claims
 			if from != m.self {
 				m.sendRecords(from.id, []string{o.id})
 			}

@@ -37,6 +37,7 @@ type fixedVoters struct {
 		lacksState(d *document) bool
 		delayRaft(from *node, body, message []byte) bool
 	}
+	regions interface{ documentChanged(old *document) }
 
 	skipCopy bool // only for the test that the simulation detects it
 }
@@ -134,6 +135,7 @@ func (fv *fixedVoters) adopt(d document) {
 	}
 	fv.pilot.documentChanged(&old)
 	fv.sharing.documentChanged(&old)
+	fv.regions.documentChanged(&old)
 }
 
 // beginRound discards the answers and votes of the previous round, including those that are on their way.
@@ -158,6 +160,8 @@ func (fv *fixedVoters) logVoters(old *document) {
 	}
 	list := strings.Join(names, ", ")
 	switch {
+	case d.regions.Promotion != old.regions.Promotion && old.active():
+		fv.logf(LogWarning, "The promotion of region %s has replaced the voters with %s", d.regions.Promoted, list)
 	case d.gen != old.gen && old.active() && fv.piloted():
 		fv.logf(LogWarning, "The lost voters have been replaced with %s", list)
 	case d.gen != old.gen && old.active() && d.active():
@@ -175,7 +179,9 @@ func (fv *fixedVoters) logVoters(old *document) {
 }
 
 // needsNewFormat reports whether older releases must neither read this node's nodes.conf nor join its cluster.
-func (fv *fixedVoters) needsNewFormat() bool { return fv.doc.active() || fv.start.accepted.by != "" }
+func (fv *fixedVoters) needsNewFormat() bool {
+	return fv.doc.active() || fv.start.accepted.by != "" || fv.doc.regions.Binds()
+}
 
 // tooOld reports whether a meeting comes from a release that cannot join this cluster.
 func (fv *fixedVoters) tooOld(d delta) bool {
@@ -183,5 +189,9 @@ func (fv *fixedVoters) tooOld(d delta) bool {
 		return false
 	}
 	rec, err := ParseRecord(d.records[0])
-	return err == nil && !rec.Capabilities.Has(CapVoters|fv.sharing.requires())
+	required := CapVoters | fv.sharing.requires()
+	if fv.doc.regions.Binds() {
+		required |= CapRegions
+	}
+	return err == nil && !rec.Capabilities.Has(required)
 }

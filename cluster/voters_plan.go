@@ -20,6 +20,11 @@ func (fv *fixedVoters) nextDocument() *document {
 		if next := fv.sharing.nextDocument(); next != nil {
 			return next
 		}
+		if regions, _ := fv.regionState().Advance(); !regions.Equal(&d.regions) {
+			next := d.next()
+			next.regions = regions
+			return next
+		}
 		if next := fv.nextVoters(); next != nil {
 			return next
 		}
@@ -93,7 +98,10 @@ func (fv *fixedVoters) renewSeat(best []string) []string {
 
 // fit reports whether a node can be given a vote.
 func (fv *fixedVoters) fit(n *node) bool {
-	return n != nil && fv.connected(n) && n.canVote() && fv.Supports(n.id, CapVoters) && !fv.members[n.id].Forgotten
+	if n == nil || !fv.doc.regions.MayVote(n.rec.region.Name) {
+		return false
+	}
+	return fv.connected(n) && n.canVote() && fv.Supports(n.id, CapVoters) && !fv.members[n.id].Forgotten
 }
 
 // spent reports whether a voter is to be replaced.
@@ -108,12 +116,15 @@ func (fv *fixedVoters) spent(id string, excluded []string) bool {
 
 // chooseVoters returns the best list that the present one can become. Its length is odd, and at most wanted.
 func (fv *fixedVoters) chooseVoters(wanted int, excluded []string) []string {
-	var list, spent, free []string
+	var list, spent, free, elsewhere []string
 	current := fv.doc.lists()[0]
 	for _, id := range current.nodes() {
-		if fv.spent(id, excluded) {
+		switch n := fv.nodes[id]; {
+		case n != nil && !fv.doc.regions.MayVote(n.rec.region.Name):
+			elsewhere = append(elsewhere, id)
+		case fv.spent(id, excluded):
 			spent = append(spent, id)
-		} else {
+		default:
 			list = append(list, id)
 		}
 	}
@@ -125,6 +136,9 @@ func (fv *fixedVoters) chooseVoters(wanted int, excluded []string) []string {
 	cost := func(ids []string) listCost { return fv.costOf(ids, excluded) }
 	for len(list) < wanted && len(free) > 0 {
 		list, free = addBest(list, free, cost)
+	}
+	if len(list) == 0 { // no node of the active region can vote
+		spent = append(spent, elsewhere...)
 	}
 	for len(list) < wanted && len(spent) > 0 { // a voter that nothing can replace may yet return
 		list, spent = addBest(list, spent, cost)

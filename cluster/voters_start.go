@@ -41,6 +41,11 @@ func (fv *fixedVoters) wantedStart() (int, *node) {
 				return n.rec.voters, n
 			}
 		}
+		for _, n := range fv.order {
+			if n.rec.region.First != "" {
+				return minVoters, n
+			}
+		}
 	}
 	if fv.pilot.wantsVoters() {
 		return 3, fv.order[0]
@@ -168,7 +173,7 @@ func (fv *fixedVoters) stepAccept(from *node, gen generation, members uint64) {
 		return
 	}
 	if wanted, proposer := fv.wantedStart(); proposer == fv.self && fv.startObstacle(wanted) == "" {
-		fv.found(document{gen: gen, phase: phaseStarting, wanted: wanted}, fv.chooseVoters(wanted, nil))
+		fv.found(document{gen: gen, phase: phaseStarting, wanted: wanted, regions: fv.doc.regions}, fv.chooseVoters(wanted, nil))
 	}
 }
 

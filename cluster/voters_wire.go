@@ -17,6 +17,7 @@ const (
 	votersCopied                         // the same; the sender has synced a complete copy
 	votersSet                            // CLUSTER VOTERS SET number, if the document still has gen and version
 	votersRemove                         // CLUSTER VOTERS REMOVE node, likewise
+	votersRegion                         // CLUSTER REGION with the action number and a region, likewise
 )
 
 // votersMessage is the body of kindVoters. A step uses only some of the fields.
@@ -24,7 +25,7 @@ type votersMessage struct {
 	step            votersStep
 	gen             generation
 	version, number uint64
-	node            string
+	node, region    string
 	state           votersState
 }
 
@@ -42,6 +43,9 @@ const maxLease = (1<<16 - 1) * promiseUnit
 func (o *votersMessage) append(b []byte) []byte {
 	b = o.gen.append(append(b, byte(kindVoters), byte(o.step)))
 	b = appendID(binary.BigEndian.AppendUint64(binary.AppendUvarint(b, o.version), o.number), o.node)
+	if o.step == votersRegion {
+		return appendText(b, o.region)
+	}
 	if o.step != votersCopy {
 		return b
 	}
@@ -64,7 +68,10 @@ func parseVotersMessage(body []byte) (votersMessage, error) {
 			knowledge{r.u32(), r.u64()}, r.uvarint(maxEpoch), r.uvarint(maxEpoch), time.Duration(r.uvarint(uint64(maxLease))), r.openVotes(),
 		}
 	}
-	if o.step > votersRemove { // left to newer releases
+	if o.step == votersRegion {
+		o.region = r.regionName()
+	}
+	if o.step > votersRegion { // left to newer releases
 		return o, nil
 	}
 	return o, r.end()
@@ -100,7 +107,7 @@ func (fv *fixedVoters) step(from *node, body []byte) error {
 		} else {
 			from.copied, fv.replan = o.number, true
 		}
-	case votersSet, votersRemove:
+	case votersSet, votersRemove, votersRegion:
 		fv.stepRequest(&o)
 	}
 	return nil

@@ -70,6 +70,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("directory", Record{directory: directoryRecord{3<<32 | 300, rollbackBlocked, true}})
 	check("indexes", Record{indexes: indexstate.Restoring})
 	check("shares", Record{shares: true})
+	check("region", Record{region: goldenRegionRecord})
 	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false}, true, false, true, false, false}})
 	check("in-sync", Record{sync: syncRecord{
 		wanted: true, pending: true, term: 300, counter: 7,
@@ -183,6 +184,7 @@ func TestGoldenMessages(t *testing.T) {
 
 	checkVotersMessages(g)
 	checkPilotMessages(g)
+	checkRegionMessages(g)
 
 	for k := kindPing; k < kinds; k++ {
 		require.True(t, g.seen[k], "message kind %d (%s) has no golden bytes; add it to this test", k, kindNames[k])

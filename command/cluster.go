@@ -82,6 +82,7 @@ var ClusterSpecs = []*Spec{
 		{Name: "slot-stats", Arity: -4, Flags: Loading | Stale, Tips: slotStatsTips, Lock: LockScan, Handler: inCluster(clusterSlotStats)},
 		{Name: "slots", Arity: 2, Flags: Loading | Stale, Tips: changesWithTime, Handler: inCluster(clusterSlots)},
 		{Name: "tenant", Arity: -3, Flags: clusterShared, Tips: changesWithTime, Blocks: true},
+		{Name: "region", Arity: -2, Flags: clusterAdmin, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterRegion)},
 		{Name: "voters", Arity: -2, Flags: clusterAdmin, Tips: changesWithTime, Blocks: true, Handler: inCluster(clusterVoters)},
 	}...)},
 	{Name: "asking", Arity: 1, Flags: Fast, Traits: trait.NoTenants | trait.ClusterOnly, Cats: CatConnection, Handler: inCluster(asking)},

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/internal/region"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )
@@ -35,22 +36,26 @@ func clusterVoters(c *Ctx) {
 
 func clusterAcceptRollback(c *Ctx) { c.changeVoters((*cluster.Machine).AcceptRollback) }
 
-// changeVoters is changeCluster for a change that other nodes must agree to. A transaction holds back their answers,
-// so it does not wait.
+// changeVoters is changeCluster for a change that other nodes must agree to.
 func (c *Ctx) changeVoters(f func(m *cluster.Machine, now time.Duration) error) {
+	if err := c.awaitAgreement(f); err != nil {
+		c.W.Error(err.Error())
+		return
+	}
+	c.W.OK()
+}
+
+// awaitAgreement repeats f while it waits for other nodes. A transaction holds back their answers, so it does not wait.
+func (c *Ctx) awaitAgreement(f func(m *cluster.Machine, now time.Duration) error) error {
 	pending := func(err error) bool {
-		return errors.As(err, new(*cluster.VotersPending)) || errors.As(err, new(*cluster.AutopilotPending))
+		return errors.As(err, new(*cluster.VotersPending)) || errors.As(err, new(*cluster.AutopilotPending)) || errors.As(err, new(*region.Pending))
 	}
 	err := c.Env.Cluster.Do(f)
 	for end := time.Now().Add(votersPatience); pending(err) && c.Locker != keyspace.NoLock && time.Now().Before(end); {
 		time.Sleep(votersRetry)
 		err = c.Env.Cluster.Do(f)
 	}
-	if err != nil {
-		c.W.Error(err.Error())
-		return
-	}
-	c.W.OK()
+	return err
 }
 
 func (c *Ctx) writeVoters(v cluster.Voters) {

@@ -110,6 +110,8 @@ var infoDifferences = map[string]string{
 	"8 cluster|autopilot":            "only in clusternode",
 	"7 cluster|tenant":               "only in clusternode",
 	"8 cluster|tenant":               "only in clusternode",
+	"7 cluster|region":               "only in clusternode",
+	"8 cluster|region":               "only in clusternode",
 	"7 cluster|voters":               "only in clusternode",
 	"8 cluster|voters":               "only in clusternode",
 	"7 cluster|migrateslots":         "new in Valkey 9.0",

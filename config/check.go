@@ -3,6 +3,8 @@ package config
 import (
 	"net/netip"
 	"strings"
+
+	"clusternode/internal/region"
 )
 
 // Checks that a codec cannot make: they look at what a value means.
@@ -119,6 +121,13 @@ func nodeName(v Value) error {
 func zoneName(v Value) error {
 	if len(v.str) >= maxHostname || strings.ContainsFunc(v.str, func(c rune) bool { return c < ' ' || c == 0x7f }) {
 		return wording("The availability zone must be shorter than 256 bytes and contain no control characters")
+	}
+	return nil
+}
+
+func clusterRegion(v Value) error {
+	if !region.ValidName(v.str) {
+		return wording("The region must have " + region.NameRule)
 	}
 	return nil
 }

@@ -329,10 +329,13 @@ func (l *loader) finish() error {
 	if d := byName["replicaof"]; c.Bool("cluster-enabled") && len(c.value(d).list) > 0 {
 		return l.fail(c.origins[d.index], d.Name, wording("replicaof directive not allowed in cluster mode"))
 	}
-	for _, name := range []string{"cluster-voters", "cluster-witness", "cluster-autopilot", "cluster-shared-users", "cluster-shared-functions"} {
+	for _, name := range []string{"cluster-voters", "cluster-witness", "cluster-region", "cluster-active-region", "cluster-autopilot", "cluster-shared-users", "cluster-shared-functions"} {
 		if d := byName[name]; !c.value(d).equal(d.def) && !c.Bool("cluster-enabled") && !c.Sentinel() {
 			return l.fail(c.origins[d.index], d.Name, wording(d.Name+" requires cluster-enabled yes"))
 		}
+	}
+	if d := byName["cluster-active-region"]; c.String(d.Name) != "" && c.String("cluster-region") == "" && !c.Sentinel() {
+		return l.fail(c.origins[d.index], d.Name, wording("cluster-active-region requires cluster-region"))
 	}
 	for _, name := range []string{"cluster-shards", "cluster-replicas", "cluster-balance", "cluster-accept-data-loss"} {
 		if d := byName[name]; !c.value(d).equal(d.def) && c.String("cluster-autopilot") == "no" && !c.Sentinel() {

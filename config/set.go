@@ -91,6 +91,8 @@ func (c *Config) mayChange(pairs []Pair, loopback bool) ([]*Directive, error) {
 			return nil, &SetError{Arg: p.Name, Unknown: true}
 		case d.Name == "cluster-voters":
 			return nil, &SetError{Arg: p.Name, Reason: "can't set immutable config: use CLUSTER VOTERS SET"}
+		case d.Name == "cluster-active-region":
+			return nil, &SetError{Arg: p.Name, Reason: "can't set immutable config: use CLUSTER REGION SWITCH"}
 		case d.Name == "cluster-shards" || d.Name == "cluster-replicas" || d.Name == "cluster-balance":
 			return nil, &SetError{Arg: p.Name, Reason: "can't set immutable config: use CLUSTER AUTOPILOT SCALE"}
 		case d.Immutable():

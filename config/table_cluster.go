@@ -51,6 +51,10 @@ var clusterTable = []row{
 		extension("Nodes to meet, as `host:port[@busport]`, separated by spaces or commas. The lines of one file add up. Used by a node that has no `nodes.conf` or has lost contact with its cluster."),
 	optional("cluster-shard-name").fixed().checked(nodeName).
 		extension("The shard that a node joins through `cluster-seeds`. Without a name, it joins the shard that it was in before it lost its `nodes.conf`, or else the one with the fewest working replicas."),
+	optional("cluster-region").checked(clusterRegion).local().
+		extension("The node's [region](../operate/regions.md). Nodes outside the active region are standbys."),
+	optional("cluster-active-region").checked(clusterRegion).fixed().
+		extension("The region that is active at first. It only starts the mode, with fixed voters; `clusternode cluster region HOST:PORT switch` changes it."),
 	optional("availability-zone").checked(zoneName).local().
 		extension("The node's [availability zone](../operate/cluster.md#availability-zones), as in Valkey."),
 	yesNo("auto-failover-on-shutdown", true).shared().

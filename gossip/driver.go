@@ -200,9 +200,11 @@ func (d *driver) run() {
 		}
 		select {
 		case f := <-inbox:
+			d.refreshForRegions()
 			f()
 			d.drain()
 		case f := <-d.calls:
+			d.refreshForRegions()
 			f()
 		case <-d.held:
 			d.held = nil
@@ -259,6 +261,13 @@ func (d *driver) drain() {
 func (d *driver) allowsReceipts() bool {
 	v := d.view.Load()
 	return v != nil && v.Durability().Receipts
+}
+
+// refreshForRegions gives the machine the current offset. A standby's lag and the end of an import are measured by it.
+func (d *driver) refreshForRegions() {
+	if v := d.view.Load(); v != nil && v.Regions().On() {
+		d.setData(clock())
+	}
 }
 
 func (d *driver) setData(now time.Duration) {

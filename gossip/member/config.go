@@ -41,6 +41,7 @@ func (b *Member) config() cluster.Config {
 		ValidityFactor: int(c.Int("cluster-replica-validity-factor")), ReplicaPing: time.Duration(c.Int("repl-ping-replica-period")) * time.Second,
 		Archive:     c.String("archive-url") != "",
 		Synchronous: c.String("cluster-durability") == "sync", MinInSyncReplicas: int(c.Int("cluster-min-in-sync-replicas")),
+		Region: c.String("cluster-region"), ActiveRegion: c.String("cluster-active-region"),
 		Voters: b.voters, Witness: b.witness, Autopilot: b.autopilotConfig(),
 		Migration: migration.Replicas{}, MigrationBarrier: int(c.Int("cluster-migration-barrier")),
 	}

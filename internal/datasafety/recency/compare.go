@@ -7,6 +7,8 @@ import "cmp"
 type Generation struct {
 	Epoch uint64 // the primary's configEpoch
 	Boot  uint64 // its boot counter, which is at least 1
+	// Promotion is the region promotion under which the primary got its slots, or 0. It outranks the other fields.
+	Promotion uint64
 }
 
 // Known reports whether g is a generation.
@@ -14,7 +16,7 @@ func (g Generation) Known() bool { return g.Boot != 0 }
 
 // Compare orders two known generations as cmp.Compare does.
 func (g Generation) Compare(o Generation) int {
-	return cmp.Or(cmp.Compare(g.Epoch, o.Epoch), cmp.Compare(g.Boot, o.Boot))
+	return cmp.Or(cmp.Compare(g.Promotion, o.Promotion), cmp.Compare(g.Epoch, o.Epoch), cmp.Compare(g.Boot, o.Boot))
 }
 
 // Copy is what the comparing node knows about the data of one node of its shard.

@@ -8,7 +8,7 @@ import (
 )
 
 func TestCompare(t *testing.T) {
-	first, restarted, elected := Generation{1, 5}, Generation{1, 6}, Generation{2, 1}
+	first, restarted, elected := Generation{1, 5, 0}, Generation{1, 6, 0}, Generation{2, 1, 0}
 	synchronized := Copy{ID: 1, Offset: 10, Running: true, Latest: true}
 	for name, c := range map[string]struct {
 		a, b Copy
@@ -19,6 +19,7 @@ func TestCompare(t *testing.T) {
 		"equal data":                     {Copy{ID: 1, Offset: 10}, synchronized, Same},
 		"a failover abandons a tail":     {Copy{ID: 2, Offset: 5, Generation: elected}, Copy{ID: 1, Offset: 9, Generation: restarted}, Newer},
 		"a restart abandons a tail":      {Copy{ID: 2, Offset: 5, Generation: restarted}, Copy{ID: 1, Offset: 9, Generation: first}, Newer},
+		"a promotion outranks epochs":    {Copy{ID: 2, Offset: 5, Generation: Generation{1, 1, 1}}, Copy{ID: 1, Offset: 9, Generation: elected}, Newer},
 		"two IDs of one run":             {Copy{ID: 2, Offset: 9, Generation: first}, Copy{ID: 1, Offset: 5, Generation: first}, Newer},
 		"IDs of an older release":        {Copy{ID: 2, Offset: 5, Seen: 2}, Copy{ID: 1, Offset: 9, Seen: 1}, Newer},
 		"catching up under a new ID":     {Copy{ID: 2, Offset: 5, Resumed: 1, Generation: elected}, Copy{ID: 1, Offset: 9, Generation: first}, Older},
@@ -39,7 +40,7 @@ func TestCompareIsAntisymmetricAndDistrustsEdits(t *testing.T) {
 	chance := func() bool { return r.IntN(3) == 0 }
 	draw := func() Copy {
 		return Copy{
-			Empty: chance(), ID: r.Uint32N(4), Offset: r.Int64N(3), Resumed: r.Uint32N(3), Generation: Generation{r.Uint64N(2), r.Uint64N(3)},
+			Empty: chance(), ID: r.Uint32N(4), Offset: r.Int64N(3), Resumed: r.Uint32N(3), Generation: Generation{r.Uint64N(2), r.Uint64N(3), r.Uint64N(2)},
 			Seen: r.IntN(3), Latest: chance(), Running: chance(), Restored: chance(), Edited: chance(),
 		}
 	}

@@ -1,0 +1,233 @@
+package region
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"clusternode/internal/datasafety/recency"
+	"clusternode/slots"
+)
+
+// Defect says why a copy cannot serve its shard. The values are part of the bus protocol. A smaller one is better.
+type Defect byte
+
+const (
+	Complete   Defect = iota
+	Diverged          // the node could not apply a command of its primary
+	Incomplete        // it ends before the shard's last import
+	RolledBack        // the node was started from an old copy of its directory
+	Missing           // the node has no data of the shard
+)
+
+var defectTexts = [...]string{
+	Diverged:   "could not apply a command of its primary",
+	Incomplete: "lacks keys that a reshard has moved to the shard",
+	RolledBack: "was started from an old copy of its directory",
+	Missing:    "has no data of the shard",
+}
+
+// Copy is a node's answer to the coordinator of a promotion.
+type Copy struct {
+	Node string
+	// Slots are those that the node's own table gives to its shard, and Epoch is the configEpoch of their owner.
+	Slots slots.Set
+	Epoch uint64
+
+	Defect Defect
+	Data   recency.Copy
+	// Serving means that the node is the primary of the shard, and has not restarted with data that may be older.
+	Serving bool
+	// Lag is the time since the node last had every write of its primary, or UnknownLag.
+	Lag time.Duration
+}
+
+// Holding is the part of the coordinator's slot table that one node owns.
+type Holding struct {
+	Owner   string
+	Claimed slots.Set
+	// Dropped are the slots that the owner no longer claims. The record of their new owner has not arrived.
+	Dropped slots.Set
+}
+
+// Plan says which node serves each slot after a promotion.
+type Plan struct {
+	Shards []ShardPlan // by their first slot
+}
+
+// ShardPlan is the part of a Plan for one shard.
+type ShardPlan struct {
+	Slots   slots.Set
+	Primary string // the ID of its last primary
+	// Node is the ID of the node that takes the slots. It is "" if the region has no node of the shard, and no other
+	// node could take them empty.
+	Node string
+	// Lag bounds the age of the writes that the node lacks. It is UnknownLag if the node has restarted since.
+	Lag time.Duration
+	// Problem says why the slots have no complete copy, or is "".
+	Problem string
+}
+
+// PlanPromotion chooses the best copy for each slot among those of one region.
+func (s *State) PlanPromotion(name string, table []Holding, copies []Copy) Plan {
+	byShard := map[string]*ShardPlan{}
+	give := func(shard, primary string, set *slots.Set) {
+		if byShard[shard] == nil {
+			byShard[shard] = &ShardPlan{Primary: primary, Lag: UnknownLag}
+		}
+		byShard[shard].Slots.Union(set)
+	}
+	for i := range table {
+		if h := &table[i]; !h.Claimed.Empty() {
+			give(s.node(h.Owner).Shard, h.Owner, &h.Claimed)
+		}
+	}
+	// The coordinator may have missed a migration. A shard has deleted no keys of a slot that its standbys still list.
+	latestFirst := slices.SortedStableFunc(slices.Values(copies), func(a, b Copy) int { return cmp.Compare(b.Epoch, a.Epoch) })
+	for i := range table {
+		left := table[i].Dropped
+		for j := 0; j < len(latestFirst) && !left.Empty(); j++ {
+			listed, n := left, s.node(latestFirst[j].Node)
+			left.Subtract(&latestFirst[j].Slots)
+			listed.Subtract(&left)
+			if !listed.Empty() {
+				give(n.Shard, cmp.Or(n.Primary, n.ID), &listed)
+			}
+		}
+		if !left.Empty() {
+			give(s.node(table[i].Owner).Shard, table[i].Owner, &left)
+		}
+	}
+	var plan Plan
+	for shard, part := range byShard {
+		s.chooseCopy(part, name, shard, copies)
+		plan.Shards = append(plan.Shards, *part)
+	}
+	slices.SortFunc(plan.Shards, func(a, b ShardPlan) int { return cmp.Compare(firstSlot(&a.Slots), firstSlot(&b.Slots)) })
+	plan.adoptOrphans()
+	return plan
+}
+
+func firstSlot(set *slots.Set) slots.Slot {
+	for s := range set.All() {
+		return s
+	}
+	return 0
+}
+
+func (s *State) chooseCopy(part *ShardPlan, name, shard string, copies []Copy) {
+	var best *Copy
+	for _, c := range copies {
+		if s.node(c.Node).Shard != shard {
+			continue
+		}
+		unlisted := part.Slots
+		unlisted.Subtract(&c.Slots)
+		if !unlisted.Empty() { // it does not know of their import, so it has not checked that it has the keys
+			c.Defect = max(c.Defect, Incomplete)
+		}
+		if best == nil || c.better(best) {
+			best = &c
+		}
+	}
+	if best == nil {
+		part.Problem = fmt.Sprintf("no node of the shard responds in region '%s'", name)
+		return
+	}
+	part.Node, part.Lag = best.Node, best.Lag
+	if best.Defect != Complete {
+		part.Problem = "node " + s.Describe(best.Node) + " " + defectTexts[best.Defect]
+	}
+}
+
+func (c *Copy) better(o *Copy) bool {
+	order := cmp.Or(cmp.Compare(o.Defect, c.Defect), int(recency.CompareOrByOffset(c.Data, o.Data)), compareFlags(c.Serving, o.Serving))
+	if c.Defect == o.Defect && c.Data.ID == o.Data.ID && c.Serving != o.Serving { // the offsets are from different moments
+		return c.Serving
+	}
+	return order > 0
+}
+
+// adoptOrphans gives the slots of shards without a node to the node with the fewest slots. They will be empty.
+func (p *Plan) adoptOrphans() {
+	for i := range p.Shards {
+		if p.Shards[i].Node != "" {
+			continue
+		}
+		fewest := slots.Count + 1
+		for _, order := range p.Orders() {
+			if count := order.Slots.Len(); count < fewest {
+				fewest = count
+				p.Shards[i].Node = order.Node
+			}
+		}
+	}
+}
+
+// Order tells a node which slots to serve.
+type Order struct {
+	Node  string
+	Slots slots.Set
+}
+
+// Orders returns one order per node of the plan.
+func (p *Plan) Orders() (orders []Order) {
+	place := map[string]int{}
+	for i := range p.Shards {
+		part := &p.Shards[i]
+		if part.Node == "" {
+			continue
+		}
+		if _, known := place[part.Node]; !known {
+			place[part.Node] = len(orders)
+			orders = append(orders, Order{Node: part.Node})
+		}
+		orders[place[part.Node]].Slots.Union(&part.Slots)
+	}
+	return orders
+}
+
+// Check returns an error if a slot has no complete copy. With force, it does so only if no node could take the slot.
+func (p *Plan) Check(force bool) error {
+	for i := range p.Shards {
+		switch part := &p.Shards[i]; {
+		case part.Node == "":
+			return Error("ERR The region has no node of any shard that responds. Start its standbys")
+		case part.Problem != "" && !force:
+			return Error(fmt.Sprintf("ERR The region has no complete copy of slots %.200s: %s. Start the other standbys of the shard, "+
+				"or accept the loss of its keys with FORCE", part.Slots.String(), part.Problem))
+		}
+	}
+	return nil
+}
+
+// CheckPromotion returns an error if the node with this ID cannot promote a region, whatever the voters do.
+func (s *State) CheckPromotion(name, coordinator string) error {
+	if err := s.CheckName(name); err != nil {
+		return err
+	}
+	switch {
+	case !s.On():
+		return ErrOff
+	case s.node(coordinator).Name != name:
+		return Error("ERR This node is not in region '" + name + "'. Send the command to a node of that region")
+	case name == s.Active && !s.Switching() && !s.Promoting():
+		return ErrActive
+	}
+	return nil
+}
+
+const (
+	// ErrActive is the error for a promotion of the active region.
+	ErrActive = Error("ERR This region is already the active one. If it has lost a majority of its voters, use CLUSTER VOTERS FORCE")
+	// ErrVotersAnswer is the error for a promotion while the active region is running.
+	ErrVotersAnswer = Error("ERR A majority of the voters responds, so the active region is not lost. " +
+		"Use 'clusternode cluster region HOST:PORT switch NAME', which loses no write")
+)
+
+// AfterPromotion returns the document in which a region is promoted.
+func (d *Document) AfterPromotion(name string, random uint32) Document {
+	detached := slices.DeleteFunc(slices.Clone(d.Detached), func(o string) bool { return o == name })
+	return Document{Active: name, Promotion: d.Promotion.Next(random), Promoted: name, Detached: detached}
+}
