@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/commit"
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -62,6 +63,9 @@ type simClients struct {
 	trustsFiles bool   // the fault of a server that ignores the invariant of files.go
 	expectsBug  bool   // a violation does not fail the test
 	violation   string // the first one
+
+	promotion region.Promotion           // nodes that have not learned of it promise nothing
+	onAck     func(key int, w *simWrite) // may be nil
 }
 
 // newSyncSim makes a synchronous cluster of these shards, and waits until all replicas are in sync.
@@ -119,6 +123,7 @@ func (s *sim) command(v *simServer, key int) {
 	}
 	c, kind := s.clients, s.rand.IntN(8)
 	r := simReply{key: key, atLeast: c.latest[key], write: kind < 4, checked: !c.unchecked && (kind < 4 || !c.staleReads && s.now >= v.n.displacedUntil), needs: commit.Unknown, losses: v.commits.Losses(), since: s.now}
+	r.checked = r.checked && v.n.m.doc.regions.Promotion >= c.promotion
 	if r.write {
 		if s.now < v.n.held || s.unsaved(v.n) && v.n.files.persistence == always || v.n.m.migration.outgoing.slots.Has(slotOfKey(key)) {
 			return
@@ -153,6 +158,9 @@ func (s *sim) reply(v *simServer, r simReply) {
 	latest := c.latest[r.key]
 	if r.write {
 		c.acked[r.key] = s.now
+		if c.onAck != nil {
+			c.onAck(r.key, r.value)
+		}
 		if r.needs != commit.Unknown && v.n.m.stage(v.id) == 0 { // restart recovery could not tell which data is newer
 			s.fatalf("node %d acknowledges a write under a replication ID that it has not saved", v.n.i)
 		}
@@ -208,11 +216,11 @@ func (s *sim) awaitWrites(within time.Duration) {
 	})
 }
 
-// awaitInSync waits until every running node is a member of a confirmed set, and all keys take writes.
+// awaitInSync waits until every running node but the standbys is a member of a confirmed set, and all keys take writes.
 func (s *sim) awaitInSync() {
 	s.until(40*time.Second, "all nodes in sync", func() bool {
 		for _, n := range s.nodes {
-			if n.m != nil && !n.cfg.Witness && (!n.view.Durability().Member || n.view.Durability().Mode != "sync" || n.m.sync.shardSync().pending || n.m.migration.moving()) {
+			if n.m != nil && !n.cfg.Witness && !n.m.doc.standby(n.m.self) && (!n.view.Durability().Member || n.view.Durability().Mode != "sync" || n.m.sync.shardSync().pending || n.m.migration.moving()) {
 				return false
 			}
 		}

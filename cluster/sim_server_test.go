@@ -311,6 +311,9 @@ func (s *sim) takeCommitted(v *simServer, source string, set *slots.Set, offset 
 		case v.commits.Offset() < offset || s.now < v.n.paused:
 			s.takeCommitted(v, source, set, offset, losses, end)
 		default:
+			if v.n.m.doc.regions.On() {
+				s.refresh(v.n)
+			}
 			s.call(v.n, func(m *Machine) { _ = m.Take(s.now, source, set) })
 		}
 	})

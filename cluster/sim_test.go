@@ -39,7 +39,8 @@ type sim struct {
 	sharing     *simSharing // nil: nothing is shared
 	slow        *slowDisks  // nil: every save ends at once, see sim_backlog_test.go
 
-	validityFactor int // Config.ValidityFactor of each start
+	validityFactor int    // Config.ValidityFactor of each start
+	activeRegion   string // Config.ActiveRegion of each start
 
 	// How the network treats messages, as chances.
 	loss, repeat float64
@@ -107,6 +108,7 @@ type simNode struct {
 // simPlace is what stays the same when a node restarts.
 type simPlace struct {
 	zone    string
+	region  string
 	witness bool
 	old     bool    // it announces no support for fixed voters
 	fast    float64 // by which share its clock runs faster than the simulation's
@@ -219,6 +221,7 @@ func (s *sim) start(i int) {
 		Migration: migration.Replicas{}, MigrationBarrier: 1, Databases: n.databases, Keyspace: n.keyspace,
 		Synchronous: s.synchronous, MinInSyncReplicas: s.minInSync, ValidityFactor: s.validityFactor,
 		Voters: s.voters, Zone: s.placeOf(n).zone, Witness: s.placeOf(n).witness,
+		Region: s.placeOf(n).region, ActiveRegion: s.activeRegion,
 	}
 	if s.pilots != nil {
 		n.cfg.Autopilot, n.cfg.AnnounceHumanNodename = s.pilots.config, fmt.Sprint("pod-", cmp.Or(n.cloneOf, n).i)
@@ -667,6 +670,9 @@ func (s *sim) dialPeers() {
 	s.after(50*time.Millisecond, s.dialPeers)
 }
 
+// regionDelay is added to each message between two regions.
+const regionDelay = 30 * time.Millisecond
+
 // deliver carries one message; the network may lose, repeat and reorder it.
 func (s *sim) deliver(from *simNode, out Send) {
 	to := s.peerOf(from, out.To)
@@ -686,6 +692,9 @@ func (s *sim) deliver(from *simNode, out Send) {
 	var lag time.Duration
 	if s.lag != nil {
 		lag = s.lag(to, kind(out.Body[0]))
+	}
+	if s.placeOf(from).region != s.placeOf(to).region {
+		lag += regionDelay
 	}
 	for range copies {
 		s.after(lag+s.delay(), func() { s.arrive(to, life, id, out.Body) })
