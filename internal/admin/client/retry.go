@@ -230,6 +230,8 @@ func repeatable(args []string) bool {
 		return true
 	case "CLUSTER KEYSAMPLE", "CLUSTER LINKS", "MEMORY USAGE", "MEMORY STATS", "MODULE LIST", "SLOWLOG GET", "LATENCY LATEST":
 		return true
+	case "CLUSTER REGION": // A second PROMOTE finishes the first, or replies that the region is active.
+		return true
 	case "CLUSTER VOTERS":
 		return len(args) == 2 || args[2] != "FORCE"
 	case "CLUSTER CONFIG", "CLUSTER SHARED": // A second RESTORE would undo the changes since the first.

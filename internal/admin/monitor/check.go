@@ -67,6 +67,7 @@ func (m *dashboard) view(now time.Time) *polledView {
 	}
 	v.Sort()
 	v.MarkWitnesses()
+	v.MarkRegions()
 	if alive := v.Alive(); len(alive) > 0 { // one list stands for the opinions of all
 		alive[0].Peers = slices.Clone(m.topology)
 		for i := range alive[0].Peers {

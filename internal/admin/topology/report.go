@@ -14,6 +14,8 @@ type NodeReport struct {
 	Answers   bool   `json:"answers"`
 	Votes     bool   `json:"votes,omitempty"`
 	Zone      string `json:"availability_zone,omitempty"`
+	Region    string `json:"region,omitempty"`
+	Standby   bool   `json:"standby,omitempty"`
 	Build
 }
 
@@ -25,6 +27,7 @@ func (v *View) Reports() []NodeReport {
 		r := NodeReport{
 			ID: n.ID, Address: n.Addr, Name: v.HumanName(n), Role: "primary", Slots: n.Slots.String(), SlotCount: n.Slots.Len(), Keys: n.Keys,
 			Replicas: len(v.ReplicasOf(n.ID)), Answers: n.Conn != nil, Zone: v.Zones[n], Build: v.Builds[n], Votes: voters.Votes(n.ID),
+			Region: n.Region, Standby: n.Standby,
 		}
 		if n.Replica() {
 			r.Role, r.Primary = "replica", n.Primary

@@ -34,6 +34,10 @@ type Node struct {
 	Witness     bool   // it has cluster-witness yes; Primaries leaves it out
 	Voters      Voters // as this node knows them; State is "" if it does not tell
 
+	Region  string  // cluster-region; if the node does not answer, what the others say
+	Standby bool    // it is outside the active region
+	Regions Regions // as this node knows them; State is "" if it does not tell
+
 	outOfSync   bool // its shard is synchronous, and it is not in the in-sync set
 	diverged    bool
 	rolledBack  bool   // known only where Offset is
@@ -108,6 +112,7 @@ func (s *Access) Look(addr string) (*View, error) {
 	})
 	v.Sort()
 	v.MarkWitnesses()
+	v.MarkRegions()
 	v.recheckLinks()
 	v.readOffsets()
 	return v, nil
@@ -142,6 +147,7 @@ func (n *Node) ReadInfo(info string) {
 	n.Shared = sharedOfInfo(info)
 	n.Names = NamesOfInfo(info)
 	n.readPinning(info)
+	n.readRegionsOfInfo(info)
 }
 
 // infoSection is a section of INFO, or "" if the node does not answer or the user lacks the permission.
@@ -233,6 +239,9 @@ func (n *Node) Refresh() error {
 			return err
 		}
 		n.Autopilot = AutopilotOfReply(reply)
+	}
+	if n.Regions.State != "" || withoutInfo && n.Voters.Fixed() { // no other node is known to have the command
+		return n.askRegions()
 	}
 	return nil
 }
