@@ -40,6 +40,8 @@ type options struct {
 	keyByKey      bool
 	drain         bool
 
+	maxLag time.Duration // of a region switch
+
 	force, takeover bool
 	unreachableToo  bool // slots of primaries that do not answer may be given away
 
@@ -103,7 +105,7 @@ type options struct {
 }
 
 func defaults(getenv func(string) string) options {
-	return options{profile: getenv(profileVariable), who: client.Credentials{Password: getenv("REDISCLI_AUTH"), Advise: explain}, fromWho: client.Credentials{Advise: explain}, timeout: time.Minute, pipeline: 100, threshold: 2, by: "slots"}
+	return options{profile: getenv(profileVariable), who: client.Credentials{Password: getenv("REDISCLI_AUTH"), Advise: explain}, fromWho: client.Credentials{Advise: explain}, timeout: time.Minute, pipeline: 100, threshold: 2, maxLag: defaultMaxLag, by: "slots"}
 }
 
 // has reports whether the command line has an option.
@@ -258,6 +260,7 @@ var optionTable = []option{
 	{[]string{"drain"}, "", "first migrate its slots to the other primaries", flagTo(func(o *options) *bool { return &o.drain })},
 	{[]string{"force"}, "", "fail over without the primary; needs a majority of the voters", flagTo(func(o *options) *bool { return &o.force })},
 	{[]string{"takeover"}, "", "fail over without an election, for when most primaries are down", flagTo(func(o *options) *bool { return &o.takeover })},
+	{[]string{"max-lag"}, "MILLISECONDS", "lag above which a switch is refused (default 5000)", millisecondsTo(func(o *options) *time.Duration { return &o.maxLag })},
 	{[]string{"repair"}, "WINNER", "give this node's data to the nodes of its shard that differ from it", nameTo(func(o *options) *string { return &o.winner })},
 	{[]string{"fix-with-unreachable-primaries", "fix-with-unreachable-masters"}, "", "reassign the slots of unreachable primaries", flagTo(func(o *options) *bool { return &o.unreachableToo })},
 	{[]string{"ttl-tolerance"}, "MILLISECONDS", "accepted difference between the TTLs of a key (default: none)", millisecondsTo(func(o *options) *time.Duration { return &o.ttlTolerance })},

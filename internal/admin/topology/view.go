@@ -79,6 +79,11 @@ type View struct {
 
 // Look asks one node who belongs to the cluster, and then every node.
 func (s *Access) Look(addr string) (*View, error) {
+	return s.look(addr, func(other string) (*Node, error) { return Ask(s.Ctx, other, s.Who) })
+}
+
+// look is Look with the function that asks the nodes other than the first.
+func (s *Access) look(addr string, ask func(addr string) (*Node, error)) (*View, error) {
 	target, err := ParseTarget(addr)
 	if err != nil {
 		return nil, err
@@ -98,7 +103,7 @@ func (s *Access) Look(addr string) (*View, error) {
 			n.Err = fmt.Errorf("node %s has no known address", n.ID)
 			return nil
 		}
-		asked, err := Ask(s.Ctx, n.Addr, s.Who)
+		asked, err := ask(n.Addr)
 		switch {
 		case err != nil:
 			n.Err = err
