@@ -45,8 +45,12 @@ func (mg *migrator) beginImport(from string, set *slots.Set) error {
 	if err := mg.checkPinning(n, mg.self); err != nil {
 		return err
 	}
-	if err := mg.regionState().CheckMigration(from, mg.self.id); err != nil {
+	regions := mg.regionState()
+	if err := regions.CheckMigration(from, mg.self.id); err != nil {
 		return err
+	}
+	if len(regions.GuardedRegions(from, mg.self.id)) > 0 && overlap(set, &mg.doomed) { // the import would delete their keys at once
+		return errStandbysBehind
 	}
 	for s := range set.All() {
 		if mg.bound[s] != n || n == mg.self {

@@ -41,7 +41,7 @@ type regions struct {
 
 	gauge *region.Gauge
 
-	ignorePromotions, outrunStandbys bool // only for the tests that the simulation detects them
+	outrunStandbys bool // only for the test that the simulation detects it
 }
 
 // regionsState is a node's state for this feature, besides the document and its record. It is not saved.
@@ -74,6 +74,7 @@ const (
 	errForceStandby       = Error("ERR This node is a standby. If the active region is lost, use 'clusternode cluster region HOST:PORT promote NAME'")
 	errRegionVoters       = Error("ERR Regions need fixed voters. Turn them on with 'clusternode cluster voters HOST:PORT set 3'")
 	errVotersRegions      = Error("ERR Regions need fixed voters. Turn them off first with 'clusternode cluster region HOST:PORT off'")
+	errStandbysBehind     = Error("ERR " + region.WaitPrefix + "the standbys to confirm the previous migration of these slots. Try again")
 	errKeyByKeyRegions    = Error("ERR Slots cannot be migrated key by key in a cluster with a standby region. Use 'clusternode cluster reshard' or CLUSTER MIGRATESLOTS")
 )
 
@@ -139,7 +140,9 @@ func (rg *regions) tick() {
 	}
 	own := rg.ownCopy()
 	r.Synced = p != nil && own.Defect == region.Complete && rg.data.FromPrimary && !rg.data.Loading && !rg.dataset.catchUp.behind(rg.data.Offset)
-	r.Data = region.Promotion(rg.host.copies().files.origins[rg.data.Next].generation.Promotion)
+	if origin, known := rg.host.copies().files.origins[rg.data.Next]; known { // while the node loads its files, the saved value holds
+		r.Data = region.Promotion(origin.generation.Promotion)
+	}
 	if own.Serving && !rg.data.Loading { // a restart or a failover may have lost the end of the import
 		r.Imported.Offset = min(r.Imported.Offset, rg.data.Offset)
 	}
@@ -210,9 +213,6 @@ func (rg *regions) change(r region.Request) (region.Plan, error) {
 // documentChanged is called when the document has changed.
 func (rg *regions) documentChanged(old *document) {
 	d := &rg.doc.regions
-	if rg.ignorePromotions {
-		rg.self.rec.region.Claims = d.Promotion
-	}
 	var text, cause string
 	switch {
 	case d.Promotion != old.regions.Promotion && old.exists():

@@ -127,7 +127,10 @@ func (rg *regions) promote(r region.Request) (region.Plan, error) {
 // survey returns the copies of the region once steps 1 and 2 are complete.
 func (rg *regions) survey(resumes, force bool) (copies []region.Copy, err error) {
 	p := &rg.promotion
-	if !resumes && rg.listsAgree(func(n *node) bool { return n == rg.self || n.answered > p.began && !rg.silent(n) }) {
+	answers := func(n *node) bool { // an earlier answer may have been on its way when the region was lost
+		return n == rg.self || n.answered > p.began+forceWait/2 && !rg.silent(n)
+	}
+	if !resumes && rg.listsAgree(answers) {
 		return nil, region.ErrVotersAnswer
 	}
 	asks := rg.now >= p.again
@@ -140,7 +143,7 @@ func (rg *regions) survey(resumes, force bool) (copies []region.Copy, err error)
 		waitsFor = "the nodes of the region to describe their data"
 	}
 	for _, n := range rg.order {
-		if asks && rg.votes(n) && n != rg.self && n.since == 0 {
+		if asks && n != rg.self && n.since == 0 && (rg.votes(n) || n.rec.region.Name == p.name) {
 			rg.host.ping(n)
 		}
 		if n.rec.region.Name != p.name || rg.silent(n) {

@@ -111,13 +111,13 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 			continue
 		}
 		switch offset, answers := n.pulse.offset.Load(), n.link && !m.silent(n); {
-		case m.doc.obsolete(n): // its data would undo the promotion
 		case n.loading && answers, m.isStalled(n):
 			unknown, loading = true, true
 		case offset == 0: // whoever had failed before this life may be starting, too
 			unknown = true
 		case !m.copies().answers(n): // a new link may be replacing the one on which it has reported
 			unknown = true
+		case m.doc.obsolete(n): // its data would undo the promotion of a region
 		case m.hasMore(n) && m.betterHeir(n, best):
 			best = n
 		}
