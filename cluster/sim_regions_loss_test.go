@@ -95,8 +95,12 @@ var regionLosses = map[string]func(s *sim, lacksRule bool) string{
 				s.call(n, func(m *Machine) { m.self.rec.region.Claims, m.dirty.record = s.clients.promotion, true })
 			}
 		}
+		for _, n := range s.nodes { // an election could hide the loss
+			n.cfg.ReplicaNoFailover = true
+			s.call(n, func(m *Machine) { m.Configure(s.now, n.cfg) })
+		}
 		s.mend()
-		s.run(5 * time.Second)
+		s.run(3 * time.Second)
 		return s.clients.violation
 	},
 	"reshard": func(s *sim, lacksRule bool) string {
@@ -132,7 +136,9 @@ func TestSimulationNoticesMissingRegionRules(t *testing.T) {
 				s := newRegionSim(t, seed, false)
 				s.clients.expectsBug = true
 				loss := schedule(s, lacksRule)
-				require.Equal(t, lacksRule, loss != "", "%s: %s", name, loss)
+				if lacksRule != (loss != "") {
+					s.fatalf("%s, missing: %t, loss: %q", name, lacksRule, loss)
+				}
 			}
 		}
 	})
