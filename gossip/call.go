@@ -49,6 +49,9 @@ type Peer struct {
 	name  peerName
 }
 
+// ID returns the peer's node ID.
+func (p Peer) ID() string { return p.name.id }
+
 // Peers returns the connected members that have some capabilities and are not marked as failing.
 func (n *Node) Peers(with cluster.Capabilities) (peers []Peer) {
 	for _, id := range n.View().WorkingPeers(with) {

@@ -340,10 +340,12 @@ func (n *Node) PublishFor(tenant slots.Tenant, sharded bool, channel, message []
 	return n.d.pubsub.publish(tenant, kind, channel, message)
 }
 
-// PublishBacklog returns the largest share of its send buffer that a link for messages has used.
+// PublishBacklog returns the largest share of its send buffer that a link for messages has used. Links to the standbys
+// of other regions do not count, because publishers must not be refused for them.
 func (n *Node) PublishBacklog() (share float64) {
+	regions := n.View().Regions()
 	for _, p := range n.d.pubsub.targets.Load().all {
-		if l := p.link.Load(); l != nil {
+		if l := p.link.Load(); l != nil && !regions.Distant(p.id) {
 			l.mu.Lock()
 			share = max(share, float64(len(l.pending)+l.inFlight)/float64(l.limit))
 			l.mu.Unlock()

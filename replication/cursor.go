@@ -237,6 +237,16 @@ func (c *Cursor) Offset() int64 { return c.offset.Load() }
 // Lag is how many bytes of the stream are not used yet.
 func (c *Cursor) Lag() int64 { return max(0, c.s.offset.Load()-c.offset.Load()) }
 
+// LagWithout returns the greatest Lag of the open cursors that are not in a list.
+func (s *Stream) LagWithout(excluded []*Cursor) (lag int64) {
+	for _, c := range s.readers() {
+		if !slices.Contains(excluded, c) {
+			lag = max(lag, c.Lag())
+		}
+	}
+	return lag
+}
+
 // Lost reports whether the stream began another history, in which the reader has
 // no place.
 func (c *Cursor) Lost() bool { return c.lost.Load() }

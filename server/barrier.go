@@ -10,7 +10,7 @@ import (
 // The reply barrier keeps output from leaving the process before the writes that it may reveal. Output
 // produced at stream offset n is held (held.go) until the stream up to n is written to the AOF
 // (internal/appendonly) and to the socket of every replica that keeps up
-// (replication/primary/sender.go). The kernel then has the data, so it survives kill -9.
+// (replication/primary/sender.go), except for standbys. The kernel then has the data, so it survives kill -9.
 //
 // The AOF and each replica have a writer goroutine, which guarantees progress. A worker does their
 // work itself when it can, which saves two thread switches per round.

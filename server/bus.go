@@ -69,7 +69,7 @@ type memberHost struct{ s *Server }
 
 func (h memberHost) Data() cluster.Data     { return h.s.clusterData() }
 func (h memberHost) Gate(f func())          { h.s.ks.Gate(f) }
-func (h memberHost) Replicas() int          { return h.s.repl.primary.ReplicaCount() }
+func (h memberHost) Replicas() int          { return h.s.repl.primary.LocalReplicaCount() }
 func (h memberHost) PasswordRequired() bool { return h.s.PasswordRequired() }
 
 func (h memberHost) AwaitCommit(end time.Time) bool { return h.s.awaitCommit(end) }

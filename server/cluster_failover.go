@@ -53,6 +53,7 @@ func (b *bus) published(v *cluster.View) {
 	}
 	b.s.slotMoves.holds.Between(was.Held, v.Held)
 	b.s.ks.Hide(v.Hidden)
+	b.s.repl.primary.SetStandbys(v.Regions().Distant)
 	b.s.scripting.tenants.SetAlone(v.KnownNodes() == 1)
 	b.s.slotMoves.EndOrphanedImports(v)
 	defer b.s.slotMoves.holds.Between(nil, v.Held)

@@ -53,8 +53,13 @@ func placeProxiedScripts(w *worker, c *conn, spec *command.Spec, args [][]byte) 
 
 // scriptPeers lists the nodes that replicate the scripts of proxy clients.
 func (s *Server) scriptPeers() (peers []store.Peer) {
+	regions := s.bus.node.View().Regions()
 	for _, p := range s.bus.node.Peers(cluster.CapScripts) {
-		peers = append(peers, p)
+		if regions.Distant(p.ID()) {
+			peers = append(peers, store.Standby{Peer: p})
+		} else {
+			peers = append(peers, p)
+		}
 	}
 	return peers
 }

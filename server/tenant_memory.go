@@ -27,8 +27,9 @@ func attachTenantMemory(s *Server) {
 		if limit == 0 {
 			return tenant.NodeMemory{}
 		}
-		buffers, stream := s.repl.bufferBytes(), s.repl.Stream.Bytes()
-		lagging := stream - s.repl.primary.BacklogBytes()
+		// What waits only for a standby takes memory, but must not slow the writers.
+		buffers, stream := s.repl.bufferBytes(), s.repl.Stream.Bytes()-s.repl.primary.StandbyBytes()
+		lagging := max(stream-s.repl.primary.BacklogBytes(), 0)
 		return tenant.NodeMemory{Limit: limit, Stored: s.overBy(0), Lagging: lagging, Freeing: s.ks.PendingFree() + buffers - stream}
 	}})
 }

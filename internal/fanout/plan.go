@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"clusternode/cluster"
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -89,19 +90,21 @@ func (s *shard) addOpen(d departure) {
 	}
 }
 
-// chooseReplicas lets a working replica read for each shard that has one. It prefers this node.
+// chooseReplicas lets a working replica read for each shard that has one. It prefers this node, and leaves out the
+// standbys of other regions.
 func chooseReplicas(v *cluster.View, shards []shard) {
 	replicas := map[string][]string{}
 	for i, id := range v.MemberIDs() {
 		index := slots.NodeIndex(i + 1)
-		if primary := v.Table.Node(index).Primary; primary != index && primary != slots.NoNode && !v.Failed(id) {
+		usable := !v.Failed(id) && !v.Regions().Distant(id)
+		if primary := v.Table.Node(index).Primary; primary != index && primary != slots.NoNode && usable {
 			primaryID := v.Table.Node(primary).ID
 			replicas[primaryID] = append(replicas[primaryID], id)
 		}
 	}
 	for i := range shards {
 		s := &shards[i]
-		switch candidates := replicas[s.primary]; {
+		switch candidates := preferRegion(v.Regions(), replicas[s.primary]); {
 		case s.open || len(candidates) == 0:
 		case slices.Contains(candidates, v.MyID()):
 			s.reader = v.MyID()
@@ -109,4 +112,13 @@ func chooseReplicas(v *cluster.View, shards []shard) {
 			s.reader = candidates[rand.IntN(len(candidates))]
 		}
 	}
+}
+
+// preferRegion returns the nodes that are in this node's region, or all if there is none.
+func preferRegion(regions *region.Status, ids []string) []string {
+	near := slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return regions.Member(id).Region != regions.Self.Region })
+	if len(near) == 0 || !regions.On() {
+		return ids
+	}
+	return near
 }

@@ -31,24 +31,24 @@ func newAckBook() ackBook {
 	return ackBook{replicas: replication.NewAcks[*Replica](), onDisk: replication.NewAcks[*Replica](), waits: make(map[*AckWait]struct{}), forDisk: make(map[*AckWait]struct{})}
 }
 
-// join lets a replica count, with what it has acknowledged before.
-func (a *ackBook) join(p *Primary, r *Replica, now int64) {
+// review lets a replica count, with what it has acknowledged before, while it is online and is not a standby.
+func (a *ackBook) review(p *Primary, r *Replica) {
+	heard := r.ackedAt.Load()
 	a.mu.Lock()
-	if r.released.Load() {
-		a.mu.Unlock()
-		return
+	counts := r.is(replicaOnline) && !r.released.Load() && !r.standby.Load()
+	joins := counts && !r.counted
+	r.counted = counts
+	if joins {
+		a.replicas.Join(r, time.Duration(heard))
+		a.onDisk.Join(r, time.Duration(heard))
+	} else if !counts {
+		a.replicas.Leave(r)
+		a.onDisk.Leave(r)
 	}
-	a.replicas.Join(r, time.Duration(now))
-	a.onDisk.Join(r, time.Duration(now))
 	a.mu.Unlock()
-	a.ack(p, r, now)
-}
-
-func (a *ackBook) leave(r *Replica) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.replicas.Leave(r)
-	a.onDisk.Leave(r)
+	if joins {
+		a.ack(p, r, heard)
+	}
 }
 
 // ack notes what a replica has now, and answers who waited for that.
@@ -256,7 +256,7 @@ func (p *Primary) AskAcks(from int64) bool {
 // Satisfied reports whether a wait need not block.
 func (p *Primary) Satisfied(w *AckWait) bool { return p.acks.count(w) >= w.Want && p.hasOnDisk(w) }
 
-// AllAcked reports whether every online replica has acknowledged the offset.
+// AllAcked reports whether every online replica has acknowledged the offset, not counting standbys.
 func (p *Primary) AllAcked(offset int64) bool {
 	return p.acks.count(&AckWait{Waiter: replication.Waiter{Offset: offset}}) >= p.acks.joined()
 }

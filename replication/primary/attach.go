@@ -7,6 +7,7 @@ import (
 
 // Sync starts to serve a new replica. want is its PSYNC request, or nil after SYNC. The caller holds the gate.
 func (p *Primary) Sync(r *Replica, want *replication.Request) {
+	p.classify(r)
 	if !r.about.RDBOnly && !r.about.Filtered() {
 		r.commits = p.repl.Commits.Connect(r.about.Member)
 	}

@@ -18,5 +18,5 @@
 // sync.go and spool.go deliver a snapshot, feed.go is a replica's writer, and sender.go is the part of it that
 // workers share at the reply barrier. acks.go serves WAIT, and cron.go handles pings and timeouts.
 // catchup.go follows a full resynchronization until the replica has caught up. Meanwhile disk_buffer.go keeps its stream
-// on disk, within the space that disk_budget.go allows.
+// on disk, within the space that disk_budget.go allows. standby.go has what differs for a replica in a standby region.
 package primary

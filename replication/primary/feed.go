@@ -101,7 +101,7 @@ func (p *Primary) online(r *Replica) (needsPing bool) {
 	if r.state.Swap(int32(replicaOnline)) == int32(replicaOnline) {
 		return false
 	}
-	p.acks.join(p, r, now)
+	p.acks.review(p, r)
 	p.CountGoodReplicas()
 	return p.cluster && p.repl.Stream.Offset() == 0
 }

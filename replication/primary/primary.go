@@ -81,8 +81,12 @@ type Primary struct {
 	cluster  bool
 	replicaSettings
 
-	senders   atomic.Pointer[[]*Sender] // immutable; replaced under sendersMu
-	sendersMu sync.Mutex
+	senders    atomic.Pointer[[]*Sender] // allSenders without the standbys; immutable, and replaced under sendersMu
+	sendersMu  sync.Mutex
+	allSenders []*Sender // guarded by sendersMu
+
+	standbyMu sync.Mutex
+	isStandby func(nodeID string) bool // guarded by standbyMu; nil outside a cluster
 
 	replicas replicas  // those who follow this node
 	queue    syncQueue // those of them that wait for a snapshot

@@ -124,7 +124,10 @@ func (l *link) hangUp() {
 }
 
 // psync connects a replica that sends PSYNC id offset.
-func (n *node) psync(id string, offset int64) *link {
+func (n *node) psync(id string, offset int64) *link { return n.psyncAs("", id, offset) }
+
+// psyncAs is psync for a cluster node with a member name.
+func (n *node) psyncAs(member, id string, offset int64) *link {
 	t := n.t
 	ln, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
 	require.NoError(t, err)
@@ -137,7 +140,7 @@ func (n *node) psync(id string, offset int64) *link {
 	require.NoError(t, err)
 	want, _, problem := replication.ParsePSYNC([][]byte{[]byte(id), strconv.AppendInt(nil, offset, 10)})
 	require.Empty(t, problem)
-	l.r = n.NewReplica(&replication.Replconf{Port: 7001, EOF: true, PSYNC2: true}, "127.0.0.1:1", false, l.hangUp)
+	l.r = n.NewReplica(&replication.Replconf{Port: 7001, EOF: true, PSYNC2: true, Member: member}, "127.0.0.1:1", false, l.hangUp)
 	n.ks.Gate(func() { n.Sync(l.r, &want) })
 	var writer sync.WaitGroup
 	writer.Go(func() { l.r.Feed(l); l.nc.Close() })

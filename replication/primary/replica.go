@@ -49,6 +49,8 @@ type Replica struct {
 	waited   atomic.Int64  // since when it waits for a snapshot
 	cursor   atomic.Pointer[replication.Cursor]
 	released atomic.Bool // it is not among the replicas any more
+	standby  atomic.Bool // see standby.go
+	counted  bool        // it is in the ackBook, whose mutex guards this
 
 	file atomic.Pointer[snapshot.FileRequest] // of a full resynchronization from disk, or nil
 
@@ -217,6 +219,7 @@ func (p *Primary) addReplica(r *Replica) {
 	t.n.Store(int32(len(t.list)))
 	p.startCronLocked()
 	t.mu.Unlock()
+	p.classify(r) // again, because SetStandbys did not see it until now
 	p.notePresence(r, false)
 	p.CountGoodReplicas()
 }
@@ -233,7 +236,7 @@ func (p *Primary) forgetReplica(r *Replica) {
 	t.n.Store(int32(len(t.list)))
 	t.leftAt = p.sinceStart()
 	t.mu.Unlock()
-	p.acks.leave(r)
+	p.acks.review(p, r)
 	r.commits.Close()
 	if nobodys := p.queue.leave(r); nobodys != nil {
 		p.snaps.Cancel(nobodys)
@@ -245,10 +248,13 @@ func (p *Primary) forgetReplica(r *Replica) {
 	p.log.Notice("Connection with replica %s lost.", r.name)
 }
 
-// ReplicasBehind is how many replicas have not everything, of how many.
+// ReplicasBehind is how many replicas have not everything, of how many. It leaves out standbys that do not respond.
 func (p *Primary) ReplicasBehind() (behind, all int) {
 	offset := p.repl.Stream.Offset()
 	for _, r := range p.replicas.all() {
+		if r.standby.Load() && !r.responds() {
+			continue
+		}
 		all++
 		if !r.is(replicaOnline) || r.acked.Load() != offset {
 			behind++

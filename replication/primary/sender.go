@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
@@ -47,8 +48,14 @@ func (r *Replica) follow(c *replication.Cursor) {
 	r.p.addSender(s)
 	defer s.close()
 	for !(r.rang() && r.peer.Gone()) && !r.overLimit() {
+		before := c.Offset()
 		idle, ok := s.send()
-		if !ok || idle && !r.awaitBytes(c) {
+		switch {
+		case !ok:
+			return
+		case r.standby.Load() && c.Offset() != before && !s.lagging.Load():
+			time.Sleep(standbyPause)
+		case idle && !r.awaitBytes(c):
 			return
 		}
 	}
@@ -162,14 +169,22 @@ func (p *Primary) Senders() []*Sender {
 
 func (p *Primary) addSender(s *Sender) {
 	p.sendersMu.Lock()
-	defer p.sendersMu.Unlock()
-	list := append(slices.Clone(p.Senders()), s)
-	p.senders.Store(&list)
+	p.allSenders = append(p.allSenders, s)
+	p.sendersMu.Unlock()
+	p.listSenders()
 }
 
 func (p *Primary) removeSender(s *Sender) {
 	p.sendersMu.Lock()
-	list := slices.DeleteFunc(slices.Clone(p.Senders()), func(o *Sender) bool { return o == s })
+	p.allSenders = slices.DeleteFunc(p.allSenders, func(o *Sender) bool { return o == s })
+	p.sendersMu.Unlock()
+	p.listSenders()
+}
+
+// listSenders updates the result of Senders.
+func (p *Primary) listSenders() {
+	p.sendersMu.Lock()
+	list := slices.DeleteFunc(slices.Clone(p.allSenders), func(s *Sender) bool { return s.r.standby.Load() })
 	p.senders.Store(&list)
 	p.sendersMu.Unlock()
 	p.advanced()

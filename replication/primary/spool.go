@@ -31,6 +31,7 @@ type spool struct {
 	done    bool
 	failed  error
 	noDisk  bool // the file could not be written
+	ahead   bool // see runAhead
 }
 
 const (
@@ -76,7 +77,8 @@ func (p *spool) add(b []byte) error {
 			p.mu.Unlock()
 			return errNobodyReads
 		}
-		if p.end-p.fastest() < spoolAhead && (!p.noDisk || p.end-p.base <= p.keep) {
+		wanted := p.ahead || p.end-p.fastest() < spoolAhead
+		if wanted && (!p.noDisk || p.end-p.base <= p.keep) {
 			break
 		}
 		p.mu.Unlock()
@@ -97,6 +99,14 @@ func (p *spool) add(b []byte) error {
 		r.wake()
 	}
 	return nil
+}
+
+// runAhead lets the snapshot go on into the file although no reader keeps up.
+func (p *spool) runAhead() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.ahead = true
+	p.hasRoom()
 }
 
 // chunk is an empty one. The caller holds mu.

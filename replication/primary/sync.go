@@ -29,6 +29,8 @@ type syncQueue struct {
 	mu      sync.Mutex
 	waiting []*Replica                          // guarded by mu
 	asked   map[snapshot.Form]*snapshot.Request // guarded by mu: those that have not begun
+	// forStandbys is the running snapshot if only standbys read it. It is guarded by mu.
+	forStandbys *spool
 }
 
 // requestSync lets the replica wait for a snapshot.
@@ -68,6 +70,9 @@ func (p *Primary) startSyncs() {
 	q := &p.queue
 	q.mu.Lock()
 	defer q.mu.Unlock()
+	if q.forStandbys != nil && slices.ContainsFunc(q.waiting, func(r *Replica) bool { return !r.standby.Load() }) {
+		q.forStandbys.runAhead() // a slow or cut link to another region must not delay a local replica
+	}
 	delay := p.syncDelay.Load() * int64(time.Second)
 	if p.cluster && p.ks.Empty() {
 		delay = 0 // there is nothing to share a snapshot of, and clients hear of replicas that have theirs
@@ -115,6 +120,9 @@ func (p *Primary) askLocked(form snapshot.Form) {
 			p.log.Warning("Background transfer error")
 		}
 		sp.finish(err)
+		if begun {
+			p.queue.setForStandbys(nil)
+		}
 		if !begun {
 			p.syncFailed(form, req)
 		}
@@ -144,9 +152,19 @@ func (q *syncQueue) take(form snapshot.Form) (out []*Replica) {
 // beginSockets gives those who wait the snapshot that begins; the world is stopped.
 func (p *Primary) beginSockets(form snapshot.Form, at snapshot.Start, sp *spool) {
 	p.markSelect()
-	for _, r := range p.queue.take(form) {
+	replicas := p.queue.take(form)
+	for _, r := range replicas {
 		p.beginSync(r, at, &socketSync{from: sp.reader()})
 	}
+	if !slices.ContainsFunc(replicas, func(r *Replica) bool { return !r.standby.Load() }) {
+		p.queue.setForStandbys(sp)
+	}
+}
+
+func (q *syncQueue) setForStandbys(sp *spool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.forStandbys = sp
 }
 
 // markSelect lets the stream say its database once more, for replicas that join it.

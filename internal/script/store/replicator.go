@@ -27,6 +27,9 @@ type Peer interface {
 	Call(ctx context.Context, request []byte) ([]byte, error)
 }
 
+// Standby is a Peer in a standby region. It gets the scripts too, but no client waits for it.
+type Standby struct{ Peer }
+
 // Replicator copies the scripts of proxy clients to the caches of all nodes, and flushes them there. It sends nothing
 // until a proxy client uses a script. See docs/internals/proxy.md.
 type Replicator struct {
@@ -56,7 +59,11 @@ type peerState struct {
 	acked   uint64 // a version
 	sending bool
 	late    bool // see patience
+	standby bool
 }
+
+// awaited reports whether clients wait for the peer.
+func (s *peerState) awaited() bool { return !s.late && !s.standby }
 
 // NewReplicator returns a replicator for a cache. reachable lists the current peers.
 func NewReplicator(cache *script.Cache, reachable func() []Peer) *Replicator {
@@ -178,7 +185,7 @@ func (r *Replicator) Wait() {
 	r.sendLocked()
 	version := r.version
 	for _, state := range r.peers { // refreshLocked replaces the map, and never changes it
-		for state.acked < version && !state.late {
+		for state.acked < version && state.awaited() {
 			progress := r.progress
 			r.mu.Unlock()
 			select {
@@ -197,7 +204,8 @@ func (r *Replicator) refreshLocked() {
 	peers := make(map[Peer]*peerState, len(r.peers))
 	for _, p := range r.reachable() {
 		if peers[p] = r.peers[p]; peers[p] == nil {
-			peers[p] = &peerState{all: true}
+			_, standby := p.(Standby)
+			peers[p] = &peerState{all: true, standby: standby}
 		}
 	}
 	r.peers = peers
@@ -250,7 +258,7 @@ func (r *Replicator) Fetch(shas []string) {
 	r.refreshLocked()
 	results, asked := make(chan result, len(r.peers)), 0
 	for p, state := range r.peers {
-		if !state.late {
+		if state.awaited() {
 			asked++
 			go func() { results <- result{p, r.search(p, state, shas)} }()
 		}

@@ -162,3 +162,18 @@ func TestReplicatorMessages(t *testing.T) {
 		}
 	})
 }
+
+func TestNoClientWaitsForAStandby(t *testing.T) {
+	withNodes(t, func(t *testing.T, _, b, c *testNode) {
+		a := &testNode{t: t}
+		a.Replicator = NewReplicator(new(script.Cache), func() []Peer { return []Peer{Standby{testPeer{a, b}}, Standby{testPeer{a, c}}} })
+		go a.Run(t.Context().Done())
+		c.hung.Store(true)
+		began := time.Now()
+		sha := a.load("return 1", true)
+		a.Fetch([]string{strings.Repeat("0", 40)})
+		require.Zero(t, time.Since(began))
+		synctest.Wait()
+		require.True(t, b.has(sha))
+	})
+}
