@@ -60,6 +60,9 @@ func (mg *migrator) beginImport(from string, set *slots.Set) error {
 			return slotError(int(s), "is being imported already")
 		}
 	}
+	if overlap(set, &mg.doomed) && len(mg.regionState().GuardedRegions(from, mg.self.id)) > 0 {
+		return region.ErrKeysKept
+	}
 	mg.self.rec.Incoming.Union(set)
 	mg.doomed.Subtract(set)
 	mg.dirty.record, mg.dirty.view = true, true

@@ -66,6 +66,8 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 		x.W.Error(transfer.NoImport)
 	case sub == "ack" && len(x.Args) == 4:
 		s.slotMoves.Ack(x, c.imports, s.rates.local.Recent(recentTicks))
+	case sub == "standbys" && len(x.Args) == 4:
+		s.slotMoves.AwaitStandbys(x, c.imports)
 	case sub == "sizes":
 		s.slotMoves.Sizes(x, c.imports)
 	case sub == "finish" && len(x.Args) == 4:

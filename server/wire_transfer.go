@@ -53,7 +53,7 @@ func (s *Server) initSlotMigrations(libraries transfer.LibrarySource) {
 	s.slotMoves.Init(transfer.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, Commands: s.env.Table, Repl: &s.repl.State, Snapshots: s.snaps,
 		Node: s.bus.node, Host: transferHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping,
-		Libraries: libraries, Brake: s.net.fanout,
+		Libraries: libraries, Brake: s.net.fanout, Standbys: s.repl.primary,
 	})
 }
 

@@ -54,6 +54,10 @@ func (s *State) CheckMigration(source, target string) error {
 // WaitPrefix begins the text of an error that ends when a standby is back, or is detached.
 const WaitPrefix = "The slot migration must wait for "
 
+// ErrKeysKept refuses to import slots whose earlier keys the target still keeps. The import would delete them.
+const ErrKeysKept = Error("ERR " + WaitPrefix + "the standbys to learn that these slots have left the target. " +
+	"Try again, or go on without their region with 'clusternode cluster region HOST:PORT detach NAME'")
+
 func (s *State) standbyText(primary, name string) string {
 	return fmt.Sprintf("a synchronized standby of %s in region '%s'. Add or start one, or go on without that region with "+
 		"'clusternode cluster region HOST:PORT detach %s'", s.Describe(primary), name, name)

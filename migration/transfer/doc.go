@@ -20,7 +20,7 @@
 //
 // Start at slotmove.go, which has the commands and the list of migrations. slotmove_send.go and slotmove_filter.go are the
 // source's side; slotmove_take.go and slotmove_memory.go are the target's. slotmove_flow.go has the flow control of both.
-// Commands wait in server/slotmove_hold.go.
+// slotmove_standbys.go adds the waits for a standby region. Commands wait in server/slotmove_hold.go.
 //
 // CLUSTER MIGRATION IMPORT runs on the target instead. It creates a task (task.go), which asks the source for such a
 // migration and retries if that fails (task_run.go). autopilot.go starts the migrations that the autopilot asks for.

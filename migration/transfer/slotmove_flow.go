@@ -130,6 +130,7 @@ func (s *Slots) Ack(x *command.Ctx, imp *Import, clientCommands float64) {
 		imp.awaited = offset
 		s.host.AwaitReplicas(x, time.Now().Add(replicaPatience))
 	}
+	s.paceForStandbys(imp)
 	suffix := ""
 	if imp.streams && clientCommands > busyCommands {
 		suffix = busySuffix

@@ -143,6 +143,9 @@ func (x *slotSender) run() error {
 		if err := x.catchUp(); err != nil {
 			return err
 		}
+		if err := x.catchUpStandbys(); err != nil {
+			return err
+		}
 		endTurn := x.s.awaitTurn()
 		release, err := x.pauseWrites()
 		if release != nil {

@@ -8,6 +8,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/netx"
+	"clusternode/internal/region"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -20,6 +21,7 @@ type Import struct {
 	hasKeys   atomic.Bool            // the source has begun to send keys
 	finishing atomic.Bool            // the slots may have been claimed
 	awaited   int64                  // the stream's offset when Slots.Ack last waited for replicas; owned by the connection
+	paced     int64                  // the same for paceForStandbys
 	streams   bool                   // the source has sent SIZES, so it knows busySuffix; owned by the connection
 }
 
@@ -56,7 +58,7 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 	m.times.created = time.Now().UnixMilli()
 	m.times.started = m.times.created
 	m.heard.Store(now)
-	err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Import(at, m.source, &set) })
+	err := s.beginImport(m)
 	begun := err == nil || onlyUnsaved(err)
 	if err == nil {
 		err = s.clearSlots(&set) // of an earlier time
@@ -83,6 +85,16 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 	}
 	x.W.OK()
 	return imp
+}
+
+// beginImport waits briefly if the slots have just left this node, and their keys are still kept for the standbys.
+func (s *Slots) beginImport(m *SlotMigration) error {
+	for end := time.Now().Add(min(s.patience(), s.timeout.Duration()/2)); ; {
+		err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Import(at, m.source, &m.slots) })
+		if !errors.Is(err, region.ErrKeysKept) || time.Now().After(end) || !netx.Sleep(s.stopping, keptKeysPoll) {
+			return err
+		}
+	}
 }
 
 // Admit checks a command of the source, which may use only the imported slots. It returns the error to reply with, or "".
@@ -132,7 +144,7 @@ const (
 
 // finishImport asks for the slots: all of their keys are here.
 func (s *Slots) finishImport(x *command.Ctx, imp *Import) error {
-	m := imp.m
+	m, began := imp.m, time.Now()
 	imp.finishing.Store(true)
 	release := s.host.HoldWrites(&m.slots) // nobody empties the database now
 	s.ks.Gate(func() {})
@@ -142,6 +154,7 @@ func (s *Slots) finishImport(x *command.Ctx, imp *Import) error {
 		s.releaseImport(imp)
 	})
 	m.enter("waiting-for-paused", "")
+	imported := s.repl.Stream.Offset()
 	s.host.AwaitReplicas(x, time.Now().Add(takePatience))
 	if !s.host.AwaitCommit(time.Now().Add(takePatience)) {
 		return cluster.Error("ERR The in-sync replicas or the AOF of the target did not confirm the imported keys in time")
@@ -151,10 +164,12 @@ func (s *Slots) finishImport(x *command.Ctx, imp *Import) error {
 			return cluster.Error(text)
 		}
 		err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Take(at, m.source, &m.slots) })
+		if err == nil {
+			m.enter("failover-requested", "")
+			// The state machine waits for the standbys itself, but it cannot tell the source why it gives up.
+			return s.confirmStandbys(imp, imported, began.Add(s.patience()*3/4))
+		}
 		if !errors.Is(err, cluster.ErrMoveBusy) || time.Now().After(end) {
-			if err == nil {
-				m.enter("failover-requested", "")
-			}
 			return err
 		}
 	}

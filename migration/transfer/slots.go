@@ -39,7 +39,7 @@ type SlotHost interface {
 	ClearSlots(set *slots.Set)
 	// ClearLostSlots is like ClearSlots, but skips slots that the node owns, imports or replicates.
 	ClearLostSlots(set *slots.Set)
-	// AwaitReplicas makes the command x wait until all replicas have acknowledged the stream, or until end.
+	// AwaitReplicas makes the command x wait until all replicas but the standbys have acknowledged the stream, or until end.
 	AwaitReplicas(x *command.Ctx, end time.Time)
 	// AwaitCommit waits until synchronous replication has committed the stream and the AOF has fsynced it, and reports
 	// whether that happened in time.
@@ -62,7 +62,7 @@ type Brake interface {
 	MigrationStep() (done func())
 }
 
-// Options are the dependencies of Slots. All but Libraries and Brake are required.
+// Options are the dependencies of Slots. All but Libraries, Brake and Standbys are required.
 type Options struct {
 	Keyspace  *keyspace.Keyspace
 	Config    *config.Config
@@ -74,6 +74,7 @@ type Options struct {
 	Host      SlotHost
 	Libraries LibrarySource
 	Brake     Brake
+	Standbys  standbyLinks
 	// Tasks counts the goroutines of migrations. Wait for it after closing Stopping, before closing the keyspace.
 	Tasks    *sync.WaitGroup
 	Stopping <-chan struct{}
@@ -93,6 +94,7 @@ type Slots struct {
 	node      *gossip.Node
 	host      SlotHost
 	libraries LibrarySource
+	standbys  standbyLinks
 	awaitTurn func() (done func())
 	tasks     *sync.WaitGroup
 	stopping  <-chan struct{}
@@ -111,7 +113,7 @@ func (s *Slots) Init(o Options) {
 	}
 	s.ks, s.cfg, s.log, s.commands, s.repl = o.Keyspace, o.Config, o.Log, o.Commands, o.Repl
 	s.snaps, s.node, s.host, s.tasks, s.stopping = o.Snapshots, o.Node, o.Host, o.Tasks, o.Stopping
-	s.timeout, s.libraries = replstate.NewTimeout(o.Config), o.Libraries
+	s.timeout, s.libraries, s.standbys = replstate.NewTimeout(o.Config), o.Libraries, o.Standbys
 	s.importTasks.turn = make(chan struct{}, 1)
 	s.steps.ready.Store(true)
 	s.FollowAutopilot(s.node.View())

@@ -1,0 +1,39 @@
+//go:build integration
+
+package regions
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+)
+
+func TestPlannedChangesNeedNoFullSync(t *testing.T) {
+	t.Parallel()
+	c := form(t, 1, 3, 3, "")
+	stop, syncs := c.write(), c.fullSyncs()
+
+	c.east[1].do("CLUSTER FAILOVER")
+	poll.Equal(t, "master", func() string { return c.east[1].info("role") }, "the failover")
+	c.awaitActive("east", c.all())
+	for _, name := range []string{"west", "east"} {
+		c.east[0].change("SWITCH " + name)
+		c.awaitActive(name, c.all())
+		require.Equal(t, "2", primaryOf(c.all()).session("SET key 1", "WAIT 2 0", "WAIT 3 100").Str)
+	}
+	stop()
+	require.Equal(t, syncs, c.fullSyncs())
+}
+
+// primaryOf returns the primary of a cluster with one shard.
+func primaryOf(nodes []*node) *node {
+	for _, n := range nodes {
+		if n.info("role") == "master" {
+			return n
+		}
+	}
+	nodes[0].t.Fatal("there is no primary")
+	return nil
+}

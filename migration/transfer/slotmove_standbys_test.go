@@ -1,0 +1,35 @@
+package transfer
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/region"
+)
+
+func TestProgressOfStandbys(t *testing.T) {
+	standby := func(id, name, primary string, synced bool) region.Member {
+		return region.Member{ID: id, Region: name, Primary: primary, Standby: name != "east", Synced: synced}
+	}
+	regions := &region.Status{
+		Document: region.Document{Active: "east", Detached: []string{"north"}},
+		Self:     region.Member{ID: "self", Region: "east"},
+		Members: []region.Member{
+			standby("a", "west", "self", true), standby("b", "west", "self", true), standby("detached", "north", "self", true),
+			standby("foreign", "south", "other", true), standby("loading", "south", "self", false), standby("local", "east", "self", true),
+		},
+	}
+	for name, c := range map[string]struct {
+		acked map[string]int64
+		want  standbyProgress
+	}{
+		"all have it":     {map[string]int64{"a": 100, "b": 101, "detached": 0, "loading": 0}, standbyProgress{coming: true}},
+		"one is behind":   {map[string]int64{"a": 99, "b": 100}, standbyProgress{behind: true, coming: true}},
+		"one is silent":   {map[string]int64{"b": 100}, standbyProgress{coming: true}},
+		"both are behind": {map[string]int64{"a": 99, "b": 0}, standbyProgress{behind: true, missing: "west", coming: true}},
+		"both are silent": {nil, standbyProgress{missing: "west"}},
+	} {
+		require.Equal(t, c.want, progressOf(regions, c.acked, 100), name)
+	}
+}
