@@ -1,10 +1,6 @@
 package cluster
 
-import (
-	"time"
-
-	"clusternode/internal/region"
-)
+import "time"
 
 // Heartbeats: a node has at most one outstanding heartbeat per peer. It is
 // repeated under the same token until the answer comes, so that its age is
@@ -62,9 +58,6 @@ func (m *Machine) pingInterval(n *node) time.Duration {
 	}
 	if m.asksForLease(n) && (n.cleared == 0 || n.unclear != 0) {
 		every = min(every, m.soon(n))
-	}
-	if m.doc.regions.On() && acrossRegions(m.self, n) {
-		every = min(every, region.ProbeEvery)
 	}
 	if !m.status.ok {
 		// What the cluster waits for may come with an answer. The larger it
@@ -181,9 +174,6 @@ func (m *Machine) pong(n *node, h heartbeat) {
 			n.saved = h.record.Seq
 			m.sync.confirmSet()
 		}
-	}
-	if acrossRegions(m.self, n) {
-		m.regions.noteAnswer(m.now, sent, &h, &m.data)
 	}
 	m.sync.noteDeparture(n, &h)
 	m.migration.noteClaimAnswer(n, sent)

@@ -269,6 +269,8 @@ func (m *Machine) leave(id string) {
 // refusesMeeting says why a meeting is refused, or returns "".
 func (m *Machine) refusesMeeting(from string, msg *meeting, d delta) string {
 	switch {
+	case m.voters.tooOld(d) && m.doc.regions.Binds():
+		return "this cluster has regions, and the node at " + m.ends[from].remote + " runs a release without them"
 	case m.voters.tooOld(d) && m.sharing.requires().Has(CapExtendedSearch):
 		return "this cluster uses search features of version 0.5.0, and the node at " + m.ends[from].remote + " runs a release without them"
 	case m.voters.tooOld(d) && m.sharing.requires().Has(CapTenantFunctions):
@@ -337,7 +339,10 @@ func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote 
 	n.pulse.displaced.Store(false)
 	m.learnAddress(local, false)
 	m.showOwnRecord(n)
-	if m.voters.hasRaft() {
+	if m.doc.regions.Promotion != 0 { // the old region may have forgotten this node, see membershipLead
+		m.sendRecords(id, []string{m.self.id})
+	}
+	if m.voters.hasRaft() || m.doc.regions.Promotion != 0 {
 		m.voters.sendDocument(n)
 	}
 	m.ping(n) // what was lost with the old link may have been the answer

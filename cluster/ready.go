@@ -78,7 +78,7 @@ func (r *Ready) DropBinding() {
 		case kindPing, kindOrigin, kindSync, kindWant, kindReports, kindFail, kindManualFailover, kindShared:
 			return false
 		}
-		return true
+		return !measuresLag(s.Body)
 	})
 }
 

@@ -24,6 +24,7 @@ type regions struct {
 		ping(n *node)
 		copies() shardCopies
 		recovering() bool
+		leased() bool
 		failingOver() bool
 		beginManualFailover(p *node, cause string)
 		compareVersions(n *node)
@@ -46,7 +47,8 @@ type regions struct {
 
 // regionsState is a node's state for this feature, besides the document and its record. It is not saved.
 type regionsState struct {
-	lag region.Tracker
+	lag     region.Tracker
+	probeAt time.Duration // when this replica next asks its primary for its offset
 
 	turn      int           // see region.State.FailoverTurn
 	turnSince time.Duration // 0: this replica has no turn
@@ -106,7 +108,7 @@ func acrossRegions(replica, p *node) bool {
 
 // regionState describes the cluster for package region. It has no nodes unless the cluster uses regions.
 func (c *core) regionState() *region.State {
-	s := &region.State{Document: c.doc.regions, Describe: c.describe}
+	s := &region.State{Document: c.doc.regions, MinInSync: c.cfg.MinInSyncReplicas, Describe: c.describe}
 	if !c.doc.usesRegions(c.order) {
 		return s
 	}
@@ -123,7 +125,7 @@ func (c *core) regionState() *region.State {
 		r := &n.rec
 		s.Nodes = append(s.Nodes, region.Node{
 			Record: r.region, ID: id, Shard: r.Shard, Zone: r.Zone, Primary: r.Primary,
-			Owner: n.owner(), Witness: r.witness, Voter: group.has(id), NoFailover: r.NoFailover,
+			Owner: n.owner(), Synchronous: r.sync.on(), Witness: r.witness, Voter: group.has(id), NoFailover: r.NoFailover,
 			Supported: c.Supports(id, CapRegions), Connected: c.connected(n), Failed: n.fail,
 		})
 	}
@@ -134,36 +136,43 @@ func (c *core) regionState() *region.State {
 func (rg *regions) tick() {
 	r, p := rg.self.rec.region, rg.nodes[rg.self.rec.Primary]
 	if r == (region.Record{}) && !rg.doc.regions.Binds() {
-		rg.lag = region.Tracker{}
+		rg.lag.Reset(0)
 		rg.gauge.Store(region.UnknownLag)
 		return
 	}
-	own := rg.ownCopy()
-	r.Synced = p != nil && own.Defect == region.Complete && rg.data.FromPrimary && !rg.data.Loading && !rg.dataset.catchUp.behind(rg.data.Offset)
 	if origin, known := rg.host.copies().files.origins[rg.data.Next]; known { // while the node loads its files, the saved value holds
 		r.Data = region.Promotion(origin.generation.Promotion)
 	}
+	changed := r != rg.self.rec.region
+	rg.self.rec.region = r // ownCopy judges the data by it
+	own := rg.ownCopy()
+	streams := rg.data.FromPrimary && !rg.data.Loading && rg.data.Silence <= rg.cfg.ReplicaPing+rg.cfg.patience()
+	r.Synced = p != nil && own.Defect == region.Complete && streams && !rg.dataset.catchUp.behind(rg.data.Offset)
 	if own.Serving && !rg.data.Loading { // a restart or a failover may have lost the end of the import
 		r.Imported.Offset = min(r.Imported.Offset, rg.data.Offset)
 	}
-	if r != rg.self.rec.region {
+	if changed || r != rg.self.rec.region {
 		rg.self.rec.region = r
 		rg.dirty.record, rg.dirty.tellAll = true, true
 	}
-	if !acrossRegions(rg.self, p) || !rg.data.Synced {
-		rg.lag = region.Tracker{}
+	probes := p != nil && rg.doc.regions.On() && (acrossRegions(rg.self, p) || rg.doc.regions.Switching())
+	switch {
+	case own.Serving && rg.host.leased():
+		rg.lag.Reset(rg.now)
+	case own.Serving: // another node may have been elected
+	case !probes || !rg.data.Synced:
+		rg.lag.Reset(0)
+	case rg.now >= rg.probeAt && p.link:
+		rg.probeAt = rg.now + region.ProbeEvery
+		rg.send(p.id, kindRegion, (&regionMessage{step: regionAskOffset, token: uint64(rg.now)}).append(nil))
 	}
 	rg.lag.Advance(rg.now, rg.data.Offset, rg.data.History, rg.data.Next)
-	rg.gauge.Store(rg.lag.Lag(rg.now))
-	rg.tickFailover(p)
-}
-
-// noteAnswer takes the answer of this replica's primary to a heartbeat that was sent at a time.
-func (s *regionsState) noteAnswer(now, sent time.Duration, h *heartbeat, d *Data) {
-	if !h.loading && d.Synced {
-		s.lag.Note(sent, h.history, h.offset)
-		s.lag.Advance(now, d.Offset, d.History, d.Next)
+	if acrossRegions(rg.self, p) {
+		rg.gauge.Store(rg.lag.Lag(rg.now))
+	} else {
+		rg.gauge.Store(region.UnknownLag)
 	}
+	rg.tickFailover(p)
 }
 
 // tickFailover replaces a primary p that is outside the target region, during a switch or after a standby had to take over.

@@ -21,7 +21,7 @@ var (
 
 func goldenRegionMessages() map[string]regionMessage {
 	report := copyReport{boot: goldenVersion.Boot, digest: 0x4142, loading: true, Copy: region.Copy{
-		Slots: goldenSlots(3, 100, 1), Epoch: 301, Defect: region.Incomplete, Serving: true, Lag: 80 * time.Millisecond,
+		Slots: goldenSlots(3, 100, 1), Epoch: 301, Defect: region.Obsolete, Serving: true, Lag: 80 * time.Millisecond,
 		Data: recency.Copy{ID: 0x21222324, Offset: 0x3132333435, Resumed: 9, Generation: goldenGeneration, Running: true},
 	}}
 	return map[string]regionMessage{
@@ -29,6 +29,8 @@ func goldenRegionMessages() map[string]regionMessage {
 		"copy":         {step: regionCopy, token: 0x1112, report: report},
 		"take":         {step: regionTake, token: 0x1112, report: report},
 		"ask-owners":   {step: regionAskOwners, token: 0x1112, knowledge: goldenKnowledge},
+		"ask-offset":   {step: regionAskOffset, token: 0x1112},
+		"offset":       {step: regionOffset, token: 0x1112, end: Position{0x21222324, 0x3132333435}},
 		"owners-saved": {step: regionOwnersSaved, token: 0x1112},
 	}
 }

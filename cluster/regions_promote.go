@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"slices"
 	"time"
 
+	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/region"
 	"clusternode/slots"
 )
@@ -44,8 +46,12 @@ const membershipLead = 1 << 20
 
 // ownCopy describes this node's data.
 func (rg *regions) ownCopy() region.Copy {
-	own := region.Copy{Node: rg.self.id, Data: rg.host.copies().local(), Serving: rg.self.owner() && !rg.host.recovering(), Lag: rg.lag.Age(rg.now)}
-	own.Data.Seen, own.Data.Latest, own.Data.Restored = 0, false, false // they mean nothing to another node
+	copies := rg.host.copies()
+	local := copies.local()
+	origin := copies.files.origins.describe(local.ID, local.Offset) // local leaves it out in a synchronous shard
+	own := region.Copy{Node: rg.self.id, Serving: rg.self.owner() && !rg.host.recovering(), Lag: rg.lag.Age(rg.now), Data: recency.Copy{
+		Empty: local.Empty, ID: local.ID, Offset: local.Offset, Resumed: origin.resumed, Generation: origin.generation, Running: local.Running, Edited: local.Edited,
+	}}
 	end := region.Mark{History: own.Data.ID, Generation: own.Data.Generation, Offset: rg.data.Offset}
 	imported := true
 	for _, n := range rg.order {
@@ -56,14 +62,15 @@ func (rg *regions) ownCopy() region.Copy {
 		}
 	}
 	switch {
-	case own.Serving:
-		own.Lag = 0
-	case rg.dataset.foreign, rg.self.primary() && own.Data.Empty, !rg.self.primary() && !rg.data.Synced:
+	case own.Serving && !rg.doc.superseded(rg.self):
+	case rg.dataset.foreign, rg.self.primary() && own.Data.Empty && !own.Serving, !rg.self.primary() && !rg.data.Synced:
 		own.Defect = region.Missing
 	case rg.self.rolledBack():
 		own.Defect = region.RolledBack
-	case !imported && !rg.outrunStandbys:
+	case !imported && !own.Serving && !rg.outrunStandbys:
 		own.Defect = region.Incomplete
+	case rg.doc.obsolete(rg.self) && !own.Slots.Empty():
+		own.Defect = region.Obsolete
 	case rg.data.Diverged:
 		own.Defect = region.Diverged
 	}
@@ -285,6 +292,18 @@ func (rg *regions) step(from *node, body []byte) error {
 		answer.step = regionOwnersSaved
 	case regionOwnersSaved:
 		rg.deletion.confirm(from.id, o.token)
+	case regionAskOffset:
+		// Without a lease, another node may be taking the shard's writes. A node without slots always has one.
+		replaced := !rg.self.owner() && slices.ContainsFunc(rg.order, func(n *node) bool { return n.owner() && n.rec.Shard == rg.self.rec.Shard })
+		if rg.self.primary() && rg.host.leased() && !replaced && !rg.data.Loading {
+			answer.step, answer.end = regionOffset, Position{rg.data.History, rg.data.Offset}
+		}
+	case regionOffset:
+		asked := time.Duration(o.token)
+		if from.id == rg.self.rec.Primary && rg.data.Synced && asked > 0 && asked <= rg.now {
+			rg.lag.Note(asked, o.end.History, o.end.Offset)
+			rg.lag.Advance(rg.now, rg.data.Offset, rg.data.History, rg.data.Next)
+		}
 	}
 	if answer.step != 0 {
 		rg.send(from.id, kindRegion, answer.append(nil))

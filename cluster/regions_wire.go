@@ -123,7 +123,14 @@ const (
 	regionTake                              // an order; token is the promotion, and report has the incarnation, the slots and their epoch
 	regionAskOwners                         // from a primary that is about to delete keys: knowledge
 	regionOwnersSaved                       // the receiver knows the same owners, and has synced nodes.conf
+	regionAskOffset                         // from a replica; token is the time on its clock
+	regionOffset                            // the answer of a primary that has its lease: end
 )
+
+// measuresLag reports whether a message asks for an offset or has one. It depends on nothing in nodes.conf.
+func measuresLag(body []byte) bool {
+	return len(body) > 1 && kind(body[0]) == kindRegion && (regionStep(body[1]) == regionAskOffset || regionStep(body[1]) == regionOffset)
+}
 
 // regionMessage is the body of kindRegion.
 type regionMessage struct {
@@ -131,6 +138,7 @@ type regionMessage struct {
 	token uint64
 	knowledge
 	report copyReport
+	end    Position
 }
 
 func (o *regionMessage) append(b []byte) []byte {
@@ -138,6 +146,8 @@ func (o *regionMessage) append(b []byte) []byte {
 	switch c := &o.report; o.step {
 	case regionAskOwners:
 		b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(b, o.voters), o.digest)
+	case regionOffset:
+		b = binary.AppendUvarint(binary.BigEndian.AppendUint32(b, o.end.History), uint64(o.end.Offset))
 	case regionCopy, regionTake:
 		b = appendFlags(b, c.loading, c.seesVoters, c.Serving, c.Data.Empty, c.Data.Running, c.Data.Edited)
 		b = append(b, byte(c.Defect))
@@ -168,7 +178,9 @@ func parseRegionMessage(body []byte) (regionMessage, error) {
 		c.Epoch, c.Data.Offset = r.uvarint(maxEpoch), int64(r.uvarint(math.MaxInt64))
 		c.Lag = time.Duration(r.uvarint(math.MaxInt64)) + region.UnknownLag
 		c.Slots = r.slots()
-	case regionAskCopy, regionOwnersSaved:
+	case regionOffset:
+		o.end = Position{r.u32(), int64(r.uvarint(math.MaxInt64))}
+	case regionAskCopy, regionOwnersSaved, regionAskOffset:
 	default: // left to newer releases
 		return o, nil
 	}

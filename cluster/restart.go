@@ -105,7 +105,15 @@ func (m *Machine) askHeir(n *node) {
 // richest finds the replica with the newest data among those that answer, if that is newer than the own. unknown: there are some
 // that have not said yet what they have. loading: one of these will when it has read its file.
 func (m *Machine) richest() (best *node, unknown, loading bool) {
+	c := m.copies()
+	hasLatest := func(n *node) bool {
+		return !m.doc.standby(n) && !n.rec.Diverged && c.of(n).Latest && n.pulse.offset.Load() > 0
+	}
+	needsStandbys := !m.doc.regions.On() || !c.anyReplica(m.self, hasLatest) // an election would not wait for them either
 	for _, n := range m.order {
+		if m.doc.obsolete(n) || m.doc.standby(n) && !needsStandbys { // obsolete data would undo the promotion of a region
+			continue
+		}
 		if n.rec.Primary != m.self.id {
 			unknown = unknown || m.mayFollow(n)
 			continue
@@ -117,7 +125,6 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 			unknown = true
 		case !m.copies().answers(n): // a new link may be replacing the one on which it has reported
 			unknown = true
-		case m.doc.obsolete(n): // its data would undo the promotion of a region
 		case m.hasMore(n) && m.betterHeir(n, best):
 			best = n
 		}

@@ -78,6 +78,11 @@ func (m *Machine) mergeIfRolledBack(body []byte) error {
 	if err != nil {
 		return err
 	}
+	for _, e := range d.members {
+		if old := m.members[e.id]; old.Forgotten && !e.Forgotten && e.Version > old.Version+membershipLead/2 { // its region was promoted
+			return m.merge(d)
+		}
+	}
 	for _, raw := range d.records {
 		if rec, err := ParseRecord(raw); err == nil && (m.revealsRollback(rec) || rec.ID == m.self.id && m.self.rolledBack()) {
 			return m.merge(d)

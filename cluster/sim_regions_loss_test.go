@@ -371,7 +371,9 @@ func TestSimulationOldRegionCannotUndoPromotion(t *testing.T) {
 			s.call(s.nodes[1], func(m *Machine) { m.voters.becomeOnlyVoter("", m.doc.regions) })
 			s.run(2 * time.Second)
 		}
-		s.call(s.nodes[1], func(m *Machine) { s.must(m.Forget(s.now, s.nodes[4+seed%4].id())) })
+		for _, n := range s.inRegion(west)[:1+3*(seed%2)] {
+			s.call(s.nodes[1], func(m *Machine) { s.must(m.Forget(s.now, n.id())) })
+		}
 		s.run(time.Second)
 		for _, n := range s.inRegion(east) {
 			n.lagging = true
@@ -408,4 +410,67 @@ func TestSimulationRestartAfterFailback(t *testing.T) {
 		m.Tick(s.now)
 	})
 	require.False(t, replica.m.doc.obsolete(replica.m.self))
+}
+
+// TestSimulationSecondPromotion: the first region has a long abandoned branch, and only some of its nodes have synchronized.
+func TestSimulationSecondPromotion(t *testing.T) {
+	t.Parallel()
+	s := newRegionSim(t, 1, true)
+	s.lastWrites()
+	s.isolate(s.inRegion(east)...)
+	s.run(20 * time.Second)
+	s.crashRegion(east)
+	require.True(t, s.promoteRegion(west, nil))
+	clear(s.cut)
+	s.start(2)
+	s.until(10*time.Second, "a standby", func() bool { return s.nodes[2].m.self.rec.region.Synced })
+	later := s.lastWrites()
+	s.crashRegion(west)
+	s.mendRegion(s.inRegion(east))
+	s.run(time.Second)
+	require.ErrorContains(t, s.changeRegions(s.nodes[2], region.Promote, east), "has not synchronized since the last promotion")
+	s.must(s.awaitCall(s.beginRegion(s.nodes[2], region.Request{Action: region.Promote, Name: east, Force: true})).err)
+	s.run(time.Second)
+	require.Equal(t, []int{8, 9, 10, 11, 12, 13, 14, 15}, s.missingKeys(later), "the first shard has a current copy")
+}
+
+// TestSimulationImportOutlastsChangeOfDurability: the standbys still count as complete under later replication IDs.
+func TestSimulationImportOutlastsChangeOfDurability(t *testing.T) {
+	t.Parallel()
+	s := newRegionSim(t, 1, false)
+	require.True(t, s.moveSet(s.nodes[0], s.nodes[1], setOfKeys(0)))
+	s.run(2 * time.Second)
+	s.synchronous = true
+	s.setSynchronous(true, s.nodes...)
+	s.awaitActive(east)
+	s.switchTo(west)
+	s.switchTo(east)
+}
+
+// TestSimulationLagBehindReplacedPrimary: the standbys still reach a primary that the voters have replaced.
+func TestSimulationLagBehindReplacedPrimary(t *testing.T) {
+	t.Parallel()
+	s := newRegionSim(t, 1, false)
+	s.clients.unchecked = true
+	for s.nodes[0].m.doc.votes(s.nodes[0].id()) {
+		s.must(s.complete(s.nodes[0], func(m *Machine) error { return m.RemoveVoter(s.now, m.ID()) }))
+	}
+	s.isolate(s.nodes[1:4]...)
+	s.run(6 * time.Second)
+	require.True(t, s.nodes[2].m.self.owner())
+	require.Greater(t, s.nodes[4].view.Regions().Lag.Load(), 4*time.Second)
+}
+
+// TestSimulationRestartIgnoresStalledStandby, because a replica of the active region has the latest data.
+func TestSimulationRestartIgnoresStalledStandby(t *testing.T) {
+	t.Parallel()
+	s := newRegionSim(t, 1, false)
+	s.clients.unchecked = true
+	s.nodes[4].paused = s.now + time.Minute
+	s.crashWith(s.nodes[0], 0.5)
+	s.start(0)
+	s.until(400*time.Millisecond, "a request to the replica", func() bool {
+		s.nodes[0].m.SetStalled([]string{s.nodes[4].id()})
+		return s.nodes[0].m.recovery.heir == s.nodes[2].id() || s.nodes[2].m.self.owner()
+	})
 }

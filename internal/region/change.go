@@ -110,6 +110,9 @@ func (s *State) beginSwitch(next Document, name string) (Document, error) {
 			return next, Error("ERR Primary " + s.Describe(n.ID) + " does not respond, so a switch could lose its writes. Wait for its failover, or start it")
 		case n.Name != name && !s.hasCopy(n, name):
 			return next, Error(fmt.Sprintf("ERR Region '%s' has no synchronized replica of primary %s. Add or start one, and wait until it has the data", name, s.Describe(n.ID)))
+		case n.Name != name && n.Synchronous && s.count(func(o *Node) bool { return o.follows(n, name) }) <= s.MinInSync:
+			return next, Error(fmt.Sprintf("ERR Region '%s' needs %d synchronized replicas of primary %s, as cluster-min-in-sync-replicas is %d. Add replicas, or lower that setting",
+				name, s.MinInSync+1, s.Describe(n.ID), s.MinInSync))
 		}
 	}
 	if s.find(func(n *Node) bool { return n.Name == name && n.Connected }) == nil {
@@ -183,6 +186,9 @@ func (s *State) Advance() (next Document, waitsFor string) {
 		return next, why
 	}
 	if s.Active != s.Next {
+		if n := s.absentVoter(); n != nil {
+			return next, "node " + s.Describe(n.ID) + " to respond, as its region needs it as a voter: start it, or remove it with CLUSTER FORGET"
+		}
 		next.Active = s.Next
 		return next, ""
 	}
@@ -191,6 +197,15 @@ func (s *State) Advance() (next Document, waitsFor string) {
 	}
 	next.Next, next.Leaving = "", ""
 	return next, ""
+}
+
+// absentVoter returns a node of the target region without which fewer than three of its nodes could vote, or nil.
+func (s *State) absentVoter() *Node {
+	there := func(n *Node) bool { return n.Name == s.Next }
+	if s.count(func(n *Node) bool { return there(n) && n.Connected }) >= 3 || s.count(there) < 3 {
+		return nil
+	}
+	return s.find(func(n *Node) bool { return there(n) && !n.Connected })
 }
 
 // primariesWaitFor describes a shard that is not served from the target region yet, or returns "".

@@ -41,6 +41,9 @@ func (t *Tracker) Note(asked time.Duration, history uint32, offset int64) {
 	t.pending = append(t.pending, probe{asked, history, offset})
 }
 
+// Reset discards the answers. current is a time at which the node had every write, as a primary has during its lease, or 0.
+func (t *Tracker) Reset(current time.Duration) { *t = Tracker{current: current} }
+
 // Advance takes the replica's position. histories are the replication IDs that its data may have.
 func (t *Tracker) Advance(now time.Duration, offset int64, histories ...uint32) {
 	for i, p := range slices.Backward(t.pending) {

@@ -16,6 +16,7 @@ type Defect byte
 const (
 	Complete   Defect = iota
 	Diverged          // the node could not apply a command of its primary
+	Obsolete          // its data is of the branch that an earlier promotion has given up
 	Incomplete        // it ends before the shard's last import
 	RolledBack        // the node was started from an old copy of its directory
 	Missing           // the node has no data of the shard
@@ -23,6 +24,7 @@ const (
 
 var defectTexts = [...]string{
 	Diverged:   "could not apply a command of its primary",
+	Obsolete:   "has not synchronized since the last promotion, so it lacks all writes since then",
 	Incomplete: "lacks keys that a reshard has moved to the shard",
 	RolledBack: "was started from an old copy of its directory",
 	Missing:    "has no data of the shard",
@@ -142,11 +144,7 @@ func (s *State) chooseCopy(part *ShardPlan, name, shard string, copies []Copy) {
 }
 
 func (c *Copy) better(o *Copy) bool {
-	order := cmp.Or(cmp.Compare(o.Defect, c.Defect), int(recency.CompareOrByOffset(c.Data, o.Data)), compareFlags(c.Serving, o.Serving))
-	if c.Defect == o.Defect && c.Data.ID == o.Data.ID && c.Serving != o.Serving { // the offsets are from different moments
-		return c.Serving
-	}
-	return order > 0
+	return cmp.Or(cmp.Compare(o.Defect, c.Defect), compareFlags(c.Serving, o.Serving), int(recency.CompareOrByOffset(c.Data, o.Data))) > 0
 }
 
 // adoptOrphans gives the slots of shards without a node to the node with the fewest slots. They will be empty.

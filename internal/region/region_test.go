@@ -79,6 +79,7 @@ func TestChangeRefuses(t *testing.T) {
 		{Request{Action: Switch, Name: "west"}, func(s *State) { s.node("b").Connected = false }, "Primary b does not respond"},
 		{Request{Action: Switch, Name: "west"}, func(s *State) { s.Promotion, s.Promoted = 1, "east" }, "promote east"},
 		{Request{Action: Switch, Name: "north"}, func(s *State) { s.Next, s.Leaving, s.node("b1").Name = "west", "east", "north" }, "in progress"},
+		{Request{Action: Switch, Name: "west"}, func(s *State) { s.MinInSync, s.node("a").Synchronous = 1, true }, "needs 2 synchronized replicas"},
 		{Request{Action: Detach, Name: "east"}, nil, "is not a standby"},
 		{Request{Action: Detach, Name: "west"}, func(s *State) { s.Active = "" }, "no active region"},
 	} {
@@ -89,6 +90,19 @@ func TestChangeRefuses(t *testing.T) {
 		_, err := s.Change(c.request)
 		require.ErrorContains(t, err, c.want)
 	}
+}
+
+func TestVotesWaitForThreeNodes(t *testing.T) {
+	s := &State{Document: Document{Active: "east", Next: "west", Leaving: "east"}, Describe: func(id string) string { return id }}
+	for _, id := range []string{"a", "b", "c"} {
+		s.Nodes = append(s.Nodes, Node{Record: Record{Name: "west"}, ID: id, Connected: id != "c"})
+	}
+	next, waitsFor := s.Advance()
+	require.Equal(t, "east", next.Active)
+	require.Contains(t, waitsFor, "node c to respond")
+	s.node("c").Connected = true
+	next, _ = s.Advance()
+	require.Equal(t, "west", next.Active)
 }
 
 // The coordinator has missed that slot 5 moved from a to b, and has only b's record from after it gave the slot away again.

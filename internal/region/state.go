@@ -10,6 +10,8 @@ type State struct {
 	Document
 	// Nodes are all members, by ascending ID.
 	Nodes []Node
+	// MinInSync is cluster-min-in-sync-replicas.
+	MinInSync int
 	// Describe names a node for an operator.
 	Describe func(id string) string
 }
@@ -20,13 +22,14 @@ type Node struct {
 	ID, Shard, Zone string
 	Primary         string // the ID of its primary, or ""
 
-	Owner      bool // it is a primary with slots
-	Witness    bool
-	Voter      bool // it is in the Raft group
-	NoFailover bool
-	Supported  bool // it is known to run a release with regions
-	Connected  bool
-	Failed     bool // a majority of the voters agrees
+	Owner       bool // it is a primary with slots
+	Synchronous bool // its record has an in-sync set
+	Witness     bool
+	Voter       bool // it is in the Raft group
+	NoFailover  bool
+	Supported   bool // it is known to run a release with regions
+	Connected   bool
+	Failed      bool // a majority of the voters agrees
 }
 
 // Error is the text of an error reply.
@@ -53,6 +56,15 @@ func (s *State) find(match func(*Node) bool) *Node {
 		}
 	}
 	return nil
+}
+
+func (s *State) count(match func(*Node) bool) (n int) {
+	for i := range s.Nodes {
+		if match(&s.Nodes[i]) {
+			n++
+		}
+	}
+	return n
 }
 
 func (s *State) node(id string) *Node {
