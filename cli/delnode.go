@@ -47,6 +47,9 @@ func runDelNode(s *session) (any, error) {
 	if !n.Slots.Empty() && !slices.ContainsFunc(v.Primaries(), func(p *topology.Node) bool { return p != n && !p.Slots.Empty() }) {
 		return nil, errOnlyPrimary
 	}
+	if err := v.CheckRegionsSteady(); err != nil && !n.Slots.Empty() {
+		return nil, err
+	}
 	if err := s.confirmFor(v, fmt.Sprintf("Remove %s (%s), which has %s?", n.Addr, n.ID, errtext.Count(n.Slots.Len(), "slot"))); err != nil {
 		return nil, err
 	}
@@ -106,7 +109,7 @@ func (s *session) drain(v *topology.View, n *topology.Node) error {
 	for i, p := range nodes {
 		if p == n {
 			from = i
-		} else if !p.Slots.Empty() {
+		} else if !p.Slots.Empty() && !p.Standby {
 			to = append(to, i)
 		}
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,7 +29,8 @@ majority of primaries is reachable. Both can lose writes. With synchronous
 replication, only --takeover can, and the other forms need an in-sync replica.
 
 With fixed voters, every form needs a majority of them. If that is lost for
-good, see "voters force".`,
+good, see "voters force". A standby replaces only a primary that is down. To
+move service to its region, see "region".`,
 	example: "clusternode cluster failover 10.0.0.4:7000",
 	options: []string{"force", "takeover"},
 	run:     runFailover,
@@ -71,7 +73,7 @@ func runFailover(s *session) (any, error) {
 		s.out.okf("%s is already the primary of %s.", n.Addr, errtext.Count(n.Slots.Len(), "slot"))
 		return nil, nil
 	}
-	if err := v.LostQuorum(n); err != nil {
+	if err := cmp.Or(v.CheckFailover(n, s.o.force || s.o.takeover), v.LostQuorum(n)); err != nil {
 		return nil, err
 	}
 	command := []string{"CLUSTER", "FAILOVER"}
@@ -125,6 +127,9 @@ func runFailover(s *session) (any, error) {
 		return nil, err
 	}
 	s.out.okf("%s is now the primary of %s.", n.Addr, errtext.Count(n.Slots.Len(), "slot"))
+	if n.Standby {
+		s.out.sayf("It is outside the active region, so it hands the shard back when that has a synchronized replica.")
+	}
 	if lost > 0 {
 		s.out.sayf("Other shards still have no reachable primary. For details, run:%s", v.Command("check"))
 	}
@@ -161,7 +166,7 @@ func (s *session) nextPrimary(addr string) (*topology.View, *topology.Node, erro
 	if n.Replica() || s.o.force || s.o.takeover {
 		return v, n, nil
 	}
-	replicas := v.ReplicasOf(n.ID)
+	replicas := slices.DeleteFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Standby })
 	inSync := slices.DeleteFunc(slices.Clone(replicas), func(r *topology.Node) bool { return topology.OutOfSync(r.ReplicationInfo()) })
 	for _, r := range append(inSync, replicas...) {
 		if r.Conn != nil && r.DivergedCommand() == "" {
@@ -169,8 +174,12 @@ func (s *session) nextPrimary(addr string) (*topology.View, *topology.Node, erro
 		}
 	}
 	defer v.Close()
-	if slices.ContainsFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Conn != nil }) {
+	if slices.ContainsFunc(replicas, func(r *topology.Node) bool { return r.Conn != nil }) {
 		return nil, nil, errors.New("all reachable replicas of " + n.Addr + " have diverged. For details, run:" + v.Command("check"))
+	}
+	if len(replicas) < len(v.ReplicasOf(n.ID)) {
+		return nil, nil, fmt.Errorf("%s has no reachable replica in region %s, and a standby does not replace a running primary: start or add one there",
+			n.Addr, v.Regions().Target())
 	}
 	if v.Autopilot().Active() {
 		return nil, nil, errors.New(n.Addr + " is a primary without a reachable replica. To see how it gets one, run:" + v.Command("check"))

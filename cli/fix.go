@@ -77,6 +77,9 @@ func runFix(s *session) (any, error) {
 		}
 		return result, s.printProblems(result.Problems)
 	}
+	if err := v.CheckRepairs(repairs); err != nil {
+		return result, err
+	}
 	if len(repairs) > 0 {
 		if err := s.confirmFor(v, "Apply these repairs?"); err != nil {
 			return result, err

@@ -58,6 +58,9 @@ func (s *session) announce(nodes []*topology.Node, moves []migration.Move) (resu
 	var rows [][]string
 	for i := range moves {
 		m := &moves[i]
+		if err := nodes[m.To].CheckTarget(s.o.keyByKey); err != nil {
+			return result, 0, err
+		}
 		counts, err := nodes[m.From].KeysBySlot(&m.Slots)
 		if err != nil {
 			return result, 0, err

@@ -57,7 +57,9 @@ func (m *mover) atOnce(from, to *topology.Node, group []slots.Slot) error {
 	}
 	words = append(words, "NODE", to.ID)
 	for try := 1; ; try++ {
-		err := m.whenSynchronous(to, func() error { return m.once(from, words, group[0]) })
+		err := m.whenSynchronous(to, func() error {
+			return whenStandbysFollow(m.v, &m.s.Access, m.s.o.timeout, func() error { return m.once(from, words, group[0]) })
+		})
 		var failed errNotMoved
 		switch {
 		case err == nil:
@@ -71,6 +73,9 @@ func (m *mover) atOnce(from, to *topology.Node, group []slots.Slot) error {
 		case !errors.As(err, &failed):
 			return err
 		case strings.Contains(failed.why, "NOAUTH"): // the nodes have no masterauth, and this program knows the password
+			if err := to.CheckTarget(true); err != nil {
+				return err
+			}
 			return m.groups(from, to, group)
 		case strings.Contains(failed.why, "NOPERM"), strings.Contains(failed.why, "WRONGPASS"):
 			return fmt.Errorf("%s cannot migrate slots to %s: %w\nAtomic slot migration authenticates with the source's masteruser and masterauth. "+
@@ -94,6 +99,26 @@ func (m *mover) whenSynchronous(to *topology.Node, move func() error) error {
 		early := err != nil && strings.Contains(err.Error(), "but the target does not yet") && to.Setting("cluster-durability") == "sync"
 		if !early || refusals > waits || !m.s.Backoff(refusals) {
 			return err
+		}
+	}
+}
+
+// whenStandbysFollow repeats a move for up to limit while it is refused because a standby of either shard is away.
+func whenStandbysFollow(v *topology.View, a *topology.Access, limit time.Duration, move func() error) error {
+	began, told := time.Now(), ""
+	for refusals := 1; ; refusals++ {
+		err := move()
+		waitsFor, advice := v.StandbyWait(err)
+		if waitsFor == "" {
+			return err
+		}
+		text := strings.TrimSpace(waitsFor + ". " + advice)
+		if text != told && time.Since(began) > time.Second {
+			told = text
+			a.Note("Waiting for %s", text)
+		}
+		if time.Since(began) > limit || !a.Backoff(refusals) {
+			return errors.New("the migration has stopped, and no slot is left open. It was waiting for " + text)
 		}
 	}
 }

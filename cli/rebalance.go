@@ -37,7 +37,10 @@ func runRebalance(s *session) (any, error) {
 	if err := v.CheckManual("To change what it balances, run:", "--balance", "METRIC"); err != nil && !s.o.dryRun {
 		return nil, err
 	}
-	nodes := v.Primaries()
+	if err := v.CheckRegionsSteady(); err != nil {
+		return nil, err
+	}
+	nodes := v.SlotHolders()
 	weights, err := s.weights(v, nodes)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -35,7 +36,10 @@ func runReshard(s *session) (any, error) {
 	if err := v.CheckManual("To change the number of shards, run:", "--shards", "N"); err != nil {
 		return nil, err
 	}
-	nodes := v.Primaries()
+	if err := v.CheckRegionsSteady(); err != nil {
+		return nil, err
+	}
+	nodes := v.SlotHolders()
 	if s.o.from == "" || s.o.to == "" || s.o.slots == "" {
 		s.printNodes(v)
 	}
@@ -145,7 +149,7 @@ func (s *session) primaryCalled(v *topology.View, nodes []*topology.Node, name s
 	}
 	at := slices.Index(nodes, n)
 	if at < 0 && !n.Replica() {
-		return 0, n.Err // It is unreachable.
+		return 0, cmp.Or(n.Err, n.CheckTarget(false)) // It is unreachable, or an empty standby.
 	}
 	if at < 0 {
 		return 0, fmt.Errorf("%s is a replica: specify its primary, %s", n.Addr, v.NameOf(n.Primary))

@@ -26,7 +26,8 @@ node to another one; ID may also be an ID prefix or HOST:PORT.
 HOST:PORT becomes the only voter, and other nodes are added as they are
 available. If the lost voters still run, two primaries may serve the same slots
 and acknowledged writes may be lost, even with synchronous replication. With a
-profile and no address, "force" uses the reachable node with the newest state.`,
+profile and no address, "force" uses the reachable node with the newest state.
+For the loss of an active region, see "region promote" instead.`,
 	example: "clusternode cluster voters 10.0.0.1:7000\n" +
 		"clusternode cluster voters 10.0.0.1:7000 set 3\n" +
 		"clusternode cluster voters 10.0.0.1:7000 remove 10.0.0.3:7000",
@@ -144,6 +145,9 @@ func (s *session) removeVoter(v *topology.View, name string) error {
 func (s *session) forceVoters(v *topology.View, entry *topology.Node) error {
 	if !v.Voters().Fixed() {
 		return fmt.Errorf("%w. If most of them are lost, use failover --takeover", errPrimariesVote)
+	}
+	if err := v.CheckForce(entry); err != nil {
+		return err
 	}
 	s.out.warning("If the unreachable voters still run, two primaries may serve the same slots and acknowledged writes may be lost. " +
 		"Recent changes of the voters may be lost too.")

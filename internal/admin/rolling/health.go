@@ -99,6 +99,9 @@ func healthy(v *topology.View, next *Node) error {
 	if err := v.Unsettled(); err != nil {
 		return err
 	}
+	if err := v.CheckRegionsSteady(); err != nil {
+		return err
+	}
 	if a := v.Autopilot(); a.State == "working" {
 		return errors.New("the autopilot is changing the cluster. " + a.Step)
 	}
@@ -131,6 +134,7 @@ func replicated(v *topology.View, primary *topology.Node) error {
 			return fmt.Errorf("%s has not synchronized with its primary %s", n.Addr, primary.Addr)
 		}
 	}
+	replicas = slices.DeleteFunc(replicas, func(n *topology.Node) bool { return n.Standby && n.Region != primary.Region })
 	if members := client.InfoNumber(own, "in_sync_replicas"); primary.Synchronous && !primary.Slots.Empty() && members < int64(len(replicas)) {
 		return fmt.Errorf("%d of the %d replicas of %s are in sync", members, len(replicas), primary.Addr)
 	}

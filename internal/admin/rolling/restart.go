@@ -93,6 +93,9 @@ func Plan(s *topology.Access, addr string, o Options) (*Restart, error) {
 		return nil, fmt.Errorf("nothing was restarted, because the cluster is not healthy: %w", err)
 	}
 	defer v.Close()
+	for _, n := range v.Filter(func(n *topology.Node) bool { return n.Conn == nil && n.Standby }) {
+		o.Progress(fmt.Sprintf("%s is left out, because it does not answer and its region is detached.", n.Addr))
+	}
 	commands := map[string]*Node{}
 	for _, n := range r.Nodes {
 		if n.Command, err = o.Command.expand(n); err != nil {
@@ -162,6 +165,9 @@ func roleOf(n *topology.Node) string {
 func (r *Restart) checkSpared(v *topology.View, n *topology.Node) error {
 	switch s := v.Voters(); {
 	case r.o.Force:
+	case roleOf(n) == "primary" && heir(v, n) == nil && slices.ContainsFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Standby }):
+		return fmt.Errorf("%s has no replica in the active region, and a standby does not take over. Its slots would not be served while it restarts. "+
+			"Add a replica there, or accept that with --force", n.Addr)
 	case roleOf(n) == "primary" && heir(v, n) == nil:
 		return fmt.Errorf("%s has no replica, so its slots would not be served while it restarts, and its keys are lost unless it saves them. "+
 			"Add a replica, or accept that with --force", n.Addr)
@@ -173,7 +179,7 @@ func (r *Restart) checkSpared(v *topology.View, n *topology.Node) error {
 
 // heir returns the replica that takes over from a primary, or nil. It prefers the host with the fewest primaries.
 func heir(v *topology.View, primary *topology.Node) *topology.Node {
-	replicas := v.Filter(func(n *topology.Node) bool { return n.Primary == primary.ID && n.Conn != nil })
+	replicas := v.Filter(func(n *topology.Node) bool { return n.Primary == primary.ID && n.Conn != nil && !n.Standby })
 	if len(replicas) == 0 {
 		return nil
 	}

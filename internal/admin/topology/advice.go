@@ -68,6 +68,9 @@ func (v *View) fixAdvice() string {
 	if v.takeoverFirst {
 		return "First promote the replica that keeps its data, as described below."
 	}
+	if len(v.Unaware()) > 0 {
+		return v.describeUnaware()
+	}
 	if len(v.LostPrimaries()) > 0 {
 		return "Recover the unreachable primaries first, then run:" + v.Command("fix")
 	}
@@ -127,7 +130,7 @@ func (v *View) Successor(n *Node) *Node {
 		return 0
 	}
 	best := slices.MaxFunc(replicas, func(a, b *Node) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(current(a), current(b)), cmp.Compare(a.Offset, b.Offset))
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(current(a), current(b)), cmp.Compare(a.Offset, b.Offset), standbysFirst(a, b))
 	})
 	if rank(best) == 0 && (len(v.stranded()) > 0 || v.unexamined() != nil) {
 		return nil
@@ -140,7 +143,7 @@ func (v *View) lacksFixedMajority() bool {
 	return l.Fixed && !l.HasMajority()
 }
 
-// forceAdvice recommends new voters. It names one node for all problems of a view: the one with the newest cluster document.
+// forceAdvice recommends new voters, or the promotion of a region. It names one node for all problems of a view: the one with the newest cluster document.
 func (v *View) forceAdvice() string {
 	if n := v.betterInformed(); n != nil {
 		return "The node that was asked does not know all members yet. Ask another one:" + CommandLine(v.Flags, "check", n.Addr)
@@ -149,7 +152,13 @@ func (v *View) forceAdvice() string {
 	if l.Abstaining = nil; l.HasMajority() {
 		return "A majority of the voters is reachable, but some of them cannot vote. Repair those first, as check describes."
 	}
+	if advice := v.promoteAdvice(); advice != "" {
+		return advice
+	}
 	n := v.NewestVoter()
+	if n.Standby {
+		return "No majority of the voters is reachable, and the standbys that answer have no data. Restart the lost nodes."
+	}
 	pauses := ""
 	if v.Autopilot().Active() {
 		pauses = "That pauses the autopilot until you resume it. "
@@ -193,7 +202,7 @@ func (v *View) CheckFixable() error {
 	if v.lacksFixedMajority() {
 		return errors.New("nothing was changed. " + v.forceAdvice())
 	}
-	return nil
+	return v.CheckRegionsSteady()
 }
 
 // copiedDirectory describes a node that is a duplicate or was rolled back, or returns "". A repair must not rely on its
@@ -281,10 +290,18 @@ func (v *View) FailoverAdvice(replica *Node) string {
 	const loss = "Writes that it has not received are lost:"
 	voters := v.Filter(func(n *Node) bool { return n.Conn != nil && !n.Replica() && !n.Slots.Empty() })
 	switch {
+	case v.promotionCandidate() != "":
+		return v.promoteAdvice()
 	case v.lacksFixedMajority():
 		return v.forceAdvice()
 	case replica.rolledBack:
 		return "Restart the primary. Its replica was started from an old copy of its directory, and cannot be promoted until that problem is resolved."
+	case replica.Standby && replica.Synchronous:
+		return "Its replica is a standby, so it cannot be elected. Restart the primary or, if it is permanently lost, promote the standby " +
+			"without an election. That can lose acknowledged writes:" + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
+	case replica.Standby:
+		return "Its replica is a standby, which is not elected automatically. Restart the primary, or promote the standby. " + loss +
+			CommandLine(v.Flags, "failover", replica.Addr, "--force")
 	case replica.outOfSync, replica.Synchronous && replica.diverged:
 		return "Its replica is not in sync, so it cannot be elected. Restart the primary or, if it is permanently lost, promote the replica " +
 			"without an election. That can lose acknowledged writes:" + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
@@ -310,6 +327,8 @@ func (v *View) RecoveryAdvice(n *Node) string {
 			"After CLIENT PAUSE ALL, a node replies to nothing until the pause is over. If it has just failed, try again after cluster-node-timeout."
 	case n.Replica() || lost.Empty():
 		return v.removalAdvice(n)
+	case v.promotionCandidate() != "":
+		return fmt.Sprintf("It is the primary of %s. %s", errtext.Count(lost.Len(), "slot"), v.promoteAdvice())
 	}
 	owns := fmt.Sprintf("It is the primary of %s", errtext.Count(lost.Len(), "slot"))
 	if r := v.Successor(n); r != nil {
@@ -381,7 +400,7 @@ func (v *View) removalAdvice(n *Node) string {
 // needsNewVoter reports whether n is a fixed voter whose vote no reachable node can take.
 func (v *View) needsNewVoter(n *Node) bool {
 	s := v.Voters()
-	return s.Fixed() && s.Votes(n.ID) && !slices.ContainsFunc(v.Alive(), func(other *Node) bool { return !s.Votes(other.ID) })
+	return s.Fixed() && s.Votes(n.ID) && !slices.ContainsFunc(v.Alive(), func(other *Node) bool { return !s.Votes(other.ID) && !other.Standby })
 }
 
 // SameBus fails if clusternode nodes are mixed with Redis or Valkey nodes. Nodes that refuse INFO are not judged.

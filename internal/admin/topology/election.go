@@ -78,7 +78,7 @@ func (v *View) FailoverExpected(n *Node) bool {
 		l.Members[i].Up = !suspected[member.ID] && (member.Conn != nil || v.AnswersBus(member))
 	}
 	return l.HasMajority() && slices.ContainsFunc(v.liveReplicasOf(n), func(r *Node) bool {
-		return !suspected[r.ID] && r.awaitsElection(v.pingWait(n))
+		return !suspected[r.ID] && !r.Standby && r.awaitsElection(v.pingWait(n))
 	})
 }
 

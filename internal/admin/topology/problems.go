@@ -133,7 +133,7 @@ func (v *View) NameOf(id string) string {
 // opinions groups the nodes by what they hold for the cluster's state; one group means agreement.
 func (v *View) opinions() []string {
 	groups := map[string][]string{}
-	for _, n := range v.Alive() {
+	for _, n := range v.connected() {
 		groups[n.opinion()] = append(groups[n.opinion()], n.Addr)
 	}
 	var out []string

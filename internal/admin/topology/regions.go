@@ -166,6 +166,17 @@ func (v *View) MarkRegions() {
 	}
 }
 
+// standbysFirst orders a standby before another node, so that slices.MaxFunc prefers the other one.
+func standbysFirst(a, b *Node) int {
+	switch {
+	case a.Standby == b.Standby:
+		return 0
+	case a.Standby:
+		return -1
+	}
+	return 1
+}
+
 // RegionNames returns the regions of the nodes, sorted.
 func (v *View) RegionNames() (names []string) {
 	for _, n := range v.Nodes {

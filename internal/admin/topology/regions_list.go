@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"clusternode/internal/errtext"
 )
 
 // RegionList describes all regions of a cluster.
@@ -89,6 +87,11 @@ func (v *View) Unaware() []*Node {
 	return v.Filter(func(n *Node) bool { return n.Conn != nil && n.Regions.State != "" && n.Regions.Promotions < promotions })
 }
 
+func (v *View) describeUnaware() string {
+	return fmt.Sprintf("%s did not learn of the promotion of region %s, and may still accept writes that will be given up. "+
+		"Stop these nodes, or repair their link to that region.", names(v.Unaware()), v.Regions().Promoted)
+}
+
 // currentOwners returns the primaries with slots, without those that a failover or a promotion has replaced.
 func (v *View) currentOwners() []*Node {
 	unaware := v.Unaware()
@@ -135,9 +138,8 @@ func (v *View) RegionWarnings() (warnings []string) {
 	} else if unset := v.withoutRegion(); len(unset) > 0 && len(v.RegionNames()) > 0 {
 		warnings = append(warnings, fmt.Sprintf("cluster-region is not set on %s.", names(unset)))
 	}
-	if unaware := v.Unaware(); len(unaware) > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s did not learn of the promotion of region %s, and may still accept writes that will be given up. Stop them, or cut off their clients: %s",
-			errtext.Count(len(unaware), "node"), v.Regions().Promoted, names(unaware)))
+	if len(v.Unaware()) > 0 {
+		warnings = append(warnings, v.describeUnaware())
 	}
 	if advice := v.promoteAdvice(); advice != "" {
 		warnings = append(warnings, advice)
@@ -174,7 +176,7 @@ func (v *View) promotionCandidate() string {
 			best = name
 		}
 	}
-	if best == r.Active && !r.Switching() {
+	if best == r.Active && !r.Switching() || copies(best) == 0 {
 		return ""
 	}
 	return best
@@ -183,7 +185,7 @@ func (v *View) promotionCandidate() string {
 // promoteAdvice recommends a promotion, or returns "".
 func (v *View) promoteAdvice() string {
 	name, r := v.promotionCandidate(), v.Regions()
-	if name == "" || len(v.reachableIn(name)) == 0 {
+	if name == "" {
 		return ""
 	}
 	command := CommandLine(v.Flags, "region", v.reachableIn(name)[0].Addr, "promote", name)

@@ -47,7 +47,7 @@ func (v *View) CheckSwitch(s *Access, name string, maxLag time.Duration) error {
 	case name == r.Target(), name == r.Leaving:
 		return nil
 	case r.Leaving != "":
-		return fmt.Errorf("a switch to region %s is in progress. Wait until it has ended:%s", r.Next, v.Command("region", "switch", r.Next))
+		return v.CheckRegionsSteady()
 	case !r.On() && len(v.withoutRegion()) > 0:
 		return fmt.Errorf("cluster-region is not set on %s. Every node needs it", names(v.withoutRegion()))
 	}

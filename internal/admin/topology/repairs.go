@@ -163,9 +163,11 @@ func (v *View) heirs(keys keyCounts) map[slots.Slot]*Node {
 		}
 		free.Subtract(gap)
 	}
-	to := make([]int, len(nodes))
-	for i := range to {
-		to[i] = i
+	var to []int
+	for i, n := range nodes {
+		if !n.Standby || !slices.ContainsFunc(nodes, func(other *Node) bool { return !other.Standby }) {
+			to = append(to, i)
+		}
 	}
 	for _, m := range migration.Drain(append(SlotsOf(nodes), free), len(nodes), to) {
 		for slot := range m.Slots.All() {

@@ -83,7 +83,7 @@ func (n *Node) Up() error {
 
 // Unsettled says why the nodes do not all serve and agree yet.
 func (v *View) Unsettled() error {
-	err := v.Each(v.Alive(), func(n *Node) error {
+	err := v.Each(v.connected(), func(n *Node) error {
 		err := n.Up()
 		if err == nil {
 			err = n.Refresh()

@@ -30,7 +30,7 @@ func (v *View) VotersUnsettled(wanted int) error {
 		goal = "the fixed voters have not stopped yet"
 	}
 	var behind *Node
-	for _, n := range v.Alive() {
+	for _, n := range v.connected() {
 		s := n.Voters
 		if wanted == 0 && !s.Fixed() || s.State == "on" && s.Wanted == wanted && s.Generation == newest.Generation && s.Version == newest.Version {
 			continue
@@ -85,7 +85,7 @@ func (v *View) RemoveVoter(s *Access, n *Node) error {
 	}
 	id, addr := n.ID, n.Addr // n is refreshed concurrently below
 	return s.Await(SettleLimit, func() error {
-		return v.Each(v.Alive(), func(other *Node) error {
+		return v.Each(v.connected(), func(other *Node) error {
 			err := other.Refresh()
 			if err == nil && other.Voters.Fixed() && other.Voters.Votes(id) {
 				err = fmt.Errorf("%s still lists %s as a voter", other.Addr, addr)
@@ -115,6 +115,9 @@ func (v *View) LostQuorum(n *Node) error {
 	if !s.Fixed() || max(s.Reachable, len(alive)) >= s.Quorum {
 		return nil
 	}
+	if n.Standby {
+		return fmt.Errorf("%s reaches only %d of %d voters, and no primary serves without a majority, even after --takeover. %s", n.Addr, s.Reachable, len(s.IDs), v.forceAdvice())
+	}
 	return fmt.Errorf("%s reaches only %d of %d voters, and no primary serves without a majority, even after --takeover. "+
 		"Restart the other voters or, if you are sure that they stay down, run:%s", n.Addr, s.Reachable, len(s.IDs), CommandLine(v.Flags, "voters", n.Addr, "force"))
 }
@@ -136,6 +139,6 @@ func (v *View) StopVoters(nodes []*Node) error {
 // NewestVoter returns the reachable node with which "voters force" loses the fewest changes.
 func (v *View) NewestVoter() *Node {
 	return slices.MaxFunc(v.Alive(), func(a, b *Node) int {
-		return cmp.Or(a.Voters.Compare(b.Voters), cmp.Compare(a.Shared.Applied, b.Shared.Applied))
+		return cmp.Or(standbysFirst(a, b), a.Voters.Compare(b.Voters), cmp.Compare(a.Shared.Applied, b.Shared.Applied))
 	})
 }
