@@ -18,6 +18,7 @@ const (
 	fixedVoters = " --cluster-voters 3"
 	synchronous = " --cluster-durability sync"
 	patientBus  = " --cluster-node-timeout 60000"
+	eastActive  = " --cluster-region east --cluster-active-region east"
 	noFailover  = " --cluster-replica-no-failover yes"
 
 	reassign    = "fix * --fix-with-unreachable-primaries"
@@ -338,6 +339,41 @@ var adviceCases = []adviceCase{
 			defer c.Close()
 		}
 		p.cure("max-clients")
+	}},
+	{"standby region", []string{
+		"add-node NEW_HOST:PORT $0 --replica --primary-id *", "$0 CLUSTER CONFIG SET cluster-shared-users yes", "$0 CLUSTER CONFIG SET cluster-shared-functions yes",
+		"$3 CONFIG SET hz 20", "region * detach west", "region * attach west",
+	}, func(p *patient) {
+		secret := " " + strings.Join(busSecret, " ")
+		p.form(1, 2, fixedVoters+eastActive+secret)
+		p.add(1, fixedVoters+" --cluster-region west"+secret)
+		p.fillIn["NEW_HOST:PORT"] = p.nodes[3].Addr
+		p.cure("standby-missing")
+		p.must("call $0 ACL SETUSER app on")
+		p.cure("users-not-shared")
+		_, err := p.nodes[0].Do("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() end)")
+		require.NoError(p.t, err)
+		p.cure("functions-not-shared")
+		for i := range 3 {
+			p.do(i, "CONFIG SET hz 20")
+		}
+		p.cure("settings-differ")
+		p.crash(3)
+		p.check(func(r checkResult) bool { return len(r.Problems) == 0 && r.Regions.List[1].Reachable == 0 })
+		p.await(0, "INFO health", "health_status:warning")
+		p.cure("standby-unreachable")
+		require.NoError(p.t, p.nodes[3].Restart())
+		p.cure("region-detached")
+	}},
+	{"lost region", []string{"$0 CONFIG SET repl-backlog-size *", "region $3 promote west"}, func(p *patient) {
+		p.form(1, 2, fixedVoters+eastActive)
+		p.add(1, fixedVoters+" --cluster-region west")
+		p.must("add-node $3 $0 --replica")
+		p.await(3, "INFO cluster", "cluster_region_lag_ms:")
+		p.do(0, "SET large "+strings.Repeat("x", 1<<20)+"; DEL large")
+		p.cure("backlog-too-small")
+		p.crash(0, 1, 2)
+		p.cure("active-region-lost")
 	}},
 	{"shared settings", []string{"$0 CLUSTER CONFIG SET min-replicas-to-write 2"}, func(p *patient) {
 		p.form(1, 2, fixedVoters+patientBus+" "+strings.Join(busSecret, " "))

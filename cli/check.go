@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
+	"clusternode/internal/overview"
 	"clusternode/slots"
 )
 
@@ -33,7 +34,8 @@ It names the voters, and each node or availability zone that is a single point
 of failure. That alone is neither a problem nor a warning. It also says what the
 autopilot is doing, and what it waits for. If the nodes share settings, users or
 libraries, it names those that lag or cannot apply a value. With archive-url, it
-shows the age of the latest restore point.
+shows the age of the latest restore point. With cluster-region, it shows each
+region and its lag. A standby that does not respond is only a warning.
 
 The table abbreviates node IDs; --json prints them in full. The exit status is
 0 if there are no problems, and 1 otherwise. Warnings do not affect it.`,
@@ -52,6 +54,7 @@ type checkResult struct {
 	Autopilot  *topology.Autopilot         `json:"autopilot,omitempty"` // unless it is off
 	Shared     *topology.Shared            `json:"shared,omitempty"`    // unless it is empty
 	Archive    *topology.Archive           `json:"archive,omitempty"`   // unless it is off
+	Regions    *overview.Regions           `json:"regions,omitempty"`   // unless no node has a region
 }
 
 // target is the address of the cluster.
@@ -76,6 +79,10 @@ func runCheck(s *session) (any, error) {
 	for _, line := range append([]string{v.DescribeVoters()}, v.DescribeRisks(critical)...) {
 		s.out.sayf("%s", line)
 	}
+	regions := v.RegionOverview()
+	if regions != nil {
+		s.out.sayf("%s", strings.Join(regions.Text, "\n"))
+	}
 	var pilot *topology.Autopilot
 	if a := v.Autopilot(); a.Enabled() {
 		pilot = &a
@@ -92,7 +99,7 @@ func runCheck(s *session) (any, error) {
 	}
 	votersLost, votersWeak := v.VoterProblems()
 	found = slices.Concat(found, votersLost, differences)
-	warnings := slices.Concat(exposed, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards), archiveWarnings)
+	warnings := slices.Concat(exposed, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards), archiveWarnings, v.RegionSettingWarnings())
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}
@@ -103,7 +110,7 @@ func runCheck(s *session) (any, error) {
 		}
 		found = append(found, strays...)
 	}
-	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical, pilot, shared, archive}
+	result := checkResult{v.Reports(), append([]topology.Problem{}, found...), warnings, shards, new(v.Voters()), critical, pilot, shared, archive, regions}
 	if len(found) == 0 && slices.ContainsFunc(warnings, func(w topology.Problem) bool { return w.Kind == topology.KindResharding }) {
 		s.out.okf("No problems were found, as far as that can be told while slots are moving.")
 		return result, nil
@@ -125,7 +132,11 @@ func (s *session) printProblems(found []topology.Problem) error {
 
 func (s *session) printNodes(v *topology.View) {
 	var rows [][]string
+	hasRegions := len(v.RegionNames()) > 0
 	for i, r := range v.Reports() {
+		if r.Standby && r.Role == "replica" {
+			r.Role = "standby"
+		}
 		if v.Spare(v.Nodes[i]) {
 			r.Role = "spare"
 		}
@@ -137,12 +148,18 @@ func (s *session) printNodes(v *topology.View) {
 			keys = "?"
 		}
 		row := []string{r.Label(), topology.ShortID(r.ID), r.Role}
+		if hasRegions {
+			row = append(row, cmp.Or(r.Region, "-"))
+		}
 		if len(v.Zones) > 0 {
 			row = append(row, cmp.Or(r.Zone, "-"))
 		}
 		rows = append(rows, append(row, strconv.Itoa(r.SlotCount), keys, served))
 	}
 	head := "ADDRESS ID ROLE"
+	if hasRegions {
+		head += " REGION"
+	}
 	if len(v.Zones) > 0 {
 		head += " ZONE"
 	}

@@ -27,18 +27,20 @@ type watchState struct {
 	Nodes  []watchNode `json:"nodes"`
 	Moves  []watchMove `json:"slot_migrations"`
 
-	FailoverExpected bool             `json:"failover_expected,omitempty"`
-	Scaling          overview.Scaling `json:"scaling,omitzero"`
+	FailoverExpected bool              `json:"failover_expected,omitempty"`
+	Scaling          overview.Scaling  `json:"scaling,omitzero"`
+	Regions          *overview.Regions `json:"regions,omitempty"`
 }
 
 type watchNode struct {
 	topology.NodeReport
-	Ops     int64  `json:"ops_per_sec"`
-	Memory  int64  `json:"used_memory"`
-	Clients int64  `json:"connected_clients"`
-	Lag     *int64 `json:"replication_lag_bytes,omitempty"` // of a replica that is connected to its primary
-	Silent  int    `json:"silent_seconds"`
-	State   string `json:"state"`
+	Ops       int64    `json:"ops_per_sec"`
+	Memory    int64    `json:"used_memory"`
+	Clients   int64    `json:"connected_clients"`
+	Lag       *int64   `json:"replication_lag_bytes,omitempty"` // of a replica that is connected to its primary
+	RegionLag *float64 `json:"region_lag_seconds,omitempty"`    // of a replica whose primary is in another region
+	Silent    int      `json:"silent_seconds"`
+	State     string   `json:"state"`
 }
 
 // watchMove are slots on their way.
@@ -54,8 +56,15 @@ func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 	st := &watchState{Time: now.UTC().Truncate(time.Millisecond), Nodes: []watchNode{}, Moves: []watchMove{}}
 	var served slots.Set
 	v := monitor.ViewOf(members, func(m *monitor.Member) bool { return answersWatch(m, now) })
+	viewed := map[string]*topology.Node{}
+	for _, n := range v.Nodes {
+		viewed[n.ID] = n
+	}
 	for id, m := range members {
 		n := watched(members, id, m, now)
+		if known := viewed[id]; known != nil {
+			n.Region, n.Standby, n.RegionLag = known.Region, known.Standby, topology.LagSeconds(known.Lag())
+		}
 		n.Name = v.HumanName(&topology.Node{Line: m.Listed, Names: topology.NamesOfInfo(m.Info)})
 		if n.Answers && n.Role == "primary" {
 			served.Union(&m.Own.Slots)
@@ -67,6 +76,7 @@ func stateOf(members map[string]*monitor.Member, now time.Time) *watchState {
 		st.Nodes = append(st.Nodes, n)
 	}
 	st.FailoverExpected = v.FailoversExpected()
+	st.Regions = v.RegionOverview()
 	st.Served, st.Scaling = served.Len(), v.Autopilot().Scaling
 	slices.SortFunc(st.Nodes, func(a, b watchNode) int { // replicas behind their primary
 		return cmp.Or(cmp.Compare(addressOf(members, a.shard()), addressOf(members, b.shard())), cmp.Compare(a.shard(), b.shard()),
@@ -172,6 +182,23 @@ func (st *watchState) summary() string {
 	} else if len(st.Moves) > 0 {
 		text += ", migrating slots"
 	}
+	return text + regionsSummary(st.Regions)
+}
+
+// regionsSummary continues the summary. r may be nil.
+func regionsSummary(r *overview.Regions) (text string) {
+	if r == nil || r.Active == "" {
+		return ""
+	}
+	for _, region := range r.List {
+		text += fmt.Sprintf(", %s %s", region.Name, region.Role)
+		if region.Detached {
+			text += " (detached)"
+		}
+		if region.Role == "standby" && region.LagSeconds != nil {
+			text += fmt.Sprintf(" (lag %.1f s)", *region.LagSeconds)
+		}
+	}
 	return text
 }
 
@@ -194,10 +221,20 @@ func (st *watchState) text() string {
 		if n.Lag != nil {
 			row[6] = topology.FormatBytes(*n.Lag)
 		}
+		if n.RegionLag != nil {
+			row[6] = fmt.Sprintf("%.1fs", *n.RegionLag)
+		}
+		if st.Regions != nil {
+			row = slices.Insert(row, 1, cmp.Or(n.Region, "-"))
+		}
 		rows = append(rows, row)
 	}
+	head := "ADDRESS"
+	if st.Regions != nil {
+		head += " REGION"
+	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\n%s", wrap(st.summary()), columns("ADDRESS SLOTS KEYS OPS/S MEMORY CLIENTS LAG STATE", rows))
+	fmt.Fprintf(&b, "%s\n\n%s", wrap(st.summary()), columns(head+" SLOTS KEYS OPS/S MEMORY CLIENTS LAG STATE", rows))
 	for i, m := range st.Moves {
 		if i == 0 {
 			b.WriteString("\nSlot migrations:\n")

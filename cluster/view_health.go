@@ -11,7 +11,8 @@ type Condition struct {
 	Down string
 	// Voters counts the primaries with slots.
 	Voters int
-	// Unlinked counts the nodes that are suspected or have failed, except those whose address another node has taken.
+	// Unlinked counts the nodes that are suspected or have failed, except those whose address another node has taken,
+	// and the standbys of other regions.
 	Unlinked int
 	// OpenSlots counts the slots that this primary is migrating or importing.
 	OpenSlots int
@@ -36,7 +37,9 @@ func (v *View) Condition() Condition {
 	}
 	for i := range v.nodes {
 		if n := &v.nodes[i]; (n.pfail || n.fail) && !n.pulse.displaced.Load() {
-			c.Unlinked++
+			if len(n.ranges) > 0 || !v.regions.Distant(n.id) {
+				c.Unlinked++
+			}
 		} else if n.primary == v.MyID() && n.pulse.link.Load() {
 			c.LinkedReplicas++
 		}

@@ -75,7 +75,7 @@ groups:
       # These two report every state of INFO health that has no rule of its own, including those of later releases.
       - alert: ClusternodeProblem
         expr: |
-          redis_health_condition{level="problem", kind!~"aof-rewrite-failed|aof-write-failed|archive-behind|cluster-down|durability|execution-stalled|open-slots|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down|replica-mismatch|voter-abstains|voter-unreachable"}
+          redis_health_condition{level="problem", kind!~"active-region-lost|aof-rewrite-failed|aof-write-failed|archive-behind|cluster-down|durability|execution-stalled|open-slots|promotion-incomplete|rdb-save-failed|replica-diverged|replica-lagging|replica-link-down|replica-mismatch|voter-abstains|voter-unreachable"}
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -83,7 +83,7 @@ groups:
 
       - alert: ClusternodeWarning
         expr: |
-          redis_health_condition{level="warning", kind!~"autopilot-paused|autopilot-waiting|memory-near-limit|replica-not-in-sync|replica-syncing|resharding|single-copy|too-few-voters|voters-in-one-zone|voters-waiting|witness-without-vote"}
+          redis_health_condition{level="warning", kind!~"autopilot-paused|autopilot-waiting|memory-near-limit|no-replica|primary-outside-region|region-detached|region-switching|region-too-small|region-unset|regions-waiting|replica-not-in-sync|replica-syncing|resharding|single-copy|standby-lagging|standby-missing|standby-unreachable|too-few-voters|voters-in-one-zone|voters-waiting|witness-without-vote"}
         for: 15m
         labels: {severity: warning}
         annotations:
@@ -167,6 +167,7 @@ groups:
   - name: clusternode-replication
     rules:
       # A standalone server counts only if it had a replica in the last day. A synchronous shard has ClusternodeSingleCopy.
+      # A primary reports no-replica if it has only standbys.
       - alert: ClusternodePrimaryWithoutReplica
         expr: |
           redis_connected_slaves == 0
@@ -174,6 +175,7 @@ groups:
           and on (job, instance) redis_db_keys > 0
           and (redis_cluster_enabled == 1 or max_over_time(redis_connected_slaves[1d]) > 0)
           unless redis_in_sync_single_copy
+          or on (job, instance) count without (kind, level) (redis_health_condition{kind="no-replica"})
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -210,6 +212,37 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} differed from its primary when it was last verified. Run `clusternode cluster verify` to list the keys and to see the repair."
 
+  # Every node reports the state of the regions, so all but the first of these rules combine the instances.
+  - name: clusternode-regions
+    rules:
+      - alert: ClusternodeStandbyLag
+        expr: count without (kind, level) (redis_health_condition{kind="standby-lagging"})
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The standby {{ $labels.instance }} is more than 10 seconds behind, and a promotion could lose the writes of that time. Check the network between the regions and its CPU, or reduce the write rate."
+
+      - alert: ClusternodeStandbyMissing
+        expr: count without (instance, kind, level) (redis_health_condition{kind=~"standby-missing|standby-unreachable"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A standby of {{ $labels.job }} is missing, unreachable or not synchronized. Run `clusternode cluster check`, and restart or add the standby that it names."
+
+      - alert: ClusternodeRegionLost
+        expr: count without (instance, level) (redis_health_condition{kind=~"active-region-lost|promotion-incomplete"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.kind }}. Find out whether the active region is down or only cut off, then run `clusternode cluster check` for the command that promotes a standby region."
+
+      - alert: ClusternodeRegionWarning
+        expr: count without (instance, level) (redis_health_condition{kind=~"primary-outside-region|region-detached|region-switching|region-too-small|region-unset|regions-waiting"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} reports {{ $labels.kind }}. Run `clusternode cluster check` for the repair. Silence this kind if it is deliberate."
+
   - name: clusternode-synchronous-replication
     rules:
       - alert: ClusternodeSingleCopy
@@ -219,9 +252,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no in-sync replica, so its shard cannot fail over. Restart its replica or add one."
 
-      # ClusternodeReplicaLinkDown covers a replica that is not connected.
+      # ClusternodeReplicaLinkDown covers a replica that is not connected. A standby is never in the set.
       - alert: ClusternodeReplicaNotInSync
-        expr: redis_in_sync_member == 0 and on (job, instance) redis_master_link_up == 1
+        expr: |
+          redis_in_sync_member == 0 and on (job, instance) redis_master_link_up == 1
+          unless on (job, instance) redis_cluster_region_standby == 1
         for: 5m
         labels: {severity: warning}
         annotations:

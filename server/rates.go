@@ -106,5 +106,8 @@ func (s *Server) sampleRates() bool {
 	s.rates.netOut.Sample(t.netOut, now)
 	s.rates.cycles.Sample(t.cycles, now)
 	s.rates.cycleNanos.Sample(t.cycleNanos, now)
+	if s.bus != nil {
+		s.bus.SampleWrites(s.repl.Stream.Offset(), s.life.isLoaded(), now)
+	}
 	return s.rates.netIn.PerSecond()+s.rates.netOut.PerSecond() > 0
 }

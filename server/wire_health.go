@@ -59,6 +59,8 @@ func (r *reading) health() *health.Report {
 	f.ProxyUnreachable = s.net.proxy.Unreachable()
 	f.MovingKeys, f.Shared = s.keyMoves.Moving(), s.shared.Status().Shared
 	f.Tenants = s.shared.TenantHealth()
+	f.Standby.OtherUsers = s.access.Users.HasOthersThan("default", s.cfg.String("masteruser"))
+	f.Standby.Libraries = s.scripting.functions.Load().CodeBytes() > 0
 	return s.bus.Health(&f, func() map[string]string {
 		digests := map[string]string{
 			"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.scripting.functions.Load().CodeBytes(), 10),

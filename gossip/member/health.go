@@ -20,6 +20,7 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	f.Directory.Blocked = f.Directory.Blocked || f.Directory.RolledBack && f.Link.Refusal != ""
 	f.Recovering = (f.Recovering || b.node.Returning()) && !f.Directory.RolledBack
 	f.OtherPinning = v.OtherPinning()
+	voting.describeStandby(&f.Standby)
 	a := v.Autopilot()
 	f.Autopilot = health.Autopilot{State: a.State, WaitsFor: a.WaitsFor, Paused: a.Paused}
 	if why := b.joinNotRecorded.Load(); why != nil {
@@ -54,6 +55,7 @@ func (b *Member) NotReady(f *health.Facts) string {
 		f.Replica, f.Link.Up = true, false
 	}
 	f.Synchronous, f.InSync = d.Mode == "sync" || d.Mode == "starting", d.Member
+	f.Standby.Is = v.Regions().Self.Standby
 	f.Directory, f.CannotVote = b.directory(), slices.Contains(v.Voters().Abstaining, v.MyID())
 	if why := v.Autopilot().NotReady; why != "" {
 		return cmp.Or(f.NotReady(), "cluster: "+why)

@@ -67,6 +67,8 @@ type Member struct {
 
 	voting atomic.Pointer[Voting] // of the view that was last asked for
 
+	writes writeRate // of a primary in a cluster with regions
+
 	joinNotRecorded atomic.Pointer[string] // why "cluster-autopilot once" is still in the file
 
 	warnedOpen               atomic.Bool // see WarnIfOpen

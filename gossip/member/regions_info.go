@@ -16,6 +16,7 @@ func RegionMetrics() []metrics.Item[*Voting] {
 		return metrics.Label(name, value).When(func(s *Voting) bool { return used(s) && value(s) != "" })
 	}
 	measured := func(s *Voting) bool { return used(s) && s.view.Regions().Lag.Load() != region.UnknownLag }
+	owns := func(s *Voting) bool { return used(s) && s.view.Regions().Self.Owner }
 	return []metrics.Item[*Voting]{
 		text("cluster_region", func(r *region.Status) string { return r.Self.Region }),
 		text("cluster_region_state", func(r *region.Status) string { return r.State }),
@@ -26,7 +27,38 @@ func RegionMetrics() []metrics.Item[*Voting] {
 		text("cluster_region_detached", func(r *region.Status) string { return strings.Join(r.Detached, ",") }),
 		text("cluster_region_waiting_for", func(r *region.Status) string { return r.WaitsFor }),
 		text("cluster_region_deletion_waiting_for", func(r *region.Status) string { return r.DeletionWaitsFor }),
-		metrics.Gauge("cluster_region_promotions", func(s *Voting) int64 { return s.view.Regions().Promotion.Count() }).When(used),
-		metrics.Gauge("cluster_region_lag_ms", func(s *Voting) int64 { return s.view.Regions().Lag.Load().Milliseconds() }).When(measured),
+		metrics.Gauge("cluster_region_promotions", func(s *Voting) int64 { return s.view.Regions().Promotion.Count() }).When(used).
+			As("cluster_region_promotions").Saying("Number of forced promotions of a region."),
+		metrics.Of("cluster_region_standby", metrics.Level, func(s *Voting) metrics.Value { return metrics.Flag(s.view.Regions().Self.Standby) }).When(used).
+			As("cluster_region_standby").Saying("Whether the node is outside the active region."),
+		metrics.Gauge("cluster_region_lag_ms", func(s *Voting) int64 { return s.view.Regions().Lag.Load().Milliseconds() }).When(measured).
+			As("cluster_region_lag_seconds").Times(0.001).Saying("Seconds by which the replica is behind a primary in another region."),
+		metrics.Gauge("cluster_region_backlog_seconds", func(s *Voting) int64 { return s.backlog().Seconds() }).When(owns).
+			As("cluster_region_backlog_seconds").Saying("Seconds of the primary's recent writes that repl-backlog-size covers."),
+		text("cluster_region_nodes", memberRegions),
+		&metrics.Family[*Voting]{
+			Rows: func(s *Voting, yield func(*metrics.Row)) {
+				if used(s) {
+					r := s.view.Regions()
+					yield(&metrics.Row{Labels: []string{r.Self.Region, r.Active, r.State}, Fields: []metrics.Field{{Name: "one", Value: metrics.Int(1)}}})
+				}
+			},
+			// Many Prometheus setups have a target label with the name "region".
+			Series: []metrics.Series{{
+				Name: "cluster_region_info", Help: "The node's region, the active region and their state, as labels.", Kind: metrics.Level,
+				Labels: []string{"node_region", "active_region", "state"}, Field: "one",
+			}},
+		},
 	}
+}
+
+// memberRegions has the format of cluster_node_names. It tells tools the region of a node that does not respond.
+func memberRegions(r *region.Status) string {
+	var pairs []string
+	for _, m := range r.Members {
+		if m.Region != "" {
+			pairs = append(pairs, m.ID[:8]+" "+m.Region)
+		}
+	}
+	return strings.Join(pairs, ",")
 }

@@ -25,6 +25,7 @@ type Voting struct {
 	layout        *health.Layout
 	criticalNodes []string
 	criticalZones []string
+	backlog       func() health.Backlog
 }
 
 // Voting describes the current view. The result is shared, and must not be changed.
@@ -33,7 +34,7 @@ func (b *Member) Voting() *Voting {
 	if known := b.voting.Load(); known != nil && known.view == v {
 		return known
 	}
-	s := &Voting{Voters: v.Voters(), view: v, layout: layoutOf(v)}
+	s := &Voting{Voters: v.Voters(), view: v, layout: layoutOf(v), backlog: b.backlog}
 	for _, r := range s.layout.Risks() {
 		if r.Zone != "" {
 			s.criticalZones = append(s.criticalZones, r.Zone)
@@ -45,12 +46,17 @@ func (b *Member) Voting() *Voting {
 	return s
 }
 
-// layoutOf describes the cluster as CLUSTER NODES and CLUSTER SHARDS do.
+// layoutOf describes the cluster as CLUSTER NODES and CLUSTER SHARDS do. The standbys of other regions thus have no zone.
 func layoutOf(v *cluster.View) *health.Layout {
 	voters := v.Voters()
 	l := &health.Layout{
 		Fixed: voters.State != "off", Changing: voters.State != "off" && voters.State != "on", Wanted: voters.Wanted, WaitsFor: voters.WaitsFor,
 		Voters: voters.IDs, Former: voters.Former, Abstaining: voters.Abstaining,
+	}
+	regions, pilot := v.Regions(), v.Autopilot().State
+	l.Regions = health.Regions{
+		State: regions.State, Active: regions.Active, Next: regions.Next, Promoted: regions.Promoted, Detached: regions.Detached,
+		WaitsFor: regions.WaitsFor, Piloted: pilot != "off" && pilot != "observing" && pilot != "paused",
 	}
 	zones, owns := map[string]string{}, map[string]bool{}
 	for _, shard := range v.Shards(cluster.Entrance{}) {
@@ -70,10 +76,12 @@ func layoutOf(v *cluster.View) *health.Layout {
 		}
 		address, _, _ := strings.Cut(fields[1], "@")
 		outOfSync := durability.Mode == "sync" && slices.Contains(mates, id) && !slices.Contains(durability.Replicas, id)
+		place := regions.Member(id)
 		l.Members = append(l.Members, health.Member{
 			ID: id, Address: address, Zone: zones[id], Primary: strings.TrimPrefix(fields[3], "-"), OwnsSlots: owns[id],
 			Up:         !slices.Contains(flags, "fail") && !slices.Contains(flags, "fail?"),
 			Promotable: !slices.Contains(flags, "nofailover") && !outOfSync, Witness: slices.Contains(voters.Witnesses, id),
+			Region: place.Region, Standby: place.Standby, Synced: place.Synced,
 		})
 	}
 	return l

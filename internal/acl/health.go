@@ -3,6 +3,7 @@ package acl
 import (
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strings"
 )
 
@@ -30,4 +31,9 @@ func (r *Registry) Digest() string {
 		}
 	}
 	return fmt.Sprintf("%08x", sum.Sum32())
+}
+
+// HasOthersThan reports whether there is a user with none of these names.
+func (r *Registry) HasOthersThan(names ...string) bool {
+	return slices.ContainsFunc(r.Users(), func(u *User) bool { return !slices.Contains(names, u.Name()) })
 }

@@ -12,6 +12,7 @@ type State struct {
 	Voters     Voters      `json:"voters"`
 	Autopilot  Autopilot   `json:"autopilot"`
 	Archive    *Archive    `json:"archive,omitempty"` // nil if no node has archive-url
+	Regions    *Regions    `json:"regions,omitempty"` // nil if no node has cluster-region
 	Tenants    []Tenant    `json:"tenants,omitempty"` // by name
 	Critical   []Critical  `json:"critical"`          // the nodes, then the zones
 	Migrations []Migration `json:"migrations"`
@@ -111,6 +112,8 @@ type Node struct {
 	Name      string    `json:"name,omitempty"`
 	Hostname  string    `json:"hostname,omitempty"`
 	Zone      string    `json:"availability_zone,omitempty"`
+	Region    string    `json:"region,omitempty"`
+	Standby   bool      `json:"standby,omitempty"` // it is outside the active region
 	Role      string    `json:"role"`              // primary, replica or witness
 	Primary   string    `json:"primary,omitempty"` // the ID of a replica's primary
 	Slots     [][2]int  `json:"slots"`             // the first and the last slot of each range
@@ -149,6 +152,8 @@ type Proxy struct {
 type Replication struct {
 	LinkUp   bool   `json:"link_up"`
 	LagBytes *int64 `json:"lag_bytes"` // nil: unknown
+	// LagSeconds is measured by a replica whose primary is in another region.
+	LagSeconds *float64 `json:"lag_seconds,omitempty"`
 }
 
 // Durability is a node's part in synchronous replication.

@@ -78,7 +78,10 @@ func (r *Replica) Status() ReplicaStatus {
 func (p *Primary) Followers() (list []health.Follower) {
 	for _, r := range p.Replicas() {
 		if st := r.Status(); st.Online && st.Acked > 0 { // tools that only read the stream acknowledge nothing
-			list = append(list, health.Follower{Address: net.JoinHostPort(st.IP, strconv.Itoa(st.Port)), SilentSeconds: st.Lag, BehindBytes: p.repl.Stream.Offset() - st.Acked})
+			list = append(list, health.Follower{
+				Address: net.JoinHostPort(st.IP, strconv.Itoa(st.Port)), SilentSeconds: st.Lag, BehindBytes: p.repl.Stream.Offset() - st.Acked,
+				Standby: r.standby.Load(),
+			})
 		}
 	}
 	return list

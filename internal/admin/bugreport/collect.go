@@ -56,17 +56,27 @@ func (r *Report) readNodes(access *topology.Access, v *topology.View, builtin Co
 		events.Add(member.ID, reply)
 		return nil
 	})
-	var zones []string
+	var zones, regions numbering
 	for _, n := range r.Nodes {
 		r.Missing = append(r.Missing, n.gaps...)
-		if n.zoneName != "" && !slices.Contains(zones, n.zoneName) {
-			zones = append(zones, n.zoneName)
-		}
-		n.Zone = slices.Index(zones, n.zoneName) + 1
+		n.Zone = zones.of(n.zoneName)
+		n.Region = regions.of(n.regionName)
+		n.ActiveRegion = regions.of(n.activeRegionName)
 	}
 	for _, e := range slices.Backward(events.Newest(monitor.MaxMergedEvents)) {
 		r.Events = append(r.Events, filterEvent(e))
 	}
+}
+
+// numbering replaces names with numbers.
+type numbering []string
+
+// of returns the same number for the same name, and 0 for "".
+func (known *numbering) of(name string) int {
+	if name != "" && !slices.Contains(*known, name) {
+		*known = append(*known, name)
+	}
+	return slices.Index(*known, name) + 1
 }
 
 // readNode also returns the node's reply to CLUSTER EVENTS.
@@ -87,7 +97,7 @@ func (r *Report) addFindings(access *topology.Access, v *topology.View) {
 	differences, exposed := access.SettingProblems(v)
 	votersLost, votersWeak := v.VoterProblems()
 	r.Problems = kindsOf(slices.Concat(problems, differences, votersLost))
-	r.Warnings = kindsOf(slices.Concat(warnings, exposed, votersWeak))
+	r.Warnings = kindsOf(slices.Concat(warnings, exposed, votersWeak, v.RegionSettingWarnings()))
 }
 
 func kindsOf(findings []topology.Problem) []string {

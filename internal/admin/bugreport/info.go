@@ -52,6 +52,7 @@ func (n *Node) addInfo(text string) {
 	}
 	n.Info = Fields{}
 	n.zoneName = all["availability_zone"]
+	n.regionName, n.activeRegionName = all["cluster_region"], all["cluster_region_active"]
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		value := all[name]
 		allowed, ok := filterInfoField(name, value)

@@ -109,8 +109,16 @@ func filterEvent(e overview.Event) Event {
 		allowed.Node = inForm(nodeID, e.Node)
 	}
 	if slices.Contains(describedEvents, e.Kind) {
-		allowed.Text = e.Text
-		allowed.Cause = e.Cause
+		allowed.Text = withoutRegion(e.Text)
+		allowed.Cause = withoutRegion(e.Cause)
 	}
 	return allowed
+}
+
+// withoutRegion withholds a sentence that may have the name of a region.
+func withoutRegion(text string) string {
+	if strings.Contains(strings.ToLower(text), "region") {
+		return withheld
+	}
+	return text
 }

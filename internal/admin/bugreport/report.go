@@ -30,11 +30,13 @@ type Fields map[string]string
 
 // Node is the state of one node.
 type Node struct {
-	Address  string   `json:"address"`
-	ID       string   `json:"id,omitempty"`
-	Answers  bool     `json:"answers"`
-	Zone     int      `json:"zone,omitempty"`     // equal for the nodes of one availability zone
-	Findings []string `json:"findings,omitempty"` // the kinds in INFO health
+	Address      string   `json:"address"`
+	ID           string   `json:"id,omitempty"`
+	Answers      bool     `json:"answers"`
+	Zone         int      `json:"zone,omitempty"`          // equal for the nodes of one availability zone
+	Region       int      `json:"region,omitempty"`        // likewise
+	ActiveRegion int      `json:"active_region,omitempty"` // as this node knows it
+	Findings     []string `json:"findings,omitempty"`      // the kinds in INFO health
 
 	Info Fields `json:"info,omitempty"` // INFO and CLUSTER INFO
 	// InfoLeftOut is the number of other fields. Their names are left out too, because some contain users' text.
@@ -47,8 +49,8 @@ type Node struct {
 	Latency     []Fields `json:"latency,omitempty"`
 	SlowLog     []Slow   `json:"slowlog,omitempty"`
 
-	zoneName string
-	gaps     []Gap
+	zoneName, regionName, activeRegionName string
+	gaps                                   []Gap
 }
 
 // Slow is an entry of the slow log, without its arguments and its client.

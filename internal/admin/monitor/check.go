@@ -56,7 +56,7 @@ func (m *dashboard) view(now time.Time) *polledView {
 			n.PrimaryWait = p.last.primaryWait
 			n.Offset = client.InfoNumber(p.last.info, "slave_repl_offset")
 			for _, id := range p.last.doubted {
-				doubted[id] = true
+				doubted[id] = doubted[id] || !n.Standby // a standby that is cut off doubts all others
 			}
 		case refusesUser(p.err) && m.entry.last != nil && p.listed.Linked && !p.listed.Has("fail"):
 			n.Err, n.Conn, n.Info, n.Fingerprint = nil, &client.Conn{}, new(""), m.entry.last.fingerprint // that is no fault of the cluster

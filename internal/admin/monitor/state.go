@@ -36,6 +36,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 	if pilot.Enabled() {
 		st.Autopilot.Text = pilot.Describe()
 	}
+	st.Regions = v.RegionOverview()
 	st.Archive, _ = v.Archive() // its warnings are among the problems
 	st.Tenants = v.SumTenants(func(n *topology.Node) string {
 		if last := v.polled[n].last; last != nil {
@@ -56,6 +57,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 		unserved.Subtract(served)
 		node.Unserved = known && !unserved.Empty()
 		node.Name = v.HumanName(n)
+		node.Region, node.Standby = n.Region, n.Standby
 		st.Nodes = append(st.Nodes, node)
 		if p == m.entry {
 			st.Self = n.ID
@@ -143,7 +145,7 @@ func describeNode(n *topology.Node, p, primary *polled) overview.Node {
 		return out
 	}
 	if n.Replica() {
-		out.Replication = &overview.Replication{LinkUp: client.InfoField(info, "master_link_status") == "up"}
+		out.Replication = &overview.Replication{LinkUp: client.InfoField(info, "master_link_status") == "up", LagSeconds: topology.LagSeconds(n.Lag())}
 		if out.Replication.LinkUp && primary != nil && primary.err == nil && primary.last != nil && primary.last.info != "" {
 			out.Replication.LagBytes = new(max(client.InfoNumber(primary.last.info, "master_repl_offset")-n.Offset, 0))
 		}

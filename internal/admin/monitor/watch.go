@@ -83,6 +83,7 @@ func ViewOf(members map[string]*Member, answers func(*Member) bool) *topology.Vi
 		listed = append(listed, m.Listed)
 	}
 	v.Sort()
+	v.MarkRegions()
 	if alive := v.Alive(); len(alive) > 0 { // one list stands for the opinions of all
 		alive[0].Peers = listed
 	}

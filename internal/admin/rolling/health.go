@@ -20,7 +20,7 @@ const (
 )
 
 // blocking are the warnings with which the cluster cannot spare a node.
-var blocking = []health.Kind{health.Syncing, health.NotInSync, health.Resharding, health.Unchecked}
+var blocking = append([]health.Kind{health.Syncing, health.NotInSync, health.Resharding, health.Unchecked, health.StandbyUnreachable}, topology.OfAbsentStandby...)
 
 // ofReplication are the findings that a replica causes while its primary refuses it.
 var ofReplication = []health.Kind{health.LinkDown, health.Syncing, health.NotInSync, health.Lagging, health.TooFewReplicas, health.Durability}

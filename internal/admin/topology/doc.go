@@ -11,7 +11,7 @@
 // view.go reads a cluster, and side.go also accepts a standalone server. problems.go and health.go judge a view, and
 // repairs.go plans what fix does. holders.go finds the keys of uncovered slots, and advice.go recommends commands.
 // voters.go reads who votes, and risks.go judges that. shared.go reads the shared state.
-// regions.go reads the regions and the standbys, and regions_*.go summarize, switch and promote them.
+// regions.go reads the regions and the standbys, and regions_*.go summarize, judge, switch and promote them.
 // election.go predicts whether a lost primary will be replaced. refusing.go reads nodes that are loading.
 // form.go creates a cluster, members.go changes its members, and settle.go waits until the nodes agree.
 //

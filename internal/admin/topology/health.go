@@ -25,7 +25,7 @@ const (
 func Momentary(kind health.Kind) bool {
 	return OfSlots(kind) || slices.Contains([]health.Kind{
 		health.LinkDown, health.BusLinkDown, health.ClusterDown, health.Lagging, health.AOFBehind, health.Recovering,
-		health.SharedLagging, health.Durability, health.TooFewReplicas,
+		health.SharedLagging, health.Durability, health.TooFewReplicas, health.PromotionIncomplete,
 	}, kind)
 }
 
@@ -142,7 +142,7 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 	}
 	v.copyFirst = slices.ContainsFunc(reports, func(r nodeHealth) bool { return slices.ContainsFunc(r.findings, isCopy) })
 	v.takeoverFirst = slices.ContainsFunc(reports, func(r nodeHealth) bool { return slices.ContainsFunc(r.findings, awaitsTakeover) })
-	for _, p := range v.Problems() {
+	for _, p := range v.problemsOf(v.Filter(func(n *Node) bool { return !n.silentStandby() })) {
 		if !slices.Contains(problems, p) { // both sides of a migration report its open slots
 			problems = append(problems, p)
 		}
@@ -165,7 +165,9 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 		return kind == health.ClusterDown && uncovered ||
 			kind == health.LinkDown && slices.ContainsFunc(v.LostPrimaries(), func(p *Node) bool { return p.ID == n.Primary })
 	})
-	return slices.Concat(problems, own, lag, v.busProblems()), slices.Concat(warnings, risks, v.replicaWarnings(), v.settingWarnings(reports), v.AutopilotWarnings())
+	regionsLost, regionsWeak := v.regionProblems()
+	cut, standbysCut := v.busProblems()
+	return slices.Concat(regionsLost, problems, own, lag, cut), slices.Concat(warnings, regionsWeak, standbysCut, risks, v.replicaWarnings(), v.settingWarnings(reports), v.AutopilotWarnings())
 }
 
 // healthOf asks a node for its own findings. For one that has no INFO health, it derives them from INFO and the topology.
@@ -214,6 +216,7 @@ func (v *View) findings(reports []nodeHealth, explained func(*Node, health.Kind)
 			if f.Kind.State().Compared || explained(n, f.Kind) {
 				continue
 			}
+			f.Warning = f.Warning || n.expendable() && slices.Contains(OfAbsentStandby, f.Kind)
 			if nodes[f] = append(nodes[f], n); len(nodes[f]) == 1 {
 				order = append(order, f)
 			}
@@ -239,6 +242,9 @@ func (v *View) describeFinding(f health.Finding, nodes ...*Node) Problem {
 	}
 	if f.Kind == health.MaxClients && nodes[0].Conn != nil && len(v.Nodes) > 1 { // redis-cli gets no reserved connection
 		return Problem{f.Kind, text + v.Command("call", strings.Fields(f.Command)...)}
+	}
+	if f.Kind == health.UsersNotShared || f.Kind == health.FunctionsNotShared { // one command changes all nodes
+		nodes = nodes[:1]
 	}
 	for _, n := range nodes[:min(len(nodes), commandsShown)] {
 		if f.Command != "" {

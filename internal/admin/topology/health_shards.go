@@ -27,19 +27,26 @@ func (v *View) replaced(n *Node) bool {
 // replicaWarnings reports the shards that have no replica, and the entries of replaced nodes.
 func (v *View) replicaWarnings() (out []Problem) {
 	// A synchronous shard says so itself, and a replica that is down is a problem already.
-	alone := slices.DeleteFunc(v.owners(), func(p *Node) bool { return p.Conn == nil || p.Synchronous || len(v.ReplicasOf(p.ID)) > 0 })
+	electable := func(r *Node) bool { return !r.Standby }
+	alone := slices.DeleteFunc(v.owners(), func(p *Node) bool {
+		return p.Conn == nil || p.Synchronous || slices.ContainsFunc(v.ReplicasOf(p.ID), electable)
+	})
+	where := ""
+	if r := v.Regions(); r.On() {
+		where = " with cluster-region " + r.Target()
+	}
 	switch a := v.Autopilot(); {
 	case len(alone) == 0:
 	case a.Active() && a.Replicas > 0:
-		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. The autopilot adds one when it has a spare node.", names(alone))})
+		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. The autopilot adds one when it has a spare node%s.", names(alone), where)})
 	case a.State == "paused" && a.Replicas > 0:
-		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. The autopilot adds one when it is resumed and has a spare node.", names(alone))})
+		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. The autopilot adds one when it is resumed and has a spare node%s.", names(alone), where)})
 	case a.Active():
-		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. To add replicas, start empty nodes and run:%s",
-			names(alone), v.Command("scale", "--replicas", "1"))})
+		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. To add replicas, start empty nodes%s and run:%s",
+			names(alone), where, v.Command("scale", "--replicas", "1"))})
 	default:
-		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. To add one, start an empty node and run:%s",
-			names(alone), CommandLine(v.Flags, "add-node", "NEW_HOST:PORT", alone[0].Addr, "--replica"))})
+		out = append(out, Problem{health.NoReplica, fmt.Sprintf("no replica can take over from %s. To add one, start an empty node%s and run:%s",
+			names(alone), where, CommandLine(v.Flags, "add-node", "NEW_HOST:PORT", alone[0].Addr, "--replica"))})
 	}
 	for _, n := range v.Filter(v.replaced) {
 		if v.Autopilot().Active() { // it forgets the node
@@ -50,21 +57,30 @@ func (v *View) replicaWarnings() (out []Problem) {
 	return out
 }
 
-// busProblems reports the nodes that answer clients, but that other nodes cannot reach.
-func (v *View) busProblems() []Problem {
-	doubted := map[string]bool{}
+// busProblems reports the nodes that answer clients, but that other nodes cannot reach. A link from or to a standby
+// gives only a warning.
+func (v *View) busProblems() (problems, warnings []Problem) {
+	doubted, byAny := map[string]bool{}, map[string]bool{}
 	for _, n := range v.Alive() {
 		for _, l := range n.Peers {
-			doubted[l.ID] = doubted[l.ID] || !l.Linked || l.Has("fail") || l.Has("fail?")
+			down := !l.Linked || l.Has("fail") || l.Has("fail?")
+			doubted[l.ID] = doubted[l.ID] || down && !n.expendable()
+			byAny[l.ID] = byAny[l.ID] || down
 		}
 	}
-	cut := v.Filter(func(n *Node) bool { return n.Conn != nil && doubted[n.ID] })
+	matters := func(n *Node) bool { return n.Conn != nil && doubted[n.ID] && !n.expendable() }
+	problems = v.describeCut(v.Filter(matters), "That can cause a failover, or prevent one.")
+	warnings = v.describeCut(v.Filter(func(n *Node) bool { return n.Conn != nil && byAny[n.ID] && !matters(n) }), "Only links of standbys are affected.")
+	return problems, warnings
+}
+
+func (v *View) describeCut(cut []*Node, effect string) []Problem {
 	if len(cut) == 0 {
 		return nil
 	}
-	return []Problem{{health.BusLinkDown, fmt.Sprintf("some nodes get no reply on the cluster bus from %s. That can cause a failover, or prevent one. "+
+	return []Problem{{health.BusLinkDown, fmt.Sprintf("some nodes get no reply on the cluster bus from %s. %s "+
 		"Check the firewall, the announced addresses, cluster-secret and tls-cluster. To see which nodes are connected, run:%s",
-		names(cut), v.nodeCommand(cut[0], "CLUSTER", "NODES"))}}
+		names(cut), effect, v.nodeCommand(cut[0], "CLUSTER", "NODES"))}}
 }
 
 // settingWarnings reports the directives that differ within the cluster or within a shard. reports are those of v.nodes.

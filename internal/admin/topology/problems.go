@@ -46,12 +46,15 @@ func (v *View) claims() (of [slots.Count][]*Node) {
 }
 
 // Problems looks at what the nodes have said.
-func (v *View) Problems() []Problem {
+func (v *View) Problems() []Problem { return v.problemsOf(v.Nodes) }
+
+// problemsOf reports only some nodes if they do not answer.
+func (v *View) problemsOf(needed []*Node) []Problem {
 	var out []Problem
 	add := func(kind health.Kind, format string, args ...any) {
 		out = append(out, Problem{kind, fmt.Sprintf(format, args...)})
 	}
-	for _, n := range v.Nodes {
+	for _, n := range needed {
 		if p, refuses := v.refusal(n); refuses {
 			out = append(out, p)
 		} else if n.Err != nil && !v.replaced(n) {

@@ -32,7 +32,8 @@ type Regions struct {
 	// Members has every node by its ID. It is nil unless the user may run CLUSTER REGION.
 	Members map[string]RegionMember `json:"-"`
 
-	lag *time.Duration // nil if it is unknown
+	lag  *time.Duration // nil if it is unknown
+	byID Names          // cluster_region_nodes, which needs no permission for CLUSTER REGION
 }
 
 // RegionMember is a node in the reply of CLUSTER REGION.
@@ -97,6 +98,7 @@ func (n *Node) readRegionsOfInfo(info string) {
 		return client.InfoField(info, cmp.Or(regionsInInfo[name], "cluster_region_"+name))
 	})
 	n.Region = client.InfoField(info, "cluster_region")
+	n.Regions.byID = Names(client.InfoField(info, "cluster_region_nodes"))
 	n.Standby = n.Regions.Standby(n.Region)
 }
 
@@ -159,7 +161,7 @@ func (v *View) MarkRegions() {
 	newest, alive := v.Regions(), v.Alive()
 	for _, n := range v.Nodes {
 		for i := 0; i < len(alive) && n.Region == ""; i++ {
-			n.Region = alive[i].Regions.Members[n.ID].Region
+			n.Region = cmp.Or(alive[i].Regions.Members[n.ID].Region, alive[i].Regions.byID.Of(n.ID))
 		}
 		known := n.Region != "" || n.Conn != nil && n.Regions.State != "" || newest.Members != nil
 		n.Standby = known && newest.Standby(n.Region)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"clusternode/internal/overview"
 )
 
 // RegionList describes all regions of a cluster.
@@ -14,19 +16,7 @@ type RegionList struct {
 }
 
 // RegionSummary is one region in tables and in JSON.
-type RegionSummary struct {
-	Name string `json:"name"`
-	// Role is active or standby. During a switch, it is next or leaving. While the mode is off, it is none.
-	Role      string `json:"role"`
-	Detached  bool   `json:"detached"`
-	Nodes     int    `json:"nodes"`
-	Reachable int    `json:"reachable_nodes"`
-	Primaries int    `json:"primaries"`
-	// Synchronized counts the shards that have a reachable primary or a synchronized replica in the region.
-	Synchronized int `json:"synchronized_shards"`
-	// LagSeconds is that of the shard whose best copy is furthest behind. It is nil if a shard's lag is unknown.
-	LagSeconds *float64 `json:"lag_seconds"`
-}
+type RegionSummary = overview.Region
 
 // ListRegions summarizes each region.
 func (v *View) ListRegions() RegionList {

@@ -20,6 +20,8 @@ func (v *View) layout() *health.Layout {
 		Fixed: voters.Fixed(), Changing: voters.Fixed() && voters.State != "on", Wanted: voters.Wanted, WaitsFor: voters.WaitsFor,
 		Voters: voters.IDs, Former: voters.Former, Abstaining: voters.Abstaining,
 	}
+	r := v.Regions()
+	l.Regions = health.Regions{State: r.State, Active: r.Active, Next: r.Next, Promoted: r.Promoted, Detached: r.Detached, WaitsFor: r.WaitsFor}
 	failed := map[string]bool{}
 	for _, n := range v.Alive() {
 		for i := range n.Peers {
@@ -31,7 +33,7 @@ func (v *View) layout() *health.Layout {
 	for _, n := range v.Nodes {
 		l.Members = append(l.Members, health.Member{
 			ID: n.ID, Address: n.Addr, Primary: n.Primary, Witness: n.Witness, OwnsSlots: !n.Replica() && !n.Slots.Empty(),
-			Up: !failed[n.ID] && (n.Conn != nil || v.SeenAlive(n)),
+			Up: !failed[n.ID] && (n.Conn != nil || v.SeenAlive(n)), Region: n.Region, Standby: n.Standby,
 		})
 	}
 	return l
@@ -77,7 +79,7 @@ func (v *View) Risks() []health.Risk {
 func (n *Node) promotable() bool {
 	info := n.ReplicationInfo()
 	neverLinked := client.InfoField(info, "master_link_down_since_seconds") == "-1"
-	return !n.Has("nofailover") && !OutOfSync(info) && (!neverLinked || client.InfoField(info, "in_sync_member") == "1")
+	return !n.Standby && !n.Has("nofailover") && !OutOfSync(info) && (!neverLinked || client.InfoField(info, "in_sync_member") == "1")
 }
 
 // DescribeVoters says in one sentence who votes.

@@ -2,7 +2,6 @@ package topology
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -44,7 +43,14 @@ func (v *View) ZoneWarnings() []Problem {
 	if len(unset) > 0 {
 		warn("availability-zone is set on some nodes, but not on %s.", strings.Join(unset, " "))
 	}
-	names := slices.Compact(slices.Sorted(maps.Values(v.Zones)))
+	var names []string // of the zones in which a replica can be elected
+	for n, zone := range v.Zones {
+		if !n.Standby {
+			names = append(names, zone)
+		}
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
 	if len(names) < 2 {
 		return found
 	}
@@ -55,7 +61,7 @@ func (v *View) ZoneWarnings() []Problem {
 	}
 	votersIn := map[string]int{}
 	for _, p := range voters {
-		zone, replicas := v.Zones[p], v.ReplicasOf(p.ID)
+		zone, replicas := v.Zones[p], v.Filter(func(r *Node) bool { return r.Primary == p.ID && !r.Standby })
 		votersIn[zone]++
 		if zone != "" && len(replicas) > 0 && !slices.ContainsFunc(replicas, func(r *Node) bool { return v.Zones[r] != zone }) {
 			warn("%s and all of its replicas are in availability zone %s. A failure of that zone takes down the shard. %s", p.Addr, zone, remedy)

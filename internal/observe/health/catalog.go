@@ -53,24 +53,25 @@ const (
 
 // The states that are found by comparing nodes.
 const (
-	Unreachable     Kind = "unreachable"
-	Unchecked       Kind = "not-checked"
-	BusLinkDown     Kind = "bus-link-down"
-	ProxyLinkDown   Kind = "proxy-link-down"
-	Disagreement    Kind = "disagreement"
-	Uncovered       Kind = "uncovered-slots"
-	SeveralOwners   Kind = "several-owners"
-	OpenSlots       Kind = "open-slots"
-	Resharding      Kind = "resharding"
-	StrayKeys       Kind = "stray-keys"
-	NoReplica       Kind = "no-replica"
-	ReplacedNode    Kind = "replaced-node"
-	SettingsDiffer  Kind = "settings-differ"
-	UsersDiffer     Kind = "users-differ"
-	FunctionsDiffer Kind = "functions-differ"
-	DatabasesDiffer Kind = "databases-differ"
-	OpenBus         Kind = "unauthenticated-bus"
-	Zones           Kind = "availability-zones"
+	Unreachable      Kind = "unreachable"
+	Unchecked        Kind = "not-checked"
+	BusLinkDown      Kind = "bus-link-down"
+	ProxyLinkDown    Kind = "proxy-link-down"
+	Disagreement     Kind = "disagreement"
+	Uncovered        Kind = "uncovered-slots"
+	SeveralOwners    Kind = "several-owners"
+	OpenSlots        Kind = "open-slots"
+	Resharding       Kind = "resharding"
+	StrayKeys        Kind = "stray-keys"
+	NoReplica        Kind = "no-replica"
+	ReplacedNode     Kind = "replaced-node"
+	SettingsDiffer   Kind = "settings-differ"
+	UsersDiffer      Kind = "users-differ"
+	FunctionsDiffer  Kind = "functions-differ"
+	DatabasesDiffer  Kind = "databases-differ"
+	OldRegionServing Kind = "old-region-serving"
+	OpenBus          Kind = "unauthenticated-bus"
+	Zones            Kind = "availability-zones"
 )
 
 // The states of the fixed voters, which [Layout.Findings] finds.
@@ -81,6 +82,29 @@ const (
 	TooFewVoters     Kind = "too-few-voters"
 	IdleWitness      Kind = "witness-without-vote"
 	VotersInOneZone  Kind = "voters-in-one-zone"
+)
+
+// The states of the regions, which [Layout.RegionFindings] finds.
+const (
+	RegionLost           Kind = "active-region-lost"
+	PromotionIncomplete  Kind = "promotion-incomplete"
+	RegionsWaiting       Kind = "regions-waiting"
+	RegionSwitching      Kind = "region-switching"
+	RegionDetached       Kind = "region-detached"
+	RegionTooSmall       Kind = "region-too-small"
+	RegionUnset          Kind = "region-unset"
+	PrimaryOutsideRegion Kind = "primary-outside-region"
+	StandbyMissing       Kind = "standby-missing"
+	StandbyUnreachable   Kind = "standby-unreachable"
+)
+
+// The states that a node with standby regions finds in itself.
+const (
+	StandbyLagging     Kind = "standby-lagging"
+	DeletionWaiting    Kind = "deletion-awaits-standby"
+	BacklogTooSmall    Kind = "backlog-too-small"
+	UsersNotShared     Kind = "users-not-shared"
+	FunctionsNotShared Kind = "functions-not-shared"
 )
 
 // The states of the autopilot, which [Autopilot.Findings] finds.
@@ -189,6 +213,23 @@ var Catalog = []State{
 	{Kind: TooFewVoters, Warning: true, Compared: true, Alert: "ClusternodeVotersMisplaced"},
 	{Kind: IdleWitness, Warning: true, Compared: true, Alert: "ClusternodeVotersMisplaced"},
 	{Kind: VotersInOneZone, Warning: true, Compared: true, Alert: "ClusternodeVotersMisplaced"},
+
+	{Kind: RegionLost, Compared: true, Alert: "ClusternodeRegionLost"},
+	{Kind: PromotionIncomplete, Compared: true, Alert: "ClusternodeRegionLost"},
+	{Kind: OldRegionServing, Compared: true},
+	{Kind: StandbyMissing, Warning: true, Compared: true, Alert: "ClusternodeStandbyMissing"},
+	{Kind: StandbyUnreachable, Warning: true, Compared: true, Alert: "ClusternodeStandbyMissing"},
+	{Kind: StandbyLagging, Warning: true, Alert: "ClusternodeStandbyLag"},
+	{Kind: RegionsWaiting, Warning: true, Compared: true, Alert: "ClusternodeRegionWarning"},
+	{Kind: RegionSwitching, Warning: true, Compared: true, Alert: "ClusternodeRegionWarning"},
+	{Kind: RegionDetached, Warning: true, Compared: true, Alert: "ClusternodeRegionWarning"},
+	{Kind: RegionTooSmall, Warning: true, Compared: true, Alert: "ClusternodeRegionWarning"},
+	{Kind: RegionUnset, Warning: true, Compared: true, Alert: "ClusternodeRegionWarning"},
+	{Kind: PrimaryOutsideRegion, Warning: true, Compared: true, Alert: "ClusternodeRegionWarning"},
+	{Kind: DeletionWaiting, Warning: true, Alert: WarningAlert},
+	{Kind: BacklogTooSmall, Warning: true, Alert: WarningAlert},
+	{Kind: UsersNotShared, Warning: true, Alert: WarningAlert},
+	{Kind: FunctionsNotShared, Warning: true, Alert: WarningAlert},
 
 	{Kind: AutopilotPaused, Warning: true, Compared: true, Alert: "ClusternodeAutopilotPaused"},
 	{Kind: AutopilotWaiting, Warning: true, Compared: true, Alert: "ClusternodeAutopilotWaiting"},

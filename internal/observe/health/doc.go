@@ -6,7 +6,7 @@
 // sections of INFO.
 //
 // A [Layout] describes a whole cluster, as a node or a tool sees it. It judges the fixed voters, and finds the nodes and
-// zones that are single points of failure.
+// zones that are single points of failure. regions.go judges its standby regions, and standby.go one node's part in them.
 //
 // Start reading at catalog.go, then findings.go.
 package health

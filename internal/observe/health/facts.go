@@ -44,6 +44,7 @@ type Facts struct {
 	Spare                  bool // a primary to which the autopilot has given no slots
 	Autopilot              Autopilot
 	Shared                 Shared
+	Standby                Standby
 	Tenants                Tenants
 	Archive                Archive
 	Retained               Retained
@@ -79,6 +80,7 @@ type Follower struct {
 	Address       string
 	SilentSeconds int64
 	BehindBytes   int64
+	Standby       bool // in another region; it reports its own lag
 }
 
 // Evicts reports whether a maxmemory-policy has keys to evict.
@@ -131,7 +133,9 @@ func FromInfo(info string) Facts {
 	}
 	for _, r := range replicaLines(in) {
 		if r["state"] == "online" {
-			f.Followers = append(f.Followers, Follower{net.JoinHostPort(r["ip"], r["port"]), r.number("lag"), in.number("master_repl_offset") - r.number("offset")})
+			f.Followers = append(f.Followers, Follower{
+				Address: net.JoinHostPort(r["ip"], r["port"]), SilentSeconds: r.number("lag"), BehindBytes: in.number("master_repl_offset") - r.number("offset"),
+			})
 		}
 	}
 	return f

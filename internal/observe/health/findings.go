@@ -53,10 +53,12 @@ func (f *Facts) Findings() []Finding {
 	f.Certificate.judge(&l)
 	f.Autopilot.judge(&l)
 	f.Tenants.judge(&l, f.MaxMemory)
+	f.Standby.judge(&l, &f.Shared)
 	f.Shared.judge(&l)
 	f.Shared.adaptCommands(l)
 	if f.Layout != nil {
 		l = append(l, f.Layout.Findings()...)
+		l = append(l, f.Layout.RegionFindings()...)
 	}
 	return append(l, f.Autopilot.Findings()...)
 }
@@ -147,6 +149,9 @@ func (f *Facts) judgePrimary(l *findings) {
 	}
 	var late []string
 	for _, r := range f.Followers {
+		if r.Standby {
+			continue
+		}
 		if r.SilentSeconds >= maxSilentSeconds {
 			late = append(late, fmt.Sprintf("%s has acknowledged nothing for %d seconds or more", r.Address, maxSilentSeconds))
 		} else if r.BehindBytes > maxBehindBytes {
@@ -167,7 +172,7 @@ func (f *Facts) judgeReplica(l *findings) {
 	case link.Diverged != "":
 		l.add(Diverged, "CLIENT KILL TYPE master", "could not apply %q from its primary, and will not be promoted automatically. "+
 			"Remove the cause that its log names. Then start a full resynchronization:", link.Diverged)
-	case link.Up && f.Synchronous && !f.InSync:
+	case link.Up && f.Synchronous && !f.InSync && !f.Standby.Is:
 		l.add(NotInSync, "", "is not in the in-sync set of its shard, so it cannot be elected. It joins when it has caught up. If this lasts, check its CPU, disk and network.")
 	case link.QueueFull:
 		l.add(QueueFull, "SLOWLOG GET", "has a full queue of writes to apply, so all writes to its shard wait. Check its CPU, and find the slow commands with:")
@@ -178,6 +183,9 @@ func (f *Facts) judgeReplica(l *findings) {
 		remedy, command := link.remedy()
 		l.add(LinkDown, command, "is not connected to its primary, so a failover would lose writes or not happen. Cause: %s. %s",
 			strings.TrimRight(cmp.Or(link.Failure, "see its log"), ".? "), remedy)
+	}
+	if f.Standby.Is { // it is never elected
+		return
 	}
 	if f.AwaitsPrimary {
 		l.add(AwaitsPrimary, "", "is not elected, because it has not been connected to its primary since it started or was demoted, and may lack "+

@@ -16,6 +16,7 @@ type Layout struct {
 	Voters     []string
 	Former     []string // during a change, a majority of them is needed too
 	Abstaining []string
+	Regions    Regions
 }
 
 // Member is a node of a Layout.
@@ -26,6 +27,10 @@ type Member struct {
 	OwnsSlots         bool
 	Promotable        bool // it is a replica that may be elected
 	Witness           bool
+
+	Region  string
+	Standby bool // it is outside the active region
+	Synced  bool // it is a standby with a complete copy, and receives its primary's stream
 }
 
 // Risk is a node or an availability zone whose loss would stop the cluster or a shard until an operator acts.

@@ -9,7 +9,7 @@ import (
 
 // layoutOf reads members such as "r*:p@a". The first letter is the ID, and w is a witness. ":p" makes a replica of p, and
 // "@a" gives the zone. * marks a fixed voter, ^ a former one, ! one that abstains, - a node that is down, and ~ a replica
-// that cannot be elected. Without fixed voters, the primaries vote.
+// that cannot be elected. Without fixed voters, the primaries vote. "/b" gives the region, of which a is active.
 func layoutOf(text string) *Layout {
 	l := &Layout{Fixed: strings.Contains(text, "*"), Changing: strings.Contains(text, "^")}
 	if l.Fixed {
@@ -17,6 +17,12 @@ func layoutOf(text string) *Layout {
 	}
 	for word := range strings.FieldsSeq(text) {
 		m := Member{ID: word[:1], Up: !strings.Contains(word, "-"), Witness: word[0] == 'w', Promotable: !strings.Contains(word, "~")}
+		word, m.Region, _ = strings.Cut(word, "/")
+		if strings.Contains(text, "/") {
+			l.Regions = Regions{State: "on", Active: "a"}
+			m.Standby = m.Region != "a"
+			m.Synced, m.Promotable = m.Promotable, m.Promotable && !m.Standby
+		}
 		word, m.Zone, _ = strings.Cut(word, "@")
 		word, m.Primary, _ = strings.Cut(word, ":")
 		m.OwnsSlots = m.Primary == "" && !m.Witness
@@ -39,6 +45,7 @@ func TestRisks(t *testing.T) {
 		"a b c r:a s~:b t-:c":                   "b election:b, c copy:c",
 		"a@x b@x c@y r:a@y s:b@x t:c@z":         "@x majority copy:b",
 		"a*@x b@x c@x r*:a@y s*:b@z t:c@y":      "",
+		"p*/a w*/a x*/a s:p/b":                  "p election:p, x copy:x",
 		"p* r*:p s*:p":                          "",
 		"p*@x r*:p@y w*@z":                      "",
 		"p*@x r*:p@y w*@y":                      "@y majority",

@@ -41,7 +41,7 @@ func (f *Facts) NotReady() string {
 		return "replica_not_synchronized: " + cmp.Or(f.Link.Failure, "the synchronization with its primary is not complete")
 	case f.Link.FarBehind:
 		return "replica_not_synchronized: it has not caught up with its primary"
-	case f.Synchronous && !f.InSync:
+	case f.Synchronous && !f.InSync && !f.Standby.Is:
 		return "replica_not_in_sync: its primary has not added it to the in-sync set"
 	}
 	return ""

@@ -18,6 +18,7 @@ type Shared struct {
 	SaveError        string
 	Problems         []string // each completes "cannot apply"
 	Settings         []string // the names of the shared directives
+	Users, Functions bool     // they are shared
 }
 
 // maxSharedLag is well above the time that a change takes to spread.

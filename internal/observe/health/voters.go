@@ -22,7 +22,7 @@ func (l *Layout) Findings() []Finding {
 		found.add(VotersWaiting, "", "a change of the voters is waiting for %s.", strings.TrimRight(l.WaitsFor, "."))
 	case l.Changing || l.Fixed && l.Wanted == 0:
 	case l.Fixed && len(l.Voters) < l.Wanted:
-		found.add(TooFewVoters, "", "the cluster has only %d of %d voters. Add nodes or witnesses, which then get the missing votes.", len(l.Voters), l.Wanted)
+		found.add(TooFewVoters, "", "the cluster has only %d of %d voters. Add nodes or witnesses%s, which then get the missing votes.", len(l.Voters), l.Wanted, l.inActiveRegion())
 	case l.Fixed || l.Wanted == 0:
 		l.judgeWitnesses(&found)
 	}
@@ -36,9 +36,11 @@ func (l *Layout) judgeVoters(found *findings) {
 	switch {
 	case down != "" && l.HasMajority():
 		found.add(VoterUnreachable, "", "these voters are unreachable: %s. A majority is left. Restart them, or add a node that can take over a vote.", down)
+	case down != "" && len(l.Survivors()) > 0: // RegionFindings has the advice
+		found.add(VoterUnreachable, "", "these voters are unreachable: %s. No majority is left, so no primary serves and no replica is elected.", down)
 	case down != "":
 		found.add(VoterUnreachable, "", "these voters are unreachable: %s. No majority is left, so no primary serves and no replica is elected. Restart them. "+
-			"Only if they are permanently lost, run CLUSTER VOTERS FORCE on one remaining node, which can lose writes and pauses the autopilot, if that is on.", down)
+			"Only if they are permanently lost, run CLUSTER VOTERS FORCE on one remaining node%s, which can lose writes and pauses the autopilot, if that is on.", down, l.inActiveRegion())
 	}
 	if names := l.names(func(m Member) bool { return slices.Contains(l.Abstaining, m.ID) }); names != "" {
 		found.add(VoterAbstains, "", "these voters cannot vote, because they have lost their state or cannot write to their disks: %s. "+
@@ -46,7 +48,7 @@ func (l *Layout) judgeVoters(found *findings) {
 	}
 	votes := map[string]int{} // of every zone with a node that is up
 	for _, m := range l.Members {
-		if m.Zone != "" && m.Up {
+		if m.Zone != "" && m.Up && !m.Standby {
 			n := votes[m.Zone]
 			if slices.Contains(l.Voters, m.ID) {
 				n++
@@ -63,7 +65,7 @@ func (l *Layout) judgeVoters(found *findings) {
 }
 
 func (l *Layout) judgeWitnesses(found *findings) {
-	idle := l.names(func(m Member) bool { return m.Witness && m.Up && !slices.Contains(l.Voters, m.ID) })
+	idle := l.names(func(m Member) bool { return m.Witness && m.Up && !m.Standby && !slices.Contains(l.Voters, m.ID) })
 	switch {
 	case idle == "":
 	case l.Fixed:
@@ -72,6 +74,14 @@ func (l *Layout) judgeWitnesses(found *findings) {
 	default:
 		found.add(IdleWitness, "CLUSTER VOTERS SET 3", "these witnesses have no vote, because the primaries vote: %s. To use fixed voters, run:", idle)
 	}
+}
+
+// inActiveRegion limits advice to the nodes that can vote. It is "" without an active region.
+func (l *Layout) inActiveRegion() string {
+	if l.Regions.Active == "" {
+		return ""
+	}
+	return " in region " + l.Regions.Active
 }
 
 // names lists the addresses of some members.

@@ -50,6 +50,7 @@ func (s *Service) Status() *Status {
 	}}
 	if shared.Version != 0 {
 		st.State = progress(shared, a)
+		st.Users, st.Functions = IsOn(shared.State, UsersSwitch), IsOn(shared.State, FunctionsSwitch)
 		for name := range shared.State.All(sharedstate.Setting) {
 			st.Settings = append(st.Settings, name)
 		}

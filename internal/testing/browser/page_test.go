@@ -285,6 +285,39 @@ func TestVotersAndWitnessAreShown(t *testing.T) {
 	p.requireFit("mock-voters")
 }
 
+func TestRegionsAreShown(t *testing.T) {
+	t.Parallel()
+	s := healthyState(1)
+	west := markup("west")
+	for i := range s.Nodes {
+		s.Nodes[i].Region = "east"
+	}
+	s.Nodes = append(s.Nodes, overview.Node{
+		ID: strings.Repeat("f", 40), Address: "10.0.2.1:6379", Role: "replica", Primary: s.Nodes[0].ID, Slots: [][2]int{}, State: overview.NodeOK,
+		Region: west, Standby: true, Replication: &overview.Replication{LinkUp: true, LagSeconds: new(0.085)}, Durability: &overview.Durability{Mode: "sync"},
+	})
+	s.Regions = &overview.Regions{State: "on", Active: "east", Text: []string{"Region " + west + " is a standby."}, List: []overview.Region{
+		{Name: "east", Role: "active"}, {Name: west, Role: "standby", LagSeconds: new(0.085)},
+	}}
+	m := startMock(t, s)
+	p := open(t, m.url)
+	p.see("#totals", "Active region", "east", "Standby lag", "0.085 s")
+	p.see("#regions", s.Regions.Text[0])
+	p.see("#shards", "Standby", west, "1 standby", "lag 0.085 s")
+	require.NotContains(t, value[string](p, "$('#shards-card').textContent"), "attention")
+	p.requireNoMarkup()
+	p.screenshot("mock-regions")
+	p.requireFit("mock-regions")
+	m.change(func(s *overview.State) {
+		s.Nodes[len(s.Nodes)-1].Replication.LagSeconds = new(42.0)
+		s.Regions.Next = west
+		s.Regions.List = []overview.Region{{Name: "east", Role: "leaving"}, {Name: west, Role: "next"}}
+	})
+	p.see("#shards", "Lagging", "lag 42 s")
+	p.see("#totals", "east → "+west)
+	p.requireNoMarkup()
+}
+
 func TestRestorePointIsShown(t *testing.T) {
 	t.Parallel()
 	s := healthyState(3)

@@ -70,7 +70,7 @@ var (
 func TestAlertMetricsAreExported(t *testing.T) {
 	t.Parallel()
 	_, cluster := startLocalWithMetrics(t, "--primaries", "1", "--cluster-durability", "sync")
-	_, archiving := startLocalWithMetrics(t, "--primaries", "1", "--replicas", "0", "--archive-url", "file://"+t.TempDir())
+	_, archiving := startLocalWithMetrics(t, "--primaries", "1", "--replicas", "0", "--cluster-region", "east", "--archive-url", "file://"+t.TempDir())
 	port, group := startLocalWithMetrics(t, "--sentinel", "--replicas", "1", "--replica-read-only", "no")
 	// The replica diverges, because the primary's LPUSH finds a string there.
 	_, err := testserver.Do("127.0.0.1:"+strconv.Itoa(port+1), "SET", "k", "v")

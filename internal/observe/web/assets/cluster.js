@@ -13,12 +13,18 @@ export const countSlots = ranges => ranges.reduce((sum, [first, last]) => sum + 
 
 export const isDown = node => Boolean(node.failed || node.unserved);
 
+// isStandby is false for a primary, also outside the active region.
+export const isStandby = node => Boolean(node.standby) && node.role === 'replica';
+
+// isLagging uses the limit of the finding standby-lagging.
+export const isLagging = node => node.replication?.lag_seconds > 10;
+
 // downNote follows the name of a primary whose slots are not served.
 export const downNote = node => node.failed ? ' (failed)' : node.unserved ? ' (not serving)' : '';
 
 // condition returns the level and the word for a node's state.
 export function condition(node) {
-  if (node.failed) return {level: 'bad', text: node.state === 'stale' ? 'Failed, stale' : 'Failed'};
+  if (node.failed) return {level: isStandby(node) ? 'warning' : 'bad', text: node.state === 'stale' ? 'Failed, stale' : 'Failed'};
   if (node.unserved) return {level: 'bad', text: 'Not serving'};
   switch (node.state) {
     case 'ok': return node.onlyCopy ? {level: 'warning', text: 'Only copy'} : {level: 'ok', text: 'OK'};
@@ -31,9 +37,9 @@ export function condition(node) {
 
 // severity is 2 for a node that is down, 1 for one that needs attention, and otherwise 0.
 function severity(node) {
-  if (isDown(node)) return 2;
-  const outOfSync = node.role === 'replica' && node.durability?.mode === 'sync' && !node.durability.in_sync;
-  const troubled = condition(node).level === 'warning' || node.replication?.link_up === false || outOfSync || !node.spare && node.durability?.waiting_for;
+  if (isDown(node)) return isStandby(node) ? 1 : 2;
+  const outOfSync = node.role === 'replica' && !node.standby && node.durability?.mode === 'sync' && !node.durability.in_sync;
+  const troubled = condition(node).level === 'warning' || node.replication?.link_up === false || outOfSync || isLagging(node) || !node.spare && node.durability?.waiting_for;
   return troubled ? 1 : 0;
 }
 

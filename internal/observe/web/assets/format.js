@@ -29,6 +29,8 @@ export function duration(milliseconds) {
   return `${Math.floor(seconds / 86400)} days`;
 }
 
+export const lagTime = n => n < 120 ? `${rounded.format(n)} s` : duration(n * 1000);
+
 export const clock = time => timeOfDay.format(time);
 
 // zoneOffset is that of the browser at a time, such as +01:00.

@@ -1,7 +1,7 @@
 // The health line, the totals and the notes.
 
 import {byId, h, icon, render} from './dom.js';
-import {duration, integer, missing} from './format.js';
+import {duration, integer, lagTime, missing} from './format.js';
 import {slotCount} from './keyslot.js';
 
 const statuses = {
@@ -17,6 +17,17 @@ export const statusOf = state => statuses[state.health.status] ?? statuses.unkno
 const total = (label, value, of) => h('div', null, h('dt', null, label), h('dd', null, value, of && h('small', null, ` / ${of}`)));
 
 const restorePoint = archive => archive.restore_point_ms ? `${duration(archive.restore_point_age_ms)} ago` : 'Unknown';
+
+function activeRegion({active, next, list}) {
+  const leaving = list.find(region => region.role === 'leaving');
+  return next && leaving ? `${leaving.name} → ${next}` : active;
+}
+
+// standbyLag is that of the standby region which is furthest behind.
+function standbyLag({list}) {
+  const lags = list.filter(region => region.role === 'standby' && !region.detached).map(region => region.lag_seconds);
+  return lags.length > 0 && total('Standby lag', lags.includes(null) ? 'Unknown' : lagTime(Math.max(...lags)));
+}
 
 export function showHealth({state, shards}) {
   const {level, word} = statusOf(state);
@@ -34,10 +45,13 @@ export function showHealth({state, shards}) {
     total('Nodes replying', integer(replying.length), integer(state.nodes.length)),
     total('Slots covered', integer(state.health.covered_slots), integer(slotCount)),
     state.voters.state !== 'off' && total('Voters reachable', integer(state.voters.reachable), integer(state.voters.ids.length)),
+    Boolean(state.regions?.active) && total('Active region', activeRegion(state.regions)),
+    Boolean(state.regions) && standbyLag(state.regions),
     state.archive && total('Latest restore point', restorePoint(state.archive)),
     total('Keys', sum(owners, 'keys', integer)),
     total('Clients', sum(replying, 'clients', integer)));
 
+  render(byId('regions'), (state.regions?.text ?? []).map(text => h('li', {key: text}, text)));
   render(byId('autopilot'), state.autopilot.text.map(text => h('li', {key: text}, text)));
   render(byId('archive'), state.archive && h('li', null, state.archive.restore_point_ms ? `The cluster is archived to ${state.archive.url}.` : state.archive.text));
   render(byId('voters'), state.voters.text.map(text => h('li', {key: text}, text)));

@@ -1,8 +1,8 @@
 // The table of shards and their nodes.
 
-import {condition} from './cluster.js';
+import {condition, isLagging, isStandby} from './cluster.js';
 import {badge, byId, h, render} from './dom.js';
-import {bytes, count, duration, integer, missing, percent, slotRanges} from './format.js';
+import {bytes, count, duration, integer, lagTime, missing, percent, slotRanges} from './format.js';
 import {pager} from './pager.js';
 import {cells, table} from './table.js';
 
@@ -37,12 +37,15 @@ function stateCell(node) {
 }
 
 function primaryReplication({durability, state}, shard) {
-  const replicas = shard.nodes.length - 1;
-  if (!durability || state !== 'ok') return replicas ? count(replicas, 'replica') : 'No replicas';
+  const standbys = shard.nodes.filter(isStandby).length;
+  const replicas = shard.nodes.length - 1 - standbys;
+  const others = standbys > 0 && small(count(standbys, 'standby'));
+  if (!durability || state !== 'ok') return [replicas ? count(replicas, 'replica') : 'No replicas', others];
   return [
     durability.waiting_for ? badge('warning', 'Waiting') : `${durability.in_sync_replicas} of ${replicas} in sync`,
     small(durability.waiting_for ? `for ${durability.waiting_for}` : `commit lag ${bytes(durability.commit_lag_bytes)}`),
     durability.mode !== 'sync' && small(`synchronous replication is ${durability.mode}`),
+    others,
   ];
 }
 
@@ -54,23 +57,34 @@ function replicaReplication({replication, durability, state}) {
   return [durability.in_sync ? badge('ok', 'In sync') : badge('warning', 'Not in sync'), small(lag)];
 }
 
+// A standby is never in the in-sync set, and its lag is a time.
+function standbyReplication(node) {
+  const {replication, state} = node;
+  if (!replication || state !== 'ok') return missing;
+  const lag = small(replication.lag_seconds === undefined ? 'lag unknown' : `lag ${lagTime(replication.lag_seconds)}`);
+  if (!replication.link_up) return [badge('warning', 'Link down'), lag];
+  return [isLagging(node) ? badge('warning', 'Lagging') : 'Link up', lag];
+}
+
 const roles = {
   primary: {name: 'Primary', replication: primaryReplication},
   replica: {name: 'Replica', replication: replicaReplication},
+  standby: {name: 'Standby', replication: standbyReplication},
   witness: {name: 'Witness', replication: () => missing},
   spare: {name: 'Spare', replication: () => missing},
 };
 
-const roleOf = node => roles[node.spare ? 'spare' : node.role];
+const roleOf = node => roles[node.spare ? 'spare' : isStandby(node) ? 'standby' : node.role];
 
 const memoryCell = ({used_memory, maxmemory}) =>
   [bytes(used_memory), maxmemory > 0 && small(`${percent(used_memory / maxmemory)} of ${bytes(maxmemory)}`)];
 
 const metric = (title, cell) => ({title, class: 'number metric', cell: node => node.metrics ? cell(node.metrics) : missing});
 
-const columns = [
+const allColumns = [
   {title: 'Node', class: 'wide', cell: nameCell},
   {title: 'Role', class: 'role', cell: node => roleOf(node).name},
+  {title: 'Region', class: 'zone', cell: node => node.region || missing},
   {title: 'Zone', class: 'zone', cell: node => node.availability_zone || missing},
   {title: 'State', class: 'state', cell: stateCell},
   {title: 'Replication', class: 'link', cell: (node, shard) => roleOf(node).replication(node, shard)},
@@ -81,14 +95,16 @@ const columns = [
   metric('Clients', ({clients, proxy}) => [integer(clients), proxy && small(`proxy ${integer(proxy.clients)}`)]),
 ];
 
+const columns = () => allColumns.filter(column => column.title !== 'Region' || cluster.state.regions);
+
 const shardRows = shard => h('tbody', {key: shard.id, class: `severity-${shard.severity}${shard === keyOwner() ? ' selected' : ''}`},
   shard.nodes.map(node => [
-    h('tr', {key: node.id, 'data-id': node.id, 'data-role': node.role, 'data-state': node.state}, cells(columns, node, shard)),
-    node.error && h('tr', {key: `${node.id} error`, class: 'error'}, h('td', {colspan: columns.length, class: 'wide'}, small(node.error))),
+    h('tr', {key: node.id, 'data-id': node.id, 'data-role': node.role, 'data-state': node.state}, cells(columns(), node, shard)),
+    node.error && h('tr', {key: `${node.id} error`, class: 'error'}, h('td', {colspan: columns().length, class: 'wide'}, small(node.error))),
   ]));
 
 function matches(node, words) {
-  const text = [node.name, node.address, node.hostname, node.id, node.availability_zone, condition(node).text].join(' ').toLowerCase();
+  const text = [node.name, node.address, node.hostname, node.id, node.region, node.availability_zone, condition(node).text].join(' ').toLowerCase();
   return words.every(word => text.includes(word));
 }
 
@@ -114,7 +130,7 @@ function draw() {
   ].filter(Boolean).join(', '));
   const shown = pages.select(shards);
   render(byId('shards'), shown.length
-    ? table(columns, shown.map(shardRows))
+    ? table(columns(), shown.map(shardRows))
     : h('p', {class: 'empty'}, words.length ? 'No node matches the filter.' : 'No nodes to show.'));
 }
 

@@ -301,6 +301,9 @@ tests:
       - {series: 'redis_master_link_up{instance="bad", master_port="7000"}', values: 1x20}
       - {series: 'redis_in_sync_member{instance="good"}', values: 1x20}
       - {series: 'redis_master_link_up{instance="good", master_port="7000"}', values: 1x20}
+      - {series: 'redis_in_sync_member{instance="standby"}', values: 0x20}
+      - {series: 'redis_master_link_up{instance="standby", master_port="7000"}', values: 1x20}
+      - {series: 'redis_cluster_region_standby{instance="standby"}', values: 1x20}
       - {series: 'redis_in_sync_member{instance="catching-up"}', values: 0x20}
       - {series: 'redis_master_link_up{instance="catching-up", master_port="7000"}', values: 0x3 1x20}
     promql_expr_test:
@@ -514,6 +517,78 @@ tests:
         eval_time: 18m
         exp_samples:
           - {labels: '{alertname="ClusternodeVotersWaiting", job="bad"}', value: 1}
+
+  - name: ClusternodeStandbyLag
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="c", instance="bad", kind="standby-lagging", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="c", instance="passing", kind="standby-lagging", level="warning"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeStandbyLag", job="c", instance="bad"}', value: 1}
+
+  - name: ClusternodeStandbyMissing
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="standby-missing", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="standby-unreachable", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="passing", instance="c", kind="standby-missing", level="warning"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeStandbyMissing", job="bad"}', value: 1}
+
+  - name: ClusternodeRegionLost
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="active-region-lost", level="problem"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="active-region-lost", level="problem"}', values: 1x20}
+      - {series: 'redis_health_condition{job="passing", instance="c", kind="promotion-incomplete", level="problem"}', values: 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 0m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeRegionLost", job="bad", kind="active-region-lost"}', value: 1}
+
+  - name: ClusternodeRegionWarning
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="bad", instance="a", kind="region-switching", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="bad", instance="b", kind="region-switching", level="warning"}', values: 1x20}
+      - {series: 'redis_health_condition{job="passing", instance="c", kind="region-switching", level="warning"}', values: 1 1 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 14m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodeRegionWarning", job="bad", kind="region-switching"}', value: 1}
+
+  - name: a primary with only standbys
+    interval: 1m
+    input_series:
+      - {series: 'redis_health_condition{job="c", instance="only-standbys", kind="no-replica", level="warning"}', values: 1x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples:
+          - {labels: '{alertname="ClusternodePrimaryWithoutReplica", job="c", instance="only-standbys"}', value: 1}
 
   - name: ClusternodeAutopilotPaused
     interval: 1m
