@@ -154,7 +154,11 @@ func (m *Machine) hindrance(p *node) string {
 	if m.doc.superseded(p) {
 		return awaitsPromotion
 	}
-	if m.doc.standby(m.self) && m.failover.manual.stage == manualNone && !m.pilot.revives(p) {
+	if m.doc.predates(p) {
+		return "Its master is from the promotion of a region, and this replica does not know the new voters yet."
+	}
+	ordered := m.failover.manual.stage != manualNone && m.failover.manual.cause != causeRegion
+	if m.doc.standby(m.self) && !ordered && !m.pilot.revives(p) {
 		return isStandby
 	}
 	if !m.sync.electable(p) {

@@ -299,6 +299,9 @@ func (m *Machine) tickYielding() {
 func (m *Machine) tickManualFailover() {
 	m.tickYielding()
 	m.tickPostponedFailover()
+	if m.failover.manual.cause == causeRegion && m.doc.standby(m.self) { // it began under an outdated document
+		m.endManualFailover()
+	}
 	if m.failover.manual.stage != manualNone && m.now >= m.failover.manual.until {
 		m.logf(LogWarning, "Manual failover timed out.")
 		m.emitFailoverTimeout()

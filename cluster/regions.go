@@ -93,6 +93,10 @@ func (d *document) superseded(n *node) bool {
 	return n.owner() && n.rec.region.Claims < d.regions.Promotion
 }
 
+// predates reports whether a node has its slots from a promotion that the document does not have yet. The voters of such
+// a document must not replace that node, because its successor would inherit the promotion.
+func (d *document) predates(n *node) bool { return n.rec.region.Claims > d.regions.Promotion }
+
 // obsolete reports whether a node's data may have writes that the last promotion has given up.
 func (d *document) obsolete(n *node) bool { return d.regions.Obsolete(&n.rec.region) }
 
@@ -178,7 +182,7 @@ func (rg *regions) tick() {
 // tickFailover replaces a primary p that is outside the target region, during a switch or after a standby had to take over.
 func (rg *regions) tickFailover(p *node) {
 	turn, due := 0, false
-	if acrossRegions(rg.self, p) && rg.self.rec.region.Name == rg.doc.regions.Target() && !rg.doc.superseded(p) {
+	if acrossRegions(rg.self, p) && rg.self.rec.region.Name == rg.doc.regions.Target() && !rg.doc.superseded(p) && !rg.doc.predates(p) {
 		turn, due = rg.regionState().FailoverTurn(rg.self.id)
 	}
 	if !due {

@@ -146,6 +146,8 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "it is being forgotten", false
 	case m.doc.superseded(p):
 		return "the promotion of a region has not reached its shard", false
+	case m.doc.predates(p):
+		return "its master is from a promotion that this node does not know yet", false
 	case !a.forced && m.doc.standby(from):
 		return "it is a standby", false
 	case m.migration.abstains(from):
