@@ -49,6 +49,18 @@ a:1 -> b:1  7-8  key by key
 `, table)
 }
 
+func TestWatchShowsRegions(t *testing.T) {
+	now := time.Now()
+	all := subjects(t, now)
+	members := map[string]*monitor.Member{"a": all["a"], "d": all["d"]}
+	const regions = "# Cluster\r\ncluster_region_state:on\r\ncluster_region_active:east\r\n"
+	members["a"].Info += regions + "cluster_region:east\r\n"
+	members["d"].Info += regions + "cluster_region:west\r\ncluster_region_lag_ms:1500\r\n"
+	st := stateOf(members, now)
+	require.Contains(t, st.summary(), ", east active, west standby (lag 1.5 s)")
+	require.Regexp(t, `(?s)ADDRESS +REGION +SLOTS.* d:1 +west +replica .* 1\.5s +ok`, st.text())
+}
+
 func TestWatchExpectsFailover(t *testing.T) {
 	now := time.Now()
 	members := subjects(t, now)

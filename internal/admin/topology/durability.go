@@ -61,6 +61,9 @@ func (n *Node) Setting(name string) string {
 func (v *View) AwaitInSync(s *Access) error {
 	return s.Await(SettleLimit, func() error {
 		return v.Each(v.Alive(), func(n *Node) error {
+			if n.Region != "" && client.InfoField(n.infoSection("cluster"), "cluster_region_standby") == "1" { // it never joins
+				return nil
+			}
 			if info := n.ReplicationInfo(); OutOfSync(info) || client.InfoField(info, "cluster_durability") == "starting" {
 				return fmt.Errorf("%s is not in the in-sync set of its shard yet. For details, run:%s", n.Addr, v.Command("check"))
 			}

@@ -80,7 +80,7 @@ func (v *View) sharedLag(version int64, reports []nodeHealth) (found []Problem) 
 	byVersion := map[int64][]*Node{}
 	for i, n := range v.Nodes {
 		saysSo := slices.ContainsFunc(reports[i].findings, func(f health.Finding) bool { return f.Kind == health.SharedLagging })
-		if n.Conn != nil && n.behind(version) && !saysSo {
+		if n.Conn != nil && n.behind(version) && !saysSo && !v.cutOff(n) { // standby-unreachable covers that
 			byVersion[n.Shared.Applied] = append(byVersion[n.Shared.Applied], n)
 		}
 	}
