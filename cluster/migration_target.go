@@ -50,7 +50,7 @@ func (mg *migrator) beginImport(from string, set *slots.Set) error {
 		return err
 	}
 	if len(regions.GuardedRegions(from, mg.self.id)) > 0 && overlap(set, &mg.doomed) { // the import would delete their keys at once
-		return errStandbysBehind
+		return region.ErrKeysKept
 	}
 	for s := range set.All() {
 		if mg.bound[s] != n || n == mg.self {
@@ -59,9 +59,6 @@ func (mg *migrator) beginImport(from string, set *slots.Set) error {
 		if mg.importing[s] != nil || mg.self.rec.Incoming.Has(s) {
 			return slotError(int(s), "is being imported already")
 		}
-	}
-	if overlap(set, &mg.doomed) && len(mg.regionState().GuardedRegions(from, mg.self.id)) > 0 {
-		return region.ErrKeysKept
 	}
 	mg.self.rec.Incoming.Union(set)
 	mg.doomed.Subtract(set)

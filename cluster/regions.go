@@ -76,7 +76,6 @@ const (
 	errForceStandby       = Error("ERR This node is a standby. If the active region is lost, use 'clusternode cluster region HOST:PORT promote NAME'")
 	errRegionVoters       = Error("ERR Regions need fixed voters. Turn them on with 'clusternode cluster voters HOST:PORT set 3'")
 	errVotersRegions      = Error("ERR Regions need fixed voters. Turn them off first with 'clusternode cluster region HOST:PORT off'")
-	errStandbysBehind     = Error("ERR " + region.WaitPrefix + "the standbys to confirm the previous migration of these slots. Try again")
 	errKeyByKeyRegions    = Error("ERR Slots cannot be migrated key by key in a cluster with a standby region. Use 'clusternode cluster reshard' or CLUSTER MIGRATESLOTS")
 )
 

@@ -340,7 +340,7 @@ func TestSimulationReshardWaitsForStandbys(t *testing.T) {
 	s.runUntil(2*time.Second, "the claim", func() bool { return target.m.migration.incoming.seq != 0 })
 	s.drops = func(_, _ *simNode, k kind) bool { return k == kindRegion }
 	s.run(time.Second)
-	require.Equal(t, errStandbysBehind, source.m.Import(s.now, target.id(), &set))
+	require.Equal(t, region.ErrKeysKept, source.m.Import(s.now, target.id(), &set))
 	s.isolate(s.inRegion(west)...)
 	s.run(5 * time.Second)
 	require.Same(t, target, s.ownerOfKey(0))
