@@ -173,14 +173,14 @@ func (fv *fixedVoters) forceVoters(pause string) error {
 	*f = forcing{}
 	fv.logf(LogWarning, "CLUSTER VOTERS FORCE gives up the guarantees of the lost voters: if they are still running, two primaries may serve a slot. "+
 		"Acknowledged writes and recent changes of the cluster document may be lost.")
-	fv.becomeOnlyVoter(pause, d.regions)
+	fv.becomeOnlyVoter(pause, d.regions, d.shared)
 	return nil
 }
 
 // becomeOnlyVoter begins a generation without the consent of the present voters.
-func (fv *fixedVoters) becomeOnlyVoter(pause string, regions region.Document) {
+func (fv *fixedVoters) becomeOnlyVoter(pause string, regions region.Document, shared sharedRef) {
 	d := &fv.doc
-	next := document{gen: generation{min(d.gen.counter+1, maxCount), fv.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, pilot: d.pilot, shared: d.shared, regions: regions, unknown: d.unknown}
+	next := document{gen: generation{min(d.gen.counter+1, maxCount), fv.rand.Uint64()}, phase: phaseOn, wanted: d.wanted, pilot: d.pilot, shared: shared, regions: regions, unknown: d.unknown}
 	if p := &next.pilot; p.on {
 		p.step, p.paused = autopilot.Step{}, pause
 		p.settled = false

@@ -108,7 +108,7 @@ func (m *Machine) connectParts() {
 	m.migration = migrator{core: c, host: m, sync: &m.sync, standbys: &m.regions}
 	m.pilot = pilot{core: c, host: m, voters: &m.voters, sync: &m.sync, migration: &m.migration}
 	m.sharing = sharing{core: c, voters: &m.voters, pilot: &m.pilot}
-	m.regions = regions{core: c, host: m, voters: &m.voters, sync: &m.sync, gauge: new(region.Gauge)}
+	m.regions = regions{core: c, host: m, voters: &m.voters, sync: &m.sync, shared: &m.sharing, gauge: new(region.Gauge)}
 }
 
 // Configure applies a changed configuration.

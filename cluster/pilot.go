@@ -64,7 +64,7 @@ type pilot struct {
 		proposeDocument(next *document)
 		planAgain()
 		startSoon()
-		becomeOnlyVoter(pause string, regions region.Document)
+		becomeOnlyVoter(pause string, regions region.Document, shared sharedRef)
 		obstacle() string
 	}
 	sync interface {

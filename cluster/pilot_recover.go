@@ -116,7 +116,7 @@ func (ap *pilot) tickRecovery() {
 		ap.logf(LogWarning, "A majority of the voters was lost, and nodes with the same names have replaced them. "+
 			"Choosing new voters, because cluster-accept-data-loss is set.")
 		*r = voterRecovery{}
-		ap.voters.becomeOnlyVoter("", ap.doc.regions)
+		ap.voters.becomeOnlyVoter("", ap.doc.regions, ap.doc.shared)
 	}
 }
 

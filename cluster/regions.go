@@ -35,10 +35,11 @@ type regions struct {
 	voters interface {
 		request(o votersMessage)
 		spreadDocument()
-		becomeOnlyVoter(pause string, regions region.Document)
+		becomeOnlyVoter(pause string, regions region.Document, shared sharedRef)
 		obstacle() string
 	}
-	sync interface{ electable(p *node) bool }
+	sync   interface{ electable(p *node) bool }
+	shared interface{ view() Shared }
 
 	gauge *region.Gauge
 

@@ -6,6 +6,7 @@ import (
 
 	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/region"
+	"clusternode/internal/sharedstate"
 	"clusternode/slots"
 )
 
@@ -38,6 +39,9 @@ type copyReport struct {
 	digest     uint64
 	loading    bool
 	seesVoters bool // a majority of them has not been silent for the node timeout
+
+	sharedVersion uint64 // of the newest shared state that it has
+	sharedSum     sharedstate.Sum
 }
 
 // membershipLead is added to the membership versions of a promoted region, so that they outrank a CLUSTER FORGET in
@@ -79,10 +83,31 @@ func (rg *regions) ownCopy() region.Copy {
 
 // report is this node's answer to a coordinator.
 func (rg *regions) report() copyReport {
+	shared := rg.shared.view()
 	return copyReport{
 		Copy: rg.ownCopy(), boot: rg.own.boot, digest: rg.digest(), loading: rg.data.Loading || rg.data.Unapplied || !rg.dataset.known,
-		seesVoters: rg.listsAgree(func(n *node) bool { return !rg.silent(n) }),
+		seesVoters:    rg.listsAgree(func(n *node) bool { return !rg.silent(n) }),
+		sharedVersion: shared.StateVersion, sharedSum: shared.State.Sum(),
 	}
+}
+
+const errNoSharedState = Error("ERR No node of the region has the shared settings, users and functions. Start its other standbys, " +
+	"or go on without them with FORCE, which may leave the nodes without a password")
+
+// survivingShared returns the document's part for the newest shared state that the nodes of copies have, and the
+// version under which they have it. The document may have reached the region before the state that it names, and nobody
+// could supply that state any more.
+func survivingShared(ref sharedRef, reports map[string]copyReport, copies []region.Copy) (_ sharedRef, held uint64) {
+	var sum sharedstate.Sum
+	for _, c := range copies {
+		if report := reports[c.Node]; report.sharedVersion > held {
+			held, sum = report.sharedVersion, report.sharedSum
+		}
+	}
+	if sum == ref.sum {
+		return ref, held
+	}
+	return sharedRef{version: min(max(ref.version, held)+1, maxCount), sum: sum}, held
 }
 
 // promote is one call of CLUSTER REGION PROMOTE or PLAN.
@@ -118,6 +143,15 @@ func (rg *regions) promote(r region.Request) (region.Plan, error) {
 	if err := plan.Check(r.Force); err != nil {
 		return plan, err
 	}
+	shared, held := survivingShared(rg.doc.shared, p.reports, copies)
+	switch {
+	case shared.sum == rg.doc.shared.sum:
+	case held == 0 && !r.Force:
+		return plan, errNoSharedState
+	default:
+		rg.logf(LogWarning, "No node of region %s has version %d of the shared state, so version %d replaces it. Changes in between are lost, "+
+			"so deleted users and passwords may return.", r.Name, rg.doc.shared.version, held)
+	}
 	next := state.AfterPromotion(r.Name, rg.rand.Uint32())
 	p.plan, p.counter, p.epoch, p.again = plan, next.Promotion, rg.epochs.current+1, 0
 	rg.logf(LogWarning, "Promoting region %s. Writes that its standbys have not received are given up, and region %s serves until it learns of this.", r.Name, state.Active)
@@ -127,7 +161,7 @@ func (rg *regions) promote(r region.Request) (region.Plan, error) {
 			rg.tell(n.id)
 		}
 	}
-	rg.voters.becomeOnlyVoter(rg.doc.pilot.paused, next)
+	rg.voters.becomeOnlyVoter(rg.doc.pilot.paused, next, shared)
 	return plan, rg.sendOrders()
 }
 

@@ -160,6 +160,7 @@ func (o *regionMessage) append(b []byte) []byte {
 			b = binary.AppendUvarint(b, n)
 		}
 		b = appendSlots(b, &c.Slots)
+		b = append(binary.AppendUvarint(b, c.sharedVersion), c.sharedSum[:]...)
 	}
 	return b
 }
@@ -178,6 +179,7 @@ func parseRegionMessage(body []byte) (regionMessage, error) {
 		c.Epoch, c.Data.Offset = r.uvarint(maxEpoch), int64(r.uvarint(math.MaxInt64))
 		c.Lag = time.Duration(r.uvarint(math.MaxInt64)) + region.UnknownLag
 		c.Slots = r.slots()
+		c.sharedVersion, c.sharedSum = r.uvarint(maxCount), r.sum()
 	case regionOffset:
 		o.end = Position{r.u32(), int64(r.uvarint(math.MaxInt64))}
 	case regionAskCopy, regionOwnersSaved, regionAskOffset:

@@ -368,7 +368,7 @@ func TestSimulationOldRegionCannotUndoPromotion(t *testing.T) {
 		require.True(t, s.promoteRegion(west, nil))
 		s.failOverAlone(east, 3)
 		for range 2 {
-			s.call(s.nodes[1], func(m *Machine) { m.voters.becomeOnlyVoter("", m.doc.regions) })
+			s.call(s.nodes[1], func(m *Machine) { m.voters.becomeOnlyVoter("", m.doc.regions, m.doc.shared) })
 			s.run(2 * time.Second)
 		}
 		for _, n := range s.inRegion(west)[:1+3*(seed%2)] {
