@@ -55,6 +55,11 @@ func (h archiveHost) Node() archive.Node {
 	}
 	n.ShardOf = v.ShardOf
 	n.Epoch, n.CurrentEpoch = v.Epochs()
+	regions := v.Regions()
+	n.Standby, n.Promotion = regions.Self.Standby, uint64(regions.Promotion) // under which it could import slots
+	if regions.Self.Owner {
+		n.Promotion = uint64(regions.Self.Claims)
+	}
 	n.Shared, n.SharedVersion = v.Shared().State, v.Shared().StateVersion
 	for _, owner := range v.Table.Owned() {
 		n.Janitor = owner == v.Table.Myself()

@@ -178,7 +178,7 @@ func (n *simNode) input() *machine.Input {
 	in := &machine.Input{Now: time.Now(), Settings: n.settings, Stream: n.repl, Node: machine.Node{
 		Serving: !n.repl.Replica, ID: digest(n.name), Shard: n.shard.id, Cluster: digest("cluster"), Epoch: n.shard.epoch, CurrentEpoch: n.epoch,
 		ShardOf: func(s slots.Slot) string { return n.owners[int(s)*4/slots.Count].id }, Janitor: n.owners[0] == n.shard,
-		Changing: n.undecided, Unconfirmed: n.unconfirmed,
+		Changing: n.undecided, Unconfirmed: n.unconfirmed, Promotion: n.promotion,
 	}}
 	for i, owner := range n.owners {
 		if owner == n.shard && in.Serving {
@@ -312,7 +312,9 @@ func (n *simNode) runTask(r machine.Run) {
 	case r.Task == machine.Expire:
 		_, result.Err = catalog.ApplyRetention(ctx, n.store, r.Header, time.Now(), n.settings.Retention)
 	}
-	require.NoError(n.t, result.Err)
+	if inOldRegion := n.rival != nil && n.rival.promotion > n.promotion; !inOldRegion || result.Err != errSuperseded {
+		require.NoError(n.t, result.Err)
+	}
 	n.decide(func(in *machine.Input) { n.machine.Done(in, r, result) })
 }
 

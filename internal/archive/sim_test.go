@@ -62,6 +62,9 @@ type sim struct {
 	epoch  uint64
 	served [4][]servedValue
 	trace  []string
+
+	promotion uint64
+	rival     *sim // the other region after a promotion, which runs at the same time; or nil
 }
 
 type simShard struct {
@@ -95,7 +98,7 @@ func newSim(t *testing.T, seed uint64) *sim {
 		if t.Failed() {
 			t.Logf("synchronous %v, reads the AOF %v, lossy %v\n%s", s.synchronous, s.readsAOF, s.lossy, strings.Join(s.trace, "\n"))
 		}
-		s.eachNode(func(n *simNode) { n.stop(false) })
+		s.eachRegion(func(s *sim) { s.eachNode(func(n *simNode) { n.stop(false) }) })
 	})
 	return s
 }
@@ -231,20 +234,35 @@ func (s *sim) pass(ticks int) {
 	for range ticks {
 		time.Sleep(tick/2 + time.Microsecond) // never together with a timer of the spool or a recorder
 		synctest.Wait()
-		s.eachNode((*simNode).tick)
-		s.replicate()
+		s.eachRegion((*sim).tickNodes)
 		time.Sleep(tick / 2)
 		synctest.Wait()
-		for i, shard := range s.owners {
-			if s.random.IntN(100) == 0 {
-				shard.idle = !shard.idle
-			}
-			if shard.primary.up() && !shard.idle && shard.primary.undecided == nil && s.random.IntN(2) == 0 {
-				shard.primary.write(i, 3, s.random.Uint64())
-			}
-		}
-		s.replicate()
+		s.eachRegion((*sim).writeSome)
 	}
+}
+
+func (s *sim) eachRegion(f func(*sim)) {
+	f(s)
+	if s.rival != nil {
+		f(s.rival)
+	}
+}
+
+func (s *sim) tickNodes() {
+	s.eachNode((*simNode).tick)
+	s.replicate()
+}
+
+func (s *sim) writeSome() {
+	for i, shard := range s.owners {
+		if s.random.IntN(100) == 0 {
+			shard.idle = !shard.idle
+		}
+		if shard.primary.up() && !shard.idle && shard.primary.undecided == nil && s.random.IntN(2) == 0 {
+			shard.primary.write(i, 3, s.random.Uint64())
+		}
+	}
+	s.replicate()
 }
 
 // replicate also commits writes, and notes what clients can read.

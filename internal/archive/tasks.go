@@ -80,8 +80,14 @@ func (a *archiver) runTask(ctx context.Context, r machine.Run) (result machine.R
 	return result
 }
 
+var errSuperseded = errors.New("another region of this cluster was promoted, so restores ignore what this node uploads. " +
+	"If these nodes are meant to go on as a separate cluster, give them another archive-url")
+
 func audit(ctx context.Context, s store.Store, r machine.Run) machine.Result {
 	found, err := catalog.AuditBranch(ctx, s, r.Header, r.Uploaded)
+	if err == nil && found.Superseded {
+		err = errSuperseded
+	}
 	return machine.Result{Err: err, Incomplete: !found.Described || !found.Restorable, Copy: found.Copy}
 }
 

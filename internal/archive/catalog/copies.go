@@ -13,7 +13,7 @@ const overlap = 2000
 func (c *Catalog) isCopyOf(b, earlier *branch) bool {
 	// The nodes' clocks may be skewed and uploads may be late, so both kinds of time must agree.
 	concurrent := earlier.lastTime() > b.Began+overlap && earlier.lastUpload > b.firstUpload+overlap/2
-	if len(earlier.layouts) == 0 || earlier.Shard != b.Shard || !concurrent {
+	if len(earlier.layouts) == 0 || earlier.Shard != b.Shard || earlier.Promotion != b.Promotion || !concurrent {
 		return false
 	}
 	return !b.MayBeFailover() || b.Standalone && !c.demotedFor(earlier, b)

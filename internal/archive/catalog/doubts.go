@@ -48,7 +48,7 @@ func (l *Lineage) doubts(p point, r Request) (d Doubts) {
 	return d
 }
 
-// rivals returns the other branches of the shard of b, without those that an election has replaced. Copies are included,
+// rivals returns the other branches of the shard of b, without those that an election or a promotion has replaced. Copies are included,
 // because the archive cannot always tell which server is the original.
 func (l *Lineage) rivals(b *branch) (all []*branch) {
 	elected := b
@@ -57,7 +57,8 @@ func (l *Lineage) rivals(b *branch) (all []*branch) {
 	}
 	for _, other := range l.catalog.branches {
 		related := other.lineage == l || !l.copied && other.Lineage == b.Lineage
-		if related && other != b && other.Shard == b.Shard && (elected == nil || other.Began >= elected.Began) {
+		replaced := other.Promotion < b.Promotion || elected != nil && other.Began < elected.Began
+		if related && other != b && other.Shard == b.Shard && !replaced {
 			all = append(all, other)
 		}
 	}

@@ -59,6 +59,9 @@ type history []*tenure
 func (b *branch) tenures(owns func(span) bool) (all []*tenure) {
 	var t *tenure
 	for _, s := range b.spans {
+		if !b.counts(s.Time) {
+			break
+		}
 		if !owns(s) {
 			if t != nil {
 				t.end, t.released, t.Release = max(t.end, s.Time), true, s.Release
@@ -71,15 +74,18 @@ func (b *branch) tenures(owns func(span) bool) (all []*tenure) {
 			all = append(all, t)
 		}
 		for _, r := range s.runs {
+			if !b.counts(r.start) {
+				break
+			}
 			if len(t.runs) == 0 && !r.restorable && !r.broken && r.end-b.Began < handoff {
-				t.start = r.end // the moment until its first base began
+				t.start = b.clip(r.end) // the moment until its first base began
 			} else {
 				t.runs = append(t.runs, r)
 			}
-			t.end = r.end
+			t.end = b.clip(r.end)
 		}
 	}
-	if t != nil {
+	if t != nil && b.counts(b.lastTime()) {
 		t.Release = b.end.Release
 	}
 	return all
@@ -183,7 +189,7 @@ func bridge(all []*tenure, last, next *tenure) *tenure {
 func (t *tenure) at(time int64) (point, bool) {
 	i, _ := slices.BinarySearchFunc(t.runs, time+1, func(r *run, after int64) int { return cmp.Compare(r.start, after) })
 	for i--; i >= 0 && time <= t.runs[i].end; i-- {
-		if t.runs[i].restorable {
+		if t.runs[i].restorable && t.branch.counts(time) {
 			return point{t.branch, t.runs[i], time}, true
 		}
 	}
@@ -220,7 +226,7 @@ func (t *tenure) continuedBy(b *branch) bool {
 
 // undoes reports whether b has restarted from files that are older than another branch of its shard.
 func (b *branch) undoes(other *branch) bool {
-	sameShard := other.Shard == b.Shard && b.after != nil
+	sameShard := other.Shard == b.Shard && b.after != nil && other.Promotion >= b.Promotion
 	return b.Restarted && sameShard && b.after.Began < other.Began && other.Began < b.Began && other.Generation >= b.Generation
 }
 
@@ -250,6 +256,9 @@ func (h history) settled() history {
 
 func (t *tenure) yieldedTo(owner *tenure) bool {
 	b := owner.branch
+	if t.branch.Promotion > b.Promotion {
+		return false
+	}
 	if b != t.branch && b.descendsFrom(t.branch) {
 		return true
 	}
@@ -298,7 +307,7 @@ func (h history) latest() (p point, owner *tenure, stale bool) {
 	for _, t := range slices.Backward(h.settled()) {
 		for _, r := range slices.Backward(t.runs) {
 			if r.restorable {
-				return point{t.branch, r, r.end}, t, stale
+				return point{t.branch, r, t.branch.clip(r.end)}, t, stale
 			}
 			stale = true
 		}

@@ -65,6 +65,7 @@ func (c *Catalog) groupLineages() {
 		l.branches = append(l.branches, b)
 	}
 	for _, l := range c.Lineages {
+		l.findSuperseded()
 		l.summarize()
 	}
 }
@@ -99,7 +100,7 @@ func (l *Lineage) summarize() {
 		if first := time.UnixMilli(b.runs[0].start); l.First.IsZero() || first.Before(l.First) {
 			l.First = first
 		}
-		if last := time.UnixMilli(b.lastTime()); last.After(l.Last) {
+		if last := time.UnixMilli(b.clip(b.lastTime())); last.After(l.Last) {
 			l.Last = last
 		}
 	}

@@ -74,7 +74,8 @@ type branch struct {
 	firstUpload, lastUpload int64 // by the store's clock
 	lineage                 *Lineage
 	after                   *branch
-	copied                  bool // it is certainly a copy, or descends from one
+	copied                  bool  // it is certainly a copy, or descends from one
+	supersededAt            int64 // when the first branch of a later promotion began, or 0
 	spans                   []span
 }
 

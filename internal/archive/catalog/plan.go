@@ -121,6 +121,7 @@ func (l *Lineage) pointOf(h history, r Request) (p point, ok, stale bool) {
 		_, covered := h.at(r.Before.UnixMilli())
 		return p, (covered || !stale) && p.time <= r.Before.UnixMilli(), false
 	}
+	stale = stale || owner.branch.superseded() // the slot's new owner has uploaded nothing yet
 	return p, r.AcceptStale || !stale, stale
 }
 

@@ -85,7 +85,7 @@ func (c *Catalog) expire(ctx context.Context, retention time.Duration) (deleted 
 		} else if !ok {
 			from = math.MaxInt64
 		}
-		n, err := c.trim(ctx, b, from, needed.showsRollback(b))
+		n, err := c.trim(ctx, b, from, needed.showsRollback(b) || b.showsPromotion())
 		if deleted += n; err != nil {
 			return deleted, err
 		}

@@ -72,7 +72,7 @@ func (f *flushHints) add(n format.Name) {
 func (l *Lineage) PossibleFlushes() (names []format.Name) {
 	for _, b := range l.branches {
 		for _, n := range b.flushes.possible {
-			if _, writer := format.ParseSegmentID(n.ID); !b.flushes.cleared[segmentEnd{writer, n.To}] {
+			if _, writer := format.ParseSegmentID(n.ID); !b.flushes.cleared[segmentEnd{writer, n.To}] && b.counts(n.Start) {
 				names = append(names, n)
 			}
 		}

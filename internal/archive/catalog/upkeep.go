@@ -14,6 +14,7 @@ type Audit struct {
 	Described  bool // the layout and the shared state of its last uploaded segment are there
 	Restorable bool // a base and all later segments are there
 	Copy       bool // another server continues the same data
+	Superseded bool // a promoted region has taken over the shard
 }
 
 // copyWindow is for how long after its start a branch is compared with the other branches of its shard.
@@ -63,6 +64,7 @@ func (c *Catalog) audit(ctx context.Context, b *branch, uploaded int64) (_ Audit
 		Described:  l != nil && (l.Shared == "" || slices.Contains(b.shared, l.Shared)),
 		Restorable: c.route(b, uploaded) != nil,
 		Copy:       b.copied,
+		Superseded: b.superseded(),
 	}, err
 }
 

@@ -28,6 +28,9 @@ type Branch struct {
 	Restarted bool `json:"restarted,omitempty"`
 	// Promoted means that a standalone server with Restarted has been a replica since, so a failover may have chosen it.
 	Promoted bool `json:"promoted,omitempty"`
+	// Promotion identifies the forced promotion of a region under which the primary got its slots, or is 0. A greater
+	// value outranks every configEpoch of a smaller one.
+	Promotion uint64 `json:"promotion,omitempty"`
 	// Renamed is the lineage's previous ID. A cluster of one node gets another ID when it grows.
 	Renamed string `json:"renamed,omitempty"`
 }

@@ -43,12 +43,15 @@ func (m *Machine) scheduleBase(in *Input) {
 	last := b.chain.base
 	grown := in.Stream.Offset - last.Offset
 	old := in.Now.Sub(time.UnixMilli(last.Time)).Abs() >= in.BaseInterval
+	outgrown := grown >= max(outgrownFactor*last.Size, outgrownBytes)
+	// A standby would hold the turn for as long as an upload across regions takes.
+	takesTurns := b.primary || !in.Standby
 	switch {
 	// A branch's first base is tried once during an outage, because it may fit into the spool.
 	case b.primary && (!last.exists() || last.Keys != in.Keys) && (!in.Spool.Failing || !b.baseTried):
 		b.baseTried = true
 		m.run(Run{Task: TakeBase})
-	case !in.Spool.Failing && last.exists() && grown > 0 && (old || grown >= max(outgrownFactor*last.Size, outgrownBytes)):
+	case !in.Spool.Failing && last.exists() && grown > 0 && (old || outgrown) && takesTurns:
 		m.run(Run{Task: SeekBase})
 	case !in.Spool.Failing:
 		t.bases = baseSchedule{}

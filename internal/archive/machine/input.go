@@ -37,6 +37,8 @@ type Node struct {
 	Cluster      string // its ID, or the node's if it is alone; "" until the cluster has formed
 	Epoch        uint64 // configEpoch
 	CurrentEpoch uint64
+	Promotion    uint64 // see format.Branch
+	Standby      bool   // it is outside the active region
 	Pinning      slots.Pinning
 	ShardOf      func(slots.Slot) string // its owner's
 	// Janitor selects the one node that applies the retention.

@@ -80,6 +80,9 @@ func (m *Machine) tickPrimary(in *Input) {
 		m.endWithMark(in, format.Moved)
 	case !in.hasData():
 		m.endWithMark(in, format.Stopped)
+	case in.Promotion > b.layout.Promotion: // its region was promoted while it was a primary
+		m.endWithMark(in, format.Stopped)
+		m.emit(Wake{})
 	default:
 		m.mark(in, in.Replicas > b.replicas || b.cutWanted > b.cutOffset) // a new replica begins to record at a cut
 		b.replicas = in.Replicas
@@ -127,6 +130,7 @@ func (m *Machine) beginPrimary(in *Input) {
 		Folder:     format.Folder{Lineage: short(in.Cluster), Shard: short(in.Shard), Branch: m.newID()},
 		Standalone: !m.options.Clustered, ReplID: in.Stream.ID, Began: in.Now.UnixMilli(), Parent: f.parent, Fork: f.offset(),
 		After: last.Branch, Generation: last.Generation + 1, Restarted: !last.Seen, Renamed: m.progress.renamed,
+		Promotion: in.Promotion,
 	}
 	if header.Standalone {
 		header.Lineage, header.Shard = cmp.Or(last.Lineage, m.newID()), strings.Repeat("0", format.IDLen)
