@@ -83,11 +83,11 @@ func (s *backupRun) round(v *topology.View, p *meter) error {
 	return err
 }
 
-// superseded returns the slots of n that a primary with a later configEpoch claims too.
+// superseded returns the slots of n that a primary with a later promotion or configEpoch claims too.
 func superseded(v *topology.View, n *topology.Node) *slots.Set {
 	var later slots.Set
 	for _, other := range v.Primaries() {
-		if other.Epoch > n.Epoch {
+		if cmp.Or(cmp.Compare(other.Regions.Promotions, n.Regions.Promotions), cmp.Compare(other.Epoch, n.Epoch)) > 0 {
 			later.Union(&other.Slots)
 		}
 	}

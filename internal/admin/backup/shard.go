@@ -168,13 +168,14 @@ func (k *errorKeeper) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// sourceOf chooses who gives the data of a shard: a replica that has reached offset, or the primary.
+// sourceOf chooses who gives the data of a shard: a replica that has reached offset, or the primary. It leaves out standbys,
+// whose data would cross regions.
 func (s *backupRun) sourceOf(v *topology.View, primary *topology.Node, offset int64) *topology.Node {
 	if s.Standalone {
 		return primary
 	}
 	for _, r := range v.ReplicasOf(primary.ID) {
-		if r.Conn == nil {
+		if r.Conn == nil || r.Standby {
 			continue
 		}
 		behind := s.Await(catchUpLimit, func() error {
