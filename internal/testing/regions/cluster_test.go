@@ -4,6 +4,7 @@ package regions
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -86,7 +87,7 @@ func (c *cluster) awaitActive(name string, nodes []*node) {
 			if client.FieldOf(v, "state") != "on" || client.FieldOf(v, "active") != name || n.info("cluster_state") != "ok" {
 				return fmt.Errorf("%s reports %v", n.Addr, v)
 			}
-			for _, member := range v.Elems[slices.IndexFunc(v.Elems, func(e testserver.Value) bool { return e.Str == "nodes" })+1].Elems {
+			for _, member := range client.Field(v, "nodes").Elems {
 				if id := client.FieldOf(member, "id"); slices.Contains(replicas, id) && client.FieldOf(member, "synchronized") != "1" {
 					return fmt.Errorf("for %s, node %s is not synchronized", n.Addr, id)
 				}
@@ -108,6 +109,36 @@ func (n *node) change(args string) {
 	}
 }
 
+// password is that of the default user, where a test needs one. A user without a password accepts any.
+const password = "admin-password"
+
+// Dial connects, and logs in.
+func (n *node) Dial() (*testserver.Conn, error) {
+	conn, err := n.Server.Dial()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := conn.Do("AUTH", "default", password); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return conn, nil
+}
+
+// Do runs a command on a connection of its own. An error reply is also an error.
+func (n *node) Do(args ...string) (testserver.Value, error) {
+	conn, err := n.Dial()
+	if err != nil {
+		return testserver.Value{}, err
+	}
+	defer conn.Close()
+	v, err := conn.Do(args...)
+	if err == nil && v.IsError() {
+		err = errors.New(v.Str)
+	}
+	return v, err
+}
+
 // do runs a command that must succeed. Its arguments are the words of command, and then more.
 func (n *node) do(command string, more ...string) testserver.Value {
 	n.t.Helper()
@@ -123,9 +154,21 @@ func (n *node) reply(command string) string {
 }
 
 // session runs commands on one connection, and returns the last reply.
-func (n *node) session(commands ...string) (last testserver.Value) {
+func (n *node) session(commands ...string) testserver.Value {
 	n.t.Helper()
-	conn, err := n.Dial()
+	return n.converse(n.Dial, commands)
+}
+
+// proxySession is session on the proxy port.
+func (n *node) proxySession(commands ...string) testserver.Value {
+	n.t.Helper()
+	addr := "127.0.0.1:" + n.do("CONFIG GET proxy-port").Elems[1].Str
+	return n.converse(func() (*testserver.Conn, error) { return testserver.Dial(addr) }, commands)
+}
+
+func (n *node) converse(dial func() (*testserver.Conn, error), commands []string) (last testserver.Value) {
+	n.t.Helper()
+	conn, err := dial()
 	require.NoError(n.t, err)
 	defer conn.Close()
 	for _, command := range commands {
@@ -144,6 +187,7 @@ func (n *node) info(field string) string {
 func signal(t *testing.T, nodes []*node, sig syscall.Signal) {
 	for _, n := range nodes {
 		require.NoError(t, n.Signal(sig))
+		t.Cleanup(n.Crash) // the report of a failure would wait for a stopped node
 	}
 }
 

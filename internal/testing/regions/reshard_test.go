@@ -34,23 +34,22 @@ func TestReshard(t *testing.T) {
 	require.Empty(t, a.migrate("3000 4000", b))
 	require.Equal(t, strconv.Itoa(keys), c.west[1].do("CLUSTER COUNTKEYSINSLOT 3300").Str, "the standby has the keys before the claim")
 	require.Empty(t, b.migrate("3000 4000", a), "the same slots go back at once")
+
+	signal(t, c.west, syscall.SIGSTOP)
+	problem := a.migrate("5000 5000", b)
+	require.Contains(t, problem, "region 'west'")
+	require.Contains(t, problem, "detach west")
+	a.change("DETACH west")
+	poll.Until(t, func() bool { return len(client.Field(b.do("CLUSTER REGION"), "detached").Elems) == 1 }, "the target to know")
+	require.Empty(t, a.migrate("5000 5000", b))
+	signal(t, c.west, syscall.SIGCONT)
+	a.change("ATTACH west")
+	c.awaitActive("east", c.all())
+
 	for _, args := range [][]string{{"reshard", a.Addr, "--from", a.id, "--to", b.id, "--slots", "4000", "--yes"}, {"rebalance", a.Addr}} {
 		status, out := admin(t, args...)
 		require.Zero(t, status, out)
 	}
-	require.Equal(t, syncs, c.fullSyncs())
-
-	source, target := a, b
-	if a.do("CLUSTER COUNTKEYSINSLOT 3300").Str == "0" {
-		source, target = b, a
-	}
-	signal(t, c.west, syscall.SIGSTOP)
-	problem := source.migrate("3300 3300", target)
-	require.Contains(t, problem, "region 'west'")
-	require.Contains(t, problem, "detach west")
-	a.change("DETACH west")
-	poll.Until(t, func() bool { return len(b.do("CLUSTER REGION").Elems[13].Elems) == 1 }, "the other primary to know")
-	require.Empty(t, source.migrate("3300 3300", target))
-	require.Equal(t, strconv.Itoa(keys), target.do("CLUSTER COUNTKEYSINSLOT 3300").Str)
 	stop()
+	require.Equal(t, syncs, c.fullSyncs())
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
-	"clusternode/internal/testing/testserver"
 )
 
 func TestStandby(t *testing.T) {
@@ -33,8 +32,7 @@ func TestStandby(t *testing.T) {
 	// It serves reads and the clients of its proxy, and redirects writes.
 	require.Equal(t, "3", standby.session("READONLY", "GET key").Str)
 	require.Equal(t, "MOVED 12539 "+primary.Addr, standby.session("READONLY", "SET key 4").Str)
-	_, err := testserver.Do("127.0.0.1:"+standby.do("CONFIG GET proxy-port").Elems[1].Str, "SET", "key", "4")
-	require.NoError(t, err)
+	require.Equal(t, "OK", standby.proxySession("SET key 4").Str)
 	require.Equal(t, "4", primary.reply("GET key"))
 
 	// While it is cut off, writes and shared settings go on. It then needs no full resynchronization.
