@@ -25,6 +25,9 @@ confirmation. It retires the nodes whose names have the highest numbers, or
 those given with --remove. Stop them when the command has succeeded. --remove
 without a smaller size replaces a node with a spare.
 
+With regions, the size is that of the active region. Each standby region needs
+a node per shard, and shrinks in proportion.
+
 It fails if the autopilot is off, paused or observing.
 See docs/operate/autopilot.md.`,
 	example: "clusternode cluster scale 10.0.0.1:7000 --shards 4 --replicas 1\n" +
@@ -32,7 +35,7 @@ See docs/operate/autopilot.md.`,
 		"clusternode cluster scale 10.0.0.1:7000 --remove 10.0.0.5:7000",
 	options: []string{"shards", "replicas", "balance", "remove", "dry-run", "no-wait", "wait-only-to-shrink", "initial", "installed-marker", "timeout", "yes"},
 	means: map[string][2]string{
-		"replicas": {"N", "replicas per shard"},
+		"replicas": {"N", "replicas per shard, in the active region if there is one"},
 		"timeout":  {"MILLISECONDS", "stop waiting and fail after this time (default: none)"},
 	},
 	run: runScale,

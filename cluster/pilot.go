@@ -11,7 +11,7 @@ import (
 
 // With cluster-autopilot, the Raft leader plans one step at a time and commits it to the cluster document
 // (pilot_lead.go). The node that the step names checks it again and carries it out (pilot_step.go). pilot_form.go forms
-// a new cluster. docs/internals/autopilot.md has the reasoning.
+// a new cluster, and pilot_regions.go has the rules for standby regions. docs/internals/autopilot.md has the reasoning.
 
 // AutopilotMode is cluster-autopilot.
 type AutopilotMode uint8
@@ -181,13 +181,13 @@ func (ap *pilot) documentChanged(old *document) {
 	ap.tickStep()
 }
 
-// replacement returns the node that has replaced an unreachable one: the only connected member with its name.
+// replacement returns the node that has replaced an unreachable one: the only connected member of its region with its name.
 func (ap *pilot) replacement(n *node) (next *node) {
 	if n.rec.HumanName == "" || ap.connected(n) {
 		return nil
 	}
 	for _, o := range ap.order {
-		if o.rec.HumanName == n.rec.HumanName && ap.connected(o) {
+		if o.rec.HumanName == n.rec.HumanName && ap.connected(o) && autopilot.SameRegion(&n.rec.region, &o.rec.region) {
 			if next != nil {
 				return nil
 			}
@@ -197,13 +197,16 @@ func (ap *pilot) replacement(n *node) (next *node) {
 	return next
 }
 
-func (ap *pilot) retires(n *node) bool {
-	retiring := ap.doc.pilot.goal.Retiring
+func (d *document) retires(n *node) bool {
+	retiring := d.pilot.goal.Retiring
 	return slices.Contains(retiring, n.id) || slices.Contains(retiring, n.rec.HumanName)
 }
 
 // synced is autopilot.Node.Synced.
 func (ap *pilot) synced(n *node) bool {
+	if p := ap.nodes[n.rec.Primary]; p != nil && ap.doc.remote(n, p) { // it is in no in-sync set
+		return n.rec.pilot.synced && n.rec.region.Synced
+	}
 	set := ap.setOf(n)
 	return n.rec.pilot.synced && (!set.on() || !set.pending && set.members.has(n.incarnation()))
 }
@@ -223,7 +226,7 @@ func (ap *pilot) unwantedVoters() []string {
 		return ids
 	}
 	for _, n := range ap.order {
-		if ap.retires(n) || n.fail && ap.doc.votes(n.id) && ap.replacement(n) != nil {
+		if ap.doc.retires(n) || n.fail && ap.doc.votes(n.id) && ap.replacement(n) != nil {
 			ids = append(ids, n.id)
 		}
 	}

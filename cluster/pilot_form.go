@@ -86,8 +86,17 @@ func (ap *pilot) tickFormation() {
 
 // formationObstacle is what the founding of a cluster waits for, or "".
 func (ap *pilot) formationObstacle() string {
-	c, data := &ap.cfg.Autopilot, 0
+	c, regions := &ap.cfg.Autopilot, ap.regionState()
+	home, where := plannerRegions(regions, ap.self.id).Home, ""
+	if home != "" {
+		where = " in region '" + home + "'"
+	}
+	data, voters := 0, 0
 	for _, n := range ap.order {
+		if home != "" && n.rec.region.Name != home {
+			continue
+		}
+		voters++
 		if !n.rec.witness {
 			data++
 		}
@@ -106,10 +115,12 @@ func (ap *pilot) formationObstacle() string {
 		return why
 	case ap.seedObstacle() != "":
 		return ap.seedObstacle()
+	case regions.StartObstacle() != "":
+		return regions.StartObstacle()
 	case data < need:
-		return fmt.Sprintf("%d nodes to form %s: %d are present", need, (&autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas}).Size(), data)
-	case len(ap.order) < minVoters:
-		return fmt.Sprintf("3 nodes, of which one may be a witness, to vote: %d are present", len(ap.order))
+		return fmt.Sprintf("%d nodes%s to form %s: %d are present", need, where, (&autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas}).Size(), data)
+	case voters < minVoters:
+		return fmt.Sprintf("3 nodes%s, of which one may be a witness, to vote: %d are present", where, voters)
 	}
 	if at := slices.IndexFunc(ap.order, func(n *node) bool { return !n.rec.pilot.empty }); at >= 0 {
 		return "node " + ap.describe(ap.order[at].id) + " to be empty, as a new cluster starts without keys"

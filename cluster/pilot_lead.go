@@ -61,7 +61,7 @@ func (ap *pilot) firstPilot() pilotDocument {
 		replicas := map[string]int{}
 		p.goal.Shards, p.goal.Replicas = ap.size, 0
 		for _, n := range ap.order {
-			if o := ap.nodes[n.rec.Primary]; o != nil && o.owner() {
+			if o := ap.nodes[n.rec.Primary]; o != nil && o.owner() && ap.doc.countTogether(n, o) {
 				replicas[o.id]++
 				p.goal.Replicas = min(max(p.goal.Replicas, replicas[o.id]), autopilot.MaxReplicas)
 			}
@@ -187,6 +187,8 @@ func (ap *pilot) stepMoot(step *autopilot.Step) bool {
 	switch {
 	case n == nil || step.Target != "" && (target == nil || !target.primary()):
 		return true
+	case stepYields(step, ap.regionState()):
+		return true
 	case step.Kind == autopilot.Forget:
 		return !n.fail || !ap.dispensable(n)
 	case step.Kind == autopilot.Assign: // it may have claimed the slots, so only its replacement ends the step
@@ -229,11 +231,12 @@ func (ap *pilot) autopilotState(p *pilotDocument) autopilot.State {
 	s := autopilot.State{Goal: p.goal, Formed: p.formed, Filling: p.filling, AcceptDataLoss: ap.acceptsLoss(), Costs: ap.currentCosts(), Nodes: make([]autopilot.Node, len(ap.order))}
 	s.Voters = ap.doc.wanted
 	s.Sizes = ap.sizes
+	s.Regions = plannerRegions(ap.regionState(), ap.self.id)
 	group := ap.doc.group()
 	for i, n := range ap.order {
 		r, set := &n.rec, ap.setOf(n)
 		s.Nodes[i] = autopilot.Node{
-			ID: n.id, Name: r.HumanName, Zone: r.Zone, Host: r.Host, Shard: r.Shard, Primary: r.Primary, Slots: n.slots,
+			ID: n.id, Name: r.HumanName, Zone: r.Zone, Region: r.region, Host: r.Host, Shard: r.Shard, Primary: r.Primary, Slots: n.slots,
 			Witness: r.witness, Voter: group.has(n.id), Needed: n.fail && ap.needed(n), Reachable: ap.connected(n) && r.pilot.Mode != AutopilotOff,
 			Synced: ap.synced(n), Recovering: n.owner() && set.on() && !set.members.has(n.incarnation()),
 			Synchronous: set.on(), Empty: r.pilot.empty, Migrating: r.pilot.migrating || !r.Incoming.Empty(),

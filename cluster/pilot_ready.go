@@ -39,17 +39,18 @@ func (ap *pilot) whySpareNotReady() string {
 	if !slices.ContainsFunc(ap.order, agrees) {
 		return "it is still joining the cluster"
 	}
-	if !ap.piloted() || ap.retires(ap.self) {
+	if !ap.piloted() || ap.doc.retires(ap.self) {
 		return ""
 	}
 	copies := map[string]int{}
 	for _, n := range ap.order {
-		if ap.connected(n) && ap.synced(n) {
+		if ap.connected(n) && ap.synced(n) && ap.doc.countTogether(n, ap.self) {
 			copies[n.rec.Primary]++
 		}
 	}
+	needed := ap.doc.neededCopies(ap.self, ap.order)
 	for _, n := range ap.order {
-		if n.owner() && copies[n.id] < ap.doc.pilot.goal.Replicas {
+		if n.owner() && copies[n.id] < needed {
 			return "it has no role, and the shard of " + n.id + " lacks a synchronized replica"
 		}
 	}

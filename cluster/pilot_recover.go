@@ -46,6 +46,7 @@ func (ap *pilot) recoveryObstacle() string {
 	present := 0
 	for _, n := range ap.order {
 		switch next := ap.replacement(n); {
+		case ap.doc.standby(n): // it has no vote, and its side of a partition cannot recover without the active region's nodes
 		case ap.connected(n):
 			present++
 		case n.reachable() || next == nil:
@@ -80,11 +81,20 @@ func (ap *pilot) recoveryWaitsFor() string {
 	if why == "" {
 		why = "all nodes to agree that the lost voters have been replaced, which a node of release 0.3.0 never does"
 	}
+	if ap.doc.standby(ap.self) {
+		return why + ". A majority of the voters is unreachable. If their region is lost, use 'clusternode cluster region HOST:PORT promote " + ap.self.rec.region.Name + "'"
+	}
 	return why + ". A majority of the voters is unreachable. If they have stopped for good, CLUSTER VOTERS FORCE ends the wait"
 }
 
-// coordinator is the node that may become the first new voter.
-func (ap *pilot) coordinator() *node { return ap.order[slices.IndexFunc(ap.order, ap.connected)] }
+// coordinator is the node that may become the first new voter, or nil if only standbys are connected.
+func (ap *pilot) coordinator() *node {
+	at := slices.IndexFunc(ap.order, func(n *node) bool { return ap.connected(n) && !ap.doc.standby(n) })
+	if at < 0 {
+		return nil
+	}
+	return ap.order[at]
+}
 
 // recoveryStamp covers the members, their records and the document.
 func (ap *pilot) recoveryStamp() uint64 { return ap.digest() & maxCount }

@@ -66,6 +66,9 @@ func (ap *pilot) takeStep(step *autopilot.Step) error {
 	if ap.stepDone(step) || step.Target != "" && (target == nil || !target.primary()) {
 		return nil
 	}
+	if stepYields(step, ap.regionState()) {
+		return errNotYet
+	}
 	switch step.Kind {
 	case autopilot.Replicate:
 		if ap.deposedInShard(target) { // this node may already follow the successor
@@ -113,22 +116,25 @@ func (ap *pilot) missedFailover(target *node) bool {
 	return p != nil && ap.deposedInShard(p) && target.rec.Shard == p.rec.Shard && target.serving > ap.began
 }
 
-// canLeaveRole reports whether this node's data is dispensable. Its primary and a remaining replica must have answered
-// since the step began, because a node that died a moment ago still counts as working.
+// canLeaveRole reports whether this node's data is dispensable. Its primary and a remaining replica of its region must
+// have answered since the step began, because a node that died a moment ago still counts as working.
 func (ap *pilot) canLeaveRole() bool {
 	p := ap.nodes[ap.self.rec.Primary]
 	switch {
 	case ap.self.primary():
-		return ap.self.rec.pilot.empty && ap.self.rec.Incoming.Empty() && !ap.hasReplica(ap.self)
+		follows := func(n *node) bool { return n.rec.Primary == ap.self.id && (ap.connected(n) || !ap.doc.standby(n)) }
+		return ap.self.rec.pilot.empty && ap.self.rec.Incoming.Empty() && !slices.ContainsFunc(ap.order, follows)
 	case p == nil || !p.primary(): // it is about to follow another node
 		return false
 	case p.owned == 0 && p.rec.Claims.Empty() && p.rec.Incoming.Empty():
 		return true
 	}
 	stays := func(n *node) bool {
-		return n != ap.self && n.rec.Primary == p.id && n.answered > ap.began && n.rec.pilot.synced && ap.sync.mayReplace(n.incarnation(), p) && !n.rec.sync.leaving
+		sibling := n != ap.self && n.rec.Primary == p.id && ap.doc.countTogether(n, ap.self)
+		complete := n.rec.pilot.synced && (ap.doc.remote(n, p) || ap.sync.mayReplace(n.incarnation(), p))
+		return sibling && n.answered > ap.began && complete && !n.rec.sync.leaving
 	}
-	return p.answered > ap.began && p.serving > ap.began && (ap.doc.pilot.goal.Replicas == 0 || slices.ContainsFunc(ap.order, stays))
+	return p.answered > ap.began && p.serving > ap.began && (ap.doc.neededCopies(ap.self, ap.order) == 0 || slices.ContainsFunc(ap.order, stays))
 }
 
 // importAbandoned reports whether this replica's primary has failed before it got its first slots. It cannot release its
@@ -154,7 +160,7 @@ func (ap *pilot) importAbandoned() bool {
 // revives reports whether this replica may stand for election without data.
 func (ap *pilot) revives(p *node) bool {
 	step := &ap.doc.pilot.step
-	return step.Kind == autopilot.Revive && step.Node == ap.self.id && step.Target == p.id && ap.piloted() && ap.cfg.Autopilot.AcceptDataLoss && ap.mayAct()
+	return step.Kind == autopilot.Revive && step.Node == ap.self.id && step.Target == p.id && ap.piloted() && ap.cfg.Autopilot.AcceptDataLoss && ap.mayAct() && !stepYields(step, ap.regionState())
 }
 
 // dispensable reports whether this node knows of nothing that depends on another.

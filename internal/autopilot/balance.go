@@ -147,6 +147,7 @@ func (l *layout) moveObstacle(m *move) string {
 		case n.FailedFor > 0 && n.Slots.Empty() && l.retiring(n): // it may be forgotten only after its shard is drained
 		case n.Needed:
 			return l.neededAdvice(n)
+		case !n.Reachable && !l.atHome(n): // standbyObstacle decides
 		case !n.Reachable:
 			return "node " + label(n) + " to return or be replaced, as no slot moves while a node is unreachable" + l.removalAdvice(n)
 		case n.Migrating:
@@ -156,6 +157,9 @@ func (l *layout) moveObstacle(m *move) string {
 	from, to := m.from.primary, m.to.primary
 	if m.to.unprotected() {
 		return "replica " + label(m.to.replicas[0]) + " to synchronize"
+	}
+	if why := l.standbyObstacle(from, to); why != "" {
+		return why
 	}
 	if from.Synchronous && !to.Synchronous {
 		return "cluster-durability sync to take effect on " + label(to)

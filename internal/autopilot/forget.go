@@ -13,7 +13,10 @@ func (l *layout) forget() Step {
 		if reason != "" && l.canForget(n) {
 			return Step{Kind: Forget, Node: n.ID, Reason: reason}
 		}
-		switch {
+		switch name := l.regionOf(n); {
+		case l.detached(n):
+		case !l.atHome(n) && name != "" && l.silent(name):
+			l.wait("region '" + name + "' to return. To go on without it, run " + detachCommand(name))
 		case reason == "":
 			l.wait("node " + label(n) + " to return or be replaced" + l.removalAdvice(n))
 		case n.Voter:
@@ -34,7 +37,7 @@ func (l *layout) whyForget(n *Node) string {
 		return "It has retired and stopped."
 	case l.successors[n] != nil:
 		return label(l.successors[n]) + " has replaced it."
-	case n.FailedFor >= forgetAfter && !l.outage():
+	case n.FailedFor >= forgetAfter && !outage(l.nodesIn(l.regionOf(n))):
 		return "It failed more than an hour ago."
 	}
 	return ""
@@ -46,19 +49,23 @@ func (l *layout) canForget(n *Node) bool {
 	if n.Voter || n.Needed || !n.Slots.Empty() || slices.ContainsFunc(l.empty, func(h *shard) bool { return h.primary == n }) {
 		return false
 	}
-	at := slices.IndexFunc(l.shards, func(h *shard) bool { return slices.Contains(h.absent, n) })
+	at := slices.IndexFunc(l.shards, func(h *shard) bool { return slices.Contains(h.absent, n) || slices.Contains(h.absentStandbys, n) })
 	if at < 0 {
 		return true
 	}
 	h := l.shards[at]
+	if name := l.regionOf(n); !l.atHome(n) {
+		closing := slices.ContainsFunc(l.sites, func(r *site) bool { return r.name == name && r.closing })
+		overdue := n.FailedFor >= forgetAfter && !l.silent(name)
+		return h.serving() && (closing || overdue || slices.ContainsFunc(l.inRegion(name, h.standbys), synced))
+	}
 	return h.serving() && (l.Goal.Replicas == 0 || n.FailedFor >= forgetAfter || slices.ContainsFunc(h.replicas, synced))
 }
 
-// outage reports whether a third of the nodes, or a whole zone, is unreachable. They are then likely to return.
-func (l *layout) outage() bool {
+// outage reports whether a third of a region's nodes, or a whole zone, is unreachable. They are then likely to return.
+func outage(nodes []*Node) bool {
 	down, zoneUp := 0, map[string]bool{}
-	for i := range l.Nodes {
-		n := &l.Nodes[i]
+	for _, n := range nodes {
 		if zoneUp[n.Zone] = zoneUp[n.Zone] || n.Reachable; !n.Reachable {
 			down++
 		}
@@ -68,5 +75,5 @@ func (l *layout) outage() bool {
 			return true
 		}
 	}
-	return 3*down >= len(l.Nodes)
+	return 3*down >= len(nodes)
 }

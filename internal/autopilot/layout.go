@@ -12,6 +12,9 @@ type shard struct {
 	replicas []*Node // reachable
 	absent   []*Node // unreachable replicas and former primaries
 	draining bool
+
+	// standbys and absentStandbys are the same for the nodes outside Regions.Home.
+	standbys, absentStandbys []*Node
 }
 
 func (h *shard) serving() bool { return h.primary.Reachable }
@@ -23,12 +26,16 @@ func (h *shard) unprotected() bool {
 
 func (h *shard) members() []*Node { return append([]*Node{h.primary}, h.replicas...) }
 
+// followers are the reachable replicas in all regions.
+func (h *shard) followers() []*Node { return slices.Concat(h.replicas, h.standbys) }
+
 // layout is a State sorted into shards and spares.
 type layout struct {
 	*State
 	shards     []*shard // with slots, by shard ID
-	empty      []*shard // with replicas, but no slots
-	spares     []*Node  // by name; without the successors that a shard waits for
+	empty      []*shard // with replicas or standbys, but no slots
+	spares     []*Node  // in Regions.Home, by name; without the successors that a shard waits for
+	sites      []*site  // by name
 	successors map[*Node]*Node
 	waitsFor   string // the first work that has to wait
 }
@@ -55,10 +62,14 @@ func newLayout(s *State) *layout {
 			}
 		}
 	}
+	for _, h := range byPrimary {
+		h.replicas, h.standbys = s.splitByHome(h.replicas)
+		h.absent, h.absentStandbys = s.splitByHome(h.absent)
+	}
 	for i := range s.Nodes {
 		switch h := byPrimary[s.Nodes[i].ID]; {
 		case h == nil || !h.primary.Slots.Empty():
-		case len(h.replicas) > 0:
+		case len(h.followers()) > 0:
 			l.empty = append(l.empty, h)
 		case l.usable(h.primary) && !reserved[h.primary]:
 			l.spares = append(l.spares, h.primary)
@@ -66,8 +77,14 @@ func newLayout(s *State) *layout {
 	}
 	slices.SortStableFunc(l.shards, func(a, b *shard) int { return strings.Compare(a.primary.Shard, b.primary.Shard) })
 	slices.SortStableFunc(l.spares, byName)
+	l.findSites(l.spares)
+	l.spares = filter(l.spares, s.atHome)
 	l.markDraining()
 	return l
+}
+
+func (s *State) splitByHome(nodes []*Node) (home, elsewhere []*Node) {
+	return filter(nodes, s.atHome), filter(nodes, func(n *Node) bool { return !s.atHome(n) })
 }
 
 // successors maps unreachable nodes to the nodes that have replaced them.
@@ -79,8 +96,12 @@ func successors(nodes []Node) map[*Node]*Node {
 		}
 	}
 	for i := range nodes {
-		if n := &nodes[i]; !n.Reachable && len(holders[n.Name]) == 1 {
-			found[n] = holders[n.Name][0]
+		n := &nodes[i]
+		if n.Reachable {
+			continue
+		}
+		if namesakes := filter(holders[n.Name], func(o *Node) bool { return SameRegion(&n.Region, &o.Region) }); len(namesakes) == 1 {
+			found[n] = namesakes[0]
 		}
 	}
 	return found

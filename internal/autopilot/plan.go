@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -18,20 +19,31 @@ const (
 
 // Next returns what the autopilot does next.
 func Next(s *State) Plan {
+	if s.Regions.State == region.StatePromoting || s.Regions.State == region.StateStarting && !s.Formed {
+		return Plan{WaitsFor: s.Regions.WaitsFor}
+	}
 	for i := range s.Nodes {
 		if n := &s.Nodes[i]; n.Primary != "" && !n.Slots.Empty() {
 			return Plan{WaitsFor: "the failover of " + label(n) + " to complete"}
 		}
 	}
 	l := newLayout(s)
-	for _, work := range []func() Step{
-		l.recoverShards, l.findStrayKeys, l.rejoinShards, l.addReplicas, l.retire, l.releaseSurplus, l.spreadShards, l.resize, l.forget, l.lastChecks,
-	} {
+	for _, work := range l.work() {
 		if step := work(); step.Kind != None {
 			return Plan{Step: step}
 		}
 	}
 	return Plan{WaitsFor: l.waitsFor}
+}
+
+// work lists the tasks, the most urgent first.
+func (l *layout) work() []func() Step {
+	repairs := []func() Step{l.recoverShards, l.findStrayKeys, l.rejoinShards, l.addReplicas, l.awaitHandBack, l.addFirstStandbys}
+	if l.Regions.changing() {
+		l.wait(l.Regions.WaitsFor)
+		return append(repairs, l.forget)
+	}
+	return append(repairs, l.retire, l.releaseSurplus, l.spreadShards, l.addFurtherStandbys, l.trimStandbys, l.resize, l.forget, l.lastChecks, l.checkStandbys)
 }
 
 // lastChecks looks for what keeps the cluster from being as desired, although there is nothing to do.
@@ -45,6 +57,7 @@ func (l *layout) lastChecks() Step {
 	}
 	for i := range l.Nodes {
 		switch n := &l.Nodes[i]; {
+		case l.detached(n) && !n.Reachable:
 		case n.Voter && l.retiring(n):
 			return l.wait("another node to take the vote of " + label(n))
 		case l.retiring(n) && (n.Primary != "" || !n.Slots.Empty() || n.Migrating):
@@ -54,7 +67,7 @@ func (l *layout) lastChecks() Step {
 		}
 	}
 	if len(l.shards) != l.Goal.Shards || slices.ContainsFunc(l.shards, func(h *shard) bool { return len(h.replicas) != l.Goal.Replicas }) {
-		return l.wait("the cluster to have " + l.Goal.Size())
+		return l.wait("the cluster to have " + l.Goal.Size() + l.inHomeText())
 	}
 	return Step{}
 }

@@ -43,12 +43,14 @@ func (s *State) apply(step *Step) {
 	switch step.Kind {
 	case Replicate:
 		n.Primary, n.Shard, n.Empty, n.Synced, n.Synchronous = target.ID, target.Shard, false, target.Reachable, target.Synchronous
+		n.Region.Synced, n.Region.Data = n.Synced, s.Regions.Promotion
 	case Release:
 		n.Primary, n.Shard, n.Empty, n.Synced, n.UsedMemory = "", n.Shard+"/"+n.ID, true, false, 0
+		n.Region.Synced = false
 	case Failover, Revive:
 		for i := range s.Nodes {
 			if o := &s.Nodes[i]; o.Reachable && (o.Primary == target.ID || o == target) {
-				o.Primary, o.Synced = n.ID, true
+				o.Primary, o.Synced, o.Region.Synced = n.ID, true, true
 			}
 		}
 		n.Primary, n.Synced, n.Slots, n.UsedMemory, target.Slots = "", false, target.Slots, target.UsedMemory, slots.Set{}

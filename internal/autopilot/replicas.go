@@ -28,9 +28,12 @@ func (l *layout) recoverShards() Step {
 			}
 		}
 		hasCopy := slices.ContainsFunc(h.replicas, func(n *Node) bool { return !slices.Contains(heirs, n) })
-		switch at := slices.IndexFunc(heirs, l.usable); {
+		standbyCopy := l.standbyCopyAdvice(h)
+		switch at := slices.IndexFunc(heirs, func(n *Node) bool { return l.usable(n) && l.atHome(n) }); {
 		case hasCopy || p.FailedFor == 0:
 			l.wait("primary " + label(p) + " to return, or a replica to take over. If none does, 'clusternode cluster check' says why")
+		case standbyCopy != "":
+			l.wait(standbyCopy)
 		case slices.ContainsFunc(heirs, func(n *Node) bool { return n != nil && n.Primary == "" && !n.Empty }):
 			l.wait("an operator: the shard of " + label(p) + " is down, and a node that has replaced one of its nodes has keys, which may be the only copy")
 		case !l.AcceptDataLoss || p.Synchronous || slices.Contains(heirs, nil):
@@ -50,7 +53,7 @@ func (l *layout) rejoinShards() Step {
 	for _, stale := range l.empty {
 		at := slices.IndexFunc(l.shards, func(h *shard) bool { return h.serving() && h.primary.Shard == stale.primary.Shard })
 		if at >= 0 {
-			return replicate(stale.replicas[0], l.shards[at], "Its primary has been replaced.")
+			return replicate(stale.followers()[0], l.shards[at], "Its primary has been replaced.")
 		}
 	}
 	return Step{}
@@ -58,6 +61,9 @@ func (l *layout) rejoinShards() Step {
 
 // wantedReplicas is how many staying replicas a shard needs. A primary can retire only if it has one.
 func (l *layout) wantedReplicas(h *shard) int {
+	if !l.atHome(h.primary) { // one of them will take over
+		return 1 + l.Goal.Replicas
+	}
 	if l.retiring(h.primary) && !h.draining {
 		return max(l.Goal.Replicas, 1)
 	}
@@ -74,7 +80,7 @@ func (l *layout) addReplicas() Step {
 		}
 		for _, n := range h.absent {
 			switch next := l.successors[n]; {
-			case l.usable(next):
+			case l.usable(next) && l.atHome(next):
 				return replicate(next, h, "It has replaced "+label(n)+".")
 			case next == nil && n.FailedFor < patience && !l.retiring(n):
 				expected++
@@ -87,7 +93,7 @@ func (l *layout) addReplicas() Step {
 			return replicate(n, h, fmt.Sprintf("The shard needs %s and has %d.", count(l.wantedReplicas(h), "replica"), len(l.staying(h))))
 		}
 		if len(l.shards) <= l.Goal.Shards { // else a drained shard will provide one
-			l.wait("another node, to be a replica of " + label(h.primary) + l.reuseAdvice())
+			l.wait("another node" + l.inHomeText() + ", to be a replica of " + label(h.primary) + l.reuseAdvice(l.Regions.Home))
 		}
 	}
 	return Step{}
@@ -101,7 +107,7 @@ func (l *layout) findReplica(h *shard) *Node {
 	}
 	var idle, surplus []*Node
 	for _, o := range l.empty {
-		if !o.primary.Migrating {
+		if !o.primary.Migrating && !l.Regions.changing() {
 			idle = append(idle, l.staying(o)...)
 		}
 	}
@@ -110,7 +116,7 @@ func (l *layout) findReplica(h *shard) *Node {
 		if len(h.replicas) == 0 { // a shard without any copy goes before a second one
 			keep = min(keep, 1)
 		}
-		if copies := filter(l.staying(o), synced); o != h && o.serving() && len(copies) > keep {
+		if copies := filter(l.staying(o), synced); o != h && l.settled(o) && len(copies) > keep {
 			surplus = append(surplus, filter(copies, func(n *Node) bool { return !l.retiring(n) })...)
 		}
 	}
@@ -123,7 +129,7 @@ func (l *layout) findReplica(h *shard) *Node {
 // retire takes the roles in the remaining shards from retiring nodes, once others have the data.
 func (l *layout) retire() Step {
 	for _, h := range l.shards {
-		if !h.serving() || h.draining {
+		if !l.settled(h) || h.draining {
 			continue
 		}
 		copies := filter(l.staying(h), synced)
@@ -149,7 +155,7 @@ func (l *layout) primaries() (list []*Node) {
 func (l *layout) releaseSurplus() Step {
 	for _, h := range l.shards {
 		replicas := l.staying(h)
-		if !h.serving() || len(replicas) <= l.wantedReplicas(h) {
+		if !l.settled(h) || len(replicas) <= l.wantedReplicas(h) {
 			continue
 		}
 		n := nearest(replicas, append([]*Node{h.primary}, replicas...))

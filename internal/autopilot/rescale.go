@@ -40,7 +40,7 @@ func count(n int, noun string) string {
 
 // Rescale returns the goal after a request. Repeating a request changes nothing more.
 func Rescale(s *State, r Request, voters int) (Goal, error) {
-	next := State{Goal: s.Goal, Nodes: s.Nodes}
+	next := State{Goal: s.Goal, Nodes: s.Nodes, Regions: s.Regions}
 	g := &next.Goal
 	g.Retiring = slices.Clone(g.Retiring)
 	if r.Shards != nil {
@@ -62,8 +62,13 @@ func Rescale(s *State, r Request, voters int) (Goal, error) {
 	}
 	grows := g.nodes() - s.Goal.nodes()
 	slices.SortFunc(g.Retiring, compareNames)
-	g.Retiring = g.Retiring[min(max(grows, 0), len(g.Retiring)):]
-	if grows > 0 { // the earlier scale-in is over for nodes that have been forgotten
+	shares := s.shares(g, voters)
+	if grows > 0 { // the earlier scale-in is over for the nodes that are needed again, and those that have been forgotten
+		for _, share := range shares {
+			retired := filter(g.Retiring, func(name string) bool { return s.regionOfKey(name) == share.region })
+			needed := retired[:min(max(share.grows, 0), len(retired))]
+			g.Retiring = filter(g.Retiring, func(name string) bool { return !slices.Contains(needed, name) })
+		}
 		g.Retiring = filter(g.Retiring, func(name string) bool {
 			return slices.ContainsFunc(s.Nodes, func(n Node) bool { return n.ID == name || n.Name == name })
 		})
@@ -73,21 +78,58 @@ func Rescale(s *State, r Request, voters int) (Goal, error) {
 			return *g, err
 		}
 	}
-	staying, witnesses := next.stayingNodes()
 	if len(r.Remove) == 0 && grows < 0 {
-		for _, n := range staying[min(max(len(staying)+grows, g.nodes()), len(staying)):] {
-			g.Retiring = append(g.Retiring, next.key(n))
+		for _, share := range shares {
+			staying, _ := next.stayingNodes(share.region)
+			for _, n := range staying[min(max(len(staying)+share.grows, share.keeps), len(staying)):] {
+				g.Retiring = append(g.Retiring, next.key(n))
+			}
 		}
 	}
 	slices.SortFunc(g.Retiring, compareNames)
-	staying, _ = next.stayingNodes()
+	staying, witnesses := next.stayingNodes(s.Regions.Home)
+	removesAtHome := slices.ContainsFunc(r.Remove, func(name string) bool { return s.regionOfKey(name) == s.Regions.Home })
 	switch {
 	case grows < 0 && g.nodes()+witnesses < voters:
-		return *g, fmt.Errorf("a size of %s leaves fewer nodes than the %d voters. Keep more nodes, or add a witness", g.Size(), voters)
-	case len(r.Remove) > 0 && len(staying)+witnesses < voters:
-		return *g, fmt.Errorf("fewer nodes than the %d voters would remain. Add a node first", voters)
+		return *g, fmt.Errorf("a size of %s leaves fewer nodes%s than the %d voters. Keep more nodes, or add a witness", g.Size(), s.inHomeText(), voters)
+	case removesAtHome && len(staying)+witnesses < voters:
+		return *g, fmt.Errorf("fewer nodes than the %d voters would remain%s. Add a node first", voters, s.inHomeText())
 	}
 	return *g, nil
+}
+
+// share is what a change of the goal means for the nodes of one region.
+type share struct {
+	region string
+	grows  int // negative if the region shrinks
+	keeps  int // no scale-in leaves fewer nodes
+}
+
+// shares divides a change of the goal among the regions. A standby region keeps its number of copies per shard, unless
+// it has as many as the active region. It also keeps enough nodes to take over the votes.
+func (s *State) shares(next *Goal, voters int) []share {
+	list := []share{{s.Regions.Home, next.nodes() - s.Goal.nodes(), next.nodes()}}
+	for _, name := range s.standbyRegions() {
+		staying, witnesses := s.stayingNodes(name)
+		if name == "" || len(staying) == 0 {
+			continue
+		}
+		before := min(max(len(staying)/max(s.Goal.Shards, 1), 1), 1+s.Goal.Replicas)
+		after := min(before, 1+next.Replicas)
+		if before == 1+s.Goal.Replicas {
+			after = 1 + next.Replicas
+		}
+		list = append(list, share{name, next.Shards*after - s.Goal.Shards*before, max(next.Shards*after, voters-witnesses)})
+	}
+	return list
+}
+
+// regionOfKey returns the region of the node with an ID or a name, or Regions.Home if there is no such node.
+func (s *State) regionOfKey(key string) string {
+	if found := s.named(key); len(found) > 0 {
+		return s.regionOf(found[0])
+	}
+	return s.Regions.Home
 }
 
 // remove retires the node with an ID or a name.
@@ -106,18 +148,19 @@ func (s *State) remove(name string, removed []string) error {
 
 // key is what Goal.Retiring calls a node. A name also covers the node's successors.
 func (s *State) key(n *Node) string {
-	if n.Name == "" || slices.ContainsFunc(s.Nodes, func(o Node) bool { return o.Name == n.Name && o.ID != n.ID && o.Reachable }) {
+	sharesName := func(o *Node) bool { return o != n && (o.Reachable || !SameRegion(&n.Region, &o.Region)) }
+	if n.Name == "" || slices.ContainsFunc(s.named(n.Name), sharesName) {
 		return n.ID
 	}
 	return n.Name
 }
 
-// stayingNodes returns the data nodes that neither retire nor were replaced, by name, and counts such witnesses.
-func (s *State) stayingNodes() (nodes []*Node, witnesses int) {
+// stayingNodes returns a region's data nodes that neither retire nor were replaced, by name, and counts such witnesses.
+func (s *State) stayingNodes(region string) (nodes []*Node, witnesses int) {
 	replaced := successors(s.Nodes)
 	for i := range s.Nodes {
 		switch n := &s.Nodes[i]; {
-		case s.retiring(n) || replaced[n] != nil:
+		case s.retiring(n) || replaced[n] != nil || s.regionOf(n) != region:
 		case n.Witness:
 			witnesses++
 		default:

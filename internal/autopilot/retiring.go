@@ -32,24 +32,30 @@ func (s *State) named(name string) (found []*Node) {
 }
 
 func ambiguous(namesakes []*Node) bool {
-	return len(filter(namesakes, func(n *Node) bool { return n.Reachable })) > 1
+	inSeveralRegions := slices.ContainsFunc(namesakes, func(n *Node) bool { return !SameRegion(&n.Region, &namesakes[0].Region) })
+	return inSeveralRegions || len(filter(namesakes, func(n *Node) bool { return n.Reachable })) > 1
 }
 
 // StillRetiring returns Goal.Retiring without the names that no node has, if the goal needs more nodes.
 func (s *State) StillRetiring() []string {
-	staying, _ := s.stayingNodes()
-	working := filter(staying, func(n *Node) bool { return n.FailedFor == 0 })
-	if len(working) >= s.Goal.nodes() {
+	working := func(region string) int {
+		staying, _ := s.stayingNodes(region)
+		return len(filter(staying, func(n *Node) bool { return n.FailedFor == 0 }))
+	}
+	lacksStandbys := func(region string) bool {
+		return region != "" && working(region) > 0 && working(region) < s.Goal.Shards
+	}
+	if working(s.Regions.Home) >= s.Goal.nodes() && !slices.ContainsFunc(s.standbyRegions(), lacksStandbys) {
 		return s.Goal.Retiring
 	}
 	return filter(s.Goal.Retiring, func(name string) bool { return len(s.named(name)) > 0 })
 }
 
-// reuseAdvice is a sentence about a retired node that is still running, with the period before it, or "" if there is none.
-func (l *layout) reuseAdvice() string {
+// reuseAdvice is a sentence about a retired node that still runs in a region, with the period before it, or "" if there is none.
+func (l *layout) reuseAdvice(region string) string {
 	at := slices.IndexFunc(l.Nodes, func(n Node) bool {
 		hasRole := n.Voter || n.Witness || n.Primary != "" || !n.Slots.Empty()
-		return n.Reachable && !hasRole && l.retiring(&n)
+		return n.Reachable && !hasRole && l.retiring(&n) && l.regionOf(&n) == region
 	})
 	if at < 0 {
 		return ""

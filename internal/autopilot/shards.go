@@ -15,10 +15,10 @@ func (l *layout) resize() Step {
 		switch {
 		case h.primary.Migrating && h.primary.FailedFor == 0:
 			l.wait("the slot migration of " + label(h.primary) + " to end")
-		case len(fresh) < missing && l.usable(h.primary):
+		case len(fresh) < missing && l.usable(h.primary) && l.atHome(h.primary):
 			fresh = append(fresh, h)
 		case h.primary.Reachable || h.primary.FailedFor > 0:
-			return release(h.replicas[0], "Its primary has no slots.")
+			return release(h.followers()[0], "Its primary has no slots.")
 		}
 	}
 	for _, h := range fresh {
@@ -38,8 +38,13 @@ func (l *layout) resize() Step {
 		}
 		fresh = append(fresh, h)
 	}
+	for _, h := range fresh {
+		if step := l.fitStandbys(h); step.Kind != None {
+			return step
+		}
+	}
 	if len(fresh) < missing {
-		l.wait(fmt.Sprintf("more nodes: the goal of %s needs %d", l.Goal.Size(), l.Goal.nodes()) + l.reuseAdvice())
+		l.wait(fmt.Sprintf("more nodes%s: the goal of %s needs %d", l.inHomeText(), l.Goal.Size(), l.Goal.nodes()) + l.reuseAdvice(l.Regions.Home))
 	}
 	if free := l.unassigned(); !free.Empty() {
 		return l.assign(free, fresh, missing)

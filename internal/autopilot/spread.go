@@ -53,15 +53,23 @@ func nearest(replicas, members []*Node) *Node {
 func (l *layout) spreadShards() Step {
 	for _, h := range l.shards {
 		replicas := l.staying(h)
-		if !h.serving() || h.draining || len(replicas) == 0 || len(filter(h.members(), l.retiring)) > 0 || len(replicas) != l.Goal.Replicas ||
+		if !l.settled(h) || h.draining || len(replicas) == 0 || len(filter(h.members(), l.retiring)) > 0 || len(replicas) != l.Goal.Replicas ||
 			len(filter(replicas, synced)) != len(replicas) {
 			continue
 		}
-		worst := nearest(replicas, h.members())
-		rest := without(h.members(), worst)
-		if n := farthest(l.spares, rest); n != nil && slices.Compare(overlap(n, rest), overlap(worst, rest)) < 0 {
-			return replicate(n, h, "It spreads the shard over more zones or hosts than "+label(worst)+" does.")
+		if step := spread(h, l.spares, replicas, h.members()); step.Kind != None {
+			return step
 		}
+	}
+	return Step{}
+}
+
+// spread does that within one region. members are the shard's nodes there.
+func spread(h *shard, spares, replicas, members []*Node) Step {
+	worst := nearest(replicas, members)
+	rest := without(members, worst)
+	if n := farthest(spares, rest); n != nil && slices.Compare(overlap(n, rest), overlap(worst, rest)) < 0 {
+		return replicate(n, h, "It spreads the shard over more zones or hosts than "+label(worst)+" does.")
 	}
 	return Step{}
 }

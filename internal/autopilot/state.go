@@ -3,6 +3,7 @@ package autopilot
 import (
 	"time"
 
+	"clusternode/internal/region"
 	"clusternode/slots"
 )
 
@@ -19,7 +20,7 @@ const (
 // Goal is the desired cluster, as the cluster document has it.
 type Goal struct {
 	Shards   int
-	Replicas int // per shard
+	Replicas int // per shard, in the active region
 	Balance  Balance
 	// Retiring has the nodes that lose all roles and are forgotten when they stop: names, or IDs for nodes without a unique name.
 	Retiring []string
@@ -29,6 +30,7 @@ type Goal struct {
 type Node struct {
 	ID, Name   string // Name is cluster-announce-human-nodename
 	Zone, Host string
+	Region     region.Record
 	Shard      string    // the shard ID
 	Primary    string    // the ID of its primary; "" if it is one
 	Slots      slots.Set // that it owns
@@ -39,7 +41,7 @@ type Node struct {
 	Reachable bool
 	FailedFor time.Duration // since it was marked as failed; 0 if it is not, also while it is only suspected
 
-	Synced      bool // a replica with a complete copy; in a synchronous shard, a member of the in-sync set
+	Synced      bool // a replica with a complete copy; in a synchronous shard, a member of the in-sync set or a standby
 	Synchronous bool // its shard has cluster-durability sync in effect
 	Recovering  bool // the primary of a synchronous shard has restarted, and waits for its in-sync set
 	Empty       bool // it has no keys
@@ -58,6 +60,8 @@ type State struct {
 	Goal   Goal
 	Nodes  []Node // by ascending ID
 	Voters int    // how many the cluster keeps
+	// Regions says which nodes are standbys.
+	Regions Regions
 	// Formed is set once every slot has had an owner. Unassigned slots then wait for an operator, because their data is lost.
 	Formed bool
 	// Filling is set from the start of a scale-out until the goal is reached. Balancing by memory or load then acts at once.
