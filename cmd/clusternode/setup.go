@@ -31,6 +31,10 @@ the dashboard PORT + 3000 and the cluster bus PORT + 10000. Nodes on one host
 can have consecutive ports. Each shard gets one replica, or two if there are
 three nodes.
 
+With --region, the first region is the active one, and its nodes decide the
+size. Each other region is a standby, and needs a node per shard. To add one to
+a cluster without regions, name the existing hosts after the first --region.
+
 If DIR has a cluster already, the nodes that have no folder there are added to
 it. They get their secrets from a running node. No secret is ever overwritten.
 --renew replaces the certificates of the named nodes, or of all, and keeps their
@@ -41,6 +45,7 @@ the command line is invalid.`,
 		Example: `clusternode init --out prod 10.0.0.{1..6}
 clusternode init --out prod --archive s3://bucket/prefix db{1..6}.internal
 clusternode init --out prod --zone a a1 a2 --zone b b1 b2 --zone c c1 c2
+clusternode init --out prod --region east e{1..6} --region west w{1..6}
 clusternode init --out prod --cache 127.0.0.1:{7000..7005}
 clusternode init --out prod 10.0.0.7 10.0.0.8
 clusternode init --out prod --renew`,
@@ -56,6 +61,9 @@ type initOptions struct {
 
 	zone     string // of the hosts that follow
 	zoneUsed bool
+
+	region     string // likewise
+	regionUsed bool
 }
 
 func initFlags(o *initOptions) *flag.FlagSet {
@@ -70,6 +78,7 @@ func initFlags(o *initOptions) *flag.FlagSet {
 	f.Func("shards", "form `N` shards (default: as many as the nodes allow)", countTo(&o.Shards, 1, 16384))
 	f.Func("replicas", "give each shard `N` replicas", countTo(&o.Replicas, 0, 31))
 	f.Func("zone", "the hosts that follow are in the availability zone `NAME`", o.setZone)
+	f.Func("region", "the hosts that follow are in the region `NAME`; the first is active", o.setRegion)
 	f.Func("san", "add a `NAME` or address, such as a load balancer's, to the certificates; may be repeated", o.addName)
 	f.Func("set", "give all nodes this `DIRECTIVE`, such as 'maxmemory 4gb'; may be repeated", func(line string) error {
 		o.Directives = append(o.Directives, strings.TrimSpace(line))
@@ -108,6 +117,19 @@ func (o *initOptions) setZone(name string) error {
 	return notEmpty(name)
 }
 
+var errUnusedRegion = errors.New("--region must come before the hosts that are in the region")
+
+func (o *initOptions) setRegion(name string) error {
+	if o.region != "" && !o.regionUsed {
+		return errUnusedRegion
+	}
+	if o.zoneUsed { // A zone ends with its region.
+		o.zone = ""
+	}
+	o.region, o.regionUsed = name, false
+	return notEmpty(name)
+}
+
 func (o *initOptions) addName(text string) error {
 	name, err := setup.ParseHost(text)
 	o.Names = append(o.Names, name)
@@ -129,12 +151,13 @@ func parseInit(args []string) (o initOptions, err error) {
 			return o, err
 		}
 		n.Zone, o.zoneUsed = o.zone, true
+		n.Region, o.regionUsed = o.region, true
 		o.Nodes, args = append(o.Nodes, n), f.Args()[1:]
 	}
 }
 
 func (o *initOptions) check() error {
-	describesCluster := o.Cache || o.Archive != "" || o.Shards != nil || o.Replicas != nil || len(o.Directives) > 0 || o.zone != ""
+	describesCluster := o.Cache || o.Archive != "" || o.Shards != nil || o.Replicas != nil || len(o.Directives) > 0 || o.zone != "" || o.region != ""
 	switch {
 	case o.Dir == "":
 		return errors.New("--out DIR is required")
@@ -144,6 +167,8 @@ func (o *initOptions) check() error {
 		return errors.New("name the hosts of the nodes")
 	case o.zone != "" && !o.zoneUsed:
 		return errUnusedZone
+	case o.region != "" && !o.regionUsed:
+		return errUnusedRegion
 	}
 	return nil
 }

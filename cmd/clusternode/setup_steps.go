@@ -38,7 +38,12 @@ func (s *nextSteps) afterWrite() {
 		s.howToUse()
 	case len(s.Written) > 0:
 		s.sayf("Added %s to the cluster in %s.", errtext.Count(len(s.Written), "node"), s.dir)
+		s.howToStartRegions()
 		s.howToStart()
+		if len(s.NewRegions) > 0 {
+			s.howToWatchRegions()
+			return
+		}
 		s.sayf("\nA new node replaces a lost one, or waits as a spare. To use spares for more shards:")
 		s.exportProfile()
 		s.command("clusternode", "cluster", "scale", "--shards", "N")
@@ -54,12 +59,39 @@ func (s *nextSteps) describeCluster() {
 	if shards > 1 {
 		size += " each"
 	}
-	if spares := len(s.Written) - shards*(1+replicas); spares > 0 {
+	active := s.Directive("cluster-active-region")
+	if spares := len(setup.InRegion(s.Written, active)) - shards*(1+replicas); spares > 0 {
 		size += ", and " + errtext.Count(spares, "spare")
 	}
 	s.sayf("Wrote %s to %s: %s.", errtext.Count(len(s.Written), "node"), s.dir, size)
+	for _, name := range setup.Regions(s.Written) {
+		role := "a standby"
+		if name == active {
+			role = "active"
+		}
+		s.sayf("Region %s is %s, with %s.", name, role, errtext.Count(len(setup.InRegion(s.Written, name)), "node"))
+	}
 	s.sayf("Keep that directory private, and back it up. It has the password and the CA's key.")
 	s.sayf("The certificates are valid until %s.", s.Expires.UTC().Format(time.RFC3339))
+}
+
+// howToStartRegions gives the running nodes their region. The commands reach every member, so they must come first.
+func (s *nextSteps) howToStartRegions() {
+	if s.FirstRegion == "" {
+		return
+	}
+	s.sayf("\nBefore you start the new nodes, make %s the region of the running ones, and the active one:", s.FirstRegion)
+	s.exportProfile()
+	s.command("clusternode", "cluster", "call", "CONFIG", "SET", "cluster-region", s.FirstRegion)
+	s.command("clusternode", "cluster", "call", "CONFIG", "REWRITE")
+	s.command("clusternode", "cluster", "region", "switch", s.FirstRegion, "--yes")
+	s.sayf("A standby needs a full copy after an outage that exceeds repl-backlog-size, so consider raising it.")
+}
+
+func (s *nextSteps) howToWatchRegions() {
+	s.sayf("\nThe autopilot gives each shard a standby in %s. To see whether they have the data:", strings.Join(s.NewRegions, " and "))
+	s.exportProfile()
+	s.command("clusternode", "cluster", "region", "list")
 }
 
 func (s *nextSteps) howToStart() {

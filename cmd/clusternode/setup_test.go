@@ -3,6 +3,7 @@ package main_test
 import (
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -16,6 +17,7 @@ func TestInitUsage(t *testing.T) {
 	for want, args := range map[string][]string{
 		"name the hosts":             {},
 		"must come before the hosts": {"a", "b", "c", "--zone", "z"},
+		"that are in the region":     {"--region", "r", "a", "b", "c", "--region", "s"},
 		"takes only --out":           {"--renew", "--cache"},
 		"it is empty":                {"--archive", "", "a", "b", "c"},
 		"without a scheme":           {"redis://u:hidden@a", "b", "c"},
@@ -26,6 +28,17 @@ func TestInitUsage(t *testing.T) {
 		require.NotContains(t, output, "hidden")
 	}
 	require.NoDirExists(t, dir)
+}
+
+func TestInitZoneEndsWithItsRegion(t *testing.T) {
+	t.Parallel()
+	o, err := parseInit(strings.Fields("--out d --zone a --region east e1 --region west w1 --zone b w2"))
+	require.NoError(t, err)
+	var places []string
+	for _, n := range o.Nodes {
+		places = append(places, n.Region+"/"+n.Zone)
+	}
+	require.Equal(t, []string{"east/a", "west/", "west/b"}, places)
 }
 
 // TestInitOnOneHost adds a tenant while the cluster forms. One node gets its mode from the command line, and cannot record join.

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -76,6 +77,7 @@ var reserved = map[string][]string{
 	"give each node as HOST:PORT":                          {"port", "tls-port", "cluster-port", "cluster-seeds", "cluster-announce-ip", "cluster-announce-hostname", "cluster-announce-human-nodename"},
 	"the set-up has only TLS ports, so use proxy-tls-port": {"proxy-port"},
 	"use --shards and --replicas":                          {"cluster-shards", "cluster-replicas"},
+	"use --region":                                         {"cluster-region", activeRegionDirective},
 	"init generates the secrets":                           {"requirepass", "masterauth", "masteruser", "cluster-secret"},
 	"init generates the certificates":                      {"tls-cert-file", "tls-key-file", "tls-ca-cert-file"},
 	"the set-up and its profile need it":                   {"cluster-enabled", "cluster-autopilot", "cluster-witness", "tls-cluster", "tls-replication", "tls-auth-clients"},
@@ -112,10 +114,13 @@ func (o *Options) chosen() (lines, error) {
 
 // size returns the shards and the replicas per shard of a new cluster. Nodes that are left over are spares.
 func (o *Options) size() (shards, replicas int, err error) {
-	nodes := len(o.Nodes)
+	nodes, where := len(InRegion(o.Nodes, o.activeRegion())), ""
+	if o.activeRegion() != "" {
+		where = " in the active region " + o.activeRegion()
+	}
 	switch {
 	case nodes < minNodes:
-		return 0, 0, fmt.Errorf("a cluster needs at least %d nodes to fail over, but the command names %d. Several can share a host, as in HOST:6379 HOST:6380", minNodes, nodes)
+		return 0, 0, fmt.Errorf("a cluster needs at least %d nodes%s to fail over, but the command names %d. Several can share a host, as in HOST:6379 HOST:6380", minNodes, where, nodes)
 	case o.Replicas != nil:
 		replicas = *o.Replicas
 	case o.Shards != nil:
@@ -130,7 +135,7 @@ func (o *Options) size() (shards, replicas int, err error) {
 		shards = *o.Shards
 	}
 	if need := shards * (1 + replicas); need > nodes {
-		return 0, 0, fmt.Errorf("--shards %d and --replicas %d need %d nodes, but the command names %d", shards, replicas, need, nodes)
+		return 0, 0, fmt.Errorf("--shards %d and --replicas %d need %d nodes%s, but the command names %d", shards, replicas, need, where, nodes)
 	}
 	return shards, replicas, nil
 }
@@ -152,6 +157,10 @@ func (o *Options) newTemplate(chosen lines) (lines, error) {
 	if !chosen.has("maxmemory") { // A backlog of this size might fill a limit that the user has chosen.
 		template = append(template, "maxmemory "+share(template.with(chosen).machinePercent()), "repl-backlog-size "+share(backlogPercent))
 	}
+	if active := o.activeRegion(); active != "" {
+		backlog := cmp.Or(regionalBacklog(template.with(chosen).value("maxmemory")), share(template.with(chosen).machinePercent()/10))
+		template = template.with(lines{"repl-backlog-size " + backlog, line(activeRegionDirective, active)})
+	}
 	template = append(template, tlsEverywhere...).with(chosen)
 	return append(template, line("cluster-secret", rand.Text())), nil
 }
@@ -164,6 +173,9 @@ func (l lines) machinePercent() float64 {
 // check returns an error if a node would refuse the directives, and the warnings that it would log.
 func (l lines) check() (warnings []string, err error) {
 	var portable lines
+	if l.has(activeRegionDirective) { // It needs a directive that only the file of each node has.
+		portable = lines{line("cluster-region", l.value(activeRegionDirective))}
+	}
 	for _, text := range l {
 		name, args := split(text)
 		// Loading would look for these files, or create them, on this machine.
@@ -206,6 +218,9 @@ func (c nodeConf) text(n Node) string {
 	own = append(own, "cluster-announce-human-nodename "+n.Name())
 	if n.Zone != "" {
 		own = append(own, line("availability-zone", n.Zone))
+	}
+	if n.Region != "" {
+		own = append(own, line("cluster-region", n.Region))
 	}
 	var seeds []string
 	for _, seed := range c.seeds {

@@ -9,11 +9,11 @@
 //
 // # Invariants
 //
-// No file with a secret is replaced. Adding a node creates a folder and appends its address to the profile. A renewal
-// replaces only node.crt, and keeps the key. Everything is validated before the first file is written, and a failed
+// No file with a secret is replaced. Adding a node creates a folder and appends its address to the profile. The first
+// standby region also appends cluster-active-region to the template. A renewal replaces only node.crt, and keeps the key. Everything is validated before the first file is written, and a failed
 // run removes what it has created.
 //
 // Start with recommended.go, which lists the directives, and write.go. nodes.go parses the hosts and assigns their
 // ports, conf.go builds the configuration files, certificates.go signs, and secrets.go asks a running cluster.
-// volumes.go handles folders that are mount points.
+// volumes.go handles folders that are mount points, and regions.go the standby regions.
 package setup

@@ -19,7 +19,8 @@ const defaultPort = 6379
 type Node struct {
 	Host string // a DNS name in lower case, or an IP address in canonical form
 	Port int
-	Zone string // may be empty
+
+	Zone, Region string // may be empty
 }
 
 // maxHost leaves room for the port and a temporary suffix in a file name, and in the name of a systemd unit.

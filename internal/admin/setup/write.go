@@ -20,7 +20,7 @@ import (
 // Options describe a new cluster, or nodes to add to one.
 type Options struct {
 	Dir   string
-	Nodes []Node
+	Nodes []Node   // if they have regions, that of the first is the active one
 	Names []string // further host names and addresses for the certificates
 
 	// For a directory that exists, these must be unset or agree with its template.
@@ -37,6 +37,10 @@ type Result struct {
 	Kept     []Node // those whose folder existed, and is unchanged
 	Expires  time.Time
 	Warnings []string
+
+	// FirstRegion is set if an existing cluster gets regions. Its running nodes must be given that one.
+	FirstRegion string
+	NewRegions  []string // the standby regions that an existing cluster did not have
 
 	dir      string
 	template lines
@@ -69,6 +73,9 @@ func Write(ctx context.Context, o Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := checkRegionNames(o.Nodes); err != nil {
+		return nil, err
+	}
 	begun := slices.ContainsFunc([]string{caKeyFile, caCertFile, templateFile, profileFile}, func(name string) bool { return exists(filepath.Join(o.Dir, name)) })
 	w := &writer{dir: o.Dir}
 	r := &Result{dir: o.Dir, Founded: !begun}
@@ -93,6 +100,9 @@ func (o *Options) found(chosen lines, w *writer, r *Result) (err error) {
 		return err
 	}
 	if err := r.check(o.Nodes); err != nil {
+		return err
+	}
+	if err := r.checkStandbyRegions(o.Nodes); err != nil {
 		return err
 	}
 	for _, n := range o.Nodes {
@@ -149,13 +159,22 @@ func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) e
 			unlisted = append(unlisted, n)
 		}
 	}
-	if err := r.checkKept(o.Names); err != nil || len(added) == 0 {
+	if err := r.checkKept(o.Names); err != nil {
 		return err
+	}
+	switch err := r.planRegions(o.Nodes, added, members); {
+	case err != nil:
+		return err
+	case len(added) == 0 && r.FirstRegion != "":
+		return errNoNewNode
+	case len(added) == 0:
+		return nil
 	}
 	all := slices.Concat(members, unlisted)
 	if err := errors.Join(checkNodes(added, r.template), r.check(all)); err != nil {
 		return err
 	}
+	r.warnOfRegions(added, r.NewRegions)
 	ca, err := r.loadAuthority()
 	if err != nil {
 		return err
@@ -166,6 +185,9 @@ func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) e
 	}
 	conf := nodeConf{template: r.template, autopilot: "join", seeds: all, secrets: current}
 	if err := r.writeNodes(w, added, conf, ca, slices.Concat(r.sharedNames(members), o.Names)); err != nil {
+		return err
+	}
+	if err := r.recordFirstRegion(); err != nil {
 		return err
 	}
 	return r.list(unlisted)
@@ -306,18 +328,22 @@ func (r *Result) list(nodes []Node) error {
 	for _, n := range nodes {
 		more.Nodes = append(more.Nodes, n.Addr())
 	}
-	old, err := os.ReadFile(r.Profile())
+	return appendTo(r.Profile(), more.Text())
+}
+
+// appendTo adds lines to a text file.
+func appendTo(path, text string) error {
+	old, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
 	if slices.Contains(old, 0) {
-		return fmt.Errorf("cannot add to %s, because it is not UTF-8. Save it as UTF-8", r.Profile())
+		return fmt.Errorf("cannot add to %s, because it is not UTF-8. Save it as UTF-8", path)
 	}
-	text := more.Text()
 	if !strings.HasSuffix(string(old), "\n") {
 		text = "\n" + text
 	}
-	f, err := os.OpenFile(r.Profile(), os.O_WRONLY|os.O_APPEND, 0)
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return err
 	}
