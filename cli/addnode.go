@@ -20,6 +20,9 @@ may be a new primary without slots. --primary-id selects another one.
 
 A node with cluster-witness yes joins as a witness, without slots or data.
 
+A node outside the active region always joins as a standby, by default of the
+primary with the fewest standbys in that region.
+
 A clusternode node cannot join a Redis or Valkey cluster, or the reverse.`,
 	example: "clusternode cluster add-node 10.0.0.7:7000 10.0.0.1:7000 --replica",
 	options: []string{"replica", "primary-id"},
@@ -73,7 +76,9 @@ func runAddNode(s *session) (any, error) {
 	if err := v.Settle(&s.Access); err != nil {
 		return nil, err
 	}
-	if primary != nil {
+	if primary != nil && v.Regions().Standby(n.Region) {
+		s.out.okf("%s is now a standby of %s in region %s.", n.Addr, primary.Addr, n.Region)
+	} else if primary != nil {
 		s.out.okf("%s is now a replica of %s.", n.Addr, primary.Addr)
 	} else if n.Witness {
 		s.out.okf("%s is now a witness. To see whether it votes, run:%s", n.Addr, v.Command("voters"))
@@ -88,6 +93,13 @@ func (s *session) futurePrimary(v *topology.View, n *topology.Node) (*topology.N
 	if n.Witness && (s.o.primary != "" || s.o.asReplica) {
 		return nil, fmt.Errorf("%s is a witness, which cannot be a replica: add it without --replica and --primary-id", n.Addr)
 	}
+	regions := v.Regions()
+	if regions.On() && n.Region == "" {
+		return nil, fmt.Errorf("%s has no region, but the cluster has an active one. Set cluster-region on it, which needs a release with regions", n.Addr)
+	}
+	if !regions.On() && n.Region != "" && len(v.InRegion(n.Region)) == 0 {
+		s.out.sayf("Warning: %s is in region %s, but is no standby until the cluster has an active region. See docs/operate/regions.md.", n.Addr, n.Region)
+	}
 	if s.o.primary != "" {
 		primary, err := s.Find(v, s.o.primary)
 		if err == nil && primary.Replica() {
@@ -98,7 +110,8 @@ func (s *session) futurePrimary(v *topology.View, n *topology.Node) (*topology.N
 		}
 		return primary, err
 	}
-	if !s.o.asReplica {
+	joinsAsStandby := regions.Standby(n.Region) && !n.Witness
+	if !s.o.asReplica && !joinsAsStandby {
 		return nil, nil
 	}
 	primary := v.NeedsReplica(n, v.Primaries()) // one without slots was added to become a shard

@@ -9,7 +9,6 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
-	"clusternode/migration"
 	"clusternode/slots"
 )
 
@@ -29,6 +28,10 @@ A cluster needs three primaries, unless the nodes set cluster-voters. Then one
 primary with two replicas is enough for automatic failover, and create waits
 until the fixed voters are active. A node with cluster-witness yes can replace
 one of the replicas. It gets no slots and does not count for --replicas.
+
+If the nodes set cluster-region and cluster-active-region, the primaries and
+their replicas are placed in the active region. The nodes of each other region
+become standbys, and there must be one for each shard.
 
 With a profile and no address, it uses all nodes of the profile.`,
 	example: "clusternode cluster create --replicas 1 \\\n" +
@@ -64,7 +67,7 @@ func runCreate(s *session) (any, error) {
 		return nil, err
 	}
 	plan, zones := layout.Placement, layout.Zones
-	s.printPlacement(v, plan, layout.Hosts)
+	s.printPlacement(v, layout)
 	s.printVoterPlan(layout)
 	together := slices.DeleteFunc(plan.Together(zones), func(r int) bool { return zones[r] == "" })
 	if len(together) > 0 {
@@ -90,6 +93,9 @@ func runCreate(s *session) (any, error) {
 		return nil, err
 	}
 	if err := v.Follow(plan); err != nil {
+		return nil, err
+	}
+	if err := v.AddStandbys(&s.Access, layout); err != nil {
 		return nil, err
 	}
 	if err := v.Settle(&s.Access); err != nil {
@@ -128,8 +134,14 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 	if err == nil {
 		err = v.Settle(&s.Access)
 	}
-	if err == nil && s.o.replicas > 0 && !v.Autopilot().Enabled() { // it may also have ended before there were replicas
-		err = errors.Join(v.Adopt(v.Filter(func(n *topology.Node) bool { return !n.Replica() && !n.Witness && n.Slots.Empty() })), v.Settle(&s.Access))
+	if err == nil && v.Regions().State == "starting" {
+		err = v.AwaitRegions(&s.Access)
+	}
+	if err == nil && (s.o.replicas > 0 || v.Regions().On()) && !v.Autopilot().Enabled() { // it may also have ended before there were replicas
+		idle := func(n *topology.Node) bool {
+			return !n.Replica() && !n.Witness && n.Slots.Empty() && (s.o.replicas > 0 || n.Standby)
+		}
+		err = errors.Join(v.Adopt(v.Filter(idle)), v.Settle(&s.Access))
 	}
 	if err == nil {
 		err = s.setDurability(v)
@@ -194,17 +206,33 @@ func (s *session) namedNodes(addrs []string) (*topology.View, error) {
 	return v, errors.Join(errs...)
 }
 
-func (s *session) printPlacement(v *topology.View, plan migration.Placement, hosts []string) {
+func (s *session) printPlacement(v *topology.View, layout topology.Layout) {
+	labels := func(nodes []int) string {
+		var list []string
+		for _, i := range nodes {
+			list = append(list, v.Nodes[i].Label())
+		}
+		return cmp.Or(strings.Join(list, " "), "-")
+	}
+	plan, heading := layout.Placement, "PRIMARY SLOTS REPLICAS"
+	standbyRegions := slices.DeleteFunc(v.RegionNames(), func(name string) bool { return name == layout.ActiveRegion })
+	hasStandbys := layout.ActiveRegion != "" && len(standbyRegions) > 0
+	if hasStandbys {
+		heading += " STANDBYS"
+	}
 	var rows [][]string
 	for i, p := range plan.Primaries {
-		var replicas []string
-		for _, r := range plan.Replicas[i] {
-			replicas = append(replicas, v.Nodes[r].Label())
+		row := []string{v.Nodes[p].Label(), topology.Share(i, len(plan.Primaries)).String(), labels(plan.Replicas[i])}
+		if hasStandbys {
+			row = append(row, labels(layout.Standbys[i]))
 		}
-		rows = append(rows, []string{v.Nodes[p].Label(), topology.Share(i, len(plan.Primaries)).String(), cmp.Or(strings.Join(replicas, " "), "-")})
+		rows = append(rows, row)
 	}
-	s.out.table("PRIMARY SLOTS REPLICAS", rows)
-	if together := plan.Together(hosts); len(together) > 0 {
+	s.out.table(heading, rows)
+	if layout.ActiveRegion != "" {
+		s.out.sayf("Region %s will be active. Standby regions: %s.", layout.ActiveRegion, cmp.Or(strings.Join(standbyRegions, ", "), "none"))
+	}
+	if together := plan.Together(layout.Hosts); len(together) > 0 {
 		s.out.sayf("Warning: %s will share a host with another node of the same shard. A failure of that host takes down both.", errtext.Count(len(together), "replica"))
 	}
 }

@@ -4,22 +4,25 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"clusternode/internal/errtext"
 )
 
 // NeedsReplica is the primary with the fewest reachable replicas. Of equal ones, it prefers one with slots, and then one
-// on another host than n.
+// on another host than n. With an active region, only the replicas in the region of n count.
 func (v *View) NeedsReplica(n *Node, among []*Node) *Node {
 	host, _, _ := net.SplitHostPort(n.Addr)
+	regional := v.Regions().On()
+	elsewhere := func(r *Node) bool { return regional && r.Region != n.Region }
 	var best *Node
 	least := 0
 	for _, p := range among {
 		if p.ID == n.ID || p.Conn == nil {
 			continue
 		}
-		cost := 4 * len(v.liveReplicasOf(p))
+		cost := 4 * len(slices.DeleteFunc(v.liveReplicasOf(p), elsewhere))
 		if p.Slots.Empty() {
 			cost += 2
 		}
@@ -49,7 +52,7 @@ func (v *View) Adopt(orphans []*Node) error {
 		}
 		gone := r.Primary
 		r.Primary = ""
-		next := v.NeedsReplica(&Node{Line: Line{ID: gone}, Addr: r.Addr}, v.owners())
+		next := v.NeedsReplica(&Node{Line: Line{ID: gone}, Addr: r.Addr, Region: r.Region}, v.owners())
 		if next == nil {
 			return errors.New("cannot reassign the replicas, because no other primary with slots is reachable: remove the replicas first")
 		}

@@ -131,6 +131,11 @@ func (v *View) StopVoters(nodes []*Node) error {
 		if err := n.Refresh(); err != nil || !n.Voters.Fixed() {
 			return err
 		}
+		if n.Regions.On() { // regions need fixed voters
+			if _, err := n.Conn.Do("CLUSTER", "REGION", "OFF"); err != nil {
+				return err
+			}
+		}
 		_, err := n.Conn.Do("CLUSTER", "VOTERS", "SET", "0")
 		return err
 	})
