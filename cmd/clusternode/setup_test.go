@@ -1,6 +1,7 @@
 package main_test
 
 import (
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -32,13 +33,15 @@ func TestInitUsage(t *testing.T) {
 
 func TestInitZoneEndsWithItsRegion(t *testing.T) {
 	t.Parallel()
-	o, err := parseInit(strings.Fields("--out d --zone a --region east e1 --region west w1 --zone b w2"))
-	require.NoError(t, err)
-	var places []string
-	for _, n := range o.Nodes {
-		places = append(places, n.Region+"/"+n.Zone)
+	dir := t.TempDir()
+	status, output := run(t, append([]string{"init", "--out", dir}, strings.Fields("--zone a --region east e1 e2 e3 --region west w1")...)...)
+	require.Zero(t, status, output)
+	require.Contains(t, output, "Region west is a standby, with 1 node.")
+	for host, hasZone := range map[string]bool{"e1": true, "w1": false} {
+		conf, err := os.ReadFile(filepath.Join(dir, host+"-6379", "clusternode.conf"))
+		require.NoError(t, err)
+		require.Equal(t, hasZone, strings.Contains(string(conf), "availability-zone"), host)
 	}
-	require.Equal(t, []string{"east/a", "west/", "west/b"}, places)
 }
 
 // TestInitOnOneHost adds a tenant while the cluster forms. One node gets its mode from the command line, and cannot record join.
