@@ -209,7 +209,7 @@ func TestEveryAdvisedCommandHasACase(t *testing.T) {
 		"INFO archive", "call CONFIG GET archive-", "SLOWLOG GET", "INFO tenants", "CLUSTER TENANT GETFUNCTIONS NAME",
 		// server/tenant_lifecycle_test.go runs these.
 		"CONFIG SET requirepass PASSWORD", "CLUSTER TENANT SET maxmemory BYTES", "CLUSTER TENANT ADD NAME ADOPT",
-		// region_test.go runs these.
+		// region_integration_test.go runs these.
 		"region list", "region switch NAME", "region promote", "region detach", "region off",
 		// profile_test.go runs this.
 		"call --one-node",

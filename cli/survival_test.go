@@ -61,6 +61,11 @@ func TestSubcommandsSurvive(t *testing.T) {
 				std.Out = closedPipe{}
 			}
 			flush := func() { cluster.onPrimaries("FLUSHALL") }
+			setRegions := func() {
+				for _, n := range nodes {
+					cluster.do(n, "CONFIG", "SET", "cluster-region", "east")
+				}
+			}
 			openSlot := func() {
 				n, err := topology.Ask(t.Context(), nodes[0].Addr, client.Credentials{})
 				require.NoError(t, err)
@@ -110,6 +115,9 @@ func TestSubcommandsSurvive(t *testing.T) {
 				{nil, "configure $0 SETTING", "hz"},
 				{nil, "rotate-secret $0 --new-file $secret --no-save", "was added"},
 				{nil, "rotate-secret $0 --new-file $secret --no-save --finish", "has finished"},
+				{setRegions, "region $0 switch east", "Region east is active"},
+				{nil, "region $0 list", "active"},
+				{nil, "region $0 off", "no active region"},
 				{nil, "autopilot status $0", "is off"},
 				{nil, "del-node $0 $2", "was removed"},
 				{nil, "compare $single $0", fmt.Sprint("No differences in ", keys, " keys")},

@@ -1,0 +1,36 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestRegionUsage(t *testing.T) {
+	for line, want := range map[string]string{
+		"a:1 bogus":                    "list|switch NAME",
+		"a:1 switch":                   "list|switch NAME",
+		"a:1 list west":                "list|switch NAME",
+		"switch west":                  "the cluster's address can be left out",
+		"a:1 switch west --force":      "region switch does not take --force",
+		"a:1 promote west --max-lag 1": "region promote does not take --max-lag",
+		"a:1 off --dry-run":            "region off does not take --dry-run",
+		"a:1 switch west --max-lag 0":  "must be a positive number",
+	} {
+		got := run(t, strings.Fields("region "+line)...)
+		require.Equal(t, exitUsage, got.status, line)
+		require.Contains(t, got.err, want, line)
+	}
+}
+
+func TestRegionNamesOlderNodes(t *testing.T) {
+	m := newMockCluster(t)
+	m.intercept(func(command string) string {
+		return map[string]string{"CLUSTER REGION": "-ERR unknown subcommand 'REGION'. Try CLUSTER HELP.\r\n"}[command]
+	})
+	got := run(t, "region", m.addrs[0], "switch", "west", "--yes")
+	require.Equal(t, exitProblems, got.status, got)
+	require.Contains(t, got.err, m.addrs[0])
+	require.Contains(t, got.err, "Upgrade")
+}
