@@ -35,6 +35,7 @@ type Plan struct {
 	Proxy       bool          // each node has a proxy port; database 0 is sharded, and 1 to 15 are pinned
 	Tenants     bool          // the nodes have the secret and the Password that AddTenant needs; only with Voters and Proxy
 	Zones       bool          // the first nodes of all shards share an availability zone, the second ones another, and so on
+	Standbys    int           // further replicas of each primary, in the region west; needs Apart, see regions.go
 
 	Releases map[string]testserver.Binary // what some nodes run instead of Server, by their names
 	hostArgs func(host) []string          // more directives for the node on a host; may be nil
@@ -56,6 +57,7 @@ type Cluster struct {
 	hosts   []host  // of the nodes, if they are apart
 	loads   int     // how many there were: each has keys of its own
 	voters  int     // how many fixed voters there should be now
+	active  string  // the region that should be active now; "" without Standbys
 	tenants []Tenant
 	removed bool // CLUSTER VOTERS REMOVE has excluded a node
 }
@@ -68,13 +70,16 @@ func Start(t testserver.TB, p Plan) *Cluster {
 	for i, own := range testserver.Shards(p.Primaries) {
 		c.Shards = append(c.Shards, &Shard{c: c, index: i, slots: own})
 	}
-	for i := range p.Primaries * (1 + p.Replicas) {
+	for i := range p.Primaries * (1 + p.Replicas + p.Standbys) {
 		c.Shards[i%p.Primaries].grow()
 	}
 	for i := range p.Witnesses {
 		c.Nodes = append(c.Nodes, c.startNode(nil, fmt.Sprintf("witness%d", i+1)))
 	}
 	c.form()
+	if p.Standbys > 0 {
+		c.startRegions()
+	}
 	c.AwaitWhole()
 	return c
 }
@@ -130,6 +135,10 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 	if s != nil && c.Zones {
 		opts.Args = append(opts.Args, "--availability-zone", fmt.Sprintf("zone%d", len(s.Nodes)+1))
 	}
+	n := &Node{Name: name, c: c, region: c.nextRegion(s)}
+	if n.region != "" && c.Server.Name == ours {
+		opts.Args = append(opts.Args, "--cluster-region", n.region)
+	}
 	c.must(os.Mkdir(opts.Dir, 0o755))
 	if file := opts.Dir + "/" + settingsFile; c.Settings {
 		c.must(os.WriteFile(file, nil, 0o644))
@@ -139,12 +148,15 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		h, err := newHost()
 		c.must(err)
 		opts.Host, opts.Inside = h.addr, h.inside()
+		n.host = h
+		if n.region != "" {
+			c.must(h.useCubic())
+		}
 		c.hosts = append(c.hosts, h)
 		if c.hostArgs != nil {
 			opts.Args = append(opts.Args, c.hostArgs(h)...)
 		}
 	}
-	n := &Node{Name: name, c: c}
 	if c.Proxy {
 		var err error
 		n.proxyPort, err = testserver.FreePort()

@@ -27,8 +27,8 @@ type detour struct {
 	running sync.WaitGroup
 }
 
-// newDetour delays each packet from one of the hosts to another.
-func newDetour(hosts []host, delay time.Duration) (*detour, error) {
+// newDetour delays each packet from one of the senders to one of the receivers.
+func newDetour(senders, receivers []host, delay time.Duration) (*detour, error) {
 	d := &detour{table: 1000 + detours.Add(1), closed: make(chan struct{})}
 	name := fmt.Sprintf("detour%d", d.table)
 	device, err := openTun(name)
@@ -37,24 +37,27 @@ func newDetour(hosts []host, delay time.Duration) (*detour, error) {
 	}
 	d.device = device
 	d.carry(device, delay)
-	if err := d.route(name, hosts); err != nil {
+	if err := d.route(name, senders, receivers); err != nil {
 		_ = d.close() // the first error says more
 		return nil, err
 	}
 	return d, nil
 }
 
-// route sends to the device what comes from the hosts' cables and goes to one of them. What the device gives back takes the usual way.
-func (d *detour) route(name string, hosts []host) error {
+// route sends to the device what comes from the senders' cables and goes to a receiver. What the device gives back takes the usual way.
+func (d *detour) route(name string, senders, receivers []host) error {
 	for _, device := range []string{"all", name} { // those packets do not come from where their senders are
 		if err := os.WriteFile("/proc/sys/net/ipv4/conf/"+device+"/rp_filter", []byte("0"), 0o644); err != nil {
 			return err
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "link set %s up\n", name)
-	for _, h := range hosts {
-		fmt.Fprintf(&b, "route add %s dev %s table %d\nrule add iif %s table %[3]d\n", h.addr, name, d.table, h.name)
+	fmt.Fprintf(&b, "link set %s up txqueuelen %d\n", name, maxDelayed)
+	for _, h := range receivers {
+		fmt.Fprintf(&b, "route add %s dev %s table %d\n", h.addr, name, d.table)
+	}
+	for _, h := range senders {
+		fmt.Fprintf(&b, "rule add iif %s table %d\n", h.name, d.table)
 	}
 	return tool(b.String(), "ip", "-batch", "-")
 }

@@ -35,6 +35,9 @@
 // A Plan with Voters has fixed voters (voters.go), and more scenes: changes of the voters, faults of a witness, and the loss of a zone
 // (voter_scenes.go).
 //
+// A Plan with Standbys has two regions with a delay between them (regions.go). regions_test.go switches between them,
+// regions_loss_test.go loses one and follows the runbooks, and regions_trials_linux_test.go measures the costs.
+//
 // Sharing (shared.go) changes shared users, settings and libraries during faults, and logs in to nodes while they start.
 //
 // A Plan with Proxy has non-cluster clients (proxy_load.go), whose writes must not be lost, repeated or reordered (proxy_judge.go), and

@@ -25,6 +25,7 @@ type ledgerPage struct {
 	key   string
 	next  int
 	acked []string
+	times []time.Time // of the acknowledgements
 }
 
 func (p *ledgerPage) slot() slots.Slot { return slots.Of([]byte(p.key)) }
@@ -38,11 +39,14 @@ func newLedger(c *Cluster) *ledger {
 }
 
 // write runs the writers until stop is called. It returns when each has had an acknowledgement.
-func (l *ledger) write() (stop func()) {
+func (l *ledger) write() (stop func()) { return l.writeThrough(l.c.Nodes) }
+
+// writeThrough is write for clients that know only some nodes.
+func (l *ledger) writeThrough(nodes []*Node) (stop func()) {
 	var over atomic.Bool
 	var begun atomic.Int32
 	var writers sync.WaitGroup
-	everyone := &Shard{c: l.c, Nodes: l.c.Nodes}
+	everyone := &Shard{c: l.c, Nodes: nodes}
 	for _, p := range l.pages {
 		writers.Go(func() {
 			c := everyone.newClient()
@@ -51,6 +55,7 @@ func (l *ledger) write() (stop func()) {
 				p.next++
 				number := strconv.Itoa(p.next)
 				if _, how := c.do([]string{"RPUSH", p.key, number}, []string{"EXPIRE", p.key, "86400"}); how == done {
+					p.times = append(p.times, c.answered)
 					if p.acked = append(p.acked, number); first {
 						first = false
 						begun.Add(1)
@@ -84,19 +89,10 @@ func (l *ledger) marks() map[*ledgerPage]int {
 func (l *ledger) check(owed map[*ledgerPage]int) (checked int) {
 	l.c.t.Helper()
 	for _, p := range l.pages {
-		var list []string
-		l.c.until("read of "+p.key, func() string {
-			v, err := l.c.Owner(p.key).ask(answerTime, "LRANGE", p.key, "0", "-1")
-			if err != nil {
-				return err.Error()
-			}
-			for _, e := range v.Elems {
-				list = append(list, e.Str)
-			}
-			return ""
-		})
+		list := l.read(p)
 		if n, ok := owed[p]; ok {
 			p.acked = p.acked[:n]
+			p.times = p.times[:n]
 		}
 		if lost := missingFrom(list, p.acked); len(lost) > 0 {
 			l.c.t.Fatalf("%s in slot %d has lost %d of %d acknowledged elements, the first being %s", p.key, p.slot(), len(lost), len(p.acked), lost[0])
@@ -104,6 +100,22 @@ func (l *ledger) check(owed map[*ledgerPage]int) (checked int) {
 		checked += len(p.acked)
 	}
 	return checked
+}
+
+// read returns the elements that the cluster has of a list.
+func (l *ledger) read(p *ledgerPage) (list []string) {
+	l.c.t.Helper()
+	l.c.until("read of "+p.key, func() string {
+		v, err := l.c.Owner(p.key).ask(answerTime, "LRANGE", p.key, "0", "-1")
+		if err != nil {
+			return err.Error()
+		}
+		for _, e := range v.Elems {
+			list = append(list, e.Str)
+		}
+		return ""
+	})
+	return list
 }
 
 // missingFrom returns the elements of acked that list does not have in that order.

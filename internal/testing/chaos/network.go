@@ -49,6 +49,12 @@ route add default via %s
 `, h.addr, router), "ip", "-netns", h.name, "-batch", "-")
 }
 
+// useCubic gives the host Linux's usual congestion control, whatever this machine has. On a busy machine the delay of a detour varies
+// so much that BBR sends far less than the link carries.
+func (h host) useCubic() error {
+	return tool("", "ip", "-netns", h.name, "route", "change", "default", "via", h.neighbor(1), "congctl", "cubic")
+}
+
 // inside is the command that runs another one on the host. It becomes that other one, so that signals reach it.
 func (h host) inside() []string { return []string{"nsenter", "--net=/run/netns/" + h.name} }
 

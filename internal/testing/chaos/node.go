@@ -29,6 +29,8 @@ type Node struct {
 	forced []int64 // epochs that it got by FORCE or TAKEOVER
 
 	proxyPort int
+	host      host   // only with Apart
+	region    string // only with Standbys
 }
 
 func (n *Node) String() string { return n.Name }

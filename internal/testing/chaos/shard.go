@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -31,12 +32,12 @@ func (s *Shard) key(name string) string {
 	}
 }
 
-// primary is the node with the newest claim to the slots, nil if none has one.
+// primary is the node with the newest claim to the slots, nil if none has one. Standbys do not count.
 func (s *Shard) primary() *Node {
 	var found *Node
 	var newest int64
 	for _, n := range s.Nodes {
-		if epoch, claims := n.claim(); claims && epoch >= newest {
+		if epoch, claims := n.claim(); claims && epoch >= newest && !n.standby() {
 			found, newest = n, epoch
 		}
 	}
@@ -103,7 +104,7 @@ func (c *Cluster) AwaitWhole() {
 				return lack
 			}
 		}
-		return c.votersPending()
+		return cmp.Or(c.votersPending(), c.regionsPending())
 	})
 	c.tell("the cluster is whole")
 }
@@ -154,7 +155,7 @@ func (s *Shard) lacks() string {
 		if got := n.info("master_link_status"); n != primary && got != "up" {
 			return fmt.Sprintf("link of %s to its primary: %q", n, got)
 		}
-		if s.c.Synchronous && (n.info("cluster_durability") != "sync" || n.info("in_sync_member") != "1" || n.info("in_sync_waiting") == "1") {
+		if s.c.Synchronous && !n.standby() && (n.info("cluster_durability") != "sync" || n.info("in_sync_member") != "1" || n.info("in_sync_waiting") == "1") {
 			return fmt.Sprintf("%s is not in a confirmed in-sync set", n)
 		}
 	}
@@ -174,7 +175,7 @@ func (c *Cluster) SlotOwner(slot slots.Slot) *Node {
 	c.until(fmt.Sprint("primary of slot ", slot), func() string {
 		var newest int64
 		for _, n := range c.Nodes {
-			if n.silent {
+			if n.silent || n.standby() {
 				continue
 			}
 			members, _ := n.members() // who does not answer claims nothing

@@ -59,7 +59,7 @@ func (c *Cluster) Delay(by time.Duration) {
 	c.needApart()
 	c.endDelay()
 	var err error
-	c.detour, err = newDetour(c.hosts, by)
+	c.detour, err = newDetour(c.hosts, c.hosts, by)
 	c.must(err)
 }
 
