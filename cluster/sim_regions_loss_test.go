@@ -399,6 +399,7 @@ func TestSimulationRestartAfterFailback(t *testing.T) {
 	s.lastWrites()
 	s.crashRegion(east)
 	require.True(t, s.promoteRegion(west, nil))
+	s.must(s.ownerOfKey(0).m.CanGive(s.now, s.ownerOfKey(simKeys-1).id(), new(setOfKeys(0)))) // the lost region is not waited for
 	s.mend()
 	s.awaitActive(west)
 	s.switchTo(east)
