@@ -148,6 +148,9 @@ func (m *Machine) stepFail(from *node, f failure) {
 	if n == nil || n == m.self || n.fail || n.rec.Version.Boot != f.boot {
 		return
 	}
+	if m.doc.standby(from) && m.doc.obsolete(from) { // its majority may be that of a region which was given up
+		return
+	}
 	m.logf(LogNotice, "FAIL message received from %s about %s", from.label(), n.label())
 	m.emitFailure(n, "as confirmed by a majority of the "+m.votersNoun())
 	m.markFailed(n)

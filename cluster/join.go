@@ -11,7 +11,7 @@ import (
 
 // JoinShard makes this node, which has no slots and no data, a replica. It joins the shard with its
 // shard name or, without one, the shard of its former identity, or else the one with the fewest
-// working replicas. It reports false as long as there is no such shard.
+// working replicas in its region. It reports false as long as there is no such shard.
 func (m *Machine) JoinShard(now time.Duration) (joined bool) {
 	m.at(now)
 	if !m.self.primary() || m.self.owned > 0 || m.self.rec.witness || m.cfg.Autopilot.Mode != AutopilotOff {
@@ -20,7 +20,7 @@ func (m *Machine) JoinShard(now time.Duration) (joined bool) {
 	replicas := map[string]int{}
 	name := m.cfg.ShardName
 	for _, n := range m.order {
-		if !n.fail {
+		if !n.fail && (m.cfg.Region == "" || n.rec.region.Name == m.cfg.Region) {
 			replicas[n.rec.Primary]++
 		}
 	}

@@ -83,9 +83,14 @@ func (rg *regions) ownCopy() region.Copy {
 
 // report is this node's answer to a coordinator.
 func (rg *regions) report() copyReport {
-	shared := rg.shared.view()
+	shared, own, files := rg.shared.view(), rg.ownCopy(), rg.host.copies().files
+	for s := range files.slots.Without(&files.redundant.slots) {
+		if rg.bound[s] == nil {
+			own.Former.Add(s)
+		}
+	}
 	return copyReport{
-		Copy: rg.ownCopy(), boot: rg.own.boot, digest: rg.digest(), loading: rg.data.Loading || rg.data.Unapplied || !rg.dataset.known,
+		Copy: own, boot: rg.own.boot, digest: rg.digest(), loading: rg.data.Loading || rg.data.Unapplied || !rg.dataset.known,
 		seesVoters:    rg.listsAgree(func(n *node) bool { return !rg.silent(n) }),
 		sharedVersion: shared.StateVersion, sharedSum: shared.State.Sum(),
 	}
@@ -217,10 +222,13 @@ func (rg *regions) survey(resumes, force bool) (copies []region.Copy, err error)
 
 // holdings lists the slots of each node in the table of self.
 func holdings(nodes []*node, self *node) (table []region.Holding) {
+	var unowned region.Holding
+	unowned.Dropped.AddRange(slots.Range{First: 0, Last: slots.Count - 1})
 	for _, n := range nodes {
 		if n.owned == 0 {
 			continue
 		}
+		unowned.Dropped.Subtract(&n.slots)
 		h := region.Holding{Owner: n.id, Claimed: n.slots}
 		if n != self {
 			h.Dropped = n.slots
@@ -229,7 +237,7 @@ func holdings(nodes []*node, self *node) (table []region.Holding) {
 		}
 		table = append(table, h)
 	}
-	return table
+	return append(table, unowned)
 }
 
 // sendOrders is step 4. It returns nil when every node of the plan has claimed its slots.

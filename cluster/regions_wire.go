@@ -161,6 +161,7 @@ func (o *regionMessage) append(b []byte) []byte {
 		}
 		b = appendSlots(b, &c.Slots)
 		b = append(binary.AppendUvarint(b, c.sharedVersion), c.sharedSum[:]...)
+		b = appendSlots(b, &c.Former)
 	}
 	return b
 }
@@ -180,6 +181,7 @@ func parseRegionMessage(body []byte) (regionMessage, error) {
 		c.Lag = time.Duration(r.uvarint(math.MaxInt64)) + region.UnknownLag
 		c.Slots = r.slots()
 		c.sharedVersion, c.sharedSum = r.uvarint(maxCount), r.sum()
+		c.Former = r.slots()
 	case regionOffset:
 		o.end = Position{r.u32(), int64(r.uvarint(math.MaxInt64))}
 	case regionAskCopy, regionOwnersSaved, regionAskOffset:

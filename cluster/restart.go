@@ -107,11 +107,12 @@ func (m *Machine) askHeir(n *node) {
 func (m *Machine) richest() (best *node, unknown, loading bool) {
 	c := m.copies()
 	hasLatest := func(n *node) bool {
-		return !m.doc.standby(n) && !n.rec.Diverged && c.of(n).Latest && n.pulse.offset.Load() > 0
+		return !m.doc.standby(n) && !n.copy.ineligible && c.of(n).Latest && n.pulse.offset.Load() > 0
 	}
-	needsStandbys := !m.doc.regions.On() || !c.anyReplica(m.self, hasLatest) // an election would not wait for them either
+	awaitsStandbys := !m.doc.regions.On() || !c.anyReplica(m.self, hasLatest) // an election would not wait for them either
 	for _, n := range m.order {
-		if m.doc.obsolete(n) || m.doc.standby(n) && !needsStandbys { // obsolete data would undo the promotion of a region
+		absentStandby := m.doc.standby(n) && (!m.reportsData(n) || n.pulse.offset.Load() == 0)
+		if m.doc.obsolete(n) || absentStandby && !awaitsStandbys { // obsolete data would undo the promotion of a region
 			continue
 		}
 		if n.rec.Primary != m.self.id {

@@ -266,6 +266,9 @@ func (m *Machine) AcceptRollback(now time.Duration) error {
 	if pending != nil || m.listsAgree(anyNode) {
 		return pending
 	}
+	if m.doc.standby(m.self) {
+		return Error("ERR This node is a standby, and cannot replace the voters. Run the command on a node of region '" + m.doc.regions.Active + "'")
+	}
 	// Voters that are only unreachable could still form a majority of their own.
 	for _, list := range m.doc.lists() {
 		absent := slices.DeleteFunc(list.nodes(), func(id string) bool { return m.nodes[id] != nil && m.connected(m.nodes[id]) })

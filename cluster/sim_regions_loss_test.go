@@ -475,3 +475,36 @@ func TestSimulationRestartIgnoresStalledStandby(t *testing.T) {
 		return s.nodes[0].m.recovery.heir == s.nodes[2].id() || s.nodes[2].m.self.owner()
 	})
 }
+
+// TestSimulationPromotionAfterForget: an operator has forgotten a lost primary, so that its slots have no owner.
+func TestSimulationPromotionAfterForget(t *testing.T) {
+	t.Parallel()
+	s := newRegionSim(t, 1, false)
+	for s.nodes[0].m.doc.votes(s.nodes[0].id()) {
+		s.must(s.complete(s.nodes[0], func(m *Machine) error { return m.RemoveVoter(s.now, m.ID()) }))
+	}
+	old, lost := s.lastWrites(), s.nodes[0].id()
+	s.crashRegion(east)
+	s.call(s.nodes[5], func(m *Machine) { s.must(m.Forget(s.now, lost)) })
+	s.run(2 * time.Second)
+	require.ErrorContains(t, s.changeRegions(s.nodes[5], region.Promote, west), "last had their keys")
+	s.must(s.awaitCall(s.beginRegion(s.nodes[5], region.Request{Action: region.Promote, Name: west, Force: true})).err)
+	s.awaitWrites(5 * time.Second)
+	require.Empty(t, s.missingKeys(old))
+}
+
+// TestSimulationRestartPrefersNewerStandby to a replica of the active region that has fallen behind.
+func TestSimulationRestartPrefersNewerStandby(t *testing.T) {
+	t.Parallel()
+	s := newRegionSim(t, 1, false)
+	s.nodes[2].lagging = true
+	s.run(time.Second)
+	old := s.lastWrites()
+	s.crashWith(s.nodes[0], 0)
+	s.nodes[2].paused = s.now + 500*time.Millisecond // the standbys answer first
+	s.start(0)
+	s.run(3 * time.Second)
+	s.mend()
+	s.awaitActive(east)
+	require.Empty(t, s.missingKeys(old))
+}

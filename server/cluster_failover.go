@@ -99,10 +99,11 @@ func (s *Server) clusterData() cluster.Data {
 		return d
 	}
 	d.Unsaved = !s.aof.Covers(d.Offset)
+	host, port, follows := s.repl.link.Primary() // first, so that a new primary never comes with the previous link's state
 	joined := s.repl.link.Joined()
 	d.Diverged = s.repl.link.Diverged() != "" && !d.Edited
 	d.Synced = s.repl.link.Resumes() && (d.Offset > 0 || joined)
-	if host, port, ok := s.repl.link.Primary(); ok && joined {
+	if follows && joined {
 		d.FromPrimary = s.bus != nil && s.bus.IsPrimaryAddress(host, port)
 	}
 	if !d.Synced {

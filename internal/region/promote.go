@@ -17,6 +17,7 @@ const (
 	Complete   Defect = iota
 	Diverged          // the node could not apply a command of its primary
 	Obsolete          // its data is of the branch that an earlier promotion has given up
+	Unowned           // it last had slots that no node owns now, so their keys may have moved on
 	Incomplete        // it ends before the shard's last import
 	RolledBack        // the node was started from an old copy of its directory
 	Missing           // the node has no data of the shard
@@ -26,6 +27,7 @@ var defectTexts = [...]string{
 	Diverged:   "could not apply a command of its primary",
 	Obsolete:   "has not synchronized since the last promotion, so it lacks all writes since then",
 	Incomplete: "lacks keys that a reshard has moved to the shard",
+	Unowned:    "last had their keys, but no node owns them now, as after CLUSTER FORGET of a primary",
 	RolledBack: "was started from an old copy of its directory",
 	Missing:    "has no data of the shard",
 }
@@ -36,6 +38,8 @@ type Copy struct {
 	// Slots are those that the node's own table gives to its shard, and Epoch is the configEpoch of their owner.
 	Slots slots.Set
 	Epoch uint64
+	// Former are slots without an owner in that table, of which the node may have the keys.
+	Former slots.Set
 
 	Defect Defect
 	Data   recency.Copy
@@ -45,7 +49,7 @@ type Copy struct {
 	Lag time.Duration
 }
 
-// Holding is the part of the coordinator's slot table that one node owns.
+// Holding is the part of the coordinator's slot table that one node owns. Slots without an owner count as dropped by "".
 type Holding struct {
 	Owner   string
 	Claimed slots.Set
@@ -86,19 +90,35 @@ func (s *State) PlanPromotion(name string, table []Holding, copies []Copy) Plan 
 		}
 	}
 	// The coordinator may have missed a migration. A shard has deleted no keys of a slot that its standbys still list.
-	latestFirst := slices.SortedStableFunc(slices.Values(copies), func(a, b Copy) int { return cmp.Compare(b.Epoch, a.Epoch) })
+	latestFirst := slices.SortedStableFunc(slices.Values(copies), func(a, b Copy) int {
+		return cmp.Or(cmp.Compare(b.Epoch, a.Epoch), int(recency.CompareOrByOffset(b.Data, a.Data)))
+	})
+	giveListed := func(left *slots.Set, c *Copy, list *slots.Set) {
+		listed, n := *left, s.node(c.Node)
+		left.Subtract(list)
+		listed.Subtract(left)
+		if !listed.Empty() {
+			give(n.Shard, cmp.Or(n.Primary, n.ID), &listed)
+		}
+	}
 	for i := range table {
 		left := table[i].Dropped
 		for j := 0; j < len(latestFirst) && !left.Empty(); j++ {
-			listed, n := left, s.node(latestFirst[j].Node)
-			left.Subtract(&latestFirst[j].Slots)
-			listed.Subtract(&left)
-			if !listed.Empty() {
-				give(n.Shard, cmp.Or(n.Primary, n.ID), &listed)
+			giveListed(&left, &latestFirst[j], &latestFirst[j].Slots)
+		}
+		for _, lostAll := range [...]bool{true, false} { // a shard that still has slots may have given these away
+			for j := 0; j < len(latestFirst) && !left.Empty() && table[i].Owner == ""; j++ {
+				if c := &latestFirst[j]; c.Slots.Empty() == lostAll {
+					giveListed(&left, c, &c.Former)
+				}
 			}
 		}
-		if !left.Empty() {
-			give(s.node(table[i].Owner).Shard, table[i].Owner, &left)
+		switch owner := s.node(table[i].Owner); {
+		case left.Empty():
+		case owner == nil:
+			give("", "", &left)
+		default:
+			give(owner.Shard, owner.ID, &left)
 		}
 	}
 	var plan Plan
@@ -126,12 +146,20 @@ func (s *State) chooseCopy(part *ShardPlan, name, shard string, copies []Copy) {
 		}
 		unlisted := part.Slots
 		unlisted.Subtract(&c.Slots)
+		if !unlisted.Empty() {
+			c.Defect = max(c.Defect, Unowned)
+		}
+		unlisted.Subtract(&c.Former)
 		if !unlisted.Empty() { // it does not know of their import, so it has not checked that it has the keys
 			c.Defect = max(c.Defect, Incomplete)
 		}
 		if best == nil || c.better(best) {
 			best = &c
 		}
+	}
+	if shard == "" {
+		part.Problem = "no node owns them, or has their keys"
+		return
 	}
 	if best == nil {
 		part.Problem = fmt.Sprintf("no node of the shard responds in region '%s'", name)

@@ -13,7 +13,7 @@ import (
 // given up protects nothing until it is synchronized again.
 func (s *State) guards(n *Node, from string) bool {
 	primary := s.node(n.Primary)
-	current := n.Synced && primary != nil && !s.Standby(primary.Name) // the last records of a lost region still say Synced
+	current := n.Synced && !n.Failed && primary != nil && !s.Standby(primary.Name) // the last records of a lost region still say Synced
 	usable := current || !s.Obsolete(&n.Record)
 	return s.On() && n.Name != "" && n.Name != from && !n.Witness && usable && !slices.Contains(s.Detached, n.Name)
 }
