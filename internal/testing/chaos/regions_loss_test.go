@@ -5,6 +5,7 @@ package chaos
 import (
 	"context"
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -45,8 +46,7 @@ type lossScene struct {
 	resharding
 }
 
-// TestRegionLoss plays one scene in each durability mode. With $CHAOSTIME, it plays all scenes in the order of $SEED, for half of that
-// time in each mode.
+// TestRegionLoss plays one scene. With $CHAOSTIME, it plays scenes in the order of $SEED, for half of that time in each durability mode.
 func TestRegionLoss(t *testing.T) {
 	var all []lossScene
 	for _, d := range []disaster{regionCrashes, regionLosesPower, regionGoesOn} {
@@ -54,11 +54,12 @@ func TestRegionLoss(t *testing.T) {
 			all = append(all, lossScene{d, r})
 		}
 	}
-	short := map[string][]lossScene{"async": {{regionGoesOn, noReshard}}, "sync": {{regionLosesPower, inReshard}}}
-	inBothModes(t, 2*time.Second, func(t *testing.T, c *Cluster, mode string, rng *rand.Rand) {
+	short := map[string][]lossScene{"sync": {{regionGoesOn, inReshard}}}
+	long := map[string][]lossScene{"async": all, "sync": all}
+	inBothModes(t, 2*time.Second, short, long, func(t *testing.T, c *Cluster, rng *rand.Rand, scenes iter.Seq[lossScene]) {
 		trial := &lossTrial{T: t, c: c, rng: rng, ledger: newLedger(c), keys: keyInEachSlot()}
 		trial.store(trial.keys)
-		for scene := range regionScenes(t, rng, short[mode], all) {
+		for scene := range scenes {
 			trial.play(scene)
 		}
 	})

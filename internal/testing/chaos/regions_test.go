@@ -21,30 +21,27 @@ func twoRegions(t *testing.T, mode string, timeout time.Duration, args ...string
 	}
 }
 
-// inBothModes runs a subtest with a cluster in two regions for each durability mode.
-func inBothModes(t *testing.T, timeout time.Duration, run func(t *testing.T, c *Cluster, mode string, rng *rand.Rand)) {
-	seed, short := fromEnv(t, "SEED", 72), chaosTime(t, 0) == 0
+// inBothModes runs a subtest with a cluster in two regions for each durability mode that has scenes. Without $CHAOSTIME, those are
+// the short ones. The subtests are not parallel, because the delays of a starved detour look like partitions.
+func inBothModes[S any](t *testing.T, timeout time.Duration, short, all map[string][]S, run func(*testing.T, *Cluster, *rand.Rand, iter.Seq[S])) {
+	seed, length := fromEnv(t, "SEED", 72), chaosTime(t, 0)
 	t.Logf("SEED=%d", seed)
-	if short {
-		t.Parallel()
-	}
 	for i, mode := range []string{"async", "sync"} {
+		rng := rand.New(rand.NewPCG(seed, uint64(i)))
+		scenes := slices.Values(short[mode])
+		if length > 0 {
+			scenes = shuffled(rng, all[mode], length/2)
+		} else if len(short[mode]) == 0 {
+			continue
+		}
 		t.Run(mode, func(t *testing.T) {
-			if short {
-				t.Parallel()
-			}
-			c := Start(t, twoRegions(t, mode, timeout, "--appendonly", "yes", "--repl-backlog-size", "16mb"))
-			run(t, c, mode, rand.New(rand.NewPCG(seed, uint64(i))))
+			run(t, Start(t, twoRegions(t, mode, timeout, "--appendonly", "yes", "--repl-backlog-size", "16mb")), rng, scenes)
 		})
 	}
 }
 
-// regionScenes yields the scenes of a short run. With $CHAOSTIME, it yields all scenes in random order for half of that time.
-func regionScenes[S any](t *testing.T, rng *rand.Rand, short, all []S) iter.Seq[S] {
-	length := chaosTime(t, 0) / 2
-	if length == 0 {
-		return slices.Values(short)
-	}
+// shuffled yields all scenes in random order, again and again, until the time is over.
+func shuffled[S any](rng *rand.Rand, all []S, length time.Duration) iter.Seq[S] {
 	return func(yield func(S) bool) {
 		for began := time.Now(); ; {
 			for _, i := range rng.Perm(len(all)) {
@@ -130,13 +127,11 @@ func (c *Cluster) awaitSwitch() {
 // TestRegionSwitch switches between the regions under load. The clients send no WAIT, and in both modes no acknowledged write may be
 // lost, and the histories must be linearizable.
 func TestRegionSwitch(t *testing.T) {
-	inBothModes(t, 5*time.Second, func(t *testing.T, c *Cluster, mode string, rng *rand.Rand) {
-		all := []switchScene{plainSwitch, repeatedSwitch, reversedSwitch, abandonedSwitch}
-		if c.Synchronous {
-			all = append(all, faultySwitches...)
-		}
-		short := map[string][]switchScene{"async": {plainSwitch, repeatedSwitch}, "sync": {plainSwitch, reversedSwitch, abandonedSwitch}}
-		for scene := range regionScenes(t, rng, short[mode], all) {
+	planned := []switchScene{plainSwitch, repeatedSwitch, reversedSwitch, abandonedSwitch}
+	all := map[string][]switchScene{"async": planned, "sync": slices.Concat(planned, faultySwitches)}
+	short := map[string][]switchScene{"async": {plainSwitch, repeatedSwitch}, "sync": {reversedSwitch}}
+	inBothModes(t, 5*time.Second, short, all, func(t *testing.T, c *Cluster, rng *rand.Rand, scenes iter.Seq[switchScene]) {
+		for scene := range scenes {
 			c.tell("=== %s", scene.name)
 			load := c.Load()
 			scene.play(c, rng)
