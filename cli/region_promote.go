@@ -30,6 +30,7 @@ func promoteRegion(in *inspection, v *topology.View, name string) (any, error) {
 			return nil, err
 		}
 		in.out.okf("Region %s is already promoted, and serves all slots.", name)
+		printNextSteps(in.out, v, name, v.Regions())
 		return result, nil
 	}
 	before := v.Regions()
@@ -76,6 +77,10 @@ func promoteRegion(in *inspection, v *topology.View, name string) (any, error) {
 	result.Promoted = true
 	in.out.okf("Region %s is active, and serves all slots.", name)
 	printNextSteps(in.out, v, name, before)
+	if len(missingCopies(result.Shards)) > 0 {
+		in.out.sayf("5. Restore the missing keys from the archive, or from the retained files of a node of their shard when it returns. " +
+			"Copy those files within 24 hours; check names them.")
+	}
 	return result, nil
 }
 
@@ -141,7 +146,7 @@ func promotionLosses(name string, shards []topology.PromotionShard) []string {
 		losses = append(losses, "A node whose lag is unknown has not been current since it started, so its data may be of any age.")
 	}
 	if missing := missingCopies(shards); len(missing) > 0 {
-		losses = append(losses, "These slots lose keys of any age, and those without a node start empty:\n"+strings.Join(missing, "\n"))
+		losses = append(losses, "These slots lose keys of any age:\n"+strings.Join(missing, "\n"))
 	}
 	return append(losses, "If the old region still runs, it accepts writes until it learns of the promotion. Stop it, or cut it off from its clients.")
 }
@@ -154,8 +159,9 @@ func printNextSteps(out *printer, v *topology.View, name string, before *topolog
 		}
 	}
 	old := "NAME"
-	if at := slices.IndexFunc([]string{before.Active, before.Leaving}, func(o string) bool { return o != "" && o != name }); at >= 0 {
-		old = []string{before.Active, before.Leaving}[at]
+	candidates := append([]string{before.Active, before.Leaving}, v.RegionNames()...) // after an earlier attempt, only the names are left
+	if at := slices.IndexFunc(candidates, func(o string) bool { return o != "" && o != name }); at >= 0 {
+		old = candidates[at]
 	}
 	out.sayf("Next steps:")
 	out.sayf("1. Point the clients at %s.", strings.Join(primaries[:min(len(primaries), 3)], ", "))

@@ -161,6 +161,7 @@ func (rg *regions) tick() {
 	}
 	probes := p != nil && rg.doc.regions.On() && (acrossRegions(rg.self, p) || rg.doc.regions.Switching())
 	switch {
+	case own.Serving && slices.ContainsFunc(rg.order, rg.doc.superseded): // a repeated promotion reports what the first one lost
 	case own.Serving && rg.host.leased():
 		rg.lag.Reset(rg.now)
 	case own.Serving: // another node may have been elected

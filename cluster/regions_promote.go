@@ -27,9 +27,10 @@ type promotionState struct {
 	token        uint64
 	reports      map[string]copyReport
 
-	plan    region.Plan
-	counter region.Promotion // 0 until the plan is carried out
-	epoch   uint64           // the first configEpoch of the plan
+	plan      region.Plan
+	plannedAt time.Duration
+	counter   region.Promotion // 0 until the plan is carried out
+	epoch     uint64           // the first configEpoch of the plan
 }
 
 // copyReport is a node's answer in step 2.
@@ -121,7 +122,8 @@ func (rg *regions) promote(r region.Request) (region.Plan, error) {
 	continues := rg.now < p.until && p.name == r.Name
 	if continues && p.counter != 0 && p.counter == rg.doc.regions.Promotion {
 		p.until = rg.now + requestLapse
-		return p.plan, rg.sendOrders()
+		plan := p.plan.After(rg.now - p.plannedAt)
+		return plan, rg.sendOrders()
 	}
 	if err := state.CheckPromotion(r.Name, rg.self.id); err != nil {
 		return region.Plan{}, err
@@ -158,6 +160,7 @@ func (rg *regions) promote(r region.Request) (region.Plan, error) {
 			"so deleted users and passwords may return.", r.Name, rg.doc.shared.version, held)
 	}
 	next := state.AfterPromotion(r.Name, rg.rand.Uint32())
+	p.plannedAt = rg.now
 	p.plan, p.counter, p.epoch, p.again = plan, next.Promotion, rg.epochs.current+1, 0
 	rg.logf(LogWarning, "Promoting region %s. Writes that its standbys have not received are given up, and region %s serves until it learns of this.", r.Name, state.Active)
 	for _, n := range rg.order {

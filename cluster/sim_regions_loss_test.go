@@ -508,3 +508,23 @@ func TestSimulationRestartPrefersNewerStandby(t *testing.T) {
 	s.awaitActive(east)
 	require.Empty(t, s.missingKeys(old))
 }
+
+// TestSimulationRepeatedPromotionKeepsTheLag: a node that took its slots in the first attempt is not reported as current.
+func TestSimulationRepeatedPromotionKeepsTheLag(t *testing.T) {
+	t.Parallel()
+	s := newRegionSim(t, 1, false)
+	s.lastWrites()
+	s.crashRegion(east)
+	lostAt := s.now
+	request := region.Request{Action: region.Promote, Name: west}
+	call := s.beginRegion(s.nodes[4], request)
+	s.runUntil(5*time.Second, "the decision", func() bool { return s.nodes[4].m.doc.regions.Promotion != 0 })
+	s.crash(5)
+	s.crash(7)
+	require.ErrorContains(t, s.awaitCall(call).err, "Repeat the promotion")
+	s.mendRegion(s.inRegion(west))
+	s.run(5 * time.Second)
+	call = s.awaitCall(s.beginRegion(s.nodes[4], request))
+	s.must(call.err)
+	require.Greater(t, call.plan.Shards[0].Lag, call.at-lostAt-300*time.Millisecond)
+}

@@ -80,7 +80,7 @@ func (s *sim) crashRegion(name string) {
 // regionCall is a CLUSTER REGION that is repeated while it is pending.
 type regionCall struct {
 	done bool
-	at   time.Duration // when its plan was made
+	at   time.Duration // of the reply
 	plan region.Plan
 	err  error
 }
@@ -93,9 +93,7 @@ func (s *sim) beginRegion(n *simNode, r region.Request) *regionCall {
 		if s.now >= n.paused && n.life == life {
 			s.call(n, func(m *Machine) { call.plan, call.err = m.ChangeRegions(s.now, r) })
 		}
-		if call.at == 0 && len(call.plan.Shards) > 0 {
-			call.at = s.now
-		}
+		call.at = s.now
 		_, pending := errors.AsType[*region.Pending](call.err)
 		call.done = !pending || n.m == nil || n.life != life || s.now >= end
 		if !call.done {

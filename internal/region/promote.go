@@ -181,6 +181,7 @@ func (p *Plan) adoptOrphans() {
 		if p.Shards[i].Node != "" {
 			continue
 		}
+		p.Shards[i].Problem += ", so another shard would serve them empty"
 		fewest := slots.Count + 1
 		for _, order := range p.Orders() {
 			if count := order.Slots.Len(); count < fewest {
@@ -189,6 +190,17 @@ func (p *Plan) adoptOrphans() {
 			}
 		}
 	}
+}
+
+// After returns a copy of the plan whose lags count from a later moment.
+func (p *Plan) After(elapsed time.Duration) Plan {
+	later := Plan{slices.Clone(p.Shards)}
+	for i := range later.Shards {
+		if part := &later.Shards[i]; part.Lag != UnknownLag {
+			part.Lag += elapsed
+		}
+	}
+	return later
 }
 
 // Order tells a node which slots to serve.
