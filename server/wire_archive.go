@@ -36,7 +36,13 @@ func (h archiveHost) Node() archive.Node {
 	paused := s.pause.Wanted(pausing.ForFailover) || s.pause.Wanted(pausing.ForShutdown)
 	var n archive.Node
 	n.Serving, n.Draining, n.Stopping = !s.repl.Replica.Load(), paused || s.ending(), s.life.leaving.underWay()
-	n.Diverged, n.Mismatch, n.Replicas = s.repl.link.Diverged() != "", s.repl.link.Verifier().Status().Mismatch, len(s.repl.primary.Followers())
+	n.Diverged, n.Mismatch = s.repl.link.Diverged() != "", s.repl.link.Verifier().Status().Mismatch
+	for _, f := range s.repl.primary.Followers() {
+		n.Replicas++
+		if f.Standby {
+			n.Standbys++
+		}
+	}
 	n.Loading = s.snaps.CurrentLoad() != nil
 	if s.bus == nil {
 		n.Slots = *slots.Full()
@@ -57,6 +63,7 @@ func (h archiveHost) Node() archive.Node {
 	n.Epoch, n.CurrentEpoch = v.Epochs()
 	regions := v.Regions()
 	n.Standby, n.Promotion = regions.Self.Standby, uint64(regions.Promotion) // under which it could import slots
+	n.HasRegion = regions.On() || regions.Self.Region != ""
 	if regions.Self.Owner {
 		n.Promotion = uint64(regions.Self.Claims)
 	}

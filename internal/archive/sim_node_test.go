@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"iter"
 	"math"
@@ -312,7 +313,7 @@ func (n *simNode) runTask(r machine.Run) {
 	case r.Task == machine.Expire:
 		_, result.Err = catalog.ApplyRetention(ctx, n.store, r.Header, time.Now(), n.settings.Retention)
 	}
-	if inOldRegion := n.rival != nil && n.rival.promotion > n.promotion; !inOldRegion || result.Err != errSuperseded {
+	if inOldRegion := n.rival != nil && n.rival.promotion > n.promotion; !inOldRegion || !errors.Is(result.Err, machine.ErrSuperseded) {
 		require.NoError(n.t, result.Err)
 	}
 	n.decide(func(in *machine.Input) { n.machine.Done(in, r, result) })

@@ -3,6 +3,7 @@ package archive
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -80,13 +81,11 @@ func (a *archiver) runTask(ctx context.Context, r machine.Run) (result machine.R
 	return result
 }
 
-var errSuperseded = errors.New("another region of this cluster was promoted, so restores ignore what this node uploads. " +
-	"If these nodes are meant to go on as a separate cluster, give them another archive-url")
-
 func audit(ctx context.Context, s store.Store, r machine.Run) machine.Result {
-	found, err := catalog.AuditBranch(ctx, s, r.Header, r.Uploaded)
+	found, err := catalog.AuditBranch(ctx, s, r.Header, r.Uploaded, r.HasRegion)
 	if err == nil && found.Superseded {
-		err = errSuperseded
+		err = fmt.Errorf("%w, so restores ignore what this node uploads, except with --lineage %s. "+
+			"If these nodes are meant to go on, give them another archive-url", machine.ErrSuperseded, catalog.LineageUpTo(r.Header.Lineage, r.Header.Promotion))
 	}
 	return machine.Result{Err: err, Incomplete: !found.Described || !found.Restorable, Copy: found.Copy}
 }

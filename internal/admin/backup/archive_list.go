@@ -58,6 +58,9 @@ func (a *Archive) list(ctx context.Context, set *slots.Set, damaged []*catalog.O
 	out := &Listing{Problems: []string{}}
 	for _, l := range c.Lineages {
 		out.Lineages = append(out.Lineages, listLineage(l, set))
+		if other := l.Outlived(); other != "" {
+			a.Warn(outlivedWarning(other))
+		}
 	}
 	for _, p := range uniqueProblems(damaged, c.Problems) {
 		out.Problems = append(out.Problems, p.Error())

@@ -48,6 +48,9 @@ func (r *recovery) checkDoubts(plan *catalog.Plan) error {
 	if r.verifying {
 		return nil
 	}
+	if i := slices.IndexFunc(plan.Sources, func(s catalog.Source) bool { return s.Doubts.Outlived != "" }); i >= 0 {
+		r.Warn(outlivedWarning(plan.Sources[i].Doubts.Outlived))
+	}
 	for _, s := range plan.Sources {
 		set, at := shortSlots(s.Slots), catalog.FormatTime(s.Time)
 		if s.Doubts.Yielded() && !r.AcceptStale && r.Before.IsZero() {
@@ -76,4 +79,9 @@ func (r *recovery) checkDoubts(plan *catalog.Plan) error {
 		}
 	}
 	return nil
+}
+
+func outlivedWarning(lineage string) string {
+	return "A region was promoted, but the old region went on uploading, and its later writes are left out. " +
+		"If the promotion was a drill or a mistake, use --lineage " + lineage + " for the old region's data."
 }

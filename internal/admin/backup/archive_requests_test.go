@@ -240,7 +240,7 @@ func TestRequestsOfUpkeep(t *testing.T) {
 	testrun.SkipRace(t)
 	w := newWeek(0.5)
 	for _, s := range w.shards {
-		audit, err := catalog.AuditBranch(t.Context(), w, s.Branch, s.offset(s.segments))
+		audit, err := catalog.AuditBranch(t.Context(), w, s.Branch, s.offset(s.segments), false)
 		require.NoError(t, err)
 		require.Equal(t, catalog.Audit{Described: true, Restorable: true}, audit)
 	}

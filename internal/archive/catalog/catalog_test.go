@@ -452,7 +452,7 @@ func TestAReturningPrimaryDoesNotHideItsIdleSuccessor(t *testing.T) {
 	c := m.load()
 	require.Len(t, c.Lineages, 2)
 	m.requireLatest(c.Lineages[0], counts{0: 1})
-	audit, err := AuditBranch(t.Context(), m, old.layout.Branch, 0)
+	audit, err := AuditBranch(t.Context(), m, old.layout.Branch, 0, false)
 	require.NoError(t, err)
 	require.False(t, audit.Copy)
 	m.pass(30) // the successor is gone

@@ -18,6 +18,8 @@ type Doubts struct {
 	RivalDue time.Time
 	// Contested is the lineage of another standalone primary that may have run at the requested time, or "".
 	Contested string
+	// Outlived is the lineage with the data of a superseded region that went on well after Source.Time, or "".
+	Outlived string
 }
 
 // Yielded reports whether the source's primary may have become a replica of one that is idle, which discards its data.
@@ -33,6 +35,7 @@ func (l *Lineage) doubts(p point, r Request) (d Doubts) {
 		d.Crashed = b.end.Reason == "" && wanted != unbounded
 		d.Demoted = b.end.Reason == format.Demoted && r.At.IsZero() && (r.Before.IsZero() || !continued)
 	}
+	d.Outlived = l.outlivedAt(p.time, wanted)
 	for _, other := range l.rivals(b) {
 		due := time.UnixMilli(other.latestEnd())
 		if other.Began < b.Began && other.mayBeRunning() && due.After(l.Last) && due.After(d.RivalDue) {

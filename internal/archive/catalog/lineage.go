@@ -48,7 +48,7 @@ func (c *Catalog) groupLineages() {
 	for _, b := range c.branches {
 		isCopyOf := func(earlier *branch) bool { return c.isCopyOf(b, earlier) }
 		mayBeCopyOf := func(earlier *branch) bool { return c.mayBeCopyOf(b, earlier) }
-		l := c.lineage(current(b.Lineage))
+		l := c.lineage(current(b.Lineage) + c.suffix)
 		if b.after != nil && b.after.lineage != nil && b.after.Lineage == b.Lineage {
 			l, b.copied = b.after.lineage, b.after.copied
 		}

@@ -48,7 +48,8 @@ type Catalog struct {
 	purpose  purpose
 	full     bool // streams are listed completely
 	now      int64
-	since    int64 // of a search
+	since    int64  // of a search
+	suffix   string // of the IDs of the lineages, if later promotions are left out
 
 	mu       sync.Mutex // guards Problems while branches are read
 	branches []*branch  // by the time they began
@@ -198,6 +199,7 @@ func (c *Catalog) judge() {
 
 // openLineage implements Options.Lineage. A lineage that has moved may go on under another ID, so it needs all folders.
 func (c *Catalog) openLineage(ctx context.Context, id string) error {
+	defer c.dropLaterPromotions(id)
 	if folder, _, _ := strings.Cut(id, "-"); format.ValidID(folder) {
 		if err := c.openFolders(ctx, folder, ""); err != nil {
 			return err

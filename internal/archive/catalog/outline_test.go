@@ -90,7 +90,7 @@ func TestUpkeepAgreesWithAFullListing(t *testing.T) {
 		full := m.load()
 		for _, s := range shards {
 			b := full.branches[slices.IndexFunc(full.branches, func(b *branch) bool { return b.Folder == s.layout.Folder })]
-			audit, err := AuditBranch(t.Context(), m, s.layout.Branch, s.here().Offset)
+			audit, err := AuditBranch(t.Context(), m, s.layout.Branch, s.here().Offset, false)
 			require.NoError(t, err)
 			require.Equal(t, len(b.runs) > 0 && full.route(b, s.here().Offset) != nil, audit.Restorable, "seed %d", seed)
 		}

@@ -1,6 +1,11 @@
 package catalog
 
-import "slices"
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
 
 // After the promotion of a standby region, the old region may go on alone and upload to the same lineage, with any
 // epochs. Its branches end, as far as restores are concerned, when the first branch of a later promotion begins. So
@@ -41,4 +46,43 @@ func (b *branch) showsPromotion() bool {
 	return slices.ContainsFunc(b.lineage.branches, func(old *branch) bool {
 		return old.supersededAt == b.Began && !old.counts(old.lastTime())
 	})
+}
+
+// promotionInfix separates the ID of a lineage from the last promotion that counts in it.
+const promotionInfix = "-promotion-"
+
+// LineageUpTo names a lineage as it would be without the branches of later promotions.
+func LineageUpTo(folder string, promotion uint64) string {
+	return folder + promotionInfix + strconv.FormatUint(promotion, 10)
+}
+
+// dropLaterPromotions removes the branches that a name from LineageUpTo leaves out. It ignores other names.
+func (c *Catalog) dropLaterPromotions(id string) {
+	_, rest, _ := strings.Cut(id, promotionInfix)
+	number, _, _ := strings.Cut(rest, "-") // it may have copies
+	last, err := strconv.ParseUint(number, 10, 64)
+	if err != nil {
+		return
+	}
+	c.suffix = LineageUpTo("", last)
+	c.branches = slices.DeleteFunc(c.branches, func(b *branch) bool { return b.Promotion > last })
+}
+
+// outlives is for how long an old region must go on after a point before that is reported. It exceeds the time between
+// the marks of an idle shard.
+const outlives = 30 * time.Second
+
+// Outlived returns the lineage that has the data of a superseded region, if that region went on well after the last
+// point of l. Otherwise it returns "".
+func (l *Lineage) Outlived() string { return l.outlivedAt(l.Last.UnixMilli(), unbounded) }
+
+// outlivedAt is like Outlived, for the time of the point that was chosen for a wanted time.
+func (l *Lineage) outlivedAt(chosen, wanted int64) (id string) {
+	last := chosen + outlives.Milliseconds()
+	for _, b := range l.branches {
+		if !b.counts(wanted) && b.lastTime() > last {
+			id, last = LineageUpTo(b.Lineage, b.Promotion), b.lastTime()
+		}
+	}
+	return id
 }

@@ -21,21 +21,27 @@ type Audit struct {
 const copyWindow = 24 * time.Hour
 
 // AuditBranch checks a primary's branch, which has been uploaded at least up to an offset. It lists the segments since
-// the newest base.
-func AuditBranch(ctx context.Context, s store.Store, own format.Branch, uploaded int64) (Audit, error) {
+// the newest base. hasRegion means that a promotion may supersede the branch, which can happen at any age.
+func AuditBranch(ctx context.Context, s store.Store, own format.Branch, uploaded int64, hasRegion bool) (Audit, error) {
 	c, b := newCatalog(s, auditing), newBranch(own.Folder)
 	b.likelyEnd = uploaded
 	if err := c.open(ctx, []*branch{b}); err != nil {
 		return Audit{}, err
 	}
 	result, err := c.audit(ctx, b, uploaded)
-	if err != nil || len(b.runs) == 0 || result.Restorable && b.lastTime()-b.Began > copyWindow.Milliseconds() {
+	settled := result.Restorable && b.lastTime()-b.Began > copyWindow.Milliseconds()
+	if err != nil || len(b.runs) == 0 || settled && !hasRegion {
 		return result, err
 	}
 	if err := c.openFolders(ctx, own.Lineage, own.Shard); err != nil {
 		return Audit{}, err
 	}
-	return c.audit(ctx, b, uploaded)
+	compared, err := c.audit(ctx, b, uploaded)
+	if settled {
+		result.Superseded = compared.Superseded
+		return result, err
+	}
+	return compared, err
 }
 
 func (c *Catalog) audit(ctx context.Context, b *branch, uploaded int64) (_ Audit, err error) {

@@ -62,13 +62,14 @@ type (
 
 	// Run starts a task. The driver passes it to [Machine.Done] afterwards.
 	Run struct {
-		Task     Task
-		Branch   *Branch // nil if the node has none
-		Header   format.Branch
-		Base     Base
-		Uploaded int64
-		Routine  bool  // a base snapshot waits for its turn
-		State    State // to save
+		Task      Task
+		Branch    *Branch // nil if the node has none
+		Header    format.Branch
+		Base      Base
+		Uploaded  int64
+		Routine   bool  // a base snapshot waits for its turn
+		State     State // to save
+		HasRegion bool  // for Audit; see Node
 	}
 	// CancelBase interrupts the task that takes or seeks a base snapshot.
 	CancelBase struct{}

@@ -76,7 +76,7 @@ func (m *Machine) baseDone(in *Input, r Run, result Result) {
 		s.freePolls, s.busyPolls = 0, min(s.busyPolls+1, maxBusyPolls)
 	case r.Task == SeekBase:
 		s.freePolls, s.busyPolls = s.freePolls+1, 0
-		if !b.primary || in.Replicas == 0 || s.freePolls >= replicaPolls {
+		if !b.primary || in.Replicas <= in.Standbys || s.freePolls >= replicaPolls {
 			m.run(Run{Task: TakeBase, Routine: true})
 			return
 		}

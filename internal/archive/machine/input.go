@@ -39,6 +39,8 @@ type Node struct {
 	CurrentEpoch uint64
 	Promotion    uint64 // see format.Branch
 	Standby      bool   // it is outside the active region
+	HasRegion    bool   // so another region may be promoted in its place
+	Standbys     int    // those of Replicas that are in a standby region
 	Pinning      slots.Pinning
 	ShardOf      func(slots.Slot) string // its owner's
 	// Janitor selects the one node that applies the retention.

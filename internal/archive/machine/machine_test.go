@@ -173,3 +173,13 @@ func FuzzMessage(f *testing.F) {
 		require.Equal(t, m.Cut != nil, HasCut(argument(m)))
 	})
 }
+
+func TestAPrimaryLeavesNoBaseToItsStandbys(t *testing.T) {
+	for standbys, takes := range []bool{false, false, true} {
+		p := newTestPrimary()
+		p.in.Replicas, p.in.Standbys, p.started = 2, standbys, nil
+		p.Done(&p.in, Run{Task: SeekBase, Branch: p.branch}, Result{})
+		p.execute()
+		require.Equal(t, takes, len(p.started) == 1 && p.started[0].Task == TakeBase, "%d standbys", standbys)
+	}
+}

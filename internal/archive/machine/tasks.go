@@ -33,6 +33,9 @@ var failureTexts = [taskCount]string{
 	recording: "this replica's data is not archived",
 }
 
+// ErrSuperseded begins the error of an Audit that has found a branch of a later promotion.
+var ErrSuperseded = errors.New("another region of this cluster was promoted")
+
 // Result is how a task has ended.
 type Result struct {
 	Err        error
@@ -75,6 +78,9 @@ func (m *Machine) report(task Task, err error) {
 		return
 	}
 	t.err = fmt.Sprintf("%s: %v", failureTexts[task], err)
+	if errors.Is(err, ErrSuperseded) { // the task itself has worked
+		t.err = err.Error()
+	}
 	if t.failures == 0 {
 		m.log(Warning, "Archive: %s", t.err)
 	}
@@ -96,7 +102,7 @@ func (m *Machine) repeat(in *Input, task Task, every time.Duration) {
 		every = min(every, time.Duration(t.failures)*in.poll())
 	}
 	if !t.running && in.Now.Sub(t.ended) >= max(every, in.poll()) {
-		m.run(Run{Task: task})
+		m.run(Run{Task: task, HasRegion: in.HasRegion})
 	}
 }
 
