@@ -130,7 +130,10 @@ func (s *Slots) Ack(x *command.Ctx, imp *Import, clientCommands float64) {
 		imp.awaited = offset
 		s.host.AwaitReplicas(x, time.Now().Add(replicaPatience))
 	}
-	s.paceForStandbys(imp)
+	if err := s.paceForStandbys(imp); err != nil {
+		x.W.Error("ERR " + err.Error())
+		return
+	}
 	suffix := ""
 	if imp.streams && clientCommands > busyCommands {
 		suffix = busySuffix

@@ -1,10 +1,12 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/command"
@@ -34,33 +36,32 @@ const (
 	keptKeysPoll = 10 * time.Millisecond
 )
 
-var errStandbysSlow = errtext.Wording("The standbys of the target cannot keep up with its writes. Try again under less load, " +
-	"or go on without their region with 'clusternode cluster region HOST:PORT detach NAME'")
-
 // standbyProgress says which standbys lack a part of the stream.
 type standbyProgress struct {
-	behind  bool   // a standby that responds lacks it
+	slowest string // the region whose best responding standby lacks the most, or ""
+	reached int64  // the offset of that standby
 	missing string // a region in which no standby has it, or ""
 	coming  bool   // each such region has a standby that responds
 }
 
-// progressOf compares the acknowledged offsets of this node's standbys with an offset. Standbys that are detached or have no
-// complete copy do not count.
+// guards reports whether an import into a primary waits for m. Standbys that are detached or have no complete copy do
+// not count.
+func guards(regions *region.Status, m region.Member, primary string) bool {
+	return m.Primary == primary && m.Synced && regions.Distant(m.ID) && m.Region != "" && !slices.Contains(regions.Detached, m.Region)
+}
+
+// progressOf compares the acknowledged offset of this node's best standby in each region with an offset.
 func progressOf(regions *region.Status, acked map[string]int64, offset int64) standbyProgress {
 	p := standbyProgress{coming: true}
-	counts := func(m region.Member) bool {
-		return m.Primary == regions.Self.ID && m.Synced && regions.Distant(m.ID) && m.Region != "" && !slices.Contains(regions.Detached, m.Region)
-	}
 	best := map[string]int64{} // by region; -1 if no standby responds
 	for _, m := range regions.Members {
-		if !counts(m) {
+		if !guards(regions, m, regions.Self.ID) {
 			continue
 		}
 		has, responds := acked[m.ID]
 		if !responds {
 			has = -1
 		}
-		p.behind = p.behind || responds && has < offset
 		if earlier, known := best[m.Region]; !known || has > earlier {
 			best[m.Region] = has
 		}
@@ -70,6 +71,10 @@ func progressOf(regions *region.Status, acked map[string]int64, offset int64) st
 			p.missing = name
 		}
 		p.coming = p.coming && has >= 0
+		behind := has >= 0 && has < offset
+		if behind && (p.slowest == "" || has < p.reached) {
+			p.slowest, p.reached = name, has
+		}
 	}
 	return p
 }
@@ -91,12 +96,59 @@ func (s *Slots) awaitProgress(imp *Import, offset int64, end time.Time, done fun
 // standbyDeadline ends a wait well before the source gives up, which it does after repl-timeout.
 func (s *Slots) standbyDeadline() time.Time { return time.Now().Add(s.timeout.Duration() / 3) }
 
-// paceForStandbys delays a confirmation while a standby that responds is more than standbyWindow behind.
-func (s *Slots) paceForStandbys(imp *Import) {
-	if offset := s.repl.Stream.Offset(); offset-imp.paced >= markBytes {
-		imp.paced = offset
-		s.awaitProgress(imp, max(offset-standbyWindow, 0), s.standbyDeadline(), func(p standbyProgress) bool { return !p.behind })
+// paceForStandbys delays a confirmation while the best responding standby of a region is more than standbyWindow behind.
+// It returns an error if that standby has come no closer to the end of the stream by the deadline.
+func (s *Slots) paceForStandbys(imp *Import) error {
+	offset := s.repl.Stream.Offset()
+	if offset-imp.paced < markBytes {
+		return nil
 	}
+	imp.paced = offset
+	var lag standbyLag
+	end := s.standbyDeadline()
+	p := s.awaitProgress(imp, max(offset-standbyWindow, 0), end, func(p standbyProgress) bool {
+		lag.note(s.repl.Stream.Offset() - p.reached)
+		return p.slowest == ""
+	})
+	if p.slowest == "" || time.Now().Before(end) || lag.shrank() {
+		return nil
+	}
+	return errStandbysSlow(p.slowest)
+}
+
+// standbyLag is the first and the last distance of a standby from the end of the stream during a wait, in bytes.
+type standbyLag struct{ first, last int64 }
+
+func (l *standbyLag) note(bytes int64) {
+	l.first = cmp.Or(l.first, bytes)
+	l.last = bytes
+}
+
+// shrank reports whether the standby has gained on the stream by at least as much as the import adds before its next wait.
+func (l *standbyLag) shrank() bool { return l.first-l.last >= markBytes }
+
+// errStandbysSlow takes the regions of which one is too slow.
+func errStandbysSlow(names ...string) error {
+	where, name := "", "NAME"
+	if len(names) > 0 {
+		where = " in region '" + strings.Join(names, "' or '") + "'"
+	}
+	if len(names) == 1 {
+		name = names[0]
+	}
+	return errtext.Phrase("The standbys of the target%s cannot keep up with its writes. Try again under less load, "+
+		"or go on without their region with 'clusternode cluster region HOST:PORT detach %s'", where, name)
+}
+
+// guardingRegions returns the regions that an import into a primary waits for.
+func guardingRegions(regions *region.Status, primary string) (names []string) {
+	for _, m := range regions.Members {
+		if guards(regions, m, primary) {
+			names = append(names, m.Region)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // confirmStandbys returns an error unless a standby in each region acknowledges an offset before end.
@@ -145,7 +197,7 @@ func (x *slotSender) catchUpStandbys() error {
 		case took < x.s.patience()/2: // they will get no closer, as with a long round trip
 			return nil
 		default:
-			return errStandbysSlow
+			return errStandbysSlow(guardingRegions(x.s.node.View().Regions(), x.m.target)...)
 		}
 	}
 }

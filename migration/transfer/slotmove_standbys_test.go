@@ -25,11 +25,22 @@ func TestProgressOfStandbys(t *testing.T) {
 		want  standbyProgress
 	}{
 		"all have it":     {map[string]int64{"a": 100, "b": 101, "detached": 0, "loading": 0}, standbyProgress{coming: true}},
-		"one is behind":   {map[string]int64{"a": 99, "b": 100}, standbyProgress{behind: true, coming: true}},
+		"one is behind":   {map[string]int64{"a": 99, "b": 100}, standbyProgress{coming: true}},
 		"one is silent":   {map[string]int64{"b": 100}, standbyProgress{coming: true}},
-		"both are behind": {map[string]int64{"a": 99, "b": 0}, standbyProgress{behind: true, missing: "west", coming: true}},
+		"both are behind": {map[string]int64{"a": 99, "b": 0}, standbyProgress{slowest: "west", reached: 99, missing: "west", coming: true}},
 		"both are silent": {nil, standbyProgress{missing: "west"}},
 	} {
 		require.Equal(t, c.want, progressOf(regions, c.acked, 100), name)
+	}
+	require.ErrorContains(t, errStandbysSlow(guardingRegions(regions, "self")...), "HOST:PORT detach west'")
+}
+
+func TestAStandbyMustGainOnTheStream(t *testing.T) {
+	for last, want := range map[int64]bool{9 * markBytes: true, 10*markBytes - 1: false, 11 * markBytes: false} {
+		var lag standbyLag
+		lag.note(10 * markBytes)
+		lag.note(5 * markBytes)
+		lag.note(last)
+		require.Equal(t, want, lag.shrank(), last)
 	}
 }
