@@ -62,7 +62,10 @@ func (s *backupRun) backupSlots(first *topology.View, p *meter) error {
 
 // round asks the owners of the missing slots at once, so that their snapshots are of nearly the same time.
 func (s *backupRun) round(v *topology.View, p *meter) error {
-	shards := slices.DeleteFunc(v.Primaries(), func(n *topology.Node) bool {
+	if err := checkPromotion(v, s.missing); err != nil {
+		return err
+	}
+	shards := slices.DeleteFunc(currentPrimaries(v), func(n *topology.Node) bool {
 		needed := common(n.Slots, s.missing)
 		needed.Subtract(superseded(v, n))
 		return needed.Empty()
@@ -83,11 +86,11 @@ func (s *backupRun) round(v *topology.View, p *meter) error {
 	return err
 }
 
-// superseded returns the slots of n that a primary with a later promotion or configEpoch claims too.
+// superseded returns the slots of n that a primary with a later configEpoch claims too.
 func superseded(v *topology.View, n *topology.Node) *slots.Set {
 	var later slots.Set
-	for _, other := range v.Primaries() {
-		if cmp.Or(cmp.Compare(other.Regions.Promotions, n.Regions.Promotions), cmp.Compare(other.Epoch, n.Epoch)) > 0 {
+	for _, other := range currentPrimaries(v) {
+		if other.Epoch > n.Epoch {
 			later.Union(&other.Slots)
 		}
 	}
