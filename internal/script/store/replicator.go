@@ -27,7 +27,7 @@ type Peer interface {
 	Call(ctx context.Context, request []byte) ([]byte, error)
 }
 
-// Standby is a Peer in a standby region. It gets the scripts too, but no client waits for it.
+// Standby is a Peer in a standby region. It gets the scripts too, but a client waits for it only to fetch a script that no other peer has.
 type Standby struct{ Peer }
 
 // Replicator copies the scripts of proxy clients to the caches of all nodes, and flushes them there. It sends nothing
@@ -250,6 +250,17 @@ func (r *Replicator) send(p Peer, state *peerState) {
 // Fetch copies scripts from any peer that has them. This node may have evicted them, or not have been offered them
 // yet. The digests must be in lower case.
 func (r *Replicator) Fetch(shas []string) {
+	r.fetchFrom(shas, (*peerState).awaited)
+	if r.lacksAny(shas) { // a client may have loaded the script on a standby
+		r.fetchFrom(shas, func(s *peerState) bool { return s.standby && !s.late })
+	}
+}
+
+func (r *Replicator) lacksAny(shas []string) bool {
+	return slices.ContainsFunc(shas, func(sha string) bool { return r.cache.BySHA([]byte(sha)) == nil })
+}
+
+func (r *Replicator) fetchFrom(shas []string, ask func(*peerState) bool) {
 	type result struct {
 		from  Peer
 		found []script.Shared
@@ -258,14 +269,13 @@ func (r *Replicator) Fetch(shas []string) {
 	r.refreshLocked()
 	results, asked := make(chan result, len(r.peers)), 0
 	for p, state := range r.peers {
-		if state.awaited() {
+		if ask(state) {
 			asked++
 			go func() { results <- result{p, r.search(p, state, shas)} }()
 		}
 	}
 	r.mu.Unlock()
-	missing := func(sha string) bool { return r.cache.BySHA([]byte(sha)) == nil }
-	for ; asked > 0 && slices.ContainsFunc(shas, missing); asked-- {
+	for ; asked > 0 && r.lacksAny(shas); asked-- {
 		next := <-results
 		_ = r.download(next.from, next.found, patience) // another peer may have them too
 	}

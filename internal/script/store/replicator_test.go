@@ -163,7 +163,7 @@ func TestReplicatorMessages(t *testing.T) {
 	})
 }
 
-func TestNoClientWaitsForAStandby(t *testing.T) {
+func TestOnlyAFetchWaitsForAStandby(t *testing.T) {
 	withNodes(t, func(t *testing.T, _, b, c *testNode) {
 		a := &testNode{t: t}
 		a.Replicator = NewReplicator(new(script.Cache), func() []Peer { return []Peer{Standby{testPeer{a, b}}, Standby{testPeer{a, c}}} })
@@ -171,9 +171,18 @@ func TestNoClientWaitsForAStandby(t *testing.T) {
 		c.hung.Store(true)
 		began := time.Now()
 		sha := a.load("return 1", true)
-		a.Fetch([]string{strings.Repeat("0", 40)})
 		require.Zero(t, time.Since(began))
 		synctest.Wait()
 		require.True(t, b.has(sha))
+
+		onStandby := b.load("return 2", true)
+		require.False(t, a.has(onStandby))
+		began = time.Now()
+		a.Fetch([]string{onStandby})
+		require.True(t, a.has(onStandby))
+		for range 3 {
+			a.Fetch([]string{strings.Repeat("0", 40)})
+		}
+		require.LessOrEqual(t, time.Since(began), patience, "a silent standby delays only one search")
 	})
 }
