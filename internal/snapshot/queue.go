@@ -224,6 +224,14 @@ func (s *Service) Running() bool {
 	return t.run != nil || len(t.queue) > 0
 }
 
+// Queued reports whether a request waits for the next snapshot.
+func (s *Service) Queued() bool {
+	t := &s.snaps
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.queue) > 0
+}
+
 // Idle reports whether no snapshot is requested and the last one has released the keyspace.
 func (s *Service) Idle() bool {
 	t := &s.snaps

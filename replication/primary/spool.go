@@ -2,6 +2,7 @@ package primary
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -109,6 +110,13 @@ func (p *spool) runAhead() {
 	p.hasRoom()
 }
 
+// onlyStandbysRead reports whether all remaining readers are standbys.
+func (p *spool) onlyStandbysRead() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !slices.ContainsFunc(p.readers, func(r *spoolReader) bool { return r.standby == nil || !r.standby.Load() })
+}
+
 // chunk is an empty one. The caller holds mu.
 func (p *spool) chunk() []byte {
 	if last := len(p.spare) - 1; last >= 0 {
@@ -206,9 +214,10 @@ func (p *spool) close() {
 
 // spoolReader is one replica's place.
 type spoolReader struct {
-	p     *spool
-	ready chan struct{} // capacity 1: there may be something
-	buf   []byte        // for what is in the file
+	p       *spool
+	ready   chan struct{} // capacity 1: there may be something
+	buf     []byte        // for what is in the file
+	standby *atomic.Bool  // that of its replica; set before the spool is syncQueue.running
 
 	// guarded by p.mu
 	at   int64

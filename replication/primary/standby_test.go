@@ -93,3 +93,13 @@ func TestSpoolRunsAheadOfItsReaders(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, string(want) == string(got))
 }
+
+func TestOnlyStandbysReadOnceTheLocalReplicaHasLeft(t *testing.T) {
+	p := newSpool(t.TempDir(), new(atomic.Int64))
+	local, far := p.reader(), p.reader()
+	local.standby, far.standby = new(atomic.Bool), new(atomic.Bool)
+	far.standby.Store(true)
+	require.False(t, p.onlyStandbysRead())
+	local.leave()
+	require.True(t, p.onlyStandbysRead())
+}

@@ -29,8 +29,7 @@ type syncQueue struct {
 	mu      sync.Mutex
 	waiting []*Replica                          // guarded by mu
 	asked   map[snapshot.Form]*snapshot.Request // guarded by mu: those that have not begun
-	// forStandbys is the running snapshot if only standbys read it. It is guarded by mu.
-	forStandbys *spool
+	running *spool                              // guarded by mu: the snapshot that is being taken, or nil
 }
 
 // requestSync lets the replica wait for a snapshot.
@@ -70,8 +69,9 @@ func (p *Primary) startSyncs() {
 	q := &p.queue
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.forStandbys != nil && slices.ContainsFunc(q.waiting, func(r *Replica) bool { return !r.standby.Load() }) {
-		q.forStandbys.runAhead() // a slow or cut link to another region must not delay a local replica
+	localWaits := slices.ContainsFunc(q.waiting, func(r *Replica) bool { return !r.standby.Load() })
+	if q.running != nil && q.running.onlyStandbysRead() && (localWaits || p.snaps.Queued()) {
+		q.running.runAhead() // a slow or cut link to another region must not delay the next snapshot
 	}
 	delay := p.syncDelay.Load() * int64(time.Second)
 	if p.cluster && p.ks.Empty() {
@@ -121,7 +121,7 @@ func (p *Primary) askLocked(form snapshot.Form) {
 		}
 		sp.finish(err)
 		if begun {
-			p.queue.setForStandbys(nil)
+			p.queue.setRunning(nil)
 		}
 		if !begun {
 			p.syncFailed(form, req)
@@ -152,19 +152,18 @@ func (q *syncQueue) take(form snapshot.Form) (out []*Replica) {
 // beginSockets gives those who wait the snapshot that begins; the world is stopped.
 func (p *Primary) beginSockets(form snapshot.Form, at snapshot.Start, sp *spool) {
 	p.markSelect()
-	replicas := p.queue.take(form)
-	for _, r := range replicas {
-		p.beginSync(r, at, &socketSync{from: sp.reader()})
+	for _, r := range p.queue.take(form) {
+		from := sp.reader()
+		from.standby = &r.standby
+		p.beginSync(r, at, &socketSync{from: from})
 	}
-	if !slices.ContainsFunc(replicas, func(r *Replica) bool { return !r.standby.Load() }) {
-		p.queue.setForStandbys(sp)
-	}
+	p.queue.setRunning(sp)
 }
 
-func (q *syncQueue) setForStandbys(sp *spool) {
+func (q *syncQueue) setRunning(sp *spool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.forStandbys = sp
+	q.running = sp
 }
 
 // markSelect lets the stream say its database once more, for replicas that join it.
