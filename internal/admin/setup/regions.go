@@ -83,11 +83,15 @@ func (r *Result) warnOfRegions(nodes []Node, names []string) {
 	shards, _ := strconv.Atoi(r.template.value("cluster-shards")) // 0 if it was removed
 	replicas, _ := strconv.Atoi(r.template.value("cluster-replicas"))
 	needed := max(shards*(1+min(replicas, 1)), minNodes)
+	directive, least := r.replicasForWrites()
 	for _, name := range names {
 		switch count := len(InRegion(nodes, name)); {
 		case name == r.Directive(activeRegionDirective):
 		case count < shards:
 			warn("Region %s has fewer nodes than the %d shards with which the cluster began. It cannot take over until each shard has a standby there.", name, shards)
+		case count < shards*(1+least):
+			warn("Region %s needs %d nodes to take over and accept writes, because %s is %d. It has %d. Add hosts to it, or lower that setting before a switch or a promotion.",
+				name, shards*(1+least), directive, least, count)
 		case count < needed:
 			warn("Region %s can take over, but needs %d nodes to fail over by itself afterwards. It has %d.", name, needed, count)
 		}
@@ -97,6 +101,17 @@ func (r *Result) warnOfRegions(nodes []Node, names []string) {
 			warn("Without %s yes, a standby region may lack later changes. Make them on the nodes of all regions.", directive)
 		}
 	}
+}
+
+// replicasForWrites returns how many replicas a primary needs in its own region to accept writes, and the directive that says so.
+func (r *Result) replicasForWrites() (directive string, least int) {
+	const toWrite, inSync = "min-replicas-to-write", "cluster-min-in-sync-replicas"
+	forWrites, _ := strconv.Atoi(r.Directive(toWrite)) // 0 if it is not set
+	forSync, _ := strconv.Atoi(r.Directive(inSync))
+	if strings.EqualFold(r.Directive("cluster-durability"), "sync") && forSync >= forWrites {
+		return inSync, forSync
+	}
+	return toWrite, forWrites
 }
 
 // regionOfFolder returns the region of a node that has a folder, or "" if that cannot be read. A node from before the

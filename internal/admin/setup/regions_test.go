@@ -3,6 +3,7 @@ package setup
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -33,6 +34,21 @@ func TestRegions(t *testing.T) {
 			require.Equal(t, n.Region, c.String("cluster-region"))
 			require.Equal(t, "east", c.String("cluster-active-region"))
 		}
+	}
+}
+
+func TestRegionTooSmallForWrites(t *testing.T) {
+	nodes := slices.Concat(placed("east", parseAll(t, "e1 e2 e3 e4 e5 e6")), placed("west", parseAll(t, "w1 w2 w3")))
+	for want, directives := range map[string][]string{
+		"needs 6 nodes to take over and accept writes, because cluster-min-in-sync-replicas is 1": {"cluster-durability sync", "cluster-min-in-sync-replicas 1"},
+		"needs 6 nodes to take over and accept writes, because min-replicas-to-write is 1":        {"min-replicas-to-write 1"},
+		"because min-replicas-to-write is 1":                                                      {"min-slaves-to-write 1"},
+	} {
+		r, err := Write(t.Context(), Options{Dir: t.TempDir(), Nodes: nodes, Directives: directives})
+		require.NoError(t, err)
+		warnings := strings.Join(r.Warnings, "\n")
+		require.Contains(t, warnings, want)
+		require.NotContains(t, warnings, "can take over")
 	}
 }
 
