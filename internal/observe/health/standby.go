@@ -69,7 +69,8 @@ func (s *Standby) judge(l *findings, shared *Shared) {
 		size := fmt.Sprintf("%dmb", s.Backlog.advisedMiB())
 		l.add(BacklogTooSmall, "CONFIG SET repl-backlog-size "+size,
 			"has a replication backlog for only %d seconds of its current writes. After a longer outage, its standbys need a full resynchronization. "+
-				"If it has the memory, raise the size on all nodes of the shard, in their configuration files and with:", seconds)
+				"The backlog counts toward maxmemory, so raise that by the same amount first, if the hosts have the memory. "+
+				"Then raise the size on all nodes of the shard, in their configuration files and with:", seconds)
 	}
 	const share = "Sharing needs cluster-secret or tls-cluster. To share them, run:"
 	if s.OtherUsers && !shared.Users {
