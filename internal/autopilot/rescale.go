@@ -65,7 +65,7 @@ func Rescale(s *State, r Request, voters int) (Goal, error) {
 	shares := s.shares(g, voters)
 	if grows > 0 { // the earlier scale-in is over for the nodes that are needed again, and those that have been forgotten
 		for _, share := range shares {
-			retired := filter(g.Retiring, func(name string) bool { return s.regionOfKey(name) == share.region })
+			retired := s.keysIn(share.region, g.Retiring)
 			needed := retired[:min(max(share.grows, 0), len(retired))]
 			g.Retiring = filter(g.Retiring, func(name string) bool { return !slices.Contains(needed, name) })
 		}
@@ -122,6 +122,28 @@ func (s *State) shares(next *Goal, voters int) []share {
 		list = append(list, share{name, next.Shards*after - s.Goal.Shards*before, max(next.Shards*after, voters-witnesses)})
 	}
 	return list
+}
+
+// idLength is the length of a node ID.
+const idLength = 40
+
+// keysIn returns the sorted keys that belong to a region. Regions with the same node names have IDs as keys, so with
+// regions the order is that of the nodes' names. The ID of a forgotten node has no name or region, and is left out.
+func (s *State) keysIn(region string, sorted []string) []string {
+	keys := filter(sorted, func(key string) bool { return s.regionOfKey(key) == region })
+	if s.Regions.Home == "" {
+		return keys
+	}
+	keys = filter(keys, func(key string) bool { return len(key) != idLength || len(s.named(key)) > 0 })
+	names := map[string]string{}
+	for _, key := range keys {
+		names[key] = key
+		if n := s.node(key); n != nil {
+			names[key] = n.Name
+		}
+	}
+	slices.SortStableFunc(keys, func(a, b string) int { return compareNames(names[a], names[b]) })
+	return keys
 }
 
 // regionOfKey returns the region of the node with an ID or a name, or Regions.Home if there is no such node.
