@@ -89,11 +89,28 @@ func (l *layout) addReplicas() Step {
 		if expected >= l.wantedReplicas(h) {
 			continue
 		}
+		if step := l.freeEmptyPrimary(); step.Kind != None {
+			return step
+		}
 		if n := l.findReplica(h); n != nil {
 			return replicate(n, h, fmt.Sprintf("The shard needs %s and has %d.", count(l.wantedReplicas(h), "replica"), len(l.staying(h))))
 		}
 		if len(l.shards) <= l.Goal.Shards { // else a drained shard will provide one
 			l.wait("another node" + l.inHomeText() + ", to be a replica of " + label(h.primary) + l.reuseAdvice(l.Regions.Home))
+		}
+	}
+	return Step{}
+}
+
+// freeEmptyPrimary makes a spare of a new shard's primary that has only standbys, if there is no other spare.
+// addReplicas runs before resize, so it takes that spare before the standbys can be added again.
+func (l *layout) freeEmptyPrimary() Step {
+	if len(l.spares) > 0 || l.Regions.changing() {
+		return Step{}
+	}
+	for _, h := range l.empty {
+		if len(h.replicas) == 0 && l.usable(h.primary) && l.atHome(h.primary) {
+			return release(h.standbys[0], "Its primary has no slots, and another shard needs it as a replica.")
 		}
 	}
 	return Step{}
