@@ -117,15 +117,28 @@ func runScale(s *session) (any, error) {
 	case !result.Reached:
 		s.out.okf("The goal is set. To follow the autopilot, run:%s", topology.CommandLine(s.Flags, "scale", s.args[0]))
 	case len(now.Retiring) > 0:
-		if waiting := c.NotArchived(now.Retiring); len(waiting) > 0 {
-			s.out.okf("The cluster has %s. Stop %s when the archive works again: uploads are waiting on %s.", now.Goal, nodeNames(c, now.Retiring), nodeNames(c, waiting))
-			break
-		}
-		s.out.okf("The cluster has %s. These nodes can be stopped now: %s.", now.Goal, nodeNames(c, now.Retiring))
+		s.printRetired(c, now.Goal)
 	default:
 		s.out.okf("The cluster has %s.", now.Goal)
 	}
 	return result, err
+}
+
+// printRetired says which of the retiring nodes can be stopped.
+func (s *session) printRetired(c *scale.Cluster, goal topology.Goal) {
+	retired, standbys := c.SplitRetiring()
+	switch waiting := c.NotArchived(retired); {
+	case len(waiting) > 0:
+		s.out.okf("The cluster has %s. Stop %s when the archive works again: uploads are waiting on %s.", goal, nodeNames(c, retired), nodeNames(c, waiting))
+	case len(retired) > 0:
+		s.out.okf("The cluster has %s. These nodes can be stopped now: %s.", goal, nodeNames(c, retired))
+	default:
+		s.out.okf("The cluster has %s.", goal)
+	}
+	if len(standbys) > 0 {
+		s.out.sayf("Do not remove %s yet: an unreachable standby keeps its role, and may have its region's only copy of a shard. "+
+			"When the region is back, run:%s", nodeNames(c, standbys), topology.CommandLine(s.Flags, "scale", s.args[0]))
+	}
 }
 
 func nodeNames(c *scale.Cluster, nodes []string) string {

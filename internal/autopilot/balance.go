@@ -145,6 +145,7 @@ func (l *layout) moveObstacle(m *move) string {
 	for i := range l.Nodes {
 		switch n := &l.Nodes[i]; {
 		case n.FailedFor > 0 && n.Slots.Empty() && l.retiring(n): // it may be forgotten only after its shard is drained
+		case l.keptForStandby(n):
 		case n.Needed:
 			return l.neededAdvice(n)
 		case !n.Reachable && !l.atHome(n): // standbyObstacle decides

@@ -9,6 +9,9 @@ func (l *layout) forget() Step {
 		if n.Reachable {
 			continue
 		}
+		if l.keptForStandby(n) { // This loop reports the standby, unless its region is detached.
+			continue
+		}
 		reason := l.whyForget(n)
 		if reason != "" && l.canForget(n) {
 			return Step{Kind: Forget, Node: n.ID, Reason: reason}
@@ -60,6 +63,22 @@ func (l *layout) canForget(n *Node) bool {
 		return h.serving() && (closing || overdue || slices.ContainsFunc(l.inRegion(name, h.standbys), synced))
 	}
 	return h.serving() && (l.Goal.Replicas == 0 || n.FailedFor >= forgetAfter || slices.ContainsFunc(h.replicas, synced))
+}
+
+// keptForStandby reports whether a failed node stays a member only because a standby still names it as its primary.
+// If the node were forgotten, that standby would return as a primary with keys but no slots.
+func (l *layout) keptForStandby(n *Node) bool {
+	if n.Reachable || l.whyForget(n) == "" || !l.canForget(n) {
+		return false
+	}
+	for i := range l.Nodes {
+		o := &l.Nodes[i]
+		staying := !l.retiring(o) && l.successors[o] == nil
+		if o.Primary == n.ID && !l.atHome(o) && staying {
+			return true
+		}
+	}
+	return false
 }
 
 // outage reports whether a third of a region's nodes, or a whole zone, is unreachable. They are then likely to return.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -266,4 +267,70 @@ func TestReviveSparesAStandbysData(t *testing.T) {
 	s.Regions.Detached = []string{west}
 	steps, _ := Preview(s)
 	require.Equal(t, Revive, steps[1].Kind)
+}
+
+// A standby that misses a scale-in needs its former primary as a member, or it returns as a primary with stray keys.
+func TestScaleInWhileARegionIsDetached(t *testing.T) {
+	s := twoRegions(t, 4, 1, 4)
+	s.failRegion(west, time.Minute)
+	s.Regions.Detached = []string{west}
+	s.scale(t, 3, 1)
+	drained := filter(newLayout(s).shards, func(h *shard) bool { return h.draining })[0]
+	primary, standby := drained.primary.ID, drained.absentStandbys[0].ID
+	kept := filter(s.nodesIn(west), func(n *Node) bool { return n.ID != standby })[0].ID
+	s.Goal.Retiring = []string{primary, drained.replicas[0].ID, kept}
+	require.Empty(t, s.play(t))
+	for _, id := range s.Goal.Retiring {
+		s.fail(id, time.Minute)
+	}
+	require.Empty(t, s.play(t))
+	require.NotNil(t, s.node(primary))
+	require.Len(t, s.nodesIn(east), 7)
+
+	grown := *s
+	grown.Nodes = slices.Clone(s.Nodes)
+	grown.Goal = Goal{Shards: 4, Replicas: 1}
+	grown.addIn(east, 2)
+	grown.Nodes[len(grown.Nodes)-1].Name = s.node(primary).Name
+	require.Empty(t, grown.play(t), "the kept node delays no migration")
+
+	for _, n := range s.nodesIn(west) {
+		n.Reachable, n.FailedFor = true, 0
+	}
+	require.Empty(t, s.play(t))
+	require.Nil(t, s.node(primary))
+	require.Empty(t, s.node(kept).Primary)
+	require.Equal(t, []int{1, 1, 1}, s.copiesIn(west))
+}
+
+func TestNewShardWithOnlyAStandbyYieldsToARepair(t *testing.T) {
+	s := twoRegions(t, 1, 1, 1)
+	s.scale(t, 2, 1)
+	s.addIn(east, 1)
+	s.addIn(west, 1)
+	fresh, standby := s.Nodes[3].ID, s.Nodes[4].ID
+	s.apply(&Step{Kind: Replicate, Node: standby, Target: fresh})
+	h := newLayout(s).shards[0]
+	primary := h.primary.ID
+	s.fail(h.replicas[0].ID, time.Minute)
+	require.Contains(t, s.play(t), "more nodes in region 'east'")
+	require.Equal(t, primary, s.node(fresh).Primary)
+	require.NotEqual(t, fresh, s.node(standby).Primary)
+}
+
+func TestGrowthTakesBackTheLowestNames(t *testing.T) {
+	s := twoRegions(t, 5, 1, 10)
+	for _, name := range []string{east, west} {
+		for i, n := range s.nodesIn(name) {
+			n.Name = fmt.Sprint("pod-", 9-i)
+		}
+	}
+	s.scale(t, 3, 1)
+	s.Goal.Retiring = append(s.Goal.Retiring, "0"+strings.Repeat("a", idLength-1)) // already forgotten
+	s.scale(t, 4, 1)
+	var names []string
+	for _, key := range s.Goal.Retiring {
+		names = append(names, s.node(key).Name)
+	}
+	require.ElementsMatch(t, []string{"pod-8", "pod-9", "pod-8", "pod-9"}, names)
 }

@@ -143,6 +143,24 @@ func parseSteps(reply resp.Value) (steps []Step) {
 	return steps
 }
 
+// SplitRetiring divides the retiring nodes of an idle autopilot into those without a role, and those that are still
+// standbys. The autopilot does not wait for the unreachable standbys of a detached region.
+func (c *Cluster) SplitRetiring() (retired, standbys []string) {
+	for _, key := range c.Status().Retiring {
+		keepsRole := func(l topology.Line) bool {
+			named := l.ID == key || c.node.Names.Of(l.ID) == key
+			unreachable := l.Has("fail") || l.Has("fail?") || !l.Linked
+			return named && l.Replica() && unreachable
+		}
+		if slices.ContainsFunc(c.node.Peers, keepsRole) {
+			standbys = append(standbys, key)
+		} else {
+			retired = append(retired, key)
+		}
+	}
+	return retired, standbys
+}
+
 // NameOf returns the address of a member, or else its argument.
 func (c *Cluster) NameOf(id string) string { return cmp.Or(c.names[id], id) }
 
