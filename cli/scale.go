@@ -117,28 +117,27 @@ func runScale(s *session) (any, error) {
 	case !result.Reached:
 		s.out.okf("The goal is set. To follow the autopilot, run:%s", topology.CommandLine(s.Flags, "scale", s.args[0]))
 	case len(now.Retiring) > 0:
-		s.printRetired(c, now.Goal)
+		retired, standbys := c.SplitRetiring()
+		s.out.okf("%s", describeRetired(c, now.Goal, retired))
+		if len(standbys) > 0 {
+			s.out.sayf("Do not remove %s yet: an unreachable standby keeps its role, and may have its region's only copy of a shard. "+
+				"When the region is back, run:%s", nodeNames(c, standbys), topology.CommandLine(s.Flags, "scale", s.args[0]))
+		}
 	default:
 		s.out.okf("The cluster has %s.", now.Goal)
 	}
 	return result, err
 }
 
-// printRetired says which of the retiring nodes can be stopped.
-func (s *session) printRetired(c *scale.Cluster, goal topology.Goal) {
-	retired, standbys := c.SplitRetiring()
+// describeRetired says which of the retiring nodes can be stopped.
+func describeRetired(c *scale.Cluster, goal topology.Goal, retired []string) string {
 	switch waiting := c.NotArchived(retired); {
 	case len(waiting) > 0:
-		s.out.okf("The cluster has %s. Stop %s when the archive works again: uploads are waiting on %s.", goal, nodeNames(c, retired), nodeNames(c, waiting))
+		return fmt.Sprintf("The cluster has %s. Stop %s when the archive works again: uploads are waiting on %s.", goal, nodeNames(c, retired), nodeNames(c, waiting))
 	case len(retired) > 0:
-		s.out.okf("The cluster has %s. These nodes can be stopped now: %s.", goal, nodeNames(c, retired))
-	default:
-		s.out.okf("The cluster has %s.", goal)
+		return fmt.Sprintf("The cluster has %s. These nodes can be stopped now: %s.", goal, nodeNames(c, retired))
 	}
-	if len(standbys) > 0 {
-		s.out.sayf("Do not remove %s yet: an unreachable standby keeps its role, and may have its region's only copy of a shard. "+
-			"When the region is back, run:%s", nodeNames(c, standbys), topology.CommandLine(s.Flags, "scale", s.args[0]))
-	}
+	return fmt.Sprintf("The cluster has %s.", goal)
 }
 
 func nodeNames(c *scale.Cluster, nodes []string) string {
