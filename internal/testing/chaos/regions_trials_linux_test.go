@@ -44,9 +44,9 @@ var latencyVariants = []latencyVariant{
 	{name: "The same with the link cut", replicas: 1, standbys: 1, cut: true},
 }
 
-// TestRegionCostLatency prints the latency of SET with and without a standby. The variants take turns, in 4 * $TRIALS rounds.
+// TestRegionCostLatency prints the latency of SET with and without a standby. The variants take turns, in 10 * $TRIALS rounds.
 func TestRegionCostLatency(t *testing.T) {
-	rounds := 4 * sharedTrials(t)
+	rounds := 10 * sharedTrials(t)
 	redis, err := testserver.Oracle("redis72")
 	require.NoError(t, err)
 	fmt.Println("\n| Server | Replicas | p50 (µs) | p99 (µs) | p99 ratio | Quartiles of the ratio |\n| --- | --- | ---: | ---: | ---: | ---: |")
@@ -120,7 +120,8 @@ func TestRegionCostOperations(t *testing.T) {
 		fmt.Printf("%s: %d full resynchronizations\n", what, c.fullSyncs()-before)
 	}
 
-	printTimes("lag", c.sampleLag(10*time.Second))
+	printTimes("lag in the first 2 s of the load", c.sampleLag(2*time.Second)) // TCP widens its window
+	printTimes("lag in the next 20 s", c.sampleLag(20*time.Second))
 	countSyncs(fmt.Sprintf("%d manual failovers", 2*trials), func() {
 		for i := range 2 * trials {
 			c.Shards[i%len(c.Shards)].Replica().TakeOver("")
