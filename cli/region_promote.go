@@ -159,7 +159,10 @@ func printNextSteps(out *printer, v *topology.View, name string, before *topolog
 		}
 	}
 	old := "NAME"
-	candidates := append([]string{before.Active, before.Leaving}, v.RegionNames()...) // after an earlier attempt, only the names are left
+	candidates := []string{before.Active, before.Leaving}
+	if names := v.RegionNames(); len(names) == 2 { // after an earlier attempt, only the names are left
+		candidates = append(candidates, names...)
+	}
 	if at := slices.IndexFunc(candidates, func(o string) bool { return o != "" && o != name }); at >= 0 {
 		old = candidates[at]
 	}

@@ -147,6 +147,10 @@ func (rg *regions) tick() {
 	if origin, known := rg.host.copies().files.origins[rg.data.Next]; known { // while the node loads its files, the saved value holds
 		r.Data = region.Promotion(origin.generation.Promotion)
 	}
+	// A primary without slots has no promotion yet. The standbys of such a new shard must count for its first import.
+	if p != nil && p.primary() && p.owned == 0 && p.rec.Claims.Empty() && !rg.doc.standby(p) && rg.data.FromPrimary {
+		r.Data = rg.doc.regions.Promotion
+	}
 	changed := r != rg.self.rec.region
 	rg.self.rec.region = r // ownCopy judges the data by it
 	own := rg.ownCopy()

@@ -53,10 +53,11 @@ func (sh *sharing) advanceQuery() {
 	}
 	if q.id != 0 && sh.askVoters() {
 		q.id, q.until, q.asOf, q.floor = 0, 0, q.began, sh.doc.shared.version
+		if !sh.sharedCurrent() { // a version that is not lower is of voters that were given up
+			q.floor = max(q.floor, sh.store.current.Version+1)
+		}
 	}
-	held := sh.store.current.Version
-	recent := held >= q.floor && held < sh.sharedRef().version // a higher version is of voters that were given up
-	sh.confirmed = sh.confirmed || q.asOf != 0 && (sh.sharedCurrent() || recent)
+	sh.confirmed = sh.confirmed || q.asOf != 0 && (sh.sharedCurrent() || sh.store.current.Version >= q.floor)
 }
 
 // askVoters asks the voters whose answers are missing, and reports whether a majority has confirmed the document.

@@ -413,6 +413,32 @@ func TestSimulationRestartAfterFailback(t *testing.T) {
 	require.False(t, replica.m.doc.obsolete(replica.m.self))
 }
 
+// TestSimulationNewShardAfterPromotion: its standby in the old region counts for the first import.
+func TestSimulationNewShardAfterPromotion(t *testing.T) {
+	t.Parallel()
+	s := newRegionSim(t, 1, false)
+	s.lastWrites()
+	s.crashRegion(east)
+	require.True(t, s.promoteRegion(west, nil))
+	s.mend()
+	s.awaitActive(west)
+	s.places = append(s.places, simPlace{region: west}, simPlace{region: east})
+	s.add()
+	s.add()
+	target, standby, source := s.nodes[8], s.nodes[9], s.ownerOfKey(0)
+	s.meet(target.i, 0)
+	s.meet(standby.i, 0)
+	s.until(10*time.Second, "two more members", s.converged)
+	s.call(standby, func(m *Machine) { s.must(m.Replicate(s.now, target.id(), true)) })
+	s.awaitActive(west)
+	require.True(t, s.moveSet(source, target, setOfKeys(0)))
+	s.runUntil(2*time.Second, "the claim", func() bool { return target.m.migration.incoming.seq != 0 })
+	s.crash(standby.i)
+	s.run(5 * time.Second)
+	require.Same(t, target, s.ownerOfKey(0))
+	require.NotNil(t, source.server.values[0])
+}
+
 // TestSimulationSecondPromotion: the first region has a long abandoned branch, and only some of its nodes have synchronized.
 func TestSimulationSecondPromotion(t *testing.T) {
 	t.Parallel()

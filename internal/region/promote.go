@@ -17,7 +17,6 @@ const (
 	Complete   Defect = iota
 	Diverged          // the node could not apply a command of its primary
 	Obsolete          // its data is of the branch that an earlier promotion has given up
-	Unowned           // it last had slots that no node owns now, so their keys may have moved on
 	Incomplete        // it ends before the shard's last import
 	RolledBack        // the node was started from an old copy of its directory
 	Missing           // the node has no data of the shard
@@ -27,7 +26,6 @@ var defectTexts = [...]string{
 	Diverged:   "could not apply a command of its primary",
 	Obsolete:   "has not synchronized since the last promotion, so it lacks all writes since then",
 	Incomplete: "lacks keys that a reshard has moved to the shard",
-	Unowned:    "last had their keys, but no node owns them now, as after CLUSTER FORGET of a primary",
 	RolledBack: "was started from an old copy of its directory",
 	Missing:    "has no data of the shard",
 }
@@ -140,21 +138,20 @@ func firstSlot(set *slots.Set) slots.Slot {
 
 func (s *State) chooseCopy(part *ShardPlan, name, shard string, copies []Copy) {
 	var best *Copy
+	unowned := false
 	for _, c := range copies {
 		if s.node(c.Node).Shard != shard {
 			continue
 		}
 		unlisted := part.Slots
 		unlisted.Subtract(&c.Slots)
-		if !unlisted.Empty() {
-			c.Defect = max(c.Defect, Unowned)
-		}
+		former := !unlisted.Empty()
 		unlisted.Subtract(&c.Former)
 		if !unlisted.Empty() { // it does not know of their import, so it has not checked that it has the keys
 			c.Defect = max(c.Defect, Incomplete)
 		}
 		if best == nil || c.better(best) {
-			best = &c
+			best, unowned = &c, former
 		}
 	}
 	if shard == "" {
@@ -168,6 +165,8 @@ func (s *State) chooseCopy(part *ShardPlan, name, shard string, copies []Copy) {
 	part.Node, part.Lag = best.Node, best.Lag
 	if best.Defect != Complete {
 		part.Problem = "node " + s.Describe(best.Node) + " " + defectTexts[best.Defect]
+	} else if unowned { // they may have moved on since
+		part.Problem = "node " + s.Describe(best.Node) + " last had their keys, but no node owns them now, as after CLUSTER FORGET of a primary"
 	}
 }
 

@@ -12,10 +12,7 @@ import (
 // guards reports whether reshards wait for a node, as seen by a primary in the region from. A copy that a promotion has
 // given up protects nothing until it is synchronized again.
 func (s *State) guards(n *Node, from string) bool {
-	primary := s.node(n.Primary)
-	current := n.Synced && !n.Failed && primary != nil && !s.Standby(primary.Name) // the last records of a lost region still say Synced
-	usable := current || !s.Obsolete(&n.Record)
-	return s.On() && n.Name != "" && n.Name != from && !n.Witness && usable && !slices.Contains(s.Detached, n.Name)
+	return s.On() && n.Name != "" && n.Name != from && !n.Witness && !s.Obsolete(&n.Record) && !slices.Contains(s.Detached, n.Name)
 }
 
 // GuardedRegions returns the regions that a migration between two primaries waits for.

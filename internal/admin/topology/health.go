@@ -142,7 +142,7 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 	}
 	v.copyFirst = slices.ContainsFunc(reports, func(r nodeHealth) bool { return slices.ContainsFunc(r.findings, isCopy) })
 	v.takeoverFirst = slices.ContainsFunc(reports, func(r nodeHealth) bool { return slices.ContainsFunc(r.findings, awaitsTakeover) })
-	for _, p := range v.problemsOf(v.Filter(func(n *Node) bool { return !n.silentStandby() })) {
+	for _, p := range v.problemsOf(v.Filter(func(n *Node) bool { return !n.silentStandby() && !v.keptForStandby(n) })) {
 		if !slices.Contains(problems, p) { // both sides of a migration report its open slots
 			problems = append(problems, p)
 		}

@@ -24,6 +24,13 @@ func (n *Node) silentStandby() bool {
 	return n.expendable() && n.Err != nil && client.ErrorReply(n.Err) == ""
 }
 
+// keptForStandby reports whether n is a stopped primary without slots that the autopilot keeps as a member, because an
+// absent standby still replicates it. The warning about that standby covers it.
+func (v *View) keptForStandby(n *Node) bool {
+	stopped := n.Err != nil && client.ErrorReply(n.Err) == "" && n.Slots.Empty()
+	return stopped && slices.ContainsFunc(v.Nodes, func(o *Node) bool { return o.Primary == n.ID && o.silentStandby() })
+}
+
 // regionLayout is layout with what health.Layout.RegionFindings needs.
 func (v *View) regionLayout() *health.Layout {
 	l := v.layout()

@@ -72,15 +72,20 @@ func (c *Catalog) dropLaterPromotions(id string) {
 // the marks of an idle shard.
 const outlives = 30 * time.Second
 
+// runsBeside is for how long an old region must go on after a promotion before that is reported, even if the promoted
+// region has later points. Those may be the idle marks of a drill.
+const runsBeside = 10 * time.Minute
+
 // Outlived returns the lineage that has the data of a superseded region, if that region went on well after the last
-// point of l. Otherwise it returns "".
+// point of l, or long after the promotion. Otherwise it returns "".
 func (l *Lineage) Outlived() string { return l.outlivedAt(l.Last.UnixMilli(), unbounded) }
 
 // outlivedAt is like Outlived, for the time of the point that was chosen for a wanted time.
 func (l *Lineage) outlivedAt(chosen, wanted int64) (id string) {
-	last := chosen + outlives.Milliseconds()
+	var last int64
 	for _, b := range l.branches {
-		if !b.counts(wanted) && b.lastTime() > last {
+		wentOn := b.lastTime() > min(chosen+outlives.Milliseconds(), b.supersededAt+runsBeside.Milliseconds())
+		if !b.counts(wanted) && wentOn && b.lastTime() > last {
 			id, last = LineageUpTo(b.Lineage, b.Promotion), b.lastTime()
 		}
 	}

@@ -7,6 +7,21 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+func TestADrillThatKeepsRunning(t *testing.T) {
+	m := newModel(t)
+	east := m.shard("0-16383", 0)
+	east.work(1)
+	west := east.detach()
+	west.layout.Promotion = 1<<32 | 7
+	west.serve(false, 1)
+	east.work(5)
+	west.work(60)
+	require.Empty(t, m.doubts(Request{}).Outlived)
+	east.work(600)
+	west.work(60)
+	require.Equal(t, east.layout.Lineage+"-promotion-0", m.doubts(Request{}).Outlived)
+}
+
 func TestARegionThatOutlivesADrill(t *testing.T) {
 	m := newModel(t)
 	east := m.shard("0-16383", 0)
