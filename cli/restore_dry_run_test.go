@@ -42,6 +42,7 @@ func TestDryRunEqualsRestore(t *testing.T) {
 	mustDo(t, source, "FUNCTION", "LOAD", libraryNamed("saved"))
 	doAll(t, source, "DEBUG SET-ACTIVE-EXPIRE 0; MSET a 1 b 1; BF.ADD c x; SET gone 1 PX 1; FT.CREATE i SCHEMA f TAG; SELECT 9; SET far 1; SAVE")
 	succeed(t, "backup", source.Addr, "--to", dir)
+	source.Crash() // Both runs must read the same AOF.
 	w := newBranch(t, archive, "0-16383")
 	w.base("a=1")
 	w.segment("SET b 1; SET gone 1 PXAT 5")
