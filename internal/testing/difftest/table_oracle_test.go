@@ -52,6 +52,7 @@ var tableDiffers = map[string]string{
 	"cluster|acceptrollback":        "only in clusternode",
 	"cluster|autopilot":             "only in clusternode",
 	"cluster|tenant":                "only in clusternode",
+	"cluster|region":                "only in clusternode",
 	"cluster|voters":                "only in clusternode",
 	"cluster|keysample":             "only in clusternode",
 	"cluster|events":                "only in clusternode",
