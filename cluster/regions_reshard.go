@@ -51,10 +51,10 @@ func (rg *regions) haveImport(from string, end region.Mark) bool {
 // mayDelete reports whether the standbys have saved the new owners of lost slots. seq identifies the set.
 func (rg *regions) mayDelete(lost *slots.Set, seq uint64) bool {
 	d := &rg.deletion
-	if d.seq != seq || d.token == 0 {
+	guarded := rg.doc.regions.On() && !rg.outrunStandbys
+	if guarded && (d.seq != seq || d.token == 0) {
 		*d = deletionCheck{seq: seq, token: rg.rand.Uint64() | 1, waitsFor: d.waitsFor}
 	}
-	guarded := rg.doc.regions.On() && !rg.outrunStandbys
 	if guarded && !d.answered && rg.now < d.again {
 		return false
 	}

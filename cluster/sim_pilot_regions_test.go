@@ -156,9 +156,12 @@ func TestSimulationPilotWithoutStandbyRegion(t *testing.T) {
 		s.awaitPilotWait(east, "detach west")
 		s.must(s.changeRegions(replaced, region.Detach, west))
 		s.awaitCopies([]int{4}, []int{0})
-		require.Len(t, replaced.m.order, 6)
+		for _, n := range s.inRegion(west) { // A replaced primary stays too, if a standby still names it.
+			require.Contains(t, replaced.m.nodes, n.id())
+		}
 		s.mend()
 		s.awaitCopies([]int{4}, []int{2})
+		s.until(time.Minute, "the replaced node is forgotten", func() bool { return len(replaced.m.order) == 6 })
 	})
 }
 
