@@ -139,7 +139,7 @@ func (r *Result) planRegions(named, added, members []Node) error {
 		for _, m := range members {
 			if !slices.ContainsFunc(InRegion(named, names[0]), func(n Node) bool { return n.Addr() == m.Addr() }) {
 				return fmt.Errorf("the cluster has no regions yet, so the first --region must name all its nodes, but it lacks %s. "+
-					"Use: --region NAME EXISTING_HOST ... --region NAME NEW_HOST ...", m.Addr())
+					"Use --region NAME EXISTING_HOST ... --region NAME NEW_HOST ... instead", m.Addr())
 			}
 		}
 		r.FirstRegion = names[0]
