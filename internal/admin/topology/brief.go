@@ -55,16 +55,7 @@ func (v *View) revisit(s *Access, nodes []*Node) {
 			}
 			return nil
 		}
-		asked, err := s.askBriefly(n.Addr)
-		switch {
-		case err != nil:
-			n.Err = err
-		case asked.ID != n.ID:
-			asked.Conn.Close()
-			n.Err = WrongNode(n.Addr, asked.ID, n.ID)
-		default:
-			*n = *asked
-		}
+		n.takeAnswer(s.askBriefly(n.Addr))
 		return nil
 	})
 	v.MarkRegions()

@@ -103,16 +103,7 @@ func (s *Access) look(addr string, ask func(addr string) (*Node, error)) (*View,
 			n.Err = fmt.Errorf("node %s has no known address", n.ID)
 			return nil
 		}
-		asked, err := ask(n.Addr)
-		switch {
-		case err != nil:
-			n.Err = err
-		case asked.ID != n.ID:
-			asked.Conn.Close()
-			n.Err = WrongNode(n.Addr, asked.ID, n.ID)
-		default:
-			*n = *asked
-		}
+		n.takeAnswer(ask(n.Addr))
 		return nil
 	})
 	v.Sort()
@@ -309,4 +300,17 @@ func SlotWords(set *slots.Set) []string {
 		out = append(out, strconv.Itoa(int(s)))
 	}
 	return out
+}
+
+// takeAnswer replaces n with what its address has answered, unless that failed or is another node.
+func (n *Node) takeAnswer(asked *Node, err error) {
+	switch {
+	case err != nil:
+		n.Err = err
+	case asked.ID != n.ID:
+		asked.Conn.Close()
+		n.Err = WrongNode(n.Addr, asked.ID, n.ID)
+	default:
+		*n = *asked
+	}
 }
