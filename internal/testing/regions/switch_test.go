@@ -10,9 +10,11 @@ import (
 	"clusternode/internal/testing/poll"
 )
 
+// No node fails here, so the timeout is the default. A short one would make this a test of the machine's speed, because
+// a handover has to end within a lease. TestHandoverWithSlowDisksIsNoOutage checks that limit with a simulated clock.
 func TestPlannedChangesNeedNoFullSync(t *testing.T) {
 	t.Parallel()
-	c := form(t, 1, 3, 3, "")
+	c := form(t, 1, 3, 3, "--cluster-node-timeout 15000")
 	stop, syncs := c.write(), c.fullSyncs()
 
 	c.east[1].do("CLUSTER FAILOVER")
