@@ -27,11 +27,14 @@ type election struct {
 	open  []openVote      // their other open votes
 	wants string          // the ID of the primary to replace
 
-	floor time.Duration // see electionLimit
+	floor     time.Duration // see electionLimit
+	stretched time.Duration // likewise
 }
 
 // failoverState is what outlasts a single election.
 type failoverState struct {
+	slowVotes slowVotes
+
 	// On a replica.
 	postponedFor  string // the primary that it will replace once it has its search indexes
 	postponedBoot Boot   // of that primary
@@ -65,7 +68,7 @@ func (m *Machine) tickElection() {
 	p := m.nodes[m.self.rec.Primary]
 	e := &m.election
 	if p == nil || !p.fail && m.failover.manual.stage == manualNone || p.owned == 0 {
-		*e = election{}
+		*e, m.failover.slowVotes = election{}, slowVotes{}
 		m.failover.hindrance, m.events.hindrance = "", ""
 		return
 	}
@@ -138,7 +141,7 @@ func (m *Machine) tickOwnPlace() {
 	}
 	switch {
 	case !doubt || m.size <= 1 && m.doc.phase <= phaseStarting || !m.sync.electable(m.self) || m.migration.claimsNewSlots():
-		m.election = election{}
+		m.election, m.failover.slowVotes = election{}, slowVotes{}
 	case m.election.start == 0:
 		m.election = election{start: m.now + m.cfg.NodeTimeout, wants: m.self.id}
 	default:
@@ -286,6 +289,9 @@ func (m *Machine) stand(p *node) {
 	m.epochs.current = min(m.epochs.current+1, maxEpoch)
 	m.election.epoch, m.election.asked = m.epochs.current, m.now
 	m.election.votes, m.election.floor = make(map[string]bool), m.electionFloor()
+	if m.failover.manual.stage != manualVoting { // see electionFloor
+		m.election.stretched = m.failover.slowVotes.stretch(m.cfg.NodeTimeout, m.election.floor)
+	}
 	m.election.least, m.election.most = m.cfg.lease(), m.cfg.lease()
 	m.dirty.view = true
 	m.save(true)
@@ -316,7 +322,11 @@ func (m *Machine) askFor(p *node) *ask {
 func (m *Machine) stepVote(from *node, v vote) {
 	e := &m.election
 	m.sawEpoch(v.current)
-	if !m.counting() || v.epoch != e.epoch || !m.votes(from) {
+	if !m.votes(from) {
+		return
+	}
+	if !m.counting() || v.epoch != e.epoch {
+		m.failover.slowVotes.late = m.failover.slowVotes.late || v.granted
 		return
 	}
 	if _, again := e.votes[from.id]; !again {
@@ -395,6 +405,9 @@ func (m *Machine) win() {
 	m.logf(LogNotice, "configEpoch set to %d after successful failover", e.epoch)
 	m.emitWin(p, e.epoch)
 	m.lease.electedAt, m.lease.votesLast = e.asked, e.least
+	if m.failover.manual.paused {
+		m.lease.beginHandover(m.now, &m.cfg)
+	}
 	m.failover.hasty = m.now < p.leads+outlast(m.cfg.lease())
 	if !over && !m.failover.manual.paused { // the old primary may still serve
 		m.lease.notBefore = m.now + outlast(e.most)

@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // A short cluster-node-timeout is meant to detect a crash quickly. It does not make disks or busy processes faster, so
 // the limits that wait for those have a floor. None of them is part of the failover after a crash, or of a lease.
@@ -25,9 +28,28 @@ func LeaseGrace(nodeTimeout time.Duration) time.Duration {
 	return max(Patience(nodeTimeout)/2-nodeTimeout, 0)
 }
 
+// maxHandoverGrace limits the grace of a handover, because an event loop serves no client while it waits.
+const maxHandoverGrace = time.Second
+
+// beginHandover is called when a manual failover or a change of the voters interrupts the renewal of the lease. Nothing
+// has failed then, but the next lease takes several round trips and disk syncs instead of one heartbeat.
+func (l *leaseState) beginHandover(now time.Duration, cfg *Config) {
+	l.handoverUntil = now + 2*cfg.patience()
+}
+
+// graceAt is LeaseGrace, or longer during a handover while cluster_state is ok.
+func (l *leaseState) graceAt(now time.Duration, cfg *Config, ok bool) time.Duration {
+	if ok && now < l.handoverUntil {
+		return min(cfg.patience()/2, maxHandoverGrace)
+	}
+	return LeaseGrace(cfg.NodeTimeout)
+}
+
+// Grace holds how long after the end of the lease commands wait for the next one. Other goroutines may read it.
+func (m *Machine) Grace() *atomic.Int64 { return m.lease.grace }
+
 // inGrace reports whether cluster_state stays ok although the voters are late. The lease alone stops the commands then.
-func (m *Machine) inGrace() bool {
-	grace := LeaseGrace(m.cfg.NodeTimeout)
+func (m *Machine) inGrace(grace time.Duration) bool {
 	return m.status.ok && grace > 0 && m.lease.end > 0 && m.lease.end != forever && m.now-m.lease.end < grace
 }
 
@@ -44,7 +66,7 @@ func (c *core) replicaLimit(id string) time.Duration {
 //
 // Refusals only shorten the limit, as they must: the candidate may already have told the voters that it will not win.
 func (m *Machine) electionLimit() time.Duration {
-	e, limit := &m.election, m.cfg.NodeTimeout/electionTimeout
+	e, limit := &m.election, max(m.cfg.NodeTimeout/electionTimeout, m.election.stretched)
 	if e.refused() == 0 {
 		return max(limit, e.floor)
 	}
@@ -58,4 +80,20 @@ func (m *Machine) electionFloor() time.Duration {
 		return 0
 	}
 	return slowest - m.cfg.NodeTimeout
+}
+
+// slowVotes is what the attempts of one failover have found out about the voters' speed.
+type slowVotes struct {
+	late  bool          // a vote has arrived after the end of its attempt
+	limit time.Duration // of the last attempt, or 0 if none had to be longer
+}
+
+// stretch returns the length of an attempt that begins now, or 0 for the usual one. It doubles after late votes, up to
+// Redis' limit, because disks that are too slow for one attempt would be too slow for all.
+func (s *slowVotes) stretch(nodeTimeout, floor time.Duration) time.Duration {
+	if s.late {
+		last := max(s.limit, nodeTimeout/electionTimeout, floor)
+		s.late, s.limit = false, min(2*last, max(2*nodeTimeout, slowest))
+	}
+	return s.limit
 }

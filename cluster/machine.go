@@ -73,7 +73,7 @@ func New(cfg Config, saved *Saved, now time.Duration, seed uint64) *Machine {
 			importing: make(map[slots.Slot]*node), migrating: make(map[slots.Slot]*node),
 		},
 		came:   make(map[slots.Slot]arrival),
-		lease:  leaseState{published: new(atomic.Int64), mustKnow: 1},
+		lease:  leaseState{published: new(atomic.Int64), grace: new(atomic.Int64), mustKnow: 1},
 		meets:  make(map[uint64]*meet),
 		timers: timers{lastTick: now, settling: now},
 	}
@@ -228,6 +228,7 @@ func (m *Machine) Ready() Ready {
 	if m.dirty.state {
 		m.dirty.state = false
 		m.updateState()
+		m.lease.grace.Store(int64(m.lease.graceAt(m.now, &m.cfg, m.status.ok)))
 	}
 	m.deleteLost()
 	m.replicateOpenSlots()

@@ -22,7 +22,7 @@ func (m *Machine) updateState() {
 	}
 	m.renewLease()
 	if !m.noVoters() && !m.quorate((*node).reachable, nil) {
-		if m.timers.healing = m.now + m.cfg.NodeTimeout/2; m.inGrace() {
+		if m.timers.healing = m.now + m.cfg.NodeTimeout/2; m.inGrace(LeaseGrace(m.cfg.NodeTimeout)) {
 			return
 		}
 		m.confirm = m.now
@@ -45,7 +45,7 @@ func (m *Machine) updateState() {
 		m.setState(false, why)
 		return
 	}
-	if !m.leased() && !m.inGrace() {
+	if !m.leased() && !m.inGrace(m.lease.graceAt(m.now, &m.cfg, m.status.ok)) {
 		m.setState(false, "a majority of the "+m.votersNoun()+" has not answered in time")
 		return
 	}

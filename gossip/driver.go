@@ -43,6 +43,7 @@ type driver struct {
 	busPort int
 	pubsub  *pubsubState
 	lease   *atomic.Int64 // see cluster.Machine.Lease
+	grace   *atomic.Int64 // see cluster.Machine.Grace
 	inbox   chan func()
 	calls   chan func() // calls from do, which run even during a hold
 	ctx     context.Context
@@ -110,7 +111,7 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 		inbox: make(chan func(), inboxSize), calls: make(chan func()), cfg: cfg,
 		machine: cluster.New(cfg.Cluster, saved, now, rand.Uint64()),
 	}
-	d.lease = d.machine.Lease()
+	d.lease, d.grace = d.machine.Lease(), d.machine.Grace()
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	d.self = d.name()
 	d.mesh = newMesh(identity{self: d.self, secret: secret, others: others}, source, log, d.stats, d)

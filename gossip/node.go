@@ -174,12 +174,11 @@ func (n *Node) Leased() time.Duration {
 	return min(time.Duration(n.d.lease.Load())-clock(), math.MaxInt64/2) // room to add to it
 }
 
-// AwaitLease waits while the lease has only just ended, for cluster.LeaseGrace at most. It also waits for the lease of
+// AwaitLease waits while the lease has only just ended, for cluster.Machine.Grace at most. It also waits for the lease of
 // a view that is being published, so that a client that has seen cluster_state:ok is served. It reports whether it has waited.
 func (n *Node) AwaitLease() (waited bool) {
-	grace := cluster.LeaseGrace(time.Duration(n.d.mesh.timeout.Load()))
 	for ; ; waited = true {
-		opened := time.Duration(n.d.opening.Load())
+		opened, grace := time.Duration(n.d.opening.Load()), time.Duration(n.d.grace.Load())
 		end, now := time.Duration(n.d.lease.Load()), clock()
 		opening := opened != 0 && now-opened < time.Second
 		late := end > 0 && now-end < grace

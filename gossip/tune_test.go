@@ -25,8 +25,8 @@ func TestDialPausesFitTheTimeout(t *testing.T) {
 }
 
 func TestAwaitLease(t *testing.T) {
-	n := &Node{d: &driver{mesh: new(mesh), lease: new(atomic.Int64)}}
-	n.d.mesh.setDeadAfter(200 * time.Millisecond)
+	n := &Node{d: &driver{lease: new(atomic.Int64), grace: new(atomic.Int64)}}
+	n.d.grace.Store(int64(300 * time.Millisecond))
 	for _, end := range []time.Duration{-1, 0, clock() + time.Hour} {
 		n.d.lease.Store(int64(end))
 		require.False(t, n.AwaitLease())
@@ -37,7 +37,7 @@ func TestAwaitLease(t *testing.T) {
 	require.GreaterOrEqual(t, clock()-end, 300*time.Millisecond)
 	require.False(t, n.AwaitLease(), "the grace period is over for all commands")
 
-	n.d.mesh.setDeadAfter(time.Second)
+	n.d.grace.Store(0)
 	n.d.lease.Store(int64(clock()))
 	require.False(t, n.AwaitLease())
 }
