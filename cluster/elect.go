@@ -28,7 +28,7 @@ type election struct {
 	wants string          // the ID of the primary to replace
 
 	floor     time.Duration // see electionLimit
-	stretched time.Duration // likewise
+	stretched time.Duration // see slowVotes
 }
 
 // failoverState is what outlasts a single election.
@@ -68,7 +68,8 @@ func (m *Machine) tickElection() {
 	p := m.nodes[m.self.rec.Primary]
 	e := &m.election
 	if p == nil || !p.fail && m.failover.manual.stage == manualNone || p.owned == 0 {
-		*e, m.failover.slowVotes = election{}, slowVotes{}
+		*e = election{}
+		m.failover.slowVotes = slowVotes{}
 		m.failover.hindrance, m.events.hindrance = "", ""
 		return
 	}
@@ -103,6 +104,7 @@ func (m *Machine) goOn(p *node) {
 		m.stand(p)
 	case e.epoch != 0 && !m.counting():
 		m.logf(LogNotice, "Failover attempt expired.")
+		m.failover.slowVotes.noteExpired(e.epoch)
 		m.retry()
 	case e.epoch != 0 && m.now >= e.again:
 		m.ask(p)
@@ -141,7 +143,8 @@ func (m *Machine) tickOwnPlace() {
 	}
 	switch {
 	case !doubt || m.size <= 1 && m.doc.phase <= phaseStarting || !m.sync.electable(m.self) || m.migration.claimsNewSlots():
-		m.election, m.failover.slowVotes = election{}, slowVotes{}
+		m.election = election{}
+		m.failover.slowVotes = slowVotes{}
 	case m.election.start == 0:
 		m.election = election{start: m.now + m.cfg.NodeTimeout, wants: m.self.id}
 	default:
@@ -326,7 +329,7 @@ func (m *Machine) stepVote(from *node, v vote) {
 		return
 	}
 	if !m.counting() || v.epoch != e.epoch {
-		m.failover.slowVotes.late = m.failover.slowVotes.late || v.granted
+		m.failover.slowVotes.noteIgnored(&v, e.epoch)
 		return
 	}
 	if _, again := e.votes[from.id]; !again {
@@ -392,8 +395,9 @@ func (m *Machine) retry() {
 func (m *Machine) win() {
 	e := m.election
 	p := m.nodes[e.wants]
-	overtaken := e.epoch < m.self.epoch() // by CLUSTER BUMPEPOCH
-	if !m.sync.electable(p) || m.data.Unapplied || overtaken {
+	overtaken := e.epoch < m.self.epoch()                                    // by CLUSTER BUMPEPOCH
+	timedOut := m.failover.manual.paused && m.now >= m.failover.manual.until // the primary may accept writes again
+	if !m.sync.electable(p) || m.data.Unapplied || overtaken || timedOut {
 		m.election = election{}
 		return
 	}
@@ -406,7 +410,7 @@ func (m *Machine) win() {
 	m.emitWin(p, e.epoch)
 	m.lease.electedAt, m.lease.votesLast = e.asked, e.least
 	if m.failover.manual.paused {
-		m.lease.beginHandover(m.now, &m.cfg)
+		m.lease.expectLateRenewal(m.now, &m.cfg)
 	}
 	m.failover.hasty = m.now < p.leads+outlast(m.cfg.lease())
 	if !over && !m.failover.manual.paused { // the old primary may still serve

@@ -28,21 +28,23 @@ func LeaseGrace(nodeTimeout time.Duration) time.Duration {
 	return max(Patience(nodeTimeout)/2-nodeTimeout, 0)
 }
 
-// maxHandoverGrace limits the grace of a handover, because an event loop serves no client while it waits.
-const maxHandoverGrace = time.Second
+// plannedGrace is the grace after a planned change. An event loop that waits also blocks the global lock, and the
+// watchdog stops the heartbeats if that lasts any longer.
+const plannedGrace = 400 * time.Millisecond
 
-// beginHandover is called when a manual failover or a change of the voters interrupts the renewal of the lease. Nothing
-// has failed then, but the next lease takes several round trips and disk syncs instead of one heartbeat.
-func (l *leaseState) beginHandover(now time.Duration, cfg *Config) {
-	l.handoverUntil = now + 2*cfg.patience()
+// expectLateRenewal is called for a manual failover or a change of the voters. Nothing has failed then, but the next
+// lease takes several round trips and disk syncs instead of one heartbeat.
+func (l *leaseState) expectLateRenewal(now time.Duration, cfg *Config) {
+	l.plannedUntil = now + 2*cfg.patience()
 }
 
-// graceAt is LeaseGrace, or longer during a handover while cluster_state is ok.
+// graceAt is LeaseGrace, or plannedGrace after a planned change while cluster_state is ok.
 func (l *leaseState) graceAt(now time.Duration, cfg *Config, ok bool) time.Duration {
-	if ok && now < l.handoverUntil {
-		return min(cfg.patience()/2, maxHandoverGrace)
+	grace := LeaseGrace(cfg.NodeTimeout)
+	if ok && now < l.plannedUntil {
+		return max(grace, plannedGrace)
 	}
-	return LeaseGrace(cfg.NodeTimeout)
+	return grace
 }
 
 // Grace holds how long after the end of the lease commands wait for the next one. Other goroutines may read it.
@@ -80,20 +82,4 @@ func (m *Machine) electionFloor() time.Duration {
 		return 0
 	}
 	return slowest - m.cfg.NodeTimeout
-}
-
-// slowVotes is what the attempts of one failover have found out about the voters' speed.
-type slowVotes struct {
-	late  bool          // a vote has arrived after the end of its attempt
-	limit time.Duration // of the last attempt, or 0 if none had to be longer
-}
-
-// stretch returns the length of an attempt that begins now, or 0 for the usual one. It doubles after late votes, up to
-// Redis' limit, because disks that are too slow for one attempt would be too slow for all.
-func (s *slowVotes) stretch(nodeTimeout, floor time.Duration) time.Duration {
-	if s.late {
-		last := max(s.limit, nodeTimeout/electionTimeout, floor)
-		s.late, s.limit = false, min(2*last, max(2*nodeTimeout, slowest))
-	}
-	return s.limit
 }

@@ -38,8 +38,8 @@ type leaseState struct {
 	end       time.Duration // this node may serve its slots until then
 	published *atomic.Int64 // end, for the goroutines that serve clients
 
-	grace         *atomic.Int64 // graceAt, for the same goroutines
-	handoverUntil time.Duration // see beginHandover
+	grace        *atomic.Int64 // graceAt, for the same goroutines
+	plannedUntil time.Duration // see expectLateRenewal
 
 	electedAt time.Duration // when it requested the votes that made it a primary, or 0
 	votesLast time.Duration // how long those votes count as replies

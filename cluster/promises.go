@@ -46,7 +46,7 @@ func (m *Machine) mergeState(s *votersState) bool {
 func (m *Machine) carryLease() {
 	if m.self.owner() {
 		m.lease.carried, m.lease.carriedAt = min(m.leaseEnds(), m.now+m.cfg.lease()), m.now
-		m.lease.beginHandover(m.now, &m.cfg)
+		m.lease.expectLateRenewal(m.now, &m.cfg)
 	}
 }
 

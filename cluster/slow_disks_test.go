@@ -17,12 +17,12 @@ func (s *sim) slowAll(delay time.Duration) {
 }
 
 // The first lease of a new primary, and that of a primary whose voters change, follows several syncs.
-func TestHandoverWithSlowDisksIsNoOutage(t *testing.T) {
+func TestSwitchWithSlowDisksIsNoOutage(t *testing.T) {
 	for _, synchronous := range []bool{false, true} {
 		t.Run(fmt.Sprint("synchronous ", synchronous), func(t *testing.T) {
 			t.Parallel()
 			s := newRegionSim(t, 1, synchronous)
-			s.slowAll(280 * time.Millisecond)
+			s.slowAll(250 * time.Millisecond)
 			s.beginRegion(s.nodes[0], region.Request{Action: region.Switch, Name: west})
 			s.runUntil(30*time.Second, "the switch", func() bool {
 				require.True(t, s.allOK())
@@ -30,13 +30,13 @@ func TestHandoverWithSlowDisksIsNoOutage(t *testing.T) {
 			})
 			s.holdsFor(3*time.Second, "cluster_state is ok", s.allOK)
 			for _, n := range s.nodes {
-				require.Zero(t, n.m.Grace().Load(), "the handover is over")
+				require.Zero(t, n.m.Grace().Load(), "the grace has ended")
 			}
 		})
 	}
 }
 
-func TestIsolationEndsTheGraceOfAHandover(t *testing.T) {
+func TestIsolationEndsThePlannedGrace(t *testing.T) {
 	s := newSyncSim(t, 1, 0, threeShards(1)...)
 	r := s.nodes[3]
 	s.must(s.failover(r, FailoverAgreed))
@@ -71,4 +71,32 @@ func TestElectionWaitsForSlowDisks(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestOnlyExpiredAttemptsMakeElectionsLonger(t *testing.T) {
+	const timeout = 8 * time.Second
+	var s slowVotes
+	s.noteExpired(2)
+	s.noteIgnored(&vote{epoch: 1, granted: true}, 3)
+	s.noteIgnored(&vote{epoch: 2}, 3)
+	require.Zero(t, s.stretch(timeout, 0))
+	for _, want := range []time.Duration{timeout / 2, timeout, 2 * timeout, 2 * timeout} {
+		s.noteIgnored(&vote{epoch: 2, granted: true}, 3)
+		require.Equal(t, want, s.stretch(timeout, 0))
+		require.Equal(t, want, s.stretch(timeout, 0), "no further vote was late")
+	}
+}
+
+// After a suspension, the votes may be handled before the tick that ends the manual failover.
+func TestVotesAfterTheEndOfAManualFailoverDoNotCount(t *testing.T) {
+	s := votersShape{"", 6, threeShards(1), ""}.build(t, 1, 0, true)
+	s.slowAll(300 * time.Millisecond)
+	m := s.nodes[3].m
+	s.must(s.failover(s.nodes[3], FailoverAgreed))
+	s.runUntil(3*time.Second, "an election during the pause", func() bool { return m.failover.manual.paused && m.counting() })
+	m.failover.manual.until = m.now
+	for _, n := range m.order {
+		m.stepVote(n, vote{epoch: m.election.epoch, granted: true})
+	}
+	require.False(t, m.self.primary())
 }

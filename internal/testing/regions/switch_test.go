@@ -11,7 +11,7 @@ import (
 )
 
 // No node fails here, so the timeout is the default. A short one would make this a test of the machine's speed, because
-// a handover has to end within a lease. TestHandoverWithSlowDisksIsNoOutage checks that limit with a simulated clock.
+// a manual failover has to end within a lease. TestSwitchWithSlowDisksIsNoOutage checks that with a simulated clock.
 func TestPlannedChangesNeedNoFullSync(t *testing.T) {
 	t.Parallel()
 	c := form(t, 1, 3, 3, "--cluster-node-timeout 15000")
