@@ -104,7 +104,7 @@ func (m *Machine) goOn(p *node) {
 		m.stand(p)
 	case e.epoch != 0 && !m.counting():
 		m.logf(LogNotice, "Failover attempt expired.")
-		m.failover.slowVotes.noteExpired(e.epoch)
+		m.failover.slowVotes.noteExpired(e)
 		m.retry()
 	case e.epoch != 0 && m.now >= e.again:
 		m.ask(p)
@@ -293,7 +293,7 @@ func (m *Machine) stand(p *node) {
 	m.election.epoch, m.election.asked = m.epochs.current, m.now
 	m.election.votes, m.election.floor = make(map[string]bool), m.electionFloor()
 	if m.failover.manual.stage != manualVoting { // see electionFloor
-		m.election.stretched = m.failover.slowVotes.stretch(m.cfg.NodeTimeout, m.election.floor)
+		m.election.stretched = m.failover.slowVotes.limit(m.cfg.NodeTimeout)
 	}
 	m.election.least, m.election.most = m.cfg.lease(), m.cfg.lease()
 	m.dirty.view = true
@@ -329,7 +329,9 @@ func (m *Machine) stepVote(from *node, v vote) {
 		return
 	}
 	if !m.counting() || v.epoch != e.epoch {
-		m.failover.slowVotes.noteIgnored(&v, e.epoch)
+		if v.granted {
+			m.failover.slowVotes.noteLate(m.now, v.epoch, e)
+		}
 		return
 	}
 	if _, again := e.votes[from.id]; !again {
@@ -371,8 +373,8 @@ func (m *Machine) hasVotes() bool {
 	return m.counting() && m.election.wants == m.self.rec.Primary && m.hasMajority(m.nodes[m.election.wants])
 }
 
-// retry plans another attempt with a new epoch. A manual failover pauses the primary first. A replica waits one
-// election timeout for each better one, so that its voters learn that it has lost and can vote for those.
+// retry plans another attempt with a new epoch. A manual failover pauses the primary first. A replica waits T/4
+// for each better one, so that its voters learn that it has lost and can vote for those.
 func (m *Machine) retry() {
 	p := m.nodes[m.self.rec.Primary]
 	if p != nil && m.failover.manual.stage == manualVoting {

@@ -256,7 +256,7 @@ func (m *Machine) Paused(now time.Duration, p *Pause, end Position) {
 		end = Position{}
 	}
 	if n := m.nodes[p.Replica]; n != nil && m.failover.yielding.to[p.Replica] == p { // else it has given up meanwhile
-		m.lease.expectLateRenewal(m.now, &m.cfg) // before the pause, a command that waits for the lease would delay it
+		m.lease.expectLateRenewal(m.now, &m.cfg) // not earlier: a command that waits for the lease would delay the pause
 		m.dirty.state = true
 		m.tellManualFailover(n, manualFailoverMessage{stepPaused, p.attempt, end})
 	}

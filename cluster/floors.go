@@ -28,8 +28,8 @@ func LeaseGrace(nodeTimeout time.Duration) time.Duration {
 	return max(Patience(nodeTimeout)/2-nodeTimeout, 0)
 }
 
-// plannedGrace is the grace after a planned change. An event loop that waits also blocks the global lock, and the
-// watchdog stops the heartbeats if that lasts any longer.
+// plannedGrace is the grace after a planned change. An event loop that waits keeps other commands from taking the global
+// lock, and the watchdog may stop the heartbeats after 400 ms of that.
 const plannedGrace = 400 * time.Millisecond
 
 // expectLateRenewal is called for a manual failover or a change of the voters. Nothing has failed then, but the next
@@ -65,6 +65,7 @@ func (c *core) replicaLimit(id string) time.Duration {
 
 // electionLimit is how long the votes of the current attempt count. The candidate and the voters each sync a file in that
 // time, and a new attempt would only repeat that. After a refusal the votes may be split, which a new attempt resolves.
+// Only votes that have come too late for an earlier attempt extend that shorter limit.
 //
 // Refusals only shorten the limit, as they must: the candidate may already have told the voters that it will not win.
 func (m *Machine) electionLimit() time.Duration {

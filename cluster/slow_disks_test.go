@@ -73,18 +73,37 @@ func TestElectionWaitsForSlowDisks(t *testing.T) {
 	}
 }
 
+func TestSimulationRivalsOnSlowDisks(t *testing.T) {
+	const timeout = 2 * time.Second
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		s := votersShape{"", 11, [][]int{{0, 5, 7}, {1, 6, 8}, {2, 9}, {3, 10}, {4}}, ""}.build(t, seed, 5*int(seed%2), true)
+		delays := make([]time.Duration, len(s.nodes))
+		for i, n := range s.nodes {
+			s.configure(n, func(c *Config) { c.NodeTimeout = timeout })
+			delays[i] = time.Duration(s.rand.IntN(900)) * time.Millisecond
+		}
+		s.slowDown(func(n *simNode) time.Duration { return delays[n.i] })
+		s.run(2 * time.Second)
+		s.crashWith(s.nodes[0], 0)
+		s.crashWith(s.nodes[1], 0)
+		replaced := func(a, b int) bool { return s.nodes[a].m.self.primary() || s.nodes[b].m.self.primary() }
+		s.runUntil(30*timeout, "both promotions", func() bool { return replaced(5, 7) && replaced(6, 8) })
+	})
+}
+
 func TestOnlyExpiredAttemptsMakeElectionsLonger(t *testing.T) {
 	const timeout = 8 * time.Second
 	var s slowVotes
-	s.noteExpired(2)
-	s.noteIgnored(&vote{epoch: 1, granted: true}, 3)
-	s.noteIgnored(&vote{epoch: 2}, 3)
-	require.Zero(t, s.stretch(timeout, 0))
-	for _, want := range []time.Duration{timeout / 2, timeout, 2 * timeout, 2 * timeout} {
-		s.noteIgnored(&vote{epoch: 2, granted: true}, 3)
-		require.Equal(t, want, s.stretch(timeout, 0))
-		require.Equal(t, want, s.stretch(timeout, 0), "no further vote was late")
-	}
+	s.noteExpired(&election{epoch: 2, asked: 10 * time.Second})
+	current := &election{epoch: 3, asked: 13 * time.Second}
+	s.noteLate(13*time.Second, 1, current)
+	require.Zero(t, s.limit(timeout))
+	s.noteLate(13*time.Second, 2, current)
+	require.Equal(t, 6*time.Second, s.limit(timeout))
+	s.noteLate(17*time.Second, 3, current)
+	require.Equal(t, 8*time.Second, s.limit(timeout))
+	s.noteLate(time.Hour, 2, current)
+	require.Equal(t, 2*timeout, s.limit(timeout))
 }
 
 // After a suspension, the votes may be handled before the tick that ends the manual failover.
