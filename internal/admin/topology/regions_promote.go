@@ -57,6 +57,9 @@ func (p *Promotion) Finished() bool {
 // Plan returns what the promotion would do. It waits until the voters have been silent for the node timeout.
 func (p *Promotion) Plan(force bool) ([]PromotionShard, error) {
 	defer context.AfterFunc(p.s.Ctx, p.coordinator.Conn.Close)() // A plan changes nothing, so an interrupt need not wait for it.
+	if err := p.awaitLinks(); err != nil && !force && p.s.Ctx.Err() == nil {
+		return nil, err
+	}
 	shards, err := p.call("PLAN", force)
 	switch reply := client.ErrorReply(err); {
 	case p.s.Ctx.Err() != nil:
@@ -72,6 +75,35 @@ func (p *Promotion) Plan(force bool) ([]PromotionShard, error) {
 		return nil, err
 	}
 	return shards, p.checkVotersLost()
+}
+
+// linkLimit is several times the longest pause between a node's attempts to connect to another.
+const linkLimit = 10 * time.Second
+
+// awaitLinks waits until the coordinator is connected to the region's running nodes. It would leave out one that has
+// just started, although that may have the best or the only copy of its shard.
+func (p *Promotion) awaitLinks() error {
+	nodes := p.v.reachableIn(p.name)
+	return p.s.Await(linkLimit, func() error {
+		if len(p.coordinator.unlinkedFrom(nodes)) == 0 {
+			return nil
+		}
+		if err := p.coordinator.Refresh(); err != nil {
+			return err
+		}
+		if missing := p.coordinator.unlinkedFrom(nodes); len(missing) > 0 {
+			return fmt.Errorf("nothing was changed, because %s has no cluster bus link to %s. Repair the link, or stop these nodes "+
+				"to go on without their data", p.coordinator.Addr, names(missing))
+		}
+		return nil
+	})
+}
+
+// unlinkedFrom returns the nodes that n knows, but does not hear from.
+func (n *Node) unlinkedFrom(nodes []*Node) []*Node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(other *Node) bool {
+		return !slices.ContainsFunc(n.Peers, func(l Line) bool { return l.ID == other.ID && (!l.Linked || l.Has("fail?")) })
+	})
 }
 
 // checkVotersLost returns an error if this program reaches a majority of the voters, although the region does not.
