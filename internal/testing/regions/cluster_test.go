@@ -24,6 +24,7 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
+// The tests run one at a time. With the race detector, the nodes of all four would need more than two CPUs.
 func TestMain(m *testing.M) { testrun.Main(testserver.RaceDetection{Tests: m}, 2) }
 
 const common = "--repl-diskless-sync-delay 0 --repl-backlog-size 16mb --cluster-voters 3 --cluster-secret 0123456789abcdef0123456789abcdef "

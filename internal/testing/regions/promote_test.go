@@ -49,7 +49,6 @@ func restored(t *testing.T, from string) *node {
 }
 
 func TestEverythingContinuesAfterAPromotion(t *testing.T) {
-	t.Parallel()
 	archive := "file://" + filepath.Join(t.TempDir(), "archive")
 	c := form(t, 1, 3, 2, "--proxy-port PORT --appendonly yes --requirepass "+password+" --masterauth "+password+" --archive-url "+archive)
 	old := c.east[0]

@@ -24,7 +24,6 @@ func (n *node) migrate(slots string, to *node) string {
 }
 
 func TestReshard(t *testing.T) {
-	t.Parallel()
 	c := form(t, 2, 3, 2, "")
 	a, b := c.east[0], c.east[1]
 	const keys = 2000

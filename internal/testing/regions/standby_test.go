@@ -13,7 +13,6 @@ import (
 )
 
 func TestStandby(t *testing.T) {
-	t.Parallel()
 	c := form(t, 1, 3, 1, "--proxy-port PORT --shutdown-timeout 3600")
 	primary, standby := c.east[0], c.west[0]
 

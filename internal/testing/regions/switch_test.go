@@ -13,7 +13,6 @@ import (
 // No node fails here, so the timeout is the default. A short one would make this a test of the machine's speed, because
 // a manual failover has to end within a lease. TestSwitchWithSlowDisksIsNoOutage checks that with a simulated clock.
 func TestPlannedChangesNeedNoFullSync(t *testing.T) {
-	t.Parallel()
 	c := form(t, 1, 3, 3, "--cluster-node-timeout 15000")
 	stop, syncs := c.write(), c.fullSyncs()
 
