@@ -26,6 +26,7 @@
 //	quorum.go, lease.go       what a majority is; when a primary may serve
 //	state.go                  cluster_state
 //	elect.go, vote.go         the candidate's and the voter's side of an election
+//	elect_slow.go             longer attempts after late votes
 //	failover_manual.go        CLUSTER FAILOVER, and the failover before a shutdown
 //	bind.go, epoch*.go        which claim wins a slot; why an epoch without a vote cannot undo a failover
 //	role.go, loss.go          becoming a replica; deleting the keys of lost slots
