@@ -113,6 +113,10 @@ func (h *hub) join(c *conn) *pubsub.Member[*conn, *deliveryQueue] {
 
 // put adds a message and reports whether the connOwner has to be told.
 func (d *deliveryQueue) put(to *crowd, channel, text []byte, except exclusion) (tell bool) {
+	// One PUBLISH may have thousands of crowds, whose clients are closed while it runs.
+	if len(text) > sendq.MaxChunk && to.All((*conn).overflowed) {
+		return false
+	}
 	if d.h.backlog.Load() > maxBacklog && !d.admits(to, except, len(to.Name)+len(channel)+len(text)) {
 		return false
 	}
