@@ -3,9 +3,11 @@ package cli
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -370,7 +372,11 @@ var adviceCases = []adviceCase{
 		p.add(1, fixedVoters+" --cluster-region west")
 		p.must("add-node $3 $0 --replica")
 		p.await(3, "INFO cluster", "cluster_region_lag_ms:")
-		p.do(0, "SET large "+strings.Repeat("x", 1<<20)+"; DEL large")
+		// The write rate is sampled, and a single write may precede the first sample.
+		poll.Every(time.Second, poll.Limit).Until(p.t, func() bool {
+			info := p.do(0, "SET large "+strings.Repeat("x", 1<<20)+"; DEL large; INFO cluster")
+			return regexp.MustCompile(`cluster_region_backlog_seconds:\d\r`).MatchString(info)
+		}, "a backlog for less than 10 seconds")
 		p.cure("backlog-too-small")
 		p.crash(0, 1, 2)
 		p.cure("active-region-lost")
