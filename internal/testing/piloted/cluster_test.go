@@ -51,6 +51,10 @@ type group struct {
 	nodes []*node
 }
 
+// forMigrations is for tests that move many slots. A migration fails if the voters need half a node timeout to confirm it,
+// and the race detector makes each change of the slot table much slower.
+const forMigrations = "--cluster-node-timeout 5000 "
+
 func newGroup(t *testing.T, directives string) *group {
 	g := &group{t: t, ports: []int{freePort(t), freePort(t), freePort(t)}}
 	seeds := fmt.Sprintf("127.0.0.1:%d 127.0.0.1:%d 127.0.0.1:%d", g.ports[0], g.ports[1], g.ports[2])

@@ -25,7 +25,7 @@ func (n *node) fillSlot(slot slots.Slot, count int) {
 
 func TestLargeSlotsStayApart(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t, "--cluster-shards 2 --cluster-replicas 0 --maxmemory 40mb").add(3)
+	g := newGroup(t, forMigrations+"--cluster-shards 2 --cluster-replicas 0 --maxmemory 40mb").add(3)
 	settle(t, 2, g.nodes...)
 	g.nodes[0].fillSlot(1, 170)
 	g.nodes[0].fillSlot(8193, 170)
@@ -42,7 +42,7 @@ func TestFullCacheGrows(t *testing.T) {
 	for _, policy := range []string{"allkeys-lru", "volatile-lru"} {
 		t.Run(policy, func(t *testing.T) {
 			t.Parallel()
-			g := newGroup(t, "--cluster-shards 2 --cluster-replicas 0 --maxmemory 12mb --maxmemory-policy "+policy).add(3)
+			g := newGroup(t, forMigrations+"--cluster-shards 2 --cluster-replicas 0 --maxmemory 12mb --maxmemory-policy "+policy).add(3)
 			settle(t, 2, g.nodes...)
 			for i := range slots.Slot(10) {
 				g.nodes[0].fillSlot(256*i, 13)

@@ -15,7 +15,7 @@ import (
 
 func TestFormsAndScales(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t, "--cluster-shards 2 --cluster-durability sync --appendonly yes").add(3)
+	g := newGroup(t, forMigrations+"--cluster-shards 2 --cluster-durability sync --appendonly yes").add(3)
 	first := g.nodes[0]
 	poll.Contains(t, "4 nodes to form 2 shards", func() string { return first.status("waits-for") })
 	require.Equal(t, "forming", first.info("cluster_autopilot_state"))
