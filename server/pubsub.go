@@ -113,11 +113,8 @@ func (h *hub) join(c *conn) *pubsub.Member[*conn, *deliveryQueue] {
 
 // put adds a message and reports whether the connOwner has to be told.
 func (d *deliveryQueue) put(to *crowd, channel, text []byte, except exclusion) (tell bool) {
-	// One PUBLISH may have thousands of crowds, whose clients are closed while it runs.
-	if len(text) > sendq.MaxChunk && to.All((*conn).overflowed) {
-		return false
-	}
-	if d.h.backlog.Load() > maxBacklog && !d.admits(to, except, len(to.Name)+len(channel)+len(text)) {
+	costly := len(text) > sendq.MaxChunk || d.h.backlog.Load() > maxBacklog
+	if costly && !d.admits(to, except, len(to.Name)+len(channel)+len(text)) {
 		return false
 	}
 	d.open.Lock()
@@ -132,8 +129,12 @@ func (d *deliveryQueue) put(to *crowd, channel, text []byte, except exclusion) (
 	return len(d.queue) == 1
 }
 
-// admits counts a message of n bytes against the limits of a crowd's clients, and reports whether any is left to get it.
+// admits reports whether any client of a crowd is left to get a message of n bytes. One PUBLISH may have thousands of
+// crowds, whose clients are closed while it runs. Beyond maxBacklog, it also counts the message against their limits.
 func (d *deliveryQueue) admits(to *crowd, except exclusion, n int) (some bool) {
+	if d.h.backlog.Load() <= maxBacklog {
+		return !to.All((*conn).overflowed)
+	}
 	clients := to.Clients(nil)
 	d.open.Lock()
 	defer d.open.Unlock()
