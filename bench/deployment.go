@@ -19,12 +19,13 @@ import (
 
 // deployment is a way to run a server, with the workloads that are measured in it.
 type deployment struct {
-	name      string // empty for a plain standalone server
-	args      []string
-	ifKnown   [2]string // a directive and its value, for the builds of clusternode that have it
-	replica   bool
-	tls       bool
-	workloads []workload
+	name        string // empty for a plain standalone server
+	args        []string
+	ifKnown     [2]string // a directive and its value, for the builds of clusternode that have it
+	replica     bool
+	replicaArgs []string
+	tls         bool
+	workloads   []workload
 }
 
 func (d deployment) title(w workload) string {
@@ -82,7 +83,7 @@ func (d deployment) start(ct contender) (_ *target, err error) {
 	if !d.replica {
 		return t, nil
 	}
-	if t.replica, err = ct.startNow(); err != nil {
+	if t.replica, err = ct.startNow(d.replicaArgs...); err != nil {
 		return nil, err
 	}
 	if err := t.replica.follows(t.running); err != nil {

@@ -61,6 +61,8 @@ const (
 
 var sections = []section{
 	{"empty", (*config).empty, unbound},
+	{"deployed", (*config).deployed, bound},
+	{"deployed-unbound", (*config).deployed, unbound},
 	{"ops", (*config).ops, bound},
 	{"scaling", (*config).scaling, stepwise},
 	{"sweep", (*config).sweep, bound},
@@ -133,7 +135,7 @@ func run() error {
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
 		stall     = flag.Duration("stall", time.Second, "how long a replica reads nothing in the sync section")
-		only      = flag.String("only", "", "cases of the ops, paced, mixes, scaling, sweep, occasional, collections, pubsub, scripts and archive sections, a regular expression")
+		only      = flag.String("only", "", "cases of the deployed, ops, paced, mixes, scaling, sweep, occasional, collections, pubsub, scripts and archive sections, a regular expression")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
 		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg, -record and -update")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")

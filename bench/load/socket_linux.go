@@ -2,6 +2,7 @@ package load
 
 import (
 	"fmt"
+	"io"
 	"net/netip"
 	"strings"
 	"time"
@@ -38,8 +39,10 @@ func (r *runner) connect() error {
 				return fmt.Errorf("connect to %s: %w", r.plan.Addr, err)
 			}
 		}
-		if err := setUp(fd, r.plan.Setup); err != nil {
-			return err
+		if r.plan.TLS == nil {
+			if err := setUp(blockingSocket(fd), r.plan.Setup); err != nil {
+				return err
+			}
 		}
 		if err := unix.SetNonblock(fd, true); err != nil {
 			return err
@@ -52,14 +55,19 @@ func (r *runner) connect() error {
 	return nil
 }
 
-// setUp sends Plan.Setup on a blocking socket.
-func setUp(fd int, commands string) error {
+type blockingSocket int
+
+func (fd blockingSocket) Read(b []byte) (int, error)  { return unix.Read(int(fd), b) }
+func (fd blockingSocket) Write(b []byte) (int, error) { return unix.Write(int(fd), b) }
+
+// setUp sends Plan.Setup.
+func setUp(c io.ReadWriter, commands string) error {
 	for line := range strings.Lines(commands) {
-		if _, err := unix.Write(fd, []byte(strings.TrimSpace(line)+"\r\n")); err != nil {
+		if _, err := c.Write([]byte(strings.TrimSpace(line) + "\r\n")); err != nil {
 			return err
 		}
 		reply := make([]byte, 256)
-		if n, err := unix.Read(fd, reply); err != nil || string(reply[:n]) != "+OK\r\n" {
+		if n, err := c.Read(reply); err != nil || string(reply[:n]) != "+OK\r\n" {
 			return fmt.Errorf("setting up a connection: %q %v", reply[:max(n, 0)], err)
 		}
 	}

@@ -27,11 +27,12 @@ func (r *runner) secure(c *conn) error {
 	if c.tls, err = netx.Handshake(ctx, nc, r.plan.TLS); err != nil {
 		return err
 	}
+	err = setUp(c.tls, r.plan.Setup)
 	c.tls.Release()
 	if r.plain == nil {
 		r.plain = make([]byte, len(r.buf)+netx.MaxRecord)
 	}
-	return nil
+	return err
 }
 
 // write sends what the socket takes of b.
