@@ -12,13 +12,6 @@ import (
 // haveRawWait reports whether a goroutine can wait in the kernel without releasing its processor.
 const haveRawWait = true
 
-// pollIn waits until a descriptor can be read, for d at most.
-func pollIn(fd uintptr, d time.Duration) {
-	p := unix.PollFd{Fd: int32(fd), Events: unix.POLLIN}
-	most := unix.NsecToTimespec(int64(d))
-	_, _, _ = syscall.RawSyscall6(unix.SYS_PPOLL, uintptr(unsafe.Pointer(&p)), 1, uintptr(unsafe.Pointer(&most)), 0, 0, 0)
-}
-
 // Operations of futex(2) within a process.
 const (
 	futexWait = 128

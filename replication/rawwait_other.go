@@ -9,6 +9,5 @@ import (
 
 const haveRawWait = false
 
-func pollIn(uintptr, time.Duration)                  {}
 func waitWord(*atomic.Uint32, uint32, time.Duration) {}
 func wakeWord(*atomic.Uint32)                        {}

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"sync"
-	"syscall"
 	"time"
 )
 
@@ -27,7 +26,6 @@ var errLongLine = errors.New("line is longer than 1024 bytes")
 // Write is for everybody.
 type Wire struct {
 	conn    net.Conn
-	raw     syscall.RawConn // nil: it has none
 	timeout func() time.Duration
 	onRead  func(n int)
 
@@ -47,11 +45,7 @@ func NewWire(conn net.Conn, timeout func() time.Duration, onRead func(n int)) *W
 	if onRead == nil {
 		onRead = func(int) {}
 	}
-	w := &Wire{conn: conn, timeout: timeout, onRead: onRead, buf: make([]byte, wireBuffer)}
-	if c, ok := conn.(syscall.Conn); ok {
-		w.raw, _ = c.SyscallConn()
-	}
-	return w
+	return &Wire{conn: conn, timeout: timeout, onRead: onRead, buf: make([]byte, wireBuffer)}
 }
 
 // Conn is the connection beneath.
@@ -72,14 +66,8 @@ func (w *Wire) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// ReadStream reads as Read does, for the part that goes on for ever: it costs less if
-// more comes soon.
-func (w *Wire) ReadStream(p []byte) (int, error) {
-	if w.r == w.w && w.raw != nil {
-		awaitBriefly(w.raw)
-	}
-	return w.Read(p)
-}
+// ReadStream is the same as Read.
+func (w *Wire) ReadStream(p []byte) (int, error) { return w.Read(p) }
 
 // receive reads from the connection, within the timeout.
 func (w *Wire) receive(p []byte) (int, error) {

@@ -241,7 +241,7 @@ func (w *worker) replyToWait(c *conn, b *blocking, reply []byte) {
 				return
 			}
 		}
-		w.meter.perCmd[b.spec.ID()].failed++
+		w.meter.statsOf(b.spec).failed++
 		w.countError(b.failed)
 		c.scope.countFailure(b.spec, b.failed)
 	}

@@ -384,7 +384,7 @@ func (w *worker) record(c *conn, spec *command.Spec, args [][]byte, before tally
 		w.cx.CountCall(w.meter.stats.commands)
 	}
 	if w.w.LastError != "" {
-		w.meter.perCmd[spec.ID()].failed++
+		w.meter.statsOf(spec).failed++
 		w.countError(w.w.LastError)
 		c.scope.countFailure(spec, w.w.LastError)
 	}

@@ -246,7 +246,9 @@ func (k *stream) drive(f func(w *worker)) {
 	// In this order: who has entered the keyspace may not wait for somebody
 	// who waits for the world, or for a slot.
 	k.mu.Lock()
+	writerIdle := false
 	k.s.pool.use(func(w *worker) {
+		wasReplica := k.replica != nil
 		if !k.closed {
 			f(w)
 			if k.proxy.pipe != nil && k.out.Len() > 0 { // it has no writer
@@ -265,9 +267,13 @@ func (k *stream) drive(f func(w *worker)) {
 			k.class = k.outputClass()
 			k.show()
 		}
+		writerIdle = wasReplica && !k.closed && !k.closing && !k.ended && k.out.Len() == 0 // after an acknowledgement
 		k.room.Broadcast()
 		k.mu.Unlock()
 	})
+	if writerIdle {
+		return
+	}
 	select {
 	case k.bell <- struct{}{}:
 	default: // it has been told already

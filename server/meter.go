@@ -1,6 +1,7 @@
 package server
 
 import (
+	"math/bits"
 	"strings"
 
 	"clusternode/command"
@@ -17,6 +18,7 @@ type meter struct {
 	threadBase osproc.ThreadTime // the loop's CPU time minus that of its current thread
 	recent     metrics.RecentPeaks
 	perCmd     []cmdStats // by Spec.ID
+	changed    uint64     // bit i is set if perCmd has changed at an ID in group i; see statsGroupSize
 	times      latency.Histograms
 }
 
@@ -64,14 +66,39 @@ func (m *meter) countInput(c *conn, n int) {
 	m.stats.reads++
 }
 
+// statsGroupSize is the number of commands that share a bit of meter.changed. The last bit covers all remaining ones.
+const statsGroupSize = 16
+
+// statsOf returns a command's statistics for a change.
+func (m *meter) statsOf(spec *command.Spec) *cmdStats {
+	id := spec.ID()
+	m.changed |= 1 << min(uint(id)/statsGroupSize, 63)
+	return &m.perCmd[id]
+}
+
+// changedRanges yields the ranges of perCmd outside of which it is zero. A pooled worker's statistics are collected
+// after each use, which may be a single command.
+func (m *meter) changedRanges(yield func(from, to int) bool) {
+	for groups := m.changed; groups != 0; groups &= groups - 1 {
+		group := bits.TrailingZeros64(groups)
+		to := min((group+1)*statsGroupSize, len(m.perCmd))
+		if group == 63 {
+			to = len(m.perCmd)
+		}
+		if !yield(group*statsGroupSize, to) {
+			return
+		}
+	}
+}
+
 func (m *meter) countCall(c *conn, spec *command.Spec) {
-	m.perCmd[spec.ID()].calls++
+	m.statsOf(spec).calls++
 	m.stats.commands++
 	c.commands++
 }
 
 func (m *meter) countTime(spec *command.Spec, nanos int64) {
-	m.perCmd[spec.ID()].nanos += nanos
+	m.statsOf(spec).nanos += nanos
 	m.stats.commandNanos += nanos
 }
 
@@ -100,7 +127,10 @@ func (m *meter) reset() {
 	clear(errors)
 	m.stats = workerStats{errors: errors}
 	m.keys = command.Stats{}
-	clear(m.perCmd)
+	for from, to := range m.changedRanges {
+		clear(m.perCmd[from:to])
+	}
+	m.changed = 0
 }
 
 // takeOver moves a loop's statistics from old to m, and gives old those of m. It runs on the loop's old thread.
@@ -108,6 +138,7 @@ func (m *meter) takeOver(old *meter) {
 	m.stats, old.stats = old.stats, m.stats
 	m.keys, old.keys = old.keys, m.keys
 	m.perCmd, old.perCmd = old.perCmd, m.perCmd
+	m.changed, old.changed = old.changed, m.changed
 	m.times, old.times = old.times, m.times
 	m.recent, m.thread = old.recent, old.threadBase.Plus(osproc.ThreadTimes())
 }

@@ -78,7 +78,7 @@ func (w *worker) publishAll() {
 func (p *published) addTo(t *totals, u *clientUsage, now int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	t.addStats(&p.stats, &p.keys, nil)
+	t.addStats(&p.stats, &p.keys)
 	t.thread = t.thread.Plus(p.thread)
 	in, out := p.recent.Longest(now)
 	u.maxIn, u.maxOut = max(u.maxIn, in), max(u.maxOut, out)

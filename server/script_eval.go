@@ -163,7 +163,7 @@ func (w *worker) runScript(c *command.Client, p *script.Program, numKeys int) {
 	case w.scripts.unit.abandoned || w.scripts.unit.restart:
 		w.w.Buf, w.w.LastError = w.w.Buf[:mark], ""
 	case r.lastError != "" && (w.w.LastError == r.lastError || strings.HasPrefix(w.w.LastError, r.lastError+" script: ")):
-		w.meter.perCmd[spec.ID()].failed++
+		w.meter.statsOf(spec).failed++
 		w.scripts.unit.scope.quota.CountFailure(spec.ID())
 		w.w.LastError = "" // errorstats has counted it for the command that failed
 	}

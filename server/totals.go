@@ -38,12 +38,18 @@ func borrowTotals(s *Server) *totals {
 
 // add counts a worker in; its owner calls it, or the world is stopped.
 func (t *totals) add(w *worker) {
-	t.addStats(&w.meter.stats, &w.meter.keys, w.meter.perCmd)
+	t.addStats(&w.meter.stats, &w.meter.keys)
+	for from, to := range w.meter.changedRanges {
+		addCommandStats(t.perCmd[from:to], w.meter.perCmd[from:to])
+	}
 }
 
-func (t *totals) addTotals(o *totals) { t.addStats(&o.workerStats, &o.keys, o.perCmd) }
+func (t *totals) addTotals(o *totals) {
+	t.addStats(&o.workerStats, &o.keys)
+	addCommandStats(t.perCmd, o.perCmd)
+}
 
-func (t *totals) addStats(st *workerStats, keys *command.Stats, perCmd []cmdStats) {
+func (t *totals) addStats(st *workerStats, keys *command.Stats) {
 	t.commands += st.commands
 	t.netIn += st.netIn
 	t.netOut += st.netOut
@@ -68,12 +74,15 @@ func (t *totals) addStats(st *workerStats, keys *command.Stats, perCmd []cmdStat
 	t.keys.Expired += keys.Expired
 	t.keys.Restored += keys.Restored
 	t.keys.Dirty += keys.Dirty
+}
+
+func addCommandStats(sum, perCmd []cmdStats) {
 	for i := range perCmd {
 		b := &perCmd[i]
 		if b.calls|b.nanos|b.rejected == 0 { // most commands are never called
 			continue
 		}
-		a := &t.perCmd[i]
+		a := &sum[i]
 		a.calls += b.calls
 		a.nanos += b.nanos
 		a.rejected += b.rejected

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/commit"
+	"clusternode/internal/netx"
 	"clusternode/internal/script"
 	"clusternode/keyspace"
 	"clusternode/replication"
@@ -58,7 +59,11 @@ func (h linkHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if h.s.bus != nil && h.s.bus.node.Duplicate() {
 		return nil, errors.New("another running process has this node's ID")
 	}
-	return h.s.repl.Timeout.Dial(ctx, h.s.dialer(0, "tls-replication"), addr)
+	nc, err := h.s.repl.Timeout.Dial(ctx, h.s.dialer(0, "tls-replication"), addr)
+	if err != nil {
+		return nil, err
+	}
+	return netx.Unpoll(nc), nil
 }
 
 func (h linkHost) PrimaryID() string {

@@ -186,7 +186,7 @@ func (w *worker) countError(text string) {
 // countRejection counts the error for a command that did not run. spec is nil if the command is unknown.
 func (w *worker) countRejection(spec *command.Spec, text string) {
 	if spec != nil {
-		w.meter.perCmd[spec.ID()].rejected++
+		w.meter.statsOf(spec).rejected++
 	}
 	w.countError(text)
 }

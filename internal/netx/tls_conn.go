@@ -39,8 +39,22 @@ func newTLSConn(nc net.Conn, role func(net.Conn, *tls.Config) *tls.Conn, cfg *tl
 	return c
 }
 
-// Read implements net.Conn.
-func (c *TLSConn) Read(p []byte) (int, error) { return c.session.Read(p) }
+// Read implements net.Conn. After Unpoll, it returns all records that have arrived and fit, instead of one.
+func (c *TLSConn) Read(p []byte) (int, error) {
+	n, err := c.session.Read(p)
+	socket, ok := c.link.Conn.(immediate)
+	if !ok || err != nil {
+		return n, err
+	}
+	c.link.arrived = socket
+	for err == nil && n < len(p) { // the session repeats an error other than errNoInput at the next call
+		var more int
+		more, err = c.session.Read(p[n:])
+		n += more
+	}
+	c.link.arrived = nil
+	return n, nil
+}
 
 // Write implements net.Conn.
 func (c *TLSConn) Write(p []byte) (int, error) { return c.Send(c.link.Conn.Write, p) }
@@ -130,7 +144,9 @@ func (c *TLSConn) End(write func([]byte) (int, error)) {
 
 // Close implements net.Conn.
 func (c *TLSConn) Close() error {
-	if tcp := TCP(c); tcp != nil {
+	if socket, ok := c.link.Conn.(immediate); ok {
+		c.End(socket.writeNow)
+	} else if tcp := TCP(c); tcp != nil {
 		if raw, err := tcp.SyscallConn(); err == nil {
 			_ = raw.Control(func(fd uintptr) { // fails if it is closed already
 				c.End(func(b []byte) (int, error) {

@@ -16,11 +16,20 @@ type link struct {
 	net.Conn // nil while released
 	mode     linkMode
 	records  recordBoundary
-	input    []byte // while released: ciphertext that Decrypt was given
+	input    []byte    // while released: ciphertext that Decrypt was given
+	arrived  immediate // if set, reads use it and do not wait
 
 	// Reading can produce output too, such as the reply to a key update.
 	mu     sync.Mutex
 	queued *[]byte // guarded by mu; pooled, or nil
+}
+
+// immediate is a connection that can be used without waiting.
+type immediate interface {
+	// readNow returns errNoInput instead of waiting.
+	readNow(p []byte) (int, error)
+	// writeNow writes as much as the socket takes, which may be nothing.
+	writeNow(p []byte) (int, error)
 }
 
 type linkMode uint8
@@ -50,6 +59,8 @@ func (noInput) Temporary() bool { return true }
 
 func (l *link) Read(p []byte) (n int, err error) {
 	switch {
+	case l.arrived != nil:
+		return l.arrived.readNow(p)
 	case l.mode == attached:
 		return l.Conn.Read(p)
 	case l.mode == handshaking:

@@ -98,7 +98,7 @@ func (a *readAhead) read(p []byte) (n int, err error) {
 		return 0, a.err
 	}
 	a.mu.Unlock()
-	n, err = a.wire.ReadStream(p)
+	n, err = a.wire.Read(p)
 	a.mu.Lock()
 	a.end += int64(n)
 	a.err = err
