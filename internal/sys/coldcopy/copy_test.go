@@ -24,6 +24,7 @@ func TestCopy(t *testing.T) {
 			check(to, 2*MinSize+to%7, MinSize+extra)
 		}
 	}
+	check(5, 5<<18, 1<<20+1<<17+7)
 	for _, n := range []int{0, 1, MinSize - 1, MinSize, 1<<20 - 1, 1 << 20} {
 		for _, distance := range []int{0, 8, 64, max(n-1, 0), n, n + 1} {
 			check(3, 3+distance, n)
