@@ -35,6 +35,7 @@ type evalState struct {
 	tenantGlobals *lua.Table // nil until it is needed
 	keys, args    lua.Table
 	memory        lua.Memory
+	prologue      lua.Prologue
 	json          luacodec.JSONSettings
 }
 
@@ -61,11 +62,15 @@ func (c evalCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) 
 	e.memory.Limit, e.json = MemoryLimit(c.tenant), luacodec.DefaultJSONSettings
 	e.memory.Reset()
 	v.rt.Globals, v.rt.Memory, v.rt.TextBlocks, v.codecs.JSON = globals, &e.memory, evalTextBlocks, &e.json
+	e.prologue.Reset(c.main)
+	v.rt.Prologue = &e.prologue
 	v.execute(name, w, func(L *lua.State) {
 		fill(L, &e.keys, keys)
 		fill(L, &e.args, args)
 		L.Push(L.Load(c.main))
 	})
+	v.rt.Prologue = nil
+	e.prologue.Reset(nil)
 	e.keys.Clear()
 	e.args.Clear()
 	v.release()

@@ -116,6 +116,23 @@ func TestMemoryLimit(t *testing.T) {
 	assert.Contains(t, evalText(`local t = {} for i = 1, 60 do t = {t, t} end return t`), "-ERR Script reply exceeds the limit of 2 MB")
 }
 
+// The closures of the main function use memory that the next script reuses.
+func TestClosuresOfTheMainFunction(t *testing.T) {
+	setMemoryLimit(t, 4<<20)
+	var many, sum strings.Builder
+	for i := range 90 {
+		fmt.Fprintf(&many, "local v%d = %d local function f%d() v%d = v%d + 1 return v%d end ", i, i, i, i, i, i)
+		fmt.Fprintf(&sum, "+ f%d() ", i)
+	}
+	for range 3 {
+		assert.Equal(t, ":4095\r\n", evalText(many.String()+"return 0 "+sum.String()))
+		assert.Equal(t, ":6\r\n", evalText(`local t = {} for i = 1, 3 do t[i] = function() return i end end return t[1]() + t[2]() + t[3]()`))
+	}
+	assert.Equal(t, ":1\r\n", evalText(`for i = 1, 50 do local big = ('x'):rep(5e5) .. i local function f() return big end end return 1`))
+	kept := strings.Repeat(`local big do local f = function() return big end end big = ('x'):rep(5e5) .. 1 `, 20)
+	assert.Contains(t, evalText(kept), "memory limit")
+}
+
 func TestMemoryLimitCountsOnlyReachableData(t *testing.T) {
 	setMemoryLimit(t, 4<<20)
 	var otherClients [][]byte

@@ -97,11 +97,18 @@ func newFunction(upvalues int) *Function {
 // newClosure creates a closure of p within the function of frame f.
 func (L *State) newClosure(f *frame, p *Proto) Value {
 	L.charge(functionSize + len(p.Upvalues)*(8+upvalueSize))
-	fn := newFunction(len(p.Upvalues))
+	var fn *Function
+	var from *Prologue
+	if L.rt.Prologue.serves(f, len(p.Upvalues)) {
+		from = L.rt.Prologue
+		fn = from.newFunction(f, len(p.Upvalues))
+	} else {
+		fn = newFunction(len(p.Upvalues))
+	}
 	fn.proto = p
 	for i, c := range p.Upvalues {
 		if c.Local {
-			fn.upvalues[i] = L.capture(f.base + int(c.Index))
+			fn.upvalues[i] = L.capture(f.base+int(c.Index), from)
 		} else {
 			fn.upvalues[i] = f.fn.upvalues[c.Index]
 		}
@@ -109,14 +116,16 @@ func (L *State) newClosure(f *frame, p *Proto) Value {
 	return fn.Value()
 }
 
-// capture returns the open upvalue for a slot of the stack.
-func (L *State) capture(slot int) *upvalue {
+// capture returns the open upvalue for a slot of the stack. A new one is part of from, unless that is nil.
+func (L *State) capture(slot int, from *Prologue) *upvalue {
 	link := &L.open
 	for *link != nil && int((*link).slot) > slot {
 		link = &(*link).next
 	}
 	if *link == nil || int((*link).slot) != slot {
-		*link = &upvalue{value: &L.stack[slot], owner: L, next: *link, slot: int32(slot)}
+		u := from.newUpvalue()
+		*u = upvalue{value: &L.stack[slot], owner: L, next: *link, slot: int32(slot)}
+		*link = u
 	}
 	return *link
 }

@@ -122,6 +122,7 @@ func (L *State) Measure() int {
 	}
 	w.addAll(rt.Memory.Roots)
 	w.addStack(&rt.main)
+	rt.Prologue.addTo(&w)
 	for len(w.queue) > 0 {
 		object := w.queue[len(w.queue)-1]
 		w.queue = w.queue[:len(w.queue)-1]

@@ -21,6 +21,8 @@ type Runtime struct {
 	// TextBlocks is the number of blocks that the script may still fill with short strings. That is faster than
 	// allocating each, but one string keeps its whole block alive, which the memory limit does not see.
 	TextBlocks int
+	// Prologue may be set if no value of the script outlives its run.
+	Prologue *Prologue
 	// InHost is set while the server runs on behalf of the script. A panic is then not an error of the script.
 	InHost bool
 
