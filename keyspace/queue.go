@@ -20,7 +20,12 @@ type Blocked interface {
 type queue struct {
 	list    []Blocked
 	removal int // of them, those that await the removal
+
+	first [1]Blocked // the initial storage of list
 }
+
+// fewWaitedKeys is the number of keys that the smallest map holds.
+const fewWaitedKeys = 8
 
 // Block appends b to the queue of a key. The slot is locked.
 func (ks *Keyspace) Block(db int, s slots.Slot, key []byte, b Blocked) {
@@ -31,10 +36,15 @@ func (ks *Keyspace) Block(db int, s slots.Slot, key []byte, b Blocked) {
 			l.waiting = make(map[string]*queue)
 		}
 		q = new(queue)
+		q.list = q.first[:0]
 		l.waiting[string(key)] = q
+		l.crowded = l.crowded || len(l.waiting) > fewWaitedKeys
 		ks.waitedKeys.Add(1)
 	}
 	q.list = append(q.list, b)
+	if len(q.list) > len(q.first) {
+		clear(q.first[:]) // list has moved
+	}
 	if b.AwaitsRemoval() {
 		if q.removal++; q.removal == 1 {
 			ks.removalKeys.Add(1)

@@ -25,7 +25,16 @@ func (w *Watcher) Dirty() bool { return w.dirty.Load() }
 // keys, by key. The slot's lock guards it.
 type watchList struct {
 	keys    watchTable
-	waiting map[string]*queue // nil: nobody waits
+	waiting map[string]*queue // may be nil
+	crowded bool              // waiting has had many keys, and may be large
+}
+
+// emptied returns what an empty list keeps for its next use. A worker that waits for a queue needs it for each job.
+func (l *watchList) emptied() watchList {
+	if l.crowded {
+		return watchList{}
+	}
+	return watchList{waiting: l.waiting}
 }
 
 type watch struct {
@@ -74,7 +83,7 @@ func (ks *Keyspace) Unwatch(db int, s slots.Slot, hash uint64, key []byte, w *Wa
 // forgetEmpty gives up the lists when nobody is in them.
 func (p *Part) forgetEmpty() {
 	if p.watched.keys.empty() && len(p.watched.waiting) == 0 {
-		*p.watched = watchList{}
+		*p.watched = p.watched.emptied()
 		spareWatchLists.Put(p.watched)
 		p.watched = nil
 		p.db.watched.clear(p.slot)

@@ -32,6 +32,9 @@ type blocking struct {
 	want  command.Wait
 	timer *time.Timer // nil: waits for ever
 
+	firstKey  [1]waitedKey  // the initial storage of keys
+	firstSlot [1]slots.Slot // and of slots
+
 	retry *time.Timer // see scheduleRetry; nil: never needed
 
 	// Copies of the client's state. The connection moves on as soon as the wait is over, so
@@ -68,6 +71,7 @@ func (b *blocking) AwaitsRemoval() bool { return b.want.Gone }
 // wait lets the client wait as its handler asked; the slots are locked.
 func (w *worker) wait(c *conn, spec *command.Spec) {
 	b := &blocking{c: c, spec: spec, args: copyArgs(w.cx.Args), db: c.DB, want: w.cx.Wait}
+	b.keys, b.slots = b.firstKey[:0], b.firstSlot[:0]
 	b.proto, b.flags = c.Proto, c.Flags
 	b.kind = c.scope.clientKind
 	for i := range b.want.Keys {
