@@ -2,13 +2,6 @@ package arena
 
 import "sync/atomic"
 
-// counter is a number that many change at once, on a cache line of its own.
-type counter struct {
-	_ [64]byte
-	atomic.Int64
-	_ [56]byte
-}
-
 // A pool can keep the sum of the live bytes of its arenas, for those who have to
 // know it before every write. It costs an atomic addition per block, so it is
 // kept only once somebody has asked for it.
@@ -21,7 +14,10 @@ func (p *Pool) KeepSum() { p.summing.Store(true) }
 func (p *Pool) Summing() bool { return p.summing.Load() }
 
 // Sum is the bytes of the live blocks of all arenas that take part.
-func (p *Pool) Sum() int64 { return p.sum.Load() }
+func (p *Pool) Sum() int64 { return p.sum.Sum() }
+
+// EstimatedSum is Sum for callers on many CPUs. It may be off by 16 KiB for each other processor of the Go scheduler.
+func (p *Pool) EstimatedSum() int64 { return p.sum.Estimate() }
 
 // KeepSum makes the arena take part in its pool's sum, unless it was retired.
 func (a *Arena) KeepSum() {

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"unsafe"
+
+	"clusternode/internal/sys/striped"
 )
 
 // ErrFull is returned when the system has no more memory to give, or the pool
@@ -37,7 +39,7 @@ type Pool struct {
 	limit   int64
 	poison  bool
 	summing atomic.Bool // see counting.go
-	sum     counter
+	sum     striped.Counter
 
 	// The lenders of the arenas from NewShared and from NewSmall, created on first use.
 	movable, fixed func() *lenders

@@ -90,10 +90,19 @@ func (d *database) retire() {
 	}
 }
 
-// UsedMemory is Memory().Used(). After KeepSum it is three loads, cheap enough to
+// UsedMemory is Memory().Used(). After KeepSum it is cheap enough to
 // be asked before every command.
 func (ks *Keyspace) UsedMemory() int64 {
 	return fixedBytes + ks.indexes.used.Load() + ks.blockBytes()
+}
+
+// EstimatedMemory is UsedMemory with the error of arena.Pool.EstimatedSum. Event loops that ask for it before each
+// write do not slow each other down.
+func (ks *Keyspace) EstimatedMemory() int64 {
+	if !ks.pool.Summing() {
+		return ks.UsedMemory()
+	}
+	return fixedBytes + ks.indexes.used.Load() + ks.pool.EstimatedSum()
 }
 
 // blockBytes is the size of the live blocks of all databases.

@@ -91,7 +91,7 @@
 //	worker.go        the fields of worker; pool.go runs offloaded commands
 //	auth.go          logins; acl_check.go checks permissions
 //	denials.go       errors such as LOADING, READONLY and MISCONF
-//	evict.go         maxmemory
+//	evict*.go        maxmemory
 //	multi.go         MULTI, EXEC and WATCH
 //	linked_keys.go   locks and routing for keys that a value names, such as compaction destinations
 //	blocked.go       blocking commands; in ready.go, the writer of a key serves its blocked clients

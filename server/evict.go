@@ -21,6 +21,7 @@ import (
 
 // memoryLimit is the state of maxmemory.
 type memoryLimit struct {
+	gauge  memoryGauge
 	rules  atomic.Pointer[keyspace.EvictRules]
 	ignore config.Var   // replica-ignore-maxmemory
 	spend  atomic.Int64 // how long a command may evict for, ns
@@ -32,6 +33,7 @@ type memoryLimit struct {
 	// workingFor has the tenants for which a goroutine evicts. Each has its own, because it may wait for a script.
 	workingFor sync.Map
 
+	_                  [64]byte     // commands read the fields above
 	evictedKeys        atomic.Int64 // not per worker, because INFO cannot read one that evicts in the background
 	evictedScriptsBase atomic.Int64 // the script cache's count at CONFIG RESETSTAT
 }
@@ -45,6 +47,10 @@ const (
 // bindEviction connects eviction with its directives.
 func (s *Server) bindEviction(c *config.Config) {
 	m := &s.memory
+	m.gauge = memoryGauge{ks: s.ks, severalLoops: c.EventLoops() > 1, outside: func() int64 {
+		clients, _ := s.clientMemoryParts()
+		return clients + s.bookkeepingMemory() + s.repl.primary.BacklogBytes()
+	}}
 	m.ignore = c.Var("replica-ignore-maxmemory")
 	s.apply(func() error {
 		m.rules.Store(&keyspace.EvictRules{
@@ -108,14 +114,7 @@ func (s *Server) uncountedMemory() int64 {
 }
 
 // overBy is how many bytes are used beyond the limit; negative is room.
-//
-// It is usedMemory less uncountedMemory, but memory that is freed between those two would count and cause
-// an eviction. Hence it reads the pending bytes first, and never adds the buffers of replicas.
-func (s *Server) overBy(limit int64) int64 {
-	pending := s.ks.PendingFree()
-	clients, _ := s.clientMemoryParts()
-	return s.ks.UsedMemory() - pending + clients + s.bookkeepingMemory() + s.repl.primary.BacklogBytes() - limit
-}
+func (s *Server) overBy(limit int64) int64 { return s.memory.gauge.over(limit, false) }
 
 // makeRoomFor applies the memory limits of a client before its command, or before the steps of its batch.
 func (w *worker) makeRoomFor(c *conn, steps []step) {
@@ -136,7 +135,7 @@ func (w *worker) makeRoom(need int64) {
 	if w.memory.hasRoom(limit, w.last) {
 		return
 	}
-	over := w.s.overBy(limit)
+	over := w.s.memory.gauge.roughlyOver(limit)
 	if over+need > 0 {
 		w.evictFor(limit, need)
 		return
@@ -236,7 +235,9 @@ func (s *Server) leavesEviction() bool {
 // is left to be evicted (EvictedNone), or not now: the time is over or the
 // victims' slots are locked (EvictedLater). locked says that the worker holds all those slots.
 func (w *worker) evict(t slots.Tenant, limit int64, spend time.Duration, locked bool) keyspace.EvictResult {
+	evicted := int64(0) // not in the shared counter yet
 	defer func() {
+		w.s.memory.countEvicted(&evicted)
 		if c := w.current; c != nil && c.parked == notParked { // as in Redis, its messages about the victims precede the reply
 			w.ownPushes()
 			w.mark = len(w.w.Buf)
@@ -248,7 +249,7 @@ func (w *worker) evict(t slots.Tenant, limit int64, spend time.Duration, locked 
 	for n := 1; ; n++ {
 		var result keyspace.EvictResult
 		switch {
-		case t == 0 && w.s.overBy(limit) > 0:
+		case t == 0 && w.s.memory.gauge.roughlyOver(limit) > 0:
 			result = v.evictAny(rules, w.unixMillis(), locked)
 		case t != 0 && w.s.ks.TenantExceeds(t, limit):
 			result = v.evictOf(t, *rules, w.unixMillis(), locked)
@@ -264,9 +265,14 @@ func (w *worker) evict(t slots.Tenant, limit int64, spend time.Duration, locked 
 			}
 		default:
 			fruitless = 0
+			evicted++
 			w.freeVictim(v.last, rules.Lazy, start.Add(spend))
 		}
-		if n%16 == 0 && time.Since(start) > spend {
+		if n%16 != 0 {
+			continue
+		}
+		w.s.memory.countEvicted(&evicted)
+		if time.Since(start) > spend {
 			return keyspace.EvictedLater
 		}
 	}
@@ -308,10 +314,17 @@ func (w *worker) victims() *evictors {
 
 // evicted is told of a victim just before it is removed, with its slot locked.
 func (w *worker) evicted(db int, s slots.Slot, p *keyspace.Part, hash uint64, key []byte) {
-	w.s.memory.evictedKeys.Add(1)
 	w.s.keyGone(w, db, key, keyspace.CauseEvicted)
 	w.s.keyRemoved(db, s, key)
 	p.Changed(hash, key)
+}
+
+// countEvicted moves a number of keys to evictedKeys.
+func (m *memoryLimit) countEvicted(n *int64) {
+	if *n > 0 {
+		m.evictedKeys.Add(*n)
+		*n = 0
+	}
 }
 
 // exceed and met note when memory is used up and when there is room again.
@@ -380,7 +393,7 @@ func (s *Server) evictAway(w *worker) {
 	for !s.ending() {
 		limit := s.lim.maxMemory.Load()
 		w.tick()
-		if limit <= 0 || s.overBy(limit) <= 0 {
+		if limit <= 0 || s.memory.gauge.roughlyOver(limit) <= 0 {
 			s.memory.met(w.last)
 			return
 		}
@@ -449,10 +462,9 @@ func (w *worker) tight() bool {
 	if w.memory.hasRoom(limit, w.last) {
 		return false
 	}
-	over := w.s.overBy(limit) > 0
 	if w.memory.oom {
-		w.memory.oom = over
+		w.memory.oom = w.s.overBy(limit) > 0
 		return false
 	}
-	return over
+	return w.s.memory.gauge.roughlyOver(limit) > 0
 }

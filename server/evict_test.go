@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"math"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/sys/striped"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 	"clusternode/keyspace"
@@ -344,4 +346,31 @@ func TestReplicaKeepsKeys(t *testing.T) {
 	require.Equal(t, "+OK", c.do("CONFIG", "SET", "replica-ignore-maxmemory", "no"))
 	poll.Equal(t, ":0", func() string { return c.do("DBSIZE") })
 	require.EqualValues(t, 1, c.field("stats", "evicted_keys"))
+}
+
+// Several loops check a large limit with an estimate. The excess is bounded, and only a full node refuses a write.
+func TestEstimatedLimit(t *testing.T) {
+	slow(t)
+	t.Parallel()
+	n := startNode(t, false, "--io-threads", "4", "--maxmemory", strconv.Itoa(estimateFrom))
+	c, value := n.dial(), strings.Repeat("x", 500)
+	require.Equal(t, fmt.Sprint(":", estimateFrom-4<<20), c.do("SETRANGE", "ballast", strconv.Itoa(estimateFrom-4<<20-1), "x"))
+	clients := []*testClient{n.dial(), n.dial(), n.dial(), n.dial()}
+	excess := int64(runtime.GOMAXPROCS(0)*striped.Step + 2*len(value))
+	written := 0
+	for clients[written%4].do("SET", strconv.Itoa(written), value, "EX", "1000") == "+OK" {
+		written++
+	}
+	require.InDelta(t, 0, n.s.overBy(estimateFrom), float64(excess))
+	for removed := 0; n.s.overBy(estimateFrom) > -int64(len(value)); removed++ {
+		require.Equal(t, ":1", c.do("DEL", strconv.Itoa(removed)))
+	}
+	require.Equal(t, "+OK", clients[0].do("SET", "small", "v"))
+
+	require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory-policy", "volatile-lru"))
+	for i := range 4000 {
+		require.Equal(t, "+OK", clients[i%4].do("SET", fmt.Sprint("new", i), value, "EX", "1000"))
+	}
+	require.InDelta(t, 0, n.s.overBy(estimateFrom), float64(excess))
+	require.InDelta(t, 4000, c.field("stats", "evicted_keys"), float64(2*excess/int64(len(value))))
 }

@@ -464,6 +464,9 @@ func (l *loop) busySince() int64 {
 	return l.since.Load()
 }
 
+// lastStep returns when the loop last began to handle a connection or message, in ns since the start.
+func (l *loop) lastStep() int64 { return l.since.Load() }
+
 // cron reviews a tenth of the connections at each tick. An idle loop ticks less often and reviews all of them.
 func (l *loop) cron(busy bool) {
 	l.nextTick = l.w.last + int64(tickEvery)

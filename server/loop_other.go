@@ -46,6 +46,7 @@ func (l *loop) each(func(*conn))         {}
 
 func (l *loop) pushed(*conn, []byte) bool  { return false }
 func (l *loop) sendNow(*conn, []byte)      {}
+func (l *loop) lastStep() int64            { return 0 }
 func (l *loop) sendsLater(*conn, int) bool { return false }
 
 func (l *loop) serveProxy(*proxy.Proxy)            {}

@@ -116,7 +116,12 @@ func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Ca
 	}
 	var e command.Effects
 	e.Add(db, word, key)
-	s.appendAloneFor(w, db, key, &e)
+	s.appendAloneFor(db, key, &e)
+	if w != nil && w.l != nil {
+		w.repl.wakes = true // the loop forwards it with its round's writes, and no writer has to wake up
+	} else {
+		s.repl.Stream.Wake()
+	}
 }
 
 // feedsReplicas reports whether the node is a primary with a backlog, a replica or an AOF that needs its writes.
@@ -133,14 +138,18 @@ func (s *Server) propagateFields(db int, key []byte, fields [][]byte) {
 	for _, field := range fields {
 		e.Add(db, hdelWord, key, field)
 	}
-	s.appendAloneFor(nil, db, key, &e)
+	s.appendAloneFor(db, key, &e)
+	s.repl.Stream.Wake()
 }
 
 // appendAlone appends effects that belong to no command, and resets e.
-func (s *Server) appendAlone(e *command.Effects) { s.appendAloneFor(nil, 0, nil, e) }
+func (s *Server) appendAlone(e *command.Effects) {
+	s.appendAloneFor(0, nil, e)
+	s.repl.Stream.Wake()
+}
 
-// appendAloneFor is appendAlone for effects on one key, whose slot is locked. w may be nil.
-func (s *Server) appendAloneFor(w *worker, db int, key []byte, e *command.Effects) {
+// appendAloneFor is appendAlone for effects on one key, whose slot is locked. The caller wakes the readers.
+func (s *Server) appendAloneFor(db int, key []byte, e *command.Effects) {
 	if s.scripting.abandoned.Load() { // a key may expire or be evicted because of discarded writes
 		return
 	}
@@ -150,9 +159,4 @@ func (s *Server) appendAloneFor(w *worker, db int, key []byte, e *command.Effect
 	s.noteAlone(db, key, s.repl.Stream.Append(first, last, units))
 	*e = command.Effects{} // it may still refer to units
 	bufpool.Put(units)
-	if w != nil && w.l != nil {
-		w.repl.wakes = true // the loop forwards them with its round's writes, and no writer has to wake up
-	} else {
-		s.repl.Stream.Wake()
-	}
 }

@@ -236,10 +236,10 @@ func arenaStep(b *testing.B) serialStep {
 
 // maxmemoryStep checks the limit and changes the total. Each thread has its own arena.
 func maxmemoryStep(b *testing.B) serialStep {
-	n, _ := startSerialNode(b, "--maxmemory", "1gb")
+	n, _ := startSerialNode(b, "--maxmemory", "1gb", "--io-threads", "2")
 	arenas := [2]*arena.Arena{arenaWithPage(b, n.s), arenaWithPage(b, n.s)}
 	return serialStep{commands: 1, timed: func(thread int) {
-		n.s.overBy(1 << 30)
+		n.s.memory.gauge.roughlyOver(1 << 30)
 		replaceBlock(arenas[thread])
 	}}
 }

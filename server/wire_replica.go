@@ -22,6 +22,12 @@ func (s *Server) initLink() {
 		IndexNotice:     func(last string) string { return s.search.Indexer.State().Notice(last) },
 		BeforeFullSync:  func(ctx context.Context) { s.repl.archive.AwaitLastSegment(ctx) },
 		LeftShard:       func() bool { return s.bus != nil && s.bus.node.View().HasForeignData() },
+		ClientActivity: func() (n int64, ok bool) {
+			for _, l := range s.loops {
+				n += l.lastStep()
+			}
+			return n, s.repl.primary.ReplicaCount() == 0
+		},
 		QueueLimit: func() int64 {
 			allowed := s.bus != nil && s.bus.node.View().Durability().Receipts
 			if !allowed || s.aof.SyncsEachWrite() || s.life.watchdog.Stall() != "" {

@@ -56,6 +56,13 @@ func (c *TLSConn) Read(p []byte) (int, error) {
 	return n, nil
 }
 
+// PauseReading is that of a connection from Unpoll. On other connections it does nothing.
+func (c *TLSConn) PauseReading(d time.Duration) {
+	if socket, ok := c.link.Conn.(immediate); ok {
+		socket.PauseReading(d)
+	}
+}
+
 // Write implements net.Conn.
 func (c *TLSConn) Write(p []byte) (int, error) { return c.Send(c.link.Conn.Write, p) }
 

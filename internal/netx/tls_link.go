@@ -30,6 +30,7 @@ type immediate interface {
 	readNow(p []byte) (int, error)
 	// writeNow writes as much as the socket takes, which may be nothing.
 	writeNow(p []byte) (int, error)
+	PauseReading(time.Duration)
 }
 
 type linkMode uint8

@@ -151,6 +151,17 @@ func (c *unpolled) transfer(trap uintptr, p []byte, flags uintptr) (int, error) 
 // processor over and taking it back. Only one may do so, so that the other goroutines find a processor.
 var keepsProcessor atomic.Bool
 
+// PauseReading lets input accumulate for d, which is at most a millisecond. It returns at once if the pause would cost
+// more than it saves.
+func (c *unpolled) PauseReading(d time.Duration) {
+	if !keepsProcessor.CompareAndSwap(false, true) {
+		return
+	}
+	defer keepsProcessor.Store(false)
+	limit := unix.NsecToTimespec(int64(d))
+	_, _, _ = syscall.RawSyscall(unix.SYS_NANOSLEEP, uintptr(unsafe.Pointer(&limit)), 0, 0)
+}
+
 // awaitBriefly waits for input for at most a millisecond.
 func (c *unpolled) awaitBriefly() {
 	if !keepsProcessor.CompareAndSwap(false, true) {

@@ -46,6 +46,9 @@ type Options struct {
 	BeforeFullSync func(context.Context)
 	// IndexNotice is indexstate.State.Notice for the node's search indexes. It may be nil.
 	IndexNotice func(last string) string
+	// ClientActivity returns a number that changes whenever the node serves a client. ok is false if clients may see
+	// the stream in other ways. It may be nil.
+	ClientActivity func() (n int64, ok bool)
 	// QueueLimit returns how many bytes the node may acknowledge before it has applied them, which may be 0.
 	// It must not wait. It may be nil.
 	QueueLimit func() int64

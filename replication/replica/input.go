@@ -100,12 +100,16 @@ func (in *Input) run(a Applier) error {
 			return err
 		}
 	}
+	var batching batching
+	pauser, _ := in.wire.Conn().(readPauser)
 	for {
 		in.makeRoom(a.Need())
+		began := in.link.sinceStart()
 		n, err := in.ahead.read(in.Buf[len(in.Buf):cap(in.Buf)])
 		if err != nil {
 			return err
 		}
+		read := streamRead{size: n, waited: time.Duration(in.link.sinceStart() - began), awaited: true}
 		in.Buf = in.Buf[:len(in.Buf)+n]
 		in.offset += int64(n)
 		in.PublishUnapplied()
@@ -125,6 +129,13 @@ func (in *Input) run(a Applier) error {
 			if err := in.ack(); timedOut(err) {
 				return err
 			}
+		} else if in.link.activity != nil {
+			activity, ok := in.link.activity()
+			read.activity = activity
+			read.awaited = !ok
+		}
+		if pauser != nil && batching.pauses(read) {
+			pauser.PauseReading(batchingDelay)
 		}
 	}
 }

@@ -68,6 +68,7 @@ type Link struct {
 	// For receipts.go.
 	indexNotice func(string) string   // constant after Init; may be nil
 	queueLimit  func() int64          // constant after Init; may be nil
+	activity    func() (int64, bool)  // likewise
 	input       atomic.Pointer[Input] // of the current connection, or nil
 	awaited     atomic.Int32          // the calls of AwaitApplied that are waiting
 
@@ -135,6 +136,7 @@ func (l *Link) Init(o Options) {
 	l.leftShard = o.LeftShard
 	l.beforeFullSync = o.BeforeFullSync
 	l.queueLimit = o.QueueLimit
+	l.activity = o.ClientActivity
 	l.indexNotice = o.IndexNotice
 	l.loadMarker()
 	l.verifier = l.newVerifier(o.Leading)
