@@ -101,6 +101,8 @@ var sections = []section{
 	{"aof", (*config).aof, bound},
 	{"aof-rewrite", (*config).aofRewrite, unbound},
 	{"aof-load", (*config).aofLoad, unbound},
+	{"size-shard", (*config).sizeShard, oneRound},
+	{"size-cluster", (*config).sizeCluster, oneRound},
 }
 
 func main() {
