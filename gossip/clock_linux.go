@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"time"
+	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -10,8 +11,10 @@ import (
 // that a node that wakes up knows how long it was away.
 func clock() time.Duration {
 	var t unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
-		panic("gossip: no boot time clock: " + err.Error()) // Linux has it since 2.6.39
+	// unix.ClockGettime would tell the Go scheduler of the call, and wake its monitor thread.
+	_, _, errno := unix.RawSyscall(unix.SYS_CLOCK_GETTIME, unix.CLOCK_BOOTTIME, uintptr(unsafe.Pointer(&t)), 0)
+	if errno != 0 {
+		panic("gossip: no boot time clock: " + errno.Error()) // Linux has it since 2.6.39
 	}
 	return time.Duration(t.Nano())
 }

@@ -74,12 +74,13 @@
 //
 //	pubsubState.mu, pubsubPeer.mu or keyState.mu
 //	mesh.mu
+//	link.writing
 //	link.mu or pendingSet.mu
 //	streamTable.mu
 //	stream.mu
 //
 // members.mu and callTable.mu are never held with another lock.
-// No lock is held during I/O or a call to the driver.
+// No lock is held during a call to the driver, and only link.writing during I/O that may block.
 //
 // # Where to start
 //
@@ -87,7 +88,7 @@
 // its outputs.
 //
 //   - Links: mesh.go, link.go, dial.go and listen.go. bind.go opens the listeners, and tune.go sets
-//     socket options and dial delays.
+//     socket options and dial delays. socket.go makes the system calls of control links cheap.
 //   - Authentication: handshake.go, wire.go (its messages), secret.go (encryption), secrets.go
 //     (accepting a second secret), rekey.go (changing the secret of an open link) and tls.go.
 //   - memberlist: members.go, transport.go and joiner.go.

@@ -27,6 +27,7 @@ type frameReader struct {
 	// peeked is the length of the last body, when that body was handed out from inside the buffer of in: it is skipped at
 	// the next call.
 	peeked int
+	header [frameHeader]byte // a local variable would be allocated for each frame
 }
 
 func newFrameReader(r io.Reader, s *sealer) *frameReader {
@@ -39,7 +40,7 @@ func (r *frameReader) next() (typ byte, body []byte, err error) {
 		return 0, nil, err
 	}
 	r.peeked = 0
-	var header [frameHeader]byte
+	header := &r.header
 	if _, err := io.ReadFull(r.in, header[:]); err != nil {
 		return 0, nil, err
 	}

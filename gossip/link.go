@@ -3,6 +3,7 @@ package gossip
 import (
 	"errors"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,7 +38,8 @@ var (
 
 // link is one established connection to one life of one node. Frames go out in the order in which send accepted them.
 //
-// Two goroutines serve it: the reader (run) and the writer (flush). Both end when the connection closes.
+// Two goroutines serve it: the reader (run) and the writer (flush). Both end when the connection closes. While the writer
+// is idle, push can do its work.
 type link struct {
 	// Constant.
 	conn     net.Conn
@@ -52,13 +54,18 @@ type link struct {
 	before   []<-chan struct{} // what must have ended before the first frame, see mesh.install
 	ended    chan struct{}     // closed after the last frame
 
-	seal   *sealer      // the writer's; nil without a secret
 	frames *frameReader // the reader's
 	keys   keyState
 
 	tallies atomic.Bool // the peer has sent a frameTally
 
 	wake chan struct{} // one token: there is something in pending, or closed was set
+
+	writing sync.Mutex // held by the writer during a write, and tried by push
+	seal    *sealer    // nil without a secret
+	spare   []byte     // the other send buffer
+	sealed  []byte     // memory for encrypted frames
+	unsent  []byte     // what push has taken and the socket has not, ready for the wire
 
 	mu       sync.Mutex
 	limit    int64          // of the send buffer, in bytes
@@ -77,6 +84,8 @@ func newLink(conn net.Conn, s *session, outbound bool, limit int64, stats *linkS
 	}
 	if l.kind == bulkLink {
 		l.streams, l.pubsub = newStreamTable(l), new(pubsubLink)
+	} else {
+		l.conn = asSocket(conn)
 	}
 	return l
 }
@@ -101,6 +110,15 @@ func (l *link) setLimit(directive int64) {
 // send queues one frame; it never blocks. A frame that is not droppable and finds no room closes the link: the peer would
 // otherwise see a stream with a hole.
 func (l *link) send(typ byte, body []byte, droppable bool) error {
+	err := l.queue(typ, body, droppable)
+	if err == nil {
+		chans.Notify(l.wake)
+	}
+	return err
+}
+
+// queue is send without waking the writer: see poke and push.
+func (l *link) queue(typ byte, body []byte, droppable bool) error {
 	l.mu.Lock()
 	if l.err != nil {
 		l.mu.Unlock()
@@ -121,7 +139,6 @@ func (l *link) send(typ byte, body []byte, droppable bool) error {
 	l.pending = appendFrameHeader(l.pending, typ, len(body))
 	l.pending = append(l.pending, body...)
 	l.mu.Unlock()
-	chans.Notify(l.wake)
 	return nil
 }
 
@@ -161,35 +178,86 @@ func (l *link) poke() {
 	}
 }
 
-// flush is the writer: it takes everything that is pending and writes it with as few system calls as possible.
+// push is like poke, but writes a few frames itself if that needs no waiting. That saves waking the writer for each
+// heartbeat. A write through TLS could block, so it is left to the writer.
+func (l *link) push() {
+	s, ok := l.conn.(*socket)
+	if !ok || !l.writing.TryLock() {
+		l.poke()
+		return
+	}
+	defer l.writing.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.pending) == 0 {
+		return
+	}
+	if len(l.pending) > keepSendBuffer || len(l.changes) > 0 || len(l.unsent) > 0 {
+		chans.Notify(l.wake)
+		return
+	}
+	wire := l.pending
+	if l.seal != nil {
+		l.sealed, _ = l.sealSome(l.sealed[:0], wire)
+		wire = l.sealed
+	}
+	n := s.offer(wire)
+	l.stats.bytesSent.Add(uint64(n))
+	if n < len(wire) {
+		l.unsent, l.inFlight = slices.Clone(wire[n:]), len(wire)-n
+		chans.Notify(l.wake)
+	}
+	l.pending = l.pending[:0]
+}
+
+// flush is the writer.
 func (l *link) flush() {
-	var buf, sealed []byte
 	for range l.wake {
-		l.mu.Lock()
-		if l.err != nil {
-			l.mu.Unlock()
-			return
-		}
-		buf, l.pending = l.pending, buf[:0]
-		changes := l.changes
-		l.changes = nil
-		l.inFlight, l.spareCap = len(buf), cap(buf)
-		l.mu.Unlock()
-		if len(buf) == 0 {
-			continue
-		}
-		var err error
-		if sealed, err = l.writeChanging(buf, changes, sealed); err != nil {
+		if err := l.writePending(); err != nil {
 			l.close(err)
 			return
 		}
-		if cap(buf) > keepSendBuffer {
-			buf, sealed = nil, nil
-		}
-		l.mu.Lock()
-		l.inFlight, l.spareCap = 0, cap(buf)
-		l.mu.Unlock()
 	}
+}
+
+// writePending takes everything that is pending and writes it with as few system calls as possible.
+func (l *link) writePending() (err error) {
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	l.mu.Lock()
+	if l.err != nil {
+		l.mu.Unlock()
+		return errLinkClosed
+	}
+	buf, changes := l.pending, l.changes
+	l.pending, l.changes = l.spare[:0], nil
+	l.inFlight, l.spareCap = len(l.unsent)+len(buf), cap(buf)
+	l.mu.Unlock()
+	if len(l.unsent) > 0 {
+		err = l.write(l.unsent)
+		l.unsent = nil
+	}
+	if err == nil && len(buf) > 0 {
+		l.sealed, err = l.writeChanging(buf, changes, l.sealed)
+	}
+	if cap(buf) > keepSendBuffer {
+		buf, l.sealed = nil, nil
+	}
+	l.spare = buf
+	l.mu.Lock()
+	l.inFlight, l.spareCap = 0, cap(buf)
+	l.mu.Unlock()
+	return err
+}
+
+// sealSome appends frames to sealed in their encrypted form until that holds a chunk, and returns the remaining ones.
+func (l *link) sealSome(sealed, frames []byte) (_, rest []byte) {
+	for len(frames) > 0 && len(sealed) < sealChunk {
+		n := frameHeader + frameLength(frames)
+		sealed = l.seal.seal(sealed, frames[frameHeader-1], frames[frameHeader:n])
+		frames = frames[n:]
+	}
+	return sealed, frames
 }
 
 // writeAll writes plain frames, sealed in chunks when there is a secret. It returns the chunk's memory for the next time.
@@ -198,12 +266,7 @@ func (l *link) writeAll(frames, sealed []byte) ([]byte, error) {
 		return sealed, l.write(frames)
 	}
 	for len(frames) > 0 {
-		sealed = sealed[:0]
-		for len(frames) > 0 && len(sealed) < sealChunk {
-			n := frameHeader + frameLength(frames)
-			sealed = l.seal.seal(sealed, frames[frameHeader-1], frames[frameHeader:n])
-			frames = frames[n:]
-		}
+		sealed, frames = l.sealSome(sealed[:0], frames)
 		if err := l.write(sealed); err != nil {
 			return sealed, err
 		}

@@ -92,7 +92,7 @@ func (m *mesh) startTLS(raw net.Conn) (net.Conn, error) {
 	if err := raw.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, err
 	}
-	conn := tls.Client(raw, config)
+	conn := tls.Client(asSocket(raw), config)
 	return tlsConn{conn}, explainTLS(conn.Handshake())
 }
 
@@ -114,6 +114,7 @@ func (m *mesh) acceptTransport(raw net.Conn) (net.Conn, error) {
 		_, _ = io.WriteString(raw, magic) // tells the peer that this is a plain port, if it still listens
 		return nil, errTLSPeer
 	}
+	conn.Conn = asSocket(raw)
 	secured := tls.Server(netx.DropAbandoned(conn, raw), config)
 	return tlsConn{secured}, explainTLS(secured.Handshake())
 }

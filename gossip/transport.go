@@ -70,7 +70,8 @@ func (t *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time
 		return time.Time{}, errNameless
 	}
 	if l := t.mesh.control(to.id); l != nil && l.peer == to {
-		_ = l.send(framePacket, b, true) // lost with the link
+		_ = l.queue(framePacket, b, true) // lost with the link
+		l.push()
 	}
 	return time.Now(), nil
 }

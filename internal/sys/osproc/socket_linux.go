@@ -7,6 +7,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// ReadSocket reads from a non-blocking socket. Its error is a syscall.Errno, which is EAGAIN if there is no input.
+// The call cannot block, so it bypasses the Go scheduler.
+func ReadSocket(fd uintptr, b []byte) (int, error) {
+	for {
+		n, _, errno := syscall.RawSyscall(syscall.SYS_READ, fd, uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)))
+		if errno == 0 {
+			return int(n), nil
+		}
+		if errno != syscall.EINTR {
+			return 0, errno
+		}
+	}
+}
+
 // WriteSocket writes to a non-blocking socket and returns the number of bytes that it
 // took, 0 after an error. The call cannot block, so it bypasses the Go scheduler.
 func WriteSocket(fd uintptr, b []byte) int {

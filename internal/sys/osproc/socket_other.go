@@ -4,6 +4,16 @@ package osproc
 
 import "syscall"
 
+// ReadSocket reads from a non-blocking socket. Its error is a syscall.Errno, which is EAGAIN if there is no input.
+func ReadSocket(fd uintptr, b []byte) (int, error) {
+	for {
+		n, err := syscall.Read(int(fd), b)
+		if err != syscall.EINTR {
+			return max(n, 0), err
+		}
+	}
+}
+
 // WriteSocket writes to a non-blocking socket and returns the number of bytes that it
 // took, 0 after an error.
 func WriteSocket(fd uintptr, b []byte) int {
