@@ -223,20 +223,22 @@ func TestSimulationRegionRoles(t *testing.T) {
 	require.Positive(t, standby.view.Regions().Lag.Load())
 
 	longestPause := func(during func()) (longest time.Duration) {
-		last := s.clients.acked
+		last := [2]time.Duration{s.now, s.now} // by shard: chance alone can leave one key without writes for a second
 		s.clients.onAck = func(key int, _ *simWrite) {
-			longest, last[key] = max(longest, s.now-last[key]), s.now
+			shard := key * len(last) / simKeys
+			longest, last[shard] = max(longest, s.now-last[shard]), s.now
 		}
 		during()
 		s.awaitWrites(5 * time.Second)
 		return longest
 	}
-	usual := 750 * time.Millisecond // the clients choose their keys at random
+	usual := 250 * time.Millisecond // the clients choose their keys at random
+	isolated := s.now
 	require.Less(t, longestPause(func() {
 		s.isolate(s.inRegion(west)...)
 		s.run(4 * time.Second)
 	}), usual+usual/2)
-	require.InDelta(t, 4.3, standby.view.Regions().Lag.Load().Seconds(), 1)
+	require.InDelta(t, (s.now - isolated).Seconds(), standby.view.Regions().Lag.Load().Seconds(), 0.5)
 	require.ErrorContains(t, s.changeRegions(primary, region.Switch, west), "has no synchronized replica")
 	s.mend()
 	s.awaitActive(east)
