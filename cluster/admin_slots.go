@@ -65,6 +65,7 @@ func (m *Machine) DelSlots(now time.Duration, ranges []slots.Range) error {
 	for _, n := range m.order {
 		if n.fail {
 			n.rec.Claims.Subtract(&gone)
+			n.observed.claims.current = false
 		}
 	}
 	m.slotsChanged(false)
@@ -234,6 +235,11 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 	leftovers := m.bound[s] == n && m.importing[s] == n && m.hasLeftovers(s)
 	if (wasMine || leftovers) && n != m.self && keys != 0 {
 		return Error(fmt.Sprintf("ERR Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", s))
+	}
+	// In a reshard, most nodes have received and synced the target's claim by now.
+	open := m.migrating[s] != nil || m.importing[s] != nil || m.slotRepl.assigned[s] != nil
+	if m.bound[s] == n && !wasMine && n.claims(s) && !open && !m.saving.failing && !m.diskUnusable() {
+		return nil
 	}
 	if keys == 0 {
 		delete(m.migrating, s)

@@ -51,7 +51,7 @@ func NewBacklog(m *Machine, shown *View, before *Save, r *Ready, finish func()) 
 func (b *Backlog) Add(r *Ready, urgent, awaited bool, finish func()) []Send {
 	var now Ready
 	r.Send = slices.DeleteFunc(r.Send, func(s Send) bool {
-		passes := slices.Contains([]kind{kindPing, kindPong, kindOrigin, kindReports, kindFail, kindShared}, kind(s.Body[0])) || measuresLag(s.Body)
+		passes := slices.Contains([]kind{kindPing, kindPong, kindOrigin, kindReports, kindLate, kindFail, kindShared}, kind(s.Body[0])) || measuresLag(s.Body)
 		if passes {
 			now.Send = append(now.Send, s)
 		}

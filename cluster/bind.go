@@ -94,7 +94,8 @@ type rebinding struct {
 func (m *Machine) bindClaims() {
 	m.findReplaced()
 	m.migration.abortIfReplaced()
-	claimed := m.findBest()
+	var claimed slots.Set
+	m.findBest(&claimed)
 	r := rebinding{primary: cmp.Or(m.nodes[m.self.rec.Primary], m.self)}
 	for s := range claimed.All() {
 		if n := m.best[s]; m.followImportSource(s, n) && m.acceptsClaim(&r, s, n) {
@@ -203,9 +204,8 @@ func (m *Machine) unbindReplicas() {
 	}
 }
 
-// findBest returns the slots that a node other than the owner claims, and stores the best claimant of each in m.best.
-func (m *Machine) findBest() *slots.Set {
-	claimed := &slots.Set{}
+// findBest adds the slots to claimed that a node other than the owner claims, and stores the best claimant of each in m.best.
+func (m *Machine) findBest(claimed *slots.Set) {
 	for _, n := range m.order { // by ascending ID, so the smallest wins a tie
 		if n == m.self || !n.primary() || m.doubts(n) {
 			continue
@@ -221,7 +221,6 @@ func (m *Machine) findBest() *slots.Set {
 			claimed.Add(s)
 		}
 	}
-	return claimed
 }
 
 // chances returns the slots that a node claims but does not own. It leaves out most of those whose owner claims them

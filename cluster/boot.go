@@ -6,7 +6,7 @@ const nonceRandomBits = 21
 // orderBoot makes the nonce greater than those of earlier starts. It decides between incarnations with
 // the same counter, which a node has if it could not write nodes.conf in between.
 func (m *Machine) orderBoot() {
-	m.own.boot.Nonce = uint64(m.wall(m.now))<<nonceRandomBits | m.own.boot.Nonce>>(64-nonceRandomBits)
+	m.own.boot.Nonce = uint64(m.cfg.wall(m.now))<<nonceRandomBits | m.own.boot.Nonce>>(64-nonceRandomBits)
 }
 
 // Introduction returns a message with the node's own record, as of the last Ready.

@@ -91,7 +91,7 @@ const (
 
 // conf renders nodes.conf.
 func (m *Machine) conf() []byte {
-	const usualPerNode = 320 // bytes
+	const usualPerNode = 384 // bytes
 	b := make([]byte, 0, usualPerNode*len(m.order))
 	if m.voters.needsNewFormat() {
 		b = append(b, formatGuard+"\n"...)
@@ -175,7 +175,9 @@ func (m *Machine) appendConfMember(b []byte, id string) []byte {
 	b = append(b, ":m"...)
 	if n := m.nodes[id]; n != nil {
 		v := n.rec.Version
-		b = fmt.Appendf(b, ":%d.%d.%d", v.Boot.Counter, v.Boot.Nonce, v.Seq)
+		b = strconv.AppendUint(append(b, ':'), v.Boot.Counter, 10)
+		b = strconv.AppendUint(append(b, '.'), v.Boot.Nonce, 10)
+		b = strconv.AppendUint(append(b, '.'), v.Seq, 10)
 	}
 	return b
 }
@@ -189,7 +191,7 @@ func (m *Machine) appendConfNode(b []byte, n *node, bound []slots.Range) []byte 
 		host = r.HostAlias // from a file written by Redis, and the only address known so far
 	}
 	b = appendAddress(b, host, r.Port, r.BusPort)
-	b = fmt.Appendf(b, ",%s", r.Hostname)
+	b = append(append(b, ','), r.Hostname...)
 	if r.TLSPort != 0 {
 		b = fmt.Appendf(b, ",tls-port=%d", r.TLSPort)
 	}
@@ -197,7 +199,7 @@ func (m *Machine) appendConfNode(b []byte, n *node, bound []slots.Range) []byte 
 		b = fmt.Appendf(b, ",nodename=%s", r.HumanName)
 	}
 	if r.Shard != "" {
-		b = fmt.Appendf(b, ",shard-id=%s", r.Shard)
+		b = append(append(b, ",shard-id="...), r.Shard...)
 	}
 	b = append(b, ' ')
 	b = append(b, flagWords(n == m.self, n.primary(), n.pfail, n.fail, host == "" && n != m.self, r.NoFailover)...)

@@ -65,6 +65,9 @@ type Config struct {
 	Listen *ListenAddrs
 }
 
+// wall is a time of the machine's clock as unix milliseconds.
+func (c *Config) wall(t time.Duration) int64 { return c.Wall + t.Milliseconds() }
+
 // handshakeTimeout is how long a MEET is retried.
 func (c *Config) handshakeTimeout() time.Duration { return max(c.NodeTimeout, time.Second) }
 

@@ -203,7 +203,7 @@ func (m *Machine) recovered(n *node) {
 	m.emitRecovery(n)
 	n.fail = false
 	if rec, err := ParseRecord(n.raw); err == nil { // a node that is known only from nodes.conf has no raw record
-		n.rec.Claims = rec.Claims
+		n.rec.Claims, n.observed.claims.current = rec.Claims, false
 		m.dirty.claims = true
 	}
 }

@@ -20,7 +20,7 @@
 //	receive.go, message.go    dispatch and kinds of bus messages
 //	record.go, capability.go  what a node announces about itself; optional bus features
 //	meet.go, members.go       handshakes; merging memberships and records
-//	heartbeat.go, sync.go     heartbeats; repair after lost broadcasts
+//	heartbeat*.go, sync.go    heartbeats; repair after lost broadcasts
 //	data.go, node.go          what the server reports about its data; what is known about a peer
 //	detect.go                 PFAIL and FAIL
 //	quorum.go, lease.go       what a majority is; when a primary may serve
@@ -38,7 +38,7 @@
 //	disk_hang.go              a primary whose disk hangs steps down
 //	savecount.go, rollback.go a start from an old copy of the node's directory
 //	resync.go                 a replica's check of its primary before a full resynchronization
-//	conf*.go                  nodes.conf
+//	conf*.go, saving*.go      nodes.conf, and when it is saved
 //	admin_*.go, view*.go      CLUSTER commands that change state, and those that read it
 //	events*.go                CLUSTER EVENTS
 //

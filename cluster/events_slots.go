@@ -28,6 +28,7 @@ type slotEvents struct {
 // observedClaims is what has been seen of the slots of one node.
 type observedClaims struct {
 	slots              slots.Set // its claims that have been accounted for
+	current            bool      // slots is known to equal its claims, so they need no comparison
 	shard              string    // when it last was a primary: one that gives up all its slots joins the shard of the target
 	provisionalClaimOf string    // the source of its last atomic slot migration, until that is accounted for
 }
@@ -59,7 +60,9 @@ func (m *Machine) observeClaims() {
 		e.owners = new([slots.Count]*node)
 	}
 	for _, n := range m.order {
-		if c := &n.observed.claims; n.rec.Claims != c.slots {
+		c := &n.observed.claims
+		c.current = c.current && n != m.self || n.rec.Claims == c.slots
+		if !c.current {
 			m.observeGains(n)
 		}
 	}
@@ -68,7 +71,7 @@ func (m *Machine) observeClaims() {
 		if c.provisionalClaimOf = n.rec.TrialOf; n.primary() {
 			c.shard = n.rec.Shard
 		}
-		if n.rec.Claims == c.slots {
+		if c.current {
 			continue
 		}
 		for s := range c.slots.Without(&n.rec.Claims) {

@@ -8,7 +8,8 @@ import "time"
 // of the own shard are asked ten times per node timeout, others twice, and
 // primaries that have not given a good answer yet more often (soon). With fixed
 // voters, a node without a vote asks most others only in rotation, so that its
-// traffic does not grow with the cluster.
+// traffic does not grow with the cluster. So do all nodes of a large, quiet
+// cluster whose primaries vote: see heartbeat_relax.go.
 
 // Heartbeats while cluster_state is fail: so often in a cluster of up to
 // urgentNodes nodes, and less often in proportion in larger ones.
@@ -18,6 +19,7 @@ const (
 )
 
 func (m *Machine) tickHeartbeats() {
+	m.tickRelaxation()
 	for _, n := range m.order {
 		if n != m.self && m.now >= n.nextPing {
 			m.ping(n)
@@ -33,9 +35,11 @@ func (m *Machine) watches(n *node) bool {
 	return m.votes(n) || n.owner() && m.votes(m.self) || n.rec.Shard == m.self.rec.Shard
 }
 
-// inRotation reports whether this node leaves it to the voters to watch another one.
+// inRotation reports whether this node leaves it to the others to watch another one.
 func (m *Machine) inRotation(n *node) bool {
-	return !m.primariesVote() && !m.votes(m.self) && !m.watches(n) && n.reachable() && len(n.reports) == 0 &&
+	leftToVoters := !m.primariesVote() && !m.votes(m.self) && !m.watches(n)
+	relaxed := m.timers.relaxation.on && n.rec.Shard != m.self.rec.Shard
+	return (leftToVoters || relaxed) && n.reachable() && len(n.reports) == 0 &&
 		!m.hasOpenVote(n) && (n.primary() || n.pulse.offset.Load() != 0)
 }
 
@@ -47,10 +51,10 @@ func (m *Machine) asksForLease(n *node) bool {
 func (m *Machine) pingInterval(n *node) time.Duration {
 	every := m.cfg.heartbeatEvery()
 	switch {
-	case n.since != 0 || m.watches(n):
+	case n.since != 0:
 	case m.inRotation(n):
 		return m.cfg.NodeTimeout / 2 * time.Duration(1+len(m.order)/rotationNodes)
-	default:
+	case !m.watches(n):
 		every = m.cfg.NodeTimeout / 2
 	}
 	if m.self.owner() && m.votes(n) && n.promise > 0 { // the lease goes by its cluster-node-timeout, too
@@ -77,7 +81,7 @@ func (m *Machine) ping(n *node) {
 	if n.since == 0 {
 		n.token = uint32(m.rand.Uint64())
 		n.since = m.now
-		n.pulse.pingSent.Store(m.wall(m.now))
+		n.pulse.pingSent.Store(m.cfg.wall(m.now))
 	}
 	if !n.link {
 		return // LinkUp sends it
@@ -164,8 +168,9 @@ func (m *Machine) pong(n *node, h heartbeat) {
 		m.electionsOver(n, h.won, sent)
 	}
 	n.answered, n.knowsBoot = m.now, h.record.Boot
+	n.knownLate = false
 	n.pulse.pingSent.Store(0)
-	n.pulse.pongReceived.Store(m.wall(m.now))
+	n.pulse.pongReceived.Store(m.cfg.wall(m.now))
 	m.alive(n)
 	m.dirty.state = true
 	if h.clear && h.record.Boot == m.own.boot {
@@ -212,6 +217,3 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 	}
 	return true
 }
-
-// wall is a time of the machine's clock as unix milliseconds.
-func (m *Machine) wall(t time.Duration) int64 { return m.cfg.Wall + t.Milliseconds() }

@@ -60,6 +60,8 @@ type timers struct {
 	nextBind    time.Duration // the next full comparison of the claims with the slot table
 	nextReports time.Duration // when failure reports are repeated
 	nextSync    time.Duration // the earliest time for the next comparison of versions
+
+	relaxation relaxation
 }
 
 // New returns a machine. saved is the content of nodes.conf, or nil for a new node. Call Ready at once, so that the new
@@ -247,16 +249,19 @@ func (m *Machine) Ready() Ready {
 	if m.sharing.show(); m.dirty.view {
 		m.dirty.view = false
 		m.out.View = m.view()
+		m.timers.relaxation.suspendUntil(m.now + m.cfg.NodeTimeout)
 	}
 	if m.dirty.save {
 		m.trackSlots()
+	}
+	if m.saving.takeSave(&m.dirty) {
 		m.files.directory.saves = m.nextCount()
 		raft := m.voters.nextRaftFile()
 		m.out.Save = &Save{Text: m.conf(), Raft: raft, Sync: m.dirty.sync, state: m.stateToSave()}
 		if role := (savedRole{m.self.rec.Primary, m.epochs.lastVote}); role != m.saving.role && m.dirty.sync {
 			m.saving.role, m.out.Rewrite = role, true
 		}
-		m.dirty.save, m.dirty.sync = false, false
+		m.dirty.sync = false
 	}
 	for _, id := range m.dirty.news {
 		m.out.Broadcast = append(m.out.Broadcast, Broadcast{id, m.appendNode([]byte{deltaFormat}, id)})

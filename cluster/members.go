@@ -17,19 +17,20 @@ const maxMembers = slots.MaxNodes
 // addNode and removeNode keep nodes and order together.
 func (m *Machine) addNode(n *node) {
 	m.nodes[n.id] = n
-	i, _ := m.place(n.id)
+	i, _ := findNode(m.order, n.id)
 	m.order = slices.Insert(m.order, i, n)
 }
 
 func (m *Machine) removeNode(n *node) {
 	delete(m.nodes, n.id)
-	if i, found := m.place(n.id); found {
+	if i, found := findNode(m.order, n.id); found {
 		m.order = slices.Delete(m.order, i, i+1)
 	}
 }
 
-func (m *Machine) place(id string) (int, bool) {
-	return slices.BinarySearchFunc(m.order, id, func(n *node, id string) int { return strings.Compare(n.id, id) })
+// findNode searches nodes that are sorted by ID.
+func findNode(order []*node, id string) (int, bool) {
+	return slices.BinarySearchFunc(order, id, func(n *node, id string) int { return strings.Compare(n.id, id) })
 }
 
 func (c *core) sortedMembers() []string { return sortedKeys(c.members) }
@@ -48,11 +49,11 @@ func (m *Machine) merge(d delta) error {
 		}
 	}
 	for _, raw := range d.records {
-		rec, err := ParseRecord(raw)
-		if err != nil {
+		var rec Record
+		if err := rec.parse(raw); err != nil {
 			return err
 		}
-		if m.mergeRecord(rec, raw) {
+		if m.mergeRecord(&rec, raw) {
 			news = append(news, rec.ID)
 		}
 	}
@@ -159,7 +160,12 @@ func (m *Machine) isDuplicate(n *node, rec *Record) bool {
 
 // recordChanged draws the consequences of another node's new record.
 func (m *Machine) recordChanged(n *node, old *Record) {
-	m.dirty.digest, m.dirty.claims, m.dirty.state, m.dirty.view = true, true, true, true
+	m.dirty.digest, m.dirty.claims, m.dirty.state = true, true, true
+	// A view shows bindings, not claims. The progress of a migration or of the autopilot may depend on either.
+	if !n.rec.differsOnlyInClaims(old) || m.migration.moving() || m.doc.pilot.on {
+		m.dirty.view = true
+	}
+	n.observed.claims.current = false
 	m.save(false)
 	if !old.sync.sameVersion(&n.rec.sync) {
 		m.save(true) // before this node confirms the set, or votes by it

@@ -36,6 +36,7 @@ const (
 	kindRollback                       // see rollback.go
 	kindOrigin                         // see copies.go
 	kindRegion                         // see regions_wire.go
+	kindLate                           // nodes whose answers are overdue, see heartbeat_relax.go
 	kinds
 )
 
@@ -46,7 +47,7 @@ var kindNames = [kinds]string{
 	kindAsk: "auth-req", kindVote: "auth-ack", kindManualFailover: "mfstart", kindMove: "slotmove",
 	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
 	kindDocument: "document", kindRaft: "raft", kindVoters: "voters", kindAutopilot: "autopilot", kindShared: "shared",
-	kindRollback: "rollback", kindOrigin: "origin", kindRegion: "region",
+	kindRollback: "rollback", kindOrigin: "origin", kindRegion: "region", kindLate: "late",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.

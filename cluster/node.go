@@ -34,6 +34,8 @@ type node struct {
 	badClaim bool          // it claims a slot that is bound to a node with a greater configEpoch
 	leaps    bool          // its configEpoch cannot be, see epoch.go
 
+	knownLate bool // another node has reported it as late since its last answer, see heartbeat_relax.go
+
 	history   uint32        // of its data, see Data
 	loading   bool          // the same
 	copy      copyFlags     // the same
@@ -70,6 +72,8 @@ type node struct {
 	reports     map[string]time.Duration // who cannot reach the node, and when they said so
 
 	observed observed // see events.go
+
+	profile *nodeProfile // as in the last view
 
 	pulse *pulse
 }

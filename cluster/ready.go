@@ -75,7 +75,7 @@ func (r *Ready) DropBinding() {
 				s.Body[heartbeatFlagsAt] &^= heartbeatSaved
 			}
 			return false
-		case kindPing, kindOrigin, kindSync, kindWant, kindReports, kindFail, kindManualFailover, kindShared:
+		case kindPing, kindOrigin, kindSync, kindWant, kindReports, kindLate, kindFail, kindManualFailover, kindShared:
 			return false
 		}
 		return !measuresLag(s.Body)

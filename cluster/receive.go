@@ -67,6 +67,12 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 			m.stepReports(n, ids)
 		}
 		return err
+	case kindLate:
+		ids, err := parseIDs(body)
+		if err == nil {
+			m.stepLate(ids)
+		}
+		return err
 	case kindFail:
 		f, err := parseFailure(body)
 		if err == nil {

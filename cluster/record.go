@@ -75,6 +75,14 @@ const MaxListeners = 3
 // IsPrimary reports whether the record is a primary's.
 func (r *Record) IsPrimary() bool { return r.Primary == "" }
 
+// differsOnlyInClaims reports whether r says the same as an earlier record, except for its claims and its counters. That is
+// never so for a record from nodes.conf, which has no capabilities.
+func (r *Record) differsOnlyInClaims(earlier *Record) bool {
+	rest := *earlier
+	rest.Claims, rest.Version.Seq, rest.directory.saves = r.Claims, r.Version.Seq, r.directory.saves
+	return rest == *r && r.Capabilities != 0
+}
+
 // Limits of a record. Names are bounded as Redis bounds a hostname (NI_MAXHOST).
 const (
 	maxRecord = 8 << 10
@@ -279,24 +287,30 @@ func parseBitmap(b []byte, set *slots.Set) bool {
 
 // ParseRecord decodes a record. Nothing of b is kept.
 func ParseRecord(b []byte) (*Record, error) {
-	if len(b) > maxRecord {
-		return nil, ErrWire
+	r := new(Record)
+	if err := r.parse(b); err != nil {
+		return nil, err
 	}
-	r := reader{b: b}
-	if r.byte() != recordFormat {
-		return nil, ErrWire
+	return r, nil
+}
+
+// parse is ParseRecord for a zero Record of the caller's. It is too large to allocate for each message.
+func (r *Record) parse(b []byte) error {
+	in := reader{b: b}
+	if len(b) > maxRecord || in.byte() != recordFormat {
+		return ErrWire
 	}
-	out := &Record{ID: r.id(), Version: r.version()}
-	for len(r.b) > 0 && !r.bad {
-		tag := r.byte()
-		if value := r.take(int(r.uvarint(maxRecord))); !r.bad && !out.setField(tag, value) {
-			return nil, ErrWire
+	r.ID, r.Version = in.id(), in.version()
+	for len(in.b) > 0 && !in.bad {
+		tag := in.byte()
+		if value := in.take(int(in.uvarint(maxRecord))); !in.bad && !r.setField(tag, value) {
+			return ErrWire
 		}
 	}
-	if r.bad || out.ID == noID {
-		return nil, ErrWire
+	if in.bad || r.ID == noID {
+		return ErrWire
 	}
-	return out, nil
+	return nil
 }
 
 // setField takes one decoded field; false if its value is malformed.

@@ -156,7 +156,11 @@ func (m *Machine) appendConfDirectories(b []byte) []byte {
 			d.saves = m.files.directory.saves
 		}
 		if d.saves != 0 {
-			b, sep = fmt.Appendf(b, "%s%s:%d:%d:%t", sep, n.id, d.saves, d.rollback, d.refuses), ","
+			b = append(append(b, sep...), n.id...)
+			b = strconv.AppendUint(append(b, ':'), d.saves, 10)
+			b = strconv.AppendUint(append(b, ':'), uint64(d.rollback), 10)
+			b = strconv.AppendBool(append(b, ':'), d.refuses)
+			sep = ","
 		}
 	}
 	return b

@@ -11,6 +11,9 @@ type savingState struct {
 	role    savedRole   // as of the last rewrite
 	before  *savedState // nil unless a save is slow, see told
 	hang    hangState
+
+	plan      SavePlan
+	postponed bool // there are changes that no Save has had
 }
 
 // savedState is the part of a Save that heartbeats tell.

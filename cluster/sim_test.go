@@ -491,7 +491,7 @@ func (k *slotLook) again(m *Machine, v *View) string {
 	}
 	published := make([]slots.Set, len(m.order))
 	for r, o := range v.Table.Owned() {
-		i, known := m.place(v.Table.Node(o).ID)
+		i, known := findNode(m.order, v.Table.Node(o).ID)
 		if !known {
 			return fmt.Sprintf("slots %v in the published table", r)
 		}

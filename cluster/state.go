@@ -91,7 +91,7 @@ const settleAfter = 10 * time.Second
 // The node with the smallest id draws it; where two did, the smaller name wins. One
 // that hears of nobody, or knows that it was forgotten, does not speak for a cluster.
 func (m *Machine) tickCluster() {
-	if m.cluster != "" || !m.big() || !m.heard() || m.members[m.self.id].Forgotten {
+	if m.cluster != "" || !m.big() || !heardHalf(m.order, m.self) || m.members[m.self.id].Forgotten {
 		return
 	}
 	if m.assigned == len(m.bound) && m.order[0] == m.self || m.now-m.timers.settling > settleAfter {
@@ -100,13 +100,13 @@ func (m *Machine) tickCluster() {
 	}
 }
 
-// heard reports whether half of the other nodes have answered in this life.
-func (m *Machine) heard() bool {
+// heardHalf reports whether half of the other nodes have answered in this life.
+func heardHalf(nodes []*node, self *node) bool {
 	n := 0
-	for _, o := range m.order {
-		if o != m.self && o.answered > 0 {
+	for _, o := range nodes {
+		if o != self && o.answered > 0 {
 			n++
 		}
 	}
-	return 2*n >= len(m.order)-1
+	return 2*n >= len(nodes)-1
 }

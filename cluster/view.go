@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"sort"
+
 	"clusternode/internal/commit"
 	"clusternode/internal/region"
 	"clusternode/slots"
@@ -17,7 +19,7 @@ type View struct {
 	Incoming, Hidden, Held *slots.Set
 
 	preferred EndpointType
-	nodes     []viewNode // by slots.NodeIndex - 1
+	nodes     []viewNode // by slots.NodeIndex - 1, which is by ascending ID
 	meets     []viewMeet
 	self      int // index into nodes
 	importing []move
@@ -50,6 +52,15 @@ type View struct {
 
 // viewNode is one node of a view.
 type viewNode struct {
+	*nodeProfile
+	primaryIs   int // its index in nodes, -1 if not known; of primaries their own
+	epoch       uint64
+	pfail, fail bool
+	ranges      []slots.Range // bound slots
+}
+
+// nodeProfile is the part of a viewNode that seldom changes. It is immutable, and successive views share it.
+type nodeProfile struct {
 	id                     string
 	host                   string
 	port, tlsPort, busPort int
@@ -58,17 +69,28 @@ type viewNode struct {
 	outer                  [MaxListeners]slots.Endpoint
 	shard                  string
 	primary                string // id, "" of primaries
-	primaryIs              int    // its index in nodes, -1 if not known; of primaries their own
-	epoch                  uint64
-	pfail, fail            bool
 	noFailover, diverged   bool
 	recalled               bool // see Record.Recalled
 	boot                   Boot
 	capabilities           Capabilities
 	extraDatabases         int
 	pinning                slots.Pinning
-	ranges                 []slots.Range // bound slots
 	pulse                  *pulse
+}
+
+// view describes the node for a view. standby says whether it is in a standby region.
+func (n *node) view(standby bool) viewNode {
+	r := &n.rec
+	profile := nodeProfile{
+		id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
+		hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, boot: r.Version.Boot,
+		noFailover: r.NoFailover || !n.primary() && standby, pulse: n.pulse,
+		recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, pinning: r.pinning.from, zone: r.Zone, diverged: r.Diverged,
+	}
+	if n.profile == nil || *n.profile != profile {
+		n.profile = new(profile)
+	}
+	return viewNode{nodeProfile: n.profile, primaryIs: -1, epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, ranges: n.ranges}
 }
 
 // viewMeet is a handshake that CLUSTER NODES shows.
@@ -113,12 +135,7 @@ func (m *Machine) view() *View {
 	m.findRanges()
 	for i, n := range m.order {
 		r := &n.rec
-		v.nodes[i] = viewNode{
-			id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
-			hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, primaryIs: -1, boot: r.Version.Boot,
-			epoch: r.ConfigEpoch, pfail: n.pfail, fail: n.fail, noFailover: r.NoFailover || !n.primary() && m.doc.standby(n), ranges: n.ranges, pulse: n.pulse,
-			recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, pinning: r.pinning.from, zone: r.Zone, diverged: r.Diverged,
-		}
+		v.nodes[i] = n.view(m.doc.standby(n))
 		if n == m.self {
 			v.self = i
 		}
@@ -134,7 +151,7 @@ func (m *Machine) view() *View {
 	m.viewSlots(v, b)
 	for _, h := range m.sortedMeets() {
 		if !h.joins { // tools take a node that lists a handshake for a member of a cluster
-			v.meets = append(v.meets, viewMeet{h.place, h.addr.Host, h.port, h.addr.Port, m.wall(h.started)})
+			v.meets = append(v.meets, viewMeet{h.place, h.addr.Host, h.port, h.addr.Port, m.cfg.wall(h.started)})
 		}
 	}
 	v.Table = b.Build()
@@ -187,6 +204,7 @@ func (v *View) at(n *viewNode, by Entrance) (*viewNode, EndpointType) {
 		return n, v.preferred
 	}
 	seen := *n
+	seen.nodeProfile = new(*n.nodeProfile)
 	e := n.outer[by.Listener-1]
 	seen.host, seen.port, seen.tlsPort, seen.hostname = e.Host, e.Port, 0, ""
 	if by.TLS {
@@ -221,12 +239,11 @@ func (n *viewNode) isPrimary() bool { return n.primary == "" }
 
 // find returns the index of a node, -1 if it is not known.
 func (v *View) find(id string) int {
-	for i := range v.nodes {
-		if v.nodes[i].id == id {
-			return i
-		}
+	i := sort.Search(len(v.nodes), func(i int) bool { return v.nodes[i].id >= id })
+	if i == len(v.nodes) || v.nodes[i].id != id {
+		return -1
 	}
-	return -1
+	return i
 }
 
 // OK reports whether cluster_state is ok.

@@ -114,7 +114,7 @@ func (v *View) flags(i int, displaced bool) string {
 }
 
 func flagWords(myself, primary, pfail, fail, noAddr, noFailover bool) string {
-	var words []string
+	words := make([]string, 0, 7)
 	add := func(on bool, word string) {
 		if on {
 			words = append(words, word)

@@ -146,6 +146,7 @@ func TestGoldenMessages(t *testing.T) {
 	ids := []string{goldenA, goldenB}
 	checkMessage(g, "want", appendIDs(nil, kindWant, ids), ids, parseIDs)
 	checkMessage(g, "report", appendIDs(nil, kindReports, ids), ids, parseIDs)
+	checkMessage(g, "late", appendIDs(nil, kindLate, ids), ids, parseIDs)
 	f := failure{id: goldenA, boot: goldenVersion.Boot}
 	checkMessage(g, "fail", f.append(nil), f, parseFailure)
 

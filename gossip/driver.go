@@ -195,6 +195,7 @@ func (d *driver) run() {
 	defer d.ticker.Stop()
 	for {
 		receipts := d.allowsReceipts()
+		saves := cluster.SaveSynced // a change that no command waits for is written at a tick
 		inbox, ticks := d.inbox, d.ticker.C
 		if d.held != nil {
 			inbox, ticks = nil, nil
@@ -207,6 +208,7 @@ func (d *driver) run() {
 		case f := <-d.calls:
 			d.refreshForRegions()
 			f()
+			saves = cluster.SaveNew
 		case <-d.held:
 			d.held = nil
 		case <-d.writeDone():
@@ -216,12 +218,19 @@ func (d *driver) run() {
 		case <-ticks:
 			d.ticker.Reset(d.carrier.Load().untilTick(d.tickEvery))
 			d.tick(clock())
+			if d.mayWriteLate(clock()) {
+				saves = cluster.SaveAll
+			}
 		case <-d.ctx.Done():
 			d.writeLast()
 			d.saveSharedLast()
 			return
 		}
+		d.machine.PlanSaves(saves)
 		err := d.execute()
+		if saves == cluster.SaveAll {
+			d.writeLate()
+		}
 		if receipts && !d.allowsReceipts() { // a candidate must know of its last receipt before it counts votes
 			d.setData(clock())
 		}
@@ -296,9 +305,6 @@ func (d *driver) tick(now time.Duration) {
 	}
 	d.machine.SetDuplicate(d.isDuplicate())
 	d.machine.Tick(now)
-	if now >= d.retrySave {
-		d.writeLate()
-	}
 	if d.stale && now >= d.nextState && !d.unsafe && d.backlog == nil {
 		d.stale, d.nextState = false, now+stateEvery
 		d.carrier.Load().setState(d.machine.State())

@@ -21,7 +21,7 @@ func (d *driver) execute() error {
 	d.recordEvents(&r)
 	if d.backlog != nil {
 		r.Log, r.Events = nil, nil
-		d.postpone(&r)
+		d.postpone(new(r)) // a copy, so that r need not be on the heap
 		return nil
 	}
 	// A replica serves nobody by its view. The clients of one that was a primary are waiting to hear where to go.
@@ -35,7 +35,7 @@ func (d *driver) execute() error {
 		if early { // the backlog will not publish it again
 			d.pubsub.auditMembers(nil, r.View)
 		}
-		d.beginBacklog(&r, before)
+		d.beginBacklog(new(r), before)
 		return nil
 	}
 	if !early {
@@ -53,12 +53,10 @@ func (d *driver) act(r *cluster.Ready, newView bool) {
 	}
 	if r.PeersChanged {
 		d.peers = r.Peers
-	}
-	if newView || r.PeersChanged {
 		d.pubsub.setTargets(d.peers, d.view.Load()) // before anybody of them may dial
-	}
-	if r.PeersChanged {
 		d.setPeers(r.Peers)
+	} else if newView {
+		d.pubsub.auditMembers(nil, d.view.Load())
 	}
 	d.send(r)
 	for _, dial := range r.Meet {
@@ -115,20 +113,34 @@ func (d *driver) send(r *cluster.Ready) {
 	if len(r.Broadcast) > 0 {
 		d.stale = true
 		for _, b := range r.Broadcast {
-			d.carrier.Load().broadcast(b.ID, b.Body)
+			if !d.supersededSoon(b.ID) {
+				d.carrier.Load().broadcast(b.ID, b.Body)
+			}
 		}
 	}
 	d.transmit(r.Send)
+}
+
+// supersededSoon reports whether another node's record is not worth passing on, because it belongs to a reshard in progress.
+// The source and the target write a record for each slot, and send it to the nodes that need it at once. They also
+// broadcast it, and heartbeats reveal whether a node lacks the last one.
+func (d *driver) supersededSoon(id string) bool {
+	return id != d.self.id && d.store.burst.ongoing(clock()) && d.view.Load().IsPrimary(id)
 }
 
 func (d *driver) transmit(messages []cluster.Send) {
 	if len(messages) == 0 || d.stuck() {
 		return
 	}
+	links := make([]*link, 0, 32)
 	for _, s := range messages {
 		if l := d.mesh.control(s.To); l != nil {
-			_ = l.send(frameMachine, s.Body, false) // lost with the link: the machine repeats
+			_ = l.queue(frameMachine, s.Body, false) // lost with the link: the machine repeats
+			links = append(links, l)
 		}
+	}
+	for _, l := range links { // one write for all messages to a node
+		l.push()
 	}
 }
 

@@ -3,9 +3,9 @@ package gossip
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -24,7 +24,7 @@ const (
 	// A burst begins with the burstChanges-th change of a series without a pause of burstPause.
 	burstChanges = 32
 	burstPause   = time.Second
-	// A journal is kept while it grows, for at most journalLifetime.
+	// nodes.conf is not replaced while the burst goes on, but at least once per journalLifetime.
 	journalIdle     = 100 * time.Millisecond
 	journalLifetime = time.Second
 	maxJournal      = 16 << 20
@@ -35,8 +35,9 @@ var errJournalClosed = errors.New("the journal takes no more records")
 
 // burst recognizes a reshard: a long series of changes to the owners of slots.
 type burst struct {
-	changes int
-	last    time.Duration
+	changes  int
+	last     time.Duration
+	replaced time.Duration // when nodes.conf was last replaced
 }
 
 func (b *burst) add(now time.Duration) {
@@ -50,21 +51,23 @@ func (b *burst) active(now time.Duration) bool {
 	return b.changes == burstChanges && now-b.last < burstPause
 }
 
+// postpones reports whether nodes.conf can wait, because the burst goes on.
+func (b *burst) postpones(now time.Duration) bool {
+	return b.ongoing(now) && now-b.replaced < journalLifetime
+}
+
+// ongoing reports whether the burst has had a change a moment ago.
+func (b *burst) ongoing(now time.Duration) bool { return b.active(now) && now-b.last < journalIdle }
+
 // journal is the state of the journal file.
 type journal struct {
 	exists bool     // it may have the only copy of a synced content
 	file   vfs.File // nil if nothing may be appended
 	base   []byte   // the nodes.conf that it follows
 	size   int
-	opened time.Duration
 	named  bool // its directory entry is synced
 
 	ignored int // bytes that were in no valid record when it was read
-}
-
-// current reports whether nodes.conf can wait, because the burst that fills the journal goes on.
-func (j *journal) current(now time.Duration, b burst) bool {
-	return j.file != nil && now-b.last < journalIdle && now-j.opened < journalLifetime
 }
 
 func (j *journal) close() {
@@ -104,7 +107,7 @@ func (s *store) appendJournal(text []byte, sync bool) (err error) {
 }
 
 func encodeRecord(base, text []byte) []byte {
-	return fmt.Appendf(nil, "%d %s%s", len(text), noteHead(base, text), text)
+	return slices.Concat([]byte(strconv.Itoa(len(text))+" "), noteHead(base, text), text)
 }
 
 func (s *store) createJournal() error {
@@ -114,7 +117,7 @@ func (s *store) createJournal() error {
 	}
 	file, err := s.files.Create(s.journalPath())
 	if err == nil {
-		s.journal = journal{exists: true, file: file, base: base, opened: clock()}
+		s.journal = journal{exists: true, file: file, base: base}
 	}
 	return err
 }

@@ -120,16 +120,16 @@ func TestBurst(t *testing.T) {
 	}
 }
 
-func TestJournalDelaysNodesConfOnlyBriefly(t *testing.T) {
-	s, _, first, second := diskStore(t)
-	require.NoError(t, s.save(first))
-	require.NoError(t, s.appendJournal(second, false))
-	j, at := &s.journal, s.journal.opened
-	require.True(t, j.current(at+journalIdle/2, burst{last: at}))
-	require.False(t, j.current(at+journalIdle, burst{last: at}))
-	require.False(t, j.current(at+journalLifetime, burst{last: at + journalLifetime}))
-	j.close()
-	require.False(t, j.current(at, burst{last: at}))
+func TestBurstDelaysNodesConfOnlyBriefly(t *testing.T) {
+	const at = time.Hour
+	b := burst{changes: burstChanges, last: at, replaced: at}
+	require.True(t, b.postpones(at+journalIdle/2))
+	require.False(t, b.postpones(at+journalIdle))
+	b.add(at + journalLifetime/2)
+	b.add(at + journalLifetime)
+	require.False(t, b.postpones(at+journalLifetime))
+	occasional := burst{changes: 1, last: at, replaced: at}
+	require.False(t, occasional.postpones(at))
 }
 
 // In a burst, a slot that a node gains costs one sync, and survives a power loss as soon as the command has returned.
@@ -145,7 +145,7 @@ func TestBurstOfSlotChangesUsesTheJournal(t *testing.T) {
 	gain := func(slot slots.Slot) (operations []string) {
 		begin := len(disk.Log())
 		require.NoError(t, m.AddSlots(0, []slots.Range{{First: slot, Last: slot}}))
-		s.burst = burst{burstChanges - 1, clock() + time.Hour} // however slowly the test runs
+		s.burst = burst{changes: burstChanges - 1, last: clock() + time.Hour} // however slowly the test runs
 		require.NoError(t, d.saveOrJournal(new(m.Ready())))
 		for story, left := range disk.States(len(disk.Log())) {
 			require.Contains(t, s.read(t, left), fmt.Sprintf(" %d\n", slot), story)

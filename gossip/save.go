@@ -107,16 +107,24 @@ func (d *driver) beginWrite() {
 	go w.run(d.store)
 }
 
+// mayWriteLate reports whether it is time for a write that nothing waits for.
+func (d *driver) mayWriteLate(now time.Duration) bool {
+	return d.writing == nil && now >= d.retrySave && !d.store.burst.postpones(now)
+}
+
 // writeLate begins to write what is left.
 func (d *driver) writeLate() {
-	if d.unwritten != nil && d.writing == nil && !d.store.journal.current(clock(), d.store.burst) {
+	if d.unwritten != nil && d.mayWriteLate(clock()) {
 		d.beginWrite()
 	}
 }
 
 // writeLast leaves nothing behind when the node closes. Errors are logged by wrote.
 func (d *driver) writeLast() {
-	if _ = d.awaitWrites(nil); d.unwritten != nil {
+	d.machine.PlanSaves(cluster.SaveAll)
+	d.queueSave(new(d.machine.Ready()))
+	_ = d.awaitWrites(nil)
+	if d.unwritten != nil {
 		d.beginWrite()
 		_ = d.awaitWrites(nil)
 	}
@@ -168,6 +176,7 @@ func (d *driver) saved(s *cluster.Save) {
 		d.log.Log(cluster.LogNotice, "The cluster configuration was saved successfully after earlier failures")
 	}
 	d.retrySave, d.unsafe = 0, false
+	d.store.burst.replaced = clock()
 	d.saveError.Store(nil)
 	d.endUnsaved()
 	if d.unwritten == s {

@@ -33,8 +33,9 @@ func withChecksum(text []byte) []byte {
 // confState returns the part of nodes.conf that the STATE checksum covers.
 func confState(text []byte) []byte {
 	state := make([]byte, 0, len(text))
+	var words [][]byte
 	for line := range bytes.Lines(text) {
-		words := bytes.Split(bytes.TrimRight(line, " \t\r\n"), []byte(" "))
+		words = slices.AppendSeq(words[:0], bytes.SplitSeq(bytes.TrimRight(line, " \t\r\n"), []byte(" ")))
 		for i, word := range words {
 			switch {
 			case i == 0:
