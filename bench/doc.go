@@ -17,6 +17,7 @@
 //	go run ./bench -sections bullmq                  needs Node.js and npm
 //	go run ./bench -sections proxy -against redis88  needs twemproxy
 //	go run ./bench -sections archive                 the archive on against off; needs SeaweedFS
+//	go run ./bench -sections size-shard,size-cluster 50 million keys and 100 nodes; needs 12 GB of memory
 //	go run ./bench workloads                         random applications; see uneven.go and bench/workloads.md
 //
 // # How a run works
