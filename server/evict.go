@@ -393,7 +393,7 @@ func (s *Server) evictAway(w *worker) {
 	for !s.ending() {
 		limit := s.lim.maxMemory.Load()
 		w.tick()
-		if limit <= 0 || s.memory.gauge.roughlyOver(limit) <= 0 {
+		if limit <= 0 || s.memory.gauge.roughlyOver(limit) <= 0 || s.overBy(limit) <= 0 { // evict uses one, freeExpired the other
 			s.memory.met(w.last)
 			return
 		}

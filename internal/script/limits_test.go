@@ -129,8 +129,10 @@ func TestClosuresOfTheMainFunction(t *testing.T) {
 		assert.Equal(t, ":6\r\n", evalText(`local t = {} for i = 1, 3 do t[i] = function() return i end end return t[1]() + t[2]() + t[3]()`))
 	}
 	assert.Equal(t, ":1\r\n", evalText(`for i = 1, 50 do local big = ('x'):rep(5e5) .. i local function f() return big end end return 1`))
-	kept := strings.Repeat(`local big do local f = function() return big end end big = ('x'):rep(5e5) .. 1 `, 20)
-	assert.Contains(t, evalText(kept), "memory limit")
+	blocks := strings.Repeat(`do local big = ('x'):rep(5e5) .. 1 pcall(function() return #big end) end `, 20)
+	assert.Equal(t, ":1\r\n", evalText(blocks+"return 1"))
+	setters := "local t = {} " + strings.Repeat(`local big t[#t+1] = function() big = ('x'):rep(5e5) .. 1 end `, 20)
+	assert.Contains(t, evalText(setters+`return (function() for i = 1, 20 do t[i]() t[i] = nil end end)()`), "memory limit")
 }
 
 func TestMemoryLimitCountsOnlyReachableData(t *testing.T) {

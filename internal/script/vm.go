@@ -16,7 +16,7 @@ const (
 	// maxIdleBuffer is the largest buffer that a vm keeps between calls.
 	maxIdleBuffer = 64 << 10
 	// idleVMSize estimates the bytes of a vm in the pool.
-	idleVMSize = 32 << 10
+	idleVMSize = 42 << 10
 )
 
 // vm runs one program at a time.

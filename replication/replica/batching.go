@@ -12,6 +12,9 @@ const (
 	batchingAfter = 256
 	busyWait      = batchingDelay / 2
 	idleWeight    = 4
+	// There are no pauses for these times after the node has served a client, or was asked for its progress.
+	quietAfterClient = 100 * time.Millisecond
+	quietAfterWait   = 10 * time.Second
 	// batchedEnough is the size of a read after which a pause would save little.
 	batchedEnough = applyBuffer / 4
 )
@@ -22,12 +25,14 @@ type readPauser interface{ PauseReading(time.Duration) }
 // batching decides when the follower pauses.
 type batching struct {
 	busyReads int
+	notBefore time.Duration
 	activity  int64 // the last result of Options.ClientActivity
 }
 
 // streamRead describes a read of the stream, after its commands have been applied.
 type streamRead struct {
 	size     int
+	at       time.Duration // when it returned, since the node started
 	waited   time.Duration
 	awaited  bool  // somebody waits for the replica's progress
 	activity int64 // see Options.ClientActivity
@@ -35,14 +40,16 @@ type streamRead struct {
 
 // pauses reports whether to pause before the next read.
 func (b *batching) pauses(r streamRead) bool {
-	switch {
-	case r.awaited || r.activity != b.activity:
-		b.busyReads = 0
-	case r.waited >= busyWait:
+	if r.awaited {
+		b.notBefore = r.at + quietAfterWait
+	} else if r.activity != b.activity {
+		b.notBefore = max(b.notBefore, r.at+quietAfterClient)
+	}
+	if r.waited >= busyWait {
 		b.busyReads = max(b.busyReads-idleWeight, 0)
-	default:
+	} else {
 		b.busyReads = min(b.busyReads+1, batchingAfter)
 	}
 	b.activity = r.activity
-	return b.busyReads == batchingAfter && r.size < batchedEnough
+	return r.at >= b.notBefore && b.busyReads == batchingAfter && r.size < batchedEnough
 }

@@ -2,27 +2,23 @@ package replica
 
 import (
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
 
-func TestPausesOnlyWhileNobodyCanNotice(t *testing.T) {
-	busy := streamRead{size: 100}
-	for name, other := range map[string]streamRead{
-		"acknowledgement": {size: 100, awaited: true},
-		"client":          {size: 100, activity: 1},
-	} {
+func TestPausesOnlyWhileNobodyUsesTheReplica(t *testing.T) {
+	for quiet, use := range map[time.Duration]streamRead{quietAfterWait: {awaited: true}, quietAfterClient: {activity: 1}} {
 		var b batching
 		for range batchingAfter - 1 {
-			require.False(t, b.pauses(busy), name)
+			require.False(t, b.pauses(streamRead{}))
 		}
-		require.True(t, b.pauses(busy), name)
-		require.False(t, b.pauses(streamRead{size: batchedEnough}), name)
-		require.True(t, b.pauses(busy), name)
-		require.False(t, b.pauses(other), name)
-		for range batchingAfter - 1 {
-			require.False(t, b.pauses(streamRead{size: 100, activity: other.activity}), name)
-		}
+		require.True(t, b.pauses(streamRead{}))
+		require.False(t, b.pauses(streamRead{size: batchedEnough}))
+		require.True(t, b.pauses(streamRead{}))
+		require.False(t, b.pauses(use))
+		require.False(t, b.pauses(streamRead{at: quiet - 1, activity: use.activity}))
+		require.True(t, b.pauses(streamRead{at: quiet, activity: use.activity}))
 	}
 }
 

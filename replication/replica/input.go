@@ -104,12 +104,13 @@ func (in *Input) run(a Applier) error {
 	pauser, _ := in.wire.Conn().(readPauser)
 	for {
 		in.makeRoom(a.Need())
-		began := in.link.sinceStart()
+		began := time.Duration(in.link.sinceStart())
 		n, err := in.ahead.read(in.Buf[len(in.Buf):cap(in.Buf)])
 		if err != nil {
 			return err
 		}
-		read := streamRead{size: n, waited: time.Duration(in.link.sinceStart() - began), awaited: true}
+		read := streamRead{size: n, at: time.Duration(in.link.sinceStart()), awaited: true}
+		read.waited = read.at - began
 		in.Buf = in.Buf[:len(in.Buf)+n]
 		in.offset += int64(n)
 		in.PublishUnapplied()

@@ -22,7 +22,7 @@ const (
 const (
 	// baseFiles covers the standard streams, the Go runtime and the log (10), the RDB, AOF,
 	// snapshot and configuration files that can be open together (13), the unix socket, the link to
-	// the primary, and connections that are being rejected or handed to a goroutine.
+	// the primary (3), and connections that are being rejected or handed to a goroutine.
 	baseFiles = 32
 	// loopFiles are the epoll set, the eventfd and the io_uring instance of an event loop.
 	loopFiles = 3

@@ -101,6 +101,7 @@ type Proto struct {
 	Params    int
 	Vararg    bool
 	NeedsArg  bool // the register after the parameters is Lua 5.0's table "arg"
+	TopLevel  bool // it is defined in the outermost block of its chunk
 	Upvalues  []Capture
 	Functions []*Proto
 

@@ -99,9 +99,9 @@ func (L *State) newClosure(f *frame, p *Proto) Value {
 	L.charge(functionSize + len(p.Upvalues)*(8+upvalueSize))
 	var fn *Function
 	var from *Prologue
-	if L.rt.Prologue.serves(f, len(p.Upvalues)) {
+	if L.rt.Prologue.serves(f, p) {
 		from = L.rt.Prologue
-		fn = from.newFunction(f, len(p.Upvalues))
+		fn = from.newFunction(len(p.Upvalues))
 	} else {
 		fn = newFunction(len(p.Upvalues))
 	}

@@ -1,14 +1,11 @@
 package lua
 
-import "unsafe"
-
 // Prologue has reusable memory for the closures that a script's main function creates. Libraries such as BullMQ define
 // dozens of local functions in each script, and allocating them would take a tenth of its time.
 //
-// An instruction uses it at most once, so closures in loops are still collected. What it holds counts as reachable.
+// It holds only closures of the outermost block, whose variables live as long as the main function anyway.
 type Prologue struct {
 	main *Proto
-	pc   uintptr // the last instruction that used it
 
 	functions []Function
 	upvalues  []upvalue
@@ -30,20 +27,20 @@ func (g *Prologue) Reset(main *Proto) {
 	*g = Prologue{main: main, functions: g.functions[:0], upvalues: g.upvalues[:0], pointers: g.pointers[:0]}
 }
 
-// serves reports whether the current instruction of f may use it for a closure with n upvalues. g may be nil.
-func (g *Prologue) serves(f *frame, n int) bool {
-	return g != nil && f.fn.proto == g.main && uintptr(unsafe.Pointer(f.pc)) > g.pc &&
+// serves reports whether the function of f may use it for a closure of p. g may be nil.
+func (g *Prologue) serves(f *frame, p *Proto) bool {
+	n := len(p.Upvalues)
+	return g != nil && p.TopLevel && f.fn.proto == g.main &&
 		len(g.functions) < prologueFunctions && len(g.upvalues)+n <= prologueUpvalues && len(g.pointers)+n <= prologuePointers
 }
 
 // newFunction is the package's newFunction, after serves has agreed.
-func (g *Prologue) newFunction(f *frame, upvalues int) *Function {
+func (g *Prologue) newFunction(upvalues int) *Function {
 	if g.functions == nil {
 		g.functions = make([]Function, 0, prologueFunctions)
 		g.upvalues = make([]upvalue, 0, prologueUpvalues)
 		g.pointers = make([]*upvalue, 0, prologuePointers)
 	}
-	g.pc = uintptr(unsafe.Pointer(f.pc))
 	from := len(g.pointers)
 	g.pointers = g.pointers[:from+upvalues]
 	g.functions = g.functions[:len(g.functions)+1]
@@ -61,7 +58,7 @@ func (g *Prologue) newUpvalue() *upvalue {
 	return &g.upvalues[len(g.upvalues)-1]
 }
 
-// addTo counts what it keeps alive. g may be nil.
+// addTo counts what it keeps alive, which matters after a tail call of the main function. g may be nil.
 func (g *Prologue) addTo(w *heapWalk) {
 	if g == nil {
 		return

@@ -186,6 +186,7 @@ func (p *parser) function(line int, params []string) (closure expression) {
 	p.statements()
 	p.expectClosing("end", "function", line)
 	proto := p.closeFunction()
+	proto.TopLevel = p.fn.parent == nil && p.fn.block.parent == nil
 	p.fn.Functions = append(p.fn.Functions, proto)
 	p.compute(&closure, lua.OpClosure, 0, 0, len(p.fn.Functions)-1)
 	return closure
