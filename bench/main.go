@@ -98,6 +98,8 @@ var sections = []section{
 	{"move", (*config).move, unbound},
 	{"move-idle", (*config).moveIdle, unbound},
 	{"rebalance", (*config).rebalance, unbound},
+	{"reshard", (*config).reshard, unbound},
+	{"bus", (*config).bus, unbound},
 	{"aof", (*config).aof, bound},
 	{"aof-rewrite", (*config).aofRewrite, unbound},
 	{"aof-load", (*config).aofLoad, unbound},
