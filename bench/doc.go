@@ -14,6 +14,7 @@
 //	go run ./bench -sections ops -against ./old -only "MGET|MSET"
 //	go run ./bench -sections sweep                   nearly every data command
 //	go run ./bench -sections acl -against redis72
+//	go run ./bench -sections bus -against valkey91   60 idle nodes; over a minute per round
 //	go run ./bench -sections bullmq                  needs Node.js and npm
 //	go run ./bench -sections proxy -against redis88  needs twemproxy
 //	go run ./bench -sections archive                 the archive on against off; needs SeaweedFS
