@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-const reshardSlots = 500
+const reshardSlots = 300
 
 // reshard measures `redis-cli --cluster reshard` of empty slots among 5 primaries and 15 replicas. Every node learns of
 // each slot, so this shows what a change of ownership costs the whole cluster.
