@@ -23,8 +23,8 @@
 //   - Annotation: a line between commands that starts with '#'. Loaders skip unknown annotations.
 //     "#TS:" holds a Unix time in seconds (aof-timestamp-enabled), "#REPL:" a place, and "#CRC:" a
 //     seal.
-//   - Place: the replication ID and offset at which the following commands start. A clean shutdown
-//     ends the file with a place and a seal.
+//   - Place: the replication ID and offset at which the following commands start. It is repeated
+//     every MiB or so, and a clean shutdown ends the file with a place and a seal.
 //   - Seal: a checksum of the bytes since the previous seal, written before every sync and
 //     periodically in between. The manifest records where the node began to write seals. After a
 //     power failure, a loader uses both to distinguish synced data from torn writes.
@@ -55,6 +55,7 @@
 //     single-file AOF of Redis 6.
 //   - reader.go splits a file into commands and reports how much of it is valid, for the loader and
 //     check-aof. tail.go detects torn writes. errors.go has Redis' log messages for bad files.
+//     place.go finds the last place without reading the files.
 //   - verify.go tells damage from edits, with seal_scan.go and prefix.go. mismatch.go finds the
 //     cause of a wrong checksum. cut.go copies a tail before it is truncated.
 //   - commands.go and commands_*.go write a base as commands. [CommandWriter] accepts keys as

@@ -58,6 +58,8 @@ type Log struct {
 	broken bool   // what the file has behind synced is not known
 	torn   bool   // it ends within a command, see Abandon
 
+	place placeTracker
+
 	// postponed: Continue has failed, and f is nil. Every write tries again, see settle.
 	postponed bool
 
@@ -261,10 +263,11 @@ func (l *Log) Postpone(size int64) {
 
 // resume repeats Continue, and keeps what was appended since Postpone.
 func (l *Log) resume() error {
-	buf, sealed, sum, hollow, torn := l.buf, l.sealed, l.sum, l.hollow, l.torn
+	buf, sealed, sum, hollow, torn, place := l.buf, l.sealed, l.sum, l.hollow, l.torn, l.place
 	l.buf, l.postponed = nil, false
 	err := l.Continue(l.size)
 	l.buf, l.sealed, l.sum, l.hollow, l.torn, l.postponed = buf, sealed, sum, hollow, torn, err != nil
+	l.place = place
 	return err
 }
 
@@ -301,7 +304,7 @@ func (l *Log) CutBase(size int64) error {
 func (l *Log) begin(size int64) {
 	l.size, l.synced, l.sealed = size, size, size
 	l.sum, l.hollow, l.broken, l.torn = 0, false, false, false
-	l.buf = l.buf[:0]
+	l.buf, l.place = l.buf[:0], placeTracker{}
 }
 
 // Rotate ends the increment of now, which is synced, and begins the next one. listed:
@@ -363,6 +366,7 @@ func (l *Log) Incr() int64 { return l.incr.Seq }
 // nothing is lost: what was not written is written first by the next call.
 func (l *Log) Append(b []byte) error {
 	l.collect(b)
+	l.place.advance(len(b))
 	if len(l.buf) < bufferedUpTo {
 		return nil
 	}
@@ -386,6 +390,9 @@ func (l *Log) Abandon() { l.torn = true }
 
 // seal adds a seal if something came since the last.
 func (l *Log) seal() {
+	if l.place.due() && !l.torn {
+		l.Mark(l.place.Place)
+	}
 	if l.end() > l.sealed {
 		l.appendSeal()
 	}
@@ -408,7 +415,10 @@ func (l *Log) Seal() error {
 func (l *Log) Stamp(unix int64) { l.collect(appendTime(nil, unix)) }
 
 // Mark adds the place in the history of replication of what follows.
-func (l *Log) Mark(p Place) { l.collect(appendPlace(nil, p)) }
+func (l *Log) Mark(p Place) {
+	l.collect(appendPlace(nil, p))
+	l.place = placeTracker{Place: p}
+}
 
 // end is how long the file is when everything is written.
 func (l *Log) end() int64 { return l.size + int64(len(l.buf)) }
