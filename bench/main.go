@@ -105,6 +105,7 @@ var sections = []section{
 	{"aof-load", (*config).aofLoad, unbound},
 	{"size-shard", (*config).sizeShard, oneRound},
 	{"size-cluster", (*config).sizeCluster, oneRound},
+	{"restart", (*config).restart, unbound},
 }
 
 func main() {
@@ -139,7 +140,7 @@ func run() error {
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
 		stall     = flag.Duration("stall", time.Second, "how long a replica reads nothing in the sync section")
-		only      = flag.String("only", "", "cases of the deployed, ops, paced, mixes, scaling, sweep, occasional, collections, pubsub, scripts and archive sections, a regular expression")
+		only      = flag.String("only", "", "cases of the deployed, ops, paced, mixes, scaling, sweep, occasional, collections, pubsub, scripts, archive and restart sections, a regular expression")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
 		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg, -record and -update")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")
