@@ -42,10 +42,12 @@ const (
 	CapExtendedSearch
 	// CapRegions: the node follows the rules for standby regions, and ranks claims by their promotion. See regions.go.
 	CapRegions
+	// capEarlyFailover: the node understands takeWhileLoading, see restart_early.go.
+	capEarlyFailover
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions | CapExtendedSearch | CapRegions
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions | CapExtendedSearch | CapRegions | capEarlyFailover
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

@@ -87,6 +87,7 @@ const (
 	varOrigins         = "node-origins"
 	varFinalSave       = "node-final-save"
 	varPromoted        = "node-promoted"
+	varLock            = "node-lock"
 )
 
 // conf renders nodes.conf.

@@ -63,6 +63,10 @@ type Config struct {
 
 	// Listen limits the addresses that the node may learn as its own; nil: no limit.
 	Listen *ListenAddrs
+
+	// Lock identifies the exclusive lock that the process holds on its directory, so that no two running processes
+	// have the same value; 0: unknown. Only New reads it. See restart_early.go.
+	Lock uint64
 }
 
 // wall is a time of the machine's clock as unix milliseconds.

@@ -108,6 +108,8 @@ func (s *Saved) parseVars(words []string) error {
 			s.files.promotion.firstOffset = int64(offset)
 		case name == varFinalSave:
 			s.files.finalSave, err = parseFinalSave(value)
+		case name == varLock:
+			s.files.lock.saved, err = strconv.ParseUint(value, 10, 64)
 		case name == varOrigins:
 			s.files.origins, err = parseOrigins(value)
 		case name == varWants:

@@ -24,6 +24,10 @@ type Data struct {
 	Unsaved bool
 	// Loading: the data is not there yet.
 	Loading bool
+	// File is an upper bound of the data that a restarted primary is loading. It is the zero value if that is unknown.
+	File Position
+	// Receiving means that the replica's link is up, so its socket may have writes that Offset does not count yet.
+	Receiving bool
 	// Silence is for how long a replica has been without its primary's stream. Handshakes do not count.
 	Silence time.Duration
 	// Synced: the node is a replica that has data of its primary, be it that nothing was
@@ -108,5 +112,8 @@ func (m *Machine) SetData(d Data) {
 	m.copies().trackFinalSave()
 	m.copies().watchPrimaryAddress()
 	m.trackUnsaved()
+	if m.files.lock.track(m.files.live) {
+		m.save(false)
+	}
 	m.self.pulse.offset.Store(d.Offset)
 }

@@ -34,6 +34,7 @@
 //	openslots*.go             importing and migrating slots, which replicas inherit
 //	replica_migration.go      moving a spare replica to a primary that has lost its own
 //	restart*.go, files*.go    whether a restarted primary may serve; which of its data counts
+//	restart_early.go          when it fails over before it has loaded its data
 //	copies*.go                which node of a shard has the newest data; when a restarted replica may be elected
 //	disk_hang.go              a primary whose disk hangs steps down
 //	savecount.go, rollback.go a start from an old copy of the node's directory

@@ -36,9 +36,13 @@ const (
 // a restarted primary cannot be declined, because the replica would lose its newer data.
 const takeOnShutdown = 1
 
+// takeWhileLoading marks the stepTake of a restarted primary that has not loaded its data. It can arrive moments after
+// the crash, so the replica ignores it until it has read the old stream to its end. The primary repeats it at each tick.
+const takeWhileLoading = 2
+
 type manualFailoverMessage struct {
 	step    manualFailoverStep
-	attempt uint64   // of the replica: writes go on between two attempts. With stepTake it is takeOnShutdown or 0
+	attempt uint64   // of the replica: writes go on between two attempts. With stepTake it is takeOnShutdown, takeWhileLoading or 0
 	end     Position // with stepPaused: what the replica has to have
 }
 
@@ -220,6 +224,7 @@ func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 	case h.step == stepTake && mine && h.attempt == takeOnShutdown && m.cfg.ReplicaNoFailover:
 		m.logf(LogNotice, "Ignoring the failover request of the master that is shutting down: cluster-replica-no-failover is set.")
 		m.dirty.tellAll = true // the primary has an outdated record of this node
+	case h.step == stepTake && mine && h.attempt == takeWhileLoading && m.data.Receiving:
 	case h.step == stepTake && mine:
 		if requestCause(from, h) == causeRestart {
 			m.files.wait.invitedUntil = m.now + m.cfg.NodeTimeout/2 // the primary repeats its request

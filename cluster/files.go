@@ -46,6 +46,7 @@ type provenance struct {
 	promotion pendingPromotion
 	directory directoryState
 	redundant redundancy
+	lock      directoryLock
 }
 
 // formerHistory is a history of a shard that the node has left.
@@ -334,6 +335,7 @@ func (m *Machine) appendConfProvenance(b []byte) []byte {
 		b = fmt.Appendf(b, " %s %s:%d", varFinalSave, f.by, f.offset)
 	}
 	b = m.files.origins.appendConf(b)
+	b = m.files.lock.appendConf(b)
 	former := m.files.slots
 	if p := m.shardPrimary(); p != nil {
 		former.Subtract(&p.slots)

@@ -92,6 +92,7 @@ func New(cfg Config, saved *Saved, now time.Duration, seed uint64) *Machine {
 		m.setVerified()
 		m.logf(LogNotice, "No cluster configuration found, I'm %s", m.self.id)
 	}
+	m.files.lock.begin(cfg.Lock)
 	m.epochs.first = m.epochs.current
 	m.self.pulse.link.Store(true)
 	m.announce()

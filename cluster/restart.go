@@ -12,7 +12,7 @@ import (
 // would copy that, and writes that clients were told are safe would be gone. So it first
 // hears from its replicas, and if one has more, it lets that one take over. That may
 // take long, as when the voters are starting, too: only a replica that does not answer is
-// given up.
+// given up. restart_early.go has the cases in which it need not load its data first.
 
 // restartRecovery is the time between a primary's start and its service. The zero value is none.
 type restartRecovery struct {
@@ -25,6 +25,7 @@ type restartRecovery struct {
 	warned   bool     // see awaitsAbsentCopy
 	rival    string   // an ID, see awaitsDecision
 	stalled  []string // see SetStalled
+	early    earlyWait
 }
 
 // recoveryWait bounds the wait for replicas that say nothing.
@@ -42,7 +43,10 @@ func (m *Machine) tickRestartRecovery() {
 	case !m.self.owner():
 		m.recovery = restartRecovery{}
 		return
-	case m.data.Loading || m.awaitsMembers():
+	case m.data.Loading:
+		m.tickEarlyFailover()
+		return
+	case m.awaitsMembers():
 		return
 	case m.self.rolledBack():
 		if n := m.currentCopy(); n != nil {
@@ -88,18 +92,28 @@ func (m *Machine) tickRestartRecovery() {
 func (m *Machine) askHeir(n *node) {
 	b := &m.recovery
 	m.nominate(n)
-	if b.heir != n.id && m.self.rec.sync.on() {
+	request := manualFailoverMessage{step: stepTake}
+	if m.data.Loading {
+		request.attempt = takeWhileLoading
+	}
+	switch offset := n.pulse.offset.Load(); {
+	case b.heir == n.id:
+		if !m.data.Loading && m.now-b.asked < m.cfg.heartbeatEvery() {
+			return
+		}
+	case m.self.rec.sync.on():
 		m.logf(LogWarning, "This node may have lost acknowledged writes in its restart: requesting a failover to replica %s", n.label())
-	} else if b.heir != n.id && n.rec.Diverged {
+	case m.data.Loading:
+		m.logf(LogWarning, "Replica %s has all data of the files that this node is loading (offset %d, local offset %d): requesting a failover to it",
+			n.label(), offset, m.data.File.Offset)
+	case n.rec.Diverged:
 		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d), but has diverged. Run CLUSTER FAILOVER FORCE on it to keep its data, "+
-			"or stop it to serve the local dataset", n.label(), n.pulse.offset.Load(), m.data.Offset)
-	} else if b.heir != n.id {
-		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d): requesting a failover to it", n.label(), n.pulse.offset.Load(), m.data.Offset)
-	} else if m.now-b.asked < m.cfg.heartbeatEvery() {
-		return
+			"or stop it to serve the local dataset", n.label(), offset, m.data.Offset)
+	default:
+		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d): requesting a failover to it", n.label(), offset, m.data.Offset)
 	}
 	b.heir, b.asked = n.id, m.now
-	m.tellManualFailover(n, manualFailoverMessage{step: stepTake})
+	m.tellManualFailover(n, request)
 }
 
 // richest finds the replica with the newest data among those that answer, if that is newer than the own. unknown: there are some
@@ -119,8 +133,10 @@ func (m *Machine) richest() (best *node, unknown, loading bool) {
 			unknown = unknown || m.mayFollow(n)
 			continue
 		}
+		// The process of a stalled replica seems to run, and may still answer in time. Its memory may hold the only copy.
+		stalled := n.answered == 0 && !m.silent(n) && (n.link || slices.Contains(m.recovery.stalled, n.id))
 		switch offset, answers := n.pulse.offset.Load(), n.link && !m.silent(n); {
-		case n.loading && answers, m.isStalled(n):
+		case n.loading && answers, stalled:
 			unknown, loading = true, true
 		case offset == 0: // whoever had failed before this life may be starting, too
 			unknown = true
@@ -141,11 +157,6 @@ func (m *Machine) mayFollow(n *node) bool {
 
 // SetStalled names the members whose bus port accepts connections, although they complete no handshake.
 func (m *Machine) SetStalled(ids []string) { m.recovery.stalled = ids }
-
-// isStalled reports whether a replica's process seems to run, and may still answer in time. Its memory may hold the only copy.
-func (m *Machine) isStalled(n *node) bool {
-	return n.answered == 0 && !m.silent(n) && (n.link || slices.Contains(m.recovery.stalled, n.id))
-}
 
 // hasMore reports whether a replica has newer data than this node.
 func (m *Machine) hasMore(n *node) bool { return m.copies().compare(n) == recency.Newer }

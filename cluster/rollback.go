@@ -40,6 +40,7 @@ func (m *Machine) revealsRollback(rec *Record) bool {
 
 // mergeOwnRecord looks at what other nodes know about this one.
 func (m *Machine) mergeOwnRecord(rec *Record) {
+	m.files.lock.noteIncarnation(rec.Version.Boot, m.own.boot)
 	switch {
 	case m.outcounts(rec):
 		if rec.supersedes(&m.self.rec) || m.own.boot.Less(rec.Version.Boot) {

@@ -95,7 +95,7 @@ func threeShards(replicas int) (shards [][]int) {
 // serve runs the servers and their clients for ever.
 func (s *sim) serve() {
 	for _, n := range s.nodes {
-		if v := n.server; n.m != nil && s.now >= n.paused {
+		if v := n.server; n.m != nil && s.now >= n.paused && !v.loading {
 			if s.followView(v); n.m == nil {
 				continue
 			}

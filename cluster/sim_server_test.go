@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -17,6 +18,7 @@ type simServer struct {
 	second  int    // where id2 ends
 	follows string // the primary that the server replicates; it changes a little later than the view
 	synced  bool
+	loading bool // its files, see sim_loading_test.go
 	broken  bool // a protocol error has ended the history of its data, which is intact
 	link    *simLink
 	commits *commit.Tracker
@@ -81,6 +83,9 @@ func (v *simServer) lastHistory() uint32 {
 }
 
 func (s *sim) dataOf(v *simServer) Data {
+	if v.loading {
+		return Data{Loading: true, History: math.MaxUint32, Next: math.MaxUint32, File: Position{v.lastHistory(), v.end()}}
+	}
 	d := Data{Offset: v.end(), History: v.lastHistory(), Next: v.id, Unsaved: s.unsaved(v.n)}
 	if v.follows != "" {
 		d.Loading = v.link != nil && v.link.loadedAt != 0
@@ -88,7 +93,7 @@ func (s *sim) dataOf(v *simServer) Data {
 		if d.Silence = time.Hour; d.FromPrimary { // any validity factor is exceeded at once
 			d.Silence = 0
 		}
-		d.Diverged = v.diverged
+		d.Diverged, d.Receiving = v.diverged, d.FromPrimary
 		if len(v.queue) > 0 {
 			d.Offset += int64(len(v.queue))
 			d.History, d.Unapplied = v.id, true
@@ -116,11 +121,19 @@ func (s *sim) startServer(n *simNode) {
 	} else if n.server != nil && n.disk != nil {
 		v.load(n.server.log)
 	}
+	n.server = v
+	if s.loadTime > 0 && n.m.recovery.on {
+		s.beginLoad(v)
+	} else {
+		s.finishLoad(v)
+	}
+}
+
+func (s *sim) finishLoad(v *simServer) {
 	s.judgeFiles(v)
 	if v.id, v.synced = v.lastHistory(), len(v.log) > 0; v.follows == "" {
 		s.clients.shiftID(v)
 	}
-	n.server = v
 }
 
 // refresh tells a machine what its server would.
@@ -212,7 +225,7 @@ func (s *sim) replicate(v *simServer) {
 
 func (s *sim) connect(v *simServer) {
 	p := s.peerOf(v.n, v.follows)
-	if p == nil || s.apart(v.n, p) || s.now < p.paused || v.n.lagging || p.server.follows != "" || p.m.recovery.on || p.server.commits.Rule().Unconfirmed {
+	if p == nil || s.apart(v.n, p) || s.now < p.paused || v.n.lagging || p.server.follows != "" || p.server.loading || p.m.recovery.on || p.server.commits.Rule().Unconfirmed {
 		return
 	}
 	to := p.server

@@ -42,6 +42,8 @@ type sim struct {
 	validityFactor int    // Config.ValidityFactor of each start
 	activeRegion   string // Config.ActiveRegion of each start
 
+	loadTime time.Duration // of a restarted primary, see sim_loading_test.go
+
 	// How the network treats messages, as chances.
 	loss, repeat float64
 	drops        func(from, to *simNode, k kind) bool // nil: no kind of message is lost always
@@ -103,6 +105,7 @@ type simNode struct {
 	cloneOf        *simNode      // whose name it has; nil: its own
 	displacedUntil time.Duration // a clone may have handed its slots over during its lease, so only its writes are checked
 	isolated       *Machine      // the last one that was refused as a duplicate
+	reboots        int           // of its host
 }
 
 // simPlace is what stays the same when a node restarts.
@@ -221,7 +224,7 @@ func (s *sim) start(i int) {
 		Migration: migration.Replicas{}, MigrationBarrier: 1, Databases: n.databases, Keyspace: n.keyspace,
 		Synchronous: s.synchronous, MinInSyncReplicas: s.minInSync, ValidityFactor: s.validityFactor,
 		Voters: s.voters, Zone: s.placeOf(n).zone, Witness: s.placeOf(n).witness,
-		Region: s.placeOf(n).region, ActiveRegion: s.activeRegion,
+		Region: s.placeOf(n).region, ActiveRegion: s.activeRegion, Lock: s.lockOf(n),
 	}
 	if s.pilots != nil {
 		n.cfg.Autopilot, n.cfg.AnnounceHumanNodename = s.pilots.config, fmt.Sprint("pod-", cmp.Or(n.cloneOf, n).i)

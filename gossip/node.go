@@ -122,6 +122,7 @@ func Start(cfg Config) (*Node, error) {
 		cfg.Cluster.BusPort = listeners[0].Addr().(*net.TCPAddr).Port
 	}
 	cfg.Cluster.Listen = listenAddrs(listeners)
+	cfg.Cluster.Lock = lockID(st.lock)
 	d, err := newDriver(cfg, log, st, saved, secret, others)
 	if err != nil {
 		closeAll(listeners)

@@ -74,6 +74,9 @@ func (l *aofLoad) run() error {
 
 // files loads them one after the other.
 func (l *aofLoad) files() error {
+	if l.s.recovering() {
+		l.view.SetEnd(l.load.End())
+	}
 	l.s.aof.replays.Store(true)
 	l.s.judgeExpiry()
 	return l.load.Read(l)

@@ -95,6 +95,9 @@ func (s *Server) clusterData() cluster.Data {
 	d.Indexes = s.search.Indexer.State() // after Loading: the end of a load begins a build
 	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()
 	if !s.repl.Replica.Load() {
+		if end := s.snaps.SlowLoadEnd(); end.ID != "" {
+			d.File = cluster.Position{History: historyOf(end.ID), Offset: end.Offset}
+		}
 		d.Unsaved = !s.aof.Covers(id.Second - 1) // what it had when it was promoted
 		return d
 	}
@@ -109,6 +112,7 @@ func (s *Server) clusterData() cluster.Data {
 	if !d.Synced {
 		d.Offset = 0
 	}
+	d.Receiving = s.repl.link.Up()
 	d.Silence = s.repl.link.DataAge()
 	d.FullSyncs = s.repl.link.FullSyncs() // last, so that new data never comes with the old count
 	return d

@@ -60,6 +60,10 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		s.tasks.Go(func() {
 			defer f.Close()
 			s.repl.link.NoteFileAge(f)
+			if s.recovering() {
+				end, _ := snapshot.ReadHeader(f)
+				l.SetEnd(end)
+			}
 			err := activity.FileErr(func() error { return s.loadDump(l, f) })
 			if errors.Is(err, errtext.ErrStopping) {
 				return
@@ -110,6 +114,10 @@ func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
 func (s *Server) afterLoad(r *snapshot.LoadResult) error {
 	if r.Differs && r.ReplID != "" { // the data is not the result of that replication stream
 		s.repl.Replaced.Store(true)
+	}
+	if s.recovering() && s.busReplica() { // it was replaced during the load, and can resume under the file's ID
+		s.becomeReplica()
+		s.judgeData()
 	}
 	if s.snaps.ResumeReplication(r) {
 		s.repl.link.AllowResume()

@@ -2,6 +2,7 @@ package server
 
 import (
 	"os"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -197,4 +198,46 @@ func TestRestoreByReplacingTheDump(t *testing.T) {
 	p.s.Close()
 	p.start(t)
 	poll.Equal(t, ":1", func() string { return r.do("EXISTS", "later") }, "the replica takes over")
+}
+
+// A primary that was killed has its replica take over while it loads, and then resumes from its files.
+func TestFailoverDuringTheLoad(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the lock has no identity without a boot ID")
+	}
+	t.Parallel()
+	for _, appendOnly := range []string{"no", "yes"} {
+		t.Run("appendonly="+appendOnly, func(t *testing.T) {
+			t.Parallel()
+			p, r := startShardPair(t, "--appendonly", appendOnly, "--cluster-databases", "2")
+			require.Equal(t, "+OK", p.do("SELECT", "1"))
+			require.Equal(t, "+OK", p.do("SET", "base", "v"))
+			require.Contains(t, p.do("BGREWRITEAOF"), "+Background")
+			poll.Until(t, func() bool {
+				info := p.do("INFO", "persistence")
+				return strings.Contains(info, "aof_rewrite_in_progress:0") && strings.Contains(info, "aof_rewrite_scheduled:0")
+			}, "the rewrite ends")
+			require.Equal(t, "+OK", p.do("SAVE"))
+			require.Equal(t, "+OK", p.do("SET", "later", "v"))
+			require.Equal(t, ":1", p.do("WAIT", "1", "0"))
+			poll.Contains(t, "node-lock", func() string {
+				text, _ := os.ReadFile(p.s.cfg.Path("cluster-config-file"))
+				return string(text)
+			})
+			p.s.Close()
+
+			p.testNode = startNode(t, false, slices.Concat(p.args, []string{"--key-load-delay", "1000000"})...)
+			p.testClient = p.dial()
+			require.Equal(t, "+OK", r.do("SELECT", "1"))
+			poll.Equal(t, "+OK", func() string { return r.do("SET", "new", "v") }, "the replica takes over")
+			require.Equal(t, `$"v"`, r.do("GET", "later"))
+			poll.Contains(t, "-MOVED", func() string { return p.do("GET", "new") })
+			require.False(t, p.s.life.isLoaded())
+
+			require.Equal(t, "+OK", p.do("CONFIG", "SET", "key-load-delay", "0"))
+			require.Equal(t, "+OK", p.do("SELECT", "1"))
+			poll.Equal(t, ":3", func() string { return p.do("DBSIZE") }, "the old primary replicates")
+			require.Equal(t, int64(1), r.s.repl.primary.Stats().SyncPartialOK)
+		})
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"clusternode/aof"
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 )
@@ -66,6 +67,19 @@ func (l *Load) Size() int64 { return l.size }
 
 // Place is the replication ID and offset at the end of what was read. The ID is "" if the files do not say.
 func (l *Load) Place() aof.Place { return l.place }
+
+// End is an upper bound of Place, which is known before Read and takes no longer for large files.
+func (l *Load) End() snapshot.FileEnd {
+	first, err := l.a.fs.Open(l.log.Path(l.log.Files()[0]))
+	if err != nil {
+		return snapshot.FileEnd{} // Read reports it
+	}
+	defer first.Close()
+	if _, differs := snapshot.ReadHeader(first); differs {
+		return snapshot.FileEnd{}
+	}
+	return snapshot.FileEnd(l.log.LastPlace())
+}
 
 // CreateBase begins a file that has the data of now as its base, and returns when that is
 // safe.

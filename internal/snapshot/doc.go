@@ -18,4 +18,5 @@
 // queue.go orders the requests, run.go runs one snapshot, and image.go encodes it. save_file.go
 // replaces the RDB file atomically, and save_rules.go implements the save directive. load.go parses
 // an RDB while load_insert.go stores its keys in parallel. scan.go reads the keys for a verification.
+// header.go tells where a file ends before it is loaded.
 package snapshot

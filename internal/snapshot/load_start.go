@@ -81,12 +81,16 @@ const (
 	smallLoadWait = 10 * time.Second
 )
 
+func (s *Service) isSmall(l *Loading) bool {
+	return l.Size == 0 || l.Size > 0 && l.Size < smallLoad && s.saves.loadDelay.Load() == 0
+}
+
 // AwaitSmallLoad leaves clients in the listen backlog until an empty or small dataset is loaded.
 // Scripts that connect to a new node as soon as its port is open do not expect LOADING.
 // It returns when loaded is closed or failure returns an error.
 func (s *Service) AwaitSmallLoad(loaded <-chan struct{}, failure func() error) {
 	l := s.loads.now.Load()
-	if l == nil || l.Size < 0 || l.Size >= smallLoad || l.Size > 0 && s.saves.loadDelay.Load() != 0 {
+	if l == nil || !s.isSmall(l) {
 		return
 	}
 	for failure() == nil && time.Since(l.Began) < smallLoadWait {

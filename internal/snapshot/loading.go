@@ -19,6 +19,7 @@ type Loading struct {
 	usedMem atomic.Int64 // of the server that wrote it, as the file says; 0: not said
 	told    time.Time    // when the log heard last; the loader's
 	stop    atomic.Pointer[error]
+	end     atomic.Pointer[FileEnd] // see SetEnd
 }
 
 // StartLoading begins a load of size bytes, -1 if that is not known.

@@ -1,0 +1,132 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"clusternode/internal/datasafety/recency"
+)
+
+// A restarted primary need not load its data to learn that a replica should take over. It asks for the failover while
+// it loads if it has two proofs, and otherwise decides after the load (restart.go).
+//
+//  1. Its previous process has ended, so nothing serves under that lease. This process holds the exclusive file lock
+//     that the previous one held. A copy of the directory has another lock.
+//  2. The replica has all that the files have. In a synchronous shard, a member that has not restarted has every
+//     committed write. Otherwise Data.File says where the files end.
+
+// directoryLock is the first proof.
+type directoryLock struct {
+	held  uint64 // Config.Lock
+	saved uint64 // what nodes.conf says; 0: nothing
+	// inherited means that the last process to serve or replicate as this node held the same lock.
+	inherited bool
+}
+
+// begin is called at the start, with saved as it was loaded.
+func (l *directoryLock) begin(held uint64) {
+	*l = directoryLock{held: held, inherited: held != 0 && held == l.saved}
+}
+
+// track reports whether nodes.conf has to change. It names the lock only once the process has served or replicated.
+// Otherwise a copy of the directory would get the proof by starting twice.
+func (l *directoryLock) track(running bool) (changed bool) {
+	before := l.saved
+	l.saved = 0
+	if running {
+		l.saved = l.held
+	}
+	return l.saved != before
+}
+
+// noteIncarnation is called for each record of this node that others have. One from a later start than the previous
+// process belongs to a copy of the directory, which may be serving.
+func (l *directoryLock) noteIncarnation(other, own Boot) {
+	if other != own && other.Counter >= own.Counter {
+		l.inherited = false
+	}
+}
+
+func (l *directoryLock) appendConf(b []byte) []byte {
+	if l.saved == 0 {
+		return b
+	}
+	return fmt.Appendf(b, " %s %d", varLock, l.saved)
+}
+
+// replicaCopy is a replica that answers, and its data.
+type replicaCopy struct {
+	*node
+	data     recency.Copy
+	mayServe bool // it is no standby, and understands takeWhileLoading
+}
+
+// replaces reports whether the replica has all data of the file, and should take over. As after the load, a replica
+// that would not stand for election takes over only to keep newer data.
+func (r replicaCopy) replaces(file recency.Copy) bool {
+	comparable := file.Seen != 0 && r.data.Seen != 0
+	if !comparable || !r.mayServe || !r.data.Running || r.rec.Diverged || r.data.Offset < file.Offset {
+		return false
+	}
+	order := recency.Compare(r.data, file)
+	return order == recency.Newer || order == recency.Same && r.stands()
+}
+
+// earlyHeir returns the replica that has all data of the file and of the other replicas, or nil.
+func earlyHeir(file recency.Copy, replicas []replicaCopy) (heir *node) {
+	for _, r := range replicas {
+		mayHaveMore := func(other replicaCopy) bool {
+			order := recency.Compare(other.data, r.data)
+			return order == recency.Newer || order == recency.Undecided
+		}
+		if r.replaces(file) && !slices.ContainsFunc(replicas, mayHaveMore) && (heir == nil || r.rec.indexes < heir.rec.indexes) {
+			heir = r.node
+		}
+	}
+	return heir
+}
+
+// earlyWait is the wait for replicas that say nothing while the primary loads. If no replica takes over, the wait
+// after the load begins anew.
+type earlyWait struct{ until time.Duration }
+
+// over reports whether the wait has lasted for limit since it was last restarted.
+func (w *earlyWait) over(now, limit time.Duration, restart bool) bool {
+	if w.until == 0 || restart {
+		w.until = now + limit
+	}
+	return now >= w.until
+}
+
+// tickEarlyFailover is restart recovery while the data is loading.
+func (m *Machine) tickEarlyFailover() {
+	if heir := m.nodes[m.recovery.heir]; heir != nil && heir.copy.fromFiles {
+		m.recovery.heir = "" // it has restarted, and Paused must not vouch for its data any more
+	}
+	accepted := m.leaseEnds() > m.now // a majority has answered, and would have revealed a rollback or another process
+	if !m.files.lock.inherited || !accepted || m.lacksHistories() || m.dataset.foreign {
+		m.recovery.early = earlyWait{}
+		return
+	}
+	if m.awaitsMembers() || m.self.rec.sync.on() || m.data.File == (Position{}) {
+		return
+	}
+	_, unknown, loading := m.richest()
+	waited := m.recovery.early.over(m.now, m.cfg.recoveryWait(), loading)
+	if unknown && !waited {
+		return
+	}
+	c, end := m.copies(), m.data.File
+	var replicas []replicaCopy
+	for _, n := range m.order {
+		if n.rec.Primary == m.self.id && c.answers(n) && !m.doc.obsolete(n) {
+			replicas = append(replicas, replicaCopy{n, c.of(n), !m.doc.standby(n) && m.Supports(n.id, capEarlyFailover)})
+		}
+	}
+	file := c.copyAt(end.Offset, m.files.origins.describe(end.History, end.Offset), copyFlags{fromFiles: true})
+	file.Empty = false // a primary without a replication stream has keys at offset 0
+	if heir := earlyHeir(file, replicas); heir != nil && !m.awaitsAbsentCopy(heir) {
+		m.askHeir(heir)
+	}
+}

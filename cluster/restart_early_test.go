@@ -1,0 +1,94 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/datasafety/recency"
+)
+
+func TestEarlyHeir(t *testing.T) {
+	file := recency.Copy{ID: 7, Seen: 2, Offset: 100}
+	replica := func(id uint32, seen int, offset int64, change func(*replicaCopy)) replicaCopy {
+		r := replicaCopy{newNode("r"), recency.Copy{ID: id, Seen: seen, Offset: offset, Running: true}, true}
+		if change != nil {
+			change(&r)
+		}
+		return r
+	}
+	diverged := func(r *replicaCopy) { r.rec.Diverged = true }
+	standby := func(r *replicaCopy) { r.mayServe = false }
+	noFailover := func(r *replicaCopy) { r.rec.NoFailover = true }
+	for name, c := range map[string]struct {
+		replicas []replicaCopy
+		want     int // -1: none
+	}{
+		"the same data":                  {[]replicaCopy{replica(7, 2, 100, nil)}, 0},
+		"one byte less":                  {[]replicaCopy{replica(7, 2, 99, nil)}, -1},
+		"a later ID":                     {[]replicaCopy{replica(8, 3, 150, nil)}, 0},
+		"a later ID with a lower offset": {[]replicaCopy{replica(8, 3, 50, nil)}, -1},
+		"an earlier ID":                  {[]replicaCopy{replica(6, 1, 500, nil)}, -1},
+		"an unknown ID":                  {[]replicaCopy{replica(9, 0, 500, nil)}, -1},
+		"the better of two":              {[]replicaCopy{replica(7, 2, 110, nil), replica(7, 2, 120, nil)}, 1},
+		"a tie with no-failover":         {[]replicaCopy{replica(7, 2, 100, noFailover), replica(7, 2, 100, nil)}, 1},
+		"a diverged replica has more":    {[]replicaCopy{replica(7, 2, 100, nil), replica(7, 2, 120, diverged)}, -1},
+		"a standby has more":             {[]replicaCopy{replica(7, 2, 110, nil), replica(7, 2, 120, standby)}, -1},
+		"a standby has as much":          {[]replicaCopy{replica(7, 2, 110, standby), replica(7, 2, 110, nil)}, 1},
+		"another cannot be compared":     {[]replicaCopy{replica(7, 2, 110, nil), replica(9, 0, 50, nil)}, -1},
+	} {
+		var want *node
+		if c.want >= 0 {
+			want = c.replicas[c.want].node
+		}
+		require.True(t, want == earlyHeir(file, c.replicas), name)
+	}
+	restored := recency.Copy{ID: 9, Offset: 1, Restored: true}
+	require.Nil(t, earlyHeir(restored, []replicaCopy{replica(7, 2, 100, func(r *replicaCopy) { r.data.Latest = true })}))
+}
+
+// restartLoading restarts the primary with its lock. It never finishes its load.
+func (h manualFailoverShard) restartLoading() {
+	h.loadSlowly(time.Hour)
+	h.primary.m.files.live = true
+	h.has(h.primary, 7, 100)
+	h.call(h.primary, (*Machine).RequestSave)
+	h.restart(Data{Loading: true, History: 9, Next: 9, File: Position{7, 50}})
+}
+
+// The replica's socket has acknowledged writes that are not in the primary's RDB file.
+func TestEarlyFailoverWaitsForTheEndOfTheStream(t *testing.T) {
+	h := newManualFailoverShard(t)
+	h.replica.m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, FromPrimary: true, Receiving: true})
+	h.restartLoading()
+	h.until(time.Second, "the request", func() bool { return h.primary.m.recovery.heir != "" })
+	h.takesOverOnlyWith(7, 120)
+}
+
+// A copy of the directory has run since the previous process, and may still have a lease.
+func TestNoEarlyFailoverAfterAnotherProcess(t *testing.T) {
+	h := newManualFailoverShard(t)
+	h.restartLoading()
+	other := h.primary.m.self.rec
+	other.Version.Boot.Nonce--
+	h.call(h.primary, func(m *Machine) { h.must(m.Merge(h.now, appendRecord([]byte{deltaFormat}, other.Append(nil)))) })
+	h.run(3 * time.Second)
+	require.True(t, h.primary.m.self.owner())
+	require.Empty(t, h.primary.m.recovery.heir)
+}
+
+// The replica that was asked restarts with an old file. CLUSTER FAILOVER must not promote it.
+func TestEarlyFailoverForgetsARestartedReplica(t *testing.T) {
+	h := newManualFailoverShard(t)
+	h.replica.m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, FromPrimary: true, Receiving: true})
+	h.restartLoading()
+	h.until(time.Second, "the request", func() bool { return h.primary.m.recovery.heir != "" })
+	h.crash(h.replica.i)
+	h.replica.kept = Data{History: 7, Next: 7, Offset: 20, Synced: true}
+	h.start(h.replica.i)
+	h.run(time.Second)
+	h.failover()
+	h.run(3 * time.Second)
+	require.False(t, h.replica.m.self.primary())
+}
