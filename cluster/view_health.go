@@ -3,6 +3,8 @@ package cluster
 import (
 	"fmt"
 	"hash/crc32"
+	"slices"
+	"strings"
 )
 
 // Condition is what a view tells about the health of its node.
@@ -18,6 +20,8 @@ type Condition struct {
 	OpenSlots int
 	// LinkedReplicas counts the replicas of this node that are connected to its cluster bus.
 	LinkedReplicas int
+	// VotersGone means that half of the voters or more are not connected to this node's cluster bus.
+	VotersGone bool
 	// Rival describes a replica whose data this restarted primary cannot compare with its own, or is "".
 	Rival string
 	// AwaitsPrimary means that this is the best replica of a failed primary, but has only loaded its files.
@@ -44,7 +48,19 @@ func (v *View) Condition() Condition {
 			c.LinkedReplicas++
 		}
 	}
+	c.VotersGone = v.linkedVoters() < v.voters.Quorum
 	return c
+}
+
+// linkedVoters counts this node too if it votes.
+func (v *View) linkedVoters() (count int) {
+	for _, id := range v.voters.IDs {
+		i, known := slices.BinarySearchFunc(v.nodes, id, func(n viewNode, id string) int { return strings.Compare(n.id, id) })
+		if known && (i == v.self || v.nodes[i].pulse.link.Load()) {
+			count++
+		}
+	}
+	return count
 }
 
 // TopologyDigest is equal on nodes that agree on the members, their roles and their slots.

@@ -51,11 +51,20 @@ func (s *Server) handleLastsave(x *command.Ctx) { x.W.Int(s.snaps.Stats().LastSa
 
 // saveHandlers are the handlers of snapshots and files.
 func (s *Server) saveHandlers() map[string]command.Handler {
+	unlessExiting := func(handle command.Handler) command.Handler {
+		return func(x *command.Ctx) {
+			if s.life.leaving.exiting() {
+				x.W.Error(errExiting)
+				return
+			}
+			handle(x)
+		}
+	}
 	return map[string]command.Handler{
-		"save":         s.handleSave,
-		"bgsave":       s.handleBgsave,
+		"save":         unlessExiting(s.handleSave),
+		"bgsave":       unlessExiting(s.handleBgsave),
 		"lastsave":     s.handleLastsave,
-		"bgrewriteaof": s.handleBgrewriteaof,
+		"bgrewriteaof": unlessExiting(s.handleBgrewriteaof),
 	}
 }
 

@@ -395,8 +395,10 @@ func (s *Server) cron() {
 			s.counters.peak.Raise(s.usedMemory())
 			s.muteBus()
 			if !s.life.cronPaused.Load() {
-				s.snaps.SaveIfDue()
-				s.aof.RewriteIfDue()
+				s.life.leaving.unlessFilesAreFinal(func() {
+					s.snaps.SaveIfDue()
+					s.aof.RewriteIfDue()
+				})
 			}
 			s.throttleForAOF()
 			s.env.Tenants.Ledger.Review()

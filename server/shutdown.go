@@ -36,6 +36,44 @@ type shutdown struct {
 	deadline atomic.Pointer[time.Time] // of the wait in progress; nil: there is none
 	clients  atomic.Int64              // that are blocked in SHUTDOWN
 	drain    drainer
+
+	scheduling sync.Mutex // held while cron starts a save or a rewrite, so that a shutdown can cancel it
+}
+
+// errExiting refuses what would change the files after the last save, or reverse a shutdown that cannot be aborted any more.
+const errExiting = "ERR The server is exiting"
+
+// exiting reports whether the shutdown has reached its final save, or the point where that would be.
+func (t *shutdown) exiting() bool {
+	run := t.current()
+	return run != nil && run.final.Load()
+}
+
+// unlessFilesAreFinal calls schedule, unless a shutdown must leave the files as they are. NOSAVE is how an operator keeps
+// them after a mistake, and a shutdown can take long enough for a save rule to become due.
+func (t *shutdown) unlessFilesAreFinal(schedule func()) {
+	t.scheduling.Lock()
+	defer t.scheduling.Unlock()
+	if run := t.current(); run == nil || !run.flags.NoSave && !run.final.Load() {
+		schedule()
+	}
+}
+
+// awaitScheduling waits until a save that cron is starting can be canceled.
+func (t *shutdown) awaitScheduling() {
+	t.scheduling.Lock()
+	defer t.scheduling.Unlock()
+}
+
+// finalize ends the time for SHUTDOWN ABORT. It reports false if one has come.
+func (t *shutdown) finalize() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.run.abort) > 0 {
+		return false
+	}
+	t.run.final.Store(true)
+	return true
 }
 
 // waitsFor starts the countdown that INFO shows. Each step that waits starts it again.
@@ -66,6 +104,7 @@ type shutdownRun struct {
 	s       *Server
 	flags   ShutdownFlags
 	abort   chan struct{} // capacity 1
+	final   atomic.Bool   // see shutdown.exiting; set under shutdown.mu
 	decided chan struct{}
 	err     error
 }
@@ -99,18 +138,21 @@ func (s *Server) Shutdown(f ShutdownFlags) error {
 	}
 }
 
-// abort cancels the shutdown. It reports whether one was under way.
-func (t *shutdown) abort() bool {
+// abort cancels the shutdown. It returns the error reply if that is not possible.
+func (t *shutdown) abort() (refusal string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.run == nil {
-		return false
+		return "ERR No shutdown in progress."
+	}
+	if t.run.final.Load() {
+		return errExiting
 	}
 	select {
 	case t.run.abort <- struct{}{}:
 	default: // it knows
 	}
-	return true
+	return ""
 }
 
 // carry does it.
@@ -149,10 +191,15 @@ func (run *shutdownRun) carry() {
 	s.Close()
 }
 
+const killingSave = "There is a child saving an .rdb. Killing it!"
+
 // prepare does what has to be done before the node can close.
 func (run *shutdownRun) prepare() (err error) {
 	s := run.s
 	s.life.leaving.waitsFor(time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second)
+	if run.flags.NoSave {
+		s.snaps.CancelSave(killingSave) // it could end during the next steps
+	}
 	if err := run.leaveSlots(); err != nil {
 		return err
 	}
@@ -190,10 +237,14 @@ func (run *shutdownRun) prepare() (err error) {
 	if err := run.settleAOF(); err != nil {
 		return err
 	}
+	if !leaving.finalize() {
+		return errShutdownAborted
+	}
 	if s.bus != nil {
 		s.bus.ShuttingDown(run.saves())
 	}
-	if s.snaps.CancelSave("There is a child saving an .rdb. Killing it!"); !run.saves() {
+	leaving.awaitScheduling()
+	if s.snaps.CancelSave(killingSave); !run.saves() {
 		return nil
 	}
 	s.log.Notice("Saving the final RDB snapshot before exiting.")
@@ -227,6 +278,9 @@ func (run *shutdownRun) saves() bool {
 	return run.flags.Save || !run.flags.NoSave && run.s.snaps.HasSaveRules()
 }
 
+// rejoinWait bounds the wait for a partial resynchronization after the failover of a shutdown.
+const rejoinWait = 500 * time.Millisecond
+
 // leaveSlots fails over to a replica where that is asked for, and then applies SAFE.
 func (run *shutdownRun) leaveSlots() error {
 	s, f := run.s, run.flags
@@ -236,8 +290,13 @@ func (run *shutdownRun) leaveSlots() error {
 	if !f.Now && !run.awaitQueues() {
 		return errShutdownAborted
 	}
+	wasReplica := s.repl.Replica.Load()
 	if f.Failover && !s.bus.FailOver(run.abort) || !f.Failover && !f.Now && !s.bus.HandOver(run.abort) {
 		return errShutdownAborted
+	}
+	// The files should have the replication ID of the new primary, which forgets the old one if it restarts too.
+	for end := time.Now().Add(rejoinWait); !wasReplica && s.busReplica() && !s.repl.link.Up() && time.Now().Before(end); {
+		time.Sleep(time.Millisecond)
 	}
 	if f.Safe && s.bus.OwnsSlots() {
 		if !f.Force {
@@ -345,10 +404,12 @@ func (s *Server) handleShutdown(x *command.Ctx) {
 	switch {
 	case !ok:
 		x.W.Error(resp.ErrSyntax)
-	case abort && s.life.leaving.abort():
-		x.W.OK()
 	case abort:
-		x.W.Error("ERR No shutdown in progress.")
+		if refusal := s.life.leaving.abort(); refusal != "" {
+			x.W.Error(refusal)
+		} else {
+			x.W.OK()
+		}
 	case s.Shutdown(f) != nil:
 		x.W.Error("ERR Errors trying to SHUTDOWN. Check logs.")
 	default:

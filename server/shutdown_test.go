@@ -9,9 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/command"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
+	"clusternode/resp"
 )
 
 // TestShutdownWaits: the end waits until replicas have everything, with writes held
@@ -94,6 +96,33 @@ func TestShutdownEndsSaving(t *testing.T) {
 	again := startNode(t, !haveLoops, "--dir", n.dir())
 	<-again.s.Loaded()
 	require.Equal(t, `$"1"`, again.dial().do("GET", "last"))
+}
+
+// A client that does not read its reply prolongs the shutdown.
+func TestShutdownNosaveLeavesTheFilesAlone(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, false, "--shutdown-timeout", "1000")
+	c, slowReader := n.dial(), n.dial()
+	require.Equal(t, ":20000000", c.do("SETRANGE", "big", "19999999", "x"))
+	slowReader.send("GETDEL", "big")
+	poll.Equal(t, ":0", func() string { return c.do("EXISTS", "big") })
+	leaving := &n.s.life.leaving
+	scheduled := 0
+	leaving.unlessFilesAreFinal(func() { scheduled++ })
+	c.send("SHUTDOWN", "NOSAVE")
+	poll.Until(t, leaving.exiting)
+
+	leaving.unlessFilesAreFinal(func() { scheduled++ })
+	require.Equal(t, 1, scheduled)
+	require.Equal(t, errExiting, leaving.abort())
+	for _, name := range []string{"save", "bgsave", "bgrewriteaof"} {
+		x := command.Ctx{W: new(resp.Writer)}
+		n.s.saveHandlers()[name](&x)
+		require.Equal(t, errExiting, x.W.LastError)
+	}
+	slowReader.read()
+	<-n.s.Done()
+	require.NoFileExists(t, filepath.Join(n.dir(), "dump.rdb"))
 }
 
 func TestShutdownSafe(t *testing.T) {

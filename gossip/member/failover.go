@@ -84,7 +84,7 @@ func (b *Member) await(p cluster.Position) {
 }
 
 // HandOver lets a replica take the place of this node, which is about to stop, and waits
-// for that, for a few node timeouts at most, and while there are replicas: the whole cluster may
+// for that, for a few node timeouts at most, and while there are replicas and voters: the whole cluster may
 // be stopping. Without it the others would have to notice. It reports false if abort came first.
 // It does nothing without auto-failover-on-shutdown.
 func (b *Member) HandOver(abort <-chan struct{}) bool {
@@ -123,7 +123,10 @@ func (b *Member) FailOver(abort <-chan struct{}) bool {
 			}
 		}
 		now := time.Now()
-		if b.host.Replicas() > 0 || now.Sub(began) < awaitReconnect && seen.Condition().LinkedReplicas > 0 {
+		early := now.Sub(began) < awaitReconnect
+		condition := seen.Condition()
+		hasReplica := b.host.Replicas() > 0 || early && condition.LinkedReplicas > 0
+		if hasReplica && (early || !condition.VotersGone) {
 			followed = now
 		}
 		if (now.After(end) || now.Sub(followed) > awaitNews) && !b.node.View().IsReplica() { // continueHandOver waits for the disk

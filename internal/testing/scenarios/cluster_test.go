@@ -186,18 +186,37 @@ func TestShutdownFailover(t *testing.T) {
 	require.NoError(t, primary.Signal(syscall.SIGTERM))
 	replica.await("role", "master")
 	primary.untilQuietly("the exit", func() bool { return strings.Contains(primary.Log(), "ready to exit") })
+	require.Contains(t, primary.Log(), "Successful partial resynchronization", "its files need the new replication ID")
+}
+
+// The last shard of a cluster that is being stopped does not wait for an election, which would take until a timeout.
+func TestShutdownWithoutVoters(t *testing.T) {
+	t.Parallel()
+	primary, _, others := shardAmong(t, "600000")
+	for _, other := range others {
+		other.Crash()
+	}
+	require.NoError(t, primary.Stop(testserver.DefaultTimeout))
+	require.Contains(t, primary.Log(), "Timed out waiting for a replica to be promoted.")
 }
 
 // shard starts a cluster of three primaries and returns the one that has the key b, with its replica.
 func shard(t *testing.T, timeout string) (primary, replica *node) {
+	primary, replica, _ = shardAmong(t, timeout)
+	return primary, replica
+}
+
+// shardAmong also returns the other primaries.
+func shardAmong(t *testing.T, timeout string) (primary, replica *node, others []*testserver.Server) {
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	args := append([]string{"--cluster-node-timeout", timeout}, directives...)
-	primary = &node{t: t, Server: testserver.StartCluster(t, bin, 3, args...)[0]}
+	primaries := testserver.StartCluster(t, bin, 3, args...)
+	primary = &node{t: t, Server: primaries[0]}
 	replica = &node{t: t, Server: testserver.StartNodes(t, bin, 1, args...)[0]}
 	require.NoError(t, testserver.StartReplication(replica, primary))
 	primary.do("SET", "b", "in slot 3300")
 	has := regexp.MustCompile(`\$"replica" \$"replication-offset" :[1-9]`)
 	primary.until("offset of the replica", func() bool { return has.MatchString(primary.do("CLUSTER", "SHARDS").String()) })
-	return primary, replica
+	return primary, replica, primaries[1:]
 }
