@@ -57,7 +57,7 @@
 //     check-aof. tail.go detects torn writes. errors.go has Redis' log messages for bad files.
 //     place.go finds the last place without reading the files.
 //   - verify.go tells damage from edits, with seal_scan.go and prefix.go. mismatch.go finds the
-//     cause of a wrong checksum. cut.go copies a tail before it is truncated.
+//     cause of a wrong checksum. cut.go truncates an incomplete or torn tail.
 //   - commands.go and commands_*.go write a base as commands. [CommandWriter] accepts keys as
 //     rdb.FileWriter does and emits the same commands as Redis. The repository's testdata/aof has
 //     the output of real servers for the files in testdata/rdb. slot_commands.go writes a more

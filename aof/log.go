@@ -35,6 +35,9 @@ type Log struct {
 	// not whole, or of a node that was killed before its first base was safe. They are left
 	// alone, for whoever can tell what they are worth.
 	Strays []string
+	// Report, if not nil, is given a log message about each tail that is truncated, or cannot be.
+	Report   func(message string)
+	reported string // the last message
 
 	taken int64    // numbers up to this one are those of strays
 	m     Manifest // as it is on the disk
@@ -271,25 +274,6 @@ func (l *Log) resume() error {
 	return err
 }
 
-// cut opens a file to write behind its first size bytes, which are on the disk then: a process that was killed may have left some that are not.
-func (l *Log) cut(file File, size int64) (vfs.File, error) {
-	if err := l.keepTail(file, size); err != nil {
-		return nil, err
-	}
-	f, err := l.fs.Append(l.path(file.Name))
-	if err != nil {
-		return nil, err
-	}
-	if err = f.Truncate(size); err == nil {
-		err = f.Sync()
-	}
-	if err != nil {
-		f.Close()
-		return nil, err
-	}
-	return f, nil
-}
-
 // CutBase takes away what is behind the first size bytes of the base, which is a file of commands that ends in the middle of one. With an
 // increment behind it that would no longer be the end.
 func (l *Log) CutBase(size int64) error {
@@ -489,6 +473,9 @@ func (l *Log) End(p Place) error {
 	if err == nil && l.end() > l.prefixes[l.incr.Name].size {
 		l.appendSeal() // it records that all commands are synced, so that no damage passes for a torn write
 		err = l.Sync()
+	}
+	if vfs.NoRoom(err) {
+		_ = l.Retract() // otherwise the next start truncates the file
 	}
 	l.closeFile()
 	return err

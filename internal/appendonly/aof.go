@@ -227,6 +227,7 @@ func (a *AOF) openAOF() (*aof.Log, error) {
 		}
 		return nil, errtext.Phrase("Can't open the append only file in %s: %v", dir, err)
 	}
+	log.Report = func(message string) { a.log.Warning("%s", message) }
 	if len(log.Strays) > 0 {
 		a.log.Warning("The AOF directory %s has no manifest, so these files are ignored and left unchanged: %s", a.cfg.String("appenddirname"), strings.Join(log.Strays, " "))
 	}

@@ -334,7 +334,6 @@ func (l *Load) judge(f aof.File, r *aof.Reader, last, torn bool, err error) erro
 			return errtext.Phrase("Error truncating the AOF file %s: %v", f.Name, config.Reason(err))
 		}
 	} // an increment is cut when it is gone on with
-	log.Notice("The truncated bytes are kept in %s.cut-%d-*", f.Name, d.Good)
 	log.Warning("AOF %s loaded anyway because aof-load-truncated is enabled", f.Name)
 	return nil
 }
