@@ -12,6 +12,7 @@ func newSearch(s *Server) *search.Service {
 		Config: s.cfg, Log: s.log, FS: s.fs, Release: Version, KS: s.ks, Env: &s.env, Stopping: s.life.stopping, Loaded: s.life.loaded,
 		Fanout: s.net.fanout, CatalogHost: catalogHost{},
 		Starting:         func() bool { return !s.life.isLoaded() || s.bus != nil && !s.shared.Status().Ready },
+		SpareDisk:        func() int64 { return s.repl.link.Retained().Spare() },
 		KeyspaceExecutor: func(x *command.Ctx) *keyspace.Executor { return workerOf(x).x },
 		Killed:           func(x *command.Ctx) bool { return connOf(x).killed.Load() },
 		Disconnected:     func(x *command.Ctx) func() bool { return connOf(x).proxy.pipe.clientLeft },

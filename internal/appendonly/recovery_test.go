@@ -1,6 +1,7 @@
 package appendonly
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -69,4 +70,35 @@ func TestFlushLeavesRoomForTheFinalSave(t *testing.T) {
 	require.False(t, n.refuses.Load())
 	n.close()
 	require.True(t, startNode(t, disk, dir).replayed(large))
+}
+
+func TestCacheFilesGiveWayToData(t *testing.T) {
+	t.Parallel()
+	for name, write := range map[string]func(*node){
+		"save": func(n *node) { require.NoError(t, n.snaps.Save()) },
+		"rewrite": func(n *node) {
+			end := make(chan error, 1)
+			require.True(t, n.rewriteAOF(nil, false, func(err error) { end <- err }))
+			require.NoError(t, <-end)
+		},
+		"append": func(n *node) {
+			offset := n.write(set("a"))
+			n.Current().Flush()
+			require.Equal(t, offset, n.Synced())
+			require.False(t, n.refuses.Load())
+		},
+	} {
+		dir := t.TempDir()
+		disk := vfs.NewDisk(dir)
+		n := startNode(t, disk, dir)
+		if name == "rewrite" { // so that the base is the first file to be written
+			n.stopAOF()
+		}
+		cache := n.snaps.CacheFiles()
+		path := filepath.Join(dir, cache.Prefix()+"1.graph")
+		require.NoError(t, vfs.Replace(disk, dir, path+".tmp", path, make([]byte, 10_000)))
+		disk.SetCapacity(10_000)
+		write(n)
+		require.Empty(t, cache.List(), name)
+	}
 }

@@ -150,7 +150,7 @@ func (r *aofRewrite) Write(b []byte) (n int, err error) {
 		}
 		r.base.Gradual = r.a.settings.gradual.True()
 	}
-	return r.base.Write(b)
+	return r.a.snaps.CacheFiles().Write(r.base, b)
 }
 
 // finish is called when the snapshot is over.
@@ -237,6 +237,7 @@ func (a *AOF) sweepAOF(l *aof.Log) {
 func (r *aofRewrite) over(err error) {
 	defer r.markBegun()
 	a := r.a
+	a.snaps.CacheFiles().Reclaim(err)
 	unwanted := r.wish.Canceled()
 	a.mu.Lock()
 	t := &a.rewrites

@@ -358,6 +358,9 @@ func (w *Writer) markRewrite() {
 func (w *Writer) Flush() {
 	w.do(func() {
 		w.flush()
+		if w.a.failing.Load() && w.triedAt.IsZero() { // fail has made room
+			w.flush()
+		}
 		if !w.a.failing.Load() || w.fresh {
 			return
 		}
@@ -388,6 +391,9 @@ func (w *Writer) count() { w.a.size.Store(w.l.Size()) }
 // their writes is not known.
 func (w *Writer) fail(err error) {
 	w.triedAt = time.Now()
+	if w.a.snaps.CacheFiles().Reclaim(err) {
+		w.triedAt = time.Time{} // retry at once
+	}
 	if !w.a.failing.Swap(true) {
 		w.a.log.Warning("Error writing to the AOF file: %v", config.Reason(err))
 		w.a.host.RefuseWrites(config.Reason(err))

@@ -39,6 +39,8 @@ type Options struct {
 	Loaded <-chan struct{}
 	// Starting is indexer.Options.Starting.
 	Starting func() bool
+	// SpareDisk is indexer.Files.Spare.
+	SpareDisk func() int64
 }
 
 // Service is the search of one node.
@@ -70,7 +72,7 @@ func New(o Options) *Service {
 	}
 	s.Indexer = indexer.New(indexer.Options{
 		KS: o.KS, Settings: s.Settings, Loaded: o.Loaded, Starting: o.Starting, Overfull: s.overfull, ValueGap: uint32(gap),
-		Files: &indexer.Files{FS: o.FS, Config: o.Config, Log: o.Log, Release: release},
+		Files: &indexer.Files{FS: o.FS, Config: o.Config, Log: o.Log, Release: release, Spare: o.SpareDisk},
 	})
 	s.wireCatalog()
 	s.wireExecute()

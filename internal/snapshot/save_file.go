@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"clusternode/config"
+	"clusternode/internal/datasafety/cachefiles"
 	"clusternode/internal/errtext"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/vfs"
@@ -67,12 +68,20 @@ func reloadName(pid int) string { return tempPrefix + "reload-" + strconv.Itoa(p
 // like an unfinished dump.
 func SyncName(pid int) string { return tempPrefix + "sync-" + strconv.Itoa(pid) + tempSuffix }
 
+// CacheFiles returns the files that must give way to a snapshot or the AOF on a full disk.
+func (s *Service) CacheFiles() cachefiles.Dir {
+	return cachefiles.Dir{FS: s.fs, Config: s.cfg, Log: s.log}
+}
+
 // Write appends to the file, which the first call makes.
 func (d *dumpFile) Write(b []byte) (int, error) {
 	defer d.s.saves.watch.Start().Stop()
 	if d.f == nil {
 		d.step = "fopen"
 		f, err := d.s.fs.Create(d.temp)
+		if d.s.CacheFiles().Reclaim(err) {
+			f, err = d.s.fs.Create(d.temp)
+		}
 		if err != nil {
 			d.s.log.Warning("Failed opening the temp RDB file %s (in server root dir %s) for saving: %v", filepath.Base(d.temp), d.dir, config.Reason(err))
 			return 0, err
@@ -80,7 +89,7 @@ func (d *dumpFile) Write(b []byte) (int, error) {
 		LockTemp(f)
 		d.f, d.step = f, "rdbSaveRio"
 	}
-	n, err := d.f.Write(b)
+	n, err := d.s.CacheFiles().Write(d.f, b)
 	d.size += int64(n)
 	if err == nil && d.gradual && d.size-d.sync.UpTo >= SyncEvery {
 		err = d.sync.Reach(d.f, d.size)
@@ -104,6 +113,7 @@ func (d *dumpFile) finish(err error) error {
 	}
 	if err != nil {
 		_ = d.s.fs.Remove(d.temp) // there may be none
+		d.s.CacheFiles().Reclaim(err)
 	}
 	return err
 }

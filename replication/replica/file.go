@@ -37,7 +37,7 @@ func (l *Link) newReceivedFile() (*receivedFile, error) {
 }
 
 func (r *receivedFile) Write(b []byte) (int, error) {
-	n, err := r.f.Write(b)
+	n, err := r.link.snaps.CacheFiles().Write(r.f, b)
 	r.size += int64(n)
 	if err == nil && r.size-r.sync.UpTo >= snapshot.SyncEvery {
 		err = r.sync.Reach(r.f, r.size)

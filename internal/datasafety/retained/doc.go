@@ -4,6 +4,7 @@
 //
 // Each set of files is a subdirectory of dir, which is laid out like dir itself: "retained", "retained.2" and so on. A set
 // never replaces another. It is deleted after a day, or when the disk is short of space.
+// The files of package cachefiles are always deleted first, and may take only [Store.Spare].
 //
 // A set is built in "retained.new" and then renamed. Its description, retained.json, is written last and deleted last.
 // A crash therefore leaves no partial set, and a directory that the node has not made is never emptied.

@@ -3,10 +3,13 @@ package retained
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"time"
 
+	"clusternode/internal/datasafety/cachefiles"
 	"clusternode/internal/sys/osproc"
+	"clusternode/internal/vfs"
 )
 
 const (
@@ -21,13 +24,45 @@ func reserve(total int64) int64 { return min(total/reserveDivisor, maxReserve) }
 
 // CountAsFree adds the bytes of temporary files to the free space, so that they never displace a set. Their owner must
 // free them before the disk is full. Call it before the store is used.
-func (s *Store) CountAsFree(temporary func() int64) {
-	space := s.space
-	s.space = func(dir string) (free, total int64) {
-		bytes := temporary() // first, so that a file that is freed meanwhile is not missed
-		free, total = space(dir)
-		return free + bytes, total
+func (s *Store) CountAsFree(temporary func() int64) { s.temporary = temporary }
+
+// Spare returns the free bytes in dir beyond the next snapshot and the reserve. Cache files may take only those.
+func (s *Store) Spare() int64 {
+	free, total := s.space(s.cfg.String("dir"))
+	if total == 0 { // unknown
+		return math.MaxInt64
 	}
+	return free - s.nextSnapshotSize() - reserve(total)
+}
+
+func (s *Store) deleteCacheFiles() (freed int64) {
+	return cachefiles.Dir{FS: vfs.OS, Config: s.cfg, Log: s.log}.Delete()
+}
+
+// room returns the space in dir that counts as free for sets.
+func (s *Store) room(dir string) (free, total int64) {
+	var temporary int64
+	if s.temporary != nil {
+		temporary = s.temporary() // first, so that a file that is freed meanwhile is not missed
+	}
+	free, total = s.space(dir)
+	return free + temporary, total
+}
+
+// makeRoom returns an error unless dir has the bytes free that needed returns for the disk's size. It deletes the
+// cache files if necessary.
+func (s *Store) makeRoom(dir string, needed func(total int64) int64) error {
+	free, total := s.room(dir)
+	bytes := needed(total)
+	if total == 0 || free >= bytes {
+		return nil
+	}
+	freed := s.deleteCacheFiles()
+	now, _ := s.room(dir) // another goroutine may have deleted them
+	if free = max(free+freed, now); free < bytes {
+		return errNoRoom(free)
+	}
+	return nil
 }
 
 // checkCount refuses data of which no key is certainly gone if there are many sets already.
@@ -42,14 +77,16 @@ func (s *Store) checkCount(d Data) error {
 // checkLinks refuses a further set if all sets would take more space than remains. The links need no space now, but the
 // files that replace the linked ones do.
 func (s *Store) checkLinks(d Data, dir string, size int64) error {
-	free, total := s.space(dir)
-	if d.MustSave && total > 0 && free-size < s.nextSnapshotSize()+reserve(total) {
-		return errNoRoom(free)
-	}
-	if earlier := s.Size(); total > 0 && earlier > 0 && free-size < earlier+size {
-		return errNoRoom(free)
-	}
-	return nil
+	return s.makeRoom(dir, func(total int64) int64 {
+		needed := int64(math.MinInt64)
+		if d.MustSave {
+			needed = size + s.nextSnapshotSize() + reserve(total)
+		}
+		if earlier := s.Size(); earlier > 0 {
+			needed = max(needed, earlier+2*size)
+		}
+		return needed
+	})
 }
 
 func errNoRoom(free int64) error {
@@ -68,18 +105,17 @@ type limitedWriter struct {
 
 func (w *limitedWriter) Write(b []byte) (int, error) {
 	w.size += int64(len(b))
-	free, total := w.store.space(w.dir)
-	needed := w.nextSnapshot + reserve(total)
+	needed := int64(len(b)) + w.nextSnapshot
 	if earlier := w.store.Size(); earlier > 0 {
 		needed += earlier + w.size
 	}
-	if total > 0 && free-int64(len(b)) < needed {
-		return 0, errNoRoom(free)
+	if err := w.store.makeRoom(w.dir, func(total int64) int64 { return needed + reserve(total) }); err != nil {
+		return 0, err
 	}
 	return w.file.Write(b)
 }
 
-// Run deletes sets when they expire or the disk is short, until stop is closed.
+// Run deletes sets when they expire, and cache files and then sets when the disk is short, until stop is closed.
 func (s *Store) Run(stop <-chan struct{}) {
 	tick := time.NewTimer(time.Second)
 	defer tick.Stop()
@@ -108,15 +144,23 @@ func (s *Store) sweep() {
 		}
 	}
 	sets := slices.DeleteFunc(slices.Clone(s.Sets()), (*Set).Permanent)
-	if len(sets) == 0 || len(s.Sets()) < before {
+	if len(s.Sets()) < before {
+		return
+	}
+	if s.Spare() < 0 && s.deleteCacheFiles() > 0 || len(sets) == 0 {
 		return
 	}
 	set := sets[len(sets)-1] // a later set must not displace an earlier last copy
 	if at := slices.IndexFunc(sets, func(o *Set) bool { return o.Rank == Leftover }); at >= 0 {
 		set = sets[at]
 	}
-	free, total := s.space(set.Dir)
-	if needed := s.nextSnapshotSize() + reserve(total); total > 0 && free < needed {
+	var needed int64
+	err := s.makeRoom(set.Dir, func(total int64) int64 {
+		needed = s.nextSnapshotSize() + reserve(total)
+		return needed
+	})
+	if err != nil {
+		free, _ := s.room(set.Dir)
 		s.delete(set, fmt.Sprintf("the disk has %d bytes free, and the node needs %d", free, needed))
 	}
 }

@@ -51,6 +51,8 @@ type Store struct {
 	now     func() time.Time
 	space   func(dir string) (free, total int64)
 
+	temporary func() int64 // see CountAsFree; may be nil
+
 	staging sync.Mutex // held while a set is built; it comes before mu
 
 	mu          sync.Mutex             // held while a set is installed or deleted

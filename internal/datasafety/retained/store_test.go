@@ -13,7 +13,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/datasafety/cachefiles"
 	"clusternode/internal/redislog"
+	"clusternode/internal/vfs"
 	"clusternode/rdb"
 )
 
@@ -244,4 +246,27 @@ func TestAnAOFWithOnlyPingsIsEmpty(t *testing.T) {
 		f.write("file", strings.Repeat(pings, 5000)+rest)
 		require.Equal(t, empty, emptyFile(filepath.Join(f.root, "file")), rest)
 	}
+}
+
+func TestCacheFilesGiveWayToSets(t *testing.T) {
+	f := open(t, t.TempDir())
+	cache := cachefiles.Dir{FS: vfs.OS, Config: f.cfg}
+	fill := func() { f.write(cache.Prefix()+"1.index", strings.Repeat("x", 490)) }
+	f.space = func(string) (free, total int64) { return 500 - 490*int64(len(cache.List())), 1000 }
+	require.EqualValues(t, 450, f.Spare())
+	fill()
+	f.sweep()
+	require.Empty(t, cache.List(), "also without a set")
+
+	_, err := f.Write(Data{Rank: 9}, func(w io.Writer) error {
+		fill()
+		_, err := io.WriteString(w, "data")
+		return err
+	})
+	require.NoError(t, err)
+	fill()
+	f.sweep()
+	require.Empty(t, cache.List())
+	f.sweep()
+	require.Equal(t, []string{"data"}, f.all())
 }

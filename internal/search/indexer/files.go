@@ -2,14 +2,15 @@ package indexer
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
-	"strings"
 
 	"github.com/zeebo/xxh3"
 
 	"clusternode/config"
+	"clusternode/internal/datasafety/cachefiles"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/vfs"
@@ -24,18 +25,21 @@ type Files struct {
 	// Release is the server's version, with the directives that affect indexing. Segments of another one
 	// are not used, because their words or positions may differ.
 	Release string
+	// Spare returns the free disk space that the node's data files do not need. If it is nil, there is no limit.
+	Spare func() int64
 }
 
 const (
-	graphSuffix    = ".graph"
-	segmentsSuffix = ".index"
+	graphSuffix    = cachefiles.GraphSuffix
+	segmentsSuffix = cachefiles.IndexSuffix
 	fileBuffer     = 256 << 10
 )
 
-// prefix differs between nodes that share a directory, because their RDB files do.
-func (g *Files) prefix() string {
-	return fmt.Sprintf("search-%08x-", uint32(xxh3.HashString(g.Config.String("dbfilename"))))
-}
+var errNoSpare = errors.New("the node needs the disk space for its data files")
+
+func (g *Files) cache() cachefiles.Dir { return cachefiles.Dir{FS: g.FS, Config: g.Config, Log: g.Log} }
+
+func (g *Files) prefix() string { return g.cache().Prefix() }
 
 func (g *Files) dir() string { return g.Config.String("dir") }
 
@@ -58,12 +62,25 @@ func (g *Files) write(name string, save func(io.Writer) error) error {
 	dir := g.dir()
 	temp := filepath.Join(dir, g.prefix()+"temp"+graphSuffix)
 	return vfs.ReplaceBy(g.FS, dir, temp, filepath.Join(dir, name), func(file io.Writer) error {
-		w := bufio.NewWriterSize(file, fileBuffer)
+		w := bufio.NewWriterSize(spareWriter{file, g.Spare}, fileBuffer)
 		if err := save(w); err != nil {
 			return err
 		}
 		return w.Flush()
 	})
+}
+
+// spareWriter fails before it takes space that the data files need.
+type spareWriter struct {
+	file  io.Writer
+	spare func() int64
+}
+
+func (w spareWriter) Write(b []byte) (int, error) {
+	if w.spare != nil && w.spare() < int64(len(b)) {
+		return 0, errNoSpare
+	}
+	return w.file.Write(b)
 }
 
 func (g *Files) read(name string, load func(io.Reader) error) error {
@@ -77,12 +94,9 @@ func (g *Files) read(name string, load func(io.Reader) error) error {
 
 // list returns the names of the node's files.
 func (g *Files) list() map[string]bool {
-	own, prefix := map[string]bool{}, g.prefix()
-	names, _ := g.FS.List(g.dir())
-	for _, name := range names {
-		if suffix := filepath.Ext(name); strings.HasPrefix(name, prefix) && (suffix == graphSuffix || suffix == segmentsSuffix) {
-			own[name] = true
-		}
+	own := map[string]bool{}
+	for _, name := range g.cache().List() {
+		own[name] = true
 	}
 	return own
 }

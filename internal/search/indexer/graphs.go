@@ -68,9 +68,9 @@ func (l *liveIndex) restoreGraphs(documents int64) {
 }
 
 // saveGraphs keeps the old file during a build, which will need it.
-func (l *liveIndex) saveGraphs(files *Files, name string) error {
+func (l *liveIndex) saveGraphs(files *Files, name string, exists bool) error {
 	l.mu.Lock()
-	if l.saved == l.version || !l.completeLocked() {
+	if exists && l.saved == l.version || !l.completeLocked() {
 		l.mu.Unlock()
 		return nil
 	}

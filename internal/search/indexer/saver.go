@@ -84,7 +84,7 @@ func (in *Indexer) updateFiles(save bool) (err error) {
 			name = files.graphName(l.db, def)
 			wanted[name] = true
 			if save {
-				err = cmp.Or(l.saveGraphs(files, name), err)
+				err = cmp.Or(l.saveGraphs(files, name, existing[name]), err)
 			}
 		}
 	}
