@@ -31,7 +31,9 @@ func (c *config) sizeShard() error {
 func (r *sizeRun) shard(keys uint64) error {
 	var nodes []*testserver.Server
 	for range 3 {
-		node, err := r.ours.launch(testserver.Options{Args: []string{"--cluster-enabled", "yes", "--appendonly", "yes", "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64mb"}})
+		node, err := r.ours.launch(testserver.Options{Ready: longest, Args: []string{
+			"--cluster-enabled", "yes", "--cluster-voters", "3", "--appendonly", "yes", "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "256mb",
+		}})
 		if err != nil {
 			return err
 		}

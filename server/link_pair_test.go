@@ -2,6 +2,8 @@ package server
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -165,6 +167,20 @@ func TestDemotionEndsWaits(t *testing.T) {
 	n.follow(p)
 	require.Equal(t, "-UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)", waiting.read())
 	require.True(t, waiting.closed())
+}
+
+func TestFormerPrimaryWithoutWritesSavesItsOffset(t *testing.T) {
+	t.Parallel()
+	n, p, id := startNode(t, false), newFakePrimary(t), strings.Repeat("a", 40)
+	c := n.follow(p)
+	l := p.accept()
+	l.handshake()
+	l.send("+CONTINUE " + id + "\r\n")
+	l.ack(0)
+	require.Equal(t, "+OK", c.do("SAVE"))
+	file, err := os.ReadFile(filepath.Join(n.dir(), "dump.rdb"))
+	require.NoError(t, err)
+	require.Contains(t, string(file), "repl-offset")
 }
 
 func TestPausedReplica(t *testing.T) {

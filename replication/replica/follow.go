@@ -227,6 +227,8 @@ func (f *follower) goOn(a replication.Answer) bool {
 			// They have to learn the new name, and can go on at once.
 			l.node.DisconnectReplicas("the primary's replication id changed")
 		}
+		// A former primary may not have written yet. Without a database, its files would have no replication offset.
+		l.repl.Stream.SetDB(max(l.repl.Stream.DB(), 0))
 		l.keepBacklog()
 		f.connected()
 	})

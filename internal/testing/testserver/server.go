@@ -41,7 +41,7 @@ type Options struct {
 	Verb string
 	// TLS makes Port the server's tls-port, with no plain port, and is how to connect to it. Args must name the certificates.
 	TLS *tls.Config
-	// Ready bounds the wait for the first PONG; 0 means two minutes.
+	// Ready bounds the wait for the first PONG of each start; 0 means two minutes.
 	Ready time.Duration
 }
 
@@ -56,6 +56,7 @@ type Server struct {
 	command []string // what comes before args
 	args    []string
 	tls     *tls.Config
+	ready   time.Duration
 	ownsDir bool
 	cmd     *exec.Cmd
 	exited  chan struct{} // closed when the process was reaped
@@ -103,7 +104,7 @@ func Launch(bin Binary, opts Options) (*Server, error) {
 var errEnded = errors.New("the process ended before it answered")
 
 func launchOnce(bin Binary, opts Options) (*Server, error) {
-	s := &Server{Binary: bin, Port: opts.Port, Dir: opts.Dir, tls: opts.TLS, host: cmp.Or(opts.Host, loopback), command: append(slices.Clone(opts.Inside), bin.Path)}
+	s := &Server{Binary: bin, Port: opts.Port, Dir: opts.Dir, tls: opts.TLS, ready: cmp.Or(opts.Ready, defaultReady), host: cmp.Or(opts.Host, loopback), command: append(slices.Clone(opts.Inside), bin.Path)}
 	var err error
 	if s.Port == 0 {
 		if s.Port, err = FreePort(); err != nil {
@@ -128,17 +129,14 @@ func launchOnce(bin Binary, opts Options) (*Server, error) {
 		s.args = append(s.args, "--bind", s.host, "--save", "")
 	}
 	s.args = append(s.args, opts.Args...)
-	if err := s.run(opts.Ready); err != nil {
+	if err := s.run(); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
 // run starts the process and waits for its first PONG.
-func (s *Server) run(ready time.Duration) error {
-	if ready == 0 {
-		ready = defaultReady
-	}
+func (s *Server) run() error {
 	log, err := os.OpenFile(s.logPath(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
@@ -156,7 +154,7 @@ func (s *Server) run(ready time.Duration) error {
 		s.waitErr = cmd.Wait()
 		close(exited)
 	}(s.cmd)
-	if err := s.awaitPong(ready); err != nil {
+	if err := s.awaitPong(s.ready); err != nil {
 		text := tail(s.Log(), 20)
 		s.Kill()
 		return fmt.Errorf("%w\n%s", err, text)
@@ -250,19 +248,19 @@ func (s *Server) Stop(within time.Duration) error {
 }
 
 // Restart starts the ended process again with the same folder, port and directives.
-func (s *Server) Restart() error { return s.run(0) }
+func (s *Server) Restart() error { return s.run() }
 
 // RestartAs is Restart with another executable.
 func (s *Server) RestartAs(bin Binary) error {
 	s.Binary, s.command[len(s.command)-1] = bin, bin.Path
-	return s.run(0)
+	return s.run()
 }
 
 // RestartAt starts the ended process again with the same folder and directives on another port.
 func (s *Server) RestartAt(port int) error {
 	s.Port, s.Addr = port, net.JoinHostPort(s.host, strconv.Itoa(port))
 	s.args[slices.Index(s.args, s.portOption())+1] = strconv.Itoa(port)
-	return s.run(0)
+	return s.run()
 }
 
 // Log returns what the process wrote so far.
