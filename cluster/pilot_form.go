@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/internal/autopilot"
@@ -13,6 +14,9 @@ import (
 // they form a group without a cluster ID, until one of them draws it. From then on the group cannot merge with another
 // cluster. It starts fixed voters, which every member must accept, and the leader plans the shards.
 
+// inEveryFile ends the advice to change a directive that CONFIG SET refuses.
+const inEveryFile = "in the configuration file of each node, and restart them"
+
 // seedState is what this node knows about cluster-seeds.
 type seedState struct {
 	known      bool
@@ -20,6 +24,25 @@ type seedState struct {
 	addresses  []netip.AddrPort // with client ports
 	unresolved string
 	met        map[netip.AddrPort]string // the node that answered there
+}
+
+// joinAdvice continues the status of a node that can only join, and whose seeds have led to no cluster.
+func (s *seedState) joinAdvice() string {
+	const shown = 6
+	const advice = ". If the cluster runs elsewhere, list its members in cluster-seeds in this node's configuration file, and restart it"
+	seeds := strings.Fields(s.unresolved)
+	for _, addr := range s.addresses {
+		seeds = append(seeds, addr.String())
+	}
+	switch {
+	case !s.known:
+		return ""
+	case len(seeds) == 0:
+		return ". This node has no seeds" + advice
+	case len(seeds) > shown:
+		seeds = append(seeds[:shown], fmt.Sprintf("and %d more", len(seeds)-shown))
+	}
+	return ". This node's seeds are " + strings.Join(seeds, " ") + advice
 }
 
 // setSeeds implements Machine.SetSeeds.
@@ -108,9 +131,9 @@ func (ap *pilot) formationObstacle() string {
 	case c.OpenBus:
 		return ap.openBusText(ap.self)
 	case ap.founder() == nil:
-		return "a seed that belongs to a cluster, as no node has cluster-autopilot yes"
+		return "a seed that belongs to a cluster, as no node has cluster-autopilot yes" + ap.seeds.joinAdvice()
 	case c.Shards == 0:
-		return "a seed that belongs to a cluster, or for cluster-shards to be set"
+		return "a seed that belongs to a cluster, or for cluster-shards to be set" + ap.seeds.joinAdvice()
 	case why != "":
 		return why
 	case ap.seedObstacle() != "":
@@ -118,7 +141,8 @@ func (ap *pilot) formationObstacle() string {
 	case regions.StartObstacle() != "":
 		return regions.StartObstacle()
 	case data < need:
-		return fmt.Sprintf("%d nodes%s to form %s: %d are present", need, where, (&autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas}).Size(), data)
+		return fmt.Sprintf("%d nodes%s to form %s: %d are present. Start more nodes, or lower cluster-shards or cluster-replicas %s",
+			need, where, (&autopilot.Goal{Shards: c.Shards, Replicas: c.Replicas}).Size(), data, inEveryFile)
 	case voters < minVoters:
 		return fmt.Sprintf("3 nodes%s, of which one may be a witness, to vote: %d are present", where, voters)
 	}
@@ -134,12 +158,12 @@ func (ap *pilot) seedObstacle() string {
 	case !s.known:
 		return "the addresses of cluster-seeds"
 	case s.unresolved != "":
-		return "the seed name " + s.unresolved + " to resolve"
+		return "the seed name " + s.unresolved + " to resolve. If it is wrong or gone for good, remove it from cluster-seeds " + inEveryFile
 	}
 	for _, seed := range s.addresses {
 		there := func(n *node) bool { return n.id == s.met[seed] || n.listensAt(seed) }
 		if !slices.ContainsFunc(ap.order, there) {
-			return "the seed " + seed.String() + " to answer: start it with cluster-autopilot and the same cluster-secret, or remove it from cluster-seeds"
+			return "the seed " + seed.String() + " to answer: start it with cluster-autopilot and the same cluster-secret, or remove it from cluster-seeds " + inEveryFile
 		}
 	}
 	return ""

@@ -54,7 +54,7 @@ func (ap *pilot) recoveryObstacle() string {
 		case next == ap.self && n.answered != 0:
 			return "node " + ap.describe(n.id) + " to return, as it has run at the same time as this node, which has the same name"
 		case ap.unansweredSeed(n):
-			return "node " + ap.describe(n.id) + " to return, or for its address to leave cluster-seeds"
+			return "node " + ap.describe(n.id) + " to return, or for its address to leave cluster-seeds, which needs a restart unless DNS supplies it"
 		}
 	}
 	switch {

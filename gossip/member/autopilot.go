@@ -2,6 +2,7 @@ package member
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"strconv"
 	"strings"
@@ -43,18 +44,29 @@ type AutopilotHost interface {
 	SetDataAside(dir string) error
 }
 
-// ServeAutopilot starts the goroutines that report the costs of slots and bring back a forgotten node, if the autopilot is on.
+// ServeAutopilot starts the goroutines that report the costs of slots, judge the seeds and bring back a forgotten node, if the autopilot is on.
 func (b *Member) ServeAutopilot(h AutopilotHost, files vfs.FS) {
 	if b.piloted() {
 		b.tasks.Go(func() { b.reportCosts(h) })
 		b.tasks.Go(func() { b.reportSizes(h) })
 		b.tasks.Go(func() { b.rejoinWhenForgotten(h, files) })
+		b.tasks.Go(b.watchSeeds)
 		b.serveOnce()
 	}
 }
 
 // sleep reports false if the server begins to stop first.
 func (b *Member) sleep(d time.Duration) bool { return netx.Sleep(b.stopping, d) }
+
+// untilStopping returns a context that ends when the server begins to stop.
+func (b *Member) untilStopping() context.Context {
+	ctx, cancel := context.WithCancel(context.Background())
+	b.tasks.Go(func() {
+		<-b.stopping
+		cancel()
+	})
+	return ctx
+}
 
 func (b *Member) piloted() bool { return b.autopilot.Mode != cluster.AutopilotOff }
 

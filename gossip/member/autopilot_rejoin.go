@@ -14,9 +14,14 @@ import (
 
 // rejoinWhenForgotten gives a node a new ID after the cluster has forgotten it in its absence.
 func (b *Member) rejoinWhenForgotten(h AutopilotHost, files vfs.FS) {
+	ctx := b.untilStopping()
+	login := loginCheck{dial: b.dial}
 	for b.sleep(joinEvery) {
 		v := b.node.View()
 		if a := v.Autopilot(); !a.Forgotten || a.Dismissed || !h.Active() {
+			continue
+		}
+		if login.keepsOut(ctx, b, v) || !h.Active() { // a shutdown may have begun during the check
 			continue
 		}
 		var err error

@@ -30,12 +30,7 @@ type seedAddress struct {
 
 // gather meets every address of cluster-seeds while the node has no cluster, is apart from it, or recovers its voters.
 func (b *Member) gather() {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	b.tasks.Go(func() {
-		<-b.stopping
-		cancel()
-	})
+	ctx := b.untilStopping()
 	seeds, invalid := b.seeds(), b.invalidSeed()
 	for rounds := 0; ; {
 		pause := joinEvery

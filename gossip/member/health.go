@@ -26,6 +26,9 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	if why := b.joinNotRecorded.Load(); why != nil {
 		f.Autopilot.JoinNotRecorded = *why
 	}
+	if stale := b.staleSeeds.Load(); stale != nil {
+		f.Autopilot.StaleSeeds = *stale
+	}
 	f.Spare = a.State != "off" && !f.Replica && !slices.ContainsFunc(f.Layout.Members, func(m health.Member) bool { return m.ID == v.MyID() && m.OwnsSlots })
 	f.NoFailover, f.BusExposed = b.cfg.Bool("cluster-replica-no-failover"), b.exposed()
 	if err := b.node.SaveError(); err != nil {

@@ -9,6 +9,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/config"
 	"clusternode/gossip"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/redislog"
 )
 
@@ -49,6 +50,7 @@ type Member struct {
 	cfg       *config.Config
 	log       *redislog.Logger
 	host      Host
+	dial      nodeDialer
 	keyspace  cluster.Keyspace
 	stopping  <-chan struct{}
 	tasks     *sync.WaitGroup
@@ -70,6 +72,7 @@ type Member struct {
 	writes writeRate // of a primary in a cluster with regions
 
 	joinNotRecorded atomic.Pointer[string] // why "cluster-autopilot once" is still in the file
+	staleSeeds      atomic.Pointer[health.StaleSeeds]
 
 	warnedOpen               atomic.Bool // see WarnIfOpen
 	followedID, warnedNoPort string      // see PrimaryAddress
@@ -84,6 +87,7 @@ func Start(o Options) (*Member, error) {
 	b := &Member{cfg: c, log: o.Log, host: o.Host, keyspace: o.Keyspace, stopping: o.Stopping, tasks: o.Tasks, handsOver: c.Var("auto-failover-on-shutdown")}
 	b.timeout = c.Var("cluster-node-timeout")
 	b.voters, b.witness = int(c.Int("cluster-voters")), c.Bool("cluster-witness")
+	b.dial = newNodeDialer(o)
 	b.readAutopilot()
 	if err := b.checkAddress(); err != nil {
 		return nil, err

@@ -57,6 +57,8 @@ func (v *View) problemsOf(needed []*Node) []Problem {
 	for _, n := range needed {
 		if p, refuses := v.refusal(n); refuses {
 			out = append(out, p)
+		} else if n.refusesLogin() && len(v.Alive()) > 0 {
+			out = append(out, outdatedPassword(n, v.Alive()[0]))
 		} else if n.Err != nil && !v.replaced(n) {
 			add(KindUnreachable, "%v\n%s", n.Err, v.RecoveryAdvice(n))
 		}

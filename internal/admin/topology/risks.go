@@ -79,7 +79,7 @@ func (v *View) Risks() []health.Risk {
 func (n *Node) promotable() bool {
 	info := n.ReplicationInfo()
 	neverLinked := client.InfoField(info, "master_link_down_since_seconds") == "-1"
-	return !n.Standby && !n.Has("nofailover") && !OutOfSync(info) && (!neverLinked || client.InfoField(info, "in_sync_member") == "1")
+	return !n.Standby && !n.refusesLogin() && !n.Has("nofailover") && !OutOfSync(info) && (!neverLinked || client.InfoField(info, "in_sync_member") == "1")
 }
 
 // DescribeVoters says in one sentence who votes.
@@ -120,7 +120,7 @@ func (v *View) DescribeRisks(risks []health.Risk) (lines []string) {
 		lines = append(lines, fmt.Sprintf("%s %s is a single point of failure: without it, %s.", which, v.namesOf(nodes[why], commandsShown), why))
 	}
 	switch l := v.layout(); {
-	case len(risks) > 0, len(v.gaps()) > 0:
+	case len(risks) > 0, len(v.gaps()) > 0, slices.ContainsFunc(v.Nodes, (*Node).refusesLogin):
 	case !l.HasMajority() || slices.ContainsFunc(l.Members, func(m health.Member) bool { return m.OwnsSlots && !m.Up }):
 	case len(v.Zones) < len(v.Alive()):
 		lines = append(lines, "The cluster would survive the loss of any single node.")

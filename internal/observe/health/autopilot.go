@@ -7,6 +7,13 @@ type Autopilot struct {
 	State, WaitsFor, Paused string
 
 	JoinNotRecorded string // why this node cannot change "cluster-autopilot once" to "join"
+	StaleSeeds      StaleSeeds
+}
+
+// StaleSeeds are the entries of a node's cluster-seeds that lead to no member.
+type StaleSeeds struct {
+	Entries      string // separated by spaces
+	NeedsRestart bool   // the node does not notice a change, as the directive is not in its main file
 }
 
 // judge finds the states that concern only this node.
@@ -14,6 +21,14 @@ func (a Autopilot) judge(l *findings) {
 	if a.JoinNotRecorded != "" {
 		l.add(JoinNotRecorded, "CONFIG SET cluster-autopilot join", "cannot record that its cluster has formed (%s). If all nodes lost their data directories, "+
 			"they would found an empty cluster. Replace once with join in its cluster-autopilot directive, and run:", a.JoinNotRecorded)
+	}
+	if s := a.StaleSeeds; s.Entries != "" {
+		where := "in its configuration file. That needs no restart"
+		if s.NeedsRestart {
+			where = "where the directive is set, and restart the node"
+		}
+		l.add(SeedsStale, "", "has seeds that are not members: %s. After a loss of data, it may be unable to rejoin or to found the cluster again. "+
+			"Unless they are about to join, replace them with current members in cluster-seeds, %s.", s.Entries, where)
 	}
 }
 
@@ -25,7 +40,7 @@ func (a Autopilot) Findings() []Finding {
 	case a.State == "paused":
 		found.add(AutopilotPaused, "CLUSTER AUTOPILOT RESUME", "the autopilot is paused, so it repairs nothing. %s To resume it, run:", a.Paused)
 	case waitsFor == "":
-	case a.State == "forming" && strings.HasSuffix(waitsFor, "as no node has cluster-autopilot yes"):
+	case a.State == "forming" && strings.Contains(waitsFor, "as no node has cluster-autopilot yes"):
 		found.add(AutopilotWaiting, "", "the cluster has not formed. The autopilot is waiting for %s. "+
 			"If all nodes have lost their data, follow \"Recover from the loss of all nodes\" in docs/start/production.md.", waitsFor)
 	case a.State == "forming":

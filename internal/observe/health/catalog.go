@@ -48,6 +48,7 @@ const (
 // The states of a node's own files, which it finds in itself.
 const (
 	JoinNotRecorded     Kind = "autopilot-join-not-recorded"
+	SeedsStale          Kind = "stale-seeds"
 	CertificateExpiring Kind = "certificate-expiring"
 )
 
@@ -234,6 +235,7 @@ var Catalog = []State{
 	{Kind: AutopilotPaused, Warning: true, Compared: true, Alert: "ClusternodeAutopilotPaused"},
 	{Kind: AutopilotWaiting, Warning: true, Compared: true, Alert: "ClusternodeAutopilotWaiting"},
 	{Kind: JoinNotRecorded, Warning: true, Alert: WarningAlert},
+	{Kind: SeedsStale, Warning: true, Alert: WarningAlert},
 	{Kind: CertificateExpiring, Warning: true, Alert: WarningAlert},
 
 	{Kind: SharedLagging, Alert: ProblemAlert},

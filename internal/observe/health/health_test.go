@@ -66,6 +66,7 @@ var examples = map[Kind]Facts{
 	AutopilotPaused:  {Autopilot: Autopilot{State: "paused", Paused: "An operator has paused it."}},
 	AutopilotWaiting: {Autopilot: Autopilot{State: "forming", WaitsFor: "6 nodes"}},
 	JoinNotRecorded:  {Autopilot: Autopilot{State: "idle", JoinNotRecorded: "Read-only file system"}},
+	SeedsStale:       {Autopilot: Autopilot{State: "idle", StaleSeeds: StaleSeeds{Entries: "10.0.0.1:6379"}}},
 
 	CertificateExpiring: {Certificate: Certificate{Expires: time.Unix(1e9, 0), Left: renewalTime, Lifetime: 12 * renewalTime}},
 	VotersInOneZone:     {Layout: layoutOf("p*@a r*:p@a s*:p@b t:p@c")},

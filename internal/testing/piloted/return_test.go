@@ -178,3 +178,26 @@ func TestForgottenNodeDropsSharedUsers(t *testing.T) {
 	}, "the node to rejoin")
 	poll.Contains(t, "OK", func() string { return n.reply("AUTH kept secret") })
 }
+
+func TestForgottenNodeWithAnOutdatedPasswordStaysOut(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, oneShard+"--user node on >old ~* &* +@all --masteruser node --masterauth old").add(3)
+	settle(t, 1, g.nodes...)
+	settle(t, 1, g.add(1).nodes...)
+	n := g.nodes[0]
+	old := n.id()
+	n.Crash()
+	g.forget(n, old)
+	for _, member := range g.without(n) {
+		member.do("ACL SETUSER node resetpass >new")
+		member.do("CONFIG SET masterauth new")
+	}
+	require.NoError(t, n.Restart())
+	poll.Contains(t, "refuses its masterauth", n.Log)
+	require.Equal(t, old, n.id())
+	poll.Contains(t, "has seeds that are not members: "+n.Addr+".", func() string { return g.nodes[1].reply("INFO health") })
+	settle(t, 1, g.without(n)...)
+
+	n.do("CONFIG SET masterauth new")
+	settle(t, 1, g.nodes...)
+}
