@@ -138,9 +138,9 @@ func findIncomplete(f io.ReaderAt, from, to int64) *Damage {
 	return nil
 }
 
-// Retract frees the disk space of a command or transaction that a failed write has left incomplete. Its bytes return
+// retract frees the disk space of a command or transaction that a failed write has left incomplete. Its bytes return
 // to the buffer, so the next write puts them at the same offset again. Complete commands stay in the file.
-func (l *Log) Retract() error {
+func (l *Log) retract() error {
 	if l.f == nil || l.broken || l.syncing != nil {
 		return nil
 	}

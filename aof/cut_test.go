@@ -91,7 +91,7 @@ func TestRetractKeepsCompleteCommands(t *testing.T) {
 	disk.SetCapacity(22000)
 	require.NoError(t, l.Append([]byte(cutLarge+transaction)))
 	require.ErrorIs(t, l.Sync(), syscall.ENOSPC)
-	require.NoError(t, l.Retract())
+	require.NoError(t, l.retract())
 	require.Equal(t, complete, incrText(t, l))
 
 	disk.Heal()

@@ -475,7 +475,7 @@ func (l *Log) End(p Place) error {
 		err = l.Sync()
 	}
 	if vfs.NoRoom(err) {
-		_ = l.Retract() // otherwise the next start truncates the file
+		_ = l.retract() // otherwise the next start truncates the file
 	}
 	l.closeFile()
 	return err

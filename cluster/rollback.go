@@ -67,8 +67,12 @@ func (m *Machine) outcounts(rec *Record) bool {
 // established reports whether a majority of the voters is working with this incarnation. Its recent writes would then
 // be lost if it took its role from another copy, such as one that ran in a restore test.
 func (m *Machine) established() bool {
+	recent := m.cfg.NodeTimeout
+	if m.timers.relaxation.on { // a rotation takes up to two timeouts
+		recent *= 3
+	}
 	inTouch := func(n *node) bool {
-		return n == m.self || n.link && m.knowsIncarnation(n) && m.now-n.answered < m.cfg.NodeTimeout
+		return n == m.self || n.link && m.knowsIncarnation(n) && m.now-n.answered < recent
 	}
 	return m.Verified() && m.quorate(inTouch, nil)
 }

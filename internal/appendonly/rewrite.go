@@ -188,7 +188,7 @@ func (r *aofRewrite) adopt(err error) {
 // adopt ends a rewrite on the writer's side: err is how the snapshot ended.
 func (w *Writer) adopt(r *aofRewrite, err error) error {
 	if err == nil && r.from == 0 && r.failure == nil {
-		w.triedAt, w.retracted = time.Time{}, false
+		w.triedAt = time.Time{}
 		w.work() // up to the turn
 	}
 	w.turns.CompareAndSwap(r, nil)

@@ -70,7 +70,7 @@ func (d Dir) Reclaim(err error) bool { return vfs.NoRoom(err) && d.Delete() > 0 
 // Write writes b to a data file. If the disk is full, it deletes the cache files and continues.
 func (d Dir) Write(file io.Writer, b []byte) (int, error) {
 	n, err := file.Write(b)
-	if !vfs.NoRoom(err) {
+	if !vfs.NoRoom(err) || n == len(b) { // then a sync has failed, and a second one would not report the lost pages
 		return n, err
 	}
 	d.Delete() // another goroutine may just have done so, which also makes room

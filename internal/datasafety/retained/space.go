@@ -115,15 +115,20 @@ func (w *limitedWriter) Write(b []byte) (int, error) {
 	return w.file.Write(b)
 }
 
+// idleSweepTicks is the number of seconds between sweeps while there is no set.
+const idleSweepTicks = 10
+
 // Run deletes sets when they expire, and cache files and then sets when the disk is short, until stop is closed.
 func (s *Store) Run(stop <-chan struct{}) {
 	tick := time.NewTimer(time.Second)
 	defer tick.Stop()
-	for {
+	for ticks := 0; ; ticks++ {
 		select {
 		case <-tick.C:
 			tick.Reset(osproc.Aligned(time.Second))
-			s.sweep()
+			if len(s.Sets()) > 0 || ticks%idleSweepTicks == 0 {
+				s.sweep()
+			}
 		case <-stop:
 			return
 		}
@@ -147,7 +152,12 @@ func (s *Store) sweep() {
 	if len(s.Sets()) < before {
 		return
 	}
-	if s.Spare() < 0 && s.deleteCacheFiles() > 0 || len(sets) == 0 {
+	if len(sets) == 0 {
+		// A running save takes the room of the next snapshot, and deletes the cache files itself if it must.
+		free, total := s.space(s.cfg.String("dir"))
+		if free < reserve(total) {
+			s.deleteCacheFiles()
+		}
 		return
 	}
 	set := sets[len(sets)-1] // a later set must not displace an earlier last copy
