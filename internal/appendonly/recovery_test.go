@@ -2,15 +2,14 @@ package appendonly
 
 import (
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
-	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/vfs"
+	"clusternode/internal/testing/stallfs"
 )
 
 // After a failed fsync the AOF needs a new base. The writer must not spin meanwhile.
@@ -51,25 +50,6 @@ func TestRepliesLeaveAfterRecovery(t *testing.T) {
 		point.Fails.Store(false)
 		poll.Until(n.t, func() bool { return !n.refuses.Load() && n.HoldsReplies() && n.ClearedOffset() >= offset })
 	}
-}
-
-// A shutdown calls Flush and then saves. If it fails nevertheless, the write must still reach the AOF.
-func TestFlushLeavesRoomForTheFinalSave(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	disk := vfs.NewDisk(dir)
-	n := startNode(t, disk, dir)
-	disk.SetCapacity(10_000)
-	large := "*2\r\n$4\r\nECHO\r\n$20000\r\n" + strings.Repeat("x", 20_000) + "\r\n"
-	n.write(large)
-	poll.Until(t, n.refuses.Load)
-	n.Current().Flush()
-	require.NoError(t, n.snaps.Save())
-	disk.Heal()
-	n.Current().Flush()
-	require.False(t, n.refuses.Load())
-	n.close()
-	require.True(t, startNode(t, disk, dir).replayed(large))
 }
 
 func TestCacheFilesGiveWayToData(t *testing.T) {

@@ -47,8 +47,6 @@ type Writer struct {
 	syncTook time.Duration // the last one
 	triedAt  time.Time     // when something failed last
 
-	retracted bool // no write has been tried since Flush freed disk space
-
 	writeTook  time.Duration // the last write
 	syncOffset int64         // the stream offset that the running fsync covers
 }
@@ -197,11 +195,6 @@ func (w *Writer) step() (more bool) {
 	if w.c == nil || w.a.failing.Load() && time.Since(w.triedAt) < aofRetry {
 		return false
 	}
-	if w.retracted && w.a.snaps.Running() { // a retry would fill the disk again
-		w.triedAt = time.Now()
-		return false
-	}
-	w.retracted = false
 	if w.c.Lost() {
 		w.loseBase()
 		w.renew()
@@ -353,27 +346,19 @@ func (w *Writer) markRewrite() {
 	_ = w.l.Flush()
 }
 
-// Flush writes and syncs everything that there is. A failure is logged and refuses writes. The disk space of an
-// incomplete write is then left to the next snapshot, which at a shutdown is the final save.
+// Flush writes and syncs everything that there is. A failure is logged and refuses writes.
 func (w *Writer) Flush() {
 	w.do(func() {
 		w.flush()
 		if w.a.failing.Load() && w.triedAt.IsZero() { // fail has made room
 			w.flush()
 		}
-		if !w.a.failing.Load() || w.fresh {
-			return
-		}
-		if err := w.l.Retract(); err != nil {
-			w.a.log.Warning("Cannot remove an incomplete write from the AOF file: %v", config.Reason(err))
-		}
-		w.retracted = true
 	})
 }
 
 // flush writes and syncs everything that there is.
 func (w *Writer) flush() {
-	w.triedAt, w.retracted = time.Time{}, false
+	w.triedAt = time.Time{}
 	w.work()
 	if w.c == nil || w.a.failing.Load() {
 		return
@@ -413,7 +398,6 @@ func (w *Writer) recover() {
 	if w.fresh {
 		return // not before there is a base
 	}
-	w.retracted = false
 	w.a.failing.Store(false)
 	w.a.log.Warning("AOF write error looks solved, Redis can write again.")
 	w.a.host.RefuseWrites(nil)
