@@ -44,6 +44,9 @@ type Data struct {
 	Dirty bool
 	// DiskWait is how long the oldest unfinished write or fsync of the AOF, an RDB file, the log or nodes.conf has taken.
 	DiskWait time.Duration
+	// DiskError means that the node refuses writes with MISCONF, because it cannot write its AOF. A failed RDB save
+	// does not count: a primary that stepped down for it would exit as a replica, see replica-ignore-disk-write-errors.
+	DiskError bool
 	// FullSyncs counts the snapshots that this process has loaded from a primary. A primary may leave it 0.
 	FullSyncs int64
 	// Indexes says whether the node can answer search queries.

@@ -5,10 +5,13 @@ import "time"
 // A primary whose disk hangs still has its lease, but it can save neither writes nor a new in-sync set, and its messages
 // wait in a Backlog. It steps down by stopping its heartbeats, so that the usual election replaces it without its disk.
 // It still handles other messages and feeds its replicas, so it loses no write and learns of its successor.
+//
+// The primary of a synchronous shard does the same if it keeps refusing writes because of a disk error, such as a full disk.
 
-// hangState is a node's state while a write to its disk takes long. It is not saved.
+// hangState is a node's state while a write to its disk takes long or fails. It is not saved.
 type hangState struct {
 	waited      time.Duration // see Data.DiskWait
+	failsSince  time.Duration // since when refusesWrites holds; 0: it does not
 	silentUntil time.Duration // it sends no heartbeats until then
 	retryAt     time.Duration // when it may step down again
 }
@@ -24,6 +27,19 @@ func (c *core) diskUnusable() bool {
 	return c.self.diskFailedAt != 0 || c.saving.hang.waited > c.cfg.hangLimit()/2
 }
 
+// refusesWrites reports whether a disk error keeps this node of a synchronous shard from accepting writes. Its heartbeats
+// then call it ineligible. They do not call its disk unusable, because it may still be able to save a vote.
+func (h *hangState) refusesWrites() bool { return h.failsSince != 0 }
+
+// trackError follows Data.DiskError. In an asynchronous shard, another choice of primary could lose writes.
+func (h *hangState) trackError(now time.Duration, diskError bool, set *syncRecord) {
+	if !diskError || !set.on() {
+		h.failsSince = 0
+	} else if h.failsSince == 0 {
+		h.failsSince = now
+	}
+}
+
 func (c *core) steppingDown() bool { return c.now < c.saving.hang.silentUntil }
 
 func (m *Machine) tickDiskHang() {
@@ -32,18 +48,27 @@ func (m *Machine) tickDiskHang() {
 	if m.diskHangs() != hung {
 		m.dirty.view = true
 	}
+	h.trackError(m.now, m.data.DiskError, m.sync.shardSync())
+	errorLasts := h.refusesWrites() && m.now-h.failsSince > m.cfg.hangLimit() && !m.self.rec.sync.pending
 	successor := func(n *node) bool {
 		current := !n.copy.fromFiles && n.history == m.data.History
 		return current && n.stands() && m.sync.mayReplace(n.incarnation(), m.self)
 	}
-	votes := func(n *node) bool { return n != m.self && m.connected(n) && n.canVote() }
+	votes := func(n *node) bool {
+		mayStepDownToo := !m.diskHangs() && n.owner() && n.copy.ineligible
+		return n != m.self && m.connected(n) && n.canVote() && !mayStepDownToo
+	}
 	switch {
-	case !m.diskHangs() || !m.self.owner() || m.recovery.on:
+	case !m.diskHangs() && !errorLasts, !m.self.owner(), m.recovery.on:
 		h.silentUntil, h.retryAt = 0, 0
 	case !m.copies().anyReplica(m.self, successor) || !m.quorate(votes, nil):
 		h.silentUntil = 0
 	case m.now >= h.retryAt:
-		m.logf(LogWarning, "The disk has not completed a write for %d seconds: stepping down, so that a replica takes over", h.waited/time.Second)
+		if m.diskHangs() {
+			m.logf(LogWarning, "The disk has not completed a write for %d seconds: stepping down, so that a replica takes over", h.waited/time.Second)
+		} else {
+			m.logf(LogWarning, "Writes have been refused for %d seconds because of a disk error: stepping down, so that a replica takes over", (m.now-h.failsSince)/time.Second)
+		}
 		h.silentUntil = m.now + 2*m.cfg.NodeTimeout + slowest
 		h.retryAt = h.silentUntil + 2*m.cfg.hangLimit() // if no replica is elected, it serves for most of the time
 	}

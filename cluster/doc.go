@@ -36,7 +36,7 @@
 //	restart*.go, files*.go    whether a restarted primary may serve; which of its data counts
 //	restart_early.go          when it fails over before it has loaded its data
 //	copies*.go                which node of a shard has the newest data; when a restarted replica may be elected
-//	disk_hang.go              a primary whose disk hangs steps down
+//	disk_hang.go              a primary whose disk hangs or is full steps down
 //	savecount.go, rollback.go a start from an old copy of the node's directory
 //	resync.go                 a replica's check of its primary before a full resynchronization
 //	conf*.go, saving*.go      nodes.conf, and when it is saved

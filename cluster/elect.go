@@ -258,7 +258,7 @@ func (m *Machine) rankFor(p *node) (rank int) {
 
 // better reports whether another replica of this shard has newer data, or the same data and wins the tie.
 func (m *Machine) better(n *node) bool {
-	if m.diskUnusable() { // the others do not wait for this replica, see stands
+	if m.diskUnusable() || m.saving.hang.refusesWrites() { // the others do not wait for this replica, see stands
 		return true
 	}
 	order := m.copies().rank(n)

@@ -103,11 +103,12 @@ func (m *Machine) Suspect(now time.Duration, id string) {
 
 func (m *Machine) heartbeat() heartbeat {
 	p := m.nodes[m.self.rec.Primary]
+	ineligible := p != nil && m.whyIneligible(p) != "" || m.saving.hang.refusesWrites()
 	return heartbeat{
 		knowledge: m.knowledge(), epoch: m.told().epoch, record: m.self.rec.Version, promise: m.told().promise,
 		offset: m.data.Offset, history: m.data.History, loading: m.data.Loading || !m.dataset.known && m.sync.shardSync().on(),
 		diskFailing: m.diskUnusable(),
-		copy:        copyFlags{fromFiles: !m.copies().running(), edited: m.data.Edited, ineligible: p != nil && m.whyIneligible(p) != ""},
+		copy:        copyFlags{fromFiles: !m.copies().running(), edited: m.data.Edited, ineligible: ineligible},
 	}
 }
 

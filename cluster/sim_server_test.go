@@ -11,6 +11,8 @@ import (
 
 // simServer models the server around a machine: its keys, replication stream and held replies. Offsets count entries.
 type simServer struct {
+	diskError bool // see Data.DiskError
+
 	n       *simNode
 	log     []simEntry
 	values  [simKeys]*simWrite
@@ -139,7 +141,9 @@ func (s *sim) finishLoad(v *simServer) {
 // refresh tells a machine what its server would.
 func (s *sim) refresh(n *simNode) {
 	if v := n.server; v != nil {
-		n.m.SetData(s.dataOf(v))
+		data := s.dataOf(v)
+		data.DiskError = v.diskError
+		n.m.SetData(data)
 		n.m.SetProgress(v.commits.Progress(s.now))
 	}
 }

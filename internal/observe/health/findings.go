@@ -118,7 +118,11 @@ func (f *Facts) judgeDisk(l *findings) {
 		l.add(RDBSaveFailed, "BGSAVE", "could not save its RDB file. With save rules and stop-writes-on-bgsave-error, it refuses writes with MISCONF. "+remedy)
 	}
 	if f.AOFError != "" {
-		l.add(AOFWriteFailed, "", "cannot write its AOF (%s), and refuses writes with MISCONF. Free or repair its disk. It then recovers by itself.", f.AOFError)
+		failover := ""
+		if !f.Replica && f.Voters > 0 && len(f.Followers) > 0 {
+			failover = "To restore writes to its shard now, run 'clusternode cluster failover' with a replica whose disk works. "
+		}
+		l.add(AOFWriteFailed, "", "cannot write its AOF (%s), and refuses writes with MISCONF. %sFree or repair its disk. It then recovers by itself.", f.AOFError, failover)
 	}
 	if f.AOFRewriteFailed {
 		l.add(AOFRewriteFailed, "BGREWRITEAOF", "could not rewrite its AOF. "+remedy)

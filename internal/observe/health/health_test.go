@@ -255,3 +255,10 @@ func TestDocsListTheCatalog(t *testing.T) {
 		require.Contains(t, docs, "`"+name+"`")
 	}
 }
+
+func TestDiskErrorOfAPrimaryNamesTheFailover(t *testing.T) {
+	f := Facts{AOFError: "No space left on device", Voters: 3}
+	require.NotContains(t, f.Findings()[0].Text, "failover", "it has no replica")
+	f.Followers = []Follower{{}}
+	require.Contains(t, f.Findings()[0].Text, "clusternode cluster failover")
+}
