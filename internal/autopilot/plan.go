@@ -79,6 +79,9 @@ func (l *layout) findStrayKeys() Step {
 			if l.Formed && !l.allSlotsServed() {
 				return l.wait("all slots to be served. Node " + label(n) + " has keys that may be the only copy: run 'clusternode cluster check'")
 			}
+			if n.DiskFails { // it may be a former primary that is an in-sync replica by now
+				return l.wait("node " + label(n) + " to save its cluster configuration: free or repair its disk")
+			}
 			return l.wait("node " + label(n) + " to be empty: it is starting, or it has keys but no slots. " +
 				"If it still has no slots once it is up, save the keys that you need, then run FLUSHALL on it")
 		}

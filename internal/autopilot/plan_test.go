@@ -182,6 +182,14 @@ func TestStrayKeysAreReportedFirst(t *testing.T) {
 	require.Contains(t, Next(s).WaitsFor, "may be the only copy")
 }
 
+func TestNodeThatCannotSaveItsRoleIsNotToBeFlushed(t *testing.T) {
+	s := formed(t, 1, 1, "aaa")
+	former := newLayout(s).spares[0]
+	former.Empty, former.DiskFails = false, true
+	require.Contains(t, Next(s).WaitsFor, "free or repair its disk")
+	require.NotContains(t, Next(s).WaitsFor, "FLUSHALL")
+}
+
 func TestDuplicateNamesDoNotMatch(t *testing.T) {
 	s := formed(t, 1, 1, "abab")
 	gone := newLayout(s).shards[0].replicas[0]
