@@ -97,6 +97,10 @@ func runFailover(s *session) (any, error) {
 			}
 		}
 	}
+	restore := ""
+	if s.o.takeover || s.o.force && !n.Synchronous {
+		restore = v.LostWritesAdvice(n)
+	}
 	// Refusals may pass: the link on the bus to a primary that the replica has just met is not there at once. An
 	// attempt may fail for such a reason, too: Redis counts no votes of primaries that it does not know as such yet.
 	var begun time.Time
@@ -115,6 +119,9 @@ func runFailover(s *session) (any, error) {
 		}
 		return fmt.Errorf("%s is still a replica: see its log for the reason. Use --force if its primary is down, or --takeover if no majority of primaries is reachable", n.Addr)
 	})
+	if err == nil && restore != "" { // also if the nodes then do not agree, because a second run cannot tell the time
+		defer s.out.sayf("%s", restore)
+	}
 	lost := len(v.LostPrimaries())
 	switch {
 	case err != nil:
@@ -127,6 +134,9 @@ func runFailover(s *session) (any, error) {
 		return nil, err
 	}
 	s.out.okf("%s is now the primary of %s.", n.Addr, errtext.Count(n.Slots.Len(), "slot"))
+	for _, unsaved := range v.UnsavedReplicas() {
+		s.out.warnAlways(unsaved.Addr + " is a replica, but cannot save that role, so the other nodes still list its previous one. Free or repair its disk.")
+	}
 	if n.Standby {
 		s.out.sayf("It is outside the active region, so it hands the shard back when that has a synchronized replica.")
 	}

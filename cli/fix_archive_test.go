@@ -44,6 +44,35 @@ func TestFixPrintsARestoreFromTheArchive(t *testing.T) {
 	require.Contains(t, run(t, g.words("call $0 GET a")...).out, "kept")
 }
 
+func TestTakeoverPrintsARestoreFromTheArchive(t *testing.T) {
+	t.Parallel()
+	g := (&votingNodes{t: t}).startSteady(3, "--archive-url", "file://"+t.TempDir(), "--archive-max-delay", "100ms")
+	g.must("create $0 $1 $2 --replicas 2")
+	primary := awaitWrite(t, g.nodes...)
+	require.Same(t, g.nodes[0], primary)
+	replica := g.nodes[1]
+	archived := func(n *testserver.Server) {
+		now := time.Now().UnixMilli()
+		poll.Until(t, func() bool {
+			return client.InfoNumber(mustDo(t, n, "INFO", "archive").Str, "archive_restore_point_ms") > now+200
+		})
+	}
+	poll.Until(t, func() bool { return mustDo(t, replica, "DBSIZE").Str == "1" })
+	doAll(t, replica, "CONFIG SET masterauth wrong; CLIENT KILL TYPE master")
+	doAll(t, primary, "SET a archived")
+	archived(primary)
+	primary.Crash()
+
+	restore := regexp.MustCompile(`clusternode cluster (restore .*--at before:.*--missing-only)`)
+	poll.Until(t, func() bool { return restore.MatchString(run(t, g.words("failover $1")...).err) })
+	advice := restore.FindStringSubmatch(g.must("failover $1 --takeover"))
+	require.NotNil(t, advice)
+	archived(replica)
+	require.True(t, mustDo(t, replica, "GET", "a").Null)
+	g.must(advice[1])
+	require.Equal(t, "archived", mustDo(t, replica, "GET", "a").Str)
+}
+
 func TestFixSaysThatItCannotReadTheEndpoint(t *testing.T) {
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")

@@ -289,6 +289,13 @@ func (v *View) SeenAlive(n *Node) (known bool) {
 func (v *View) FailoverAdvice(replica *Node) string {
 	const loss = "Writes that it has not received are lost:"
 	voters := v.Filter(func(n *Node) bool { return n.Conn != nil && !n.Replica() && !n.Slots.Empty() })
+	promote := func(option string) string {
+		command := CommandLine(v.Flags, "failover", replica.Addr, option)
+		if option == "--force" && replica.Synchronous { // it has every acknowledged write
+			return command
+		}
+		return strings.TrimSuffix(command+"\n"+v.LostWritesAdvice(replica), "\n")
+	}
 	switch {
 	case v.promotionCandidate() != "":
 		return v.promoteAdvice()
@@ -298,18 +305,17 @@ func (v *View) FailoverAdvice(replica *Node) string {
 		return "Restart the primary. Its replica was started from an old copy of its directory, and cannot be promoted until that problem is resolved."
 	case replica.Standby && replica.Synchronous:
 		return "Its replica is a standby, so it cannot be elected. Restart the primary or, if it is permanently lost, promote the standby " +
-			"without an election. That can lose acknowledged writes:" + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
+			"without an election. That can lose acknowledged writes:" + promote("--takeover")
 	case replica.Standby:
-		return "Its replica is a standby, which is not elected automatically. Restart the primary, or promote the standby. " + loss +
-			CommandLine(v.Flags, "failover", replica.Addr, "--force")
+		return "Its replica is a standby, which is not elected automatically. Restart the primary, or promote the standby. " + loss + promote("--force")
 	case replica.outOfSync, replica.Synchronous && replica.diverged:
 		return "Its replica is not in sync, so it cannot be elected. Restart the primary or, if it is permanently lost, promote the replica " +
-			"without an election. That can lose acknowledged writes:" + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
+			"without an election. That can lose acknowledged writes:" + promote("--takeover")
 	case v.Voters().Fixed(), len(voters) > len(v.LostPrimaries()):
-		return "Restart the primary, or promote its replica. " + loss + CommandLine(v.Flags, "failover", replica.Addr, "--force")
+		return "Restart the primary, or promote its replica. " + loss + promote("--force")
 	}
 	return "No majority of primaries is reachable to elect a replica. Restart the primary or, if you are sure that it is down, " +
-		"promote its replica without an election. " + loss + CommandLine(v.Flags, "failover", replica.Addr, "--takeover")
+		"promote its replica without an election. " + loss + promote("--takeover")
 }
 
 // RecoveryAdvice says what to do about a node that could not be queried. It suggests nothing destructive for a

@@ -15,7 +15,7 @@ import (
 func member(t *testing.T, id, ranges string) *Node {
 	set, err := slots.ParseSet(ranges)
 	require.NoError(t, err)
-	return &Node{Line: Line{ID: id, Flags: []string{"master"}, Slots: *set}, Addr: id + ":1", Conn: &client.Conn{}}
+	return &Node{Line: Line{ID: id, Flags: []string{"master"}, Slots: *set}, Addr: id + ":1", Conn: &client.Conn{}, Info: new("")}
 }
 
 // agree lets every node know the others as they are.

@@ -137,9 +137,9 @@ func (v *View) NameOf(id string) string {
 
 // opinions groups the nodes by what they hold for the cluster's state; one group means agreement.
 func (v *View) opinions() []string {
-	groups := map[string][]string{}
-	for _, n := range v.connected() {
-		groups[n.opinion()] = append(groups[n.opinion()], n.Addr)
+	groups := v.groupByOpinion(nil)
+	if len(groups) > 1 {
+		groups = v.groupByOpinion(v.UnsavedReplicas()) // their own findings name the cause
 	}
 	var out []string
 	for _, addrs := range groups {
@@ -149,13 +149,26 @@ func (v *View) opinions() []string {
 	return out
 }
 
-// opinion is who owns what and who follows whom as the node sees it, in a form that can be compared.
-func (n *Node) opinion() string {
+func (v *View) groupByOpinion(anyRole []*Node) map[string][]string {
+	groups := map[string][]string{}
+	for _, n := range v.connected() {
+		opinion := n.opinion(anyRole...)
+		groups[opinion] = append(groups[opinion], n.Addr)
+	}
+	return groups
+}
+
+// opinion is who owns what and who follows whom as the node sees it, in a form that can be compared. It leaves out whom
+// the nodes in anyRole follow.
+func (n *Node) opinion(anyRole ...*Node) string {
 	if n.Fingerprint != "" {
 		return n.Fingerprint
 	}
 	var rows []string
 	for _, l := range n.Peers {
+		if slices.ContainsFunc(anyRole, func(o *Node) bool { return o.ID == l.ID }) {
+			l.Primary = ""
+		}
 		if !l.Has("handshake") {
 			rows = append(rows, l.ID+" "+l.Primary+" "+l.Slots.String())
 		}

@@ -3,6 +3,7 @@ package topology
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,9 +17,39 @@ import (
 // archiveRestoreAdvice says how to refill lost slots from the archive. It is "" if no reachable node archives.
 // The slots must not have their new owners yet, because the command selects their last data before the present.
 func (v *View) archiveRestoreAdvice(lost *slots.Set) string {
+	mode := []string{"--missing-only"}
+	if lost.Len() == slots.Count { // The function libraries are lost too, and --missing-only would leave them out.
+		mode = []string{"--resume", "--no-shared"}
+	}
+	command, missing := v.archiveRestore(lost, mode...)
+	if command == "" {
+		return ""
+	}
+	return fmt.Sprintf("No reachable node has keys of %s. To refill only those from the archive, run this after the repair%s:%s",
+		errtext.Count(lost.Len(), "uncovered slot"), missing, command)
+}
+
+// LostWritesAdvice says how to restore the archived keys that a replica lacks if it is promoted without its primary. It is ""
+// if no reachable node archives. The replica must not be promoted yet, because later restore points have only its data.
+func (v *View) LostWritesAdvice(replica *Node) string {
+	at := slices.IndexFunc(v.Nodes, func(p *Node) bool { return p.ID == replica.Primary && !p.Slots.Empty() })
+	if at < 0 || replica.Info != nil { // the monitor has no connection for CONFIG GET
+		return ""
+	}
+	command, missing := v.archiveRestore(&v.Nodes[at].Slots, "--missing-only")
+	if command == "" {
+		return ""
+	}
+	return fmt.Sprintf("The archive may have writes that %s has not received. To restore the keys that it lacks, run this after the promotion%s:%s",
+		replica.Addr, missing, command)
+}
+
+// archiveRestore returns the command that restores the last data of some slots before the present, or "" if no reachable node
+// archives. missing names the options that the operator has to add.
+func (v *View) archiveRestore(lost *slots.Set, mode ...string) (command, missing string) {
 	n, info := v.archivingNode()
 	if n == nil {
-		return ""
+		return "", ""
 	}
 	configured := n.directive("archive-url")
 	url := cmp.Or(configured, strings.ReplaceAll(client.InfoField(info, "archive_url"), "%3D", "="))
@@ -36,19 +67,14 @@ func (v *View) archiveRestoreAdvice(lost *slots.Set) string {
 	add("--at", "before:"+units.FormatTime(v.earliestClock()))
 	if lost.Len() < slots.Count {
 		add("--slots", strings.ReplaceAll(lost.String(), " ", ","))
-		args = append(args, "--missing-only")
-	} else { // The function libraries are lost too, and --missing-only would leave them out.
-		args = append(args, "--resume", "--no-shared")
 	}
-	missing := ""
 	if configured == "" && strings.HasPrefix(url, "s3:") {
 		missing = ", with --s3-endpoint and --s3-region if the nodes set archive-endpoint and archive-region (CONFIG GET was refused)"
 	}
 	if client.InfoField(info, "archive_encryption") != "none" {
 		missing += ", and add --identity with the file of the private key"
 	}
-	return fmt.Sprintf("No reachable node has keys of %s. To refill only those from the archive, run this after the repair%s:%s",
-		errtext.Count(lost.Len(), "uncovered slot"), missing, v.Command("restore", args...))
+	return v.Command("restore", append(args, mode...)...), missing
 }
 
 // ArchiveLocation returns archive-url, archive-endpoint and archive-region of the nodes, and the cluster's lineage.

@@ -1,11 +1,13 @@
 package topology
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"clusternode/internal/observe/health"
 	"clusternode/slots"
 )
 
@@ -15,7 +17,7 @@ func (v *View) Settle(s *Access) error {
 	return s.Await(SettleLimit, func() error {
 		err := v.Unsettled()
 		if err != nil && time.Since(began) > 10*PollEvery {
-			if !reminded {
+			if !reminded && len(v.UnsavedReplicas()) == 0 { // a node that cannot save completes no handshake
 				// Redis tells news to one node a second. A node that is introduced again tells all at once.
 				reminded = true
 				if err := v.Introduce(v.Alive()); err != nil {
@@ -84,21 +86,40 @@ func (n *Node) Up() error {
 // Unsettled says why the nodes do not all serve and agree yet.
 func (v *View) Unsettled() error {
 	err := v.Each(v.connected(), func(n *Node) error {
-		err := n.Up()
-		if err == nil {
-			err = n.Refresh()
+		if err := n.Up(); err != nil {
+			return err
 		}
-		for _, l := range n.Peers {
-			if err == nil && l.Has("handshake") {
-				err = fmt.Errorf("%s has not completed a handshake with another node yet", n.Addr)
-			}
-		}
-		return err
+		return n.Refresh()
 	})
 	if err != nil {
 		return err
 	}
+	for _, n := range v.connected() {
+		if slices.ContainsFunc(n.Peers, func(l Line) bool { return l.Has("handshake") }) {
+			err = errors.Join(err, fmt.Errorf("%s has not completed a handshake with another node yet", n.Addr))
+		}
+	}
+	if err != nil && len(v.UnsavedReplicas()) == 0 {
+		return err
+	}
 	return v.Disagreement()
+}
+
+// UnsavedReplicas returns the replicas whose role other nodes do not know, because a node announces only what it has saved.
+// Waiting does not help until their disks work.
+func (v *View) UnsavedReplicas() []*Node {
+	alive := v.Alive()
+	return v.Filter(func(n *Node) bool {
+		if n.Conn == nil || !n.Replica() {
+			return false
+		}
+		outdated := func(l Line) bool { return l.ID == n.ID && l.Primary != n.Primary && l.Slots.Empty() }
+		if !slices.ContainsFunc(alive, func(other *Node) bool { return slices.ContainsFunc(other.Peers, outdated) }) {
+			return false
+		}
+		info := n.infoSection("health")
+		return reports(info, health.NodesConfFailed) || reports(info, health.DiskHung)
+	})
 }
 
 func (v *View) Disagreement() error {
