@@ -82,6 +82,8 @@ func runFailover(s *session) (any, error) {
 		command = append(command, "FORCE")
 	case s.o.takeover:
 		command = append(command, "TAKEOVER")
+	case slices.Contains(v.UnsavedReplicas(), n):
+		return nil, fmt.Errorf("replica %s cannot be elected, because it cannot save its cluster configuration: free or repair its disk", n.Addr)
 	default:
 		if p, err := v.Find(n.Primary); err == nil && p.Conn == nil && !v.SeenAlive(p) && client.ErrorReply(p.Err) == "" {
 			return nil, fmt.Errorf("a manual failover needs the primary: %w\n%s", p.Err, v.FailoverAdvice(n))

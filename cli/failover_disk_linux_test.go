@@ -25,6 +25,7 @@ func TestFailoverFromAPrimaryWithAFullDisk(t *testing.T) {
 	got := run(t, "failover", full.Addr)
 	require.Zero(t, got.status, "%v", got)
 	require.Contains(t, strings.Join(strings.Fields(got.out+got.err), " "), full.Addr+" is a replica, but cannot save that role")
+	g.refused("failover "+full.Addr, "cannot be elected")
 	got = run(t, "check", full.Addr)
 	require.Contains(t, got.out, "SAVECONFIG")
 	require.NotContains(t, got.out, "disagree")
