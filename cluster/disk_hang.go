@@ -49,7 +49,10 @@ func (m *Machine) tickDiskHang() {
 		m.dirty.view = true
 	}
 	h.trackError(m.now, m.data.DiskError, m.sync.shardSync())
-	errorLasts := h.refusesWrites() && m.now-h.failsSince > m.cfg.hangLimit() && !m.self.rec.sync.pending
+	errorLasts := h.refusesWrites() && m.now-h.failsSince > m.cfg.hangLimit()
+	// The successor must be able to accept writes without this node, which may be unable to rejoin the in-sync set.
+	set := &m.self.rec.sync
+	stepsDownForError := errorLasts && !set.pending && len(set.members.all())-2 >= m.cfg.MinInSyncReplicas
 	successor := func(n *node) bool {
 		current := !n.copy.fromFiles && n.history == m.data.History
 		return current && n.stands() && m.sync.mayReplace(n.incarnation(), m.self)
@@ -59,7 +62,7 @@ func (m *Machine) tickDiskHang() {
 		return n != m.self && m.connected(n) && n.canVote() && !mayStepDownToo
 	}
 	switch {
-	case !m.diskHangs() && !errorLasts, !m.self.owner(), m.recovery.on:
+	case !m.diskHangs() && !stepsDownForError, !m.self.owner(), m.recovery.on:
 		h.silentUntil, h.retryAt = 0, 0
 	case !m.copies().anyReplica(m.self, successor) || !m.quorate(votes, nil):
 		h.silentUntil = 0

@@ -40,6 +40,13 @@ func TestPrimaryWithADiskError(t *testing.T) {
 	}
 }
 
+func TestPrimaryWithADiskErrorStaysIfItsSuccessorWouldLackReplicas(t *testing.T) {
+	s := newSyncSim(t, 1, 1, threeShards(1)...)
+	s.nodes[0].server.diskError = true
+	s.run(12 * time.Second)
+	require.True(t, s.primaryOf(0) == s.nodes[0])
+}
+
 func TestAsynchronousPrimaryWithADiskErrorStays(t *testing.T) {
 	h := newManualFailoverShard(t)
 	h.primary.m.data.DiskError = true
