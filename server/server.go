@@ -394,11 +394,9 @@ func (s *Server) cron() {
 		case <-next.C:
 			s.counters.peak.Raise(s.usedMemory())
 			s.muteBus()
-			if !s.life.cronPaused.Load() {
-				s.life.leaving.unlessFilesAreFinal(func() {
-					s.snaps.SaveIfDue()
-					s.aof.RewriteIfDue()
-				})
+			if !s.life.cronPaused.Load() && !s.snaps.FilesFrozen() && !s.life.leaving.exiting() {
+				s.snaps.SaveIfDue()
+				s.aof.RewriteIfDue()
 			}
 			s.throttleForAOF()
 			s.env.Tenants.Ledger.Review()

@@ -36,8 +36,6 @@ type shutdown struct {
 	deadline atomic.Pointer[time.Time] // of the wait in progress; nil: there is none
 	clients  atomic.Int64              // that are blocked in SHUTDOWN
 	drain    drainer
-
-	scheduling sync.Mutex // held while cron starts a save or a rewrite, so that a shutdown can cancel it
 }
 
 // errExiting refuses what would change the files after the last save, or reverse a shutdown that cannot be aborted any more.
@@ -47,22 +45,6 @@ const errExiting = "ERR The server is exiting"
 func (t *shutdown) exiting() bool {
 	run := t.current()
 	return run != nil && run.final.Load()
-}
-
-// unlessFilesAreFinal calls schedule, unless a shutdown must leave the files as they are. NOSAVE is how an operator keeps
-// them after a mistake, and a shutdown can take long enough for a save rule to become due.
-func (t *shutdown) unlessFilesAreFinal(schedule func()) {
-	t.scheduling.Lock()
-	defer t.scheduling.Unlock()
-	if run := t.current(); run == nil || !run.flags.NoSave && !run.final.Load() {
-		schedule()
-	}
-}
-
-// awaitScheduling waits until a save that cron is starting can be canceled.
-func (t *shutdown) awaitScheduling() {
-	t.scheduling.Lock()
-	defer t.scheduling.Unlock()
 }
 
 // finalize ends the time for SHUTDOWN ABORT. It reports false if one has come.
@@ -125,6 +107,9 @@ func (s *Server) Shutdown(f ShutdownFlags) error {
 		t.run = run
 		go run.carry()
 	}
+	if f.NoSave && !run.final.Load() { // also if it joins a shutdown that would save
+		s.snaps.FreezeFiles(true)
+	}
 	t.mu.Unlock()
 	if f.NoSave && run.blockedByScript(f.Now) {
 		s.shutDownDuringScript()
@@ -182,6 +167,7 @@ func (run *shutdownRun) carry() {
 		}
 		s.life.leaving.mu.Lock()
 		s.life.leaving.run = nil
+		s.snaps.FreezeFiles(false)
 		s.life.leaving.mu.Unlock()
 		close(run.decided)
 		return
@@ -191,15 +177,10 @@ func (run *shutdownRun) carry() {
 	s.Close()
 }
 
-const killingSave = "There is a child saving an .rdb. Killing it!"
-
 // prepare does what has to be done before the node can close.
 func (run *shutdownRun) prepare() (err error) {
 	s := run.s
 	s.life.leaving.waitsFor(time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second)
-	if run.flags.NoSave {
-		s.snaps.CancelSave(killingSave) // it could end during the next steps
-	}
 	if err := run.leaveSlots(); err != nil {
 		return err
 	}
@@ -243,8 +224,7 @@ func (run *shutdownRun) prepare() (err error) {
 	if s.bus != nil {
 		s.bus.ShuttingDown(run.saves())
 	}
-	leaving.awaitScheduling()
-	if s.snaps.CancelSave(killingSave); !run.saves() {
+	if s.snaps.CancelSave("There is a child saving an .rdb. Killing it!"); !run.saves() {
 		return nil
 	}
 	s.log.Notice("Saving the final RDB snapshot before exiting.")
@@ -275,7 +255,8 @@ func (run *shutdownRun) save() error {
 
 // saves reports whether the shutdown ends with a final save.
 func (run *shutdownRun) saves() bool {
-	return run.flags.Save || !run.flags.NoSave && run.s.snaps.HasSaveRules()
+	wanted := run.flags.Save || !run.flags.NoSave && run.s.snaps.HasSaveRules()
+	return wanted && !run.s.snaps.FilesFrozen()
 }
 
 // rejoinWait bounds the wait for a partial resynchronization after the failover of a shutdown.

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 	"clusternode/resp"
@@ -107,13 +108,10 @@ func TestShutdownNosaveLeavesTheFilesAlone(t *testing.T) {
 	slowReader.send("GETDEL", "big")
 	poll.Equal(t, ":0", func() string { return c.do("EXISTS", "big") })
 	leaving := &n.s.life.leaving
-	scheduled := 0
-	leaving.unlessFilesAreFinal(func() { scheduled++ })
 	c.send("SHUTDOWN", "NOSAVE")
 	poll.Until(t, leaving.exiting)
 
-	leaving.unlessFilesAreFinal(func() { scheduled++ })
-	require.Equal(t, 1, scheduled)
+	require.ErrorIs(t, n.s.snaps.Save(), snapshot.ErrCanceled, "a save that was queued")
 	require.Equal(t, errExiting, leaving.abort())
 	for _, name := range []string{"save", "bgsave", "bgrewriteaof"} {
 		x := command.Ctx{W: new(resp.Writer)}
@@ -123,6 +121,19 @@ func TestShutdownNosaveLeavesTheFilesAlone(t *testing.T) {
 	slowReader.read()
 	<-n.s.Done()
 	require.NoFileExists(t, filepath.Join(n.dir(), "dump.rdb"))
+}
+
+func TestFrozenFilesSurviveARewrite(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, false, "--appendonly", "yes")
+	c := n.dial()
+	c.awaitRewrite()
+	require.Equal(t, "+OK", c.do("SET", "key", "1"))
+	before := n.appendFiles(t)
+	n.s.snaps.FreezeFiles(true)
+	require.Contains(t, c.do("BGREWRITEAOF"), "+Background")
+	poll.Until(t, func() bool { return n.info("persistence", "aof_rewrite_in_progress") == "0" })
+	require.Subset(t, n.appendFiles(t), before)
 }
 
 func TestShutdownSafe(t *testing.T) {

@@ -169,6 +169,9 @@ func (r *aofRewrite) finish(err error) {
 
 // adopt makes the finished base that of the log, unless err says why there is none.
 func (r *aofRewrite) adopt(err error) {
+	if err == nil && !r.fresh && r.a.snaps.FilesFrozen() {
+		err = snapshot.ErrCanceled
+	}
 	switch {
 	case r.w == nil && err == nil:
 		if err = r.log.Adopt(r.base, math.MaxInt64); err == nil {

@@ -26,6 +26,8 @@ type saving struct {
 	outdatedAt atomic.Pointer[time.Time]
 	watch      vfs.Stopwatch // see DiskWait
 
+	frozen atomic.Bool // see FreezeFiles
+
 	flushPending bool         // guarded by the gate: see SaveFlushed
 	flushCancels atomic.Int64 // saves that FLUSHALL canceled
 	gateSaves    atomic.Int64 // files written under the gate, which do not queue behind snapshots
@@ -172,6 +174,13 @@ func (s *Service) BgsaveCommand(schedule, inExec bool) (started bool, err error)
 func (s *Service) logSaving() {
 	s.log.Notice("Background saving started by pid %s", strconv.Itoa(os.Getpid()))
 }
+
+// FreezeFiles cancels every save and AOF rewrite that would replace a file while it is on. SHUTDOWN NOSAVE is how an
+// operator keeps the files after a mistake, and a shutdown can take long enough for a save.
+func (s *Service) FreezeFiles(on bool) { s.saves.frozen.Store(on) }
+
+// FilesFrozen reports the state of FreezeFiles.
+func (s *Service) FilesFrozen() bool { return s.saves.frozen.Load() }
 
 // CancelSave gives up a dump file that is being written; why is for the log.
 func (s *Service) CancelSave(why string) {

@@ -147,7 +147,7 @@ func (d *dumpFile) settle() error {
 func (d *dumpFile) rename() error {
 	d.moving.Lock()
 	defer d.moving.Unlock()
-	if d.canceled.Load() {
+	if d.canceled.Load() || d.s.FilesFrozen() {
 		return ErrCanceled
 	}
 	if d.superseded { // The data is saved, by the newer file.
