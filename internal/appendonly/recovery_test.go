@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
-	"clusternode/internal/vfs"
 	"clusternode/internal/testing/stallfs"
+	"clusternode/internal/vfs"
 )
 
 // After a failed fsync the AOF needs a new base. The writer must not spin meanwhile.
