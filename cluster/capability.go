@@ -42,7 +42,7 @@ const (
 	CapExtendedSearch
 	// CapRegions: the node follows the rules for standby regions, and ranks claims by their promotion. See regions.go.
 	CapRegions
-	// capEarlyFailover: the node understands takeWhileLoading, see restart_early.go.
+	// capEarlyFailover: the node understands takeWhileLoading and drainState, see restart_early.go.
 	capEarlyFailover
 )
 

@@ -20,9 +20,10 @@ func (m *Machine) copies() shardCopies { return shardCopies{&m.core, &m.files} }
 
 // copyFlags is what a heartbeat says about the sender's data, besides its position. Older releases set none.
 type copyFlags struct {
-	fromFiles  bool // see shardCopies.running
-	edited     bool // Data.Edited
-	ineligible bool // see Machine.whyIneligible
+	fromFiles  bool       // see shardCopies.running
+	edited     bool       // Data.Edited
+	ineligible bool       // see Machine.whyIneligible
+	drained    drainState // only for a primary that is loading, see Data.drainStateFor
 }
 
 // originMessage is the body of kindOrigin. It precedes a heartbeat within a shard if the receiver may not know the

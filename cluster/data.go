@@ -35,6 +35,8 @@ type Data struct {
 	Synced bool
 	// Diverged: the replica could not apply a command of its primary. See diverged.go.
 	Diverged bool
+	// Differs means that the replica's data has changes that are in no stream, or has failed a verification.
+	Differs bool
 	// FromPrimary: the stream of the primary that the last view names has reached the
 	// node.
 	FromPrimary bool

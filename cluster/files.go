@@ -47,6 +47,7 @@ type provenance struct {
 	directory directoryState
 	redundant redundancy
 	lock      directoryLock
+	heir      heirProof // not saved
 }
 
 // formerHistory is a history of a shard that the node has left.

@@ -138,6 +138,9 @@ func (h *heartbeat) append(b []byte, k kind) []byte {
 	if h.voted {
 		b = binary.BigEndian.AppendUint64(b, h.won)
 	}
+	if h.copy.drained != notDrained {
+		b = append(b, byte(h.copy.drained))
+	}
 	for _, id := range h.contested {
 		b = appendID(b, id)
 	}
@@ -152,9 +155,15 @@ func parseHeartbeat(body []byte) (h heartbeat, err error) {
 	h.clear, h.voted, h.loading = flags&heartbeatClear != 0, flags&heartbeatVoted != 0, flags&heartbeatLoading != 0
 	h.saved = flags&heartbeatSaved != 0
 	h.diskFailing = flags&heartbeatDiskFailing != 0
-	h.copy = copyFlags{flags&heartbeatFromFiles != 0, flags&heartbeatEdited != 0, flags&heartbeatIneligible != 0}
+	h.copy = copyFlags{flags&heartbeatFromFiles != 0, flags&heartbeatEdited != 0, flags&heartbeatIneligible != 0, notDrained}
 	if h.voted {
 		h.won = r.u64()
+	}
+	if len(r.b)%idBytes == 1 { // the flags have no bit left
+		h.copy.drained = drainState(r.byte())
+		if h.copy.drained != drainedIntact && h.copy.drained != drainedDiffers {
+			return h, ErrWire
+		}
 	}
 	if h.epoch > maxEpoch || h.won > maxEpoch || h.offset < 0 || len(r.b) > maxOpenVotes*idBytes {
 		return h, ErrWire

@@ -41,6 +41,7 @@ func (m *Machine) tickRestartRecovery() {
 	case !b.on:
 		return
 	case !m.self.owner():
+		m.files.heir.noteWinner(m.self.rec.Primary)
 		m.recovery = restartRecovery{}
 		return
 	case m.data.Loading:

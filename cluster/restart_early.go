@@ -55,6 +55,59 @@ func (l *directoryLock) appendConf(b []byte) []byte {
 	return fmt.Appendf(b, " %s %d", varLock, l.saved)
 }
 
+// drainState is what a replica tells a primary that is loading. The zero value is not sent.
+type drainState byte
+
+const (
+	notDrained     drainState = iota // its socket may have more than its offset says, or it runs an older release
+	drainedIntact                    // it has read the old stream to its end
+	drainedDiffers                   // likewise, but with Data.Differs
+)
+
+// drainStateFor returns the state for a heartbeat from self to n. Older releases would reject it, so the record that
+// announces the capability must be that of the process on the link, which is linked.
+func (d *Data) drainStateFor(self, n *node, linked Boot) drainState {
+	understands := n.rec.Capabilities&capEarlyFailover != 0 && n.rec.Version.Boot == linked
+	switch {
+	case n.id != self.rec.Primary || !n.loading || !understands || d.Receiving:
+		return notDrained
+	case d.Differs:
+		return drainedDiffers
+	}
+	return drainedIntact
+}
+
+// heirProof says that a replica had all data of this node's files when it was asked to take over. Then a full
+// resynchronization from it need not retain them. The zero value proves nothing.
+type heirProof struct {
+	id   string
+	boot Boot
+	file Position
+}
+
+// noteWinner is called with the node that has replaced this primary.
+func (h *heirProof) noteWinner(id string) {
+	if id != h.id {
+		*h = heirProof{}
+	}
+}
+
+// covers reports whether p is that replica, and the load has given no more than the files were known to have.
+func (h *heirProof) covers(p *node, d *Data) bool {
+	within := d.Synced && d.Next == h.file.History && d.Offset <= h.file.Offset
+	return p.id == h.id && p.rec.Version.Boot == h.boot && within && !d.Edited && !d.Differs
+}
+
+// proveHeir returns the proof about the replica with this ID, if there is one. file describes the data up to end.
+func proveHeir(id string, replicas []replicaCopy, file recency.Copy, end Position) heirProof {
+	for _, r := range replicas {
+		if r.id == id && end != (Position{}) && r.copy.drained == drainedIntact && r.replaces(file) {
+			return heirProof{id, r.dataBoot, end}
+		}
+	}
+	return heirProof{}
+}
+
 // replicaCopy is a replica that answers, and its data.
 type replicaCopy struct {
 	*node
@@ -63,14 +116,14 @@ type replicaCopy struct {
 }
 
 // replaces reports whether the replica has all data of the file, and should take over. As after the load, a replica
-// that would not stand for election takes over only to keep newer data.
+// that would not stand for election takes over only to keep newer data. So does one whose data differs from the stream.
 func (r replicaCopy) replaces(file recency.Copy) bool {
 	comparable := file.Seen != 0 && r.data.Seen != 0
 	if !comparable || !r.mayServe || !r.data.Running || r.rec.Diverged || r.data.Offset < file.Offset {
 		return false
 	}
 	order := recency.Compare(r.data, file)
-	return order == recency.Newer || order == recency.Same && r.stands()
+	return order == recency.Newer || order == recency.Same && r.stands() && r.copy.drained == drainedIntact
 }
 
 // earlyHeir returns the replica that has all data of the file and of the other replicas, or nil.
@@ -78,7 +131,7 @@ func earlyHeir(file recency.Copy, replicas []replicaCopy) (heir *node) {
 	for _, r := range replicas {
 		mayHaveMore := func(other replicaCopy) bool {
 			order := recency.Compare(other.data, r.data)
-			return order == recency.Newer || order == recency.Undecided
+			return order == recency.Newer || order == recency.Undecided || other.copy.drained == notDrained
 		}
 		if r.replaces(file) && !slices.ContainsFunc(replicas, mayHaveMore) && (heir == nil || r.rec.indexes < heir.rec.indexes) {
 			heir = r.node
@@ -109,14 +162,6 @@ func (m *Machine) tickEarlyFailover() {
 		m.recovery.early = earlyWait{}
 		return
 	}
-	if m.awaitsMembers() || m.self.rec.sync.on() || m.data.File == (Position{}) {
-		return
-	}
-	_, unknown, loading := m.richest()
-	waited := m.recovery.early.over(m.now, m.cfg.recoveryWait(), loading)
-	if unknown && !waited {
-		return
-	}
 	c, end := m.copies(), m.data.File
 	var replicas []replicaCopy
 	for _, n := range m.order {
@@ -126,7 +171,18 @@ func (m *Machine) tickEarlyFailover() {
 	}
 	file := c.copyAt(end.Offset, m.files.origins.describe(end.History, end.Offset), copyFlags{fromFiles: true})
 	file.Empty = false // a primary without a replication stream has keys at offset 0
-	if heir := earlyHeir(file, replicas); heir != nil && !m.awaitsAbsentCopy(heir) {
-		m.askHeir(heir)
+	if !m.awaitsMembers() && !m.self.rec.sync.on() && end != (Position{}) {
+		for _, r := range replicas {
+			if r.copy.drained == notDrained && r.since == 0 && m.Supports(r.id, capEarlyFailover) {
+				m.ping(r.node) // the next regular heartbeat may be seconds away
+			}
+		}
+		_, unknown, loading := m.richest()
+		waited := m.recovery.early.over(m.now, m.cfg.recoveryWait(), loading)
+		heir := earlyHeir(file, replicas)
+		if (!unknown || waited) && heir != nil && !m.awaitsAbsentCopy(heir) {
+			m.askHeir(heir)
+		}
 	}
+	m.files.heir = proveHeir(m.recovery.heir, replicas, file, end)
 }

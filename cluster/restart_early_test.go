@@ -6,13 +6,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/datasafety/recency"
+	"clusternode/slots"
 )
 
 func TestEarlyHeir(t *testing.T) {
 	file := recency.Copy{ID: 7, Seen: 2, Offset: 100}
 	replica := func(id uint32, seen int, offset int64, change func(*replicaCopy)) replicaCopy {
 		r := replicaCopy{newNode("r"), recency.Copy{ID: id, Seen: seen, Offset: offset, Running: true}, true}
+		r.copy.drained = drainedIntact
 		if change != nil {
 			change(&r)
 		}
@@ -21,11 +24,17 @@ func TestEarlyHeir(t *testing.T) {
 	diverged := func(r *replicaCopy) { r.rec.Diverged = true }
 	standby := func(r *replicaCopy) { r.mayServe = false }
 	noFailover := func(r *replicaCopy) { r.rec.NoFailover = true }
+	differs := func(r *replicaCopy) { r.copy.drained = drainedDiffers }
+	receiving := func(r *replicaCopy) { r.copy.drained = notDrained }
 	for name, c := range map[string]struct {
 		replicas []replicaCopy
 		want     int // -1: none
 	}{
 		"the same data":                  {[]replicaCopy{replica(7, 2, 100, nil)}, 0},
+		"the same offset, other data":    {[]replicaCopy{replica(7, 2, 100, differs)}, -1},
+		"a tie with other data":          {[]replicaCopy{replica(7, 2, 100, differs), replica(7, 2, 100, nil)}, 1},
+		"a greater offset, other data":   {[]replicaCopy{replica(7, 2, 101, differs)}, 0},
+		"another is still receiving":     {[]replicaCopy{replica(7, 2, 120, nil), replica(7, 2, 110, receiving)}, -1},
 		"one byte less":                  {[]replicaCopy{replica(7, 2, 99, nil)}, -1},
 		"a later ID":                     {[]replicaCopy{replica(8, 3, 150, nil)}, 0},
 		"a later ID with a lower offset": {[]replicaCopy{replica(8, 3, 50, nil)}, -1},
@@ -57,12 +66,55 @@ func (h manualFailoverShard) restartLoading() {
 	h.restart(Data{Loading: true, History: 9, Next: 9, File: Position{7, 50}})
 }
 
+// askReplica requests the failover from a replica that is still receiving, as only a synchronous shard does by itself.
+func (h manualFailoverShard) askReplica() {
+	h.run(time.Second)
+	require.Empty(h.t, h.primary.m.recovery.heir)
+	h.call(h.primary, func(m *Machine) { m.askHeir(m.nodes[h.replica.id()]) })
+}
+
+// The replica has the offset of the files, but has evicted keys or has not seen the end of its link. The primary serves
+// as soon as it has loaded them.
+func TestNoEarlyFailoverToADoubtfulReplica(t *testing.T) {
+	for _, d := range []Data{{Differs: true}, {Receiving: true}} {
+		h := newManualFailoverShard(t)
+		d.History, d.Next, d.Offset, d.Synced, d.FromPrimary = 7, 7, 50, true, true
+		h.replica.m.SetData(d)
+		h.restartLoading()
+		h.run(3 * time.Second)
+		require.True(t, h.primary.m.self.owner())
+		h.call(h.primary, func(m *Machine) { m.SetData(Data{History: 7, Next: 9, Previous: 7, Offset: 50}) })
+		h.until(time.Second, "the end of recovery", func() bool { return !h.primary.m.recovering() })
+		require.True(t, h.primary.m.self.owner())
+	}
+}
+
+func TestEarlyFailoverRetainsOnlyUnprovenData(t *testing.T) {
+	for _, differs := range []bool{false, true} {
+		h := newManualFailoverShard(t)
+		h.replica.m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, FromPrimary: true, Differs: differs})
+		h.restartLoading()
+		h.until(time.Second, "the failover", func() bool { return !h.primary.m.self.primary() })
+		h.run(time.Second)
+		verdict := func(loaded Data) discard.Action {
+			m := h.primary.m
+			loaded.History, loaded.Synced = loaded.Next, true
+			m.SetData(loaded)
+			return discard.Decide(discard.Evidence{Path: discard.Snapshot, Sender: new(m.JudgePrimary(h.now, 0, &slots.Set{}))}).Action
+		}
+		require.Equal(t, !differs, verdict(Data{Next: 7, Offset: 50}) == discard.Discard)
+		for _, d := range []Data{{Next: 7, Offset: 51}, {Next: 8, Offset: 50}, {Next: 7, Offset: 50, Edited: true}, {Next: 7, Offset: 50, Differs: true}} {
+			require.Equal(t, discard.Retain, verdict(d), "%+v", d)
+		}
+	}
+}
+
 // The replica's socket has acknowledged writes that are not in the primary's RDB file.
 func TestEarlyFailoverWaitsForTheEndOfTheStream(t *testing.T) {
 	h := newManualFailoverShard(t)
 	h.replica.m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, FromPrimary: true, Receiving: true})
 	h.restartLoading()
-	h.until(time.Second, "the request", func() bool { return h.primary.m.recovery.heir != "" })
+	h.askReplica()
 	h.takesOverOnlyWith(7, 120)
 }
 
@@ -83,7 +135,7 @@ func TestEarlyFailoverForgetsARestartedReplica(t *testing.T) {
 	h := newManualFailoverShard(t)
 	h.replica.m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, FromPrimary: true, Receiving: true})
 	h.restartLoading()
-	h.until(time.Second, "the request", func() bool { return h.primary.m.recovery.heir != "" })
+	h.askReplica()
 	h.crash(h.replica.i)
 	h.replica.kept = Data{History: 7, Next: 7, Offset: 20, Synced: true}
 	h.start(h.replica.i)

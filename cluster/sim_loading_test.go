@@ -97,6 +97,16 @@ var earlyFailovers = map[string]func(h asyncShard, p, r, other *simNode){
 		h.expectEarlyFailover(p)
 		require.True(h.t, r.m.self.primary())
 	},
+	"a replica has not read its socket": func(h asyncShard, p, _, other *simNode) {
+		h.drain(p)
+		other.server.stuck = true
+		h.killAndRestart(p, 0.5)
+		h.run(time.Second)
+		require.True(h.t, p.m.self.owner() && p.m.recovery.heir == "")
+		other.server.stuck = false
+		h.runUntil(500*time.Millisecond, "the request", func() bool { return p.m.recovery.heir != "" })
+		h.awaitWrites(simLoad)
+	},
 	"the AOF has more than the replicas": func(h asyncShard, p, r, other *simNode) {
 		r.lagging, other.lagging = true, true
 		h.run(200 * time.Millisecond)

@@ -21,6 +21,7 @@ type simServer struct {
 	follows string // the primary that the server replicates; it changes a little later than the view
 	synced  bool
 	loading bool // its files, see sim_loading_test.go
+	stuck   bool // the replica does not read its socket
 	broken  bool // a protocol error has ended the history of its data, which is intact
 	link    *simLink
 	commits *commit.Tracker
@@ -212,7 +213,7 @@ func (s *sim) replicate(v *simServer) {
 	s.applyQueue(v)
 	l := v.link
 	switch {
-	case v.follows == "", l == nil && len(v.queue) > 0:
+	case v.follows == "", v.stuck, l == nil && len(v.queue) > 0:
 	case l == nil:
 		s.connect(v)
 	case l.to.n.m == nil || l.to != l.to.n.server || l.to.id != l.id || l.to.follows != "" || l.member != v.n.view.Durability().Name:

@@ -39,6 +39,7 @@ type Sender struct {
 	WentBack    bool // it has restarted with a lower epoch or an earlier in-sync set, so it has left the shard's history
 	Unconfirmed bool // the shard is synchronous, and this incarnation is not a confirmed member of the in-sync set
 	Chosen      bool // CLUSTER REPLICATE has named this incarnation
+	HasAll      bool // this incarnation had all of the replica's data when it took the replica's place as the primary
 	Unclaimed   int  // how many slots have keys on the replica, although no primary claims them
 }
 
@@ -103,7 +104,7 @@ func decideSnapshot(e Evidence) Verdict {
 	case s.Unconfirmed:
 		return Verdict{Wait, "the voters have not confirmed its primary as a member of the in-sync set"}
 	}
-	if e.Continues || e.Redundant {
+	if e.Continues || e.Redundant || e.Sender != nil && e.Sender.HasAll {
 		return Verdict{Action: Discard}
 	}
 	return Verdict{Action: Retain}
