@@ -241,3 +241,44 @@ func TestFailoverDuringTheLoad(t *testing.T) {
 		})
 	}
 }
+
+// The backlog of the new primary does not reach back to the files of the old one, which knows that nothing is lost.
+func TestFailoverDuringTheLoadRetainsNothing(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the lock has no identity without a boot ID")
+	}
+	t.Parallel()
+	p, r := startShardPair(t, "--repl-backlog-size", "16kb")
+	require.Equal(t, "+OK", p.do("SET", "base", "v"))
+	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
+	require.Equal(t, "+OK", p.do("SAVE"))
+	poll.Contains(t, "node-lock", func() string {
+		text, _ := os.ReadFile(p.s.cfg.Path("cluster-config-file"))
+		return string(text)
+	})
+	p.s.Close()
+
+	p.testNode = startNode(t, false, slices.Concat(p.args, []string{"--key-load-delay", "10000000"})...)
+	p.testClient = p.dial()
+	poll.Equal(t, ":1", func() string { return r.do("DEL", "base") }, "the replica takes over")
+	for range 64 {
+		require.Equal(t, "+OK", r.do("SET", "new", strings.Repeat("v", 64<<10)))
+	}
+	require.Equal(t, "+OK", r.do("SET", "last", "v"))
+	require.False(t, p.s.life.isLoaded())
+	require.Equal(t, "+OK", p.do("CONFIG", "SET", "key-load-delay", "0"))
+	poll.Equal(t, ":2", func() string { return p.do("DBSIZE") }, "the old primary replicates")
+	require.Zero(t, r.s.repl.primary.Stats().SyncPartialOK)
+	require.Empty(t, p.s.repl.link.Retained().Dirs())
+}
+
+func TestEvictionsOfAReplicaReachTheCluster(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t, "--replica-ignore-maxmemory", "no", "--maxmemory-policy", "allkeys-random")
+	require.Equal(t, "+OK", p.do("SET", "k", "v"))
+	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
+	require.False(t, r.s.clusterData().Differs)
+	require.Equal(t, "+OK", r.do("CONFIG", "SET", "maxmemory", "1"))
+	poll.Equal(t, ":0", func() string { return r.do("DBSIZE") }, "the replica evicts")
+	require.True(t, r.s.clusterData().Differs)
+}
