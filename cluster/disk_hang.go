@@ -52,7 +52,16 @@ func (m *Machine) tickDiskHang() {
 	errorLasts := h.refusesWrites() && m.now-h.failsSince > m.cfg.hangLimit()
 	// The successor must be able to accept writes without this node, which may be unable to rejoin the in-sync set.
 	set := &m.self.rec.sync
-	stepsDownForError := errorLasts && !set.pending && len(set.members.all())-2 >= m.cfg.MinInSyncReplicas
+	stepsDownForError := errorLasts && !set.pending
+	if stepsDownForError {
+		replicas := 0
+		for _, i := range set.members.all() {
+			if i.id != m.self.id && !m.sync.unresponsive(i) {
+				replicas++
+			}
+		}
+		stepsDownForError = replicas-1 >= m.cfg.MinInSyncReplicas
+	}
 	successor := func(n *node) bool {
 		current := !n.copy.fromFiles && n.history == m.data.History
 		return current && n.stands() && m.sync.mayReplace(n.incarnation(), m.self)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -59,14 +60,8 @@ func (c *loginCheck) keepsOut(ctx context.Context, b *Member, v *cluster.View) b
 	if login == c.refused && time.Since(c.at) < loginAgainAfter {
 		return true
 	}
-	var addresses []string
-	for _, id := range v.MemberIDs() {
-		if host, port := v.ClientAddress(id, secure); id != v.MyID() && port != 0 {
-			addresses = append(addresses, net.JoinHostPort(host, strconv.Itoa(port)))
-		}
-	}
 	before := c.refused
-	if !c.ask(ctx, addresses, secure, login) {
+	if !c.ask(ctx, b.loginAddresses(ctx, v, secure), secure, login) {
 		return false
 	}
 	if before != login {
@@ -74,6 +69,30 @@ func (c *loginCheck) keepsOut(ctx context.Context, b *Member, v *cluster.View) b
 			"Otherwise copy the requirepass, masterauth and 'user default' lines from the configuration file of a member, and restart it.")
 	}
 	return true
+}
+
+// loginAddresses returns the addresses that may get the password: the seeds, and with TLS the former members. Other
+// servers may have the addresses of those by now, and only a certificate tells.
+func (b *Member) loginAddresses(ctx context.Context, v *cluster.View, secure bool) (addresses []string) {
+	addressOf := func(id string) string {
+		host, port := v.ClientAddress(id, secure)
+		return net.JoinHostPort(host, strconv.Itoa(port))
+	}
+	if secure {
+		for _, id := range v.MemberIDs() {
+			addresses = append(addresses, addressOf(id))
+		}
+	}
+	seeds := b.seeds()
+	for i, ips := range b.resolve(ctx, seeds) {
+		for _, ip := range ips {
+			addresses = append(addresses, net.JoinHostPort(ip.String(), strconv.Itoa(seeds[i].Port)))
+		}
+	}
+	slices.Sort(addresses)
+	return slices.DeleteFunc(slices.Compact(addresses), func(addr string) bool {
+		return addr == addressOf(v.MyID()) || strings.HasSuffix(addr, ":0")
+	})
 }
 
 // ask reports whether the login is refused. Most answers decide, because another former member may have the old password

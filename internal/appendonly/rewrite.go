@@ -241,7 +241,7 @@ func (r *aofRewrite) over(err error) {
 	defer r.markBegun()
 	a := r.a
 	a.snaps.CacheFiles().Reclaim(err)
-	unwanted := r.wish.Canceled()
+	unwanted := r.wish.Canceled() || err != nil && a.snaps.FilesFrozen()
 	a.mu.Lock()
 	t := &a.rewrites
 	t.run, t.began = nil, false
