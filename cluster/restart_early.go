@@ -99,9 +99,10 @@ func (h *heirProof) covers(p *node, d *Data) bool {
 }
 
 // proveHeir returns the proof about the replica with this ID, if there is one. file describes the data up to end.
+// A later replication ID proves nothing, because it may have branched off before end.
 func proveHeir(id string, replicas []replicaCopy, file recency.Copy, end Position) heirProof {
 	for _, r := range replicas {
-		if r.id == id && end != (Position{}) && r.copy.drained == drainedIntact && r.replaces(file) {
+		if r.id == id && end != (Position{}) && r.history == end.History && r.copy.drained == drainedIntact && r.replaces(file) {
 			return heirProof{id, r.dataBoot, end}
 		}
 	}
@@ -171,12 +172,12 @@ func (m *Machine) tickEarlyFailover() {
 	}
 	file := c.copyAt(end.Offset, m.files.origins.describe(end.History, end.Offset), copyFlags{fromFiles: true})
 	file.Empty = false // a primary without a replication stream has keys at offset 0
-	if !m.awaitsMembers() && !m.self.rec.sync.on() && end != (Position{}) {
-		for _, r := range replicas {
-			if r.copy.drained == notDrained && r.since == 0 && m.Supports(r.id, capEarlyFailover) {
-				m.ping(r.node) // the next regular heartbeat may be seconds away
-			}
+	for _, r := range replicas {
+		if end != (Position{}) && r.copy.drained == notDrained && r.since == 0 && m.Supports(r.id, capEarlyFailover) {
+			m.ping(r.node) // the next regular heartbeat may be seconds away
 		}
+	}
+	if !m.awaitsMembers() && !m.self.rec.sync.on() && end != (Position{}) {
 		_, unknown, loading := m.richest()
 		waited := m.recovery.early.over(m.now, m.cfg.recoveryWait(), loading)
 		heir := earlyHeir(file, replicas)

@@ -144,3 +144,14 @@ func TestEarlyFailoverForgetsARestartedReplica(t *testing.T) {
 	h.run(3 * time.Second)
 	require.False(t, h.replica.m.self.primary())
 }
+
+// The file may be a retained one, with writes that a failover has cut off.
+func TestALaterHistoryProvesNothing(t *testing.T) {
+	file, end := recency.Copy{Seen: 1, Offset: 100}, Position{History: 7, Offset: 100}
+	for _, history := range []uint32{7, 8} {
+		r := replicaCopy{node: &node{id: "heir", history: history}, data: recency.Copy{Seen: 1, Offset: 150, Running: true}, mayServe: true}
+		r.copy.drained = drainedIntact
+		require.True(t, r.replaces(file))
+		require.Equal(t, history == end.History, proveHeir("heir", []replicaCopy{r}, file, end) != heirProof{})
+	}
+}

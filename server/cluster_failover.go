@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/replication/replica"
 )
 
 // The node's part in failovers of its cluster. Who becomes primary the machine of package
@@ -88,7 +89,7 @@ func (b *bus) apply() {
 // clusterData is what the node tells the cluster of its data.
 func (s *Server) clusterData() cluster.Data {
 	loading := !s.life.isLoaded() || denial(s.denials.Load())&denyLoading != 0 // first: the end of a load changes ID and offset
-	receiving := s.repl.link.Up()                                              // before the offset, which is final only if the link was down
+	receiving := s.repl.link.State() >= replica.Sync                           // before the offset, which is final only if the link was down
 	promised := s.repl.link.Promised()                                         // before the offset and the divergence, which the queued commands change
 	id := s.repl.Identity()
 	d := cluster.Data{Offset: max(s.repl.Stream.Offset(), promised), Unapplied: promised != 0, Loading: loading, Edited: s.repl.link.Edited()}
@@ -114,7 +115,7 @@ func (s *Server) clusterData() cluster.Data {
 	if !d.Synced {
 		d.Offset = 0
 	}
-	d.Receiving = receiving || s.repl.link.Up()
+	d.Receiving = receiving || s.repl.link.State() >= replica.Sync
 	d.Differs = s.repl.Strayed.Load() || s.repl.Replaced.Load() || s.repl.link.Verifier().Status().Mismatch
 	d.Silence = s.repl.link.DataAge()
 	d.FullSyncs = s.repl.link.FullSyncs() // last, so that new data never comes with the old count
