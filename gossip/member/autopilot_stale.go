@@ -72,7 +72,8 @@ func (j seedJudge) judge(members []netaddr.Node) health.StaleSeeds {
 }
 
 // nonMembers returns the entries that lead to no member. A DNS name may stand for a service or a load balancer, so names
-// are judged only in a list that names a member by its hostname, as that of "clusternode init" does.
+// are judged only in a list that names a member by its hostname, as that of "clusternode init" does. An IP address may too,
+// or be translated by NAT, so it is judged only in a list that has a member, or if it resembles a member's.
 func (j seedJudge) nonMembers(entries []string, members []netaddr.Node) (stale []string) {
 	isMember := func(host string, port int) bool {
 		ip, _ := netip.ParseAddr(host) // a name is not a loopback address
@@ -83,20 +84,27 @@ func (j seedJudge) nonMembers(entries []string, members []netaddr.Node) (stale [
 		})
 	}
 	var names []netaddr.Node
-	listsHostnames := false
+	var ips []netip.AddrPort
+	var listsHostnames, listsMembers bool
 	for _, entry := range entries {
 		seed, err := netaddr.ParseNode(entry)
 		if err != nil { // the node warns of it when it starts
 			continue
 		}
-		_, err = netip.ParseAddr(seed.Host)
+		ip, err := netip.ParseAddr(seed.Host)
 		switch isName := err != nil; {
 		case isMember(seed.Host, seed.Port):
 			listsHostnames = listsHostnames || isName
+			listsMembers = true
 		case isName:
 			names = append(names, seed)
 		default:
-			stale = append(stale, seed.HostPort())
+			ips = append(ips, netip.AddrPortFrom(ip, uint16(seed.Port)))
+		}
+	}
+	for _, seed := range ips {
+		if listsMembers || resemblesMember(seed, members) {
+			stale = append(stale, seed.String())
 		}
 	}
 	if !listsHostnames || len(names) == 0 {
@@ -108,6 +116,15 @@ func (j seedJudge) nonMembers(entries []string, members []netaddr.Node) (stale [
 		}
 	}
 	return stale
+}
+
+// resemblesMember reports whether a member has the same port, and the same first half of the address.
+func resemblesMember(seed netip.AddrPort, members []netaddr.Node) bool {
+	network := netip.PrefixFrom(seed.Addr(), seed.Addr().BitLen()/2)
+	return slices.ContainsFunc(members, func(m netaddr.Node) bool {
+		ip, _ := netip.ParseAddr(m.Host) // no network contains a name
+		return m.Port == int(seed.Port()) && network.Contains(ip)
+	})
 }
 
 // seedsInFile returns the entries of the cluster-seeds lines of one file, or none if it cannot be read.

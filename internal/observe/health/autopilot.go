@@ -23,7 +23,7 @@ func (a Autopilot) judge(l *findings) {
 			"they would found an empty cluster. Replace once with join in its cluster-autopilot directive, and run:", a.JoinNotRecorded)
 	}
 	if s := a.StaleSeeds; s.Entries != "" {
-		where := "in its configuration file. That needs no restart"
+		where := "in its configuration file, where they count from its next start"
 		if s.NeedsRestart {
 			where = "where the directive is set, and restart the node"
 		}
