@@ -180,7 +180,9 @@ func (s *session) nextPrimary(addr string) (*topology.View, *topology.Node, erro
 	}
 	replicas := slices.DeleteFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Standby })
 	inSync := slices.DeleteFunc(slices.Clone(replicas), func(r *topology.Node) bool { return topology.OutOfSync(r.ReplicationInfo()) })
-	for _, r := range append(inSync, replicas...) {
+	unsaved := v.UnsavedReplicas()
+	electable := slices.DeleteFunc(slices.Concat(inSync, replicas), func(r *topology.Node) bool { return slices.Contains(unsaved, r) })
+	for _, r := range append(electable, replicas...) {
 		if r.Conn != nil && r.DivergedCommand() == "" {
 			return v, r, nil
 		}

@@ -180,7 +180,11 @@ func (v *View) heirs(keys keyCounts) map[slots.Slot]*Node {
 func names(nodes []*Node) string {
 	var out []string
 	for _, n := range nodes {
-		out = append(out, n.Addr)
+		if strings.HasSuffix(n.Addr, ":0") { // another node has taken its address
+			out = append(out, n.ID)
+		} else {
+			out = append(out, n.Addr)
+		}
 	}
 	return strings.Join(out, ", ")
 }
