@@ -15,7 +15,7 @@ import (
 // rejoinWhenForgotten gives a node a new ID after the cluster has forgotten it in its absence.
 func (b *Member) rejoinWhenForgotten(h AutopilotHost, files vfs.FS) {
 	ctx := b.untilStopping()
-	login := loginCheck{dial: b.dial}
+	login := loginCheck{dial: *b.dial}
 	for b.sleep(joinEvery) {
 		v := b.node.View()
 		if a := v.Autopilot(); !a.Forgotten || a.Dismissed || !h.Active() {

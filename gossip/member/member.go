@@ -50,7 +50,7 @@ type Member struct {
 	cfg       *config.Config
 	log       *redislog.Logger
 	host      Host
-	dial      nodeDialer
+	dial      *nodeDialer // a pointer keeps Member comparable
 	keyspace  cluster.Keyspace
 	stopping  <-chan struct{}
 	tasks     *sync.WaitGroup
@@ -87,7 +87,7 @@ func Start(o Options) (*Member, error) {
 	b := &Member{cfg: c, log: o.Log, host: o.Host, keyspace: o.Keyspace, stopping: o.Stopping, tasks: o.Tasks, handsOver: c.Var("auto-failover-on-shutdown")}
 	b.timeout = c.Var("cluster-node-timeout")
 	b.voters, b.witness = int(c.Int("cluster-voters")), c.Bool("cluster-witness")
-	b.dial = newNodeDialer(o)
+	b.dial = new(newNodeDialer(o))
 	b.readAutopilot()
 	if err := b.checkAddress(); err != nil {
 		return nil, err
