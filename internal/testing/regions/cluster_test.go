@@ -84,7 +84,10 @@ func (c *cluster) awaitActive(name string, nodes []*node) {
 			}
 		}
 		for _, n := range nodes {
-			v := n.do("CLUSTER REGION")
+			v, err := n.Do("CLUSTER", "REGION")
+			if err != nil { // LOADING, during a full resynchronization
+				return fmt.Errorf("%s: %w", n.Addr, err)
+			}
 			if client.FieldOf(v, "state") != "on" || client.FieldOf(v, "active") != name || n.info("cluster_state") != "ok" {
 				return fmt.Errorf("%s reports %v", n.Addr, v)
 			}
@@ -180,8 +183,9 @@ func (n *node) converse(dial func() (*testserver.Conn, error), commands []string
 	return last
 }
 
+// info returns a field of INFO or CLUSTER INFO. Those of the latter are empty while the node is loading.
 func (n *node) info(field string) string {
-	return client.InfoField(n.do("INFO everything").Str+n.do("CLUSTER INFO").Str, field)
+	return client.InfoField(n.do("INFO everything").Str+n.reply("CLUSTER INFO"), field)
 }
 
 // signal sends a signal to the processes. With SIGSTOP, their sockets stay open and fill up, as when a link is cut.
