@@ -127,6 +127,7 @@ func dumpOf(t testing.TB, pairs ...string) []byte {
 func (n *testNode) hurry() {
 	if n.s.repl.link.RetryEvery == time.Second {
 		n.s.repl.link.RetryEvery = 10 * time.Millisecond
+		n.s.repl.link.Primary() // its mutex orders the write before the start of the next follower; raw socket calls do not
 	}
 }
 
