@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -129,12 +128,7 @@ func (c *loginCheck) authenticate(ctx context.Context, addr string, secure bool,
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	words := login.Auth()
-	request := fmt.Appendf(nil, "*%d\r\n", len(words))
-	for _, word := range words {
-		request = fmt.Appendf(request, "$%d\r\n%s\r\n", len(word), word)
-	}
-	if _, err := conn.Write(request); err != nil {
+	if _, err := conn.Write(netx.AppendCommand(nil, login.Auth()...)); err != nil {
 		return ""
 	}
 	reply, _ := bufio.NewReader(conn).ReadSlice('\n') // the caller needs only its start
