@@ -10,6 +10,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/observe/latency"
+	"clusternode/internal/sys/striped"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -33,9 +34,8 @@ type memoryLimit struct {
 	// workingFor has the tenants for which a goroutine evicts. Each has its own, because it may wait for a script.
 	workingFor sync.Map
 
-	_                  [64]byte     // commands read the fields above
-	evictedKeys        atomic.Int64 // not per worker, because INFO cannot read one that evicts in the background
-	evictedScriptsBase atomic.Int64 // the script cache's count at CONFIG RESETSTAT
+	evictedKeys        striped.Counter // not per worker, because INFO cannot read one that evicts in the background
+	evictedScriptsBase atomic.Int64    // the script cache's count at CONFIG RESETSTAT
 }
 
 // While there is plenty of room the sum is looked at now and then only.
@@ -235,9 +235,7 @@ func (s *Server) leavesEviction() bool {
 // is left to be evicted (EvictedNone), or not now: the time is over or the
 // victims' slots are locked (EvictedLater). locked says that the worker holds all those slots.
 func (w *worker) evict(t slots.Tenant, limit int64, spend time.Duration, locked bool) keyspace.EvictResult {
-	evicted := int64(0) // not in the shared counter yet
 	defer func() {
-		w.s.memory.countEvicted(&evicted)
 		if c := w.current; c != nil && c.parked == notParked { // as in Redis, its messages about the victims precede the reply
 			w.ownPushes()
 			w.mark = len(w.w.Buf)
@@ -265,14 +263,9 @@ func (w *worker) evict(t slots.Tenant, limit int64, spend time.Duration, locked 
 			}
 		default:
 			fruitless = 0
-			evicted++
 			w.freeVictim(v.last, rules.Lazy, start.Add(spend))
 		}
-		if n%16 != 0 {
-			continue
-		}
-		w.s.memory.countEvicted(&evicted)
-		if time.Since(start) > spend {
+		if n%16 == 0 && time.Since(start) > spend {
 			return keyspace.EvictedLater
 		}
 	}
@@ -314,17 +307,10 @@ func (w *worker) victims() *evictors {
 
 // evicted is told of a victim just before it is removed, with its slot locked.
 func (w *worker) evicted(db int, s slots.Slot, p *keyspace.Part, hash uint64, key []byte) {
+	w.s.memory.evictedKeys.Add(1) // before a client can miss the key
 	w.s.keyGone(w, db, key, keyspace.CauseEvicted)
 	w.s.keyRemoved(db, s, key)
 	p.Changed(hash, key)
-}
-
-// countEvicted moves a number of keys to evictedKeys.
-func (m *memoryLimit) countEvicted(n *int64) {
-	if *n > 0 {
-		m.evictedKeys.Add(*n)
-		*n = 0
-	}
 }
 
 // exceed and met note when memory is used up and when there is room again.
@@ -350,7 +336,7 @@ func (s *Server) timeOverLimit() (all, now time.Duration) {
 func (m *memoryLimit) resetStat() {
 	m.exceeded.Store(0)
 	m.total.Store(0)
-	m.evictedKeys.Store(0)
+	m.evictedKeys.Add(-m.evictedKeys.Sum())
 }
 
 // evictOn makes sure that a goroutine evicts until the limit of tenant t is met, or maxmemory if t is 0.
