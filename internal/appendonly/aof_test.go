@@ -184,3 +184,30 @@ func TestDiskWaitCoversWritesAndFsyncs(t *testing.T) {
 		}
 	}
 }
+
+// A replica cannot refuse writes, so the commands that its disk does not take must not stay in memory.
+func TestReplicaDropsWhatItCannotWrite(t *testing.T) {
+	t.Parallel()
+	fs, dir := stallfs.New(), t.TempDir()
+	n := startNode(t, fs, dir)
+	n.state.Replica.Store(true)
+	fs.Writes.Fails.Store(true)
+	fs.Bases.Fails.Store(true)
+	n.write(set("a"))
+	poll.Until(t, n.refuses.Load)
+	megabyte := strings.Repeat(set("b"), 1<<20/len(set("b")))
+	for range aofUnwritten>>20 + 2 {
+		n.write(megabyte)
+	}
+	poll.Until(t, func() bool { return n.outdated.Load() && n.Lag() == 0 && n.Stats().Size < 1<<20 })
+
+	fs.Writes.Fails.Store(false)
+	fs.Bases.Fails.Store(false)
+	poll.Until(t, func() bool { return !n.refuses.Load() && !n.outdated.Load() })
+	n.write(set("c"))
+	n.close()
+
+	n = startNode(t, vfs.OS, dir)
+	require.False(t, n.replayed(set("b")), "the base replaces it")
+	require.True(t, n.replayed(set("c")))
+}

@@ -49,6 +49,7 @@ type Writer struct {
 
 	writeTook  time.Duration // the last write
 	syncOffset int64         // the stream offset that the running fsync covers
+	failedFrom int64         // the stream offset at the first of the current failures, or of a later turn
 }
 
 const (
@@ -60,6 +61,8 @@ const (
 	aofLoadPoll = 20 * time.Millisecond
 	// aofSlowSync is a sync that INFO counts as delayed.
 	aofSlowSync = time.Second
+	// aofUnwritten is how many bytes a replica collects for a disk that fails. A rewrite replaces more.
+	aofUnwritten = 64 << 20
 )
 
 // newAOFWriter makes the writer of a log, which does not run yet. c is its place in the
@@ -322,7 +325,7 @@ func (w *Writer) turn(r *aofRewrite) {
 		}
 		return
 	}
-	r.from = w.l.Incr()
+	r.from, w.failedFrom = w.l.Incr(), r.at.Offset
 	w.db = r.at.DB
 	if w.a.repl.PositionKnown() {
 		w.place = aof.Place{ID: r.at.ID, Offset: r.at.Offset}
@@ -380,6 +383,9 @@ func (w *Writer) fail(err error) {
 		w.triedAt = time.Time{} // retry at once
 	}
 	if !w.a.failing.Swap(true) {
+		if w.c != nil {
+			w.failedFrom = w.c.Offset()
+		}
 		w.a.log.Warning("Error writing to the AOF file: %v", config.Reason(err))
 		w.a.host.RefuseWrites(config.Reason(err))
 		if w.a.strict.Load() {
@@ -391,6 +397,16 @@ func (w *Writer) fail(err error) {
 		w.fresh = true
 		w.renew()
 	}
+	w.limitUnwritten()
+}
+
+// limitUnwritten gives up the place in the stream if too much of it waits for the disk. A replica cannot refuse writes.
+func (w *Writer) limitUnwritten() {
+	if w.c == nil || w.c.Lost() || !w.a.repl.Replica.Load() || w.c.Offset()-w.failedFrom <= aofUnwritten {
+		return
+	}
+	w.a.log.Warning("Too many commands are waiting for the disk. The AOF will be rewritten when the disk works again")
+	w.c.Part()
 }
 
 // recover is for a sync that succeeded after a failure.
