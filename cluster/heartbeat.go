@@ -12,7 +12,8 @@ import "time"
 // cluster whose primaries vote: see heartbeat_relax.go.
 
 // Heartbeats while cluster_state is fail: so often in a cluster of up to
-// urgentNodes nodes, and less often in proportion in larger ones.
+// urgentNodes nodes, and less often in proportion in larger ones. From twice
+// that size, a node sends them only to the nodes that it watches.
 const (
 	urgentHeartbeat = 200 * time.Millisecond
 	urgentNodes     = 20
@@ -35,9 +36,12 @@ func (m *Machine) watches(n *node) bool {
 	return m.votes(n) || n.owner() && m.votes(m.self) || n.rec.Shard == m.self.rec.Shard
 }
 
+// gathering reports whether a large cluster has no slots yet. Nothing can fail over in it.
+func (c *core) gathering() bool { return c.assigned == 0 && len(c.order) >= 2*urgentNodes }
+
 // inRotation reports whether this node leaves it to the others to watch another one.
 func (m *Machine) inRotation(n *node) bool {
-	leftToVoters := !m.primariesVote() && !m.votes(m.self) && !m.watches(n)
+	leftToVoters := (!m.primariesVote() || m.gathering()) && !m.votes(m.self) && !m.watches(n)
 	relaxed := m.timers.relaxation.on && n.rec.Shard != m.self.rec.Shard
 	return (leftToVoters || relaxed) && n.reachable() && len(n.reports) == 0 &&
 		!m.hasOpenVote(n) && (n.primary() || n.pulse.offset.Load() != 0)
@@ -63,7 +67,7 @@ func (m *Machine) pingInterval(n *node) time.Duration {
 	if m.asksForLease(n) && (n.cleared == 0 || n.unclear != 0) {
 		every = min(every, m.soon(n))
 	}
-	if !m.status.ok {
+	if !m.status.ok && (len(m.order) < 2*urgentNodes || m.watches(n)) {
 		// What the cluster waits for may come with an answer. The larger it
 		// is, the more answers there are.
 		every = min(every, urgentHeartbeat*time.Duration(1+len(m.order)/urgentNodes))

@@ -106,3 +106,26 @@ func TestRelaxedReplicaNoticesAMinority(t *testing.T) {
 	s.until(4*relaxedTimeout, "healed", func() bool { return s.converged() && s.allOK() })
 	s.awaitRelaxed(noneOld)
 }
+
+// A cluster without slots is down, but its nodes must not ask each other as often as those of a small one.
+func TestLargeClusterWithoutSlotsSendsFewHeartbeats(t *testing.T) {
+	s := newSim(t, 1, 2*urgentNodes)
+	for _, n := range s.nodes {
+		n.cfg.NodeTimeout = relaxedTimeout
+		s.call(n, func(m *Machine) { m.Configure(s.now, n.cfg) })
+	}
+	for i := 1; i < len(s.nodes); i++ {
+		s.meet(i, 0)
+	}
+	s.until(4*relaxedTimeout, "membership", s.converged)
+	s.run(relaxedTimeout)
+	sent := &s.nodes[1].m.counters.sent[kindPing]
+	before := sent.Load()
+	s.run(2 * relaxedTimeout)
+	require.LessOrEqual(t, sent.Load()-before, int64(4*rotationNodes))
+
+	s.crash(0)
+	s.until(3*relaxedTimeout, "suspicion", func() bool {
+		return !slices.ContainsFunc(s.nodes[1:], func(n *simNode) bool { return !slices.ContainsFunc(n.m.order, func(o *node) bool { return o.pfail }) })
+	})
+}
