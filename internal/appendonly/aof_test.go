@@ -202,6 +202,12 @@ func TestReplicaDropsWhatItCannotWrite(t *testing.T) {
 	poll.Until(t, func() bool { return n.outdated.Load() && n.Lag() == 0 && n.Stats().Size < 1<<20 })
 
 	fs.Writes.Fails.Store(false)
+	poll.Until(t, func() bool { return n.Rewrite() == nil })
+	poll.Until(t, func() bool { return !n.Stats().Rewriting })
+	manifest, err := os.ReadFile(filepath.Join(dir, "appendonlydir", "appendonly.aof.manifest"))
+	require.NoError(t, err)
+	require.Equal(t, 1, strings.Count(string(manifest), ".incr.aof"), "no increment may follow the gap")
+
 	fs.Bases.Fails.Store(false)
 	poll.Until(t, func() bool { return !n.refuses.Load() && !n.outdated.Load() })
 	n.write(set("c"))

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
+	"clusternode/internal/errtext"
 	"clusternode/replication"
 )
 
@@ -63,6 +64,8 @@ const (
 	aofSlowSync = time.Second
 	// aofUnwritten is how many bytes a replica collects for a disk that fails. A rewrite replaces more.
 	aofUnwritten = 64 << 20
+	// aofLongestRest limits how long a replica waits after such a rewrite has failed.
+	aofLongestRest = 30 * time.Second
 )
 
 // newAOFWriter makes the writer of a log, which does not run yet. c is its place in the
@@ -309,6 +312,10 @@ func (w *Writer) mark() {
 // turn begins the increment of a rewrite.
 func (w *Writer) turn(r *aofRewrite) {
 	w.turns.Store(nil)
+	if w.fresh && !r.fresh { // its increment would be listed after a gap
+		r.failure = errtext.Wording("the AOF is waiting for another rewrite")
+		return
+	}
 	w.syncBeforeRotation()
 	if r.fresh {
 		w.loseBase()
