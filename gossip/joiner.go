@@ -15,6 +15,8 @@ const (
 	joinDelay = 300 * time.Millisecond
 	// joinPace is the least time between the starts of two joins: what it told the other one spreads by gossip, and may make the next join needless.
 	joinPace = 250 * time.Millisecond
+	// joinPaceNodes is the number of members that adds another joinPace, because a join carries the records of all.
+	joinPaceNodes = 10
 	// joinRetry is the pause before a member whose join failed is tried again.
 	joinRetry = 2 * time.Second
 )
@@ -70,8 +72,9 @@ func (j *joiner) run() {
 		case due != nil:
 			j.joining[due.peer] = true
 			j.mesh.tasks.Go(func() { j.join(due.peer) })
-			notBefore = now.Add(joinPace)
-			timer.Reset(joinPace)
+			pace := joinPace * time.Duration(1+len(j.mesh.memberLinks())/joinPaceNodes)
+			notBefore = now.Add(pace)
+			timer.Reset(pace)
 		case wait > 0:
 			timer.Reset(wait)
 		}

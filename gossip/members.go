@@ -87,7 +87,8 @@ func (s *members) config() *memberlist.Config {
 	c.UDPBufferSize = packetSize
 	c.DisableTcpPings = true // they would go the same way as the packets
 	// Its verdicts are hints: they may come late, but wrong ones on a busy machine cost joins.
-	c.ProbeInterval, c.ProbeTimeout = time.Second, 500*time.Millisecond
+	c.ProbeInterval = probeInterval(time.Duration(s.carry.mesh.deadAfter.Load()))
+	c.ProbeTimeout = c.ProbeInterval / 2
 	c.SuspicionMult = 4
 	c.GossipInterval = osproc.WakeupPeriod
 	c.GossipToTheDeadTime = 10 * time.Second
@@ -99,6 +100,12 @@ func (s *members) config() *memberlist.Config {
 	c.Delegate, c.Events, c.Alive = s, s, s
 	c.Logger = s.log
 	return c
+}
+
+// probeInterval follows the patience of the links, and thus cluster-node-timeout. Each late probe is gossiped and refuted.
+// In a large, overloaded cluster, that work would make further probes late.
+func probeInterval(deadAfter time.Duration) time.Duration {
+	return max((deadAfter / 2).Truncate(time.Second), time.Second)
 }
 
 func (s *members) create(c *memberlist.Config) (err error) {

@@ -199,3 +199,16 @@ func TestTicksFollowMemberlistAndAreNeverPostponed(t *testing.T) {
 		}
 	})
 }
+
+func TestProbesFollowTheNodeTimeout(t *testing.T) {
+	t.Parallel()
+	for timeout, want := range map[time.Duration]time.Duration{
+		200 * time.Millisecond: time.Second, 5 * time.Second: 2 * time.Second, 15 * time.Second: 5 * time.Second, time.Hour: 5 * time.Second,
+	} {
+		m := &mesh{id: identity{self: testName(1)}, log: logger{discard{}}}
+		m.setDeadAfter(timeout)
+		c := prepareMembers(m, testName(1), &circle{}).config()
+		require.Equal(t, want, c.ProbeInterval, timeout)
+		require.Equal(t, want/2, c.ProbeTimeout, timeout)
+	}
+}
