@@ -40,6 +40,9 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 		n.slots.Add(s)
 		n.ranges = nil
 		m.assigned++
+		if m.assigned == 1 && old == nil {
+			m.endIdleRotation()
+		}
 		if n == m.self {
 			m.doomed.Remove(s)
 			if n.owned == 1 {

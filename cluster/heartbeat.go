@@ -12,12 +12,17 @@ import "time"
 // cluster whose primaries vote: see heartbeat_relax.go.
 
 // Heartbeats while cluster_state is fail: so often in a cluster of up to
-// urgentNodes nodes, and less often in proportion in larger ones. From twice
-// that size, a node sends them only to the nodes that it watches.
+// urgentNodes nodes, and less often in proportion in larger ones.
 const (
 	urgentHeartbeat = 200 * time.Millisecond
 	urgentNodes     = 20
 )
+
+// largeNodes is the size from which nodes leave out messages that only speed things up. Trouble makes all nodes send them
+// at once, and if the cause is overload, they keep it going.
+const largeNodes = 40
+
+func (c *core) large() bool { return len(c.order) >= largeNodes }
 
 func (m *Machine) tickHeartbeats() {
 	m.tickRelaxation()
@@ -36,15 +41,22 @@ func (m *Machine) watches(n *node) bool {
 	return m.votes(n) || n.owner() && m.votes(m.self) || n.rec.Shard == m.self.rec.Shard
 }
 
-// gathering reports whether a large cluster has no slots yet. Nothing can fail over in it.
-func (c *core) gathering() bool { return c.assigned == 0 && len(c.order) >= 2*urgentNodes }
-
 // inRotation reports whether this node leaves it to the others to watch another one.
 func (m *Machine) inRotation(n *node) bool {
-	leftToVoters := (!m.primariesVote() || m.gathering()) && !m.votes(m.self) && !m.watches(n)
+	leftToVoters := (!m.primariesVote() || m.large() && m.assigned == 0) && !m.votes(m.self) && !m.watches(n)
 	relaxed := m.timers.relaxation.on && n.rec.Shard != m.self.rec.Shard
 	return (leftToVoters || relaxed) && n.reachable() && len(n.reports) == 0 &&
 		!m.hasOpenVote(n) && (n.primary() || n.pulse.offset.Load() != 0)
+}
+
+// endIdleRotation is called when the first slot is assigned. Heartbeats that are planned in rotation would be too late for a lease.
+func (m *Machine) endIdleRotation() {
+	if !m.large() {
+		return
+	}
+	for _, n := range m.order {
+		n.nextPing = min(n.nextPing, m.now)
+	}
 }
 
 // asksForLease reports whether this node needs the other's answers for a lease, or will with its first slot.
@@ -55,6 +67,8 @@ func (m *Machine) asksForLease(n *node) bool {
 func (m *Machine) pingInterval(n *node) time.Duration {
 	every := m.cfg.heartbeatEvery()
 	switch {
+	case n.since != 0 && m.large() && !m.watches(n):
+		every = m.cfg.NodeTimeout / 3
 	case n.since != 0:
 	case m.inRotation(n):
 		return m.cfg.NodeTimeout / 2 * time.Duration(1+len(m.order)/rotationNodes)
@@ -67,7 +81,7 @@ func (m *Machine) pingInterval(n *node) time.Duration {
 	if m.asksForLease(n) && (n.cleared == 0 || n.unclear != 0) {
 		every = min(every, m.soon(n))
 	}
-	if !m.status.ok && (len(m.order) < 2*urgentNodes || m.watches(n)) {
+	if !m.status.ok && (!m.large() || m.watches(n)) {
 		// What the cluster waits for may come with an answer. The larger it
 		// is, the more answers there are.
 		every = min(every, urgentHeartbeat*time.Duration(1+len(m.order)/urgentNodes))

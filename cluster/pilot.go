@@ -101,7 +101,7 @@ type pilotState struct {
 	measuredAt time.Duration     // when this node last reported the sizes of its slots
 	unevenAt   time.Duration
 	moved      []movedSlots
-	progress   autopilot.Progress
+	progress   scalingProgress
 
 	waitsFor, notReady string // as the view has them
 }

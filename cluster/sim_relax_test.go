@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/slots"
 )
 
 const (
@@ -107,25 +109,42 @@ func TestRelaxedReplicaNoticesAMinority(t *testing.T) {
 	s.awaitRelaxed(noneOld)
 }
 
-// A cluster without slots is down, but its nodes must not ask each other as often as those of a small one.
-func TestLargeClusterWithoutSlotsSendsFewHeartbeats(t *testing.T) {
-	s := newSim(t, 1, 2*urgentNodes)
-	for _, n := range s.nodes {
-		n.cfg.NodeTimeout = relaxedTimeout
-		s.call(n, func(m *Machine) { m.Configure(s.now, n.cfg) })
-	}
+// A large cluster sends few heartbeats until its first slot is assigned.
+func TestHeartbeatsOfALargeClusterWithoutSlots(t *testing.T) {
+	const shards = 3
+	s := newSim(t, 1, largeNodes)
+	s.dialPeers()
 	for i := 1; i < len(s.nodes); i++ {
 		s.meet(i, 0)
 	}
-	s.until(4*relaxedTimeout, "membership", s.converged)
-	s.run(relaxedTimeout)
-	sent := &s.nodes[1].m.counters.sent[kindPing]
+	s.until(20*time.Second, "membership", s.converged)
+	timeout, sent := s.nodes[0].cfg.NodeTimeout, &s.nodes[1].m.counters.sent[kindPing]
+	s.run(timeout)
 	before := sent.Load()
-	s.run(2 * relaxedTimeout)
-	require.LessOrEqual(t, sent.Load()-before, int64(4*rotationNodes))
+	s.run(timeout)
+	require.LessOrEqual(t, sent.Load()-before, int64(2*rotationNodes))
 
+	for i, n := range s.nodes[:shards] {
+		s.call(n, func(m *Machine) {
+			s.must(m.AddSlots(s.now, []slots.Range{share(i, shards)}))
+			require.False(t, slices.ContainsFunc(m.order, func(o *node) bool { return o.since == 0 && o.nextPing > m.now }))
+		})
+	}
+	s.until(2*timeout, "cluster_state:ok", s.allOK)
+}
+
+func TestOnlyVotersAnnounceFailuresInALargeCluster(t *testing.T) {
+	const shards = largeNodes / 2
+	s := newSim(t, 1, largeNodes)
+	s.create(shards)
+	s.write()
+	id, heir := s.nodes[0].m.ID(), s.nodes[shards]
 	s.crash(0)
-	s.until(3*relaxedTimeout, "suspicion", func() bool {
-		return !slices.ContainsFunc(s.nodes[1:], func(n *simNode) bool { return !slices.ContainsFunc(n.m.order, func(o *node) bool { return o.pfail }) })
-	})
+	s.until(3*heir.cfg.NodeTimeout, "failover", func() bool { return heir.m.self.owner() && heir.m.leased() })
+	for _, n := range s.nodes[shards+1:] {
+		require.True(t, n.m.nodes[id].fail, "node %d", n.i)
+		require.Zero(t, n.m.counters.sent[kindFail].Load(), "node %d", n.i)
+	}
+	s.start(0)
+	s.until(5*heir.cfg.NodeTimeout, "recovery", func() bool { return s.converged() && s.allOK() })
 }

@@ -11,7 +11,8 @@ const (
 	// syncPatience is how long digests may differ before the versions are
 	// compared: news on their way should arrive first.
 	syncPatience = 150 * time.Millisecond
-	// syncGap is the time between two comparisons that this node starts.
+	// syncGap is the time between two comparisons that this node starts. It is
+	// longer in a large cluster, because a comparison lists all nodes.
 	syncGap = 100 * time.Millisecond
 )
 
@@ -28,14 +29,13 @@ func (m *Machine) compareDigest(n *node, digest uint64) {
 		return
 	}
 	n.mismatch = m.now
-	m.timers.nextSync = m.now + syncGap
-	m.sendSummary(n.id, false)
+	m.compareVersions(n)
 }
 
 // compareVersions starts a comparison with a node, unless one was started a moment ago.
 func (m *Machine) compareVersions(n *node) {
 	if m.now >= m.timers.nextSync {
-		m.timers.nextSync = m.now + syncGap
+		m.timers.nextSync = m.now + syncGap*time.Duration(1+2*(len(m.order)/largeNodes))
 		m.sendSummary(n.id, false)
 	}
 }

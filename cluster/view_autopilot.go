@@ -56,9 +56,9 @@ func (ap *pilot) view() Autopilot {
 	}
 	ap.notReady = a.NotReady
 	if p.formed && !p.settled && !p.observing && (p.filling || ap.size != p.goal.Shards) {
-		ap.progress.Update(new(ap.autopilotState(p)))
+		ap.updateProgress()
 	} else {
-		ap.progress = autopilot.Progress{}
+		ap.progress = scalingProgress{}
 	}
 	a.SlotsMoved, a.SlotsTotal = ap.progress.Moved, ap.progress.Total
 	switch {
@@ -81,6 +81,27 @@ func (ap *pilot) view() Autopilot {
 		a.State = "working"
 	}
 	return a
+}
+
+// scalingProgress is the progress of a change of the number of shards, with a hash of what it was computed from.
+type scalingProgress struct {
+	autopilot.Progress
+	basis uint64
+}
+
+// updateProgress builds the planner's state only after a change of the document or the owners. That state has 2 KiB per
+// node, and most views of a large cluster have neither change.
+func (ap *pilot) updateProgress() {
+	basis := ap.documentHash()
+	for _, n := range ap.order {
+		if n.owner() {
+			basis += hash64([]byte(n.id)) * uint64(n.owned)
+		}
+	}
+	if basis != ap.progress.basis {
+		ap.progress.basis = basis
+		ap.progress.Update(new(ap.autopilotState(&ap.doc.pilot)))
+	}
 }
 
 func (ap *pilot) describePilot(waitsFor, notReady string) {

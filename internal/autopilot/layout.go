@@ -110,11 +110,15 @@ func successors(nodes []Node) map[*Node]*Node {
 // markDraining picks the surplus shards: those that keep the fewest nodes, and then those with the fewest slots.
 // Draining a shard does not change that choice.
 func (l *layout) markDraining() {
+	surplus := len(l.shards) - l.Goal.Shards
+	if surplus <= 0 {
+		return
+	}
 	order := slices.Clone(l.shards)
 	slices.SortStableFunc(order, func(a, b *shard) int {
 		return cmp.Or(cmp.Compare(l.countRetiring(b), l.countRetiring(a)), cmp.Compare(a.primary.Slots.Len(), b.primary.Slots.Len()))
 	})
-	for _, h := range order[:max(len(order)-l.Goal.Shards, 0)] {
+	for _, h := range order[:surplus] {
 		h.draining = true
 	}
 }

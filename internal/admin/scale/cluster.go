@@ -14,7 +14,9 @@ import (
 )
 
 const (
+	// pollEvery is the pause between two polls for each pollNodes members, because a reply lists them all.
 	pollEvery = 100 * time.Millisecond
+	pollNodes = 20
 	// patience is how long no member may answer before a call fails.
 	patience = client.LongWait
 )
@@ -142,7 +144,7 @@ func isFinal(err error) bool {
 }
 
 func (c *Cluster) sleep() error {
-	if netx.Sleep(c.access.Ctx.Done(), pollEvery) {
+	if netx.Sleep(c.access.Ctx.Done(), pollEvery*time.Duration(1+len(c.node.Peers)/pollNodes)) {
 		return nil
 	}
 	if errors.Is(c.access.Ctx.Err(), context.DeadlineExceeded) {
