@@ -48,10 +48,30 @@ func (s *sizeNodes) start(n int) error {
 	return nil
 }
 
+// awaitReady waits until each node has known all others and served. Asking all nodes in each round would load the machine.
+func (s *sizeNodes) awaitReady() (err error) {
+	for _, node := range s.nodes {
+		for range poll.Every(time.Second/2, longest) {
+			err = testserver.Ready(node, len(s.nodes))
+			if err == nil {
+				break
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // awaitHealthy waits until all nodes are ready, and every second one has a replication link.
-func (s *sizeNodes) awaitHealthy() (err error) {
-	for range poll.Every(200*time.Millisecond, longest) {
-		err = s.checkHealthy()
+func (s *sizeNodes) awaitHealthy() error {
+	err := s.awaitReady()
+	if err != nil {
+		return err
+	}
+	for range poll.Every(time.Second/2, longest) {
+		err = s.checkReplicas()
 		if err == nil {
 			break
 		}
@@ -59,12 +79,9 @@ func (s *sizeNodes) awaitHealthy() (err error) {
 	return err
 }
 
-func (s *sizeNodes) checkHealthy() error {
+func (s *sizeNodes) checkReplicas() error {
 	replicas := 0
 	for _, node := range s.nodes {
-		if err := testserver.Ready(node, len(s.nodes)); err != nil {
-			return err
-		}
 		info, err := node.Do("INFO", "replication")
 		if err != nil {
 			return err
@@ -80,9 +97,9 @@ func (s *sizeNodes) checkHealthy() error {
 // counterOwner returns the primary that has counterKey.
 func (s *sizeNodes) counterOwner() (*testserver.Server, error) {
 	for _, node := range s.nodes {
-		reply, err := node.Do("GET", counterKey)
-		if err != nil || !reply.IsError() {
-			return node, err
+		_, err := node.Do("GET", counterKey) // the others reply with MOVED
+		if err == nil {
+			return node, nil
 		}
 	}
 	return nil, fmt.Errorf("no node serves %s", counterKey)
@@ -118,23 +135,23 @@ func (r *sizeRun) cluster(shards, more int) error {
 	}
 	s := &sizeNodes{ours: r.ours, port: port, args: []string{
 		"--cluster-enabled", "yes", "--cluster-autopilot", "yes", "--cluster-shards", strconv.Itoa(shards), "--cluster-replicas", "1",
-		"--cluster-node-timeout", "5000", "--cluster-seeds", fmt.Sprintf("127.0.0.1:%d 127.0.0.1:%d 127.0.0.1:%d", port, port+1, port+2),
+		"--cluster-seeds", fmt.Sprintf("127.0.0.1:%d 127.0.0.1:%d 127.0.0.1:%d", port, port+1, port+2),
 	}}
 	defer func() {
 		for _, node := range s.nodes {
 			node.Kill()
 		}
 	}()
-	grow := func(shards int, goal ...string) error {
-		if err := s.start(2 * shards); err != nil {
-			return err
-		}
-		if err := r.tool(append([]string{"scale", s.nodes[0].Addr, "--timeout", longest.String()}, goal...)...); err != nil {
+	scale := func(goal ...string) error {
+		if err := r.tool(append([]string{"scale", s.nodes[0].Addr, "--timeout", (2 * longest).String()}, goal...)...); err != nil {
 			return err
 		}
 		return s.awaitHealthy()
 	}
-	if err := r.step("form", func() error { return grow(shards, "--initial") }); err != nil {
+	if err := r.step("start the nodes", func() error { return s.start(2 * shards) }); err != nil {
+		return err
+	}
+	if err := r.step("form", func() error { return scale("--initial") }); err != nil {
 		return err
 	}
 	if err := r.reportIdle(s.nodes); err != nil {
@@ -159,5 +176,9 @@ func (r *sizeRun) cluster(shards, more int) error {
 	if err != nil {
 		return err
 	}
-	return r.step("add a fifth more shards", func() error { return grow(more, "--shards", strconv.Itoa(shards+more)) })
+	err = r.step("start a fifth more nodes", func() error { return errors.Join(s.start(2*more), s.awaitReady()) })
+	if err != nil {
+		return err
+	}
+	return r.step("add a fifth more shards", func() error { return scale("--shards", strconv.Itoa(shards+more)) })
 }

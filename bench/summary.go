@@ -14,7 +14,7 @@ import (
 )
 
 // summarySections run by default.
-const summarySections = "empty,ops,occasional,slow,idle,memory-limit,paced,mixes,collection-memory,handover,publish,scripts,sync,snapshot,load,move-idle"
+const summarySections = "empty,deployed,deployed-unbound,ops,occasional,slow,idle,memory-limit,paced,mixes,collection-memory,handover,publish,scripts,bullmq,sync,snapshot,load,move-idle"
 
 // summaryRow selects results for the summary. Less is better in all of them.
 type summaryRow struct {
@@ -27,11 +27,19 @@ var summaryGroups = []struct {
 	title string
 	rows  []summaryRow
 }{
+	{"CPU time of all nodes per SET, without pipelining", []summaryRow{
+		{deployedSection + ", unbound: CPU", `SET into a (.*)`, "$1"},
+		{deployedSection + ", unbound: CPU", `SET on the (set-up of init).*`, "$1"},
+		{deployedSection + ", bound: CPU", `SET into a (.*)`, "$1, bound to CPUs"},
+		{deployedSection + ", bound: CPU", `SET on the (set-up of init).*`, "$1, bound to CPUs"},
+	}},
 	{"Server CPU time per request", []summaryRow{
 		{"ops: server CPU", `((?:with io_uring: )?[GS]ET 64 B)`, "$1"},
 		{"ops: server CPU", `((?:[GS]ET 64 B|MGET of 10), pipeline 16)`, "$1"},
 		{"ops: server CPU", `(SET 100 KiB|[GS]ET 1 MiB)`, "$1"},
 		{"ops: server CPU", `(INFO|EVALSHA token bucket)`, "$1"},
+		{"handover", `1 waiting, 1 pushes in a write: server CPU`, "A job for a BLPOP worker"},
+		{"bullmq", `server CPU`, "A BullMQ job"},
 	}},
 	{"Latency at a fixed rate", []summaryRow{
 		{"paced", `p99, (1M keys)`, "Cache with TTLs, $1, p99"},
