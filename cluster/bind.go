@@ -41,7 +41,7 @@ func (m *Machine) bind(s slots.Slot, n *node) {
 		n.ranges = nil
 		m.assigned++
 		if m.assigned == 1 && old == nil {
-			m.endIdleRotation()
+			endIdleRotation(m.order, m.now)
 		}
 		if n == m.self {
 			m.doomed.Remove(s)

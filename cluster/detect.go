@@ -121,7 +121,7 @@ func (m *Machine) judge(n *node) {
 	m.logf(LogNotice, "Marking node %s as failing (quorum reached).", n.label())
 	m.emitFailure(n, fmt.Sprintf("as confirmed by %d of %d %s", votes, voters, m.votersNoun()))
 	m.markFailed(n)
-	if m.large() && !m.votes(m.self) { // the voters have the same reports
+	if large(m.order) && !m.votes(m.self) { // the voters have the same reports
 		return
 	}
 	f := failure{n.id, n.rec.Version.Boot}

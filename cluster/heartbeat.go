@@ -22,7 +22,7 @@ const (
 // at once, and if the cause is overload, they keep it going.
 const largeNodes = 40
 
-func (c *core) large() bool { return len(c.order) >= largeNodes }
+func large(nodes []*node) bool { return len(nodes) >= largeNodes }
 
 func (m *Machine) tickHeartbeats() {
 	m.tickRelaxation()
@@ -43,19 +43,19 @@ func (m *Machine) watches(n *node) bool {
 
 // inRotation reports whether this node leaves it to the others to watch another one.
 func (m *Machine) inRotation(n *node) bool {
-	leftToVoters := (!m.primariesVote() || m.large() && m.assigned == 0) && !m.votes(m.self) && !m.watches(n)
+	leftToVoters := (!m.primariesVote() || large(m.order) && m.assigned == 0) && !m.votes(m.self) && !m.watches(n)
 	relaxed := m.timers.relaxation.on && n.rec.Shard != m.self.rec.Shard
 	return (leftToVoters || relaxed) && n.reachable() && len(n.reports) == 0 &&
 		!m.hasOpenVote(n) && (n.primary() || n.pulse.offset.Load() != 0)
 }
 
 // endIdleRotation is called when the first slot is assigned. Heartbeats that are planned in rotation would be too late for a lease.
-func (m *Machine) endIdleRotation() {
-	if !m.large() {
+func endIdleRotation(nodes []*node, now time.Duration) {
+	if !large(nodes) {
 		return
 	}
-	for _, n := range m.order {
-		n.nextPing = min(n.nextPing, m.now)
+	for _, n := range nodes {
+		n.nextPing = min(n.nextPing, now)
 	}
 }
 
@@ -67,7 +67,7 @@ func (m *Machine) asksForLease(n *node) bool {
 func (m *Machine) pingInterval(n *node) time.Duration {
 	every := m.cfg.heartbeatEvery()
 	switch {
-	case n.since != 0 && m.large() && !m.watches(n):
+	case n.since != 0 && large(m.order) && !m.watches(n):
 		every = m.cfg.NodeTimeout / 3
 	case n.since != 0:
 	case m.inRotation(n):
@@ -81,7 +81,7 @@ func (m *Machine) pingInterval(n *node) time.Duration {
 	if m.asksForLease(n) && (n.cleared == 0 || n.unclear != 0) {
 		every = min(every, m.soon(n))
 	}
-	if !m.status.ok && (!m.large() || m.watches(n)) {
+	if !m.status.ok && (!large(m.order) || m.watches(n)) {
 		// What the cluster waits for may come with an answer. The larger it
 		// is, the more answers there are.
 		every = min(every, urgentHeartbeat*time.Duration(1+len(m.order)/urgentNodes))

@@ -56,7 +56,9 @@ func (ap *pilot) view() Autopilot {
 	}
 	ap.notReady = a.NotReady
 	if p.formed && !p.settled && !p.observing && (p.filling || ap.size != p.goal.Shards) {
-		ap.updateProgress()
+		if ap.progress.rebase(ap.documentHash(), ap.order) {
+			ap.progress.Update(new(ap.autopilotState(p)))
+		}
 	} else {
 		ap.progress = scalingProgress{}
 	}
@@ -89,19 +91,17 @@ type scalingProgress struct {
 	basis uint64
 }
 
-// updateProgress builds the planner's state only after a change of the document or the owners. That state has 2 KiB per
-// node, and most views of a large cluster have neither change.
-func (ap *pilot) updateProgress() {
-	basis := ap.documentHash()
-	for _, n := range ap.order {
+// rebase notes the document's hash and the owners of slots, and reports whether they have changed. Only then is the
+// planner's state worth building: it has 2 KiB per node, and most views of a large cluster have neither change.
+func (p *scalingProgress) rebase(document uint64, nodes []*node) (changed bool) {
+	basis := document
+	for _, n := range nodes {
 		if n.owner() {
 			basis += hash64([]byte(n.id)) * uint64(n.owned)
 		}
 	}
-	if basis != ap.progress.basis {
-		ap.progress.basis = basis
-		ap.progress.Update(new(ap.autopilotState(&ap.doc.pilot)))
-	}
+	changed, p.basis = basis != p.basis, basis
+	return changed
 }
 
 func (ap *pilot) describePilot(waitsFor, notReady string) {

@@ -10,7 +10,6 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/observe/latency"
-	"clusternode/internal/sys/striped"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -34,8 +33,9 @@ type memoryLimit struct {
 	// workingFor has the tenants for which a goroutine evicts. Each has its own, because it may wait for a script.
 	workingFor sync.Map
 
-	evictedKeys        striped.Counter // not per worker, because INFO cannot read one that evicts in the background
-	evictedScriptsBase atomic.Int64    // the script cache's count at CONFIG RESETSTAT
+	_                  [64]byte     // commands read the fields above
+	evictedKeys        atomic.Int64 // not per worker, because INFO cannot read one that evicts in the background
+	evictedScriptsBase atomic.Int64 // the script cache's count at CONFIG RESETSTAT
 }
 
 // While there is plenty of room the sum is looked at now and then only.
@@ -336,7 +336,7 @@ func (s *Server) timeOverLimit() (all, now time.Duration) {
 func (m *memoryLimit) resetStat() {
 	m.exceeded.Store(0)
 	m.total.Store(0)
-	m.evictedKeys.Add(-m.evictedKeys.Sum())
+	m.evictedKeys.Store(0)
 }
 
 // evictOn makes sure that a goroutine evicts until the limit of tenant t is met, or maxmemory if t is 0.

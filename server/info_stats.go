@@ -30,7 +30,7 @@ var statsSection = section{Title: "Stats", Items: []item{
 	fixed("expired_stale_perc", 2, func(r *reading) float64 { return r.housekeeping().StalePercent }).As("expired_stale_percentage"),
 	count("expired_time_cap_reached_count", func(r *reading) int64 { return r.housekeeping().TimeCapped }).AsGauge("expired_time_cap_reached_total"),
 	count("expire_cycle_cpu_milliseconds", func(r *reading) int64 { return int64(r.housekeeping().ExpireTime / time.Millisecond) }).In(metrics.Milliseconds).As("expire_cycle_cpu_time_ms_total"),
-	count("evicted_keys", func(r *reading) int64 { return r.s.memory.evictedKeys.Sum() }).As("evicted_keys_total"),
+	count("evicted_keys", func(r *reading) int64 { return r.s.memory.evictedKeys.Load() }).As("evicted_keys_total"),
 	count("evicted_clients", func(r *reading) int64 { return r.s.clients.limit.evicted.Load() }).As("evicted_clients_total"),
 	count("evicted_scripts", func(r *reading) int64 {
 		return r.s.scripting.cache.Stats().Evicted - r.s.memory.evictedScriptsBase.Load()
