@@ -107,3 +107,12 @@ func TestRetractKeepsCompleteCommands(t *testing.T) {
 	require.ErrorIs(t, l.End(Place{}), syscall.ENOSPC)
 	require.Equal(t, text, incrText(t, l))
 }
+
+func TestAbandonedIncrementEndsWithACompleteCommand(t *testing.T) {
+	disk, l := syncedLog(t)
+	before := incrText(t, l)
+	disk.SetCapacity(l.size + 5000)
+	require.NoError(t, l.Append([]byte(cutLarge)))
+	require.NoError(t, l.Rotate(false))
+	require.Equal(t, before, incrText(t, l))
+}

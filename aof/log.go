@@ -172,6 +172,9 @@ func (l *Log) Size() int64 {
 	return n
 }
 
+// Unwritten returns how many appended bytes are only in memory.
+func (l *Log) Unwritten() int { return len(l.buf) }
+
 // Broken reports that only Rotate and a new base help.
 func (l *Log) Broken() bool { return l.broken }
 
@@ -300,8 +303,11 @@ func (l *Log) Rotate(listed bool) error {
 	}
 	if l.f != nil {
 		// What comes next may be on the disk before this is, and would follow a gap.
-		if err := l.Sync(); err != nil && listed {
+		switch err := l.Sync(); {
+		case err != nil && listed:
 			return err
+		case vfs.NoRoom(err) && l.listed:
+			_ = l.retract() // otherwise the next start truncates the file
 		}
 	}
 	next := File{Seq: max(l.m.nextIncr(), l.incr.Seq+1, l.taken+1), Kind: KindIncr}
@@ -426,9 +432,11 @@ func (l *Log) write(count int) error {
 	}
 	for count > 0 {
 		n, err := l.f.Write(l.buf[:count])
-		l.size += int64(n)
-		count -= n
-		l.buf = l.buf[:copy(l.buf, l.buf[n:])]
+		if n > 0 { // while the disk is full, the buffer is large and every Append gets here
+			l.size += int64(n)
+			count -= n
+			l.buf = l.buf[:copy(l.buf, l.buf[n:])]
+		}
 		if err != nil {
 			return err
 		}
