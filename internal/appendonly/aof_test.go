@@ -217,3 +217,31 @@ func TestReplicaDropsWhatItCannotWrite(t *testing.T) {
 	require.False(t, n.replayed(set("b")), "the base replaces it")
 	require.True(t, n.replayed(set("c")))
 }
+
+func TestReplicaRestsAfterAFailedRewrite(t *testing.T) {
+	t.Parallel()
+	fs := stallfs.New()
+	n := startNode(t, fs, t.TempDir())
+	n.state.Replica.Store(true)
+	fs.Syncs.Fails.Store(true) // only a new base helps
+	fs.Bases.Fails.Store(true)
+	n.write(set("a"))
+	poll.Until(t, n.refuses.Load)
+	fs.Syncs.Fails.Store(false)
+
+	w := n.Current()
+	poll.Until(t, func() (resting bool) {
+		w.do(func() {
+			if resting = !w.restUntil.IsZero(); resting {
+				w.restUntil = time.Now().Add(time.Hour)
+			}
+		})
+		return resting
+	})
+	n.write(set("b"))
+	require.Zero(t, n.state.Stream.LagWithout(nil), "the stream is not kept for the writer")
+
+	fs.Bases.Fails.Store(false)
+	n.state.Replica.Store(false)
+	poll.Until(t, func() bool { return !n.refuses.Load() })
+}

@@ -209,8 +209,8 @@ func (w *Writer) adopt(r *aofRewrite, err error) error {
 	}
 	if err != nil {
 		w.triedAt = time.Now()
-		if r.fresh && w.a.failing.Load() && w.a.repl.Replica.Load() { // each attempt fills the disk, which nodes.conf needs too
-			w.triedAt = w.triedAt.Add(min(10*time.Since(r.asked), aofLongestRest))
+		if r.fresh && w.a.failing.Load() && w.a.repl.Replica.Load() {
+			w.rest(time.Since(r.asked))
 		}
 		if r.fresh && w.a.outdated.Load() && !w.a.repl.Replica.Load() && !r.wish.Canceled() {
 			w.fail(err) // a restart would lose every write

@@ -50,7 +50,7 @@ type Writer struct {
 
 	writeTook  time.Duration // the last write
 	syncOffset int64         // the stream offset that the running fsync covers
-	failedFrom int64         // the stream offset at the first of the current failures, or of a later turn
+	restUntil  time.Time     // a replica asks for no base before this
 }
 
 const (
@@ -332,7 +332,7 @@ func (w *Writer) turn(r *aofRewrite) {
 		}
 		return
 	}
-	r.from, w.failedFrom = w.l.Incr(), r.at.Offset
+	r.from = w.l.Incr()
 	w.db = r.at.DB
 	if w.a.repl.PositionKnown() {
 		w.place = aof.Place{ID: r.at.ID, Offset: r.at.Offset}
@@ -390,9 +390,6 @@ func (w *Writer) fail(err error) {
 		w.triedAt = time.Time{} // retry at once
 	}
 	if !w.a.failing.Swap(true) {
-		if w.c != nil {
-			w.failedFrom = w.c.Offset()
-		}
 		w.a.log.Warning("Error writing to the AOF file: %v", config.Reason(err))
 		w.a.host.RefuseWrites(config.Reason(err))
 		if w.a.strict.Load() {
@@ -409,11 +406,21 @@ func (w *Writer) fail(err error) {
 
 // limitUnwritten gives up the place in the stream if too much of it waits for the disk. A replica cannot refuse writes.
 func (w *Writer) limitUnwritten() {
-	if w.c == nil || w.c.Lost() || !w.a.repl.Replica.Load() || w.c.Offset()-w.failedFrom <= aofUnwritten {
+	if w.c == nil || w.c.Lost() || !w.a.repl.Replica.Load() || w.l.Unwritten() <= aofUnwritten {
 		return
 	}
 	w.a.log.Warning("Too many commands are waiting for the disk. The AOF will be rewritten when the disk works again")
 	w.c.Part()
+}
+
+// rest postpones a replica's next rewrite, because each attempt fills the disk, which nodes.conf needs too. The
+// increment is useless without its base, so the writer keeps no part of the stream in memory for it.
+func (w *Writer) rest(lastAttempt time.Duration) {
+	w.restUntil = time.Now().Add(min(10*lastAttempt, aofLongestRest))
+	if w.c != nil {
+		w.c.Close()
+		w.follow(nil)
+	}
 }
 
 // recover is for a sync that succeeded after a failure.
@@ -484,6 +491,11 @@ func (w *Writer) renew() {
 	if w.asked || time.Since(w.triedAt) < aofRetry {
 		return
 	}
+	if w.a.repl.Replica.Load() && !w.triedAt.IsZero() && time.Now().Before(w.restUntil) {
+		w.triedAt = time.Now() // a promotion ends the rest, so check again
+		return
+	}
+	w.restUntil = time.Time{}
 	if w.a.host.RefusesLoading() || w.a.receiving.Load() {
 		// The files that are there are worth more than data that is about to go.
 		w.triedAt = time.Now().Add(aofLoadPoll - aofRetry)
