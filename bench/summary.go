@@ -59,13 +59,14 @@ var summaryGroups = []struct {
 
 // headlines are the rows of the summary that the README repeats, with the labels that they have there.
 var headlines = [][2]string{
-	{"SET 64 B", "CPU per SET, no pipelining"},
-	{"SET 64 B, pipeline 16", "CPU per SET, pipeline 16"},
-	{"GET 1 MiB", "CPU per GET of 1 MiB"},
-	{"Cache with TTLs, 1M keys, p99", "Cache p99 at 20,000 requests/s"},
+	{"Full cache with a replica and an AOF", "CPU per SET: full cache, replica, AOF"},
+	{"Full cache with a replica, an AOF and TLS", "The same with TLS"},
+	{"Set-up of init", "CPU per SET: set-up of `init`, against WAIT"},
+	{"SET 64 B, pipeline 16", "CPU per SET: one node, pipeline 16"},
 	{"GET during a 2-second transaction on another slot, p99", "GET p99 during a 2-second transaction"},
 	{"String with a TTL, 1M keys", "Memory per key of 16 + 64 bytes with a TTL"},
 	{"Peak with maxmemory 100mb, 4 KiB values", "Peak memory with `maxmemory 100mb`"},
+	{"Empty node", "Memory of an empty node"},
 }
 
 // summaryGroup is results under one title, with their labels as cases.
