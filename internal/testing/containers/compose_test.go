@@ -49,6 +49,13 @@ func compose(t *testing.T, args ...string) string {
 // composeFile is compose for any project. The file is relative to the module's root.
 func composeFile(t *testing.T, name, file string, args ...string) string {
 	t.Helper()
+	out, err := composeCommand(t, name, file, args...).CombinedOutput()
+	require.NoError(t, err, "docker-compose %q\n%s", args, out)
+	return strings.TrimSpace(string(out))
+}
+
+func composeCommand(t *testing.T, name, file string, args ...string) *exec.Cmd {
+	t.Helper()
 	root, err := testserver.ModuleRoot()
 	require.NoError(t, err)
 	command := []string{"docker-compose"}
@@ -58,9 +65,7 @@ func composeFile(t *testing.T, name, file string, args ...string) string {
 	command = append(command, "--project-name", name, "--file", filepath.Join(root, file))
 	cmd := exec.Command(command[0], append(command[1:], args...)...)
 	cmd.Env = append(os.Environ(), "DOCKER_BUILDKIT=1", "COMMIT="+imageCommit)
-	out, err := cmd.CombinedOutput()
-	require.NoError(t, err, "docker-compose %q\n%s", args, out)
-	return strings.TrimSpace(string(out))
+	return cmd
 }
 
 // imageBuilt is set once the image clusternode is current.

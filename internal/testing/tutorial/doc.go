@@ -1,4 +1,5 @@
-// Package tutorial tests docs/start/tutorial.md and the runbooks. It needs Bash, OpenSSL and redis-cli:
+// Package tutorial tests docs/start/tutorial.md, the runbooks and the README's `cluster create`. It needs Bash,
+// OpenSSL and redis-cli:
 //
 //	go test -tags integration ./internal/testing/tutorial
 //

@@ -22,6 +22,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/setup"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/manual"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
@@ -36,20 +37,12 @@ const (
 
 var (
 	perMachine  = regexp.MustCompile(`(?m)^(bind|port|dir|cluster-seeds) .*\n`)
-	heading     = regexp.MustCompile(`(?m)^#+ `)
-	indentation = regexp.MustCompile(`(?m)^ +`)
 	placeholder = regexp.MustCompile(`\b(NEW_HOST:PORT|HOST:PORT|NODE|DIR|URL|TIME|INTERVAL|LINEAGE|PASSWORD|SECRET|0-5460)\b`)
 )
 
 // block returns a code block of a section such as "page.md#Heading". The first has the number 0.
 func block(t *testing.T, section string, number int) string {
-	name, title, _ := strings.Cut(section, "#")
-	page, err := os.ReadFile("../../../docs/" + name)
-	require.NoError(t, err)
-	_, text, _ := strings.Cut(string(page), "# "+title+"\n")
-	blocks := codeBlock.FindAllStringSubmatch(indentation.ReplaceAllString(heading.Split(text, 2)[0], ""), -1)
-	require.Greater(t, len(blocks), number, section)
-	return blocks[number][2]
+	return manual.Block(t, "docs/"+section, number)
 }
 
 // production is the recommended set-up, without TLS. Each machine is a loopback address.

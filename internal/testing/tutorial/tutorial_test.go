@@ -18,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/manual"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
@@ -30,10 +31,9 @@ const (
 )
 
 var (
-	codeBlock = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
-	pagePort  = regexp.MustCompile(`\b700\d\b`)
-	variable  = regexp.MustCompile(`127\.0\.0\.1:\d+|\b[0-9a-f]{8}\b|epoch \d+|node-\d+`)
-	omission  = regexp.MustCompile(`(?m)^\.\.\.$`)
+	pagePort = regexp.MustCompile(`\b700\d\b`)
+	variable = regexp.MustCompile(`127\.0\.0\.1:\d+|\b[0-9a-f]{8}\b|epoch \d+|node-\d+`)
+	omission = regexp.MustCompile(`(?m)^\.\.\.$`)
 )
 
 // step is a block of commands and the output that the page shows for it.
@@ -42,12 +42,39 @@ type step struct{ commands, output string }
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	steps := readSteps(t)
+	replaceBuild(t, &steps[0], build, "~/"+directory)
+	runSteps(t, directory, steps)
+}
+
+// TestReadmeClusterCreate creates the README's cluster, uses it with redis-cli, and stops it.
+func TestReadmeClusterCreate(t *testing.T) {
+	t.Parallel()
+	const section = "README.md#Create a cluster"
+	create := step{manual.Block(t, section, 0), "...\nThe cluster of 6 nodes is ready.\n...\n"}
+	replaceBuild(t, &create, "go install ./cmd/clusternode", "~/go/bin")
+	runSteps(t, "nodes", []step{
+		{commands: "mkdir -p ~/go/bin\nPATH=~/go/bin:$PATH\n"},
+		create,
+		{manual.Block(t, "README.md#Connect a client", 0), "OK\nhello\n"},
+		{commands: manual.Block(t, section, 1)},
+	})
+}
+
+// replaceBuild replaces a step's build command with a link in dir to the test's binary.
+func replaceBuild(t *testing.T, s *step, command, dir string) {
+	require.Contains(t, s.commands, command)
+	s.commands = strings.Replace(s.commands, command, `ln -s "$BINARY" `+dir+"/clusternode", 1)
+}
+
+// runSteps runs the steps in one shell and checks their output. The steps must stop their nodes, whose directories
+// are in nodesDir, relative to the home directory.
+func runSteps(t *testing.T, nodesDir string, steps []step) {
 	binary, err := testserver.Ours()
 	require.NoError(t, err)
 	_, err = exec.LookPath("redis-cli")
 	require.NoError(t, err)
 	home := t.TempDir()
-	dir := filepath.Join(home, directory)
+	dir := filepath.Join(home, nodesDir)
 	t.Cleanup(func() { cleanUp(t, dir) })
 
 	// The page's loops wait without a limit.
@@ -68,7 +95,7 @@ func TestTutorial(t *testing.T) {
 		require.Regexp(t, pattern(s.output), normalize(outputs[i]), "the output of:\n%s", s.commands)
 	}
 	require.NoError(t, err)
-	poll.Until(t, func() bool { return len(nodeFiles(dir, "node.pid")) == 0 }, "the tutorial leaves a node running")
+	poll.Until(t, func() bool { return len(nodeFiles(dir, "node.pid")) == 0 }, "the page leaves a node running")
 }
 
 func readSteps(t *testing.T) []step {
@@ -76,7 +103,7 @@ func readSteps(t *testing.T) []step {
 	require.NoError(t, err)
 	var steps []step
 	previous := ""
-	for _, block := range codeBlock.FindAllStringSubmatch(string(page), -1) {
+	for _, block := range manual.CodeBlock.FindAllStringSubmatch(string(page), -1) {
 		language, text := block[1], block[2]
 		switch {
 		case language == "sh":
@@ -91,17 +118,15 @@ func readSteps(t *testing.T) []step {
 	return steps
 }
 
-// script joins the steps, and replaces the build and the ports.
+// script joins the steps, and replaces the ports.
 func script(t *testing.T, steps []step) string {
 	var all strings.Builder
 	for _, s := range steps {
 		fmt.Fprintf(&all, "%secho '%s'\n", s.commands, endOfStep)
 	}
-	require.Contains(t, all.String(), build)
-	text := strings.Replace(all.String(), build, `ln -s "$BINARY" ~/`+directory+"/clusternode", 1)
 	free, err := testserver.FreePorts(nodes)
 	require.NoError(t, err)
-	return pagePort.ReplaceAllStringFunc(text, func(digits string) string {
+	return pagePort.ReplaceAllStringFunc(all.String(), func(digits string) string {
 		port, _ := strconv.Atoi(digits)
 		require.Less(t, port, firstPort+nodes, "the test reserves too few ports")
 		return strconv.Itoa(free + port - firstPort)
