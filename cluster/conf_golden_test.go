@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/datasafety/recency"
 )
 
 // Some variables exist only for a moment during an election or a slot migration, so the files in testdata/release lack
@@ -29,4 +31,19 @@ func TestGoldenConfVariables(t *testing.T) {
 	require.Equal(t, SavedGift{To: goldenB, Epoch: 7, Token: 77, Slots: goldenSlots(1, 3, 2)}, saved.Gift)
 	require.Equal(t, map[string]Membership{goldenA: {Version: 1}, goldenB: {Version: 2}, goldenC: {Version: 3, Forgotten: true}}, saved.Members)
 	require.Equal(t, map[string]Version{goldenA: {Boot: Boot{Counter: 3, Nonce: 4}, Seq: 5}}, saved.Versions)
+}
+
+// These are the variables of release 0.5.0 that say which copy of the data is newer, and which keys exist elsewhere.
+func TestGoldenConfDataVariables(t *testing.T) {
+	saved, err := ParseConf([]byte(goldenA + " 192.0.2.1:7000@17000, myself,master - 0 0 5 connected 0-99\n" +
+		"vars currentEpoch 9 lastVoteEpoch 8 node-past 11,12 node-origins 11:4:2:0:0,12:5:3:11:900:7" +
+		" node-final-save " + goldenB + ":1234 node-redundant-slots 100-199 node-lock 77\n"))
+	require.NoError(t, err)
+	require.Equal(t, historyOrigins{
+		11: {generation: recency.Generation{Epoch: 4, Boot: 2}},
+		12: {generation: recency.Generation{Epoch: 5, Boot: 3, Promotion: 7}, resumed: 11, caughtUp: 900},
+	}, saved.files.origins)
+	require.Equal(t, finalSave{by: goldenB, offset: 1234}, saved.files.finalSave)
+	require.Equal(t, goldenSlots(100, 199, 1), saved.files.redundant.slots)
+	require.Equal(t, uint64(77), saved.files.lock.saved)
 }

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -19,6 +20,28 @@ func startArchiving(t *testing.T, bin testserver.Binary, nodeDir, store string) 
 	return testserver.Start(t, bin, testserver.Options{Dir: nodeDir, Args: []string{
 		"--archive-url", "file://" + store, "--archive-retention", "36500d", "--archive-max-delay", "100ms",
 	}})
+}
+
+// restored returns a new standalone server with the keys that `cluster restore` reads from a source.
+func restored(t *testing.T, bin testserver.Binary, from string, options ...string) *testserver.Server {
+	s := testserver.Start(t, bin, testserver.Options{})
+	admin(t, bin, append([]string{"restore", s.Addr, "--from", from, "--yes"}, options...)...)
+	return s
+}
+
+// loadFlush finds the FLUSHALL in an archive, and restores the point before it.
+func loadFlush(t *testing.T, bin testserver.Binary, dir, want string) {
+	url, since := "file://"+filepath.Join(dir, "store"), readFile(t, filepath.Join(dir, "since"))
+	out, err := exec.Command(bin.Path, "cluster", "archive", url, "flushes", "--since", since, "--json").Output()
+	require.NoError(t, err, "%s", out)
+	var found struct {
+		Flushes []struct{ Before, Command string }
+	}
+	require.NoError(t, json.Unmarshal(out, &found), "%s", out)
+	flushes := found.Flushes
+	require.Len(t, flushes, 1)
+	require.Equal(t, "FLUSHALL", flushes[0].Command)
+	require.Equal(t, want, content(t, restored(t, bin, url, "--at", flushes[0].Before)))
 }
 
 // loadArchive restores what was uploaded. Then the node uploads its spool, which has the rest.

@@ -9,5 +9,8 @@
 //
 //	RECORD=COMMIT .ci/release -run TestRecord
 //
+// The keys and passwords in the recorded folders of `clusternode init` were generated for the recording, and protect
+// nothing. The tests renew the certificates and the retained sets in their copies, so the date does not matter.
+//
 // Recording again produces the same keys and values. Node IDs, ports, timestamps and the order of keys differ.
 package compat

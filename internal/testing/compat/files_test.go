@@ -31,6 +31,8 @@ var loaders = map[string]func(t *testing.T, bin testserver.Binary, dir, want str
 	"rdb": loadRDB, "aof": loadAOF, "backup": loadBackup, "cluster": loadCluster, "config": loadConfig, "sentinel": loadSentinel,
 	"piloted": loadPiloted, "sharedbackup": loadSharedBackup,
 	"indexes": loadIndexes, "tenants": loadTenants, "tenantbackup": loadTenantBackup, "archive": loadArchive,
+	"segments": loadSegments, "flush": loadFlush, "retained": loadRetained, "init": loadInit,
+	"regions": loadRegions, "regionarchive": loadRegionArchive,
 }
 
 var leadingLetters = regexp.MustCompile(`^[a-z]+`)
@@ -61,6 +63,14 @@ func readFile(t *testing.T, path string) string {
 	data, err := os.ReadFile(path)
 	require.NoError(t, err)
 	return string(data)
+}
+
+// glob returns the paths in dir that match a pattern. There must be at least one.
+func glob(t *testing.T, dir, pattern string) []string {
+	paths, err := filepath.Glob(filepath.Join(dir, pattern))
+	require.NoError(t, err)
+	require.NotEmpty(t, paths, "%s has no %s", dir, pattern)
+	return paths
 }
 
 func writeFile(t *testing.T, path, text string) {

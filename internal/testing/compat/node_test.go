@@ -44,7 +44,7 @@ type client struct {
 }
 
 func dial(t *testing.T, s *testserver.Server) client {
-	conn, err := testserver.Dial(s.Addr)
+	conn, err := s.Dial()
 	require.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
 	return client{t, conn}
@@ -61,7 +61,13 @@ func (c client) do(args ...string) testserver.Value {
 // admin runs a subcommand of `clusternode cluster`.
 func admin(t *testing.T, bin testserver.Binary, args ...string) {
 	t.Helper()
-	out, err := exec.Command(bin.Path, append([]string{"cluster"}, args...)...).CombinedOutput()
+	runTool(t, bin, append([]string{"cluster"}, args...)...)
+}
+
+// runTool runs a subcommand of `clusternode` that must succeed.
+func runTool(t *testing.T, bin testserver.Binary, args ...string) {
+	t.Helper()
+	out, err := exec.Command(bin.Path, args...).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 }
 

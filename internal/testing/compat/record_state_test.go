@@ -63,7 +63,7 @@ func copyConfig(t *testing.T, s *testserver.Server, name, dir string) {
 }
 
 // recordConfig records the files that ACL SAVE and CONFIG REWRITE write.
-func recordConfig(t *testing.T, bin testserver.Binary, dir string) {
+func recordConfig(t *testing.T, bin testserver.Binary, dir string, r release) {
 	work := t.TempDir()
 	writeFile(t, filepath.Join(work, "redis.conf"), "")
 	writeFile(t, filepath.Join(work, "users.acl"), "")
@@ -75,6 +75,9 @@ func recordConfig(t *testing.T, bin testserver.Binary, dir string) {
 	do(t, s, "CONFIG", "REWRITE")
 	writeFile(t, dir+".txt", settings(t, s))
 	copyFile(t, s, "users.acl", dir)
+	if r.hasRegions() {
+		copyFile(t, s, "users.acl.checksum", dir)
+	}
 	copyConfig(t, s, "redis.conf", dir)
 }
 

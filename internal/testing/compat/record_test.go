@@ -53,7 +53,7 @@ func recordDataFiles(t *testing.T, bin testserver.Binary, root string, r release
 	if r.extended() {
 		recordCluster(t, bin, filepath.Join(root, "cluster-async-rdb"))
 		recordCluster(t, bin, filepath.Join(root, "cluster-sync-aof"))
-		recordConfig(t, bin, filepath.Join(root, "config"))
+		recordConfig(t, bin, filepath.Join(root, "config"), r)
 		recordSentinel(t, bin, filepath.Join(root, "sentinel"))
 	}
 	if r.piloted() {
@@ -61,10 +61,17 @@ func recordDataFiles(t *testing.T, bin testserver.Binary, root string, r release
 		recordPiloted(t, bin, filepath.Join(root, "piloted-pinned"))
 	}
 	if r.hasTenants() {
-		recordIndexes(t, bin, filepath.Join(root, "indexes-rdb"))
-		recordIndexes(t, bin, filepath.Join(root, "indexes-aof"))
-		recordTenants(t, bin, filepath.Join(root, "tenants"))
+		recordIndexes(t, bin, filepath.Join(root, "indexes-rdb"), r)
+		recordIndexes(t, bin, filepath.Join(root, "indexes-aof"), r)
+		recordTenants(t, bin, filepath.Join(root, "tenants"), r)
 		recordArchive(t, bin, filepath.Join(root, "archive"))
+	}
+	if r.hasRegions() {
+		recordSegments(t, bin, filepath.Join(root, "segments"))
+		recordFlush(t, bin, filepath.Join(root, "flush"))
+		recordRetained(t, bin, filepath.Join(root, "retained"))
+		recordRegions(t, bin, filepath.Join(root, "regions"))
+		recordInit(t, bin, filepath.Join(root, "init"))
 	}
 }
 

@@ -21,9 +21,10 @@ const (
 	secondRelease release = "659f774"
 	thirdRelease  release = "9836570"
 	fourthRelease release = "1b10aad"
+	fifthRelease  release = "77715d8"
 )
 
-var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease}
 
 // extended reports whether the release has functions, extended streams, numbered databases in a cluster, synchronous
 // replication, ACL files and Sentinel.
@@ -35,6 +36,10 @@ func (r release) piloted() bool { return r.extended() && r != secondRelease }
 
 // hasTenants reports whether the release has tenants, search, the archive, and the data types of fillSketches.
 func (r release) hasTenants() bool { return r.piloted() && r != thirdRelease }
+
+// hasRegions reports whether the release has regions, init, several retained sets, checksums for text files, tenants'
+// functions, index files, flush hints in the archive, and the search features of fillExtendedIndex.
+func (r release) hasRegions() bool { return r.hasTenants() && r != fourthRelease }
 
 func (r release) binary(t *testing.T) testserver.Binary {
 	dir := os.Getenv("RELEASES")

@@ -21,13 +21,19 @@ func tenantField(tenant testserver.Value, name string) string {
 	return tenant.Elems[slices.Index(texts(tenant), name)+1].Str
 }
 
-// tenantState lists the tenants with their limits and keys, and the results of the cluster's index.
+// tenantState lists the tenants with their limits, keys and functions, and the results of the cluster's indexes.
 func tenantState(t *testing.T, primary *testserver.Server) string {
 	text := searchResults(t, primary)
 	c := dial(t, primary)
 	for _, tenant := range c.do("CLUSTER", "TENANT", "LIST").Elems {
 		c.do("SELECT", c.tenantDatabase(tenant))
 		text += tenantField(tenant, "name") + " " + tenantField(tenant, "maxmemory") + " " + render(c.do("GET", "owner")) + "\n"
+		// Release 0.4.0 replies with an error, which has no elements.
+		libraries, err := c.conn.Do("CLUSTER", "TENANT", "GETFUNCTIONS", tenantField(tenant, "name"))
+		require.NoError(t, err)
+		for _, code := range libraries.Elems {
+			text += "library " + render(code) + "\n"
+		}
 	}
 	return text
 }

@@ -17,7 +17,7 @@ import (
 // TestRollingUpgradeWithAutopilot upgrades a synchronous cluster with the autopilot, fixed voters and a shared state, under
 // writes. No node may lose its ID, and no acknowledged write may be lost.
 func TestRollingUpgradeWithAutopilot(t *testing.T) {
-	forEach(t, []release{thirdRelease, fourthRelease}, rollingUpgradeWithAutopilot)
+	forEach(t, []release{thirdRelease, fourthRelease, fifthRelease}, rollingUpgradeWithAutopilot)
 }
 
 func rollingUpgradeWithAutopilot(t *testing.T, r release) {
