@@ -12,7 +12,7 @@ import (
 )
 
 // Version is the release of this project.
-const Version = "0.5.0"
+const Version = "0.6.0"
 
 // figures is the table of everything that this server tells about itself, in
 // the order in which INFO prints it. INFO and the Prometheus page (see
