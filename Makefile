@@ -24,11 +24,11 @@ dist: ## build tarballs, .deb and .rpm packages into dist/; accepts TARGETS
 run: ## start a local cluster on ports 7000-7005
 	go run ./cmd/clusternode local
 
-test: ## run the tests that need only Go
+test: ## run the first tier of tests, which needs only Go
 	go test ./...
 
-integration: ## run the tests with the build tag integration
-	.ci/integration
+integration: ## run all tiers of the tests that need only Go
+	.ci/tests -tags integration -timeout 30m ./...
 
 race: ## run the short tests of concurrent packages with the race detector
 	.ci/race
@@ -36,8 +36,8 @@ race: ## run the short tests of concurrent packages with the race detector
 arm64: ## run a cluster and the low-level packages as arm64 code under qemu-user; accepts PACKAGES
 	.ci/arm64
 
-soak: ## run all of .ci/run with more seeds, iterations and random commands
-	SOAK=1 .ci/run -k
+soak: ## run .ci/run --all with more seeds, iterations and random commands
+	SOAK=1 .ci/run --all
 
 fuzz: ## run each fuzz target for FUZZTIME (60s)
 	.ci/fuzz $(FUZZTIME)
@@ -46,10 +46,10 @@ sim: ## run the cluster and Sentinel simulations with SEEDS (10000) seeds
 	GOGC=1000 SEEDS=$(SEEDS) go test -count=1 -timeout 24h -run Simulation ./cluster/... ./internal/sentinel/monitor
 
 diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
-	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) go test -tags oracle -count=1 -timeout 60m ./internal/testing/difftest
+	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} COMMANDS=$(COMMANDS) .ci/tests -tags oracle -timeout 60m ./internal/testing/difftest
 
 mixed: ## run random commands of all kinds together for MIXEDTIME (5m); accepts SEED
-	SEED=$${SEED:-$$(date +%s)} MIXEDTIME=$(MIXEDTIME) go test -tags integration -count=1 -timeout 24h -v ./internal/testing/mixed
+	SEED=$${SEED:-$$(date +%s)} MIXEDTIME=$(MIXEDTIME) .ci/tests -tags integration -timeout 24h -v ./internal/testing/mixed
 
 chaos: ## test the checkers, inject faults, restart whole shards, then test fixed voters, the shared state, volume faults, standby regions and the proxy, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
 	.ci/chaos -v -run TestFinds

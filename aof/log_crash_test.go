@@ -201,6 +201,7 @@ func (h *history) checkAll() {
 // TestCut: whenever the power goes, a node has every write that was synced, and of the
 // others the first ones; of transactions all or nothing.
 func TestCut(t *testing.T) {
+	testrun.Tier2(t)
 	for _, policy := range []string{"always", "everysec"} {
 		t.Run(policy, func(t *testing.T) {
 			t.Parallel()
@@ -223,6 +224,7 @@ func TestCut(t *testing.T) {
 // TestLives: a node goes on with what is left, again and again. Its disk fails now and
 // then, it is killed, loses its power or ends in good order.
 func TestLives(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for seed := range uint64(60) {
 		h := newHistory(t, seed)
@@ -308,6 +310,7 @@ func (f *failsOnce) SyncDir(name string) error {
 // TestRewriteAfterFailure: a rewrite that failed anywhere may have left its manifest on
 // the disk or not. The next one does not touch what either of them names.
 func TestRewriteAfterFailure(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for _, listed := range []bool{true, false} {
 		for n := 1; ; n++ {
@@ -340,6 +343,7 @@ func TestFolderOfBefore(t *testing.T) {
 // TestFullDisk: what does not fit is written when there is room; until then nothing is
 // lost that was synced.
 func TestFullDisk(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for seed := range uint64(20) {
 		h := newHistory(t, seed)

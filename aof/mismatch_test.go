@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/testing/bitflip"
+	"clusternode/internal/testing/testrun"
 )
 
 // crashedSample returns the files of a process that ran write on a second increment, and was then killed.
@@ -69,6 +70,7 @@ func TestFlippedBitInLargeLastWriteIsRefused(t *testing.T) {
 }
 
 func TestDamageInLargePrefixIsLocated(t *testing.T) {
+	testrun.Tier2(t)
 	dir, _ := crashedSample(t, func(l *Log) {
 		set(t, l, strings.Repeat("x", filesum.MaxLocated), l.Sync)
 		set(t, l, "sealed", l.Sync)

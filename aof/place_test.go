@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
@@ -33,6 +34,7 @@ func (f meteredFile) ReadAt(b []byte, offset int64) (int, error) {
 }
 
 func TestLastPlace(t *testing.T) {
+	testrun.Tier2(t)
 	dir := filepath.Join(t.TempDir(), "appendonlydir")
 	l := open(t, dir)
 	require.NoError(t, l.Continue(0))

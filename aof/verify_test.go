@@ -104,6 +104,7 @@ func (s sampleFiles) load() (got loadedSample, err error) {
 }
 
 func TestFlippedBitsAreRefusedOrHarmless(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for _, cleanStop := range []bool{true, false} {
 		_, files := writeSample(t, cleanStop)
@@ -188,6 +189,7 @@ func TestTruncatedTailIsKept(t *testing.T) {
 }
 
 func TestSealsAcrossWindows(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	data := make([]byte, sealWindow+2*maxSeal)
 	for at := int64(sealWindow - maxSeal); at < sealWindow+2; at++ {

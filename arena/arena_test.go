@@ -9,9 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestClasses(t *testing.T) {
+	testrun.Tier2(t)
 	for size := 1; size <= maxSmall; size++ {
 		b := BlockSize(size)
 		require.GreaterOrEqual(t, b, size)
@@ -72,6 +74,7 @@ func randomSize(r *rand.Rand) int {
 }
 
 func TestRandomBlocks(t *testing.T) {
+	testrun.Tier2(t)
 	pool := NewPool(PoolOptions{Poison: true})
 	defer pool.Close()
 	a := New(pool)
@@ -243,6 +246,7 @@ func TestPoisonFindsMisuse(t *testing.T) {
 // Several arenas under load share a pool, with the books open to readers and
 // spare memory going back all the time.
 func TestConcurrent(t *testing.T) {
+	testrun.Tier2(t)
 	pool := NewPool(PoolOptions{Poison: true})
 	defer pool.Close()
 	shared := New(pool)

@@ -124,6 +124,7 @@ func (c *crowd) waste() int64 {
 }
 
 func TestWasteDoesNotGrowWithArenas(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	const limit = 32 << 20
 	for _, arenas := range []int{1, 64, 4096} {
@@ -162,6 +163,7 @@ func TestEvacuationShrinksTheTable(t *testing.T) {
 }
 
 func TestEvacuationAmidChanges(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for _, limit := range []int64{0, 1 << 20} {
 		c := newCrowd(t, 3, PoolOptions{Poison: true, Limit: limit})

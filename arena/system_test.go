@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // kernel emulates virtual memory with any page size on the Go heap. Like Linux,
@@ -112,6 +114,7 @@ func allocFilled(t *testing.T, a *Arena, size int) filledBlock {
 func (b filledBlock) intact() bool { return bytes.IndexByte(b.data, 0) < 0 }
 
 func TestTrimKeepsBlocksThatShareASystemPage(t *testing.T) {
+	testrun.Tier2(t)
 	forEachPageSize(t, func(t *testing.T, pool *Pool, k *kernel) {
 		a := New(pool)
 		defer a.Release()
@@ -137,6 +140,7 @@ func TestTrimKeepsBlocksThatShareASystemPage(t *testing.T) {
 }
 
 func TestTrimDuringRandomAllocations(t *testing.T) {
+	testrun.Tier2(t)
 	forEachPageSize(t, func(t *testing.T, pool *Pool, _ *kernel) {
 		var workers sync.WaitGroup
 		for seed := range uint64(3) {

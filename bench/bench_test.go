@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestMedian(t *testing.T) {
@@ -57,6 +59,7 @@ func TestAxisIsSymmetric(t *testing.T) {
 
 // TestProcessFigures reads this process' own.
 func TestProcessFigures(t *testing.T) {
+	testrun.Tier2(t)
 	before, err := processCPU(os.Getpid())
 	require.NoError(t, err)
 	for end := time.Now().Add(5 * time.Millisecond); time.Now().Before(end); {

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // These are the critical values of the two-sided signed-rank test at 5%.
@@ -36,6 +38,7 @@ func TestPairedRatioOfKnownValues(t *testing.T) {
 }
 
 func TestIntervalCoversTheTrueRatio(t *testing.T) {
+	testrun.Tier2(t)
 	const trials, truth = 4000, 1.1
 	var rng *rand.Rand
 	for _, outliers := range []float64{0, 0.1} {

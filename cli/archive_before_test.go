@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestArchiveBeforeWaitsForPendingUploads(t *testing.T) {
@@ -35,6 +36,7 @@ func TestArchiveBeforeWaitsForPendingUploads(t *testing.T) {
 }
 
 func TestArchiveBeforeFailsInAGapWithLostWrites(t *testing.T) {
+	testrun.Tier2(t)
 	for name, continues := range map[string]func(next *branchWriter){
 		"the primary kept running":  func(*branchWriter) {},
 		"a replica took over":       func(next *branchWriter) { next.Parent, next.ReplID = next.ReplID, "new" },
@@ -62,6 +64,7 @@ func TestArchiveBeforeFailsInAGapWithLostWrites(t *testing.T) {
 }
 
 func TestArchiveBeforeFailsInAGapDuringWhichSlotsMigrated(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	source, target := newBranch(t, r.archive, "0-16383"), newBranch(t, r.archive, "15495")
 	source.base("a=1")

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/testing/testrun"
 )
 
 // failOver begins a branch that continues the last one after a pause.
@@ -23,6 +24,7 @@ func (w *branchWriter) failOver(pause time.Duration) {
 }
 
 func TestArchiveRestoreWarnsInThePauseAfterACrash(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	w := newBranch(t, r.archive, "0-16383")
 	w.base("a=1")
@@ -38,6 +40,7 @@ func TestArchiveRestoreWarnsInThePauseAfterACrash(t *testing.T) {
 }
 
 func TestArchiveRestoreAfterTwoPrimariesHaveRun(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	survivor := newBranch(t, r.archive, "0-16383")
 	survivor.Standalone = true

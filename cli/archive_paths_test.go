@@ -8,9 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestDirectoriesOfArchivesAndBackups(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	parent := r.archive
 	r.archive = filepath.Join(parent, "archive#1")

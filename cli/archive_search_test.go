@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/store"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -39,6 +40,7 @@ func TestArchiveFlushesReportsWhatItCannotSearch(t *testing.T) {
 }
 
 func TestArchiveFlushesReadsOnlySegmentsWithFlushes(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
@@ -63,6 +65,7 @@ func TestArchiveFlushesReadsOnlySegmentsWithFlushes(t *testing.T) {
 }
 
 func TestArchiveRestoreAfterALoss(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	lost, other, heir := newBranch(t, r.archive, "0-8000"), newBranch(t, r.archive, "8001-16383"), newBranch(t, r.archive, "0-8000")
 	lost.base("b=1")

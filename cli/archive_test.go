@@ -20,6 +20,7 @@ import (
 	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -108,6 +109,7 @@ func TestArchivePoints(t *testing.T) {
 }
 
 func TestArchiveSelection(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	w := newBranch(t, r.archive, "0-16383")
 	w.PinnedFrom = 1
@@ -135,6 +137,7 @@ func TestArchiveSelection(t *testing.T) {
 
 // The bound applies to a process, so this test starts one.
 func TestArchiveMemoryBound(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	w := newBranch(t, r.archive, "0-16383")
 	w.base("a=1")
@@ -156,6 +159,7 @@ func TestArchiveMemoryBound(t *testing.T) {
 }
 
 func TestArchiveExpiration(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	w := newBranch(t, r.archive, "0-16383")
 	w.base()
@@ -177,6 +181,7 @@ func TestArchiveExpiration(t *testing.T) {
 }
 
 func TestArchiveDamage(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	w := newBranch(t, r.archive, "0-16383")
 	manifest, part := w.base("a=0")
@@ -223,6 +228,7 @@ func TestArchiveDamage(t *testing.T) {
 }
 
 func TestArchiveKeys(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	w := newBranch(t, r.archive, "0-16383")
 	rotate := func() (option string) {
@@ -255,6 +261,7 @@ func TestArchiveKeys(t *testing.T) {
 }
 
 func TestArchiveSharedState(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := threeVoters(t, busSecret...)
 	r := &restoreTarget{g.nodes[0], t, t.TempDir()}

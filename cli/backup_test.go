@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestBackupOfStandaloneToURL(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	source.on(source.servers[0], "MSET a 1 b 2; SELECT 3; SET c 3 EX 9000")

@@ -18,10 +18,12 @@ import (
 
 	"clusternode/internal/spill"
 	"clusternode/internal/testing/s3server"
+	"clusternode/internal/testing/testrun"
 )
 
 // While a backup waits for the store, it does not read the snapshot, so the node closes that link after repl-timeout.
 func TestBackupOutlastsThrottling(t *testing.T) {
+	testrun.Tier3(t)
 	r := newRestoreTarget(t)
 	r.do("CONFIG SET rdbcompression no repl-diskless-sync-delay 0; SET a 1; SETRANGE large 60000000 x")
 	server := s3server.Start(t).Flaky(t, 1)
@@ -62,6 +64,7 @@ func TestBackupOutlastsThrottling(t *testing.T) {
 
 // A store that stays throttled would make the node end every snapshot that is streamed to it.
 func TestBackupOutlastsRepeatedThrottling(t *testing.T) {
+	testrun.Tier3(t)
 	if spill.InMemory(os.TempDir()) {
 		t.Skip("a backup does not buffer snapshots in a tmpfs")
 	}

@@ -11,11 +11,13 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // TestReplaceAllBinaries follows docs/data/migrating.md: it converts a cluster to clusternode and back.
 func TestReplaceAllBinaries(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	ours, err := testserver.Ours()
 	require.NoError(t, err)

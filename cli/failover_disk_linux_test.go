@@ -8,10 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestFailoverFromAPrimaryWithAFullDisk(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := (&votingNodes{t: t}).startSteady(6, "--cluster-voters", "0")
 	g.must("create $0 $1 $2 $3 $4 $5 --replicas 1")

@@ -12,10 +12,12 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestFixPrintsARestoreFromTheArchive(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	url := "file://" + t.TempDir()
 	g := (&votingNodes{t: t}).startSteady(3, "--archive-url", url, "--archive-max-delay", "100ms")
@@ -45,6 +47,7 @@ func TestFixPrintsARestoreFromTheArchive(t *testing.T) {
 }
 
 func TestTakeoverPrintsARestoreFromTheArchive(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := (&votingNodes{t: t}).startSteady(3, "--archive-url", "file://"+t.TempDir(), "--archive-max-delay", "100ms")
 	g.must("create $0 $1 $2 --replicas 2")
@@ -74,6 +77,7 @@ func TestTakeoverPrintsARestoreFromTheArchive(t *testing.T) {
 }
 
 func TestFixSaysThatItCannotReadTheEndpoint(t *testing.T) {
+	testrun.Tier2(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
 	s3 := httptest.NewServer(http.NotFoundHandler())

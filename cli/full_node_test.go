@@ -7,10 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 )
 
 // With maxclients 1, the cluster bus alone fills every node.
 func TestFullClusterCanBeManaged(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	d := startSyncSide(t, 3, 1)
 	must := func(args ...string) string {

@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -59,6 +60,7 @@ func kindsOf(found []topology.Problem) (kinds []health.Kind) {
 }
 
 func TestAdviceFromAnEmptyNodeToANewShard(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := testserver.StartNodes(t, ourBinary(t), 4, "--cluster-node-timeout", "60000", "--cluster-allow-replica-migration", "no")
 	got := run(t, "check", nodes[0].Addr)
@@ -78,6 +80,7 @@ func TestAdviceFromAnEmptyNodeToANewShard(t *testing.T) {
 
 // A primary waits for the voters at each change of its in-sync set, and a new primary for its replicas.
 func TestCheckReportsAWaitingPrimaryOnlyIfItLasts(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, kind := range []health.Kind{health.Durability, health.TooFewReplicas} {
 		for _, lasts := range []bool{false, true} {

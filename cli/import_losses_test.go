@@ -6,10 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestImportMayEvictOtherKeys(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1, "--cluster-databases", "2")[0]
 	doAll(t, source, "DEBUG POPULATE 2500 key 2000; SELECT 1; SET far 1")
@@ -25,6 +27,7 @@ func TestImportMayEvictOtherKeys(t *testing.T) {
 
 // The target evicts the keys with a TTL, and then refuses writes. The import must report both.
 func TestFailedImportCountsEvictedKeys(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1, "--cluster-databases", "2")[0]
 	for i := range 20 {
@@ -39,6 +42,7 @@ func TestFailedImportCountsEvictedKeys(t *testing.T) {
 
 // The first keys have no TTL, so the target evicts only later ones.
 func TestImportStopsWhenLaterKeysAreEvicted(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1)[0]
 	doAll(t, source, "DEBUG POPULATE 20000 key 1000")
@@ -58,6 +62,7 @@ func TestImportStopsWhenLaterKeysAreEvicted(t *testing.T) {
 }
 
 func TestImportTellsExpirationFromEviction(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1)[0]
 	doAll(t, source, "DEBUG POPULATE 200 key 20000")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -105,6 +106,7 @@ func TestImportResumes(t *testing.T) {
 }
 
 func TestAtomicMigrationIsRetried(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	d := startSyncSide(t, 3, 0)
 	const lost = `return {{"operation", "EXPORT", "state", "failed", "message", "The connection to the target was lost: EOF"}}`
@@ -124,6 +126,7 @@ func TestAtomicMigrationIsRetried(t *testing.T) {
 
 // The source may not have heard yet that the target has turned synchronous replication on.
 func TestMigrationWaitsForSynchronousTarget(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	d := startSyncSide(t, 3, 0)
 	const refusal = `return redis.error_reply("ERR The source replicates synchronously, but the target does not yet.")`

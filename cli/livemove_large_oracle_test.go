@@ -10,11 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/compare"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // TestMoveLargeValues moves from Redis to our node and on to Valkey, with large values in the snapshot and in the stream.
 func TestMoveLargeValues(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	var servers []*testserver.Server
 	for _, name := range []string{"redis88", "ours", "valkey91"} {

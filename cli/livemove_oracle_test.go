@@ -23,6 +23,7 @@ import (
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -272,6 +273,7 @@ func crashPrimary(t *testing.T, servers []*testserver.Server) []*testserver.Serv
 
 // TestLiveMoveAndBack moves three shards under mixed writes to four of ours while a primary of the source crashes, and then back.
 func TestLiveMoveAndBack(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	for _, name := range []string{"redis88", "valkey91"} {
 		t.Run(name, func(t *testing.T) {

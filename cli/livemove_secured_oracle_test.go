@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -99,6 +100,7 @@ func (d *securedSide) write(t *testing.T, writes []string, round int) {
 
 // TestMoveWithTLSAndUsers moves between sides that have different certificate authorities and passwords, or TLS on only one side.
 func TestMoveWithTLSAndUsers(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	for name, withTLS := range map[string]bool{"redis88": true, "valkey91": false} {
 		t.Run(name, func(t *testing.T) {

@@ -10,10 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestTablesShowNamesAndSpares(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := &votingNodes{t: t}
 	for range 3 {

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -37,6 +38,7 @@ func succeed(t *testing.T, args ...string) {
 }
 
 func TestToolsPlacePinnedKeys(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, a, b := startSyncSide(t, 0, 0, "--databases", "90"), startPinned(t, "2"), startPinned(t, "3")
 	source.on(source.servers[0], "MSET a 0 b 0; SELECT 1; MSET a 1 b 1; SELECT 2; MSET a 2 b 2; SELECT 3; MSET a 3 b 3; SELECT 89; MSET a 4 b 4")
@@ -73,6 +75,7 @@ func TestToolsPlacePinnedKeys(t *testing.T) {
 }
 
 func TestSyncMapsDatabases(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, cluster := startSyncSide(t, 0, 0), startPinned(t, "1")
 	from := source.servers[0]

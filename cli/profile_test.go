@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -64,6 +65,7 @@ func withProfile(t *testing.T, path, line string, env ...string) ran {
 }
 
 func TestProfileFindsAMember(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := startRotating(t, oldSecrets, "")
 	fresh := testserver.StartNodes(t, ourBinary(t), 1, "--requirepass", oldValue)[0]
@@ -84,6 +86,7 @@ func TestProfileFindsAMember(t *testing.T) {
 }
 
 func TestRotatePasswordUpdatesOnlyItsClustersProfile(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g, other := startRotating(t, oldSecrets, ""), startRotating(t, oldSecrets, "")
 	text := "# prod\nnodes " + g.nodes[0].Addr + "\npassword " + oldValue + "\n"
@@ -102,6 +105,7 @@ func TestRotatePasswordUpdatesOnlyItsClustersProfile(t *testing.T) {
 }
 
 func TestNewFileWarnsOfInvisibleCharacters(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := startRotating(t, oldSecrets, "")
 	file := filepath.Join(t.TempDir(), "new")
@@ -114,6 +118,7 @@ func TestNewFileWarnsOfInvisibleCharacters(t *testing.T) {
 }
 
 func TestImportKeepsTheProfilesPasswordFromTheSource(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := startRotating(t, oldSecrets+"cluster-databases 2\n", "")
 	path := writeProfile(t, "nodes "+g.nodes[0].Addr+"\npassword "+oldValue)
@@ -164,6 +169,7 @@ func TestRelayLosesNoConcurrentWrite(t *testing.T) {
 }
 
 func TestImportMovesAllButAChangingKey(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := startRotating(t, oldSecrets, "")
 	path := writeProfile(t, "nodes "+g.nodes[0].Addr+"\npassword "+oldValue)
@@ -189,6 +195,7 @@ func TestImportMovesAllButAChangingKey(t *testing.T) {
 }
 
 func TestCreateTakesTheNodesOfTheProfile(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	var addrs []string
 	for _, n := range testserver.StartNodes(t, ourBinary(t), 3, "--requirepass", oldValue) {
@@ -200,6 +207,7 @@ func TestCreateTakesTheNodesOfTheProfile(t *testing.T) {
 }
 
 func TestSubcommandsRecognizeProxyPorts(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	port, err := testserver.FreePort()
 	require.NoError(t, err)

@@ -10,12 +10,14 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
 
 // TestRebalanceBy shares out what only one of three primaries has: its keys, their bytes, or what they are asked for.
 func TestRebalanceBy(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := create(t, bin, 3, "0", "--cluster-node-timeout", "30000")

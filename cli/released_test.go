@@ -5,10 +5,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // TestReleasedOptions pins every released option in all its spellings. Add cases, but do not change or remove them.
 func TestReleasedOptions(t *testing.T) {
+	testrun.Tier2(t)
 	const common = "pass=x a=x user=x askpass tls cacert=x cert=x key=x sni=x insecure quiet q json help h yes y search-multiple-owners "
 	const migrate = " timeout=1 pipeline=1 replace"
 	for name, options := range map[string]string{

@@ -10,11 +10,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // TestUnexpectedReplies replaces the reply to each command that a subcommand sends. The subcommand must not panic,
 // print a password or pass on a terminal control sequence.
 func TestUnexpectedReplies(t *testing.T) {
+	testrun.Tier3(t)
 	replies := []string{
 		disconnect, "$-1\r\n", "*2\r\n*0\r\n*1\r\n:-1\r\n", bulk("\x1b[2J\xff"), "-NOPERM \x1b[2J\xff\r\n",
 		"-ERR unknown command 'AUTH', with args beginning with: 'hunter2' \r\n",
@@ -119,6 +122,7 @@ func TestBackupRestartsABrokenSnapshot(t *testing.T) {
 }
 
 func TestDelNodeLosesSeedAfterDrain(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	m := newMockCluster(t)
 	drained := false

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -39,6 +40,7 @@ func restartWith(t *testing.T, g *votingNodes, act func(*testserver.Server), arg
 }
 
 func TestRestart(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := (&votingNodes{t: t}).startSteady(3, "--appendonly", "yes", "--cluster-durability", "sync")
 	g.must("create --replicas 2 $0 $1 $2")

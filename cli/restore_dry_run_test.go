@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -37,6 +38,7 @@ func dataState(t *testing.T, n *testserver.Server) func() string {
 }
 
 func TestDryRunEqualsRestore(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, dir, archive := startWithDebug(t, ourBinary(t), "--appendonly yes"), t.TempDir(), t.TempDir()
 	mustDo(t, source, "FUNCTION", "LOAD", libraryNamed("saved"))
@@ -64,6 +66,7 @@ func TestDryRunEqualsRestore(t *testing.T) {
 }
 
 func TestDryRunEstimatesMemory(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	doAll(t, source, "DEBUG POPULATE 50000 small 100; DEBUG POPULATE 1000 large 10000")

@@ -9,9 +9,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestKilledRestoreLeavesNoFiles(t *testing.T) {
+	testrun.Tier2(t)
 	sources := map[string]func(r *restoreTarget) string{
 		"archive": func(r *restoreTarget) string {
 			w := newBranch(r.t, r.archive, "0-16383")

@@ -15,6 +15,7 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -66,6 +67,7 @@ func cutReplication(t *testing.T, primary, replica *testserver.Server) {
 }
 
 func TestRestoreIntoFullTarget(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	testRestoreIntoFullTarget(t, ourBinary(t))
 }
@@ -101,6 +103,7 @@ func testRestoreIntoFullTarget(t *testing.T, bin testserver.Binary) {
 }
 
 func TestRestoreMayEvictOtherKeys(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	doAll(t, n, "DEBUG SET-ACTIVE-EXPIRE 0; DEBUG POPULATE 300 kept 10000; HSET h f v; HPEXPIRE h 1 FIELDS 1 f")
@@ -115,6 +118,7 @@ func TestRestoreMayEvictOtherKeys(t *testing.T) {
 }
 
 func TestRestoreAfterStandaloneFailover(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	testRestoreAfterStandaloneFailover(t, ourBinary(t))
 }
@@ -169,6 +173,7 @@ func (o onText) Write(p []byte) (int, error) {
 
 // After SENTINEL FAILOVER, the old primary accepts writes for some seconds.
 func TestRestoreWaitsWhileThereAreTwoPrimaries(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	replica := startWithDebug(t, ourBinary(t), fmt.Sprint("--replicaof 127.0.0.1 ", primary.Port))
@@ -186,6 +191,7 @@ func TestRestoreWaitsWhileThereAreTwoPrimaries(t *testing.T) {
 }
 
 func TestInterruptedRestoreResumes(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, dir := startWithDebug(t, ourBinary(t), "--rdbcompression no"), t.TempDir()
 	saved := doAll(t, n, "DEBUG POPULATE 2000 key 1000; DEBUG DIGEST").Str
@@ -220,6 +226,7 @@ func TestRestoreThatCannotStartDeletesNothing(t *testing.T) {
 }
 
 func TestRestoreAfterClusterFailover(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, c := range []struct {
 		options    string
@@ -257,6 +264,7 @@ func TestRestoreAfterClusterFailover(t *testing.T) {
 }
 
 func TestResumedRestoreKeepsItsPoint(t *testing.T) {
+	testrun.Tier2(t)
 	r := newRestoreTarget(t)
 	low, high := newBranch(t, r.archive, "0-4999 6000"), newBranch(t, r.archive, "5000-5999 6001-16383")
 	low.base("b=0")
@@ -291,6 +299,7 @@ func TestResumedRestoreKeepsItsPoint(t *testing.T) {
 }
 
 func TestRestoredSettingsEvictNothing(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g, dir := (&votingNodes{t: t}).startSteady(3, busSecret...), t.TempDir()
 	g.must("create --replicas 2 $0 $1 $2")
@@ -307,6 +316,7 @@ func TestRestoredSettingsEvictNothing(t *testing.T) {
 }
 
 func TestImportNoticesEvictions(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1)[0]
 	doAll(t, source, "DEBUG POPULATE 5000 key 2000")
@@ -321,6 +331,7 @@ func TestImportNoticesEvictions(t *testing.T) {
 
 // A node accepts the last value, and then evicts in the background. LRU reaches that value after all older keys.
 func TestLookupAwaitsEvictions(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	target := testserver.StartCluster(t, ourBinary(t), 1, "--enable-debug-command", "yes", "--maxmemory-eviction-tenacity", "0")[0]
@@ -336,6 +347,7 @@ func TestLookupAwaitsEvictions(t *testing.T) {
 }
 
 func TestResumeCommandNamesALiveNode(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	doAll(t, source, "MSET a 1 b 1")

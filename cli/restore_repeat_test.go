@@ -12,10 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/backup"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestRestoreComparesRevivedKeys(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	testRestoreComparesRevivedKeys(t, ourBinary(t))
 }
@@ -49,6 +51,7 @@ func testRestoreComparesRevivedKeys(t *testing.T, bin testserver.Binary) {
 }
 
 func TestRestoreRepeatsWithoutPexpiretime(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, dir := startWithDebug(t, ourBinary(t), "--appendonly yes --rename-command PEXPIRETIME hidden"), t.TempDir()
 	doAll(t, n, "DEBUG POPULATE 50")
@@ -63,6 +66,7 @@ func TestRestoreRepeatsWithoutPexpiretime(t *testing.T) {
 }
 
 func TestRestoreWarnsOfAReplicaThatDropsOut(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	doAll(t, primary, "SET k v")
@@ -79,6 +83,7 @@ func TestRestoreWarnsOfAReplicaThatDropsOut(t *testing.T) {
 
 // The restore's second pass writes nothing to the shard whose replica lags.
 func TestRestoreAwaitsReplicasOfEarlierPass(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p := &patient{votingNodes: &votingNodes{t: t}}
 	p.form(3, 1, patientBus)
@@ -107,6 +112,7 @@ func TestRestoreAwaitsReplicasOfEarlierPass(t *testing.T) {
 }
 
 func TestRestoreRefusesKeyInSeveralFiles(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	for i, commands := range []string{"MSET a 1 both 1", "SET both 2; SELECT 1; SET a 2"} {

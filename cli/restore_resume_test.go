@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -22,6 +23,7 @@ func sharingTarget(t *testing.T) (*votingNodes, *testserver.Server, string) {
 }
 
 func TestResumeOverwritesNothing(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, options := range []string{"", " --tenant default --from-tenant default"} {
 		g, n, url := sharingTarget(t)
@@ -41,6 +43,7 @@ func TestResumeOverwritesNothing(t *testing.T) {
 }
 
 func TestResumeLoadsLibraries(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	mustDo(t, n, "FUNCTION", "LOAD", libraryNamed("saved"))
@@ -57,6 +60,7 @@ func TestResumeLoadsLibraries(t *testing.T) {
 
 // A target that --delete-extra has emptied looks like a new cluster, which would get the archive's settings and users.
 func TestResumeKeepsSettingsOfEmptiedTarget(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g, n, url := sharingTarget(t)
 	doAll(t, n, "SET extra 1; CONFIG SET maxmemory 1")
@@ -68,6 +72,7 @@ func TestResumeKeepsSettingsOfEmptiedTarget(t *testing.T) {
 }
 
 func TestResumeKeepsChangedLibrary(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	mustDo(t, n, "FUNCTION", "LOAD", libraryNamed("saved"))

@@ -8,10 +8,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestRestoreThroughProxyNoticesEvictions(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	doAll(t, source, "DEBUG POPULATE 1500 key 10000")
@@ -45,6 +47,7 @@ func TestRestoreWithoutExistsCommand(t *testing.T) {
 
 // A primary gets a new replication ID both for its first replica and in a failback. Only the latter can lose writes.
 func TestRestoreAfterNewReplicationID(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for event, want := range map[string]string{"first replica": "new", "failback": "old"} {
 		n, other, dir := startWithDebug(t, ourBinary(t), ""), startWithDebug(t, ourBinary(t), ""), t.TempDir()
@@ -69,6 +72,7 @@ func TestRestoreAfterNewReplicationID(t *testing.T) {
 }
 
 func TestImportWhileFirstReplicaAttaches(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1, "--repl-diskless-sync-delay", "0")[0]
 	doAll(t, source, "DEBUG POPULATE 100")
@@ -87,6 +91,7 @@ func TestImportWhileFirstReplicaAttaches(t *testing.T) {
 }
 
 func TestRestoreIgnoresFullPrimaryWithoutSelectedKeys(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, dir := startWithDebug(t, ourBinary(t), ""), t.TempDir()
 	doAll(t, source, "MSET a 1 b 1")

@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -53,6 +54,7 @@ func readTree(t *testing.T, dir string) map[string]string {
 }
 
 func TestPartialRestore(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := (&votingNodes{t: t}).startSteady(3, append([]string{"--cluster-databases", "3", "--cluster-pinned-from", "2"}, busSecret...)...)
 	g.must("create --replicas 2 --durability sync $0 $1 $2")
@@ -93,6 +95,7 @@ func TestPartialRestore(t *testing.T) {
 }
 
 func TestRestoreFollowsMigratedSlots(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p := &patient{votingNodes: &votingNodes{t: t}, fillIn: map[string]string{}}
 	p.form(2, 0, patientBus+" --cluster-databases 2")
@@ -152,6 +155,7 @@ func TestRestoreOfAOF(t *testing.T) {
 }
 
 func TestRestoreReadsAllOfItsSourceOrNothing(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := testserver.StartCluster(t, ourBinary(t), 1)[0]
 	doAll(t, n, "SET a 1; SAVE")

@@ -12,10 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestRotateInterrupted stops each run at each change, and restarts the node that has missed it.
 func TestRotateInterrupted(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	for name, files := range map[string][2]string{
 		"requirepass": {oldSecrets},

@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -153,6 +154,7 @@ func failChange(node *testserver.Server, nth int64) fault {
 }
 
 func TestRotateWithRefusals(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := startRotating(t, oldSecrets, "")
 	g.nodes[1].Crash()

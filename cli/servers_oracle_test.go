@@ -17,6 +17,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/migration"
 )
@@ -33,6 +34,9 @@ func forServers(t *testing.T, f func(t *testing.T, bin testserver.Binary)) {
 	}
 	for _, bin := range bins {
 		t.Run(bin.Name, func(t *testing.T) {
+			if bin != ours {
+				testrun.Tier3(t)
+			}
 			t.Parallel() // most of the time is waiting
 			f(t, bin)
 		})
@@ -151,6 +155,7 @@ func TestCreateRefuses(t *testing.T) {
 
 // TestCallWaits as long as a command takes, or until somebody interrupts.
 func TestCallWaits(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
@@ -232,6 +237,7 @@ func TestCreateLeavesALiveCluster(t *testing.T) {
 // TestCreateNamesWhatIsOutOfReach has a node whose client port refuses all but this program, and two that announce bus ports where
 // nobody listens.
 func TestCreateNamesWhatIsOutOfReach(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		servers := testserver.StartNodes(t, bin, 3)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -19,6 +20,7 @@ func (d *syncSide) config(s *testserver.Server, name string) string {
 
 // TestSyncProcessEnds sends signals to the real program, whose output nobody reads any more.
 func TestSyncProcessEnds(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
@@ -61,6 +63,7 @@ func TestSyncProcessEnds(t *testing.T) {
 }
 
 func TestCreateRestoresWhatAnEarlierRunLeft(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	const name = "cluster-min-in-sync-replicas"
 	bin, err := testserver.Ours()

@@ -15,6 +15,7 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -54,6 +55,7 @@ func awaitReply(t *testing.T, nodes []*testserver.Server, command string, want .
 }
 
 func TestToolsWithSharing(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := threeVoters(t, bothSharing...)
 	g.must("call $0 ACL SETUSER admin on >secret ~* &* +@all")
@@ -100,6 +102,7 @@ func TestToolsWithSharing(t *testing.T) {
 }
 
 func TestBackupCarriesSharedState(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, dir := threeVoters(t, append([]string{"--user", "local", "on", ">old-password", "+ping"}, bothSharing...)...), t.TempDir()
 	for _, command := range [][]string{

@@ -16,12 +16,14 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
 
 // TestSubcommandsSurvive takes a cluster through all subcommands, once for each ordinary event of a long run.
 func TestSubcommandsSurvive(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	temporary := refuseWith("LOADING loading", "BUSY busy", "TRYAGAIN later", "CLUSTERDOWN down", "MASTERDOWN down", "NOREPLICAS none")
 	for _, event := range []struct {

@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestSyncChecksCommandsFirst(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0, "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru")
 	from, to := source.servers[0], target.servers[0]
@@ -36,6 +39,7 @@ func TestSyncChecksCommandsFirst(t *testing.T) {
 }
 
 func TestSyncWithoutFlushDB(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0, "--rename-command", "FLUSHDB", "", "--rename-command", "FLUSHALL", "")
 	source.on(source.servers[0], "SET k v")
@@ -46,6 +50,7 @@ func TestSyncWithoutFlushDB(t *testing.T) {
 }
 
 func TestSyncOfFullCache(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	cache := []string{"--maxmemory", "12mb", "--maxmemory-policy", "allkeys-lru"}
 	source, target := startSyncSide(t, 0, 0, cache...), startSyncSide(t, 0, 0, cache...)
@@ -61,6 +66,7 @@ func TestSyncOfFullCache(t *testing.T) {
 }
 
 func TestSyncWarnsOfSentinel(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	subscriber, err := source.servers[0].Dial()
@@ -78,6 +84,7 @@ func TestSyncWarnsOfSentinel(t *testing.T) {
 }
 
 func TestSyncChecksTargetAfterThePrompt(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	write := slowAnswer(func() { _, _ = target.servers[0].Do("SET", "k", "v") }) // Sync reports the key.

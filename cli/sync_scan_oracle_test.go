@@ -20,6 +20,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/managed"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -266,6 +267,7 @@ func (k *restrictedSource) start(t *testing.T) (servers []*testserver.Server) {
 
 // TestRestrictedSourcesMove syncs each source into a cluster and into a tenant at the same time.
 func TestRestrictedSourcesMove(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	for i, kind := range restrictedSources() {
 		t.Run(kind.name, func(t *testing.T) {
@@ -393,6 +395,7 @@ func TestScanLeavesNoKeyThatExpiresDuringTheCutover(t *testing.T) {
 
 // Redis evicts keys to make room for the replies that wait in its buffers.
 func TestScanDoesNotMakeTheSourceEvict(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	source := startRedis72(t, "")
 	from := source.servers[0]

@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -92,6 +93,7 @@ func (d *syncSide) behind(e *endpoint) *syncSide {
 }
 
 func TestScanFollowsChanges(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, c := range map[string]struct{ rules, option, says string }{
 		"tracking":      {"-psync", "", "broadcast tracking"},
@@ -129,6 +131,7 @@ func TestScanFollowsChanges(t *testing.T) {
 }
 
 func TestScanRefusesOptions(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	source.on(source.servers[0], "BF.ADD filter x")
@@ -151,6 +154,7 @@ func TestScanRefusesOptions(t *testing.T) {
 
 // Values above the limit for DUMP, and every type at the boundaries of its pages.
 func TestScanCopiesLargeValuesInPages(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	source := startSyncSide(t, 0, 0)
 	from := source.servers[0]
@@ -184,6 +188,7 @@ func TestScanCopiesLargeValuesInPages(t *testing.T) {
 }
 
 func TestCutoverWithoutPause(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, rules := range map[string]string{"statistics": "-psync", "no statistics": "-psync", "stream": ""} {
 		t.Run(name, func(t *testing.T) {
@@ -234,6 +239,7 @@ func startHeldCutover(t *testing.T, pause string, hold func(source *syncSide, re
 }
 
 func TestCutoverRenewsThePause(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	r, source, target := startHeldCutover(t, "4000", func(_ *syncSide, renewals *atomic.Int64) {
 		for limit := renewals.Load() + 5; renewals.Load() < limit && t.Context().Err() == nil; { // longer than one pause
@@ -246,6 +252,7 @@ func TestCutoverRenewsThePause(t *testing.T) {
 }
 
 func TestCutoverFailsIfThePauseLapses(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	r, _, _ := startHeldCutover(t, "600000", func(source *syncSide, _ *atomic.Int64) {
 		source.on(source.servers[0], "CLIENT UNPAUSE; SET late 1; DEL late")
@@ -267,6 +274,7 @@ func TestCutoverFailsIfThePauseLapses(t *testing.T) {
 
 // Fields keep expiring while writes are paused, so no two readings of this hash are equal.
 func TestCutoverWithExpiringFields(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	source.do(source.servers[0], "EVAL", "for i = 1, 30000 do redis.call('hsetex', 'sessions', 'PX', 2 * i, 'FIELDS', 1, i, 'v') end", "0")
@@ -277,6 +285,7 @@ func TestCutoverWithExpiringFields(t *testing.T) {
 }
 
 func TestCompareAsAUserWithAKeyPattern(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	for _, side := range []*syncSide{source, target} {

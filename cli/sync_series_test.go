@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestTimeSeriesFromStandaloneToCluster(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 3, 0)
 	on := func(commands string) { source.on(source.servers[0], commands) }
@@ -60,6 +63,7 @@ func TestRestoreReportsLostCompactionRules(t *testing.T) {
 
 // A command that is left out may change other series through their rules.
 func TestSyncCopiesLinkedSeriesAgain(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 3, 0, "--cluster-databases", "2")
 	for _, writes := range []string{

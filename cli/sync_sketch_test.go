@@ -6,9 +6,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestCutoverCopiesInexactSketchesAgain(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	r := startSync(t, target, source, "--cutover", "--pause", "600000")

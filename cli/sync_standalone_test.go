@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -52,6 +53,7 @@ func requireSameData(t *testing.T, source, target *syncSide) {
 }
 
 func TestSyncStandaloneFailovers(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	first, second, targetReplica := source.servers[0], source.addReplica(), target.addReplica()
@@ -94,6 +96,7 @@ func TestSyncStandaloneFailovers(t *testing.T) {
 }
 
 func TestSyncPausesStandaloneReplicas(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	replica := source.addReplica()
@@ -108,6 +111,7 @@ func TestSyncPausesStandaloneReplicas(t *testing.T) {
 }
 
 func TestSyncDatabases(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, cluster := startSyncSide(t, 0, 0), startSyncSide(t, 3, 0, "--cluster-databases", "4")
 	from := source.servers[0]
@@ -154,6 +158,7 @@ func TestSyncDatabases(t *testing.T) {
 
 // A command that finds expired fields and then does nothing must not reach the target.
 func TestSyncCommandsThatOnlyExpireFields(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0, "--enable-debug-command", "yes"), startSyncSide(t, 0, 0)
 	from := source.servers[0]

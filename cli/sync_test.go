@@ -21,6 +21,7 @@ import (
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -245,6 +246,7 @@ func waitForReplicas(t *testing.T, s *testserver.Server) string {
 }
 
 func TestSyncRefusesAndStops(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	single, cluster := startSyncSide(t, 0, 0), startSyncSide(t, 3, 0)
 	refused := func(want string, args ...string) {
@@ -292,6 +294,7 @@ func TestSyncRefusesAndStops(t *testing.T) {
 
 // One script makes more keys stale than sync holds in memory.
 func TestSyncCopiesManyKeysAgain(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 3, 0)
 	const rename = "for i = 1, ARGV[1] do local k = string.rep('k', 4000) .. i redis.call('set', k, i) redis.call('rename', k, k .. 'b') end"

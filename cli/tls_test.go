@@ -10,10 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestPlainPort connects by TLS to ports that do not speak it: one answers, the other waits for more.
 func TestPlainPort(t *testing.T) {
+	testrun.Tier2(t)
 	for _, answer := range []string{"-ERR unknown command\r\n", ""} {
 		here, there := net.Pipe()
 		go func() {

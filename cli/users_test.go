@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/testrun"
 )
 
 func array(lines ...string) string {
@@ -69,6 +70,7 @@ func TestCheckComparesUsers(t *testing.T) {
 }
 
 func TestCheckWarnsOfOpenBus(t *testing.T) {
+	testrun.Tier2(t)
 	m := newMockCluster(t)
 	const denied, noAuth = "-NOPERM no\r\n", "-NOAUTH Authentication required.\r\n"
 	off, open := array("user default off nopass -@all"), array("user default on nopass +@all")

@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/admin/compare"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func verified(t *testing.T, status int, args ...string) (r compare.VerifyResult) {
@@ -22,6 +23,7 @@ func verified(t *testing.T, status int, args ...string) (r compare.VerifyResult)
 }
 
 func TestVerifyAndRepair(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	d := startSyncSide(t, 1, 2, "--cluster-voters", "3", "--replica-read-only", "no", "--cluster-databases", "2")
 	primary, replicas := d.withRole("master")[0], d.withRole("slave")
@@ -83,6 +85,7 @@ func TestVerifyComparesFunctionLibraries(t *testing.T) {
 }
 
 func TestVerifyNamesTenants(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := (&votingNodes{t: t}).startSteady(3, append([]string{"--requirepass", "pw", "--masterauth", "pw", "--replica-read-only", "no"}, busSecret...)...)
 	g.must("-a pw create $0 $1 $2 --replicas 2")
@@ -110,6 +113,7 @@ func TestVerifyNamesTenants(t *testing.T) {
 }
 
 func TestBackupsAvoidAReplicaWithAMismatch(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	d := startSyncSide(t, 1, 2, "--cluster-voters", "3", "--replica-read-only", "no")
 	d.on(d.withRole("master")[0], "SET a 1; WAIT 2 0")
@@ -124,6 +128,7 @@ func TestBackupsAvoidAReplicaWithAMismatch(t *testing.T) {
 }
 
 func TestBackupsAndQueriesAvoidADivergedReplica(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	d := startSyncSide(t, 1, 2, append([]string{"--cluster-voters", "3", "--replica-read-only", "no"}, busSecret...)...)
 	primary, replica := d.withRole("master")[0], d.withRole("slave")[0]

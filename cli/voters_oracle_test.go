@@ -10,11 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // TestOneShardGrowsAndShrinks goes to three shards, and back to one that has none of the first nodes, while a client writes.
 func TestOneShardGrowsAndShrinks(t *testing.T) {
+	testrun.Tier3(t)
 	for _, durability := range []string{"async", "sync"} {
 		t.Run(durability, func(t *testing.T) {
 			t.Parallel()
@@ -54,6 +56,7 @@ func shareOfHealthy(t *testing.T, n *testserver.Server) (slots, replicas int) {
 
 // TestRedisCLIWithFixedVoters grows and shrinks a shard with a witness.
 func TestRedisCLIWithFixedVoters(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	g := (&votingNodes{t: t}).start(3).start(1, "--cluster-witness", "yes")
 	tool := testserver.Tools("redis-cli")[0]

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -82,6 +83,7 @@ func indexOfAddress(result votersResult, addr string) int {
 }
 
 func TestCreateExplainsVoters(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	g := (&votingNodes{t: t}).startSteady(2, "--cluster-voters", "0").startSteady(1).startSteady(1, "--cluster-voters", "5")
 	g.refused("create --replicas 1 $0 $1", "start at least 3 clusternode nodes with cluster-voters 3")

@@ -121,6 +121,7 @@ func (s *sim) resharded(from, to *simNode, slot slots.Slot) {
 // TestReshardingWithoutAPause: slots go there by SETSLOT, and one of them begins to go back. News are late by some milliseconds. Nobody
 // gives up what he has all keys of.
 func TestReshardingWithoutAPause(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(testrun.Count(5, 20)) {
 		s := newSim(t, seed, 6)
 		s.create(3)
@@ -216,6 +217,7 @@ func TestLostAgain(t *testing.T) {
 
 // TestThereAndBackAtOnce: a slot goes there by SETSLOT, and comes back in one step a moment later, or later from who was the source's replica.
 func TestThereAndBackAtOnce(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(testrun.Count(4, 16)) {
 		s := newSim(t, seed, 6)
 		s.create(3)

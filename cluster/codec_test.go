@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -114,6 +115,7 @@ func TestHeartbeatSize(t *testing.T) {
 // TestBigSummary: more nodes than one message can list travel in several, and
 // the receiver sees what is missing in each range.
 func TestBigSummary(t *testing.T) {
+	testrun.Tier2(t)
 	a, b := lone(nil), New(Config{NodeTimeout: time.Second, Port: 7001}, nil, time.Second, 2)
 	for i := range 3000 {
 		id := randomID(a.rand)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -27,6 +28,7 @@ func restartedReplicas(t *testing.T) (h asyncShard, primary, older, newer *simNo
 }
 
 func TestRestartedReplicaStandsWhenWaitingCannotHelp(t *testing.T) {
+	testrun.Tier2(t)
 	configure := func(h asyncShard, change func(*Config)) {
 		for _, n := range h.members[1:] {
 			change(&n.cfg)
@@ -104,6 +106,7 @@ func (h manualFailoverShard) restartReplica() {
 }
 
 func TestPrimaryLoadsAnotherFile(t *testing.T) {
+	testrun.Tier2(t)
 	const primary, replica, nobody = 0, 3, -1
 	for name, c := range map[string]struct {
 		file                         Data

@@ -5,9 +5,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestPrimaryWithADiskError(t *testing.T) {
+	testrun.Tier2(t)
 	for name, c := range map[string]struct {
 		failing []int
 		serves  int

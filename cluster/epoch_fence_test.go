@@ -37,6 +37,7 @@ func (s *sim) reboot(nodes ...*simNode) {
 // An isolated primary raises its configEpoch, before or after it is replaced.
 // Its successor keeps the slots when the partition heals.
 func TestDeposedPrimaryCannotOutbid(t *testing.T) {
+	testrun.Tier2(t)
 	imports := func(count slots.Slot) func(*sim, *Machine) {
 		return func(s *sim, m *Machine) {
 			for i := range count {

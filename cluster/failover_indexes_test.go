@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/indexstate"
+	"clusternode/internal/testing/testrun"
 )
 
 func (s *sim) setIndexes(n *simNode, state indexstate.State) {
@@ -71,6 +72,7 @@ func TestFailoversThatDoNotWaitForIndexes(t *testing.T) {
 }
 
 func TestFailoverPrefersIndexesButNotToData(t *testing.T) {
+	testrun.Tier2(t)
 	for i := range 8 {
 		shutsDown, hasMore := i&2 != 0, i&4 != 0
 		s := newSim(t, 1, 7)

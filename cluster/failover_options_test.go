@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // configure applies a CONFIG SET to a node.
@@ -39,6 +41,7 @@ func (s *sim) requireKeepsServing(nodes ...*simNode) {
 }
 
 func TestForcedFailoverServesAtOnce(t *testing.T) {
+	testrun.Tier2(t)
 	for _, mode := range []FailoverMode{FailoverForce, FailoverTakeover} {
 		for _, crashed := range []bool{true, false} {
 			s := defaultTimeoutCluster(t, 6)
@@ -85,6 +88,7 @@ func TestIsolatedTakeoverStopsServing(t *testing.T) {
 
 // The primary shuts down before it has heard of the CONFIG SET on the replica that it picks.
 func TestNoFailoverJustBeforeShutdown(t *testing.T) {
+	testrun.Tier2(t)
 	for _, nodes := range []int{6, 9} {
 		s := defaultTimeoutCluster(t, nodes)
 		old := s.primaryOf(0)
@@ -102,6 +106,7 @@ func TestNoFailoverJustBeforeShutdown(t *testing.T) {
 }
 
 func TestNoFailoverEndsElection(t *testing.T) {
+	testrun.Tier2(t)
 	h := newManualFailoverShard(t)
 	h.crash(h.primary.i)
 	for end := h.now + time.Minute; len(h.replica.m.election.votes) == 0; h.run(10 * time.Microsecond) {

@@ -6,12 +6,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 // TestSlotsForANewcomer: with the cluster's first slots, a node becomes one of those whose majority the others need. Nobody stops serving
 // for that, even if the cluster has just been made and heartbeats are rare.
 func TestSlotsForANewcomer(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(50) {
 		s := newSim(t, seed, 4)
 		for _, n := range s.nodes {

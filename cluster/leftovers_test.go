@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -69,6 +70,7 @@ func TestLeftoversAreKeptByTheSuccessorOfTheSource(t *testing.T) {
 }
 
 func TestShardWithLeftoversSurvivesItsLastSlot(t *testing.T) {
+	testrun.Tier2(t)
 	for _, name := range []string{"in the last slot", "in a closed slot", "in a closed slot, with SETSLOT", "none"} {
 		t.Run(name, func(t *testing.T) {
 			s := newSim(t, 1, 6)

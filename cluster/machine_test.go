@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -86,6 +87,7 @@ func TestForgetAndMeetAgain(t *testing.T) {
 
 // A forgotten node does not learn that its cluster has changed to a smaller ID, as it does if two members drew one.
 func TestMeetOfForgottenNodeWithAnotherClusterID(t *testing.T) {
+	testrun.Tier2(t)
 	forgotten := func(t *testing.T) *sim {
 		s := newSim(t, 1, 5)
 		s.dialPeers()

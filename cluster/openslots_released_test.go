@@ -6,10 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 func TestSetSlotNodeOnTheSourceAloneFinishesTheMigration(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(4) {
 		s := servingSim(t, seed, 6)
 		source, target := s.openSlot5()

@@ -41,6 +41,7 @@ func (s *sim) noOpenSlots() bool {
 }
 
 func TestOpenSlotSurvivesFailover(t *testing.T) {
+	testrun.Tier2(t)
 	promote := func(s *sim, replica *simNode) {
 		s.call(replica, func(m *Machine) { s.must(m.Failover(s.now, FailoverAgreed)) })
 		s.until(10*time.Second, "promotion", func() bool { return replica.m.self.primary() && s.converged() && s.allOK() })
@@ -94,6 +95,7 @@ func TestOpenSlotSurvivesFailover(t *testing.T) {
 
 // The target dies after SETSLOT NODE, and only some nodes have received its claim.
 func TestImportedSlotIsNotStranded(t *testing.T) {
+	testrun.Tier2(t)
 	for _, deaf := range [][]int{{0, 2, 3, 4, 5}, {4}, {0, 2, 3, 5}} {
 		for seed := range uint64(4) {
 			s := servingSim(t, seed, 6)

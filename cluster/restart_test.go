@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // TestHasMore: which replicas of a primary that starts again have newer data than it.
@@ -107,6 +109,7 @@ func TestReturnBeforeTheNetwork(t *testing.T) {
 
 // TestReturnReplicaGoes: the replica that was waited for crashes or stands still. The primary serves what it has.
 func TestReturnReplicaGoes(t *testing.T) {
+	testrun.Tier2(t)
 	for _, data := range []Data{{Loading: true}, {History: 7, Offset: 100, Synced: true}} {
 		for _, crashes := range []bool{true, false} {
 			h := newManualFailoverShard(t)
@@ -127,6 +130,7 @@ func TestReturnReplicaGoes(t *testing.T) {
 
 // A replica is elected while its AOF has no base, and restarts empty. Only the old primary has the data, however late it is.
 func TestReturnWithoutABaseWaitsForThePredecessor(t *testing.T) {
+	testrun.Tier2(t)
 	for _, returns := range []bool{true, false} {
 		h := newManualFailoverShard(t)
 		old, heir := h.primary, h.replica

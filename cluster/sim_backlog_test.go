@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -159,6 +160,7 @@ func everyWriteTakes(d time.Duration) func(*simNode) time.Duration {
 
 // TestSimulationSlowDisksChaos mixes all faults with saves that take up to two node timeouts.
 func TestSimulationSlowDisksChaos(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newSyncSim(t, seed, 0, threeShards(1+int(seed%2))...)
 		longest := []time.Duration{50 * time.Millisecond, 400 * time.Millisecond, 2 * time.Second}[seed%3]
@@ -175,6 +177,7 @@ func TestSimulationSlowDisksChaos(t *testing.T) {
 
 // The in-sync set changes twice on disks that take five node timeouts for a save, and every primary keeps its lease.
 func TestSlowSavesKeepLeases(t *testing.T) {
+	testrun.Tier2(t)
 	s := newShortSim(t, 1, 1)
 	s.slowDown(everyWriteTakes(5 * shortTimeout))
 	p, r := s.nodes[0], s.nodes[3]
@@ -192,6 +195,7 @@ func TestSlowSavesKeepLeases(t *testing.T) {
 
 // Rivals do not keep each other from winning, and the winner serves only after it has saved its promotion.
 func TestSimulationFailoverOnSlowDisks(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newShortSim(t, seed, 2)
 		s.slowDown(everyWriteTakes(shortTimeout))

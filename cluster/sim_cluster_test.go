@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -295,6 +296,7 @@ func TestSimulationFailure(t *testing.T) {
 // TestSimulationCrowd: many nodes meet the first one at once, and are one cluster
 // before the digests have to help.
 func TestSimulationCrowd(t *testing.T) {
+	testrun.Tier2(t)
 	const n = 40
 	s := newSim(t, 1, n)
 	s.dialPeers()

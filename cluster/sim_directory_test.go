@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/datasafety/discard"
+	"clusternode/internal/testing/testrun"
 )
 
 // simDirectory is a volume snapshot.
@@ -176,6 +177,7 @@ func (s *sim) copyDirectories() (copies []simDirectory) {
 // A primary restarts from the directory of an earlier role. The shard recovers by itself. If the save counter is
 // made useless, the replica's own check still keeps the data, and the advised command serves it.
 func TestSimulationOldDirectory(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for role, setUp := range earlierRoles {
 			t.Run(role, func(t *testing.T) {
@@ -201,6 +203,7 @@ func TestSimulationOldDirectory(t *testing.T) {
 
 // Without the autopilot or a spare, any node recovers from an old directory and votes again.
 func TestSimulationOldDirectoryInFixedCluster(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		shards := threeShards(1)
 		if seed%2 == 0 {
@@ -225,6 +228,7 @@ func TestSimulationOldDirectoryInFixedCluster(t *testing.T) {
 
 // All nodes start from snapshots of different moments. That needs one command at most.
 func TestSimulationRestoredCluster(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newPilotSim(t, seed, 2, 1, "abcabc")
 		s.awaitGoal(pilotSize{2, 1}, false)

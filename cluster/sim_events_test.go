@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -79,6 +80,7 @@ const (
 )
 
 func TestEventsOfFailuresAndElections(t *testing.T) {
+	testrun.Tier2(t)
 	failover := func(mode FailoverMode) func(*sim) {
 		return func(s *sim) { s.call(s.nodes[3], func(m *Machine) { s.must(m.Failover(s.now, mode)) }) }
 	}
@@ -202,6 +204,7 @@ func idleSim(t *testing.T, seed uint64, nodes int) *sim {
 }
 
 func TestEventsOfMigrations(t *testing.T) {
+	testrun.Tier2(t)
 	eventSeeds(t, "orphan", func(t *testing.T, seed uint64) {
 		s := servingSim(t, seed, 7)
 		s.crash(4)
@@ -272,6 +275,7 @@ func TestEventsOfMigrations(t *testing.T) {
 }
 
 func TestEventsOfInSyncSets(t *testing.T) {
+	testrun.Tier2(t)
 	const removed = "failure: N4 was removed from the in-sync set of N1. "
 	const added = "recovery: N4 was added to the in-sync set of N1 again. It has caught up with the primary."
 	eventSeeds(t, "lag", func(t *testing.T, seed uint64) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -381,6 +382,7 @@ func TestLeaseWithoutOthersSlots(t *testing.T) {
 // TestOnePrimaryHandsOver: the only primary has voted for its replica and does not hear any more how that ended. It serves no longer than
 // its own vote allows.
 func TestOnePrimaryHandsOver(t *testing.T) {
+	testrun.Tier2(t)
 	for _, mode := range []FailoverMode{FailoverForce, FailoverAgreed} {
 		s := newSim(t, 1, 2)
 		s.create(1)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -213,6 +214,7 @@ func (s *sim) hasStrayKeys() bool {
 }
 
 func TestSimulationDataFiles(t *testing.T) {
+	testrun.Tier2(t)
 	changes := sortedKeys(topologyChanges)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newSyncSim(t, seed, 0, threeShards(1+int(seed%2))...)
@@ -225,6 +227,7 @@ func TestSimulationDataFiles(t *testing.T) {
 
 // TestSimulationNoticesOutdatedFiles proves TestSimulationDataFiles: a server that trusts its files fails it.
 func TestSimulationNoticesOutdatedFiles(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, change := range []string{"replica migration", "promotion", "resharding without an AOF"} {
 		found := false

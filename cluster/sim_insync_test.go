@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -402,6 +403,7 @@ func (s *sim) expectNoWrites(n *simNode) {
 }
 
 func TestSimulationSyncSchedules(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for i, schedule := range syncSchedules {
 			t.Run(schedule.name, func(t *testing.T) {
@@ -494,6 +496,7 @@ func TestSimulationSyncChaos(t *testing.T) {
 
 // TestSimulationNoticesBrokenRules proves the clients: without one of the rules, they find a history that is not linearizable.
 func TestSimulationNoticesBrokenRules(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, fault := range map[string]func(s *sim){
 		"voting ignores the set": func(s *sim) {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // seek lets every node that is apart look for the others as cluster-seeds does, once a second, and time pass meanwhile.
@@ -73,6 +75,7 @@ func TestSimulationAllElsewhere(t *testing.T) {
 
 // TestTwoClustersMeetOneNode: two clusters are told to meet the same new node at the same moment. It joins one of them, and they stay two.
 func TestTwoClustersMeetOneNode(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(8) {
 		s := newSim(t, seed, 9)
 		s.dialPeers()

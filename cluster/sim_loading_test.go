@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -184,6 +185,7 @@ func (s *sim) expectNoRequest(clone *simNode) {
 }
 
 func TestSimulationEarlyFailover(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for name, run := range earlyFailovers {
 			t.Run(name, func(t *testing.T) {
@@ -207,6 +209,7 @@ func TestSimulationEarlyFailover(t *testing.T) {
 // A member of the in-sync set takes over whatever the files have, but not at the request of a copy. Then all faults
 // of TestSimulationSyncChaos meet primaries that are loading.
 func TestSimulationEarlyFailoverInSync(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newSyncSim(t, seed, 0, threeShards(1+int(seed%2))...)
 		if seed/2%2 == 0 {

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // replicasOf lists the nodes that run and follow a primary.
@@ -87,6 +89,7 @@ func TestSimulationMigrationInZones(t *testing.T) {
 // TestSimulationSpares: replicas and primaries come and go. Whenever it has been quiet for a
 // while, no primary is without a replica while another has two, and nobody moves any more.
 func TestSimulationSpares(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newSim(t, seed, 7+int(seed%4))
 		s.create(3)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -178,6 +179,7 @@ func TestSimulationMove(t *testing.T) {
 // TestSimulationMoveBroken: whatever happens to whom in the middle of a move, the slots belong
 // to one of both sides afterwards, which has all keys, and are served.
 func TestSimulationMoveBroken(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for round := range uint64(3) {
 			s := newSim(t, seed<<8|round, 8)
@@ -215,6 +217,7 @@ func TestSimulationMoveBroken(t *testing.T) {
 
 // TestSimulationMoves: slots wander through a cluster in which something breaks all the time.
 func TestSimulationMoves(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newSim(t, seed, 8)
 		s.dialPeers()

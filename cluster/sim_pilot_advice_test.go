@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/autopilot"
+	"clusternode/internal/testing/testrun"
 )
 
 // pilotAdvice has the commands that the autopilot's status names. id is the last group of the pattern.
@@ -51,6 +52,7 @@ func (s *sim) awaitAdvice(text string) {
 // TestSimulationPilotAdviceWorks brings about each state in which the status names a command, and runs that command.
 // internal/testing/piloted does so for the commands that need real servers.
 func TestSimulationPilotAdviceWorks(t *testing.T) {
+	testrun.Tier2(t)
 	for _, c := range []struct {
 		name, zones string
 		size        pilotSize

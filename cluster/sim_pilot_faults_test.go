@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/internal/autopilot"
+	"clusternode/internal/testing/testrun"
 )
 
 // Each operation first runs without a fault, which lists its moments: the times at which a node's part in it changes.
@@ -137,6 +138,7 @@ func (o *pilotOperation) runWithFault(t *testing.T, seed uint64, f pilotFault, v
 }
 
 func TestSimulationPilotFaults(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for i, o := range pilotOperations {
 			t.Run(o.name, func(t *testing.T) {
@@ -220,6 +222,7 @@ func (s *sim) checkGoal(size pilotSize) {
 
 // TestSimulationPilotHistories has no fault. Every node has been a primary before the roles are assigned anew.
 func TestSimulationPilotHistories(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := (&pilotOperation{zones: "aaaa", from: pilotSize{1, 3}}).setUp(t, seed)
 		s.awaitGoal(pilotSize{1, 3}, false)
@@ -244,6 +247,7 @@ func TestSimulationPilotHistories(t *testing.T) {
 
 // The primary of a new shard loses its disk at each stage of its first import.
 func TestSimulationPilotFirstImport(t *testing.T) {
+	testrun.Tier2(t)
 	stages := []func(n *simNode) bool{
 		func(n *simNode) bool { return !n.m.self.rec.Incoming.Empty() },
 		func(n *simNode) bool { return n.m.migration.incoming.from != "" },
@@ -263,6 +267,7 @@ func TestSimulationPilotFirstImport(t *testing.T) {
 
 // After a restart of all nodes, only the cluster document knows that a shard is still being filled.
 func TestSimulationPilotRestartsWhileFilling(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := (&pilotOperation{zones: "abc", from: pilotSize{2, 0}}).setUp(t, seed)
 		s.awaitGoal(pilotSize{2, 0}, false)
@@ -292,6 +297,7 @@ func TestPilotMovesReplicaOfReplacedPrimary(t *testing.T) {
 
 // Each node loses its disk while the voters start, which waits for every member.
 func TestPilotFormsWithoutLostVoter(t *testing.T) {
+	testrun.Tier2(t)
 	for i := range 4 {
 		s := pilotOperations[0].setUp(t, 3)
 		s.runUntil(5*time.Second, "the voters", func() bool {
@@ -305,6 +311,7 @@ func TestPilotFormsWithoutLostVoter(t *testing.T) {
 
 // An empty node is not ready while a shard lacks a replica, even if it finds no predecessor.
 func TestPilotSpareIsNotReadyEarly(t *testing.T) {
+	testrun.Tier2(t)
 	s := pilotOperations[0].setUp(t, 1)
 	s.awaitGoal(pilotOperations[0].to, false)
 	s.crash(s.replicasOf(s.primaryOf(0))[0].i)
@@ -318,6 +325,7 @@ func TestPilotSpareIsNotReadyEarly(t *testing.T) {
 
 // The primary of a new shard stops at 80% of its maxmemory, and continues when that is raised.
 func TestPilotWaitsForMemory(t *testing.T) {
+	testrun.Tier2(t)
 	s := (&pilotOperation{zones: "abc", from: pilotSize{1, 0}}).setUp(t, 3)
 	s.awaitGoal(pilotSize{1, 0}, false)
 	s.pilots.maxMemory = 1000

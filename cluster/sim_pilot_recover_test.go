@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // newCacheSim forms two shards with a replica each. The simulation still checks that no slot has two serving primaries.
@@ -29,6 +31,7 @@ func newCacheSim(t *testing.T, seed uint64, acceptLoss, synchronous bool) (s *si
 
 // TestSimulationPilotLostVoters: two and then three voters return empty. More disks are lost during the recovery.
 func TestSimulationPilotLostVoters(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s, _, _ := newCacheSim(t, seed, true, false)
 		for count := 2; count <= 3; count++ {
@@ -57,6 +60,7 @@ func TestSimulationPilotLostVoters(t *testing.T) {
 }
 
 func TestPilotKeepsLostVoters(t *testing.T) {
+	testrun.Tier2(t)
 	replace := func(s *sim, lost, _ []*simNode) {
 		for _, n := range lost {
 			s.loseDisk(n)

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/autopilot"
 	"clusternode/internal/region"
+	"clusternode/internal/testing/testrun"
 )
 
 // newPilotRegionSim starts nodes in the east, which is to be active, and in the west.
@@ -84,6 +85,7 @@ func TestSimulationPilotFormsRegions(t *testing.T) {
 
 // TestSimulationPilotScalesRegions: the standbys crash or are cut off at any time, and a switch comes in between.
 func TestSimulationPilotScalesRegions(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newPilotRegionSim(t, seed, pilotSize{2, 1}, 4, 4)
 		s.awaitCopies([]int{2, 2}, []int{2, 2})
@@ -114,6 +116,7 @@ func TestSimulationPilotScalesRegions(t *testing.T) {
 
 // TestSimulationPilotPromotion: the smaller region is promoted and repaired, the old one returns, and takes over again.
 func TestSimulationPilotPromotion(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newPilotRegionSim(t, seed, pilotSize{2, 1}, 4, 3)
 		s.awaitCopies([]int{2, 2}, []int{1, 2})
@@ -142,6 +145,7 @@ func TestSimulationPilotPromotion(t *testing.T) {
 
 // TestSimulationPilotWithoutStandbyRegion repairs the active region, and scales once the silent one is detached.
 func TestSimulationPilotWithoutStandbyRegion(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newPilotRegionSim(t, seed, pilotSize{2, 1}, 4, 2)
 		s.awaitCopies([]int{2, 2}, []int{1, 1})

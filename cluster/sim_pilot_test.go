@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/autopilot"
+	"clusternode/internal/testing/testrun"
 	"clusternode/migration"
 	"clusternode/slots"
 )
@@ -275,6 +276,7 @@ func TestSimulationPilotRollingLoss(t *testing.T) {
 
 // TestSimulationPilotScales grows and shrinks a cluster during crashes, partitions and failovers.
 func TestSimulationPilotScales(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newPilotSim(t, seed, 2, 1, "abca")
 		s.awaitPlan(2, 1)
@@ -348,6 +350,7 @@ func TestSuspendedNodeIsNotDismissed(t *testing.T) {
 
 // A shard without any copy waits for an operator, unless it is a cache that accepts the loss.
 func TestSimulationPilotLostShard(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newPilotSim(t, seed, 3, 1, "aabbcc")
 		s.synchronous, s.clients.unchecked, s.pilots.config.AcceptDataLoss = seed%3 == 0, true, seed%3 != 1
@@ -401,6 +404,7 @@ func TestPilotSaysWhatItWaitsFor(t *testing.T) {
 
 // An existing cluster keeps its size when it turns the autopilot on, observes first, and can turn it off again.
 func TestPilotInExistingCluster(t *testing.T) {
+	testrun.Tier2(t)
 	s := newSyncSim(t, 1, 0, []int{0, 3, 4}, []int{1, 5, 6}, []int{2, 7})
 	s.pilots = &simPilots{started: map[*Machine]uint64{}}
 	s.runPilots()

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // simQueueLimit is the size of a replica's queue. The clients need over a node timeout to fill it.
@@ -70,6 +72,7 @@ var queueSchedules = []struct {
 }
 
 func TestSimulationFullQueue(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for i, schedule := range queueSchedules {
 			t.Run(schedule.name, func(t *testing.T) {

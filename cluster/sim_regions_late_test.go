@@ -6,10 +6,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // The old region may get the new primaries' records and data before the document. It must not take its shards back.
 func TestSimulationOldRegionLearnsOfPromotionLate(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tookBack := func(m *Machine) bool { return m.cfg.Region == east && m.self.owner() && m.self.rec.region.Claims > 0 }
 	for seed := range uint64(2) {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/region"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -130,6 +131,7 @@ func setOfKeys(keys ...int) (set slots.Set) {
 }
 
 func TestSimulationNoticesMissingRegionRules(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for name, schedule := range regionLosses {
 			for _, lacksRule := range []bool{false, true} {
@@ -192,6 +194,7 @@ func (s *sim) mendRegion(nodes []*simNode) {
 // TestSimulationRegionPromotion has a fault at every step. Nine consecutive seeds try each fault at each step. The old
 // region has crashed, or goes on alone.
 func TestSimulationRegionPromotion(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s, to := newRegionSim(t, seed, seed%2 == 0), west
 		for step, reached := range promotionSteps {
@@ -241,6 +244,7 @@ func (s *sim) resumeChecks() {
 // TestSimulationRegionLossInReshard loses the active region at any moment of a migration, while standbys lag or are cut off.
 // Only writes within the lag that the plan reports may be missing.
 func TestSimulationRegionLossInReshard(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s, to := newRegionSim(t, seed, seed%2 == 0), west
 		type ack struct {
@@ -361,6 +365,7 @@ func TestSimulationReshardWaitsForStandbys(t *testing.T) {
 // TestSimulationOldRegionCannotUndoPromotion: it forces new voters and forgets the other region, and later has the only data
 // of a shard.
 func TestSimulationOldRegionCannotUndoPromotion(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := newRegionSim(t, seed, false)
 		s.lastWrites()
@@ -394,6 +399,7 @@ func TestSimulationOldRegionCannotUndoPromotion(t *testing.T) {
 
 // TestSimulationRestartAfterFailback: a replica that loads its files after a promotion does not count as obsolete.
 func TestSimulationRestartAfterFailback(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	s := newRegionSim(t, 1, false)
 	s.lastWrites()
@@ -415,6 +421,7 @@ func TestSimulationRestartAfterFailback(t *testing.T) {
 
 // TestSimulationNewShardAfterPromotion: its standby in the old region counts for the first import.
 func TestSimulationNewShardAfterPromotion(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	s := newRegionSim(t, 1, false)
 	s.lastWrites()
@@ -441,6 +448,7 @@ func TestSimulationNewShardAfterPromotion(t *testing.T) {
 
 // TestSimulationSecondPromotion: the first region has a long abandoned branch, and only some of its nodes have synchronized.
 func TestSimulationSecondPromotion(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	s := newRegionSim(t, 1, true)
 	s.lastWrites()
@@ -463,6 +471,7 @@ func TestSimulationSecondPromotion(t *testing.T) {
 
 // TestSimulationImportOutlastsChangeOfDurability: the standbys still count as complete under later replication IDs.
 func TestSimulationImportOutlastsChangeOfDurability(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	s := newRegionSim(t, 1, false)
 	require.True(t, s.moveSet(s.nodes[0], s.nodes[1], setOfKeys(0)))

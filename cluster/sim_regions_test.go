@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/region"
+	"clusternode/internal/testing/testrun"
 )
 
 const east, west = "east", "west"
@@ -181,6 +182,7 @@ var switchFaults = []func(s *sim, to string){
 
 // TestSimulationRegionSwitch has a fault at every step. Nine consecutive seeds try each fault at each step.
 func TestSimulationRegionSwitch(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for _, synchronous := range []bool{true, false} {
 			s, to, faults := newRegionSim(t, seed, synchronous), west, switchFaults
@@ -206,6 +208,7 @@ func TestSimulationRegionSwitch(t *testing.T) {
 
 // TestSimulationRegionRoles: the standbys are neither waited for nor elected, and a switch pauses each shard briefly.
 func TestSimulationRegionRoles(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	s := newRegionSim(t, 1, true)
 	primary, replica, standby := s.nodes[0], s.nodes[2], s.nodes[4]

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -43,6 +44,7 @@ func (s *sim) awaitRelaxed(old func(*simNode) bool) {
 func noneOld(*simNode) bool { return false }
 
 func TestRelaxedHeartbeatsKeepTheLease(t *testing.T) {
+	testrun.Tier2(t)
 	s := relaxedSim(t, 1, noneOld)
 	s.run(relaxedTimeout / 2)
 	pings := func() (sum int64) {
@@ -65,6 +67,7 @@ func TestRelaxedHeartbeatsKeepTheLease(t *testing.T) {
 // TestSimulationRelaxedFailover: the node timeouts of a failed primary begin about as early as on the regular schedule, also in
 // a mixed cluster, and its replica takes over.
 func TestSimulationRelaxedFailover(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		old := func(n *simNode) bool { return seed%2 == 1 && n.i%3 == 0 }
 		s := relaxedSim(t, seed, old)
@@ -93,6 +96,7 @@ func TestSimulationRelaxedFailover(t *testing.T) {
 
 // TestRelaxedReplicaNoticesAMinority: a shard is cut off, so its replica still hears the only node that it asks often.
 func TestRelaxedReplicaNoticesAMinority(t *testing.T) {
+	testrun.Tier2(t)
 	s := relaxedSim(t, 1, noneOld)
 	s.run(relaxedTimeout / 2)
 	for j := range s.nodes {
@@ -111,6 +115,7 @@ func TestRelaxedReplicaNoticesAMinority(t *testing.T) {
 
 // A large cluster sends few heartbeats until its first slot is assigned.
 func TestHeartbeatsOfALargeClusterWithoutSlots(t *testing.T) {
+	testrun.Tier3(t)
 	const shards = 3
 	s := newSim(t, 1, largeNodes)
 	s.dialPeers()
@@ -134,6 +139,7 @@ func TestHeartbeatsOfALargeClusterWithoutSlots(t *testing.T) {
 }
 
 func TestOnlyVotersAnnounceFailuresInALargeCluster(t *testing.T) {
+	testrun.Tier3(t)
 	const shards = largeNodes / 2
 	s := newSim(t, 1, largeNodes)
 	s.create(shards)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/testing/testrun"
 )
 
 // simSharing plays what the drivers and servers do for the shared state, and checks it.
@@ -289,6 +290,7 @@ func (s *sim) awaitShared(within time.Duration) {
 
 // TestSharedStateReachesASlowNode lets each piece arrive after the node has asked another source.
 func TestSharedStateReachesASlowNode(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(10) {
 		s := votersShapes[seed%5].build(t, seed, 3, true)
 		s.share()
@@ -309,6 +311,7 @@ func TestSharedStateReachesASlowNode(t *testing.T) {
 }
 
 func TestSharedStateReachesASlowNodeDuringChanges(t *testing.T) {
+	testrun.Tier2(t)
 	tested := 0
 	for seed := range uint64(5) {
 		s := votersShapes[seed].build(t, seed, 3, true)
@@ -543,6 +546,7 @@ func TestSimulationSharedFilesLost(t *testing.T) {
 
 // TestSimulationSharedAfterForce: the last voter keeps the state, and passes it on to the next ones.
 func TestSimulationSharedAfterForce(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := shardPair.build(t, seed, 3, true)
 		s.share()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/migration"
 	"clusternode/slots"
 )
@@ -138,6 +139,7 @@ type event struct {
 }
 
 func newSim(t *testing.T, seed uint64, n int) *sim {
+	testrun.SkipRace(t)
 	s := &sim{
 		t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 7)), now: time.Second,
 		links: map[[2]int]bool{}, cut: map[[2]int]bool{}, mute: map[[2]int]bool{}, contents: map[recordKey]uint64{}, epochs: map[string]uint64{}, owned: map[string]*[slotGroups]uint32{},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -53,6 +54,7 @@ var votersDisturbances = map[string]func(s *sim){
 
 // TestSimulationVotersChange disturbs each kind of change in each way. One seed tries every disturbance, and five every pair.
 func TestSimulationVotersChange(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for i, name := range sortedKeys(votersDisturbances) {
 			t.Run(name, func(t *testing.T) {
@@ -133,6 +135,7 @@ func (s *sim) setTimeout(timeout time.Duration) {
 
 // TestSimulationNoticesMissingCopy proves the checks: they fail if new voters copy nothing from the old ones.
 func TestSimulationNoticesMissingCopy(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, schedule := range copySchedules {
 		for _, skipsCopy := range []bool{false, true} {

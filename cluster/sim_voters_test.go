@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // votersShape is a cluster with fixed voters. Nodes that are in no shard are witnesses.
@@ -258,6 +260,7 @@ func TestSimulationVotersSplits(t *testing.T) {
 
 // TestSimulationThreeVoters tries every cut, one-way cut and restart of three nodes. Two that reach each other serve.
 func TestSimulationThreeVoters(t *testing.T) {
+	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		for _, shape := range []votersShape{oneShard, withWitness} {
 			s := shape.build(t, seed, 3, true)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/region"
+	"clusternode/internal/testing/testrun"
 )
 
 // slowAll makes each sync of each node take that long.
@@ -18,6 +19,7 @@ func (s *sim) slowAll(delay time.Duration) {
 
 // The first lease of a new primary, and that of a primary whose voters change, follows several syncs.
 func TestSwitchWithSlowDisksIsNoOutage(t *testing.T) {
+	testrun.Tier2(t)
 	for _, synchronous := range []bool{false, true} {
 		t.Run(fmt.Sprint("synchronous ", synchronous), func(t *testing.T) {
 			t.Parallel()
@@ -49,6 +51,7 @@ func TestIsolationEndsThePlannedGrace(t *testing.T) {
 
 // The candidate and the voters each sync a file, which together takes longer than the first attempt lasts.
 func TestElectionWaitsForSlowDisks(t *testing.T) {
+	testrun.Tier2(t)
 	const timeout = 2 * time.Second
 	for _, voters := range []int{0, 3} {
 		for _, delay := range []time.Duration{300 * time.Millisecond, 700 * time.Millisecond} {
@@ -74,6 +77,7 @@ func TestElectionWaitsForSlowDisks(t *testing.T) {
 }
 
 func TestSimulationRivalsOnSlowDisks(t *testing.T) {
+	testrun.Tier2(t)
 	const timeout = 2 * time.Second
 	eachSeed(t, func(t *testing.T, seed uint64) {
 		s := votersShape{"", 11, [][]int{{0, 5, 7}, {1, 6, 8}, {2, 9}, {3, 10}, {4}}, ""}.build(t, seed, 5*int(seed%2), true)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -43,6 +44,7 @@ import (
 const storyFiles = "../testdata/cluster/*.story"
 
 func TestStories(t *testing.T) {
+	testrun.Tier2(t)
 	files, err := filepath.Glob(storyFiles)
 	require.NoError(t, err)
 	require.NotEmpty(t, files)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/sharedstate/raftdoc"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -196,6 +197,7 @@ func heartbeatBytes(t *testing.T, fixedVoters bool) int {
 }
 
 func TestHeartbeatTraffic(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	fixed, primaries := heartbeatBytes(t, true), heartbeatBytes(t, false)
 	t.Logf("%d B/s with fixed voters, %d B/s with voting primaries", fixed, primaries)

@@ -11,6 +11,7 @@ import (
 
 	"clusternode/clustertest"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -28,6 +29,7 @@ func say(n *clustertest.Node, args ...string) string {
 
 // TestPartition: a primary that is cut off stops serving, its replica takes over, and all is well when the cut has healed.
 func TestPartition(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Primaries: 3, Replicas: 1})
 	old := c.Owner("a")
@@ -50,6 +52,7 @@ func TestPartition(t *testing.T) {
 
 // TestPauseAndFailover: a stopped primary is replaced, and gets its role back by a failover that somebody asks for.
 func TestPauseAndFailover(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Replicas: 1, Directives: []string{"--maxmemory", "50mb"}})
 	old := c.Owner("a")
@@ -73,6 +76,7 @@ func lastWord(info, name string) string {
 
 // TestNobodyIsLeftBehind: a test program that dies takes its nodes along.
 func TestNobodyIsLeftBehind(t *testing.T) {
+	testrun.Tier2(t)
 	const mark = "CLUSTERTEST_DIES"
 	if os.Getenv(mark) != "" {
 		c := clustertest.Start(t, clustertest.Options{NodeTimeout: steadyTimeout})

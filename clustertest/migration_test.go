@@ -9,6 +9,7 @@ import (
 
 	"clusternode/clustertest"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -18,6 +19,7 @@ func await(t *testing.T, n *clustertest.Node, want string, command ...string) {
 }
 
 func TestPartitionCutsSlotMigration(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{NodeTimeout: steadyTimeout, Directives: []string{"--cluster-require-full-coverage", "no"}})
 	source, target := c.Owner("b"), c.Owner("c")
@@ -32,6 +34,7 @@ func TestPartitionCutsSlotMigration(t *testing.T) {
 
 // The source is killed and the target fails over while slot 3300 is half migrated.
 func TestOpenSlotSurvivesFailovers(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Replicas: 1})
 	source, target := c.Owner("b"), c.Owner("c")

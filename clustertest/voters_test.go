@@ -7,9 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/clustertest"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestOneShardWithAWitnessFailsOver(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	c := clustertest.Start(t, clustertest.Options{Primaries: 1, Replicas: 1, Voters: 3, Witnesses: 1, Synchronous: true})
 	require.Contains(t, say(c.Nodes()[2], "INFO", "cluster"), "cluster_witness:1")

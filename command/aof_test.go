@@ -11,6 +11,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/internal/testing/difftest"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -100,6 +101,7 @@ func requireTwin(t *testing.T, n *node, about string) {
 
 // What real servers had in their files is there again after a rewrite.
 func TestCommandsOfGoldenFiles(t *testing.T) {
+	testrun.Tier2(t)
 	eachGoldenFile(t, func(t *testing.T, _ string, file []byte, want goldenText) {
 		n := newNode(t, Families()...)
 		n.c.Now = 4_000_000_000_000 // after the files were made, and before anything in them expires
@@ -110,6 +112,7 @@ func TestCommandsOfGoldenFiles(t *testing.T) {
 
 // So is what random histories leave.
 func TestCommandsOfHistories(t *testing.T) {
+	testrun.Tier2(t)
 	rounds := 40
 	if testing.Short() {
 		rounds = 10
@@ -128,6 +131,7 @@ func TestCommandsOfHistories(t *testing.T) {
 
 // Collections of all sizes around those at which a command or an encoding is full.
 func TestCommandsOfSizes(t *testing.T) {
+	testrun.Tier2(t)
 	n := newNode(t, Families()...)
 	for _, size := range []int{1, 63, 64, 65, 127, 128, 129, 192, 512, 513} {
 		name := strconv.Itoa(size)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestFieldsAgainstTwin(t *testing.T) {
@@ -53,6 +55,7 @@ func TestFieldBehindTheEnd(t *testing.T) {
 
 // Sums as they are without limits, then made to fit.
 func TestFieldArithmeticAgainstTwin(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(9, 10))
 	for range 50_000 {
 		typ := fieldType{signed: r.IntN(2) == 0, width: 1 + r.IntN(63)}

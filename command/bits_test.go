@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/encoding/bitvec"
+	"clusternode/internal/testing/testrun"
 )
 
 func bitAt(p []byte, i int64) byte { return p[i/8] >> (7 - i%8) & 1 }
@@ -87,6 +88,7 @@ func TestBitOperationsAgainstTwin(t *testing.T) {
 // TestLongBitop: results that are computed in the target's entry equal those of short values,
 // also when the target is a source.
 func TestLongBitop(t *testing.T) {
+	testrun.Tier2(t)
 	n := newNode(t, StringSpecs, BitmapSpecs, GenericSpecs)
 	r := rand.New(rand.NewPCG(7, 8))
 	const repeat = maxScratch/16 + 1

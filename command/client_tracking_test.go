@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // slowOverlap compares each with each, as Redis does.
@@ -56,6 +58,7 @@ func TestOverlapAgainstTwin(t *testing.T) {
 
 // A hundred thousand prefixes in one command are checked in no time.
 func TestManyPrefixesAreChecked(t *testing.T) {
+	testrun.Tier2(t)
 	args := [][]byte{[]byte("client"), []byte("tracking"), []byte("on"), []byte("bcast")}
 	for i := range 100_000 {
 		args = append(args, []byte("prefix"), fmt.Appendf(nil, "p:%06d:", i))

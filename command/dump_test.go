@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/encoding/crc64"
+	"clusternode/internal/testing/testrun"
 )
 
 // payload is a line of rdb/testdata: a payload, and the digest of the value
@@ -37,6 +38,7 @@ func readPayloads(t testing.TB) (out []payload) {
 // Payloads of real servers are read as the values that they were made of, and
 // survive RELOAD, DUMP and RESTORE, COPY and RENAME.
 func TestGoldenDigests(t *testing.T) {
+	testrun.Tier2(t)
 	for _, proto := range []int{2, 3} {
 		n := newNode(t, Families()...)
 		n.w.Proto = proto

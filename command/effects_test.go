@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // The files in testdata/effects have the form of those in testdata/events; below a
@@ -189,6 +191,7 @@ func TestEffectsCoverCommands(t *testing.T) {
 // What SPOP took is said, in pieces of 1024 members as Redis sends it, whatever the
 // set looks like.
 func TestSpopEffects(t *testing.T) {
+	testrun.Tier2(t)
 	for _, c := range []struct {
 		size, pops int
 		want       []int // members of each SREM; none: DEL

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )
@@ -48,6 +49,7 @@ func (n *node) addHashForm(size int, ttl bool, enc string) {
 }
 
 func TestRandomFieldsAreUniform(t *testing.T) {
+	testrun.Tier2(t)
 	for _, f := range hashForms {
 		n := hashNode(t)
 		n.addHashForm(f.size, f.ttl, f.enc)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // slowLCS is the textbook table, walked back as Redis does.
@@ -51,6 +53,7 @@ func randomText(r *rand.Rand, n, letters int) []byte {
 }
 
 func TestLCSAgainstTable(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {
 		letters := 1 + r.IntN(6)

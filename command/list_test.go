@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -68,6 +69,7 @@ func (n *node) hotAll(args [][]byte) {
 
 // TestListCost: a long range runs away from the loop, a short one does not.
 func TestListCost(t *testing.T) {
+	testrun.Tier2(t)
 	n := newNode(t, ListSpecs)
 	words := []string{"RPUSH", "l"}
 	for i := range 100_000 {

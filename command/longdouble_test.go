@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // Beside testdata/dialogues/incr.txt, which has the rules in replies.
@@ -36,6 +38,7 @@ func TestLongDouble(t *testing.T) {
 
 // A float64 is exact in the wider format, so that its text reads back equal.
 func TestLongDoubleReadsFloats(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 5000 {
 		f := math.Float64frombits(r.Uint64())
@@ -91,6 +94,7 @@ func slowHuman(f *big.Float) string {
 }
 
 func TestLongDoubleAgainstBig(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(2, 2))
 	number := func() string {
 		s := ""

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 	"clusternode/rdb"
 	"clusternode/slots"
@@ -62,6 +63,7 @@ func eachGoldenFile(t *testing.T, test func(t *testing.T, name string, file []by
 
 // Files of real servers are read as what the servers had.
 func TestGoldenFiles(t *testing.T) {
+	testrun.Tier2(t)
 	eachGoldenFile(t, func(t *testing.T, name string, file []byte, want goldenText) {
 		n := newNode(t, Families()...)
 		n.loadFile(bytes.NewReader(file))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -55,6 +56,7 @@ func TestKeysOfOneSlot(t *testing.T) {
 }
 
 func TestScanVisitsEverything(t *testing.T) {
+	testrun.Tier2(t)
 	n := newNode(t, Families()...)
 	var want []string
 	for i := range 3000 {

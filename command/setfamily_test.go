@@ -73,6 +73,7 @@ func requireUniform(t *testing.T, counts map[string]int, kinds int, scale float6
 }
 
 func TestRandomMembersAreUniform(t *testing.T) {
+	testrun.Tier2(t)
 	for _, f := range setForms {
 		n := setNode(t)
 		n.addMembers("s", f.size, f.word)
@@ -109,6 +110,7 @@ func TestRandomMembersAreUniform(t *testing.T) {
 
 // Every subset is equally likely, not only every member.
 func TestPoppedSubsetsAreUniform(t *testing.T) {
+	testrun.Tier2(t)
 	for _, f := range setForms {
 		for _, count := range []int{2, 3, 5} { // of six
 			n := setNode(t)
@@ -140,6 +142,7 @@ func TestPoppedSubsetsAreUniform(t *testing.T) {
 }
 
 func TestPickIndexes(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(4, 4))
 	counts := map[string]int{}
 	for range 20000 {

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/aof"
+	"clusternode/internal/testing/testrun"
 	"clusternode/rdb"
 	"clusternode/resp"
 )
@@ -109,6 +110,7 @@ func newSmallPackNode(t *testing.T) *node {
 }
 
 func TestExtendedStreamsAreReplicatedAndRestored(t *testing.T) {
+	testrun.Tier2(t)
 	n, replica := newSmallPackNode(t), replicaNode{newNode(t, Families()...)}
 	replica.asReplica(true)
 	for seed := range uint64(10) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -114,6 +115,7 @@ func BenchmarkXadd(b *testing.B) {
 
 // TestStreamCosts: what reads little is cheap, however long the stream is.
 func TestStreamCosts(t *testing.T) {
+	testrun.Tier2(t)
 	n := streamNode(t)
 	for i := range 20000 {
 		n.do("XADD", "s", fmt.Sprint(i+1), "f", "v")

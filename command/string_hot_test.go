@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // hot runs a parsed command of one key as the dispatcher does, and nothing
@@ -57,6 +59,7 @@ var hotCommands = []struct {
 }
 
 func TestHotCommandsDoNotAllocate(t *testing.T) {
+	testrun.Tier2(t)
 	n := stringNode(t)
 	for _, h := range hotCommands {
 		var run [1000][][]byte

@@ -6,12 +6,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )
 
 // A command that finds no memory replies so, and nothing has changed.
 func TestOutOfMemoryChangesNothing(t *testing.T) {
+	testrun.Tier2(t)
 	n := stringNode(t)
 	ks, err := keyspace.New(keyspace.Options{Databases: 16, Limit: 4 << 20})
 	require.NoError(t, err)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )
@@ -80,6 +81,7 @@ func TestWrongType(t *testing.T) {
 // What a command reports with Ctx.Changed: "k" once for the key it writes, ""
 // for nothing. Each runs on k = "ab" with an expiry, unless it says so.
 func TestChangedOncePerKey(t *testing.T) {
+	testrun.Tier2(t)
 	for line, want := range map[string]int64{
 		"GET k": 0, "STRLEN k": 0, "MGET k k": 0, "GETRANGE k 0 1": 0, "GETBIT k 0": 0, "BITCOUNT k": 0, "BITPOS k 1": 0, "LCS k k": 0,
 		"BITFIELD k": 0, "BITFIELD k GET u8 0": 0, "BITFIELD_RO k GET u8 0": 0, "GETEX k": 0,
@@ -116,6 +118,7 @@ func TestChangedOncePerKey(t *testing.T) {
 }
 
 func TestExpiryOfStrings(t *testing.T) {
+	testrun.Tier2(t)
 	ttl := func(n *node, name string) string {
 		e := n.entry(name)
 		switch {

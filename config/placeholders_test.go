@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestPlaceholdersAreRefused(t *testing.T) {
@@ -37,6 +39,7 @@ func TestSentinelWithPlaceholder(t *testing.T) {
 }
 
 func TestPlaceholdersOfTheManual(t *testing.T) {
+	testrun.Tier2(t)
 	use := regexp.MustCompile(`(?:requirepass|cluster-secret|cluster-secret-alternate) ([A-Z][A-Z_]+)\b`)
 	found := 0
 	for _, pattern := range []string{"../*.md", "../docs/*/*.md", "../packaging/*.conf"} {

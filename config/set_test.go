@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func set(c *Config, words ...string) error {
@@ -100,6 +102,7 @@ func TestGet(t *testing.T) {
 // Readers see old or new values while CONFIG SET runs; the race detector looks
 // at the rest.
 func TestConcurrentReaders(t *testing.T) {
+	testrun.Tier2(t)
 	c := New()
 	var wg sync.WaitGroup
 	for range 4 {

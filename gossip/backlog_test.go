@@ -10,6 +10,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
@@ -89,6 +90,7 @@ func (n *testNode) awaitRenewals() {
 }
 
 func TestHeartbeatsGoOnDuringSyncedSave(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, fault := range map[string]error{"succeeds": nil, "fails": syscall.EIO} {
 		t.Run(name, func(t *testing.T) {
@@ -115,6 +117,7 @@ func TestHeartbeatsGoOnDuringSyncedSave(t *testing.T) {
 }
 
 func TestVoteWaitsForSlowSave(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes, replica := startWithReplica(t)
 	resume := nodes[1].hang()
@@ -127,6 +130,7 @@ func TestVoteWaitsForSlowSave(t *testing.T) {
 }
 
 func TestPromotionWaitsForSlowSave(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes, replica := startWithReplica(t)
 	resume := replica.hang()
@@ -142,6 +146,7 @@ func TestPromotionWaitsForSlowSave(t *testing.T) {
 }
 
 func TestResetWaitsForSlowSave(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	_, replica := startWithReplica(t)
 	old, resume := replica.id(), replica.hang()
@@ -156,6 +161,7 @@ func TestResetWaitsForSlowSave(t *testing.T) {
 
 // A node saves what it learns in a MEET before it sends its next message.
 func TestMeetOutlastsSlowSave(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for slow, name := range []string{"sender", "receiver"} {
 		t.Run(name, func(t *testing.T) {
@@ -176,6 +182,7 @@ func TestMeetOutlastsSlowSave(t *testing.T) {
 
 // A replica publishes its view before the save, so the backlog never sees it as a new one.
 func TestShardMessagesFollowTheViewDuringSlowSave(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes, replica := startWithReplica(t)
 	resume, next := replica.hang(), nodes[1].id()

@@ -10,9 +10,11 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestCallSurvivesBrokenLink(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	var broken atomic.Bool
 	nodes := startCluster(t, 2, patient, func(c *Config) {
@@ -48,6 +50,7 @@ func TestGoldenCall(t *testing.T) {
 }
 
 func TestCallEndsWhenThePeerLeaves(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 2, patient)
 	m := nodes[0].d.mesh
@@ -60,6 +63,7 @@ func TestCallEndsWhenThePeerLeaves(t *testing.T) {
 }
 
 func TestCallWorkingPeers(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	var stalls atomic.Bool
 	release := make(chan struct{})

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // intruder connects to a node and sends it something.
@@ -50,6 +51,7 @@ func holds(secret string) intruder {
 // TestRefusedIsToldOnce: however often something comes that the bus does not take, the log hears of its cause once, and CLUSTER INFO
 // counts all. The cluster goes on meanwhile.
 func TestRefusedIsToldOnce(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3, patient, func(c *Config) { c.Secret = "sesame" })
 	const again = 3
@@ -91,6 +93,7 @@ func TestRefusedIsToldOnce(t *testing.T) {
 
 // TestLaterVersionsAreSkipped: frames and messages of kinds that a newer node may send do not end the link.
 func TestLaterVersionsAreSkipped(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, "older", patient)
 	m := startMesh(t, testName(9), "")

@@ -21,6 +21,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // air carries the packets and streams of many memberlists in one process, and counts them.
@@ -254,6 +255,7 @@ func (c *crowd) grow(t *testing.T) (took time.Duration, missed int, exchanged in
 // TestCrowd measures memberlist as the bus uses it: CROWD="100 500 1000 2000" go test -v -run Crowd ./gossip
 // prints the gossip table of bench/measurements.md. CROWD_SECONDS is how long the nodes are listened to when nothing happens.
 func TestCrowd(t *testing.T) {
+	testrun.Tier2(t)
 	seconds, _ := strconv.Atoi(cmp.Or(os.Getenv("CROWD_SECONDS"), "1"))
 	for word := range strings.FieldsSeq(cmp.Or(os.Getenv("CROWD"), "20")) {
 		n, err := strconv.Atoi(word)

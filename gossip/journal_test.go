@@ -25,6 +25,7 @@ func version(text []byte, n int) []byte {
 
 // After a power loss at any point, a node finds a content that is no older than the last one that was synced.
 func TestJournalAndCut(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	s, d, text, _ := diskStore(t)
 	require.NoError(t, s.save(text))
@@ -54,6 +55,7 @@ func TestJournalAndCut(t *testing.T) {
 }
 
 func TestJournalEndsAtADamagedRecord(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	t.Parallel()
 	s, d, first, second := diskStore(t)
@@ -170,6 +172,7 @@ func TestBurstOfSlotChangesUsesTheJournal(t *testing.T) {
 }
 
 func TestJournalContinuesAfterADamagedRecord(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	t.Parallel()
 	s, d, first, second := diskStore(t)

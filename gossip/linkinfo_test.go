@@ -6,9 +6,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestLinksHaveBothDirections(t *testing.T) {
+	testrun.Tier2(t)
 	nodes := startCluster(t, 3)
 	for _, n := range nodes {
 		links := n.Links()
@@ -27,6 +29,7 @@ func TestLinksHaveBothDirections(t *testing.T) {
 }
 
 func TestOverflowRenewsTheToLink(t *testing.T) {
+	testrun.Tier2(t)
 	nodes := startCluster(t, 2)
 	a, id := nodes[0], nodes[1].id()
 	poll.Until(t, func() bool {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // circle is a membersOwner that knows everybody it was told of.
@@ -70,6 +71,7 @@ func startMembers(t testing.TB, n *testMesh, known ...*testMesh) (*members, *cir
 }
 
 func TestMemberlistOverLinks(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	const n = 5
 	var nodes []*testMesh

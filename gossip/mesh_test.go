@@ -14,6 +14,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 type discard struct{}
@@ -412,6 +413,7 @@ func TestForgedFrameClosesTheLink(t *testing.T) {
 }
 
 func TestNoiseDoesNotDisturb(t *testing.T) {
+	testrun.Tier2(t)
 	a, b := startMesh(t, testName(1), "k"), startMesh(t, testName(2), "k")
 	var conns []net.Conn
 	defer func() {
@@ -461,6 +463,7 @@ func TestRenameClosesLinks(t *testing.T) {
 }
 
 func TestStreams(t *testing.T) {
+	testrun.Tier2(t)
 	a, b := startMesh(t, testName(1), "k"), startMesh(t, testName(2), "k")
 	b.carry = newTransport(b.mesh)
 	introduce(a, b)
@@ -525,6 +528,7 @@ func TestStreams(t *testing.T) {
 
 // In a restore test, the original runs at a member's address, but has another secret.
 func TestProcessWithAnotherSecretIsNoRival(t *testing.T) {
+	testrun.Tier2(t)
 	a, original := startMesh(t, testName(1), "test"), startMesh(t, testName(2), "production")
 	a.setMembers(map[string]string{original.name.id: original.addr})
 	name := testName(2)

@@ -16,6 +16,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -144,6 +145,7 @@ func allOK(t testing.TB, nodes []*testNode) {
 }
 
 func TestClusterForms(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, n := range []int{1, 3, 6} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
@@ -170,6 +172,7 @@ func TestClusterForms(t *testing.T) {
 }
 
 func TestRestartOnAnotherPort(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3)
 	id := nodes[1].id()
@@ -184,6 +187,7 @@ func TestRestartOnAnotherPort(t *testing.T) {
 }
 
 func TestRestartOfAllNodesOnOtherPorts(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3, fixedBusPort(t))
 	for _, n := range nodes {
@@ -197,6 +201,7 @@ func TestRestartOfAllNodesOnOtherPorts(t *testing.T) {
 }
 
 func TestForgetHolds(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3)
 	extra := startNode(t, "extra")
@@ -221,6 +226,7 @@ func TestForgetHolds(t *testing.T) {
 }
 
 func TestResetHardGivesANewName(t *testing.T) {
+	testrun.Tier2(t)
 	nodes := startCluster(t, 3)
 	extra := startNode(t, "extra")
 	extra.meet(nodes[0])
@@ -244,6 +250,7 @@ func TestResetHardGivesANewName(t *testing.T) {
 
 // TestResetHardIsDeaf: what the old cluster says while a node is reset does not bring it back.
 func TestResetHardIsDeaf(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 2)
 	n := nodes[0]
@@ -267,6 +274,7 @@ func TestResetHardIsDeaf(t *testing.T) {
 }
 
 func TestLostSlotsAreReported(t *testing.T) {
+	testrun.Tier2(t)
 	lost := make(chan slots.Set, 10)
 	first := true
 	nodes := startCluster(t, 2, func(c *Config) {
@@ -290,6 +298,7 @@ func TestLostSlotsAreReported(t *testing.T) {
 }
 
 func TestSourceAddress(t *testing.T) {
+	testrun.Tier2(t)
 	a := startNode(t, "a")
 	b := startNode(t, "b", func(c *Config) { c.SourceAddr = "127.0.0.9" })
 	b.meet(a)
@@ -320,6 +329,7 @@ func TestSourceAddress(t *testing.T) {
 }
 
 func TestHostileBytesOnTheBusPort(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3, func(c *Config) { c.Secret = "sesame" })
 	addr := net.JoinHostPort("127.0.0.1", fmt.Sprint(nodes[0].BusPort()))
@@ -346,6 +356,7 @@ func TestHostileBytesOnTheBusPort(t *testing.T) {
 }
 
 func TestStuckNodeIsNoticed(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	var mu sync.Mutex
 	stuck := false
@@ -374,6 +385,7 @@ func TestStuckNodeIsNoticed(t *testing.T) {
 }
 
 func TestTwoProcessesOnOneFileAreRefused(t *testing.T) {
+	testrun.Tier2(t)
 	a := startNode(t, "a")
 	cfg := a.cfg
 	_, err := Start(cfg)
@@ -392,6 +404,7 @@ func TestCorruptNodesConfIsRefused(t *testing.T) {
 }
 
 func TestPortInUseIsNamed(t *testing.T) {
+	testrun.Tier2(t)
 	a := startNode(t, "a")
 	_, err := Start(Config{
 		Cluster: cluster.Config{BusPort: a.BusPort(), NodeTimeout: time.Second},
@@ -409,6 +422,7 @@ func TestPortInUseIsNamed(t *testing.T) {
 }
 
 func TestTwinIsLoud(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3)
 	dir := t.TempDir()
@@ -428,6 +442,7 @@ func TestTwinIsLoud(t *testing.T) {
 }
 
 func TestTwentyNodesConverge(t *testing.T) {
+	testrun.Tier2(t)
 	if testing.Short() {
 		t.Skip("a larger cluster takes seconds")
 	}
@@ -446,6 +461,7 @@ func TestTwentyNodesConverge(t *testing.T) {
 }
 
 func TestCloseLeavesNoGoroutines(t *testing.T) {
+	testrun.Tier2(t)
 	before := runtime.NumGoroutine()
 	nodes := startCluster(t, 3, func(c *Config) { c.Secret = "sesame" })
 	for _, n := range nodes {
@@ -455,6 +471,7 @@ func TestCloseLeavesNoGoroutines(t *testing.T) {
 }
 
 func TestConfigure(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3, func(c *Config) { c.Cluster.NodeTimeout = time.Minute })
 	for _, n := range nodes {
@@ -472,6 +489,7 @@ func TestConfigure(t *testing.T) {
 }
 
 func TestChurn(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	rounds := 3
 	if testing.Short() {
@@ -510,6 +528,7 @@ func awaitAddresses(t *testing.T, nodes []*testNode) {
 
 // TestSoftResetLeavesOldNewsBehind: what a node had to tell about its old cluster must not reach the next one, which would join the two.
 func TestSoftResetLeavesOldNewsBehind(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	old := startCluster(t, 3)
 	next := startNode(t, "next")
@@ -534,6 +553,7 @@ func TestSoftResetLeavesOldNewsBehind(t *testing.T) {
 // TestHold takes the slots of another node, as `redis-cli --cluster fix` does between MULTI and EXEC, while that one and others still
 // say that it has them.
 func TestHold(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3)
 	a, b := nodes[0], nodes[1]

@@ -16,6 +16,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // inbox collects what a node is told.
@@ -92,6 +93,7 @@ func TestPublishReachesAllNodesInOrder(t *testing.T) {
 // TestPublishWhileTheOtherSideDials: a dial that takes its time ends when the link of the opposite direction is in use, and
 // what is under way on that one comes nevertheless.
 func TestPublishWhileTheOtherSideDials(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	var slow []*atomic.Bool
 	nodes, boxes := pubCluster(t, 2, func(c *Config) {
@@ -159,6 +161,7 @@ func TestLinkIsDialledAgainForWaitingMessages(t *testing.T) {
 }
 
 func TestPublishLongMessages(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes, boxes := pubCluster(t, 2)
 	nodes[1].Listen(InChannels)
@@ -225,6 +228,7 @@ func TestListenDoesNotWaitForTheDead(t *testing.T) {
 }
 
 func TestShardMessagesStayInTheShard(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes, boxes := pubCluster(t, 3)
 	for _, n := range nodes {
@@ -270,6 +274,7 @@ func TestWaitingMessagesAreBounded(t *testing.T) {
 
 // TestPublishWhileLinksBreak: what arrives is in order, and everything that is published once the links are quiet comes.
 func TestPublishWhileLinksBreak(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes, boxes := pubCluster(t, 2)
 	nodes[1].Listen(InChannels)

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // rotationSteps is the documented procedure. Either secret may be "".
@@ -36,6 +37,7 @@ func awaitRekeyed(t *testing.T, nodes []*testNode) {
 func patient(c *Config) { c.Cluster.NodeTimeout = time.Minute }
 
 func TestRotationLosesNoMessage(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes, boxes := pubCluster(t, 3)
 	for _, n := range nodes {
@@ -105,6 +107,7 @@ func TestRotationLosesNoMessage(t *testing.T) {
 }
 
 func TestRestartDuringRotation(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, from := range []string{"", "old"} {
 		nodes, _ := pubCluster(t, 3, fixedBusPort(t), func(c *Config) { c.Secret = from })
@@ -138,6 +141,7 @@ func linkedPair(t *testing.T, secret string) (a, b *testMesh, l *link) {
 }
 
 func TestRemovedSecretStopsWorking(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, from := range []string{"", "old"} {
 		a, b, _ := linkedPair(t, from)
@@ -155,6 +159,7 @@ func TestRemovedSecretStopsWorking(t *testing.T) {
 
 // Knowing the new secret is not enough for a link: the peer must also have stopped using the old one.
 func TestHalfRekeyedLinkCloses(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	a, b, l := linkedPair(t, "old")
 	steps := rotationSteps("old", "new")
@@ -170,6 +175,7 @@ func TestHalfRekeyedLinkCloses(t *testing.T) {
 }
 
 func TestMistypedSecretKeepsLink(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	a, b, l := linkedPair(t, "old")
 	require.NoError(t, a.setSecrets(Secrets{Current: "typo", Alternate: "old"}))

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -20,6 +21,7 @@ func fixedBusPort(t *testing.T) func(*Config) {
 }
 
 func TestNodesExchangeAddresses(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, takes := range [][]int{{1, 0}, {1, 2, 0}, {2, 3, 0, 1}} {
 		t.Run(fmt.Sprint(takes), func(t *testing.T) {

@@ -34,6 +34,7 @@ func loadFiles(t *testing.T, files map[string][]byte) (*store, *cluster.Saved, e
 }
 
 func TestFlippedBitsInNodesConf(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	conf := withChecksum([]byte(sampleConf))
 	addresses := regexp.MustCompile(`10\.0\S+(,|=7100),|one\.example`).ReplaceAllFunc(conf, func(b []byte) []byte { return make([]byte, len(b)) })
@@ -68,6 +69,7 @@ func TestEditsOfNodesConf(t *testing.T) {
 }
 
 func TestFlippedBitsInJournalAndNote(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	voted := func(epoch string) []byte {
 		return withChecksum([]byte(strings.ReplaceAll(sampleConf, "Epoch 2", "Epoch "+epoch)))
@@ -88,6 +90,7 @@ func TestFlippedBitsInJournalAndNote(t *testing.T) {
 }
 
 func TestFlippedBitsInSharedState(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	state, err := (*sharedstate.State)(nil).With(sharedstate.Change{Kind: sharedstate.Setting, Name: "appendonly", Value: "yes"})
 	require.NoError(t, err)

@@ -14,6 +14,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
@@ -106,6 +107,7 @@ func TestSaveFails(t *testing.T) {
 // TestDiskFails: a node whose disk takes nothing any more says so once and goes on, in the cluster and for those who change it.
 // Like TestSlowDisk, it needs timely heartbeats and is not parallel.
 func TestDiskFails(t *testing.T) {
+	testrun.Tier2(t)
 	var disks []*vfs.Disk
 	nodes := startCluster(t, 3, func(c *Config) {
 		disks = append(disks, vfs.NewDisk(c.Dir))
@@ -180,6 +182,7 @@ func (d *slowDisk) SyncDir(name string) error {
 // TestSlowDisk: what can be saved later does not keep heartbeats back.
 // It is not parallel, because busy goroutines of other tests delay each step of a heartbeat until the lease ends.
 func TestSlowDisk(t *testing.T) {
+	testrun.Tier2(t)
 	disk := new(slowDisk)
 	nodes := startCluster(t, 3, func(c *Config) {
 		c.FS = vfs.NewDisk(c.Dir) // a slow fsync of the real disk would stall the voters
@@ -221,6 +224,7 @@ func (n *testNode) awaitNoSuspicion() {
 
 // TestNoVoteWithoutDisk: voters whose disks take nothing elect nobody, however often they are asked.
 func TestNoVoteWithoutDisk(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	var disks []*vfs.Disk
 	data := func(d cluster.Data) func(*Config) {

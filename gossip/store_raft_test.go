@@ -12,6 +12,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
@@ -32,6 +33,7 @@ func (s *store) raftOn(t *testing.T, disk vfs.FS) string {
 // Whenever the power goes, the Raft file is complete and no older than nodes.conf. That also holds if its write fails,
 // and the next Save has no Raft content.
 func TestRaftFileAndCut(t *testing.T) {
+	testrun.Tier2(t)
 	next := map[string]func(d *driver, text []byte) error{
 		"a save": func(d *driver, text []byte) error {
 			return d.saveOrJournal(&cluster.Ready{Save: &cluster.Save{Text: text, Sync: true}})
@@ -79,6 +81,7 @@ func TestRaftFileSurvivesLaterSaveInTheQueue(t *testing.T) {
 }
 
 func TestVoterNeedsItsRaftFile(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3)
 	for _, n := range nodes {

@@ -12,12 +12,14 @@ import (
 	"clusternode/cluster"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
 // The test is not parallel. A transfer changes its source when a piece takes over 300 ms, and discards the late piece,
 // so it makes little progress while the CPU-bound tests of this process delay every goroutine.
 func TestSharedFileOfANode(t *testing.T) {
+	testrun.Tier2(t)
 	nodes := startCluster(t, 3, patient)
 	a := nodes[0]
 	repeat := func(what string, f func(m *cluster.Machine, now time.Duration) error) {

@@ -10,10 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
 func TestStore(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "nodes.conf")

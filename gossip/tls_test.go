@@ -13,6 +13,7 @@ import (
 
 	"clusternode/internal/netx/certgen"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func newCA(t *testing.T, name string) *certgen.CA {
@@ -37,6 +38,7 @@ func withTLS(config *tls.Config, required bool) func(*Config) {
 }
 
 func TestTLSTurnsOnOneNodeAtATime(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	ca := newCA(t, "ca")
 	nodes, boxes := pubCluster(t, 3, patient, withTLS(tlsConfig(t, ca, ca, time.Time{}), false), func(c *Config) { c.Secret = "sesame" })
@@ -63,6 +65,7 @@ func TestTLSTurnsOnOneNodeAtATime(t *testing.T) {
 }
 
 func TestTLSRefusalIsLoggedOnce(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	ca := newCA(t, "ca")
 	good := tlsConfig(t, ca, ca, time.Time{})
@@ -93,6 +96,7 @@ func TestTLSRefusalIsLoggedOnce(t *testing.T) {
 }
 
 func TestNewLinksUseReloadedCertificate(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	ca := newCA(t, "ca")
 	var current atomic.Pointer[tls.Config]
@@ -107,6 +111,7 @@ func TestNewLinksUseReloadedCertificate(t *testing.T) {
 }
 
 func TestStalledTLSHandshakeIsClosed(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	ca := newCA(t, "ca")
 	n := startNode(t, "a", withTLS(tlsConfig(t, ca, ca, time.Time{}), true))

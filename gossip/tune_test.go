@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -25,6 +26,7 @@ func TestDialPausesFitTheTimeout(t *testing.T) {
 }
 
 func TestAwaitLease(t *testing.T) {
+	testrun.Tier2(t)
 	n := &Node{d: &driver{lease: new(atomic.Int64), grace: new(atomic.Int64)}}
 	n.d.grace.Store(int64(300 * time.Millisecond))
 	for _, end := range []time.Duration{-1, 0, clock() + time.Hour} {
@@ -44,6 +46,7 @@ func TestAwaitLease(t *testing.T) {
 
 // A view is published before its lease. A command that arrives in between must not get CLUSTERDOWN.
 func TestAwaitLeaseOfNewView(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	var node atomic.Pointer[Node]
 	leased := make(chan bool, 1)

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
@@ -31,6 +32,7 @@ func startOnDisks(t *testing.T, change ...func(*Config)) (nodes []*testNode, dis
 
 // Every start on a full disk is a later incarnation that gets a lease, also if no node can save.
 func TestRestartsOnFullDisks(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	var unsaved atomic.Int32
 	nodes, disks := startOnDisks(t, func(c *Config) {
@@ -65,6 +67,7 @@ func TestRestartsOnFullDisks(t *testing.T) {
 }
 
 func TestNoVoteAfterStartOnReadOnlyDisk(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	data := func(d cluster.Data) func(*Config) {
 		return func(c *Config) { c.Data = func() cluster.Data { return d } }

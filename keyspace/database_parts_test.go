@@ -20,6 +20,7 @@ func liveHeap() int64 {
 }
 
 func TestDatabasesWithFewKeysAreCheap(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	const databases = 1000
 	for keys, most := range map[int]int64{1: 6 << 10, 10: 20 << 10, 100: 128 << 10} {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -25,6 +26,7 @@ func churn(t *testing.T, ks *Keyspace, db, stay int, expireAt int64) {
 }
 
 func TestHousekeepingFreesEmptyPartitions(t *testing.T) {
+	testrun.Tier2(t)
 	ks := newTest(t, Options{Prune: true})
 	dbs := []int{1, 2, 3, shardedTenant.DB(0)}
 	for _, db := range dbs {
@@ -63,6 +65,7 @@ func TestPruningKeepsWatchersAndDeadlines(t *testing.T) {
 }
 
 func TestPruningWaitsForHoldersOfPartitions(t *testing.T) {
+	testrun.Tier2(t)
 	holders := map[string]func(*Keyspace) (release func()){
 		"snapshot": func(ks *Keyspace) func() {
 			s := ks.mustSnapshot(t, SnapshotOptions{})
@@ -99,6 +102,7 @@ func TestPruningWaitsForHoldersOfPartitions(t *testing.T) {
 }
 
 func TestPruningBesideWriters(t *testing.T) {
+	testrun.Tier2(t)
 	ks := newTest(t, Options{Prune: true})
 	var rounds atomic.Int32
 	var writers sync.WaitGroup

@@ -199,6 +199,7 @@ func (w *deadlineWorld) step() {
 }
 
 func TestBoundsMissNoDeadline(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -267,6 +268,7 @@ func TestExpireOnDemand(t *testing.T) {
 
 // Removing the keys takes five seconds, which would be twenty at the initial share of the time.
 func TestExpirationCatchesUp(t *testing.T) {
+	testrun.Tier2(t)
 	synctest.Test(t, func(t *testing.T) {
 		ks := newTest(t, Options{})
 		for i := range 50_000 {

@@ -16,6 +16,7 @@ import (
 )
 
 func TestOneRoundPacksALargeValue(t *testing.T) {
+	testrun.Tier2(t)
 	ks := newTest(t, Options{})
 	key, limits := []byte("jobs"), object.HashLimits{Entries: 128, Value: 64}
 	p := ks.Part(0, slots.Of(key))
@@ -41,6 +42,7 @@ func TestOneRoundPacksALargeValue(t *testing.T) {
 }
 
 func TestMixedSizesInManyDatabases(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	const keys = 12_000
 	ks, rng := newTest(t, Options{}), rand.New(rand.NewPCG(1, 2))
@@ -97,6 +99,7 @@ func TestEvacuationPace(t *testing.T) {
 }
 
 func TestEvacuationMovesDeadlineBounds(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	const usedSlots, keysPerSlot = 1500, 100
 	ks := newTest(t, Options{})

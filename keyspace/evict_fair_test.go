@@ -14,6 +14,7 @@ import (
 
 // Recently used keys stay while there are plenty of unused ones, wherever both are stored.
 func TestHotKeysStay(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	type placement func(i int) (db int, prefix string)
 	in := func(db int, prefix string) placement { return func(int) (int, string) { return db, prefix } }

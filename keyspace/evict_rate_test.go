@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // sampled is Redis' approximation, naively: random keys, and a pool of the best
@@ -100,6 +102,7 @@ func (l *line) score() float64 {
 // On a zipfian trace the hit rate of LRU and LFU is at least that of Redis' way of
 // choosing victims, which a naive twin plays with the same trace and clock.
 func TestHitRate(t *testing.T) {
+	testrun.Tier2(t)
 	keys, room, accesses := 20_000, 2000, 200_000
 	if raceEnabled {
 		keys, room, accesses = 2000, 200, 20_000

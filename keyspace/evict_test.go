@@ -91,6 +91,7 @@ func TestPolicyNames(t *testing.T) {
 // Each policy takes every key that it may take, in all databases, few slots and
 // many, and no other; then it says that there is none.
 func TestEvictToTheLast(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for _, policy := range allPolicies {
 		t.Run(policy.String(), func(t *testing.T) {
@@ -125,6 +126,7 @@ func TestEvictToTheLast(t *testing.T) {
 
 // The victims of half a database are nearly the ones that the policy means.
 func TestVictimsAreOld(t *testing.T) {
+	testrun.Tier2(t)
 	n := 20_000
 	if raceEnabled {
 		n = 4000
@@ -184,6 +186,7 @@ func TestUsedVictimStays(t *testing.T) {
 
 // Victims in a locked slot wait; those in other slots do not.
 func TestLockedVictims(t *testing.T) {
+	testrun.Tier2(t)
 	for _, policy := range allPolicies {
 		c := newCache(t, policy)
 		for i := range 300 {
@@ -208,6 +211,7 @@ func TestLockedVictims(t *testing.T) {
 // Every key is about as likely a random victim, whatever slot and database it is
 // in: a large slot, many small ones, and a second database.
 func TestRandomVictimsAreFair(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for _, policy := range []Policy{AllKeysRandom, VolatileRandom} {
 		c := newCache(t, policy)
@@ -234,6 +238,7 @@ func TestRandomVictimsAreFair(t *testing.T) {
 
 // Few keys with a time to live among many without are found.
 func TestFewVolatile(t *testing.T) {
+	testrun.Tier2(t)
 	for _, policy := range []Policy{VolatileLRU, VolatileRandom, VolatileTTL} {
 		c := newCache(t, policy)
 		keys := 100_000

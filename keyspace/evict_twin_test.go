@@ -14,6 +14,7 @@ import (
 // victim is told before it goes, was there, is gone afterwards, and nothing else
 // has changed.
 func TestEvictTwin(t *testing.T) {
+	testrun.Tier2(t)
 	for i, policy := range allPolicies {
 		r := rand.New(rand.NewPCG(uint64(i), 77))
 		ks := newTest(t, Options{})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -70,6 +71,7 @@ func TestGateFallsAfterPanic(t *testing.T) {
 // Writers, readers, scanners, housekeeping, flushes and swaps all at once; in
 // the end the books agree with what there is.
 func TestEverythingAtOnce(t *testing.T) {
+	testrun.Tier2(t)
 	ks := newTest(t, Options{Databases: 3})
 	ks.Start(HousekeepingOptions{Hz: 200, Effort: 10, Expired: func(db int, s slots.Slot, key []byte) {
 		if slots.Of(key) != s {

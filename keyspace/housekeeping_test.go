@@ -10,10 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 func TestActiveExpiry(t *testing.T) {
+	testrun.Tier2(t)
 	ks := newTest(t, Options{})
 	var told atomic.Int64
 	now := unixMillis()

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -104,6 +105,7 @@ func (m *memoryTest) load(n int, at int64) (most float64) {
 }
 
 func TestMemoryPerKey(t *testing.T) {
+	testrun.Tier2(t)
 	if testing.Short() {
 		t.Skip("loads half a million keys")
 	}
@@ -165,6 +167,7 @@ func (m *memoryTest) flush() {
 
 // One hash tag with all the keys: no write takes long, however large the slot.
 func TestOneSlot(t *testing.T) {
+	testrun.Tier2(t)
 	n, full := memoryKeys()
 	if !full {
 		n = 100_000

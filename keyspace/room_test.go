@@ -11,6 +11,7 @@ import (
 )
 
 func TestOutOfMemoryChangesNothing(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	ks := newTest(t, Options{Limit: 4 << 20})
 	r := rand.New(rand.NewPCG(2, 2))

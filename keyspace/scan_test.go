@@ -15,6 +15,7 @@ import (
 // Every key that is there during a whole iteration is returned by it, whatever
 // is written in between; none comes that never was.
 func TestScanGuarantee(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	ks := newTest(t, Options{})
 	r := rand.New(rand.NewPCG(8, 9))
@@ -54,6 +55,7 @@ func TestScanGuarantee(t *testing.T) {
 // Keys that are deleted in the order of SCAN leave the table lopsided. It must
 // not shrink so far that the rest crowds into a few buckets.
 func TestDeletionInScanOrder(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for _, n := range []int{100, 1500, 10_000} {
 		ks := newTest(t, Options{})

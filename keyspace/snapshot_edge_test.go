@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -147,6 +148,7 @@ var largeChanges = map[string]func(t *testing.T, ks *Keyspace, key string){
 // they change before the walk comes, while emit reads them, or when they wait in
 // the queue or the file.
 func TestSnapshotLarge(t *testing.T) {
+	testrun.Tier2(t)
 	for name, change := range largeChanges {
 		for _, when := range []string{"before", "while", "spilled"} {
 			t.Run(name+" "+when, func(t *testing.T) { snapshotLarge(t, name, when, change) })
@@ -247,6 +249,7 @@ func (ks *Keyspace) pushMany(t *testing.T, key string, n int, lim object.ListLim
 // TestSnapshotGiant: collections of many blocks are read by their roots while they
 // change and go, and what only the snapshot needed counts as pending.
 func TestSnapshotGiant(t *testing.T) {
+	testrun.Tier2(t)
 	ks := newTest(t, Options{Databases: 2})
 	ks.Start(HousekeepingOptions{Hz: 500})
 	const n = 30_000
@@ -293,6 +296,7 @@ func TestSnapshotGiant(t *testing.T) {
 // TestSnapshotStalled: while the reader stands still writers go on, and memory does
 // not grow with what they save.
 func TestSnapshotStalled(t *testing.T) {
+	testrun.Tier2(t)
 	ks := newTest(t, Options{Databases: 2})
 	const n = 20_000
 	for i := range n {
@@ -335,6 +339,7 @@ func TestSnapshotStalled(t *testing.T) {
 
 // TestSnapshotVoid: what cannot be kept ends the snapshot and nothing else.
 func TestSnapshotVoid(t *testing.T) {
+	testrun.Tier2(t)
 	for name, c := range map[string]struct {
 		o    SnapshotOptions
 		hard int64

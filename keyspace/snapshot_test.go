@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -222,6 +223,7 @@ func (s *snapTest) end() {
 
 // TestSnapshotTwin: whatever others do meanwhile, a snapshot is what there was.
 func TestSnapshotTwin(t *testing.T) {
+	testrun.Tier2(t)
 	s := newSnapTest(t)
 	s.client(1)
 	s.client(2)

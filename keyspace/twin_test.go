@@ -253,6 +253,7 @@ func step(t *testing.T, r *rand.Rand, p *Part, m twin, space int, removeShare in
 }
 
 func TestTwin(t *testing.T) {
+	testrun.Tier2(t)
 	for _, c := range []struct{ space, steps, every int }{
 		{5, 2_000, 100}, {40, 10_000, 500}, {1_000, 20_000, 2_000}, {30_000, 90_000, 15_000},
 	} {

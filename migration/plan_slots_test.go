@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -79,6 +80,7 @@ func TestDrain(t *testing.T) {
 
 // TestPlansKeepEverySlot carries out plans for random clusters: each slot leaves who has it, and all shares fit in the end.
 func TestPlansKeepEverySlot(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(60) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		n := 2 + r.IntN(8)

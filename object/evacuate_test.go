@@ -4,9 +4,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestEvacuationContinuesInNestedTrees(t *testing.T) {
+	testrun.Tier2(t)
 	for _, work := range []int{1, 50} {
 		sp := newSpace(t)
 		v, drop := newNestedValue(sp), newNestedValue(sp)

@@ -8,10 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/arena"
+	"clusternode/internal/testing/testrun"
 )
 
 // A field that could not be removed must not be reported to replicas, and must expire later.
 func TestFieldExpirationOutOfMemoryDuringASnapshot(t *testing.T) {
+	testrun.Tier2(t)
 	const fields = 2000
 	for room := range 24 {
 		pool := arena.NewPool(arena.PoolOptions{Limit: 1 << 20})

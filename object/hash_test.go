@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 type hashField struct {
@@ -34,6 +36,7 @@ func checkHash(t *testing.T, h *Hash, twin map[string]hashField) {
 }
 
 func TestHashTwin(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

@@ -9,11 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/arena"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestListOutOfMemory: what fails has changed nothing, and what gives memory back
 // still works.
 func TestListOutOfMemory(t *testing.T) {
+	testrun.Tier2(t)
 	for _, size := range []int{400, 2000} {
 		pool := arena.NewPool(arena.PoolOptions{Limit: 2 << 20})
 		t.Cleanup(pool.Close)

@@ -148,6 +148,7 @@ func randomElement(r *rand.Rand, big int) string {
 
 // TestListTwin does random things to lists around every threshold.
 func TestListTwin(t *testing.T) {
+	testrun.Tier2(t)
 	for _, fill := range []int{-1, -2, -5, 0, 1, 3, 8, 200} {
 		for _, plain := range []int{0, 1 << 30, 40} {
 			t.Run(fmt.Sprintf("%d plain from %d", fill, plain), func(t *testing.T) {

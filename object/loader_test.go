@@ -13,6 +13,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/listpack"
+	"clusternode/internal/testing/testrun"
 )
 
 var loaderShapes = map[Type][]*shape{TypeSet: {&setShape}, TypeHash: {&fieldShape}, TypeZSet: {&scoreShape, &memberShape}}
@@ -53,6 +54,7 @@ func collidingNames(sp *Space) []string {
 }
 
 func TestLoaderEqualsInserting(t *testing.T) {
+	testrun.Tier2(t)
 	r, sp := rand.New(rand.NewPCG(1, 2)), newSpace(t)
 	colliding := collidingNames(sp)
 	for typ, shapes := range loaderShapes {
@@ -86,6 +88,7 @@ func TestLoaderEqualsInserting(t *testing.T) {
 }
 
 func TestLoadNodeEqualsAppendNode(t *testing.T) {
+	testrun.Tier2(t)
 	r, sp := rand.New(rand.NewPCG(3, 4)), newSpace(t)
 	for range 100 {
 		got, want := NewListBuilder(sp, ListLimits{Fill: -2}, nil), NewListBuilder(sp, ListLimits{Fill: -2}, nil)

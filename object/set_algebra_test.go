@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // randomSets makes sets in two spaces, some of which share many members.
@@ -51,6 +53,7 @@ func collect(t *testing.T, visit func(f func(m []byte) bool)) []string {
 }
 
 func TestSetAlgebraAgainstTwin(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(60) {
 		r := rand.New(rand.NewPCG(seed, 9))
 		sets, twins := randomSets(t, r, 1+r.IntN(6))
@@ -82,6 +85,7 @@ func TestSetAlgebraAgainstTwin(t *testing.T) {
 }
 
 func TestUnionOfManySets(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(3, 9))
 	sets, twins := randomSets(t, r, 40)
 	union := map[string]bool{}

@@ -123,6 +123,7 @@ func randomMember(r *rand.Rand, kind, spread int) string {
 func newSetHost(sp *Space, enc Encoding) *buffer { return &buffer{sp, enc, emptySet(enc, nil)} }
 
 func TestSetAgainstTwin(t *testing.T) {
+	testrun.Tier2(t)
 	limits := []SetLimits{defaultSetLimits, {0, 0, 0}, {4, 8, 10}, {20, 8, 3}, {600, 2, 64}}
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 7))
@@ -283,6 +284,7 @@ func (h *fullHost) Resize(n int) ([]byte, error) {
 // TestSetOutOfMemory: an operation that fails has changed nothing, while there
 // is no memory and while a snapshot wants copies.
 func TestSetOutOfMemory(t *testing.T) {
+	testrun.Tier2(t)
 	failed := 0
 	for seed := range uint64(15) {
 		r := rand.New(rand.NewPCG(seed, 11))

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // dumpExtended adds the state of Redis 8.8 to dumpStream, and checks its counters and the queues.
@@ -110,6 +112,7 @@ func (g *streamGame) changeExtendedGroup(name []byte, id StreamID) {
 
 // The trees of an extended stream are frozen by snapshots, copied, moved and freed like the others.
 func TestExtendedStreamTrees(t *testing.T) {
+	testrun.Tier2(t)
 	sp, other := newSpace(t), newSpace(t)
 	g := newStreamGame(t, sp, 3, StreamLimits{4096, 10})
 	g.s.SetIdmpLimits(IdmpLimits{Duration: 1, MaxSize: 150})

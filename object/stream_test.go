@@ -13,6 +13,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/listpack"
+	"clusternode/internal/testing/testrun"
 )
 
 // streamTwin is a naive stream.
@@ -347,6 +348,7 @@ func (g *streamGame) change() {
 }
 
 func TestStreamTwin(t *testing.T) {
+	testrun.Tier2(t)
 	for i, lim := range []StreamLimits{{4096, 100}, {4096, 3}, {0, 0}, {300, 0}, {0, 1}} {
 		for seed := range uint64(2) {
 			sp := newSpace(t)

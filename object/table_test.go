@@ -9,6 +9,7 @@ import (
 	"unsafe"
 
 	"clusternode/arena"
+	"clusternode/internal/testing/testrun"
 
 	"github.com/stretchr/testify/require"
 )
@@ -48,6 +49,7 @@ func (v tableValue) require(t *testing.T, want []uint32) {
 }
 
 func TestTableAgainstASlice(t *testing.T) {
+	testrun.Tier2(t)
 	// The second and third have two levels of directories.
 	for size, most := range map[int]int{4: 5000, 256: 17000, 66000: 530} {
 		v, random := newTableValue(newSpace(t), size), rand.New(rand.NewPCG(1, 2))

@@ -151,6 +151,7 @@ func blobBytes(tr *tree, l leaf) (n int) {
 }
 
 func TestTreeTwin(t *testing.T) {
+	testrun.Tier2(t)
 	for name, sh := range testShapes {
 		for _, size := range []int{5, 300, 6000} {
 			for _, big := range []bool{false, true} {
@@ -313,6 +314,7 @@ func TestTreeDuplicates(t *testing.T) {
 
 // TestTreeOOM: what fails has changed nothing.
 func TestTreeOOM(t *testing.T) {
+	testrun.Tier2(t)
 	pool := arena.NewPool(arena.PoolOptions{Limit: 2 << 20})
 	defer pool.Close()
 	sp := NewSpace(arena.New(pool), maphash.MakeSeed())
@@ -351,6 +353,7 @@ func TestTreeOOM(t *testing.T) {
 
 // TestTreeHigh builds a tree with branches above branches and takes it down.
 func TestTreeHigh(t *testing.T) {
+	testrun.Tier2(t)
 	sp := newSpace(t)
 	sh := &shape{keySize: 16, cell: -1}
 	tr := openTree(sp, sh, make([]byte, rootSize))
@@ -414,6 +417,7 @@ func TestTreeSplitUneven(t *testing.T) {
 // TestUnevenHashes: where hashes are missing at an end, as after HSCAN with HDEL, a search
 // finds what is there and what is not, however far off its guess is.
 func TestUnevenHashes(t *testing.T) {
+	testrun.Tier2(t)
 	const n, all = 60_000, 1 << 32
 	for name, at := range map[string]func(i uint64) uint64{
 		"low only":  func(i uint64) uint64 { return i * 100 },

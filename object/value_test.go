@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/arena"
+	"clusternode/internal/testing/testrun"
 )
 
 // bigZSetTrees makes the two trees of a sorted set, some of whose members are
@@ -106,6 +107,7 @@ func TestCopyOOM(t *testing.T) {
 
 // TestEvacuate empties sparse pages of a tree and keeps what is in it.
 func TestEvacuate(t *testing.T) {
+	testrun.Tier2(t)
 	sp := newSpace(t)
 	keep, drop := bigZSetTrees(t, sp, 20000), bigZSetTrees(t, sp, 20001)
 	more := bigZSetTrees(t, sp, 500)

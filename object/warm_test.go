@@ -5,10 +5,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // What is fetched ahead must be what a lookup reads.
 func TestWarmPathsLeadToTheCells(t *testing.T) {
+	testrun.Tier2(t)
 	sp := newSpace(t)
 	b := NewHashBuilder(sp, nil, true)
 	h := b.Hash

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestLongMembersAreStoredOnce(t *testing.T) {
@@ -42,6 +44,7 @@ func awkwardMembers(sp *Space, r *rand.Rand) []string {
 }
 
 func TestLongMembersMatchAModel(t *testing.T) {
+	testrun.Tier2(t)
 	sp, r := newSpace(t), rand.New(rand.NewPCG(3, 4))
 	names := awkwardMembers(sp, r)
 	for _, scores := range []int{1, 3, 200} {

@@ -9,10 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/arena"
+	"clusternode/internal/testing/testrun"
 )
 
 // During a snapshot even a removal needs memory. Both trees must have the same members after any failure.
 func TestZSetOutOfMemoryDuringASnapshot(t *testing.T) {
+	testrun.Tier2(t)
 	const members = 600
 	edits := map[string]func(z *ZSet, member []byte, rank int, score float64) error{
 		"insert": func(z *ZSet, m []byte, _ int, score float64) error {

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 type zsetPair struct {
@@ -76,6 +78,7 @@ func checkZSet(t *testing.T, z *ZSet, twin map[string]float64, r *rand.Rand) {
 }
 
 func TestZSetTwin(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(12) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 )
 
@@ -35,6 +36,7 @@ func realFiles(t testing.TB) map[string][]byte {
 // What is read does not depend on the pieces in which it comes, nor on whether
 // the size is known.
 func TestWindows(t *testing.T) {
+	testrun.Tier2(t)
 	sp := newSpace(t)
 	for name, file := range realFiles(t) {
 		if testing.Short() && name != "redis8.rdb" {
@@ -74,6 +76,7 @@ func damaged(t testing.TB, sp *object.Space) []byte {
 
 // Cutting a file anywhere is an error that says so and leaves nothing behind.
 func TestTruncatedFiles(t *testing.T) {
+	testrun.Tier2(t)
 	sp := newSpace(t)
 	file := damaged(t, sp)
 	for n := range file {
@@ -97,6 +100,7 @@ func TestTruncatedFiles(t *testing.T) {
 // Every changed bit is found, at the latest by the checksum, and leaves nothing
 // behind. Only one that makes the version one without a checksum cannot be.
 func TestFlippedBits(t *testing.T) {
+	testrun.Tier2(t)
 	sp := newSpace(t)
 	file := damaged(t, sp)
 	for i := range file {

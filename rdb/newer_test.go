@@ -12,6 +12,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/listpack"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 )
 
@@ -177,6 +178,7 @@ func TestEmptyModuleAuxIsSkipped(t *testing.T) {
 }
 
 func TestShortBacklensOfRedis88(t *testing.T) {
+	testrun.Tier2(t)
 	for _, size := range []int{1<<14 - 1, 1<<21 - 1} {
 		usual := listpackOf("f", strings.Repeat("v", size-5), "g", strings.Repeat("w", size-5))
 		short := []byte(strings.NewReplacer("v\x00\xff", "v\x7f", "w\x00\xff", "w\x7f").Replace(usual))

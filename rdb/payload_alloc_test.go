@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestPayloadDoesNotAllocatePerElement(t *testing.T) {
@@ -19,6 +21,7 @@ func TestPayloadDoesNotAllocatePerElement(t *testing.T) {
 
 // TestTransientValue: reused buffers give the same values, and the payload is not changed.
 func TestTransientValue(t *testing.T) {
+	testrun.Tier2(t)
 	sp := newSpace(t)
 	values := bigValues(t, sp)
 	values["short"] = Value{Bytes: bytes.Repeat([]byte("abc"), 100)}

@@ -12,12 +12,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/encoding/crc64"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 )
 
 // TestReadPayload: a payload that is read as it comes gives the same value, or the same kind of
 // error, as one that lies in memory, and exactly its bytes are taken.
 func TestReadPayload(t *testing.T) {
+	testrun.Tier2(t)
 	sp := newSpace(t)
 	valkey := binary.LittleEndian.AppendUint16(valkeyHash(), versionValkey)
 	payloads := [][]byte{binary.LittleEndian.AppendUint64(valkey, crc64.Update(0, valkey))}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 )
 
@@ -40,6 +41,7 @@ func busyStream(t testing.TB, sp *object.Space) Value {
 // TestWritePayload: what is written in pieces is the same payload. When the value is gone in one
 // of the rests, nothing of it is read any more.
 func TestWritePayload(t *testing.T) {
+	testrun.Tier2(t)
 	sp := newSpace(t)
 	values := bigValues(t, sp)
 	busy := busyStream(t, sp)

@@ -126,6 +126,7 @@ func requireSamePackCheck(t *testing.T, lp []byte) bool {
 }
 
 func TestCheckPackAgainstElements(t *testing.T) {
+	testrun.Tier2(t)
 	r, accepted := rand.New(rand.NewPCG(1, 2)), 0
 	packs := testrun.Count(5000, 20000)
 	for range packs {
@@ -148,6 +149,7 @@ func FuzzCheckPack(f *testing.F) {
 
 // The nodes of a list are loaded while they are validated.
 func TestListNodesAgainstElements(t *testing.T) {
+	testrun.Tier2(t)
 	r, sp, accepted := rand.New(rand.NewPCG(3, 4)), newSpace(t), 0
 	for range 1500 {
 		nodes := 1 + r.IntN(3)
@@ -192,6 +194,7 @@ func TestListNodesAgainstElements(t *testing.T) {
 }
 
 func TestDistinctAgainstMap(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(5, 6))
 	for range 3000 {
 		step, seen, want := 1+r.IntN(2), map[string]bool{}, true

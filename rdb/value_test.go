@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/arena"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 )
 
@@ -69,6 +70,7 @@ var expectedEncoding = map[string]string{
 
 // Cutting a payload anywhere is an error, and leaves nothing.
 func TestTruncated(t *testing.T) {
+	testrun.Tier2(t)
 	for _, g := range append(readGolden(t, "golden.txt"), readGolden(t, "old.txt")...) {
 		sp := newSpace(t)
 		body := g.payload[:len(g.payload)-payloadTail]

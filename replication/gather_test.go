@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func randomBytes(n int) []byte {
@@ -16,6 +18,7 @@ func randomBytes(n int) []byte {
 
 // A reader that takes any part of what it is offered gets the stream exactly, beside a writer.
 func TestGatherWithShortWrites(t *testing.T) {
+	testrun.Tier2(t)
 	want := randomBytes(200 * blockSize)
 	s := NewStream()
 	s.Begin(blockSize)

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // historyNode is a node whose data is the text of all that was ever written to it,
@@ -200,6 +202,7 @@ func (h *history) check() {
 // promoted, lose links and backlogs, and write, in any order. Who has the same
 // history has the same data, and all get it in the end.
 func TestHistories(t *testing.T) {
+	testrun.Tier2(t)
 	full, part := 0, 0
 	for seed := range uint64(60) {
 		h := &history{t: t, r: rand.New(rand.NewPCG(seed, 4))}

@@ -7,11 +7,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // TestRun: wherever the stream is, a run comes into it as if it had been appended, but for a
 // PING in front, and readers find every offset.
 func TestRun(t *testing.T) {
+	testrun.Tier2(t)
 	rng := rand.New(rand.NewPCG(7, 8))
 	some := func(n int) []byte {
 		b := make([]byte, n)
@@ -71,6 +74,7 @@ func TestRunThatNobodyWants(t *testing.T) {
 }
 
 func TestPing(t *testing.T) {
+	testrun.Tier2(t)
 	for n := range 2000 {
 		require.Zero(t, (len(ping(n))-n)%blockSize)
 		require.Regexp(t, `^(|\*2\r\n\$4\r\nPING\r\n\$\d+\r\n *\r\n)$`, string(ping(n)))
@@ -78,6 +82,7 @@ func TestPing(t *testing.T) {
 }
 
 func TestMoveKeepsALargeTransactionIntact(t *testing.T) {
+	testrun.Tier2(t)
 	s := NewStream()
 	c, _ := s.CursorAt(0)
 	defer c.Close()

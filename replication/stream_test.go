@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // drain takes all that the cursor has now.
@@ -201,6 +202,7 @@ func fill(r *rand.Rand, b []byte) {
 
 // TestStreamTwin compares with a byte slice that keeps everything.
 func TestStreamTwin(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(4) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		s := NewStream()

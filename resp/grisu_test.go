@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // Forms that redis-server 8.0 replied to ZSCORE; some are not the shortest.
@@ -23,6 +25,7 @@ func TestAppendDoubleAsRedis(t *testing.T) {
 // Whatever the digits are, they read back equal, and nearly always they are the
 // fewest.
 func TestAppendDoubleReadsBack(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	longer := 0
 	const tries = 200_000

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 type fixedLimit int
@@ -13,6 +15,7 @@ type fixedLimit int
 func (l fixedLimit) MaxOutput(int) int { return int(l) }
 
 func TestLimitBoundsEveryKindOfElement(t *testing.T) {
+	testrun.Tier2(t)
 	const limit = Unlimited + 100_000
 	text := strings.Repeat("x", 200)
 	for name, write := range map[string]func(w *Writer){

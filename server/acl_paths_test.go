@@ -9,6 +9,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/migration/transfer"
 )
 
@@ -47,7 +48,7 @@ func namesKeys(spec *command.Spec) bool {
 
 // TestACLCoversEveryCommandOnEveryPath denies each command by its name, and then by its keys.
 func TestACLCoversEveryCommandOnEveryPath(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	const relay = "return redis.pcall(unpack(ARGV))"
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
@@ -165,6 +166,7 @@ func TestACLSortPatterns(t *testing.T) {
 }
 
 func TestACLLongRestore(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--rdbcompression", "no")
@@ -224,6 +226,7 @@ func TestACLAndMigrate(t *testing.T) {
 
 // TestACLAndSlotMigration: keys tagged {b} are in slot 3300 of the first node.
 func TestACLAndSlotMigration(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		source, target := nodes[0], nodes[1]

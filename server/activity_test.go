@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
@@ -70,6 +71,7 @@ func expectWork(t *testing.T, begin func(), seen func(activity.Work) bool) {
 
 // The test is not parallel, because a sample sees all nodes of the process.
 func TestCommandsAreMarkedAsWork(t *testing.T) {
+	testrun.Tier2(t)
 	isCommand := func(w activity.Work) bool { return w.Command }
 	for _, goroutines := range []bool{false, true} {
 		t.Run("script/goroutines="+strconv.FormatBool(goroutines), func(t *testing.T) {
@@ -91,6 +93,7 @@ func TestCommandsAreMarkedAsWork(t *testing.T) {
 
 // The test is not parallel, because a sample sees all nodes of the process.
 func TestSavesAndLoadsAreMarkedAsWork(t *testing.T) {
+	testrun.Tier2(t)
 	disk := &stuckDisk{FS: vfs.OS}
 	for name, tc := range map[string]struct {
 		fsync   string

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestReservedConnections(t *testing.T) {
@@ -41,6 +42,7 @@ func TestReservedConnections(t *testing.T) {
 }
 
 func TestReservedConnectionMustAuthenticate(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "maxclients", "1", "requirepass", "pw"))

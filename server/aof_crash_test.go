@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // promise is what a client was told: after so many operations of the disk its counter
@@ -20,6 +21,7 @@ type promise struct{ operations, n int }
 // TestAOFAndCut: under appendfsync always, whatever a client got a reply for is there
 // when the power went behind that; and transactions are whole.
 func TestAOFAndCut(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	on := []string{"--appendonly", "yes", "--appendfsync", "always"}
 	n, d := onDisk(t, on...)
@@ -73,6 +75,7 @@ func TestAOFAndCut(t *testing.T) {
 // TestAOFFullDisk: a command of which only a part fitted is written on when there is
 // room, and nothing comes between.
 func TestAOFFullDisk(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	on := []string{"--appendonly", "yes", "--aof-timestamp-enabled", "yes"}
 	n, d := onDisk(t, on...)

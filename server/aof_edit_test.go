@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/admin/filecheck"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -51,6 +52,7 @@ func TestAOFChecksumRemedies(t *testing.T) {
 }
 
 func TestAOFIsSealedWithoutFsync(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := new(restartable)
 	n.start(t, "--appendonly", "yes", "--appendfsync", "no")
@@ -62,6 +64,7 @@ func TestAOFIsSealedWithoutFsync(t *testing.T) {
 }
 
 func TestEditedDataNeedsFullResynchronization(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for role, want := range map[string]string{"primary": "edited", "replica": "intact!"} {
 		t.Run(role, func(t *testing.T) {

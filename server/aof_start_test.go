@@ -12,6 +12,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestSmallDatasetNeverAnswersLoading(t *testing.T) {
@@ -93,6 +94,7 @@ func TestAppendOnlyEnabledWhileLoading(t *testing.T) {
 }
 
 func TestRewriteFollowsDir(t *testing.T) {
+	testrun.Tier2(t)
 	for _, trigger := range []string{"BGREWRITEAOF", "CONFIG SET auto-aof-rewrite-min-size 1"} {
 		n := startNode(t, !haveLoops, "--appendonly", "yes", "--enable-protected-configs", "yes")
 		<-n.s.Loaded()
@@ -142,7 +144,7 @@ func TestLoadAOFWithAppendOnlyOff(t *testing.T) {
 
 // The snapshot is requested before DEBUG LOADAOF, and its turn comes while the keyspace is empty.
 func TestSnapshotsWaitForLoadAOF(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, purpose := range []string{"REPLICATE", "MIGRATESLOTS SLOTSRANGE 3300 3300 NODE"} {
 		t.Run(strings.Fields(purpose)[0], func(t *testing.T) {
@@ -172,7 +174,7 @@ func TestSnapshotsWaitForLoadAOF(t *testing.T) {
 
 // The keys of the slot are not loaded yet when the migration ends.
 func TestMigratedKeysAreDeletedAfterLoadAOF(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startDBCluster(t, 1, 1, 1)
 	source, target, replica := nodes[0], nodes[1], nodes[2]

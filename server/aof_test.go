@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // again starts a node on the folder of one that has ended.
@@ -39,6 +40,7 @@ func (n *testNode) appendFiles(t *testing.T) (names []string) {
 // Everything is there again after a restart, whenever it was written: before, during
 // and after rewrites, in every database, with its time to live.
 func TestAOFRestarts(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		for _, policy := range []string{"everysec", "always", "no"}[:times(3, 1)] {
@@ -95,6 +97,7 @@ func TestAOFRestarts(t *testing.T) {
 
 // The base can be commands, too.
 func TestAOFWithoutPreamble(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	on := []string{"--appendonly", "yes", "--aof-use-rdb-preamble", "no", "--aof-timestamp-enabled", "yes"}
 	n := startNode(t, false, on...)
@@ -142,6 +145,7 @@ func TestAOFSwitched(t *testing.T) {
 
 // Without a file yet, a dump is not given up.
 func TestAOFBeginsWithDump(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	c := n.dial()
@@ -158,6 +162,7 @@ func TestAOFBeginsWithDump(t *testing.T) {
 
 // BGREWRITEAOF makes a base also while the file is off.
 func TestAOFRewriteWhileOff(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	c := n.dial()
@@ -260,6 +265,7 @@ func TestAOFInUse(t *testing.T) {
 // A replica's file begins anew with the primary's data, and after a restart the replica
 // goes on where it was.
 func TestAOFOfReplica(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, port := startPort(t, false)
 	pc := p.dial()
@@ -289,6 +295,7 @@ func TestAOFOfReplica(t *testing.T) {
 // The numbers of a stream begin anew with a full synchronization. What the file noted for later ones of the stream before is not for
 // those that come.
 func TestAOFAfterSmallerOffsets(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, port := startPort(t, false)
 	pc := p.dial()
@@ -321,6 +328,7 @@ func TestAOFAfterSmallerOffsets(t *testing.T) {
 // A process that is killed knows afterwards where its data was in the history: its replica
 // goes on from there, if it has no more.
 func TestAOFKnowsItsPlace(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, port := startPort(t, false, "--appendonly", "yes")
 	<-p.s.Loaded()

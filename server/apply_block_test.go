@@ -8,9 +8,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestReplayQueuesNoLargeBlock(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, first := range []string{encode("DEL", "old"), encode("FLUSHALL")} {
 		n := startNode(t, false)
@@ -40,6 +42,7 @@ func TestReplayQueuesNoLargeBlock(t *testing.T) {
 
 // The replica frees its input while it copies a large block to its own stream.
 func TestReplicaForwardsALargeBlockUnchanged(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, p := startNode(t, false), newFakePrimary(t)
 	c := n.follow(p)

@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -22,7 +23,7 @@ func (n dbNode) promoteAndRun(command string) {
 }
 
 func TestArchiveBeginsItsBranchBeforeTheFirstWrite(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--appendonly", "yes")
@@ -43,7 +44,7 @@ func TestArchiveBeginsItsBranchBeforeTheFirstWrite(t *testing.T) {
 }
 
 func TestArchiveRestoresTheTimeBeforeAFirstWriteThatIsAFlush(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p)
@@ -63,7 +64,7 @@ func TestArchiveRestoresTheTimeBeforeAFirstWriteThatIsAFlush(t *testing.T) {
 
 // Without a majority, the restarted node begins no branch, but it has a new replication ID and may ping its replicas.
 func TestArchiveContinuesAfterRestartsWithoutAMajority(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	start := func(directives ...string) dbNode {
 		return a.start(append(directives, "--cluster-enabled", "yes", "--save", "3600 1", "--appendonly", "yes")...)

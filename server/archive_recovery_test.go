@@ -15,6 +15,7 @@ import (
 	"clusternode/internal/archive/catalog"
 	"clusternode/internal/archive/format"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // crash returns a copy of the files of a node as a kill would leave them. The node uploads nothing more.
@@ -35,7 +36,7 @@ func (a *testArchive) crash(n dbNode) string {
 }
 
 func TestArchiveRecoversFromTheAOF(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start("--appendonly", "yes")
 	for round := range 3 {
@@ -59,7 +60,7 @@ func TestArchiveRecoversFromTheAOF(t *testing.T) {
 }
 
 func TestArchiveContinuesOnAReplicaThatIsPromotedAfterARestart(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--appendonly", "yes")
@@ -83,7 +84,7 @@ func TestArchiveContinuesOnAReplicaThatIsPromotedAfterARestart(t *testing.T) {
 }
 
 func TestArchiveContinuesOnAReplicaThatRestartedDuringAnOutage(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--appendonly", "yes")
@@ -110,7 +111,7 @@ func TestArchiveContinuesOnAReplicaThatRestartedDuringAnOutage(t *testing.T) {
 }
 
 func TestArchiveUploadsBeforeARewriteDropsTheWrites(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start("--appendonly", "yes")
 	n.archived()
@@ -128,7 +129,7 @@ func TestArchiveUploadsBeforeARewriteDropsTheWrites(t *testing.T) {
 }
 
 func TestArchiveTakesABaseAfterDataIsReplaced(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, command := range []string{"DEBUG RELOAD NOSAVE", "DEBUG RELOAD NOSAVE NOFLUSH MERGE", "DEBUG LOADAOF", "DEBUG POPULATE 10"} {
 		t.Run(command, func(t *testing.T) {
@@ -150,7 +151,7 @@ func TestArchiveTakesABaseAfterDataIsReplaced(t *testing.T) {
 }
 
 func TestArchiveTakesNoBaseWhileTheAOFIsReloaded(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start("--appendonly", "yes")
 	n.c.do("EVAL", "for i = 1, 1000 do redis.call('SET', i, i) end", "0")
@@ -173,7 +174,7 @@ func TestArchiveTakesNoBaseWhileTheAOFIsReloaded(t *testing.T) {
 }
 
 func TestArchiveIgnoresAnEditedAOF(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start("--appendonly", "yes")
 	n.archived()
@@ -192,7 +193,7 @@ func TestArchiveIgnoresAnEditedAOF(t *testing.T) {
 }
 
 func TestArchiveDistrustsAReplicaWithOtherData(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, change := range map[string]func(a *testArchive, p, r dbNode){
 		"eviction": func(_ *testArchive, _, r dbNode) {
@@ -226,7 +227,7 @@ func TestArchiveDistrustsAReplicaWithOtherData(t *testing.T) {
 }
 
 func TestArchiveDistrustsACopyOfAWritableReplica(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	writable := a.follow(p, "--replica-read-only", "no")
@@ -247,7 +248,7 @@ func TestArchiveDistrustsACopyOfAWritableReplica(t *testing.T) {
 
 // Without archive-url, the replica has no state.json in which to remember its local writes.
 func TestArchiveDistrustsTheFilesOfAWritableReplica(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	for _, c := range [][2]string{{"no", "yes"}, {"yes", "yes"}, {"yes", "no"}} {
 		appendOnly, preamble := c[0], c[1]
 		t.Run("appendonly "+appendOnly+", preamble "+preamble, func(t *testing.T) {
@@ -272,7 +273,7 @@ func TestArchiveDistrustsTheFilesOfAWritableReplica(t *testing.T) {
 
 // The other replica continues with a partial resynchronization, and so lacks the local key.
 func TestArchiveDistrustsTheReplicasOfAPromotedWritableReplica(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start("--archive-url", "")
 	writable := a.start("--archive-url", "", "--enable-protected-configs", "yes", "--replica-read-only", "no", "--replicaof", "127.0.0.1", p.port)
@@ -290,7 +291,7 @@ func TestArchiveDistrustsTheReplicasOfAPromotedWritableReplica(t *testing.T) {
 }
 
 func TestArchiveDistrustsTheReplicasOfAWritableReplicaThatWasPromotedAndRestarted(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start("--archive-url", "")
 	writable := a.start("--archive-url", "", "--replica-read-only", "no", "--replicaof", "127.0.0.1", p.port)
@@ -312,7 +313,7 @@ func TestArchiveDistrustsTheReplicasOfAWritableReplicaThatWasPromotedAndRestarte
 }
 
 func TestArchiveRewritesTheAOFAfterDataIsReplaced(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start("--appendonly", "yes")
 	n.archived()
@@ -327,7 +328,7 @@ func TestArchiveRewritesTheAOFAfterDataIsReplaced(t *testing.T) {
 }
 
 func TestArchiveKeepsTheSpoolOfAnotherURL(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, restart := range []bool{false, true} {
 		t.Run("restart "+strconv.FormatBool(restart), func(t *testing.T) {
@@ -361,7 +362,7 @@ func TestArchiveKeepsTheSpoolOfAnotherURL(t *testing.T) {
 }
 
 func TestArchiveRenewsTheLayoutWithEachBase(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p)
@@ -380,7 +381,7 @@ func TestArchiveRenewsTheLayoutWithEachBase(t *testing.T) {
 }
 
 func TestArchiveNoticesAnotherDirectory(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start()
 	n.expect("SET k v", "+OK")
@@ -395,7 +396,7 @@ func TestArchiveNoticesAnotherDirectory(t *testing.T) {
 
 // The recorder needs longer for the large value than the full resynchronization, which replaces the stream.
 func TestArchiveKeepsTheLastWritesOfADemotedPrimary(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p, demoted := a.start(), a.start()
 	p.archived()
@@ -411,7 +412,7 @@ func TestArchiveKeepsTheLastWritesOfADemotedPrimary(t *testing.T) {
 
 // The replica has the only copy of these writes, and its new primary replaces the stream before the next tick.
 func TestArchiveKeepsTheLastWritesOfAResynchronizedReplica(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p, other := a.start(), a.start()
 	r := a.follow(p)

@@ -19,6 +19,7 @@ import (
 	"clusternode/internal/commit"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -164,7 +165,7 @@ func TestArchiveRestoresTheTimeBeforeAFlush(t *testing.T) {
 
 // The store is away during two failovers, so the last primary uploads the writes of both of its predecessors.
 func TestArchiveSurvivesFailoversDuringAnOutage(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	first := a.start()
 	second, third := a.follow(first), a.follow(first)
@@ -188,7 +189,7 @@ func TestArchiveSurvivesFailoversDuringAnOutage(t *testing.T) {
 }
 
 func TestArchiveContinuesAfterFailoverCommands(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p)
@@ -203,7 +204,7 @@ func TestArchiveContinuesAfterFailoverCommands(t *testing.T) {
 }
 
 func TestArchiveContinuesAfterARestartDuringAnOutage(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, persistence := range [][]string{{"--save", "3600 1"}, {"--appendonly", "yes"}} {
 		t.Run(persistence[0], func(t *testing.T) {
@@ -226,7 +227,7 @@ func TestArchiveContinuesAfterARestartDuringAnOutage(t *testing.T) {
 }
 
 func TestArchiveKeepsTheBranchOfAPrimaryThatReturnsEmpty(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start()
 	n.expect("SET k old", "+OK")
@@ -239,7 +240,7 @@ func TestArchiveKeepsTheBranchOfAPrimaryThatReturnsEmpty(t *testing.T) {
 }
 
 func TestArchiveTakesABaseAfterWritesToAReplica(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--replica-read-only", "no")
@@ -250,7 +251,7 @@ func TestArchiveTakesABaseAfterWritesToAReplica(t *testing.T) {
 }
 
 func TestArchiveHasAGapWhenTheSpoolIsFull(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start("--archive-spool-limit", "1mb")
 	n.archived()
@@ -267,7 +268,7 @@ func TestArchiveHasAGapWhenTheSpoolIsFull(t *testing.T) {
 }
 
 func TestArchiveNoticesDeletedObjects(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, kind := range []format.Kind{format.BasePart, format.LayoutManifest} {
 		t.Run(strconv.Itoa(int(kind)), func(t *testing.T) {
@@ -283,7 +284,7 @@ func TestArchiveNoticesDeletedObjects(t *testing.T) {
 }
 
 func TestArchiveTakesBasesOnAReplicaAndExpiresOldOnes(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start("--archive-retention", "1s")
 	r := a.follow(p)
@@ -302,7 +303,7 @@ func TestArchiveTakesBasesOnAReplicaAndExpiresOldOnes(t *testing.T) {
 }
 
 func TestArchiveGivesACopyItsOwnLineage(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, clustered := range []string{"no", "yes"} {
 		t.Run("cluster-enabled "+clustered, func(t *testing.T) {
@@ -330,7 +331,7 @@ func TestArchiveGivesACopyItsOwnLineage(t *testing.T) {
 
 // These are the steps of cluster create, which first gives each node all slots to test its port.
 func TestArchiveAbandonsTheLineagesOfNodesThatFormACluster(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	var nodes []dbNode
 	for _, surplus := range []string{"8192 16383", "0 8191", "0 16383"} {
@@ -357,7 +358,7 @@ func TestArchiveAbandonsTheLineagesOfNodesThatFormACluster(t *testing.T) {
 
 // A single node grows into a cluster, which changes the ID of its lineage, and a slot moves there and back.
 func TestArchiveFollowsASlot(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	from, to := a.start("--cluster-enabled", "yes", "--cluster-allow-replica-migration", "no"), a.start("--cluster-enabled", "yes", "--cluster-allow-replica-migration", "no")
 	from.expect("CLUSTER ADDSLOTSRANGE 0 16383", "+OK")
@@ -390,7 +391,7 @@ func TestArchiveFollowsASlot(t *testing.T) {
 }
 
 func TestArchiveBaseSchedulesBgsave(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start("--archive-url", "", "--enable-protected-configs", "yes", "--rdb-key-save-delay", "10000")
 	n.expect("DEBUG POPULATE 10000", "+OK", "CONFIG SET archive-url file://"+a.real+"/archive", "+OK")
@@ -401,7 +402,7 @@ func TestArchiveBaseSchedulesBgsave(t *testing.T) {
 
 // As when all nodes of a synchronous shard stop at once, the last write is saved but not committed.
 func TestArchiveContinuesAfterAStopWithUncommittedWrites(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start("--save", "3600 1")
 	n.expect("SET k committed", "+OK")
@@ -421,7 +422,7 @@ func TestArchiveContinuesAfterAStopWithUncommittedWrites(t *testing.T) {
 
 // The node makes no mark while it waits for a failover.
 func TestArchiveDatesTheWritesBeforeAPause(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	n := a.start()
 	n.archived()
@@ -435,7 +436,7 @@ func TestArchiveDatesTheWritesBeforeAPause(t *testing.T) {
 }
 
 func TestArchiveBeginsDuringAnOutageAndChangesItsKeyWithoutAGap(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	a.breakStore()
 	n := a.start()

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/internal/archive/format"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/verify/digest"
 )
 
@@ -27,7 +28,7 @@ func findMismatch(p, r dbNode) {
 }
 
 func TestArchiveTakesABaseAfterPromotingAMismatch(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--replica-read-only", "no")
@@ -41,7 +42,7 @@ func TestArchiveTakesABaseAfterPromotingAMismatch(t *testing.T) {
 }
 
 func TestArchiveReplacesTheBaseOfAReplicaWithAMismatch(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	a := newTestArchive(t)
 	p := a.start()
 	r := a.follow(p, "--replica-read-only", "no")

@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/appendonly"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
+	"clusternode/internal/testing/testrun"
 )
 
 // withStallFS runs f against a node with AOF, on event loops and on goroutines.
@@ -56,6 +57,7 @@ func TestRepliesWaitForTheAOFWrite(t *testing.T) {
 }
 
 func TestSlowFsyncDoesNotStopAOFWrites(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	withStallFS(t, "everysec", func(t *testing.T, n *testNode, fs *stallfs.FS) {
 		c := n.dial()
@@ -73,6 +75,7 @@ func TestSlowFsyncDoesNotStopAOFWrites(t *testing.T) {
 
 // A write that is stuck behind an fsync lets replies pass, but not for ever.
 func TestAOFWriteStuckBehindFsync(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	withStallFS(t, "everysec", func(t *testing.T, n *testNode, fs *stallfs.FS) {
 		c := n.dial()
@@ -101,6 +104,7 @@ func TestAOFWriteStuckBehindFsync(t *testing.T) {
 }
 
 func TestFailedFsyncIsNotAcknowledged(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	withStallFS(t, "always", func(t *testing.T, n *testNode, fs *stallfs.FS) {
 		c, other := n.dial(), n.dial()
@@ -137,6 +141,7 @@ func TestLargeHeldRepliesStayIntact(t *testing.T) {
 
 // A replica that stops reading delays no client, and gets the whole stream later.
 func TestStalledReplicaDoesNotHoldReplies(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0")

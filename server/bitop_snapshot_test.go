@@ -10,11 +10,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestLongBitopDuringSnapshot: a result that is computed in the target's entry does not
 // change what a running snapshot saves.
 func TestLongBitopDuringSnapshot(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()

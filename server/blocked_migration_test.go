@@ -8,10 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // The replies are those of Redis 7.2. Keys tagged {b} are in slot 3300.
 func TestBlockedClientsDuringSlotMigration(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		source, target := nodes[0], nodes[1]

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // A command may cause a message for its own client and then block.
@@ -77,6 +78,7 @@ func TestDisconnectWaitsForARetriedCommand(t *testing.T) {
 
 // Checking the slot of a blocked client must not make the worker's next reply depend on the lease.
 func TestKeylessCommandAfterLeaseLossWithBlockedClient(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3, !haveLoops)
 	s, popper, admin := nodes[0].s, nodes[0].dial(), nodes[0].dial()

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // blocks sends a command that has to wait, and returns when it does.
@@ -112,6 +113,7 @@ func TestBlockedClients(t *testing.T) {
 // TestBlockedClientsManySlots lets clients wait for keys of several slots while
 // others push to all of them: every element arrives exactly once.
 func TestBlockedClientsManySlots(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()

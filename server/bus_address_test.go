@@ -13,6 +13,7 @@ import (
 	"clusternode/gossip/member"
 	"clusternode/internal/redislog"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -85,6 +86,7 @@ func TestBusNeedsABindAddress(t *testing.T) {
 }
 
 func TestSeedWithBusPort(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	busPort := freePort(t)
 	a, port := startBound(t, "::1", "--cluster-port", busPort)
@@ -96,6 +98,7 @@ func TestSeedWithBusPort(t *testing.T) {
 }
 
 func TestReplicaRefusesAnotherNodeAtItsPrimarysAddress(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, port := startBound(t, "127.0.0.1")
 	replica, _ := startBound(t, "127.0.0.1")

@@ -6,9 +6,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestDebugBusFaults(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 2, !haveLoops)
 	a, b, subscriber := nodes[0].dial(), nodes[1].dial(), nodes[1].dial()

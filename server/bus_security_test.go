@@ -13,11 +13,13 @@ import (
 	"clusternode/config"
 	"clusternode/internal/redislog"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // A primary takes writes and publishes while its cluster adopts a secret and then rotates it.
 func TestSecretRotationByConfigSet(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t)
 	p.awaitClusterInfo("cluster_bus_authentication:none")
@@ -93,6 +95,7 @@ func (l *warningLog) count(text string) int {
 }
 
 func TestWarningOfOpenBus(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	const warning = "the cluster bus has no authentication"
 	start := func(directives ...string) (*Server, *warningLog) {

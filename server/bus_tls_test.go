@@ -18,6 +18,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/internal/netx/certgen"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -137,6 +138,7 @@ func plus10000(port string) string {
 var tlsBetweenNodes = []string{"--tls-cluster", "yes", "--tls-replication", "yes"}
 
 func TestPortsByClientKind(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := newTLSCluster(t)
 	var ports [3]portPair
@@ -193,6 +195,7 @@ func TestRedisTLSNodesConf(t *testing.T) {
 
 // The procedure of docs/security/tls.md, on a running primary and its replica.
 func TestRunningClusterTurnsTLSOn(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := newTLSCluster(t)
 	p, r := startShardPair(t, tc.files.Args()...)
@@ -215,6 +218,7 @@ func TestRunningClusterTurnsTLSOn(t *testing.T) {
 }
 
 func TestReplicaWaitsForPortOfItsKind(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := newTLSCluster(t)
 	a := portPair{tc.freePorts().plain, "0"}

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestSizeClasses: the borders of Redis' classes.
@@ -22,6 +23,7 @@ func TestSizeClasses(t *testing.T) {
 // TestMaxMemoryClients: the largest clients go, until the rest is within the
 // limit; those with CLIENT NO-EVICT stay.
 func TestMaxMemoryClients(t *testing.T) {
+	testrun.Tier2(t)
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		c := n.dialOwn()
@@ -67,6 +69,7 @@ func TestMaxMemoryClients(t *testing.T) {
 // TestMaxMemoryClientsPercent: a share of maxmemory, nothing without that; an
 // output that is not read counts.
 func TestMaxMemoryClientsPercent(t *testing.T) {
+	testrun.Tier2(t)
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--maxmemory-clients", "10%")
 		c := n.dial()

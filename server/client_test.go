@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // endInput closes the client's side of the connection.
@@ -41,6 +42,7 @@ func (c *testClient) makeLong() {
 // replies: those that wait for a long command, for a locked slot, and those
 // that do not fit the socket.
 func TestHalfClosed(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -219,6 +221,7 @@ func TestLeavingTransactions(t *testing.T) {
 // TestQueuedCommandsAreBounded: what MULTI keeps counts against the query
 // buffer limit.
 func TestQueuedCommandsAreBounded(t *testing.T) {
+	testrun.Tier2(t)
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-query-buffer-limit", "1mb")
 		c := n.dial()
@@ -278,7 +281,7 @@ func TestCommandStatsOfRefusedCalls(t *testing.T) {
 // TestTimeoutAtRunTime: CONFIG SET timeout is for connections too that wait
 // already, and 0 takes it back.
 func TestTimeoutAtRunTime(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -297,6 +300,7 @@ func TestTimeoutAtRunTime(t *testing.T) {
 // TestSoftOutputLimit: unread replies above the soft limit are tolerated for
 // its seconds only.
 func TestSoftOutputLimit(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "normal", "0", "100kb", "1")
@@ -311,6 +315,7 @@ func TestSoftOutputLimit(t *testing.T) {
 // TestMaxMemory: writes that may grow the data are refused above the limit,
 // what frees memory is not, and the answer follows the data at once.
 func TestMaxMemory(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		const oom = "-OOM command not allowed when used memory > 'maxmemory'."
@@ -399,7 +404,7 @@ func TestPauseEndsByItself(t *testing.T) {
 
 // TestRatesFollowTheLoad: they rise after an idle time, and fall to zero.
 func TestRatesFollowTheLoad(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()

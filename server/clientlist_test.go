@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // clientLine is the line of CLIENT LIST of the connection.
@@ -154,6 +155,7 @@ func TestKillOneselfInTransaction(t *testing.T) {
 // TestOutputClasses: a subscriber has limits of its own, which CONFIG SET
 // changes while it is there.
 func TestOutputClasses(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -180,6 +182,7 @@ func TestOutputClasses(t *testing.T) {
 
 // TestClientListOfMany: a loop describes its connections in slices.
 func TestClientListOfMany(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--io-threads", "1")

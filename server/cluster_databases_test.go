@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -50,6 +51,7 @@ func (n dbNode) awaitKeys(t *testing.T, keys int) {
 
 // The replies are those of Valkey 9.1.
 func TestClusterDatabasesKeyByKey(t *testing.T) {
+	testrun.Tier2(t)
 	nodes := startDBCluster(t, 4, 4)
 	a, b := nodes[0], nodes[1]
 	a.expect("SELECT 4", "out of range", "SELECT 1", "+OK", "MSET {b}1 x {b}2 y", "+OK", "MOVE {b}2 2", ":1", "MOVE {b}1 4", "out of range",
@@ -82,6 +84,7 @@ func TestClusterDatabasesKeyByKey(t *testing.T) {
 }
 
 func TestClusterDatabasesAtomicMigration(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startDBCluster(t, 4, 4, 4, 5)
 	a, b := nodes[0], nodes[1]
@@ -128,6 +131,7 @@ func TestClusterDatabasesAtomicMigration(t *testing.T) {
 }
 
 func TestClusterDatabasesSlotCommands(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startDBCluster(t, 4, 4, 4)
 	a, b, replica := nodes[0], nodes[1], nodes[2]
@@ -170,6 +174,7 @@ func TestResetDeletesKeysOfLostSlots(t *testing.T) {
 }
 
 func TestClusterDatabasesRefuseSmallerNodes(t *testing.T) {
+	testrun.Tier2(t)
 	nodes := startDBCluster(t, 4, 2, 1)
 	a, b, c := nodes[0], nodes[1], nodes[2]
 	const fewer = "fewer databases"
@@ -191,6 +196,7 @@ func TestClusterDatabasesRefuseSmallerNodes(t *testing.T) {
 }
 
 func TestClusterDatabasesAtStart(t *testing.T) {
+	testrun.Tier2(t)
 	for _, appendonly := range []string{"no", "yes"} {
 		dir := t.TempDir()
 		old := startNode(t, false, "--dir", dir, "--appendonly", appendonly)

@@ -10,10 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestTakeoverServesTheNextCommand(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t)
 	p.s.Close()
@@ -42,6 +44,7 @@ func TestElectedReplicaDoesNotRedirectBack(t *testing.T) {
 }
 
 func TestReadsAndShardChannelsWithoutLease(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		c := nodes[0].dial()
@@ -71,6 +74,7 @@ func TestReadsAndShardChannelsWithoutLease(t *testing.T) {
 
 // A slow command may begin while its primary is the only voter, and end after fixed voters have replaced that primary.
 func TestEndlessLeaseOfALonePrimaryIsNotKept(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	port, err := testserver.FreePorts(3)
 	require.NoError(t, err)

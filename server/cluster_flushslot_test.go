@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestFlushSlot(t *testing.T) {
@@ -49,6 +50,7 @@ func TestFlushSlot(t *testing.T) {
 
 // The commands are those that Redis 8.8 and Valkey 9.1 replicate in slot migrations.
 func TestSlotCommandsFromPrimary(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		p := newFakePrimary(t)

@@ -8,9 +8,11 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestCommandWaitsForLateLease(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		c, bus := nodes[0].dial(), nodes[0].s.bus.node

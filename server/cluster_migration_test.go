@@ -7,9 +7,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestClusterMigration(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3, !haveLoops)
 	source, target := nodes[0].dial(), nodes[1].dial()
@@ -57,6 +59,7 @@ func TestClusterMigration(t *testing.T) {
 }
 
 func TestAvailabilityZone(t *testing.T) {
+	testrun.Tier2(t)
 	nodes := startCluster(t, 3, !haveLoops)
 	a, b := nodes[0].dial(), nodes[1].dial()
 	const shown = `$"availability-zone" $"eu west,1"`

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -29,6 +30,7 @@ func routed(t *testing.T, clients []*testClient, args ...string) resp.Value {
 }
 
 func TestClusterScan(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 3, !haveLoops)
 	clients := []*testClient{nodes[0].dial(), nodes[1].dial(), nodes[2].dial()}

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/commit"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -42,6 +43,7 @@ func readOnReplica(r *restartable, key string) string {
 }
 
 func TestReceiptsDoNotCountForWait(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r, resume := startQueuingPair(t)
 	require.Equal(t, ":0", p.do("WAIT", "1", "1"))
@@ -52,6 +54,7 @@ func TestReceiptsDoNotCountForWait(t *testing.T) {
 }
 
 func TestReadsOnAReplicaWaitForItsQueue(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r, resume := startQueuingPair(t)
 	reader, scanner := r.dial(), r.dial()
@@ -68,6 +71,7 @@ func TestReadsOnAReplicaWaitForItsQueue(t *testing.T) {
 }
 
 func TestReadOnAReplicaWaitsOnlyForEarlierWrites(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r, resume := startQueuingPair(t)
 	reader := r.dial()
@@ -91,6 +95,7 @@ func TestReadOnAReplicaWaitsOnlyForEarlierWrites(t *testing.T) {
 }
 
 func TestQueueCountsAsUsedMemory(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	const size = 4 << 20
 	p, r, _ := startQueuingPair(t)
@@ -102,6 +107,7 @@ func TestQueueCountsAsUsedMemory(t *testing.T) {
 }
 
 func TestShutdownServesWritesUntilTheQueueIsApplied(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r, resume := startQueuingPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "shutdown-timeout", "600"))
@@ -119,6 +125,7 @@ func TestShutdownServesWritesUntilTheQueueIsApplied(t *testing.T) {
 }
 
 func TestQueueIsAppliedBeforeAPromotion(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, before := range map[string][]string{
 		"connected": {"PING"}, "paused": {"CLIENT", "PAUSE", "600000", "WRITE"}, "killed": {"CLIENT", "KILL", "TYPE", "master"},
@@ -139,6 +146,7 @@ func TestQueueIsAppliedBeforeAPromotion(t *testing.T) {
 }
 
 func TestQueueIsAppliedBeforeASave(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, save := range []string{"BGSAVE", "SHUTDOWN SAVE"} {
 		t.Run(save, func(t *testing.T) {
@@ -160,6 +168,7 @@ func TestQueueIsAppliedBeforeASave(t *testing.T) {
 }
 
 func TestNoReceiptsWithAppendfsyncAlways(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	require.Equal(t, "+OK", r.do("CONFIG", "SET", "appendfsync", "always", "appendonly", "yes"))
@@ -172,6 +181,7 @@ func TestNoReceiptsWithAppendfsyncAlways(t *testing.T) {
 }
 
 func TestCommandFailsInAFullQueue(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	const maxMemory = 64 << 20
@@ -193,6 +203,7 @@ func TestCommandFailsInAFullQueue(t *testing.T) {
 }
 
 func TestClientThatFillsTheQueueWaits(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, _, resume := startQueuingPair(t)
 	const maxMemory = 64 << 20

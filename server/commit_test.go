@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // startSyncPair starts a synchronous primary and its in-sync replica. The node timeout is long, so that a replica
@@ -49,6 +50,7 @@ func sendHeld(t *testing.T, p *restartable, commands ...[]string) *testClient {
 }
 
 func TestRepliesWaitForTheirCommit(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, write := range map[string][][]string{
 		"command":     {{"SET", "{a}", "1"}},
@@ -83,6 +85,7 @@ func TestRepliesWaitForTheirCommit(t *testing.T) {
 }
 
 func TestBlockedClientsAndFlushesWaitForTheirCommit(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	blocked, reader := p.dial(), p.dial()
@@ -102,6 +105,7 @@ func TestBlockedClientsAndFlushesWaitForTheirCommit(t *testing.T) {
 }
 
 func TestDemotionDropsUncommittedReplies(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	resume := stall(t, r)
@@ -115,6 +119,7 @@ func TestDemotionDropsUncommittedReplies(t *testing.T) {
 }
 
 func TestManualFailoverClosesNoConnection(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
@@ -128,6 +133,7 @@ func TestManualFailoverClosesNoConnection(t *testing.T) {
 }
 
 func TestHeldRepliesAreBounded(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	value := strings.Repeat("x", 1<<20)
@@ -147,7 +153,7 @@ func TestHeldRepliesAreBounded(t *testing.T) {
 }
 
 func TestMinimumOfInSyncReplicas(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "1"))
@@ -184,7 +190,7 @@ func TestEndingTheModeReleasesReplies(t *testing.T) {
 }
 
 func TestMemberLeavesOnlyAfterItsRemoval(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "1"))
@@ -195,6 +201,7 @@ func TestMemberLeavesOnlyAfterItsRemoval(t *testing.T) {
 }
 
 func TestReplicaOfAnotherNodeIsRefused(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, _ := startSyncPair(t)
 	c := p.dial()

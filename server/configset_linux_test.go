@@ -10,11 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestLimitsAtRunTime: what CONFIG SET says holds for the next command of
 // connections that are there.
 func TestLimitsAtRunTime(t *testing.T) {
+	testrun.Tier2(t)
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a := n.dial()

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/testing/testrun"
 )
 
 // sweepProbes are numbers, lists and words of several shapes. Most directives refuse most of them.
@@ -37,6 +38,7 @@ var sweepSpares = []string{"port", "bind", "requirepass", "maxclients", "timeout
 // TestSetEveryDirective: CONFIG SET of anything to anything is done, and CONFIG
 // GET shows it, or refused in Redis' words; the node serves on.
 func TestSetEveryDirective(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()

@@ -75,6 +75,7 @@ func TestHotPathDoesNotAllocate(t *testing.T) {
 // TestClockIsReadAfterTheGate: a pipeline lets the gate through between two commands.
 // Later ones must not run with the time before that, which would also count the wait as theirs.
 func TestClockIsReadAfterTheGate(t *testing.T) {
+	testrun.Tier2(t)
 	m := &memory{limit: 1 << 30, keep: true}
 	w, c := newConn(t, m)
 	w.feed(c, []byte(encode("SET", "k", "v", "PX", "1000000")))

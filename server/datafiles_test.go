@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -43,6 +44,7 @@ func (n *restartable) moveSlot(t *testing.T, slot string, to *restartable) {
 }
 
 func TestReplicaIgnoresFilesOfItsFormerShard(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, appendOnly := range []string{"no", "yes"} {
 		t.Run("appendonly="+appendOnly, func(t *testing.T) {
@@ -77,6 +79,7 @@ func TestReplicaIgnoresFilesOfItsFormerShard(t *testing.T) {
 }
 
 func TestRestartAfterReshard(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, mode := range []string{"async", "sync"} {
 		t.Run(mode, func(t *testing.T) {
@@ -103,7 +106,7 @@ func TestRestartAfterReshard(t *testing.T) {
 }
 
 func TestTargetSavesAfterReshard(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startTwoShards(t, 2, "--save", "3600 1")
 	a, b := nodes[0], nodes[1]
@@ -116,6 +119,7 @@ func TestTargetSavesAfterReshard(t *testing.T) {
 }
 
 func TestTargetSyncsItsAOFBeforeItTakesSlots(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startTwoShards(t, 2, "--appendonly", "yes", "--appendfsync", "no")
 	a, b, fs := nodes[0], nodes[1], stallfs.New()
@@ -147,6 +151,7 @@ func (n *testNode) holdCleanup(t *testing.T) (resume func()) {
 
 // A replica that is promoted is told to delete keys before its role has changed.
 func TestCleanupWaitsForPromotion(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t)
 	p.eventually(t, "+OK", "SET", "b", "v")
@@ -183,7 +188,7 @@ func TestCleanupWaitsForManualFailover(t *testing.T) {
 
 // Without a backlog the position would be left out, and the restarted primary would yield to any replica.
 func TestFileKeepsPositionWithoutBacklog(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t, "--repl-backlog-ttl", "1")
 	p.eventually(t, "+OK", "SET", "k", "old")
@@ -201,6 +206,7 @@ func TestFileKeepsPositionWithoutBacklog(t *testing.T) {
 }
 
 func TestResynchronizationWritesTheBaseOfTheAOF(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, load := range []string{"disabled", "swapdb"} {
 		t.Run(load, func(t *testing.T) {
@@ -255,6 +261,7 @@ func TestPromotedNodeAcknowledgesNoWriteWithoutABase(t *testing.T) {
 }
 
 func TestPromotedNodeRefusesWritesIfItsBaseFails(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	fs := stallfs.New()
 	r, resume := startUnbasedReplica(t, fs)
@@ -271,6 +278,7 @@ func TestPromotedNodeRefusesWritesIfItsBaseFails(t *testing.T) {
 
 // The cluster samples a node's data ten times per second, which is too seldom for an operator's script.
 func TestFailoverBackAtOnce(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
 	for range 4 {
@@ -283,7 +291,7 @@ func TestFailoverBackAtOnce(t *testing.T) {
 }
 
 func TestHungFsyncIsReported(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	port, err := testserver.FreePorts(1)
 	require.NoError(t, err)

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // clientWithout returns a kind of client that may not run one command.
@@ -83,6 +84,7 @@ func TestApplierResolvesSubcommands(t *testing.T) {
 }
 
 func TestTenantRulesApplyToBatchesAndUnblockedCommands(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--busy-reply-threshold", "1")
 	tenant := tc.nodes[0].s.env.Tenants.Find(tc.add("app", "SHARDED", "script-time-limit", "60000"))

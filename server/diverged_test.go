@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func awaitRemoval(t *testing.T, path string) {
@@ -21,6 +22,7 @@ func awaitRemoval(t *testing.T, path string) {
 }
 
 func TestDivergenceLastsUntilFullResync(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, directives := range map[string][]string{
 		"disk": nil, "diskless": {"--repl-diskless-load", "swapdb"}, "aof": {"--appendonly", "yes"},

@@ -12,15 +12,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // The client is still writing when the node closes it, and its reply does not fit into the sockets.
 func TestLastReplySurvivesUnreadInput(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	t.Run("plain", func(t *testing.T) { checkLastReply(t, false) })
 	t.Run("TLS", func(t *testing.T) {
-		slow(t)
+		testrun.Tier2(t)
 		checkLastReply(t, true)
 	})
 }
@@ -75,6 +77,7 @@ func checkLastReply(t *testing.T, secure bool) {
 }
 
 func TestAbortedDrainServesAgain(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := startWithProxy(t, start, "--shutdown-timeout", "1000")

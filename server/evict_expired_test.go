@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 )
 
@@ -29,6 +30,7 @@ func writeShortLived(t *testing.T, c *testClient) {
 }
 
 func TestExpiredDataGoesFirstAtMaxmemory(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, policy := range []string{"noeviction", "allkeys-lru"} {
 		t.Run(policy, func(t *testing.T) {
@@ -58,6 +60,7 @@ func TestExpiredDataGoesFirstAtMaxmemory(t *testing.T) {
 }
 
 func TestExpiredDataGoesFirstAtTenantLimit(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--hz", "1")
 	for _, policy := range []string{"noeviction", "allkeys-lru"} {

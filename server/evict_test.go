@@ -14,6 +14,7 @@ import (
 
 	"clusternode/internal/sys/striped"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/keyspace"
 )
@@ -47,7 +48,7 @@ func TestEvictionTime(t *testing.T) {
 }
 
 func TestEmptyPartitionsTakeNoRoomFromKeys(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	c := startNode(t, false, append([]string{"--maxmemory-policy", "allkeys-lru"}, allSlots...)...).dial()
 	inEachDatabase := func(name string, args ...string) {
@@ -85,6 +86,7 @@ func TestEmptyPartitionsTakeNoRoomFromKeys(t *testing.T) {
 // TestPolicies: with each policy new keys take the place of those that it names;
 // when there are none, writes are refused, and reads and deletions are not.
 func TestPolicies(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		policies := []string{"allkeys-lru", "volatile-ttl", "noeviction", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random"}
@@ -131,7 +133,7 @@ func TestPolicies(t *testing.T) {
 // TestUsedMemoryUnderWriters: many writers, pipelined and not, keep used_memory
 // within a key for each executor.
 func TestUsedMemoryUnderWriters(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--maxmemory-policy", "allkeys-lru")
 		c := n.dial()
@@ -215,6 +217,7 @@ func TestEvictionInTransactions(t *testing.T) {
 // TestEvictionGoesOn: a limit that is lowered far below what is used is met in
 // the background, with nobody writing; CLIENT PAUSE holds eviction.
 func TestEvictionGoesOn(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--maxmemory-policy", "allkeys-random", "--maxmemory-eviction-tenacity", "0")
@@ -274,6 +277,7 @@ func (c *testClient) addBigSet(key string) {
 // TestBigVictim: a victim that takes long to free does not drag others along,
 // whoever frees it, and used_memory follows.
 func TestBigVictim(t *testing.T) {
+	testrun.Tier2(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		for _, tc := range []struct {
 			lazy, tenacity string
@@ -307,7 +311,7 @@ func TestBigVictim(t *testing.T) {
 // TestMemoryBeingFreedNeverCounts: a value that is freed while a command compares
 // the memory with maxmemory must not cause an eviction.
 func TestMemoryBeingFreedNeverCounts(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	n := startNode(t, false, "--maxmemory", "1gb")
 	c := n.dial()
 	for range 3 {
@@ -350,7 +354,7 @@ func TestReplicaKeepsKeys(t *testing.T) {
 
 // Several loops check a large limit with an estimate. The excess is bounded, and only a full node refuses a write.
 func TestEstimatedLimit(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false, "--io-threads", "4", "--maxmemory", strconv.Itoa(estimateFrom))
 	c, value := n.dial(), strings.Repeat("x", 500)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -16,6 +17,7 @@ var allSlots = []string{"--io-threads", "8"}
 func (n *testNode) slotOf(key string) slots.Slot { return n.s.env.Pinning.Of(0, []byte(key)) }
 
 func TestStandaloneDatabasesHaveFewPartitions(t *testing.T) {
+	testrun.Tier2(t)
 	n := startNode(t, false, "--io-threads", "1")
 	c := n.dial()
 	for db := range 16 {

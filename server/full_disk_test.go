@@ -7,11 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
 // A node that starts on a full or read-only disk serves reads, refuses writes, and recovers by itself.
 func TestStartWithoutRoomOnDisk(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		err          syscall.Errno

@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/snapshottest"
+	"clusternode/internal/testing/testrun"
 	"clusternode/rdb"
 )
 
@@ -46,6 +47,7 @@ func (c *testClient) libraryCode() (code []string) {
 }
 
 func TestFunctionChangesAreAllOrNothing(t *testing.T) {
+	testrun.Tier2(t)
 	c := startNode(t, false).dial()
 	a, b, fresh := constantLibrary("a", "f", 1), constantLibrary("b", "g", 2), constantLibrary("c", "h", 3)
 	require.Equal(t, "+OK", c.do("FUNCTION", "RESTORE", functionPayload(a, b)))
@@ -95,6 +97,7 @@ func TestFunctionsSurviveRDB(t *testing.T) {
 }
 
 func TestFunctionsSurviveAOF(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, preamble := range []string{"yes", "no"} {
 		t.Run("preamble="+preamble, func(t *testing.T) {
@@ -192,6 +195,7 @@ func TestFullSyncReplacesFunctions(t *testing.T) {
 }
 
 func TestFunctionsDuringRestartRecovery(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t)
 	require.Equal(t, "+OK", p.do("SAVE"))
@@ -213,6 +217,7 @@ func TestFunctionsDuringRestartRecovery(t *testing.T) {
 }
 
 func TestClusterResetDropsFunctionsOfReplicaOnly(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t, "--appendonly", "yes")
 	p.loadConstant("a", "f", 1)

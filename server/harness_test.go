@@ -28,6 +28,10 @@ func onBothPaths(t *testing.T, f func(t *testing.T, start func(directives ...str
 			continue
 		}
 		t.Run(map[bool]string{false: "loops", true: "goroutines"}[goroutines], func(t *testing.T) {
+			// The race detector, which runs with -short, has most to find where each connection is a goroutine.
+			if goroutines && haveLoops && !testing.Short() {
+				testrun.Tier2(t)
+			}
 			t.Parallel()
 			f(t, func(directives ...string) *testNode { return startNode(t, goroutines, directives...) })
 		})

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -48,6 +49,7 @@ func TestKeyspaceEvents(t *testing.T) {
 // Clients of several loops change one key: its events come in the order of the
 // changes, none is lost, and none is heard twice.
 func TestEventsAreInOrder(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start("--notify-keyspace-events", "KAn")

@@ -15,6 +15,7 @@ import (
 
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
+	"clusternode/internal/testing/testrun"
 )
 
 // largeValue returns n bytes that differ for each seed and offset.
@@ -37,7 +38,7 @@ func (c *testClient) hasValue(key, want string) bool {
 // Four requests are partly sent at all times, far enough that their buffers never shrink. The pool's
 // used and spare bytes are its resident memory.
 func TestLargeValuesStayWithinMaxmemory(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	if !haveLoops {
 		t.Skip("only event loops take query buffers from the pool")
@@ -77,7 +78,7 @@ func TestLargeValuesStayWithinMaxmemory(t *testing.T) {
 
 // A long argument says nothing about the length of the next ones, or of the next request.
 func TestQueryBufferEvictsNoMoreThanItNeeds(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	const size = 4 << 20
 	value := largeValue(1, size)
@@ -141,6 +142,7 @@ func TestAnnouncedLengthTakesNoMemory(t *testing.T) {
 }
 
 func TestStalledRequestShrinksAndContinues(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	if !haveLoops {
 		t.Skip("only event loops shrink query buffers")
@@ -160,6 +162,7 @@ func TestStalledRequestShrinksAndContinues(t *testing.T) {
 
 // Each way of keeping an argument or a reply beyond its command is used while other clients reuse the buffers.
 func TestLargeArgumentsOutliveTheirBuffers(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	files := newCertificates(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
@@ -206,6 +209,7 @@ func TestLargeArgumentsOutliveTheirBuffers(t *testing.T) {
 
 // The socket takes only a part of the first reply, and the value changes before the client reads.
 func TestLargeGetIsIsolatedFromLaterWrites(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -246,7 +250,7 @@ func TestLargeGetWaitsForTheAOFWrite(t *testing.T) {
 
 // The value passes 16 MiB, where its length moves out of the entry's header.
 func TestGrowingLargeString(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	c := n.dial()
@@ -280,6 +284,7 @@ func TestGrowingLargeString(t *testing.T) {
 
 // After a long request, a loop reads less at once. The stream is forwarded in the middle of rounds.
 func TestLongAndShortRequestsAlternate(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()

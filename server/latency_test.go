@@ -9,10 +9,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
 func TestLatencyMonitor(t *testing.T) {
+	testrun.Tier2(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start("--slowlog-log-slower-than", "-1").dial()
 		c.do("DEBUG", "SLEEP", "0.11")
@@ -103,7 +105,7 @@ func TestLatencyHistogram(t *testing.T) {
 // Commands of a batch that leave it, since their slot is locked or they take
 // long, count once, like those before them.
 func TestLatencyHistogramOfBrokenBatches(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		c := n.dial()

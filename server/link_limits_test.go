@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -44,6 +45,7 @@ func requireSameData(t *testing.T, want string, c *testClient) {
 }
 
 func TestClientLimitsSpareReplicationAndReplay(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, port := startPort(t, false, "--appendonly", "yes")
 	limits := append([]string{"--maxmemory", "2mb", "--maxmemory-policy", "noeviction"}, tightLimits...)
@@ -60,6 +62,7 @@ func TestClientLimitsSpareReplicationAndReplay(t *testing.T) {
 }
 
 func TestClientLimitsSpareImport(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	start := func(directives ...string) dbNode {
 		n, port := startPort(t, false, append([]string{"--cluster-enabled", "yes", "--cluster-port", freePort(t)}, directives...)...)

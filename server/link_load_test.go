@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestWhatIsServedMeanwhile looks at a node that has half of a payload.
@@ -146,6 +147,7 @@ func TestOldServer(t *testing.T) {
 
 // TestPayloadWithMark receives a payload whose end is a mark.
 func TestPayloadWithMark(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, mode := range loadModes {
 		t.Run(mode, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/replication/replica"
 )
@@ -39,7 +40,7 @@ func synced(t testing.TB, primary *testNode, replicas ...*testNode) {
 }
 
 func TestChainAndFailover(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, _ func(...string) *testNode) {
 		goroutines := strings.HasSuffix(t.Name(), "goroutines")
@@ -184,6 +185,7 @@ func TestFormerPrimaryWithoutWritesSavesItsOffset(t *testing.T) {
 }
 
 func TestPausedReplica(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	p := newFakePrimary(t)
@@ -204,6 +206,7 @@ func TestPausedReplica(t *testing.T) {
 
 // A replica that held back its primary's PINGs would leave the in-sync set while the whole shard is paused.
 func TestPausedReplicaAppliesPings(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	p := newFakePrimary(t)
@@ -223,6 +226,7 @@ func TestPausedReplicaAppliesPings(t *testing.T) {
 
 // TestCommandsThatComeTooLate: one that waits for its slot when the node is told to leave its primary either runs and is passed on, or neither.
 func TestCommandsThatComeTooLate(t *testing.T) {
+	testrun.Tier2(t)
 	set := encode("SET", "a", "1")
 	for _, late := range []string{set, set + encode("SET", "b", "1"), encode("MULTI") + set + encode("EXEC"), encode("MSET", "a", "1", "b", "1")} {
 		n := startNode(t, false)

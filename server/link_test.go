@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // loadModes are the ways of repl-diskless-load.
@@ -54,6 +55,7 @@ func (n *testNode) inDB(db int) *testClient {
 }
 
 func TestMultiCountsAsAWhole(t *testing.T) {
+	testrun.Tier2(t)
 	n := startNode(t, false)
 	p := newFakePrimary(t)
 	n.follow(p)
@@ -104,6 +106,7 @@ func TestNewNameOfTheHistory(t *testing.T) {
 }
 
 func TestBadPrimary(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	whole := dumpOf(t, "new", "1", "more", strings.Repeat("x", 1000))
 	damaged := []byte(string(whole))
@@ -151,6 +154,7 @@ func TestBadPrimary(t *testing.T) {
 func (s *Server) ksKeys() int64 { return int64(s.ks.DBSize(0)) }
 
 func TestBadStream(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	p := newFakePrimary(t)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // randomStream is commands as a primary sends them.
@@ -64,6 +66,7 @@ func randomStream(r *rand.Rand, n int) []string {
 // break, to a node with readers, and compares with a node that got it as a client's
 // commands.
 func TestStreamInPieces(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for seed := range uint64(2) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/snapshottest"
+	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 	"clusternode/rdb"
 	"clusternode/replication/replstate"
@@ -53,6 +54,7 @@ func (n *testNode) hereAlone(t testing.TB) (file []byte) {
 // TestLoadErrors: each names the place; nothing is left of what was loaded, and the
 // data is what it was.
 func TestLoadErrors(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, !haveLoops)
 	c := n.dial()
@@ -85,6 +87,7 @@ func TestLoadErrors(t *testing.T) {
 
 // TestLoadCanceled: it ends at its next key.
 func TestLoadCanceled(t *testing.T) {
+	testrun.Tier2(t)
 	n := startNode(t, !haveLoops, "--key-load-delay", "1000")
 	file := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {
 		require.NoError(t, w.SelectDB(0, 1e5, 0))
@@ -120,6 +123,7 @@ func TestLoadCanceled(t *testing.T) {
 
 // TestLoadStops: a node that loads can be closed.
 func TestLoadStops(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	file := snapshottest.RDB(t, nil, func(w *rdb.FileWriter) {

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // withGroups gives f more clients of one loop than fit in a group.
@@ -37,6 +38,7 @@ func (n *testNode) inOneRound(send func()) {
 }
 
 func TestGroupedInputOfEveryLength(t *testing.T) {
+	testrun.Tier2(t)
 	withGroups(t, func(t *testing.T, n *testNode, clients []*testClient) {
 		for _, size := range []int{1, groupedInput - len(clients), 1, 1, 20_000, 1} {
 			value := func(i int) string { return strings.Repeat(string(rune('a'+i%26)), size+i) }
@@ -58,6 +60,7 @@ func TestGroupedInputOfEveryLength(t *testing.T) {
 
 // epoll does not report input again that was read together with a script that leaves the loop.
 func TestGroupSurvivesLongScripts(t *testing.T) {
+	testrun.Tier2(t)
 	withGroups(t, func(t *testing.T, n *testNode, clients []*testClient) {
 		isScript := func(i int) bool { return i == 5 || i == 6 || i == 40 }
 		for turn := 1; turn <= 2; turn++ { // the second must not overwrite the scripts' input
@@ -116,6 +119,7 @@ func TestConnectionsEndWithinAGroup(t *testing.T) {
 
 // Sockets fill up at some point of a grouped write. No byte is lost or sent twice.
 func TestGroupedWritesToFullSockets(t *testing.T) {
+	testrun.Tier2(t)
 	withGroups(t, func(t *testing.T, n *testNode, clients []*testClient) {
 		clients = clients[:6]
 		setSendBuffers := func(size int) {

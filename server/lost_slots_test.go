@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -37,6 +38,7 @@ func (n *restartable) replicateUntilListed(t *testing.T, p *restartable) {
 }
 
 func TestSeizedSlotsAreRetainedOnce(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startTwoShards(t, 2)
 	a, b := nodes[0], nodes[1]
@@ -58,6 +60,7 @@ func TestSeizedSlotsAreRetainedOnce(t *testing.T) {
 }
 
 func TestKeysStayWhileTheyCannotBeRetained(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, remedy := range []string{"repair", "give up"} {
 		t.Run(remedy, func(t *testing.T) {
@@ -83,6 +86,7 @@ func TestKeysStayWhileTheyCannotBeRetained(t *testing.T) {
 }
 
 func TestDrainedShardRetainsNothing(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startTwoShards(t, 3, "--cluster-allow-replica-migration", "yes", "--save", "3600 1")
 	a, b, r := nodes[0], nodes[1], nodes[2]
@@ -96,6 +100,7 @@ func TestDrainedShardRetainsNothing(t *testing.T) {
 }
 
 func TestEvidenceEndsWhenASlotReturns(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startTwoShards(t, 2)
 	a, b := nodes[0], nodes[1]
@@ -114,6 +119,7 @@ func TestEvidenceEndsWhenASlotReturns(t *testing.T) {
 }
 
 func TestReplicaOfAFailedPrimaryRetainsItsKeys(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb", "--enable-protected-configs", "yes")
 	a, b, r := nodes[0], nodes[1], nodes[2]
@@ -131,6 +137,7 @@ func TestReplicaOfAFailedPrimaryRetainsItsKeys(t *testing.T) {
 
 // The test counts the goroutines of the process, so it is not parallel.
 func TestFurtherLossesShareOneRetry(t *testing.T) {
+	testrun.Tier2(t)
 	nodes := startTwoShards(t, 2, "--enable-protected-configs", "yes")
 	a, b := nodes[0], nodes[1]
 	a.eventually(t, "+OK", "SET", "b", "v")
@@ -154,6 +161,7 @@ func TestFurtherLossesShareOneRetry(t *testing.T) {
 }
 
 func TestEvidenceDoesNotCoverARestoredFile(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, id := range []string{"unknown", "none"} {
 		t.Run("replication ID "+id, func(t *testing.T) {
@@ -189,6 +197,7 @@ func TestEvidenceDoesNotCoverARestoredFile(t *testing.T) {
 }
 
 func TestImportFailsWhileEarlierKeysCannotBeRetained(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startTwoShards(t, 2, "--enable-protected-configs", "yes")
 	a, b := nodes[0], nodes[1]

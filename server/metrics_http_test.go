@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -160,7 +161,7 @@ func TestMetricsProtectedMode(t *testing.T) {
 // TestMetricsDuringWork: scrapes, INFO and commands at the same time, then the
 // end of the node while scrapes come in.
 func TestMetricsDuringWork(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		port := freePort(t)

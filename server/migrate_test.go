@@ -13,12 +13,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/migration/transfer"
 	"clusternode/resp"
 )
 
 func TestMigrate(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()
@@ -158,7 +160,7 @@ func TestMigrateAndDemotion(t *testing.T) {
 // TestMigrateOfLongKeys: a long value that changes while it is sent is sent again, at last while
 // writers wait.
 func TestMigrateOfLongKeys(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	to := newMoveTarget(t)
@@ -226,7 +228,7 @@ func TestMigrateOfLongKeys(t *testing.T) {
 // TestMigrateAmidChanges: whatever becomes of a long key, or of its whole database, while it is
 // read in pieces, the other side gets a sound value or none.
 func TestMigrateAmidChanges(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	to, port := startPort(t, false)

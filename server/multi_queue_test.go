@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // Interleaved transactions of one worker keep their own arguments, whether those fit the
@@ -44,6 +46,7 @@ func TestQueueBuffersAreNotShared(t *testing.T) {
 // Multi-key commands and transactions stay atomic, and prefetch only under their locks,
 // while other clients create and free the same tables.
 func TestMultiKeyCommandsAreAtomic(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -23,7 +24,7 @@ func bulkSize(n int) int { return len(fmt.Sprintf("$%d\r\n\r\n", n)) + n }
 
 // Clients such as redis-py write a whole pipeline before they read.
 func TestPipelineWrittenBeforeReading(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
@@ -55,6 +56,7 @@ func TestProxyDeliversRepliesDespiteInputAfterQuit(t *testing.T) {
 }
 
 func TestLargeRepliesHaveNoDefaultLimit(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	size := times(40<<20, 1<<20)
@@ -91,6 +93,7 @@ func TestHardOutputLimitStopsOneReply(t *testing.T) {
 }
 
 func TestBlockedClientIsReadUpToTheQueryLimit(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-query-buffer-limit", "4mb")
@@ -108,6 +111,7 @@ func TestBlockedClientIsReadUpToTheQueryLimit(t *testing.T) {
 
 // Large messages that wait for a slow subscriber must not be overwritten by later ones.
 func TestLargeMessagesToSlowSubscriberStayIntact(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()

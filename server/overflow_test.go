@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 var mebibyte = strings.Repeat("v", 1<<20)
@@ -44,6 +45,7 @@ func (c *testClient) requireCutOff(what string) {
 }
 
 func TestCommandsCompleteAfterTheirReplyIsDropped(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--client-output-buffer-limit", "normal 1500kb 0 0")
@@ -72,7 +74,7 @@ func TestCommandsCompleteAfterTheirReplyIsDropped(t *testing.T) {
 }
 
 func TestOutputWithinTheLimitsIsComplete(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	onEachPath(t, func(t *testing.T, n *testNode) {
 		c := n.dial()
 		c.do("SET", "k", mebibyte)
@@ -92,6 +94,7 @@ func TestOutputWithinTheLimitsIsComplete(t *testing.T) {
 }
 
 func TestClientBlockedOnAReplicaHasItsOwnLimits(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, port := startPort(t, false)
 	replica := startNode(t, false, "--replicaof", "127.0.0.1", port, "--client-output-buffer-limit", "normal 3mb 0 0")
@@ -129,6 +132,7 @@ func TestTransactionThatTurnsRepliesOnIsCompleteOrCutOff(t *testing.T) {
 }
 
 func TestPushesToTheOwnClientAreBounded(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false, "--client-output-buffer-limit", "normal 2mb 0 0")
 	w, c := n.s.newWorker("test", nil), &conn{s: n.s, owner: new(stream)}
@@ -167,6 +171,7 @@ func TestIdleWorkerKeepsNoLargeRequest(t *testing.T) {
 
 // TestCutOffByAnotherWorker has the cases of overflow_memory_test.go that involve several goroutines, small enough for -race.
 func TestCutOffByAnotherWorker(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onEachPath(t, func(t *testing.T, n *testNode) {
 		c, subscriber, monitor := n.dial(), n.dial(), n.dial()

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -36,6 +37,7 @@ func (n *testNode) reserveSlot(c *testClient, slot slots.Slot, pipeline ...strin
 // A batch takes its slots without using the connection's turn. Whatever the connection
 // waits for next, the turn must not wait with it.
 func TestParkedConnectionKeepsNoTurn(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	if !haveLoops {
 		t.Skip("only event loops park connections")

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -45,6 +46,7 @@ func awaitOpen(t *testing.T, nodes ...dbNode) {
 }
 
 func TestPinnedDatabaseIsStandalone(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startPinnedCluster(t, 1, 1, 1)
 	a, b, replica := nodes[0], nodes[1], nodes[2]
@@ -141,6 +143,7 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 }
 
 func TestPinnedDatabasesWaitForAllMembers(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startPinnedCluster(t, 1, 1, 2)
 	a, b, other := nodes[0], nodes[1], nodes[2]
@@ -162,6 +165,7 @@ func TestPinnedDatabasesWaitForAllMembers(t *testing.T) {
 }
 
 func TestPinningAtRestart(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, appendonly := range []string{"no", "yes"} {
 		dir := t.TempDir()

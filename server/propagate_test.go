@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/replication"
 )
 
@@ -123,6 +124,7 @@ func TestStreamOfKeysThatGo(t *testing.T) {
 
 // TestStreamFromManyClients: the changes of each key stand in their order.
 func TestStreamFromManyClients(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false, "--io-threads", "2")
 	stream := n.listenToStream()
@@ -254,6 +256,7 @@ func TestStreamUnderTheGate(t *testing.T) {
 // TestStreamOfEviction: who plays the stream has the keys that stayed, since each
 // victim's deletion stands where it happened; with many loops, too.
 func TestStreamOfEviction(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false, "--io-threads", "2", "--maxmemory-policy", "allkeys-random")
 	stream := n.listenToStream()

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -56,6 +57,7 @@ func (s *shardedScan) call() {
 
 // A slot that takes several calls migrates key by key, there and back, while each step of that happens between two calls.
 func TestProxiedScanSurvivesMigrations(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startDBCluster(t, 1, 1)
 	a, b := nodes[0], nodes[1]

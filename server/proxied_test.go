@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -50,6 +51,7 @@ func (c *testClient) readFramed() string {
 const lastSlotKey = "{hia}"
 
 func TestProxiedConnectionSkipsAfterRefusal(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	require.EqualValues(t, 16383, slots.Of([]byte(lastSlotKey)))
 	nodes := startDBCluster(t, 1, 1)
@@ -77,6 +79,7 @@ func TestProxiedConnectionSkipsAfterRefusal(t *testing.T) {
 }
 
 func TestProxiedPipelineStaysSkippedWhenTheLeaseReturns(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startDBCluster(t, 1, 1)
 	a, c := nodes[0], nodes[0].dial().proxied()

@@ -9,11 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // The owner's socket drops all packets, so the owner never sees the link end.
 func TestSilentLinkEndsOnBothNodes(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	start := func(directives ...string) *testNode {
 		return startNode(t, false, append(directives, "--io-threads", "1", "--cluster-node-timeout", "4000")...)

@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/netx/mux"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -38,6 +39,7 @@ func (n *testNode) breakLink() {
 }
 
 func TestClientsShareALink(t *testing.T) {
+	testrun.Tier2(t)
 	onLinks(t, func(t *testing.T, front, owner *testNode) {
 		idle, blocked, slow := front.dial(), front.dial(), front.dial()
 		idle.talk("SETRANGE large 9999999 x;WATCH n", ":10000000", "+OK")
@@ -63,6 +65,7 @@ func TestClientsShareALink(t *testing.T) {
 }
 
 func TestClientsLeaveALink(t *testing.T) {
+	testrun.Tier2(t)
 	onLinks(t, func(t *testing.T, front, owner *testNode) {
 		halfClosed := front.dial()
 		halfClosed.raw(strings.Repeat(encode("SET", "k", "v"), 5000))
@@ -97,6 +100,7 @@ func TestProxyIsNeverBehindItsNode(t *testing.T) {
 }
 
 func TestOwnerClosesASlowReaderOnALink(t *testing.T) {
+	testrun.Tier2(t)
 	onLinks(t, func(t *testing.T, front, owner *testNode) {
 		c := front.dial()
 		c.talk("SETRANGE large 19999999 x;GET large", ":20000000")
@@ -108,6 +112,7 @@ func TestOwnerClosesASlowReaderOnALink(t *testing.T) {
 
 // A long script takes over the goroutine of its loop, in the middle of a task.
 func TestLongScriptOnAPipe(t *testing.T) {
+	testrun.Tier2(t)
 	onLinks(t, func(t *testing.T, front, owner *testNode) {
 		owner.proxy = fmt.Sprint("127.0.0.1:", owner.s.cfg.Int("proxy-port"))
 		require.Equal(t, "+OK", owner.admin("CONFIG", "SET", "busy-reply-threshold", "100000"))
@@ -124,7 +129,7 @@ func TestLongScriptOnAPipe(t *testing.T) {
 }
 
 func TestTimeoutSparesClientsThatAreActiveOnALink(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	onLinks(t, func(t *testing.T, front, owner *testNode) {
 		blocked, subscriber := front.dial(), front.dial()
 		subscriber.do("SUBSCRIBE", "news")
@@ -145,7 +150,7 @@ func TestTimeoutSparesClientsThatAreActiveOnALink(t *testing.T) {
 }
 
 func TestHealthReportsARefusedLink(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	onLinks(t, func(t *testing.T, front, owner *testNode) {
 		admin := owner.dial()
 		admin.talk("CONFIG SET maxclients 1", "+OK")

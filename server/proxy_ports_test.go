@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -19,7 +20,7 @@ import (
 func onBothPorts(t *testing.T, f func(t *testing.T, start func(directives ...string) *testNode)) {
 	onBothPaths(t, f)
 	t.Run("proxy", func(t *testing.T) {
-		slow(t)
+		testrun.Tier2(t)
 		t.Parallel()
 		onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 			f(t, func(directives ...string) *testNode {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/gossip"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -37,7 +38,7 @@ func onBothClusters(t *testing.T, f func(t *testing.T, nodes []*testNode)) {
 // TestPublishAcrossNodes: what is published on any node after SUBSCRIBE's reply
 // comes, also when the node has told the others before that it does not listen.
 func TestPublishAcrossNodes(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		publishers := []*testClient{nodes[0].dial(), nodes[1].dial(), nodes[2].dial()}
@@ -76,6 +77,7 @@ func TestPublishAcrossNodes(t *testing.T) {
 
 // TestPatternsAndLongMessagesAcrossNodes also publishes what no frame holds.
 func TestPatternsAndLongMessagesAcrossNodes(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 2, false)
 	c, p := nodes[0].dial(), nodes[1].dial()
@@ -100,6 +102,7 @@ func (n *testNode) withEmptyPattern(c *testClient) string {
 
 // TestShardChannelsLeaveWithTheirSlot: the client is told, and is then redirected.
 func TestShardChannelsLeaveWithTheirSlot(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		slot := slots.Of([]byte("ch"))

@@ -13,6 +13,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )
@@ -142,7 +143,7 @@ func TestConfirmationComesBeforeMessages(t *testing.T) {
 // TestPublishedBeforeSubscribingDoesNotCome: who has read PUBLISH's reply may
 // subscribe and gets nothing of it; who was subscribed gets it before the end.
 func TestPublishedBeforeSubscribingDoesNotCome(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -168,7 +169,7 @@ func TestPublishedBeforeSubscribingDoesNotCome(t *testing.T) {
 
 // TestSubscribersComeAndGo is for the race detector; at the end nothing is left.
 func TestSubscribersComeAndGo(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -233,7 +234,7 @@ func TestSlowSubscriberIsCut(t *testing.T) {
 
 // TestManyChannelsAndPatterns subscribes to more than a loop would do at once.
 func TestManyChannelsAndPatterns(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		const count, each = 20_000, 10_000 // each is more than a loop takes
@@ -287,6 +288,7 @@ func TestManyChannelsAndPatterns(t *testing.T) {
 
 // TestSubscribersAreNotIdle: the directive timeout is not for them.
 func TestSubscribersAreNotIdle(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -315,7 +317,7 @@ func TestKilledSubscriberIsGone(t *testing.T) {
 // TestPublisherWaitsForALoopThatLags: what waits for a loop that stands still is
 // bounded, and nothing of it is lost.
 func TestPublisherWaitsForALoopThatLags(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	if !haveLoops {
 		return // every connection is served by itself
@@ -362,7 +364,7 @@ func TestPublisherWaitsForALoopThatLags(t *testing.T) {
 // TestPublishToManyPatternsLeavesTheLoop: a message that many patterns have to be
 // compared with keeps its place among those of its client.
 func TestPublishToManyPatternsLeavesTheLoop(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	c, p := n.dial(), n.dial()

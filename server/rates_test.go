@@ -6,10 +6,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // Snapshots distinguish clients that use keys from those that only poll.
 func TestClientLoad(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	c, host := n.dial(), snapshotHost{n.s}

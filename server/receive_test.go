@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // longHash makes a hash whose payload is long, and returns that and its digest.
@@ -24,7 +25,7 @@ func longHash(c *testClient) (payload, digest string) {
 // TestRestoreOfLongPayloads: a value that is made while its payload comes is what a short one
 // would be, and so are the errors.
 func TestRestoreOfLongPayloads(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start("--rdbcompression", "no")
@@ -68,7 +69,7 @@ func TestRestoreOfLongPayloads(t *testing.T) {
 // TestRestoreInterrupted: whatever happens while a payload comes, the value is there afterwards or
 // its memory is free.
 func TestRestoreInterrupted(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start("--rdbcompression", "no")
@@ -112,7 +113,7 @@ func TestRestoreInterrupted(t *testing.T) {
 // TestRestoreOfLongPayloadsForReplicas: they get the command with its payload, also those that
 // came while it was on its way.
 func TestRestoreOfLongPayloadsForReplicas(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start("--rdbcompression", "no")

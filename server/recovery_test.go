@@ -14,6 +14,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -62,7 +63,7 @@ func prolongRecovery(t *testing.T, replica *restartable) (end func()) {
 
 // A primary restarts twice from an old file, with every reason to change its data.
 func TestRecoveryKeepsNewerReplica(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, appendOnly := range []string{"no", "yes"} {
 		t.Run("appendonly="+appendOnly, func(t *testing.T) {
@@ -104,6 +105,7 @@ func TestRecoveryKeepsNewerReplica(t *testing.T) {
 
 // What recovery postpones happens when the primary turns out to have everything.
 func TestRecoveryPostponesDeletions(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t, "--repl-ping-replica-period", "3600")
 	require.Equal(t, "+OK", p.do("DEBUG", "SET-ACTIVE-EXPIRE", "0"))
@@ -126,6 +128,7 @@ func TestRecoveryPostponesDeletions(t *testing.T) {
 
 // Without its position, a primary that is killed after a rewrite would yield to any replica, however old.
 func TestRewrittenAOFKeepsPosition(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t, "--appendonly", "yes", "--repl-ping-replica-period", "3600")
 	require.Equal(t, "+OK", p.do("SET", "k", "v"))
@@ -151,6 +154,7 @@ func TestRewrittenAOFKeepsPosition(t *testing.T) {
 }
 
 func TestFailedHandshakesDoNotRenewData(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "requirepass", "changed"))
@@ -175,6 +179,7 @@ func TestRestartedReplicaIsAsOldAsItsFile(t *testing.T) {
 
 // An operator stops a shard, and replaces the primary's dump.rdb with that of a standalone server.
 func TestRestoreByReplacingTheDump(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source := startNode(t, false, "--dir", t.TempDir())
 	require.Equal(t, "+OK", source.dial().do("SET", "restored", "v"))
@@ -202,6 +207,7 @@ func TestRestoreByReplacingTheDump(t *testing.T) {
 
 // A primary that was killed has its replica take over while it loads, and then resumes from its files.
 func TestFailoverDuringTheLoad(t *testing.T) {
+	testrun.Tier2(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("the lock has no identity without a boot ID")
 	}
@@ -244,6 +250,7 @@ func TestFailoverDuringTheLoad(t *testing.T) {
 
 // The backlog of the new primary does not reach back to the files of the old one, which knows that nothing is lost.
 func TestFailoverDuringTheLoadRetainsNothing(t *testing.T) {
+	testrun.Tier2(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("the lock has no identity without a boot ID")
 	}

@@ -10,11 +10,13 @@ import (
 
 	"clusternode/internal/spill"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // A replica that is served from disk neither delays the writes of a synchronous shard nor misses one.
 func TestDiskBufferInASynchronousShard(t *testing.T) {
+	testrun.Tier2(t)
 	if spill.InMemory(t.TempDir()) {
 		t.Skip("the temporary directory is not on a disk")
 	}
@@ -42,6 +44,7 @@ func TestDiskBufferInASynchronousShard(t *testing.T) {
 }
 
 func TestReplicaJoinsTheInSyncSetAfterCatchingUpFromDisk(t *testing.T) {
+	testrun.Tier2(t)
 	if spill.InMemory(t.TempDir()) {
 		t.Skip("the temporary directory is not on a disk")
 	}

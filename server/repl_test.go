@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestFullResync(t *testing.T) {
@@ -61,7 +62,7 @@ func TestFullResync(t *testing.T) {
 // TestJoinedFile: a replica that gets the file of a BGSAVE which is under way hears the name that the history has now. If the data has become
 // that of another history, it gets another file.
 func TestJoinedFile(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false, "--repl-diskless-sync", "no", "--repl-diskless-sync-delay", "0", "--repl-diskless-load", "swapdb")
 	p := newFakePrimary(t)
@@ -151,6 +152,7 @@ func TestPartialResync(t *testing.T) {
 }
 
 func TestBacklogIsFreed(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0", "--repl-backlog-ttl", "1", "--repl-backlog-size", "32kb")
@@ -236,7 +238,7 @@ func TestReplicaCommands(t *testing.T) {
 
 // A replica that does not read is let go at its limit, and holds nobody up.
 func TestReplicaOutputLimit(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0", "--repl-backlog-size", "64kb", "--client-output-buffer-limit", "replica 1mb 0 0")

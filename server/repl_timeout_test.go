@@ -10,10 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/replication/replica"
 )
 
 func TestLoweredReplTimeoutReachesReplica(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, state := range []replica.State{replica.Handshake, replica.Sync, replica.Connected} {
 		t.Run(state.String(), func(t *testing.T) {
@@ -36,7 +38,7 @@ func TestLoweredReplTimeoutReachesReplica(t *testing.T) {
 }
 
 func TestLoweredReplTimeoutReachesPrimary(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, diskless := range []string{"yes", "no"} {
 		t.Run("diskless="+diskless, func(t *testing.T) {
@@ -54,6 +56,7 @@ func TestLoweredReplTimeoutReachesPrimary(t *testing.T) {
 }
 
 func TestLimitToReplTimeoutFollowsConfig(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false, "--repl-timeout", "3600")
 	nc, peer := net.Pipe()

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestWait(t *testing.T) {
@@ -86,6 +87,7 @@ func TestManyWait(t *testing.T) {
 }
 
 func TestMinReplicas(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--repl-diskless-sync-delay", "0", "--min-slaves-to-write", "1", "--min-replicas-max-lag", "3600")

@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -24,7 +25,7 @@ func (n *restartable) retainedKeys(t *testing.T, appendOnly string) string {
 }
 
 func TestReplicaRetainsFilesWhenItsPrimaryReturnsEmpty(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, mode := range []string{"disabled no", "disabled yes", "swapdb no", "swapdb yes"} {
 		t.Run(mode, func(t *testing.T) {
@@ -108,6 +109,7 @@ func TestResynchronizationRetainsUnsavedWrites(t *testing.T) {
 }
 
 func TestPromotionDoesNotWaitForRetention(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb")
 	a, b, r := nodes[0], nodes[1], nodes[2]

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
@@ -57,7 +58,7 @@ func (n *testNode) digestOn(t *testing.T, d vfs.FS) string {
 // TestBgsaveAndCut: whenever the power goes, dump.rdb is the one before or the new
 // one, and after the save it is the new one.
 func TestBgsaveAndCut(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	n, d := onDisk(t)
 	c := n.dial()
@@ -136,7 +137,7 @@ func receivedAndCut(t *testing.T, first string) {
 // TestSaveOnFailingDisk: SAVE and BGSAVE fail, the old file stays whole, clients are
 // served, and nothing of the failure is left when the disk works again.
 func TestSaveOnFailingDisk(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	temp := filepath.Base(snapshot.TempName(os.Getpid()))
 	for line, fault := range map[string]error{

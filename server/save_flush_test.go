@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 )
@@ -21,7 +22,7 @@ func (n *testNode) keysAfterPowerLoss(t *testing.T, d *vfs.Disk) string {
 }
 
 func TestFlushAllIsDurableBeforeItsReply(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	const slowSave = "DEBUG POPULATE 5000;CONFIG SET rdb-key-save-delay 20000;BGSAVE;"
 	for name, tc := range map[string]struct{ commands, keys string }{
@@ -65,6 +66,7 @@ func TestFlushAllDoesNotFailSave(t *testing.T) {
 
 // The replica's file must have the offset after the transaction, or a restart would apply it twice.
 func TestFlushAllIsDurableOnReplica(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, d := onDisk(t, "--save", "3600 1")
 	p := newFakePrimary(t)

@@ -11,12 +11,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // Scripts move amounts between keys that they name themselves. Readers, snapshots and the
 // AOF must always see a sum of zero. Some scripts are new and slow, so that loops move.
 func TestScriptsAreAtomicWithUndeclaredKeys(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	const (
 		transfer = luaSpin + `local to = 'account' .. ARGV[1]
 			redis.call('EXISTS', to) redis.call('DECR', KEYS[1]) spin(ARGV[2]) redis.call('INCR', to) return 0 --`
@@ -110,6 +111,7 @@ func TestWaitingFunctionCallSeesReplacedLibrary(t *testing.T) {
 
 // The target of a migration gets transactions that span several slots.
 func TestCrossSlotScriptThroughSlotMigration(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 2, false)
 	source, target := nodes[0].dial(), nodes[1].dial()

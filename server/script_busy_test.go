@@ -10,6 +10,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 const (
@@ -64,6 +65,7 @@ func TestGlobalLockWaitsBesideLongCommand(t *testing.T) {
 }
 
 func TestEndlessScriptIsBusyAndKillable(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--io-threads", "1", "--busy-reply-threshold", "50")

@@ -10,11 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // Tracking clients leave in the middle of scripts that move their loop, while keys are evicted.
 func TestScriptsSurviveDisconnectsAndEviction(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	const body = luaSpin + `redis.call('GET', 'a') redis.call('INCR', 'a') redis.call('SETEX', KEYS[1], 1000, ('x'):rep(500000))
 		spin(2) redis.call('INCR', 'b') return 0 --`

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -30,7 +31,7 @@ func (n *testNode) awaitScriptWrite() {
 }
 
 func TestEndlessScriptCausesNoFailover(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	const nodeTimeout = 3 * time.Second
 	nodes := startCluster(t, 3, false, "--cluster-node-timeout", "3000")
 	p, c, admin := nodes[0], nodes[0].dial(), nodes[0].dial()
@@ -54,7 +55,7 @@ func TestEndlessScriptCausesNoFailover(t *testing.T) {
 }
 
 func TestScriptsStayAtomicThroughSlotMigration(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	const transfer = luaSpin + `local from = redis.call('DECR', '{b}from') spin(ARGV[1]) return from + redis.call('INCR', '{b}to')`
 	nodes := startCluster(t, 2, false)
 	var acknowledged atomic.Int64
@@ -89,6 +90,7 @@ func TestScriptsStayAtomicThroughSlotMigration(t *testing.T) {
 }
 
 func TestManualFailoverWaitsForScript(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t, "--busy-reply-threshold", "0")
 	poll.Equal(t, "+OK", func() string { return p.do("SET", "a", "0") }, "the first write")

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
+	"clusternode/internal/testing/testrun"
 )
 
 // sampleCalls returns calls of a command with the right arity, many of them valid.
@@ -41,7 +42,7 @@ func sampleCalls(spec *command.Spec) (calls [][]string) {
 
 // No command may crash, block or keep a lock, in a script or next to one in a transaction.
 func TestEveryCommandRunsWithScripts(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	run := func(t *testing.T, n *testNode) {
 		admin := n.dial()

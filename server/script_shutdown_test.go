@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -22,6 +23,7 @@ func (n *testNode) awaitLockWait() {
 }
 
 func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, tc := range []struct {
 		name, threshold, timeout, command string

@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestBasics(t *testing.T) {
@@ -35,6 +36,7 @@ func TestBasics(t *testing.T) {
 }
 
 func TestLongArgumentsInPieces(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
@@ -221,7 +223,7 @@ func TestUnreadRepliesAreBounded(t *testing.T) {
 
 // TestHugePipeline sends more than the reply buffers hold before it reads.
 func TestHugePipeline(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPorts(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start().dial()
@@ -237,7 +239,7 @@ func TestHugePipeline(t *testing.T) {
 
 // TestWorldStoppers runs what stops the world against everything else.
 func TestWorldStoppers(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		rounds := repeats(50, 200)

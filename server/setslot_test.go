@@ -9,12 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 // TestSlotComesBackAtOnce: a slot goes to another node with its keys still here, and is to come back while they are deleted.
 func TestSlotComesBackAtOnce(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		slot := slots.Of([]byte("k"))

@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -63,6 +64,7 @@ func TestShutdownWaits(t *testing.T) {
 // TestShutdownTimesOut: who does not acknowledge is waited for no longer than
 // shutdown-timeout, and not at all with NOW.
 func TestShutdownTimesOut(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, words := range [][]string{{"SHUTDOWN"}, {"SHUTDOWN", "NOW"}, {"SHUTDOWN", "SAVE"}} {
 		n := startNode(t, !haveLoops, "--repl-diskless-sync-delay", "0", "--shutdown-timeout", "1")
@@ -101,6 +103,7 @@ func TestShutdownEndsSaving(t *testing.T) {
 
 // A client that does not read its reply prolongs the shutdown.
 func TestShutdownNosaveLeavesTheFilesAlone(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false, "--shutdown-timeout", "1000")
 	c, slowReader := n.dial(), n.dial()

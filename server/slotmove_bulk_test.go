@@ -9,11 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // A migration of several MiB reaches the target, its replica and its AOF unchanged.
 func TestBulkSlotMigration(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startDBCluster(t, 2, 2, 2)
 	a, b, replica := nodes[0], nodes[1], nodes[2]

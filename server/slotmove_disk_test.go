@@ -8,11 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // A call of the state machine takes effect even if nodes.conf cannot be saved, so a migration that fails must undo it.
 func TestMigrationWorksAfterTheTargetCouldNotSave(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		source, target := nodes[0], nodes[1]

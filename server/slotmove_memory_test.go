@@ -8,12 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/migration/transfer"
 )
 
 // Keys tagged {b} are in slot 3300 of the first node; {c} is on the second.
 func TestImportEvictsNothing(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
 		source, target := nodes[0], nodes[1]
 		a, b := source.dial(), target.dial()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -99,6 +100,7 @@ func TestSlowlogOfTransactions(t *testing.T) {
 }
 
 func TestSlowlogLimits(t *testing.T) {
+	testrun.Tier2(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		c := start("--slowlog-log-slower-than", "0", "--slowlog-max-len", "3").dial()
 		for range 3 {
@@ -125,6 +127,7 @@ func TestSlowlogLimits(t *testing.T) {
 // What a command waited for before it ran is not its own time: for the world, for
 // its slot, for the end of a pause, for keys.
 func TestSlowlogDoesNotCountWaiting(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		// The slow log also counts the time for which the system suspends a command. A counted wait appears at every

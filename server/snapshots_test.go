@@ -18,6 +18,7 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/rdb"
 	"clusternode/slots"
 )
@@ -95,7 +96,7 @@ func (n *testNode) disturb(ttl string, going func() bool) (stopped *sync.WaitGro
 
 // TestSnapshotIsOfItsStart: whatever happens meanwhile.
 func TestSnapshotIsOfItsStart(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()
 		n.dial().fill()
@@ -146,7 +147,7 @@ func wanted(form snapshot.Form, write func(b []byte) error) *wanting {
 // TestSnapshotsAreShared: who waits for the same gets the same snapshot; an error of
 // one is no error of the others.
 func TestSnapshotsAreShared(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, !haveLoops)
 	n.dial().fill()
@@ -192,6 +193,7 @@ func TestSnapshotsAreShared(t *testing.T) {
 
 // TestSnapshotNobodyWants: it ends when the last one has gone, and the next begins.
 func TestSnapshotNobodyWants(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, !haveLoops)
 	n.dial().fill()
@@ -209,6 +211,7 @@ func TestSnapshotNobodyWants(t *testing.T) {
 
 // TestSnapshotsEndWithTheNode: Close waits for nobody, and everybody is told.
 func TestSnapshotsEndWithTheNode(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, !haveLoops)
 	c := n.dial()
@@ -248,6 +251,7 @@ func TestBgsaveInside(t *testing.T) {
 
 // TestSaveRules: a file is written when enough has changed for long enough.
 func TestSaveRules(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, !haveLoops, "--save", "3600 3")
 	c := n.dial()
@@ -262,6 +266,7 @@ func TestSaveRules(t *testing.T) {
 
 // TestReload: DEBUG RELOAD with all its options.
 func TestReload(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(directives ...string) *testNode) {
 		n := start()
@@ -293,6 +298,7 @@ func TestReload(t *testing.T) {
 
 // TestReloadAmongOthers: it stops the world, whatever else is going on.
 func TestReloadAmongOthers(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, !haveLoops)
 	c := n.dial()

@@ -15,6 +15,7 @@ import (
 
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 )
@@ -50,7 +51,7 @@ func (n *testNode) wedge(lock string) (release func()) {
 }
 
 func TestStallIsReportedUntilItEnds(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for lock, why := range map[string]string{
 		"slot": "the lock of slot 1252 is not released", // hash slot 3300, folded
@@ -103,7 +104,7 @@ func (quietTB) Log(...any) {}
 
 // The test is not parallel, because the commands of other nodes in the process count as work.
 func TestStalledNodeShutsDownWithItsAOF(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	for _, lock := range []string{"slot", "gate", "pin"} {
 		t.Run(lock, func(t *testing.T) {
 			t.Parallel()
@@ -140,7 +141,7 @@ func (n *testNode) outlast(t *testing.T) {
 
 // The cases are not parallel, because the work of one would hide a mistake in another.
 func TestShutdownWaitsForWork(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	underGate := func(n *testNode, commands ...[]string) {
 		c := n.dial()
 		for _, args := range commands {
@@ -187,6 +188,7 @@ func TestShutdownWaitsForWork(t *testing.T) {
 }
 
 func TestShutdownThatFailsDuringAStallEndsWithIt(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	nodes := startCluster(t, 1, false)
 	n := nodes[0]
@@ -201,6 +203,7 @@ func TestShutdownThatFailsDuringAStallEndsWithIt(t *testing.T) {
 }
 
 func TestCloseOfAStalledNodeReturns(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startQuietNode(t, impatient...)
 	require.Equal(t, "+PONG", n.dial().do("PING"))
@@ -210,7 +213,7 @@ func TestCloseOfAStalledNodeReturns(t *testing.T) {
 }
 
 func TestStalledPrimaryLosesItsSlots(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, lock := range []string{"slot", "gate"} {
 		t.Run(lock, func(t *testing.T) {
@@ -232,7 +235,7 @@ func TestStalledPrimaryLosesItsSlots(t *testing.T) {
 }
 
 func TestLongWorkIsNoStall(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, begin := range map[string]func(t *testing.T, n *testNode){
 		"busy script": func(t *testing.T, n *testNode) {

@@ -8,11 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func (c *testClient) doLine(command string) string { return c.do(strings.Fields(command)...) }
 
 func TestBlockedClaim(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
@@ -41,6 +43,7 @@ func TestBlockedClaim(t *testing.T) {
 }
 
 func TestIdempotencyRecordsExpire(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, port := startPort(t, !haveLoops)
 	replica, _ := startPort(t, !haveLoops)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -98,7 +99,7 @@ func (n *subscriberCount) awaitMore(t *testing.T, step string) {
 }
 
 func TestSubscribersFollowTheirSlots(t *testing.T) {
-	slow(t)
+	testrun.Tier3(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		directives := []string{"--cluster-databases", "2", "--cluster-pinned-from", "1", "--notify-keyspace-events", "E$", "--repl-diskless-sync-delay", "0"}
@@ -194,6 +195,7 @@ func TestSubscribersFollowTheirSlots(t *testing.T) {
 }
 
 func TestPubSubOfAMovedTenantNeedsNoThirdNode(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1)
 	slot := tc.add("app").Slot()

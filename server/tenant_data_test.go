@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -61,6 +62,7 @@ func (c *testClient) store(prefix string, keys int) (refused int) {
 }
 
 func TestPinnedTenantFlushesWithoutTheGlobalLock(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1)
 	number, neighbor := tc.add("a", "SLOT", "5"), tc.add("b")
@@ -99,6 +101,7 @@ func TestPinnedTenantFlushesWithoutTheGlobalLock(t *testing.T) {
 }
 
 func TestTenantFlushDuringImport(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 2)
 	number := tc.add("a", "SHARDED", "maxmemory", "2mb", "maxmemory-policy", "allkeys-lru")
@@ -120,7 +123,7 @@ func TestTenantFlushDuringImport(t *testing.T) {
 }
 
 func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 2, "--appendonly", "yes", "--appendfsync", "no")
 	pinned, sharded := tc.add("p", "SLOT", "3301"), tc.add("s", "SHARDED")
@@ -177,7 +180,7 @@ func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
 }
 
 func TestTenantDataInFiles(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--appendonly", "yes", "--appendfsync", "no", "--aof-use-rdb-preamble", "no", "--lfu-decay-time", "0")
 	pinned, sharded := tc.add("p", "maxmemory-policy", "allkeys-lfu"), tc.add("s", "SHARDED")
@@ -208,6 +211,7 @@ func TestTenantDataInFiles(t *testing.T) {
 }
 
 func TestTenantMemoryLimit(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 2)
 	queue := tc.add("queue", "SLOT", "1", "maxmemory", "1mb")
@@ -246,6 +250,7 @@ func TestTenantMemoryLimit(t *testing.T) {
 }
 
 func TestTenantsAtTheNodesMaxmemory(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--maxmemory", "6mb", "--maxmemory-policy", "allkeys-lru")
 	queue, greedy := tc.add("queue", "maxmemory", "1mb"), tc.add("greedy", "maxmemory", "1mb")

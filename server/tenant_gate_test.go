@@ -10,6 +10,7 @@ import (
 	"clusternode/command"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // forbidGate makes every request for the global lock wait until the result is called, or the test ends.
@@ -25,6 +26,7 @@ func forbidGate(t *testing.T, n *testNode) (allow func()) {
 
 // A command that needed the global lock would get no reply here.
 func TestTenantCommandsNeedNoGate(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1)
 	tc.add("pinned")
@@ -65,6 +67,7 @@ func TestTenantCommandsNeedNoGate(t *testing.T) {
 
 // While the global lock waits for a tenant's transaction, the scripts of others must not wait for the global lock.
 func TestScriptsOvertakeTheGateBehindATenantsTransaction(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1)
 	slow, s := tc.add("slow"), tc.nodes[0].s
@@ -92,6 +95,7 @@ func TestScriptsOvertakeTheGateBehindATenantsTransaction(t *testing.T) {
 }
 
 func TestLargeFlushDuringImportPrecedesTheGate(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 2)
 	number := tc.add("a", "SHARDED")

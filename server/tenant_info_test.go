@@ -6,10 +6,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestTenantInfoForDashboards checks the fields that Bull Board, Arena and django-redisboard read.
 func TestTenantInfoForDashboards(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 3)
 	tc.add("pinned")

@@ -12,12 +12,14 @@ import (
 	"clusternode/command"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/trait"
 )
 
 // TestTenantIsolation has a tenant run every command with the names and numbers of another tenant and of the default
 // user. All that it must not learn contains the word "hidden".
 func TestTenantIsolation(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--slowlog-log-slower-than", "0", "--slowlog-max-len", "100000", "--notify-keyspace-events", "KEA")
 	number := tc.add("hidden", "SHARDED", "notify-keyspace-events", "KEA")
@@ -95,6 +97,7 @@ func TestTenantIsolation(t *testing.T) {
 }
 
 func TestTenantDoesNotDisturbItsNeighbor(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--cluster-link-sendbuf-limit", "32mb")
 	tc.add("noisy", "SHARDED", "maxmemory", "1mb")

@@ -13,9 +13,11 @@ import (
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestTenantLifeCycle(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 3, "--slowlog-log-slower-than", "0", "--slowlog-max-len", "10000")
 	try := func(line string) string { return tc.do(0, strings.Fields("CLUSTER TENANT "+line)...) }
@@ -71,6 +73,7 @@ func TestTenantLifeCycle(t *testing.T) {
 }
 
 func TestTenantHealthAdvice(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1)
 	number := tc.add("a", "maxmemory", "1gb")

@@ -9,9 +9,11 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestTenantLogins(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1)
 	a := tc.add("a")
@@ -57,6 +59,7 @@ func TestTenantLogins(t *testing.T) {
 }
 
 func TestTenantSeesItself(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 3, "--slowlog-log-slower-than", "0")
 	tc.add("pinned", "maxmemory", "10mb", "maxmemory-policy", "allkeys-lru")
@@ -87,6 +90,7 @@ func TestTenantSeesItself(t *testing.T) {
 }
 
 func TestTenantConnectionLimits(t *testing.T) {
+	testrun.Tier2(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		tc := startTenantClusterWith(t, start, 1)
 		a := tc.nodes[0].s.env.Tenants.Find(tc.add("a", "maxclients", "2"))

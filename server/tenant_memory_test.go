@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/tenant"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // leaveRoom charges a tenant on a node for all but some bytes of the working memory, so that a test needs little real memory.
@@ -20,6 +21,7 @@ func leaveRoom(n *testNode, name string, bytes int64) (owner *tenant.Tenant, tak
 }
 
 func TestTenantWorkingMemory(t *testing.T) {
+	testrun.Tier3(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		tc := startTenantClusterWith(t, start, 1, "--maxmemory", "64mb")
 		tc.add("noisy", "maxmemory", "16mb")
@@ -93,6 +95,7 @@ func TestTenantWorkingMemory(t *testing.T) {
 }
 
 func TestTenantBuffersEvictNothingOfOthers(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--maxmemory-clients", "4mb")
 	tc.add("noisy")
@@ -111,6 +114,7 @@ func TestTenantBuffersEvictNothingOfOthers(t *testing.T) {
 }
 
 func TestLargeTransactionOfATenant(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--maxmemory", "256mb")
 	tc.add("app")
@@ -131,6 +135,7 @@ func TestLargeTransactionOfATenant(t *testing.T) {
 }
 
 func TestTenantCannotTakeAllConnections(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--maxclients", "40")
 	tc.add("noisy")
@@ -154,6 +159,7 @@ func TestTenantCannotTakeAllConnections(t *testing.T) {
 }
 
 func TestLargePausedWriteEndsWithItsClient(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1)
 	tc.add("app")
@@ -168,6 +174,7 @@ func TestLargePausedWriteEndsWithItsClient(t *testing.T) {
 }
 
 func TestWritesWaitForALaggingReplica(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 1, "--maxmemory", "32mb")
 	s := tc.nodes[0].s

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/gossip"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -34,6 +35,7 @@ func (tc *tenantCluster) number(name string) slots.Tenant {
 
 // In these steps, a leaked message would arrive in place of the expected one.
 func TestTenantMessages(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 2, "--hz", "100")
 	tc.add("pin1", "SLOT", "7")

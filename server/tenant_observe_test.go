@@ -7,10 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // The key "b" is on node 0, and "a" is on node 1. Node 2 replicates node 0.
 func TestTenantAsPrivateServer(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	tc := startTenantCluster(t, 2, "--enable-debug-command", "yes", "--busy-reply-threshold", "0")
 	tc.replicate(0)

@@ -9,11 +9,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // This test is not parallel, because it looks for queries in the whole process.
 func TestTenantQueriesEnd(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	if !haveLoops {
 		t.Skip("only event loops cancel the request of another node")
 	}

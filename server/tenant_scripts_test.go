@@ -9,11 +9,13 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 const noTimeLimit = "3600000"
 
 func TestTenantScripts(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		tc := startTenantClusterWith(t, start, 1, "--busy-reply-threshold", "0", "--hz", "100", "--repl-diskless-sync-delay", "0")

@@ -8,12 +8,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // Atomic slot migration sends masterauth and a replication stream, so tls-replication
 // encrypts it, as in Valkey. The target has no plain port.
 func TestSlotMigrationUsesTLSWithEitherDirective(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, directive := range []string{"--tls-replication", "--tls-cluster"} {
 		tc := newTLSCluster(t)

@@ -19,6 +19,7 @@ import (
 	"clusternode/internal/netx/certgen"
 	"clusternode/internal/netx/tlsstate"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -98,7 +99,7 @@ func numberedText(n int) string {
 }
 
 func TestTLSCommands(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := startTLS(start, newCertificates(t))
@@ -129,7 +130,7 @@ func TestTLSCommands(t *testing.T) {
 }
 
 func TestTLSSlowSubscribers(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := startTLS(start, newCertificates(t))
@@ -150,6 +151,7 @@ func TestTLSSlowSubscribers(t *testing.T) {
 }
 
 func TestTLSRefusals(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := startTLS(start, newCertificates(t))
@@ -183,6 +185,7 @@ func TestTLSRefusals(t *testing.T) {
 }
 
 func TestTLSReload(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startTLS(func(d ...string) *testNode { return startNode(t, false, d...) }, newCertificates(t))
 	old := n.dialTLS()
@@ -245,7 +248,7 @@ func TestTLSCertificateNamesUser(t *testing.T) {
 }
 
 func TestTLSReplicationAndFailover(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		files := newCertificates(t)
@@ -274,6 +277,7 @@ func TestTLSReplicationAndFailover(t *testing.T) {
 }
 
 func TestTLSMigrate(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		files := newCertificates(t)

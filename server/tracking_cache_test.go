@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -151,7 +152,7 @@ func disturb(r *rand.Rand, c *testClient, version *atomic.Int64) {
 // client has a copy that differs from what the server has, once all messages
 // have come.
 func TestTrackingKeepsCachesRight(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--tracking-table-max-keys", "25", "--hz", "100")

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 	"clusternode/tracking"
 )
@@ -69,6 +70,7 @@ func whileAlive(store func(key, ms string), read func(key string) bool) (key str
 
 // Housekeeping removes what has expired, and tells both kinds of clients.
 func TestTrackingActiveExpiry(t *testing.T) {
+	testrun.Tier2(t)
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()
 		a, b, w := n.resp3(), n.resp3(), n.dial()
@@ -108,6 +110,7 @@ func TestTrackingExpiredFields(t *testing.T) {
 // A command that runs away from its loop: what others change meanwhile comes
 // behind its reply.
 func TestTrackingOffloaded(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	a, w := n.resp3(), n.dial()
@@ -128,7 +131,7 @@ func TestTrackingOffloaded(t *testing.T) {
 }
 
 func TestTrackingLimit(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start("--tracking-table-max-keys", "100")
@@ -168,7 +171,7 @@ func TestTrackingLimit(t *testing.T) {
 
 // Thousands of keys over a limit that was lowered go without a command.
 func TestTrackingLimitLowered(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, false)
 	a, w := n.resp3(), n.dial()
@@ -294,7 +297,7 @@ func TestTrackingEviction(t *testing.T) {
 // A client with a hundred thousand prefixes hears what it should, costs what it
 // costs, and is forgotten.
 func TestTrackingManyPrefixes(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start()

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func startLoops(t *testing.T, loops string) *testNode {
@@ -88,7 +89,7 @@ func TestScanOnLoopReplicatesExpirations(t *testing.T) {
 }
 
 func TestScanSeesStableKeysOnceDuringWrites(t *testing.T) {
-	slow(t)
+	testrun.Tier2(t)
 	n := startLoops(t, "2")
 	c, writer := n.dial(), n.dial()
 	const each = 3000

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // onSentinel runs a test on both paths with a sentinel that monitors a primary named m.
@@ -84,6 +86,7 @@ func TestSentinelACL(t *testing.T) {
 
 // Saving reads the ACL users under the Config's lock, and CLIENT PAUSE takes the gate.
 func TestSentinelSavesConcurrently(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	onSentinel(t, func(t *testing.T, n *testNode, _ string) {
 		var clients sync.WaitGroup

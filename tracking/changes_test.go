@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestRepeatedChangesTakeBoundedMemory(t *testing.T) {
+	testrun.Tier2(t)
 	var prefixes Prefixes
 	var changes Changes
 	prefixes.Add("", 1)

@@ -16,6 +16,7 @@ import (
 // TestChangesAgainstTwin compares a random history with the plain way: all
 // prefixes are looked at for each change.
 func TestChangesAgainstTwin(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for n := range uint64(20) {
 		r := rand.New(rand.NewPCG(n, 3))
@@ -105,6 +106,7 @@ func taken(c *Changes) (out []string) {
 
 // A change costs one look-up for each length of a prefix, not for each prefix.
 func TestManyPrefixes(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	var prefixes Prefixes
 	for i := range 100_000 {

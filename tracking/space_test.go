@@ -5,10 +5,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 func TestTenantSpaceIsBoundedAndFreed(t *testing.T) {
+	testrun.Tier2(t)
 	var all Spaces
 	tenant := slots.ShardedTenant(1)
 	space := all.Join(tenant)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestRetiredClientsDoNotGrowTheTable(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for name, key := range map[string]func(c Client, i int) string{
 		"shared keys": func(_ Client, i int) string { return fmt.Sprint(i) },

@@ -102,6 +102,7 @@ func history(t *testing.T, r *rand.Rand, keys, clients int, hash func(string) ui
 }
 
 func TestTableAgainstTwin(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for n := range uint64(8) {
 		r := rand.New(rand.NewPCG(n, 1))
@@ -114,6 +115,7 @@ func TestTableAgainstTwin(t *testing.T) {
 
 // Memory: four bytes an item, and a key costs little more than itself.
 func TestTableMemory(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for _, c := range []struct {
 		keys, clients int
@@ -138,6 +140,7 @@ func TestTableMemory(t *testing.T) {
 
 // Holes are filled: overwriting keys for ever does not let the table grow.
 func TestTableChurn(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	var table Table
 	peak := int64(0)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // answer runs a server that sends reply for every command of two arguments, GET key.
@@ -71,6 +73,7 @@ func TestErrorsAreReported(t *testing.T) {
 
 // TestLargeBatchesAreWrittenInPieces fills the socket's buffer many times over.
 func TestLargeBatchesAreWrittenInPieces(t *testing.T) {
+	testrun.Tier2(t)
 	var seen atomic.Int64
 	addr := answer(t, "+OK\r\n", &seen)
 	fill := NewCommand(10, true, "GET", "KEY")

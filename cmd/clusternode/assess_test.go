@@ -14,11 +14,13 @@ import (
 
 	"clusternode/internal/admin/assess"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // TestCommandsOfAssess moves a source with the commands that assess prints, typed into a shell.
 func TestCommandsOfAssess(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		directives, commands, want string
@@ -97,6 +99,7 @@ func followSteps(t *testing.T, report assess.Report) (output string) {
 }
 
 func TestAssessDoesNotUseTheProfile(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source := testserver.Start(t, program(t), testserver.Options{})
 	profile := filepath.Join(t.TempDir(), "profile")

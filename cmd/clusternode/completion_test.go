@@ -8,10 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cli"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestCompletion has bash complete lines that are not finished.
 func TestCompletion(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	bash, err := exec.LookPath("bash")
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestConfigRewrite: what CONFIG SET changed is in the file, comments and order
@@ -68,6 +69,7 @@ func TestPassword(t *testing.T) {
 
 // TestIdleClientsAreClosed: only that it happens, and not to busy ones.
 func TestIdleClientsAreClosed(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	_, port := serve(t)
 	idle, busy := dial(t, port), dial(t, port)
@@ -111,6 +113,7 @@ func TestMaxClients(t *testing.T) {
 
 // TestMaxClientsOfACluster: cluster links count too, and the text says so.
 func TestMaxClientsOfACluster(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	_, port := serve(t, "--cluster-enabled", "yes", "--maxclients", "1")
 	c := dial(t, port)

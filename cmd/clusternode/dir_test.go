@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestChangeDir: CONFIG SET dir moves the process; what it left behind is found
@@ -64,6 +65,7 @@ func TestPasswordAtRunTime(t *testing.T) {
 }
 
 func TestRenameToItself(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	port := freePort(t)
 	file := writeFile(t, "redis.conf", "bind 127.0.0.1\nport "+strconv.Itoa(port)+"\nrename-command GET get\nrename-command set \"\"\nrename-command get SET\nrename-command config \"my config\"\n")

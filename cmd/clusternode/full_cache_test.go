@@ -7,10 +7,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // Keys tagged {06S} are in slot 0 of the first node; {c} is on the second.
 func TestReshardIntoFullCache(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	_, port := local(t, 3, "--dir", t.TempDir())
 	from, to := fmt.Sprint("127.0.0.1:", port), fmt.Sprint("127.0.0.1:", port+1)

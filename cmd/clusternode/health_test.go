@@ -7,10 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/certgen"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestHealth(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, directives := range map[string][]string{
 		"plain": nil, "with a password": {"--requirepass", "secret"},
@@ -35,6 +37,7 @@ func TestHealth(t *testing.T) {
 }
 
 func TestHealthWithTLS(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	files, err := certgen.WriteFiles(t.TempDir())
 	require.NoError(t, err)

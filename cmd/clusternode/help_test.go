@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestHelpAndSuggestions(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, c := range []struct {
 		line   string

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -114,6 +115,7 @@ func TestProtectedMode(t *testing.T) {
 
 // TestClusterListener: clients are sent to where others announce themselves in the same way, whatever CONFIG SET does to the sockets.
 func TestClusterListener(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	inner, outer := freePorts(t, 2), freePorts(t, 2)
 	var nodes, clients []*client

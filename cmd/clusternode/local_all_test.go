@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestLocalAll(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	port, proxyPort := freePorts(t, 4), freePorts(t, 4)
 	args := []string{"local", "--all", "--port", strconv.Itoa(port), "--proxy-port", strconv.Itoa(proxyPort), "--primaries", "2", "--dir", t.TempDir()}

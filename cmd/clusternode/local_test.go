@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -83,6 +84,7 @@ func TestLocal(t *testing.T) {
 // TestLocalRestarts: with --dir topology and data are found again, and replicas
 // need nothing that they have; a folder of other nodes is refused.
 func TestLocalRestarts(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "cluster")
 	p, port := local(t, 3, "--dir", dir)
@@ -132,6 +134,7 @@ func TestLocalRestarts(t *testing.T) {
 
 // TestLocalRestartsWithOtherRoles: a replica has taken over, and a primary has given all its slots away.
 func TestLocalRestartsWithOtherRoles(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p, port := local(t, 3, "--dir", dir)
@@ -159,6 +162,7 @@ func TestLocalRestartsWithOtherRoles(t *testing.T) {
 // TestSeeds: a node without a nodes.conf finds its cluster and becomes a replica, whatever
 // its data was.
 func TestSeeds(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, port := local(t, 3)
 	require.Equal(t, "+OK", dial(t, port+2).do("SET", "a", "1"))
@@ -170,6 +174,7 @@ func TestSeeds(t *testing.T) {
 }
 
 func TestLocalFailsOverAfterShutdown(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p, port := local(t, 3, "--dir", dir)
@@ -189,6 +194,7 @@ func TestLocalFailsOverAfterShutdown(t *testing.T) {
 }
 
 func TestLocalExitsWithItsLastNode(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, port := local(t, 1, "--replicas", "0")
 	_, err := dial(t, port).nc.Write([]byte("SHUTDOWN NOSAVE\r\n"))
@@ -197,6 +203,7 @@ func TestLocalExitsWithItsLastNode(t *testing.T) {
 }
 
 func TestLocalDirectives(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, args := range [][]string{nil, {"--dir", t.TempDir()}} {
 		metrics := freePorts(t, 2)
@@ -221,6 +228,7 @@ func TestLocalDirectives(t *testing.T) {
 }
 
 func TestLocalBind(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, host := range []string{"127.0.0.2", "::1"} {
 		t.Run(host, func(t *testing.T) {
@@ -260,6 +268,7 @@ func TestLocalNamesPortsInUse(t *testing.T) {
 }
 
 func TestLocalBadFlags(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, c := range []struct {
 		args []string
@@ -308,6 +317,7 @@ func TestLocalUnusableDir(t *testing.T) {
 
 // TestLocalGoesOnHalfMade: the program was killed while it made the cluster. The next start makes it whole.
 func TestLocalGoesOnHalfMade(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	port, dir := freePorts(t, 6), filepath.Join(t.TempDir(), "cluster")
 	p := launch(t, nil, "local", "--port", strconv.Itoa(port), "--dir", dir)

@@ -11,9 +11,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestCrashReportInLogFile(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for change, logged := range map[string]bool{
 		"crash-log-enabled yes":       true,

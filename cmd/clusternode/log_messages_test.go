@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -25,6 +26,7 @@ func (p *process) logs(lines ...string) {
 }
 
 func TestPersistenceLogMessages(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	port, dir := freePort(t), t.TempDir()
 	args := []string{
@@ -58,6 +60,7 @@ func TestPersistenceLogMessages(t *testing.T) {
 }
 
 func TestReplicationAndFailoverLogMessages(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	args := []string{"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}
 	primary, first := serve(t, args...)

@@ -56,17 +56,18 @@ func readPassages(t *testing.T, root fs.FS) (all []passage) {
 var continuedLine = regexp.MustCompile(`\\\n\s*`)
 
 func linePassages(name, source string) (all []passage) {
-	fenced, pending := false, ""
+	fenced, code, pending := false, false, ""
 	for i, line := range strings.Split(source, "\n") {
 		if strings.HasPrefix(strings.TrimSpace(line), "```") {
-			fenced = !fenced && !strings.HasSuffix(line, "```text") // That marks output.
+			fenced = !fenced
+			code = fenced && !strings.HasSuffix(line, "```text") // That marks output.
 			continue
 		}
 		if start, continues := strings.CutSuffix(line, `\`); continues {
 			pending += start
 			continue
 		}
-		all = append(all, passage{at: fmt.Sprint(name, ":", i+1), text: pending + line, code: fenced, message: path.Ext(name) != ".md"})
+		all = append(all, passage{at: fmt.Sprint(name, ":", i+1), text: pending + line, code: code, message: path.Ext(name) != ".md"})
 		pending = ""
 	}
 	return all

@@ -15,6 +15,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/testing/testrun"
 )
 
 // foreignNames look like ours, but do not have to exist.
@@ -226,6 +227,7 @@ func wrongMentions(t *testing.T, files fs.FS) (wrong []string) {
 
 // TestMentionedNamesExist reads the messages, the help, the manual, the Helm chart and the alert rules.
 func TestMentionedNamesExist(t *testing.T) {
+	testrun.Tier2(t)
 	if wrong := wrongMentions(t, os.DirFS("../..")); len(wrong) > 0 {
 		t.Errorf("these names do not exist; correct them, or add them to foreignNames:\n%s", strings.Join(wrong, "\n"))
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestHTTPRequestRunsNoCommand(t *testing.T) {
@@ -30,6 +32,7 @@ func TestHTTPRequestRunsNoCommand(t *testing.T) {
 }
 
 func TestReplicaAddressIsEscaped(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	metrics := strconv.Itoa(freePort(t))
 	p, port := serve(t, "--metrics-port", metrics, "--repl-diskless-sync-delay", "0")
@@ -45,6 +48,7 @@ func TestReplicaAddressIsEscaped(t *testing.T) {
 }
 
 func TestUnknownAuthDoesNotEchoPassword(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	_, port := serve(t, "--rename-command", "AUTH", "")
 	require.Equal(t, "-ERR unknown command 'AUTH', with args beginning with: (redacted)", dial(t, port).do("AUTH", "hunter2"))

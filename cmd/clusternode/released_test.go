@@ -11,11 +11,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // The tests in this file pin released command lines. Add cases, but do not change or remove them.
 
 func TestReleasedExitStatuses(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	closed := strconv.Itoa(freePort(t))
 	aof := writeFile(t, "a.aof", "*1\r\n$4\r\nPING\r\n")
@@ -51,6 +54,7 @@ func TestReleasedExitStatuses(t *testing.T) {
 }
 
 func TestReleasedServerCommandLines(t *testing.T) {
+	testrun.Tier2(t)
 	for line, want := range map[string]string{
 		"redis.conf":                         "11",
 		"help":                               "11",
@@ -95,6 +99,7 @@ func jsonFields(prefix string, value any) (paths []string) {
 }
 
 func TestReleasedClusterCommandLines(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	port := freePorts(t, 4)
 	p := launch(t, nil, "local", "-port", strconv.Itoa(port), "-primaries=2", "--replicas=1", "-loglevel", "warning", "-dir", t.TempDir(), "--")
@@ -134,6 +139,7 @@ func TestReleasedClusterCommandLines(t *testing.T) {
 // Released completion scripts run "completion words" and read one candidate per line, up to a tab.
 // Later versions may offer more candidates.
 func TestReleasedCompletionScripts(t *testing.T) {
+	testrun.Tier2(t)
 	for line, want := range map[string]string{
 		"cl":                        "cluster",
 		"--port 6379 --maxmemory-p": "--maxmemory-policy",

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestOOMScoreFollowsRole(t *testing.T) {
@@ -49,6 +50,7 @@ func TestOOMScoreFollowsRole(t *testing.T) {
 }
 
 func TestFullOfClientsStillSaves(t *testing.T) {
+	testrun.Tier2(t)
 	const limit = 200
 	first := freePorts(t, 3)
 	port, bus, metrics := first, first+1, first+2

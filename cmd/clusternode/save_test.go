@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // serveIn starts a node in the folder and returns when it serves.
@@ -22,6 +23,7 @@ func serveIn(t *testing.T, dir string, args ...string) (*process, *client) {
 // TestEndSaves: a node with save rules, as there are by default, keeps its data
 // when a signal or SHUTDOWN ends it; one without, or that was told not to, does not.
 func TestEndSaves(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir)
@@ -76,6 +78,7 @@ func TestEndThatCannotSave(t *testing.T) {
 // TestCorruptFile: the node tells what is wrong where, ends with status 1 and
 // leaves the file alone.
 func TestCorruptFile(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir)
@@ -107,6 +110,7 @@ func TestCorruptFile(t *testing.T) {
 }
 
 func TestSecondSIGINTRemovesTheUnfinishedFile(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir, "--rdb-key-save-delay", "1000", "--rdbcompression", "no")
@@ -122,6 +126,7 @@ func TestSecondSIGINTRemovesTheUnfinishedFile(t *testing.T) {
 // TestKilledWhileSaving: the old file is whole, and the next start removes what
 // was begun.
 func TestKilledWhileSaving(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir, "--save", "")
@@ -144,6 +149,7 @@ func TestKilledWhileSaving(t *testing.T) {
 
 // TestLoading: a node that loads listens, and says so.
 func TestLoading(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir)
@@ -187,6 +193,7 @@ func TestLoading(t *testing.T) {
 // TestClusterLoads: a node of a cluster becomes responsible for slots that it has
 // keys of and nobody else has; keys outside of database 0 do not fit.
 func TestClusterLoads(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p, c := serveIn(t, dir)

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestSentinelProcess(t *testing.T) {
@@ -38,6 +40,7 @@ func TestSentinelProcess(t *testing.T) {
 }
 
 func TestSentinelRefusesToStart(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	const noFile = "# Sentinel needs config file on disk to save state. Exiting..."
 	bad := writeFile(t, "sentinel.conf", "port 0\nsentinel auth-pass nobody hunter2\n")

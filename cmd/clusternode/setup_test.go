@@ -10,9 +10,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestInitUsage(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "out")
 	for want, args := range map[string][]string{
@@ -46,6 +48,7 @@ func TestInitZoneEndsWithItsRegion(t *testing.T) {
 
 // TestInitOnOneHost adds a tenant while the cluster forms. One node gets its mode from the command line, and cannot record join.
 func TestInitOnOneHost(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	dir, port := t.TempDir(), freePorts(t, 4)
 	args := []string{"init", "--out", dir, "--cache", "--set", "proxy-tls-port 0", "--set", "metrics-port 0", "--set", "dashboard-port 0"}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // keepaliveTimer reports whether the server's end of the connection has the
@@ -37,6 +38,7 @@ func keepaliveTimer(t *testing.T, nc net.Conn) bool {
 }
 
 func TestTCPKeepalive(t *testing.T) {
+	testrun.Tier2(t)
 	_, port := serve(t)
 	c := dial(t, port)
 	require.Equal(t, "+PONG", c.do("PING"))
@@ -62,6 +64,7 @@ func (p *process) limitFiles(n int) {
 // TestOutOfDescriptors: connections wait in the backlog until there are
 // descriptors again; the others are served, and the log says it once.
 func TestOutOfDescriptors(t *testing.T) {
+	testrun.Tier2(t)
 	p, port := serve(t)
 	first := dial(t, port)
 	require.Equal(t, "+PONG", first.do("PING"))

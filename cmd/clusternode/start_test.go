@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestVersionAndHelp(t *testing.T) {
@@ -28,6 +30,7 @@ func TestVersionAndHelp(t *testing.T) {
 // TestBadConfiguration: the message names where the directive stands, its line
 // and the directive, and nothing is started.
 func TestBadConfiguration(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	file := writeFile(t, "redis.conf", "# a comment\nport 0\nno-such-thing 1\n")
 	good := writeFile(t, "redis.conf", "port 0\n")

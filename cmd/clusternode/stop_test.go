@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestSignalsEndInOrder: status 0, the pid file gone, the port free.
@@ -39,6 +40,7 @@ func TestSignalsEndInOrder(t *testing.T) {
 }
 
 func TestShutdownCommand(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, args := range [][]string{{"SHUTDOWN", "NOSAVE"}, {"SHUTDOWN"}, {"shutdown", "nosave", "now", "force"}} {
 		pidFile := filepath.Join(t.TempDir(), "redis.pid")

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // title is what ps shows of the process.
@@ -40,6 +42,7 @@ func TestProcessTitle(t *testing.T) {
 }
 
 func TestProcessTitleOfCluster(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	p, port := serve(t, "--cluster-enabled", "yes")
 	require.Equal(t, fmt.Sprintf("%s 127.0.0.1:%d [cluster]", p.cmd.Args[0], port), p.title())

@@ -17,6 +17,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/redislog"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -82,6 +83,7 @@ func TestJoinsThroughSeeds(t *testing.T) {
 }
 
 func TestChoosesNoShardWhileItLearnsOfNodes(t *testing.T) {
+	testrun.Tier2(t)
 	seed, _ := start(t, &host{}, "--port", "7001")
 	fresh, log := start(t, &host{}, "--port", "7002", "--cluster-seeds", fmt.Sprintf("127.0.0.1:7001@%d", seed.Node().BusPort()))
 	require.NoError(t, seed.Node().Do(func(m *cluster.Machine, now time.Duration) error {
@@ -105,6 +107,7 @@ func TestWarnsOnceOfAnOpenBus(t *testing.T) {
 }
 
 func TestWritePauseEndsByItself(t *testing.T) {
+	testrun.Tier2(t)
 	h := &host{}
 	b, _ := start(t, h)
 	b.hold(&cluster.Pause{For: time.Hour})

@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
@@ -170,6 +171,7 @@ func TestDirectoryIsLocked(t *testing.T) {
 }
 
 func TestDiskWaitCoversWritesAndFsyncs(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, policy := range []string{"always", "everysec"} {
 		fs := stallfs.New()
@@ -187,6 +189,7 @@ func TestDiskWaitCoversWritesAndFsyncs(t *testing.T) {
 
 // A replica cannot refuse writes, so the commands that its disk does not take must not stay in memory.
 func TestReplicaDropsWhatItCannotWrite(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	fs, dir := stallfs.New(), t.TempDir()
 	n := startNode(t, fs, dir)
@@ -219,6 +222,7 @@ func TestReplicaDropsWhatItCannotWrite(t *testing.T) {
 }
 
 func TestReplicaRestsAfterAFailedRewrite(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	fs := stallfs.New()
 	n := startNode(t, fs, t.TempDir())

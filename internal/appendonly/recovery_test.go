@@ -9,11 +9,13 @@ import (
 
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
 // After a failed fsync the AOF needs a new base. The writer must not spin meanwhile.
 func TestAOFWriterSleepsDuringRecoveryRewrite(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	fs := stallfs.New()
 	n := startNode(t, fs, t.TempDir(), "appendfsync", "everysec")
@@ -39,6 +41,7 @@ func TestAOFWriterSleepsDuringRecoveryRewrite(t *testing.T) {
 
 // With appendfsync always, replies wait for an fsync again after a failure. No write may be needed to cause it.
 func TestRepliesLeaveAfterRecovery(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, failure := range []string{"write", "fsync"} {
 		fs := stallfs.New()

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/aof"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 	"clusternode/replication"
 )
@@ -24,6 +25,7 @@ func (*testArchive) AwaitUpload(int64)    {}
 
 // The files have rewrites, restarts and new replication IDs, each with a SELECT that is not in the stream.
 func TestTailIsTheReplicationStream(t *testing.T) {
+	testrun.Tier2(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	tail, at := new(Tail), aof.Place{Offset: 1000}
 	var want []Command

@@ -46,6 +46,7 @@ func (s *sim) splitRegions(promotion uint64) (old *sim) {
 // TestSimulationOfAPromotion has faults in both regions, while each applies the retention. The checks of TestSimulation
 // hold for the promoted one.
 func TestSimulationOfAPromotion(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(testrun.Count(4, 100)) {
 		t.Run(fmt.Sprint("SEED=", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -106,6 +107,7 @@ func (s *sim) outliveByOldRegion() {
 }
 
 func TestSimulationNoticesAMissingPromotion(t *testing.T) {
+	testrun.Tier2(t)
 	for promotion, oldRegionWins := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newRegionSim(t, 0)

@@ -40,8 +40,11 @@ func TestSimulation(t *testing.T) {
 	for seed := first; seed < first+uint64(count); seed++ {
 		seeds = append(seeds, seed)
 	}
-	for _, seed := range seeds {
+	for i, seed := range seeds {
 		t.Run(fmt.Sprint("SEED=", seed), func(t *testing.T) {
+			if i >= 2 {
+				testrun.Tier2(t)
+			}
 			synctest.Test(t, func(t *testing.T) { newSim(t, seed).run() })
 		})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -92,6 +93,7 @@ func TestFormationSpreadsZones(t *testing.T) {
 
 // Any series of sizes is reached with exactly the nodes that a StatefulSet provides.
 func TestRandomScaling(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(10) {
 		r := rand.New(rand.NewPCG(seed, 1))
 		s := formed(t, 3, 1, "abcabc")

@@ -6,10 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 func TestProgressCoversAllBatches(t *testing.T) {
+	testrun.Tier2(t)
 	for _, balance := range []Balance{BySlots, ByMemory} {
 		s := &State{Goal: Goal{Balance: balance}, Formed: true}
 		if balance == ByMemory {

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/region"
+	"clusternode/internal/testing/testrun"
 )
 
 const east, west = "east", "west"
@@ -111,6 +112,7 @@ func TestStandbysArePlacedEvenly(t *testing.T) {
 
 // Each region reaches any series of sizes with the nodes that it needs, whichever is active.
 func TestRandomScalingWithRegions(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(8) {
 		r, full := rand.New(rand.NewPCG(seed, 2)), seed%2 == 0
 		perShard := func(replicas int) int {

@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestCanonicalEqualsValid(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	const letters = "-0199999az"
 	for range 20000 {

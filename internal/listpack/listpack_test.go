@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // samples are elements at the limits of every encoding.
@@ -71,6 +73,7 @@ func TestBytes(t *testing.T) {
 }
 
 func TestTwin(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	all := samples()
 	lp, want := AppendEmpty(nil), []string(nil)

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // testAcceptor starts handshakes on a loopback port.
@@ -118,6 +120,7 @@ func TestWriteContinuesAfterTimeout(t *testing.T) {
 }
 
 func TestStalledHandshakes(t *testing.T) {
+	testrun.Tier2(t)
 	settings, _ := testSettings(t)
 	loaded := mustLoad(t, settings)
 	stall := func(a testAcceptor) {

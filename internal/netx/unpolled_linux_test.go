@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // eachUnpolled calls f with a TCP and a TLS connection from Unpoll, the socket beneath it, and its peer.
@@ -46,6 +47,7 @@ func awaitWaiting(t *testing.T, r *readiness) {
 }
 
 func TestUnpolledTransfersInBothDirections(t *testing.T) {
+	testrun.Tier2(t)
 	eachUnpolled(t, func(t *testing.T, nc net.Conn, socket *unpolled, peer net.Conn) {
 		sent := randomBytes(16 << 20)
 		go func() {
@@ -65,6 +67,7 @@ func TestUnpolledTransfersInBothDirections(t *testing.T) {
 }
 
 func TestUnpolledReadsOnAfterTimeouts(t *testing.T) {
+	testrun.Tier2(t)
 	eachUnpolled(t, func(t *testing.T, nc net.Conn, socket *unpolled, peer net.Conn) {
 		buf := make([]byte, 100)
 		for i := range 20 {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/pubsub"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -72,6 +73,7 @@ func TestReplayLogRefusesAnIncompleteHistory(t *testing.T) {
 }
 
 func TestFullReplayLogDropsTheLargestTenant(t *testing.T) {
+	testrun.Tier2(t)
 	for _, age := range []time.Duration{0, replayWindow / 2} {
 		play(t, func(s *scene) {
 			const quiet, noisy = slots.Tenant(0), slots.Tenant(slots.FirstTenantDB)

@@ -49,6 +49,7 @@ func TestAbortCannotBeCaught(t *testing.T) {
 }
 
 func TestLongArgumentsCountAsWork(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for _, call := range []string{
 		`pcall(struct.pack, s)`, `pcall(struct.unpack, s, '')`, `loadstring('', s)`, `pcall(collectgarbage, s)`, `pcall(cjson.decode, s)`,
@@ -66,6 +67,7 @@ func TestLongArgumentsCountAsWork(t *testing.T) {
 }
 
 func TestRecursionEndsInAnError(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	for _, body := range []string{
 		`local function f() error(select(2, pcall(f)), 0) end f()`,
@@ -89,6 +91,7 @@ func setMemoryLimit(t *testing.T, bytes int) {
 }
 
 func TestMemoryLimit(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	setMemoryLimit(t, 4<<20)
 	for _, step := range []string{
@@ -152,6 +155,7 @@ func TestMemoryLimitCountsOnlyReachableData(t *testing.T) {
 }
 
 func TestCompilationLimits(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	numbered := func(format string, n int) string {
 		var b strings.Builder
@@ -183,6 +187,7 @@ func TestCompilationLimits(t *testing.T) {
 const many = 30_000
 
 func TestCodeCountsAsMemory(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	setMemoryLimit(t, 4<<20)
 	assert.Contains(t, evalText(strings.Repeat("f()", 1e6)), "chunk is too large")
@@ -191,6 +196,7 @@ func TestCodeCountsAsMemory(t *testing.T) {
 
 // Each script would keep 40 MB or more alive, in stack slots that it can no longer read or behind the end of strings.
 func TestScriptsKeepNoUncountedMemory(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	setMemoryLimit(t, 4<<20)
 	for _, body := range []string{

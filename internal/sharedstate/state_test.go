@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func randomChanges(r *rand.Rand) (changes []Change) {
@@ -57,6 +59,7 @@ func TestStateAgainstMaps(t *testing.T) {
 }
 
 func TestLimits(t *testing.T) {
+	testrun.Tier2(t)
 	var s *State
 	large := strings.Repeat("x", MaxEntry-100)
 	_, err := s.With(Change{Kind: Library, Name: large, Value: large})

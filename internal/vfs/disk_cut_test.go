@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 var (
@@ -58,6 +60,7 @@ func judge(t *testing.T, d *Disk, n int, done bool, story string, left *Disk) er
 // TestMistakesAreFound: every writer but the right one loses something, and both
 // ways to look find it.
 func TestMistakesAreFound(t *testing.T) {
+	testrun.Tier2(t)
 	for mistake, writer := range writers {
 		t.Run(mistake, func(t *testing.T) {
 			d := NewDisk("/data")

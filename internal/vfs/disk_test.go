@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // text is a file as a test sees it, "" if there is none.
@@ -140,6 +142,7 @@ func (w *twin) step(root string) {
 
 // TestDiskIsAFileSystem: it answers as the machine's does.
 func TestDiskIsAFileSystem(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(25) {
 		root := t.TempDir()
 		w := &twin{t: t, r: rand.New(rand.NewPCG(seed, 0)), fs: [2]FS{OS, NewDisk(root)}}

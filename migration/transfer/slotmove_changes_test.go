@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -50,6 +51,7 @@ func TestMigrationFailsBeyondItsMemoryLimit(t *testing.T) {
 // The client makes two changes for each that the target applies, unless writes are paused. So the target never
 // catches up by itself, however fast the machine is.
 func TestMigrationThrottlesAFasterClient(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startPair(t)
 	source.maxLag.Store(1 << 20)
@@ -80,6 +82,7 @@ func TestMigrationThrottlesAFasterClient(t *testing.T) {
 
 // The target stalls over the last write until the source has given up the pause.
 func TestMigrationContinuesAfterAMissedPause(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startPair(t)
 	var write sync.Once
@@ -97,6 +100,7 @@ func TestMigrationContinuesAfterAMissedPause(t *testing.T) {
 }
 
 func TestMigrationOutlastsASlowLastStep(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startPair(t)
 	target.once("CLUSTER SYNCSLOTS FINISH", func() { time.Sleep(handOverMost + 100*time.Millisecond) })

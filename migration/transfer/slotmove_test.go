@@ -11,6 +11,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -70,6 +71,7 @@ func TestSlotMigration(t *testing.T) {
 }
 
 func TestInterruptedSlotMigration(t *testing.T) {
+	testrun.Tier2(t)
 	for _, c := range []struct {
 		name, state, message string
 		interrupt            func(source, target *testNode)

@@ -15,6 +15,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/spill"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 const mib = 1 << 20
@@ -112,6 +113,7 @@ func (b *bufferTest) requireDropped(cause string) {
 }
 
 func TestStreamWaitsOnDisk(t *testing.T) {
+	testrun.Tier2(t)
 	for _, diskless := range []string{"yes", "no"} {
 		t.Run(diskless, func(t *testing.T) {
 			b := newBufferTest(t, 8*mib, faultyFile{}, "--repl-diskless-sync", diskless)
@@ -136,6 +138,7 @@ func TestStreamWaitsOnDisk(t *testing.T) {
 }
 
 func TestOperatorLimitCountsDisk(t *testing.T) {
+	testrun.Tier2(t)
 	b := newBufferTest(t, 9*mib, faultyFile{}, "--repl-diskless-sync", "no")
 	b.spill(9)
 	b.produce(2 * mib)
@@ -145,6 +148,7 @@ func TestOperatorLimitCountsDisk(t *testing.T) {
 }
 
 func TestUnusableDisk(t *testing.T) {
+	testrun.Tier2(t)
 	for name, c := range map[string]struct {
 		hooks        faultyFile
 		limit, cause string
@@ -177,6 +181,7 @@ func TestDiskBufferOff(t *testing.T) {
 }
 
 func TestDiskBufferYields(t *testing.T) {
+	testrun.Tier2(t)
 	for _, event := range []string{"space", "aof", "quota"} {
 		t.Run(event, func(t *testing.T) {
 			var overQuota atomic.Bool
@@ -222,6 +227,7 @@ func TestDamagedDiskBuffer(t *testing.T) {
 }
 
 func TestHungDisk(t *testing.T) {
+	testrun.Tier2(t)
 	for _, operation := range []string{"write", "read"} {
 		t.Run(operation, func(t *testing.T) {
 			var disk sync.RWMutex
@@ -282,6 +288,7 @@ func TestNoStreamIsKeptForAnRDBDownload(t *testing.T) {
 
 // The replica gets the exact stream while its lag moves at random between memory and a slow, unreliable disk.
 func TestRandomCatchUp(t *testing.T) {
+	testrun.Tier2(t)
 	seed := rand.Uint64()
 	t.Log("seed", seed)
 	random := rand.New(rand.NewPCG(seed, 0))

@@ -22,6 +22,7 @@ import (
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/replication"
@@ -264,6 +265,7 @@ func TestSenderAtTheBarrier(t *testing.T) {
 
 // A replica that cannot be served within its limits gets more at its next try.
 func TestReplicaGrace(t *testing.T) {
+	testrun.Tier2(t)
 	n := newNode(t, "--repl-backlog-size", "16kb")
 	n.hardLimit = 300 << 10
 	slow := n.fullSync()                     // and says nothing: what changes is kept for it

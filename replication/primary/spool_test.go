@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func readNow(read func()) bool {
@@ -41,6 +43,7 @@ func (r *spoolReader) all(pause func()) (got []byte, err error) {
 
 // The slow one gets its bytes from the file, and nobody waits for it.
 func TestSpool(t *testing.T) {
+	testrun.Tier2(t)
 	p := newSpool(t.TempDir(), new(atomic.Int64))
 	p.keep = 256 << 10
 	fast, slow, gone := p.reader(), p.reader(), p.reader()

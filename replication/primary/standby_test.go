@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/replication"
 )
 
@@ -78,6 +79,7 @@ func TestNothingWaitsForASilentStandby(t *testing.T) {
 }
 
 func TestSpoolRunsAheadOfItsReaders(t *testing.T) {
+	testrun.Tier2(t)
 	p := newSpool(t.TempDir(), new(atomic.Int64))
 	p.keep = 256 << 10
 	reader, want := p.reader(), []byte(strings.Repeat("0123456", spoolAhead/4))

@@ -12,12 +12,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // TestEstimateOfReferenceServers gives the results in bench/measurements.md with KEYS=2000000. Without KEYS, each data
 // set is small, and is tried on one server.
 func TestEstimateOfReferenceServers(t *testing.T) {
+	testrun.Tier3(t)
 	keys, err := strconv.Atoi(cmp.Or(os.Getenv("KEYS"), "20000"))
 	require.NoError(t, err)
 	full := os.Getenv("KEYS") != ""
@@ -61,6 +63,7 @@ func TestReferenceServers(t *testing.T) {
 
 // TestHugeElement has values of which MEMORY USAGE and a partial read see either too much or too little.
 func TestHugeElement(t *testing.T) {
+	testrun.Tier3(t)
 	bin, err := testserver.Oracle("redis72")
 	require.NoError(t, err)
 	for _, position := range []int{0, 10_000} {
@@ -99,6 +102,7 @@ func TestSourceDoesNotEvict(t *testing.T) {
 }
 
 func TestUnevenCollections(t *testing.T) {
+	testrun.Tier3(t)
 	for name, c := range map[string]struct {
 		command        string
 		keys, elements int

@@ -12,10 +12,12 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/managed"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestManagedServices(t *testing.T) {
+	testrun.Tier2(t)
 	checkManagedServices(t, startOurs(t, "--enable-debug-command", "yes"))
 }
 
@@ -59,7 +61,10 @@ func TestSourceThatAllowsOnlyInfo(t *testing.T) {
 	require.Subset(t, gapsOf(report), []string{memoryGap, "the settings"})
 }
 
-func TestMonitorFindsCallsAcrossSlots(t *testing.T) { checkMonitor(t, startOurs(t)) }
+func TestMonitorFindsCallsAcrossSlots(t *testing.T) {
+	testrun.Tier2(t)
+	checkMonitor(t, startOurs(t))
+}
 
 func checkMonitor(t *testing.T, source *testserver.Server) {
 	conn, err := client.DialOnce(t.Context(), source.Addr, client.Credentials{})

@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -72,6 +73,7 @@ func checkEstimates(t *testing.T, source *testserver.Server, set dataSet, keys i
 }
 
 func TestEstimateIsWithin15Percent(t *testing.T) {
+	testrun.Tier3(t)
 	for _, set := range dataSets {
 		t.Run(set.name, func(t *testing.T) {
 			t.Parallel() // Most of the time is the pauses between batches.
@@ -81,6 +83,7 @@ func TestEstimateIsWithin15Percent(t *testing.T) {
 }
 
 func TestIncompleteScanAccountsForMissedKeys(t *testing.T) {
+	testrun.Tier2(t)
 	source := startOurs(t)
 	load(t, source.Addr, func(l *loader) {
 		dataSets[0].fill(l, 30_000)

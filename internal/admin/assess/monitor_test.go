@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestCrossSlotCalls(t *testing.T) {
@@ -63,6 +65,7 @@ func FuzzMonitorLine(f *testing.F) {
 }
 
 func TestVerdictAfterLongLines(t *testing.T) {
+	testrun.Tier2(t)
 	long := strings.Repeat(`x\"\xff\\`, 600_000)
 	for args, want := range map[string]Need{
 		`"a" "` + long + `" "b" "y"`:                              Needed,

@@ -168,6 +168,7 @@ func (w *week) Delete(_ context.Context, names ...string) error {
 }
 
 func TestRequestsOfFlushes(t *testing.T) {
+	testrun.Tier2(t)
 	for _, swing := range []float64{0, 0.5} {
 		w := newWeek(swing)
 		for _, s := range w.shards {
@@ -185,6 +186,7 @@ func TestRequestsOfFlushes(t *testing.T) {
 
 // The S3 store starts a listing a little before the name that it is given, which the generated week does not imitate.
 func TestFlushesSkipsLargeBasesInS3(t *testing.T) {
+	testrun.Tier2(t)
 	const parts = 10_000
 	w := newWeek(0)
 	w.shards = w.shards[:1]
@@ -237,6 +239,7 @@ func TestFlushesSkipsLargeBasesInS3(t *testing.T) {
 
 // The shards are at evenly spread times of their daily cycle, so one round stands for the average one.
 func TestRequestsOfUpkeep(t *testing.T) {
+	testrun.Tier3(t)
 	testrun.SkipRace(t)
 	w := newWeek(0.5)
 	for _, s := range w.shards {
@@ -260,6 +263,7 @@ func TestRequestsOfUpkeep(t *testing.T) {
 }
 
 func TestRequestsOfAPlan(t *testing.T) {
+	testrun.Tier2(t)
 	w := newWeek(0.5)
 	const age = 3 * daySegments
 	s, at := w.shards[0], w.now.Add(-age*time.Second)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -41,6 +42,7 @@ func (r repeatedByte) Read(p []byte) (int, error) {
 }
 
 func TestHashingReaderDoesNotHoldLongStrings(t *testing.T) {
+	testrun.Tier2(t)
 	const size = 32 << 20
 	read := func(last string) resp.Value {
 		in := io.MultiReader(strings.NewReader("*1\r\n$33554432\r\n"), io.LimitReader(repeatedByte('x'), size-1), strings.NewReader(last+"\r\n"))

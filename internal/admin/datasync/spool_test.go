@@ -9,9 +9,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestSpool(t *testing.T) {
+	testrun.Tier2(t)
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	s := newSpool(t.Context())

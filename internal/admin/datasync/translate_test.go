@@ -19,6 +19,7 @@ import (
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/keyspec"
 	"clusternode/internal/encoding/idmp"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -233,6 +234,7 @@ func TestTranslateLeavesOut(t *testing.T) {
 }
 
 func TestTranslateReportsDifferences(t *testing.T) {
+	testrun.Tier2(t)
 	for stream, want := range map[string]Difference{
 		"XTRIM s MAXLEN 7 ACKED":                                  inexactTrim,
 		"XTRIM s MINID = 7 ACKED":                                 inexactTrim,

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/bitflip"
+	"clusternode/internal/testing/testrun"
 	"clusternode/rdb"
 )
 
@@ -58,6 +59,7 @@ func TestCheckRDB(t *testing.T) {
 
 // These values have the bytes of an end marker and a zero checksum at several offsets.
 func TestFlippedBitsLoseNoKeys(t *testing.T) {
+	testrun.Tier2(t)
 	var out bytes.Buffer
 	w := rdb.NewFileWriter(&out, rdb.FileOptions{Checksum: true})
 	require.NoError(t, w.Header(nil))

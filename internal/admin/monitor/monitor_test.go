@@ -19,6 +19,7 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -121,6 +122,7 @@ func allAnswer(st *overview.State) bool {
 }
 
 func TestMonitorFiveHundredNodes(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	st := startPolledCluster(t, 500).monitor(t)(allAnswer)
 	require.Equal(t, "All 16,384 slots are served by 250 primaries with 250 replicas.", st.Health.Text)
@@ -136,6 +138,7 @@ func TestMonitorFiveHundredNodes(t *testing.T) {
 }
 
 func TestMonitorGoesOnWithoutAHungNode(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	c := startPolledCluster(t, 4)
 	until := c.monitor(t)

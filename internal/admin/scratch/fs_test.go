@@ -12,10 +12,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
 )
 
 func TestRandomOperations(t *testing.T) {
+	testrun.Tier2(t)
 	t.Setenv("TMPDIR", t.TempDir())
 	root, err := New()
 	require.NoError(t, err)

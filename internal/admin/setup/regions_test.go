@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func placed(region string, nodes []Node) []Node {
@@ -18,6 +20,7 @@ func placed(region string, nodes []Node) []Node {
 }
 
 func TestRegions(t *testing.T) {
+	testrun.Tier2(t)
 	nodes := slices.Concat(placed("east", parseAll(t, "e1 e2 e3 e4 e5 e6")), placed("west", parseAll(t, "w1 w2 w3")))
 	for maxmemory, backlog := range map[string]string{"": "3.5%", "4gb": "409mb", "20%": "2%", "0": "3.5%"} {
 		o := Options{Dir: t.TempDir(), Nodes: nodes}

@@ -17,6 +17,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/admin/profile"
+	"clusternode/internal/testing/testrun"
 )
 
 func parseAll(t *testing.T, hosts string) (nodes []Node) {
@@ -118,6 +119,7 @@ func TestWriteNewCluster(t *testing.T) {
 }
 
 func TestSizeAndMemory(t *testing.T) {
+	testrun.Tier2(t)
 	for _, c := range []struct {
 		hosts string
 		o     Options

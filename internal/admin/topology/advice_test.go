@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestAdviceForUnreachableNodes(t *testing.T) {
@@ -78,6 +79,7 @@ func TestEntryOfAReplacedNode(t *testing.T) {
 }
 
 func TestReplicationCycleKeepsItsSlots(t *testing.T) {
+	testrun.Tier2(t)
 	a, r, s, gone := member(t, "a", "0-99"), member(t, "r", ""), member(t, "s", ""), member(t, "g", "")
 	r.Flags, r.Primary = []string{"slave"}, "s"
 	s.Flags, s.Primary, s.Keys = []string{"slave"}, "r", 1

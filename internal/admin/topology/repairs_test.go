@@ -5,10 +5,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
 func TestRepairs(t *testing.T) {
+	testrun.Tier2(t)
 	const rest = "8000-16383"
 	move := func(id string) map[slots.Slot]string { return map[slots.Slot]string{5: id} }
 	for name, c := range map[string]struct {

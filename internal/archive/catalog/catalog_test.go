@@ -16,6 +16,7 @@ import (
 
 	"clusternode/internal/archive/format"
 	"clusternode/internal/archive/store"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -275,6 +276,7 @@ func (m *model) requireLatest(l *Lineage, want counts) {
 }
 
 func TestEveryTimeRestoresWithinTheClockSkew(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(40) {
 		skew := int64(seed%4) * 1000
 		m, times := simulate(t, seed, skew)
@@ -295,6 +297,7 @@ func TestEveryTimeRestoresWithinTheClockSkew(t *testing.T) {
 }
 
 func TestAMissingObjectNeverGivesWrongData(t *testing.T) {
+	testrun.Tier2(t)
 	m, times := simulate(t, 1, 0)
 	gaps := 0
 	for _, name := range m.names("") {
@@ -322,6 +325,7 @@ func TestAMissingObjectNeverGivesWrongData(t *testing.T) {
 }
 
 func TestRetentionKeepsEveryPointOfThePeriod(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(10) {
 		m, times := simulate(t, seed, 0)
 		for _, period := range []time.Duration{time.Minute, 30 * time.Second, time.Millisecond} {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -188,6 +189,7 @@ func TestAKilledCopyExpires(t *testing.T) {
 // A primary goes through mistaken promotions of its replicas, failovers and crashes. If they are far enough apart, each
 // time restores its data. Otherwise a time may also be refused or doubted, but other data never passes for it.
 func TestRandomMistakesAndFailovers(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(200) {
 		m, r := newModel(t), rand.New(rand.NewPCG(seed, 0))
 		s, truth, apart := m.standalone(), map[int64]int{}, seed%2 == 0

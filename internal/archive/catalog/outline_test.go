@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -59,6 +60,7 @@ func longStreams(t *testing.T, seed uint64) (*model, []*shard, []int64) {
 const outlineSeeds = 20
 
 func TestAnOutlineRestoresTheSameDataOrFails(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(outlineSeeds) {
 		m, _, times := longStreams(t, seed)
 		full := m.load().Lineages[0]
@@ -81,6 +83,7 @@ func TestAnOutlineRestoresTheSameDataOrFails(t *testing.T) {
 }
 
 func TestUpkeepAgreesWithAFullListing(t *testing.T) {
+	testrun.Tier2(t)
 	seeds := []uint64{95, 139} // they lose the last layout of a parent branch, and the first segment of a layout
 	for seed := range uint64(outlineSeeds) {
 		seeds = append(seeds, seed)
@@ -118,6 +121,7 @@ func TestUpkeepAgreesWithAFullListing(t *testing.T) {
 }
 
 func TestASearchListsEverySegmentOfItsPeriod(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(outlineSeeds) {
 		m, _, times := longStreams(t, seed)
 		since := times[int(seed)%len(times)]

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/archive/format"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -106,6 +107,7 @@ func simulateRollbacks(m *model, r *rand.Rand, check func()) (down map[int64]boo
 }
 
 func TestRollbacksNeverChangeThePast(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(12) {
 		m, r := newModel(t), rand.New(rand.NewPCG(seed, 1))
 		answered := map[int64]bool{}

@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/s3server"
+	"clusternode/internal/testing/testrun"
 )
 
 // openInBubble returns a store whose server runs on the fake clock. It is a tool's store if waiting is set.
@@ -156,6 +157,7 @@ func inEachOutage(t *testing.T, f func(t *testing.T, s *bucket, kind string)) {
 }
 
 func TestToolOutlastsAnOutage(t *testing.T) {
+	testrun.Tier2(t)
 	inEachOutage(t, func(t *testing.T, s *bucket, kind string) {
 		told := 0
 		s.notices.waiting = func(error) { told++ }
@@ -166,6 +168,7 @@ func TestToolOutlastsAnOutage(t *testing.T) {
 }
 
 func TestInterruptEndsRetries(t *testing.T) {
+	testrun.Tier2(t)
 	inEachOutage(t, func(t *testing.T, s *bucket, kind string) {
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Minute, cancel)
@@ -223,6 +226,7 @@ func TestToolWaitsForASlowServer(t *testing.T) {
 }
 
 func TestNodeListsAFlakyStore(t *testing.T) {
+	testrun.Tier2(t)
 	synctest.Test(t, func(t *testing.T) {
 		const pages = 600
 		s := openInBubble(t, nil, s3server.FailOneInTen(1, &fakeS3{pages: pages}).ServeHTTP)
@@ -286,6 +290,7 @@ func TestUnreadableUploadIsNotRepeated(t *testing.T) {
 }
 
 func TestOtherReplyIsNoEmptyListing(t *testing.T) {
+	testrun.Tier2(t)
 	const declaration = `<?xml version="1.0" encoding="UTF-8"?>` + "\n"
 	for reply, want := range map[string]string{
 		"<html><body>Sign in</body></html>": "check the endpoint",

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/s3server"
+	"clusternode/internal/testing/testrun"
 )
 
 // interrupter is a reader that calls itself and ends.
@@ -26,6 +27,7 @@ func (f interrupter) Read([]byte) (int, error) {
 }
 
 func TestSeaweedFS(t *testing.T) {
+	testrun.Tier3(t)
 	ctx, server := t.Context(), s3server.Start(t)
 	s3server.SetCredentials()
 	open := func(t *testing.T) Streaming {

@@ -22,6 +22,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // TestMain keeps the tests from using the credentials or the endpoints of their environment.
@@ -83,6 +85,7 @@ func TestOpenRefuses(t *testing.T) {
 }
 
 func TestS3Errors(t *testing.T) {
+	testrun.Tier2(t)
 	for _, c := range []struct {
 		status     int
 		code, want string
@@ -159,6 +162,7 @@ func TestS3ResumesADownload(t *testing.T) {
 }
 
 func TestS3ListsShortPages(t *testing.T) {
+	testrun.Tier2(t)
 	s := openMock(t, func(w http.ResponseWriter, r *http.Request) {
 		token := r.URL.Query().Get("continuation-token")
 		if len(token) == 4 || r.URL.Query().Get("start-after") == "p/b/c" {
@@ -191,6 +195,7 @@ func TestS3DeletesInBatches(t *testing.T) {
 }
 
 func TestS3AbortsAFailedCompletion(t *testing.T) {
+	testrun.Tier2(t)
 	var aborted atomic.Bool
 	s := openMock(t, func(w http.ResponseWriter, r *http.Request) {
 		io.Copy(io.Discard, r.Body)

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 var arraySample = sample{
@@ -28,6 +29,7 @@ func (n *node) savedVersion() string {
 }
 
 func TestOnlyFilesWithArraysHaveVersion14(t *testing.T) {
+	testrun.Tier2(t)
 	n := start(t)
 	for _, value := range []string{"flat", content(0) + long} {
 		for _, script := range []string{
@@ -79,6 +81,7 @@ func TestArrayEvents(t *testing.T) {
 }
 
 func TestArrayPatternsHaveAWorkLimit(t *testing.T) {
+	testrun.Tier2(t)
 	n := start(t)
 	n.do("ARSET", "a", "0", strings.Repeat("ab", 200)+"c", strings.Repeat("ab", 10_000))
 	for kind, pattern := range map[string]string{"RE": strings.Repeat("[ab]{255}", 200) + "c", "GLOB": "*" + strings.Repeat("ab", 10_000) + "c*"} {

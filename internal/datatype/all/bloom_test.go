@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"clusternode/internal/sys/osproc"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -107,6 +108,7 @@ func (n *node) copyChunks(from, to string) {
 }
 
 func TestBloomKeepsItsItemsAndErrorRate(t *testing.T) {
+	testrun.Tier2(t)
 	const items = 20000
 	numbers := func(command, key string, from int) words {
 		args := words{command, key}

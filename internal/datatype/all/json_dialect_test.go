@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 
@@ -97,6 +98,7 @@ func (s jsonSource) serve(nc net.Conn, partial bool, links chan<- net.Conn) {
 }
 
 func TestJSONDialectReachesChainedReplicasAndTheAOF(t *testing.T) {
+	testrun.Tier2(t)
 	for i, s := range jsonSources {
 		for _, partial := range []bool{false, true} {
 			t.Run(fmt.Sprint(s.version, " partial ", partial), func(t *testing.T) {
@@ -121,6 +123,7 @@ func TestJSONDialectReachesChainedReplicasAndTheAOF(t *testing.T) {
 }
 
 func TestJSONForeignAOFGivesTheSameDataAtEveryStart(t *testing.T) {
+	testrun.Tier2(t)
 	for _, s := range jsonSources {
 		dir := t.TempDir()
 		require.NoError(t, os.Mkdir(filepath.Join(dir, "appendonlydir"), 0o700))

@@ -15,6 +15,7 @@ import (
 
 	"clusternode/internal/testing/jsoncases"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 )
@@ -114,6 +115,7 @@ func recordJSON(t *testing.T, modules string, cases []jsoncases.Case) {
 
 // With ORACLE_MODULES, the test first records Redis again.
 func TestJSONMatchesRedis(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	cases := jsoncases.First(2000)
 	if modules := os.Getenv("ORACLE_MODULES"); modules != "" {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 var jsonSample = sample{
@@ -88,6 +90,7 @@ func TestJSONReplies(t *testing.T) {
 }
 
 func TestJSONLimits(t *testing.T) {
+	testrun.Tier2(t)
 	n := start(t)
 	deep := strings.Repeat("[", 127) + strings.Repeat("]", 127)
 	n.jsonDialogue(`
@@ -100,6 +103,7 @@ func TestJSONLimits(t *testing.T) {
 
 // The document is above the size from which it is saved in pieces and rewritten as several commands.
 func TestJSONLargeDocumentIsCompactAndSurvivesTheAOF(t *testing.T) {
+	testrun.Tier2(t)
 	var rows, members []string
 	for i := range 15000 {
 		rows = append(rows, fmt.Sprintf(`{"id":%d,"name":"user %d","tags":["a",null],"score":1.5}`, i, i))
@@ -132,6 +136,7 @@ func TestJSONEvents(t *testing.T) {
 }
 
 func TestJSONCompareIgnoresOnlyMemberOrderAndPackedDigits(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	a, b := start(t), start(t)
 	a.do("JSON.SET", "k", "$", `{"a":[1,"x"],"b":[0.1]}`)

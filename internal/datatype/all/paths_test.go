@@ -11,12 +11,14 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 	"clusternode/slots"
 )
 
 func TestCopyAndRename(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := start(t)
 	want := n.fill()
@@ -36,6 +38,7 @@ func TestCopyAndRename(t *testing.T) {
 }
 
 func TestDumpAndRestore(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	from, to := start(t), start(t)
 	want := from.fill()
@@ -47,6 +50,7 @@ func TestDumpAndRestore(t *testing.T) {
 }
 
 func TestSnapshotIsPointInTime(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := start(t)
 	want := n.fill()
@@ -72,6 +76,7 @@ func TestSnapshotIsPointInTime(t *testing.T) {
 }
 
 func TestAOFRewrite(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for _, preamble := range []string{"yes", "no"} {
 		t.Run("preamble "+preamble, func(t *testing.T) {
@@ -92,6 +97,7 @@ func TestAOFRewrite(t *testing.T) {
 }
 
 func TestReplication(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, replica := start(t), start(t)
 	want := primary.fill()
@@ -137,6 +143,7 @@ func awaitMigrated(from, to *node) {
 }
 
 func TestAtomicSlotMigration(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	from, to, want := twoShards(t)
 	from.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", slot, slot, "NODE", to.do("CLUSTER", "MYID").Str)
@@ -145,6 +152,7 @@ func TestAtomicSlotMigration(t *testing.T) {
 }
 
 func TestKeyByKeySlotMigration(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	from, to, want := twoShards(t)
 	toID := to.do("CLUSTER", "MYID").Str
@@ -171,6 +179,7 @@ func TestKeyByKeySlotMigration(t *testing.T) {
 }
 
 func TestEvictionFreesEverything(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := start(t, "--maxmemory-policy", "volatile-random")
 	empty := n.info("used_memory_dataset")
@@ -198,6 +207,7 @@ func TestEvictionFreesEverything(t *testing.T) {
 }
 
 func TestBackupRestoreAndCompare(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	// The payloads of the two sides differ in their bytes.
 	from, to := singleShard(t), singleShard(t, "--rdbcompression", "no")

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"clusternode/internal/testing/difftest"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 
@@ -189,6 +190,7 @@ func (p sketchPair) exchange(key string) {
 }
 
 func TestSketchesMatchRedisBloom(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, run := range sketchRuns {
 		t.Run(name, func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 
 	"clusternode/internal/admin/compare"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/verify/digest"
 )
 
@@ -46,6 +47,7 @@ func differentKeys(t *testing.T, primary *node) map[string]string {
 }
 
 func TestVerifyCoversAllTypes(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, replica := verifiedPair(t)
 	primary.fill()
@@ -75,6 +77,7 @@ func (n *node) scanSum() uint64 {
 }
 
 func TestVerifyEqualityRules(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	const group = "XADD K 1-1 f v; XGROUP CREATE K g 0; XREADGROUP GROUP g c STREAMS K >"
 	cases := []struct{ both, onReplica, kind string }{
@@ -122,6 +125,7 @@ func TestVerifyEqualityRules(t *testing.T) {
 }
 
 func TestScheduledVerificationGivesWayToSnapshots(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, replica := verifiedPair(t)
 	var writes []words

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/datatype"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 
 	"github.com/stretchr/testify/require"
@@ -66,6 +67,7 @@ func randomWrite(r *rand.Rand, a *editor, kind int) (apply func(model map[uint64
 }
 
 func TestFailedWriteChangesNothing(t *testing.T) {
+	testrun.Tier2(t)
 	failed, succeeded := 0, 0
 	for seed := range 2 * valueKinds {
 		r := rand.New(rand.NewPCG(uint64(seed), 2))
@@ -133,6 +135,7 @@ func TestFailedResizeChangesNothing(t *testing.T) {
 }
 
 func TestAppendsDuringSnapshotsAndWithoutMemory(t *testing.T) {
+	testrun.Tier2(t)
 	failed := 0
 	for seed := range 2 * valueKinds {
 		r := rand.New(rand.NewPCG(uint64(seed), 3))

@@ -12,6 +12,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/datatype"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 
 	"github.com/stretchr/testify/require"
@@ -90,6 +91,7 @@ func requireContent(t *testing.T, a view, model map[uint64]string, s span) {
 }
 
 func TestEditorAgainstAMap(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range 3 * valueKinds {
 		r := rand.New(rand.NewPCG(uint64(seed), 0))
 		h, model := newHost(t, 0), map[uint64]string{}

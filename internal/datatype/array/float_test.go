@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestSplitDecimalAgainstARegexp(t *testing.T) {
@@ -31,6 +33,7 @@ func TestSplitDecimalAgainstARegexp(t *testing.T) {
 }
 
 func TestElementsKeepTheirText(t *testing.T) {
+	testrun.Tier2(t)
 	texts := strings.Fields("0.0 -0.0 0.5 -0.5 0.03125 0.00390625 0.001953125 10.0 1.50 01.5 -9999999999999.5 99999999999999.5 " +
 		"4611686018427387903 4611686018427387904 -4611686018427387904 -4611686018427387905 -9223372036854775808")
 	r := rand.New(rand.NewPCG(3, 4))

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"clusternode/arena"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 
 	"github.com/stretchr/testify/require"
@@ -26,6 +27,7 @@ func beginsWith(text, prefix []rune, edits int) bool {
 }
 
 func FuzzCompleteAgainstBruteForce(f *testing.F) {
+	testrun.Tier2(f)
 	random := rand.New(rand.NewPCG(1, 2))
 	word := func(longest int) (w []byte) {
 		for range random.IntN(longest + 1) {

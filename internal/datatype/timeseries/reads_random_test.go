@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // readScript generates series and queries for them. Each key {n}s may have a compacted key {n}d.
@@ -156,6 +158,7 @@ func (g readScript) next() string {
 }
 
 func TestRandomReadsAgreeWithModule(t *testing.T) {
+	testrun.Tier2(t)
 	p := newPair(t, "reads")
 	seeds := 8
 	if os.Getenv("ORACLE_MODULES") != "" && !*record {

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestReadsWhereTheModuleErrs(t *testing.T) {
@@ -29,6 +30,7 @@ func TestReadsWhereTheModuleErrs(t *testing.T) {
 }
 
 func TestReadLimits(t *testing.T) {
+	testrun.Tier2(t)
 	n := start(t)
 	n.run("TS.ADD far 0 1 LABELS a b; TS.ADD far 9223372036854775807 1")
 	for _, query := range []string{
@@ -108,6 +110,7 @@ func TestLabelIndexCountsAsMemory(t *testing.T) {
 
 // Queries share the builds of the index, and must find the series whose label stays.
 func TestLabelQueriesDuringWrites(t *testing.T) {
+	testrun.Tier2(t)
 	n := start(t)
 	const stable = 1500
 	n.do("EVAL", "for i = 1, ARGV[1] do redis.call('TS.ADD', '{' .. i % 5 .. '}' .. i, 1, 1, 'LABELS', 'l', 1, 'm', 1) end", "0", strconv.Itoa(stable))

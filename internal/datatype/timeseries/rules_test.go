@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -96,6 +97,7 @@ func TestKeyspaceEvents(t *testing.T) {
 
 // Each source's rule writes into the slot of the next source, whose writer changes that slot's table meanwhile.
 func TestRulesAcrossSlotsRunConcurrently(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	const samples = 500
 	forms := []string{"TS.ADD KEY TIME 1", "TS.MADD KEY TIME 1", "MULTI; TS.ADD KEY TIME 1; EXEC", "EVAL redis.call(unpack(ARGV)) 0 TS.ADD KEY TIME 1",

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"clusternode/internal/testing/difftest"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -104,6 +105,7 @@ func withoutMemory(args []string, reply *resp.Value) {
 }
 
 func TestWritesMatchTheModule(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, run := range map[string]struct {
 		templates []string

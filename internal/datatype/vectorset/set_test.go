@@ -13,6 +13,7 @@ import (
 	"clusternode/arena"
 	"clusternode/internal/datatype"
 	"clusternode/internal/encoding/varint"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 
 	"github.com/stretchr/testify/require"
@@ -115,6 +116,7 @@ func reachable(s *set) int {
 }
 
 func TestChangesAgainstAModelDuringSnapshots(t *testing.T) {
+	testrun.Tier2(t)
 	for _, p := range []parameters{{dim: 12, m: 4, quant: quantInt8}, {dim: 9, m: 16}, {dim: 70, m: 5, quant: quantBinary}} {
 		s, sp := newSet(t, p, 0)
 		random := rand.New(rand.NewPCG(1, uint64(p.dim)))
@@ -139,6 +141,7 @@ func TestChangesAgainstAModelDuringSnapshots(t *testing.T) {
 }
 
 func TestFailedChangeLeavesTheContent(t *testing.T) {
+	testrun.Tier2(t)
 	s, sp := newSet(t, parameters{dim: 64, m: 4}, 5<<20)
 	random := rand.New(rand.NewPCG(3, 4))
 	next, model := clustered(random, 64), map[string]string{}
@@ -175,6 +178,7 @@ func recall(s *set, next func() []float32) float64 {
 }
 
 func TestRecallSurvivesRemovalsAndDuplicates(t *testing.T) {
+	testrun.Tier2(t)
 	var plain float64
 	for _, duplicates := range []bool{false, true} {
 		s, _ := newSet(t, parameters{dim: 32, m: defaultM, quant: quantInt8}, 0)

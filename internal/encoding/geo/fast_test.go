@@ -7,9 +7,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestFastTrigMatchesSlow(t *testing.T) {
+	testrun.Tier2(t)
 	check := func(x float64) {
 		if sin(x) != sine(x, 0).hi || cos(x) != sine(x, 1).hi || math.Abs(x) <= 1 && asin(x) != slowAsin(x) {
 			t.Fatalf("the results differ at %v", x)
@@ -34,6 +37,7 @@ func TestFastTrigMatchesSlow(t *testing.T) {
 }
 
 func TestFormatMatchesStrconv(t *testing.T) {
+	testrun.Tier2(t)
 	values := []float64{0, 0.03125, 0.09375, 0.99995, 9.99999, 180, 0x1p-11, 0x1p52, 0x1p52 - 0.5, math.Inf(1), math.NaN()}
 	r := rand.New(rand.NewPCG(5, 5))
 	for range 5000 {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestKnownPlaces(t *testing.T) {
@@ -69,6 +71,7 @@ func TestCover(t *testing.T) {
 
 // TestTrig: sines are within half a unit of the last place of what 200 bits say.
 func TestTrig(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(3, 3))
 	for range 5000 {
 		x := (r.Float64()*2 - 1) * 3.2

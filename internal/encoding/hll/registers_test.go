@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // randomRegisters are scattered or adjacent, with few or many different values.
@@ -19,6 +21,7 @@ func randomRegisters(r *rand.Rand) (registers [Registers]byte) {
 }
 
 func TestRaiseAllMatchesRaise(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(5, 6))
 	for range 300 {
 		limit := []int{0, 300, 3000, 20000}[r.IntN(4)]

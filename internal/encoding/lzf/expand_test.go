@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // expandBytewise is the format's definition.
@@ -35,6 +37,7 @@ func expandBytewise(src []byte) (out []byte, ok bool) {
 }
 
 func TestDecompressAgainstBytewise(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 3000 {
 		var src []byte

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // Lengths that redis-server writes (serializedlength of DEBUG OBJECT, without
@@ -31,6 +33,7 @@ func TestCompressedLengths(t *testing.T) {
 }
 
 func TestRoundTrip(t *testing.T) {
+	testrun.Tier2(t)
 	var c Compressor
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 3000 {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // compressBytewise makes the choices of Compress one byte at a time.
@@ -49,6 +51,7 @@ func compressBytewise(src []byte, limit int) (dst []byte, ok bool) {
 }
 
 func TestAgainstBytewise(t *testing.T) {
+	testrun.Tier2(t)
 	var c Compressor
 	r := rand.New(rand.NewPCG(3, 4))
 	for round := range 1500 {

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 const attributes = `{"n":5,"s":"caf\u00e9 \"\ud83d\ude00\"","t":true,"nul":null,"a":[1,"x"],"o":{"k":"}"},"k\u0041":7,"a-b":"12"}`
@@ -32,6 +34,7 @@ func TestSyntaxErrors(t *testing.T) {
 }
 
 func TestLimits(t *testing.T) {
+	testrun.Tier2(t)
 	deep, err := Compile([]byte(strings.Repeat("(", 100_000) + "1" + strings.Repeat(")", 100_000)))
 	require.NoError(t, err)
 	matches, _ := deep.Match([]byte("{}"), 1)

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/netx/reactor"
+	"clusternode/internal/testing/testrun"
 )
 
 // side is a link that is flushed only when it has asked for that, or its connection has not taken everything.
@@ -39,6 +40,7 @@ func (s *side) sendTo(t *testing.T, peer *side, most int) (opened []*Channel) {
 
 // All bytes arrive in order although one channel is never read, and each end acts only when it is woken.
 func TestChannelsAreIndependent(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(5) {
 		rng := rand.New(rand.NewPCG(seed, 0))
 		text := make([]byte, 3*reactor.Window)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func withBothBatchers(t *testing.T, f func(t *testing.T, b *Batcher)) {
@@ -43,6 +45,7 @@ func TestRingLayouts(t *testing.T) {
 
 // Each socket delivers exactly the bytes that were reported as written, also when it is full or empty.
 func TestBatchesKeepEachStream(t *testing.T) {
+	testrun.Tier2(t)
 	withBothBatchers(t, func(t *testing.T, b *Batcher) {
 		rng, source := rand.New(rand.NewPCG(1, 2)), make([]byte, 16<<10)
 		_, _ = rand.NewChaCha8([32]byte{}).Read(source)

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/sys/bufpool"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestShortHeldRepliesShareChunks(t *testing.T) {
@@ -59,6 +60,7 @@ func TestQueue(t *testing.T) {
 
 // A buffer goes back to the pool only when it was sent, and never if other clients share it.
 func TestQueueReusesOnlyItsSentBuffers(t *testing.T) {
+	testrun.Tier2(t)
 	const size = MaxChunk + 1
 	r := rand.New(rand.NewPCG(2, 2))
 	shared := append(bufpool.Get(size), bytes.Repeat([]byte{'s'}, size)...)

@@ -15,6 +15,7 @@ import (
 
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // states return a function that keeps a goroutine in a scheduler state, and one that releases it.
@@ -70,6 +71,7 @@ func nest(depth int, f func()) {
 
 // The cases are not parallel, because a sample sees the whole process.
 func TestWhatCountsAsWork(t *testing.T) {
+	testrun.Tier2(t)
 	const active = "computing sleep read"
 	for name, tc := range map[string]struct {
 		mark func(func())

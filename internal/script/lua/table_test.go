@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // countingHost counts polls, which measure work without a clock.
@@ -23,6 +25,7 @@ func withState(t *testing.T, f func(L *State)) (polls int) {
 }
 
 func TestTableAgreesWithAMap(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(200) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		withState(t, func(L *State) {
@@ -94,6 +97,7 @@ func TestSlowLengthCountsAsWork(t *testing.T) {
 }
 
 func TestChurnTakesConstantWorkAndSpace(t *testing.T) {
+	testrun.Tier2(t)
 	const steps = 100_000
 	for _, elements := range []int{0, 50_000} {
 		for _, window := range []int{1, 7, 15, 16, 1023, 1024} {

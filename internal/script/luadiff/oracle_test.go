@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -71,6 +72,7 @@ func TestRecordingsMatchRedis(t *testing.T) {
 }
 
 func TestGeneratedPrograms(t *testing.T) {
+	testrun.Tier3(t)
 	grammars := map[string]probe{
 		"language": trace, "jumps": trace, "library": values, "codecs": values, "tables": values, "replies": replies, "errors": replies,
 	}

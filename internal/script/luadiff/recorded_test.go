@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // A probe runs a piece of Lua and describes the outcome.
@@ -73,6 +75,7 @@ func parseCase(line string) (code, reply string, ok bool) {
 }
 
 func TestRecordedCases(t *testing.T) {
+	testrun.Tier2(t)
 	known := map[string]string{}
 	for _, line := range readLines(t, "differences.tsv") {
 		if code, reply, ok := parseCase(line); ok {

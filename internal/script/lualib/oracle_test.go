@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -53,6 +54,7 @@ func TestOracleRecording(t *testing.T) {
 }
 
 func TestOracleGeneratedScripts(t *testing.T) {
+	testrun.Tier3(t)
 	for name, generate := range map[string]func(scriptSource) string{
 		"pattern": scriptSource.pattern, "format": scriptSource.format, "tonumber": scriptSource.toNumber,
 		"sort": scriptSource.sort, "math": scriptSource.math, "arguments": scriptSource.arguments,

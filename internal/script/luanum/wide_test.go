@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func precise(x float64) *big.Float { return new(big.Float).SetPrec(200).SetFloat64(x) }
@@ -44,6 +46,7 @@ func requireRounded(t *testing.T, want *big.Float, got, limit float64, args ...a
 }
 
 func TestRoundingAgainstBigFloat(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 4000 {
 		x := []float64{math.Ldexp(1+r.Float64(), r.IntN(2000)-1000), 0.5 + 1.5*r.Float64(), 1 + math.Ldexp(r.Float64()-0.5, -r.IntN(40)), float64(2 + r.IntN(1e6))}[r.IntN(4)]

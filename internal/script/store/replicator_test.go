@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/script"
+	"clusternode/internal/testing/testrun"
 )
 
 type testNode struct {
@@ -64,6 +65,7 @@ func (n *testNode) load(body string, keep bool) string {
 func (n *testNode) has(sha string) bool { return n.cache.BySHA([]byte(sha)) != nil }
 
 func TestScriptsAreCopiedBeforeTheReply(t *testing.T) {
+	testrun.Tier2(t)
 	withNodes(t, func(t *testing.T, a, b, c *testNode) {
 		for _, body := range []string{"", "return '\xff'", "--" + strings.Repeat("x", 3*pieceSize-2)} {
 			sha := a.load(body, false)

@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/script"
 	"clusternode/internal/tenant"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/rdb"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -24,6 +25,7 @@ func (reservingHost) Poll() error               { return nil }
 func (h reservingHost) ReserveMemory(int) error { return h.refusal }
 
 func TestMemoryOfTenantLibraries(t *testing.T) {
+	testrun.Tier2(t)
 	const code = `#!lua name=lib
 		local kept = {}
 		redis.register_function('keep', function() kept[#kept + 1] = string.rep('x', 3e5) return #kept end)

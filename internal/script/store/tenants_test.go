@@ -16,6 +16,7 @@ import (
 )
 
 func TestTenantCacheIsBoundedAndFreed(t *testing.T) {
+	testrun.Tier2(t)
 	testrun.SkipRace(t)
 	var registry tenant.Registry
 	all := NewTenants(&registry, NewReplicator(new(script.Cache), func() []Peer { return nil }))

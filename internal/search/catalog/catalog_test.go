@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -108,6 +109,7 @@ func TestDictionaryIsASet(t *testing.T) {
 }
 
 func TestLargeDictionary(t *testing.T) {
+	testrun.Tier2(t)
 	command := []string{"FT.DICTADD", "d"}
 	for i := range 300_000 {
 		command = append(command, "word"+strconv.Itoa(i))

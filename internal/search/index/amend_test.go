@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/search/schema"
+	"clusternode/internal/testing/testrun"
 )
 
 func articleDefinition(t testing.TB) *schema.Definition {
@@ -28,6 +29,7 @@ func article(def *schema.Definition, id int, state string, likes int) *Document 
 }
 
 func TestAmendmentsIndexNoWords(t *testing.T) {
+	testrun.Tier2(t)
 	const docs = 3000
 	def := articleDefinition(t)
 	ix, heap := newIndex(t, def)

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/search/schema"
+	"clusternode/internal/testing/testrun"
 )
 
 // cjkIndexes returns the same documents in a CJK index, and in an English one with LANGUAGE_FIELD.
@@ -125,6 +126,7 @@ func TestCJKTermsMatchSubstrings(t *testing.T) {
 
 // Release 0.4.0 indexed a CJK document in the language of its index.
 func TestCJKDocumentsMatchWhatTheirWholeWordsMatch(t *testing.T) {
+	testrun.Tier2(t)
 	r, parts := rand.New(rand.NewPCG(3, 4)), []string{"山", "川", "。", "running", "Ｘ", "“", "™", "é", "the"}
 	var bodies []string
 	for range 300 {

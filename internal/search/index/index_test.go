@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/schema"
+	"clusternode/internal/testing/testrun"
 )
 
 func textDefinition() *schema.Definition {
@@ -84,6 +85,7 @@ func TestIndexOptions(t *testing.T) {
 }
 
 func TestWideExpansion(t *testing.T) {
+	testrun.Tier2(t)
 	var body strings.Builder
 	for i := range 20000 {
 		fmt.Fprint(&body, " ww", i)
@@ -114,6 +116,7 @@ func TestCanceledQueryFails(t *testing.T) {
 }
 
 func TestReplacementsDoNotGrowTheIndex(t *testing.T) {
+	testrun.Tier2(t)
 	if testing.Short() {
 		t.Skip("one goroutine, and slow with the race detector")
 	}
@@ -136,6 +139,7 @@ func TestReplacementsDoNotGrowTheIndex(t *testing.T) {
 }
 
 func TestMergesKeepUpWithoutMaintain(t *testing.T) {
+	testrun.Tier2(t)
 	g := newGenerator(4)
 	ix, _ := newIndex(t, textDefinition())
 	ix.merging.maxBuffer = 128 << 10
@@ -148,6 +152,7 @@ func TestMergesKeepUpWithoutMaintain(t *testing.T) {
 }
 
 func TestInterruptedMergesLoseNothing(t *testing.T) {
+	testrun.Tier2(t)
 	for refused := range 10 {
 		g := newGenerator(5)
 		ix, heap := newIndex(t, textDefinition())

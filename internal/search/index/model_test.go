@@ -197,6 +197,7 @@ func (m naive) checkDerived(t *testing.T, g generator, view *View, keys int) {
 }
 
 func TestAgreesWithNaiveEvaluation(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range testrun.Count(3, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g, m, keys := newGenerator(seed), newNaive(), []int{30, 300, 1500}[seed%3]
@@ -227,6 +228,7 @@ func TestAgreesWithNaiveEvaluation(t *testing.T) {
 }
 
 func TestScoresDoNotDependOnShardsOrHistory(t *testing.T) {
+	testrun.Tier2(t)
 	lowerPatternLimits(t, 6)
 	g, m := newGenerator(1), newNaive()
 	ix, _ := newIndex(t, m.def)
@@ -280,6 +282,7 @@ func searchShards(t *testing.T, shards []*View, r *Request) (sum Result, _ error
 }
 
 func TestViewsAreStableDuringWrites(t *testing.T) {
+	testrun.Tier2(t)
 	g, m := newGenerator(2), newNaive()
 	ix, _ := newIndex(t, m.def)
 	var readers sync.WaitGroup

@@ -14,6 +14,7 @@ import (
 
 // Top has its own path for many terms, which works on ranges of documents.
 func TestUnionOfManyTermsHasTheScoresOfItsMatches(t *testing.T) {
+	testrun.Tier2(t)
 	g, def := newGenerator(5), testDefinition()
 	ix, _ := newIndex(t, def)
 	for id := range 40_000 {
@@ -50,6 +51,7 @@ func lowerPatternLimits(t *testing.T, scored int) {
 }
 
 func TestWidePatternsMatchTheSameDocuments(t *testing.T) {
+	testrun.Tier2(t)
 	lowerPatternLimits(t, 2)
 	g, m := newGenerator(6), newNaive()
 	ix, _ := newIndex(t, m.def)

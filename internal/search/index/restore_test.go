@@ -29,6 +29,7 @@ func (m naive) putAll(t *testing.T, g generator, ix *Index) {
 }
 
 func TestLoadedSegmentsAgreeWithNewerKeys(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range testrun.Count(4, 60) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			const keys = 400
@@ -106,6 +107,7 @@ func TestUnusableFilesLeaveTheIndexEmpty(t *testing.T) {
 }
 
 func TestRedefineAddsFields(t *testing.T) {
+	testrun.Tier2(t)
 	for oldFields := 1; oldFields <= vectorField; oldFields++ {
 		g, m := newGenerator(oldFields), newNaive()
 		older := testDefinition()

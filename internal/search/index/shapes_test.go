@@ -11,10 +11,12 @@ import (
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/shape"
+	"clusternode/internal/testing/testrun"
 )
 
 // Package shape tests the relations. This test checks that the cells lose no match.
 func TestShapesMatchAsInAScan(t *testing.T) {
+	testrun.Tier2(t)
 	r := rand.New(rand.NewPCG(5, 6))
 	for _, system := range []string{"FLAT", "SPHERICAL"} {
 		def, err := schema.Parse("i", strings.Fields("SCHEMA s GEOSHAPE "+system))

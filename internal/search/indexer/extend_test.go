@@ -7,10 +7,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // The extension cannot end while the slot of k1 is locked.
 func TestQueriesBypassAnExtension(t *testing.T) {
+	testrun.Tier2(t)
 	f := newFixture(t, 0)
 	f.write("k1", "1")
 	f.read(Scope{})

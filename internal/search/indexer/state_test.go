@@ -9,9 +9,11 @@ import (
 
 	"clusternode/internal/indexstate"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestState(t *testing.T) {
+	testrun.Tier2(t)
 	f := newFixture(t, 0)
 	var overfull atomic.Bool
 	f.options.Overfull = func(int) bool { return overfull.Load() }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func naiveDistance(a, b []rune) int {
@@ -70,6 +72,7 @@ func randomWords(random *rand.Rand, alphabet []string, count int) (words []strin
 }
 
 func TestWalkFindsExactlyTheNearWords(t *testing.T) {
+	testrun.Tier2(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, alphabet := range [][]string{{"a", "b", "c"}, {"a", "\x7f", "é", "ÿ", "語", "\U0010ffff"}, {"a", "é", "\xc3", "\xa9", "\xff", "\ufffd"}} {
 		dictionary := randomWords(random, alphabet, 1500)

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/search/schema"
+	"clusternode/internal/testing/testrun"
 )
 
 // relations lists those that a stored shape has to the shape of a query.
@@ -65,6 +66,7 @@ func randomShape(seed uint64, place func(x, y float64) (float64, float64)) strin
 }
 
 func TestRelationsAreThoseOfTheOGC(t *testing.T) {
+	testrun.Tier2(t)
 	unchanged := func(x, y float64) (float64, float64) { return x, y }
 	// The inverse gnomonic projection turns straight lines into great circles, here across the antimeridian.
 	ontoSphere := func(x, y float64) (float64, float64) {
@@ -129,6 +131,7 @@ func TestInvalidShapes(t *testing.T) {
 }
 
 func TestOnlyIntricatePolygonsAreRefused(t *testing.T) {
+	testrun.Tier2(t)
 	star := func(vertices int, inner float64) string {
 		texts := make([]string, vertices)
 		for i := range texts {

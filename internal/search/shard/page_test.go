@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/plan"
 	"clusternode/internal/search/query"
+	"clusternode/internal/testing/testrun"
 )
 
 // staleMatcher matches the numbers in before, and loads those in after. A negative one is gone.
@@ -58,6 +59,7 @@ func (m *staleMatcher) load(_ context.Context, _ int, documents []*Document) err
 
 // If documents only move back or leave, the first page must be that of the new values.
 func TestPageIsFilledUp(t *testing.T) {
+	testrun.Tier2(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for round := range 300 {
 		m := &staleMatcher{}

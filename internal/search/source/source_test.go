@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/datatype/json/document"
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/schema"
+	"clusternode/internal/testing/testrun"
 )
 
 func newRecord(t testing.TB, words string) *Record {
@@ -128,6 +129,7 @@ func TestJSONReplies(t *testing.T) {
 }
 
 func TestExpensivePath(t *testing.T) {
+	testrun.Tier2(t)
 	r := jsonRecord(t, "SCHEMA $..*..*..*..*..*..x TAG", strings.Repeat("[", 100)+strings.Repeat("]", 100))
 	_, err := r.Document()
 	require.EqualError(t, err, errTooExpensive.Error())

@@ -7,6 +7,7 @@ import (
 
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/schema"
+	"clusternode/internal/testing/testrun"
 
 	"github.com/stretchr/testify/require"
 )
@@ -88,6 +89,7 @@ func TestInvalidAndExtremeValues(t *testing.T) {
 }
 
 func TestFiltersAndRanges(t *testing.T) {
+	testrun.Tier2(t)
 	skipIfShort(t)
 	f := newFixture(t, smallGraph)
 	f.fill(5000)
@@ -128,6 +130,7 @@ func TestFiltersAndRanges(t *testing.T) {
 }
 
 func TestDuplicatesAndZeroVectors(t *testing.T) {
+	testrun.Tier2(t)
 	skipIfShort(t)
 	o := smallGraph
 	for o.Metric = range schema.Cosine + 1 {

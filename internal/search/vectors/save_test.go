@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"clusternode/internal/search/query"
+	"clusternode/internal/testing/testrun"
 
 	"github.com/stretchr/testify/require"
 )
@@ -21,6 +22,7 @@ func (f *fixture) save() []byte {
 }
 
 func TestSavedGraph(t *testing.T) {
+	testrun.Tier2(t)
 	skipIfShort(t)
 	old := newFixture(t, smallGraph)
 	old.fill(1500)

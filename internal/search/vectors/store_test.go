@@ -16,6 +16,7 @@ import (
 )
 
 func TestReplacementsKeepSizeAndRecall(t *testing.T) {
+	testrun.Tier2(t)
 	skipIfShort(t)
 	count := testrun.Count(600, 5000)
 	for _, maintainEvery := range []int{1, 30, count} {
@@ -40,6 +41,7 @@ func TestReplacementsKeepSizeAndRecall(t *testing.T) {
 }
 
 func TestMemoryFollowsTheContent(t *testing.T) {
+	testrun.Tier2(t)
 	skipIfShort(t)
 	o := smallGraph
 	for o.Algorithm = range schema.HNSW + 1 {
@@ -164,6 +166,7 @@ func TestChangesDuringSweeps(t *testing.T) {
 
 // Documents often arrive and expire by topic, so that whole regions of the graph appear and vanish.
 func TestClustersThatComeAndGo(t *testing.T) {
+	testrun.Tier2(t)
 	skipIfShort(t)
 	const perCluster, window = 80, 20
 	o := smallGraph

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestPausedPrimaryIsDemotedBeforeItsPauseEnds(t *testing.T) {
@@ -24,6 +26,7 @@ func TestForcedFailoverDemotesThePrimaryBeforeTheReplicasHaveSynchronized(t *tes
 }
 
 func TestReturningPrimaryIsDemotedAtOnce(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(10) {
 		deploy(t, seed, threeHosts).checkReturnOfPrimary()
 	}

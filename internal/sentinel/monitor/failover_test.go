@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func (w *world) switched(group int, old *node) func() bool {
@@ -31,6 +33,7 @@ func (w *world) leader() *process {
 }
 
 func TestFailoverFollowsDetectionAtOnce(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(20) {
 		w := deploy(t, seed, threeHosts)
 		w.run(w.between(0, 1000))
@@ -95,6 +98,7 @@ func TestMinorityNeverFailsOver(t *testing.T) {
 }
 
 func TestSplitVoteIsRepeatedSoon(t *testing.T) {
+	testrun.Tier2(t)
 	splits := 0
 	for seed := range uint64(15) {
 		w := deploy(t, seed, deployment{groups: 1, nodes: 3, sentinels: 4, quorum: 1})
@@ -108,6 +112,7 @@ func TestSplitVoteIsRepeatedSoon(t *testing.T) {
 }
 
 func TestManyPrimariesFailTogether(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(3) {
 		w := deploy(t, seed, deployment{groups: 12, nodes: 2, sentinels: 3, quorum: 2})
 		require.Len(t, w.sentinels[1].m.peers, 2)

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // twoAddresses returns a deployment whose sentinels know the only replica under two addresses.
@@ -16,6 +18,7 @@ func twoAddresses(t *testing.T, seed uint64) *world {
 }
 
 func TestReplicaWithTwoAddressesIsPromotedUnderTheListedOne(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(5) {
 		w := twoAddresses(t, seed)
 		w.nodes[0].kill()
@@ -39,6 +42,7 @@ func TestAliasOfThePrimaryIsNoCandidate(t *testing.T) {
 }
 
 func TestAliasIsRecognizedAfterARestart(t *testing.T) {
+	testrun.Tier2(t)
 	for delay := Millis(0); delay < 300; delay += 30 {
 		w := twoAddresses(t, 1)
 		w.checkPausedFailover(2000)

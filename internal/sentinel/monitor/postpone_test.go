@@ -4,9 +4,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestPlannedFailoverWaitsForIndexes(t *testing.T) {
+	testrun.Tier2(t)
 	for _, command := range [][]string{{"failover", "g0"}, {"failover", "g0", "coordinated"}} {
 		for _, primaryFails := range []bool{false, true} {
 			w := deploy(t, 1, oneReplica)

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // restartEmpty restarts a node that has no persistence.
@@ -53,6 +55,7 @@ func TestReplicaThatRestartsAfterSelectionIsNotPromoted(t *testing.T) {
 }
 
 func TestPromotionIsNotRepeatedBeforeInfoOnANewConnection(t *testing.T) {
+	testrun.Tier2(t)
 	for i := range Millis(10) {
 		w := refusedPromotion(t)
 		w.nodes[1].kill()
@@ -154,6 +157,7 @@ func TestInterruptedHandoverKeepsThePromotedReplica(t *testing.T) {
 }
 
 func TestInterruptedHandoverDoesNotLeaveWritesPaused(t *testing.T) {
+	testrun.Tier2(t)
 	for nodes := 2; nodes <= 3; nodes++ {
 		for seed := range uint64(3) {
 			w := interruptHandover(t, seed, nodes, true)
@@ -164,6 +168,7 @@ func TestInterruptedHandoverDoesNotLeaveWritesPaused(t *testing.T) {
 }
 
 func TestSlowPromotionHasOneLeader(t *testing.T) {
+	testrun.Tier2(t)
 	for seed := range uint64(10) {
 		w := deploy(t, seed, threeHosts)
 		w.nodes[1].loading, w.nodes[2].loading = true, true
@@ -174,6 +179,7 @@ func TestSlowPromotionHasOneLeader(t *testing.T) {
 }
 
 func TestSlowPromotionsOfManyPrimariesHaveOneLeaderEach(t *testing.T) {
+	testrun.Tier2(t)
 	const groups = 6
 	for seed := range uint64(8) {
 		w := deploy(t, seed, deployment{groups: groups, nodes: 2, sentinels: 3, quorum: 2})

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 var oneReplica = deployment{groups: 1, nodes: 2, sentinels: 3, quorum: 2}
@@ -18,6 +20,7 @@ func (n *node) restartFromFile(offset int64) {
 }
 
 func TestReplicaThatLostItsDataIsNotPromoted(t *testing.T) {
+	testrun.Tier2(t)
 	for name, lose := range map[string]func(w *world, n *node){
 		"restart":            func(_ *world, n *node) { n.restartEmpty() },
 		"restart as primary": func(_ *world, n *node) { n.restartEmpty(); n.source = netip.AddrPort{} },

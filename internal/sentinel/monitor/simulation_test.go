@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -231,6 +232,9 @@ func TestSimulation(t *testing.T) {
 	seeds, _ := strconv.Atoi(os.Getenv("SEEDS"))
 	for seed := range uint64(cmp.Or(seeds, 12)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if seed >= 3 {
+				testrun.Tier2(t)
+			}
 			t.Parallel()
 			sentinels := 3 + int(seed%3)
 			w := deploy(t, seed, deployment{groups: 1 + int(seed/3%2), nodes: 3, sentinels: sentinels, quorum: 1 + int(seed/6%3)})

@@ -6,10 +6,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // Copy has the result of the built-in copy for every alignment and overlap, and changes nothing else.
 func TestCopy(t *testing.T) {
+	testrun.Tier2(t)
 	original := make([]byte, 3<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(original)
 	check := func(to, from, n int) {

@@ -6,9 +6,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestEstimateIsWithinAStepPerOtherPart(t *testing.T) {
+	testrun.Tier2(t)
 	for _, parts := range []int32{1, 2, maxParts} {
 		var c Counter
 		var want int64

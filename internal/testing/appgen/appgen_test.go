@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/golden"
+	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
 )
 
@@ -32,6 +33,7 @@ func batches(a App, f func(batch []byte, requests int)) {
 
 // A change of the requests needs a new Version, and makes all earlier results incomparable.
 func TestGeneratorIsFrozen(t *testing.T) {
+	testrun.Tier2(t)
 	apps, requests, drift := sha256.New(), sha256.New(), sha256.New()
 	for seed := range uint64(40) {
 		a := Draw(seed)
@@ -49,6 +51,7 @@ func TestGeneratorIsFrozen(t *testing.T) {
 }
 
 func TestBatchesHoldWholeRequests(t *testing.T) {
+	testrun.Tier2(t)
 	seen := map[string]bool{}
 	for seed := range uint64(40) {
 		batches(Draw(seed).Shrink(300), func(batch []byte, requests int) {

@@ -138,6 +138,7 @@ func archiveScenes(r *archiveTrial, s3 *archiveStore) []Scene {
 // TestArchive restores what was written during faults. $SEED orders the scenes, and $RESTORES is the number of restores
 // for each.
 func TestArchive(t *testing.T) {
+	testrun.Tier3(t)
 	s3server.SetCredentials()
 	shared, seed, restores := s3server.Start(t), fromEnv(t, "SEED", 72), int(fromEnv(t, "RESTORES", uint64(testrun.Count(2, 20))))
 	t.Logf("SEED=%d", seed)

@@ -16,12 +16,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/archive/store"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // TestArchiveDuringUpgrade turns the archive on when only the primary has been upgraded from 0.3.0. Its marks in the
 // replication stream must not disturb any reader, and the archive must continue through the rest of the upgrade.
 func TestArchiveDuringUpgrade(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	old := testserver.Binary{Name: "9836570", Path: filepath.Join(os.Getenv("RELEASES"), "9836570", "clusternode")}
 	current, err := testserver.Ours()

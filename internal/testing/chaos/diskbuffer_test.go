@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"clusternode/internal/spill"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestDiskBuffer fails over to a replica that has received acknowledged writes from its primary's disk buffer.
 func TestDiskBuffer(t *testing.T) {
+	testrun.Tier3(t)
 	if spill.InMemory(t.TempDir()) {
 		t.Skip("the temporary directory is not on a disk")
 	}

@@ -8,10 +8,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // TestAutopilotLifeCycle is the life cycle of `make kubernetes`, on processes.
 func TestAutopilotLifeCycle(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	f := NewFleet(t, server(t))
 	all := []int{0, 1, 2, 3, 4, 5}

@@ -22,6 +22,7 @@ import (
 	adminclient "clusternode/internal/admin/client"
 	"clusternode/internal/admin/profile"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -88,6 +89,7 @@ func (s *site) do(c *adminclient.Conn, command ...string) string {
 
 // TestProductionPage runs docs/start/production.md on six hosts, and then a failover, a renewal, a restore and an added node.
 func TestProductionPage(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	s := newSite(t, 7, "")
 	archive := "file://" + s.dir + "/archive"
@@ -263,6 +265,7 @@ func (s *site) loseAllData() {
 
 // TestProductionPageWithNames sets up a cache on hosts with names. Redirections must match the certificates.
 func TestProductionPageWithNames(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	s := newSite(t, 6, "cache.test")
 	s.setUp("--cache")

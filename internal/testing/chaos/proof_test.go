@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -21,6 +22,7 @@ func redisServer(t *testing.T) testserver.Binary {
 
 // TestFindsALostDataSet: a primary of redis-server that comes back at once, and empty, makes its replica empty, too.
 func TestFindsALostDataSet(t *testing.T) {
+	testrun.Tier3(t)
 	c := small(t, redisServer(t), "--cluster-replica-no-failover", "yes") // also if the restart is slow
 	load := c.Load()
 	load.awaitConfirmed()

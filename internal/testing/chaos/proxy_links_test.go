@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -17,6 +18,7 @@ import (
 // TestProxyBrokenLinks breaks all links between the proxies and the owners under load. Only a client with an unanswered
 // command may notice.
 func TestProxyBrokenLinks(t *testing.T) {
+	testrun.Tier3(t)
 	c := Start(t, Plan{Server: server(t), Primaries: 3, Replicas: 1, Timeout: 10 * time.Second, Synchronous: true, Proxy: true})
 	l := c.startProxyLoad()
 	defer l.stop()

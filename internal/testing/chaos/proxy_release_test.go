@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 
@@ -37,6 +38,7 @@ func startMixedProxies(t *testing.T, timeout time.Duration) *Cluster {
 
 // TestMixedProxyPlanned checks that failovers and migrations between the releases cause no error and no disconnect.
 func TestMixedProxyPlanned(t *testing.T) {
+	testrun.Tier3(t)
 	l := startMixedProxies(t, 10*time.Second).startProxyLoad()
 	l.play(0, l.plannedScenes()...)
 	require.Empty(t, l.problems)
@@ -45,6 +47,7 @@ func TestMixedProxyPlanned(t *testing.T) {
 
 // TestMixedProxyFaults kills an owner of each release, and a replica of the other release replaces it.
 func TestMixedProxyFaults(t *testing.T) {
+	testrun.Tier3(t)
 	c := startMixedProxies(t, 3*time.Second)
 	for shard := range 2 {
 		l := c.startProxyLoad()

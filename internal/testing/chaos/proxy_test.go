@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 
 	"github.com/stretchr/testify/require"
@@ -30,6 +31,7 @@ func startWithTenants(t *testing.T, p Plan) (*Cluster, []slots.Slot) {
 
 // TestProxyPlanned checks that manual failovers and slot migrations cause no error and no disconnect. It takes a third of $CHAOSTIME.
 func TestProxyPlanned(t *testing.T) {
+	testrun.Tier3(t)
 	// The node timeout is long, so that a busy machine causes no automatic failover.
 	c, _ := startWithTenants(t, Plan{Server: server(t), Primaries: 3, Replicas: 1, Timeout: 10 * time.Second, Synchronous: true, Proxy: true})
 	for began := time.Now(); c.loads == 0 || time.Since(began) < chaosTime(t, 0)/3; {
@@ -52,6 +54,7 @@ func TestProxyKeyByKey(t *testing.T) {
 
 // TestProxyFaults kills, isolates and pauses the owner of a pinned database and tenant. Then it plays the scenes of $SEED for $CHAOSTIME.
 func TestProxyFaults(t *testing.T) {
+	testrun.Tier3(t)
 	seed := fromEnv(t, "SEED", 72)
 	t.Logf("SEED=%d", seed)
 	c, pinned := startWithTenants(t, Plan{

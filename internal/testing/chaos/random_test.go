@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // fromEnv is a number of the environment.
@@ -44,6 +46,7 @@ func chaosTime(t *testing.T, otherwise time.Duration) time.Duration {
 // TestRandom plays scenes in the order of $SEED for $CHAOSTIME. Each has a load of its own, so that what is broken has one cause.
 // With DURABILITY=sync or DURABILITY=async, the clients are plain. The second only counts what goes wrong.
 func TestRandom(t *testing.T) {
+	testrun.Tier3(t)
 	mode := os.Getenv("DURABILITY")
 	require.Contains(t, []string{"", "sync", "async"}, mode, "DURABILITY")
 	playRandom(t, mode, chaosTime(t, 20*time.Second))

@@ -18,6 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -48,6 +49,7 @@ type lossScene struct {
 
 // TestRegionLoss plays one scene. With $CHAOSTIME, it plays scenes in the order of $SEED, for half of that time in each durability mode.
 func TestRegionLoss(t *testing.T) {
+	testrun.Tier3(t)
 	var all []lossScene
 	for _, d := range []disaster{regionCrashes, regionLosesPower, regionGoesOn} {
 		for _, r := range []resharding{noReshard, inReshard, blindReshard} {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // twoRegions is a plan of two shards, each with two nodes in each region.
@@ -127,6 +129,7 @@ func (c *Cluster) awaitSwitch() {
 // TestRegionSwitch switches between the regions under load. The clients send no WAIT, and in both modes no acknowledged write may be
 // lost, and the histories must be linearizable.
 func TestRegionSwitch(t *testing.T) {
+	testrun.Tier3(t)
 	planned := []switchScene{plainSwitch, repeatedSwitch, reversedSwitch, abandonedSwitch}
 	all := map[string][]switchScene{"async": planned, "sync": slices.Concat(planned, faultySwitches)}
 	short := map[string][]switchScene{"async": {plainSwitch, repeatedSwitch}, "sync": {reversedSwitch}}

@@ -38,6 +38,7 @@ func TestKnownSchedules(t *testing.T) {
 
 // TestSchedulesAgainstRedis plays $SCHEDULES schedules, from $SEED on, against clusternode and Redis 7.2.
 func TestSchedulesAgainstRedis(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	redis, err := testserver.Oracle("redis72")
 	require.NoError(t, err)

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 
 	"github.com/stretchr/testify/require"
@@ -15,6 +16,7 @@ import (
 // TestSearchPlanned checks that every query succeeds and agrees with the model during manual failovers and both kinds
 // of reshard. It takes a third of $CHAOSTIME.
 func TestSearchPlanned(t *testing.T) {
+	testrun.Tier3(t)
 	// Only an asynchronous cluster migrates key by key. The timeouts are long, so that a busy machine causes no error.
 	c := Start(t, Plan{
 		Server: server(t), Primaries: 3, Replicas: 1, Timeout: 10 * time.Second, Proxy: true, Tenants: true, Voters: 3,
@@ -50,6 +52,7 @@ func TestSearchPlanned(t *testing.T) {
 // TestSearchFaults checks that every reply agrees with the model or is an error, while primaries crash, pause and are
 // isolated. Then it plays the scenes of $SEED for $CHAOSTIME.
 func TestSearchFaults(t *testing.T) {
+	testrun.Tier3(t)
 	seed := fromEnv(t, "SEED", 72)
 	t.Logf("SEED=%d", seed)
 	c := Start(t, Plan{

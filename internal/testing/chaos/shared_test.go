@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // sharedScenes break a cluster while its shared state changes. user can log in to all nodes at the start of each.
@@ -67,6 +69,7 @@ var sharedScenes = []struct {
 // TestSharedState checks that a deleted user never logs in to a node that was down, that no acknowledged change is lost,
 // and that a new node has the shared state before it serves. With $CHAOSTIME, it plays the scenes in the order of $SEED.
 func TestSharedState(t *testing.T) {
+	testrun.Tier3(t)
 	seed, length := fromEnv(t, "SEED", 72), chaosTime(t, 0)
 	if length == 0 {
 		t.Parallel()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -62,6 +63,7 @@ func TestPrimaryForgetsEverything(t *testing.T) {
 
 // TestPrimaryRestartsFromOldDump: expired keys in the dump must not make it look newer than the replica.
 func TestPrimaryRestartsFromOldDump(t *testing.T) {
+	testrun.Tier3(t)
 	c := small(t, server(t))
 	load := c.WideLoad()
 	for _, s := range c.Shards {
@@ -75,6 +77,7 @@ func TestPrimaryRestartsFromOldDump(t *testing.T) {
 
 // TestPrimaryBlackout: all primaries crash and have no files. The first is back long before there is a majority to elect its replica.
 func TestPrimaryBlackout(t *testing.T) {
+	testrun.Tier3(t)
 	c := small(t, server(t))
 	load := c.Load()
 	c.Wait(1)
@@ -137,6 +140,7 @@ func TestPrimaryIsCutOff(t *testing.T) {
 
 // TestPrimaryStops: wherever in its work a process is stopped, when it goes on it answers nobody before it has heard of its successor.
 func TestPrimaryStops(t *testing.T) {
+	testrun.Tier3(t)
 	c := small(t, server(t))
 	load := c.Load()
 	for i := range 6 {

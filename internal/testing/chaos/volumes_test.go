@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // volumeStories are the short form of TestVolumes.
@@ -45,6 +47,7 @@ var volumeStories = map[string][]VolumeRound{
 // TestVolumes loses, restores, clones and fills the volumes of clusters with the autopilot. With $CHAOSTIME, it runs random
 // clusters for that long, with seeds from $SEED upwards. $FAULT limits them to one kind of fault.
 func TestVolumes(t *testing.T) {
+	testrun.Tier3(t)
 	seed, length := fromEnv(t, "SEED", 1), chaosTime(t, 0)
 	faults := []VolumeFault{"", LostDisk, OldDirectory, OldDirectory, CloneOfOne, CloneOfAll, FullDisk}
 	if only := VolumeFault(os.Getenv("FAULT")); only != "" {

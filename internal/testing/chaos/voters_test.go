@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // shapes are the clusters with fixed voters, each with the scenes of a short run.
@@ -34,6 +36,9 @@ func TestVoters(t *testing.T) {
 	t.Logf("SEED=%d", seed)
 	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
+			if name != "shard" {
+				testrun.Tier3(t)
+			}
 			if length == 0 {
 				t.Parallel()
 			}

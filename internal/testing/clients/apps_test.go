@@ -16,6 +16,7 @@ import (
 
 	"clusternode/internal/testing/chaos"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -54,6 +55,7 @@ const pipInstall = `python3 -m venv "$DEPS" && "$DEPS/bin/pip" install --quiet -
 
 // TestAppsStandalone runs each application on one node.
 func TestAppsStandalone(t *testing.T) {
+	testrun.Tier3(t)
 	for _, a := range apps {
 		t.Run(a.name, func(t *testing.T) {
 			deps := a.prepare(t) // Applications share directories, so only one may install at a time.
@@ -72,6 +74,7 @@ func TestAppsStandalone(t *testing.T) {
 
 // TestAppsCluster keeps the applications working while their primary is killed and their slot migrates through every shard.
 func TestAppsCluster(t *testing.T) {
+	testrun.Tier3(t)
 	deps := map[app]string{}
 	for _, a := range apps {
 		if a.cluster {

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -184,6 +185,7 @@ var perSecond = regexp.MustCompile(`([\d.]+) requests per second`)
 
 // TestRedisBenchmark drives all nodes at once.
 func TestRedisBenchmark(t *testing.T) {
+	testrun.Tier3(t)
 	for _, bench := range tools(t, "redis-benchmark") {
 		t.Run(filepath.Base(filepath.Dir(bench))+"/"+filepath.Base(bench), func(t *testing.T) {
 			nodes := testserver.StartCluster(t, ours(t), 3)

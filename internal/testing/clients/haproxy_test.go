@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -168,6 +169,7 @@ func (q *balancedQueue) work(conn *testserver.Conn) error {
 }
 
 func TestNoJobIsLostBehindHAProxy(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	c := startBalancedCluster(t)
 	admin := dialWithPassword(c.nodes[0].Addr, balancedPassword)

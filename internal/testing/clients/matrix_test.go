@@ -16,6 +16,7 @@ import (
 
 	"clusternode/cli"
 	"clusternode/internal/testing/chaos"
+	"clusternode/internal/testing/testrun"
 
 	"github.com/stretchr/testify/require"
 )
@@ -71,6 +72,7 @@ func prepareMatrix(t *testing.T) []string {
 
 // TestClientsBuild installs and builds every client and application. .ci/run runs it early, which fills the caches for the other tests.
 func TestClientsBuild(t *testing.T) {
+	testrun.Tier3(t)
 	prepareMatrix(t)
 	redisVL.prepare(t)
 	for _, a := range apps {
@@ -83,6 +85,7 @@ func TestClientsBuild(t *testing.T) {
 
 // TestMatrix: every client goes on while a primary dies, while slots move in one step, and while they move back key by key.
 func TestMatrix(t *testing.T) {
+	testrun.Tier3(t)
 	env := prepareMatrix(t)
 	c := chaos.Start(t, chaos.Plan{Server: ours(t), Primaries: 3, Replicas: 1, Timeout: 2 * time.Second})
 	var addrs []string

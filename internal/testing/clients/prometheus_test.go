@@ -22,6 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -258,6 +259,7 @@ var boardQueries = []string{
 
 // TestPrometheus lets a real Prometheus watch a cluster at work.
 func TestPrometheus(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	nodes := testserver.StartCluster(t, ours(t), 3)
 	var targets []string

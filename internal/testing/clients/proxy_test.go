@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/testing/chaos"
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -80,6 +81,7 @@ func rueidisApp(name string) app {
 // TestProxyApps keeps non-cluster applications working, in databases and in tenants, while their slots migrate, their owner
 // is killed and the cluster gets another shard.
 func TestProxyApps(t *testing.T) {
+	testrun.Tier3(t)
 	var deps []string
 	for _, a := range proxyApps {
 		deps = append(deps, a.prepare(t))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"clusternode/internal/testing/chaos"
+	"clusternode/internal/testing/testrun"
 )
 
 // These share their dependencies.
@@ -18,6 +19,7 @@ var (
 // TestSearchApps runs RedisVL as a cluster client and in a pinned tenant, and Redis OM through the proxy in a sharded
 // database, while a primary is killed and slots migrate. Replication is synchronous, so every result must be exact.
 func TestSearchApps(t *testing.T) {
+	testrun.Tier3(t)
 	deps := redisVL.prepare(t)
 	c := chaos.Start(t, chaos.Plan{
 		Server: ours(t), Primaries: 3, Replicas: 1, Timeout: 2 * time.Second, Synchronous: true, Proxy: true, Tenants: true, Voters: 3,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -49,6 +50,9 @@ func loadDataFiles(t *testing.T, bin testserver.Binary, root string) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
+			if kind != "rdb" && kind != "aof" {
+				testrun.Tier2(t)
+			}
 			require.Contains(t, loaders, kind)
 			want := readFile(t, list)
 			require.NotEmpty(t, want)

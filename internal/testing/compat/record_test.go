@@ -13,12 +13,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // TestRecord has each release write its files and the current server load them. With $RECORD, the abbreviated commit of a
 // release, that release's files are kept in testdata/release.
 func TestRecord(t *testing.T) {
+	testrun.Tier3(t)
 	forEachRelease(t, func(t *testing.T, r release) {
 		root := t.TempDir()
 		if os.Getenv("RECORD") == string(r) {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -59,6 +60,9 @@ func forEach(t *testing.T, list []release, test func(*testing.T, release)) {
 	t.Parallel()
 	for _, r := range list {
 		t.Run(string(r), func(t *testing.T) {
+			if r != list[len(list)-1] {
+				testrun.Tier3(t)
+			}
 			t.Parallel()
 			test(t, r)
 		})

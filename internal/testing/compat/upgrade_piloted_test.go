@@ -11,12 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // TestRollingUpgradeWithAutopilot upgrades a synchronous cluster with the autopilot, fixed voters and a shared state, under
 // writes. No node may lose its ID, and no acknowledged write may be lost.
 func TestRollingUpgradeWithAutopilot(t *testing.T) {
+	testrun.Tier3(t)
 	forEach(t, []release{thirdRelease, fourthRelease, fifthRelease}, rollingUpgradeWithAutopilot)
 }
 

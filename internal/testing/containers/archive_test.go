@@ -13,10 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestArchiveExample: examples/archive recovers from FLUSHALL.
 func TestArchiveExample(t *testing.T) {
+	testrun.Tier3(t)
 	const url = "s3://backups/example"
 	compose := func(args ...string) string {
 		return composeFile(t, "clusternode-archive-test", "examples/archive/docker-compose.yml", args...)

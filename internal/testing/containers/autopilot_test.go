@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -18,6 +19,7 @@ const autopilotProject = "clusternode-autopilot-test"
 
 // TestAutopilotExample: examples/autopilot forms a cluster, with a proxy. With SOAK, it also grows and shrinks as docs/start/docker.md shows.
 func TestAutopilotExample(t *testing.T) {
+	testrun.Tier3(t)
 	root, err := testserver.ModuleRoot()
 	require.NoError(t, err)
 	proxyFile := filepath.Join(root, "examples/autopilot/proxy.yml")

@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -137,6 +138,7 @@ func sameBinary(t *testing.T) {
 
 // TestCompose: the cluster of docker-compose.yml serves both kinds of clients, and heals when containers are restarted or made anew.
 func TestCompose(t *testing.T) {
+	testrun.Tier3(t)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(compose(t, "logs", "--no-color", "--tail", "40"))

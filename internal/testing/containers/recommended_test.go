@@ -21,10 +21,12 @@ import (
 	"clusternode/internal/admin/profile"
 	"clusternode/internal/admin/setup"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestRecommendedExample follows the manual from examples/recommended to a tenant's URL, the dashboard and a renewal.
 func TestRecommendedExample(t *testing.T) {
+	testrun.Tier3(t)
 	const name = "clusternode-recommended-test"
 	compose := func(args ...string) string {
 		return composeFile(t, name, "examples/recommended/docker-compose.yml", args...)

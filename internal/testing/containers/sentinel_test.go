@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 const (
@@ -26,6 +27,7 @@ var sentinelAddrs = []string{"sentinel-1:26379", "sentinel-2:26379", "sentinel-3
 
 // TestSentinelExample: examples/sentinel fails over, and keeps its data and roles when all containers are recreated with a password.
 func TestSentinelExample(t *testing.T) {
+	testrun.Tier3(t)
 	compose := func(args ...string) string {
 		return composeFile(t, sentinelProject, "examples/sentinel/docker-compose.yml", args...)
 	}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestSameSeedSameHistories(t *testing.T) {
@@ -21,6 +23,7 @@ func TestSameSeedSameHistories(t *testing.T) {
 
 // TestEveryTemplateExpands also finds misspelt placeholders, which panic.
 func TestEveryTemplateExpands(t *testing.T) {
+	testrun.Tier2(t)
 	g := NewGenerator("redis", 1)
 	g.prepare(History{})
 	for _, f := range slices.Concat(families, clusterFamilies) {
@@ -66,6 +69,7 @@ func tooShort(args []string) bool {
 
 // TestNoExpiryWhileAHistoryRuns: no time to live of less than 1000 s and more than 0, mutated commands included.
 func TestNoExpiryWhileAHistoryRuns(t *testing.T) {
+	testrun.Tier2(t)
 	g := NewGenerator("redis", 3)
 	options := map[string]int64{"ex": 1000, "px": 1_000_000}
 	places := map[string]int64{"expire": 1000, "pexpire": 1_000_000, "setex": 1000, "psetex": 1_000_000}
@@ -86,6 +90,7 @@ func TestNoExpiryWhileAHistoryRuns(t *testing.T) {
 }
 
 func TestHistoriesLeaveOutWhatTheOracleDoesOtherwise(t *testing.T) {
+	testrun.Tier2(t)
 	for _, oracle := range []string{"redis", "redis8", "valkey"} {
 		g := NewGenerator(oracle, 5)
 		for range 50 {
@@ -98,6 +103,7 @@ func TestHistoriesLeaveOutWhatTheOracleDoesOtherwise(t *testing.T) {
 
 // TestEveryFamilyOccurs guards the weights: each command name of the templates turns up in 100,000 commands.
 func TestEveryFamilyOccurs(t *testing.T) {
+	testrun.Tier2(t)
 	if testing.Short() {
 		t.Skip("reads 100,000 commands")
 	}

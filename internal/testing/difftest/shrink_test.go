@@ -4,11 +4,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // TestPlantedBugIsFoundAndShrunk is the harness against itself: one reply in a thousand is wrong, and what is left of the
 // history that shows it must be the two or three commands that matter.
 func TestPlantedBugIsFoundAndShrunk(t *testing.T) {
+	testrun.Tier2(t)
 	good, bad := newToy(), newToy()
 	p := Pair{
 		Oracle: serve(t, func() handler { return good.handle }),
@@ -37,6 +40,7 @@ func TestPlantedBugIsFoundAndShrunk(t *testing.T) {
 
 // TestEqualServersAgree: the harness finds no difference where there is none.
 func TestEqualServersAgree(t *testing.T) {
+	testrun.Tier2(t)
 	one, two := newToy(), newToy()
 	p := Pair{Ours: serve(t, func() handler { return one.handle }), Oracle: serve(t, func() handler { return two.handle }), Name: "toy"}
 	g := toyGenerator()

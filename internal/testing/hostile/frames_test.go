@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // TestBadFramesGetAnErrorAndAreClosed: the error names the fault, as Redis words it, and only the guilty connection ends.
@@ -154,6 +155,7 @@ func TestRepliesThatNobodyReads(t *testing.T) {
 // TestUnreadRepliesWithinMaxmemoryClients: maxmemory-clients bounds the memory of clients that ask for 21 GB and read
 // nothing. The bound on resident memory leaves room for garbage.
 func TestUnreadRepliesWithinMaxmemoryClients(t *testing.T) {
+	testrun.Tier3(t)
 	onEachPort(t, func(t *testing.T, x *target) {
 		_, err := x.Do("SET", "big", strings.Repeat("x", 64<<10))
 		require.NoError(t, err)

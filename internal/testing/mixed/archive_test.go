@@ -27,6 +27,7 @@ var wideCommands = [][][]string{
 
 // A restore must give the data that the node had at that time, whether it replays all keys together or each group alone.
 func TestArchiveRestoresEachRound(t *testing.T) {
+	testrun.Tier3(t)
 	seed, _ := settings(t)
 	for name, to := range map[string]target{"standalone": {}, "cluster": {cluster: true, pinned: true}} {
 		t.Run(name, func(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -45,6 +46,7 @@ var tenancies = []tenancy{
 }
 
 func TestCarelessTenant(t *testing.T) {
+	testrun.Tier3(t)
 	seed, total := settings(t)
 	for i, setup := range tenancies {
 		t.Run(setup.name, func(t *testing.T) {

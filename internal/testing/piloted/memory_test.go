@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
 
@@ -39,6 +40,7 @@ func TestLargeSlotsStayApart(t *testing.T) {
 
 // The first slots of two full shards are more than the new one can hold.
 func TestFullCacheGrows(t *testing.T) {
+	testrun.Tier3(t)
 	for _, policy := range []string{"allkeys-lru", "volatile-lru"} {
 		t.Run(policy, func(t *testing.T) {
 			t.Parallel()

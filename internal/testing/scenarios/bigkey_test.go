@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -42,6 +43,7 @@ func (f *filler) letters(n int) string {
 // TestMigrateBigKeys moves a key of some megabytes of every type with MIGRATE: first a copy, then the key itself, which is on one
 // side only in the end. $BIG_ELEMENTS says how many elements each has.
 func TestMigrateBigKeys(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	elements := envNumber(t, "BIG_ELEMENTS", 12_000)
 	forPairs(t, bigKeyPairs, func(t *testing.T, p pair) {

@@ -12,6 +12,7 @@ import (
 // TestBigSync synchronizes many keys of every type and encoding, spread over databases, and keeps writing meanwhile; DEBUG
 // DIGEST is equal in the end. $SYNC_KEYS says how many; a million is the figure to show, CI takes fewer.
 func TestBigSync(t *testing.T) {
+	testrun.Tier3(t)
 	keys := envNumber(t, "SYNC_KEYS", testrun.Count(10_000, 30_000))
 	seed := envNumber(t, "SEED", 72)
 	for _, diskless := range []string{"yes", "no"} {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -82,6 +83,7 @@ func (c *shards) agree() {
 // TestGrowAndShrink: a hundred clients write while a cluster gets a fourth primary, the source of a move is killed, and the fourth primary
 // goes again; in one step by our program, and key by key by redis-cli.
 func TestGrowAndShrink(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	for name, a := range map[string]admin{"clusternode": {binary(t, ours).Path, "cluster"}, "redis-cli": {"redis-cli", "--cluster"}} {
 		t.Run(name, func(t *testing.T) {

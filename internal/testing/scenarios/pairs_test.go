@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -26,16 +27,22 @@ var everyPair = []string{
 // somePairs is for stories that take long: ours twice, and the oldest and the newest server in one role each.
 var somePairs = []string{"clusternode>clusternode", "redis>clusternode", "clusternode>redis8"}
 
+// gatePairs is how many pairs of a list run in the second tier. Of everyPair, that is ours, and Redis in each role.
+const gatePairs = 3
+
 // forPairs tells a story with each of the pairs, or with those of $PAIRS.
 func forPairs(t *testing.T, names []string, story func(t *testing.T, p pair)) {
 	if list := os.Getenv("PAIRS"); list != "" {
 		names = strings.Split(list, ",")
 	}
-	for _, name := range names {
+	for i, name := range names {
 		primary, replica, ok := strings.Cut(name, ">")
 		require.True(t, ok, "%q is no pair like redis>clusternode", name)
 		p := pair{binary(t, primary), binary(t, replica)}
 		t.Run(primary+" to "+replica, func(t *testing.T) {
+			if i >= gatePairs {
+				testrun.Tier3(t)
+			}
 			t.Parallel()
 			story(t, p)
 		})

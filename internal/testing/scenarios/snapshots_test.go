@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
@@ -112,6 +113,7 @@ func giants(t *testing.T, n *node) {
 // TestSnapshotUnderChange takes a snapshot while everything changes, and loads it into real servers: it holds the state at its
 // start.
 func TestSnapshotUnderChange(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	forServers(t, func(t *testing.T, bin testserver.Binary) {
 		for _, d := range disturbances {

@@ -26,6 +26,7 @@ const stormClients = 6
 // come, one of them twice, and snapshots are taken: what happened on the primary in some order happened on the replicas in
 // the same one. $STORM_COMMANDS is how many commands each client sends.
 func TestStorm(t *testing.T) {
+	testrun.Tier3(t)
 	seed := envNumber(t, "SEED", 72)
 	commands := envNumber(t, "STORM_COMMANDS", testrun.Count(8000, 20_000))
 	forPairs(t, []string{"clusternode>clusternode", "redis>clusternode", "clusternode>redis8", "clusternode>valkey"}, func(t *testing.T, p pair) {

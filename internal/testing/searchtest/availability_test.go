@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // longBody has a word for the document, and enough others for amendments.
@@ -33,6 +34,7 @@ func (n *node) count(query string) string {
 }
 
 func TestIndexFiles(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, "appendonly yes", "appendfsync no")
 	files := func() []string {

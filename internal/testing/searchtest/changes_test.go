@@ -89,6 +89,7 @@ func randomKeyChange(r *rand.Rand) []string {
 }
 
 func TestIndexFollowsRandomChanges(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, replica := startNode(t, "appendonly yes", "appendfsync no"), startNode(t)
 	inBoth := func(n *node, f func()) {
@@ -187,6 +188,7 @@ func pipelineWrites(n *node, count int, command func(i int) []string) (failed in
 }
 
 func TestLongQueueDelaysItsWriter(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t)
 	defineNumberIndexes(n)

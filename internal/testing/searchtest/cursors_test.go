@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -94,6 +95,7 @@ func startOrders(t *testing.T, directives ...string) *node {
 }
 
 func TestCursorsExportMoreThanTheMemoryLimit(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, unlimited := startOrders(t, exportLimit), startOrders(t)
 	requireSameExports(t, unlimited, n)
@@ -114,6 +116,7 @@ func TestCursorsExportMoreThanTheMemoryLimit(t *testing.T) {
 }
 
 func TestCursorReturnsEachDocumentOnceDuringWrites(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for pipeline, count := range map[string]string{"LOAD *": "500", "LOAD * LIMIT 0 5000": "20", "LOAD * SORTBY 1 @total MAX 5000": "20"} {
 		n := startOrders(t, exportLimit)
@@ -169,6 +172,7 @@ func TestConcurrentReadersShareACursor(t *testing.T) {
 }
 
 func TestQueriesAndCursorsEvictNoKeys(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, "maxmemory-policy allkeys-lru")
 	n.line(createOrder)
@@ -203,6 +207,7 @@ func TestQueriesAndCursorsEvictNoKeys(t *testing.T) {
 }
 
 func TestLargeCursorsHaveTheSortKeysOfJSON(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t)
 	n.line("FT.CREATE orders ON JSON SCHEMA $.paid AS paid TAG SORTABLE $.sizes AS size NUMERIC SORTABLE $.tags AS tag TAG SORTABLE")
@@ -221,6 +226,7 @@ func TestLargeCursorsHaveTheSortKeysOfJSON(t *testing.T) {
 }
 
 func TestPatternsWorkOnAFullNode(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t, "maxmemory-policy allkeys-lru")
 	n.line("FT.CREATE words SCHEMA a TEXT NOSTEM b TEXT NOSTEM c TEXT NOSTEM")
@@ -253,6 +259,7 @@ func TestCursorsSkipDeletedDocuments(t *testing.T) {
 
 // The result is too large for a cursor that holds rows.
 func TestCursorOfKeysSkipsDeletedDocuments(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t)
 	n.line("FT.CREATE many SCHEMA v TAG")

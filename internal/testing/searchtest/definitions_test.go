@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // script runs commands that are separated by semicolons.
@@ -144,6 +145,7 @@ func TestIndexesNeedPermissionForTheirPrefixes(t *testing.T) {
 }
 
 func TestDefinitionsSurviveRestarts(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	for name, c := range map[string]struct{ aof, preamble, save string }{
 		"RDB": {"no", "yes", "DEBUG RELOAD"}, "AOF": {"yes", "yes", "PING"},
@@ -166,6 +168,7 @@ func TestDefinitionsSurviveRestarts(t *testing.T) {
 }
 
 func TestReplicasFollowDefinitions(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	primary, replica := startNode(t), startNode(t)
 	replica.line("FT.CREATE own SCHEMA a TAG")

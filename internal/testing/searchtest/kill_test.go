@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // endlessQuery returns a query without a timeout that would convert 500 GB of text.
@@ -19,6 +20,7 @@ func endlessQuery(n *node) []string {
 }
 
 func TestScriptCannotExtendTimeout(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t)
 	script := append([]string{"EVAL", "return redis.pcall(unpack(ARGV)).err", "0"}, endlessQuery(n)...)

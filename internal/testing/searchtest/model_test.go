@@ -49,6 +49,7 @@ func askModelInTransaction(n *node, m *searchmodel.Model) {
 }
 
 func TestModelAgreesWithOneNode(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n, m := startNode(t), searchmodel.New("first", 300, 1)
 	m.MaxTTL = 50 * time.Millisecond

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -203,6 +204,7 @@ func TestCursorCommands(t *testing.T) {
 }
 
 func TestCursorsGetHalfOfMaxmemory(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t)
 	expectReplies(n, shopData)
@@ -251,6 +253,7 @@ func TestQueryTimeout(t *testing.T) {
 
 // Ten documents always match although their values change, and ten others come and go.
 func TestQueriesDuringUpdates(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	n := startNode(t)
 	n.line("FT.CREATE i SCHEMA t TEXT n NUMERIC")

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 func seededBytes(seed, n int) string {
@@ -22,6 +23,7 @@ func seededBytes(seed, n int) string {
 }
 
 func TestEvictionCountsIndexes(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	const keys, dim = 3000, 1000
 	n := startNode(t, "maxmemory-policy allkeys-random", "maxmemory-eviction-tenacity 100")

@@ -9,10 +9,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // A child process has copies of all sockets between fork and exec. A probe that is copied must not occupy its port.
 func TestProbedPortIsFreeWhileProcessesStart(t *testing.T) {
+	testrun.Tier2(t)
 	ctx, stop := context.WithCancel(t.Context())
 	var starters sync.WaitGroup
 	defer starters.Wait()

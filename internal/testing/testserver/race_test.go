@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 type testsFunc func() int
@@ -19,6 +21,7 @@ type testsFunc func() int
 func (f testsFunc) Run() int { return f() }
 
 func TestRaceDetectionBuildsServerWithRace(t *testing.T) {
+	testrun.Tier3(t)
 	t.Setenv("GORACE", "")
 	t.Setenv("CLUSTERNODE_BIN", "")
 	status := RaceDetection{Tests: testsFunc(func() int {

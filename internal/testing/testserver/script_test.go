@@ -8,9 +8,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestScriptsStartWhileOtherGoroutinesFork(t *testing.T) {
+	testrun.Tier2(t)
 	var writers sync.WaitGroup
 	for range 8 {
 		dir := t.TempDir()

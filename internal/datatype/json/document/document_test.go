@@ -12,6 +12,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/internal/datatype"
+	"clusternode/internal/testing/testrun"
 	"clusternode/object"
 
 	"github.com/stretchr/testify/require"
@@ -123,6 +124,7 @@ func (m model) edit(d *Doc, rng *rand.Rand, grow bool) model {
 
 // With the low limit, some transactions run out of memory.
 func TestEditsMatchAModel(t *testing.T) {
+	testrun.Tier2(t)
 	for _, limit := range []int64{1 << 30, 1 << 20} {
 		rng, h := rand.New(rand.NewPCG(1, 2)), newHost(t, limit)
 		var m model

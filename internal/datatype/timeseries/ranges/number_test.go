@@ -7,9 +7,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestNumbersAgreeWithStrconv(t *testing.T) {
+	testrun.Tier2(t)
 	random := rand.New(rand.NewPCG(1, 1))
 	for i := range uint64(30_000) {
 		n := random.Uint64() >> random.IntN(64)

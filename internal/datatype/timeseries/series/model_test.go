@@ -199,6 +199,7 @@ func (m *model) starve() (failures int) {
 }
 
 func TestAgainstSlice(t *testing.T) {
+	testrun.Tier2(t)
 	sp, failures := newSpace(t), 0
 	for seed := range testrun.Count(24, 400) {
 		settings := series.Settings{ChunkSize: []int{48, 136, 4096}[seed%3], Uncompressed: seed&1 != 0, Retention: int64(seed&2) << 34}

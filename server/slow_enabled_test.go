@@ -1,5 +1,0 @@
-//go:build integration || race
-
-package server
-
-func init() { runsSlowTests = true }
