@@ -14,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // checker resolves the module's own types from source, as on Linux. It skips all other imports,
@@ -136,6 +138,7 @@ func (p *typed) measure(t *testing.T, name string) (c coupling, widest string) {
 }
 
 func TestCouplingOfCentralTypes(t *testing.T) {
+	testrun.Tier2(t)
 	c, resolved := newChecker(t), map[string]*typed{}
 	for _, row := range centralTypes {
 		if resolved[row.pkg] == nil {
@@ -152,6 +155,7 @@ func TestCouplingOfCentralTypes(t *testing.T) {
 }
 
 func TestCouplingOfPackages(t *testing.T) {
+	testrun.Tier2(t)
 	c, hosts := newChecker(t), 0
 	for _, p := range c.all {
 		if isTool(p.path) {

@@ -7,11 +7,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
 
 func TestProbe(t *testing.T) {
+	testrun.Tier2(t)
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	checkProbe(t, bin, true)

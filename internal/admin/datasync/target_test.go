@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -35,6 +36,7 @@ func standaloneTarget(t *testing.T, addr string) *syncTarget {
 
 // The lists of keys with shifted TTLs lack the keys that got their TTL from another key.
 func TestSyncVerifiesListedTTLs(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	s := startServer(t)
 	target := standaloneTarget(t, s.Addr)
@@ -51,6 +53,7 @@ func TestSyncVerifiesListedTTLs(t *testing.T) {
 }
 
 func TestSyncNoticesEviction(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	s := startServer(t, "--maxmemory-policy", "allkeys-lru")
 	target := standaloneTarget(t, s.Addr)
@@ -61,6 +64,7 @@ func TestSyncNoticesEviction(t *testing.T) {
 
 // A shard flushes a node that it believes to have only its slots, after another shard has begun to write to it.
 func TestSyncFlushWithOutdatedSlots(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	s := startServer(t)
 	do(t, s, "SET k v")

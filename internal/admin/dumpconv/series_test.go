@@ -8,12 +8,14 @@ import (
 
 	"clusternode/internal/admin/client"
 	_ "clusternode/internal/datatype/all"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 )
 
 // A copy has no rules, like a payload from Redis.
 func TestLinkSeriesRestoresOpenBuckets(t *testing.T) {
+	testrun.Tier2(t)
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	s := testserver.Start(t, bin, testserver.Options{})

@@ -9,11 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/resp"
 )
 
 func TestKeys(t *testing.T) {
+	testrun.Tier2(t)
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	checkKeys(t, bin, "CMS.MERGE d 2 a b WEIGHTS 1 2", "TDIGEST.MERGE d 2 a b", "JSON.MSET a $ 1 b $ 2", "TS.CREATERULE a b AGGREGATION sum 1", "MSETEX 2 a 1 b 2 EX 5")

@@ -1,3 +1,5 @@
+//go:build integration
+
 package replay
 
 import (
@@ -13,7 +15,6 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/scratch"
-	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/internal/vfs"
 	"clusternode/object"
@@ -72,7 +73,6 @@ func replayed(t *testing.T, l Loader, job backup.ReplayJob, base map[string]stri
 }
 
 func TestOnlyDataCommandsAreReplayed(t *testing.T) {
-	testrun.Tier2(t)
 	for want, streams := range map[string][]string{
 		"not a data command": {
 			"CONFIG SET hz 20", "DEBUG SLEEP 0", "REPLICAOF NO ONE", "MIGRATE 127.0.0.1 0 missing 0 1", "SAVE", "BGREWRITEAOF", "SHUTDOWN",
@@ -95,7 +95,6 @@ func TestOnlyDataCommandsAreReplayed(t *testing.T) {
 }
 
 func TestCommandsAcrossSlots(t *testing.T) {
-	testrun.Tier2(t)
 	base := map[string]string{"a": "x", "w1": "9", "w2": "3", "idle": "kept"}
 	for commands, result := range map[string]string{
 		"RENAME a b; SWAPDB 0 1; MSET c 1 d 2; DEL d a; SWAPDB 1 2": "SET c 1; SELECT 2; MSET b x w1 9 w2 3 idle kept",
@@ -118,7 +117,6 @@ func TestDialectMarkIsKept(t *testing.T) {
 }
 
 func TestMemoryBound(t *testing.T) {
-	testrun.Tier2(t)
 	job := backup.ReplayJob{Standalone: true, Memory: 6 << 20}
 	const large = "SETRANGE a 2500000 x; SETRANGE b 2500000 x; SETRANGE c 2500000 x"
 	keys, err := replayed(t, Loader{}, job, nil, stream(large))

@@ -1,3 +1,5 @@
+//go:build integration
+
 package replay
 
 import (
@@ -10,12 +12,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/backup"
-	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 func TestDestinationsAreReplayedWithTheirSource(t *testing.T) {
-	testrun.Tier2(t)
 	const before = "TS.CREATE a; TS.CREATE sums; TS.CREATERULE a sums AGGREGATION sum 10; TS.ADD a 1 1"
 	bin, err := testserver.Ours()
 	require.NoError(t, err)

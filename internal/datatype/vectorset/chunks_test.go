@@ -4,12 +4,14 @@ import (
 	"strconv"
 	"testing"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 
 	"github.com/stretchr/testify/require"
 )
 
 func TestServerLoadsChunksAndReplaysThem(t *testing.T) {
+	testrun.Tier2(t)
 	ours, err := testserver.Ours()
 	require.NoError(t, err)
 	c, err := testserver.Start(t, ours, testserver.Options{Args: []string{"--appendonly", "yes", "--enable-debug-command", "yes"}}).Dial()

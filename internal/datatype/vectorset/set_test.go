@@ -267,6 +267,7 @@ func chunksOf(t testing.TB, steps int) (chunks [][]byte, model map[string]string
 }
 
 func TestChunksAreLoadedWholeOrNotAtAll(t *testing.T) {
+	testrun.Tier2(t)
 	chunks, model := chunksOf(t, 500)
 	require.Greater(t, len(chunks), 10)
 	header := &chunkReader{varint.Reader{Rest: chunks[0]}}

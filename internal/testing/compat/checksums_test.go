@@ -8,12 +8,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
 // A node loads a file whose checksum it does not recognize, with at most a warning. That released files load therefore
 // does not show that their checksums still protect them.
 func TestReleasedChecksumsAreVerified(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	appendOnly := []string{"--appendonly", "yes"}
 	cases := []struct {
