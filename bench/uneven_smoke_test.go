@@ -8,10 +8,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // Seed 3 has tenants, a replica and an AOF. Seed 19 has a busy CPU, a large key and short TTLs.
 func TestWorkloadsSmoke(t *testing.T) {
+	testrun.Tier3(t)
 	path := filepath.Join(t.TempDir(), "r.json")
 	var out strings.Builder
 	err := runUneven([]string{"-quick", "-seeds", "3,19", "-parallel", "2", "-against", "clusternode", "-json", path}, &out)

@@ -39,7 +39,9 @@ func TestFailoverAndReplicaMigration(t *testing.T) {
 	poll.Passes(t, func(attempt *poll.Attempt) {
 		var replicas []string
 		for _, n := range slices.Concat(c.nodes[:at], c.nodes[at+1:]) {
-			require.Contains(attempt, doAll(t, n, "CLUSTER INFO").Str, "cluster_state:ok")
+			state, err := n.Do("CLUSTER", "INFO") // The replica that migrates replies LOADING for a moment.
+			require.NoError(attempt, err)
+			require.Contains(attempt, state.Str, "cluster_state:ok")
 			if c.info(n, "role") == "master" {
 				replicas = append(replicas, c.info(n, "connected_slaves"))
 			}

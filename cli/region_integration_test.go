@@ -15,6 +15,7 @@ import (
 
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // twoRegions has two shards. Nodes 0 to 2 are in the east, which is active, and node 2 replicates node 0. Nodes 3 and 4
@@ -128,6 +129,7 @@ func TestRegionSwitchAndOtherSubcommands(t *testing.T) {
 }
 
 func TestRegionRunbooks(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	g := startTwoRegions(t, "--cluster-node-timeout 2000 --appendonly yes --appendfsync always", "--cluster-region east")
 	g.unlink(3)

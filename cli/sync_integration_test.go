@@ -8,9 +8,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 func TestSyncSurvivesFailures(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 3, 1), startSyncSide(t, 4, 1)
 	source.onPrimaries("FUNCTION", "LOAD", syncTestLibrary)

@@ -13,7 +13,8 @@ import (
 	"clusternode/slots"
 )
 
-// seeds is how many seeds a simulation runs: SEEDS, or one. CI runs ten, because some simulations choose their scenario by seed.
+// seeds is how many seeds a simulation runs: SEEDS, or one.
+// `.ci/run --all` runs ten, because some simulations choose their scenario by seed.
 func seeds() uint64 {
 	if n, err := strconv.ParseUint(os.Getenv("SEEDS"), 10, 32); err == nil {
 		return n

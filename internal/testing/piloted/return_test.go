@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -72,6 +73,7 @@ func (g *group) forget(n *node, id string) {
 }
 
 func TestForgottenNodeKeepsItsFilesAndRejoins(t *testing.T) {
+	testrun.Tier3(t)
 	for _, c := range []struct {
 		name, role, directives string
 		restarts               bool

@@ -8,11 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // No node fails here, so the timeout is the default. A short one would make this a test of the machine's speed, because
 // a manual failover has to end within a lease. TestSwitchWithSlowDisksIsNoOutage checks that with a simulated clock.
 func TestPlannedChangesNeedNoFullSync(t *testing.T) {
+	testrun.Tier3(t)
 	c := form(t, 1, 3, 3, "--cluster-node-timeout 15000")
 	stop, syncs := c.write(), c.fullSyncs()
 

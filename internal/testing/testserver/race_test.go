@@ -36,6 +36,7 @@ func TestRaceDetectionBuildsServerWithRace(t *testing.T) {
 }
 
 func TestRaceOfKilledServerFailsTheRun(t *testing.T) {
+	testrun.Tier3(t)
 	t.Setenv("GORACE", "")
 	t.Setenv("CGO_ENABLED", "1")
 	bin := Binary{Name: "racy", Path: filepath.Join(t.TempDir(), "racy")}

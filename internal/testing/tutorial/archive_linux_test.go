@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 var (
@@ -37,6 +38,7 @@ func (p *production) awaitArchive(lineages int) {
 }
 
 func TestArchiveRestore(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	url := "file://" + t.TempDir()
 	start := func() *production {

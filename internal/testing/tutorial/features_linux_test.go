@@ -15,12 +15,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 const runbooks = "operate/runbooks.md#"
 
 // TestRunbookTenantsSearchAndArchive uses one cluster for the three parts, because forming it takes most of the time.
 func TestRunbookTenantsSearchAndArchive(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	mount := filepath.Join(t.TempDir(), "mount")
 	require.NoError(t, os.Mkdir(mount, 0o700))

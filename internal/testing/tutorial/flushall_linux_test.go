@@ -9,10 +9,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
 )
 
 // TestArchiveRestore runs the same commands on a cluster without tenants.
 func TestUndoingFlushallSparesTenants(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	url := "file://" + t.TempDir()
 	p := startEmpty(t, fmt.Sprintf("archive-url %s\narchive-max-delay 100ms\n", url))

@@ -12,9 +12,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/testing/testrun"
 )
 
 func TestRunbookReplaceAndBalance(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	p := startProduction(t)
 	p.values["NODE"] = p.kill(p.verify(3).Primaries()[0].Addr).Addr
@@ -33,6 +35,7 @@ func TestRunbookReplaceAndBalance(t *testing.T) {
 }
 
 func TestRunbookScale(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	p := startProduction(t)
 	p.start("node-7")
@@ -51,6 +54,7 @@ func TestRunbookScale(t *testing.T) {
 }
 
 func TestRunbookRotateAndRestart(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	p := startProduction(t)
 	p.run("security/rotation.md#Rotate a password", 0)
@@ -91,6 +95,7 @@ func (p *production) awaitFailure() {
 }
 
 func TestRunbookLostVoters(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	p := startProduction(t)
 	v := p.verify(3)
@@ -134,6 +139,7 @@ func TestRunbookLostShard(t *testing.T) {
 }
 
 func TestRunbookWithoutAutopilot(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	p := startProduction(t)
 	directives := regexp.MustCompile(`(?m)^cluster-(autopilot|shards|replicas|seeds) .*\n`)

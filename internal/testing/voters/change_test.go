@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // write increments a counter until the result is called, which checks that no command failed.
@@ -42,6 +43,7 @@ func write(t *testing.T, n *node) (stop func()) {
 }
 
 func TestChangesDoNotInterruptWrites(t *testing.T) {
+	testrun.Tier3(t)
 	t.Parallel()
 	for _, durability := range []string{"async", "sync"} {
 		t.Run(durability, func(t *testing.T) {
