@@ -50,7 +50,11 @@ func TestExtendedStreamsAgainstRedis88(t *testing.T) {
 	idle, moment := regexp.MustCompile(`:1[0-9]{12}\b`), regexp.MustCompile(`<now[^>]*>`)
 	packs := regexp.MustCompile(`radix-tree-keys" :[0-9]+`)
 	seeds, _ := strconv.Atoi(os.Getenv("STREAM_SEEDS"))
+	histories := []uint64{153} // trims a stream that is short enough, and whose first pack has no live entry
 	for seed := range uint64(cmp.Or(seeds, 8)) {
+		histories = append(histories, seed)
+	}
+	for _, seed := range histories {
 		for _, args := range append([][]string{{"DEL", "s"}}, streamHistory(seed, 150)...) {
 			about := []any{"seed %d: %q", seed, args}
 			n.c.Now = time.Now().UnixMilli()

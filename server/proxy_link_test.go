@@ -238,3 +238,17 @@ func TestNewLinkReplacesALostLink(t *testing.T) {
 		poll.Until(t, func() bool { return n.s.counters.linked.Load() == 0 })
 	})
 }
+
+// Only the owner records messages for subscribers that are moving, so a proxy with an outdated slot table must find it.
+func TestReplicaRedirectsShardMessagesFromALink(t *testing.T) {
+	t.Parallel()
+	start := func(directives ...string) *testNode { return startNode(t, false, directives...) }
+	owner, replica := startWithProxy(t, start, "--repl-diskless-sync-delay", "0"), startWithProxy(t, start)
+	form(t, testserver.Shards(1), owner)
+	require.NoError(t, testserver.Replicate(replica, owner))
+	poll.Equal(t, ":0", func() string { return replica.admin("SPUBLISH", "c", "direct") })
+	link := rawLink{mux.Dialed(func() {}), replica.dialOwn()}
+	link.c.talk(firstLink, "@=0")
+	channel, _ := link.Open()
+	require.Contains(t, link.ask(channel, "SPUBLISH c relayed"), "MOVED")
+}

@@ -33,3 +33,18 @@ func TestOwnExpiries(t *testing.T) {
 		require.Equal(t, ":1", c.do("EXISTS", "primary's"))
 	})
 }
+
+// MIGRATE waits for its target without its slot's lock. The race detector sees if it reads the key nevertheless.
+func TestWritableReplicaMigratesBesideWrites(t *testing.T) {
+	t.Parallel()
+	_, port := startPort(t, false)
+	n := startNode(t, true, "--replica-read-only", "no")
+	n.s.ks.Gate(n.s.becomeReplica)
+	writer, mover := n.dial(), n.dial()
+	for range 20 {
+		require.Equal(t, "+OK", writer.do("SET", "k", "1"))
+		mover.send("MIGRATE", "127.0.0.1", port, "k", "0", "60000", "COPY", "REPLACE")
+		require.Equal(t, "+OK", writer.do("SET", "k", "2", "EX", "1000"))
+		require.Equal(t, "+OK", mover.read())
+	}
+}

@@ -183,3 +183,24 @@ func TestShutdownSurvivesACanceledSave(t *testing.T) {
 		require.Equal(t, loads, err != nil, "only a node that is loading has nothing to save")
 	}
 }
+
+// A deletion after the replicas have got their last command would be in the AOF alone.
+func TestShutdownExpiresNoKeys(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, false, "--appendonly", "yes")
+	c := n.dial()
+	c.awaitRewrite()
+	c.talk("MULTI;SET k 1 PX 1;CLIENT PAUSE 1000000 WRITE;EXEC", "+OK", "+QUEUED", "+QUEUED", "*[+OK +OK]")
+	poll.Equal(t, ":0", func() string { return c.do("EXISTS", "k") })
+	// The teardown ends the pause, and then waits for this task.
+	var left int
+	n.s.tasks.Go(func() {
+		<-n.s.life.stopping
+		n.s.pause.End()
+		n.s.ks.ExpireNow(time.Now().UnixMilli())
+		left = n.s.ks.DBSize(0)
+	})
+	require.NoError(t, n.s.Shutdown(ShutdownFlags{}))
+	n.awaitExit()
+	require.Equal(t, 1, left)
+}

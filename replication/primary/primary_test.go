@@ -292,3 +292,13 @@ func TestPartialResyncAtOffsetZeroInCluster(t *testing.T) {
 	require.Equal(t, "+CONTINUE "+id, l.line())
 	require.Equal(t, ping, l.read(len(ping)))
 }
+
+// A replica leaves the list only when its sender ends, which may be long after CLIENT KILL has replied.
+func TestKilledReplicaIsNotReported(t *testing.T) {
+	n := newNode(t)
+	r := n.NewReplica(&replication.Replconf{Port: 7001}, "127.0.0.1:1", false, func() {})
+	n.addReplica(r)
+	require.Equal(t, []*Replica{r}, n.Replicas())
+	n.CutOff(r.ClientID)
+	require.Empty(t, n.Replicas())
+}
