@@ -22,7 +22,7 @@ import (
 
 func TestClusterLifeCycle(t *testing.T) {
 	t.Parallel()
-	c := createLifeCycle(t, steadyTimeout...)
+	c := createLifeCycle(t)
 	c.followAskAndMoved()
 	c.resumeReplication()
 	c.reshard()
@@ -34,6 +34,10 @@ func TestFailoverAndReplicaMigration(t *testing.T) {
 	t.Parallel()
 	c := createLifeCycle(t, "--cluster-replica-validity-factor", "0")
 	at := slices.IndexFunc(c.nodes, func(n *testserver.Server) bool { return c.info(n, "connected_slaves") == "1" })
+	require.NotEqual(t, -1, at)
+	for _, n := range c.nodes {
+		doAll(t, n, "CONFIG SET cluster-node-timeout 2000")
+	}
 	c.nodes[at].Crash()
 	// If a busy machine causes further failovers, they end in the same state.
 	poll.Passes(t, func(attempt *poll.Attempt) {
@@ -60,7 +64,7 @@ type lifeCycle struct {
 }
 
 func createLifeCycle(t *testing.T, directives ...string) *lifeCycle {
-	directives = append([]string{"--repl-diskless-sync-delay", "0"}, directives...)
+	directives = slices.Concat(steadyTimeout, []string{"--repl-diskless-sync-delay", "0"}, directives)
 	c := &lifeCycle{t: t, nodes: testserver.StartNodes(t, ourBinary(t), 7, directives...)}
 	createFrom(t, c.nodes, 1)
 	c.client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{c.nodes[0].Addr}, ReadTimeout: poll.Limit})

@@ -16,7 +16,7 @@ func Example() {
 	t := newT() // in a test: its *testing.T
 	defer t.end()
 
-	c := clustertest.Start(t, clustertest.Options{Primaries: 3, Replicas: 1})
+	c := clustertest.Start(t, clustertest.Options{Primaries: 3, Replicas: 1, NodeTimeout: 5 * time.Second})
 	client := redis.NewClusterClient(&redis.ClusterOptions{
 		Addrs: c.Addrs(), MaxRedirects: 100, DialerRetries: 1,
 		ClusterStateReloadInterval: 100 * time.Millisecond, // who died sends no MOVED

@@ -21,10 +21,7 @@ func TestLastReplySurvivesUnreadInput(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	t.Run("plain", func(t *testing.T) { checkLastReply(t, false) })
-	t.Run("TLS", func(t *testing.T) {
-		testrun.Tier2(t)
-		checkLastReply(t, true)
-	})
+	t.Run("TLS", func(t *testing.T) { checkLastReply(t, true) })
 }
 
 func checkLastReply(t *testing.T, secure bool) {
