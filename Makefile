@@ -27,7 +27,7 @@ run: ## start a local cluster on ports 7000-7005
 test: ## run the first tier of tests, which needs only Go
 	go test ./...
 
-integration: ## run all tiers of the tests that need only Go
+integration: ## run all tiers of the tests that need no reference server, client or container
 	.ci/tests -tags integration -timeout 30m ./...
 
 race: ## run the short tests of concurrent packages with the race detector

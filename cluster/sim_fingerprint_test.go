@@ -11,7 +11,7 @@ import (
 
 // fingerprint is a checksum of what the machines of one simulation have produced. A refactoring must not change it:
 //
-//	FINGERPRINTS=1 go test -v ./cluster | grep -o 'fingerprint of .*' | sort
+//	FINGERPRINTS=1 TIER=3 go test -v ./cluster | grep -o 'fingerprint of .*' | sort
 type fingerprint struct{ sum hash.Hash32 }
 
 // newFingerprint returns nil unless FINGERPRINTS is set.

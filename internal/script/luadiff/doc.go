@@ -10,7 +10,7 @@
 // server and compare seeded, generated programs. A program that differs is
 // reduced before it is reported.
 //
-//	go test -tags oracle ./internal/script/luadiff -seed 5000 -programs 20000
+//	TIER=3 go test -tags oracle ./internal/script/luadiff -seed 5000 -programs 20000
 //
 // To add a case, append its code to a file and record the reply:
 //

@@ -6,7 +6,7 @@
 // binary, redis-server 7.0 and 8.0 and valkey-server 8.1. A story has to hold between real servers first, or it would test
 // the story's own mistakes:
 //
-//	PAIRS='redis>redis,redis8>redis8,valkey>valkey' go test -tags oracle ./internal/testing/scenarios
+//	PAIRS='redis>redis,redis8>redis8,valkey>valkey' TIER=3 go test -tags oracle ./internal/testing/scenarios
 //
 // Without $PAIRS ours stands in one role or in both, see pairs_test.go. Other names that the stories read: SYNC_KEYS, how many
 // keys the large synchronizations have (1,000,000 for the full figure); BIG_ELEMENTS, how many the keys have that MIGRATE moves;

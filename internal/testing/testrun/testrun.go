@@ -51,7 +51,7 @@ func Count(usual, soak int) int {
 }
 
 // SkipRace skips a test under the race detector, unless $SOAK is set. It is for a long test that uses one goroutine or
-// only measures a cost. The test must have no build tag, so that a plain `go test` runs it.
+// only measures a cost. The test must have no build tag, so that a run without -race includes it.
 func SkipRace(t testing.TB) {
 	if raceEnabled && os.Getenv("SOAK") == "" {
 		t.Skip("gains nothing from the race detector: run without -race, or with SOAK=1")

@@ -1,7 +1,7 @@
 // Package tutorial tests docs/start/tutorial.md, the runbooks and the README's `cluster create`. It needs Bash,
 // OpenSSL and redis-cli:
 //
-//	go test -tags integration ./internal/testing/tutorial
+//	TIER=3 go test -tags integration ./internal/testing/tutorial
 //
 // The tutorial's sh blocks run in one shell, with free ports, a temporary home directory and a link to the test's binary in
 // place of the build. Each must succeed and print the text block that follows it, or nothing if there is none. In a text
