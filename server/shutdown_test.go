@@ -196,7 +196,7 @@ func TestShutdownExpiresNoKeys(t *testing.T) {
 	var left int
 	n.s.tasks.Go(func() {
 		<-n.s.life.stopping
-		n.s.pause.End()
+		n.s.pause.Close()
 		n.s.ks.ExpireNow(time.Now().UnixMilli())
 		left = n.s.ks.DBSize(0)
 	})
