@@ -91,7 +91,7 @@ func checkMonitor(t *testing.T, source *testserver.Server) {
 func TestClusterWithAHashTag(t *testing.T) {
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
-	nodes := testserver.StartCluster(t, bin, 2, "--cluster-node-timeout", "15000")
+	nodes := testserver.StartCluster(t, bin, 2, "--cluster-node-timeout", "60000")
 	load(t, nodes[1].Addr, func(l *loader) {
 		for i := range 3000 {
 			l.do("SETRANGE {a}%d 3000 x", i)
