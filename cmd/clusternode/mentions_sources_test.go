@@ -67,7 +67,8 @@ func linePassages(name, source string) (all []passage) {
 			pending += start
 			continue
 		}
-		all = append(all, passage{at: fmt.Sprint(name, ":", i+1), text: pending + line, code: code, message: path.Ext(name) != ".md"})
+		at := fmt.Sprint(name, ":", i+1)
+		all = append(all, passage{at: at, text: pending + line, code: code, message: path.Ext(name) != ".md"})
 		pending = ""
 	}
 	return all
