@@ -39,6 +39,8 @@ type Member struct {
 	Standby    bool
 	// Synced means that it is a replica that responds, receives its primary's stream and has a complete copy.
 	Synced bool
+	// Obsolete means that a promotion has given up its copy.
+	Obsolete bool
 	// Claims is the promotion under which a primary got its slots.
 	Claims Promotion
 }
@@ -60,7 +62,10 @@ func (s *State) Status(self string) Status {
 	status.Members = make([]Member, len(s.Nodes))
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
-		status.Members[i] = Member{ID: n.ID, Region: n.Name, Primary: n.Primary, Owner: n.Owner, Standby: s.Standby(n.Name), Synced: n.Synced && n.Connected, Claims: n.Claims}
+		status.Members[i] = Member{
+			ID: n.ID, Region: n.Name, Primary: n.Primary, Owner: n.Owner, Standby: s.Standby(n.Name),
+			Synced: n.Synced && n.Connected, Obsolete: s.Obsolete(&n.Record), Claims: n.Claims,
+		}
 	}
 	status.Self = status.Member(self)
 	return status

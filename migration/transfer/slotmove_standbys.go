@@ -44,22 +44,22 @@ type standbyProgress struct {
 	coming  bool   // each such region has a standby that responds
 }
 
-// guards reports whether an import into a primary waits for m. Standbys that are detached or have no complete copy do
-// not count.
+// guards reports whether an import into a primary waits for m's region, by the same rule as the state machine.
 func guards(regions *region.Status, m region.Member, primary string) bool {
-	return m.Primary == primary && m.Synced && regions.Distant(m.ID) && m.Region != "" && !slices.Contains(regions.Detached, m.Region)
+	counts := m.Region != "" && !m.Obsolete && !slices.Contains(regions.Detached, m.Region)
+	return counts && m.Primary == primary && regions.Distant(m.ID)
 }
 
 // progressOf compares the acknowledged offset of this node's best standby in each region with an offset.
 func progressOf(regions *region.Status, acked map[string]int64, offset int64) standbyProgress {
 	p := standbyProgress{coming: true}
-	best := map[string]int64{} // by region; -1 if no standby responds
+	best := map[string]int64{} // by region; -1 if no standby with a complete copy responds
 	for _, m := range regions.Members {
 		if !guards(regions, m, regions.Self.ID) {
 			continue
 		}
 		has, responds := acked[m.ID]
-		if !responds {
+		if !responds || !m.Synced {
 			has = -1
 		}
 		if earlier, known := best[m.Region]; !known || has > earlier {

@@ -17,7 +17,9 @@ func TestProgressOfStandbys(t *testing.T) {
 		Self:     region.Member{ID: "self", Region: "east"},
 		Members: []region.Member{
 			standby("a", "west", "self", true), standby("b", "west", "self", true), standby("detached", "north", "self", true),
-			standby("foreign", "south", "other", true), standby("loading", "south", "self", false), standby("local", "east", "self", true),
+			standby("foreign", "south", "other", true), standby("loading", "west", "self", false),
+			standby("local", "east", "self", true),
+			{ID: "obsolete", Region: "south", Primary: "self", Standby: true, Obsolete: true},
 		},
 	}
 	for name, c := range map[string]struct {
@@ -33,6 +35,10 @@ func TestProgressOfStandbys(t *testing.T) {
 		require.Equal(t, c.want, progressOf(regions, c.acked, 100), name)
 	}
 	require.ErrorContains(t, errStandbysSlow(guardingRegions(regions, "self")...), "HOST:PORT detach west'")
+
+	// The cluster bus may notice a failure before replication does.
+	regions.Members[0].Synced, regions.Members[1].Synced = false, false
+	require.Equal(t, standbyProgress{missing: "west"}, progressOf(regions, map[string]int64{"a": 99, "b": 99}, 100))
 }
 
 func TestAStandbyMustGainOnTheStream(t *testing.T) {
