@@ -57,6 +57,7 @@ func runNode(cfg *config.Config, args []string) int {
 		log.Warning("%v", superErr)
 	}
 	n := &node{cfg: cfg, log: log, super: super, child: child}
+	defer n.removePIDFile()
 	n.greet(args, warnings)
 	err = n.serve()
 	var line *config.FileError
@@ -96,6 +97,8 @@ type node struct {
 	log   *redislog.Logger
 	super *daemon.Supervisor
 	child *daemon.Child
+	// The path of the pid file, once it has been written.
+	pidFile string
 	// How signals end it.
 	onInt, onTerm atomic.Pointer[server.ShutdownFlags]
 }
@@ -164,20 +167,25 @@ func (n *node) serve() error {
 		return err
 	}
 	n.applyOOM(s)
-	s.Start()
 	pidFile := daemon.PIDFile(n.cfg.Path("pidfile"), n.child != nil) // absolute: CONFIG SET dir may come
 	if pidFile != "" {
 		if err := daemon.WritePID(pidFile); err != nil {
 			n.log.Warning("Failed to write PID file: %v", err)
 		} else {
-			defer func() {
-				n.log.Notice("Removing the pid file.")
-				_ = daemon.RemovePID(pidFile) // left over: the next start replaces it
-			}()
+			n.pidFile = pidFile
+			defer n.log.Notice("Removing the pid file.")
 		}
 	}
+	s.Start() // after the pid file, which must exist once the node has logged that it is ready
 	n.announceReady()
 	return n.await(s, signals)
+}
+
+// removePIDFile must follow the last log line: scripts take a missing pid file to mean that the node writes no more.
+func (n *node) removePIDFile() {
+	if n.pidFile != "" {
+		_ = daemon.RemovePID(n.pidFile) // left over: the next start replaces it
+	}
 }
 
 // await returns when the node has ended, because somebody wanted it or with the

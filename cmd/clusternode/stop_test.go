@@ -25,8 +25,7 @@ func TestSignalsEndInOrder(t *testing.T) {
 			pidFile := filepath.Join(t.TempDir(), "redis.pid")
 			socket := filepath.Join(t.TempDir(), "redis.sock")
 			p, port := serve(t, "--pidfile", pidFile, "--unixsocket", socket)
-			want := strconv.Itoa(p.cmd.Process.Pid) + "\n"
-			poll.Until(t, func() bool { b, err := os.ReadFile(pidFile); return err == nil && string(b) == want }, "pid file")
+			require.Equal(t, strconv.Itoa(p.cmd.Process.Pid)+"\n", readFile(t, pidFile))
 			idle := dial(t, port)
 			require.Equal(t, "+PONG", idle.do("PING"))
 			p.signal(sig)
@@ -37,6 +36,30 @@ func TestSignalsEndInOrder(t *testing.T) {
 			idle.closed()
 		})
 	}
+}
+
+// Scripts delete a node's directory once its pid file is gone, and a later log line would create the log file again.
+func TestPIDFileIsRemovedAfterTheLastLogLine(t *testing.T) {
+	t.Parallel()
+	pidFile := filepath.Join(t.TempDir(), "redis.pid")
+	p, _ := serve(t, "--pidfile", pidFile)
+	pid := readFile(t, pidFile)
+	// The node reads the file before it removes it, so a FIFO holds the node at that point.
+	require.NoError(t, os.Remove(pidFile))
+	require.NoError(t, syscall.Mkfifo(pidFile, 0o600))
+	p.signal(syscall.SIGTERM)
+	var fifo *os.File
+	poll.NoError(t, func() (err error) {
+		fifo, err = os.OpenFile(pidFile, os.O_WRONLY|syscall.O_NONBLOCK, 0)
+		return err
+	})
+	before := p.output()
+	_, err := fifo.WriteString(pid)
+	require.NoError(t, err)
+	require.NoError(t, fifo.Close())
+	require.Zero(t, p.wait())
+	require.NoFileExists(t, pidFile)
+	require.Equal(t, before, p.output())
 }
 
 func TestShutdownCommand(t *testing.T) {
@@ -81,7 +104,7 @@ func TestDaemonize(t *testing.T) {
 
 	require.NoError(t, syscall.Kill(pid, syscall.SIGTERM))
 	poll.Until(t, func() bool { _, err := os.Stat(filepath.Join(dir, "redis.pid")); return os.IsNotExist(err) }, "the pid file goes")
-	poll.Contains(t, "bye bye", func() string { return readFile(t, log) }, "the last line")
+	require.Contains(t, readFile(t, log), "bye bye")
 	require.True(t, refused(port))
 }
 
