@@ -3,12 +3,20 @@ package topology
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"clusternode/internal/admin/client"
 	"clusternode/slots"
+)
+
+// The timeouts of a probe. The first gap makes the command fail, so it must outlast a busy node or a lost SYN.
+// Further gaps only add to the message, and a firewall that drops packets makes each of them take its whole timeout.
+const (
+	firstGapLimit = 5 * time.Second
+	gapLimit      = time.Second
 )
 
 // gap is a node that cannot connect to another one.
@@ -80,7 +88,13 @@ func (v *View) clientGaps() (gaps []gap, err error) {
 	var mu sync.Mutex
 	n := len(v.Nodes)
 	try := func(from, to *Node) {
-		reached, bad := from.reaches(to)
+		limit := gapLimit
+		mu.Lock()
+		if len(gaps) == 0 {
+			limit = firstGapLimit
+		}
+		mu.Unlock()
+		reached, bad := from.reaches(to, limit)
 		mu.Lock()
 		defer mu.Unlock()
 		err = errors.Join(err, bad)
@@ -107,8 +121,9 @@ func (v *View) clientGaps() (gaps []gap, err error) {
 
 // reaches says whether one node can connect to the client port of another. A node without MIGRATE cannot be asked, and needs the port for
 // replication only.
-func (n *Node) reaches(to *Node) (bool, error) {
+func (n *Node) reaches(to *Node, limit time.Duration) (bool, error) {
 	host, port := to.MigrateAddress(n)
-	replies, err := n.Conn.Exchange(client.Timeout, [][]string{{"MIGRATE", host, port, client.ProbeKey, "0", "1000", "COPY"}})
+	migrate := []string{"MIGRATE", host, port, client.ProbeKey, "0", strconv.FormatInt(limit.Milliseconds(), 10), "COPY"}
+	replies, err := n.Conn.Exchange(client.Timeout+limit, [][]string{migrate})
 	return err == nil && !strings.HasPrefix(replies[0].Str, "IOERR"), err
 }
