@@ -32,12 +32,9 @@ func TestClusterLifeCycle(t *testing.T) {
 // A primary that has one replica crashes. Its successor has none, and so gets the spare one.
 func TestFailoverAndReplicaMigration(t *testing.T) {
 	t.Parallel()
-	c := createLifeCycle(t, "--cluster-replica-validity-factor", "0")
+	c := createLifeCycle(t, "--cluster-node-timeout", "5000", "--cluster-replica-validity-factor", "0")
 	at := slices.IndexFunc(c.nodes, func(n *testserver.Server) bool { return c.info(n, "connected_slaves") == "1" })
 	require.NotEqual(t, -1, at)
-	for _, n := range c.nodes {
-		doAll(t, n, "CONFIG SET cluster-node-timeout 2000")
-	}
 	c.nodes[at].Crash()
 	// If a busy machine causes further failovers, they end in the same state.
 	poll.Passes(t, func(attempt *poll.Attempt) {
