@@ -69,6 +69,11 @@ type TB = released.TB
 // Start launches a server that lives until the end of the test; the log is shown if the test failed.
 func Start(t TB, bin Binary, opts Options) *Server {
 	t.Helper()
+	// The first call of TempDir schedules the removal of all the test's directories. A server that is given one later
+	// must have ended by then, and cleanups run in reverse order.
+	if test, ok := t.(interface{ TempDir() string }); ok {
+		test.TempDir()
+	}
 	s, err := Launch(bin, opts)
 	if err != nil {
 		t.Fatalf("start %s: %v", bin.Name, err)
