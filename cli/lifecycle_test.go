@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
@@ -37,7 +38,7 @@ func TestFailoverAndReplicaMigration(t *testing.T) {
 	require.NotEqual(t, -1, at)
 	c.nodes[at].Crash()
 	// If a busy machine causes further failovers, they end in the same state.
-	poll.Passes(t, func(attempt *poll.Attempt) {
+	poll.Every(250*time.Millisecond, poll.Limit).Passes(t, func(attempt *poll.Attempt) {
 		var replicas []string
 		for _, n := range slices.Concat(c.nodes[:at], c.nodes[at+1:]) {
 			state, err := n.Do("CLUSTER", "INFO") // The replica that migrates replies LOADING for a moment.

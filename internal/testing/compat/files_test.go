@@ -15,6 +15,7 @@ import (
 )
 
 func TestReleasedFilesLoad(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
 	releases, err := filepath.Glob("../../../testdata/release/*")
 	require.NoError(t, err)
@@ -50,9 +51,6 @@ func loadDataFiles(t *testing.T, bin testserver.Binary, root string) {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
-			if kind != "rdb" && kind != "aof" {
-				testrun.Tier2(t)
-			}
 			require.Contains(t, loaders, kind)
 			want := readFile(t, list)
 			require.NotEmpty(t, want)
