@@ -44,22 +44,24 @@ type standbyProgress struct {
 	coming  bool   // each such region has a standby that responds
 }
 
-// guards reports whether an import into a primary waits for m's region, by the same rule as the state machine.
+// guards reports whether a migration from or to a primary waits for m's region, as in region.State.GuardedRegions.
 func guards(regions *region.Status, m region.Member, primary string) bool {
 	counts := m.Region != "" && !m.Obsolete && !slices.Contains(regions.Detached, m.Region)
 	return counts && m.Primary == primary && regions.Distant(m.ID)
 }
 
 // progressOf compares the acknowledged offset of this node's best standby in each region with an offset.
-func progressOf(regions *region.Status, acked map[string]int64, offset int64) standbyProgress {
+// The regions are those in which this node or the source of the import has a standby.
+func progressOf(regions *region.Status, source string, acked map[string]int64, offset int64) standbyProgress {
 	p := standbyProgress{coming: true}
 	best := map[string]int64{} // by region; -1 if no standby with a complete copy responds
 	for _, m := range regions.Members {
-		if !guards(regions, m, regions.Self.ID) {
+		own := guards(regions, m, regions.Self.ID)
+		if !own && !guards(regions, m, source) {
 			continue
 		}
 		has, responds := acked[m.ID]
-		if !responds || !m.Synced {
+		if !own || !responds || !m.Synced {
 			has = -1
 		}
 		if earlier, known := best[m.Region]; !known || has > earlier {
@@ -86,7 +88,7 @@ func (s *Slots) awaitProgress(imp *Import, offset int64, end time.Time, done fun
 	}
 	s.standbys.RequestAcks(s.repl.Stream.Offset())
 	for {
-		p := progressOf(s.node.View().Regions(), s.standbys.StandbyOffsets(), offset)
+		p := progressOf(s.node.View().Regions(), imp.m.source, s.standbys.StandbyOffsets(), offset)
 		if done(p) || imp.refusal() != "" || time.Now().After(end) || !netx.Sleep(s.stopping, standbyPoll) {
 			return p
 		}
@@ -157,7 +159,7 @@ func (s *Slots) confirmStandbys(imp *Import, offset int64, end time.Time) error 
 	if p.missing == "" {
 		return nil
 	}
-	problem := "does not respond"
+	problem := "does not respond or has no complete copy"
 	if p.coming {
 		problem = "has not received the keys in time"
 	}

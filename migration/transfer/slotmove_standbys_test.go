@@ -32,13 +32,18 @@ func TestProgressOfStandbys(t *testing.T) {
 		"both are behind": {map[string]int64{"a": 99, "b": 0}, standbyProgress{slowest: "west", reached: 99, missing: "west", coming: true}},
 		"both are silent": {nil, standbyProgress{missing: "west"}},
 	} {
-		require.Equal(t, c.want, progressOf(regions, c.acked, 100), name)
+		require.Equal(t, c.want, progressOf(regions, "source", c.acked, 100), name)
 	}
 	require.ErrorContains(t, errStandbysSlow(guardingRegions(regions, "self")...), "HOST:PORT detach west'")
 
+	// A region in which only the source has a standby is awaited too, and none of the target's is on its way.
+	acked := map[string]int64{"a": 100, "foreign": 100}
+	require.Equal(t, standbyProgress{missing: "south"}, progressOf(regions, "other", acked, 100))
+
 	// The cluster bus may notice a failure before replication does.
 	regions.Members[0].Synced, regions.Members[1].Synced = false, false
-	require.Equal(t, standbyProgress{missing: "west"}, progressOf(regions, map[string]int64{"a": 99, "b": 99}, 100))
+	acked = map[string]int64{"a": 99, "b": 99}
+	require.Equal(t, standbyProgress{missing: "west"}, progressOf(regions, "source", acked, 100))
 }
 
 func TestAStandbyMustGainOnTheStream(t *testing.T) {
