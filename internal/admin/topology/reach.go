@@ -12,7 +12,7 @@ import (
 	"clusternode/slots"
 )
 
-// The timeouts of a probe. The first gap makes the command fail, so it must outlast a busy node or a lost SYN.
+// The timeouts of a probe. The first gap makes the command fail, so its timeout must outlast a busy node or a lost SYN.
 // Further gaps only add to the message, and a firewall that drops packets makes each of them take its whole timeout.
 const (
 	firstGapLimit = 5 * time.Second
@@ -112,7 +112,7 @@ func (v *View) clientGaps() (gaps []gap, err error) {
 			}
 		}
 		pairs.Wait()
-		if err != nil || len(gaps) > 0 && time.Since(began) > JoinLimit {
+		if err != nil || len(gaps) > 0 && time.Since(began) > firstGapLimit+JoinLimit {
 			break // enough to work on
 		}
 	}
