@@ -38,6 +38,14 @@ func TestSignalsEndInOrder(t *testing.T) {
 	}
 }
 
+// Scripts read the pid file once the node is ready. A path that cannot be written shows the order in the log.
+func TestPIDFileIsWrittenBeforeReady(t *testing.T) {
+	t.Parallel()
+	p, _ := serve(t, "--pidfile", filepath.Join(t.TempDir(), "missing", "redis.pid"))
+	beforeReady, _, _ := strings.Cut(p.output(), "Ready to accept connections")
+	require.Contains(t, beforeReady, "Failed to write PID file")
+}
+
 // Scripts delete a node's directory once its pid file is gone, and a later log line would create the log file again.
 func TestPIDFileIsRemovedAfterTheLastLogLine(t *testing.T) {
 	t.Parallel()
