@@ -89,8 +89,9 @@ func (v *View) StandbyWait(err error) (waitsFor, advice string) {
 	_, waitsFor, _ = strings.Cut(err.Error(), region.WaitPrefix)
 	waitsFor, _, _ = strings.Cut(waitsFor, ". ")
 	for _, name := range v.RegionNames() {
-		if strings.HasSuffix(waitsFor, "region '"+name+"'") {
-			advice = "Add or start one. To go on without that region, run:" + v.Command("region", "detach", name)
+		if strings.Contains(waitsFor, "region '"+name+"'") {
+			advice = "Add or start one that can keep up. To go on without that region, run:" +
+				v.Command("region", "detach", name)
 		}
 	}
 	return waitsFor, advice

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/observe/health"
+	"clusternode/internal/region"
 )
 
 // regionalView has the primary p and its replica r in the active region east, and its standby s in west. All answer INFO,
@@ -30,6 +31,18 @@ func regionalView(t *testing.T, extra string) (v *View, p, r, s *Node) {
 	v = agree(p, r, s)
 	v.MarkRegions()
 	return v, p, r, s
+}
+
+func TestStandbyWaitAdvisesDetach(t *testing.T) {
+	v, _, _, _ := regionalView(t, "")
+	for _, reason := range []string{
+		"a synchronized standby of p in region 'west'",
+		"the standby of the target in region 'west', which has not received the keys in time",
+	} {
+		waitsFor, advice := v.StandbyWait(errors.New("ERR " + region.WaitPrefix + reason + ". Try again"))
+		require.Equal(t, reason, waitsFor)
+		require.Contains(t, advice, v.Command("region", "detach", "west"))
+	}
 }
 
 func TestAbsentStandbyIsOnlyAWarning(t *testing.T) {
