@@ -31,7 +31,7 @@ type index struct {
 	dropped   bool
 }
 
-// open returns the index of a database, or nil if that has no series.
+// open returns the index of a database, or nil if that has no series. The caller must be inside the gate.
 func (all *Indexes) open(db int) *index {
 	if known, ok := all.byDB.Load(db); ok {
 		return known.(*index)
