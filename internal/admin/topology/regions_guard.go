@@ -81,13 +81,13 @@ func (v *View) CheckForce(n *Node) error {
 }
 
 // StandbyWait returns what a slot migration has to wait for, if that is the reason of its error. It returns "" otherwise.
-// advice says how to go on without that region, and may be "".
+// advice says how to go on without that region. It is the node's own if the error names none.
 func (v *View) StandbyWait(err error) (waitsFor, advice string) {
 	if err == nil {
 		return "", ""
 	}
 	_, waitsFor, _ = strings.Cut(err.Error(), region.WaitPrefix)
-	waitsFor, _, _ = strings.Cut(waitsFor, ". ")
+	waitsFor, advice, _ = strings.Cut(waitsFor, ". ")
 	for _, name := range v.RegionNames() {
 		if strings.Contains(waitsFor, "region '"+name+"'") {
 			advice = "Add or start one that can keep up. To go on without that region, run:" +

@@ -43,6 +43,8 @@ func TestStandbyWaitAdvisesDetach(t *testing.T) {
 		require.Equal(t, reason, waitsFor)
 		require.Contains(t, advice, v.Command("region", "detach", "west"))
 	}
+	_, advice := v.StandbyWait(region.ErrKeysKept)
+	require.Contains(t, advice, "detach NAME")
 }
 
 func TestAbsentStandbyIsOnlyAWarning(t *testing.T) {
