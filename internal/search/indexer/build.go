@@ -34,6 +34,7 @@ type scan struct {
 	cursor      uint64       // in the first of them
 	lastQueued  uint64       // the build ends when this change is published
 	loadsGraphs bool         // the index is new, and has had no maintenance
+	midUnit     bool         // the transaction or script that caused it may still be running
 }
 
 // takeTasks begins what the index's tasks ask for. It reports false if the index is closed.
@@ -70,7 +71,7 @@ func (w *writer) takeTasks() bool {
 		if old != nil {
 			old.Close()
 		}
-		w.scan = scan{slots: slices.Collect(w.ks.UsedSlots(l.db).All()), loadsGraphs: true}
+		w.scan = scan{slots: slices.Collect(w.ks.UsedSlots(l.db).All()), loadsGraphs: true, midUnit: true}
 		w.extension = scan{}
 		if keys > 0 {
 			w.loadSegments(def.Name)
@@ -87,6 +88,7 @@ func (w *writer) takeTasks() bool {
 		// The slots may have got new keys, which the last batch may already have indexed.
 		l.index.DeleteSlots(todo.cleared)
 		w.scan.slots = slices.AppendSeq(w.scan.slots, todo.cleared.All())
+		w.scan.midUnit = true
 	}
 	return true
 }
@@ -133,6 +135,20 @@ func (w *writer) continueScan() {
 			s.slots, s.cursor = s.slots[1:], 0
 		}
 	}
+	if len(s.slots) == 0 && s.midUnit {
+		w.awaitUnit(s)
+	}
+}
+
+// awaitUnit makes a scan include the rest of a transaction or script that has swapped or flushed the database. A scan
+// of an empty database takes no other lock. Such a unit excludes all users of the database's slots, so any will do.
+func (w *writer) awaitUnit(s *scan) {
+	l := w.live
+	w.withSlot(w.ks.Pinning().Of(l.db, nil), func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		s.midUnit, s.lastQueued = false, l.queue.seq
+	})
 }
 
 // pausedLocked reports whether a build lacks memory. Limits stop only writes, so without the pause,

@@ -58,7 +58,10 @@ func (f *fixture) locked(body func(), keys ...string) {
 	for _, key := range keys {
 		set = append(set, slotOf(key))
 	}
-	set = slots.Sorted(set)
+	f.lockedSlots(body, slots.Sorted(set))
+}
+
+func (f *fixture) lockedSlots(body func(), set []slots.Slot) {
 	x := f.executors.get()
 	defer f.executors.put(x)
 	x.Enter()

@@ -128,7 +128,7 @@ func (w *writer) publish() {
 	if len(w.batch.taken) > 0 || l.build.running {
 		l.version++
 	}
-	ended := func(s *scan) bool { return len(s.slots) == 0 && l.queue.passed(s.lastQueued) }
+	ended := func(s *scan) bool { return len(s.slots) == 0 && !s.midUnit && l.queue.passed(s.lastQueued) }
 	built := l.build.running && ended(&w.scan)
 	extended := l.extension.running && l.completeLocked() && ended(&w.extension)
 	l.usage.measure(info)

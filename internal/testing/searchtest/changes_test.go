@@ -206,3 +206,24 @@ func infoNumber(n *node, section, field string) int {
 	require.NoError(n.t, err, field)
 	return number
 }
+
+func TestQueriesWaitForAScriptThatSwapsDatabases(t *testing.T) {
+	testrun.Tier2(t)
+	const script = `redis.call('SWAPDB', 0, 1) redis.call('PUBLISH', 'swapped', 1)
+		for i = 1, 2e7 do end redis.call('SWAPDB', 0, 1)`
+	n := startNode(t, "busy-reply-threshold 0")
+	n.line("FT.CREATE i SCHEMA t TAG")
+	n.line("HSET d t x")
+	listener := n.dial()
+	_, err := listener.Do("SUBSCRIBE", "swapped")
+	require.NoError(t, err)
+	duringScript := func(words string) testserver.Value {
+		require.NoError(t, n.dial().Send("EVAL", script, "0"))
+		_, err := listener.Receive()
+		require.NoError(t, err)
+		return n.line(words)
+	}
+	require.Equal(t, "1", duringScript("FT.SEARCH i *").Elems[0].Str)
+	duringScript("FT.DROPINDEX i DD")
+	require.Equal(t, "0", n.line("EXISTS d").Str)
+}

@@ -54,14 +54,6 @@ func (a *access) Unlock() {
 	}
 }
 
-func (a *access) BetweenSwaps(f func()) {
-	if x := a.executor; x != nil {
-		x.Enter()
-		defer x.Leave()
-	}
-	f()
-}
-
 // pin announces long work until Unlock, so that a request for the gate does not stop the event loops meanwhile.
 func (a *access) pin() {
 	if a.executor != nil {

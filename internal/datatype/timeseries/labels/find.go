@@ -26,19 +26,15 @@ var (
 type Locker interface {
 	Lock(slots.Slot) error
 	Unlock()
-	// BetweenSwaps calls f while nobody holds the gate, so f does not see a database that is only swapped away or
-	// flushed for a part of a transaction.
-	BetweenSwaps(f func())
 }
 
 // Find returns the series of some slots that match a filter, ordered by name. They include expired
 // keys, and may have changed by the time that the caller locks them.
 func (all *Indexes) Find(ctx context.Context, l Locker, db int, within *slots.Set, f Filter) ([]Key, error) {
 	for {
-		var ix *index
-		l.BetweenSwaps(func() { ix = all.open(db) })
+		ix, err := all.open(l, db)
 		if ix == nil {
-			return nil, nil
+			return nil, err
 		}
 		if err := ix.build(l); err != nil {
 			return nil, err

@@ -31,24 +31,29 @@ type index struct {
 	dropped   bool
 }
 
-// open returns the index of a database, or nil if that has no series. The caller must be inside the gate.
-func (all *Indexes) open(db int) *index {
+// open returns the index of a database, or nil if that has no series.
+func (all *Indexes) open(l Locker, db int) (*index, error) {
 	if known, ok := all.byDB.Load(db); ok {
-		return known.(*index)
+		return known.(*index), nil
 	}
+	// A transaction or script that swaps or flushes the database excludes all users of its slots, so any slot will do.
+	if err := l.Lock(all.KS.Pinning().Of(db, nil)); err != nil {
+		return nil, err
+	}
+	defer l.Unlock()
 	ix := &index{owner: all, db: db, table: newTable()}
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	if known, ok := all.byDB.LoadOrStore(db, ix); ok {
-		return known.(*index)
+		return known.(*index), nil
 	}
 	ix.account = all.KS.NewIndexAccount(db)
 	all.KS.Observe(db, ix) // first, so that a series in any other slot is reported
 	if ix.unscanned = all.KS.SlotsWith(db, series.Type); len(ix.unscanned) == 0 {
 		ix.dropLocked()
-		return nil
+		return nil, nil
 	}
-	return ix
+	return ix, nil
 }
 
 // Close drops all indexes.
