@@ -110,16 +110,19 @@ func TestLabelIndexCountsAsMemory(t *testing.T) {
 
 func TestLabelQueryWaitsForAScriptThatSwapsDatabases(t *testing.T) {
 	testrun.Tier2(t)
-	const script = `redis.call('SWAPDB', 0, 1) redis.call('PUBLISH', 'swapped', 1)
+	const script = `redis.call('SWAPDB', 0, 1) redis.call('TS.QUERYINDEX', 'l=2') redis.call('PUBLISH', 'swapped', 1)
 		for i = 1, 2e7 do end redis.call('SWAPDB', 0, 1)`
 	n := start(t, "--busy-reply-threshold", "0")
 	n.run("TS.ADD s 1 1 LABELS l 1")
 	listener := n.connect()
 	listener.run("SUBSCRIBE swapped")
-	require.NoError(t, n.connect().conn.Send("EVAL", script, "0"))
-	_, err := listener.conn.Receive()
-	require.NoError(t, err)
-	require.Equal(t, "s", n.run("TS.QUERYINDEX l=1"))
+	for _, fillOther := range []string{"PING", "SELECT 1; TS.ADD t 1 1 LABELS l 2; SELECT 0"} {
+		n.run(fillOther)
+		require.NoError(t, n.connect().conn.Send("EVAL", script, "0"))
+		_, err := listener.conn.Receive()
+		require.NoError(t, err)
+		require.Equal(t, "s", n.run("TS.QUERYINDEX l=1"), fillOther)
+	}
 }
 
 // Queries share the builds of the index, and must find the series whose label stays.

@@ -4,5 +4,7 @@
 //
 // A Set belongs to its worker. Waits reads it only while that worker sleeps.
 //
+// Probe lets a reader without keys wait for a unit.
+//
 // Scheduler limits the CPU time of the slow units of tenants.
 package locks

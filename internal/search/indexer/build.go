@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/script/locks"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/source"
 	"clusternode/internal/sys/chans"
@@ -71,7 +72,7 @@ func (w *writer) takeTasks() bool {
 		if old != nil {
 			old.Close()
 		}
-		w.scan = scan{slots: slices.Collect(w.ks.UsedSlots(l.db).All()), loadsGraphs: true, midUnit: true}
+		w.scan = scan{slots: w.slotsToScan(), loadsGraphs: true, midUnit: true}
 		w.extension = scan{}
 		if keys > 0 {
 			w.loadSegments(def.Name)
@@ -91,6 +92,22 @@ func (w *writer) takeTasks() bool {
 		w.scan.midUnit = true
 	}
 	return true
+}
+
+// slotsToScan returns the slots that a new index may find keys in.
+func (w *writer) slotsToScan() []slots.Slot {
+	set := w.ks.UsedSlots(w.live.db)
+	for slot := range slots.Slot(slots.Count) {
+		if w.inUse(slot) {
+			set.Add(slot)
+		}
+	}
+	return slices.Collect(set.All())
+}
+
+// inUse reports whether a slot may be empty only for a part of a transaction or script.
+func (w *writer) inUse(slot slots.Slot) bool {
+	return w.ks.Locked(slot) && w.ks.ExistingPart(w.live.db, slot) != nil
 }
 
 // continueScan queues the next keys, once those before them are published.
@@ -128,7 +145,7 @@ func (w *writer) continueScan() {
 			})
 			s.lastQueued, b.progressed = l.queue.seq, time.Now()
 		}
-		if w.ks.CountKeysIn(l.db, slot) > 0 && !w.withSlot(slot, visit) {
+		if (w.inUse(slot) || w.ks.CountKeysIn(l.db, slot) > 0) && !w.withSlot(slot, visit) {
 			return
 		}
 		if done {
@@ -141,10 +158,10 @@ func (w *writer) continueScan() {
 }
 
 // awaitUnit makes a scan include the rest of a transaction or script that has swapped or flushed the database. A scan
-// of an empty database takes no other lock. Such a unit excludes all users of the database's slots, so any will do.
+// of an empty database takes no other lock.
 func (w *writer) awaitUnit(s *scan) {
 	l := w.live
-	w.withSlot(w.ks.Pinning().Of(l.db, nil), func() {
+	w.withSlot(locks.Probe(w.ks, l.db), func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		s.midUnit, s.lastQueued = false, l.queue.seq

@@ -124,6 +124,33 @@ func TestBuildEndsAfterTheUnitThatCausedIt(t *testing.T) {
 	}
 }
 
+func TestNewIndexWaitsForAKeyThatAScriptRecreates(t *testing.T) {
+	f := newFixture(t, 0)
+	f.Drop(0, "i")
+	f.write("k1", "0")
+	found := make(chan numbers, 1)
+	f.locked(func() {
+		f.ks.Part(0, slotOf("k1")).Clear()
+		f.define("i", "PREFIX 1 k SCHEMA n NUMERIC")
+		go func() { found <- f.read(Scope{}) }()
+		time.Sleep(10 * linger) // for a writer that does not wait
+		f.put("k1", "1", alone)
+	}, "k1")
+	require.Equal(t, numbers{"k1": 1}, <-found)
+}
+
+func TestBuildIgnoresScriptsOfOtherDatabases(t *testing.T) {
+	f := newFixture(t, 1)
+	f.lockedSlots(func() {
+		f.define("i", "PREFIX 1 k SCHEMA n NUMERIC SORTABLE")
+		ctx, cancel := context.WithTimeout(t.Context(), poll.Limit)
+		defer cancel()
+		r, err := f.Open(ctx, Scope{DB: 1}, "i")
+		require.NoError(t, err)
+		r.Close()
+	}, []slots.Slot{0, 1, slots.Count - 1})
+}
+
 func TestBacklog(t *testing.T) {
 	f := newFixture(t, 0)
 	fill := func() (backlog keyspace.Backlog) {

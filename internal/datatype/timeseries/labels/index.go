@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"clusternode/internal/datatype/timeseries/series"
+	"clusternode/internal/script/locks"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/slots"
@@ -33,14 +34,13 @@ type index struct {
 
 // open returns the index of a database, or nil if that has no series.
 func (all *Indexes) open(l Locker, db int) (*index, error) {
-	if known, ok := all.byDB.Load(db); ok {
-		return known.(*index), nil
-	}
-	// A transaction or script that swaps or flushes the database excludes all users of its slots, so any slot will do.
-	if err := l.Lock(all.KS.Pinning().Of(db, nil)); err != nil {
+	if err := l.Lock(locks.Probe(all.KS, db)); err != nil {
 		return nil, err
 	}
 	defer l.Unlock()
+	if known, ok := all.byDB.Load(db); ok {
+		return known.(*index), nil
+	}
 	ix := &index{owner: all, db: db, table: newTable()}
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
