@@ -265,7 +265,8 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 		return setAside, w.repl.applier.halted()
 	}
 	w.lease.fenced = w.last >= w.lease.until && !w.leases() // read the lease first, because its table is published before it
-	if t := w.s.table.Load(); t != nil {
+	t := w.s.table.Load()
+	if t != nil {
 		w.routed = t
 		if text := w.routeKeys(c, spec, t); text != "" {
 			if w.s.slotMoves.holds.Promoting.Load() || w.s.table.Load() != t { // the order matters; see bus.apply
@@ -303,6 +304,9 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 		return setAside, true
 	} else if anyHeld(&w.s.slotMoves.holds) && w.holdsSlot(c, spec) {
 		return w.awaitHolds(c)
+	}
+	if w.s.table.Load() != t { // a hold or pause ends after the table has changed, so it may have been missed
+		return w.route(c, spec)
 	}
 	return finished, false
 }

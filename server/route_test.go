@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -212,4 +213,30 @@ func TestReadOnlyReplica(t *testing.T) {
 		require.Equal(t, "+RESET", c.do("RESET"))
 		require.Equal(t, moved("a"), c.do("GET", "a"))
 	})
+}
+
+// A thread may be preempted after it has read the table, for as long as the rest of a handover takes.
+func TestWriteIsNotRoutedByTheTableBeforeAHandover(t *testing.T) {
+	w, c := newConn(t, &memory{limit: 1 << 30})
+	n, slot := &testNode{s: w.s}, w.s.env.Pinning.Of(0, []byte("a"))
+	n.route(nil)
+	var moving slots.Set
+	moving.Add(slot)
+	release := w.s.slotMoves.holds.Hold(&moving)
+	handOver := sync.OnceFunc(func() {
+		n.route(func(b *slots.Builder) { b.SetOwner(slots.One(slot), peerNode) })
+		release()
+	})
+	write := &command.Spec{Name: "write", Flags: command.Write}
+	write.FindKeys = func(_ [][]byte, out []command.KeyPos) ([]command.KeyPos, bool) {
+		handOver() // route looks for the keys of a transaction after it has read the table
+		return append(out, command.KeyPos{Arg: 1}), true
+	}
+	c.multi = []queued{{spec: write, args: [][]byte{[]byte("write"), []byte("a")}}}
+	w.cx.C = &c.Client
+	require.True(t, w.cx.Bind(w.s.specs.exec, [][]byte{[]byte("exec")}, 0))
+
+	_, stopped := w.route(c, w.s.specs.exec)
+	require.True(t, stopped, "the former owner would acknowledge a write that the new one lacks")
+	require.Equal(t, fmt.Sprintf("-MOVED %d 10.0.0.2:2\r\n", slot), string(w.w.Buf))
 }
