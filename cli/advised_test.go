@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"bytes"
 	"go/ast"
 	"go/parser"
 	"go/token"
 	"go/types"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -49,6 +51,11 @@ func (p *patient) form(primaries, replicas int, directives string) {
 	for i := range p.nodes {
 		if i >= primaries {
 			require.NoError(p.t, testserver.Replicate(p.nodes[i], p.nodes[0]))
+			poll.Until(p.t, func() bool { // after an earlier crash, the replica counts as never synchronized
+				conf, err := os.ReadFile(filepath.Join(p.nodes[i].Dir, "nodes.conf"))
+				return err == nil && bytes.Contains(conf, []byte("myself,slave")) &&
+					!bytes.Contains(conf, []byte("node-foreign"))
+			}, "the replica saves that its data is its primary's")
 		}
 		if strings.Contains(directives, fixedVoters) {
 			p.await(i, "INFO cluster", `(?s)cluster_voters_state:on.*cluster_voter_ids:\w+,\w+,\w+`)
