@@ -5,6 +5,7 @@ import (
 	"net"
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -15,17 +16,21 @@ import (
 
 // A lost SYN or a busy machine delays a probe by a second or more, which is no reason to blame the firewall.
 func TestSlowNodeIsReachable(t *testing.T) {
-	gaps, err := delayedCluster(t, 3, 4*time.Second, nil).clientGaps()
-	require.NoError(t, err)
-	require.Empty(t, gaps)
+	synctest.Test(t, func(t *testing.T) {
+		gaps, err := delayedCluster(t, 3, 4*time.Second, nil).clientGaps()
+		require.NoError(t, err)
+		require.Empty(t, gaps)
+	})
 }
 
 func TestOnlyTheFirstGapIsAwaitedLong(t *testing.T) {
-	var waits []time.Duration
-	gaps, err := delayedCluster(t, 3, time.Hour, func(d time.Duration) { waits = append(waits, d) }).clientGaps()
-	require.NoError(t, err)
-	require.Len(t, gaps, 6)
-	require.Equal(t, []time.Duration{firstGapLimit, gapLimit, gapLimit, gapLimit, gapLimit, gapLimit}, waits)
+	synctest.Test(t, func(t *testing.T) {
+		var waits []time.Duration
+		gaps, err := delayedCluster(t, 3, time.Hour, func(d time.Duration) { waits = append(waits, d) }).clientGaps()
+		require.NoError(t, err)
+		require.Len(t, gaps, 6)
+		require.Equal(t, []time.Duration{firstGapLimit, gapLimit, gapLimit, gapLimit, gapLimit, gapLimit}, waits)
+	})
 }
 
 // delayedCluster has nodes that reply to MIGRATE as if their target answered after a delay. No real time passes.
