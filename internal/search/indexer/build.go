@@ -89,7 +89,7 @@ func (w *writer) takeTasks() bool {
 		// The slots may have got new keys, which the last batch may already have indexed.
 		l.index.DeleteSlots(todo.cleared)
 		w.scan.slots = slices.AppendSeq(w.scan.slots, todo.cleared.All())
-		w.scan.midUnit = true
+		w.scan.midUnit = w.scan.midUnit || todo.clearedInUnit
 	}
 	return true
 }
@@ -105,9 +105,10 @@ func (w *writer) slotsToScan() []slots.Slot {
 	return slices.Collect(set.All())
 }
 
-// inUse reports whether a slot may be empty only for a part of a transaction or script.
+// inUse reports whether a slot may be empty only for a part of a transaction or script. A pinned database has
+// partitions of slots that it never uses, and awaitUnit covers its own.
 func (w *writer) inUse(slot slots.Slot) bool {
-	return w.ks.Locked(slot) && w.ks.ExistingPart(w.live.db, slot) != nil
+	return w.ks.Locked(slot) && !w.ks.Pinning().Pins(w.live.db) && w.ks.ExistingPart(w.live.db, slot) != nil
 }
 
 // continueScan queues the next keys, once those before them are published.

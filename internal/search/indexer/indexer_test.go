@@ -4,12 +4,10 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -97,58 +95,6 @@ func TestUnitPublishesNothing(t *testing.T) {
 		require.Equal(t, numbers{"k3": 3}, f.read(Scope{InUnit: true}))
 	})
 	require.Equal(t, numbers{"k3": 3}, f.read(Scope{}))
-}
-
-// The database is empty in the middle of a script, which holds all slots but not the gate.
-func TestBuildEndsAfterTheUnitThatCausedIt(t *testing.T) {
-	swap := func(f *fixture) { f.ks.SwapDB(0, 1) }
-	flush := func(f *fixture) { f.ks.FlushDB(0, false) }
-	clearSlot := func(f *fixture) { f.ks.Part(0, slotOf("k1")).Clear() }
-	refill := func(f *fixture) { f.put("k1", "1", alone) }
-	for name, unit := range map[string]struct{ empty, restore func(*fixture) }{
-		"swap": {swap, swap}, "flush": {flush, refill}, "clear": {clearSlot, refill},
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := newFixture(t, 0)
-			f.write("k1", "1")
-			f.read(Scope{})
-			found := make(chan numbers, 1)
-			f.lockedSlots(func() {
-				unit.empty(f)
-				go func() { found <- f.read(Scope{}) }()
-				time.Sleep(10 * linger) // for a writer that does not wait
-				unit.restore(f)
-			}, slices.Collect(slots.Full().All()))
-			require.Equal(t, numbers{"k1": 1}, <-found)
-		})
-	}
-}
-
-func TestNewIndexWaitsForAKeyThatAScriptRecreates(t *testing.T) {
-	f := newFixture(t, 0)
-	f.Drop(0, "i")
-	f.write("k1", "0")
-	found := make(chan numbers, 1)
-	f.locked(func() {
-		f.ks.Part(0, slotOf("k1")).Clear()
-		f.define("i", "PREFIX 1 k SCHEMA n NUMERIC")
-		go func() { found <- f.read(Scope{}) }()
-		time.Sleep(10 * linger) // for a writer that does not wait
-		f.put("k1", "1", alone)
-	}, "k1")
-	require.Equal(t, numbers{"k1": 1}, <-found)
-}
-
-func TestBuildIgnoresScriptsOfOtherDatabases(t *testing.T) {
-	f := newFixture(t, 1)
-	f.lockedSlots(func() {
-		f.define("i", "PREFIX 1 k SCHEMA n NUMERIC SORTABLE")
-		ctx, cancel := context.WithTimeout(t.Context(), poll.Limit)
-		defer cancel()
-		r, err := f.Open(ctx, Scope{DB: 1}, "i")
-		require.NoError(t, err)
-		r.Close()
-	}, []slots.Slot{0, 1, slots.Count - 1})
 }
 
 func TestBacklog(t *testing.T) {

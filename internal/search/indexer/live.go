@@ -61,6 +61,8 @@ type tasks struct {
 	cleared  *slots.Set // slots whose documents must be deleted, or nil
 	redefine bool       // the definition has other synonyms or more fields
 	extend   bool       // it has more fields
+
+	clearedInUnit bool // a transaction or script may have cleared those slots; unlike a reshard, it takes the gate
 }
 
 // changed queues a key. hasType says that it now has the index's type. Otherwise it is of interest only
@@ -116,6 +118,7 @@ func (l *liveIndex) cleared(slot slots.Slot) {
 		l.todo.cleared = new(slots.Set)
 	}
 	l.todo.cleared.Add(slot)
+	l.todo.clearedInUnit = l.todo.clearedInUnit || l.owner.options.KS.GatePending()
 	l.startWriterLocked()
 }
 
