@@ -181,7 +181,7 @@ func (s *Slots) awaitImport(m *SlotMigration) {
 	for {
 		v := s.host.PublishedView()
 		if in := v.Incoming; in == nil || !in.Has(first) {
-			if t := s.host.SlotTable(); t.Owner(first) == t.Myself() {
+			if t := v.Table; t.Owner(first) == t.Myself() {
 				m.enter(moveDone, "")
 			} else {
 				m.enter(moveFailed, "Slot ownership was not transferred")

@@ -99,3 +99,19 @@ func TestInterruptedSlotMigration(t *testing.T) {
 		})
 	}
 }
+
+// lateTable is a node whose table is that of an earlier view.
+type lateTable struct {
+	*testNode
+	table *slots.Table
+}
+
+func (n lateTable) SlotTable() *slots.Table { return n.table }
+
+func TestAbortedImportFailsAlthoughTheTableStillHasItsClaim(t *testing.T) {
+	source, target := startPair(t)
+	m := &SlotMigration{failed: func(*SlotMigration, string) {}}
+	m.slots.Add(tagSlot)
+	(&Slots{host: lateTable{target, source.SlotTable()}}).awaitImport(m)
+	require.Equal(t, moveFailed, m.state)
+}
