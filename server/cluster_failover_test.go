@@ -112,3 +112,20 @@ func holdRole(t *testing.T, s *Server) (release func()) {
 	awaitStack(t, fmt.Sprintf("followTopology(%p", s), `\(\*Pause\)\.Release\(.*\n.*\n.*followTopology`)
 	return release
 }
+
+// Writes that a failover has paused resume with the role, and must then be redirected.
+func TestDemotionWaitsForItsTable(t *testing.T) {
+	p, r := startShardPair(t)
+	p.s.bus.applying.Lock()
+	release := sync.OnceFunc(p.s.bus.applying.Unlock)
+	defer release()
+	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER", "TAKEOVER"))
+	poll.Until(t, func() bool { return p.s.bus.node.View().Table != p.s.table.Load() }, "a view is being published")
+	for range 2 { // the second wake-up is taken when the first has been handled
+		p.s.bus.topologyChanged()
+		poll.Until(t, func() bool { return len(p.s.bus.topology) == 0 })
+	}
+	require.False(t, p.s.repl.Replica.Load())
+	release()
+	poll.Until(t, p.s.repl.Replica.Load)
+}

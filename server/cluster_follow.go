@@ -37,7 +37,10 @@ func (s *Server) followTopology() {
 			if !s.busReplica() { // the role is read again after this wait
 				s.repl.link.AwaitApplied(nil)
 			}
-			if s.busReplica() {
+			if v := s.bus.node.View(); v.IsReplica() {
+				if !s.repl.Replica.Load() && s.table.Load() != v.Table {
+					continue // paused writes need the table that redirects them, and it brings another wake-up
+				}
 				_, _, follows := s.repl.link.Primary()
 				if host, port := s.bus.PrimaryAddress(follows); port != 0 {
 					s.follow(host, port, "cluster topology change")
