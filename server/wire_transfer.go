@@ -70,10 +70,23 @@ func (e migrateExecutor) Locked(set []slots.Slot, f func()) {
 	w.x.LockSlots(w.slots)
 	w.tick()
 	w.cx.Now = w.unixMillis()
+	w.cx.Effects.Begin(w.propagates()) // a replica may have connected since the command began
+	w.cx.PropagateNothing()
 	f()
 	w.cx.Effects.EndUnit()
 	w.unlock()
 	w.slots = w.slots[:0]
+}
+
+// Readmit repeats the checks of route that a MIGRATE has outlived. Holds and pauses end after the table has changed, so
+// it reads them first.
+func (e migrateExecutor) Readmit(slot slots.Slot, ownsHold bool) (paused, lost bool) {
+	s, x := e.w.s, &e.w.cx
+	all, writes := s.slotMoves.holds.All.Load(), s.slotMoves.holds.Writes.Load()
+	paused = all != nil && all.Has(slot) || !ownsHold && writes != nil && writes.Has(slot) ||
+		s.pause.holds(x.Now, x.Spec, connOf(x))
+	t := s.table.Load()
+	return paused, t != nil && t.Owner(slot) != t.Myself() && t.Importing(slot) == slots.NoNode
 }
 
 func (e migrateExecutor) Unlocked(f func()) {

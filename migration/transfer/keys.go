@@ -31,6 +31,13 @@ type Executor interface {
 	Unlocked(f func())
 }
 
+// readmitter is an Executor of a node that can pause writes or lose a slot. The released interface lacks the method.
+type readmitter interface {
+	// Readmit reports whether a write to a locked slot must wait, and whether the slot has another owner now. ownsHold
+	// means that the caller has called HoldWrites for it.
+	Readmit(slot slots.Slot, ownsHold bool) (paused, lost bool)
+}
+
 // Keys runs the MIGRATE commands of a node.
 type Keys struct {
 	// Constant after Init.

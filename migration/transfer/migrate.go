@@ -50,7 +50,7 @@ type migration struct {
 	long    []int       // keys that are sent next, each in pieces
 	piece   []movingKey // the one of them that is being sent; nil: out is
 	follows bool        // the node was a replica already when the command came
-	demoted bool        // it has become one since
+	holds   bool        // it makes writes to its slots wait
 }
 
 // movingKey is a key on its way.
@@ -104,9 +104,8 @@ func (s *Keys) Migrate(x *command.Ctx, w Executor) {
 			x.W.Error(text)
 			return
 		}
-		m.locked(m.keys, m.arrived)
-		if m.demoted {
-			x.W.Error(errtext.Demoted)
+		if text := m.conclude(); text != "" {
+			x.W.Error(text)
 			return
 		}
 	}
@@ -151,7 +150,7 @@ func (m *migration) holdWrites() (release func()) {
 	for i := range m.keys {
 		set.Add(m.keys[i].key.Slot)
 	}
-	release = m.s.host.HoldWrites(&set)
+	release, m.holds = m.s.host.HoldWrites(&set), true
 	m.x.KS.Gate(func() {}) // those that have begun are through
 	return release
 }
@@ -214,12 +213,43 @@ func (m *migration) sendAll() (problem string) {
 	return problem
 }
 
-// arrived deletes what the other side has, and copies what has changed since it was sent. On a
-// node that has become a replica meanwhile the keys are its primary's affair.
-func (m *migration) arrived(keys []movingKey) {
-	if m.demoted = !m.follows && m.s.repl.Replica.Load(); m.demoted {
-		return
+// conclude calls arrived once the node may write to the keys. It returns an error that ends the command.
+func (m *migration) conclude() (problem string) {
+	for {
+		paused := false
+		m.locked(m.keys, func(keys []movingKey) {
+			if paused, problem = m.readmit(); !paused && problem == "" {
+				m.arrived(keys)
+			}
+		})
+		if !paused || problem != "" {
+			return problem
+		}
+		if !netx.Sleep(m.s.stopping, time.Millisecond) {
+			return errMoveRead
+		}
 	}
+}
+
+// readmit checks what may have changed while the keys were in transit. A failover or an atomic migration would not
+// pass on a later deletion, and the keys of a lost slot disappear without a client's DEL.
+func (m *migration) readmit() (paused bool, problem string) {
+	if node, ok := m.w.(readmitter); ok && !m.w.InGate() && !m.call.Copy && !m.follows {
+		for i := range m.keys {
+			waits, lost := node.Readmit(m.keys[i].key.Slot, m.holds)
+			if paused = paused || waits; lost {
+				problem = errMoveOwner
+			}
+		}
+	}
+	if !m.follows && m.s.repl.Replica.Load() {
+		return false, errtext.Demoted
+	}
+	return paused, problem
+}
+
+// arrived deletes what the other side has, and copies what has changed since it was sent.
+func (m *migration) arrived(keys []movingKey) {
 	for i := range keys {
 		k := &keys[i]
 		if k.deleted {
@@ -277,6 +307,8 @@ const (
 	errMoveRead    = "IOERR error or timeout reading from target instance"
 	errAnotherMove = "TRYAGAIN Another MIGRATE is transferring some of these keys" // in a transaction, which cannot wait
 )
+
+const errMoveOwner = "ERR The slot changed its owner during MIGRATE. The target may have copies of the keys"
 
 // send sends what was copied and takes the replies. It returns an error that ends the
 // command. A connection that was kept may have been closed by the other side: then a new one
