@@ -62,6 +62,7 @@ func TestTakeoverPrintsARestoreFromTheArchive(t *testing.T) {
 	}
 	poll.Until(t, func() bool { return mustDo(t, replica, "DBSIZE").Str == "1" })
 	doAll(t, replica, "CONFIG SET masterauth wrong; CLIENT KILL TYPE master")
+	poll.Contains(t, "master_link_status:down", func() string { return mustDo(t, replica, "INFO", "replication").Str })
 	doAll(t, primary, "SET a archived")
 	archived(primary)
 	primary.Crash()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -59,6 +60,9 @@ func TestRebuiltNodeServesAfterItsNameWasRemoved(t *testing.T) {
 
 // forget removes a node that does not answer, as the autopilot would after an hour. A spare takes its vote.
 func (g *group) forget(n *node, id string) {
+	// The others may notice the failure early. A node that is back within its timeout counts as removed on purpose.
+	absent := time.After(1500 * time.Millisecond)
+	defer func() { <-absent }()
 	other := g.without(n)[0]
 	poll.Contains(g.t, "OK", func() string {
 		for line := range strings.Lines(other.reply("CLUSTER NODES")) {
