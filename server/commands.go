@@ -16,6 +16,9 @@ import (
 // commandTable builds the node's table: all families, the handlers that are
 // the server's, and the rename-command lines of the configuration.
 func (s *Server) commandTable() (*command.Table, error) {
+	migrate := func(x *command.Ctx) {
+		s.keyMoves.Migrate(x, migrateExecutor{workerOf(x), readmission{x, &s.slotMoves.holds, &s.pause, &s.table}})
+	}
 	handlers := map[string]command.Handler{
 		"info":                s.handleInfo,
 		"shutdown":            s.handleShutdown,
@@ -25,7 +28,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 		"watch":               s.handleWatch,
 		"unwatch":             func(x *command.Ctx) { s.unwatch(connOf(x)); x.W.OK() },
 		"reset":               s.handleReset,
-		"migrate":             func(x *command.Ctx) { s.keyMoves.Migrate(x, migrateExecutor{workerOf(x)}) },
+		"migrate":             migrate,
 		"client|list":         s.handleClientList,
 		"client|info":         s.handleClientInfo,
 		"client|kill":         s.handleClientKill,

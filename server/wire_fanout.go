@@ -54,7 +54,7 @@ func (fanoutHost) Account(x *command.Ctx) *atomic.Pointer[acl.Account] {
 }
 
 func (fanoutHost) Locked(x *command.Ctx, slot slots.Slot, f func()) {
-	migrateExecutor{workerOf(x)}.Locked([]slots.Slot{slot}, f)
+	migrateExecutor{w: workerOf(x)}.Locked([]slots.Slot{slot}, f)
 }
 
 func (h fanoutHost) BeginWrite(x *command.Ctx, spec *command.Spec, slot slots.Slot) (paused bool, refusal string) {

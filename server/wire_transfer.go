@@ -1,12 +1,14 @@
 package server
 
 import (
+	"sync/atomic"
 	"time"
 
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/outlimit"
+	"clusternode/internal/netx/pausing"
 	"clusternode/migration/transfer"
 	"clusternode/slots"
 )
@@ -58,7 +60,10 @@ func (s *Server) initSlotMigrations(libraries transfer.LibrarySource) {
 }
 
 // migrateExecutor implements transfer.Executor.
-type migrateExecutor struct{ w *worker }
+type migrateExecutor struct {
+	w *worker
+	readmission
+}
 
 func (e migrateExecutor) InGate() bool { return e.w.inGate }
 
@@ -78,17 +83,6 @@ func (e migrateExecutor) Locked(set []slots.Slot, f func()) {
 	w.slots = w.slots[:0]
 }
 
-// Readmit repeats the checks of route that a MIGRATE has outlived. Holds and pauses end after the table has changed, so
-// it reads them first.
-func (e migrateExecutor) Readmit(slot slots.Slot, ownsHold bool) (paused, lost bool) {
-	s, x := e.w.s, &e.w.cx
-	all, writes := s.slotMoves.holds.All.Load(), s.slotMoves.holds.Writes.Load()
-	paused = all != nil && all.Has(slot) || !ownsHold && writes != nil && writes.Has(slot) ||
-		s.pause.holds(x.Now, x.Spec, connOf(x))
-	t := s.table.Load()
-	return paused, t != nil && t.Owner(slot) != t.Myself() && t.Importing(slot) == slots.NoNode
-}
-
 func (e migrateExecutor) Unlocked(f func()) {
 	w := e.w
 	if w.inGate {
@@ -100,4 +94,21 @@ func (e migrateExecutor) Unlocked(f func()) {
 	f()
 	w.x.Enter()
 	w.x.LockSlots(w.slots)
+}
+
+// readmission repeats the checks of route that a MIGRATE has outlived.
+type readmission struct {
+	x     *command.Ctx
+	holds *pausing.Holds
+	pause *pause
+	table *atomic.Pointer[slots.Table]
+}
+
+// Readmit reads holds and pauses first, because they end after the table has changed.
+func (r readmission) Readmit(slot slots.Slot, ownsHold bool) (paused, lost bool) {
+	all, writes := r.holds.All.Load(), r.holds.Writes.Load()
+	paused = all != nil && all.Has(slot) || !ownsHold && writes != nil && writes.Has(slot) ||
+		r.pause.holds(r.x.Now, r.x.Spec, connOf(r.x))
+	t := r.table.Load()
+	return paused, t != nil && t.Owner(slot) != t.Myself() && t.Importing(slot) == slots.NoNode
 }
