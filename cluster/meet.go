@@ -336,6 +336,7 @@ func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote 
 	}
 	n.link = true
 	n.pulse.link.Store(true)
+	m.dirty.view = m.dirty.view || m.doc.usesRegions(m.order) // Their status does not read the pulse.
 	n.pulse.displaced.Store(false)
 	m.learnAddress(local, false)
 	m.showOwnRecord(n)
@@ -361,6 +362,7 @@ func (m *Machine) LinkDown(now time.Duration, id string) {
 	if n := m.nodes[id]; n != nil && n != m.self {
 		n.link = false
 		n.pulse.link.Store(false)
+		m.dirty.view = m.dirty.view || m.doc.usesRegions(m.order)
 		n.nextPing = m.now
 	}
 }

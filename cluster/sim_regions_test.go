@@ -313,3 +313,20 @@ func TestSimulationRegionsWaitForOlderRelease(t *testing.T) {
 	s.awaitInSync()
 	require.False(t, s.anyRunning(func(m *Machine) bool { return m.cfg.Region == east && (m.self.owner() || m.doc.votes(m.ID())) }))
 }
+
+// A link may come up after the record of a restarted node, and nothing else has to change afterwards.
+func TestRegionStatusFollowsLinks(t *testing.T) {
+	s := newRegionSim(t, 1, false)
+	s.run(time.Second)
+	n, id := s.nodes[2], s.nodes[4].id()
+	synchronized := func() bool {
+		members := n.view.Regions().Members
+		return members[slices.IndexFunc(members, func(m region.Member) bool { return m.ID == id })].Synced
+	}
+	require.True(t, synchronized())
+	ends := n.m.ends[id]
+	s.call(n, func(m *Machine) { m.LinkDown(s.now, id) })
+	require.False(t, synchronized())
+	s.call(n, func(m *Machine) { m.LinkUp(s.now, id, ends.boot, ends.local, ends.remote) })
+	require.True(t, synchronized())
+}
