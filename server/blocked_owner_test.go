@@ -109,3 +109,36 @@ func (t *clientIDs) blockedClient() *blocking {
 	}
 	return nil
 }
+
+// A client that waits for keys of several slots is served after the push has given its lock back.
+func TestDeferredClientsWaitForAPause(t *testing.T) {
+	for _, firstLeaves := range []bool{false, true} {
+		n := startNode(t, false)
+		first, second, pusher, admin := n.dial(), n.dial(), n.dial(), n.dial()
+		id := first.do("CLIENT", "ID")[1:]
+		first.send("BLPOP", "other", "list", "0")
+		poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 1 })
+		second.send("BLPOP", "list", "0")
+		poll.Until(t, func() bool { return n.s.clients.blocked.Load() == 2 })
+		slot := n.slotOf("other")
+		poll.Until(t, func() bool { return n.s.ks.TryLock(slot) })
+		pusher.send("RPUSH", "list", "a", "b")
+		poll.Until(t, func() bool { return admin.do("LLEN", "list") == ":2" })
+		paused := admin.do("CLIENT", "PAUSE", "3600000", "WRITE")
+		n.s.ks.Unlock(slot)
+		require.Equal(t, "+OK", paused)
+		require.Equal(t, ":2", pusher.read())
+		require.Equal(t, ":2", admin.do("LLEN", "list"))
+
+		if firstLeaves {
+			require.Equal(t, ":1", admin.do("CLIENT", "UNBLOCK", id))
+		}
+		require.Equal(t, "+OK", admin.do("CLIENT", "UNPAUSE"))
+		if firstLeaves {
+			require.Equal(t, `*[$"list" $"a"]`, second.read())
+		} else {
+			require.Equal(t, `*[$"list" $"a"]`, first.read())
+			require.Equal(t, `*[$"list" $"b"]`, second.read())
+		}
+	}
+}

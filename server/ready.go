@@ -165,8 +165,19 @@ func (w *worker) serveDeferred(c *conn) {
 			return
 		}
 		w.blocked.deferred = slices.Delete(w.blocked.deferred, 0, 1)
-		w.serveOne(d)
-		w.appendEffects()
+		if s := w.s; s.pause.Until.Load() == 0 {
+			w.serveOne(d)
+			w.appendEffects()
+		} else { // it has begun since the key became ready
+			s.tasks.Go(func() {
+				if <-s.pause.Ends(); !s.ending() {
+					s.pool.use(func(o *worker) {
+						o.blocked.deferred = append(o.blocked.deferred, d)
+						o.serveDeferred(nil)
+					})
+				}
+			})
+		}
 		w.s.ks.UnlockMany(d.b.slots)
 	}
 }
