@@ -224,3 +224,18 @@ func TestSimulationForce(t *testing.T) {
 		s.recover()
 	})
 }
+
+// In state off, a wanted number would mean that the mode waits to start again.
+func TestVotersStatusFollowsTheDocument(t *testing.T) {
+	s := shardPair.build(t, 1, 3, true)
+	s.beginSet(s.nodes[0], 0)
+	for range 2000 {
+		s.run(time.Millisecond)
+		for _, n := range s.nodes {
+			if v := n.view.Voters(); v.State != "on" {
+				require.Zero(t, v.Wanted, "in state %s", v.State)
+			}
+		}
+	}
+	require.Equal(t, "off", s.nodes[0].view.Voters().State)
+}

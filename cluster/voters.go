@@ -136,6 +136,7 @@ func (fv *fixedVoters) adopt(d document) {
 	fv.pilot.documentChanged(&old)
 	fv.sharing.documentChanged(&old)
 	fv.regions.documentChanged(&old)
+	fv.describeVoting()
 }
 
 // beginRound discards the answers and votes of the previous round, including those that are on their way.
