@@ -336,7 +336,7 @@ func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote 
 	}
 	n.link = true
 	n.pulse.link.Store(true)
-	m.dirty.view = m.dirty.view || m.doc.usesRegions(m.order) // Their status does not read the pulse.
+	m.dirty.view = m.dirty.view || m.doc.usesRegions(m.order) // CLUSTER REGION takes the links from the view
 	n.pulse.displaced.Store(false)
 	m.learnAddress(local, false)
 	m.showOwnRecord(n)
