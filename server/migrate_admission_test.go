@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
+	"clusternode/migration/transfer"
 	"clusternode/slots"
 )
 
@@ -42,17 +43,24 @@ func TestMigrateDeletesNothingWhileWritesWait(t *testing.T) {
 		},
 		"handover": func(n *testNode) func() { return n.s.slotMoves.holds.Hold(slots.Full()) },
 	} {
-		t.Run(name, func(t *testing.T) {
-			n := startNode(t, false)
-			c, to := beginMigrate(t, n)
-			release := hold(n)
-			to.answer()
-			awaitStack(t, fmt.Sprintf("Migrate(%p", &n.s.keyMoves), `netx\.Sleep\(`)
-			require.Equal(t, ":1", n.dial().do("EXISTS", "a"))
-			release()
-			require.Equal(t, "+OK", c.read())
-			require.Equal(t, ":0", c.do("EXISTS", "a"))
-		})
+		for changes := range transfer.MigrateAttempts { // in the last attempt, MIGRATE itself makes writes wait
+			t.Run(fmt.Sprint(name, changes), func(t *testing.T) {
+				n := startNode(t, false)
+				c, to := beginMigrate(t, n)
+				for range changes {
+					n.dial().do("INCR", "a")
+					to.answer()
+					to.expect("RESTORE", "a", "0")
+				}
+				release := hold(n)
+				to.answer()
+				awaitStack(t, fmt.Sprintf("Migrate(%p", &n.s.keyMoves), `netx\.Sleep\(`)
+				require.Equal(t, ":1", n.dial().do("EXISTS", "a"))
+				release()
+				require.Equal(t, "+OK", c.read())
+				require.Equal(t, ":0", c.do("EXISTS", "a"))
+			})
+		}
 	}
 }
 

@@ -59,6 +59,14 @@ func (s *Server) initSlotMigrations(libraries transfer.LibrarySource) {
 	})
 }
 
+// migrateHost implements transfer.KeyHost.
+type migrateHost struct {
+	transferHost
+	holds *pausing.Holds
+}
+
+func (h migrateHost) HoldWrites(set *slots.Set) func() { return h.holds.HoldForKeys(set) }
+
 // migrateExecutor implements transfer.Executor.
 type migrateExecutor struct {
 	w *worker
@@ -105,10 +113,8 @@ type readmission struct {
 }
 
 // Readmit reads holds and pauses first, because they end after the table has changed.
-func (r readmission) Readmit(slot slots.Slot, ownsHold bool) (paused, lost bool) {
-	all, writes := r.holds.All.Load(), r.holds.Writes.Load()
-	paused = all != nil && all.Has(slot) || !ownsHold && writes != nil && writes.Has(slot) ||
-		r.pause.holds(r.x.Now, r.x.Spec, connOf(r.x))
+func (r readmission) Readmit(slot slots.Slot) (paused, lost bool) {
+	paused = r.holds.HandsOver(slot) || r.pause.holds(r.x.Now, r.x.Spec, connOf(r.x))
 	t := r.table.Load()
 	return paused, t != nil && t.Owner(slot) != t.Myself() && t.Importing(slot) == slots.NoNode
 }

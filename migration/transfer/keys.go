@@ -33,9 +33,9 @@ type Executor interface {
 
 // readmitter is an Executor of a node that can pause writes or lose a slot. The released interface lacks the method.
 type readmitter interface {
-	// Readmit reports whether a write to a locked slot must wait, and whether the slot has another owner now. ownsHold
-	// means that the caller has called HoldWrites for it.
-	Readmit(slot slots.Slot, ownsHold bool) (paused, lost bool)
+	// Readmit reports whether a write to a locked slot must wait for a pause or a handover, and whether the slot has
+	// another owner now. KeyHost.HoldWrites does not make it wait.
+	Readmit(slot slots.Slot) (paused, lost bool)
 }
 
 // Keys runs the MIGRATE commands of a node.

@@ -50,7 +50,6 @@ type migration struct {
 	long    []int       // keys that are sent next, each in pieces
 	piece   []movingKey // the one of them that is being sent; nil: out is
 	follows bool        // the node was a replica already when the command came
-	holds   bool        // it makes writes to its slots wait
 }
 
 // movingKey is a key on its way.
@@ -150,7 +149,7 @@ func (m *migration) holdWrites() (release func()) {
 	for i := range m.keys {
 		set.Add(m.keys[i].key.Slot)
 	}
-	release, m.holds = m.s.host.HoldWrites(&set), true
+	release = m.s.host.HoldWrites(&set)
 	m.x.KS.Gate(func() {}) // those that have begun are through
 	return release
 }
@@ -236,7 +235,7 @@ func (m *migration) conclude() (problem string) {
 func (m *migration) readmit() (paused bool, problem string) {
 	if node, ok := m.w.(readmitter); ok && !m.w.InGate() && !m.call.Copy && !m.follows {
 		for i := range m.keys {
-			waits, lost := node.Readmit(m.keys[i].key.Slot, m.holds)
+			waits, lost := node.Readmit(m.keys[i].key.Slot)
 			if paused = paused || waits; lost {
 				problem = errMoveOwner
 			}

@@ -19,15 +19,32 @@ type Holds struct {
 	Promoting atomic.Bool
 
 	mu    sync.Mutex
-	wants map[*slots.Set]bool // guarded by mu: what Writes is the union of
+	wants map[*slots.Set]bool // guarded by mu: what Writes is the union of; the value is true for a handover
 	Lot   Pause
 }
 
-// Hold lets writes to some slots wait until release.
-func (h *Holds) Hold(set *slots.Set) (release func()) {
-	own := *set
-	h.change(func() { h.wants[&own] = true })
-	return func() { h.change(func() { delete(h.wants, &own) }) }
+// Hold lets writes to some slots wait until release, for their handover to another node.
+func (h *Holds) Hold(set *slots.Set) (release func()) { return h.hold(*set, true) }
+
+// HoldForKeys is Hold for a MIGRATE, which leaves the slots where they are.
+func (h *Holds) HoldForKeys(set *slots.Set) (release func()) { return h.hold(*set, false) }
+
+func (h *Holds) hold(set slots.Set, handover bool) (release func()) {
+	h.change(func() { h.wants[&set] = handover })
+	return func() { h.change(func() { delete(h.wants, &set) }) }
+}
+
+// HandsOver reports whether a slot is held for a handover.
+func (h *Holds) HandsOver(slot slots.Slot) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for set, handover := range h.wants {
+		if handover && set.Has(slot) {
+			return true
+		}
+	}
+	all := h.All.Load()
+	return all != nil && all.Has(slot)
 }
 
 func (h *Holds) change(f func()) {
