@@ -33,6 +33,8 @@ var replicationSection = section{Title: "Replication", Items: []item{
 		level("slave_priority", (*reading).replicaPriority).As("slave_priority"),
 		yes("slave_read_only", func(r *reading) bool { return r.s.cfg.Bool("replica-read-only") }),
 		yes("replica_announced", func(r *reading) bool { return r.s.cfg.Bool("replica-announced") }),
+		yes("replica_never_synced", func(*reading) bool { return true }).
+			When(func(r *reading) bool { return r.s.bus != nil && r.s.bus.node.View().HasForeignData() }),
 	),
 	metrics.If((*reading).hasDiverged,
 		yes("replica_diverged", (*reading).hasDiverged).As("replica_diverged"),

@@ -114,7 +114,7 @@ func (v *View) Successor(n *Node) *Node {
 			return 1
 		case r.newestFiles, r.Synchronous && !r.outOfSync && !r.diverged:
 			return 3
-		case r.Keys == 0 && r.Offset <= 1: // It has never synchronized.
+		case r.neverSynced, r.Keys == 0 && r.Offset <= 1: // Older releases do not report the first.
 			return 0
 		case r.diverged:
 			return 1
@@ -303,6 +303,10 @@ func (v *View) FailoverAdvice(replica *Node) string {
 		return v.forceAdvice()
 	case replica.rolledBack:
 		return "Restart the primary. Its replica was started from an old copy of its directory, and cannot be promoted until that problem is resolved."
+	case replica.neverSynced:
+		return "Its replica has not completed its first synchronization, so it cannot be elected. Restart the primary " +
+			"or, if it is permanently lost, promote the replica without an election. That can lose all keys of the " +
+			"shard:" + promote("--takeover")
 	case replica.Standby && replica.Synchronous:
 		return "Its replica is a standby, so it cannot be elected. Restart the primary or, if it is permanently lost, promote the standby " +
 			"without an election. That can lose acknowledged writes:" + promote("--takeover")

@@ -40,6 +40,7 @@ type Node struct {
 
 	outOfSync   bool // its shard is synchronous, and it is not in the in-sync set
 	diverged    bool
+	neverSynced bool   // with its present shard; its keys may be those of another
 	rolledBack  bool   // known only where Offset is
 	newestFiles bool   // its shard has compared the files of its restarted replicas, which offsets alone cannot do
 	waitsFor    string // in_sync_waiting_for
@@ -136,6 +137,7 @@ func (n *Node) ReadInfo(info string) {
 	n.outOfSync = OutOfSync(info)
 	n.unlinkedFor = unlinkedFor(info)
 	n.diverged = client.InfoField(info, "replica_diverged") == "1"
+	n.neverSynced = client.InfoField(info, "replica_never_synced") == "1"
 	n.rolledBack = isRolledBack(info)
 	n.newestFiles = awaitsPrimary(info)
 	n.waitsFor = client.InfoField(info, "in_sync_waiting_for")
