@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -33,6 +34,7 @@ func TestAVoterWithADamagedRaftFileRejoins(t *testing.T) {
 	awaitVoters(t, nodes, "off", 1)
 	primary.do("CLUSTER VOTERS SET 3")
 	awaitVoters(t, nodes, "on", 3)
+	poll.Until(t, func() bool { return victim.info("cluster_voters_leader") != "" }, "the voter has joined the group")
 	require.NoError(t, victim.Stop(time.Minute))
 
 	newConf, newRaft := victim.readFile(conf), victim.readFile(raft)
