@@ -128,18 +128,16 @@ var adviceCases = []adviceCase{
 		p.follow("unreachable")
 	}},
 	{"lost primary before the first sync", []string{"failover $3 --takeover", removeNode}, func(p *patient) {
-		p.form(3, 0, "")
+		p.form(3, 1, "")
 		p.backUp()
-		p.add(1, " --masterauth wrong")
-		p.must("add-node $3 $0")
-		p.await(3, "CLUSTER NODES", p.id(0))
-		p.do(3, "CLUSTER REPLICATE "+p.id(0))
-		p.await(1, "CLUSTER NODES", "slave "+p.id(0))
-		p.crash(0)
+		p.unlink(3)
+		p.do(3, "CLUSTER REPLICATE "+p.id(1))
+		p.await(0, "CLUSTER NODES", "slave "+p.id(1))
+		p.crash(1)
 		require.Contains(p.t, p.advice("unreachable"), "can lose all keys")
 		p.follow("unreachable")
 		p.follow("unreachable")
-		p.must("restore $1 --from " + p.fillIn["DIR"] + " --missing-only --yes")
+		p.must("restore $0 --from " + p.fillIn["DIR"] + " --missing-only --yes")
 	}},
 	{"lost primary without a majority", []string{"failover $1 --takeover", removeNode}, func(p *patient) {
 		p.form(1, 1, "")
