@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
 )
@@ -32,9 +33,15 @@ func TestAVoterWithADamagedRaftFileRejoins(t *testing.T) {
 	awaitVoters(t, nodes, "on", 3)
 	primary.do("CLUSTER VOTERS SET 0")
 	awaitVoters(t, nodes, "off", 1)
+	pings := func() string {
+		return client.InfoField(victim.do("CLUSTER INFO").Str, "cluster_stats_messages_ping_sent")
+	}
+	for range 2 { // a node notes that nodes.conf is synced only on an idle tick, and ticks send the pings
+		before := pings()
+		poll.Until(t, func() bool { return pings() != before }, "a tick")
+	}
 	primary.do("CLUSTER VOTERS SET 3")
 	awaitVoters(t, nodes, "on", 3)
-	poll.Until(t, func() bool { return victim.info("cluster_voters_leader") != "" }, "the voter has joined the group")
 	require.NoError(t, victim.Stop(time.Minute))
 
 	newConf, newRaft := victim.readFile(conf), victim.readFile(raft)
