@@ -18,7 +18,7 @@ import (
 // offset. Both servers delete history files and rewrite the manifest before they write, so a manifest with the marker
 // proves that they have not.
 //
-// The file exists only so that backup scripts can copy everything that the manifest lists. Nothing reads it.
+// The file exists so that backup scripts can copy everything that the manifest lists. It is never read or written.
 
 const (
 	markerWord   = "seal-"
@@ -70,6 +70,11 @@ func parseLegacySeals(words string) (s Seals) {
 
 func (l *Log) markerPrefix() string { return l.name + "." }
 
+// MarkerPath is where the marker is, once the log has written a manifest.
+func (l *Log) MarkerPath() string {
+	return l.path(Seals{Secret: l.secret}.marker(l.markerPrefix()).Name)
+}
+
 // reuseMarker takes the secret of a marker that no manifest lists, as a crash before the first manifest leaves one,
 // so that such files do not accumulate.
 func (l *Log) reuseMarker(names []string) {
@@ -82,7 +87,7 @@ func (l *Log) reuseMarker(names []string) {
 
 // createMarker makes sure that the marker exists before a manifest lists it. It needs no fsync of its own.
 func (l *Log) createMarker() error {
-	path := l.path(Seals{Secret: l.secret}.marker(l.markerPrefix()).Name)
+	path := l.MarkerPath()
 	if _, err := l.fs.Size(path); err == nil {
 		return nil
 	}

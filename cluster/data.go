@@ -3,6 +3,7 @@ package cluster
 import (
 	"time"
 
+	"clusternode/internal/commit"
 	"clusternode/internal/indexstate"
 )
 
@@ -22,6 +23,8 @@ type Data struct {
 	Previous uint32
 	// Unsaved: the node has an AOF that lacks some of the data that it got as a replica.
 	Unsaved bool
+	// Proof lists the earlier incarnations whose acknowledged writes were all in the files that this process loaded.
+	Proof commit.Proof
 	// Loading: the data is not there yet.
 	Loading bool
 	// File is an upper bound of the data that a restarted primary is loading. It is the zero value if that is unknown.
@@ -111,6 +114,9 @@ func (m *Machine) SetData(d Data) {
 		m.copies().noteReplicaHistory(&d)
 	} else {
 		m.notePrimaryHistory(&d)
+	}
+	if m.self.rec.announceProof(&d, m.files.live) {
+		m.dirty.record, m.dirty.tellAll = true, true
 	}
 	m.dataset.catchUp.track(&d, m.self, m.nodes[m.self.rec.Primary])
 	m.trackValidity()

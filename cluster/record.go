@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/netip"
 
+	"clusternode/internal/commit"
 	"clusternode/internal/indexstate"
 	"clusternode/internal/region"
 	"clusternode/slots"
@@ -38,6 +39,7 @@ type Record struct {
 
 	fence epochFence
 	sync  syncRecord
+	proof commit.Proof // see insync_proof.go; it is not saved
 
 	directory directoryRecord
 
@@ -131,6 +133,7 @@ const (
 	tagDirectory
 	tagIndexes
 	tagRegion
+	tagProof
 )
 
 // Append encodes the record:
@@ -226,6 +229,7 @@ func (r *Record) Append(b []byte) []byte {
 		field(tagIndexes, []byte{byte(r.indexes)})
 	}
 	field(tagRegion, encodeRegion(&r.region))
+	field(tagProof, []byte(r.proof))
 	return b
 }
 
@@ -389,6 +393,10 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.indexes = f.indexState()
 	case tagRegion:
 		r.region = f.regionRecord()
+	case tagProof:
+		proof, ok := commit.ParseProof(value)
+		r.proof = proof
+		return ok
 	case tagWitness:
 		r.witness = f.byte() != 0
 	case tagShares:

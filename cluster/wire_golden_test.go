@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/commit"
 	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/indexstate"
 	"clusternode/internal/testing/golden"
@@ -71,6 +72,7 @@ func TestGoldenRecords(t *testing.T) {
 	check("indexes", Record{indexes: indexstate.Restoring})
 	check("shares", Record{shares: true})
 	check("region", Record{region: goldenRegionRecord})
+	check("proof", Record{proof: commit.Proof("").With(goldenA + ".1.2").With(goldenA + ".2.3")})
 	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false}, true, false, true, false, false}})
 	check("in-sync", Record{sync: syncRecord{
 		wanted: true, pending: true, term: 300, counter: 7,

@@ -96,6 +96,7 @@ func (s *Server) clusterData() cluster.Data {
 	d.History, d.Next, d.Previous = historyOf(lastWrittenID(id, d.Offset)), historyOf(id.ID), historyOf(id.ID2)
 	d.Indexes = s.search.Indexer.State() // after Loading: the end of a load begins a build
 	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()
+	d.Proof = s.aof.LoadedProof()
 	d.DiskError = denial(s.denials.Load())&denyAppend != 0
 	if !s.repl.Replica.Load() {
 		if end := s.snaps.SlowLoadEnd(); end.ID != "" {

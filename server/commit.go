@@ -46,10 +46,19 @@ func (n *commitNeeds) measure(size int, began, now int64) {
 func (b *bus) applyCommitRule(v *cluster.View) {
 	rule, m := v.CommitRule(), b.started.Load()
 	b.s.deny(denyMemberWrites, v.IsReplica() && !v.Durability().Async()) // before a demotion ends the rule
+	b.s.aof.SetMember(memberName(v.Durability()))
 	if b.s.repl.Commits.Apply(rule, m != nil && m.WritesDrained()) {
 		b.s.deny(denyInSync, rule.Refuses)
 		b.s.barrier.advanced()
 	}
+}
+
+// memberName is the node's name in an in-sync set, or "" if its shard is asynchronous.
+func memberName(d *cluster.Durability) string {
+	if d.Async() {
+		return ""
+	}
+	return d.Name
 }
 
 // concernsData reports whether a command's reply may depend on the data set.

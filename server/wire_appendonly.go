@@ -26,6 +26,7 @@ func (s *Server) bindAOF() {
 	s.aof.Init(appendonly.Options{
 		Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Latency: &s.obs.latency, Host: aofHost{snapshotHost{s}},
 		Archive: s.repl.archive, Awaited: &s.barrier.awaited, FlushSleep: &s.env.Debug.AOFFlushSleep, Tasks: &s.tasks, Stopping: s.life.stopping,
+		Promised: s.repl.link.Promised,
 	})
 }
 

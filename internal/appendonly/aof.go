@@ -46,6 +46,7 @@ type AOF struct {
 	writeWatch, syncWatch vfs.Stopwatch
 
 	aofBarrier
+	proof aofProof
 
 	mu       sync.Mutex
 	writer   *Writer     // guarded by mu; nil: the file is off
@@ -115,6 +116,7 @@ func (a *AOF) Init(o Options) {
 	a.cfg, a.log, a.fs, a.repl, a.snaps, a.host = c, o.Log, o.FS, o.Repl, o.Snapshots, o.Host
 	a.awaited, a.flushSleep, a.tasks, a.stopping = o.Awaited, o.FlushSleep, o.Tasks, o.Stopping
 	a.latency, a.archive, a.start = o.Latency, o.Archive, time.Now()
+	a.proof.promised, a.proof.ackDue = o.Promised, make(chan struct{}, 1)
 	a.synced.Store(-1)
 	a.cleared.Store(NoBarrier)
 	a.rewrites.last = -1
@@ -131,11 +133,16 @@ func (a *AOF) Init(o Options) {
 		}
 		return nil
 	})
-	c.Hook("appendfsync", func() error {
+	c.Hook("appendfsync", func() (err error) {
 		if w := a.Current(); w != nil {
-			w.do(w.judge)
+			w.do(func() {
+				if w.policy() != syncAlways {
+					err = w.withdrawProof()
+				}
+				w.judge()
+			})
 		}
-		return nil
+		return err
 	})
 }
 
@@ -246,8 +253,7 @@ func (a *AOF) applyAppendOnly() error {
 	case a.starting.Load():
 		return nil
 	case !a.cfg.Bool("appendonly"):
-		a.stopAOF()
-		return nil
+		return a.switchOff()
 	}
 	return activity.FileErr(a.startAOF)
 }
@@ -296,7 +302,7 @@ func (a *AOF) EndLoad() {
 	}
 }
 
-// stopAOF switches it off. What was written until now stays.
+// stopAOF ends the writer. What was written until now stays, and so does the proof.
 func (a *AOF) stopAOF() {
 	w := a.Current()
 	if w == nil {

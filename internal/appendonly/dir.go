@@ -113,6 +113,9 @@ func (a *AOF) rewriteInDir(w *Writer) bool {
 		return false
 	}
 	log, err := a.openAOF()
+	if err == nil {
+		err = a.switchOff()
+	}
 	if err != nil {
 		a.log.Warning("%v", err)
 		a.locksMu.Lock()
@@ -122,7 +125,6 @@ func (a *AOF) rewriteInDir(w *Writer) bool {
 		return false
 	}
 	a.log.Notice("Moving the append only file from %s to %s", w.l.Dir(), log.Dir())
-	a.stopAOF()
 	a.switchOn(log)
 	return true
 }

@@ -15,6 +15,7 @@
 //   - barrier.go: the AOF's part of the reply barrier. Workers call it in every round.
 //   - rewrite.go: rewrites; dir.go: the lock on the directory.
 //   - received.go: the base after a full resynchronization; covers.go: what a restart would recover.
+//   - proof.go, proof_file.go: the proof that the AOF of an in-sync member has every write that it acknowledged.
 //   - load.go, reload.go: reading and checking the files; tail.go: reading them again for the archive.
 //
 // Lock order: AOF.switching, Writer.mu, AOF.mu. Writer.mu is held during I/O; workers only try it, and hold no

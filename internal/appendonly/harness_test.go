@@ -32,6 +32,8 @@ type node struct {
 	refuses atomic.Bool
 	close   func()
 
+	promised atomic.Int64 // see Options.Promised
+
 	rdbs     int    // base files loaded
 	commands []byte // replayed
 }
@@ -57,6 +59,7 @@ func newNode(t *testing.T, fs vfs.FS, dir string, directives ...string) *node {
 	n.Init(Options{
 		Config: cfg, Log: log, FS: fs, Repl: &n.state, Snapshots: snaps, Latency: new(latency.Tracker), Host: aofHost{n}, Archive: new(testArchive),
 		Awaited: new(atomic.Bool), FlushSleep: &env.Debug.AOFFlushSleep, Tasks: tasks, Stopping: stopping,
+		Promised: n.promised.Load,
 	})
 	n.close = sync.OnceFunc(func() {
 		close(stopping)
@@ -84,7 +87,12 @@ func (n *node) load() error {
 	if err := l.Continue(); err != nil {
 		return err
 	}
-	n.ks.Gate(l.Attach)
+	n.ks.Gate(func() {
+		if place := l.Place(); place.ID != "" {
+			n.state.Stream.Reset(place.Offset)
+		}
+		l.Attach()
+	})
 	l.Start()
 	return nil
 }

@@ -23,6 +23,9 @@ type Options struct {
 	Host      Host
 	Archive   Archive
 
+	// Promised returns the offset that the node has acknowledged as a replica but not applied, or 0. It must not wait.
+	Promised func() int64
+
 	// Awaited is true while the owner of a held reply sleeps. Host.Advanced is called only then. Whoever sets it
 	// must read ClearedOffset afterwards, or it may miss an advance.
 	Awaited *atomic.Bool

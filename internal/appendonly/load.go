@@ -8,6 +8,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
+	"clusternode/internal/commit"
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
@@ -38,6 +39,7 @@ type Load struct {
 	place   aof.Place
 	good    int64 // how much of the last file counts
 	edited  bool
+	proof   commit.Proof
 	tail    *Tail // nil in a reload
 	noRoom  error // why Continue could not open the last increment yet
 }
@@ -145,6 +147,7 @@ func aofKindName(f aof.File) string {
 // Continue opens the last increment for writing, behind what Read has loaded. On a full or read-only
 // disk it succeeds too: the node serves reads, and refuses writes until the writer has opened the file.
 func (l *Load) Continue() error {
+	l.readProof() // before the files get new checksums
 	switch err := l.log.Continue(l.good); {
 	case vfs.NoRoom(err):
 		l.log.Postpone(l.good)
@@ -172,6 +175,10 @@ func (l *Load) Attach() {
 	if repl.PositionKnown() {
 		w.place = aof.Place{ID: repl.Identity().ID, Offset: repl.Stream.Offset()}
 	}
+	if w.proof.file.exists {
+		w.proof.members = l.proof
+	}
+	l.a.proof.loaded.Store(new(l.proof))
 	l.next = w
 }
 

@@ -15,7 +15,9 @@ import (
 func (a *AOF) MoveFiles(parent string, then func() error) error {
 	a.switching.Lock()
 	defer a.switching.Unlock()
-	a.stopAOF()
+	if err := a.switchOff(); err != nil {
+		return err
+	}
 	a.giveUpRewrite()
 	err := a.moveFiles(filepath.Join(parent, a.cfg.String("appenddirname")))
 	if err == nil {

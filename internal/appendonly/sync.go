@@ -81,8 +81,10 @@ func (w *Writer) recordSync() {
 		w.a.latency.Event(latency.EventSync, int64(w.syncTook))
 	}
 	if !w.fresh {
+		w.proof.file.raise(w.syncOffset) // before these writes are acknowledged
 		w.a.synced.Store(w.syncOffset)
 		w.publish()
+		w.proofSynced()
 		w.a.host.Synced()
 	}
 }

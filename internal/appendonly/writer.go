@@ -51,6 +51,8 @@ type Writer struct {
 	writeTook  time.Duration // the last write
 	syncOffset int64         // the stream offset that the running fsync covers
 	restUntil  time.Time     // a replica asks for no base before this
+
+	proof writerProof
 }
 
 const (
@@ -74,6 +76,7 @@ func (a *AOF) newAOFWriter(l *aof.Log, c *replication.Cursor) *Writer {
 	w := &Writer{a: a, l: l, fresh: c == nil, db: -1}
 	w.calls, w.bell = make(chan func()), make(chan struct{}, 1)
 	w.quit, w.done = make(chan struct{}), make(chan struct{})
+	w.proof.file = findProofFile(l, a.cfg.String("appendfilename"))
 	w.follow(c)
 	w.syncedAt = time.Now()
 	w.sealedAt = w.syncedAt
@@ -119,6 +122,7 @@ func (w *Writer) run() {
 	for {
 		more := w.step()
 		w.sealIfDue()
+		w.updateProof()
 		ready, rest := w.next()
 		if more {
 			rest = 0 // but serve calls first: under load there is always more
@@ -469,7 +473,16 @@ func (w *Writer) Based() <-chan struct{} {
 
 // judge decides whether replies wait for the disk.
 func (w *Writer) judge() {
-	strict := !w.fresh && !w.a.failing.Load() && w.policy() == syncAlways
+	complete := !w.fresh && !w.a.failing.Load()
+	strict := complete && w.policy() == syncAlways
+	if !strict {
+		// While the proof is on the disk, writes wait for their fsync or are refused.
+		err := w.withdrawProof()
+		if err != nil && w.fresh && !w.a.failing.Load() {
+			w.fail(err)
+		}
+		strict = complete && err != nil
+	}
 	if w.fresh || strict && !w.a.strict.Load() {
 		w.a.synced.Store(-1) // until the next sync
 	}
@@ -518,6 +531,7 @@ func (w *Writer) renew() {
 func (w *Writer) end() {
 	w.asked = true // no base any more
 	w.flush()
+	w.closeProof()
 	defer w.a.syncing.Store(false) // End waits for a background fsync
 	place := w.lastPlace()
 	var err error

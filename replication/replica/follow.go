@@ -291,19 +291,21 @@ func (in *Input) acknowledge(member string, ended <-chan struct{}) {
 		select {
 		case <-every.C:
 			every.Reset(osproc.Aligned(time.Second))
+		case <-in.link.aof.AckDue():
 		case <-ended:
 			return
 		}
 	}
 }
 
-// ack sends the offset up to which all is applied.
+// ack sends the offset up to which all is applied and, if the AOF promises that, synced.
 func (in *Input) ack() error {
 	offset := in.link.repl.Stream.Offset() // first: a divergence is recorded before its command enters the stream
 	if in.Over() {                         // the offset may count this node's own writes
 		return ErrHalted
 	}
-	if in.link.Diverged() != "" && in.link.node.Synchronous() {
+	offset = in.link.aof.Acknowledgeable(offset)
+	if offset < 0 || in.link.Diverged() != "" && in.link.node.Synchronous() {
 		_, err := in.wire.Write([]byte{'\n'}) // alive, but no write may be committed on its word
 		return err
 	}
