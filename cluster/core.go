@@ -109,8 +109,10 @@ func (c *core) describe(id string) string {
 
 func (c *core) connected(n *node) bool { return n == c.self || n.link && n.reachable() }
 
-// silent reports whether the node has not answered for cluster-node-timeout.
-func (c *core) silent(n *node) bool { return n.since != 0 && c.now-n.since > c.cfg.NodeTimeout }
+// silent reports whether the node has not answered for cluster-node-timeout, or longer if this node is starved.
+func (c *core) silent(n *node) bool {
+	return n.since != 0 && c.now-n.since > c.cfg.NodeTimeout+n.excused
+}
 
 func (c *core) hasReplica(n *node) bool {
 	return slices.ContainsFunc(c.order, func(o *node) bool { return o.rec.Primary == n.id })

@@ -10,7 +10,7 @@ import (
 func (m *Machine) tickFailures() {
 	changed := false
 	for _, n := range m.order {
-		if n == m.self || n.pfail || n.fail || n.since == 0 || m.now-max(n.since, n.serving) <= m.cfg.NodeTimeout {
+		if n == m.self || n.pfail || n.fail || !m.silent(n) || m.now-n.serving <= m.cfg.NodeTimeout+n.excused {
 			continue
 		}
 		n.pfail, changed = true, true
@@ -20,7 +20,10 @@ func (m *Machine) tickFailures() {
 	for _, n := range m.order {
 		m.judge(n)
 	}
-	if changed || m.now >= m.timers.nextReports {
+	if changed { // a starved node collects its suspicions for a while
+		m.timers.nextReports = min(m.timers.nextReports, m.now+m.timers.starvation.pause(&m.cfg))
+	}
+	if m.now >= m.timers.nextReports {
 		m.timers.nextReports = m.now + m.cfg.NodeTimeout/2
 		m.sendReports()
 	}

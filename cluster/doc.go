@@ -23,6 +23,7 @@
 //	heartbeat*.go, sync.go    heartbeats; repair after lost broadcasts
 //	data.go, node.go          what the server reports about its data; what is known about a peer
 //	detect.go                 PFAIL and FAIL
+//	starvation.go             a node whose timers run late is slower to suspect others, and sends less
 //	quorum.go, lease.go       what a majority is; when a primary may serve
 //	state.go                  cluster_state
 //	elect.go, vote.go         the candidate's and the voter's side of an election

@@ -86,7 +86,10 @@ func (m *Machine) pingInterval(n *node) time.Duration {
 		// is, the more answers there are.
 		every = min(every, urgentHeartbeat*time.Duration(1+len(m.order)/urgentNodes))
 	}
-	return every
+	if n.rec.Shard == m.self.rec.Shard {
+		return every
+	}
+	return max(every, m.timers.starvation.minInterval(&m.cfg, len(m.order), n, m.watches(n)))
 }
 
 // ping sends the outstanding heartbeat again, or a new one.
@@ -190,6 +193,7 @@ func (m *Machine) pong(n *node, h heartbeat) {
 	}
 	n.answered, n.knowsBoot = m.now, h.record.Boot
 	n.knownLate = false
+	n.slow = m.now-sent > m.cfg.heartbeatEvery()
 	n.pulse.pingSent.Store(0)
 	n.pulse.pongReceived.Store(m.cfg.wall(m.now))
 	m.alive(n)

@@ -62,6 +62,7 @@ type timers struct {
 	nextSync    time.Duration // the earliest time for the next comparison of versions
 
 	relaxation relaxation
+	starvation starvation
 }
 
 // New returns a machine. saved is the content of nodes.conf, or nil for a new node. Call Ready at once, so that the new
@@ -77,7 +78,7 @@ func New(cfg Config, saved *Saved, now time.Duration, seed uint64) *Machine {
 		came:   make(map[slots.Slot]arrival),
 		lease:  leaseState{published: new(atomic.Int64), grace: new(atomic.Int64), mustKnow: 1},
 		meets:  make(map[uint64]*meet),
-		timers: timers{lastTick: now, settling: now},
+		timers: timers{lastTick: now, settling: now, starvation: starvation{lastTick: now}},
 	}
 	m.connectParts()
 	m.own.boot = Boot{Counter: 1, Nonce: m.rand.Uint64()}
@@ -151,6 +152,10 @@ func (m *Machine) Tick(now time.Duration) {
 	m.at(now)
 	m.wakeUp()
 	m.timers.lastTick = m.now
+	if m.timers.starvation.tick(m.now, &m.cfg, m.order) {
+		m.out.Log = append(m.out.Log, m.timers.starvation.describe())
+		m.dirty.view = true
+	}
 	m.tickMeets()
 	m.tickDiskHang()
 	m.tickHeartbeats()

@@ -23,6 +23,7 @@ type node struct {
 	nextPing time.Duration
 	token    uint32        // of the outstanding heartbeat
 	since    time.Duration // when it was first sent; 0: none is outstanding
+	excused  time.Duration // how much longer than T its answer may take, see starvation.go
 	answered time.Duration // when the last answer came; 0: never
 	serving  time.Duration // when it said last that it has a lease; 0: never
 	cleared  time.Duration // when the last heartbeat that was answered with "clear" was first sent; 0: never
@@ -34,6 +35,7 @@ type node struct {
 	badClaim bool          // it claims a slot that is bound to a node with a greater configEpoch
 	leaps    bool          // its configEpoch cannot be, see epoch.go
 
+	slow      bool // its last answer took longer than the interval between heartbeats, see starvation.go
 	knownLate bool // another node has reported it as late since its last answer, see heartbeat_relax.go
 
 	history   uint32        // of its data, see Data

@@ -38,6 +38,7 @@ type sim struct {
 	places      []simPlace  // by node; later nodes have the zero value
 	pilots      *simPilots  // nil: the autopilot is off
 	sharing     *simSharing // nil: nothing is shared
+	cpu         *sharedCPU  // nil: work takes no time, see sim_starvation_test.go
 	slow        *slowDisks  // nil: every save ends at once, see sim_backlog_test.go
 
 	validityFactor int    // Config.ValidityFactor of each start
@@ -279,7 +280,7 @@ func (s *sim) wait(n *simNode, do func()) {
 }
 
 func (s *sim) tickNow(n *simNode, life int) {
-	if n.m == nil || n.life != life {
+	if n.m == nil || n.life != life || s.cpu.queues(n, tickWork, func() { s.tickNow(n, life) }) {
 		return
 	}
 	if n.unsafe && !n.full {
@@ -311,6 +312,7 @@ func (s *sim) ready(n *simNode) {
 	s.noteForced(n)
 	r := n.m.Ready()
 	s.fingerprint.add(s.now, n.m, &r)
+	s.cpu.charge(n, &r)
 	if s.breaks() {
 		if r.Save != nil && r.Save.Raft != nil && !n.full && !s.slow.busy(n) && s.rand.IntN(2) == 0 { // between the two files
 			n.raft, n.unsavedRaft = r.Save.Raft, nil
@@ -714,6 +716,9 @@ func (s *sim) arrive(to *simNode, life int, from string, body []byte) {
 		s.wait(to, func() { s.arrive(to, life, from, body) })
 		return
 	}
+	if s.cpu.queues(to, messageWork(body), func() { s.arrive(to, life, from, body) }) {
+		return
+	}
 	if err := to.m.Step(s.clock(to), from, body); err != nil {
 		s.fatalf("node %d cannot read a message: %v", to.i, err)
 	}
@@ -738,6 +743,9 @@ func (s *sim) broadcast(from int, body []byte) {
 func (s *sim) gossip(from int, n *simNode, body []byte) {
 	f := s.nodes[from]
 	if n.m == nil || f.m == nil || n.m.nodes[f.m.ID()] == nil || s.now < n.paused || s.drops != nil && s.drops(f, n, kindDelta) {
+		return
+	}
+	if s.cpu.queues(n, messageWork(body), func() { s.gossip(from, n, body) }) {
 		return
 	}
 	if err := n.m.Merge(s.clock(n), body); err != nil {

@@ -35,7 +35,8 @@ func (m *Machine) compareDigest(n *node, digest uint64) {
 // compareVersions starts a comparison with a node, unless one was started a moment ago.
 func (m *Machine) compareVersions(n *node) {
 	if m.now >= m.timers.nextSync {
-		m.timers.nextSync = m.now + syncGap*time.Duration(1+2*(len(m.order)/largeNodes))
+		gap := syncGap * time.Duration(1+2*(len(m.order)/largeNodes))
+		m.timers.nextSync = m.now + gap + m.timers.starvation.pause(&m.cfg)
 		m.sendSummary(n.id, false)
 	}
 }

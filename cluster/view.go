@@ -41,6 +41,7 @@ type View struct {
 	rival         string // see Condition
 	diskHangs     bool
 	awaitsPrimary bool
+	cpu           cpuState
 
 	cluster      string
 	ok           bool
@@ -119,6 +120,7 @@ func (m *Machine) view() *View {
 	v.directory, v.oldKeys = m.self.rec.directory, m.files.directory.oldKeys
 	v.foreign, v.redundant = m.dataset.foreign, m.files.redundant.slots
 	v.diskHangs = m.diskHangs()
+	v.cpu = m.timers.starvation.state
 	if m.recovery.rival != "" {
 		v.rival = m.describe(m.recovery.rival)
 	}

@@ -28,11 +28,14 @@ type Condition struct {
 	AwaitsPrimary bool
 	// DiskHangs means that a write or an fsync has not ended for two node timeouts, and at least five seconds.
 	DiskHangs bool
+	// Starved means that the node's timers have run late for ten seconds.
+	Starved bool
 }
 
 // Condition describes the health of the node.
 func (v *View) Condition() Condition {
 	c := Condition{Voters: v.size, Rival: v.rival, DiskHangs: v.diskHangs, AwaitsPrimary: v.awaitsPrimary}
+	c.Starved = v.cpu == cpuStarvedLong
 	if !v.ok && v.size > 0 {
 		c.Down = v.whyDown
 	}
@@ -71,6 +74,9 @@ func (v *View) TopologyDigest() string {
 	}
 	return fmt.Sprintf("%08x", sum.Sum32())
 }
+
+// Starved reports whether the node gets too little CPU time to run its timers on time.
+func (v *View) Starved() bool { return v.cpu != cpuSufficient }
 
 // RolledBack reports whether the node was started from an old copy of its directory, and has not recovered.
 func (v *View) RolledBack() bool { return v.directory.rolledBack() }

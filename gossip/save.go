@@ -107,8 +107,12 @@ func (d *driver) beginWrite() {
 	go w.run(d.store)
 }
 
-// mayWriteLate reports whether it is time for a write that nothing waits for.
+// mayWriteLate reports whether it is time for a write that nothing waits for. A starved node makes one such write per
+// node timeout, because an overloaded cluster changes the flags of its nodes at every tick.
 func (d *driver) mayWriteLate(now time.Duration) bool {
+	if d.view.Load().Starved() && now-d.store.burst.replaced < d.cfg.Cluster.NodeTimeout {
+		return false
+	}
 	return d.writing == nil && now >= d.retrySave && !d.store.burst.postpones(now)
 }
 

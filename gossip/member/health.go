@@ -15,6 +15,7 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	f.Synchronous, f.InSync, f.InSyncReplicas, f.WaitsFor = !d.Async(), d.Member, len(d.Replicas), d.WaitsFor
 	f.Down, f.Unlinked, f.OpenSlots = c.Down, c.Unlinked, c.OpenSlots
 	f.Rival, f.DiskHangs, f.AwaitsPrimary = c.Rival, f.DiskHangs || c.DiskHangs, c.AwaitsPrimary
+	f.Starved = c.Starved
 	f.Voters, f.FixedVoters, f.Witness, f.Layout = len(voting.IDs), voting.layout.Fixed && voting.State != "stopping", b.witness, voting.layout
 	f.Directory, f.PrimaryWentBack = b.directory(), v.RefusesPrimary()
 	f.Directory.Blocked = f.Directory.Blocked || f.Directory.RolledBack && f.Link.Refusal != ""

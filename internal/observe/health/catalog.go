@@ -15,6 +15,7 @@ const (
 	OutOfMemory      Kind = "out-of-memory"
 	MemoryNearLimit  Kind = "memory-near-limit"
 	ExpirationBehind Kind = "expiration-behind"
+	CPUStarved       Kind = "cpu-starved"
 	MaxClients       Kind = "max-clients"
 	TooFewReplicas   Kind = "too-few-replicas"
 	Durability       Kind = "durability"
@@ -183,6 +184,7 @@ var Catalog = []State{
 	{Kind: OutOfMemory, Alert: ProblemAlert},
 	{Kind: MemoryNearLimit, Warning: true, Alert: "ClusternodeMemoryNearLimit"},
 	{Kind: ExpirationBehind, Warning: true, Alert: WarningAlert},
+	{Kind: CPUStarved, Warning: true, Alert: WarningAlert},
 	{Kind: MaxClients, Alert: ProblemAlert},
 	{Kind: TooFewReplicas, Alert: ProblemAlert},
 	{Kind: Durability, Alert: "ClusternodeShardWaiting"},

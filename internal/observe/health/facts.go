@@ -36,6 +36,7 @@ type Facts struct {
 	Rival                  string // a replica whose data this restarted primary cannot compare with its own
 	AwaitsPrimary          bool   // it is the best replica of a failed primary, but has only loaded its files
 	DiskHangs              bool
+	Starved                bool // its cluster timers run late
 	NodesConfError         string
 	NoFailover             bool // cluster-replica-no-failover
 	Voters                 int  // the fixed voters, or else the primaries with slots; 0 outside a cluster

@@ -94,6 +94,10 @@ func (f *Facts) judgeService(l *findings) {
 }
 
 func (f *Facts) judgeLimits(l *findings) {
+	if f.Starved {
+		l.add(CPUStarved, "", "gets too little CPU time to run its cluster timers on time. It takes up to three node "+
+			"timeouts to detect a failure, and may lose its lease. Raise its CPU limit, or move load off its host.")
+	}
 	if f.MaxClients > 0 && f.Clients >= f.MaxClients {
 		l.add(MaxClients, "CONFIG SET maxclients NUMBER", "refuses connections because it has reached maxclients. Close some clients, and look for a leak with CLIENT LIST. To raise the limit, run this (redis-cli needs a free connection):")
 	}

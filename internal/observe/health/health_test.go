@@ -33,6 +33,7 @@ var examples = map[Kind]Facts{
 	AOFRewriteFailed: {AOFRewriteFailed: true},
 	AOFBehind:        {AOFBehind: true},
 	NodesConfFailed:  {NodesConfError: "read-only file system"},
+	CPUStarved:       {Starved: true},
 	DiskHung:         {DiskHangs: true},
 	AwaitsPrimary:    {Replica: true, AwaitsPrimary: true, Link: Link{Up: true}},
 	LinkDown:         {Replica: true, RefusesOwnMasterauth: true},

@@ -1,0 +1,28 @@
+package gossip
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/cluster"
+)
+
+func TestStarvedNodeSavesLessOften(t *testing.T) {
+	const timeout = 10 * time.Second
+	d := &driver{store: new(store), cfg: Config{Cluster: cluster.Config{NodeTimeout: timeout}}}
+	now := time.Second
+	m := cluster.New(d.cfg.Cluster, nil, now, 1)
+	d.view.Store(m.Ready().View)
+	d.store.burst.replaced = now
+	require.True(t, d.mayWriteLate(now))
+
+	for range 5 {
+		now += time.Second
+		m.Tick(now)
+	}
+	d.view.Store(m.Ready().View)
+	require.False(t, d.mayWriteLate(now))
+	require.True(t, d.mayWriteLate(now+timeout))
+}
