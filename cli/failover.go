@@ -179,13 +179,8 @@ func (s *session) nextPrimary(addr string) (*topology.View, *topology.Node, erro
 		return v, n, nil
 	}
 	replicas := slices.DeleteFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Standby })
-	inSync := slices.DeleteFunc(slices.Clone(replicas), func(r *topology.Node) bool { return topology.OutOfSync(r.ReplicationInfo()) })
-	unsaved := v.UnsavedReplicas()
-	electable := slices.DeleteFunc(slices.Concat(inSync, replicas), func(r *topology.Node) bool { return slices.Contains(unsaved, r) })
-	for _, r := range append(electable, replicas...) {
-		if r.Conn != nil && r.DivergedCommand() == "" {
-			return v, r, nil
-		}
+	if r := v.PlannedSuccessor(n); r != nil {
+		return v, r, nil
 	}
 	defer v.Close()
 	if slices.ContainsFunc(replicas, func(r *topology.Node) bool { return r.Conn != nil }) {

@@ -44,10 +44,13 @@ const (
 	CapRegions
 	// capEarlyFailover: the node understands takeWhileLoading and drainState, see restart_early.go.
 	capEarlyFailover
+	// capFitness: the node understands takeAnyway, and fitness in a heartbeat. See copies_successor.go.
+	capFitness
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions | CapExtendedSearch | CapRegions | capEarlyFailover
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions | CapExtendedSearch | CapRegions | capEarlyFailover |
+	capFitness
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

@@ -23,7 +23,26 @@ type copyFlags struct {
 	fromFiles  bool       // see shardCopies.running
 	edited     bool       // Data.Edited
 	ineligible bool       // see Machine.whyIneligible
-	drained    drainState // only for a primary that is loading, see Data.drainStateFor
+	drained    drainState // only for a primary that is loading, see addFor
+	fitness
+}
+
+// addFor sets the flags of a heartbeat from self to n that older releases would reject. The record that announces a
+// capability must be that of the process on the link, which is linked.
+func (f *copyFlags) addFor(n *node, linked Boot, self *node, d *Data) {
+	if n.rec.Version.Boot != linked {
+		return
+	}
+	if n.rec.Capabilities.Has(capFitness) {
+		f.fitness = self.copy.fitness
+	}
+	switch {
+	case n.id != self.rec.Primary || !n.loading || !n.rec.Capabilities.Has(capEarlyFailover) || d.Receiving:
+	case d.Differs:
+		f.drained = drainedDiffers
+	default:
+		f.drained = drainedIntact
+	}
 }
 
 // originMessage is the body of kindOrigin. It precedes a heartbeat within a shard if the receiver may not know the
@@ -142,11 +161,6 @@ func (c shardCopies) copyAt(offset int64, origin originMessage, flags copyFlags)
 		data.Latest = saved.Known() && data.Generation.Compare(saved) >= 0
 	}
 	return data
-}
-
-// newer reports whether a's data is preferred to b's. Any node is preferred to nil.
-func (c shardCopies) newer(a, b *node) bool {
-	return b == nil || recency.CompareOrByOffset(c.of(a), c.of(b)) == recency.Newer
 }
 
 // rank says how the data of another node relates to this node's, when one of them has to be chosen.

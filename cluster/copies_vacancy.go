@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/internal/datasafety/recency"
+	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 
@@ -17,7 +18,7 @@ type vacancy struct {
 	slots    slots.Set
 	siblings []string // the other replicas
 	newer    []string // those of them that have newer data
-	rank     int      // how many of them have newer data, or the same data and win the tie
+	rank     int      // how many of them go before this replica
 	seenAt   time.Duration
 }
 
@@ -29,21 +30,20 @@ func (c shardCopies) vacancyOf(p *node) *vacancy {
 	if last := c.files.wait.vacancy; last != nil { // a sibling may learn of the FORGET first, and leave the shard
 		v.siblings = last.siblings
 	}
+	shard := successor.Shard{Occasion: successor.Takeover}
 	for _, n := range c.order {
 		if n != c.self && n.rec.Primary == p.id && !slices.Contains(v.siblings, n.id) {
 			v.siblings = append(v.siblings, n.id)
 		}
-		if !slices.Contains(v.siblings, n.id) || !c.answers(n) {
+		if n != c.self && (!slices.Contains(v.siblings, n.id) || !c.answers(n)) {
 			continue
 		}
-		switch order := c.rank(n); {
-		case order == recency.Newer:
+		shard.Copies = append(shard.Copies, c.facts(n))
+		if n != c.self && c.rank(n) == recency.Newer {
 			v.newer = append(v.newer, n.id)
-			v.rank++
-		case order == recency.Same && n.id < c.self.id:
-			v.rank++
 		}
 	}
+	v.rank = max(shard.Choose().Rank(c.self.id), len(v.newer))
 	return v
 }
 

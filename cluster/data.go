@@ -49,9 +49,12 @@ type Data struct {
 	Dirty bool
 	// DiskWait is how long the oldest unfinished write or fsync of the AOF, an RDB file, the log or nodes.conf has taken.
 	DiskWait time.Duration
-	// DiskError means that the node refuses writes with MISCONF, because it cannot write its AOF. A failed RDB save
-	// does not count: a primary that stepped down for it would exit as a replica, see replica-ignore-disk-write-errors.
+	// DiskError means that the node refuses writes with MISCONF, because it cannot write its AOF.
 	DiskError bool
+	// SaveError means the same for its RDB file, or for nodes.conf since its start.
+	SaveError bool
+	// ScriptRuns is for how long the oldest script of a client has been running.
+	ScriptRuns time.Duration
 	// FullSyncs counts the snapshots that this process has loaded from a primary. A primary may leave it 0.
 	FullSyncs int64
 	// Indexes says whether the node can answer search queries.
@@ -80,6 +83,7 @@ type datasetState struct {
 	stale     bool     // it is too old for an automatic failover, see validity.go
 	histories []uint32 // its replication IDs, see noteHistory
 	catchUp   catchUpState
+	fitness   fitnessTracker
 }
 
 // SetData tells the machine what data the node has. That of a replica that came from another
@@ -105,6 +109,14 @@ func (m *Machine) SetData(d Data) {
 	changed := d.Diverged != m.data.Diverged
 	if m.data = d; changed {
 		m.divergenceChanged()
+	}
+	if now := m.dataset.fitness.track(m.now, &d); now != m.self.copy.fitness {
+		m.self.copy.fitness = now
+		for _, n := range m.order { // they may be about to choose a successor
+			if n.rec.Shard == m.self.rec.Shard {
+				n.nextPing = m.now
+			}
+		}
 	}
 	if d.Indexes != m.self.rec.indexes {
 		m.self.rec.indexes = d.Indexes

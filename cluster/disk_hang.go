@@ -1,17 +1,25 @@
 package cluster
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"clusternode/internal/successor"
+)
 
 // A primary whose disk hangs still has its lease, but it can save neither writes nor a new in-sync set, and its messages
 // wait in a Backlog. It steps down by stopping its heartbeats, so that the usual election replaces it without its disk.
 // It still handles other messages and feeds its replicas, so it loses no write and learns of its successor.
 //
-// The primary of a synchronous shard does the same if it keeps refusing writes because of a disk error, such as a full disk.
+// A primary does the same if it keeps refusing writes because of a disk error, such as a full disk. Without the autopilot,
+// that needs a synchronous shard, and a failed RDB save does not count: the node would exit as a replica, see
+// replica-ignore-disk-write-errors.
 
 // hangState is a node's state while a write to its disk takes long or fails. It is not saved.
 type hangState struct {
 	waited      time.Duration // see Data.DiskWait
 	failsSince  time.Duration // since when refusesWrites holds; 0: it does not
+	lastWrite   int64         // its offset then
 	silentUntil time.Duration // it sends no heartbeats until then
 	retryAt     time.Duration // when it may step down again
 }
@@ -27,16 +35,15 @@ func (c *core) diskUnusable() bool {
 	return c.self.diskFailedAt != 0 || c.saving.hang.waited > c.cfg.hangLimit()/2
 }
 
-// refusesWrites reports whether a disk error keeps this node of a synchronous shard from accepting writes. Its heartbeats
-// then call it ineligible. They do not call its disk unusable, because it may still be able to save a vote.
+// refusesWrites reports whether a disk error keeps this node from accepting writes, and is a reason to step down. Its
+// heartbeats then call it ineligible. They do not call its disk unusable, because it may still be able to save a vote.
 func (h *hangState) refusesWrites() bool { return h.failsSince != 0 }
 
-// trackError follows Data.DiskError. In an asynchronous shard, another choice of primary could lose writes.
-func (h *hangState) trackError(now time.Duration, diskError bool, set *syncRecord) {
-	if !diskError || !set.on() {
+func (h *hangState) trackError(now time.Duration, fails bool, offset int64) {
+	if !fails {
 		h.failsSince = 0
 	} else if h.failsSince == 0 {
-		h.failsSince = now
+		h.failsSince, h.lastWrite = now, offset
 	}
 }
 
@@ -48,32 +55,30 @@ func (m *Machine) tickDiskHang() {
 	if m.diskHangs() != hung {
 		m.dirty.view = true
 	}
-	h.trackError(m.now, m.data.DiskError, m.sync.shardSync())
-	errorLasts := h.refusesWrites() && m.now-h.failsSince > m.cfg.hangLimit()
+	stopsSync := m.sync.shardSync().on() && (m.data.DiskError || m.sync.waitsFor == waitsForDisk)
+	h.trackError(m.now, stopsSync || m.piloted() && m.self.owner() && m.self.copy.refusesWrites, m.data.Offset)
 	// The successor must be able to accept writes without this node, which may be unable to rejoin the in-sync set.
 	set := &m.self.rec.sync
-	stepsDownForError := errorLasts && !set.pending
-	if stepsDownForError {
-		replicas := 0
-		for _, i := range set.members.all() {
-			if i.id != m.self.id && !m.sync.unresponsive(i) {
-				replicas++
-			}
-		}
-		stepsDownForError = replicas-1 >= m.cfg.MinInSyncReplicas
+	stepsDownForError := h.refusesWrites() && m.now-h.failsSince > m.cfg.hangLimit()
+	if stepsDownForError && set.on() && m.cfg.MinInSyncReplicas > 0 {
+		replicas := slices.DeleteFunc(withoutID(set.members.all(), m.self.id), m.sync.unresponsive)
+		stepsDownForError = !set.pending && len(replicas)-1 >= m.cfg.MinInSyncReplicas
 	}
-	successor := func(n *node) bool {
-		current := !n.copy.fromFiles && n.history == m.data.History
-		return current && n.stands() && m.sync.mayReplace(n.incarnation(), m.self)
+	hasSuccessor := func() bool {
+		n, current := m.nextPrimary()
+		if !current || !n.stands() || n.impairment() != successor.Fit {
+			return false
+		}
+		return set.on() || m.diskHangs() || n.pulse.offset.Load() >= h.lastWrite
 	}
 	votes := func(n *node) bool {
 		mayStepDownToo := !m.diskHangs() && n.owner() && n.copy.ineligible
 		return n != m.self && m.connected(n) && n.canVote() && !mayStepDownToo
 	}
 	switch {
-	case !m.diskHangs() && !stepsDownForError, !m.self.owner(), m.recovery.on:
+	case !m.diskHangs() && !stepsDownForError, !m.self.owner(), m.recovery.on && m.recovery.heir == "":
 		h.silentUntil, h.retryAt = 0, 0
-	case !m.copies().anyReplica(m.self, successor) || !m.quorate(votes, nil):
+	case !hasSuccessor() || !m.quorate(votes, nil):
 		h.silentUntil = 0
 	case m.now >= h.retryAt:
 		if m.diskHangs() {

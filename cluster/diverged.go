@@ -18,16 +18,3 @@ func (m *Machine) divergenceChanged() {
 		m.election = election{}
 	}
 }
-
-// betterHeir reports whether n, rather than best, should replace this restarted primary. best may be nil.
-func (m *Machine) betterHeir(n, best *node) bool {
-	switch {
-	case best == nil:
-		return true
-	case n.rec.Diverged != best.rec.Diverged:
-		return best.rec.Diverged
-	case m.doc.standby(best) && !m.doc.standby(n):
-		return !m.copies().newer(best, n)
-	}
-	return m.copies().newer(n, best)
-}

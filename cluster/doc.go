@@ -37,7 +37,7 @@
 //	restart*.go, files*.go    whether a restarted primary may serve; which of its data counts
 //	insync_proof.go           whether the files of a restarted member have every acknowledged write
 //	restart_early.go          when it fails over before it has loaded its data
-//	copies*.go                which node of a shard has the newest data; when a restarted replica may be elected
+//	copies*.go                the facts for package successor; when a restarted replica may be elected
 //	disk_hang.go              a primary whose disk hangs or is full steps down
 //	savecount.go, rollback.go a start from an old copy of the node's directory
 //	resync.go                 a replica's check of its primary before a full resynchronization

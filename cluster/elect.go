@@ -3,8 +3,6 @@ package cluster
 import (
 	"slices"
 	"time"
-
-	"clusternode/internal/datasafety/recency"
 )
 
 // A replica whose primary has failed requests votes for the next epoch. Each voter votes once per epoch. The best
@@ -244,47 +242,11 @@ func (m *Machine) plan(p *node) {
 }
 
 // rankFor counts the replicas that are better candidates to replace p. It is 0 in a manual failover.
-func (m *Machine) rankFor(p *node) (rank int) {
+func (m *Machine) rankFor(p *node) int {
 	if m.failover.manual.elects() {
 		return 0
 	}
-	for _, n := range m.order {
-		if n.rec.Primary == p.id && n != m.self && n.stands() && m.sync.mayReplace(n.incarnation(), p) && m.better(n) {
-			rank++
-		}
-	}
-	return rank
-}
-
-// better reports whether another replica of this shard has newer data, or the same data and wins the tie.
-func (m *Machine) better(n *node) bool {
-	if m.diskUnusable() || m.saving.hang.refusesWrites() { // the others do not wait for this replica, see stands
-		return true
-	}
-	order := m.copies().rank(n)
-	if order == recency.Same && n.copy.fromFiles == m.copies().running() { // the one with files may not stand
-		return !n.copy.fromFiles
-	}
-	return order == recency.Newer || order == recency.Same && m.winsTie(n)
-}
-
-// winsTie prefers the replica that has its search indexes, then the one whose zone has fewer working primaries, and
-// then the smaller id.
-func (m *Machine) winsTie(n *node) bool {
-	if n.rec.indexes != m.self.rec.indexes {
-		return n.rec.indexes < m.self.rec.indexes
-	}
-	more := 0
-	for _, o := range m.order {
-		switch {
-		case !o.owner() || !o.reachable() || n.rec.Zone == m.self.rec.Zone || o.rec.Zone == "":
-		case o.rec.Zone == n.rec.Zone:
-			more++
-		case o.rec.Zone == m.self.rec.Zone:
-			more--
-		}
-	}
-	return more < 0 || more == 0 && n.id < m.self.id
+	return m.electionOrder(p).Rank(m.self.id)
 }
 
 // stand starts the election. The new epoch is synced before the requests are sent.

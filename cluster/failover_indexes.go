@@ -1,9 +1,6 @@
 package cluster
 
-import (
-	"clusternode/internal/datasafety/recency"
-	"clusternode/internal/indexstate"
-)
+import "clusternode/internal/indexstate"
 
 // A replica that is building search indexes would fail the queries that its primary answers. CLUSTER FAILOVER
 // and the autopilot wait for the build. A shutdown and an election only prefer another replica with the same data.
@@ -41,21 +38,6 @@ func (m *Machine) tickPostponedFailover() {
 			m.logf(LogWarning, "The manual failover that was waiting for search indexes cannot start: %v", err)
 		}
 	}
-}
-
-// betterSuccessor reports whether a primary that shuts down should ask n rather than best, which may be nil.
-// It pauses writes until that replica has all of them, so a small lag costs no data.
-func (c shardCopies) betterSuccessor(n, best *node) bool {
-	if best != nil && n.rec.indexes != best.rec.indexes && c.isCurrent(n) && c.isCurrent(best) {
-		return n.rec.indexes < best.rec.indexes
-	}
-	return c.newer(n, best)
-}
-
-// isCurrent reports whether a replica of this primary receives its stream, and can catch up at once.
-func (c shardCopies) isCurrent(n *node) bool {
-	streams := !n.copy.fromFiles && !n.copy.ineligible && c.answers(n)
-	return streams && (c.rank(n) == recency.Same || n.history == c.data.History && c.data.Offset-n.pulse.offset.Load() < catchUp)
 }
 
 func (r *reader) indexState() indexstate.State {

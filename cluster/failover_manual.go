@@ -3,6 +3,8 @@ package cluster
 import (
 	"encoding/binary"
 	"time"
+
+	"clusternode/internal/successor"
 )
 
 // A manual failover is a failover without a failure: CLUSTER FAILOVER, or a primary that is about
@@ -40,9 +42,13 @@ const takeOnShutdown = 1
 // the crash, so the replica ignores it until it has read the old stream to its end. The primary repeats it at each tick.
 const takeWhileLoading = 2
 
+// takeAnyway marks the stepTake of a restarted primary that knows the replica to be unfit. An unfit replica ignores any
+// other request of a restarted primary, whose facts are outdated then.
+const takeAnyway = 3
+
 type manualFailoverMessage struct {
 	step    manualFailoverStep
-	attempt uint64   // of the replica: writes go on between two attempts. With stepTake it is takeOnShutdown, takeWhileLoading or 0
+	attempt uint64   // of the replica: writes go on between two attempts. With stepTake it is one of the marks, or 0
 	end     Position // with stepPaused: what the replica has to have
 }
 
@@ -51,6 +57,12 @@ func (h *manualFailoverMessage) append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint64(b, h.attempt)
 	b = binary.BigEndian.AppendUint32(b, h.end.History)
 	return binary.BigEndian.AppendUint64(b, uint64(h.end.Offset))
+}
+
+// overlooksImpairment reports whether a stepTake from the primary p, whose process is linked, takes self for fit.
+func (h *manualFailoverMessage) overlooksImpairment(p, self *node, linked Boot) bool {
+	willLearn := p.rec.Capabilities.Has(capFitness) || p.rec.Version.Boot != linked
+	return h.attempt != takeOnShutdown && h.attempt != takeAnyway && willLearn && self.impairment() != successor.Fit
 }
 
 func parseManualFailover(body []byte) (h manualFailoverMessage, err error) {
@@ -183,15 +195,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	if !m.self.owner() || m.size < 2 && m.primariesVote() {
 		return false
 	}
-	var best *node
-	for _, n := range m.order {
-		if n.rec.Primary != m.self.id || n.fail || n.pfail || !n.link || n.rec.NoFailover || n.pulse.offset.Load() == 0 || !m.sync.mayReplace(n.incarnation(), m.self) {
-			continue
-		}
-		if !m.doc.standby(n) && m.copies().betterSuccessor(n, best) {
-			best = n
-		}
-	}
+	best, _ := m.nextPrimary()
 	if best != nil {
 		m.logf(LogNotice, "Asking replica %s to take over", best.label())
 		m.failover.successor = best.id
@@ -200,11 +204,17 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	return best != nil
 }
 
-// ContinueHandOver asks another replica if the one that HandOver picked has set cluster-replica-no-failover. It reports
-// whether a replica has taken over or still may.
+// ContinueHandOver asks another replica if the one that HandOver picked has set cluster-replica-no-failover, or has
+// become unfit. It reports whether a replica has taken over or still may.
 func (m *Machine) ContinueHandOver(now time.Duration) bool {
-	if n := m.nodes[m.failover.successor]; !m.self.primary() || n != nil && !n.rec.NoFailover {
+	asked := m.nodes[m.failover.successor]
+	if !m.self.primary() {
 		return true
+	}
+	if asked != nil && !asked.rec.NoFailover {
+		if next, _ := m.nextPrimary(); next == nil || next.impairment() >= asked.impairment() {
+			return true
+		}
 	}
 	return m.HandOver(now)
 }
@@ -225,6 +235,8 @@ func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 		m.logf(LogNotice, "Ignoring the failover request of the master that is shutting down: cluster-replica-no-failover is set.")
 		m.dirty.tellAll = true // the primary has an outdated record of this node
 	case h.step == stepTake && mine && h.attempt == takeWhileLoading && m.data.Receiving:
+	case h.step == stepTake && mine && h.overlooksImpairment(from, m.self, m.ends[from.id].boot):
+		m.ping(from)
 	case h.step == stepTake && mine:
 		if requestCause(from, h) == causeRestart {
 			m.files.wait.invitedUntil = m.now + m.cfg.NodeTimeout/2 // the primary repeats its request
@@ -307,6 +319,9 @@ func (m *Machine) tickManualFailover() {
 	m.tickYielding()
 	m.tickPostponedFailover()
 	if m.failover.manual.cause == causeRegion && m.doc.standby(m.self) { // it began under an outdated document
+		m.endManualFailover()
+	}
+	if m.failover.manual.cause == causeRestart && m.self.diskFailedAt != 0 { // it would only keep writes paused
 		m.endManualFailover()
 	}
 	if m.failover.manual.stage != manualNone && m.now >= m.failover.manual.until {

@@ -19,7 +19,7 @@ import (
 //  3. Slots. A primary keeps loaded or inherited keys only for slots that it owns or imports (ReconcileLoaded,
 //     ReconcileInherited). It deletes the others only if another node claims their slots (confirmLosses).
 //  4. Durability. While a node's AOF lacks data that it has replicated, it lets no other copy go (Data.Unsaved,
-//     awaitsAbsentCopy).
+//     absentCopy).
 
 const (
 	// maxPast bounds the histories of the present shard that a node remembers. Released versions read no more.
@@ -153,9 +153,9 @@ func (m *Machine) trackUnsaved() {
 	}
 }
 
-// awaitsAbsentCopy reports whether restart recovery has to wait for a node whose files are known to have more, or may be
-// the only intact ones. This node would otherwise overwrite them. best is the replica with the newest data, or nil.
-func (m *Machine) awaitsAbsentCopy(best *node) bool {
+// absentCopy describes a node whose files are known to have more, or may be the only intact ones, or returns "". Restart
+// recovery waits for it, as this node would overwrite them. best is the replica with the newest data, or nil.
+func (m *Machine) absentCopy(best *node) string {
 	c := m.copies()
 	absent := func(n *node) bool {
 		return n != nil && n.rec.Shard == m.self.rec.Shard && !m.reportsData(n) && !m.self.rec.sync.on()
@@ -173,20 +173,16 @@ func (m *Machine) awaitsAbsentCopy(best *node) bool {
 	var why string
 	switch {
 	case m.files.unsaved && absent(predecessor) && !recentReplica:
-		why = "This node restarted before its AOF had the data that it took over. Waiting for its former master " + m.describe(predecessor.id)
+		why = "its former master " + m.describe(predecessor.id) + ", as its own AOF lacks data that it took over"
 	case oldSnapshot && absent(stopped) && !m.cfg.Autopilot.AcceptDataLoss && !c.replacedByEmptyNode(stopped):
-		why = "This node's RDB file is older than the one that another node saved at its shutdown. Waiting for node " + m.describe(stopped.id)
+		why = "node " + m.describe(stopped.id) + ", which saved a newer RDB file at its shutdown"
 	case newest.Edited && !m.cfg.Autopilot.AcceptDataLoss && slices.ContainsFunc(m.order, mayBeIntact):
 		replica := m.order[slices.IndexFunc(m.order, mayBeIntact)]
-		why = "This node has loaded an edited file, and a replica may have an intact copy. Waiting for replica " + m.describe(replica.id)
+		why = "replica " + m.describe(replica.id) + ", which may have an intact copy of the edited file that this node has loaded"
 	default:
-		return false
+		return ""
 	}
-	if !m.recovery.warned {
-		m.recovery.warned = true
-		m.logf(LogWarning, "%s: bring it back, or accept the loss with CLUSTER FORGET", why)
-	}
-	return true
+	return why + ": bring it back, or accept the loss with CLUSTER FORGET"
 }
 
 // shardPrimary is this node or its primary; nil if that is unknown.

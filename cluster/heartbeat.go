@@ -110,7 +110,7 @@ func (m *Machine) ping(n *node) {
 	m.showOwnRecord(n)
 	m.copies().sendOrigin(n)
 	h := m.heartbeat()
-	h.copy.drained = m.data.drainStateFor(m.self, n, m.ends[n.id].boot)
+	h.copy.addFor(n, m.ends[n.id].boot, m.self, &m.data)
 	h.token, h.clear, h.voted = n.token, m.self.owner() && m.leased(), m.hasOpenVote(n)
 	m.send(n.id, kindPing, h.append(nil, kindPing))
 }
@@ -167,7 +167,7 @@ func (m *Machine) answer(n *node, h heartbeat) {
 	}
 	m.copies().sendOrigin(n)
 	answer := m.heartbeat()
-	answer.copy.drained = m.data.drainStateFor(m.self, n, m.ends[n.id].boot)
+	answer.copy.addFor(n, m.ends[n.id].boot, m.self, &m.data)
 	answer.token, answer.record = h.token, n.rec.Version
 	answer.clear, answer.contested = m.clear(n, h.knowledge), m.contestedVoters()
 	answer.saved = n.rec.sync.counter != 0

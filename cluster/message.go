@@ -96,6 +96,35 @@ const (
 	heartbeatIneligible
 )
 
+// The flags have no bit left, so an optional byte follows. Its two lowest bits are a drainState.
+const (
+	moreBusy byte = 4 << iota
+	moreRefusesWrites
+	moreDiffers
+	moreDrained = moreBusy - 1
+)
+
+func (f *copyFlags) moreFlags() byte {
+	more := byte(f.drained)
+	if f.busy {
+		more |= moreBusy
+	}
+	if f.refusesWrites {
+		more |= moreRefusesWrites
+	}
+	if f.differs {
+		more |= moreDiffers
+	}
+	return more
+}
+
+// setMoreFlags reports whether the byte is valid.
+func (f *copyFlags) setMoreFlags(more byte) bool {
+	f.drained = drainState(more & moreDrained)
+	f.fitness = fitness{more&moreBusy != 0, more&moreRefusesWrites != 0, more&moreDiffers != 0}
+	return more != 0 && f.drained <= drainedDiffers && f.moreFlags() == more
+}
+
 // heartbeatFlagsAt is the position of the flags in a heartbeat with its kind.
 const heartbeatFlagsAt = usualHeartbeat - 1
 
@@ -138,8 +167,8 @@ func (h *heartbeat) append(b []byte, k kind) []byte {
 	if h.voted {
 		b = binary.BigEndian.AppendUint64(b, h.won)
 	}
-	if h.copy.drained != notDrained {
-		b = append(b, byte(h.copy.drained))
+	if more := h.copy.moreFlags(); more != 0 {
+		b = append(b, more)
 	}
 	for _, id := range h.contested {
 		b = appendID(b, id)
@@ -155,15 +184,15 @@ func parseHeartbeat(body []byte) (h heartbeat, err error) {
 	h.clear, h.voted, h.loading = flags&heartbeatClear != 0, flags&heartbeatVoted != 0, flags&heartbeatLoading != 0
 	h.saved = flags&heartbeatSaved != 0
 	h.diskFailing = flags&heartbeatDiskFailing != 0
-	h.copy = copyFlags{flags&heartbeatFromFiles != 0, flags&heartbeatEdited != 0, flags&heartbeatIneligible != 0, notDrained}
+	h.copy = copyFlags{
+		fromFiles: flags&heartbeatFromFiles != 0, edited: flags&heartbeatEdited != 0,
+		ineligible: flags&heartbeatIneligible != 0,
+	}
 	if h.voted {
 		h.won = r.u64()
 	}
-	if len(r.b)%idBytes == 1 { // the flags have no bit left
-		h.copy.drained = drainState(r.byte())
-		if h.copy.drained != drainedIntact && h.copy.drained != drainedDiffers {
-			return h, ErrWire
-		}
+	if len(r.b)%idBytes == 1 && !h.copy.setMoreFlags(r.byte()) {
+		return h, ErrWire
 	}
 	if h.epoch > maxEpoch || h.won > maxEpoch || h.offset < 0 || len(r.b) > maxOpenVotes*idBytes {
 		return h, ErrWire

@@ -240,7 +240,7 @@ func (ap *pilot) autopilotState(p *pilotDocument) autopilot.State {
 			Witness: r.witness, Voter: group.has(n.id), Needed: n.fail && ap.needed(n), Reachable: ap.connected(n) && r.pilot.Mode != AutopilotOff,
 			Synced: ap.synced(n), Recovering: n.owner() && set.on() && !set.members.has(n.incarnation()),
 			Synchronous: set.on(), Empty: r.pilot.empty, Migrating: r.pilot.migrating || !r.Incoming.Empty(),
-			DiskFails: n.diskFailedAt != 0,
+			Impairment: n.impairment(), Mismatch: n.copy.differs,
 		}
 		ap.describeMemory(n, &s.Nodes[i])
 		if n.fail {

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/overview"
 	"clusternode/internal/region"
+	"clusternode/internal/successor"
 	"clusternode/internal/timeline"
 )
 
@@ -131,6 +132,7 @@ func (c *core) regionState() *region.State {
 			Record: r.region, ID: id, Shard: r.Shard, Zone: r.Zone, Primary: r.Primary,
 			Owner: n.owner(), Synchronous: r.sync.on(), Witness: r.witness, Voter: group.has(id), NoFailover: r.NoFailover,
 			Supported: c.Supports(id, CapRegions), Connected: c.connected(n), Failed: n.fail,
+			Impairment: n.impairment(), Mismatch: n.copy.differs,
 		})
 	}
 	return s
@@ -155,7 +157,7 @@ func (rg *regions) tick() {
 	rg.self.rec.region = r // ownCopy judges the data by it
 	own := rg.ownCopy()
 	streams := rg.data.FromPrimary && !rg.data.Loading && rg.data.Silence <= rg.cfg.ReplicaPing+rg.cfg.patience()
-	r.Synced = p != nil && own.Defect == region.Complete && streams && !rg.dataset.catchUp.behind(rg.data.Offset)
+	r.Synced = p != nil && own.Defect == successor.Sound && streams && !rg.dataset.catchUp.behind(rg.data.Offset)
 	if own.Serving && !rg.data.Loading { // a restart or a failover may have lost the end of the import
 		r.Imported.Offset = min(r.Imported.Offset, rg.data.Offset)
 	}

@@ -7,6 +7,7 @@ import (
 	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/region"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 
@@ -69,15 +70,15 @@ func (rg *regions) ownCopy() region.Copy {
 	switch {
 	case own.Serving && !rg.doc.superseded(rg.self):
 	case rg.dataset.foreign, rg.self.primary() && own.Data.Empty && !own.Serving, !rg.self.primary() && !rg.data.Synced:
-		own.Defect = region.Missing
+		own.Defect = successor.Missing
 	case rg.self.rolledBack():
-		own.Defect = region.RolledBack
+		own.Defect = successor.RolledBack
 	case !imported && !own.Serving && !rg.outrunStandbys:
-		own.Defect = region.Incomplete
+		own.Defect = successor.Incomplete
 	case rg.doc.obsolete(rg.self) && !own.Slots.Empty():
-		own.Defect = region.Obsolete
+		own.Defect = successor.Obsolete
 	case rg.data.Diverged:
-		own.Defect = region.Diverged
+		own.Defect = successor.Diverged
 	}
 	return own
 }
@@ -203,14 +204,22 @@ func (rg *regions) survey(resumes, force bool) (copies []region.Copy, err error)
 		}
 		report, reported := p.reports[n.id]
 		overdue := force && rg.now-p.began > rg.cfg.patience()
-		switch {
-		case !reported || report.boot != rg.bootOf(n):
+		reported = reported && report.boot == rg.bootOf(n)
+		switch unfit := n.impairment(); {
+		case unfit != successor.Fit && (!reported || report.loading && !n.loading):
+			if !overdue && !p.hasDataOf(n, rg.nodes) {
+				waitsFor = "node " + rg.describe(n.id) + ", which may have the newest data but " + unfit.String() +
+					". Repair it, or go on without it with FORCE"
+			} else if reported {
+				copies = append(copies, report.Copy)
+			}
+		case !reported:
 			waitsFor = "node " + rg.describe(n.id) + " to describe its data"
 		case report.seesVoters && !resumes:
 			waitsFor = "the voters to be silent for cluster-node-timeout, as seen by node " + rg.describe(n.id)
 		case report.loading && !overdue:
 			waitsFor = "node " + rg.describe(n.id) + " to load its data"
-		case report.digest != rg.digest() && !overdue:
+		case report.digest != rg.digest() && !overdue && n.diskFailedAt == 0: // else it sends no records
 			rg.host.compareVersions(n)
 			waitsFor = "node " + rg.describe(n.id) + " to know the same topology as this node"
 		default:
@@ -221,6 +230,18 @@ func (rg *regions) survey(resumes, force bool) (copies []region.Copy, err error)
 		return nil, &region.Pending{WaitsFor: waitsFor}
 	}
 	return copies, nil
+}
+
+// hasDataOf reports whether another node of the shard has reported all the data that the heartbeats of n describe.
+func (p *promotionState) hasDataOf(n *node, nodes map[string]*node) bool {
+	for id, report := range p.reports {
+		sibling := nodes[id] != nil && id != n.id && nodes[id].rec.Shard == n.rec.Shard
+		covers := report.Data.ID == n.history && report.Data.Offset >= n.pulse.offset.Load()
+		if sibling && covers && !n.loading && !report.loading && report.Defect == successor.Sound {
+			return true
+		}
+	}
+	return false
 }
 
 // holdings lists the slots of each node in the table of self.
@@ -258,6 +279,10 @@ func (rg *regions) sendOrders() (err error) {
 		if n == nil || rg.bootOf(n) != boot || rg.silent(n) {
 			*p = promotionState{}
 			return Error("ERR Node " + rg.describe(order.Node) + " has stopped before it took its slots. Repeat the promotion")
+		}
+		if n.diskFailedAt != 0 { // the next call plans without it
+			*p = promotionState{}
+			return &region.Pending{WaitsFor: "another plan, as node " + rg.describe(n.id) + " " + successor.CannotSave.String()}
 		}
 		err = &region.Pending{WaitsFor: "node " + rg.describe(n.id) + " to take its slots"}
 		o := regionMessage{step: regionTake, token: uint64(p.counter), report: copyReport{boot: boot}}

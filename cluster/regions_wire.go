@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/region"
+	"clusternode/internal/successor"
 )
 
 // regionsMark begins the regions' part of the cluster document. Older releases keep it as unknown bytes.
@@ -174,7 +175,7 @@ func parseRegionMessage(body []byte) (regionMessage, error) {
 		o.knowledge = knowledge{r.u32(), r.u64()}
 	case regionCopy, regionTake:
 		r.flags(&c.loading, &c.seesVoters, &c.Serving, &c.Data.Empty, &c.Data.Running, &c.Data.Edited)
-		c.Defect = min(region.Defect(r.byte()), region.Missing)
+		c.Defect = min(successor.Defect(r.byte()), successor.Missing)
 		c.boot, c.digest = r.boot(), r.u64()
 		c.Data.ID, c.Data.Resumed, c.Data.Generation = r.u32(), r.u32(), r.dataGeneration()
 		c.Epoch, c.Data.Offset = r.uvarint(maxEpoch), int64(r.uvarint(math.MaxInt64))

@@ -1,10 +1,12 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"clusternode/internal/datasafety/recency"
+	"clusternode/internal/successor"
 )
 
 // A primary that starts again may have less than its replicas: what it had not written
@@ -12,7 +14,8 @@ import (
 // would copy that, and writes that clients were told are safe would be gone. So it first
 // hears from its replicas, and if one has more, it lets that one take over. That may
 // take long, as when the voters are starting, too: only a replica that does not answer is
-// given up. restart_early.go has the cases in which it need not load its data first.
+// given up. Package successor has the rules, and restart_early.go has the cases in
+// which it need not load its data first.
 
 // restartRecovery is the time between a primary's start and its service. The zero value is none.
 type restartRecovery struct {
@@ -21,10 +24,11 @@ type restartRecovery struct {
 	heir  string        // the replica that was asked to take over; "": none was
 	asked time.Duration // when it was last
 
-	waitsFor string   // see inSync
-	warned   bool     // see awaitsAbsentCopy
-	rival    string   // an ID, see awaitsDecision
-	stalled  []string // see SetStalled
+	attempts failoverAttempts
+	waitsFor string        // completes "waiting for"
+	warnAt   time.Duration // when that is logged
+	rival    string        // the replica whose data cannot be compared with this node's
+	stalled  []string      // see SetStalled
 	early    earlyWait
 }
 
@@ -34,7 +38,7 @@ func (c *Config) recoveryWait() time.Duration { return min(c.patience()/2, 2*tim
 // returning is the lease of a primary that does not know yet whether it may serve.
 const returning = -1
 
-// tickRestartRecovery ends the wait when nobody has more.
+// tickRestartRecovery ends the wait when this node is the one that should serve.
 func (m *Machine) tickRestartRecovery() {
 	b := &m.recovery
 	switch {
@@ -42,67 +46,104 @@ func (m *Machine) tickRestartRecovery() {
 		return
 	case !m.self.owner():
 		m.files.heir.noteWinner(m.self.rec.Primary)
-		m.recovery = restartRecovery{}
+		m.recovery, m.dirty.view = restartRecovery{}, true
 		return
-	case m.data.Loading:
+	}
+	b.attempts.tick(m.now, b.heir, m.quorate(m.connected, nil), m.cfg.patience())
+	if m.data.Loading {
 		m.tickEarlyFailover()
 		return
-	case m.awaitsMembers():
-		return
-	case m.self.rolledBack():
-		if n := m.currentCopy(); n != nil {
-			m.askHeir(n)
-		} else {
-			b.heir = ""
-		}
-		return
-	case m.lacksHistories() && m.reportsData(m.nodes[b.heir]): // the current copy only lacked the votes
-		m.askHeir(m.nodes[b.heir])
-		return
 	}
-	best, unknown, loading := m.richest()
-	if m.self.rec.sync.on() {
-		best = m.newestCopy()
-	}
-	if m.awaitsAbsentCopy(best) {
-		b.until = 0
-		return
-	}
-	if b.until == 0 || loading || m.leaseEnds() <= m.now { // without a majority's answers it may be this node that is cut off
+	if b.until == 0 || m.leaseEnds() <= m.now { // without a majority's answers it may be this node that is cut off
 		b.until = m.now + m.cfg.recoveryWait()
 	}
-	switch {
-	case unknown && m.now < b.until:
-		return
-	case best != nil:
-		m.askHeir(best)
-		return
-	case m.awaitsDecision():
-		return
-	case b.heir != "" && m.now-b.asked < manualFailoverTimeout:
-		return
-	case b.heir != "":
-		m.logf(LogWarning, "No replica was promoted: resuming as primary with the local dataset")
+	shard := m.restartedShard(m.copies().local())
+	shard.Patient = m.now < b.until
+	choice := shard.Choose()
+	var best *node // the replica with the newest data, if that is newer than this node's
+	if len(choice.Candidates) > 0 && choice.Candidates[0] != m.self.id {
+		best = m.nodes[choice.Candidates[0]]
 	}
-	m.recovery = restartRecovery{}
-	m.notePrimaryHistory(&m.data)
-	m.dirty.state = true
+	if len(choice.Candidates) > 0 && !m.self.rolledBack() {
+		if text := m.absentCopy(best); text != "" {
+			b.until = 0
+			m.awaitInRecovery(text, 0)
+			return
+		}
+	}
+	m.followChoice(choice, best)
+}
+
+// followChoice waits, asks best to take over, or ends restart recovery.
+func (m *Machine) followChoice(choice successor.Decision, best *node) {
+	b, wait := &m.recovery, choice.Wait
+	waitsFor, warnAfter := wait.Describe(m.describe), m.cfg.recoveryWait() // most waits are short, as when a cluster starts
+	asked := m.nodes[b.heir]
+	passedOver := m.reportsData(asked) && (asked.impairment() != successor.Fit || b.attempts.failed(b.heir))
+	switch {
+	case wait.Reason == successor.Undecided:
+		b.rival, warnAfter = wait.Node, 0
+	case wait.Reason == successor.SilentReplica:
+	case choice.Successor() == "":
+		b.until = 0
+		if wait.Reason == successor.Rollback {
+			b.heir = ""
+		}
+	case best != nil:
+		b.rival = ""
+		m.askHeir(best, wait)
+		waitsFor = cmp.Or(waitsFor, "replica "+m.describe(best.id)+" to take over")
+	case b.heir != "" && m.now-b.asked < manualFailoverTimeout && !passedOver:
+		waitsFor = "replica " + m.describe(b.heir) + " to take over"
+	default:
+		if b.heir != "" {
+			m.logf(LogWarning, "No replica was promoted: resuming as primary with the local dataset")
+		}
+		m.recovery = restartRecovery{}
+		m.notePrimaryHistory(&m.data)
+		m.dirty.state, m.dirty.view = true, true
+		return
+	}
+	m.awaitInRecovery(waitsFor, warnAfter)
+}
+
+// awaitInRecovery publishes what restart recovery waits for, and logs it once that has lasted for a time.
+// In a synchronous shard, inSyncSet.tick logs it.
+func (m *Machine) awaitInRecovery(waitsFor string, warnAfter time.Duration) {
+	b := &m.recovery
+	if waitsFor != b.waitsFor {
+		b.waitsFor, b.warnAt, m.dirty.view = waitsFor, m.now+warnAfter, true
+	}
+	if waitsFor != "" && m.now >= b.warnAt && !m.self.rec.sync.on() {
+		b.warnAt = forever
+		m.logf(LogWarning, "This node has restarted, and is waiting for %s", waitsFor)
+	}
 }
 
 // askHeir asks a replica to take over, again and again: an attempt may fail, and one that is under way is not disturbed.
-func (m *Machine) askHeir(n *node) {
-	b := &m.recovery
-	m.nominate(n)
+// wait says what is known to keep it from doing so.
+func (m *Machine) askHeir(n *node, wait successor.Wait) {
+	b, set := &m.recovery, &m.self.rec.sync
+	electable := wait.Defect == successor.Sound && (set.members.hasID(n.id) || !m.doc.remote(n, m.self))
+	if set.on() && !set.members.has(n.incarnation()) && electable {
+		members := withoutID(set.members.all(), n.id) // only a member can be elected
+		m.sync.propose(append(members[:min(len(members), maxInSync-1)], n.incarnation()))
+	}
+	if wait.Reason == successor.Unelectable { // no progress is expected
+		b.attempts.since = m.now
+	}
 	request := manualFailoverMessage{step: stepTake}
 	if m.data.Loading {
 		request.attempt = takeWhileLoading
+	} else if n.impairment() != successor.Fit {
+		request.attempt = takeAnyway
 	}
 	switch offset := n.pulse.offset.Load(); {
 	case b.heir == n.id:
 		if !m.data.Loading && m.now-b.asked < m.cfg.heartbeatEvery() {
 			return
 		}
-	case m.self.rec.sync.on():
+	case set.on():
 		m.logf(LogWarning, "This node may have lost acknowledged writes in its restart: requesting a failover to replica %s", n.label())
 	case m.data.Loading:
 		m.logf(LogWarning, "Replica %s has all data of the files that this node is loading (offset %d, local offset %d): requesting a failover to it",
@@ -110,6 +151,8 @@ func (m *Machine) askHeir(n *node) {
 	case n.rec.Diverged:
 		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d), but has diverged. Run CLUSTER FAILOVER FORCE on it to keep its data, "+
 			"or stop it to serve the local dataset", n.label(), offset, m.data.Offset)
+	case m.self.impairment() != successor.Fit && m.copies().compare(n) == recency.Same:
+		m.logf(LogWarning, "Replica %s has the same data, and this node is unfit to serve: requesting a failover to it", n.label())
 	default:
 		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d): requesting a failover to it", n.label(), offset, m.data.Offset)
 	}
@@ -117,38 +160,33 @@ func (m *Machine) askHeir(n *node) {
 	m.tellManualFailover(n, request)
 }
 
-// richest finds the replica with the newest data among those that answer, if that is newer than the own. unknown: there are some
-// that have not said yet what they have. loading: one of these will when it has read its file.
-func (m *Machine) richest() (best *node, unknown, loading bool) {
-	c := m.copies()
-	hasLatest := func(n *node) bool {
-		return !m.doc.standby(n) && !n.copy.ineligible && c.of(n).Latest && n.pulse.offset.Load() > 0
-	}
-	awaitsStandbys := !m.doc.regions.On() || !c.anyReplica(m.self, hasLatest) // an election would not wait for them either
-	for _, n := range m.order {
-		absentStandby := m.doc.standby(n) && (!m.reportsData(n) || n.pulse.offset.Load() == 0)
-		if m.doc.obsolete(n) || absentStandby && !awaitsStandbys { // obsolete data would undo the promotion of a region
-			continue
-		}
-		if n.rec.Primary != m.self.id {
-			unknown = unknown || m.mayFollow(n)
-			continue
-		}
-		// The process of a stalled replica seems to run, and may still answer in time. Its memory may hold the only copy.
-		stalled := n.answered == 0 && !m.silent(n) && (n.link || slices.Contains(m.recovery.stalled, n.id))
-		switch offset, answers := n.pulse.offset.Load(), n.link && !m.silent(n); {
-		case n.loading && answers, stalled:
-			unknown, loading = true, true
-		case offset == 0: // whoever had failed before this life may be starting, too
-			unknown = true
-		case !m.copies().answers(n): // a new link may be replacing the one on which it has reported
-			unknown = true
-		case m.hasMore(n) && m.betterHeir(n, best):
-			best = n
-		}
-	}
-	return best, unknown, loading
+// failoverAttempts finds the replicas that make no progress when they are asked to take over.
+type failoverAttempts struct {
+	replica  string
+	since    time.Duration
+	overdue  []string // the replicas whose time has run out
+	doubling uint     // slow voters make every replica seem stuck, so each one gets twice the time of the one before
 }
+
+// tick times the replica that is being asked. The time runs only while a majority of the voters is connected.
+func (a *failoverAttempts) tick(now time.Duration, replica string, majority bool, limit time.Duration) {
+	switch {
+	case replica != a.replica:
+		a.replica, a.since = replica, now
+		if a.failed(replica) { // no other is better, so they take turns again
+			a.overdue = nil
+		}
+	case replica == "" || !majority:
+		a.since = now
+	case now-a.since >= limit<<a.doubling && !a.failed(replica):
+		a.overdue = append(a.overdue, replica)
+		a.doubling = min(a.doubling+1, maxDoubling)
+	}
+}
+
+const maxDoubling = 3
+
+func (a *failoverAttempts) failed(replica string) bool { return slices.Contains(a.overdue, replica) }
 
 // mayFollow reports whether a node may have become a replica of this one since nodes.conf was saved. After a failover,
 // the old primary and its other replicas do. A synchronous shard knows them from its in-sync set.
@@ -159,31 +197,17 @@ func (m *Machine) mayFollow(n *node) bool {
 // SetStalled names the members whose bus port accepts connections, although they complete no handshake.
 func (m *Machine) SetStalled(ids []string) { m.recovery.stalled = ids }
 
-// hasMore reports whether a replica has newer data than this node.
-func (m *Machine) hasMore(n *node) bool { return m.copies().compare(n) == recency.Newer }
-
-// awaitsDecision reports whether a replica has data that cannot be compared with this node's. Both then keep theirs.
-// A rival that restarts or is cut off remains one until it reports other data, or leaves the shard.
-func (m *Machine) awaitsDecision() bool {
-	c, rival := m.copies(), ""
-	for _, n := range m.order {
-		undecided := n.id == m.recovery.rival && n.rec.Primary == m.self.id && !c.replacedByEmptyNode(n)
-		if m.reportsData(n) {
-			undecided = c.compare(n) == recency.Undecided && !m.doc.obsolete(n)
-		}
-		if undecided && !m.cfg.Autopilot.AcceptDataLoss && (rival == "" || n.id == m.recovery.rival) {
-			rival = n.id
-		}
-	}
-	if rival != m.recovery.rival && rival != "" {
-		m.logf(LogWarning, "Cannot tell whether this node or replica %s has the newer data. Both keep their data, and neither serves it. "+
-			"Run 'clusternode cluster check' for the remedy.", m.describe(rival))
-	}
-	m.dirty.view = m.dirty.view || rival != m.recovery.rival
-	m.recovery.rival = rival
-	return rival != ""
+// reportsData reports whether a node replicates this one, and its current incarnation has said what data it has.
+func (m *Machine) reportsData(n *node) bool {
+	return n != nil && n.rec.Primary == m.self.id && m.copies().answers(n) && n.dataBoot == n.rec.Version.Boot
 }
 
 func (m *Machine) recovering() bool { return m.recovery.on }
 
-func (m *Machine) recoveryWaitsFor() string { return m.recovery.waitsFor }
+// recoveryWaitsFor is what synchronous replication waits for during restart recovery.
+func (m *Machine) recoveryWaitsFor() string {
+	if !m.self.rec.sync.on() {
+		return ""
+	}
+	return m.recovery.waitsFor
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/datasafety/recency"
+	"clusternode/internal/successor"
 )
 
 // A restarted primary need not load its data to learn that a replica should take over. It asks for the failover while
@@ -64,19 +65,6 @@ const (
 	drainedDiffers                   // likewise, but with Data.Differs
 )
 
-// drainStateFor returns the state for a heartbeat from self to n. Older releases would reject it, so the record that
-// announces the capability must be that of the process on the link, which is linked.
-func (d *Data) drainStateFor(self, n *node, linked Boot) drainState {
-	understands := n.rec.Capabilities&capEarlyFailover != 0 && n.rec.Version.Boot == linked
-	switch {
-	case n.id != self.rec.Primary || !n.loading || !understands || d.Receiving:
-		return notDrained
-	case d.Differs:
-		return drainedDiffers
-	}
-	return drainedIntact
-}
-
 // heirProof says that a replica had all data of this node's files when it was asked to take over. Then a full
 // resynchronization from it need not retain them. The zero value proves nothing.
 type heirProof struct {
@@ -127,27 +115,22 @@ func (r replicaCopy) replaces(file recency.Copy) bool {
 	return order == recency.Newer || order == recency.Same && r.stands() && r.copy.drained == drainedIntact
 }
 
-// earlyHeir returns the replica that has all data of the file and of the other replicas, or nil.
-func earlyHeir(file recency.Copy, replicas []replicaCopy) (heir *node) {
-	for _, r := range replicas {
-		mayHaveMore := func(other replicaCopy) bool {
-			order := recency.Compare(other.data, r.data)
-			return order == recency.Newer || order == recency.Undecided || other.copy.drained == notDrained
-		}
-		if r.replaces(file) && !slices.ContainsFunc(replicas, mayHaveMore) && (heir == nil || r.rec.indexes < heir.rec.indexes) {
-			heir = r.node
-		}
+// hasAllOf reports whether the replica has all data of the file and of the other replicas.
+func (r replicaCopy) hasAllOf(file recency.Copy, replicas []replicaCopy) bool {
+	mayHaveMore := func(other replicaCopy) bool {
+		order := recency.Compare(other.data, r.data)
+		return order == recency.Newer || order == recency.Undecided || other.copy.drained == notDrained
 	}
-	return heir
+	return r.replaces(file) && !slices.ContainsFunc(replicas, mayHaveMore)
 }
 
 // earlyWait is the wait for replicas that say nothing while the primary loads. If no replica takes over, the wait
 // after the load begins anew.
 type earlyWait struct{ until time.Duration }
 
-// over reports whether the wait has lasted for limit since it was last restarted.
-func (w *earlyWait) over(now, limit time.Duration, restart bool) bool {
-	if w.until == 0 || restart {
+// over reports whether the wait has lasted for limit since the first call.
+func (w *earlyWait) over(now, limit time.Duration) bool {
+	if w.until == 0 {
 		w.until = now + limit
 	}
 	return now >= w.until
@@ -177,12 +160,20 @@ func (m *Machine) tickEarlyFailover() {
 			m.ping(r.node) // the next regular heartbeat may be seconds away
 		}
 	}
-	if !m.awaitsMembers() && !m.self.rec.sync.on() && end != (Position{}) {
-		_, unknown, loading := m.richest()
-		waited := m.recovery.early.over(m.now, m.cfg.recoveryWait(), loading)
-		heir := earlyHeir(file, replicas)
-		if (!unknown || waited) && heir != nil && !m.awaitsAbsentCopy(heir) {
-			m.askHeir(heir)
+	shard := m.restartedShard(file)
+	shard.Patient = !m.recovery.early.over(m.now, m.cfg.recoveryWait())
+	choice := shard.Choose()
+	if choice.Wait.Reason == successor.StartingReplica {
+		m.recovery.early = earlyWait{}
+	}
+	for _, r := range replicas {
+		proven := m.self.rec.sync.members.has(r.incarnation())
+		if !m.self.rec.sync.on() {
+			proven = end != (Position{}) && r.hasAllOf(file, replicas) && m.absentCopy(r.node) == ""
+		}
+		// An unfit replica may lose to this node's files, which only the load can show.
+		if r.id == choice.Successor() && r.impairment() == successor.Fit && proven {
+			m.askHeir(r.node, choice.Wait)
 		}
 	}
 	m.files.heir = proveHeir(m.recovery.heir, replicas, file, end)

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -8,10 +9,11 @@ import (
 
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/datasafety/recency"
+	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 
-func TestEarlyHeir(t *testing.T) {
+func TestWhichReplicaHasAllOfAFile(t *testing.T) {
 	file := recency.Copy{ID: 7, Seen: 2, Offset: 100}
 	replica := func(id uint32, seen int, offset int64, change func(*replicaCopy)) replicaCopy {
 		r := replicaCopy{newNode("r"), recency.Copy{ID: id, Seen: seen, Offset: offset, Running: true}, true}
@@ -47,14 +49,12 @@ func TestEarlyHeir(t *testing.T) {
 		"a standby has as much":          {[]replicaCopy{replica(7, 2, 110, standby), replica(7, 2, 110, nil)}, 1},
 		"another cannot be compared":     {[]replicaCopy{replica(7, 2, 110, nil), replica(9, 0, 50, nil)}, -1},
 	} {
-		var want *node
-		if c.want >= 0 {
-			want = c.replicas[c.want].node
-		}
-		require.True(t, want == earlyHeir(file, c.replicas), name)
+		hasAll := func(r replicaCopy) bool { return r.hasAllOf(file, c.replicas) }
+		require.Equal(t, c.want, slices.IndexFunc(c.replicas, hasAll), name)
 	}
 	restored := recency.Copy{ID: 9, Offset: 1, Restored: true}
-	require.Nil(t, earlyHeir(restored, []replicaCopy{replica(7, 2, 100, func(r *replicaCopy) { r.data.Latest = true })}))
+	latest := replica(7, 2, 100, func(r *replicaCopy) { r.data.Latest = true })
+	require.False(t, latest.hasAllOf(restored, []replicaCopy{latest}))
 }
 
 // restartLoading restarts the primary with its lock. It never finishes its load.
@@ -70,7 +70,7 @@ func (h manualFailoverShard) restartLoading() {
 func (h manualFailoverShard) askReplica() {
 	h.run(time.Second)
 	require.Empty(h.t, h.primary.m.recovery.heir)
-	h.call(h.primary, func(m *Machine) { m.askHeir(m.nodes[h.replica.id()]) })
+	h.call(h.primary, func(m *Machine) { m.askHeir(m.nodes[h.replica.id()], successor.Wait{}) })
 }
 
 // The replica has the offset of the files, but has evicted keys or has not seen the end of its link. The primary serves

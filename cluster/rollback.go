@@ -232,19 +232,6 @@ func (m *Machine) endRollback(next rollbackState) {
 	}
 }
 
-// currentCopy is the replica that can replace this rolled-back primary without an operator, or nil.
-func (m *Machine) currentCopy() (best *node) {
-	set := &m.self.rec.sync
-	own := min(m.data.Offset, m.files.directory.loadedEnd-1) // without what it wrote before it learned of the rollback
-	for _, n := range m.order {
-		complete := n.rec.directory.rollback == rollbackNone && (!set.on() || set.members.hasID(n.id)) && !m.doc.obsolete(n)
-		if complete && m.reportsData(n) && n.pulse.offset.Load() >= max(own, 1) && m.betterHeir(n, best) {
-			best = n
-		}
-	}
-	return best
-}
-
 // rollbackWaitsFor names a member that cannot recover by itself, and the remedy. It is "" if there is none.
 func (m *Machine) rollbackWaitsFor() string {
 	for _, n := range m.order {

@@ -393,7 +393,9 @@ func TestSimulationOldMajority(t *testing.T) {
 			s.must(s.complete(s.anyNode(), func(m *Machine) error { return m.AcceptRollback(s.now) }))
 			s.awaitWrites(20 * time.Second)
 			for key, value := range want {
-				require.True(t, s.primaryOf(0).server.values[key].includes(value), "key %d", key)
+				if !s.primaryOf(0).server.values[key].includes(value) {
+					s.fatalf("key %d has lost writes", key)
+				}
 			}
 		}
 	})

@@ -91,7 +91,8 @@ func (m *Machine) keepsVote(from, p *node, epoch uint64) bool {
 	case from == m.self || !m.doc.votes(m.self.id) || !m.counting() || e.epoch != epoch:
 		return false
 	case e.wants == p.id:
-		return !m.better(from)
+		order := m.electionOrder(p)
+		return p == m.self || order.Rank(m.self.id) < order.Rank(from.id)
 	}
 	return e.wants < p.id
 }

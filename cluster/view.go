@@ -39,6 +39,7 @@ type View struct {
 	redundant slots.Set
 
 	rival         string // see Condition
+	recoveryWait  string // Condition.RecoveryWaitsFor
 	diskHangs     bool
 	awaitsPrimary bool
 	cpu           cpuState
@@ -124,6 +125,7 @@ func (m *Machine) view() *View {
 	if m.recovery.rival != "" {
 		v.rival = m.describe(m.recovery.rival)
 	}
+	v.recoveryWait = m.recovery.waitsFor
 	v.awaitsPrimary = m.files.wait.vacancy.first()
 	v.Held = m.migration.heldSlots()
 	in := m.migration.incomingSlots()

@@ -24,6 +24,8 @@ type Condition struct {
 	VotersGone bool
 	// Rival describes a replica whose data this restarted primary cannot compare with its own, or is "".
 	Rival string
+	// RecoveryWaitsFor says what this restarted primary is waiting for, and ends with the remedy. It may be "".
+	RecoveryWaitsFor string
 	// AwaitsPrimary means that this is the best replica of a failed primary, but has only loaded its files.
 	AwaitsPrimary bool
 	// DiskHangs means that a write or an fsync has not ended for two node timeouts, and at least five seconds.
@@ -36,6 +38,7 @@ type Condition struct {
 func (v *View) Condition() Condition {
 	c := Condition{Voters: v.size, Rival: v.rival, DiskHangs: v.diskHangs, AwaitsPrimary: v.awaitsPrimary}
 	c.Starved = v.cpu == cpuStarvedLong
+	c.RecoveryWaitsFor = v.recoveryWait
 	if !v.ok && v.size > 0 {
 		c.Down = v.whyDown
 	}

@@ -152,14 +152,15 @@ func TestElectionPrefersZoneWithFewerPrimaries(t *testing.T) {
 	withPeer(m, "1", func(r *Record) { r.Zone = "a"; r.Claims.Add(1) })
 	withPeer(m, "2", func(r *Record) { r.Zone = "b"; r.Claims.Add(2) })
 	withPeer(m, "3", func(r *Record) { r.Zone = "b"; r.Claims.Add(3) })
-	crowded := withPeer(m, "4", func(r *Record) { r.Zone = "b" })
-	empty := withPeer(m, "f", func(r *Record) { r.Zone = "c" })
+	p := withPeer(m, "5", func(r *Record) { r.Zone = "c"; r.Claims.Add(4) })
+	crowded := withPeer(m, "4", func(r *Record) { r.Zone, r.Primary = "b", p.id })
+	empty := withPeer(m, "f", func(r *Record) { r.Zone, r.Primary = "c", p.id })
 	m.data, m.files.live = Data{}, true
 	m.Ready()
-	require.False(t, m.better(crowded))
-	require.True(t, m.better(empty))
+	m.self.rec.Primary = p.id
+	require.Equal(t, []string{empty.id, m.self.id, crowded.id}, m.electionOrder(p).Candidates)
 	crowded.pulse.offset.Store(1)
-	require.True(t, m.better(crowded), "more data goes first")
+	require.Equal(t, crowded.id, m.electionOrder(p).Successor(), "more data goes first")
 }
 
 // heartbeatBytes is what a primary among 1,000 sends per second at the default timeout. Every peer asks as often as it is asked.

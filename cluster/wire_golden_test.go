@@ -123,6 +123,8 @@ func TestGoldenMessages(t *testing.T) {
 	checkMessage(g, "ping/edited", h.append(nil, kindPing), h, parseHeartbeat)
 	h = heartbeat{copy: copyFlags{drained: drainedIntact}}
 	checkMessage(g, "ping/drained", h.append(nil, kindPing), h, parseHeartbeat)
+	h = heartbeat{copy: copyFlags{drained: drainedIntact, fitness: fitness{busy: true, refusesWrites: true, differs: true}}}
+	checkMessage(g, "ping/unfit", h.append(nil, kindPing), h, parseHeartbeat)
 	h = heartbeat{copy: copyFlags{drained: drainedDiffers}, voted: true, won: 0x5152, contested: []string{goldenA}}
 	checkMessage(g, "pong/drained-differs", h.append(nil, kindPong), h, parseHeartbeat)
 	origin := originMessage{0x41424344, 0x51525354, recency.Generation{Epoch: 300, Boot: 7}}

@@ -97,7 +97,9 @@ func (s *Server) clusterData() cluster.Data {
 	d.Indexes = s.search.Indexer.State() // after Loading: the end of a load begins a build
 	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()
 	d.Proof = s.aof.LoadedProof()
-	d.DiskError = denial(s.denials.Load())&denyAppend != 0
+	denied := denial(s.denials.Load())
+	d.DiskError, d.SaveError = denied&denyAppend != 0, denied&(denyDisk|denyTopology) != 0
+	d.ScriptRuns = s.scripting.longestScript(s.sinceStart())
 	if !s.repl.Replica.Load() {
 		if end := s.snaps.SlowLoadEnd(); end.ID != "" {
 			d.File = cluster.Position{History: historyOf(end.ID), Offset: end.Offset}

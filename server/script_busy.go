@@ -207,6 +207,16 @@ func (t *scripting) hasLongScript() bool {
 	return len(t.long) > 0 || t.scheduler.AnySlow()
 }
 
+// longestScript returns for how long the oldest script has run that can make the whole node reply BUSY.
+func (t *scripting) longestScript(now int64) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if i := slices.IndexFunc(t.long, func(l *longScript) bool { return l.tenant == nil }); i >= 0 {
+		return time.Duration(now - t.long[i].began)
+	}
+	return 0
+}
+
 // scriptBusy reports whether a script has exceeded busy-reply-threshold.
 func (s *Server) scriptBusy() bool { return denial(s.denials.Load())&denyBusy != 0 }
 

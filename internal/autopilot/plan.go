@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/internal/region"
+	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 
@@ -79,7 +80,7 @@ func (l *layout) findStrayKeys() Step {
 			if l.Formed && !l.allSlotsServed() {
 				return l.wait("all slots to be served. Node " + label(n) + " has keys that may be the only copy: run 'clusternode cluster check'")
 			}
-			if n.DiskFails { // it may be a former primary that is an in-sync replica by now
+			if n.Impairment == successor.CannotSave { // it may be a former primary that is an in-sync replica by now
 				return l.wait("node " + label(n) + " to save its cluster configuration: free or repair its disk")
 			}
 			return l.wait("node " + label(n) + " to be empty: it is starting, or it has keys but no slots. " +

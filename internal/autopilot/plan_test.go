@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/successor"
 	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )
@@ -187,7 +188,7 @@ func TestStrayKeysAreReportedFirst(t *testing.T) {
 func TestNodeThatCannotSaveItsRoleIsNotToBeFlushed(t *testing.T) {
 	s := formed(t, 1, 1, "aaa")
 	former := newLayout(s).spares[0]
-	former.Empty, former.DiskFails = false, true
+	former.Empty, former.Impairment = false, successor.CannotSave
 	require.Contains(t, Next(s).WaitsFor, "free or repair its disk")
 	require.NotContains(t, Next(s).WaitsFor, "FLUSHALL")
 }

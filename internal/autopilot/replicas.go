@@ -3,6 +3,8 @@ package autopilot
 import (
 	"fmt"
 	"slices"
+
+	"clusternode/internal/successor"
 )
 
 func replicate(n *Node, h *shard, reason string) Step {
@@ -151,13 +153,26 @@ func (l *layout) retire() Step {
 		}
 		copies := filter(l.staying(h), synced)
 		if l.retiring(h.primary) && len(copies) > 0 {
-			return Step{Kind: Failover, Node: farthest(copies, l.primaries()).ID, Target: h.primary.ID, Reason: label(h.primary) + " is retiring."}
+			return Step{Kind: Failover, Node: l.nextPrimary(copies), Target: h.primary.ID, Reason: label(h.primary) + " is retiring."}
 		}
 		if leaving := filter(h.replicas, l.retiring); len(leaving) > 0 && len(copies) >= l.wantedReplicas(h) {
 			return release(leaving[0], "It is retiring.")
 		}
 	}
 	return Step{}
+}
+
+// nextPrimary returns the ID of the synchronized replica that should replace a working primary.
+func (l *layout) nextPrimary(replicas []*Node) string {
+	shard := successor.Shard{Occasion: successor.Manual}
+	for left := replicas; len(left) > 0; {
+		n := farthest(left, l.primaries())
+		shard.Copies = append(shard.Copies, successor.Copy{
+			ID: n.ID, Complete: true, Mismatch: n.Mismatch, Impairment: n.Impairment, Crowding: len(shard.Copies),
+		})
+		left = without(left, n)
+	}
+	return shard.Choose().Successor()
 }
 
 func (l *layout) primaries() (list []*Node) {

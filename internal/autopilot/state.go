@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"clusternode/internal/region"
+	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 
@@ -39,8 +40,10 @@ type Node struct {
 	Needed     bool // it is in an in-sync set or may have been elected, and cannot be forgotten yet
 
 	Reachable bool
-	DiskFails bool          // it cannot save nodes.conf, so it cannot announce a new role
 	FailedFor time.Duration // since it was marked as failed; 0 if it is not, also while it is only suspected
+
+	Impairment successor.Impairment
+	Mismatch   bool // see successor.Copy
 
 	Synced      bool // a replica with a complete copy; in a synchronous shard, a member of the in-sync set or a standby
 	Synchronous bool // its shard has cluster-durability sync in effect

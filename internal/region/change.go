@@ -1,9 +1,10 @@
 package region
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+
+	"clusternode/internal/successor"
 )
 
 // Action is a subcommand of CLUSTER REGION. The values are part of the bus protocol.
@@ -244,24 +245,14 @@ func (s *State) FailoverTurn(id string) (turn int, ok bool) {
 			earlier[p.ID] = true
 		}
 	}
-	turn = len(earlier)
+	shard := successor.Shard{Occasion: successor.Manual}
 	for i := range s.Nodes {
-		n := &s.Nodes[i]
-		order := cmp.Or(compareFlags(n.NoFailover, self.NoFailover), cmp.Compare(primaries[n.Zone], primaries[self.Zone]), cmp.Compare(n.ID, self.ID))
-		if n.follows(primary, target) && order < 0 {
-			turn++
+		if n := &s.Nodes[i]; n.follows(primary, target) {
+			shard.Copies = append(shard.Copies, successor.Copy{
+				ID: n.ID, Complete: true, Mismatch: n.Mismatch, Impairment: n.Impairment, Declines: n.NoFailover,
+				Crowding: primaries[n.Zone],
+			})
 		}
 	}
-	return turn, true
-}
-
-// compareFlags orders false before true.
-func compareFlags(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return 1
-	}
-	return -1
+	return len(earlier) + shard.Choose().Rank(id), true
 }

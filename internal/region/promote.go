@@ -7,28 +7,9 @@ import (
 	"time"
 
 	"clusternode/internal/datasafety/recency"
+	"clusternode/internal/successor"
 	"clusternode/slots"
 )
-
-// Defect says why a copy cannot serve its shard. The values are part of the bus protocol. A smaller one is better.
-type Defect byte
-
-const (
-	Complete   Defect = iota
-	Diverged          // the node could not apply a command of its primary
-	Obsolete          // its data is of the branch that an earlier promotion has given up
-	Incomplete        // it ends before the shard's last import
-	RolledBack        // the node was started from an old copy of its directory
-	Missing           // the node has no data of the shard
-)
-
-var defectTexts = [...]string{
-	Diverged:   "could not apply a command of its primary",
-	Obsolete:   "has not synchronized since the last promotion, so it lacks all writes since then",
-	Incomplete: "lacks keys that a reshard has moved to the shard",
-	RolledBack: "was started from an old copy of its directory",
-	Missing:    "has no data of the shard",
-}
 
 // Copy is a node's answer to the coordinator of a promotion.
 type Copy struct {
@@ -39,7 +20,7 @@ type Copy struct {
 	// Former are slots without an owner in that table, of which the node may have the keys.
 	Former slots.Set
 
-	Defect Defect
+	Defect successor.Defect
 	Data   recency.Copy
 	// Serving means that the node is the primary of the shard, and has not restarted with data that may be older.
 	Serving bool
@@ -137,41 +118,44 @@ func firstSlot(set *slots.Set) slots.Slot {
 }
 
 func (s *State) chooseCopy(part *ShardPlan, name, shard string, copies []Copy) {
-	var best *Copy
-	unowned := false
+	choice := successor.Shard{Occasion: successor.Takeover}
+	lags, former := map[string]time.Duration{}, map[string]bool{}
 	for _, c := range copies {
 		if s.node(c.Node).Shard != shard {
 			continue
 		}
 		unlisted := part.Slots
 		unlisted.Subtract(&c.Slots)
-		former := !unlisted.Empty()
+		lags[c.Node], former[c.Node] = c.Lag, !unlisted.Empty()
 		unlisted.Subtract(&c.Former)
 		if !unlisted.Empty() { // it does not know of their import, so it has not checked that it has the keys
-			c.Defect = max(c.Defect, Incomplete)
+			c.Defect = max(c.Defect, successor.Incomplete)
 		}
-		if best == nil || c.better(best) {
-			best, unowned = &c, former
-		}
+		n := s.node(c.Node)
+		choice.Copies = append(choice.Copies, successor.Copy{
+			ID: c.Node, Data: c.Data, Complete: c.Serving, Defect: c.Defect, Impairment: n.Impairment, Mismatch: n.Mismatch,
+		})
 	}
 	if shard == "" {
 		part.Problem = "no node owns them, or has their keys"
 		return
 	}
-	if best == nil {
+	d := choice.Choose()
+	id := d.Successor()
+	switch {
+	case id == "":
 		part.Problem = fmt.Sprintf("no node of the shard responds in region '%s'", name)
-		return
+	case d.Wait.Impairment == successor.CannotSave: // it could not announce its slots
+		part.Problem = "node " + s.Describe(id) + " has the newest data, but " + d.Wait.Impairment.String()
+		id = d.Wait.On
+	case d.Wait.Defect != successor.Sound:
+		part.Problem = "node " + s.Describe(id) + " " + d.Wait.Defect.String()
+	case former[id]: // they may have moved on since
+		part.Problem = "node " + s.Describe(id) + " last had their keys, but no node owns them now, as after CLUSTER FORGET of a primary"
 	}
-	part.Node, part.Lag = best.Node, best.Lag
-	if best.Defect != Complete {
-		part.Problem = "node " + s.Describe(best.Node) + " " + defectTexts[best.Defect]
-	} else if unowned { // they may have moved on since
-		part.Problem = "node " + s.Describe(best.Node) + " last had their keys, but no node owns them now, as after CLUSTER FORGET of a primary"
+	if id != "" {
+		part.Node, part.Lag = id, lags[id]
 	}
-}
-
-func (c *Copy) better(o *Copy) bool {
-	return cmp.Or(cmp.Compare(o.Defect, c.Defect), compareFlags(c.Serving, o.Serving), int(recency.CompareOrByOffset(c.Data, o.Data))) > 0
 }
 
 // adoptOrphans gives the slots of shards without a node to the node with the fewest slots. They will be empty.

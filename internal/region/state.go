@@ -3,6 +3,8 @@ package region
 import (
 	"slices"
 	"strings"
+
+	"clusternode/internal/successor"
 )
 
 // State is the cluster as one node knows it.
@@ -30,6 +32,9 @@ type Node struct {
 	Supported   bool // it is known to run a release with regions
 	Connected   bool
 	Failed      bool // a majority of the voters agrees
+
+	Impairment successor.Impairment
+	Mismatch   bool // see successor.Copy
 }
 
 // Error is the text of an error reply.

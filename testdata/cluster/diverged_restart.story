@@ -13,7 +13,7 @@ failover b1 force
 expect b1 serves shard b
 expect b follows b1
 
-# With a choice, the other replica takes over even if it has less.
+# A replica with less data does not take over by itself either.
 stop a2
 wait 200ms
 crash a
@@ -21,4 +21,7 @@ resume a2
 wipe a
 start a
 never a1 serves shard a
+wait 15s
+expect a2 follows a
+failover a2 force
 expect a2 serves shard a

@@ -165,28 +165,16 @@ func roleOf(n *topology.Node) string {
 func (r *Restart) checkSpared(v *topology.View, n *topology.Node) error {
 	switch s := v.Voters(); {
 	case r.o.Force:
-	case roleOf(n) == "primary" && heir(v, n) == nil && slices.ContainsFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Standby }):
+	case roleOf(n) == "primary" && v.PlannedSuccessor(n) == nil && slices.ContainsFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Standby }):
 		return fmt.Errorf("%s has no replica in the active region, and a standby does not take over. Its slots would not be served while it restarts. "+
 			"Add a replica there, or accept that with --force", n.Addr)
-	case roleOf(n) == "primary" && heir(v, n) == nil:
+	case roleOf(n) == "primary" && v.PlannedSuccessor(n) == nil:
 		return fmt.Errorf("%s has no replica, so its slots would not be served while it restarts, and its keys are lost unless it saves them. "+
 			"Add a replica, or accept that with --force", n.Addr)
 	case s.Fixed() && s.Votes(n.ID) && len(s.IDs) <= s.Quorum:
 		return fmt.Errorf("the voters have no majority without %s, so no slot would be served while it restarts. Add a node, or accept that with --force", n.Addr)
 	}
 	return nil
-}
-
-// heir returns the replica that takes over from a primary, or nil. It prefers the host with the fewest primaries.
-func heir(v *topology.View, primary *topology.Node) *topology.Node {
-	replicas := v.Filter(func(n *topology.Node) bool { return n.Primary == primary.ID && n.Conn != nil && !n.Standby })
-	if len(replicas) == 0 {
-		return nil
-	}
-	neighbours := func(n *topology.Node) int {
-		return len(v.Filter(func(p *topology.Node) bool { return p != primary && p.Host == n.Host && roleOf(p) == "primary" }))
-	}
-	return slices.MinFunc(replicas, func(a, b *topology.Node) int { return neighbours(a) - neighbours(b) })
 }
 
 func (r *Restart) node(id string) *Node {
@@ -266,7 +254,7 @@ func (r *Restart) demote(n *Node) error {
 			err = r.checkSpared(v, now)
 		}
 		if err == nil && roleOf(now) == "primary" {
-			next = heir(v, now)
+			next = v.PlannedSuccessor(now)
 		}
 		v.Close()
 		switch {

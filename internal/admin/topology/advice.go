@@ -101,43 +101,6 @@ func (v *View) LostPrimaries() []*Node {
 	return v.Filter(func(n *Node) bool { return n.Conn == nil && !n.Replica() && !v.lostSlots(n).Empty() })
 }
 
-// Successor returns the reachable replica of n whose promotion loses the least, or nil. A replica without keys does not
-// count while another node may have them, because that node would delete them.
-func (v *View) Successor(n *Node) *Node {
-	replicas := v.liveReplicasOf(n)
-	if len(replicas) == 0 {
-		return nil
-	}
-	rank := func(r *Node) int {
-		switch {
-		case r.rolledBack:
-			return 1
-		case r.newestFiles, r.Synchronous && !r.outOfSync && !r.diverged:
-			return 3
-		case r.neverSynced, r.Keys == 0 && r.Offset <= 1: // Older releases do not report the first.
-			return 0
-		case r.diverged:
-			return 1
-		}
-		return 2
-	}
-	// Offsets of different replication IDs say little: that of a former primary counts writes that reached nobody.
-	hadLink := func(r *Node) bool { return r.unlinkedFor != nil && rank(r) == 2 }
-	current := func(r *Node) int {
-		if slices.ContainsFunc(replicas, func(o *Node) bool { return hadLink(o) && o.replicationID == r.replicationID }) {
-			return 1
-		}
-		return 0
-	}
-	best := slices.MaxFunc(replicas, func(a, b *Node) int {
-		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(current(a), current(b)), cmp.Compare(a.Offset, b.Offset), standbysFirst(a, b))
-	})
-	if rank(best) == 0 && (len(v.stranded()) > 0 || v.unexamined() != nil) {
-		return nil
-	}
-	return best
-}
-
 func (v *View) lacksFixedMajority() bool {
 	l := v.layout()
 	return l.Fixed && !l.HasMajority()
@@ -234,17 +197,11 @@ func (v *View) readOffsets() {
 				info, _ := r.Conn.Text("INFO", "replication")
 				r.Offset = client.InfoNumber(info, "slave_repl_offset")
 				r.replicationID = client.InfoField(info, "master_replid")
-				report := r.infoSection("health")
-				r.rolledBack = isRolledBack(report)
-				r.newestFiles = awaitsPrimary(report)
+				r.readFitness()
 			}
 		}
 	}
 }
-
-func isRolledBack(info string) bool { return reports(info, health.RolledBack) }
-
-func awaitsPrimary(info string) bool { return reports(info, health.AwaitsPrimary) }
 
 // reports tells whether INFO health has a finding of this kind.
 func reports(info string, kind health.Kind) bool {

@@ -237,6 +237,9 @@ func (v *View) describeFinding(f health.Finding, nodes ...*Node) Problem {
 	if len(nodes) > 1 {
 		text = "each of " + text
 	}
+	if f.Kind == health.Recovering || f.Kind == health.Durability {
+		text += v.remedy(f.Text)
+	}
 	if f.Kind == health.DataRetained {
 		return Problem{f.Kind, text + v.restoreRetained(nodes)}
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 
@@ -44,6 +45,8 @@ type Node struct {
 	rolledBack  bool   // known only where Offset is
 	newestFiles bool   // its shard has compared the files of its restarted replicas, which offsets alone cannot do
 	waitsFor    string // in_sync_waiting_for
+	mismatch    bool   // it has failed a verification
+	impairment  successor.Impairment
 
 	unlinkedFor   *time.Duration // master_link_down_since_seconds, or nil
 	replicationID string         // known only where Offset is
@@ -138,8 +141,7 @@ func (n *Node) ReadInfo(info string) {
 	n.unlinkedFor = unlinkedFor(info)
 	n.diverged = client.InfoField(info, "replica_diverged") == "1"
 	n.neverSynced = client.InfoField(info, "replica_never_synced") == "1"
-	n.rolledBack = isRolledBack(info)
-	n.newestFiles = awaitsPrimary(info)
+	n.takeFindings(info)
 	n.waitsFor = client.InfoField(info, "in_sync_waiting_for")
 	n.Autopilot = autopilotOfInfo(info)
 	n.Shared = sharedOfInfo(info)

@@ -34,6 +34,7 @@ type Facts struct {
 	Down                   string // why cluster_state is fail
 	ProxyUnreachable       string // the node to which the proxy cannot open a link, and why
 	Rival                  string // a replica whose data this restarted primary cannot compare with its own
+	RecoveryWaitsFor       string // what this restarted primary waits for
 	AwaitsPrimary          bool   // it is the best replica of a failed primary, but has only loaded its files
 	DiskHangs              bool
 	Starved                bool // its cluster timers run late

@@ -74,6 +74,8 @@ func (f *Facts) judgeService(l *findings) {
 		l.add(Recovering, "", "has restarted, and cannot tell whether its data or that of replica %s is newer. To keep the replica's data, "+
 			"run CLUSTER FAILOVER TAKEOVER on the replica. To keep this node's data, stop the replica, move its RDB file and its AOF directory away, "+
 			"and start it again.", f.Rival)
+	case f.Recovering && f.WaitsFor == "" && f.RecoveryWaitsFor != "":
+		l.add(Recovering, "", "has restarted, and is waiting for %s.", f.RecoveryWaitsFor)
 	case f.Recovering && f.WaitsFor == "":
 		l.add(Recovering, "", "has restarted, and does not serve until it knows that no other node of its shard has newer data. If this lasts, "+
 			"its log names the node that it waits for. Start that node, or accept the loss of its data with CLUSTER FORGET.")

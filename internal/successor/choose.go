@@ -1,0 +1,235 @@
+package successor
+
+import (
+	"cmp"
+	"slices"
+
+	"clusternode/internal/datasafety/recency"
+)
+
+// order has the preferences of each occasion. The first one that tells two copies apart decides. The data always comes
+// before fitness, so an unfit copy is passed over only for one that has the same acknowledged writes.
+var order = [...][]preference{
+	// A replica that has only loaded files may be unable to stand, so it loses a tie even if the other one is unfit.
+	Election: {acknowledged, running, fit, verified, newer, indexed, spread},
+	// A restart must lose nothing that a node still has, so even a defect only breaks ties.
+	Restart:  {acknowledged, electable, fit, verified, firstHand, newer, primary, active, running, indexed, spread},
+	Handover: {acknowledged, willing, fit, verified, indexed, newer, spread},
+	Manual:   {sound, acknowledged, fit, willing, verified, indexed, spread},
+	Takeover: {sound, acknowledged, fit, verified, firstHand, newer, active},
+}
+
+// Choose orders the copies that could serve the shard, and says what the shard has to wait for.
+func (s Shard) Choose() Decision {
+	list := s.assess()
+	var wait Wait
+	if s.Occasion == Restart {
+		list, wait = s.afterRestart(list)
+	} else {
+		list = only(list, s.admits)
+	}
+	slices.SortStableFunc(list, func(a, b *candidate) int {
+		for _, prefer := range order[s.Occasion] {
+			if result := prefer(a, b); result != 0 {
+				return result
+			}
+		}
+		return 0
+	})
+	d := Decision{Wait: wait}
+	for _, c := range list {
+		d.Candidates = append(d.Candidates, c.ID)
+	}
+	if wait.Reason == None && len(list) > 0 {
+		d.Wait = s.obstacle(list)
+	}
+	return d
+}
+
+// candidate is a copy, and what follows from comparing it with the others.
+type candidate struct {
+	*Copy
+	hasAll        bool // it provably has every acknowledged write
+	needsOperator bool // it cannot be elected
+}
+
+// assess finds the copies that have every acknowledged write: those that are known to, and any with at least their
+// data. One proof from files is not enough, because an old copy of a directory could be mistaken for it.
+func (s Shard) assess() (list []*candidate) {
+	for i := range s.Copies {
+		c := &s.Copies[i]
+		remote := s.Synchronous && c.Standby && !c.Member
+		list = append(list, &candidate{Copy: c, needsOperator: c.Defect != Sound || remote})
+	}
+	proven := only(list, func(c *candidate) bool { return c.Proven && c.Presence == Reported && c.Defect == Sound })
+	witnesses := only(list, func(c *candidate) bool {
+		agrees := func(o *candidate) bool { return o != c && recency.Compare(o.Data, c.Data) != recency.Undecided }
+		return c.Complete || slices.Contains(proven, c) && slices.ContainsFunc(proven, agrees)
+	})
+	for _, c := range list {
+		c.hasAll = slices.ContainsFunc(witnesses, func(w *candidate) bool { return w == c || c.covers(w) })
+	}
+	return list
+}
+
+// covers reports whether c has all data of another copy. A later replication ID may have branched off before its end.
+func (c *candidate) covers(o *candidate) bool {
+	known := c.Presence == Reported && c.Impairment != Loading && !c.Data.Empty && !c.Data.Edited && !o.Data.Empty
+	return known && c.Data.ID == o.Data.ID && c.Data.Offset >= o.Data.Offset
+}
+
+// admits reports whether a copy is a candidate, on any occasion but a Restart.
+func (s Shard) admits(c *candidate) bool {
+	inSync := c.Complete || !s.Synchronous // the voters refuse any other
+	switch s.Occasion {
+	case Election: // as in Redis, an asynchronous shard does not wait for a replica that cannot be elected
+		return inSync && !c.Declines && !c.Standby && c.Impairment != CannotSave
+	case Handover:
+		return inSync && !c.Data.Empty && !c.Standby && c.Defect == Sound
+	case Manual:
+		return !c.Standby
+	}
+	return true
+}
+
+// afterRestart returns the candidates of a restarted primary, which may be among them.
+func (s Shard) afterRestart(list []*candidate) ([]*candidate, Wait) {
+	own := first(list, func(c *candidate) bool { return c.Primary })
+	replicas := only(list, func(c *candidate) bool { return !c.Primary && c.Defect != Obsolete })
+	// A member that has not restarted is asked even if it cannot describe its data.
+	if complete := only(list, func(c *candidate) bool {
+		return c.hasAll && (!c.needsOperator || c.Complete && c.Data.Empty)
+	}); len(complete) > 0 {
+		return complete, Wait{}
+	}
+	if absent := first(replicas, func(c *candidate) bool { return c.Member && c.Presence != Reported }); absent != nil {
+		return nil, Wait{Reason: AbsentMember, Node: absent.ID, Command: "CLUSTER FORGET " + absent.ID, On: own.ID}
+	}
+	ahead := s.ahead(own, replicas)
+	if own.Defect == RolledBack {
+		ahead = only(ahead, func(c *candidate) bool { return c.Defect != RolledBack && (c.Member || !s.Synchronous) })
+		if len(ahead) == 0 {
+			return nil, Wait{Reason: Rollback, Node: own.ID, Command: "CLUSTER ACCEPTROLLBACK", On: own.ID}
+		}
+		return ahead, Wait{}
+	}
+	wait := s.awaited(replicas)
+	if len(ahead) > 0 {
+		return ahead, wait
+	}
+	rival := first(replicas, func(c *candidate) bool { return c.Lead == recency.Undecided })
+	if rival != nil && wait.Reason == None {
+		wait = Wait{Reason: Undecided, Node: rival.ID, Command: "CLUSTER FAILOVER TAKEOVER", On: rival.ID}
+	}
+	// Nothing is at stake, so only a replica that is better off than the primary replaces it.
+	equals := only(replicas, func(c *candidate) bool {
+		same := c.Presence == Reported && c.Lead == recency.Same && !c.Data.Empty
+		better := c.Impairment == Fit && own.Impairment != Fit
+		return same && better && !c.needsOperator && !c.Declines && !c.Standby && !c.Mismatch
+	})
+	return append(equals, own), wait
+}
+
+// ahead returns the replicas with newer data than the restarted primary. In a synchronous shard, a node outside the set
+// may have a later replication ID without the committed writes of the one before. So it also needs the greatest offset.
+func (s Shard) ahead(own *candidate, replicas []*candidate) []*candidate {
+	ahead := only(replicas, func(c *candidate) bool { return c.Presence == Reported && c.Lead == recency.Newer })
+	members := only(ahead, func(c *candidate) bool { return c.Member })
+	return only(ahead, func(c *candidate) bool {
+		doubts := func(m *candidate) bool { return c.Data.Seen == 0 || c.Data.Offset <= m.Data.Offset && !c.covers(m) }
+		return c.Member || !s.Synchronous || c.Data.Offset > own.Data.Offset && !slices.ContainsFunc(members, doubts)
+	})
+}
+
+// awaited names a replica that may still report newer data. A standby counts only if no replica of the active region
+// has the latest data, because an election would not wait for it either.
+func (s Shard) awaited(replicas []*candidate) Wait {
+	hasLatest := slices.ContainsFunc(replicas, func(c *candidate) bool {
+		return c.Presence == Reported && !c.Standby && !c.Declines && c.Data.Latest && !c.Data.Empty
+	})
+	unknown := only(replicas, func(c *candidate) bool {
+		return (c.Presence != Reported || c.Data.Empty) && !(c.Standby && hasLatest)
+	})
+	if c := first(unknown, func(c *candidate) bool { return c.Presence == Starting }); c != nil {
+		return Wait{Reason: StartingReplica, Node: c.ID}
+	}
+	if len(unknown) > 0 && s.Patient {
+		return Wait{Reason: SilentReplica, Node: unknown[0].ID}
+	}
+	return Wait{}
+}
+
+// obstacle says what keeps the first candidate from taking over, and which command ends the wait.
+func (s Shard) obstacle(list []*candidate) Wait {
+	best := list[0]
+	wait := Wait{Node: best.ID, Defect: best.Defect, Impairment: best.Impairment}
+	switch {
+	case best.Primary:
+		return Wait{}
+	case best.needsOperator && best.Impairment != CannotSave:
+		wait.Reason, wait.Command, wait.On = Unelectable, "CLUSTER FAILOVER TAKEOVER", best.ID
+	case best.Impairment >= NoProgress:
+		wait.Reason = Unfit
+		able := func(c *candidate) bool { return !c.Primary && c.Impairment < NoProgress && c.Defect == Sound }
+		if next := first(list, able); next != nil {
+			wait.Command, wait.On = "CLUSTER FAILOVER TAKEOVER", next.ID
+		} else if at := slices.IndexFunc(s.Copies, func(c Copy) bool { return c.Primary }); at >= 0 {
+			wait.Command, wait.On = "CLUSTER FORGET "+best.ID, s.Copies[at].ID
+		}
+	case best.Impairment == Busy:
+		wait.Reason, wait.Command, wait.On = Unfit, "SCRIPT KILL", best.ID
+	default:
+		return Wait{}
+	}
+	return wait
+}
+
+// preference returns a negative number if a should go before b, and 0 if it does not tell them apart.
+type preference func(a, b *candidate) int
+
+// acknowledged prefers the copy with more acknowledged writes. Those that have all of them differ only in writes that
+// no client relies on.
+func acknowledged(a, b *candidate) int {
+	if a.hasAll || b.hasAll {
+		return holds(a.hasAll, b.hasAll)
+	}
+	if a.Primary || b.Primary { // the replicas beside it have the same data
+		return 0
+	}
+	return newer(a, b)
+}
+
+func newer(a, b *candidate) int     { return -int(recency.CompareOrByOffset(a.Data, b.Data)) }
+func sound(a, b *candidate) int     { return cmp.Compare(a.Defect, b.Defect) }
+func electable(a, b *candidate) int { return holds(!a.needsOperator, !b.needsOperator) }
+func fit(a, b *candidate) int       { return cmp.Compare(a.Impairment, b.Impairment) }
+func verified(a, b *candidate) int  { return holds(!a.Mismatch, !b.Mismatch) }
+func willing(a, b *candidate) int   { return holds(!a.Declines, !b.Declines) }
+func firstHand(a, b *candidate) int { return holds(a.Complete, b.Complete) }
+func primary(a, b *candidate) int   { return holds(a.Primary, b.Primary) }
+func active(a, b *candidate) int    { return holds(!a.Standby, !b.Standby) }
+func running(a, b *candidate) int   { return holds(a.Data.Running, b.Data.Running) }
+func indexed(a, b *candidate) int   { return cmp.Compare(a.Indexes, b.Indexes) }
+func spread(a, b *candidate) int    { return cmp.Compare(a.Crowding, b.Crowding) }
+
+// holds prefers the copy that has a property.
+func holds(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+func only(list []*candidate, keep func(*candidate) bool) []*candidate {
+	return slices.DeleteFunc(slices.Clone(list), func(c *candidate) bool { return !keep(c) })
+}
+
+func first(list []*candidate, match func(*candidate) bool) *candidate {
+	if at := slices.IndexFunc(list, match); at >= 0 {
+		return list[at]
+	}
+	return nil
+}
