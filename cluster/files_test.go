@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/datasafety/recency"
 	"clusternode/slots"
 )
 
@@ -170,7 +171,7 @@ func TestUnknownHistoriesCompareByOffset(t *testing.T) {
 	hasMore := func(replica, own Position) bool {
 		n.history, m.data = replica.History, Data{History: own.History, Offset: own.Offset}
 		n.pulse.offset.Store(replica.Offset)
-		return m.hasMore(n)
+		return m.copies().compare(n) == recency.Newer
 	}
 	require.True(t, hasMore(Position{21, 10}, Position{20, 500}))
 	require.True(t, hasMore(Position{21, 500}, Position{99, 10}))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/testing/testrun"
 )
 
@@ -38,7 +39,7 @@ func TestHasMore(t *testing.T) {
 		m.SetData(Data{Offset: c.offset, History: c.own})
 		n.history = c.its
 		n.pulse.offset.Store(c.other)
-		require.Equal(t, c.more, m.hasMore(n), c.what)
+		require.Equal(t, c.more, m.copies().compare(n) == recency.Newer, c.what)
 	}
 }
 

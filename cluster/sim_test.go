@@ -291,7 +291,6 @@ func (s *sim) tickNow(n *simNode, life int) {
 	n.m.SetDiskFailing(n.full && n.unsaved != nil)
 	s.refresh(n)
 	n.m.Tick(s.clock(n))
-	s.compareChoices(n.m)
 	s.ready(n)
 	if n.m != nil {
 		s.tick(n, n.life)
