@@ -203,6 +203,7 @@ func clusterSetSlot(c *Ctx) {
 		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotStable(now, slot) })
 	case equalFold(action, "node") && n == 5:
 		keys := 0
+		c.syncImported(slot, id)
 		c.stopped(func() { keys = c.KS.SlotSize(slot) })
 		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotNode(now, slot, id, keys) })
 	default:
@@ -216,6 +217,12 @@ const importPatience = 5 * time.Second
 // importSlot marks a slot as coming. If it went away moments ago, as with one reshard after another, its old keys are deleted first; while
 // EXEC keeps all others waiting that does not go on.
 func (c *Ctx) importSlot(slot slots.Slot, id string) {
+	release, err := c.beginImport(slot)
+	defer release()
+	if err != nil {
+		c.W.Error(err.Error())
+		return
+	}
 	for end := time.Now().Add(importPatience); ; time.Sleep(2 * time.Millisecond) {
 		keys := 0
 		c.stopped(func() { keys = c.KS.SlotSize(slot) })

@@ -76,3 +76,40 @@ func (c *Ctx) holdsPinnedTenant(s slots.Slot) bool {
 	}
 	return false
 }
+
+// importFiles is implemented by Files that keep imported keys on disk.
+type importFiles interface {
+	// BeginImport gives a node without an AOF a file for them. Call release, also after an error, when the import is
+	// in the view. The error is a reply.
+	BeginImport(wait bool) (release func(), err error)
+	// AwaitSync reports whether that file or the AOF was fsynced by end.
+	AwaitSync(end time.Time) bool
+}
+
+// importSyncPatience bounds the wait of SETSLOT NODE for an fsync.
+const importSyncPatience = 1500 * time.Millisecond
+
+// beginImport calls BeginImport unless the node owns the slot. EXEC cannot wait, because a snapshot needs the gate.
+func (c *Ctx) beginImport(slot slots.Slot) (release func(), err error) {
+	files, ok := c.Env.Files.(importFiles)
+	if t := c.Env.Cluster.View().Table; !ok || t.Owner(slot) == t.Myself() {
+		return func() {}, nil
+	}
+	return files.BeginImport(c.Locker != keyspace.NoLock)
+}
+
+// syncImported brings the keys of a slot to the disk before SETSLOT NODE assigns it to this node. From then on, a
+// restarted source deletes the copies in its files. A failure does not refuse the slot, because the keys have moved.
+func (c *Ctx) syncImported(slot slots.Slot, id string) {
+	files, ok := c.Env.Files.(importFiles)
+	v := c.Env.Cluster.View()
+	gains := id == v.MyID() && v.Table.Owner(slot) != v.Table.Myself()
+	if !ok || !gains || c.KS.SlotSize(slot) == 0 {
+		return
+	}
+	release, err := c.beginImport(slot) // a promoted replica has not run SETSLOT IMPORTING
+	defer release()
+	if err == nil && c.Locker != keyspace.NoLock {
+		files.AwaitSync(time.Now().Add(importSyncPatience))
+	}
+}

@@ -25,10 +25,11 @@ import (
 
 // aofLoad is one load. It implements appendonly.Dataset.
 type aofLoad struct {
-	s    *Server
-	load *appendonly.Load
-	view *snapshot.Loading
-	db   int // database at the end of the last file
+	s      *Server
+	load   *appendonly.Load
+	format retained.Format
+	view   *snapshot.Loading
+	db     int // database at the end of the last file
 
 	differs bool // as snapshot.LoadResult.Differs, of the base
 
@@ -36,20 +37,10 @@ type aofLoad struct {
 	marked  bool                // they have JSON commands of Redis or Valkey
 }
 
-// loadAOFAtStart loads the files, if there are any, and lets the node write on.
-func (s *Server) loadAOFAtStart() {
-	load, err := s.aof.Open()
-	if err != nil {
-		s.fail(err)
-		return
-	}
-	if load.Empty() {
-		// Redis begins empty here, and then overwrites the dump file. Whoever has switched
-		// the file on means to lose nothing.
-		s.loadDumpAtStart(load.CreateBase)
-		return
-	}
-	l := &aofLoad{s: s, load: load, view: s.snaps.StartLoading(false, load.Size())}
+// loadAOFAtStart loads the files of the AOF or the import log, and lets the node write on. before is as for
+// loadDumpAtStart.
+func (s *Server) loadAOFAtStart(load *appendonly.Load, format retained.Format, before func() error) {
+	l := &aofLoad{s: s, load: load, format: format, view: s.snaps.StartLoading(false, load.Size())}
 	s.tasks.Go(func() {
 		err := activity.FileErr(l.run)
 		switch {
@@ -57,7 +48,7 @@ func (s *Server) loadAOFAtStart() {
 		case err != nil:
 			s.fail(err)
 		default:
-			s.startServing(l.view)
+			s.loadedAtStart(l.view, before)
 		}
 	})
 }
@@ -86,7 +77,7 @@ func (l *aofLoad) files() error {
 func (l *aofLoad) serve() error {
 	s := l.s
 	place, foreign := l.load.Place(), false
-	if s.ks.Gate(func() { foreign = s.discardForeignData(retained.AOF, "the AOF", place.ID) }); foreign {
+	if s.ks.Gate(func() { foreign = s.discardForeignData(l.format, "the AOF", place.ID) }); foreign {
 		s.replayed()
 		return l.load.CreateBase()
 	}

@@ -26,16 +26,46 @@ func (s *Server) loadAtStart() {
 	s.snaps.SweepTemps()
 	s.tasks.Go(func() { s.repl.link.Retained().Run(s.life.stopping) })
 	defer s.snaps.AwaitSmallLoad(s.life.loaded, s.Err)
-	if s.cfg.Bool("appendonly") {
-		s.loadAOFAtStart()
+	if !s.cfg.Bool("appendonly") {
+		s.loadDumpAtStart(nil)
 		return
 	}
-	s.loadDumpAtStart(nil)
+	switch load, err := s.aof.Open(); {
+	case err != nil:
+		s.fail(err)
+	case load.Empty():
+		// Redis begins empty here, and then overwrites the dump file. Whoever has switched
+		// the file on means to lose nothing.
+		s.loadDumpAtStart(load.CreateBase)
+	default:
+		s.aof.imports.Discard("the node started with appendonly yes and ignored its import log")
+		s.loadAOFAtStart(load, retained.AOF, nil)
+	}
 }
 
-// loadDumpAtStart loads the dump file, if there is one. before, which may be nil, does
-// what has to be done between that and the first client.
+// loadDumpAtStart loads the dump file, if there is one, or the import log that supersedes it. before, which may be nil,
+// does what has to be done between that and the first client.
 func (s *Server) loadDumpAtStart(before func() error) {
+	beginLoad := func() {
+		if before != nil {
+			return
+		}
+		s.aof.BeginLoad()
+		before = func() error {
+			s.repl.link.Retained().KeepUnloaded(retained.AOF, s.ks.Empty())
+			s.aof.EndLoad()
+			return nil
+		}
+	}
+	switch load, err := s.aof.imports.Open(); {
+	case err != nil:
+		s.fail(err)
+		return
+	case load != nil:
+		beginLoad()
+		s.loadAOFAtStart(load, retained.ImportLog, before)
+		return
+	}
 	path := s.cfg.Path("dbfilename")
 	f, size, err := s.snaps.OpenFile(path)
 	switch {
@@ -48,14 +78,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 	case err != nil:
 		s.fail(errtext.Phrase("Fatal error loading the DB: %v. Exiting.", config.Reason(err)))
 	default:
-		if before == nil {
-			s.aof.BeginLoad()
-			before = func() error {
-				s.repl.link.Retained().KeepUnloaded(retained.AOF, s.ks.Empty())
-				s.aof.EndLoad()
-				return nil
-			}
-		}
+		beginLoad()
 		l := s.snaps.StartLoading(false, size)
 		s.tasks.Go(func() {
 			defer f.Close()

@@ -3,9 +3,11 @@ package server
 import (
 	"errors"
 	"sync/atomic"
+	"time"
 
 	"clusternode/command"
 	"clusternode/internal/appendonly"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/netx/pausing"
 	"clusternode/resp"
 )
@@ -13,6 +15,7 @@ import (
 // appendOnly is the node's append-only file, and what command execution keeps about it.
 type appendOnly struct {
 	appendonly.AOF
+	imports appendonly.ImportLog
 
 	refusal atomic.Pointer[string] // of writes while denyAppend is set
 	// untried: the file has been unwritable since the start, and no write was refused yet. As in Redis, PING still succeeds.
@@ -21,12 +24,65 @@ type appendOnly struct {
 	replays atomic.Bool
 }
 
+// importFiles is what CLUSTER SETSLOT asserts of command.Files, and what an atomic migration needs, to keep imported
+// keys on disk.
+type importFiles interface {
+	BeginImport(wait bool) (release func(), err error)
+	AwaitSync(end time.Time) bool
+}
+
+func (a *appendOnly) BeginImport(wait bool) (func(), error) { return a.imports.BeginImport(wait) }
+
+// These methods of the AOF also apply to the import log.
+
+func (a *appendOnly) AwaitSync(end time.Time) bool {
+	return a.AOF.AwaitSync(end) && a.imports.AwaitSync(end)
+}
+
+func (a *appendOnly) RequestSync() int64 {
+	a.imports.RequestSync()
+	return a.AOF.RequestSync()
+}
+
+func (a *appendOnly) Rename(id string, offset int64) {
+	a.AOF.Rename(id, offset)
+	a.imports.Rename(id, offset)
+}
+
+func (a *appendOnly) SetHollow(hollow bool) {
+	a.AOF.SetHollow(hollow)
+	a.imports.SetHollow(hollow)
+}
+
+func (a *appendOnly) RewriteStrayed() {
+	a.AOF.RewriteStrayed()
+	a.imports.RewriteStrayed()
+}
+
+func (a *appendOnly) Close() {
+	a.AOF.Close()
+	a.imports.Close()
+}
+
 // bindAOF connects the append-only file with the node.
 func (s *Server) bindAOF() {
-	s.aof.Init(appendonly.Options{
+	o := appendonly.Options{
 		Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Latency: &s.obs.latency, Host: aofHost{snapshotHost{s}},
 		Archive: s.repl.archive, Awaited: &s.barrier.awaited, FlushSleep: &s.env.Debug.AOFFlushSleep, Tasks: &s.tasks, Stopping: s.life.stopping,
 		Promised: s.repl.link.Promised,
+	}
+	s.aof.Init(o)
+	s.aof.imports.Init(appendonly.ImportOptions{
+		Options: o,
+		Retain:  func(d retained.Data) { s.repl.link.Retained().Keep(d) },
+		Importing: func() bool {
+			if s.bus == nil {
+				return false
+			}
+			v := s.bus.node.View()
+			importing, _ := v.OpenSlots()
+			return !v.IsReplica() && (v.Incoming != nil || !importing.Empty())
+		},
 	})
 }
 

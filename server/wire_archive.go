@@ -15,7 +15,7 @@ func (s *Server) bindArchive() {
 		Config: s.cfg, Log: s.log, Repl: &s.repl.State, Snapshots: s.snaps, Host: archiveHost{primaryHost{s}}, RewriteAOF: s.aof.RewriteStrayed,
 	})
 	s.repl.archive, s.repl.Watcher = a, a
-	s.env.Files = dumpFiles{s, a}
+	s.env.Files = dumpFiles{s, a, &s.aof}
 	s.WatchRole(func(bool) { a.HistoryChanged() })
 }
 

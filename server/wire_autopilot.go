@@ -45,6 +45,7 @@ func (h pilotHost) SetDataAside(dir string) error {
 		if err := s.snaps.MoveFile(dir); err != nil {
 			return err
 		}
+		s.aof.imports.Discard("the node was removed from its cluster while it imported slots")
 		s.ks.Install(s.ks.Stage())
 		s.scripting.functions.Set(nil)
 		s.trackingFlushed(nil, nil)

@@ -11,7 +11,7 @@ func (s *Server) newSnapshots() *snapshot.Service {
 	return snapshot.New(snapshot.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Settings: &s.env.Settings, Debug: &s.env.Debug,
 		Host: snapshotHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time, TenantPolicy: s.env.TenantPolicy,
-		Persisted: s.search.Indexer.Save, Replica: &s.repl.link,
+		Persisted: s.search.Indexer.Save, Replica: &s.repl.link, Successor: &s.aof.imports,
 	})
 }
 
@@ -54,6 +54,7 @@ func (h snapshotHost) RefusesLoading() bool {
 type dumpFiles struct {
 	s *Server
 	command.ReplacementWatcher
+	importFiles
 }
 
 func (d dumpFiles) Save() error {

@@ -33,7 +33,8 @@ func (h transferHost) MaxMemory() int64                            { return h.s.
 func (h transferHost) ClearLostSlots(set *slots.Set)               { h.s.clearRedundant(set, h.s.bus.isLost, false) }
 func (h transferHost) AwaitReplicas(x *command.Ctx, end time.Time) { h.s.awaitCopies(workerOf(x), end) }
 
-// AwaitCommit also waits for the AOF, and for a second longer: the source is about to delete its copy.
+// AwaitCommit also waits for the AOF or the import log, and for a second longer: the source is about to delete
+// its copy.
 func (h transferHost) AwaitCommit(end time.Time) bool {
 	return h.s.awaitCommit(end) && h.s.aof.AwaitSync(end.Add(time.Second))
 }
@@ -55,7 +56,7 @@ func (s *Server) initSlotMigrations(libraries transfer.LibrarySource) {
 	s.slotMoves.Init(transfer.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, Commands: s.env.Table, Repl: &s.repl.State, Snapshots: s.snaps,
 		Node: s.bus.node, Host: transferHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping,
-		Libraries: libraries, Brake: s.net.fanout, Standbys: s.repl.primary,
+		Libraries: libraries, Brake: s.net.fanout, Standbys: s.repl.primary, Files: &s.aof,
 	})
 }
 

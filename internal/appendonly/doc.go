@@ -17,6 +17,7 @@
 //   - received.go: the base after a full resynchronization; covers.go: what a restart would recover.
 //   - proof.go, proof_file.go: the proof that the AOF of an in-sync member has every write that it acknowledged.
 //   - load.go, reload.go: reading and checking the files; tail.go: reading them again for the archive.
+//   - import_log.go, import_files.go: the temporary AOF of a node that has only save rules and imports slots.
 //
 // Lock order: AOF.switching, Writer.mu, AOF.mu. Writer.mu is held during I/O; workers only try it, and hold no
 // slot lock then. AOF.mu is a short mutex that may be taken under the gate, and under which a snapshot is requested.

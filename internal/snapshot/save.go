@@ -159,7 +159,7 @@ func (s *Service) BgsaveCommand(schedule, inExec bool) (started bool, err error)
 	if s.SavingRDB() {
 		return false, ErrSaving
 	}
-	if s.snaps.archiving() { // the client cannot foresee this one
+	if s.snaps.archiving() || s.successor != nil && s.successor.WritesBase() { // the client cannot foresee these
 		schedule = true
 	}
 	if busy && !schedule && !inExec {

@@ -34,6 +34,8 @@ type dumpFile struct {
 	moving     sync.Mutex // held while the file gets its name, or is canceled; taken before that of older
 	older      *dumpFile  // a file for the same path that was begun earlier and may be unfinished, or nil
 	superseded bool       // guarded by moving: a file with newer data has taken the path
+
+	install func(temp string, rename func() error) error // see Successor; may be nil
 }
 
 // cancel gives the file up. When it returns, it has its name already or will not get it.
@@ -48,10 +50,14 @@ const SyncEvery = 4 << 20
 
 func newDumpFile(s *Service) *dumpFile {
 	dir := s.cfg.String("dir")
-	return &dumpFile{
+	d := &dumpFile{
 		s: s, dir: dir, path: s.cfg.Path("dbfilename"), temp: filepath.Join(dir, TempName(os.Getpid())),
 		gradual: s.saves.gradual.True(),
 	}
+	if s.successor != nil {
+		d.install = s.successor.BeginSave(d.path)
+	}
+	return d
 }
 
 const (
@@ -108,7 +114,9 @@ func (d *dumpFile) finish(err error) error {
 	if d.f != nil {
 		_ = d.f.Close() // a second time after settle, which looked at the error
 	}
-	if err == nil {
+	if err == nil && d.install != nil {
+		err = d.install(d.temp, d.rename)
+	} else if err == nil {
 		err = d.rename()
 	}
 	if err != nil {

@@ -70,6 +70,17 @@ type Options struct {
 	TenantPolicy func(db int) string
 	// Replica may be nil.
 	Replica Replica
+	// Successor may be nil.
+	Successor Successor
+}
+
+// A Successor is a file that a start may load instead of the RDB file: the import log of package appendonly.
+type Successor interface {
+	// BeginSave is called under the gate when an RDB file for path begins. When that file is complete under the name
+	// temp, install is called and must call rename, unless it fails.
+	BeginSave(path string) (install func(temp string, rename func() error) error)
+	// WritesBase reports whether it has requested a snapshot that has not ended.
+	WritesBase() bool
 }
 
 // Replica is the node's link to its primary. A snapshot must include the writes that it has acknowledged.
@@ -85,6 +96,7 @@ type Service struct {
 	// Constant after New.
 	persisted func()
 	replica   Replica
+	successor Successor
 	ks        *keyspace.Keyspace
 	cfg       *config.Config
 	log       *redislog.Logger
@@ -109,6 +121,7 @@ func New(o Options) *Service {
 	s := &Service{
 		ks: o.Keyspace, persisted: o.Persisted, cfg: o.Config, log: o.Log, fs: o.FS, repl: o.Repl, settings: o.Settings, debug: o.Debug,
 		host: o.Host, tasks: o.Tasks, stopping: o.Stopping, tenantPolicy: o.TenantPolicy, indexes: noIndexes{}, replica: o.Replica,
+		successor: o.Successor,
 	}
 	s.bindSaving(o.Config, o.Started)
 	return s

@@ -13,7 +13,8 @@
 //  5. The target waits for its replicas and asks for the slots. The state machines of package cluster transfer
 //     ownership (cluster/migration.go), and the held commands are redirected.
 //
-// The target runs these commands like those of any client, so its replicas and its AOF get them too. Until it owns the slots,
+// The target runs these commands like those of any client, so its replicas and its AOF get them too. With only save
+// rules, it starts a temporary AOF before it replies to ESTABLISH (appendonly.ImportLog). Until it owns the slots,
 // their keys are hidden from its own clients (keyspace.Hide), which are redirected to the source. Any failure before that ends
 // the migration: the source keeps the slots, and the target deletes what it has received. A source sends one migration at a
 // time, and the others wait.

@@ -174,7 +174,7 @@ func (x *slotSender) introduce() error {
 		establish = append(establish, strconv.Itoa(int(r.First)), strconv.Itoa(int(r.Last)))
 	}
 	for _, words := range append(commands, establish) {
-		v, err := x.ask(words)
+		v, err := x.askPatiently(words)
 		if err != nil {
 			return err
 		}
@@ -183,6 +183,20 @@ func (x *slotSender) introduce() error {
 		}
 	}
 	return nil
+}
+
+// maxAsks limits the wait for a target that is writing its data to disk. It waits for half of repl-timeout each time.
+const maxAsks = 20
+
+// askPatiently is ask that repeats the command after TRYAGAIN.
+func (x *slotSender) askPatiently(words []string) (resp.Value, error) {
+	for asks := 1; ; asks++ {
+		v, err := x.ask(words)
+		if err != nil || !v.IsError() || !strings.HasPrefix(v.Str, "TRYAGAIN ") || asks == maxAsks {
+			return v, err
+		}
+		x.s.log.Notice("The migration of slots %s waits for the disk of node %s", rangesText(&x.m.slots), x.m.target)
+	}
 }
 
 func (x *slotSender) say(words ...string) error {

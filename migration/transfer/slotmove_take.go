@@ -87,8 +87,16 @@ func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
 	return imp
 }
 
-// beginImport waits briefly if the slots have just left this node, and their keys are still kept for the standbys.
+// beginImport first waits until the node can keep the keys on disk. It also waits briefly if the slots have just left
+// this node, and their keys are still kept for the standbys.
 func (s *Slots) beginImport(m *SlotMigration) error {
+	if s.files != nil {
+		release, err := s.files.BeginImport(true)
+		defer release()
+		if err != nil {
+			return err
+		}
+	}
 	for end := time.Now().Add(min(s.patience(), s.timeout.Duration()/2)); ; {
 		err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Import(at, m.source, &m.slots) })
 		if !errors.Is(err, region.ErrKeysKept) || time.Now().After(end) || !netx.Sleep(s.stopping, keptKeysPoll) {

@@ -62,7 +62,12 @@ type Brake interface {
 	MigrationStep() (done func())
 }
 
-// Options are the dependencies of Slots. All but Libraries, Brake and Standbys are required.
+// importFiles keeps imported keys on the disk of a target that has no AOF. See appendonly.ImportLog.
+type importFiles interface {
+	BeginImport(wait bool) (release func(), err error)
+}
+
+// Options are the dependencies of Slots. All but Libraries, Brake, Standbys and Files are required.
 type Options struct {
 	Keyspace  *keyspace.Keyspace
 	Config    *config.Config
@@ -75,6 +80,7 @@ type Options struct {
 	Libraries LibrarySource
 	Brake     Brake
 	Standbys  standbyLinks
+	Files     importFiles
 	// Tasks counts the goroutines of migrations. Wait for it after closing Stopping, before closing the keyspace.
 	Tasks    *sync.WaitGroup
 	Stopping <-chan struct{}
@@ -95,6 +101,7 @@ type Slots struct {
 	host      SlotHost
 	libraries LibrarySource
 	standbys  standbyLinks
+	files     importFiles
 	awaitTurn func() (done func())
 	tasks     *sync.WaitGroup
 	stopping  <-chan struct{}
@@ -114,6 +121,7 @@ func (s *Slots) Init(o Options) {
 	s.ks, s.cfg, s.log, s.commands, s.repl = o.Keyspace, o.Config, o.Log, o.Commands, o.Repl
 	s.snaps, s.node, s.host, s.tasks, s.stopping = o.Snapshots, o.Node, o.Host, o.Tasks, o.Stopping
 	s.timeout, s.libraries, s.standbys = replstate.NewTimeout(o.Config), o.Libraries, o.Standbys
+	s.files = o.Files
 	s.importTasks.turn = make(chan struct{}, 1)
 	s.steps.ready.Store(true)
 	s.FollowAutopilot(s.node.View())

@@ -16,14 +16,18 @@ import (
 
 const maxManifest = 1 << 20
 
-// Format selects the RDB file or the AOF.
+// Format selects the RDB file, the AOF or the import log.
 type Format int
 
 // The formats.
 const (
 	RDB Format = iota
 	AOF
+	ImportLog // is retained as an AOF
 )
+
+// ImportLogSuffix makes the directory of the import log from the path of the RDB file.
+const ImportLogSuffix = ".import-log"
 
 // files are a node's data files of one format. Their names are relative to dir.
 type files struct {
@@ -36,7 +40,12 @@ type files struct {
 }
 
 // find lists the files. The error is fs.ErrNotExist if there are none.
-func (s *Store) find(format Format) (files, error) { return s.findIn(s.cfg.String("dir"), format) }
+func (s *Store) find(format Format) (files, error) {
+	if format == ImportLog {
+		return s.findIn(s.cfg.Path("dbfilename")+ImportLogSuffix, AOF)
+	}
+	return s.findIn(s.cfg.String("dir"), format)
+}
 
 func (s *Store) findIn(dir string, format Format) (f files, err error) {
 	f.dir = dir
