@@ -203,7 +203,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} could not apply a command from its primary and will not be promoted. Remove the cause that its log names, then run CLIENT KILL TYPE master on it."
+          summary: "{{ $labels.instance }} could not apply a command from its primary and will not be promoted. Remove the cause that its log names, then run CLIENT KILL TYPE master on it unless the autopilot resynchronizes it."
 
       - alert: ClusternodeReplicaMismatch
         expr: redis_replica_verify_mismatch == 1

@@ -17,8 +17,8 @@ import (
 
 // A replica has diverged when a command of its primary failed on it. It goes on applying the stream,
 // but its offset no longer describes its data: it must not be promoted automatically, and its next
-// connection asks for a full resynchronization. It does not drop the link by itself, because the
-// same command would probably fail again, and every attempt costs the primary a snapshot.
+// connection asks for a full resynchronization. Only under the autopilot does it drop the link by
+// itself (diverged_resync.go): the same command may fail again, and every attempt costs the primary a snapshot.
 //
 // A marker file beside the RDB file carries the state across restarts. It is written before the failed
 // command enters the node's stream, and removed only when the files no longer hold the diverged data.
@@ -141,6 +141,7 @@ func (l *Link) repaired() {
 	if !was {
 		return
 	}
+	l.resync.failure.Store(nil)
 	l.log.Notice("The full resynchronization has repaired this replica's divergence")
 	rewrites := l.aofStats().Rewrites
 	l.tasks.Go(func() {

@@ -251,10 +251,10 @@ func (f *follower) apply(wire *replication.Wire, acks bool) {
 	f.link.input.Store(in)
 	defer in.retire() // after a protocol error has been recorded
 	if acks {
-		ended := make(chan struct{})
-		defer close(ended)
+		connected, end := context.WithCancel(context.Background())
+		defer end()
 		member := f.member
-		f.link.tasks.Go(func() { in.acknowledge(member, ended) })
+		f.link.tasks.Go(func() { in.acknowledge(connected, member) })
 	}
 	err := in.runToEnd(a)
 	l := f.link
@@ -275,7 +275,7 @@ func (f *follower) apply(wire *replication.Wire, acks bool) {
 
 // acknowledge tells the primary each second how far the node is, and at once when
 // it begins. It reconnects when the node is no longer the incarnation named by member, whose acknowledgements do not count.
-func (in *Input) acknowledge(member string, ended <-chan struct{}) {
+func (in *Input) acknowledge(connected context.Context, member string) {
 	every := time.NewTimer(time.Second)
 	defer every.Stop()
 	for {
@@ -288,11 +288,12 @@ func (in *Input) acknowledge(member string, ended <-chan struct{}) {
 		if notices := in.link.verifier.Notices(); notices != nil {
 			_, _ = in.wire.Write(notices) // the next acknowledgement fails too
 		}
+		in.resyncIfDue(connected)
 		select {
 		case <-every.C:
 			every.Reset(osproc.Aligned(time.Second))
 		case <-in.link.aof.AckDue():
-		case <-ended:
+		case <-connected.Done():
 			return
 		}
 	}

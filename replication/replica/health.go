@@ -31,6 +31,10 @@ func (l *Link) Health() health.Link {
 		queue := in.ahead.state()
 		h.QueueFull = queue.limit > 0 && queue.size >= queue.limit
 	}
+	h.ResyncsItself = l.resyncsItself()
+	if why := l.resync.failure.Load(); why != nil && h.ResyncsItself {
+		h.NotRetained = *why
+	}
 	verified := l.verifier.Status()
 	h.Mismatch, h.Unverified = verified.Mismatch, verified.Overdue
 	if last := l.failure.Load(); last != nil && state < last.passes {

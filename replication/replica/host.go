@@ -40,6 +40,9 @@ type Options struct {
 	ServedElsewhere func() bool
 	// LeftShard reports whether the keys are those of a shard that the node has left. It may be nil.
 	LeftShard func() bool
+	// Piloted reports whether the autopilot is on, and neither paused nor only observing. It may be nil, and must not
+	// report true without [Link.SetCluster].
+	Piloted func() bool
 	// Leading reports whether the node is a primary that has replicas and may append to its stream. It may be nil.
 	Leading func() bool
 	// BeforeFullSync may wait briefly for readers of the stream, which a full resynchronization discards. It may be nil.

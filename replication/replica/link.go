@@ -102,6 +102,7 @@ type Link struct {
 	refusal atomic.Pointer[string] // why the node keeps its data, see guard.go
 
 	diverged divergence
+	resync   selfResync
 	verifier *verify.Service         // constant after Init
 	aofStats func() appendonly.Stats // constant after Init
 
@@ -134,6 +135,7 @@ func (l *Link) Init(o Options) {
 	l.retained = retained.Open(o.Config, o.Log)
 	l.servedElsewhere = o.ServedElsewhere
 	l.leftShard = o.LeftShard
+	l.resync.piloted = o.Piloted
 	l.beforeFullSync = o.BeforeFullSync
 	l.queueLimit = o.QueueLimit
 	l.activity = o.ClientActivity

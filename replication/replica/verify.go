@@ -25,13 +25,19 @@ func (l *Link) newVerifier(leading func() bool) *verify.Service {
 // Verifier returns the service that compares the data of primaries and replicas.
 func (l *Link) Verifier() *verify.Service { return l.verifier }
 
-// retainForRepair retains the data in memory, and returns its directory, or "" if there is none.
+// retainForRepair is retainAll for 'cluster verify --repair'.
 func (l *Link) retainForRepair() (dir string, err error) {
+	const reason = "'cluster verify --repair' chose the data of another node"
+	d := retained.Data{Rank: retained.Replaced(1, 0), Reason: reason, MustSave: true}
+	return l.retainAll(context.Background(), d) // a shutdown ends all snapshots
+}
+
+// retainAll retains the data in memory, and returns its directory, or "" if there is no data.
+func (l *Link) retainAll(ctx context.Context, d retained.Data) (dir string, err error) {
 	if l.ks.Empty() && !l.snaps.HasLibraries() {
 		return "", nil
 	}
-	d := retained.Data{Rank: retained.Replaced(1, 0), Reason: "'cluster verify --repair' chose the data of another node", MustSave: true}
-	activity.File(func() { dir, err = l.retainSnapshot(context.Background(), d, nil) }) // a shutdown ends all snapshots
+	activity.File(func() { dir, err = l.retainSnapshot(ctx, d, nil) })
 	if err == nil && dir == "" {
 		err = errors.New("a repair needs retain-replaced-files yes and rdb-del-sync-files no")
 	}

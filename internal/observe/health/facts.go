@@ -71,6 +71,9 @@ type Link struct {
 	Diverged string // the command that it could not apply
 	Refusal  string // why it keeps its data instead of taking a snapshot
 
+	ResyncsItself bool   // it has diverged, and the autopilot lets it resynchronize without an operator
+	NotRetained   string // why it could not retain its data for that
+
 	FarBehind  bool // it lacks too much of the stream to be ready
 	QueueFull  bool // it cannot acknowledge more writes until it has applied some
 	Mismatch   bool // the last verification found a difference

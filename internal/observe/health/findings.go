@@ -179,6 +179,15 @@ func (f *Facts) judgeReplica(l *findings) {
 		f.judgeRefusal(l)
 	case link.Diverged == EditedFile:
 		l.add(Diverged, "", "has loaded a file that does not match its checksums. A full resynchronization replaces that data when the primary is reachable.")
+	case link.NotRetained != "":
+		l.add(Diverged, "CLIENT KILL TYPE master", "could not apply %q from its primary, and will not be promoted "+
+			"automatically. It does not resynchronize by itself, because it cannot retain its data: %s. "+
+			"To start a full resynchronization without retaining it, run:", link.Diverged, link.NotRetained)
+	case link.ResyncsItself:
+		l.add(Diverged, "CLIENT KILL TYPE master", "could not apply %q from its primary, and will not be promoted "+
+			"automatically until it has retained its data and resynchronized. It does that by itself, with a backoff "+
+			"of up to an hour. If this recurs, remove the cause that its log names. "+
+			"To start a full resynchronization now, without retaining its data, run:", link.Diverged)
 	case link.Diverged != "":
 		l.add(Diverged, "CLIENT KILL TYPE master", "could not apply %q from its primary, and will not be promoted automatically. "+
 			"Remove the cause that its log names. Then start a full resynchronization:", link.Diverged)
