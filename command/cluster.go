@@ -45,6 +45,7 @@ var changesWithTime = []string{"nondeterministic_output"}
 // What changes the configuration waits for the disk, so it blocks.
 var ClusterSpecs = []*Spec{
 	{Name: "cluster", Arity: -2, Traits: trait.NoTenants | trait.ClusterOnly, Subs: append(clusterMoveSpecs, []*Spec{
+		{Name: "acceptloss", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAcceptLoss)},
 		{Name: "acceptrollback", Arity: 2, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAcceptRollback)},
 		{Name: "addslots", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAddSlots)},
 		{Name: "addslotsrange", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterAddSlotsRange)},

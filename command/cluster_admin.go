@@ -104,6 +104,14 @@ func clusterForget(c *Ctx) {
 	c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.Forget(now, id) })
 }
 
+func clusterAcceptLoss(c *Ctx) {
+	var ids []string
+	for _, arg := range c.Args[2:] {
+		ids = append(ids, resp.Quoted(arg))
+	}
+	c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.AcceptLoss(now, ids) })
+}
+
 func clusterReplicate(c *Ctx) {
 	id, empty := resp.Quoted(c.Args[2]), c.clusterEmpty()
 	c.leaveShard(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, id, empty) })

@@ -180,6 +180,8 @@ func clusterGetKeys(c *Ctx) {
 
 func clusterHelp(c *Ctx) {
 	c.W.Help("CLUSTER", []string{
+		"ACCEPTLOSS <node-id> [<node-id> ...]",
+		"    Let this restarted master serve without in-sync replicas that are lost.",
 		"ACCEPTROLLBACK",
 		"    Let all nodes that were started from old copies of their directories continue.",
 		"ADDSLOTS <slot> [<slot> ...]",

@@ -104,6 +104,8 @@ var infoDifferences = map[string]string{
 	"8 cluster|config":               "only in clusternode",
 	"7 cluster|shared":               "only in clusternode",
 	"8 cluster|shared":               "only in clusternode",
+	"7 cluster|acceptloss":           "only in clusternode",
+	"8 cluster|acceptloss":           "only in clusternode",
 	"7 cluster|acceptrollback":       "only in clusternode",
 	"8 cluster|acceptrollback":       "only in clusternode",
 	"7 cluster|autopilot":            "only in clusternode",

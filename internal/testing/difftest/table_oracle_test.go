@@ -49,6 +49,7 @@ var tableDiffers = map[string]string{
 	"cluster|slot-stats":            "in Valkey, and in Redis since 8.2",
 	"cluster|config":                "only in clusternode",
 	"cluster|shared":                "only in clusternode",
+	"cluster|acceptloss":            "only in clusternode",
 	"cluster|acceptrollback":        "only in clusternode",
 	"cluster|autopilot":             "only in clusternode",
 	"cluster|tenant":                "only in clusternode",
