@@ -219,18 +219,14 @@ var adviceCases = []adviceCase{
 		require.NotContains(p.t, p.advice("unreachable"), "loses")
 		p.follow("unreachable")
 	}},
-	{"lost in-sync replica of a restarted primary", []string{"voters * remove *", "$0 CLUSTER FORGET *"}, func(p *patient) {
-		p.form(2, 1, fixedVoters+synchronous+" --appendonly yes --cluster-min-in-sync-replicas 0")
+	{"lost in-sync voter of a restarted primary", []string{"$0 CLUSTER ACCEPTLOSS *"}, func(p *patient) {
+		p.form(2, 1, fixedVoters+synchronous+" --appendonly yes")
 		p.do(0, "CONFIG SET cluster-min-in-sync-replicas 1") // Until the restart, the replica stays in the set.
 		p.crash(2, 0)
 		require.NoError(p.t, p.nodes[0].Restart())
-		p.await(0, "INFO replication", "CLUSTER FORGET")
-		p.await(1, "CLUSTER INFO", "cluster_voters_reachable:2")
-		advice := p.advice("unreachable")
-		require.Contains(p.t, advice, "let an empty node join")
-		p.add(1, fixedVoters+" --cluster-seeds "+p.nodes[1].Addr)
-		p.awaitJoin(0, 1, 3)
-		p.obey(advice)
+		p.follow("durability")
+		p.requireKeys()
+		require.NoError(p.t, p.nodes[2].Restart())
 	}},
 	{"only a busy replica has the keys", []string{"failover $3 --force", removeNode}, func(p *patient) {
 		p.form(3, 1, noFailover+" --busy-reply-threshold 1")

@@ -218,6 +218,8 @@ func TestEveryAdvisedCommandHasACase(t *testing.T) {
 		"CONFIG SET requirepass PASSWORD", "CLUSTER TENANT SET maxmemory BYTES", "CLUSTER TENANT ADD NAME ADOPT",
 		// region_integration_test.go runs these.
 		"region list", "region switch NAME", "region promote", "region detach", "region off",
+		// These are for a primary of release 0.5.0, and internal/admin/topology/advice_test.go checks them.
+		"CLUSTER FORGET", "voters remove",
 		// profile_test.go runs this.
 		"call --one-node",
 		// server/lost_slots_test.go runs this.

@@ -118,7 +118,7 @@ func (m *Machine) nextPrimary() (next *node, current bool) {
 func (m *Machine) restartedShard(own recency.Copy) successor.Shard {
 	b, set := &m.recovery, &m.self.rec.sync
 	self := m.copies().facts(m.self)
-	self.Primary, self.Data = true, own
+	self.Primary, self.Data, self.Proven = true, own, m.self.proven(m.self)
 	if m.data.Loading {
 		self.Impairment = successor.Loading
 	}
@@ -147,7 +147,7 @@ func (m *Machine) restartedShard(own recency.Copy) successor.Shard {
 func (m *Machine) replicaAtRestart(n *node, own recency.Copy, member bool) successor.Copy {
 	c, b, set := m.copies(), &m.recovery, &m.self.rec.sync
 	facts := c.facts(n)
-	facts.Member = member
+	facts.Member, facts.Former = member, member && !set.members.hasID(n.id)
 	if b.attempts.failed(n.id) {
 		facts.Impairment = max(facts.Impairment, successor.NoProgress)
 	}
@@ -169,7 +169,7 @@ func (m *Machine) replicaAtRestart(n *node, own recency.Copy, member bool) succe
 		}
 		return facts
 	}
-	facts.Complete = set.members.has(n.incarnation())
+	facts.Complete, facts.Proven = set.members.has(n.incarnation()), n.proven(m.self)
 	if facts.Complete && facts.Data.Empty {
 		facts.Defect = successor.Missing
 	}

@@ -55,9 +55,6 @@ type inSync struct {
 	rule     commit.Rule   // as it was published
 }
 
-// setProgress implements Machine.SetProgress.
-func (is *inSyncSet) setProgress(list []commit.Progress) { is.progress = list }
-
 // shardSync is the record with the set of this node's shard.
 func (is *inSyncSet) shardSync() *syncRecord {
 	if p := is.nodes[is.self.rec.Primary]; p != nil {
@@ -261,13 +258,15 @@ func (is *inSyncSet) nextMembers(members []incarnation) []incarnation {
 			next = append(next, i)
 		}
 	}
-	var leaving, unresponsive []incarnation
+	var leaving, restarted, unresponsive []incarnation
 	for _, i := range members {
 		switch n := is.nodes[i.id]; {
 		case hasID(next, i.id): // a later incarnation has taken its place
 		case is.members[i.id].Forgotten:
 		case n != nil && n.primary() && n.incarnation() == i && is.now < is.keepUntil:
 			next = append(next, i)
+		case n != nil && n.link && i.boot.Less(n.rec.Version.Boot):
+			restarted = append(restarted, i)
 		case is.unresponsive(i):
 			unresponsive = append(unresponsive, i)
 		case n.rec.sync.leaving, is.doc.remote(n, is.self):
@@ -276,7 +275,8 @@ func (is *inSyncSet) nextMembers(members []incarnation) []incarnation {
 			next = append(next, i)
 		}
 	}
-	for _, i := range slices.Concat(leaving, unresponsive) {
+	// A member that has restarted keeps its place rather than one that is gone, as its proof may be needed again.
+	for _, i := range slices.Concat(leaving, restarted, unresponsive) {
 		if len(next)-1 < is.cfg.MinInSyncReplicas || is.data.Unsaved { // its files may be the only copy on a disk
 			next = append(next, i)
 		} else {

@@ -1,5 +1,7 @@
 package cluster
 
+import "slices"
+
 // After a power failure, a member that does not return may have had the only copy of acknowledged writes. That is not
 // so if another member can prove that its AOF has them all. The server checks the proof (Data.Proof), and the node's
 // record announces it. docs/internals/durability.md explains why that is safe.
@@ -16,8 +18,8 @@ func (r *Record) announceProof(d *Data, running bool) (changed bool) {
 	return changed
 }
 
-// proven reports whether a restarted node has every write that its primary's shard has acknowledged. n may be the
-// primary. Otherwise its current incarnation must have reported its data.
+// proven reports whether a restarted node has every write that was acknowledged while it was in its primary's set.
+// n may be the primary. Otherwise its current incarnation must have reported its data.
 func (n *node) proven(primary *node) bool {
 	// An old copy of the primary's directory has an outdated set, and one of a replica's has an outdated proof.
 	for _, r := range []*Record{&primary.rec, &n.rec} {
@@ -25,9 +27,9 @@ func (n *node) proven(primary *node) bool {
 			return false
 		}
 	}
-	// Former members do not count: the set may have been confirmed without them before nodes.conf said so.
-	for _, i := range primary.rec.sync.members.all() {
-		if i.id == n.id {
+	set := &primary.rec.sync
+	for _, i := range slices.Concat(set.members.all(), set.former.all()) {
+		if i.id == n.id { // if both lists have the node, its later incarnation counts
 			return n.rec.proof.Covers(i.name())
 		}
 	}

@@ -19,15 +19,19 @@ func TestProven(t *testing.T) {
 	var data Data
 	var running bool
 	for name, change := range map[string]func(){
-		"":                           func() {},
-		"no proof":                   func() { data.Proof = "" },
-		"another incarnation":        func() { data.Proof = commit.Proof("").With(r.incarnation().name()) },
-		"loading":                    func() { data.Loading = true },
-		"no data":                    func() { data.Offset = 0 },
-		"edited":                     func() { data.Edited = true },
-		"diverged":                   func() { data.Diverged = true },
-		"it has replicated since":    func() { running = true },
-		"former member":              func() { p.rec.sync.members, p.rec.sync.former = "", p.rec.sync.members },
+		"":                        func() {},
+		"no proof":                func() { data.Proof = "" },
+		"another incarnation":     func() { data.Proof = commit.Proof("").With(r.incarnation().name()) },
+		"loading":                 func() { data.Loading = true },
+		"no data":                 func() { data.Offset = 0 },
+		"edited":                  func() { data.Edited = true },
+		"diverged":                func() { data.Diverged = true },
+		"it has replicated since": func() { running = true },
+		"no member":               func() { p.rec.sync.members = "" },
+		"a later incarnation has joined": func() {
+			set := &p.rec.sync
+			set.members, set.former = listOf([]incarnation{r.incarnation()}), set.members
+		},
 		"rolled back":                func() { r.rec.directory.rollback = rollbackRecovering },
 		"the primary is rolled back": func() { p.rec.directory.rollback = rollbackAccepted },
 		"unverified":                 func() { r.rec.directory.saves-- },

@@ -151,6 +151,9 @@ func (s *sim) release(v *simServer) {
 		}
 	}
 	v.held = still
+	if v.follows == "" {
+		v.acked = max(v.acked, int(min(committed, v.end())))
+	}
 }
 
 func (s *sim) reply(v *simServer, r simReply) {

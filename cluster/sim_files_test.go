@@ -27,6 +27,7 @@ type simFiles struct {
 	log         []simEntry    // what the next start loads
 	writtenAt   time.Duration // when log was last updated
 	baseAt      time.Duration // after a full resynchronization, the AOF has the old data until then
+	proof       simProof
 }
 
 // unsaved reports whether the node has an AOF without a base for its data. The files may be nil.
@@ -40,6 +41,7 @@ func (s *sim) unsaved(n *simNode) bool { return n.files.unsaved(s.now) && !s.cli
 // persist writes what the node's settings ask for.
 func (s *sim) persist(n *simNode) {
 	f := n.files
+	s.updateProof(n)
 	if f == nil || f.unsaved(s.now) || f.persistence == noPersistence {
 		return
 	}

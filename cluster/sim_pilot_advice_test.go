@@ -22,6 +22,9 @@ var pilotAdvice = []struct {
 	{regexp.MustCompile(`node (\w{40}) .* remove it with CLUSTER FORGET`), func(m *Machine, id string) error { return m.Forget(m.now, id) }},
 	{regexp.MustCompile(`with CLUSTER VOTERS FORCE`), func(m *Machine, _ string) error { return m.ForceVoters(m.now) }},
 	{regexp.MustCompile(`CLUSTER ACCEPTROLLBACK`), func(m *Machine, _ string) error { return m.AcceptRollback(m.now) }},
+	{regexp.MustCompile(`CLUSTER ACCEPTLOSS ([0-9a-f ]+) on`), func(m *Machine, ids string) error {
+		return m.AcceptLoss(m.now, strings.Fields(ids))
+	}},
 	{regexp.MustCompile(`^paused`), func(m *Machine, _ string) error { return m.PauseAutopilot(m.now, false) }},
 }
 
@@ -29,7 +32,7 @@ var pilotAdvice = []struct {
 func (s *sim) followAdvice(n *simNode) bool {
 	a := n.view.Autopilot()
 	for _, advice := range pilotAdvice {
-		match := advice.pattern.FindStringSubmatch(a.State + " " + a.WaitsFor)
+		match := advice.pattern.FindStringSubmatch(a.State + " " + a.WaitsFor + " " + n.view.Durability().WaitsFor)
 		if match == nil {
 			continue
 		}
@@ -80,13 +83,13 @@ func TestSimulationPilotAdviceWorks(t *testing.T) {
 			s.crash(p.i)
 			s.loseDisk(r)
 			s.endTrouble()
-			s.awaitAdvice("CLUSTER FORGET")
+			s.awaitAdvice("the restarted primary")
 		}},
 		{"a shard stops and its replica is gone", "abcd", pilotSize{1, 1}, func(s *sim, p, r *simNode) {
 			s.crash(p.i)
 			s.crash(r.i)
 			s.start(p.i)
-			s.awaitAdvice("CLUSTER FORGET")
+			s.awaitAdvice("the restarted primary")
 		}},
 		{"two voters lose their disks", "abc", pilotSize{1, 1}, func(s *sim, p, _ *simNode) {
 			for _, n := range slices.DeleteFunc(s.running(), func(n *simNode) bool { return n == p }) {

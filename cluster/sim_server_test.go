@@ -34,6 +34,9 @@ type simServer struct {
 
 	offered   *simServer // the last primary to offer a snapshot
 	offeredAt time.Duration
+
+	proof commit.Proof // Data.Proof
+	acked int          // how much of log it has acknowledged, to its primary or to clients
 }
 
 // simEntry is one command of a stream.
@@ -89,7 +92,7 @@ func (s *sim) dataOf(v *simServer) Data {
 	if v.loading {
 		return Data{Loading: true, History: math.MaxUint32, Next: math.MaxUint32, File: Position{v.lastHistory(), v.end()}}
 	}
-	d := Data{Offset: v.end(), History: v.lastHistory(), Next: v.id, Unsaved: s.unsaved(v.n)}
+	d := Data{Offset: v.end(), History: v.lastHistory(), Next: v.id, Unsaved: s.unsaved(v.n), Proof: v.proof}
 	if v.follows != "" {
 		d.Loading = v.link != nil && v.link.loadedAt != 0
 		d.Synced, d.FromPrimary = v.synced, v.link != nil && !d.Loading && v.follows == v.n.view.MyPrimaryID()
@@ -121,6 +124,7 @@ func (s *sim) startServer(n *simNode) {
 	if n.files != nil {
 		v.load(n.files.log)
 		n.files.baseAt = 0
+		v.proof, v.acked = n.files.loadProof(), len(v.log)
 	} else if n.server != nil && n.disk != nil {
 		v.load(n.server.log)
 	}
@@ -274,6 +278,7 @@ func (s *sim) receive(v *simServer, l *simLink) {
 	if v.diverged {
 		return
 	}
+	v.acked = len(v.log)
 	applied, offset := v.end(), v.end()+int64(len(v.queue))
 	s.after(s.delay()/4, func() {
 		if p := l.to.n; p.m != nil && p.server == l.to && !s.apart(v.n, p) && s.now >= p.paused && l.acks.Receipt(applied, offset) {

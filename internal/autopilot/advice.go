@@ -34,11 +34,18 @@ func (l *layout) removalAdvice(n *Node) string {
 
 // neededAdvice is what the autopilot waits for while a failed node is Needed.
 func (l *layout) neededAdvice(n *Node) string {
+	for _, h := range l.shards {
+		if slices.Contains(h.absent, n) && h.serving() && h.primary.Recovering {
+			return "the restarted primary " + label(h.primary) + " to serve without " + label(n) +
+				", which may have the only copy of acknowledged writes. " +
+				"If it does not, 'clusternode cluster check' says what to do"
+		}
+	}
 	if n.Voter { // CLUSTER FORGET refuses a voter
 		return "another node to take the vote of " + label(n)
 	}
 	for _, h := range l.shards {
-		if slices.Contains(h.absent, n) && h.serving() && h.primary.Synchronous && !h.primary.Recovering {
+		if slices.Contains(h.absent, n) && h.serving() && h.primary.Synchronous {
 			return label(h.primary) + " to remove " + label(n) + " from its in-sync set. Its INFO replication shows what that waits for"
 		}
 	}

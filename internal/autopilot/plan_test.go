@@ -347,7 +347,9 @@ func TestNoLossIsAdvisedWhileTheShardHasItsData(t *testing.T) {
 	_, waitsFor := s.run(t)
 	require.Contains(t, waitsFor, "from its in-sync set")
 	primary.Recovering = true
-	require.Contains(t, Next(s).WaitsFor, "CLUSTER FORGET "+gone.ID)
+	for _, gone.Voter = range []bool{false, true} {
+		require.Contains(t, Next(s).WaitsFor, "'clusternode cluster check' says what to do")
+	}
 }
 
 func TestRestoreAdviceIsNeverTruncated(t *testing.T) {

@@ -53,23 +53,44 @@ type candidate struct {
 	needsOperator bool // it cannot be elected
 }
 
-// assess finds the copies that have every acknowledged write: those that are known to, and any with at least their
-// data. One proof from files is not enough, because an old copy of a directory could be mistaken for it.
+// assess finds the copies that have every acknowledged write: those with at least the data of a complete copy, or of
+// two proven ones. One proof from files is not enough, because a disk snapshot can be mistaken for it.
 func (s Shard) assess() (list []*candidate) {
 	for i := range s.Copies {
 		c := &s.Copies[i]
 		remote := s.Synchronous && c.Standby && !c.Member
 		list = append(list, &candidate{Copy: c, needsOperator: c.Defect != Sound || remote})
 	}
-	proven := only(list, func(c *candidate) bool { return c.Proven && c.Presence == Reported && c.Defect == Sound })
-	witnesses := only(list, func(c *candidate) bool {
-		agrees := func(o *candidate) bool { return o != c && recency.Compare(o.Data, c.Data) != recency.Undecided }
-		return c.Complete || slices.Contains(proven, c) && slices.ContainsFunc(proven, agrees)
-	})
+	proven := only(list, func(c *candidate) bool { return c.proves() && !c.Former })
 	for _, c := range list {
-		c.hasAll = slices.ContainsFunc(witnesses, func(w *candidate) bool { return w == c || c.covers(w) })
+		includes := func(o *candidate) bool { return o == c || c.covers(o) }
+		// A proof also holds across replication IDs: what the later one lacks was never acknowledged.
+		follows := func(o *candidate) bool {
+			return includes(o) || slices.Contains(proven, c) && recency.Compare(c.Data, o.Data) == recency.Newer
+		}
+		complete := slices.ContainsFunc(list, func(o *candidate) bool { return o.Complete && includes(o) })
+		c.hasAll = complete || len(only(proven, follows)) >= 2
 	}
 	return list
+}
+
+func (c *candidate) proves() bool { return c.Proven && c.Presence == Reported && c.Defect == Sound }
+
+// absentMembers returns the members that may have the only copy of acknowledged writes, if no other copy is known to
+// have them all. A former member matters only if the current version was never confirmed. In that case the proofs of
+// other former members hold too, so any two proofs that agree replace it.
+func absentMembers(list []*candidate) []*candidate {
+	proven := only(list, (*candidate).proves)
+	agreed := slices.ContainsFunc(proven, func(c *candidate) bool {
+		agrees := func(o *candidate) bool { return o != c && recency.Compare(o.Data, c.Data) != recency.Undecided }
+		return slices.ContainsFunc(proven, agrees)
+	})
+	absent := only(list, func(c *candidate) bool { return c.Member && c.Presence != Reported && !(c.Former && agreed) })
+	// One that is starting is not given up together with the silent ones.
+	if silent := only(absent, func(c *candidate) bool { return c.Presence == Silent }); len(silent) > 0 {
+		return silent
+	}
+	return absent
 }
 
 // covers reports whether c has all data of another copy. A later replication ID may have branched off before its end.
@@ -102,8 +123,12 @@ func (s Shard) afterRestart(list []*candidate) ([]*candidate, Wait) {
 	}); len(complete) > 0 {
 		return complete, Wait{}
 	}
-	if absent := first(replicas, func(c *candidate) bool { return c.Member && c.Presence != Reported }); absent != nil {
-		return nil, Wait{Reason: AbsentMember, Node: absent.ID, Command: "CLUSTER FORGET " + absent.ID, On: own.ID}
+	if absent := absentMembers(list); len(absent) > 0 {
+		wait := Wait{Reason: AbsentMember, Node: absent[0].ID, Command: "CLUSTER ACCEPTLOSS", On: own.ID}
+		for _, c := range absent {
+			wait.Command += " " + c.ID
+		}
+		return nil, wait
 	}
 	ahead := s.ahead(own, replicas)
 	if own.Defect == RolledBack {

@@ -27,6 +27,7 @@ func complete(c *Copy) { c.Complete = true }
 func intact(c *Copy)   { c.Complete, c.Member = true, true }
 func member(c *Copy)   { c.Member = true }
 func proven(c *Copy)   { c.Member, c.Proven = true, true }
+func former(c *Copy)   { c.Member, c.Former = true, true }
 func files(c *Copy)    { c.Data.Running = false }
 func latest(c *Copy)   { c.Data.Latest = true }
 func edited(c *Copy)   { c.Data.Edited = true }
@@ -128,16 +129,63 @@ func TestChoose(t *testing.T) {
 		{"one without an offset", synchronous(Restart, at("p", 5), at("a", 0, intact, has(Missing))), "a", Unelectable, takeover + "a"},
 		{
 			"an absent member",
-			synchronous(Restart, at("p", 5), at("a", 5, member), at("b", 0, member, silent)), "", AbsentMember, "CLUSTER FORGET b on p",
+			synchronous(Restart, at("p", 5), at("a", 5, member), at("b", 0, member, silent)),
+			"", AbsentMember, "CLUSTER ACCEPTLOSS b on p",
 		},
-		{"two proofs", synchronous(Restart, at("p", 5, proven), at("a", 6, proven), at("b", 0, member, silent)), "ap", None, ""},
+		{
+			"two proofs",
+			synchronous(Restart, at("p", 5, proven), at("a", 6, proven), at("b", 0, member, silent)), "a", None, "",
+		},
+		{
+			"one of two proofs may be false, so the older copy does not replace an unfit one",
+			synchronous(Restart, at("p", 5, proven), at("a", 6, proven, is(RefusesWrites)), at("b", 0, member, silent)),
+			"a", None, "",
+		},
+		{
+			"but a copy that has the data of two proofs does",
+			synchronous(Restart, at("p", 5, proven), at("a", 6, proven, is(RefusesWrites)), at("b", 4, proven)),
+			"pa", None, "",
+		},
+		{
+			"two proofs with successive IDs",
+			synchronous(Restart, at("p", 5, proven, laterID), at("a", 6, proven), at("b", 0, member, silent)),
+			"p", None, "",
+		},
+		{
+			"a former member's proof does not replace a member",
+			synchronous(Restart, at("p", 5, proven), at("a", 5, proven, former), at("b", 0, member, silent)),
+			"", AbsentMember, "CLUSTER ACCEPTLOSS b on p",
+		},
+		{
+			"but another former member",
+			synchronous(Restart, at("p", 5, proven), at("a", 4, proven, former), at("b", 0, former, silent)),
+			"p", None, "",
+		},
+		{
+			"for which one proof is not enough either",
+			synchronous(Restart, at("p", 5, proven), at("a", 4, former), at("b", 0, former, silent)),
+			"", AbsentMember, "CLUSTER ACCEPTLOSS b on p",
+		},
+		{
+			"former members may lack acknowledged writes",
+			synchronous(Restart, at("p", 9, laterID), at("a", 5, proven, former), at("b", 5, proven, former)),
+			"p", None, "",
+		},
+		{
+			"one command gives up all silent members",
+			synchronous(Restart, at("p", 5), at("a", 0, member, starting), at("b", 0, member, silent),
+				at("c", 0, member, silent)),
+			"", AbsentMember, "CLUSTER ACCEPTLOSS b c on p",
+		},
 		{
 			"one proof",
-			synchronous(Restart, at("p", 5, proven), at("a", 5, member), at("b", 0, member, silent)), "", AbsentMember, "CLUSTER FORGET b on p",
+			synchronous(Restart, at("p", 5, proven), at("a", 5, member), at("b", 0, member, silent)),
+			"", AbsentMember, "CLUSTER ACCEPTLOSS b on p",
 		},
 		{
 			"proofs that disagree",
-			synchronous(Restart, at("p", 5, proven), at("a", 5, proven, otherID), at("b", 0, member, silent)), "", AbsentMember, "CLUSTER FORGET b on p",
+			synchronous(Restart, at("p", 5, proven), at("a", 5, proven, otherID), at("b", 0, member, silent)),
+			"", AbsentMember, "CLUSTER ACCEPTLOSS b on p",
 		},
 		{"all have restarted", synchronous(Restart, at("p", 4), at("a", 5, member), at("b", 6, member)), "ba", None, ""},
 		{"a non-member has more", synchronous(Restart, at("p", 4), at("a", 5, member), at("b", 6)), "ba", None, ""},
@@ -201,6 +249,7 @@ func TestRemedyFindsTheCommandOfAWait(t *testing.T) {
 		{Reason: SilentReplica, Node: a},
 		{Reason: Undecided, Node: a, Command: "CLUSTER FAILOVER TAKEOVER", On: a},
 		{Reason: Unfit, Node: a, Impairment: Busy, Command: "SCRIPT KILL", On: a},
+		{Reason: AbsentMember, Node: a, Command: "CLUSTER ACCEPTLOSS " + a + " " + b, On: b},
 		{Reason: Unfit, Node: a, Impairment: CannotSave, Command: "CLUSTER FORGET " + a, On: b},
 		{Reason: Unfit, Node: a, Impairment: CannotSave},
 		{Reason: Unelectable, Node: a, Defect: Diverged, Command: "CLUSTER FAILOVER TAKEOVER", On: a},

@@ -49,7 +49,11 @@ type Copy struct {
 	Presence Presence
 	Lead     recency.Order // how a replica's data relates to the primary's
 	Member   bool          // the in-sync set has its ID, or had it in a version that may still count
-	// Proven means that this member has restarted, and can prove that its files have every acknowledged write.
+	// Former means that only such an earlier version has it. The current one may have been confirmed, and writes may
+	// have been acknowledged without this member since.
+	Former bool
+	// Proven means that this member has restarted, and can prove that its files have every write that was acknowledged
+	// while it was a member.
 	Proven bool
 }
 

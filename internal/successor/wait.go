@@ -61,7 +61,7 @@ func (w Wait) Describe(name func(id string) string) string {
 	switch w.Reason {
 	case AbsentMember:
 		return "in-sync replica " + node + ", which may have the only copy of acknowledged writes: " +
-			"bring it back, or accept their loss with CLUSTER FORGET"
+			"bring it back or, to accept their loss, " + run
 	case Rollback:
 		return "a current replica, as this node " + RolledBack.String() + ". To continue without one, " + run
 	case StartingReplica:
@@ -91,7 +91,7 @@ func (w Wait) Describe(name func(id string) string) string {
 	return ""
 }
 
-var remedy = regexp.MustCompile(`, run ([A-Z][A-Z ]+[A-Z](?: [0-9a-f]{40})?) on ([0-9a-f]{40})\b[^,]*$`)
+var remedy = regexp.MustCompile(`, run ([A-Z][A-Z ]+[A-Z](?: [0-9a-f]{40})*) on ([0-9a-f]{40})\b[^,]*$`)
 
 // Remedy finds the command, and the ID of its node, at the end of a text from Describe. Both are "" if it has none.
 func Remedy(text string) (command, on string) {

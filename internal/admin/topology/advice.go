@@ -319,14 +319,36 @@ func (v *View) RecoveryAdvice(n *Node) string {
 		"fix then says how to restore them from the archive, a backup or the node's data files:" + fix
 }
 
-// awaiting returns the restarted primary that does not serve until its in-sync replica n returns or is forgotten, or nil.
+// awaiting returns the restarted primary that waits until its in-sync replica n returns or is given up, or nil.
 func (v *View) awaiting(n *Node) *Node {
 	for _, p := range v.Primaries() {
-		if strings.Contains(p.waitsFor, "in-sync replica "+n.ID) && strings.Contains(p.waitsFor, "CLUSTER FORGET") {
+		if strings.HasPrefix(p.waitsFor, "in-sync replica ") && strings.Contains(p.waitsFor, n.ID) && p != n {
 			return p
 		}
 	}
 	return nil
+}
+
+const awaitedText = "%s waits for it, because it may have the only copy of acknowledged writes. " +
+	"Restart it or, if it is permanently lost, "
+
+// LossAdvice says how to end the wait of a restarted primary for n. It is "" if no primary waits for that node.
+func (v *View) LossAdvice(n *Node) string {
+	p := v.awaiting(n)
+	if p == nil {
+		return ""
+	}
+	text, command := fmt.Sprintf(awaitedText, p.Addr), v.remedy(p.waitsFor)
+	if command == "" { // Releases up to 0.5.0 need CLUSTER FORGET, which refuses a voter.
+		command = v.nodeCommand(p, "CLUSTER", "FORGET", n.ID)
+		if v.Votes(n) {
+			command = v.Command("voters", "remove", ShortID(n.ID)) + command
+		}
+		if v.needsNewVoter(n) {
+			text += "let an empty node join to take its vote, and then "
+		}
+	}
+	return text + "accept their loss:" + command
 }
 
 // removalAdvice is for an unreachable node without slots.
@@ -339,16 +361,10 @@ func (v *View) removalAdvice(n *Node) string {
 		return "It serves no slots. " + v.forceAdvice()
 	case v.lacksFixedMajority():
 		return restart + ", or remove it after a majority of the voters is restored."
+	case p != nil && v.remedy(p.waitsFor) != "": // One command gives up all absent members, so it is printed once.
+		return fmt.Sprintf(awaitedText+"accept their loss with the command that check prints for %[1]s.", p.Addr)
 	case p != nil:
-		text := fmt.Sprintf("%s waits for it, because it may have the only copy of acknowledged writes. Restart it or, if it is permanently lost, ", p.Addr)
-		forget := v.nodeCommand(p, "CLUSTER", "FORGET", n.ID)
-		if v.Votes(n) {
-			forget = v.Command("voters", "remove", ShortID(n.ID)) + forget
-		}
-		if v.needsNewVoter(n) {
-			text += "let an empty node join to take its vote, and then "
-		}
-		return text + "accept their loss:" + forget
+		return v.LossAdvice(n)
 	case v.Autopilot().Active():
 		return restart + " or, if it is permanently lost, start an empty node. The autopilot then replaces it."
 	case v.Autopilot().State == "paused":

@@ -66,6 +66,28 @@ func TestSuccessorHasThePrimarysReplicationID(t *testing.T) {
 	require.Same(t, former, v.Successor(lost))
 }
 
+func TestAdviceForAMemberThatAPrimaryAwaits(t *testing.T) {
+	p, first, second := member(t, "a", "0-16383"), member(t, "r", ""), member(t, "s", "")
+	p.ID, first.ID, second.ID = strings.Repeat("a", 40), strings.Repeat("b", 40), strings.Repeat("c", 40)
+	for _, r := range []*Node{first, second} {
+		r.Flags, r.Primary, r.Conn, r.Err, r.Linked = []string{"slave"}, p.ID, nil, net.ErrClosed, false
+	}
+	v := agree(p, first, second)
+	require.Empty(t, v.LossAdvice(first))
+
+	const awaited = ", which may have the only copy of acknowledged writes: bring it back"
+	command := "CLUSTER ACCEPTLOSS " + first.ID + " " + second.ID
+	p.waitsFor = "in-sync replica " + first.ID + awaited + " or, to accept their loss, run " + command + " on " + p.ID
+	for _, r := range []*Node{first, second} {
+		require.Contains(t, v.LossAdvice(r), command)
+		require.Contains(t, v.RecoveryAdvice(r), "with the command that check prints")
+	}
+
+	p.waitsFor = "in-sync replica " + first.ID + awaited + ", or accept their loss with CLUSTER FORGET" // release 0.5.0
+	require.Contains(t, v.RecoveryAdvice(first), "CLUSTER FORGET "+first.ID)
+	require.Empty(t, v.LossAdvice(second))
+}
+
 func TestEntryOfAReplacedNode(t *testing.T) {
 	primary, replica, stale := member(t, "a", "0-16383"), member(t, "b", ""), member(t, "c", "")
 	replica.Flags, replica.Primary = []string{"slave"}, primary.ID

@@ -24,7 +24,8 @@ const (
 const adviceDelay = 5 * time.Second
 
 // advisedCommand matches the commands that the autopilot may name while a copy of every shard remains.
-var advisedCommand = regexp.MustCompile(`CLUSTER FORGET [0-9a-f]{40}|CLUSTER AUTOPILOT RESUME|CLUSTER ACCEPTROLLBACK|FLUSHALL`)
+var advisedCommand = regexp.MustCompile(
+	`CLUSTER (FORGET|ACCEPTLOSS)( [0-9a-f]{40})+|CLUSTER AUTOPILOT RESUME|CLUSTER ACCEPTROLLBACK|FLUSHALL`)
 
 func (f *Fleet) running() []int { return slices.Sorted(maps.Keys(f.pods)) }
 
@@ -88,8 +89,9 @@ func (f *Fleet) missingForGoal(shards, replicas int) (missing string) {
 // advice returns the first status that names a command, and the node that reports it.
 func (f *Fleet) advice() (pod int, text string) {
 	for _, pod := range f.running() {
-		for line := range strings.Lines(f.Ask(pod, "INFO", "cluster", "health")) {
-			advises := strings.HasPrefix(line, "cluster_autopilot_waits_for:") || strings.HasPrefix(line, "command_")
+		for line := range strings.Lines(f.Ask(pod, "INFO", "cluster", "health", "replication")) {
+			advises := strings.HasPrefix(line, "cluster_autopilot_waits_for:") || strings.HasPrefix(line, "command_") ||
+				strings.HasPrefix(line, "in_sync_waiting_for:in-sync replica")
 			if advises && advisedCommand.MatchString(line) {
 				return pod, strings.TrimSpace(line)
 			}
