@@ -76,12 +76,17 @@ func (c *Cluster) Plan(r Request) (*Plan, error) {
 	if r.Balance != "" {
 		p.args = append(p.args, "BALANCE", r.Balance)
 	}
+	var removed []string
 	for _, name := range r.Remove {
 		id, err := c.resolve(name)
 		if err != nil {
 			return nil, err
 		}
 		p.args = append(p.args, "REMOVE", id)
+		removed = append(removed, id)
+	}
+	if err := c.checkAwaited(removed); err != nil {
+		return nil, fmt.Errorf("nothing was changed, because %w", err)
 	}
 	if len(p.args) == 0 {
 		p.args = []string{"SHARDS", strconv.Itoa(p.From.Shards)}
@@ -149,8 +154,7 @@ func (c *Cluster) SplitRetiring() (retired, standbys []string) {
 	for _, key := range c.Status().Retiring {
 		keepsRole := func(l topology.Line) bool {
 			named := l.ID == key || c.node.Names.Of(l.ID) == key
-			unreachable := l.Has("fail") || l.Has("fail?") || !l.Linked
-			return named && l.Replica() && unreachable
+			return named && l.Replica() && unreachable(l)
 		}
 		if slices.ContainsFunc(c.node.Peers, keepsRole) {
 			standbys = append(standbys, key)
@@ -179,6 +183,7 @@ func (c *Cluster) Await(limit time.Duration, progress func(text string)) error {
 		defer cancel()
 	}
 	goal, told := c.Status().Goal, ""
+	checked := time.Now()
 	for {
 		a := c.Status()
 		if err := c.CheckActive(); err != nil {
@@ -189,6 +194,12 @@ func (c *Cluster) Await(limit time.Duration, progress func(text string)) error {
 			return fmt.Errorf("another command has changed the goal to %s", a.Goal)
 		case a.State == "idle":
 			return nil
+		}
+		if a.WaitsFor != "" && time.Since(checked) >= awaitedEvery { // a primary may have returned since the plan
+			if err := c.checkAwaited(a.Retiring); err != nil {
+				return fmt.Errorf("the goal stays in effect, but %w", err)
+			}
+			checked = time.Now()
 		}
 		if text := c.activity(); text != told && text != "" {
 			told = text
