@@ -52,7 +52,7 @@ func (b *Backlog) Add(r *Ready, urgent, awaited bool, finish func()) []Send {
 	var now Ready
 	r.Send = slices.DeleteFunc(r.Send, func(s Send) bool {
 		passes := slices.Contains([]kind{kindPing, kindPong, kindOrigin, kindReports, kindLate, kindFail, kindShared}, kind(s.Body[0])) || measuresLag(s.Body)
-		if passes {
+		if passes || endsPause(s.Body) { // that one is sent again in its turn, behind any request for the pause
 			now.Send = append(now.Send, s)
 		}
 		return passes
@@ -66,6 +66,11 @@ func (b *Backlog) Add(r *Ready, urgent, awaited bool, finish func()) []Send {
 		s.finish = append(s.finish, finish)
 	}
 	return now.Send
+}
+
+// endsPause reports whether a message lets a primary resume its writes.
+func endsPause(body []byte) bool {
+	return kind(body[0]) == kindManualFailover && manualFailoverStep(body[1]) == stepResume
 }
 
 // take moves the Save and the View of r into the stage that it belongs to.

@@ -49,8 +49,9 @@ const (
 )
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters | CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions | CapExtendedSearch | CapRegions | capEarlyFailover |
-	capFitness
+const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters |
+	CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions |
+	CapExtendedSearch | CapRegions | capEarlyFailover | capFitness
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

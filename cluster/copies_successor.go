@@ -30,7 +30,8 @@ func (f *fitnessTracker) track(now time.Duration, d *Data) fitness {
 		f.unappliedSince = now
 	}
 	queued := d.Unapplied && now-f.unappliedSince >= busyAfter
-	return fitness{busy: queued || d.ScriptRuns >= busyAfter, refusesWrites: d.DiskError || d.SaveError, differs: d.Differs}
+	busy := queued || d.ScriptRuns >= busyAfter
+	return fitness{busy: busy, refusesWrites: d.DiskError || d.SaveError, differs: d.Differs}
 }
 
 // impairment is what heartbeats, or Data for this node, say about a node.
@@ -104,7 +105,8 @@ func (m *Machine) nextPrimary() (next *node, current bool) {
 		if shard.Synchronous {
 			facts.Complete = m.sync.mayReplace(n.incarnation(), m.self)
 		} else {
-			near := c.rank(n) == recency.Same || n.history == m.data.History && m.data.Offset-facts.Data.Offset < catchUp
+			lag := m.data.Offset - facts.Data.Offset
+			near := c.rank(n) == recency.Same || n.history == m.data.History && lag < catchUp
 			facts.Complete = near && facts.Data.Running && !facts.Declines && c.answers(n)
 		}
 		shard.Copies = append(shard.Copies, facts)
@@ -157,7 +159,9 @@ func (m *Machine) replicaAtRestart(n *node, own recency.Copy, member bool) succe
 	follows := n.rec.Primary == m.self.id
 	// The process of a stalled replica seems to run, and may still answer in time. Its memory may hold the only copy.
 	stalled := n.answered == 0 && (n.link || slices.Contains(b.stalled, n.id))
-	reported := m.reportsData(n) || follows && c.answers(n) && !set.on()
+	// A member that cannot save cannot announce its new primary either.
+	unannounced := n.diskFailedAt != 0 && set.members.has(incarnation{n.id, n.dataBoot})
+	reported := m.reportsData(n) || c.answers(n) && (follows && !set.on() || unannounced)
 	if !reported || stalled && !member && !m.lacksHistories() {
 		facts.Presence = successor.Silent
 		if follows && !m.silent(n) && (stalled || n.loading && n.link) {
@@ -169,7 +173,7 @@ func (m *Machine) replicaAtRestart(n *node, own recency.Copy, member bool) succe
 		}
 		return facts
 	}
-	facts.Complete, facts.Proven = set.members.has(n.incarnation()), n.proven(m.self)
+	facts.Complete, facts.Proven = set.members.has(n.incarnation()) || unannounced, n.proven(m.self)
 	if facts.Complete && facts.Data.Empty {
 		facts.Defect = successor.Missing
 	}
@@ -184,7 +188,8 @@ func (m *Machine) replicaAtRestart(n *node, own recency.Copy, member bool) succe
 	case m.self.rolledBack():
 		facts.Lead = recency.Newer
 	case m.lacksHistories() && m.reportsData(current):
-		// The copy that was current during the rollback has only lacked the votes. An old one may have a later ID by now.
+		// The copy that was current during the rollback has only lacked the votes. An old one may have a later ID by
+		// now.
 		facts.Lead = recency.Older
 		if n.history == current.history && facts.Data.Offset >= current.pulse.offset.Load() {
 			facts.Lead = recency.Newer

@@ -11,9 +11,9 @@ import (
 // wait in a Backlog. It steps down by stopping its heartbeats, so that the usual election replaces it without its disk.
 // It still handles other messages and feeds its replicas, so it loses no write and learns of its successor.
 //
-// A primary does the same if it keeps refusing writes because of a disk error, such as a full disk. Without the autopilot,
-// that needs a synchronous shard, and a failed RDB save does not count: the node would exit as a replica, see
-// replica-ignore-disk-write-errors.
+// A primary does the same if it keeps refusing writes because of a disk error, such as a full disk. Without the
+// autopilot, that needs a synchronous shard, and a failed RDB save does not count: the node would exit as a replica,
+// see replica-ignore-disk-write-errors.
 
 // hangState is a node's state while a write to its disk takes long or fails. It is not saved.
 type hangState struct {

@@ -240,6 +240,10 @@ func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 	case h.step == stepTake && mine:
 		if requestCause(from, h) == causeRestart {
 			m.files.wait.invitedUntil = m.now + m.cfg.NodeTimeout/2 // the primary repeats its request
+			// An earlier attempt may be waiting for writes that it will never get.
+			if m.failover.manual.end != (Position{}) {
+				m.endManualFailover()
+			}
 		}
 		if m.failover.manual.stage == manualNone && !from.fail && !m.data.Diverged && m.sync.electable(from) {
 			m.logf(LogNotice, "Manual failover requested by the master.")
@@ -321,7 +325,7 @@ func (m *Machine) tickManualFailover() {
 	if m.failover.manual.cause == causeRegion && m.doc.standby(m.self) { // it began under an outdated document
 		m.endManualFailover()
 	}
-	if m.failover.manual.cause == causeRestart && m.self.diskFailedAt != 0 { // it would only keep writes paused
+	if m.failover.manual.cause == causeRestart && m.diskUnusable() { // it would only keep writes paused
 		m.endManualFailover()
 	}
 	if m.failover.manual.stage != manualNone && m.now >= m.failover.manual.until {

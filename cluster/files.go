@@ -153,8 +153,8 @@ func (m *Machine) trackUnsaved() {
 	}
 }
 
-// absentCopy describes a node whose files are known to have more, or may be the only intact ones, or returns "". Restart
-// recovery waits for it, as this node would overwrite them. best is the replica with the newest data, or nil.
+// absentCopy describes a node whose files are known to have more, or may be the only intact ones, or returns "".
+// Restart recovery waits for it, as this node would overwrite them. best is the replica with the newest data, or nil.
 func (m *Machine) absentCopy(best *node) string {
 	c := m.copies()
 	absent := func(n *node) bool {
@@ -178,7 +178,7 @@ func (m *Machine) absentCopy(best *node) string {
 		why = "node " + m.describe(stopped.id) + ", which saved a newer RDB file at its shutdown"
 	case newest.Edited && !m.cfg.Autopilot.AcceptDataLoss && slices.ContainsFunc(m.order, mayBeIntact):
 		replica := m.order[slices.IndexFunc(m.order, mayBeIntact)]
-		why = "replica " + m.describe(replica.id) + ", which may have an intact copy of the edited file that this node has loaded"
+		why = "replica " + m.describe(replica.id) + ", which may have an intact copy of this node's edited file"
 	default:
 		return ""
 	}

@@ -23,7 +23,8 @@ var (
 
 func goldenRegionMessages() map[string]regionMessage {
 	report := copyReport{boot: goldenVersion.Boot, digest: 0x4142, loading: true, sharedVersion: 300, sharedSum: sharedstate.Sum{1, 2, 3}, Copy: region.Copy{
-		Slots: goldenSlots(3, 100, 1), Former: goldenSlots(200, 300, 1), Epoch: 301, Defect: successor.Obsolete, Serving: true, Lag: 80 * time.Millisecond,
+		Slots: goldenSlots(3, 100, 1), Former: goldenSlots(200, 300, 1), Epoch: 301, Defect: successor.Obsolete,
+		Serving: true, Lag: 80 * time.Millisecond,
 		Data: recency.Copy{ID: 0x21222324, Offset: 0x3132333435, Resumed: 9, Generation: goldenGeneration, Running: true},
 	}}
 	return map[string]regionMessage{

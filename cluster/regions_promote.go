@@ -282,7 +282,7 @@ func (rg *regions) sendOrders() (err error) {
 		}
 		if n.diskFailedAt != 0 { // the next call plans without it
 			*p = promotionState{}
-			return &region.Pending{WaitsFor: "another plan, as node " + rg.describe(n.id) + " " + successor.CannotSave.String()}
+			return &region.Pending{WaitsFor: "another plan, as the disk of node " + rg.describe(n.id) + " has failed"}
 		}
 		err = &region.Pending{WaitsFor: "node " + rg.describe(n.id) + " to take its slots"}
 		o := regionMessage{step: regionTake, token: uint64(p.counter), report: copyReport{boot: boot}}

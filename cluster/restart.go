@@ -77,7 +77,8 @@ func (m *Machine) tickRestartRecovery() {
 // followChoice waits, asks best to take over, or ends restart recovery.
 func (m *Machine) followChoice(choice successor.Decision, best *node) {
 	b, wait := &m.recovery, choice.Wait
-	waitsFor, warnAfter := wait.Describe(m.describe), m.cfg.recoveryWait() // most waits are short, as when a cluster starts
+	waitsFor := wait.Describe(m.describe)
+	warnAfter := m.cfg.recoveryWait() // most waits are short, as when a cluster starts
 	asked := m.nodes[b.heir]
 	passedOver := m.reportsData(asked) && (asked.impairment() != successor.Fit || b.attempts.failed(b.heir))
 	switch {
@@ -120,8 +121,8 @@ func (m *Machine) awaitInRecovery(waitsFor string, warnAfter time.Duration) {
 	}
 }
 
-// askHeir asks a replica to take over, again and again: an attempt may fail, and one that is under way is not disturbed.
-// wait says what is known to keep it from doing so.
+// askHeir asks a replica to take over, again and again: an attempt may fail, and one that is under way is not
+// disturbed. wait says what is known to keep it from doing so.
 func (m *Machine) askHeir(n *node, wait successor.Wait) {
 	b, set := &m.recovery, &m.self.rec.sync
 	electable := wait.Defect == successor.Sound && (set.members.hasID(n.id) || !m.doc.remote(n, m.self))
@@ -152,7 +153,8 @@ func (m *Machine) askHeir(n *node, wait successor.Wait) {
 		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d), but has diverged. Run CLUSTER FAILOVER FORCE on it to keep its data, "+
 			"or stop it to serve the local dataset", n.label(), offset, m.data.Offset)
 	case m.self.impairment() != successor.Fit && m.copies().compare(n) == recency.Same:
-		m.logf(LogWarning, "Replica %s has the same data, and this node is unfit to serve: requesting a failover to it", n.label())
+		m.logf(LogWarning, "Replica %s has the same data, and this node is unfit to serve: requesting a failover to it",
+			n.label())
 	default:
 		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d): requesting a failover to it", n.label(), offset, m.data.Offset)
 	}

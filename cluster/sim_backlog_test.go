@@ -92,6 +92,8 @@ func (d *slowDisks) write(n *simNode, v *slowDriver) {
 		case n.m != m:
 		case s.now < n.paused:
 			s.wait(n, written)
+		case n.server != nil && n.server.impaired == hungDisk:
+			s.after(50*time.Millisecond, written)
 		default:
 			s.save(n, &Save{Text: save.Text, Raft: raft, Sync: true})
 			v.backlog.Written(save)

@@ -125,6 +125,9 @@ func (s *sim) command(v *simServer, key int) {
 	r := simReply{key: key, atLeast: c.latest[key], write: kind < 4, checked: !c.unchecked && (kind < 4 || !c.staleReads && s.now >= v.n.displacedUntil), needs: commit.Unknown, losses: v.commits.Losses(), since: s.now}
 	r.checked = r.checked && v.n.m.doc.regions.Promotion >= c.promotion
 	if r.write {
+		if !v.impaired.takesWrites() {
+			return
+		}
 		if s.now < v.n.held || s.unsaved(v.n) && v.n.files.persistence == always || v.n.m.migration.outgoing.slots.Has(slotOfKey(key)) {
 			return
 		}

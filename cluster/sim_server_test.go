@@ -11,7 +11,11 @@ import (
 
 // simServer models the server around a machine: its keys, replication stream and held replies. Offsets count entries.
 type simServer struct {
-	diskError bool // see Data.DiskError
+	diskError  bool // see Data.DiskError
+	saveError  bool // see Data.SaveError
+	differs    bool // see Data.Differs
+	impaired   simImpairment
+	impairedAt time.Duration
 
 	n       *simNode
 	log     []simEntry
@@ -147,7 +151,8 @@ func (s *sim) finishLoad(v *simServer) {
 func (s *sim) refresh(n *simNode) {
 	if v := n.server; v != nil {
 		data := s.dataOf(v)
-		data.DiskError = v.diskError
+		data.DiskError, data.SaveError, data.Differs = v.diskError, v.saveError, v.differs
+		v.describeImpairment(&data, s.now)
 		n.m.SetData(data)
 		n.m.SetProgress(v.commits.Progress(s.now))
 	}
@@ -155,7 +160,8 @@ func (s *sim) refresh(n *simNode) {
 
 // applyView is the server's part in publishing a view.
 func (s *sim) applyView(n *simNode) {
-	if n.view.IsReplica() && (s.pilots != nil || s.validityFactor > 0) { // it may soon be a primary again
+	// It may soon be a primary again.
+	if n.view.IsReplica() && (s.pilots != nil || s.validityFactor > 0 || s.nodeTimeout > 0) {
 		n.held = 0
 	}
 	if v := n.server; v != nil {

@@ -41,8 +41,9 @@ type sim struct {
 	cpu         *sharedCPU  // nil: work takes no time, see sim_starvation_test.go
 	slow        *slowDisks  // nil: every save ends at once, see sim_backlog_test.go
 
-	validityFactor int    // Config.ValidityFactor of each start
-	activeRegion   string // Config.ActiveRegion of each start
+	nodeTimeout    time.Duration // of each start; 0: a second
+	validityFactor int           // Config.ValidityFactor of each start
+	activeRegion   string        // Config.ActiveRegion of each start
 
 	loadTime time.Duration // of a restarted primary, see sim_loading_test.go
 
@@ -223,7 +224,8 @@ func (s *sim) start(i int) {
 	}
 	s.loadShared(n, saved)
 	n.cfg = Config{
-		NodeTimeout: time.Second, Port: n.port, BusPort: n.port + 10000, RequireFullCoverage: true, AllowReplicaMigration: true,
+		NodeTimeout: cmp.Or(s.nodeTimeout, time.Second), Port: n.port, BusPort: n.port + 10000,
+		RequireFullCoverage: true, AllowReplicaMigration: true,
 		Migration: migration.Replicas{}, MigrationBarrier: 1, Databases: n.databases, Keyspace: n.keyspace,
 		Synchronous: s.synchronous, MinInSyncReplicas: s.minInSync, ValidityFactor: s.validityFactor,
 		Voters: s.voters, Zone: s.placeOf(n).zone, Witness: s.placeOf(n).witness,

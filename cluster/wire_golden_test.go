@@ -123,7 +123,7 @@ func TestGoldenMessages(t *testing.T) {
 	checkMessage(g, "ping/edited", h.append(nil, kindPing), h, parseHeartbeat)
 	h = heartbeat{copy: copyFlags{drained: drainedIntact}}
 	checkMessage(g, "ping/drained", h.append(nil, kindPing), h, parseHeartbeat)
-	h = heartbeat{copy: copyFlags{drained: drainedIntact, fitness: fitness{busy: true, refusesWrites: true, differs: true}}}
+	h = heartbeat{copy: copyFlags{drained: drainedIntact, fitness: fitness{true, true, true}}}
 	checkMessage(g, "ping/unfit", h.append(nil, kindPing), h, parseHeartbeat)
 	h = heartbeat{copy: copyFlags{drained: drainedDiffers}, voted: true, won: 0x5152, contested: []string{goldenA}}
 	checkMessage(g, "pong/drained-differs", h.append(nil, kindPong), h, parseHeartbeat)

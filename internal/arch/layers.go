@@ -39,7 +39,9 @@ var tools = []string{"internal/testing", "internal/arch"}
 var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "internal/testing/clients", "internal/testing/talks", "internal/testing/chaos", "internal/testing/s3server", "internal/testing/testserver"}
 
 // pure packages neither reach outside nor know the time.
-var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor", "internal/autopilot", "internal/archive/machine", "internal/sharedstate", "internal/datasafety/discard", "internal/datasafety/recency", "internal/indexstate", "internal/region", "internal/successor"}
+var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor", "internal/autopilot",
+	"internal/archive/machine", "internal/sharedstate", "internal/datasafety/discard", "internal/datasafety/recency",
+	"internal/indexstate", "internal/region", "internal/successor"}
 
 // impureRoots are the packages that do I/O, including everything below them. Pure packages must not import them.
 var impureRoots = []string{"net", "os", "plugin", "syscall", "log", "golang.org/x/sys", "golang.org/x/net",

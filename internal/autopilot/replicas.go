@@ -153,7 +153,8 @@ func (l *layout) retire() Step {
 		}
 		copies := filter(l.staying(h), synced)
 		if l.retiring(h.primary) && len(copies) > 0 {
-			return Step{Kind: Failover, Node: l.nextPrimary(copies), Target: h.primary.ID, Reason: label(h.primary) + " is retiring."}
+			reason := label(h.primary) + " is retiring."
+			return Step{Kind: Failover, Node: l.nextPrimary(copies), Target: h.primary.ID, Reason: reason}
 		}
 		if leaving := filter(h.replicas, l.retiring); len(leaving) > 0 && len(copies) >= l.wantedReplicas(h) {
 			return release(leaving[0], "It is retiring.")

@@ -133,7 +133,8 @@ func (s *State) chooseCopy(part *ShardPlan, name, shard string, copies []Copy) {
 		}
 		n := s.node(c.Node)
 		choice.Copies = append(choice.Copies, successor.Copy{
-			ID: c.Node, Data: c.Data, Complete: c.Serving, Defect: c.Defect, Impairment: n.Impairment, Mismatch: n.Mismatch,
+			ID: c.Node, Data: c.Data, Complete: c.Serving, Defect: c.Defect,
+			Impairment: n.Impairment, Mismatch: n.Mismatch,
 		})
 	}
 	if shard == "" {
@@ -151,7 +152,8 @@ func (s *State) chooseCopy(part *ShardPlan, name, shard string, copies []Copy) {
 	case d.Wait.Defect != successor.Sound:
 		part.Problem = "node " + s.Describe(id) + " " + d.Wait.Defect.String()
 	case former[id]: // they may have moved on since
-		part.Problem = "node " + s.Describe(id) + " last had their keys, but no node owns them now, as after CLUSTER FORGET of a primary"
+		part.Problem = "node " + s.Describe(id) +
+			" last had their keys, but no node owns them now, as after CLUSTER FORGET of a primary"
 	}
 	if id != "" {
 		part.Node, part.Lag = id, lags[id]

@@ -96,7 +96,9 @@ func absentMembers(list []*candidate) []*candidate {
 // covers reports whether c has all data of another copy. A later replication ID may have branched off before its end.
 func (c *candidate) covers(o *candidate) bool {
 	known := c.Presence == Reported && c.Impairment != Loading && !c.Data.Empty && !c.Data.Edited && !o.Data.Empty
-	return known && c.Data.ID == o.Data.ID && c.Data.Offset >= o.Data.Offset
+	// The primary's own IDs are an exception: each began with all acknowledged writes, and a complete copy lacks none.
+	continues := c.Primary && o.Complete && o.Data.Seen != 0 && c.Data.Seen > o.Data.Seen
+	return known && (c.Data.ID == o.Data.ID || continues) && c.Data.Offset >= o.Data.Offset
 }
 
 // admits reports whether a copy is a candidate, on any occasion but a Restart.
@@ -193,9 +195,11 @@ func (s Shard) obstacle(list []*candidate) Wait {
 		return Wait{}
 	case best.needsOperator && best.Impairment != CannotSave:
 		wait.Reason, wait.Command, wait.On = Unelectable, "CLUSTER FAILOVER TAKEOVER", best.ID
-	case best.Impairment >= NoProgress:
+	case best.Impairment == NoProgress, best.Impairment == CannotSave:
 		wait.Reason = Unfit
-		able := func(c *candidate) bool { return !c.Primary && c.Impairment < NoProgress && c.Defect == Sound }
+		able := func(c *candidate) bool {
+			return c != best && !c.Primary && c.Impairment != CannotSave && c.Defect == Sound
+		}
 		if next := first(list, able); next != nil {
 			wait.Command, wait.On = "CLUSTER FAILOVER TAKEOVER", next.ID
 		} else if at := slices.IndexFunc(s.Copies, func(c Copy) bool { return c.Primary }); at >= 0 {

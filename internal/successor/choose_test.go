@@ -97,6 +97,10 @@ func TestChoose(t *testing.T) {
 		{"a full disk loses a tie", asynchronous(Restart, at("p", 4), at("a", 5, is(CannotSave)), at("b", 5)), "ba", None, ""},
 		{"so does a lack of progress", asynchronous(Restart, at("p", 4), at("a", 5, is(NoProgress)), at("b", 5)), "ba", None, ""},
 		{
+			"a script may never end",
+			asynchronous(Restart, at("p", 4), at("a", 5, is(Busy)), at("b", 5, is(NoProgress))), "ba", Unfit, takeover + "a",
+		},
+		{
 			"older data needs an operator",
 			asynchronous(Restart, at("p", 4), at("a", 6, is(CannotSave)), at("b", 5)), "ab", Unfit, takeover + "b",
 		},
@@ -123,7 +127,10 @@ func TestChoose(t *testing.T) {
 		{"a stuck one", synchronous(Restart, at("p", 4), at("a", 6, intact, is(Busy)), at("b", 5, intact)), "ba", None, ""},
 		{"vouches for the same data", synchronous(Restart, at("p", 5), at("a", 5, intact, is(CannotSave))), "pa", None, ""},
 		{"not for less", synchronous(Restart, at("p", 4), at("a", 5, intact, is(Busy))), "a", Unfit, "SCRIPT KILL on a"},
-		{"nor for another ID", synchronous(Restart, at("p", 9, laterID), at("a", 5, intact, is(NoProgress))), "a", Unfit, "CLUSTER FORGET a on p"},
+		{"and for the primary's later ID", synchronous(Restart, at("p", 6, laterID), at("a", 5, intact, is(Busy))), "pa", None, ""},
+		{"once it has caught up", synchronous(Restart, at("p", 4, laterID), at("a", 5, intact, is(Busy))), "a", Unfit, "SCRIPT KILL on a"},
+		{"not for a replica's", synchronous(Restart, at("p", 3), at("a", 5, intact, is(Busy)), at("b", 9, laterID)), "a", Unfit, "SCRIPT KILL on a"},
+		{"nor for an unknown ID", synchronous(Restart, at("p", 9, otherID), at("a", 5, intact, is(NoProgress))), "a", Unfit, "CLUSTER FORGET a on p"},
 		{"nor for an edited file", synchronous(Restart, at("p", 9, edited), at("a", 5, intact, is(Busy))), "a", Unfit, "SCRIPT KILL on a"},
 		{"a diverged one vouches too", synchronous(Restart, at("p", 5), at("a", 5, intact, has(Diverged)), at("b", 0, member, silent)), "p", None, ""},
 		{"one without an offset", synchronous(Restart, at("p", 5), at("a", 0, intact, has(Missing))), "a", Unelectable, takeover + "a"},

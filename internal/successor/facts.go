@@ -71,9 +71,9 @@ type Impairment byte
 
 const (
 	Fit           Impairment = iota
+	NoProgress               // it was asked to take over, and has not done so in time
 	Busy                     // a script or a slow command holds it up
 	RefusesWrites            // it cannot write its AOF or its RDB file
-	NoProgress               // it was asked to take over, and has not done so in time
 	CannotSave               // it cannot save nodes.conf, so it cannot announce a new role
 	Loading                  // this restarted primary has not loaded its files yet
 )

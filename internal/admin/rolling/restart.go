@@ -163,12 +163,13 @@ func roleOf(n *topology.Node) string {
 
 // checkSpared returns an error if the cluster would not serve during the restart of a node.
 func (r *Restart) checkSpared(v *topology.View, n *topology.Node) error {
+	irreplaceable := roleOf(n) == "primary" && v.PlannedSuccessor(n) == nil
 	switch s := v.Voters(); {
 	case r.o.Force:
-	case roleOf(n) == "primary" && v.PlannedSuccessor(n) == nil && slices.ContainsFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Standby }):
+	case irreplaceable && slices.ContainsFunc(v.ReplicasOf(n.ID), func(r *topology.Node) bool { return r.Standby }):
 		return fmt.Errorf("%s has no replica in the active region, and a standby does not take over. Its slots would not be served while it restarts. "+
 			"Add a replica there, or accept that with --force", n.Addr)
-	case roleOf(n) == "primary" && v.PlannedSuccessor(n) == nil:
+	case irreplaceable:
 		return fmt.Errorf("%s has no replica, so its slots would not be served while it restarts, and its keys are lost unless it saves them. "+
 			"Add a replica, or accept that with --force", n.Addr)
 	case s.Fixed() && s.Votes(n.ID) && len(s.IDs) <= s.Quorum:

@@ -23,7 +23,8 @@ func (v *View) Successor(n *Node) *Node {
 		current := slices.ContainsFunc(replicas, func(o *Node) bool {
 			return sameID(o) && o.unlinkedFor != nil && o.defect() == successor.Sound
 		})
-		facts.Data = recency.Copy{ID: uint32(slices.IndexFunc(replicas, sameID)), Offset: r.Offset, Running: current, Latest: current}
+		id := uint32(slices.IndexFunc(replicas, sameID))
+		facts.Data = recency.Copy{ID: id, Offset: r.Offset, Running: current, Latest: current}
 		shard.Copies = append(shard.Copies, facts)
 	}
 	best := chosen(shard, replicas)
@@ -43,7 +44,9 @@ func (v *View) PlannedSuccessor(primary *Node) *Node {
 		facts, info := r.facts(), r.ReplicationInfo()
 		facts.Defect = successor.Sound // a replica of a working primary gets its data, and an empty shard has none
 		facts.Complete = client.InfoField(info, "master_link_status") == "up" && !OutOfSync(info)
-		facts.Crowding = len(v.Filter(func(p *Node) bool { return p != primary && p.Host == r.Host && !p.Replica() && !p.Slots.Empty() }))
+		facts.Crowding = len(v.Filter(func(p *Node) bool {
+			return p != primary && p.Host == r.Host && !p.Replica() && !p.Slots.Empty()
+		}))
 		shard.Copies = append(shard.Copies, facts)
 	}
 	return chosen(shard, replicas)
