@@ -128,7 +128,7 @@ func (m *Machine) restartedShard(own recency.Copy) successor.Shard {
 	listed := slices.Concat(set.members.all(), set.former.all())
 	for _, n := range m.order {
 		member := set.on() && hasID(listed, n.id)
-		if n == m.self || n.rec.Primary != m.self.id && !member && !m.mayFollow(n) {
+		if n == m.self || b.ignores(n) || n.rec.Primary != m.self.id && !member && !m.mayFollow(n) {
 			continue
 		}
 		facts := m.replicaAtRestart(n, own, member)

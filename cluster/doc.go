@@ -35,7 +35,7 @@
 //	openslots*.go             importing and migrating slots, which replicas inherit
 //	replica_migration.go      moving a spare replica to a primary that has lost its own
 //	restart*.go, files*.go    whether a restarted primary may serve; which of its data counts
-//	insync_loss.go            CLUSTER ACCEPTLOSS, which ends the wait for an absent member
+//	restart_loss.go           CLUSTER ACCEPTLOSS, which ends its wait for another node
 //	insync_proof.go           whether the files of a restarted member have every acknowledged write
 //	restart_early.go          when it fails over before it has loaded its data
 //	copies*.go                the facts for package successor; when a restarted replica may be elected

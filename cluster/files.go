@@ -158,7 +158,8 @@ func (m *Machine) trackUnsaved() {
 func (m *Machine) absentCopy(best *node) string {
 	c := m.copies()
 	absent := func(n *node) bool {
-		return n != nil && n.rec.Shard == m.self.rec.Shard && !m.reportsData(n) && !m.self.rec.sync.on()
+		return n != nil && n.rec.Shard == m.self.rec.Shard && !m.reportsData(n) && !m.self.rec.sync.on() &&
+			!m.recovery.ignores(n)
 	}
 	newest := c.local()
 	if best != nil {
@@ -168,21 +169,23 @@ func (m *Machine) absentCopy(best *node) string {
 	oldSnapshot := newest.Offset < m.files.finalSave.offset && (newest.Empty || !newest.Restored)
 	predecessor, stopped := m.nodes[m.self.rec.fence.replaced], m.nodes[m.files.finalSave.by]
 	mayBeIntact := func(n *node) bool {
-		return n.rec.Primary == m.self.id && !m.reportsData(n) && !c.replacedByEmptyNode(n)
+		return n.rec.Primary == m.self.id && !m.reportsData(n) && !c.replacedByEmptyNode(n) && !m.recovery.ignores(n)
 	}
+	var awaited *node
 	var why string
 	switch {
 	case m.files.unsaved && absent(predecessor) && !recentReplica:
-		why = "its former master " + m.describe(predecessor.id) + ", as its own AOF lacks data that it took over"
+		awaited, why = predecessor, "its former master %s, as its own AOF lacks data that it took over"
 	case oldSnapshot && absent(stopped) && !m.cfg.Autopilot.AcceptDataLoss && !c.replacedByEmptyNode(stopped):
-		why = "node " + m.describe(stopped.id) + ", which saved a newer RDB file at its shutdown"
+		awaited, why = stopped, "node %s, which saved a newer RDB file at its shutdown"
 	case newest.Edited && !m.cfg.Autopilot.AcceptDataLoss && slices.ContainsFunc(m.order, mayBeIntact):
-		replica := m.order[slices.IndexFunc(m.order, mayBeIntact)]
-		why = "replica " + m.describe(replica.id) + ", which may have an intact copy of this node's edited file"
+		awaited = m.order[slices.IndexFunc(m.order, mayBeIntact)]
+		why = "replica %s, which may have an intact copy of this node's edited file"
 	default:
 		return ""
 	}
-	return why + ": bring it back, or accept the loss with CLUSTER FORGET"
+	return fmt.Sprintf(why+": bring it back or, to accept the loss, run CLUSTER ACCEPTLOSS %s on %s",
+		m.describe(awaited.id), awaited.id, m.describe(m.self.id))
 }
 
 // shardPrimary is this node or its primary; nil if that is unknown.

@@ -28,6 +28,8 @@ type restartRecovery struct {
 	waitsFor string        // completes "waiting for"
 	warnAt   time.Duration // when that is logged
 	rival    string        // the replica whose data cannot be compared with this node's
+	blocked  bool          // it waits for a replica that has reported its data, but cannot take over
+	givenUp  []string      // see AcceptLoss
 	stalled  []string      // see SetStalled
 	early    earlyWait
 }
@@ -66,7 +68,7 @@ func (m *Machine) tickRestartRecovery() {
 	}
 	if len(choice.Candidates) > 0 && !m.self.rolledBack() {
 		if text := m.absentCopy(best); text != "" {
-			b.until = 0
+			b.until, b.blocked = 0, false
 			m.awaitInRecovery(text, 0)
 			return
 		}
@@ -79,6 +81,7 @@ func (m *Machine) followChoice(choice successor.Decision, best *node) {
 	b, wait := &m.recovery, choice.Wait
 	waitsFor := wait.Describe(m.describe)
 	warnAfter := m.cfg.recoveryWait() // most waits are short, as when a cluster starts
+	b.blocked = wait.Reason == successor.Unfit || wait.Reason == successor.Unelectable
 	asked := m.nodes[b.heir]
 	passedOver := m.reportsData(asked) && (asked.impairment() != successor.Fit || b.attempts.failed(b.heir))
 	switch {

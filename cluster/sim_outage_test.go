@@ -270,8 +270,8 @@ func (o *outage) runCommand(n *simNode, words []string) {
 	switch words[1] {
 	case "FAILOVER":
 		o.must(o.failover(n, FailoverTakeover))
-	case "FORGET":
-		o.call(n, func(m *Machine) { o.must(m.Forget(o.now, words[2])) })
+	case "ACCEPTLOSS":
+		o.call(n, func(m *Machine) { o.must(m.AcceptLoss(o.now, words[2:])) })
 	default:
 		o.fatalf("the simulation does not know the command %v", words)
 	}

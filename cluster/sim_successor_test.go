@@ -84,6 +84,21 @@ func TestRestartDoesNotPreferOlderData(t *testing.T) {
 	o.expectServer(unfit)
 }
 
+// The replica is a voter, so CLUSTER FORGET would refuse it.
+func TestAcceptLossGivesUpAnUnfitReplica(t *testing.T) {
+	inBothModes(t, func(t *testing.T, synchronous bool) {
+		o := outageOf(withWitness.build(t, 1, 3, true), synchronous)
+		p, r := o.nodes[0], o.nodes[1]
+		o.impair(r, fullDisk)
+		o.killAndRestart(p, 0.5)
+		require.Error(t, p.m.AcceptLoss(o.now, []string{o.nodes[2].id()}))
+		o.run(outageBound)
+		require.Nil(t, o.primaryOf(0))
+		o.followWaits()
+		o.expectServer(p)
+	})
+}
+
 // The only replica has been asked, and has had writes paused, when its disk turns out to hang or to be full.
 func TestRestartedPrimaryServesBesideAnUnfitReplica(t *testing.T) {
 	testrun.Tier2(t)

@@ -181,7 +181,7 @@ func clusterGetKeys(c *Ctx) {
 func clusterHelp(c *Ctx) {
 	c.W.Help("CLUSTER", []string{
 		"ACCEPTLOSS <node-id> [<node-id> ...]",
-		"    Let this restarted master serve without in-sync replicas that are lost.",
+		"    Let this restarted master serve without nodes that may have newer data.",
 		"ACCEPTROLLBACK",
 		"    Let all nodes that were started from old copies of their directories continue.",
 		"ADDSLOTS <slot> [<slot> ...]",

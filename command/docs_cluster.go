@@ -5,7 +5,7 @@ var clusterDocs = map[string]doc{
 	"asking":  {since: "3.0.0", summary: "Allows the next command to access an importing slot, after an ASK redirection."},
 	"cluster": {since: "3.0.0", complexity: "depends on the subcommand", summary: "Inspects and manages the cluster."},
 	"cluster|acceptloss": {since: "7.2.0", complexity: "O(N), N the nodes given",
-		summary: "Lets a restarted master serve without in-sync replicas that are lost.", args: "node-id..."},
+		summary: "Lets a restarted master serve without nodes that may have newer data.", args: "node-id..."},
 	"cluster|acceptrollback":        {since: "7.2.0", complexity: "O(N), N the nodes", summary: "Lets the nodes that were started from old copies of their directories continue."},
 	"cluster|addslots":              {since: "3.0.0", complexity: "O(N), N the slots", summary: "Assigns slots to the node.", args: "slot:int..."},
 	"cluster|addslotsrange":         {since: "7.0.0", complexity: "O(N), N the slots", summary: "Assigns ranges of slots to the node.", args: "range{start-slot:int end-slot:int}..."},

@@ -73,7 +73,8 @@ func TestOneCommandEndsTheWaitForALostVoter(t *testing.T) {
 		return len(commands) == 1 && strings.Contains(commands[0], "ACCEPTLOSS")
 	}, "check prints only that command")
 	command := strings.TrimSpace(commands[0])
-	require.Contains(t, call(addrs[primary], "INFO replication"), command[strings.Index(command, "CLUSTER ACCEPTLOSS"):])
+	advised := command[strings.Index(command, "CLUSTER ACCEPTLOSS"):]
+	require.Contains(t, call(addrs[primary], "INFO replication"), advised)
 
 	status, output = tool("cluster scale --yes --remove " + lost)
 	require.NotZero(t, status)

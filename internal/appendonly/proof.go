@@ -99,7 +99,8 @@ func (l *Load) readProof() {
 	if l.proof, err = file.verify(l.place, l.edited); err == nil {
 		return
 	}
-	l.a.log.Warning("The AOF may lack acknowledged writes: %v. Restart recovery does not rely on it", config.Reason(err))
+	l.a.log.Warning("The AOF may lack acknowledged writes: %v. Restart recovery does not rely on it",
+		config.Reason(err))
 	if err := file.remove(); err != nil {
 		l.a.log.Warning("Cannot remove %s: %v", file.path, config.Reason(err))
 	}

@@ -107,7 +107,8 @@ func (p *proofFile) verify(end aof.Place, edited bool) (commit.Proof, error) {
 	case end.ID == "":
 		return "", errtext.Wording("it has no replication offset")
 	case end.Offset < record.offset:
-		return "", errtext.Phrase("it ends at replication offset %d, but was synced up to %d", end.Offset, record.offset)
+		return "", errtext.Phrase("it ends at replication offset %d, but was synced up to %d",
+			end.Offset, record.offset)
 	}
 	return record.members, nil
 }

@@ -203,7 +203,7 @@ func (s Shard) obstacle(list []*candidate) Wait {
 		if next := first(list, able); next != nil {
 			wait.Command, wait.On = "CLUSTER FAILOVER TAKEOVER", next.ID
 		} else if at := slices.IndexFunc(s.Copies, func(c Copy) bool { return c.Primary }); at >= 0 {
-			wait.Command, wait.On = "CLUSTER FORGET "+best.ID, s.Copies[at].ID
+			wait.Command, wait.On = "CLUSTER ACCEPTLOSS "+best.ID, s.Copies[at].ID
 		}
 	case best.Impairment == Busy:
 		wait.Reason, wait.Command, wait.On = Unfit, "SCRIPT KILL", best.ID

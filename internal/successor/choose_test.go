@@ -16,7 +16,8 @@ type trait func(*Copy)
 
 // at is a running node whose data ends at an offset. The restarted primary is called p.
 func at(id string, offset int64, traits ...trait) Copy {
-	c := Copy{ID: id, Primary: id == "p", Data: recency.Copy{ID: 1, Seen: 1, Offset: offset, Empty: offset == 0, Running: true}}
+	c := Copy{ID: id, Primary: id == "p"}
+	c.Data = recency.Copy{ID: 1, Seen: 1, Offset: offset, Empty: offset == 0, Running: true}
 	for _, apply := range traits {
 		apply(&c)
 	}
@@ -79,61 +80,129 @@ func TestChoose(t *testing.T) {
 		{"and only a tie", asynchronous(Election, at("a", 5), at("b", 6, is(Busy))), "ba", Unfit, "SCRIPT KILL on b"},
 		{"a mismatch loses a tie", asynchronous(Election, at("a", 5, mismatch), at("b", 5)), "ba", None, ""},
 		{"and only a tie", asynchronous(Election, at("a", 5), at("b", 6, mismatch)), "ba", None, ""},
-		{"members are equally new", synchronous(Election, at("a", 6, intact, mismatch), at("b", 5, intact)), "ba", None, ""},
+		{
+			"members are equally new",
+			synchronous(Election, at("a", 6, intact, mismatch), at("b", 5, intact)), "ba", None, "",
+		},
 		{"only members stand", synchronous(Election, at("a", 6), at("b", 5, intact)), "b", None, ""},
 		{"files lose a tie", asynchronous(Election, at("a", 5, files), at("b", 5, mismatch)), "ba", None, ""},
-		{"indexes, then zones", asynchronous(Election, at("a", 5, building), at("b", 5, crowded), at("c", 5)), "cba", None, ""},
+		{
+			"indexes, then zones",
+			asynchronous(Election, at("a", 5, building), at("b", 5, crowded), at("c", 5)), "cba", None, "",
+		},
 		{
 			"nobody waits for those that cannot stand",
-			asynchronous(Election, at("a", 9, declines), at("b", 9, standby), at("c", 9, is(CannotSave)), at("d", 5)), "d", None, "",
+			asynchronous(Election, at("a", 9, declines), at("b", 9, standby), at("c", 9, is(CannotSave)), at("d", 5)),
+			"d", None, "",
 		},
 
 		{"the primary keeps a tie", asynchronous(Restart, at("p", 5), at("a", 5)), "p", None, ""},
-		{"unless it is unfit", asynchronous(Restart, at("p", 5, is(CannotSave)), at("a", 5), at("b", 4)), "ap", None, ""},
+		{
+			"unless it is unfit",
+			asynchronous(Restart, at("p", 5, is(CannotSave)), at("a", 5), at("b", 4)), "ap", None, "",
+		},
 		{
 			"and no replica is better off",
-			asynchronous(Restart, at("p", 5, is(Loading)), at("a", 5, is(Busy)), at("b", 5, declines), at("c", 5, mismatch)), "p", None, "",
+			asynchronous(Restart, at("p", 5, is(Loading)), at("a", 5, is(Busy)), at("b", 5, declines),
+				at("c", 5, mismatch)),
+			"p", None, "",
 		},
-		{"a full disk loses a tie", asynchronous(Restart, at("p", 4), at("a", 5, is(CannotSave)), at("b", 5)), "ba", None, ""},
-		{"so does a lack of progress", asynchronous(Restart, at("p", 4), at("a", 5, is(NoProgress)), at("b", 5)), "ba", None, ""},
+		{
+			"a full disk loses a tie",
+			asynchronous(Restart, at("p", 4), at("a", 5, is(CannotSave)), at("b", 5)), "ba", None, "",
+		},
+		{
+			"so does a lack of progress",
+			asynchronous(Restart, at("p", 4), at("a", 5, is(NoProgress)), at("b", 5)), "ba", None, "",
+		},
 		{
 			"a script may never end",
-			asynchronous(Restart, at("p", 4), at("a", 5, is(Busy)), at("b", 5, is(NoProgress))), "ba", Unfit, takeover + "a",
+			asynchronous(Restart, at("p", 4), at("a", 5, is(Busy)), at("b", 5, is(NoProgress))),
+			"ba", Unfit, takeover + "a",
 		},
 		{
 			"older data needs an operator",
 			asynchronous(Restart, at("p", 4), at("a", 6, is(CannotSave)), at("b", 5)), "ab", Unfit, takeover + "b",
 		},
-		{"also the primary's", asynchronous(Restart, at("p", 4), at("a", 6, is(CannotSave))), "a", Unfit, "CLUSTER FORGET a on p"},
-		{"a divergence loses a tie", asynchronous(Restart, at("p", 4), at("a", 5, has(Diverged)), at("b", 5)), "ba", None, ""},
+		{
+			"also the primary's",
+			asynchronous(Restart, at("p", 4), at("a", 6, is(CannotSave))), "a", Unfit, "CLUSTER ACCEPTLOSS a on p",
+		},
+		{
+			"a divergence loses a tie",
+			asynchronous(Restart, at("p", 4), at("a", 5, has(Diverged)), at("b", 5)), "ba", None, "",
+		},
 		{
 			"and only a tie",
 			asynchronous(Restart, at("p", 4), at("a", 6, has(Diverged)), at("b", 5)), "ab", Unelectable, takeover + "a",
 		},
 		{"a standby loses a tie", asynchronous(Restart, at("p", 4), at("a", 5, standby), at("b", 5)), "ba", None, ""},
 		{"obsolete data does not count", asynchronous(Restart, at("p", 4), at("a", 9, has(Obsolete))), "p", None, ""},
-		{"a starting replica", asynchronous(Restart, at("p", 4), at("a", 0, starting), at("b", 5)), "b", StartingReplica, ""},
+		{
+			"a starting replica",
+			asynchronous(Restart, at("p", 4), at("a", 0, starting), at("b", 5)), "b", StartingReplica, "",
+		},
 		{"a silent one", patient(asynchronous(Restart, at("p", 4), at("a", 0, silent))), "p", SilentReplica, ""},
 		{"is given up", asynchronous(Restart, at("p", 4), at("a", 0, silent)), "p", None, ""},
-		{"a needless standby", asynchronous(Restart, at("p", 4), at("a", 0, starting, standby), at("b", 5, latest)), "b", None, ""},
+		{
+			"a needless standby",
+			asynchronous(Restart, at("p", 4), at("a", 0, starting, standby), at("b", 5, latest)), "b", None, "",
+		},
 		{"unrelated files", asynchronous(Restart, at("p", 4), at("a", 9, otherID)), "p", Undecided, takeover + "a"},
 		{"a rollback", asynchronous(Restart, at("p", 4, has(RolledBack)), at("a", 5)), "a", None, ""},
 		{
 			"of all nodes",
-			asynchronous(Restart, at("p", 4, has(RolledBack)), at("a", 5, has(RolledBack))), "", Rollback, "CLUSTER ACCEPTROLLBACK on p",
+			asynchronous(Restart, at("p", 4, has(RolledBack)), at("a", 5, has(RolledBack))),
+			"", Rollback, "CLUSTER ACCEPTROLLBACK on p",
 		},
 
-		{"an intact member", synchronous(Restart, at("p", 9), at("a", 0, member, silent), at("b", 5, intact)), "bp", None, ""},
-		{"a stuck one", synchronous(Restart, at("p", 4), at("a", 6, intact, is(Busy)), at("b", 5, intact)), "ba", None, ""},
-		{"vouches for the same data", synchronous(Restart, at("p", 5), at("a", 5, intact, is(CannotSave))), "pa", None, ""},
-		{"not for less", synchronous(Restart, at("p", 4), at("a", 5, intact, is(Busy))), "a", Unfit, "SCRIPT KILL on a"},
-		{"and for the primary's later ID", synchronous(Restart, at("p", 6, laterID), at("a", 5, intact, is(Busy))), "pa", None, ""},
-		{"once it has caught up", synchronous(Restart, at("p", 4, laterID), at("a", 5, intact, is(Busy))), "a", Unfit, "SCRIPT KILL on a"},
-		{"not for a replica's", synchronous(Restart, at("p", 3), at("a", 5, intact, is(Busy)), at("b", 9, laterID)), "a", Unfit, "SCRIPT KILL on a"},
-		{"nor for an unknown ID", synchronous(Restart, at("p", 9, otherID), at("a", 5, intact, is(NoProgress))), "a", Unfit, "CLUSTER FORGET a on p"},
-		{"nor for an edited file", synchronous(Restart, at("p", 9, edited), at("a", 5, intact, is(Busy))), "a", Unfit, "SCRIPT KILL on a"},
-		{"a diverged one vouches too", synchronous(Restart, at("p", 5), at("a", 5, intact, has(Diverged)), at("b", 0, member, silent)), "p", None, ""},
-		{"one without an offset", synchronous(Restart, at("p", 5), at("a", 0, intact, has(Missing))), "a", Unelectable, takeover + "a"},
+		{
+			"an intact member",
+			synchronous(Restart, at("p", 9), at("a", 0, member, silent), at("b", 5, intact)), "bp", None, "",
+		},
+		{
+			"a stuck one",
+			synchronous(Restart, at("p", 4), at("a", 6, intact, is(Busy)), at("b", 5, intact)), "ba", None, "",
+		},
+		{
+			"vouches for the same data",
+			synchronous(Restart, at("p", 5), at("a", 5, intact, is(CannotSave))), "pa", None, "",
+		},
+		{
+			"not for less",
+			synchronous(Restart, at("p", 4), at("a", 5, intact, is(Busy))), "a", Unfit, "SCRIPT KILL on a",
+		},
+		{
+			"and for the primary's later ID",
+			synchronous(Restart, at("p", 6, laterID), at("a", 5, intact, is(Busy))), "pa", None, "",
+		},
+		{
+			"once it has caught up",
+			synchronous(Restart, at("p", 4, laterID), at("a", 5, intact, is(Busy))), "a", Unfit, "SCRIPT KILL on a",
+		},
+		{
+			"not for a replica's",
+			synchronous(Restart, at("p", 3), at("a", 5, intact, is(Busy)), at("b", 9, laterID)),
+			"a", Unfit, "SCRIPT KILL on a",
+		},
+		{
+			"nor for an unknown ID",
+			synchronous(Restart, at("p", 9, otherID), at("a", 5, intact, is(NoProgress))),
+			"a", Unfit, "CLUSTER ACCEPTLOSS a on p",
+		},
+		{
+			"nor for an edited file",
+			synchronous(Restart, at("p", 9, edited), at("a", 5, intact, is(Busy))), "a", Unfit, "SCRIPT KILL on a",
+		},
+		{
+			"a diverged one vouches too",
+			synchronous(Restart, at("p", 5), at("a", 5, intact, has(Diverged)), at("b", 0, member, silent)),
+			"p", None, "",
+		},
+		{
+			"one without an offset",
+			synchronous(Restart, at("p", 5), at("a", 0, intact, has(Missing))), "a", Unelectable, takeover + "a",
+		},
 		{
 			"an absent member",
 			synchronous(Restart, at("p", 5), at("a", 5, member), at("b", 0, member, silent)),
@@ -194,24 +263,48 @@ func TestChoose(t *testing.T) {
 			synchronous(Restart, at("p", 5, proven), at("a", 5, proven, otherID), at("b", 0, member, silent)),
 			"", AbsentMember, "CLUSTER ACCEPTLOSS b on p",
 		},
-		{"all have restarted", synchronous(Restart, at("p", 4), at("a", 5, member), at("b", 6, member)), "ba", None, ""},
+		{
+			"all have restarted",
+			synchronous(Restart, at("p", 4), at("a", 5, member), at("b", 6, member)), "ba", None, "",
+		},
 		{"a non-member has more", synchronous(Restart, at("p", 4), at("a", 5, member), at("b", 6)), "ba", None, ""},
-		{"or only a later ID", synchronous(Restart, at("p", 4), at("a", 6, member), at("b", 5, laterID)), "a", None, ""},
+		{
+			"or only a later ID",
+			synchronous(Restart, at("p", 4), at("a", 6, member), at("b", 5, laterID)), "a", None, "",
+		},
 		{"a standby has more", synchronous(Restart, at("p", 4), at("a", 5, standby)), "a", Unelectable, takeover + "a"},
 
-		{"a small lag costs nothing", asynchronous(Handover, at("a", 6, complete, building), at("b", 5, complete)), "ba", None, ""},
-		{"a large one would", asynchronous(Handover, at("a", 6, complete, is(RefusesWrites)), at("b", 5)), "ab", None, ""},
-		{"a disk error", synchronous(Handover, at("a", 6, intact, is(RefusesWrites)), at("b", 5, intact), at("c", 9)), "ba", None, ""},
+		{
+			"a small lag costs nothing",
+			asynchronous(Handover, at("a", 6, complete, building), at("b", 5, complete)), "ba", None, "",
+		},
+		{
+			"a large one would",
+			asynchronous(Handover, at("a", 6, complete, is(RefusesWrites)), at("b", 5)), "ab", None, "",
+		},
+		{
+			"a disk error",
+			synchronous(Handover, at("a", 6, intact, is(RefusesWrites)), at("b", 5, intact), at("c", 9)),
+			"ba", None, "",
+		},
 		{"no copy", asynchronous(Handover, at("a", 0), at("b", 5, standby), at("c", 5, has(Diverged))), "", None, ""},
 		{
 			"an order overrides cluster-replica-no-failover",
-			asynchronous(Manual, at("a", 0, complete, is(Busy)), at("b", 0, complete, declines), at("c", 0, complete, crowded)), "cba", None, "",
+			asynchronous(Manual, at("a", 0, complete, is(Busy)), at("b", 0, complete, declines),
+				at("c", 0, complete, crowded)),
+			"cba", None, "",
 		},
 
-		{"a defect comes last", asynchronous(Takeover, at("a", 9, has(Missing)), at("b", 9, has(Diverged)), at("c", 5)), "cba", None, ""},
+		{
+			"a defect comes last",
+			asynchronous(Takeover, at("a", 9, has(Missing)), at("b", 9, has(Diverged)), at("c", 5)), "cba", None, "",
+		},
 		{"a serving primary", asynchronous(Takeover, at("a", 5), at("b", 5, complete)), "ba", None, ""},
 		{"that is unfit", asynchronous(Takeover, at("a", 5, complete, is(CannotSave)), at("b", 5)), "ba", None, ""},
-		{"or alone has the data", asynchronous(Takeover, at("a", 6, is(CannotSave)), at("b", 5)), "ab", Unfit, takeover + "b"},
+		{
+			"or alone has the data",
+			asynchronous(Takeover, at("a", 6, is(CannotSave)), at("b", 5)), "ab", Unfit, takeover + "b",
+		},
 	} {
 		d := c.shard.Choose()
 		require.Equal(t, c.candidates, strings.Join(d.Candidates, ""), c.name)
@@ -257,7 +350,7 @@ func TestRemedyFindsTheCommandOfAWait(t *testing.T) {
 		{Reason: Undecided, Node: a, Command: "CLUSTER FAILOVER TAKEOVER", On: a},
 		{Reason: Unfit, Node: a, Impairment: Busy, Command: "SCRIPT KILL", On: a},
 		{Reason: AbsentMember, Node: a, Command: "CLUSTER ACCEPTLOSS " + a + " " + b, On: b},
-		{Reason: Unfit, Node: a, Impairment: CannotSave, Command: "CLUSTER FORGET " + a, On: b},
+		{Reason: Unfit, Node: a, Impairment: CannotSave, Command: "CLUSTER ACCEPTLOSS " + a, On: b},
 		{Reason: Unfit, Node: a, Impairment: CannotSave},
 		{Reason: Unelectable, Node: a, Defect: Diverged, Command: "CLUSTER FAILOVER TAKEOVER", On: a},
 	} {

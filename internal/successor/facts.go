@@ -30,8 +30,9 @@ type Shard struct {
 type Copy struct {
 	ID   string
 	Data recency.Copy
-	// Complete means that the node has every acknowledged write, or gets it before it takes over. That holds for a member
-	// of the in-sync set that has not restarted, a serving primary, and a current replica of a primary that pauses writes.
+	// Complete means that the node has every acknowledged write, or gets it before it takes over. That holds for a
+	// member of the in-sync set that has not restarted, a serving primary, and a current replica of a primary that
+	// pauses writes.
 	Complete bool
 	Defect   Defect
 	// Mismatch means that the data has failed a verification. That does not say which copy is right.

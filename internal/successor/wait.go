@@ -55,7 +55,8 @@ var impairmentTexts = [...]string{
 // String completes a sentence that begins with the node.
 func (i Impairment) String() string { return impairmentTexts[i] }
 
-// Describe completes "waiting for", and ends with the remedy. name describes the node with an ID, and begins with that ID.
+// Describe completes "waiting for", and ends with the remedy. name describes the node with an ID, and begins with that
+// ID.
 func (w Wait) Describe(name func(id string) string) string {
 	node, run := name(w.Node), fmt.Sprintf("run %s on %s", w.Command, name(w.On))
 	switch w.Reason {
@@ -65,7 +66,8 @@ func (w Wait) Describe(name func(id string) string) string {
 	case Rollback:
 		return "a current replica, as this node " + RolledBack.String() + ". To continue without one, " + run
 	case StartingReplica:
-		return "replica " + node + " to load its data or to answer, as it may have newer data. To go on without it, stop it"
+		return "replica " + node + " to load its data or to answer, as it may have newer data. " +
+			"To go on without it, stop it"
 	case SilentReplica:
 		return "replica " + node + " to describe its data"
 	case Undecided:
@@ -86,7 +88,8 @@ func (w Wait) Describe(name func(id string) string) string {
 		} else if w.Defect != Sound {
 			text = "replica " + node + ", which has newer data but " + w.Defect.String()
 		}
-		return "a decision about " + text + ". To discard its data, use CLUSTER FORGET. To keep it, " + run
+		return "a decision about " + text +
+			". To discard its data, use CLUSTER ACCEPTLOSS " + w.Node + " on this node. To keep it, " + run
 	}
 	return ""
 }

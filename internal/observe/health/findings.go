@@ -78,7 +78,7 @@ func (f *Facts) judgeService(l *findings) {
 		l.add(Recovering, "", "has restarted, and is waiting for %s.", f.RecoveryWaitsFor)
 	case f.Recovering && f.WaitsFor == "":
 		l.add(Recovering, "", "has restarted, and does not serve until it knows that no other node of its shard has newer data. If this lasts, "+
-			"its log names the node that it waits for. Start that node, or accept the loss of its data with CLUSTER FORGET.")
+			"its log names the node that it waits for, and the remedy.")
 	}
 	if f.FunctionBusy {
 		l.add(ScriptBusy, "FUNCTION KILL", "replies BUSY because a function has exceeded busy-reply-threshold. A function that has written must finish, "+
