@@ -11,17 +11,24 @@ import (
 func (c *Cluster) Admin(args ...string) string {
 	c.t.Helper()
 	c.tell("cluster %s", strings.Join(args, " "))
+	out, err := c.tryAdmin(args...)
+	if err != nil {
+		c.t.Fatalf("cluster %q: %v\n%s", args, err, out)
+	}
+	return out
+}
+
+// tryAdmin is like Admin for a subcommand that may fail. It confirms whatever the subcommand asks.
+func (c *Cluster) tryAdmin(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*Patience)
 	defer cancel()
 	command := exec.CommandContext(ctx, c.Server.Path, append([]string{"cluster"}, args...)...)
 	if c.Tenants {
 		command.Env = append(os.Environ(), "REDISCLI_AUTH="+Password)
 	}
+	command.Stdin = strings.NewReader("yes\n")
 	out, err := command.CombinedOutput()
-	if err != nil {
-		c.t.Fatalf("cluster %q: %v\n%s", args, err, out)
-	}
-	return string(out)
+	return string(out), err
 }
 
 // ScaleOut adds a shard with add-node and rebalance. No load can start afterwards, because loads expect the initial slot ranges.

@@ -29,6 +29,7 @@ type Plan struct {
 	Synchronous bool          // cluster-durability sync
 	Plain       bool          // clients send no WAIT, and trust every reply
 	Settings    bool          // each node includes a file with directives, see Restarts
+	Volumes     bool          // each node keeps its files on a small file system of its own, which can be filled
 	Inside      []string      // a command that runs the server, see testserver.Options; not with Apart
 	Voters      int           // cluster-voters
 	Witnesses   int           // nodes with cluster-witness yes, after all others
@@ -40,6 +41,7 @@ type Plan struct {
 	Releases map[string]testserver.Binary // what some nodes run instead of Server, by their names
 	hostArgs func(host) []string          // more directives for the node on a host; may be nil
 
+	piloted      bool // the autopilot forms the cluster, with the first node as its seed; needs Apart
 	allowsChains bool // the cluster is whole even if a replica replicates another replica
 }
 
@@ -59,7 +61,8 @@ type Cluster struct {
 	voters  int     // how many fixed voters there should be now
 	active  string  // the region that should be active now; "" without Standbys
 	tenants []Tenant
-	removed bool // CLUSTER VOTERS REMOVE has excluded a node
+	disks   hangingDisks // works only after holdSyncs
+	removed bool         // CLUSTER VOTERS REMOVE has excluded a node
 }
 
 // Start starts a cluster, which lives until the end of the test, and returns when it is whole. If the test failed, everything that the
@@ -144,6 +147,10 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		c.must(os.WriteFile(file, nil, 0o644))
 		opts.Args = append(opts.Args, "--include", file)
 	}
+	if c.Volumes {
+		c.mountVolume(volumeIn(opts.Dir))
+		opts.Args = append(opts.Args, "--dir", volumeIn(opts.Dir))
+	}
 	if c.Apart {
 		h, err := newHost()
 		c.must(err)
@@ -153,6 +160,12 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 			c.must(h.useCubic())
 		}
 		c.hosts = append(c.hosts, h)
+		if c.piloted {
+			opts.Port = nodePort
+			opts.Args = append(opts.Args, "--cluster-autopilot", "yes", "--cluster-shards", strconv.Itoa(c.Primaries),
+				"--cluster-replicas", strconv.Itoa(c.Replicas),
+				"--cluster-seeds", fmt.Sprintf("%s:%d", c.hosts[0].addr, nodePort))
+		}
 		if c.hostArgs != nil {
 			opts.Args = append(opts.Args, c.hostArgs(h)...)
 		}

@@ -32,6 +32,10 @@
 //
 // A Schedule (schedule.go) stops, kills and starts the nodes of one asynchronous shard, in the same way for clusternode and Redis.
 //
+// An OutageRound (outage_judge.go) impairs a node that stays alive (impairments.go), and adds crashes, restarts and
+// partitions. PlayOutage (outage.go) requires that the shard then accepts writes by itself if it has a good copy, and
+// otherwise after the advice of `cluster check` (outage_operator.go). ROUNDS is how many rounds are drawn.
+//
 // A Plan with Voters has fixed voters (voters.go), and more scenes: changes of the voters, faults of a witness, and the loss of a zone
 // (voter_scenes.go).
 //

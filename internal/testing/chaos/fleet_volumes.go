@@ -17,26 +17,29 @@ func volumeIn(dir string) string { return filepath.Join(dir, "data") }
 func (f *Fleet) volume(pod int) string { return volumeIn(f.dir(pod)) }
 
 // MountVolume gives a node that has never run a small file system of its own, which FillVolume can fill.
-func (f *Fleet) MountVolume(pod int) {
-	volume := f.volume(pod)
-	f.c.must(os.MkdirAll(volume, 0o755))
-	f.c.must(tool("", "mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", volume))
-	f.c.t.Cleanup(func() {
-		if f.c.t.Failed() {
-			f.c.must(os.CopyFS(volume+".final", os.DirFS(volume)))
+func (f *Fleet) MountVolume(pod int) { f.c.mountVolume(f.volume(pod)) }
+
+func (c *Cluster) mountVolume(volume string) {
+	c.must(os.MkdirAll(volume, 0o755))
+	c.must(tool("", "mount", "-t", "tmpfs", "-o", "size=32m", "tmpfs", volume))
+	c.t.Cleanup(func() {
+		if c.t.Failed() {
+			c.must(os.CopyFS(volume+".final", os.DirFS(volume)))
 		}
-		f.c.must(tool("", "umount", "--lazy", volume))
+		c.must(tool("", "umount", "--lazy", volume))
 	})
 }
 
 // FillVolume uses up the space of a volume that MountVolume has made, until free is called.
-func (f *Fleet) FillVolume(pod int) (free func()) {
-	filler := filepath.Join(f.volume(pod), "filler")
+func (f *Fleet) FillVolume(pod int) (free func()) { return f.c.fillVolume(f.volume(pod)) }
+
+func (c *Cluster) fillVolume(volume string) (free func()) {
+	filler, owner := filepath.Join(volume, "filler"), filepath.Base(filepath.Dir(volume))
 	if err := os.WriteFile(filler, make([]byte, 33<<20), 0o644); !errors.Is(err, syscall.ENOSPC) {
-		f.c.t.Fatalf("the volume of pod-%d did not fill up: %v", pod, err)
+		c.t.Fatalf("the volume of %s did not fill up: %v", owner, err)
 	}
-	f.c.tell("the volume of pod-%d is full", pod)
-	return func() { f.c.must(os.Remove(filler)) }
+	c.tell("the volume of %s is full", owner)
+	return func() { c.must(os.Remove(filler)) }
 }
 
 // LoseVolume deletes the files of a stopped node.

@@ -142,6 +142,19 @@ func launchOnce(bin Binary, opts Options) (*Server, error) {
 
 // run starts the process and waits for its first PONG.
 func (s *Server) run() error {
+	if err := s.Spawn(); err != nil {
+		return err
+	}
+	if err := s.awaitPong(s.ready); err != nil {
+		text := tail(s.Log(), 20)
+		s.Kill()
+		return fmt.Errorf("%w\n%s", err, text)
+	}
+	return nil
+}
+
+// Spawn is like Restart, but does not wait until the server has loaded its data.
+func (s *Server) Spawn() error {
 	log, err := os.OpenFile(s.logPath(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
@@ -159,11 +172,6 @@ func (s *Server) run() error {
 		s.waitErr = cmd.Wait()
 		close(exited)
 	}(s.cmd)
-	if err := s.awaitPong(s.ready); err != nil {
-		text := tail(s.Log(), 20)
-		s.Kill()
-		return fmt.Errorf("%w\n%s", err, text)
-	}
 	return nil
 }
 
