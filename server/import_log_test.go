@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
+	"clusternode/internal/vfs"
 	"clusternode/slots"
 )
 
@@ -35,7 +36,7 @@ func startImport(t *testing.T, count int, directives ...string) (nodes []*restar
 
 func (n *restartable) importLog() string { return n.s.cfg.Path("dbfilename") + ".import-log" }
 
-func (n *restartable) restartOn(t *testing.T, fs *stallfs.FS) {
+func (n *restartable) restartOn(t *testing.T, fs vfs.FS) {
 	n.s.Close()
 	n.testNode = startNodeOn(t, fs, false, n.args...)
 	n.testClient = n.dial()
@@ -168,6 +169,19 @@ func TestStartAfterAnImport(t *testing.T) {
 		require.NoDirExists(t, target.importLog())
 		require.Equal(t, ":2", target.retainedKeys(t, "yes"))
 	})
+	t.Run("with the RDB file of before the last save", func(t *testing.T) {
+		_, target := crashed(t)
+		dump := target.s.cfg.Path("dbfilename")
+		backup, err := os.ReadFile(dump)
+		require.NoError(t, err)
+		target.start(t)
+		target.eventually(t, "+OK", "SET", "a", "mistake")
+		require.Equal(t, "+OK", target.do("SAVE"))
+		target.s.Close()
+		require.NoError(t, os.WriteFile(dump, backup, 0o644))
+		target.start(t)
+		target.eventually(t, `$"own"`, "GET", "a")
+	})
 	t.Run("with appendonly yes", func(t *testing.T) {
 		_, target := crashed(t)
 		for range 2 {
@@ -245,4 +259,40 @@ func TestTargetSyncsBeforeSetSlotNode(t *testing.T) {
 	require.Equal(t, "+OK", target.do("CLUSTER", "SETSLOT", slotText("b"), "NODE", target.id()))
 	poll.Until(t, func() bool { return target.s.aof.Synced() >= imported })
 	require.NoDirExists(t, target.importLog())
+}
+
+func TestImportLogOutlivesASaveToAnotherFile(t *testing.T) {
+	nodes := startImport(t, 2, "--enable-protected-configs", "yes")
+	source, target := nodes[0], nodes[1]
+	migrateAtomically(t, source, target, "b")
+	require.Equal(t, "+OK", target.do("CONFIG", "SET", "dbfilename", "copy.rdb"))
+	require.Equal(t, "+OK", target.do("SAVE"))
+	require.False(t, target.s.aof.imports.On())
+	crashAndStart(t, target)
+	target.eventually(t, `$"saved"`, "GET", "b")
+}
+
+func TestImportAfterAFullResynchronization(t *testing.T) {
+	nodes := startImport(t, 3, "--repl-diskless-load", "disabled")
+	source, target, replica := nodes[0], nodes[1], nodes[2]
+	require.NoError(t, testserver.StartReplication(replica, target))
+	failOver := func(from, to *restartable) {
+		poll.Contains(t, to.id(), func() string { return from.do("CLUSTER", "SLOTS") }, "the shard has a replica")
+		to.eventually(t, "+OK", "CLUSTER", "FAILOVER")
+		to.eventually(t, "+OK", "SET", "a", "own")
+		from.eventually(t, "master_link_status:up", "INFO", "replication")
+	}
+	release, err := target.s.aof.BeginImport(true) // no save ends the log
+	defer release()
+	require.NoError(t, err)
+	failOver(target, replica)
+	require.Equal(t, "+OK", replica.do("DEBUG", "CHANGE-REPL-ID"))
+	target.do("CLIENT", "KILL", "TYPE", "master")
+	poll.Until(t, func() bool { return target.s.repl.link.FullSyncs() > 0 }, "the RDB file is replaced")
+	failOver(replica, target)
+	replica.s.Close()
+	source.eventually(t, ":"+target.args[1], "GET", "a")
+	migrateByKey(t, source, target, "b")
+	crashAndStart(t, target)
+	require.Equal(t, ":1", target.do("CLUSTER", "COUNTKEYSINSLOT", slotText("b")))
 }

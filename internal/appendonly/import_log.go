@@ -110,7 +110,11 @@ func (l *ImportLog) start() error {
 	} else { // after CONFIG SET dir or dbfilename, the old log stays with the old RDB file
 		l.stop(nil)
 	}
-	if l.On() {
+	if a := l.file.Load(); a != nil {
+		// A full resynchronization may have voided the base and replaced the RDB file.
+		if supersedes, _ := files.supersedes(); l.counts && !(supersedes && a.HoldsReplies()) {
+			l.counts, l.started = false, time.Now() // check reports an error of the files
+		}
 		return nil
 	}
 	l.o.Log.Notice("Starting an import log in %s, which keeps imported keys on disk until the next save", files.dir)
@@ -245,6 +249,7 @@ func (l *ImportLog) watch(files *importFiles) {
 			if a != nil {
 				a.RewriteIfDue()
 			}
+		case a == nil && l.locate().dump != files.dump: // no save would end the log
 		case time.Since(active) >= quiet && !snaps.Running():
 			l.o.Log.Notice("The RDB file predates a slot migration. Saving...")
 			snaps.SaveInBackground(false)
@@ -263,7 +268,8 @@ func (l *ImportLog) WritesBase() bool {
 	return stats.Rewriting || stats.Scheduled
 }
 
-// BeginSave implements snapshot.Successor. A save ends the log if no import has run since it began.
+// BeginSave implements snapshot.Successor. A save ends the log if no import has run since it began. After CONFIG
+// SET dir or dbfilename, the files stay with the old RDB file, which a restart may still load.
 func (l *ImportLog) BeginSave(path string) func(temp string, rename func() error) error {
 	begun := l.begun.Load()
 	idle := l.idle()
@@ -275,18 +281,27 @@ func (l *ImportLog) BeginSave(path string) func(temp string, rename func() error
 		}
 		complete := idle && begun == l.begun.Load()
 		// The log may replace the new file at a start only if its fsync has covered all that the file has.
-		if a := l.file.Load(); a != nil && path == l.files.dump && a.SavePosition() {
+		a, own := l.file.Load(), path == l.files.dump
+		covers := a != nil && own && a.SavePosition()
+		if covers {
 			if err := l.files.supersede(l.files.dump, temp); err != nil && !complete {
 				l.o.Log.Warning("Cannot record the new RDB file in %s: %v", l.files.dir, config.Reason(err))
 				return err
 			}
 		}
-		err := rename()
-		if err == nil && complete {
-			l.stop(nil)
-			l.remove()
+		if err := rename(); err != nil {
+			return err
 		}
-		return err
+		switch {
+		case complete:
+			l.stop(nil)
+			if own {
+				l.remove()
+			}
+		case covers: // the old file can only return from a backup, and must then be loaded
+			_ = l.files.supersede(path) // after an error, the list still has the new file
+		}
+		return nil
 	}
 }
 
