@@ -225,7 +225,7 @@ const importPatience = 5 * time.Second
 // importSlot marks a slot as coming. If it went away moments ago, as with one reshard after another, its old keys are deleted first; while
 // EXEC keeps all others waiting that does not go on.
 func (c *Ctx) importSlot(slot slots.Slot, id string) {
-	release, err := c.beginImport(slot)
+	release, err := c.awaitImport(slot)
 	defer release()
 	if err != nil {
 		c.W.Error(err.Error())

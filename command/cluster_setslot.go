@@ -2,6 +2,7 @@ package command
 
 import (
 	"math"
+	"strings"
 	"time"
 
 	"clusternode/cluster"
@@ -96,6 +97,20 @@ func (c *Ctx) beginImport(slot slots.Slot) (release func(), err error) {
 		return func() {}, nil
 	}
 	return files.BeginImport(c.Locker != keyspace.NoLock)
+}
+
+// maxImportWaits limits how often SETSLOT IMPORTING waits for the disk, for half of repl-timeout each time.
+const maxImportWaits = 20
+
+// awaitImport is beginImport that continues to wait after TRYAGAIN, because redis-cli gives up after any error.
+func (c *Ctx) awaitImport(slot slots.Slot) (release func(), err error) {
+	for waits := 1; ; waits++ {
+		release, err = c.beginImport(slot)
+		if err == nil || !strings.HasPrefix(err.Error(), "TRYAGAIN ") || waits == maxImportWaits {
+			return release, err
+		}
+		release()
+	}
 }
 
 // syncImported brings the keys of a slot to the disk before SETSLOT NODE assigns it to this node. From then on, a

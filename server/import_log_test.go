@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/appendonly"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/testing/testrun"
@@ -232,12 +233,17 @@ func TestImportWaitsForTheDisk(t *testing.T) {
 	require.Equal(t, "+OK", target.do("CONFIG", "SET", "repl-timeout", "1"))
 	resume := fs.Bases.Stall(t)
 	source.moveSlot(t, slotText("b"), target)
-	for range 2 { // so the source has got the same reply
-		require.Contains(t, target.do("CLUSTER", "SETSLOT", slotText("c"), "IMPORTING", source.id()), "-TRYAGAIN")
+	cli := target.dial() // redis-cli --cluster reshard gives up after any error
+	cli.send("CLUSTER", "SETSLOT", slotText("c"), "IMPORTING", source.id())
+	for range 2 { // so the source and SETSLOT have got the same error
+		release, err := target.s.aof.BeginImport(true)
+		release()
+		require.ErrorIs(t, err, appendonly.ErrImportLogPending)
 	}
 	require.Equal(t, "+Background saving scheduled", target.do("BGSAVE"))
 	require.Equal(t, "+OK", source.do("SET", "b", "saved"), "writes are not paused meanwhile")
 	resume()
+	require.Equal(t, "+OK", cli.read())
 	target.eventually(t, `$"saved"`, "GET", "b")
 	require.Equal(t, "+OK", target.do("CONFIG", "SET", "repl-timeout", "60"))
 
