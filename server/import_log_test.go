@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -301,4 +303,41 @@ func TestImportAfterAFullResynchronization(t *testing.T) {
 	migrateByKey(t, source, target, "b")
 	crashAndStart(t, target)
 	require.Equal(t, ":1", target.do("CLUSTER", "COUNTKEYSINSLOT", slotText("b")))
+}
+
+// tightDisk has room for a new RDB file or for the import log, but not for both.
+type tightDisk struct {
+	vfs.FS
+	importLog string
+}
+
+func (d tightDisk) Create(name string) (vfs.File, error) {
+	f, err := d.FS.Create(name)
+	if err != nil || !strings.HasPrefix(filepath.Base(name), "temp-") || strings.HasPrefix(name, d.importLog) {
+		return f, err
+	}
+	return tightFile{f, d.importLog}, nil
+}
+
+type tightFile struct {
+	vfs.File
+	importLog string
+}
+
+func (f tightFile) Write(b []byte) (int, error) {
+	if _, err := os.Stat(f.importLog); err != nil {
+		return f.File.Write(b)
+	}
+	n, _ := f.File.Write(b[:len(b)/2])
+	return n, syscall.ENOSPC
+}
+
+func TestImportLogGivesWayToASave(t *testing.T) {
+	nodes := startImport(t, 2)
+	source, target := nodes[0], nodes[1]
+	target.restartOn(t, tightDisk{vfs.OS, target.importLog()})
+	migrateAtomically(t, source, target, "b")
+	require.Equal(t, "+OK", target.do("SAVE"))
+	crashAndStart(t, target)
+	target.eventually(t, `$"saved"`, "GET", "b")
 }

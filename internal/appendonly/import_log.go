@@ -18,7 +18,7 @@ import (
 
 // The source of a slot migration deletes keys that it may have had on disk. A target that relies on save rules would
 // need a save for each migration, or each MIGRATE, to have them on disk by then. So it runs an AOF instead, the import
-// log, from its first import until a save has all that it imported. A whole reshard costs one base and one save.
+// log, from its first import until a save has all that it imported. A reshard costs a base, a save and the rewrites.
 //
 // The import log is a second AOF with its own directory and configuration. Replies do not wait for it, it refuses no
 // writes, and INFO and WAITAOF do not see it. A start loads it in place of the RDB file, if import_files.go says so.
@@ -303,6 +303,22 @@ func (l *ImportLog) BeginSave(path string) func(temp string, rename func() error
 		}
 		return nil
 	}
+}
+
+// GiveWay implements snapshot.Successor. Only a save ends the log, so a save that does not fit beside it would fail for
+// ever, and the node would refuse writes.
+func (l *ImportLog) GiveWay(path string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.files == nil || l.files.dump != path {
+		return false
+	}
+	l.o.Log.Warning("The disk is full. Deleting the import log in %s to make room for the RDB file. "+
+		"Imported keys are only in memory until the next successful save", l.files.dir)
+	l.stop(errors.New("the disk is full"))
+	l.remove()
+	l.o.Snapshots.MarkFileOutdated() // the save may have begun before the last import
+	return true
 }
 
 // Open begins the load at the start, as AOF.Open does. It returns nil if there is no log that supersedes the RDB file.

@@ -88,6 +88,9 @@ func (d *dumpFile) Write(b []byte) (int, error) {
 		if d.s.CacheFiles().Reclaim(err) {
 			f, err = d.s.fs.Create(d.temp)
 		}
+		if d.displaceSuccessor(err) {
+			f, err = d.s.fs.Create(d.temp)
+		}
 		if err != nil {
 			d.s.log.Warning("Failed opening the temp RDB file %s (in server root dir %s) for saving: %v", filepath.Base(d.temp), d.dir, config.Reason(err))
 			return 0, err
@@ -96,11 +99,24 @@ func (d *dumpFile) Write(b []byte) (int, error) {
 		d.f, d.step = f, "rdbSaveRio"
 	}
 	n, err := d.s.CacheFiles().Write(d.f, b)
+	if n < len(b) && d.displaceSuccessor(err) {
+		written := n
+		n, err = d.f.Write(b[written:])
+		n += written
+	}
 	d.size += int64(n)
 	if err == nil && d.gradual && d.size-d.sync.UpTo >= SyncEvery {
 		err = d.sync.Reach(d.f, d.size)
 	}
 	return n, err
+}
+
+// displaceSuccessor deletes the import log if err says that the disk is full, and reports whether it did. The log has
+// all keys, so this file needs about the space that becomes free.
+func (d *dumpFile) displaceSuccessor(err error) bool {
+	full := vfs.NoRoom(err) && !errors.Is(err, syscall.EROFS)
+	wanted := !d.canceled.Load() && !d.s.FilesFrozen()
+	return full && wanted && d.s.successor != nil && d.s.successor.GiveWay(d.path)
 }
 
 // finish makes what was written the dump file if err is nil, and takes it away

@@ -81,6 +81,8 @@ type Successor interface {
 	BeginSave(path string) (install func(temp string, rename func() error) error)
 	// WritesBase reports whether it has requested a snapshot that has not ended.
 	WritesBase() bool
+	// GiveWay is called when the disk has no room for the RDB file for path. It reports whether it has deleted files.
+	GiveWay(path string) bool
 }
 
 // Replica is the node's link to its primary. A snapshot must include the writes that it has acknowledged.
