@@ -185,8 +185,8 @@ func (f *Facts) judgeReplica(l *findings) {
 			"To start a full resynchronization without retaining it, run:", link.Diverged, link.NotRetained)
 	case link.ResyncsItself:
 		l.add(Diverged, "CLIENT KILL TYPE master", "could not apply %q from its primary, and will not be promoted "+
-			"automatically until it has retained its data and resynchronized. It does that by itself, with a backoff "+
-			"of up to an hour. If this recurs, remove the cause that its log names. "+
+			"automatically until it has retained its data and resynchronized. It does that by itself while its "+
+			"primary is serving, with a backoff of up to an hour. If this recurs, remove the cause in its log. "+
 			"To start a full resynchronization now, without retaining its data, run:", link.Diverged)
 	case link.Diverged != "":
 		l.add(Diverged, "CLIENT KILL TYPE master", "could not apply %q from its primary, and will not be promoted automatically. "+
