@@ -36,8 +36,12 @@ type writerProof struct {
 	written string       // the member for which this writer has synced the file, or ""
 	needs   int64        // the offset that the node may have acknowledged before it was bound
 	retryAt time.Time    // after a failed write; zero if none has failed
+	checkAt time.Time    // when the identity of the files is compared with the proof again
 	closed  bool         // the writer is ending, and leaves the file as it is
 }
+
+// proofCheckEvery is how often the writer looks whether the identity of the files has changed.
+const proofCheckEvery = time.Second
 
 // SetMember names this incarnation as the in-sync set does. It is "" unless the shard is synchronous. It does not wait.
 func (a *AOF) SetMember(name string) {
@@ -115,6 +119,7 @@ func (w *Writer) updateProof() {
 		}
 		return
 	}
+	p.checkIdentity()
 	if p.closed || p.written == member || time.Now().Before(p.retryAt) {
 		return
 	}
@@ -136,6 +141,18 @@ func (w *Writer) updateProof() {
 		return
 	}
 	p.written, p.retryAt = member, time.Time{}
+}
+
+// checkIdentity has the proof written again if a backup with hard links, or a chown, has changed the identity of the
+// files. They are still those that this writer syncs. If they were overwritten, they end before the proof's offset.
+func (p *writerProof) checkIdentity() {
+	if p.written == "" || time.Now().Before(p.checkAt) {
+		return
+	}
+	p.checkAt = time.Now().Add(proofCheckEvery)
+	if identity, err := p.file.identity(); err == nil && identity != p.file.record.identity {
+		p.written = ""
+	}
 }
 
 // proofSynced is called when an fsync has advanced AOF.synced.

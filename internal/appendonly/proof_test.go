@@ -164,6 +164,24 @@ func TestProofAfterRestart(t *testing.T) {
 	}
 }
 
+// Redis' manual advises hard links for a backup. Making one changes the ctime of the marker.
+func TestProofSurvivesHardLinks(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	dir := t.TempDir()
+	n := startMember(t, vfs.OS, dir, "first")
+	n.acknowledge("a")
+	time.Sleep(20 * time.Millisecond) // ctime has the resolution of the kernel's tick
+	file := findProofFile(n.Current().l, "appendonly.aof")
+	require.NoError(t, os.Link(file.marker, filepath.Join(dir, "backup")))
+	poll.Until(t, func() bool {
+		_, err := file.verify(aof.Place{ID: "any", Offset: n.Synced()}, false)
+		return err == nil
+	})
+	n.kill(dir)
+	require.True(t, startNode(t, vfs.OS, dir).LoadedProof().Covers("first"))
+}
+
 func TestProofEndsBeforeItsPromise(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()

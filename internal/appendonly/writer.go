@@ -176,6 +176,9 @@ func (w *Writer) next() (ready <-chan struct{}, rest time.Duration) {
 	if w.policy() == syncNever {
 		return w.c.Ready(), time.Second // for sealIfDue
 	}
+	if w.a.proof.bound.Load() {
+		return w.c.Ready(), proofCheckEvery
+	}
 	return w.c.Ready(), time.Hour
 }
 
