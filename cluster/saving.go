@@ -5,6 +5,10 @@ import "time"
 // SaveWait is how long a driver may wait for a Save before it begins a Backlog: one interval between heartbeats.
 func (m *Machine) SaveWait() time.Duration { return m.cfg.heartbeatEvery() }
 
+// WaitedForSave reports that the driver has waited for the disk. The next tick is that much later, but not for lack of
+// CPU time.
+func (m *Machine) WaitedForSave(took time.Duration) { m.timers.starvation.lastTick += took }
+
 // savingState is what the machine knows about the writes of nodes.conf.
 type savingState struct {
 	failing bool        // see SetSaveFailing

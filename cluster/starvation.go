@@ -37,7 +37,7 @@ type starvation struct {
 	state cpuState
 	began time.Duration // when the state left cpuSufficient
 
-	lastTick time.Duration // unlike timers.lastTick, wakeUp does not advance it
+	lastTick time.Duration // WaitedForSave advances it; unlike with timers.lastTick, wakeUp does not
 	// debt grows by the time that a tick takes beyond two intervals, and shrinks by the time that it takes less. So
 	// punctual ticks pay it back in real time.
 	debt      time.Duration
@@ -63,7 +63,7 @@ func (s *starvation) tick(now time.Duration, cfg *Config, nodes []*node) (change
 	case !s.on() && s.debt >= starvedDebt && s.lateTicks >= starvedTicks:
 		s.state = cpuStarved
 		s.began = now
-	case s.on() && now-s.began >= lastingStarvation:
+	case s.on() && late > 0 && now-s.began >= lastingStarvation: // paying back a long debt is no reason to warn
 		s.state = cpuStarvedLong
 	}
 	if s.on() || s.state != was {

@@ -91,6 +91,14 @@ func TestStarvationShowsInTheView(t *testing.T) {
 	require.False(t, m.view().Starved() || m.view().Condition().Starved)
 }
 
+func TestPunctualNodeDoesNotBeginToWarn(t *testing.T) {
+	m := lone(func(c *Config) { c.NodeTimeout = 15 * time.Second })
+	tickFor(m, 15*time.Second, 5*time.Second)
+	tickFor(m, lastingStarvation+time.Second, m.TickEvery())
+	require.True(t, m.view().Starved(), "the debt is not paid yet")
+	require.False(t, m.view().Condition().Starved)
+}
+
 // A voter refuses the lease of a node that it hears, but that does not answer. A starved one may only be behind.
 func TestStarvedVoterRenewsLeases(t *testing.T) {
 	m := lone(nil)

@@ -88,6 +88,8 @@ func (d *driver) saveOrJournal(r *cluster.Ready) error {
 
 // awaitWrites waits until no write is under way, and returns the error of the last one. At limit it returns errSlowSave.
 func (d *driver) awaitWrites(limit <-chan time.Time) (err error) {
+	began := time.Now()
+	defer func() { d.machine.WaitedForSave(time.Since(began)) }()
 	for d.writing != nil {
 		select {
 		case <-d.writing.done:

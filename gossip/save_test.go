@@ -2,6 +2,7 @@ package gossip
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -25,4 +26,18 @@ func TestStarvedNodeSavesLessOften(t *testing.T) {
 	d.view.Store(m.Ready().View)
 	require.False(t, d.mayWriteLate(now))
 	require.True(t, d.mayWriteLate(now+timeout))
+}
+
+func TestSlowDiskIsNoStarvation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		now := time.Second
+		m := cluster.New(cluster.Config{NodeTimeout: 10 * time.Second}, nil, now, 1)
+		d := &driver{machine: m, writing: &write{done: make(chan struct{})}}
+		for range 5 {
+			require.ErrorIs(t, d.awaitWrites(time.After(m.SaveWait())), errSlowSave)
+			now += m.SaveWait()
+			m.Tick(now)
+		}
+		require.False(t, m.Ready().View.Starved())
+	})
 }
