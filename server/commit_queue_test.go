@@ -70,6 +70,24 @@ func TestReadsOnAReplicaWaitForItsQueue(t *testing.T) {
 	require.Equal(t, p.do("DBSIZE"), scanner.read())
 }
 
+func TestBusyReplicaDoesNotWaitForItsQueue(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	p, r := startSyncPair(t)
+	poll.Until(t, func() bool { return r.s.bus.node.View().Durability().Receipts }, "a member")
+	require.Equal(t, "+OK", r.do("CONFIG", "SET", "busy-reply-threshold", "1"))
+	script := r.dial()
+	require.Equal(t, "+OK", script.do("READONLY"))
+	script.send("EVAL_RO", "while true do end", "1", "{a}")
+	poll.Until(t, r.s.scriptBusy, "BUSY")
+	require.Equal(t, "+OK", p.do("SET", "{a}", "1"))
+	data := r.s.clusterData()
+	require.True(t, data.Unapplied && data.ScriptRuns > 0)
+	require.Contains(t, r.do("DBSIZE"), "BUSY")
+	require.Equal(t, "+OK", r.do("SCRIPT", "KILL"))
+	require.Equal(t, p.do("DBSIZE"), r.do("DBSIZE"))
+}
+
 func TestReadOnAReplicaWaitsOnlyForEarlierWrites(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()

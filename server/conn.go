@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"sync/atomic"
 	"time"
 
@@ -270,6 +271,14 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			continue
 		}
 		if fence.queued && consumed+n > fence.passed && w.s.specs.readsReplica(&c.Client, w.s.lookUp(args), args) {
+			// A busy script may hold up the queue for ever, so the read gets BUSY at once.
+			const silenced = command.ClientReplyOff | command.ClientReplySkip
+			if spec := w.s.lookUp(args); spec != nil && c.scope.getsBusy() && c.Flags&silenced == 0 {
+				w.w.Proto = c.Proto
+				w.reject(c, spec, cmp.Or(c.loginRefusal(spec), c.scope.busyReply()))
+				consumed += n
+				continue
+			}
 			fence.passed = len(data)
 			c.parked = parkThrottled
 			w.s.repl.resumeAfterQueue(c.owner, message{kind: messageUnthrottle, c: c})
