@@ -258,6 +258,9 @@ func (v *View) FailoverAdvice(replica *Node) string {
 		return v.promoteAdvice()
 	case v.lacksFixedMajority():
 		return v.forceAdvice()
+	case replica.Voters.Fixed() && replica.Voters.Reachable < replica.Voters.Quorum:
+		return "Its replica " + replica.Addr + " does not reach a majority of the voters, although they are running. " +
+			"Repair the network between them. A failover cannot succeed until then."
 	case replica.rolledBack:
 		return "Restart the primary. Its replica was started from an old copy of its directory, and cannot be promoted until that problem is resolved."
 	case replica.neverSynced:

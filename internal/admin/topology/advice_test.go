@@ -51,6 +51,20 @@ func TestAdviceForUnreachableNodes(t *testing.T) {
 	}
 }
 
+func TestNoFailoverIsAdvisedForAReplicaThatIsCutOffFromTheVoters(t *testing.T) {
+	lost, r := member(t, "a", "0-16383"), member(t, "r", "")
+	lost.Conn, lost.Err = nil, net.ErrClosed
+	r.Flags, r.Primary = []string{"slave"}, "a"
+	nodes := []*Node{lost, r, member(t, "w", "")}
+	for _, n := range nodes[1:] {
+		n.Voters = Voters{State: "on", IDs: []string{"a", "r", "w"}, Quorum: 2, Reachable: 1}
+	}
+	v := agree(nodes...)
+	require.Contains(t, v.FailoverAdvice(r), "Repair the network")
+	r.Voters.Reachable = 2
+	require.Contains(t, v.FailoverAdvice(r), "--force")
+}
+
 // A former primary has a greater offset under its old replication ID, and has never been connected to its successor.
 func TestSuccessorHasThePrimarysReplicationID(t *testing.T) {
 	lost, former, running := member(t, "a", "0-16383"), member(t, "f", ""), member(t, "r", "")
