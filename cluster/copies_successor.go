@@ -167,6 +167,10 @@ func (m *Machine) replicaAtRestart(n *node, own recency.Copy, member bool) succe
 		if follows && !m.silent(n) && (stalled || n.loading && n.link) {
 			facts.Presence = successor.Starting
 		}
+		if end := n.rec.loads; n.loading && n.dataBoot == n.rec.Version.Boot && end != (Position{}) {
+			facts.Data = c.copyAt(end.Offset, originMessage{history: end.History}, copyFlags{fromFiles: true})
+			facts.Data.Latest, facts.Bounded = false, true
+		}
 		// A rival that restarts or is cut off remains one until it reports other data, or leaves the shard.
 		if n.id == b.rival && follows && !c.replacedByEmptyNode(n) && !m.cfg.Autopilot.AcceptDataLoss {
 			facts.Lead = recency.Undecided

@@ -27,7 +27,7 @@ type Data struct {
 	Proof commit.Proof
 	// Loading: the data is not there yet.
 	Loading bool
-	// File is an upper bound of the data that a restarted primary is loading. It is the zero value if that is unknown.
+	// File is an upper bound of the data that a restarted node is loading. It is the zero value if that is unknown.
 	File Position
 	// Receiving means that the replica's link is up, so its socket may have writes that Offset does not count yet.
 	Receiving bool
@@ -126,6 +126,14 @@ func (m *Machine) SetData(d Data) {
 		m.copies().noteReplicaHistory(&d)
 	} else {
 		m.notePrimaryHistory(&d)
+	}
+	loads := d.File
+	if !d.Loading || m.self.primary() {
+		loads = Position{}
+	}
+	if loads != m.self.rec.loads {
+		m.self.rec.loads = loads
+		m.dirty.record, m.dirty.tellAll = true, true
 	}
 	if m.self.rec.announceProof(&d, m.files.live) {
 		m.dirty.record, m.dirty.tellAll = true, true

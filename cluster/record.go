@@ -40,6 +40,7 @@ type Record struct {
 	fence epochFence
 	sync  syncRecord
 	proof commit.Proof // see insync_proof.go; it is not saved
+	loads Position     // Data.File of a replica that is loading; it is not saved
 
 	directory directoryRecord
 
@@ -134,6 +135,7 @@ const (
 	tagIndexes
 	tagRegion
 	tagProof
+	tagLoads // history 4, offset uvarint
 )
 
 // Append encodes the record:
@@ -230,6 +232,10 @@ func (r *Record) Append(b []byte) []byte {
 	}
 	field(tagRegion, encodeRegion(&r.region))
 	field(tagProof, []byte(r.proof))
+	if r.loads != (Position{}) {
+		history := binary.BigEndian.AppendUint32(nil, r.loads.History)
+		field(tagLoads, binary.AppendUvarint(history, uint64(r.loads.Offset)))
+	}
 	return b
 }
 
@@ -393,6 +399,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.indexes = f.indexState()
 	case tagRegion:
 		r.region = f.regionRecord()
+	case tagLoads:
+		r.loads = Position{f.u32(), int64(f.uvarint(math.MaxInt64))}
 	case tagProof:
 		proof, ok := commit.ParseProof(value)
 		r.proof = proof

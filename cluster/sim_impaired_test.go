@@ -16,12 +16,13 @@ const (
 	starvedOfCPU
 	fullDisk
 	hungDisk
+	loadsSlowly // a replica has restarted, and its load does not end
 	impairments
 )
 
 func (i simImpairment) String() string {
 	return [...]string{"fit", "in a script", "in a script that blocks replication", "slow", "diverged", "starved",
-		"on a full disk", "on a hung disk"}[i]
+		"on a full disk", "on a hung disk", "loading"}[i]
 }
 
 func (i simImpairment) runsScript() bool { return i == inScript || i == blocksApplier }
@@ -53,8 +54,13 @@ func (s *sim) allowImpairments() {
 
 func (s *sim) impair(n *simNode, how simImpairment) {
 	v := n.server
-	if n.m == nil || v.impaired != unimpaired || how == hasDiverged && n.m.self.primary() {
+	if n.m == nil || v.impaired != unimpaired || (how == hasDiverged || how == loadsSlowly) && n.m.self.primary() {
 		return
+	}
+	if how == loadsSlowly {
+		s.killAndRestart(n, 1)
+		v = n.server
+		v.loading = true
 	}
 	s.logf("node %d is %v", n.i, how)
 	v.impaired, v.impairedAt = how, s.now
@@ -85,6 +91,7 @@ func (s *sim) cure(n *simNode) {
 	if v.diverged {
 		v.disconnect()
 	}
+	v.loading = v.loading && v.impaired != loadsSlowly
 	v.impaired, v.busyUntil, v.diskError = unimpaired, 0, false
 	n.full, n.paused = false, 0
 }

@@ -251,6 +251,9 @@ func (o *outage) followWaits() {
 		}
 		waitsFor := p.view.Condition().RecoveryWaitsFor
 		command, on := successor.Remedy(waitsFor)
+		if strings.Contains(waitsFor, "to load its data") { // that wait ends by itself
+			return
+		}
 		if command == "" {
 			o.fatalf("node %d names no command, and waits for %s", p.i, waitsFor)
 		}

@@ -50,7 +50,7 @@ func inBothModes(t *testing.T, test func(t *testing.T, synchronous bool)) {
 func TestRestartPassesOverAnUnfitReplica(t *testing.T) {
 	testrun.Tier2(t)
 	inBothModes(t, func(t *testing.T, synchronous bool) {
-		for _, how := range []simImpairment{inScript, blocksApplier, hasDiverged, fullDisk, hungDisk} {
+		for _, how := range []simImpairment{inScript, blocksApplier, hasDiverged, fullDisk, hungDisk, loadsSlowly} {
 			o, p, unfit, fit := newTie(t, synchronous)
 			o.impair(unfit, how)
 			o.run(2 * busyAfter)

@@ -65,7 +65,7 @@ func (l *aofLoad) run() error {
 
 // files loads them one after the other.
 func (l *aofLoad) files() error {
-	if l.s.recovering() {
+	if l.s.recovering() || l.s.busReplica() {
 		l.view.SetEnd(l.load.End())
 	}
 	l.s.aof.replays.Store(true)

@@ -100,10 +100,10 @@ func (s *Server) clusterData() cluster.Data {
 	denied := denial(s.denials.Load())
 	d.DiskError, d.SaveError = denied&denyAppend != 0, denied&(denyDisk|denyTopology) != 0
 	d.ScriptRuns = s.scripting.longestScript(s.sinceStart())
+	if end := s.snaps.SlowLoadEnd(); end.ID != "" {
+		d.File = cluster.Position{History: historyOf(end.ID), Offset: end.Offset}
+	}
 	if !s.repl.Replica.Load() {
-		if end := s.snaps.SlowLoadEnd(); end.ID != "" {
-			d.File = cluster.Position{History: historyOf(end.ID), Offset: end.Offset}
-		}
 		d.Unsaved = !s.aof.Covers(id.Second - 1) // what it had when it was promoted
 		return d
 	}

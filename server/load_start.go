@@ -83,7 +83,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 		s.tasks.Go(func() {
 			defer f.Close()
 			s.repl.link.NoteFileAge(f)
-			if s.recovering() {
+			if s.recovering() || s.busReplica() {
 				end, _ := snapshot.ReadHeader(f)
 				l.SetEnd(end)
 			}

@@ -116,7 +116,8 @@ func (s Shard) admits(c *candidate) bool {
 }
 
 // afterRestart returns the candidates of a restarted primary, which may be among them.
-func (s Shard) afterRestart(list []*candidate) ([]*candidate, Wait) {
+func (s Shard) afterRestart(all []*candidate) ([]*candidate, Wait) {
+	list := only(all, func(c *candidate) bool { return !s.isNeedless(c, all) })
 	own := first(list, func(c *candidate) bool { return c.Primary })
 	replicas := only(list, func(c *candidate) bool { return !c.Primary && c.Defect != Obsolete })
 	// A member that has not restarted is asked even if it cannot describe its data.
@@ -155,6 +156,16 @@ func (s Shard) afterRestart(list []*candidate) ([]*candidate, Wait) {
 		return same && better && !c.needsOperator && !c.Declines && !c.Standby && !c.Mismatch
 	})
 	return append(equals, own), wait
+}
+
+// isNeedless reports whether a replica is loading files that cannot be newer than a copy which could be chosen.
+func (s Shard) isNeedless(loader *candidate, list []*candidate) bool {
+	return loader.Bounded && slices.ContainsFunc(list, func(c *candidate) bool {
+		known := c.Presence == Reported && c.Impairment != Loading && !c.Data.Empty && !c.Data.Edited
+		counts := c.Defect == Sound && (c.Member || c.Primary || !s.Synchronous)
+		laterID := loader.Data.Seen != 0 && c.Data.Seen > loader.Data.Seen && c.Data.Offset >= loader.Data.Offset
+		return counts && (c.covers(loader) || known && laterID)
+	})
 }
 
 // ahead returns the replicas with newer data than the restarted primary. In a synchronous shard, a node outside the set

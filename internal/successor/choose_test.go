@@ -39,6 +39,7 @@ func building(c *Copy) { c.Indexes = indexstate.Restoring }
 func crowded(c *Copy)  { c.Crowding = 1 }
 func silent(c *Copy)   { c.Presence = Silent }
 func starting(c *Copy) { c.Presence = Starting }
+func bounded(c *Copy)  { c.Presence, c.Bounded = Starting, true }
 func laterID(c *Copy)  { c.Data.ID, c.Data.Seen = 2, 2 }
 func otherID(c *Copy)  { c.Data.ID, c.Data.Seen = 9, 0 }
 
@@ -141,6 +142,17 @@ func TestChoose(t *testing.T) {
 		{
 			"a starting replica",
 			asynchronous(Restart, at("p", 4), at("a", 0, starting), at("b", 5)), "b", StartingReplica, "",
+		},
+		{"unless it loads no more", asynchronous(Restart, at("p", 4), at("a", 5, bounded), at("b", 5)), "b", None, ""},
+		{
+			"than another copy has",
+			asynchronous(Restart, at("p", 4), at("a", 6, bounded), at("b", 5)), "b", StartingReplica, "",
+		},
+		{"a loading member", synchronous(Restart, at("p", 6, laterID), at("a", 5, member, bounded)), "p", None, ""},
+		{
+			"with an unknown file",
+			synchronous(Restart, at("p", 6), at("a", 5, member, bounded, otherID)),
+			"", AbsentMember, "CLUSTER ACCEPTLOSS a on p",
 		},
 		{"a silent one", patient(asynchronous(Restart, at("p", 4), at("a", 0, silent))), "p", SilentReplica, ""},
 		{"is given up", asynchronous(Restart, at("p", 4), at("a", 0, silent)), "p", None, ""},

@@ -48,6 +48,7 @@ type Copy struct {
 	// The rest is for a Restart.
 	Primary  bool // this is the restarted primary
 	Presence Presence
+	Bounded  bool          // the node is loading, and Data is the most that its files can have
 	Lead     recency.Order // how a replica's data relates to the primary's
 	Member   bool          // the in-sync set has its ID, or had it in a version that may still count
 	// Former means that only such an earlier version has it. The current one may have been confirmed, and writes may

@@ -53,5 +53,6 @@ func TestRemedies(t *testing.T) {
 		"    redis-cli -h a -p 1 SCRIPT KILL"
 	lossless := [][]string{{"redis-cli", "-h", "a", "-p", "1", "SCRIPT", "KILL"}}
 	require.Equal(t, lossless, remediesIn(text, losslessRemedy))
-	require.Equal(t, [][]string{{"clusternode", "cluster", "failover", "a:1", "--force"}}, remediesIn(text, lossyRemedy))
+	require.Equal(t, [][]string{{"clusternode", "cluster", "failover", "a:1", "--force"}},
+		remediesIn(text, lossyRemedy))
 }
