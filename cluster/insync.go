@@ -237,16 +237,33 @@ func (is *inSyncSet) reviseJoining() {
 			p := is.progressOf(i)
 			return p.Stalled <= is.cfg.patience()/10 && !p.CatchingUp && p.Backlog <= is.replicaLimit(i.id)
 		}
-		if room && eligible(n) && is.now >= n.rejoinAt && nearlyCurrent() && !slices.Contains(members, i) && !hasID(is.joining, n.id) {
+		absent := !slices.Contains(members, i) && !hasID(is.joining, n.id)
+		// Without enough replicas there are no writes that it could stall.
+		due := func() bool { return is.now >= n.rejoin.at || is.missingReplicas() != "" }
+		if room && absent && eligible(n) && due() && nearlyCurrent() {
 			is.joining = append(is.joining, i)
 		}
 	}
 }
 
+// rejoinBackoff says when a replica that has stalled may join again. The delay doubles while it keeps stalling.
+type rejoinBackoff struct{ at, delay time.Duration }
+
+func (r *rejoinBackoff) noteStall(now, patience time.Duration) {
+	switch {
+	case now < r.at: // the same stall
+	case now < r.at+4*patience:
+		r.delay = min(max(2*r.delay, patience), 16*patience)
+	default:
+		r.delay = patience
+	}
+	r.at = now + r.delay
+}
+
 // delayRejoin keeps a replica that stalls from holding up writes again at once.
 func (is *inSyncSet) delayRejoin(i incarnation) {
 	if n := is.nodes[i.id]; n != nil && n.incarnation() == i && is.stalled(i) {
-		n.rejoinAt = is.now + is.cfg.patience()
+		n.rejoin.noteStall(is.now, is.cfg.patience())
 	}
 }
 

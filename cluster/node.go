@@ -53,7 +53,7 @@ type node struct {
 
 	saved    uint64        // as knows, if it had synced the record's in-sync set to its disk
 	dataBoot Boot          // the incarnation that history, loading and its offset describe
-	rejoinAt time.Duration // when it may join this node's in-sync set again
+	rejoin   rejoinBackoff // into this node's in-sync set
 
 	knowsBoot    Boot          // this node's incarnation, as its last answer knew it
 	diskFailedAt time.Duration // since when it cannot write nodes.conf; 0: it can
