@@ -57,6 +57,9 @@ func (m *Machine) tickDiskHang() {
 	}
 	stopsSync := m.sync.shardSync().on() && (m.data.DiskError || m.sync.waitsFor == waitsForDisk)
 	h.trackError(m.now, stopsSync || m.piloted() && m.self.owner() && m.self.copy.refusesWrites, m.data.Offset)
+	if m.recovery.on { // its data is not final before that ends
+		h.lastWrite = m.data.Offset
+	}
 	// The successor must be able to accept writes without this node, which may be unable to rejoin the in-sync set.
 	set := &m.self.rec.sync
 	stepsDownForError := h.refusesWrites() && m.now-h.failsSince > m.cfg.hangLimit()
@@ -66,7 +69,8 @@ func (m *Machine) tickDiskHang() {
 	}
 	hasSuccessor := func() bool {
 		n, current := m.nextPrimary()
-		if !current || !n.stands() || n.impairment() != successor.Fit {
+		// During restart recovery, only the replica that it has chosen is known to have enough.
+		if !current || m.recovery.on && n.id != m.recovery.heir || !n.stands() || n.impairment() != successor.Fit {
 			return false
 		}
 		return set.on() || m.diskHangs() || n.pulse.offset.Load() >= h.lastWrite
@@ -76,7 +80,7 @@ func (m *Machine) tickDiskHang() {
 		return n != m.self && m.connected(n) && n.canVote() && !mayStepDownToo
 	}
 	switch {
-	case !m.diskHangs() && !stepsDownForError, !m.self.owner(), m.recovery.on && m.recovery.heir == "":
+	case !m.diskHangs() && !stepsDownForError, !m.self.owner():
 		h.silentUntil, h.retryAt = 0, 0
 	case !hasSuccessor() || !m.quorate(votes, nil):
 		h.silentUntil = 0

@@ -176,6 +176,44 @@ func TestAutopilotReplacesAPrimaryThatRefusesWrites(t *testing.T) {
 	})
 }
 
+func TestRestartedPrimaryDoesNotStepDownForOlderData(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	for _, waitsForReplica := range []bool{false, true} {
+		o := outageOf(outageModes[3](t, 1, true), false)
+		p, other, behind := o.shard[0], o.shard[1], o.shard[2]
+		behind.lagging, other.lagging = true, !waitsForReplica
+		o.run(300 * time.Millisecond)
+		o.idle(p)
+		if waitsForReplica {
+			o.impair(other, hasDiverged)
+			o.killAndRestart(p, 0.5)
+			o.run(2 * outageTimeout)
+		} else {
+			o.killAndRestart(p, 1)
+		}
+		p.server.saveError, p.held = true, forever
+		o.run(3 * outageBound)
+		require.True(t, p.m.self.owner(), "waits for a replica: %v", waitsForReplica)
+	}
+}
+
+// The replica is current whenever writes do not wait for it, as if its fsyncs took longer than its limit.
+func TestReplicaThatKeepsStallingRejoinsLessOften(t *testing.T) {
+	s := newSyncSim(t, 1, 0, threeShards(1)...)
+	p, r := s.nodes[0], s.nodes[3]
+	stalls := 0
+	for end := s.now + 30*time.Second; s.now < end; s.run(5 * time.Millisecond) {
+		awaited := len(p.view.CommitRule().Replicas) > 0
+		if awaited && !r.lagging {
+			stalls++
+		}
+		r.lagging = awaited
+	}
+	require.Less(t, stalls, 10, "a fixed delay gives 20; a lost connection adds one to the five of the backoff")
+	s.repair()
+}
+
 func TestOlderReleasesGetNoFitness(t *testing.T) {
 	self, peer := newNode("a"), newNode("b")
 	self.copy.fitness = fitness{busy: true}

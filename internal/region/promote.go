@@ -131,7 +131,10 @@ func (s *State) chooseCopy(part *ShardPlan, name, shard string, copies []Copy) {
 		if !unlisted.Empty() { // it does not know of their import, so it has not checked that it has the keys
 			c.Defect = max(c.Defect, successor.Incomplete)
 		}
-		n := s.node(c.Node)
+		n := *s.node(c.Node)
+		if c.Serving && n.Impairment != successor.CannotSave { // a takeover would lose the writes that it is taking
+			n.Impairment, n.Mismatch = successor.Fit, false
+		}
 		choice.Copies = append(choice.Copies, successor.Copy{
 			ID: c.Node, Data: c.Data, Complete: c.Serving, Defect: c.Defect,
 			Impairment: n.Impairment, Mismatch: n.Mismatch,

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/datasafety/recency"
+	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 
@@ -26,6 +27,14 @@ func slotsOf(t *testing.T, text string) slots.Set {
 	set, err := slots.ParseSet(text)
 	require.NoError(t, err)
 	return *set
+}
+
+func TestAnotherPlanKeepsAServingPrimaryThatIsBusy(t *testing.T) {
+	s, all := twoRegions(), slotsOf(t, "0-9")
+	s.node("b1").Shard, s.node("a1").Impairment, s.node("a1").Mismatch = "a", successor.Busy, true
+	data := recency.Copy{ID: 1, Offset: 5, Running: true}
+	copies := []Copy{{Node: "a1", Slots: all, Data: data, Serving: true}, {Node: "b1", Slots: all, Data: data}}
+	require.Equal(t, "a1", s.PlanPromotion("west", []Holding{{Owner: "a1", Claimed: all}}, copies).Shards[0].Node)
 }
 
 func TestValidName(t *testing.T) {

@@ -76,7 +76,7 @@ func (w Wait) Describe(name func(id string) string) string {
 		text := "replica " + node + ", which has the newest data but " + w.Impairment.String()
 		switch {
 		case w.Impairment == Busy:
-			return text + ". To end a script, " + run
+			return text + ". A function needs FUNCTION KILL. To end a script, " + run
 		case w.Command != "":
 			return text + ". Repair it or, to give up the writes that only it has, " + run
 		}

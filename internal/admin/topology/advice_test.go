@@ -65,6 +65,19 @@ func TestNoFailoverIsAdvisedForAReplicaThatIsCutOffFromTheVoters(t *testing.T) {
 	require.Contains(t, v.FailoverAdvice(r), "--force")
 }
 
+func TestPlannedSuccessorIsInSync(t *testing.T) {
+	const linked = "master_link_status:up\r\n"
+	const removed = linked + "cluster_durability:sync\r\nin_sync_member:0\r\n"
+	for _, worse := range []string{"master_link_status:down\r\n", removed} {
+		p, first, second := member(t, "p", "0-16383"), member(t, "a", ""), member(t, "b", "")
+		for _, r := range []*Node{first, second} {
+			r.Flags, r.Primary = []string{"slave"}, "p"
+		}
+		first.Info, second.Info = new(worse), new(linked)
+		require.Same(t, second, agree(p, first, second).PlannedSuccessor(p), worse)
+	}
+}
+
 // A former primary has a greater offset under its old replication ID, and has never been connected to its successor.
 func TestSuccessorHasThePrimarysReplicationID(t *testing.T) {
 	lost, former, running := member(t, "a", "0-16383"), member(t, "f", ""), member(t, "r", "")

@@ -43,6 +43,7 @@ func (v *View) PlannedSuccessor(primary *Node) *Node {
 		r.readFitness()
 		facts, info := r.facts(), r.ReplicationInfo()
 		facts.Defect = successor.Sound // a replica of a working primary gets its data, and an empty shard has none
+		facts.Data.Empty = true        // offsets are not compared, so no replica covers another
 		facts.Complete = client.InfoField(info, "master_link_status") == "up" && !OutOfSync(info)
 		facts.Crowding = len(v.Filter(func(p *Node) bool {
 			return p != primary && p.Host == r.Host && !p.Replica() && !p.Slots.Empty()
