@@ -341,3 +341,31 @@ func TestImportLogGivesWayToASave(t *testing.T) {
 	crashAndStart(t, target)
 	target.eventually(t, `$"saved"`, "GET", "b")
 }
+
+func TestHungImportLog(t *testing.T) {
+	nodes := startImport(t, 2)
+	source, target, fs := nodes[0], nodes[1], stallfs.New()
+	target.restartOn(t, fs)
+	sendKey(t, source, target, "b") // the open slot keeps the log
+	resume := fs.Writes.Stall(t)
+	require.Equal(t, "+OK", target.do("SET", "a", "hangs"))
+	poll.Until(t, fs.Writes.Reached)
+	require.Positive(t, target.s.diskWait())
+
+	const limit = 256 << 20
+	value := strings.Repeat("x", 1<<20)
+	for range limit/len(value) + 1 {
+		require.Equal(t, "+OK", target.do("SET", "a", value))
+	}
+	poll.Until(t, func() bool { return target.s.repl.Stream.Bytes() < limit/2 }, "the stream is released")
+	require.Positive(t, target.s.diskWait())
+
+	resume()
+	poll.Until(t, func() bool { return target.s.diskWait() == 0 })
+	require.Equal(t, "+OK", target.do("SET", "a", "last"))
+	require.Equal(t, "+OK", target.do("CLUSTER", "SETSLOT", slotText("b"), "NODE", target.id()))
+	migrateByKey(t, source, target, "c")
+	crashAndStart(t, target)
+	target.eventually(t, `$"last"`, "GET", "a")
+	target.eventually(t, `$"saved"`, "GET", "b")
+}

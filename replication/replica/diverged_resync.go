@@ -73,9 +73,9 @@ func (in *Input) resyncIfDue(connected context.Context) {
 			return
 		}
 		defer func() { r.backoff.attempted(time.Now()) }()
-		// With this rank, the limit on the number of sets applies, which bounds the disk space of a lasting cause.
+		// The data is optional, so that a lasting cause leaves room for what a failover must retain.
 		reason := "the replica could not apply '" + l.Diverged() + "' and resynchronized"
-		_, err := l.retainAll(connected, retained.Data{Rank: retained.Replaced(0, 0), Reason: reason})
+		_, err := l.retainAll(connected, retained.Data{Rank: retained.Replaced(0, 0), Reason: reason, Optional: true})
 		switch {
 		case connected.Err() != nil:
 		case err != nil:

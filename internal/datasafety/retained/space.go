@@ -18,6 +18,8 @@ const (
 	maxReserve     = 1 << 30
 	// maxRoutineSets keeps a series of failovers from adding one copy of the data set each.
 	maxRoutineSets = 8
+	// maxOptionalSets leaves half of those to data that the node cannot leave in place.
+	maxOptionalSets = maxRoutineSets / 2
 )
 
 func reserve(total int64) int64 { return min(total/reserveDivisor, maxReserve) }
@@ -65,10 +67,10 @@ func (s *Store) makeRoom(dir string, needed func(total int64) int64) error {
 	return nil
 }
 
-// checkCount refuses data of which no key is certainly gone if there are many sets already.
+// checkCount refuses optional data, and data of which no key is certainly gone, if there are many sets already.
 func (s *Store) checkCount(d Data) error {
 	routine := d.Rank <= Replaced(0, 0) && !d.MustSave
-	if n := len(s.Sets()); routine && n >= maxRoutineSets {
+	if n := len(s.Sets()); routine && n >= maxRoutineSets || d.Optional && n >= maxOptionalSets {
 		return fmt.Errorf("%d sets are retained already", n)
 	}
 	return nil
@@ -94,11 +96,13 @@ func errNoRoom(free int64) error {
 }
 
 // limitedWriter writes a new set. It leaves room for the node's next snapshot and the reserve, so that sweep has no reason
-// to delete a set. If there are other sets, it also leaves as much space as all of them take.
+// to delete a set. If there are other sets, it also leaves as much space as all of them take. An optional set
+// leaves enough for one more set of its size to pass the same check.
 type limitedWriter struct {
 	store        *Store
 	dir          string
 	nextSnapshot int64
+	optional     bool
 	file         io.Writer
 	size         int64
 }
@@ -106,7 +110,11 @@ type limitedWriter struct {
 func (w *limitedWriter) Write(b []byte) (int, error) {
 	w.size += int64(len(b))
 	needed := int64(len(b)) + w.nextSnapshot
-	if earlier := w.store.Size(); earlier > 0 {
+	switch earlier := w.store.Size(); {
+	case w.optional:
+		further := w.size
+		needed += further + (earlier + w.size + further)
+	case earlier > 0:
 		needed += earlier + w.size
 	}
 	if err := w.store.makeRoom(w.dir, func(total int64) int64 { return needed + reserve(total) }); err != nil {

@@ -41,6 +41,8 @@ type Data struct {
 	// MustSave means that the caller keeps the data unless it is retained. The limit on the number of sets does not apply,
 	// and Link fails on a disk that is so short that the set would be deleted at once.
 	MustSave bool
+	// Optional means that the caller can leave the data in place. Write then fails unless further sets still fit.
+	Optional bool
 }
 
 // Store manages the retained files of one node. It is safe for concurrent use.
@@ -161,7 +163,7 @@ func (s *Store) Write(d Data, snapshot func(io.Writer) error) (string, error) {
 	}
 	return s.add(d, func(dir string) (int64, error) {
 		path := filepath.Join(dir, name)
-		w := &limitedWriter{store: s, dir: dir, nextSnapshot: s.nextSnapshotSize()}
+		w := &limitedWriter{store: s, dir: dir, nextSnapshot: s.nextSnapshotSize(), optional: d.Optional}
 		err := vfs.ReplaceBy(vfs.OS, dir, path+".tmp", path, func(file io.Writer) error {
 			w.file = file
 			return snapshot(w)

@@ -102,6 +102,28 @@ func TestFailoversAddFewSets(t *testing.T) {
 	require.NoError(t, f.snapshot("wiped", Replaced(5, 0)))
 }
 
+func TestOptionalSetsLeaveRoomForOthers(t *testing.T) {
+	for name, free := range map[string]int64{"by number": 1 << 20, "by size": 1000} {
+		t.Run(name, func(t *testing.T) {
+			f := open(t, t.TempDir())
+			f.space = func(string) (int64, int64) { return free - f.Size(), free }
+			data := strings.Repeat("x", 100)
+			for range 2 * maxRoutineSets {
+				_, _ = f.Write(Data{Rank: Replaced(0, 0), Optional: true}, func(w io.Writer) error {
+					_, err := io.WriteString(w, data)
+					return err
+				})
+			}
+			optional := len(f.Sets())
+			require.Positive(t, optional)
+			require.NoError(t, f.snapshot(data, Replaced(5, 5)))
+			f.sweep()
+			require.Len(t, f.Sets(), optional+1)
+			require.NotContains(t, f.logged.String(), "Deleted")
+		})
+	}
+}
+
 func TestNewSetsLeaveSpace(t *testing.T) {
 	f := open(t, t.TempDir())
 	f.space = func(string) (free, total int64) { return 200, 1000 }
