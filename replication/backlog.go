@@ -69,14 +69,18 @@ func (s *Stream) settle() {
 // clear drops all blocks; those in which a cursor stands live until it closes.
 func (s *Stream) clear() {
 	for s.blocks.n > 0 {
-		b := s.blocks.pop()
-		if b.refs > 0 {
-			b.lost = true
-		} else {
-			s.freeBlock(b)
-		}
+		s.dropOldest()
 	}
 	s.base, s.room = s.offset.Load(), nil
+}
+
+// dropOldest takes the first block out of the stream. The last cursor in it frees it.
+func (s *Stream) dropOldest() {
+	if b := s.blocks.pop(); b.refs > 0 {
+		b.lost = true
+	} else {
+		s.freeBlock(b)
+	}
 }
 
 // Reset begins another history at an offset, as a replica does after a full

@@ -24,6 +24,7 @@ type block struct {
 	start  int64  // the number of bytes ever stored before it; unlike an offset, it is never renumbered
 	mapped bool   // buf is to be given back
 	refs   int    // cursors that stand in it or gather it; guarded by Stream.mu
+	loose  int    // those of refs that are detached, and so do not keep it in the stream
 	lost   bool   // not part of the stream any more, but a cursor may still read it
 }
 

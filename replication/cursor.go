@@ -15,6 +15,8 @@ type Cursor struct {
 	pos   int    // in block
 	ready chan struct{}
 
+	detached bool // guarded by Stream.mu
+
 	offset   atomic.Int64 // of the last byte used
 	sleeping atomic.Bool
 	lost     atomic.Bool
@@ -257,6 +259,21 @@ func (c *Cursor) Part() {
 	c.fire()
 }
 
+// Detach is Part for a reader that may never call Close, as when its disk hangs. The cursor then keeps only its
+// current block in memory. The reader must not use Gather.
+func (c *Cursor) Detach() {
+	s := c.s
+	s.mu.Lock()
+	defer s.unlock()
+	if c.block == nil || c.detached {
+		return
+	}
+	c.Part()
+	c.detached = true
+	c.block.loose++
+	s.removeReader(c)
+}
+
 // Close gives the place up. Called twice it does nothing.
 func (c *Cursor) Close() {
 	if c.block == nil {
@@ -268,7 +285,15 @@ func (c *Cursor) Close() {
 	defer s.unlock()
 	b := c.block
 	c.block = nil
+	if c.detached {
+		b.loose--
+	}
 	s.release(b)
+	s.removeReader(c)
+}
+
+// removeReader frees what only c has needed. The caller holds mu.
+func (s *Stream) removeReader(c *Cursor) {
 	s.setReaders(slices.DeleteFunc(slices.Clone(s.readers()), func(other *Cursor) bool { return other == c }))
 	s.settle()
 }

@@ -225,12 +225,12 @@ func (s *Stream) extend() {
 // trim frees the oldest blocks, up to the number in most. It stops at a block that a cursor uses or
 // that the backlog needs to keep its size. The caller holds mu.
 func (s *Stream) trim(most int) {
-	for ; most > 0 && s.blocks.n > 1 && s.blocks.at(0).refs == 0; most-- {
+	for ; most > 0 && s.blocks.n > 1 && s.blocks.at(0).refs == s.blocks.at(0).loose; most-- {
 		end := s.base + blockSize
 		if s.on.Load() && end >= s.first && s.offset.Load()-end < s.size {
 			return
 		}
-		s.freeBlock(s.blocks.pop())
+		s.dropOldest()
 		s.base = end
 		s.first = max(s.first, end+1)
 	}

@@ -409,6 +409,33 @@ func TestCursorParts(t *testing.T) {
 	c.Close()
 }
 
+func TestDetachedCursorKeepsOneBlock(t *testing.T) {
+	s := NewStream()
+	s.Begin(blockSize)
+	hung, _ := s.CursorAt(0)
+	other, _ := s.CursorAt(0)
+	s.Append(-1, -1, []byte("old"))
+	held := hung.Next()
+	grow := func() {
+		for range 100 {
+			s.Append(-1, -1, make([]byte, blockSize))
+		}
+	}
+	grow()
+	hung.Detach()
+	hung.Detach()
+	require.True(t, hung.Lost())
+	require.Greater(t, s.Bytes(), int64(100*blockSize), "the other reader keeps its place")
+	other.Close()
+	grow()
+	require.Less(t, s.Bytes(), int64(5*blockSize))
+	require.Equal(t, "old", string(held))
+	hung.Close()
+	hung.Detach()
+	s.End()
+	require.Zero(t, s.Bytes())
+}
+
 func TestSpareBlocksStayWhileTheyAreReused(t *testing.T) {
 	s, now := NewStream(), time.Now()
 	s.Begin(blockSize)

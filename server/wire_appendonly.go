@@ -44,6 +44,8 @@ func (a *appendOnly) RequestSync() int64 {
 	return a.AOF.RequestSync()
 }
 
+func (a *appendOnly) DiskWait() time.Duration { return max(a.AOF.DiskWait(), a.imports.DiskWait()) }
+
 func (a *appendOnly) Rename(id string, offset int64) {
 	a.AOF.Rename(id, offset)
 	a.imports.Rename(id, offset)
@@ -103,8 +105,10 @@ func (h aofHost) RefuseWrites(why error) {
 	h.s.deny(denyAppend, why != nil)
 }
 
-// throttleForAOF lets clients that write wait while the file cannot keep its promise.
+// throttleForAOF lets clients that write wait while the file cannot keep its promise. The import log makes no
+// promise to them, and loses its place in the stream instead.
 func (s *Server) throttleForAOF() {
+	s.aof.imports.LimitLag()
 	s.aof.Throttle(func(on bool) {
 		if on {
 			s.pause.Hold(pausing.ForDisk)

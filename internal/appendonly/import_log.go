@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/observe/activity"
+	"clusternode/replication"
 	"clusternode/replication/replstate"
 )
 
@@ -185,8 +186,8 @@ func (l *ImportLog) awaitBase(end time.Time) error {
 	}
 }
 
-// check makes a log count once it has a base. It stops one that cannot be written, because the writes that wait for it
-// are in memory. The caller holds mu.
+// check makes a log count once it has a base. It stops one that cannot be written or is too far behind.
+// The caller holds mu.
 func (l *ImportLog) check() {
 	a := l.file.Load()
 	if a == nil || a.Current() == nil || a.starting.Load() {
@@ -211,8 +212,9 @@ func (l *ImportLog) check() {
 // stop ends the writer. The files stay if they have ever counted. The caller holds mu.
 func (l *ImportLog) stop(why error) {
 	l.counts, l.failure = false, cmp.Or(why, errors.New("the import log has ended"))
-	if a := l.file.Swap(nil); a != nil {
-		a.Close()
+	if a := l.file.Load(); a != nil {
+		a.Close() // first, so that DiskWait and LimitLag see a writer that hangs
+		l.file.Store(nil)
 	}
 	if l.files != nil && !l.files.everCounted() {
 		l.remove()
@@ -370,6 +372,36 @@ func (l *ImportLog) discard(files *importFiles, reason string) {
 func (l *ImportLog) AwaitSync(end time.Time) bool {
 	a := l.file.Load()
 	return !l.wanted() || a != nil && a.AwaitSync(end) && a.HoldsReplies()
+}
+
+// LimitLag frees the stream behind a writer that is too slow, because clients do not wait for it. Call it
+// periodically. It does not take mu, whose holder may be waiting for the same disk.
+func (l *ImportLog) LimitLag() {
+	a := l.file.Load()
+	if a == nil {
+		return
+	}
+	w := a.Current()
+	if w == nil {
+		return
+	}
+	limit := func(c *replication.Cursor) {
+		if c != nil && c.Lag() > aofBehind {
+			c.Detach()
+		}
+	}
+	if r := w.turns.Load(); r != nil {
+		limit(r.cursor)
+	}
+	limit(w.cursor.Load())
+}
+
+// DiskWait is like AOF.DiskWait.
+func (l *ImportLog) DiskWait() time.Duration {
+	if a := l.file.Load(); a != nil {
+		return a.DiskWait()
+	}
+	return 0
 }
 
 // RequestSync is like AOF.RequestSync.
