@@ -21,6 +21,10 @@ const (
 	aofSuffix      = ".aof"
 	manifestSuffix = ".manifest"
 	maxManifest    = 1 << 20
+
+	// The directory of an import log, and the file without which it may be incomplete. See package appendonly.
+	importLogSuffix = ".import-log"
+	importLogList   = "supersedes"
 )
 
 var (
@@ -137,6 +141,12 @@ func dirSource(dir string) (src source, err error) {
 		switch {
 		case isDir && (setAside().MatchString(name) || BackupAt(path) != "" || IsArchiveDir(path)):
 			src.others = append(src.others, path)
+		case isDir && strings.HasSuffix(name, importLogSuffix):
+			found, err := importLogIn(path)
+			if err != nil {
+				return src, err
+			}
+			src.aofs = append(src.aofs, found...)
 		case isDir:
 			found, err := manifestsIn(path)
 			if err != nil && !(name == "lost+found" && errors.Is(err, fs.ErrPermission)) {
@@ -152,6 +162,15 @@ func dirSource(dir string) (src source, err error) {
 		}
 	}
 	return src, nil
+}
+
+// importLogIn returns the AOF in the directory of an import log, unless the node has never relied on it.
+func importLogIn(dir string) ([]aofFiles, error) {
+	if _, err := os.Stat(filepath.Join(dir, importLogList)); errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	src, err := dirSource(dir)
+	return src.aofs, err
 }
 
 // manifestsIn returns the multi-part AOFs of a directory.
