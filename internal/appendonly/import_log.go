@@ -29,6 +29,8 @@ const (
 	// importQuietFactor times as long as the base took, so that a reshard with pauses is not mostly snapshots.
 	importQuiet       = 5 * time.Second
 	importQuietFactor = 10
+	// longestImportPause is the longest time between two imports that count as one reshard.
+	longestImportPause = 5 * time.Minute
 
 	importWatchEvery = 250 * time.Millisecond
 	importBasePoll   = time.Millisecond
@@ -47,6 +49,29 @@ type ImportOptions struct {
 	Retain func(retained.Data)
 }
 
+// importPause learns how long a reshard pauses between imports, so that not every pause causes a save and a new base.
+type importPause struct {
+	learned time.Duration
+	saved   time.Time // when the log requested a save; zero if an import has begun since
+}
+
+// least is the time without an import after which the reshard seems to be over.
+func (p *importPause) least() time.Duration { return max(p.learned, importQuiet) }
+
+func (p *importPause) saving(now time.Time) { p.saved = now }
+
+// importing doubles that time if the last save turns out to have been early.
+func (p *importPause) importing(now time.Time) {
+	switch {
+	case p.saved.IsZero():
+	case now.Sub(p.saved) < longestImportPause:
+		p.learned = min(2*p.least(), longestImportPause)
+	default:
+		p.learned = 0
+	}
+	p.saved = time.Time{}
+}
+
 // ImportLog is a node's import log. Call Init before any other method.
 type ImportLog struct {
 	o ImportOptions // constant after Init
@@ -62,6 +87,7 @@ type ImportLog struct {
 	counts   bool          // guarded by mu: file has a base, and a start would load it
 	started  time.Time     // guarded by mu: when file was started
 	baseTook time.Duration // guarded by mu
+	pause    importPause   // guarded by mu
 	failure  error         // guarded by mu: why the last file was stopped
 }
 
@@ -105,6 +131,7 @@ func (l *ImportLog) BeginImport(wait bool) (release func(), err error) {
 func (l *ImportLog) start() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.pause.importing(time.Now())
 	files := l.locate()
 	if l.files != nil && l.files.dump == files.dump {
 		files = l.files
@@ -238,7 +265,7 @@ func (l *ImportLog) watch(files *importFiles) {
 	for netx.Sleep(l.o.Stopping, importWatchEvery) {
 		l.mu.Lock()
 		l.check()
-		ended, quiet := l.files != files, max(importQuiet, importQuietFactor*l.baseTook)
+		ended, quiet := l.files != files, max(l.pause.least(), importQuietFactor*l.baseTook)
 		l.mu.Unlock()
 		snaps, a := l.o.Snapshots, l.file.Load()
 		switch latest := l.begun.Load(); {
@@ -246,16 +273,20 @@ func (l *ImportLog) watch(files *importFiles) {
 			return
 		case l.o.Host.RefusesLoading() || snaps.FilesFrozen():
 			active = time.Now()
+			continue
 		case latest != begun || !l.idle():
 			active, begun = time.Now(), latest
-			if a != nil {
-				a.RewriteIfDue()
-			}
 		case a == nil && l.locate().dump != files.dump: // no save would end the log
 		case time.Since(active) >= quiet && !snaps.Running():
 			l.o.Log.Notice("The RDB file predates a slot migration. Saving...")
-			snaps.SaveInBackground(false)
 			active = time.Now()
+			l.mu.Lock()
+			l.pause.saving(active)
+			l.mu.Unlock()
+			snaps.SaveInBackground(false)
+		}
+		if a != nil {
+			a.RewriteIfDue()
 		}
 	}
 }
