@@ -1,10 +1,14 @@
 package appendonly
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/stallfs"
 )
 
 func TestImportsWithPausesCauseFewSaves(t *testing.T) {
@@ -25,4 +29,20 @@ func TestImportsWithPausesCauseFewSaves(t *testing.T) {
 		q.importing(now.Add(time.Hour))
 		require.Equal(t, importQuiet, q.least(), "the next reshard")
 	}
+}
+
+func TestDetachedWriterDoesNotCoverASave(t *testing.T) {
+	fs := stallfs.New()
+	n := startNode(t, fs, t.TempDir())
+	require.True(t, n.SavePosition())
+	w, resume := n.Current(), fs.Writes.Stall(t)
+	w.do(func() { w.c.Next() }) // the writer sleeps, and the next append does not wake it
+	n.ks.Gate(func() { n.state.Stream.Append(0, 0, []byte(strings.Repeat(set("a"), 100_000))) })
+	saved := make(chan bool, 1)
+	go func() { saved <- n.SavePosition() }()
+	poll.Until(t, fs.Writes.Reached)
+	fs.Bases.Fails.Store(true)
+	w.cursor.Load().Detach()
+	resume()
+	require.False(t, <-saved)
 }

@@ -29,7 +29,7 @@ func (a *AOF) SavePosition() (saved bool) {
 			w.l.Mark(p)
 		}
 		w.flush()
-		saved = !w.fresh && !a.failing.Load()
+		saved = !w.fresh && !a.failing.Load() && !w.c.Lost()
 	})
 	return saved
 }
