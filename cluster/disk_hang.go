@@ -19,7 +19,7 @@ import (
 type hangState struct {
 	waited      time.Duration // see Data.DiskWait
 	failsSince  time.Duration // since when refusesWrites holds; 0: it does not
-	lastWrite   int64         // its offset then
+	lastWrite   int64         // its offset when the disk began to hang or to fail
 	silentUntil time.Duration // it sends no heartbeats until then
 	retryAt     time.Duration // when it may step down again
 }
@@ -39,11 +39,11 @@ func (c *core) diskUnusable() bool {
 // heartbeats then call it ineligible. They do not call its disk unusable, because it may still be able to save a vote.
 func (h *hangState) refusesWrites() bool { return h.failsSince != 0 }
 
-func (h *hangState) trackError(now time.Duration, fails bool, offset int64) {
+func (h *hangState) trackError(now time.Duration, fails bool) {
 	if !fails {
 		h.failsSince = 0
 	} else if h.failsSince == 0 {
-		h.failsSince, h.lastWrite = now, offset
+		h.failsSince = now
 	}
 }
 
@@ -55,11 +55,11 @@ func (m *Machine) tickDiskHang() {
 	if m.diskHangs() != hung {
 		m.dirty.view = true
 	}
-	stopsSync := m.sync.shardSync().on() && (m.data.DiskError || m.sync.waitsFor == waitsForDisk)
-	h.trackError(m.now, stopsSync || m.piloted() && m.self.owner() && m.self.copy.refusesWrites, m.data.Offset)
-	if m.recovery.on { // its data is not final before that ends
+	if !hung && !h.refusesWrites() || m.recovery.on { // its data is not final until restart recovery ends
 		h.lastWrite = m.data.Offset
 	}
+	stopsSync := m.sync.shardSync().on() && (m.data.DiskError || m.sync.waitsFor == waitsForDisk)
+	h.trackError(m.now, stopsSync || m.piloted() && m.self.owner() && m.self.copy.refusesWrites)
 	// The successor must be able to accept writes without this node, which may be unable to rejoin the in-sync set.
 	set := &m.self.rec.sync
 	stepsDownForError := h.refusesWrites() && m.now-h.failsSince > m.cfg.hangLimit()
@@ -73,7 +73,7 @@ func (m *Machine) tickDiskHang() {
 		if !current || m.recovery.on && n.id != m.recovery.heir || !n.stands() || n.impairment() != successor.Fit {
 			return false
 		}
-		return set.on() || m.diskHangs() || n.pulse.offset.Load() >= h.lastWrite
+		return set.on() || n.pulse.offset.Load() >= h.lastWrite
 	}
 	votes := func(n *node) bool {
 		mayStepDownToo := !m.diskHangs() && n.owner() && n.copy.ineligible

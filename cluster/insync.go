@@ -239,7 +239,7 @@ func (is *inSyncSet) reviseJoining() {
 		}
 		absent := !slices.Contains(members, i) && !hasID(is.joining, n.id)
 		// Without enough replicas there are no writes that it could stall.
-		due := func() bool { return is.now >= n.rejoin.at || is.missingReplicas() != "" }
+		due := func() bool { return is.now >= n.rejoin.at || i.boot != n.rejoin.boot || is.missingReplicas() != "" }
 		if room && absent && eligible(n) && due() && nearlyCurrent() {
 			is.joining = append(is.joining, i)
 		}
@@ -247,9 +247,15 @@ func (is *inSyncSet) reviseJoining() {
 }
 
 // rejoinBackoff says when a replica that has stalled may join again. The delay doubles while it keeps stalling.
-type rejoinBackoff struct{ at, delay time.Duration }
+type rejoinBackoff struct {
+	boot      Boot // a restart may have repaired it
+	at, delay time.Duration
+}
 
-func (r *rejoinBackoff) noteStall(now, patience time.Duration) {
+func (r *rejoinBackoff) noteStall(boot Boot, now, patience time.Duration) {
+	if boot != r.boot {
+		*r = rejoinBackoff{boot: boot}
+	}
 	switch {
 	case now < r.at: // the same stall
 	case now < r.at+4*patience:
@@ -263,7 +269,7 @@ func (r *rejoinBackoff) noteStall(now, patience time.Duration) {
 // delayRejoin keeps a replica that stalls from holding up writes again at once.
 func (is *inSyncSet) delayRejoin(i incarnation) {
 	if n := is.nodes[i.id]; n != nil && n.incarnation() == i && is.stalled(i) {
-		n.rejoin.noteStall(is.now, is.cfg.patience())
+		n.rejoin.noteStall(i.boot, is.now, is.cfg.patience())
 	}
 }
 

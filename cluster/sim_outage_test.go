@@ -130,9 +130,12 @@ func (o *outage) owner(nodes []*simNode) *simNode {
 }
 
 func (o *outage) judge() {
-	began, good := o.now, o.goodCopy()
+	const inFlight = 2 * slowMessageLag // a crashed node's last messages may still change who is eligible
+	began := o.now
 	o.logf("that was the last fault")
-	o.run(outageBound)
+	o.run(inFlight)
+	good := o.goodCopy()
+	o.run(outageBound - inFlight)
 	if o.servedSince(began) {
 		return
 	}

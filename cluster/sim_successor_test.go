@@ -203,15 +203,29 @@ func TestReplicaThatKeepsStallingRejoinsLessOften(t *testing.T) {
 	s := newSyncSim(t, 1, 0, threeShards(1)...)
 	p, r := s.nodes[0], s.nodes[3]
 	stalls := 0
-	for end := s.now + 30*time.Second; s.now < end; s.run(5 * time.Millisecond) {
+	for end := s.now + 24*time.Second; s.now < end; s.run(5 * time.Millisecond) {
 		awaited := len(p.view.CommitRule().Replicas) > 0
 		if awaited && !r.lagging {
 			stalls++
 		}
 		r.lagging = awaited
 	}
-	require.Less(t, stalls, 10, "a fixed delay gives 20; a lost connection adds one to the five of the backoff")
-	s.repair()
+	require.Less(t, stalls, 10, "a fixed delay gives 16; a lost connection adds one to the five of the backoff")
+	r.lagging = false
+	require.Greater(t, p.m.nodes[r.id()].rejoin.at-s.now, 3*time.Second)
+	s.killAndRestart(r, 1)
+	s.until(2*time.Second, "a restart ends the backoff", func() bool { return inSet(p, r) })
+}
+
+func TestPrimaryWithAHungDiskDoesNotStepDownForOlderData(t *testing.T) {
+	o, p, first, second := newTie(t, false)
+	first.lagging, second.lagging, p.held = true, true, 0
+	o.run(300 * time.Millisecond)
+	o.impair(p, hungDisk)
+	o.run(2 * outageBound)
+	require.True(t, p.m.self.owner())
+	second.lagging = false
+	o.expectServer(second)
 }
 
 func TestOlderReleasesGetNoFitness(t *testing.T) {

@@ -29,6 +29,7 @@ func (d *driver) linkUp(l *link) {
 		}
 		boot := cluster.Boot{Counter: l.peer.boot.counter, Nonce: l.peer.boot.nonce}
 		d.introduce(l)
+		d.setData(clock()) // a restarted primary must hear of every write that this node has acknowledged
 		d.machine.LinkUp(clock(), l.peer.id, boot, ipOf(l.conn.LocalAddr()), ipOf(l.conn.RemoteAddr()))
 		d.carrier.Load().joiner.kick()
 	})

@@ -85,12 +85,7 @@ func absentMembers(list []*candidate) []*candidate {
 		agrees := func(o *candidate) bool { return o != c && recency.Compare(o.Data, c.Data) != recency.Undecided }
 		return slices.ContainsFunc(proven, agrees)
 	})
-	absent := only(list, func(c *candidate) bool { return c.Member && c.Presence != Reported && !(c.Former && agreed) })
-	// One that is starting is not given up together with the silent ones.
-	if silent := only(absent, func(c *candidate) bool { return c.Presence == Silent }); len(silent) > 0 {
-		return silent
-	}
-	return absent
+	return only(list, func(c *candidate) bool { return c.Member && c.Presence != Reported && !(c.Former && agreed) })
 }
 
 // covers reports whether c has all data of another copy. A later replication ID may have branched off before its end.
@@ -127,8 +122,13 @@ func (s Shard) afterRestart(all []*candidate) ([]*candidate, Wait) {
 		return complete, Wait{}
 	}
 	if absent := absentMembers(list); len(absent) > 0 {
-		wait := Wait{Reason: AbsentMember, Node: absent[0].ID, Command: "CLUSTER ACCEPTLOSS", On: own.ID}
-		for _, c := range absent {
+		// One that is starting will report by itself, so nobody is advised to give it up.
+		silent := only(absent, func(c *candidate) bool { return c.Presence == Silent })
+		if len(silent) == 0 {
+			return nil, Wait{Reason: StartingReplica, Node: absent[0].ID}
+		}
+		wait := Wait{Reason: AbsentMember, Node: silent[0].ID, Command: "CLUSTER ACCEPTLOSS", On: own.ID}
+		for _, c := range silent {
 			wait.Command += " " + c.ID
 		}
 		return nil, wait
@@ -164,7 +164,8 @@ func (s Shard) isNeedless(loader *candidate, list []*candidate) bool {
 		known := c.Presence == Reported && c.Impairment != Loading && !c.Data.Empty && !c.Data.Edited
 		counts := c.Defect == Sound && (c.Member || c.Primary || !s.Synchronous)
 		laterID := loader.Data.Seen != 0 && c.Data.Seen > loader.Data.Seen && c.Data.Offset >= loader.Data.Offset
-		return counts && (c.covers(loader) || known && laterID)
+		takesOver := c.Primary || c.Impairment == Fit
+		return counts && takesOver && (c.covers(loader) || known && laterID)
 	})
 }
 

@@ -152,7 +152,12 @@ func TestChoose(t *testing.T) {
 		{
 			"with an unknown file",
 			synchronous(Restart, at("p", 6), at("a", 5, member, bounded, otherID)),
-			"", AbsentMember, "CLUSTER ACCEPTLOSS a on p",
+			"", StartingReplica, "",
+		},
+		{
+			"beside an unfit copy",
+			asynchronous(Restart, at("p", 3), at("a", 5, is(CannotSave)), at("b", 5, bounded), at("c", 4)),
+			"ac", StartingReplica, "",
 		},
 		{"a silent one", patient(asynchronous(Restart, at("p", 4), at("a", 0, silent))), "p", SilentReplica, ""},
 		{"is given up", asynchronous(Restart, at("p", 4), at("a", 0, silent)), "p", None, ""},

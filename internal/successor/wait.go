@@ -66,8 +66,7 @@ func (w Wait) Describe(name func(id string) string) string {
 	case Rollback:
 		return "a current replica, as this node " + RolledBack.String() + ". To continue without one, " + run
 	case StartingReplica:
-		return "replica " + node + " to load its data or to answer, as it may have newer data. " +
-			"To go on without it, stop it"
+		return "replica " + node + " to load its data or to answer, as it may have newer data"
 	case SilentReplica:
 		return "replica " + node + " to describe its data"
 	case Undecided:
