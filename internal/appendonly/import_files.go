@@ -1,15 +1,11 @@
 package appendonly
 
 import (
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"clusternode/internal/vfs"
 )
@@ -18,12 +14,7 @@ import (
 // whose data the log has too: the present one and, during a save, the next. Any other RDB file comes from an operator,
 // a full resynchronization or an earlier release, and a start loads that file instead of the log.
 
-const (
-	supersedesName = "supersedes"
-	maxSupersedes  = 1 << 10
-	// fingerprintBytes of each end of an RDB file have its time, its replication offset and its checksum.
-	fingerprintBytes = 4 << 10
-)
+const supersedesName = "supersedes"
 
 // importFiles are the files of one import log.
 type importFiles struct {
@@ -58,7 +49,7 @@ func (f *importFiles) everCounted() bool {
 func (f *importFiles) supersede(paths ...string) error {
 	var text []byte
 	for _, path := range paths {
-		id, err := f.fingerprint(path)
+		id, err := vfs.Fingerprint(f.fs, path)
 		if err != nil {
 			return err
 		}
@@ -68,37 +59,7 @@ func (f *importFiles) supersede(paths ...string) error {
 }
 
 // supersedes reports whether the log has the data of the present RDB file.
-func (f *importFiles) supersedes() (bool, error) {
-	text, err := vfs.ReadFile(f.fs, f.list(), maxSupersedes)
-	if err != nil {
-		return false, err
-	}
-	id, err := f.fingerprint(f.dump)
-	return slices.Contains(strings.Fields(string(text)), id), err
-}
-
-// fingerprint identifies an RDB file by its content, so that a copy of the node's directory has the same one.
-func (f *importFiles) fingerprint(path string) (string, error) {
-	file, err := f.fs.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return "none", nil
-	}
-	if err != nil {
-		return "", err
-	}
-	defer file.Close()
-	info, err := file.Stat()
-	if err != nil {
-		return "", err
-	}
-	sum := sha256.New()
-	for _, from := range []int64{0, max(info.Size()-fingerprintBytes, 0)} {
-		if _, err := io.Copy(sum, io.NewSectionReader(file, from, fingerprintBytes)); err != nil {
-			return "", err
-		}
-	}
-	return fmt.Sprintf("%d:%x", info.Size(), sum.Sum(nil)), nil
-}
+func (f *importFiles) supersedes() (bool, error) { return vfs.ListsFingerprint(f.fs, f.list(), f.dump) }
 
 // remove deletes the list first, so that a crash leaves no incomplete log that counts. It fails if the directory has
 // files that are not the log's.

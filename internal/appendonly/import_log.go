@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/snapshot"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
 )
@@ -52,24 +53,24 @@ type ImportOptions struct {
 // importPause learns how long a reshard pauses between imports, so that not every pause causes a save and a new base.
 type importPause struct {
 	learned time.Duration
-	saved   time.Time // when the log requested a save; zero if an import has begun since
+	saved   bool      // the log has requested a save since the last import began
+	last    time.Time // when that was
 }
 
 // least is the time without an import after which the reshard seems to be over.
 func (p *importPause) least() time.Duration { return max(p.learned, importQuiet) }
 
-func (p *importPause) saving(now time.Time) { p.saved = now }
+func (p *importPause) saving() { p.saved = true }
 
 // importing doubles that time if the last save turns out to have been early.
 func (p *importPause) importing(now time.Time) {
 	switch {
-	case p.saved.IsZero():
-	case now.Sub(p.saved) < longestImportPause:
-		p.learned = min(2*p.least(), longestImportPause)
-	default:
+	case now.Sub(p.last) >= p.least()+longestImportPause: // another reshard
 		p.learned = 0
+	case p.saved:
+		p.learned = min(2*p.least(), longestImportPause)
 	}
-	p.saved = time.Time{}
+	p.saved, p.last = false, now
 }
 
 // ImportLog is a node's import log. Call Init before any other method.
@@ -83,12 +84,13 @@ type ImportLog struct {
 
 	// mu is held during I/O, and may be taken under the gate. It comes before the locks of the AOF.
 	mu       sync.Mutex
-	files    *importFiles  // guarded by mu; nil: there are none
-	counts   bool          // guarded by mu: file has a base, and a start would load it
-	started  time.Time     // guarded by mu: when file was started
-	baseTook time.Duration // guarded by mu
-	pause    importPause   // guarded by mu
-	failure  error         // guarded by mu: why the last file was stopped
+	files    *importFiles     // guarded by mu; nil: there are none
+	counts   bool             // guarded by mu: file has a base, and a start would load it
+	started  time.Time        // guarded by mu: when file was started
+	baseTook time.Duration    // guarded by mu
+	pause    importPause      // guarded by mu
+	reached  snapshot.FileEnd // guarded by mu: up to where the files are synced, also after they have stopped
+	failure  error            // guarded by mu: why the last file was stopped
 }
 
 // Init prepares the log, which is off.
@@ -188,7 +190,7 @@ func (l *ImportLog) use(files *importFiles) (*AOF, error) {
 	a.SetHollow(l.hollow.Load())
 	l.counts, l.started, l.failure = false, time.Now(), nil
 	if l.files != files {
-		l.files = files
+		l.files, l.reached = files, snapshot.FileEnd{}
 		l.o.Tasks.Go(func() { activity.File(func() { l.watch(files) }) })
 	}
 	return a, nil
@@ -220,6 +222,7 @@ func (l *ImportLog) check() {
 	if a == nil || a.Current() == nil || a.starting.Load() {
 		return
 	}
+	l.noteSynced()
 	var err error
 	switch stats := a.Stats(); {
 	case stats.Failing, stats.RewriteFailures > 0 && !a.HoldsReplies():
@@ -238,6 +241,7 @@ func (l *ImportLog) check() {
 
 // stop ends the writer. The files stay if they have ever counted. The caller holds mu.
 func (l *ImportLog) stop(why error) {
+	l.noteSynced()
 	l.counts, l.failure = false, cmp.Or(why, errors.New("the import log has ended"))
 	if a := l.file.Load(); a != nil {
 		a.Close() // first, so that DiskWait and LimitLag see a writer that hangs
@@ -256,7 +260,7 @@ func (l *ImportLog) remove() {
 	if err := l.files.remove(); err != nil {
 		l.o.Log.Warning("Cannot remove the import log in %s: %v", l.files.dir, config.Reason(err))
 	}
-	l.files = nil
+	l.files, l.reached = nil, snapshot.FileEnd{}
 }
 
 // watch runs for as long as the files exist. It requests the save that ends the log.
@@ -268,6 +272,9 @@ func (l *ImportLog) watch(files *importFiles) {
 		ended, quiet := l.files != files, max(l.pause.least(), importQuietFactor*l.baseTook)
 		l.mu.Unlock()
 		snaps, a := l.o.Snapshots, l.file.Load()
+		if a == nil { // there is no log that a later import could continue
+			quiet = importQuiet
+		}
 		switch latest := l.begun.Load(); {
 		case ended:
 			return
@@ -281,7 +288,7 @@ func (l *ImportLog) watch(files *importFiles) {
 			l.o.Log.Notice("The RDB file predates a slot migration. Saving...")
 			active = time.Now()
 			l.mu.Lock()
-			l.pause.saving(active)
+			l.pause.saving()
 			l.mu.Unlock()
 			snaps.SaveInBackground(false)
 		}
@@ -315,7 +322,7 @@ func (l *ImportLog) BeginSave(path string) func(temp string, rename func() error
 		complete := idle && begun == l.begun.Load()
 		// The log may replace the new file at a start only if its fsync has covered all that the file has.
 		a, own := l.file.Load(), path == l.files.dump
-		covers := a != nil && own && a.SavePosition()
+		covers := a != nil && own && a.SavePosition() || own && l.reaches(temp)
 		if covers {
 			if err := l.files.supersede(l.files.dump, temp); err != nil && !complete {
 				l.o.Log.Warning("Cannot record the new RDB file in %s: %v", l.files.dir, config.Reason(err))
@@ -336,6 +343,26 @@ func (l *ImportLog) BeginSave(path string) func(temp string, rename func() error
 		}
 		return nil
 	}
+}
+
+// noteSynced updates reached. The offsets of a replica may count in another history. The caller holds mu.
+func (l *ImportLog) noteSynced() {
+	if a := l.file.Load(); a != nil && l.counts && a.HoldsReplies() && !l.o.Repl.Replica.Load() {
+		l.reached = snapshot.FileEnd{ID: l.o.Repl.Identity().ID, Offset: a.synced.Load()}
+	}
+}
+
+// reaches reports whether a log that has failed or stopped had synced all that an RDB file has. It may then have later
+// imports too. The caller holds mu.
+func (l *ImportLog) reaches(path string) bool {
+	l.noteSynced()
+	file, err := l.o.FS.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	end, _ := snapshot.ReadHeader(file)
+	return end.ID != "" && end.ID == l.reached.ID && end.Offset <= l.reached.Offset
 }
 
 // GiveWay implements snapshot.Successor. Only a save ends the log, so a save that does not fit beside it would fail for

@@ -18,14 +18,13 @@ func TestImportsWithPausesCauseFewSaves(t *testing.T) {
 		for range 100 {
 			q.importing(now)
 			if q.least() <= pause {
-				q.saving(now.Add(q.least()))
+				q.saving()
 				saves++
 			}
 			now = now.Add(pause)
 		}
 		require.LessOrEqual(t, saves, 6, "one slot every %v", pause)
 
-		q.saving(now)
 		q.importing(now.Add(time.Hour))
 		require.Equal(t, importQuiet, q.least(), "the next reshard")
 	}

@@ -66,7 +66,8 @@ func (w Wait) Describe(name func(id string) string) string {
 	case Rollback:
 		return "a current replica, as this node " + RolledBack.String() + ". To continue without one, " + run
 	case StartingReplica:
-		return "replica " + node + " to load its data or to answer, as it may have newer data"
+		return "replica " + node + " to load its data or to answer, as it may have newer data. " +
+			"If it is stuck, stopping it ends this wait, at the risk of losing that data"
 	case SilentReplica:
 		return "replica " + node + " to describe its data"
 	case Undecided:

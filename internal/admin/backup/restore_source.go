@@ -22,7 +22,7 @@ const (
 	manifestSuffix = ".manifest"
 	maxManifest    = 1 << 20
 
-	// The directory of an import log, and the file without which it may be incomplete. See package appendonly.
+	// The directory of an import log, and its list of the RDB files that it replaces. See package appendonly.
 	importLogSuffix = ".import-log"
 	importLogList   = "supersedes"
 )
@@ -142,11 +142,9 @@ func dirSource(dir string) (src source, err error) {
 		case isDir && (setAside().MatchString(name) || BackupAt(path) != "" || IsArchiveDir(path)):
 			src.others = append(src.others, path)
 		case isDir && strings.HasSuffix(name, importLogSuffix):
-			found, err := importLogIn(path)
-			if err != nil {
+			if err := src.addImportLog(path); err != nil {
 				return src, err
 			}
-			src.aofs = append(src.aofs, found...)
 		case isDir:
 			found, err := manifestsIn(path)
 			if err != nil && !(name == "lost+found" && errors.Is(err, fs.ErrPermission)) {
@@ -164,13 +162,22 @@ func dirSource(dir string) (src source, err error) {
 	return src, nil
 }
 
-// importLogIn returns the AOF in the directory of an import log, unless the node has never relied on it.
-func importLogIn(dir string) ([]aofFiles, error) {
-	if _, err := os.Stat(filepath.Join(dir, importLogList)); errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+// addImportLog adds the AOF in the directory of an import log, if a start of the node would load it.
+func (src *source) addImportLog(dir string) error {
+	list, dump := filepath.Join(dir, importLogList), strings.TrimSuffix(dir, importLogSuffix)
+	newer, err := vfs.ListsFingerprint(vfs.OS, list, dump)
+	switch {
+	case errors.Is(err, fs.ErrNotExist): // the node has never relied on it
+		return nil
+	case err != nil:
+		return err
+	case !newer:
+		src.others = append(src.others, dir)
+		return nil
 	}
-	src, err := dirSource(dir)
-	return src.aofs, err
+	log, err := dirSource(dir)
+	src.aofs = append(src.aofs, log.aofs...)
+	return err
 }
 
 // manifestsIn returns the multi-part AOFs of a directory.

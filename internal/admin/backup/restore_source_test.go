@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/vfs"
 )
 
 func TestSourceIncludesTheImportLog(t *testing.T) {
@@ -16,13 +18,21 @@ func TestSourceIncludesTheImportLog(t *testing.T) {
 		require.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 		return path
 	}
-	write("dump.rdb", "")
+	dump := write("dump.rdb", "")
 	manifest := write("dump.rdb.import-log/appendonlydir/appendonly.aof.manifest", "file base seq 1 type b\n")
 	src, err := findSource(dir)
 	require.NoError(t, err)
 	require.Empty(t, src.aofs, "the log may be incomplete")
 
 	write("dump.rdb.import-log/supersedes", "none\n")
+	src, err = findSource(dir)
+	require.NoError(t, err)
+	require.Empty(t, src.aofs, "the RDB file is newer")
+	require.Len(t, src.others, 1)
+
+	fingerprint, err := vfs.Fingerprint(vfs.OS, dump)
+	require.NoError(t, err)
+	write("dump.rdb.import-log/supersedes", fingerprint)
 	src, err = findSource(dir)
 	require.NoError(t, err)
 	require.Len(t, src.aofs, 1)

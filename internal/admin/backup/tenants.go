@@ -66,7 +66,11 @@ func tenantsOfPath(from string, src source) (sourceTenants, error) {
 func tenantsOfNode(from string, src source) (sourceTenants, error) {
 	dirs := []string{from}
 	if len(src.aofs) > 0 {
-		dirs = append(dirs, filepath.Join(filepath.Dir(src.aofs[0].path), ".."))
+		node := filepath.Join(filepath.Dir(src.aofs[0].path), "..")
+		if strings.HasSuffix(node, importLogSuffix) {
+			node = filepath.Dir(node)
+		}
+		dirs = append(dirs, node)
 	} else {
 		dirs = append(dirs, filepath.Dir(src.dumps[0].name))
 	}
