@@ -37,6 +37,12 @@ func (n *node) restartFrom(snapshot string) {
 	require.NoError(n.t, n.Restart())
 }
 
+// awaitRestartOf waits until n has the save counter of another node's second boot. Only that reveals an older copy.
+func (n *node) awaitRestartOf(other *node) {
+	counter := regexp.MustCompile(other.id + `:(8\d{9}):`)
+	poll.Until(n.t, func() bool { return counter.Match(n.readFile("nodes.conf")) }, "the save counter of the restart")
+}
+
 func (n *node) awaitReply(command, want string) {
 	n.t.Helper()
 	poll.Until(n.t, func() bool { return n.reply(command) == want }, command+" to reply "+want)
@@ -66,6 +72,8 @@ func promotedSpare(t *testing.T) (primary, replica, witness *node, snapshot stri
 	poll.Until(t, func() bool { return primary.info("role") == "master" || primary.reply("CLUSTER FAILOVER") == "OK" }, "the failover")
 	primary.awaitReply("SET k v", "OK")
 	replica.awaitInSync()
+	witness.awaitRestartOf(primary)
+	replica.awaitRestartOf(primary)
 	return primary, replica, witness, snapshot
 }
 
@@ -103,10 +111,7 @@ func TestOnlyCopyFromAnOldDirectoryWaitsForAnOperator(t *testing.T) {
 	primary.awaitReply("SET k old", "OK")
 	snapshot := primary.snapshot()
 	primary.awaitReply("SET k new", "OK")
-	poll.Until(t, func() bool {
-		counter := regexp.MustCompile(primary.id + `:(8\d{9}):`) // the second boot
-		return counter.Match(nodes[1].readFile("nodes.conf"))
-	}, "a witness to know the restart")
+	nodes[1].awaitRestartOf(primary)
 	primary.restartFrom(snapshot)
 	primary.awaitAdvice(health.RolledBack, "CLUSTER ACCEPTROLLBACK")
 	require.Contains(t, primary.reply("GET k"), "CLUSTERDOWN")
