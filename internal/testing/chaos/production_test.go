@@ -116,8 +116,10 @@ func TestProductionPage(t *testing.T) {
 	}))
 	s.must(s.block("Back up and restore", 0))
 	s.requireWrites(app, written)
+	restored := time.Now()
 
 	s.addNodeAfterRotation()
+	s.awaitArchived(restored)
 	lineage := regexp.MustCompile(`Lineage (\w+)`).FindStringSubmatch(s.must("clusternode cluster archive " + archive + " list"))[1]
 	s.loseAllData()
 	s.must("clusternode cluster restore --from " + archive + " --lineage " + lineage)
@@ -238,6 +240,21 @@ func (s *site) addNodeAfterRotation() {
 	}))
 	s.serial(s.hosts[6])
 	s.awaitHealthy()
+}
+
+// awaitArchived waits until the archive has the writes of all shards up to a time.
+func (s *site) awaitArchived(at time.Time) {
+	for _, host := range s.hosts {
+		c := s.admin(host)
+		require.NoError(s, poll.Every(100*time.Millisecond, poll.Limit).Wait(func() error {
+			info := s.do(c, "INFO", "replication", "archive")
+			hasShard := strings.Contains(info, "role:master") && !strings.Contains(info, "connected_slaves:0")
+			if hasShard && adminclient.InfoNumber(info, "archive_restore_point_ms") <= at.UnixMilli() {
+				return errors.New(info)
+			}
+			return nil
+		}))
+	}
 }
 
 // loseAllData empties the data directories. The nodes found a second cluster only when they are told to.
