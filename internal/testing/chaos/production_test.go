@@ -247,7 +247,8 @@ func (s *site) awaitArchived(at time.Time) {
 	for _, host := range s.hosts {
 		c := s.admin(host)
 		require.NoError(s, poll.Every(100*time.Millisecond, poll.Limit).Wait(func() error {
-			info := s.do(c, "INFO", "replication", "archive")
+			info, err := c.Text("INFO", "replication", "archive")
+			require.NoError(s, err)
 			hasShard := strings.Contains(info, "role:master") && !strings.Contains(info, "connected_slaves:0")
 			if hasShard && adminclient.InfoNumber(info, "archive_restore_point_ms") <= at.UnixMilli() {
 				return errors.New(info)
