@@ -202,7 +202,8 @@ func (s *sim) mayLoseData(n *simNode) bool {
 		return false
 	}
 	for _, o := range s.nodes {
-		if o != n && o.m != nil && p.m.self.rec.sync.members.has(o.m.incarnation()) {
+		applied := len(o.server.queue) == 0 // a later crash would lose its queue
+		if o != n && o.m != nil && applied && p.m.self.rec.sync.members.has(o.m.incarnation()) {
 			return true
 		}
 	}
