@@ -623,7 +623,10 @@ func (s *sim) linkUp(a, b *simNode) {
 	for _, x := range [][2]*simNode{{a, b}, {b, a}} {
 		if x[1].m != nil {
 			id, boot := x[1].m.ID(), x[1].m.Boot()
-			s.call(x[0], func(m *Machine) { m.LinkUp(s.now, id, boot, x[0].host, x[1].host) })
+			s.call(x[0], func(m *Machine) {
+				s.refresh(x[0]) // as the driver does
+				m.LinkUp(s.now, id, boot, x[0].host, x[1].host)
+			})
 		}
 	}
 }
