@@ -460,6 +460,7 @@ func (s *sim) syncTrouble() {
 	case 15:
 		s.call(n, func(m *Machine) { _, _ = m.BumpEpoch(s.now) })
 	case 16:
+		s.logf("the disk of node %d is full", n.i)
 		n.full = true
 		s.after(time.Duration(s.rand.IntN(2500))*time.Millisecond, func() { n.full = false })
 	case 17:
