@@ -216,6 +216,7 @@ func (m *Machine) wakeUp() {
 
 // Ready returns the work that has resulted from the calls since the last Ready.
 func (m *Machine) Ready() Ready {
+	m.migration.releaseSaved()
 	observe := m.dirty.claims || m.dirty.record
 	if m.dirty.claims {
 		m.dirty.claims = false

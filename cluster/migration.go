@@ -20,7 +20,8 @@ import (
 //	  |          ------- given ---------->  | claims the slots provisionally     |
 //	  |                                     |  ---- record, heartbeat -------->  |
 //	  |                                     |  <------------- clear -----------  |
-//	  |                                     | a majority knows: serves them      |
+//	  |                                     | a majority knows: syncs the final  |
+//	  |                                     | claim, and then serves them        |
 //	  |          <--- final claim --------  |                                    |
 //	  | deletes the keys                    |                                    |
 //
@@ -49,6 +50,7 @@ type migrator struct {
 	*core
 	incoming incomingMigration
 	outgoing outgoingMigration
+	unsaved  unsavedClaim
 
 	host interface {
 		bind(s slots.Slot, n *node)
@@ -172,6 +174,13 @@ func (mg *migrator) tick() {
 // heldSlots are the slots bound to this node that it must not serve now; nil: none.
 func (mg *migrator) heldSlots() *slots.Set {
 	var held slots.Set
+	if mg.unsaved.seq != 0 {
+		for s := range mg.unsaved.slots.All() {
+			if mg.bound[s] == mg.self {
+				held.Add(s)
+			}
+		}
+	}
 	if mg.incoming.seq != 0 {
 		held.Union(&mg.incoming.slots)
 	}

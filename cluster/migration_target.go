@@ -26,6 +26,13 @@ type incomingMigration struct {
 	back   bool          // they were this node's before: see takeBack
 }
 
+// unsavedClaim is a final claim that nodes.conf may still have as provisional. A restart would give it up, so the
+// slots are not served yet.
+type unsavedClaim struct {
+	slots slots.Set
+	seq   uint64 // of the record with the claim; 0: there is none
+}
+
 // beginImport implements Machine.Import.
 func (mg *migrator) beginImport(from string, set *slots.Set) error {
 	n := mg.nodes[from]
@@ -238,8 +245,21 @@ func (mg *migrator) finishIncoming() {
 	mg.self.rec.Incoming.Subtract(&t.slots)
 	if t.back {
 		mg.outgoing = outgoingMigration{}
+	} else {
+		mg.unsaved.slots.Union(&t.slots)
+		mg.unsaved.seq = mg.own.seq + 1
+		if source := mg.nodes[t.from]; source != nil {
+			mg.host.ping(source) // the answer comes after the save, and before the clients that it redirects
+		}
 	}
 	mg.logf(LogNotice, "Took ownership of %d slots from node %s", t.slots.Len(), t.from)
+}
+
+// releaseSaved lets the node serve the slots of a final claim that an earlier Ready has saved.
+func (mg *migrator) releaseSaved() {
+	if mg.unsaved.seq != 0 && mg.own.seq >= mg.unsaved.seq && !mg.saving.failing {
+		mg.unsaved, mg.dirty.view = unsavedClaim{}, true
+	}
 }
 
 // beingReplaced reports whether this node has just heard that a replica was elected for its slots. A node names
@@ -282,7 +302,7 @@ func overlap(a, b *slots.Set) bool {
 }
 
 func (mg *migrator) reset() {
-	mg.incoming, mg.outgoing = incomingMigration{}, outgoingMigration{}
+	mg.incoming, mg.outgoing, mg.unsaved = incomingMigration{}, outgoingMigration{}, unsavedClaim{}
 	r := &mg.self.rec
 	r.Incoming, r.TrialOf, r.TrialOver = slots.Set{}, "", 0
 }

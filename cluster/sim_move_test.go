@@ -407,3 +407,36 @@ func TestMoveErrors(t *testing.T) {
 	require.NoError(t, m.Import(0, p.id, set("160")))
 	require.Equal(t, set("150-159"), heard(m).Lost, "the server clears what comes again by itself")
 }
+
+// A target that restarts gives up a claim that nodes.conf has as provisional. So it must not have served the slots.
+func TestTargetServesOnlyBySavedClaim(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		s := newSim(t, 1, 6)
+		s.create(3)
+		s.write()
+		s.until(10*time.Second, "ok", s.allOK)
+		s.run(time.Second)
+		from, to, r := s.nodes[0], s.nodes[1], slots.Range{First: 0, Last: 511}
+		s.move(from, to, r)
+		for to.m.migration.incoming.seq == 0 {
+			s.run(10 * time.Microsecond)
+		}
+		to.full = true
+		for range 10 {
+			s.run(to.cfg.NodeTimeout / 10)
+			require.True(t, to.view.Held != nil && to.view.Held.Has(r.First))
+		}
+
+		owner := to
+		if restarts {
+			s.crash(to.i)
+			to.full, owner = false, from
+			s.start(to.i)
+		} else {
+			to.full = false
+		}
+		s.until(20*time.Second, "one owner", func() bool {
+			return slices.Equal(s.serving(r.First), []*simNode{owner}) && owner.view.Held == nil
+		})
+	}
+}

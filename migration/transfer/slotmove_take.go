@@ -188,7 +188,7 @@ func (s *Slots) awaitImport(m *SlotMigration) {
 	first := firstSlot(&m.slots)
 	for {
 		v := s.host.PublishedView()
-		if in := v.Incoming; in == nil || !in.Has(first) {
+		if in, held := v.Incoming, v.Held; (in == nil || !in.Has(first)) && (held == nil || !held.Has(first)) {
 			if t := v.Table; t.Owner(first) == t.Myself() {
 				m.enter(moveDone, "")
 			} else {
