@@ -88,6 +88,32 @@ func TestBusyReplicaDoesNotWaitForItsQueue(t *testing.T) {
 	require.Equal(t, p.do("DBSIZE"), r.do("DBSIZE"))
 }
 
+func TestReadThatWaitsForTheQueueGetsBusy(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	p, r := startSyncPair(t)
+	poll.Until(t, func() bool { return r.s.bus.node.View().Durability().Receipts }, "a member")
+	require.Equal(t, "+OK", r.do("CONFIG", "SET", "busy-reply-threshold", "60000"))
+	script, reader := r.dial(), r.dial()
+	require.Equal(t, "+OK", script.do("READONLY"))
+	script.send("EVAL_RO", "while true do end", "1", "{a}")
+	var long *longScript
+	poll.Until(t, func() bool {
+		r.s.scripting.mu.Lock()
+		defer r.s.scripting.mu.Unlock()
+		for _, long = range r.s.scripting.long {
+		}
+		return long != nil
+	}, "a long script")
+	require.Equal(t, "+OK", p.do("SET", "{a}", "1"))
+	reader.send("DBSIZE")
+	poll.Until(t, func() bool { return strings.Contains(r.do("CLIENT", "LIST"), "qbuf=16 ") }, "a waiting read")
+	r.s.markBusy(long)
+	require.Contains(t, reader.read(), "BUSY")
+	require.Equal(t, "+OK", r.do("SCRIPT", "KILL"))
+	require.Equal(t, p.do("DBSIZE"), reader.do("DBSIZE"))
+}
+
 func TestReadOnAReplicaWaitsOnlyForEarlierWrites(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()

@@ -38,7 +38,13 @@ func (k *knownSpecs) readsReplica(c *command.Client, spec *command.Spec, args []
 	return c.Has(command.ClientReadOnly) || keyless
 }
 
-// resumeAfterQueue posts a message when the replica has applied what it has acknowledged so far.
-func (r *replicationState) resumeAfterQueue(owner connOwner, m message) {
-	r.link.AfterApplied(func() { owner.post(m) })
+// resumeAfterQueue posts a message when the replica has applied what it has acknowledged so far. If busy is closed
+// first, it posts it as messageReadBusy.
+func (r *replicationState) resumeAfterQueue(owner connOwner, m message, busy <-chan struct{}) {
+	go func() {
+		if !r.link.AwaitApplied(busy) {
+			m.kind = messageReadBusy
+		}
+		owner.post(m)
+	}()
 }

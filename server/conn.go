@@ -273,7 +273,13 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 		if fence.queued && consumed+n > fence.passed && w.s.specs.readsReplica(&c.Client, w.s.lookUp(args), args) {
 			// A busy script may hold up the queue for ever, so the read gets BUSY at once.
 			const silenced = command.ClientReplyOff | command.ClientReplySkip
-			if spec := w.s.lookUp(args); spec != nil && c.scope.getsBusy() && c.Flags&silenced == 0 {
+			var busy <-chan struct{}
+			spec := w.s.lookUp(args)
+			mayReject := spec != nil && c.Flags&silenced == 0
+			if mayReject {
+				busy = c.scope.busySignal(spec)
+			}
+			if mayReject && c.scope.getsBusy() {
 				w.w.Proto = c.Proto
 				w.reject(c, spec, cmp.Or(c.loginRefusal(spec), c.scope.busyReply()))
 				consumed += n
@@ -281,7 +287,7 @@ func (w *worker) process(c *conn, data []byte) (consumed int) {
 			}
 			fence.passed = len(data)
 			c.parked = parkThrottled
-			w.s.repl.resumeAfterQueue(c.owner, message{kind: messageUnthrottle, c: c})
+			w.s.repl.resumeAfterQueue(c.owner, message{kind: messageUnthrottle, c: c}, busy)
 			break
 		}
 		w.w.Proto = c.Proto
@@ -401,6 +407,9 @@ func (w *worker) deliver(m message) {
 		if c.parked == parkSlot || c.parked == parkPause || c.parked == parkCrowded {
 			w.resume(c)
 		}
+	case messageReadBusy:
+		c.held.reads = readFence{} // if the script has ended, the read waits again
+		w.resume(c)
 	case messageUnthrottle:
 		w.resume(c)
 	case messageReplies:

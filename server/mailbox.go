@@ -9,6 +9,7 @@ const (
 	messageAdopt      messageKind = iota // take over a socket that was accepted
 	messageResume                        // the connection's reason to wait has gone
 	messageUnthrottle                    // the rate limit of its scope may let it continue
+	messageReadBusy                      // a busy script has ended a read's wait for the queue of this replica
 	messageReplies                       // an offloaded command's replies, then resume
 	messageBlocked                       // the offloaded command waits for keys now
 	messageServed                        // the reply of a command that waited for keys
