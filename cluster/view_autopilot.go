@@ -39,6 +39,8 @@ type Autopilot struct {
 	Dismissed bool
 	// EvictsForStep reports whether this node is a cache, and the target of a migration in Step.
 	EvictsForStep bool
+	// Acts reports whether the autopilot runs, and is neither paused nor observing.
+	Acts bool
 	// RecoversVoters reports whether the nodes may give up the unreachable voters by themselves. SetSeeds must be called regularly meanwhile.
 	RecoversVoters bool
 }
@@ -52,7 +54,7 @@ func (ap *pilot) view() Autopilot {
 		Goal: p.goal, Step: p.step, StepText: ap.describeStep(&p.step), Serial: p.serial, WaitsFor: ap.waitsFor, Paused: p.paused,
 		NotReady: ap.whyNotReady(), Forgotten: ap.members[ap.self.id].Forgotten, Dismissed: ap.dismissed,
 		EvictsForStep:  ap.self.rec.pilot.cache && p.step.Kind == autopilot.Migrate && p.step.Target == ap.self.id && !p.observing,
-		RecoversVoters: ap.recovering(),
+		RecoversVoters: ap.recovering(), Acts: ap.piloted(),
 	}
 	ap.notReady = a.NotReady
 	if p.formed && !p.settled && !p.observing && (p.filling || ap.size != p.goal.Shards) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"slices"
 
 	"clusternode/command"
 	"clusternode/internal/commit"
@@ -23,10 +22,7 @@ func (s *Server) initLink() {
 		IndexNotice:     func(last string) string { return s.search.Indexer.State().Notice(last) },
 		BeforeFullSync:  func(ctx context.Context) { s.repl.archive.AwaitLastSegment(ctx) },
 		LeftShard:       func() bool { return s.bus != nil && s.bus.node.View().HasForeignData() },
-		Piloted: func() bool {
-			acting := []string{"working", "waiting", "idle"}
-			return s.bus != nil && slices.Contains(acting, s.bus.node.View().Autopilot().State)
-		},
+		Piloted:         func() bool { return s.bus != nil && s.bus.node.View().Autopilot().Acts },
 		ClientActivity: func() (n int64, ok bool) {
 			for _, l := range s.loops {
 				n += l.lastStep()
