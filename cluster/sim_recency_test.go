@@ -147,7 +147,10 @@ func TestSimulationNewestDataWins(t *testing.T) {
 			}
 			h.until(20*time.Second, "a primary", func() bool { return h.primaryOf(0) != nil })
 			winner := h.primaryOf(0)
-			if log := winner.server.log; len(log) < len(newest.log) || !slices.Equal(log[:len(newest.log)], newest.log) {
+			// A replica that catches up labels older writes with the new replication ID.
+			sameWrite := func(a, b simEntry) bool { return a.key == b.key && a.value == b.value }
+			log := winner.server.log
+			if len(log) < len(newest.log) || !slices.EqualFunc(log[:len(newest.log)], newest.log, sameWrite) {
 				h.fatalf("node %d serves without the newer data of node %d", winner.i, current.i)
 			}
 			h.settle()
