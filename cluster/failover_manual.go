@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/binary"
+	"slices"
 	"time"
 
 	"clusternode/internal/successor"
@@ -189,19 +190,23 @@ func (m *Machine) askPause(p *node) {
 }
 
 // HandOver asks the best replica to take this primary's place, and reports whether there
-// is one that can.
+// is one that can. Right after a promotion, that includes a node that is about to replicate this one.
 func (m *Machine) HandOver(now time.Duration) bool {
 	m.at(now)
 	if !m.self.owner() || m.size < 2 && m.primariesVote() {
 		return false
 	}
 	best, _ := m.nextPrimary()
-	if best != nil {
-		m.logf(LogNotice, "Asking replica %s to take over", best.label())
-		m.failover.successor = best.id
-		m.tellManualFailover(best, manualFailoverMessage{step: stepTake, attempt: takeOnShutdown})
+	if best == nil {
+		m.failover.successor = ""
+		return slices.ContainsFunc(m.order, func(n *node) bool {
+			return n.rec.Primary != m.self.id && m.mayFollow(n) && m.connected(n) && !n.rec.NoFailover
+		})
 	}
-	return best != nil
+	m.logf(LogNotice, "Asking replica %s to take over", best.label())
+	m.failover.successor = best.id
+	m.tellManualFailover(best, manualFailoverMessage{step: stepTake, attempt: takeOnShutdown})
+	return true
 }
 
 // ContinueHandOver asks another replica if the one that HandOver picked has set cluster-replica-no-failover, or has

@@ -58,6 +58,7 @@ func (h asyncShard) shutDown(n *simNode) {
 	h.call(n, func(m *Machine) { asked = m.HandOver(h.now) })
 	for end := h.now + 2*time.Second; asked && n.m.self.primary() && h.now < end; {
 		h.run(10 * time.Millisecond)
+		h.call(n, func(m *Machine) { asked = m.ContinueHandOver(h.now) })
 	}
 	behind := func(r *simNode) bool {
 		l := r.server.link
@@ -88,6 +89,20 @@ func (h asyncShard) stopAndStartCleanly() {
 // Clean stops with an AOF lose no acknowledged write, in whatever order the nodes stop and start.
 func TestSimulationCleanStops(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) { newAsyncShard(t, seed, anyAge).stopAndStartCleanly() })
+}
+
+// The other nodes of the shard do not replicate a new primary yet, but it must hand its writes over to them.
+func TestShutdownRightAfterPromotion(t *testing.T) {
+	h := newAsyncShard(t, 1, anyAge)
+	promoted := h.members[1]
+	h.must(h.failover(promoted, FailoverAgreed))
+	for !promoted.m.self.primary() {
+		h.run(100 * time.Microsecond)
+	}
+	h.shutDown(promoted)
+	h.run(100 * time.Millisecond)
+	require.NotNil(t, h.primaryOf(0), "no node has taken over")
+	h.settle()
 }
 
 // This proves TestSimulationCleanStops: with a validity factor of 0, a replica is elected with its old files.
