@@ -42,6 +42,8 @@ import (
 //     it takes the slots back. That claim is provisional too, because a replica of the target
 //     may know the first one. Otherwise the target or its successor owns them, even if it is
 //     unreachable.
+//   - A voter does not answer that while a replica of the source may have won its vote, and afterwards
+//     votes only for later epochs. So no replica is elected for slots that the source then outbids.
 //
 // A provisional claim beats that of the source, and loses to all later ones: see rank.
 
@@ -85,7 +87,7 @@ type moveMessage struct {
 	step  moveStep
 	token uint64 // of the target's Take
 	epoch uint64 // want: the target's currentEpoch; given: the configEpoch that it gets; whose, yours: document.stamp
-	over  uint64 // given: the configEpoch of the source
+	over  uint64 // given: the configEpoch of the source; whose: the one that the target got
 	slots slots.Set
 }
 
@@ -121,7 +123,7 @@ func (mg *migrator) step(from *node, o moveMessage) {
 			mg.abortIncoming("the source node refused the transfer")
 		}
 	case moveWhose:
-		if o.epoch != mg.doc.stamp() || mg.self.rec.abstains {
+		if o.epoch != mg.doc.stamp() || mg.self.rec.abstains || mg.host.contested(from.id) {
 			return
 		}
 		for s := range o.slots.All() {
@@ -129,10 +131,19 @@ func (mg *migrator) step(from *node, o moveMessage) {
 				return
 			}
 		}
+		mg.passEpoch(o.over)
 		o.step = moveYours
 		mg.tellMove(from.id, o)
 	case moveYours:
 		mg.stepYours(from, &o)
+	}
+}
+
+// passEpoch makes this node vote only in elections after an epoch, also after a restart.
+func (mg *migrator) passEpoch(epoch uint64) {
+	if mg.epochs.current <= epoch {
+		mg.sawEpoch(min(epoch+1, maxEpoch))
+		mg.save(true)
 	}
 }
 

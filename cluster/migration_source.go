@@ -135,9 +135,11 @@ func (mg *migrator) tickOutgoing() {
 		return
 	}
 	g.again = mg.now + mg.cfg.NodeTimeout/askEvery
+	mg.passEpoch(g.epoch)
+	question := moveMessage{step: moveWhose, token: g.token, epoch: mg.doc.stamp(), over: g.epoch, slots: g.slots}
 	for _, n := range mg.order {
 		if n != mg.self && mg.votes(n) && !g.mine[n.id] {
-			mg.tellMove(n.id, moveMessage{step: moveWhose, token: g.token, epoch: mg.doc.stamp(), slots: g.slots})
+			mg.tellMove(n.id, question)
 		}
 	}
 	mg.takeBack()
@@ -154,7 +156,8 @@ func (mg *migrator) stepYours(from *node, o *moveMessage) {
 // takeBack reclaims released slots if a majority does not know the target's claim.
 func (mg *migrator) takeBack() {
 	g := &mg.outgoing
-	mine := func(n *node) bool { return g.mine[n.id] || n == mg.self && !claimsAny(mg.nodes[g.to], &g.slots) }
+	undisputed := !claimsAny(mg.nodes[g.to], &g.slots) && !mg.host.contested(mg.self.id)
+	mine := func(n *node) bool { return g.mine[n.id] || n == mg.self && undisputed }
 	if !mg.quorate(mine, nil) || mg.incoming.from != "" {
 		return
 	}

@@ -135,3 +135,26 @@ func TestTakerAsksAGiverThatHasNoSlotsLeft(t *testing.T) {
 	m.migration.noteClaimAnswer(giver, m.now+1)
 	require.LessOrEqual(t, giver.nextPing, m.now+m.soon(giver))
 }
+
+// The source's claim would beat that of a replica which is elected for an earlier epoch, and then end with its demotion.
+func TestVoterLetsSourceTakeSlotsBackOnlyWithoutElection(t *testing.T) {
+	m := lone(nil)
+	source := withPeer(m, "2", func(r *Record) { r.Claims.AddRange(slots.Range{First: 100, Last: 200}) })
+	require.NoError(t, m.AddSlots(0, ranges(t, "0-10")))
+	m.Ready()
+	released := m.epochs.current + 3
+	ask := func() Ready {
+		m.migration.step(source, moveMessage{
+			step: moveWhose, token: 1, epoch: m.doc.stamp(), over: released, slots: *slotSet(100),
+		})
+		return m.Ready()
+	}
+	m.noteVote(openVote{place: source.id, by: id40("3"), epoch: released - 1})
+	require.Empty(t, ask().Send)
+
+	m.endVotes(func(*openVote) bool { return true })
+	r := ask()
+	require.Len(t, r.Send, 1)
+	require.Greater(t, m.epochs.current, released)
+	require.True(t, r.Save.Sync)
+}
