@@ -266,6 +266,8 @@ func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 		m.logf(LogNotice, "Received replication offset for paused master manual failover: %d", h.end.Offset)
 		m.failover.manual.paused, m.failover.manual.end = true, h.end
 		m.out.Await = &h.end
+	case h.step == stepPaused && mine && m.failover.manual.stage == manualNone: // it has missed the end of the attempt
+		m.tellManualFailover(from, manualFailoverMessage{step: stepResume, attempt: h.attempt})
 	case h.step == stepResume && its:
 		m.tickYielding()
 		delete(m.failover.yielding.to, from.id)

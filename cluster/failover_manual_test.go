@@ -111,3 +111,14 @@ func TestManualFailoverRequestLost(t *testing.T) {
 	clear(h.mute)
 	h.takesOverOnlyWith(7, 200)
 }
+
+// A request for a pause may arrive after the end of its attempt, as from a replica with a slow disk.
+func TestLateRequestDoesNotPauseWrites(t *testing.T) {
+	h := newManualFailoverShard(t)
+	h.call(h.primary, func(m *Machine) {
+		m.stepManualFailover(m.nodes[h.replica.id()], manualFailoverMessage{step: stepPause, attempt: 1})
+	})
+	require.Greater(t, h.primary.held, h.now)
+	h.run(200 * time.Millisecond)
+	require.Zero(t, h.primary.held)
+}
