@@ -200,7 +200,7 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	if best == nil {
 		m.failover.successor = ""
 		return slices.ContainsFunc(m.order, func(n *node) bool {
-			return n.rec.Primary != m.self.id && m.mayFollow(n) && m.connected(n) && !n.rec.NoFailover
+			return n.rec.Primary != m.self.id && m.mayFollow(n) && !n.fail && !n.rec.NoFailover
 		})
 	}
 	m.logf(LogNotice, "Asking replica %s to take over", best.label())

@@ -161,7 +161,7 @@ func (s *sim) refresh(n *simNode) {
 // applyView is the server's part in publishing a view.
 func (s *sim) applyView(n *simNode) {
 	// It may soon be a primary again.
-	if n.view.IsReplica() && (s.pilots != nil || s.validityFactor > 0 || s.nodeTimeout > 0) {
+	if n.view.IsReplica() {
 		n.held = 0
 	}
 	if v := n.server; v != nil {
