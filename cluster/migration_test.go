@@ -136,7 +136,7 @@ func TestTakerAsksAGiverThatHasNoSlotsLeft(t *testing.T) {
 	require.LessOrEqual(t, giver.nextPing, m.now+m.soon(giver))
 }
 
-// The source's claim would beat that of a replica which is elected for an earlier epoch, and then end with its demotion.
+// The source's claim would beat that of a replica which is elected for an earlier epoch, and end with its demotion.
 func TestVoterLetsSourceTakeSlotsBackOnlyWithoutElection(t *testing.T) {
 	m := lone(nil)
 	source := withPeer(m, "2", func(r *Record) { r.Claims.AddRange(slots.Range{First: 100, Last: 200}) })

@@ -486,6 +486,30 @@ func (s *sim) syncChaos() {
 	}
 }
 
+// The successor's nodes.conf still lists the deposed primary as a former member, and lacks that one's replication ID.
+func TestRestartIgnoresUncommittedWritesOfEarlierTerm(t *testing.T) {
+	s := newSyncSim(t, 1, 0, threeShards(1)...)
+	deposed, successor := s.nodes[0], s.nodes[3]
+	s.isolate(deposed)
+	s.clients.shiftID(deposed.server)
+	for range 1000 {
+		deposed.server.write(0, deposed.server.values[0].next())
+	}
+	var pending []byte
+	s.runUntil(3*time.Second, "a confirmed set", func() bool {
+		confirmed := successor.m.self.primary() && !successor.m.sync.unconfirmed
+		if !confirmed {
+			pending = successor.disk
+		}
+		return confirmed
+	})
+	s.awaitWrites(time.Second)
+	s.crashWith(successor, 1)
+	successor.disk = pending // the confirmation is not synced
+	s.repair()
+	require.Equal(t, successor, s.primaryOf(0))
+}
+
 // TestSimulationSyncChaos mixes all faults. A node loses data only while another member keeps its own.
 func TestSimulationSyncChaos(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {

@@ -19,6 +19,16 @@ func (g Generation) Compare(o Generation) int {
 	return cmp.Or(cmp.Compare(g.Promotion, o.Promotion), cmp.Compare(g.Epoch, o.Epoch), cmp.Compare(g.Boot, o.Boot))
 }
 
+// Term says whether a replication ID of a synchronous shard began before its primary was elected. That primary had
+// every committed write, so whatever else a copy from an earlier term has was never committed. 0 means unknown.
+type Term int
+
+// The terms are in ascending order.
+const (
+	EarlierTerm Term = iota + 1
+	PresentTerm
+)
+
 // Copy is what the comparing node knows about the data of one node of its shard.
 type Copy struct {
 	Empty  bool
@@ -28,6 +38,7 @@ type Copy struct {
 	// has its primary's new ID, but may still lack writes that were made under the previous one.
 	Resumed    uint32
 	Generation Generation
+	Term       Term
 	// Seen is the place of ID, from 1, among the IDs that the comparing node has had. It is 0 for any other ID.
 	Seen int
 	// Latest means that ID is the last one under which the shard's primary has served.
@@ -89,6 +100,8 @@ func byPosition(a, b Copy) Order {
 		return byOffset(a, b)
 	case a.Seen != 0 && b.Seen != 0:
 		return Order(cmp.Compare(a.Seen, b.Seen))
+	case a.Term != 0 && b.Term != 0 && a.Term != b.Term:
+		return Order(cmp.Compare(a.Term, b.Term))
 	case a.Generation.Known() && b.Generation.Known():
 		return cmp.Or(Order(a.Generation.Compare(b.Generation)), byOffset(a, b))
 	}

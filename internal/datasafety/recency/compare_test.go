@@ -26,6 +26,7 @@ func TestCompare(t *testing.T) {
 		"a running replica beats a file": {synchronized, Copy{ID: 2, Offset: 99, Restored: true}, Newer},
 		"a restored file beats another":  {Copy{ID: 2, Restored: true}, Copy{ID: 1, Offset: 9, Latest: true}, Newer},
 		"the latest ID beats any other":  {Copy{ID: 2, Offset: 5, Latest: true}, Copy{ID: 1, Offset: 9, Running: true}, Newer},
+		"a tail of an earlier term":      {Copy{ID: 2, Term: PresentTerm}, Copy{Offset: 9, Term: EarlierTerm}, Newer},
 		"unrelated files":                {Copy{ID: 2, Offset: 5, Seen: 1}, Copy{ID: 1, Offset: 9}, Undecided},
 		"an edited file loses a tie":     {Copy{ID: 1, Offset: 5, Edited: true}, Copy{ID: 1, Offset: 5}, Older},
 		"an edited file is ahead":        {Copy{ID: 1, Offset: 9, Edited: true}, Copy{ID: 1, Offset: 5}, Undecided},
@@ -42,6 +43,7 @@ func TestCompareIsAntisymmetricAndDistrustsEdits(t *testing.T) {
 		return Copy{
 			Empty: chance(), ID: r.Uint32N(4), Offset: r.Int64N(3), Resumed: r.Uint32N(3), Generation: Generation{r.Uint64N(2), r.Uint64N(3), r.Uint64N(2)},
 			Seen: r.IntN(3), Latest: chance(), Running: chance(), Restored: chance(), Edited: chance(),
+			Term: Term(r.IntN(3)),
 		}
 	}
 	for range 20000 {
