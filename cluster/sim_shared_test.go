@@ -364,7 +364,7 @@ func TestSimulationSharedChaos(t *testing.T) {
 				s.beginRemove(s.anyNode(), s.anyNode())
 			case 1:
 				for _, n := range s.running() {
-					if n.m.voters.leads() || s.rand.IntN(4) == 0 {
+					if n.m != nil && (n.m.voters.leads() || s.rand.IntN(4) == 0) { // one crash may cause another
 						s.crash(n.i)
 						s.after(s.delay(), func() {
 							if n.m == nil && !n.full {
