@@ -58,7 +58,7 @@ type candidate struct {
 func (s Shard) assess() (list []*candidate) {
 	for i := range s.Copies {
 		c := &s.Copies[i]
-		remote := s.Synchronous && c.Standby && !c.Member
+		remote := s.Synchronous && c.Standby && (!c.Member || c.Former)
 		list = append(list, &candidate{Copy: c, needsOperator: c.Defect != Sound || remote})
 	}
 	proven := only(list, func(c *candidate) bool { return c.proves() && !c.Former })

@@ -290,6 +290,10 @@ func TestChoose(t *testing.T) {
 			synchronous(Restart, at("p", 4), at("a", 6, member), at("b", 5, laterID)), "a", None, "",
 		},
 		{"a standby has more", synchronous(Restart, at("p", 4), at("a", 5, standby)), "a", Unelectable, takeover + "a"},
+		{
+			"a standby that has left the set has more",
+			synchronous(Restart, at("p", 4), at("a", 5, standby, former)), "a", Unelectable, takeover + "a",
+		},
 
 		{
 			"a small lag costs nothing",
