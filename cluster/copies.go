@@ -145,7 +145,9 @@ func (c shardCopies) copyAt(offset int64, origin originMessage, flags copyFlags)
 	}
 	p := c.shardPrimary()
 	if p == nil || p.rec.sync.on() { // the guarantee rests only on IDs that are saved before a write is committed
-		data.Term = c.termOf(origin.generation, data.Seen != 0)
+		if p == c.self && !c.lacksHistories() {
+			data.Term = p.rec.sync.termOf(origin.generation, data.Seen != 0)
+		}
 		return data
 	}
 	data.Resumed, data.Generation = origin.resumed, origin.generation
@@ -162,20 +164,6 @@ func (c shardCopies) copyAt(offset int64, origin originMessage, flags copyFlags)
 		data.Latest = saved.Known() && data.Generation.Compare(saved) >= 0
 	}
 	return data
-}
-
-// termOf places a generation relative to the election of this primary. An ID counts for the present term only if
-// it is saved.
-func (c shardCopies) termOf(g recency.Generation, saved bool) recency.Term {
-	switch term := c.self.rec.sync.term; {
-	case !c.self.primary() || c.lacksHistories() || !g.Known() || term == 0:
-		return 0
-	case g.Epoch < term:
-		return recency.EarlierTerm
-	case saved:
-		return recency.PresentTerm
-	}
-	return 0
 }
 
 // rank says how the data of another node relates to this node's, when one of them has to be chosen.

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"clusternode/internal/datasafety/recency"
 )
 
 // incarnation is one run of a node's process. A node that restarts may have lost data, so it is another member.
@@ -77,6 +79,19 @@ func (s *syncRecord) binds() bool { return s.on() || s.pending }
 
 func (s *syncRecord) sameVersion(o *syncRecord) bool {
 	return s.term == o.term && s.counter == o.counter
+}
+
+// termOf places a generation relative to the election of this set's primary. A replication ID counts for the present
+// term only if that primary has saved it.
+func (s *syncRecord) termOf(g recency.Generation, saved bool) recency.Term {
+	switch {
+	case !g.Known() || s.term == 0:
+	case g.Epoch < s.term:
+		return recency.EarlierTerm
+	case saved:
+		return recency.PresentTerm
+	}
+	return 0
 }
 
 // forgetSet keeps only what the node says about itself.

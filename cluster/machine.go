@@ -216,7 +216,9 @@ func (m *Machine) wakeUp() {
 
 // Ready returns the work that has resulted from the calls since the last Ready.
 func (m *Machine) Ready() Ready {
-	m.migration.releaseSaved()
+	if m.migration.unsaved.endIfSaved(m.dirty.sync || m.saving.failing) {
+		m.dirty.view = true
+	}
 	observe := m.dirty.claims || m.dirty.record
 	if m.dirty.claims {
 		m.dirty.claims = false

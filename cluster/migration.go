@@ -185,7 +185,7 @@ func (mg *migrator) tick() {
 // heldSlots are the slots bound to this node that it must not serve now; nil: none.
 func (mg *migrator) heldSlots() *slots.Set {
 	var held slots.Set
-	if mg.unsaved.seq != 0 {
+	if mg.unsaved.exists {
 		for s := range mg.unsaved.slots.All() {
 			if mg.bound[s] == mg.self {
 				held.Add(s)

@@ -29,8 +29,17 @@ type incomingMigration struct {
 // unsavedClaim is a final claim that nodes.conf may still have as provisional. A restart would give it up, so the
 // slots are not served yet.
 type unsavedClaim struct {
-	slots slots.Set
-	seq   uint64 // of the record with the claim; 0: there is none
+	exists bool
+	slots  slots.Set
+}
+
+// endIfSaved ends the wait unless a synced save is due, under way or has failed. It reports whether it has ended it.
+func (u *unsavedClaim) endIfSaved(unsynced bool) bool {
+	if !u.exists || unsynced {
+		return false
+	}
+	*u = unsavedClaim{}
+	return true
 }
 
 // beginImport implements Machine.Import.
@@ -247,19 +256,12 @@ func (mg *migrator) finishIncoming() {
 		mg.outgoing = outgoingMigration{}
 	} else {
 		mg.unsaved.slots.Union(&t.slots)
-		mg.unsaved.seq = mg.own.seq + 1
+		mg.unsaved.exists = true
 		if source := mg.nodes[t.from]; source != nil {
 			mg.host.ping(source) // the answer comes after the save, and before the clients that it redirects
 		}
 	}
 	mg.logf(LogNotice, "Took ownership of %d slots from node %s", t.slots.Len(), t.from)
-}
-
-// releaseSaved lets the node serve the slots of a final claim that an earlier Ready has saved.
-func (mg *migrator) releaseSaved() {
-	if mg.unsaved.seq != 0 && mg.own.seq >= mg.unsaved.seq && !mg.saving.failing {
-		mg.unsaved, mg.dirty.view = unsavedClaim{}, true
-	}
 }
 
 // beingReplaced reports whether this node has just heard that a replica was elected for its slots. A node names

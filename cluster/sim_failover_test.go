@@ -62,7 +62,7 @@ func (s *sim) checkLeases() {
 			s.owned[n.m.cluster] = owned
 		}
 		var held *slots.Set
-		if n.m.migration.moving() || n.m.migration.unsaved.seq != 0 {
+		if n.m.migration.moving() || n.m.migration.unsaved.exists {
 			held = n.m.migration.heldSlots()
 		}
 		for g := range slotGroups {
