@@ -41,10 +41,10 @@ func (k *knownSpecs) readsReplica(c *command.Client, spec *command.Spec, args []
 // resumeAfterQueue posts a message when the replica has applied what it has acknowledged so far. If busy is closed
 // first, it posts it as messageReadBusy.
 func (r *replicationState) resumeAfterQueue(owner connOwner, m message, busy <-chan struct{}) {
-	go func() {
-		if !r.link.AwaitApplied(busy) {
+	r.link.AfterAppliedUnless(busy, func(applied bool) {
+		if !applied {
 			m.kind = messageReadBusy
 		}
 		owner.post(m)
-	}()
+	})
 }

@@ -134,14 +134,14 @@ func (l *Link) AwaitApplied(cancel <-chan struct{}) bool {
 	return l.awaitReceipt(in, in.promised(), cancel)
 }
 
-// AfterApplied is AwaitApplied for a caller that must not wait. It calls f on another goroutine.
-func (l *Link) AfterApplied(f func()) {
+// AfterApplied is AfterAppliedUnless for a wait that cannot be canceled.
+func (l *Link) AfterApplied(f func()) { l.AfterAppliedUnless(nil, func(bool) { f() }) }
+
+// AfterAppliedUnless is AwaitApplied for a caller that must not wait. It calls f with the result on another goroutine.
+func (l *Link) AfterAppliedUnless(cancel <-chan struct{}, f func(applied bool)) {
 	in := l.input.Load()
-	offset := in.promised()
-	go func() {
-		l.awaitReceipt(in, offset, nil)
-		f()
-	}()
+	offset := in.promised() // now, so that later receipts do not prolong the wait
+	go func() { f(l.awaitReceipt(in, offset, cancel)) }()
 }
 
 // awaitReceipt waits for a result of promised. It polls less often as the wait grows, because many clients may wait.
