@@ -112,6 +112,8 @@ func (m *Machine) rollBack(last *Record) {
 	m.self.rec.directory.refuses = false
 	m.setRollback(rollbackRecovering)
 	m.resumeRole(last)
+	m.dirty.record, m.dirty.tellAll = true, true // the counter has grown, even if it was rolled back already
+	m.save(true)
 }
 
 // resumeRole replaces the role from the old nodes.conf with that of the node's last record.

@@ -253,6 +253,21 @@ func TestSimulationRestoredCluster(t *testing.T) {
 	})
 }
 
+// The nodes that know the later of two earlier records would otherwise never accept that of this incarnation.
+func TestRolledBackNodeAnnouncesTheHighestCounter(t *testing.T) {
+	m := lone(nil)
+	m.Ready()
+	earlier := m.self.rec
+	earlier.Version = Version{}
+	for _, saves := range []uint64{m.nextCount() + 10, m.nextCount() + 20} {
+		earlier.directory.saves = saves
+		m.mergeOwnRecord(&earlier)
+		require.NotNil(t, m.Ready().Save)
+		require.True(t, m.self.rolledBack())
+		require.Equal(t, saves, m.self.rec.directory.saves)
+	}
+}
+
 // Restarts in isolation do not hide a rollback, and neither does a file without a counter.
 func TestRollbackIsFoundLater(t *testing.T) {
 	for _, downgraded := range []bool{false, true} {
