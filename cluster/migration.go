@@ -42,8 +42,9 @@ import (
 //     it takes the slots back. That claim is provisional too, because a replica of the target
 //     may know the first one. Otherwise the target or its successor owns them, even if it is
 //     unreachable.
-//   - A voter does not answer that while a replica of the source may have won its vote, and afterwards
-//     votes only for later epochs. So no replica is elected for slots that the source then outbids.
+//   - A voter does not answer the source while a replica of the source may have won an election.
+//     Once it has answered, it votes only for later epochs. So the claim by which the source takes
+//     the slots back never beats that of its own successor.
 //
 // A provisional claim beats that of the source, and loses to all later ones: see rank.
 

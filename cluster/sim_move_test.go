@@ -418,9 +418,7 @@ func TestTargetServesOnlyBySavedClaim(t *testing.T) {
 		s.run(time.Second)
 		from, to, r := s.nodes[0], s.nodes[1], slots.Range{First: 0, Last: 511}
 		s.move(from, to, r)
-		for to.m.migration.incoming.seq == 0 {
-			s.run(10 * time.Microsecond)
-		}
+		s.runUntil(time.Second, "a provisional claim", to.m.migration.claimsNewSlots)
 		to.full = true
 		for range 10 {
 			s.run(to.cfg.NodeTimeout / 10)

@@ -96,9 +96,7 @@ func TestShutdownRightAfterPromotion(t *testing.T) {
 	h := newAsyncShard(t, 1, anyAge)
 	promoted := h.members[1]
 	h.must(h.failover(promoted, FailoverAgreed))
-	for !promoted.m.self.primary() {
-		h.run(100 * time.Microsecond)
-	}
+	h.runUntil(time.Second, "the promotion", promoted.m.self.primary)
 	h.shutDown(promoted)
 	h.run(100 * time.Millisecond)
 	require.NotNil(t, h.primaryOf(0), "no node has taken over")
