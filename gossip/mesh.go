@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -197,12 +198,12 @@ func (m *mesh) setMembers(addrs map[string]string) {
 		if !p.member {
 			p.member = true
 			p.ends[controlLink].wanted = true
-			p.ends[controlLink].nextTry = m.firstTryLocked(id)
+			p.ends[controlLink].nextTry = m.firstTryLocked(id, addr)
 		}
 		if p.addr != addr {
 			p.addr = addr
 			for k := range p.ends {
-				p.ends[k].backOff, p.ends[k].nextTry = 0, m.firstTryLocked(id)
+				p.ends[k].backOff, p.ends[k].nextTry = 0, m.firstTryLocked(id, addr)
 			}
 		}
 	}
@@ -213,8 +214,10 @@ func (m *mesh) setMembers(addrs map[string]string) {
 	m.kick()
 }
 
-func (m *mesh) firstTryLocked(id string) time.Time {
-	if m.id.self.id < id {
+// firstTryLocked returns when to dial a member at a new address. A node that has restarted does not leave the dial to
+// its saved members, because they have been backing off since it stopped.
+func (m *mesh) firstTryLocked(id, addr string) time.Time {
+	if m.id.self.id < id || slices.Contains(m.savedAddrs, addr) {
 		return time.Time{}
 	}
 	return time.Now().Add(m.dialDelay())

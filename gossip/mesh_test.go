@@ -197,6 +197,16 @@ func TestLinksCarryFramesInOrder(t *testing.T) {
 	}
 }
 
+// The peers of a restarted node are in their back-off. Until it has a link, it refuses CLUSTER FAILOVER.
+func TestRestartedNodeDialsSavedMembersAtOnce(t *testing.T) {
+	m := &mesh{id: identity{self: testName(9)}, peers: map[string]*peer{}, savedAddrs: []string{"127.0.0.1:1"}}
+	saved, learned := testName(1).id, testName(2).id
+	began := time.Now()
+	m.setMembers(map[string]string{saved: "127.0.0.1:1", learned: "127.0.0.1:2"})
+	require.Zero(t, m.peers[saved].ends[controlLink].nextTry)
+	require.GreaterOrEqual(t, m.peers[learned].ends[controlLink].nextTry.Sub(began), firstDialDelay)
+}
+
 func TestSecretsMustMatch(t *testing.T) {
 	for _, secrets := range [][2]string{{"", "x"}, {"x", ""}, {"x", "y"}} {
 		a, b := startMesh(t, testName(1), secrets[0]), startMesh(t, testName(2), secrets[1])

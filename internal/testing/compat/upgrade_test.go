@@ -152,6 +152,7 @@ func staticContent(t *testing.T, primaries ...*testserver.Server) []string {
 }
 
 // check waits until every node knows every role, then verifies the data and that no node rejected a message.
+// It also waits for the cluster bus, which a restarted node may connect after its replication link.
 func (u *upgrade) check() {
 	t := u.t
 	for _, s := range u.shards {
@@ -162,8 +163,8 @@ func (u *upgrade) check() {
 				if err != nil { // a former primary may need a full resynchronization
 					require.ErrorContains(t, err, "LOADING")
 				}
-				return strings.Contains(v.Str, role)
-			}, n.Addr+" to see a "+role)
+				return strings.Contains(v.Str, role) && !strings.Contains(v.Str, "disconnected")
+			}, n.Addr+" to have all links, and to see a "+role)
 		}
 		poll.Equal(t, "up", func() string { return info(t, s.replica, "master_link_status") }, "replication to "+s.replica.Addr)
 		if u.synchronous {
