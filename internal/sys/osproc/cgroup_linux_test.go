@@ -20,6 +20,9 @@ func TestCgroupMemoryLimit(t *testing.T) {
 	for name, text := range map[string]string{
 		"v2/a/memory.max": "2000", "v2/a/low/memory.max": "1000", "v2/a/free/memory.max": "max", "v2/free/memory.max": "max",
 		"v1/memory.limit_in_bytes": "9223372036854771712", "v1/a/memory.limit_in_bytes": "3000", "cpu/a/memory.limit_in_bytes": "1",
+		"v2/high/memory.max": "900", "v2/high/memory.high": "800", "v2/high/b/memory.high": "max",
+		"v2/a/low/memory.high": "1500", "v1/task/memory.limit_in_bytes": "9223372036854771712",
+		"v1/task/memory.stat": "cache 0\nhierarchical_memory_limit 700\nhierarchical_memsw_limit 1",
 	} {
 		write(name, text)
 	}
@@ -29,6 +32,9 @@ func TestCgroupMemoryLimit(t *testing.T) {
 	}{
 		{"v2", "0::/a/low", v2, 1000},
 		{"limit of an ancestor", "0::/a/free", v2, 2000},
+		{"memory.high", "0::/high", v2, 800},
+		{"memory.high of an ancestor", "0::/high/b", v2, 800},
+		{"hidden v1 ancestor", "4:memory:/ecs/task", "32 20 0:28 /ecs/task /v1/task ro - cgroup cgroup rw,memory", 700},
 		{"no limit", "0::/free", v2, none},
 		{"namespace", "0::/", "30 20 0:26 / /v2/a ro - cgroup2 cgroup rw", 2000},
 		{"outside the namespace", "0::/../a", v2, none},
@@ -41,6 +47,26 @@ func TestCgroupMemoryLimit(t *testing.T) {
 	} {
 		write("proc/self/cgroup", c.cgroup)
 		write("proc/self/mountinfo", c.mounts)
-		require.Equal(t, c.want, lowestLimit(root, memoryLimitFiles(root)), c.name)
+		require.Equal(t, c.want, lowestMemoryLimit(root, cgroupDirs(root, "memory")), c.name)
+	}
+}
+
+func TestCgroupCPUQuota(t *testing.T) {
+	root := fstest.MapFS{}
+	write := func(name, text string) { root[name] = &fstest.MapFile{Data: []byte(text + "\n")} }
+	for name, text := range map[string]string{
+		"proc/self/mountinfo": "30 20 0:26 / /v2 rw - cgroup2 cgroup2 rw\n" +
+			"31 20 0:27 / /v1 rw - cgroup cgroup rw,cpu,cpuacct",
+		"v2/a/cpu.max": "250000 100000", "v2/a/b/cpu.max": "max 100000", "v2/a/low/cpu.max": "50000 50000",
+		"v1/a/cpu.cfs_quota_us": "400000", "v1/a/cpu.cfs_period_us": "100000",
+		"v1/a/b/cpu.cfs_quota_us": "-1", "v1/a/b/cpu.cfs_period_us": "100000",
+	} {
+		write(name, text)
+	}
+	for cgroup, want := range map[string]int{
+		"0::/a/b": 3, "0::/a/low": 1, "0::/": math.MaxInt32, "3:cpuset:/\n2:cpu,cpuacct:/a/b\n0::/a": 4,
+	} {
+		write("proc/self/cgroup", cgroup)
+		require.Equal(t, want, lowestCPUQuota(root, cgroupDirs(root, "cpu")), cgroup)
 	}
 }

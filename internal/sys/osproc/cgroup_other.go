@@ -1,0 +1,8 @@
+//go:build !linux
+
+package osproc
+
+import "math"
+
+// CPUQuota is a very large number, because only Linux has cgroups.
+func CPUQuota() int { return math.MaxInt32 }
