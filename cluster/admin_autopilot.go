@@ -52,7 +52,7 @@ func (ap *pilot) rescale(state *autopilot.State, r autopilot.Request) (autopilot
 		return autopilot.Goal{}, err
 	}
 	r.Forgotten = slices.DeleteFunc(slices.Clone(r.Remove), func(id string) bool { return !ap.members[id].Forgotten })
-	goal, err := autopilot.Rescale(state, r, ap.doc.wanted)
+	goal, err := autopilot.Rescale(state, r, state.Voters)
 	switch {
 	case err != nil:
 		return goal, Error("ERR " + oneLine(err.Error()))

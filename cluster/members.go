@@ -119,7 +119,7 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 	switch {
 	case n == nil:
 		n = newNode(rec.ID)
-		n.nextPing = m.now
+		n.nextPing, n.metAt = m.now, m.now
 		m.addNode(n)
 		n.link = m.ends[n.id].up
 		n.pulse.link.Store(n.link)

@@ -71,6 +71,7 @@ type node struct {
 
 	pfail, fail bool
 	failAt      time.Duration
+	metAt       time.Duration            // when this node first heard of it; 0: before its own start
 	reports     map[string]time.Duration // who cannot reach the node, and when they said so
 
 	observed observed // see events.go

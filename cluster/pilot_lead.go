@@ -229,7 +229,7 @@ func (ap *pilot) forgetBarred() {
 
 func (ap *pilot) autopilotState(p *pilotDocument) autopilot.State {
 	s := autopilot.State{Goal: p.goal, Formed: p.formed, Filling: p.filling, AcceptDataLoss: ap.acceptsLoss(), Costs: ap.currentCosts(), Nodes: make([]autopilot.Node, len(ap.order))}
-	s.Voters = ap.doc.wanted
+	s.Voters = min(ap.doc.wanted, minVoters)
 	s.Sizes = ap.sizes
 	s.Regions = plannerRegions(ap.regionState(), ap.self.id)
 	group := ap.doc.group()
@@ -245,6 +245,9 @@ func (ap *pilot) autopilotState(p *pilotDocument) autopilot.State {
 		ap.describeMemory(n, &s.Nodes[i])
 		if n.fail {
 			s.Nodes[i].FailedFor = max(ap.now-n.failAt, 1)
+		}
+		if n.metAt != 0 {
+			s.Nodes[i].Age = max(ap.now-n.metAt, 1)
 		}
 	}
 	for i := range ap.moved {

@@ -29,8 +29,12 @@ type simPilots struct {
 
 // newPilotSim starts nodes that all have the same file.
 func newPilotSim(t *testing.T, seed uint64, shards, replicas int, zones string) *sim {
+	return newPilotSimWithVoters(t, seed, shards, replicas, zones, 0)
+}
+
+func newPilotSimWithVoters(t *testing.T, seed uint64, shards, replicas int, zones string, voters int) *sim {
 	s := newSim(t, seed, 0)
-	s.clients, s.synchronous = new(simClients), true
+	s.clients, s.synchronous, s.voters = new(simClients), true, voters
 	s.pilots = &simPilots{config: AutopilotConfig{Mode: AutopilotOn, Shards: shards, Replicas: replicas}, started: map[*Machine]uint64{}, retired: map[*simNode]bool{}}
 	s.addPods(zones)
 	s.dialPeers()

@@ -8,6 +8,24 @@ import (
 // replaceAfter is how long a voter has to have failed before another node takes its vote.
 func (c *Config) replaceAfter() time.Duration { return max(4*c.NodeTimeout, 30*time.Second) }
 
+// seats returns how many voters the cluster aims at. With the autopilot, five become three while fewer than five members
+// could keep a vote, so that the size can change without a change of the voters.
+func (fv *fixedVoters) seats(wanted int) int {
+	if wanted <= minVoters || !fv.doc.pilot.on && !fv.pilot.wantsVoters() {
+		return wanted
+	}
+	staying := 0
+	for _, n := range fv.order {
+		if fv.doc.regions.MayVote(n.rec.region.Name) && !fv.doc.retires(n) {
+			staying++
+		}
+	}
+	if staying < wanted {
+		return minVoters
+	}
+	return wanted
+}
+
 // nextDocument is the change that the leader proposes next, or nil.
 func (fv *fixedVoters) nextDocument() *document {
 	d := &fv.doc
@@ -83,7 +101,7 @@ func (fv *fixedVoters) nextVoters() *document {
 // has an even length meanwhile, and needs the same majority as before.
 func (fv *fixedVoters) renewSeat(best []string) []string {
 	current := fv.doc.voters.nodes()
-	if len(current)%2 == 0 && len(best) < len(current) && len(current) < fv.doc.wanted {
+	if len(current)%2 == 0 && len(best) < len(current) && len(current) < fv.seats(fv.doc.wanted) {
 		best = current
 	}
 	at := slices.IndexFunc(best, func(id string) bool {
@@ -116,6 +134,7 @@ func (fv *fixedVoters) spent(id string, excluded []string) bool {
 
 // chooseVoters returns the best list that the present one can become. Its length is odd, and at most wanted.
 func (fv *fixedVoters) chooseVoters(wanted int, excluded []string) []string {
+	wanted = fv.seats(wanted)
 	var list, spent, free, elsewhere []string
 	current := fv.doc.lists()[0]
 	for _, id := range current.nodes() {

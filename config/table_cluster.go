@@ -20,7 +20,8 @@ var clusterTable = []row{
 	integer("cluster-min-in-sync-replicas", 0, 0, 31).shared().
 		extension("The number of replicas below which an in-sync set does not shrink. A shard with fewer replies NOREPLICAS."),
 	integer("cluster-voters", 0, 0, maxInt32).fixed().checked(voterCount).
-		extension("With 3 or 5, that many fixed nodes vote instead of the primaries. It only starts the mode; CLUSTER VOTERS SET changes it."),
+		extension("With 3 or 5, that many fixed nodes vote instead of the primaries. It only starts the mode; CLUSTER VOTERS SET changes it. " +
+			"With the autopilot, 5 means 3 while there are fewer than five nodes."),
 	yesNo("cluster-witness", false).fixed().
 		extension("Makes the node a witness, which can vote but has no slots, replicas or keys."),
 	choice("cluster-autopilot", "no", "no", "yes", "join", "observe", "once").local().

@@ -40,10 +40,24 @@ func (l *layout) whyForget(n *Node) string {
 		return "It has retired and stopped."
 	case l.successors[n] != nil:
 		return label(l.successors[n]) + " has replaced it."
-	case n.FailedFor >= forgetAfter && !outage(l.nodesIn(l.regionOf(n))):
+	case outage(l.nodesIn(l.regionOf(n))):
+	case n.FailedFor >= forgetAfter:
 		return "It failed more than an hour ago."
+	case l.supplanted(n):
+		return "A node has joined since it failed, and its shard is complete without it."
 	}
 	return ""
+}
+
+// supplanted reports whether an operator has answered a failure with a new node. A spare that was there before does not
+// count, because the failed node may only be restarting.
+func (l *layout) supplanted(n *Node) bool {
+	joinedSince := func(o *Node) bool { return o.Reachable && o.Age > 0 && o.Age < n.FailedFor }
+	lacksIt := func(h *shard) bool {
+		short := len(filter(l.staying(h), synced)) < l.Goal.Replicas
+		return h.primary == n || slices.Contains(h.absent, n) && short
+	}
+	return slices.ContainsFunc(l.nodesIn(l.regionOf(n)), joinedSince) && !slices.ContainsFunc(l.shards, lacksIt)
 }
 
 // canForget reports whether nothing depends on a failed node. It may return with the second copy of its shard, so

@@ -212,6 +212,21 @@ func TestForgetByAge(t *testing.T) {
 	}
 }
 
+func TestForgetOnceANewNodeHasTakenOver(t *testing.T) {
+	for age, forgotten := range map[time.Duration]bool{0: false, time.Second: true, 2 * time.Minute: false} {
+		s := formed(t, 3, 1, "aaaaaa")
+		shards := newLayout(s).shards
+		lost := []string{shards[0].replicas[0].ID, shards[1].replicas[0].ID}
+		s.add("a")
+		s.Nodes[6].Age = age
+		s.fail(lost[0], time.Minute)
+		s.fail(lost[1], time.Minute)
+		s.run(t)
+		require.Equal(t, forgotten, s.node(lost[0]) == nil, age)
+		require.NotNil(t, s.node(lost[1]), "its shard still lacks a replica")
+	}
+}
+
 func TestGuardRails(t *testing.T) {
 	for want, change := range map[string]func(s *State){
 		"no slot moves while": func(s *State) { s.fail(s.Nodes[len(s.Nodes)-1].ID, time.Second) },

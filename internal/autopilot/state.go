@@ -41,6 +41,7 @@ type Node struct {
 
 	Reachable bool
 	FailedFor time.Duration // since it was marked as failed; 0 if it is not, also while it is only suspected
+	Age       time.Duration // since it joined; 0 if that is not known
 
 	Impairment successor.Impairment
 	Mismatch   bool // see successor.Copy
@@ -63,7 +64,7 @@ type Node struct {
 type State struct {
 	Goal   Goal
 	Nodes  []Node // by ascending ID
-	Voters int    // how many the cluster keeps
+	Voters int    // how many the cluster needs at least
 	// Regions says which nodes are standbys.
 	Regions Regions
 	// Formed is set once every slot has had an owner. Unassigned slots then wait for an operator, because their data is lost.

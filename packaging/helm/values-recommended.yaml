@@ -8,6 +8,8 @@
 config:
   cluster-node-timeout: 2000
   cluster-durability: sync
+  cluster-voters: 5
+  cluster-require-full-coverage: false
   repl-backlog-size: 1%
   repl-verify-interval: 86400
   maxmemory-clients: 25%

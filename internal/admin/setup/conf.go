@@ -147,8 +147,12 @@ func (o *Options) newTemplate(chosen lines) (lines, error) {
 		return nil, err
 	}
 	template := lines{"cluster-enabled yes", "cluster-shards " + strconv.Itoa(shards), "cluster-replicas " + strconv.Itoa(replicas)}
+	template = append(template, "cluster-voters 5") // three, until there are five nodes
 	for _, p := range Recommended() {
 		template = append(template, line(p.Name, p.Value))
+	}
+	if replicas > 1 && template.with(chosen).synchronous() {
+		template = append(template, "cluster-min-in-sync-replicas 1")
 	}
 	// All nodes get the same share, because any two of them may hold the same shard.
 	share := func(percent float64) string {
@@ -167,8 +171,10 @@ func (o *Options) newTemplate(chosen lines) (lines, error) {
 
 // machinePercent is memoryPercent for these directives.
 func (l lines) machinePercent() float64 {
-	return MemoryPercent(strings.EqualFold(l.value("cluster-durability"), "sync") || strings.EqualFold(l.value("repl-diskless-load"), "swapdb"))
+	return MemoryPercent(l.synchronous() || strings.EqualFold(l.value("repl-diskless-load"), "swapdb"))
 }
+
+func (l lines) synchronous() bool { return strings.EqualFold(l.value("cluster-durability"), "sync") }
 
 // check returns an error if a node would refuse the directives, and the warnings that it would log.
 func (l lines) check() (warnings []string, err error) {

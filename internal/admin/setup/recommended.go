@@ -8,6 +8,7 @@ func Recommended() []config.Pair {
 	return []config.Pair{
 		{Name: "cluster-node-timeout", Value: "2000"},
 		{Name: "cluster-durability", Value: "sync"},
+		{Name: "cluster-require-full-coverage", Value: "no"},
 		{Name: "appendonly", Value: "yes"},
 		{Name: "cluster-shared-users", Value: "yes"},
 		{Name: "cluster-shared-functions", Value: "yes"},
@@ -37,5 +38,5 @@ func MemoryPercent(synchronous bool) float64 {
 // backlogPercent is the same for repl-backlog-size. The backlog counts toward maxmemory.
 const backlogPercent = 1
 
-// minNodes is the number of fixed voters.
+// minNodes is the smallest number of fixed voters.
 const minNodes = 3

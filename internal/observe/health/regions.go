@@ -172,9 +172,9 @@ func (j *regionJudge) judgeStandbys(name string) {
 			name, l.someNames(func(m Member) bool { return m.Region == name && !m.Up }))
 	}
 	j.judgeCopies(name)
-	if nodes < l.Wanted {
+	if needed := min(l.Wanted, 3); nodes < needed {
 		j.report(RegionTooSmall, "the standby region %s has nodes for only %d of %d voters. After a switch or a promotion, the loss of one node there "+
-			"could stop the cluster. Add nodes or witnesses with cluster-region %[1]s.", name, nodes, l.Wanted)
+			"could stop the cluster. Add nodes or witnesses with cluster-region %[1]s.", name, nodes, needed)
 	}
 }
 

@@ -1,0 +1,53 @@
+package cluster
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"clusternode/internal/testing/testrun"
+)
+
+func (s *sim) awaitVoterCount(count int) {
+	s.until(20*time.Second, "the number of voters", func() bool {
+		return !slices.ContainsFunc(s.running(), func(n *simNode) bool {
+			v := n.view.Voters()
+			return v.State != "on" || v.Wanted != count || len(v.IDs) != count || v.WaitsFor != ""
+		})
+	})
+}
+
+// With cluster-voters 5, the number of voters follows the size, and two lost nodes of six need only their replacements.
+func TestSimulationPilotVotersFollowTheSize(t *testing.T) {
+	testrun.Tier2(t)
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		s := newPilotSimWithVoters(t, seed, 1, 2, "abc", 5)
+		s.awaitPlan(1, 2)
+		s.awaitVoterCount(3)
+
+		s.scale(3, 1)
+		s.addPods("abc")
+		s.pilotTrouble(int(seed%3)*4, time.Second)
+		s.awaitPlan(3, 1)
+		s.awaitVoterCount(5)
+
+		if seed%2 == 0 {
+			s.scale(2, 1)
+			s.pilotTrouble(int(seed%3)*4, time.Second)
+			s.awaitPlan(2, 1)
+			s.awaitVoterCount(3)
+			s.stopRetired(4)
+			s.awaitPlan(2, 1)
+			return
+		}
+		lost := []*simNode{s.primaryOf(0), s.primaryOf(16383)}
+		for _, n := range lost {
+			s.crash(n.i)
+			s.pilots.retired[n] = true
+		}
+		s.awaitWrites(10 * time.Second)
+		s.addPods(s.placeOf(lost[0]).zone + s.placeOf(lost[1]).zone)
+		s.awaitPlan(3, 1)
+		s.awaitVoterCount(5)
+	})
+}
