@@ -18,3 +18,18 @@ func (v *View) Down(id string) bool {
 	n := &v.nodes[i]
 	return len(n.ranges) == 0 || !n.pulse.link.Load() // an owner stays FAIL for a while after it returns
 }
+
+// Contact is where a member says that it can be reached. What it has not announced is empty.
+type Contact struct {
+	ID, IP, Hostname       string
+	Port, TLSPort, BusPort int
+}
+
+// Contacts lists all members, including this node and the standbys of other regions.
+func (v *View) Contacts() []Contact {
+	all := make([]Contact, len(v.nodes))
+	for i, n := range v.nodes {
+		all[i] = Contact{n.id, n.host, n.hostname, n.port, n.tlsPort, n.busPort}
+	}
+	return all
+}

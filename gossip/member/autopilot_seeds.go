@@ -31,8 +31,11 @@ type seedAddress struct {
 // gather meets every address of cluster-seeds while the node has no cluster, is apart from it, or recovers its voters.
 func (b *Member) gather() {
 	ctx := b.untilStopping()
-	seeds, invalid := b.seeds(), b.invalidSeed()
+	listed, seeds, invalid := b.cfg.String("cluster-seeds"), b.seeds(), b.invalidSeed()
 	for rounds := 0; ; {
+		if now := b.cfg.String("cluster-seeds"); now != listed { // see autopilot_follow.go
+			listed, seeds, invalid = now, b.seeds(), b.invalidSeed()
+		}
 		pause := joinEvery
 		v := b.node.View()
 		a := v.Autopilot()

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/cluster"
 	"clusternode/internal/netx/netaddr"
 	"clusternode/internal/observe/health"
 	"clusternode/resp"
@@ -19,7 +18,7 @@ const judgeSeedsEvery = 3 * time.Second
 // seedJudge finds the entries of cluster-seeds that lead to no member. They do no harm until the node starts without its
 // data, so an edit of the configuration file counts without a restart.
 type seedJudge struct {
-	running []string // the entries that the node has started with
+	running []string // the entries that the node uses
 	file    string   // the configuration file, if they all come from there
 	resolve func([]netaddr.Node) [][]netip.Addr
 }
@@ -32,33 +31,25 @@ func newSeedJudge(seeds, file string, resolve func([]netaddr.Node) [][]netip.Add
 	return j
 }
 
-// watchSeeds keeps Member.staleSeeds current. It has its own goroutine, because it may wait for DNS or the disk.
+// watchSeeds drops the seeds of former members, and keeps Member.staleSeeds current. It has its own goroutine, because
+// it may wait for DNS or the disk.
 func (b *Member) watchSeeds() {
+	follower := seedFollower{}
+	follower.observe(b.node.View().Contacts()) // they may have been forgotten while this node was down
 	ctx := b.untilStopping()
 	j := newSeedJudge(b.cfg.String("cluster-seeds"), b.cfg.ConfigFile(), func(seeds []netaddr.Node) [][]netip.Addr { return b.resolve(ctx, seeds) })
 	for len(j.running) > 0 && b.sleep(judgeSeedsEvery) {
 		var stale health.StaleSeeds
-		if v := b.node.View(); v.Autopilot().NotReady == "" { // otherwise it may not know all members
-			stale = j.judge(memberAddresses(v))
+		v := b.node.View()
+		members := v.Contacts()
+		follower.observe(members)
+		if a := v.Autopilot(); a.NotReady == "" && !a.Forgotten { // otherwise it may not know all members
+			b.dropFormerSeeds(follower, members)
+			j.running = strings.Fields(b.cfg.String("cluster-seeds"))
+			stale = j.judge(addressesOf(members))
 		}
 		b.staleSeeds.Store(&stale)
 	}
-}
-
-// memberAddresses returns the client addresses that the members announce, with IP addresses and with hostnames.
-func memberAddresses(v *cluster.View) (all []netaddr.Node) {
-	for _, id := range v.MemberIDs() {
-		for _, secure := range []bool{false, true} {
-			host, port := v.ClientAddress(id, secure)
-			all = append(all, netaddr.Node{Host: host, Port: port})
-		}
-	}
-	for _, shard := range v.Shards(cluster.Entrance{}) {
-		for _, n := range shard.Nodes {
-			all = append(all, netaddr.Node{Host: n.Hostname, Port: n.Port}, netaddr.Node{Host: n.Hostname, Port: n.TLSPort})
-		}
-	}
-	return all
 }
 
 func (j seedJudge) judge(members []netaddr.Node) health.StaleSeeds {
