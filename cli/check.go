@@ -19,7 +19,8 @@ var checkSubcommand = subcommand{
 	summary: "Check a cluster for problems",
 	description: `Queries every node, lists the nodes, and checks that every shard accepts reads
 and writes, would survive the loss of its primary, and can save its data, and
-that the nodes agree on slots, users, functions and important settings. Each
+that the nodes agree on slots, users, functions and important settings. It also
+tries the address that clients get for each node, with its certificate. Each
 finding has its cause and a way to repair it.
 docs/reference/health.md lists them.
 
@@ -98,8 +99,9 @@ func runCheck(s *session) (any, error) {
 		s.out.sayf("%s", archive.Text)
 	}
 	votersLost, votersWeak := v.VoterProblems()
-	found = slices.Concat(found, votersLost, differences)
-	warnings := slices.Concat(exposed, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards), archiveWarnings, v.RegionSettingWarnings())
+	misleading, unusable := s.EndpointProblems(v)
+	found = slices.Concat(found, votersLost, differences, misleading)
+	warnings := slices.Concat(exposed, unusable, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards), archiveWarnings, v.RegionSettingWarnings())
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}

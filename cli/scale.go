@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/scale"
+	"clusternode/internal/admin/setup"
 	"clusternode/internal/admin/topology"
 )
 
@@ -23,7 +24,8 @@ options to wait again.
 To grow, start the new nodes before or after this command. A scale-in asks for
 confirmation. It retires the nodes whose names have the highest numbers, or
 those given with --remove. Stop them when the command has succeeded. --remove
-without a smaller size replaces a node with a spare.
+without a smaller size replaces a node with a spare. The retired nodes are
+removed from the profile.
 
 With regions, the size is that of the active region. Each standby region needs
 a node per shard, and shrinks in proportion.
@@ -102,9 +104,11 @@ func runScale(s *session) (any, error) {
 			return nil, err
 		}
 	}
+	members := c.Members() // A node that is down may be forgotten at once.
 	if err := c.Commit(plan); err != nil {
 		return nil, err
 	}
+	s.updateProfile(setup.Roster{Lines: members.Peers, Names: members.Names, Retiring: plan.To.Retiring})
 	if result.Goal = c.Status().Goal; wait {
 		began := time.Now()
 		err = c.Await(limit, func(text string) { s.out.sayf("[%v] %s", time.Since(began).Round(time.Second), text) })
@@ -127,6 +131,19 @@ func runScale(s *session) (any, error) {
 		s.out.okf("The cluster has %s.", now.Goal)
 	}
 	return result, err
+}
+
+// updateProfile only warns of a failure, because the goal has been set.
+func (s *session) updateProfile(members setup.Roster) {
+	if !s.o.loaded.choseAddress() && (s.o.loaded == nil || !slices.Contains(s.o.loaded.addrs(), s.args[0])) {
+		return
+	}
+	switch changed, err := members.UpdateProfile(s.o.profile); {
+	case changed && err != nil:
+		s.out.warning(fmt.Sprintf("The nodes of the profile %s are outdated, and it cannot be changed: %v", s.o.profile, err))
+	case changed:
+		s.out.sayf("Updated the nodes of the profile %s.", s.o.profile)
+	}
 }
 
 // describeRetired says which of the retiring nodes can be stopped.
@@ -163,6 +180,9 @@ func (s *session) printScalePlan(c *scale.Cluster, p *scale.Plan) {
 	}
 	if len(rows) > 0 {
 		s.out.table("STEP NODE TARGET SLOTS", rows)
+	}
+	if p.Warning != "" {
+		s.out.warning(p.Warning)
 	}
 	switch {
 	case p.WaitsFor != "":

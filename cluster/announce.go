@@ -22,6 +22,9 @@ func (m *Machine) announce() {
 	r.Hostname, r.HumanName = c.AnnounceHostname, c.AnnounceHumanNodename
 	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover || m.data.Diverged || m.self.rolledBack(), c.ShardName, c.Outer
 	r.Zone, r.Diverged = c.Zone, m.data.Diverged
+	if validZone(c.Autopilot.Machine) {
+		r.machine = c.Autopilot.Machine
+	}
 	r.region.Name, r.region.First = c.Region, c.ActiveRegion
 	r.sync.wanted = c.Synchronous
 	r.voters, r.witness = c.Voters, c.Witness

@@ -21,6 +21,9 @@ func validExtendedName(s string) bool {
 	return len(s) <= maxName && !strings.ContainsFunc(s, func(c rune) bool { return c <= ' ' || c == 0x7f || c == ',' })
 }
 
+// place is equal for nodes that are known to run on one machine.
+func (r *Record) place() string { return cmp.Or(r.machine, r.Host) }
+
 // validZone accepts every value of availability-zone.
 func validZone(s string) bool {
 	return len(s) <= maxName && !strings.ContainsFunc(s, func(c rune) bool { return c < ' ' || c == 0x7f })

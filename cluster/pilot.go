@@ -33,6 +33,8 @@ type AutopilotConfig struct {
 	AcceptDataLoss   bool // cluster-accept-data-loss
 	// OpenBus means that clients need a password, but the bus has neither cluster-secret nor TLS.
 	OpenBus bool
+	// Machine names what the node runs on, if its address does not tell, as in a container.
+	Machine string
 }
 
 // Usage is what the server tells the autopilot about itself.

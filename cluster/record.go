@@ -62,10 +62,11 @@ type Record struct {
 	// Diverged: the node could not apply a command of its primary, see diverged.go.
 	Diverged bool
 
-	voters   int  // cluster-voters
-	witness  bool // cluster-witness
-	abstains bool // it is in the Raft group, but has lost its state; or it was rolled back
-	shares   bool // its document has a shared state
+	machine  string // AutopilotConfig.Machine
+	voters   int    // cluster-voters
+	witness  bool   // cluster-witness
+	abstains bool   // it is in the Raft group, but has lost its state; or it was rolled back
+	shares   bool   // its document has a shared state
 	pilot    pilotRecord
 	pinning  pinning
 	indexes  indexstate.State
@@ -136,6 +137,7 @@ const (
 	tagRegion
 	tagProof
 	tagLoads // history 4, offset uvarint
+	tagMachine
 )
 
 // Append encodes the record:
@@ -208,6 +210,7 @@ func (r *Record) Append(b []byte) []byte {
 		field(tagCapabilities, binary.AppendUvarint(nil, uint64(r.Capabilities)))
 	}
 	field(tagZone, []byte(r.Zone))
+	field(tagMachine, []byte(r.machine))
 	if r.Diverged {
 		field(tagDiverged, []byte{1})
 	}
@@ -375,6 +378,9 @@ func (r *Record) setField(tag byte, value []byte) bool {
 	case tagZone:
 		r.Zone = string(value)
 		return validZone(r.Zone)
+	case tagMachine:
+		r.machine = string(value)
+		return validZone(r.machine)
 	case tagOuter:
 		return parseEndpoints(f, r.Outer[:])
 	case tagForced:

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"clusternode/internal/testing/testrun"
 )
 
@@ -49,5 +51,28 @@ func TestSimulationPilotVotersFollowTheSize(t *testing.T) {
 		s.addPods(s.placeOf(lost[0]).zone + s.placeOf(lost[1]).zone)
 		s.awaitPlan(3, 1)
 		s.awaitVoterCount(5)
+	})
+}
+
+// Pods have addresses of their own, so only the names of their machines keep copies and votes apart.
+func TestSimulationPilotSpreadsOverMachines(t *testing.T) {
+	testrun.Tier2(t)
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		s := newPilotSim(t, seed, 3, 1, "")
+		for _, machine := range s.rand.Perm(6) {
+			s.places = append(s.places, simPlace{machine: string(rune('a' + machine/2))})
+			s.add()
+		}
+		s.awaitPlan(3, 1)
+		voting := map[string]bool{}
+		for _, n := range s.nodes {
+			for _, r := range s.replicasOf(n) {
+				require.NotEqual(t, s.placeOf(n).machine, s.placeOf(r).machine)
+			}
+			if n.m.doc.votes(n.id()) {
+				voting[s.placeOf(n).machine] = true
+			}
+		}
+		require.Len(t, voting, 3)
 	})
 }

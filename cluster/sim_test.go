@@ -115,6 +115,7 @@ type simNode struct {
 type simPlace struct {
 	zone    string
 	region  string
+	machine string
 	witness bool
 	old     bool    // it announces no support for fixed voters
 	fast    float64 // by which share its clock runs faster than the simulation's
@@ -233,6 +234,7 @@ func (s *sim) start(i int) {
 	}
 	if s.pilots != nil {
 		n.cfg.Autopilot, n.cfg.AnnounceHumanNodename = s.pilots.config, fmt.Sprint("pod-", cmp.Or(n.cloneOf, n).i)
+		n.cfg.Autopilot.Machine = s.placeOf(n).machine
 	}
 	n.m = New(n.cfg, saved, s.clock(n), s.rand.Uint64())
 	if s.placeOf(n).old {

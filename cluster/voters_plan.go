@@ -219,7 +219,7 @@ func (fv *fixedVoters) costOf(ids, excluded []string) (c listCost) {
 		for _, other := range ids[:i] {
 			if o := fv.nodes[other]; o != nil {
 				count(costZones, o.rec.Zone == n.rec.Zone)
-				count(costHosts, o.rec.Host == n.rec.Host)
+				count(costHosts, o.rec.place() == n.rec.place())
 			}
 		}
 	}

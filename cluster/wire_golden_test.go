@@ -74,7 +74,8 @@ func TestGoldenRecords(t *testing.T) {
 	check("region", Record{region: goldenRegionRecord})
 	check("proof", Record{proof: commit.Proof("").With(goldenA + ".1.2").With(goldenA + ".2.3")})
 	check("loads", Record{loads: Position{0x01020304, 300}})
-	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false}, true, false, true, false, false}})
+	check("machine", Record{machine: "worker-1"})
+	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false, ""}, true, false, true, false, false}})
 	check("in-sync", Record{sync: syncRecord{
 		wanted: true, pending: true, term: 300, counter: 7,
 		members: listOf([]incarnation{{goldenA, goldenVersion.Boot}, {goldenB, Boot{Counter: 5, Nonce: 6}}}),

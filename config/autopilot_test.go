@@ -96,3 +96,23 @@ func TestRecordJoin(t *testing.T) {
 	require.NoError(t, c.Set([]Pair{{"cluster-autopilot", "join"}}, true))
 	require.NoError(t, c.RecordJoin())
 }
+
+func TestEditSeeds(t *testing.T) {
+	path := writeFile(t, "redis.conf", "cluster-seeds a:1,b:1\r\ncluster-enabled yes\r\n"+
+		"CLUSTER-SEEDS c:1\r\n# cluster-seeds a:1\r\n")
+	dropFirst := func(entries []string) []string { return entries[1:] }
+	c := New()
+	_, err := c.Load([]string{path}, nil)
+	require.NoError(t, err)
+	require.NoError(t, c.EditSeeds(dropFirst))
+	require.Equal(t, "b:1 c:1", c.String("cluster-seeds"))
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, "cluster-enabled yes\r\ncluster-seeds \"b:1 c:1\"\r\n# cluster-seeds a:1\r\n", string(text))
+
+	c = New()
+	_, err = c.Load([]string{path, "--cluster-seeds", "x:1 y:1"}, nil)
+	require.NoError(t, err)
+	require.ErrorContains(t, c.EditSeeds(dropFirst), "does not come from a file")
+	require.Equal(t, "x:1 y:1", c.String("cluster-seeds"))
+}

@@ -29,14 +29,16 @@ Name at least three nodes, all by IP address or all by host name. PORT (default
 6379) is for cluster clients. The proxy uses PORT + 1000, metrics PORT + 2000,
 the dashboard PORT + 3000 and the cluster bus PORT + 10000. Nodes on one host
 can have consecutive ports. Each shard gets one replica, or two if there are
-three nodes.
+three nodes. With two or more, a write needs two copies. With one, a primary
+whose replica is down has the only copy of new writes.
 
 With --region, the first region is the active one, and its nodes decide the
 size. Each other region is a standby, and needs a node per shard. To add one to
 a cluster without regions, name the existing hosts after the first --region.
 
 If DIR has a cluster already, the nodes that have no folder there are added to
-it. They get their secrets from a running node. No secret is ever overwritten.
+it. They get their secrets from a running node. A named node that has a folder
+and is down gets the current secrets, seeds and template, to rebuild its host.
 --renew replaces the certificates of the named nodes, or of all, and keeps their
 keys. See docs/start/production.md.
 

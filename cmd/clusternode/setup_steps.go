@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -31,6 +32,9 @@ func (s *nextSteps) afterWrite() {
 	if len(s.Kept) > 0 {
 		s.sayf("Left %s in %s unchanged.", errtext.Count(len(s.Kept), "existing folder"), s.dir)
 	}
+	if len(s.Rebuilt) > 0 {
+		s.sayf("Gave %s the current secrets, seeds and template.", errtext.Count(len(s.Rebuilt), "existing folder"))
+	}
 	switch {
 	case s.Founded:
 		s.describeCluster()
@@ -47,8 +51,10 @@ func (s *nextSteps) afterWrite() {
 		s.sayf("\nA new node replaces a lost one, or waits as a spare. To use spares for more shards:")
 		s.exportProfile()
 		s.command("clusternode", "cluster", "scale", "--shards", "N")
+	case len(s.Rebuilt) > 0:
+		s.howToStart()
 	default:
-		s.sayf("To write a folder again with the current secrets, first move it away.\nTo renew the certificates, use --renew.")
+		s.sayf("A folder is brought up to date only while its node is down.\nTo renew the certificates, use --renew.")
 	}
 }
 
@@ -70,6 +76,10 @@ func (s *nextSteps) describeCluster() {
 			role = "active"
 		}
 		s.sayf("Region %s is %s, with %s.", name, role, errtext.Count(len(setup.InRegion(s.Written, name)), "node"))
+	}
+	if replicas == 1 && s.Directive("cluster-durability") == "sync" && s.Directive("cluster-min-in-sync-replicas") == "" {
+		s.sayf("While a replica is down, its primary goes on with the only copy of new writes, so the loss of its disk\n" +
+			"would lose them. With --replicas 2, every acknowledged write has two copies.")
 	}
 	s.sayf("Keep that directory private, and back it up. It has the password and the CA's key.")
 	s.sayf("The certificates are valid until %s.", s.Expires.UTC().Format(time.RFC3339))
@@ -99,15 +109,16 @@ func (s *nextSteps) howToStart() {
 		s.sayf("\nThe nodes need credentials for the archive: an instance role, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.\n" +
 			"The package's service reads NAME=VALUE lines from the file named environment in a node's folder.")
 	}
-	if s.Written[0].Local() {
+	nodes := slices.Concat(s.Written, s.Rebuilt)
+	if nodes[0].Local() {
 		s.sayf("\nStart the nodes:")
-		for _, n := range s.Written {
+		for _, n := range nodes {
 			s.command("clusternode", asArgument(s.Conf(n)), "--daemonize", "yes", "--pidfile", "node.pid", "--logfile", "node.log")
 		}
 		return
 	}
 	s.sayf("\nInstall the clusternode package on each host. Then copy its folder there, and start the node:")
-	for _, n := range s.Written {
+	for _, n := range nodes {
 		s.command("scp", "-rp", asArgument(s.Folder(n)), remote(n, packageFolders))
 		s.command("ssh", "root@"+n.Host, "systemctl", "enable", "--now", "clusternode@"+n.Name())
 	}

@@ -72,11 +72,14 @@ func (b *Member) piloted() bool { return b.autopilot.Mode != cluster.AutopilotOf
 
 func (b *Member) autopilotConfig() cluster.AutopilotConfig {
 	a, c := b.autopilot, b.cfg
-	a.Mode = autopilotModes[c.String("cluster-autopilot")]
+	a.Mode, a.Machine = autopilotModes[c.String("cluster-autopilot")], machineName()
 	secret := c.String("cluster-secret") != "" && !c.Bool("cluster-secret-optional")
 	a.OpenBus = b.piloted() && b.host.PasswordRequired() && !secret && !c.Bool("tls-cluster")
 	return a
 }
+
+// machineName is no directive, so that the Helm chart can give it to an image of any release.
+func machineName() string { return os.Getenv("CLUSTERNODE_MACHINE") }
 
 // nodeName is cluster-announce-human-nodename, or the autopilot's default for it.
 func (b *Member) nodeName() string {

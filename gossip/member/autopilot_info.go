@@ -33,6 +33,8 @@ func AutopilotMetrics() []metrics.Item[*Voting] {
 		metrics.Gauge("cluster_autopilot_slots_moved", func(s *Voting) int64 { return int64(s.view.Autopilot().SlotsMoved) }).When(scaling),
 		metrics.Gauge("cluster_autopilot_slots_total", func(s *Voting) int64 { return int64(s.view.Autopilot().SlotsTotal) }).When(scaling),
 		metrics.Label("cluster_autopilot_node_name", func(s *Voting) string { return s.view.MyName() }).When(on),
+		metrics.Label("cluster_autopilot_machine", func(*Voting) string { return machineName() }).
+			When(func(s *Voting) bool { return on(s) && machineName() != "" }),
 		labeled("cluster_autopilot_state", "State of the autopilot, as a label.", "state", func(s *Voting) []string { return []string{state(s)} }),
 	}
 }

@@ -15,6 +15,8 @@ config:
   maxmemory-clients: 25%
   reported-redis-version: 8.8.0
 
+requireTwoCopies: true
+
 # With cert-manager or Argo CD, set generate to false, and name a Secret in existingSecret.
 tls:
   generate: true

@@ -5,6 +5,8 @@ shards: 3
 replicas: 1
 # What is balanced among the shards: slots, memory or load.
 balance: slots
+# With two or more replicas, acknowledge a write only when it has two copies. It needs cluster-durability sync.
+requireTwoCopies: false
 
 # The defaults name the image that `make image` builds. Push it to your registry, and set its name here.
 image:

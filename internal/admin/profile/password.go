@@ -24,17 +24,29 @@ func Warnings(path string, p Profile) (warnings []string) {
 // SetPassword changes the password of a profile, and keeps its other lines and its permissions. A crash leaves the old
 // or the new file.
 func SetPassword(path, password string) error {
+	if err := checkRegular(path); err != nil {
+		return err
+	}
+	return setKey(path, "password", password)
+}
+
+func checkRegular(path string) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("%s is not a regular file", path)
 	}
+	return nil
+}
+
+// setKey replaces the lines of a key with one.
+func setKey(path, key string, values ...string) error {
 	text, err := readFile(path)
 	if err != nil {
 		return err
 	}
 	var b strings.Builder
-	pending := line("password", password)
+	pending := line(key, values...)
 	for old := range bytes.Lines(text) {
-		if words, _ := splitLine(old); len(words) > 0 && strings.EqualFold(words[0], "password") {
+		if words, _ := splitLine(old); len(words) > 0 && strings.EqualFold(words[0], key) {
 			b.WriteString(pending)
 			pending = ""
 			continue

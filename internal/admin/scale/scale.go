@@ -27,6 +27,7 @@ type Plan struct {
 	From, To topology.Goal
 	Steps    []Step
 	WaitsFor string // after the last step
+	Warning  string // about the new size, or ""
 
 	args []string // of CLUSTER AUTOPILOT SCALE
 }
@@ -101,7 +102,7 @@ func (c *Cluster) Plan(r Request) (*Plan, error) {
 	}
 	preview := topology.AutopilotOfReply(reply)
 	p.To, p.WaitsFor, p.Steps = preview.Goal, preview.WaitsFor, parseSteps(reply)
-	return p, nil
+	return p, c.judgeCopies(p)
 }
 
 // resolve returns the ID for an address, an ID prefix, or a host that has only one node. Anything else is a name, which only the nodes know.

@@ -200,8 +200,30 @@ func (l lines) check() (warnings []string, err error) {
 type nodeConf struct {
 	template  lines
 	autopilot string // once or join
-	seeds     []Node
+	nodes     []Node
+	roster    *Roster // nil unless a member has answered
 	secrets   secrets
+}
+
+// membership says how a node finds the cluster.
+func (c nodeConf) membership(n Node) lines {
+	nodes := c.nodes
+	if c.roster != nil {
+		nodes = c.roster.seedsFor(n, nodes)
+	}
+	var seeds []string
+	for _, seed := range nodes {
+		seeds = append(seeds, seed.Addr())
+	}
+	return lines{"cluster-autopilot " + c.autopilot, line("cluster-seeds", strings.Join(seeds, " "))}
+}
+
+func (c nodeConf) secretLines() lines {
+	return lines{
+		line("requirepass", c.secrets.password),
+		line("masterauth", c.secrets.password),
+		line("cluster-secret", c.secrets.cluster),
+	}
 }
 
 // text returns a node's clusternode.conf.
@@ -228,22 +250,12 @@ func (c nodeConf) text(n Node) string {
 	if n.Region != "" {
 		own = append(own, line("cluster-region", n.Region))
 	}
-	var seeds []string
-	for _, seed := range c.seeds {
-		seeds = append(seeds, seed.Addr())
-	}
 	own = append(own,
 		"tls-cert-file {config-dir}/"+nodeCertFile,
 		"tls-key-file {config-dir}/"+nodeKeyFile,
-		"tls-ca-cert-file {config-dir}/"+caCertFile,
-		"cluster-autopilot "+c.autopilot,
-		line("cluster-seeds", strings.Join(seeds, " ")))
-	secrets := lines{
-		"", "# Secrets",
-		line("requirepass", c.secrets.password),
-		line("masterauth", c.secrets.password),
-		line("cluster-secret", c.secrets.cluster),
-	}
+		"tls-ca-cert-file {config-dir}/"+caCertFile)
+	own = append(own, c.membership(n)...)
+	secrets := append(lines{"", "# Secrets"}, c.secretLines()...)
 	return slices.Concat(own.without(c.template), lines{"", "# All nodes"}, c.template.without(secrets), secrets).text()
 }
 

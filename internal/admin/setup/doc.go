@@ -9,11 +9,13 @@
 //
 // # Invariants
 //
-// No file with a secret is replaced. Adding a node creates a folder and appends its address to the profile. The first
-// standby region also appends cluster-active-region to the template. A renewal replaces only node.crt, and keeps the key. Everything is validated before the first file is written, and a failed
-// run removes what it has created.
+// No key is replaced, and a secret only by the one that the running cluster has. Adding a node creates a folder and lists
+// its address in the profile. The first standby region also appends cluster-active-region to the template. A renewal
+// replaces only node.crt. Everything is validated before the first file is written, and a failed run removes what it has
+// created.
 //
 // Start with recommended.go, which lists the directives, and write.go. nodes.go parses the hosts and assigns their
 // ports, conf.go builds the configuration files, certificates.go signs, and secrets.go asks a running cluster.
+// members.go keeps the profile current, and rebuild.go the folder of a host that is set up again.
 // volumes.go handles folders that are mount points, and regions.go the standby regions.
 package setup

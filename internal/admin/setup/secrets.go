@@ -13,6 +13,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/profile"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/netx/certgen"
 )
 
@@ -22,38 +23,40 @@ type secrets struct{ password, cluster string }
 // askLimit bounds the wait for a running node.
 const askLimit = 5 * time.Second
 
-// currentSecrets asks the cluster, because its secrets may have been rotated. If no node is reachable, it returns those
-// of the directory, with a warning.
-func (r *Result) currentSecrets(ctx context.Context, access profile.Profile, members []Node, ca *certgen.CA) (secrets, error) {
+// askCluster returns the secrets, which may have been rotated, and the members. Those are nil if none answers.
+func askCluster(ctx context.Context, path string, access profile.Profile, ca *certgen.CA) (secrets, *Roster, error) {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	type answer struct {
 		secrets secrets
+		roster  *Roster
 		err     error
 	}
 	answers := make(chan answer, len(access.Nodes))
 	for _, address := range access.Nodes {
 		go func() {
-			s, err := askSecrets(ctx, address, access, ca)
-			answers <- answer{s, err}
+			s, roster, err := askNode(ctx, address, access, ca)
+			answers <- answer{s, roster, err}
 		}()
 	}
 	var refusal error
 	for range access.Nodes {
 		a := <-answers
 		if a.err == nil {
-			return a.secrets, nil
+			return a.secrets, a.roster, nil
 		}
 		if reply := client.ErrorReply(a.err); reply != "" && !client.IsTransientReply(reply) {
-			refusal = a.err
+			refusal = fmt.Errorf("the cluster does not accept the login in %s, so its current secrets cannot be read: %w", path, a.err)
 		}
 	}
-	if refusal != nil {
-		return secrets{}, fmt.Errorf("the cluster does not accept the login in %s, so its current secrets cannot be read: %w", r.Profile(), refusal)
+	if refusal == nil && errors.Is(ctx.Err(), context.Canceled) {
+		refusal = ctx.Err()
 	}
-	if errors.Is(ctx.Err(), context.Canceled) {
-		return secrets{}, ctx.Err()
-	}
+	return secrets{}, nil, refusal
+}
+
+// storedSecrets returns the secrets of the directory, with a warning.
+func (r *Result) storedSecrets(access profile.Profile, members []Node) (secrets, error) {
 	clusterSecret, source := r.storedClusterSecret(members)
 	stored := secrets{access.Password, clusterSecret}
 	if stored.password == "" || stored.cluster == "" || cmp.Or(access.User, "default") != "default" {
@@ -83,28 +86,32 @@ func (r *Result) storedClusterSecret(members []Node) (secret, source string) {
 	return secret, source
 }
 
-func askSecrets(ctx context.Context, address string, access profile.Profile, ca *certgen.CA) (secrets, error) {
+func askNode(ctx context.Context, address string, access profile.Profile, ca *certgen.CA) (secrets, *Roster, error) {
 	secure := ca.ClientConfig()
 	secure.ServerName, _, _ = net.SplitHostPort(address) // Dial reports an invalid address
 	c, err := client.Dial(ctx, address, client.Credentials{User: access.User, Password: access.Password, TLS: secure})
 	if err != nil {
-		return secrets{}, err
+		return secrets{}, nil, err
 	}
 	defer c.Close()
 	info, err := c.Text("CLUSTER", "INFO")
 	if err != nil {
-		return secrets{}, err
+		return secrets{}, nil, err
 	}
 	if client.InfoField(info, "cluster_slots_assigned") == "0" { // An outdated secret may be what keeps it out.
-		return secrets{}, fmt.Errorf("%s is not a member of a cluster", address)
+		return secrets{}, nil, fmt.Errorf("%s is not a member of a cluster", address)
 	}
 	password, err := c.ConfigValue("masterauth")
 	if err != nil {
-		return secrets{}, err
+		return secrets{}, nil, err
 	}
 	secret, err := c.ConfigValue("cluster-secret")
 	if err == nil && (password == "" || secret == "") {
 		err = fmt.Errorf("%s does not tell its masterauth and cluster-secret", address)
 	}
-	return secrets{password, secret}, err
+	n := &topology.Node{Addr: address, Conn: c, Dataless: true}
+	if err == nil {
+		err = n.Refresh()
+	}
+	return secrets{password, secret}, &Roster{n.Peers, n.Names, n.Autopilot.Retiring}, err
 }

@@ -211,7 +211,7 @@ func TestAddAndRenew(t *testing.T) {
 	}
 	requireCertified(t, added, nodes[3], "lb.test")
 	after := snapshot(t, o.Dir)
-	before[profileFile] += "nodes " + nodes[3].Addr() + "\n"
+	before[profileFile] = strings.Replace(before[profileFile], nodes[2].Addr(), nodes[2].Addr()+" "+nodes[3].Addr(), 1)
 	require.Subset(t, after, before)
 
 	renewed, err := Renew(o.Dir, nil, []string{"new.test"})

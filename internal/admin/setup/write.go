@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"clusternode/internal/admin/profile"
-	"clusternode/internal/encoding/textfile"
 	"clusternode/internal/netx/certgen"
 )
 
@@ -35,6 +34,7 @@ type Result struct {
 	Founded  bool   // the directory was new
 	Written  []Node // the nodes with a new folder or certificate
 	Kept     []Node // those whose folder existed, and is unchanged
+	Rebuilt  []Node // those that are not running, and whose folder was brought up to date
 	Expires  time.Time
 	Warnings []string
 
@@ -119,7 +119,7 @@ func (o *Options) found(chosen lines, w *writer, r *Result) (err error) {
 	if err != nil {
 		return err
 	}
-	conf := nodeConf{template: r.template, autopilot: "once", seeds: o.Nodes, secrets: secrets{rand.Text(), r.template.value("cluster-secret")}}
+	conf := nodeConf{template: r.template, autopilot: "once", nodes: o.Nodes, secrets: secrets{rand.Text(), r.template.value("cluster-secret")}}
 	access := profile.Profile{Password: conf.secrets.password, TLS: true, CACert: caCertFile}
 	for _, n := range o.Nodes {
 		access.Nodes = append(access.Nodes, n.Addr())
@@ -148,15 +148,12 @@ func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) e
 	if err := r.checkAgreement(chosen); err != nil {
 		return err
 	}
-	var added, unlisted []Node
+	var added []Node
 	for _, n := range o.Nodes {
 		if exists(r.Folder(n)) && !isEmptyDir(r.Folder(n)) {
 			r.Kept = append(r.Kept, n)
-			continue
-		}
-		added = append(added, n)
-		if !slices.ContainsFunc(members, func(m Node) bool { return m.Addr() == n.Addr() }) {
-			unlisted = append(unlisted, n)
+		} else {
+			added = append(added, n)
 		}
 	}
 	if err := r.checkKept(o.Names); err != nil {
@@ -167,11 +164,10 @@ func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) e
 		return err
 	case len(added) == 0 && r.FirstRegion != "":
 		return errNoNewNode
-	case len(added) == 0:
+	case len(added) == 0 && !slices.ContainsFunc(r.Kept, r.unused):
 		return nil
 	}
-	all := slices.Concat(members, unlisted)
-	if err := errors.Join(checkNodes(added, r.template), r.check(all)); err != nil {
+	if err := errors.Join(checkNodes(added, r.template), r.check(union(members, added))); err != nil {
 		return err
 	}
 	r.warnOfRegions(added, r.NewRegions)
@@ -179,18 +175,62 @@ func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) e
 	if err != nil {
 		return err
 	}
-	current, err := r.currentSecrets(ctx, access, members, ca)
-	if err != nil {
+	conf := nodeConf{template: r.template, autopilot: "join"}
+	conf.secrets, conf.roster, err = askCluster(ctx, r.Profile(), access, ca)
+	switch {
+	case err != nil:
 		return err
+	case conf.roster == nil && len(added) == 0:
+		r.Warnings = []string{"No member of the cluster answered, so no folder was brought up to date."}
+		return nil
+	case conf.roster == nil:
+		if conf.secrets, err = r.storedSecrets(access, members); err != nil {
+			return err
+		}
 	}
-	conf := nodeConf{template: r.template, autopilot: "join", seeds: all, secrets: current}
+	return r.extend(w, o, conf, ca, members, added)
+}
+
+// extend writes the folders of the added and the rebuilt nodes, and then lists them in the profile.
+func (r *Result) extend(w *writer, o *Options, conf nodeConf, ca *certgen.CA, members, added []Node) error {
+	isRebuilt := func(n Node) bool { return conf.roster != nil && r.unused(n) && !conf.roster.runs(n) }
+	rebuilt := slices.DeleteFunc(slices.Clone(r.Kept), func(n Node) bool { return !isRebuilt(n) })
+	r.Kept = slices.DeleteFunc(r.Kept, isRebuilt)
+	conf.nodes = union(members, slices.Concat(added, rebuilt))
 	if err := r.writeNodes(w, added, conf, ca, slices.Concat(r.sharedNames(members), o.Names)); err != nil {
 		return err
+	}
+	for _, n := range rebuilt {
+		if err := r.refresh(n, conf); err != nil {
+			return err
+		}
 	}
 	if err := r.recordFirstRegion(); err != nil {
 		return err
 	}
-	return r.list(unlisted)
+	_, err := profile.EditNodes(r.Profile(), func(listed []string) []string {
+		if conf.roster != nil {
+			listed = conf.roster.follow(r.dir, listed)
+		}
+		for _, n := range slices.Concat(added, rebuilt) {
+			isNode := func(address string) bool { m, _ := ParseNode(address); return m.Addr() == n.Addr() }
+			if !slices.ContainsFunc(listed, isNode) {
+				listed = append(slices.Clip(listed), n.Addr())
+			}
+		}
+		return listed
+	})
+	return err
+}
+
+// union appends the nodes whose addresses are new.
+func union(nodes, more []Node) []Node {
+	for _, n := range more {
+		if !slices.ContainsFunc(nodes, func(m Node) bool { return m.Addr() == n.Addr() }) {
+			nodes = append(slices.Clip(nodes), n)
+		}
+	}
+	return nodes
 }
 
 // open reads the template and the profile of an existing directory.
@@ -200,18 +240,11 @@ func (r *Result) open() (access profile.Profile, members []Node, err error) {
 			return access, nil, fmt.Errorf("%s is missing. Put it back, or choose an empty directory for a new cluster", filepath.Join(r.dir, name))
 		}
 	}
-	text, err := os.ReadFile(filepath.Join(r.dir, templateFile))
-	if err == nil {
-		text, err = textfile.Decode(text)
-	}
+	template, err := readLines(filepath.Join(r.dir, templateFile))
 	if err != nil {
 		return access, nil, fmt.Errorf("cannot read %s: %w", templateFile, err)
 	}
-	for line := range strings.Lines(string(text)) {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-			r.template = append(r.template, line)
-		}
-	}
+	r.template = slices.DeleteFunc(template, func(line string) bool { return line == "" || line[0] == '#' })
 	access, err = profile.Read(r.Profile())
 	if err != nil {
 		return access, nil, err
@@ -317,18 +350,6 @@ func (r *Result) writeNodes(w *writer, nodes []Node, conf nodeConf, ca *certgen.
 		r.Written, r.Expires = append(r.Written, n), request.NotAfter
 	}
 	return nil
-}
-
-// list appends nodes to the profile.
-func (r *Result) list(nodes []Node) error {
-	if len(nodes) == 0 {
-		return nil
-	}
-	var more profile.Profile
-	for _, n := range nodes {
-		more.Nodes = append(more.Nodes, n.Addr())
-	}
-	return appendTo(r.Profile(), more.Text())
 }
 
 // appendTo adds lines to a text file.

@@ -12,15 +12,16 @@ import (
 
 // Line is one node as another one, or itself, describes it in CLUSTER NODES.
 type Line struct {
-	ID      string
-	Host    string // "" when the node does not know its own address yet
-	Port    int
-	Bus     int
-	Flags   []string
-	Primary string // its id, "" for a primary
-	Epoch   int64
-	Linked  bool
-	Slots   slots.Set
+	ID       string
+	Host     string // "" when the node does not know its own address yet
+	Hostname string // "" if it announces none
+	Port     int
+	Bus      int
+	Flags    []string
+	Primary  string // its id, "" for a primary
+	Epoch    int64
+	Linked   bool
+	Slots    slots.Set
 	// Slots on the move, only known of a node that speaks of itself, with the id of the other side.
 	Migrating, Importing map[slots.Slot]string
 
@@ -56,6 +57,9 @@ func ParseNode(row string) (l Line, err error) {
 	l = Line{ID: f[0], Flags: strings.Split(f[2], ","), Linked: f[7] == "connected"}
 	if l.Host, l.Port, l.Bus, err = parseAddress(f[1]); err != nil {
 		return l, err
+	}
+	if parts := strings.Split(f[1], ","); len(parts) > 1 {
+		l.Hostname = parts[1]
 	}
 	if f[3] != "-" {
 		l.Primary = f[3]

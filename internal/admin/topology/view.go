@@ -54,6 +54,7 @@ type Node struct {
 	Autopilot Autopilot // likewise
 	Shared    Shared
 	Names     Names
+	machine   string // cluster_autopilot_machine
 
 	Pinning     slots.Pinning // cluster-pinned-from
 	pinnedCount int
@@ -145,7 +146,7 @@ func (n *Node) ReadInfo(info string) {
 	n.waitsFor = client.InfoField(info, "in_sync_waiting_for")
 	n.Autopilot = autopilotOfInfo(info)
 	n.Shared = sharedOfInfo(info)
-	n.Names = NamesOfInfo(info)
+	n.Names, n.machine = NamesOfInfo(info), client.InfoField(info, "cluster_autopilot_machine")
 	n.readPinning(info)
 	n.readRegionsOfInfo(info)
 }

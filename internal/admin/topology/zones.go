@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/encoding/safetext"
 )
 
 // ReadZones reads the availability-zone and the version of the nodes. INFO is used because Valkey 8 does not gossip it.
@@ -25,12 +26,26 @@ func (v *View) ReadZones() {
 	}
 }
 
-// ZoneWarnings reports what the failure of one availability zone would take down, if the cluster spans several.
-func (v *View) ZoneWarnings() []Problem {
-	if len(v.Zones) == 0 {
-		return nil
+// machineWarnings reports the shards whose nodes all say that they run on one machine.
+func (v *View) machineWarnings() (found []Problem) {
+	for _, p := range v.Primaries() {
+		replicas := v.Filter(func(r *Node) bool { return r.Primary == p.ID && !r.Standby })
+		elsewhere := func(r *Node) bool { return r.machine != p.machine }
+		if p.machine != "" && !p.Slots.Empty() && len(replicas) > 0 && !slices.ContainsFunc(replicas, elsewhere) {
+			found = append(found, Problem{KindZones, fmt.Sprintf("%s and all of its replicas run on the machine %s. "+
+				"Its failure takes down the shard. The autopilot moves a replica when a node runs on another machine.",
+				p.Addr, safetext.Line(p.machine))})
+		}
 	}
-	var found []Problem
+	return found
+}
+
+// ZoneWarnings reports what the failure of one machine would take down, or of one availability zone if there are several.
+func (v *View) ZoneWarnings() []Problem {
+	found := v.machineWarnings()
+	if len(v.Zones) == 0 {
+		return found
+	}
 	warn := func(format string, args ...any) {
 		found = append(found, Problem{KindZones, fmt.Sprintf(format, args...)})
 	}

@@ -43,3 +43,16 @@ func TestZoneWarnings(t *testing.T) {
 		require.Contains(t, got[0].Text, want)
 	}
 }
+
+func TestShardOnOneMachine(t *testing.T) {
+	p, r := &Node{Addr: "p", Conn: &client.Conn{}}, &Node{Addr: "r", Conn: &client.Conn{}}
+	p.ID, r.Primary, r.Flags = "1", "1", []string{"slave"}
+	p.Slots.Add(0)
+	v := &View{Nodes: []*Node{p, r}}
+	require.Empty(t, v.ZoneWarnings())
+	p.ReadInfo("cluster_autopilot_machine:m1\r\n")
+	r.ReadInfo("cluster_autopilot_machine:m2\r\n")
+	require.Empty(t, v.ZoneWarnings())
+	r.ReadInfo("cluster_autopilot_machine:m1\r\n")
+	require.Contains(t, v.ZoneWarnings()[0].Text, "p and all of its replicas run on the machine m1.")
+}

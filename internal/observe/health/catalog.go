@@ -74,6 +74,7 @@ const (
 	OldRegionServing Kind = "old-region-serving"
 	OpenBus          Kind = "unauthenticated-bus"
 	Zones            Kind = "availability-zones"
+	EndpointFails    Kind = "endpoint-fails"
 )
 
 // The states of the fixed voters, which [Layout.Findings] finds.
@@ -209,6 +210,7 @@ var Catalog = []State{
 	{Kind: NoFailover, Warning: true, Alert: WarningAlert},
 	{Kind: Credentials, Warning: true, Alert: WarningAlert},
 	{Kind: Zones, Warning: true, Compared: true},
+	{Kind: EndpointFails, Compared: true},
 
 	{Kind: VoterUnreachable, Compared: true, Alert: "ClusternodeVoterLost"},
 	{Kind: VoterAbstains, Compared: true, Alert: "ClusternodeVoterLost"},

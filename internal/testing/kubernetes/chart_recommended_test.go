@@ -55,6 +55,16 @@ func TestChartRecommendedAgreesWithInit(t *testing.T) {
 	require.NoError(t, kubehook.Check(filepath.Join(t.TempDir(), "missing"), m.args("Job-check")[3:]))
 }
 
+func TestChartRequiresTwoCopiesWithTwoReplicas(t *testing.T) {
+	for values, want := range map[string]int64{
+		"replicas=1": 0, "replicas=2": 1, "replicas=2,requireTwoCopies=false": 0,
+		"replicas=3,config.cluster-min-in-sync-replicas=2": 2,
+	} {
+		pod := render(t, "--values", recommended, "--set", values).load(t, "")
+		require.Equal(t, want, pod.Int("cluster-min-in-sync-replicas"), values)
+	}
+}
+
 func TestChartProfile(t *testing.T) {
 	const domain = "db-clusternode-nodes.apps.svc.cluster.local"
 	nodes := []string{"db-clusternode-0." + domain + ":6379", "db-clusternode-1." + domain + ":6379", "db-clusternode-2." + domain + ":6379"}
@@ -77,6 +87,6 @@ func TestChartProfile(t *testing.T) {
 
 // --reuse-values from an older chart lacks the newer values.
 func TestChartWithoutNewerValues(t *testing.T) {
-	older := render(t, "--is-upgrade", "--set", "dashboard=null,profile=null,tls.generate=null,tls.extraNames=null,tls.renewal=null")
+	older := render(t, "--is-upgrade", "--set", "requireTwoCopies=null,dashboard=null,profile=null,tls.generate=null,tls.extraNames=null,tls.renewal=null")
 	require.Equal(t, render(t).pod("StatefulSet"), older.pod("StatefulSet"))
 }

@@ -27,6 +27,9 @@ maxmemory {{ . }}
 {{- with include "clusternode.archiveConfig" . }}
 {{ . }}
 {{- end }}
+{{- if and .Values.requireTwoCopies (not (hasKey .Values.config "cluster-min-in-sync-replicas")) }}
+cluster-min-in-sync-replicas {{ ternary 1 0 (ge (int .Values.replicas) 2) }}
+{{- end }}
 {{- $known := .Files.Get "files/directives.txt" | splitList "\n" }}
 {{- range $name, $value := .Values.config }}
 {{- include "clusternode.checkDirective" $name }}

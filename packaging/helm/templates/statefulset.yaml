@@ -73,6 +73,10 @@ spec:
             - name: ZONE
               valueFrom:
                 fieldRef: {fieldPath: {{ printf "metadata.labels['%s']" .Values.zones.podLabel | quote }}}
+            # The autopilot keeps the copies of a shard on different machines.
+            - name: CLUSTERNODE_MACHINE
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
             # For `clusternode cluster` under `kubectl exec`.
             - name: REDISCLI_AUTH
               valueFrom:
