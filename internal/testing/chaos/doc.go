@@ -61,6 +61,8 @@
 // optionally with mock DNS servers (resolver.go) or a virtual IP that a client-reconfig-script moves (virtualip.go).
 //
 // production_test.go runs docs/start/production.md on hosts with stand-ins for ssh, scp and systemctl (production_hosts_test.go).
+// month_test.go lets ordinary events happen to that set-up, one after another (month_events_test.go), under load
+// (month_load_test.go). It counts the time without service, the actions and the warnings. MONTHS is how many are drawn.
 //
 // The judges (judge of appends.go, linearizable of registers.go, overlaps of watch.go) are pure functions with tests of their own,
 // and stories with redis-server show that they find what is wrong: it loses a data set when a primary comes back empty at once, and

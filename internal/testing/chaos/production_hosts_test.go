@@ -27,8 +27,11 @@ exec nsenter "--net=$(cat "$root/netns")" unshare --mount env -i "PATH=$PATH" "U
 	"scp": `target=${*: -1}; host=${target%%:*}
 exec cp "${@:1:$#-1}" "$SITE/${host#root@}/lib/${target#*:/var/lib/}"`,
 	// It runs the command line of the packaged unit, and returns when the node is ready.
-	"systemctl": `[[ "$1 $2" == 'enable --now' && $3 == clusternode@* ]]
+	"systemctl": `[[ $2 == --now && $3 == clusternode@* ]]
+if [[ $1 == disable ]]; then [[ ! -e $ROOT/pid ]]; exit; fi
+[[ $1 == enable ]]
 line=$(sed -n "s|%i|${3#*@}|g; s|^ExecStart=/usr/bin/||p" "$UNIT")
+cat "$ROOT/log" >>"$ROOT/earlier" 2>/dev/null || :
 : >"$ROOT/log"
 setsid $line </dev/null >>"$ROOT/log" 2>&1 &
 echo $! >"$ROOT/pid"
@@ -39,6 +42,7 @@ until grep -q 'Ready to accept' "$ROOT/log"; do kill -0 $! || { cat "$ROOT/log";
 type site struct {
 	*testing.T
 	dir     string
+	domain  string // of the hosts' names, if they have any
 	hosts   []string          // as the operator names them; 10.0.0.1 of the page is the first
 	addrs   map[string]string // their IP addresses
 	replace []string          // pairs of the page's words and what stands for them
@@ -47,7 +51,7 @@ type site struct {
 
 // newSite gives the hosts names in a domain, unless that is empty.
 func newSite(t *testing.T, count int, domain string) *site {
-	s := &site{T: t, dir: t.TempDir(), addrs: map[string]string{}}
+	s := &site{T: t, dir: t.TempDir(), domain: domain, addrs: map[string]string{}}
 	unit, err := filepath.Abs("../../../packaging/clusternode@.service")
 	require.NoError(t, err)
 	s.env = []string{"SITE=" + s.dir, "UNIT=" + unit, "HOME=" + s.dir, "PATH=" + s.dir + "/bin:" + os.Getenv("PATH")}
@@ -55,22 +59,8 @@ func newSite(t *testing.T, count int, domain string) *site {
 		s.write("bin/"+name, "#!/bin/bash\nset -e\n"+script+"\n")
 	}
 	require.NoError(t, os.Symlink(server(t).Path, s.dir+"/bin/clusternode"))
-	table := "127.0.0.1 localhost\n"
-	for i := range count {
-		h, err := newHost()
-		require.NoError(t, err)
-		name := h.addr
-		if domain != "" {
-			name = fmt.Sprintf("db%d.%s", i+1, domain)
-			table += h.addr + " " + name + "\n"
-		}
-		s.hosts, s.addrs[name] = append(s.hosts, name), h.addr
-		s.write(name+"/netns", "/run/netns/"+h.name)
-		require.NoError(t, os.MkdirAll(filepath.Join(s.dir, name, "lib/clusternode"), 0o750))
-	}
-	s.write("hosts", table)
-	for _, name := range s.hosts { // As on Debian, a host's own name stands for a loopback address.
-		s.write(name+"/hosts", strings.Replace(table, s.addrs[name]+" "+name, "127.0.1.1 "+name, 1))
+	for range count {
+		s.addHost()
 	}
 	s.replace = []string{"10.0.0.{1..6}", strings.Join(s.hosts[:6], " ")}
 	for i, name := range s.hosts {
@@ -79,12 +69,43 @@ func newSite(t *testing.T, count int, domain string) *site {
 	t.Cleanup(func() {
 		for _, name := range s.hosts {
 			s.kill(name)
+			earlier, _ := os.ReadFile(filepath.Join(s.dir, name, "earlier"))
 			if log, _ := os.ReadFile(filepath.Join(s.dir, name, "log")); t.Failed() {
-				t.Logf("log of %s:\n%s", name, log)
+				t.Logf("log of %s:\n%s%s", name, earlier, log)
 			}
 		}
 	})
 	return s
+}
+
+// addHost returns the name of another empty host.
+func (s *site) addHost() string {
+	h, err := newHost()
+	require.NoError(s, err)
+	name := h.addr
+	if s.domain != "" {
+		name = fmt.Sprintf("db%d.%s", len(s.hosts)+1, s.domain)
+	}
+	s.hosts = append(s.hosts, name)
+	require.NoError(s, os.MkdirAll(filepath.Join(s.dir, name, "lib/clusternode"), 0o750))
+	s.plug(name, h)
+	return name
+}
+
+// plug gives a host its place in the network, and updates all tables of names.
+func (s *site) plug(name string, h host) {
+	s.addrs[name] = h.addr
+	s.write(name+"/netns", "/run/netns/"+h.name)
+	table := "127.0.0.1 localhost\n"
+	for _, name := range s.hosts {
+		if s.domain != "" {
+			table += s.addrs[name] + " " + name + "\n"
+		}
+	}
+	s.write("hosts", table)
+	for _, name := range s.hosts { // As on Debian, a host's own name stands for a loopback address.
+		s.write(name+"/hosts", strings.Replace(table, s.addrs[name]+" "+name, "127.0.1.1 "+name, 1))
+	}
 }
 
 func (s *site) write(name, text string) {
@@ -102,17 +123,27 @@ func (s *site) read(name string) string {
 // folder is the path of a host's copy of its folder, relative to dir.
 func (s *site) folder(host string) string { return host + "/lib/clusternode/" + host + "-6379/" }
 
-// kill ends the node of a host, if it has one, and waits until its files are closed.
-func (s *site) kill(host string) {
-	path := filepath.Join(s.dir, host, "pid")
-	text, _ := os.ReadFile(path)
-	if pid, err := strconv.Atoi(strings.TrimSpace(string(text))); err == nil {
-		require.NoError(s, syscall.Kill(pid, syscall.SIGKILL))
-		_, err = syscall.Wait4(pid, nil, 0, nil) // This is the first process of its world, and so has inherited the node.
+// signal signals the node of a host, and returns its process ID, or 0 if there is none.
+func (s *site) signal(host string, signal syscall.Signal) int {
+	text, _ := os.ReadFile(filepath.Join(s.dir, host, "pid"))
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if err != nil {
+		return 0
+	}
+	require.NoError(s, syscall.Kill(pid, signal))
+	return pid
+}
+
+// end ends the node of a host, if it has one, and waits until its files are closed.
+func (s *site) end(host string, signal syscall.Signal) {
+	if pid := s.signal(host, signal); pid != 0 {
+		_, err := syscall.Wait4(pid, nil, 0, nil) // This is the first process of its world, and so has inherited the node.
 		require.NoError(s, err)
-		require.NoError(s, os.Remove(path))
+		require.NoError(s, os.Remove(filepath.Join(s.dir, host, "pid")))
 	}
 }
+
+func (s *site) kill(host string) { s.end(host, syscall.SIGKILL) }
 
 func (s *site) start(host string) {
 	s.must("ssh root@" + host + " systemctl enable --now clusternode@" + host + "-6379")
@@ -140,15 +171,19 @@ func (s *site) must(commands string) string {
 
 var shBlock = regexp.MustCompile("(?s)```sh\n(.*?)\n```")
 
-// block returns a code block of a section of the page, with the site's addresses.
+// block returns a code block of a section of the production page, with the site's addresses.
 func (s *site) block(heading string, number int) string {
-	page, err := os.ReadFile("../../../docs/start/production.md")
+	return s.blockOf("start/production.md", heading, number, s.replace...)
+}
+
+func (s *site) blockOf(path, heading string, number int, replace ...string) string {
+	page, err := os.ReadFile("../../../docs/" + path)
 	require.NoError(s, err)
-	_, text, _ := strings.Cut(string(page), "\n## "+heading+"\n")
-	text, _, _ = strings.Cut(text, "\n## ")
+	_, text, _ := strings.Cut(string(page), "## "+heading+"\n")
+	text, _, _ = strings.Cut(text, "\n##")
 	blocks := shBlock.FindAllStringSubmatch(text, -1)
 	require.Greater(s, len(blocks), number, heading)
-	commands := strings.NewReplacer(s.replace...).Replace(blocks[number][1])
+	commands := strings.NewReplacer(replace...).Replace(blocks[number][1])
 	require.NotContains(s, commands, "10.0.0.")
 	return commands
 }
