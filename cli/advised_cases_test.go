@@ -109,10 +109,12 @@ var adviceCases = []adviceCase{
 		p.follow("unreachable")
 		p.follow("unreachable")
 	}},
-	{"slots taken without their keys", []string{"restore $0 --from * --missing-only"}, func(p *patient) {
+	{"slots taken without their keys", []string{
+		"restore $0 --from * --missing-only --dry-run", "restore $0 --from * --missing-only", "$0 CLUSTER DISMISS retained",
+	}, func(p *patient) {
 		p.form(2, 0, "")
 		p.do(1, "CLUSTER SETSLOT "+p.do(1, "CLUSTER KEYSLOT 3")+" NODE "+p.id(1))
-		p.follow("data-retained")
+		p.cure("data-retained")
 		p.requireKeys()
 	}},
 	{"lost primary of a restarted replica", []string{"failover $3 --force", removeNode}, func(p *patient) {

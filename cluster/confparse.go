@@ -110,6 +110,8 @@ func (s *Saved) parseVars(words []string) error {
 			s.files.finalSave, err = parseFinalSave(value)
 		case name == varLock:
 			s.files.lock.saved, err = strconv.ParseUint(value, 10, 64)
+		case name == varLineage:
+			s.files.lineage.parseConf(value)
 		case name == varOrigins:
 			s.files.origins, err = parseOrigins(value)
 		case name == varWants:

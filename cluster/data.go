@@ -21,6 +21,8 @@ type Data struct {
 	Next uint32
 	// Previous names the history that Next continues, or is 0.
 	Previous uint32
+	// PreviousEnd is the offset at which Next began.
+	PreviousEnd int64
 	// Unsaved: the node has an AOF that lacks some of the data that it got as a replica.
 	Unsaved bool
 	// Proof lists the earlier incarnations whose acknowledged writes were all in the files that this process loaded.
@@ -126,6 +128,10 @@ func (m *Machine) SetData(d Data) {
 		m.copies().noteReplicaHistory(&d)
 	} else {
 		m.notePrimaryHistory(&d)
+	}
+	if m.files.lineage.track(m.self, &d, m.recovery.on, m.doc.gen.counter) {
+		m.dirty.record, m.dirty.view, m.dirty.tellAll = true, true, true
+		m.save(false)
 	}
 	loads := d.File
 	if !d.Loading || m.self.primary() {

@@ -42,6 +42,7 @@
 //	disk_hang.go              a primary whose disk hangs or is full steps down
 //	savecount.go, rollback.go a start from an old copy of the node's directory
 //	resync.go                 a replica's check of its primary before a full resynchronization
+//	lineage.go                which writes of earlier replication IDs a primary has, for the verdict on retained data
 //	conf*.go, saving*.go      nodes.conf, and when it is saved
 //	admin_*.go, view*.go      CLUSTER commands that change state, and those that read it
 //	events*.go                CLUSTER EVENTS

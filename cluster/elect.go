@@ -436,6 +436,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	m.trackUnsaved()
 	m.beginPromotion(p)
 	m.sync.inheritSet(p, epoch)
+	m.files.lineage.inherit(m.self, p, &m.data, m.doc.gen.counter)
 	m.wantReplica(true)
 	stray := p.rec.Incoming // slots that may have keys here, although the primary did not own them
 	stray.Union(&p.rec.Claims)

@@ -158,6 +158,7 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		m.emitPromotion(m.self, p, min(m.epochs.current+1, maxEpoch), m.rankAbout(m.self), causeTakeover)
 		m.takeOver(p, min(m.epochs.current+1, maxEpoch), true)
 		m.sync.abandonSet(m.self.epoch(), "CLUSTER FAILOVER TAKEOVER")
+		m.files.lineage.doubt(m.self)
 		m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	case FailoverForce:
 		m.logf(LogNotice, "Forced failover user request accepted.")

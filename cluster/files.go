@@ -46,6 +46,7 @@ type provenance struct {
 	promotion pendingPromotion
 	directory directoryState
 	redundant redundancy
+	lineage   lineageTracker
 	lock      directoryLock
 	heir      heirProof // not saved
 }
@@ -336,6 +337,7 @@ func (m *Machine) appendConfProvenance(b []byte) []byte {
 	}
 	b = m.files.origins.appendConf(b)
 	b = m.files.lock.appendConf(b)
+	b = m.files.lineage.appendConf(b)
 	former := m.files.slots
 	if p := m.shardPrimary(); p != nil {
 		former.Subtract(&p.slots)

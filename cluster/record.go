@@ -42,6 +42,7 @@ type Record struct {
 	proof commit.Proof // see insync_proof.go; it is not saved
 	loads Position     // Data.File of a replica that is loading; it is not saved
 
+	lineage   lineageRecord
 	directory directoryRecord
 
 	// Recalled: who tells of the node knows it from its own nodes.conf, which does not hold everything.
@@ -138,6 +139,7 @@ const (
 	tagProof
 	tagLoads // history 4, offset uvarint
 	tagMachine
+	tagLineage
 )
 
 // Append encodes the record:
@@ -239,6 +241,7 @@ func (r *Record) Append(b []byte) []byte {
 		history := binary.BigEndian.AppendUint32(nil, r.loads.History)
 		field(tagLoads, binary.AppendUvarint(history, uint64(r.loads.Offset)))
 	}
+	field(tagLineage, r.lineage.encode())
 	return b
 }
 
@@ -410,6 +413,10 @@ func (r *Record) setField(tag byte, value []byte) bool {
 	case tagProof:
 		proof, ok := commit.ParseProof(value)
 		r.proof = proof
+		return ok
+	case tagLineage:
+		var ok bool
+		r.lineage, ok = parseLineage(value)
 		return ok
 	case tagWitness:
 		r.witness = f.byte() != 0

@@ -321,6 +321,7 @@ func (m *Machine) assumeSlots(o *regionMessage) {
 	m.self.rec.region.Claims = counter
 	m.lease.electedAt, m.lease.votesLast = m.now, m.cfg.lease() // the order stands in for the votes
 	m.sync.abandonSet(epoch, "The promotion of a region")
+	m.files.lineage.doubt(m.self)
 	m.SetData(m.data)
 	others := m.files.slots // the node may lack deletions, or have the keys of an undecided migration
 	others.Union(&m.self.slots)

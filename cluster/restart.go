@@ -132,6 +132,7 @@ func (m *Machine) askHeir(n *node, wait successor.Wait) {
 	if set.on() && !set.members.has(n.incarnation()) && electable {
 		members := withoutID(set.members.all(), n.id) // only a member can be elected
 		m.sync.propose(append(members[:min(len(members), maxInSync-1)], n.incarnation()))
+		m.files.lineage.doubt(m.self)
 	}
 	if wait.Reason == successor.Unelectable { // no progress is expected
 		b.attempts.since = m.now

@@ -77,6 +77,7 @@ type nodeProfile struct {
 	capabilities           Capabilities
 	extraDatabases         int
 	pinning                slots.Pinning
+	lineage                lineageRecord
 	pulse                  *pulse
 }
 
@@ -86,7 +87,7 @@ func (n *node) view(standby bool) viewNode {
 	profile := nodeProfile{
 		id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
 		hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, boot: r.Version.Boot,
-		noFailover: r.NoFailover || !n.primary() && standby, pulse: n.pulse,
+		noFailover: r.NoFailover || !n.primary() && standby, pulse: n.pulse, lineage: r.lineage,
 		recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, pinning: r.pinning.from, zone: r.Zone, diverged: r.Diverged,
 	}
 	if n.profile == nil || *n.profile != profile {

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/commit"
 	"clusternode/internal/datasafety/recency"
+	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/indexstate"
 	"clusternode/internal/testing/golden"
 	"clusternode/slots"
@@ -76,6 +77,8 @@ func TestGoldenRecords(t *testing.T) {
 	check("loads", Record{loads: Position{0x01020304, 300}})
 	check("machine", Record{machine: "worker-1"})
 	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false, ""}, true, false, true, false, false}})
+	ids := lineage.Lineage("").Continue(lineage.Position{ID: 0x01020304, Offset: 300}, 0x05060708, false)
+	check("lineage", Record{lineage: lineageRecord{ids, 3, true}})
 	check("in-sync", Record{sync: syncRecord{
 		wanted: true, pending: true, term: 300, counter: 7,
 		members: listOf([]incarnation{{goldenA, goldenVersion.Boot}, {goldenB, Boot{Counter: 5, Nonce: 6}}}),

@@ -56,6 +56,7 @@ var ClusterSpecs = []*Spec{
 		{Name: "countkeysinslot", Arity: 3, Flags: clusterRead, Handler: inCluster(clusterCountKeys)},
 		{Name: "delslots", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterDelSlots)},
 		{Name: "delslotsrange", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterDelSlotsRange)},
+		{Name: "dismiss", Arity: 3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterDismiss)},
 		{Name: "events", Arity: -2, Flags: Loading | Stale, Tips: changesWithTime, Handler: inCluster(clusterEvents)},
 		{Name: "failover", Arity: -2, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterFailover)},
 		{Name: "flushslot", Arity: -3, Flags: Write | Admin | NoAsyncLoading, Cats: CatKeyspace, Lock: LockGate, Handler: clusterFlushSlot},

@@ -112,6 +112,14 @@ func clusterAcceptLoss(c *Ctx) {
 	c.changeCluster(func(m *cluster.Machine, now time.Duration) error { return m.AcceptLoss(now, ids) })
 }
 
+func clusterDismiss(c *Ctx) {
+	if err := c.Env.DismissRetained(string(c.Args[2])); err != nil {
+		c.W.Error("ERR Cannot dismiss '" + resp.Quoted(c.Args[2]) + "': " + err.Error())
+		return
+	}
+	c.W.OK()
+}
+
 func clusterReplicate(c *Ctx) {
 	id, empty := resp.Quoted(c.Args[2]), c.clusterEmpty()
 	c.leaveShard(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, id, empty) })

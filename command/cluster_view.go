@@ -204,6 +204,8 @@ func clusterHelp(c *Ctx) {
 		"    Delete slots information from current node.",
 		"DELSLOTSRANGE <start slot> <end slot> [<start slot> <end slot> ...]",
 		"    Delete slots information which are between <start-slot> and <end-slot> from current node.",
+		"DISMISS <directory>",
+		"    End the warning about a set of retained files, and let it expire after a day.",
 		"EVENTS [SINCE <unix-time-milliseconds>]",
 		"    Return the recent failures, elections and migrations that this node has seen.",
 		"    With @admin, also return who flushed or restored data, or changed the configuration.",

@@ -16,6 +16,7 @@ var clusterDocs = map[string]doc{
 	"cluster|countkeysinslot":       {since: "3.0.0", summary: "The number of keys in a slot.", args: "slot:int"},
 	"cluster|delslots":              {since: "3.0.0", complexity: "O(N), N the slots", summary: "Marks slots as unassigned in this node's view of the cluster.", args: "slot:int..."},
 	"cluster|delslotsrange":         {since: "7.0.0", complexity: "O(N), N the slots", summary: "Marks slot ranges as unassigned in this node's view of the cluster.", args: "range{start-slot:int end-slot:int}..."},
+	"cluster|dismiss":               {since: "7.2.0", summary: "Ends the warning about retained files.", args: "directory"},
 	"cluster|events":                {since: "7.2.0", complexity: "O(N), N the events returned", summary: "Recent failures, elections, migrations and changes, with their causes.", args: "[SINCE=unix-time-milliseconds:time]"},
 	"cluster|failover":              {since: "3.0.0", summary: "Starts a manual failover that promotes this replica.", args: "[options(FORCE|TAKEOVER)]"},
 	"cluster|flushslot":             {since: "9.0.0", complexity: "O(N), N the keys in the slot", summary: "Deletes all keys of a slot.", args: "slot:int [flush-type(ASYNC|SYNC)]"},

@@ -108,6 +108,8 @@ var infoDifferences = map[string]string{
 	"8 cluster|acceptloss":           "only in clusternode",
 	"7 cluster|acceptrollback":       "only in clusternode",
 	"8 cluster|acceptrollback":       "only in clusternode",
+	"7 cluster|dismiss":              "only in clusternode",
+	"8 cluster|dismiss":              "only in clusternode",
 	"7 cluster|autopilot":            "only in clusternode",
 	"8 cluster|autopilot":            "only in clusternode",
 	"7 cluster|tenant":               "only in clusternode",

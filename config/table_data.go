@@ -12,7 +12,7 @@ var persistenceTable = []row{
 		extension("The RDB version of files and full resynchronizations. Redis 7.0 needs 10, which omits hash field TTLs. With 11, version 12 is written while any hash field has a TTL, and version 14 while there is an [extended stream](../develop/data-types.md#files-and-payloads); neither can be set. Valkey 9 needs 80 for hash field TTLs."),
 	yesNo("rdb-del-sync-files", false).shared(),
 	yesNo("retain-replaced-files", true).local().
-		extension("Keeps [replaced data files](../data/persistence.md#retained-files) for a day if they may be the last copy."),
+		extension("Keeps [replaced data files](../data/persistence.md#retained-files) if they may be the last copy."),
 	yesNo("rdb-save-incremental-fsync", true).shared(),
 	yesNo("stop-writes-on-bgsave-error", true).shared(),
 	choice("sanitize-dump-payload", "no", "no", "yes", "clients").without("every payload is fully validated").shared(),

@@ -8,6 +8,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/gossip"
 	"clusternode/gossip/member"
+	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/netx/pausing"
 	"clusternode/slots"
@@ -48,6 +49,9 @@ func (s *Server) openBus() (err error) {
 	s.hub.fence.Round = func() bool { return s.hub.awaitPublished(b.node) }
 	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
+	sets := s.repl.link.Retained()
+	s.env.DismissRetained = sets.Dismiss
+	sets.SetJudge(func(p lineage.Position) (lineage.Finding, bool) { return b.node.View().JudgeCopy(p) })
 	s.repl.link.SetCluster(member.PrimaryCheck{Member: b.Member, Filled: s.filledSlots})
 	s.initSlotMigrations(s.connectSharing())
 	if b.IsReplica() { // it follows its primary as soon as it knows where that is

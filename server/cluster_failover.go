@@ -94,6 +94,7 @@ func (s *Server) clusterData() cluster.Data {
 	id := s.repl.Identity()
 	d := cluster.Data{Offset: max(s.repl.Stream.Offset(), promised), Unapplied: promised != 0, Loading: loading, Edited: s.repl.link.Edited()}
 	d.History, d.Next, d.Previous = historyOf(lastWrittenID(id, d.Offset)), historyOf(id.ID), historyOf(id.ID2)
+	d.PreviousEnd = max(id.Second-1, 0)
 	d.Indexes = s.search.Indexer.State() // after Loading: the end of a load begins a build
 	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()
 	d.Proof = s.aof.LoadedProof()

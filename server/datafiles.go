@@ -1,11 +1,11 @@
 package server
 
 import (
-	"hash/crc32"
 	"time"
 
 	"clusternode/cluster"
 	"clusternode/internal/datasafety/discard"
+	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/datasafety/retained"
 	"clusternode/slots"
 )
@@ -14,7 +14,7 @@ import (
 // is in cluster/files.go.
 
 // historyOf is the cluster's name for a replication ID; 0 for "".
-func historyOf(id string) uint32 { return crc32.ChecksumIEEE([]byte(id)) }
+func historyOf(id string) uint32 { return lineage.HashID(id) }
 
 // filledSlots are the slots that have keys. The result is exact while nothing writes.
 func (s *Server) filledSlots() *slots.Set {
@@ -42,7 +42,8 @@ func (s *Server) discardForeignData(format retained.Format, file, replID string)
 	if verdict.Allows() {
 		s.log.Warning("Starting without the data of %s: it was written when this node was in another shard", file)
 		if verdict.Action == discard.Retain {
-			s.repl.link.Retained().Keep(retained.Data{Format: format, Reason: "the node started without the data of its former shard"})
+			const reason = "the node started without the data of its former shard"
+			s.repl.link.Retained().Keep(retained.Data{Format: format, Reason: reason, EndInFiles: true})
 		}
 		s.ks.Install(s.ks.Stage())
 		s.scripting.functions.Set(nil)

@@ -36,9 +36,7 @@ func (r *reading) health() *health.Report {
 		FullSync: s.repl.primary.FullSyncHealth(), Expiration: health.Expiration{Behind: s.ks.HouseStats().ExpireBehind},
 		Certificate: s.net.tls.Health(),
 	}
-	for _, set := range s.repl.link.Retained().Sets() {
-		f.Retained.Sets = append(f.Retained.Sets, health.RetainedSet{Reason: set.Reason, Expires: set.Expires, Permanent: set.Permanent()})
-	}
+	f.Retained.Sets = s.repl.link.Retained().Health()
 	if d&denyAppend != 0 {
 		f.AOFError = *s.aof.refusal.Load()
 	}

@@ -41,7 +41,7 @@ var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "i
 // pure packages neither reach outside nor know the time.
 var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor", "internal/autopilot",
 	"internal/archive/machine", "internal/sharedstate", "internal/datasafety/discard", "internal/datasafety/recency",
-	"internal/indexstate", "internal/region", "internal/successor"}
+	"internal/datasafety/lineage", "internal/indexstate", "internal/region", "internal/successor"}
 
 // impureRoots are the packages that do I/O, including everything below them. Pure packages must not import them.
 var impureRoots = []string{"net", "os", "plugin", "syscall", "log", "golang.org/x/sys", "golang.org/x/net",

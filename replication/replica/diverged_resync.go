@@ -75,7 +75,8 @@ func (in *Input) resyncIfDue(connected context.Context) {
 		defer func() { r.backoff.attempted(time.Now()) }()
 		// The data is optional, so that a lasting cause leaves room for what a failover must retain.
 		reason := "the replica could not apply '" + l.Diverged() + "' and resynchronized"
-		_, err := l.retainAll(connected, retained.Data{Rank: retained.Replaced(0, 0), Reason: reason, Optional: true})
+		d := retained.Data{Rank: retained.Replaced(0, 0), Reason: reason, Optional: true, Temporary: true}
+		_, err := l.retainAll(connected, d)
 		switch {
 		case connected.Err() != nil:
 		case err != nil:

@@ -28,7 +28,7 @@ func (l *Link) Verifier() *verify.Service { return l.verifier }
 // retainForRepair is retainAll for 'cluster verify --repair'.
 func (l *Link) retainForRepair() (dir string, err error) {
 	const reason = "'cluster verify --repair' chose the data of another node"
-	d := retained.Data{Rank: retained.Replaced(1, 0), Reason: reason, MustSave: true}
+	d := retained.Data{Rank: retained.Replaced(1, 0), Reason: reason, MustSave: true, Temporary: true}
 	return l.retainAll(context.Background(), d) // a shutdown ends all snapshots
 }
 

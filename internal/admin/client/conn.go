@@ -357,3 +357,6 @@ func (c *Conn) DoOnce(args []string) (resp.Value, error) {
 	}
 	return replies[0], nil
 }
+
+// Credentials returns the login of the connection.
+func (c *Conn) Credentials() Credentials { return c.who }

@@ -241,7 +241,10 @@ func (v *View) describeFinding(f health.Finding, nodes ...*Node) Problem {
 		text += v.remedy(f.Text)
 	}
 	if f.Kind == health.DataRetained {
-		return Problem{f.Kind, text + v.restoreRetained(nodes)}
+		for _, n := range nodes {
+			text += v.retainedAdvice(n)
+		}
+		return Problem{f.Kind, text}
 	}
 	if f.Kind == health.MaxClients && nodes[0].Conn != nil && len(v.Nodes) > 1 { // redis-cli gets no reserved connection
 		return Problem{f.Kind, text + v.Command("call", strings.Fields(f.Command)...)}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/vfs"
 )
@@ -31,7 +32,18 @@ type Set struct {
 	Bytes   int64     `json:"bytes"`
 	Expires time.Time `json:"expires"`
 
-	Dir string `json:"-"`
+	// Kept means that Expires applies only while the set is redundant. Releases up to 0.5.0 do not set it.
+	Kept bool `json:"kept,omitempty"`
+	// Dismissed means that an operator has ended the warning.
+	Dismissed bool `json:"dismissed,omitempty"`
+	// End is zero unless the data is the result of a replication stream. Finding is the last that was not unknown.
+	End     lineage.Position `json:"end,omitzero"`
+	Finding lineage.Finding  `json:"finding,omitzero"`
+
+	Dir   string `json:"-"`
+	Warns bool   `json:"-"` // it may be the last copy, and health reports it
+
+	since time.Time // when this process began to judge it; zero before that
 }
 
 // readSet returns nil unless dir has a valid description.

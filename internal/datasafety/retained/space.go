@@ -52,8 +52,28 @@ func (s *Store) room(dir string) (free, total int64) {
 }
 
 // makeRoom returns an error unless dir has the bytes free that needed returns for the disk's size. It deletes the
-// cache files if necessary.
+// cache files and then the expendable sets if necessary. The caller does not hold mu.
 func (s *Store) makeRoom(dir string, needed func(total int64) int64) error {
+	for {
+		if err := s.checkRoom(dir, needed); err == nil || !s.giveWay() {
+			return err
+		}
+	}
+}
+
+// giveWay deletes the oldest expendable set for the sake of a new one, and reports whether it did.
+func (s *Store) giveWay() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	sets := s.Sets()
+	if at := slices.IndexFunc(sets, (*Set).Expendable); at >= 0 {
+		s.delete(sets[at], "a new set needs their place")
+	}
+	return len(s.Sets()) < len(sets)
+}
+
+// checkRoom is makeRoom, but deletes only cache files.
+func (s *Store) checkRoom(dir string, needed func(total int64) int64) error {
 	free, total := s.room(dir)
 	bytes := needed(total)
 	if total == 0 || free >= bytes {
@@ -109,15 +129,18 @@ type limitedWriter struct {
 
 func (w *limitedWriter) Write(b []byte) (int, error) {
 	w.size += int64(len(b))
-	needed := int64(len(b)) + w.nextSnapshot
-	switch earlier := w.store.Size(); {
-	case w.optional:
-		further := w.size
-		needed += further + (earlier + w.size + further)
-	case earlier > 0:
-		needed += earlier + w.size
-	}
-	if err := w.store.makeRoom(w.dir, func(total int64) int64 { return needed + reserve(total) }); err != nil {
+	err := w.store.makeRoom(w.dir, func(total int64) int64 {
+		needed := int64(len(b)) + w.nextSnapshot + reserve(total)
+		switch earlier := w.store.Size(); {
+		case w.optional:
+			further := w.size
+			needed += further + (earlier + w.size + further)
+		case earlier > 0:
+			needed += earlier + w.size
+		}
+		return needed
+	})
+	if err != nil {
 		return 0, err
 	}
 	return w.file.Write(b)
@@ -149,14 +172,13 @@ func (s *Store) sweep() {
 	defer s.mu.Unlock()
 	before := len(s.Sets())
 	for _, set := range s.Sets() {
-		expired := !s.now().Before(set.Expires)
-		if gone(set.Dir) || expired && set.Permanent() {
+		if gone(set.Dir) || set.Permanent() && !set.Kept && !s.now().Before(set.Expires) {
 			s.forget(set)
-		} else if expired {
+		} else if set, expired := s.review(set); expired && !set.Permanent() {
 			s.delete(set, "they have expired")
 		}
 	}
-	sets := slices.DeleteFunc(slices.Clone(s.Sets()), (*Set).Permanent)
+	sets := slices.DeleteFunc(slices.Clone(s.Sets()), func(set *Set) bool { return set.Permanent() && !set.Expendable() })
 	if len(s.Sets()) < before {
 		return
 	}
@@ -172,8 +194,11 @@ func (s *Store) sweep() {
 	if at := slices.IndexFunc(sets, func(o *Set) bool { return o.Rank == Leftover }); at >= 0 {
 		set = sets[at]
 	}
+	if at := slices.IndexFunc(sets, (*Set).Expendable); at >= 0 {
+		set = sets[at]
+	}
 	var needed int64
-	err := s.makeRoom(set.Dir, func(total int64) int64 {
+	err := s.checkRoom(set.Dir, func(total int64) int64 {
 		needed = s.nextSnapshotSize() + reserve(total)
 		return needed
 	})
@@ -194,6 +219,9 @@ func (s *Store) delete(set *Set, why string) {
 	}
 	err := remove(set.Dir)
 	switch {
+	case err == nil && set.Expendable():
+		s.forget(set)
+		s.log.Notice("Deleted the earlier data files in %s, which were not needed: %s", set.Dir, why)
 	case err == nil:
 		s.forget(set)
 		s.log.Warning("Deleted the retained data files in %s: %s", set.Dir, why)

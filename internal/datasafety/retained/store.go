@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/redislog"
 	"clusternode/internal/vfs"
 )
@@ -43,6 +44,13 @@ type Data struct {
 	MustSave bool
 	// Optional means that the caller can leave the data in place. Write then fails unless further sets still fit.
 	Optional bool
+	// Temporary means that the shard has the correct version of the data, so the set expires although it differs.
+	Temporary bool
+
+	// End is where the data ends in the replication stream. It is zero if the data is not the result of that stream.
+	// EndInFiles makes Link read it from the files.
+	End        lineage.Position
+	EndInFiles bool
 }
 
 // Store manages the retained files of one node. It is safe for concurrent use.
@@ -55,6 +63,9 @@ type Store struct {
 
 	temporary func() int64 // see CountAsFree; may be nil
 
+	clustered bool
+	judge     atomic.Pointer[Judge]
+
 	staging sync.Mutex // held while a set is built; it comes before mu
 
 	mu          sync.Mutex             // held while a set is installed or deleted
@@ -65,6 +76,7 @@ type Store struct {
 // Open finds the sets that an earlier process has left, and deletes those that are due.
 func Open(cfg *config.Config, log *redislog.Logger) *Store {
 	s := &Store{cfg: cfg, log: log, enabled: cfg.Var("retain-replaced-files"), now: time.Now, space: vfs.DiskSpace}
+	s.clustered = cfg.Bool("cluster-enabled")
 	s.sets.Store(new([]*Set))
 	if cfg.Sentinel() {
 		return s
@@ -74,9 +86,6 @@ func Open(cfg *config.Config, log *redislog.Logger) *Store {
 	}
 	s.sets.Store(new(readSets(cfg.String("dir"))))
 	s.sweep()
-	for _, set := range s.Sets() {
-		s.announce(set)
-	}
 	return s
 }
 
@@ -85,10 +94,10 @@ func (s *Store) dir() string { return filepath.Join(s.cfg.String("dir"), DirName
 // Sets returns the retained sets, the oldest first. It does no I/O, and the result must not be modified.
 func (s *Store) Sets() []*Set { return *s.sets.Load() }
 
-// Current returns the oldest set with the highest rank, or nil. It does no I/O.
+// Current returns the oldest set with the highest rank, or nil. One that warns comes before any other. It does no I/O.
 func (s *Store) Current() (best *Set) {
 	for _, set := range s.Sets() {
-		if best == nil || set.Rank > best.Rank {
+		if best == nil || set.Warns && !best.Warns || set.Warns == best.Warns && set.Rank > best.Rank {
 			best = set
 		}
 	}
@@ -96,9 +105,16 @@ func (s *Store) Current() (best *Set) {
 }
 
 // Dirs returns the directories of the sets, the newest first. In that order, restores of missing keys prefer newer values.
-func (s *Store) Dirs() (dirs []string) {
+func (s *Store) Dirs() []string { return s.dirs(false) }
+
+// WarningDirs is Dirs for the sets that may be the last copy.
+func (s *Store) WarningDirs() []string { return s.dirs(true) }
+
+func (s *Store) dirs(onlyWarning bool) (dirs []string) {
 	for _, set := range slices.Backward(s.Sets()) {
-		dirs = append(dirs, set.Dir)
+		if set.Warns || !onlyWarning {
+			dirs = append(dirs, set.Dir)
+		}
 	}
 	return dirs
 }
@@ -109,15 +125,6 @@ func (s *Store) Size() (bytes int64) {
 		bytes += set.Bytes
 	}
 	return bytes
-}
-
-func (s *Store) announce(set *Set) {
-	until := set.Expires.Format(time.RFC3339)
-	if set.Permanent() {
-		until = "you delete them"
-	}
-	s.log.Warning("Earlier data files are retained in %s until %s, because %s. If keys are missing, load them with "+
-		"'clusternode cluster restore HOST:PORT --from %[1]s --missing-only'", set.Dir, until, set.Reason)
 }
 
 // Keep is Link for a caller that continues after a failure, which is only logged.
@@ -136,6 +143,9 @@ func (s *Store) Link(d Data) error {
 		}
 		if err != nil || f.empty() || slices.ContainsFunc(s.Sets(), f.linkedIn) {
 			return err
+		}
+		if d.EndInFiles {
+			d.End = f.end()
 		}
 		_, err = s.add(d, func(dir string) (int64, error) {
 			size, err := f.linkInto(dir)
@@ -177,8 +187,10 @@ func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ s
 	s.staging.Lock()
 	defer s.staging.Unlock()
 	s.sweep()
-	if err := s.checkCount(d); err != nil {
-		return "", err
+	for err := s.checkCount(d); err != nil; err = s.checkCount(d) {
+		if !s.giveWay() {
+			return "", err
+		}
 	}
 	first := s.dir()
 	dir := first + stagingSuffix
@@ -186,7 +198,10 @@ func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ s
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o755)); err != nil {
 		return "", err
 	}
-	set := &Set{Reason: d.Reason, Rank: d.Rank}
+	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: s.clustered && !d.Temporary}
+	if s.clustered {
+		set.End = d.End
+	}
 	if set.Bytes, err = fill(dir); err != nil {
 		return "", err
 	}
@@ -202,7 +217,7 @@ func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ s
 	}
 	others := slices.DeleteFunc(slices.Clone(s.Sets()), func(o *Set) bool { return o.Dir == set.Dir }) // an operator has just moved it
 	s.sets.Store(new(append(others, set)))
-	s.announce(set)
+	s.review(set)
 	return set.Dir, nil
 }
 

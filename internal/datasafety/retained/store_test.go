@@ -248,7 +248,11 @@ func TestForgottenFilesAreReportedAndNeverDeleted(t *testing.T) {
 	require.Equal(t, []string{"data"}, f.all())
 	f.now = func() time.Time { return time.Now().Add(lifetime + time.Hour) }
 	f.sweep()
-	require.Empty(t, f.Sets())
+	require.Len(t, f.Health(), 1)
+
+	// Release 0.5.0 has warned for a day.
+	f.write("forgotten-2/retained.json", `{"reason":"r","rank":2,"bytes":4,"expires":"2020-01-01T00:00:00Z"}`)
+	require.Empty(t, open(t, f.root, "--cluster-enabled", "yes").Sets())
 	require.FileExists(t, filepath.Join(f.root, "forgotten-2/dump.rdb"))
 }
 

@@ -1,10 +1,13 @@
 package health
 
 import (
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
+
+	"clusternode/internal/errtext"
 )
 
 // The states of data that may be the last copy.
@@ -19,11 +22,29 @@ type Retained struct {
 	Failure string        // why the keys of lost slots cannot be written
 }
 
-// RetainedSet is one directory of retained files.
+// RetainedSet is one directory of retained files that may be the last copy.
 type RetainedSet struct {
-	Reason    string
-	Expires   time.Time
-	Permanent bool // only the warning expires
+	Name, Reason string
+	Bytes        int64
+	Expires      time.Time // zero if it stays until it is dismissed
+	// The shard lacks the writes between the replication offsets Shared and End. End is 0 if that is unknown.
+	Shared, End int64
+}
+
+func (set RetainedSet) String() string {
+	text := fmt.Sprintf("'%s' (%d bytes) was kept because %s.", set.Name, set.Bytes, set.Reason)
+	switch {
+	case set.End == 0:
+	case set.Shared == 0:
+		text += " The shard's present data does not derive from it."
+	default:
+		text += fmt.Sprintf(" The shard lacks its last writes, up to %d bytes after replication offset %d, "+
+			"and they may have been acknowledged.", set.End-set.Shared, set.Shared)
+	}
+	if !set.Expires.IsZero() {
+		text += " It expires at " + set.Expires.Format(time.RFC3339) + "."
+	}
+	return text
 }
 
 func (r Retained) judge(l *findings) {
@@ -34,13 +55,12 @@ func (r Retained) judge(l *findings) {
 	if len(r.Sets) == 0 {
 		return
 	}
-	expiry := ""
-	if at := slices.IndexFunc(r.Sets, func(set RetainedSet) bool { return !set.Permanent }); at >= 0 {
-		expiry = "It expires from " + r.Sets[at].Expires.Format(time.RFC3339) + " on. "
+	text := r.Sets[len(r.Sets)-1].String()
+	if earlier := len(r.Sets) - 1; earlier > 0 {
+		text += " The node also has " + errtext.Count(earlier, "earlier set") + "."
 	}
-	l.add(DataRetained, "", "has retained data that may be the last copy, most recently because %s. %s"+
-		"If no keys are missing, delete the retained directories. Otherwise restore them on the node's machine, which also brings back keys that were deleted since.",
-		r.Sets[len(r.Sets)-1].Reason, expiry)
+	l.add(DataRetained, "", "has retained data that may be the last copy. %s "+
+		"A restore adds the keys that are missing, including those that were deleted since, and changes no existing key.", text)
 }
 
 // pathEscaper encodes the characters that have a meaning in INFO.

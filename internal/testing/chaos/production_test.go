@@ -40,13 +40,12 @@ func (s *site) setUp(options string) *url.URL {
 	return link
 }
 
-// awaitHealthy waits until check warns of nothing but the files that a crashed primary retains for a day.
+// awaitHealthy waits until check warns of nothing.
 func (s *site) awaitHealthy() {
 	s.Helper()
 	require.NoError(s, poll.Every(250*time.Millisecond, poll.Limit).Wait(func() error {
 		output, err := s.shell("clusternode cluster check")
-		warns := strings.Count(output, "WARNING") > strings.Count(output, "has retained data")
-		if err == nil && (warns || !strings.Contains(output, "autopilot is idle")) {
+		if err == nil && (strings.Contains(output, "WARNING") || !strings.Contains(output, "autopilot is idle")) {
 			err = errors.New(output)
 		}
 		return err

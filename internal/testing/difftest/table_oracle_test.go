@@ -51,6 +51,7 @@ var tableDiffers = map[string]string{
 	"cluster|shared":                "only in clusternode",
 	"cluster|acceptloss":            "only in clusternode",
 	"cluster|acceptrollback":        "only in clusternode",
+	"cluster|dismiss":               "only in clusternode",
 	"cluster|autopilot":             "only in clusternode",
 	"cluster|tenant":                "only in clusternode",
 	"cluster|region":                "only in clusternode",

@@ -1,0 +1,41 @@
+package cluster
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/datasafety/lineage"
+)
+
+// The primary has written up to offset 120 under ID 7, and its successor has 100 bytes of that.
+func TestLineageAfterAPromotion(t *testing.T) {
+	ahead := lineage.Finding{Verdict: lineage.Ahead, Shared: 100}
+	for name, c := range map[string]struct {
+		async, takeover bool
+		voters          uint64
+		edited          bool
+		want            lineage.Finding
+	}{
+		"a member":      {want: lineage.Finding{Verdict: lineage.Redundant}},
+		"asynchronous":  {async: true, want: ahead},
+		"TAKEOVER":      {takeover: true, want: ahead},
+		"forced voters": {voters: 1, want: ahead},
+		"edited data":   {edited: true, want: lineage.Finding{Verdict: lineage.Ahead}},
+	} {
+		old, next := &node{owned: 1}, &node{owned: 1}
+		if !c.async {
+			old.rec.sync.members = listOf([]incarnation{{id: id40("1")}})
+		}
+		new(lineageTracker).track(old, &Data{Next: 7}, false, 0)
+		var tracker lineageTracker
+		tracker.inherit(next, old, &Data{Next: 7, Offset: 100, Synced: true, Edited: c.edited}, c.voters)
+		if c.takeover {
+			tracker.doubt(next)
+		}
+		tracker.track(next, &Data{Next: 7, Offset: 100}, false, c.voters)
+		require.False(t, next.rec.lineage.current, "the server still has the ID of its predecessor")
+		require.True(t, tracker.track(next, &Data{Next: 8, Previous: 7, PreviousEnd: 100, Offset: 110}, false, c.voters))
+		require.Equal(t, c.want, next.rec.lineage.ids.Judge(lineage.Position{ID: 7, Offset: 120}), name)
+	}
+}

@@ -1,0 +1,83 @@
+package retained
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"os"
+	"slices"
+
+	"clusternode/aof"
+	"clusternode/internal/datasafety/lineage"
+	"clusternode/internal/snapshot"
+	"clusternode/internal/vfs"
+)
+
+const (
+	placeAnnotation = "#REPL:"
+	// placeWindow is the end of a file that is searched for an annotation. An AOF has one about every MiB.
+	placeWindow = 16 << 20
+	// placeTries allows for an annotation that is damaged, or is part of a value.
+	placeTries = 8
+)
+
+// end returns the replication ID of the files, and an offset that their data does not exceed. It is zero if they do not
+// say. The files may be damaged.
+func (f files) end() lineage.Position {
+	var later int64 // the size of the files after this one
+	for _, name := range slices.Backward(f.names) {
+		size, err := vfs.OS.Size(f.path(name))
+		if err != nil {
+			break
+		}
+		p := endOfFile(f.path(name), size, name == f.snapshot)
+		if p.ID != "" {
+			return lineage.Position{ID: lineage.HashID(p.ID), Offset: p.Offset + later}
+		}
+		if later += size; later > placeWindow {
+			break
+		}
+	}
+	return lineage.Position{}
+}
+
+func endOfFile(path string, size int64, isSnapshot bool) aof.Place {
+	file, err := os.Open(path)
+	if err != nil {
+		return aof.Place{}
+	}
+	defer file.Close()
+	if isSnapshot {
+		end, _ := snapshot.ReadHeader(file) // it has no ID if the data differs from the stream
+		return aof.Place(end)
+	}
+	tail := make([]byte, min(size, placeWindow))
+	if _, err := file.ReadAt(tail, size-int64(len(tail))); err != nil {
+		return aof.Place{}
+	}
+	for at, tries := len(tail), 0; tries < placeTries; tries++ {
+		if at = bytes.LastIndex(tail[:at], []byte(placeAnnotation)); at < 0 {
+			break
+		}
+		if p := lastPlace(tail[at:]); p.ID != "" {
+			return p
+		}
+	}
+	return aof.Place{}
+}
+
+// lastPlace returns the place at the end of commands that begin with a place. If one is damaged, all bytes count.
+func lastPlace(commands []byte) aof.Place {
+	size := int64(len(commands))
+	r := aof.NewReader(bytes.NewReader(commands), 0, aof.Tail{Synced: size, End: size})
+	var batch []byte
+	var err error
+	for err == nil {
+		batch, err = r.Next(batch[:0])
+	}
+	p := r.Place()
+	if damage, ok := errors.AsType[*aof.Damage](err); err != io.EOF && !(ok && damage.Truncated) {
+		p.Offset += size
+	}
+	return p
+}

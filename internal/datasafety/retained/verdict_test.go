@@ -1,0 +1,145 @@
+package retained
+
+import (
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/datasafety/lineage"
+)
+
+// member is the store of a cluster node whose shard has restarted with the first 100 bytes of replication ID 1.
+type member struct {
+	*fixture
+	shard   lineage.Lineage
+	settled bool
+	elapsed time.Duration
+}
+
+func openMember(t *testing.T, root string) *member {
+	m := &member{fixture: open(t, root, "--cluster-enabled", "yes", "--appendonly", "yes"), settled: true}
+	m.shard = m.shard.Continue(lineage.Position{ID: 1, Offset: 100}, 2, false)
+	m.SetJudge(func(p lineage.Position) (lineage.Finding, bool) { return m.shard.Judge(p), m.settled })
+	m.now = func() time.Time { return time.Now().Add(m.elapsed) }
+	return m
+}
+
+func (m *member) retain(text string, id uint32, offset int64) {
+	_, err := m.Write(Data{Rank: Replaced(5, 5), End: lineage.Position{ID: id, Offset: offset}}, func(w io.Writer) error {
+		_, err := io.WriteString(w, text)
+		return err
+	})
+	require.NoError(m.t, err)
+}
+
+func (m *member) wait(d time.Duration) {
+	m.elapsed += d
+	m.sweep()
+}
+
+func TestOnlyRedundantAndDismissedSetsExpire(t *testing.T) {
+	m := openMember(t, t.TempDir())
+	m.retain("redundant", 1, 100)
+	require.Empty(t, m.Health())
+	require.NotContains(t, m.logged.String(), " # ", "no warning is logged")
+	m.retain("ahead", 1, 130)
+	m.retain("unknown", 9, 130)
+	require.Contains(t, m.Health()[0].String(), "up to 30 bytes after replication offset 100")
+	require.Equal(t, []string{m.dir() + ".3", m.dir() + ".2"}, m.WarningDirs())
+	require.EqualValues(t, -1, m.Current().ExpireTime())
+
+	m.wait(2 * lifetime)
+	require.Equal(t, []string{"ahead", "unknown"}, m.all())
+	require.Error(t, m.Dismiss("retained"))
+	require.NoError(t, m.Dismiss("retained.2"))
+
+	m = openMember(t, m.root)
+	m.wait(2 * lifetime)
+	require.Len(t, m.Health(), 1)
+	require.Equal(t, []string{"unknown", "ahead"}, m.all(), "a dismissal can be undone for a day")
+	m.wait(lifetime + time.Hour)
+	require.Equal(t, []string{"unknown"}, m.all())
+}
+
+func TestRedundantSetOutlivesItsShard(t *testing.T) {
+	m := openMember(t, t.TempDir())
+	m.retain("data", 1, 100)
+	before := m.shard
+	m.shard, m.settled = "", false
+	m.wait(2 * lifetime)
+	require.Empty(t, m.Health())
+
+	m.shard, m.settled = before.Continue(lineage.Position{}, 3, false), true
+	m.wait(time.Second)
+	require.Equal(t, []string{"data"}, m.all())
+	require.Contains(t, m.Health()[0].String(), "does not derive from it")
+}
+
+func TestSetWaitsBrieflyForItsShard(t *testing.T) {
+	m := openMember(t, t.TempDir())
+	shard := m.shard
+	m.shard, m.settled = "", false
+	m.retain("data", 1, 100)
+	require.Empty(t, m.Health())
+	m.wait(patience)
+	require.Len(t, m.Health(), 1)
+	m.shard = shard
+	m.wait(time.Second)
+	require.Empty(t, m.Health())
+	require.Empty(t, openMember(t, m.root).Health(), "the verdict is saved")
+}
+
+func TestRedundantSetsGiveWayFirst(t *testing.T) {
+	m := openMember(t, t.TempDir())
+	m.retain("ahead", 1, 130)
+	for range maxRoutineSets {
+		m.retain("redundant", 1, 100)
+	}
+	require.Len(t, m.Sets(), maxRoutineSets)
+	m.space = func(string) (free, total int64) { return 200 - m.Size(), 200 }
+	m.retain(strings.Repeat("x", 80), 1, 140)
+	require.Less(t, len(m.Sets()), maxRoutineSets)
+
+	m = openMember(t, m.root)
+	m.retain("redundant", 1, 100)
+	m.retain("newest", 1, 150)
+	m.space = func(string) (free, total int64) { return 0, 1000 }
+	for len(m.Sets()) > 3 {
+		m.sweep()
+	}
+	require.Equal(t, []string{"ahead", strings.Repeat("x", 80), "newest"}, m.all())
+}
+
+func TestEndOfDamagedFiles(t *testing.T) {
+	const (
+		manifest = "file a.1.incr.aof seq 1 type i\nfile a.2.incr.aof seq 2 type i\n"
+		incr     = "*2\r\n$4\r\nINCR\r\n$1\r\na\r\n" // 21 bytes
+	)
+	id := strings.Repeat("a", 40)
+	place := "#REPL:" + id + ":100\r\n" // 52 bytes
+	for name, c := range map[string]struct {
+		manifest, first, second string
+		offset                  int64
+	}{
+		"intact":                  {manifest, incr, place + incr, 121},
+		"a torn last command":     {manifest, incr, place + incr + incr[:9], 121},
+		"damage before the place": {manifest, incr, "damage" + place + incr, 121},
+		"damage after the place":  {manifest, incr, place + "damage" + incr, 100 + 52 + 6 + 21},
+		"a place in an old file":  {manifest, place + incr, incr, 142},
+		"a damaged manifest":      {"damage", incr, place + incr, 121},
+		"no place":                {manifest, incr, incr, 0},
+	} {
+		m := openMember(t, t.TempDir())
+		m.write("forgotten-1/appendonlydir/appendonly.aof.manifest", c.manifest)
+		m.write("forgotten-1/appendonlydir/a.1.incr.aof", c.first)
+		m.write("forgotten-1/appendonlydir/a.2.incr.aof", c.second)
+		m.shard = m.shard.Continue(lineage.Position{}, lineage.HashID(id), false)
+		m.AddForgotten(filepath.Join(m.root, "forgotten-1"))
+		require.Equal(t, c.offset, m.Current().End.Offset, name)
+		require.Equal(t, c.offset == 0, m.Current().Warns, name)
+	}
+}
