@@ -182,7 +182,8 @@ func (d *document) append(b []byte) []byte {
 // appendContent encodes what Raft replicates. Newer releases may add fields at the end.
 //
 //	format 1 | generation | version, round, phase, wanted, last Raft ID: uvarint |
-//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20... | autopilot | shared state | [fillingMark] | [regions]
+//	three times: count uvarint, (Raft ID uvarint, node 20)... | count uvarint, node 20... | autopilot | shared state | [fillingMark] | [regions] |
+//	[formerMark, count uvarint, hash 8...]
 func (d *document) appendContent(b []byte) []byte {
 	b = d.gen.append(append(b, documentFormat))
 	for _, n := range [...]uint64{d.version, d.round, uint64(d.phase), uint64(d.wanted), d.lastRaftID} {
@@ -201,7 +202,7 @@ func (d *document) appendContent(b []byte) []byte {
 	if b = d.shared.append(d.pilot.append(b)); d.pilot.filling {
 		b = append(b, fillingMark...)
 	}
-	return append(appendRegions(b, &d.regions), d.unknown...)
+	return append(d.pilot.former.append(appendRegions(b, &d.regions)), d.unknown...)
 }
 
 func parseDocument(b []byte) (document, error) {
@@ -230,6 +231,7 @@ func parseContent(b []byte, at raftdoc.Position) (document, error) {
 	}
 	r.b, d.pilot.filling = bytes.CutPrefix(r.b, []byte(fillingMark))
 	d.regions = r.regions()
+	d.pilot.former = r.formerAddresses()
 	if r.bad {
 		return document{}, ErrWire
 	}

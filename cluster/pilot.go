@@ -83,6 +83,7 @@ type pilotState struct {
 	reportAt   time.Duration
 	usageSlots int // how many slots it had when usage was measured
 	seeds      seedState
+	addresses  addressNotes
 	recovery   voterRecovery
 	dismissed  bool          // an operator has removed this node since it started: see pilot_rejoin.go
 	wasReady   bool          // it has been ready since it started or joined
@@ -122,6 +123,7 @@ func (ap *pilot) tick() {
 		return
 	}
 	ap.announceCondition()
+	ap.noteAddresses()
 	ap.endDismissal()
 	ap.tickFormation()
 	ap.tickRecovery()
@@ -235,7 +237,10 @@ func (ap *pilot) unwantedVoters() []string {
 	return ids
 }
 
-// restore restarts the timers of the saved step and goal.
-func (ap *pilot) restore() { ap.began, ap.goalAt = ap.now, ap.now }
+// restore restarts the timers of the saved step and goal, and notes the saved addresses.
+func (ap *pilot) restore() {
+	ap.began, ap.goalAt = ap.now, ap.now
+	ap.noteAddresses()
+}
 
 func (ap *pilot) reset() { ap.pilotState = pilotState{usage: ap.usage} }

@@ -47,7 +47,8 @@ func (ap *pilot) nextDocument() *document {
 	default:
 		ap.advancePilot(p)
 	}
-	if slices.Equal(p.append(nil), ap.doc.pilot.append(nil)) && p.filling == ap.doc.pilot.filling {
+	if old := &ap.doc.pilot; slices.Equal(p.append(nil), old.append(nil)) && p.filling == old.filling &&
+		slices.Equal(p.former, old.former) {
 		return nil
 	}
 	return next
@@ -72,6 +73,7 @@ func (ap *pilot) firstPilot() pilotDocument {
 
 func (ap *pilot) advancePilot(p *pilotDocument) {
 	p.formed = p.formed || ap.assigned == slots.Count
+	p.former = p.former.with(ap.addresses.gone)
 	p.filling = p.filling || p.formed && ap.size < p.goal.Shards
 	if p.step.Kind != autopilot.None && !p.observing && !ap.endStep(p) {
 		return

@@ -17,6 +17,7 @@ type pilotDocument struct {
 	observing bool // the step is only reported
 	settled   bool // the leader has found nothing to do for this goal
 	filling   bool // see autopilot.State.Filling and fillingMark
+	former    formerAddresses
 	goal      autopilot.Goal
 
 	serial   uint64 // counts the steps

@@ -51,6 +51,9 @@ func TestSimulationPilotVotersFollowTheSize(t *testing.T) {
 		s.addPods(s.placeOf(lost[0]).zone + s.placeOf(lost[1]).zone)
 		s.awaitPlan(3, 1)
 		s.awaitVoterCount(5)
+		for _, n := range s.nodes { // Even the new nodes know which seeds to drop.
+			require.Equal(t, n.m == nil, s.nodes[7].view.Autopilot().WasMember(n.host, n.port), "node %d", n.i)
+		}
 	})
 }
 

@@ -41,6 +41,8 @@ type Autopilot struct {
 	EvictsForStep bool
 	// Acts reports whether the autopilot runs, and is neither paused nor observing.
 	Acts bool
+
+	former formerAddresses
 	// RecoversVoters reports whether the nodes may give up the unreachable voters by themselves. SetSeeds must be called regularly meanwhile.
 	RecoversVoters bool
 }
@@ -54,7 +56,7 @@ func (ap *pilot) view() Autopilot {
 		Goal: p.goal, Step: p.step, StepText: ap.describeStep(&p.step), Serial: p.serial, WaitsFor: ap.waitsFor, Paused: p.paused,
 		NotReady: ap.whyNotReady(), Forgotten: ap.members[ap.self.id].Forgotten, Dismissed: ap.dismissed,
 		EvictsForStep:  ap.self.rec.pilot.cache && p.step.Kind == autopilot.Migrate && p.step.Target == ap.self.id && !p.observing,
-		RecoversVoters: ap.recovering(), Acts: ap.piloted(),
+		RecoversVoters: ap.recovering(), Acts: ap.piloted(), former: p.former,
 	}
 	ap.notReady = a.NotReady
 	if p.formed && !p.settled && !p.observing && (p.filling || ap.size != p.goal.Shards) {

@@ -233,4 +233,10 @@ func TestFillingOnlyExtendsTheDocument(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, parsed.pilot.filling)
 	require.Empty(t, parsed.unknown)
+
+	before, d.pilot.former = d.append(nil), formerAddresses{7}
+	require.Equal(t, append(before, "A\x01\x00\x00\x00\x00\x00\x00\x00\x07"...), d.append(nil))
+	parsed, err = parseDocument(d.append(nil))
+	require.NoError(t, err)
+	require.Equal(t, d.pilot.former, parsed.pilot.former)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/commit"
-	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/datasafety/lineage"
+	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/indexstate"
 	"clusternode/internal/testing/golden"
 	"clusternode/slots"

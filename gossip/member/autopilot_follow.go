@@ -13,97 +13,59 @@ import (
 // fewestSeeds is the length up to which a list that has lost a seed is filled, even if it was shorter.
 const fewestSeeds = 3
 
-// addressForm is one of the ways to address a member.
-type addressForm struct{ named, secure bool }
-
-var addressForms = []addressForm{{false, false}, {false, true}, {true, false}, {true, true}}
-
-// of reports false if the member announces no such address.
-func (f addressForm) of(c cluster.Contact) (netaddr.Node, bool) {
-	n := netaddr.Node{Host: c.IP, Port: c.Port}
-	if f.named {
-		n.Host = strings.ToLower(c.Hostname)
-	}
-	if f.secure {
-		n.Port = c.TLSPort
-	}
-	return n, n.Host != "" && n.Port != 0
-}
-
-func addressesOf(members []cluster.Contact) (all []netaddr.Node) {
+// addressesOf returns the client addresses that members announce, with IP addresses and with hostnames.
+func addressesOf(members ...cluster.Contact) (all []netaddr.Node) {
 	for _, c := range members {
-		for _, form := range addressForms {
-			if address, ok := form.of(c); ok {
-				all = append(all, address)
+		for _, host := range [...]string{c.IP, strings.ToLower(c.Hostname)} {
+			for _, port := range [...]int{c.TLSPort, c.Port} {
+				if host != "" && port != 0 {
+					all = append(all, netaddr.Node{Host: host, Port: port})
+				}
 			}
 		}
 	}
 	return all
 }
 
-// addressOwner is the member that has announced an address last.
-type addressOwner struct {
-	id   string
-	form addressForm
+// seedAddressOf returns the client address of an entry of cluster-seeds, or the zero value if it is invalid.
+func seedAddressOf(entry string) netaddr.Node {
+	seed, _ := netaddr.ParseNode(entry)
+	return netaddr.Node{Host: strings.ToLower(seed.Host), Port: seed.Port}
 }
 
-// seedFollower remembers the addresses of the members. Only such an address is ever dropped from cluster-seeds, so a name
-// that stands for many nodes stays, and so does a node that has yet to join.
-type seedFollower map[netaddr.Node]addressOwner
-
-func (f seedFollower) observe(members []cluster.Contact) {
-	for _, c := range members {
-		for _, form := range addressForms {
-			if address, ok := form.of(c); ok {
-				f[address] = addressOwner{c.ID, form}
-			}
-		}
-	}
+func isIP(host string) bool {
+	_, err := netip.ParseAddr(host)
+	return err == nil
 }
 
-// left reports whether a seed is the address of a member that was forgotten, or has moved. observe must have seen the members.
-func (f seedFollower) left(entry string, members []cluster.Contact) (addressForm, bool) {
-	seed := seedKey(entry)
-	owner, known := f[seed]
-	return owner.form, known && !slices.ContainsFunc(members, func(c cluster.Contact) bool {
-		address, announced := owner.form.of(c)
-		return c.ID == owner.id && (!announced || address == seed)
-	})
+// seedFollower keeps cluster-seeds current. It drops only what was a member's own address, so a name that stands for many
+// nodes stays, and so does a node that has yet to join.
+type seedFollower struct {
+	members   []cluster.Contact
+	wasMember func(host string, port int) bool
+	secure    bool // nodes meet each other at their TLS ports
 }
 
-// seedKey returns the client address of an entry of cluster-seeds.
-func seedKey(entry string) netaddr.Node {
-	seed, _ := netaddr.ParseNode(entry) // no member has the zero value
-	if _, err := netip.ParseAddr(seed.Host); err != nil {
-		seed.Host = strings.ToLower(seed.Host)
-	}
-	return netaddr.Node{Host: seed.Host, Port: seed.Port}
-}
-
-// follow replaces the seeds that have left with members that are not listed, so that the list outlasts all its first nodes.
-func (f seedFollower) follow(entries []string, members []cluster.Contact) []string {
-	var form addressForm
+// follow replaces the seeds that have left with members that are not listed, so that the list outlasts its first nodes.
+func (f seedFollower) follow(entries []string) []string {
+	var dropped netaddr.Node
 	kept := slices.DeleteFunc(slices.Clone(entries), func(entry string) bool {
-		had, left := f.left(entry, members)
+		seed := seedAddressOf(entry)
+		left := f.wasMember(seed.Host, seed.Port) && !slices.Contains(addressesOf(f.members...), seed)
 		if left {
-			form = had
+			dropped = seed
 		}
 		return left
 	})
 	if len(kept) == len(entries) {
 		return entries
 	}
-	for _, c := range members {
-		address, announced := form.of(c)
-		listed := slices.ContainsFunc(kept, func(entry string) bool { return f[seedKey(entry)].id == c.ID })
-		if !announced || listed || len(kept) >= max(len(entries), fewestSeeds) {
-			continue
+	for _, c := range f.members {
+		isListed := func(entry string) bool { return slices.Contains(addressesOf(c), seedAddressOf(entry)) }
+		entry := f.entryFor(c, isIP(dropped.Host))
+		if entry != "" && len(kept) < max(len(entries), fewestSeeds) && !slices.ContainsFunc(kept, isListed) {
+			kept = append(kept, entry)
 		}
-		entry := address.HostPort()
-		if c.BusPort != address.Port+cluster.BusPortOffset {
-			entry += "@" + strconv.Itoa(c.BusPort)
-		}
-		kept = append(kept, entry)
 	}
 	if len(kept) == 0 {
 		return entries
@@ -111,14 +73,32 @@ func (f seedFollower) follow(entries []string, members []cluster.Contact) []stri
 	return kept
 }
 
+// entryFor returns a seed that leads to a member, or "" if it announces no such address.
+func (f seedFollower) entryFor(c cluster.Contact, byIP bool) string {
+	address := netaddr.Node{Host: c.Hostname, Port: c.Port}
+	if byIP {
+		address.Host = c.IP
+	}
+	if f.secure {
+		address.Port = c.TLSPort
+	}
+	switch {
+	case address.Host == "" || address.Port == 0:
+		return ""
+	case c.BusPort != address.Port+cluster.BusPortOffset:
+		return address.HostPort() + "@" + strconv.Itoa(c.BusPort)
+	}
+	return address.HostPort()
+}
+
 // dropFormerSeeds leaves the seeds as they are if it cannot change their file. The health check then reports them.
-func (b *Member) dropFormerSeeds(f seedFollower, members []cluster.Contact) {
+func (b *Member) dropFormerSeeds(v *cluster.View) {
+	f := seedFollower{v.Contacts(), v.Autopilot().WasMember, b.cfg.Int("port") == 0 || b.cfg.Bool("tls-cluster")}
 	before := strings.Fields(b.cfg.String("cluster-seeds"))
-	follow := func(entries []string) []string { return f.follow(entries, members) }
-	if slices.Equal(follow(before), before) {
+	if slices.Equal(f.follow(before), before) {
 		return
 	}
-	if err := b.cfg.EditSeeds(follow); err != nil {
+	if err := b.cfg.EditSeeds(f.follow); err != nil {
 		b.log.Verbose("Cannot drop a former member from cluster-seeds: %v", err)
 		return
 	}

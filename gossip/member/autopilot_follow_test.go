@@ -1,12 +1,14 @@
 package member
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/netx/netaddr"
 )
 
 func TestSeedsFollowTheMembers(t *testing.T) {
@@ -30,12 +32,11 @@ func TestSeedsFollowTheMembers(t *testing.T) {
 		"rebuilt":           {ips, members{node("e", a.IP, ""), b, c}, ips},
 		"moved":             {ips, members{node("a", "10.0.0.9", ""), b, c}, "10.0.0.2:1 10.0.0.3:1 10.0.0.9:1"},
 		"moved with a name": {names, members{node("a", "10.0.0.9", "a.test"), b, c}, names},
-		"address unknown":   {ips, members{node("a", "", ""), b, c}, ips},
 		"never a member":    {"all.test:1 10.0.0.8:1 bad a.test:1", members{b}, "all.test:1 10.0.0.8:1 bad b.test:1"},
 	} {
-		f := seedFollower{}
-		f.observe(members{a, b, c})
-		f.observe(step.now)
-		require.Equal(t, step.want, strings.Join(f.follow(strings.Fields(step.seeds), step.now), " "), name)
+		f := seedFollower{members: step.now, secure: true, wasMember: func(host string, port int) bool {
+			return slices.Contains(addressesOf(a), netaddr.Node{Host: host, Port: port})
+		}}
+		require.Equal(t, step.want, strings.Join(f.follow(strings.Fields(step.seeds)), " "), name)
 	}
 }

@@ -34,19 +34,19 @@ func newSeedJudge(seeds, file string, resolve func([]netaddr.Node) [][]netip.Add
 // watchSeeds drops the seeds of former members, and keeps Member.staleSeeds current. It has its own goroutine, because
 // it may wait for DNS or the disk.
 func (b *Member) watchSeeds() {
-	follower := seedFollower{}
-	follower.observe(b.node.View().Contacts()) // they may have been forgotten while this node was down
 	ctx := b.untilStopping()
 	j := newSeedJudge(b.cfg.String("cluster-seeds"), b.cfg.ConfigFile(), func(seeds []netaddr.Node) [][]netip.Addr { return b.resolve(ctx, seeds) })
+	var suspected string
 	for len(j.running) > 0 && b.sleep(judgeSeedsEvery) {
 		var stale health.StaleSeeds
 		v := b.node.View()
-		members := v.Contacts()
-		follower.observe(members)
 		if a := v.Autopilot(); a.NotReady == "" && !a.Forgotten { // otherwise it may not know all members
-			b.dropFormerSeeds(follower, members)
+			b.dropFormerSeeds(v)
 			j.running = strings.Fields(b.cfg.String("cluster-seeds"))
-			stale = j.judge(addressesOf(members))
+			stale = j.judge(addressesOf(v.Contacts()...))
+		}
+		if stale.Entries != suspected { // the cluster may be about to note a former address
+			suspected, stale = stale.Entries, health.StaleSeeds{}
 		}
 		b.staleSeeds.Store(&stale)
 	}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -53,7 +54,7 @@ type monthReport struct {
 	Error              string
 }
 
-// TestMonths plays $MONTHS months, with seeds from $SEED upwards. $EVENT limits them to one kind of event.
+// TestMonths plays $MONTHS months, with seeds from $SEED upwards. $EVENTS is a pattern for the names of the events.
 func TestMonths(t *testing.T) {
 	testrun.Tier3(t)
 	t.Parallel()
@@ -85,10 +86,9 @@ func newMonth(t *testing.T, seed uint64) *month {
 
 func (m *month) play() {
 	events := slices.DeleteFunc(slices.Clone(monthEvents), func(e monthEvent) bool {
-		only := os.Getenv("EVENT")
-		return e.replicas > m.replicas || only != "" && e.name != only
+		return e.replicas > m.replicas || !regexp.MustCompile(os.Getenv("EVENTS")).MatchString(e.name)
 	})
-	require.NotEmpty(m, events, "EVENT")
+	require.NotEmpty(m, events, "EVENTS")
 	for range eventsPerMonth {
 		e := events[m.rand.IntN(len(events))]
 		m.load.awaitWrites(new(slots.Set))
@@ -131,7 +131,8 @@ func (m *month) settle() {
 	require.NoError(m, poll.Every(500*time.Millisecond, poll.Limit).Wait(func() error {
 		r := m.check()
 		if len(r.Problems)+len(r.Warnings) > 0 || r.Autopilot.State != "idle" || len(r.Nodes) != len(m.members) {
-			return fmt.Errorf("check never cleared: %+v", r)
+			return fmt.Errorf("check never cleared: %v %v, %d nodes; %s",
+				r.Problems, r.Warnings, len(r.Nodes), r.Autopilot.Activity())
 		}
 		return nil
 	}))

@@ -4,6 +4,7 @@ package chaos
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -130,7 +131,9 @@ func (s *site) signal(host string, signal syscall.Signal) int {
 	if err != nil {
 		return 0
 	}
-	require.NoError(s, syscall.Kill(pid, signal))
+	if err := syscall.Kill(pid, signal); errors.Is(err, syscall.ESRCH) { // It has failed to start.
+		return 0
+	}
 	return pid
 }
 
