@@ -16,6 +16,8 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"clusternode/internal/datasafety/damage"
+	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/errtext"
 	"clusternode/internal/vfs"
 )
@@ -106,7 +108,8 @@ func Open(f vfs.FS, dir, name string) (*Log, error) {
 	}
 	for _, file := range l.m.Files() {
 		if !l.Upgraded && !slices.Contains(names, file.Name) {
-			return nil, sizeError(file, fmt.Errorf("the AOF file %s is listed in the manifest but doesn't exist", file.Name), syscall.ENOENT)
+			missing := fmt.Errorf("the AOF file %s is listed in the manifest but doesn't exist", file.Name)
+			return nil, damage.Data.Mark(sizeError(file, missing, syscall.ENOENT))
 		}
 		if l.sizes[file.Name], err = f.Size(l.path(file.Name)); err != nil {
 			return nil, sizeError(file, err, err)
@@ -132,11 +135,12 @@ func (l *Log) findStrays(names []string) {
 func (l *Log) readManifest() error {
 	text, err := vfs.ReadFile(l.fs, l.path(ManifestName(l.name)), maxManifest)
 	if err != nil {
+		err = damage.Data.MarkIf(vfs.Unreadable(err), err)
 		return &fileError{err, fmt.Sprintf("Fatal error: can't open the AOF manifest file %s for reading: %s", ManifestName(l.name), errtext.Cause(err))}
 	}
 	m, err := ParseManifest(text)
 	if err != nil {
-		return err
+		return damage.Data.MarkIf(damage.Torn(text) || filesum.DamagedLabel(text, checksumLabel), err)
 	}
 	l.m = *m
 	if m.Seals.Secret != 0 { // otherwise nothing verifies them

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"clusternode/config"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/encoding/textfile"
 	"clusternode/resp"
@@ -74,7 +75,8 @@ func ParseManifest(text []byte) (*Manifest, error) {
 	}
 	verified := filesum.Verify(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n")), checksumLabel)
 	if err := verified.Err(); err != nil {
-		return nil, &manifestError{err: fmt.Errorf("%w. Restore the manifest, or correct it and delete the word 'checksum' and its value", err)}
+		err = fmt.Errorf("%w. Restore the manifest, or correct it and delete the word 'checksum' and its value", err)
+		return nil, damage.Data.Mark(&manifestError{err: err})
 	}
 	m := new(Manifest)
 	if len(bytes.TrimSpace(text)) == 0 {

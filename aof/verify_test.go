@@ -12,8 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/testing/bitflip"
 	"clusternode/internal/testing/testrun"
+	"clusternode/internal/vfs"
 )
 
 const (
@@ -127,6 +129,22 @@ func TestFlippedBitsAreRefusedOrHarmless(t *testing.T) {
 		require.ErrorAs(t, err, &d)
 		require.EqualValues(t, bytes.Index(files[sampleLast], []byte("=1000"))+1, d.Offset)
 	}
+}
+
+func TestDamageOfManifestIsMarked(t *testing.T) {
+	dir, files := writeSample(t, true)
+	for offset := range files[sampleManifest] {
+		damaged := bytes.Clone(files[sampleManifest])
+		damaged[offset] ^= 0x55
+		require.NoError(t, os.WriteFile(filepath.Join(dir, sampleManifest), damaged, 0o600))
+		if _, err := Open(vfs.OS, dir, testName); err != nil {
+			require.Equal(t, damage.Data, damage.Of(err), "%q: %v", damaged, err)
+		}
+	}
+	require.NoError(t, os.WriteFile(filepath.Join(dir, sampleManifest), []byte("file x seq 1 type z\n"), 0o600))
+	_, err := Open(vfs.OS, dir, testName)
+	require.Error(t, err)
+	require.Equal(t, damage.None, damage.Of(err), "an edit or a newer format")
 }
 
 func TestEditsLoadAndGetNewChecksums(t *testing.T) {

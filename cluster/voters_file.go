@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/sharedstate/raftdoc"
@@ -117,19 +118,20 @@ func (s *Saved) loadRaft(content []byte, exists bool) error {
 		}
 		return errors.New(why)
 	}
+	damaged := func(why string) error { return damage.Votes.Mark(unusable(why)) }
 	if !exists {
-		return unusable("the Raft file of this voter is missing")
+		return damaged("the Raft file of this voter is missing")
 	}
 	end := len(content) - 4
 	if end < len(raftMagic) || string(content[:len(raftMagic)]) != raftMagic {
-		return unusable("the Raft file is corrupt: wrong signature at offset 0")
+		return damaged("the Raft file is corrupt: wrong signature at offset 0")
 	}
 	if difference := binary.BigEndian.Uint32(content[end:]) ^ crc32.Checksum(content[:end], castagnoli); difference != 0 {
 		offset, mask := filesum.FlippedBit(difference, int64(end))
 		if mask == 0 {
 			offset = int64(end)
 		}
-		return unusable(fmt.Sprintf("the Raft file is corrupt: checksum mismatch at offset %d", offset))
+		return damaged(fmt.Sprintf("the Raft file is corrupt: checksum mismatch at offset %d", offset))
 	}
 	r := reader{b: content[len(raftMagic):end]}
 	if format := r.byte(); format != raftFormat {
@@ -139,13 +141,13 @@ func (s *Saved) loadRaft(content []byte, exists bool) error {
 	gen, raftID := r.generation(), r.uvarint(maxCount)
 	switch {
 	case r.bad:
-		return unusable("the Raft file is corrupt")
+		return damaged("the Raft file is corrupt")
 	case node != s.Self:
 		return unusable("the Raft file belongs to node " + node)
 	case serial < v.serial:
-		return unusable("the Raft file is older than the cluster configuration file")
+		return damaged("the Raft file is older than the cluster configuration file")
 	case floor.serial > v.serial || floor.voteEpoch > s.LastVote:
-		return errors.New("the cluster configuration file is older than the Raft file")
+		return damage.Votes.Mark(errors.New("the cluster configuration file is older than the Raft file"))
 	}
 	if v.serial = serial; raftID == 0 || raftID != v.raftID || gen != v.doc.gen { // a crash between the two writes
 		return nil

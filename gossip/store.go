@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"clusternode/cluster"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/encoding/textfile"
 	"clusternode/internal/vfs"
 )
@@ -87,6 +88,7 @@ func (s *store) load() (*cluster.Saved, error) {
 	if err == nil {
 		text, err = s.latest(text)
 	}
+	torn := err == nil && damage.Torn(text)
 	if err == nil {
 		text, err = textfile.Decode(text)
 	}
@@ -94,6 +96,7 @@ func (s *store) load() (*cluster.Saved, error) {
 		saved, err = s.parseConf(text)
 	}
 	if err != nil {
+		err = damage.Votes.MarkIf(vfs.Unreadable(err) || torn, err)
 		return nil, fmt.Errorf("unrecoverable error: corrupted cluster config file %s: %w", s.path, err)
 	}
 	return saved, s.loadRaft(saved)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"clusternode/cluster"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/encoding/filesum"
 )
 
@@ -80,15 +81,16 @@ func verifyConf(text []byte) (filesum.State, error) {
 
 // parseConf verifies and parses a content of nodes.conf.
 func (s *store) parseConf(text []byte) (*cluster.Saved, error) {
-	state, damage := verifyConf(text)
+	state, mismatch := verifyConf(text)
+	mismatch = damage.Votes.Mark(mismatch)
 	saved, err := cluster.ParseConf(text)
 	switch {
-	case damage != nil && err != nil:
-		return nil, fmt.Errorf("%w (%w). %s", damage, err, confRemedy)
-	case damage != nil:
-		return nil, fmt.Errorf("%w. %s", damage, confRemedy)
-	case err != nil:
-		return nil, err
+	case mismatch != nil && err != nil:
+		return nil, fmt.Errorf("%w (%w). %s", mismatch, err, confRemedy)
+	case mismatch != nil:
+		return nil, fmt.Errorf("%w. %s", mismatch, confRemedy)
+	case err != nil: // STATE does not cover the addresses
+		return nil, damage.Votes.MarkIf(filesum.Verify(text, fileLabel).State == filesum.Damaged, err)
 	case state == filesum.Edited:
 		s.warn("%s was edited, and does not match its checksum. Loading it anyway", s.path)
 	case state == filesum.Absent && saved.Boot != 0:

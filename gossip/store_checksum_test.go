@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"bytes"
 	"fmt"
 	"regexp"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/testing/bitflip"
 	"clusternode/internal/testing/testrun"
@@ -44,6 +46,31 @@ func TestFlippedBitsInNodesConf(t *testing.T) {
 			require.ErrorContains(t, err, fmt.Sprintf("at offset %d,", offset), "%q", damaged)
 			require.ErrorContains(t, err, confRemedy)
 		}
+	}
+}
+
+func TestDamageOfNodesConfIsMarked(t *testing.T) {
+	testrun.Tier2(t)
+	conf := withChecksum([]byte(sampleConf))
+	kind := func(content []byte) (damage.Kind, error) {
+		_, _, err := loadFiles(t, map[string][]byte{"": content})
+		return damage.Of(err), err
+	}
+	for offset := range conf {
+		flipped, zeroed := bytes.Clone(conf), bytes.Clone(conf)
+		flipped[offset] ^= 0x55
+		clear(zeroed[min(offset, len(conf)-16):])
+		for _, content := range [][]byte{flipped, zeroed} {
+			if got, err := kind(content); err != nil {
+				require.Equal(t, damage.Votes, got, "%q: %v", content, err)
+			}
+		}
+	}
+	typo := strings.Replace(sampleConf, " connected", " connected x", 1)
+	for _, content := range [][]byte{[]byte(typo), withChecksum([]byte(typo)), bytes.Replace(conf, []byte(" connected"), []byte(" connected x"), 1)} {
+		got, err := kind(content)
+		require.Error(t, err)
+		require.Equal(t, damage.None, got, "an edit or a newer format: %q", content)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"clusternode/cluster"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/vfs"
 )
 
@@ -22,7 +23,7 @@ func (s *store) loadRaft(saved *cluster.Saved) error {
 		err = saved.LoadRaft(content, exists)
 	}
 	if err != nil {
-		return fmt.Errorf("unrecoverable error: cannot use %s: %w", s.raftPath(), err)
+		return fmt.Errorf("unrecoverable error: cannot use %s: %w", s.raftPath(), damage.Votes.MarkIf(vfs.Unreadable(err), err))
 	}
 	return nil
 }

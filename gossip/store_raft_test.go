@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/vfs"
@@ -102,6 +103,7 @@ func TestVoterNeedsItsRaftFile(t *testing.T) {
 		_, err := Start(a.cfg)
 		require.ErrorContains(t, err, conf+".raft")
 		require.ErrorContains(t, err, why)
+		require.Equal(t, damage.Votes, damage.Of(err))
 	}
 	require.NoError(t, os.WriteFile(conf+".raft", []byte(strings.ToLower(string(content))), 0o600))
 	refused("is corrupt")

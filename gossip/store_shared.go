@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"clusternode/cluster"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/vfs"
 )
@@ -38,6 +39,7 @@ func (f *sharedFile) load(saved *cluster.Saved) error {
 		err = fmt.Errorf("%w. If no newer release has run here, the byte at offset 8 is damaged: move the file away, and other nodes will supply the state", err)
 	}
 	if err != nil {
+		err = damage.Votes.MarkIf(vfs.Unreadable(err) || sharedstate.DamagedFormat(content), err)
 		return fmt.Errorf("unrecoverable error: cannot use %s: %w", f.path, err)
 	}
 	return nil

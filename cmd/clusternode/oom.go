@@ -20,7 +20,8 @@ type oomScore struct {
 
 // applyOOM puts oom-score-adj into effect now, at CONFIG SET and when the role changes.
 func (n *node) applyOOM(s *server.Server) {
-	o := &oomScore{cfg: n.cfg}
+	o := &n.oom // it has the score that the process began with
+	o.cfg = n.cfg
 	n.cfg.HookAll(o.apply, "oom-score-adj", "oom-score-adj-values")
 	s.WatchRole(func(replica bool) {
 		o.mu.Lock()

@@ -26,6 +26,7 @@ import (
 func runNode(cfg *config.Config, args []string) int {
 	child := daemon.FromParent()
 	var stdin bytes.Buffer
+	workDir, _ := os.Getwd() // reload does without it
 	warnings, err := cfg.Load(args, io.TeeReader(os.Stdin, &stdin))
 	if err == nil {
 		err = enterDir(cfg)
@@ -43,7 +44,8 @@ func runNode(cfg *config.Config, args []string) int {
 		return 0
 	}
 	log := redislog.FromSettings(cfg, os.Stdout, "")
-	defer log.Close()
+	n := &node{cfg: cfg, log: log, super: super, child: child, signals: make(chan os.Signal, 1)}
+	defer func() { n.log.Close() }()
 	program := "Redis"
 	if cfg.Sentinel() {
 		program = "Sentinel"
@@ -56,21 +58,20 @@ func runNode(cfg *config.Config, args []string) int {
 	if superErr != nil {
 		log.Warning("%v", superErr)
 	}
-	n := &node{cfg: cfg, log: log, super: super, child: child}
 	defer n.removePIDFile()
 	n.greet(args, warnings)
-	err = n.serve()
+	err = n.serveOrRejoin(func() error { return n.reload(workDir, args, stdin.Bytes()) })
 	var line *config.FileError
 	switch {
 	case errors.As(err, &line): // as what Load finds
 		fmt.Fprintln(os.Stderr, err)
 	case err != nil:
-		log.Warning("%v", err)
+		n.log.Warning("%v", err)
 	}
 	if err != nil {
 		return failed(child, err)
 	}
-	log.Warning("%s is now ready to exit, bye bye...", program)
+	n.log.Warning("%s is now ready to exit, bye bye...", program)
 	return 0
 }
 
@@ -97,6 +98,13 @@ type node struct {
 	log   *redislog.Logger
 	super *daemon.Supervisor
 	child *daemon.Child
+	// signals has SIGINT and SIGTERM.
+	signals chan os.Signal
+	// signaled: one has arrived.
+	signaled bool
+	oom      oomScore
+	// announced: the foreground process has been let go.
+	announced bool
 	// The path of the pid file, once it has been written.
 	pidFile string
 	// How signals end it.
@@ -150,8 +158,7 @@ func (n *node) serve() error {
 	if procs, raised := cpus.Reserve(n.cfg.EventLoops()); raised {
 		n.log.Notice("GOMAXPROCS has been raised to %d, the minimum for io-threads %d.", procs, n.cfg.Int("io-threads"))
 	}
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
+	signal.Notify(n.signals, syscall.SIGINT, syscall.SIGTERM)
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
 	n.applyEnds()
 	n.applyTitle()
@@ -167,18 +174,22 @@ func (n *node) serve() error {
 		return err
 	}
 	n.applyOOM(s)
-	pidFile := daemon.PIDFile(n.cfg.Path("pidfile"), n.child != nil) // absolute: CONFIG SET dir may come
-	if pidFile != "" {
-		if err := daemon.WritePID(pidFile); err != nil {
-			n.log.Warning("Failed to write PID file: %v", err)
-		} else {
-			n.pidFile = pidFile
-			defer n.log.Notice("Removing the pid file.")
-		}
-	}
+	n.writePIDFile()
 	s.Start() // after the pid file, which must exist once the node has logged that it is ready
 	n.announceReady()
-	return n.await(s, signals)
+	return n.await(s)
+}
+
+func (n *node) writePIDFile() {
+	pidFile := daemon.PIDFile(n.cfg.Path("pidfile"), n.child != nil) // absolute: CONFIG SET dir may come
+	if pidFile == "" || n.pidFile != "" {
+		return
+	}
+	if err := daemon.WritePID(pidFile); err != nil {
+		n.log.Warning("Failed to write PID file: %v", err)
+		return
+	}
+	n.pidFile = pidFile
 }
 
 // removePIDFile must follow the last log line: scripts take a missing pid file to mean that the node writes no more.
@@ -190,12 +201,13 @@ func (n *node) removePIDFile() {
 
 // await returns when the node has ended, because somebody wanted it or with the
 // error that ended it.
-func (n *node) await(s *server.Server, signals <-chan os.Signal) error {
+func (n *node) await(s *server.Server) error {
 	loaded := s.Loaded()
 	asked := make(chan struct{}, 1) // has room: no signal's shutdown is under way
 	for {
 		select {
-		case sig := <-signals:
+		case sig := <-n.signals:
+			n.signaled = true
 			select {
 			case asked <- struct{}{}:
 				go func() {
@@ -214,7 +226,9 @@ func (n *node) await(s *server.Server, signals <-chan os.Signal) error {
 			loaded = nil
 			n.tellSupervisor(n.super.Ready())
 		case <-s.Done():
-			n.tellSupervisor(n.super.Stopping())
+			if !n.rejoins(s.Err()) {
+				n.tellSupervisor(n.super.Stopping())
+			}
 			return s.Err()
 		}
 	}
@@ -281,7 +295,8 @@ func signalName(sig os.Signal) string {
 
 // announceReady lets a foreground process go: the node listens.
 func (n *node) announceReady() {
-	if n.child != nil {
+	if n.child != nil && !n.announced {
+		n.announced = true
 		if err := n.child.Ready(); err != nil {
 			n.log.Verbose("Cannot notify the parent process: %v", err)
 		}

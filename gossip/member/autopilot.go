@@ -10,6 +10,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/autopilot"
+	"clusternode/internal/datasafety/damage/aside"
 	"clusternode/internal/netx"
 	"clusternode/internal/vfs"
 	"clusternode/slots"
@@ -21,7 +22,7 @@ var autopilotModes = map[string]cluster.AutopilotMode{
 }
 
 // readAutopilot reads the directives of the autopilot. Only the mode can change later, but not from or to "no".
-func (b *Member) readAutopilot() {
+func (b *Member) readAutopilot(files vfs.FS) {
 	c := b.cfg
 	balance, _ := autopilot.ParseBalance(c.String("cluster-balance")) // the directive has no other values
 	b.autopilot = cluster.AutopilotConfig{
@@ -30,6 +31,7 @@ func (b *Member) readAutopilot() {
 	}
 	if b.piloted() {
 		b.hostname, _ = os.Hostname() // without one, the node has no default name
+		b.rejoins = len(aside.In(cmp.Or(files, vfs.OS), c).List()) > 0
 	}
 }
 
@@ -50,6 +52,7 @@ func (b *Member) ServeAutopilot(h AutopilotHost, files vfs.FS) {
 		b.tasks.Go(func() { b.reportCosts(h) })
 		b.tasks.Go(func() { b.reportSizes(h) })
 		b.tasks.Go(func() { b.rejoinWhenForgotten(h, files) })
+		b.tasks.Go(func() { b.watchDamaged(files) })
 		b.tasks.Go(b.watchSeeds)
 		b.serveOnce()
 	}
@@ -73,6 +76,9 @@ func (b *Member) piloted() bool { return b.autopilot.Mode != cluster.AutopilotOf
 func (b *Member) autopilotConfig() cluster.AutopilotConfig {
 	a, c := b.autopilot, b.cfg
 	a.Mode, a.Machine = autopilotModes[c.String("cluster-autopilot")], machineName()
+	if b.rejoins && a.Mode == cluster.AutopilotOn {
+		a.Mode = cluster.AutopilotJoin
+	}
 	secret := c.String("cluster-secret") != "" && !c.Bool("cluster-secret-optional")
 	a.OpenBus = b.piloted() && b.host.PasswordRequired() && !secret && !c.Bool("tls-cluster")
 	return a

@@ -25,6 +25,7 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	voting.describeStandby(&f.Standby)
 	a := v.Autopilot()
 	f.Autopilot = health.Autopilot{State: a.State, WaitsFor: a.WaitsFor, Paused: a.Paused}
+	f.Autopilot.Damages = int(b.damages.Load())
 	if why := b.joinNotRecorded.Load(); why != nil {
 		f.Autopilot.JoinNotRecorded = *why
 	}

@@ -58,6 +58,7 @@ type Member struct {
 	voters    int                     // cluster-voters
 	witness   bool                    // cluster-witness
 	autopilot cluster.AutopilotConfig // its directives
+	rejoins   bool                    // it has set damaged files aside, so its cluster exists
 	hostname  string                  // of the machine, if the autopilot is on
 	timeout   config.Var              // cluster-node-timeout
 	holds     *time.Timer             // ends the pause for a replica that does not take over
@@ -72,6 +73,7 @@ type Member struct {
 	writes writeRate // of a primary in a cluster with regions
 
 	joinNotRecorded atomic.Pointer[string] // why "cluster-autopilot once" is still in the file
+	damages         atomic.Int64           // see watchDamaged
 	staleSeeds      atomic.Pointer[health.StaleSeeds]
 
 	warnedOpen               atomic.Bool // see WarnIfOpen
@@ -88,7 +90,7 @@ func Start(o Options) (*Member, error) {
 	b.timeout = c.Var("cluster-node-timeout")
 	b.voters, b.witness = int(c.Int("cluster-voters")), c.Bool("cluster-witness")
 	b.dial = new(newNodeDialer(o))
-	b.readAutopilot()
+	b.readAutopilot(o.Bus.FS)
 	if err := b.checkAddress(); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/observe/latency"
@@ -232,7 +233,7 @@ func (a *AOF) openAOF() (*aof.Log, error) {
 		for _, line := range aof.RedisLog(err) {
 			a.log.Warning("%s", line)
 		}
-		return nil, errtext.Phrase("Can't open the append only file in %s: %v", dir, err)
+		return nil, damage.Of(err).Mark(errtext.Phrase("Can't open the append only file in %s: %v", dir, err))
 	}
 	log.Report = func(message string) { a.log.Warning("%s", message) }
 	if len(log.Strays) > 0 {

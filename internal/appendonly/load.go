@@ -9,6 +9,7 @@ import (
 	"clusternode/aof"
 	"clusternode/config"
 	"clusternode/internal/commit"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
@@ -241,14 +242,15 @@ func (l *Load) verify(f aof.File, file vfs.File, size int64, last bool) (aof.Tai
 	v, err := l.log.Verify(f, file, size)
 	switch {
 	case err != nil:
-		return v.Tail, errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
+		return v.Tail, readError(f, err)
 	case v.Mismatch != nil && !v.Edited:
 		remedy := errtext.DamagedDataRemedy
 		if last { // check-aof truncates no other file
 			remedy += " To drop the writes from that offset on, make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>."
 		}
-		return v.Tail, errtext.Phrase("Bad file format reading the append only file %s (%v). %s "+
-			"If you have edited the file, or want to load it as it is, use clusternode check-aof --accept-edits <filename.manifest>", f.Name, v.Mismatch, remedy)
+		remedy += " If you have edited the file, or want to load it as it is, use clusternode check-aof --accept-edits <filename.manifest>"
+		err = errtext.Phrase("Bad file format reading the append only file %s (%v). %s", f.Name, v.Mismatch, remedy)
+		return v.Tail, damage.Data.Mark(err)
 	case v.Mismatch != nil:
 		l.a.log.Warning("The AOF file %s was edited or is damaged (%v). Loading it anyway, as the release that wrote it would", f.Name, v.Mismatch)
 	case v.Edited:
@@ -264,12 +266,14 @@ func (l *Load) base(f aof.File, file vfs.File, size int64) (from int64, rest io.
 	var head [16]byte
 	n, err := file.ReadAt(head[:], 0)
 	if err != nil && err != io.EOF {
-		return 0, nil, errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(err))
+		return 0, nil, readError(f, err)
 	}
 	isRDB := strings.HasSuffix(f.Name, ".rdb")
 	if !rdb.HasSignature(head[:n]) {
 		if isRDB {
-			return 0, nil, errtext.Phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature at offset 0. %s", f.Name, errtext.DamagedDataRemedy)
+			err = errtext.Phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature at offset 0. %s",
+				f.Name, errtext.DamagedDataRemedy)
+			return 0, nil, snapshot.MarkIfDamaged(file, size, err)
 		}
 		return 0, file, nil
 	}
@@ -289,12 +293,22 @@ func (l *Load) base(f aof.File, file vfs.File, size int64) (from int64, rest io.
 		if errors.Is(err, io.ErrUnexpectedEOF) {
 			l.a.log.Warning("Short read or OOM loading DB. Unrecoverable error, aborting now.")
 		}
-		return 0, nil, errtext.Phrase("Error reading the RDB %s %s, AOF loading aborted: %v. %s", part, f.Name, err, errtext.DamagedDataRemedy)
+		err = errtext.Phrase("Error reading the RDB %s %s, AOF loading aborted: %v. %s",
+			part, f.Name, err, errtext.DamagedDataRemedy)
+		if isRDB { // the checksum of a preamble is not at the end of the file
+			err = snapshot.MarkIfDamaged(file, size, err)
+		}
+		return 0, nil, err
 	}
 	if !isRDB {
 		l.a.log.Notice("Reading the remaining AOF tail...")
 	}
 	return in.n - int64(len(ahead)), io.MultiReader(strings.NewReader(string(ahead)), file), nil
+}
+
+func readError(f aof.File, cause error) error {
+	err := errtext.Phrase("Unrecoverable error reading the append only file %s: %v", f.Name, config.Reason(cause))
+	return damage.Data.MarkIf(vfs.Unreadable(cause), err)
 }
 
 // countingReader counts what is read.
@@ -319,17 +333,20 @@ func (l *Load) judge(f aof.File, r *aof.Reader, last, torn bool, err error) erro
 	case err == io.EOF:
 		d = &aof.Damage{Offset: r.Offset(), Good: r.Good(), Truncated: true, Reason: "the last write is incomplete"}
 	case !errors.As(err, &d):
-		return err
+		return damage.Data.MarkIf(vfs.Unreadable(err), err)
 	}
 	log := l.a.log
 	if d.Truncated && r.InMulti() {
 		log.Warning("Revert incomplete MULTI/EXEC transaction in AOF file %s", f.Name)
 	}
 	if d.Truncated && !last && l.a.settings.truncated.True() { // Redis truncates the file first; here it stays as it is
-		return errtext.Phrase("Fatal error: the truncated file is not the last file (%s, at offset %d: %s). %s", f.Name, d.Offset, d.Reason, errtext.DamagedDataRemedy)
+		return damage.Data.Mark(errtext.Phrase("Fatal error: the truncated file is not the last file (%s, at offset %d: %s). %s",
+			f.Name, d.Offset, d.Reason, errtext.DamagedDataRemedy))
 	}
 	if !d.Truncated {
-		return errtext.Phrase("Bad file format reading the append only file %s: make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest> (at offset %d: %s)", f.Name, d.Offset, d.Reason)
+		err = errtext.Phrase("Bad file format reading the append only file %s: make a backup of your AOF file, "+
+			"then use clusternode check-aof --fix <filename.manifest> (at offset %d: %s)", f.Name, d.Offset, d.Reason)
+		return damage.Data.MarkIf(!l.edited, err)
 	}
 	if !l.a.settings.truncated.True() {
 		return errtext.Phrase("Unexpected end of file reading the append only file %s. You can: 1) Make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>. 2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server. (at offset %d: %s)", f.Name, d.Offset, d.Reason)

@@ -124,3 +124,15 @@ func parseBatch(batch []byte, previous []Held) (list []Held, rest []byte, err er
 	}
 	return list, b[4:], nil
 }
+
+// DamagedFormat reports whether the ErrNewer of ParseFile or Decode is due to a damaged byte. No checksum covers the
+// number of the format, but releases raise it by one at a time.
+func DamagedFormat(b []byte) bool {
+	const maxAhead = 8
+	for magic, format := range map[string]byte{fileMagic: fileFormat, dumpMagic: dumpFormat} {
+		if rest, ok := bytes.CutPrefix(b, []byte(magic)); ok && len(rest) > 0 {
+			return rest[0] == 0 || rest[0] > format+maxAhead
+		}
+	}
+	return false
+}

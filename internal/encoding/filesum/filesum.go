@@ -104,6 +104,18 @@ func findDamagedLabel(text []byte, label string) Result {
 	return Result{State: Absent}
 }
 
+// DamagedLabel reports whether a text is intact except for one byte of its label. Verify finds only a flipped bit there.
+func DamagedLabel(text []byte, label string) bool {
+	for at := 0; at+len(label) <= len(text); at++ {
+		if _, ok := OnlyDifference(text[at:at+len(label)], []byte(label)); ok {
+			original := bytes.Clone(text)
+			copy(original[at:], label)
+			return Verify(original, label).State == Intact
+		}
+	}
+	return false
+}
+
 // Compare checks a text against a result of Of.
 func Compare(text []byte, stored string) Result {
 	want, err := strconv.ParseUint(stored, 16, 64)

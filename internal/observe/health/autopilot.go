@@ -8,6 +8,7 @@ type Autopilot struct {
 
 	JoinNotRecorded string // why this node cannot change "cluster-autopilot once" to "join"
 	StaleSeeds      StaleSeeds
+	Damages         int // how often this node has set damaged files aside in the last 7 days
 }
 
 // StaleSeeds are the entries of a node's cluster-seeds that lead to no member.
@@ -21,6 +22,10 @@ func (a Autopilot) judge(l *findings) {
 	if a.JoinNotRecorded != "" {
 		l.add(JoinNotRecorded, "CONFIG SET cluster-autopilot join", "cannot record that its cluster has formed (%s). If all nodes lost their data directories, "+
 			"they would found an empty cluster. Replace once with join in its cluster-autopilot directive, and run:", a.JoinNotRecorded)
+	}
+	if a.Damages > 1 {
+		l.add(RepeatedDamage, "", "has found damaged files at %d starts in the last 7 days, so its disk may be failing. "+
+			"Replace the disk or the host. If the cause was another one, delete the damaged-* directories in its dir.", a.Damages)
 	}
 	if s := a.StaleSeeds; s.Entries != "" {
 		where := "in its configuration file, where they count from its next start"

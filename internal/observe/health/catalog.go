@@ -50,6 +50,7 @@ const (
 const (
 	JoinNotRecorded     Kind = "autopilot-join-not-recorded"
 	SeedsStale          Kind = "stale-seeds"
+	RepeatedDamage      Kind = "repeated-damage"
 	CertificateExpiring Kind = "certificate-expiring"
 )
 
@@ -240,6 +241,7 @@ var Catalog = []State{
 	{Kind: AutopilotWaiting, Warning: true, Compared: true, Alert: "ClusternodeAutopilotWaiting"},
 	{Kind: JoinNotRecorded, Warning: true, Alert: WarningAlert},
 	{Kind: SeedsStale, Warning: true, Alert: WarningAlert},
+	{Kind: RepeatedDamage, Warning: true, Alert: WarningAlert},
 	{Kind: CertificateExpiring, Warning: true, Alert: WarningAlert},
 
 	{Kind: SharedLagging, Alert: ProblemAlert},

@@ -67,6 +67,7 @@ var examples = map[Kind]Facts{
 	AutopilotPaused:  {Autopilot: Autopilot{State: "paused", Paused: "An operator has paused it."}},
 	AutopilotWaiting: {Autopilot: Autopilot{State: "forming", WaitsFor: "6 nodes"}},
 	JoinNotRecorded:  {Autopilot: Autopilot{State: "idle", JoinNotRecorded: "Read-only file system"}},
+	RepeatedDamage:   {Autopilot: Autopilot{State: "idle", Damages: 2}},
 	SeedsStale:       {Autopilot: Autopilot{State: "idle", StaleSeeds: StaleSeeds{Entries: "10.0.0.1:6379"}}},
 
 	CertificateExpiring: {Certificate: Certificate{Expires: time.Unix(1e9, 0), Left: renewalTime, Lifetime: 12 * renewalTime}},

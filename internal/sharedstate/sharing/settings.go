@@ -9,6 +9,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/config"
+	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/vfs"
 )
@@ -48,6 +49,8 @@ func (s *Service) RestoreSettings() error {
 		}
 	}
 	if err != nil {
+		damaged := errors.Is(err, sharedstate.ErrCorrupt) || sharedstate.DamagedFormat(content) || vfs.Unreadable(err)
+		err = damage.Settings.MarkIf(damaged, err)
 		return fmt.Errorf("cannot read the shared settings in %s: %w. To start without them, remove the file, "+
 			"and set appendonly in the configuration as the cluster has it", p.path, err)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"syscall"
 )
 
@@ -73,6 +74,11 @@ func (s *Supervisor) Ready() error {
 		return s.stop()
 	}
 	return s.notify("STATUS=Ready to accept connections\nREADY=1\n")
+}
+
+// Waiting says why the start takes longer. Called at least once a minute, it keeps systemd from timing the start out.
+func (s *Supervisor) Waiting(why string) error {
+	return s.notify("STATUS=" + strings.ReplaceAll(why, "\n", " ") + "\nEXTEND_TIMEOUT_USEC=90000000\n")
 }
 
 // Stopping says that the server is about to end.

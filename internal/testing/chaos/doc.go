@@ -55,7 +55,7 @@
 //
 // A Fleet (fleet.go) runs the autopilot as Kubernetes would: all nodes have one file, and each start gets a new address. Volume rounds
 // (volume_rounds.go) lose, restore, clone and fill its volumes (fleet_volumes.go), and run the commands that the autopilot then names
-// (fleet_recovery.go).
+// (fleet_recovery.go). DamageFile (damage.go) changes a byte in a file of any stopped node.
 //
 // Sentinel tests use a Deployment in place of a Cluster: three hosts that each run a node and a sentinel (deployment.go, sentinel.go),
 // optionally with mock DNS servers (resolver.go) or a virtual IP that a client-reconfig-script moves (virtualip.go).
