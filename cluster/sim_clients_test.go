@@ -55,11 +55,13 @@ type simReply struct {
 type simClients struct {
 	latest    [simKeys]*simWrite
 	acked     [simKeys]time.Duration // when a write was last acknowledged
+	read      [simKeys]time.Duration // when a read was last answered
 	histories uint32
 
 	unchecked   bool   // the cluster promises nothing now
 	staleReads  bool   // in async mode, the old primary serves reads until it hears of a manual failover
 	holdsNone   bool   // the fault of a server that replies at once
+	readsAll    bool   // the fault of a server that allows all reads while it refuses writes
 	trustsFiles bool   // the fault of a server that ignores the invariant of files.go
 	expectsBug  bool   // a violation does not fail the test
 	violation   string // the first one
@@ -111,21 +113,26 @@ func (s *sim) serve() {
 }
 
 func (s *sim) serves(v *simServer, key int) bool {
+	return s.servesReads(v, key) && !v.commits.Rule().Refuses
+}
+
+func (s *sim) servesReads(v *simServer, key int) bool {
 	m, slot := v.n.m, slotOfKey(key)
-	return v.follows == "" && m.bound[slot] == m.self && m.status.ok && s.leased(v.n) && !v.commits.Rule().Refuses &&
+	readable := !v.commits.Rule().Refuses || s.clients.readsAll || v.commits.Readable(v.commits.LastWrite(uint16(slot)))
+	return v.follows == "" && m.bound[slot] == m.self && m.status.ok && s.leased(v.n) && readable &&
 		(v.n.view.Held == nil || !v.n.view.Held.Has(slot))
 }
 
 // command runs a read, a write, or an expiration, which is a write that nobody waits for.
 func (s *sim) command(v *simServer, key int) {
-	if !s.serves(v, key) {
+	if !s.servesReads(v, key) {
 		return
 	}
 	c, kind := s.clients, s.rand.IntN(8)
 	r := simReply{key: key, atLeast: c.latest[key], write: kind < 4, checked: !c.unchecked && (kind < 4 || !c.staleReads && s.now >= v.n.displacedUntil), needs: commit.Unknown, losses: v.commits.Losses(), since: s.now}
 	r.checked = r.checked && v.n.m.doc.regions.Promotion >= c.promotion
 	if r.write {
-		if !v.impaired.takesWrites() {
+		if !v.impaired.takesWrites() || v.commits.Rule().Refuses {
 			return
 		}
 		if s.now < v.n.held || s.unsaved(v.n) && v.n.files.persistence == always || v.n.m.migration.outgoing.slots.Has(slotOfKey(key)) {
@@ -135,6 +142,9 @@ func (s *sim) command(v *simServer, key int) {
 	}
 	if v.commits.Synchronous() && !c.holdsNone {
 		r.needs = min(v.commits.LastWrite(uint16(slotOfKey(key))), v.end())
+	}
+	if v.commits.Rule().Refuses { // the check of Readable must suffice, without the barrier
+		r.needs = commit.Unknown
 	}
 	if r.value = v.values[key]; kind != 0 {
 		v.held = append(v.held, r)
@@ -162,7 +172,9 @@ func (s *sim) release(v *simServer) {
 func (s *sim) reply(v *simServer, r simReply) {
 	c := s.clients
 	latest := c.latest[r.key]
-	if r.write {
+	if !r.write {
+		c.read[r.key] = s.now
+	} else {
 		c.acked[r.key] = s.now
 		if c.onAck != nil {
 			c.onAck(r.key, r.value)

@@ -94,7 +94,7 @@ type Settings struct {
 	// OwnInts stops OBJECT REFCOUNT from reporting integers as shared. It is set while LRU or LFU
 	// eviction is on.
 	OwnInts atomic.Bool
-	// KeepExpired stops reads from deleting expired keys, during CLIENT PAUSE and restart recovery.
+	// KeepExpired stops reads from deleting expired keys, while the node must not write, as in CLIENT PAUSE.
 	KeepExpired atomic.Bool
 	// ImportMode disables the expiration and eviction of keys and hash fields (import-mode).
 	ImportMode atomic.Bool

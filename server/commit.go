@@ -14,8 +14,6 @@ import (
 // writes that it may reveal. By default that is everything in the stream. A worker lowers that for the commands
 // that it has seen run: a read needs only its own slot, and a command without data needs nothing.
 
-const errNoInSyncReplicas = "NOREPLICAS Not enough in-sync replicas. INFO replication shows what this node waits for."
-
 // maxUncommitted is how many bytes of a client's replies may wait for a commit before its commands stop.
 const maxUncommitted = 16 << 20
 
@@ -48,7 +46,9 @@ func (b *bus) applyCommitRule(v *cluster.View) {
 	b.s.deny(denyMemberWrites, v.IsReplica() && !v.Durability().Async()) // before a demotion ends the rule
 	b.s.aof.SetMember(memberName(v.Durability()))
 	if b.s.repl.Commits.Apply(rule, m != nil && m.WritesDrained()) {
-		b.s.deny(denyInSync, rule.Refuses)
+		if refused := denial(b.s.denials.Load())&denyInSync != 0; refused != rule.Refuses {
+			b.s.freeze(denyInSync, rule.Refuses)
+		}
 		b.s.barrier.advanced()
 	}
 }
@@ -90,8 +90,7 @@ func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
 	if wrote && !wraps && t.Queuing() {
 		n.measure(w.cx.Effects.Size(), w.last, w.s.sinceStart())
 	}
-	keyed := !wraps && len(w.cx.Keys) > 0 && !spec.Blocks && spec.Lock != command.LockScan && spec.Lock != command.LockGate && spec.Roams == nil &&
-		(spec.Links == nil || w.cx.Env.Cluster != nil)
+	keyed := !wraps && len(w.cx.Keys) > 0 && staysInSlots(w.cx.Env, spec)
 	switch {
 	case wrote && keyed:
 		n.exactFor = nil
@@ -102,12 +101,44 @@ func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
 		n.exactFor, n.wroteAll = nil, n.wroteAll || !wraps
 	case !w.s.specs.concernsData(spec):
 	case keyed:
-		for i := range w.cx.Keys {
-			n.offset = max(n.offset, t.LastWrite(uint16(w.cx.Keys[i].Slot)))
-		}
+		n.offset = max(n.offset, lastWriteTo(t, w.cx.Keys))
+	case wraps:
+		n.offset = max(n.offset, t.LastWriteToAll()) // such as FUNCTION LOAD
 	default:
 		n.exactFor = nil
 	}
+}
+
+// noteWatched records that EXEC reveals a write to one of these keys.
+func (n *commitNeeds) noteWatched(t *commit.Tracker, keys []watchedKey) {
+	if !t.Synchronous() {
+		n.exactFor = nil
+		return
+	}
+	for i := range keys {
+		n.offset = max(n.offset, t.LastWrite(uint16(keys[i].slot)))
+	}
+}
+
+// staysInSlots reports whether a command with keys uses only their slots, and only while it holds their locks.
+func staysInSlots(env *command.Env, spec *command.Spec) bool {
+	locksKeys := !spec.Blocks && spec.Lock != command.LockScan && spec.Lock != command.LockGate
+	return locksKeys && spec.Roams == nil && (spec.Links == nil || env.Cluster != nil)
+}
+
+// lastWriteTo is the offset that a read of these keys must wait for.
+func lastWriteTo(t *commit.Tracker, keys []command.Key) int64 {
+	last := int64(commit.Unknown)
+	for i := range keys {
+		last = max(last, t.LastWrite(uint16(keys[i].Slot)))
+	}
+	return last
+}
+
+// knownOffset is what the reply of an offloaded command needs. It is not known if the reply may reveal any write.
+type knownOffset struct {
+	offset int64
+	known  bool
 }
 
 // noteAppended records the offset of the worker's effects for readers of their slots, which are still locked.
@@ -154,7 +185,7 @@ func (w *worker) commitNeeded(c *conn) int64 {
 	case c != nil && w.repl.needs.exactFor == c:
 		return min(w.repl.needs.offset, w.s.repl.Stream.Offset())
 	}
-	return w.s.repl.Stream.Offset()
+	return min(w.s.repl.Commits.LastWriteToAny(), w.s.repl.Stream.Offset())
 }
 
 // lostWrites reports whether the node was demoted after the client's commands began, so that their replies may describe

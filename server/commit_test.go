@@ -162,7 +162,8 @@ func TestMinimumOfInSyncReplicas(t *testing.T) {
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-node-timeout", "200"))
 	require.True(t, writer.closed(), "after two node timeouts")
 	poll.Until(t, func() bool { return denial(p.s.denials.Load())&denyInSync != 0 }, "the refusal")
-	require.Contains(t, p.do("GET", "b"), "-NOREPLICAS")
+	require.Contains(t, p.do("GET", "{a}"), "-NOREPLICAS")
+	require.Equal(t, `$"0"`, p.do("GET", "b"))
 	require.Contains(t, p.do("INFO", "replication"), "not responding: "+r.s.bus.node.View().MyID())
 
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "0"))

@@ -413,7 +413,7 @@ func (w *worker) deliver(m message) {
 	case messageUnthrottle:
 		w.resume(c)
 	case messageReplies:
-		w.replied(c, m.data)
+		w.replied(c, m.data, m.needs)
 	case messageBlocked:
 		if c.block.Load() == m.wait { // otherwise it has been served already
 			c.frozen, c.parked = nil, parkBlocked
@@ -441,7 +441,7 @@ func (w *worker) deliver(m message) {
 }
 
 // replied queues the reply of an offloaded command and resumes the connection.
-func (w *worker) replied(c *conn, reply []byte) {
+func (w *worker) replied(c *conn, reply []byte, needs knownOffset) {
 	c.frozen = nil
 	c.scope.quota.Charge(1, w.tick())
 	c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
@@ -450,8 +450,11 @@ func (w *worker) replied(c *conn, reply []byte) {
 	} else {
 		w.w.Buf = append(w.w.Buf, reply...)
 	}
-	if len(c.later) == 0 && c.lastCmd != nil && !w.s.specs.concernsData(c.lastCmd) {
-		w.repl.needs.exactFor, w.repl.needs.offset = c, commit.Unknown
+	if c.lastCmd != nil && !w.s.specs.concernsData(c.lastCmd) {
+		needs = knownOffset{commit.Unknown, true}
+	}
+	if len(c.later) == 0 && needs.known {
+		w.repl.needs.exactFor, w.repl.needs.offset = c, needs.offset
 	}
 	w.takeLater(c)
 	w.flush(c)

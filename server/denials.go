@@ -79,7 +79,7 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 		return resp.ErrLoading
 	case d&denyRecovering != 0 && disturbsRecovery(spec, c.memoryAccount() != 0) && w.s.recovering():
 		return resp.ErrLoading
-	case d&denyInSync != 0 && w.s.specs.concernsData(spec):
+	case d&denyInSync != 0 && w.s.specs.needsCommit(w.s.repl.Commits, &w.cx, c.multi, w.slots):
 		return errNoInSyncReplicas
 	case d&denyAsyncLoading != 0 && spec.Is(command.NoAsyncLoading):
 		return resp.ErrLoading

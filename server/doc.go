@@ -103,7 +103,7 @@
 // Replication and cluster:
 //
 //	propagate.go     appending writes to the replication stream
-//	barrier.go       holding replies for the AOF and replicas; also held.go, commit.go and commit_reads.go
+//	barrier.go       holding replies for the AOF and replicas; also held.go and commit*.go
 //	repl_*.go        PSYNC, REPLCONF and WAIT; one goroutine reads from a replica, another feeds it
 //	link.go          role changes
 //	apply*.go        the applier

@@ -217,12 +217,13 @@ func (w *worker) evictFor(limit, need int64) {
 
 // mayEvict reports whether maxmemory holds for this node now: a replica leaves
 // it to its primary, paused clients shall find what was there, and what is loaded from
-// a file may yet be deleted by it. Restart recovery must not change the data.
+// a file may yet be deleted by it. Restart recovery must not change the data, and neither must a
+// primary that cannot commit.
 func (s *Server) mayEvict(now int64) bool {
 	if until := s.pause.Until.Load(); until > now {
 		return false
 	}
-	return !s.leavesEviction() && denial(s.denials.Load())&denyLoading == 0 && !s.recovering()
+	return !s.leavesEviction() && denial(s.denials.Load())&(denyLoading|denyInSync) == 0 && !s.recovering()
 }
 
 // leavesEviction reports whether the node is a replica with

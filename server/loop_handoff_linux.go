@@ -28,6 +28,7 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 	next := l.s.pool.exchange(w)
 	next.takeLoopFrom(w)
 	next.w.Buf = slices.Clone(w.w.Buf[:w.mark]) // replies to the client's earlier commands
+	next.repl.needs.exactFor, next.repl.needs.offset = w.repl.needs.exactFor, w.repl.needs.offset
 	l.w, l.mail = next, true
 	l.s.tasks.Add(1)
 	// Events that the round has not read yet are reported again by epoll.
@@ -35,6 +36,7 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 		activity.Command(func() {
 			next.x.Enter()
 			next.flush(c)
+			next.repl.needs.exactFor = nil
 			l.settle(c.tr.(*sock))
 			l.passBarrier()
 			next.x.Leave()

@@ -33,6 +33,8 @@ type message struct {
 	wait *blocking // messageBlocked, messageServed
 	call func()    // messageCall; for messageDrain, it reports that the connection is drained
 	fan  fan       // messageFan
+
+	needs knownOffset // messageReplies
 }
 
 // fan yields the pushes of one message with the clients they are for. It runs

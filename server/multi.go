@@ -161,6 +161,7 @@ func (w *worker) exec(c *conn) {
 		w.w.Error(resp.ErrExecAbort)
 		return
 	case w.s.touched(c, w.cx.Now):
+		w.repl.needs.noteWatched(w.s.repl.Commits, c.watch.keys)
 		w.s.resetTransaction(c)
 		w.w.NullArray()
 		return

@@ -28,10 +28,11 @@ func (p *pause) holds(now int64, spec *command.Spec, c *conn) bool {
 }
 
 // holdExpiry keeps keys whose time has passed: nobody sees them, but they are
-// not removed. Restart recovery keeps them too.
+// not removed. Restart recovery keeps them too, and so does a primary that cannot commit.
 func (s *Server) holdExpiry(on bool) {
+	cannotCommit := denial(s.denials.Load())&denyInSync != 0
 	// The teardown ends all pauses. Deletions after that would reach the AOF, but neither replicas nor the archive.
-	s.env.Settings.KeepExpired.Store(on || s.recovering() || s.ending())
+	s.env.Settings.KeepExpired.Store(on || s.recovering() || cannotCommit || s.ending())
 	s.judgeExpiry()
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/command"
+	"clusternode/internal/commit"
 	"clusternode/internal/fanout"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/proxy"
@@ -185,6 +186,7 @@ func (p *pool) run(c *conn, args [][]byte) {
 	w := p.get()
 	w.w.Buf, w.w.Proto, w.mark = nil, c.Proto, 0
 	w.current = c
+	w.repl.needs.exactFor, w.repl.needs.offset = c, commit.Unknown
 	answer := p.complete(w, c, args, w.execute(c, args), limit)
 	<-limit
 	c.owner.post(answer)
@@ -241,6 +243,7 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 		w.afterReply(c, 0)
 		w.ownPushes()
 		answer = message{kind: messageReplies, c: c, data: w.w.Buf}
+		answer.needs = knownOffset{w.repl.needs.offset, w.repl.needs.exactFor == c}
 		if late {
 			c.Flags |= command.ClientCloseAfterReply
 			answer.data = nil

@@ -72,9 +72,11 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 
 // servedWeight is slots.Table.ServedWeight, or 0 if the node cannot serve all of its slots now.
 func (w *worker) servedWeight() uint64 {
-	const noData = denyLoading | denyAsyncLoading | denyRecovering | denyInSync
+	const noData = denyLoading | denyAsyncLoading | denyRecovering
 	w.tick()
-	if !w.leases() || w.s.Replica() || denial(w.s.denials.Load())&noData != 0 || w.s.slotMoves.holds.All.Load() != nil {
+	denied := denial(w.s.denials.Load())
+	lacksData := denied&noData != 0 || denied.hidesSlots(w.s.repl.Commits)
+	if !w.leases() || w.s.Replica() || lacksData || w.s.slotMoves.holds.All.Load() != nil {
 		return 0
 	}
 	return w.s.table.Load().ServedWeight()

@@ -20,18 +20,18 @@ func (s *Server) beginRecovery() {
 	if s.bus == nil || !s.bus.node.Returning() {
 		return
 	}
-	s.setRecovering(true)
+	s.freeze(denyRecovering, true)
 	s.tasks.Go(func() {
 		if s.awaitRecovery() {
-			s.ks.Gate(func() { s.setRecovering(false) })
+			s.ks.Gate(func() { s.freeze(denyRecovering, false) })
 		}
 	})
 }
 
-// setRecovering switches the freeze on or off, and keeps that of a client pause.
-func (s *Server) setRecovering(on bool) {
+// freeze switches a denial on or off under which keys do not expire, and keeps the freeze of a client pause.
+func (s *Server) freeze(d denial, on bool) {
 	s.pause.Locked(func(paused bool) {
-		s.deny(denyRecovering, on)
+		s.deny(d, on)
 		s.holdExpiry(paused)
 	})
 }

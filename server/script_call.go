@@ -86,6 +86,10 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if r.reject(spec, r.route(spec)) {
 		return nil
 	}
+	if c.scope.denials()&denyInSync != 0 && !r.wrote && w.s.specs.needsCommit(w.s.repl.Commits, &w.cx, nil, nil) {
+		r.reject(spec, errNoInSyncReplicas)
+		return nil
+	}
 	if r.long == nil && w.isLong(c, spec) {
 		w.becomeLong()
 	}

@@ -16,6 +16,10 @@ func (w *worker) serveFanout(c *conn, args [][]byte) {
 		w.reject(c, nil, text)
 		return
 	}
+	if c.scope.denials().hidesSlots(w.s.repl.Commits) { // an answer would wait for a commit, even if it is an error
+		w.reject(c, nil, errNoInSyncReplicas)
+		return
+	}
 	if !c.queries.ofNode { // the connection's owner gets here before a pooled worker does
 		c.queries.ofNode = true
 	}
@@ -41,7 +45,7 @@ func (h fanoutHost) Unavailable() string {
 		return "is loading its data"
 	case denied&denyStale != 0:
 		return "has lost its primary"
-	case denied&denyInSync != 0:
+	case denied.hidesSlots(s.repl.Commits):
 		return "has too few in-sync replicas"
 	case !s.Replica() && s.bus.Leased() <= 0:
 		return "cannot reach a majority of the voters"
@@ -63,6 +67,9 @@ func (h fanoutHost) BeginWrite(x *command.Ctx, spec *command.Spec, slot slots.Sl
 	w.repl.needs.wroteAll = true
 	if scopeOf(x).replays {
 		return false, ""
+	}
+	if scopeOf(x).denials()&denyInSync != 0 {
+		return false, errNoInSyncReplicas
 	}
 	held := h.s.slotMoves.holds.Writes.Load()
 	paused = held != nil && held.Has(slot) || h.s.pause.holds(x.Now, spec, connOf(x))

@@ -28,7 +28,7 @@ type Rule struct {
 	Synchronous bool
 	// Unconfirmed means that the voters have yet to confirm this primary. It commits nothing and feeds no replica.
 	Unconfirmed bool
-	// Refuses means that data commands get NOREPLICAS.
+	// Refuses means that writes get NOREPLICAS, and so do reads unless Tracker.Readable allows them.
 	Refuses bool
 	// Replicas must acknowledge a write. A name identifies one incarnation of a node.
 	Replicas []string
@@ -65,6 +65,7 @@ type Tracker struct {
 	end func() int64 // the stream's offset; constant
 
 	synchronous atomic.Bool
+	confirmed   atomic.Bool // the rule is synchronous, and not Unconfirmed
 	offset      atomic.Int64
 	losses      atomic.Uint32
 	queuing     atomic.Bool
@@ -136,6 +137,10 @@ func (t *Tracker) Synchronous() bool { return t.synchronous.Load() }
 // Offset is the commit offset. Read it after the stream offset that is compared with it, and before Losses.
 func (t *Tracker) Offset() int64 { return t.offset.Load() }
 
+// Readable reports whether a read can be answered while writes are refused. lastWrite is the offset that it must wait
+// for. The reply still passes the barrier, so this only replaces a wait that cannot end by an error.
+func (t *Tracker) Readable(lastWrite int64) bool { return t.confirmed.Load() && lastWrite <= t.Offset() }
+
 // Committed is the part of Offset that the replicas have also applied. Unlike a receipt, it is never inside a
 // transaction. After a demotion, it stays where the node's time as a primary ended.
 func (t *Tracker) Committed() int64 {
@@ -193,6 +198,10 @@ func (t *Tracker) Apply(r Rule, paused bool) bool {
 		t.writes.begin(&t.synchronous, t.end)
 	}
 	t.synchronous.Store(r.Synchronous)
+	t.confirmed.Store(r.Synchronous && !r.Unconfirmed)
+	if r.Refuses != was.Refuses {
+		t.trackLatest(r.Refuses)
+	}
 	end := t.end()
 	if was.Primary && was.open() {
 		t.committed, t.applied = end, end

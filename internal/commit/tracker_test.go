@@ -116,3 +116,31 @@ func TestNoReplicaCatchesUpAtOffsetZero(t *testing.T) {
 	tr.Connect("a").Acknowledge(0)
 	require.Equal(t, []Progress{{Name: "a", Online: true}}, tr.Progress(time.Second))
 }
+
+func TestReadsWhileWritesAreRefused(t *testing.T) {
+	end := int64(100)
+	tr := NewTracker(func() int64 { return end })
+	rule := waitingFor("a")
+	rule.Refuses = true
+	tr.Apply(rule, false)
+	require.False(t, tr.Readable(tr.LastWrite(1)), "a successor does not know which of its data was committed")
+
+	tr.Apply(waitingFor("a"), false)
+	end = 200
+	tr.Wrote(1, 150)
+	tr.Connect("a").Acknowledge(150)
+	require.EqualValues(t, All, tr.LastWriteToAny())
+	tr.Apply(rule, false)
+	require.EqualValues(t, 150, tr.LastWriteToAny(), "without the heartbeats")
+	require.True(t, tr.Readable(tr.LastWriteToAny()))
+
+	tr.Wrote(2, 180) // it began before the refusal
+	require.True(t, tr.Readable(tr.LastWrite(1)))
+	require.False(t, tr.Readable(tr.LastWrite(2)) || tr.Readable(tr.LastWriteToAny()))
+	tr.WroteAll(190)
+	require.False(t, tr.Readable(tr.LastWrite(1)))
+
+	rule.Unconfirmed = true
+	tr.Apply(rule, false)
+	require.False(t, tr.Readable(0))
+}
