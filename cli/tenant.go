@@ -267,7 +267,11 @@ func (r *tenantRun) list() (any, error) {
 		if t.RateLimit > 0 {
 			rate = fmt.Sprint(t.RateLimit, "/s")
 		}
-		rows = append(rows, []string{t.Name, where, strconv.FormatInt(t.Keys, 10), memory, t.Policy, clients, rate})
+		keys := strconv.FormatInt(t.Keys, 10)
+		if !t.Sharded && t.Primary == "" {
+			keys, memory = "?", "?"
+		}
+		rows = append(rows, []string{t.Name, where, keys, memory, t.Policy, clients, rate})
 	}
 	if len(rows) == 0 {
 		r.out.sayf("The cluster has no tenants.")

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"sort"
+	"time"
 
 	"clusternode/internal/commit"
 	"clusternode/internal/region"
@@ -58,6 +59,7 @@ type viewNode struct {
 	primaryIs   int // its index in nodes, -1 if not known; of primaries their own
 	epoch       uint64
 	pfail, fail bool
+	failedAt    int64         // unix ms; valid with fail
 	ranges      []slots.Range // bound slots
 }
 
@@ -141,6 +143,7 @@ func (m *Machine) view() *View {
 	for i, n := range m.order {
 		r := &n.rec
 		v.nodes[i] = n.view(m.doc.standby(n))
+		v.nodes[i].failedAt = m.cfg.wall(n.failAt)
 		if n == m.self {
 			v.self = i
 		}
@@ -322,6 +325,12 @@ func (v *View) Connected(host string, port int) bool {
 func (v *View) Failed(id string) bool {
 	i := v.find(id)
 	return i < 0 || v.nodes[i].pfail || v.nodes[i].fail
+}
+
+// FailedBefore reports whether a node has been marked FAIL since before a time.
+func (v *View) FailedBefore(id string, t time.Time) bool {
+	i := v.find(id)
+	return i >= 0 && v.nodes[i].fail && v.nodes[i].failedAt < t.UnixMilli()
 }
 
 // IsPrimary reports whether a node is a member and no replica.

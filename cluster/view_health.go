@@ -5,12 +5,16 @@ import (
 	"hash/crc32"
 	"slices"
 	"strings"
+
+	"clusternode/slots"
 )
 
 // Condition is what a view tells about the health of its node.
 type Condition struct {
 	// Down says why cluster_state is fail. It is "" if the state is ok, or if no slot is assigned yet.
 	Down string
+	// Uncovered counts the slots without an owner, or with one that has failed, while cluster_state is ok.
+	Uncovered int
 	// Voters counts the primaries with slots.
 	Voters int
 	// Unlinked counts the nodes that are suspected or have failed, except those whose address another node has taken,
@@ -42,6 +46,9 @@ func (v *View) Condition() Condition {
 	if !v.ok && v.size > 0 {
 		c.Down = v.whyDown
 	}
+	if v.ok && v.size > 0 {
+		c.Uncovered = v.uncovered()
+	}
 	if !v.IsReplica() {
 		c.OpenSlots = len(v.migrating) + len(v.importing)
 	}
@@ -56,6 +63,18 @@ func (v *View) Condition() Condition {
 	}
 	c.VotersGone = v.linkedVoters() < v.voters.Quorum
 	return c
+}
+
+func (v *View) uncovered() int {
+	count := slots.Count
+	for i := range v.nodes {
+		if n := &v.nodes[i]; !n.fail {
+			for _, r := range n.ranges {
+				count -= r.Len()
+			}
+		}
+	}
+	return count
 }
 
 // linkedVoters counts this node too if it votes.

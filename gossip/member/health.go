@@ -16,6 +16,7 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	f.Down, f.Unlinked, f.OpenSlots = c.Down, c.Unlinked, c.OpenSlots
 	f.Rival, f.DiskHangs, f.AwaitsPrimary = c.Rival, f.DiskHangs || c.DiskHangs, c.AwaitsPrimary
 	f.Starved = c.Starved
+	f.Uncovered = c.Uncovered
 	f.RecoveryWaitsFor = c.RecoveryWaitsFor
 	f.Voters, f.FixedVoters, f.Witness, f.Layout = len(voting.IDs), voting.layout.Fixed && voting.State != "stopping", b.witness, voting.layout
 	f.Directory, f.PrimaryWentBack = b.directory(), v.RefusesPrimary()

@@ -85,9 +85,19 @@ func (n *Node) send(ctx context.Context, m *message) ([]byte, error) {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case working.Err() != nil:
-		return nil, nodeDown(m.node, "does not respond")
+		return nil, n.unreachable(m.node, "does not respond")
 	}
-	return nil, nodeDown(m.node, "is not reachable: "+errtext.Cause(err))
+	return nil, n.unreachable(m.node, "is not reachable: "+errtext.Cause(err))
+}
+
+// unreachable is nodeDown, but ends the rounds if the node's failover is overdue. Queries that wait for a lost shard
+// would otherwise take all places from those that do not need it.
+func (n *Node) unreachable(id, why string) error {
+	timeout := time.Duration(n.deps.Config.Int("cluster-node-timeout")) * time.Millisecond
+	if n.view().FailedBefore(id, time.Now().Add(-2*timeout)) {
+		return lastReply(nodeDown(id, why))
+	}
+	return nodeDown(id, why)
 }
 
 // whileWorking returns a context that also ends when a node is marked as failing, or this one stops.

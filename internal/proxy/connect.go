@@ -91,7 +91,9 @@ func (s *session) connect(node string) (b *backend, err error) {
 		s.drop(b)
 	}
 	if _, broken := errors.AsType[*brokenError](err); broken {
-		err = &unusableError{reply: "CLUSTERDOWN The proxy cannot reach the owner of the slot: " + err.Error()}
+		// No failover is coming for a lost shard, and waiting would hold up the client's commands for the others.
+		lost := s.routes.view.FailedBefore(node, began.Add(-2*s.limits.NodeTimeout))
+		err = &unusableError{"CLUSTERDOWN The proxy cannot reach the owner of the slot: " + err.Error(), lost}
 	}
 	s.failed = failedDial{node, err, time.Now().Add(max(time.Since(began), minPause/2))}
 	if s.retryUntil.IsZero() {

@@ -182,7 +182,7 @@ var Catalog = []State{
 	{Kind: Paused, Alert: ProblemAlert},
 	{Kind: ShuttingDown, Alert: ProblemAlert},
 	{Kind: ClusterDown, Alert: "ClusternodeClusterDown"},
-	{Kind: Uncovered, Compared: true, Alert: "ClusternodeSlotsFailing"},
+	{Kind: Uncovered, Compared: true, Alert: ProblemAlert},
 	{Kind: OutOfMemory, Alert: ProblemAlert},
 	{Kind: MemoryNearLimit, Warning: true, Alert: "ClusternodeMemoryNearLimit"},
 	{Kind: ExpirationBehind, Warning: true, Alert: WarningAlert},

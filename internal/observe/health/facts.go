@@ -32,6 +32,7 @@ type Facts struct {
 	InSyncReplicas         int
 	WaitsFor               string // what synchronous replication waits for
 	Down                   string // why cluster_state is fail
+	Uncovered              int    // the slots that nobody serves although it is ok
 	ProxyUnreachable       string // the node to which the proxy cannot open a link, and why
 	Rival                  string // a replica whose data this restarted primary cannot compare with its own
 	RecoveryWaitsFor       string // what this restarted primary waits for

@@ -245,6 +245,10 @@ func (f *Facts) judgeCluster(l *findings) {
 		l.add(ClusterDown, "CLUSTER NODES", "replies CLUSTERDOWN because %s. Check its cluster bus connections, and that all nodes have the same cluster-secret. "+
 			"To see which nodes it reaches, run:", f.Down)
 	}
+	if f.Uncovered > 0 {
+		l.add(Uncovered, "", "knows no working primary for %d of the slots. Commands that need them fail. "+
+			"Restart the nodes of that shard, or follow the advice of 'clusternode cluster check'.", f.Uncovered)
+	}
 	if f.OtherPinning != "" {
 		l.add(PinningDiffers, "", "has another cluster-pinned-from than node %s. Restart the node whose value is wrong or missing.", f.OtherPinning)
 	}

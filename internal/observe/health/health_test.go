@@ -54,6 +54,7 @@ var examples = map[Kind]Facts{
 	NoFailover:       {Replica: true, Voters: 2, Link: Link{Up: true}},
 	Credentials:      {RefusesOwnMasterauth: true},
 	ProxyLinkDown:    {ProxyUnreachable: "127.0.0.1:7000 (connection refused)"},
+	Uncovered:        {Uncovered: 1},
 	BusLinkDown:      {Unlinked: 1},
 	OpenSlots:        {OpenSlots: 1},
 	Resharding:       {OpenSlots: 1, MovingKeys: true},
