@@ -10,8 +10,8 @@ import (
 	"clusternode/internal/testing/testrun"
 )
 
-// loseBothReplicas stops the replicas of the first shard, after a write to key 0 that neither has. Then the primary loses
-// its data, and the replicas return.
+// loseBothReplicas stops the replicas of the first shard, after a write to key 0 that neither has. Then the primary
+// loses its data, and the replicas return.
 func (s *sim) loseBothReplicas(whileAlone func()) {
 	p, first, last := s.nodes[0], s.nodes[3], s.nodes[6]
 	s.crash(first.i)
@@ -120,7 +120,9 @@ func TestSimulationPilotWithTwoCopies(t *testing.T) {
 				s.scale(3, 2)
 				s.addPods("abc")
 			}},
-			{"both replicas are down", 10 * time.Second, func() { serveWithout(10*time.Second, s.replicasOf(primary())...) }},
+			{"both replicas are down", 10 * time.Second, func() {
+				serveWithout(10*time.Second, s.replicasOf(primary())...)
+			}},
 			{"two of a shard are down", 10 * time.Second, func() { serveWithout(12*time.Second, primary(), replica()) }},
 			{"scale-in", 0, func() {
 				shards = 2

@@ -18,7 +18,7 @@ var clusterTable = []row{
 	choice("cluster-durability", "async", "async", "sync").shared().
 		extension("With `sync`, a primary replies when its in-sync replicas have the write. See [Synchronous replication](../data/durability.md)."),
 	integer("cluster-min-in-sync-replicas", 0, 0, 31).shared().
-		extension("The number of replicas below which an in-sync set does not shrink. A shard with fewer refuses writes with NOREPLICAS."),
+		extension("The replicas that each write needs. A shard with fewer in sync refuses writes with NOREPLICAS."),
 	integer("cluster-voters", 0, 0, maxInt32).fixed().checked(voterCount).
 		extension("With 3 or 5, that many fixed nodes vote instead of the primaries. It only starts the mode; CLUSTER VOTERS SET changes it. " +
 			"With the autopilot, 5 means 3 while there are fewer than five nodes."),

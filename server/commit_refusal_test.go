@@ -41,7 +41,7 @@ func TestReadsContinueWithoutInSyncReplicas(t *testing.T) {
 			require.Equal(t, ":20000000", p.do("SETRANGE", "{b}large", "19999999", "1"))
 			require.Equal(t, ":2", p.do("HSET", "{b}hash", "stays", "1", "expires", "1"))
 			require.Equal(t, ":1", p.do("PFADD", "{b}hll", "x"))
-			require.NotContains(t, lastReply(p, "MULTI;SET {b}expires 1 PX 100;HPEXPIRE {b}hash 100 FIELDS 1 expires;EXEC"), "-")
+			require.Equal(t, "*[:1]", lastReply(p, "SET {b}expires 1 PX 100;HPEXPIRE {b}hash 100 FIELDS 1 expires"))
 			watcher, subscriber := p.dial(), p.dial()
 			require.Equal(t, "+OK", watcher.do("WATCH", "b"))
 			require.Contains(t, subscriber.do("SUBSCRIBE", "news"), "news")

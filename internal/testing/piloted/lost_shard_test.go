@@ -26,8 +26,8 @@ const (
 	tenantSecret  = "tenant-password-0123456789"
 )
 
-// partialCluster has three shards without replicas, of which the last one is going to be lost. It has the key a, and the
-// others have b and c.
+// partialCluster has three shards without replicas, of which the last one is going to be lost. It has the key a,
+// and the others have b and c.
 type partialCluster struct {
 	t             *testing.T
 	healthy, lost *node
@@ -36,8 +36,9 @@ type partialCluster struct {
 }
 
 func startPartialCluster(t *testing.T) *partialCluster {
-	g := newGroup(t, "--cluster-shards 3 --cluster-replicas 0 --cluster-require-full-coverage no --cluster-databases 16 "+
-		"--cluster-pinned-from 1 --cluster-secret a-secret-of-some-length --masterauth "+adminPassword)
+	g := newGroup(t, "--cluster-shards 3 --cluster-replicas 0 --cluster-require-full-coverage no "+
+		"--cluster-databases 16 --cluster-pinned-from 1 --cluster-secret a-secret-of-some-length "+
+		"--masterauth "+adminPassword)
 	common, proxies := g.args, map[*node]string{}
 	for i := range 3 {
 		port := strconv.Itoa(freePort(t))
@@ -151,7 +152,8 @@ func (c *partialCluster) checkCommands() {
 func (c *partialCluster) awaitFinding() {
 	poll.Contains(c.t, "problem_uncovered_slots:", func() string { return lastReply(c.healthy.Addr, "INFO health") })
 	require.Contains(c.t, lastReply(c.healthy.Addr, "CLUSTER INFO"), "cluster_state:ok")
-	require.Contains(c.t, c.healthy.probe("/metrics"), `redis_health_condition{kind="uncovered-slots",level="problem"} 1`)
+	const series = `redis_health_condition{kind="uncovered-slots",level="problem"} 1`
+	require.Contains(c.t, c.healthy.probe("/metrics"), series)
 	for _, path := range []string{"/healthz", "/readyz"} { // a load balancer must keep the healthy nodes
 		require.Equal(c.t, "200 ok", c.healthy.probe(path))
 	}
