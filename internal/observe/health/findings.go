@@ -169,7 +169,12 @@ func (f *Facts) judgePrimary(l *findings) {
 		}
 	}
 	if len(late) > 0 {
-		l.add(Lagging, "INFO replication", "has writes that a failover could lose: %s. Check the replica's CPU, disk and network, or reduce the write rate. To follow the lag, run:", strings.Join(late, ", and "))
+		risk := "has writes that a failover could lose"
+		if f.Synchronous { // Only a replica with all acknowledged writes is elected.
+			risk = "has a replica that lags"
+		}
+		l.add(Lagging, "INFO replication", "%s: %s. Check the replica's CPU, disk and network, or reduce the write rate. "+
+			"To follow the lag, run:", risk, strings.Join(late, ", and "))
 	}
 }
 

@@ -305,5 +305,6 @@ func (m *month) loseShard() {
 		}
 		return fmt.Errorf("check does not say how to accept the loss: %+v", r)
 	}))
-	m.act(strings.Join(advised[0], " "))
+	repaired := m.act(strings.Join(advised[0], " ") + " || :") // It also reports the lost nodes, while they are members.
+	require.Contains(m, repaired, "becomes the owner")
 }

@@ -30,7 +30,7 @@ var passing = []health.Kind{
 	health.Unreachable, health.Uncovered, health.Disagreement, health.ClusterDown, health.BusLinkDown, health.ProxyLinkDown,
 	health.LinkDown, health.Syncing, health.NotInSync, health.NoReplica, health.SingleCopy, health.Durability,
 	health.Loading, health.Recovering, health.ReplacedNode, health.VoterUnreachable, health.AutopilotWaiting,
-	health.CPUStarved,
+	health.Lagging, health.CPUStarved,
 }
 
 // month is a cluster that follows the production page, and its operator.
