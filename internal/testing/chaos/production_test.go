@@ -294,4 +294,33 @@ func TestProductionPageWithNames(t *testing.T) {
 		_, err = c.Do("SET", strconv.Itoa(i), "x")
 	}
 	require.Regexp(t, `^MOVED \d+ db\d\.cache\.test:6379$`, adminclient.ErrorReply(err))
+
+	requireFinding := func(want string) {
+		output, err := s.shell("clusternode cluster check")
+		require.Error(t, err)
+		require.Contains(t, strings.Join(strings.Fields(output), " "), want)
+	}
+	moved, table := s.hosts[1], s.read("hosts")
+	s.write("hosts", strings.Replace(table, s.addrs[moved], s.addrs[s.hosts[2]], 1))
+	requireFinding("clients fail at its announced address " + moved + ":6379: it leads to the node")
+	s.write("hosts", table+s.addrs[moved]+" other.test\n")
+	s.do(s.admin(moved), "CONFIG", "SET", "cluster-announce-hostname", "other.test")
+	poll.Contains(t, "other.test", func() string { return s.do(s.admin(s.hosts[0]), "CLUSTER", "NODES") })
+	requireFinding("the certificate is not valid for other.test")
+}
+
+// With two replicas, a write needs two copies. A smaller size says how to lower that.
+func TestProductionPageWithTwoReplicas(t *testing.T) {
+	testrun.Tier3(t)
+	t.Parallel()
+	s := newSite(t, 6, "")
+	s.setUp("--replicas 2")
+	lowering := regexp.MustCompile(`CLUSTER CONFIG SET cluster-min-in-sync-replicas 0$`)
+	refusal, err := s.shell("clusternode cluster scale --shards 6 --replicas 0")
+	require.Error(t, err)
+	require.Len(t, remediesIn(refusal, lowering), 1, refusal)
+	warning := s.must("clusternode cluster scale --shards 3 --replicas 1 --dry-run")
+	s.must(strings.Join(remediesIn(warning, lowering)[0], " "))
+	require.NotContains(t, s.must("clusternode cluster scale --shards 3 --replicas 1"), "WARNING")
+	s.awaitHealthy()
 }
