@@ -139,7 +139,9 @@ func (t *Tracker) Offset() int64 { return t.offset.Load() }
 
 // Readable reports whether a read can be answered while writes are refused. lastWrite is the offset that it must wait
 // for. The reply still passes the barrier, so this only replaces a wait that cannot end by an error.
-func (t *Tracker) Readable(lastWrite int64) bool { return t.confirmed.Load() && lastWrite <= t.Offset() }
+func (t *Tracker) Readable(lastWrite int64) bool {
+	return t.confirmed.Load() && lastWrite <= t.Offset()
+}
 
 // Committed is the part of Offset that the replicas have also applied. Unlike a receipt, it is never inside a
 // transaction. After a demotion, it stays where the node's time as a primary ended.
