@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
+	"clusternode/replication"
 )
 
 const (
@@ -59,9 +60,10 @@ func endOfFile(path string, size int64, isSnapshot bool) aof.Place {
 		if at = bytes.LastIndex(tail[:at], []byte(placeAnnotation)); at < 0 {
 			break
 		}
-		if p := lastPlace(tail[at:]); p.ID != "" {
+		if p := lastPlace(tail[at:]); replication.ValidID(p.ID) {
 			return p
 		}
+		tail[at+1] = '-' // the reader skips an unknown annotation
 	}
 	return aof.Place{}
 }

@@ -129,6 +129,7 @@ func TestEndOfDamagedFiles(t *testing.T) {
 		"a torn last command":     {manifest, incr, place + incr + incr[:9], 121},
 		"damage before the place": {manifest, incr, "damage" + place + incr, 121},
 		"damage after the place":  {manifest, incr, place + "damage" + incr, 100 + 52 + 6 + 21},
+		"a damaged place":         {manifest, incr, place + incr + "#REPL:?" + id[1:] + ":121\r\n" + incr, 142},
 		"a place in an old file":  {manifest, place + incr, incr, 142},
 		"a damaged manifest":      {"damage", incr, place + incr, 121},
 		"no place":                {manifest, incr, incr, 0},
