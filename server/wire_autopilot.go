@@ -41,6 +41,7 @@ func (h pilotHost) SetDataAside(dir string) error {
 		return errors.New(v.Reason)
 	}
 	s.followNobodyLocked()
+	hasKeys := !s.ks.Empty() // the AOF of a drained node still has the writes to the slots that it gave away
 	err := s.aof.MoveFiles(dir, func() error {
 		if err := s.snaps.MoveFile(dir); err != nil {
 			return err
@@ -53,7 +54,7 @@ func (h pilotHost) SetDataAside(dir string) error {
 		s.repl.primary.DisconnectReplicas("the node was removed from its cluster")
 		return nil
 	})
-	if err == nil {
+	if err == nil && hasKeys {
 		s.repl.link.Retained().AddForgotten(dir)
 	}
 	return err

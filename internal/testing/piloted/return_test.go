@@ -114,6 +114,13 @@ func TestForgottenNodeKeepsItsFilesAndRejoins(t *testing.T) {
 
 			kept := filepath.Join(n.Dir, "forgotten-"+old)
 			require.Contains(t, n.info("retained_files_dirs"), filepath.Base(kept))
+			if c.restarts {
+				poll.Until(t, func() bool {
+					set, _ := os.ReadFile(filepath.Join(kept, "retained.json")) // it is replaced when the verdict is known
+					return strings.Contains(string(set), `"verdict":"redundant"`)
+				})
+				require.NotContains(t, n.do("INFO health").Str, "data_retained")
+			}
 			conf, err := os.ReadFile(filepath.Join(kept, "nodes.conf"))
 			require.NoError(t, err)
 			require.Contains(t, string(conf), old)
@@ -126,6 +133,25 @@ func TestForgottenNodeKeepsItsFilesAndRejoins(t *testing.T) {
 			n.verify()
 		})
 	}
+}
+
+// Its AOF has commands, like that of a node whose slots were migrated.
+func TestForgottenNodeWithoutKeysRetainsNothing(t *testing.T) {
+	testrun.Tier3(t)
+	t.Parallel()
+	g := newGroup(t, oneShard+"--appendonly yes --cluster-durability sync").add(3)
+	settle(t, 1, g.nodes...)
+	settle(t, 1, g.add(1).nodes...)
+	n := g.withRole("master")
+	n.do("SET k v")
+	n.do("DEL k")
+	old := n.id()
+	n.Crash()
+	g.forget(n, old)
+	require.NoError(t, n.Restart())
+	settle(t, 1, g.nodes...)
+	require.DirExists(t, filepath.Join(n.Dir, "forgotten-"+old))
+	require.NotContains(t, n.do("INFO persistence").Str, "retained")
 }
 
 func TestRemovedNodeStaysOutUntilItRestarts(t *testing.T) {
