@@ -40,6 +40,7 @@ func (h pilotHost) SetDataAside(dir string) error {
 	if v := discard.Decide(discard.Evidence{Path: discard.StartOver, Needed: !s.bus.node.View().Autopilot().Forgotten}); !v.Allows() {
 		return errors.New(v.Reason)
 	}
+	end := s.repl.link.StreamPosition() // before the node gets a replication ID that its shard does not know
 	s.followNobodyLocked()
 	hasKeys := !s.ks.Empty() // the AOF of a drained node still has the writes to the slots that it gave away
 	err := s.aof.MoveFiles(dir, func() error {
@@ -55,7 +56,7 @@ func (h pilotHost) SetDataAside(dir string) error {
 		return nil
 	})
 	if err == nil && hasKeys {
-		s.repl.link.Retained().AddForgotten(dir)
+		s.repl.link.Retained().AddForgotten(dir, end)
 	}
 	return err
 }

@@ -39,7 +39,7 @@ func (f *follower) retainData(newKeys int) error {
 	d := retained.Data{
 		Rank:   retained.Replaced(oldKeys, newKeys),
 		Reason: fmt.Sprintf("a full resynchronization replaced %d keys with %d keys that may not include them", oldKeys, newKeys),
-		End:    l.streamPosition(),
+		End:    l.StreamPosition(),
 	}
 	_, noDump := l.fs.Size(l.cfg.Path("dbfilename"))
 	leftShard := l.leftShard != nil && l.leftShard()
@@ -67,8 +67,8 @@ func (f *follower) retainData(newKeys int) error {
 	return nil
 }
 
-// streamPosition is where the node's data ends, or zero if it is not the result of the replication stream.
-func (l *Link) streamPosition() lineage.Position {
+// StreamPosition is where the node's data ends, or zero if it is not the result of the replication stream.
+func (l *Link) StreamPosition() lineage.Position {
 	if l.Diverged() != "" || l.repl.Strayed.Load() || l.repl.Replaced.Load() || l.verifier.Status().Mismatch {
 		return lineage.Position{}
 	}

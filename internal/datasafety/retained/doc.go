@@ -12,6 +12,6 @@
 //
 // store.go adds sets, space.go limits and deletes them, set.go has the directory, and files.go finds a node's data files.
 // verdict.go compares sets with their shard, and position.go finds where files end in the replication stream.
-// forgotten.go reports the files that a forgotten node has set aside.
+// forgotten.go reports the files that a forgotten or damaged node has set aside.
 // The package uses the operating system directly, because vfs.FS has no hard links.
 package retained

@@ -63,7 +63,7 @@ func readSets(dir string) (sets []*Set) {
 	for _, name := range names {
 		suffix, found := strings.CutPrefix(name, DirName+".")
 		_, err := strconv.ParseUint(suffix, 10, 16) // a longer number, such as a date, is an operator's
-		if numbered := found && err == nil; !numbered && name != DirName && !strings.HasPrefix(name, forgottenPrefix) {
+		if numbered := found && err == nil; !numbered && name != DirName && !wasMoved(name) {
 			continue
 		}
 		if set := readSet(filepath.Join(dir, name)); set != nil {

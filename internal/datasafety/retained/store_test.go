@@ -14,6 +14,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/datasafety/cachefiles"
+	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/redislog"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
@@ -239,8 +240,8 @@ func TestForgottenFilesAreReportedAndNeverDeleted(t *testing.T) {
 	f := open(t, t.TempDir())
 	f.write("forgotten-1/dump.rdb", emptyRDB(t))
 	f.write("forgotten-2/dump.rdb", "data")
-	f.AddForgotten(filepath.Join(f.root, "forgotten-1"))
-	f.AddForgotten(filepath.Join(f.root, "forgotten-2"))
+	f.AddForgotten(filepath.Join(f.root, "forgotten-1"), lineage.Position{})
+	f.AddForgotten(filepath.Join(f.root, "forgotten-2"), lineage.Position{})
 
 	f = open(t, f.root)
 	f.space = func(string) (free, total int64) { return 0, 1000 }

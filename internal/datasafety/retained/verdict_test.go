@@ -114,6 +114,16 @@ func TestRedundantSetsGiveWayFirst(t *testing.T) {
 	require.Equal(t, []string{"ahead", strings.Repeat("x", 80), "newest"}, m.all())
 }
 
+func TestDamagedFilesWarnAfterTheRestart(t *testing.T) {
+	m := openMember(t, t.TempDir())
+	m.write("damaged-1/dump.rdb", "damage")
+	DescribeDamaged(m.cfg, m.log, filepath.Join(m.root, "damaged-1"))
+	m = openMember(t, m.root)
+	m.space = func(string) (free, total int64) { return 0, 1000 }
+	m.wait(2 * lifetime)
+	require.Equal(t, []string{filepath.Join(m.root, "damaged-1")}, m.WarningDirs())
+}
+
 func TestEndOfDamagedFiles(t *testing.T) {
 	const (
 		manifest = "file a.1.incr.aof seq 1 type i\nfile a.2.incr.aof seq 2 type i\n"
@@ -135,11 +145,13 @@ func TestEndOfDamagedFiles(t *testing.T) {
 		"no place":                {manifest, incr, incr, 0},
 	} {
 		m := openMember(t, t.TempDir())
-		m.write("forgotten-1/appendonlydir/appendonly.aof.manifest", c.manifest)
-		m.write("forgotten-1/appendonlydir/a.1.incr.aof", c.first)
-		m.write("forgotten-1/appendonlydir/a.2.incr.aof", c.second)
+		m.write("damaged-1/appendonlydir/appendonly.aof.manifest", c.manifest)
+		m.write("damaged-1/appendonlydir/a.1.incr.aof", c.first)
+		m.write("damaged-1/appendonlydir/a.2.incr.aof", c.second)
+		DescribeDamaged(m.cfg, m.log, filepath.Join(m.root, "damaged-1"))
+		m = openMember(t, m.root)
 		m.shard = m.shard.Continue(lineage.Position{}, lineage.HashID(id), false)
-		m.AddForgotten(filepath.Join(m.root, "forgotten-1"))
+		m.sweep()
 		require.Equal(t, c.offset, m.Current().End.Offset, name)
 		require.Equal(t, c.offset == 0, m.Current().Warns, name)
 	}

@@ -14,6 +14,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/datasafety/damage/aside"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/tlsstate"
 	"clusternode/internal/redislog"
@@ -149,7 +150,8 @@ func (w *waiter) setAside(redundant bool) obstacle {
 		id = "a new ID, because it may have forgotten a vote"
 	}
 	if !redundant {
-		keeps = "Delete that directory when you no longer need its data."
+		keeps = "'clusternode cluster check' warns if they may have writes that the shard lacks."
+		retained.DescribeDamaged(w.Config, w.Log, set)
 	}
 	w.Log.Warning("The cluster serves without this node. Its files have been moved to %s. %s The node rejoins with %s.", set, keeps, id)
 	return obstacle{}
