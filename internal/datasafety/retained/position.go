@@ -6,11 +6,12 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strconv"
 
 	"clusternode/aof"
 	"clusternode/internal/datasafety/lineage"
-	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
+	"clusternode/rdb"
 	"clusternode/replication"
 )
 
@@ -18,6 +19,8 @@ const (
 	placeAnnotation = "#REPL:"
 	// placeWindow is the end of a file that is searched for an annotation. An AOF has one about every MiB.
 	placeWindow = 16 << 20
+	// headerSize is more than the auxiliary fields of an RDB file take.
+	headerSize = 4 << 10
 	// placeTries allows for an annotation that is damaged, or is part of a value.
 	placeTries = 8
 )
@@ -49,8 +52,7 @@ func endOfFile(path string, size int64, isSnapshot bool) aof.Place {
 	}
 	defer file.Close()
 	if isSnapshot {
-		end, _ := snapshot.ReadHeader(file) // it has no ID if the data differs from the stream
-		return aof.Place(end)
+		return endOfSnapshot(file)
 	}
 	tail := make([]byte, min(size, placeWindow))
 	if _, err := file.ReadAt(tail, size-int64(len(tail))); err != nil {
@@ -66,6 +68,20 @@ func endOfFile(path string, size int64, isSnapshot bool) aof.Place {
 		tail[at+1] = '-' // the reader skips an unknown annotation
 	}
 	return aof.Place{}
+}
+
+func endOfSnapshot(file io.Reader) aof.Place {
+	aux := map[string]string{}
+	r := rdb.NewFileReader(io.LimitReader(file, headerSize))
+	r.SetSize(headerSize)
+	for item, err := r.Next(); err == nil && item.Kind == rdb.ItemAux; item, err = r.Next() {
+		aux[string(item.Name)] = string(item.Text)
+	}
+	offset, err := strconv.ParseUint(aux["repl-offset"], 10, 62)
+	if _, differs := aux["clusternode-differs"]; differs || err != nil { // the data is not the result of the stream
+		return aof.Place{}
+	}
+	return aof.Place{ID: aux["repl-id"], Offset: int64(offset)}
 }
 
 // lastPlace returns the place at the end of commands that begin with a place. If one is damaged, all bytes count.

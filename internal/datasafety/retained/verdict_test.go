@@ -1,6 +1,8 @@
 package retained
 
 import (
+	"bytes"
+	"errors"
 	"io"
 	"path/filepath"
 	"strings"
@@ -9,7 +11,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/aof"
 	"clusternode/internal/datasafety/lineage"
+	"clusternode/rdb"
 )
 
 // member is the store of a cluster node whose shard has restarted with the first 100 bytes of replication ID 1.
@@ -122,6 +126,17 @@ func TestDamagedFilesWarnAfterTheRestart(t *testing.T) {
 	m.space = func(string) (free, total int64) { return 0, 1000 }
 	m.wait(2 * lifetime)
 	require.Equal(t, []string{filepath.Join(m.root, "damaged-1")}, m.WarningDirs())
+}
+
+func TestEndOfASnapshot(t *testing.T) {
+	id := strings.Repeat("a", 40)
+	for last, want := range map[string]aof.Place{"ctime": {ID: id, Offset: 100}, "clusternode-differs": {}} {
+		var file bytes.Buffer
+		w := rdb.NewFileWriter(&file, rdb.FileOptions{})
+		aux := []rdb.Aux{{Name: "repl-id", Value: id}, {Name: "repl-offset", Value: "100"}, {Name: last, Value: "1"}}
+		require.NoError(t, errors.Join(w.Header(aux), w.Close()))
+		require.Equal(t, want, endOfSnapshot(&file))
+	}
 }
 
 func TestEndOfDamagedFiles(t *testing.T) {
