@@ -67,7 +67,8 @@ func TestDamageOfNodesConfIsMarked(t *testing.T) {
 		}
 	}
 	typo := strings.Replace(sampleConf, " connected", " connected x", 1)
-	for _, content := range [][]byte{[]byte(typo), withChecksum([]byte(typo)), bytes.Replace(conf, []byte(" connected"), []byte(" connected x"), 1)} {
+	for _, content := range [][]byte{[]byte(typo), withChecksum([]byte(typo)),
+		bytes.Replace(conf, []byte(" connected"), []byte(" connected x"), 1)} {
 		got, err := kind(content)
 		require.Error(t, err)
 		require.Equal(t, damage.None, got, "an edit or a newer format: %q", content)

@@ -23,7 +23,8 @@ func (s *store) loadRaft(saved *cluster.Saved) error {
 		err = saved.LoadRaft(content, exists)
 	}
 	if err != nil {
-		return fmt.Errorf("unrecoverable error: cannot use %s: %w", s.raftPath(), damage.Votes.MarkIf(vfs.Unreadable(err), err))
+		return fmt.Errorf("unrecoverable error: cannot use %s: %w", s.raftPath(),
+			damage.Votes.MarkIf(vfs.Unreadable(err), err))
 	}
 	return nil
 }

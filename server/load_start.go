@@ -94,7 +94,8 @@ func (s *Server) loadDumpAtStart(before func() error) {
 			if err != nil {
 				s.log.Warning("Error reading %s (the file is not changed): %v", filepath.Base(path), err)
 				s.log.Warning("%s", errtext.DamagedDataRemedy)
-				s.fail(snapshot.MarkIfDamaged(f, size, errtext.Wording("Fatal error loading the DB, check server logs. Exiting.")))
+				s.fail(snapshot.MarkIfDamaged(f, size,
+					errtext.Wording("Fatal error loading the DB, check server logs. Exiting.")))
 				return
 			}
 			osproc.DropCache(f)

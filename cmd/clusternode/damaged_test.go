@@ -106,7 +106,8 @@ func TestDamagedNodesRejoin(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	require.Contains(t, s.tool("configure", "--yes", "maxmemory-samples 7"), "maxmemory-samples")
-	for i, c := range [][2]string{{"nodes.conf.raft", "a new ID"}, {"appendonlydir/*.base.rdb", "its ID"}, {"nodes.conf.settings", "its ID"}} {
+	for i, c := range [][2]string{{"nodes.conf.raft", "a new ID"}, {"appendonlydir/*.base.rdb", "its ID"},
+		{"nodes.conf.settings", "its ID"}} {
 		s.stop(i)
 		s.damage(i, c[0])
 		s.start(i).prints("The node rejoins with " + c[1])
@@ -145,15 +146,18 @@ func TestDamagedNodeWaitsForTheCluster(t *testing.T) {
 	systemd, err := net.ListenPacket("unixgram", "@clusternode-damaged-"+probePort)
 	require.NoError(t, err)
 	defer systemd.Close()
-	s.nodes[0] = launch(t, func(c *exec.Cmd) { c.Env = append(os.Environ(), "NOTIFY_SOCKET="+systemd.LocalAddr().String()) },
+	s.nodes[0] = launch(t,
+		func(c *exec.Cmd) { c.Env = append(os.Environ(), "NOTIFY_SOCKET="+systemd.LocalAddr().String()) },
 		s.path(0, "clusternode.conf"), "--metrics-port", probePort, "--supervised", "systemd")
 	s.nodes[0].prints("waiting for a majority of the voters to answer")
 	message := make([]byte, 1024)
 	n, _, err := systemd.ReadFrom(message)
 	require.NoError(t, err)
-	require.Regexp(t, `^STATUS=damaged_files: waiting for a majority.*\nEXTEND_TIMEOUT_USEC=\d+\n$`, string(message[:n]))
+	require.Regexp(t, `^STATUS=damaged_files: waiting for a majority.*\nEXTEND_TIMEOUT_USEC=\d+\n$`,
+		string(message[:n]))
 	systemd.Close() // a full queue would block the node
-	web := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
+	web := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
+		DisableKeepAlives: true}}
 	for path, want := range map[string]int{"/livez": 200, "/readyz": 503, "/healthz": 503, "/metrics": 503} {
 		reply, err := web.Get("https://127.0.0.1:" + probePort + path)
 		require.NoError(t, err)
@@ -197,4 +201,13 @@ func TestOtherFailuresAreNotDamage(t *testing.T) {
 		require.Equal(t, 1, status, output)
 		require.NotContains(t, output, "The autopilot sets", name)
 	}
+}
+
+func TestNodeWithDamagedFilesAsideFoundsNoCluster(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "damaged-20270104T000000.000Z"), 0o700))
+	_, port := serve(t, "--dir", dir, "--cluster-enabled", "yes", "--cluster-autopilot", "yes", "--cluster-shards", "1")
+	c := dial(t, port)
+	poll.Contains(t, "a seed that belongs to a cluster, as no node has", func() string { return c.do("CLUSTER", "AUTOPILOT") })
 }

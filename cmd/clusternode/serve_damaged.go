@@ -63,7 +63,8 @@ func (n *node) setAside(cause error) error {
 	}
 }
 
-// reload reads the configuration again. The previous one has the hooks and the shared settings of the server that failed.
+// reload reads the configuration again. The previous one has the hooks and the shared settings of the server that
+// failed.
 func (n *node) reload(workDir string, args []string, stdin []byte) error {
 	_ = os.Chdir(workDir) // only relative paths need it, and Load reports those
 	cfg := config.New()

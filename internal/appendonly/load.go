@@ -248,7 +248,8 @@ func (l *Load) verify(f aof.File, file vfs.File, size int64, last bool) (aof.Tai
 		if last { // check-aof truncates no other file
 			remedy += " To drop the writes from that offset on, make a backup of your AOF file, then use clusternode check-aof --fix <filename.manifest>."
 		}
-		remedy += " If you have edited the file, or want to load it as it is, use clusternode check-aof --accept-edits <filename.manifest>"
+		remedy += " If you have edited the file, or want to load it as it is, use clusternode check-aof " +
+			"--accept-edits <filename.manifest>"
 		err = errtext.Phrase("Bad file format reading the append only file %s (%v). %s", f.Name, v.Mismatch, remedy)
 		return v.Tail, damage.Data.Mark(err)
 	case v.Mismatch != nil:
@@ -271,7 +272,8 @@ func (l *Load) base(f aof.File, file vfs.File, size int64) (from int64, rest io.
 	isRDB := strings.HasSuffix(f.Name, ".rdb")
 	if !rdb.HasSignature(head[:n]) {
 		if isRDB {
-			err = errtext.Phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature at offset 0. %s",
+			err = errtext.Phrase("Error reading the RDB base file %s, AOF loading aborted: wrong signature at "+
+				"offset 0. %s",
 				f.Name, errtext.DamagedDataRemedy)
 			return 0, nil, snapshot.MarkIfDamaged(file, size, err)
 		}
@@ -340,7 +342,8 @@ func (l *Load) judge(f aof.File, r *aof.Reader, last, torn bool, err error) erro
 		log.Warning("Revert incomplete MULTI/EXEC transaction in AOF file %s", f.Name)
 	}
 	if d.Truncated && !last && l.a.settings.truncated.True() { // Redis truncates the file first; here it stays as it is
-		return damage.Data.Mark(errtext.Phrase("Fatal error: the truncated file is not the last file (%s, at offset %d: %s). %s",
+		return damage.Data.Mark(errtext.Phrase("Fatal error: the truncated file is not the last file (%s, at offset "+
+			"%d: %s). %s",
 			f.Name, d.Offset, d.Reason, errtext.DamagedDataRemedy))
 	}
 	if !d.Truncated {

@@ -6,8 +6,8 @@ import (
 	"io"
 )
 
-// RDBMismatch reports whether an RDB file differs from its checksum, without decoding it. It is false for an intact file
-// of any version, for one without a checksum, and for one that is no RDB file at all.
+// RDBMismatch reports whether an RDB file differs from its checksum, without decoding it. It is false for an intact
+// file of any version, for one without a checksum, and for one that is no RDB file at all.
 func RDBMismatch(f io.ReaderAt, size int64) (bool, error) {
 	var head [5]byte
 	var last [9]byte

@@ -104,7 +104,8 @@ func findDamagedLabel(text []byte, label string) Result {
 	return Result{State: Absent}
 }
 
-// DamagedLabel reports whether a text is intact except for one byte of its label. Verify finds only a flipped bit there.
+// DamagedLabel reports whether a text is intact except for one byte of its label. Verify finds only a flipped bit
+// there.
 func DamagedLabel(text []byte, label string) bool {
 	for at := 0; at+len(label) <= len(text); at++ {
 		if _, ok := OnlyDifference(text[at:at+len(label)], []byte(label)); ok {

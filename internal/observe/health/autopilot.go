@@ -24,8 +24,10 @@ func (a Autopilot) judge(l *findings) {
 			"they would found an empty cluster. Replace once with join in its cluster-autopilot directive, and run:", a.JoinNotRecorded)
 	}
 	if a.Damages > 1 {
-		l.add(RepeatedDamage, "", "has found damaged files at %d starts in the last 7 days, so its disk may be failing. "+
-			"Replace the disk or the host. If the cause was another one, delete the damaged-* directories in its dir.", a.Damages)
+		l.add(RepeatedDamage, "",
+			"has found damaged files at %d starts in the last 7 days, so its disk may be failing. "+
+				"Replace the disk or the host. If the cause was another one, delete the damaged-* directories in its "+
+				"dir.", a.Damages)
 	}
 	if s := a.StaleSeeds; s.Entries != "" {
 		where := "in its configuration file, where they count from its next start"

@@ -12,7 +12,8 @@ import (
 	"clusternode/internal/testing/testrun"
 )
 
-// TestAutopilotDamagedFiles damages each kind of file under load, on a primary and on a replica. The Raft file is a voter's.
+// TestAutopilotDamagedFiles damages each kind of file under load, on a primary and on a replica. The Raft file is a
+// voter's.
 func TestAutopilotDamagedFiles(t *testing.T) {
 	testrun.Tier3(t)
 	t.Parallel()
@@ -36,7 +37,8 @@ func TestAutopilotDamagedFiles(t *testing.T) {
 			victim := -1
 			for pod := range f.pods {
 				votes := strings.Contains(infoField(f.Ask(pod, "INFO", "cluster"), "cluster_voter"), "1")
-				fits := strings.Contains(f.Ask(pod, "INFO", "replication"), role) && (votes || pattern != "nodes.conf.raft")
+				fits := strings.Contains(f.Ask(pod, "INFO", "replication"), role) &&
+					(votes || pattern != "nodes.conf.raft")
 				if fits && (victim < 0 || sets(pod) < sets(victim)) {
 					victim = pod
 				}
@@ -57,7 +59,8 @@ func TestAutopilotDamagedFiles(t *testing.T) {
 				require.Equal(t, "nodes.conf", pattern, "only an address has no checksum")
 				continue
 			}
-			require.Equal(t, strings.HasPrefix(pattern, "nodes.conf"), f.Ask(victim, "CLUSTER", "MYID") != id, "a new ID after %s", pattern)
+			require.Equal(t, strings.HasPrefix(pattern, "nodes.conf"), f.Ask(victim, "CLUSTER", "MYID") != id,
+				"a new ID after %s", pattern)
 		}
 	}
 	t.Logf("none of %d acknowledged writes was lost", w.Check())

@@ -20,8 +20,10 @@ import (
 const manifest = "appendonlydir/appendonly.aof.manifest"
 
 var (
-	dataFiles  = []string{"dump.rdb", "appendonlydir/appendonly.aof.1.base.rdb", "appendonlydir/appendonly.aof.1.incr.aof", manifest}
-	stateFiles = []string{"nodes.conf.settings", "nodes.conf", "nodes.conf.journal", "nodes.conf.raft", "nodes.conf.shared"}
+	dataFiles = []string{"dump.rdb", "appendonlydir/appendonly.aof.1.base.rdb",
+		"appendonlydir/appendonly.aof.1.incr.aof", manifest}
+	stateFiles = []string{"nodes.conf.settings", "nodes.conf", "nodes.conf.journal", "nodes.conf.raft",
+		"nodes.conf.shared"}
 	otherFiles = []string{"nodes.conf.lock", "users.acl", "appendonlydir/appendonly.aof.2.1.incr.aof"}
 
 	errDamage = errors.New("checksum mismatch")
@@ -53,11 +55,13 @@ func present(d *Dir, dir string, names []string) []string {
 func onDisk(string) vfs.FS { return vfs.OS }
 
 func TestMoveKeepsWhatIsNotLost(t *testing.T) {
-	for kind, stays := range map[damage.Kind][]string{damage.Data: stateFiles, damage.Settings: stateFiles[1:], damage.Votes: nil} {
+	for kind, stays := range map[damage.Kind][]string{damage.Data: stateFiles, damage.Settings: stateFiles[1:],
+		damage.Votes: nil} {
 		d := newDir(t, func(path string) vfs.FS { return vfs.NewDisk(path) })
 		set, err := d.Move(kind.Mark(errDamage), true, start)
 		require.NoError(t, err)
-		require.Equal(t, slices.Concat(stays, otherFiles), present(d, d.path, slices.Concat(dataFiles, stateFiles, otherFiles)))
+		require.Equal(t, slices.Concat(stays, otherFiles),
+			present(d, d.path, slices.Concat(dataFiles, stateFiles, otherFiles)))
 		require.Equal(t, dataFiles, present(d, set, dataFiles))
 	}
 }

@@ -125,7 +125,8 @@ func readSelf(cfg *config.Config) self {
 	text, _ := vfs.ReadFile(vfs.OS, cfg.Path("cluster-config-file"), maxConf) // judge asks for more without it
 	s := parseSelf(text)
 	for _, port := range []string{"port", "tls-port"} {
-		if ip := cfg.String("cluster-announce-ip"); ip != "" && cfg.Int("cluster-announce-"+port) == 0 && cfg.Int(port) != 0 {
+		if ip := cfg.String("cluster-announce-ip"); ip != "" && cfg.Int("cluster-announce-"+port) == 0 &&
+			cfg.Int(port) != 0 {
 			s.addresses = append(s.addresses, net.JoinHostPort(ip, strconv.FormatInt(cfg.Int(port), 10)))
 		}
 	}
@@ -138,12 +139,14 @@ func (w *waiter) setAside(redundant bool) obstacle {
 	if count := aside.Recent(dir.List(), time.Now()); count >= maxRecent {
 		return obstacle{
 			fmt.Sprintf("an operator, because it has set damaged files aside %d times in 7 days", count),
-			"Replace its disk. To try this disk again, delete the damaged-* directories in " + w.Config.String("dir") + ".",
+			"Replace its disk. To try this disk again, delete the damaged-* directories in " +
+				w.Config.String("dir") + ".",
 		}
 	}
 	set, err := dir.Move(w.Cause, redundant, time.Now())
 	if err != nil {
-		return obstacle{"a disk on which it can move its files: " + config.Reason(err).Error(), "Free, repair or replace the disk."}
+		return obstacle{"a disk on which it can move its files: " + config.Reason(err).Error(),
+			"Free, repair or replace the disk."}
 	}
 	id, keeps := "its ID", "They are deleted within 7 days."
 	if damage.Of(w.Cause) == damage.Votes {
@@ -153,7 +156,8 @@ func (w *waiter) setAside(redundant bool) obstacle {
 		keeps = "'clusternode cluster check' warns if they may have writes that the shard lacks."
 		retained.DescribeDamaged(w.Config, w.Log, set)
 	}
-	w.Log.Warning("The cluster serves without this node. Its files have been moved to %s. %s The node rejoins with %s.", set, keeps, id)
+	w.Log.Warning("The cluster serves without this node. Its files have been moved to %s. %s The node rejoins with "+
+		"%s.", set, keeps, id)
 	return obstacle{}
 }
 

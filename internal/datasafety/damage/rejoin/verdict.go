@@ -41,8 +41,10 @@ type verdict struct {
 
 const (
 	repairAdvice = "repair the file as the first error says, and restart this node"
-	shardAdvice  = "A failover takes a few seconds. If this lasts, start the shard's other nodes, and follow the advice of " +
-		"'clusternode cluster check'. If this node has the only copy, " + repairAdvice + ". See docs/operate/autopilot.md#damaged-files."
+	shardAdvice  = "A failover takes a few seconds. If this lasts, start the shard's other nodes, and follow the " +
+		"advice of " +
+		"'clusternode cluster check'. If this node has the only copy, " + repairAdvice +
+		". See docs/operate/autopilot.md#damaged-files."
 )
 
 // judge decides whether the node's files can be set aside.
@@ -61,7 +63,8 @@ func (s self) judge(answers []answer, refusal string) verdict {
 			"Start the other members, or list them in cluster-seeds and restart this node. Or " + repairAdvice + "."}}
 	default:
 		return verdict{obstacle: obstacle{"a majority of the voters to answer",
-			"Start the other nodes, and check cluster-seeds and the network. If they are lost or damaged too, " + repairAdvice + "."}}
+			"Start the other nodes, and check cluster-seeds and the network. If they are lost or damaged too, " +
+				repairAdvice + "."}}
 	}
 	var result verdict
 	confirmed := 0

@@ -20,10 +20,12 @@ func ids(names string) (all []string) {
 	return all
 }
 
-// world has the shards "a b" and "c d", and the spare e. The voters are a, c and d. A row is "NAME FLAGS PRIMARY SLOTS".
+// world has the shards "a b" and "c d", and the spare e. The voters are a, c and d. A row is "NAME FLAGS PRIMARY
+// SLOTS".
 func world(t *testing.T, answering string, changes ...string) (answers []answer) {
 	rows := map[byte]string{}
-	for _, row := range append([]string{"a master - 0-99", "b slave a", "c master - 100-16383", "d slave c", "e master -"}, changes...) {
+	for _, row := range append([]string{"a master - 0-99", "b slave a", "c master - 100-16383", "d slave c",
+		"e master -"}, changes...) {
 		rows[row[0]] = row
 	}
 	var text string
@@ -32,7 +34,8 @@ func world(t *testing.T, answering string, changes ...string) (answers []answer)
 		if words[2] != "-" {
 			words[2] = id(rune(words[2][0]))
 		}
-		text += fmt.Sprintf("%s 10.0.0.%d:1@2 %s %s 0 0 1 connected %s\n", id(rune(name)), name, words[1], words[2], strings.Join(words[3:], " "))
+		text += fmt.Sprintf("%s 10.0.0.%d:1@2 %s %s 0 0 1 connected %s\n", id(rune(name)), name, words[1],
+			words[2], strings.Join(words[3:], " "))
 	}
 	nodes, err := topology.ParseNodes(text)
 	require.NoError(t, err)
@@ -45,7 +48,8 @@ func world(t *testing.T, answering string, changes ...string) (answers []answer)
 
 func TestVerdict(t *testing.T) {
 	member := func(name rune) self {
-		return self{id: id(name), known: slices.DeleteFunc(ids("abcde"), func(other string) bool { return other == id(name) })}
+		return self{id: id(name),
+			known: slices.DeleteFunc(ids("abcde"), func(other string) bool { return other == id(name) })}
 	}
 	recovering, split := world(t, "acd"), world(t, "bcd", "a master,fail -", "b master - 0-99")
 	recovering[0].serving = false
@@ -86,7 +90,8 @@ func TestVerdict(t *testing.T) {
 }
 
 func TestParseSelf(t *testing.T) {
-	conf := id('a') + " 10.0.0.1:1@2 master - 0\n" + id('b') + " 10.0.0.2:1@2 myself,slave " + id('a') + "\nvars currentEpoch 1\n"
+	conf := id('a') + " 10.0.0.1:1@2 master - 0\n" + id('b') + " 10.0.0.2:1@2 myself,slave " + id('a') +
+		"\nvars currentEpoch 1\n"
 	require.Equal(t, self{id: id('b'), known: ids("a")}, parseSelf([]byte(conf)))
 	require.Zero(t, parseSelf(make([]byte, 100)))
 }
