@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -33,7 +34,7 @@ func newSite(t *testing.T, options ...string) *site {
 	args := append([]string{"init", "--out", s.dir, "--shards", "1", "--replicas", "2"}, options...)
 	args = append(args, "--set", "proxy-tls-port 0", "--set", "metrics-port 0", "--set", "dashboard-port 0")
 	for i := range s.nodes {
-		args = append(args, "127.0.0.1:"+strconv.Itoa(s.port+i))
+		args = append(args, s.address(i))
 	}
 	status, output := run(t, args...)
 	require.Zero(t, status, output)
@@ -43,6 +44,8 @@ func newSite(t *testing.T, options ...string) *site {
 	s.awaitClean()
 	return s
 }
+
+func (s *site) address(i int) string { return "127.0.0.1:" + strconv.Itoa(s.port+i) }
 
 func (s *site) path(i int, name string) string {
 	return filepath.Join(s.dir, "127.0.0.1-"+strconv.Itoa(s.port+i), name)
@@ -60,6 +63,12 @@ func (s *site) stop(i int) {
 
 func (s *site) tool(args ...string) string {
 	_, output := run(s.t, append(append([]string{"cluster"}, args...), "--profile="+filepath.Join(s.dir, "profile"))...)
+	return output
+}
+
+func (s *site) call(i int, command ...string) string {
+	profile := "--profile=" + filepath.Join(s.dir, "profile")
+	_, output := run(s.t, append([]string{"cluster", "call", profile, "--one-node", s.address(i)}, command...)...)
 	return output
 }
 
@@ -182,6 +191,25 @@ func TestDamagedNodeWaitsForTheCluster(t *testing.T) {
 	s.awaitClean()
 }
 
+func TestPrimaryStopsAfterItsReplicasHaveResynchronized(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	s := newSite(t, "--set", "repl-diskless-sync-delay 3", "--set", "cluster-min-in-sync-replicas 0")
+	primary := slices.IndexFunc([]int{0, 1, 2}, func(i int) bool {
+		return strings.Contains(s.call(i, "INFO", "replication"), "role:master")
+	})
+	require.Contains(t, s.call(primary, "SET", "key", "value"), "OK") // an empty primary does not delay its snapshot
+	replica, voter := (primary+1)%len(s.nodes), (primary+2)%len(s.nodes)
+	s.stop(voter)
+	s.start(voter, "--masterauth", "wrong").prints("Ready to accept") // it cannot synchronize
+	s.stop(replica)
+	s.damage(replica, "appendonlydir/*.manifest")
+	s.start(replica).prints("Ready to accept")
+	s.stop(primary)
+	require.Contains(t, s.nodes[primary].output(), "Waiting for a replica to synchronize")
+	require.Contains(t, s.nodes[primary].output(), "Failover completed")
+}
+
 func TestOtherFailuresAreNotDamage(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
@@ -209,5 +237,5 @@ func TestNodeWithDamagedFilesAsideFoundsNoCluster(t *testing.T) {
 	require.NoError(t, os.Mkdir(filepath.Join(dir, "damaged-20270104T000000.000Z"), 0o700))
 	_, port := serve(t, "--dir", dir, "--cluster-enabled", "yes", "--cluster-autopilot", "yes", "--cluster-shards", "1")
 	c := dial(t, port)
-	poll.Contains(t, "a seed that belongs to a cluster, as no node has", func() string { return c.do("CLUSTER", "AUTOPILOT") })
+	poll.Contains(t, "as no node has cluster-autopilot yes", func() string { return c.do("CLUSTER", "AUTOPILOT") })
 }

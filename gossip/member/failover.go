@@ -88,7 +88,33 @@ func (b *Member) await(p cluster.Position) {
 // be stopping. Without it the others would have to notice. It reports false if abort came first.
 // It does nothing without auto-failover-on-shutdown.
 func (b *Member) HandOver(abort <-chan struct{}) bool {
-	return !b.handsOver.True() || b.FailOver(abort)
+	return !b.handsOver.True() || b.awaitInSyncReplica(abort) && b.FailOver(abort)
+}
+
+// awaitInSyncReplica lets a replica finish its resynchronization, for shutdown-timeout at most, if this node has the only
+// copy of a synchronous shard under the autopilot. Otherwise the shard would be down until this node returns with its
+// files. It reports false if abort came first.
+func (b *Member) awaitInSyncReplica(abort <-chan struct{}) bool {
+	began, limit := time.Now(), time.Duration(b.cfg.Int("shutdown-timeout"))*time.Second
+	for logged := false; b.piloted() && b.OwnsSlots() && time.Since(began) < limit; logged = true {
+		v := b.node.View()
+		onlyCopy := v.Durability().Mode == "sync" && len(v.Durability().Replicas) == 0
+		connected := b.host.Replicas() > 0 || time.Since(began) < awaitReconnect
+		if c := v.Condition(); !onlyCopy || !connected || c.LinkedReplicas == 0 || c.VotersGone {
+			break
+		}
+		if !logged {
+			b.log.Notice("Waiting for a replica to synchronize, so that it can take over.")
+		}
+		select {
+		case <-time.After(10 * awaitEvery):
+		case <-abort:
+			return false
+		case <-b.stopping:
+			return true
+		}
+	}
+	return true
 }
 
 // FailOver is HandOver regardless of auto-failover-on-shutdown.

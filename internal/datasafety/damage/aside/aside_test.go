@@ -13,6 +13,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/datasafety/damage"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/redislog"
 	"clusternode/internal/vfs"
 )
@@ -64,6 +65,14 @@ func TestMoveKeepsWhatIsNotLost(t *testing.T) {
 			present(d, d.path, slices.Concat(dataFiles, stateFiles, otherFiles)))
 		require.Equal(t, dataFiles, present(d, set, dataFiles))
 	}
+}
+
+func TestMoveTakesTheImportLog(t *testing.T) {
+	d, name := newDir(t, onDisk), "dump.rdb"+retained.ImportLogSuffix
+	require.NoError(t, os.Mkdir(filepath.Join(d.path, name), 0o700))
+	set, err := d.Move(damage.Data.Mark(errDamage), true, start)
+	require.NoError(t, err)
+	require.DirExists(t, filepath.Join(set, name))
 }
 
 func TestPowerFailureAfterEachStep(t *testing.T) {

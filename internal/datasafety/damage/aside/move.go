@@ -12,7 +12,6 @@ import (
 
 	"clusternode/aof"
 	"clusternode/internal/datasafety/damage"
-	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/vfs"
 )
 
@@ -81,7 +80,7 @@ func (d *Dir) files(kind damage.Kind) (files []file, err error) {
 			}
 		}
 	}
-	add(dump + retained.ImportLogSuffix)
+	add(dump + ".import-log")
 	if d.cfg.String("dbfilename") != "" {
 		add(dump)
 	}

@@ -42,8 +42,7 @@ type verdict struct {
 const (
 	repairAdvice = "repair the file as the first error says, and restart this node"
 	shardAdvice  = "A failover takes a few seconds. If this lasts, start the shard's other nodes, and follow the " +
-		"advice of " +
-		"'clusternode cluster check'. If this node has the only copy, " + repairAdvice +
+		"advice of 'clusternode cluster check'. If this node has the only copy, " + repairAdvice +
 		". See docs/operate/autopilot.md#damaged-files."
 )
 
