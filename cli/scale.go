@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"clusternode/internal/admin/scale"
-	"clusternode/internal/admin/setup"
 	"clusternode/internal/admin/topology"
 )
 
@@ -104,11 +103,17 @@ func runScale(s *session) (any, error) {
 			return nil, err
 		}
 	}
-	members := c.Members() // A node that is down may be forgotten at once.
 	if err := c.Commit(plan); err != nil {
 		return nil, err
 	}
-	s.updateProfile(setup.Roster{Lines: members.Peers, Names: members.Names, Retiring: plan.To.Retiring})
+	if p := s.o.loaded; p != nil && (p.choseAddress() || slices.Contains(p.addrs(), s.args[0])) {
+		switch changed, err := plan.UpdateProfile(p.path); {
+		case changed && err != nil: // The goal has been set, so the command goes on.
+			s.out.warning(fmt.Sprintf("The nodes of the profile %s are outdated, and it cannot be changed: %v", p.path, err))
+		case changed:
+			s.out.sayf("Updated the nodes of the profile %s.", p.path)
+		}
+	}
 	if result.Goal = c.Status().Goal; wait {
 		began := time.Now()
 		err = c.Await(limit, func(text string) { s.out.sayf("[%v] %s", time.Since(began).Round(time.Second), text) })
@@ -131,19 +136,6 @@ func runScale(s *session) (any, error) {
 		s.out.okf("The cluster has %s.", now.Goal)
 	}
 	return result, err
-}
-
-// updateProfile only warns of a failure, because the goal has been set.
-func (s *session) updateProfile(members setup.Roster) {
-	if !s.o.loaded.choseAddress() && (s.o.loaded == nil || !slices.Contains(s.o.loaded.addrs(), s.args[0])) {
-		return
-	}
-	switch changed, err := members.UpdateProfile(s.o.profile); {
-	case changed && err != nil:
-		s.out.warning(fmt.Sprintf("The nodes of the profile %s are outdated, and it cannot be changed: %v", s.o.profile, err))
-	case changed:
-		s.out.sayf("Updated the nodes of the profile %s.", s.o.profile)
-	}
 }
 
 // describeRetired says which of the retiring nodes can be stopped.

@@ -123,7 +123,7 @@ func (ap *pilot) tick() {
 		return
 	}
 	ap.announceCondition()
-	ap.noteAddresses()
+	ap.addresses.note(ap.now, ap.order, ap.doc.pilot.former)
 	ap.endDismissal()
 	ap.tickFormation()
 	ap.tickRecovery()
@@ -240,7 +240,7 @@ func (ap *pilot) unwantedVoters() []string {
 // restore restarts the timers of the saved step and goal, and notes the saved addresses.
 func (ap *pilot) restore() {
 	ap.began, ap.goalAt = ap.now, ap.now
-	ap.noteAddresses()
+	ap.addresses.note(ap.now, ap.order, ap.doc.pilot.former)
 }
 
 func (ap *pilot) reset() { ap.pilotState = pilotState{usage: ap.usage} }

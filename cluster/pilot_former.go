@@ -65,14 +65,14 @@ type addressNotes struct {
 	next    time.Duration
 }
 
-func (ap *pilot) noteAddresses() {
-	a := &ap.addresses
-	if ap.now < a.next {
+// note finds the addresses that have gone since its last call. recorded are those that the document has.
+func (a *addressNotes) note(now time.Duration, members []*node, recorded formerAddresses) {
+	if now < a.next {
 		return
 	}
 	before := a.present
-	a.present, a.next = map[uint64]bool{}, ap.now+noteAddressesEvery
-	for _, n := range ap.order {
+	a.present, a.next = map[uint64]bool{}, now+noteAddressesEvery
+	for _, n := range members {
 		for _, host := range [...]string{n.rec.announcedHost(), n.rec.Hostname} {
 			for _, port := range [...]int{n.rec.Port, n.rec.TLSPort} {
 				if host != "" && port != 0 {
@@ -82,7 +82,7 @@ func (ap *pilot) noteAddresses() {
 		}
 	}
 	maps.DeleteFunc(before, func(hash uint64, _ bool) bool { return a.present[hash] })
-	a.gone = a.gone.with(slices.Sorted(maps.Keys(before))).without(ap.doc.pilot.former)
+	a.gone = a.gone.with(slices.Sorted(maps.Keys(before))).without(recorded)
 }
 
 // WasMember reports whether a member has had this client address, and has given it up or left. Another may have it now.

@@ -10,13 +10,14 @@ func (c *Config) replaceAfter() time.Duration { return max(4*c.NodeTimeout, 30*t
 
 // seats returns how many voters the cluster aims at. With the autopilot, five become three while fewer than five members
 // could keep a vote, so that the size can change without a change of the voters.
-func (fv *fixedVoters) seats(wanted int) int {
-	if wanted <= minVoters || !fv.doc.pilot.on && !fv.pilot.wantsVoters() {
+func (d *document) seats(wanted int, members []*node) int {
+	lacksPilot := func(n *node) bool { return n.rec.pilot.Mode == AutopilotOff }
+	if wanted <= minVoters || !d.pilot.on && slices.ContainsFunc(members, lacksPilot) {
 		return wanted
 	}
 	staying := 0
-	for _, n := range fv.order {
-		if fv.doc.regions.MayVote(n.rec.region.Name) && !fv.doc.retires(n) {
+	for _, n := range members {
+		if d.regions.MayVote(n.rec.region.Name) && !d.retires(n) {
 			staying++
 		}
 	}
@@ -101,7 +102,7 @@ func (fv *fixedVoters) nextVoters() *document {
 // has an even length meanwhile, and needs the same majority as before.
 func (fv *fixedVoters) renewSeat(best []string) []string {
 	current := fv.doc.voters.nodes()
-	if len(current)%2 == 0 && len(best) < len(current) && len(current) < fv.seats(fv.doc.wanted) {
+	if len(current)%2 == 0 && len(best) < len(current) && len(current) < fv.doc.seats(fv.doc.wanted, fv.order) {
 		best = current
 	}
 	at := slices.IndexFunc(best, func(id string) bool {
@@ -134,7 +135,7 @@ func (fv *fixedVoters) spent(id string, excluded []string) bool {
 
 // chooseVoters returns the best list that the present one can become. Its length is odd, and at most wanted.
 func (fv *fixedVoters) chooseVoters(wanted int, excluded []string) []string {
-	wanted = fv.seats(wanted)
+	wanted = fv.doc.seats(wanted, fv.order)
 	var list, spent, free, elsewhere []string
 	current := fv.doc.lists()[0]
 	for _, id := range current.nodes() {

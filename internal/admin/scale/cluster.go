@@ -67,9 +67,6 @@ func (c *Cluster) Status() topology.Autopilot {
 	return a
 }
 
-// Members is the last reply about the members.
-func (c *Cluster) Members() topology.Node { return *c.node }
-
 func (c *Cluster) refresh() error {
 	if err := c.node.Refresh(); err != nil {
 		return err

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/setup"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/resp"
@@ -29,7 +30,13 @@ type Plan struct {
 	WaitsFor string // after the last step
 	Warning  string // about the new size, or ""
 
-	args []string // of CLUSTER AUTOPILOT SCALE
+	args    []string     // of CLUSTER AUTOPILOT SCALE
+	members setup.Roster // before the commit, after which a node that is down may be forgotten at once
+}
+
+// UpdateProfile drops the nodes that retire from a profile, and reports whether that is a change.
+func (p *Plan) UpdateProfile(path string) (changed bool, err error) {
+	return p.members.UpdateProfile(path)
 }
 
 // Step is one step of the autopilot, or all migrations between two nodes.
@@ -102,6 +109,7 @@ func (c *Cluster) Plan(r Request) (*Plan, error) {
 	}
 	preview := topology.AutopilotOfReply(reply)
 	p.To, p.WaitsFor, p.Steps = preview.Goal, preview.WaitsFor, parseSteps(reply)
+	p.members = setup.Roster{Lines: c.node.Peers, Names: c.node.Names, Retiring: p.To.Retiring}
 	return p, c.judgeCopies(p)
 }
 

@@ -57,7 +57,7 @@ func (v *View) endpoints() map[string]string {
 
 // tryEndpoint returns what fails, with the remedy.
 func (s *Access) tryEndpoint(n *Node, endpoint string) error {
-	const advice = "Correct the DNS name, or the node's cluster-announce directives."
+	const advice = "Correct the DNS name, or the node's cluster-announce-hostname or cluster-announce-ip."
 	conn := n.Conn
 	if endpoint != n.Addr {
 		var err error

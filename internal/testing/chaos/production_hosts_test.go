@@ -43,7 +43,7 @@ until grep -q 'Ready to accept' "$ROOT/log"; do kill -0 $! || { cat "$ROOT/log";
 type site struct {
 	*testing.T
 	dir     string
-	domain  string // of the hosts' names, if they have any
+	domain  string            // of the hosts' names, if they have any
 	hosts   []string          // as the operator names them; 10.0.0.1 of the page is the first
 	addrs   map[string]string // their IP addresses
 	replace []string          // pairs of the page's words and what stands for them
