@@ -188,7 +188,7 @@ func TestRestartRightAfterAPromotion(t *testing.T) {
 				winner = old
 			}
 			h.expectServes(winner)
-			h.until(time.Second, "the heir to know the winner", func() bool { return heir.m.self.primary() == (winner == heir) })
+			h.until(time.Second, "its new role", func() bool { return heir.m.self.primary() == (winner == heir) })
 			require.NotContains(t, string(heir.m.conf()), "node-promoted")
 		})
 	}

@@ -84,7 +84,8 @@ func (s *initShard) awaitPrimary(replicas int) (primary int) {
 	poll.Until(s.T, func() bool {
 		primary = (primary + 1) % len(s.nodes)
 		info := s.call(primary, "INFO replication")
-		return strings.Contains(info, "role:master") && strings.Contains(info, fmt.Sprint("in_sync_replicas:", replicas)) &&
+		return strings.Contains(info, "role:master") &&
+			strings.Contains(info, fmt.Sprint("in_sync_replicas:", replicas)) &&
 			strings.Contains(s.call(primary, "SET probe 1"), "OK")
 	})
 	return primary

@@ -29,8 +29,8 @@ type Lineage string
 type span struct {
 	id  uint32
 	end int64 // up to this offset, the primary's data is the same as that of the ID
-	// complete means that no write after end was acknowledged. For an endless span it means that each member of the in-sync
-	// set has every acknowledged write.
+	// complete means that no write after end was acknowledged. For an endless span it means that each member of the
+	// in-sync set has every acknowledged write.
 	complete bool
 }
 
@@ -45,7 +45,8 @@ func Parse(b []byte) (Lineage, bool) {
 
 func (l Lineage) spans() (spans []span) {
 	for b := range slices.Chunk([]byte(l), spanBytes) {
-		spans = append(spans, span{binary.BigEndian.Uint32(b), int64(binary.BigEndian.Uint64(b[4:]) & endless), b[12] == 1})
+		end := int64(binary.BigEndian.Uint64(b[4:]) & endless)
+		spans = append(spans, span{binary.BigEndian.Uint32(b), end, b[12] == 1})
 	}
 	return spans
 }
@@ -70,8 +71,8 @@ func (l Lineage) Doubt() Lineage {
 	return encode(spans)
 }
 
-// Continue returns the lineage of a primary that begins the replication ID next with the data at from. member means that
-// it was elected from the in-sync set. Otherwise, as after a restart, acknowledged writes may be gone.
+// Continue returns the lineage of a primary that begins the replication ID next with the data at from. member means
+// that it was elected from the in-sync set. Otherwise, as after a restart, acknowledged writes may be gone.
 func (l Lineage) Continue(from Position, next uint32, member bool) Lineage {
 	spans := slices.DeleteFunc(l.spans(), func(s span) bool { return s.id == next })
 	at := slices.IndexFunc(spans, func(s span) bool { return s.id == from.ID })
@@ -86,7 +87,8 @@ func (l Lineage) Continue(from Position, next uint32, member bool) Lineage {
 		if i == at {
 			end = from.Offset
 		}
-		// Writes that the previous primary lacked will be acknowledged now, and any ID that branched off there may have them.
+		// Writes that the previous primary lacked will be acknowledged now, and any ID that branched off there may have
+		// them.
 		revived := from.Offset > common && s.end == common && i != at
 		s.complete = s.complete && (hasAll || end >= s.end) && !revived
 		s.end = end
@@ -110,7 +112,8 @@ const (
 // Finding is the result of comparing a copy with a lineage.
 type Finding struct {
 	Verdict Verdict `json:"verdict,omitempty"`
-	// Shared is the offset up to which the shard has the writes of a copy that is Ahead. It is 0 if the shard's data is unrelated.
+	// Shared is the offset up to which the shard has the writes of a copy that is Ahead. It is 0 if the shard's data is
+	// unrelated.
 	Shared int64 `json:"shared,omitempty"`
 }
 

@@ -13,8 +13,8 @@ import (
 	"clusternode/internal/vfs"
 )
 
-// A node that starts over, or whose files are damaged, moves them to a directory of their own. The store reports that like
-// a set. It deletes it only if it is expendable and the space is needed.
+// A node that starts over, or whose files are damaged, moves them to a directory of their own. The store reports that
+// like a set. It deletes it only if it is expendable and the space is needed.
 
 // Permanent reports whether the files stay when the set expires.
 func (set *Set) Permanent() bool { return wasMoved(filepath.Base(set.Dir)) }

@@ -178,7 +178,8 @@ func (s *Store) sweep() {
 			s.delete(set, "they have expired")
 		}
 	}
-	sets := slices.DeleteFunc(slices.Clone(s.Sets()), func(set *Set) bool { return set.Permanent() && !set.Expendable() })
+	stays := func(set *Set) bool { return set.Permanent() && !set.Expendable() }
+	sets := slices.DeleteFunc(slices.Clone(s.Sets()), stays)
 	if len(s.Sets()) < before {
 		return
 	}

@@ -110,7 +110,8 @@ func (s *Store) Health() (sets []health.RetainedSet) {
 	return sets
 }
 
-// Dismiss ends the warning about the set with this directory name. Its files stay for another day, in case that was a mistake.
+// Dismiss ends the warning about the set with this directory name. Its files stay for another day, in case that was a
+// mistake.
 func (s *Store) Dismiss(name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

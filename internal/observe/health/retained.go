@@ -59,8 +59,8 @@ func (r Retained) judge(l *findings) {
 	if earlier := len(r.Sets) - 1; earlier > 0 {
 		text += " The node also has " + errtext.Count(earlier, "earlier set") + "."
 	}
-	l.add(DataRetained, "", "has retained data that may be the last copy. %s "+
-		"A restore adds the keys that are missing, including those that were deleted since, and changes no existing key.", text)
+	l.add(DataRetained, "", "has retained data that may be the last copy. %s A restore adds the keys that are "+
+		"missing, including those that were deleted since, and changes no existing key.", text)
 }
 
 // pathEscaper encodes the characters that have a meaning in INFO.
