@@ -173,21 +173,22 @@ func (m *month) emptyDisk() {
 	m.start(host)
 }
 
+// damageByte spares the hosts that had a damage before, because check would then rightly warn of a failing disk.
 func (m *month) damageByte() {
-	host := m.anyHost()
-	m.kill(host)
-	paths := []string{m.incrementalAOF(host), m.dataDir(host) + "/nodes.conf", m.dataDir(host) + "/nodes.conf.raft"}
-	paths = slices.DeleteFunc(paths, func(path string) bool {
-		info, err := os.Stat(path)
-		return err != nil || info.Size() == 0
-	})
-	path := paths[m.rand.IntN(len(paths))]
-	content, err := os.ReadFile(path)
-	require.NoError(m, err)
-	at := m.rand.IntN(len(content))
-	m.Logf("byte %d of %d in %s", at, len(content), path)
-	content[at] ^= 0xff
-	require.NoError(m, os.WriteFile(path, content, 0o600))
+	lacks := func(host, pattern string) bool {
+		found, _ := filepath.Glob(filepath.Join(m.dataDir(host), pattern)) // The patterns are valid.
+		return len(found) == 0
+	}
+	hosts := slices.DeleteFunc(slices.Clone(m.members), func(host string) bool { return !lacks(host, "damaged-*") })
+	if len(hosts) == 0 {
+		return
+	}
+	host := hosts[m.rand.IntN(len(hosts))]
+	m.end(host, syscall.SIGTERM)
+	targets := slices.DeleteFunc(slices.Clone(DamageTargets), func(pattern string) bool { return lacks(host, pattern) })
+	target := targets[m.rand.IntN(len(targets))]
+	m.Logf("%s of %s is damaged", target, host)
+	require.NoError(m, DamageFile(m.dataDir(host), target))
 	m.start(host)
 }
 
