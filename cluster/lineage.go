@@ -107,6 +107,9 @@ func (t *lineageTracker) track(self *node, d *Data, recovering bool, voters uint
 	return changed
 }
 
+// HistoryOf is the name of a replication ID in Data and Position. It is 0 for "".
+func HistoryOf(replID string) uint32 { return lineage.HashID(replID) }
+
 // JudgeCopy says whether a copy of some shard's data has anything that the shard lacks. settled means that every slot
 // is served, so that no other answer is to be expected.
 func (v *View) JudgeCopy(p lineage.Position) (f lineage.Finding, settled bool) {

@@ -8,7 +8,6 @@ import (
 	"clusternode/cluster"
 	"clusternode/gossip"
 	"clusternode/gossip/member"
-	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/netx/pausing"
 	"clusternode/slots"
@@ -51,7 +50,7 @@ func (s *Server) openBus() (err error) {
 	s.bus, s.env.Cluster = b, b.node
 	sets := s.repl.link.Retained()
 	s.env.DismissRetained = sets.Dismiss
-	sets.SetJudge(func(p lineage.Position) (lineage.Finding, bool) { return b.node.View().JudgeCopy(p) })
+	sets.SetJudge(b.JudgeCopy)
 	s.repl.link.SetCluster(member.PrimaryCheck{Member: b.Member, Filled: s.filledSlots})
 	s.initSlotMigrations(s.connectSharing())
 	if b.IsReplica() { // it follows its primary as soon as it knows where that is

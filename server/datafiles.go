@@ -5,16 +5,12 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/internal/datasafety/discard"
-	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/datasafety/retained"
 	"clusternode/slots"
 )
 
 // The cluster state machine decides what loaded or inherited data is worth under the present topology. The invariant
 // is in cluster/files.go.
-
-// historyOf is the cluster's name for a replication ID; 0 for "".
-func historyOf(id string) uint32 { return lineage.HashID(id) }
 
 // filledSlots are the slots that have keys. The result is exact while nothing writes.
 func (s *Server) filledSlots() *slots.Set {
@@ -35,7 +31,7 @@ func (s *Server) discardForeignData(format retained.Format, file, replID string)
 	}
 	filled := s.filledSlots()
 	_ = s.bus.node.Do(func(m *cluster.Machine, _ time.Duration) error {
-		foreign = !m.AcceptsFile(historyOf(replID), filled)
+		foreign = !m.AcceptsFile(cluster.HistoryOf(replID), filled)
 		return nil
 	}) // fails when the node ends
 	verdict := discard.Decide(discard.Evidence{Path: discard.IgnoredFile, Needed: !foreign, Empty: filled.Empty()})
@@ -76,7 +72,7 @@ func (s *Server) reconcileLoaded(replID string) (err error) {
 		return err
 	}
 	_ = s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
-		err = m.ReconcileLoaded(now, historyOf(replID), filled)
+		err = m.ReconcileLoaded(now, cluster.HistoryOf(replID), filled)
 		return nil
 	}) // a node that cannot save nodes.conf starts all the same
 	return err

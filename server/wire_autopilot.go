@@ -6,6 +6,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/internal/autopilot"
 	"clusternode/internal/datasafety/discard"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/slots"
 )
 
@@ -40,7 +41,8 @@ func (h pilotHost) SetDataAside(dir string) error {
 	if v := discard.Decide(discard.Evidence{Path: discard.StartOver, Needed: !s.bus.node.View().Autopilot().Forgotten}); !v.Allows() {
 		return errors.New(v.Reason)
 	}
-	end := s.repl.link.StreamPosition() // before the node gets a replication ID that its shard does not know
+	// The node is about to get a replication ID that its shard does not know.
+	end := retained.EndAt(s.repl.link.StreamPosition())
 	s.followNobodyLocked()
 	hasKeys := !s.ks.Empty() // the AOF of a drained node still has the writes to the slots that it gave away
 	err := s.aof.MoveFiles(dir, func() error {

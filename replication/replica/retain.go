@@ -8,7 +8,6 @@ import (
 	"io"
 
 	"clusternode/internal/datasafety/discard"
-	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
@@ -39,7 +38,7 @@ func (f *follower) retainData(newKeys int) error {
 	d := retained.Data{
 		Rank:   retained.Replaced(oldKeys, newKeys),
 		Reason: fmt.Sprintf("a full resynchronization replaced %d keys with %d keys that may not include them", oldKeys, newKeys),
-		End:    l.StreamPosition(),
+		End:    retained.EndAt(l.StreamPosition()),
 	}
 	_, noDump := l.fs.Size(l.cfg.Path("dbfilename"))
 	leftShard := l.leftShard != nil && l.leftShard()
@@ -68,15 +67,15 @@ func (f *follower) retainData(newKeys int) error {
 }
 
 // StreamPosition is where the node's data ends, or zero if it is not the result of the replication stream.
-func (l *Link) StreamPosition() lineage.Position {
+func (l *Link) StreamPosition() (replID string, offset int64) {
 	if l.Diverged() != "" || l.repl.Strayed.Load() || l.repl.Replaced.Load() || l.verifier.Status().Mismatch {
-		return lineage.Position{}
+		return "", 0
 	}
 	id, offset := l.repl.Identity(), l.repl.Stream.Offset()
 	if id.Second == offset+1 { // nothing was written under the last ID, which the shard may not know
 		id.ID = id.ID2
 	}
-	return lineage.Position{ID: lineage.HashID(id.ID), Offset: offset}
+	return id.ID, offset
 }
 
 // retainMemory retains a snapshot of all keys. Meanwhile the node can be promoted, which cancels the snapshot.

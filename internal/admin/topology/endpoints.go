@@ -57,6 +57,7 @@ func (v *View) endpoints() map[string]string {
 
 // tryEndpoint returns what fails, with the remedy.
 func (s *Access) tryEndpoint(n *Node, endpoint string) error {
+	const certificateAdvice = "Give the node one that is. If the clients verify another name, specify that with --sni."
 	const advice = "Correct the DNS name, or the node's cluster-announce-hostname or cluster-announce-ip."
 	conn := n.Conn
 	if endpoint != n.Addr {
@@ -79,8 +80,7 @@ func (s *Access) tryEndpoint(n *Node, endpoint string) error {
 	host, _, _ := net.SplitHostPort(endpoint) // endpoints has joined them
 	leaf := secure.ConnectionState().PeerCertificates[0]
 	if namesHosts := len(leaf.DNSNames)+len(leaf.IPAddresses) > 0; namesHosts && leaf.VerifyHostname(host) != nil {
-		return fmt.Errorf("the certificate is not valid for %s. Give the node one that is. "+
-			"If the clients verify another name, specify that with --sni.", host)
+		return fmt.Errorf("the certificate is not valid for %s. %s", host, certificateAdvice)
 	}
 	return nil
 }

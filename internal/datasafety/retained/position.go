@@ -25,6 +25,11 @@ const (
 	placeTries = 8
 )
 
+// EndAt is the position of data that ends at an offset of a replication stream. It is zero for an empty ID and offset.
+func EndAt(replID string, offset int64) lineage.Position {
+	return lineage.Position{ID: lineage.HashID(replID), Offset: offset}
+}
+
 // end returns the replication ID of the files, and an offset that their data does not exceed. It is zero if they do not
 // say. The files may be damaged.
 func (f files) end() lineage.Position {
@@ -36,7 +41,7 @@ func (f files) end() lineage.Position {
 		}
 		p := endOfFile(f.path(name), size, name == f.snapshot)
 		if p.ID != "" {
-			return lineage.Position{ID: lineage.HashID(p.ID), Offset: p.Offset + later}
+			return EndAt(p.ID, p.Offset+later)
 		}
 		if later += size; later > placeWindow {
 			break

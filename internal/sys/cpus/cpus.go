@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"strconv"
 
-	"clusternode/internal/sys/osproc"
+	"clusternode/internal/sys/cgroup"
 )
 
 var available = min(runtime.GOMAXPROCS(0), runtime.NumCPU(), quota())
@@ -15,7 +15,7 @@ func quota() int {
 	if n := requestedProcs(); n > 0 {
 		return n
 	}
-	return max(osproc.CPUQuota(), 2)
+	return max(cgroup.CPUQuota(), 2)
 }
 
 // requestedProcs is the GOMAXPROCS environment variable, or 0.

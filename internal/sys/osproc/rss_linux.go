@@ -7,6 +7,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"clusternode/internal/sys/cgroup"
 )
 
 // SystemMemory is the size of the machine's memory in bytes, or the cgroup's limit if that is lower. It is 0 if unknown.
@@ -15,7 +17,7 @@ func SystemMemory() int64 {
 	if unix.Sysinfo(&info) != nil {
 		return 0
 	}
-	return min(int64(uint64(info.Totalram)*uint64(info.Unit)), cgroupMemory())
+	return min(int64(uint64(info.Totalram)*uint64(info.Unit)), cgroup.Memory())
 }
 
 // statm is /proc/self/statm once it has been opened, which costs several times more than reading it.

@@ -1,4 +1,4 @@
-package osproc
+package cgroup
 
 import (
 	"math"

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package osproc
+package cgroup
 
 import "math"
 

@@ -1,4 +1,4 @@
-package osproc
+package cgroup
 
 import (
 	"io/fs"
@@ -20,8 +20,8 @@ var cgroupLimit struct {
 	read  time.Time
 }
 
-// cgroupMemory is the memory limit of the process's cgroup, or a very large number if there is none.
-func cgroupMemory() int64 {
+// Memory is the memory limit of the process's cgroup, or a very large number if there is none.
+func Memory() int64 {
 	c, root := &cgroupLimit, os.DirFS("/")
 	c.Lock()
 	defer c.Unlock()
