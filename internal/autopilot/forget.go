@@ -40,8 +40,7 @@ func (l *layout) whyForget(n *Node) string {
 		return "It has retired and stopped."
 	case l.successors[n] != nil:
 		return label(l.successors[n]) + " has replaced it."
-	case outage(l.nodesIn(l.regionOf(n))):
-	case n.FailedFor >= forgetAfter:
+	case n.FailedFor >= forgetAfter && !outage(l.nodesIn(l.regionOf(n))):
 		return "It failed more than an hour ago."
 	case l.supplanted(n):
 		return "A node has joined since it failed, and its shard is complete without it."

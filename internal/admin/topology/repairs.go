@@ -169,6 +169,10 @@ func (v *View) heirs(keys keyCounts) map[slots.Slot]*Node {
 			to = append(to, i)
 		}
 	}
+	// The autopilot makes replicas of the other spares as soon as one has slots, and then evens the slots out.
+	if at := slices.IndexFunc(to, func(i int) bool { return v.Spare(nodes[i]) }); at >= 0 && v.Autopilot().Active() {
+		to = to[at : at+1]
+	}
 	for _, m := range migration.Drain(append(SlotsOf(nodes), free), len(nodes), to) {
 		for slot := range m.Slots.All() {
 			out[slot] = nodes[m.To]

@@ -44,6 +44,13 @@ func TestRepairs(t *testing.T) {
 				"1 slot 16383: not covered; c:1 becomes the owner",
 			},
 		},
+		"with the autopilot, one spare gets all": {
+			a: "0-7999", change: func(a, b, c *Node) {
+				idle := Autopilot{State: "idle"}
+				a.Autopilot, b.Autopilot, c.Autopilot = idle, idle, idle
+			},
+			want: []string{"8384 slots 8000-16383: not covered; b:1 becomes the owner"},
+		},
 		"two have it, the one with more keys stays": {
 			a: "0-7999", b: "5 8000-16383", keys: [3]int{1, 2, 0},
 			want: []string{"1 slot 5: claimed by a:1, b:1; b:1 remains the owner and receives 1 key from a:1"},
