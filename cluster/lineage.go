@@ -92,12 +92,13 @@ func (t *lineageTracker) track(self *node, d *Data, recovering bool, voters uint
 	case recovering || d.Loading || d.Synced:
 	case d.Next != t.id:
 		from := lineage.Position{ID: d.Previous, Offset: d.PreviousEnd}
-		if t.differs || d.Edited && !t.current {
+		if t.differs || d.Edited {
 			from = lineage.Position{}
-		} else if t.current { // a running primary changes its ID when it creates or frees its backlog
-			from = lineage.Position{ID: t.id, Offset: t.offset}
 		}
 		record := lineageRecord{t.ids.Continue(from, d.Next, t.promoted), voters, true}
+		if t.current { // a running primary changes its ID when it creates or frees its backlog
+			record.ids = t.ids.Detach(lineage.Position{ID: t.id, Offset: t.offset}, d.Next)
+		}
 		*t = lineageTracker{lineageRecord: record, id: d.Next, offset: d.Offset}
 	case t.current:
 		t.voters, t.offset = voters, d.Offset

@@ -39,3 +39,23 @@ func TestLineageAfterAPromotion(t *testing.T) {
 		require.Equal(t, c.want, next.rec.lineage.ids.Judge(lineage.Position{ID: 7, Offset: 120}), name)
 	}
 }
+
+// Without a backlog, a primary's offset does not count its writes. It frees the backlog for ID 8, and has one under 9.
+func TestLineageOfAPrimaryWithoutABacklog(t *testing.T) {
+	old, next := &node{owned: 1}, &node{owned: 1}
+	var tracker lineageTracker
+	for _, id := range []uint32{7, 8, 9} {
+		tracker.track(old, &Data{Next: id, Offset: 100}, false, 0)
+	}
+	verdicts := func(n *node) (all []lineage.Verdict) {
+		for _, id := range []uint32{7, 8, 9} {
+			all = append(all, n.rec.lineage.ids.Judge(lineage.Position{ID: id, Offset: 100}).Verdict)
+		}
+		return all
+	}
+	for id, later := range map[uint32]lineage.Verdict{7: lineage.Ahead, 9: lineage.Redundant} {
+		tracker.inherit(next, old, &Data{Next: id, Offset: 100, Synced: true}, 0)
+		tracker.track(next, &Data{Next: 10, Previous: id, PreviousEnd: 100, Offset: 100}, false, 0)
+		require.Equal(t, []lineage.Verdict{lineage.Redundant, later, later}, verdicts(next), id)
+	}
+}

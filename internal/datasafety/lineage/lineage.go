@@ -32,7 +32,16 @@ type span struct {
 	// complete means that no write after end was acknowledged. For an endless span it means that each member of the
 	// in-sync set has every acknowledged write.
 	complete bool
+	// detached means that the ID may have writes that no offset counts. Its offsets then say nothing about how it
+	// compares with earlier IDs.
+	detached bool
 }
+
+// The flags of a span in the wire format.
+const (
+	flagComplete = 1 << iota
+	flagDetached
+)
 
 // Parse checks the wire format.
 func Parse(b []byte) (Lineage, bool) {
@@ -46,7 +55,7 @@ func Parse(b []byte) (Lineage, bool) {
 func (l Lineage) spans() (spans []span) {
 	for b := range slices.Chunk([]byte(l), spanBytes) {
 		end := int64(binary.BigEndian.Uint64(b[4:]) & endless)
-		spans = append(spans, span{binary.BigEndian.Uint32(b), end, b[12] == 1})
+		spans = append(spans, span{binary.BigEndian.Uint32(b), end, b[12]&flagComplete != 0, b[12]&flagDetached != 0})
 	}
 	return spans
 }
@@ -56,7 +65,10 @@ func encode(spans []span) Lineage {
 	for _, s := range spans[max(0, len(spans)-maxSpans):] {
 		b = append(binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(b, s.id), uint64(s.end)), 0)
 		if s.complete {
-			b[len(b)-1] = 1
+			b[len(b)-1] |= flagComplete
+		}
+		if s.detached {
+			b[len(b)-1] |= flagDetached
 		}
 	}
 	return Lineage(b)
@@ -68,6 +80,14 @@ func (l Lineage) Doubt() Lineage {
 	if len(spans) > 0 {
 		spans[len(spans)-1].complete = false
 	}
+	return encode(spans)
+}
+
+// Detach returns the lineage of a primary that has freed or created its backlog, which changes its replication ID.
+// Its offset stands still while it has no backlog, however much it writes.
+func (l Lineage) Detach(from Position, next uint32) Lineage {
+	spans := l.Continue(from, next, false).spans()
+	spans[len(spans)-1].detached = true
 	return encode(spans)
 }
 
@@ -86,6 +106,8 @@ func (l Lineage) Continue(from Position, next uint32, member bool) Lineage {
 		end := min(s.end, common)
 		if i == at {
 			end = from.Offset
+		} else if i > at && slices.ContainsFunc(spans[at+1:i+1], func(s span) bool { return s.detached }) {
+			end = 0
 		}
 		// Writes that the previous primary lacked will be acknowledged now, and any ID that branched off there may have
 		// them.
@@ -96,7 +118,7 @@ func (l Lineage) Continue(from Position, next uint32, member bool) Lineage {
 	if at < 0 && from.Offset > 0 {
 		spans = append(spans, span{id: from.ID, end: from.Offset})
 	}
-	return encode(append(spans, span{next, endless, true}))
+	return encode(append(spans, span{id: next, end: endless, complete: true}))
 }
 
 // Verdict says whether a copy has anything that its shard lacks.
