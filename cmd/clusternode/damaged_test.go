@@ -42,7 +42,19 @@ func newSite(t *testing.T, options ...string) *site {
 		s.start(i)
 	}
 	s.awaitClean()
+	s.fill()
 	return s
+}
+
+// fill keeps damage out of the header of an RDB file, without which a node cannot compare the file with its shard.
+func (s *site) fill() {
+	require.Contains(s.t, s.call(s.primary(), "SET", "key", strings.Repeat("0123456789", 100)), "OK")
+}
+
+func (s *site) primary() int {
+	return slices.IndexFunc([]int{0, 1, 2}, func(i int) bool {
+		return strings.Contains(s.call(i, "INFO", "replication"), "role:master")
+	})
 }
 
 func (s *site) address(i int) string { return "127.0.0.1:" + strconv.Itoa(s.port+i) }
@@ -130,7 +142,7 @@ func TestDamagedNodesRejoin(t *testing.T) {
 	poll.Contains(t, `"repeated-damage"`, func() string { return s.tool("check", "--json") })
 	sets, _ := filepath.Glob(s.path(0, "data/damaged-*"))
 	require.Len(t, sets, 2)
-	s.nodes[0].prints("Deleted the damaged files in " + sets[0])
+	s.nodes[0].prints("The earlier data files in " + sets[1] + " are not needed")
 	for _, set := range sets {
 		require.NoError(t, os.RemoveAll(set))
 	}
@@ -140,7 +152,7 @@ func TestDamagedNodesRejoin(t *testing.T) {
 func TestDamagedNodeWaitsForTheCluster(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	s := newSite(t, "--set", "appendonly no", "--set", "save 3600 1")
+	s := newSite(t, "--set", "appendonly no", "--set", "save 3600 1", "--set", "rdbcompression no")
 	for _, p := range s.nodes {
 		p.signal(syscall.SIGKILL)
 		p.wait()
@@ -185,6 +197,7 @@ func TestDamagedNodeWaitsForTheCluster(t *testing.T) {
 	s.start(0)
 	s.awaitClean()
 
+	s.fill()
 	s.stop(1)
 	s.damage(1, "dump.rdb")
 	s.start(1).prints("The node rejoins with its ID")
@@ -195,10 +208,7 @@ func TestPrimaryStopsAfterItsReplicasHaveResynchronized(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	s := newSite(t, "--set", "repl-diskless-sync-delay 3", "--set", "cluster-min-in-sync-replicas 0")
-	primary := slices.IndexFunc([]int{0, 1, 2}, func(i int) bool {
-		return strings.Contains(s.call(i, "INFO", "replication"), "role:master")
-	})
-	require.Contains(t, s.call(primary, "SET", "key", "value"), "OK") // an empty primary does not delay its snapshot
+	primary := s.primary()
 	replica, voter := (primary+1)%len(s.nodes), (primary+2)%len(s.nodes)
 	s.stop(voter)
 	s.start(voter, "--masterauth", "wrong").prints("Ready to accept") // it cannot synchronize
@@ -238,4 +248,28 @@ func TestNodeWithDamagedFilesAsideFoundsNoCluster(t *testing.T) {
 	_, port := serve(t, "--dir", dir, "--cluster-enabled", "yes", "--cluster-autopilot", "yes", "--cluster-shards", "1")
 	c := dial(t, port)
 	poll.Contains(t, "as no node has cluster-autopilot yes", func() string { return c.do("CLUSTER", "AUTOPILOT") })
+}
+
+// The shard serves as soon as the node asks, but only because an operator has given up the node's last write.
+func TestDamagedFilesWithALostWriteWarn(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	s := newSite(t, "--set", "cluster-min-in-sync-replicas 0")
+	old := s.primary()
+	stale, other := (old+1)%len(s.nodes), (old+2)%len(s.nodes)
+	s.stop(other)
+	s.start(other, "--masterauth", "wrong").prints("Ready to accept") // it votes, but cannot synchronize
+	s.stop(stale)
+	require.Contains(t, s.call(old, "SET", "only", "copy"), "OK")
+	s.nodes[old].signal(syscall.SIGKILL)
+	s.nodes[old].wait()
+	s.start(stale)
+	poll.Contains(t, "OK", func() string { return s.call(stale, "CLUSTER", "FAILOVER", "TAKEOVER") })
+	poll.Contains(t, "OK", func() string { return s.call(stale, "SET", "later", "write") })
+	s.damage(old, "appendonlydir/*.manifest")
+	s.start(old)
+	poll.Passes(t, func(a *poll.Attempt) {
+		require.Regexp(a, "'damaged-.* The shard lacks its last writes.* repair a copy",
+			strings.Join(strings.Fields(s.tool("check")), " "))
+	})
 }

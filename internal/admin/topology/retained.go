@@ -31,6 +31,10 @@ func (v *View) retainedAdvice(n *Node) string {
 	}
 	text := "\nTo count those keys without changing anything, run this on the machine of " + n.Addr +
 		", as root or as the node's user:" + count + "\nTo restore them, run this there:" + restore
+	if slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(filepath.Base(dir), "damaged-") }) {
+		text += "\nA restore refuses a damaged data file. In that case, repair a copy of the directory, and give that " +
+			"to --from. See docs/data/persistence.md#recover-from-damage."
+	}
 	if canDismiss && !n.Standalone() {
 		return text + "\nAfterwards, or if you do not need the data, end this warning from here:" + dismiss
 	}

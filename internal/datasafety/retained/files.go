@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/aof"
+	"clusternode/internal/datasafety/damage/aside"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
@@ -27,7 +28,7 @@ const (
 )
 
 // ImportLogSuffix makes the directory of the import log from the path of the RDB file.
-const ImportLogSuffix = ".import-log"
+const ImportLogSuffix = aside.ImportLogSuffix
 
 // files are a node's data files of one format. Their names are relative to dir.
 type files struct {

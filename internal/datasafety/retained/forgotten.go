@@ -5,23 +5,21 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"clusternode/config"
+	"clusternode/internal/datasafety/damage/aside"
 	"clusternode/internal/datasafety/lineage"
-	"clusternode/internal/redislog"
 	"clusternode/internal/vfs"
 )
 
 // A node that starts over, or whose files are damaged, moves them to a directory of their own. The store reports that
-// like a set. It deletes it only if it is expendable and the space is needed.
+// like a set, but never deletes it unless it is expendable.
 
 // Permanent reports whether the files stay when the set expires.
-func (set *Set) Permanent() bool { return wasMoved(filepath.Base(set.Dir)) }
+func (set *Set) Permanent() bool { return wasForgotten(set.Dir) }
 
-func wasMoved(name string) bool {
-	return strings.HasPrefix(name, "forgotten-") || strings.HasPrefix(name, "damaged-")
-}
+func wasForgotten(dir string) bool { return strings.HasPrefix(filepath.Base(dir), "forgotten-") }
+func wasDamaged(dir string) bool   { return strings.HasPrefix(filepath.Base(dir), "damaged-") }
+func wasMoved(dir string) bool     { return wasForgotten(dir) || wasDamaged(dir) }
 
 // AddForgotten makes a set of the directory to which a forgotten node has moved its files, unless they have no keys.
 // end is as in Data.
@@ -36,34 +34,33 @@ func (s *Store) AddForgotten(dir string, end lineage.Position) {
 	s.review(set)
 }
 
-// DescribeDamaged makes a set of the directory to which a node has moved its damaged files. The next Open finds it.
-func DescribeDamaged(cfg *config.Config, log *redislog.Logger, dir string) {
-	s := &Store{cfg: cfg, log: log, now: time.Now}
-	s.describeMoved(dir, "one of the node's files was damaged", files.end)
+// describeDamaged makes a set of each directory to which the node has finished moving damaged files.
+func (s *Store) describeDamaged() {
+	for _, moved := range aside.In(vfs.OS, s.cfg).List() {
+		if exists(filepath.Join(moved.Path, aside.ReasonName)) && readSet(moved.Path) == nil {
+			s.describeMoved(moved.Path, "one of the node's files was damaged", files.end)
+		}
+	}
 }
 
 // describeMoved returns nil if the files have no keys, or the description cannot be written.
 func (s *Store) describeMoved(dir, reason string, end func(files) lineage.Position) *Set {
 	set := &Set{Reason: reason, Rank: Replaced(1, 0), Kept: true, Expires: s.now().Add(lifetime).UTC(), Dir: dir}
-	formats := []Format{AOF, RDB}
-	if s.cfg.Bool("appendonly") { // the last one is that which the node would load
-		slices.Reverse(formats)
+	importLog := filepath.Join(dir, s.cfg.String("dbfilename")+ImportLogSuffix)
+	dump, _ := s.findIn(dir, RDB) // a missing file has no size
+	log, imported := s.movedAOF(dir), s.movedAOF(importLog)
+	// appendonly may have been a shared setting in the damaged file, so the times count too.
+	current := dump
+	if log.size() > 0 && (s.cfg.Bool("appendonly") || log.modified().After(dump.modified())) {
+		current = log
 	}
-	for _, format := range formats {
-		f, err := s.findIn(dir, format)
-		if err != nil && format == AOF {
-			f = s.unlistedAOF(dir)
-		} else if err != nil {
-			continue
+	for _, f := range []files{dump, log, imported} {
+		if f.size() > 0 && !f.empty() {
+			set.Bytes += f.size()
 		}
-		if f.empty() {
-			continue
-		}
-		for _, name := range f.names {
-			size, _ := vfs.OS.Size(f.path(name)) // restore reports a missing file
-			set.Bytes += size
-		}
-		set.End = end(f)
+	}
+	if imported.size() == 0 { // otherwise the RDB file does not say where the data ends
+		set.End = end(current)
 	}
 	if set.Bytes == 0 {
 		return nil
@@ -74,6 +71,21 @@ func (s *Store) describeMoved(dir, reason string, end func(files) lineage.Positi
 		return nil
 	}
 	return set
+}
+
+func (f files) size() (bytes int64) {
+	for _, name := range f.names {
+		size, _ := vfs.OS.Size(f.path(name)) // restore reports a missing file
+		bytes += size
+	}
+	return bytes
+}
+
+func (s *Store) movedAOF(dir string) files {
+	if f, err := s.findIn(dir, AOF); err == nil {
+		return f
+	}
+	return s.unlistedAOF(dir)
 }
 
 // unlistedAOF returns the files of an AOF whose manifest is damaged or missing, in the order of their sequence numbers.

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/datasafety/damage/aside"
 	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/vfs"
@@ -111,13 +112,14 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// remove deletes a set, and needs no free space for that. It fails for any other directory that has files.
+// remove deletes a set, and needs no free space for that. It fails for any other directory that has files. The
+// directory of damaged files stays, because it is the record of the damage.
 func remove(dir string) error {
 	description := filepath.Join(dir, descriptionName)
 	if _, err := os.Stat(description); err == nil {
 		names, err := vfs.OS.List(dir)
 		for _, name := range names {
-			if name != descriptionName {
+			if name != descriptionName && !(wasDamaged(dir) && name == aside.ReasonName) {
 				err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
 			}
 		}
@@ -127,6 +129,9 @@ func remove(dir string) error {
 		if err != nil {
 			return err
 		}
+	}
+	if wasDamaged(dir) {
+		return nil
 	}
 	// With the slash, a regular file of this name is an error too.
 	if err := os.Remove(dir + "/"); !errors.Is(err, fs.ErrNotExist) {

@@ -178,7 +178,7 @@ func (s *Store) sweep() {
 			s.delete(set, "they have expired")
 		}
 	}
-	stays := func(set *Set) bool { return set.Permanent() && !set.Expendable() }
+	stays := func(set *Set) bool { return wasMoved(set.Dir) && !set.Expendable() }
 	sets := slices.DeleteFunc(slices.Clone(s.Sets()), stays)
 	if len(s.Sets()) < before {
 		return
@@ -201,6 +201,11 @@ func (s *Store) sweep() {
 	var needed int64
 	err := s.checkRoom(set.Dir, func(total int64) int64 {
 		needed = s.nextSnapshotSize() + reserve(total)
+		for _, o := range sets {
+			if wasDamaged(o.Dir) { // a full resynchronization and the next rewrite may each need as much as the set
+				needed = max(needed, 2*o.Bytes)
+			}
+		}
 		return needed
 	})
 	if err != nil {

@@ -84,6 +84,7 @@ func Open(cfg *config.Config, log *redislog.Logger) *Store {
 	if _, err := install(s.dir()); err != nil {
 		log.Warning("Cannot finish retaining data files in %s: %v", s.dir(), err)
 	}
+	s.describeDamaged()
 	s.sets.Store(new(readSets(cfg.String("dir"))))
 	s.sweep()
 	return s

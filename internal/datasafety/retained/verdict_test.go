@@ -24,8 +24,9 @@ type member struct {
 	elapsed time.Duration
 }
 
-func openMember(t *testing.T, root string) *member {
-	m := &member{fixture: open(t, root, "--cluster-enabled", "yes", "--appendonly", "yes"), settled: true}
+func openMember(t *testing.T, root string, args ...string) *member {
+	args = append([]string{"--cluster-enabled", "yes", "--appendonly", "yes"}, args...)
+	m := &member{fixture: open(t, root, args...), settled: true}
 	m.shard = m.shard.Continue(lineage.Position{ID: 1, Offset: 100}, 2, false)
 	m.SetJudge(func(p lineage.Position) (lineage.Finding, bool) { return m.shard.Judge(p), m.settled })
 	m.now = func() time.Time { return time.Now().Add(m.elapsed) }
@@ -118,14 +119,50 @@ func TestRedundantSetsGiveWayFirst(t *testing.T) {
 	require.Equal(t, []string{"ahead", strings.Repeat("x", 80), "newest"}, m.all())
 }
 
-func TestDamagedFilesWarnAfterTheRestart(t *testing.T) {
+const damagedDir = "damaged-20270104T000000.000Z/"
+
+// restartAfterDamage starts the node after it has set these files aside. Its shard has 100 bytes of replication ID a.
+func restartAfterDamage(t *testing.T, appendonly string, files map[string]string) *member {
 	m := openMember(t, t.TempDir())
-	m.write("damaged-1/dump.rdb", "damage")
-	DescribeDamaged(m.cfg, m.log, filepath.Join(m.root, "damaged-1"))
-	m = openMember(t, m.root)
-	m.space = func(string) (free, total int64) { return 0, 1000 }
-	m.wait(2 * lifetime)
-	require.Equal(t, []string{filepath.Join(m.root, "damaged-1")}, m.WarningDirs())
+	for name, text := range files {
+		m.write(damagedDir+name, text)
+	}
+	m.write(damagedDir+"reason", "checksum mismatch")
+	m = openMember(t, m.root, "--appendonly", appendonly)
+	m.shard = m.shard.Continue(lineage.Position{ID: lineage.HashID(strings.Repeat("a", 40)), Offset: 100}, 3, false)
+	m.sweep()
+	return m
+}
+
+func TestDamagedFilesStayUnlessTheyAreRedundant(t *testing.T) {
+	const incr = "appendonlydir/a.1.incr.aof"
+	upTo := func(offset string) string {
+		return "*2\r\n$4\r\nINCR\r\n$1\r\na\r\n#REPL:" + strings.Repeat("a", 40) + ":" + offset + "\r\n"
+	}
+	for name, files := range map[string]map[string]string{
+		"unknown":       {"dump.rdb": "damage"},
+		"ahead":         {incr: upTo("101")},
+		"an import log": {incr: upTo("100"), "dump.rdb.import-log/" + incr: "damage"},
+	} {
+		m := restartAfterDamage(t, "no", files)
+		m.space = func(string) (free, total int64) { return 0, 1000 }
+		m.wait(2 * lifetime)
+		require.Equal(t, []string{filepath.Join(m.root, damagedDir)}, m.WarningDirs(), name)
+	}
+	for _, short := range []bool{false, true} {
+		m := restartAfterDamage(t, "no", map[string]string{incr: upTo("100")})
+		require.Len(t, m.Sets(), 1)
+		require.Empty(t, m.Health())
+		if short {
+			m.space = func(string) (free, total int64) { return 2*m.Size() - 1, 1000 }
+			m.sweep()
+		} else {
+			m.wait(lifetime + time.Hour)
+		}
+		left, _ := filepath.Glob(filepath.Join(m.root, damagedDir, "*"))
+		require.Equal(t, []string{filepath.Join(m.root, damagedDir, "reason")}, left)
+		require.Empty(t, openMember(t, m.root).Sets())
+	}
 }
 
 func TestEndOfASnapshot(t *testing.T) {
@@ -159,12 +196,8 @@ func TestEndOfDamagedFiles(t *testing.T) {
 		"a damaged manifest":      {"damage", incr, place + incr, 121},
 		"no place":                {manifest, incr, incr, 0},
 	} {
-		m := openMember(t, t.TempDir())
-		m.write("damaged-1/appendonlydir/appendonly.aof.manifest", c.manifest)
-		m.write("damaged-1/appendonlydir/a.1.incr.aof", c.first)
-		m.write("damaged-1/appendonlydir/a.2.incr.aof", c.second)
-		DescribeDamaged(m.cfg, m.log, filepath.Join(m.root, "damaged-1"))
-		m = openMember(t, m.root)
+		m := restartAfterDamage(t, "yes", map[string]string{"appendonlydir/appendonly.aof.manifest": c.manifest,
+			"appendonlydir/a.1.incr.aof": c.first, "appendonlydir/a.2.incr.aof": c.second})
 		m.shard = m.shard.Continue(lineage.Position{}, lineage.HashID(id), false)
 		m.sweep()
 		require.Equal(t, c.offset, m.Current().End.Offset, name)

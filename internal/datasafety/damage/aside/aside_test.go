@@ -13,8 +13,6 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/datasafety/damage"
-	"clusternode/internal/datasafety/retained"
-	"clusternode/internal/redislog"
 	"clusternode/internal/vfs"
 )
 
@@ -36,7 +34,6 @@ func newDir(t *testing.T, files func(path string) vfs.FS) *Dir {
 	_, err := cfg.Load([]string{"--dir", path}, nil)
 	require.NoError(t, err)
 	d := In(files(path), cfg)
-	d.space = func(string) (free, total int64) { return 1 << 30, 1 << 31 }
 	require.NoError(t, d.mkdir(filepath.Join(path, "appendonlydir")))
 	fill(t, d)
 	return d
@@ -59,7 +56,7 @@ func TestMoveKeepsWhatIsNotLost(t *testing.T) {
 	for kind, stays := range map[damage.Kind][]string{damage.Data: stateFiles, damage.Settings: stateFiles[1:],
 		damage.Votes: nil} {
 		d := newDir(t, func(path string) vfs.FS { return vfs.NewDisk(path) })
-		set, err := d.Move(kind.Mark(errDamage), true, start)
+		set, err := d.Move(kind.Mark(errDamage), start)
 		require.NoError(t, err)
 		require.Equal(t, slices.Concat(stays, otherFiles),
 			present(d, d.path, slices.Concat(dataFiles, stateFiles, otherFiles)))
@@ -68,9 +65,9 @@ func TestMoveKeepsWhatIsNotLost(t *testing.T) {
 }
 
 func TestMoveTakesTheImportLog(t *testing.T) {
-	d, name := newDir(t, onDisk), "dump.rdb"+retained.ImportLogSuffix
+	d, name := newDir(t, onDisk), "dump.rdb"+ImportLogSuffix
 	require.NoError(t, os.Mkdir(filepath.Join(d.path, name), 0o700))
-	set, err := d.Move(damage.Data.Mark(errDamage), true, start)
+	set, err := d.Move(damage.Data.Mark(errDamage), start)
 	require.NoError(t, err)
 	require.DirExists(t, filepath.Join(set, name))
 }
@@ -79,7 +76,7 @@ func TestPowerFailureAfterEachStep(t *testing.T) {
 	d := newDir(t, func(path string) vfs.FS { return vfs.NewDisk(path) })
 	disk, cause, order := d.fs.(*vfs.Disk), damage.Votes.Mark(errDamage), slices.Concat(dataFiles, stateFiles)
 	before := len(disk.Log())
-	set, err := d.Move(cause, true, start)
+	set, err := d.Move(cause, start)
 	require.NoError(t, err)
 	for n := before; n <= len(disk.Log()); n++ {
 		for story, left := range disk.States(n) {
@@ -91,7 +88,7 @@ func TestPowerFailureAfterEachStep(t *testing.T) {
 				require.Len(t, d.List(), 1, "the node founds no cluster: %s", story)
 			}
 			if slices.Contains(stayed, "nodes.conf") { // the next start finds the damage again
-				again, err := d.Move(cause, true, start.Add(time.Hour))
+				again, err := d.Move(cause, start.Add(time.Hour))
 				require.NoError(t, err)
 				require.Empty(t, present(d, d.path, order), story)
 				require.Subset(t, slices.Concat(present(d, set, order), present(d, again, order)), order, story)
@@ -102,10 +99,10 @@ func TestPowerFailureAfterEachStep(t *testing.T) {
 
 func TestMoveContinuesInTheSameSet(t *testing.T) {
 	d := newDir(t, func(path string) vfs.FS { return failingRename{vfs.NewDisk(path), "manifest", syscall.EIO} })
-	_, err := d.Move(damage.Data.Mark(errDamage), true, start)
+	_, err := d.Move(damage.Data.Mark(errDamage), start)
 	require.ErrorIs(t, err, syscall.EIO)
 	d.fs = failingRename{d.fs.(failingRename).FS, "manifest", syscall.EXDEV} // it is copied
-	set, err := d.Move(damage.Data.Mark(errDamage), true, start.Add(time.Hour))
+	set, err := d.Move(damage.Data.Mark(errDamage), start.Add(time.Hour))
 	require.NoError(t, err)
 	require.Len(t, d.List(), 1)
 	require.Equal(t, dataFiles, present(d, set, dataFiles))
@@ -126,34 +123,18 @@ func (f failingRename) Rename(from, to string) error {
 	return f.FS.Rename(from, to)
 }
 
-func TestSweepDeletesOnlyRedundantFiles(t *testing.T) {
-	d, log := newDir(t, onDisk), redislog.New(redislog.Options{})
-	outside := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(outside, "file"), nil, 0o600))
-	var sets []string
-	for _, redundant := range []bool{false, true, true} {
-		set, err := d.Move(damage.Data.Mark(errDamage), redundant, start) // the clock stands still
-		require.NoError(t, err)
-		require.NoError(t, os.Symlink(outside, filepath.Join(set, "link")))
-		sets = append(sets, set)
-		fill(t, d)
-	}
-	filled := func() (has []bool) {
-		for _, set := range sets {
-			has = append(has, d.exists(filepath.Join(set, manifest)))
-		}
-		return has
-	}
-	d.Sweep(start, log)
-	require.Equal(t, []bool{true, false, true}, filled())
-	d.space = func(string) (free, total int64) { return 10, 1 << 31 }
-	d.Sweep(start, log)
-	require.Equal(t, []bool{true, false, false}, filled())
-	require.Equal(t, 3, Recent(d.List(), start), "the record outlasts the files")
+func TestSweepRemovesOnlyOldSetsWithoutFiles(t *testing.T) {
+	d := newDir(t, onDisk)
+	filled, err := d.Move(damage.Data.Mark(errDamage), start)
+	require.NoError(t, err)
+	_, err = d.Move(damage.Data.Mark(errDamage), start) // no file is left, and the clock stands still
+	require.NoError(t, err)
+	d.Sweep(start)
+	require.Equal(t, 2, Recent(d.List(), start), "the record outlasts the files")
 
 	later := start.Add(Window + time.Second)
-	d.Sweep(later, log)
-	require.Equal(t, []Set{{sets[0], start}}, d.List())
+	d.Sweep(later)
+	require.Equal(t, []Set{{filled, start}}, d.List())
+	require.Equal(t, dataFiles, present(d, filled, dataFiles))
 	require.Zero(t, Recent(d.List(), later))
-	require.FileExists(t, filepath.Join(outside, "file"))
 }

@@ -21,9 +21,9 @@ type file struct {
 	to   string // relative to the set, which is laid out like dir
 }
 
-// Move moves the files that a node gives up because of cause, and returns their set. redundant means that the node's
-// shard has kept its data. After a failure or a crash, the next call continues in the same set.
-func (d *Dir) Move(cause error, redundant bool, now time.Time) (set string, err error) {
+// Move moves the files that a node gives up because of cause, and returns their set. After a failure or a crash, the
+// next call continues in the same set.
+func (d *Dir) Move(cause error, now time.Time) (set string, err error) {
 	files, err := d.files(damage.Of(cause))
 	if err != nil {
 		return "", err
@@ -37,16 +37,8 @@ func (d *Dir) Move(cause error, redundant bool, now time.Time) (set string, err 
 			return set, err
 		}
 	}
-	err = d.write(set, reasonName, cause.Error())
-	if err == nil && redundant {
-		err = d.write(set, redundantName, "The shard has other copies. The node deletes these files.")
-	}
-	return set, err
-}
-
-func (d *Dir) write(set, name, line string) error {
-	path := filepath.Join(set, name)
-	return vfs.Replace(d.fs, set, path+".tmp", path, []byte(line+"\n"))
+	path := filepath.Join(set, ReasonName)
+	return set, vfs.Replace(d.fs, set, path+".tmp", path, []byte(cause.Error()+"\n"))
 }
 
 // setFor returns the last set if it is incomplete and has none of the files, and otherwise the path of a new one.
@@ -54,7 +46,7 @@ func (d *Dir) setFor(files []file, now time.Time) string {
 	if sets := d.List(); len(sets) > 0 {
 		last := sets[len(sets)-1]
 		taken := func(f file) bool { return d.exists(filepath.Join(last.Path, f.to)) }
-		if !taken(file{to: reasonName}) && !slices.ContainsFunc(files, taken) {
+		if !taken(file{to: ReasonName}) && !slices.ContainsFunc(files, taken) {
 			return last.Path
 		}
 		if !now.After(last.Time.Add(time.Millisecond)) { // the clock has gone back
@@ -80,7 +72,7 @@ func (d *Dir) files(kind damage.Kind) (files []file, err error) {
 			}
 		}
 	}
-	add(dump + ".import-log")
+	add(dump + ImportLogSuffix)
 	if d.cfg.String("dbfilename") != "" {
 		add(dump)
 	}

@@ -3,25 +3,24 @@ package aside
 import (
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"clusternode/config"
-	"clusternode/internal/redislog"
 	"clusternode/internal/vfs"
 )
 
-// Window is how long a set counts as recent, and how long a redundant one stays.
-const Window = 7 * 24 * time.Hour
-
 const (
+	// Window is how long a set counts as recent.
+	Window = 7 * 24 * time.Hour
+	// ReasonName is the file of a set that is written when all others have moved. It outlasts them.
+	ReasonName = "reason"
+	// ImportLogSuffix makes the directory of the import log from the path of the RDB file.
+	ImportLogSuffix = ".import-log"
+
 	timeLayout = "20060102T150405.000Z"
-	// reasonName is written when all files have moved, and redundantName after that.
-	reasonName    = "reason"
-	redundantName = "redundant"
 )
 
 // Dir is the dir of one node.
@@ -30,12 +29,11 @@ type Dir struct {
 	cfg    *config.Config
 	path   string
 	prefix string // of the sets' names
-	space  func(dir string) (free, total int64)
 }
 
 // In returns the dir of the node that has this configuration.
 func In(files vfs.FS, cfg *config.Config) *Dir {
-	d := &Dir{fs: files, cfg: cfg, path: cfg.String("dir"), prefix: "damaged-", space: vfs.DiskSpace}
+	d := &Dir{fs: files, cfg: cfg, path: cfg.String("dir"), prefix: "damaged-"}
 	if name := filepath.Base(cfg.String("cluster-config-file")); name != "nodes.conf" { // nodes may share dir
 		d.prefix += name + "-"
 	}
@@ -71,53 +69,18 @@ func Recent(sets []Set, now time.Time) (count int) {
 	return count
 }
 
-// Sweep deletes the redundant files that are due. The caller has made sure that all slots are served.
-func (d *Dir) Sweep(now time.Time, log *redislog.Logger) {
-	sets := d.List()
-	for i, set := range sets {
-		if _, err := d.fs.Size(filepath.Join(set.Path, redundantName)); err != nil {
+// Sweep removes the sets that are no longer recent, and whose files have been deleted.
+func (d *Dir) Sweep(now time.Time) {
+	for _, set := range d.List() {
+		if now.Sub(set.Time) < Window {
 			continue
 		}
-		expired, superseded := now.Sub(set.Time) >= Window, i < len(sets)-1
-		contents, size := d.contents(set.Path)
-		contents = slices.DeleteFunc(contents, func(path string) bool {
-			return path == filepath.Join(set.Path, reasonName) || path == filepath.Join(set.Path, redundantName)
-		})
-		// A full resynchronization and the next rewrite may each need as much space as the set.
-		free, total := d.space(d.path)
-		short := total > 0 && free < 2*size
-		if len(contents) > 0 && (expired || superseded || short) && d.remove(contents...) {
-			log.Notice("Deleted the damaged files in %s, whose shard has other copies.", set.Path)
-		}
-		if expired {
-			d.remove(filepath.Join(set.Path, reasonName), filepath.Join(set.Path, redundantName), set.Path)
+		names, err := d.fs.List(set.Path)
+		if err == nil && (len(names) == 0 || slices.Equal(names, []string{ReasonName})) {
+			_ = d.fs.Remove(filepath.Join(set.Path, ReasonName)) // the next Sweep tries again
+			_ = d.fs.Remove(set.Path)
 		}
 	}
-}
-
-// contents returns what is in a directory, each subdirectory after its own contents, and the size of the files.
-func (d *Dir) contents(dir string) (paths []string, size int64) {
-	names, _ := d.fs.List(dir) // a file has none
-	for _, name := range names {
-		path := filepath.Join(dir, name)
-		var below []string
-		bytes, _ := d.fs.Size(path)
-		if info, err := os.Lstat(path); err != nil || info.IsDir() { // what a symbolic link leads to is not the node's
-			var more int64
-			below, more = d.contents(path)
-			bytes += more
-		}
-		paths, size = append(append(paths, below...), path), size+bytes
-	}
-	return paths, size
-}
-
-// remove stops at the first failure, which leaves the rest for the next Sweep.
-func (d *Dir) remove(paths ...string) bool {
-	return !slices.ContainsFunc(paths, func(path string) bool {
-		err := d.fs.Remove(path)
-		return err != nil && !errors.Is(err, fs.ErrNotExist)
-	})
 }
 
 func (d *Dir) exists(path string) bool {

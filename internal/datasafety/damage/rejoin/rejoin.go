@@ -14,7 +14,6 @@ import (
 	"clusternode/config"
 	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/datasafety/damage/aside"
-	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/tlsstate"
 	"clusternode/internal/redislog"
@@ -27,8 +26,6 @@ const (
 	askLast  = 5 * time.Second
 	// remindEvery is how often the log repeats what the node waits for.
 	remindEvery = 5 * time.Minute
-	// failoverTimeouts is the number of node timeouts within which a shard fails over by itself.
-	failoverTimeouts = 5
 	// maxRecent ends the loop of a disk that damages each new file.
 	maxRecent = 10
 	maxConf   = 64 << 20
@@ -86,19 +83,18 @@ func Run(ctx context.Context, o Options) error {
 	}
 	defer closeProbes()
 	self := readSelf(o.Config)
-	// A shard that takes longer may have needed an operator to accept a loss, so these files may have more than it has.
-	failoverEnd := time.Now().Add(failoverTimeouts * time.Duration(o.Config.Int("cluster-node-timeout")) * time.Millisecond)
 	for round := 0; ; round++ {
-		v := self.judge(w.askAll(ctx))
+		why := self.judge(w.askAll(ctx))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if v.obstacle == (obstacle{}) {
-			if v.obstacle = w.setAside(v.redundant && time.Now().Before(failoverEnd)); v.obstacle == (obstacle{}) {
-				return nil
-			}
+		if why == (obstacle{}) {
+			why = w.setAside()
 		}
-		w.report(v.obstacle)
+		if why == (obstacle{}) {
+			return nil
+		}
+		w.report(why)
 		if !netx.Sleep(ctx.Done(), min(askFirst*time.Duration(1+round/4), askLast)) {
 			return ctx.Err()
 		}
@@ -134,7 +130,7 @@ func readSelf(cfg *config.Config) self {
 }
 
 // setAside moves the files, or returns what prevents that.
-func (w *waiter) setAside(redundant bool) obstacle {
+func (w *waiter) setAside() obstacle {
 	dir := aside.In(vfs.OS, w.Config)
 	if count := aside.Recent(dir.List(), time.Now()); count >= maxRecent {
 		return obstacle{
@@ -143,21 +139,17 @@ func (w *waiter) setAside(redundant bool) obstacle {
 				w.Config.String("dir") + ".",
 		}
 	}
-	set, err := dir.Move(w.Cause, redundant, time.Now())
+	set, err := dir.Move(w.Cause, time.Now())
 	if err != nil {
 		return obstacle{"a disk on which it can move its files: " + config.Reason(err).Error(),
 			"Free, repair or replace the disk."}
 	}
-	id, keeps := "its ID", "They are deleted within 7 days."
+	id := "its ID"
 	if damage.Of(w.Cause) == damage.Votes {
 		id = "a new ID, because it may have forgotten a vote"
 	}
-	if !redundant {
-		keeps = "'clusternode cluster check' warns if they may have writes that the shard lacks."
-		retained.DescribeDamaged(w.Config, w.Log, set)
-	}
-	w.Log.Warning("The cluster serves without this node. Its files have been moved to %s. %s The node rejoins with "+
-		"%s.", set, keeps, id)
+	w.Log.Warning("The cluster serves without this node. Its files have been moved to %s. 'clusternode cluster check' "+
+		"warns if they may have writes that the shard lacks. The node rejoins with %s.", set, id)
 	return obstacle{}
 }
 

@@ -33,12 +33,6 @@ func parseSelf(conf []byte) (s self) {
 // obstacle is what a node waits for, and what an operator can do about it.
 type obstacle struct{ waitsFor, advice string }
 
-// verdict allows setting the files aside if it has no obstacle.
-type verdict struct {
-	obstacle
-	redundant bool // a node of the same shard serves, so its data has survived
-}
-
 const (
 	repairAdvice = "repair the file as the first error says, and restart this node"
 	shardAdvice  = "A failover takes a few seconds. If this lasts, start the shard's other nodes, and follow the " +
@@ -46,38 +40,36 @@ const (
 		". See docs/operate/autopilot.md#damaged-files."
 )
 
-// judge decides whether the node's files can be set aside.
-func (s self) judge(answers []answer, refusal string) verdict {
+// judge returns what keeps the node from setting its files aside, or the zero value.
+func (s self) judge(answers []answer, refusal string) obstacle {
 	foreign := func(a answer) bool { return len(s.known) > 0 && !slices.ContainsFunc(a.nodes, s.knows) }
 	members := slices.DeleteFunc(slices.Clone(answers), foreign)
 	voters := majority(members)
 	switch {
 	case voters != nil:
 	case refusal != "":
-		return verdict{obstacle: obstacle{"a majority of the voters to answer. A member replies: " + refusal,
+		return obstacle{"a majority of the voters to answer. A member replies: " + refusal,
 			"If it refuses the login, give this node the masteruser and masterauth of the members, and restart it. " +
-				"That user needs INFO and CLUSTER. Or " + repairAdvice + "."}}
+				"That user needs INFO and CLUSTER. Or " + repairAdvice + "."}
 	case len(members) == 0 && len(answers) > 0:
-		return verdict{obstacle: obstacle{"its cluster, as its seeds lead only to nodes that it does not know",
-			"Start the other members, or list them in cluster-seeds and restart this node. Or " + repairAdvice + "."}}
+		return obstacle{"its cluster, as its seeds lead only to nodes that it does not know",
+			"Start the other members, or list them in cluster-seeds and restart this node. Or " + repairAdvice + "."}
 	default:
-		return verdict{obstacle: obstacle{"a majority of the voters to answer",
+		return obstacle{"a majority of the voters to answer",
 			"Start the other nodes, and check cluster-seeds and the network. If they are lost or damaged too, " +
-				repairAdvice + "."}}
+				repairAdvice + "."}
 	}
-	var result verdict
+	var result obstacle
 	confirmed := 0
 	for _, voter := range voters {
-		v := s.judgeView(&voter, members)
-		if v.obstacle != (obstacle{}) {
-			result.obstacle = v.obstacle
-			continue
+		if o := s.judgeView(&voter, members); o != (obstacle{}) {
+			result = o
+		} else {
+			confirmed++
 		}
-		result.redundant = v.redundant && (confirmed == 0 || result.redundant)
-		confirmed++
 	}
 	if 2*confirmed > len(voters[0].voters) {
-		result.obstacle = obstacle{}
+		return obstacle{}
 	}
 	return result
 }
@@ -100,27 +92,25 @@ func majority(answers []answer) []answer {
 
 // judgeView is the verdict of one voter. A primary counts only if it has answered itself, which this node cannot have.
 // A node that has no shard with slots, or cannot tell which, may have the data of any slot.
-func (s self) judgeView(voter *answer, answers []answer) verdict {
+func (s self) judgeView(voter *answer, answers []answer) obstacle {
 	mates := s.shardMates(voter)
 	var needed, served slots.Set
-	v := verdict{redundant: true}
 	for _, n := range voter.nodes {
 		if works(&n) && serves(answers, &n) {
 			served.Union(&n.Slots)
 		}
 		if slices.Contains(mates, n.ID) && !n.Slots.Empty() {
 			needed.Union(&n.Slots)
-			v.redundant = v.redundant && (len(s.known) == 0 || s.knows(n)) // a later node may have begun empty
 		}
 	}
 	what := "another node to serve the slots %s of its shard"
 	if needed.Empty() {
-		needed, what, v.redundant = *slots.Full(), "a node to serve the slots %s, which its files may have", false
+		needed, what = *slots.Full(), "a node to serve the slots %s, which its files may have"
 	}
 	if needed.Subtract(&served); !needed.Empty() {
-		v.obstacle = obstacle{fmt.Sprintf(what, topology.Abridged(strings.TrimSpace(needed.String()))), shardAdvice}
+		return obstacle{fmt.Sprintf(what, topology.Abridged(strings.TrimSpace(needed.String()))), shardAdvice}
 	}
-	return v
+	return obstacle{}
 }
 
 // shardMates returns the nodes of the shards in which the voter has this node.

@@ -56,32 +56,31 @@ func TestVerdict(t *testing.T) {
 	split[2].nodes = world(t, "d", "a master,fail - 0-99")[0].nodes
 	const ownShard, anyShard = "another node to serve the slots 0-99", "a node to serve the slots 100-16383, which"
 	for name, c := range map[string]struct {
-		self      self
-		answers   []answer
-		waitsFor  string
-		redundant bool
+		self     self
+		answers  []answer
+		waitsFor string
 	}{
-		"replica":                     {member('b'), world(t, "acd"), "", true},
-		"another shard is lost":       {member('b'), world(t, "ad", "c master,fail - 100-16383"), "", true},
-		"primary after its failover":  {member('a'), world(t, "bcd", "a master,fail -", "b master - 0-99"), "", true},
-		"known only by its address":   {self{addresses: []string{"10.0.0.98:1"}}, world(t, "acd"), "", true},
-		"successor that it never saw": {member('a'), world(t, "cdf", "a master,fail -", "f master - 0-99"), "", false},
-		"spare":                       {member('e'), world(t, "acd"), "", false},
-		"unknown":                     {self{}, world(t, "acd"), "", false},
+		"replica":                     {member('b'), world(t, "acd"), ""},
+		"another shard is lost":       {member('b'), world(t, "ad", "c master,fail - 100-16383"), ""},
+		"primary after its failover":  {member('a'), world(t, "bcd", "a master,fail -", "b master - 0-99"), ""},
+		"known only by its address":   {self{addresses: []string{"10.0.0.98:1"}}, world(t, "acd"), ""},
+		"successor that it never saw": {member('a'), world(t, "cdf", "a master,fail -", "f master - 0-99"), ""},
+		"spare":                       {member('e'), world(t, "acd"), ""},
+		"unknown":                     {self{}, world(t, "acd"), ""},
 
-		"primary before its failover": {member('a'), world(t, "bcd"), ownShard, false},
-		"only copy":                   {member('b'), world(t, "cd", "a master,fail - 0-99"), ownShard, false},
-		"silent primary":              {member('b'), world(t, "cd"), ownShard, false},
-		"primary that waits for it":   {member('b'), recovering, ownShard, false},
-		"one voter knows the result":  {member('a'), split, ownShard, false},
-		"unknown, and a shard lost":   {self{}, world(t, "ad", "c master,fail - 100-16383"), anyShard, false},
-		"minority":                    {member('b'), world(t, "ae"), "a majority of the voters", false},
-		"nobody":                      {member('b'), nil, "a majority of the voters", false},
-		"another cluster":             {self{id: id('1'), known: ids("2")}, world(t, "acd"), "its cluster", false},
+		"primary before its failover": {member('a'), world(t, "bcd"), ownShard},
+		"only copy":                   {member('b'), world(t, "cd", "a master,fail - 0-99"), ownShard},
+		"silent primary":              {member('b'), world(t, "cd"), ownShard},
+		"primary that waits for it":   {member('b'), recovering, ownShard},
+		"one voter knows the result":  {member('a'), split, ownShard},
+		"unknown, and a shard lost":   {self{}, world(t, "ad", "c master,fail - 100-16383"), anyShard},
+		"minority":                    {member('b'), world(t, "ae"), "a majority of the voters"},
+		"nobody":                      {member('b'), nil, "a majority of the voters"},
+		"another cluster":             {self{id: id('1'), known: ids("2")}, world(t, "acd"), "its cluster"},
 	} {
 		v := c.self.judge(c.answers, "")
 		if c.waitsFor == "" {
-			require.Equal(t, verdict{redundant: c.redundant}, v, name)
+			require.Zero(t, v, name)
 		} else {
 			require.True(t, strings.HasPrefix(v.waitsFor, c.waitsFor), "%s: %s", name, v.waitsFor)
 		}
