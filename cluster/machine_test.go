@@ -467,6 +467,7 @@ func TestFailEndsWithLease(t *testing.T) {
 
 func TestStateWithoutFullCoverage(t *testing.T) {
 	m := lone(func(c *Config) { c.RequireFullCoverage = false })
+	require.False(t, m.view().OK(), "as in Redis, a node that knows no slot is down")
 	require.NoError(t, m.AddSlots(0, ranges(t, "0")))
 	require.True(t, m.Ready().View.OK())
 	cfg := m.cfg
@@ -493,6 +494,9 @@ func TestConfigureAnnounces(t *testing.T) {
 func TestHeartbeatPace(t *testing.T) {
 	pings := func(ok bool, change func(*Record)) int {
 		m := lone(func(c *Config) { c.NodeTimeout, c.RequireFullCoverage = 10*time.Second, !ok })
+		if change == nil {
+			require.NoError(t, m.AddSlots(0, ranges(t, "0")))
+		}
 		n := withPeer(m, "2", change)
 		m.LinkUp(m.now, n.id, Boot{1, 1}, "10.0.0.1", "10.0.0.2")
 		count := 0

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/admin/setup"
 	"clusternode/internal/admin/topology"
+	"clusternode/slots"
 )
 
 // prepareAll turns on the options that --all implies.
@@ -67,13 +68,18 @@ func (c *localCluster) awaitAutopilot(v *topology.View) error {
 		if err := v.Each(v.Nodes, (*topology.Node).Refresh); err != nil {
 			return err
 		}
+		assigned := 0
 		for _, n := range v.Nodes {
+			assigned += n.Slots.Len()
 			if a := n.Autopilot; !a.Started() || a.State == "working" {
 				return fmt.Errorf("%s: %s", n.Addr, a.Activity())
 			}
 			if err := c.sharingPending(n); err != nil {
 				return err
 			}
+		}
+		if assigned < slots.Count { // cluster_state does not tell, as the set-up needs no full coverage
+			return fmt.Errorf("only %d slots have an owner", assigned)
 		}
 		return v.Unsettled()
 	})
