@@ -138,7 +138,7 @@ func (s *session) executeSpecial(c call, k kind) error {
 	}
 	switch k {
 	case everyShard, everyShardAll:
-		return s.scatter(c, s.fanOut)
+		return s.scatter(c, s.onAllShards)
 	case everyNode:
 		return s.scatter(c, s.onAllMembers)
 	case subscription:

@@ -139,7 +139,7 @@ type routes struct {
 
 	once      sync.Once
 	primaries []string   // the IDs of those with slots
-	nearSlot  slots.Slot // a slot of the node's own shard, if that has one
+	nearSlot  slots.Slot // a slot of the node's own shard, or else of one that works
 }
 
 // SetView gives the proxy the latest view, after its slot table has taken effect. Sessions that wait then try again.
@@ -181,10 +181,13 @@ func (p *Proxy) replaceRoutes(v *cluster.View) {
 func (r *routes) survey() *routes {
 	r.once.Do(func() {
 		t := r.view.Table
+		settled := false
 		for owned, owner := range t.Owned() {
 			if id := t.Node(owner).ID; !slices.Contains(r.primaries, id) {
-				if r.primaries = append(r.primaries, id); len(r.primaries) == 1 || t.Mine(owned.First) {
+				r.primaries = append(r.primaries, id)
+				if !settled || t.Mine(owned.First) {
 					r.nearSlot = owned.First
+					settled = t.Mine(owned.First) || !r.view.Down(id)
 				}
 			}
 		}

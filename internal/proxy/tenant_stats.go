@@ -15,6 +15,25 @@ import (
 
 // The statistics of a sharded tenant are combined from those of all primaries.
 
+// infoText returns the text of a reply to INFO.
+func infoText(reply []byte) string {
+	_, body := cutHeader(reply)
+	return string(bytes.TrimSuffix(bytes.TrimPrefix(body, []byte("txt:")), []byte("\r\n")))
+}
+
+// combinerOf returns how the shards' values of an INFO field make its total, or nil if one shard's value will do.
+func combinerOf(field string) func(a, b int64) int64 {
+	switch field {
+	case "connected_clients", "total_connections_received": // a client counts on each shard that it uses
+		return func(a, b int64) int64 { return max(a, b) }
+	case "used_memory", "used_memory_peak", "total_commands_processed", "instantaneous_ops_per_sec",
+		"rejected_connections", "throttled_commands", "expired_keys", "evicted_keys", "keyspace_hits",
+		"keyspace_misses", "blocked_clients", "total_error_replies":
+		return func(a, b int64) int64 { return a + b }
+	}
+	return nil
+}
+
 // mergeInfo writes the first INFO with the totals of all.
 func mergeInfo(w *resp.Writer, replies [][]byte) {
 	var first string
@@ -25,8 +44,7 @@ func mergeInfo(w *resp.Writer, replies [][]byte) {
 	totals := map[string]int64{}
 	rows := statRows{}
 	for _, reply := range replies {
-		_, body := cutHeader(reply)
-		text := string(bytes.TrimSuffix(bytes.TrimPrefix(body, []byte("txt:")), []byte("\r\n")))
+		text := infoText(reply)
 		first = cmp.Or(first, text)
 		for line := range strings.SplitSeq(text, "\r\n") {
 			name, value, _ := strings.Cut(line, ":")
@@ -34,19 +52,16 @@ func mergeInfo(w *resp.Writer, replies [][]byte) {
 				rows.add(name, value)
 				continue
 			}
-			switch n, _ := strconv.ParseInt(value, 10, 64); name {
-			case "connected_clients", "total_connections_received": // a client counts on each shard that it uses
-				totals[name] = max(totals[name], n)
-			case "used_memory", "used_memory_peak", "total_commands_processed", "instantaneous_ops_per_sec", "rejected_connections",
-				"throttled_commands", "expired_keys", "evicted_keys", "keyspace_hits", "keyspace_misses", "blocked_clients", "total_error_replies":
-				totals[name] += n
-			default:
-				var db uint
-				var keys, expires, ttl int64
-				if _, err := fmt.Sscanf(line, keyspaceLine, &db, &keys, &expires, &ttl); err == nil && db < slots.TenantDatabases {
-					d := &databases[db]
-					d.keys, d.expires, d.ttls = d.keys+keys, d.expires+expires, d.ttls+float64(ttl)*float64(expires)
-				}
+			if combine := combinerOf(name); combine != nil {
+				n, _ := strconv.ParseInt(value, 10, 64)
+				totals[name] = combine(totals[name], n)
+				continue
+			}
+			var db uint
+			var keys, expires, ttl int64
+			if _, err := fmt.Sscanf(line, keyspaceLine, &db, &keys, &expires, &ttl); err == nil && db < slots.TenantDatabases {
+				d := &databases[db]
+				d.keys, d.expires, d.ttls = d.keys+keys, d.expires+expires, d.ttls+float64(ttl)*float64(expires)
 			}
 		}
 	}

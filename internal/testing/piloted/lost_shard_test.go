@@ -24,6 +24,8 @@ import (
 const (
 	adminPassword = "admin-password-0123456789"
 	tenantSecret  = "tenant-password-0123456789"
+	loadScript    = "SCRIPT LOAD return(7);"
+	scriptSHA     = "bc70ae583496ef68242126e5f723b4224435af02"
 )
 
 // partialCluster has three shards without replicas, of which the last one is going to be lost. It has the key a,
@@ -130,10 +132,21 @@ func (c *partialCluster) checkCommands() {
 		healthyDB + "TS.QUERYINDEX l=v": "{a}s",
 		lostDB + "DBSIZE":               fails, lostDB + "SCANALL": fails, lostDB + "FT.SEARCH i *": fails,
 
-		login("wide") + "SET b 1": `^\+OK`, login("wide") + "DBSIZE": fails, login("wide") + "INFO": fails,
+		login("wide") + "SET b 1": `^\+OK`, login("wide") + "DBSIZE": fails,
+		login("wide") + "INFO keyspace": fails, login("wide") + "INFO stats": fails, "INFO": "loading:0",
+		login("wide") + "INFO":        `maxmemory_policy:.*loading:0.*role:master.*# Shards\\r\\ntotals_omitted:1\\r\\n"$`,
+		login("wide") + "INFO server": `redis_version:.*uptime_in_days:0\\r\\n"$`,
+
+		loadScript + "EVALSHA " + scriptSHA + " 1 c":                 "^:7",
+		loadScript + "SCRIPT EXISTS " + scriptSHA + " none":          `^\*\[:1 :0\]`,
+		login("wide") + loadScript + "EVALSHA " + scriptSHA + " 1 c": "^:7",
 	} {
 		group.Go(func() { assert.Regexp(c.t, want, lastReply(c.proxy, commands), commands) })
 	}
+	group.Go(func() {
+		totals := "used_memory|connected_clients|Keyspace|db0|total_commands|stat_|latency_"
+		assert.NotRegexp(c.t, totals, lastReply(c.proxy, login("wide")+"INFO all"))
+	})
 	var tenants [3]string
 	for i := range tenants {
 		group.Go(func() { tenants[i], _, _ = strings.Cut(lastReply(c.proxy, login(fmt.Sprint("t", i))+"DBSIZE"), " ") })
@@ -201,4 +214,19 @@ func TestUnassignedSlotsGiveNoPartialResults(t *testing.T) {
 	c.awaitFinding()
 	c.checkCommands()
 	c.checkTools("check", "backup --to "+filepath.Join(t.TempDir(), "backup"))
+}
+
+func TestSpareSendsKeylessCommandsToWorkingShard(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, "--cluster-shards 3 --cluster-replicas 0 --cluster-require-full-coverage no")
+	settle(t, 3, g.add(3).nodes...)
+	port := strconv.Itoa(freePort(t))
+	g.args = slices.Concat(g.args, []string{"--proxy-port", port})
+	g.add(1)
+	evaluate := func() string { return lastReply("127.0.0.1:"+port, "EVAL return(1) 0") }
+	poll.Equal(t, ":1", evaluate)
+	ownsFirstSlots := func(n *node) bool { return !strings.HasPrefix(n.reply("GET b"), "MOVED") }
+	g.nodes[slices.IndexFunc(g.nodes, ownsFirstSlots)].Crash()
+	poll.Contains(t, "problem_uncovered_slots:", func() string { return g.nodes[3].reply("INFO health") })
+	require.Equal(t, ":1", evaluate())
 }
