@@ -21,7 +21,8 @@ var errNotAllShards = &unusableError{reply: "CLUSTERDOWN Not all shards are avai
 // fanOut makes one attempt on all primaries. It allows another only if the command has not run, or can run twice.
 func (s *session) fanOut(c call) error {
 	once := c.spec.Is(command.Write) || c.spec.Name == "kill"
-	backends, err := s.connectAll(once)
+	// SCRIPT FLUSH can run twice, but should delete nothing if it is going to fail.
+	backends, err := s.connectAll(once || c.spec.Name == "flush")
 	if err != nil {
 		return err
 	}

@@ -59,7 +59,8 @@ func mergeInfo(w *resp.Writer, replies [][]byte) {
 			}
 			var db uint
 			var keys, expires, ttl int64
-			if _, err := fmt.Sscanf(line, keyspaceLine, &db, &keys, &expires, &ttl); err == nil && db < slots.TenantDatabases {
+			_, err := fmt.Sscanf(line, keyspaceLine, &db, &keys, &expires, &ttl)
+			if err == nil && db < slots.TenantDatabases {
 				d := &databases[db]
 				d.keys, d.expires, d.ttls = d.keys+keys, d.expires+expires, d.ttls+float64(ttl)*float64(expires)
 			}

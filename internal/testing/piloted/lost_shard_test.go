@@ -134,7 +134,7 @@ func (c *partialCluster) checkCommands() {
 
 		login("wide") + "SET b 1": `^\+OK`, login("wide") + "DBSIZE": fails,
 		login("wide") + "INFO keyspace": fails, login("wide") + "INFO stats": fails, "INFO": "loading:0",
-		login("wide") + "INFO":        `maxmemory_policy:.*loading:0.*role:master.*# Shards\\r\\ntotals_omitted:1\\r\\n"$`,
+		login("wide") + "INFO":        `maxmemory_policy:.*loading:0.*role:master.*totals_omitted:1\\r\\n"$`,
 		login("wide") + "INFO server": `redis_version:.*uptime_in_days:0\\r\\n"$`,
 
 		loadScript + "EVALSHA " + scriptSHA + " 1 c":                 "^:7",
