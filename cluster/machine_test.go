@@ -470,6 +470,12 @@ func TestStateWithoutFullCoverage(t *testing.T) {
 	require.False(t, m.view().OK(), "as in Redis, a node that knows no slot is down")
 	require.NoError(t, m.AddSlots(0, ranges(t, "0")))
 	require.True(t, m.Ready().View.OK())
+	m.doc.pilot.on = true
+	m.updateState()
+	require.False(t, m.status.ok, "the autopilot has not assigned the other slots yet")
+	m.doc.pilot = pilotDocument{}
+	m.updateState()
+	require.True(t, m.status.ok)
 	cfg := m.cfg
 	cfg.RequireFullCoverage = true
 	m.Configure(0, cfg)

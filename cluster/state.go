@@ -8,7 +8,7 @@ import (
 // updateState works out cluster_state. The node serves when it reaches a
 // majority of the voters (a primary: when it has a lease of them) and, with
 // cluster-require-full-coverage, every slot has an owner that has not failed.
-// Without it, one slot must have an owner, so that a new node is not ok.
+// A node that knows no slot, and a cluster that the autopilot is forming, always need that.
 //
 // Redis lets a primary wait for fixed seconds after a start or a partition
 // before it serves. Here it serves once a majority of the voters answered a
@@ -30,7 +30,8 @@ func (m *Machine) updateState() {
 		m.setState(false, "a majority of the "+m.votersNoun()+" cannot be reached")
 		return
 	}
-	if m.assigned == 0 || m.cfg.RequireFullCoverage && !m.covered() {
+	forming := m.assigned == 0 || m.doc.pilot.on && !m.doc.pilot.formed
+	if (forming || m.cfg.RequireFullCoverage) && !m.covered() {
 		m.setState(false, "some slots are not covered")
 		return
 	}
