@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"clusternode/resp"
 	"clusternode/slots"
@@ -36,12 +37,13 @@ func (s *session) onAllShards(c call) error {
 }
 
 // lacksShard reports whether an attempt has failed for a shard that is not worth another one.
-func (s *session) lacksShard(err error) bool {
+func (t *router) lacksShard(err error) bool {
 	unusable, ok := errors.AsType[*unusableError](err)
 	if !ok || !strings.HasPrefix(unusable.reply, "CLUSTERDOWN ") {
 		return false
 	}
-	return unusable.final || s.routes.view.Table.Assigned() < slots.Count || !s.mayWait()
+	lastAttempt := !t.retryUntil.IsZero() && time.Until(t.retryUntil) < maxPause
+	return unusable.final || lastAttempt || t.routes.view.Table.Assigned() < slots.Count
 }
 
 // sectionsOfTotals have nothing but the totals of all shards.

@@ -134,18 +134,14 @@ func (s *session) scatter(c call, try func(call) error) error {
 
 // pause waits before the next attempt. It reports false if the client has waited long enough since its last success.
 func (s *session) pause(attempts int) (waited bool, err error) {
-	if !s.mayWait() {
-		return false, nil
-	}
-	return true, s.sleep(netx.Backoff(attempts, minPause, maxPause))
-}
-
-func (s *session) mayWait() bool {
 	s.now = time.Now()
 	if s.retryUntil.IsZero() {
 		s.retryUntil = s.now.Add(2 * s.limits.NodeTimeout)
 	}
-	return !s.now.After(s.retryUntil) && !s.p.draining.endsRetries(s.now)
+	if s.now.After(s.retryUntil) || s.p.draining.endsRetries(s.now) {
+		return false, nil
+	}
+	return true, s.sleep(netx.Backoff(attempts, minPause, maxPause))
 }
 
 // follow takes in a refusal. For ASK it returns the ID of the node to ask.
