@@ -110,7 +110,8 @@ var adviceCases = []adviceCase{
 		p.follow("unreachable")
 	}},
 	{"slots taken without their keys", []string{
-		"restore $0 --from * --missing-only --dry-run", "restore $0 --from * --missing-only", "$0 CLUSTER DISMISS retained",
+		"restore $0 --from * --missing-only --dry-run", "restore $0 --from * --missing-only",
+		"$0 CLUSTER DISMISS retained",
 	}, func(p *patient) {
 		p.form(2, 0, "")
 		p.do(1, "CLUSTER SETSLOT "+p.do(1, "CLUSTER KEYSLOT 3")+" NODE "+p.id(1))

@@ -101,7 +101,8 @@ func runCheck(s *session) (any, error) {
 	votersLost, votersWeak := v.VoterProblems()
 	misleading, unusable := s.EndpointProblems(v)
 	found = slices.Concat(found, votersLost, differences, misleading)
-	warnings := slices.Concat(exposed, unusable, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards), archiveWarnings, v.RegionSettingWarnings())
+	warnings := slices.Concat(exposed, unusable, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards),
+		archiveWarnings, v.RegionSettingWarnings())
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}

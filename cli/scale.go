@@ -109,7 +109,8 @@ func runScale(s *session) (any, error) {
 	if p := s.o.loaded; p != nil && (p.choseAddress() || slices.Contains(p.addrs(), s.args[0])) {
 		switch changed, err := plan.UpdateProfile(p.path); {
 		case changed && err != nil: // The goal has been set, so the command goes on.
-			s.out.warning(fmt.Sprintf("The nodes of the profile %s are outdated, and it cannot be changed: %v", p.path, err))
+			s.out.warning(fmt.Sprintf("The nodes of the profile %s are outdated, and it cannot be changed: %v", p.path,
+				err))
 		case changed:
 			s.out.sayf("Updated the nodes of the profile %s.", p.path)
 		}

@@ -35,7 +35,8 @@ func TestLineageAfterAPromotion(t *testing.T) {
 		}
 		tracker.track(next, &Data{Next: 7, Offset: 100}, false, c.voters)
 		require.False(t, next.rec.lineage.current, "the server still has the ID of its predecessor")
-		require.True(t, tracker.track(next, &Data{Next: 8, Previous: 7, PreviousEnd: 100, Offset: 110}, false, c.voters))
+		require.True(t, tracker.track(next, &Data{Next: 8, Previous: 7, PreviousEnd: 100, Offset: 110}, false,
+			c.voters))
 		require.Equal(t, c.want, next.rec.lineage.ids.Judge(lineage.Position{ID: 7, Offset: 120}), name)
 	}
 }

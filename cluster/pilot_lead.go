@@ -238,7 +238,8 @@ func (ap *pilot) autopilotState(p *pilotDocument) autopilot.State {
 	for i, n := range ap.order {
 		r, set := &n.rec, ap.setOf(n)
 		s.Nodes[i] = autopilot.Node{
-			ID: n.id, Name: r.HumanName, Zone: r.Zone, Region: r.region, Host: r.place(), Shard: r.Shard, Primary: r.Primary, Slots: n.slots,
+			ID: n.id, Name: r.HumanName, Zone: r.Zone, Region: r.region, Host: r.place(), Shard: r.Shard,
+			Primary: r.Primary, Slots: n.slots,
 			Witness: r.witness, Voter: group.has(n.id), Needed: n.fail && ap.needed(n), Reachable: ap.connected(n) && r.pilot.Mode != AutopilotOff,
 			Synced: ap.synced(n), Recovering: n.owner() && set.on() && !set.members.has(n.incarnation()),
 			Synchronous: set.on(), Empty: r.pilot.empty, Migrating: r.pilot.migrating || !r.Incoming.Empty(),

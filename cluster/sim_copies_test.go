@@ -123,7 +123,8 @@ func TestSimulationPilotWithTwoCopies(t *testing.T) {
 			{"both replicas are down", 10 * time.Second, func() {
 				serveWithout(10*time.Second, s.replicasOf(primary())...)
 			}},
-			{"two of a shard are down", 10 * time.Second, func() { serveWithout(12*time.Second, primary(), replica()) }},
+			{"two of a shard are down", 10 * time.Second,
+				func() { serveWithout(12*time.Second, primary(), replica()) }},
 			{"scale-in", 0, func() {
 				shards = 2
 				s.scale(2, 2)

@@ -131,7 +131,8 @@ func (fv *fixedVoters) emitVoters(old *document) {
 			names = append(names, fv.eventName(id))
 		}
 		slices.Sort(names)
-		text, cause = "The voters are now "+strings.Join(names, ", ")+".", fmt.Sprintf("The cluster keeps %d fixed voters.", fv.doc.seats(d.wanted, fv.order))
+		text, cause = "The voters are now "+strings.Join(names, ", ")+".",
+			fmt.Sprintf("The cluster keeps %d fixed voters.", fv.doc.seats(d.wanted, fv.order))
 		if d.regions.Promotion != old.regions.Promotion {
 			cause = "The promotion of region " + d.regions.Promoted + " gave up the previous voters."
 		} else if d.round == 1 && fv.piloted() { // FORCE would have paused the autopilot

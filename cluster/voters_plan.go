@@ -8,8 +8,8 @@ import (
 // replaceAfter is how long a voter has to have failed before another node takes its vote.
 func (c *Config) replaceAfter() time.Duration { return max(4*c.NodeTimeout, 30*time.Second) }
 
-// seats returns how many voters the cluster aims at. With the autopilot, five become three while fewer than five members
-// could keep a vote, so that the size can change without a change of the voters.
+// seats returns how many voters the cluster aims at. With the autopilot, five become three while fewer than five
+// members could keep a vote, so that the size can change without a change of the voters.
 func (d *document) seats(wanted int, members []*node) int {
 	lacksPilot := func(n *node) bool { return n.rec.pilot.Mode == AutopilotOff }
 	if wanted <= minVoters || !d.pilot.on && slices.ContainsFunc(members, lacksPilot) {

@@ -76,7 +76,8 @@ func TestGoldenRecords(t *testing.T) {
 	check("proof", Record{proof: commit.Proof("").With(goldenA + ".1.2").With(goldenA + ".2.3")})
 	check("loads", Record{loads: Position{0x01020304, 300}})
 	check("machine", Record{machine: "worker-1"})
-	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false, ""}, true, false, true, false, false}})
+	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false, ""}, true,
+		false, true, false, false}})
 	ids := lineage.Lineage("").Continue(lineage.Position{ID: 0x01020304, Offset: 300}, 0x05060708, false)
 	check("lineage", Record{lineage: lineageRecord{ids, 3, true}})
 	check("in-sync", Record{sync: syncRecord{

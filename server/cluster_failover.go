@@ -93,7 +93,8 @@ func (s *Server) clusterData() cluster.Data {
 	promised := s.repl.link.Promised()                                         // before the offset and the divergence, which the queued commands change
 	id := s.repl.Identity()
 	d := cluster.Data{Offset: max(s.repl.Stream.Offset(), promised), Unapplied: promised != 0, Loading: loading, Edited: s.repl.link.Edited()}
-	d.History, d.Next, d.Previous = cluster.HistoryOf(lastWrittenID(id, d.Offset)), cluster.HistoryOf(id.ID), cluster.HistoryOf(id.ID2)
+	d.History, d.Next, d.Previous = cluster.HistoryOf(lastWrittenID(id, d.Offset)), cluster.HistoryOf(id.ID),
+		cluster.HistoryOf(id.ID2)
 	d.PreviousEnd = max(id.Second-1, 0)
 	d.Indexes = s.search.Indexer.State() // after Loading: the end of a load begins a build
 	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()

@@ -54,7 +54,8 @@ var persistenceSection = section{Title: "Persistence", Items: []item{
 	),
 	metrics.If((*reading).retains,
 		level("retained_files_size", func(r *reading) int64 { return r.s.repl.link.Retained().Size() }).In(metrics.Bytes).As("retained_files_size_bytes"),
-		level("retained_files_expire_time", func(r *reading) int64 { return r.retained().ExpireTime() }).In(metrics.UnixSeconds),
+		level("retained_files_expire_time",
+			func(r *reading) int64 { return r.retained().ExpireTime() }).In(metrics.UnixSeconds),
 		label("retained_files_reason", func(r *reading) string { return r.retained().Reason }),
 		label("retained_files_dirs", func(r *reading) string { return health.FormatRetainedDirs(r.s.repl.link.Retained().Dirs()) }),
 		label("retained_files_warning_dirs", func(r *reading) string {

@@ -77,9 +77,10 @@ func (s *nextSteps) describeCluster() {
 		}
 		s.sayf("Region %s is %s, with %s.", name, role, errtext.Count(len(setup.InRegion(s.Written, name)), "node"))
 	}
-	if replicas == 1 && s.Directive("cluster-durability") == "sync" && s.Directive("cluster-min-in-sync-replicas") == "" {
-		s.sayf("While a replica is down, its primary goes on with the only copy of new writes, so the loss of its disk\n" +
-			"would lose them. With --replicas 2, every acknowledged write has two copies.")
+	if replicas == 1 && s.Directive("cluster-durability") == "sync" &&
+		s.Directive("cluster-min-in-sync-replicas") == "" {
+		s.sayf("While a replica is down, its primary goes on with the only copy of new writes, so the loss\n" +
+			"of its disk would lose them. With --replicas 2, every acknowledged write has two copies.")
 	}
 	s.sayf("Keep that directory private, and back it up. It has the password and the CA's key.")
 	s.sayf("The certificates are valid until %s.", s.Expires.UTC().Format(time.RFC3339))

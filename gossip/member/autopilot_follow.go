@@ -38,8 +38,8 @@ func isIP(host string) bool {
 	return err == nil
 }
 
-// seedFollower keeps cluster-seeds current. It drops only what was a member's own address, so a name that stands for many
-// nodes stays, and so does a node that has yet to join.
+// seedFollower keeps cluster-seeds current. It drops only what was a member's own address, so a name that stands for
+// many nodes stays, and so does a node that has yet to join.
 type seedFollower struct {
 	members   []cluster.Contact
 	wasMember func(host string, port int) bool

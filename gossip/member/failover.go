@@ -91,9 +91,9 @@ func (b *Member) HandOver(abort <-chan struct{}) bool {
 	return !b.handsOver.True() || b.awaitInSyncReplica(abort) && b.FailOver(abort)
 }
 
-// awaitInSyncReplica lets a replica finish its resynchronization, for shutdown-timeout at most, if this node has the only
-// copy of a synchronous shard under the autopilot. Otherwise the shard would be down until this node returns with its
-// files. It reports false if abort came first.
+// awaitInSyncReplica lets a replica finish its resynchronization, for shutdown-timeout at most, if this node has the
+// only copy of a synchronous shard under the autopilot. Otherwise the shard would be down until this node returns with
+// its files. It reports false if abort came first.
 func (b *Member) awaitInSyncReplica(abort <-chan struct{}) bool {
 	began, limit := time.Now(), time.Duration(b.cfg.Int("shutdown-timeout"))*time.Second
 	for logged := false; b.piloted() && b.OwnsSlots() && time.Since(began) < limit; logged = true {

@@ -25,8 +25,8 @@ func (c *Cluster) judgeCopies(p *Plan) error {
 		"CLUSTER", "CONFIG", "SET", minCopiesDirective, strconv.Itoa(max(p.To.Replicas-1, 0)))
 	switch {
 	case p.To.Replicas < needed:
-		return fmt.Errorf("nothing was changed, because %s is %d, so the shards would refuse all writes. Lower it first:%s",
-			minCopiesDirective, needed, lower)
+		return fmt.Errorf("nothing was changed, because %s is %d, so the shards would refuse all writes. "+
+			"Lower it first:%s", minCopiesDirective, needed, lower)
 	case p.To.Replicas == needed && needed > 0:
 		p.Warning = fmt.Sprintf("%s is %d, so a shard will refuse writes while any of its nodes is down or restarts. "+
 			"To go on with fewer copies then, run:%s", minCopiesDirective, needed, lower)

@@ -9,10 +9,10 @@
 //
 // # Invariants
 //
-// No key is replaced, and a secret only by the one that the running cluster has. Adding a node creates a folder and lists
-// its address in the profile. The first standby region also appends cluster-active-region to the template. A renewal
-// replaces only node.crt. Everything is validated before the first file is written, and a failed run removes what it has
-// created.
+// No key is replaced, and a secret only by the one that the running cluster has. Adding a node creates a folder and
+// lists its address in the profile. The first standby region also appends cluster-active-region to the template. A
+// renewal replaces only node.crt. Everything is validated before the first file is written, and a failed run removes
+// what it has created.
 //
 // Start with recommended.go, which lists the directives, and write.go. nodes.go parses the hosts and assigns their
 // ports, conf.go builds the configuration files, certificates.go signs, and secrets.go asks a running cluster.

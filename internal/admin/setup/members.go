@@ -90,8 +90,8 @@ func (r *Roster) follow(dir string, listed []string) []string {
 	return kept
 }
 
-// hasLeft reports whether init has written the folder of a node that is no member, and the node has had its time to join.
-// A node of the first run was a member, or the cluster would not have formed.
+// hasLeft reports whether init has written the folder of a node that is no member, and the node has had its time to
+// join. A node of the first run was a member, or the cluster would not have formed.
 func hasLeft(dir string, n Node) bool {
 	path := filepath.Join(dir, n.Name(), confFile)
 	info, err := os.Stat(path)
@@ -104,7 +104,8 @@ func hasLeft(dir string, n Node) bool {
 
 // seedsFor returns the seeds of a new folder: the working members, which it will drop when they leave, and itself.
 func (r *Roster) seedsFor(n Node, all []Node) []Node {
-	seeds := slices.DeleteFunc(slices.Clone(all), func(o Node) bool { return o.Addr() != n.Addr() && !r.has(o, r.works) })
+	seeds := slices.DeleteFunc(slices.Clone(all),
+		func(o Node) bool { return o.Addr() != n.Addr() && !r.has(o, r.works) })
 	if len(seeds) < 2 { // The members announce other addresses.
 		return all
 	}

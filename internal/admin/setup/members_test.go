@@ -76,7 +76,8 @@ func TestRebuiltHostKeepsItsKeyAndItsOwnLines(t *testing.T) {
 
 	c := load(t, r.Conf(nodes[0]))
 	for name, want := range map[string]string{
-		"cluster-autopilot": "join", "requirepass": "new", "masterauth": "new", "cluster-secret": "newer", "loglevel": "verbose",
+		"cluster-autopilot": "join", "requirepass": "new", "masterauth": "new", "cluster-secret": "newer",
+		"loglevel":      "verbose",
 		"cluster-seeds": "a:6379 b:6379 c:6379", "appendonly": "no", "save": "1 1 2 2",
 	} {
 		require.Equal(t, want, c.String(name), name)

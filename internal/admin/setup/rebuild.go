@@ -10,12 +10,14 @@ import (
 	"clusternode/internal/encoding/textfile"
 )
 
-// A host that is rebuilt keeps its folder and its key. The file there is as old as the host, so it is brought up to date.
+// A host that is rebuilt keeps its folder and its key. The file there is as old as the host, so it is brought up to
+// date.
 
 // unused reports whether no node has run from a folder, as when it is only copied to a host.
 func (r *Result) unused(n Node) bool { return isEmptyDir(filepath.Join(r.Folder(n), dataDir)) }
 
-// refresh gives a node's file the directives of the template, and the current secrets and seeds. It keeps its other lines.
+// refresh gives a node's file the directives of the template, and the current secrets and seeds. It keeps its other
+// lines.
 func (r *Result) refresh(n Node, conf nodeConf) error {
 	old, err := readLines(r.Conf(n))
 	if err != nil {
@@ -36,7 +38,8 @@ func (l lines) updated(others lines) (all lines) {
 		case name == "" || !others.has(name):
 			all = append(all, text)
 		case !all.has(name):
-			all = append(all, slices.DeleteFunc(slices.Clone(others), func(o string) bool { return nameOf(o) != name })...)
+			all = append(all, slices.DeleteFunc(slices.Clone(others),
+				func(o string) bool { return nameOf(o) != name })...)
 		}
 	}
 	return all

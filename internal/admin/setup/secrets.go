@@ -46,7 +46,8 @@ func askCluster(ctx context.Context, path string, access profile.Profile, ca *ce
 			return a.secrets, a.roster, nil
 		}
 		if reply := client.ErrorReply(a.err); reply != "" && !client.IsTransientReply(reply) {
-			refusal = fmt.Errorf("the cluster does not accept the login in %s, so its current secrets cannot be read: %w", path, a.err)
+			refusal = fmt.Errorf("the cluster does not accept the login in %s, "+
+				"so its current secrets cannot be read: %w", path, a.err)
 		}
 	}
 	if refusal == nil && errors.Is(ctx.Err(), context.Canceled) {

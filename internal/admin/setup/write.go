@@ -119,7 +119,8 @@ func (o *Options) found(chosen lines, w *writer, r *Result) (err error) {
 	if err != nil {
 		return err
 	}
-	conf := nodeConf{template: r.template, autopilot: "once", nodes: o.Nodes, secrets: secrets{rand.Text(), r.template.value("cluster-secret")}}
+	conf := nodeConf{template: r.template, autopilot: "once", nodes: o.Nodes,
+		secrets: secrets{rand.Text(), r.template.value("cluster-secret")}}
 	access := profile.Profile{Password: conf.secrets.password, TLS: true, CACert: caCertFile}
 	for _, n := range o.Nodes {
 		access.Nodes = append(access.Nodes, n.Addr())

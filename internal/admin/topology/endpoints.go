@@ -24,13 +24,15 @@ func (s *Access) EndpointProblems(v *View) (problems, warnings []Problem) {
 		return nil
 	})
 	if len(nodes) > 0 && !slices.Contains(errs, nil) {
-		return nil, []Problem{{health.EndpointFails, fmt.Sprintf("A client on this machine could use none of the addresses "+
-			"that the cluster announces, such as %s: %v", endpoints[nodes[0].ID], errs[0])}}
+		return nil, []Problem{{health.EndpointFails,
+			fmt.Sprintf("A client on this machine could use none of the addresses "+
+				"that the cluster announces, such as %s: %v", endpoints[nodes[0].ID], errs[0])}}
 	}
 	for i, n := range nodes {
 		if errs[i] != nil {
 			problems = append(problems, Problem{health.EndpointFails,
-				fmt.Sprintf("%s answers, but clients fail at its announced address %s: %v", n.Addr, endpoints[n.ID], errs[i])})
+				fmt.Sprintf("%s answers, but clients fail at its announced address %s: %v", n.Addr, endpoints[n.ID],
+					errs[i])})
 		}
 	}
 	return problems, nil

@@ -40,7 +40,8 @@ func (v *View) machineWarnings() (found []Problem) {
 	return found
 }
 
-// ZoneWarnings reports what the failure of one machine would take down, or of one availability zone if there are several.
+// ZoneWarnings reports what the failure of one machine would take down, or of one availability zone if there are
+// several.
 func (v *View) ZoneWarnings() []Problem {
 	found := v.machineWarnings()
 	if len(v.Zones) == 0 {

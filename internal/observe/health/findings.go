@@ -173,8 +173,9 @@ func (f *Facts) judgePrimary(l *findings) {
 		if f.Synchronous { // Only a replica with all acknowledged writes is elected.
 			risk = "has a replica that lags"
 		}
-		l.add(Lagging, "INFO replication", "%s: %s. Check the replica's CPU, disk and network, or reduce the write rate. "+
-			"To follow the lag, run:", risk, strings.Join(late, ", and "))
+		l.add(Lagging, "INFO replication",
+			"%s: %s. Check the replica's CPU, disk and network, or reduce the write rate. "+
+				"To follow the lag, run:", risk, strings.Join(late, ", and "))
 	}
 }
 

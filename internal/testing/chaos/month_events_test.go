@@ -81,7 +81,8 @@ func (m *month) shards() (all []monthShard) {
 			require.NoError(m, err)
 			h.slots.AddRange(r)
 		}
-		replicas := slices.DeleteFunc(slices.Clone(nodes), func(n topology.NodeReport) bool { return n.Primary != p.ID })
+		replicas := slices.DeleteFunc(slices.Clone(nodes),
+			func(n topology.NodeReport) bool { return n.Primary != p.ID })
 		for _, n := range append([]topology.NodeReport{p}, replicas...) {
 			if h.hosts = append(h.hosts, strings.TrimSuffix(n.Name, "-6379")); n.Votes {
 				h.voters++
@@ -205,14 +206,16 @@ func (m *month) lose(hosts ...string) {
 // awaitFailed waits as an operator would, until check has noticed that some nodes are lost.
 func (m *month) awaitFailed(count int) {
 	poll.Equal(m.T, count, func() int {
-		return len(regexp.MustCompile(`[ ,]fail[ ,]`).FindAllString(m.do(m.admin(m.members[0]), "CLUSTER", "NODES"), -1))
+		return len(regexp.MustCompile(`[ ,]fail[ ,]`).FindAllString(m.do(m.admin(m.members[0]), "CLUSTER", "NODES"),
+			-1))
 	})
 	time.Sleep(time.Second) // All nodes know it then.
 }
 
 // supply follows the production page for an empty host.
 func (m *month) supply(host string) {
-	require.NotContains(m, m.act(m.blockOf("start/production.md", "Add or replace a node", 0, "10.0.0.7", host)), "Warning")
+	require.NotContains(m, m.act(m.blockOf("start/production.md", "Add or replace a node", 0, "10.0.0.7", host)),
+		"Warning")
 	m.members = append(m.members, host)
 	m.load.route(m.members)
 }
@@ -267,7 +270,8 @@ func (m *month) changeAddress() {
 		m.start(host)
 	} else {
 		host = m.addHost()
-		require.NoError(m, os.Rename(filepath.Join(m.dir, m.folder(old)), filepath.Join(m.dir, host, "lib/clusternode", old+"-6379")))
+		require.NoError(m, os.Rename(filepath.Join(m.dir, m.folder(old)),
+			filepath.Join(m.dir, host, "lib/clusternode", old+"-6379")))
 		m.act(m.blockOf("operate/runbooks.md", "Change a host's address", 0, "10.0.0.2", old, "10.0.0.8", host))
 	}
 	m.members = append(m.members, host)
@@ -306,6 +310,7 @@ func (m *month) loseShard() {
 		}
 		return fmt.Errorf("check does not say how to accept the loss: %+v", r)
 	}))
-	repaired := m.act(strings.Join(advised[0], " ") + " || :") // It also reports the lost nodes, while they are members.
+	// It also reports the lost nodes, while they are members.
+	repaired := m.act(strings.Join(advised[0], " ") + " || :")
 	require.Contains(m, repaired, "becomes the owner")
 }

@@ -27,10 +27,10 @@ const eventsPerMonth = 12
 
 // passing are the findings that are true while a node is down, cut off or catching up. In a month, any other is false.
 var passing = []health.Kind{
-	health.Unreachable, health.Uncovered, health.Disagreement, health.ClusterDown, health.BusLinkDown, health.ProxyLinkDown,
+	health.Unreachable, health.Uncovered, health.Disagreement, health.ClusterDown, health.BusLinkDown,
 	health.LinkDown, health.Syncing, health.NotInSync, health.NoReplica, health.SingleCopy, health.Durability,
 	health.Loading, health.Recovering, health.ReplacedNode, health.VoterUnreachable, health.AutopilotWaiting,
-	health.Lagging, health.CPUStarved,
+	health.ProxyLinkDown, health.Lagging, health.CPUStarved,
 }
 
 // month is a cluster that follows the production page, and its operator.
@@ -100,8 +100,8 @@ func (m *month) play() {
 		m.settle()
 		m.load.awaitWrites(new(slots.Set))
 		acknowledged, lost := m.load.count()
-		m.Logf("month: %s: %.1f s without service, %d actions, clean after %.0f s, lost %d of %d writes; check reported %v",
-			e.name, m.load.takePause().Seconds(), m.actions, time.Since(began).Seconds(), lost, acknowledged,
+		m.Logf("month: %s: %.1f s without service, %d actions, clean after %.0f s, lost %d of %d writes; "+
+			"check reported %v", e.name, m.load.takePause().Seconds(), m.actions, time.Since(began).Seconds(), lost, acknowledged,
 			slices.Sorted(maps.Keys(m.found)))
 		require.Zero(m, lost, "acknowledged writes are lost")
 		require.LessOrEqual(m, m.actions, e.actions)

@@ -140,7 +140,8 @@ func (s *site) signal(host string, signal syscall.Signal) int {
 // end ends the node of a host, if it has one, and waits until its files are closed.
 func (s *site) end(host string, signal syscall.Signal) {
 	if pid := s.signal(host, signal); pid != 0 {
-		_, err := syscall.Wait4(pid, nil, 0, nil) // This is the first process of its world, and so has inherited the node.
+		// This is the first process of its world, and so has inherited the node.
+		_, err := syscall.Wait4(pid, nil, 0, nil)
 		require.NoError(s, err)
 		require.NoError(s, os.Remove(filepath.Join(s.dir, host, "pid")))
 	}

@@ -87,6 +87,7 @@ func TestChartProfile(t *testing.T) {
 
 // --reuse-values from an older chart lacks the newer values.
 func TestChartWithoutNewerValues(t *testing.T) {
-	older := render(t, "--is-upgrade", "--set", "requireTwoCopies=null,dashboard=null,profile=null,tls.generate=null,tls.extraNames=null,tls.renewal=null")
+	older := render(t, "--is-upgrade", "--set",
+		"requireTwoCopies=null,dashboard=null,profile=null,tls.generate=null,tls.extraNames=null,tls.renewal=null")
 	require.Equal(t, render(t).pod("StatefulSet"), older.pod("StatefulSet"))
 }

@@ -97,7 +97,8 @@ func (c *partialCluster) fill() {
 		write := "SELECT " + db + ";MSET a 1 b 1 c 1;FT.CREATE i SCHEMA n NUMERIC tag TAG"
 		poll.Equal(c.t, "+OK", func() string { return lastReply(c.proxy, write) }, write)
 		for _, key := range []string{"{a}", "{b}", "{c}"} {
-			require.Equal(c.t, ":1", lastReply(c.proxy, "SELECT "+db+";TS.CREATE "+key+"s LABELS l v;HSET "+key+"h n 1"))
+			require.Equal(c.t, ":1", lastReply(c.proxy,
+				"SELECT "+db+";TS.CREATE "+key+"s LABELS l v;HSET "+key+"h n 1"))
 		}
 	}
 	for _, name := range []string{"t0", "t1", "t2", "wide"} {

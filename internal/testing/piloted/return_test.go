@@ -116,7 +116,8 @@ func TestForgottenNodeKeepsItsFilesAndRejoins(t *testing.T) {
 			require.Contains(t, n.info("retained_files_dirs"), filepath.Base(kept))
 			if c.restarts {
 				poll.Until(t, func() bool {
-					set, _ := os.ReadFile(filepath.Join(kept, "retained.json")) // it is replaced when the verdict is known
+					// it is replaced when the verdict is known
+					set, _ := os.ReadFile(filepath.Join(kept, "retained.json"))
 					return strings.Contains(string(set), `"verdict":"redundant"`)
 				})
 				require.NotContains(t, n.do("INFO health").Str, "data_retained")
