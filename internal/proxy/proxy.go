@@ -139,7 +139,7 @@ type routes struct {
 
 	once      sync.Once
 	primaries []string   // the IDs of those with slots
-	nearSlot  slots.Slot // a slot of the node's own shard, or else of one that works
+	nearSlot  slots.Slot // a slot of a shard that works, preferably the node's own
 }
 
 // SetView gives the proxy the latest view, after its slot table has taken effect. Sessions that wait then try again.
@@ -185,9 +185,8 @@ func (r *routes) survey() *routes {
 		for owned, owner := range t.Owned() {
 			if id := t.Node(owner).ID; !slices.Contains(r.primaries, id) {
 				r.primaries = append(r.primaries, id)
-				if !settled || t.Mine(owned.First) {
-					r.nearSlot = owned.First
-					settled = t.Mine(owned.First) || !r.view.Down(id)
+				if works := !r.view.Down(id); !settled || works && t.Mine(owned.First) {
+					r.nearSlot, settled = owned.First, works
 				}
 			}
 		}

@@ -231,3 +231,23 @@ func TestSpareSendsKeylessCommandsToWorkingShard(t *testing.T) {
 	poll.Contains(t, "problem_uncovered_slots:", func() string { return g.nodes[3].reply("INFO health") })
 	require.Equal(t, ":1", evaluate())
 }
+
+func TestReplicaOfLostShardSendsKeylessCommandsToWorkingShard(t *testing.T) {
+	t.Parallel()
+	g := newGroup(t, "--cluster-shards 2 --cluster-replicas 1 --cluster-require-full-coverage no")
+	common, proxies := g.args, map[*node]string{}
+	for i := range 4 {
+		port := strconv.Itoa(freePort(t))
+		g.args = slices.Concat(common, []string{"--proxy-port", port})
+		proxies[g.add(1).nodes[i]] = "127.0.0.1:" + port
+	}
+	settle(t, 2, g.nodes...)
+	replica := g.nodes[slices.IndexFunc(g.nodes, func(n *node) bool { return n.info("role") == "slave" })]
+	replica.do("CONFIG SET cluster-replica-no-failover yes")
+	port := replica.info("master_port")
+	g.nodes[slices.IndexFunc(g.nodes, func(n *node) bool { return strings.HasSuffix(n.Addr, ":"+port) })].Crash()
+	poll.Contains(t, "problem_uncovered_slots:", func() string { return replica.reply("INFO health") })
+	assert.Equal(t, ":1", lastReply(proxies[replica], "EVAL return(1) 0"))
+	assert.Equal(t, ":0", lastReply(proxies[replica], "PUBLISH news x"))
+	assert.Contains(t, lastReply(proxies[replica], strings.TrimSuffix(loadScript, ";")), scriptSHA)
+}
