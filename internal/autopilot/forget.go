@@ -49,8 +49,11 @@ func (l *layout) whyForget(n *Node) string {
 }
 
 // supplanted reports whether an operator has answered a failure with a new node. A spare that was there before does not
-// count, because the failed node may only be restarting.
+// count, because the failed node may only be restarting. While a slot has no owner, the node may have its only copy.
 func (l *layout) supplanted(n *Node) bool {
+	if !l.unassigned().Empty() {
+		return false
+	}
 	joinedSince := func(o *Node) bool { return o.Reachable && o.Age > 0 && o.Age < n.FailedFor }
 	lacksIt := func(h *shard) bool {
 		short := len(filter(l.staying(h), synced)) < l.Goal.Replicas

@@ -227,6 +227,17 @@ func TestForgetOnceANewNodeHasTakenOver(t *testing.T) {
 	}
 }
 
+func TestNewNodeDoesNotSupplantTheLastCopyOfUnassignedSlots(t *testing.T) {
+	s := formed(t, 3, 1, "aaaaaa")
+	h := newLayout(s).shards[0]
+	primary, replica := h.primary.ID, h.replicas[0].ID
+	s.fail(replica, time.Minute)
+	s.Nodes = slices.DeleteFunc(s.Nodes, func(n Node) bool { return n.ID == primary }) // an operator has forgotten it
+	s.Nodes = append(s.Nodes, Node{ID: "new", Shard: "new", Zone: "a", Reachable: true, Empty: true, Age: time.Second})
+	s.run(t)
+	require.NotNil(t, s.node(replica))
+}
+
 func TestGuardRails(t *testing.T) {
 	for want, change := range map[string]func(s *State){
 		"no slot moves while": func(s *State) { s.fail(s.Nodes[len(s.Nodes)-1].ID, time.Second) },
