@@ -169,8 +169,17 @@ func (v *View) heirs(keys keyCounts) map[slots.Slot]*Node {
 			to = append(to, i)
 		}
 	}
+	// An operator may stop a node that has retired at any time.
+	pilot := v.Autopilot()
+	retires := func(i int) bool {
+		n := nodes[i]
+		return slices.Contains(pilot.Retiring, n.ID) || slices.Contains(pilot.Retiring, n.Names.Of(n.ID))
+	}
+	if staying := slices.DeleteFunc(slices.Clone(to), retires); len(staying) > 0 {
+		to = staying
+	}
 	// The autopilot makes replicas of the other spares as soon as one has slots, and then evens the slots out.
-	if at := slices.IndexFunc(to, func(i int) bool { return v.Spare(nodes[i]) }); at >= 0 && v.Autopilot().Active() {
+	if at := slices.IndexFunc(to, func(i int) bool { return v.Spare(nodes[i]) }); at >= 0 && pilot.Active() {
 		to = to[at : at+1]
 	}
 	for _, m := range migration.Drain(append(SlotsOf(nodes), free), len(nodes), to) {

@@ -51,6 +51,13 @@ func TestRepairs(t *testing.T) {
 			},
 			want: []string{"8384 slots 8000-16383: not covered; b:1 becomes the owner"},
 		},
+		"a retired node is no such spare": {
+			a: "0-7999", change: func(a, b, c *Node) {
+				idle := Autopilot{State: "idle", Goal: Goal{Retiring: []string{b.ID}}}
+				a.Autopilot, b.Autopilot, c.Autopilot = idle, idle, idle
+			},
+			want: []string{"8384 slots 8000-16383: not covered; c:1 becomes the owner"},
+		},
 		"two have it, the one with more keys stays": {
 			a: "0-7999", b: "5 8000-16383", keys: [3]int{1, 2, 0},
 			want: []string{"1 slot 5: claimed by a:1, b:1; b:1 remains the owner and receives 1 key from a:1"},
