@@ -87,8 +87,8 @@ func (t *lineageTracker) doubt(self *node) {
 // track brings this node's record up to date, and reports whether it has changed.
 func (t *lineageTracker) track(self *node, d *Data, recovering bool, voters uint64) (changed bool) {
 	switch {
-	case !self.owner():
-		*t = lineageTracker{}
+	case !self.owner(): // after CLUSTER RESET, an empty node has its former shard's ID as the previous one
+		*t = lineageTracker{differs: true}
 	case recovering || d.Loading || d.Synced:
 	case d.Next != t.id:
 		from := lineage.Position{ID: d.Previous, Offset: d.PreviousEnd}

@@ -60,3 +60,14 @@ func TestLineageOfAPrimaryWithoutABacklog(t *testing.T) {
 		require.Equal(t, []lineage.Verdict{lineage.Redundant, later, later}, verdicts(next), id)
 	}
 }
+
+// CLUSTER RESET empties a replica, but leaves the ID of its shard as its second replication ID.
+func TestLineageOfAResetReplica(t *testing.T) {
+	self, reset := new(node), &Data{Next: 8, Previous: 7, PreviousEnd: 100, Offset: 140}
+	var tracker lineageTracker
+	tracker.track(self, reset, false, 0)
+	self.owned = 1
+	tracker.track(self, reset, false, 0)
+	require.Zero(t, self.rec.lineage.ids.Judge(lineage.Position{ID: 7, Offset: 100}))
+	require.Equal(t, lineage.Redundant, self.rec.lineage.ids.Judge(lineage.Position{ID: 8, Offset: 140}).Verdict)
+}
