@@ -33,18 +33,21 @@ type Set struct {
 	Bytes   int64     `json:"bytes"`
 	Expires time.Time `json:"expires"`
 
-	// Kept means that Expires applies only while the set is redundant. Releases up to 0.5.0 do not set it.
-	Kept bool `json:"kept,omitempty"`
+	// Kept means that Expires applies only while the set is redundant. Temporary is as in Data. Releases up to 0.5.0
+	// set neither.
+	Kept      bool `json:"kept,omitempty"`
+	Temporary bool `json:"temporary,omitempty"`
 	// Dismissed means that an operator has ended the warning.
 	Dismissed bool `json:"dismissed,omitempty"`
-	// End is zero unless the data is the result of a replication stream. Finding is the last that was not unknown.
+	// End is zero unless the data is the result of a replication stream. Finding outlasts a failover of the shard.
 	End     lineage.Position `json:"end,omitzero"`
 	Finding lineage.Finding  `json:"finding,omitzero"`
 
 	Dir   string `json:"-"`
 	Warns bool   `json:"-"` // it may be the last copy, and health reports it
 
-	since time.Time // when this process began to judge it; zero before that
+	since    time.Time // when this process began to judge it; zero before that
+	unlisted time.Time // since when no serving primary lists its replication ID; zero while one does
 }
 
 // readSet returns nil unless dir has a valid description.

@@ -66,7 +66,7 @@ func (s *Store) giveWay() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	sets := s.Sets()
-	if at := slices.IndexFunc(sets, (*Set).Expendable); at >= 0 {
+	if at := slices.IndexFunc(sets, (*Set).givesWay); at >= 0 {
 		s.delete(sets[at], "a new set needs their place")
 	}
 	return len(s.Sets()) < len(sets)
@@ -183,7 +183,9 @@ func (s *Store) sweep() {
 	if len(s.Sets()) < before {
 		return
 	}
-	if len(sets) == 0 {
+	// The verdict on a set in doubt decides which one goes first.
+	awaitsVerdict := slices.ContainsFunc(sets, (*Set).inDoubt) && !slices.ContainsFunc(sets, (*Set).givesWay)
+	if len(sets) == 0 || awaitsVerdict {
 		// A running save takes the room of the next snapshot, and deletes the cache files itself if it must.
 		free, total := s.space(s.cfg.String("dir"))
 		if free < reserve(total) {
@@ -195,7 +197,7 @@ func (s *Store) sweep() {
 	if at := slices.IndexFunc(sets, func(o *Set) bool { return o.Rank == Leftover }); at >= 0 {
 		set = sets[at]
 	}
-	if at := slices.IndexFunc(sets, (*Set).Expendable); at >= 0 {
+	if at := slices.IndexFunc(sets, (*Set).givesWay); at >= 0 {
 		set = sets[at]
 	}
 	var needed int64

@@ -85,7 +85,11 @@ func Open(cfg *config.Config, log *redislog.Logger) *Store {
 		log.Warning("Cannot finish retaining data files in %s: %v", s.dir(), err)
 	}
 	s.describeDamaged()
-	s.sets.Store(new(readSets(cfg.String("dir"))))
+	sets := readSets(cfg.String("dir"))
+	for _, set := range sets { // a set of release 0.5.0 may be the only copy of a slot too
+		set.Kept = set.Kept || s.clustered && !set.Temporary && !set.Permanent()
+	}
+	s.sets.Store(&sets)
 	s.sweep()
 	return s
 }
@@ -199,7 +203,7 @@ func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ s
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o755)); err != nil {
 		return "", err
 	}
-	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: s.clustered && !d.Temporary}
+	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: s.clustered && !d.Temporary, Temporary: d.Temporary}
 	if s.clustered {
 		set.End = d.End
 	}

@@ -30,6 +30,14 @@ func (s *Store) ask(set *Set) (f lineage.Finding, settled bool) {
 // Expendable reports whether the set has nothing that anyone needs, as far as is known.
 func (set *Set) Expendable() bool { return set.Dismissed || set.Finding.Verdict == lineage.Redundant }
 
+// inDoubt reports whether the set was redundant, but no primary confirms that at present. That lasts at most patience.
+func (set *Set) inDoubt() bool {
+	return !set.Dismissed && set.Finding.Verdict == lineage.Redundant && !set.unlisted.IsZero()
+}
+
+// givesWay reports whether the set may be deleted before its time, without a loss.
+func (set *Set) givesWay() bool { return set.Expendable() && !set.inDoubt() }
+
 // ExpireTime returns the Unix time from which the set may be deleted, or -1 if it stays.
 func (set *Set) ExpireTime() int64 {
 	if set.Kept && (set.Permanent() || !set.Expendable()) {
@@ -39,14 +47,21 @@ func (set *Set) ExpireTime() int64 {
 }
 
 // review returns the set with its present verdict, and whether its time is over. A redundant set is compared again each
-// time, because its shard may lose its data later. The caller holds mu.
+// time, because its shard may lose its data later, or be lost itself. The caller holds mu.
 func (s *Store) review(old *Set) (_ *Set, expired bool) {
 	set, now := *old, s.now()
 	if old.since.IsZero() {
 		set.since = now
 	}
 	found, settled := s.ask(old)
-	if found.Verdict != lineage.Unknown && found != old.Finding {
+	listed := found.Verdict != lineage.Unknown
+	if listed {
+		set.unlisted = time.Time{}
+	} else if old.unlisted.IsZero() {
+		set.unlisted = now
+	}
+	shardLost := set.inDoubt() && now.Sub(set.unlisted) >= patience
+	if listed && found != old.Finding || shardLost {
 		set.Finding = found
 		_ = set.describe(set.Dir) // otherwise the next start asks again
 	}

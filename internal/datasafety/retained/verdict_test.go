@@ -84,6 +84,45 @@ func TestRedundantSetOutlivesItsShard(t *testing.T) {
 	require.Contains(t, m.Health()[0].String(), "does not derive from it")
 }
 
+func TestRedundantSetWarnsOnceItsShardIsLost(t *testing.T) {
+	for name, slotsGivenUp := range map[string]bool{"unserved": false, "given up": true} {
+		m := restartAfterDamage(t, "yes", map[string]string{damagedAOF: aofUpTo("100")})
+		m.wait(time.Hour)
+		shard := m.shard
+		m.shard, m.settled = "", slotsGivenUp
+		m.space = func(string) (free, total int64) { return 0, 1000 }
+		m.sweep()
+		require.False(t, m.giveWay(), name)
+		require.Len(t, m.Sets(), 1, name)
+		require.Empty(t, m.Health(), "a failover causes no warning")
+		m.wait(patience)
+		require.Len(t, m.Health(), 1, name)
+		m.wait(2 * lifetime)
+		require.Len(t, m.Health(), 1, name)
+		require.False(t, openMember(t, m.root).Current().Expendable(), "a restart does not bring the verdict back")
+
+		m.shard, m.settled = shard, true
+		m.sweep()
+		require.Empty(t, m.Sets(), name)
+	}
+}
+
+func TestSetOfAnEarlierReleaseStays(t *testing.T) {
+	m := openMember(t, t.TempDir())
+	m.keep("diverged", Data{Temporary: true})
+	description := `{"reason":"a test","rank":1,"bytes":3,"expires":"` + time.Now().Format(time.RFC3339) + `"}`
+	for _, dir := range []string{"retained.2/", "forgotten-1/"} {
+		m.write(dir+"dump.rdb", dir)
+		m.write(dir+descriptionName, description)
+	}
+	m = openMember(t, m.root)
+	m.wait(2 * lifetime)
+	require.Equal(t, []string{"retained.2/"}, m.all())
+	require.Len(t, m.Health(), 1)
+	require.FileExists(t, filepath.Join(m.root, "forgotten-1/dump.rdb"))
+	require.Empty(t, open(t, m.root).Sets(), "it expires on a standalone node")
+}
+
 func TestSetWaitsBrieflyForItsShard(t *testing.T) {
 	m := openMember(t, t.TempDir())
 	shard := m.shard
@@ -119,7 +158,15 @@ func TestRedundantSetsGiveWayFirst(t *testing.T) {
 	require.Equal(t, []string{"ahead", strings.Repeat("x", 80), "newest"}, m.all())
 }
 
-const damagedDir = "damaged-20270104T000000.000Z/"
+const (
+	damagedDir = "damaged-20270104T000000.000Z/"
+	damagedAOF = "appendonlydir/a.1.incr.aof"
+)
+
+// aofUpTo returns an AOF that ends at an offset of replication ID a.
+func aofUpTo(offset string) string {
+	return "*2\r\n$4\r\nINCR\r\n$1\r\na\r\n#REPL:" + strings.Repeat("a", 40) + ":" + offset + "\r\n"
+}
 
 // restartAfterDamage starts the node after it has set these files aside. Its shard has 100 bytes of replication ID a.
 func restartAfterDamage(t *testing.T, appendonly string, files map[string]string) *member {
@@ -135,14 +182,10 @@ func restartAfterDamage(t *testing.T, appendonly string, files map[string]string
 }
 
 func TestDamagedFilesStayUnlessTheyAreRedundant(t *testing.T) {
-	const incr = "appendonlydir/a.1.incr.aof"
-	upTo := func(offset string) string {
-		return "*2\r\n$4\r\nINCR\r\n$1\r\na\r\n#REPL:" + strings.Repeat("a", 40) + ":" + offset + "\r\n"
-	}
 	for name, files := range map[string]map[string]string{
 		"unknown":       {"dump.rdb": "damage"},
-		"ahead":         {incr: upTo("101")},
-		"an import log": {incr: upTo("100"), "dump.rdb.import-log/" + incr: "damage"},
+		"ahead":         {damagedAOF: aofUpTo("101")},
+		"an import log": {damagedAOF: aofUpTo("100"), "dump.rdb.import-log/" + damagedAOF: "damage"},
 	} {
 		m := restartAfterDamage(t, "no", files)
 		m.space = func(string) (free, total int64) { return 0, 1000 }
@@ -150,7 +193,7 @@ func TestDamagedFilesStayUnlessTheyAreRedundant(t *testing.T) {
 		require.Equal(t, []string{filepath.Join(m.root, damagedDir)}, m.WarningDirs(), name)
 	}
 	for _, short := range []bool{false, true} {
-		m := restartAfterDamage(t, "no", map[string]string{incr: upTo("100")})
+		m := restartAfterDamage(t, "no", map[string]string{damagedAOF: aofUpTo("100")})
 		require.Len(t, m.Sets(), 1)
 		require.Empty(t, m.Health())
 		if short {
