@@ -176,6 +176,7 @@ func (s *Server) startServing(load *snapshot.Loading) {
 		<-s.life.begun
 		s.repl.archive.Run(s.life.stopping)
 	})
+	s.tasks.Go(s.repl.link.Retained().Loaded)
 }
 
 // acceptEditedData makes the data of an edited file authoritative, if the node is still a primary after restart recovery.

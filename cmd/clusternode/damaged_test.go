@@ -149,6 +149,25 @@ func TestDamagedNodesRejoin(t *testing.T) {
 	s.awaitClean()
 }
 
+func TestNodeWithAnEmptiedNodesConfRejoins(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	s := newSite(t)
+	s.stop(0)
+	require.NoError(t, os.Truncate(s.path(0, "data/nodes.conf"), 0))
+	s.start(0).prints("The node rejoins with a new ID")
+	s.awaitClean()
+
+	// A crash precedes the last step of the move, so the node has yet to look at the files.
+	s.stop(0)
+	sets, _ := filepath.Glob(s.path(0, "data/damaged-*"))
+	require.Len(t, sets, 1)
+	for _, name := range []string{"reason", "retained.json"} {
+		require.NoError(t, os.Remove(filepath.Join(sets[0], name)))
+	}
+	s.start(0).prints("The earlier data files in " + sets[0] + " are not needed")
+}
+
 func TestDamagedNodeWaitsForTheCluster(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()

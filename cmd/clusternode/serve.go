@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"clusternode/config"
+	"clusternode/internal/datasafety/damage/rejoin"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/cpus"
@@ -169,6 +170,9 @@ func (n *node) serve() error {
 		}
 		return nil
 	})
+	if err := rejoin.CheckConf(n.cfg); err != nil {
+		return err
+	}
 	s, err := server.New(server.Options{Config: n.cfg, Log: n.log})
 	if err != nil {
 		return err

@@ -14,6 +14,8 @@ import (
 // A node that starts over, or whose files are damaged, moves them to a directory of their own. The store reports that
 // like a set, but never deletes it unless it is expendable.
 
+const damagedReason = "one of the node's files was damaged"
+
 // Permanent reports whether the files stay when the set expires.
 func (set *Set) Permanent() bool { return wasForgotten(set.Dir) }
 
@@ -24,13 +26,33 @@ func wasMoved(dir string) bool     { return wasForgotten(dir) || wasDamaged(dir)
 // AddForgotten makes a set of the directory to which a forgotten node has moved its files, unless they have no keys.
 // end is as in Data.
 func (s *Store) AddForgotten(dir string, end lineage.Position) {
-	set := s.describeMoved(dir, "the cluster had forgotten the node", func(files) lineage.Position { return end })
+	s.adopt(s.describeMoved(dir, "the cluster had forgotten the node", func(files) lineage.Position { return end }))
+}
+
+// Loaded is called once the node has loaded its files. If a crash has interrupted the move of damaged files, none of
+// those is left then, and their directory becomes a set.
+func (s *Store) Loaded() {
+	if !s.clustered {
+		return
+	}
+	dirs, err := aside.In(vfs.OS, s.cfg).Finish()
+	if err != nil {
+		s.log.Warning("Cannot complete a directory of damaged files, so health does not report it: %v", err)
+	}
+	for _, dir := range dirs {
+		s.adopt(s.describeMoved(dir, damagedReason, files.end))
+	}
+}
+
+// adopt adds the result of describeMoved, which may be nil.
+func (s *Store) adopt(set *Set) {
 	if set == nil {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.sets.Store(new(append(slices.Clone(s.Sets()), set)))
+	others := slices.DeleteFunc(slices.Clone(s.Sets()), func(o *Set) bool { return o.Dir == set.Dir })
+	s.sets.Store(new(append(others, set)))
 	s.review(set)
 }
 
@@ -38,7 +60,7 @@ func (s *Store) AddForgotten(dir string, end lineage.Position) {
 func (s *Store) describeDamaged() {
 	for _, moved := range aside.In(vfs.OS, s.cfg).List() {
 		if exists(filepath.Join(moved.Path, aside.ReasonName)) && readSet(moved.Path) == nil {
-			s.describeMoved(moved.Path, "one of the node's files was damaged", files.end)
+			s.describeMoved(moved.Path, damagedReason, files.end)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package retained
 
 import (
 	"bytes"
-	"errors"
 	"io"
 	"os"
 	"slices"
@@ -10,7 +9,6 @@ import (
 
 	"clusternode/aof"
 	"clusternode/internal/datasafety/lineage"
-	"clusternode/internal/vfs"
 	"clusternode/rdb"
 	"clusternode/replication"
 )
@@ -23,6 +21,9 @@ const (
 	headerSize = 4 << 10
 	// placeTries allows for an annotation that is damaged, or is part of a value.
 	placeTries = 8
+	// sectorSize is the least that a disk loses if it returns zeros.
+	sectorSize = 512
+	idLen      = 40
 )
 
 // EndAt is the position of data that ends at an offset of a replication stream. It is zero for an empty ID and offset.
@@ -33,46 +34,74 @@ func EndAt(replID string, offset int64) lineage.Position {
 // end returns the replication ID of the files, and an offset that their data does not exceed. It is zero if they do not
 // say. The files may be damaged.
 func (f files) end() lineage.Position {
-	var later int64 // the size of the files after this one
+	var later []byte // the files after this one
 	for _, name := range slices.Backward(f.names) {
-		size, err := vfs.OS.Size(f.path(name))
+		p, rest, err := endOfFile(f.path(name), name == f.snapshot)
 		if err != nil {
 			break
 		}
-		p := endOfFile(f.path(name), size, name == f.snapshot)
-		if p.ID != "" {
-			return EndAt(p.ID, p.Offset+later)
+		if rest = append(rest, later...); p.ID != "" {
+			if mayChangeID(rest, p.ID) {
+				break
+			}
+			return EndAt(p.ID, p.Offset+int64(len(later)))
 		}
-		if later += size; later > placeWindow {
+		if later = rest; len(later) >= placeWindow {
 			break
 		}
 	}
 	return lineage.Position{}
 }
 
-func endOfFile(path string, size int64, isSnapshot bool) aof.Place {
+// endOfFile also returns the bytes from the last valid annotation on, or all that it has searched if there is none.
+func endOfFile(path string, isSnapshot bool) (_ aof.Place, rest []byte, err error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return aof.Place{}
+		return aof.Place{}, nil, err
 	}
 	defer file.Close()
 	if isSnapshot {
-		return endOfSnapshot(file)
+		return endOfSnapshot(file), nil, nil
+	}
+	size, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return aof.Place{}, nil, err
 	}
 	tail := make([]byte, min(size, placeWindow))
 	if _, err := file.ReadAt(tail, size-int64(len(tail))); err != nil {
-		return aof.Place{}
+		return aof.Place{}, nil, err
 	}
 	for at, tries := len(tail), 0; tries < placeTries; tries++ {
 		if at = bytes.LastIndex(tail[:at], []byte(placeAnnotation)); at < 0 {
 			break
 		}
 		if p := lastPlace(tail[at:]); replication.ValidID(p.ID) {
-			return p
+			return p, tail[at:], nil
 		}
-		tail[at+1] = '-' // the reader skips an unknown annotation
+		copy(tail[at+len(placeAnnotation):], ":") // the reader skips an annotation without an ID
 	}
-	return aof.Place{}
+	return aof.Place{}, tail, nil
+}
+
+// mayChangeID reports whether the end of an AOF may have a damaged annotation with another replication ID than id, and
+// commands after it. A verdict on id would say nothing about those.
+func mayChangeID(rest []byte, id string) bool {
+	lastCommand := max(bytes.LastIndexByte(rest, '*'), 0)
+	for line := range bytes.Lines(rest[:lastCommand]) {
+		colon := bytes.LastIndexByte(line, ':')
+		hasID := colon >= idLen && replication.ValidID(string(line[colon-idLen:colon]))
+		if !hasID && !bytes.Contains(line, []byte(placeAnnotation)) {
+			continue
+		}
+		same := false
+		for part := range slices.Chunk([]byte(id), idLen/4) { // the damage may be in the ID
+			same = same || bytes.Contains(line, part)
+		}
+		if !same {
+			return true
+		}
+	}
+	return bytes.Contains(rest, make([]byte, sectorSize))
 }
 
 func endOfSnapshot(file io.Reader) aof.Place {
@@ -89,7 +118,8 @@ func endOfSnapshot(file io.Reader) aof.Place {
 	return aof.Place{ID: aux["repl-id"], Offset: int64(offset)}
 }
 
-// lastPlace returns the place at the end of commands that begin with a place. If one is damaged, all bytes count.
+// lastPlace returns the place at the end of commands that begin with a place. All bytes after the last valid command
+// count, because a damaged length looks like a torn last command.
 func lastPlace(commands []byte) aof.Place {
 	size := int64(len(commands))
 	r := aof.NewReader(bytes.NewReader(commands), 0, aof.Tail{Synced: size, End: size})
@@ -99,8 +129,6 @@ func lastPlace(commands []byte) aof.Place {
 		batch, err = r.Next(batch[:0])
 	}
 	p := r.Place()
-	if damage, ok := errors.AsType[*aof.Damage](err); err != io.EOF && !(ok && damage.Truncated) {
-		p.Offset += size
-	}
+	p.Offset += size - r.Good()
 	return p
 }

@@ -208,6 +208,19 @@ func TestDamagedFilesStayUnlessTheyAreRedundant(t *testing.T) {
 	}
 }
 
+func TestDamagedFilesWarnAfterAnInterruptedMove(t *testing.T) {
+	m := openMember(t, t.TempDir())
+	m.write(damagedDir+"dump.rdb", "damage")
+	m = openMember(t, m.root)
+	require.Empty(t, m.Sets(), "the move continues if the load fails again")
+	for range 2 {
+		m.Loaded()
+		require.Len(t, m.Health(), 1)
+	}
+	require.FileExists(t, filepath.Join(m.root, damagedDir, "reason"), "a later move takes another directory")
+	require.Len(t, openMember(t, m.root).Sets(), 1)
+}
+
 func TestEndOfASnapshot(t *testing.T) {
 	id := strings.Repeat("a", 40)
 	for last, want := range map[string]aof.Place{"ctime": {ID: id, Offset: 100}, "clusternode-differs": {}} {
@@ -226,14 +239,21 @@ func TestEndOfDamagedFiles(t *testing.T) {
 	)
 	id := strings.Repeat("a", 40)
 	place := "#REPL:" + id + ":100\r\n" // 52 bytes
+	next := strings.ReplaceAll(place, "a", "b")
 	for name, c := range map[string]struct {
 		manifest, first, second string
 		offset                  int64
 	}{
 		"intact":                  {manifest, incr, place + incr, 121},
-		"a torn last command":     {manifest, incr, place + incr + incr[:9], 121},
+		"a torn last command":     {manifest, incr, place + incr + incr[:9], 130},
 		"damage before the place": {manifest, incr, "damage" + place + incr, 121},
-		"damage after the place":  {manifest, incr, place + "damage" + incr, 100 + 52 + 6 + 21},
+		"damage after the place":  {manifest, incr, place + "damage" + incr, 100 + 6 + 21},
+		"a damaged length":        {manifest, incr, place + strings.Replace(incr, "$4", "$94", 1) + incr, 143},
+		"a damaged new ID":        {manifest, incr, place + "#REPL:?" + next[7:] + incr, 0},
+		"a damaged prefix":        {manifest, incr, place + "#R?PL:" + next[6:] + incr, 0},
+		"a new ID in a new file":  {manifest, place + incr, "?" + next[1:] + incr, 0},
+		"a new ID without writes": {manifest, incr, place + incr + "#R?PL:" + next[6:], 121},
+		"a zeroed sector":         {manifest, incr, place + string(make([]byte, 512)) + incr, 0},
 		"a damaged place":         {manifest, incr, place + incr + "#REPL:?" + id[1:] + ":121\r\n" + incr, 142},
 		"a place in an old file":  {manifest, place + incr, incr, 142},
 		"a damaged manifest":      {"damage", incr, place + incr, 121},

@@ -37,8 +37,26 @@ func (d *Dir) Move(cause error, now time.Time) (set string, err error) {
 			return set, err
 		}
 	}
+	return set, d.writeReason(set, cause.Error())
+}
+
+// Finish completes the sets whose move was interrupted, and returns them. Call it when no damaged file is left.
+func (d *Dir) Finish() (sets []string, err error) {
+	for _, set := range d.List() {
+		if d.exists(filepath.Join(set.Path, ReasonName)) {
+			continue
+		}
+		if err := d.writeReason(set.Path, "the move of these files was interrupted. See the node's log"); err != nil {
+			return sets, err
+		}
+		sets = append(sets, set.Path)
+	}
+	return sets, nil
+}
+
+func (d *Dir) writeReason(set, reason string) error {
 	path := filepath.Join(set, ReasonName)
-	return set, vfs.Replace(d.fs, set, path+".tmp", path, []byte(cause.Error()+"\n"))
+	return vfs.Replace(d.fs, set, path+".tmp", path, []byte(reason+"\n"))
 }
 
 // setFor returns the last set if it is incomplete and has none of the files, and otherwise the path of a new one.

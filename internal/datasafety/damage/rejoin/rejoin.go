@@ -49,6 +49,22 @@ func Applies(cfg *config.Config, err error) bool {
 	return mode != "no" && mode != "observe" && cfg.String("cluster-seeds") != ""
 }
 
+// CheckConf returns an error if the nodes.conf of a node that has run before is empty, and the autopilot can recover
+// from that. Any other node takes an empty file for that of a new node, as Redis does.
+func CheckConf(cfg *config.Config) error {
+	path := cfg.Path("cluster-config-file")
+	empty := damage.Votes.Mark(fmt.Errorf("the cluster config file %s is empty, although a node has run here. "+
+		"Put its content back, or move all files out of this directory to start as a new node", path))
+	if !Applies(cfg, empty) {
+		return nil
+	}
+	size, err := vfs.OS.Size(path)
+	if _, noLock := os.Stat(path + ".lock"); err != nil || size > 0 || noLock != nil {
+		return nil // the server reports an unreadable file
+	}
+	return empty
+}
+
 // waiter is one call of Run.
 type waiter struct {
 	Options
