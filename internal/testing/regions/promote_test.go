@@ -114,6 +114,7 @@ func TestEverythingContinuesAfterAPromotion(t *testing.T) {
 	require.Equal(t, "OK", old.reply("AUTH new new-password"))
 	require.Equal(t, "0", old.session("READONLY", "EXISTS late").Str)
 	require.Equal(t, "1", restored(t, filepath.Join(old.Dir, "retained")).reply("GET late"))
+	poll.Contains(t, "retained", func() string { return old.info("retained_files_warning_dirs") })
 
 	poll.Until(t, func() bool {
 		latest, _ := strconv.ParseInt(promoted.info("archive_restore_point_ms"), 10, 64) // 0 if there is none
