@@ -249,9 +249,7 @@ func (ap *pilot) autopilotState(p *pilotDocument) autopilot.State {
 		if n.fail {
 			s.Nodes[i].FailedFor = max(ap.now-n.failAt, 1)
 		}
-		if n.metAt != 0 {
-			s.Nodes[i].Age = max(ap.now-n.metAt, 1)
-		}
+		s.Nodes[i].JoinedAt, s.Nodes[i].HeardAt = n.metAt, n.answered
 	}
 	for i := range ap.moved {
 		if o := &ap.moved[i]; ap.now-o.at <= movePause {

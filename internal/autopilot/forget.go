@@ -54,7 +54,7 @@ func (l *layout) supplanted(n *Node) bool {
 	if !l.unassigned().Empty() {
 		return false
 	}
-	joinedSince := func(o *Node) bool { return o.Reachable && o.Age > 0 && o.Age < n.FailedFor }
+	joinedSince := func(o *Node) bool { return o.Reachable && o.JoinedAt > n.HeardAt }
 	lacksIt := func(h *shard) bool {
 		short := len(filter(l.staying(h), synced)) < l.Goal.Replicas
 		return h.primary == n || slices.Contains(h.absent, n) && short

@@ -213,16 +213,16 @@ func TestForgetByAge(t *testing.T) {
 }
 
 func TestForgetOnceANewNodeHasTakenOver(t *testing.T) {
-	for age, forgotten := range map[time.Duration]bool{0: false, time.Second: true, 2 * time.Minute: false} {
+	for joined, forgotten := range map[time.Duration]bool{0: false, time.Second: false, 2 * time.Minute: true} {
 		s := formed(t, 3, 1, "aaaaaa")
 		shards := newLayout(s).shards
 		lost := []string{shards[0].replicas[0].ID, shards[1].replicas[0].ID}
 		s.add("a")
-		s.Nodes[6].Age = age
+		s.Nodes[6].JoinedAt, s.node(lost[0]).HeardAt = joined, time.Minute
 		s.fail(lost[0], time.Minute)
 		s.fail(lost[1], time.Minute)
 		s.run(t)
-		require.Equal(t, forgotten, s.node(lost[0]) == nil, age)
+		require.Equal(t, forgotten, s.node(lost[0]) == nil, joined)
 		require.NotNil(t, s.node(lost[1]), "its shard still lacks a replica")
 	}
 }
@@ -233,7 +233,7 @@ func TestNewNodeDoesNotSupplantTheLastCopyOfUnassignedSlots(t *testing.T) {
 	primary, replica := h.primary.ID, h.replicas[0].ID
 	s.fail(replica, time.Minute)
 	s.Nodes = slices.DeleteFunc(s.Nodes, func(n Node) bool { return n.ID == primary }) // an operator has forgotten it
-	s.Nodes = append(s.Nodes, Node{ID: "new", Shard: "new", Zone: "a", Reachable: true, Empty: true, Age: time.Second})
+	s.Nodes = append(s.Nodes, Node{ID: "new", Shard: "new", Zone: "a", Reachable: true, Empty: true, JoinedAt: 1})
 	s.run(t)
 	require.NotNil(t, s.node(replica))
 }

@@ -41,7 +41,8 @@ type Node struct {
 
 	Reachable bool
 	FailedFor time.Duration // since it was marked as failed; 0 if it is not, also while it is only suspected
-	Age       time.Duration // since it joined; 0 if that is not known
+	// JoinedAt and HeardAt are when the leader first knew of it, and last had its answer. 0 is before its own start.
+	JoinedAt, HeardAt time.Duration
 
 	Impairment successor.Impairment
 	Mismatch   bool // see successor.Copy
