@@ -8,6 +8,8 @@ type Durability struct {
 	Mode string
 	// Replicas are the IDs of the in-sync replicas.
 	Replicas []string
+	// Restarted counts those of them that have restarted since they joined the set, and are about to be removed.
+	Restarted int
 	// Member reports whether this node is in the set, since it last started.
 	Member bool
 	// Receipts reports whether this replica may acknowledge writes before it has applied them. After publishing a view
@@ -45,6 +47,9 @@ func (is *inSyncSet) viewDurability(v *View) {
 	}
 	for _, i := range withoutID(s.members.all(), primary) {
 		d.Replicas = append(d.Replicas, i.id)
+		if n := is.nodes[i.id]; n != nil && n.incarnation() != i {
+			d.Restarted++
+		}
 	}
 	is.receipts = is.allowsReceipts()
 	d.Receipts = is.receipts

@@ -113,7 +113,7 @@ func clusterAcceptLoss(c *Ctx) {
 }
 
 func clusterDismiss(c *Ctx) {
-	if err := c.Env.DismissRetained(string(c.Args[2])); err != nil {
+	if err := c.Env.Retained.Dismiss(string(c.Args[2])); err != nil {
 		c.W.Error("ERR Cannot dismiss '" + resp.Quoted(c.Args[2]) + "': " + err.Error())
 		return
 	}

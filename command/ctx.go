@@ -43,8 +43,8 @@ type Env struct {
 	// version 0.4.0, Node takes its place if it implements AccessControl or has no ACL methods at all.
 	// In any other case, logins and reads of undeclared keys are denied.
 	Access Access
-	// DismissRetained ends the warning about a retained set. It is set if Cluster is, and waits for the disk.
-	DismissRetained func(name string) error
+	// Retained ends the warning about a retained set. It is set if Cluster is, and waits for the disk.
+	Retained interface{ Dismiss(name string) error }
 	// Tenants are the cluster's tenants.
 	Tenants tenant.Registry
 	share   atomic.Pointer[slotShare]

@@ -49,7 +49,7 @@ func (s *Server) openBus() (err error) {
 	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
 	sets := s.repl.link.Retained()
-	s.env.DismissRetained = sets.Dismiss
+	s.env.Retained = sets
 	sets.SetJudge(b.JudgeCopy)
 	s.repl.link.SetCluster(member.PrimaryCheck{Member: b.Member, Filled: s.filledSlots})
 	s.initSlotMigrations(s.connectSharing())

@@ -98,7 +98,8 @@ func (b *Member) awaitInSyncReplica(abort <-chan struct{}) bool {
 	began, limit := time.Now(), time.Duration(b.cfg.Int("shutdown-timeout"))*time.Second
 	for logged := false; b.piloted() && b.OwnsSlots() && time.Since(began) < limit; logged = true {
 		v := b.node.View()
-		onlyCopy := v.Durability().Mode == "sync" && len(v.Durability().Replicas) == 0
+		d := v.Durability()
+		onlyCopy := d.Mode == "sync" && (len(d.Replicas) == d.Restarted || b.host.Replicas() == 0)
 		connected := b.host.Replicas() > 0 || time.Since(began) < awaitReconnect
 		if c := v.Condition(); !onlyCopy || !connected || c.LinkedReplicas == 0 || c.VotersGone {
 			break
