@@ -42,7 +42,8 @@ func (Loader) Convert(ctx context.Context, dir string, m *aof.Manifest, work *sc
 	if err != nil {
 		return "", lost, err
 	}
-	n, err := start(ctx, staged, "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0")
+	// Nothing expires in import mode, so the result does not depend on how long the load takes.
+	n, err := start(ctx, staged, "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0", "--import-mode", "yes")
 	if err != nil {
 		return "", lost, err
 	}
