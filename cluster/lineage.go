@@ -111,9 +111,9 @@ func (t *lineageTracker) track(self *node, d *Data, recovering bool, voters uint
 // HistoryOf is the name of a replication ID in Data and Position. It is 0 for "".
 func HistoryOf(replID string) uint32 { return lineage.HashID(replID) }
 
-// JudgeCopy says whether a copy of some shard's data has anything that the shard lacks. settled means that every slot
-// is served, so that no other answer is to be expected.
-func (v *View) JudgeCopy(p lineage.Position) (f lineage.Finding, settled bool) {
+// ServingShards returns the primaries with which a retained set can be compared. settled means that they serve every
+// slot. The caller must not modify their slots.
+func (v *View) ServingShards() (shards []lineage.Shard, settled bool) {
 	served := 0
 	for i := range v.nodes {
 		n := &v.nodes[i]
@@ -125,9 +125,7 @@ func (v *View) JudgeCopy(p lineage.Position) (f lineage.Finding, settled bool) {
 		for _, r := range n.ranges {
 			served += r.Len()
 		}
-		if its := n.lineage.ids.Judge(p); its.Verdict != lineage.Unknown && f.Verdict != lineage.Redundant {
-			f = its
-		}
+		shards = append(shards, lineage.Shard{Lineage: n.lineage.ids, Slots: n.ranges})
 	}
-	return f, v.ok && served == slots.Count
+	return shards, v.ok && served == slots.Count
 }

@@ -50,7 +50,7 @@ func (s *Server) openBus() (err error) {
 	s.bus, s.env.Cluster = b, b.node
 	sets := s.repl.link.Retained()
 	s.env.Retained = sets
-	sets.SetJudge(b.JudgeCopy)
+	sets.SetShards(b.ServingShards)
 	s.repl.link.SetCluster(member.PrimaryCheck{Member: b.Member, Filled: s.filledSlots})
 	s.initSlotMigrations(s.connectSharing())
 	if b.IsReplica() { // it follows its primary as soon as it knows where that is

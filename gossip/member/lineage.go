@@ -2,7 +2,7 @@ package member
 
 import "clusternode/internal/datasafety/lineage"
 
-// JudgeCopy is cluster.View.JudgeCopy for the current view.
-func (b *Member) JudgeCopy(p lineage.Position) (f lineage.Finding, settled bool) {
-	return b.node.View().JudgeCopy(p)
+// ServingShards is cluster.View.ServingShards for the current view.
+func (b *Member) ServingShards() (shards []lineage.Shard, settled bool) {
+	return b.node.View().ServingShards()
 }

@@ -5,5 +5,6 @@
 // one replication ID at some offset. Another copy may have further writes under that ID. They were never acknowledged
 // if the successor was elected from the in-sync set without having restarted, and otherwise they may have been.
 //
-// The package is pure. Start at lineage.go. docs/internals/data-safety.md explains the rules.
+// The package is pure. Start at lineage.go. trail.go follows the slots of a copy through migrations.
+// docs/internals/data-safety.md explains the rules.
 package lineage

@@ -23,7 +23,7 @@ const (
 
 	stagingSuffix   = ".new"
 	descriptionName = "retained.json"
-	maxDescription  = 64 << 10
+	maxDescription  = 1 << 20 // a trail can list every slot
 )
 
 // Set describes the retained files. It is the content of retained.json.
@@ -42,12 +42,14 @@ type Set struct {
 	// End is zero unless the data is the result of a replication stream. Finding outlasts a failover of the shard.
 	End     lineage.Position `json:"end,omitzero"`
 	Finding lineage.Finding  `json:"finding,omitzero"`
+	// Trail is nil until the set has been redundant. Store.mu guards what it points to.
+	Trail *lineage.Trail `json:"trail,omitempty"`
 
 	Dir   string `json:"-"`
 	Warns bool   `json:"-"` // it may be the last copy, and health reports it
 
 	since    time.Time // when this process began to judge it; zero before that
-	unlisted time.Time // since when no serving primary lists its replication ID; zero while one does
+	unlisted time.Time // since when it cannot be compared with the owners of its slots; zero while it can
 }
 
 // readSet returns nil unless dir has a valid description.

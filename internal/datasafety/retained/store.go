@@ -64,7 +64,7 @@ type Store struct {
 	temporary func() int64 // see CountAsFree; may be nil
 
 	clustered bool
-	judge     atomic.Pointer[Judge]
+	shards    atomic.Pointer[Shards]
 
 	staging sync.Mutex // held while a set is built; it comes before mu
 

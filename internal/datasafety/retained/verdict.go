@@ -14,17 +14,25 @@ import (
 // a primary in its view has failed, so no set of a cluster node expires that soon after a start.
 const patience = time.Minute
 
-// Judge compares the data that ends at a position with its shard. settled means that all shards are serving.
-type Judge func(lineage.Position) (f lineage.Finding, settled bool)
+// Shards returns the primaries that are serving. settled means that they have all slots.
+type Shards func() (serving []lineage.Shard, settled bool)
 
-// SetJudge gives a cluster node's store its view of the shards. judge must not wait.
-func (s *Store) SetJudge(judge Judge) { s.judge.Store(&judge) }
+// SetShards gives a cluster node's store its view of the cluster. shards must not wait.
+func (s *Store) SetShards(shards Shards) { s.shards.Store(&shards) }
 
-func (s *Store) ask(set *Set) (f lineage.Finding, settled bool) {
-	if judge := s.judge.Load(); judge != nil {
-		return (*judge)(set.End)
+// judge compares set with the shards, and updates its trail. moved means that the trail must be saved.
+func (s *Store) judge(set *Set, now time.Time) (f lineage.Finding, settled, moved bool) {
+	view := s.shards.Load()
+	if view == nil {
+		return f, !s.clustered, false
 	}
-	return f, !s.clustered
+	shards, settled := (*view)()
+	if set.Trail == nil {
+		f, set.Trail = lineage.Begin(set.End, shards, now)
+		return f, settled, set.Trail != nil
+	}
+	f, moved = set.Trail.Follow(set.End, shards, now)
+	return f, settled, moved
 }
 
 // Expendable reports whether the set has nothing that anyone needs, as far as is known.
@@ -47,13 +55,13 @@ func (set *Set) ExpireTime() int64 {
 }
 
 // review returns the set with its present verdict, and whether its time is over. A redundant set is compared again each
-// time, because its shard may lose its data later, or be lost itself. The caller holds mu.
+// time, because the shards with its slots may lose their data later, or be lost. The caller holds mu.
 func (s *Store) review(old *Set) (_ *Set, expired bool) {
 	set, now := *old, s.now()
 	if old.since.IsZero() {
 		set.since = now
 	}
-	found, settled := s.ask(old)
+	found, settled, moved := s.judge(&set, now)
 	listed := found.Verdict != lineage.Unknown
 	if listed {
 		set.unlisted = time.Time{}
@@ -61,8 +69,10 @@ func (s *Store) review(old *Set) (_ *Set, expired bool) {
 		set.unlisted = now
 	}
 	shardLost := set.inDoubt() && now.Sub(set.unlisted) >= patience
-	if listed && found != old.Finding || shardLost {
+	if listed || shardLost {
 		set.Finding = found
+	}
+	if moved || set.Finding != old.Finding {
 		_ = set.describe(set.Dir) // otherwise the next start asks again
 	}
 	waited := now.Sub(set.since) >= patience

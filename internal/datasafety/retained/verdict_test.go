@@ -14,21 +14,29 @@ import (
 	"clusternode/aof"
 	"clusternode/internal/datasafety/lineage"
 	"clusternode/rdb"
+	"clusternode/slots"
 )
 
 // member is the store of a cluster node whose shard has restarted with the first 100 bytes of replication ID 1.
 type member struct {
 	*fixture
 	shard   lineage.Lineage
+	slots   []slots.Range
+	others  []lineage.Shard
 	settled bool
 	elapsed time.Duration
 }
 
 func openMember(t *testing.T, root string, args ...string) *member {
 	args = append([]string{"--cluster-enabled", "yes", "--appendonly", "yes"}, args...)
-	m := &member{fixture: open(t, root, args...), settled: true}
+	m := &member{fixture: open(t, root, args...), settled: true, slots: span(0, 99)}
 	m.shard = m.shard.Continue(lineage.Position{ID: 1, Offset: 100}, 2, false)
-	m.SetJudge(func(p lineage.Position) (lineage.Finding, bool) { return m.shard.Judge(p), m.settled })
+	m.SetShards(func() ([]lineage.Shard, bool) {
+		if m.shard == "" {
+			return m.others, m.settled
+		}
+		return append([]lineage.Shard{{Lineage: m.shard, Slots: m.slots}}, m.others...), m.settled
+	})
 	m.now = func() time.Time { return time.Now().Add(m.elapsed) }
 	return m
 }
@@ -104,6 +112,67 @@ func TestRedundantSetWarnsOnceItsShardIsLost(t *testing.T) {
 		m.shard, m.settled = shard, true
 		m.sweep()
 		require.Empty(t, m.Sets(), name)
+	}
+}
+
+func span(first, last slots.Slot) []slots.Range { return []slots.Range{{First: first, Last: last}} }
+
+func TestVerdictFollowsTheSlots(t *testing.T) {
+	founded := func(id uint32) lineage.Lineage { return lineage.Lineage("").Continue(lineage.Position{}, id, false) }
+	heir := founded(7)
+	serve := func(m *member, ids lineage.Lineage) { m.others = []lineage.Shard{{Lineage: ids, Slots: span(50, 199)}} }
+	migrate := func(m *member) {
+		m.slots = span(0, 49)
+		serve(m, heir)
+		m.wait(time.Second)
+	}
+	for name, c := range map[string]struct {
+		after    func(*member)
+		lastCopy bool
+	}{
+		"half of them migrate": {migrate, false},
+		"their shard is scaled away": {func(m *member) {
+			migrate(m)
+			m.shard, m.others[0].Slots = "", span(0, 199)
+			m.wait(time.Second)
+		}, false},
+		"the new owner fails over": {func(m *member) {
+			migrate(m)
+			m.others = nil
+			m.wait(time.Second)
+			serve(m, heir.Continue(lineage.Position{ID: 7, Offset: 900}, 8, false))
+		}, false},
+		"this node restarts after the migration": {func(m *member) {
+			migrate(m)
+			*m = *openMember(t, m.root)
+			m.SetShards(func() ([]lineage.Shard, bool) {
+				return []lineage.Shard{{Lineage: m.shard, Slots: span(0, 49)}, {Lineage: heir, Slots: span(50, 199)}}, true
+			})
+			m.now = func() time.Time { return time.Now().Add(m.elapsed) }
+		}, false},
+		"the new owner is given up": {func(m *member) {
+			migrate(m)
+			m.others = nil
+			m.wait(time.Second)
+			m.slots = span(0, 199)
+		}, true},
+		"the new owner restarts empty": {func(m *member) {
+			migrate(m)
+			serve(m, heir.Continue(lineage.Position{}, 8, false))
+		}, true},
+		"they move unseen": {func(m *member) {
+			m.elapsed += time.Hour
+			migrate(m)
+		}, true},
+	} {
+		m := openMember(t, t.TempDir())
+		m.retain("data", 1, 100)
+		c.after(m)
+		m.wait(time.Second)
+		m.wait(patience)
+		require.Equal(t, c.lastCopy, len(m.Health()) == 1, name)
+		m.wait(2 * lifetime)
+		require.Equal(t, c.lastCopy, len(m.Sets()) == 1, name)
 	}
 }
 
