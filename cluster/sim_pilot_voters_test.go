@@ -79,3 +79,28 @@ func TestSimulationPilotSpreadsOverMachines(t *testing.T) {
 		require.Len(t, voting, 3)
 	})
 }
+
+// Five voters would give zone a the majority, so the cluster has three until another zone grows.
+func TestSimulationPilotVotersSurviveTheLargestZone(t *testing.T) {
+	testrun.Tier2(t)
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		s := newPilotSimWithVoters(t, seed, 1, 2, "abcaa", 5)
+		s.awaitPlan(1, 2)
+		s.awaitVoterCount(3)
+		if seed%2 == 0 {
+			s.addPods("b")
+			s.awaitVoterCount(5)
+		}
+		s.until(20*time.Second, "a spread of the voters", func() bool {
+			ids := s.primaryOf(0).view.Voters().IDs
+			inA := func(n *simNode) bool { return s.placeOf(n).zone == "a" && slices.Contains(ids, n.m.self.id) }
+			return 2*len(slices.DeleteFunc(s.running(), func(n *simNode) bool { return !inA(n) })) < len(ids)
+		})
+		for _, n := range s.running() {
+			if s.placeOf(n).zone == "a" {
+				s.crash(n.i)
+			}
+		}
+		s.awaitWrites(10 * time.Second)
+	})
+}

@@ -9,22 +9,35 @@ import (
 func (c *Config) replaceAfter() time.Duration { return max(4*c.NodeTimeout, 30*time.Second) }
 
 // seats returns how many voters the cluster aims at. With the autopilot, five become three while fewer than five
-// members could keep a vote, so that the size can change without a change of the voters.
+// members could keep a vote, so that the size can change without a change of the voters. So they do if only three
+// would survive the loss of any zone or host.
 func (d *document) seats(wanted int, members []*node) int {
 	lacksPilot := func(n *node) bool { return n.rec.pilot.Mode == AutopilotOff }
 	if wanted <= minVoters || !d.pilot.on && slices.ContainsFunc(members, lacksPilot) {
 		return wanted
 	}
-	staying := 0
+	staying, zones, hosts := 0, map[string]int{}, map[string]int{}
 	for _, n := range members {
 		if d.regions.MayVote(n.rec.region.Name) && !d.retires(n) {
 			staying++
+			zones[n.rec.Zone]++
+			hosts[n.rec.place()]++
 		}
 	}
-	if staying < wanted {
+	if staying < wanted || crowds(zones, wanted) || crowds(hosts, wanted) {
 		return minVoters
 	}
 	return wanted
+}
+
+// crowds reports whether one place would have the majority of that many voters, although three could be apart. nodes
+// has the number of nodes in each place.
+func crowds(nodes map[string]int, voters int) bool {
+	room := 0
+	for _, count := range nodes {
+		room += min(count, voters/2)
+	}
+	return len(nodes) >= minVoters && room < voters
 }
 
 // nextDocument is the change that the leader proposes next, or nil.

@@ -21,7 +21,7 @@ var clusterTable = []row{
 		extension("The replicas that each write needs. A shard with fewer in sync refuses writes with NOREPLICAS."),
 	integer("cluster-voters", 0, 0, maxInt32).fixed().checked(voterCount).
 		extension("With 3 or 5, that many fixed nodes vote instead of the primaries. It only starts the mode; CLUSTER VOTERS SET changes it. " +
-			"With the autopilot, 5 means 3 while there are fewer than five nodes."),
+			"With the autopilot, 5 means 3 while there are fewer than five nodes, or if only 3 can be spread."),
 	yesNo("cluster-witness", false).fixed().
 		extension("Makes the node a witness, which can vote but has no slots, replicas or keys."),
 	choice("cluster-autopilot", "no", "no", "yes", "join", "observe", "once").local().
