@@ -309,6 +309,9 @@ func (is *inSyncSet) nextMembers(members []incarnation) []incarnation {
 	return next
 }
 
+// takesWrites reports whether a node owns or imports a slot.
+func (n *node) takesWrites() bool { return n.owned > 0 || !n.rec.Incoming.Empty() }
+
 // missingReplicas describes the replicas that cluster-min-in-sync-replicas waits for, or is "".
 func (is *inSyncSet) missingReplicas() string {
 	missing := is.cfg.MinInSyncReplicas
@@ -320,7 +323,8 @@ func (is *inSyncSet) missingReplicas() string {
 			missing--
 		}
 	}
-	if missing <= 0 || !is.self.rec.sync.on() {
+	spare := !is.self.takesWrites() && len(names) == 0
+	if missing <= 0 || !is.self.rec.sync.on() || spare {
 		return ""
 	}
 	text := fmt.Sprintf("%d more in-sync replicas, as cluster-min-in-sync-replicas is %d", missing, is.cfg.MinInSyncReplicas)
@@ -422,7 +426,7 @@ func (is *inSyncSet) commitRule() commit.Rule {
 	}
 	restarted := s.on() && !s.members.has(is.incarnation())
 	r.Unconfirmed = is.unconfirmed || restarted
-	r.Refuses = restarted && is.host.recovering() || is.missingReplicas() != "" && (is.self.owned > 0 || !is.self.rec.Incoming.Empty())
+	r.Refuses = restarted && is.host.recovering() || is.missingReplicas() != "" && is.self.takesWrites()
 	for _, i := range withoutID(slices.Concat(s.members.all(), s.former.all(), is.joining), is.self.id) {
 		r.Replicas = append(r.Replicas, i.name())
 	}

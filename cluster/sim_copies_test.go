@@ -140,3 +140,19 @@ func TestSimulationPilotWithTwoCopies(t *testing.T) {
 		}
 	})
 }
+
+// A spare takes no writes, so it lacks no replica. Its wait would raise the alert ClusternodeShardWaiting for good.
+func TestSpareDoesNotWaitForReplicas(t *testing.T) {
+	s := newPilotSim(t, 1, 1, 2, "abca")
+	s.minInSync = 1
+	for _, n := range s.nodes {
+		n.cfg.MinInSyncReplicas = 1
+		s.call(n, func(m *Machine) { m.Configure(s.now, n.cfg) })
+	}
+	s.awaitPlan(1, 2)
+	s.run(time.Second)
+	for _, n := range s.nodes {
+		require.Equal(t, "sync", n.view.Durability().Mode)
+		require.Empty(t, n.view.Durability().WaitsFor)
+	}
+}

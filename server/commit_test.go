@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
+	"clusternode/internal/testing/testserver"
 )
 
 // startSyncPair starts a synchronous primary and its in-sync replica. The node timeout is long, so that a replica
@@ -176,6 +178,19 @@ func TestMinimumOfInSyncReplicas(t *testing.T) {
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-node-timeout", "120000"))
 	resume()
 	awaitInSync(t, p, "1")
+}
+
+func TestSpareHasNoSingleCopy(t *testing.T) {
+	t.Parallel()
+	port, err := testserver.FreePorts(1)
+	require.NoError(t, err)
+	spare := &restartable{args: []string{"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--dir", t.TempDir(),
+		"--cluster-enabled", "yes", "--cluster-durability", "sync"}}
+	spare.start(t)
+	info := func() string { return spare.do("INFO", "replication") }
+	poll.Contains(t, "in_sync_single_copy:0", info, "no slots")
+	require.Equal(t, "+OK", spare.do("CLUSTER", "ADDSLOTS", "0"))
+	poll.Contains(t, "in_sync_single_copy:1", info, "a slot")
 }
 
 func TestEndingTheModeReleasesReplies(t *testing.T) {

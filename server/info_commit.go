@@ -14,7 +14,9 @@ var commitItems = []item{
 	level("in_sync_replicas", func(r *reading) int64 { return int64(len(r.durability().Replicas)) }).As("in_sync_replicas"),
 	label("in_sync_replica_ids", func(r *reading) string { return strings.Join(r.durability().Replicas, ",") }),
 	level("in_sync_queue_bytes", func(r *reading) int64 { return max(r.s.repl.link.Promised()-r.s.repl.Stream.Offset(), 0) }).In(metrics.Bytes).As("in_sync_queue_bytes"),
-	yes("in_sync_single_copy", func(r *reading) bool { return len(r.durability().Replicas) == 0 }).When((*reading).commits).As("in_sync_single_copy"),
+	yes("in_sync_single_copy", func(r *reading) bool {
+		return len(r.durability().Replicas) == 0 && r.s.bus.OwnsSlots() // a spare has nothing to copy
+	}).When((*reading).commits).As("in_sync_single_copy"),
 	level("commit_offset", (*reading).commitOffset).When((*reading).commits).As("commit_offset"),
 	level("commit_lag_bytes", (*reading).commitLag).In(metrics.Bytes).When((*reading).commits).As("commit_lag_bytes"),
 	yes("in_sync_waiting", func(r *reading) bool { return r.durability().WaitsFor != "" }).When((*reading).commits).As("in_sync_waiting"),
