@@ -121,7 +121,7 @@ func (b *bus) silent() bool { return b.s.life.watchdog.Blocked() || b.stuck() }
 func (b *bus) empty() {
 	replicated := b.s.scripting.functions.Load()
 	b.s.tasks.Go(func() {
-		b.s.followNobody("the node was reset")
+		b.s.followNobody("the node was reset", nil)
 		b.s.ks.Gate(func() { b.s.dropLibraries(replicated) })
 		b.lost.add(slots.Full())
 		if b.dropPending() {

@@ -48,7 +48,9 @@ func (s *Server) followTopology() {
 				}
 				s.pause.Release(pausing.ForFailover) // it was for the one that is primary now
 			} else if s.repl.Replica.Load() {
-				s.followNobody("promoted to primary in the cluster")
+				// An exiting node keeps its replication ID, and restarts as the primary. The AOF would get the new
+				// ID, but nodes.conf might not learn which one that continues.
+				s.followNobody("promoted to primary in the cluster", s.life.leaving.exiting)
 			}
 		case <-s.life.stopping:
 			return

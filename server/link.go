@@ -83,10 +83,13 @@ func (s *Server) followLocked(host string, port int) bool {
 }
 
 // followNobody makes the node a primary, which goes on with its data under a
-// history of its own. why is for the log.
-func (s *Server) followNobody(why string) {
+// history of its own. why is for the log. unless may be nil, and is called under the gate.
+func (s *Server) followNobody(why string, unless func() bool) {
 	s.repl.link.PrepareLeave()
 	s.ks.Gate(func() {
+		if unless != nil && unless() {
+			return
+		}
 		if s.followNobodyLocked() && why != "" {
 			s.log.Notice("MASTER MODE enabled (%s)", why)
 		}

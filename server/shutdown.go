@@ -169,6 +169,9 @@ func (run *shutdownRun) carry() {
 		s.life.leaving.run = nil
 		s.snaps.FreezeFiles(false)
 		s.life.leaving.mu.Unlock()
+		if s.bus != nil {
+			s.bus.topologyChanged() // a promotion waits while the node is exiting
+		}
 		close(run.decided)
 		return
 	}
@@ -222,6 +225,7 @@ func (run *shutdownRun) prepare() (err error) {
 		return errShutdownAborted
 	}
 	if s.bus != nil {
+		s.ks.Gate(func() {}) // a promotion that has begun ends before the bus reads the replication ID
 		s.bus.ShuttingDown(run.saves())
 	}
 	if s.snaps.CancelSave("There is a child saving an .rdb. Killing it!"); !run.saves() {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/snapshot"
@@ -203,4 +205,33 @@ func TestShutdownExpiresNoKeys(t *testing.T) {
 	require.NoError(t, n.s.Shutdown(ShutdownFlags{}))
 	n.awaitExit()
 	require.Equal(t, 1, left)
+}
+
+func TestElectionWaitsForTheOutcomeOfAShutdown(t *testing.T) {
+	t.Parallel()
+	_, r := startShardPair(t)
+	leaving, id := &r.s.life.leaving, r.s.repl.Identity().ID
+	setRun := func(run *shutdownRun) {
+		leaving.mu.Lock()
+		defer leaving.mu.Unlock()
+		leaving.run = run
+	}
+	setRun(new(shutdownRun))
+	require.True(t, leaving.finalize())
+	require.NoError(t, r.s.bus.node.Do(func(m *cluster.Machine, now time.Duration) error {
+		m.SetData(r.s.clusterData())
+		return m.Failover(now, cluster.FailoverTakeover)
+	}))
+	for range 3 { // followTopology has finished a round when it takes the second
+		r.s.bus.topology <- struct{}{}
+	}
+	exitsWith := r.s.repl.Identity().ID
+	setRun(nil)
+	require.Equal(t, id, exitsWith)
+
+	dump := r.s.cfg.Path("dbfilename")
+	require.NoError(t, errors.Join(os.RemoveAll(dump), os.Mkdir(dump, 0o700)))
+	require.ErrorIs(t, r.s.Shutdown(ShutdownFlags{Save: true, Now: true}), errShutdownFailed)
+	r.eventually(t, "+OK", "SET", "a", "1")
+	require.NotEqual(t, id, r.s.repl.Identity().ID)
 }
