@@ -101,7 +101,7 @@ func (b *bus) rebind() error {
 
 // stuck reports whether a loop or the AOF has made no progress for longer than the stall
 // limit, or the watchdog has found a stall: then the others shall see this node fail.
-// It runs on the driver's goroutine.
+// The driver and /healthz call it.
 func (b *bus) stuck() bool {
 	limit := int64(cluster.StallLimit(time.Duration(b.s.cfg.Int("cluster-node-timeout")) * time.Millisecond))
 	now := b.s.sinceStart()

@@ -89,6 +89,22 @@ func TestAlwaysWaitsForFsync(t *testing.T) {
 	require.Less(t, n.Synced(), offset)
 }
 
+// The bus and each request to /healthz ask at the same time.
+func TestStalledForHasSeveralCallers(t *testing.T) {
+	t.Parallel()
+	fs := stallfs.New()
+	n := startNode(t, fs, t.TempDir(), "appendfsync", "always")
+	resume := fs.Syncs.Stall(t)
+	defer resume()
+	n.write(set("a"))
+	var callers sync.WaitGroup
+	for range 4 {
+		callers.Go(func() { n.StalledFor(100) })
+	}
+	callers.Wait()
+	require.EqualValues(t, 50, n.StalledFor(150))
+}
+
 func TestRewriteKeepsOnlyLaterCommands(t *testing.T) {
 	t.Parallel()
 	fs, dir := stallfs.New(), t.TempDir()

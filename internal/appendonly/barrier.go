@@ -2,6 +2,7 @@ package appendonly
 
 import (
 	"math"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -34,8 +35,8 @@ type aofBarrier struct {
 	// failures counts the times that appendfsync always could not be honored.
 	failures atomic.Uint32
 
-	// Owned by the caller of StalledFor.
-	stalledAt, stalledSince int64
+	stallMu                 sync.Mutex
+	stalledAt, stalledSince int64 // see StalledFor
 }
 
 // HoldsReplies reports whether replies wait for the AOF: it is on, has a base and is not failing.
@@ -67,10 +68,12 @@ func (a *AOF) ClearedOffset() int64 {
 	return a.cleared.Load()
 }
 
-// StalledFor reports for how many ns the AOF has held replies without progress. One
-// goroutine calls it periodically.
+// StalledFor reports for how many ns the AOF has held replies without progress. It must be
+// called periodically.
 func (a *AOF) StalledFor(now int64) int64 {
 	b := &a.aofBarrier
+	b.stallMu.Lock()
+	defer b.stallMu.Unlock()
 	switch cleared := a.ClearedOffset(); {
 	case cleared >= a.repl.Stream.Offset():
 		b.stalledSince = 0
