@@ -33,6 +33,9 @@ Without PSYNC, it compares all keys during the pause, and estimates that time
 first. If the source withholds CLIENT PAUSE, you must stop its writers.
 --yes answers both questions, so the cutover starts without further notice.
 
+Without --cutover, stop the source's writers and then interrupt sync. It copies
+their last writes before it exits. Without PSYNC, that takes one more pass.
+
 --map-db 0=1 copies only database 0, into database 1 of the target, which may
 be pinned. The target keeps its other databases and function libraries.
 
@@ -85,6 +88,8 @@ func syncRate(given int) int {
 	return cmp.Or(given, datasync.DefaultRate)
 }
 
+const syncAgain = "To start again, run sync with --replace."
+
 func runSync(s *session) (any, error) {
 	switch {
 	case s.o.from == "":
@@ -121,10 +126,11 @@ func runSync(s *session) (any, error) {
 		report.failed(err)
 	case cutover != nil:
 		report.cutover(describeTenant(s.o.scope.Tenant, s.args[0]), cutover.Drain, cutover.PauseEnds)
-	case y.Progress()[0].Method == datasync.Scan:
-		report.stopped("Stopped without a cutover, so the target may lack changes that the source did not report. Check it with compare while writes are stopped. To start again, run sync with --replace.")
+	case s.o.cutover:
+		report.stopped("Stopped without a cutover, so the target may lack the last writes. " + syncAgain)
 	default:
-		report.stopped("Stopped. Later writes to the source are not copied. To start again, run sync with --replace.")
+		report.stopped("Stopped. The target has every write from before the interrupt, and gets no later ones. " +
+			syncAgain)
 	}
 	return nil, err
 }

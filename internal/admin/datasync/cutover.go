@@ -89,24 +89,30 @@ func (y *Syncer) awaitOffsets(p *sourcePause) (writes int64, err error) {
 		if err = cmp.Or(err, p.requireSamePrimary(source)); err != nil {
 			return 0, err
 		}
-		for {
-			st := sh.engine.Status()
-			switch {
-			case y.ctx.Err() != nil:
-				return 0, context.Cause(y.ctx)
-			case st.State() != Streaming || st.ReplicationID != source.replID:
-				return 0, Transient(fmt.Errorf("the shard with slots %s lost a connection during the pause", shortSlots(&sh.slots)))
-			case time.Since(p.began) > y.drainLimit():
-				return 0, Transient(errors.New("the target did not catch up within half of --pause"))
-			}
-			if st.Applied >= source.offset && st.Pending == 0 {
-				writes += st.Writes
-				break
-			}
-			time.Sleep(drainPollInterval)
+		applied, err := sh.awaitOffset(source, p.began.Add(y.drainLimit()), "half of --pause")
+		if err != nil {
+			return 0, err
 		}
+		writes += applied
 	}
 	return writes, nil
+}
+
+// awaitOffset waits until the shard has applied a primary's offset, and returns its number of writes. limit describes
+// the deadline.
+func (sh *syncShard) awaitOffset(source primary, deadline time.Time, limit string) (writes int64, err error) {
+	for ; ; time.Sleep(drainPollInterval) {
+		switch st := sh.engine.Status(); {
+		case sh.y.ctx.Err() != nil:
+			return 0, context.Cause(sh.y.ctx)
+		case st.State() != Streaming || st.ReplicationID != source.replID:
+			return 0, Transient(fmt.Errorf("the shard with slots %s lost a connection", shortSlots(&sh.slots)))
+		case time.Now().After(deadline):
+			return 0, Transient(errors.New("the target did not catch up within " + limit))
+		case st.Applied >= source.offset && st.Pending == 0:
+			return st.Writes, nil
+		}
+	}
 }
 
 // drainLimit is how long the replication streams may take to reach the target.
@@ -122,10 +128,8 @@ func (y *Syncer) drainByComparison(p *sourcePause, replicas []string) error {
 	ctx, stop := y.keepPaused(y.ctx, p)
 	defer stop()
 	y.report.Notice("Comparing all keys. Writes on the source must stay stopped.")
-	for _, sh := range y.shards { // From here on, a scanner copies only what the comparison asks for.
-		if err := sh.engine.do(ctx, func(*copier) error { return nil }); err != nil {
-			return err
-		}
+	if err := y.awaitScanners(ctx); err != nil {
+		return err
 	}
 	unseen := !y.from.Pause && p.counts == nil // Then only the data can show that writers go on.
 	if !unseen {
@@ -151,6 +155,17 @@ func (y *Syncer) drainByComparison(p *sourcePause, replicas []string) error {
 		return err
 	}
 	return y.confirmComparison(ctx, p, sources)
+}
+
+// awaitScanners waits for the copies that are under way. From then on, a scanner copies only what the last comparison
+// asks for.
+func (y *Syncer) awaitScanners(ctx context.Context) error {
+	for _, sh := range y.shards {
+		if err := sh.engine.do(ctx, func(*copier) error { return nil }); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (y *Syncer) requireEqual(ctx context.Context, mode compare.Mode, mayBeWritten bool) error {

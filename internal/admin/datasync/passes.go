@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/admin/allowed"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/compare"
+	"clusternode/internal/encoding/units"
 	"clusternode/internal/netx"
 )
 
@@ -109,7 +110,9 @@ func (y *Syncer) rest(ctx context.Context, cost passCost, took time.Duration) {
 	y.passes.last = &cost
 	y.passes.mu.Unlock()
 	if !y.o.Cutover && cost.different == 0 && (before == nil || before.different > 0 || y.from.Feed() != allowed.Passes) {
-		y.report.Notice("The last pass has found no difference.")
+		began := units.FormatLocalSecond(time.Now().Add(-took))
+		y.report.Notice("The last pass has found no difference. It began at " + began + ", and may have missed later " +
+			"writes. Sync copies those when you interrupt it.")
 	}
 	y.wakeUp()
 	if y.from.Feed() == allowed.Passes {
@@ -192,9 +195,10 @@ func (y *Syncer) compareSide(ctx context.Context, source, target string, mode co
 		})
 	}
 	done := make(chan struct{})
+	background := mode == compare.Live && !y.shards[0].engine.ending.Load()
 	go func() { running.Wait(); close(done) }()
 	for netx.Sleep(done, syncPollInterval) {
-		if mode != compare.Live { // Otherwise the main loop does it.
+		if !background { // Otherwise the main loop does it.
 			y.report.Progress(false)
 		}
 	}

@@ -184,10 +184,13 @@ func (s *scanner) copyPage(db int64) error {
 	return nil
 }
 
-// copyChanges copies the keys that have changed so far. During the cutover it copies none, because the target must not
-// change behind the comparison.
+// inLastPass reports whether the comparison of a cutover, or the one after an interrupt, is running.
+func (s *scanner) inLastPass() bool { return s.throttle.isLifted() || s.ending.Load() }
+
+// copyChanges copies the keys that have changed so far. During the last pass it copies none, because the target must
+// not change behind the comparison.
 func (s *scanner) copyChanges() error {
-	if s.throttle.isLifted() {
+	if s.inLastPass() {
 		s.progressed = time.Now()
 		return nil
 	}
@@ -218,7 +221,7 @@ func (s *scanner) copyChanges() error {
 	for _, db := range dbs {
 		for keys := range slices.Chunk(slices.Concat(names[db], names[AllDatabases]), s.throttle.batch()) {
 			s.showPending(left)
-			if err := s.idle(s.throttle.delay(), true); err != nil || s.throttle.isLifted() {
+			if err := s.idle(s.throttle.delay(), true); err != nil || s.inLastPass() {
 				return err
 			}
 			if err := s.from.copyKeys(db, keys); err != nil {
@@ -248,7 +251,7 @@ func (s *scanner) delay(db int64, name string, size int64) bool {
 	key := changedKey{db, name}
 	_, recent := s.large[key]
 	switch {
-	case s.throttle.isLifted():
+	case s.inLastPass():
 		delete(s.delayed, key)
 		return false
 	case recent:
@@ -265,7 +268,7 @@ func (s *scanner) idle(wait time.Duration, serve bool) error {
 	if serve {
 		jobs = s.jobs
 	}
-	for until, lifted := time.Now().Add(wait), s.throttle.isLifted(); ; {
+	for until, last := time.Now().Add(wait), s.inLastPass(); ; {
 		s.out.keepAlive()
 		if err := s.checkSource(); err != nil {
 			return err
@@ -285,7 +288,7 @@ func (s *scanner) idle(wait time.Duration, serve bool) error {
 			return context.Cause(s.ctx)
 		case <-time.After(min(time.Until(until), roundInterval)):
 		}
-		if !time.Now().Before(until) || s.throttle.isLifted() != lifted {
+		if !time.Now().Before(until) || s.inLastPass() != last {
 			return nil
 		}
 	}

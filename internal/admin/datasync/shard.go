@@ -143,6 +143,7 @@ type Shard struct {
 	target *Target
 
 	throttle throttle
+	ending   atomic.Bool // the pass after an interrupt has begun
 	jobs     chan job
 
 	// Only the current copy uses these.

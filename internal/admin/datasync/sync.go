@@ -36,6 +36,8 @@ type Options struct {
 	AskAgain  bool          // if the writers have not stopped; otherwise sync fails
 	Confirmed bool          // cut over without Reporter.AskCutover
 	Pause     time.Duration // of writes on the source, at the cutover
+	// WatchSource is how long [Syncer.WatchSource] runs after the pause has ended; 0 if it will not be called.
+	WatchSource time.Duration
 
 	Retries  *client.RetryPolicy // for the checks, and for ending the pause
 	Settings *topology.SettingLog
@@ -70,7 +72,9 @@ type Syncer struct {
 	skipped     [][2]string // commands, and why
 	warnings    []string    // those of the checks about the cutover, and one for each difference
 
-	ctx         context.Context // ends with an interrupt, the first error or stopShards
+	catchesUp atomic.Bool // an interrupt leaves the shards running; see interrupt.go
+
+	ctx         context.Context // ends with the first error, stopShards or interrupt
 	fail        context.CancelCauseFunc
 	running     sync.WaitGroup
 	wake        chan struct{}       // ends the wait for the next look
@@ -86,7 +90,9 @@ func New(a *topology.Access, o Options, report Reporter) *Syncer {
 	y.sourceSettings = changedSettings{name: "source", log: o.Settings, warn: report.Notice}
 	y.passes.wanted = make(chan struct{}, 1)
 	y.indexes.warned = map[string]bool{}
-	y.ctx, y.fail = context.WithCancelCause(client.WithRetries(a.Ctx, &client.RetryPolicy{})) // Polls must not wait for a node.
+	ctx := client.WithRetries(context.WithoutCancel(a.Ctx), &client.RetryPolicy{}) // Polls must not wait for a node.
+	y.ctx, y.fail = context.WithCancelCause(ctx)
+	context.AfterFunc(a.Ctx, y.interrupt)
 	return y
 }
 
@@ -102,7 +108,8 @@ func (y *Syncer) Close() {
 }
 
 // Run replicates until the cutover, an interrupt or an error, and restores the target's settings. It returns nil, nil
-// if it was interrupted after all shards had been copied.
+// if it was interrupted after all shards had been copied. Without Options.Cutover, the target then has all writes from
+// before the interrupt.
 func (y *Syncer) Run() (*Cutover, error) {
 	for _, sh := range y.shards {
 		y.running.Go(func() {
@@ -116,17 +123,25 @@ func (y *Syncer) Run() (*Cutover, error) {
 		return y.finishCutover(paused)
 	}
 	err = cmp.Or(context.Cause(y.ctx), err)
+	interrupted := y.s.Ctx.Err() != nil
+	var behind error
+	if interrupted && !y.o.Cutover {
+		behind = y.catchUp()
+	}
 	y.stopShards()
 	copied := !slices.ContainsFunc(y.shards, func(sh *syncShard) bool { return sh.engine.Status().State() != Streaming })
 	releaseErr := y.release(context.WithoutCancel(y.ctx))
 	const restart = "To start again, run sync with --replace"
 	switch {
-	case y.s.Ctx.Err() == nil:
+	case !interrupted:
 		return nil, errors.Join(fmt.Errorf("%w\nThe target is incomplete, and the source's data is unchanged. %s", err, restart), releaseErr)
 	case y.from.Method == PSYNC && slices.ContainsFunc(y.shards, func(sh *syncShard) bool { return sh.engine.Status().Pending > 0 }):
 		return nil, errors.Join(errors.New("interrupted while keys waited to be copied again, so the target lacks earlier writes. "+restart), releaseErr)
 	case !copied:
 		return nil, errors.Join(errors.New("interrupted before all shards were copied. "+restart), releaseErr)
+	case behind != nil:
+		err = fmt.Errorf("interrupted, and the target may lack the last writes: %w\n%s", behind, restart)
+		return nil, errors.Join(err, releaseErr)
 	}
 	return nil, errors.Join(y.requireIndexes(), releaseErr)
 }
@@ -153,6 +168,8 @@ func (y *Syncer) replicate() (*sourcePause, error) {
 		select {
 		case <-y.ctx.Done():
 			return nil, context.Cause(y.ctx)
+		case <-y.s.Ctx.Done():
+			return nil, errInterrupted
 		case wanted = <-answer:
 			if !wanted {
 				return nil, errors.New("there was no cutover, because the answer was not yes")
@@ -177,6 +194,7 @@ func (y *Syncer) replicate() (*sourcePause, error) {
 		}
 		if !announced {
 			announced = true
+			y.catchesUp.Store(!y.o.Cutover)
 			y.report.Synced()
 		}
 		y.startPasses()
