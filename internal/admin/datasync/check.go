@@ -85,7 +85,7 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 	s.Note("Target: %s.", describeSide(targets))
 	for _, check := range []func(sources, targets []syncNode) error{
 		checkDistinct, checkVersions, y.chooseMethod, y.checkEmpty, y.checkDatabases, y.checkMemory, y.checkTenantMemory,
-		y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover,
+		y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover, y.checkWait,
 	} {
 		if err := y.retry(func() error { return check(sources, targets) }); err != nil {
 			return 0, 0, fmt.Errorf("%w; nothing was changed", err)
@@ -164,6 +164,13 @@ func syncNodes(v *topology.View, mapped func(db int) (int, bool)) (nodes []syncN
 	}
 	slices.SortFunc(nodes, func(a, b syncNode) int { return cmp.Compare(first(a), first(b)) })
 	return nodes, nil
+}
+
+func nodeAddrs(nodes []syncNode) (addrs []string) {
+	for _, n := range nodes {
+		addrs = append(addrs, n.Addr)
+	}
+	return addrs
 }
 
 func totalKeys(nodes []syncNode) (keys int) {

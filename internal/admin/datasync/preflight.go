@@ -63,11 +63,7 @@ func (y *Syncer) checkCutover(sources, _ []syncNode) error {
 		return nil
 	}
 	if !y.from.Pause {
-		var addrs []string
-		for _, n := range sources {
-			addrs = append(addrs, n.Addr)
-		}
-		counts, err := y.countWrites(y.ctx, addrs)
+		counts, err := y.countWrites(y.ctx, nodeAddrs(sources))
 		y.countsWrites = counts != nil
 		y.warn("The source withholds CLIENT PAUSE WRITE or CLIENT UNPAUSE. You must stop its writers yourself before the cutover, and keep them stopped.")
 		if err == nil && counts == nil && y.from.Method == Scan {
@@ -92,6 +88,33 @@ func (y *Syncer) checkCutover(sources, _ []syncNode) error {
 		case v.Elems[1].Str != "0":
 			y.warn(fmt.Sprintf("Sentinel monitors %s, so "+risk, n.Addr, pause))
 		}
+	}
+	return nil
+}
+
+// checkWait warns if the source's clients may wait for all replicas, of which sync becomes one. Sync must not
+// acknowledge their writes instead, because WAIT would then count a copy that no failover can promote.
+func (y *Syncer) checkWait(sources, _ []syncNode) error {
+	if y.from.Method != PSYNC {
+		return nil
+	}
+	counts, err := y.countWrites(y.ctx, nodeAddrs(sources))
+	if err != nil {
+		return y.o.ExplainSourceReply(err)
+	}
+	finding := ""
+	if counts == nil {
+		finding = "The source does not tell whether its clients use WAIT."
+	}
+	for _, n := range counts {
+		if n.calls["wait"]+n.calls["waitaof"] > 0 {
+			finding = "Clients of the source use WAIT or WAITAOF."
+		}
+	}
+	if finding != "" {
+		y.report.Notice(finding + " Sync counts in connected_slaves but never acknowledges a write, so a client that " +
+			"waits for all replicas, as Redisson's locks do, will stall or fail while sync runs. " +
+			"If you have such clients, use --method scan.")
 	}
 	return nil
 }
