@@ -252,6 +252,8 @@ var optionTable = []option{
 	{[]string{"from-insecure"}, "", "skip verification of the source's certificates", flagTo(func(o *options) *bool { return &o.fromTLS.insecure })},
 	{[]string{"cutover"}, "", "when the target has caught up, pause writes on the source and finish", flagTo(func(o *options) *bool { return &o.cutover })},
 	{[]string{"pause"}, "MILLISECONDS", "how long --cutover pauses writes (default 60000)", millisecondsTo(func(o *options) *time.Duration { return &o.pause })},
+	{[]string{"watch-source"}, "DURATION", "fail if the source runs a write within this time after the pause",
+		millisecondsTo(func(o *options) *time.Duration { return &o.sync.watchSource })},
 	{[]string{"method"}, "METHOD", "psync or scan (default: psync if the source allows it)", setMethod},
 	{[]string{"enable-notifications"}, "", "let sync set the source's notify-keyspace-events while it runs", flagTo(func(o *options) *bool { return &o.sync.notifications })},
 	{[]string{"replica", "slave"}, "", "add the node as a replica", flagTo(func(o *options) *bool { return &o.asReplica })},

@@ -32,6 +32,8 @@ writes on the source, applies the last ones, and says when to switch clients.
 Without PSYNC, it compares all keys during the pause, and estimates that time
 first. If the source withholds CLIENT PAUSE, you must stop its writers.
 --yes answers both questions, so the cutover starts without further notice.
+Writes to the source after the pause are not copied. With --watch-source, sync
+keeps running after the cutover, and fails when the source runs such a write.
 
 Without --cutover, stop the source's writers and then interrupt sync. It copies
 their last writes before it exits. Without PSYNC, that takes one more pass.
@@ -48,7 +50,10 @@ cutover needs. If it is killed, the next sync restores the target's settings.
 The source's data is buffered in $TMPDIR. The --from-* options apply to the
 source, and the other connection options to the target.`,
 	example: "clusternode cluster sync 10.0.0.4:7000 --from old.example:6379 --cutover",
-	options: slices.Concat([]string{"from", "cutover", "pause", "method", "rate", "enable-notifications", "map-db", "tenant", "from-tenant", "no-functions", "allow-missing-indexes", "replace", "yes"}, sourceOptions),
+	options: slices.Concat([]string{
+		"from", "cutover", "pause", "watch-source", "method", "rate", "enable-notifications", "map-db", "tenant",
+		"from-tenant", "no-functions", "allow-missing-indexes", "replace", "yes",
+	}, sourceOptions),
 	means: map[string][2]string{
 		"from":    {"HOST:PORT", "any node of the source cluster, or a standalone primary"},
 		"replace": {"", "delete the keys and function libraries that the target has"},
@@ -62,6 +67,7 @@ source, and the other connection options to the target.`,
 type syncOptions struct {
 	method        datasync.Method
 	notifications bool
+	watchSource   time.Duration
 }
 
 func setMethod(o *options, v string) error {
@@ -96,6 +102,8 @@ func runSync(s *session) (any, error) {
 		return nil, topology.Usagef("--from HOST:PORT is required: specify a node of the source")
 	case s.o.pause != 0 && !s.o.cutover:
 		return nil, topology.Usagef("--pause requires --cutover")
+	case s.o.sync.watchSource != 0 && !s.o.cutover:
+		return nil, topology.Usagef("--watch-source requires --cutover")
 	}
 	sourceWho, err := s.o.sourceCredentials()
 	if err != nil {
@@ -106,8 +114,8 @@ func runSync(s *session) (any, error) {
 		Source: s.o.from, Target: s.args[0], SourceWho: sourceWho, Replace: s.o.replace, Databases: s.o.databases,
 		Scope: s.o.scope, NoFunctions: s.o.noFunctions, AllowMissingIndexes: s.o.allowMissingIndexes,
 		Method: s.o.sync.method, Rate: syncRate(s.o.rate), EnableNotifications: s.o.sync.notifications,
-		AskAgain: s.out.terminal && !s.o.yes,
-		Cutover:  s.o.cutover, Confirmed: s.o.yes, Pause: cmp.Or(s.o.pause, time.Minute),
+		AskAgain: s.out.terminal && !s.o.yes, WatchSource: s.o.sync.watchSource,
+		Cutover: s.o.cutover, Confirmed: s.o.yes, Pause: cmp.Or(s.o.pause, time.Minute),
 		Retries: s.retries, Settings: s.settings, ExplainSource: explainSourceSide, ExplainSourceReply: explainSource,
 	}, report)
 	defer y.Close()
@@ -126,6 +134,9 @@ func runSync(s *session) (any, error) {
 		report.failed(err)
 	case cutover != nil:
 		report.cutover(describeTenant(s.o.scope.Tenant, s.args[0]), cutover.Drain, cutover.PauseEnds)
+		if s.o.sync.watchSource != 0 {
+			err = report.watchSource(cutover)
+		}
 	case s.o.cutover:
 		report.stopped("Stopped without a cutover, so the target may lack the last writes. " + syncAgain)
 	default:

@@ -151,3 +151,17 @@ func (r *syncReport) cutover(target string, drain time.Duration, pauseEnds time.
 			target, units.FormatLocalSecond(pauseEnds), time.Until(pauseEnds).Truncate(time.Second))
 	})
 }
+
+// watchSource reports the watch that follows a cutover.
+func (r *syncReport) watchSource(c *datasync.Cutover) error {
+	say := func(event, text string) {
+		r.emit(syncEvent{Event: event, Message: text}, func() { r.out.sayf("%s", text) })
+	}
+	say("notice", "Watching the source for writes until "+units.FormatLocalSecond(c.WatchEnds)+".")
+	if err := r.syncer.WatchSource(c); err != nil {
+		r.failed(err)
+		return err
+	}
+	say("stopped", "The source has run no write since the cutover. It is no longer watched.")
+	return nil
+}

@@ -85,7 +85,7 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 	s.Note("Target: %s.", describeSide(targets))
 	for _, check := range []func(sources, targets []syncNode) error{
 		checkDistinct, checkVersions, y.chooseMethod, y.checkEmpty, y.checkDatabases, y.checkMemory, y.checkTenantMemory,
-		y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover, y.checkWait,
+		y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover, y.checkWatch, y.checkWait,
 	} {
 		if err := y.retry(func() error { return check(sources, targets) }); err != nil {
 			return 0, 0, fmt.Errorf("%w; nothing was changed", err)

@@ -23,6 +23,9 @@ const (
 type Cutover struct {
 	Drain     time.Duration // from the start of the pause until the target was ready
 	PauseEnds time.Time     // when the source accepts writes again; zero if it could not be paused
+	WatchEnds time.Time     // when Syncer.WatchSource ends
+
+	pause *sourcePause
 }
 
 // drain stops writes on the source and waits until the target has all of them. After an error the source is not paused.
@@ -214,7 +217,8 @@ func (y *Syncer) finishCutover(p *sourcePause) (*Cutover, error) {
 		y.resume(p)
 		return nil, fmt.Errorf("the cutover failed: %w\nKeep the clients on the source. To start again, run sync with --replace", err)
 	}
-	return &Cutover{Drain: time.Since(p.began), PauseEnds: p.ends}, nil
+	watchEnds := time.Now().Add(max(time.Until(p.ends), 0) + y.o.WatchSource)
+	return &Cutover{Drain: time.Since(p.began), PauseEnds: p.ends, WatchEnds: watchEnds, pause: p}, nil
 }
 
 func (y *Syncer) verifyDrained(ctx context.Context, p *sourcePause) error {

@@ -48,7 +48,7 @@ func (y *Syncer) stopWrites(sources []primary) (p *sourcePause, err error) {
 	for _, sh := range y.shards {
 		sh.engine.throttle.lift(true)
 	}
-	if y.from.Method == Scan || !y.from.Pause {
+	if y.from.Method == Scan || !y.from.Pause || y.o.WatchSource > 0 {
 		p.counts, err = y.countWrites(y.ctx, primaryAddrs(sources))
 	}
 	return p, err
@@ -154,7 +154,7 @@ func (y *Syncer) requireNoWrites(ctx context.Context, p *sourcePause) error {
 	if err != nil {
 		return err
 	}
-	switch write := y.writesBetween(p.counts, counts); {
+	switch write := y.writesBetween(p.counts, counts, y.from.Pause); {
 	case write == "":
 		return nil
 	case y.from.Pause:

@@ -58,13 +58,13 @@ func parseCalls(info string) map[string]int64 {
 }
 
 // writesBetween names a write that a node has run between two counts, or returns "".
-func (y *Syncer) writesBetween(before, after writeCounts) string {
+func (y *Syncer) writesBetween(before, after writeCounts, paused bool) string {
 	for _, addr := range slices.Sorted(maps.Keys(before)) {
 		old, now := before[addr], after[addr]
 		if now.calls["info"] < old.calls["info"] {
 			return addr + " has reset its statistics, so it may have run writes"
 		}
-		dataChanged := now.changes != old.changes || now.changes == "" && !y.from.Pause
+		dataChanged := now.changes != old.changes || now.changes == "" && !paused
 		for _, name := range slices.Sorted(maps.Keys(now.calls)) {
 			if now.calls[name] != old.calls[name] && y.isWrite(name, dataChanged) {
 				return fmt.Sprintf("%s has run %s", addr, strings.ToUpper(strings.ReplaceAll(string(shown([]byte(name))), "|", " ")))
