@@ -30,7 +30,8 @@ With --copy the source keeps its keys. Later writes are not copied, so stop
 its clients first. A key that is already on the target with the same value and
 TTL counts as imported. A different one stops the import, unless you add
 --replace. The import fails if a primary evicts imported keys, restarts or fails
-over meanwhile.
+over meanwhile. If a primary may evict, the source keeps its keys until all of
+them have been found on the target.
 
 MIGRATE shows the target's password to the source. So with the password of a
 profile, the keys pass through this tool instead, with DUMP and RESTORE. They
@@ -123,6 +124,15 @@ func runImport(s *session) (any, error) {
 		return nil, err
 	}
 	im := &importer{mover: mover{s: s, v: v, progress: newProgress(s.out, source.Keys)}, source: source, pinning: pinning, keys: map[*topology.Node][]resp.Value{}}
+	if im.losses, err = backup.NewImportLosses(&s.Access, v, pinning, s.o.copy); err != nil {
+		return nil, err
+	}
+	defer im.losses.Close()
+	deleteLater := im.losses.Copied && !s.o.copy
+	if deleteLater {
+		s.o.copy = true
+		s.out.sayf("The target may evict keys, so they stay on %s until all of them are imported.", source.Addr)
+	}
 	if relayed {
 		im.relay = newRelay(source.Conn, &s.o)
 	}
@@ -134,10 +144,6 @@ func runImport(s *session) (any, error) {
 			im.owners[slot] = n
 		}
 	}
-	if im.losses, err = backup.NewImportLosses(&s.Access, v, pinning, s.o.copy); err != nil {
-		return nil, err
-	}
-	defer im.losses.Close()
 	for _, im.db = range dbs {
 		clear(im.copied)
 		if err = source.InDatabase(im.db, im.all); err != nil {
@@ -156,7 +162,15 @@ func runImport(s *session) (any, error) {
 		err = fmt.Errorf("%w\nImported %s before the error. The others are still on %s", err, errtext.Count(result.Keys, "key"), source.Addr)
 		return result, adviseWithoutDump(s, err)
 	}
-	if err := im.losses.Finish(s.target(), s.out.warnAlways); err != nil {
+	var undeleted error
+	if deleteLater {
+		if err := im.losses.Finish(s.target(), func(string) {}); err != nil { // The next call warns.
+			return result, fmt.Errorf("%w\nAll keys are still on %s", err, source.Addr)
+		}
+		s.o.copy, im.losses.Copied = false, false
+		undeleted = im.deleteImported(dbs, s.o.pipeline)
+	}
+	if err := errors.Join(undeleted, im.losses.Finish(s.target(), s.out.warnAlways)); err != nil {
 		return result, err
 	}
 	s.out.okf("%s imported.", errtext.Count(result.Keys, "key"))
@@ -219,7 +233,8 @@ func (s *session) importSource() (n *topology.Node, sizes map[int]int, err error
 	return n, client.ParseKeyspace(info), nil
 }
 
-func (im *importer) all() error {
+// scan calls visit with each page of the source's selected database.
+func (im *importer) scan(visit func(keys []resp.Value) error) error {
 	for cursor := ""; cursor != "0"; {
 		if im.s.Ctx.Err() != nil {
 			return errors.New("interrupted")
@@ -235,15 +250,29 @@ func (im *importer) all() error {
 			return fmt.Errorf("%s: unexpected reply to SCAN: %s", im.source.Addr, v)
 		}
 		cursor = v.Elems[0].Str
-		if err := im.losses.ReadTTLs(im.source.Conn, v.Elems[1].Elems); err != nil {
+		if err := visit(v.Elems[1].Elems); err != nil {
 			return err
 		}
-		if err := im.found(v.Elems[1].Elems); err != nil {
+	}
+	return nil
+}
+
+func (im *importer) ownerOf(key resp.Value) *topology.Node {
+	return im.owners[im.pinning.Of(im.db, []byte(key.Str))]
+}
+
+func (im *importer) all() error {
+	err := im.scan(func(keys []resp.Value) error {
+		if err := im.losses.ReadTTLs(im.source.Conn, keys); err != nil {
 			return err
 		}
-		if err := im.losses.Poll(); err != nil {
+		if err := im.found(keys); err != nil {
 			return err
 		}
+		return im.losses.Poll()
+	})
+	if err != nil {
+		return err
 	}
 	for to := range im.keys {
 		if err := im.send(to); err != nil {
@@ -263,7 +292,7 @@ func (im *importer) found(keys []resp.Value) error {
 			}
 			im.copied[sum] = struct{}{}
 		}
-		to := im.owners[im.pinning.Of(im.db, []byte(k.Str))]
+		to := im.ownerOf(k)
 		im.keys[to] = append(im.keys[to], k)
 		if len(im.keys[to]) >= im.s.o.pipeline {
 			if err := im.send(to); err != nil {

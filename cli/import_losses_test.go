@@ -2,10 +2,12 @@ package cli
 
 import (
 	"strconv"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
@@ -38,27 +40,54 @@ func TestFailedImportCountsEvictedKeys(t *testing.T) {
 	got := run(t, "import", target.Addr, "--from", source.Addr, "--yes")
 	require.Contains(t, got.err, "OOM")
 	require.Contains(t, got.err, "lacks 20 imported keys")
+	require.Equal(t, "20", doAll(t, source, "DBSIZE").Str)
 }
 
-// The first keys have no TTL, so the target evicts only later ones.
-func TestImportStopsWhenLaterKeysAreEvicted(t *testing.T) {
+func TestImportStopsWhenTheTargetMayBeginToEvict(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1)[0]
-	doAll(t, source, "DEBUG POPULATE 20000 key 1000")
-	leaveRoom(t, target, 8<<20, "volatile-random")
-	seen := 0
-	got := runFaulty(t, func(_ *faultyConn, batch [][]string) [][]string {
-		if batch[0][0] == "PTTL" && seen < 3000 {
-			seen += len(batch)
-			if seen >= 3000 {
-				mustDo(t, source, "EVAL", "for _, k in ipairs(redis.call('KEYS', '*')) do redis.call('EXPIRE', k, 9999) end", "0")
-			}
-		}
+	doAll(t, source, "DEBUG POPULATE 5000")
+	got := runFaulty(t, onCommand("MIGRATE", func(_ *faultyConn, batch [][]string) [][]string {
+		leaveRoom(t, target, 100<<20, "allkeys-lru")
 		return batch
-	}, Streams{}, "import", target.Addr, "--from", source.Addr)
+	}), Streams{}, "import", target.Addr, "--from", source.Addr)
 	require.Contains(t, got.err, "so that no more keys can be lost")
 	require.NotEqual(t, "0", doAll(t, source, "DBSIZE").Str)
+	succeed(t, "import", target.Addr, "--from", source.Addr, "--yes")
+	require.Equal(t, "0", doAll(t, source, "DBSIZE").Str)
+	require.Equal(t, "5000", doAll(t, target, "DBSIZE").Str)
+}
+
+func TestImportDeletesOnlyWhatAnEvictingTargetHas(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	source := startWithDebug(t, ourBinary(t), "")
+	target := testserver.StartCluster(t, ourBinary(t), 1, "--cluster-databases", "2")[0]
+	leaveRoom(t, target, 100<<20, "allkeys-lru")
+	for _, rules := range []string{"+@all", "-migrate"} {
+		doAll(t, source, "ACL SETUSER default "+rules)
+		doAll(t, target, "FLUSHALL")
+		doAll(t, source, "DEBUG POPULATE 1500; MSET changed 1 evicted 1; HSET h f v; EXPIRE h 9999; XADD s * f v")
+		doAll(t, source, "BF.ADD filter x; SELECT 1; RPUSH l 1 2")
+		beforeDeletion := sync.OnceFunc(func() {
+			require.Equal(t, "1505", doAll(t, source, "DBSIZE").Str)
+			doAll(t, source, "INCR changed; SET new 1")
+			doAll(t, target, "DEL evicted")
+		})
+		got := runFaulty(t, onCommand("WATCH", func(_ *faultyConn, batch [][]string) [][]string {
+			beforeDeletion()
+			return batch
+		}), Streams{}, "import", target.Addr, "--from", source.Addr)
+		require.Equal(t, exitProblems, got.status, got)
+		require.Contains(t, got.err, "stayed on")
+		require.ElementsMatch(t, []string{"changed", "evicted", "new"}, client.ElementTexts(doAll(t, source, "KEYS *")))
+
+		succeed(t, "import", target.Addr, "--from", source.Addr, "--yes", "--replace")
+		require.NotContains(t, doAll(t, source, "INFO keyspace").Str, "keys=")
+		require.Regexp(t, `(?s)db0:keys=1506,expires=1.*db1:keys=1`, doAll(t, target, "INFO keyspace").Str)
+		require.Equal(t, "2", doAll(t, target, "GET changed").Str)
+	}
 }
 
 func TestImportTellsExpirationFromEviction(t *testing.T) {

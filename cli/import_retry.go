@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -35,7 +36,8 @@ func (im *importer) deliver(to *topology.Node, keys []resp.Value) error {
 				im.relay = newRelay(im.source.Conn, &im.s.o)
 				continue
 			case strings.Contains(err.Error(), "BUSYKEY"):
-				left, why := im.withoutImported(to, keys)
+				left, conflict, why := im.withoutImported(to, keys)
+				why = cmp.Or(why, conflict)
 				if client.IsTemporary(why) {
 					return why
 				} else if why != nil {
@@ -65,14 +67,15 @@ func (im *importer) sendOnce(to *topology.Node, keys []resp.Value) error {
 	return im.transfer(to, keys, im.s.o.replace)
 }
 
-// withoutImported returns the keys that are still to be sent. Those that are identical on the target count as
-// imported, and without --copy are deleted from the source. A key that differs is an error.
-func (im *importer) withoutImported(to *topology.Node, keys []resp.Value) (left []resp.Value, err error) {
+// withoutImported returns the keys of the source that are not identical on the target. The others count as imported,
+// and without --copy are deleted from the source. conflict describes a key of which the target has another value.
+func (im *importer) withoutImported(to *topology.Node, keys []resp.Value) (left []resp.Value, conflict, err error) {
 	source, names := im.source.Conn, client.ElementTexts(resp.Value{Elems: keys})
+	executed := false
 	if !im.s.o.copy {
-		defer func() { source.Failed = true }() // a new connection has neither WATCH nor MULTI
+		defer func() { source.Failed = source.Failed || !executed }() // a new connection has neither WATCH nor MULTI
 		if _, err := source.Do(append([]string{"WATCH"}, names...)...); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	watching := source.Socket
@@ -82,39 +85,41 @@ func (im *importer) withoutImported(to *topology.Node, keys []resp.Value) (left 
 		states, err = compare.Keys(im.s.Ctx, source, to.Conn, names, max(im.s.o.timeout, time.Second))
 		return err
 	}); err != nil {
-		return nil, fmt.Errorf("cannot compare the existing keys: %w", err)
+		return nil, nil, fmt.Errorf("cannot compare the existing keys: %w", err)
 	}
 	var identical []string
 	for i, state := range states {
-		switch {
-		case state.Identical:
+		if state.Identical {
 			identical = append(identical, names[i])
-		case state.Conflict != "":
-			return nil, fmt.Errorf("key %.200q: %s", names[i], state.Conflict)
-		case state.OnSource:
+		} else if state.OnSource {
 			left = append(left, keys[i])
+		}
+		if state.Conflict != "" && conflict == nil {
+			conflict = fmt.Errorf("key %.200q: %s", names[i], state.Conflict)
 		}
 	}
 	if im.s.o.copy || len(identical) == 0 {
-		return left, nil
+		return left, conflict, nil
 	}
-	switch deleted, err := deleteWatched(source, watching, identical); {
+	deleted, err := deleteWatched(source, watching, identical)
+	executed = deleted
+	switch {
 	case err != nil:
-		return nil, err
+		return nil, nil, err
 	case deleted:
-		return left, nil
+		return left, conflict, nil
 	case len(keys) == 1:
-		return keys, nil
+		return keys, nil, nil
 	}
 	left = nil
 	for half := range slices.Chunk(keys, (len(keys)+1)/2) { // A key that keeps changing must not hold back the others.
-		rest, err := im.withoutImported(to, half)
+		rest, differs, err := im.withoutImported(to, half)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		left = append(left, rest...)
+		left, conflict = append(left, rest...), cmp.Or(conflict, differs)
 	}
-	return left, nil
+	return left, conflict, nil
 }
 
 // deleteWatched deletes keys, unless a watched key has changed, or the connection that watches them.

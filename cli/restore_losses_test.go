@@ -325,7 +325,7 @@ func TestImportNoticesEvictions(t *testing.T) {
 		got := run(t, "import", target.Addr, "--from", source.Addr, "--yes", options)
 		require.Equal(t, exitProblems, got.status, got)
 		require.Contains(t, got.err, "the target has evicted")
-		require.NotEqual(t, "0", doAll(t, source, "DBSIZE").Str)
+		require.Equal(t, "5000", doAll(t, source, "DBSIZE").Str)
 	}
 }
 

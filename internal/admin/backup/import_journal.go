@@ -45,13 +45,13 @@ func readImportedKey(in io.Reader) (importedKey, error) {
 	return importedKey{string(name), int64(binary.BigEndian.Uint64(header[:]))}, err
 }
 
-// read passes at most maxPages pages of journalPage keys to use, oldest first.
-func (j *importJournal) read(maxPages int, use func([]importedKey) error) (err error) {
+// read passes pages of journalPage keys to use, oldest first.
+func (j *importJournal) read(use func([]importedKey) error) (err error) {
 	if err := j.buffer.Flush(); err != nil {
 		return err
 	}
 	in := bufio.NewReader(io.NewSectionReader(j.file, 0, j.file.Size()))
-	for range maxPages {
+	for {
 		page := make([]importedKey, journalPage)
 		for i := range page {
 			if page[i], err = readImportedKey(in); err == io.EOF {
@@ -64,5 +64,4 @@ func (j *importJournal) read(maxPages int, use func([]importedKey) error) (err e
 			return err
 		}
 	}
-	return nil
 }

@@ -19,8 +19,10 @@ var errImportStopped = errors.New("stopped, so that no more keys can be lost")
 
 // ImportLosses fails an import whose target has evicted imported keys, or may have lost some in a failover.
 type ImportLosses struct {
+	// Copied means that the source keeps its keys. It must do so while the target may evict.
+	Copied bool
+
 	access  *topology.Access
-	copied  bool // the source keeps its keys
 	watch   topology.LossWatch
 	view    *topology.View
 	pinning slots.Pinning
@@ -30,18 +32,28 @@ type ImportLosses struct {
 	journals map[int]*importJournal // by database
 	// journalErr matters only after an eviction, so that other imports work without TMPDIR.
 	journalErr error
-
-	recorded, lookedUp int // all keys, and their number at the last complete lookup
 }
 
 // NewImportLosses begins to watch the primaries of a view.
 func NewImportLosses(access *topology.Access, v *topology.View, pinning slots.Pinning, copied bool) (*ImportLosses, error) {
-	l := &ImportLosses{access: access, copied: copied, view: v, pinning: pinning, expireAt: map[string]int64{}, journals: map[int]*importJournal{}}
+	l := &ImportLosses{
+		access: access, view: v, pinning: pinning, expireAt: map[string]int64{}, journals: map[int]*importJournal{},
+	}
 	if err := l.watch.Observe(v); err != nil {
 		return nil, err
 	}
+	l.Copied = copied || l.mayEvict()
 	l.files, l.journalErr = scratch.New()
 	return l, nil
+}
+
+func (l *ImportLosses) mayEvict() bool {
+	for _, p := range l.watch.Primaries {
+		if p.Evicts && p.MaxMemory > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // Close frees the temporary file.
@@ -75,7 +87,6 @@ func (l *ImportLosses) ReadTTLs(source *client.Conn, keys []resp.Value) error {
 
 // Record notes keys that the target has accepted.
 func (l *ImportLosses) Record(db int, keys []resp.Value) {
-	l.recorded += len(keys)
 	if l.journalErr == nil && l.journals[db] == nil {
 		l.journals[db] = newImportJournal(l.files)
 	}
@@ -90,32 +101,20 @@ func (l *ImportLosses) Record(db int, keys []resp.Value) {
 	}
 }
 
-// Poll stops a move early, because the target has the only copy of each key that it evicts. It looks up all keys whenever
-// they have grown by a quarter, and otherwise the first of each database. LRU evicts those first, and for other policies
-// SCAN's order makes them a random sample.
+// Poll stops a move if the target, which has the only copy of the moved keys, has failed over or may now evict.
 func (l *ImportLosses) Poll() error {
-	if l.copied {
+	if l.Copied {
 		return nil
 	}
-	before := l.watch.Evicted
-	if err := l.watch.Observe(l.view); err != nil {
+	switch err := l.watch.Observe(l.view); {
+	case err != nil:
 		return err
-	}
-	if !l.watch.Lost.Empty() {
+	case !l.watch.Lost.Empty():
 		return errImportStopped
+	case l.mayEvict():
+		return fmt.Errorf("%w: the target's settings now allow evictions. Run the import again", errImportStopped)
 	}
-	if l.watch.Evicted == before {
-		return nil
-	}
-	pages := 1
-	if l.recorded >= l.lookedUp+l.lookedUp/4 {
-		pages, l.lookedUp = math.MaxInt, l.recorded
-	}
-	absent, err := l.countAbsent(l.view, pages)
-	if absent > 0 || l.journalErr != nil {
-		return errImportStopped
-	}
-	return err
+	return nil
 }
 
 // Finish reads the cluster again, because a primary may not know that it was replaced.
@@ -135,7 +134,7 @@ func (l *ImportLosses) Finish(addr string, warn func(string)) error {
 		return fmt.Errorf("cannot check that the target has kept the keys: %w", err)
 	}
 	remedy := "restore the missing keys from a backup of the source, with restore --missing-only"
-	if l.copied {
+	if l.Copied {
 		remedy = "run the import again"
 	}
 	if !l.watch.Lost.Empty() {
@@ -145,7 +144,7 @@ func (l *ImportLosses) Finish(addr string, warn func(string)) error {
 		return nil
 	}
 	evictions := "the target has evicted " + errtext.Count(int(l.watch.Evicted), "key")
-	switch absent, err := l.countAbsent(v, math.MaxInt); {
+	switch absent, err := l.countAbsent(v); {
 	case err != nil:
 		return fmt.Errorf("%s, and the imported keys cannot be looked up: %w. Raise its maxmemory, and %s", evictions, err, remedy)
 	case absent > 0:
@@ -155,13 +154,13 @@ func (l *ImportLosses) Finish(addr string, warn func(string)) error {
 	return nil
 }
 
-// countAbsent looks up the first pages of each journal.
-func (l *ImportLosses) countAbsent(v *topology.View, maxPages int) (absent int, err error) {
+// countAbsent looks up all imported keys.
+func (l *ImportLosses) countAbsent(v *topology.View) (absent int, err error) {
 	if l.journalErr != nil {
 		return 0, l.journalErr
 	}
 	for db, journal := range l.journals {
-		err := journal.read(maxPages, func(page []importedKey) error {
+		err := journal.read(func(page []importedKey) error {
 			n, err := l.lookUp(v.Primaries(), db, page)
 			absent += n
 			return errors.Join(err, l.access.Ctx.Err())
