@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
@@ -103,6 +104,10 @@ func runCheck(s *session) (any, error) {
 	found = slices.Concat(found, votersLost, differences, misleading)
 	warnings := slices.Concat(exposed, unusable, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards),
 		archiveWarnings, v.RegionSettingWarnings())
+	if len(found) == 0 { // This reads keys, and an unhealthy shard may hold those replies.
+		leftOver, syncing := datasync.ShiftedTTLs(v)
+		found, warnings = leftOver, append(warnings, syncing...)
+	}
 	for _, w := range warnings {
 		s.out.warning(w.Text)
 	}

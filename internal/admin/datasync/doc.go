@@ -34,7 +34,7 @@
 //
 // The target must not expire a key that a command still on its way extends or changes. Only the source's deletions
 // may remove keys. A target in import mode guarantees that. For other targets, expiration times are moved far into
-// the future (expiry.go), and moved back at the end (ttl.go).
+// the future (expiry.go), and moved back at the end (ttl.go). leftover.go finds those that a killed sync has left.
 //
 // # Tenants
 //

@@ -70,6 +70,12 @@ func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *client.Conn, w
 			return nil, writer, retryable(err)
 		}
 	}
+	if t.accepts.shiftsTTLs() { // The name tells check that the TTLs will be restored. Sync works without it.
+		_, err := c.Do("CLIENT", "SETNAME", clientName(t.tenants.to.Number))
+		if err != nil && client.ErrorReply(err) == "" {
+			return nil, writer, retryable(err)
+		}
+	}
 	return c, writer, nil
 }
 

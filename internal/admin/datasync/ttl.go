@@ -145,12 +145,17 @@ func originalExpiry(v resp.Value) (at string, shifted bool) {
 	return strconv.FormatInt(n, 10), true
 }
 
-func findKeyTTLs(c *client.Conn, keys []string, found func([][]string) error) error {
-	var reads, writes [][]string
+func readKeyTTLs(c *client.Conn, keys []string) ([]resp.Value, error) {
+	var reads [][]string
 	for _, key := range keys {
 		reads = append(reads, []string{"PEXPIRETIME", key})
 	}
-	times, err := c.All(reads...)
+	return c.All(reads...)
+}
+
+func findKeyTTLs(c *client.Conn, keys []string, found func([][]string) error) error {
+	var writes [][]string
+	times, err := readKeyTTLs(c, keys)
 	if err != nil {
 		return err
 	}

@@ -66,6 +66,7 @@ const (
 	OpenSlots        Kind = "open-slots"
 	Resharding       Kind = "resharding"
 	StrayKeys        Kind = "stray-keys"
+	ShiftedTTLs      Kind = "shifted-ttls"
 	NoReplica        Kind = "no-replica"
 	ReplacedNode     Kind = "replaced-node"
 	SettingsDiffer   Kind = "settings-differ"
@@ -285,6 +286,7 @@ var Catalog = []State{
 	{Kind: OpenSlots, Compared: true, Alert: "ClusternodeMigrationInterrupted"},
 	{Kind: Resharding, Warning: true, Compared: true},
 	{Kind: StrayKeys, Compared: true},
+	{Kind: ShiftedTTLs, Compared: true},
 	{Kind: ReplacedNode, Warning: true, Compared: true},
 	{Kind: SettingsDiffer, Warning: true, Compared: true, Alert: "ClusternodeNodesDiffer"},
 	{Kind: UsersDiffer, Compared: true, Alert: "ClusternodeNodesDiffer"},
