@@ -214,7 +214,7 @@ func (s *session) importSource() (n *topology.Node, sizes map[int]int, err error
 		return nil, nil, err
 	}
 	n = &topology.Node{Addr: addr, Conn: c}
-	info, err := c.Text("INFO")
+	info, err := c.Info()
 	switch {
 	case err != nil:
 	case strings.Contains(info, "cluster_enabled:1"):
@@ -223,6 +223,9 @@ func (s *session) importSource() (n *topology.Node, sizes map[int]int, err error
 		err = fmt.Errorf("%s is the proxy port of a cluster, and import needs a standalone server: use the sync subcommand to copy from a cluster or from one of its tenants", addr)
 	case strings.Contains(info, "role:slave"):
 		err = fmt.Errorf("%s is a replica: specify its primary with --from", addr)
+	}
+	if err == nil {
+		info, err = c.KeyspaceInfo("keyspace")
 	}
 	if err != nil {
 		c.Close()

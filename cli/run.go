@@ -199,6 +199,7 @@ func (s *session) connectAndRun(v *subcommand, given arguments) (result any, err
 	if err := s.askPasswords(); err != nil {
 		return nil, err
 	}
+	s.o.who.Names = new(client.Names)
 	s.Who = s.o.who
 	if s.args, err = resolveArguments(v, given, &s.Access, &s.o); err != nil {
 		return nil, err

@@ -21,7 +21,9 @@ func (o *options) sourceCredentials() (client.Credentials, error) {
 	if err != nil {
 		return client.Credentials{}, topology.Usagef("%s", sourceSpelling.Replace(err.Error()))
 	}
-	return client.Credentials{User: o.fromWho.User, Password: o.fromWho.Password, TLS: secure, Advise: explain}, nil
+	return client.Credentials{
+		User: o.fromWho.User, Password: o.fromWho.Password, TLS: secure, Names: new(client.Names), Advise: explain,
+	}, nil
 }
 
 // explainSourceSide makes the advice in an error of the source name sourceOptions.

@@ -123,10 +123,11 @@ func ReportsAllWrites(flags string) bool {
 }
 
 // probeReplication leaves out servers before Redis 7.0. They replicate relative TTLs and whole scripts, and they
-// would answer the probe with a snapshot.
+// would answer the probe with a snapshot. It also leaves out those that hide their offset, without which sync could not
+// tell when it has all writes.
 func (s *Source) probeReplication(c *client.Conn) error {
-	info, err := c.Text("INFO")
-	if err != nil || MajorVersion(info) < 7 {
+	info, err := c.Info()
+	if err != nil || MajorVersion(info) < 7 || !ShowsOffset(info) {
 		return err
 	}
 	replies, err := try(c, []string{"REPLCONF", "capa", "eof"}, []string{"PSYNC", "?", "invalid"})
@@ -136,6 +137,11 @@ func (s *Source) probeReplication(c *client.Conn) error {
 	reply := replies[1]
 	s.Replicate = !replies[0].IsError() && (accepted(reply) || strings.Contains(reply.Str, "pending output"))
 	return nil
+}
+
+// ShowsOffset reports whether INFO has the replication ID and offset.
+func ShowsOffset(info string) bool {
+	return client.InfoField(info, "master_replid") != "" && client.InfoField(info, "master_repl_offset") != ""
 }
 
 // MajorVersion returns the first number of redis_version in INFO, or 0.

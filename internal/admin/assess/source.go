@@ -123,7 +123,7 @@ func addCalls(calls map[string]int64, info string) {
 }
 
 func (p *primary) read(n *notes) (err error) {
-	if p.info, err = p.Conn.Text("INFO"); err != nil {
+	if p.info, err = p.Conn.Info(); err != nil {
 		return err
 	}
 	p.keys = map[int]int64{}

@@ -31,6 +31,7 @@ const (
 type Credentials struct {
 	User, Password string
 	TLS            *tls.Config // nil: connections are plain
+	Names          *Names      // nil: a certificate must name the host that is dialed
 	// Advise adds a remedy to a ReplyError, ClosedError or HandshakeError. It may be nil.
 	Advise func(error) error
 }
@@ -139,7 +140,7 @@ func openSocket(ctx context.Context, addr string, who Credentials) (net.Conn, er
 		nc = wrap(nc)
 	}
 	if who.TLS != nil {
-		if nc, err = StartTLS(ctx, nc, addr, who.TLS); err != nil {
+		if nc, err = StartTLS(ctx, nc, addr, who.tlsFor(addr)); err != nil {
 			return nil, who.explain(err)
 		}
 	}

@@ -50,11 +50,45 @@ func InfoPart(value, name string) int64 {
 	return 0
 }
 
-// KeyspaceInfo returns INFO, or one of its sections, with the lines of INFO keyspace. Some managed services omit those
-// lines, so it asks them with DBSIZE. c must be in database 0.
-func (c *Conn) KeyspaceInfo(section ...string) (string, error) {
+// Info returns INFO. Managed services omit sections, so it takes redis_version, cluster_enabled and role from HELLO if
+// they are missing.
+func (c *Conn) Info() (string, error) {
+	info, err := c.Text("INFO")
+	complete := InfoField(info, "redis_version") != "" && InfoField(info, "cluster_enabled") != "" &&
+		InfoField(info, "role") != ""
+	if err != nil || complete {
+		return info, err
+	}
+	more, err := c.HelloFields()
+	return info + more, err // InfoField finds the first of two equal fields.
+}
+
+// HelloFields returns what HELLO tells as lines of INFO, or "" if it is refused.
+func (c *Conn) HelloFields() (string, error) {
+	hello, err := c.Do("HELLO")
+	if reply := ErrorReply(err); reply != "" && !IsTemporaryReply(reply) {
+		return "", nil
+	} else if err != nil {
+		return "", err
+	}
+	clustered := 0
+	if FieldOf(hello, "mode") == "cluster" {
+		clustered = 1
+	}
+	role := strings.Replace(FieldOf(hello, "role"), "replica", "slave", 1)
+	return fmt.Sprintf("\r\nredis_version:%s\r\ncluster_enabled:%d\r\nrole:%s\r\n",
+		FieldOf(hello, "version"), clustered, role), nil
+}
+
+// KeyspaceInfo returns Info, or one section of INFO, with the lines of INFO keyspace. Some managed services omit those
+// lines, so it asks them with DBSIZE. The number of keys with a TTL is then -1. c must be in database 0.
+func (c *Conn) KeyspaceInfo(section ...string) (info string, err error) {
 	const mostDatabases = 1 << 16
-	info, err := c.Text(append([]string{"INFO"}, section...)...)
+	if len(section) == 0 {
+		info, err = c.Info()
+	} else {
+		info, err = c.Text(append([]string{"INFO"}, section...)...)
+	}
 	if err != nil || strings.Contains(info, "# Keyspace") || InfoField(info, "db0") != "" {
 		return info, err
 	}
@@ -66,7 +100,7 @@ func (c *Conn) KeyspaceInfo(section ...string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		info += fmt.Sprintf("\r\ndb%d:keys=%d,expires=0\r\n", db, IntegerOf(size))
+		info += fmt.Sprintf("\r\ndb%d:keys=%d,expires=-1\r\n", db, IntegerOf(size))
 		if single {
 			break
 		}

@@ -200,6 +200,8 @@ func repeatable(args []string) bool {
 	switch args[0] {
 	case "PING", "INFO", "ROLE", "DBSIZE", "COMMAND", "CONFIG", "SELECT", "ASKING", "SCAN", "EXISTS", "DUMP", "PEXPIRETIME", "PUBSUB":
 		return true
+	case "HELLO": // With arguments, it changes the connection.
+		return len(args) == 1
 	case "RANDOMKEY", "TYPE", "PTTL", "READONLY", "LASTSAVE":
 		return true
 	case "STRLEN", "LLEN", "LINDEX", "LRANGE", "SCARD", "SSCAN", "ZCARD", "ZSCAN", "HLEN", "HSCAN", "HPTTL", "XLEN", "XRANGE", "XREVRANGE", "XINFO", "TIME":

@@ -222,6 +222,10 @@ func checkVersions(_, targets []syncNode) error {
 		if allowed.MajorVersion(n.info) < 7 {
 			return fmt.Errorf("%s runs %s, and the target of sync must be Redis 7.0 or later", n.Addr, n.product())
 		}
+		if client.InfoField(n.info, "run_id") == "" {
+			return fmt.Errorf("%s has no run_id in INFO, so sync could not notice that the target has restarted and "+
+				"lost writes: choose another target", n.Addr)
+		}
 	}
 	return nil
 }

@@ -61,6 +61,8 @@ func (y *Syncer) chooseMethod(sources, _ []syncNode) error {
 	noStream := "the source withholds PSYNC or REPLCONF"
 	if allowed.MajorVersion(sources[0].info) < 7 {
 		noStream = fmt.Sprintf("the source runs %s, and PSYNC needs 7.0 or later", sources[0].product())
+	} else if !allowed.ShowsOffset(sources[0].info) {
+		noStream = "the source withholds its replication offset in INFO, which PSYNC needs"
 	}
 	switch {
 	case s.Method == PSYNC && !s.Replicate:

@@ -166,7 +166,10 @@ func (y *Syncer) requireNoWrites(ctx context.Context, p *sourcePause) error {
 
 // requireSamePrimary fails after a failover or restart of the source during the pause.
 func (p *sourcePause) requireSamePrimary(source primary) error {
-	if !slices.ContainsFunc(p.primaries, func(old primary) bool { return old.runID == source.runID && old.replID == source.replID }) {
+	same := func(old primary) bool { // A service may hide both IDs.
+		return old.runID == source.runID && old.replID == source.replID && (old.replID != "" || old.addr == source.addr)
+	}
+	if !slices.ContainsFunc(p.primaries, same) {
 		return Transient(fmt.Errorf("%s became a primary of the source during the pause", source.addr))
 	}
 	return nil

@@ -152,6 +152,9 @@ func (y *Syncer) checkMemory(sources, targets []syncNode) error {
 			return fmt.Errorf("%s needs about %s for its slots, but its maxmemory is %s, and it cannot evict keys during the sync: "+
 				"raise maxmemory until the sync has ended, or add shards", target.Addr, ByteSize(need), ByteSize(limit))
 		}
+		if client.InfoField(target.info, "maxmemory") == "" {
+			y.report.Warning(target.Addr + " does not report its maxmemory. Make sure that it evicts no keys.")
+		}
 		if memory := client.InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
 			y.report.Warning(fmt.Sprintf("%s needs about %s for its slots, but its host or container has %s.", target.Addr, ByteSize(need), ByteSize(memory)))
 		}

@@ -135,6 +135,11 @@ func (d *side) probe(ctx context.Context, m *sideNode) {
 			m.info += "\n" + replies[1].Str
 			m.lines, err = topology.ParseNodes(replies[2].Str)
 		}
+		if err == nil && client.InfoField(m.info, "role") == "" {
+			var more string
+			more, err = c.HelloFields()
+			m.info += more
+		}
 		return err
 	})
 }
@@ -230,6 +235,7 @@ func (d *side) learnMembers() {
 			continue
 		}
 		for _, l := range m.lines {
+			d.who.Names.Add(l.Hostname)
 			if !l.Has("handshake") && !l.Has("noaddr") {
 				listed[l.ID] = &sideNode{addr: l.Address(&topology.Node{Addr: m.addr}), failing: l.Has("fail") || l.Has("fail?"), err: errNotProbed}
 			}

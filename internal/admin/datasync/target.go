@@ -173,7 +173,7 @@ func (t *syncTarget) eachOwner(ctx context.Context, primaries []primary, f func(
 
 // database is a line of INFO keyspace.
 type database struct {
-	index, keys, expires int64
+	index, keys, expires int64 // expires is -1 if the node does not tell
 	fieldExpires         int64 // hashes with field TTLs; -1 if the node does not tell
 }
 
@@ -197,7 +197,7 @@ func databasesIn(info string) (found []database) {
 
 // eachDatabase selects each database that has keys and for which mapped reports true, and calls f.
 func eachDatabase(c *client.Conn, mapped func(db int) (int, bool), f func(database) error) error {
-	info, err := c.Text("INFO", "keyspace")
+	info, err := c.KeyspaceInfo("keyspace")
 	if err != nil {
 		return err
 	}

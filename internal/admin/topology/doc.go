@@ -8,8 +8,9 @@
 //   - View: all nodes, each asked at the same time.
 //   - Problem: something that is wrong, with a remedy. Package internal/observe/health defines the kinds.
 //
-// view.go reads a cluster, and side.go also accepts a standalone server. problems.go and health.go judge a view, and
-// repairs.go plans what fix does. holders.go finds the keys of uncovered slots, and advice.go recommends commands.
+// view.go reads a cluster, and side.go also accepts a standalone server or a configuration endpoint.
+// problems.go and health.go judge a view, and repairs.go plans what fix does.
+// holders.go finds the keys of uncovered slots, and advice.go recommends commands.
 // voters.go reads who votes, and risks.go judges that. shared.go reads the shared state.
 // regions.go reads the regions and the standbys, and regions_*.go summarize, judge, switch and promote them.
 // election.go predicts whether a lost primary will be replaced. refusing.go reads nodes that are loading.

@@ -21,8 +21,9 @@ func (s *Access) LookSide(addr string, who client.Credentials) (v *View, standal
 	if err != nil {
 		return nil, false, err
 	}
-	info, err := c.Text("INFO")
+	info, err := c.Info()
 	standalone = client.InfoField(info, "cluster_enabled") != "1"
+	learnNames(c, standalone)
 	var proxy *ProxyPortError
 	if IsProxyPort(info) {
 		addr, proxy = leaveProxy(s.Ctx, c, who, info)
@@ -48,6 +49,7 @@ func (s *Access) LookSide(addr string, who client.Credentials) (v *View, standal
 		v.Close()
 		return nil, false, err
 	}
+	side.leaveEndpoint(v, addr)
 	return v, false, nil
 }
 
@@ -58,6 +60,9 @@ func standaloneView(c *client.Conn, info string) (*View, error) {
 	switch client.InfoField(info, "role") {
 	case "master":
 	case "slave":
+		if client.InfoField(info, "master_host") == "" {
+			return nil, fmt.Errorf("%s is a replica: specify its primary", c.Addr)
+		}
 		primary := net.JoinHostPort(client.InfoField(info, "master_host"), client.InfoField(info, "master_port"))
 		return nil, fmt.Errorf("%s is a replica: specify its primary, %s", c.Addr, primary)
 	default:
