@@ -37,6 +37,7 @@ import (
 //   - The target gets its new configEpoch only with the final claim, and a voter that has replied
 //     "clear" votes only for later epochs. So a replica that replaces the target has a greater
 //     one, whether the claim succeeds or not.
+//   - That replica inherits the provisional claim. The source votes for it like any voter that knows the claim.
 //   - The source keeps the keys. If it does not know the result after that time, it asks the
 //     voters. If a majority still regards it as the owner, the claim cannot have succeeded, and
 //     it takes the slots back. That claim is provisional too, because a replica of the target

@@ -215,6 +215,33 @@ func TestSimulationMoveBroken(t *testing.T) {
 	})
 }
 
+// TestSimulationMoveLosesASide: one side crashes in the middle of a move, and stays down. With three voters, its
+// replica needs the vote of the other side.
+func TestSimulationMoveLosesASide(t *testing.T) {
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		for round := range 8 {
+			side := round % 2
+			s := newSim(t, seed<<8|uint64(round), 6)
+			s.dialPeers()
+			s.createShards([][]int{{0, 3}, {1, 4}, {2, 5}})
+			s.write()
+			s.until(10*time.Second, "ok", s.allOK)
+			s.run(time.Second)
+			from, to := s.nodes[round/4], s.nodes[1-round/4] // either may have the greater configEpoch
+			first := share(from.i, 3).First
+			s.move(from, to, slots.Range{First: first, Last: first + 511})
+			s.midst(from, to)
+			s.crash(side)
+			s.until(20*time.Second, "service", func() bool {
+				return len(s.serving(first)) == 1 && len(s.serving(1000)) == 1 && len(s.serving(7000)) == 1
+			})
+			s.start(side)
+			s.until(40*time.Second, "all agree", func() bool { return s.converged() && s.allOK() })
+			s.checkEpochs()
+		}
+	})
+}
+
 // TestSimulationMoves: slots wander through a cluster in which something breaks all the time.
 func TestSimulationMoves(t *testing.T) {
 	testrun.Tier2(t)

@@ -168,7 +168,11 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "too many elections are unresolved", false
 	}
 	for s := range a.slots.All() {
-		if o := m.bound[s]; o != nil && o.rank(s).beats(claimRank{p.rec.region.Claims, 2 * a.claimed}) && !(o == p && o.claimsProvisionally(s)) { // the successor inherits provisional claims
+		o := m.bound[s]
+		// A successor inherits provisional claims. Their source keeps the slots bound, but votes like the others.
+		released := o == m.self && m.migration.releasedTo(p, s) && !m.migration.reclaiming()
+		inherited := (o == p || released) && p.claimsProvisionally(s)
+		if o != nil && !inherited && o.rank(s).beats(claimRank{p.rec.region.Claims, 2 * a.claimed}) {
 			if from != m.self {
 				m.sendRecords(from.id, []string{o.id})
 			}
