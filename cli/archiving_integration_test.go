@@ -51,8 +51,6 @@ func TestSlotsMoveWhileArchiving(t *testing.T) {
 	p.do(1, "CLUSTER SETSLOT 7365 IMPORTING "+p.id(0)+"; ASKING; SET c stray; CLUSTER SETSLOT 7365 STABLE")
 	p.must("call $0 CONFIG SET archive-url " + url)
 	const refusal = "key by key while archive-url is set"
-	p.rejects(0, "CLUSTER SETSLOT 0 MIGRATING "+p.id(1), refusal)
-	p.rejects(1, "CLUSTER SETSLOT 0 IMPORTING "+p.id(0), refusal)
 	p.rejects(0, "CLUSTER SETSLOT 0 NODE "+p.id(1), refusal)
 	p.rejects(1, "CLUSTER SETSLOT 0 NODE "+p.id(1), refusal)
 	p.must("fix $0")
@@ -62,6 +60,15 @@ func TestSlotsMoveWhileArchiving(t *testing.T) {
 	mustDo(t, p.nodes[1], "CONFIG", "SET", "archive-url", "")
 	p.refused("reshard $0 --from $0 --to $1 --slots 5 --key-by-key --yes", "only migrate atomically")
 	require.NotContains(t, p.do(1, "CLUSTER NODES"), "[", "the target closes the slots that the source has refused")
+
+	// Only node 0 archives: first as the source, and then as the target.
+	for _, move := range [][2]int{{0, 1}, {1, 0}} {
+		from, to := move[0], move[1]
+		p.do(to, "CLUSTER SETSLOT 7365 IMPORTING "+p.id(from))
+		p.do(from, "CLUSTER SETSLOT 7365 MIGRATING "+p.id(to))
+		require.Equal(t, "stray", values(t, p.nodes[to], "c"))
+		require.NotContains(t, p.do(0, "CLUSTER NODES")+p.do(1, "CLUSTER NODES"), "[")
+	}
 	p.do(1, "CONFIG SET archive-url "+url)
 
 	for _, command := range []string{"reshard $0 --from $0 --to $1 --slots 1000", "rebalance $0", "del-node $0 $1 --drain"} {

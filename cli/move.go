@@ -133,14 +133,19 @@ func (m *mover) group(from, to *topology.Node, group []slots.Slot) error {
 	if at := slices.IndexFunc(group, from.HoldsPinned); at >= 0 {
 		return fmt.Errorf("slot %d holds a pinned database and can only migrate atomically: all nodes need the same cluster-pinned-from, and masterauth if they require a password", group[at])
 	}
+	if !m.merge { // fix may finish a migration that is open
+		if err := cmp.Or(checkKeyByKey(from), checkKeyByKey(to)); err != nil {
+			return err
+		}
+	}
 	if err := m.beginImport(from, to, group); refusedForArchive(err) {
-		return errors.Join(needsAtomicMigration(to), closeSlots(group, to))
+		return errors.Join(needsAtomicMigration(to, "archive-url"), closeSlots(group, to))
 	} else if err != nil {
 		return err
 	}
 	if _, err := from.Conn.All(setSlots(group, "MIGRATING", to.ID)...); err != nil {
 		if refusedForArchive(err) {
-			return errors.Join(needsAtomicMigration(from), closeSlots(group, from, to))
+			return errors.Join(needsAtomicMigration(from, "archive-url"), closeSlots(group, from, to))
 		}
 		if text := client.ErrorReply(err); strings.Contains(text, "has fewer databases") || strings.Contains(text, "cluster-pinned-from") { // no key has moved
 			return errors.Join(err, closeSlots(group, to))
@@ -175,9 +180,20 @@ func refusedForArchive(err error) bool {
 	return strings.Contains(client.ErrorReply(err), "key by key while archive-url is set")
 }
 
-func needsAtomicMigration(n *topology.Node) error {
-	return fmt.Errorf("%s has archive-url, so its slots can only migrate atomically: do not use --key-by-key, "+
-		"and set masterauth on all nodes if they require a password", n.Addr)
+// checkKeyByKey returns an error if a node would answer SETSLOT MIGRATING with an atomic migration.
+func checkKeyByKey(n *topology.Node) error {
+	switch {
+	case n.Synchronous:
+		return needsAtomicMigration(n, "cluster-durability sync")
+	case n.Setting("archive-url") != "":
+		return needsAtomicMigration(n, "archive-url")
+	}
+	return nil
+}
+
+func needsAtomicMigration(n *topology.Node, directive string) error {
+	return fmt.Errorf("%s has %s, so its slots can only migrate atomically: do not use --key-by-key, "+
+		"and set masterauth on all nodes if they require a password", n.Addr, directive)
 }
 
 // beginImport marks slots as importing. A target that has just given them away refuses until it has deleted their old keys,

@@ -13,7 +13,7 @@ import (
 // all are bound or none.
 func (m *Machine) AddSlots(now time.Duration, ranges []slots.Range) error {
 	m.at(now)
-	err := m.checkSlots(ranges, func(s slots.Slot) (string, bool) { return "is already busy", m.bound[s] == nil })
+	err := checkSlots(ranges, func(s slots.Slot) (string, bool) { return "is already busy", m.bound[s] == nil })
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (m *Machine) deadRival() bool {
 // its claims do not count until it is back.
 func (m *Machine) DelSlots(now time.Duration, ranges []slots.Range) error {
 	m.at(now)
-	err := m.checkSlots(ranges, func(s slots.Slot) (string, bool) { return "is already unassigned", m.bound[s] != nil })
+	err := checkSlots(ranges, func(s slots.Slot) (string, bool) { return "is already unassigned", m.bound[s] != nil })
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (m *Machine) DelSlots(now time.Duration, ranges []slots.Range) error {
 }
 
 // checkSlots looks at every slot before any is changed.
-func (m *Machine) checkSlots(ranges []slots.Range, check func(slots.Slot) (string, bool)) error {
+func checkSlots(ranges []slots.Range, check func(slots.Slot) (string, bool)) error {
 	var seen slots.Set
 	for _, r := range ranges {
 		for s := int(r.First); s <= int(r.Last); s++ {
@@ -125,13 +125,37 @@ func (c *Config) checkNoArchive() error {
 	return nil
 }
 
+// MigratesAtomically reports whether SETSLOT MIGRATING stands for an atomic migration, because the slot must not move
+// key by key. IMPORTING then has nothing to prepare. If it reports false, SetSlotMigrating or SetSlotImporting decides.
+// One of from and to is this node. keys counts the slot's keys here, and tenant says that a tenant is pinned to it.
+//
+// Both sides must reach the same result, so a reason counts only if the other side knows it too.
+func (m *Machine) MigratesAtomically(s slots.Slot, from, to string, keys int, tenant bool) bool {
+	source, target := m.nodes[from], m.nodes[to]
+	if source == nil || target == nil || source == target || m.bound[s] != source {
+		return false
+	}
+	if !target.primary() || target.rec.witness || !m.Supports(from, capAtomicSetSlot) {
+		return false
+	}
+	open := m.migrating[s] != nil || m.importing[s] != nil
+	// An atomic migration would delete them, and a tool may want to send them to their owner instead.
+	strayKeys := target == m.self && keys > 0 && !m.doomed.Has(s) && !m.self.rec.Incoming.Has(s)
+	if open || strayKeys || m.sync.starting != 0 {
+		return false
+	}
+	archiving := (source.rec.Capabilities | target.rec.Capabilities).Has(capArchiving)
+	refusal := cmp.Or(m.cfg.checkUnpinned(s), m.sync.checkKeyByKey(source), m.sync.checkKeyByKey(target))
+	return tenant || archiving || refusal != nil
+}
+
 // SetSlotMigrating marks a slot of this node as going to another primary.
 func (m *Machine) SetSlotMigrating(now time.Duration, s slots.Slot, id string) error {
 	m.at(now)
 	if m.bound[s] != m.self {
 		return Error(fmt.Sprintf("ERR I'm not the owner of hash slot %d", s))
 	}
-	if err := m.checkUnpinned(s); err != nil {
+	if err := m.cfg.checkUnpinned(s); err != nil {
 		return err
 	}
 	n, err := m.slotTarget(id, dontKnowNode(id))
@@ -165,7 +189,7 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 	if m.bound[s] == m.self {
 		return Error(fmt.Sprintf("ERR I'm already the owner of hash slot %d", s))
 	}
-	if err := m.checkUnpinned(s); err != nil {
+	if err := m.cfg.checkUnpinned(s); err != nil {
 		return err
 	}
 	n, err := m.slotTarget(id, dontKnowNode(id))
@@ -210,7 +234,7 @@ func (m *Machine) SetSlotStable(now time.Duration, s slots.Slot) error {
 }
 
 // SetSlotNode binds a slot to a primary. keys is the number of keys of the slot
-// here.
+// here. Where slots cannot migrate key by key, it only confirms their owner.
 func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys int) error {
 	m.at(now)
 	n, err := m.slotTarget(id, unknownNode(id))
@@ -218,8 +242,12 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 		err = m.migration.movesAtOnce(s)
 	}
 	// A migration that was open when the other shard became synchronous, or the archive was turned on, may be finished.
-	if owner := m.bound[s]; err == nil && owner != nil && owner != n && m.importing[s] == nil && m.migrating[s] == nil && (owner == m.self || n == m.self) {
+	owner, closed := m.bound[s], m.importing[s] == nil && m.migrating[s] == nil
+	if err == nil && owner != nil && closed && (owner != n || n.claimsProvisionally(s)) {
 		err = cmp.Or(m.sync.checkKeyByKey(owner), m.sync.checkKeyByKey(n), m.cfg.checkNoArchive())
+		if err != nil && owner != m.self && n != m.self {
+			err = ErrOwnerUnconfirmed
+		}
 	}
 	if err != nil {
 		return err

@@ -46,12 +46,24 @@ const (
 	capEarlyFailover
 	// capFitness: the node understands takeAnyway, and fitness in a heartbeat. See copies_successor.go.
 	capFitness
+	// capAtomicSetSlot: the node can carry out SETSLOT MIGRATING as an atomic migration, see MigratesAtomically.
+	capAtomicSetSlot
+	// capArchiving: the node has archive-url. Unlike the others, this flag follows the configuration.
+	capArchiving
 )
 
 // ownCapabilities is what this release announces.
 const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters |
 	CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions |
-	CapExtendedSearch | CapRegions | capEarlyFailover | capFitness
+	CapExtendedSearch | CapRegions | capEarlyFailover | capFitness | capAtomicSetSlot
+
+// capabilities is what a node with this configuration announces.
+func (c *Config) capabilities() Capabilities {
+	if c.Archive {
+		return ownCapabilities | capArchiving
+	}
+	return ownCapabilities
+}
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }

@@ -31,6 +31,11 @@ const (
 // ErrSlotDoomed is returned while keys are deleted that a slot had here before it went to another node.
 const ErrSlotDoomed = Error("ERR Keys that this hash slot had here before are just being deleted")
 
+// ErrOwnerUnconfirmed is returned by SetSlotNode on a node that is neither side of an atomic migration, until it has
+// received the target's final claim.
+const ErrOwnerUnconfirmed = Error("ERR That node is not known to own the slot, and SETSLOT NODE can only confirm " +
+	"an owner in this cluster. Send CLUSTER SETSLOT MIGRATING to the present owner first")
+
 // ErrMoveBusy is returned while other slots change hands.
 const ErrMoveBusy = Error("ERR Other slots are just changing their owner")
 

@@ -160,8 +160,8 @@ func (c *core) checkPinning(from, to *node) error {
 
 // checkUnpinned refuses the key-by-key migration of a pinned database, whose scripts and
 // commands without keys need all keys on one node.
-func (m *Machine) checkUnpinned(s slots.Slot) error {
-	if db, ok := m.cfg.Pinning.DatabaseIn(s, m.cfg.Databases); ok {
+func (c *Config) checkUnpinned(s slots.Slot) error {
+	if db, ok := c.Pinning.DatabaseIn(s, c.Databases); ok {
 		return Error(fmt.Sprintf("ERR Slot %d holds pinned database %d and cannot migrate key by key. Use CLUSTER MIGRATESLOTS.", s, db))
 	}
 	return nil

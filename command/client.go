@@ -80,6 +80,8 @@ const (
 	ClientMirrors
 	// ClientTenant: a proxied connection is logged in as a tenant. Its DB is always one of that tenant's.
 	ClientTenant
+	// clientMigratedSlot: its last CLUSTER SETSLOT was an atomic migration, see clusterGetKeys.
+	clientMigratedSlot
 )
 
 // Has reports whether any of the flags is set.

@@ -77,7 +77,7 @@ var ClusterSpecs = []*Spec{
 		{Name: "reset", Arity: -2, Flags: Admin | NoScript | Stale, Blocks: true, Handler: inCluster(clusterReset)},
 		{Name: "saveconfig", Arity: 2, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterSaveConfig)},
 		{Name: "set-config-epoch", Arity: 3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterSetConfigEpoch)},
-		{Name: "setslot", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterSetSlot)},
+		{Name: "setslot", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: SetSlotHandler(nil)},
 		{Name: "shards", Arity: 2, Flags: Loading | Stale, Tips: changesWithTime, Handler: inCluster(clusterShards)},
 		{Name: "shared", Arity: -3, Flags: clusterShared, Tips: changesWithTime, Blocks: true},
 		{Name: "slaves", Arity: 3, Flags: Admin | Stale, Tips: changesWithTime, Handler: inCluster(clusterReplicas)},

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"errors"
 	"strconv"
 	"time"
 
@@ -196,62 +195,6 @@ func clusterFailureReports(c *Ctx) {
 		return
 	}
 	c.W.Int(int64(count))
-}
-
-func clusterSetSlot(c *Ctx) {
-	if err := c.Env.Cluster.View().CanSetSlot(); err != nil {
-		c.W.Error(err.Error())
-		return
-	}
-	slot, ok := c.slotArg(c.Args[2])
-	if !ok {
-		return
-	}
-	id := resp.Quoted(c.Args[len(c.Args)-1])
-	switch action, n := c.Args[3], len(c.Args); {
-	case (equalFold(action, "migrating") || equalFold(action, "importing")) && n == 5 && c.holdsPinnedTenant(slot):
-		c.W.Error("ERR Slot " + decimal(int64(slot)) + " holds a tenant and cannot migrate key by key. Use CLUSTER MIGRATESLOTS.")
-	case equalFold(action, "migrating") && n == 5:
-		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotMigrating(now, slot, id) })
-	case equalFold(action, "importing") && n == 5:
-		c.importSlot(slot, id)
-	case equalFold(action, "stable") && n == 4:
-		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotStable(now, slot) })
-	case equalFold(action, "node") && n == 5:
-		keys := 0
-		c.syncImported(slot, id)
-		c.stopped(func() { keys = c.KS.SlotSize(slot) })
-		c.setSlot(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotNode(now, slot, id, keys) })
-	default:
-		c.W.Error("ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
-	}
-}
-
-// importPatience bounds the wait of SETSLOT IMPORTING for the deletion of what the slot had here before.
-const importPatience = 5 * time.Second
-
-// importSlot marks a slot as coming. If it went away moments ago, as with one reshard after another, its old keys are deleted first; while
-// EXEC keeps all others waiting that does not go on.
-func (c *Ctx) importSlot(slot slots.Slot, id string) {
-	release, err := c.awaitImport(slot)
-	defer release()
-	if err != nil {
-		c.W.Error(err.Error())
-		return
-	}
-	for end := time.Now().Add(importPatience); ; time.Sleep(2 * time.Millisecond) {
-		keys := 0
-		c.stopped(func() { keys = c.KS.SlotSize(slot) })
-		err := c.replicateSlotChange(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotImporting(now, slot, id, keys) })
-		switch {
-		case err == nil:
-			c.W.OK()
-			return
-		case !errors.Is(err, cluster.ErrSlotDoomed) || c.Locker == keyspace.NoLock || time.Now().After(end):
-			c.W.Error(err.Error())
-			return
-		}
-	}
 }
 
 // PromotionWaiter is implemented by a Node that accepts writes only some time after the cluster has promoted it.

@@ -1,12 +1,15 @@
 package command
 
 import (
+	"errors"
+	"fmt"
 	"math"
 	"strings"
 	"time"
 
 	"clusternode/cluster"
 	"clusternode/keyspace"
+	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -17,17 +20,144 @@ const setSlotTimeout = 2 * time.Second
 // setSlotRecheck is how soon a waiting SETSLOT notices that a replica has failed or has replaced this node.
 const setSlotRecheck = 20 * time.Millisecond
 
-// setSlot applies a SETSLOT change and replies.
-func (c *Ctx) setSlot(change func(*cluster.Machine, time.Duration) error) {
-	if err := c.replicateSlotChange(change); err != nil {
-		c.W.Error(err.Error())
-		return
-	}
-	c.W.OK()
+// importPatience bounds the wait of SETSLOT IMPORTING for the deletion of what the slot had here before, and that of
+// SETSLOT NODE for the claim of a new owner.
+const importPatience = 5 * time.Second
+
+// SlotMigrator is what CLUSTER SETSLOT needs from the node's slot migrations. The caller holds no lock.
+type SlotMigrator interface {
+	// MigrateSlot migrates a slot atomically, and returns when the target owns it. The error is a reply.
+	MigrateSlot(slot slots.Slot, target string) error
+	// MigrationStep waits until queries of all shards let a slot change its owner. Call done afterwards.
+	MigrationStep() (done func())
 }
 
-// replicateSlotChange applies a change and waits until the replicas have it.
-func (c *Ctx) replicateSlotChange(change func(*cluster.Machine, time.Duration) error) error {
+// SetSlotHandler returns the handler of CLUSTER SETSLOT. Without a migrator, it only migrates key by key.
+func SetSlotHandler(migrator SlotMigrator) Handler {
+	return inCluster(func(c *Ctx) {
+		if err := c.Env.Cluster.View().CanSetSlot(); err != nil {
+			c.W.Error(err.Error())
+			return
+		}
+		slot, ok := c.slotArg(c.Args[2])
+		if !ok {
+			return
+		}
+		call := setSlotCall{Ctx: c, slot: slot}
+		if c.Locker != keyspace.NoLock { // EXEC holds the gate, which migrations and queries need
+			call.migrator = migrator
+		}
+		c.C.Flags &^= clientMigratedSlot
+		if err := call.run(); err != nil {
+			c.W.Error(err.Error())
+			return
+		}
+		c.W.OK()
+	})
+}
+
+// setSlotCall is one CLUSTER SETSLOT.
+type setSlotCall struct {
+	*Ctx
+	migrator SlotMigrator // nil if there is none, or the command cannot wait for it
+	slot     slots.Slot
+	id       string // the node in the arguments
+}
+
+const (
+	errSetSlotSyntax = cluster.Error("ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
+	errSlotHasTenant = "ERR Slot %d holds a tenant and cannot migrate key by key. Use CLUSTER MIGRATESLOTS."
+)
+
+func (c *setSlotCall) run() error {
+	var action func() error
+	switch word := c.Args[3]; {
+	case equalFold(word, "stable") && len(c.Args) == 4:
+		return c.change(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotStable(now, c.slot) })
+	case len(c.Args) != 5:
+		return errSetSlotSyntax
+	case equalFold(word, "migrating"):
+		action = c.migrating
+	case equalFold(word, "importing"):
+		action = c.importing
+	case equalFold(word, "node"):
+		action = c.node
+	default:
+		return errSetSlotSyntax
+	}
+	c.id = resp.Quoted(c.Args[4])
+	return action()
+}
+
+// migrating marks the slot or, if it must not move key by key, migrates it. The tool then finds no keys left to move.
+func (c *setSlotCall) migrating() error {
+	switch atomic, err := c.isAtomic(c.Env.Cluster.View().MyID(), c.id); {
+	case err != nil:
+		return err
+	case atomic:
+		c.C.Flags |= clientMigratedSlot
+		return c.migrator.MigrateSlot(c.slot, c.id)
+	}
+	return c.change(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotMigrating(now, c.slot, c.id) })
+}
+
+// importing marks the slot. If it went away moments ago, as with one reshard after another, its old keys are deleted
+// first. Before an atomic migration it does nothing, so an interrupted tool leaves no open slot.
+func (c *setSlotCall) importing() error {
+	if atomic, err := c.isAtomic(c.id, c.Env.Cluster.View().MyID()); atomic || err != nil {
+		return err
+	}
+	release, err := c.awaitImport(c.slot)
+	defer release()
+	if err != nil {
+		return err
+	}
+	return c.changeWithKeys((*cluster.Machine).SetSlotImporting)
+}
+
+func (c *setSlotCall) node() error {
+	c.syncImported(c.slot, c.id)
+	return c.changeWithKeys((*cluster.Machine).SetSlotNode)
+}
+
+// isAtomic reports whether the slot moves by an atomic migration. It fails if neither kind of migration is possible.
+func (c *setSlotCall) isAtomic(from, to string) (atomic bool, err error) {
+	tenant, keys := c.holdsPinnedTenant(c.slot), c.KS.SlotSize(c.slot)
+	if c.migrator != nil {
+		var result bool // Do returns early when the node stops
+		if err := c.Env.Cluster.Do(func(m *cluster.Machine, _ time.Duration) error {
+			result = m.MigratesAtomically(c.slot, from, to, keys, tenant)
+			return nil
+		}); err != nil {
+			return false, err
+		}
+		atomic = result
+	}
+	if tenant && !atomic {
+		return false, fmt.Errorf(errSlotHasTenant, c.slot)
+	}
+	return atomic, nil
+}
+
+// changeWithKeys is change for a method that needs the number of keys in the slot. It waits out the errors that end by
+// themselves, because redis-cli gives up after any error. They cannot end during EXEC.
+func (c *setSlotCall) changeWithKeys(set func(*cluster.Machine, time.Duration, slots.Slot, string, int) error) error {
+	for end := time.Now().Add(importPatience); ; time.Sleep(2 * time.Millisecond) {
+		keys := 0
+		c.stopped(func() { keys = c.KS.SlotSize(c.slot) })
+		err := c.change(func(m *cluster.Machine, now time.Duration) error { return set(m, now, c.slot, c.id, keys) })
+		temporary := errors.Is(err, cluster.ErrSlotDoomed) || errors.Is(err, cluster.ErrOwnerUnconfirmed)
+		if !temporary || c.Locker == keyspace.NoLock || time.Now().After(end) {
+			return err
+		}
+	}
+}
+
+// change applies a change and waits until the replicas have it.
+func (c *setSlotCall) change(apply func(*cluster.Machine, time.Duration) error) error {
+	if c.migrator != nil {
+		defer c.migrator.MigrationStep()()
+	}
 	var before, after uint64
 	var alone bool
 	err := c.Env.Cluster.Do(func(m *cluster.Machine, now time.Duration) error {
@@ -36,7 +166,7 @@ func (c *Ctx) replicateSlotChange(change func(*cluster.Machine, time.Duration) e
 		}
 		before = m.SlotChanges()
 		alone, _ = m.SlotsReplicated(math.MaxUint64) // true only if no replica is reachable
-		return change(m, now)
+		return apply(m, now)
 	})
 	if err != nil || alone || c.Locker == keyspace.NoLock { // no acknowledgement can arrive during EXEC
 		return err

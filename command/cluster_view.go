@@ -167,6 +167,10 @@ func clusterGetKeys(c *Ctx) {
 	c.Locker.Lock(s)
 	defer c.Locker.Unlock(s)
 	limit = min(limit, int64(c.KS.CountShownIn(c.C.DB, s)))
+	// A source becomes a replica with its last slot. The tool that moved the slot must not try to MIGRATE these copies.
+	if c.C.Has(clientMigratedSlot) && c.Env.Cluster.View().IsReplica() {
+		limit = 0
+	}
 	c.W.Array(int(limit))
 	if limit == 0 {
 		return

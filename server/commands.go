@@ -58,6 +58,7 @@ func (s *Server) commandTable() (*command.Table, error) {
 		t = s.sentinelTable(handlers)
 	} else {
 		t = command.NewTable(handlers, command.Families()...)
+		t.Original("cluster|setslot").Handler = command.SetSlotHandler(&s.slotMoves.Slots)
 	}
 	for _, r := range s.cfg.Renames() {
 		if err := t.Rename(strings.ToLower(r.From), strings.ToLower(r.To)); err != nil {

@@ -90,8 +90,10 @@ func TestPinnedDatabaseIsStandalone(t *testing.T) {
 	}
 	b.expect("SPUBLISH a m", ":0") // shard channels keep their slots
 	replica.expect("SELECT 2", "+OK", "DBSIZE", "-MOVED 3866", "READONLY", "+OK", "DBSIZE", ":4", "FLUSHDB", "-MOVED 3866")
-	a.expect("CLUSTER SETSLOT 10125 MIGRATING "+b.id, "pinned database 1")
-	b.expect("CLUSTER SETSLOT 3866 IMPORTING "+a.id, "pinned database 2")
+	a.expect("MULTI", "+OK", "CLUSTER SETSLOT 10125 MIGRATING "+b.id, "+QUEUED", "EXEC", "pinned database 1")
+	b.expect("CLUSTER SETSLOT 3866 IMPORTING "+a.id, "+OK")
+	a.expect("CLUSTER SETSLOT 3866 MIGRATING "+b.id, "+OK", "SELECT 2", "+OK", "CLUSTER GETKEYSINSLOT 3866 9", "*[]")
+	b.expect("CLUSTER SETSLOT 3866 NODE "+b.id, "+OK", "SELECT 2", "+OK", "DBSIZE", ":4")
 }
 
 func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {

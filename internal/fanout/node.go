@@ -83,20 +83,18 @@ func Standalone() *Node { return New(Dependencies{}) }
 // Register adds a service. The node must not be in use yet.
 func (n *Node) Register(name string, h Handler) { n.services[name] = h }
 
-// Install makes the commands of key-by-key migration take turns with rounds. Env.Table must not be in use yet.
+// Install makes MIGRATE take turns with rounds. Env.Table must not be in use yet.
 func (n *Node) Install() {
-	for _, name := range []string{"migrate", "cluster|setslot"} {
-		spec := n.deps.Env.Table.Original(name)
-		if spec == nil { // a sentinel
-			continue
+	spec := n.deps.Env.Table.Original("migrate")
+	if spec == nil { // a sentinel
+		return
+	}
+	handler := spec.Handler
+	spec.Handler = func(x *command.Ctx) {
+		if !holdsLocks(x) {
+			defer n.MigrationStep()()
 		}
-		handler := spec.Handler
-		spec.Handler = func(x *command.Ctx) {
-			if !holdsLocks(x) {
-				defer n.MigrationStep()()
-			}
-			handler(x)
-		}
+		handler(x)
 	}
 }
 

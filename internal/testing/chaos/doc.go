@@ -30,6 +30,8 @@
 // Restarts (restarts.go) moves replicas and slots, so it has a workload of its own that follows them (ledger.go). It restarts whole
 // shards from outdated data files.
 //
+// redis_cli_test.go runs redis-cli and valkey-cli against slots that migrate only atomically, with the same workload.
+//
 // A Schedule (schedule.go) stops, kills and starts the nodes of one asynchronous shard, in the same way for clusternode and Redis.
 //
 // An OutageRound (outage_judge.go) impairs a node that stays alive (impairments.go), and adds crashes, restarts and

@@ -1,0 +1,61 @@
+package transfer
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"clusternode/command"
+	"clusternode/internal/errtext"
+	"clusternode/internal/netx"
+	"clusternode/replication/replstate"
+	"clusternode/slots"
+)
+
+// MigrationStep implements command.SlotMigrator.
+func (s *Slots) MigrationStep() (done func()) { return s.awaitTurn() }
+
+// MigrateSlot implements command.SlotMigrator. The migration continues if the client disconnects. A failed one is
+// repeated like a step of the autopilot, because redis-cli gives up after any error.
+func (s *Slots) MigrateSlot(slot slots.Slot, target string) error {
+	began := time.Now()
+	for delay := firstStepDelay; ; delay *= 2 {
+		m, err := s.joinOrQueue(slot, target)
+		if err != nil {
+			return err
+		}
+		for !m.Over() {
+			if !netx.Sleep(s.stopping, takePoll) {
+				return fmt.Errorf("ERR The migration of slot %d was interrupted: %w", slot, errtext.ErrStopping)
+			}
+		}
+		state, why := m.Status()
+		advice := "Resolve that, and repeat the command"
+		switch {
+		case state == moveDone:
+			return nil
+		case strings.Contains(why, "NOAUTH"), strings.Contains(why, "WRONGPASS"), strings.Contains(why, "NOPERM"):
+			advice = "Check masteruser and masterauth on this node, and that user's permissions on the target"
+		case state == moveFailed && time.Since(began) < stepPatience && netx.Sleep(s.stopping, delay):
+			continue
+		}
+		why = strings.TrimSuffix(why, ".")
+		return fmt.Errorf("ERR Slot %d can only migrate atomically, and that failed: %s. %s", slot, why, advice)
+	}
+}
+
+// joinOrQueue returns the migration of a slot to a target. An interrupted tool may have left one running.
+func (s *Slots) joinOrQueue(slot slots.Slot, target string) (*SlotMigration, error) {
+	for _, m := range s.slotMoves.all() {
+		if m.out && m.target == target && m.slots.Has(slot) && !m.Over() {
+			return m, nil
+		}
+	}
+	move := command.SlotMove{To: target}
+	move.Slots.Add(slot)
+	moves, err := s.queueMoves([]command.SlotMove{move}, replstate.RandomID)
+	if err != nil {
+		return nil, err
+	}
+	return moves[0], nil
+}
