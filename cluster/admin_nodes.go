@@ -75,6 +75,22 @@ func (m *Machine) Replicate(now time.Duration, id string, empty bool) error {
 	return nil
 }
 
+// Detach makes this replica an empty primary in a shard of its own: CLUSTER REPLICATE NO ONE. A primary is unchanged.
+func (m *Machine) Detach(now time.Duration) error {
+	m.at(now)
+	switch {
+	case m.self.primary():
+		return nil
+	case m.self.rolledBack(): // it does not know whether its shard depends on it
+		return errRolledBack
+	case !m.sync.mayLeave():
+		return ErrInSync
+	}
+	m.logf(LogNotice, "Stop replication and turning myself into empty primary (CLUSTER REPLICATE NO ONE)")
+	m.release()
+	return nil
+}
+
 // Forget takes a node out of the cluster, everywhere: the others learn of it.
 func (m *Machine) Forget(now time.Duration, id string) error {
 	m.at(now)

@@ -56,7 +56,9 @@ func TestBothSidesChooseTheSameMigration(t *testing.T) {
 	archive(target, true)
 	require.False(t, atomic(source, 1), "an open migration")
 
-	s.call(source, func(m *Machine) { m.self.rec.Capabilities, m.dirty.record = ownCapabilities&^capAtomicSetSlot, true })
+	s.call(source, func(m *Machine) {
+		m.self.rec.Capabilities, m.dirty.record = ownCapabilities&^capAtomicSetSlot, true
+	})
 	s.run(time.Second)
 	require.False(t, atomic(target, 0), "an older source would mark the slot as migrating")
 }

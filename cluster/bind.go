@@ -144,7 +144,7 @@ func (m *Machine) acceptsClaim(r *rebinding, s slots.Slot, n *node) bool {
 	case owner != m.self, n.rec.region.Claims > owner.rec.region.Claims:
 		return true
 	case n.claimsProvisionally(s):
-		return !m.migration.released(s)
+		return !m.migration.outgoing.released(s)
 	case !owner.fenced() && m.oldNews(n, s):
 		r.outbid = true
 		return false

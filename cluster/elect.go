@@ -140,7 +140,7 @@ func (m *Machine) tickOwnPlace() {
 		doubt = doubt || m.votes(n) && !m.silent(n) && slices.Contains(n.contested, m.self.id)
 	}
 	switch {
-	case !doubt || m.size <= 1 && m.doc.phase <= phaseStarting || !m.sync.electable(m.self) || m.migration.claimsNewSlots():
+	case !doubt || m.size <= 1 && m.doc.phase <= phaseStarting || !m.sync.electable(m.self) || m.migration.incoming.claimsNewSlots():
 		m.election = election{}
 		m.failover.slowVotes = slowVotes{}
 	case m.election.start == 0:

@@ -17,7 +17,8 @@ const (
 	errResetRecovering = Error("ERR This master has restarted, and its in-sync replicas may have the only copy of acknowledged writes. " +
 		"INFO replication shows what it waits for")
 
-	// ErrInSync is returned by Replicate and Reset until the primary has released this replica. The call asks for that, so repeat it.
+	// ErrInSync is returned by Replicate, Detach and Reset until the primary has released this replica.
+	// The call asks for that, so repeat it.
 	ErrInSync = Error("ERR The master has not released this replica from its in-sync set. " +
 		"Check that it is up and that cluster-min-in-sync-replicas allows it, or run CLUSTER FORGET for this node first")
 )

@@ -27,7 +27,7 @@ func (r *redundancy) appendConf(b []byte) []byte {
 
 // releasedTo reports whether n is in the shard to which this node has sent all keys of a slot.
 func (mg *migrator) releasedTo(n *node, s slots.Slot) bool {
-	if !mg.released(s) {
+	if !mg.outgoing.released(s) {
 		return false
 	}
 	target := mg.nodes[mg.outgoing.to]

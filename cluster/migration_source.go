@@ -21,6 +21,9 @@ type outgoingMigration struct {
 
 func (g *outgoingMigration) given() bool { return g.token != 0 }
 
+// released reports whether this node has released a slot to the target.
+func (g *outgoingMigration) released(s slots.Slot) bool { return g.given() && g.slots.Has(s) }
+
 // offer implements Machine.Offer.
 func (mg *migrator) offer(to string, set *slots.Set) error {
 	mg.endOutgoing()
@@ -180,14 +183,9 @@ func (mg *migrator) restoreOutgoing(g *SavedGift) {
 // offering reports whether this node has offered or released slots.
 func (mg *migrator) offering() bool { return mg.outgoing.to != "" }
 
-// released reports whether this node has released a slot to a target.
-func (mg *migrator) released(s slots.Slot) bool {
-	return mg.outgoing.given() && mg.outgoing.slots.Has(s)
-}
-
 // claimsReleased reports whether a node's claim to a slot is at least as new as this node's release of it.
 func (mg *migrator) claimsReleased(n *node, s slots.Slot) bool {
-	return mg.released(s) && n.epoch() >= mg.outgoing.epoch
+	return mg.outgoing.released(s) && n.epoch() >= mg.outgoing.epoch
 }
 
 // keepReleased ends an outgoing migration after this node was re-elected with all its slots.

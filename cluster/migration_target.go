@@ -310,7 +310,7 @@ func (mg *migrator) reset() {
 }
 
 // claimsNewSlots reports whether this node has a provisional claim to slots of another node.
-func (mg *migrator) claimsNewSlots() bool { return mg.incoming.seq != 0 && !mg.incoming.back }
+func (t *incomingMigration) claimsNewSlots() bool { return t.seq != 0 && !t.back }
 
 // reclaiming reports whether this node is taking back slots that it has released.
 func (mg *migrator) reclaiming() bool { return mg.incoming.back }

@@ -22,6 +22,7 @@ type slotReplication struct {
 	acked  chan struct{} // see NextSlotsAck; nil while nobody waits
 
 	postponed bool // sent is out of date: see onlyArrivalsEnded
+	probe     bool // see ProbeReplicas
 
 	// On a replica: the state of its primary.
 	copy       openSlots
@@ -87,7 +88,11 @@ func (m *Machine) replicateOpenSlots() {
 			r.seq++
 		}
 	}
-	r.due = false
+	if r.probe && !changed {
+		changed = true
+		r.seq++
+	}
+	r.due, r.probe = false, false
 	for _, n := range m.order {
 		if !m.lacksOpenSlots(n, r.seq) || !changed && m.now < n.openSlots.resend {
 			continue
@@ -115,6 +120,9 @@ func (m *Machine) onlyArrivalsEnded(open openSlots) bool {
 
 // SlotChanges counts the changes of this primary's own, importing and migrating slots up to the last Ready.
 func (m *Machine) SlotChanges() uint64 { return m.slotRepl.seq }
+
+// ProbeReplicas adds one to SlotChanges without a change, so that SlotsReplicated shows whether the replicas respond.
+func (m *Machine) ProbeReplicas() { m.slotRepl.probe, m.slotRepl.due = true, true }
 
 // SlotsReplicated reports whether all reachable replicas with CapOpenSlots have
 // acknowledged that many SlotChanges. It fails if one has replaced this node instead.

@@ -445,7 +445,7 @@ func TestTargetServesOnlyBySavedClaim(t *testing.T) {
 		s.run(time.Second)
 		from, to, r := s.nodes[0], s.nodes[1], slots.Range{First: 0, Last: 511}
 		s.move(from, to, r)
-		s.runUntil(time.Second, "a provisional claim", to.m.migration.claimsNewSlots)
+		s.runUntil(time.Second, "a provisional claim", to.m.migration.incoming.claimsNewSlots)
 		to.full = true
 		for range 10 {
 			s.run(to.cfg.NodeTimeout / 10)

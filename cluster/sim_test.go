@@ -342,7 +342,7 @@ func (s *sim) ready(n *simNode) {
 		s.deleted(n, lost)
 		s.deleteKeys(n, n.life, lost)
 	}
-	if r.Emptied && s.pilots != nil {
+	if r.Emptied && s.clients != nil {
 		s.emptyServer(n.server)
 	}
 	s.recordEvents(n, r.Events)

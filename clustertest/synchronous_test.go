@@ -48,7 +48,8 @@ func TestSynchronousClusterLosesNoWrite(t *testing.T) {
 	awaitWrites()
 
 	source, target := c.Owner(key), c.Owner("c")
-	require.Contains(t, say(source, "CLUSTER", "SETSLOT", "0", "NODE", say(target, "CLUSTER", "MYID")), "cluster reshard")
+	targetID := say(target, "CLUSTER", "MYID")
+	require.Contains(t, say(source, "CLUSTER", "SETSLOT", "0", "NODE", targetID), "cluster reshard")
 	c.MoveSlots(source, target, 10)
 	require.Equal(t, target, c.Owner(key))
 	awaitWrites()

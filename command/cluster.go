@@ -73,7 +73,7 @@ var ClusterSpecs = []*Spec{
 		{Name: "myshardid", Arity: 2, Flags: clusterRead, Tips: changesWithTime, Handler: inCluster(func(c *Ctx) { c.W.BulkString(c.Env.Cluster.View().MyShardID()) })},
 		{Name: "nodes", Arity: 2, Flags: clusterRead, Tips: changesWithTime, Handler: inCluster(clusterNodes)},
 		{Name: "replicas", Arity: 3, Flags: Admin | Stale, Tips: changesWithTime, Handler: inCluster(clusterReplicas)},
-		{Name: "replicate", Arity: 3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterReplicate)},
+		{Name: "replicate", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterReplicate)},
 		{Name: "reset", Arity: -2, Flags: Admin | NoScript | Stale, Blocks: true, Handler: inCluster(clusterReset)},
 		{Name: "saveconfig", Arity: 2, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterSaveConfig)},
 		{Name: "set-config-epoch", Arity: 3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterSetConfigEpoch)},

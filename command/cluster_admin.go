@@ -120,8 +120,45 @@ func clusterDismiss(c *Ctx) {
 }
 
 func clusterReplicate(c *Ctx) {
-	id, empty := resp.Quoted(c.Args[2]), c.clusterEmpty()
-	c.leaveShard(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, id, empty) })
+	switch {
+	case len(c.Args) == 3:
+		id, empty := resp.Quoted(c.Args[2]), c.clusterEmpty()
+		c.leaveShard(func(m *cluster.Machine, now time.Duration) error { return m.Replicate(now, id, empty) })
+	case len(c.Args) == 4 && equalFold(c.Args[2], "no") && equalFold(c.Args[3], "one"):
+		c.detach()
+	default:
+		c.W.Error(resp.WrongArity("cluster|replicate"))
+	}
+}
+
+const errPromotedMeanwhile = cluster.Error("ERR This node became a master before it could leave its shard, " +
+	"and keeps its data. Check its role with CLUSTER NODES")
+
+// detachPatience bounds the wait of REPLICATE NO ONE for the deletion of the keys, which continues afterwards.
+const detachPatience = 10 * time.Second
+
+// detach is CLUSTER REPLICATE NO ONE. The reply waits until the node is an empty primary, as the next command of a
+// script expects. That cannot happen during EXEC.
+func (c *Ctx) detach() {
+	if !c.Env.Cluster.View().IsReplica() {
+		c.W.OK()
+		return
+	}
+	detached := c.leaveShard(func(m *cluster.Machine, now time.Duration) error {
+		if !c.Env.Cluster.View().IsReplica() {
+			return errPromotedMeanwhile
+		}
+		return m.Detach(now)
+	})
+	node, ok := c.Env.Node.(PromotionWaiter)
+	if !ok || !detached || c.Locker == keyspace.NoLock {
+		return
+	}
+	node.AwaitPromotion()
+	end := time.Now().Add(detachPatience)
+	for !c.Env.Cluster.View().IsReplica() && !c.KS.Empty() && time.Now().Before(end) {
+		time.Sleep(2 * time.Millisecond)
+	}
 }
 
 func clusterReset(c *Ctx) {
@@ -141,7 +178,7 @@ func clusterReset(c *Ctx) {
 }
 
 // leaveShard is changeCluster for a change that an in-sync replica may make only after its primary has released it.
-func (c *Ctx) leaveShard(f func(m *cluster.Machine, now time.Duration) error) {
+func (c *Ctx) leaveShard(f func(m *cluster.Machine, now time.Duration) error) (ok bool) {
 	const attempts, pause = 300, 10 * time.Millisecond
 	err := c.Env.Cluster.Do(f)
 	// A transaction holds back the primary's answer.
@@ -151,9 +188,10 @@ func (c *Ctx) leaveShard(f func(m *cluster.Machine, now time.Duration) error) {
 	}
 	if err != nil {
 		c.W.Error(err.Error())
-		return
+		return false
 	}
 	c.W.OK()
+	return true
 }
 
 func clusterSaveConfig(c *Ctx) {

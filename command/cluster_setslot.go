@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -13,7 +14,7 @@ import (
 	"clusternode/slots"
 )
 
-// setSlotTimeout bounds how long SETSLOT waits for the replicas. The change is
+// setSlotTimeout bounds how long SETSLOT without TIMEOUT waits for the replicas. The change is
 // in effect either way, and a slow replica receives it later.
 const setSlotTimeout = 2 * time.Second
 
@@ -56,37 +57,85 @@ func SetSlotHandler(migrator SlotMigrator) Handler {
 	})
 }
 
+type machineCall = func(*cluster.Machine, time.Duration) error
+
 // setSlotCall is one CLUSTER SETSLOT.
 type setSlotCall struct {
 	*Ctx
 	migrator SlotMigrator // nil if there is none, or the command cannot wait for it
 	slot     slots.Slot
-	id       string // the node in the arguments
+	id       string        // the node in the arguments
+	timeout  time.Duration // for the replicas; 0 without TIMEOUT
 }
 
 const (
 	errSetSlotSyntax = cluster.Error("ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP")
 	errSlotHasTenant = "ERR Slot %d holds a tenant and cannot migrate key by key. Use CLUSTER MIGRATESLOTS."
+	errSetSlotLate   = cluster.Error("NOREPLICAS The change is in effect, but a replica has not acknowledged it " +
+		"in time. Check the replicas with CLUSTER NODES")
 )
 
 func (c *setSlotCall) run() error {
-	var action func() error
-	switch word := c.Args[3]; {
-	case equalFold(word, "stable") && len(c.Args) == 4:
-		return c.change(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotStable(now, c.slot) })
-	case len(c.Args) != 5:
-		return errSetSlotSyntax
-	case equalFold(word, "migrating"):
-		action = c.migrating
-	case equalFold(word, "importing"):
-		action = c.importing
-	case equalFold(word, "node"):
-		action = c.node
-	default:
-		return errSetSlotSyntax
+	action, options := c.stable, c.Args[4:]
+	if word := c.Args[3]; !equalFold(word, "stable") {
+		switch {
+		case len(options) == 0:
+			return errSetSlotSyntax
+		case equalFold(word, "migrating"):
+			action = c.migrating
+		case equalFold(word, "importing"):
+			action = c.importing
+		case equalFold(word, "node"):
+			action = c.node
+		default:
+			return errSetSlotSyntax
+		}
+		c.id, options = resp.Quoted(options[0]), options[1:]
 	}
-	c.id = resp.Quoted(c.Args[4])
+	if len(options) > 0 {
+		if err := c.parseTimeout(options); err != nil {
+			return err
+		}
+		if err := c.probeReplicas(); err != nil {
+			return err
+		}
+	}
 	return action()
+}
+
+// parseTimeout reads Valkey's option TIMEOUT milliseconds, in which 0 means no limit.
+func (c *setSlotCall) parseTimeout(options [][]byte) error {
+	switch {
+	case len(options) > 2 || !equalFold(options[0], "timeout"):
+		return errSetSlotSyntax
+	case len(options) == 1:
+		return cluster.Error("ERR Missing timeout value")
+	}
+	until, problem := timeoutMillis(options[1], c.Now)
+	if problem != "" {
+		return cluster.Error(problem)
+	}
+	c.timeout = math.MaxInt64
+	if until != 0 && until-c.Now < c.timeout.Milliseconds() {
+		c.timeout = time.Duration(until-c.Now) * time.Millisecond
+	}
+	return nil
+}
+
+// probeReplicas fails unless the replicas respond within TIMEOUT. As in Valkey, this node is then unchanged.
+func (c *setSlotCall) probeReplicas() error {
+	acked, err := c.replicate(c.timeout, func(m *cluster.Machine, _ time.Duration) error {
+		m.ProbeReplicas()
+		return nil
+	})
+	if err == nil && !acked {
+		return cluster.Error(resp.ErrNoReplicas)
+	}
+	return err
+}
+
+func (c *setSlotCall) stable() error {
+	return c.change(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotStable(now, c.slot) })
 }
 
 // migrating marks the slot or, if it must not move key by key, migrates it. The tool then finds no keys left to move.
@@ -154,13 +203,22 @@ func (c *setSlotCall) changeWithKeys(set func(*cluster.Machine, time.Duration, s
 }
 
 // change applies a change and waits until the replicas have it.
-func (c *setSlotCall) change(apply func(*cluster.Machine, time.Duration) error) error {
+func (c *setSlotCall) change(apply machineCall) error {
 	if c.migrator != nil {
 		defer c.migrator.MigrationStep()()
 	}
+	acked, err := c.replicate(cmp.Or(c.timeout, setSlotTimeout), apply)
+	if err == nil && !acked && c.timeout != 0 {
+		return errSetSlotLate
+	}
+	return err
+}
+
+// replicate applies a change, and reports whether the reachable replicas have acknowledged it within a time.
+func (c *setSlotCall) replicate(limit time.Duration, apply machineCall) (acked bool, err error) {
 	var before, after uint64
 	var alone bool
-	err := c.Env.Cluster.Do(func(m *cluster.Machine, now time.Duration) error {
+	err = c.Env.Cluster.Do(func(m *cluster.Machine, now time.Duration) error {
 		if err := c.Env.Cluster.View().CanSetSlot(); err != nil { // a failover came first
 			return err
 		}
@@ -169,28 +227,31 @@ func (c *setSlotCall) change(apply func(*cluster.Machine, time.Duration) error) 
 		return apply(m, now)
 	})
 	if err != nil || alone || c.Locker == keyspace.NoLock { // no acknowledgement can arrive during EXEC
-		return err
+		return err == nil && alone, err
 	}
-	for start := time.Now(); time.Since(start) < setSlotTimeout; {
+	for start := time.Now(); ; {
 		var done bool
-		var acked <-chan struct{}
+		var next <-chan struct{}
 		err := c.Env.Cluster.Do(func(m *cluster.Machine, _ time.Duration) (err error) {
 			if after == 0 {
 				after = m.SlotChanges()
 			}
 			done, err = m.SlotsReplicated(after)
-			acked = m.NextSlotsAck()
+			next = m.NextSlotsAck()
 			return err
 		})
 		if err != nil || done || after == before {
-			return err
+			return err == nil, err
+		}
+		left := limit - time.Since(start)
+		if left <= 0 {
+			return false, nil
 		}
 		select {
-		case <-acked:
-		case <-time.After(setSlotRecheck):
+		case <-next:
+		case <-time.After(min(left, setSlotRecheck)):
 		}
 	}
-	return nil
 }
 
 // holdsPinnedTenant reports whether a tenant is pinned to a slot. It may be known only by its keys.

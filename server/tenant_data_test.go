@@ -129,7 +129,8 @@ func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
 	pinned, sharded := tc.add("p", "SLOT", "3301"), tc.add("s", "SHARDED")
 	tc.replicate(1)
 	tc.admin(0).says("MULTI", "+OK", "CLUSTER SETSLOT 3301 MIGRATING "+tc.nodeID(1), "+QUEUED", "EXEC", "holds a tenant")
-	tc.admin(1).says("CLUSTER SETSLOT 3301 IMPORTING "+tc.nodeID(0), "+OK", "REPLCONF listening-port 1", "+OK", "PSYNC ? -1", "has tenants")
+	tc.admin(1).says("CLUSTER SETSLOT 3301 IMPORTING "+tc.nodeID(0), "+OK")
+	tc.admin(1).says("REPLCONF listening-port 1", "+OK", "PSYNC ? -1", "has tenants")
 	tc.inDB(0, pinned.DB(15)).says("SETRANGE large 3000000 x", ":3000001", "HSET h f v", ":1", "EXPIREAT h 99999999999", ":1")
 	tc.inDB(1, sharded.DB(2)).says("SET {a}stays 1", "+OK")
 	flushed := []*testClient{tc.inDB(0, pinned.DB(2)), tc.inDB(0, sharded.DB(2))}

@@ -24,8 +24,8 @@
 // slotmove_standbys.go adds the waits for a standby region. Commands wait in server/slotmove_hold.go.
 //
 // CLUSTER MIGRATION IMPORT runs on the target instead. It creates a task (task.go), which asks the source for such a
-// migration and retries if that fails (task_run.go). autopilot.go starts the migrations that the autopilot asks for, and
-// setslot.go those that stand in for CLUSTER SETSLOT MIGRATING.
+// migration and retries if that fails (task_run.go). autopilot.go starts the migrations that the autopilot asks for,
+// and setslot.go those that stand in for CLUSTER SETSLOT MIGRATING.
 //
 // # MIGRATE
 //

@@ -74,6 +74,7 @@ var tableDiffers = map[string]string{
 	"msetnx tips":                   "7.2 lost tips",
 	"command|getkeys arity":         "7.2 takes a command without arguments",
 	"command|getkeysandflags arity": "the same",
+	"cluster|replicate arity":       "Valkey 9 has NO ONE",
 	"cluster|slots flags":           "7.2 allows them while loading",
 	"cluster|shards flags":          "the same",
 
