@@ -12,7 +12,6 @@ import (
 
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/encoding/textfile"
-	"clusternode/resp"
 )
 
 // origin is where a line stands.
@@ -183,16 +182,9 @@ func (l *loader) line(o origin) (string, error) {
 	if o.text == "" || o.text[0] == '#' {
 		return "", nil
 	}
-	split, ok := resp.SplitWords([]byte(o.text), nil)
-	if !ok {
-		return "", wording("Unbalanced quotes in configuration line")
-	}
-	if len(split) == 0 {
-		return "", nil
-	}
-	words := make([]string, len(split))
-	for i, w := range split {
-		words[i] = string(w)
+	words, err := splitWords(o.text)
+	if len(words) == 0 {
+		return "", err
 	}
 	l.warnInvisible(words, o)
 	name := strings.ToLower(words[0])
@@ -217,7 +209,9 @@ func (l *loader) set(d *Directive, words []string, o origin) error {
 	}
 	isDerived := !slices.Equal(words, written)
 	if d.is(manyWords) && len(words) == 1 { // "normal 1mb 0 0" quoted, or as one argument
-		words = strings.Split(words[0], " ")
+		if words, err = d.splitList(words[0]); err != nil {
+			return err
+		}
 	}
 	if !d.is(manyWords) && len(words) != 1 {
 		return errWords
