@@ -16,13 +16,6 @@ func (l *loader) translate(d *Directive, words []string) ([]string, error) {
 	}
 	fields := strings.Fields(value)
 	switch d.Name {
-	case "log-format":
-		switch value {
-		case "legacy":
-			return []string{"text"}, nil
-		case "logfmt":
-			return replace("text", "logfmt is not implemented")
-		}
 	case "repl-diskless-load":
 		if value == "flushdb" || value == "flush-before-load" {
 			return replace("disabled", "the old data is kept until the new data has been received and checked")

@@ -15,7 +15,7 @@ func TestFilesOfNewerServers(t *testing.T) {
 		{line: "array-sparse-kmax 5", name: "array-sparse-kmax", value: "5", warning: "kmin must be less than"},
 		{line: "log-format legacy", name: "log-format", value: "text"},
 		{line: "notify-keyspace-events Kga", name: "notify-keyspace-events", value: "gaK"},
-		{line: "log-format logfmt", name: "log-format", value: "text", warning: "logfmt is not implemented"},
+		{line: "log-format logfmt", name: "log-format", value: "logfmt"},
 		{line: "hide-user-data-from-log yes", name: "hide-user-data-from-log", value: "yes"},
 		{line: "repl-diskless-load flushdb", name: "repl-diskless-load", value: "disabled", warning: "instead of 'flushdb'"},
 		{line: "cluster-slot-stats-enabled cpu net", name: "cluster-slot-stats-enabled", value: "yes", warning: "instead of 'cpu net'"},

@@ -65,7 +65,8 @@ var newerTable = markNewer([]row{
 	yesNo("dual-channel-replication-enabled", false).without("a full resynchronization uses one connection").shared(),
 	yesNo("extended-redis-compatibility", false).without("the server always identifies itself as Redis").shared(),
 	optional("hash-seed").fixed().notBuilt("SCAN cursors that are valid on other nodes"),
-	choice("log-timestamp-format", "legacy", "legacy", "iso8601", "milliseconds").waiting("choosing the timestamp format").shared(),
+	choice("log-timestamp-format", "legacy", "legacy", "iso8601", "milliseconds").shared().
+		extension("The [format of times in the log](../operate/monitoring.md#logs), as in Valkey."),
 	yesNo("lua-enable-insecure-api", false).alias("lua-enable-deprecated-api").flag(hidden).without("the Lua sandbox is not configurable").shared(),
 	yesNo("mptcp", false).fixed().without(noMPTCP),
 	yesNo("repl-mptcp", false).fixed().without(noMPTCP),

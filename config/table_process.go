@@ -11,8 +11,8 @@ var processTable = []row{
 	integer("databases", 16, 1, maxInt32).fixed(),
 	choice("loglevel", "notice", "debug", "verbose", "notice", "warning", "nothing").shared(),
 	text("logfile", "").fixed(),
-	choice("log-format", "text", "text", "json").fixed().
-		extension("The format of log lines."),
+	special("log-format", logFormats, Value{}).local().
+		extension("The [format of log lines](../operate/monitoring.md#logs). `legacy` is Valkey's name for `text`."),
 	choice("reported-redis-version", Version, Version, "8.8.0").shared().
 		extension("The [Redis version that clients see](compatibility.md#the-reported-version) in HELLO and INFO."),
 	yesNo("syslog-enabled", false).fixed(),
@@ -46,6 +46,10 @@ var processTable = []row{
 	integer("acllog-max-len", 128, 0, maxInt64).shared(),
 	integer("busy-reply-threshold", 5000, 0, maxInt64).alias("lua-time-limit").shared(),
 	integer("watchdog-period", 0, 0, maxInt32).flag(hidden).without("use a goroutine dump instead").shared(),
+}
+
+var logFormats = enumCodec{
+	names: []string{"text", "json", "logfmt", "legacy"}, same: map[string]string{"legacy": "text"},
 }
 
 var shutdownFlags = enumCodec{names: []string{"default", "save", "nosave", "now", "force", "safe", "failover"}, many: true}

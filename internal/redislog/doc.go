@@ -14,7 +14,8 @@
 //     any time), or standard output; and syslog beside it.
 //
 // With JSON, lines are objects made by log/slog with the same facts as fields:
-// time, level, msg, pid, role and, if the logger has a prefix, node.
+// time, level, msg, pid, role and, if the logger has a prefix, node. With logfmt,
+// they have the fields of Valkey. format.go writes the three formats.
 //
 // A Logger is safe for concurrent use. Several nodes in one process have one
 // each, told apart by their prefix. Level and role are atomic, the sinks are

@@ -1,10 +1,8 @@
 package redislog
 
 import (
-	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
 	"strings"
 	"sync"
@@ -21,9 +19,10 @@ type Options struct {
 	Role   Role      // zero: Starting
 	File   string    // absolute path; "" writes to Out
 	Out    io.Writer // nil: standard output
-	JSON   bool
-	Prefix string // which of several nodes in this process speaks
+	Prefix string    // which of several nodes in this process speaks
 	Syslog *SyslogOptions
+
+	Format, TimeFormat string // see SetFormat
 }
 
 // Logger writes log lines.
@@ -33,7 +32,6 @@ type Logger struct {
 	hides  atomic.Bool // hide-user-data-from-log
 	file   string
 	prefix string
-	json   bool
 	now    func() time.Time
 	pid    int
 	watch  vfs.Stopwatch // see DiskWait
@@ -43,13 +41,15 @@ type Logger struct {
 	sys syslogWriter
 	buf []byte
 
+	format, timeFormat string // see SetFormat
+
 	crashes bool // see LogCrashes
 }
 
 // New makes a Logger. It never fails: a syslog that cannot be reached is
 // reported as a warning in the log itself.
 func New(o Options) *Logger {
-	l := &Logger{file: o.File, prefix: o.Prefix, json: o.JSON, now: time.Now, pid: os.Getpid(), out: o.Out}
+	l := &Logger{file: o.File, prefix: o.Prefix, now: time.Now, pid: os.Getpid(), out: o.Out}
 	if l.out == nil {
 		l.out = os.Stdout
 	}
@@ -58,6 +58,7 @@ func New(o Options) *Logger {
 	}
 	l.SetLevel(o.Level)
 	l.SetRole(o.Role)
+	l.SetFormat(o.Format, o.TimeFormat)
 	if o.Syslog != nil {
 		sys, err := dialSyslog(*o.Syslog)
 		if err != nil {
@@ -122,9 +123,12 @@ func (l *Logger) Log(level Level, format string, args ...any) {
 	now := l.now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.json {
+	switch l.format {
+	case formatJSON:
 		l.writeJSON(now, level, text)
-	} else {
+	case formatLogfmt:
+		l.writeLogfmt(now, level, text)
+	default:
 		l.writeText(now, level, text)
 	}
 	if l.sys != nil {
@@ -132,9 +136,9 @@ func (l *Logger) Log(level Level, format string, args ...any) {
 	}
 }
 
-// Raw writes text as it is, for the logo; as JSON it is a notice.
+// Raw writes text as it is, for the logo; in a structured format it is a notice.
 func (l *Logger) Raw(text string) {
-	if l.json {
+	if l.structured() {
 		l.Notice("%s", text)
 		return
 	}
@@ -151,41 +155,6 @@ func (l *Logger) withPrefix(text string) string {
 		return text
 	}
 	return "[" + l.prefix + "] " + text
-}
-
-func (l *Logger) writeText(now time.Time, level Level, text string) {
-	b := fmt.Appendf(l.buf[:0], "%d:%c ", l.pid, l.role.Load())
-	b = now.AppendFormat(b, "02 Jan 2006 15:04:05.000")
-	b = append(b, ' ', levels[level].mark, ' ')
-	b = append(b, l.withPrefix(safetext.Line(text))...)
-	b = append(b, '\n')
-	l.write(b)
-	if cap(b) <= 4096 {
-		l.buf = b
-	}
-}
-
-func (l *Logger) writeJSON(now time.Time, level Level, text string) {
-	h := slog.NewJSONHandler(safetext.NewWriter(writerFunc(l.write)), &slog.HandlerOptions{Level: slog.LevelDebug, ReplaceAttr: levelName})
-	r := slog.NewRecord(now, levels[level].slog, text, 0)
-	r.AddAttrs(slog.Int("pid", l.pid), slog.String("role", string(rune(l.role.Load()))))
-	if l.prefix != "" {
-		r.AddAttrs(slog.String("node", l.prefix))
-	}
-	h.Handle(context.Background(), r)
-}
-
-// levelName writes Redis' names in place of slog's.
-func levelName(_ []string, a slog.Attr) slog.Attr {
-	if a.Key != slog.LevelKey {
-		return a
-	}
-	for _, l := range levels {
-		if a.Value.Any() == l.slog {
-			return slog.String(slog.LevelKey, l.name)
-		}
-	}
-	return a
 }
 
 type writerFunc func([]byte) error

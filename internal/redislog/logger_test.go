@@ -79,7 +79,7 @@ func TestRawIsSilentToo(t *testing.T) {
 
 func TestJSON(t *testing.T) {
 	var b bytes.Buffer
-	l := fixed(Options{Out: &b, JSON: true, Role: Primary, Prefix: "7000"})
+	l := fixed(Options{Out: &b, Format: "json", Role: Primary, Prefix: "7000"})
 	l.Verbose("a \"b\"\n%d", 1)
 	l.Warning("w")
 	l.Raw("logo")

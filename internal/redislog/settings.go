@@ -18,7 +18,8 @@ type Settings interface {
 func FromSettings(cfg Settings, out io.Writer, prefix string) *Logger {
 	level, _ := ParseLevel(cfg.String("loglevel")) // Load has checked it
 	o := Options{
-		Level: level, File: cfg.Path("logfile"), Out: out, JSON: cfg.String("log-format") == "json", Prefix: prefix,
+		Level: level, File: cfg.Path("logfile"), Out: out, Prefix: prefix,
+		Format: cfg.String("log-format"), TimeFormat: cfg.String("log-timestamp-format"),
 	}
 	if cfg.Bool("syslog-enabled") {
 		o.Syslog = &SyslogOptions{Ident: cfg.String("syslog-ident"), Facility: strings.ToLower(cfg.String("syslog-facility"))}
@@ -29,5 +30,11 @@ func FromSettings(cfg Settings, out io.Writer, prefix string) *Logger {
 		log.SetLevel(level)
 		return nil
 	})
+	for _, name := range []string{"log-format", "log-timestamp-format"} {
+		cfg.Hook(name, func() error {
+			log.SetFormat(cfg.String("log-format"), cfg.String("log-timestamp-format"))
+			return nil
+		})
+	}
 	return log
 }

@@ -110,7 +110,7 @@ func parsePrimary(text string) (p localPrimary, err error) {
 }
 
 // sharedWithSentinels are the patterns of the directives that the sentinels take from the nodes.
-var sharedWithSentinels = []string{"bind", "bind-source-addr", "loglevel", "logfile", "log-format", "syslog-*", "tls-*"}
+var sharedWithSentinels = []string{"bind", "bind-source-addr", "loglevel", "logfile", "log-*", "syslog-*", "tls-*"}
 
 // writeSentinelFiles writes the configuration of each sentinel and returns the paths. Each file lists the other
 // sentinels, which saves the wait for their hello messages.
