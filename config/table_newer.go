@@ -25,7 +25,9 @@ var newerTable = markNewer([]row{
 		extension("The number of arguments that a SLOWLOG or COMMANDLOG entry keeps, as in Redis 8.8."),
 	memory("slowlog-entry-max-string-len", 128, 1, maxInt64).shared().
 		extension("The number of bytes that such an entry keeps of each argument."),
-	memory("aof-load-corrupt-tail-max-size", 0, 0, maxInt64).without("a corrupt AOF is never truncated automatically").shared(),
+	memory("aof-load-corrupt-tail-max-size", 0, 0, maxInt64).shared().
+		extension("A node truncates a [corrupt AOF](../data/persistence.md#damaged-and-edited-files) at startup " +
+			"if that drops fewer bytes than this, as in Redis 8.8."),
 	integer("array-slice-size", 4096, 256, 65536).checked(powerOfTwo("array-slice-size")).shared().
 		extension("The number of indexes that [ARINFO](../develop/data-types.md#differences-from-redis-arrays) counts as one slice, a power of two. It does not change how arrays are stored."),
 	integer("array-sparse-kmax", 10, 0, 256).shared().

@@ -109,6 +109,7 @@ type aofSettings struct {
 	gradual     config.Var // aof-rewrite-incremental-fsync
 	keepHistory config.Var // aof-disable-auto-gc
 	truncated   config.Var // aof-load-truncated
+	corruptTail config.Var // aof-load-corrupt-tail-max-size
 }
 
 // Init connects the append-only file with its directives. It is off until a load or CONFIG SET starts it.
@@ -126,6 +127,7 @@ func (a *AOF) Init(o Options) {
 		percentage: c.Var("auto-aof-rewrite-percentage"), least: c.Var("auto-aof-rewrite-min-size"),
 		preamble: c.Var("aof-use-rdb-preamble"), stamps: c.Var("aof-timestamp-enabled"),
 		gradual: c.Var("aof-rewrite-incremental-fsync"), keepHistory: c.Var("aof-disable-auto-gc"), truncated: c.Var("aof-load-truncated"),
+		corruptTail: c.Var("aof-load-corrupt-tail-max-size"),
 	}
 	c.Hook("appendonly", a.applyAppendOnly)
 	c.Hook("aof-disable-auto-gc", func() error {

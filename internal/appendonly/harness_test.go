@@ -36,6 +36,7 @@ type node struct {
 
 	rdbs     int    // base files loaded
 	commands []byte // replayed
+	edited   bool   // see Load.Edited
 }
 
 // newNode makes a node with its files in dir. directives are pairs of name and value.
@@ -84,6 +85,7 @@ func (n *node) load() error {
 	if err := l.Read(n); err != nil {
 		return err
 	}
+	n.edited = l.Edited()
 	if err := l.Continue(); err != nil {
 		return err
 	}

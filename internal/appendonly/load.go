@@ -28,7 +28,8 @@ type Dataset interface {
 }
 
 // Load reads the files of the AOF once. What cannot be loaded is an error and stays as it is; only what was
-// cut off at the end of the last file is given up, if aof-load-truncated allows it.
+// cut off at the end of the last file is given up, if aof-load-truncated allows it, and a corrupt end, if
+// aof-load-corrupt-tail-max-size does.
 type Load struct {
 	a       *AOF
 	log     *aof.Log
@@ -212,9 +213,16 @@ func (l *Load) file(f aof.File, last bool) error {
 		return err
 	}
 	size := info.Size()
-	tail, err := l.verify(f, file, size, last)
+	v, err := l.log.Verify(f, file, size)
 	if err != nil {
-		return err
+		return readError(f, err)
+	}
+	tail, mismatch := v.Tail, l.judgeChecksums(f, v, last)
+	if mismatch != nil {
+		tail = aof.Tail{Synced: v.Mismatch.Offset, End: v.Mismatch.Offset}
+		if f.Kind == aof.KindBase || !l.mayDrop(size-tail.End, last) {
+			return mismatch
+		}
 	}
 	from, in, err := l.base(f, file, size)
 	if err != nil || in == nil {
@@ -234,15 +242,45 @@ func (l *Load) file(f aof.File, last bool) error {
 	if l.good = r.Good(); l.log.Seals().Secret != 0 { // else somebody else has written there since
 		l.place = r.Place()
 	}
+	d, damaged := errors.AsType[*aof.Damage](err)
+	corrupt := damaged && !d.Truncated || mismatch != nil && (damaged || err == io.EOF)
+	if corrupt && l.mayDrop(size-l.good, last) {
+		return l.dropCorruptTail(f, size)
+	}
+	if corrupt && mismatch != nil {
+		return mismatch
+	}
 	return l.judge(f, r, last, tail.End < size, err)
 }
 
-// verify compares a file with its checksums, before any of its commands is executed.
-func (l *Load) verify(f aof.File, file vfs.File, size int64, last bool) (aof.Tail, error) {
-	v, err := l.log.Verify(f, file, size)
+// mayDrop reports whether a start may give up so many bytes at the end of a corrupt file.
+func (l *Load) mayDrop(bytes int64, last bool) bool {
+	return last && l.tail != nil && bytes < l.a.settings.corruptTail.Load()
+}
+
+// dropCorruptTail accepts the loss of what Replay has not executed. Unlike a torn write, it may have been acknowledged,
+// so the file counts as edited, and the shard prefers an intact copy.
+func (l *Load) dropCorruptTail(f aof.File, size int64) error {
+	l.edited = true
+	l.a.log.Warning("!!! Warning: corrupt AOF file tail!!!")
+	l.a.log.Warning("!!! Truncating the AOF %s at offset %d (remaining %d) !!!", f.Name, l.good, size-l.good)
+	return l.truncate(f, "aof-load-corrupt-tail-max-size")
+}
+
+// truncate cuts a base file after what was loaded. Continue does that for an increment.
+func (l *Load) truncate(f aof.File, directive string) error {
+	if f.Kind == aof.KindBase {
+		if err := l.log.CutBase(l.good); err != nil {
+			return errtext.Phrase("Error truncating the AOF file %s: %v", f.Name, config.Reason(err))
+		}
+	}
+	l.a.log.Warning("AOF %s loaded anyway because %s is enabled", f.Name, directive)
+	return nil
+}
+
+// judgeChecksums returns the error for a file that is damaged, before any of its commands is executed.
+func (l *Load) judgeChecksums(f aof.File, v aof.Verdict, last bool) error {
 	switch {
-	case err != nil:
-		return v.Tail, readError(f, err)
 	case v.Mismatch != nil && !v.Edited:
 		remedy := errtext.DamagedDataRemedy
 		if last { // check-aof truncates no other file
@@ -250,15 +288,15 @@ func (l *Load) verify(f aof.File, file vfs.File, size int64, last bool) (aof.Tai
 		}
 		remedy += " If you have edited the file, or want to load it as it is, use clusternode check-aof " +
 			"--accept-edits <filename.manifest>"
-		err = errtext.Phrase("Bad file format reading the append only file %s (%v). %s", f.Name, v.Mismatch, remedy)
-		return v.Tail, damage.Data.Mark(err)
+		err := errtext.Phrase("Bad file format reading the append only file %s (%v). %s", f.Name, v.Mismatch, remedy)
+		return damage.Data.Mark(err)
 	case v.Mismatch != nil:
 		l.a.log.Warning("The AOF file %s was edited or is damaged (%v). Loading it anyway, as the release that wrote it would", f.Name, v.Mismatch)
 	case v.Edited:
 		l.a.log.Warning("The AOF file %s or its manifest was edited, and does not match its checksums. Loading it anyway", f.Name)
 	}
 	l.edited = l.edited || v.Edited
-	return v.Tail, nil
+	return nil
 }
 
 // base loads the RDB at the file's beginning, if there is one. It returns what follows,
@@ -356,11 +394,5 @@ func (l *Load) judge(f aof.File, r *aof.Reader, last, torn bool, err error) erro
 	}
 	log.Warning("!!! Warning: short read while loading the AOF file %s!!!", f.Name)
 	log.Warning("!!! Truncating the AOF %s at offset %d !!!", f.Name, d.Good)
-	if f.Kind == aof.KindBase {
-		if err := l.log.CutBase(d.Good); err != nil {
-			return errtext.Phrase("Error truncating the AOF file %s: %v", f.Name, config.Reason(err))
-		}
-	} // an increment is cut when it is gone on with
-	log.Warning("AOF %s loaded anyway because aof-load-truncated is enabled", f.Name)
-	return nil
+	return l.truncate(f, "aof-load-truncated")
 }
