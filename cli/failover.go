@@ -13,9 +13,6 @@ import (
 	"clusternode/internal/errtext"
 )
 
-// attemptLasts is a moment longer than a node tries to take over.
-const attemptLasts = 6 * time.Second
-
 var failoverSubcommand = subcommand{
 	name: "failover", args: "HOST:PORT", least: 1, most: 2,
 	summary: "Promote a replica to primary",
@@ -106,7 +103,8 @@ func runFailover(s *session) (any, error) {
 	// Refusals may pass: the link on the bus to a primary that the replica has just met is not there at once. An
 	// attempt may fail for such a reason, too: Redis counts no votes of primaries that it does not know as such yet.
 	var begun time.Time
-	err = s.Await(topology.SettleLimit, func() error {
+	attemptLasts := n.FailoverAttempt()
+	err = s.Await(max(topology.SettleLimit, attemptLasts), func() error {
 		if err := n.Refresh(); err != nil || !n.Replica() {
 			return err
 		}

@@ -46,6 +46,9 @@ type Config struct {
 
 	Archive bool // archive-url is set
 
+	ManualFailoverTimeout time.Duration // cluster-manual-failover-timeout; 0: 5 seconds
+	BlacklistTTL          time.Duration // cluster-blacklist-ttl
+
 	Voters  int  // cluster-voters
 	Witness bool // cluster-witness
 

@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"encoding/binary"
+	"math"
 	"slices"
 	"time"
 
@@ -28,11 +30,12 @@ import (
 type manualFailoverStep byte
 
 const (
-	stepTake      manualFailoverStep = iota + 1 // take my place
-	stepPause                                   // hold your writes back
-	stepPaused                                  // they are
-	stepResume                                  // go on, I gave up
-	stepFinalSave                               // the sender shuts down and saves, see copies_saved.go
+	stepTake          manualFailoverStep = iota + 1 // take my place
+	stepPause                                       // hold your writes back
+	stepPaused                                      // they are
+	stepResume                                      // go on, I gave up
+	stepFinalSave                                   // the sender shuts down and saves, see copies_saved.go
+	stepPausedAsAsked                               // stepPaused, for the timeout that the request has named
 )
 
 // takeOnShutdown marks the stepTake of a primary that shuts down, which cluster-replica-no-failover declines. The request of
@@ -50,7 +53,12 @@ const takeAnyway = 3
 type manualFailoverMessage struct {
 	step    manualFailoverStep
 	attempt uint64   // of the replica: writes go on between two attempts. With stepTake it is one of the marks, or 0
-	end     Position // with stepPaused: what the replica has to have
+	end     Position // with stepPaused: what the replica has to have. With stepPause, see timeout
+}
+
+// timeout returns how long the sender of a stepPause tries. The offset has the milliseconds, or 0 for the default.
+func (h *manualFailoverMessage) timeout() time.Duration {
+	return cmp.Or(time.Duration(min(h.end.Offset, math.MaxInt32))*time.Millisecond, manualFailoverTimeout)
 }
 
 func (h *manualFailoverMessage) append(b []byte) []byte {
@@ -77,18 +85,20 @@ func parseManualFailover(body []byte) (h manualFailoverMessage, err error) {
 
 // manual is a manual failover on the replica's side. The zero value is none.
 type manualFailover struct {
-	stage  manualStage
-	until  time.Duration // when the replica gives up
-	paused bool          // the primary holds its writes back
-	end    Position      // of its stream then
-	cause  string        // for the event
+	stage   manualStage
+	until   time.Duration // when the replica gives up
+	timeout time.Duration // from its beginning to until
+	paused  bool          // the primary holds its writes back
+	end     Position      // of its stream then
+	cause   string        // for the event
 }
 
 // yielding is manual failovers on the primary's side. More than one replica may have been told to take over; writes are held back
 // until all of them have given up, or one has won.
 type yielding struct {
-	to    map[string]*Pause // by replica; For is 0 while writes are not held back for it yet
-	until time.Duration     // when writes go on by themselves; 0: they were not held back
+	to      map[string]*Pause // by replica; For is 0 while writes are not held back for it yet
+	until   time.Duration     // when writes go on by themselves; 0: they were not held back
+	decided time.Duration     // when no replica can win any more
 }
 
 type manualStage byte
@@ -103,6 +113,14 @@ const (
 // elects reports whether votes are asked for though the primary has not failed.
 func (h *manualFailover) elects() bool { return h.stage == manualVoting || h.stage == manualForced }
 
+// shorten limits the timeout of the attempt.
+func (h *manualFailover) shorten(most time.Duration) {
+	if excess := h.timeout - most; excess > 0 {
+		h.until -= excess
+		h.timeout = most
+	}
+}
+
 // FailoverMode is the option of CLUSTER FAILOVER.
 type FailoverMode byte
 
@@ -112,9 +130,19 @@ const (
 	FailoverTakeover
 )
 
-// manualFailoverTimeout is how long a replica tries. Its primary holds back for twice as long, so
+// manualFailoverTimeout is how long a replica tries by default. Its primary holds back for twice as long, so
 // that it does not go on while the replica may still win.
 const manualFailoverTimeout = 5 * time.Second
+
+// newManualFailover begins an attempt. Only CLUSTER FAILOVER has the configured timeout, because restart recovery and
+// region switches on other nodes count on the default.
+func newManualFailover(now time.Duration, c *Config, stage manualStage, cause string) manualFailover {
+	timeout := manualFailoverTimeout
+	if cause == causeManual || cause == causeForce {
+		timeout = cmp.Or(c.ManualFailoverTimeout, timeout)
+	}
+	return manualFailover{stage: stage, until: now + timeout, timeout: timeout, cause: cause}
+}
 
 // Failover is CLUSTER FAILOVER.
 func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
@@ -162,7 +190,7 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		m.logf(LogNotice, "New configEpoch set to %d", m.self.epoch())
 	case FailoverForce:
 		m.logf(LogNotice, "Forced failover user request accepted.")
-		m.failover.manual = manualFailover{stage: manualForced, until: m.now + manualFailoverTimeout, cause: causeForce}
+		m.failover.manual = newManualFailover(m.now, &m.cfg, manualForced, causeForce)
 		m.tickElection()
 	default:
 		m.logf(LogNotice, "Manual failover user request accepted.")
@@ -177,7 +205,7 @@ const catchUp = 16 << 20
 
 func (m *Machine) beginManualFailover(p *node, cause string) {
 	m.failover.attempt = max(m.failover.attempt, m.own.boot.Counter<<32) + 1
-	m.failover.manual, m.election = manualFailover{stage: manualVoting, until: m.now + manualFailoverTimeout, cause: cause}, election{}
+	m.failover.manual, m.election = newManualFailover(m.now, &m.cfg, manualVoting, cause), election{}
 	if d := &m.data; d.Synced && d.History == p.history && p.pulse.offset.Load()-d.Offset < catchUp {
 		m.tickElection()
 	} else {
@@ -187,7 +215,11 @@ func (m *Machine) beginManualFailover(p *node, cause string) {
 
 func (m *Machine) askPause(p *node) {
 	m.failover.manual.stage = manualWaiting
-	m.tellManualFailover(p, manualFailoverMessage{step: stepPause, attempt: m.failover.attempt})
+	request := manualFailoverMessage{step: stepPause, attempt: m.failover.attempt}
+	if timeout := m.failover.manual.timeout; timeout != manualFailoverTimeout {
+		request.end.Offset = timeout.Milliseconds()
+	}
+	m.tellManualFailover(p, request)
 }
 
 // HandOver asks the best replica to take this primary's place, and reports whether there
@@ -232,6 +264,7 @@ func (m *Machine) tellManualFailover(to *node, h manualFailoverMessage) {
 // stepManualFailover takes what the other side says.
 func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 	mine, its := from.id == m.self.rec.Primary, from.rec.Primary == m.self.id
+	paused := h.step == stepPaused || h.step == stepPausedAsAsked
 	switch held := m.failover.yielding.to[from.id]; {
 	case h.step == stepFinalSave:
 		m.copies().noteFinalSave(from, h.end.Offset)
@@ -261,13 +294,16 @@ func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 		if m.failover.yielding.to == nil {
 			m.failover.yielding.to = make(map[string]*Pause)
 		}
-		m.failover.yielding.to[from.id] = &Pause{Replica: from.id, attempt: h.attempt}
+		m.failover.yielding.to[from.id] = &Pause{Replica: from.id, attempt: h.attempt, timeout: h.timeout()}
 		m.tickYielding()
-	case h.step == stepPaused && mine && m.failover.manual.stage == manualWaiting && h.attempt == m.failover.attempt:
+	case paused && mine && m.failover.manual.stage == manualWaiting && h.attempt == m.failover.attempt:
 		m.logf(LogNotice, "Received replication offset for paused master manual failover: %d", h.end.Offset)
 		m.failover.manual.paused, m.failover.manual.end = true, h.end
 		m.out.Await = &h.end
-	case h.step == stepPaused && mine && m.failover.manual.stage == manualNone: // it has missed the end of the attempt
+		if h.step == stepPaused { // releases up to 0.5.0 ignore the timeout in the request
+			m.failover.manual.shorten(manualFailoverTimeout)
+		}
+	case paused && mine && m.failover.manual.stage == manualNone: // it has missed the end of the attempt
 		m.tellManualFailover(from, manualFailoverMessage{step: stepResume, attempt: h.attempt})
 	case h.step == stepResume && its:
 		m.tickYielding()
@@ -287,7 +323,11 @@ func (m *Machine) Paused(now time.Duration, p *Pause, end Position) {
 	if n := m.nodes[p.Replica]; n != nil && m.failover.yielding.to[p.Replica] == p { // else it has given up meanwhile
 		m.lease.expectLateRenewal(m.now, &m.cfg) // not earlier: a command that waits for the lease would delay the pause
 		m.dirty.state = true
-		m.tellManualFailover(n, manualFailoverMessage{stepPaused, p.attempt, end})
+		step := stepPaused
+		if p.timeout != manualFailoverTimeout {
+			step = stepPausedAsAsked
+		}
+		m.tellManualFailover(n, manualFailoverMessage{step, p.attempt, end})
 	}
 }
 
@@ -316,12 +356,14 @@ func (m *Machine) Reached(now time.Duration) {
 func (m *Machine) tickYielding() {
 	y := &m.failover.yielding
 	if y.until != 0 && m.now >= y.until { // nobody who asked for it can win any more, but one may have won
-		m.lease.voidBefore, m.failover.yielding = y.until-manualFailoverTimeout, yielding{}
+		m.lease.voidBefore, m.failover.yielding = y.decided, yielding{}
 	}
 	for _, p := range sortedValues(y.to) {
 		if p.For == 0 && m.now >= m.lease.notBefore && m.out.Pause == nil {
-			p.For = 2 * manualFailoverTimeout
-			m.out.Pause, y.until = p, m.now+p.For
+			y.decided = max(y.decided, m.now+outlast(p.timeout))
+			y.until = max(y.until, m.now+2*p.timeout) // another replica may have a longer timeout
+			p.For = y.until - m.now
+			m.out.Pause = p
 		}
 	}
 }

@@ -80,7 +80,7 @@ func (m *Machine) holds(said, promised time.Duration) time.Duration {
 	switch {
 	case said < m.lease.voidBefore:
 		return 0
-	case said < until-manualFailoverTimeout:
+	case said < m.failover.yielding.decided:
 		return min(end, until)
 	}
 	return end

@@ -63,6 +63,7 @@ type timers struct {
 
 	relaxation relaxation
 	starvation starvation
+	blacklist  blacklist
 }
 
 // New returns a machine. saved is the content of nodes.conf, or nil for a new node. Call Ready at once, so that the new

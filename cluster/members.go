@@ -102,6 +102,7 @@ func (m *Machine) setMember(id string, e Membership) {
 	m.save(true)
 	if n := m.nodes[id]; n != nil && e.Forgotten && n != m.self {
 		m.logf(LogNotice, "Node %s removed from the cluster (CLUSTER FORGET)", n.label())
+		m.timers.blacklist.add(id, m.now, m.cfg.BlacklistTTL)
 		m.drop(n)
 	}
 }

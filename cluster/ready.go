@@ -87,6 +87,7 @@ type Pause struct {
 	Replica string
 	For     time.Duration // at most
 	attempt uint64        // of the replica
+	timeout time.Duration // of that attempt
 }
 
 // Save is a new content of nodes.conf.

@@ -22,6 +22,9 @@ func (m *Machine) Step(now time.Duration, from string, body []byte) error {
 		if err != nil {
 			return err
 		}
+		if k == kindMeet && m.members[from].Forgotten && m.timers.blacklist.ignoresMeet(from, &msg, m.now, m.logf) {
+			return nil
+		}
 		return m.stepMeeting(from, k, msg)
 	}
 	n := m.nodes[from]

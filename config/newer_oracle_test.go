@@ -3,6 +3,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,6 +11,9 @@ import (
 
 	"clusternode/internal/testing/testserver"
 )
+
+// ownDefaults are the directives whose default differs by intent.
+var ownDefaults = []string{"hide-user-data-from-log", "cluster-blacklist-ttl"}
 
 // Every directive that a current server shows loads with the value that it shows.
 func TestOracleNewerDirectivesLoad(t *testing.T) {
@@ -27,7 +31,7 @@ func TestOracleNewerDirectivesLoad(t *testing.T) {
 				if _, err := New().Load([]string{"-"}, strings.NewReader(directive+" "+Quote(value))); err != nil {
 					t.Errorf("%s %q: %v", directive, value, err)
 				}
-				if d := Lookup(directive); d != nil && d.is(newer) && directive != "hide-user-data-from-log" {
+				if d := Lookup(directive); d != nil && d.is(newer) && !slices.Contains(ownDefaults, directive) {
 					require.Equal(t, value, d.Default(), directive)
 				}
 			}

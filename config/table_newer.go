@@ -59,9 +59,12 @@ var newerTable = markNewer([]row{
 	optional("cluster-announce-client-ipv6").notBuilt(clientEndpoints).local(),
 	integer("cluster-announce-client-port", 0, 0, 65535).notBuilt(clientEndpoints).local(),
 	integer("cluster-announce-client-tls-port", 0, 0, 65535).notBuilt(clientEndpoints).local(),
-	integer("cluster-blacklist-ttl", 60, 0, maxInt64).without("CLUSTER FORGET bans a node for a fixed time").shared(),
+	integer("cluster-blacklist-ttl", 0, 0, maxInt64).shared().
+		extension("For how many seconds after CLUSTER FORGET a node's own CLUSTER MEET is ignored. " +
+			"Valkey's default is 60, and there the node then returns by itself. Here it needs a CLUSTER MEET."),
 	choice("cluster-config-save-behavior", "sync", "sync", "best-effort").without("votes and epochs are always synced to nodes.conf").shared(),
-	integer("cluster-manual-failover-timeout", 5000, 1, maxInt32).without("a manual failover has a fixed timeout").shared(),
+	integer("cluster-manual-failover-timeout", 5000, 1, maxInt32).shared().
+		extension("For how many milliseconds a replica tries [CLUSTER FAILOVER](../operate/failover.md)."),
 	integer("cluster-slot-migration-log-max-len", 1000, 0, maxInt64).without(ownMigration).shared(),
 	special("slot-migration-max-failover-repl-bytes", intCodec{min: -1, max: maxInt64}, Value{}).without(ownMigration).shared(),
 	yesNo("dual-channel-replication-enabled", false).without("a full resynchronization uses one connection").shared(),

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"math"
 	"time"
 
 	"clusternode/cluster"
@@ -44,7 +45,14 @@ func (b *Member) config() cluster.Config {
 		Region: c.String("cluster-region"), ActiveRegion: c.String("cluster-active-region"),
 		Voters: b.voters, Witness: b.witness, Autopilot: b.autopilotConfig(),
 		Migration: migration.Replicas{}, MigrationBarrier: int(c.Int("cluster-migration-barrier")),
+
+		ManualFailoverTimeout: b.manualFailoverTimeout(),
+		BlacklistTTL:          time.Duration(min(c.Int("cluster-blacklist-ttl"), math.MaxInt32)) * time.Second,
 	}
+}
+
+func (b *Member) manualFailoverTimeout() time.Duration {
+	return time.Duration(b.cfg.Int("cluster-manual-failover-timeout")) * time.Millisecond
 }
 
 // busLog brings the bus' lines into the node's log.

@@ -48,8 +48,8 @@ func (b *Member) WritesDrained() bool {
 }
 
 // awaitEvery is how often a replica that takes over looks whether it has everything, and
-// awaitMost for how long. awaitNews is how long a node whose replicas have all gone waits to hear
-// that one of them is the primary now.
+// awaitMost for how long, unless its timeout is longer.
+// awaitNews is how long a node whose replicas have all gone waits to hear that one of them is the primary now.
 const (
 	awaitEvery = time.Millisecond
 	awaitMost  = 10 * time.Second
@@ -65,7 +65,7 @@ func (b *Member) await(p cluster.Position) {
 	b.tasks.Go(func() {
 		look := time.NewTicker(awaitEvery)
 		defer look.Stop()
-		for end := time.Now().Add(awaitMost); !b.host.Data().Has(p); {
+		for end := time.Now().Add(max(awaitMost, b.manualFailoverTimeout())); !b.host.Data().Has(p); {
 			select {
 			case <-look.C:
 			case <-b.stopping:

@@ -124,7 +124,7 @@ func (b *Member) configure() error {
 }
 
 func (b *Member) hookDirectives() {
-	b.cfg.HookAll(b.configure, "cluster-autopilot",
+	b.cfg.HookAll(b.configure, "cluster-autopilot", "cluster-manual-failover-timeout", "cluster-blacklist-ttl",
 		"cluster-node-timeout", "cluster-require-full-coverage", "cluster-allow-reads-when-down", "cluster-announce-ip",
 		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
 		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",

@@ -22,8 +22,6 @@ const (
 	firstLimit = 5 * time.Second
 	// stopLimit is how long a process may still answer after its command has returned.
 	stopLimit = time.Minute
-	// attemptLasts is a moment longer than a replica tries a manual failover.
-	attemptLasts = 6 * time.Second
 	// maxFailovers bounds how often a node that has become a primary again is demoted.
 	maxFailovers = 3
 )
@@ -281,7 +279,7 @@ func member(v *topology.View, n *Node) (*topology.Node, error) {
 }
 
 func (r *Restart) promote(replica *Node, primary string) error {
-	var begun time.Time
+	var retryAt time.Time
 	v, err := r.await(min(r.o.Timeout, topology.SettleLimit), func(v *topology.View) error {
 		n, err := member(v, replica)
 		switch {
@@ -291,11 +289,12 @@ func (r *Restart) promote(replica *Node, primary string) error {
 			return n.Err
 		case n.Primary != primary:
 			return nil
-		case time.Since(begun) > attemptLasts:
+		case time.Now().After(retryAt):
+			attempt := n.FailoverAttempt()
 			if _, err := n.Conn.Do("CLUSTER", "FAILOVER"); err != nil {
 				return err
 			}
-			begun = time.Now()
+			retryAt = time.Now().Add(attempt)
 		}
 		if err := v.AwaitsIndexes(n); err != nil { // a build has begun since
 			return err
