@@ -9,6 +9,7 @@ import (
 	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/internal/netx/pausing"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
@@ -85,8 +86,14 @@ func (r *scriptRun) Poll() error { return r.pollAt(r.w.tick()) }
 func (r *scriptRun) pollAt(now int64) error {
 	w := r.w
 	if u := &w.scripts.unit; u.budget.confined() {
-		if u.budget.outOfTime(now - u.began) {
-			return u.budget.timeLimitError()
+		switch overtime, err := u.budget.checkTime(now - u.began); {
+		case err != nil:
+			return err
+		case !overtime:
+		case w.s.scripting.endTenantsAt.Load() != 0:
+			return errTenantShutdown
+		case w.s.pause.Wanted(pausing.ForFailover), w.s.busReplica(): // or another node has taken over already
+			return errTenantFailover
 		}
 		if w.l == nil && now-u.began > longCommand {
 			if end := w.s.scripting.endTenantsAt.Load(); end != 0 && now > end {

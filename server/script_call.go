@@ -29,6 +29,7 @@ type scriptRun struct {
 	hasEffects   bool // it has called a command that must not be repeated
 	unreplicated bool // redis.set_repl(redis.REPL_NONE)
 	lastError    string
+	endedBy      string // the error that has ended a tenant's script after a write
 
 	calling  bool // the worker's buffer takes the reply of a call, from replyAt on
 	replyAt  int

@@ -106,11 +106,11 @@ func (w *worker) parseEval(client *scope, spec *command.Spec, args [][]byte) (p 
 // the command have covered some of this, unless the script was unknown when it was queued.
 func (w *worker) refuseScript(client *scope, spec *command.Spec, p *script.Program) string {
 	denied := denial(w.s.denials.Load())
-	switch {
+	switch _, late := w.scripts.unit.budget.checkTime(w.last - w.scripts.unit.began); {
 	case client.replays:
 		return ""
-	case w.scripts.unit.budget.outOfTime(w.last - w.scripts.unit.began): // an earlier script of the transaction has used it up
-		return w.scripts.unit.budget.timeLimitError().Error()
+	case late != nil: // an earlier script of the transaction has used up the time
+		return late.Error()
 	case p.Flags&script.NoCluster != 0 && w.s.bus != nil && !(client.standalone && w.s.env.Pinning.Pins(w.cx.C.DB)):
 		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	case denied&denyStale != 0 && p.Flags&script.AllowStale == 0:
@@ -153,6 +153,9 @@ func (w *worker) runScript(c *command.Client, p *script.Program, numKeys int) {
 	}
 	c.DB, c.Flags = db, flags
 	x.Spec, x.Args, x.Keys = spec, args, append(x.Keys[:0], r.keys...)
+	if r.endedBy != "" {
+		w.s.obs.changes.EndedScript(x, p.Name, r.endedBy)
+	}
 	if r.long != nil {
 		w.s.endLongScript(r.long)
 		p.LongRuns.Add(1)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/command"
@@ -26,6 +27,7 @@ const errTenantBusy = "BUSY Redis is busy running a script. You can only call SC
 var (
 	errWriteLimit     = fmt.Errorf("ERR Script exceeded the limit of %d MB of writes", maxTenantWrites>>20)
 	errTenantShutdown = errors.New("ERR Script ended, because the server is shutting down")
+	errTenantFailover = errors.New("ERR Script ended, because a failover is waiting for it")
 	errAllSlots       = errors.New("ERR This command is not allowed in a script, or in a transaction with scripts")
 )
 
@@ -127,13 +129,30 @@ func (b *scriptBudget) startsInPool(now int64, gateWanted bool, space slots.Tena
 	return b.tenant.Slow(now, gateWanted) || b.tenant.RunsLong() && !space.Pinned()
 }
 
-// outOfTime reports whether a unit that has run for so many ns has reached its time limit.
-func (b *scriptBudget) outOfTime(ran int64) bool {
-	return b.confined() && ran >= int64(b.tenant.TimeLimit()+b.waited)
+// checkTime returns an error if a unit that has run for so many ns has reached its time limit. overtime means that it
+// may go on only because it has written, and only while no failover or shutdown waits for it.
+func (b *scriptBudget) checkTime(ran int64) (overtime bool, err error) {
+	used := time.Duration(ran) - b.waited
+	if !b.confined() || used < b.tenant.TimeLimit() {
+		return false, nil
+	}
+	limit := b.tenant.TimeLimit()
+	if b.wrote {
+		limit = b.tenant.WritingTimeLimit()
+	}
+	if used < limit {
+		return true, nil
+	}
+	return false, fmt.Errorf("ERR Script exceeded the script-time-limit of %d ms", limit.Milliseconds())
 }
 
-func (b *scriptBudget) timeLimitError() error {
-	return fmt.Errorf("ERR Script exceeded the script-time-limit of %d ms", b.tenant.TimeLimit().Milliseconds())
+// Aborted implements script.AbortObserver.
+func (r *scriptRun) Aborted(reply string) string {
+	if !r.wrote || !r.unit.budget.confined() || r.unit.abandoned {
+		return reply
+	}
+	r.endedBy = strings.TrimRight(reply, ".") + "."
+	return r.endedBy + " Its earlier writes stay."
 }
 
 // admitWrite is called before each write of a confined script. first is true for its first one. full says that the

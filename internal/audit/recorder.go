@@ -143,6 +143,15 @@ func (r *Recorder) PartialFlush(x *command.Ctx, began time.Time) {
 	r.window.partialFlushes = append(r.window.partialFlushes, flush)
 }
 
+// EndedScript records that the client's script was ended after it had written. reply is the server's own error.
+func (r *Recorder) EndedScript(x *command.Ctx, name, reply string) {
+	c := r.newChange(x, overview.EventTenant, time.Now())
+	c.action = "left partial writes with the script"
+	c.details = " " + printable([]byte(name))
+	c.note = strings.TrimPrefix(reply, "ERR ")
+	r.record(c)
+}
+
 // endsPartialFlush reports, once, whether PartialFlush has recorded a client's flush.
 func (r *Recorder) endsPartialFlush(flush partialFlush) bool {
 	r.mu.Lock()

@@ -26,6 +26,12 @@ type Host interface {
 	CheckCommand(args [][]byte) (allowed bool, err error)
 }
 
+// AbortObserver is a Host that learns when a script is ended by an error that it cannot catch.
+type AbortObserver interface {
+	// Aborted returns the error reply, to which it may add.
+	Aborted(reply string) string
+}
+
 // Program is a compiled script or a function of a library.
 type Program struct {
 	Name        string  // SHA1 of a script, or name of a function

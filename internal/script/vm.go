@@ -106,7 +106,11 @@ func (v *vm) execute(name string, w *resp.Writer, prepare func(L *lua.State)) {
 	if failure == nil {
 		return
 	}
-	text := v.errorText(failure) + " script: " + name
+	text := v.errorText(failure)
+	if observer, ok := v.host.(AbortObserver); ok && failure.Abort != nil {
+		text = observer.Aborted(text)
+	}
+	text += " script: " + name
 	if failure.Source != "" {
 		text += fmt.Sprintf(", on %s:%d.", failure.Source, failure.Line)
 	}

@@ -70,10 +70,12 @@ func Decode(text string) (Definition, error) {
 	if d.ID == "" || d.Number == 0 || slots.TenantOf(int(d.Number)) != d.Number {
 		return Definition{}, fmt.Errorf("tenant %s has an invalid ID or number", d.Name)
 	}
+	limitSet := d.ScriptTimeLimitSet // Get does not show it.
 	for _, name := range SettingNames {
 		if err := d.Set(name, d.Get(name)); err != nil {
 			return Definition{}, fmt.Errorf("tenant %s: %w", d.Name, err)
 		}
 	}
+	d.ScriptTimeLimitSet = d.ScriptTimeLimitSet && limitSet
 	return d, nil
 }

@@ -18,6 +18,27 @@ type Settings struct {
 	RateLimit       int64              `json:"rate_limit"`        // commands per second
 	ScriptTimeLimit int64              `json:"script_time_limit"` // milliseconds; never 0
 	Notify          config.NotifyClass `json:"notify_keyspace_events"`
+	// ScriptTimeLimitSet tells a limit that was set to the default's value from the default.
+	ScriptTimeLimitSet bool `json:"script_time_limit_set,omitempty"`
+}
+
+// The default limits of a script, in milliseconds. One that has written gets longer, because its writes would stay.
+const (
+	defaultScriptTime        = 5000
+	defaultWritingScriptTime = 60_000
+)
+
+// HasScriptTimeLimit reports whether an operator has set script-time-limit.
+func (s Settings) HasScriptTimeLimit() bool {
+	return s.ScriptTimeLimit != defaultScriptTime || s.ScriptTimeLimitSet
+}
+
+// WritingScriptTimeLimit is ScriptTimeLimit for a script that has written.
+func (s Settings) WritingScriptTimeLimit() int64 {
+	if s.HasScriptTimeLimit() {
+		return s.ScriptTimeLimit
+	}
+	return defaultWritingScriptTime
 }
 
 // SettingNames are the names of the settings in commands and options.
@@ -27,7 +48,9 @@ var SettingNames = []string{"maxmemory", "maxmemory-policy", "maxclients", "rate
 const minMemory = 1_000_000
 
 // DefaultSettings returns the settings of a new tenant.
-func DefaultSettings() Settings { return Settings{Policy: "noeviction", ScriptTimeLimit: 5000} }
+func DefaultSettings() Settings {
+	return Settings{Policy: "noeviction", ScriptTimeLimit: defaultScriptTime}
+}
 
 // Get returns the value of one of SettingNames, as CONFIG GET shows it.
 func (s Settings) Get(name string) string {
@@ -61,7 +84,11 @@ func (s *Settings) Set(name, value string) (err error) {
 	case "rate-limit":
 		next.RateLimit, err = parseBetween(value, 0, 1_000_000_000)
 	case "script-time-limit":
-		next.ScriptTimeLimit, err = parseBetween(value, 1, 3_600_000)
+		next.ScriptTimeLimit, next.ScriptTimeLimitSet = defaultScriptTime, false
+		if !strings.EqualFold(value, "default") {
+			next.ScriptTimeLimit, err = parseBetween(value, 1, 3_600_000)
+			next.ScriptTimeLimitSet = next.ScriptTimeLimit == defaultScriptTime
+		}
 	case "notify-keyspace-events":
 		next.Notify, err = config.ParseNotify(value)
 	default:

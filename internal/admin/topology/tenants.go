@@ -39,6 +39,7 @@ func ParseTenant(v resp.Value) (tenant.Definition, error) {
 			return tenant.Definition{}, err
 		}
 	}
+	d.ScriptTimeLimitSet = client.FieldOf(v, "script-time-limit-set") == "yes"
 	return tenant.Decode(d.Encode())
 }
 
@@ -55,7 +56,9 @@ func (n *Node) RecreateTenant(d tenant.Definition) (tenant.Definition, error) {
 		args = append(args, "HASH", hash)
 	}
 	for _, name := range tenant.SettingNames {
-		args = append(args, name, d.Get(name))
+		if name != "script-time-limit" || d.HasScriptTimeLimit() {
+			args = append(args, name, d.Get(name))
+		}
 	}
 	reply, err := n.Conn.Do(args...)
 	if err != nil {

@@ -38,6 +38,14 @@ func (t *Tenant) TimeLimit() time.Duration {
 	return time.Duration(t.owner.Definition().ScriptTimeLimit) * time.Millisecond
 }
 
+// WritingTimeLimit is TimeLimit for a script that has written.
+func (t *Tenant) WritingTimeLimit() time.Duration {
+	if t.TimeLimit() == 0 {
+		return 0
+	}
+	return time.Duration(t.owner.Definition().WritingScriptTimeLimit()) * time.Millisecond
+}
+
 // Busy returns a channel that is closed while the tenant's clients get BUSY.
 func (t *Tenant) Busy() <-chan struct{} { return *t.busy.Load() }
 

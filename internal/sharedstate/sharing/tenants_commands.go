@@ -60,6 +60,9 @@ func (t *tenants) list(w *resp.Writer) {
 
 // writeTenant writes a definition as a map, which ends with the names and values in more.
 func writeTenant(w *resp.Writer, d *tenant.Definition, more ...string) {
+	if d.ScriptTimeLimitSet {
+		more = append([]string{"script-time-limit-set", "yes"}, more...)
+	}
 	w.Map(5 + len(tenant.SettingNames) + len(more)/2)
 	w.BulkString("name")
 	w.BulkString(d.Name)

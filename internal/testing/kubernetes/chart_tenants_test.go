@@ -20,7 +20,8 @@ func TestChartTenants(t *testing.T) {
 	require.Regexp(t, `^jobs\.\w{32}$`, password)
 	require.Equal(t, "redis://jobs:"+password+"@db-clusternode-proxy.apps.svc.cluster.local:6379", decode(t, at(m["Secret-tenant-jobs"], "data", "url")))
 	require.Equal(t, "cluster tenant db-clusternode-nodes.apps.svc.cluster.local:6379 add jobs --if-needed --timeout=300000 --maxclients=0 "+
-		"--maxmemory=4000000000 --maxmemory-policy=noeviction --rate-limit=0 --script-time-limit=5000 --yes", strings.Join(m.args("Job-tenant-jobs"), " "))
+		"--maxmemory=4000000000 --maxmemory-policy=noeviction --rate-limit=0 --script-time-limit=default --yes",
+		strings.Join(m.args("Job-tenant-jobs"), " "))
 	require.Subset(t, m.args("Job-tenant-cache"), []string{"--sharded", "--maxmemory=2gb"})
 	for job, secret := range map[string]string{"Job-tenant-jobs": "db-clusternode-tenant-jobs", "Job-tenant-cache": "mine"} {
 		require.Equal(t, secret, at(m.env(job), "CLUSTERNODE_TENANT_PASSWORD", "valueFrom", "secretKeyRef", "name"))

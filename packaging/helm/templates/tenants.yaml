@@ -34,7 +34,7 @@ data:
 {{- $args = append $args "--sharded" }}
 {{- end }}
 {{- /* A removed limit gets its default. notify-keyspace-events does not, because the application may have set it. */}}
-{{- $settings := dict "maxmemory" 0 "maxmemory-policy" "noeviction" "maxclients" 0 "rate-limit" 0 "script-time-limit" 5000 }}
+{{- $settings := dict "maxmemory" 0 "maxmemory-policy" "noeviction" "maxclients" 0 "rate-limit" 0 "script-time-limit" "default" }}
 {{- range $setting, $value := omit $tenant "sharded" "existingSecret" }}
 {{- if not (kindIs "invalid" $value) }}
 {{- $_ := set $settings $setting (ternary $value (int64 $value) (kindIs "string" $value)) }}
