@@ -11,7 +11,9 @@ machine, a HOST with port 6379, or a URL: redis://USER:PASSWORD@HOST:PORT, or
 rediss:// for TLS. It may stand before or after an action such as "list".
 
 With --profile FILE or CLUSTERNODE_PROFILE, leave out the address, the password
-and the TLS options. The first node of the profile that answers is used.
+and the TLS options. The first node of the profile that answers is used. Its
+password goes only to its nodes, the members of their cluster, and nodes with a
+certificate of its CA.
 
 A time may be an age such as '10m ago', a size 1.5gb or 1GiB, and MILLISECONDS a
 duration such as 30s.

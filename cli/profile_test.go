@@ -98,7 +98,7 @@ func TestRotatePasswordUpdatesOnlyItsClustersProfile(t *testing.T) {
 		require.NoError(t, err)
 		return string(content)
 	}
-	require.Equal(t, text, rotate(other.nodes[0].Addr))
+	require.Equal(t, text, rotate(other.nodes[0].Addr+" -a "+oldValue))
 	require.Contains(t, rotate(g.nodes[1].Addr), "# prod\n")
 	require.Equal(t, []string{newValue}, g.passwords(0))
 	require.Empty(t, withProfile(t, path, "info").err)
@@ -110,7 +110,8 @@ func TestNewFileWarnsOfInvisibleCharacters(t *testing.T) {
 	g := startRotating(t, oldSecrets, "")
 	file := filepath.Join(t.TempDir(), "new")
 	require.NoError(t, os.WriteFile(file, []byte("hunter-new \r\n"), 0o600))
-	got := withProfile(t, writeProfile(t, "password "+oldValue), "rotate-password "+g.nodes[0].Addr+" --new-file "+file)
+	path := writeProfile(t, "nodes "+g.nodes[0].Addr+"\npassword "+oldValue)
+	got := withProfile(t, path, "rotate-password --new-file "+file)
 	require.Contains(t, got.err, "The new password ends with a space")
 	c := g.login(0, "hunter-new ")
 	require.NotNil(t, c)
@@ -215,11 +216,13 @@ func TestSubcommandsRecognizeProxyPorts(t *testing.T) {
 	g := (&votingNodes{t: t}).startSteady(2, busSecret...).startSteady(1, append([]string{"--proxy-port", strconv.Itoa(port)}, busSecret...)...)
 	g.must("create $0 $1 $2")
 	g.must("call $0 CONFIG SET masterauth hunter requirepass hunter")
-	path, dir := writeProfile(t, "password hunter"), filepath.Join(t.TempDir(), "backup")
+	balancer := forwardPort(t, proxy, nil)
+	path := writeProfile(t, "password hunter\nnodes "+g.nodes[0].Addr+" "+proxy+" "+balancer)
+	dir := filepath.Join(t.TempDir(), "backup")
 	withProfile(t, path, "tenant add jobs "+proxy, "CLUSTERNODE_TENANT_PASSWORD=hunter-of-the-tenant-jobs")
 	withProfile(t, path, "backup --to "+dir+" "+proxy)
 
-	balancer, empty := forwardPort(t, proxy, nil), startWithDebug(t, ourBinary(t), "")
+	empty := startWithDebug(t, ourBinary(t), "")
 	for _, line := range []string{"check @", "info @", "call @ PING", "autopilot status @", "voters @", "tenant list @", "compare --tenant jobs " + empty.Addr + " @",
 		"restore @ --yes --tenant jobs --from " + dir} {
 		words := func(addr string) string { return strings.Replace(line, "@", addr, 1) }

@@ -201,6 +201,9 @@ func (s *session) connectAndRun(v *subcommand, given arguments) (result any, err
 	}
 	s.o.who.Names = new(client.Names)
 	s.Who = s.o.who
+	if err := s.o.loaded.restrictPassword(&s.Access, s.o.tls, v, given); err != nil {
+		return nil, err
+	}
 	if s.args, err = resolveArguments(v, given, &s.Access, &s.o); err != nil {
 		return nil, err
 	}

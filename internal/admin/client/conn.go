@@ -34,6 +34,17 @@ type Credentials struct {
 	Names          *Names      // nil: a certificate must name the host that is dialed
 	// Advise adds a remedy to a ReplyError, ClosedError or HandshakeError. It may be nil.
 	Advise func(error) error
+	// Restrict returns an error if the password is not meant for an address. It may be nil. See CheckTyped.
+	Restrict func(addr string) error
+}
+
+// CheckTyped must be called before an address that the user has typed is dialed. An address that a node has reported
+// needs no check, because that node has the password already.
+func (who Credentials) CheckTyped(addr string) error {
+	if who.Restrict == nil {
+		return nil
+	}
+	return who.Restrict(addr)
 }
 
 func (who Credentials) explain(err error) error {

@@ -130,6 +130,9 @@ func (c *Cluster) resolve(name string) (string, error) {
 	case bad != nil || !strings.Contains(name, ":"):
 		return cmp.Or(c.onlyNodeOn(name), name), nil
 	}
+	if err := c.access.Who.CheckTyped(addr); err != nil {
+		return "", err
+	}
 	n, err := topology.Ask(c.access.Ctx, addr, c.access.Who) // The nodes may know it by another address.
 	if err != nil {
 		return "", fmt.Errorf("no node of the cluster announces the address %s, and %w", addr, err)

@@ -49,6 +49,9 @@ func (s *Access) Find(v *View, name string) (*Node, error) {
 		return v.only(name, found)
 	}
 	if addr, err := ParseTarget(name); err == nil {
+		if err := s.Who.CheckTyped(addr); err != nil {
+			return nil, err
+		}
 		if asked, err := Ask(s.Ctx, addr, s.Who); err == nil {
 			asked.Conn.Close()
 			found = v.matching(asked.ID)
