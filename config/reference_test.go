@@ -74,7 +74,7 @@ var referenceSections = []struct {
 		Built, false, []referenceColumn{aliasColumn, defaultColumn, valuesColumn, setColumn, shareColumn}},
 	{"Directives without effect", "These are accepted, shown by CONFIG GET and kept by CONFIG REWRITE. The node logs a warning at startup if one is set.",
 		NoMeaning, false, []referenceColumn{aliasColumn, defaultColumn, valuesColumn, setColumn, shareColumn, reasonColumn}},
-	{"Directives of missing features", "These are accepted in the same way, but the feature that they configure is not implemented.",
+	{"Directives of missing features", "These have no effect either, because the feature that they configure is not implemented.",
 		Waiting, false, []referenceColumn{aliasColumn, defaultColumn, valuesColumn, setColumn, shareColumn, featureColumn}},
 	{"Directives that accept only their default", "Any other value would enable a missing feature, so startup or CONFIG SET fails with an error.",
 		NotBuilt, false, []referenceColumn{aliasColumn, defaultColumn, featureColumn}},
