@@ -11,12 +11,13 @@ var addNodeSubcommand = subcommand{
 	name: "add-node", args: "NEW_HOST:PORT HOST:PORT", least: 2, most: 2,
 	summary: "Add an empty node as a primary or a replica",
 	description: `Adds the empty node NEW_HOST:PORT to the cluster that HOST:PORT belongs to,
-and waits until all nodes agree. By default it becomes a primary without slots
-and receives the cluster's function libraries. Use rebalance
---use-empty-primaries to assign slots to it.
+verifies the announced addresses, and waits until all nodes agree. By default
+it becomes a primary without slots and receives the cluster's function
+libraries. Use rebalance --use-empty-primaries to assign slots to it.
 
 With --replica, it joins the primary with the fewest reachable replicas, which
-may be a new primary without slots. --primary-id selects another one.
+may be a new primary without slots. --primary-id selects another one. add-node
+waits until the replica has connected, but not for its data.
 
 A node with cluster-witness yes joins as a witness, without slots or data.
 
@@ -68,6 +69,9 @@ func runAddNode(s *session) (any, error) {
 	if err := s.Await(topology.JoinLimit, func() error { return v.Apart(n) }); err != nil {
 		return nil, errors.Join(err, v.Forget(n))
 	}
+	if err := v.AwaitAddresses(&s.Access, n); err != nil {
+		return nil, errors.Join(err, v.Forget(n))
+	}
 	if primary != nil {
 		if err := n.Replicate(primary.ID); err != nil {
 			return nil, err
@@ -75,6 +79,9 @@ func runAddNode(s *session) (any, error) {
 	}
 	if err := v.Settle(&s.Access); err != nil {
 		return nil, err
+	}
+	if err := v.AwaitConnections(&s.Access, fresh.Nodes, s.out.warning); err != nil {
+		return nil, fmt.Errorf("the node has joined, but %w", err)
 	}
 	if primary != nil && v.Regions().Standby(n.Region) {
 		s.out.okf("%s is now a standby of %s in region %s.", n.Addr, primary.Addr, n.Region)

@@ -21,8 +21,9 @@ replicas are placed on other hosts than their primaries, and in other zones
 if the nodes set availability-zone.
 
 It verifies that the nodes can reach each other's client and cluster bus
-ports, and waits until every node reports cluster_state:ok. With synchronous
-replication, it also waits until all replicas are in sync.
+ports at the addresses that they announce, and warns if this machine cannot.
+It waits until every node reports cluster_state:ok and the replicas have
+connected. With synchronous replication, it also waits until they are in sync.
 
 A cluster needs three primaries, unless the nodes set cluster-voters. Then one
 primary with two replicas is enough for automatic failover, and create waits
@@ -100,6 +101,9 @@ func runCreate(s *session) (any, error) {
 	}
 	if err := v.Settle(&s.Access); err != nil {
 		return nil, err
+	}
+	if err := v.AwaitConnections(&s.Access, v.Nodes, s.out.warning); err != nil {
+		return nil, fmt.Errorf("the cluster exists, but %w", err)
 	}
 	if err := v.AwaitInSync(&s.Access); err != nil {
 		return nil, err

@@ -50,8 +50,9 @@ func (l *ListenAddrs) nearest(source netip.Addr) (best netip.Addr) {
 
 // learnAddress derives the node's address from the local end of a link, unless
 // cluster-announce-ip sets it. The first link after a start decides, and an
-// incoming MEET (met) overrides that. Any other address takes precedence over a
-// loopback address, which only the nodes of one host can use.
+// incoming MEET (met) overrides that, unless a peer has verified the address (see
+// locate.go). Any other address takes precedence over a loopback address, which
+// only the nodes of one host can use.
 func (m *Machine) learnAddress(local string, met bool) {
 	ip, err := netip.ParseAddr(local)
 	if err != nil || ip.Unmap().IsUnspecified() || validHost(m.cfg.AnnounceIP) {
@@ -72,14 +73,18 @@ func (m *Machine) learnAddress(local string, met bool) {
 		if ip.IsLoopback() {
 			return
 		}
-	case !served, m.status.addressed && !met:
+	case !served, m.status.addressed && !met, m.ends.using(m.self.rec.Host) > 0:
 		return
 	}
 	m.status.addressed = served
 	if ip != old {
-		m.self.rec.Host, m.dirty.record = ip.String(), true
-		m.logf(LogNotice, "IP address for this node updated to %s", ip)
+		m.setOwnHost(ip.String())
 	}
+}
+
+func (m *Machine) setOwnHost(host string) {
+	m.self.rec.Host, m.dirty.record = host, true
+	m.logf(LogNotice, "IP address for this node updated to %s", host)
 }
 
 // reviseAddress withdraws the node's address if cluster-announce-ip was unset, or
@@ -122,4 +127,18 @@ func (v *View) MyPrimaryID() string { return v.nodes[v.self].primary }
 // Knows reports whether CLUSTER NODES lists the ID.
 func (v *View) Knows(id string) bool {
 	return v.find(id) >= 0 || slices.ContainsFunc(v.meets, func(h viewMeet) bool { return h.id == id })
+}
+
+// BusAddress is where this node dials a member. The host is "" if that is not known.
+func (v *View) BusAddress(id string) Address {
+	if i := v.find(id); i >= 0 {
+		return Address{v.nodes[i].host, v.nodes[i].busPort}
+	}
+	return Address{}
+}
+
+// Announces reports whether this node has cluster-announce-ip, or a cluster-announce-client directive.
+func (v *View) Announces() bool {
+	self := &v.nodes[v.self]
+	return self.host != "" && (!self.learned || self.clients != ClientEndpoints{})
 }

@@ -22,6 +22,7 @@ func (m *Machine) announce() {
 	r.Hostname, r.HumanName = c.AnnounceHostname, c.AnnounceHumanNodename
 	r.NoFailover, r.ShardName, r.Outer = c.ReplicaNoFailover || m.data.Diverged || m.self.rolledBack(), c.ShardName, c.Outer
 	r.Zone, r.Diverged = c.Zone, m.data.Diverged
+	r.clients = c.AnnounceClients
 	if validZone(c.Autopilot.Machine) {
 		r.machine = c.Autopilot.Machine
 	}

@@ -196,6 +196,7 @@ func (m *Machine) appendConfNode(b []byte, n *node, bound []slots.Range) []byte 
 	if r.TLSPort != 0 {
 		b = fmt.Appendf(b, ",tls-port=%d", r.TLSPort)
 	}
+	b = r.clients.appendConf(b)
 	if r.HumanName != "" && validHumanName(r.HumanName) {
 		b = fmt.Appendf(b, ",nodename=%s", r.HumanName)
 	}

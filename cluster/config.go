@@ -27,6 +27,7 @@ type Config struct {
 	AnnounceIP                                     string
 	AnnouncePort, AnnounceTLSPort, AnnounceBusPort int
 	AnnounceHostname, AnnounceHumanNodename        string
+	AnnounceClients                                ClientEndpoints
 	ShardName                                      string // cluster-shard-name
 	Zone                                           string // availability-zone
 	PreferredEndpoint                              EndpointType

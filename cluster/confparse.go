@@ -255,6 +255,8 @@ func (sn *SavedNode) parseExtras(fields []string) (err error) {
 		case "tcp-port": // then the port before is the TLS one
 			r.TLSPort = r.Port
 			r.Port, err = parsePort(value)
+		default:
+			err = r.clients.parseConf(name, value)
 		}
 		if err != nil {
 			return err

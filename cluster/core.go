@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/internal/autopilot"
 	"clusternode/slots"
 )
 
@@ -30,7 +29,7 @@ type core struct {
 	nodes   map[string]*node // this node, and the members whose records it has
 	order   []*node          // nodes, by ascending ID
 	members map[string]Membership
-	ends    map[string]linkEnds
+	ends    links
 	doc     document
 	hashes  knowledge // cached by recordKnowledge
 
@@ -138,16 +137,4 @@ func (c *core) absentMember(needed func(*node) bool) string {
 // the start has ended, so even a voter may be forgotten then.
 func (c *core) blocksStart(id string) bool {
 	return c.doc.phase == phaseStarting && c.nodes[id] != nil && !c.nodes[id].reachable()
-}
-
-// piloted reports whether the autopilot places the replicas, in place of replica migration.
-func (c *core) piloted() bool {
-	p := &c.doc.pilot
-	return p.on && p.paused == "" && !p.observing
-}
-
-// barred reports whether a node is about to be forgotten. It gets no vote, lease, slots or place in an in-sync set.
-func (c *core) barred(n *node) bool {
-	p := &c.doc.pilot
-	return p.step.Kind == autopilot.Forget && p.step.Node == n.id && !p.observing
 }

@@ -122,7 +122,7 @@ func (m *Machine) judge(n *node) {
 	}
 	votes, voters := m.countVoters(agrees)
 	m.logf(LogNotice, "Marking node %s as failing (quorum reached).", n.label())
-	m.emitFailure(n, fmt.Sprintf("as confirmed by %d of %d %s", votes, voters, m.votersNoun()))
+	m.emitFailure(n, fmt.Sprintf("as confirmed by %d of %d %s", votes, voters, m.doc.votersNoun()))
 	m.markFailed(n)
 	if large(m.order) && !m.votes(m.self) { // the voters have the same reports
 		return
@@ -158,7 +158,7 @@ func (m *Machine) stepFail(from *node, f failure) {
 		return
 	}
 	m.logf(LogNotice, "FAIL message received from %s about %s", from.label(), n.label())
-	m.emitFailure(n, "as confirmed by a majority of the "+m.votersNoun())
+	m.emitFailure(n, "as confirmed by a majority of the "+m.doc.votersNoun())
 	m.markFailed(n)
 }
 

@@ -59,7 +59,7 @@ func (m *Machine) tickDiskHang() {
 		h.lastWrite = m.data.Offset
 	}
 	stopsSync := m.sync.shardSync().on() && (m.data.DiskError || m.sync.waitsFor == waitsForDisk)
-	h.trackError(m.now, stopsSync || m.piloted() && m.self.owner() && m.self.copy.refusesWrites)
+	h.trackError(m.now, stopsSync || m.doc.piloted() && m.self.owner() && m.self.copy.refusesWrites)
 	// The successor must be able to accept writes without this node, which may be unable to rejoin the in-sync set.
 	set := &m.self.rec.sync
 	stepsDownForError := h.refusesWrites() && m.now-h.failsSince > m.cfg.hangLimit()

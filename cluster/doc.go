@@ -20,6 +20,8 @@
 //	receive.go, message.go    dispatch and kinds of bus messages
 //	record.go, capability.go  what a node announces about itself; optional bus features
 //	meet.go, members.go       handshakes; merging memberships and records
+//	address.go, locate.go     this node's IP address; those of its peers, also behind NAT
+//	entrance.go               the addresses that clients are given
 //	heartbeat*.go, sync.go    heartbeats; repair after lost broadcasts
 //	data.go, node.go          what the server reports about its data; what is known about a peer
 //	detect.go                 PFAIL and FAIL
@@ -64,6 +66,7 @@
 //
 //   - Record: a node's addresses, shard, role, configEpoch and claimed slots. Only that node writes it, and the newest
 //     Version wins. Records are forwarded as opaque bytes, so an older release keeps the fields of a newer one.
+//     Only the host may differ in a peer's decoded copy: it is where that peer reaches the node.
 //   - Boot, or life: an incarnation of a node's process. Its counter is saved.
 //   - Membership: whether a node ID is a member or forgotten. The highest version wins. FORGET raises the version, and
 //     only MEET readmits a node. Records of non-members are ignored.

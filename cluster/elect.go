@@ -181,9 +181,9 @@ func (m *Machine) hindrance(p *node) string {
 		return why
 	case m.copies().awaitsPrimary(p):
 		return onlyFilesLoaded
-	case m.size < 3 && m.doc.joint() && m.primariesVote():
+	case m.size < 3 && m.doc.joint() && m.doc.primariesVote():
 		return "Fixed voters are being turned on or off, which needs a majority of the masters too. Use CLUSTER FAILOVER TAKEOVER."
-	case m.size < 3 && m.primariesVote():
+	case m.size < 3 && m.doc.primariesVote():
 		return "With fewer than 3 masters, the remaining masters cannot form a majority. Use CLUSTER FAILOVER TAKEOVER, and cluster-voters to avoid this."
 	case !m.quorate((*node).reachable, nil):
 		return noMajorityYet
@@ -349,7 +349,7 @@ func (m *Machine) retry() {
 	if p != nil {
 		pause += time.Duration(m.rankFor(p)) * m.cfg.NodeTimeout / electionTimeout
 	}
-	if m.primariesVote() && (p == nil || !p.fail) {
+	if m.doc.primariesVote() && (p == nil || !p.fail) {
 		pause += time.Duration(m.election.earlierShards()) * m.cfg.NodeTimeout
 	}
 	m.election = election{start: m.now + pause, wants: m.election.wants}
@@ -386,7 +386,7 @@ func (m *Machine) win() {
 		m.sync.keepFormerPrimary(m.now + outlast(e.most))
 	}
 	for _, o := range e.open { // as a new voter, it is bound by the open votes of its voters
-		if o.place != p.id && m.primariesVote() {
+		if o.place != p.id && m.doc.primariesVote() {
 			m.inheritVote(o)
 		}
 	}
@@ -453,7 +453,7 @@ func (m *Machine) takeOver(p *node, epoch uint64, forced bool) {
 	}
 	m.endRefusal()
 	m.succeedInVotes(p, epoch)
-	if m.primariesVote() { // it inherits the old primary's vote
+	if m.doc.primariesVote() { // it inherits the old primary's vote
 		m.ballots.honorUntil = max(m.ballots.honorUntil, m.now+outlast(max(m.cfg.lease(), p.promise)))
 	}
 	m.begin(epoch)

@@ -70,12 +70,12 @@ func (m *Machine) observeMajority() {
 		if more := len(missing) - len(names); more > 0 {
 			names = append(names, fmt.Sprintf("%d more", more))
 		}
-		m.emit(overview.EventFailure, m.self, e.noMajority, timeline.Observed, m.eventName(me)+" cannot reach a majority of the "+m.votersNoun()+".",
+		m.emit(overview.EventFailure, m.self, e.noMajority, timeline.Observed, m.eventName(me)+" cannot reach a majority of the "+m.doc.votersNoun()+".",
 			fmt.Sprintf("%s did not reply for the node timeout of %d ms.", joinWords(names), m.cfg.NodeTimeout.Milliseconds()))
 	case !lost && e.noMajority != "":
 		reachable, voters := m.countVoters((*node).reachable)
 		m.emit(overview.EventRecovery, m.self, eventID("recovery %s", e.noMajority), timeline.Observed,
-			m.eventName(me)+" reaches a majority of the "+m.votersNoun()+" again.", fmt.Sprintf("%d of %d %s are reachable.", reachable, voters, m.votersNoun()))
+			m.eventName(me)+" reaches a majority of the "+m.doc.votersNoun()+" again.", fmt.Sprintf("%d of %d %s are reachable.", reachable, voters, m.doc.votersNoun()))
 		e.noMajority = ""
 	}
 }

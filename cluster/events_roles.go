@@ -86,7 +86,7 @@ func (m *Machine) emitHindrance(p *node, why string) {
 		return
 	}
 	if m.events.hindrance = why; why == noMajorityYet {
-		why = "It cannot reach a majority of the " + m.votersNoun() + "."
+		why = "It cannot reach a majority of the " + m.doc.votersNoun() + "."
 	}
 	m.emit(overview.EventElection, m.self, m.nextEventID(m.self, "hindrance"), timeline.Acted,
 		fmt.Sprintf("Replica %s cannot be elected to replace %s.", m.eventName(m.self.id), m.eventName(p.id)), why)
@@ -94,7 +94,7 @@ func (m *Machine) emitHindrance(p *node, why string) {
 
 // emitFailoverTimeout reports that this replica gives up a requested failover.
 func (m *Machine) emitFailoverTimeout() {
-	cause := "A majority of the " + m.votersNoun() + " did not vote for it in time."
+	cause := "A majority of the " + m.doc.votersNoun() + " did not vote for it in time."
 	if h := &m.failover.manual; h.stage == manualWaiting && h.paused {
 		cause = "It did not catch up with its primary in time."
 	} else if h.stage == manualWaiting {

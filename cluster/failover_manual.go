@@ -226,7 +226,7 @@ func (m *Machine) askPause(p *node) {
 // is one that can. Right after a promotion, that includes a node that is about to replicate this one.
 func (m *Machine) HandOver(now time.Duration) bool {
 	m.at(now)
-	if !m.self.owner() || m.size < 2 && m.primariesVote() {
+	if !m.self.owner() || m.size < 2 && m.doc.primariesVote() {
 		return false
 	}
 	best, _ := m.nextPrimary()

@@ -43,7 +43,7 @@ func (m *Machine) watches(n *node) bool {
 
 // inRotation reports whether this node leaves it to the others to watch another one.
 func (m *Machine) inRotation(n *node) bool {
-	leftToVoters := (!m.primariesVote() || large(m.order) && m.assigned == 0) && !m.votes(m.self) && !m.watches(n)
+	leftToVoters := (!m.doc.primariesVote() || large(m.order) && m.assigned == 0) && !m.votes(m.self) && !m.watches(n)
 	relaxed := m.timers.relaxation.on && n.rec.Shard != m.self.rec.Shard
 	return (leftToVoters || relaxed) && n.reachable() && len(n.reports) == 0 &&
 		!m.hasOpenVote(n) && (n.primary() || n.pulse.offset.Load() != 0)
@@ -61,7 +61,7 @@ func endIdleRotation(nodes []*node, now time.Duration) {
 
 // asksForLease reports whether this node needs the other's answers for a lease, or will with its first slot.
 func (m *Machine) asksForLease(n *node) bool {
-	return m.self.primary() && (n.primary() && m.primariesVote() || m.doc.votes(n.id))
+	return m.self.primary() && (n.primary() && m.doc.primariesVote() || m.doc.votes(n.id))
 }
 
 func (m *Machine) pingInterval(n *node) time.Duration {
@@ -228,7 +228,7 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 	if n.badClaim {
 		m.sendWinners(n)
 	}
-	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.migration.abstains(n) || m.self.rec.abstains || m.barred(n) || !m.sameVoters(its) {
+	if n.badClaim || m.contested(n.id) || m.silent(n) || m.promised(n) || m.migration.abstains(n) || m.self.rec.abstains || m.doc.barred(n) || !m.sameVoters(its) {
 		return false
 	}
 	if n.owner() && m.refused(n) {

@@ -103,7 +103,7 @@ const (
 )
 
 func (is *inSyncSet) waitsForVoters() string {
-	return "a majority of the " + is.votersNoun() + " to confirm the in-sync set"
+	return "a majority of the " + is.doc.votersNoun() + " to confirm the in-sync set"
 }
 
 // reviseSet proposes the next version of the set if one is due. It returns what the shard waits for, if anything.
@@ -224,7 +224,7 @@ func (is *inSyncSet) reviseJoining() {
 		if n == nil || is.doc.remote(n, is.self) {
 			return false
 		}
-		return n.rec.Primary == is.self.id && !n.rec.sync.leaving && !is.barred(n) && is.progressOf(n.incarnation()).Online && !is.unresponsive(n.incarnation())
+		return n.rec.Primary == is.self.id && !n.rec.sync.leaving && !is.doc.barred(n) && is.progressOf(n.incarnation()).Online && !is.unresponsive(n.incarnation())
 	}
 	is.joining = slices.DeleteFunc(is.joining, func(i incarnation) bool {
 		is.delayRejoin(i)

@@ -36,7 +36,7 @@ func (m *Machine) deleteLost() {
 	}
 	if l.slots.Empty() {
 		l.slots, l.seq, l.next = l.next, m.own.seq, slots.Set{}
-		if m.piloted() { // the next step waits for the deletion
+		if m.doc.piloted() { // the next step waits for the deletion
 			m.dirty.tellPrimaries = true
 			m.sync.probeSoon()
 		}
@@ -72,7 +72,7 @@ func (m *Machine) Deleted(now time.Duration, set *slots.Set) {
 	}
 	m.doomed.Subtract(&gone)
 	m.files.directory.oldKeys = m.files.directory.oldKeys && !m.doomed.Empty()
-	m.dirty.record, m.dirty.view, m.dirty.tellPrimaries = true, true, m.dirty.tellPrimaries || m.piloted()
+	m.dirty.record, m.dirty.view, m.dirty.tellPrimaries = true, true, m.dirty.tellPrimaries || m.doc.piloted()
 	m.save(false)
 }
 

@@ -73,7 +73,7 @@ func New(cfg Config, saved *Saved, now time.Duration, seed uint64) *Machine {
 	m := &Machine{
 		core: core{
 			cfg: cfg, rand: rand.New(rand.NewPCG(seed, 0x636c7573746572)), now: now, confirm: now, counters: new(counters),
-			nodes: make(map[string]*node), members: make(map[string]Membership), ends: make(map[string]linkEnds),
+			nodes: make(map[string]*node), members: make(map[string]Membership), ends: make(links),
 			importing: make(map[slots.Slot]*node), migrating: make(map[slots.Slot]*node),
 		},
 		came:   make(map[slots.Slot]arrival),
@@ -185,6 +185,7 @@ func (m *Machine) Tick(now time.Duration) {
 		m.finishInheritedImports()
 		m.pruneReleasedImports()
 		m.sendAssignments()
+		probeLost(m.order, m.self, m.rand, &m.out)
 		m.tickReplicaMigration()
 	} else if m.timers.leaving != 0 { // the replica that stays may have answered, and that answer ages quickly
 		m.tickReplicaMigration()
@@ -288,6 +289,7 @@ func (m *Machine) writeRecord() {
 	r := &m.self.rec
 	r.Version = Version{m.own.boot, m.own.seq}
 	r.Cluster = m.cluster
+	r.listAddresses(m.cfg.AnnounceIP, "")
 	r.directory.saves = m.nextCount()
 	r.Claims = slots.Set{}
 	if m.self.primary() {

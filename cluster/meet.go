@@ -45,7 +45,8 @@ const meetPause = 100 * time.Millisecond
 type linkEnds struct {
 	up            bool
 	local, remote string
-	boot          Boot // of the peer
+	boot          Boot   // of the peer
+	route         *route // nil unless up
 }
 
 // Meet starts a handshake with the node that listens on ip. busPort 0: port + 10000.
@@ -136,14 +137,16 @@ func (m *Machine) MeetFailed(now time.Duration, token uint64, err error) {
 	}
 }
 
+// tickMeets repeats the dials that find nodes: for handshakes, and for probes.
 func (m *Machine) tickMeets() {
+	m.ends.probe(m.order, m.now, &m.out)
 	for _, h := range m.sortedMeets() {
 		if m.saving.before != nil { // the dial may be waiting in the Backlog
 			h.delayed = true
 		}
 		switch {
 		case m.now-h.started > h.timeout(&m.cfg):
-			m.logf(m.meetLevel(h), "CLUSTER MEET %s port %d: handshake timed out", h.addr.Host, h.port)
+			m.logf(h.logLevel(&m.cfg), "CLUSTER MEET %s port %d: handshake timed out", h.addr.Host, h.port)
 			m.endMeet(h)
 		case h.dialing || m.now < h.next:
 		case h.peer != "" && m.ends[h.peer].up:
@@ -154,9 +157,9 @@ func (m *Machine) tickMeets() {
 	}
 }
 
-// meetLevel keeps the autopilot's joins, which repeat for every address of the seeds, out of the normal log.
-func (m *Machine) meetLevel(h *meet) LogLevel {
-	if h.joins && m.cfg.Autopilot.Mode != AutopilotOff {
+// logLevel keeps the autopilot's joins, which repeat for every address of the seeds, out of the normal log.
+func (h *meet) logLevel(cfg *Config) LogLevel {
+	if h.joins && cfg.Autopilot.Mode != AutopilotOff {
 		return LogVerbose
 	}
 	return LogNotice
@@ -307,7 +310,7 @@ func (m *Machine) acknowledged(h *meet, from string, member, raised bool) {
 	}
 	m.endMeet(h)
 	m.pilot.seedAnswered(h, from)
-	m.logf(m.meetLevel(h), "CLUSTER MEET: node %s has joined", from)
+	m.logf(h.logLevel(&m.cfg), "CLUSTER MEET: node %s has joined", from)
 	m.sendSummary(from, false)
 }
 
@@ -329,7 +332,7 @@ func (m *Machine) sortedMeets() []*meet { return sortedValues(m.meets) }
 // side; local and remote are the IP addresses of its ends, "" if unknown.
 func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote string) {
 	m.at(now)
-	m.ends[id] = linkEnds{true, local, remote, boot}
+	m.ends[id] = linkEnds{true, local, remote, boot, new(route)}
 	n := m.nodes[id]
 	if n == nil || n == m.self {
 		return
@@ -339,6 +342,7 @@ func (m *Machine) LinkUp(now time.Duration, id string, boot Boot, local, remote 
 	m.dirty.view = m.dirty.view || m.doc.usesRegions(m.order) // CLUSTER REGION takes the links from the view
 	n.pulse.displaced.Store(false)
 	m.learnAddress(local, false)
+	m.ends[id].locate(&n.rec, m.now, &m.out)
 	m.showOwnRecord(n)
 	if m.doc.regions.Promotion != 0 { // the old region may have forgotten this node, see membershipLead
 		m.sendRecords(id, []string{m.self.id})

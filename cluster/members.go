@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -144,8 +143,8 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 	if rec.Recalled && rec.region == (region.Record{}) { // nor does it have regions
 		n.rec.region = old.region
 	}
-	if n.rec.Host == "" { // it does not know where it is; we do
-		n.rec.Host = cmp.Or(m.ends[n.id].remote, old.Host)
+	if link := m.ends[n.id]; link.keepHost(&n.rec, &old) {
+		link.locate(&n.rec, m.now, &m.out)
 	}
 	m.recordChanged(n, &old)
 	return raw != nil // a filtered record is not passed on

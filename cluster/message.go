@@ -37,6 +37,7 @@ const (
 	kindOrigin                         // see copies.go
 	kindRegion                         // see regions_wire.go
 	kindLate                           // nodes whose answers are overdue, see heartbeat_relax.go
+	kindAddress                        // where the sender reaches the receiver, see locate.go
 	kinds
 )
 
@@ -47,7 +48,7 @@ var kindNames = [kinds]string{
 	kindAsk: "auth-req", kindVote: "auth-ack", kindManualFailover: "mfstart", kindMove: "slotmove",
 	kindOpenSlots: "openslots", kindOpenSlotsAck: "openslots-ack", kindAssigned: "assigned",
 	kindDocument: "document", kindRaft: "raft", kindVoters: "voters", kindAutopilot: "autopilot", kindShared: "shared",
-	kindRollback: "rollback", kindOrigin: "origin", kindRegion: "region", kindLate: "late",
+	kindRollback: "rollback", kindOrigin: "origin", kindRegion: "region", kindLate: "late", kindAddress: "address",
 }
 
 // knowledge is hashes of what a node knows. See Machine.sameVoters.

@@ -223,7 +223,7 @@ func (mg *migrator) incomingSlots() slots.Set {
 func (mg *migrator) abstains(n *node) bool {
 	joins := mg.incoming.seq != 0 && !slices.Contains(mg.incoming.voters, mg.self.id)
 	leaves := mg.outgoing.given() && mg.outgoing.slots.Len() >= mg.self.owned && n.id != mg.outgoing.to
-	return (joins || leaves) && mg.primariesVote() && slices.ContainsFunc(mg.order, func(o *node) bool { return o.primary() && o.rec.sync.on() })
+	return (joins || leaves) && mg.doc.primariesVote() && slices.ContainsFunc(mg.order, func(o *node) bool { return o.primary() && o.rec.sync.on() })
 }
 
 // appendConf appends what moves of slots mean after a restart.

@@ -44,7 +44,7 @@ func (mg *migrator) canGive(to string, set *slots.Set) error {
 		return errRolledBack
 	case !mg.self.primary():
 		return errMoveReplica
-	case n == nil || mg.barred(n):
+	case n == nil || mg.doc.barred(n):
 		return errMoveUnknown
 	case n == mg.self:
 		return errMoveSelf

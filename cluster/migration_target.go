@@ -155,7 +155,7 @@ func (mg *migrator) tickIncoming() {
 	case !t.back && !t.asked && mg.now-t.began >= mg.cfg.movePatience():
 		mg.abortIncoming("timed out waiting for a standby to receive the keys")
 	case !t.back && mg.now-t.began >= mg.cfg.movePatience():
-		mg.abortIncoming("timed out waiting for confirmation from a majority of the " + mg.votersNoun())
+		mg.abortIncoming("timed out waiting for confirmation from a majority of the " + mg.doc.votersNoun())
 	case t.seq == 0 && mg.now >= t.again:
 		mg.askForSlots()
 	}
@@ -205,7 +205,7 @@ func (mg *migrator) makeProvisionalClaim(over, epoch uint64) {
 	mg.dirty.record, mg.dirty.claims, mg.dirty.view, mg.dirty.state, mg.dirty.tellAll = true, true, true, true, true
 	mg.save(true)
 	for _, n := range mg.order {
-		if n != mg.self && (mg.votes(n) || mg.primariesVote() && slices.Contains(t.voters, n.id)) { // the source may have no slots left
+		if n != mg.self && (mg.votes(n) || mg.doc.primariesVote() && slices.Contains(t.voters, n.id)) { // the source may have no slots left
 			mg.host.ping(n)
 		}
 	}
@@ -218,7 +218,7 @@ func (mg *migrator) noteClaimAnswer(n *node, sent time.Duration) {
 	switch {
 	case t.from != "" && t.seq == 0 && !t.asked && n.rec.Primary == mg.self.id:
 		mg.askForSlots()
-	case t.seq == 0 || !mg.primariesVote() && !mg.votes(n):
+	case t.seq == 0 || !mg.doc.primariesVote() && !mg.votes(n):
 	case !t.knownTo(n) && sent <= t.at:
 		mg.host.ping(n)
 	case mg.settled():
@@ -243,7 +243,7 @@ func (mg *migrator) settled() bool {
 		}
 	}
 	late := !mg.incoming.back && mg.now-mg.incoming.began >= mg.cfg.movePatience()
-	return !late && (!mg.primariesVote() || know > len(mg.incoming.voters)/2) && mg.listsAgree(knows)
+	return !late && (!mg.doc.primariesVote() || know > len(mg.incoming.voters)/2) && mg.listsAgree(knows)
 }
 
 // finishIncoming makes the provisional claim final.

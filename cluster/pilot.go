@@ -226,7 +226,7 @@ func (ap *pilot) setOf(n *node) *syncRecord {
 // unwantedVoters are the nodes that get a vote only if there is no other.
 func (ap *pilot) unwantedVoters() []string {
 	ids := slices.Clone(ap.doc.excluded)
-	if !ap.piloted() {
+	if !ap.doc.piloted() {
 		return ids
 	}
 	for _, n := range ap.order {
@@ -244,3 +244,15 @@ func (ap *pilot) restore() {
 }
 
 func (ap *pilot) reset() { ap.pilotState = pilotState{usage: ap.usage} }
+
+// piloted reports whether the autopilot places the replicas, in place of replica migration.
+func (d *document) piloted() bool {
+	p := &d.pilot
+	return p.on && p.paused == "" && !p.observing
+}
+
+// barred reports whether a node is about to be forgotten. It gets no vote, lease, slots or place in an in-sync set.
+func (d *document) barred(n *node) bool {
+	p := &d.pilot
+	return p.step.Kind == autopilot.Forget && p.step.Node == n.id && !p.observing
+}

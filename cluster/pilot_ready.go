@@ -39,7 +39,7 @@ func (ap *pilot) whySpareNotReady() string {
 	if !slices.ContainsFunc(ap.order, agrees) {
 		return "it is still joining the cluster"
 	}
-	if !ap.piloted() || ap.doc.retires(ap.self) {
+	if !ap.doc.piloted() || ap.doc.retires(ap.self) {
 		return ""
 	}
 	copies := map[string]int{}

@@ -27,7 +27,7 @@ const (
 
 // recoversVoters reports whether a majority of the voters is unreachable, and the configuration allows giving it up.
 func (ap *pilot) recoversVoters() bool {
-	if !ap.cfg.Autopilot.AcceptDataLoss || !ap.piloted() || ap.listsAgree((*node).reachable) || ap.members[ap.self.id].Forgotten {
+	if !ap.cfg.Autopilot.AcceptDataLoss || !ap.doc.piloted() || ap.listsAgree((*node).reachable) || ap.members[ap.self.id].Forgotten {
 		return false
 	}
 	needsOperator := func(n *node) bool { return n.rec.sync.on() || n.rolledBack() }

@@ -12,8 +12,8 @@ const waitsForReadmission = "a restart of this node or CLUSTER MEET, as an opera
 func (ap *pilot) noteForgotten() {
 	inTouch := func(n *node) bool { return n == ap.self || n.answered != 0 && ap.now-n.answered < ap.cfg.NodeTimeout }
 	// In a cache, the other side of a partition may have given up this node together with the voters.
-	givenUp := ap.cfg.Autopilot.AcceptDataLoss && ap.piloted() && slices.ContainsFunc(ap.order, func(n *node) bool { return !n.reachable() })
-	if ap.cfg.Autopilot.Mode != AutopilotOff && ap.doc.active() && !ap.barred(ap.self) && !givenUp && ap.listsAgree(inTouch) {
+	givenUp := ap.cfg.Autopilot.AcceptDataLoss && ap.doc.piloted() && slices.ContainsFunc(ap.order, func(n *node) bool { return !n.reachable() })
+	if ap.cfg.Autopilot.Mode != AutopilotOff && ap.doc.active() && !ap.doc.barred(ap.self) && !givenUp && ap.listsAgree(inTouch) {
 		ap.dismissed = true
 	}
 	ap.dirty.view = true

@@ -160,7 +160,7 @@ func (ap *pilot) importAbandoned() bool {
 // revives reports whether this replica may stand for election without data.
 func (ap *pilot) revives(p *node) bool {
 	step := &ap.doc.pilot.step
-	return step.Kind == autopilot.Revive && step.Node == ap.self.id && step.Target == p.id && ap.piloted() && ap.cfg.Autopilot.AcceptDataLoss && ap.mayAct() && !stepYields(step, ap.regionState())
+	return step.Kind == autopilot.Revive && step.Node == ap.self.id && step.Target == p.id && ap.doc.piloted() && ap.cfg.Autopilot.AcceptDataLoss && ap.mayAct() && !stepYields(step, ap.regionState())
 }
 
 // dispensable reports whether this node knows of nothing that depends on another.

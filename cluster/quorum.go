@@ -9,12 +9,12 @@ import (
 // are: the primaries with slots, a fixed list, or two such groups during a change, each of which needs a majority.
 
 // primariesVote reports whether a majority of the primaries with slots is needed.
-func (c *core) primariesVote() bool {
-	return c.doc.phase != phaseOn && c.doc.phase != phaseChanging
+func (d *document) primariesVote() bool {
+	return d.phase != phaseOn && d.phase != phaseChanging
 }
 
 // votes reports whether a node counts for a majority.
-func (c *core) votes(n *node) bool { return c.primariesVote() && n.owner() || c.doc.votes(n.id) }
+func (c *core) votes(n *node) bool { return c.doc.primariesVote() && n.owner() || c.doc.votes(n.id) }
 
 // noVoters reports whether the cluster has no voters, because no slot is assigned yet.
 func (c *core) noVoters() bool { return c.size == 0 && !c.doc.active() }
@@ -34,7 +34,7 @@ func (c *core) quorate(agrees func(*node) bool, displaced []string) bool {
 }
 
 func (c *core) primariesAgree(agrees func(*node) bool, displaced []string, need int) bool {
-	if !c.primariesVote() || c.size == 0 && c.doc.active() {
+	if !c.doc.primariesVote() || c.size == 0 && c.doc.active() {
 		return true
 	}
 	for _, n := range c.order {
@@ -70,7 +70,7 @@ func (m *Machine) majorityUntil(promised func(*node) time.Duration) time.Duratio
 			end = min(end, m.lease.scratch[len(m.lease.scratch)-need])
 		}
 	}
-	if m.primariesVote() {
+	if m.doc.primariesVote() {
 		displaced := m.displaced()
 		m.lease.scratch = m.lease.scratch[:0]
 		for _, n := range m.order {
@@ -107,8 +107,8 @@ func (c *core) countVoters(agrees func(*node) bool) (count, all int) {
 }
 
 // votersNoun is what messages call the voters.
-func (c *core) votersNoun() string {
-	if c.doc.active() {
+func (d *document) votersNoun() string {
+	if d.active() {
 		return "voters"
 	}
 	return "primaries"

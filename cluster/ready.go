@@ -38,6 +38,9 @@ type Ready struct {
 	// Meet lists addresses of unknown nodes. Dial each once, and pass its token to MeetLink or MeetFailed. The machine
 	// requests retries itself.
 	Meet []MeetDial
+	// Probe lists addresses at which a member may be. Check who is there, without making a link, and call
+	// Machine.Answered if it is the member. Dial the member there if it has no link. A probe may be dropped.
+	Probe []Peer
 	// Renamed means that the node has a new ID (RESET HARD) or incarnation (RESET SOFT). Replace the links and the
 	// memberlist instance, and drop their queued messages, which could merge the node's old and new clusters.
 	Renamed bool
@@ -60,7 +63,7 @@ type Ready struct {
 // Empty reports whether there is nothing to do.
 func (r *Ready) Empty() bool {
 	return r.Save == nil && r.View == nil && len(r.Send) == 0 && len(r.Broadcast) == 0 && !r.PeersChanged &&
-		len(r.Meet) == 0 && !r.Renamed && r.Lost == nil && !r.Emptied && len(r.Log) == 0 &&
+		len(r.Meet) == 0 && len(r.Probe) == 0 && !r.Renamed && r.Lost == nil && !r.Emptied && len(r.Log) == 0 &&
 		r.Pause == nil && !r.Resume && r.Await == nil && len(r.Events) == 0
 }
 
@@ -75,7 +78,8 @@ func (r *Ready) DropBinding() {
 				s.Body[heartbeatFlagsAt] &^= heartbeatSaved
 			}
 			return false
-		case kindPing, kindOrigin, kindSync, kindWant, kindReports, kindLate, kindFail, kindManualFailover, kindShared:
+		case kindPing, kindOrigin, kindSync, kindWant, kindReports, kindLate, kindFail, kindManualFailover, kindShared,
+			kindAddress:
 			return false
 		}
 		return !measuresLag(s.Body)

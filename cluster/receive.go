@@ -76,6 +76,12 @@ func (m *Machine) stepMember(n *node, k kind, body []byte) error {
 			m.stepLate(ids)
 		}
 		return err
+	case kindAddress:
+		host, err := parseReport(body)
+		if err == nil {
+			m.stepAddress(n, host)
+		}
+		return err
 	case kindFail:
 		f, err := parseFailure(body)
 		if err == nil {

@@ -11,7 +11,7 @@ import (
 	"clusternode/slots"
 )
 
-// Record is what a node says about itself. Only its owner changes it.
+// Record is what a node says about itself. Only its owner changes it, except for Host: see locate.go.
 type Record struct {
 	ID      string
 	Version Version
@@ -42,6 +42,8 @@ type Record struct {
 	proof commit.Proof // see insync_proof.go; it is not saved
 	loads Position     // Data.File of a replica that is loading; it is not saved
 
+	clients   ClientEndpoints
+	addresses addressList // see locate.go; it is not saved
 	lineage   lineageRecord
 	directory directoryRecord
 
@@ -140,6 +142,8 @@ const (
 	tagLoads // history 4, offset uvarint
 	tagMachine
 	tagLineage
+	tagAddresses
+	tagClients
 )
 
 // Append encodes the record:
@@ -242,6 +246,8 @@ func (r *Record) Append(b []byte) []byte {
 		field(tagLoads, binary.AppendUvarint(history, uint64(r.loads.Offset)))
 	}
 	field(tagLineage, r.lineage.encode())
+	field(tagAddresses, []byte(r.addresses))
+	field(tagClients, r.clients.encode())
 	return b
 }
 
@@ -418,6 +424,11 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		var ok bool
 		r.lineage, ok = parseLineage(value)
 		return ok
+	case tagClients:
+		r.clients = f.clientEndpoints()
+	case tagAddresses:
+		r.addresses = addressList(value)
+		return r.addresses.valid()
 	case tagWitness:
 		r.witness = f.byte() != 0
 	case tagShares:

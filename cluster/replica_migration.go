@@ -55,7 +55,7 @@ func (m *Machine) tickReplicaMigration() {
 		orphans[n.id] = m.now - n.orphaned
 	}
 	replica, to := "", ""
-	if len(orphans) > 0 && m.cfg.Migration != nil && m.cfg.AllowReplicaMigration && !m.piloted() {
+	if len(orphans) > 0 && m.cfg.Migration != nil && m.cfg.AllowReplicaMigration && !m.doc.piloted() {
 		replica, to = m.cfg.nextReplicaMigration(m.order, replicas, orphans)
 	}
 	switch {

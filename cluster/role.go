@@ -33,7 +33,7 @@ func (m *Machine) lost(mine, taker *node, taken, kept *slots.Set) {
 // followsTaker reports whether a node follows the one that got its shard's last slots. The autopilot has its own plans
 // for a drained shard.
 func (m *Machine) followsTaker(mine, taker *node) bool {
-	if m.piloted() {
+	if m.doc.piloted() {
 		return taker.rec.Shard == mine.rec.Shard
 	}
 	return m.cfg.AllowReplicaMigration

@@ -27,7 +27,7 @@ func (m *Machine) updateState() {
 			return
 		}
 		m.confirm = m.now
-		m.setState(false, "a majority of the "+m.votersNoun()+" cannot be reached")
+		m.setState(false, "a majority of the "+m.doc.votersNoun()+" cannot be reached")
 		return
 	}
 	forming := m.assigned == 0 || m.doc.pilot.on && !m.doc.pilot.formed
@@ -48,7 +48,7 @@ func (m *Machine) updateState() {
 		return
 	}
 	if !m.leased() && !m.inGrace(m.lease.graceAt(m.now, &m.cfg, m.status.ok)) {
-		m.setState(false, "a majority of the "+m.votersNoun()+" has not answered in time")
+		m.setState(false, "a majority of the "+m.doc.votersNoun()+" has not answered in time")
 		return
 	}
 	if m.sharing.awaitsShared() {

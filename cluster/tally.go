@@ -60,7 +60,7 @@ func (m *Machine) defeated(p *node) bool {
 		}
 		return answered && !granted
 	}
-	if m.primariesVote() && m.size > 0 && m.primariesAgree(refused, []string{m.self.id}, m.size-m.quorum()+1) {
+	if m.doc.primariesVote() && m.size > 0 && m.primariesAgree(refused, []string{m.self.id}, m.size-m.quorum()+1) {
 		return true
 	}
 	return !m.listsAgree(func(n *node) bool { return e.votes[n.id] || !refused(n) && n.reachable() })

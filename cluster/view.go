@@ -71,9 +71,11 @@ type nodeProfile struct {
 	hostname, humanName    string
 	zone                   string
 	outer                  [MaxListeners]slots.Endpoint
+	clients                ClientEndpoints
 	shard                  string
 	primary                string // id, "" of primaries
 	noFailover, diverged   bool
+	learned                bool // host is not configured
 	recalled               bool // see Record.Recalled
 	boot                   Boot
 	capabilities           Capabilities
@@ -89,7 +91,8 @@ func (n *node) view(standby bool) viewNode {
 	profile := nodeProfile{
 		id: n.id, host: r.announcedHost(), port: r.Port, tlsPort: r.TLSPort, busPort: r.BusPort,
 		hostname: r.Hostname, humanName: r.HumanName, outer: r.Outer, shard: r.Shard, primary: r.Primary, boot: r.Version.Boot,
-		noFailover: r.NoFailover || !n.primary() && standby, pulse: n.pulse, lineage: r.lineage,
+		noFailover: r.NoFailover || !n.primary() && standby, pulse: n.pulse, lineage: r.lineage, clients: r.clients,
+		learned:  r.addresses != "",
 		recalled: r.Recalled || n.raw == nil, capabilities: r.Capabilities, extraDatabases: r.ExtraDatabases, pinning: r.pinning.from, zone: r.Zone, diverged: r.Diverged,
 	}
 	if n.profile == nil || *n.profile != profile {
@@ -147,7 +150,8 @@ func (m *Machine) view() *View {
 		if n == m.self {
 			v.self = i
 		}
-		added := b.AddNode(n.id, slots.Endpoint{Host: v.nodes[i].endpointHost(v.preferred), Port: or(r.Port, r.TLSPort)}, v.nodes[i].outer[:]...)
+		endpoint := slots.Endpoint{Host: v.nodes[i].endpointHost(v.preferred), Port: or(r.Port, r.TLSPort)}
+		added := b.AddNode(n.id, endpoint, v.outerEndpoints(&v.nodes[i])...)
 		b.SetTLSPort(added, r.TLSPort)
 	}
 	m.viewRoles(v, b)
@@ -197,28 +201,6 @@ func (m *Machine) viewSlots(v *View, b *slots.Builder) {
 		b.SetImporting(s, importing[s].index())
 		v.importing = append(v.importing, move{s, importing[s].id})
 	}
-}
-
-// Entrance is how a client has reached a node. Answers name the endpoints that it
-// reaches the other nodes by in the same way.
-type Entrance struct {
-	TLS      bool
-	Listener int // 0: port; n: the n-th cluster-listener
-}
-
-// at is the node as clients of the entrance see it, and which of its endpoints they prefer.
-func (v *View) at(n *viewNode, by Entrance) (*viewNode, EndpointType) {
-	if by.Listener == 0 || n.outer[by.Listener-1].Port == 0 {
-		return n, v.preferred
-	}
-	seen := *n
-	seen.nodeProfile = new(*n.nodeProfile)
-	e := n.outer[by.Listener-1]
-	seen.host, seen.port, seen.tlsPort, seen.hostname = e.Host, e.Port, 0, ""
-	if by.TLS {
-		seen.port, seen.tlsPort = 0, e.Port
-	}
-	return &seen, EndpointIP
 }
 
 // endpointHost is the preferred endpoint of the node as redirects print it.

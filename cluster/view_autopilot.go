@@ -56,7 +56,7 @@ func (ap *pilot) view() Autopilot {
 		Goal: p.goal, Step: p.step, StepText: ap.describeStep(&p.step), Serial: p.serial, WaitsFor: ap.waitsFor, Paused: p.paused,
 		NotReady: ap.whyNotReady(), Forgotten: ap.members[ap.self.id].Forgotten, Dismissed: ap.dismissed,
 		EvictsForStep:  ap.self.rec.pilot.cache && p.step.Kind == autopilot.Migrate && p.step.Target == ap.self.id && !p.observing,
-		RecoversVoters: ap.recovering(), Acts: ap.piloted(), former: p.former,
+		RecoversVoters: ap.recovering(), Acts: ap.doc.piloted(), former: p.former,
 	}
 	ap.notReady = a.NotReady
 	if p.formed && !p.settled && !p.observing && (p.filling || ap.size != p.goal.Shards) {

@@ -42,7 +42,7 @@ func (fv *fixedVoters) view() Voters {
 	}
 	var primaries []string
 	for _, n := range fv.order {
-		if n.owner() && fv.primariesVote() {
+		if n.owner() && fv.doc.primariesVote() {
 			primaries = append(primaries, n.id)
 		}
 		if !n.canVote() && fv.votes(n) {
@@ -135,7 +135,7 @@ func (fv *fixedVoters) emitVoters(old *document) {
 			fmt.Sprintf("The cluster keeps %d fixed voters.", fv.doc.seats(d.wanted, fv.order))
 		if d.regions.Promotion != old.regions.Promotion {
 			cause = "The promotion of region " + d.regions.Promoted + " gave up the previous voters."
-		} else if d.round == 1 && fv.piloted() { // FORCE would have paused the autopilot
+		} else if d.round == 1 && fv.doc.piloted() { // FORCE would have paused the autopilot
 			cause = "A majority of the previous voters lost its state."
 		} else if d.round == 1 {
 			cause = "CLUSTER VOTERS FORCE gave up the previous voters."

@@ -142,7 +142,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 	case !m.sameVoters(a.knowledge):
 		m.compareVersions(from)
 		return "it has a different view of the voting masters", false
-	case m.barred(from):
+	case m.doc.barred(from):
 		return "it is being forgotten", false
 	case m.doc.superseded(p):
 		return "the promotion of a region has not reached its shard", false

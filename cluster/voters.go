@@ -163,7 +163,7 @@ func (fv *fixedVoters) logVoters(old *document) {
 	switch {
 	case d.regions.Promotion != old.regions.Promotion && old.active():
 		fv.logf(LogWarning, "The promotion of region %s has replaced the voters with %s", d.regions.Promoted, list)
-	case d.gen != old.gen && old.active() && fv.piloted():
+	case d.gen != old.gen && old.active() && fv.doc.piloted():
 		fv.logf(LogWarning, "The lost voters have been replaced with %s", list)
 	case d.gen != old.gen && old.active() && d.active():
 		fv.logf(LogWarning, "CLUSTER VOTERS FORCE has replaced the voters with %s", list)

@@ -75,6 +75,8 @@ func TestGoldenRecords(t *testing.T) {
 	check("region", Record{region: goldenRegionRecord})
 	check("proof", Record{proof: commit.Proof("").With(goldenA + ".1.2").With(goldenA + ".2.3")})
 	check("loads", Record{loads: Position{0x01020304, 300}})
+	check("addresses", Record{Host: "192.0.2.1", addresses: "192.0.2.1,2001:db8::1"})
+	check("clients", Record{clients: ClientEndpoints{"192.0.2.1", "2001:db8::1", 300, 301}})
 	check("machine", Record{machine: "worker-1"})
 	check("autopilot", Record{pilot: pilotRecord{AutopilotConfig{AutopilotJoin, 300, 2, 1, true, false, ""}, true,
 		false, true, false, false}})
@@ -160,6 +162,7 @@ func TestGoldenMessages(t *testing.T) {
 	ids := []string{goldenA, goldenB}
 	checkMessage(g, "want", appendIDs(nil, kindWant, ids), ids, parseIDs)
 	checkMessage(g, "report", appendIDs(nil, kindReports, ids), ids, parseIDs)
+	checkMessage(g, "address", appendReport("192.0.2.1"), "192.0.2.1", parseReport)
 	checkMessage(g, "late", appendIDs(nil, kindLate, ids), ids, parseIDs)
 	f := failure{id: goldenA, boot: goldenVersion.Boot}
 	checkMessage(g, "fail", f.append(nil), f, parseFailure)

@@ -80,6 +80,8 @@ const (
 	ClientMirrors
 	// ClientTenant: a proxied connection is logged in as a tenant. Its DB is always one of that tenant's.
 	ClientTenant
+	// ClientIPv6: the connection uses IPv6.
+	ClientIPv6
 	// clientMigratedSlot: its last CLUSTER SETSLOT was an atomic migration, see clusterGetKeys.
 	clientMigratedSlot
 )

@@ -72,6 +72,8 @@ var ClusterSpecs = []*Spec{
 		{Name: "myid", Arity: 2, Flags: clusterRead, Handler: inCluster(func(c *Ctx) { c.W.BulkString(c.Env.Cluster.View().MyID()) })},
 		{Name: "myshardid", Arity: 2, Flags: clusterRead, Tips: changesWithTime, Handler: inCluster(func(c *Ctx) { c.W.BulkString(c.Env.Cluster.View().MyShardID()) })},
 		{Name: "nodes", Arity: 2, Flags: clusterRead, Tips: changesWithTime, Handler: inCluster(clusterNodes)},
+		{Name: "probe", Arity: 3, Flags: clusterShared, Tips: changesWithTime, Blocks: true,
+			Handler: inCluster(clusterProbe)},
 		{Name: "replicas", Arity: 3, Flags: Admin | Stale, Tips: changesWithTime, Handler: inCluster(clusterReplicas)},
 		{Name: "replicate", Arity: -3, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterReplicate)},
 		{Name: "reset", Arity: -2, Flags: Admin | NoScript | Stale, Blocks: true, Handler: inCluster(clusterReset)},

@@ -13,7 +13,7 @@ func clusterInfo(c *Ctx) {
 
 // entrance is how the client has come: it is told the endpoints that suit it.
 func (c *Ctx) entrance() cluster.Entrance {
-	return cluster.Entrance{TLS: c.C.Has(ClientTLS), Listener: c.C.Listener}
+	return cluster.Entrance{TLS: c.C.Has(ClientTLS), Listener: c.C.Listener, IPv6: c.C.Has(ClientIPv6)}
 }
 
 func clusterNodes(c *Ctx) {
@@ -287,10 +287,37 @@ func clusterHelp(c *Ctx) {
 		"    Return or replace all function libraries of a tenant.",
 		"TENANT (ROTATE <name> [PASSWORD <password>]|RETIRE <name>)",
 		"    Add a password to a tenant, or remove all but its newest one.",
+		"PROBE <node-id>",
+		"    Check that this node can connect to the addresses that another node announces.",
 		"LINKS",
 		"    Return information about all network links between this node and its peers.",
 		"    Output format is an array where each array element is a map containing attributes of a link",
 	})
+}
+
+// prober is a Cluster that can connect to other nodes.
+type prober interface {
+	Probe(id string, secure bool) error
+}
+
+func clusterProbe(c *Ctx) {
+	id := string(c.Args[2])
+	bus, ok := c.Env.Cluster.(prober)
+	switch v := c.Env.Cluster.View(); {
+	case !ok:
+		c.W.Error("ERR This node has no cluster bus")
+	case !v.Knows(id):
+		c.W.Error("ERR Unknown node " + resp.Quoted(c.Args[2]))
+	case id == v.MyID():
+		c.W.Error("ERR A node cannot probe itself: send the command to another node")
+	default:
+		secure := c.Env.Config.Get("tls-replication")[0].Value == "yes"
+		if err := bus.Probe(id, secure); err != nil {
+			c.W.Error(err.Error())
+			return
+		}
+		c.W.OK()
+	}
 }
 
 // writeTextField writes one field of a map reply.

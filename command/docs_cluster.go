@@ -39,6 +39,7 @@ var clusterDocs = map[string]doc{
 	"cluster|migration":             {since: "8.4.0", complexity: "O(N), N the slots", summary: "Starts, cancels or reports atomic slot imports.", args: "subcommand(IMPORT=import{start-slot:int end-slot:int}...|CANCEL=cancel(ID=task-id|ALL)|STATUS=status([ID=task-id]|[ALL]))"},
 	"cluster|myid":                  {since: "3.0.0", summary: "The id of the node."},
 	"cluster|myshardid":             {since: "7.2.0", summary: "The id of the shard of the node."},
+	"cluster|probe":                 {since: "7.2.0", summary: "Tries the addresses of another node.", args: "node-id"},
 	"cluster|nodes":                 {since: "3.0.0", complexity: "O(N), N the nodes", summary: "The known nodes with their roles and slots, one per line."},
 	"cluster|replicas":              {since: "5.0.0", complexity: "O(N), N the replicas", summary: "The replicas of a primary.", args: "node-id"},
 	"cluster|replicate":             {since: "3.0.0", summary: "Makes the node a replica, or an empty primary.", args: "primary(node-id|no-one{NO ONE})"},

@@ -106,6 +106,8 @@ var infoDifferences = map[string]string{
 	"8 cluster|shared":               "only in clusternode",
 	"7 cluster|acceptloss":           "only in clusternode",
 	"8 cluster|acceptloss":           "only in clusternode",
+	"7 cluster|probe":                "only in clusternode",
+	"8 cluster|probe":                "only in clusternode",
 	"7 cluster|acceptrollback":       "only in clusternode",
 	"8 cluster|acceptrollback":       "only in clusternode",
 	"7 cluster|dismiss":              "only in clusternode",

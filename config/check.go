@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"net/netip"
 	"strings"
 
@@ -98,6 +99,17 @@ func hostname(v Value) error {
 		}
 	}
 	return nil
+}
+
+// ipOfVersion accepts an address of IP version 4 or 6, or none.
+func ipOfVersion(version int) func(Value) error {
+	return func(v Value) error {
+		ip, err := netip.ParseAddr(v.str)
+		if v.str != "" && (err != nil || ip.Zone() != "" || ip.Is4() != (version == 4)) {
+			return wording(fmt.Sprintf("Invalid IPv%d address", version))
+		}
+		return nil
+	}
 }
 
 func letterOrDigit(c byte) bool { return c-'0' < 10 || (c|0x20)-'a' < 26 }

@@ -30,7 +30,8 @@ func TestFilesOfNewerServers(t *testing.T) {
 		{line: "repl-rdb-channel no", name: "repl-rdb-channel", value: "no", warning: "has no effect"},
 		{line: "shutdown-on-sigterm", err: "argument(s) must be one of the following: default, save"},
 		{line: "unixsocketgroup wheel", err: "the group of the Unix socket"},
-		{line: "cluster-announce-client-port 1", err: "cluster-listener"},
+		{line: "cluster-announce-client-ipv4 ::1", err: "Invalid IPv4 address"},
+		{line: "cluster-announce-client-ipv6 fe80::1%eth0", err: "Invalid IPv6 address"},
 		{line: "primaryauth secret extra", err: "primaryauth (redacted)"},
 	} {
 		c := New()

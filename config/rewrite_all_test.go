@@ -17,6 +17,8 @@ var others = map[string]string{
 	"array-slice-size":                  "512",
 	"bind":                              "127.0.0.1 -::1",
 	"bind-source-addr":                  "::1",
+	"cluster-announce-client-ipv4":      "192.0.2.1",
+	"cluster-announce-client-ipv6":      "2001:db8::1",
 	"cluster-listener":                  "7001 announce a.example:1 7002 announce [::1]:2",
 	"client-output-buffer-limit":        "normal 1 2 3 slave 4 5 6 pubsub 7 8 9",
 	"cluster-voters":                    "5",

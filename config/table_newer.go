@@ -8,7 +8,6 @@ const (
 	ownIOScheduling = "every I/O thread serves its own connections"
 	ownPrefetching  = "pipelined commands are prefetched in batches of a fixed size"
 	ownMigration    = "atomic slot migration uses its own limits"
-	clientEndpoints = "separate announced client endpoints; use cluster-announce-ip, cluster-announce-port or cluster-listener"
 )
 
 // newerTable holds directives of Redis 8.8 and Valkey 9.1, so that their files load. One whose
@@ -55,10 +54,14 @@ var newerTable = markNewer([]row{
 	integer("commandlog-large-reply-max-len", 128, 0, maxInt64).shared().
 		extension("The number of entries in COMMANDLOG's `large-reply` log, as in Valkey."),
 	integer("active-defrag-cycle-us", 500, 0, 100000).without(alwaysEvacuat).shared(),
-	optional("cluster-announce-client-ipv4").notBuilt(clientEndpoints).local(),
-	optional("cluster-announce-client-ipv6").notBuilt(clientEndpoints).local(),
-	integer("cluster-announce-client-port", 0, 0, 65535).notBuilt(clientEndpoints).local(),
-	integer("cluster-announce-client-tls-port", 0, 0, 65535).notBuilt(clientEndpoints).local(),
+	optional("cluster-announce-client-ipv4").checked(ipOfVersion(4)).local().
+		extension("The [address](../operate/networks.md) that IPv4 clients are given for this node, as in Valkey."),
+	optional("cluster-announce-client-ipv6").checked(ipOfVersion(6)).local().
+		extension("The address that IPv6 clients are given for this node."),
+	integer("cluster-announce-client-port", 0, 0, 65535).local().
+		extension("The port that clients are given for this node."),
+	integer("cluster-announce-client-tls-port", 0, 0, 65535).local().
+		extension("The port that TLS clients are given for this node."),
 	integer("cluster-blacklist-ttl", 0, 0, maxInt64).shared().
 		extension("For how many seconds after CLUSTER FORGET a node's own CLUSTER MEET is ignored. " +
 			"Valkey's default is 60, and there the node then returns by itself. Here it needs a CLUSTER MEET."),

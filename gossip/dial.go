@@ -50,10 +50,11 @@ func (m *mesh) startDials(now time.Time) (wait time.Duration, ok bool) {
 			if m.dials >= maxDials {
 				continue // the end of a dial wakes the loop
 			}
-			end.dial = make(chan struct{})
+			ctx, abort := context.WithCancelCause(m.ctx)
+			end.dial, end.abort = make(chan struct{}), abort
 			m.dials++
 			id, addr := p.id, p.nextAddr(linkKind(k)) // guarded by mu, hence read here
-			m.tasks.Go(func() { m.dialMember(id, addr, linkKind(k)) })
+			m.tasks.Go(func() { m.dialMember(ctx, id, addr, linkKind(k)) })
 		}
 	}
 	return wait, ok
@@ -89,7 +90,11 @@ func (m *mesh) connectOnce(ctx context.Context, as identity, addr string, kind l
 	// Close tears handshakes down too, without waiting for their timeout.
 	m.pending.add(raw, false)
 	defer m.pending.remove(raw)
-	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
+	defer context.AfterFunc(ctx, func() {
+		if !errors.Is(context.Cause(ctx), errRelocated) { // the peer may have installed the link already
+			_ = raw.Close()
+		}
+	})()
 	m.tune(raw)
 	conn := raw
 	if withTLS {
@@ -114,9 +119,9 @@ func (m *mesh) dial(ctx context.Context, addr string) (net.Conn, error) {
 }
 
 // dialMember makes one attempt and, if it succeeds, serves the link until it is over.
-func (m *mesh) dialMember(id, addr string, kind linkKind) {
+func (m *mesh) dialMember(ctx context.Context, id, addr string, kind linkKind) {
 	as := m.identity()
-	conn, s, err := m.connectAs(m.ctx, as, addr, kind, id)
+	conn, s, err := m.connectAs(ctx, as, addr, kind, id)
 	if !errors.Is(err, os.ErrDeadlineExceeded) {
 		m.setStalled(id, false)
 	}
@@ -159,7 +164,8 @@ func (m *mesh) dialEnded(id string, kind linkKind, failed bool) {
 	p := m.peers[id] // there for as long as it is dialled
 	end := &p.ends[kind]
 	close(end.dial)
-	end.dial = nil
+	end.abort(nil)
+	end.dial, end.abort = nil, nil
 	if failed {
 		end.backOff = min(max(2*end.backOff, minBackOff), m.shortened(maxBackOff))
 		end.nextTry = time.Now().Add(end.backOff/2 + rand.N(end.backOff))

@@ -98,6 +98,7 @@
 //   - nodes.conf: save.go decides when to write it, and store.go and journal.go write it.
 //     backlog.go handles a slow disk, and unsaved.go a start on a full disk. store_raft.go and
 //     store_shared.go write the files for Raft and the shared state.
-//   - duplicate.go rejects copies of running nodes, relocate.go finds members at new addresses,
-//     timeline.go records events, and debug.go injects faults.
+//   - duplicate.go rejects copies of running nodes, and relocate.go finds members at new
+//     addresses. probe.go checks who answers at an address.
+//   - timeline.go records events, and debug.go injects faults.
 package gossip

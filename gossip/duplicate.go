@@ -1,10 +1,8 @@
 package gossip
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 )
 
@@ -30,32 +28,14 @@ func (m *mesh) judgeIncarnation(who peerName) helloStatus {
 	if addr == "" || known == who.boot {
 		return helloOK
 	}
-	if found := m.probe(addr, who.id, known != bootID{}); found.id == who.id && found != who {
+	timeout := probeTimeout
+	if known == (bootID{}) { // no link since this node started: a whole cluster may have restarted at new addresses
+		timeout /= 4
+	}
+	if found, err := m.probe(addr, who.id, timeout); err == nil && found != who {
 		return helloTwin
 	}
 	return helloOK
-}
-
-// probe returns the name of the process with that ID at an address, or the zero value. It asks for a bulk link as a
-// non-member, which every release refuses after it has proved the secret. A member that had no link since this node
-// started gets less time, because a whole cluster may have restarted at new addresses.
-func (m *mesh) probe(addr, id string, wasLinked bool) peerName {
-	timeout := probeTimeout
-	if !wasLinked {
-		timeout /= 4
-	}
-	ctx, cancel := context.WithTimeout(m.ctx, timeout)
-	defer cancel()
-	as := m.identity()
-	as.self.id = strings.Repeat("f", 2*idBytes)
-	conn, _, err := m.connectAs(ctx, as, addr, bulkLink, id)
-	if r, refused := errors.AsType[*refusal](err); refused && r.status == helloUnavailable {
-		return r.by
-	}
-	if err == nil {
-		_ = conn.Close() // it was only a probe
-	}
-	return peerName{}
 }
 
 // isolate closes all links, makes no new ones, and answers no probe.

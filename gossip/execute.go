@@ -64,6 +64,9 @@ func (d *driver) act(r *cluster.Ready, newView bool) {
 			d.machine.MeetFailed(clock(), dial.Token, failed)
 		}
 	}
+	for _, p := range r.Probe {
+		d.startProbe(p)
+	}
 	if r.Lost != nil && d.cfg.Lost != nil {
 		d.cfg.Lost(r.Lost)
 	}

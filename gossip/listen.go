@@ -80,7 +80,12 @@ func (m *mesh) accept(raw net.Conn) (net.Conn, *session, error) {
 	}
 	id := m.identity()
 	id.needsTLS = m.tlsRequired.Load() && !isTLS(conn)
-	s, err := acceptHandshake(conn, id, m.admit)
+	s, err := acceptHandshake(conn, id, func(h *clientHello) helloStatus {
+		if h.from.id == proberID {
+			m.noteProbe(h.from.boot, raw.RemoteAddr())
+		}
+		return m.admit(h)
+	})
 	if id.needsTLS && errors.Is(err, errNotBus) {
 		err = errPlainPeer
 	}

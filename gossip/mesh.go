@@ -50,6 +50,8 @@ type meshEvents interface {
 	duplicate()
 	// addressTaken reports that a dial for the member id reached another node at addr.
 	addressTaken(id, addr string)
+	// probed reports a probe from the peer of a control link.
+	probed(l *link, source net.Addr)
 }
 
 // mesh keeps the links: it dials members for ever, accepts, and knows for each node which link is the current one.
@@ -86,6 +88,7 @@ type mesh struct {
 	id      identity
 	peers   map[string]*peer
 	dials   int
+	probes  int // under way, see findAt
 	closing bool
 	pending *pendingSet // has its own lock, taken inside mu or alone
 }
@@ -109,6 +112,7 @@ type peer struct {
 type linkEnd struct {
 	link    *link
 	dial    chan struct{} // closed once the dial under way has ended and its link, if any, is installed; nil: there is none
+	abort   func(error)   // cancels that dial, see redial
 	wanted  bool          // bulk links are dialled on demand
 	nextTry time.Time     // no dial before
 	backOff time.Duration // the next gap
@@ -203,7 +207,7 @@ func (m *mesh) setMembers(addrs map[string]string) {
 		if p.addr != addr {
 			p.addr = addr
 			for k := range p.ends {
-				p.ends[k].backOff, p.ends[k].nextTry = 0, m.firstTryLocked(id, addr)
+				p.ends[k].redial(m.firstTryLocked(id, addr))
 			}
 		}
 	}

@@ -91,6 +91,8 @@ func (r *recorder) twin(who peerName, _ net.Addr) {
 
 func (r *recorder) addressTaken(string, string) {}
 
+func (r *recorder) probed(*link, net.Addr) {}
+
 func (r *recorder) got() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -476,12 +476,12 @@ func TestConfigure(t *testing.T) {
 	nodes := startCluster(t, 3, func(c *Config) { c.Cluster.NodeTimeout = time.Minute })
 	for _, n := range nodes {
 		c := n.cfg.Cluster
-		c.NodeTimeout, c.AnnounceHostname = time.Second, "host-of-"+n.id()[:4]
+		c.NodeTimeout, c.AnnounceHostname = time.Second, "localhost"
 		require.NoError(t, n.Configure(c))
 	}
 	for _, n := range nodes {
 		poll.Until(t, func() bool {
-			return strings.Count(string(n.View().AppendNodes(nil, cluster.Entrance{})), "host-of-") == 3
+			return strings.Count(string(n.View().AppendNodes(nil, cluster.Entrance{})), ",localhost") == 3
 		}, "the names")
 	}
 	nodes[2].Close()

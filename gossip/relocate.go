@@ -1,12 +1,16 @@
 package gossip
 
-import "math/rand/v2"
+import (
+	"errors"
+	"math/rand/v2"
+	"time"
+)
 
 // Nodes that restart together may exchange addresses, as pods from a small pool
 // do. Every dial then reaches the wrong node, and no record with a new address
 // can travel. The mesh therefore alternates between a member's announced address
 // and a guess. A wrong guess is harmless, because the handshake checks the node
-// ID and the cluster secret. Only a member's record changes its announced address.
+// ID and the cluster secret. A guess never changes the member's address.
 
 // nextAddr returns the address for the next dial of this kind. It requires mesh.mu.
 func (p *peer) nextAddr(kind linkKind) string {
@@ -20,6 +24,28 @@ func (p *peer) nextAddr(kind linkKind) string {
 	addr := p.guess
 	p.guess = ""
 	return addr
+}
+
+var errRelocated = errors.New("gossip: the member has another address")
+
+// redial schedules a dial to a new address. A dial to the old one may hang until its timeout, so it is canceled unless
+// it has connected. It requires mesh.mu.
+func (e *linkEnd) redial(at time.Time) {
+	e.backOff, e.nextTry = 0, at
+	if e.abort != nil {
+		e.abort(errRelocated)
+	}
+}
+
+// dialAt makes addr the next address to dial, if the member has no link.
+func (m *mesh) dialAt(id, addr string) {
+	m.mu.Lock()
+	if p := m.peers[id]; p != nil && p.member && p.ends[controlLink].link == nil {
+		p.guess, p.guessed = addr, false
+		p.ends[controlLink].redial(time.Time{})
+	}
+	m.mu.Unlock()
+	m.kick()
 }
 
 // reachedOther handles a dial for the member wanted that found another node at addr.

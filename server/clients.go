@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,6 +42,8 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 	s.logOut(c)
 	if from.Network == "unix" {
 		c.Flags |= command.ClientUnixSocket
+	} else if strings.HasPrefix(addr, "[") {
+		c.Flags |= command.ClientIPv6
 	}
 	if c.tls != nil {
 		c.Flags |= command.ClientTLS

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/keyspace"
 	"clusternode/resp"
@@ -142,7 +143,8 @@ func (k *clientKind) redirectError(v slots.Verdict, slot slots.Slot, to *slots.N
 		return k.redirection(v, slot, to)
 	}
 	var buf [64]byte
-	return string(slots.AppendRedirectTo(buf[:0], v, slot, to.For(listener, flags&command.ClientTLS != 0)))
+	by := cluster.Entrance{TLS: flags&command.ClientTLS != 0, Listener: listener, IPv6: flags&command.ClientIPv6 != 0}
+	return string(slots.AppendRedirectTo(buf[:0], v, slot, by.Endpoint(to)))
 }
 
 // verdict looks a request up in the slot table. It returns the error reply, or "" if this node serves the request.

@@ -8,6 +8,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/config"
 	"clusternode/internal/errtext"
+	"clusternode/metrics"
 )
 
 var (
@@ -92,4 +93,23 @@ func (b *Member) Primary() (host string, port int, ok bool) {
 	v := b.node.View()
 	host, port = v.ClientAddress(v.MyPrimaryID(), b.cfg.Bool("tls-replication"))
 	return host, port, true
+}
+
+// AddressMetrics returns the fields of INFO cluster that say where other nodes connect to this one. They are shown only
+// where CLUSTER NODES does not tell that: it shows the client endpoints, and a learned address may be outdated.
+func AddressMetrics() []metrics.Item[*Voting] {
+	announces := func(s *Voting) bool { return s != nil && s.view.Announces() }
+	port := func(name string, secure bool) metrics.Item[*Voting] {
+		read := func(s *Voting) int64 {
+			_, port := s.view.ClientAddress(s.view.MyID(), secure)
+			return int64(port)
+		}
+		return metrics.Gauge(name, read).When(func(s *Voting) bool { return announces(s) && read(s) != 0 })
+	}
+	host := func(s *Voting) string { return s.view.BusAddress(s.view.MyID()).Host }
+	return []metrics.Item[*Voting]{
+		metrics.Label("cluster_announced_host", host).When(announces),
+		port("cluster_announced_port", false),
+		port("cluster_announced_tls_port", true),
+	}
 }

@@ -34,6 +34,10 @@ func (b *Member) config() cluster.Config {
 		Port:        port, TLSPort: tlsPort, BusPort: busPort, AnnounceTLSPort: int(c.Int("cluster-announce-tls-port")),
 		AnnounceIP: c.String("cluster-announce-ip"), AnnouncePort: int(c.Int("cluster-announce-port")),
 		AnnounceBusPort: int(c.Int("cluster-announce-bus-port")), AnnounceHostname: c.String("cluster-announce-hostname"),
+		AnnounceClients: cluster.ClientEndpoints{
+			IPv4: c.String("cluster-announce-client-ipv4"), IPv6: c.String("cluster-announce-client-ipv6"),
+			Port: int(c.Int("cluster-announce-client-port")), TLSPort: int(c.Int("cluster-announce-client-tls-port")),
+		},
 		AnnounceHumanNodename: b.nodeName(), PreferredEndpoint: endpoint,
 		Databases: int(c.Int("cluster-databases")), Pinning: slots.Pinning(c.Int("cluster-pinned-from")), Keyspace: b.keyspace,
 		ShardName: c.String("cluster-shard-name"), Outer: outer, Zone: c.String("availability-zone"),

@@ -129,6 +129,8 @@ func (b *Member) hookDirectives() {
 		"cluster-announce-port", "cluster-announce-bus-port", "cluster-announce-hostname", "cluster-announce-human-nodename",
 		"cluster-preferred-endpoint-type", "cluster-allow-replica-migration", "cluster-replica-no-failover", "port",
 		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier", "tls-port", "cluster-announce-tls-port",
+		"cluster-announce-client-ipv4", "cluster-announce-client-ipv6",
+		"cluster-announce-client-port", "cluster-announce-client-tls-port",
 		"availability-zone", "cluster-region", "cluster-durability", "cluster-min-in-sync-replicas", "archive-url")
 	b.cfg.Hook("bind-source-addr", func() error { return b.node.SetSourceAddr(b.cfg.String("bind-source-addr")) })
 	b.cfg.Hook("cluster-link-sendbuf-limit", func() error {

@@ -308,6 +308,10 @@ func (v *View) RecoveryAdvice(n *Node) string {
 		return fmt.Sprintf("%s. Restart it, or try again when %s answers, which may have their keys.", owns, other.Addr)
 	}
 	owns += " and has no reachable replica. "
+	// Nodes that all have moved cannot find each other.
+	if alive := v.Alive(); len(alive) > 0 && 2*len(alive) <= len(v.Nodes) {
+		owns += "If it is running at a new IP address, send CLUSTER MEET with that address to " + alive[0].Addr + ". "
+	}
 	if len(v.Primaries()) == 0 || slices.ContainsFunc(v.LostPrimaries(), func(p *Node) bool { return v.Successor(p) != nil }) {
 		return owns + "Restart it." // fix would refuse to run.
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"strconv"
 	"time"
 
 	"clusternode/internal/admin/client"
@@ -64,4 +66,25 @@ func askMembership(ctx context.Context, addr string, who client.Credentials) err
 		return errNoMember
 	}
 	return err
+}
+
+// addressOf returns where to ask a member. If its peers have lost it, it may run at a new IP address, to which its
+// announced hostname leads.
+func (s *Access) addressOf(n *Node) string {
+	if n.Linked || n.Hostname == "" {
+		return n.Addr
+	}
+	ctx, cancel := context.WithTimeout(s.Ctx, client.Timeout/2)
+	defer cancel()
+	named := net.JoinHostPort(n.Hostname, strconv.Itoa(n.Port))
+	c, err := client.DialOnce(ctx, named, s.Who)
+	if err != nil {
+		return n.Addr
+	}
+	defer c.Close()
+	defer context.AfterFunc(ctx, c.Close)()
+	if id, _ := c.Text("CLUSTER", "MYID"); id != n.ID { // An error has no text.
+		return n.Addr
+	}
+	return named
 }

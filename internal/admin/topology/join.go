@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -42,8 +43,12 @@ func (n *Node) reachedAt(from *Node) (host, port string) {
 		host = hostOf(n.Conn.Socket.RemoteAddr())
 	}
 	// cluster-announce-ip may be a hostname, which CLUSTER MEET does not accept.
-	if len(n.Peers) > 1 && net.ParseIP(n.Host) != nil && (isLocal(host) || !isLocal(n.Host)) {
-		host, port = n.Host, strconv.Itoa(n.Port)
+	ownHost, ownPort := n.Host, strconv.Itoa(n.Port)
+	if n.announced.host != "" && n.Conn != nil {
+		ownHost, ownPort = n.announced.host, cmp.Or(n.announced.portFor(n.Conn.Secure), ownPort)
+	}
+	if len(n.Peers) > 1 && net.ParseIP(ownHost) != nil && (isLocal(host) || !isLocal(ownHost)) {
+		host, port = ownHost, ownPort
 	}
 	if isLocal(host) && from.Conn != nil && !isLocal(hostOf(from.Conn.Socket.RemoteAddr())) {
 		host = hostOf(from.Conn.Socket.LocalAddr())
@@ -76,7 +81,10 @@ func (v *View) meet(s *Access) error {
 	if err := v.Introduce(v.Nodes); err != nil {
 		return err
 	}
-	return s.Await(JoinLimit, func() error { return v.Apart() })
+	if err := s.Await(JoinLimit, func() error { return v.Apart() }); err != nil {
+		return err
+	}
+	return v.AwaitAddresses(s)
 }
 
 // Introduce tells every node of the whole cluster about some nodes, and them about it.

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"strings"
 
 	"clusternode/internal/admin/client"
@@ -17,7 +18,7 @@ func (n *Node) MigrateAddress(from *Node) (host, port string) {
 		return host, port
 	}
 	if n.otherPort == "" {
-		n.otherPort = n.askPort(from.migrateField)
+		n.otherPort = cmp.Or(n.announced.portFor(from.migrateField == portField(true)), n.askPort(from.migrateField))
 	}
 	if n.otherPort == "" {
 		return host, port // MIGRATE will fail, and its error names tls-cluster.

@@ -65,6 +65,8 @@ type Node struct {
 	Fingerprint string
 	PrimaryWait time.Duration // a replica's PingWait for its primary
 
+	announced nodeAddress
+
 	migrateField, otherPort string // cached by migrateAddress
 }
 
@@ -108,7 +110,7 @@ func (s *Access) look(addr string, ask func(addr string) (*Node, error)) (*View,
 			n.Err = fmt.Errorf("node %s has no known address", n.ID)
 			return nil
 		}
-		n.takeAnswer(ask(n.Addr))
+		n.takeAnswer(ask(s.addressOf(n)))
 		return nil
 	})
 	v.Sort()
@@ -147,6 +149,7 @@ func (n *Node) ReadInfo(info string) {
 	n.Autopilot = autopilotOfInfo(info)
 	n.Shared = sharedOfInfo(info)
 	n.Names, n.machine = NamesOfInfo(info), client.InfoField(info, "cluster_autopilot_machine")
+	n.announced = announcedOfInfo(info)
 	n.readPinning(info)
 	n.readRegionsOfInfo(info)
 }

@@ -62,6 +62,9 @@
 // Sentinel tests use a Deployment in place of a Cluster: three hosts that each run a node and a sentinel (deployment.go, sentinel.go),
 // optionally with mock DNS servers (resolver.go) or a virtual IP that a client-reconfig-script moves (virtualip.go).
 //
+// networks_draw_test.go draws and builds networks with NAT, IPv6, names and changing addresses. networks_test.go runs
+// the same steps in them with clusternode, Redis and Valkey. NETWORKS is how many are drawn.
+//
 // production_test.go runs docs/start/production.md on hosts with stand-ins for ssh, scp and systemctl (production_hosts_test.go).
 // month_test.go lets ordinary events happen to that set-up, one after another (month_events_test.go), under load
 // (month_load_test.go). It counts the time without service, the actions and the warnings. MONTHS is how many are drawn.

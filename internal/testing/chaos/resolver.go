@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 )
 
-// resolver is a mock DNS server on the router. It has only A records.
+// resolver is a mock DNS server on the router. It has only A and AAAA records.
 type resolver struct {
 	conn    net.PacketConn
 	conf    string       // a resolv.conf that names this server
@@ -69,6 +69,12 @@ func (r *resolver) set(name string, addrs ...string) {
 	}
 }
 
+func (r *resolver) lookup(name string) []netip.Addr {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.records[name+"."]
+}
+
 func (r *resolver) serve() {
 	buf := make([]byte, 1500)
 	for {
@@ -94,16 +100,21 @@ func (r *resolver) answer(id uint16, q dnsmessage.Question) *dnsmessage.Message 
 		Header:    dnsmessage.Header{ID: id, Response: true, Authoritative: true, RecursionAvailable: true},
 		Questions: []dnsmessage.Question{q},
 	}
-	switch addrs, ok := r.records[q.Name.String()]; {
-	case !ok:
+	addrs, ok := r.records[q.Name.String()]
+	if !ok {
 		m.RCode = dnsmessage.RCodeNameError
-	case q.Type == dnsmessage.TypeA:
-		for _, addr := range addrs {
-			m.Answers = append(m.Answers, dnsmessage.Resource{
-				Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class},
-				Body:   &dnsmessage.AResource{A: addr.As4()},
-			})
+	}
+	for _, addr := range addrs {
+		answer := dnsmessage.Resource{Header: dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class}}
+		switch {
+		case q.Type == dnsmessage.TypeA && addr.Is4():
+			answer.Body = &dnsmessage.AResource{A: addr.As4()}
+		case q.Type == dnsmessage.TypeAAAA && addr.Is6():
+			answer.Body = &dnsmessage.AAAAResource{AAAA: addr.As16()}
+		default:
+			continue
 		}
+		m.Answers = append(m.Answers, answer)
 	}
 	return m
 }

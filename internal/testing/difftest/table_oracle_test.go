@@ -50,6 +50,7 @@ var tableDiffers = map[string]string{
 	"cluster|config":                "only in clusternode",
 	"cluster|shared":                "only in clusternode",
 	"cluster|acceptloss":            "only in clusternode",
+	"cluster|probe":                 "only in clusternode",
 	"cluster|acceptrollback":        "only in clusternode",
 	"cluster|dismiss":               "only in clusternode",
 	"cluster|autopilot":             "only in clusternode",
