@@ -2,10 +2,12 @@ package cli
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )
 
@@ -70,4 +72,19 @@ func TestWatchOfTheSourceFailsAtAFailover(t *testing.T) {
 	source.servers[0].Kill()
 	r.await("error", "failed over or restarted")
 	require.Equal(t, exitProblems, r.wait())
+}
+
+// A primary without replicas takes a new replication ID after repl-backlog-ttl, which is an hour by default.
+func TestWatchOfTheSourceOutlastsItsBacklog(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0, "--repl-backlog-ttl", "1"), startSyncSide(t, 0, 0)
+	r := startSync(t, target, source, "--cutover", "--yes", "--watch-source", "10m")
+	r.await("cutover", "")
+	poll.Until(t, func() bool {
+		return strings.Contains(source.do(source.servers[0], "INFO", "replication").Str, "repl_backlog_active:0")
+	})
+	r.interrupt()
+	r.await("stopped", "no write")
+	require.Zero(t, r.wait())
 }

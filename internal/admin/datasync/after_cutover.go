@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"clusternode/internal/admin/client"
@@ -50,7 +51,7 @@ func (y *Syncer) WatchSource(c *Cutover) error {
 func (y *Syncer) writeSince(ctx context.Context, p *sourcePause) (write string, err error) {
 	sources, unsettled := y.source.primaries(ctx)
 	for _, source := range sources {
-		if !source.slots.Empty() && p.requireSamePrimary(source) != nil {
+		if !source.slots.Empty() && !slices.ContainsFunc(p.primaries, source.isProcess) {
 			return "", fmt.Errorf("the shard of %s has failed over or restarted", source.addr)
 		}
 	}
@@ -62,4 +63,13 @@ func (y *Syncer) writeSince(ctx context.Context, p *sourcePause) (write string, 
 		return "", errors.New("the source no longer reports INFO commandstats")
 	}
 	return y.writesBetween(p.counts, counts, false), unsettled
+}
+
+// isProcess reports whether both describe the same server process, and so the same command statistics. The replication
+// ID is the second choice: a primary without replicas takes a new one after repl-backlog-ttl.
+func (p primary) isProcess(other primary) bool {
+	if p.runID == "" { // The service hides it.
+		return p.replID == other.replID && p.addr == other.addr
+	}
+	return p.runID == other.runID
 }
