@@ -2,8 +2,10 @@ package cli
 
 import (
 	"encoding/json"
+	"fmt"
 	"os/exec"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -50,4 +52,20 @@ func TestCheckFindsTheTTLsOfAKilledSync(t *testing.T) {
 		source.on(source.servers[0], "CLIENT UNPAUSE")
 		require.Empty(t, slices.Concat(check()))
 	}
+}
+
+// Clients that pass milliseconds to EX set TTLs of centuries.
+func TestCheckBlamesNoSyncForOtherLongTTLs(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	c := startSyncSide(t, 3, 0)
+	for _, days := range []int{365, 400, 2 * 365} {
+		key := fmt.Sprint(days)
+		require.NoError(t, c.client.Do(t.Context(), "SET", key, "v", "EX", int64(days)*86_400_000).Err())
+	}
+	for _, s := range c.servers {
+		poll.Until(t, func() bool { return !strings.Contains(c.do(s, "INFO", "keyspace").Str, "avg_ttl=0") })
+	}
+	got := run(t, "check", c.addr())
+	require.Zero(t, got.status, got)
 }

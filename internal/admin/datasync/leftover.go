@@ -132,7 +132,7 @@ func (s ttlSample) shiftedKey(n *topology.Node, db int) (found []string, err err
 		}
 		for i, reply := range replies {
 			for _, at := range append(reply.Elems, reply) {
-				if _, shifted := originalExpiry(at); shifted {
+				if looksShifted(client.IntegerOf(at)) {
 					found = keys[i : i+1]
 					return errSampled
 				}
@@ -154,6 +154,14 @@ func (s ttlSample) shiftedKey(n *topology.Node, db int) (found []string, err err
 		return nil
 	})
 	return found, err
+}
+
+// looksShifted reports whether an expiration time is an ordinary one plus the shift. Clients set other times in the
+// shifted range, as when they pass milliseconds to EXPIRE.
+func looksShifted(at int64) bool {
+	original, shifted := OriginalExpiry(at)
+	now, expires := time.Now(), time.UnixMilli(original)
+	return shifted && expires.After(now.AddDate(-10, 0, 0)) && expires.Before(now.AddDate(100, 0, 0))
 }
 
 var errSampled = errors.New("the sample is complete")
