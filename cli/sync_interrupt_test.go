@@ -1,10 +1,14 @@
 package cli
 
 import (
+	"context"
+	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )
 
@@ -47,4 +51,52 @@ func TestInterruptedSyncFailsWithoutTheLastWrites(t *testing.T) {
 	r.interrupt()
 	r.await("error", "may lack the last writes")
 	require.Equal(t, exitProblems, r.wait())
+}
+
+// The commands of Redis do not reproduce a top-k sketch. A write to the target stands in for its random numbers.
+func TestInterruptedSyncCopiesSketchesAgain(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
+	source.on(source.servers[0], "TOPK.RESERVE top 5")
+	r := startSync(t, target, source, "--yes")
+	r.await("synced", "")
+	source.on(source.servers[0], "TOPK.ADD top a")
+	target.on(target.servers[0], "TOPK.ADD top b")
+	r.interrupt()
+	require.Empty(t, r.await("stopped", "").Warnings)
+	require.Zero(t, r.wait())
+	requireSameData(t, source, target)
+}
+
+// A key that is copied again has writes that the stream has yet to deliver.
+func TestInterruptedSyncRepeatsNoWrite(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
+	source.on(source.servers[0], "TOPK.RESERVE top 5")
+	r := startSync(t, target, source, "--yes")
+	r.await("synced", "")
+	var writer sync.WaitGroup
+	ctx, stop := context.WithCancel(t.Context())
+	defer writer.Wait()
+	defer stop()
+	// Each write has a larger increment, so that a repeated one gives a count that the source never had.
+	var counts sync.Map
+	writer.Go(func() {
+		for step, count := int64(1), int64(0); ctx.Err() == nil && step < 50_000; step++ {
+			count += step
+			counts.Store(count, true)
+			source.client.Do(ctx, "TOPK.INCRBY", "top", "a", step)
+		}
+	})
+	count := func() int64 {
+		return client.IntegerOf(target.do(target.servers[0], "TOPK.COUNT", "top", "a").Elems[0])
+	}
+	poll.Until(t, func() bool { return count() > 0 })
+	r.interrupt()
+	r.await("stopped", "")
+	require.Zero(t, r.wait())
+	_, existed := counts.Load(count())
+	require.True(t, existed)
 }

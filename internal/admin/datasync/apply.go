@@ -187,6 +187,9 @@ func (a *applier) awaitWork(from *spool) error {
 		a.out.ping()
 	case j := <-a.jobs:
 		j.done <- a.withCopier(j.run)
+		if a.ending.Load() { // The source is not paused, so the rest of the stream may repeat writes that were copied.
+			<-a.ctx.Done()
+		}
 	case <-a.ctx.Done():
 	}
 	return context.Cause(a.ctx)

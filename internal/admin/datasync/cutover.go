@@ -204,7 +204,7 @@ func (y *Syncer) confirmComparison(ctx context.Context, p *sourcePause, sources 
 // finishCutover releases the target, and verifies that neither side has changed since the drain.
 func (y *Syncer) finishCutover(p *sourcePause) (*Cutover, error) {
 	ctx := context.WithoutCancel(y.ctx)
-	y.recopyInexact(p)
+	y.recopyInexact(y.ctx, p.began.Add(y.drainLimit()))
 	y.stopShards()
 	err := y.release(ctx)
 	if err == nil {

@@ -61,7 +61,11 @@ func (y *Syncer) catchUpWithStreams() error {
 		if _, err := sh.awaitOffset(source, deadline, catchUpLimit.String()); err != nil {
 			return err
 		}
+		sh.engine.ending.Store(true)
 	}
+	ctx, cancel := context.WithTimeout(y.ctx, 2*catchUpLimit) // A shard with a backlog takes no job.
+	defer cancel()
+	y.recopyInexact(ctx, time.Now().Add(catchUpLimit))
 	return nil
 }
 

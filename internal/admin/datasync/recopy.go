@@ -1,6 +1,7 @@
 package datasync
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -14,7 +15,7 @@ import (
 
 // Replaying the commands of Redis does not reproduce a top-k sketch, which uses random numbers, or a t-digest, which
 // reads change too. Nor does it reproduce the rounding in JSON arrays that Redis packs in 16 or 32 bits, or the
-// automatic timestamps of TS.INCRBY. Such keys are copied again during the cutover.
+// automatic timestamps of TS.INCRBY. Such keys are copied again during the cutover, or after an interrupt.
 
 const jsonType = "ReJSON-RL"
 
@@ -95,17 +96,15 @@ func (k *inexactKeys) pages(c *client.Conn, f func(keys []string) error) error {
 	return nil
 }
 
-// recopyInexact needs a paused source. A failure does not end the cutover, because the target's sketches have counted
-// the same items.
-func (y *Syncer) recopyInexact(p *sourcePause) {
+// recopyInexact needs a paused source, or shards that are ending. A failure does not end the sync, because the target's
+// sketches have counted the same items.
+func (y *Syncer) recopyInexact(ctx context.Context, deadline time.Time) {
 	for _, sh := range y.shards {
 		first := sh.engine.inexact.first.Load()
 		if first == nil {
 			continue
 		}
-		err := sh.engine.do(y.ctx, func(k *copier) error {
-			return k.recopyInexact(p.began.Add(y.drainLimit()))
-		})
+		err := sh.engine.do(ctx, func(k *copier) error { return k.recopyInexact(deadline) })
 		if err != nil {
 			y.report.Notice(fmt.Sprintf("Cannot copy the top-k, t-digest, JSON and time series keys of slots %s again: %v", shortSlots(&sh.slots), err))
 			sh.Differs(inexactSketch, []byte(*first))
@@ -124,7 +123,7 @@ func (k *copier) recopyInexact(deadline time.Time) error {
 			keys = slices.DeleteFunc(keys, func(key string) bool { return !k.out.owns(db, []byte(key)) })
 			for batch := range slices.Chunk(keys, recopyBatch) {
 				if time.Now().After(deadline) {
-					return errors.New("half of --pause has passed")
+					return errors.New("the time for the last writes has passed")
 				}
 				inexact, err := k.chooseInexact(batch)
 				if err == nil {

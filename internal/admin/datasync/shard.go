@@ -143,7 +143,7 @@ type Shard struct {
 	target *Target
 
 	throttle throttle
-	ending   atomic.Bool // the pass after an interrupt has begun
+	ending   atomic.Bool // the last copies after an interrupt have begun
 	jobs     chan job
 
 	// Only the current copy uses these.
