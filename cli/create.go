@@ -148,6 +148,9 @@ func (s *session) clusterIsThere() (there bool, result any, err error) {
 		err = errors.Join(v.Adopt(v.Filter(idle)), v.Settle(&s.Access))
 	}
 	if err == nil {
+		err = v.AwaitReplicas(&s.Access, v.Filter((*topology.Node).NeverSynced))
+	}
+	if err == nil {
 		err = s.setDurability(v)
 	}
 	if err == nil && v.Voters().State != "on" {

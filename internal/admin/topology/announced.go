@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -90,7 +89,7 @@ func (n *Node) probe(targets []*Node) (left []*Node, failure string, err error) 
 // AwaitConnections waits until the replicas among new nodes have connected, and warns about the announced addresses of
 // those nodes that this machine cannot use.
 func (v *View) AwaitConnections(s *Access, added []*Node, warn func(string)) error {
-	if err := v.awaitReplicas(s, added); err != nil {
+	if err := v.AwaitReplicas(s, added); err != nil {
 		return err
 	}
 	problems, warnings := s.EndpointProblems(&View{Nodes: added})
@@ -100,15 +99,15 @@ func (v *View) AwaitConnections(s *Access, added []*Node, warn func(string)) err
 	return nil
 }
 
-// awaitReplicas waits until replicas have connected to their primaries, but not for their data.
-func (v *View) awaitReplicas(s *Access, replicas []*Node) error {
+// AwaitReplicas waits until replicas have connected to their primaries, but not for their data.
+func (v *View) AwaitReplicas(s *Access, replicas []*Node) error {
 	return s.Await(JoinLimit, func() error {
 		var errs []error
 		for _, p := range v.Primaries() {
 			waiting := slices.DeleteFunc(slices.Clone(replicas), func(r *Node) bool {
 				return r.Conn == nil || r.Primary != p.ID || r.receives()
 			})
-			if len(waiting) > 0 && len(waiting) > p.synchronizing() {
+			if len(waiting) > 0 && len(waiting) > v.unclaimedLinks(p, waiting) {
 				errs = append(errs, fmt.Errorf("%s has not connected to its primary %s, which announces %s. "+
 					"Check that address, masterauth and the replica's log",
 					names(waiting), p.Addr, waiting[0].primaryAddress()))
@@ -117,6 +116,9 @@ func (v *View) awaitReplicas(s *Access, replicas []*Node) error {
 		return errors.Join(errs...)
 	})
 }
+
+// NeverSynced reports whether a replica has not had the data of its shard yet.
+func (n *Node) NeverSynced() bool { return n.neverSynced }
 
 // receives reports whether a replica gets data from its primary, or does not tell.
 func (n *Node) receives() bool {
@@ -127,16 +129,25 @@ func (n *Node) receives() bool {
 	return client.InfoField(info, "master_sync_in_progress") == "1"
 }
 
-// synchronizing counts the replicas of a primary that have connected, and wait for or load a snapshot. A replica's own
-// INFO does not distinguish that from a connection attempt.
-func (n *Node) synchronizing() (count int) {
-	info := n.ReplicationInfo()
-	for i := range int(client.InfoNumber(info, "connected_slaves")) {
-		if !strings.Contains(client.InfoField(info, "slave"+strconv.Itoa(i)), "state=online") {
-			count++
+// unclaimedLinks counts the replicas that a primary lists, without those that other nodes than the waiting ones account
+// for. A replica that waits for a snapshot cannot tell that from a connection attempt, and behind NAT the primary's
+// list does not identify it.
+func (v *View) unclaimedLinks(p *Node, waiting []*Node) int {
+	count := int(client.InfoNumber(p.ReplicationInfo(), "connected_slaves"))
+	for _, r := range v.ReplicasOf(p.ID) {
+		if r.Conn != nil && !slices.Contains(waiting, r) && r.hasLink() {
+			count--
 		}
 	}
 	return count
+}
+
+// hasLink reports whether a replica says that it has a connection to its primary.
+func (n *Node) hasLink() bool {
+	const stateAt = 3
+	linked := []string{"handshake", "sync", "connected"}
+	role, _ := n.Conn.Do("ROLE") // An error has no elements.
+	return len(role.Elems) > stateAt && slices.Contains(linked, role.Elems[stateAt].Str)
 }
 
 func (n *Node) primaryAddress() string {
