@@ -68,6 +68,15 @@ func (v *View) at(n *viewNode, by Entrance) (*viewNode, EndpointType) {
 	return &seen, EndpointIP
 }
 
+// WithClientEndpoints yields the IDs of the nodes that have a cluster-announce-client directive.
+func (v *View) WithClientEndpoints(yield func(id string) bool) {
+	for i := range v.nodes {
+		if n := &v.nodes[i]; n.clients != (ClientEndpoints{}) && !yield(n.id) {
+			return
+		}
+	}
+}
+
 // ClientEndpoints holds the cluster-announce-client-* directives. They replace the node's address and ports in replies
 // to clients. The nodes do not use them among themselves. "" and 0 are unset.
 type ClientEndpoints struct {

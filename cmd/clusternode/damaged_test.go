@@ -168,6 +168,19 @@ func TestNodeWithAnEmptiedNodesConfRejoins(t *testing.T) {
 	s.start(0).prints("The earlier data files in " + sets[0] + " are not needed")
 }
 
+// The seed names the other voters by their addresses for clients, which a node cannot use.
+func TestDamagedNodeRejoinsWithAddressesForClients(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	s := newSite(t)
+	for i := range s.nodes {
+		require.Contains(t, s.call(i, "CONFIG", "SET", "cluster-announce-client-tls-port", "1"), "OK")
+	}
+	s.stop(0)
+	s.damage(0, "nodes.conf.raft")
+	s.start(0, "--cluster-seeds", s.address(1)).prints("The node rejoins with a new ID")
+}
+
 func TestDamagedNodeWaitsForTheCluster(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()

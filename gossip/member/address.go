@@ -2,6 +2,7 @@ package member
 
 import (
 	"cmp"
+	"fmt"
 	"math"
 	"strings"
 
@@ -112,4 +113,16 @@ func AddressMetrics() []metrics.Item[*Voting] {
 		port("cluster_announced_port", false),
 		port("cluster_announced_tls_port", true),
 	}
+}
+
+// nodeAddresses lists where this node connects to the members that CLUSTER NODES shows with addresses for clients.
+func (s *Voting) nodeAddresses() (entries []string) {
+	for id := range s.view.WithClientEndpoints {
+		host, port := s.view.ClientAddress(id, false)
+		_, tlsPort := s.view.ClientAddress(id, true)
+		if host != "" {
+			entries = append(entries, fmt.Sprintf("%s %s %d %d", id[:8], host, port, tlsPort))
+		}
+	}
+	return entries
 }

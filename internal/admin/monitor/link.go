@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/overview"
 	"clusternode/slots"
@@ -63,8 +64,14 @@ func (l *pollLink) exchange(q question) (r *reading, err error) {
 	}
 	if r, err = l.ask(q); err != nil {
 		l.close()
+		return r, err
 	}
-	return r, err
+	if l.who == nil { // the dashboard runs inside a node
+		r.topology = topology.WithNodeAddresses(r.topology, r.info, l.conn.Secure)
+	} else {
+		r.topology = topology.InNetworkOf(l.conn, r.topology, r.info)
+	}
+	return r, nil
 }
 
 func (l *pollLink) ask(q question) (*reading, error) {

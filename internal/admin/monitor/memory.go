@@ -26,8 +26,9 @@ func Memory(ctx context.Context, source overview.Source) (*memusage.Result, erro
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", addr, err)
 	}
+	info, _ := first.Text("INFO", "cluster") // Without it, the addresses for clients may work too.
 	var v topology.View
-	for _, l := range lines {
+	for _, l := range topology.WithNodeAddresses(lines, info, first.Secure) {
 		if !l.Has("handshake") {
 			v.Nodes = append(v.Nodes, &topology.Node{Line: l, Addr: l.Address(&topology.Node{Addr: addr})})
 		}

@@ -221,6 +221,7 @@ func (n *Node) Refresh() error {
 	if n.Peers, err = ParseNodes(replies[0].Str); err != nil {
 		return fmt.Errorf("%s: %w", n.Addr, err)
 	}
+	n.Peers = InNetworkOf(n.Conn, n.Peers, info)
 	if len(replies) > 1 {
 		n.Keys += int(client.IntegerOf(replies[1]) - client.InfoPart(client.InfoField(info, "db0"), "keys"))
 	}

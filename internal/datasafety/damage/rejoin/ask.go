@@ -89,7 +89,8 @@ func (w *waiter) seedAddresses(ctx context.Context) (addresses []string) {
 func (w *waiter) ask(ctx context.Context, addr string) (answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	socket, err := w.tls.Dialer(askTimeout, w.Config.Bool(netx.TLSSwitch(w.Config)), nil).Dial(ctx, addr)
+	secure := w.Config.Bool(netx.TLSSwitch(w.Config))
+	socket, err := w.tls.Dialer(askTimeout, secure, nil).Dial(ctx, addr)
 	if err != nil {
 		return answer{}, err
 	}
@@ -108,11 +109,13 @@ func (w *waiter) ask(ctx context.Context, addr string) (answer, error) {
 		do(login.Auth()...)
 	}
 	nodes, shards, voters := do("CLUSTER", "NODES"), do("CLUSTER", "SHARDS"), do("CLUSTER", "VOTERS")
-	info := do("CLUSTER", "INFO").Str + do("INFO", "health").Str
+	info := do("CLUSTER", "INFO").Str + do("INFO", "health", "cluster").Str
 	if err != nil {
 		return answer{}, err
 	}
-	return parseAnswer(nodes.Str, info, shards, voters)
+	a, err := parseAnswer(nodes.Str, info, shards, voters)
+	a.nodes = topology.WithNodeAddresses(a.nodes, info, secure)
+	return a, err
 }
 
 func parseAnswer(nodes, info string, shards, voters resp.Value) (a answer, err error) {

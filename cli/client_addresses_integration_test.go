@@ -1,0 +1,58 @@
+//go:build integration
+
+package cli
+
+import (
+	"context"
+	"crypto/tls"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/admin/monitor"
+	"clusternode/internal/overview"
+	"clusternode/internal/testing/poll"
+)
+
+// lastState is an overview.Sink.
+type lastState struct{ atomic.Pointer[overview.State] }
+
+func (s *lastState) SetState(state *overview.State) { s.Store(state) }
+func (s *lastState) WantsSlots() bool               { return false }
+func (s *lastState) SetSlots([]overview.SlotValues) {}
+
+// The addresses for clients often work only outside the nodes' network.
+func TestToolsInTheNetworkOfTheNodes(t *testing.T) {
+	t.Parallel()
+	g := (&votingNodes{t: t}).startSteady(4, "--cluster-voters", "0", "--cluster-announce-client-port", "1")
+	g.must("create $0 $1 $2")
+	g.must("add-node $3 $0")
+	g.must("rebalance $0 --use-empty-primaries")
+	require.Contains(t, g.must("check $0"), "could use none of the addresses")
+
+	source := overview.Source{User: "default", Entry: func() (string, *tls.Config) { return g.nodes[0].Addr, nil }}
+	ctx, stop := context.WithCancel(t.Context())
+	var dashboard lastState
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer stop()
+	running.Go(func() { _ = monitor.Run(ctx, source, &dashboard) })
+	poll.Until(t, func() bool {
+		state := dashboard.Load()
+		unanswered := func(n overview.Node) bool { return n.State != overview.NodeOK }
+		return state != nil && len(state.Nodes) == 4 && !slices.ContainsFunc(state.Nodes, unanswered)
+	}, "the dashboard to reach all nodes")
+
+	for i := range 100 {
+		for _, n := range g.nodes {
+			_, _ = n.Do("SET", strconv.Itoa(i), "") // Only the owner accepts it.
+		}
+	}
+	sample, err := monitor.Memory(t.Context(), source)
+	require.NoError(t, err)
+	require.EqualValues(t, 100, sample.Total.Keys)
+}
