@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 
@@ -71,11 +72,15 @@ func askMembership(ctx context.Context, addr string, who client.Credentials) err
 // addressOf returns where to ask a member. If its peers have lost it, it may run at a new IP address, to which its
 // announced hostname leads.
 func (s *Access) addressOf(n *Node) string {
-	if n.Linked || n.Hostname == "" {
+	if n.Linked || n.Hostname == "" || n.Hostname == n.Host {
 		return n.Addr
 	}
 	ctx, cancel := context.WithTimeout(s.Ctx, client.Timeout/2)
 	defer cancel()
+	ips, err := net.DefaultResolver.LookupHost(ctx, n.Hostname)
+	if err != nil || slices.Contains(ips, n.Host) { // It has not moved.
+		return n.Addr
+	}
 	named := net.JoinHostPort(n.Hostname, strconv.Itoa(n.Port))
 	c, err := client.DialOnce(ctx, named, s.Who)
 	if err != nil {
