@@ -13,9 +13,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/monitor"
 	"clusternode/internal/overview"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 // lastState is an overview.Sink.
@@ -55,4 +57,22 @@ func TestToolsInTheNetworkOfTheNodes(t *testing.T) {
 	sample, err := monitor.Memory(t.Context(), source)
 	require.NoError(t, err)
 	require.EqualValues(t, 100, sample.Total.Keys)
+}
+
+func TestSyncFindsANodeAgainAtItsOwnAddress(t *testing.T) {
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 3, 1, "--cluster-announce-client-port", "1")
+	r := startSync(t, target, source, "--yes")
+	r.await("synced", "")
+	replica := target.withRole("slave")[0]
+	target.on(replica, "ACL SETUSER default -cluster|info")
+	poll.Until(t, func() bool { return len(target.do(replica, "ACL", "LOG").Elems) > 0 }, "a probe to fail")
+	target.on(replica, "ACL SETUSER default +@all")
+	target.failOver()
+	source.on(source.servers[0], "SET a 1; SET b 1; SET c 1")
+	poll.Until(t, func() bool {
+		return !slices.ContainsFunc(target.withRole("master"), func(s *testserver.Server) bool {
+			return client.IntegerOf(target.do(s, "DBSIZE")) != 1
+		})
+	}, "each primary to have its key")
 }

@@ -58,7 +58,7 @@ type side struct {
 
 func newSide(v *topology.View, who client.Credentials, standalone bool) *side {
 	d := &side{who: who, standalone: standalone, members: map[string]*sideNode{}, current: v.Nodes[0].Addr, settled: true}
-	d.info = []string{"INFO", "server", "replication"}
+	d.info = []string{"INFO", "server", "replication", "cluster"}
 	for _, n := range v.Nodes {
 		d.members[cmp.Or(n.ID, n.Addr)] = &sideNode{addr: n.Addr, failing: n.Conn == nil}
 	}
@@ -134,6 +134,7 @@ func (d *side) probe(ctx context.Context, m *sideNode) {
 		if m.info = replies[0].Str; !d.standalone {
 			m.info += "\n" + replies[1].Str
 			m.lines, err = topology.ParseNodes(replies[2].Str)
+			m.lines = topology.InNetworkOf(c, m.lines, m.info)
 		}
 		if err == nil && client.InfoField(m.info, "role") == "" {
 			var more string
