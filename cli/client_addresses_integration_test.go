@@ -76,3 +76,11 @@ func TestSyncFindsANodeAgainAtItsOwnAddress(t *testing.T) {
 		})
 	}, "each primary to have its key")
 }
+
+func TestProfileKnowsMembersByTheirOwnAddresses(t *testing.T) {
+	t.Parallel()
+	nodes := testserver.StartNodes(t, ourBinary(t), 3, "--requirepass", oldValue, "--cluster-announce-client-port", "1")
+	succeed(t, "create", "--yes", "-a", oldValue, nodes[0].Addr, nodes[1].Addr, nodes[2].Addr)
+	path := writeProfile(t, "nodes "+nodes[0].Addr+"\npassword "+oldValue+"\n")
+	withProfile(t, path, "call --one-node "+nodes[1].Addr+" PING")
+}

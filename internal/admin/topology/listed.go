@@ -43,7 +43,8 @@ func (s *Access) MemberAddresses(nodes []string) (addrs []string, err error) {
 		return nil, err
 	}
 	lines, err := ParseNodes(text)
-	for _, l := range lines {
+	info, _ := c.Text("INFO", "cluster") // Without it, only the addresses for clients are known.
+	for _, l := range slices.Concat(lines, WithNodeAddresses(lines, info, c.Secure)) {
 		for _, host := range []string{l.Host, l.Hostname} {
 			if host != "" && !l.Has("handshake") { // A handshake may go to a mistyped address.
 				addrs = append(addrs, net.JoinHostPort(host, strconv.Itoa(l.Port)))
