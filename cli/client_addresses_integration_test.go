@@ -84,3 +84,14 @@ func TestProfileKnowsMembersByTheirOwnAddresses(t *testing.T) {
 	path := writeProfile(t, "nodes "+nodes[0].Addr+"\npassword "+oldValue+"\n")
 	withProfile(t, path, "call --one-node "+nodes[1].Addr+" PING")
 }
+
+// A node that loads its data refuses DBSIZE too.
+func TestSlowLogFindsOwnAddressesPastARefusal(t *testing.T) {
+	t.Parallel()
+	g := (&votingNodes{t: t}).startSteady(3, "--cluster-voters", "0", "--cluster-announce-client-port", "1")
+	g.must("create $0 $1 $2")
+	mustDo(t, g.nodes[0], "ACL", "SETUSER", "default", "-dbsize")
+	got := run(t, "slowlog", g.nodes[0].Addr)
+	require.NotContains(t, got.out+got.err, "unreachable")
+	require.Zero(t, got.status, got)
+}

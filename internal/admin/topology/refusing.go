@@ -3,6 +3,7 @@ package topology
 import (
 	"context"
 	"net"
+	"strconv"
 	"strings"
 
 	"clusternode/internal/admin/client"
@@ -87,6 +88,7 @@ func refusesForNow(err error) bool {
 
 // membersOfShards reads the reply to CLUSTER SHARDS that came on a connection.
 func membersOfShards(shards resp.Value, c *client.Conn) (nodes []*Node) {
+	var lines []Line
 	for _, shard := range shards.Elems {
 		for _, member := range client.Field(shard, "nodes").Elems {
 			host := client.FieldOf(member, "ip")
@@ -97,8 +99,27 @@ func membersOfShards(shards resp.Value, c *client.Conn) (nodes []*Node) {
 			if tlsPort := client.FieldOf(member, "tls-port"); tlsPort != "" && (c.Secure || port == "") {
 				port = tlsPort
 			}
-			nodes = append(nodes, &Node{Line: Line{ID: client.FieldOf(member, "id")}, Addr: net.JoinHostPort(host, port)})
+			number, _ := strconv.Atoi(port) // No node answers on port 0.
+			lines = append(lines, Line{ID: client.FieldOf(member, "id"), Host: host, Port: number})
 		}
 	}
+	for _, l := range askNetworkOf(c, lines) {
+		nodes = append(nodes, &Node{Line: Line{ID: l.ID}, Addr: net.JoinHostPort(l.Host, strconv.Itoa(l.Port))})
+	}
 	return nodes[:min(len(nodes), slots.MaxNodes)]
+}
+
+// askNetworkOf is InNetworkOf for lines without flags.
+func askNetworkOf(c *client.Conn, lines []Line) []Line {
+	if len(lines) == 0 {
+		return nil
+	}
+	info, _ := c.Text("INFO", "cluster") // After an error, the addresses for clients stay.
+	id, _ := c.Text("CLUSTER", "MYID")
+	for i := range lines {
+		if lines[i].ID == id {
+			lines[i].Flags = []string{"myself"}
+		}
+	}
+	return InNetworkOf(c, lines, info)
 }
