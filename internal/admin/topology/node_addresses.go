@@ -53,12 +53,11 @@ func InNetworkOf(conn *client.Conn, lines []Line, info string) []Line {
 	}
 	dialed, port, _ := net.SplitHostPort(conn.Addr)
 	ip := hostOf(conn.Socket.RemoteAddr())
-	leadsTo := func(l *Line) bool {
-		sameHost := l.Host == dialed || l.Host == ip || isLocal(l.Host) && isLocal(ip)
-		return sameHost && port == strconv.Itoa(l.Port)
-	}
-	onItsMachine := isLocal(ip) && port == strconv.Itoa(forNode.Port)
-	if !leadsTo(forClients) && (leadsTo(forNode) || onItsMachine) {
+	hasPort := func(l *Line) bool { return port == strconv.Itoa(l.Port) }
+	leadsTo := func(l *Line) bool { return (l.Host == dialed || l.Host == ip) && hasPort(l) }
+	onItsMachine := isLocal(ip) && hasPort(forNode)
+	publishedLocally := isLocal(forClients.Host) && hasPort(forClients)
+	if !leadsTo(forClients) && (leadsTo(forNode) || onItsMachine && !publishedLocally) {
 		return forNodes
 	}
 	return lines

@@ -40,3 +40,12 @@ func TestInNetworkOf(t *testing.T) {
 		require.Equal(t, c.want, InNetworkOf(conn, lines, info)[1].Address(nil), name)
 	}
 }
+
+func TestOwnLoopbackAddressIsNotTheOneForClients(t *testing.T) {
+	lines, err := ParseNodes("a 127.0.0.9:7000@1 myself,master - 0 0 1 connected\n")
+	require.NoError(t, err)
+	for _, addr := range []string{"127.0.0.1:7000", "127.0.0.9:7000"} {
+		conn := &client.Conn{Addr: addr, Socket: socketTo{remote: addr}}
+		require.Equal(t, addr, InNetworkOf(conn, lines, "cluster_node_addresses:a 127.0.0.1 7000 0\r\n")[0].Address(nil))
+	}
+}
