@@ -142,12 +142,12 @@ func (v *View) unclaimedLinks(p *Node, waiting []*Node) int {
 	return count
 }
 
-// hasLink reports whether a replica says that it has a connection to its primary.
+// hasLink reports whether a replica has a connection to its primary, or does not tell.
 func (n *Node) hasLink() bool {
 	const stateAt = 3
 	linked := []string{"handshake", "sync", "connected"}
 	role, _ := n.Conn.Do("ROLE") // An error has no elements.
-	return len(role.Elems) > stateAt && slices.Contains(linked, role.Elems[stateAt].Str)
+	return len(role.Elems) <= stateAt || slices.Contains(linked, role.Elems[stateAt].Str)
 }
 
 func (n *Node) primaryAddress() string {
