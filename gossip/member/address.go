@@ -115,8 +115,9 @@ func AddressMetrics() []metrics.Item[*Voting] {
 	}
 }
 
-// nodeAddresses lists where this node connects to the members that CLUSTER NODES shows with addresses for clients.
-func (s *Voting) nodeAddresses() (entries []string) {
+// listNodeAddresses lists where this node connects to the members that CLUSTER NODES shows with addresses for clients.
+func (s *Voting) listNodeAddresses() string {
+	var entries []string
 	for id := range s.view.WithClientEndpoints {
 		host, port := s.view.ClientAddress(id, false)
 		_, tlsPort := s.view.ClientAddress(id, true)
@@ -124,5 +125,5 @@ func (s *Voting) nodeAddresses() (entries []string) {
 			entries = append(entries, fmt.Sprintf("%s %s %d %d", id[:8], host, port, tlsPort))
 		}
 	}
-	return entries
+	return strings.Join(entries, ",")
 }

@@ -125,3 +125,12 @@ func TestDefaultBusPort(t *testing.T) {
 	require.Equal(t, []int{10001, 10002, 10002, 10001},
 		[]int{defaultBusPort(1, 2, false), defaultBusPort(1, 2, true), defaultBusPort(0, 2, false), defaultBusPort(1, 0, true)})
 }
+
+// Clients send INFO when they connect, and a cluster may have a thousand members.
+func TestNodeAddressesAreFormattedOnce(t *testing.T) {
+	b, _ := start(t, &host{}, "--port", "7001", "--cluster-announce-ip", "127.0.0.1",
+		"--cluster-announce-client-port", "1")
+	s := b.Voting()
+	require.Equal(t, s.view.MyID()[:8]+" 127.0.0.1 7001 0", s.nodeAddresses())
+	require.Zero(t, testing.AllocsPerRun(10, func() { s.nodeAddresses() }))
+}

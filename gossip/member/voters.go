@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 
 	"clusternode/cluster"
 	"clusternode/internal/observe/health"
@@ -26,6 +27,7 @@ type Voting struct {
 	criticalNodes []string
 	criticalZones []string
 	backlog       func() health.Backlog
+	nodeAddresses func() string // cached, because every INFO has it
 }
 
 // Voting describes the current view. The result is shared, and must not be changed.
@@ -35,6 +37,7 @@ func (b *Member) Voting() *Voting {
 		return known
 	}
 	s := &Voting{Voters: v.Voters(), view: v, layout: layoutOf(v), backlog: b.backlog}
+	s.nodeAddresses = sync.OnceValue(s.listNodeAddresses)
 	for _, r := range s.layout.Risks() {
 		if r.Zone != "" {
 			s.criticalZones = append(s.criticalZones, r.Zone)

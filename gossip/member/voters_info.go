@@ -46,7 +46,7 @@ func VotingMetrics() []metrics.Item[*Voting] {
 		list("cluster_critical_node_ids", func(s *Voting) []string { return s.criticalNodes[:min(len(s.criticalNodes), criticalShown)] }),
 		list("cluster_critical_zones", func(s *Voting) []string { return s.criticalZones }),
 		list("cluster_node_names", (*Voting).nodeNames),
-		list("cluster_node_addresses", (*Voting).nodeAddresses),
+		text("cluster_node_addresses", func(s *Voting) string { return s.nodeAddresses() }),
 		labeled("cluster_voters_state", "State of the fixed voters, as a label.", "state", func(s *Voting) []string { return []string{s.State} }),
 		labeled("cluster_critical_zone", "An availability zone that is a single point of failure.", "zone", func(s *Voting) []string { return s.criticalZones }),
 	}
