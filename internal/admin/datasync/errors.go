@@ -57,8 +57,9 @@ func unsupportedType(name string) error {
 type Difference string
 
 const (
-	inexactTrim          Difference = "Redis does not replicate this trimming with ACKED or DELREF exactly, so the target may trim other entries"
-	inexactSketch        Difference = "a top-k sketch, t-digest, JSON document or time series was not copied again at the cutover, so its estimates, packed floats, timestamps or rules may differ"
+	inexactTrim   Difference = "Redis does not replicate this trimming with ACKED or DELREF exactly, so the target may trim other entries"
+	inexactSketch Difference = "a top-k sketch, t-digest, JSON document or time series was not copied again " +
+		"at the end, so its estimates, packed floats, timestamps or rules may differ"
 	inexactFloats        Difference = "too many JSON documents were changed to copy them again at the cutover, so floats in packed arrays may be rounded differently"
 	noIdempotency        Difference = "the target has no idempotent XADD, so idempotency records and limits are not copied"
 	reducedStream        Difference = "the target lacks the stream features of Redis 8.8, so idempotency records and limits are not copied, and NACKed entries go to the consumer nacked"
