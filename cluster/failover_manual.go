@@ -130,9 +130,14 @@ const (
 	FailoverTakeover
 )
 
-// manualFailoverTimeout is how long a replica tries by default. Its primary holds back for twice as long, so
-// that it does not go on while the replica may still win.
+// manualFailoverTimeout is how long a replica tries by default.
 const manualFailoverTimeout = 5 * time.Second
+
+// pauseFor is how long a primary pauses writes if its replica never reports the end of an attempt. The replica can win
+// until its timeout. The rest is for the primary to hear of that, or to renew its lease, and need not grow with it.
+func pauseFor(timeout time.Duration) time.Duration {
+	return min(2*timeout, outlast(timeout)+manualFailoverTimeout)
+}
 
 // newManualFailover begins an attempt. Only CLUSTER FAILOVER has the configured timeout, because restart recovery and
 // region switches on other nodes count on the default.
@@ -361,7 +366,7 @@ func (m *Machine) tickYielding() {
 	for _, p := range sortedValues(y.to) {
 		if p.For == 0 && m.now >= m.lease.notBefore && m.out.Pause == nil {
 			y.decided = max(y.decided, m.now+outlast(p.timeout))
-			y.until = max(y.until, m.now+2*p.timeout) // another replica may have a longer timeout
+			y.until = max(y.until, m.now+pauseFor(p.timeout)) // another replica may have a longer timeout
 			p.For = y.until - m.now
 			m.out.Pause = p
 		}

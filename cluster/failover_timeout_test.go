@@ -24,6 +24,16 @@ func TestLongManualFailoverTimeout(t *testing.T) {
 	h.takesOverOnlyWith(7, 200)
 }
 
+func TestPauseEndsSoonAfterALongTimeout(t *testing.T) {
+	h := pausedShard(t, time.Minute)
+	h.crash(h.replica.i)
+	h.run(time.Minute)
+	require.Greater(t, h.primary.held, h.now, "a replica that is only cut off could still win")
+	h.run(10 * time.Second)
+	require.LessOrEqual(t, h.primary.held, h.now)
+	require.Len(t, h.serving(0), 1)
+}
+
 func TestShortManualFailoverTimeout(t *testing.T) {
 	h := pausedShard(t, time.Second)
 	require.LessOrEqual(t, h.primary.held, h.now+2*time.Second)
