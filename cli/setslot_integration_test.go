@@ -3,9 +3,12 @@
 package cli
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testserver"
 )
 
 func TestSetSlotInSyncMode(t *testing.T) {
@@ -22,4 +25,23 @@ func TestSetSlotInSyncMode(t *testing.T) {
 	p.do(1, "CONFIG SET masterauth secret; "+migrating+" TIMEOUT 100")
 	require.Equal(t, "old", p.do(0, "AUTH secret; GET a"))
 	p.rejects(1, migrating, "not the owner")
+}
+
+func TestDrainedSourceListsKeysAfterItsNextSetSlot(t *testing.T) {
+	p := newPatient(t)
+	p.form(2, 0, patientBus+" --cluster-durability sync --repl-diskless-sync-delay 0")
+	p.do(1, "SET a old; CONFIG SET cluster-allow-replica-migration yes")
+	p.must("reshard $0 --from $1 --to $0 --slots 8191 --yes")
+	c, err := p.nodes[1].Dial()
+	require.NoError(t, err)
+	defer c.Close()
+	do := func(command string) testserver.Value {
+		reply, _ := c.Do(strings.Fields(command)...)
+		return reply
+	}
+	require.Equal(t, "OK", do("CLUSTER SETSLOT 16383 MIGRATING "+p.id(0)).Str)
+	p.await(1, "INFO replication", "master_link_status:up")
+	require.Empty(t, do("CLUSTER GETKEYSINSLOT 15495 1").Elems)
+	require.Contains(t, do("CLUSTER SETSLOT 16383 NODE "+p.id(0)).Str, "only with masters")
+	require.Len(t, do("CLUSTER GETKEYSINSLOT 15495 1").Elems, 1)
 }

@@ -36,6 +36,7 @@ type SlotMigrator interface {
 // SetSlotHandler returns the handler of CLUSTER SETSLOT. Without a migrator, it only migrates key by key.
 func SetSlotHandler(migrator SlotMigrator) Handler {
 	return inCluster(func(c *Ctx) {
+		c.C.Flags &^= clientMigratedSlot
 		if err := c.Env.Cluster.View().CanSetSlot(); err != nil {
 			c.W.Error(err.Error())
 			return
@@ -48,7 +49,6 @@ func SetSlotHandler(migrator SlotMigrator) Handler {
 		if c.Locker != keyspace.NoLock { // EXEC holds the gate, which migrations and queries need
 			call.migrator = migrator
 		}
-		c.C.Flags &^= clientMigratedSlot
 		if err := call.run(); err != nil {
 			c.W.Error(err.Error())
 			return
