@@ -191,7 +191,7 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	m.noteReleasedImports(n, old)
 	m.observeRecord(n, old)
 	m.roleKnown(n)
-	if p := m.nodes[old.Primary]; p != nil && p != m.self && n.primary() {
+	if p := m.nodes[old.Primary]; p != nil && p != m.self && n.primary() && !n.detachedFrom(p, old) {
 		n.heirOf, n.heirTold = p.id, p.toldClear
 	}
 	m.placesTaken(n, old)

@@ -97,6 +97,12 @@ func (n *node) primary() bool { return n.rec.IsPrimary() }
 // owner reports whether the node is a primary with slots. Machine.votes says whether it counts for majorities.
 func (n *node) owner() bool { return n.primary() && n.owned > 0 }
 
+// detachedFrom reports whether a former replica of p has left for a shard of its own, instead of replacing p. old is
+// its record as a replica.
+func (n *node) detachedFrom(p *node, old *Record) bool {
+	return n.rec.Claims.Empty() && n.rec.Shard != old.Shard && n.rec.Shard != p.rec.Shard
+}
+
 // reachable reports whether the node is neither suspected nor failed.
 func (n *node) reachable() bool { return !n.pfail && !n.fail }
 

@@ -53,6 +53,16 @@ func TestDetach(t *testing.T) {
 	s.until(5*time.Second, "failover", func() bool { return last.m.self.owner() })
 }
 
+// The voters must not mistake a detached replica for a successor, which waits for the lease of its former primary.
+func TestDetachedReplicaCanTakeSlotsAtOnce(t *testing.T) {
+	s := newSyncSim(t, 1, 0, threeShards(1)...)
+	source, spare := s.nodes[1], s.nodes[3]
+	require.NoError(t, s.detach(spare))
+	s.until(spare.cfg.lease()/2, "a confirmed in-sync set", func() bool {
+		return spare.m.sync.checkSyncTarget(source.m.self, spare.m.self) == nil
+	})
+}
+
 func TestDetachKeepsTheLastCopy(t *testing.T) {
 	s := newSyncSim(t, 1, 0, threeShards(1)...)
 	s.crashWith(s.nodes[0], 1)
