@@ -5,6 +5,7 @@ package cli
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -25,6 +26,19 @@ func TestSetSlotInSyncMode(t *testing.T) {
 	p.do(1, "CONFIG SET masterauth secret; "+migrating+" TIMEOUT 100")
 	require.Equal(t, "old", p.do(0, "AUTH secret; GET a"))
 	p.rejects(1, migrating, "not the owner")
+}
+
+func TestSetSlotWaitsForTheTargetToBecomeSynchronous(t *testing.T) {
+	p := newPatient(t)
+	p.form(2, 0, patientBus)
+	p.do(1, "SET a old; CONFIG SET cluster-durability sync")
+	p.await(1, "INFO replication", `cluster_durability:sync\s+in_sync_member:1`)
+	timer := time.AfterFunc(300*time.Millisecond, func() {
+		_, _ = p.nodes[0].Do("CONFIG", "SET", "cluster-durability", "sync") // the migration fails without it
+	})
+	defer timer.Stop()
+	p.do(1, "CLUSTER SETSLOT 15495 MIGRATING "+p.id(0))
+	require.Equal(t, "old", values(t, p.nodes[0], "a"))
 }
 
 func TestDrainedSourceListsKeysAfterItsNextSetSlot(t *testing.T) {

@@ -36,6 +36,10 @@ const ErrSlotDoomed = Error("ERR Keys that this hash slot had here before are ju
 const ErrOwnerUnconfirmed = Error("ERR That node is not known to own the slot, and SETSLOT NODE can only confirm " +
 	"an owner in this cluster. Send CLUSTER SETSLOT MIGRATING to the present owner first")
 
+// ErrTargetAsync refuses a migration from a synchronous shard until the target has an in-sync set too.
+const ErrTargetAsync = Error("ERR The source replicates synchronously, but the target does not yet. " +
+	"Set cluster-durability sync on the target, and check its INFO replication")
+
 // ErrMoveBusy is returned while other slots change hands.
 const ErrMoveBusy = Error("ERR Other slots are just changing their owner")
 

@@ -12,8 +12,6 @@ const (
 		"Wait until it has caught up, or use CLUSTER FAILOVER TAKEOVER to accept their loss")
 	errKeyByKey = Error("ERR Slots cannot be migrated key by key with cluster-durability sync. " +
 		"Use 'clusternode cluster reshard' or CLUSTER MIGRATESLOTS")
-	errTargetAsync = Error("ERR The source replicates synchronously, but the target does not yet. " +
-		"Set cluster-durability sync on the target, and check its INFO replication")
 	errResetRecovering = Error("ERR This master has restarted, and its in-sync replicas may have the only copy of acknowledged writes. " +
 		"INFO replication shows what it waits for")
 
@@ -106,7 +104,7 @@ func (is *inSyncSet) checkKeyByKey(other *node) error {
 // checkSyncTarget refuses to move slots from a synchronous shard to one that does not give the same guarantee.
 func (is *inSyncSet) checkSyncTarget(source, target *node) error {
 	if source.rec.sync.on() && (!target.rec.sync.on() || target == is.self && (!is.promised || is.unconfirmed)) {
-		return errTargetAsync
+		return ErrTargetAsync
 	}
 	return nil
 }

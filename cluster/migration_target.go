@@ -115,7 +115,7 @@ func (mg *migrator) take(from string, set *slots.Set) error {
 		return ErrMoveBusy
 	}
 	if n := mg.nodes[from]; n != nil && mg.sync.checkSyncTarget(n, mg.self) != nil {
-		return errTargetAsync
+		return ErrTargetAsync
 	}
 	for s := range set.All() {
 		if !mg.self.rec.Incoming.Has(s) {

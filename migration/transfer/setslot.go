@@ -1,10 +1,12 @@
 package transfer
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
+	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
@@ -19,8 +21,15 @@ func (s *Slots) MigrationStep() (done func()) { return s.awaitTurn() }
 // repeated like a step of the autopilot, because redis-cli gives up after any error.
 func (s *Slots) MigrateSlot(slot slots.Slot, target string) error {
 	began := time.Now()
+	mayRetry := func(delay time.Duration) bool {
+		return time.Since(began) < stepPatience && netx.Sleep(s.stopping, delay)
+	}
 	for delay := firstStepDelay; ; delay *= 2 {
+		// A node that has just become a primary needs a moment for its first in-sync set.
 		m, err := s.joinOrQueue(slot, target)
+		if errors.Is(err, cluster.ErrTargetAsync) && mayRetry(delay) {
+			continue
+		}
 		if err != nil {
 			return err
 		}
@@ -36,7 +45,7 @@ func (s *Slots) MigrateSlot(slot slots.Slot, target string) error {
 			return nil
 		case strings.Contains(why, "NOAUTH"), strings.Contains(why, "WRONGPASS"), strings.Contains(why, "NOPERM"):
 			advice = "Check masteruser and masterauth on this node, and that user's permissions on the target"
-		case state == moveFailed && time.Since(began) < stepPatience && netx.Sleep(s.stopping, delay):
+		case state == moveFailed && mayRetry(delay):
 			continue
 		}
 		why = strings.TrimSuffix(why, ".")
