@@ -397,7 +397,8 @@ func (is *inSyncSet) confirmSet() {
 		is.waitsFor = ""
 	}
 	is.dirty.record, is.dirty.view, is.dirty.tellAll = true, true, true
-	is.save(false)
+	// A replica that is leaving deletes its data when it hears of this, so a restart must no longer wait for it.
+	is.save(slices.ContainsFunc(is.order, func(n *node) bool { return n.leaves(is.self) }))
 	is.logSet()
 }
 

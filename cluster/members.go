@@ -170,6 +170,9 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	if !old.sync.sameVersion(&n.rec.sync) {
 		m.save(true) // before this node confirms the set, or votes by it
 	}
+	if n.leaves(m.self) && !old.sync.leaving {
+		m.save(true) // its removal from the set may be confirmed, but not yet synced
+	}
 	if old.busAddress() != n.rec.busAddress() {
 		n.pulse.displaced.Store(false)
 		m.dirty.peers = true

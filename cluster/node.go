@@ -97,6 +97,9 @@ func (n *node) primary() bool { return n.rec.IsPrimary() }
 // owner reports whether the node is a primary with slots. Machine.votes says whether it counts for majorities.
 func (n *node) owner() bool { return n.primary() && n.owned > 0 }
 
+// leaves reports whether the node is a replica of p that has asked to be removed from the in-sync set.
+func (n *node) leaves(p *node) bool { return n.rec.Primary == p.id && n.rec.sync.leaving }
+
 // detachedFrom reports whether a former replica of p has left for a shard of its own, instead of replacing p. old is
 // its record as a replica.
 func (n *node) detachedFrom(p *node, old *Record) bool {

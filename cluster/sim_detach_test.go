@@ -63,6 +63,18 @@ func TestDetachedReplicaCanTakeSlotsAtOnce(t *testing.T) {
 	})
 }
 
+func TestPrimaryCrashesAfterReleasingItsReplica(t *testing.T) {
+	for seed := range uint64(10) { // a crash may or may not keep an unsynced nodes.conf
+		s := newSyncSim(t, seed+1, 0, threeShards(1)...)
+		p := s.nodes[0]
+		require.NoError(t, s.detach(s.nodes[3]))
+		s.crashWith(p, 1)
+		s.run(time.Second)
+		s.start(p.i)
+		s.until(5*time.Second, "a lease", func() bool { return p.m.leased() && !p.m.recovery.on })
+	}
+}
+
 func TestDetachKeepsTheLastCopy(t *testing.T) {
 	s := newSyncSim(t, 1, 0, threeShards(1)...)
 	s.crashWith(s.nodes[0], 1)
