@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"slices"
@@ -15,6 +16,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/monitor"
+	"clusternode/internal/admin/topology"
 	"clusternode/internal/overview"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
@@ -94,4 +96,31 @@ func TestSlowLogFindsOwnAddressesPastARefusal(t *testing.T) {
 	got := run(t, "slowlog", g.nodes[0].Addr)
 	require.NotContains(t, got.out+got.err, "unreachable")
 	require.Zero(t, got.status, got)
+}
+
+// A tool outside the nodes' network must not pass on its own addresses: the source of MIGRATE may not reach them.
+func TestMigrateUsesTheOwnAddressOfTheTarget(t *testing.T) {
+	t.Parallel()
+	for _, announced := range []string{"", "localhost"} {
+		g := &votingNodes{t: t}
+		var outside string
+		for range 3 {
+			port, err := testserver.FreePort()
+			require.NoError(t, err)
+			outside = "127.0.0.1:" + strconv.Itoa(port)
+			g.nodes = append(g.nodes, testserver.StartNodes(t, ourBinary(t), 1, "--cluster-announce-ip", announced,
+				"--cluster-listener", strconv.Itoa(port), "announce", outside)...)
+		}
+		g.must("create $0 $1 $2")
+		v, err := (&topology.Access{Ctx: t.Context()}).Look(outside)
+		require.NoError(t, err)
+		defer v.Close()
+		target, err := v.Find(mustDo(t, g.nodes[0], "CLUSTER", "MYID").Str)
+		require.NoError(t, err)
+		source, err := v.Find(outside)
+		require.NoError(t, err)
+		require.NotEqual(t, g.nodes[0].Addr, target.Addr)
+		host, port := target.MigrateAddress(source)
+		require.Equal(t, cmp.Or(announced, "127.0.0.1")+":"+strconv.Itoa(g.nodes[0].Port), host+":"+port)
+	}
 }

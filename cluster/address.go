@@ -137,8 +137,10 @@ func (v *View) BusAddress(id string) Address {
 	return Address{}
 }
 
-// Announces reports whether this node has cluster-announce-ip, or a cluster-announce-client directive.
+// Announces reports whether this node has cluster-announce-ip, a cluster-announce-client directive or a
+// cluster-listener.
 func (v *View) Announces() bool {
 	self := &v.nodes[v.self]
-	return self.host != "" && (!self.learned || self.clients != ClientEndpoints{})
+	differsForClients := self.clients != ClientEndpoints{} || self.outer[0].Port != 0
+	return self.host != "" && (!self.learned || differsForClients)
 }

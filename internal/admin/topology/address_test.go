@@ -62,3 +62,22 @@ func TestReachedAt(t *testing.T) {
 		require.Equal(t, "7000", port, c.what)
 	}
 }
+
+// A member needs a node's own address. Any other server, such as the source of an import, is a client.
+func TestAddressesOfANodeSeenFromOutside(t *testing.T) {
+	conn := &client.Conn{Socket: wired{local: "192.0.2.9", remote: "192.0.2.1"}}
+	member := &Node{Conn: conn, Peers: []Line{{ID: "a"}}, migrateField: "port"}
+	foreign := &Node{Conn: conn, migrateField: "port"}
+	for own, meet := range map[string][]string{
+		"10.0.0.1": {"CLUSTER", "MEET", "10.0.0.1", "6379", "17000"},
+		"node-1":   nil,
+	} {
+		n := &Node{
+			Line: Line{ID: "a", Host: "192.0.2.1", Port: 7000, Bus: 17000}, Addr: "192.0.2.1:7000",
+			Conn: conn, Peers: make([]Line, 3), announced: nodeAddress{host: own, port: "6379"},
+		}
+		require.Equal(t, own+":6379", net.JoinHostPort(n.MigrateAddress(member)))
+		require.Equal(t, n.Addr, net.JoinHostPort(n.MigrateAddress(foreign)))
+		require.Equal(t, meet, n.meetCommand(member))
+	}
+}

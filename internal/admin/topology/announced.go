@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -29,6 +30,22 @@ func (a nodeAddress) portFor(secure bool) string {
 		return a.tlsPort
 	}
 	return a.port
+}
+
+// differsFrom reports whether a node's line in CLUSTER NODES has an address for clients instead of a.
+func (a nodeAddress) differsFrom(l *Line, secure bool) bool {
+	port := a.portFor(secure)
+	return a.host != "" && (a.host != l.Host || port != "" && port != strconv.Itoa(l.Port))
+}
+
+// seenFromOutside reports whether this program knows n by an address for clients.
+func (n *Node) seenFromOutside() bool {
+	return n.Conn != nil && n.announced.differsFrom(&n.Line, n.Conn.Secure)
+}
+
+// knows reports whether n has another node in its cluster.
+func (n *Node) knows(other *Node) bool {
+	return slices.ContainsFunc(n.Peers, func(l Line) bool { return l.ID == other.ID })
 }
 
 // AwaitAddresses waits until the data nodes reach each other at the addresses that they announce. If a node is given,

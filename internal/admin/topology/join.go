@@ -42,11 +42,11 @@ func (n *Node) reachedAt(from *Node) (host, port string) {
 	if n.Conn != nil && n.Conn.Socket != nil {
 		host = hostOf(n.Conn.Socket.RemoteAddr())
 	}
-	// cluster-announce-ip may be a hostname, which CLUSTER MEET does not accept.
 	ownHost, ownPort := n.Host, strconv.Itoa(n.Port)
-	if n.announced.host != "" && n.Conn != nil {
-		ownHost, ownPort = n.announced.host, cmp.Or(n.announced.portFor(n.Conn.Secure), ownPort)
+	if n.seenFromOutside() && from.knows(n) { // Any other server is a client, as this program is.
+		return n.announced.host, cmp.Or(n.announced.portFor(n.Conn.Secure), ownPort)
 	}
+	// cluster-announce-ip may be a hostname, which CLUSTER MEET does not accept.
 	if len(n.Peers) > 1 && net.ParseIP(ownHost) != nil && (isLocal(host) || !isLocal(ownHost)) {
 		host, port = ownHost, ownPort
 	}
@@ -67,10 +67,18 @@ func isLocal(host string) bool {
 }
 
 // meetCommand introduces n to another node. The bus port is named only where it is not the usual one.
+// The command is nil for a member whose IP address is known only inside the nodes' network.
 func (n *Node) meetCommand(to *Node) []string {
 	host, port := n.reachedAt(to)
+	usualBus := n.Port + 10000
+	if n.seenFromOutside() {
+		if to.knows(n) && net.ParseIP(host) == nil {
+			return nil
+		}
+		usualBus = 0 // n.Port is for clients, and says nothing about the bus.
+	}
 	command := []string{"CLUSTER", "MEET", host, port}
-	if n.Bus != 0 && n.Bus != n.Port+10000 {
+	if n.Bus != 0 && n.Bus != usualBus {
 		command = append(command, strconv.Itoa(n.Bus))
 	}
 	return command
@@ -91,10 +99,11 @@ func (v *View) meet(s *Access) error {
 func (v *View) Introduce(nodes []*Node) error {
 	for _, n := range nodes {
 		err := v.Each(v.Alive(), func(other *Node) error {
-			if other == n {
+			command := n.meetCommand(other)
+			if other == n || command == nil {
 				return nil
 			}
-			_, err := other.Conn.Do(n.meetCommand(other)...)
+			_, err := other.Conn.Do(command...)
 			return err
 		})
 		if err != nil {

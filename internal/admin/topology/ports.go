@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"cmp"
 	"strings"
 
 	"clusternode/internal/admin/client"
@@ -17,8 +16,12 @@ func (n *Node) MigrateAddress(from *Node) (host, port string) {
 	if from.migrateField == portField(from.Conn.Secure) || n.Conn == nil {
 		return host, port
 	}
+	own := n.announced.portFor(from.migrateField == portField(true))
+	if own != "" && (from.knows(n) || !n.seenFromOutside()) {
+		return host, own
+	}
 	if n.otherPort == "" {
-		n.otherPort = cmp.Or(n.announced.portFor(from.migrateField == portField(true)), n.askPort(from.migrateField))
+		n.otherPort = n.askPort(from.migrateField)
 	}
 	if n.otherPort == "" {
 		return host, port // MIGRATE will fail, and its error names tls-cluster.
