@@ -124,3 +124,12 @@ func TestMigrateUsesTheOwnAddressOfTheTarget(t *testing.T) {
 		require.Equal(t, cmp.Or(announced, "127.0.0.1")+":"+strconv.Itoa(g.nodes[0].Port), host+":"+port)
 	}
 }
+
+// A witness needs no address for clients, and other nodes lack theirs while the directives are being rolled out.
+func TestToolEntersAtANodeWithoutAnAddressForClients(t *testing.T) {
+	t.Parallel()
+	g := (&votingNodes{t: t}).startSteady(3, "--cluster-voters", "0", "--cluster-announce-client-port", "1")
+	mustDo(t, g.nodes[0], "CONFIG", "SET", "cluster-announce-client-port", "0")
+	g.must("create $0 $1 $2")
+	g.must("call $0 PING")
+}

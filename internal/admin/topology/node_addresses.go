@@ -43,19 +43,28 @@ func WithNodeAddresses(lines []Line, info string, secure bool) []Line {
 // InNetworkOf is WithNodeAddresses if conn leads to the node's own address, and not to its address for clients.
 func InNetworkOf(conn *client.Conn, lines []Line, info string) []Line {
 	own := slices.IndexFunc(lines, func(l Line) bool { return l.Has("myself") })
-	if own < 0 {
+	listed := client.InfoField(info, "cluster_node_addresses")
+	if own < 0 || listed == "" {
 		return lines
 	}
 	forClients, forNodes := &lines[own], WithNodeAddresses(lines, info, conn.Secure)
 	forNode := &forNodes[own]
-	if forNode.Host == forClients.Host && forNode.Port == forClients.Port {
-		return lines
-	}
 	dialed, port, _ := net.SplitHostPort(conn.Addr)
 	ip := hostOf(conn.Socket.RemoteAddr())
 	hasPort := func(l *Line) bool { return port == strconv.Itoa(l.Port) }
 	leadsTo := func(l *Line) bool { return (l.Host == dialed || l.Host == ip) && hasPort(l) }
 	onItsMachine := isLocal(ip) && hasPort(forNode)
+	if !strings.Contains(listed, ShortID(forNode.ID)+" ") {
+		// The node has no cluster-announce-client directive, but others may.
+		throughListener := announcedOfInfo(info).differsFrom(forClients, conn.Secure)
+		if !throughListener && (leadsTo(forNode) || onItsMachine) {
+			return forNodes
+		}
+		return lines
+	}
+	if forNode.Host == forClients.Host && forNode.Port == forClients.Port {
+		return lines
+	}
 	publishedLocally := isLocal(forClients.Host) && hasPort(forClients)
 	if !leadsTo(forClients) && (leadsTo(forNode) || onItsMachine && !publishedLocally) {
 		return forNodes
