@@ -8,6 +8,7 @@ import (
 	"crypto/tls"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -132,4 +133,15 @@ func TestToolEntersAtANodeWithoutAnAddressForClients(t *testing.T) {
 	mustDo(t, g.nodes[0], "CONFIG", "SET", "cluster-announce-client-port", "0")
 	g.must("create $0 $1 $2")
 	g.must("call $0 PING")
+}
+
+func TestCreateWarnsIfItMayNotProbe(t *testing.T) {
+	t.Parallel()
+	g := (&votingNodes{t: t}).startSteady(4, "--cluster-voters", "0")
+	for _, n := range g.nodes {
+		mustDo(t, n, "ACL", "SETUSER", "default", "-cluster|probe")
+	}
+	for _, line := range []string{"create $0 $1 $2", "add-node $3 $0"} {
+		require.Contains(t, strings.Join(strings.Fields(g.must(line)), " "), "may not run CLUSTER PROBE", line)
+	}
 }

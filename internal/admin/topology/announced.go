@@ -94,6 +94,7 @@ func (n *Node) probe(targets []*Node) (left []*Node, failure string, err error) 
 			return targets[i:], where, nil
 		}
 		if refusal != "" { // The node lacks the command, or the user the permission.
+			n.mayNotProbe = strings.HasPrefix(refusal, "NOPERM")
 			return nil, "", nil
 		}
 		if err != nil {
@@ -104,8 +105,12 @@ func (n *Node) probe(targets []*Node) (left []*Node, failure string, err error) 
 }
 
 // AwaitConnections waits until the replicas among new nodes have connected, and warns about the announced addresses of
-// those nodes that this machine cannot use.
+// those nodes that this machine cannot use, and if AwaitAddresses lacked a permission.
 func (v *View) AwaitConnections(s *Access, added []*Node, warn func(string)) error {
+	if denied := v.Filter(func(n *Node) bool { return n.mayNotProbe }); len(denied) > 0 {
+		warn(fmt.Sprintf("The announced addresses were not verified, because the user may not run CLUSTER PROBE "+
+			"on %s. Give it the permission +cluster|probe.", names(denied)))
+	}
 	if err := v.AwaitReplicas(s, added); err != nil {
 		return err
 	}

@@ -65,7 +65,8 @@ type Node struct {
 	Fingerprint string
 	PrimaryWait time.Duration // a replica's PingWait for its primary
 
-	announced nodeAddress
+	announced   nodeAddress
+	mayNotProbe bool // it has refused CLUSTER PROBE with NOPERM
 
 	migrateField, otherPort string // cached by migrateAddress
 }
