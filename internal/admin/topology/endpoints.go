@@ -61,7 +61,7 @@ func (v *View) endpoints() map[string]string {
 func (s *Access) tryEndpoint(n *Node, endpoint string) error {
 	const certificateAdvice = "Give the node one that is. If the clients verify another name, specify that with --sni."
 	const advice = "Correct the DNS name, or the node's cluster-announce-hostname, cluster-announce-ip or " +
-		"cluster-announce-client directives."
+		"address for clients."
 	conn := n.Conn
 	if endpoint != n.Addr {
 		var err error
