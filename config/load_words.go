@@ -26,7 +26,7 @@ func splitWords(text string) ([]string, error) {
 // its meaning. Addresses are the exception: any word passes for one here, and then prevents the start.
 func (d *Directive) splitList(list string) ([]string, error) {
 	words, err := splitWords(list)
-	if strings.Trim(list, "\"' \t") == "" {
+	if strings.Trim(strings.TrimSpace(list), `"'`) == "" {
 		words, err = []string{""}, nil
 	}
 	if _, hasAddresses := d.codec.(addressCodec); hasAddresses && err == nil {
