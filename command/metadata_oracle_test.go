@@ -16,6 +16,8 @@ import (
 var infoDifferences = map[string]string{
 	"7 client|setname":               "tips came with 7.2",
 	"7 acl|deluser":                  "tips came with 7.2",
+	"7 cluster|replicate":            "options of Valkey",
+	"8 cluster|replicate":            "options of Valkey",
 	"7 client|capa":                  "in Valkey",
 	"8 client|capa":                  "in Valkey",
 	"7 script|show":                  "in Valkey",
@@ -173,6 +175,9 @@ var docDifferences = map[string]string{
 	"8 xtrim":        "options of 8.8",
 	"8 xreadgroup":   "options of 8.8",
 	"8 xinfo|stream": "history of 8.8",
+
+	"8 cluster|replicate": "options of Valkey",
+	"8 cluster|setslot":   "options of Valkey",
 }
 
 func (n *node) ask(t *testing.T, conn *testserver.Conn, args ...string) (ours, theirs resp.Value) {
