@@ -183,7 +183,7 @@ func (c *setSlotCall) isAtomic(from, to string) (atomic bool, err error) {
 		atomic = result
 	}
 	if tenant && !atomic {
-		return false, fmt.Errorf(errSlotHasTenant, c.slot)
+		return false, cluster.Error(fmt.Sprintf(errSlotHasTenant, c.slot))
 	}
 	return atomic, nil
 }
