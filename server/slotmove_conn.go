@@ -79,10 +79,10 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 
 // awaitCopies waits until the replicas have what is in the stream, so that the keys outlive
 // this node. The AOF is fsynced meanwhile, so that little is left at the end of the import.
-func (s *Server) awaitCopies(w *worker, end time.Time) {
+// The caller holds no lock.
+func (s *Server) awaitCopies(end time.Time) {
 	have := s.aof.RequestSync()
-	w.repl.asksFrom = max(w.repl.asksFrom, have+1)
-	w.askAcks()
+	s.repl.primary.RequestAcks(have + 1)
 	for !s.repl.primary.AllAcked(have) && time.Now().Before(end) {
 		time.Sleep(time.Millisecond)
 	}

@@ -3,6 +3,7 @@ package server
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -39,4 +40,23 @@ func TestHolds(t *testing.T) {
 	poll.Until(t, func() bool { return n.s.slotMoves.holds.Lot.Blocked.Load() == 1 })
 	n.s.slotMoves.holds.Between(nil, nil)
 	require.Equal(t, "(null $)", late.read())
+}
+
+// The target of a migration asks its replicas for an acknowledgement, although nothing else wakes their writers.
+func TestImportAsksReplicasAtOnce(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, false, "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "3600")
+	r := n.attach()
+	n.online(1)
+	n.dial().do("SET", "k", "v")
+	require.Equal(t, "SELECT 0", r.command())
+	require.Equal(t, "SET k v", r.command())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		n.s.awaitCopies(time.Now().Add(time.Hour))
+	}()
+	require.Equal(t, "REPLCONF GETACK *", r.command())
+	r.ack()
+	<-done
 }

@@ -31,7 +31,7 @@ func (h transferHost) SlotTable() *slots.Table                     { return h.s.
 func (h transferHost) PublishedView() *cluster.View                { return h.s.bus.latest.Load() }
 func (h transferHost) MaxMemory() int64                            { return h.s.lim.maxMemory.Load() }
 func (h transferHost) ClearLostSlots(set *slots.Set)               { h.s.clearRedundant(set, h.s.bus.isLost, false) }
-func (h transferHost) AwaitReplicas(x *command.Ctx, end time.Time) { h.s.awaitCopies(workerOf(x), end) }
+func (h transferHost) AwaitReplicas(_ *command.Ctx, end time.Time) { h.s.awaitCopies(end) }
 
 // AwaitCommit also waits for the AOF or the import log, and for a second longer: the source is about to delete
 // its copy.
