@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/errtext"
 	"clusternode/migration"
@@ -60,8 +61,7 @@ func runDelNode(s *session) (any, error) {
 		if err := s.drain(v, n); err != nil {
 			return nil, err
 		}
-		// Clients that do not know yet who has the slots now are told so only while the node is in the cluster.
-		if !s.Sleep(clientsLearn) {
+		if !s.Sleep(timeToLearn(n)) {
 			return nil, errors.New("interrupted: the node was drained but is still in the cluster; run del-node again to remove it")
 		}
 		v.Close() // roles have changed: who has lost all slots may follow who has them now
@@ -96,8 +96,18 @@ func runDelNode(s *session) (any, error) {
 
 var errOnlyPrimary = errors.New("cannot drain the only primary that owns slots: first migrate some to another primary with reshard")
 
-// clientsLearn is how long a drained node goes on to redirect clients.
+// clientsLearn is the least time that a drained node stays in the cluster, because releases up to 0.5.0 redirect
+// clients only that long.
 const clientsLearn = 2 * time.Second
+
+// timeToLearn returns how long a drained node stays in the cluster. Every 5 seconds, Redisson takes its slot map from
+// CLUSTER NODES of one of the primaries that it knows, and a node that has been reset would give it an empty one.
+func timeToLearn(n *topology.Node) time.Duration {
+	if info, _ := n.Conn.Text("INFO", "clients"); client.InfoNumber(info, "connected_clients") == 1 {
+		return clientsLearn
+	}
+	return 6 * time.Second
+}
 
 // drain moves all slots of a node to the primaries that have some.
 func (s *session) drain(v *topology.View, n *topology.Node) error {

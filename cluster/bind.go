@@ -79,9 +79,6 @@ func (m *Machine) findRanges() {
 	}
 }
 
-// claimsNow reports whether the owner of a slot also claims it.
-func (m *Machine) claimsNow(n *node, s slots.Slot) bool { return n == m.self || n.claims(s) }
-
 // rebinding collects the consequences of one pass over the claims.
 type rebinding struct {
 	primary *node     // of this node's shard
@@ -139,7 +136,7 @@ func (m *Machine) followImportSource(s slots.Slot, n *node) bool {
 // acceptsClaim reports whether n takes a slot from its present owner.
 func (m *Machine) acceptsClaim(r *rebinding, s slots.Slot, n *node) bool {
 	switch owner := m.bound[s]; {
-	case owner != nil && m.claimsNow(owner, s) && !n.rank(s).beats(owner.rank(s)):
+	case owner != nil && (owner == m.self || owner.claims(s)) && !n.rank(s).beats(owner.rank(s)):
 		return false
 	case owner != m.self, n.rec.region.Claims > owner.rec.region.Claims:
 		return true

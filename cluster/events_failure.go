@@ -116,7 +116,7 @@ func (m *Machine) removalCause(i incarnation) string {
 	case n.rec.Diverged:
 		return "It could not apply a command of its primary."
 	case n.rec.sync.leaving:
-		return "It asked to leave the shard."
+		return "It is shutting down, or leaving the shard."
 	case n.fail:
 		return "It has failed."
 	case m.sync.stalled(i):

@@ -466,6 +466,12 @@ func (s *sim) syncTrouble() {
 	case 17:
 		if s.minInSync == 0 && n.m != nil && o.m != nil && !n.m.self.primary() {
 			s.call(n, func(m *Machine) { _ = m.Replicate(s.now, o.m.ID(), false) })
+		} else if n.m != nil && !n.m.self.primary() { // a shutdown, which is aborted half of the time
+			s.call(n, func(m *Machine) { _ = m.LeaveInSyncSet(s.now) })
+			if o.i%2 == 0 {
+				s.runUpTo(time.Duration(o.i) * 20 * time.Millisecond)
+				s.crash(n.i)
+			}
 		}
 	default:
 		first := slotOfKey(2 * s.rand.IntN(simKeys/2)) // each shard keeps its odd keys

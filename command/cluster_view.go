@@ -16,8 +16,16 @@ func (c *Ctx) entrance() cluster.Entrance {
 	return cluster.Entrance{TLS: c.C.Has(ClientTLS), Listener: c.C.Listener, IPv6: c.C.Has(ClientIPv6)}
 }
 
+// slotMap returns the view from which the client learns who has the slots.
+func (c *Ctx) slotMap() *cluster.View {
+	if c.Env.SlotMap != nil {
+		return c.Env.SlotMap(c)
+	}
+	return c.Env.Cluster.View()
+}
+
 func clusterNodes(c *Ctx) {
-	c.W.Verbatim("txt", string(c.Env.Cluster.View().AppendNodes(nil, c.entrance())))
+	c.W.Verbatim("txt", string(c.slotMap().AppendNodes(nil, c.entrance())))
 }
 
 func clusterReplicas(c *Ctx) {
@@ -32,7 +40,7 @@ func clusterReplicas(c *Ctx) {
 func clusterKeySlot(c *Ctx) { c.W.Int(int64(slots.Of(c.Args[2]))) }
 
 func clusterSlots(c *Ctx) {
-	list := c.Env.Cluster.View().Slots(c.entrance())
+	list := c.slotMap().Slots(c.entrance())
 	c.W.Array(len(list))
 	for i := range list {
 		e := &list[i]
@@ -65,7 +73,7 @@ func (c *Ctx) endpoint(host string, null bool) {
 }
 
 func clusterShards(c *Ctx) {
-	list := c.Env.Cluster.View().Shards(c.entrance())
+	list := c.slotMap().Shards(c.entrance())
 	c.W.Array(len(list))
 	for i := range list {
 		s := &list[i]

@@ -52,6 +52,12 @@ func (b *bus) published(v *cluster.View) {
 	if was == nil {
 		was = v
 	}
+	drain := &b.s.life.leaving.drain
+	removed := drain.departure.observe(v)
+	b.s.deny(denyRemoved, removed)
+	if isOutside(v) && !isOutside(was) {
+		drain.leaveCluster(b.latest.Load, b.s.kill)
+	}
 	b.s.slotMoves.holds.Between(was.Held, v.Held)
 	b.s.ks.Hide(v.Hidden)
 	b.s.repl.primary.SetStandbys(v.Regions().Distant)

@@ -204,7 +204,7 @@ func (w *worker) pump(c *conn) {
 			w.moveInput(c, nil, 0)
 		case c.parked != notParked && len(c.in)-n > parkedInput:
 			c.in = c.in[n:] // copying it after each blocking command would take quadratic time
-		case n > 0 && c.oversized(len(c.in)-n):
+		case n > 0 && oversized(max(cap(c.in), c.inBuf.Len()), max(len(c.in)-n, c.parser.Need())):
 			w.moveInput(c, c.in[n:], len(c.in)-n)
 		case n > 0:
 			c.in = c.in[:copy(c.in, c.in[n:])]

@@ -23,6 +23,9 @@ const (
 	denyInSync                          // fewer replicas than cluster-min-in-sync-replicas respond
 	denyStalled                         // a lock or an event loop makes no progress; only PING is refused
 	denyTopology                        // nodes.conf could not be written since the start
+	denyRemoved                         // the node has been removed from its cluster, see departure.go
+	denyStopping                        // a shutdown has paused writes
+	denyExited                          // the node has saved and left the cluster bus, and only redirects
 )
 
 // deny switches a denial on or off. Who asks while the state changes may still

@@ -264,6 +264,12 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 		w.repl.applier.pinIfLong(spec)
 		return setAside, w.repl.applier.halted()
 	}
+	if state := denial(w.s.denials.Load()); state&departed != 0 && c.imports == nil {
+		if text := w.s.life.leaving.drain.departure.refusal(&w.cx, &c.scope, c.multi, state); text != "" {
+			w.refuse(c, spec, text, asRedirection)
+			return finished, true
+		}
+	}
 	w.lease.fenced = w.last >= w.lease.until && !w.leases() // read the lease first, because its table is published before it
 	t := w.s.table.Load()
 	if t != nil {

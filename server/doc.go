@@ -108,6 +108,7 @@
 //	link.go          role changes
 //	apply*.go        the applier
 //	route.go         MOVED, ASK, CROSSSLOT and CLUSTERDOWN
+//	departure.go     redirections by a node that is stopping or has been removed
 //	bus.go           the cluster bus; cluster_*.go apply its leases, slot tables and roles
 //	lost_slots.go    retains and deletes the keys of lost slots
 //	wire_fanout.go   requests of a node that queries all shards; wire_search.go creates the search service

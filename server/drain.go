@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reactor"
@@ -16,6 +17,7 @@ import (
 
 // A node that stops on purpose drains in two steps. The clients of its proxy go first, while their writes can still
 // run. All other connections follow after the final save, when writes are paused and the shutdown can no longer fail.
+// Cluster clients that still use the node stay until they have learned where its slots are; see departure.go.
 
 const (
 	drainPoll = 5 * time.Millisecond
@@ -26,6 +28,11 @@ const (
 	// readGrace bounds the wait for reads and messages, and moveGrace that for subscriptions that move to a new owner.
 	readGrace = 500 * time.Millisecond
 	moveGrace = 3 * time.Second
+	// redirectLimit is how long a node redirects before it exits, from the end of its failover. Lettuce and Redisson
+	// reload their slot maps every 5 seconds, and `docker stop` waits for 10.
+	redirectLimit = 7500 * time.Millisecond
+	// redirectQuiet is how long after the last request of an application the node counts as unused.
+	redirectQuiet = 2 * time.Second
 	// errStopping makes another node's proxy repeat a command.
 	errStopping = "CLUSTERDOWN The owner of the slot is shutting down"
 )
@@ -39,13 +46,15 @@ type drainer struct {
 	proxy        *proxy.Proxy // nil without a proxy port
 	setProxyOpen func(open bool) error
 
-	linger reactor.Linger
+	linger    reactor.Linger
+	departure departure
 
 	mu      sync.Mutex
 	closers int // the calls of closeProxy that are in effect; guarded by mu
 
 	finalSince  atomic.Pointer[time.Time] // when closeConnections began, or nil
 	closesLinks atomic.Bool
+	redirects   atomic.Bool // closeConnections spares those that a redirection can serve
 }
 
 // await waits until done reports true, the deadline passes or the node closes. It returns false if abort comes first.
@@ -115,8 +124,7 @@ func (d *drainer) aroundReset(reset command.Handler, breakLinks func()) command.
 	return func(x *command.Ctx) {
 		node := x.Env.Cluster
 		v := node.View()
-		ownsSlots := !v.IsReplica() && len(v.ShardSlots()) > 0
-		leaves := v.KnownNodes() > 1 && !ownsSlots && !slices.Contains(v.Voters().IDs, v.MyID())
+		leaves := v.KnownNodes() > 1 && !ownsSlots(v) && !slices.Contains(v.Voters().IDs, v.MyID())
 		mode := strings.ToLower(string(x.Args[len(x.Args)-1]))
 		valid := len(x.Args) == 2 || len(x.Args) == 3 && (mode == "hard" || mode == "soft")
 		if !valid || !leaves || x.C.Has(command.ClientInExec) { // a transaction stops the sessions
@@ -134,21 +142,47 @@ func (d *drainer) aroundReset(reset command.Handler, breakLinks func()) command.
 		// have a backend here.
 		breakLinks()
 		reset(x)
+		go d.reopenProxyInCluster(node.View)
+	}
+}
+
+// reopenProxyInCluster calls reopenProxy once the node is in a cluster again.
+func (d *drainer) reopenProxyInCluster(view func() *cluster.View) {
+	for isOutside(view()) {
+		if !netx.Sleep(d.stopping, tickEvery) {
+			return
+		}
+	}
+	d.reopenProxy()
+}
+
+// leaveCluster disconnects the clients that would wait in vain on a node that has just been removed: subscribers,
+// blocked clients and, if the node has been forgotten instead of reset, those of the proxy. It does not wait.
+func (d *drainer) leaveCluster(view func() *cluster.View, kill func(*conn)) {
+	if d.proxy != nil && view().Autopilot().Forgotten {
 		go func() {
-			for node.View().KnownNodes() == 1 && len(node.View().ShardSlots()) == 0 {
-				if !netx.Sleep(d.stopping, tickEvery) {
-					return
-				}
-			}
-			d.reopenProxy()
+			d.closeProxy(resetDrain, nil)
+			d.reopenProxyInCluster(view)
 		}()
+	}
+	if d.departure.former.Load() == nil {
+		return
+	}
+	for _, c := range d.clients.all() {
+		member := c.member.Load()
+		subscribed := member != nil && member.Total() > 0 && !c.proxy.subscriber.Load()
+		if subscribed || c.block.Load() != nil {
+			kill(c)
+		}
 	}
 }
 
 // closeConnections delivers the outstanding replies, and closes the connections of clients and then the proxy links.
-// Writes must be paused. A connection that opens later therefore has nothing to lose.
-func (d *drainer) closeConnections(limit time.Duration) {
+// Writes must be paused. A connection that opens later therefore has nothing to lose. With redirects, the
+// connections that only send commands stay open.
+func (d *drainer) closeConnections(limit time.Duration, redirects bool) {
 	began := time.Now()
+	d.redirects.Store(redirects)
 	d.linger.Draining.Add(1)
 	d.finalSince.Store(&began)
 	for _, links := range []bool{false, true} {
@@ -173,6 +207,8 @@ func (d *drainer) closeConnections(limit time.Duration) {
 func (d *drainer) step(w *worker, c *conn) (done bool) {
 	waited := time.Since(*d.finalSince.Load())
 	late := waited > readGrace
+	const receivesPushes = command.ClientPubSub | command.ClientMonitor | command.ClientTracks
+	waits := c.block.Load() != nil || c.parked == parkPause
 	switch {
 	case c.parked == parkOffload: // no write is running, so a command that takes long is a read or is paused
 		running := c.frozen != nil && c.frozen.LastCommand != nil
@@ -189,6 +225,11 @@ func (d *drainer) step(w *worker, c *conn) (done bool) {
 			c.closing = true
 		}
 		return false
+	case d.redirects.Load() && !c.scope.forwarded && !c.Has(receivesPushes) && !waits:
+		if c.lastCmd != nil && (len(c.lastCmd.Keys) > 0 || c.lastCmd == w.s.specs.exec || c.lastCmd.Name == "publish") {
+			d.departure.noteAsked(w.s.start.time.Add(time.Duration(c.active)))
+		}
+		return true
 	case c.proxy.pipe == nil:
 		w.closeAfterReplies(c)
 		return late && c.parked == notParked && c.Has(command.ClientPubSub|command.ClientMonitor)

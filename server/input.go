@@ -111,10 +111,8 @@ func (w *worker) moveInput(c *conn, rest []byte, size int) {
 	}
 }
 
-// oversized reports whether the query buffer is far larger than the n bytes in it and their request need.
-func (c *conn) oversized(n int) bool {
-	return max(cap(c.in), c.inBuf.Len())/4 > max(n, c.parser.Need(), readChunk)
-}
+// oversized reports whether a query buffer of a size is far larger than its content or request needs.
+func oversized(size, needs int) bool { return size/4 > max(needs, readChunk) }
 
 // shrinkIdleInput frees the unused part of the query buffer of a client that has stopped sending.
 func (w *worker) shrinkIdleInput(c *conn) {

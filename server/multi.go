@@ -183,7 +183,7 @@ func (w *worker) exec(c *conn) {
 	}
 	if w.scripts.unit.c != nil {
 		defer w.releaseBus()
-	} else if w.s.changesCluster(cmds) {
+	} else if changesCluster(&w.s.env, cmds) {
 		defer w.s.env.Cluster.Hold()()
 	}
 	w.enterExec(&c.Client)
@@ -226,8 +226,8 @@ func (w *worker) exec(c *conn) {
 
 // changesCluster reports whether a transaction has commands for the machine of
 // the cluster: what other nodes say must not come between DELSLOTS and ADDSLOTS.
-func (s *Server) changesCluster(cmds []queued) bool {
-	return s.env.Cluster != nil && slices.ContainsFunc(cmds, func(q queued) bool { return callsBus(q.spec) })
+func changesCluster(env *command.Env, cmds []queued) bool {
+	return env.Cluster != nil && slices.ContainsFunc(cmds, func(q queued) bool { return callsBus(q.spec) })
 }
 
 func callsBus(spec *command.Spec) bool { return spec.Blocks && rootName(spec) == "cluster" }

@@ -2,12 +2,15 @@ package server
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/config"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/snapshot"
 	"clusternode/resp"
@@ -86,6 +89,7 @@ type shutdownRun struct {
 	s       *Server
 	flags   ShutdownFlags
 	abort   chan struct{} // capacity 1
+	hurry   atomic.Bool   // NOW was given, also by a SHUTDOWN that has joined
 	final   atomic.Bool   // see shutdown.exiting; set under shutdown.mu
 	decided chan struct{}
 	err     error
@@ -106,6 +110,9 @@ func (s *Server) Shutdown(f ShutdownFlags) error {
 		}
 		t.run = run
 		go run.carry()
+	}
+	if f.Now {
+		run.hurry.Store(true)
 	}
 	if f.NoSave && !run.final.Load() { // also if it joins a shutdown that would save
 		s.snaps.FreezeFiles(true)
@@ -158,6 +165,7 @@ func (run *shutdownRun) carry() {
 	}
 	s.life.leaving.deadline.Store(nil)
 	if run.err != nil {
+		s.deny(denyStopping, false)
 		s.pause.Release(pausing.ForShutdown)
 		switch run.err {
 		case errShutdownAborted:
@@ -187,22 +195,30 @@ func (run *shutdownRun) prepare() (err error) {
 	if err := run.leaveSlots(); err != nil {
 		return err
 	}
+	redirectEnd := time.Now().Add(min(redirectLimit, time.Duration(s.cfg.Int("shutdown-timeout"))*time.Second))
 	leaving, limit := &s.life.leaving, minDrain
 	if !run.flags.Now {
 		limit = max(limit, time.Duration(s.cfg.Int("shutdown-timeout"))*time.Second)
 	}
+	stayInSync := func() {}
 	defer func() {
 		if err != nil {
+			stayInSync()
 			leaving.drain.reopenProxy()
 		} else if !s.scripting.abandoned.Load() {
+			run.redirectClients(limit, redirectEnd)
 			leaving.waitsFor(limit)
-			leaving.drain.closeConnections(limit)
+			leaving.drain.closeConnections(limit, false)
 		}
 	}()
 	leaving.waitsFor(limit)
 	if !leaving.drain.closeProxy(limit, run.abort) {
 		return errShutdownAborted
 	}
+	if s.bus != nil {
+		stayInSync = s.bus.LeaveInSyncSet(!run.flags.Now) // or its primary would hold writes during the save
+	}
+	s.deny(denyStopping, true)
 	s.pause.Hold(pausing.ForShutdown)
 	keepsData := run.saves() || s.cfg.Bool("appendonly")
 	if keepsData && !s.repl.link.AwaitApplied(run.abort) { // the pause prevents further receipts
@@ -240,6 +256,43 @@ func (run *shutdownRun) prepare() (err error) {
 		s.log.Warning("Error trying to save the DB. Exit anyway.")
 	}
 	return nil
+}
+
+// redirectClients lets a node without slots redirect the applications that still use it, until end at most. The other
+// nodes see it stop before that, and its files are final, so it may be killed meanwhile. limit bounds the draining.
+func (run *shutdownRun) redirectClients(limit time.Duration, end time.Time) {
+	s, drain := run.s, &run.s.life.leaving.drain
+	former := drain.departure.former.Load()
+	goesOn := func() bool { return !run.hurry.Load() && time.Now().Before(end) && !s.ending() }
+	if former == nil || !goesOn() || shardNeedsNode(former, s.cfg) {
+		return
+	}
+	s.life.leaving.waitsFor(limit)
+	drain.closeConnections(limit, true)
+	if drain.departure.quietFor() > redirectQuiet {
+		return
+	}
+	s.deny(denyExited, true)
+	s.bus.Close()
+	s.repl.link.Stop()
+	s.log.Notice("Redirecting clients for up to %.0f seconds before exiting.", time.Until(end).Seconds())
+	s.life.leaving.waitsFor(time.Until(end))
+	for goesOn() && drain.departure.former.Load() != nil && drain.departure.quietFor() <= redirectQuiet {
+		time.Sleep(replicaPoll)
+	}
+}
+
+// shardNeedsNode reports whether a replica's shard refuses writes until that replica is back, if it has the replica's
+// settings.
+func shardNeedsNode(v *cluster.View, cfg *config.Config) bool {
+	needed := cfg.Int("min-replicas-to-write")
+	if !v.Durability().Async() {
+		needed = max(needed, cfg.Int("cluster-min-in-sync-replicas"))
+	}
+	others := slices.DeleteFunc(v.ShardMates(), func(id string) bool {
+		return v.IsPrimary(id) || v.Failed(id) || v.Regions().Distant(id)
+	})
+	return v.IsReplica() && int64(len(others)) < needed
 }
 
 // save makes the final save. A full resynchronization that has begun meanwhile cancels it, which must not end the shutdown.

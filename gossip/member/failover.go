@@ -1,10 +1,14 @@
 package member
 
 import (
+	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
 	"clusternode/cluster"
+	"clusternode/gossip"
+	"clusternode/internal/netx"
 )
 
 // HistoryBegins lets the cluster know of a new history before long: after a crash the node has to know whose data goes on
@@ -173,6 +177,39 @@ func (b *Member) continueHandOver() bool {
 		return nil
 	})
 	return possible.Load()
+}
+
+// leaveWait bounds the wait for a replica's removal from the in-sync set. Its shard may have too few others, or the
+// whole cluster may be stopping.
+const leaveWait = 500 * time.Millisecond
+
+// LeaveInSyncSet asks the primary of this replica to stop waiting for it, until stay is called. With wait, it returns
+// when the primary has done so, or after half a second.
+func (b *Member) LeaveInSyncSet(wait bool) (stay func()) {
+	if v := b.node.View(); !v.IsReplica() || v.Durability().Async() {
+		return func() {}
+	}
+	asking, stay := context.WithCancel(context.Background())
+	released, release := context.WithTimeout(asking, leaveWait)
+	go func() {
+		defer release()
+		ask := func(m *cluster.Machine, now time.Duration) error { return m.LeaveInSyncSet(now) }
+		for pause := time.Duration(0); netx.Sleep(asking.Done(), pause); {
+			pause = 5 * awaitEvery
+			err := b.node.Do(ask)
+			if errors.Is(err, gossip.ErrClosed) {
+				return
+			}
+			if err != cluster.ErrInSync || b.node.View().Condition().VotersGone || released.Err() != nil {
+				release()
+				pause = leaveWait
+			}
+		}
+	}()
+	if wait {
+		<-released.Done()
+	}
+	return stay
 }
 
 // ShuttingDown tells the shard whether this node makes a final save. A hung disk delays it by a second at most.

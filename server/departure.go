@@ -1,0 +1,158 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"clusternode/cluster"
+	"clusternode/command"
+	"clusternode/resp"
+	"clusternode/slots"
+)
+
+// Cluster clients keep using a node for some seconds after it has given up its slots. A node that is stopping, or has
+// been removed from its cluster, therefore sends them to the other nodes.
+
+const (
+	// departed are the denials in which commands go through departure.refusal.
+	departed = denyRemoved | denyStopping | denyExited
+	// mapLifetime is how long a removed node hands out the slot map of its former cluster, which it cannot update.
+	// Jedis asks its seeds first, so an outdated map would keep it from finding a new primary.
+	mapLifetime = time.Minute
+)
+
+// departure redirects the clients of a node that no longer serves its cluster.
+type departure struct {
+	// former is the last view of a working cluster, if the node had no slots in it. Otherwise it is nil.
+	former     atomic.Pointer[cluster.View]
+	mapExpires atomic.Pointer[time.Time] // nil unless the node has been removed
+	lastAsked  atomic.Int64              // when an application last needed a redirection, in Unix nanoseconds
+}
+
+func ownsSlots(v *cluster.View) bool { return !v.IsReplica() && len(v.ShardSlots()) > 0 }
+
+// isOutside reports whether a node has been forgotten by its cluster, or has neither peers nor slots.
+func isOutside(v *cluster.View) bool {
+	return v.Autopilot().Forgotten || v.KnownNodes() == 1 && !ownsSlots(v)
+}
+
+// observe takes each new view, and reports whether the node has been removed and still knows its former cluster.
+func (d *departure) observe(v *cluster.View) (removed bool) {
+	switch {
+	case isOutside(v) && d.former.Load() != nil:
+		d.mapExpires.CompareAndSwap(nil, new(time.Now().Add(mapLifetime)))
+		return true
+	case v.OK() && !isOutside(v) && !ownsSlots(v):
+		d.former.Store(v)
+	default:
+		d.former.Store(nil)
+	}
+	d.mapExpires.Store(nil)
+	return false
+}
+
+// noteAsked records that an application used the node at a time.
+func (d *departure) noteAsked(at time.Time) {
+	for last := d.lastAsked.Load(); last < at.UnixNano(); last = d.lastAsked.Load() {
+		d.lastAsked.CompareAndSwap(last, at.UnixNano())
+	}
+}
+
+// quietFor returns how long ago an application last used the node.
+func (d *departure) quietFor() time.Duration { return time.Since(time.Unix(0, d.lastAsked.Load())) }
+
+// slotMap implements command.Env.SlotMap.
+func (d *departure) slotMap(x *command.Ctx) *cluster.View {
+	v := x.Env.Cluster.View()
+	if former := d.former.Load(); former != nil && isOutside(v) && loadsSlotMap(x) {
+		return former
+	}
+	return v
+}
+
+// loadsSlotMap reports whether the bound command is that of a cluster client which loads its slot map. Tools use
+// CLUSTER NODES and SHARDS as well, and must see that a removed node is empty, so that they can add it again.
+func loadsSlotMap(x *command.Ctx) bool {
+	switch x.Spec.FullName() {
+	case "cluster|slots":
+		return true
+	case "cluster|shards":
+		return x.C.LibName != ""
+	case "cluster|nodes":
+		return strings.HasPrefix(x.C.LibName, "Lettuce")
+	}
+	return false
+}
+
+// refusal returns the reply to the bound command in one of the departed states, or "" if it takes the usual path.
+func (d *departure) refusal(x *command.Ctx, client *scope, transaction []queued, state denial) string {
+	former := d.former.Load()
+	switch {
+	case client.forwarded && state&denyExited != 0:
+		return errStopping
+	case client.forwarded, former == nil: // a proxy has its own slot table, and repeats what this node refuses
+		return ""
+	}
+	calls := []queued{{spec: x.Spec, args: x.Args}}
+	if x.Spec.Name == "exec" {
+		calls = append(calls, transaction...)
+	}
+	for _, q := range calls {
+		if slot, redirects := redirectionSlot(x, q); redirects {
+			d.noteAsked(time.Now())
+			owner := former.Table.Owner(slot)
+			if owner == slots.NoNode {
+				return resp.ErrDownUnbound
+			}
+			return directClient.redirectError(slots.Moved, slot, former.Table.Node(owner), x.C.Listener, x.C.Flags)
+		}
+	}
+	expires := d.mapExpires.Load()
+	switch {
+	case slices.ContainsFunc(calls, func(q queued) bool { return subscribes(q.spec) != 0 }):
+		x.C.Flags |= command.ClientCloseAfterReply // clients do not follow a MOVED for SUBSCRIBE, but they reconnect
+		return noReply
+	case state&denyExited != 0 && slices.ContainsFunc(calls, endsWithExit):
+		return errExiting
+	case expires != nil && time.Now().After(*expires) && loadsSlotMap(x):
+		x.C.Flags |= command.ClientCloseAfterReply
+		return fmt.Sprintf("ERR This node has been removed from its cluster. Connect to a member, such as %s.",
+			anyPrimary(former, x.C))
+	}
+	return ""
+}
+
+// redirectionSlot returns the slot for the MOVED reply to a command. A client sends some commands without keys to any
+// node, so any slot will do for those. Others, such as FLUSHALL, are meant for this node and must not be redirected.
+func redirectionSlot(x *command.Ctx, q queued) (slot slots.Slot, redirects bool) {
+	if list := q.spec.AppendSlots(nil, x.Env, x.C, q.args, x.C.DB); len(list) > 0 {
+		return list[0], true
+	}
+	if q.spec.Name == "publish" { // many clients choose the node by the slot of the channel
+		return slots.Of(q.args[1]), true
+	}
+	return 0, runsScript(q.spec) || q.spec.QueriesDB
+}
+
+// endsWithExit reports whether a node that only redirects refuses a command. It keeps those that a client needs to
+// connect, to load the slot map or to get a MOVED reply, and an operator to watch the node.
+func endsWithExit(q queued) bool {
+	switch q.spec.FullName() {
+	case "info", "role", "time", "shutdown", "config|get", "cluster|info", "cluster|myid", "cluster|nodes",
+		"cluster|shards", "cluster|slots":
+		return false
+	}
+	return q.spec.Cats&(command.CatConnection|command.CatTransaction) == 0
+}
+
+// anyPrimary returns the address of a primary with slots, as a client would get it in a redirection.
+func anyPrimary(v *cluster.View, c *command.Client) string {
+	for r, owner := range v.Table.Owned() {
+		moved := directClient.redirectError(slots.Moved, r.First, v.Table.Node(owner), c.Listener, c.Flags)
+		return moved[strings.LastIndexByte(moved, ' ')+1:]
+	}
+	return "one of its seeds"
+}

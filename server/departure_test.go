@@ -1,0 +1,175 @@
+package server
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
+	"clusternode/internal/testing/testserver"
+)
+
+// movedTo is the redirection to a node for the key or channel b.
+func movedTo(n *testNode) string { return fmt.Sprintf("-MOVED 3300 127.0.0.1:%d", n.s.cfg.Int("port")) }
+
+// keepAsking plays an application that does not reload its slot map, until stop is called.
+func keepAsking(n *testNode) (stop func()) {
+	n.s.life.leaving.drain.departure.lastAsked.Store(time.Now().Add(time.Hour).UnixNano())
+	return func() { n.s.life.leaving.drain.departure.lastAsked.Store(0) }
+}
+
+func (n *testNode) onlyRedirects() bool { return denial(n.s.denials.Load())&denyExited != 0 }
+
+func TestStoppingNodeOnlyRedirects(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	old, next := startShardPair(t, "--save", "3600 1")
+	app, subscriber, moved := old.dial(), old.dial(), movedTo(next.testNode)
+	subscriber.talk("SUBSCRIBE b", "subscribe")
+	require.Equal(t, "+OK", old.do("SET", "b", "1"))
+	require.Equal(t, "+OK", next.do("CLUSTER", "FAILOVER"))
+	poll.Until(t, func() bool { return old.s.repl.link.Up() && old.s.bus.node.View().OK() })
+	app.talk("READONLY;GET b", "+OK", "1")
+	queued := old.dial()
+	queued.talk("READONLY;MULTI;GET b", "+OK", "+OK", "+QUEUED")
+	keepAsking(old.testNode)
+	old.send("SHUTDOWN")
+	poll.Until(t, old.onlyRedirects)
+
+	require.True(t, subscriber.closed())
+	require.FileExists(t, old.s.cfg.Path("dbfilename"))
+	poll.Equal(t, 0, next.s.repl.primary.LocalReplicaCount)
+	poll.Contains(t, "disconnected", func() string { return next.do("CLUSTER", "NODES") })
+	require.Equal(t, moved, queued.do("EXEC"))
+	for _, c := range []*testClient{app, old.dial()} {
+		c.talk("GET b;SET b 2;PUBLISH b x;SSUBSCRIBE b;BLPOP b 0", moved, moved, moved, moved, moved)
+		c.talk("PING;CLIENT SETNAME a;EVAL return 0", "+PONG", "+OK", "-MOVED 0 ")
+		c.talk("FLUSHALL;DBSIZE;CLUSTER RESET;CONFIG SET hz 9;PSYNC ? -1", errExiting, errExiting, errExiting, errExiting,
+			errExiting)
+		require.Contains(t, c.do("CLUSTER", "SLOTS"), next.s.bus.node.View().MyID())
+		require.NotContains(t, c.do("CLUSTER", "NODES"), "disconnected")
+		require.Contains(t, c.do("INFO"), "shutdown_in_milliseconds")
+	}
+	app.send("SUBSCRIBE", "b")
+	require.True(t, app.closed())
+	old.dial().send("SHUTDOWN", "NOW")
+	old.awaitExit()
+}
+
+func TestRedirectingNodeExits(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		directives []string
+		flags      ShutdownFlags
+		use        string // the last command of an application
+		busy       bool   // the application never learns
+		redirects  bool
+	}{
+		"unused":             {use: "PING"},
+		"now":                {use: "GET b", flags: ShutdownFlags{Now: true}},
+		"without a timeout":  {use: "GET b", directives: []string{"--shutdown-timeout", "0"}},
+		"needed for writes":  {use: "GET b", directives: []string{"--min-replicas-to-write", "1"}},
+		"clients have left":  {use: "GET b", redirects: true},
+		"clients keep going": {use: "GET b", directives: []string{"--shutdown-timeout", "2"}, busy: true, redirects: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			_, replica := startShardPair(t, c.directives...)
+			poll.Until(t, func() bool { return replica.s.life.leaving.drain.departure.former.Load() != nil })
+			if c.busy {
+				keepAsking(replica.testNode)
+			}
+			replica.doLine(c.use)
+			require.NoError(t, replica.s.Shutdown(c.flags))
+			replica.awaitExit()
+			require.Equal(t, c.redirects, replica.onlyRedirects())
+		})
+	}
+}
+
+func TestFailedShutdownEndsRedirections(t *testing.T) {
+	t.Parallel()
+	_, replica := startShardPair(t)
+	require.NoError(t, os.RemoveAll(replica.s.cfg.Path("dbfilename")))
+	require.NoError(t, os.Mkdir(replica.s.cfg.Path("dbfilename"), 0o700))
+	require.ErrorIs(t, replica.s.Shutdown(ShutdownFlags{Save: true}), errShutdownFailed)
+	replica.talk("READONLY;EXISTS b;PUBLISH b x", "+OK", ":0", ":0")
+}
+
+func TestReplicaLeavesTheInSyncSetBeforeItPauses(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	primary, replica := startShardPair(t, "--cluster-durability", "sync", "--cluster-node-timeout", "600000")
+	members := func() int { return len(primary.s.bus.node.View().Durability().Replicas) }
+	poll.Equal(t, 1, members)
+
+	release := replica.wedge("gate")
+	go func() { _ = replica.s.Shutdown(ShutdownFlags{}) }() // awaitExit checks the result
+	poll.Equal(t, 0, members)
+	require.Equal(t, "+OK", primary.do("SET", "b", "1"))
+	release()
+	replica.awaitExit()
+}
+
+func TestRemovedNodeLeadsClientsToItsCluster(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	for _, how := range []string{"reset", "forget", "forget and reset"} {
+		t.Run(how, func(t *testing.T) {
+			t.Parallel()
+			start := func(directives ...string) *testNode { return startNode(t, false, directives...) }
+			owner, removed := startWithProxy(t, start), startWithProxy(t, start)
+			form(t, testserver.Shards(1), owner, removed)
+			ownerID, moved := owner.s.bus.node.View().MyID(), movedTo(owner)
+			app, subscriber, proxied := removed.dialOwn(), removed.dialOwn(), removed.dialProxy()
+			subscriber.talk("SUBSCRIBE b", "subscribe")
+			forget := []string{"CLUSTER", "FORGET", removed.s.bus.node.View().MyID()}
+			if strings.Contains(how, "forget") {
+				require.Equal(t, "+OK", owner.admin(forget...))
+				poll.Until(t, func() bool { return removed.s.bus.latest.Load().Autopilot().Forgotten })
+			}
+			if strings.Contains(how, "reset") {
+				require.Equal(t, "+OK", removed.admin("CLUSTER", "RESET", "HARD"))
+				require.NotContains(t, app.do("CLUSTER", "NODES"), ownerID, "tools see an empty node")
+				require.NotContains(t, app.do("CLUSTER", "SHARDS"), ownerID)
+			}
+			require.True(t, subscriber.closed())
+			require.True(t, proxied.closed())
+			app.talk("GET b;PUBLISH b x;FCALL f 0;DBSIZE;FLUSHALL", moved, moved, "-MOVED 0 ", ":0", "+OK")
+			app.talk("CLIENT SETINFO LIB-NAME Lettuce", "+OK")
+			for _, subcommand := range []string{"SLOTS", "SHARDS", "NODES"} {
+				require.Contains(t, app.do("CLUSTER", subcommand), ownerID)
+			}
+
+			removed.s.life.leaving.drain.departure.mapExpires.Store(new(time.Now()))
+			require.Equal(t, moved, app.do("GET", "b"))
+			require.Contains(t, app.do("CLUSTER", "SLOTS"), "Connect to a member, such as "+strings.Fields(moved)[2])
+			require.True(t, app.closed())
+
+			require.Equal(t, "+OK", removed.admin("CLUSTER", "RESET", "HARD"))
+			require.Equal(t, "+OK", owner.admin(forget...))
+			require.NoError(t, testserver.Join([]*testNode{owner}, removed))
+			poll.Contains(t, ownerID, func() string { return removed.admin("CLUSTER", "SLOTS") })
+			removed.dialOwn().talk("SUBSCRIBE b", "subscribe")
+			poll.NoError(t, func() error {
+				_, err := testserver.Do(removed.proxy, "PING")
+				return err
+			})
+		})
+	}
+}
+
+func TestRemovedNodeFoundsAnotherCluster(t *testing.T) {
+	t.Parallel()
+	_, removed := startShardPair(t)
+	require.Equal(t, "+OK", removed.do("CLUSTER", "RESET"))
+	require.Contains(t, removed.do("GET", "b"), "-MOVED")
+	form(t, testserver.Shards(1), removed.testNode)
+	removed.eventually(t, "+OK", "SET", "b", "1")
+}
