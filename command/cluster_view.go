@@ -18,8 +18,8 @@ func (c *Ctx) entrance() cluster.Entrance {
 
 // slotMap returns the view from which the client learns who has the slots.
 func (c *Ctx) slotMap() *cluster.View {
-	if c.Env.SlotMap != nil {
-		return c.Env.SlotMap(c)
+	if c.Env.Departure != nil {
+		return c.Env.Departure.SlotMap(c)
 	}
 	return c.Env.Cluster.View()
 }

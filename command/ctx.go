@@ -46,8 +46,8 @@ type Env struct {
 	Access Access
 	// Retained ends the warning about a retained set. It is set if Cluster is, and waits for the disk.
 	Retained interface{ Dismiss(name string) error }
-	// SlotMap, if not nil, chooses the view for the running CLUSTER SLOTS, SHARDS or NODES in place of Cluster.View.
-	SlotMap func(c *Ctx) *cluster.View
+	// Departure, if not nil, chooses the view for the running CLUSTER SLOTS, SHARDS or NODES in place of Cluster.View.
+	Departure interface{ SlotMap(c *Ctx) *cluster.View }
 	// Tenants are the cluster's tenants.
 	Tenants tenant.Registry
 	share   atomic.Pointer[slotShare]

@@ -48,7 +48,7 @@ func (s *Server) openBus() (err error) {
 	s.hub.fence.Round = func() bool { return s.hub.awaitPublished(b.node) }
 	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
-	s.env.SlotMap = s.life.leaving.drain.departure.slotMap
+	s.env.Departure = &s.life.leaving.drain.departure
 	sets := s.repl.link.Retained()
 	s.env.Retained = sets
 	sets.SetShards(b.ServingShards)

@@ -64,8 +64,8 @@ func (d *departure) noteAsked(at time.Time) {
 // quietFor returns how long ago an application last used the node.
 func (d *departure) quietFor() time.Duration { return time.Since(time.Unix(0, d.lastAsked.Load())) }
 
-// slotMap implements command.Env.SlotMap.
-func (d *departure) slotMap(x *command.Ctx) *cluster.View {
+// SlotMap implements command.Env.Departure.
+func (d *departure) SlotMap(x *command.Ctx) *cluster.View {
 	v := x.Env.Cluster.View()
 	if former := d.former.Load(); former != nil && isOutside(v) && loadsSlotMap(x) {
 		return former
