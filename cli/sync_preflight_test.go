@@ -91,20 +91,16 @@ func TestSyncChecksTargetAfterThePrompt(t *testing.T) {
 	require.Contains(t, runFaulty(t, nil, Streams{In: write}, "sync", target.addr(), "--from", source.addr(), "--cutover").err, "not empty")
 }
 
-func TestSyncWarnsOfWait(t *testing.T) {
+func TestSyncDoesNotStallWaitOnOurSource(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
-	warns := func(from string, options ...string) bool {
-		got := runWith(t, "no\n", nil, append([]string{"sync", target.addr(), "--from", from}, options...)...)
-		require.Contains(t, got.err, "the answer was not yes")
-		return strings.Contains(got.out+got.err, "WAIT")
-	}
-	require.False(t, warns(source.addr()))
-	require.True(t, warns(startEndpoint(t, source.addr()).addr), "without statistics, it cannot tell")
-	for _, command := range []string{"WAIT 0 1", "WAITAOF 0 0 1"} {
-		source.on(source.servers[0], "CONFIG RESETSTAT; "+command)
-		require.True(t, warns(source.addr()))
-		require.False(t, warns(source.addr(), "--method", "scan"))
-	}
+	source.on(source.servers[0], "WAIT 0 1")
+	require.False(t, syncWarnsOfWait(t, target, source.addr()))
+}
+
+func syncWarnsOfWait(t *testing.T, target *syncSide, from string, options ...string) bool {
+	got := runWith(t, "no\n", nil, append([]string{"sync", target.addr(), "--from", from}, options...)...)
+	require.Contains(t, got.err, "the answer was not yes")
+	return strings.Contains(got.out+got.err, "WAIT")
 }

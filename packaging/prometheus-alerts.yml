@@ -167,7 +167,7 @@ groups:
   - name: clusternode-replication
     rules:
       # A standalone server counts only if it had a replica in the last day. A synchronous shard has ClusternodeSingleCopy.
-      # A primary reports no-replica if it has only standbys.
+      # A primary of 0.5.0 counts its standbys as replicas, but reports no-replica if it has no others.
       - alert: ClusternodePrimaryWithoutReplica
         expr: |
           redis_connected_slaves == 0

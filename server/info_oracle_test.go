@@ -54,6 +54,9 @@ var onlyHere = map[string]string{
 	"commands_set_aside":  "waits for slot locks",
 	"commands_offloaded":  "commands that did not run on a loop",
 
+	"connected_standbys":       "replicas in other regions, which WAIT does not count",
+	"connected_stream_readers": "tools that acknowledge no write",
+
 	"acl_access_denied_db": "as in Valkey 9.1, which this test does not ask",
 }
 

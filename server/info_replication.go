@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"strconv"
 
 	"clusternode/internal/search"
@@ -44,7 +45,9 @@ var replicationSection = section{Title: "Replication", Items: []item{
 		yes("replica_verify_mismatch", func(r *reading) bool { return r.s.repl.link.Verifier().Status().Mismatch }).As("replica_verify_mismatch"),
 		level("replica_verify_last_time", func(r *reading) int64 { return r.s.repl.link.Verifier().Status().Time }).As("replica_verify_last_timestamp_seconds"),
 	),
-	level("connected_slaves", func(r *reading) int64 { return int64(len(r.replicas())) }).As("connected_slaves"),
+	connected("connected_slaves", primary.KindReplica),
+	connected("connected_standbys", primary.KindStandby),
+	connected("connected_stream_readers", primary.KindReader),
 	level("min_slaves_good_slaves", func(r *reading) int64 { return r.s.repl.primary.GoodReplicas() }).When((*reading).wantsReplicas),
 	replicaFamily,
 	metrics.From(func(r *reading) *search.Service { return r.s.search }, search.StateField()),
@@ -64,7 +67,14 @@ var replicationSection = section{Title: "Replication", Items: []item{
 	metrics.If((*reading).isSynchronous, commitItems...),
 }}
 
-// replicaFamily are the replicas, one line each.
+// connected counts the replicas of one kind. Clients such as Redisson pass connected_slaves to WAIT, and would time out
+// if it included the other kinds.
+func connected(name string, kind primary.Kind) *figure {
+	return level(name, func(r *reading) int64 { return int64(len(r.replicas()[kind])) }).As(name)
+}
+
+// replicaFamily are the replicas of all kinds, one line each. Those of connected_slaves come first, because some
+// programs read only that many lines.
 var replicaFamily = &family{
 	Rows: (*reading).replicaRows,
 	Series: []metrics.Series{
@@ -74,7 +84,7 @@ var replicaFamily = &family{
 }
 
 func (r *reading) replicaRows(yield func(*metrics.Row)) {
-	for i, replica := range r.replicas() {
+	for i, replica := range slices.Concat(r.replicas()...) {
 		o := replica.Status()
 		port := strconv.Itoa(o.Port)
 		row := metrics.Row{Name: "slave" + strconv.Itoa(i), Fields: []metrics.Field{
@@ -89,10 +99,14 @@ func (r *reading) replicaRows(yield func(*metrics.Row)) {
 	}
 }
 
-// replicas are those of the moment in which somebody asked for them first.
-func (r *reading) replicas() []*primary.Replica {
+// replicas returns the replicas by their primary.Kind. The result stays the same within a reading.
+func (r *reading) replicas() [][]*primary.Replica {
 	if r.followers == nil {
-		r.followers = append([]*primary.Replica{}, r.s.repl.primary.Replicas()...)
+		r.followers = make([][]*primary.Replica, primary.KindReader+1)
+		for _, replica := range r.s.repl.primary.Replicas() {
+			kind := replica.Kind()
+			r.followers[kind] = append(r.followers[kind], replica)
+		}
 	}
 	return r.followers
 }

@@ -36,6 +36,7 @@ func TestKilledClientsGetNothingOfLaterCommands(t *testing.T) {
 				replies := c.read()
 				require.Regexp(t, `^\*\[:[13] :0 \+OK `, replies)
 				require.Regexp(t, `connected_slaves:0\b`, replies)
+				require.NotContains(t, replies, "slave0:")
 				require.Regexp(t, `mem_clients_slaves:0\b`, replies)
 				for _, killed := range []*testClient{replica.testClient, subscriber, monitor} {
 					require.False(t, strings.Contains(killed.rest(), "secret"))

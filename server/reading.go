@@ -33,7 +33,7 @@ type reading struct {
 	cpu       *cpuReading
 	house     *keyspace.HouseStats
 	above     *replica.Stats
-	followers []*primary.Replica
+	followers [][]*primary.Replica
 	cluster   map[string]int64
 	aofStats  *appendonly.Stats
 	snap      *snapshot.Progress

@@ -194,7 +194,7 @@ func TestLoadingTakesPrecedenceOverBusy(t *testing.T) {
 func TestNoReplicaMemoryWithoutReplicas(t *testing.T) {
 	n := startNode(t, !haveLoops, "--repl-diskless-sync-delay", "0", "--repl-backlog-size", "16384")
 	c := n.dial()
-	n.attach().nc.Close()
+	n.attach("listening-port", "7001").nc.Close()
 	poll.Equal(t, "0", func() string { return c.infoField("connected_slaves") })
 	c.do("SET", "k", strings.Repeat("v", 100_000))
 	require.Equal(t, "0", c.infoField("mem_clients_slaves"))

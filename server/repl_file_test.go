@@ -2,7 +2,6 @@ package server
 
 import (
 	"path/filepath"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -86,7 +85,7 @@ func TestSaveEndsWithItsLastReplica(t *testing.T) {
 			for i, r := range replicas {
 				require.Equal(t, "1", c.infoField("rdb_bgsave_in_progress"))
 				r.nc.Close()
-				poll.Equal(t, strconv.Itoa(len(replicas)-i-1), func() string { return c.infoField("connected_slaves") })
+				poll.Equal(t, len(replicas)-i-1, func() int { return len(n.s.repl.primary.Replicas()) })
 			}
 			if tc.continues {
 				poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 })

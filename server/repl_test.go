@@ -147,7 +147,7 @@ func TestPartialResync(t *testing.T) {
 		future.full()
 		require.Equal(t, "2", n.info("stats", "sync_partial_err"))
 		require.Equal(t, "3", n.info("stats", "sync_full"))
-		require.Equal(t, "4", n.info("replication", "connected_slaves"))
+		require.Equal(t, "4", n.info("replication", "connected_stream_readers"))
 	})
 }
 

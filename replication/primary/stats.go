@@ -44,6 +44,28 @@ func (p *Primary) BacklogBytes() int64 {
 	return min(p.repl.Stream.Bytes(), p.backlogSize.Load())
 }
 
+// Kind says whether WAIT can count a connection that has asked for synchronization.
+type Kind int
+
+const (
+	KindReplica Kind = iota // It counts once it is online.
+	KindStandby             // It is in another region, and does not count.
+	KindReader              // It is a tool that takes a snapshot or the stream, and acknowledges no write.
+)
+
+// Kind classifies the replica. Tools announce no port, send SYNC or ask only for a snapshot. One that acknowledges a
+// write all the same satisfies WAIT, so it is a replica from then on.
+func (r *Replica) Kind() Kind {
+	looksLikeTool := r.about.Port == 0 || r.old || r.about.RDBOnly
+	switch {
+	case r.standby.Load():
+		return KindStandby
+	case looksLikeTool && r.acked.Load() <= 0:
+		return KindReader
+	}
+	return KindReplica
+}
+
 // ReplicaStatus describes a replica for INFO, ROLE and FAILOVER.
 type ReplicaStatus struct {
 	IP      string // as announced, or where it connects from

@@ -3,6 +3,7 @@ package datasync
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"clusternode/internal/admin/allowed"
@@ -94,8 +95,10 @@ func (y *Syncer) checkCutover(sources, _ []syncNode) error {
 
 // checkWait warns if the source's clients may wait for all replicas, of which sync becomes one. Sync must not
 // acknowledge their writes instead, because WAIT would then count a copy that no failover can promote.
+// A source that counts stream readers separately does not have the problem.
 func (y *Syncer) checkWait(sources, _ []syncNode) error {
-	if y.from.Method != PSYNC {
+	countsSync := func(n syncNode) bool { return client.InfoField(n.info, "connected_stream_readers") == "" }
+	if y.from.Method != PSYNC || !slices.ContainsFunc(sources, countsSync) {
 		return nil
 	}
 	counts, err := y.countWrites(y.ctx, nodeAddrs(sources))

@@ -155,7 +155,8 @@ func (n *Node) receives() bool {
 // for. A replica that waits for a snapshot cannot tell that from a connection attempt, and behind NAT the primary's
 // list does not identify it.
 func (v *View) unclaimedLinks(p *Node, waiting []*Node) int {
-	count := int(client.InfoNumber(p.ReplicationInfo(), "connected_slaves"))
+	info := p.ReplicationInfo()
+	count := int(client.InfoNumber(info, "connected_slaves") + client.InfoNumber(info, "connected_standbys"))
 	for _, r := range v.ReplicasOf(p.ID) {
 		if r.Conn != nil && !slices.Contains(waiting, r) && r.hasLink() {
 			count--

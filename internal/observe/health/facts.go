@@ -115,11 +115,13 @@ func (f fields) number(name string) int64 {
 // FromInfo takes what the default sections of INFO tell. They say nothing about the cluster.
 func FromInfo(info string) Facts {
 	in := split(info, "\n", ":")
+	replicas := in.number("connected_slaves") + in.number("connected_standbys") + in.number("connected_stream_readers")
 	f := Facts{
 		Stall: in["execution_stalled_reason"], Loading: in["loading"] == "1", ShuttingDown: in["shutdown_in_milliseconds"] != "",
-		Paused:  in["paused_actions"] == "write" || in["paused_actions"] == "all",
-		Clients: in.number("connected_clients") + in.number("connected_slaves") + in.number("cluster_connections"), MaxClients: in.number("maxclients"),
-		Memory: in.number("used_memory") - in.number("mem_not_counted_for_evict"), MaxMemory: in.number("maxmemory"),
+		Paused:     in["paused_actions"] == "write" || in["paused_actions"] == "all",
+		Clients:    in.number("connected_clients") + replicas + in.number("cluster_connections"),
+		MaxClients: in.number("maxclients"),
+		Memory:     in.number("used_memory") - in.number("mem_not_counted_for_evict"), MaxMemory: in.number("maxmemory"),
 		RDBFailed:        in["rdb_last_bgsave_status"] == "err",
 		AOFRewriteFailed: in["aof_enabled"] == "1" && in["aof_last_bgrewrite_status"] == "err",
 		Replica:          in["role"] == "slave",

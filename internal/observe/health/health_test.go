@@ -191,6 +191,11 @@ func TestFromInfo(t *testing.T) {
 	}
 }
 
+func TestAllKindsOfReplicasCountAsClients(t *testing.T) {
+	info := "connected_clients:1\r\nconnected_slaves:2\r\nconnected_standbys:4\r\nconnected_stream_readers:8\r\n"
+	require.EqualValues(t, 15, FromInfo(info).Clients)
+}
+
 func FuzzInfo(f *testing.F) {
 	f.Add("# Health\r\nhealth_status:problem\r\nproblem_x:y\r\ncommand_x:z\r\nsetting_a:b\r\nslave0:state=online,lag=99\r\n")
 	f.Fuzz(func(t *testing.T, info string) {

@@ -248,7 +248,7 @@ func (s *site) awaitArchived(at time.Time) {
 		require.NoError(s, poll.Every(100*time.Millisecond, poll.Limit).Wait(func() error {
 			info, err := c.Text("INFO", "replication", "archive")
 			require.NoError(s, err)
-			hasShard := strings.Contains(info, "role:master") && !strings.Contains(info, "connected_slaves:0")
+			hasShard := strings.Contains(info, "role:master") && strings.Contains(info, "slave0:")
 			if hasShard && adminclient.InfoNumber(info, "archive_restore_point_ms") <= at.UnixMilli() {
 				return errors.New(info)
 			}

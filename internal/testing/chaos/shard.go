@@ -138,6 +138,17 @@ func (n *Node) view() (owners []string, lack string) {
 	return owners, ""
 }
 
+// connectedReplicas includes the standbys. It is -1 if the node does not answer.
+func (n *Node) connectedReplicas() int {
+	v, err := n.ask(answerTime, "INFO", "replication")
+	replicas, missing := strconv.Atoi(infoField(v.Str, "connected_slaves"))
+	if err != nil || missing != nil {
+		return -1
+	}
+	standbys, _ := strconv.Atoi(infoField(v.Str, "connected_standbys")) // Other servers lack the field.
+	return replicas + standbys
+}
+
 // lacks says what the shard lacks for having all its replicas at its primary.
 func (s *Shard) lacks() string {
 	primary := s.primary()
@@ -145,8 +156,8 @@ func (s *Shard) lacks() string {
 		return s.String() + " has no primary"
 	}
 	// After restarts, Redis 7.2 can leave a replica attached to another replica for good.
-	if got := primary.info("connected_slaves"); got != strconv.Itoa(len(s.Nodes)-1) && !s.c.allowsChains {
-		return fmt.Sprintf("%s has %s replicas connected", primary, got)
+	if got := primary.connectedReplicas(); got != len(s.Nodes)-1 && !s.c.allowsChains {
+		return fmt.Sprintf("%s has %d replicas connected", primary, got)
 	}
 	if s.c.Synchronous && !primary.commits() {
 		return fmt.Sprintf("%s has uncommitted writes, so it may be about to remove a replica", primary)

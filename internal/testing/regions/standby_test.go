@@ -3,6 +3,7 @@
 package regions
 
 import (
+	"fmt"
 	"strings"
 	"syscall"
 	"testing"
@@ -19,11 +20,16 @@ func TestStandby(t *testing.T) {
 	// It does not count, unless it moves into the active region.
 	require.Equal(t, "2", primary.session("SET key 1", "WAIT 2 0").Str)
 	require.Equal(t, "2", primary.session("SET key 2", "WAIT 3 100").Str)
+	require.Equal(t, "2", primary.info("connected_slaves"))
+	require.Equal(t, "1", primary.info("connected_standbys"))
+	require.Contains(t, primary.info("slave2"), fmt.Sprintf("port=%d,", standby.Port))
 	primary.do("CONFIG SET min-replicas-to-write 3")
 	require.Contains(t, primary.reply("SET key 3"), "NOREPLICAS")
 	standby.do("CONFIG SET cluster-region east")
 	poll.Equal(t, "OK", func() string { return primary.reply("SET key 3") }, "the third replica to count")
 	require.Equal(t, "3", primary.session("SET key 3", "WAIT 3 0").Str)
+	require.Equal(t, "3", primary.info("connected_slaves"))
+	require.Equal(t, "0", primary.info("connected_standbys"))
 	standby.do("CONFIG SET cluster-region west")
 	poll.Equal(t, "2", func() string { return primary.info("min_slaves_good_slaves") }, "the standby not to count")
 	primary.do("CONFIG SET min-replicas-to-write 2")

@@ -23,6 +23,8 @@ func TestReplicaNeverAcks(t *testing.T) {
 		// Sized: of a marked RDB the primary does not know that it arrived before the first acknowledgement.
 		primary.do("CONFIG", "SET", "repl-diskless-sync", "no")
 		w := newWire(t, primary)
+		w.types("REPLCONF listening-port 1\r\n")
+		require.Contains(t, w.line(), "+OK")
 		w.types("PSYNC ? -1\r\n")
 		require.Contains(t, w.line(), "+FULLRESYNC ")
 		w.snapshot()
@@ -56,7 +58,7 @@ func TestReplicaNeverReads(t *testing.T) {
 		big := strings.Repeat("x", 1<<20)
 		primary.until("disconnected replica", func() bool {
 			primary.do("SET", "big", big)
-			return primary.info("connected_slaves") == "0"
+			return primary.info("slave0") == ""
 		})
 		primary.logs("overcoming of output buffer limits")
 		primary.until("memory that is free again", func() bool { return primary.infoNumber("used_memory") < 16<<20 })
@@ -78,7 +80,7 @@ func TestReplicaHangsUpInSnapshot(t *testing.T) {
 			require.NoError(t, err)
 			_ = w.Close()
 		}
-		primary.await("connected_slaves", "0")
+		primary.await("slave0", "")
 		primary.await("rdb_bgsave_in_progress", "0")
 		replica := start(t, bin)
 		replica.follow(primary)
