@@ -1,8 +1,11 @@
 package server
 
 import (
+	"math/rand/v2"
+
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/internal/script"
 	"clusternode/keyspace"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -25,6 +28,11 @@ func (w *worker) routeKeys(c *conn, spec *command.Spec, t *slots.Table) string {
 		}
 	}
 	if len(keys) == 0 {
+		if callsFunction(spec) && !c.scope.standalone {
+			if slot, redirect := slotForCall(&w.cx, c.scope.functions(), t); redirect {
+				return w.verdict(c, t, slots.Request{Slot: slot}, noKeyMissing)
+			}
+		}
 		return ""
 	}
 	if spec.Is(command.PubSub) {
@@ -51,6 +59,27 @@ func (w *worker) routeKeys(c *conn, spec *command.Spec, t *slots.Table) string {
 		}
 	}
 	return w.verdict(c, t, r, w.countKeys)
+}
+
+// slotForCall returns the slot to which an FCALL without keys is redirected, if this node is a primary that has neither
+// slots nor the function. Some clients send such a call to any node, also to a witness or a spare, but libraries are
+// loaded where the slots are.
+func slotForCall(x *command.Ctx, functions *script.Registry, t *slots.Table) (slot slots.Slot, redirect bool) {
+	inTransaction := x.C.Has(command.ClientMulti) // An earlier command of it may load the library.
+	if inTransaction || functions.Function(x.Args[1]) != nil {
+		return 0, false
+	}
+	var foreign []slots.Range
+	for owned := range t.Owned() {
+		if t.Mine(owned.First) {
+			return 0, false
+		}
+		foreign = append(foreign, owned)
+	}
+	if len(foreign) == 0 {
+		return 0, false
+	}
+	return foreign[rand.IntN(len(foreign))].First, true // The calls should not all go to one shard.
 }
 
 // alive reports whether an entry exists and has not expired.

@@ -44,7 +44,7 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 		}
 		all := digests()
 		all["cluster-databases"], all["topology"] = b.cfg.String("cluster-databases"), v.TopologyDigest()
-		if b.witness || f.Spare { // nobody loads libraries on it
+		if b.witness || f.Spare { // it gets only the libraries that are shared
 			delete(all, "functions")
 		}
 		if b.witness {

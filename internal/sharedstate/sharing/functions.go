@@ -185,10 +185,7 @@ func (f *Functions) step() Hold {
 	} else if hold == HoldLoading || hold == HoldRole {
 		return hold
 	}
-	have, want := f.libraries.Load(), new(script.Registry)
-	if !f.service.o.Config.Bool("cluster-witness") {
-		want = f.registryOf(s)
-	}
+	have, want := f.libraries.Load(), f.registryOf(s)
 	deleted, loaded := store.Difference(have, want)
 	if len(deleted)+len(loaded) == 0 {
 		f.known = have

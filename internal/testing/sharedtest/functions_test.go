@@ -49,6 +49,12 @@ func TestFunctionCommands(t *testing.T) {
 	a.do("FUNCTION LOAD", library("one", "1"))
 	b.do("FUNCTION LOAD", library("one", "other"))
 	b.do("FUNCTION LOAD", library("extra", "1"))
+	require.Regexp(t, "^MOVED [0-9]+ "+a.Addr+"$", witness.reply("FCALL one 0"))
+	require.Regexp(t, "^MOVED [0-9]+ "+a.Addr+"$", witness.reply("FCALL_RO one 0"))
+	require.Regexp(t, "^MOVED ", b.reply("FCALL missing 0"), "b has no slots either")
+	require.Equal(t, "other", b.reply("FCALL one 0"))
+	require.Equal(t, "ERR Function not found", a.reply("FCALL extra 0"))
+	require.Equal(t, "ERR Function not found", replica.reply("FCALL extra 0"))
 	require.Regexp(t, "'extra' is missing on "+a.id+".*'one' differs between", a.reply(shareFunctions))
 	b.do("FUNCTION FLUSH")
 	change(nodes, 1, shareFunctions)
@@ -70,7 +76,8 @@ func TestFunctionCommands(t *testing.T) {
 	multi("MULTI")
 	require.Equal(t, "ERR Command not allowed inside a transaction", multi("FUNCTION FLUSH"))
 	require.Contains(t, multi("EXEC"), "EXECABORT")
-	require.Empty(t, witness.libraries())
+	awaitLibraries(t, "one=1 three=3 two=2", witness)
+	require.Equal(t, "2", witness.reply("FCALL two 0"))
 
 	dump := a.do("FUNCTION DUMP").Str
 	for _, n := range primaries {
@@ -84,7 +91,7 @@ func TestFunctionCommands(t *testing.T) {
 	require.Equal(t, []string{"OK", "OK", "OK"}, inParallel(primaries, "FUNCTION RESTORE", dump))
 	b.do("FUNCTION LOAD REPLACE", library("one", "new"))
 	require.Equal(t, "ERR Library one already exists", a.reply("FUNCTION RESTORE", dump))
-	awaitLibraries(t, "one=new three=3 two=2", a, b, replica)
+	awaitLibraries(t, "one=new three=3 two=2", a, b, replica, witness)
 
 	// A primary installs nothing during a pause, and imports no slots before it has the libraries.
 	b.do("CLIENT PAUSE 600000 WRITE")
