@@ -136,9 +136,16 @@ func (s *nextSteps) howToUse() {
 	}
 	s.command(add...)
 	s.sayf("\nApplications need only that URL and %s.", s.Authority())
+	s.tellClusterName()
 	if port := s.Port(first, "dashboard-port"); port != 0 {
 		s.sayf("The dashboard is at https://%s/, for the user default with the password in %s.", net.JoinHostPort(first.Host, strconv.Itoa(port)), s.Profile())
 	}
+}
+
+func (s *nextSteps) tellClusterName() {
+	s.sayf("The certificates share the name %s, for cluster clients that verify all nodes against\n"+
+		"one name. Point it at all nodes in your DNS, and use it as the seed. See docs/develop/clients.md.",
+		setup.ClusterName)
 }
 
 func (s *nextSteps) exportProfile() {
@@ -151,6 +158,7 @@ func (s *nextSteps) exportProfile() {
 
 func (s *nextSteps) afterRenewal() {
 	s.sayf("Renewed %s, until %s.", errtext.Count(len(s.Written), "certificate"), s.Expires.UTC().Format(time.RFC3339))
+	s.tellClusterName()
 	if s.Written[0].Local() {
 		s.sayf("Nodes that run from %s load them within seconds.", s.dir)
 		return

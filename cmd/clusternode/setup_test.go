@@ -58,6 +58,7 @@ func TestInitOnOneHost(t *testing.T) {
 	status, output := run(t, args...)
 	require.Zero(t, status, output)
 	require.Contains(t, output, "tenant add app --sharded --maxmemory-policy allkeys-lru")
+	require.Contains(t, output, "share the name clusternode.internal")
 	conf := func(i int) string { return filepath.Join(dir, "127.0.0.1-"+strconv.Itoa(port+i), "clusternode.conf") }
 	launch(t, nil, conf(0), "--cluster-autopilot", "once").prints("Ready to accept")
 	status, output = run(t, "init", "--out", dir, "127.0.0.1:"+strconv.Itoa(port+3))

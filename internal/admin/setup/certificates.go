@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/errtext"
 	"clusternode/internal/netx/certgen"
 )
 
@@ -21,6 +22,10 @@ const (
 	nodeValidity      = 2 * 365 * day // Apple's systems refuse more than 825 days.
 	clockSkew         = day
 )
+
+// ClusterName is in the certificate of every node, and is the host of none. Clients such as Redisson and ioredis verify
+// all nodes against one name. The top-level domain is reserved for private networks.
+const ClusterName = "clusternode.internal"
 
 // newAuthority gives the CA a unique name, so that a client can trust those of several clusters.
 func newAuthority() (*certgen.CA, error) {
@@ -50,7 +55,10 @@ func (r *Result) loadAuthority() (*certgen.CA, error) {
 // certificateFor describes a node's certificate. It does not outlive the CA, so the node's warning covers both.
 func certificateFor(n Node, names []string, ca *certgen.CA) (certgen.Request, error) {
 	now := time.Now()
-	r := certgen.Request{CommonName: n.Host, Hosts: append([]string{n.Host}, names...), NotBefore: now.Add(-clockSkew), NotAfter: now.Add(nodeValidity)}
+	r := certgen.Request{
+		CommonName: n.Host, Hosts: append([]string{n.Host, ClusterName}, names...),
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(nodeValidity),
+	}
 	if ca.Expires().Before(r.NotAfter) {
 		r.NotAfter = ca.Expires()
 	}
@@ -99,6 +107,20 @@ func (r *Result) sharedNames(members []Node) (names []string) {
 	return names
 }
 
+// warnOfOldCertificates warns if a client cannot use ClusterName, because releases before 0.6.0 did not write it.
+func (r *Result) warnOfOldCertificates(members []Node) {
+	lacking := 0
+	for _, n := range members {
+		if exists(r.Certificate(n)) && !r.certifies(n, ClusterName) {
+			lacking++
+		}
+	}
+	if lacking > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("The certificates of %s lack the name %s, which some cluster "+
+			"clients need. To add it, use --renew.", errtext.Count(lacking, "node"), ClusterName))
+	}
+}
+
 // Renew replaces the certificates of some nodes, or of all that the profile lists. It keeps their keys and names, and adds names.
 func Renew(dir string, nodes []Node, names []string) (*Result, error) {
 	r := &Result{dir: dir}
@@ -140,6 +162,7 @@ func Renew(dir string, nodes []Node, names []string) (*Result, error) {
 			return nil, fmt.Errorf("%w. Remove the cause, and run the command again", err)
 		}
 	}
+	r.warnOfOldCertificates(members)
 	return r, nil
 }
 

@@ -109,6 +109,8 @@ func checkNodes(nodes []Node, template lines) error {
 	users := map[string]string{} // by HOST:PORT
 	for _, n := range nodes {
 		switch first := nodes[0]; {
+		case n.Host == ClusterName:
+			return fmt.Errorf("%s is the name of the whole cluster in the certificates. Give the host another", n.Host)
 		case n.hasDNSName() != first.hasDNSName():
 			return fmt.Errorf("%s and %s are a name and an IP address. Use one kind for all nodes, because redirections must match the certificates", first.Host, n.Host)
 		case n.Local() != first.Local():

@@ -77,7 +77,7 @@ func requireCertified(t *testing.T, r *Result, n Node, names ...string) {
 	require.NoError(t, err)
 	roots := x509.NewCertPool()
 	require.True(t, roots.AppendCertsFromPEM([]byte(snapshot(t, r.Folder(n))[caCertFile])))
-	for _, name := range append(names, n.Host) {
+	for _, name := range append(names, n.Host, ClusterName) {
 		for _, when := range []time.Duration{-time.Hour, 700 * day} {
 			_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, DNSName: name, CurrentTime: time.Now().Add(when)})
 			require.NoError(t, err)
@@ -156,6 +156,7 @@ func TestRefusalsWriteNothing(t *testing.T) {
 		{"a b c:60000", Options{}, "at most 55535"},
 		{"a b 10.0.0.1", Options{}, "one kind for all nodes"},
 		{"a b localhost", Options{}, "loopback"},
+		{"a b " + ClusterName, Options{}, "the name of the whole cluster"},
 		{"a b c", Options{Shards: new(2)}, "need 4 nodes"},
 		{"a b c", Options{Archive: "s3://key:hidden@bucket"}, "must not contain credentials"},
 		{"a b c", set("maxmemroy 1gb"), "invalid directive maxmemroy"},

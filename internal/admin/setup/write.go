@@ -172,6 +172,7 @@ func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) e
 		return err
 	}
 	r.warnOfRegions(added, r.NewRegions)
+	r.warnOfOldCertificates(members)
 	ca, err := r.loadAuthority()
 	if err != nil {
 		return err
