@@ -34,6 +34,9 @@
 // The secured cluster (secured_test.go) has only TLS ports and the least-privilege users of docs/security/acl.md. Every subcommand of
 // `clusternode cluster` runs on it, and redis-py, Jedis and go-redis write to it through failovers and slot migrations.
 //
+// The code blocks of docs/develop/clients.md run on a cluster of `clusternode init`, through the crash of a primary and
+// the loss of a region (manual_test.go). That test needs unshare, ip and nft, and user namespaces.
+//
 // The Sentinel clients of redis-py, Jedis and go-redis write while the primary is killed, with and without passwords (sentinel_test.go).
 //
 // Beside the workloads, the documentation's examples of data types, of pub/sub, plain and sharded, of queues and of client-side
