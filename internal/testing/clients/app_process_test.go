@@ -45,7 +45,7 @@ func (a app) command(deps, line string, args ...string) *exec.Cmd {
 }
 
 // prepare installs and builds the application and returns $DEPS. An outdated or interrupted installation is never reused.
-func (a app) prepare(t *testing.T) string {
+func (a app) prepare(t testing.TB) string {
 	cache, err := os.UserCacheDir()
 	require.NoError(t, err)
 	pins, err := os.ReadFile(filepath.Join(a.dir(), a.pins))

@@ -21,7 +21,7 @@ import (
 )
 
 // run runs a program and returns what it printed; it has two minutes.
-func run(t *testing.T, env []string, program string, args ...string) (string, error) {
+func run(t testing.TB, env []string, program string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, args...)
@@ -30,7 +30,7 @@ func run(t *testing.T, env []string, program string, args ...string) (string, er
 	return string(out), err
 }
 
-func must(t *testing.T, program string, args ...string) string {
+func must(t testing.TB, program string, args ...string) string {
 	out, err := run(t, nil, program, args...)
 	require.NoError(t, err, "%s %q\n%s", program, args, out)
 	return out
@@ -44,7 +44,7 @@ func tools(t *testing.T, name string) []string {
 }
 
 // python returns an interpreter that has redis-py: $CLIENTS_PYTHON, or one in the user's cache folder.
-func python(t *testing.T) string {
+func python(t testing.TB) string {
 	if bin := os.Getenv("CLIENTS_PYTHON"); bin != "" {
 		return bin
 	}

@@ -17,6 +17,15 @@
 // dies and slots move. The jars of Jedis and Lettuce come from Maven Central by testdata/jedis/pom.xml, the others by the lock files beside
 // their programs.
 //
+// Seven clients with default settings and one seed go through planned changes together (maintenance_test.go): a
+// failover, a SIGTERM, a rolling restart, a scale-out, a scale-in, the removal of the seed and a switch of regions.
+// Their programs (testdata/maintenance) only report each result, and maintenance_judge_test.go finds the failed
+// commands, the lost and doubled writes and jobs, and the missed messages. TestMaintenance accepts only the findings in
+// clientFaults, on a default cluster and on the set-up of `clusternode init`. BenchmarkMaintenance adds Valkey 9.1.
+// Both print the results as Markdown. This runs one cell, and keeps the logs of the nodes and the programs:
+//
+//	CHANGES=scale-in KEEP_LOGS=/tmp go test -tags clients -run '^$' -bench Maintenance/init -timeout 30m
+//
 // The applications (apps_test.go, testdata/apps) depend on Lua scripts: redis-py's Lock, Celery, BullMQ, asynq and Redisson. Each runs
 // on a standalone node. All but Celery, which has no cluster mode, also work through a failover and three atomic slot migrations.
 // Their pinned dependencies are installed into the user's cache directory. To tell a library's fault from the server's, set

@@ -23,7 +23,7 @@ import (
 // keys is how many keys a workload stores; enough to meet every node many times.
 const keys = 1000
 
-func ours(t *testing.T) testserver.Binary {
+func ours(t testing.TB) testserver.Binary {
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
 	return bin

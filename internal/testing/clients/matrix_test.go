@@ -56,13 +56,19 @@ func shell(folder, command string, env []string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// prepareMatrix installs and builds the programs and returns their environment.
-func prepareMatrix(t *testing.T) []string {
+// matrixEnv returns the environment of the programs.
+func matrixEnv(t testing.TB) []string {
 	cache, err := os.UserCacheDir()
 	require.NoError(t, err)
 	made := filepath.Join(cache, "clusternode-matrix")
 	require.NoError(t, os.MkdirAll(made, 0o755))
-	env := []string{"MADE=" + made, "PYTHON=" + python(t), "JARS=" + jedis(t), "NODE_PATH=" + filepath.Join(made, "node_modules")}
+	modules := filepath.Join(made, "node_modules")
+	return []string{"MADE=" + made, "PYTHON=" + python(t), "JARS=" + jedis(t), "NODE_PATH=" + modules}
+}
+
+// prepareMatrix installs and builds the programs and returns their environment.
+func prepareMatrix(t *testing.T) []string {
+	env := matrixEnv(t)
 	for _, m := range matrix {
 		out, err := shell(m.folder, m.prepare, env).CombinedOutput()
 		require.NoError(t, err, "%s: %s", m.client, out)

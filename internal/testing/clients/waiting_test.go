@@ -29,7 +29,7 @@ func TestRedisPyWaiting(t *testing.T) {
 }
 
 // jedis returns the class path of Jedis, Lettuce and what they need: the folder $CLIENTS_JEDIS, or one in the user's cache folder.
-func jedis(t *testing.T) string {
+func jedis(t testing.TB) string {
 	dir := os.Getenv("CLIENTS_JEDIS")
 	if dir == "" {
 		cache, err := os.UserCacheDir()
