@@ -480,7 +480,9 @@ func (w *worker) review(c *conn) bool {
 	if w.closeIfUncommitted(c) {
 		return true
 	}
-	w.shrinkIdleInput(c)
+	if c.inBuf.Len() > 2*len(c.in) && w.last-c.active > idleInput { // frees the unused part of an idle query buffer
+		w.moveInput(c, c.in, len(c.in))
+	}
 	if c.parked != notParked || c.held.n > 0 {
 		return false
 	}

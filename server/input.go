@@ -114,13 +114,6 @@ func (w *worker) moveInput(c *conn, rest []byte, size int) {
 // oversized reports whether a query buffer of a size is far larger than its content or request needs.
 func oversized(size, needs int) bool { return size/4 > max(needs, readChunk) }
 
-// shrinkIdleInput frees the unused part of the query buffer of a client that has stopped sending.
-func (w *worker) shrinkIdleInput(c *conn) {
-	if c.inBuf.Len() > 2*len(c.in) && w.last-c.active > idleInput {
-		w.moveInput(c, c.in, len(c.in))
-	}
-}
-
 // takeInput makes rest the connection's input, on the Go heap. It returns the previous buffer,
 // which the caller must free.
 func (s *Server) takeInput(c *conn, rest []byte) arena.Buffer {

@@ -149,6 +149,9 @@ func (s *Server) setIdentity(id replication.Identity) {
 // errDemoted is for clients whose command was under way when the node became a replica.
 const errDemoted = errtext.Demoted
 
+// errBecameReplica replaces errDemoted for a command that another node sends again.
+const errBecameReplica = "TRYAGAIN The node has become a replica"
+
 // unblockAll ends the waits of all clients when a primary becomes a replica: what
 // they wait for may never come here. redirect is the error for those that understand it.
 func (s *Server) unblockAll(redirect string) {
@@ -157,7 +160,7 @@ func (s *Server) unblockAll(redirect string) {
 		for _, slot := range s.ks.WaitedSlots(db) {
 			for _, o := range s.ks.BlockedIn(db, slot, nil) {
 				if b := o.(*blocking); b.kind.forwarded {
-					s.endWait(b, errorReply("TRYAGAIN The node has become a replica"))
+					s.endWait(b, errorReply(errBecameReplica))
 				} else if b.flags&command.ClientRedirects != 0 && s.bus == nil {
 					s.endWaitAndClose(b, errorReply(redirect))
 				} else {

@@ -21,6 +21,9 @@ func (w *worker) runHandler(c *command.Client, spec *command.Spec, args [][]byte
 		spec.Handler(&w.cx)
 		return
 	}
+	if from := w.current; from != nil && from.scope.forwarded {
+		from.proxy.written.Note(w.s.repl.IDHash(), e.Wanted(), spec.Is(command.Write))
+	}
 	if !e.Wanted() {
 		if spec.Is(command.Write) && w.s.repl.Replica.Load() && !runsScript(spec) {
 			w.s.repl.link.RunWrite(&w.cx, spec)

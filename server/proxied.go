@@ -29,10 +29,14 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 				c.DB = 0
 			}
 		}
+		number = proxy.ReportsPositions
 	case asksForLink(args) && w.s.bus != nil && c.commands == 0 && !c.Has(command.ClientProxied|otherRoles) && len(w.handOff.unparsed) == 0:
 		acceptLink(w, c, string(args[2]), string(args[3]))
 	case !c.Has(command.ClientProxied):
 		return false
+	case name == "position":
+		w.w.Buf = c.proxy.written.Report(w.w.Buf, c.wrote)
+		return true
 	case c.listenControl(&w.w, args):
 		return true
 	case proxy.IsMove(args) && c.proxy.pipe != nil:
@@ -45,6 +49,10 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		c.Flags, c.lastCmd = c.Flags|command.ClientAsking, w.s.env.Table.Original("asking") // see afterReply
 	case name == "adopt":
 		c.wrote = w.s.repl.Stream.Offset()
+	case proxy.IsInherit(args) && w.s.bus != nil:
+		serves, offset := w.servedWeight() != 0, int64(0)
+		number, offset = proxy.Inherit(args, w.s.bus.node.View(), w.s.repl.IDHash(), serves)
+		c.wrote = max(offset, min(c.wrote, w.s.repl.Stream.Offset())) // a full resynchronization may have lowered that
 	case len(args) == 4 && command.ProxyControl(args[:2]) == "moved":
 		moved, movedErr := slots.SetFromBitmap(args[2])
 		gone, err := slots.SetFromBitmap(args[3])

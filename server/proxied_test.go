@@ -17,7 +17,7 @@ import (
 // proxied turns a connection into one of a proxy.
 func (c *testClient) proxied() *testClient {
 	c.t.Helper()
-	c.talk("@proxy begin", "@=0")
+	c.talk("@proxy begin", "@=0 1")
 	return c
 }
 

@@ -16,6 +16,7 @@ type proxyRole struct {
 	pipe       *pipeEnd      // nil if it has a socket
 	link       *incomingLink // nil unless its socket carries the clients of another node's proxy
 	subscriber atomic.Bool   // it has ClientProxied, and has subscribed
+	written    proxy.WriteMark
 }
 
 // pipeEnd replaces the socket of a proxy client's connection. The other end belongs to the client's session, which is

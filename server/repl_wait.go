@@ -22,10 +22,14 @@ func (s *Server) ackReply(b *blocking) []byte {
 }
 
 // endAckWaits ends the waits of all clients for acknowledgements, and closes their
-// connections behind the reply. The world is stopped.
+// connections behind the reply. A proxy instead repeats the wait on the new primary. The world is stopped.
 func (s *Server) endAckWaits(reply []byte) {
 	for _, w := range s.repl.primary.Waits() {
-		s.endWaitAndClose(w.Owner.(*blocking), reply)
+		if b := w.Owner.(*blocking); b.kind.forwarded {
+			s.endWait(b, errorReply(errBecameReplica))
+		} else {
+			s.endWaitAndClose(b, reply)
+		}
 	}
 }
 

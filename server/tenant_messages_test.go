@@ -172,10 +172,10 @@ func checkTenantMessageLoss(tc *tenantCluster) {
 
 	// A proxy with an outdated slot table is redirected.
 	for _, command := range []string{"PUBLISH c m", "SPUBLISH c m", "SUBSCRIBE c", "PUBSUB NUMPAT"} {
-		tc.nodes[1].dialOwn().talk("@proxy begin;AUTH pin1-password;"+command, "@=0", "OK", "MOVED")
+		tc.nodes[1].dialOwn().talk("@proxy begin;AUTH pin1-password;"+command, "@=0 1", "OK", "MOVED")
 	}
 	unaware := tc.nodes[0].dialOwn()
-	unaware.talk("@proxy begin;AUTH pin1-password;SUBSCRIBE c", "@=0", "OK", ":1")
+	unaware.talk("@proxy begin;AUTH pin1-password;SUBSCRIBE c", "@=0 1", "OK", ":1")
 	move := func(from, to int) {
 		id := tc.nodes[to].s.bus.node.View().MyID()
 		poll.Equal(tc.t, "+OK", func() string { return tc.do(from, "CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "7", "7", "NODE", id) }, "the migration starts")

@@ -30,6 +30,7 @@ type backend struct {
 
 	wrote       bool // WAIT must ask it
 	unconfirmed bool // see wait.go
+	tracing     tracing
 }
 
 // abandon tells the node that the client has gone. A legacy backend takes no request afterwards.

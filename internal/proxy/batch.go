@@ -63,6 +63,7 @@ func (s *session) forward(r request) error {
 	if !r.to.inBatch {
 		r.to.inBatch, t.backends = true, append(t.backends, r.to)
 	}
+	r.to.tracing.writing = r.to.tracing.writing || r.writes
 	t.requests, t.routed = append(t.requests, r), t.routed || r.target == toOwner
 	return s.send(r.to, r.raw)
 }
@@ -76,7 +77,8 @@ func (s *session) drain() error {
 	}
 	defer func() {
 		clear(requests)
-		t.requests, t.routed = requests[:0], false
+		clear(t.backends)
+		t.requests, t.backends, t.routed = requests[:0], t.backends[:0], false
 	}()
 	if err := s.transmitBatch(); err != nil {
 		return err
@@ -102,21 +104,24 @@ func (s *session) drain() error {
 		}
 	}
 	s.p.Stats.Forwarded.Add(forwarded)
+	for _, b := range t.backends {
+		if err := s.writes.trace(b); err != nil {
+			return err
+		}
+	}
 	return s.repeat(requests[first:])
 }
 
 // transmitBatch writes to the local backend last, so that it executes its commands while the others are on their way.
 func (s *session) transmitBatch() error {
-	t := &s.batch
-	for _, b := range t.backends {
+	for _, b := range s.batch.backends {
+		b.askPosition()
 		if b.inBatch = false; !b.local {
 			if err := s.transmit(b); err != nil {
 				return err
 			}
 		}
 	}
-	clear(t.backends)
-	t.backends = t.backends[:0]
 	return s.transmit(s.local)
 }
 

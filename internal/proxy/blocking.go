@@ -16,6 +16,8 @@ func timeoutOf(c call) (at int, unit time.Duration) {
 	switch c.spec.Name {
 	case "blmpop", "bzmpop":
 		return 1, time.Second
+	case "wait", "waitaof":
+		return len(c.args) - 1, time.Millisecond
 	case "xread", "xreadgroup":
 		for i := 1; i+1 < len(c.args) && !bytes.EqualFold(c.args[i], []byte("streams")); i++ {
 			if bytes.EqualFold(c.args[i], []byte("group")) {
@@ -67,6 +69,7 @@ func (s *session) block(c call) error {
 			}
 			raw = withTimeLeft(c, time.Since(began))
 		}
+		b.tracing.writing = r.writes
 		if err := s.sendAlone(b, asking, raw); err != nil {
 			return "", false, err
 		}
@@ -104,19 +107,10 @@ func (s *session) wait(c call) error {
 		return s.fail(problem)
 	}
 	defer s.blocks()()
-	backends, err := s.writes.writtenTo()
-	if err == nil {
-		err = s.flush()
-	}
-	switch {
-	case err != nil:
+	if answered, err := s.writes.wait(c, want); answered || err != nil {
 		return err
-	case s.writes.unanswerable():
-		return s.writes.failWait(c, want)
-	case len(backends) > 0:
-		return s.writes.mergeWaits(c, want, backends)
 	}
-	_, err = s.runWith(&request{slot: s.defaultSlot()}, func(b *backend, _ bool) (string, bool, error) {
+	_, err := s.runWith(&request{slot: s.defaultSlot()}, func(b *backend, _ bool) (string, bool, error) {
 		return s.ask(b, false, c.raw, &s.w.Buf)
 	})
 	return err

@@ -188,6 +188,7 @@ func (s *session) begin(b *backend) error {
 	case err != nil:
 		return err
 	case isFrame && strings.HasPrefix(frame, "="):
+		b.tracing.reports = strings.HasSuffix(frame, ReportsPositions)
 		m, err := s.untilMark(b)
 		b.boot = m.number
 		return err

@@ -64,6 +64,7 @@ func (s *session) connectAll(check bool) (backends []*backend, err error) {
 func (s *session) askAll(backends []*backend, raw []byte, writes bool) (replies [][]byte, err error) {
 	raw = slices.Concat(controlSlots, raw, controlSlots)
 	for _, b := range backends {
+		b.tracing.writing = writes
 		if err := s.sendAlone(b, false, raw); err != nil {
 			return nil, err
 		}
@@ -81,14 +82,17 @@ func (s *session) askAll(backends []*backend, raw []byte, writes bool) (replies 
 		if err == nil {
 			after, err = s.untilMark(b)
 		}
+		if writes && !refused {
+			s.writes.noteForAllSlots(b)
+		}
+		if err == nil {
+			err = s.writes.trace(b)
+		}
 		if err == nil {
 			err = s.resume(b)
 		}
 		if err != nil {
 			return nil, err
-		}
-		if writes && !refused {
-			s.writes.add(b).Union(slots.Full())
 		}
 		replies, valid, sum = append(replies, reply), valid && !refused && before.number == after.number, sum+after.number
 	}

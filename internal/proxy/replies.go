@@ -182,6 +182,8 @@ var (
 	controlBoot   = []byte("@proxy boot\r\n")
 	controlAdopt  = []byte("@proxy adopt\r\n")
 	controlSlots  = []byte("@proxy slots\r\n")
+
+	controlPosition = encode([]byte("@proxy"), []byte("position")) // an inline command is slower to parse
 )
 
 // mark is a node's reply to a control command.

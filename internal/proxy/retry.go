@@ -26,6 +26,7 @@ type attempt func(b *backend, asking bool) (refusal string, refused bool, err er
 // run executes a request alone.
 func (s *session) run(r *request) error {
 	_, err := s.runWith(r, func(b *backend, asking bool) (string, bool, error) {
+		b.tracing.writing = r.writes
 		return s.ask(b, asking, r.raw, s.sinkOf(r))
 	})
 	return err
@@ -52,6 +53,7 @@ func (s *session) sendAlone(b *backend, asking bool, raw []byte) error {
 	if err := s.send(b, raw); err != nil {
 		return err
 	}
+	b.askPosition()
 	return s.transmit(b)
 }
 
@@ -78,10 +80,16 @@ func (s *session) runWith(r *request, try attempt) (*backend, error) {
 			return nil, err
 		} else {
 			var refused bool
-			if refusal, refused, err = try(b, asked != ""); err != nil || !refused {
+			if refusal, refused, err = try(b, asked != ""); err != nil {
+				return b, err
+			}
+			if !refused {
 				s.writes.note(b, r)
 				s.retryUntil = time.Time{}
-				return b, err
+				return b, s.writes.trace(b)
+			}
+			if err := s.writes.trace(b); err != nil {
+				return nil, err
 			}
 			if err := s.resume(b); err != nil {
 				return nil, err

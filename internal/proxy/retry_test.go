@@ -28,7 +28,7 @@ func TestOnlyRefusedWritesAreRepeated(t *testing.T) {
 	play(t, func(s *scene) {
 		s.client.sends("INCR b", "INCRBY b 2", "INCR a", "INCRBY b 3")
 		b := s.accept("b").gets("INCR b", "INCRBY b 2", "INCRBY b 3").sends(":1", movedToC, "@")
-		s.local.gets("INCR a").sends(":9")
+		s.local.gets("INCR a", "@proxy position").sends(":9", "@=0 7 100")
 		b.gets("@proxy resume").sends("@=0")
 		s.accept("c").gets("INCRBY b 2").sends(":3").gets("INCRBY b 3").sends(":6")
 		s.client.sees(":1", ":3", ":9", ":6")

@@ -161,8 +161,14 @@ func (s *scene) serveLink(node string, nc net.Conn) {
 	}
 }
 
-// accept returns the backend that the session has just opened on a node.
+// accept returns the backend that the session has just opened on a node, which reports no positions.
 func (s *scene) accept(node string) *actor {
+	s.t.Helper()
+	return s.acceptWith(node, "@=0")
+}
+
+// acceptWith is accept with a reply to "@proxy begin".
+func (s *scene) acceptWith(node, begun string) *actor {
 	s.t.Helper()
 	synctest.Wait()
 	s.mu.Lock()
@@ -170,7 +176,7 @@ func (s *scene) accept(node string) *actor {
 	delete(s.opened, node)
 	s.mu.Unlock()
 	require.Len(s.t, pipes, 1, "new backends on %s", node)
-	return s.actor(pipes[0]).gets("@proxy begin", "@proxy client 1 client proxy", "@proxy boot").sends("@=0", "@=0 1")
+	return s.actor(pipes[0]).gets("@proxy begin", "@proxy client 1 client proxy", "@proxy boot").sends(begun, "@=0 1")
 }
 
 // cut breaks the link to a node, which still accepts new links.

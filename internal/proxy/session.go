@@ -75,6 +75,7 @@ func (e *brokenError) Error() string { return e.why }
 func newSession(g *Group, c Client) *session {
 	s := &session{p: g.p, g: g, client: c.Pipe, addr: c.Addr, tls: c.TLS, login: c.Local, now: time.Now()}
 	s.router = router{env: g.p.o.Env, local: &backend{link: c.Local.Pipe(), local: true}}
+	s.local.tracing.reports = true
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.out.Proto, s.muted.Proto, s.w = 2, 2, &s.out
 	s.writes = writeLog{host: s, router: &s.router, output: &s.output}

@@ -241,8 +241,13 @@ func (t *transaction) execWatched(r *request, commit attempt) error {
 	}
 	t.watches = watches{}
 	_, refused, err := commit(b, asking)
-	if err != nil || !refused {
+	if err != nil {
+		return err
+	}
+	if !refused {
 		t.log.note(b, r)
+	}
+	if err := t.log.trace(b); err != nil || !refused {
 		return err
 	}
 	t.output.w.NullArray()
@@ -286,6 +291,9 @@ func (t *transaction) commit(q *multiQueue, b *backend, asking bool) (refusal st
 		return refusal, true, err
 	}
 	t.output.w.Error(execAborted(cmp.Or(refusal, problem)))
+	if err := t.log.receivePosition(b); err != nil {
+		return "", false, err
+	}
 	return "", false, t.host.resume(b)
 }
 
@@ -308,6 +316,7 @@ func (t *transaction) send(q *multiQueue, b *backend, asking bool) error {
 			}
 		}
 	}
+	b.tracing.writing = q.writes && len(q.followUps) == 0 // finishExec expects no further reply
 	return t.host.sendAlone(b, asking, q.queued)
 }
 

@@ -13,11 +13,15 @@ import (
 )
 
 // WAIT and WAITAOF speak for all earlier writes of a connection, but only the node that executed a write can count its
-// replicas. A write is unconfirmed until a wait for at least one replica has succeeded. If its backend closes or its
-// slot fails over before that, the write may be lost, and no later wait of the connection may succeed. A slot migration
-// takes the write along, so the next wait also asks the new owner. Only the former owner knows whether the keys have
-// moved with the slot, because CLUSTER SETSLOT can take it without them. After a second move before that wait, the
-// session has no backend that knows, so the write may be lost.
+// replicas. A write is unconfirmed until a wait for at least one replica has succeeded. If a write may be lost, no
+// later wait of the connection may succeed.
+//
+// If its backend closes or its slot fails over, an unconfirmed write is in doubt until the present owner has shown that
+// it has the write (wait_position.go).
+//
+// A slot migration takes the write along, so the next wait also asks the new owner. Only the former owner knows whether
+// the keys have moved with the slot, because CLUSTER SETSLOT can take it without them. After a second move before that
+// wait, the session has no backend that knows, so the write may be lost.
 
 // waitHost is what a writeLog needs from its session.
 type waitHost interface {
@@ -25,6 +29,8 @@ type waitHost interface {
 	transmit(b *backend) error
 	replay(b *backend) error
 	useRoutes()
+	pause(attempts int) (waited bool, err error)
+	flush() error
 	disconnect() error
 }
 
@@ -37,7 +43,11 @@ type writeLog struct {
 	slots      *slots.Set            // of the unconfirmed writes; allocated at the first write
 	migrated   *slots.Set            // those of slots whose new owner has not adopted the writes yet; nil: none
 	redirected map[slots.Slot]string // the node of each unconfirmed write that did not go to the owner in the view
+	positions  map[uint32]written    // of the unconfirmed writes, by the hash of their replication ID
+	unexpected []byte                // the sink of receivePosition
 
+	untraced bool // positions does not cover all unconfirmed writes
+	doubted  bool // the nodes that executed them may not answer for them any more
 	lost     bool // an unconfirmed write may be lost
 	reported bool // a wait has failed for that reason
 	wrote    bool // there was a write since the last wait
@@ -45,7 +55,9 @@ type writeLog struct {
 }
 
 // unanswerable reports whether a wait must fail, whatever the nodes would reply.
-func (w *writeLog) unanswerable() bool { return w.lost || w.orphaned }
+func (w *writeLog) unanswerable() bool { return w.mayBeLost() || w.orphaned }
+
+func (w *writeLog) mayBeLost() bool { return w.lost || w.doubted && w.untraced }
 
 // note records a request that a backend has executed.
 func (w *writeLog) note(b *backend, r *request) {
@@ -54,18 +66,31 @@ func (w *writeLog) note(b *backend, r *request) {
 	case r.target == toLocal: // the node has only coordinated it
 		b.wrote = b.wrote || w.router.routes.view.IsPrimary(w.router.nodeOf(b))
 	case w.router.routes.owner(r.slot) == w.router.nodeOf(b):
-		w.add(b).Add(r.slot)
+		w.add(b, r.slot).Add(r.slot)
 	default:
-		w.add(b)
+		w.add(b, r.slot)
 		v := w.router.routes.view
 		migrating := v.IsPrimary(w.router.nodeOf(b)) && !v.Failed(w.router.routes.owner(r.slot))
 		w.addRedirected(r.slot, w.router.nodeOf(b), migrating)
 	}
 }
 
-// add records a write, and returns the set to which the caller adds its slots.
-func (w *writeLog) add(b *backend) *slots.Set {
+// noteForAllSlots records a write that all primaries execute.
+func (w *writeLog) noteForAllSlots(b *backend) {
+	var own slots.Slot
+	for owned := range w.router.routes.view.Table.Owned() {
+		if w.router.routes.owner(owned.First) == w.router.nodeOf(b) {
+			own = owned.First
+			break
+		}
+	}
+	w.add(b, own).Union(slots.Full())
+}
+
+// add records a write to one of a backend's slots, and returns the set to which the caller adds its slots.
+func (w *writeLog) add(b *backend, slot slots.Slot) *slots.Set {
 	b.wrote, b.unconfirmed = true, true
+	b.tracing.executed, b.tracing.slot = true, slot
 	w.wrote, w.orphaned = true, false
 	if w.slots == nil {
 		w.slots = new(slots.Set)
@@ -79,28 +104,30 @@ func (w *writeLog) addRedirected(slot slots.Slot, node string, migrating bool) {
 		w.redirected = map[slots.Slot]string{}
 	}
 	earlier, has := w.redirected[slot]
-	w.lost = w.lost || w.slots.Has(slot) && !migrating || has && earlier != node
+	w.doubted = w.doubted || w.slots.Has(slot) && !migrating
+	w.lost = w.lost || has && earlier != node
 	w.redirected[slot] = node
 }
 
 // forget is called when a backend can no longer answer for its writes.
 func (w *writeLog) forget(b *backend) {
-	w.lost = w.lost || b.unconfirmed
-	w.orphaned = w.orphaned || b.wrote && !w.wrote
+	w.doubted = w.doubted || b.unconfirmed
+	w.orphaned = w.orphaned || b.wrote && !b.unconfirmed && !w.wrote
 	b.wrote, b.unconfirmed = false, false
 }
 
 // restart is called after RESET or a change of the tenant, which close the remote backends. The next write starts anew.
 func (w *writeLog) restart() {
 	w.forget(w.router.local)
-	*w = writeLog{host: w.host, router: w.router, output: w.output, orphaned: w.orphaned || w.lost}
+	*w = writeLog{host: w.host, router: w.router, output: w.output, orphaned: w.orphaned || w.doubted || w.lost}
 }
 
-// ownerChanges has, for each slot, the number of the last view in which it got another owner, or its owner restarted.
+// ownerChanges has, for each slot, the numbers of the last views in which its owner changed.
 type ownerChanges struct {
-	count  uint32
-	bySlot [slots.Count]uint32
-	lossy  [slots.Count]uint32 // like bySlot, but without the last change if that is a migration
+	count     uint32
+	succeeded [slots.Count]uint32 // the owner restarted, or another node of its shard replaced it
+	bySlot    [slots.Count]uint32 // any other change
+	lossy     [slots.Count]uint32 // like bySlot, but without the last change if that is a migration
 }
 
 // changesUntil returns the ownerChanges of the routes that replace r. It is r's own if no owner has changed.
@@ -118,8 +145,12 @@ func (r *routes) changesUntil(next *routes) *ownerChanges {
 			changes = new(*r.changes)
 			changes.count++
 		}
+		if shard := r.view.ShardOf(slot); sameOwner || shard != "" && shard == next.view.ShardOf(slot) {
+			changes.succeeded[slot] = changes.count
+			continue
+		}
 		changes.lossy[slot], changes.bySlot[slot] = changes.bySlot[slot], changes.count
-		if sameOwner || !r.migrates(slot, next) {
+		if !r.migrates(slot, next) {
 			changes.lossy[slot] = changes.count
 		}
 	}
@@ -130,11 +161,11 @@ func restarted(before, after cluster.Boot) bool {
 	return before != after && before != cluster.Boot{} && after != cluster.Boot{}
 }
 
-// migrates reports whether next shows a slot in another shard, although its owner in r is working.
+// migrates reports whether a slot that leaves its shard has a new owner, although its owner in r is working.
 func (r *routes) migrates(slot slots.Slot, next *routes) bool {
 	source := r.owner(slot)
 	working := !r.view.Failed(source) && !next.view.Failed(source)
-	return working && next.owner(slot) != "" && next.view.ShardOf(slot) != r.view.ShardOf(slot)
+	return working && next.owner(slot) != ""
 }
 
 // follow is called when the session changes its routes. It may have skipped some in between.
@@ -143,7 +174,9 @@ func (w *writeLog) follow(from, to *routes) {
 		return
 	}
 	changed := func(slot slots.Slot) bool { return to.changes.bySlot[slot] > from.changes.count }
+	succeeded := func(slot slots.Slot) bool { return to.changes.succeeded[slot] > from.changes.count }
 	for slot := range w.slots.All() {
+		w.doubted = w.doubted || succeeded(slot)
 		switch {
 		case to.changes.lossy[slot] > from.changes.count, changed(slot) && w.migrated != nil && w.migrated.Has(slot):
 			w.lost = true
@@ -157,11 +190,17 @@ func (w *writeLog) follow(from, to *routes) {
 	for slot, node := range w.redirected {
 		switch owner := to.owner(slot); {
 		case owner == node:
-			delete(w.redirected, slot)
-			w.slots.Add(slot)
+			// That is usually the failover that caused the redirect, so it alone must not make the write count as lost.
+			w.doubted = w.doubted || succeeded(slot) && !w.untraced
 		case owner != "" && changed(slot):
 			w.lost = true
+		case owner != "" && succeeded(slot):
+			w.doubted = true
+		default:
+			continue
 		}
+		delete(w.redirected, slot)
+		w.slots.Add(slot)
 	}
 }
 
@@ -172,7 +211,47 @@ func (w *writeLog) confirm(backends []*backend) {
 	if w.slots != nil {
 		*w.slots = slots.Set{}
 	}
-	w.migrated, w.redirected = nil, nil
+	clear(w.positions)
+	w.migrated, w.redirected, w.untraced = nil, nil, false
+}
+
+// wait executes WAIT or WAITAOF, unless no backend has executed a write. While writes are in doubt, it waits for their
+// owners as other commands do, but not beyond its timeout.
+func (w *writeLog) wait(c call, want command.WaitFor) (answered bool, err error) {
+	defer func() { w.router.retryUntil = time.Time{} }()
+	began, raw := time.Now(), c.raw
+	for attempts := 0; ; attempts++ {
+		backends, err := w.writtenTo()
+		if err == nil {
+			err = w.host.flush()
+		}
+		switch {
+		case err != nil:
+			return false, err
+		case w.unanswerable():
+			return true, w.failWait(c, want)
+		case w.doubted:
+		case len(backends) == 0:
+			return false, nil
+		default:
+			if attempts > 0 {
+				raw = withTimeLeft(c, time.Since(began))
+			}
+			w.router.retryUntil = time.Time{}
+			if answered, err := w.mergeWaits(c, raw, want, backends); answered || err != nil {
+				return true, err
+			}
+		}
+		timedOut := want.Until != 0 && time.Now().UnixMilli() >= want.Until
+		if timedOut || want.Replicas <= 0 && want.Local == 0 {
+			return true, w.failWait(c, want)
+		}
+		if waited, err := w.host.pause(attempts); err != nil {
+			return false, err
+		} else if !waited {
+			return true, w.failWait(c, want)
+		}
+	}
 }
 
 // writtenTo returns the open backends that have executed writes, and are still primaries.
@@ -182,10 +261,18 @@ func (w *writeLog) writtenTo() (backends []*backend, err error) {
 		return nil, err
 	}
 	for _, b := range w.router.backends() {
+		node := w.router.nodeOf(b)
+		demoted := !w.router.routes.view.IsPrimary(node) && !w.redirectedTo(node)
+		if demoted || !b.local && !b.usable() {
+			w.forget(b)
+		}
+	}
+	if err := w.inherit(); err != nil || w.doubted {
+		return nil, err
+	}
+	for _, b := range w.router.backends() {
 		switch {
 		case !b.wrote:
-		case !b.local && !b.usable(), !w.router.routes.view.IsPrimary(w.router.nodeOf(b)) && !w.redirectedTo(w.router.nodeOf(b)):
-			w.forget(b)
 		case b.unconfirmed && w.drained(w.router.nodeOf(b)): // the new owners have adopted its writes
 			b.wrote, b.unconfirmed = false, false
 		case w.drained(w.router.nodeOf(b)): // it may have no replicas left, and the wait would never end
@@ -208,7 +295,7 @@ func (w *writeLog) adoptMigrated() error {
 		return nil
 	}
 	moved := w.migrated
-	w.migrated = nil
+	w.migrated, w.untraced = nil, true // the keys have other positions in their new shard
 	for _, b := range w.router.backends() {
 		if !b.unconfirmed {
 			continue
@@ -293,10 +380,11 @@ func (w *writeLog) redirectedTo(node string) bool {
 	return false
 }
 
-func (w *writeLog) mergeWaits(c call, want command.WaitFor, backends []*backend) error {
+// mergeWaits sends a wait to the backends. It does not reply if the writes have come into doubt meanwhile.
+func (w *writeLog) mergeWaits(c call, raw []byte, want command.WaitFor, backends []*backend) (replied bool, err error) {
 	for _, b := range backends {
-		if err := w.host.sendAlone(b, false, c.raw); err != nil {
-			return err
+		if err := w.host.sendAlone(b, false, raw); err != nil {
+			return false, err
 		}
 	}
 	var local, replicas int64
@@ -309,8 +397,8 @@ func (w *writeLog) mergeWaits(c call, want command.WaitFor, backends []*backend)
 		}
 		switch text := errorText(reply); {
 		case err != nil:
-			return err
-		case refused:
+			return false, err
+		case refused, strings.Contains(text, "cannot be used with replica instances"):
 			w.forget(b)
 		case text != "":
 			problem = text
@@ -325,15 +413,17 @@ func (w *writeLog) mergeWaits(c call, want command.WaitFor, backends []*backend)
 	w.host.useRoutes() // a slot may have changed owner during the wait
 	switch {
 	case w.unanswerable():
-		return w.failWait(c, want)
+		return true, w.failWait(c, want)
+	case w.doubted:
+		return false, nil
 	case problem != "":
 		w.output.w.Error(problem)
-		return nil
+		return true, nil
 	case replicas >= max(want.Replicas, 1) && local >= want.Local:
 		w.confirm(backends)
 	}
 	w.replyWait(c, local, replicas)
-	return nil
+	return true, nil
 }
 
 func waitCounts(reply []byte) (local, replicas int64) {
@@ -349,7 +439,7 @@ func waitCounts(reply []byte) (local, replicas int64) {
 // failWait replies that nothing is confirmed. It disconnects a client that has been told so and still goes on writing
 // and waiting, because a pool would otherwise keep a connection on which no wait can succeed.
 func (w *writeLog) failWait(c call, want command.WaitFor) error {
-	failed := w.lost && (want.Replicas > 0 || want.Local > 0)
+	failed := w.mayBeLost() && (want.Replicas > 0 || want.Local > 0)
 	disconnect := failed && w.reported && w.wrote
 	w.reported = w.reported || failed
 	w.replyWait(c, 0, 0)

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/internal/commit"
+	"clusternode/internal/datasafety/lineage"
 	"clusternode/replication"
 )
 
@@ -33,6 +34,7 @@ type State struct {
 
 	mu       sync.Mutex
 	identity replication.Identity // guarded by mu; changed under the gate
+	idHash   atomic.Uint32
 }
 
 // Init makes s a primary with an empty stream and a new replication ID.
@@ -40,7 +42,11 @@ func (s *State) Init() {
 	s.Stream = replication.NewStream()
 	s.Commits = commit.NewTracker(s.Stream.Offset)
 	s.identity = replication.NewIdentity(RandomID())
+	s.idHash.Store(lineage.HashID(s.identity.ID))
 }
+
+// IDHash returns the replication ID in the short form that the cluster bus uses. It takes no lock.
+func (s *State) IDHash() uint32 { return s.idHash.Load() }
 
 // Identity returns the replication IDs of the node's data.
 func (s *State) Identity() replication.Identity {
@@ -69,6 +75,7 @@ func (s *State) SetIdentity(id replication.Identity) {
 func (s *State) ChangeIdentity(change func(*replication.Identity)) {
 	s.mu.Lock()
 	change(&s.identity)
+	s.idHash.Store(lineage.HashID(s.identity.ID))
 	s.mu.Unlock()
 	if s.Watcher != nil {
 		s.Watcher.HistoryChanged()

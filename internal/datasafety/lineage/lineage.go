@@ -152,3 +152,17 @@ func (l Lineage) Judge(p Position) Finding {
 	}
 	return Finding{}
 }
+
+// Current returns the replication ID under which the primary writes, or 0 if the lineage is empty.
+func (l Lineage) Current() uint32 {
+	if l == "" {
+		return 0
+	}
+	return binary.BigEndian.Uint32([]byte(l[len(l)-spanBytes:]))
+}
+
+// Contains reports whether the primary has every write up to p, acknowledged or not.
+func (l Lineage) Contains(p Position) bool {
+	covers := func(s span) bool { return s.id == p.ID && p.Offset <= s.end }
+	return p.Offset > 0 && slices.ContainsFunc(l.spans(), covers)
+}

@@ -56,7 +56,11 @@ func TestRedundantCopiesHaveNoLostWrite(t *testing.T) {
 			lacks := func(w int) bool { return acknowledged[w] && !slices.Contains(next.writes, w) }
 			l = l.Continue(position(next), primary.id+1, !slices.ContainsFunc(primary.writes, lacks))
 			primary = data{primary.id + 1, next.writes}
+			require.Equal(t, primary.id, l.Current())
 			for _, c := range copies {
+				if l.Contains(position(c)) {
+					require.Equal(t, c.writes, primary.writes[:len(c.writes)], "seed %d", seed)
+				}
 				if l.Judge(position(c)).Verdict == Redundant {
 					require.False(t, slices.ContainsFunc(c.writes, lacks), "seed %d", seed)
 				}
