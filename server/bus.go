@@ -78,6 +78,8 @@ func (h memberHost) PasswordRequired() bool { return h.s.PasswordRequired() }
 
 func (h memberHost) AwaitCommit(end time.Time) bool { return h.s.awaitCommit(end) }
 
+func (h memberHost) AskFinalAcks() { h.s.repl.askFinalAcks() }
+
 func (h memberHost) PauseWrites(on bool) {
 	if on {
 		h.s.pause.Hold(pausing.ForFailover)

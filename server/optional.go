@@ -7,7 +7,7 @@ import (
 	"clusternode/gossip"
 )
 
-// Package command detects these interfaces at run time, and continues without one whose methods do not match.
+// Other packages detect these interfaces at run time, and continue without one whose methods do not match.
 var (
 	_ command.Debugger           = (*Server)(nil)
 	_ command.PromotionWaiter    = (*Server)(nil)
@@ -19,5 +19,6 @@ var (
 	_ command.EventSource        = (*gossip.Node)(nil)
 
 	_ interface{ ProxyClientID() int64 }  = (*conn)(nil)
+	_ interface{ AskFinalAcks() }         = memberHost{}
 	_ interface{ FrozenTime() time.Time } = (*worker)(nil)
 )

@@ -105,3 +105,19 @@ func (w *worker) askAcks() {
 		w.repl.wakes = true
 	}
 }
+
+// askFinalAcks asks replicas that have not acknowledged the whole stream to do so now. Call it under the gate when a
+// failover or a shutdown has paused writes, and before it reads the offset: nothing may enter the stream after that.
+// Otherwise the pause, and each WAIT in it, would last until the acknowledgement that replicas send every second.
+func (r *replicationState) askFinalAcks() {
+	if behind, _ := r.primary.ReplicasBehind(); behind > 0 && r.primary.AskAcks(r.Stream.Offset()) {
+		r.Stream.Wake()
+	}
+}
+
+// askAfterPause asks for the acknowledgements that askAcks has left out during a pause. It waits for the gate.
+func (r *replicationState) askAfterPause() {
+	if len(r.primary.Waits()) > 0 {
+		r.primary.RequestAcks(r.Stream.Offset())
+	}
+}

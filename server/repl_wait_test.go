@@ -112,3 +112,61 @@ func TestMinReplicas(t *testing.T) {
 		require.Equal(t, "", n.info("replication", "min_slaves_good_slaves"))
 	})
 }
+
+// startWithSilentReplica returns a node whose replica has read the write of the client, but not acknowledged it.
+func startWithSilentReplica(t *testing.T) (*testNode, *testClient, *fakeReplica) {
+	n := startNode(t, false, "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "3600",
+		"--shutdown-timeout", "3600")
+	c, r := n.dial(), n.attach("listening-port", "1", "ip-address", "127.0.0.1")
+	n.online(1)
+	c.do("SET", "k", "v")
+	require.Equal(t, "SELECT 0", r.command())
+	require.Equal(t, "SET k v", r.command())
+	return n, c, r
+}
+
+func TestWaitAsksReplicasWhenAPauseEnds(t *testing.T) {
+	t.Parallel()
+	n, c, r := startWithSilentReplica(t)
+	require.Equal(t, "+OK", c.do("CLIENT", "PAUSE", "3600000", "WRITE"))
+	n.blocks(c, "WAIT", "1", "0")
+	require.True(t, r.quiet())
+	require.Equal(t, "+OK", n.dial().do("CLIENT", "UNPAUSE"))
+	require.Equal(t, "REPLCONF GETACK *", r.command())
+	r.ack()
+	require.Equal(t, ":1", c.read())
+}
+
+func TestShutdownAsksReplicasAtOnce(t *testing.T) {
+	t.Parallel()
+	_, c, r := startWithSilentReplica(t)
+	c.send("SHUTDOWN")
+	require.Equal(t, "REPLCONF GETACK *", r.command())
+	r.ack()
+	require.True(t, c.closed())
+}
+
+func TestFailoverAsksReplicasAtOnce(t *testing.T) {
+	t.Parallel()
+	_, c, r := startWithSilentReplica(t)
+	require.Equal(t, "+OK", c.do("FAILOVER"))
+	require.Equal(t, "REPLCONF GETACK *", r.command())
+	require.Equal(t, "+OK", c.do("FAILOVER", "ABORT"))
+}
+
+// A WAIT that arrives during the pause of a manual failover cannot ask any more, and the demotion would fail it.
+func TestClusterFailoverAsksReplicasWhenItPauses(t *testing.T) {
+	t.Parallel()
+	p, r := startShardPair(t, "--repl-ping-replica-period", "3600")
+	poll.Equal(t, "+OK", func() string { return p.do("SET", "k", "1") }, "the first write")
+	poll.Equal(t, ":1", func() string { return r.do("DBSIZE") }, "the replica has it")
+	other := p.testNode.attach()
+	poll.Until(t, func() bool { return len(p.s.repl.primary.Senders()) == 2 }, "both replicas are online")
+	require.Equal(t, "+OK", p.do("SET", "k", "2"))
+	for other.command() != "SET k 2" {
+	}
+	require.Equal(t, "+OK", r.do("CLUSTER", "FAILOVER"))
+	require.Equal(t, "REPLCONF GETACK *", other.command())
+	poll.Until(t, p.s.repl.link.Up, "the old primary replicates")
+	require.Contains(t, r.do("INFO", "stats"), "sync_full:0")
+}

@@ -159,7 +159,12 @@ func New(o Options) (*Server, error) {
 	s.scripting.tenants = store.NewTenants(&s.env.Tenants, s.scripting.replicator)
 	s.shared = sharing.New(sharing.Options{Config: s.cfg, Log: s.log, FS: s.fs, Host: sharingHost{s}, Stopping: s.life.stopping, SetStaleAOFAside: s.aof.SetStaleAside})
 	s.net.fanout = fanout.New(fanout.Dependencies{Host: fanoutHost{proxyHost{s: s}}, Config: s.cfg, Env: &s.env, Access: &s.access, Repl: &s.repl.State, Diverged: s.repl.link.Diverged})
-	s.pause.Freeze = s.holdExpiry
+	s.pause.Freeze = func(on bool) {
+		s.holdExpiry(on)
+		if !on && !ended(s.life.stopping) {
+			s.tasks.Go(s.repl.askAfterPause)
+		}
+	}
 	s.keyMoves.Init(migrateHost{transferHost{s}, &s.slotMoves.holds}, &s.repl.State, s.life.stopping)
 	ks, err := keyspace.New(s.initDatabases(o.TenantData))
 	if err != nil {

@@ -410,6 +410,7 @@ func (run *shutdownRun) awaitReplicas() error {
 		return nil
 	}
 	s.log.Notice("Waiting for replicas before shutting down.")
+	s.ks.Gate(s.repl.askFinalAcks)
 	s.life.leaving.waitsFor(limit)
 	end := time.NewTimer(limit)
 	defer end.Stop()

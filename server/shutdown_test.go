@@ -55,6 +55,8 @@ func TestShutdownWaits(t *testing.T) {
 		require.Equal(t, "SET b 1", r.next())
 
 		waiting.send("SHUTDOWN")
+		for r.command() != "REPLCONF GETACK *" {
+		}
 		require.True(t, waiting.quiet())
 		r.ack()
 		require.True(t, waiting.closed())

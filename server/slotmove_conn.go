@@ -2,7 +2,6 @@ package server
 
 import (
 	"strings"
-	"time"
 
 	"clusternode/command"
 	"clusternode/internal/netx/pausing"
@@ -74,17 +73,6 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 		s.slotMoves.Finish(x, c.imports)
 	default:
 		x.W.Error(resp.ErrSyntax)
-	}
-}
-
-// awaitCopies waits until the replicas have what is in the stream, so that the keys outlive
-// this node. The AOF is fsynced meanwhile, so that little is left at the end of the import.
-// The caller holds no lock.
-func (s *Server) awaitCopies(end time.Time) {
-	have := s.aof.RequestSync()
-	s.repl.primary.RequestAcks(have + 1)
-	for !s.repl.primary.AllAcked(have) && time.Now().Before(end) {
-		time.Sleep(time.Millisecond)
 	}
 }
 

@@ -45,16 +45,11 @@ func TestHolds(t *testing.T) {
 // The target of a migration asks its replicas for an acknowledgement, although nothing else wakes their writers.
 func TestImportAsksReplicasAtOnce(t *testing.T) {
 	t.Parallel()
-	n := startNode(t, false, "--repl-diskless-sync-delay", "0", "--repl-ping-replica-period", "3600")
-	r := n.attach()
-	n.online(1)
-	n.dial().do("SET", "k", "v")
-	require.Equal(t, "SELECT 0", r.command())
-	require.Equal(t, "SET k v", r.command())
+	n, _, r := startWithSilentReplica(t)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		n.s.awaitCopies(time.Now().Add(time.Hour))
+		transferHost{n.s}.AwaitReplicas(nil, time.Now().Add(time.Hour))
 	}()
 	require.Equal(t, "REPLCONF GETACK *", r.command())
 	r.ack()

@@ -15,7 +15,14 @@ func (s *Server) newFailover() *failover.Failover {
 type failoverHost struct{ s *Server }
 
 func (h failoverHost) Targets() []failover.Target   { return h.s.failoverTargets() }
-func (h failoverHost) PauseWrites()                 { h.s.pause.Hold(pausing.ForFailover) }
 func (h failoverHost) ResumeWrites()                { h.s.pause.Release(pausing.ForFailover) }
 func (h failoverHost) Demote(host string, port int) { h.s.followLocked(host, port) }
 func (h failoverHost) Promote()                     { h.s.followNobodyLocked() }
+
+// PauseWrites is called under the gate, and again after the failover has compared the offsets.
+func (h failoverHost) PauseWrites() {
+	if !h.s.pause.Wanted(pausing.ForFailover) {
+		h.s.pause.Hold(pausing.ForFailover)
+		h.s.repl.askFinalAcks()
+	}
+}

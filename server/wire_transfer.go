@@ -27,11 +27,20 @@ func (h transferHost) LogHandshakeFailure(what string, err error) {
 }
 func (h transferHost) HoldWrites(set *slots.Set) func() { return h.s.slotMoves.holds.Hold(set) }
 
-func (h transferHost) SlotTable() *slots.Table                     { return h.s.table.Load() }
-func (h transferHost) PublishedView() *cluster.View                { return h.s.bus.latest.Load() }
-func (h transferHost) MaxMemory() int64                            { return h.s.lim.maxMemory.Load() }
-func (h transferHost) ClearLostSlots(set *slots.Set)               { h.s.clearRedundant(set, h.s.bus.isLost, false) }
-func (h transferHost) AwaitReplicas(_ *command.Ctx, end time.Time) { h.s.awaitCopies(end) }
+func (h transferHost) SlotTable() *slots.Table       { return h.s.table.Load() }
+func (h transferHost) PublishedView() *cluster.View  { return h.s.bus.latest.Load() }
+func (h transferHost) MaxMemory() int64              { return h.s.lim.maxMemory.Load() }
+func (h transferHost) ClearLostSlots(set *slots.Set) { h.s.clearRedundant(set, h.s.bus.isLost, false) }
+
+// AwaitReplicas waits until the replicas have what is in the stream, so that the keys outlive this node. The AOF is
+// fsynced meanwhile, so that little is left at the end of the import. The caller holds no lock.
+func (h transferHost) AwaitReplicas(_ *command.Ctx, end time.Time) {
+	have := h.s.aof.RequestSync()
+	h.s.repl.primary.RequestAcks(have + 1)
+	for !h.s.repl.primary.AllAcked(have) && time.Now().Before(end) {
+		time.Sleep(time.Millisecond)
+	}
+}
 
 // AwaitCommit also waits for the AOF or the import log, and for a second longer: the source is about to delete
 // its copy.

@@ -30,7 +30,13 @@ func (b *Member) hold(p *cluster.Pause) {
 	b.holds.Reset(p.For) // not until a time of day: that may jump, and a write would be lost
 	b.tasks.Go(func() {
 		var end cluster.Position
-		b.host.Gate(func() { end = b.host.Data().End() }) // what was under way is in it
+		b.host.Gate(func() {
+			// A restarted primary must keep the offset of its files.
+			if host, ok := b.host.(interface{ AskFinalAcks() }); ok && !b.node.Returning() {
+				host.AskFinalAcks()
+			}
+			end = b.host.Data().End() // what was under way is in it
+		})
 		b.drained.Store(pause)
 		if !b.node.Returning() { // held replies leave before the replica takes over
 			b.host.AwaitCommit(time.Now().Add(drainMost))

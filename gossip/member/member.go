@@ -14,6 +14,9 @@ import (
 )
 
 // Host is what a member needs from its server. No method is called under the gate.
+//
+// A host may also have the method AskFinalAcks(), which asks its replicas to acknowledge the whole stream. That is
+// called inside Gate, when a manual failover has paused writes.
 type Host interface {
 	// Data describes the node's data. It is also called inside Gate, and on the driver's goroutine.
 	Data() cluster.Data

@@ -53,7 +53,7 @@ type Options struct {
 }
 
 const (
-	checkEvery = 100 * time.Millisecond
+	checkEvery = 10 * time.Millisecond
 	// maxTimeout is the longest time.Duration, in milliseconds.
 	maxTimeout = math.MaxInt64 / int64(time.Millisecond)
 )
@@ -190,8 +190,7 @@ func (o *Failover) mayTakeOverLocked(t Target) bool {
 	return t.Online && (o.host == "" || t.Host == o.host && t.Port == o.port)
 }
 
-// watch looks each tenth of a second how far the replica is, until the
-// wait for it is over.
+// watch checks how far the replica is, until the wait for it is over.
 func (o *Failover) watch() {
 	every := time.NewTicker(checkEvery)
 	defer every.Stop()

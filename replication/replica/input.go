@@ -206,8 +206,8 @@ func (in *Input) awaitPause() error {
 	return nil
 }
 
-// onlyPings reports whether the bytes are PINGs, of which the last may be incomplete. They change no data. A paused
-// replica applies them, so that it stays in the in-sync set of a primary that is paused too.
+// onlyPings reports whether the bytes are PINGs or GETACKs, of which the last may be incomplete. They change no data. A
+// paused replica applies them, so that it stays in sync with a primary that is paused too, and can take over from it.
 func onlyPings(b []byte) bool {
 	skip := func(prefix string) bool {
 		n := min(len(b), len(prefix))
@@ -218,7 +218,7 @@ func onlyPings(b []byte) bool {
 		return true
 	}
 	for len(b) > 0 {
-		if skip("*1\r\n$4\r\nping\r\n") {
+		if skip("*1\r\n$4\r\nping\r\n") || skip("*3\r\n$8\r\nreplconf\r\n$6\r\ngetack\r\n$1\r\n*\r\n") {
 			continue
 		}
 		if !skip("*2\r\n$4\r\nping\r\n$") {

@@ -7,7 +7,8 @@ import (
 )
 
 func TestAPausedReplicaRecognizesPingsAndMarks(t *testing.T) {
-	const pings = "*1\r\n$4\r\nPING\r\n*2\r\n$4\r\nPING\r\n$12\r\narchive/1 {}\r\n"
+	const pings = "*1\r\n$4\r\nPING\r\n*2\r\n$4\r\nPING\r\n$12\r\narchive/1 {}\r\n" +
+		"*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n"
 	for n := range len(pings) + 1 {
 		require.True(t, onlyPings([]byte(pings[:n])), n)
 	}
