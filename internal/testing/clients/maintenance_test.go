@@ -197,6 +197,8 @@ func (a *applications) during(change string, step func(*maintained)) {
 		for slices.ContainsFunc(behind[i](), mayResume) {
 			time.Sleep(50 * time.Millisecond)
 		}
+	}
+	for i, p := range a.programs {
 		streams := behind[i]()
 		for _, s := range streams {
 			// A receiver has nothing to do while its sender is stalled.
