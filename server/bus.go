@@ -10,6 +10,7 @@ import (
 	"clusternode/gossip/member"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/netx/pausing"
+	"clusternode/pubsub"
 	"clusternode/slots"
 )
 
@@ -140,7 +141,9 @@ func (s *Server) tableChanged(t *slots.Table) {
 	}
 	s.forgetUsage(s.table.Swap(t), t)
 	s.redirectBlocked()
-	s.sweepShardChannels()
+	if s.hub.Topics(pubsub.Shard) > 0 {
+		s.tasks.Go(s.sweepShardChannels)
+	}
 }
 
 // busStats describes the cluster links, if there is a bus.

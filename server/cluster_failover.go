@@ -56,7 +56,7 @@ func (b *bus) published(v *cluster.View) {
 	removed := drain.departure.observe(v)
 	b.s.deny(denyRemoved, removed)
 	if isOutside(v) && !isOutside(was) {
-		drain.leaveCluster(b.latest.Load, b.s.kill)
+		drain.leaveCluster(b.latest.Load, b.s.sweepShardChannels, b.s.kill)
 	}
 	b.s.slotMoves.holds.Between(was.Held, v.Held)
 	b.s.ks.Hide(v.Hidden)

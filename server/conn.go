@@ -429,6 +429,8 @@ func (w *worker) deliver(m message) {
 		w.synced(c)
 	case messageHangUp:
 		w.hangUp(c)
+	case messageClose:
+		w.closeAfterReplies(c)
 	case messageDrain:
 		if w.s.life.leaving.drain.step(w, c) {
 			m.call()

@@ -30,7 +30,7 @@ func TestStoppingNodeOnlyRedirects(t *testing.T) {
 	t.Parallel()
 	old, next := startShardPair(t, "--save", "3600 1")
 	app, subscriber, moved := old.dial(), old.dial(), movedTo(next.testNode)
-	subscriber.talk("SUBSCRIBE b", "subscribe")
+	subscriber.talk("SUBSCRIBE b;SSUBSCRIBE b", "subscribe", "ssubscribe")
 	require.Equal(t, "+OK", old.do("SET", "b", "1"))
 	require.Equal(t, "+OK", next.do("CLUSTER", "FAILOVER"))
 	poll.Until(t, func() bool { return old.s.repl.link.Up() && old.s.bus.node.View().OK() })
@@ -41,6 +41,7 @@ func TestStoppingNodeOnlyRedirects(t *testing.T) {
 	old.send("SHUTDOWN")
 	poll.Until(t, old.onlyRedirects)
 
+	require.Contains(t, subscriber.read(), "sunsubscribe")
 	require.True(t, subscriber.closed())
 	require.FileExists(t, old.s.cfg.Path("dbfilename"))
 	poll.Equal(t, 0, next.s.repl.primary.LocalReplicaCount)
@@ -168,8 +169,27 @@ func TestRemovedNodeLeadsClientsToItsCluster(t *testing.T) {
 func TestRemovedNodeFoundsAnotherCluster(t *testing.T) {
 	t.Parallel()
 	_, removed := startShardPair(t)
+	subscriber := removed.dial()
+	subscriber.talk("SSUBSCRIBE b", "ssubscribe")
 	require.Equal(t, "+OK", removed.do("CLUSTER", "RESET"))
+	require.Contains(t, subscriber.read(), "sunsubscribe")
+	require.True(t, subscriber.closed())
 	require.Contains(t, removed.do("GET", "b"), "-MOVED")
 	form(t, testserver.Shards(1), removed.testNode)
 	removed.eventually(t, "+OK", "SET", "b", "1")
+}
+
+// The demotion can reach a blocked client before the search for those whose slot has moved.
+func TestDemotionRedirectsBlockedClients(t *testing.T) {
+	t.Parallel()
+	old, next := startShardPair(t)
+	worker := old.dial()
+	old.blocks(worker, "BLPOP", "b", "0")
+	old.s.ks.Gate(func() {
+		served := old.s.table.Swap(next.s.table.Load())
+		defer old.s.table.Store(served)
+		old.s.unblockAll("")
+	})
+	require.Equal(t, movedTo(old.testNode), worker.read(), "the owner in the table of the other node")
+	worker.talk("PING", "+PONG")
 }

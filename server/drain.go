@@ -158,7 +158,7 @@ func (d *drainer) reopenProxyInCluster(view func() *cluster.View) {
 
 // leaveCluster disconnects the clients that would wait in vain on a node that has just been removed: subscribers,
 // blocked clients and, if the node has been forgotten instead of reset, those of the proxy. It does not wait.
-func (d *drainer) leaveCluster(view func() *cluster.View, kill func(*conn)) {
+func (d *drainer) leaveCluster(view func() *cluster.View, endShardChannels func(), kill func(*conn)) {
 	if d.proxy != nil && view().Autopilot().Forgotten {
 		go func() {
 			d.closeProxy(resetDrain, nil)
@@ -168,12 +168,17 @@ func (d *drainer) leaveCluster(view func() *cluster.View, kill func(*conn)) {
 	if d.departure.former.Load() == nil {
 		return
 	}
+	var subscribers []*conn
 	for _, c := range d.clients.all() {
-		member := c.member.Load()
-		subscribed := member != nil && member.Total() > 0 && !c.proxy.subscriber.Load()
-		if subscribed || c.block.Load() != nil {
+		if member := c.member.Load(); member != nil && member.Total() > 0 && !c.proxy.subscriber.Load() {
+			subscribers = append(subscribers, c)
+		} else if c.block.Load() != nil {
 			kill(c)
 		}
+	}
+	endShardChannels()
+	for _, c := range subscribers {
+		c.owner.post(message{kind: messageClose, c: c})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/replication"
+	"clusternode/slots"
 )
 
 // Role changes happen under the gate. The link to the primary is in package replica.
@@ -155,12 +156,16 @@ const errBecameReplica = "TRYAGAIN The node has become a replica"
 // unblockAll ends the waits of all clients when a primary becomes a replica: what
 // they wait for may never come here. redirect is the error for those that understand it.
 func (s *Server) unblockAll(redirect string) {
-	reply := errorReply(errDemoted)
+	reply, table := errorReply(errDemoted), s.table.Load()
 	for db := range s.ks.AllDBs() {
 		for _, slot := range s.ks.WaitedSlots(db) {
+			moved := table != nil && table.Owner(slot) != slots.NoNode && table.Owner(slot) != table.Myself()
 			for _, o := range s.ks.BlockedIn(db, slot, nil) {
 				if b := o.(*blocking); b.kind.forwarded {
 					s.endWait(b, errorReply(errBecameReplica))
+				} else if moved { // redirectBlocked may not have come to it yet
+					to := table.Node(table.Owner(slot))
+					s.endWait(b, errorReply(b.kind.redirectError(slots.Moved, slot, to, b.c.Listener, b.flags)))
 				} else if b.flags&command.ClientRedirects != 0 && s.bus == nil {
 					s.endWaitAndClose(b, errorReply(redirect))
 				} else {

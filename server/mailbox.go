@@ -17,6 +17,7 @@ const (
 	messagePush                          // a message for the client
 	messageFan                           // messages for many clients of the owner
 	messageHangUp                        // close the connection
+	messageClose                         // close it after its replies
 	messageEvict                         // close it for its size
 	messageFlushLink                     // a proxy link has frames to send
 	messageDrain                         // the node shuts down; see drainer.step

@@ -80,7 +80,7 @@ func subscriber(k pubsub.Kind, event string) command.Handler {
 		c.confirmSubscriptions(k, x.Args[1:])
 		w.speakUp(c, begin)
 		if k == pubsub.Shard && !keepsChannels(w.s.table.Load(), x.Keys[0].Slot) {
-			w.s.sweepShardChannels() // the slot left since the command was routed
+			w.s.tasks.Go(w.s.sweepShardChannels) // the slot left since the command was routed
 		}
 	}
 }

@@ -52,22 +52,20 @@ func keepsChannels(t *slots.Table, slot slots.Slot) bool {
 }
 
 // sweepShardChannels ends the subscriptions to shard channels whose slot has
-// left. Each client is told by its connOwner, behind the messages that came
-// before. It does not wait.
+// left, or all of them if the node is departing: Lettuce would otherwise renew them only on this node. Each client is
+// told by its connOwner, behind the messages that came before.
 func (s *Server) sweepShardChannels() {
-	if s.hub.Topics(pubsub.Shard) == 0 {
-		return
-	}
-	s.tasks.Go(func() {
-		t := s.table.Load()
-		lost := s.hub.Select(pubsub.Shard, func(name string) bool { return !keepsChannels(t, slots.Of([]byte(name))) })
-		for i := range lost {
-			d := lost[i].Member.Outlet()
-			if !lost[i].Member.Client().proxy.subscriber.Load() && d.putLeave(&lost[i]) {
-				d.out.post(message{kind: messageFan, fan: d.fan})
-			}
-		}
+	t := s.table.Load()
+	departs := denial(s.denials.Load())&departed != 0 && s.life.leaving.drain.departure.former.Load() != nil
+	lost := s.hub.Select(pubsub.Shard, func(name string) bool {
+		return departs || !keepsChannels(t, slots.Of([]byte(name)))
 	})
+	for i := range lost {
+		d := lost[i].Member.Outlet()
+		if !lost[i].Member.Client().proxy.subscriber.Load() && d.putLeave(&lost[i]) {
+			d.out.post(message{kind: messageFan, fan: d.fan})
+		}
+	}
 }
 
 // leave ends one subscription whose slot has left, on the thread of the

@@ -219,6 +219,7 @@ func (run *shutdownRun) prepare() (err error) {
 		stayInSync = s.bus.LeaveInSyncSet(!run.flags.Now) // or its primary would hold writes during the save
 	}
 	s.deny(denyStopping, true)
+	s.sweepShardChannels()
 	s.pause.Hold(pausing.ForShutdown)
 	keepsData := run.saves() || s.cfg.Bool("appendonly")
 	if keepsData && !s.repl.link.AwaitApplied(run.abort) { // the pause prevents further receipts
