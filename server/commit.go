@@ -188,12 +188,6 @@ func (w *worker) commitNeeded(c *conn) int64 {
 	return min(w.s.repl.Commits.LastWriteToAny(), w.s.repl.Stream.Offset())
 }
 
-// lostWrites reports whether the node was demoted after the client's commands began, so that their replies may describe
-// writes that the new primary lacks. The client must then get no reply. Call it after holds.
-func (w *worker) lostWrites(c *conn) bool {
-	return c.losses != w.s.repl.Commits.Losses() && (w.repl.needs.exactFor != c || w.repl.needs.offset != commit.Unknown)
-}
-
 // closeIfUncommitted closes a client whose oldest held reply has waited two node timeouts, and at least two seconds,
 // for a commit, and reports whether it did.
 func (w *worker) closeIfUncommitted(c *conn) bool {

@@ -184,17 +184,17 @@ func (d *drainer) leaveCluster(view func() *cluster.View, endShardChannels func(
 
 // closeConnections delivers the outstanding replies, and closes the connections of clients and then the proxy links.
 // Writes must be paused. A connection that opens later therefore has nothing to lose. With redirects, the
-// connections that only send commands stay open.
+// connections that only send commands stay open for a second call, which has the rest of the limit.
 func (d *drainer) closeConnections(limit time.Duration, redirects bool) {
-	began := time.Now()
 	d.redirects.Store(redirects)
 	d.linger.Draining.Add(1)
-	d.finalSince.Store(&began)
+	d.finalSince.CompareAndSwap(nil, new(time.Now()))
+	deadline := time.Now().Add(max(time.Until(d.finalSince.Load().Add(limit)), minDrain))
 	for _, links := range []bool{false, true} {
 		d.closesLinks.Store(links)
 		left := d.clients.all()
 		var drained sync.Map // by client ID
-		d.await(began.Add(limit), nil, "connections", func() bool {
+		d.await(deadline, nil, "connections", func() bool {
 			left = slices.DeleteFunc(left, func(c *conn) bool {
 				_, done := drained.Load(c.ID)
 				return done || d.clients.find(c.ID) == nil
@@ -205,7 +205,9 @@ func (d *drainer) closeConnections(limit time.Duration, redirects bool) {
 			return len(left) == 0
 		})
 	}
-	d.await(began.Add(limit), nil, "sockets", d.linger.Done)
+	if !redirects {
+		d.await(deadline, nil, "sockets", d.linger.Done)
+	}
 }
 
 // step advances one connection for closeConnections, and reports whether it needs no further wait. Its owner calls it.

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"clusternode/internal/commit"
 	"clusternode/internal/sys/bufpool"
 )
 
@@ -50,7 +51,10 @@ func (w *worker) flush(c *conn) {
 	}
 	committed := w.commitNeeded(c)
 	holds := w.holdsFor(c, committed) // before missedFsync: a failure is counted before it opens the barrier
-	if late || c.outputDropped || c.missedFsync() || w.lostWrites(c) || w.enforceHardLimit(c, len(b)) {
+	// After a demotion since the client's commands began, their replies may describe writes that the new primary lacks.
+	demoted := c.losses != w.s.repl.Commits.Losses()
+	revealsData := w.repl.needs.exactFor != c || w.repl.needs.offset != commit.Unknown
+	if late || c.outputDropped || c.missedFsync() || demoted && revealsData || w.enforceHardLimit(c, len(b)) {
 		w.resetReplies()
 		w.hangUp(c)
 		return
