@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
+	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 )
 
@@ -188,18 +190,34 @@ func (h handshake) psync(o *HandshakeOptions) (Answer, error) {
 	if o.Failover {
 		words = append(words, "FAILOVER")
 	}
-	if err := h.send(words...); err != nil {
+	line, err := h.request(words)
+	// The writes of a new primary wait for this replica, and a new connection would add a TLS handshake to that.
+	for pause := time.Millisecond; err == nil && line == "-"+errtext.Unconfirmed && pause <= maxPSYNCPause; {
+		time.Sleep(pause)
+		pause += time.Millisecond
+		line, err = h.request(words)
+	}
+	if err != nil {
 		return Answer{}, err
 	}
-	line := ""
+	return h.understand(o, line)
+}
+
+// maxPSYNCPause ends the repetitions of PSYNC on one connection after about half a second.
+const maxPSYNCPause = 30 * time.Millisecond
+
+// request sends PSYNC, and returns the reply.
+func (h handshake) request(words []string) (line string, err error) {
+	if err := h.send(words...); err != nil {
+		return "", err
+	}
 	for line == "" { // newlines say that the primary is busy and alive
-		var err error
 		if line, err = h.line(); err != nil {
 			h.log(warning("Master did not reply to PSYNC, will try later"))
-			return Answer{}, fmt.Errorf("no reply to PSYNC: %w", err)
+			return "", fmt.Errorf("no reply to PSYNC: %w", err)
 		}
 	}
-	return h.understand(o, line)
+	return line, nil
 }
 
 // understand takes the reply to PSYNC apart.

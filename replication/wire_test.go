@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/errtext"
 )
 
 // played is a connection to a primary that says what it says, whatever it hears.
@@ -59,7 +61,7 @@ const (
 )
 
 func TestHandshake(t *testing.T) {
-	ask := Request{idA, 11}
+	ask, unconfirmed := Request{idA, 11}, "-"+errtext.Unconfirmed+"\r\n"
 	for _, c := range []struct {
 		name   string
 		o      HandshakeOptions
@@ -102,6 +104,10 @@ func TestHandshake(t *testing.T) {
 		{"loading", HandshakeOptions{Ask: AskAll}, introed + "-LOADING wait\r\n", Answer{Kind: AnswerLater, Text: "-LOADING wait"}, "",
 			pinged + noCache + "Master is currently unable to PSYNC but should be in the future: -LOADING wait\n", ""},
 		{"no link", HandshakeOptions{Ask: AskAll}, introed + "-NOMASTERLINK x\r\n", Answer{Kind: AnswerLater, Text: "-NOMASTERLINK x"}, "", "", ""},
+		{"not confirmed yet", HandshakeOptions{Ask: ask}, introed + strings.Repeat(unconfirmed, 2) + "+CONTINUE\r\n",
+			Answer{Kind: AnswerContinue, Offset: 10}, "", "", "11\r\n*3\r\n$5\r\nPSYNC"},
+		{"never confirmed", HandshakeOptions{Ask: ask}, introed + strings.Repeat(unconfirmed, 100),
+			Answer{Kind: AnswerLater, Text: "-" + errtext.Unconfirmed}, "", "", ""},
 		{"old", HandshakeOptions{Ask: AskAll}, introed + "-ERR unknown command\r\n", Answer{Kind: AnswerSync, Offset: -1}, "", pinged + noCache +
 			"Master does not support PSYNC or is in error state (reply: -ERR unknown command)\nRetrying with SYNC...\n", "SYNC\r\n"},
 		{"garbage", HandshakeOptions{Ask: AskAll}, introed + "hello\r\n", Answer{Kind: AnswerSync, Offset: -1}, "", pinged + noCache +

@@ -6,6 +6,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/internal/commit"
+	"clusternode/internal/errtext"
 	"clusternode/replication"
 	"clusternode/slots"
 )
@@ -234,7 +235,7 @@ func (s *Server) refuseMember(about *replication.Replconf) string {
 	case about.PrimaryID != v.MyID():
 		return "NOMASTERLINK Can't SYNC: this is node " + v.MyID()
 	case !v.Durability().Async() && (!rule.Primary || rule.Unconfirmed || s.repl.Replica.Load()):
-		return "NOMASTERLINK Can't SYNC before a majority of the voters has confirmed this node as a master"
+		return errtext.Unconfirmed
 	}
 	return ""
 }
