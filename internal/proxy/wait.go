@@ -105,6 +105,7 @@ func (w *writeLog) addRedirected(slot slots.Slot, node string, migrating bool) {
 	}
 	earlier, has := w.redirected[slot]
 	w.doubted = w.doubted || w.slots.Has(slot) && !migrating
+	w.untraced = w.untraced || migrating // the owner in the view will never have its position
 	w.lost = w.lost || has && earlier != node
 	w.redirected[slot] = node
 }

@@ -60,6 +60,15 @@ func TestWaitFailsWithoutEvidence(t *testing.T) {
 			s.cut("b")
 			s.client.sees(":1").sends("WAIT 1 0")
 		},
+		"the write has followed ASK": func(s *scene) {
+			s.client.sends("INCR b")
+			s.acceptWith("b", reporting).gets("INCR b", "@proxy position").sends(askC, "@=0").
+				gets("@proxy resume").sends("@=0")
+			s.acceptWith("c", reporting).gets("@proxy asking").sends("@=0").
+				gets("INCR b", "@proxy position").sends(":1", "@=0 7 100")
+			s.cut("c")
+			s.client.sees(":1").sends("WAIT 1 0")
+		},
 		"the link breaks before the position": func(s *scene) {
 			s.writeAt()
 			s.cut("b")
