@@ -9,12 +9,16 @@ import (
 // SetProgress tells a primary how far its replicas are. Call it right before Tick, after the last view has taken effect.
 func (m *Machine) SetProgress(list []commit.Progress) { m.sync.progress = list }
 
-// LeaveInSyncSet asks the primary to remove this replica from the in-sync set, and returns ErrInSync until it has. The
-// request lapses after a node timeout, and at least two seconds, unless it is repeated.
-func (m *Machine) LeaveInSyncSet(now time.Duration) error {
+// SetLeaving makes or withdraws this replica's request to be removed from the in-sync set. A request returns ErrInSync
+// until the primary has granted it. It lapses after a node timeout, and at least two seconds, unless it is repeated.
+func (m *Machine) SetLeaving(now time.Duration, leaving bool) error {
 	m.at(now)
-	if !m.sync.mayLeave() {
+	switch {
+	case leaving && !m.sync.mayLeave():
 		return ErrInSync
+	case !leaving && m.self.rec.sync.leaving:
+		m.sync.stayInSet()
+		m.dirty.tellAll = true
 	}
 	return nil
 }

@@ -467,10 +467,12 @@ func (s *sim) syncTrouble() {
 		if s.minInSync == 0 && n.m != nil && o.m != nil && !n.m.self.primary() {
 			s.call(n, func(m *Machine) { _ = m.Replicate(s.now, o.m.ID(), false) })
 		} else if n.m != nil && !n.m.self.primary() { // a shutdown, which is aborted half of the time
-			s.call(n, func(m *Machine) { _ = m.LeaveInSyncSet(s.now) })
+			s.call(n, func(m *Machine) { _ = m.SetLeaving(s.now, true) })
+			s.runUpTo(time.Duration(o.i) * 20 * time.Millisecond)
 			if o.i%2 == 0 {
-				s.runUpTo(time.Duration(o.i) * 20 * time.Millisecond)
 				s.crash(n.i)
+			} else {
+				s.call(n, func(m *Machine) { _ = m.SetLeaving(s.now, false) })
 			}
 		}
 	default:

@@ -294,6 +294,7 @@ func (w *worker) runStep(c *conn, st *step) verdict {
 		return w.place(c, st.spec, st.args)
 	}
 	if v, stopped := w.route(c, st.spec); stopped {
+		c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
 		return v
 	}
 	w.run(c, st.spec, st.args)

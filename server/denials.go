@@ -76,7 +76,7 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 	switch {
 	case spec.Is(command.AllowBusy) && spec.Cats&command.CatScripting != 0 && w.s.scripting.hasLongScript():
 		return "" // loading waits for the script, so SCRIPT KILL has to get through
-	case d&denyStale != 0 && lacks(command.Stale):
+	case d&(denyStale|denyExited) == denyStale && lacks(command.Stale):
 		return resp.ErrMasterDown
 	case d&denyLoading != 0 && lacks(command.Loading):
 		return resp.ErrLoading

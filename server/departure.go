@@ -34,9 +34,9 @@ type departure struct {
 
 func ownsSlots(v *cluster.View) bool { return !v.IsReplica() && len(v.ShardSlots()) > 0 }
 
-// isOutside reports whether a node has been forgotten by its cluster, or has neither peers nor slots.
+// isOutside reports whether a node has no slots, and has no peers or has been forgotten by them.
 func isOutside(v *cluster.View) bool {
-	return v.Autopilot().Forgotten || v.KnownNodes() == 1 && !ownsSlots(v)
+	return !ownsSlots(v) && (v.KnownNodes() == 1 || v.Autopilot().Forgotten)
 }
 
 // observe takes each new view, and reports whether the node has been removed and still knows its former cluster.
@@ -110,13 +110,14 @@ func (d *departure) refusal(x *command.Ctx, client *scope, transaction []queued,
 			return directClient.redirectError(slots.Moved, slot, former.Table.Node(owner), x.C.Listener, x.C.Flags)
 		}
 	}
-	expires := d.mapExpires.Load()
+	expires, ended := d.mapExpires.Load(), state&denyExited != 0 && slices.ContainsFunc(calls, endsWithExit)
 	switch {
-	case slices.ContainsFunc(calls, func(q queued) bool { return subscribes(q.spec) != 0 }):
-		x.C.Flags |= command.ClientCloseAfterReply // clients do not follow a MOVED for SUBSCRIBE, but they reconnect
-		return noReply
-	case state&denyExited != 0 && slices.ContainsFunc(calls, endsWithExit):
+	case ended && x.Spec.Is(command.Admin):
 		return errExiting
+	case ended, slices.ContainsFunc(calls, func(q queued) bool { return subscribes(q.spec) != 0 }):
+		// After an error, a client would keep using this node. A lost connection makes it reload its slot map.
+		x.C.Flags |= command.ClientCloseAfterReply
+		return noReply
 	case expires != nil && time.Now().After(*expires) && loadsSlotMap(x):
 		x.C.Flags |= command.ClientCloseAfterReply
 		return fmt.Sprintf("ERR This node has been removed from its cluster. Connect to a member, such as %s.",

@@ -28,9 +28,11 @@ func (n *testNode) onlyRedirects() bool { return denial(n.s.denials.Load())&deny
 func TestStoppingNodeOnlyRedirects(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	old, next := startShardPair(t, "--save", "3600 1")
+	old, next := startShardPair(t, "--save", "3600 1", "--replica-serve-stale-data", "no")
 	app, subscriber, moved := old.dial(), old.dial(), movedTo(next.testNode)
-	subscriber.talk("SUBSCRIBE b;SSUBSCRIBE b", "subscribe", "ssubscribe")
+	sharded := old.dial()
+	subscriber.talk("SUBSCRIBE b", "subscribe")
+	sharded.talk("SSUBSCRIBE b", "ssubscribe")
 	require.Equal(t, "+OK", old.do("SET", "b", "1"))
 	require.Equal(t, "+OK", next.do("CLUSTER", "FAILOVER"))
 	poll.Until(t, func() bool { return old.s.repl.link.Up() && old.s.bus.node.View().OK() })
@@ -41,7 +43,8 @@ func TestStoppingNodeOnlyRedirects(t *testing.T) {
 	old.send("SHUTDOWN")
 	poll.Until(t, old.onlyRedirects)
 
-	require.Contains(t, subscriber.read(), "sunsubscribe")
+	require.Contains(t, sharded.read(), "sunsubscribe")
+	require.True(t, sharded.closed())
 	require.True(t, subscriber.closed())
 	require.FileExists(t, old.s.cfg.Path("dbfilename"))
 	poll.Equal(t, 0, next.s.repl.primary.LocalReplicaCount)
@@ -50,14 +53,16 @@ func TestStoppingNodeOnlyRedirects(t *testing.T) {
 	for _, c := range []*testClient{app, old.dial()} {
 		c.talk("GET b;SET b 2;PUBLISH b x;SSUBSCRIBE b;BLPOP b 0", moved, moved, moved, moved, moved)
 		c.talk("PING;CLIENT SETNAME a;EVAL return 0", "+PONG", "+OK", "-MOVED 0 ")
-		c.talk("FLUSHALL;DBSIZE;CLUSTER RESET;CONFIG SET hz 9;PSYNC ? -1", errExiting, errExiting, errExiting, errExiting,
-			errExiting)
+		c.talk("CLUSTER RESET;CONFIG SET hz 9;PSYNC ? -1", errExiting, errExiting, errExiting)
 		require.Contains(t, c.do("CLUSTER", "SLOTS"), next.s.bus.node.View().MyID())
 		require.NotContains(t, c.do("CLUSTER", "NODES"), "disconnected")
 		require.Contains(t, c.do("INFO"), "shutdown_in_milliseconds")
 	}
-	app.send("SUBSCRIBE", "b")
-	require.True(t, app.closed())
+	for _, command := range []string{"SUBSCRIBE b", "DBSIZE", "FLUSHALL", "SCRIPT LOAD return", "SCAN 0", "RANDOMKEY"} {
+		c := old.dial()
+		c.talk("GET b;"+command+";GET b", moved)
+		require.True(t, c.closed(), command)
+	}
 	old.dial().send("SHUTDOWN", "NOW")
 	old.awaitExit()
 }
@@ -81,7 +86,9 @@ func TestRedirectingNodeExits(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			_, replica := startShardPair(t, c.directives...)
+			primary, replica := startShardPair(t, c.directives...)
+			primary.eventually(t, "+OK", "SET", "b", "1") // the replication stream is no application
+			require.Equal(t, ":1", primary.do("WAIT", "1", "0"))
 			poll.Until(t, func() bool { return replica.s.life.leaving.drain.departure.former.Load() != nil })
 			if c.busy {
 				keepAsking(replica.testNode)
@@ -95,12 +102,16 @@ func TestRedirectingNodeExits(t *testing.T) {
 }
 
 func TestFailedShutdownEndsRedirections(t *testing.T) {
+	testrun.Tier2(t)
 	t.Parallel()
-	_, replica := startShardPair(t)
+	primary, replica := startShardPair(t, "--cluster-durability", "sync", "--cluster-node-timeout", "600000")
+	members := func() int { return len(primary.s.bus.node.View().Durability().Replicas) }
+	poll.Equal(t, 1, members)
 	require.NoError(t, os.RemoveAll(replica.s.cfg.Path("dbfilename")))
 	require.NoError(t, os.Mkdir(replica.s.cfg.Path("dbfilename"), 0o700))
 	require.ErrorIs(t, replica.s.Shutdown(ShutdownFlags{Save: true}), errShutdownFailed)
 	replica.talk("READONLY;EXISTS b;PUBLISH b x", "+OK", ":0", ":0")
+	poll.Equal(t, 1, members)
 }
 
 func TestReplicaLeavesTheInSyncSetBeforeItPauses(t *testing.T) {
@@ -192,4 +203,14 @@ func TestDemotionRedirectsBlockedClients(t *testing.T) {
 	})
 	require.Equal(t, movedTo(old.testNode), worker.read(), "the owner in the table of the other node")
 	worker.talk("PING", "+PONG")
+}
+
+func TestForgottenReplicaServesTheSlotsThatItTakes(t *testing.T) {
+	t.Parallel()
+	primary, copied := startShardPair(t)
+	primaryID := primary.s.bus.node.View().MyID()
+	require.Equal(t, "+OK", primary.do("CLUSTER", "FORGET", copied.s.bus.node.View().MyID()))
+	poll.Until(t, func() bool { return copied.s.bus.latest.Load().Autopilot().Forgotten })
+	copied.talk("CLUSTER FAILOVER TAKEOVER;CLUSTER FORGET "+primaryID, "+OK", "+OK")
+	copied.eventually(t, "+OK", "SET", "b", "1")
 }

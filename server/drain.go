@@ -233,7 +233,9 @@ func (d *drainer) step(w *worker, c *conn) (done bool) {
 		}
 		return false
 	case d.redirects.Load() && !c.scope.forwarded && !c.Has(receivesPushes) && !waits:
-		if c.lastCmd != nil && (len(c.lastCmd.Keys) > 0 || c.lastCmd == w.s.specs.exec || c.lastCmd.Name == "publish") {
+		last := c.lastCmd
+		usesSlots := last != nil && (len(last.Keys) > 0 || last == w.s.specs.exec || last.Name == "publish")
+		if usesSlots && !c.scope.replays {
 			d.departure.noteAsked(w.s.start.time.Add(time.Duration(c.active)))
 		}
 		return true

@@ -52,8 +52,10 @@ func keepsChannels(t *slots.Table, slot slots.Slot) bool {
 }
 
 // sweepShardChannels ends the subscriptions to shard channels whose slot has
-// left, or all of them if the node is departing: Lettuce would otherwise renew them only on this node. Each client is
-// told by its connOwner, behind the messages that came before.
+// left. Each client is told by its connOwner, behind the messages that came before.
+//
+// A departing node ends them all, and then closes those connections. Clients need both: Lettuce renews a subscription
+// only on the same node unless it is told, and redis-py renews one only after a lost connection.
 func (s *Server) sweepShardChannels() {
 	t := s.table.Load()
 	departs := denial(s.denials.Load())&departed != 0 && s.life.leaving.drain.departure.former.Load() != nil
@@ -64,6 +66,11 @@ func (s *Server) sweepShardChannels() {
 		d := lost[i].Member.Outlet()
 		if !lost[i].Member.Client().proxy.subscriber.Load() && d.putLeave(&lost[i]) {
 			d.out.post(message{kind: messageFan, fan: d.fan})
+		}
+	}
+	for i := 0; departs && i < len(lost); i++ {
+		if !lost[i].Member.Client().proxy.subscriber.Load() {
+			lost[i].Member.Outlet().out.post(message{kind: messageClose, c: lost[i].Member.Client()})
 		}
 	}
 }

@@ -199,7 +199,7 @@ func (b *Member) LeaveInSyncSet(wait bool) (stay func()) {
 	released, release := context.WithTimeout(asking, leaveWait)
 	go func() {
 		defer release()
-		ask := func(m *cluster.Machine, now time.Duration) error { return m.LeaveInSyncSet(now) }
+		ask := func(m *cluster.Machine, now time.Duration) error { return m.SetLeaving(now, asking.Err() == nil) }
 		for pause := time.Duration(0); netx.Sleep(asking.Done(), pause); {
 			pause = 5 * awaitEvery
 			err := b.node.Do(ask)
@@ -211,6 +211,7 @@ func (b *Member) LeaveInSyncSet(wait bool) (stay func()) {
 				pause = leaveWait
 			}
 		}
+		_ = b.node.Do(ask) // it withdraws the request even if nodes.conf cannot be saved
 	}()
 	if wait {
 		<-released.Done()
