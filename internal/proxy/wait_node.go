@@ -24,29 +24,34 @@ const (
 // WriteMark remembers under which replication ID a backend has written since it last reported its position. The node
 // may have lost those writes and got another ID by the time of the report.
 type WriteMark struct {
-	wrote bool
-	id    uint32 // 0 if no position covers the writes
+	id uint32 // 0 if there was no write. Each connection has a WriteMark, and no room for a second field.
 }
+
+// noPosition is the id of writes that no position covers. A replication ID with that hash merely cannot be traced.
+const noPosition = 1
 
 // Note records a command that is about to run. id is the hash of the node's replication ID. replicated says that the
 // command's effects will advance the offset.
 func (m *WriteMark) Note(id uint32, replicated, writes bool) {
-	if !replicated {
-		id = 0
+	if !replicated || id == 0 {
+		id = noPosition
 	}
 	switch {
-	case m.wrote && id != m.id:
-		m.id = 0
+	case m.id != 0 && id != m.id:
+		m.id = noPosition
 	case writes:
-		m.wrote, m.id = true, id
+		m.id = id
 	}
 }
 
 // Report appends the reply to "@proxy position". offset is the one for which WAIT would wait.
 func (m *WriteMark) Report(out []byte, offset int64) []byte {
 	out = append(out, "@=0"...)
-	if m.wrote {
-		out = strconv.AppendUint(append(out, ' '), uint64(m.id), 10)
+	if id := m.id; id != 0 {
+		if id == noPosition {
+			id = 0
+		}
+		out = strconv.AppendUint(append(out, ' '), uint64(id), 10)
 		out = strconv.AppendInt(append(out, ' '), max(offset, 1), 10) // no lineage contains offset 0
 	}
 	*m = WriteMark{}
