@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/config"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -29,14 +31,44 @@ type departure struct {
 	// former is the last view of a working cluster, if the node had no slots in it. Otherwise it is nil.
 	former     atomic.Pointer[cluster.View]
 	mapExpires atomic.Pointer[time.Time] // nil unless the node has been removed
-	lastAsked  atomic.Int64              // when an application last needed a redirection, in Unix nanoseconds
+	lastAsked  atomic.Pointer[time.Time] // when an application last used the node; nil if none has
 }
 
 func ownsSlots(v *cluster.View) bool { return !v.IsReplica() && len(v.ShardSlots()) > 0 }
 
 // isOutside reports whether a node has no slots, and has no peers or has been forgotten by them.
 func isOutside(v *cluster.View) bool {
-	return !ownsSlots(v) && (v.KnownNodes() == 1 || v.Autopilot().Forgotten)
+	return !ownsSlots(v) && (len(v.MemberIDs()) == 1 || v.Autopilot().Forgotten)
+}
+
+// clusterNeedsNode reports whether writes would fail while a node without slots is away, so that it should restart as
+// soon as it can. It assumes that the node's primary has the same settings.
+func clusterNeedsNode(v *cluster.View, cfg *config.Config) bool {
+	var others []string // that are connected
+	for _, c := range v.Contacts() {
+		if c.ID != v.MyID() && !v.Failed(c.ID) && v.Connected(c.IP, cmp.Or(c.Port, c.TLSPort)) {
+			others = append(others, c.ID)
+		}
+	}
+	present := func(ids, except []string) (count int) {
+		for _, id := range ids {
+			if slices.Contains(others, id) && !slices.Contains(except, id) {
+				count++
+			}
+		}
+		return count
+	}
+	voters, primary := v.Voters(), []string{v.MyPrimaryID()}
+	if slices.Contains(voters.IDs, v.MyID()) && present(voters.IDs, voters.Abstaining) < voters.Quorum {
+		return true
+	}
+	if !v.IsReplica() {
+		return false
+	}
+	replicas, sync := slices.DeleteFunc(v.ShardMates(), v.Regions().Distant), v.Durability()
+	return present(primary, nil) == 0 ||
+		present(replicas, primary) < int(cfg.Int("min-replicas-to-write")) ||
+		!sync.Async() && present(sync.Replicas, nil) < int(cfg.Int("cluster-min-in-sync-replicas"))
 }
 
 // observe takes each new view, and reports whether the node has been removed and still knows its former cluster.
@@ -56,13 +88,16 @@ func (d *departure) observe(v *cluster.View) (removed bool) {
 
 // noteAsked records that an application used the node at a time.
 func (d *departure) noteAsked(at time.Time) {
-	for last := d.lastAsked.Load(); last < at.UnixNano(); last = d.lastAsked.Load() {
-		d.lastAsked.CompareAndSwap(last, at.UnixNano())
+	for last := d.lastAsked.Load(); last == nil || last.Before(at); last = d.lastAsked.Load() {
+		d.lastAsked.CompareAndSwap(last, &at)
 	}
 }
 
-// quietFor returns how long ago an application last used the node.
-func (d *departure) quietFor() time.Duration { return time.Since(time.Unix(0, d.lastAsked.Load())) }
+// inUse reports whether an application has used the node recently.
+func (d *departure) inUse() bool {
+	last := d.lastAsked.Load()
+	return last != nil && time.Since(*last) <= redirectQuiet
+}
 
 // SlotMap implements command.Env.Departure.
 func (d *departure) SlotMap(x *command.Ctx) *cluster.View {

@@ -17,11 +17,8 @@ import (
 // movedTo is the redirection to a node for the key or channel b.
 func movedTo(n *testNode) string { return fmt.Sprintf("-MOVED 3300 127.0.0.1:%d", n.s.cfg.Int("port")) }
 
-// keepAsking plays an application that does not reload its slot map, until stop is called.
-func keepAsking(n *testNode) (stop func()) {
-	n.s.life.leaving.drain.departure.lastAsked.Store(time.Now().Add(time.Hour).UnixNano())
-	return func() { n.s.life.leaving.drain.departure.lastAsked.Store(0) }
-}
+// keepAsking plays an application that never reloads its slot map.
+func keepAsking(n *testNode) { n.s.life.leaving.drain.departure.noteAsked(time.Now().Add(time.Hour)) }
 
 func (n *testNode) onlyRedirects() bool { return denial(n.s.denials.Load())&denyExited != 0 }
 
@@ -185,7 +182,8 @@ func TestRemovedNodeFoundsAnotherCluster(t *testing.T) {
 	require.Equal(t, "+OK", removed.do("CLUSTER", "RESET"))
 	require.Contains(t, subscriber.read(), "sunsubscribe")
 	require.True(t, subscriber.closed())
-	require.Contains(t, removed.do("GET", "b"), "-MOVED")
+	require.Equal(t, "+OK", removed.do("CLUSTER", "MEET", "127.0.0.1", fmt.Sprint(removed.s.cfg.Int("port"))))
+	require.Contains(t, removed.do("GET", "b"), "-MOVED", "a handshake that leads nowhere changes nothing")
 	form(t, testserver.Shards(1), removed.testNode)
 	removed.eventually(t, "+OK", "SET", "b", "1")
 }
@@ -213,4 +211,49 @@ func TestForgottenReplicaServesTheSlotsThatItTakes(t *testing.T) {
 	poll.Until(t, func() bool { return copied.s.bus.latest.Load().Autopilot().Forgotten })
 	copied.talk("CLUSTER FAILOVER TAKEOVER;CLUSTER FORGET "+primaryID, "+OK", "+OK")
 	copied.eventually(t, "+OK", "SET", "b", "1")
+}
+
+func TestClusterNeedsAStoppingNode(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		directives []string
+		stops      int
+		needed     bool
+	}{
+		"nothing is required": {stops: 2},
+		"its primary is gone": {stops: 0, needed: true},
+		"a majority":          {directives: []string{"--cluster-voters", "3"}, stops: 2, needed: true},
+		"a replica":           {directives: []string{"--min-replicas-to-write", "1"}, stops: 2, needed: true},
+		"an in-sync replica": {
+			directives: []string{"--cluster-durability", "sync", "--cluster-min-in-sync-replicas", "1"},
+			stops:      2, needed: true,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			port, err := testserver.FreePorts(3)
+			require.NoError(t, err)
+			var nodes []*testNode
+			for i := range 3 { // no node is marked as failed within this test
+				nodes = append(nodes, startNode(t, false, append([]string{
+					"--port", fmt.Sprint(port + i), "--bind", "127.0.0.1", "--cluster-enabled", "yes",
+					"--cluster-node-timeout", "600000", "--repl-diskless-sync-delay", "0",
+				}, c.directives...)...))
+			}
+			form(t, testserver.Shards(1), nodes...)
+			for _, replica := range nodes[1:] {
+				require.NoError(t, testserver.Replicate(replica, nodes[0]))
+			}
+			s := nodes[1].s
+			needed := func() bool { return clusterNeedsNode(s.bus.node.View(), s.cfg) }
+			if name == "a majority" {
+				poll.Equal(t, "on", func() string { return s.bus.node.View().Voters().State })
+			}
+			poll.Equal(t, false, needed)
+			nodes[c.stops].s.Close()
+			poll.Until(t, func() bool { return !s.bus.node.View().Connected("127.0.0.1", port+c.stops) })
+			require.Equal(t, c.needed, needed())
+		})
+	}
 }

@@ -2,15 +2,12 @@ package server
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"clusternode/cluster"
 	"clusternode/command"
-	"clusternode/config"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/snapshot"
 	"clusternode/resp"
@@ -265,35 +262,25 @@ func (run *shutdownRun) redirectClients(limit time.Duration, end time.Time) {
 	s, drain := run.s, &run.s.life.leaving.drain
 	former := drain.departure.former.Load()
 	goesOn := func() bool { return !run.hurry.Load() && time.Now().Before(end) && !s.ending() }
-	if former == nil || !goesOn() || shardNeedsNode(former, s.cfg) {
+	if former == nil || !goesOn() || clusterNeedsNode(former, s.cfg) {
 		return
 	}
 	s.life.leaving.waitsFor(limit)
 	drain.closeConnections(limit, true)
-	if drain.departure.quietFor() > redirectQuiet {
+	if !drain.departure.inUse() {
 		return
 	}
 	s.deny(denyExited, true)
 	s.bus.Close()
 	s.repl.link.Stop()
+	if s.cfg.Bool("appendonly") { // or the teardown would begin this, with little time left
+		s.search.Indexer.Save()
+	}
 	s.log.Notice("Redirecting clients for up to %.0f seconds before exiting.", time.Until(end).Seconds())
 	s.life.leaving.waitsFor(time.Until(end))
-	for goesOn() && drain.departure.former.Load() != nil && drain.departure.quietFor() <= redirectQuiet {
+	for goesOn() && drain.departure.former.Load() != nil && drain.departure.inUse() {
 		time.Sleep(replicaPoll)
 	}
-}
-
-// shardNeedsNode reports whether a replica's shard refuses writes until that replica is back, if it has the replica's
-// settings.
-func shardNeedsNode(v *cluster.View, cfg *config.Config) bool {
-	needed := cfg.Int("min-replicas-to-write")
-	if !v.Durability().Async() {
-		needed = max(needed, cfg.Int("cluster-min-in-sync-replicas"))
-	}
-	others := slices.DeleteFunc(v.ShardMates(), func(id string) bool {
-		return v.IsPrimary(id) || v.Failed(id) || v.Regions().Distant(id)
-	})
-	return v.IsReplica() && int64(len(others)) < needed
 }
 
 // save makes the final save. A full resynchronization that has begun meanwhile cancels it, which must not end the shutdown.
