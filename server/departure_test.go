@@ -1,7 +1,10 @@
 package server
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"strings"
 	"testing"
@@ -74,12 +77,12 @@ func TestRedirectingNodeExits(t *testing.T) {
 		busy       bool   // the application never learns
 		redirects  bool
 	}{
-		"unused":             {use: "PING"},
-		"now":                {use: "GET b", flags: ShutdownFlags{Now: true}},
-		"without a timeout":  {use: "GET b", directives: []string{"--shutdown-timeout", "0"}},
-		"needed for writes":  {use: "GET b", directives: []string{"--min-replicas-to-write", "1"}},
-		"clients have left":  {use: "GET b", redirects: true},
-		"clients keep going": {use: "GET b", directives: []string{"--shutdown-timeout", "2"}, busy: true, redirects: true},
+		"unused":            {use: "PING"},
+		"now":               {use: "GET b", flags: ShutdownFlags{Now: true}},
+		"without a timeout": {use: "GET b", directives: []string{"--shutdown-timeout", "0"}},
+		"needed for writes": {use: "GET b", directives: []string{"--min-replicas-to-write", "1"}},
+		"clients have left": {use: "GET b", redirects: true},
+		"clients stay":      {use: "GET b", directives: []string{"--shutdown-timeout", "2"}, busy: true, redirects: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -95,6 +98,40 @@ func TestRedirectingNodeExits(t *testing.T) {
 			replica.awaitExit()
 			require.Equal(t, c.redirects, replica.onlyRedirects())
 		})
+	}
+}
+
+// Lettuce repeats a command after the end of a connection, but not after a reset.
+func TestDepartingNodeResetsNoSubscriber(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	for _, departure := range []string{"SHUTDOWN", "CLUSTER RESET"} {
+		primary, replica := startShardPair(t)
+		poll.Until(t, func() bool { return replica.s.life.leaving.drain.departure.former.Load() != nil })
+		const subscribers = 100
+		ends := make(chan error, subscribers)
+		for range subscribers {
+			c, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", replica.s.cfg.Int("port")))
+			require.NoError(t, err)
+			_, err = c.Write([]byte("SSUBSCRIBE b\r\n"))
+			require.NoError(t, err)
+			_, err = c.Read(make([]byte, 1))
+			require.NoError(t, err)
+			go func() {
+				for err := error(nil); err == nil; time.Sleep(time.Millisecond) {
+					_, err = c.Write([]byte("\r\n"))
+				}
+			}()
+			go func() {
+				_, err := io.Copy(io.Discard, c)
+				ends <- errors.Join(err, c.Close())
+			}()
+		}
+		replica.send(strings.Fields(departure)...)
+		for range subscribers {
+			require.NoError(t, <-ends, departure)
+		}
+		primary.s.Close()
 	}
 }
 

@@ -57,6 +57,13 @@ type drainer struct {
 	redirects   atomic.Bool // closeConnections spares those that a redirection can serve
 }
 
+// avoidResets makes all sockets linger when they are closed, until end is called. A client may still be sending, such
+// as a subscriber that renews its subscription, and a reset would fail that command.
+func (d *drainer) avoidResets() (end func()) {
+	d.linger.Draining.Add(1)
+	return func() { d.linger.Draining.Add(-1) }
+}
+
 // await waits until done reports true, the deadline passes or the node closes. It returns false if abort comes first.
 func (d *drainer) await(deadline time.Time, abort <-chan struct{}, what string, done func() bool) bool {
 	for !done() {
@@ -86,8 +93,7 @@ func (d *drainer) closeProxy(limit time.Duration, abort <-chan struct{}) bool {
 	if err := d.setProxyOpen(false); err != nil {
 		d.log.Warning("Cannot close the proxy ports, because the event loop is busy.")
 	}
-	d.linger.Draining.Add(1)
-	defer d.linger.Draining.Add(-1)
+	defer d.avoidResets()()
 	d.proxy.Drain()
 	d.mu.Unlock()
 	return d.await(time.Now().Add(limit), abort, "the clients of the proxy", func() bool {
@@ -168,6 +174,7 @@ func (d *drainer) leaveCluster(view func() *cluster.View, endShardChannels func(
 	if d.departure.former.Load() == nil {
 		return
 	}
+	time.AfterFunc(moveGrace, d.avoidResets())
 	var subscribers []*conn
 	for _, c := range d.clients.all() {
 		if member := c.member.Load(); member != nil && member.Total() > 0 && !c.proxy.subscriber.Load() {
@@ -187,7 +194,6 @@ func (d *drainer) leaveCluster(view func() *cluster.View, endShardChannels func(
 // connections that only send commands stay open for a second call, which has the rest of the limit.
 func (d *drainer) closeConnections(limit time.Duration, redirects bool) {
 	d.redirects.Store(redirects)
-	d.linger.Draining.Add(1)
 	d.finalSince.CompareAndSwap(nil, new(time.Now()))
 	deadline := time.Now().Add(max(time.Until(d.finalSince.Load().Add(limit)), minDrain))
 	for _, links := range []bool{false, true} {

@@ -197,6 +197,7 @@ func (run *shutdownRun) prepare() (err error) {
 	if !run.flags.Now {
 		limit = max(limit, time.Duration(s.cfg.Int("shutdown-timeout"))*time.Second)
 	}
+	defer leaving.drain.avoidResets()()
 	stayInSync := func() {}
 	defer func() {
 		if err != nil {

@@ -56,6 +56,9 @@ var clientFaults = []struct{ client, workload, change, text string }{
 	{"Redisson", ".*", withFailover, `.*RedisTimeoutException: Unable to acquire connection!.*redirect=MOVED.*`},
 	// RedisExecutor.getEntry follows a MOVED only to a node that a scan has found, and its retries can end before that.
 	{"Redisson", ".*", "scale-out|" + preparation, `.*RedisNodeNotFoundException: .*redirect=MOVED.*`},
+	// When a scan finds the promotion, ClientConnectionsEntry.nodeDown closes the connections of that pool, also one on
+	// which the reply of a BLPOP is under way.
+	{"Redisson", "worker", withFailover, lost},
 	// CommandPubSubDecoder.decodeResult looks for the command of the SUNSUBSCRIBE that a node sends when a slot has
 	// migrated. It finds none, and tells no listener.
 	{"Redisson", "ssubscriber", "scale-out|scale-in", stalled},

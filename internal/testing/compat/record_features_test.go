@@ -48,6 +48,10 @@ func recordSegments(t *testing.T, bin testserver.Binary, dir string) {
 	}
 	c.do(strings.Fields("FT.CREATE pages SCHEMA text TEXT text AS tags TAG n NUMERIC SORTABLE")...)
 	writeFile(t, dir+".txt", segmentResults(t, s))
+	poll.Until(t, func() bool { // only sealed segments are saved, and the index seals them in the background
+		c.do("SAVE")
+		return !strings.Contains(c.do("INFO", "search").Str, "search_indexes_saved:0")
+	}, "the index file")
 	require.NoError(t, s.Stop(deadline))
 	copyNodeFiles(t, s, dir)
 	require.Len(t, glob(t, dir, "search-*.index"), 1)

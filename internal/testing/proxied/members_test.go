@@ -186,6 +186,9 @@ func TestNewMemberAtTheAddressOfAFormerOneIsAsked(t *testing.T) {
 	for i := range 4 { // the order of the random IDs matters
 		nodes[3].do("CLUSTER RESET HARD")
 		require.NoError(t, testserver.Meet(nodes[3], nodes[0]))
+		poll.Until(t, func() bool { // until then, it disconnects subscribers as a removed node
+			return strings.Contains(nodes[3].do("CLUSTER INFO").Str, "cluster_slots_assigned:16384")
+		}, "the node to join")
 		subscriber, err := nodes[3].Dial()
 		require.NoError(t, err)
 		defer subscriber.Close()

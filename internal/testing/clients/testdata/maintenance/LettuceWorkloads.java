@@ -54,7 +54,9 @@ public class LettuceWorkloads extends Workloads {
 
                 public void sunsubscribed(String channel, long count) {
                     notice("ssubscriber", "unsubscribed");
-                    pubsub.async().ssubscribe(channel);
+                    pubsub.async().ssubscribe(channel).whenComplete((ok, error) -> {
+                        if (error != null) notice("ssubscriber", error.toString());
+                    });
                 }
 
                 private void notice(String workload, String text) { report(workload, prefix, new Exception(text)); }
