@@ -24,6 +24,8 @@ const (
 	// mapLifetime is how long a removed node hands out the slot map of its former cluster, which it cannot update.
 	// Jedis asks its seeds first, so an outdated map would keep it from finding a new primary.
 	mapLifetime = time.Minute
+	// usePrecision is how far departure.usedUntil may lag.
+	usePrecision = 100 * time.Millisecond
 )
 
 // departure redirects the clients of a node that no longer serves its cluster.
@@ -31,7 +33,7 @@ type departure struct {
 	// former is the last view of a working cluster, if the node had no slots in it. Otherwise it is nil.
 	former     atomic.Pointer[cluster.View]
 	mapExpires atomic.Pointer[time.Time] // nil unless the node has been removed
-	lastAsked  atomic.Pointer[time.Time] // when an application last used the node; nil if none has
+	usedUntil  atomic.Int64              // when the node will count as unused, in nanoseconds since its start
 }
 
 func ownsSlots(v *cluster.View) bool { return !v.IsReplica() && len(v.ShardSlots()) > 0 }
@@ -86,18 +88,15 @@ func (d *departure) observe(v *cluster.View) (removed bool) {
 	return false
 }
 
-// noteAsked records that an application used the node at a time.
-func (d *departure) noteAsked(at time.Time) {
-	for last := d.lastAsked.Load(); last == nil || last.Before(at); last = d.lastAsked.Load() {
-		d.lastAsked.CompareAndSwap(last, &at)
+// noteAsked records that an application uses the node. Every worker calls it for each command, so it seldom writes.
+func (d *departure) noteAsked(now int64) {
+	if until := now + int64(redirectQuiet); until-d.usedUntil.Load() > int64(usePrecision) {
+		d.usedUntil.Store(until)
 	}
 }
 
 // inUse reports whether an application has used the node recently.
-func (d *departure) inUse() bool {
-	last := d.lastAsked.Load()
-	return last != nil && time.Since(*last) <= redirectQuiet
-}
+func (d *departure) inUse(now int64) bool { return now < d.usedUntil.Load() }
 
 // SlotMap implements command.Env.Departure.
 func (d *departure) SlotMap(x *command.Ctx) *cluster.View {
@@ -123,7 +122,7 @@ func loadsSlotMap(x *command.Ctx) bool {
 }
 
 // refusal returns the reply to the bound command in one of the departed states, or "" if it takes the usual path.
-func (d *departure) refusal(x *command.Ctx, client *scope, transaction []queued, state denial) string {
+func (d *departure) refusal(x *command.Ctx, client *scope, transaction []queued, state denial, now int64) string {
 	former := d.former.Load()
 	switch {
 	case client.forwarded && state&denyExited != 0:
@@ -137,7 +136,7 @@ func (d *departure) refusal(x *command.Ctx, client *scope, transaction []queued,
 	}
 	for _, q := range calls {
 		if slot, redirects := redirectionSlot(x, q); redirects {
-			d.noteAsked(time.Now())
+			d.noteAsked(now)
 			owner := former.Table.Owner(slot)
 			if owner == slots.NoNode {
 				return resp.ErrDownUnbound

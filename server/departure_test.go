@@ -21,7 +21,7 @@ import (
 func movedTo(n *testNode) string { return fmt.Sprintf("-MOVED 3300 127.0.0.1:%d", n.s.cfg.Int("port")) }
 
 // keepAsking plays an application that never reloads its slot map.
-func keepAsking(n *testNode) { n.s.life.leaving.drain.departure.noteAsked(time.Now().Add(time.Hour)) }
+func keepAsking(n *testNode) { n.s.life.leaving.drain.departure.noteAsked(int64(time.Hour)) }
 
 func (n *testNode) onlyRedirects() bool { return denial(n.s.denials.Load())&denyExited != 0 }
 
@@ -73,7 +73,7 @@ func TestRedirectingNodeExits(t *testing.T) {
 	for name, c := range map[string]struct {
 		directives []string
 		flags      ShutdownFlags
-		use        string // the last command of an application
+		use        string // the commands of an application, which then disconnects
 		busy       bool   // the application never learns
 		redirects  bool
 	}{
@@ -81,7 +81,8 @@ func TestRedirectingNodeExits(t *testing.T) {
 		"now":               {use: "GET b", flags: ShutdownFlags{Now: true}},
 		"without a timeout": {use: "GET b", directives: []string{"--shutdown-timeout", "0"}},
 		"needed for writes": {use: "GET b", directives: []string{"--min-replicas-to-write", "1"}},
-		"clients have left": {use: "GET b", redirects: true},
+		"clients have left": {use: "GET b;PING", redirects: true},
+		"publisher":         {use: "PUBLISH b x", redirects: true},
 		"clients stay":      {use: "GET b", directives: []string{"--shutdown-timeout", "2"}, busy: true, redirects: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -93,7 +94,10 @@ func TestRedirectingNodeExits(t *testing.T) {
 			if c.busy {
 				keepAsking(replica.testNode)
 			}
-			replica.doLine(c.use)
+			app := replica.dial()
+			for command := range strings.SplitSeq(c.use+";QUIT", ";") {
+				app.doLine(command)
+			}
 			require.NoError(t, replica.s.Shutdown(c.flags))
 			replica.awaitExit()
 			require.Equal(t, c.redirects, replica.onlyRedirects())

@@ -264,8 +264,9 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 		w.repl.applier.pinIfLong(spec)
 		return setAside, w.repl.applier.halted()
 	}
+	departure := &w.s.life.leaving.drain.departure
 	if state := denial(w.s.denials.Load()); state&departed != 0 && c.imports == nil {
-		if text := w.s.life.leaving.drain.departure.refusal(&w.cx, &c.scope, c.multi, state); text != "" {
+		if text := departure.refusal(&w.cx, &c.scope, c.multi, state, w.last); text != "" {
 			w.refuse(c, spec, text, asRedirection)
 			return finished, true
 		}
@@ -274,6 +275,9 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 	t := w.s.table.Load()
 	if t != nil {
 		w.routed = t
+		if (len(w.slots) > 0 || spec.Name == "publish") && !c.scope.forwarded {
+			departure.noteAsked(w.last)
+		}
 		if text := w.routeKeys(c, spec, t); text != "" {
 			if w.s.slotMoves.holds.Promoting.Load() || w.s.table.Load() != t { // the order matters; see bus.apply
 				return w.awaitHolds(c)

@@ -174,7 +174,7 @@ func (d *drainer) leaveCluster(view func() *cluster.View, endShardChannels func(
 	if d.departure.former.Load() == nil {
 		return
 	}
-	time.AfterFunc(moveGrace, d.avoidResets())
+	time.AfterFunc(minDrain, d.avoidResets())
 	var subscribers []*conn
 	for _, c := range d.clients.all() {
 		if member := c.member.Load(); member != nil && member.Total() > 0 && !c.proxy.subscriber.Load() {
@@ -239,11 +239,6 @@ func (d *drainer) step(w *worker, c *conn) (done bool) {
 		}
 		return false
 	case d.redirects.Load() && !c.scope.forwarded && !c.Has(receivesPushes) && !waits:
-		last := c.lastCmd
-		usesSlots := last != nil && (len(last.Keys) > 0 || last == w.s.specs.exec || last.Name == "publish")
-		if usesSlots && !c.scope.replays {
-			d.departure.noteAsked(w.s.start.time.Add(time.Duration(c.active)))
-		}
 		return true
 	case c.proxy.pipe == nil:
 		w.closeAfterReplies(c)

@@ -111,7 +111,7 @@ func TestClusterResetDrainsTheProxy(t *testing.T) {
 	require.True(t, worker.closed())
 	owner.dialProxy().talk("LPUSH jobs a;LLEN jobs", ":1", ":1")
 	require.NotEmpty(t, removed.s.notReady())
-	require.Zero(t, removed.s.life.leaving.drain.linger.Draining.Load(), "closed sockets linger without limits")
+	poll.Equal(t, 0, removed.s.life.leaving.drain.linger.Draining.Load, "the limits on lingering sockets")
 
 	require.Equal(t, "+OK", removed.admin("CLUSTER", "ADDSLOTS", "1"))
 	poll.NoError(t, func() error {

@@ -268,7 +268,7 @@ func (run *shutdownRun) redirectClients(limit time.Duration, end time.Time) {
 	}
 	s.life.leaving.waitsFor(limit)
 	drain.closeConnections(limit, true)
-	if !drain.departure.inUse() {
+	if !drain.departure.inUse(s.sinceStart()) {
 		return
 	}
 	s.deny(denyExited, true)
@@ -279,7 +279,7 @@ func (run *shutdownRun) redirectClients(limit time.Duration, end time.Time) {
 	}
 	s.log.Notice("Redirecting clients for up to %.0f seconds before exiting.", time.Until(end).Seconds())
 	s.life.leaving.waitsFor(time.Until(end))
-	for goesOn() && drain.departure.former.Load() != nil && drain.departure.inUse() {
+	for goesOn() && drain.departure.former.Load() != nil && drain.departure.inUse(s.sinceStart()) {
 		time.Sleep(replicaPoll)
 	}
 }
