@@ -207,8 +207,11 @@ func TestUnassignedSlotsGiveNoPartialResults(t *testing.T) {
 	c.fill()
 	const drop = "CLUSTER DELSLOTSRANGE 10922 16383"
 	require.Equal(t, "+OK", lastReply(c.lost.Addr, drop))
+	// The former owner's old record would bind the slots again. The hostname shows who has the new one.
+	require.Equal(t, "+OK", lastReply(c.lost.Addr, "CONFIG SET cluster-announce-hostname localhost"))
 	for _, n := range c.nodes {
 		if n != c.lost {
+			poll.Contains(t, ",localhost", func() string { return lastReply(n.Addr, "CLUSTER NODES") })
 			require.Equal(t, "+OK", lastReply(n.Addr, drop))
 		}
 	}
