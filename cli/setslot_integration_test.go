@@ -42,6 +42,12 @@ func TestSetSlotWaitsForTheTargetToBecomeSynchronous(t *testing.T) {
 }
 
 func TestDrainedSourceListsKeysAfterItsNextSetSlot(t *testing.T) {
+	t.Run("synchronized", func(t *testing.T) { finishDrain(t, "0", "master_link_status:up") })
+	t.Run("loading", func(t *testing.T) { finishDrain(t, "1000000", "\nloading:1") })
+}
+
+// finishDrain sends the last commands of redis-cli to a source that has become a replica, once its INFO has a state.
+func finishDrain(t *testing.T, delay, state string) {
 	p := newPatient(t)
 	p.form(2, 0, patientBus+" --cluster-durability sync --repl-diskless-sync-delay 0")
 	p.do(1, "SET a old; CONFIG SET cluster-allow-replica-migration yes")
@@ -53,9 +59,13 @@ func TestDrainedSourceListsKeysAfterItsNextSetSlot(t *testing.T) {
 		reply, _ := c.Do(strings.Fields(command)...)
 		return reply
 	}
+	p.do(1, "CONFIG SET key-load-delay "+delay)
 	require.Equal(t, "OK", do("CLUSTER SETSLOT 16383 MIGRATING "+p.id(0)).Str)
-	p.await(1, "INFO replication", "master_link_status:up")
-	require.Empty(t, do("CLUSTER GETKEYSINSLOT 15495 1").Elems)
+	p.await(1, "INFO", state)
+	keys := do("CLUSTER GETKEYSINSLOT 15495 1")
+	require.Empty(t, keys.Elems)
+	require.Empty(t, keys.Str)
 	require.Contains(t, do("CLUSTER SETSLOT 16383 NODE "+p.id(0)).Str, "only with masters")
+	p.await(1, "INFO replication", "master_link_status:up")
 	require.Len(t, do("CLUSTER GETKEYSINSLOT 15495 1").Elems, 1)
 }

@@ -82,8 +82,8 @@ const (
 	ClientTenant
 	// ClientIPv6: the connection uses IPv6.
 	ClientIPv6
-	// clientMigratedSlot: its last CLUSTER SETSLOT was an atomic migration, see clusterGetKeys.
-	clientMigratedSlot
+	// ClientMigratedSlot: its last CLUSTER SETSLOT was an atomic migration, whose tool has yet to ask for the keys.
+	ClientMigratedSlot
 )
 
 // Has reports whether any of the flags is set.

@@ -36,7 +36,7 @@ type SlotMigrator interface {
 // SetSlotHandler returns the handler of CLUSTER SETSLOT. Without a migrator, it only migrates key by key.
 func SetSlotHandler(migrator SlotMigrator) Handler {
 	return inCluster(func(c *Ctx) {
-		c.C.Flags &^= clientMigratedSlot
+		c.C.Flags &^= ClientMigratedSlot
 		if err := c.Env.Cluster.View().CanSetSlot(); err != nil {
 			c.W.Error(err.Error())
 			return
@@ -144,7 +144,7 @@ func (c *setSlotCall) migrating() error {
 	case err != nil:
 		return err
 	case atomic:
-		c.C.Flags |= clientMigratedSlot
+		c.C.Flags |= ClientMigratedSlot
 		return c.migrator.MigrateSlot(c.slot, c.id)
 	}
 	return c.change(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotMigrating(now, c.slot, c.id) })

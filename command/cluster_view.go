@@ -171,14 +171,15 @@ func clusterGetKeys(c *Ctx) {
 		c.W.Error("ERR Invalid slot or number of keys")
 		return
 	}
+	// A source becomes a replica with its last slot. The tool that moved the slot must not try to MIGRATE these copies.
+	if c.C.Has(ClientMigratedSlot) && c.Env.Cluster.View().IsReplica() {
+		c.W.Array(0)
+		return
+	}
 	s := slots.Slot(n)
 	c.Locker.Lock(s)
 	defer c.Locker.Unlock(s)
 	limit = min(limit, int64(c.KS.CountShownIn(c.C.DB, s)))
-	// A source becomes a replica with its last slot. The tool that moved the slot must not try to MIGRATE these copies.
-	if c.C.Has(clientMigratedSlot) && c.Env.Cluster.View().IsReplica() {
-		limit = 0
-	}
 	c.W.Array(int(limit))
 	if limit == 0 {
 		return

@@ -76,6 +76,8 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 	switch {
 	case spec.Is(command.AllowBusy) && spec.Cats&command.CatScripting != 0 && w.s.scripting.hasLongScript():
 		return "" // loading waits for the script, so SCRIPT KILL has to get through
+	case c.Has(command.ClientMigratedSlot) && endsSlotMove(spec) && w.s.busReplica() && d&denyBusy == 0:
+		return "" // a source that has become a replica with its last slot needs no data for these
 	case d&(denyStale|denyExited) == denyStale && lacks(command.Stale):
 		return resp.ErrMasterDown
 	case d&denyLoading != 0 && lacks(command.Loading):
@@ -90,6 +92,11 @@ func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
 		return *w.s.scripting.busyReply.Load()
 	}
 	return ""
+}
+
+// endsSlotMove reports whether redis-cli sends a command to the source of a slot after SETSLOT MIGRATING.
+func endsSlotMove(spec *command.Spec) bool {
+	return spec.FullName() == "cluster|getkeysinslot" || spec.FullName() == "cluster|setslot"
 }
 
 // queuedAny reports whether one of the queued commands is as f says.
