@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testserver"
 )
 
 const (
@@ -73,9 +74,8 @@ func (p *patient) unlink(node int) {
 
 // unassign makes all nodes forget the owner of a range of slots of node 0.
 func (p *patient) unassign(bounds string) {
-	for _, n := range p.nodes {
-		_, _ = n.Do(strings.Fields("CLUSTER DELSLOTSRANGE " + bounds)...) // A node may have heard of it already.
-	}
+	first, last, _ := strings.Cut(bounds, " ")
+	require.NoError(p.t, testserver.Unassign(first, last, p.nodes...))
 }
 
 // backUp makes a backup, and then deletes a key of slot 15495, which no restore of other slots may bring back.

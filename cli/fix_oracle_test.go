@@ -110,8 +110,8 @@ func TestFix(t *testing.T) {
 		b.sound()
 
 		// Slots without owner, one of them with keys.
-		for i := range b.servers {
-			b.do(i, "CLUSTER", "DELSLOTS", word, "16000")
+		for _, slot := range []string{word, "16000"} {
+			require.NoError(t, testserver.Unassign(slot, slot, b.servers...))
 		}
 		got = run(t, "check", b.servers[0].Addr)
 		require.Equal(t, exitProblems, got.status, got)

@@ -113,6 +113,31 @@ func Meet(n, other Node) error {
 	return err
 }
 
+// Unassign makes all nodes of a cluster forget the owner of a range of slots. A node binds the slots again as long as
+// it has the owner's last claim, so it forgets them once more after a new hostname of each node has reached it.
+func Unassign[N Node](first, last string, nodes ...N) error {
+	for _, hostname := range []string{"localhost", ""} {
+		for _, n := range nodes {
+			_, _ = n.Do("CLUSTER", "DELSLOTSRANGE", first, last) // They may be unassigned already.
+			if _, err := ask(n, "CONFIG", "SET", "cluster-announce-hostname", hostname); err != nil {
+				return err
+			}
+		}
+		err := awaitAll(nodes, func(n Node) error {
+			list, err := ask(n, "CLUSTER", "NODES")
+			named := strings.Count(list, ",localhost")
+			if err == nil && (hostname == "" && named > 0 || hostname != "" && named < len(nodes)) {
+				err = fmt.Errorf("not all nodes have the hostname %q:\n%s", hostname, list)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Replicate is StartReplication, and then waits until the replication link is up.
 func Replicate(replica, primary Node) error {
 	if err := StartReplication(replica, primary); err != nil {
