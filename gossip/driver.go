@@ -206,7 +206,7 @@ func (d *driver) run() {
 			f()
 			d.drain()
 		case f := <-d.calls:
-			d.refreshForRegions()
+			d.setData(clock()) // a TAKEOVER just after a synchronization must know that it has ended
 			f()
 			saves = cluster.SaveNew
 		case <-d.held:
