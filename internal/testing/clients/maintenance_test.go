@@ -62,6 +62,9 @@ var clientFaults = []struct{ client, workload, change, text string }{
 	// CommandPubSubDecoder.decodeResult looks for the command of the SUNSUBSCRIBE that a node sends when a slot has
 	// migrated. It finds none, and tells no listener.
 	{"Redisson", "ssubscriber", "scale-out|scale-in", stalled},
+	// A read can hold the reply to Redisson's PING, a message, and part of the next one. CommandDecoder.decode then
+	// starts again at that part, and skips it as the reply to the finished PING. This needs no change in the cluster.
+	{"Redisson", "s?subscriber", ".*", missed},
 
 	// With TLS, connCheck does not test a connection from the pool. Those from before the restart of a promoted node
 	// use up the four attempts of ClusterClient.process, which alternates between the two nodes.
