@@ -57,8 +57,10 @@ var clientFaults = []struct{ client, workload, change, text string }{
 	// RedisExecutor.getEntry follows a MOVED only to a node that a scan has found, and its retries can end before that.
 	{"Redisson", ".*", "scale-out|" + preparation, `.*RedisNodeNotFoundException: .*redirect=MOVED.*`},
 	// When a scan finds the promotion, ClientConnectionsEntry.nodeDown closes the connections of that pool, also one on
-	// which the reply of a BLPOP is under way.
+	// which a reply is under way. After its response timeout, it repeats a batch, but not a single INCR or RPUSH.
 	{"Redisson", "worker", withFailover, lost},
+	{"Redisson", "pipeline", withFailover, doubled},
+	{"Redisson", "counter|producer", withFailover, `.*RedisResponseTimeoutException: .*`},
 	// CommandPubSubDecoder.decodeResult looks for the command of the SUNSUBSCRIBE that a node sends when a slot has
 	// migrated. It finds none, and tells no listener.
 	{"Redisson", "ssubscriber", "scale-out|scale-in", stalled},
@@ -122,15 +124,19 @@ func BenchmarkMaintenance(b *testing.B) {
 	}
 }
 
-// maintain makes the changes that match $CHANGES, one after the other, on one cluster, and prints the results. It keeps
-// the nodes' files and the programs' output in a new directory in $KEEP_LOGS, if that is set.
+// maintain makes the changes that match $CHANGES, one after the other, on one cluster, and prints the results. The
+// nodes' files and the programs' output stay in a new directory if the test fails, or if $KEEP_LOGS names its parent.
 func maintain(t testing.TB, setup string, env []string) *verdict {
-	dir := t.TempDir()
-	if parent := os.Getenv("KEEP_LOGS"); parent != "" {
-		var err error
-		dir, err = os.MkdirTemp(parent, setup+"-")
-		require.NoError(t, err)
-	}
+	parent := os.Getenv("KEEP_LOGS")
+	dir, err := os.MkdirTemp(parent, setup+"-")
+	require.NoError(t, err)
+	t.Cleanup(func() {
+		if t.Failed() || parent != "" {
+			t.Log("the logs are in", dir)
+		} else {
+			require.NoError(t, os.RemoveAll(dir))
+		}
+	})
 	c := startMaintained(t, setup, dir)
 	a := &applications{cluster: c, env: slices.Concat(env, c.trust()), verdict: newVerdict()}
 	a.programs = make([]*program, len(maintenanceClients))
