@@ -16,6 +16,7 @@ const (
 	lost    = "lost"
 	doubled = "doubled"
 	missed  = "missed without notice"
+	skipped = "missed without notice, between two that arrived"
 	stalled = "stalled" // The workload has not resumed after the change.
 )
 
@@ -133,7 +134,11 @@ func (v *verdict) judgeMessages(client string, published, received []result) {
 		from, to := messages[i-1].at.Add(-noticeSlack), messages[i].at.Add(noticeSlack)
 		if !slices.ContainsFunc(notices, func(n result) bool { return n.at.After(from) && n.at.Before(to) }) {
 			r.workload = messages[i].workload
-			v.add(client, r, missed, 1)
+			text := missed
+			if messages[i].number-messages[i-1].number == 2 {
+				text = skipped
+			}
+			v.add(client, r, text, 1)
 		}
 	}
 }
@@ -146,8 +151,8 @@ func TestMaintenanceVerdict(t *testing.T) {
 		"pipeline":    {1, failure, 3, failure, 4},
 		"producer":    {1, 2, 3, failure, 5, 6},
 		"worker":      {1, 1, 3, 5},
-		"publisher":   {1, 2, 3, 4, 5, 6, 7, 8, 9},
-		"subscriber":  {2, failure, 4, 5, 8},
+		"publisher":   {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11},
+		"subscriber":  {2, failure, 4, 5, 8, 10},
 		"spublisher":  {1, 2, failure, 4},
 		"ssubscriber": {2, 1, 4},
 	} {
@@ -170,6 +175,7 @@ func TestMaintenanceVerdict(t *testing.T) {
 		{workload: "worker", text: lost}:            1,
 		{workload: "worker", text: doubled}:         1,
 		{workload: "subscriber", text: missed}:      2,
+		{workload: "subscriber", text: skipped}:     1,
 		{workload: "spublisher", text: "MOVED N N"}: 1,
 	}, v.findings)
 }

@@ -57,16 +57,15 @@ var clientFaults = []struct{ client, workload, change, text string }{
 	// RedisExecutor.getEntry follows a MOVED only to a node that a scan has found, and its retries can end before that.
 	{"Redisson", ".*", "scale-out|" + preparation, `.*RedisNodeNotFoundException: .*redirect=MOVED.*`},
 	// When a scan finds the promotion, ClientConnectionsEntry.nodeDown closes the connections of that pool, also one on
-	// which a reply is under way. After its response timeout, it repeats a batch, but not a single INCR or RPUSH.
+	// which a reply is under way. After its response timeout, it sends a batch again.
 	{"Redisson", "worker", withFailover, lost},
 	{"Redisson", "pipeline", withFailover, doubled},
-	{"Redisson", "counter|producer", withFailover, `.*RedisResponseTimeoutException: .*`},
 	// CommandPubSubDecoder.decodeResult looks for the command of the SUNSUBSCRIBE that a node sends when a slot has
 	// migrated. It finds none, and tells no listener.
 	{"Redisson", "ssubscriber", "scale-out|scale-in", stalled},
 	// A read can hold the reply to Redisson's PING, a message, and part of the next one. CommandDecoder.decode then
 	// starts again at that part, and skips it as the reply to the finished PING. This needs no change in the cluster.
-	{"Redisson", "s?subscriber", ".*", missed},
+	{"Redisson", "s?subscriber", ".*", skipped},
 
 	// With TLS, connCheck does not test a connection from the pool. Those from before the restart of a promoted node
 	// use up the four attempts of ClusterClient.process, which alternates between the two nodes.
@@ -261,7 +260,7 @@ func (v *verdict) markdown() string {
 	}
 	failed := map[cell]int{}
 	for f, count := range v.findings {
-		if !slices.Contains([]string{lost, doubled, missed, stalled}, f.text) {
+		if !slices.Contains([]string{lost, doubled, missed, skipped, stalled}, f.text) {
 			failed[f.cell] += count
 		}
 	}
