@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"sync"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/vfs"
 )
 

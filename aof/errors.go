@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // Reasons for a manifestError. Apart from the first letter, they are Redis' messages.

@@ -16,9 +16,9 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datasafety/damage"
 	"clusternode/internal/encoding/filesum"
-	"clusternode/internal/errtext"
 	"clusternode/internal/vfs"
 )
 

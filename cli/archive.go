@@ -11,7 +11,7 @@ import (
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 var archiveSubcommand = subcommand{

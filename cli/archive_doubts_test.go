@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/archive/format"
+	"clusternode/internal/storage/archive/format"
 	"clusternode/internal/testing/testrun"
 )
 

@@ -12,9 +12,9 @@ import (
 	"filippo.io/age"
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/format"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/format"
 	"clusternode/internal/testing/testserver"
 	"clusternode/object"
 	"clusternode/rdb"

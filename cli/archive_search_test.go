@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"

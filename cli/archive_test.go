@@ -19,7 +19,7 @@ import (
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )

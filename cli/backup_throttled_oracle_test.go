@@ -16,7 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 	"clusternode/internal/testing/s3server"
 	"clusternode/internal/testing/testrun"
 )

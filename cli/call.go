@@ -8,7 +8,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/resp"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/overview"
 	"clusternode/slots"
 )

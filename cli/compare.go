@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"clusternode/internal/admin/compare"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 )
 
 var compareSubcommand = subcommand{

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/resp"
 )
 

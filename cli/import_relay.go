@@ -10,7 +10,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // relay does the work of MIGRATE through this process. The source then needs neither the target's password nor a

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/slots"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"clusternode/internal/admin/memusage"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 var memorySubcommand = subcommand{

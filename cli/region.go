@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 const (

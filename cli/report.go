@@ -9,7 +9,7 @@ import (
 
 	"clusternode/internal/admin/bugreport"
 	"clusternode/internal/admin/replay"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 var reportSubcommand = subcommand{

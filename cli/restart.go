@@ -7,8 +7,8 @@ import (
 
 	"clusternode/internal/admin/rolling"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 )
 
 var restartSubcommand = subcommand{

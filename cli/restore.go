@@ -7,7 +7,7 @@ import (
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/slots"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/datasync"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // restoreReport prints the result of a restore, and is its JSON.

@@ -5,7 +5,7 @@ import (
 
 	"clusternode/internal/admin/rotate"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 const rotationHelp = `

@@ -11,8 +11,8 @@ import (
 	"clusternode/internal/admin/configure"
 	"clusternode/internal/admin/tenants"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/units"
-	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/compare"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 )
 
 const verifyTimeout = 10 * time.Minute

@@ -11,8 +11,8 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/monitor"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/units"
-	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
 	"clusternode/slots"
 )

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/datasafety/recency"
-	"clusternode/internal/successor"
 )
 
 // Package successor chooses which copy of the shard serves next. This file collects the facts for it.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/internal/successor"
+	"clusternode/internal/control/successor"
 )
 
 // A primary whose disk hangs still has its lease, but it can save neither writes nor a new in-sync set, and its messages

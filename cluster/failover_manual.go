@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/internal/successor"
+	"clusternode/internal/control/successor"
 )
 
 // A manual failover is a failover without a failure: CLUSTER FAILOVER, or a primary that is about

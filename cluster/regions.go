@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/overview"
 	"clusternode/internal/region"
-	"clusternode/internal/successor"
 	"clusternode/internal/timeline"
 )
 

@@ -6,10 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/region"
 	"clusternode/internal/sharedstate"
-	"clusternode/internal/successor"
 )
 
 var (

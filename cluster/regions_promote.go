@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/region"
 	"clusternode/internal/sharedstate"
-	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/region"
-	"clusternode/internal/successor"
 )
 
 // regionsMark begins the regions' part of the cluster document. Older releases keep it as unknown bytes.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/datasafety/recency"
-	"clusternode/internal/successor"
 )
 
 // A primary that starts again may have less than its replicas: what it had not written

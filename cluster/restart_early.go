@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/datasafety/recency"
-	"clusternode/internal/successor"
 )
 
 // A restarted primary need not load its data to learn that a replica should take over. It asks for the failover while

@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/datasafety/recency"
-	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/successor"
+	"clusternode/internal/control/successor"
 )
 
 // The other simulations ask whether data was lost. This one asks whether service comes back while nodes stay impaired.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/region"
-	"clusternode/internal/successor"
 	"clusternode/internal/testing/testrun"
 )
 

@@ -14,7 +14,7 @@ type EventSource interface {
 	Events(since int64) []cluster.Event
 }
 
-// clusterEvents is CLUSTER EVENTS [SINCE unix-time-milliseconds] for a user without @admin. Package internal/audit
+// clusterEvents is CLUSTER EVENTS [SINCE unix-time-milliseconds] for a user without @admin. Package internal/observe/audit
 // handles the other users and forms.
 func clusterEvents(c *Ctx) {
 	var since int64

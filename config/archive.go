@@ -10,7 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"clusternode/internal/archive/agekey"
+	"clusternode/internal/storage/archive/agekey"
 )
 
 // The errors in this file never quote a value, because it may contain credentials or a private key by mistake.

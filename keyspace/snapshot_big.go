@@ -5,7 +5,7 @@ import (
 	"unsafe"
 
 	"clusternode/arena"
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 	"clusternode/internal/sys/chans"
 )
 

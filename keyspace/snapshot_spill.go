@@ -5,7 +5,7 @@ import (
 	"os"
 	"unsafe"
 
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 )
 
 // spillFile is where the queue of pre-images goes when it gets long: a file

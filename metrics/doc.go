@@ -3,7 +3,7 @@
 // generated from that declaration.
 //
 // The declarations are not in this package. To add a metric, see server/info*.go, or the table of
-// the component that it describes, such as internal/proxy/metrics.go.
+// the component that it describes, such as internal/access/proxy/metrics.go.
 //
 // # Terms
 //

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // played is a connection to a primary that says what it says, whatever it hears.

@@ -6,7 +6,7 @@ import (
 	"os"
 	"slices"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/sys/osproc"
 

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/internal/testing/testserver"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/redislog"
 )

@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/format"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/format"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"clusternode/internal/archive/format"
+	"clusternode/internal/storage/archive/format"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/verify/digest"

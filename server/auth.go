@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/resp"
 )
 

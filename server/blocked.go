@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/keyspace"
 	"clusternode/replication/primary"
 	"clusternode/resp"

@@ -6,8 +6,8 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx/outlimit"
-	"clusternode/internal/proxy"
 	"clusternode/internal/tenant"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"clusternode/command"
-	"clusternode/internal/proxy"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/tenant/isolation"
 )
 

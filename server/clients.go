@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx/sendq"
-	"clusternode/internal/proxy"
 )
 
 // clientSet registers the node's connections and counts what they use.

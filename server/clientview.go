@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"clusternode/command"
-	"clusternode/internal/proxy"
+	"clusternode/internal/access/proxy"
 	"clusternode/pubsub"
 	"clusternode/slots"
 )

@@ -3,7 +3,7 @@ package server
 import (
 	"fmt"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/keyspace"
 	"clusternode/replication"
 	"clusternode/slots"

@@ -5,8 +5,8 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/commit"
-	"clusternode/internal/errtext"
 	"clusternode/replication"
 	"clusternode/slots"
 )

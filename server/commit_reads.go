@@ -2,7 +2,7 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
 )
 
 // A read on an in-sync replica sees every write that was acknowledged before the read was sent. A busy replica has some

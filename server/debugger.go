@@ -3,7 +3,7 @@ package server
 import (
 	"errors"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/activity"
 )
 

@@ -80,7 +80,7 @@
 //	outbox.go        pushes to other clients; mailbox.go lists the messages between goroutines
 //	clientcmd.go     RESET and CLIENT; also clientview.go (CLIENT LIST) and pause.go
 //	client_memory.go their memory; client_eviction.go closes them for it, and tenant_memory.go has the rest of a tenant's
-//	proxied.go       the control command of internal/proxy
+//	proxied.go       the control command of internal/access/proxy
 //	proxy_*.go       connections without a socket, links from other proxies, and the proxy's loops
 //
 // Execution:

@@ -9,9 +9,9 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reactor"
-	"clusternode/internal/proxy"
 	"clusternode/internal/redislog"
 )
 

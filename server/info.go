@@ -5,7 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/gossip/member"
-	"clusternode/internal/proxy"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/search"
 	"clusternode/internal/sharedstate/sharing"
 	"clusternode/metrics"

@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/metrics"
 	"clusternode/pubsub"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/replication"
 	"clusternode/slots"

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"clusternode/config"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datasafety/retained"
-	"clusternode/internal/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"

@@ -9,11 +9,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/netx/sendq"
 	"clusternode/internal/observe/activity"
-	"clusternode/internal/proxy"
 	"clusternode/internal/sys/mailbox"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"

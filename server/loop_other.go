@@ -5,8 +5,8 @@ package server
 import (
 	"errors"
 
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx"
-	"clusternode/internal/proxy"
 	"clusternode/internal/redislog"
 	"clusternode/internal/tenant"
 )

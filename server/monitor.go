@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/proxy"
+	"clusternode/internal/access/proxy"
 	"clusternode/slots"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/proxy"
+	"clusternode/internal/access/proxy"
 )
 
 // Monitor lines are made on event loops that all tenants share, so these limits bound the work for one command.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
-	"clusternode/internal/audit"
+	"clusternode/internal/observe/audit"
 	"clusternode/internal/observe/hotkeys"
 	"clusternode/internal/observe/latency"
 	"clusternode/resp"

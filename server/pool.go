@@ -8,10 +8,10 @@ import (
 
 	"clusternode/arena"
 	"clusternode/command"
+	"clusternode/internal/access/fanout"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/commit"
-	"clusternode/internal/fanout"
 	"clusternode/internal/observe/activity"
-	"clusternode/internal/proxy"
 	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/isolation"
 )

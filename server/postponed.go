@@ -1,6 +1,6 @@
 package server
 
-import "clusternode/internal/proxy"
+import "clusternode/internal/access/proxy"
 
 // The reply barrier holds output until the stream, as it is then, has been written. So a message
 // that reveals a write, such as a keyspace notification, must not reach another connection's

@@ -4,8 +4,8 @@ import (
 	"strconv"
 
 	"clusternode/command"
-	"clusternode/internal/fanout"
-	"clusternode/internal/proxy"
+	"clusternode/internal/access/fanout"
+	"clusternode/internal/access/proxy"
 	"clusternode/slots"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/gossip"
-	"clusternode/internal/proxy"
+	"clusternode/internal/access/proxy"
 	"clusternode/pubsub"
 	"clusternode/resp"
 	"clusternode/slots"

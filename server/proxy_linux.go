@@ -3,8 +3,8 @@ package server
 import (
 	"time"
 
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx"
-	"clusternode/internal/proxy"
 	"clusternode/internal/sys/osproc"
 )
 

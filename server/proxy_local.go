@@ -4,9 +4,9 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx/reactor"
-	"clusternode/internal/proxy"
 	"clusternode/slots"
 )
 

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/netx/reactor"
-	"clusternode/internal/proxy"
 )
 
 // proxyRole is what a connection has because of a proxy.

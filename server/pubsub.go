@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/netx/sendq"
-	"clusternode/internal/proxy"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )

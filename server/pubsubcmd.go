@@ -2,7 +2,7 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/internal/proxy"
+	"clusternode/internal/access/proxy"
 	"clusternode/pubsub"
 	"clusternode/resp"
 	"clusternode/slots"

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"clusternode/internal/appendonly"
-	"clusternode/internal/archive"
 	"clusternode/internal/observe/meminfo"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/storage/archive"
 	"clusternode/keyspace"
 	"clusternode/metrics"
 	"clusternode/replication/primary"

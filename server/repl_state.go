@@ -5,7 +5,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/archive"
+	"clusternode/internal/storage/archive"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
 	"clusternode/replication/replica"

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx/outlimit"
-	"clusternode/internal/proxy"
 	"clusternode/internal/tenant"
 	"clusternode/slots"
 )

@@ -8,7 +8,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // A node that closes during a script abandons it: its writes stay in memory, but must

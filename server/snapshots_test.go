@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/crc64"
-	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"time"
 
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/openfiles"
 )

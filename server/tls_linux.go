@@ -3,7 +3,7 @@ package server
 import (
 	"io"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reactor"
 )

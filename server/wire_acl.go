@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/pubsub"
 )
 

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/internal/archive"
 	"clusternode/internal/netx/pausing"
+	"clusternode/internal/storage/archive"
 	"clusternode/slots"
 )
 

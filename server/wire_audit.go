@@ -2,7 +2,7 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/internal/audit"
+	"clusternode/internal/observe/audit"
 )
 
 // recordChanges wraps the handlers of flushes and administrative commands. No handler may be replaced afterwards.

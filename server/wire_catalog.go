@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 )
 
 // catalogHost implements manage.Host.

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/slots"
 )
 

@@ -3,9 +3,9 @@ package server
 import (
 	"strconv"
 
-	"clusternode/internal/archive"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/storage/archive"
 	"clusternode/metrics"
 )
 

@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx/listen"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/access/proxy"
 	"clusternode/internal/netx/reactor"
-	"clusternode/internal/proxy"
 	"clusternode/slots"
 )
 

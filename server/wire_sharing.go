@@ -2,7 +2,7 @@ package server
 
 import (
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/internal/sharedstate/sharing"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"clusternode/arena"
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/internal/netx/sendq"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/tenant"

@@ -11,7 +11,7 @@ import (
 
 	"clusternode/internal/admin/setup"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // packageFolders is where the unit clusternode@.service looks for a node's folder.

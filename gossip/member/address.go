@@ -8,7 +8,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/metrics"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datasafety/damage"
-	"clusternode/internal/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/observe/latency"
 	"clusternode/internal/redislog"

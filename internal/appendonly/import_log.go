@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datasafety/retained"
-	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"

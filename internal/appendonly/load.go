@@ -8,9 +8,9 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/commit"
 	"clusternode/internal/datasafety/damage"
-	"clusternode/internal/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"clusternode/config"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/commit"
-	"clusternode/internal/errtext"
 )
 
 // With appendfsync always, a node of a synchronous shard keeps a proof beside its AOF. It says that the AOF has every

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"clusternode/aof"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/commit"
-	"clusternode/internal/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/vfs"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/snapshot"
 )
 

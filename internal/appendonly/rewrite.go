@@ -9,7 +9,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"

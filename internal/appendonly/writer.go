@@ -7,7 +7,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/replication"
 )
 

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/region"
-	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/successor"
+	"clusternode/internal/control/successor"
 	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"clusternode/internal/successor"
+	"clusternode/internal/control/successor"
 )
 
 func replicate(n *Node, h *shard, reason string) Step {

@@ -3,8 +3,8 @@ package autopilot
 import (
 	"time"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/region"
-	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 

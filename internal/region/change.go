@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"clusternode/internal/successor"
+	"clusternode/internal/control/successor"
 )
 
 // Action is a subcommand of CLUSTER REGION. The values are part of the bus protocol.

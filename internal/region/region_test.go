@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/control/successor"
 	"clusternode/internal/datasafety/recency"
-	"clusternode/internal/successor"
 	"clusternode/slots"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/successor"
+	"clusternode/internal/control/successor"
 )
 
 // State is the cluster as one node knows it.

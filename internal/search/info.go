@@ -1,7 +1,7 @@
 package search
 
 import (
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/indexstate"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/search/execute"

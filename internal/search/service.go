@@ -5,8 +5,8 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/datatype/timeseries/bylabel"
-	"clusternode/internal/fanout"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/execute"
 	"clusternode/internal/search/index"

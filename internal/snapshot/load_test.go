@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/snapshottest"
 	"clusternode/keyspace"

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/sys/chans"
 	"clusternode/internal/sys/osproc"

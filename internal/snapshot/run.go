@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/keyspace"
 )
 

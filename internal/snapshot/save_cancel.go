@@ -3,7 +3,7 @@ package snapshot
 import (
 	"slices"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // The error replies of BGSAVE CANCEL.

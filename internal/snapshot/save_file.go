@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"clusternode/config"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datasafety/cachefiles"
-	"clusternode/internal/errtext"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/vfs"
 )

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"

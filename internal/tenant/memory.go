@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/slots"
 )
 

@@ -3,7 +3,7 @@ package tenant
 import (
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // ErrConnections is the reply to a login that Crowding refuses. Clients recognize its first words.

@@ -3,8 +3,8 @@ package transfer
 import (
 	"context"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 )
 

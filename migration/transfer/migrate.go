@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/observe/activity"

@@ -8,7 +8,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 	"clusternode/replication/replstate"
 	"clusternode/slots"

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/resp"
 	"clusternode/slots"
 )

@@ -13,8 +13,8 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/gossip/member"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/snapshot"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/region"
 )

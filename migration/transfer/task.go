@@ -10,7 +10,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )

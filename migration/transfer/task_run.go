@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/sys/chans"
 	"clusternode/resp"

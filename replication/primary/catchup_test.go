@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"clusternode/config"
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 	"clusternode/internal/vfs"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/observe/activity"
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 	"clusternode/replication"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 	"clusternode/internal/sys/chans"
 )
 

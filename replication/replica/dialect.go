@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/json/dialect"
-	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
 )

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/health"
 	"clusternode/replication"
 )

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datasafety/discard"
-	"clusternode/internal/errtext"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"

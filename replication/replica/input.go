@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/bufpool"
 	"clusternode/replication"

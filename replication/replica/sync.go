@@ -9,7 +9,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/internal/appendonly"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
 	"clusternode/keyspace"

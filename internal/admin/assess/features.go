@@ -7,8 +7,8 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/indexes"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype"
-	"clusternode/internal/errtext"
 )
 
 // This file checks the source's modules, search indexes and types.

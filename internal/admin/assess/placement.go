@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/trait"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 

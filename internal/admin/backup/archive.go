@@ -15,10 +15,10 @@ import (
 
 	"clusternode/internal/admin/indexes"
 	"clusternode/internal/admin/scratch"
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/format"
-	"clusternode/internal/archive/store"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/format"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/slots"
 )
 

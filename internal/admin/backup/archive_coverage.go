@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"clusternode/internal/archive/catalog"
+	"clusternode/internal/storage/archive/catalog"
 )
 
 // coverage describes the times that a search could not read.

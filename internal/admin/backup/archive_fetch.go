@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"clusternode/internal/admin/scratch"
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/format"
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/format"
+	"clusternode/internal/storage/archive/store"
 )
 
 // objectCache is a store that downloads each object once. It appends them to one file, so no name becomes a path.

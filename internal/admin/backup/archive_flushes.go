@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/format"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/format"
 	"clusternode/resp"
 	"clusternode/slots"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"clusternode/internal/archive/catalog"
+	"clusternode/internal/storage/archive/catalog"
 	"clusternode/slots"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/internal/archive/catalog"
+	"clusternode/internal/storage/archive/catalog"
 )
 
 // recentLoss is for how long a cluster must have run after losing data before its latest point is the default again.

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/format"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/format"
 )
 
 // markDelay is how long the archive may take to reach a time. An idle shard uploads a mark every 10 seconds by default.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"io"
 
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/format"
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/format"
+	"clusternode/internal/storage/archive/store"
 )
 
 // pieceReader reads the concatenation of pieces. While one is read, it decodes the next in the background.

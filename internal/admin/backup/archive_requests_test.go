@@ -18,9 +18,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/format"
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/format"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
 )

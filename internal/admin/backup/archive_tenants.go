@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/archive/catalog"
+	"clusternode/internal/storage/archive/catalog"
 	"clusternode/slots"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/archive/catalog"
+	"clusternode/internal/storage/archive/catalog"
 	"clusternode/slots"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/archive/store"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/slots"
 )
 

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/internal/vfs"
 )
 

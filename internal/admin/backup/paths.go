@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/archive/format"
+	"clusternode/internal/storage/archive/format"
 	"clusternode/internal/vfs"
 )
 

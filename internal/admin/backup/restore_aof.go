@@ -9,7 +9,7 @@ import (
 
 	"clusternode/aof"
 	"clusternode/internal/admin/scratch"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/vfs"
 )
 

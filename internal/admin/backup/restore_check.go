@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/slots"
 )
 

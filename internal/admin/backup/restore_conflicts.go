@@ -5,7 +5,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/script"
 	"clusternode/rdb"
 	"clusternode/slots"

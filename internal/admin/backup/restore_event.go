@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/archive/catalog"
+	"clusternode/internal/storage/archive/catalog"
 )
 
 // reportLimit bounds each report, so that a node that hangs does not delay the restore.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/internal/archive/catalog"
+	"clusternode/internal/storage/archive/catalog"
 	"clusternode/slots"
 )
 

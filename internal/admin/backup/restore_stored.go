@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"clusternode/internal/admin/scratch"
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/internal/vfs"
 )
 

@@ -12,7 +12,7 @@ import (
 	"clusternode/internal/admin/dumpconv"
 	"clusternode/internal/admin/keyspec"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/slots"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/compare"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 )
 

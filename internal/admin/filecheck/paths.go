@@ -6,8 +6,8 @@ import (
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 )
 
 // RDBPath validates an RDB file, a backup, or the RDB files of a directory, and reports whether they are valid and

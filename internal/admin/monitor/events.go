@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
-	"clusternode/internal/errtext"
 	"clusternode/internal/overview"
 	"clusternode/internal/timeline"
 	"clusternode/resp"

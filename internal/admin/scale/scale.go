@@ -12,7 +12,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/setup"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/resp"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 )
 
 const bufferStep = 1 << 20

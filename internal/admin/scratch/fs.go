@@ -10,7 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 	"clusternode/internal/vfs"
 )
 

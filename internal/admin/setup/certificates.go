@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx/certgen"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/health"
 	"clusternode/slots"
 )

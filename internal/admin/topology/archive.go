@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/archive/format"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/overview"
+	"clusternode/internal/storage/archive/format"
 	"clusternode/slots"
 )
 

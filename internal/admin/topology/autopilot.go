@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/overview"
 	"clusternode/resp"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/migration"
 	"clusternode/slots"
 )

@@ -9,7 +9,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/resp"
 	"clusternode/slots"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // NeedsReplica is the primary with the fewest reachable replicas. Of equal ones, it prefers one with slots, and then one

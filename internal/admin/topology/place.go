@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/migration"
 )
 

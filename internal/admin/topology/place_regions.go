@@ -6,7 +6,7 @@ import (
 	"net"
 	"slices"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/region"
 	"clusternode/migration"
 )

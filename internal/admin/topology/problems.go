@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/health"
 	"clusternode/slots"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/region"
 	"clusternode/resp"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/overview"
 )
 

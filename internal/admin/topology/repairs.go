@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/migration"
 	"clusternode/slots"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/units"
-	"clusternode/internal/errtext"
 	"clusternode/slots"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/slots"
 )
 

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/control/successor"
 	"clusternode/internal/datasafety/recency"
 	"clusternode/internal/observe/health"
-	"clusternode/internal/successor"
 )
 
 // Successor returns the reachable replica of n whose promotion loses the least, or nil. A replica without keys does not

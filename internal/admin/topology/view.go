@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"clusternode/internal/admin/client"
-	"clusternode/internal/successor"
+	"clusternode/internal/control/successor"
 	"clusternode/slots"
 )
 

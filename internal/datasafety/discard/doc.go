@@ -4,5 +4,5 @@
 // The rules of the cluster protocol should never lead to a refusal. This package is the check behind them: if they are
 // wrong, a shard stops serving and keeps its data.
 //
-// Start at decide.go. A test in internal/arch fails if code removes data without asking.
+// Start at decide.go. A test in internal/testing/arch fails if code removes data without asking.
 package discard

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // ARGREP has POSIX extended regular expressions on bytes, with some escapes of Perl. This file translates them

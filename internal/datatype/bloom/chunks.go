@@ -4,9 +4,9 @@ import (
 	"bytes"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/sketch"
-	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 

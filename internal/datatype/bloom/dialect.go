@@ -4,8 +4,8 @@ import (
 	"math"
 	"math/bits"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/hll"
-	"clusternode/internal/errtext"
 )
 
 var (

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
-	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 

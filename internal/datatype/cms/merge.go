@@ -6,8 +6,8 @@ import (
 	"unsafe"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
-	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 

@@ -2,9 +2,9 @@ package cuckoo
 
 import (
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/sketch"
-	"clusternode/internal/errtext"
 )
 
 var errTooLarge error = errtext.Wording("ERR the cuckoo filter would exceed its size limit: 4 GiB in 65535 sub-filters")

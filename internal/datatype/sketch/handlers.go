@@ -7,8 +7,8 @@ import (
 	"strconv"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype"
-	"clusternode/internal/errtext"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 	"clusternode/internal/trait"

@@ -4,8 +4,8 @@ import (
 	"math"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
-	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 

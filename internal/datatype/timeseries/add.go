@@ -5,10 +5,10 @@ import (
 	"strconv"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/series"
 	"clusternode/internal/encoding/argscan"
-	"clusternode/internal/errtext"
 )
 
 const (

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/query"
 	"clusternode/internal/datatype/timeseries/series"
-	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 

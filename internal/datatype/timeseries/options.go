@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/series"
 	"clusternode/internal/encoding/argscan"
-	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
-	"clusternode/internal/errtext"
 	"clusternode/resp"
 )
 

@@ -3,8 +3,8 @@ package topk
 import (
 	"bytes"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype"
-	"clusternode/internal/errtext"
 )
 
 // entry is an element of the heap. The heap is stored as k buckets followed by k pairs of offset and length, so that a

@@ -15,7 +15,7 @@ import (
 	"syscall"
 
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx/netaddr"
 	"clusternode/internal/redislog"
 )

@@ -1,6 +1,6 @@
 package listen
 
-import "clusternode/internal/errtext"
+import "clusternode/internal/command/errtext"
 
 // What CONFIG SET says when there is no listening; the log says why.
 var (

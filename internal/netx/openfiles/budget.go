@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/osproc"

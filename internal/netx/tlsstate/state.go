@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/redislog"

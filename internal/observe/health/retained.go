@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // The states of data that may be the last copy.

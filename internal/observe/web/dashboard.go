@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx/openfiles"
 )
 

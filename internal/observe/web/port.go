@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/net/netutil"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/glob"
-	"clusternode/internal/errtext"
 	"clusternode/internal/script"
 	"clusternode/rdb"
 	"clusternode/resp"

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/sharedstate"
 )

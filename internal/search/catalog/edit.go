@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/sharedstate"
 	"clusternode/resp"

@@ -3,7 +3,7 @@ package catalog
 import (
 	"slices"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/slots"
 )

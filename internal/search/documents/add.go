@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/argscan"
-	"clusternode/internal/errtext"
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/source"

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/source"

@@ -8,7 +8,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/indexer"

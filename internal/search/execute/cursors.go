@@ -10,7 +10,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/search/aggregate"
 	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/expr"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"clusternode/command"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/search/aggregate"
 	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/plan"

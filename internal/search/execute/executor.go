@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/indexer"

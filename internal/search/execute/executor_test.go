@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/command"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/shard"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/search/plan"
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/reply"

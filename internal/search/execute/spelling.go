@@ -5,7 +5,7 @@ import (
 	"context"
 
 	"clusternode/command"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/request"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/indexer"

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/schema"

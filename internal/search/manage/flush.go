@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate"
 	"clusternode/slots"

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/indexer"

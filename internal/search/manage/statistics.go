@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
-	"clusternode/internal/fanout"
+	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 )
 

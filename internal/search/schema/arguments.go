@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/argscan"
-	"clusternode/internal/errtext"
 )
 
 // arguments reads the words of a command. The first error sticks, and ends the input.

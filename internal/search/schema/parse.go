@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // ErrSkipInitialScan refuses the option SKIPINITIALSCAN.

@@ -10,7 +10,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant/catalog"
 	"clusternode/resp"

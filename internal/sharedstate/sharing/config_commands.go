@@ -9,7 +9,7 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/resp"
 )

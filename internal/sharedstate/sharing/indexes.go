@@ -8,7 +8,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
-	"clusternode/internal/acl"
-	"clusternode/internal/errtext"
+	"clusternode/internal/access/acl"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/catalog"

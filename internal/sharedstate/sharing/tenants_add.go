@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/catalog"

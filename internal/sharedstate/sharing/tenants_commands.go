@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/catalog"

@@ -6,7 +6,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/command"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
 	"clusternode/internal/sharedstate"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant/catalog"
 	"clusternode/slots"

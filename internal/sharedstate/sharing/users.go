@@ -11,7 +11,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/command"
 	"clusternode/config"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/internal/sharedstate"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/internal/errtext"
+	"clusternode/internal/command/errtext"
 )
 
 // oomFile is the kernel's knob; see proc(5).

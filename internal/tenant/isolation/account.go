@@ -2,7 +2,7 @@ package isolation
 
 import (
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/slots"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"clusternode/command"
-	"clusternode/internal/acl"
+	"clusternode/internal/access/acl"
 	"clusternode/internal/observe/latency"
 	"clusternode/internal/tenant"
 )

@@ -32,7 +32,7 @@ func constant(name, value string) item {
 }
 
 // figures are the tenant's INFO. They are listed here, and not filtered from the node's, so that a new field reveals nothing.
-// The proxy combines those of a sharded tenant; see internal/proxy/tenant_stats.go.
+// The proxy combines those of a sharded tenant; see internal/access/proxy/tenant_stats.go.
 var figures = sync.OnceValue(func() *metrics.Registry[*reading] {
 	number, text := metrics.Gauge[*reading], metrics.Label[*reading]
 	return metrics.New("redis",

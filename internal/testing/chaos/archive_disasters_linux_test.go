@@ -16,8 +16,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/slots"
 )
 

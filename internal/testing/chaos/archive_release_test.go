@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"time"
 
-	"clusternode/internal/archive/catalog"
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/catalog"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/internal/testing/testserver"
 )
 

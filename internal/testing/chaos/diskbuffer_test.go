@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 	"clusternode/internal/testing/testrun"
 )
 

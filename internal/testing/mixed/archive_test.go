@@ -12,7 +12,7 @@ import (
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/topology"
-	"clusternode/internal/archive/store"
+	"clusternode/internal/storage/archive/store"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"clusternode/internal/spill"
+	"clusternode/internal/storage/spill"
 )
 
 // TestSyncThroughDiskBuffer writes more than the default output buffer limit during a full resynchronization. The

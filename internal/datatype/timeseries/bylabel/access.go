@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"clusternode/command"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/datatype/timeseries/ranges"
 	"clusternode/internal/datatype/timeseries/series"
-	"clusternode/internal/fanout"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )

@@ -3,8 +3,8 @@ package bylabel
 import (
 	"sync"
 
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/datatype/timeseries/ranges"
-	"clusternode/internal/fanout"
 	"clusternode/internal/tenant"
 	"clusternode/resp"
 )

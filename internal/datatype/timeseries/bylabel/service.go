@@ -7,9 +7,9 @@ import (
 
 	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/datatype/timeseries/labels"
 	"clusternode/internal/datatype/timeseries/query"
-	"clusternode/internal/fanout"
 	"clusternode/keyspace"
 )
 

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"clusternode/command"
+	"clusternode/internal/access/fanout"
 	"clusternode/internal/datatype/timeseries/labels"
 	"clusternode/internal/datatype/timeseries/ranges"
 	"clusternode/internal/datatype/timeseries/series"
-	"clusternode/internal/fanout"
 	"clusternode/resp"
 )
 
