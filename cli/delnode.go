@@ -127,9 +127,10 @@ func (s *session) drain(v *topology.View, n *topology.Node) error {
 		return errOnlyPrimary
 	}
 	moves := migration.Drain(topology.SlotsOf(nodes), from, to)
-	result, keys, err := s.announce(nodes, moves)
+	planned, err := s.planMoves(nodes, moves)
 	if err != nil {
 		return err
 	}
-	return s.carryOut(v, nodes, moves, &result, keys)
+	_, err = s.migrateSlots(v, planned)
+	return err
 }

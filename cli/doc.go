@@ -1,17 +1,46 @@
 // Package cli implements `clusternode cluster`: its subcommands, options, prompts and output. It
 // uses only RESP on the client ports, so it also works with Redis and Valkey.
 //
-// Most of the work is in the packages under internal/admin. There, client connects to a node and
-// recovers from lost connections, and topology reads, checks and forms a cluster. assess, backup,
-// compare, configure, datasync, monitor, rolling, rotate and scale implement the larger subcommands.
-// replay imports the server, which registers the data types for the engines that read values.
+// The work is done by engines, which are packages under internal/admin. An engine takes options and
+// callbacks and returns a result. It does not see the session, and neither prints nor prompts. The
+// engines share two packages: client connects to a node and recovers from lost connections, and
+// topology reads, checks and forms a cluster.
+//
+//	Subcommand                      Engine
+//	assess                          assess
+//	backup, restore, archive        backup, and replay for an AOF or an archive
+//	compare, verify                 compare
+//	configure                       configure
+//	fix                             fix
+//	import                          keyimport
+//	memory                          memusage
+//	report                          bugreport
+//	reshard, rebalance, del-node    reshard, which executes the plans of package migration
+//	restart                         rolling
+//	rotate-password, rotate-secret  rotate
+//	scale, autopilot                scale
+//	sync                            datasync
+//	tenant                          tenants
+//	watch, events, slowlog          monitor
+//
+// The other subcommands use client and topology directly. replay imports the server, which registers
+// the data types for the engines that read values.
+//
+// # Adding a subcommand
+//
+// restart.go and internal/admin/rolling are an example.
+//
+//  1. Put its engine in a new package under internal/admin.
+//  2. Declare a subcommand, with the names of its options, its help and an example, in a file named
+//     after it. Its run function calls the engine, prompts, prints, and returns the result.
+//  3. Add it to subcommands in run.go, and define its new options in options.go.
+//  4. Run `make docs` to regenerate docs/reference/cli.md.
 //
 // # Terms
 //
 //   - Session: one run of a subcommand.
 //   - Result: the value that --json prints. All other output is for people.
 //   - View, or look: the topology that the nodes report at one time.
-//   - Twins: keys that exist on both the source and the target of a slot migration.
 //
 // # Invariants
 //
@@ -25,18 +54,13 @@
 //
 // # Where to start
 //
-// Start with run.go, which lists and dispatches the subcommands, and then check.go. Each subcommand
-// is declared with the names of its options, its help and an example in a file named after it.
-// docs/internals/extending.md shows how to add one.
+// Start with run.go, which lists and dispatches the subcommands, and then check.go.
 //
 //   - options.go defines and parses all options, because they have the syntax of redis-cli. help.go
 //     describes the subcommands to cobra for help and completion.
 //   - arguments.go finds the cluster's address among the arguments, addresses.go replaces URLs and
 //     hosts with HOST:PORT, and profile.go supplies what is missing. proxyport.go says what to
 //     type instead of a proxy port.
-//   - move.go migrates slots key by key, moveatonce.go migrates them atomically, and twins.go
-//     resolves duplicate keys. fix.go repairs slots, and import*.go import keys. Package migration
-//     plans which slots move.
 //   - print.go, progress.go and wrap.go format the output. explain.go adds advice about options to
 //     errors.
 package cli

@@ -74,11 +74,11 @@ func TestFix(t *testing.T) {
 
 		// A move that was broken off, with a key on either side and one, the same, on both. The source's has lost its time to live since.
 		b.do(owner, "SET", tagged+"old", "1")
-		b.do(owner, "SET", tagged+"twin", "2")
+		b.do(owner, "SET", tagged+"duplicate", "2")
 		b.do(other, "CLUSTER", "SETSLOT", word, "IMPORTING", b.ids[owner])
 		b.do(owner, "CLUSTER", "SETSLOT", word, "MIGRATING", b.ids[other])
 		b.asking(other, "SET", tagged+"new", "3")
-		b.asking(other, "SET", tagged+"twin", "2", "EX", "1000")
+		b.asking(other, "SET", tagged+"duplicate", "2", "EX", "1000")
 		got := b.fix("--dry-run")
 		require.Equal(t, exitProblems, got.status, got)
 		require.Contains(t, got.out, "migrating from "+b.servers[owner].Addr+" to "+b.servers[other].Addr)
@@ -88,24 +88,24 @@ func TestFix(t *testing.T) {
 		require.Equal(t, "1", b.do(owner, "GET", tagged+"old"))
 		got = b.fix()
 		require.Zero(t, got.status, got)
-		for key, value := range map[string]string{"old": "1", "twin": "2", "new": "3"} {
+		for key, value := range map[string]string{"old": "1", "duplicate": "2", "new": "3"} {
 			require.Equal(t, value, b.do(other, "GET", tagged+key))
 		}
-		require.Equal(t, "-1", b.do(other, "TTL", tagged+"twin"))
+		require.Equal(t, "-1", b.do(other, "TTL", tagged+"duplicate"))
 		b.sound()
 
 		// Keys on a node that once imported the slot, one of them with another value.
 		b.do(third, "CLUSTER", "SETSLOT", word, "IMPORTING", b.ids[other])
 		b.asking(third, "SET", tagged+"stray", "4")
-		b.asking(third, "SET", tagged+"twin", "5")
+		b.asking(third, "SET", tagged+"duplicate", "5")
 		got = b.fix()
 		require.Equal(t, exitProblems, got.status, got)
-		require.Contains(t, got.err, `1 key with different values on the two nodes: "`+tagged+`twin"`)
-		require.Equal(t, "2", b.do(other, "GET", tagged+"twin"))
-		require.Equal(t, "5", b.asking(third, "GET", tagged+"twin"))
+		require.Contains(t, got.err, `1 key with different values on the two nodes: "`+tagged+`duplicate"`)
+		require.Equal(t, "2", b.do(other, "GET", tagged+"duplicate"))
+		require.Equal(t, "5", b.asking(third, "GET", tagged+"duplicate"))
 		got = b.fix("--replace")
 		require.Zero(t, got.status, got)
-		require.Equal(t, "5", b.do(other, "GET", tagged+"twin"))
+		require.Equal(t, "5", b.do(other, "GET", tagged+"duplicate"))
 		require.Equal(t, "4", b.do(other, "GET", tagged+"stray"))
 		b.sound()
 

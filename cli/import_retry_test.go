@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/reshard"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
@@ -113,15 +114,15 @@ func TestAtomicMigrationIsRetried(t *testing.T) {
 	var tries atomic.Int64
 	got := runFaulty(t, func(_ *faultyConn, batch [][]string) [][]string {
 		switch args := batch[0]; {
-		case slices.Contains(args, "MIGRATESLOTS") && tries.Add(1) < triesAtOnce:
+		case slices.Contains(args, "MIGRATESLOTS") && tries.Add(1) < reshard.AtomicAttempts:
 			return [][]string{{"PING"}}
-		case slices.Contains(args, "GETSLOTMIGRATIONS") && tries.Load() > 0 && tries.Load() < triesAtOnce:
+		case slices.Contains(args, "GETSLOTMIGRATIONS") && tries.Load() > 0 && tries.Load() < reshard.AtomicAttempts:
 			return [][]string{{"EVAL_RO", lost, "0"}}
 		}
 		return batch
 	}, Streams{}, "reshard", d.addr(), "--from", d.servers[0].Addr, "--to", d.servers[1].Addr, "--slots", "10", "--yes")
 	require.Contains(t, got.out, "Migrated 10 slots", got)
-	require.GreaterOrEqual(t, tries.Load(), int64(triesAtOnce))
+	require.GreaterOrEqual(t, tries.Load(), int64(reshard.AtomicAttempts))
 }
 
 // The source may not have heard yet that the target has turned synchronous replication on.
@@ -130,7 +131,7 @@ func TestMigrationWaitsForSynchronousTarget(t *testing.T) {
 	t.Parallel()
 	d := startSyncSide(t, 3, 0)
 	const refusal = `return redis.error_reply("ERR The source replicates synchronously, but the target does not yet.")`
-	reshard := func() string {
+	migrate := func() string {
 		var tries atomic.Int64
 		got := runFaulty(t, func(_ *faultyConn, batch [][]string) [][]string {
 			if slices.Contains(batch[0], "MIGRATESLOTS") && tries.Add(1) == 1 {
@@ -140,7 +141,7 @@ func TestMigrationWaitsForSynchronousTarget(t *testing.T) {
 		}, Streams{}, "reshard", d.addr(), "--from", d.servers[0].Addr, "--to", d.servers[1].Addr, "--slots", "10", "--yes")
 		return got.out + got.err
 	}
-	require.Contains(t, reshard(), "the target does not yet")
+	require.Contains(t, migrate(), "the target does not yet")
 	d.do(d.servers[1], "CONFIG", "SET", "cluster-durability", "sync")
-	require.Contains(t, reshard(), "Migrated 10 slots")
+	require.Contains(t, migrate(), "Migrated 10 slots")
 }

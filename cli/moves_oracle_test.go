@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/reshard"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testserver"
@@ -189,7 +190,7 @@ func TestMovesWithPassword(t *testing.T) {
 		require.NoError(t, client.Set(context.Background(), "key:1440", "value", 0).Err()) // in slot 10926, the fifth of the third node
 		got = runWith(t, "", env, "reshard", servers[0].Addr, "--from", servers[2].Addr, "--to", servers[0].Addr, "--slots", "10", "--yes", "--json")
 		require.Zero(t, got.status, got)
-		var result moveResult
+		var result reshard.Result
 		decode(t, got.out, &result)
 		require.Equal(t, []int{10, 1}, []int{result.Slots, result.Keys})
 		value, err := client.Get(context.Background(), "key:1440").Result()

@@ -10,11 +10,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
@@ -146,27 +144,6 @@ func TestImportKeepsTheProfilesPasswordFromTheSource(t *testing.T) {
 	mu.Lock()
 	defer mu.Unlock()
 	require.NotContains(t, requests.String(), oldValue)
-}
-
-func TestRelayLosesNoConcurrentWrite(t *testing.T) {
-	t.Parallel()
-	source, target := startWithDebug(t, ourBinary(t), ""), startWithDebug(t, ourBinary(t), "")
-	doAll(t, source, "MSET changed old deleted old kept old")
-	interfere := sync.OnceFunc(func() {
-		source.Do("SET", "changed", "new")
-		source.Do("DEL", "deleted")
-	})
-	dial := func(addr string) *client.Conn {
-		c, err := client.Dial(t.Context(), addr, client.Credentials{})
-		require.NoError(t, err)
-		t.Cleanup(c.Close)
-		return c
-	}
-	r := relay{source: dial(source.Addr), target: dial(forwardPort(t, target.Addr, func(string) { interfere() })), timeout: time.Minute}
-	require.NoError(t, r.send([]string{"changed", "deleted", "kept", "missing"}))
-	require.Equal(t, "0", doAll(t, source, "DBSIZE").Str)
-	require.Equal(t, "2", doAll(t, target, "DBSIZE").Str)
-	require.Equal(t, "new", doAll(t, target, "GET changed").Str)
 }
 
 func TestImportMovesAllButAChangingKey(t *testing.T) {

@@ -30,7 +30,7 @@ func newProgress(out *printer, total int) *progress {
 	return &progress{out: out, total: total, began: now, shown: now}
 }
 
-// startProgress is a backup.Progress.
+// startProgress is the Progress callback of the engines that transfer keys.
 func (s *session) startProgress(total int) (add func(keys int, doing string), end func()) {
 	p := newProgress(s.out, total)
 	return p.add, p.end

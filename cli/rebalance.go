@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/reshard"
 	"clusternode/internal/admin/topology"
 	"clusternode/migration"
 )
@@ -55,13 +56,13 @@ func runRebalance(s *session) (any, error) {
 		if !s.o.useEmpty && slices.ContainsFunc(nodes, func(n *topology.Node) bool { return n.Slots.Empty() }) {
 			s.out.sayf("Primaries without slots were ignored. Add --use-empty-primaries to include them.")
 		}
-		return moveResult{Moves: []moveReport{}}, nil
+		return reshard.Result{Moves: []reshard.Move{}}, nil
 	}
-	result, keys, err := s.announce(nodes, moves)
+	planned, err := s.planMoves(nodes, moves)
 	if err != nil || s.o.dryRun {
-		return result, err
+		return reshard.Result{Moves: planned}, err
 	}
-	return &result, s.carryOut(v, nodes, moves, &result, keys)
+	return s.migrateSlots(v, planned)
 }
 
 // weights are those of the nodes, in their order.

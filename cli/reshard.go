@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/reshard"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/command/errtext"
 	"clusternode/migration"
@@ -63,14 +64,48 @@ func runReshard(s *session) (any, error) {
 		return nil, fmt.Errorf("cannot migrate %s, because the source nodes own only %d: lower --slots or add nodes to --from", errtext.Count(n, "slot"), have)
 	}
 	moves := migration.Reshard(topology.SlotsOf(nodes), from, to, n)
-	result, keys, err := s.announce(nodes, moves)
+	planned, err := s.planMoves(nodes, moves)
 	if err != nil {
 		return nil, err
 	}
 	if err := s.confirmFor(v, "Migrate these slots?"); err != nil {
 		return nil, err
 	}
-	return &result, s.carryOut(v, nodes, moves, &result, keys)
+	return s.migrateSlots(v, planned)
+}
+
+// reshardOptions returns the options of the subcommands that migrate slots.
+func (s *session) reshardOptions() reshard.Options {
+	return reshard.Options{
+		KeyByKey: s.o.keyByKey, Replace: s.o.replace, Pipeline: s.o.pipeline, Timeout: s.o.timeout,
+		Progress: s.startProgress, Note: s.out.sayf,
+	}
+}
+
+// planMoves checks the moves, and prints them with their numbers of keys.
+func (s *session) planMoves(nodes []*topology.Node, moves []migration.Move) ([]reshard.Move, error) {
+	planned, err := reshard.Plan(nodes, moves, s.reshardOptions())
+	if err != nil {
+		return planned, err
+	}
+	var rows [][]string
+	for _, m := range planned {
+		rows = append(rows, []string{
+			m.Source.Names.Brief(m.Source.ID, m.From), m.Target.Names.Brief(m.Target.ID, m.To),
+			strconv.Itoa(m.Count), strconv.Itoa(m.Keys), topology.Abridged(m.Slots),
+		})
+	}
+	s.out.table("FROM TO SLOTS KEYS RANGES", rows)
+	return planned, nil
+}
+
+// migrateSlots runs the planned moves, and prints their progress and their result.
+func (s *session) migrateSlots(v *topology.View, planned []reshard.Move) (reshard.Result, error) {
+	result, err := reshard.Run(&s.Access, v, planned, s.reshardOptions())
+	if err == nil {
+		s.out.okf("Migrated %s with %s.", errtext.Count(result.Slots, "slot"), errtext.Count(result.Keys, "key"))
+	}
+	return result, err
 }
 
 // answer asks for what no option has said.

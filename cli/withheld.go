@@ -4,47 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
-	"clusternode/internal/admin/client"
+	"clusternode/internal/admin/keyimport"
 	"clusternode/internal/admin/topology"
 )
 
 // A managed service withholds commands that import and backup need. This file has the advice for that.
 
-// errDumpRefused is in the chain of the error for a source that does not allow DUMP.
-var errDumpRefused = errors.New("the source refuses DUMP")
-
-// refusesMigrate reports whether the source itself has refused MIGRATE. Each service has its own wording.
-func refusesMigrate(err error) bool {
-	reply, ok := strings.CutPrefix(err.Error(), "MIGRATE: ")
-	return ok && !strings.HasPrefix(reply, client.TargetReplied) && (strings.HasPrefix(reply, "ERR ") || strings.HasPrefix(reply, "NOPERM"))
-}
-
-// checkDump fails if the keys must pass through this tool and the source refuses DUMP. It changes nothing.
-func checkDump(source *client.Conn, relayed bool) error {
-	_, err := source.Do("DUMP", "clusternode:probe")
-	reply := client.ErrorReply(err)
-	if reply == "" {
-		return err
-	}
-	onlyThisKey := strings.Contains(reply, "permissions to access")
-	if !client.IsForbidden(reply) || onlyThisKey {
-		return nil
-	}
-	if !relayed {
-		_, err := source.Do("MIGRATE", "", "0", "", "0", "1", "KEYS") // Without keys, it connects to nothing.
-		if !client.IsForbidden(client.ErrorReply(err)) {
-			return nil
-		}
-	}
-	reply, _, _ = strings.Cut(reply, "; ") // The advice after that names the options of the target.
-	return fmt.Errorf("%w: %.200s", errDumpRefused, reply)
-}
-
 // adviseWithoutDump extends an error of import that was caused by a refused DUMP.
 func adviseWithoutDump(s *session, err error) error {
-	if !errors.Is(err, errDumpRefused) {
+	if !errors.Is(err, keyimport.ErrDumpRefused) {
 		return err
 	}
 	return fmt.Errorf("%w\nSync can read keys without DUMP%s", err, syncInsteadOfImport(s))

@@ -20,7 +20,7 @@ func (m *Machine) AddSlots(now time.Duration, ranges []slots.Range) error {
 	if err := checkNoWitness(m.self); err != nil {
 		return err
 	}
-	dead := m.deadRival()
+	dead := m.hasFailedCompetitor()
 	if dead {
 		if err := m.canBump(); err != nil {
 			return err
@@ -41,9 +41,10 @@ func (m *Machine) AddSlots(now time.Duration, ranges []slots.Range) error {
 	return nil
 }
 
-// deadRival reports whether a node has failed whose claims are worth at least as much as those of this one. The slots that an admin
-// adds may have been its own: it must not take them back when it returns, without what was written meanwhile. In Redis it does.
-func (m *Machine) deadRival() bool {
+// hasFailedCompetitor reports whether a failed node's claims rank at least as high as this node's. The slots that an
+// operator adds may have been that node's. It must not take them back when it returns, as it does in Redis, because it
+// lacks the writes since then.
+func (m *Machine) hasFailedCompetitor() bool {
 	return slices.ContainsFunc(m.order, func(n *node) bool { return n.fail && (n.epoch() > m.self.epoch() || m.tiedWith(n)) })
 }
 

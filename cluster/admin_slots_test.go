@@ -78,8 +78,8 @@ func TestSourceFailsOver(t *testing.T) {
 	s.call(from, func(m *Machine) { s.must(m.SetSlotMigrating(s.now, 5, to.m.ID())) })
 	s.crash(from.i)
 	s.until(10*time.Second, "all ok", func() bool { return s.primaryOf(5) != nil && s.allOK() })
-	heir := s.primaryOf(5)
-	require.Equal(t, heir.m.ID(), to.m.importing[5].id)
+	successor := s.primaryOf(5)
+	require.Equal(t, successor.m.ID(), to.m.importing[5].id)
 	s.call(to, func(m *Machine) { s.must(m.SetSlotNode(s.now, 5, m.ID(), 1)) })
 	s.until(10*time.Second, "the end", func() bool { return s.primaryOf(5) == to && s.converged() })
 }

@@ -84,7 +84,7 @@ type rebinding struct {
 	primary *node     // of this node's shard
 	winner  *node     // the last node that took slots from it
 	taken   slots.Set // all slots that it has lost
-	kept    slots.Set // those of taken that still have keys to migrate, see leftovers.go
+	kept    slots.Set // those of taken that still have keys to migrate, see openslots_databases.go
 
 	lostProvisional bool // another claim has beaten a provisional one of this node
 	outbid          bool // this node needs a new configEpoch to beat an outdated claim
@@ -192,7 +192,7 @@ func (m *Machine) oldNews(n *node, s slots.Slot) bool {
 func (a arrival) isOf(n *node) bool { return n == a.from || tookPlace(n, a.from) }
 
 // tookPlace reports whether a primary was elected in the place of another one.
-func tookPlace(n, of *node) bool { return n.heirOf == of.id || of.rec.Primary == n.id }
+func tookPlace(n, of *node) bool { return n.successorOf == of.id || of.rec.Primary == n.id }
 
 // unbindReplicas unbinds the slots of nodes that have become replicas. It runs once per second, so a new owner usually
 // claims them first.

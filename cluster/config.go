@@ -62,7 +62,7 @@ type Config struct {
 	Databases int
 	// Pinning is cluster-pinned-from: see pinning.go.
 	Pinning slots.Pinning
-	// Keyspace is needed only with several databases: see leftovers.go.
+	// Keyspace is needed only with several databases: see openslots_databases.go.
 	Keyspace Keyspace
 
 	// Listen limits the addresses that the node may learn as its own; nil: no limit.

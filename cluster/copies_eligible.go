@@ -17,7 +17,7 @@ const onlyFilesLoaded = "This replica has not been connected to its master since
 type primaryWait struct {
 	invitedUntil time.Duration // the primary has restarted with less data, and asked this replica to take over
 	takenSince   time.Duration // since when a non-member answers at the primary's address; 0: none does
-	vacancy      *vacancy      // nil unless the primary is unreachable
+	failedShard  *failedShard  // nil unless the primary is unreachable
 }
 
 // awaitsPrimary reports whether the rule keeps this replica from replacing p.
@@ -42,8 +42,9 @@ func (n *node) stands() bool {
 	return n.reachable() && !n.rec.NoFailover && !n.copy.ineligible && n.diskFailedAt == 0
 }
 
-// hasNewerRival reports whether a reachable node with newer data can serve p's slots: another replica, or p after a restart.
-func (c shardCopies) hasNewerRival(p *node) bool {
+// hasNewerCandidate reports whether a reachable node with newer data can serve p's slots: another replica, or p
+// after a restart.
+func (c shardCopies) hasNewerCandidate(p *node) bool {
 	if c.answers(p) && p.copy.fromFiles && !p.rolledBack() && recency.Compare(c.of(p), c.local()) == recency.Newer {
 		return true
 	}

@@ -132,7 +132,7 @@ func (m *Machine) restartedShard(own recency.Copy) successor.Shard {
 			continue
 		}
 		facts := m.replicaAtRestart(n, own, member)
-		if n.id == b.rival { // it stays the one that is named
+		if n.id == b.undecided { // it stays the one that is named
 			shard.Copies = slices.Insert(shard.Copies, 1, facts)
 		} else {
 			shard.Copies = append(shard.Copies, facts)
@@ -171,8 +171,8 @@ func (m *Machine) replicaAtRestart(n *node, own recency.Copy, member bool) succe
 			facts.Data = c.copyAt(end.Offset, originMessage{history: end.History}, copyFlags{fromFiles: true})
 			facts.Data.Latest, facts.Bounded = false, true
 		}
-		// A rival that restarts or is cut off remains one until it reports other data, or leaves the shard.
-		if n.id == b.rival && follows && !c.replacedByEmptyNode(n) && !m.cfg.Autopilot.AcceptDataLoss {
+		// A replica stays undecided when it restarts or is cut off, until it reports other data or leaves the shard.
+		if n.id == b.undecided && follows && !c.replacedByEmptyNode(n) && !m.cfg.Autopilot.AcceptDataLoss {
 			facts.Lead = recency.Undecided
 		}
 		return facts
@@ -184,7 +184,7 @@ func (m *Machine) replicaAtRestart(n *node, own recency.Copy, member bool) succe
 	// What a rolled-back primary wrote before it learned of the rollback does not count.
 	hasOldCopy := facts.Data.Offset >= min(m.data.Offset, m.files.directory.loadedEnd-1)
 	keptState := n.rec.directory.rollback == rollbackNone
-	switch current := m.nodes[b.heir]; {
+	switch current := m.nodes[b.successor]; {
 	case m.data.Loading:
 		facts.Lead = recency.Compare(facts.Data, own)
 	case m.self.rolledBack() && !(hasOldCopy && keptState), facts.Data.Empty:

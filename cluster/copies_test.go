@@ -176,7 +176,7 @@ func TestEditedPrimaryWaitsForAStoppedReplica(t *testing.T) {
 }
 
 // A replica that restarts, or loses its link, has not answered the question whose data is newer.
-func TestUndecidedPrimaryOutlastsItsRival(t *testing.T) {
+func TestPrimaryKeepsWaitingForUndecidedReplica(t *testing.T) {
 	h := newManualFailoverShard(t)
 	h.restartReplica()
 	h.has(h.replica, 8, 100)
@@ -262,7 +262,7 @@ func TestOldFilesOutlastAForgottenPrimary(t *testing.T) {
 	h.expectServes(newer)
 }
 
-func TestOlderFilesLeaveAVacancyToNewerData(t *testing.T) {
+func TestOlderFilesLeaveAFailedShardToNewerData(t *testing.T) {
 	h, primary, older, newer := restartedReplicas(t)
 	newer.cfg.ReplicaNoFailover = true
 	h.call(newer, func(m *Machine) { m.Configure(h.now, newer.cfg) })

@@ -70,7 +70,7 @@ func (m *Machine) tickDiskHang() {
 	hasSuccessor := func() bool {
 		n, current := m.nextPrimary()
 		// During restart recovery, only the replica that it has chosen is known to have enough.
-		if !current || m.recovery.on && n.id != m.recovery.heir || !n.stands() || n.impairment() != successor.Fit {
+		if !current || m.recovery.on && n.id != m.recovery.successor || !n.stands() || n.impairment() != successor.Fit {
 			return false
 		}
 		return set.on() || n.pulse.offset.Load() >= h.lastWrite

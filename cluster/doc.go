@@ -27,6 +27,7 @@
 //	detect.go                 PFAIL and FAIL
 //	starvation.go             a node whose timers run late is slower to suspect others, and sends less
 //	quorum.go, lease.go       what a majority is; when a primary may serve
+//	min_timeouts.go           limits that do not shrink with a short cluster-node-timeout
 //	state.go                  cluster_state
 //	elect.go, vote.go         the candidate's and the voter's side of an election
 //	elect_slow.go             longer attempts after late votes
@@ -35,6 +36,7 @@
 //	role.go, loss.go          becoming a replica; deleting the keys of lost slots
 //	loss_evidence.go          which of those keys exist elsewhere
 //	openslots*.go             importing and migrating slots, which replicas inherit
+//	openslots_databases.go    a migrating slot that is lost while it has keys outside database 0
 //	replica_migration.go      moving a spare replica to a primary that has lost its own
 //	restart*.go, files*.go    whether a restarted primary may serve; which of its data counts
 //	restart_loss.go           CLUSTER ACCEPTLOSS, which ends its wait for another node
@@ -46,6 +48,7 @@
 //	resync.go                 a replica's check of its primary before a full resynchronization
 //	lineage.go                which writes of earlier replication IDs a primary has, for the verdict on retained data
 //	conf*.go, saving*.go      nodes.conf, and when it is saved
+//	saving_async.go           what may continue while a slow disk delays a save
 //	admin_*.go, view*.go      CLUSTER commands that change state, and those that read it
 //	events*.go                CLUSTER EVENTS
 //

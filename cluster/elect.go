@@ -58,7 +58,7 @@ const (
 
 // tickElection starts or advances an election. It runs at each tick, and when this node's primary fails.
 func (m *Machine) tickElection() {
-	m.tickVacancy()
+	m.tickFailedShard()
 	if m.self.owner() {
 		m.tickOwnPlace()
 		return
@@ -98,7 +98,7 @@ func (m *Machine) tickElection() {
 func (m *Machine) goOn(p *node) {
 	e := &m.election
 	switch {
-	case e.epoch == 0 && m.now >= e.start && !m.awaitsRival(p) && !m.defers(p):
+	case e.epoch == 0 && m.now >= e.start && !m.awaitsOtherCandidate(p) && !m.defers(p):
 		m.stand(p)
 	case e.epoch != 0 && !m.counting():
 		m.logf(LogNotice, "Failover attempt expired.")
@@ -118,7 +118,7 @@ func (m *Machine) defers(p *node) bool {
 	if p == m.self || p.rec.sync.on() || m.failover.manual.stage == manualForced || !p.fail {
 		return false
 	}
-	return m.now-m.election.start < 2*m.cfg.NodeTimeout+2*slowest && m.copies().hasNewerRival(p)
+	return m.now-m.election.start < 2*m.cfg.NodeTimeout+2*slowest && m.copies().hasNewerCandidate(p)
 }
 
 // candidate reports whether this node has requested votes, or will as soon as it can.

@@ -59,7 +59,7 @@ func (m *Machine) observePromotion(n, p *node) {
 	case p.fail:
 		rank, cause = timeline.Involved, m.primaryFailed(p)
 	case p != m.self || m.failover.yielding.to[n.id] == nil:
-	case m.recovery.heir == n.id:
+	case m.recovery.successor == n.id:
 		rank, cause = timeline.Involved, causeRestart
 	case m.failover.successor == n.id:
 		rank, cause = timeline.Involved, "The primary had requested a failover in order to shut down."

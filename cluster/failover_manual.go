@@ -322,7 +322,7 @@ func (m *Machine) stepManualFailover(from *node, h manualFailoverMessage) {
 // Paused is called when this primary holds its writes back, as Ready.Pause asked for: end is that of its stream.
 func (m *Machine) Paused(now time.Duration, p *Pause, end Position) {
 	m.at(now)
-	if p.Replica == m.recovery.heir { // it has newer data, and gets none from here
+	if p.Replica == m.recovery.successor { // it has newer data, and gets none from here
 		end = Position{}
 	}
 	if n := m.nodes[p.Replica]; n != nil && m.failover.yielding.to[p.Replica] == p { // else it has given up meanwhile

@@ -48,7 +48,7 @@ type provenance struct {
 	redundant redundancy
 	lineage   lineageTracker
 	lock      directoryLock
-	heir      heirProof // not saved
+	successor successorProof // not saved
 }
 
 // formerHistory is a history of a shard that the node has left.

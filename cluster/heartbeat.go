@@ -234,7 +234,7 @@ func (m *Machine) clear(n *node, its knowledge) bool {
 	if n.owner() && m.refused(n) {
 		return false
 	}
-	if p := m.nodes[n.heirOf]; p != nil && p.primary() && !n.rec.Forced && m.now < m.leaseGiven(n.heirTold) {
+	if p := m.nodes[n.successorOf]; p != nil && p.primary() && !n.rec.Forced && m.now < m.leaseGiven(n.predecessorTold) {
 		return false
 	}
 	if n.primary() { // an answer that knows it as a replica gives no lease

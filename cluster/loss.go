@@ -85,8 +85,9 @@ func (m *Machine) forgetMoves() {
 // provisionalClaimEnded completes a migration whose source this node has replaced. It deletes the keys if the target
 // has kept the slots, and otherwise takes the slots back.
 func (m *Machine) provisionalClaimEnded(n *node, old *Record) {
-	heir := old.TrialOf != "" && old.TrialOf == m.failover.deposed && old.TrialOver <= m.failover.deposedBy && m.self.primary()
-	if !heir || n.rec.TrialOf == old.TrialOf {
+	replacedSource := old.TrialOf != "" && old.TrialOf == m.failover.deposed &&
+		old.TrialOver <= m.failover.deposedBy && m.self.primary()
+	if !replacedSource || n.rec.TrialOf == old.TrialOf {
 		return
 	}
 	var theirs, back slots.Set

@@ -154,8 +154,8 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 func (m *Machine) isDuplicate(n *node, rec *Record) bool {
 	boot := n.rec.Version.Boot
 	// Until the member is verified, the record of an earlier incarnation may reveal its rollback.
-	rival := boot.Less(rec.Version.Boot) || boot != rec.Version.Boot && n.rec.verified()
-	return rival && n.link && m.ends[n.id].boot == boot && !m.silent(n)
+	otherProcess := boot.Less(rec.Version.Boot) || boot != rec.Version.Boot && n.rec.verified()
+	return otherProcess && n.link && m.ends[n.id].boot == boot && !m.silent(n)
 }
 
 // recordChanged draws the consequences of another node's new record.
@@ -195,7 +195,7 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 	m.observeRecord(n, old)
 	m.roleKnown(n)
 	if p := m.nodes[old.Primary]; p != nil && p != m.self && n.primary() && !n.detachedFrom(p, old) {
-		n.heirOf, n.heirTold = p.id, p.toldClear
+		n.successorOf, n.predecessorTold = p.id, p.toldClear
 	}
 	m.placesTaken(n, old)
 	m.replicaMoved(n, old.Primary)

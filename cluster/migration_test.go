@@ -110,12 +110,12 @@ func TestReplacedTargetGivesUpItsProvisionalClaim(t *testing.T) {
 	m.migration.makeProvisionalClaim(giver.epoch(), 200)
 	m.Ready()
 
-	heir := withPeer(m, "3", func(r *Record) {
+	successor := withPeer(m, "3", func(r *Record) {
 		r.Shard, r.fence = m.self.rec.Shard, epochFence{replaced: m.ID(), replacedAt: r.ConfigEpoch}
 		r.Claims.AddRange(slots.Range{First: 0, Last: 10})
 	})
 	m.Ready()
-	require.Equal(t, heir.id, m.self.rec.Primary)
+	require.Equal(t, successor.id, m.self.rec.Primary)
 	require.Equal(t, giver, m.bound[100])
 }
 

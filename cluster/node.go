@@ -38,18 +38,18 @@ type node struct {
 	slow      bool // its last answer took longer than the interval between heartbeats, see starvation.go
 	knownLate bool // another node has reported it as late since its last answer, see heartbeat_relax.go
 
-	history   uint32        // of its data, see Data
-	loading   bool          // the same
-	copy      copyFlags     // the same
-	origin    originMessage // the last one that it has sent
-	toldClear time.Duration // when this node answered it "clear" last; 0: never
-	leads     time.Duration // since when this node knows it as a primary; 0: it is none
-	heirOf    string        // whose place it took as a replica of that one; "": nobody's
-	heirTold  time.Duration // toldClear of that one then
-	contested []string      // voters that may have lost their places, as it said last
-	knows     uint64        // the last of this node's records that it has answered with "clear"
-	reached   uint64        // its currentEpoch then
-	refused   string        // why it did not get a vote last
+	history         uint32        // of its data, see Data
+	loading         bool          // the same
+	copy            copyFlags     // the same
+	origin          originMessage // the last one that it has sent
+	toldClear       time.Duration // when this node answered it "clear" last; 0: never
+	leads           time.Duration // since when this node knows it as a primary; 0: it is none
+	successorOf     string        // whose place it took as a replica of that one; "": nobody's
+	predecessorTold time.Duration // toldClear of that one then
+	contested       []string      // voters that may have lost their places, as it said last
+	knows           uint64        // the last of this node's records that it has answered with "clear"
+	reached         uint64        // its currentEpoch then
+	refused         string        // why it did not get a vote last
 
 	saved    uint64        // as knows, if it had synced the record's in-sync set to its disk
 	dataBoot Boot          // the incarnation that history, loading and its offset describe

@@ -19,19 +19,19 @@ import (
 
 // restartRecovery is the time between a primary's start and its service. The zero value is none.
 type restartRecovery struct {
-	on    bool
-	until time.Duration // when the wait for replicas that say nothing ends; 0: it has not begun
-	heir  string        // the replica that was asked to take over; "": none was
-	asked time.Duration // when it was last
+	on        bool
+	until     time.Duration // when the wait for replicas that say nothing ends; 0: it has not begun
+	successor string        // the replica that was asked to take over; "": none was
+	asked     time.Duration // when it was last
 
-	attempts failoverAttempts
-	waitsFor string        // completes "waiting for"
-	warnAt   time.Duration // when that is logged
-	rival    string        // the replica whose data cannot be compared with this node's
-	blocked  bool          // it waits for a replica that has reported its data, but cannot take over
-	givenUp  []string      // see AcceptLoss
-	stalled  []string      // see SetStalled
-	early    earlyWait
+	attempts  failoverAttempts
+	waitsFor  string        // completes "waiting for"
+	warnAt    time.Duration // when that is logged
+	undecided string        // the replica whose data cannot be compared with this node's
+	blocked   bool          // it waits for a replica that has reported its data, but cannot take over
+	givenUp   []string      // see AcceptLoss
+	stalled   []string      // see SetStalled
+	early     earlyWait
 }
 
 // recoveryWait bounds the wait for replicas that say nothing.
@@ -47,11 +47,11 @@ func (m *Machine) tickRestartRecovery() {
 	case !b.on:
 		return
 	case !m.self.owner():
-		m.files.heir.noteWinner(m.self.rec.Primary)
+		m.files.successor.noteWinner(m.self.rec.Primary)
 		m.recovery, m.dirty.view = restartRecovery{}, true
 		return
 	}
-	b.attempts.tick(m.now, b.heir, m.quorate(m.connected, nil), m.cfg.patience())
+	b.attempts.tick(m.now, b.successor, m.quorate(m.connected, nil), m.cfg.patience())
 	if m.data.Loading {
 		m.tickEarlyFailover()
 		return
@@ -82,25 +82,25 @@ func (m *Machine) followChoice(choice successor.Decision, best *node) {
 	waitsFor := wait.Describe(m.describe)
 	warnAfter := m.cfg.recoveryWait() // most waits are short, as when a cluster starts
 	b.blocked = wait.Reason == successor.Unfit || wait.Reason == successor.Unelectable
-	asked := m.nodes[b.heir]
-	passedOver := m.reportsData(asked) && (asked.impairment() != successor.Fit || b.attempts.failed(b.heir))
+	asked := m.nodes[b.successor]
+	passedOver := m.reportsData(asked) && (asked.impairment() != successor.Fit || b.attempts.failed(b.successor))
 	switch {
 	case wait.Reason == successor.Undecided:
-		b.rival, warnAfter = wait.Node, 0
+		b.undecided, warnAfter = wait.Node, 0
 	case wait.Reason == successor.SilentReplica:
 	case choice.Successor() == "":
 		b.until = 0
 		if wait.Reason == successor.Rollback {
-			b.heir = ""
+			b.successor = ""
 		}
 	case best != nil:
-		b.rival = ""
-		m.askHeir(best, wait)
+		b.undecided = ""
+		m.askSuccessor(best, wait)
 		waitsFor = cmp.Or(waitsFor, "replica "+m.describe(best.id)+" to take over")
-	case b.heir != "" && m.now-b.asked < manualFailoverTimeout && !passedOver:
-		waitsFor = "replica " + m.describe(b.heir) + " to take over"
+	case b.successor != "" && m.now-b.asked < manualFailoverTimeout && !passedOver:
+		waitsFor = "replica " + m.describe(b.successor) + " to take over"
 	default:
-		if b.heir != "" {
+		if b.successor != "" {
 			m.logf(LogWarning, "No replica was promoted: resuming as primary with the local dataset")
 		}
 		m.recovery = restartRecovery{}
@@ -124,9 +124,9 @@ func (m *Machine) awaitInRecovery(waitsFor string, warnAfter time.Duration) {
 	}
 }
 
-// askHeir asks a replica to take over, again and again: an attempt may fail, and one that is under way is not
+// askSuccessor asks a replica to take over, again and again: an attempt may fail, and one that is under way is not
 // disturbed. wait says what is known to keep it from doing so.
-func (m *Machine) askHeir(n *node, wait successor.Wait) {
+func (m *Machine) askSuccessor(n *node, wait successor.Wait) {
 	b, set := &m.recovery, &m.self.rec.sync
 	electable := wait.Defect == successor.Sound && (set.members.hasID(n.id) || !m.doc.remote(n, m.self))
 	if set.on() && !set.members.has(n.incarnation()) && electable {
@@ -144,7 +144,7 @@ func (m *Machine) askHeir(n *node, wait successor.Wait) {
 		request.attempt = takeAnyway
 	}
 	switch offset := n.pulse.offset.Load(); {
-	case b.heir == n.id:
+	case b.successor == n.id:
 		if !m.data.Loading && m.now-b.asked < m.cfg.heartbeatEvery() {
 			return
 		}
@@ -162,7 +162,7 @@ func (m *Machine) askHeir(n *node, wait successor.Wait) {
 	default:
 		m.logf(LogWarning, "Replica %s has newer data (offset %d, local offset %d): requesting a failover to it", n.label(), offset, m.data.Offset)
 	}
-	b.heir, b.asked = n.id, m.now
+	b.successor, b.asked = n.id, m.now
 	m.tellManualFailover(n, request)
 }
 

@@ -65,36 +65,36 @@ const (
 	drainedDiffers                   // likewise, but with Data.Differs
 )
 
-// heirProof says that a replica had all data of this node's files when it was asked to take over. Then a full
+// successorProof says that a replica had all data of this node's files when it was asked to take over. Then a full
 // resynchronization from it need not retain them. The zero value proves nothing.
-type heirProof struct {
+type successorProof struct {
 	id   string
 	boot Boot
 	file Position
 }
 
 // noteWinner is called with the node that has replaced this primary.
-func (h *heirProof) noteWinner(id string) {
+func (h *successorProof) noteWinner(id string) {
 	if id != h.id {
-		*h = heirProof{}
+		*h = successorProof{}
 	}
 }
 
 // covers reports whether p is that replica, and the load has given no more than the files were known to have.
-func (h *heirProof) covers(p *node, d *Data) bool {
+func (h *successorProof) covers(p *node, d *Data) bool {
 	within := d.Synced && d.Next == h.file.History && d.Offset <= h.file.Offset
 	return p.id == h.id && p.rec.Version.Boot == h.boot && within && !d.Edited && !d.Differs
 }
 
-// proveHeir returns the proof about the replica with this ID, if there is one. file describes the data up to end.
+// proveSuccessor returns the proof about the replica with this ID, if there is one. file describes the data up to end.
 // A later replication ID proves nothing, because it may have branched off before end.
-func proveHeir(id string, replicas []replicaCopy, file recency.Copy, end Position) heirProof {
+func proveSuccessor(id string, replicas []replicaCopy, file recency.Copy, end Position) successorProof {
 	for _, r := range replicas {
 		if r.id == id && end != (Position{}) && r.history == end.History && r.copy.drained == drainedIntact && r.replaces(file) {
-			return heirProof{id, r.dataBoot, end}
+			return successorProof{id, r.dataBoot, end}
 		}
 	}
-	return heirProof{}
+	return successorProof{}
 }
 
 // replicaCopy is a replica that answers, and its data.
@@ -138,8 +138,8 @@ func (w *earlyWait) over(now, limit time.Duration) bool {
 
 // tickEarlyFailover is restart recovery while the data is loading.
 func (m *Machine) tickEarlyFailover() {
-	if heir := m.nodes[m.recovery.heir]; heir != nil && heir.copy.fromFiles {
-		m.recovery.heir = "" // it has restarted, and Paused must not vouch for its data any more
+	if asked := m.nodes[m.recovery.successor]; asked != nil && asked.copy.fromFiles {
+		m.recovery.successor = "" // it has restarted, and Paused must not vouch for its data any more
 	}
 	accepted := m.leaseEnds() > m.now // a majority has answered, and would have revealed a rollback or another process
 	if !m.files.lock.inherited || !accepted || m.lacksHistories() || m.dataset.foreign {
@@ -173,8 +173,8 @@ func (m *Machine) tickEarlyFailover() {
 		}
 		// An unfit replica may lose to this node's files, which only the load can show.
 		if r.id == choice.Successor() && r.impairment() == successor.Fit && proven {
-			m.askHeir(r.node, choice.Wait)
+			m.askSuccessor(r.node, choice.Wait)
 		}
 	}
-	m.files.heir = proveHeir(m.recovery.heir, replicas, file, end)
+	m.files.successor = proveSuccessor(m.recovery.successor, replicas, file, end)
 }

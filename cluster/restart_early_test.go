@@ -69,8 +69,8 @@ func (h manualFailoverShard) restartLoading() {
 // askReplica requests the failover from a replica that is still receiving, as only a synchronous shard does by itself.
 func (h manualFailoverShard) askReplica() {
 	h.run(time.Second)
-	require.Empty(h.t, h.primary.m.recovery.heir)
-	h.call(h.primary, func(m *Machine) { m.askHeir(m.nodes[h.replica.id()], successor.Wait{}) })
+	require.Empty(h.t, h.primary.m.recovery.successor)
+	h.call(h.primary, func(m *Machine) { m.askSuccessor(m.nodes[h.replica.id()], successor.Wait{}) })
 }
 
 // The replica has the offset of the files, but has evicted keys or has not seen the end of its link. The primary serves
@@ -127,7 +127,7 @@ func TestNoEarlyFailoverAfterAnotherProcess(t *testing.T) {
 	h.call(h.primary, func(m *Machine) { h.must(m.Merge(h.now, appendRecord([]byte{deltaFormat}, other.Append(nil)))) })
 	h.run(3 * time.Second)
 	require.True(t, h.primary.m.self.owner())
-	require.Empty(t, h.primary.m.recovery.heir)
+	require.Empty(t, h.primary.m.recovery.successor)
 }
 
 // The replica that was asked restarts with an old file. CLUSTER FAILOVER must not promote it.
@@ -149,9 +149,13 @@ func TestEarlyFailoverForgetsARestartedReplica(t *testing.T) {
 func TestALaterHistoryProvesNothing(t *testing.T) {
 	file, end := recency.Copy{Seen: 1, Offset: 100}, Position{History: 7, Offset: 100}
 	for _, history := range []uint32{7, 8} {
-		r := replicaCopy{node: &node{id: "heir", history: history}, data: recency.Copy{Seen: 1, Offset: 150, Running: true}, mayServe: true}
+		r := replicaCopy{
+			node: &node{id: "successor", history: history},
+			data: recency.Copy{Seen: 1, Offset: 150, Running: true}, mayServe: true,
+		}
 		r.copy.drained = drainedIntact
 		require.True(t, r.replaces(file))
-		require.Equal(t, history == end.History, proveHeir("heir", []replicaCopy{r}, file, end) != heirProof{})
+		proof := proveSuccessor("successor", []replicaCopy{r}, file, end)
+		require.Equal(t, history == end.History, proof != successorProof{})
 	}
 }

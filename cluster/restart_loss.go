@@ -33,7 +33,7 @@ func (m *Machine) AcceptLoss(now time.Duration, ids []string) error {
 			m.noteRemoval(id, "CLUSTER ACCEPTLOSS gave it up.")
 		}
 	}
-	b.givenUp, b.heir = append(b.givenUp, ids...), ""
+	b.givenUp, b.successor = append(b.givenUp, ids...), ""
 	if slices.ContainsFunc(ids, listed) {
 		// They do not become former members, for which the next restart would wait again. No write needs them
 		// meanwhile, because a restarted primary commits nothing until the voters have confirmed a later version.

@@ -134,13 +134,13 @@ func TestReturnWithoutABaseWaitsForThePredecessor(t *testing.T) {
 	testrun.Tier2(t)
 	for _, returns := range []bool{true, false} {
 		h := newManualFailoverShard(t)
-		old, heir := h.primary, h.replica
-		heir.m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, FromPrimary: true, Unsaved: true})
+		old, successor := h.primary, h.replica
+		successor.m.SetData(Data{History: 7, Next: 7, Offset: 100, Synced: true, FromPrimary: true, Unsaved: true})
 		h.crash(old.i)
-		h.expectServes(heir)
-		h.crash(heir.i)
-		heir.kept = Data{History: 9, Next: 9}
-		h.start(heir.i)
+		h.expectServes(successor)
+		h.crash(successor.i)
+		successor.kept = Data{History: 9, Next: 9}
+		h.start(successor.i)
 		h.run(time.Minute)
 		require.Nil(t, h.primaryOf(0), "the shard is served without its data")
 		if returns {
@@ -148,8 +148,8 @@ func TestReturnWithoutABaseWaitsForThePredecessor(t *testing.T) {
 			h.start(old.i)
 			h.expectServes(old)
 		} else {
-			h.call(heir, func(m *Machine) { h.must(m.Forget(h.now, old.id())) })
-			h.expectServes(heir)
+			h.call(successor, func(m *Machine) { h.must(m.Forget(h.now, old.id())) })
+			h.expectServes(successor)
 		}
 	}
 }
@@ -171,25 +171,27 @@ func TestRestartRightAfterAPromotion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := newManualFailoverShard(t)
-			old, heir := h.primary, h.replica
+			old, successor := h.primary, h.replica
 			h.crash(old.i)
-			h.expectServes(heir)
+			h.expectServes(successor)
 			if c.saved {
-				h.call(heir, func(m *Machine) { m.SetData(Data{History: 8, Next: 8, Offset: 110}) })
+				h.call(successor, func(m *Machine) { m.SetData(Data{History: 8, Next: 8, Offset: 110}) })
 			}
-			h.crash(heir.i)
-			heir.kept, heir.kept.Next = c.file, 9
-			h.start(heir.i)
-			h.run(heir.cfg.recoveryWait() / 2)
+			h.crash(successor.i)
+			successor.kept, successor.kept.Next = c.file, 9
+			h.start(successor.i)
+			h.run(successor.cfg.recoveryWait() / 2)
 			old.kept = Data{History: c.replica.History, Next: c.replica.History, Offset: c.replica.Offset, Synced: true}
 			h.start(old.i)
-			winner := heir
+			winner := successor
 			if c.handsOver {
 				winner = old
 			}
 			h.expectServes(winner)
-			h.until(time.Second, "its new role", func() bool { return heir.m.self.primary() == (winner == heir) })
-			require.NotContains(t, string(heir.m.conf()), "node-promoted")
+			h.until(time.Second, "its new role", func() bool {
+				return successor.m.self.primary() == (winner == successor)
+			})
+			require.NotContains(t, string(successor.m.conf()), "node-promoted")
 		})
 	}
 }

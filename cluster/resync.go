@@ -96,7 +96,7 @@ func (m *Machine) JudgePrimary(now, since time.Duration, filled *slots.Set) disc
 	set := &p.rec.sync
 	s.Current = p.primary() && p.answered >= since && p.link && m.ends[p.id].boot == p.rec.Version.Boot && !m.catchingUp()
 	s.RolledBack = p.rolledBack()
-	s.HasAll = !m.copies().running() && m.files.heir.covers(p, &m.data)
+	s.HasAll = !m.copies().running() && m.files.successor.covers(p, &m.data)
 	s.Unconfirmed = set.on() && (set.pending || !set.members.has(p.incarnation()))
 	unclaimed := *filled
 	for _, n := range m.order {

@@ -30,7 +30,7 @@ type savedState struct {
 }
 
 // told is the state that heartbeats may tell. During a slow save it is the one before that save:
-//   - A candidate's epoch would make its rivals take a later one before its own request has left.
+//   - A candidate's epoch would make competing candidates take a later one before its own request has left.
 //   - A longer promise would be forgotten in a crash.
 //   - Voters give no lease for an in-sync set that they do not know, and they learn it after the save.
 func (m *Machine) told() savedState {

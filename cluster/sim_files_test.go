@@ -125,10 +125,10 @@ var topologyChanges = map[string]func(s *sim, p, other *simNode) []*simNode{
 	"resharding": func(s *sim, p, other *simNode) []*simNode {
 		s.moveOneKey(p, other)
 		source, target := s.shardOf(p), s.shardOf(other)
-		if heir := target[len(target)-1]; heir != other && s.rand.IntN(2) == 0 {
-			s.setPersistence(heir, always)
+		if successor := target[len(target)-1]; successor != other && s.rand.IntN(2) == 0 {
+			s.setPersistence(successor, always)
 			s.runUpTo(40 * time.Millisecond)
-			_ = s.failover(heir, FailoverAgreed)
+			_ = s.failover(successor, FailoverAgreed)
 		}
 		s.runUpTo(time.Second)
 		return [][]*simNode{source, target, slices.Concat(source, target)}[s.rand.IntN(3)]

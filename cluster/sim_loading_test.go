@@ -70,7 +70,7 @@ func (s *sim) expectEarlyFailover(old *simNode) {
 // expectLateDecision checks that the primary asks no replica to take over while it loads.
 func (s *sim) expectLateDecision(p *simNode) {
 	for p.server.loading {
-		require.True(s.t, p.m.self.owner() && p.m.recovery.heir == "", "a failover during the load")
+		require.True(s.t, p.m.self.owner() && p.m.recovery.successor == "", "a failover during the load")
 		s.run(10 * time.Millisecond)
 	}
 }
@@ -103,9 +103,9 @@ var earlyFailovers = map[string]func(h asyncShard, p, r, other *simNode){
 		other.server.stuck = true
 		h.killAndRestart(p, 0.5)
 		h.run(time.Second)
-		require.True(h.t, p.m.self.owner() && p.m.recovery.heir == "")
+		require.True(h.t, p.m.self.owner() && p.m.recovery.successor == "")
 		other.server.stuck = false
-		h.runUntil(500*time.Millisecond, "the request", func() bool { return p.m.recovery.heir != "" })
+		h.runUntil(500*time.Millisecond, "the request", func() bool { return p.m.recovery.successor != "" })
 		h.awaitWrites(simLoad)
 	},
 	"the AOF has more than the replicas": func(h asyncShard, p, r, other *simNode) {
@@ -154,11 +154,11 @@ var earlyFailovers = map[string]func(h asyncShard, p, r, other *simNode){
 	"the replica dies when it is asked": func(h asyncShard, p, _, _ *simNode) {
 		h.drain(p)
 		h.killAndRestart(p, 1)
-		h.runUntil(simLoad, "the request", func() bool { return p.m.recovery.heir != "" })
-		heir := h.byID(p.m.recovery.heir)
+		h.runUntil(simLoad, "the request", func() bool { return p.m.recovery.successor != "" })
+		successor := h.byID(p.m.recovery.successor)
 		h.runUpTo(80 * time.Millisecond)
-		h.clients.unchecked = heir.m.self.primary() // it may have writes of its own
-		h.crashWith(heir, 0)
+		h.clients.unchecked = successor.m.self.primary() // it may have writes of its own
+		h.crashWith(successor, 0)
 		h.awaitWrites(30 * time.Second)
 	},
 }
@@ -181,7 +181,7 @@ func (s *sim) expectNoRequest(clone *simNode) {
 	s.until(simLoad, "a majority", func() bool { return clone.m.leaseEnds() > s.now })
 	s.run(500 * time.Millisecond)
 	require.True(s.t, clone.server.loading && clone.m.self.owner())
-	require.Empty(s.t, clone.m.recovery.heir)
+	require.Empty(s.t, clone.m.recovery.successor)
 }
 
 func TestSimulationEarlyFailover(t *testing.T) {

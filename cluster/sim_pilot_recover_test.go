@@ -70,9 +70,9 @@ func TestPilotKeepsLostVoters(t *testing.T) {
 	addNamesakes := func(s *sim, lost []*simNode) {
 		for _, n := range lost {
 			s.addPods("a")
-			twin := s.nodes[len(s.nodes)-1]
-			twin.cfg.AnnounceHumanNodename = n.cfg.AnnounceHumanNodename
-			s.call(twin, func(m *Machine) { m.Configure(s.now, twin.cfg) })
+			duplicate := s.nodes[len(s.nodes)-1]
+			duplicate.cfg.AnnounceHumanNodename = n.cfg.AnnounceHumanNodename
+			s.call(duplicate, func(m *Machine) { m.Configure(s.now, duplicate.cfg) })
 		}
 	}
 	cutOff := func(s *sim, lost, _ []*simNode) {

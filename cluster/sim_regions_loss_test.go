@@ -507,7 +507,7 @@ func TestSimulationRestartIgnoresStalledStandby(t *testing.T) {
 	s.start(0)
 	s.until(400*time.Millisecond, "a request to the replica", func() bool {
 		s.nodes[0].m.SetStalled([]string{s.nodes[4].id()})
-		return s.nodes[0].m.recovery.heir == s.nodes[2].id() || s.nodes[2].m.self.owner()
+		return s.nodes[0].m.recovery.successor == s.nodes[2].id() || s.nodes[2].m.self.owner()
 	})
 }
 

@@ -273,11 +273,13 @@ func TestSimulationStandbyRescue(t *testing.T) {
 		s.mend()
 		if synchronous {
 			s.until(10*time.Second, "a question to the operator", func() bool {
-				return s.anyRunning(func(m *Machine) bool { return m.recovery.heir != "" && m.doc.standby(m.nodes[m.recovery.heir]) })
+				return s.anyRunning(func(m *Machine) bool {
+					return m.recovery.successor != "" && m.doc.standby(m.nodes[m.recovery.successor])
+				})
 			})
 			s.run(3 * time.Second)
 			require.Contains(t, s.nodes[0].view.Durability().WaitsFor, "a decision about standby")
-			s.must(s.failover(s.byID(s.nodes[0].m.recovery.heir), FailoverTakeover))
+			s.must(s.failover(s.byID(s.nodes[0].m.recovery.successor), FailoverTakeover))
 		}
 		s.awaitActive(east)
 		require.Empty(t, s.missingKeys(old))

@@ -73,7 +73,7 @@ func TestSimulationRelaxedFailover(t *testing.T) {
 		s := relaxedSim(t, seed, old)
 		s.run(time.Second + time.Duration(s.rand.Int64N(int64(relaxedTimeout/2))))
 		i := s.rand.IntN(relaxVoters)
-		victim, heir := s.nodes[i], s.nodes[i+relaxVoters]
+		victim, successor := s.nodes[i], s.nodes[i+relaxVoters]
 		id := victim.m.ID()
 		switch seed % 3 {
 		case 0:
@@ -89,7 +89,9 @@ func TestSimulationRelaxedFailover(t *testing.T) {
 		for _, n := range s.nodes[:relaxVoters] {
 			require.True(t, n == victim || n.m.nodes[id].since != 0, "node %d has not asked", n.i)
 		}
-		s.until(relaxedTimeout+time.Second/2, "failover", func() bool { return heir.m.self.owner() && heir.m.leased() })
+		s.until(relaxedTimeout+time.Second/2, "failover", func() bool {
+			return successor.m.self.owner() && successor.m.leased()
+		})
 		s.checkEpochs()
 	})
 }
@@ -144,13 +146,15 @@ func TestOnlyVotersAnnounceFailuresInALargeCluster(t *testing.T) {
 	s := newSim(t, 1, largeNodes)
 	s.create(shards)
 	s.write()
-	id, heir := s.nodes[0].m.ID(), s.nodes[shards]
+	id, successor := s.nodes[0].m.ID(), s.nodes[shards]
 	s.crash(0)
-	s.until(3*heir.cfg.NodeTimeout, "failover", func() bool { return heir.m.self.owner() && heir.m.leased() })
+	s.until(3*successor.cfg.NodeTimeout, "failover", func() bool {
+		return successor.m.self.owner() && successor.m.leased()
+	})
 	for _, n := range s.nodes[shards+1:] {
 		require.True(t, n.m.nodes[id].fail, "node %d", n.i)
 		require.Zero(t, n.m.counters.sent[kindFail].Load(), "node %d", n.i)
 	}
 	s.start(0)
-	s.until(5*heir.cfg.NodeTimeout, "recovery", func() bool { return s.converged() && s.allOK() })
+	s.until(5*successor.cfg.NodeTimeout, "recovery", func() bool { return s.converged() && s.allOK() })
 }

@@ -195,7 +195,7 @@ func TestSlowSavesKeepLeases(t *testing.T) {
 	}
 }
 
-// Rivals do not keep each other from winning, and the winner serves only after it has saved its promotion.
+// Competing candidates do not keep each other from winning. The winner serves only after it has saved its promotion.
 func TestSimulationFailoverOnSlowDisks(t *testing.T) {
 	testrun.Tier2(t)
 	eachSeed(t, func(t *testing.T, seed uint64) {

@@ -198,8 +198,8 @@ func TestSimulationStarvedFailover(t *testing.T) {
 		for j := range s.nodes {
 			s.setCut(0, j, true)
 		}
-		heir := s.nodes[3]
-		s.until(10*time.Second, "failover", func() bool { return heir.m.self.owner() && heir.m.leased() })
+		successor := s.nodes[3]
+		s.until(10*time.Second, "failover", func() bool { return successor.m.self.owner() && successor.m.leased() })
 		s.checkEpochs()
 	})
 }

@@ -39,7 +39,7 @@ type sim struct {
 	pilots      *simPilots  // nil: the autopilot is off
 	sharing     *simSharing // nil: nothing is shared
 	cpu         *sharedCPU  // nil: work takes no time, see sim_starvation_test.go
-	slow        *slowDisks  // nil: every save ends at once, see sim_backlog_test.go
+	slow        *slowDisks  // nil: every save ends at once, see sim_saving_async_test.go
 
 	nodeTimeout    time.Duration // of each start; 0: a second
 	validityFactor int           // Config.ValidityFactor of each start

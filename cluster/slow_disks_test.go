@@ -76,7 +76,7 @@ func TestElectionWaitsForSlowDisks(t *testing.T) {
 	}
 }
 
-func TestSimulationRivalsOnSlowDisks(t *testing.T) {
+func TestSimulationCompetingCandidatesOnSlowDisks(t *testing.T) {
 	testrun.Tier2(t)
 	const timeout = 2 * time.Second
 	eachSeed(t, func(t *testing.T, seed uint64) {

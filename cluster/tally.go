@@ -41,7 +41,7 @@ func (m *Machine) enoughVotes(voted func(*node) bool, displaced []string) bool {
 	need := m.quorum()
 	switch {
 	case !m.self.primary():
-	case m.size <= 1 && m.doc.phase == phaseStopping: // every rival has needed the fixed voters too
+	case m.size <= 1 && m.doc.phase == phaseStopping: // every competing candidate has needed the fixed voters too
 		need = 0
 	default:
 		need = m.size - need + 1
@@ -97,15 +97,15 @@ func (m *Machine) keepsVote(from, p *node, epoch uint64) bool {
 	return e.wants < p.id
 }
 
-// standBack ends this node's attempt for a place when it has voted for a rival.
+// standBack ends this node's attempt for a place when it has voted for a competing candidate.
 func (m *Machine) standBack(p *node) {
 	if m.doc.active() && m.election.wants == p.id && p != m.self {
 		m.election = election{start: m.now + m.cfg.NodeTimeout/electionTimeout, wants: p.id}
 	}
 }
 
-// awaitsRival reports whether a replica that this one has voted for may be saving its promotion.
-func (m *Machine) awaitsRival(p *node) bool {
+// awaitsOtherCandidate reports whether a replica that this one has voted for may be saving its promotion.
+func (m *Machine) awaitsOtherCandidate(p *node) bool {
 	return p != m.self && m.failover.manual.stage == manualNone && m.doc.votes(m.self.id) && slices.ContainsFunc(m.ballots.open, func(o openVote) bool {
 		by := m.nodes[o.by]
 		return o.place == p.id && by != nil && by != p && m.connected(by) && m.now-o.at < m.cfg.patience()

@@ -39,7 +39,7 @@ type View struct {
 	foreign   bool
 	redundant slots.Set
 
-	rival         string // see Condition
+	undecided     string // see Condition.Rival
 	recoveryWait  string // Condition.RecoveryWaitsFor
 	diskHangs     bool
 	awaitsPrimary bool
@@ -128,11 +128,11 @@ func (m *Machine) view() *View {
 	v.foreign, v.redundant = m.dataset.foreign, m.files.redundant.slots
 	v.diskHangs = m.diskHangs()
 	v.cpu = m.timers.starvation.state
-	if m.recovery.rival != "" {
-		v.rival = m.describe(m.recovery.rival)
+	if m.recovery.undecided != "" {
+		v.undecided = m.describe(m.recovery.undecided)
 	}
 	v.recoveryWait = m.recovery.waitsFor
-	v.awaitsPrimary = m.files.wait.vacancy.first()
+	v.awaitsPrimary = m.files.wait.failedShard.first()
 	v.Held = m.migration.heldSlots()
 	in := m.migration.incomingSlots()
 	if !in.Empty() {

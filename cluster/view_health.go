@@ -40,7 +40,7 @@ type Condition struct {
 
 // Condition describes the health of the node.
 func (v *View) Condition() Condition {
-	c := Condition{Voters: v.size, Rival: v.rival, DiskHangs: v.diskHangs, AwaitsPrimary: v.awaitsPrimary}
+	c := Condition{Voters: v.size, Rival: v.undecided, DiskHangs: v.diskHangs, AwaitsPrimary: v.awaitsPrimary}
 	c.Starved = v.cpu == cpuStarvedLong
 	c.RecoveryWaitsFor = v.recoveryWait
 	if !v.ok && v.size > 0 {

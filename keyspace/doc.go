@@ -125,8 +125,10 @@
 //
 // Start with entry.go for the format of an entry, and part.go for the operations on keys.
 //
-//   - Hash tables: bucket.go, segment.go, grow.go (resizing) and directory.go.
-//   - Changing a value in place: cell.go and room.go.
+//   - Hash tables: bucket.go, segment.go, grow.go (resizing) and directory.go. presize.go sizes
+//     them for an expected number of keys.
+//   - Changing a value in place: cell.go and value_grow.go. value_build.go builds a large
+//     value before its key exists.
 //   - Databases: keyspace.go, database_parts.go, database_prune.go, flush.go (flush and swap),
 //     staged.go and hide.go.
 //     database_table.go finds them by number, and tenant.go has the accounting of tenants.
@@ -138,8 +140,8 @@
 //   - Eviction: evict.go for the policies, evict_sample.go and evict_sweep.go for sampling,
 //     evict_best.go for scoring, evict_random.go for the random policies, and access.go for the LRU
 //     and LFU data.
-//   - Housekeeping: housekeeping.go schedules expire.go, evacuate.go and collect.go. rest.go slows
-//     it down on an idle node.
+//   - Housekeeping: housekeeping.go schedules expire.go, evacuate.go and collect.go.
+//     housekeeping_idle.go slows it down on an idle node.
 //   - Expiration: deadline_*.go for the bounds; expire_visit.go, fields.go and streams.go for the
 //     removal; expire_pace.go for its timing; expire_demand.go at a memory limit; expire_sample.go
 //     for INFO. marks.go finds the values that need a newer RDB version.

@@ -59,7 +59,7 @@ type housekeeper struct {
 	started atomic.Bool
 
 	expiry  activeExpiry
-	resting atomic.Bool  // see rest.go
+	resting atomic.Bool  // see housekeeping_idle.go
 	pending atomic.Int64 // bytes of trees
 	work    houseWork
 

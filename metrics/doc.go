@@ -2,7 +2,7 @@
 // once, with its INFO name, kind, unit, read function and Prometheus name, and both outputs are
 // generated from that declaration.
 //
-// The declarations are not in this package. To add a metric, see server/info*.go, or the table of
+// The declarations are not in this package. To add a metric, see internal/observe/info, or the table of
 // the component that it describes, such as internal/access/proxy/metrics.go.
 //
 // # Terms

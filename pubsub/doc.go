@@ -1,6 +1,6 @@
 // Package pubsub records which clients of a node subscribe to which channels, patterns and shard
 // channels. It finds the recipients of a message, grouped by the owner of their connections. It
-// delivers nothing: server/pubsub*.go does that, and package gossip carries messages between nodes.
+// delivers nothing: internal/push/hub does that, and package gossip carries messages between nodes.
 //
 // # Terms
 //

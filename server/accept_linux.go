@@ -110,7 +110,7 @@ func (l *loop) candidate(fd int, from *listener, refusal string) reserve.Candida
 			return reserve.Ordinary
 		},
 		Refuse: func() {
-			l.s.counters.rejected.Add(1)
+			l.s.counters.Rejected.Add(1)
 			var unread [1024]byte // closing with unread input resets the connection, which can discard the reply
 			_, _, _ = unix.Recvfrom(fd, unread[:], unix.MSG_DONTWAIT)
 			_, _ = unix.Write(fd, []byte(refusal))

@@ -5,13 +5,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 func TestAccessControlDoesNotDependOnTheTypeOfNode(t *testing.T) {
 	t.Parallel()
 	n := startNode(t, false)
-	n.s.ks.Gate(func() { n.s.env.Node = struct{ command.Node }{n.s} }) // hides the ACL methods
+	n.s.ks.Gate(func() { n.s.env.Node = struct{ core.Node }{n.s} }) // hides the ACL methods
 	c := n.dial()
 	require.Equal(t, "+OK", c.do("ACL", "SETUSER", "app", "on", ">secret", "~list", "+@all"))
 	require.Equal(t, "+OK", c.do("AUTH", "app", "secret"))

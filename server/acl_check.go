@@ -1,21 +1,21 @@
 package server
 
 import (
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 )
 
 // restricted returns the connection's user, or nil if it may do everything.
 func (s *scope) restricted() *acl.User { return s.account.Load().Restricted() }
 
 // restrictedUser is scope.restricted for a handler.
-func restrictedUser(x *command.Ctx) *acl.User { return scopeOf(x).restricted() }
+func restrictedUser(x *core.Ctx) *acl.User { return scopeOf(x).restricted() }
 
 // noReply is the refusal for a client that is disconnected instead.
 const noReply = "no reply"
 
 // permissionRefusal logs and returns the error for a command that the user may not run. Otherwise it returns "".
-func (w *worker) permissionRefusal(c *conn, u *acl.User, spec *command.Spec, args [][]byte, from origin) string {
+func (w *worker) permissionRefusal(c *conn, u *acl.User, spec *core.Spec, args [][]byte, from origin) string {
 	v := w.checker.Check(u, spec, args, c.nextDB())
 	if v.Reason == acl.Allowed {
 		return ""
@@ -30,9 +30,9 @@ func (w *worker) permissionRefusal(c *conn, u *acl.User, spec *command.Spec, arg
 	case from == fromScript:
 		event.Context, text = acl.InScript, "ERR ACL failure in script: "+v.Message(u, spec)
 	case u.Deleted():
-		c.Flags |= command.ClientCloseAfterReply
+		c.Flags |= core.ClientCloseAfterReply
 		return noReply
-	case c.parked != parkOffload:
+	case !c.offloaded():
 		c.lastCmd = spec
 	}
 	w.s.logDenial(c, event, args)
@@ -55,25 +55,25 @@ func revokedInExec(reason acl.Reason) string {
 }
 
 // permits reports whether the user may run a command in a database. It logs nothing, and any goroutine may call it.
-func (s *scope) permits(spec *command.Spec, args [][]byte, db int) bool {
+func (s *scope) permits(spec *core.Spec, args [][]byte, db int) bool {
 	u := s.restricted()
 	return u == nil || new(acl.Checker).Check(u, spec, args, db).Reason == acl.Allowed
 }
 
-// ReadsAllKeys implements command.AccessControl.
-func (s *Server) ReadsAllKeys(x *command.Ctx) bool {
+// ReadsAllKeys implements core.AccessControl.
+func (s *Server) ReadsAllKeys(x *core.Ctx) bool {
 	u := restrictedUser(x)
 	return u == nil || workerOf(x).checker.ReadsAllKeys(u, x.Spec, x.Args, x.C.DB)
 }
 
-func aclContext(c *command.Client) acl.Context {
-	if c.Has(command.ClientMulti | command.ClientInExec) {
+func aclContext(c *core.Client) acl.Context {
+	if c.Has(core.ClientMulti | core.ClientInExec) {
 		return acl.InMulti
 	}
 	return acl.TopLevel
 }
 
-func denialEvent(v acl.Verdict, u *acl.User, in acl.Context, spec *command.Spec, args [][]byte) acl.Event {
+func denialEvent(v acl.Verdict, u *acl.User, in acl.Context, spec *core.Spec, args [][]byte) acl.Event {
 	return acl.Event{Reason: v.Reason, Context: in, Object: v.Object(spec, args), User: u.Name()}
 }
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -47,7 +47,7 @@ func TestACLRandomRulesAgainstOracles(t *testing.T) {
 	p, r := dial(), rand.New(rand.NewPCG(72, 1))
 	pick := func(words ...string) string { return words[r.IntN(len(words))] }
 
-	var specs []*command.Spec // those that Redis 7.2 has
+	var specs []*core.Spec // those that Redis 7.2 has
 	for _, spec := range n.s.env.Table.Specs() {
 		if !strings.HasPrefix(p.redis.do("COMMAND", "INFO", spec.FullName()), "*[(null") {
 			specs = append(specs, spec)
@@ -96,7 +96,7 @@ func TestACLRandomRulesAgainstOracles(t *testing.T) {
 			if r.IntN(3) > 0 {
 				spec := specs[r.IntN(len(specs))]
 				args = sampleCall(spec)
-				for i := strings.Count(spec.FullName(), "|") + 1; i < len(args) && !spec.Is(command.MovableKeys); i++ {
+				for i := strings.Count(spec.FullName(), "|") + 1; i < len(args) && !spec.Is(core.MovableKeys); i++ {
 					args[i] = "K"
 				}
 			}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/migration/transfer"
@@ -28,7 +28,7 @@ func (c *testClient) setUser(name, rules string) {
 }
 
 // sampleCall returns a call of the command with a valid arity and, if it takes keys, at least one.
-func sampleCall(spec *command.Spec) []string {
+func sampleCall(spec *core.Spec) []string {
 	switch spec.FullName() {
 	case "xread":
 		return strings.Fields("xread streams 1 0")
@@ -42,8 +42,8 @@ func sampleCall(spec *command.Spec) []string {
 	return args
 }
 
-func namesKeys(spec *command.Spec) bool {
-	return len(spec.Keys) > 0 && spec.Keys[0].Flags&command.KeyNotKey == 0
+func namesKeys(spec *core.Spec) bool {
+	return len(spec.Keys) > 0 && spec.Keys[0].Flags&core.KeyNotKey == 0
 }
 
 // TestACLCoversEveryCommandOnEveryPath denies each command by its name, and then by its keys.
@@ -55,7 +55,7 @@ func TestACLCoversEveryCommandOnEveryPath(t *testing.T) {
 		n := start("--enable-module-command", "yes")
 		admin, c := n.dial(), n.login("u", "")
 		require.Equal(t, `$"lib"`, admin.do("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('relay', function(_, a) return redis.pcall(unpack(a)) end)"))
-		denied := func(spec *command.Spec, rules, message, inExec string) {
+		denied := func(spec *core.Spec, rules, message, inExec string) {
 			args := sampleCall(spec)
 			admin.setUser("u", "+@all ~* &* "+rules)
 			want := "-NOPERM " + message
@@ -67,13 +67,13 @@ func TestACLCoversEveryCommandOnEveryPath(t *testing.T) {
 			for range 3 {
 				require.Equal(t, want, c.read(), "pipelined: %s", args)
 			}
-			if !spec.Is(command.NoScript) {
+			if !spec.Is(core.NoScript) {
 				for _, caller := range [][]string{{"EVAL", relay, "0"}, {"FCALL", "relay", "0"}} {
 					require.Equal(t, "-ERR ACL failure in script: "+message, c.do(slices.Concat(caller, args)...), "%s: %s", caller[0], args)
 				}
 				require.Equal(t, "(null $)", c.do(slices.Concat([]string{"EVAL", "return redis.acl_check_cmd(unpack(ARGV))", "0"}, args)...))
 			}
-			if spec.Is(command.Immediate | command.NoMulti) {
+			if spec.Is(core.Immediate | core.NoMulti) {
 				return
 			}
 			require.Equal(t, "+OK", c.do("MULTI"))
@@ -87,14 +87,14 @@ func TestACLCoversEveryCommandOnEveryPath(t *testing.T) {
 			require.Regexp(t, `^\*\[-NOPERM ACLs rules changed .* `+inExec+`\]$`, c.do("EXEC"), args)
 		}
 		for _, spec := range n.s.env.Table.Specs() {
-			if spec.Is(command.NoAuth) || spec.Handler == nil {
+			if spec.Is(core.NoAuth) || spec.Handler == nil {
 				continue
 			}
 			denied(spec, "-"+spec.FullName(), "User u has no permissions to run the '"+spec.FullName()+"' command", "subcommand")
 			if namesKeys(spec) {
 				denied(spec, "resetkeys ~other", "No permissions to access a key", "keys")
 			}
-			if spec.Is(command.PubSub) && spec.Parent() == nil && !strings.Contains(spec.Name, "unsub") {
+			if spec.Is(core.PubSub) && spec.Parent() == nil && !strings.Contains(spec.Name, "unsub") {
 				denied(spec, "resetchannels &other", "No permissions to access a channel", "arguments")
 			}
 		}
@@ -113,7 +113,7 @@ func TestACLChecksClientsThatWake(t *testing.T) {
 		n := start()
 		admin, c := n.dial(), n.login("u", "")
 		for _, spec := range n.s.env.Table.Specs() {
-			if !spec.Is(command.Blocking) || !namesKeys(spec) {
+			if !spec.Is(core.Blocking) || !namesKeys(spec) {
 				continue
 			}
 			call, ok := calls[spec.Name]

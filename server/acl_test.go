@@ -223,7 +223,7 @@ func TestACLAndProtectedMode(t *testing.T) {
 		c.setUser("default", rules)
 		refusal, _ := n.s.turnAway(&listener{Network: "tcp"}, remote.Addr())
 		if refusal == "" {
-			n.s.counters.clients.Add(-1)
+			n.s.counters.Clients.Add(-1)
 		}
 		require.Equal(t, protected, refusal == listen.ProtectedReply, rules)
 		reply := httptest.NewRecorder()

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/netx/reserve"
 )
@@ -18,17 +18,17 @@ const reservedLoginTime = 5 * time.Second
 // offered to the reserve. The caller counts the rejection.
 func (s *Server) turnAway(from *listener, ip netip.Addr) (text string, mayReserve bool) {
 	protected := s.lim.protected.True() && s.DefaultUserHasNoPass() && from.Network == "tcp" && !ip.IsLoopback()
-	if n, limit := s.counters.clients.Add(1), s.lim.maxClients.Load(); n+s.busLinksNear(n, limit) > limit || !s.hasFilesFor(n) {
-		s.counters.clients.Add(-1)
+	if n, limit := s.counters.Clients.Add(1), s.lim.maxClients.Load(); n+s.busLinksNear(n, limit) > limit || !s.hasFilesFor(n) {
+		s.counters.Clients.Add(-1)
 		text = "-ERR max number of clients reached\r\n"
 		if s.bus != nil {
 			text = "-ERR max number of clients + cluster connections reached\r\n"
 		}
 		return text, !protected && !from.Proxy
 	}
-	s.counters.accepted.Add(1)
+	s.counters.Accepted.Add(1)
 	if protected {
-		s.counters.clients.Add(-1)
+		s.counters.Clients.Add(-1)
 		return listen.ProtectedReply, false
 	}
 	return "", false
@@ -41,7 +41,7 @@ func (s *Server) admit(nc net.Conn, from *listener) bool {
 		return true
 	}
 	refuse := func() {
-		s.counters.rejected.Add(1)
+		s.counters.Rejected.Add(1)
 		_ = nc.SetWriteDeadline(time.Now().Add(handshakeGrace))
 		_, _ = io.WriteString(nc, text)
 		nc.Close()
@@ -59,15 +59,15 @@ func (s *Server) admit(nc net.Conn, from *listener) bool {
 
 // serveReserved starts the goroutines of a reserved connection.
 func (s *Server) serveReserved(nc net.Conn, from *listener, release func()) {
-	s.counters.clients.Add(1)
-	s.counters.accepted.Add(1)
+	s.counters.Clients.Add(1)
+	s.counters.Accepted.Add(1)
 	s.tasks.Go(func() {
 		defer release()
 		k := s.openStream(nc, from)
 		login := time.AfterFunc(reservedLoginTime, func() {
 			k.mu.Lock()
 			defer k.mu.Unlock()
-			if k.parked != parkOffload && !k.Has(command.ClientAuthenticated) && s.PasswordRequired() {
+			if !k.offloaded() && !k.Has(core.ClientAuthenticated) && s.PasswordRequired() {
 				_ = nc.Close()
 			}
 		})

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"clusternode/aof"
-	"clusternode/command"
 	"clusternode/internal/appendonly"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/observe/activity"
@@ -212,9 +212,9 @@ func (a *applier) failedInFile(name, text string) {
 		a.refused = text
 	}
 	if a.s.bus != nil && (name == "select" || name == "move" || name == "copy") {
-		a.otherSlot = a.otherSlot || text == command.ErrOtherSlot
+		a.otherSlot = a.otherSlot || text == core.ErrOtherSlot
 		a.noDB = a.noDB || text == resp.ErrDBIndex || strings.HasSuffix(text, "not allowed in cluster mode")
 	}
 	a.s.log.Warning("== CRITICAL == This server is sending an error to its AOF-loading-client: '%s' after processing the command '%s'", redislog.UserData(text[:min(len(text), 4096)]), name)
-	a.s.counters.unexpectedErrors.Add(1)
+	a.s.counters.UnexpectedErrors.Add(1)
 }

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sys/bufpool"
 	"clusternode/keyspace"
 	"clusternode/replication/replica"
@@ -50,11 +50,11 @@ func (s *Server) newApplierConn(nc net.Conn, addr, laddr string, db int) *stream
 	k.mu.Lock() // messages can reach it as soon as it is registered
 	defer k.mu.Unlock()
 	s.initConn(&k.conn, k, &listener{Network: "tcp"}, addr, laddr)
-	k.Flags |= command.ClientAuthenticated | command.ClientPrimary
+	k.Flags |= core.ClientAuthenticated | core.ClientPrimary
 	k.setScope(&superuser)
 	k.User, k.DB = "(superuser)", db
 	k.show()
-	s.counters.clients.Add(1)
+	s.counters.Clients.Add(1)
 	return k
 }
 
@@ -74,7 +74,7 @@ func (a *applier) Close() {
 	a.k.mu.Lock()
 	a.k.finish()
 	a.k.mu.Unlock()
-	a.s.counters.clients.Add(-1)
+	a.s.counters.Clients.Add(-1)
 	a.ClearUnapplied()
 }
 
@@ -122,7 +122,7 @@ func (a *applier) Apply(n int) (again bool, err error) {
 			}
 			w.w.Buf = w.w.Buf[:0]
 			w.x.Yield()
-			again = a.FromPrimary() && a.s.pause.Until.Load() != 0 && !k.Has(command.ClientMulti)
+			again = a.FromPrimary() && a.s.pause.Until.Load() != 0 && !k.Has(core.ClientMulti)
 		}
 		if k.closed && err == nil {
 			err = replica.ErrHalted
@@ -169,9 +169,9 @@ func (a *applier) step() (more bool, err error) {
 
 // pinIfLong pins the worker for the rest of the step if the bound command is slow. A request for the global lock
 // would otherwise stop the whole node until the command ends. The command's slots are locked.
-func (a *applier) pinIfLong(spec *command.Spec) {
+func (a *applier) pinIfLong(spec *core.Spec) {
 	w, c := a.worker, &a.k.conn
-	if w.inGate || w.x.Pinned() || spec.Lock != command.LockKeys || spec.Blocks || queues(&c.Client, spec) {
+	if w.inGate || w.x.Pinned() || spec.Lock != core.LockKeys || spec.Blocks || queues(&c.Client, spec) {
 		return
 	}
 	if w.isLong(c, spec) {
@@ -207,7 +207,7 @@ func (a *applier) runOne(args [][]byte, end int) error {
 	w, c := a.worker, &a.k.conn
 	spec, _ := resolve(w.s.env.Table, &c.Client, args)
 	isMulti := spec != nil && spec.Name == "multi" && len(args) == 1
-	if isMulti && !c.Has(command.ClientMulti) {
+	if isMulti && !c.Has(core.ClientMulti) {
 		switch a.block.scan(a.Input, end, &w.s.env, &c.Client) {
 		case blockIncomplete:
 			return nil
@@ -223,7 +223,7 @@ func (a *applier) runOne(args [][]byte, end int) error {
 		a.endCommand()
 		return nil
 	}
-	if replica.IsPingWithText(args) && !c.Has(command.ClientMulti) {
+	if replica.IsPingWithText(args) && !c.Has(core.ClientMulti) {
 		if a.FromPrimary() {
 			a.s.repl.archive.Pinged(args[1])
 			a.s.repl.link.Verifier().Pinged(args[1], w.x.TryExclusive)
@@ -239,7 +239,7 @@ func (a *applier) runOne(args [][]byte, end int) error {
 	}
 	if spec == w.s.specs.exec {
 		a.Ran = end // with the whole block it enters the stream while its slots are locked
-	} else if !c.Has(command.ClientMulti) && !isMulti {
+	} else if !c.Has(core.ClientMulti) && !isMulti {
 		a.Ran = end
 	}
 	w.mark, w.w.LastError = 0, ""
@@ -252,7 +252,7 @@ func (a *applier) runOne(args [][]byte, end int) error {
 
 // endCommand appends the parsed input to the node's own stream, unless a transaction is open.
 func (a *applier) endCommand() {
-	if !a.k.Has(command.ClientMulti) {
+	if !a.k.Has(core.ClientMulti) {
 		a.Ran = a.Parsed
 	}
 	a.passOn()
@@ -298,7 +298,7 @@ func (a *applier) runBatch() error {
 }
 
 // runBound runs the bound command, whose slots are locked. It discards the previous reply.
-func (a *applier) runBound(spec *command.Spec, args [][]byte) {
+func (a *applier) runBound(spec *core.Spec, args [][]byte) {
 	w, c := a.worker, &a.k.conn
 	w.w.Buf, w.mark = w.w.Buf[:0], 0
 	c.lastCmd = spec
@@ -318,8 +318,8 @@ func (a *applier) halted() bool {
 }
 
 // diskFailed applies replica-ignore-disk-write-errors to a command. It reports whether the node exits instead of running it.
-func (a *applier) diskFailed(spec *command.Spec) (end bool) {
-	if denial(a.s.denials.Load())&denyDisk == 0 || spec == nil || !spec.Is(command.Write) && spec != a.s.specs.exec {
+func (a *applier) diskFailed(spec *core.Spec) (end bool) {
+	if denial(a.s.denials.Load())&denyDisk == 0 || spec == nil || !spec.Is(core.Write) && spec != a.s.specs.exec {
 		return false
 	}
 	err := a.DiskFailed()
@@ -340,7 +340,7 @@ func (a *applier) garbage(err error) error {
 func (a *applier) failed(text string) {
 	name := "<unknown>"
 	spec := a.k.lastCmd
-	if a.k.Has(command.ClientInExec) {
+	if a.k.Has(core.ClientInExec) {
 		spec = a.worker.cx.Spec
 	}
 	if spec != nil {
@@ -351,7 +351,7 @@ func (a *applier) failed(text string) {
 		return
 	}
 	err := a.CommandFailed(name, text)
-	a.s.counters.unexpectedErrors.Add(1)
+	a.s.counters.UnexpectedErrors.Add(1)
 	if err != nil {
 		a.s.fail(err)
 	}

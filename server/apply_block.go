@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/replication/replica"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -51,7 +51,7 @@ func (b *block) reset() {
 }
 
 // scan continues to parse the block that begins at in.Parsed, and whose MULTI ends at offset body.
-func (b *block) scan(in *replica.Input, body int, env *command.Env, c *command.Client) blockState {
+func (b *block) scan(in *replica.Input, body int, env *core.Env, c *core.Client) blockState {
 	if b.size == 0 {
 		b.size = body - in.Parsed
 		b.db = c.DB
@@ -78,7 +78,7 @@ func (b *block) scan(in *replica.Input, body int, env *command.Env, c *command.C
 				return blockMustQueue
 			}
 			return blockComplete
-		case spec.Is(command.Protected | command.NoMulti | command.Immediate | command.Admin), runsScript(spec), callsBus(spec):
+		case spec.Is(core.Protected | core.NoMulti | core.Immediate | core.Admin), runsScript(spec), callsBus(spec):
 			return blockMustQueue
 		}
 		b.add(spec.Variant(env, c, b.db), env, c)
@@ -92,9 +92,9 @@ func (b *block) next(input []byte) (n int, err error) {
 }
 
 // add records the locks that the command in b.args needs.
-func (b *block) add(spec *command.Spec, env *command.Env, c *command.Client) {
+func (b *block) add(spec *core.Spec, env *core.Env, c *core.Client) {
 	b.commands++
-	if spec.Blocks || spec.LockFor(env, b.args) != command.LockKeys || spec.LocksLinks(env, b.args) {
+	if spec.Blocks || spec.LockFor(env, b.args) != core.LockKeys || spec.LocksLinks(env, b.args) {
 		b.allSlots = true
 	}
 	b.slots = spec.AppendSlots(b.slots, env, c, b.args, b.db)
@@ -115,7 +115,7 @@ func (b *block) locks(set []slots.Slot) []slots.Slot {
 
 // runBlock runs the complete block, whose first command begins at offset at. Like a script, it takes the global lock
 // only for the single commands that need it.
-func (a *applier) runBlock(multi *command.Spec, multiArgs [][]byte, at int) error {
+func (a *applier) runBlock(multi *core.Spec, multiArgs [][]byte, at int) error {
 	w, c, b := a.worker, &a.k.conn, &a.block
 	defer b.reset()
 	if a.diskFailed(w.s.specs.exec) {
@@ -149,7 +149,7 @@ func (a *applier) runBlock(multi *command.Spec, multiArgs [][]byte, at int) erro
 		a.pinIfLong(spec)
 		w.callInUnit(c, spec)
 	}
-	c.Flags &^= command.ClientInExec
+	c.Flags &^= core.ClientInExec
 	_, _ = b.next(a.Buf[at:])
 	a.recordBracket(w.s.specs.exec, b.args)
 	w.serveReady()
@@ -165,7 +165,7 @@ func (a *applier) runBlock(multi *command.Spec, multiArgs [][]byte, at int) erro
 }
 
 // recordBracket counts a block's MULTI or EXEC, and shows it to monitors.
-func (a *applier) recordBracket(spec *command.Spec, args [][]byte) {
+func (a *applier) recordBracket(spec *core.Spec, args [][]byte) {
 	w, c := a.worker, &a.k.conn
 	c.lastCmd = spec
 	w.meter.countCall(c, spec)

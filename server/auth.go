@@ -3,21 +3,21 @@ package server
 import (
 	"strings"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
-// PasswordRequired implements command.Node: the default user is off or needs a password.
+// PasswordRequired implements core.Node: the default user is off or needs a password.
 func (s *Server) PasswordRequired() bool {
 	u := s.access.Users.Default().User()
 	return !u.Enabled() || !u.NoPass()
 }
 
-// DefaultUserHasNoPass implements command.AccessControl.
+// DefaultUserHasNoPass implements core.AccessControl.
 func (s *Server) DefaultUserHasNoPass() bool { return s.access.Users.Default().User().NoPass() }
 
-// Authenticate implements command.Node. It checks a password without a connection.
+// Authenticate implements core.Node. It checks a password without a connection.
 func (s *Server) Authenticate(user, password []byte) bool {
 	if s.access.Users.Authenticate(string(user), password) != nil {
 		return true
@@ -27,11 +27,11 @@ func (s *Server) Authenticate(user, password []byte) bool {
 	return false
 }
 
-// UserUnconfirmed implements command.Access. It makes AUTH and HELLO reply LOADING while a user may be shared and out of date.
+// UserUnconfirmed implements core.Access. It makes AUTH and HELLO reply LOADING while a user may be shared and out of date.
 func (s *Server) UserUnconfirmed(user []byte) bool { return s.access.Users.Unconfirmed(string(user)) }
 
-// Login implements command.AccessControl.
-func (s *Server) Login(x *command.Ctx, user, password []byte) bool {
+// Login implements core.AccessControl.
+func (s *Server) Login(x *core.Ctx, user, password []byte) bool {
 	c, account := connOf(x), s.access.Users.Authenticate(string(user), password)
 	if account == nil {
 		s.logDenial(c, acl.Event{Reason: acl.DeniedAuth, Context: aclContext(&c.Client), Object: string(x.Args[0]), User: string(user)}, nil)
@@ -58,24 +58,24 @@ func (s *Server) logOut(c *conn) { c.setUser(s.access.Users.Default(), !s.Passwo
 func (c *conn) setUser(account *acl.Account, authenticated bool) {
 	c.setScope(account)
 	c.User, c.certificateWaits = account.User().Name(), false
-	if c.Flags &^= command.ClientAuthenticated; authenticated {
-		c.Flags |= command.ClientAuthenticated
+	if c.Flags &^= core.ClientAuthenticated; authenticated {
+		c.Flags |= core.ClientAuthenticated
 	}
 }
 
 // loginRefusal returns the error for a command that needs a login, or a directive such as enable-debug-command, or "".
-func (c *conn) loginRefusal(spec *command.Spec) string {
-	if spec.Is(command.Protected) && !c.scope.forwarded { // no directive would enable it through a proxy
+func (c *conn) loginRefusal(spec *core.Spec) string {
+	if spec.Is(core.Protected) && !c.scope.forwarded { // no directive would enable it through a proxy
 		if directive := "enable-" + rootName(spec) + "-command"; !c.s.cfg.Allowed(directive, c.local()) {
 			return resp.ProtectedCommand(strings.ToUpper(rootName(spec)), directive)
 		}
 	}
 	switch {
-	case spec.Is(command.NoAuth):
+	case spec.Is(core.NoAuth):
 		return ""
 	case c.certificateWaits && !c.s.applyCertificate(c):
-		return command.ErrUsersUnconfirmed
-	case c.Has(command.ClientAuthenticated) || !c.s.PasswordRequired():
+		return core.ErrUsersUnconfirmed
+	case c.Has(core.ClientAuthenticated) || !c.s.PasswordRequired():
 		return ""
 	case spec.Name == "ping" && c.scope.denials()&denyStalled != 0: // health checks have no password
 		return errStalled
@@ -86,11 +86,11 @@ func (c *conn) loginRefusal(spec *command.Spec) string {
 // local reports whether the client is on this machine, as "local" in
 // enable-debug-command means it.
 func (c *conn) local() bool {
-	return !c.scope.forwarded && (c.Has(command.ClientUnixSocket) || isLoopback(c.addr))
+	return !c.scope.forwarded && (c.Has(core.ClientUnixSocket) || isLoopback(c.addr))
 }
 
-// SetActiveExpire implements command.Node.
+// SetActiveExpire implements core.Node.
 func (s *Server) SetActiveExpire(on bool) { s.ks.SetActiveExpire(on) }
 
-// Replica implements command.Node.
+// Replica implements core.Node.
 func (s *Server) Replica() bool { return s.repl.Replica.Load() || s.busReplica() }

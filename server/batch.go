@@ -3,7 +3,7 @@ package server
 import (
 	"cmp"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/keyspace"
 )
 
@@ -16,9 +16,9 @@ const maxBatch = 16
 
 // step is one command of a batch.
 type step struct {
-	spec   *command.Spec
+	spec   *core.Spec
 	args   [][]byte
-	key    command.Key
+	key    core.Key
 	end    int  // bytes of the input up to the end of the command
 	locked bool // its slot is locked, by this step or one before
 	owner  bool // this step has taken the lock
@@ -41,7 +41,7 @@ type run struct {
 }
 
 // batchable resolves a command for a batch. It returns nil unless the command has one key and needs no other lock.
-func (w *worker) batchable(c *command.Client, args [][]byte) (*command.Spec, []byte) {
+func (w *worker) batchable(c *core.Client, args [][]byte) (*core.Spec, []byte) {
 	b := &w.batch
 	if b.n > 0 && string(args[0]) == string(b.steps[b.n-1].args[0]) { // the previous step has resolved this name
 		spec := b.steps[b.n-1].spec
@@ -56,30 +56,30 @@ func (w *worker) batchable(c *command.Client, args [][]byte) (*command.Spec, []b
 		return nil, nil
 	}
 	key, ok := spec.OneKey(args)
-	if !ok || w.s.env.Pinning > 0 && spec.Is(command.PubSub) { // a shard channel may not have its database's slot
+	if !ok || w.s.env.Pinning > 0 && spec.Is(core.PubSub) { // a shard channel may not have its database's slot
 		return nil, nil
 	}
-	if c.Has(command.ClientPrimary) && spec.LocksLinks(w.cx.Env, args) { // an applier does not lock linked keys in a batch
+	if c.Has(core.ClientPrimary) && spec.LocksLinks(w.cx.Env, args) { // an applier does not lock linked keys in a batch
 		return nil, nil
 	}
 	return spec, key
 }
 
 // needsOnlyKeys reports whether a command can run together with others under the locks of their keys.
-func needsOnlyKeys(spec *command.Spec) bool {
-	return spec.Lock == command.LockKeys && !spec.Blocks && !spec.Is(command.Protected|command.NoMulti|command.Immediate)
+func needsOnlyKeys(spec *core.Spec) bool {
+	return spec.Lock == core.LockKeys && !spec.Blocks && !spec.Is(core.Protected|core.NoMulti|core.Immediate)
 }
 
 // oneByOne are the modes of a client that change how its next command is run or answered, and so prevent a batch.
-const oneByOne = command.ClientAsking | command.ClientCaching | command.ClientSkipping | command.ClientCloseAfterReply |
-	command.ClientReplyOff | command.ClientReplySkip | command.ClientReplySkipNext |
-	command.ClientMulti | command.ClientDirtyExec | command.ClientInExec | command.ClientInScript |
-	command.ClientPubSub | command.ClientMirrors | command.ClientMonitor | command.ClientReplica
+const oneByOne = core.ClientAsking | core.ClientCaching | core.ClientSkipping | core.ClientCloseAfterReply |
+	core.ClientReplyOff | core.ClientReplySkip | core.ClientReplySkipNext |
+	core.ClientMulti | core.ClientDirtyExec | core.ClientInExec | core.ClientInScript |
+	core.ClientPubSub | core.ClientMirrors | core.ClientMonitor | core.ClientReplica
 
 // collect fills the batch with the parsed command, which ends at offset end of data, and with the commands after it.
 // It reports whether the batch has at least two.
 func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
-	if c.Has(oneByOne) || !c.Has(command.ClientAuthenticated) || w.inGate || w.s.obs.hotkeys.Active() || c.scope.getsBusy() {
+	if c.Has(oneByOne) || !c.Has(core.ClientAuthenticated) || w.inGate || w.s.obs.hotkeys.Active() || c.scope.getsBusy() {
 		return false
 	}
 	b := &w.batch
@@ -158,7 +158,7 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 	}
 	w.endRun(c, ran)
 	if c.scope.quota.Joined() {
-		if c.parked == parkOffload { // the last command is charged with its reply
+		if c.offloaded() { // the last command is charged with its reply
 			ran--
 		}
 		c.scope.quota.Charge(ran, w.last)
@@ -194,7 +194,7 @@ func (w *worker) beginRun(from int) {
 	b := &w.batch
 	b.run = run{from: from, began: w.last}
 	if from < b.n {
-		b.run.calls = w.meter.perCmd[b.steps[from].spec.ID()].calls
+		b.run.calls = w.meter.perCmd[b.steps[from].spec.ID()].Calls
 	}
 }
 
@@ -210,7 +210,7 @@ func (w *worker) endRun(c *conn, upTo int) {
 	if u := w.s.env.Usage.Load(); u != nil && len(steps) == 1 && steps[0].locked {
 		u[steps[0].key.Slot].CPU += nanos
 	}
-	calls := w.meter.perCmd[spec.ID()].calls - r.calls
+	calls := w.meter.perCmd[spec.ID()].Calls - r.calls
 	if calls <= 0 {
 		return
 	}
@@ -270,15 +270,15 @@ func readElements(steps []step) {
 }
 
 // bindStep makes the command the one that the worker executes.
-func (w *worker) bindStep(c *command.Client, st *step) {
+func (w *worker) bindStep(c *core.Client, st *step) {
 	w.cx.C, w.cx.Now = c, w.unixMillis()
 	w.bindKey(st.spec, st.args, &st.key)
 }
 
 // bindKey is Ctx.BindKey without its three copies of the key.
-func (w *worker) bindKey(spec *command.Spec, args [][]byte, key *command.Key) {
+func (w *worker) bindKey(spec *core.Spec, args [][]byte, key *core.Key) {
 	w.cx.Spec, w.cx.Args = spec, args
-	w.cx.Keys = append(w.cx.Keys[:0], command.Key{})
+	w.cx.Keys = append(w.cx.Keys[:0], core.Key{})
 	k := &w.cx.Keys[0]
 	k.Bytes, k.Slot, k.Hash, k.DB, k.Part = key.Bytes, key.Slot, key.Hash, key.DB, key.Part
 }
@@ -287,14 +287,14 @@ func (w *worker) bindKey(spec *command.Spec, args [][]byte, key *command.Key) {
 func (w *worker) runStep(c *conn, st *step) verdict {
 	if refusal := w.admit(c, st.spec, st.args, fromClient); refusal != "" {
 		w.reject(c, st.spec, refusal)
-		c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
+		c.closing = c.closing || c.Has(core.ClientCloseAfterReply)
 		return finished
 	}
 	if !st.locked {
 		return w.place(c, st.spec, st.args)
 	}
 	if v, stopped := w.route(c, st.spec); stopped {
-		c.closing = c.closing || c.Has(command.ClientCloseAfterReply)
+		c.closing = c.closing || c.Has(core.ClientCloseAfterReply)
 		return v
 	}
 	w.run(c, st.spec, st.args)

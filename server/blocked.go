@@ -6,8 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	clientcmd "clusternode/internal/command/client"
+	"clusternode/internal/command/core"
 	"clusternode/keyspace"
 	"clusternode/replication/primary"
 	"clusternode/resp"
@@ -24,12 +25,12 @@ import (
 type blocking struct {
 	// Constant after wait.
 	c     *conn
-	spec  *command.Spec
+	spec  *core.Spec
 	args  [][]byte
 	db    int
 	keys  []waitedKey
 	slots []slots.Slot // of all keys of the command, ascending and once each
-	want  command.Wait
+	want  core.Wait
 	timer *time.Timer // nil: waits for ever
 
 	firstKey  [1]waitedKey  // the initial storage of keys
@@ -40,7 +41,7 @@ type blocking struct {
 	// Copies of the client's state. The connection moves on as soon as the wait is over, so
 	// code that has not claimed the wait must not read the originals.
 	proto int
-	flags command.ClientFlags
+	flags core.ClientFlags
 	kind  *clientKind
 
 	state  atomic.Uint32
@@ -69,7 +70,7 @@ func (b *blocking) Over() bool { return b.state.Load() == blockOver }
 func (b *blocking) AwaitsRemoval() bool { return b.want.Gone }
 
 // wait lets the client wait as its handler asked; the slots are locked.
-func (w *worker) wait(c *conn, spec *command.Spec) {
+func (w *worker) wait(c *conn, spec *core.Spec) {
 	b := &blocking{c: c, spec: spec, args: copyArgs(w.cx.Args), db: c.DB, want: w.cx.Wait}
 	b.keys, b.slots = b.firstKey[:0], b.firstSlot[:0]
 	b.proto, b.flags = c.Proto, c.Flags
@@ -88,17 +89,17 @@ func (w *worker) wait(c *conn, spec *command.Spec) {
 	slices.Sort(b.slots)
 	b.slots = slices.Compact(b.slots)
 	w.scheduleRetry(b, b.want.Retry)
-	b.want.Keys, w.cx.Wait = nil, command.Wait{}
+	b.want.Keys, w.cx.Wait = nil, core.Wait{}
 	if b.want.Until > 0 {
 		// It is set going last: it may end the wait at once.
 		b.timer = time.AfterFunc(time.Hour, func() { w.s.endWait(b, w.s.lateReply(b)) })
-		w.s.counters.blockedFor.Add(1)
+		w.s.counters.BlockedWithTimeout.Add(1)
 	}
-	if c.parked == parkOffload {
+	if c.offloaded() {
 		w.blocked.waits = b // the loop will be told
 		w.releaseClient(c)
 	} else {
-		c.parked = parkBlocked
+		c.park(parkBlocked)
 	}
 	c.lastCmd = spec
 	c.block.Store(b)
@@ -187,7 +188,7 @@ func (s *Server) answer(b *blocking, reply []byte) {
 func (s *Server) waitEnds(b *blocking) {
 	if b.timer != nil {
 		b.timer.Stop()
-		s.counters.blockedFor.Add(-1)
+		s.counters.BlockedWithTimeout.Add(-1)
 	}
 	if b.retry != nil {
 		b.retry.Stop()
@@ -224,7 +225,7 @@ func (w *worker) served(c *conn, m message) {
 	mark := len(w.w.Buf)
 	w.replyToWait(c, m.wait, m.data)
 	w.afterReply(c, mark)
-	c.closing = c.closing || m.wait.closes || c.Has(command.ClientCloseAfterReply)
+	c.closing = c.closing || m.wait.closes || c.Has(core.ClientCloseAfterReply)
 	w.takeLater(c)
 	w.flush(c)
 	w.resume(c)
@@ -245,7 +246,7 @@ func (w *worker) replyToWait(c *conn, b *blocking, reply []byte) {
 				return
 			}
 		}
-		w.meter.statsOf(b.spec).failed++
+		w.meter.statsOf(b.spec).Failed++
 		w.countError(b.failed)
 		c.scope.countFailure(b.spec, b.failed)
 	}
@@ -283,8 +284,8 @@ func (b *blocking) unblock(ks *keyspace.Keyspace, x *keyspace.Executor) {
 }
 
 // handleClientUnblock is CLIENT UNBLOCK id [TIMEOUT|ERROR].
-func (s *Server) handleClientUnblock(x *command.Ctx) {
-	id, withError, problem := command.ParseClientUnblock(x.Args)
+func (s *Server) handleClientUnblock(x *core.Ctx) {
+	id, withError, problem := clientcmd.ParseClientUnblock(x.Args)
 	if problem != "" {
 		x.W.Error(problem)
 		return

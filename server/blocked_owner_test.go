@@ -70,7 +70,7 @@ func TestDisconnectWaitsForARetriedCommand(t *testing.T) {
 		w.s.release(c)
 	}()
 	awaitStack(t, t.Name(), `\.claim\(`)
-	mode := c.track.mode()
+	mode := c.track.Mode()
 	b.state.Store(blockWaiting)
 	<-released
 	require.NotZero(t, mode)

@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // retryWhileHeld is how often a blocked command that is due checks whether writes are allowed again.
@@ -39,7 +39,7 @@ func (s *Server) retryBlocked(b *blocking) {
 		case s.pause.Until.Load() != 0, s.denials.Load() != 0, all != nil && all.Has(k.slot), writes != nil && writes.Has(k.slot):
 			b.retry.Reset(retryWhileHeld)
 		default:
-			w.serveOne(deferredWait{b: b, key: command.ReadyKey{DB: b.db, Slot: k.slot, Hash: k.hash, Key: string(k.name)}})
+			w.serveOne(deferredWait{b: b, key: core.ReadyKey{DB: b.db, Slot: k.slot, Hash: k.hash, Key: string(k.name)}})
 			w.appendEffects()
 		}
 		s.ks.UnlockMany(b.slots)

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -10,8 +10,8 @@ import (
 // the client waits for, and is no reason for ASK while the slot is migrating.
 func (w *worker) routeWaiting(b *blocking, slot slots.Slot) string {
 	r := slots.Request{
-		Slot: slot, Write: b.spec.Is(command.Write), Asking: b.flags&command.ClientAsking != 0,
-		ReadOnly: b.flags&command.ClientReadOnly != 0, Fenced: !w.leases(),
+		Slot: slot, Write: b.spec.Is(core.Write), Asking: b.flags&core.ClientAsking != 0,
+		ReadOnly: b.flags&core.ClientReadOnly != 0, Fenced: !w.leases(),
 	}
 	t, keys := w.s.table.Load(), func() (existing, missing int) { return 1, 0 }
 	if v, to := t.Route(r, keys); v == slots.Moved || v == slots.Ask {

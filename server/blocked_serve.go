@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -27,14 +27,14 @@ func (w *worker) serveReady() {
 // deferredWait is a waiting client who is served with all of its slots locked, and the key that has something for it.
 type deferredWait struct {
 	b     *blocking
-	key   command.ReadyKey
+	key   core.ReadyKey
 	place int // in the key's queue
 }
 
 // serveKey serves those who wait for the key, the longest waiting first, while
 // it has something for them, from a place in the queue on. One who needs more locks is deferred,
 // and those behind him with him.
-func (w *worker) serveKey(r command.ReadyKey, i int) {
+func (w *worker) serveKey(r core.ReadyKey, i int) {
 	ks := w.s.ks
 	p := ks.Part(r.DB, r.Slot)
 	w.tick() // the key may have expired while the command that changed it ran
@@ -90,7 +90,7 @@ func (w *worker) tryAgain(b *blocking) (over bool) {
 	}
 	if w.cx.Wait.On() {
 		w.scheduleRetry(b, w.cx.Wait.Retry)
-		w.cx.Wait = command.Wait{}
+		w.cx.Wait = core.Wait{}
 		b.state.Store(blockWaiting)
 		outer.restore(w)
 		return false
@@ -120,10 +120,10 @@ type underWay struct {
 	proto     int
 	lastError string
 	current   *conn
-	client    *command.Client
-	spec      *command.Spec
+	client    *core.Client
+	spec      *core.Spec
 	args      [][]byte
-	keys      []command.Key
+	keys      []core.Key
 	now       int64
 
 	served []byte // scratch: the reply of the other client
@@ -213,7 +213,7 @@ func (w *worker) handOver(c *conn) {
 	work := w.blocked.deferred
 	w.blocked.deferred = nil
 	c.frozen = c.view(w.s)
-	c.parked = parkOffload
+	c.park(parkOffload)
 	w.s.tasks.Go(func() {
 		w.s.pool.use(func(o *worker) {
 			o.blocked.deferred = work
@@ -248,7 +248,7 @@ func (s *Server) keyRemoved(db int, slot slots.Slot, key []byte) {
 	if !p.AwaitsRemoval(key) {
 		return
 	}
-	r := command.ReadyKey{DB: db, Slot: slot, Hash: s.ks.Hash(key), Key: string(key)}
+	r := core.ReadyKey{DB: db, Slot: slot, Hash: s.ks.Hash(key), Key: string(key)}
 	s.pool.goUse(func(w *worker) {
 		w.cx.Ready = append(w.cx.Ready, r)
 		w.serveUnlocked(nil)

@@ -38,7 +38,8 @@ func (s *Server) openBus() (err error) {
 			FS: s.fs, DialControl: s.net.dialControl, TLS: gossip.TLS{Server: s.net.tls.PeerConfig, Client: s.net.tls.ClientConfig},
 			Published: b.published, Lost: b.drop, Emptied: b.empty, Stuck: b.silent, Usage: s.clusterUsage,
 			Message:       func(sharded bool, channel, text []byte) { b.message(0, sharded, channel, text) },
-			TenantMessage: b.message, Direct: b.redirected, Missed: b.missed, Answer: s.hub.answeringFences(s.scripting.answerPeer),
+			TenantMessage: b.message, Direct: b.redirected, Missed: b.missed,
+			Answer:   s.hub.AnswerFences(s.scripting.answerPeer),
 			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
 	})
@@ -46,7 +47,7 @@ func (s *Server) openBus() (err error) {
 		return err
 	}
 	b.node = b.Node()
-	s.hub.fence.Round = func() bool { return s.hub.awaitPublished(b.node) }
+	s.hub.Fence.Round = func() bool { return s.hub.AwaitPublished(b.node) }
 	b.started.Store(b.Member)
 	s.bus, s.env.Cluster = b, b.node
 	s.env.Departure = &s.life.leaving.drain.departure
@@ -137,7 +138,7 @@ func (b *bus) empty() {
 // tableChanged publishes a new slot table.
 func (s *Server) tableChanged(t *slots.Table) {
 	for _, l := range s.hub.Stranded(s.table.Load(), t) {
-		s.kill(l.Member.Client())
+		s.kill(l.Member.Client().Conn())
 	}
 	s.forgetUsage(s.table.Swap(t), t)
 	s.redirectBlocked()
@@ -169,14 +170,6 @@ func (b *bus) historyBegins() {
 	if b != nil {
 		b.HistoryBegins()
 	}
-}
-
-// busPrimary is Member.Primary if there is a bus.
-func (s *Server) busPrimary() (host string, port int, ok bool) {
-	if s.bus == nil {
-		return "", 0, false
-	}
-	return s.bus.Primary()
 }
 
 // busReplica reports whether the node is a replica in its cluster.

@@ -26,7 +26,6 @@ const (
 type clientLimit struct {
 	bytes   atomic.Int64 // maxmemory-clients, or 0
 	leaving atomic.Int64 // the bytes of the connections in closing
-	evicted atomic.Int64
 
 	mu        sync.Mutex
 	classes   [sizeClasses + 1]map[*weight]struct{}
@@ -105,7 +104,7 @@ func (l *clientLimit) evictLocked(g *weight) {
 	}
 	l.closing[g] = struct{}{}
 	l.leaving.Add(n)
-	l.evicted.Add(1)
+	g.client.s.counters.EvictedClients.Add(1)
 	g.client.owner.post(message{kind: messageEvict, c: g.client})
 }
 

@@ -4,9 +4,10 @@ import (
 	"sync/atomic"
 	"unsafe"
 
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/access/proxy"
+	clientcmd "clusternode/internal/command/client"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/tenant"
 )
@@ -90,11 +91,11 @@ func (c *conn) memory() int64 {
 	if c.frozen != nil { // it belongs to a pooled worker
 		return int64(c.frozen.TotalMem() - c.frozen.OMem + c.unread() + len(c.later) + session.Output)
 	}
-	n := command.ConnBytes + max(cap(c.in), c.inBuf.Len()) + c.multiSz + c.unread() + len(c.later) + session.Input + session.Output
+	n := clientcmd.ConnBytes + max(cap(c.in), c.inBuf.Len()) + c.multiSz + c.unread() + len(c.later) + session.Input + session.Output
 	if b := c.block.Load(); b != nil {
 		n += lengthOf(b.args)
 	}
-	return int64(n + c.subscriptionMemory() + c.track.memory() + c.namesMemory() + c.tlsMemory())
+	return int64(n + c.subs.Memory() + c.track.Memory() + c.namesMemory() + c.tlsMemory())
 }
 
 // watchedBytes is what a watched key costs beside its name, about: itself, and a
@@ -114,7 +115,7 @@ func (c *conn) sparedEviction() bool {
 	return c.Has(sparedFlags)
 }
 
-const sparedFlags = command.ClientNoEvict | command.ClientReplica | command.ClientPrimary | command.ClientImports
+const sparedFlags = core.ClientNoEvict | core.ClientReplica | core.ClientPrimary | core.ClientImports
 
 // weigh brings the accounting up to date. The connection's owner calls it.
 func (w *worker) weigh(c *conn) {
@@ -125,7 +126,7 @@ func (w *worker) weigh(c *conn) {
 		c.weight.tenant.Store(c.scope.quota.Tenant())
 	}
 	owner, n, charge := c.weight.tenant.Load(), c.memory(), int64(0)
-	var last *command.Spec
+	var last *core.Spec
 	if c.frozen != nil { // a pooled worker may be changing lastCmd
 		last = c.frozen.LastCommand
 	} else {
@@ -139,7 +140,7 @@ func (w *worker) weigh(c *conn) {
 	if owner == nil {
 		c.weight.set(n, replies)
 	} else {
-		c.weight.set(n, max(n-command.ConnBytes, 0))
+		c.weight.set(n, max(n-clientcmd.ConnBytes, 0))
 		hidden := c.parser.Arguments()*proxy.ArgumentBytes + c.out.Retained() + c.proxy.hiddenMemory(c.readPaused, c.out.Len() > 0)
 		charge = (n + int64(hidden)) &^ (chargeUnit - 1)
 	}
@@ -199,7 +200,7 @@ func (w *worker) evictClient(c *conn) {
 		w.closeForOutput(c)
 		return
 	case c.weight.leaving.Load() == 0: // else clientLimit has counted it
-		w.s.clients.limit.evicted.Add(1)
+		w.s.counters.EvictedClients.Add(1)
 	}
 	if owner := c.weight.tenant.Load(); owner != nil {
 		owner.CountEviction()

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )
@@ -40,13 +40,13 @@ func TestMaxMemoryClients(t *testing.T) {
 		}
 		poll.Until(t, func() bool { return c.field("memory", "mem_clients_normal") > 6*800_000 })
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory-clients", "4mb"))
-		poll.Until(t, func() bool { return n.s.counters.clients.Load() <= 6 })
+		poll.Until(t, func() bool { return n.s.counters.Clients.Load() <= 6 })
 		poll.Until(t, func() bool { return c.field("memory", "mem_clients_normal") <= 4<<20 })
 		poll.Until(t, func() bool { return n.s.clients.limit.leaving.Load() == 0 })
 		gone := c.field("stats", "evicted_clients")
 		require.Contains(t, []int64{1, 2, 3}, gone)
 		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory-clients", "1"), "as little as 128 KiB")
-		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 4 })
+		poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 4 })
 		require.EqualValues(t, 3, c.field("stats", "evicted_clients"))
 		for i, o := range clients {
 			if i%2 == 0 {
@@ -61,7 +61,7 @@ func TestMaxMemoryClients(t *testing.T) {
 		for _, o := range clients {
 			o.nc.Close()
 		}
-		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 1 })
 		require.Less(t, c.field("memory", "mem_clients_normal"), int64(40_000))
 	})
 }
@@ -108,7 +108,7 @@ func TestClientAccounting(t *testing.T) {
 		blocked.read()
 		blocked.nc.Close()
 		other.nc.Close()
-		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 1 })
 		poll.Until(t, func() bool { return c.do("PING") == "+PONG" && n.s.clientMemory() < 20_000 })
 		c.nc.Close()
 		poll.Until(t, func() bool { return n.s.clientMemory() == 0 })
@@ -125,7 +125,7 @@ func TestSlotUsage(t *testing.T) {
 		poll.Equal(t, "+OK", func() string { return c.do("SET", "foo", "bar") })
 		require.Equal(t, "+OK", c.do("CONFIG", "RESETSTAT"))
 		usage := func() (in, out int64) {
-			u, s := n.s.env.Usage.Load(), command.SlotUsage{}
+			u, s := n.s.env.Usage.Load(), core.SlotUsage{}
 			n.s.ks.Gate(func() { s = u[12182] })
 			require.Positive(t, s.CPU)
 			return s.NetIn, s.NetOut

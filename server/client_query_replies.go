@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant"
 )
 
@@ -13,14 +13,14 @@ type queryReplies struct {
 }
 
 // concern reports whether update must be called for a connection whose last command, which may be nil, is this.
-func (q *queryReplies) concern(last *command.Spec) bool { return q.pending || q.follow(last) }
+func (q *queryReplies) concern(last *core.Spec) bool { return q.pending || q.follow(last) }
 
-func (q *queryReplies) follow(last *command.Spec) bool {
+func (q *queryReplies) follow(last *core.Spec) bool {
 	return q.ofNode || last != nil && last.QueriesDB
 }
 
 // update returns how many bytes of the output to charge to the account instead of maxmemory. charged is the last result.
-func (q *queryReplies) update(last *command.Spec, output, charged int64, account *tenant.Tenant) int64 {
+func (q *queryReplies) update(last *core.Spec, output, charged int64, account *tenant.Tenant) int64 {
 	q.pending = q.follow(last) || output > 0
 	output &^= chargeUnit - 1
 	if output > charged && account.Overdrawn() { // clients that do not read must not exhaust the node

@@ -67,7 +67,7 @@ func TestHalfClosed(t *testing.T) {
 		many.raw(strings.Repeat(encode("GET", "big"), 200))
 		many.endInput()
 		require.Len(t, many.rest(), 200*(100_000+len("$100000\r\n\r\n")))
-		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 }) // setup
+		poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 1 }) // setup
 	})
 }
 
@@ -128,7 +128,7 @@ func TestPauseAll(t *testing.T) {
 		require.Equal(t, `$"behind"`, b.read())
 		require.Equal(t, `$"more"`, b.read())
 		require.Zero(t, n.s.pause.Blocked.Load())
-		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 3 })
+		poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 3 })
 	})
 }
 
@@ -210,7 +210,7 @@ func TestLeavingTransactions(t *testing.T) {
 		require.Equal(t, "+QUEUED", c.do("SET", "a", "1"))
 		require.Equal(t, "+RESET", c.do("RESET"))
 		require.Equal(t, "-ERR EXEC without MULTI", c.do("EXEC"))
-		require.Zero(t, n.s.clients.watching.Load())
+		require.Zero(t, n.s.counters.WatchingClients.Load())
 		require.Equal(t, "+OK", c.do("MULTI"))
 		require.Equal(t, "+QUEUED", c.do("HELLO", "3"))
 		require.Equal(t, "+QUEUED", c.do("GET", "a"))
@@ -290,7 +290,7 @@ func TestTimeoutAtRunTime(t *testing.T) {
 		require.Equal(t, "+OK", busy.do("CONFIG", "SET", "timeout", "4")) // longer than a loaded machine stalls the busy client
 		poll.Until(t, func() bool {
 			require.Equal(t, "+PONG", busy.do("PING"))
-			return n.s.counters.clients.Load() == 1
+			return n.s.counters.Clients.Load() == 1
 		})
 		require.True(t, idle.closed())
 		require.Equal(t, "+OK", busy.do("CONFIG", "SET", "timeout", "0"))
@@ -308,7 +308,7 @@ func TestSoftOutputLimit(t *testing.T) {
 		require.Equal(t, "+OK", c.do("SET", "k", strings.Repeat("v", 1_000_000)))
 		c.raw(strings.Repeat(encode("GET", "k"), 20))
 		poll.Contains(t, "client_output_buffer_limit_disconnections:1\\r", func() string { return other.do("INFO", "stats") })
-		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 && n.unsentBytes() == 0 })
+		poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 1 && n.unsentBytes() == 0 })
 	})
 }
 
@@ -366,7 +366,7 @@ func TestKillDuringPause(t *testing.T) {
 		poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
 		require.Equal(t, ":1", a.do("CLIENT", "KILL", "ID", id))
 		require.True(t, b.closed())
-		poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 0 && n.s.counters.clients.Load() == 1 })
+		poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 0 && n.s.counters.Clients.Load() == 1 })
 		require.Equal(t, "+OK", a.do("CLIENT", "UNPAUSE"))
 		require.Equal(t, "(null $)", a.do("GET", "k"))
 	})
@@ -412,9 +412,9 @@ func TestRatesFollowTheLoad(t *testing.T) {
 		require.Equal(t, "+PONG", c.do("PING"))
 		poll.Until(t, func() bool {
 			c.do("PING")
-			return n.s.rates.commands.PerSecond() > 0
+			return n.s.rates.Commands.PerSecond() > 0
 		})
-		poll.Until(t, func() bool { return n.s.rates.commands.PerSecond() == 0 && n.s.rates.netIn.PerSecond() == 0 })
+		poll.Until(t, func() bool { return n.s.rates.Commands.PerSecond() == 0 && n.s.rates.NetIn.PerSecond() == 0 })
 		poll.Until(t, func() bool {
 			c.do("PING")
 			return !strings.Contains(c.do("INFO", "stats"), "instantaneous_ops_per_sec:0\\r")

@@ -3,29 +3,30 @@ package server
 import (
 	"slices"
 
-	"clusternode/command"
 	"clusternode/internal/access/proxy"
+	clientcmd "clusternode/internal/command/client"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant/isolation"
 )
 
 // handleReset brings the connection back to how it was when it was accepted.
 // The slots of its watched keys are locked.
-func (s *Server) handleReset(x *command.Ctx) {
+func (s *Server) handleReset(x *core.Ctx) {
 	c := connOf(x)
 	s.resetTransaction(c)
 	s.endMonitor(c)
-	s.disableTracking(c)
-	c.dropSubscriptions()
-	c.Flags &^= command.ClientReadOnly | command.ClientAsking | command.ClientNoTouch | command.ClientNoEvict |
-		command.ClientReplyOff | command.ClientReplySkip | command.ClientReplySkipNext
+	s.tracking.Disable(&c.track, &c.Client)
+	s.hub.UnsubscribeAll(&c.subs, &c.Client)
+	c.Flags &^= core.ClientReadOnly | core.ClientAsking | core.ClientNoTouch | core.ClientNoEvict |
+		core.ClientReplyOff | core.ClientReplySkip | core.ClientReplySkipNext
 	s.logOut(c)
 	c.DB, c.Proto, c.Name = 0, 2, ""
 	x.W.Proto = 2
 	x.W.SimpleString("RESET")
 }
 
-func (s *Server) handleClientPause(x *command.Ctx) {
-	p, problem := command.ParseClientPause(x.Args, x.Now)
+func (s *Server) handleClientPause(x *core.Ctx) {
+	p, problem := clientcmd.ParseClientPause(x.Args, x.Now)
 	if problem != "" {
 		x.W.Error(problem)
 		return
@@ -34,12 +35,12 @@ func (s *Server) handleClientPause(x *command.Ctx) {
 	x.W.OK()
 }
 
-func (s *Server) handleClientUnpause(x *command.Ctx) {
+func (s *Server) handleClientUnpause(x *core.Ctx) {
 	s.pause.End()
 	x.W.OK()
 }
 
-func (s *Server) handleClientInfo(x *command.Ctx) {
+func (s *Server) handleClientInfo(x *core.Ctx) {
 	c := connOf(x)
 	c.lastCmd = x.Spec
 	v := c.viewRunning(s, x.Args)
@@ -49,23 +50,23 @@ func (s *Server) handleClientInfo(x *command.Ctx) {
 	x.W.Verbatim("txt", v.String()+"\n")
 }
 
-func (s *Server) handleClientList(x *command.Ctx) {
-	if x.OnLoop() && (len(s.loops) > 1 || s.counters.clients.Load() > viewSlice) {
+func (s *Server) handleClientList(x *core.Ctx) {
+	if x.OnLoop() && (len(s.loops) > 1 || s.counters.Clients.Load() > viewSlice) {
 		x.GiveUp()
 		return
 	}
-	list, problem := command.ParseFilteredClientList(x.Args, x.C.ID, isolation.KnownUsers(x, s.access.Users))
+	list, problem := clientcmd.ParseFilteredClientList(x.Args, x.C.ID, isolation.KnownUsers(x, s.access.Users))
 	if problem != "" {
 		x.W.Error(problem)
 		return
 	}
 	views := s.views(workerOf(x), connOf(x))
-	if proxied := connOf(x).ProxyClientID() != 0; proxied && x.C.Has(command.ClientInExec) {
+	if proxied := connOf(x).ProxyClientID() != 0; proxied && x.C.Has(core.ClientInExec) {
 		views = asProxyClients(views)
 	} else if proxied { // the proxy asks each node for the clients of its proxy port
 		views = slices.DeleteFunc(views, func(v *clientView) bool { return !proxy.IsClientID(v.ID) })
 	}
-	shown := make([]*command.ClientView, len(views))
+	shown := make([]*clientcmd.ClientView, len(views))
 	for i, v := range views {
 		shown[i] = &v.ClientView
 		if v.c == connOf(x) && v != v.c.frozen { // in EXEC, or on its loop
@@ -75,14 +76,14 @@ func (s *Server) handleClientList(x *command.Ctx) {
 	list.Reply(x.W, shown, s.start.time)
 }
 
-func (s *Server) handleClientKill(x *command.Ctx) {
+func (s *Server) handleClientKill(x *core.Ctx) {
 	self := connOf(x)
-	kill, problem := command.ParseClientKill(x.Args, isolation.KnownUsers(x, s.access.Users))
+	kill, problem := clientcmd.ParseClientKill(x.Args, isolation.KnownUsers(x, s.access.Users))
 	if problem != "" {
 		x.W.Error(problem)
 		return
 	}
-	if self.ProxyClientID() != 0 && !self.Has(command.ClientInExec) {
+	if self.ProxyClientID() != 0 && !self.Has(core.ClientInExec) {
 		s.killProxyClients(x, kill)
 		return
 	}
@@ -100,7 +101,7 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 		}
 		killed++
 		if v.c == self {
-			self.Flags |= command.ClientCloseAfterReply
+			self.Flags |= core.ClientCloseAfterReply
 		} else {
 			s.kill(v.c)
 		}
@@ -112,7 +113,7 @@ func (s *Server) handleClientKill(x *command.Ctx) {
 	case !kill.Legacy:
 		x.W.Int(killed)
 	case killed == 0:
-		x.W.Error(command.ErrNoSuchClient)
+		x.W.Error(clientcmd.ErrNoSuchClient)
 	default:
 		x.W.OK()
 	}

@@ -6,22 +6,20 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/sendq"
 )
 
 // clientSet registers the node's connections and counts what they use.
 type clientSet struct {
-	limit       clientLimit
-	accounting  clientAccounting // of connections with goroutines; each loop has its own
-	nextID      atomic.Int64
-	proxyIDs    proxy.IDSource
-	subscribers atomic.Int64 // connections with subscriptions
-	watching    atomic.Int64 // connections with watched keys
-	links       linkSet
-	byID        clientIDs
-	blocked     atomic.Int64 // connections in a blocking command
+	limit      clientLimit
+	accounting clientAccounting // of connections with goroutines; each loop has its own
+	nextID     atomic.Int64
+	proxyIDs   proxy.IDSource
+	links      linkSet
+	byID       clientIDs
+	blocked    atomic.Int64 // connections in a blocking command
 }
 
 // initConn initializes and registers a new connection.
@@ -38,15 +36,15 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 	c.Listener = from.Number
 	c.created = time.Now()
 	c.active = s.sinceStart()
-	c.waiter.Wake = c.Resume
+	c.waiter.Wake = c.wakeForSlotLock
 	s.logOut(c)
 	if from.Network == "unix" {
-		c.Flags |= command.ClientUnixSocket
+		c.Flags |= core.ClientUnixSocket
 	} else if strings.HasPrefix(addr, "[") {
-		c.Flags |= command.ClientIPv6
+		c.Flags |= core.ClientIPv6
 	}
 	if c.tls != nil {
-		c.Flags |= command.ClientTLS
+		c.Flags |= core.ClientTLS
 		s.applyCertificate(c)
 	}
 	s.clients.byID.add(c)
@@ -56,13 +54,12 @@ func (s *Server) initConn(c *conn, tr transport, from *listener, addr, laddr str
 func (s *Server) release(c *conn) {
 	s.stopWaiting(c) // this comes first, because a worker that retries its command reads its state
 	s.clients.byID.remove(c.ID)
-	s.forgetTracking(c)
+	s.tracking.Forget(&c.track, &c.Client)
 	c.scope.quota.Leave()
 	s.ks.CancelWait(&c.waiter)
 	s.clients.unweigh(&c.weight)
-	if c.parked == parkPause {
-		s.pause.Forget(c)
-		s.slotMoves.holds.Lot.Forget(c)
+	if c.paused() {
+		c.leavePause()
 	}
 	if c.imports != nil {
 		s.slotMoves.EndImport(c.imports, "the connection to the source was lost")

@@ -4,15 +4,16 @@ import (
 	"cmp"
 	"slices"
 
-	"clusternode/command"
 	"clusternode/internal/access/proxy"
+	clientcmd "clusternode/internal/command/client"
+	"clusternode/internal/command/core"
 	"clusternode/pubsub"
 	"clusternode/slots"
 )
 
 // clientView is a description of a connection that also leads back to it.
 type clientView struct {
-	command.ClientView
+	clientcmd.ClientView
 	c      *conn // its fields belong to its owner
 	tenant slots.Tenant
 }
@@ -37,14 +38,15 @@ func (c *conn) viewRunning(s *Server, args [][]byte) *clientView {
 // look fills in the view; the connection's owner calls it.
 func (c *conn) look(v *clientView) {
 	v.c, v.tenant = c, c.scope.space()
-	v.ClientView = command.ClientView{
+	v.ClientView = clientcmd.ClientView{
 		LastCommand: c.lastCmd, ID: c.ID, Addr: c.addr, LAddr: c.laddr, Name: c.Name, User: c.User, LibName: c.LibName, LibVer: c.LibVer,
 		FD: c.tr.fd(), DB: c.ShownDB(), Proto: c.Proto, Created: c.created, Active: c.active,
-		Redir: c.redirect(), Subscribed: c.Has(command.ClientPubSub), SubMem: c.track.memory() + c.namesMemory() + c.tlsMemory(),
-		Multi: -1, Watch: len(c.watch.keys), QBuf: len(c.in), QBufFree: cap(c.in) - len(c.in),
-		MultiMem: c.multiSz, OMem: c.unread() + len(c.later), OLL: c.out.Chunks(), NoEvict: c.Has(command.ClientNoEvict),
+		Redir: c.track.Redirect(), Subscribed: c.Has(core.ClientPubSub),
+		SubMem: c.track.Memory() + c.namesMemory() + c.tlsMemory(),
+		Multi:  -1, Watch: len(c.watch.keys), QBuf: len(c.in), QBufFree: cap(c.in) - len(c.in),
+		MultiMem: c.multiSz, OMem: c.unread() + len(c.later), OLL: c.out.Chunks(), NoEvict: c.Has(core.ClientNoEvict),
 		NetIn: c.netIn, NetOut: c.netOut, Commands: c.commands,
-		Reads: !c.readPaused, Writes: c.out.Len() > 0, Redirects: c.Has(command.ClientRedirects),
+		Reads: !c.readPaused, Writes: c.out.Len() > 0, Redirects: c.Has(core.ClientRedirects),
 	}
 	c.flagLetters(v.Letters[:0])
 	session := c.proxy.usage()
@@ -59,11 +61,11 @@ func (c *conn) look(v *clientView) {
 		v.OMem += lag
 		v.OLL += buffers
 	}
-	if c.Has(command.ClientMulti) {
+	if c.Has(core.ClientMulti) {
 		v.Multi = len(c.multi)
 	}
-	if c.subs != nil {
-		v.SubMem += c.subscriptionMemory()
+	if c.subs.Joined() {
+		v.SubMem += c.subs.Memory()
 		v.Sub = [3]int{c.subs.Count(pubsub.Channel), c.subs.Count(pubsub.Pattern), c.subs.Count(pubsub.Shard)}
 	}
 	if b := c.block.Load(); b != nil {
@@ -80,27 +82,27 @@ func lengthOf(args [][]byte) (n int) {
 
 // flagLetters appends the flags as CLIENT LIST prints them.
 func (c *conn) flagLetters(to []byte) []byte {
-	tracking := c.track.mode()
+	tracking := c.track.Mode()
 	for _, f := range [...]struct {
 		on      bool
 		message byte
 	}{
-		{c.Has(command.ClientMonitor), 'O'},
+		{c.Has(core.ClientMonitor), 'O'},
 		{c.replica != nil, 'S'},
-		{c.Has(command.ClientPrimary), 'M'},
-		{c.Has(command.ClientPubSub) && c.subs.Total() > 0 || c.proxy.usage().Subscribed, 'P'},
-		{c.Has(command.ClientMulti), 'x'},
-		{c.parked == parkPause || c.parked == parkBlocked || c.proxy.usage().State == proxy.Blocked, 'b'},
-		{tracking&command.TrackingOn != 0, 't'},
-		{tracking&command.TrackingBroken != 0, 'R'},
-		{tracking&command.TrackingBcast != 0, 'B'},
+		{c.Has(core.ClientPrimary), 'M'},
+		{c.Has(core.ClientPubSub) && c.subs.Total() > 0 || c.proxy.usage().Subscribed, 'P'},
+		{c.Has(core.ClientMulti), 'x'},
+		{c.pausedOrBlocked() || c.proxy.usage().State == proxy.Blocked, 'b'},
+		{tracking&clientcmd.TrackingOn != 0, 't'},
+		{tracking&clientcmd.TrackingBroken != 0, 'R'},
+		{tracking&clientcmd.TrackingBcast != 0, 'B'},
 		{c.watch.w != nil && c.watch.w.Dirty(), 'd'},
-		{c.closing || c.Has(command.ClientCloseAfterReply), 'c'},
-		{c.Has(command.ClientUnixSocket), 'U'},
-		{c.Has(command.ClientReadOnly), 'r'},
-		{c.Has(command.ClientNoEvict), 'e'},
-		{c.Has(command.ClientNoTouch), 'T'},
-		{c.Has(command.ClientImportSource), 'I'},
+		{c.closing || c.Has(core.ClientCloseAfterReply), 'c'},
+		{c.Has(core.ClientUnixSocket), 'U'},
+		{c.Has(core.ClientReadOnly), 'r'},
+		{c.Has(core.ClientNoEvict), 'e'},
+		{c.Has(core.ClientNoTouch), 'T'},
+		{c.Has(core.ClientImportSource), 'I'},
 		{c.scope.forwarded && c.proxy.link == nil, 'p'},
 		{c.proxy.link != nil, 'L'},
 	} {
@@ -126,7 +128,7 @@ func (s *Server) views(w *worker, self *conn) []*clientView {
 		w.x.Leave()
 		defer w.x.Enter()
 	}
-	out := make([]*clientView, 0, max(s.counters.clients.Load(), 0))
+	out := make([]*clientView, 0, max(s.counters.Clients.Load(), 0))
 	var only slots.Tenant
 	if self != nil {
 		only = self.scope.space()

@@ -46,7 +46,7 @@ func (w *worker) outlived() bool {
 func (b *bus) published(v *cluster.View) {
 	b.s.net.fanout.SetView(v)
 	if b.s.net.proxy != nil {
-		b.s.hub.replays.SetView(v)
+		b.s.hub.Replays.SetView(v)
 	}
 	was := b.latest.Swap(v)
 	if was == nil {

@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
@@ -75,7 +75,7 @@ func (s *Server) propagateCleared(db int, p *keyspace.Part) {
 	if s.repl.Replica.Load() || !s.repl.Stream.Active() {
 		return
 	}
-	var e command.Effects
+	var e core.Effects
 	args, size := [][]byte{delWord}, 0
 	flush := func() {
 		e.Add(db, args...)

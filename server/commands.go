@@ -6,41 +6,40 @@ import (
 	"net/netip"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/config"
-	_ "clusternode/internal/datatype/all" // adds to command.Families
+	clustercmd "clusternode/internal/command/cluster"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
+	_ "clusternode/internal/datatype/all" // adds to families.All
 	"clusternode/internal/script/store"
 	"clusternode/internal/tenant/isolation"
 )
 
 // commandTable builds the node's table: all families, the handlers that are
 // the server's, and the rename-command lines of the configuration.
-func (s *Server) commandTable() (*command.Table, error) {
-	migrate := func(x *command.Ctx) {
+func (s *Server) commandTable() (*core.Table, error) {
+	migrate := func(x *core.Ctx) {
 		s.keyMoves.Migrate(x, migrateExecutor{workerOf(x), readmission{x, &s.slotMoves.holds, &s.pause, &s.table}})
 	}
-	handlers := map[string]command.Handler{
-		"info":                s.handleInfo,
-		"shutdown":            s.handleShutdown,
-		"multi":               s.handleMulti,
-		"exec":                func(x *command.Ctx) { workerOf(x).exec(connOf(x)) },
-		"discard":             s.handleDiscard,
-		"watch":               s.handleWatch,
-		"unwatch":             func(x *command.Ctx) { s.unwatch(connOf(x)); x.W.OK() },
-		"reset":               s.handleReset,
-		"migrate":             migrate,
-		"client|list":         s.handleClientList,
-		"client|info":         s.handleClientInfo,
-		"client|kill":         s.handleClientKill,
-		"client|tracking":     s.handleClientTracking,
-		"client|caching":      s.handleClientCaching,
-		"client|getredir":     s.handleClientGetRedir,
-		"client|trackinginfo": s.handleClientTrackingInfo,
-		"client|pause":        s.handleClientPause,
-		"client|unpause":      s.handleClientUnpause,
-		"client|unblock":      s.handleClientUnblock,
+	handlers := map[string]core.Handler{
+		"info":           s.handleInfo,
+		"shutdown":       s.handleShutdown,
+		"multi":          s.handleMulti,
+		"exec":           func(x *core.Ctx) { workerOf(x).exec(connOf(x)) },
+		"discard":        s.handleDiscard,
+		"watch":          s.handleWatch,
+		"unwatch":        func(x *core.Ctx) { s.unwatch(connOf(x)); x.W.OK() },
+		"reset":          s.handleReset,
+		"migrate":        migrate,
+		"client|list":    s.handleClientList,
+		"client|info":    s.handleClientInfo,
+		"client|kill":    s.handleClientKill,
+		"client|pause":   s.handleClientPause,
+		"client|unpause": s.handleClientUnpause,
+		"client|unblock": s.handleClientUnblock,
 	}
 	maps.Copy(handlers, s.pubsubHandlers())
+	maps.Copy(handlers, s.tracking.Handlers())
 	maps.Copy(handlers, s.observeHandlers())
 	maps.Copy(handlers, s.obs.latency.Handlers())
 	maps.Copy(handlers, s.obs.hotkeys.Handlers(s.table.Load))
@@ -53,12 +52,12 @@ func (s *Server) commandTable() (*command.Table, error) {
 	maps.Copy(handlers, s.access.Handlers(aclHost{s}))
 	maps.Copy(handlers, s.shared.Handlers())
 	maps.Copy(handlers, s.search.Handlers())
-	var t *command.Table
+	var t *core.Table
 	if s.cfg.Sentinel() {
 		t = s.sentinelTable(handlers)
 	} else {
-		t = command.NewTable(handlers, command.Families()...)
-		t.Original("cluster|setslot").Handler = command.SetSlotHandler(&s.slotMoves.Slots)
+		t = core.NewTable(handlers, families.All()...)
+		t.Original("cluster|setslot").Handler = clustercmd.SetSlotHandler(&s.slotMoves.Slots)
 	}
 	for _, r := range s.cfg.Renames() {
 		if err := t.Rename(strings.ToLower(r.From), strings.ToLower(r.To)); err != nil {
@@ -74,8 +73,8 @@ func (s *Server) commandTable() (*command.Table, error) {
 }
 
 // lookUp returns the command or subcommand that args name, or nil if it is unknown.
-func (s *Server) lookUp(args [][]byte) *command.Spec {
-	spec, _ := resolve(s.env.Table, new(command.Client), args)
+func (s *Server) lookUp(args [][]byte) *core.Spec {
+	spec, _ := resolve(s.env.Table, new(core.Client), args)
 	return spec
 }
 
@@ -85,15 +84,15 @@ func isLoopback(addr string) bool {
 	return err == nil && a.Addr().IsLoopback()
 }
 
-// configStore implements command.ConfigStore.
+// configStore implements core.ConfigStore.
 type configStore struct {
 	*config.Config
 	s *Server
 }
 
-// Set implements command.ConfigStore. It logs what has no effect, as a start
+// Set implements core.ConfigStore. It logs what has no effect, as a start
 // does.
-func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
+func (c configStore) Set(x *core.Ctx, pairs []config.Pair) error {
 	if err := isolation.CheckRequirepass(&x.Env.Tenants, pairs); err != nil {
 		return err
 	}
@@ -122,16 +121,16 @@ func (c configStore) Set(x *command.Ctx, pairs []config.Pair) error {
 	return nil
 }
 
-// Rewrite implements command.ConfigStore.
+// Rewrite implements core.ConfigStore.
 func (c configStore) Rewrite() error { return c.s.access.RewriteConfig() }
 
-// ResetStat implements command.ConfigStore; the world is stopped.
+// ResetStat implements core.ConfigStore; the world is stopped.
 func (c configStore) ResetStat() {
 	c.s.resetStat()
 	c.s.search.Definitions.ResetSkipped() // not in resetStat, which also runs after an AOF is loaded
 }
 
-func rootName(spec *command.Spec) string {
+func rootName(spec *core.Spec) string {
 	if p := spec.Parent(); p != nil {
 		return p.Name
 	}

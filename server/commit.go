@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/commit"
 	"clusternode/replication"
@@ -63,8 +63,8 @@ func memberName(d *cluster.Durability) string {
 }
 
 // concernsData reports whether a command's reply may depend on the data set.
-func (k *knownSpecs) concernsData(spec *command.Spec) bool {
-	return accessesKeys(spec) || spec == k.exec || spec.Cats&command.CatScripting != 0 && !spec.Is(command.AllowBusy) ||
+func (k *knownSpecs) concernsData(spec *core.Spec) bool {
+	return accessesKeys(spec) || spec == k.exec || spec.Cats&core.CatScripting != 0 && !spec.Is(core.AllowBusy) ||
 		spec.Name == "getkeysinslot" || spec.Name == "countkeysinslot"
 }
 
@@ -77,7 +77,7 @@ func (w *worker) beginReplies(c *conn) {
 }
 
 // noteCommand records a command that has just run, with its slots still locked. wrote says that it had effects.
-func (w *worker) noteCommand(spec *command.Spec, wrote bool) {
+func (w *worker) noteCommand(spec *core.Spec, wrote bool) {
 	n, t := &w.repl.needs, w.s.repl.Commits
 	if !t.Synchronous() {
 		n.wroteAll = n.wroteAll || wrote // the mode may begin before the effects are appended
@@ -122,13 +122,13 @@ func (n *commitNeeds) noteWatched(t *commit.Tracker, keys []watchedKey) {
 }
 
 // staysInSlots reports whether a command with keys uses only their slots, and only while it holds their locks.
-func staysInSlots(env *command.Env, spec *command.Spec) bool {
-	locksKeys := !spec.Blocks && spec.Lock != command.LockScan && spec.Lock != command.LockGate
+func staysInSlots(env *core.Env, spec *core.Spec) bool {
+	locksKeys := !spec.Blocks && spec.Lock != core.LockScan && spec.Lock != core.LockGate
 	return locksKeys && spec.Roams == nil && (spec.Links == nil || env.Cluster != nil)
 }
 
 // lastWriteTo is the offset that a read of these keys must wait for.
-func lastWriteTo(t *commit.Tracker, keys []command.Key) int64 {
+func lastWriteTo(t *commit.Tracker, keys []core.Key) int64 {
 	last := int64(commit.Unknown)
 	for i := range keys {
 		last = max(last, t.LastWrite(uint16(keys[i].Slot)))

@@ -1,8 +1,8 @@
 package server
 
 import (
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 )
 
 // A read on an in-sync replica sees every write that was acknowledged before the read was sent. A busy replica has some
@@ -27,24 +27,13 @@ func (f *readFence) end(pass readFence, consumed int) { f.passed = max(pass.pass
 
 // readsReplica reports whether a replica would answer a client's command from its own data. spec is nil
 // unless args are in the command table.
-func (k *knownSpecs) readsReplica(c *command.Client, spec *command.Spec, args [][]byte) bool {
+func (k *knownSpecs) readsReplica(c *core.Client, spec *core.Spec, args [][]byte) bool {
 	if fanout.IsRequest(args) {
 		return true
 	}
-	if spec == nil || spec.Is(command.Write) || queues(c, spec) || !k.concernsData(spec) {
+	if spec == nil || spec.Is(core.Write) || queues(c, spec) || !k.concernsData(spec) {
 		return false
 	}
-	keyless := len(spec.Keys) == 0 && spec.Is(command.ReadOnly) && !spec.QueriesDB // such as SCAN; a query goes to the primaries
-	return c.Has(command.ClientReadOnly) || keyless
-}
-
-// resumeAfterQueue posts a message when the replica has applied what it has acknowledged so far. If busy is closed
-// first, it posts it as messageReadBusy.
-func (r *replicationState) resumeAfterQueue(owner connOwner, m message, busy <-chan struct{}) {
-	r.link.AfterAppliedUnless(busy, func(applied bool) {
-		if !applied {
-			m.kind = messageReadBusy
-		}
-		owner.post(m)
-	})
+	keyless := len(spec.Keys) == 0 && spec.Is(core.ReadOnly) && !spec.QueriesDB // such as SCAN; a query goes to the primaries
+	return c.Has(core.ClientReadOnly) || keyless
 }

@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/commit"
 	"clusternode/slots"
 )
@@ -16,7 +16,7 @@ const errNoInSyncReplicas = "NOREPLICAS Not enough in-sync replicas. INFO replic
 
 // needsCommit reports whether the bound command must be refused under denyInSync. For EXEC, multi has the
 // transaction, and locked has its slots.
-func (k *knownSpecs) needsCommit(t *commit.Tracker, x *command.Ctx, multi []queued, locked []slots.Slot) bool {
+func (k *knownSpecs) needsCommit(t *commit.Tracker, x *core.Ctx, multi []queued, locked []slots.Slot) bool {
 	spec := x.Spec
 	switch {
 	case !k.concernsData(spec):
@@ -33,7 +33,7 @@ func (k *knownSpecs) needsCommit(t *commit.Tracker, x *command.Ctx, multi []queu
 	return !allReadable(t)
 }
 
-func (k *knownSpecs) transactionNeedsCommit(t *commit.Tracker, env *command.Env, multi []queued,
+func (k *knownSpecs) transactionNeedsCommit(t *commit.Tracker, env *core.Env, multi []queued,
 	locked []slots.Slot) bool {
 	for _, q := range multi {
 		if runsScript(q.spec) && !writesData(q.spec) || !k.concernsData(q.spec) {
@@ -50,8 +50,8 @@ func (k *knownSpecs) transactionNeedsCommit(t *commit.Tracker, env *command.Env,
 }
 
 // writesData includes PFCOUNT, which stores its result. A script without flags is judged by its calls.
-func writesData(spec *command.Spec) bool {
-	return spec.Is(command.Write) || spec.Is(command.MayReplicate) && !runsScript(spec)
+func writesData(spec *core.Spec) bool {
+	return spec.Is(core.Write) || spec.Is(core.MayReplicate) && !runsScript(spec)
 }
 
 // allReadable reports whether a node under denyInSync has no uncommitted write.

@@ -1,6 +1,6 @@
 package server
 
-// LogConfigRewrite implements command.RewriteLogger.
+// LogConfigRewrite implements servercmd.RewriteLogger.
 func (s *Server) LogConfigRewrite(err error) {
 	if err != nil {
 		s.log.Warning("CONFIG REWRITE failed: %v", err)

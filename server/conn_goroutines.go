@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/netx/sendq"
@@ -171,7 +171,7 @@ func (k *stream) serve() {
 	k.mu.Lock()
 	k.finish()
 	k.mu.Unlock()
-	s.counters.clients.Add(-1)
+	s.counters.Clients.Add(-1)
 }
 
 const streamBuffer = 16 << 10
@@ -262,8 +262,8 @@ func (k *stream) drive(f func(w *worker)) {
 		if k.closing && k.unread() == 0 {
 			k.finish() // whoever waits for the client need not
 		}
-		if k.parked != parkOffload { // else the command that runs may change it
-			k.listens.Store(k.Has(command.ClientPubSub | command.ClientMonitor | command.ClientReplica | command.ClientImports))
+		if !k.offloaded() { // else the command that runs may change it
+			k.listens.Store(k.Has(core.ClientPubSub | core.ClientMonitor | core.ClientReplica | core.ClientImports))
 			k.class = k.outputClass()
 			k.show()
 		}
@@ -283,7 +283,7 @@ func (k *stream) drive(f func(w *worker)) {
 // finish ends the connection: whoever sees the end knows that it listens and
 // waits no more. The caller holds mu. A command that still runs ends it later.
 func (k *stream) finish() {
-	if !k.closed && k.parked != parkOffload {
+	if !k.closed && !k.offloaded() {
 		linger := &k.s.life.leaving.drain.linger
 		linger.Hold()
 		defer linger.Release()
@@ -364,10 +364,10 @@ func (k *stream) writeOne(b []byte, end time.Time) {
 		if n > 0 {
 			k.active = w.last
 		}
-		w.meter.stats.writes++
+		w.meter.stats.Writes++
 		switch {
 		case errors.Is(err, os.ErrDeadlineExceeded):
-			if k.parked != parkOffload { // else the next write looks again
+			if !k.offloaded() { // else the next write looks again
 				w.checkOutput(&k.conn)
 			}
 		case err != nil:

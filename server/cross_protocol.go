@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // dropHTTP closes the connection if an unknown command is part of an HTTP request, and reports whether it did.
 // Otherwise a web page could make a browser post to the client port, and the body would run as inline commands.
 func (w *worker) dropHTTP(c *conn, name []byte) bool {
-	if c.Has(command.ClientPrimary) || !bytes.EqualFold(name, []byte("post")) && !bytes.EqualFold(name, []byte("host:")) {
+	if c.Has(core.ClientPrimary) || !bytes.EqualFold(name, []byte("post")) && !bytes.EqualFold(name, []byte("host:")) {
 		return false
 	}
 	c.closing = true

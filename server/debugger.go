@@ -7,10 +7,10 @@ import (
 	"clusternode/internal/observe/activity"
 )
 
-// DebugLog implements command.Debugger.
+// DebugLog implements debugcmd.Debugger.
 func (s *Server) DebugLog(message string) { s.log.Warning("DEBUG LOG: %s", message) }
 
-// PauseCron implements command.Debugger. It pauses active expiry, save rules, automatic AOF
+// PauseCron implements debugcmd.Debugger. It pauses active expiry, save rules, automatic AOF
 // rewrites, client timeouts, and the pings and timeouts of replicas. The cluster bus keeps running,
 // because a primary without heartbeats would lose its lease and stop serving.
 func (s *Server) PauseCron(paused bool) {
@@ -18,7 +18,7 @@ func (s *Server) PauseCron(paused bool) {
 	s.judgeExpiry()
 }
 
-// FeedReplicas implements command.Debugger.
+// FeedReplicas implements debugcmd.Debugger.
 func (s *Server) FeedReplicas(command []byte) error {
 	if s.aof.Current() != nil {
 		// The AOF is written from the replication stream, and would not load with an unknown command.
@@ -31,13 +31,13 @@ func (s *Server) FeedReplicas(command []byte) error {
 	return nil
 }
 
-// ChangeReplicationID implements command.Debugger.
+// ChangeReplicationID implements debugcmd.Debugger.
 func (s *Server) ChangeReplicationID() {
 	s.log.Notice("Changing replication IDs after receiving DEBUG change-repl-id")
 	s.repl.primary.NewID()
 }
 
-// LoadAOF implements command.Files.
+// LoadAOF implements core.Files.
 func (d dumpFiles) LoadAOF() error {
 	if err := activity.FileErr(d.s.reloadAOF); err != nil {
 		d.s.log.Warning("DEBUG LOADAOF failed: %v", err)
@@ -69,7 +69,7 @@ func (s *Server) reloadAOF() error {
 		s.ks.Install(s.ks.Stage())
 		s.scripting.functions.Set(nil)
 		s.snaps.SetIndexes("")
-		s.trackingFlushed(nil, nil)
+		s.tracking.InvalidateAll(nil)
 	})
 	if err = l.files(); err == nil {
 		s.ks.Gate(s.snaps.MarkSaved)

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
@@ -47,8 +47,8 @@ func (s *scope) denials() denial {
 }
 
 // deniesWrites returns the error for a command that changes data, or for PING, or "" if there is none.
-func (w *worker) deniesWrites(c *conn, spec *command.Spec, d denial) string {
-	write := spec.Is(command.Write) || spec == w.s.specs.exec && c.queuedAny(func(q *command.Spec) bool { return q.Is(command.Write) })
+func (w *worker) deniesWrites(c *conn, spec *core.Spec, d denial) string {
+	write := spec.Is(core.Write) || spec == w.s.specs.exec && c.queuedAny(func(q *core.Spec) bool { return q.Is(core.Write) })
 	switch {
 	case d&denyStalled != 0 && spec.Name == "ping":
 		return errStalled
@@ -69,38 +69,38 @@ func (w *worker) deniesWrites(c *conn, spec *command.Spec, d denial) string {
 
 // deniesData returns the error for a command that needs data which the node does
 // not have, or not all of it, "" if there is none.
-func (w *worker) deniesData(c *conn, spec *command.Spec, d denial) string {
-	lacks := func(f command.Flags) bool {
-		return !spec.Is(f) || spec == w.s.specs.exec && c.queuedAny(func(q *command.Spec) bool { return !q.Is(f) })
+func (w *worker) deniesData(c *conn, spec *core.Spec, d denial) string {
+	lacks := func(f core.Flags) bool {
+		return !spec.Is(f) || spec == w.s.specs.exec && c.queuedAny(func(q *core.Spec) bool { return !q.Is(f) })
 	}
 	switch {
-	case spec.Is(command.AllowBusy) && spec.Cats&command.CatScripting != 0 && w.s.scripting.hasLongScript():
+	case spec.Is(core.AllowBusy) && spec.Cats&core.CatScripting != 0 && w.s.scripting.hasLongScript():
 		return "" // loading waits for the script, so SCRIPT KILL has to get through
-	case c.Has(command.ClientMigratedSlot) && endsSlotMove(spec) && w.s.busReplica() && d&denyBusy == 0:
+	case c.Has(core.ClientMigratedSlot) && endsSlotMove(spec) && w.s.busReplica() && d&denyBusy == 0:
 		return "" // a source that has become a replica with its last slot needs no data for these
-	case d&(denyStale|denyExited) == denyStale && lacks(command.Stale):
+	case d&(denyStale|denyExited) == denyStale && lacks(core.Stale):
 		return resp.ErrMasterDown
-	case d&denyLoading != 0 && lacks(command.Loading):
+	case d&denyLoading != 0 && lacks(core.Loading):
 		return resp.ErrLoading
 	case d&denyRecovering != 0 && disturbsRecovery(spec, c.memoryAccount() != 0) && w.s.recovering():
 		return resp.ErrLoading
 	case d&denyInSync != 0 && w.s.specs.needsCommit(w.s.repl.Commits, &w.cx, c.multi, w.slots):
 		return errNoInSyncReplicas
-	case d&denyAsyncLoading != 0 && spec.Is(command.NoAsyncLoading):
+	case d&denyAsyncLoading != 0 && spec.Is(core.NoAsyncLoading):
 		return resp.ErrLoading
-	case d&denyBusy != 0 && !spec.Is(command.AllowBusy):
+	case d&denyBusy != 0 && !spec.Is(core.AllowBusy):
 		return *w.s.scripting.busyReply.Load()
 	}
 	return ""
 }
 
 // endsSlotMove reports whether redis-cli sends a command to the source of a slot after SETSLOT MIGRATING.
-func endsSlotMove(spec *command.Spec) bool {
+func endsSlotMove(spec *core.Spec) bool {
 	return spec.FullName() == "cluster|getkeysinslot" || spec.FullName() == "cluster|setslot"
 }
 
 // queuedAny reports whether one of the queued commands is as f says.
-func (c *conn) queuedAny(f func(spec *command.Spec) bool) bool {
+func (c *conn) queuedAny(f func(spec *core.Spec) bool) bool {
 	for i := range c.multi {
 		if f(c.multi[i].spec) {
 			return true
@@ -111,7 +111,7 @@ func (c *conn) queuedAny(f func(spec *command.Spec) bool) bool {
 
 // stateRefusal returns the error for a command that maxmemory, the node's state or subscriber
 // mode forbids, or "". The order of the checks is that of Redis.
-func (w *worker) stateRefusal(c *conn, spec *command.Spec, denied denial) string {
+func (w *worker) stateRefusal(c *conn, spec *core.Spec, denied denial) string {
 	if w.memory.oom && w.growsMemory(c, spec) {
 		return resp.ErrOOM
 	}
@@ -120,7 +120,7 @@ func (w *worker) stateRefusal(c *conn, spec *command.Spec, denied denial) string
 			return text
 		}
 	}
-	if c.Has(command.ClientPubSub) && c.Proto == 2 && !c.subscriberMay(spec) {
+	if c.Has(core.ClientPubSub) && c.Proto == 2 && !c.subscriberMay(spec) {
 		return resp.SubscriberMode(spec.FullName())
 	}
 	if denied != 0 {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -98,8 +98,8 @@ func (d *departure) noteAsked(now int64) {
 // inUse reports whether an application has used the node recently.
 func (d *departure) inUse(now int64) bool { return now < d.usedUntil.Load() }
 
-// SlotMap implements command.Env.Departure.
-func (d *departure) SlotMap(x *command.Ctx) *cluster.View {
+// SlotMap implements core.Env.Departure.
+func (d *departure) SlotMap(x *core.Ctx) *cluster.View {
 	v := x.Env.Cluster.View()
 	if former := d.former.Load(); former != nil && isOutside(v) && loadsSlotMap(x) {
 		return former
@@ -109,7 +109,7 @@ func (d *departure) SlotMap(x *command.Ctx) *cluster.View {
 
 // loadsSlotMap reports whether the bound command is that of a cluster client which loads its slot map. Tools use
 // CLUSTER NODES and SHARDS as well, and must see that a removed node is empty, so that they can add it again.
-func loadsSlotMap(x *command.Ctx) bool {
+func loadsSlotMap(x *core.Ctx) bool {
 	switch x.Spec.FullName() {
 	case "cluster|slots":
 		return true
@@ -122,7 +122,7 @@ func loadsSlotMap(x *command.Ctx) bool {
 }
 
 // refusal returns the reply to the bound command in one of the departed states, or "" if it takes the usual path.
-func (d *departure) refusal(x *command.Ctx, client *scope, transaction []queued, state denial, now int64) string {
+func (d *departure) refusal(x *core.Ctx, client *scope, transaction []queued, state denial, now int64) string {
 	former := d.former.Load()
 	switch {
 	case client.forwarded && state&denyExited != 0:
@@ -146,14 +146,14 @@ func (d *departure) refusal(x *command.Ctx, client *scope, transaction []queued,
 	}
 	expires, ended := d.mapExpires.Load(), state&denyExited != 0 && slices.ContainsFunc(calls, endsWithExit)
 	switch {
-	case ended && x.Spec.Is(command.Admin):
+	case ended && x.Spec.Is(core.Admin):
 		return errExiting
 	case ended, slices.ContainsFunc(calls, func(q queued) bool { return subscribes(q.spec) != 0 }):
 		// After an error, a client would keep using this node. A lost connection makes it reload its slot map.
-		x.C.Flags |= command.ClientCloseAfterReply
+		x.C.Flags |= core.ClientCloseAfterReply
 		return noReply
 	case expires != nil && time.Now().After(*expires) && loadsSlotMap(x):
-		x.C.Flags |= command.ClientCloseAfterReply
+		x.C.Flags |= core.ClientCloseAfterReply
 		return fmt.Sprintf("ERR This node has been removed from its cluster. Connect to a member, such as %s.",
 			anyPrimary(former, x.C))
 	}
@@ -162,7 +162,7 @@ func (d *departure) refusal(x *command.Ctx, client *scope, transaction []queued,
 
 // redirectionSlot returns the slot for the MOVED reply to a command. A client sends some commands without keys to any
 // node, so any slot will do for those. Others, such as FLUSHALL, are meant for this node and must not be redirected.
-func redirectionSlot(x *command.Ctx, q queued) (slot slots.Slot, redirects bool) {
+func redirectionSlot(x *core.Ctx, q queued) (slot slots.Slot, redirects bool) {
 	if list := q.spec.AppendSlots(nil, x.Env, x.C, q.args, x.C.DB); len(list) > 0 {
 		return list[0], true
 	}
@@ -180,11 +180,11 @@ func endsWithExit(q queued) bool {
 		"cluster|shards", "cluster|slots":
 		return false
 	}
-	return q.spec.Cats&(command.CatConnection|command.CatTransaction) == 0
+	return q.spec.Cats&(core.CatConnection|core.CatTransaction) == 0
 }
 
 // anyPrimary returns the address of a primary with slots, as a client would get it in a redirection.
-func anyPrimary(v *cluster.View, c *command.Client) string {
+func anyPrimary(v *cluster.View, c *core.Client) string {
 	for r, owner := range v.Table.Owned() {
 		moved := directClient.redirectError(slots.Moved, r.First, v.Table.Node(owner), c.Listener, c.Flags)
 		return moved[strings.LastIndexByte(moved, ' ')+1:]

@@ -14,7 +14,7 @@ func (l *loop) detach(k *sock) {
 	_ = unix.EpollCtl(l.ep, unix.EPOLL_CTL_DEL, k.sysfd, nil) // it is in there
 	nc, err := takeSocket(k.sysfd)
 	l.s.abandonWatches(old)
-	l.s.forgetTracking(old)
+	l.s.tracking.Forget(&old.track, &old.Client)
 	old.leaveHub()
 	l.s.ks.CancelWait(&old.waiter)
 	l.s.clients.unweigh(&old.weight)
@@ -30,7 +30,7 @@ func (l *loop) detach(k *sock) {
 		if old.replica != nil {
 			old.replica.End()
 		}
-		l.s.counters.clients.Add(-1)
+		l.s.counters.Clients.Add(-1)
 		return
 	}
 	if old.tls != nil {
@@ -56,7 +56,7 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	c.netIn, c.netOut, c.commands = old.netIn, old.netOut, old.commands
 	c.in, old.in = old.in, nil
 	c.weight.accounting = &s.clients.accounting
-	c.waiter.Wake = func() { c.owner.post(message{kind: messageResume, c: c}) }
+	c.waiter.Wake = c.wakeForSlotLock
 	c.replconf, c.replica, c.wrote, c.losses = old.replconf, old.replica, old.wrote, old.losses
 	c.killed.Store(old.killed.Load())
 	c.closing, c.ended = old.closing, old.ended

@@ -6,12 +6,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
-var _ command.BulkSender = (*worker)(nil)
+var _ core.BulkSender = (*worker)(nil)
 
-// SendBulk implements command.BulkSender. It writes the worker's replies and a long value straight
+// SendBulk implements core.BulkSender. It writes the worker's replies and a long value straight
 // from the keyspace to the socket, without blocking, and copies only what the socket does not take.
 // It declines whenever flush might do anything but send.
 func (w *worker) SendBulk(header, value []byte) bool {
@@ -40,8 +40,8 @@ func (w *worker) SendBulk(header, value []byte) bool {
 	}
 	w.sentDirectly += total
 	c.netOut += int64(total)
-	w.meter.stats.netOut += int64(total)
-	w.meter.stats.writes++
+	w.meter.stats.NetOut += int64(total)
+	w.meter.stats.Writes++
 	c.active = w.last
 	w.w.Buf, w.mark = w.w.Buf[:0], 0
 	w.checkOutput(c)
@@ -49,8 +49,8 @@ func (w *worker) SendBulk(header, value []byte) bool {
 }
 
 var (
-	_    command.BulkSender = (*worker)(nil)
-	crlf                    = []byte("\r\n")
+	_    core.BulkSender = (*worker)(nil)
+	crlf                 = []byte("\r\n")
 )
 
 // maxDirectWrite bounds one system call of writeParts, which cannot be preempted, to less than a

@@ -4,19 +4,20 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/keyspace"
 	"clusternode/resp"
 )
 
 // This file is the path of a command. Its stages and their checks have the order of Redis' processCommand:
 //
-//	resolve  finds the command in the table
-//	admit    checks whether this client may run it
-//	lock     takes the locks of its keys
-//	route    checks whether this node may run it now
-//	run      calls the handler
-//	record   counts the call
+//	throttle  parks a client that must slow down (throttle.go)
+//	resolve   finds the command in the table
+//	admit     checks whether this client may run it
+//	lock      takes the locks of its keys
+//	route     checks whether this node may run it now
+//	run       calls the handler
+//	record    counts the call
 //
 // A single command goes through execute (resolve, admit), place (lock) and runLocked (route, run, record). The other
 // callers of the stages differ mainly in how they lock:
@@ -24,7 +25,7 @@ import (
 //	runBatch        locks the keys of up to 16 pipelined commands first (batch.go)
 //	exec            locks and routes a transaction as a whole, then admits and runs each command (multi.go)
 //	scriptRun.call  locks on demand, and routes by the node's state when the script began (script_call.go)
-//	tryAgain        runs a blocked command under the locks of the write that wakes it (ready.go)
+//	tryAgain        runs a blocked command under the locks of the write that wakes it (blocked_serve.go)
 //	applier         is exempt from routing and permissions, because a primary has accepted its commands (apply.go)
 
 // verdict is the outcome of an attempt to run a command.
@@ -63,16 +64,16 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	db := c.DB
 	if queues(&c.Client, spec) {
 		db = c.queueDB
-	} else if c.Has(command.ClientMulti) {
+	} else if c.Has(core.ClientMulti) {
 		w.tick() // queuing does not read the clock, and must not count toward this command's duration
 	}
 	spec = spec.Variant(&w.s.env, &c.Client, db)
 	w.cx.C, w.cx.Now = &c.Client, w.unixMillis()
 	bind(&w.cx, spec, args, db)
-	if c.scope.placeScripting != nil && (spec.Cats&command.CatScripting != 0 || spec == w.s.specs.exec) {
+	if c.scope.placeScripting != nil && (spec.Cats&core.CatScripting != 0 || spec == w.s.specs.exec) {
 		return c.scope.placeScripting(w, c, spec, args)
 	}
-	if spec.Cats&command.CatDangerous != 0 && w.s.search.Definitions.FlushMayDrop(&w.cx) {
+	if spec.Cats&core.CatDangerous != 0 && w.s.search.Definitions.FlushMayDrop(&w.cx) {
 		return w.placeDroppingFlush(c, spec, args)
 	}
 	return w.place(c, spec, args)
@@ -80,7 +81,7 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 
 // place frees memory for the bound command, and calls runLocked with the locks that the command needs. A command that
 // would delay an event loop moves to a pooled worker, where it starts again at execute.
-func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
+func (w *worker) place(c *conn, spec *core.Spec, args [][]byte) verdict {
 	if w.inGate {
 		return w.runLocked(c, spec)
 	}
@@ -89,9 +90,9 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 	}
 	w.makeRoomFor(c, nil)
 	// This must cover every case of placeSpecial. Most commands avoid that call.
-	mayWait := spec.Blocks || spec.Lock == command.LockScan || spec.Is(command.PubSub)
+	mayWait := spec.Blocks || spec.Lock == core.LockScan || spec.Is(core.PubSub)
 	runsOthers := spec == w.s.specs.exec || runsScript(spec)
-	mayNeedGate := spec.Lock == command.LockGate || spec.Roams != nil
+	mayNeedGate := spec.Lock == core.LockGate || spec.Roams != nil
 	if mayWait || runsOthers || mayNeedGate {
 		var v verdict
 		if spec, v = w.placeSpecial(c, spec, args); spec == nil {
@@ -126,7 +127,7 @@ func (w *worker) place(c *conn, spec *command.Spec, args [][]byte) verdict {
 }
 
 // runLocked routes the bound command, and then queues or runs it. The worker holds its slot locks or the global lock.
-func (w *worker) runLocked(c *conn, spec *command.Spec) verdict {
+func (w *worker) runLocked(c *conn, spec *core.Spec) verdict {
 	if v, stopped := w.route(c, spec); stopped {
 		return v
 	}
@@ -144,7 +145,7 @@ func (w *worker) runLocked(c *conn, spec *command.Spec) verdict {
 		}
 	case spec.Blocks && !w.inGate:
 		w.callOutside(c, func() { w.runTimed(c, spec) })
-	case spec.Lock == command.LockScan && !w.inGate:
+	case spec.Lock == core.LockScan && !w.inGate:
 		w.runTimed(c, spec)
 		w.serveUnlocked(c)
 	default:
@@ -166,10 +167,10 @@ const (
 	unknownSubcommand
 )
 
-// resolve is the first stage. It returns the command or subcommand that args name, or nil if that is unknown.
-func resolve(table *command.Table, c *command.Client, args [][]byte) (*command.Spec, resolution) {
+// resolve returns the command or subcommand that args name, or nil if that is unknown.
+func resolve(table *core.Table, c *core.Client, args [][]byte) (*core.Spec, resolution) {
 	spec := table.Lookup(args[0])
-	if spec == nil && !c.Has(command.ClientInScript) {
+	if spec == nil && !c.Has(core.ClientInScript) {
 		spec = table.LookupReplicated(c, args)
 	}
 	if spec == nil {
@@ -187,7 +188,7 @@ func resolve(table *command.Table, c *command.Client, args [][]byte) (*command.S
 }
 
 // bind finds the keys of a command, and makes it the one that the later stages work on.
-func bind(x *command.Ctx, spec *command.Spec, args [][]byte, db int) {
+func bind(x *core.Ctx, spec *core.Spec, args [][]byte, db int) {
 	if !x.Bind(spec, args, db) {
 		x.Keys = x.Keys[:0] // the handler reports the malformed arguments, as in Redis
 	}
@@ -203,19 +204,19 @@ const (
 	fromWait // the command has blocked, and one of its keys has changed
 )
 
-// admit is the second stage. It returns the error for a command that the client may not run, or "".
+// admit returns the error for a command that the client may not run, or "".
 //
 // No client reaches a handler without admit, so a new check or limit on commands belongs here. It must exempt
 // ClientPrimary and ClientImports, whose writes another node has accepted. The command is not bound yet: use
 // spec.KeyPositions for the names of its keys, and w.unixMillis for the time. admit must not wait or use the keyspace.
 // It may be called more than once for a command, so it must not count calls either.
-func (w *worker) admit(c *conn, spec *command.Spec, args [][]byte, from origin) (refusal string) {
-	dependsOnState := spec.Is(command.Protected|command.NoMulti) || !c.Has(command.ClientAuthenticated)
+func (w *worker) admit(c *conn, spec *core.Spec, args [][]byte, from origin) (refusal string) {
+	dependsOnState := spec.Is(core.Protected|core.NoMulti) || !c.Has(core.ClientAuthenticated)
 	if from == fromClient && dependsOnState {
 		if refusal = c.loginRefusal(spec); refusal != "" {
 			return refusal
 		}
-		if spec.Is(command.NoMulti) && c.Has(command.ClientMulti) {
+		if spec.Is(core.NoMulti) && c.Has(core.ClientMulti) {
 			return resp.ErrNotInMulti
 		}
 	}
@@ -232,9 +233,9 @@ func (w *worker) admit(c *conn, spec *command.Spec, args [][]byte, from origin) 
 	return ""
 }
 
-// lock is the third stage. It locks w.slots, and the slots of the bound command's linked keys. If it fails, it has
+// lock locks w.slots, and the slots of the bound command's linked keys. If it fails, it has
 // parked the connection or replied BUSY.
-func (w *worker) lock(c *conn, spec *command.Spec) (v verdict, locked bool) {
+func (w *worker) lock(c *conn, spec *core.Spec) (v verdict, locked bool) {
 	for !locked {
 		if w.l == nil { // a pooled worker may sleep, unlike an event loop
 			if !w.x.LockSlotsUnless(w.slots, c.scope.busySignal(spec)) {
@@ -244,11 +245,11 @@ func (w *worker) lock(c *conn, spec *command.Spec) (v verdict, locked bool) {
 			w.tick() // it may have waited for the locks
 			w.cx.Now = w.unixMillis()
 		} else if !w.lockOrQueue(&c.waiter) {
-			w.meter.stats.parked++
-			c.parked = parkSlot
+			w.meter.stats.Parked++
+			c.park(parkSlotLock)
 			return setAside, false
 		}
-		if spec.Links == nil || c.Has(command.ClientMulti) || !spec.LocksLinks(w.cx.Env, w.cx.Args) {
+		if spec.Links == nil || c.Has(core.ClientMulti) || !spec.LocksLinks(w.cx.Env, w.cx.Args) {
 			break
 		}
 		w.slots, locked = lockLinked(&w.cx, w.slots)
@@ -256,9 +257,9 @@ func (w *worker) lock(c *conn, spec *command.Spec) (v verdict, locked bool) {
 	return finished, true
 }
 
-// route is the fourth stage. It checks the slot table, the node's state and pauses under the command's locks, so that
+// route checks the slot table, the node's state and pauses under the command's locks, so that
 // the answer stays valid. If stopped is true, the command has been refused or set aside.
-func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
+func (w *worker) route(c *conn, spec *core.Spec) (v verdict, stopped bool) {
 	c.lastCmd = spec
 	if c.scope.replays {
 		w.repl.applier.pinIfLong(spec)
@@ -280,24 +281,24 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 		}
 		if text := w.routeKeys(c, spec, t); text != "" {
 			if w.s.slotMoves.holds.Promoting.Load() || w.s.table.Load() != t { // the order matters; see bus.apply
-				return w.awaitHolds(c)
+				return w.parkUntilUnpaused(c, parkSlotHold), true
 			}
 			w.refuse(c, spec, text, asRedirection)
 			return finished, true
 		}
-	} else if c.Has(command.ClientRedirects) {
+	} else if c.Has(core.ClientRedirects) {
 		if text := w.primaryRedirect(c, spec); text != "" {
 			w.refuse(c, spec, text, asRedirection)
 			return finished, true
 		}
 	}
-	if denied := denial(w.s.denials.Load()); denied != 0 || w.memory.oom || c.Has(command.ClientPubSub) {
+	if denied := denial(w.s.denials.Load()); denied != 0 || w.memory.oom || c.Has(core.ClientPubSub) {
 		if text := w.stateRefusal(c, spec, denied); text != "" {
 			w.reject(c, spec, text)
 			return finished, true
 		}
 	}
-	if c.Has(command.ClientMonitor | command.ClientReplica) {
+	if c.Has(core.ClientMonitor | core.ClientReplica) {
 		if !monitorMay(spec) {
 			w.reject(c, spec, errMonitorKeys)
 			return finished, true
@@ -307,13 +308,9 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 			w.refuse(c, spec, errStopping, asRedirection)
 			return finished, true
 		}
-		if c.parked != parkOffload { // a pooled worker waits for the end of the pause itself
-			c.parked = parkPause
-			w.s.pause.Add(c)
-		}
-		return setAside, true
+		return w.parkUntilUnpaused(c, parkPause), true
 	} else if anyHeld(&w.s.slotMoves.holds) && w.holdsSlot(c, spec) {
-		return w.awaitHolds(c)
+		return w.parkUntilUnpaused(c, parkSlotHold), true
 	}
 	if w.s.table.Load() != t { // a hold or pause ends after the table has changed, so it may have been missed
 		return w.route(c, spec)
@@ -322,7 +319,7 @@ func (w *worker) route(c *conn, spec *command.Spec) (v verdict, stopped bool) {
 }
 
 // runTimed is run for a command that is timed by itself. A batch times several commands together instead.
-func (w *worker) runTimed(c *conn, spec *command.Spec) {
+func (w *worker) runTimed(c *conn, spec *core.Spec) {
 	began, args, before := w.last, w.cx.Args, w.replyBytes() // EXEC replaces w.cx.Args
 	w.cx.BindParts()
 	done := w.run(c, spec, args)
@@ -340,9 +337,9 @@ func (w *worker) runTimed(c *conn, spec *command.Spec) {
 	w.recordTime(c, spec, args, nanos)
 }
 
-// run is the fifth stage, and the only way to a handler. The partitions of the command's keys are bound. It returns
+// run is the only way to a handler. The partitions of the command's keys are bound. It returns
 // false if the command has blocked, or has given up in order to be offloaded.
-func (w *worker) run(c *conn, spec *command.Spec, args [][]byte) (done bool) {
+func (w *worker) run(c *conn, spec *core.Spec, args [][]byte) (done bool) {
 	w.cx.Locker = w.locker
 	if w.inGate || w.scripts.unit.allSlots {
 		w.cx.Locker = keyspace.NoLock
@@ -353,7 +350,7 @@ func (w *worker) run(c *conn, spec *command.Spec, args [][]byte) (done bool) {
 		given := slices.Clone(args) // the handler may replace arguments
 		w.runHandler(&c.Client, spec, args)
 		// The slots are still locked, so monitors see the commands of a slot in order.
-		if !w.cx.GaveUp && !spec.Is(command.SkipMonitor|command.Admin) {
+		if !w.cx.GaveUp && !spec.Is(core.SkipMonitor|core.Admin) {
 			w.feedMonitors(c, spec, given)
 		}
 	} else {
@@ -363,7 +360,7 @@ func (w *worker) run(c *conn, spec *command.Spec, args [][]byte) (done bool) {
 		return false
 	}
 	w.record(c, spec, args, before)
-	if c.Has(command.ClientTracks) {
+	if c.Has(core.ClientTracks) {
 		w.trackReads(c, spec)
 	}
 	done = !w.cx.Wait.On()
@@ -380,8 +377,8 @@ type tally struct {
 }
 
 // record is the last stage. It adds a call to the statistics of the node, the slot and the client's scope.
-func (w *worker) record(c *conn, spec *command.Spec, args [][]byte, before tally) {
-	if c.scope.quota.Joined() && !c.Has(command.ClientInExec) { // EXEC and scripts count as a whole
+func (w *worker) record(c *conn, spec *core.Spec, args [][]byte, before tally) {
+	if c.scope.quota.Joined() && !c.Has(core.ClientInExec) { // EXEC and scripts count as a whole
 		c.scope.quota.CountLookups(w.meter.keys.Hits-before.hits, w.meter.keys.Misses-before.misses)
 	}
 	if w.cx.Wait.On() {
@@ -395,17 +392,17 @@ func (w *worker) record(c *conn, spec *command.Spec, args [][]byte, before tally
 			w.chargeBytes(usage, args, before.replyBytes)
 		}
 		w.meter.countCall(c, spec)
-		w.cx.CountCall(w.meter.stats.commands)
+		w.cx.CountCall(w.meter.stats.Commands)
 	}
 	if w.w.LastError != "" {
-		w.meter.statsOf(spec).failed++
+		w.meter.statsOf(spec).Failed++
 		w.countError(w.w.LastError)
 		c.scope.countFailure(spec, w.w.LastError)
 	}
 }
 
 // recordTime adds the duration of a completed command to the statistics, the histograms and the slow log.
-func (w *worker) recordTime(c *conn, spec *command.Spec, args [][]byte, nanos int64) {
+func (w *worker) recordTime(c *conn, spec *core.Spec, args [][]byte, nanos int64) {
 	w.meter.countTime(spec, nanos)
 	if !w.blocked.retrying() { // replyToWait counts a blocked command
 		c.scope.quota.CountCalls(spec.ID(), nanos, 1)
@@ -419,7 +416,7 @@ func (w *worker) recordTime(c *conn, spec *command.Spec, args [][]byte, nanos in
 }
 
 // reject sends an error for a command that did not run. spec is nil if the command is unknown.
-func (w *worker) reject(c *conn, spec *command.Spec, text string) {
+func (w *worker) reject(c *conn, spec *core.Spec, text string) {
 	w.refuse(c, spec, text, asRejection)
 }
 
@@ -430,7 +427,7 @@ const (
 )
 
 // refuse implements reject. An open transaction will fail at EXEC, and refusing EXEC itself discards the transaction.
-func (w *worker) refuse(c *conn, spec *command.Spec, text string, redirection bool) {
+func (w *worker) refuse(c *conn, spec *core.Spec, text string, redirection bool) {
 	answered := text == noReply
 	if !answered && c.scope.intercept != nil {
 		text, answered = c.scope.intercept(w, c, spec, nil, text)
@@ -445,8 +442,8 @@ func (w *worker) refuse(c *conn, spec *command.Spec, text string, redirection bo
 		if !redirection {
 			text = execAborted + strings.TrimPrefix(text, "ERR ")
 		}
-	case c.Has(command.ClientMulti):
-		c.Flags |= command.ClientDirtyExec
+	case c.Has(core.ClientMulti):
+		c.Flags |= core.ClientDirtyExec
 	}
 	w.w.Error(text)
 	w.countRejection(spec, text)

@@ -8,14 +8,14 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )
 
 // clientWithout returns a kind of client that may not run one command.
 func clientWithout(name *string) *clientKind {
-	return &clientKind{refusal: func(_ *conn, spec *command.Spec, _ [][]byte) string {
+	return &clientKind{refusal: func(_ *conn, spec *core.Spec, _ [][]byte) string {
 		if spec.Name == *name {
 			return "ERR refused by the scope"
 		}

@@ -1,17 +1,18 @@
 // Package server runs a node. It owns the sockets, the event loops, the checks before each
 // command, transactions, startup and shutdown. New is the only place that connects the other packages.
 //
-// Handlers that need only keys are in package command. Background work is in packages that do not
+// Handlers that need only keys are in internal/command. Background work is in packages that do not
 // know Server, such as internal/snapshot, internal/appendonly, replication/primary,
 // replication/replica and migration/transfer. The files wire_*.go implement their host interfaces.
 // In sentinel mode, the server has no data and few commands, and hosts internal/sentinel.
 //
-// Start reading at dispatch.go, then scope.go. conn.go parses the input, and loop_linux.go does the I/O.
+// Start reading at process.go, then dispatch.go and scope.go. loop_linux.go does the I/O.
 //
 // # The path of a command
 //
-// worker.process parses a client's input, and passes each command through the stages of dispatch.go:
+// worker.process parses a client's input, and passes each command through these stages:
 //
+//	throttle       parks a client that must slow down
 //	resolve        finds the command in the table, and checks its arity
 //	worker.admit   checks the login, the scope and the permissions
 //	worker.lock    locks the slots of its keys, after worker.place has evicted keys if necessary
@@ -28,7 +29,8 @@
 //   - A check before commands, or a limit on one command such as its number of arguments: worker.admit
 //     in dispatch.go. Bind its directive in limits.go.
 //   - A limit that a tenant's connections share, such as a rate: Charge and Delay in
-//     internal/tenant/connection.go. scope.quota has that type, and worker.process calls them.
+//     internal/tenant/connection.go. scope.quota has that type, and throttle.go asks it.
+//   - A reason to hold a client: a parkReason in park.go, which says how to park and wake it.
 //   - A state in which the whole node refuses commands: a denial in denials.go.
 //   - A kind of client: a clientKind value, and a case in conn.setScope, both in scope.go.
 //     A client that only has fewer commands or keys needs no kind, but an ACL user.
@@ -49,9 +51,8 @@
 //   - A worker holds what running a command needs: a keyspace executor, a reply buffer, scratch
 //     memory and statistics. Each loop owns one, and other goroutines borrow one from the pool.
 //   - To offload a command is to run it on a pooled worker, because it is slow or may wait.
-//   - A connection is parked, or set aside, while its next command cannot run: a slot is locked,
-//     clients are paused, or its last command is offloaded or blocked. Its input is parsed again
-//     when it resumes.
+//   - A connection is parked, or set aside, while its next command cannot run. park.go lists the
+//     reasons. Its input is parsed again when it resumes.
 //   - The gate is the global lock of package keyspace. Taking it "stops the world".
 //   - A denial is a state in which the whole node refuses some commands, such as loading.
 //   - A script unit is an EVAL, an FCALL, or an EXEC that contains one.
@@ -70,10 +71,11 @@
 // Connections:
 //
 //	accept_linux.go  accepting; also tls_accept.go
-//	loop_linux.go    the event loop; gopath.go has the goroutines, detach_linux.go the move to them
+//	loop_linux.go    the event loop; detach_linux.go moves a connection to conn_goroutines.go
 //	sock_linux.go    its reads and writes of one socket
 //	loop_phases_linux.go  its reads and writes of many sockets at once
-//	conn.go          the state of a connection, parsing, the query buffer limit, the idle timeout
+//	conn.go          the state of a connection, the query buffer limit, the idle timeout
+//	park.go          parking and resuming; throttle.go and backpressure.go slow clients down
 //	clients.go       registering and releasing connections
 //	input.go         query buffers; receive.go streams large RESTORE payloads
 //	output.go        sending replies, and output buffer limits; also overflow.go
@@ -85,6 +87,7 @@
 //
 // Execution:
 //
+//	process.go       the loop over a client's input
 //	dispatch.go      the stages; locking.go chooses the locks, and decides to offload
 //	scope*.go        the scope, and the kinds of clients: direct, applier, proxy and tenant
 //	batch.go         pipelined commands that are locked and prefetched together
@@ -94,18 +97,19 @@
 //	evict*.go        maxmemory
 //	multi.go         MULTI, EXEC and WATCH
 //	linked_keys.go   locks and routing for keys that a value names, such as compaction destinations
-//	blocked.go       blocking commands; in ready.go, the writer of a key serves its blocked clients
+//	blocked.go       blocking commands; in blocked_serve.go, the writer of a key serves its blocked clients
 //	script_*.go      running Lua scripts, their locks, and BUSY
-//	pubsub*.go       pub/sub (type hub), with an ordered delivery queue per loop
-//	keyevents.go     keyspace notifications
-//	tracking*.go     client-side caching
+//	subscriber.go    SUBSCRIBE and the order of its replies; shard_channels.go routes shard channels
+//	wire_hub.go      pub/sub, which is in internal/push/hub
+//	keyevents.go     passes changes of keys on to notifications, tracking and replication
+//	wire_invalidation.go  client-side caching, which is in internal/push/invalidation
 //
 // Replication and cluster:
 //
 //	propagate.go     appending writes to the replication stream
 //	barrier.go       holding replies for the AOF and replicas; also held.go and commit*.go
 //	repl_*.go        PSYNC, REPLCONF and WAIT; one goroutine reads from a replica, another feeds it
-//	link.go          role changes
+//	role_change.go   role changes
 //	apply*.go        the applier
 //	route.go         MOVED, ASK, CROSSSLOT and CLUSTERDOWN
 //	departure.go     redirections by a node that is stopping or has been removed
@@ -116,8 +120,9 @@
 //
 // Monitoring:
 //
-//	info*.go         the one table of metrics for INFO and Prometheus; reading.go samples their sources
-//	meter.go         the counters of a worker; totals.go sums and resets them
+//	wire_info.go     hands the node's services to internal/observe/info, which has the INFO fields and metrics
+//	meter.go         the counters of a worker; totals.go resets them
+//	collector.go     sums them for INFO, by asking the loops or from the copies in published.go
 //	observation.go   the slow log and HOTKEYS; monitor.go has MONITOR
 //	wire_audit.go    the record of who flushed data or changed the configuration
 //
@@ -138,5 +143,6 @@
 //  3. Slot locks, in ascending order.
 //  4. The locks of the replication stream, the AOF and the replicas' senders; see ARCHITECTURE.md.
 //  5. Short mutexes: mailbox, pause, janitor and registries. They do not nest, except that a replica
-//     may look up its position in the stream under the mutex of a running snapshot.
+//     may look up its position in the stream under the mutex of a running snapshot. The packages under
+//     internal/push document the order of their own mutexes, which come before the mailbox.
 package server

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/redislog"
@@ -126,14 +126,14 @@ func (d *drainer) reopenProxy() {
 
 // aroundReset makes CLUSTER RESET drain the proxy of a node that leaves its cluster, as for del-node. The proxy stays
 // closed until the node has slots or peers again.
-func (d *drainer) aroundReset(reset command.Handler, breakLinks func()) command.Handler {
-	return func(x *command.Ctx) {
+func (d *drainer) aroundReset(reset core.Handler, breakLinks func()) core.Handler {
+	return func(x *core.Ctx) {
 		node := x.Env.Cluster
 		v := node.View()
 		leaves := v.KnownNodes() > 1 && !ownsSlots(v) && !slices.Contains(v.Voters().IDs, v.MyID())
 		mode := strings.ToLower(string(x.Args[len(x.Args)-1]))
 		valid := len(x.Args) == 2 || len(x.Args) == 3 && (mode == "hard" || mode == "soft")
-		if !valid || !leaves || x.C.Has(command.ClientInExec) { // a transaction stops the sessions
+		if !valid || !leaves || x.C.Has(core.ClientInExec) { // a transaction stops the sessions
 			reset(x)
 			return
 		}
@@ -220,10 +220,10 @@ func (d *drainer) closeConnections(limit time.Duration, redirects bool) {
 func (d *drainer) step(w *worker, c *conn) (done bool) {
 	waited := time.Since(*d.finalSince.Load())
 	late := waited > readGrace
-	const receivesPushes = command.ClientPubSub | command.ClientMonitor | command.ClientTracks
-	waits := c.block.Load() != nil || c.parked == parkPause
+	const receivesPushes = core.ClientPubSub | core.ClientMonitor | core.ClientTracks
+	waits := c.block.Load() != nil || c.paused()
 	switch {
-	case c.parked == parkOffload: // no write is running, so a command that takes long is a read or is paused
+	case c.offloaded(): // no write is running, so a command that takes long is a read or is paused
 		running := c.frozen != nil && c.frozen.LastCommand != nil
 		shutsDown := running && c.frozen.LastCommand.Name == "shutdown"
 		return (late || shutsDown) && c.unread() == 0
@@ -242,17 +242,17 @@ func (d *drainer) step(w *worker, c *conn) (done bool) {
 		return true
 	case c.proxy.pipe == nil:
 		w.closeAfterReplies(c)
-		return late && c.parked == notParked && c.Has(command.ClientPubSub|command.ClientMonitor)
+		return late && c.parked == notParked && c.Has(core.ClientPubSub|core.ClientMonitor)
 	}
 	// The channels of a link stay open, because their clients survive the end of the link, but not that of their channel.
 	switch b := c.block.Load(); {
 	case b != nil:
 		w.s.endWait(b, errorReply(errStopping))
 		return false
-	case c.parked == parkPause:
-		w.s.pause.Forget(c)
+	case c.paused():
+		c.leavePause()
 		w.resume(c) // worker.route refuses the command now
-	case c.Has(command.ClientPubSub) && !w.s.bus.OwnsSlots(): // its proxy is moving the subscriptions
+	case c.Has(core.ClientPubSub) && !w.s.bus.OwnsSlots(): // its proxy is moving the subscriptions
 		return waited > moveGrace
 	}
 	return c.unread() == 0 && (c.parked == notParked || late)

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/latency"
 	"clusternode/keyspace"
 	"clusternode/slots"
@@ -33,9 +33,7 @@ type memoryLimit struct {
 	// workingFor has the tenants for which a goroutine evicts. Each has its own, because it may wait for a script.
 	workingFor sync.Map
 
-	_                  [64]byte     // commands read the fields above
-	evictedKeys        atomic.Int64 // not per worker, because INFO cannot read one that evicts in the background
-	evictedScriptsBase atomic.Int64 // the script cache's count at CONFIG RESETSTAT
+	_ [64]byte // commands read the fields above, so keep the next struct out of their cache line
 }
 
 // While there is plenty of room the sum is looked at now and then only.
@@ -103,7 +101,7 @@ func (r *replicationState) bufferBytes() int64 { return r.primary.BufferBytes() 
 
 // bookkeepingMemory is notesMemory without the replication buffers.
 func (s *Server) bookkeepingMemory() int64 {
-	return s.tracking.spaces.Ordinary.Table.Bytes() + s.scriptMemory() + s.env.SlotUsageBytes()
+	return s.tracking.TableBytes(0) + s.scriptMemory() + s.env.SlotUsageBytes()
 }
 
 // uncountedMemory is what of usedMemory does not count for maxmemory: values
@@ -308,7 +306,7 @@ func (w *worker) victims() *evictors {
 
 // evicted is told of a victim just before it is removed, with its slot locked.
 func (w *worker) evicted(db int, s slots.Slot, p *keyspace.Part, hash uint64, key []byte) {
-	w.s.memory.evictedKeys.Add(1) // before a client can miss the key
+	w.s.counters.EvictedKeys.Add(1) // before a client can miss the key
 	w.s.keyGone(w, db, key, keyspace.CauseEvicted)
 	w.s.keyRemoved(db, s, key)
 	p.Changed(hash, key)
@@ -337,7 +335,6 @@ func (s *Server) timeOverLimit() (all, now time.Duration) {
 func (m *memoryLimit) resetStat() {
 	m.exceeded.Store(0)
 	m.total.Store(0)
-	m.evictedKeys.Store(0)
 }
 
 // evictOn makes sure that a goroutine evicts until the limit of tenant t is met, or maxmemory if t is 0.
@@ -414,24 +411,24 @@ const evictSlice = 200 * time.Microsecond
 
 // growsMemory says which commands are refused when memory is used up: those
 // that say so, and within MULTI all but those that end it.
-func (w *worker) growsMemory(c *conn, spec *command.Spec) bool {
-	if spec.Is(command.DenyOOM) {
+func (w *worker) growsMemory(c *conn, spec *core.Spec) bool {
+	if spec.Is(core.DenyOOM) {
 		return true
 	}
-	if !c.Has(command.ClientMulti) {
+	if !c.Has(core.ClientMulti) {
 		return false
 	}
 	if spec == w.s.specs.exec {
-		return c.queuedAny(func(q *command.Spec) bool { return q.Is(command.DenyOOM) })
+		return c.queuedAny(func(q *core.Spec) bool { return q.Is(core.DenyOOM) })
 	}
-	return !spec.Is(command.Immediate) || spec.Name == "multi" || spec.Name == "watch"
+	return !spec.Is(core.Immediate) || spec.Name == "multi" || spec.Name == "watch"
 }
 
 // growth estimates by how much the commands of a batch but the last one grow
 // memory: with room for that, none of them runs beyond the limit.
 func growth(steps []step) (n int64) {
 	for i := range len(steps) - 1 {
-		if st := &steps[i]; st.spec.Is(command.DenyOOM) {
+		if st := &steps[i]; st.spec.Is(core.DenyOOM) {
 			n += int64(keyspace.EntryBytes(lengthOf(st.args[1:])))
 		}
 	}

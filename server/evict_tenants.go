@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -38,7 +38,7 @@ const (
 
 // evictors are those of one worker.
 type evictors struct {
-	env  *command.Env
+	env  *core.Env
 	rand *rand.Rand
 	told func(db int, s slots.Slot, p *keyspace.Part, hash uint64, key []byte)
 	// usage returns maxmemory, and the memory that counts against it without the buffers of clients.
@@ -163,7 +163,7 @@ func (e *evictors) spares() bool {
 }
 
 // tenantLimit is Env.TenantLimit for a tenant that may be unknown.
-func tenantLimit(env *command.Env, number slots.Tenant) int64 {
+func tenantLimit(env *core.Env, number slots.Tenant) int64 {
 	if t := env.Tenants.Find(number); t != nil {
 		return env.TenantLimit(t.Definition())
 	}
@@ -171,7 +171,7 @@ func tenantLimit(env *command.Env, number slots.Tenant) int64 {
 }
 
 // tenantsCanEvict reports whether a tenant's policy can free memory.
-func tenantsCanEvict(env *command.Env) bool {
+func tenantsCanEvict(env *core.Env) bool {
 	for _, t := range env.Tenants.All() {
 		if d := t.Definition(); env.KS.HasVictims(d.Number, keyspace.PolicyOf(d.Policy)) {
 			return true

@@ -91,8 +91,8 @@ func (w *worker) releaseHeld(c *conn, cleared barrierMark) (waits bool) {
 	if c.held.release(cleared, &c.out); c.out.Len() > 0 && !w.l.sendsLater(c, 0) {
 		w.drain(c)
 	}
-	if stopped && c.held.size <= maxUncommitted && c.parked == parkCrowded {
-		c.owner.post(message{kind: messageResume, c: c})
+	if stopped && c.held.size <= maxUncommitted && c.parked == parkUncommitted {
+		c.wake(parkUncommitted)
 	}
 	return c.held.n > 0
 }

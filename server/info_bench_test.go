@@ -3,20 +3,25 @@ package server
 import (
 	"net/http/httptest"
 	"testing"
+	"time"
+
+	"clusternode/internal/observe/info"
 )
 
-// BenchmarkInfo is what one look costs, without the way of the request.
+// BenchmarkInfo measures INFO and a scrape, without the network.
 func BenchmarkInfo(b *testing.B) {
 	n := startNode(b, false)
 	c := n.dial()
 	for _, cmd := range []string{"SET", "GET", "DEL", "INCR", "EXISTS"} {
 		c.do(cmd, "a", "1")
 	}
-	for _, sections := range [][]string{{"server"}, {"clients"}, {"memory"}, {"stats"}, {"cpu"}, {"keyspace"}, {"everything"}} {
-		b.Run(sections[0], func(b *testing.B) {
+	sections := []string{"server", "clients", "memory", "stats", "replication", "cpu", "keyspace", "everything"}
+	for _, section := range sections {
+		b.Run(section, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				figures.Info(nil, n.s.look(), sections...)
+				request := info.Request{Host: infoHost{&collector{s: n.s}}, Now: time.Now().UnixMilli()}
+				n.s.info.AppendInfo(nil, request, section)
 			}
 		})
 	}

@@ -64,7 +64,7 @@ var onlyHere = map[string]string{
 // redis-server 7.0 and 8.0 and Valkey 8.1: what all know stands in the same
 // order, and what only one side has is on the lists above.
 func TestInfoAgainstOracles(t *testing.T) {
-	b, err := os.ReadFile("testdata/info.txt")
+	b, err := os.ReadFile(infoGolden)
 	require.NoError(t, err)
 	titles, ours := infoNames(string(b))
 	titles = slices.DeleteFunc(titles, func(title string) bool { return title == "Hotkeys" }) // since Redis 8.6

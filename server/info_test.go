@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/observe/info"
 	"clusternode/internal/testing/poll"
 )
 
@@ -54,10 +55,13 @@ func infoNumber(t testing.TB, text, name string) float64 {
 	return f
 }
 
+// infoGolden lists the sections and fields of INFO. It is beside the table, so that a new field changes one folder.
+const infoGolden = "../internal/observe/info/testdata/info.txt"
+
 // TestInfoGolden: sections and fields, in order, are those of the golden list.
 // info_oracle_test.go compares that with real servers.
 func TestInfoGolden(t *testing.T) {
-	b, err := os.ReadFile("testdata/info.txt")
+	b, err := os.ReadFile(infoGolden)
 	require.NoError(t, err)
 	titles, want := infoNames(string(b))
 	c := startNode(t, false).dial()
@@ -163,27 +167,20 @@ func TestInfoClients(t *testing.T) {
 	})
 }
 
-// TestErrorStatsAreBounded: as in Redis, too many different errors end the
-// counting until CONFIG RESETSTAT.
-func TestErrorStatsAreBounded(t *testing.T) {
-	n := startNode(t, false)
-	sum := newTotals(n.s)
-	for i := range maxErrorPrefixes {
-		sum.errors["E"+strconv.Itoa(i)] = 1
-	}
-	require.Len(t, sum.errorCounts(), maxErrorPrefixes)
-	sum.errors["one more"] = 1
-	require.Equal(t, map[string]int64{"ERRORSTATS_DISABLED": 1}, sum.errorCounts())
+// cheapHost panics in every method of info.Host that waits for the event loops or measures memory or health.
+type cheapHost struct{ info.Host }
 
-	w := n.s.newWorker("test", nil)
-	defer w.x.Close()
-	for i := range 2 * maxErrorPrefixes {
-		w.countError("E" + strconv.Itoa(i) + " text")
+func (cheapHost) Stall() string           { return "" }
+func (cheapHost) Shutdown() (bool, int64) { return false, 0 }
+
+// Sentinels and clients poll these sections, so they must stay cheap.
+func TestInfoReadsOnlyWhatItShows(t *testing.T) {
+	n := startNode(t, false)
+	request := info.Request{Host: cheapHost{}}
+	for _, section := range []string{"server", "replication", "cluster", "keyspace"} {
+		require.NotEmpty(t, n.s.info.AppendInfo(nil, request, section), section)
 	}
-	require.Len(t, w.meter.stats.errors, maxErrorPrefixes)
-	sum = newTotals(n.s)
-	sum.add(w)
-	require.Equal(t, map[string]int64{"ERRORSTATS_DISABLED": 1}, sum.errorCounts())
+	require.Panics(t, func() { n.s.info.AppendInfo(nil, request, "stats") })
 }
 
 // TestInfoBlocked counts clients that wait for keys, and the keys.
@@ -240,7 +237,7 @@ func TestInfoPeak(t *testing.T) {
 	c := n.dial()
 	used := infoNumber(t, c.infoText("memory"), "used_memory")
 	c.do("SETRANGE", "big", "20000000", "x")
-	poll.Until(t, func() bool { return n.s.counters.peak.Load() > int64(used)+20000000 })
+	poll.Until(t, func() bool { return n.s.counters.PeakMemory.Load() > int64(used)+20000000 })
 	c.do("DEL", "big")
 	text := c.infoText("memory")
 	require.Greater(t, infoNumber(t, text, "used_memory_peak"), infoNumber(t, text, "used_memory")+19000000)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/slots"
@@ -105,7 +105,7 @@ func TestEventsAreInOrder(t *testing.T) {
 func TestUnheardEventsDoNotAllocate(t *testing.T) {
 	n := startNode(t, true, "--notify-keyspace-events", "KEA")
 	key := []byte("k")
-	unheard := func() { n.s.notify(nil, command.NotifyString, "set", 0, key) }
+	unheard := func() { n.s.notify(nil, core.NotifyString, "set", 0, key) }
 	require.Zero(t, testing.AllocsPerRun(100, unheard))
 	c := n.dial()
 	c.do("SUBSCRIBE", "other")

@@ -271,7 +271,7 @@ func TestGrowingLargeString(t *testing.T) {
 	require.Equal(t, ":99999999999999", c.do("PEXPIRETIME", "k"))
 
 	offloaded := func() (sum int64) {
-		n.s.look().onLoops(func(l *loop) { atomic.AddInt64(&sum, l.worker().meter.stats.offloaded) })
+		(&collector{s: n.s}).onLoops(func(l *loop) { atomic.AddInt64(&sum, l.worker().meter.stats.Offloaded) })
 		return sum
 	}
 	before := offloaded()

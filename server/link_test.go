@@ -167,7 +167,7 @@ func TestBadStream(t *testing.T) {
 	stream := encode("NOSUCH", "a") + encode("LPUSH", "s", "1") + encode("SET", "a") + encode("SET", "a", "1")
 	l.send(stream)
 	l.ack(int64(len(stream)))
-	require.Equal(t, int64(3), n.s.counters.unexpectedErrors.Load())
+	require.Equal(t, int64(3), n.s.counters.UnexpectedErrors.Load())
 	require.Equal(t, `$"1"`, c.do("GET", "a"))
 	// After garbage the node begins anew.
 	l.send("garbage\r\n")

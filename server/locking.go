@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/keyspace"
@@ -21,14 +21,14 @@ const manyArgs = 5000
 
 // collectSlots sets w.slots to the slots to lock, sorted and without duplicates. A command that will
 // fail with CROSSSLOT needs none.
-func (w *worker) collectSlots(c *conn, spec *command.Spec) {
+func (w *worker) collectSlots(c *conn, spec *core.Spec) {
 	set := w.slots[:0]
 	if spec.Blocks { // its handler takes the locks, and releases them while it waits
 		w.slots = set
 		return
 	}
 	routed := w.s.table.Load() != nil
-	if !routed && (spec.Is(command.PubSub) || queues(&c.Client, spec)) {
+	if !routed && (spec.Is(core.PubSub) || queues(&c.Client, spec)) {
 		w.slots = set // only routing needs the slots of channels and of a command that is being queued
 		return
 	}
@@ -43,7 +43,7 @@ func (w *worker) collectSlots(c *conn, spec *command.Spec) {
 		}
 		set = append(set, s)
 	}
-	if len(c.watch.keys)+len(c.multi) > 0 && (spec.Is(command.Immediate) && spec.Name != "watch" && spec.Name != "multi" || spec == w.s.specs.unwatch) {
+	if len(c.watch.keys)+len(c.multi) > 0 && (spec.Is(core.Immediate) && spec.Name != "watch" && spec.Name != "multi" || spec == w.s.specs.unwatch) {
 		set = c.appendTransactionSlots(w.cx.Env, set, spec == w.s.specs.exec)
 	}
 	if len(set) > 1 {
@@ -77,9 +77,9 @@ func (w *worker) unlock() {
 
 // placeSpecial handles the commands that may need more than the locks of their keys. It returns
 // the command that place should run or queue, or nil and a verdict if it has dealt with it.
-func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*command.Spec, verdict) {
+func (w *worker) placeSpecial(c *conn, spec *core.Spec, args [][]byte) (*core.Spec, verdict) {
 	queueing := queues(&c.Client, spec)
-	if spec.Blocks || spec.Lock == command.LockGate {
+	if spec.Blocks || spec.Lock == core.LockGate {
 		if shared := w.s.routes.Shared(&c.Client, spec, args); shared != nil && queueing {
 			w.reject(c, spec, resp.ErrNotInMulti)
 			return nil, finished
@@ -88,7 +88,7 @@ func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*comm
 		}
 	}
 	if !queueing {
-		if w.s.bus != nil && !w.pubsub.interested && (spec.Is(command.PubSub) || spec == w.s.specs.exec) {
+		if w.s.bus != nil && !w.pubsub.interested && (spec.Is(core.PubSub) || spec == w.s.specs.exec) {
 			if want := c.wants(spec); want != 0 {
 				return nil, w.placeSubscriber(c, spec, args, want)
 			}
@@ -96,11 +96,11 @@ func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*comm
 		if runsScript(spec) || spec == w.s.specs.exec && c.queuedAny(runsScript) {
 			return nil, w.placeScripts(c, spec, args)
 		}
-		if spec.LockFor(w.cx.Env, args) == command.LockGate || spec == w.s.specs.exec && c.queuedNeedsGate(w.cx.Env) {
+		if spec.LockFor(w.cx.Env, args) == core.LockGate || spec == w.s.specs.exec && c.queuedNeedsGate(w.cx.Env) {
 			return nil, w.placeExclusive(c, spec)
 		}
 		// A command that visits many slots may have to sleep on a lock.
-		if (spec.Blocks || spec.Lock == command.LockScan) && w.l != nil && !spec.Tries {
+		if (spec.Blocks || spec.Lock == core.LockScan) && w.l != nil && !spec.Tries {
 			w.offload(c, args)
 			return nil, finished
 		}
@@ -122,7 +122,7 @@ func (w *worker) placeSpecial(c *conn, spec *command.Spec, args [][]byte) (*comm
 
 // placeExclusive runs a command under the global lock. While a long command runs, a loop
 // parks the connection instead of waiting for the lock.
-func (w *worker) placeExclusive(c *conn, spec *command.Spec) (v verdict) {
+func (w *worker) placeExclusive(c *conn, spec *core.Spec) (v verdict) {
 	if w.cx.FlushesKeyByKey() {
 		if v, stopped := w.flushSlots(c, spec); stopped {
 			return v
@@ -137,7 +137,7 @@ func (w *worker) placeExclusive(c *conn, spec *command.Spec) (v verdict) {
 	if w.l == nil {
 		w.exclusive(run)
 	} else if !w.x.TryExclusive(func() { w.underGate(run); w.appendEffects() }) {
-		c.parked = parkSlot
+		c.park(parkGate)
 		w.s.resumeAfterPins(w.l, c)
 		return setAside
 	}
@@ -146,7 +146,7 @@ func (w *worker) placeExclusive(c *conn, spec *command.Spec) (v verdict) {
 }
 
 // flushSlots does the slow part of a tenant's flush before the global lock is taken, with one slot locked at a time.
-func (w *worker) flushSlots(c *conn, spec *command.Spec) (v verdict, stopped bool) {
+func (w *worker) flushSlots(c *conn, spec *core.Spec) (v verdict, stopped bool) {
 	if w.l != nil {
 		w.offload(c, w.cx.Args)
 		return finished, true
@@ -170,7 +170,7 @@ func (w *worker) flushSlots(c *conn, spec *command.Spec) (v verdict, stopped boo
 		w.x.Unpin()
 		w.x.Yield()
 	}
-	w.s.trackingFlushed(w, c) // the rest of the command may be refused
+	w.invalidateFlushed(c) // the rest of the command may be refused
 	if w.meter.keys.Dirty != dirty {
 		w.s.obs.changes.PartialFlush(&w.cx, began)
 	}
@@ -182,7 +182,7 @@ func (w *worker) flushSlots(c *conn, spec *command.Spec) (v verdict, stopped boo
 func (s *Server) resumeAfterPins(l *loop, c *conn) {
 	s.tasks.Go(func() {
 		s.ks.AfterPins(func() bool {
-			l.post(message{kind: messageResume, c: c})
+			c.wake(parkGate)
 			s.onLoop(nil, l, func() {})
 			return true
 		})
@@ -192,8 +192,8 @@ func (s *Server) resumeAfterPins(l *loop, c *conn) {
 // mustPrepareLong reports whether a long command could not just run here: a loop has to
 // offload it, and a pooled worker has to pin itself first. Commands that scan or block
 // let the global lock through by themselves.
-func (w *worker) mustPrepareLong(client *scope, spec *command.Spec) bool {
-	return !w.inGate && (w.l != nil || !client.replays && !w.x.Pinned() && spec.Lock == command.LockKeys && !spec.Blocks)
+func (w *worker) mustPrepareLong(client *scope, spec *core.Spec) bool {
+	return !w.inGate && (w.l != nil || !client.replays && !w.x.Pinned() && spec.Lock == core.LockKeys && !spec.Blocks)
 }
 
 // hasHugeTransaction reports whether even finding the slots of a tenant's transaction is long. A paused one waits on its loop.
@@ -202,7 +202,7 @@ func (c *conn) hasHugeTransaction(now int64) bool {
 }
 
 // isLong estimates whether the bound command would occupy an event loop for too long.
-func (w *worker) isLong(c *conn, spec *command.Spec) bool {
+func (w *worker) isLong(c *conn, spec *core.Spec) bool {
 	if spec == w.s.specs.exec {
 		return c.scope.runsLong() || w.queuedCost(c) > longCommand
 	}
@@ -216,7 +216,7 @@ func (w *worker) isLong(c *conn, spec *command.Spec) bool {
 }
 
 // costsTooMuch is isLong for a single command with bound partitions. A value for a forwarded client is always copied.
-func costsTooMuch(x *command.Ctx, spec *command.Spec, client *scope) bool {
+func costsTooMuch(x *core.Ctx, spec *core.Spec, client *scope) bool {
 	if t := client.quota.Tenant(); t != nil && isolation.UsesLargeElement(x, t) {
 		return true
 	}
@@ -227,7 +227,7 @@ func costsTooMuch(x *command.Ctx, spec *command.Spec, client *scope) bool {
 }
 
 // placeLong runs a command that runLocked has found too long.
-func (w *worker) placeLong(c *conn, spec *command.Spec, args [][]byte) verdict {
+func (w *worker) placeLong(c *conn, spec *core.Spec, args [][]byte) verdict {
 	if w.l != nil {
 		w.offload(c, args)
 		return finished

@@ -17,9 +17,10 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 	w := l.w
 	l.s.ks.CancelWait(&c.waiter) // Keyspace.Resume would do that, but this goroutine does not return there
 	w.announce()
-	w.flushBus()
-	w.meter.stats.offloaded++
-	c.frozen, c.parked = c.viewRunning(l.s, args), parkOffload
+	w.publisher.FlushBus()
+	w.meter.stats.Offloaded++
+	c.frozen = c.viewRunning(l.s, args)
+	c.park(parkOffload)
 	w.handOff.argsBuf = l.s.takeInput(c, w.handOff.unparsed)
 	c.frozen.QBuf, c.frozen.QBufFree = len(c.in)+c.proxy.usage().Input, 0 // the rest counts as arguments
 	l.turns.End(c.scope.quota.Tenant())
@@ -48,7 +49,7 @@ func (l *loop) handOff(c *conn, args [][]byte) {
 // takeLoopFrom makes a pooled worker the worker of old's loop, and old a pooled one.
 func (w *worker) takeLoopFrom(old *worker) {
 	w.l, w.locker = old.l, nil
-	old.l, old.locker, old.handOff.done, old.pubsub.crowding = nil, old.x.SlotLocker(), true, false
+	old.l, old.locker, old.handOff.done, old.pubsub.backpressure = nil, old.x.SlotLocker(), true, false
 	w.meter.takeOver(&old.meter)
 	w.prefixes.changes, old.prefixes.changes = old.prefixes.changes, w.prefixes.changes
 	w.prefixes.sending, old.prefixes.sending = old.prefixes.sending, false

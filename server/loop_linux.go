@@ -171,7 +171,7 @@ func (l *loop) round(n int) {
 			break
 		}
 	}
-	l.w.flushBus()
+	l.w.publisher.FlushBus()
 	if l.turns.Waiting() {
 		l.ringBell()
 	}
@@ -181,8 +181,8 @@ func (l *loop) round(n int) {
 	if l.w.last >= l.nextTick {
 		l.cron(n > 0)
 	}
-	l.w.meter.stats.cycles++
-	l.w.meter.stats.cycleNanos += l.w.tick() - began
+	l.w.meter.stats.Cycles++
+	l.w.meter.stats.CycleNanos += l.w.tick() - began
 	l.w.publish()
 	l.tasks.Sleep()
 	l.w.x.Leave()
@@ -277,7 +277,7 @@ func (l *loop) serve(ev *unix.EpollEvent) {
 	}
 	if gone && (k.closing || k.ended) {
 		l.w.hangUp(&k.conn) // the client can no longer read
-		if k.parked == parkOffload {
+		if k.offloaded() {
 			l.unwatch(k)
 		}
 	}
@@ -396,7 +396,7 @@ func (l *loop) drop(k *sock) {
 // forget subtracts a connection from the counters.
 func (l *loop) forget() {
 	l.count.Add(-1)
-	l.s.counters.clients.Add(-1)
+	l.s.counters.Clients.Add(-1)
 }
 
 // shutdown closes the connections and descriptors of a loop that has stopped.
@@ -415,9 +415,9 @@ func (l *loop) shutdown() {
 	for _, k := range l.conns {
 		switch {
 		case k == nil:
-		case k.parked == parkOffload && k.proxy.pipe != nil:
+		case k.offloaded() && k.proxy.pipe != nil:
 			l.dropPipe(k.proxy.pipe)
-		case k.parked == parkOffload: // a pooled worker still uses it
+		case k.offloaded(): // a pooled worker still uses it
 			unix.Close(k.sysfd)
 			l.forget()
 		default:

@@ -44,9 +44,9 @@ func TestGoneWhileItsCommandRuns(t *testing.T) {
 			poll.Until(t, func() bool { return n.s.pause.Blocked.Load() == 1 })
 			leave(c)
 			poll.Until(t, n.s.loops[0].quiet)
-			require.EqualValues(t, 1, n.s.counters.clients.Load())
+			require.EqualValues(t, 1, n.s.counters.Clients.Load())
 			n.s.pause.End()
-			poll.Until(t, func() bool { return n.s.counters.clients.Load() == 0 })
+			poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 0 })
 		})
 	}
 }
@@ -65,7 +65,7 @@ func TestGoneWithUnreadReplies(t *testing.T) {
 	c.raw(strings.Repeat(encode("GET", "k"), 10))
 	poll.Until(t, func() bool { return n.unsentBytes() > 0 })
 	require.NoError(t, c.nc.Close())
-	poll.Until(t, func() bool { return n.s.counters.clients.Load() == 0 && n.unsentBytes() == 0 })
+	poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 0 && n.unsentBytes() == 0 })
 	poll.Until(t, n.s.loops[0].quiet)
 }
 
@@ -104,6 +104,6 @@ func TestRepliesOfOneRound(t *testing.T) {
 	require.Equal(t, "+PONG", reader.read())
 	require.Equal(t, ":1", publisher.read())
 	require.ElementsMatch(t, []string{`*[$"message" $"news" $"hello"]`, `*[$"pong" $""]`}, []string{listener.read(), listener.read()})
-	poll.Until(t, func() bool { return n.s.counters.clients.Load() == 4 && n.unsentBytes() == 0 })
+	poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 4 && n.unsentBytes() == 0 })
 	poll.Until(t, n.s.loops[0].quiet)
 }

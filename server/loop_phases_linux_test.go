@@ -112,7 +112,7 @@ func TestConnectionsEndWithinAGroup(t *testing.T) {
 				require.Equal(t, "+OK", c.read())
 			}
 		}
-		poll.Until(t, func() bool { return int(n.s.counters.clients.Load()) == len(clients)/5*2 })
+		poll.Until(t, func() bool { return int(n.s.counters.Clients.Load()) == len(clients)/5*2 })
 		require.Equal(t, fmt.Sprint(":", len(clients)/5*3), clients[3].do("DBSIZE"))
 	})
 }

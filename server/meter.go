@@ -4,73 +4,47 @@ import (
 	"math/bits"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	"clusternode/internal/observe/info"
 	"clusternode/internal/observe/latency"
 	"clusternode/internal/sys/osproc"
 	"clusternode/metrics"
 )
 
-// meter holds the statistics of one worker. totals.go adds them up.
+// meter holds the statistics of one worker. collector.go adds them up.
 type meter struct {
-	keys       command.Stats
-	stats      workerStats
+	keys       core.Stats
+	stats      info.WorkerStats
 	thread     osproc.ThreadTime // the CPU time of its loop at the last reading
 	threadBase osproc.ThreadTime // the loop's CPU time minus that of its current thread
 	recent     metrics.RecentPeaks
-	perCmd     []cmdStats // by Spec.ID
-	changed    uint64     // bit i is set if perCmd has changed at an ID in group i; see statsGroupSize
+	perCmd     []info.CommandStats // by Spec.ID
+	changed    uint64              // bit i is set if perCmd has changed at an ID in group i; see statsGroupSize
 	times      latency.Histograms
 }
-
-// workerStats are counters of one worker.
-type workerStats struct {
-	commands     int64
-	imported     int64 // commands from the source of a slot migration
-	netIn        int64 // bytes read from clients
-	netOut       int64 // bytes queued to clients
-	reads        int64 // reads that returned input
-	writes       int64 // attempts to send
-	errors       map[string]int64
-	errorsTotal  int64
-	parked       int64 // commands parked because their slot was locked
-	offloaded    int64 // commands that ran on a pooled worker instead of their loop
-	cycles       int64 // rounds of a loop
-	cycleNanos   int64 // the duration of those rounds, without the waits between them
-	commandNanos int64 // the sum of nanos over perCmd
-	errorsOver   bool  // there were more prefixes than maxErrorPrefixes
-}
-
-// cmdStats is one line of INFO commandstats.
-type cmdStats struct {
-	calls, nanos     int64
-	rejected, failed int64
-}
-
-// maxErrorPrefixes bounds errorstats, which a client could otherwise grow without limit by inventing error codes.
-const maxErrorPrefixes = 128
 
 // maxErrorCode is the longest first word that errorstats lists. Other errors count as ERR, as in Redis.
 const maxErrorCode = 30
 
-func newMeter(table *command.Table) meter {
+func newMeter(table *core.Table) meter {
 	return meter{
-		stats:  workerStats{errors: make(map[string]int64)},
-		perCmd: make([]cmdStats, table.Len()),
+		stats:  info.WorkerStats{Errors: make(map[string]int64)},
+		perCmd: make([]info.CommandStats, table.Len()),
 		times:  latency.NewHistograms(table),
 	}
 }
 
 func (m *meter) countInput(c *conn, n int) {
 	c.netIn += int64(n)
-	m.stats.netIn += int64(n)
-	m.stats.reads++
+	m.stats.NetIn += int64(n)
+	m.stats.Reads++
 }
 
 // statsGroupSize is the number of commands that share a bit of meter.changed. The last bit covers all remaining ones.
 const statsGroupSize = 16
 
 // statsOf returns a command's statistics for a change.
-func (m *meter) statsOf(spec *command.Spec) *cmdStats {
+func (m *meter) statsOf(spec *core.Spec) *info.CommandStats {
 	id := spec.ID()
 	m.changed |= 1 << min(uint(id)/statsGroupSize, 63)
 	return &m.perCmd[id]
@@ -91,15 +65,15 @@ func (m *meter) changedRanges(yield func(from, to int) bool) {
 	}
 }
 
-func (m *meter) countCall(c *conn, spec *command.Spec) {
-	m.statsOf(spec).calls++
-	m.stats.commands++
+func (m *meter) countCall(c *conn, spec *core.Spec) {
+	m.statsOf(spec).Calls++
+	m.stats.Commands++
 	c.commands++
 }
 
-func (m *meter) countTime(spec *command.Spec, nanos int64) {
-	m.statsOf(spec).nanos += nanos
-	m.stats.commandNanos += nanos
+func (m *meter) countTime(spec *core.Spec, nanos int64) {
+	m.statsOf(spec).Nanos += nanos
+	m.stats.CommandNanos += nanos
 }
 
 // errorCode returns the name under which errorstats lists an error reply.
@@ -110,23 +84,20 @@ func errorCode(text string) string {
 	return "ERR"
 }
 
-// countError adds an error reply to errorstats by its first word.
-func (m *meter) countError(text string) {
-	m.stats.errorsTotal++
-	prefix := errorCode(text)
-	if _, known := m.stats.errors[prefix]; !known && len(m.stats.errors) >= maxErrorPrefixes {
-		m.stats.errorsOver = true
-		return
+// addTo adds the worker's counters to t. The worker's owner calls it, or the world is stopped.
+func (m *meter) addTo(t *info.Totals) {
+	t.AddWorker(&m.stats, &m.keys)
+	for from, to := range m.changedRanges {
+		t.AddCommands(from, m.perCmd[from:to])
 	}
-	m.stats.errors[prefix]++
 }
 
 // reset clears the counters. The worker's owner calls it.
 func (m *meter) reset() {
-	errors := m.stats.errors
+	errors := m.stats.Errors
 	clear(errors)
-	m.stats = workerStats{errors: errors}
-	m.keys = command.Stats{}
+	m.stats = info.WorkerStats{Errors: errors}
+	m.keys = core.Stats{}
 	for from, to := range m.changedRanges {
 		clear(m.perCmd[from:to])
 	}

@@ -7,8 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
+	servercmd "clusternode/internal/command/server"
 	"clusternode/slots"
 )
 
@@ -67,27 +68,27 @@ func (m *monitors) remove(c *conn) {
 func (m *monitors) any() bool { return m.all()[0] != nil }
 
 // maySee reports whether a command that is about to run may have to be shown to a monitor.
-func (m *monitors) maySee(c *command.Client, spec *command.Spec) bool {
+func (m *monitors) maySee(c *core.Client, spec *core.Spec) bool {
 	return m.bySpace.Load() != nil && m.cover(c, spec)
 }
 
-func (m *monitors) cover(c *command.Client, spec *command.Spec) bool {
-	mayLogIn := spec.Is(command.NoAuth)
+func (m *monitors) cover(c *core.Client, spec *core.Spec) bool {
+	mayLogIn := spec.Is(core.NoAuth)
 	return m.any() || m.all()[c.Tenant()] != nil || mayLogIn
 }
 
 // handleMonitor makes the client a monitor, which gets commands and sends few.
 // The second time it has no reply, as in Redis.
-func (s *Server) handleMonitor(x *command.Ctx) {
+func (s *Server) handleMonitor(x *core.Ctx) {
 	c := connOf(x)
-	if c.Has(command.ClientInExec) {
+	if c.Has(core.ClientInExec) {
 		x.W.Error("ERR MONITOR isn't allowed for DENY BLOCKING client")
 		return
 	}
-	if c.Has(command.ClientMonitor) {
+	if c.Has(core.ClientMonitor) {
 		return
 	}
-	if c.Tenant() != 0 && !c.Has(command.ClientMirrors) {
+	if c.Tenant() != 0 && !c.Has(core.ClientMirrors) {
 		x.W.Error(errMonitorViaOldProxy)
 		return
 	}
@@ -95,14 +96,14 @@ func (s *Server) handleMonitor(x *command.Ctx) {
 		x.W.Error(errTenantMonitors)
 		return
 	}
-	c.Flags |= command.ClientMonitor
+	c.Flags |= core.ClientMonitor
 	x.W.OK()
 }
 
 // endMonitor makes the client one like others.
 func (s *Server) endMonitor(c *conn) {
-	if c.Has(command.ClientMonitor) {
-		c.Flags &^= command.ClientMonitor
+	if c.Has(core.ClientMonitor) {
+		c.Flags &^= core.ClientMonitor
 		s.obs.monitors.remove(c)
 	}
 }
@@ -112,12 +113,12 @@ func (s *Server) endMonitor(c *conn) {
 const errMonitorKeys = "ERR Replica can't interact with the keyspace"
 
 // monitorMay reports whether a monitor may run the command.
-func monitorMay(spec *command.Spec) bool {
-	return !spec.Is(command.Write | command.ReadOnly | command.MayReplicate)
+func monitorMay(spec *core.Spec) bool {
+	return !spec.Is(core.Write | core.ReadOnly | core.MayReplicate)
 }
 
 // feedMonitors shows a command to the monitors of the node and of the client's tenant, whatever its flags.
-func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
+func (w *worker) feedMonitors(c *conn, spec *core.Spec, args [][]byte) {
 	spaces := []slots.Tenant{0, c.Tenant()}
 	viaOwnProxy := c.proxy.pipe != nil && c.proxy.pipe.from.Proxy
 	if c.Tenant() == 0 || proxy.IsRepetition(&c.Client, spec, viaOwnProxy) {
@@ -128,10 +129,10 @@ func (w *worker) feedMonitors(c *conn, spec *command.Spec, args [][]byte) {
 		if !slices.ContainsFunc(list, func(m *conn) bool { return !m.overflowed() }) {
 			continue
 		}
-		line := w.monitorLine(c, space, command.Redact(spec, args))
+		line := w.monitorLine(c, space, servercmd.Redact(spec, args))
 		for _, m := range list {
 			if w.selves().has(m) {
-				if m != c || !c.Has(command.ClientCloseAfterReply|command.ClientReplyOff|command.ClientReplySkip) {
+				if m != c || !c.Has(core.ClientCloseAfterReply|core.ClientReplyOff|core.ClientReplySkip) {
 					w.push(m, line)
 				}
 			} else if w.admitsPush(m, len(line)) {
@@ -153,11 +154,11 @@ func (w *worker) monitorLine(c *conn, space slots.Tenant, args [][]byte) []byte 
 		client = "lua"
 	case space != 0 && identity != nil:
 		client = identity.Addr
-	case space == 0 && c.Has(command.ClientUnixSocket):
+	case space == 0 && c.Has(core.ClientUnixSocket):
 		client = "unix:" + w.s.cfg.String("unixsocket")
 	}
 	if space != 0 {
 		return tenantMonitorLine(c.ShownDB(), client, args)
 	}
-	return command.MonitorLine(time.Now(), c.DB, client, args)
+	return servercmd.MonitorLine(time.Now(), c.DB, client, args)
 }

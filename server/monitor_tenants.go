@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/proxy"
+	servercmd "clusternode/internal/command/server"
 )
 
 // Monitor lines are made on event loops that all tenants share, so these limits bound the work for one command.
@@ -22,7 +22,7 @@ var errTenantMonitors = fmt.Sprintf("ERR A tenant can have at most %d monitors. 
 
 // tenantMonitorLine returns a monitor line in the frame by which the proxy tells it from a reply.
 func tenantMonitorLine(db int, client string, args [][]byte) []byte {
-	return append([]byte(proxy.MonitorFrame), command.MonitorLine(time.Now(), db, client, truncateMonitored(args))...)
+	return append([]byte(proxy.MonitorFrame), servercmd.MonitorLine(time.Now(), db, client, truncateMonitored(args))...)
 }
 
 // truncateMonitored applies the limits of a line, and marks what is left out as SLOWLOG does.

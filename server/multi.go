@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant"
 	"clusternode/keyspace"
 	"clusternode/resp"
@@ -38,19 +38,19 @@ func (ws *watchState) key(ks *keyspace.Keyspace, i int) *watchedKey {
 	return &ws.keys[i]
 }
 
-func (s *Server) handleMulti(x *command.Ctx) {
+func (s *Server) handleMulti(x *core.Ctx) {
 	c := connOf(x)
-	if c.Has(command.ClientMulti) {
+	if c.Has(core.ClientMulti) {
 		x.W.Error(resp.ErrNestedMulti)
 		return
 	}
-	c.Flags, c.queueDB = c.Flags|command.ClientMulti, c.DB
+	c.Flags, c.queueDB = c.Flags|core.ClientMulti, c.DB
 	x.W.OK()
 }
 
-func (s *Server) handleDiscard(x *command.Ctx) {
+func (s *Server) handleDiscard(x *core.Ctx) {
 	c := connOf(x)
-	if !c.Has(command.ClientMulti) {
+	if !c.Has(core.ClientMulti) {
 		x.W.Error(resp.ErrDiscardNoMulti)
 		return
 	}
@@ -62,7 +62,7 @@ func (s *Server) handleDiscard(x *command.Ctx) {
 // locked.
 func (s *Server) resetTransaction(c *conn) {
 	c.dropQueue()
-	c.Flags &^= command.ClientMulti | command.ClientDirtyExec
+	c.Flags &^= core.ClientMulti | core.ClientDirtyExec
 	s.unwatch(c)
 }
 
@@ -70,19 +70,19 @@ func (s *Server) resetTransaction(c *conn) {
 // more. No slot is locked, so the watches go to the janitor.
 func (w *worker) discard(c *conn) {
 	c.dropQueue()
-	c.Flags &^= command.ClientMulti | command.ClientDirtyExec
+	c.Flags &^= core.ClientMulti | core.ClientDirtyExec
 	w.s.abandonWatches(c)
 }
 
-func (s *Server) handleWatch(x *command.Ctx) {
+func (s *Server) handleWatch(x *core.Ctx) {
 	c := connOf(x)
-	if c.Has(command.ClientMulti) {
+	if c.Has(core.ClientMulti) {
 		x.W.Error(resp.ErrWatchInMulti)
 		return
 	}
 	if c.watch.w == nil {
 		c.watch.w = new(keyspace.Watcher)
-		s.clients.watching.Add(1)
+		s.counters.WatchingClients.Add(1)
 	}
 	c.watch.keys = slices.Grow(c.watch.keys, len(x.Keys))
 	for i := range x.Keys {
@@ -111,7 +111,7 @@ func (s *Server) unwatch(c *conn) {
 // forgetWatch ends the watching of a connection, registered or not.
 func (s *Server) forgetWatch(c *conn) {
 	if c.watch.w != nil {
-		s.clients.watching.Add(-1)
+		s.counters.WatchingClients.Add(-1)
 	}
 	c.watch = watchState{}
 }
@@ -153,10 +153,10 @@ func (w *worker) exec(c *conn) {
 		w.chargeExec(usage, w.slots[0], len(c.multi))
 	}
 	switch {
-	case !c.Has(command.ClientMulti):
+	case !c.Has(core.ClientMulti):
 		w.w.Error(resp.ErrExecNoMulti)
 		return
-	case c.Has(command.ClientDirtyExec):
+	case c.Has(core.ClientDirtyExec):
 		w.s.resetTransaction(c)
 		w.w.Error(resp.ErrExecAbort)
 		return
@@ -193,7 +193,7 @@ func (w *worker) exec(c *conn) {
 	for i := range cmds {
 		// The slots of its keys may depend on the database.
 		if planned := cmds[i].db; planned != c.DB && (w.s.env.Pinning > 0 || slots.TenantOf(planned) != slots.TenantOf(c.DB)) {
-			w.w.Error(command.ErrSelectFailed)
+			w.w.Error(core.ErrSelectFailed)
 			continue
 		}
 		if refusal := w.admit(c, cmds[i].spec, cmds[i].args, fromExec); refusal != "" {
@@ -219,22 +219,22 @@ func (w *worker) exec(c *conn) {
 		}
 	}
 	memory.charge.Release()
-	c.Flags &^= command.ClientInExec
+	c.Flags &^= core.ClientInExec
 	w.w.LastError, w.execSetsReplyMode = "", false
 	c.lastCmd = w.s.specs.exec
 }
 
 // changesCluster reports whether a transaction has commands for the machine of
 // the cluster: what other nodes say must not come between DELSLOTS and ADDSLOTS.
-func changesCluster(env *command.Env, cmds []queued) bool {
+func changesCluster(env *core.Env, cmds []queued) bool {
 	return env.Cluster != nil && slices.ContainsFunc(cmds, func(q queued) bool { return callsBus(q.spec) })
 }
 
-func callsBus(spec *command.Spec) bool { return spec.Blocks && rootName(spec) == "cluster" }
+func callsBus(spec *core.Spec) bool { return spec.Blocks && rootName(spec) == "cluster" }
 
 // appendTransactionSlots adds the slots of the watched keys and, if queued is
 // set, of the queued commands.
-func (c *conn) appendTransactionSlots(env *command.Env, set []slots.Slot, queuedToo bool) []slots.Slot {
+func (c *conn) appendTransactionSlots(env *core.Env, set []slots.Slot, queuedToo bool) []slots.Slot {
 	for i := range c.watch.keys {
 		set = append(set, c.watch.keys[i].slot)
 	}
@@ -251,7 +251,7 @@ func (c *conn) appendTransactionSlots(env *command.Env, set []slots.Slot, queued
 }
 
 // appendQueuedSlots adds the slots of the keys, shard channels and pinned databases of all queued commands.
-func (c *conn) appendQueuedSlots(env *command.Env, set []slots.Slot) []slots.Slot {
+func (c *conn) appendQueuedSlots(env *core.Env, set []slots.Slot) []slots.Slot {
 	db := c.DB
 	for _, q := range c.multi {
 		set, db = q.spec.AppendSlots(set, env, &c.Client, q.args, db), env.DBAfter(&c.Client, q.spec, q.args, db)
@@ -261,10 +261,10 @@ func (c *conn) appendQueuedSlots(env *command.Env, set []slots.Slot) []slots.Slo
 
 // queuedNeedsGate reports whether the transaction has a command that visits
 // more than the slots of its keys, or that waits: it runs under the gate then.
-func (c *conn) queuedNeedsGate(env *command.Env) bool {
+func (c *conn) queuedNeedsGate(env *core.Env) bool {
 	for i := range c.multi {
 		q := &c.multi[i]
-		if q.spec.LockFor(env, q.args) != command.LockKeys || q.spec.Blocks {
+		if q.spec.LockFor(env, q.args) != core.LockKeys || q.spec.Blocks {
 			return true
 		}
 	}

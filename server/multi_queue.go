@@ -3,17 +3,17 @@ package server
 import (
 	"unsafe"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 )
 
 // queued is one command between MULTI and EXEC. It owns its arguments.
 type queued struct {
-	spec *command.Spec
+	spec *core.Spec
 	args [][]byte
-	key  *command.Key // its only key, if the queueBuffer has that; otherwise nil
-	db   int          // the database that the earlier commands were expected to select
+	key  *core.Key // its only key, if the queueBuffer has that; otherwise nil
+	db   int       // the database that the earlier commands were expected to select
 }
 
 // What a queued command and each of its arguments cost beside their bytes.
@@ -29,7 +29,7 @@ type queueBuffer struct {
 	commands [8]queued
 	args     [32][]byte
 	bytes    [1024]byte
-	keys     [8]command.Key // the first keys, resolved when they were queued
+	keys     [8]core.Key // the first keys, resolved when they were queued
 
 	usedArgs, usedBytes, usedKeys int
 }
@@ -52,14 +52,14 @@ func (b *queueBuffer) copyArgs(args [][]byte) [][]byte {
 }
 
 // enqueue copies the bound command into the transaction.
-func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
+func (w *worker) enqueue(c *conn, spec *core.Spec, args [][]byte) {
 	if c.multiSz >= tenant.SmallWork && !c.scope.quota.Tenant().Admits(tenant.QueueMargin) {
 		c.dropQueue()
 		w.reject(c, spec, tenant.ErrMemory.Error())
 		return
 	}
 	// What cannot run any more is not kept, as in Redis.
-	if !c.Has(command.ClientDirtyExec) && (c.watch.w == nil || !c.watch.w.Dirty()) {
+	if !c.Has(core.ClientDirtyExec) && (c.watch.w == nil || !c.watch.w.Dirty()) {
 		if c.queue == nil {
 			c.queue = w.spare.takeQueueBuffer()
 			c.multi = c.queue.commands[:0]
@@ -72,7 +72,7 @@ func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
 			to.Slot, to.Hash, to.DB = from.Slot, from.Hash, from.DB
 			b.usedKeys++
 		}
-		var key *command.Key
+		var key *core.Key
 		if name, ok := spec.OneKey(own); ok && b.usedKeys > first {
 			key = &b.keys[first]
 			key.Bytes = name
@@ -87,7 +87,7 @@ func (w *worker) enqueue(c *conn, spec *command.Spec, args [][]byte) {
 }
 
 // bindQueued makes a queued command the one that the worker executes.
-func (w *worker) bindQueued(c *command.Client, q *queued) {
+func (w *worker) bindQueued(c *core.Client, q *queued) {
 	if q.key != nil {
 		q.key.DB = c.DB // a queued SELECT may have changed it
 		w.bindKey(q.spec, q.args, q.key)
@@ -97,13 +97,13 @@ func (w *worker) bindQueued(c *command.Client, q *queued) {
 }
 
 // queues reports whether a command is queued for EXEC instead of being run.
-func queues(c *command.Client, spec *command.Spec) bool {
-	return c.Has(command.ClientMulti) && !spec.Is(command.Immediate)
+func queues(c *core.Client, spec *core.Spec) bool {
+	return c.Has(core.ClientMulti) && !spec.Is(core.Immediate)
 }
 
 // nextDB returns the database of the client's next command, which a queued SELECT changes too.
 func (c *conn) nextDB() int {
-	if c.Has(command.ClientMulti) {
+	if c.Has(core.ClientMulti) {
 		return c.queueDB
 	}
 	return c.DB
@@ -118,7 +118,7 @@ func (w *worker) prefetchQueued(b *queueBuffer) {
 	for i := range keys {
 		keys[i].Part = w.s.ks.Part(keys[i].DB, keys[i].Slot)
 	}
-	command.PrefetchKeys(keys)
+	core.PrefetchKeys(keys)
 }
 
 func (s *spares) takeQueueBuffer() *queueBuffer {

@@ -3,7 +3,7 @@ package server
 import (
 	"sync/atomic"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/audit"
 	"clusternode/internal/observe/hotkeys"
 	"clusternode/internal/observe/latency"
@@ -24,7 +24,7 @@ type observation struct {
 
 // noteSlow tells the slow log and the latency monitor of a command that took
 // as long as one of them waits for.
-func (w *worker) noteSlow(c *conn, spec *command.Spec, args [][]byte, nanos int64) {
+func (w *worker) noteSlow(c *conn, spec *core.Spec, args [][]byte, nanos int64) {
 	from := latency.Origin{Peer: c.addr}
 	if client := c.proxy.identity(); client != nil {
 		from.Declared = client.Addr
@@ -36,28 +36,20 @@ func (w *worker) noteSlow(c *conn, spec *command.Spec, args [][]byte, nanos int6
 }
 
 // noteKeyUsage counts the command that ran for HOTKEYS. A script counts as a whole, for its declared keys.
-func (w *worker) noteKeyUsage(spec *command.Spec, args [][]byte, nanos int64, replyBytes int) {
+func (w *worker) noteKeyUsage(spec *core.Spec, args [][]byte, nanos int64, replyBytes int) {
 	if spec == w.s.specs.exec || w.scripts.run.running() {
 		return
 	}
 	keys := w.cx.NamedKeys()
-	if spec.Is(command.PubSub) {
+	if spec.Is(core.PubSub) {
 		keys = nil
 	}
 	w.s.obs.hotkeys.Record(keys, nanos, resp.RequestSize(args)+int64(max(replyBytes, 0)))
 }
 
-// hotkeysSection is INFO hotkeys; it is empty without a session.
-var hotkeysSection = section{Title: "Hotkeys", Items: []item{
-	yes("hotkeys-tracking-active", func(r *reading) bool { return r.s.obs.hotkeys.Status().Running }).When((*reading).hasHotkeys),
-	level("hotkeys-cmd-cpu-time", func(r *reading) int64 { return r.s.obs.hotkeys.Status().Overhead.Milliseconds() }).When((*reading).hasHotkeys),
-}}
-
-func (r *reading) hasHotkeys() bool { return r.s.obs.hotkeys.Status().Exists }
-
 // observeHandlers are the handlers of what operators watch the node with.
-func (s *Server) observeHandlers() map[string]command.Handler {
-	return map[string]command.Handler{
+func (s *Server) observeHandlers() map[string]core.Handler {
+	return map[string]core.Handler{
 		"monitor":             s.handleMonitor,
 		"latency|histogram":   s.handleLatencyHistogram,
 		"memory|stats":        s.handleMemoryStats,

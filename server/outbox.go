@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/sys/bufpool"
 )
@@ -55,25 +55,19 @@ func (w *worker) admitsPush(c *conn, n int) bool {
 	return w.outbox.pushing <= outlimit.SocketBytes || c.fitsMessages(w.outbox.excess.Add(c, n), w.classOf(c))
 }
 
-// exclusion is the clients that do not get a message from a delivery queue.
-type exclusion struct {
-	selves  [2]*conn // see worker.selves
-	proxied bool     // the proxy's subscribers, who get the keyspace notifications of primaries only
-	logged  uint64   // the message's sequence number in the replay log, or 0; see proxy.Mover.Replays
-}
+// ownClients is the result of worker.selves. Either client may be nil.
+type ownClients [2]*conn
+
+func (o ownClients) has(c *conn) bool { return c == o[0] || c == o[1] }
 
 // selves are the clients that get pushes together with their replies. One is the client whose command
 // is running. If that is the retry of a blocked command, the other is the client that made its key
 // ready.
-func (w *worker) selves() exclusion {
+func (w *worker) selves() ownClients {
 	if w.blocked.under != nil {
-		return exclusion{selves: [2]*conn{w.current, w.blocked.under.current}}
+		return ownClients{w.current, w.blocked.under.current}
 	}
-	return exclusion{selves: [2]*conn{w.current}}
-}
-
-func (e exclusion) has(c *conn) bool {
-	return c == e.selves[0] || c == e.selves[1] || e.proxied && c.proxy.subscriber.Load()
+	return ownClients{w.current}
 }
 
 // broadcast sends pushes to many clients of one owner in a single message.
@@ -99,7 +93,7 @@ func (w *worker) announce() {
 		if w.prefixes.changes.Any() {
 			w.sendChanges()
 		}
-		w.flushBus()
+		w.publisher.FlushBus()
 	}
 	for i, o := range w.outbox.pendingWakes {
 		if w.l != nil && o == connOwner(w.l) {
@@ -137,10 +131,10 @@ func (w *worker) appendOwnPushes() {
 func (w *worker) pushed(c *conn, data []byte) {
 	switch {
 	case c.closed || c.closing || c.overflowed():
-	case c.parked == parkOffload:
+	case c.offloaded():
 		c.later = bufpool.Append(c.later, data)
 		w.checkOutput(c)
-	case c.Has(command.ClientMonitor) && c.Has(command.ClientReplyOff) && data[0] == '+':
+	case c.Has(core.ClientMonitor) && c.Has(core.ClientReplyOff) && data[0] == '+':
 		// CLIENT REPLY OFF also suppresses MONITOR lines.
 	default:
 		w.queueOut(c, data)
@@ -151,7 +145,7 @@ func (w *worker) pushed(c *conn, data []byte) {
 // sendq.MaxChunk, it is not copied and must not change.
 func (w *worker) queueOut(c *conn, data []byte) {
 	c.netOut += int64(len(data))
-	w.meter.stats.netOut += int64(len(data))
+	w.meter.stats.NetOut += int64(len(data))
 	if committed := w.commitNeeded(nil); w.holdsFor(c, committed) {
 		if c.held.n == 0 && c.parked == notParked { // no command is pending
 			c.aofFailures, c.losses = w.s.aof.Failures(), w.s.repl.Commits.Losses()

@@ -11,21 +11,9 @@ const (
 	freeOutput = 16 << 10
 )
 
-// full sends a long batch of replies. It reports whether the client's commands must
-// stop. Unread replies are no reason: many clients write a whole pipeline before they read.
-func (w *worker) full(c *conn) bool {
-	if w.pubsub.crowding && w.holdBack(c) {
-		return true
-	}
-	if w.cx.Backlog != nil && c.parked == notParked {
-		c.parked = parkCrowded
-		go postAfterBacklog(w.cx.Backlog, c.owner, message{kind: messageResume, c: c})
-		return true
-	}
-	if c.held.size > maxUncommitted && c.parked == notParked && w.s.repl.Commits.Synchronous() {
-		c.parked = parkCrowded // until releaseHeld
-		return true
-	}
+// flushIfLong sends a long batch of replies, and reports whether the connection is closing then. Unread replies do not
+// stop a client's commands, because many clients write a whole pipeline before they read.
+func (w *worker) flushIfLong(c *conn) bool {
 	if len(w.w.Buf) < flushAt {
 		return false
 	}
@@ -60,7 +48,7 @@ func (w *worker) flush(c *conn) {
 		return
 	}
 	c.netOut += int64(len(b))
-	w.meter.stats.netOut += int64(len(b))
+	w.meter.stats.NetOut += int64(len(b))
 	later := !holds && c.out.Len() == 0 && w.l.sendsLater(c, len(b))
 	if !holds && !later { // otherwise sendWet does it once for all
 		w.publish()
@@ -77,7 +65,7 @@ func (w *worker) flush(c *conn) {
 	case later:
 		w.spare.chunks.Lend(&c.out, len(b))
 	case c.out.Len() == 0:
-		w.meter.stats.writes++
+		w.meter.stats.Writes++
 		n, err := c.tr.send(b)
 		if err != nil {
 			c.closing = true
@@ -113,7 +101,7 @@ func (w *worker) resetReplies() {
 
 // drain sends what waited in c.out, when the transport is writable again.
 func (w *worker) drain(c *conn) {
-	w.meter.stats.writes++
+	w.meter.stats.Writes++
 	before := c.out.Len()
 	if err := c.out.SendTo(c.tr.send, &w.spare.chunks); err != nil {
 		w.hangUp(c)
@@ -160,7 +148,7 @@ func (w *worker) checkOutput(c *conn) {
 
 func (w *worker) closeForOutput(c *conn) {
 	w.s.log.Warning("Client %s scheduled to be closed ASAP for overcoming of output buffer limits.", c.describe())
-	w.s.counters.outputDisconnects.Add(1)
+	w.s.counters.OutputDisconnects.Add(1)
 	w.hangUp(c)
 }
 

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/outlimit"
 )
 
@@ -22,7 +22,7 @@ func (c *conn) outputClass() outlimit.Class {
 		return outlimit.Normal
 	case c.replica != nil:
 		return outlimit.Replica
-	case c.Has(command.ClientPubSub):
+	case c.Has(core.ClientPubSub):
 		return outlimit.PubSub
 	}
 	return outlimit.Normal

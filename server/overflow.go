@@ -3,7 +3,7 @@ package server
 import (
 	"math"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/script"
 	"clusternode/internal/tenant"
@@ -67,8 +67,8 @@ func (w *worker) discardsReply(c *conn) bool {
 	if c.scope.replays {
 		return true
 	}
-	confirms := w.cx.Spec != nil && w.cx.Spec.Is(command.PubSub) // subscriptions are confirmed in any mode
-	return c.Has(command.ClientReplyOff|command.ClientReplySkip) && !confirms && !w.execSetsReplyMode
+	confirms := w.cx.Spec != nil && w.cx.Spec.Is(core.PubSub) // subscriptions are confirmed in any mode
+	return c.Has(core.ClientReplyOff|core.ClientReplySkip) && !confirms && !w.execSetsReplyMode
 }
 
 // isClientReply reports whether a queued command is CLIENT REPLY.
@@ -76,7 +76,7 @@ func isClientReply(q queued) bool { return q.spec.Name == "reply" && rootName(q.
 
 // classOf is conn.outputClass for a worker that may not own the connection.
 func (w *worker) classOf(c *conn) outlimit.Class {
-	if w.selves().has(c) && c.Has(command.ClientPubSub) {
+	if w.selves().has(c) && c.Has(core.ClientPubSub) {
 		return outlimit.PubSub
 	}
 	return outlimit.Normal

@@ -183,20 +183,3 @@ func TestCutOffByAnotherWorker(t *testing.T) {
 		poll.Equal(t, "3", func() string { return n.info("stats", "client_output_buffer_limit_disconnections") })
 	}, "--client-output-buffer-limit", "normal 2mb 0 0 pubsub 2mb 0 0")
 }
-
-// A publisher keeps its list of crowds while another loop closes their clients and drains the queue.
-func TestLargeMessagesForClosedClientsAreNotQueued(t *testing.T) {
-	t.Parallel()
-	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
-		n := start()
-		n.dial().do("SUBSCRIBE", "news")
-		crowds, _ := n.s.hub.Receivers([]byte("news"), nil)
-		require.Len(t, crowds, 1)
-		require.Equal(t, ":1", n.dial().do("CLIENT", "KILL", "TYPE", "pubsub"))
-		poll.Until(t, func() bool { return len(crowds[0].Clients(nil)) == 0 })
-
-		queue := newDeliveryQueue(n.s.hub, nil)
-		require.False(t, queue.put(crowds[0], []byte("news"), []byte(mebibyte), exclusion{}))
-		require.True(t, queue.empty())
-	})
-}

@@ -16,7 +16,7 @@ import (
 // turns that the slot is reserved for it. The node has one loop.
 func (n *testNode) reserveSlot(c *testClient, slot slots.Slot, pipeline ...string) {
 	s, l := n.s, n.s.loops[0]
-	attempts := func() int64 { return s.look().totals().parked }
+	attempts := func() int64 { return (&collector{s: s}).Totals().Parked }
 	before := attempts()
 	require.True(n.t, s.ks.TryLock(slot))
 	var request string

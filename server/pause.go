@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/pausing"
 )
 
@@ -11,19 +11,16 @@ const maxPause = pausing.MaxMillis
 // pause holds commands back, for CLIENT PAUSE, failovers and shutdown.
 type pause struct{ pausing.Pause }
 
-// Resume implements pausing.Conn.
-func (c *conn) Resume() { c.owner.post(message{kind: messageResume, c: c}) }
-
 // holds reports whether the command has to wait. A command that MULTI would
 // queue waits too, as in Redis, and so does CLIENT UNPAUSE when all commands do.
-func (p *pause) holds(now int64, spec *command.Spec, c *conn) bool {
+func (p *pause) holds(now int64, spec *core.Spec, c *conn) bool {
 	if until := p.Until.Load(); until == 0 || until <= now {
 		return false
 	}
 	if p.All.Load() {
 		return true
 	}
-	hasEffects := func(s *command.Spec) bool { return s.Is(command.Write | command.MayReplicate) }
+	hasEffects := func(s *core.Spec) bool { return s.Is(core.Write | core.MayReplicate) }
 	return hasEffects(spec) || spec == c.s.specs.exec && c.queuedAny(hasEffects)
 }
 

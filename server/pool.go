@@ -7,11 +7,12 @@ import (
 	"sync"
 
 	"clusternode/arena"
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
 	"clusternode/internal/commit"
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/observe/info"
 	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/isolation"
 )
@@ -25,7 +26,7 @@ type pool struct {
 	free []*worker
 	all  []*worker
 	// counted sums what the workers counted until they were given back.
-	counted   *totals
+	counted   *info.Totals
 	published published
 	// long bounds how many long commands run at once; waiting ones (Blocks)
 	// have their own bound, so that CLUSTER INFO answers during ten LCS.
@@ -98,8 +99,8 @@ func (p *pool) put(w *worker) {
 	w.lease.needed = false // set by routing a blocked client, whose reply this worker does not send
 	w.x.Leave()
 	p.mu.Lock()
-	p.counted.add(w)
-	p.published.store(&p.counted.workerStats, &p.counted.keys)
+	w.meter.addTo(p.counted)
+	p.published.store(&p.counted.WorkerStats, &p.counted.Keys)
 	w.meter.reset()
 	p.s.obs.latency.MoveToPool(&w.meter.times)
 	p.free = append(p.free, w)
@@ -120,10 +121,10 @@ func (p *pool) close() {
 // loop gets the reply.
 func (w *worker) offload(c *conn, args [][]byte) {
 	own := copyArgs(args)
-	w.meter.stats.offloaded++
+	w.meter.stats.Offloaded++
 	c.lastCmd, _ = w.s.env.Table.Resolve(args)
 	c.frozen = c.viewRunning(w.s, own)
-	c.parked = parkOffload
+	c.park(parkOffload)
 	w.s.tasks.Go(func() {
 		activity.Command(func() { w.s.pool.run(c, own) })
 	})
@@ -133,7 +134,7 @@ func (w *worker) offload(c *conn, args [][]byte) {
 // its goroutine and its query buffer, and the call does not return. logRequest may be nil.
 func (w *worker) executeLarge(c *conn, args [][]byte, n int, logRequest func()) verdict {
 	s, spec := w.s, w.s.lookUp(args)
-	if !admitsRequest(c.scope.quota.Tenant(), spec, int64(n+len(args)*proxy.ArgumentBytes/2), c.Has(command.ClientMulti)) {
+	if !admitsRequest(c.scope.quota.Tenant(), spec, int64(n+len(args)*proxy.ArgumentBytes/2), c.Has(core.ClientMulti)) {
 		w.reject(c, spec, tenant.ErrMemory.Error())
 		return finished
 	}
@@ -170,9 +171,9 @@ func (p *pool) run(c *conn, args [][]byte) {
 	switch own := c.scope.quota.Places(); {
 	case fanout.IsRequest(args):
 		limit = p.requests
-	case own != nil && spec != nil && spec.Cats&command.CatScripting != 0: // a tenant's FUNCTION LOAD runs its code
+	case own != nil && spec != nil && spec.Cats&core.CatScripting != 0: // a tenant's FUNCTION LOAD runs its code
 		limit = own
-	case spec != nil && !spec.QueriesDB && (spec.Blocks || spec.Lock == command.LockGate): // the latter changes shared libraries
+	case spec != nil && !spec.QueriesDB && (spec.Blocks || spec.Lock == core.LockGate): // the latter changes shared libraries
 		limit = cmp.Or(c.scope.quota.WaitingPlaces(), p.waiting)
 	case own != nil:
 		limit = own
@@ -224,15 +225,14 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 		if limit != nil {
 			<-limit
 		}
-		p.s.pause.Await()
-		p.s.slotMoves.holds.Lot.Await()
+		p.s.awaitUnpaused()
 		if limit != nil {
 			limit <- struct{}{}
 		}
 		w.x.Enter()
 		w.tick()                                                          // waiting is not the command's time
 		if p.s.ending() || c.killed.Load() || c.proxy.pipe.clientLeft() { // it may have sent newer commands on another connection
-			c.Flags |= command.ClientCloseAfterReply
+			c.Flags |= core.ClientCloseAfterReply
 			break
 		}
 	}
@@ -245,7 +245,7 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 		answer = message{kind: messageReplies, c: c, data: w.w.Buf}
 		answer.needs = knownOffset{w.repl.needs.offset, w.repl.needs.exactFor == c}
 		if late {
-			c.Flags |= command.ClientCloseAfterReply
+			c.Flags |= core.ClientCloseAfterReply
 			answer.data = nil
 		}
 	} // else c is whoever's ends the wait
@@ -276,13 +276,15 @@ func copyArgs(args [][]byte) [][]byte {
 func (w *worker) callOutside(c *conn, call func()) {
 	w.x.Leave()
 	if k, ok := c.tr.(*stream); ok {
-		c.frozen, c.parked = c.viewRunning(w.s, w.cx.Args), parkOffload
+		c.frozen = c.viewRunning(w.s, w.cx.Args)
+		c.park(parkOffload)
 		w.weigh(c)
 		k.mu.Unlock()
 		call()
 		k.mu.Lock() // lock before entering the keyspace, as in stream.drive
 		w.x.Enter()
-		c.frozen, c.parked = nil, notParked
+		c.frozen = nil
+		c.unpark()
 		w.takeLater(c)
 	} else {
 		call()

@@ -26,7 +26,6 @@ func TestMessagesFollowTheirWrites(t *testing.T) {
 			w.s.initConn(subscriber, &out.memory, &listener{Network: "unix"}, "test:1", "test:0")
 			subscriber.owner = out
 			w.feed(subscriber, []byte(encode("PSUBSCRIBE", "*")))
-			subscriber.deliveries.out = out
 			require.NoError(t, w.s.cfg.Set([]config.Pair{{Name: "notify-keyspace-events", Value: tc.events}}, true))
 			w.feed(writer, []byte(tc.commands))
 			require.Positive(t, out.offset)

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sys/bufpool"
 	"clusternode/keyspace"
 	"clusternode/replication"
@@ -13,7 +13,7 @@ import (
 // stream is forwarded to the replicas and the AOF at the reply barrier (barrier.go).
 
 // runHandler runs the bound command, which c sent, and collects its effects.
-func (w *worker) runHandler(c *command.Client, spec *command.Spec, args [][]byte) {
+func (w *worker) runHandler(c *core.Client, spec *core.Spec, args [][]byte) {
 	e := &w.cx.Effects
 	e.Begin(w.propagates())
 	before := w.meter.keys.Dirty
@@ -22,10 +22,10 @@ func (w *worker) runHandler(c *command.Client, spec *command.Spec, args [][]byte
 		return
 	}
 	if from := w.current; from != nil && from.scope.forwarded {
-		from.proxy.written.Note(w.s.repl.IDHash(), e.Wanted(), spec.Is(command.Write))
+		from.proxy.written.Note(w.s.repl.IDHash(), e.Wanted(), spec.Is(core.Write))
 	}
 	if !e.Wanted() {
-		if spec.Is(command.Write) && w.s.repl.Replica.Load() && !runsScript(spec) {
+		if spec.Is(core.Write) && w.s.repl.Replica.Load() && !runsScript(spec) {
 			w.s.repl.link.RunWrite(&w.cx, spec)
 		} else {
 			spec.Handler(&w.cx)
@@ -36,15 +36,15 @@ func (w *worker) runHandler(c *command.Client, spec *command.Spec, args [][]byte
 		w.noteCommand(spec, false)
 		return
 	}
-	outer, size := w.postponed.writing, e.Size()
-	w.postponed.writing = spec.Is(command.Write)
+	outer, size := w.pubsub.writing, e.Size()
+	w.pubsub.writing = spec.Is(core.Write)
 	spec.Handler(&w.cx)
-	w.postponed.writing = outer
+	w.pubsub.writing = outer
 	if spec != w.s.specs.exec {
 		e.End(c.DB, args, w.meter.keys.Dirty != before)
 	}
 	w.noteCommand(spec, e.Size() != size)
-	if !c.Has(command.ClientInExec) {
+	if !c.Has(core.ClientInExec) {
 		e.EndUnit()
 		if w.s.env.Usage.Load() != nil {
 			w.chargeEffects(spec, e.Size()-size)
@@ -111,13 +111,13 @@ func (s *Server) propagateRemoval(w *worker, db int, key []byte, why keyspace.Ca
 	}
 	if w != nil && why == keyspace.CauseExpired && w.cx.Effects.Wanted() {
 		w.cx.Propagate(db, word, key)
-		if w.cx.Spec.Lock == command.LockScan && !w.inGate && !w.scripts.unit.allSlots { // the slot is locked for this key only
+		if w.cx.Spec.Lock == core.LockScan && !w.inGate && !w.scripts.unit.allSlots { // the slot is locked for this key only
 			w.cx.Effects.EndUnit()
 			w.appendEffects()
 		}
 		return
 	}
-	var e command.Effects
+	var e core.Effects
 	e.Add(db, word, key)
 	s.appendAloneFor(db, key, &e)
 	if w != nil && w.l != nil {
@@ -137,7 +137,7 @@ func (s *Server) propagateFields(db int, key []byte, fields [][]byte) {
 	if len(fields) == 0 || !s.repl.feedsReplicas() {
 		return
 	}
-	var e command.Effects
+	var e core.Effects
 	for _, field := range fields {
 		e.Add(db, hdelWord, key, field)
 	}
@@ -146,13 +146,13 @@ func (s *Server) propagateFields(db int, key []byte, fields [][]byte) {
 }
 
 // appendAlone appends effects that belong to no command, and resets e.
-func (s *Server) appendAlone(e *command.Effects) {
+func (s *Server) appendAlone(e *core.Effects) {
 	s.appendAloneFor(0, nil, e)
 	s.repl.Stream.Wake()
 }
 
 // appendAloneFor is appendAlone for effects on one key, whose slot is locked. The caller wakes the readers.
-func (s *Server) appendAloneFor(db int, key []byte, e *command.Effects) {
+func (s *Server) appendAloneFor(db int, key []byte, e *core.Effects) {
 	if s.scripting.abandoned.Load() { // a key may expire or be evicted because of discarded writes
 		return
 	}
@@ -160,6 +160,6 @@ func (s *Server) appendAloneFor(db int, key []byte, e *command.Effects) {
 	s.repl.archive.Writing()
 	first, last, units := e.Take()
 	s.noteAlone(db, key, s.repl.Stream.Append(first, last, units))
-	*e = command.Effects{} // it may still refer to units
+	*e = core.Effects{} // it may still refer to units
 	bufpool.Put(units)
 }

@@ -3,9 +3,9 @@ package server
 import (
 	"strconv"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -15,24 +15,24 @@ import (
 // control executes the proxy's control command or a fan-out request, and reports whether args are one. They are not in
 // the command table, so no permission, transaction or state of the node applies to them by itself.
 func (w *worker) control(c *conn, args [][]byte) bool {
-	const otherRoles = command.ClientPrimary | command.ClientReplica | command.ClientImports | command.ClientMonitor
-	name, number := command.ProxyControl(args), ""
+	const otherRoles = core.ClientPrimary | core.ClientReplica | core.ClientImports | core.ClientMonitor
+	name, number := core.ProxyControl(args), ""
 	switch {
 	case fanout.IsRequest(args):
 		w.serveFanout(c, args)
 		return true
 	case name == "begin" && w.s.bus != nil && !c.Has(otherRoles):
-		if !c.Has(command.ClientProxied) {
-			c.Flags |= command.ClientProxied
+		if !c.Has(core.ClientProxied) {
+			c.Flags |= core.ClientProxied
 			w.s.logOut(c) // the certificate is that of the proxy's node
 			if slots.TenantOf(c.DB) != 0 {
 				c.DB = 0
 			}
 		}
 		number = proxy.ReportsPositions
-	case asksForLink(args) && w.s.bus != nil && c.commands == 0 && !c.Has(command.ClientProxied|otherRoles) && len(w.handOff.unparsed) == 0:
+	case asksForLink(args) && w.s.bus != nil && c.commands == 0 && !c.Has(core.ClientProxied|otherRoles) && len(w.handOff.unparsed) == 0:
 		acceptLink(w, c, string(args[2]), string(args[3]))
-	case !c.Has(command.ClientProxied):
+	case !c.Has(core.ClientProxied):
 		return false
 	case name == "position":
 		w.w.Buf = c.proxy.written.Report(w.w.Buf, c.wrote)
@@ -43,17 +43,17 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		w.moveSubscriptions(c, args)
 		return true
 	case name == "resume":
-		c.Flags &^= command.ClientSkipping | command.ClientAsking
+		c.Flags &^= core.ClientSkipping | core.ClientAsking
 		w.s.abandonWatches(c)
 	case name == "asking":
-		c.Flags, c.lastCmd = c.Flags|command.ClientAsking, w.s.env.Table.Original("asking") // see afterReply
+		c.Flags, c.lastCmd = c.Flags|core.ClientAsking, w.s.env.Table.Original("asking") // see afterReply
 	case name == "adopt":
 		c.wrote = w.s.repl.Stream.Offset()
 	case proxy.IsInherit(args) && w.s.bus != nil:
 		serves, offset := w.servedWeight() != 0, int64(0)
 		number, offset = proxy.Inherit(args, w.s.bus.node.View(), w.s.repl.IDHash(), serves)
 		c.wrote = max(offset, min(c.wrote, w.s.repl.Stream.Offset())) // a full resynchronization may have lowered that
-	case len(args) == 4 && command.ProxyControl(args[:2]) == "moved":
+	case len(args) == 4 && core.ProxyControl(args[:2]) == "moved":
 		moved, movedErr := slots.SetFromBitmap(args[2])
 		gone, err := slots.SetFromBitmap(args[3])
 		if movedErr == nil && err == nil && !w.s.bus.leftBehind(moved, gone, c.created) {
@@ -71,10 +71,10 @@ func (w *worker) control(c *conn, args [][]byte) bool {
 		number = c.proxy.pipe.mover.TakeResult()
 	}
 	subscriptions := 0
-	if c.subs != nil {
+	if c.subs.Joined() {
 		subscriptions = c.subs.Total()
 	}
-	command.WriteFrame(&w.w, "="+strconv.Itoa(subscriptions)+number)
+	core.WriteFrame(&w.w, "="+strconv.Itoa(subscriptions)+number)
 	return true
 }
 

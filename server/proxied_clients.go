@@ -4,8 +4,9 @@ import (
 	"crypto/sha256"
 	"slices"
 
-	"clusternode/command"
 	"clusternode/internal/access/proxy"
+	clientcmd "clusternode/internal/command/client"
+	"clusternode/internal/command/core"
 	"clusternode/pubsub"
 	"clusternode/resp"
 )
@@ -50,7 +51,7 @@ func (c *conn) ProxyClientID() int64 {
 // proxy port, because each node has its own.
 func (t *clientIDs) addressed(id int64, caller *conn) []*conn {
 	foreign := func(c *conn) bool {
-		return caller.Has(command.ClientTenant) && c.scope.account.Load() != caller.scope.account.Load()
+		return caller.Has(core.ClientTenant) && c.scope.account.Load() != caller.scope.account.Load()
 	}
 	if proxy.IsClientID(id) {
 		return slices.DeleteFunc(t.all(), func(c *conn) bool { return c.ProxyClientID() != id || foreign(c) })
@@ -76,8 +77,8 @@ func asProxyClients(views []*clientView) (clients []*clientView) {
 
 // killProxyClients is CLIENT KILL for a proxy, and replies the IDs of the clients. Only a client's own node can apply
 // filters to it. Its connections on other nodes match nothing but its ID.
-func (s *Server) killProxyClients(x *command.Ctx, kill command.ClientKill) {
-	self, byID := connOf(x), command.OnlyClientIDs(x.Args) != nil
+func (s *Server) killProxyClients(x *core.Ctx, kill clientcmd.ClientKill) {
+	self, byID := connOf(x), clientcmd.OnlyClientIDs(x.Args) != nil
 	var killed []int64
 	for _, v := range s.views(workerOf(x), self) {
 		info := v.InfoSince(s.start.time)
@@ -111,6 +112,6 @@ func writePatternDigests(w *resp.Writer, in *namespace) {
 
 // combinesPatterns reports whether a proxy's PUBSUB NUMPAT goes to several nodes. For a pinned tenant, the proxy asks only the
 // owner, unless it marks the command as a repetition.
-func combinesPatterns(c *command.Client) bool {
-	return !c.Has(command.ClientInExec) && (!c.Tenant().Pinned() || c.Has(command.ClientMirrors))
+func combinesPatterns(c *core.Client) bool {
+	return !c.Has(core.ClientInExec) && (!c.Tenant().Pinned() || c.Has(core.ClientMirrors))
 }

@@ -5,9 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/gossip"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
+	"clusternode/internal/push/hub"
 	"clusternode/pubsub"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -17,17 +18,17 @@ import (
 
 // listenControl executes the control commands for subscriptions and tracking, and reports whether args are one.
 func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
-	if !c.Has(command.ClientRelayed) || len(args) != 3 || string(args[0]) != "@proxy" {
+	if !c.Has(core.ClientRelayed) || len(args) != 3 || string(args[0]) != "@proxy" {
 		return false
 	}
-	var flag command.ClientFlags
+	var flag core.ClientFlags
 	switch table := c.s.env.Table; string(args[1]) {
 	case "caching":
-		flag, c.lastCmd = command.ClientCaching, table.Original("asking") // see afterReply
+		flag, c.lastCmd = core.ClientCaching, table.Original("asking") // see afterReply
 	case "mirror":
-		flag = command.ClientMirrors
+		flag = core.ClientMirrors
 	case "redirect": // tells no more than CLIENT TRACKING does, and needs the same permission
-		loggedIn := c.Has(command.ClientAuthenticated) || !c.s.PasswordRequired()
+		loggedIn := c.Has(core.ClientAuthenticated) || !c.s.PasswordRequired()
 		tracking := [][]byte{[]byte("client"), []byte("tracking"), []byte("on")}
 		allowed := loggedIn && c.scope.permits(table.Original("client|tracking"), tracking, c.DB)
 		id, _ := resp.ParseInt(args[2])
@@ -37,7 +38,7 @@ func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
 			return true
 		}
 		if !proxy.IsClientID(c.ID) {
-			target.track.overBus.Store(true)
+			target.track.SetRemoteTarget()
 		}
 		w.Int(1)
 	default:
@@ -51,30 +52,27 @@ func (c *conn) listenControl(w *resp.Writer, args [][]byte) bool {
 
 // moveSubscriptions executes "@proxy move", which needs a login.
 func (w *worker) moveSubscriptions(c *conn, args [][]byte) {
-	if !c.Has(command.ClientAuthenticated) && w.s.PasswordRequired() {
+	if !c.Has(core.ClientAuthenticated) && w.s.PasswordRequired() {
 		return
 	}
 	h := w.s.hub
 	c.proxy.pipe.mover.Execute(&proxy.Subscriber{
-		Log: &h.replays, Clock: &h.moves, Fence: &h.fence, Table: w.s.table.Load(), Tenant: c.scope.space(), Member: h.join(c),
-		CatchUp: func() { w.catchUp(c) },
-		Confirm: func(name string) { confirm(&w.w, "subscribe", []byte(name), 0) },
+		Log: &h.Replays, Clock: &h.Moves, Fence: &h.Fence,
+		Table: w.s.table.Load(), Tenant: c.scope.space(), Member: c.joinHub(),
+		CatchUp: func() { w.deliverQueued(c) },
+		Confirm: func(name string) { hub.Confirm(&w.w, "subscribe", []byte(name), 0) },
 		Send: func(kind pubsub.Kind, name string, channel, text []byte) {
-			start := len(w.w.Buf)
-			w.w.Buf = appendMessage(w.w.Buf, &crowd{Kind: kind, Name: name}, channel, text)
-			if c.Proto > 2 {
-				w.w.Buf[start] = '>'
-			}
+			w.w.Buf = hub.AppendMessage(w.w.Buf, c.Proto, kind, name, channel, text)
 		},
 	}, args)
-	c.leavePubSub()
+	h.UpdateMode(&c.subs, &c.Client)
 	w.repl.needs.exactFor = nil // the messages may reveal any write
 }
 
 // subscriptionKind returns the kind of the subscriptions that a client's command for kind k makes or ends.
-func subscriptionKind(c *command.Client, k pubsub.Kind) pubsub.Kind {
+func subscriptionKind(c *core.Client, k pubsub.Kind) pubsub.Kind {
 	switch {
-	case !c.Has(command.ClientMirrors) || k == pubsub.Shard:
+	case !c.Has(core.ClientMirrors) || k == pubsub.Shard:
 		return k
 	case k == pubsub.Pattern:
 		return pubsub.EventPattern
@@ -109,20 +107,12 @@ func (b *bus) redirected(subject, keys []byte) {
 	tracker, target := int64(binary.BigEndian.Uint64(subject)), int64(binary.BigEndian.Uint64(subject[8:]))
 	if len(keys) > 0 {
 		if c := b.s.clients.byID.find(target); c != nil && c.scope.space() == tenant {
-			sendFan(nil, c.owner, redirectFan(c, tenant, slices.Clone(keys)))
+			b.s.tracking.Forward(c, tenant, slices.Clone(keys))
 		} else {
 			b.redirect(proxy.NodeOfClient(b.node.View(), tracker), tenant, tracker, target, nil)
 		}
 	} else if c := b.s.clients.byID.find(tracker); c != nil {
-		sendFan(nil, c.owner, func(yield func(*conn, []byte) bool) {
-			if c.redirect() != target {
-				return
-			}
-			c.track.setBroken()
-			if proto, _ := c.speaks(); proto > 2 {
-				yield(c, redirectBroken(target))
-			}
-		})
+		b.s.tracking.TargetGone(c, target)
 	}
 }
 
@@ -133,8 +123,8 @@ func (b *bus) missed(kinds gossip.Interest) {
 		if m := c.member.Load(); c.proxy.subscriber.Load() && m != nil && !m.Tenant().Pinned() && needsBus(m.Names)&kinds != 0 {
 			b.s.log.Verbose("Closing proxy subscriber %s: the cluster bus may have lost messages for it", c.addr)
 			b.s.kill(c)
-		} else if kinds&gossip.Direct != 0 && c.track.overBus.Load() {
-			sendFan(nil, c.owner, redirectFan(c, c.scope.space(), []byte(command.ProxyAllKeys)))
+		} else if kinds&gossip.Direct != 0 && c.track.RemoteTarget() {
+			b.s.tracking.Forward(c, c.scope.space(), []byte(core.ProxyAllKeys))
 		}
 	}
 }
@@ -142,7 +132,7 @@ func (b *bus) missed(kinds gossip.Interest) {
 // needsBus returns the kinds of bus messages that a client's subscriptions depend on.
 func needsBus(names func(pubsub.Kind) []string) (kinds gossip.Interest) {
 	published := func(name string) bool {
-		return !command.NamesKeyspaceEvents(name) && !strings.HasPrefix(name, "__redis__:")
+		return !core.NamesKeyspaceEvents(name) && !strings.HasPrefix(name, "__redis__:")
 	}
 	if slices.ContainsFunc(names(pubsub.Channel), published) || slices.ContainsFunc(names(pubsub.Pattern), published) {
 		kinds = gossip.InChannels

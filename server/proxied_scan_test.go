@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	keycmd "clusternode/internal/command/keys"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
@@ -81,7 +81,7 @@ func TestProxiedScanSurvivesMigrations(t *testing.T) {
 	}
 	inSlot := func() {
 		s.step()
-		slot, _ := command.ProxyScanSlot([]byte(s.cursor))
+		slot, _ := keycmd.ProxyScanSlot([]byte(s.cursor))
 		require.EqualValues(t, 3300, slot)
 	}
 	inSlot()

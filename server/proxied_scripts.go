@@ -2,14 +2,14 @@ package server
 
 import (
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/gossip"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script/store"
 )
 
 // placeProxiedScripts waits for the script caches of other nodes and compiles a tenant's libraries, if the command needs
 // them. It leaves the event loop for that, and holds no slot.
-func placeProxiedScripts(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict {
+func placeProxiedScripts(w *worker, c *conn, spec *core.Spec, args [][]byte) verdict {
 	if tenant := c.scope.tenantScripts(); mustLoadFunctions(tenant, spec, c.multi) && !c.scope.getsBusy() {
 		if w.l != nil {
 			w.offload(c, args)
@@ -25,7 +25,7 @@ func placeProxiedScripts(w *worker, c *conn, spec *command.Spec, args [][]byte) 
 		for _, q := range c.multi {
 			needs.Add(replicator, q.spec, q.args)
 		}
-	} else if !c.Has(command.ClientMulti) {
+	} else if !c.Has(core.ClientMulti) {
 		needs.Add(replicator, spec, args)
 	}
 	// A paused command must wait on its loop, where it ends with its client. It comes here again after the pause.

@@ -64,7 +64,7 @@ func TestProxiedConnectionSkipsAfterRefusal(t *testing.T) {
 			"+OK", ":1", moved, "@", "@", "@", "@", "@", "@", "@", "@=0", "@", "@=0", ":2")
 	}
 	c.talk("WATCH b;MULTI;INCR b;GET {hia};INCR b;EXEC;@proxy resume;EXEC;GET b", "+OK", "+OK", "+QUEUED", moved, "@", "@", "@=0", "without MULTI", `"2"`)
-	require.Zero(t, a.s.clients.watching.Load())
+	require.Zero(t, a.s.counters.WatchingClients.Load())
 	c.talk("MGET a b;SELECT 1;PING", "-"+resp.ErrProxyCrossSlot, resp.ErrDBIndex, "+PONG")
 	c.talk(`EVAL "redis.call('incr', KEYS[1]) return redis.error_reply('MOVED 1 a:1')" 1 b;GET b`, "-MOVED 1 a:1", `"3"`)
 	c.talk("SUBSCRIBE x y;@proxy mark;RESET;CLIENT INFO", "x", "y", "@=2", "+RESET", "flags=Up ")

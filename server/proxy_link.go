@@ -4,7 +4,7 @@ import (
 	"net"
 	"sync"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/mux"
 	"clusternode/internal/netx/reactor"
 )
@@ -29,7 +29,7 @@ const tokenSize = 26
 
 // asksForLink reports whether args are "@proxy link TOKEN REPLACES".
 func asksForLink(args [][]byte) bool {
-	return len(args) == 4 && command.ProxyControl(args[:2]) == "link" && len(args[2]) >= tokenSize && len(args[2]) <= 4*tokenSize
+	return len(args) == 4 && core.ProxyControl(args[:2]) == "link" && len(args[2]) >= tokenSize && len(args[2]) <= 4*tokenSize
 }
 
 // linkSet finds the incoming links by their tokens.
@@ -58,7 +58,7 @@ func acceptLink(w *worker, c *conn, token, replaces string) {
 	l.Link = mux.Accepted(l.wake)
 	c.proxy.link = l
 	links.byToken.Store(token, l)
-	c.Flags |= command.ClientProxied | command.ClientNoEvict
+	c.Flags |= core.ClientProxied | core.ClientNoEvict
 	w.s.logOut(c)
 }
 
@@ -72,12 +72,12 @@ func (l *incomingLink) receive(w *worker, data []byte) {
 		return
 	}
 	for _, channel := range opened {
-		p := &pipeEnd{Pipe: channel, from: linkListener, addr: l.c.addr, laddr: l.c.laddr, count: &s.counters.linked}
+		p := &pipeEnd{Pipe: channel, from: linkListener, addr: l.c.addr, laddr: l.c.laddr, count: &s.counters.LinkedClients}
 		// The proxy of each node may bring all its clients.
 		switch limit := s.lim.maxClients.Load() * int64(s.bus.node.View().KnownNodes()); {
 		case p.count.Add(1) > limit:
 			p.count.Add(-1)
-			s.counters.rejected.Add(1)
+			s.counters.Rejected.Add(1)
 			refuseChannel(channel)
 		case w.l != nil:
 			w.l.adoptPipe(p)
@@ -109,8 +109,3 @@ func (l *incomingLink) flush(w *worker) {
 		w.hangUp(c)
 	}
 }
-
-// linkedClients is a field of INFO proxy. A node needs no proxy port to have some.
-var linkedClients = level("proxy_linked_clients", func(r *reading) int64 { return r.s.counters.linked.Load() }).
-	When(func(r *reading) bool { return r.s.net.proxy != nil || r.s.counters.linked.Load() > 0 }).
-	As("proxy_linked_clients").Saying("Connections that the proxies of other nodes have on this one.")

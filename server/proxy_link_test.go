@@ -49,12 +49,14 @@ func TestClientsShareALink(t *testing.T) {
 			require.Equal(t, ":"+strconv.Itoa(i+1), front.dial().do("INCR", "others"))
 		}
 		slow.skip(bulkSize(10_000_000))
-		poll.Until(t, func() bool { return owner.s.clients.blocked.Load() == 1 && owner.s.counters.clients.Load() == 1 })
+		poll.Until(t, func() bool { return owner.s.clients.blocked.Load() == 1 && owner.s.counters.Clients.Load() == 1 })
 		require.Equal(t, "23", owner.info("proxy", "proxy_linked_clients"))
 
 		owner.breakLink()
 		require.True(t, blocked.closed())
-		poll.Until(t, func() bool { return owner.s.counters.linked.Load() == 0 && front.s.net.proxy.Stats.Links.Load() == 0 })
+		poll.Until(t, func() bool {
+			return owner.s.counters.LinkedClients.Load() == 0 && front.s.net.proxy.Stats.Links.Load() == 0
+		})
 		idle.talk("MULTI;INCR n;EXEC;INCR n;RPUSH list a;LLEN list", "+OK", "+QUEUED", "(null *)", ":1", ":1", ":1")
 
 		owner.admin("CLIENT", "KILL", "TYPE", "normal")
@@ -80,7 +82,9 @@ func TestClientsLeaveALink(t *testing.T) {
 		poll.Until(t, func() bool { return owner.s.pause.Blocked.Load() == 1 })
 		blocked.nc.Close()
 		paused.nc.Close()
-		poll.Until(t, func() bool { return owner.s.counters.linked.Load() == 0 && front.s.net.proxy.Stats.Clients.Load() == 0 })
+		poll.Until(t, func() bool {
+			return owner.s.counters.LinkedClients.Load() == 0 && front.s.net.proxy.Stats.Clients.Load() == 0
+		})
 		require.Equal(t, "+OK", owner.admin("CLIENT", "UNPAUSE"))
 		front.dial().talk("RPUSH list a;LLEN list;EXISTS late", ":1", ":1", ":0")
 	})
@@ -209,12 +213,12 @@ func TestLinkGrantsNothing(t *testing.T) {
 		require.Equal(t, errLinkedClients, l.ask(open(), "PING"))
 		first.Close()
 		require.NoError(t, l.Flush(l.c.nc.Write))
-		poll.Until(t, func() bool { return n.s.counters.linked.Load() == 2 })
+		poll.Until(t, func() bool { return n.s.counters.LinkedClients.Load() == 2 })
 		require.Contains(t, l.ask(open(), "*11"), "unauthenticated multibulk length")
 
 		_, _ = io.WriteString(l.c.nc, "FLUSHALL\r\n")
 		require.True(t, l.c.closed())
-		poll.Until(t, func() bool { return n.s.counters.linked.Load() == 0 })
+		poll.Until(t, func() bool { return n.s.counters.LinkedClients.Load() == 0 })
 	})
 }
 
@@ -235,7 +239,7 @@ func TestNewLinkReplacesALostLink(t *testing.T) {
 		require.Equal(t, "+PONG\r\n", lost.ask(channel, "PING"))
 		n.dialOwn().talk("@proxy link 3"+firstToken+" "+firstToken, "@=0")
 		require.True(t, lost.c.closed())
-		poll.Until(t, func() bool { return n.s.counters.linked.Load() == 0 })
+		poll.Until(t, func() bool { return n.s.counters.LinkedClients.Load() == 0 })
 	})
 }
 

@@ -26,7 +26,7 @@ func (l *loop) adoptProxyClient(fd int, from *listener, secure *netx.TLSConn) {
 		l.forget()
 		return
 	}
-	login := newLocalConn(&l.s.counters.clients, from, peer.String(), local.String())
+	login := newLocalConn(&l.s.counters.Clients, from, peer.String(), local.String())
 	l.adoptPipe(login.end)
 	l.sessions.Serve(proxy.Client{Pipe: client, Addr: login.end.addr, TLS: from.TLS, Local: login})
 }

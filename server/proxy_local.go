@@ -3,9 +3,9 @@ package server
 import (
 	"sync/atomic"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/reactor"
 	"clusternode/slots"
 )
@@ -51,7 +51,7 @@ func (l *localConn) applyUsage(w *worker) {
 func (l *localConn) Authenticated() (yes bool) {
 	c := l.end.c
 	l.end.with(func(*worker) {
-		yes = !c.s.PasswordRequired() || c.parked != parkOffload && c.Has(command.ClientAuthenticated)
+		yes = !c.s.PasswordRequired() || !c.offloaded() && c.Has(core.ClientAuthenticated)
 	})
 	return yes
 }
@@ -60,11 +60,11 @@ func (l *localConn) Tenant() slots.Tenant { return l.end.c.scope.space() }
 
 func (l *localConn) Redirected() bool { return l.end.redirected.Load() }
 
-func (l *localConn) Permits(spec *command.Spec, args [][]byte, db int) bool {
+func (l *localConn) Permits(spec *core.Spec, args [][]byte, db int) bool {
 	return l.end.c.scope.permits(spec, args, db)
 }
 
-func (l *localConn) Denial(spec *command.Spec, args [][]byte, db int, inMulti bool) (text string) {
+func (l *localConn) Denial(spec *core.Spec, args [][]byte, db int, inMulti bool) (text string) {
 	c := l.end.c
 	u := c.scope.restricted()
 	if u == nil {

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/netx/reactor"
 )
@@ -92,7 +92,7 @@ func (r *proxyRole) explain(limit outlimit.Limit) {
 // open registers the connection. It has no TLS session, because other nodes could not check a certificate.
 func (p *pipeEnd) open(s *Server, c *conn, tr transport) {
 	p.c, c.proxy.pipe = c, p
-	c.Flags |= command.ClientProxied | command.ClientRelayed
+	c.Flags |= core.ClientProxied | core.ClientRelayed
 	s.initConn(c, tr, p.from, p.addr, p.laddr)
 	if p.from.Proxy {
 		p.client.Store(&proxy.Identity{ID: c.ID, Addr: p.addr, LAddr: p.laddr})
@@ -135,7 +135,7 @@ func (r *proxyRole) settle(w *worker, c *conn) {
 		if r.link.stalled && c.unread() == 0 {
 			r.link.wake()
 		}
-	case (c.parked == parkPause || c.parked == parkBlocked) && p.Abandoned():
+	case c.pausedOrBlocked() && p.Abandoned():
 		w.closeAfterReplies(c)
 	case c.readPaused && c.reads():
 		p.wake()

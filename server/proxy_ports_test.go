@@ -26,7 +26,7 @@ func onBothPorts(t *testing.T, f func(t *testing.T, start func(directives ...str
 			f(t, func(directives ...string) *testNode {
 				n := startWithProxy(t, start, directives...)
 				form(t, testserver.Shards(1), n)
-				poll.Until(t, func() bool { return !n.s.table.Load().Closed(1) && n.s.counters.clients.Load() == 0 })
+				poll.Until(t, func() bool { return !n.s.table.Load().Closed(1) && n.s.counters.Clients.Load() == 0 })
 				return n
 			})
 		})

@@ -70,7 +70,8 @@ func TestPublishAcrossNodes(t *testing.T) {
 				next[from]++
 			}
 			c.do("UNSUBSCRIBE")
-			nodes[round%3].s.bus.node.Mute(gossip.InChannels, func() bool { return nodes[round%3].s.hub.listens(gossip.InChannels) })
+			s := nodes[round%3].s
+			s.bus.node.Mute(gossip.InChannels, func() bool { return s.hub.Listens(gossip.InChannels) })
 		}
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/config"
+	"clusternode/internal/push/hub"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/pubsub"
@@ -205,9 +206,10 @@ func TestSubscribersComeAndGo(t *testing.T) {
 		}
 		wg.Wait()
 		poll.Until(t, func() bool {
-			return n.s.hub.Topics(pubsub.Channel)+n.s.hub.Topics(pubsub.Pattern)+n.s.hub.Topics(pubsub.Shard) == 0 && n.s.clients.subscribers.Load() == 0
+			h := n.s.hub
+			return h.Topics(pubsub.Channel)+h.Topics(pubsub.Pattern)+h.Topics(pubsub.Shard) == 0 && h.Clients() == 0
 		})
-		poll.Until(t, func() bool { return n.s.hub.backlog.Load() == 0 })
+		poll.Until(t, func() bool { return n.s.hub.Backlog() == 0 })
 	})
 }
 
@@ -281,7 +283,7 @@ func TestManyChannelsAndPatterns(t *testing.T) {
 		require.Equal(t, ":0", p.do("PUBLISH", "7", "x"))
 		require.Equal(t, "+PONG", d.do("PING"))
 		c.nc.Close()
-		poll.Until(t, func() bool { return n.s.hub.Topics(pubsub.Shard) == 0 && n.s.clients.subscribers.Load() == 0 })
+		poll.Until(t, func() bool { return n.s.hub.Topics(pubsub.Shard) == 0 && n.s.hub.Clients() == 0 })
 		require.Contains(t, p.do("INFO", "stats"), "pubsub_channels:0")
 	})
 }
@@ -346,10 +348,10 @@ func TestPublisherWaitsForALoopThatLags(t *testing.T) {
 		p.send("PING")
 	}()
 	answered := 0
-	for ; n.s.hub.crowded.Load() == 0; answered++ {
+	for ; n.s.hub.HeldPublishers() == 0; answered++ {
 		require.Equal(t, ":1", p.read())
 	}
-	require.Less(t, n.s.hub.backlog.Load(), int64(maxBacklog+2<<20))
+	require.Less(t, n.s.hub.Backlog(), int64(hub.MaxBacklog+2<<20))
 	close(goOn)
 	for i := range count {
 		require.Equal(t, fmt.Sprintf(`*[$"message" $"c" $"%d%s"]`, i, text), c.read())
@@ -358,7 +360,7 @@ func TestPublisherWaitsForALoopThatLags(t *testing.T) {
 		require.Equal(t, ":1", p.read())
 	}
 	require.Equal(t, "+PONG", p.read())
-	require.Zero(t, n.s.hub.backlog.Load())
+	require.Zero(t, n.s.hub.Backlog())
 }
 
 // TestPublishToManyPatternsLeavesTheLoop: a message that many patterns have to be

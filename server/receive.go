@@ -3,7 +3,7 @@ package server
 import (
 	"bytes"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/activity"
 	"clusternode/keyspace"
 	"clusternode/replication"
@@ -21,7 +21,7 @@ const longPayload = 1 << 20
 // receives reports whether what comes is such a payload.
 func (c *conn) receives() bool {
 	before, _, from, to := c.parser.Open()
-	if to-from < longPayload || before != 3 || c.parked != notParked || c.closing || c.scope.forwarded || c.Has(command.ClientMulti|command.ClientImports) {
+	if to-from < longPayload || before != 3 || c.parked != notParked || c.closing || c.scope.forwarded || c.Has(core.ClientMulti|core.ClientImports) {
 		return false
 	}
 	args := [][]byte{c.parser.Arg(c.in, 0), c.parser.Arg(c.in, 1)}
@@ -32,7 +32,8 @@ func (c *conn) receives() bool {
 // mayLeave reports whether a client can go on with goroutines: it has nothing that belongs to
 // its loop.
 func (c *conn) mayLeave() bool {
-	return !c.Has(oneByOne&^command.ClientAsking) && !c.Has(command.ClientTracks) && c.unread() == 0 && len(c.later) == 0 && len(c.watch.keys) == 0 && c.subs == nil
+	return !c.Has(oneByOne&^core.ClientAsking) && !c.Has(core.ClientTracks) && c.unread() == 0 &&
+		len(c.later) == 0 && len(c.watch.keys) == 0 && !c.subs.Joined()
 }
 
 // arrival is a payload on its way. Who reads it has entered the keyspace, and leaves it while
@@ -78,7 +79,7 @@ func (k *stream) receive() {
 	}
 
 	a.x.Enter()
-	var value *command.Received
+	var value *core.Received
 	var err error
 	activity.File(func() { value, err = k.s.env.Receive(k.s.ks, db, key, a, int64(to-from)) })
 	a.x.Leave()

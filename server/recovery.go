@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/replication"
 )
 
@@ -72,9 +72,9 @@ func (l *life) isLoaded() bool {
 // disturbsRecovery reports whether a command may add to the replication stream, as PFCOUNT does
 // under cluster-allow-reads-when-down. Pub/sub messages travel over the bus instead, and a
 // flush is meant to empty the replicas too, unless it is only about one tenant.
-func disturbsRecovery(spec *command.Spec, inTenant bool) bool {
+func disturbsRecovery(spec *core.Spec, inTenant bool) bool {
 	empties := !inTenant && (spec.Name == "flushall" || spec.Name == "flushdb")
-	return spec.Is(command.Write|command.MayReplicate) && !spec.Is(command.PubSub) && !empties
+	return spec.Is(core.Write|core.MayReplicate) && !spec.Is(core.PubSub) && !empties
 }
 
 // lastWrittenID is the replication ID under which the byte at offset was written.

@@ -160,8 +160,8 @@ func TestFailedHandshakesDoNotRenewData(t *testing.T) {
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "requirepass", "changed"))
 	require.Equal(t, ":1", p.do("CLIENT", "KILL", "TYPE", "replica"))
 	poll.Until(t, func() bool { return !r.s.repl.link.Up() }, "the link is down")
-	cut, accepted := time.Now(), p.s.counters.accepted.Load()
-	poll.Until(t, func() bool { return p.s.counters.accepted.Load() >= accepted+2 }, "a handshake fails")
+	cut, accepted := time.Now(), p.s.counters.Accepted.Load()
+	poll.Until(t, func() bool { return p.s.counters.Accepted.Load() >= accepted+2 }, "a handshake fails")
 	require.LessOrEqual(t, time.Since(cut), r.s.clusterData().Silence)
 }
 

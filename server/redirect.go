@@ -3,7 +3,7 @@ package server
 import (
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // Outside cluster mode, a replica sends clients that declared CLIENT CAPA redirect to its primary.
@@ -11,15 +11,15 @@ import (
 func redirectTo(host string, port int) string { return "REDIRECT " + host + ":" + strconv.Itoa(port) }
 
 // primaryRedirect returns the REDIRECT error for such a client's command, or "" if it runs here.
-func (w *worker) primaryRedirect(c *conn, spec *command.Spec) string {
+func (w *worker) primaryRedirect(c *conn, spec *core.Spec) string {
 	if !w.s.repl.Replica.Load() {
 		return ""
 	}
-	flags := command.Write
-	if !c.Has(command.ClientReadOnly) {
-		flags |= command.ReadOnly
+	flags := core.Write
+	if !c.Has(core.ClientReadOnly) {
+		flags |= core.ReadOnly
 	}
-	belongsThere := func(s *command.Spec) bool { return s.Is(flags) }
+	belongsThere := func(s *core.Spec) bool { return s.Is(flags) }
 	if !belongsThere(spec) && !(spec == w.s.specs.exec && c.queuedAny(belongsThere)) {
 		return ""
 	}

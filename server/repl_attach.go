@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/replication"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
@@ -14,9 +14,9 @@ import (
 
 // handleSync is PSYNC replid offset [FAILOVER], and SYNC, its elder. The world is
 // stopped.
-func (s *Server) handleSync(x *command.Ctx) {
+func (s *Server) handleSync(x *core.Ctx) {
 	c := connOf(x)
-	if c.Has(command.ClientReplica | command.ClientMonitor) {
+	if c.Has(core.ClientReplica | core.ClientMonitor) {
 		return // as Redis does
 	}
 	psync := x.Spec.Name == "psync"
@@ -65,7 +65,7 @@ func continuesStream(repl *replstate.State, want *replication.Request) bool {
 }
 
 // refuseSync is why the client cannot become a replica now, "" if it can.
-func (s *Server) refuseSync(x *command.Ctx, c *conn) string {
+func (s *Server) refuseSync(x *core.Ctx, c *conn) string {
 	_, goroutines := c.tr.(*stream)
 	about := c.replconf
 	switch {
@@ -105,12 +105,12 @@ func (s *Server) takeOver(c *conn, id []byte) string {
 // attach makes the connection a replica's. One on an event loop leaves it as soon
 // as the command has ended.
 func (s *Server) attach(c *conn, r *primary.Replica) {
-	s.disableTracking(c)
-	c.Flags |= command.ClientReplica
+	s.tracking.Disable(&c.track, &c.Client)
+	c.Flags |= core.ClientReplica
 	c.replica = r
 	if k, ok := c.tr.(*stream); ok {
 		s.repl.primary.Tune(k.nc)
 		return
 	}
-	c.parked = parkDetach
+	c.park(parkDetach)
 }

@@ -1,15 +1,15 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/replication"
 )
 
 // handleReplconf is REPLCONF option value ...: what a replica says about itself
 // before PSYNC, and how far it is afterwards.
-func (s *Server) handleReplconf(x *command.Ctx) {
+func (s *Server) handleReplconf(x *core.Ctx) {
 	c := connOf(x)
-	if !c.Has(command.ClientPrimary) && s.repl.link.Verifier().Replconf(x.W, x.Args) {
+	if !c.Has(core.ClientPrimary) && s.repl.link.Verifier().Replconf(x.W, x.Args) {
 		return
 	}
 	if c.replconf == nil {

@@ -51,7 +51,7 @@ func TestDumpIsClosedIfReplicaLeavesDuringSave(t *testing.T) {
 	replica.send("PSYNC", "?", "-1")
 	poll.Until(t, dump.opening.Load, "the save to end")
 	replica.nc.Close()
-	poll.Until(t, func() bool { return n.s.counters.clients.Load() == 0 }, "the replica to leave")
+	poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 0 }, "the replica to leave")
 	proceed()
 	poll.Until(t, dump.closed.Load, "the file to be closed")
 }
@@ -88,7 +88,7 @@ func TestSaveEndsWithItsLastReplica(t *testing.T) {
 				poll.Equal(t, len(replicas)-i-1, func() int { return len(n.s.repl.primary.Replicas()) })
 			}
 			if tc.continues {
-				poll.Until(t, func() bool { return n.s.counters.clients.Load() == 1 })
+				poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 1 })
 				c.do("CONFIG", "SET", "rdb-key-save-delay", "0")
 			}
 			poll.Equal(t, "0", func() string { return c.infoField("rdb_bgsave_in_progress") })

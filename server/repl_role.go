@@ -3,7 +3,7 @@ package server
 import (
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/replication/primary"
 	"clusternode/replication/replica"
 )
@@ -23,8 +23,8 @@ func (r *replicationState) reportRole() {
 }
 
 // handleRole is ROLE: what the node is, and who is at the other end.
-func (s *Server) handleRole(x *command.Ctx) {
-	if v := s.primaryView(); v.Follows && !scopeOf(x).standalone {
+func (s *Server) handleRole(x *core.Ctx) {
+	if v := s.info.PrimaryLink(); v.Follows && !scopeOf(x).standalone {
 		x.W.Array(5)
 		x.W.BulkString("slave")
 		x.W.BulkString(v.Host)

@@ -3,8 +3,8 @@ package server
 import (
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/storage/archive"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
@@ -34,8 +34,8 @@ func (s *Server) initReplication(c *config.Config) {
 }
 
 // primaryHandlers are the commands of replicas, and those about them.
-func (s *Server) primaryHandlers() map[string]command.Handler {
-	return map[string]command.Handler{
+func (s *Server) primaryHandlers() map[string]core.Handler {
+	return map[string]core.Handler{
 		"psync": s.handleSync, "sync": s.handleSync, "replconf": s.handleReplconf,
 		"role": s.handleRole, "wait": s.handleWait, "waitaof": s.handleWaitAOF,
 	}

@@ -3,7 +3,8 @@ package server
 import (
 	"math"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	servercmd "clusternode/internal/command/server"
 	"clusternode/replication/primary"
 	"clusternode/resp"
 )
@@ -51,12 +52,12 @@ func (s *Server) lateReply(b *blocking) []byte {
 }
 
 // handleWait is WAIT numreplicas timeout.
-func (s *Server) handleWait(x *command.Ctx) {
+func (s *Server) handleWait(x *core.Ctx) {
 	if s.repl.Replica.Load() {
 		x.W.Error("ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if a replica is configured to be writable (which is not the default) writes to replicas are just local and are not propagated.")
 		return
 	}
-	call, problem := command.ParseWait(x.Args, x.Now)
+	call, problem := servercmd.ParseWait(x.Args, x.Now)
 	if problem != "" {
 		x.W.Error(problem)
 		return
@@ -65,8 +66,8 @@ func (s *Server) handleWait(x *command.Ctx) {
 }
 
 // handleWaitAOF is WAITAOF numlocal numreplicas timeout.
-func (s *Server) handleWaitAOF(x *command.Ctx) {
-	call, problem := command.ParseWaitAOF(x.Args, x.Now)
+func (s *Server) handleWaitAOF(x *core.Ctx) {
+	call, problem := servercmd.ParseWaitAOF(x.Args, x.Now)
 	switch {
 	case problem != "":
 		x.W.Error(problem)
@@ -81,14 +82,14 @@ func (s *Server) handleWaitAOF(x *command.Ctx) {
 
 // waitForAcks replies at once if enough replicas have what the client wrote, or it
 // may not wait.
-func (s *Server) waitForAcks(x *command.Ctx, call *command.WaitFor, w *primary.AckWait) {
+func (s *Server) waitForAcks(x *core.Ctx, call *servercmd.WaitFor, w *primary.AckWait) {
 	w.Offset = connOf(x).wrote
 	w.Want = int(min(call.Replicas, math.MaxInt32))
 	if s.repl.primary.Satisfied(w) || !x.CanWait() {
 		s.repl.primary.WriteAcks(x.W, w)
 		return
 	}
-	x.Block(command.Wait{Until: call.Until, For: w})
+	x.Block(core.Wait{Until: call.Until, For: w})
 	wk := workerOf(x)
 	wk.repl.asksFrom = max(wk.repl.asksFrom, w.Offset+1)
 }

@@ -4,13 +4,14 @@ import (
 	"maps"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	servercmd "clusternode/internal/command/server"
 	"clusternode/replication/failover"
 )
 
 // replicaHandlers are the handlers of whom the node follows.
-func (s *Server) replicaHandlers(all map[string]command.Handler) {
-	maps.Copy(all, map[string]command.Handler{
+func (s *Server) replicaHandlers(all map[string]core.Handler) {
+	maps.Copy(all, map[string]core.Handler{
 		"replicaof": s.handleReplicaOf,
 		"slaveof":   s.handleReplicaOf,
 		"failover":  s.handleFailover,
@@ -18,7 +19,7 @@ func (s *Server) replicaHandlers(all map[string]command.Handler) {
 }
 
 // handleReplicaOf is REPLICAOF host port | NO ONE. The world is stopped.
-func (s *Server) handleReplicaOf(x *command.Ctx) {
+func (s *Server) handleReplicaOf(x *core.Ctx) {
 	switch {
 	case s.env.Cluster != nil:
 		x.W.Error("ERR REPLICAOF not allowed in cluster mode.")
@@ -28,7 +29,7 @@ func (s *Server) handleReplicaOf(x *command.Ctx) {
 		return
 	}
 	c := connOf(x)
-	host, port, none, problem := command.ParsePrimary(x.Args)
+	host, port, none, problem := servercmd.ParsePrimary(x.Args)
 	if none {
 		if s.followNobodyLocked() {
 			s.log.Notice("MASTER MODE enabled (user request from '%s')", c.view(s).String())
@@ -36,7 +37,7 @@ func (s *Server) handleReplicaOf(x *command.Ctx) {
 		x.W.OK()
 		return
 	}
-	if c.Has(command.ClientReplica) {
+	if c.Has(core.ClientReplica) {
 		problem = "ERR Command is not valid when client is a replica."
 	}
 	if problem != "" {
@@ -63,12 +64,12 @@ func (s *Server) promote(why string) {
 
 // handleFailover is FAILOVER [TO host port [FORCE]] [ABORT] [TIMEOUT ms]. The
 // world is stopped.
-func (s *Server) handleFailover(x *command.Ctx) {
+func (s *Server) handleFailover(x *core.Ctx) {
 	if s.env.Cluster != nil {
 		x.W.Error("ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.")
 		return
 	}
-	call, problem := command.ParseFailover(x.Args)
+	call, problem := servercmd.ParseFailover(x.Args)
 	if call.Abort {
 		if s.repl.failover.State() == failover.None {
 			x.W.Error("ERR No failover in progress.")

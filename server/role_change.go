@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/replication"
@@ -166,7 +166,7 @@ func (s *Server) unblockAll(redirect string) {
 				} else if moved { // redirectBlocked may not have come to it yet
 					to := table.Node(table.Owner(slot))
 					s.endWait(b, errorReply(b.kind.redirectError(slots.Moved, slot, to, b.c.Listener, b.flags)))
-				} else if b.flags&command.ClientRedirects != 0 && s.bus == nil {
+				} else if b.flags&core.ClientRedirects != 0 && s.bus == nil {
 					s.endWaitAndClose(b, errorReply(redirect))
 				} else {
 					s.endWaitAndClose(b, reply)

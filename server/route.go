@@ -4,7 +4,8 @@ import (
 	"math/rand/v2"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	clustercmd "clusternode/internal/command/cluster"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 	"clusternode/keyspace"
 	"clusternode/resp"
@@ -13,16 +14,16 @@ import (
 
 // routeKeys returns the redirection or error for a command that may not run on this node, or "". The slots
 // of its keys are locked, so the answer is still valid when the handler runs.
-func (w *worker) routeKeys(c *conn, spec *command.Spec, t *slots.Table) string {
+func (w *worker) routeKeys(c *conn, spec *core.Spec, t *slots.Table) string {
 	if c.imports != nil {
-		w.meter.stats.imported++
+		w.meter.stats.Imported++
 		return w.s.slotMoves.Admit(c.imports, w.cx.Keys)
 	}
 	if spec == w.s.specs.exec {
 		return w.routeQueued(c, t)
 	}
 	keys := w.cx.Keys
-	if c.scope.routeKeyless != nil && (len(keys) == 0 || spec.Is(command.PubSub)) {
+	if c.scope.routeKeyless != nil && (len(keys) == 0 || spec.Is(core.PubSub)) {
 		if refusal, routed := c.scope.routeKeyless(w, c, spec, t); routed {
 			return refusal
 		}
@@ -35,16 +36,16 @@ func (w *worker) routeKeys(c *conn, spec *command.Spec, t *slots.Table) string {
 		}
 		return ""
 	}
-	if spec.Is(command.PubSub) {
+	if spec.Is(core.PubSub) {
 		return w.routeChannels(c, t)
 	}
 	if t.Closed(keys[0].DB) {
-		return command.ErrPinnedClosed
+		return core.ErrPinnedClosed
 	}
 	r := slots.Request{
-		Slot: keys[0].Slot, Several: len(keys) > 1, Write: spec.Is(command.Write),
-		Asking:   c.Has(command.ClientAsking) || spec.Is(command.AskingFlag),
-		ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.lease.fenced, Migrate: spec == w.s.specs.migrate,
+		Slot: keys[0].Slot, Several: len(keys) > 1, Write: spec.Is(core.Write),
+		Asking:   c.Has(core.ClientAsking) || spec.Is(core.AskingFlag),
+		ReadOnly: c.Has(core.ClientReadOnly), Fenced: w.lease.fenced, Migrate: spec == w.s.specs.migrate,
 	}
 	for i := range keys {
 		r.Cross = r.Cross || keys[i].Slot != r.Slot
@@ -54,7 +55,7 @@ func (w *worker) routeKeys(c *conn, spec *command.Spec, t *slots.Table) string {
 		case spec.CrossesDatabases(w.cx.Args, keys[0].DB-int(c.Tenant())):
 			r.Several = true
 			return w.verdict(c, t, r, someKeysMissing)
-		case c.Has(command.ClientMulti): // a queued SELECT changes the database, so EXEC looks for the keys
+		case c.Has(core.ClientMulti): // a queued SELECT changes the database, so EXEC looks for the keys
 			return w.verdict(c, t, r, noKeyMissing)
 		}
 	}
@@ -64,8 +65,8 @@ func (w *worker) routeKeys(c *conn, spec *command.Spec, t *slots.Table) string {
 // slotForCall returns the slot to which an FCALL without keys is redirected, if this node is a primary that has neither
 // slots nor the function. Some clients send such a call to any node, also to a witness or a spare, but libraries are
 // loaded where the slots are.
-func slotForCall(x *command.Ctx, functions *script.Registry, t *slots.Table) (slot slots.Slot, redirect bool) {
-	inTransaction := x.C.Has(command.ClientMulti) // An earlier command of it may load the library.
+func slotForCall(x *core.Ctx, functions *script.Registry, t *slots.Table) (slot slots.Slot, redirect bool) {
+	inTransaction := x.C.Has(core.ClientMulti) // An earlier command of it may load the library.
 	if inTransaction || functions.Function(x.Args[1]) != nil {
 		return 0, false
 	}
@@ -90,7 +91,7 @@ func (w *worker) alive(e keyspace.Entry) bool {
 // countKeys counts the command's existing and missing keys. A key that MIGRATE is still sending counts as existing.
 func (w *worker) countKeys() (existing, missing int) {
 	if w.cx.Spec.Name == "clusterscan" { // its cursor says which side of a migration it scans
-		if command.ScansImportingNode(w.cx.Args[1]) {
+		if clustercmd.ScansImportingNode(w.cx.Args[1]) {
 			return 0, 1
 		}
 		return 1, 0
@@ -112,7 +113,7 @@ func (w *worker) countKeys() (existing, missing int) {
 
 // routeQueued is routeKeys for EXEC. It routes all queued commands as one request.
 func (w *worker) routeQueued(c *conn, t *slots.Table) string {
-	r := slots.Request{Asking: c.Has(command.ClientAsking), ReadOnly: c.Has(command.ClientReadOnly), Fenced: w.lease.fenced}
+	r := slots.Request{Asking: c.Has(core.ClientAsking), ReadOnly: c.Has(core.ClientReadOnly), Fenced: w.lease.fenced}
 	n := 0
 	for _, s := range c.appendQueuedSlots(w.cx.Env, make([]slots.Slot, 0, 32)) {
 		if n == 0 {
@@ -127,11 +128,11 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 	if !r.Cross && !c.queuedAny(accessesKeys) {
 		return w.routeChannelSlot(c, t, r.Slot)
 	}
-	r.Write = c.queuedAny(func(s *command.Spec) bool { return s.Is(command.Write) })
+	r.Write = c.queuedAny(func(s *core.Spec) bool { return s.Is(core.Write) })
 	severalDBs := w.s.env.ClusterDatabases > 1 || max(c.DB, c.queueDB) >= slots.FirstTenantDB
-	r.Several = n > 1 || severalDBs && c.queuedAny(func(s *command.Spec) bool { return s.Name == "move" })
+	r.Several = n > 1 || severalDBs && c.queuedAny(func(s *core.Spec) bool { return s.Name == "move" })
 	return w.verdict(c, t, r, func() (existing, missing int) {
-		var pos []command.KeyPos
+		var pos []core.KeyPos
 		db := c.DB
 		for _, q := range c.multi {
 			if severalDBs && q.spec.CrossesDatabases(q.args, db-int(c.Tenant())) {
@@ -141,7 +142,7 @@ func (w *worker) routeQueued(c *conn, t *slots.Table) string {
 			pos, _ = q.spec.KeyPositions(q.args, pos[:0])
 			for _, p := range pos {
 				key := q.args[p.Arg]
-				k := command.Key{Bytes: key, Slot: r.Slot, Hash: w.s.ks.Hash(key), DB: db, Part: w.s.ks.Part(db, r.Slot)}
+				k := core.Key{Bytes: key, Slot: r.Slot, Hash: w.s.ks.Hash(key), DB: db, Part: w.s.ks.Part(db, r.Slot)}
 				if linksSeparated(&w.cx, &w.s.keyMoves, q.spec, q.args, &k) {
 					return someKeysMissing()
 				}
@@ -162,17 +163,17 @@ func someKeysMissing() (existing, missing int) { return 1, 1 }
 func noKeyMissing() (existing, missing int)    { return 1, 0 }
 
 // accessesKeys reports whether a command uses keys, as opposed to shard channels or neither.
-func accessesKeys(spec *command.Spec) bool {
-	return !spec.Is(command.PubSub) && (len(spec.Keys) > 0 || spec.Is(command.Write|command.ReadOnly))
+func accessesKeys(spec *core.Spec) bool {
+	return !spec.Is(core.PubSub) && (len(spec.Keys) > 0 || spec.Is(core.Write|core.ReadOnly))
 }
 
 // redirectError returns a MOVED or ASK error with the target's endpoint for a client with this listener and these flags.
-func (k *clientKind) redirectError(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int, flags command.ClientFlags) string {
+func (k *clientKind) redirectError(v slots.Verdict, slot slots.Slot, to *slots.Node, listener int, flags core.ClientFlags) string {
 	if k.redirection != nil {
 		return k.redirection(v, slot, to)
 	}
 	var buf [64]byte
-	by := cluster.Entrance{TLS: flags&command.ClientTLS != 0, Listener: listener, IPv6: flags&command.ClientIPv6 != 0}
+	by := cluster.Entrance{TLS: flags&core.ClientTLS != 0, Listener: listener, IPv6: flags&core.ClientIPv6 != 0}
 	return string(slots.AppendRedirectTo(buf[:0], v, slot, by.Endpoint(to)))
 }
 

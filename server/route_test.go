@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -30,7 +30,7 @@ func (n *testNode) route(change func(b *slots.Builder)) {
 		change(b)
 	}
 	if n.s.env.Cluster == nil {
-		n.s.env.Cluster = struct{ command.Cluster }{} // enough for ASKING and READONLY
+		n.s.env.Cluster = struct{ core.Cluster }{} // enough for ASKING and READONLY
 	}
 	n.s.table.Store(b.Build())
 }
@@ -120,7 +120,7 @@ func TestExecAfterTheSlotMoved(t *testing.T) {
 		n.route(func(b *slots.Builder) { b.SetOwner(slots.One(slots.Of([]byte("a"))), peerNode) })
 		require.Equal(t, moved("a"), c.do("EXEC"))
 		require.Equal(t, "-ERR EXEC without MULTI", c.do("EXEC"))
-		require.Zero(t, n.s.clients.watching.Load())
+		require.Zero(t, n.s.counters.WatchingClients.Load())
 
 		n.route(nil)
 		require.Equal(t, "+OK", d.do("SET", "a", "other"))
@@ -227,10 +227,10 @@ func TestWriteIsNotRoutedByTheTableBeforeAHandover(t *testing.T) {
 		n.route(func(b *slots.Builder) { b.SetOwner(slots.One(slot), peerNode) })
 		release()
 	})
-	write := &command.Spec{Name: "write", Flags: command.Write}
-	write.FindKeys = func(_ [][]byte, out []command.KeyPos) ([]command.KeyPos, bool) {
+	write := &core.Spec{Name: "write", Flags: core.Write}
+	write.FindKeys = func(_ [][]byte, out []core.KeyPos) ([]core.KeyPos, bool) {
 		handOver() // route looks for the keys of a transaction after it has read the table
-		return append(out, command.KeyPos{Arg: 1}), true
+		return append(out, core.KeyPos{Arg: 1}), true
 	}
 	c.multi = []queued{{spec: write, args: [][]byte{[]byte("write"), []byte("a")}}}
 	w.cx.C = &c.Client

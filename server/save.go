@@ -3,13 +3,13 @@ package server
 import (
 	"bytes"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/snapshot"
 	"clusternode/resp"
 )
 
 // handleSave is SAVE: the client waits for the file; nobody else does.
-func (s *Server) handleSave(x *command.Ctx) {
+func (s *Server) handleSave(x *core.Ctx) {
 	switch err := s.snaps.SaveCommand(); err {
 	case nil:
 		x.W.OK()
@@ -22,7 +22,7 @@ func (s *Server) handleSave(x *command.Ctx) {
 
 // handleBgsave is BGSAVE [SCHEDULE|CANCEL]; the world is stopped. Inside EXEC the
 // snapshot is of the moment after it.
-func (s *Server) handleBgsave(x *command.Ctx) {
+func (s *Server) handleBgsave(x *core.Ctx) {
 	if len(x.Args) == 2 && bytes.EqualFold(x.Args[1], []byte("cancel")) {
 		if status, err := s.snaps.CancelBgsave(); err != nil {
 			x.W.Error(err.Error())
@@ -36,7 +36,7 @@ func (s *Server) handleBgsave(x *command.Ctx) {
 		x.W.Error(resp.ErrSyntax)
 		return
 	}
-	switch started, err := s.snaps.BgsaveCommand(schedule, x.C.Has(command.ClientInExec)); {
+	switch started, err := s.snaps.BgsaveCommand(schedule, x.C.Has(core.ClientInExec)); {
 	case err != nil:
 		x.W.Error(err.Error())
 	case started:
@@ -47,12 +47,12 @@ func (s *Server) handleBgsave(x *command.Ctx) {
 }
 
 // handleLastsave is LASTSAVE.
-func (s *Server) handleLastsave(x *command.Ctx) { x.W.Int(s.snaps.Stats().LastSave) }
+func (s *Server) handleLastsave(x *core.Ctx) { x.W.Int(s.snaps.Stats().LastSave) }
 
 // saveHandlers are the handlers of snapshots and files.
-func (s *Server) saveHandlers() map[string]command.Handler {
-	unlessExiting := func(handle command.Handler) command.Handler {
-		return func(x *command.Ctx) {
+func (s *Server) saveHandlers() map[string]core.Handler {
+	unlessExiting := func(handle core.Handler) core.Handler {
+		return func(x *core.Ctx) {
 			if s.life.leaving.exiting() {
 				x.W.Error(errExiting)
 				return
@@ -60,7 +60,7 @@ func (s *Server) saveHandlers() map[string]command.Handler {
 			handle(x)
 		}
 	}
-	return map[string]command.Handler{
+	return map[string]core.Handler{
 		"save":         unlessExiting(s.handleSave),
 		"bgsave":       unlessExiting(s.handleBgsave),
 		"lastsave":     s.handleLastsave,

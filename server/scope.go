@@ -3,8 +3,8 @@ package server
 import (
 	"sync/atomic"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/slots"
@@ -18,8 +18,8 @@ type scope struct {
 	// account has the client's commands, keys and channels. Other goroutines may read only this field. A fan-out
 	// request replaces it for a while with that of the client whose query it serves.
 	account atomic.Pointer[acl.Account]
-	// quota has the limits and statistics that the client shares with others. worker.process enforces and
-	// charges it. The zero value has no limits.
+	// quota has the limits and statistics that the client shares with others. The throttle stage
+	// enforces them. The zero value has no limits.
 	quota tenant.Connection
 	// scripting has the script cache, the script limits and the BUSY state for the account; see script_tenants.go.
 	scripting *scripting
@@ -27,7 +27,7 @@ type scope struct {
 }
 
 // scopeOf returns the scope of a handler's client.
-func scopeOf(x *command.Ctx) *scope { return &connOf(x).scope }
+func scopeOf(x *core.Ctx) *scope { return &connOf(x).scope }
 
 // setScope derives the scope from an account and from how the client has connected. A new kind of client needs a case here.
 // A client has one kind, so a new kind for the proxy port starts as a copy of proxyClient.
@@ -42,9 +42,9 @@ func (c *conn) setScope(account *acl.Account) {
 	switch {
 	case account.Tenant() != nil:
 		s.clientKind = &tenantClient
-	case c.Has(command.ClientProxied):
+	case c.Has(core.ClientProxied):
 		s.clientKind = &proxyClient
-	case c.Has(command.ClientPrimary):
+	case c.Has(core.ClientPrimary):
 		s.clientKind = &applierClient
 	default:
 		s.clientKind = &directClient
@@ -57,7 +57,7 @@ func (s *scope) space() slots.Tenant { return s.account.Load().Tenant().Number()
 // memoryAccount returns the space whose memory limit applies to the client's next command, or 0 for only maxmemory. It
 // depends on the database, because tools use those of any space. A primary or migration source has applied the limit already.
 func (c *conn) memoryAccount() slots.Tenant {
-	if c.Has(command.ClientPrimary | command.ClientImports) {
+	if c.Has(core.ClientPrimary | core.ClientImports) {
 		return 0
 	}
 	return slots.TenantOf(c.nextDB())
@@ -70,17 +70,17 @@ type clientKind struct {
 	replays    bool // the commands come from an applier: they get no reply, and the node's state does not stop them
 
 	// refusal returns the error for a command that is not available to such a client, or "".
-	refusal func(c *conn, spec *command.Spec, args [][]byte) string
+	refusal func(c *conn, spec *core.Spec, args [][]byte) string
 	// placeScripting replaces worker.place for EXEC and the scripting commands.
-	placeScripting func(w *worker, c *conn, spec *command.Spec, args [][]byte) verdict
+	placeScripting func(w *worker, c *conn, spec *core.Spec, args [][]byte) verdict
 	// queuedForm returns what a transaction queues for a command that may need the global lock, or nil to refuse it.
-	queuedForm func(env *command.Env, spec *command.Spec, args [][]byte) *command.Spec
+	queuedForm func(env *core.Env, spec *core.Spec, args [][]byte) *core.Spec
 	// routeKeyless may route a command without keys, or with shard channels, in place of worker.routeKeys.
-	routeKeyless func(w *worker, c *conn, spec *command.Spec, t *slots.Table) (refusal string, routed bool)
+	routeKeyless func(w *worker, c *conn, spec *core.Spec, t *slots.Table) (refusal string, routed bool)
 	// redirection returns the text of MOVED or ASK.
 	redirection func(v slots.Verdict, slot slots.Slot, to *slots.Node) string
 	// intercept may reword a refusal, or answer the command itself. b is nil unless the command was blocked.
-	intercept func(w *worker, c *conn, spec *command.Spec, b *blocking, refusal string) (reworded string, answered bool)
+	intercept func(w *worker, c *conn, spec *core.Spec, b *blocking, refusal string) (reworded string, answered bool)
 }
 
 var directClient, applierClient, proxyClient, tenantClient clientKind
@@ -91,7 +91,7 @@ func init() {
 	proxyClient = clientKind{
 		standalone: true, forwarded: true,
 		refusal: proxyRefusal, placeScripting: placeProxiedScripts, routeKeyless: routeProxied,
-		redirection: command.ProxyRedirect, intercept: frameRefusal,
+		redirection: core.ProxyRedirect, intercept: frameRefusal,
 	}
 	tenantClient = proxyClient // tenants connect only through the proxy
 	tenantClient.routeKeyless = routeTenant

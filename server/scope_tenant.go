@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/tenant"
 	"clusternode/slots"
@@ -16,8 +16,8 @@ import (
 
 // routeTenant sends the subscriptions and the PUBSUB of a pinned tenant to the node that has its subscribers. While
 // those move, the proxy repeats PUBSUB as a mirror, also on the former owner.
-func routeTenant(w *worker, c *conn, spec *command.Spec, t *slots.Table) (string, bool) {
-	needsSubscribers := spec.Is(command.PubSub) && (spec.Listens() || spec.Parent() != nil && !c.Has(command.ClientMirrors))
+func routeTenant(w *worker, c *conn, spec *core.Spec, t *slots.Table) (string, bool) {
+	needsSubscribers := spec.Is(core.PubSub) && (spec.Listens() || spec.Parent() != nil && !c.Has(core.ClientMirrors))
 	if needsSubscribers && len(w.cx.Keys) == 0 && c.Tenant().Pinned() {
 		return w.routeChannelSlot(c, t, c.Tenant().Slot()), true
 	}
@@ -25,21 +25,21 @@ func routeTenant(w *worker, c *conn, spec *command.Spec, t *slots.Table) (string
 }
 
 // Admit implements isolation.Host.
-func (aclHost) Admit(x *command.Ctx, account *acl.Account) (problem string) {
+func (aclHost) Admit(x *core.Ctx, account *acl.Account) (problem string) {
 	c := connOf(x)
 	s, t, direct := c.s, account.Tenant(), c.proxy.pipe != nil && c.proxy.pipe.from.Proxy
 	var crowding *tenant.Tenant
 	if direct && t != c.scope.quota.Tenant() {
 		const linksPerNode = 2
-		connections := s.counters.clients.Load() + linksPerNode*int64(s.bus.node.View().KnownNodes()-1)
+		connections := s.counters.Clients.Load() + linksPerNode*int64(s.bus.node.View().KnownNodes()-1)
 		crowding = s.env.Tenants.Crowding(t, connections, s.lim.maxClients.Load())
 	}
 	if crowding == t {
-		c.Flags |= command.ClientCloseAfterReply
+		c.Flags |= core.ClientCloseAfterReply
 		return tenant.ErrConnections.Error()
 	}
 	if !c.scope.quota.Join(t, direct) {
-		return command.ErrTenantMaxClients
+		return core.ErrTenantMaxClients
 	}
 	if crowding != nil {
 		clients := slices.DeleteFunc(s.clients.byID.all(), func(o *conn) bool {
@@ -55,7 +55,7 @@ func (aclHost) Admit(x *command.Ctx, account *acl.Account) (problem string) {
 }
 
 // HasState implements isolation.Host.
-func (aclHost) HasState(x *command.Ctx) bool {
+func (aclHost) HasState(x *core.Ctx) bool {
 	c := connOf(x)
-	return c.Has(command.ClientPubSub|command.ClientMonitor) || len(c.watch.keys) > 0 || c.track.mode()&command.TrackingOn != 0
+	return c.Has(core.ClientPubSub|core.ClientMonitor) || len(c.watch.keys) > 0 || c.track.Enabled()
 }

@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/script"
@@ -20,8 +20,8 @@ var errScriptKilled = errtext.Wording("ERR Script killed by user with SCRIPT KIL
 
 // scripting is what the running scripts of a node share.
 type scripting struct {
-	specs     map[scriptSpecKey]*command.Spec // constant
-	threshold config.Var                      // busy-reply-threshold, ms; 0: never busy
+	specs     map[scriptSpecKey]*core.Spec // constant
+	threshold config.Var                   // busy-reply-threshold, ms; 0: never busy
 	waits     locks.Waits
 
 	busy      atomic.Pointer[chan struct{}] // closed while the node answers BUSY
@@ -74,7 +74,7 @@ func (l *longScript) busyReply() string {
 	return "BUSY Redis is busy running a script. You can only call " + l.killCommand() + " or SHUTDOWN NOSAVE."
 }
 
-func (s *Server) initScripting(table *command.Table) {
+func (s *Server) initScripting(table *core.Table) {
 	s.scripting.specs, s.scripting.threshold = scriptSpecs(table), s.cfg.Var("busy-reply-threshold")
 	s.scripting.busy.Store(new(make(chan struct{})))
 	s.scripting.scheduler = locks.NewScheduler()
@@ -179,8 +179,8 @@ func (s *Server) markBusy(l *longScript) {
 	for _, loop := range s.loops {
 		loop.post(message{kind: messageCall, call: func() {
 			loop.each(func(c *conn) {
-				if c.parked == parkSlot {
-					loop.post(message{kind: messageResume, c: c})
+				if c.parked == parkSlotLock || c.parked == parkGate {
+					c.wake(c.parked)
 				}
 			})
 		}})
@@ -229,7 +229,7 @@ func (s *Server) scriptBusy() bool { return denial(s.denials.Load())&denyBusy !=
 
 // answerBusy handles a command while a script is busy, before it waits for any lock. It
 // reports false for a command that runs as usual.
-func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
+func (w *worker) answerBusy(c *conn, spec *core.Spec, args [][]byte) bool {
 	switch {
 	case spec.Name == "shutdown":
 		flags, abort, ok := parseShutdown(args[1:])
@@ -238,12 +238,12 @@ func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
 		}
 		if flags.NoSave {
 			w.s.shutDownDuringScript()
-			c.Flags |= command.ClientCloseAfterReply
+			c.Flags |= core.ClientCloseAfterReply
 			return true
 		}
-	case spec.Is(command.AllowBusy):
+	case spec.Is(core.AllowBusy):
 		return false
-	case c.scope.denials()&denyLoading != 0 && !spec.Is(command.Loading): // as in Redis, for a slow script in the AOF
+	case c.scope.denials()&denyLoading != 0 && !spec.Is(core.Loading): // as in Redis, for a slow script in the AOF
 		w.reject(c, spec, resp.ErrLoading)
 		return true
 	}
@@ -253,7 +253,7 @@ func (w *worker) answerBusy(c *conn, spec *command.Spec, args [][]byte) bool {
 
 // handleScriptKill is SCRIPT KILL and FUNCTION KILL. It kills the busy scripts, or the
 // oldest one if none is busy yet.
-func (s *Server) handleScriptKill(x *command.Ctx) {
+func (s *Server) handleScriptKill(x *core.Ctx) {
 	t := &s.scripting
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -286,7 +286,7 @@ func (s *Server) handleScriptKill(x *command.Ctx) {
 }
 
 // handleFunctionStats is FUNCTION STATS. It shows the oldest running function.
-func (s *Server) handleFunctionStats(x *command.Ctx) {
+func (s *Server) handleFunctionStats(x *core.Ctx) {
 	t, out := &s.scripting, x.W
 	tenant := scopeOf(x).tenantScripts()
 	t.mu.Lock()

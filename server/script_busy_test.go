@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )
@@ -41,7 +41,7 @@ func TestGlobalLockWaitsBesideLongCommand(t *testing.T) {
 		hold.Lock()
 		spec := n.s.lookUp([][]byte{[]byte("slowlog"), []byte("len")})
 		handler := spec.Handler
-		spec.Handler = func(x *command.Ctx) {
+		spec.Handler = func(x *core.Ctx) {
 			hold.Lock()
 			defer hold.Unlock()
 			handler(x)

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"errors"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -16,7 +16,7 @@ type scriptRun struct {
 	unit    *scriptUnit     // of w
 	program *script.Program // nil: no script runs
 	args    [][]byte        // of EVAL or FCALL
-	keys    []command.Key   // the declared ones
+	keys    []core.Key      // the declared ones
 	began   int64
 	long    *longScript // nil until it has run for a millisecond, or has to wait
 
@@ -94,24 +94,24 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if r.long == nil && w.isLong(c, spec) {
 		w.becomeLong()
 	}
-	if budget := &w.scripts.unit.budget; budget.confined() && spec.Is(command.Write) {
+	if budget := &w.scripts.unit.budget; budget.confined() && spec.Is(core.Write) {
 		if err := budget.admitWrite(&w.cx, c.scope.quota.Tenant(), !r.wrote, w.memory.oom); err != nil {
 			return err
 		}
 	}
-	if spec.Is(command.Write) && !r.wrote {
+	if spec.Is(core.Write) && !r.wrote {
 		if r.long != nil && !r.long.state.CompareAndSwap(scriptKillable, scriptUnkillable) {
 			return errScriptKilled
 		}
 		r.wrote = true
 	}
-	r.hasEffects = r.hasEffects || spec.Is(command.Write|command.MayReplicate|command.Admin)
+	r.hasEffects = r.hasEffects || spec.Is(core.Write|core.MayReplicate|core.Admin)
 	w.callInUnit(c, spec)
 	return nil
 }
 
 // reject replies with an error, if there is one, and reports whether it did.
-func (r *scriptRun) reject(spec *command.Spec, text string) bool {
+func (r *scriptRun) reject(spec *core.Spec, text string) bool {
 	if text == "" {
 		return false
 	}
@@ -122,7 +122,7 @@ func (r *scriptRun) reject(spec *command.Spec, text string) bool {
 }
 
 // admit adds the rules for scripts to worker.admit.
-func (r *scriptRun) admit(spec *command.Spec, found resolution, args [][]byte) (refusal string) {
+func (r *scriptRun) admit(spec *core.Spec, found resolution, args [][]byte) (refusal string) {
 	w, c := r.w, r.w.scripts.unit.c
 	denied := c.scope.denials()
 	switch {
@@ -130,26 +130,26 @@ func (r *scriptRun) admit(spec *command.Spec, found resolution, args [][]byte) (
 		return "ERR Unknown Redis command called from script"
 	case found == wrongArity:
 		return "ERR Wrong number of args calling Redis command from script"
-	case spec.Is(command.NoScript) && !w.s.env.Debug.AllowsInScript(spec):
+	case spec.Is(core.NoScript) && !w.s.env.Debug.AllowsInScript(spec):
 		return "ERR This Redis command is not allowed from script"
-	case denied&denyStale != 0 && !spec.Is(command.Stale) && !r.wrote:
+	case denied&denyStale != 0 && !spec.Is(core.Stale) && !r.wrote:
 		return "ERR Can not execute the command on a stale replica"
 	}
 	if refusal = w.admit(c, spec, args, fromScript); refusal != "" {
 		return refusal
 	}
 	switch {
-	case r.readOnly && spec.Is(command.Write|command.MayReplicate):
+	case r.readOnly && spec.Is(core.Write|core.MayReplicate):
 		return "ERR Write commands are not allowed from read-only scripts."
 	case r.wrote || c.scope.replays: // stopping a script after a write would break its atomicity
 		return ""
 	}
-	if denied != 0 && spec.Is(command.Write) {
+	if denied != 0 && spec.Is(core.Write) {
 		if text := w.deniesWrites(c, spec, denied); text != "" {
 			return text
 		}
 	}
-	if w.memory.oom && spec.Is(command.DenyOOM) && r.program.Flags&script.Declared == 0 {
+	if w.memory.oom && spec.Is(core.DenyOOM) && r.program.Flags&script.Declared == 0 {
 		return resp.ErrOOM
 	}
 	return ""
@@ -171,7 +171,7 @@ func (r *scriptRun) checkSlot() string {
 	for i := range keys {
 		// Whether this node has other slots must not decide the reply to a client that sees one server.
 		if r.w.scripts.unit.scope.standalone && (len(r.keys) == 0 || keys[i].Slot != r.slot) {
-			return command.ErrProxyScriptSlot
+			return core.ErrProxyScriptSlot
 		}
 		if keys[i].Slot != keys[0].Slot {
 			return errNonLocalKey
@@ -183,7 +183,7 @@ func (r *scriptRun) checkSlot() string {
 	if keys[0].Slot == r.slot || r.program.Flags&(script.Declared|script.AllowCrossSlotKeys) != script.Declared {
 		return ""
 	}
-	request := slots.Request{Slot: keys[0].Slot, ReadOnly: r.w.cx.C.Has(command.ClientReadOnly)}
+	request := slots.Request{Slot: keys[0].Slot, ReadOnly: r.w.cx.C.Has(core.ClientReadOnly)}
 	if v, _ := r.w.routed.Route(request, func() (existing, missing int) { return 1, 0 }); v != slots.Serve {
 		return errNonLocalKey
 	}
@@ -193,7 +193,7 @@ func (r *scriptRun) checkSlot() string {
 // route returns the error for keys that this node does not serve, or "". The declared slot
 // is judged as it was at the start, so that a cluster event cannot cut a script in half.
 // So are other slots of this node, unless they migrate.
-func (r *scriptRun) route(spec *command.Spec) string {
+func (r *scriptRun) route(spec *core.Spec) string {
 	if !r.routed() {
 		return ""
 	}

@@ -50,7 +50,7 @@ func TestScriptsSurviveDisconnectsAndEviction(t *testing.T) {
 			})
 		}
 		clients.Wait()
-		poll.Until(t, func() bool { return n.s.counters.clients.Load() == 0 })
+		poll.Until(t, func() bool { return n.s.counters.Clients.Load() == 0 })
 		require.NotEqual(t, "0", n.info("stats", "evicted_keys"))
 		want := n.dial().do("MGET", "a", "b")
 		n.s.Close()

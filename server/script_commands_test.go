@@ -7,12 +7,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/testing/testrun"
 )
 
 // sampleCalls returns calls of a command with the right arity, many of them valid.
-func sampleCalls(spec *command.Spec) (calls [][]string) {
+func sampleCalls(spec *core.Spec) (calls [][]string) {
 	name := strings.Split(spec.FullName(), "|")
 	switch spec.FullName() {
 	case "replicaof", "slaveof": // commands that take an address get none that could be dialed

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
@@ -17,8 +17,8 @@ var (
 )
 
 // scriptHandlers are the commands that run scripts or concern running ones.
-func (s *Server) scriptHandlers() map[string]command.Handler {
-	return map[string]command.Handler{
+func (s *Server) scriptHandlers() map[string]core.Handler {
+	return map[string]core.Handler{
 		"eval": s.handleEval, "eval_ro": s.handleEval,
 		"evalsha": s.handleEval, "evalsha_ro": s.handleEval,
 		"fcall": s.handleEval, "fcall_ro": s.handleEval,
@@ -27,11 +27,11 @@ func (s *Server) scriptHandlers() map[string]command.Handler {
 	}
 }
 
-func sendsBody(spec *command.Spec) bool     { return spec.Name == "eval" || spec.Name == "eval_ro" }
-func callsFunction(spec *command.Spec) bool { return spec.Name == "fcall" || spec.Name == "fcall_ro" }
+func sendsBody(spec *core.Spec) bool     { return spec.Name == "eval" || spec.Name == "eval_ro" }
+func callsFunction(spec *core.Spec) bool { return spec.Name == "fcall" || spec.Name == "fcall_ro" }
 
 // findProgram resolves the first argument of a script command.
-func (t *scripting) findProgram(client *scope, spec *command.Spec, arg []byte) (*script.Program, error) {
+func (t *scripting) findProgram(client *scope, spec *core.Spec, arg []byte) (*script.Program, error) {
 	cache := client.scripts().Cache()
 	switch {
 	case sendsBody(spec):
@@ -52,7 +52,7 @@ func (t *scripting) findProgram(client *scope, spec *command.Spec, arg []byte) (
 }
 
 // handleEval is EVAL, EVALSHA, FCALL and their _RO forms.
-func (s *Server) handleEval(x *command.Ctx) {
+func (s *Server) handleEval(x *core.Ctx) {
 	w, c := workerOf(x), connOf(x)
 	if s.obs.monitors.maySee(x.C, x.Spec) { // before the commands that the script calls
 		w.feedMonitors(c, x.Spec, x.Args)
@@ -78,7 +78,7 @@ func (s *Server) handleEval(x *command.Ctx) {
 }
 
 // parseEval finds the program and the number of keys. Errors come in Redis' order.
-func (w *worker) parseEval(client *scope, spec *command.Spec, args [][]byte) (p *script.Program, numKeys int, problem string) {
+func (w *worker) parseEval(client *scope, spec *core.Spec, args [][]byte) (p *script.Program, numKeys int, problem string) {
 	const shaLength = 40
 	var err error
 	if p = w.scripts.unit.program; p == nil {
@@ -104,7 +104,7 @@ func (w *worker) parseEval(client *scope, spec *command.Spec, args [][]byte) (p 
 
 // refuseScript returns the error for a script that may not start, or "". The checks of
 // the command have covered some of this, unless the script was unknown when it was queued.
-func (w *worker) refuseScript(client *scope, spec *command.Spec, p *script.Program) string {
+func (w *worker) refuseScript(client *scope, spec *core.Spec, p *script.Program) string {
 	denied := denial(w.s.denials.Load())
 	switch _, late := w.scripts.unit.budget.checkTime(w.last - w.scripts.unit.began); {
 	case client.replays:
@@ -119,7 +119,7 @@ func (w *worker) refuseScript(client *scope, spec *command.Spec, p *script.Progr
 		return ""
 	case denied&(denyWrites|denyMemberWrites) != 0:
 		return "READONLY Can not run script with write flag on readonly replica"
-	case spec.Is(command.ReadOnly):
+	case spec.Is(core.ReadOnly):
 		return "ERR Can not execute a script with write flag using *_ro command."
 	case w.memory.oom && p.Flags&script.AllowOOM == 0:
 		return "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'"
@@ -129,12 +129,12 @@ func (w *worker) refuseScript(client *scope, spec *command.Spec, p *script.Progr
 
 // runScript runs the script of the bound command. The commands that it calls run as the
 // client's own, as if in EXEC: they do not block, and their effects form one unit.
-func (w *worker) runScript(c *command.Client, p *script.Program, numKeys int) {
+func (w *worker) runScript(c *core.Client, p *script.Program, numKeys int) {
 	x, r := &w.cx, &w.scripts.run
 	spec, args, db, flags, mark := x.Spec, x.Args, c.DB, c.Flags, len(w.w.Buf)
 	*r = scriptRun{
 		w: w, unit: &w.scripts.unit, program: p, args: args, began: w.last, keys: append(r.keys[:0], x.Keys...),
-		readOnly: spec.Is(command.ReadOnly) || p.Flags&script.NoWrites != 0,
+		readOnly: spec.Is(core.ReadOnly) || p.Flags&script.NoWrites != 0,
 	}
 	if len(x.Keys) > 0 {
 		r.slot, r.hasSlot = x.Keys[0].Slot, true
@@ -143,7 +143,7 @@ func (w *worker) runScript(c *command.Client, p *script.Program, numKeys int) {
 		}
 	}
 	w.enterExec(c)
-	c.Flags |= command.ClientInScript
+	c.Flags |= core.ClientInScript
 	effects := x.Effects.Size()
 
 	p.Run(r, args[3:3+numKeys], args[3+numKeys:], &w.w)
@@ -166,7 +166,7 @@ func (w *worker) runScript(c *command.Client, p *script.Program, numKeys int) {
 	case w.scripts.unit.abandoned || w.scripts.unit.restart:
 		w.w.Buf, w.w.LastError = w.w.Buf[:mark], ""
 	case r.lastError != "" && (w.w.LastError == r.lastError || strings.HasPrefix(w.w.LastError, r.lastError+" script: ")):
-		w.meter.statsOf(spec).failed++
+		w.meter.statsOf(spec).Failed++
 		w.scripts.unit.scope.quota.CountFailure(spec.ID())
 		w.w.LastError = "" // errorstats has counted it for the command that failed
 	}

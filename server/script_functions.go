@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
 )
@@ -17,7 +17,7 @@ func (s *scope) functions() *script.Registry {
 }
 
 // mustLoadFunctions reports whether a command needs libraries of a tenant that are not compiled yet. t may be nil.
-func mustLoadFunctions(t *store.Tenant, spec *command.Spec, transaction []queued) bool {
+func mustLoadFunctions(t *store.Tenant, spec *core.Spec, transaction []queued) bool {
 	if t == nil || !t.FunctionsStale() {
 		return false
 	}

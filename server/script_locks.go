@@ -4,7 +4,7 @@ import (
 	"errors"
 	"runtime"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script/locks"
 	"clusternode/slots"
 )
@@ -57,12 +57,12 @@ func (w *worker) acquireAll() error {
 }
 
 // needsAllSlots reports whether the bound command may use any key, or takes the global lock.
-func needsAllSlots(x *command.Ctx, spec *command.Spec) bool {
-	return spec.Blocks || spec.LockFor(x.Env, x.Args) != command.LockKeys || spec.Name == "dbsize" && len(x.Keys) == 0
+func needsAllSlots(x *core.Ctx, spec *core.Spec) bool {
+	return spec.Blocks || spec.LockFor(x.Env, x.Args) != core.LockKeys || spec.Name == "dbsize" && len(x.Keys) == 0
 }
 
 // acquireFor locks what the bound command needs.
-func (w *worker) acquireFor(spec *command.Spec) error {
+func (w *worker) acquireFor(spec *core.Spec) error {
 	if needsAllSlots(&w.cx, spec) {
 		if w.scripts.unit.budget.confined() {
 			return errAllSlots
@@ -87,8 +87,8 @@ func (w *worker) acquireFor(spec *command.Spec) error {
 
 // callInUnit runs the bound command after acquireFor. A unit takes the global lock for
 // single commands only: no Lua code runs under it, so SCRIPT KILL always gets through.
-func (w *worker) callInUnit(c *conn, spec *command.Spec) {
-	if spec.Blocks || spec.Lock == command.LockGate {
+func (w *worker) callInUnit(c *conn, spec *core.Spec) {
+	if spec.Blocks || spec.Lock == core.LockGate {
 		w.stopWorldInUnit(func() { w.runTimed(c, spec) })
 		return
 	}
@@ -96,7 +96,7 @@ func (w *worker) callInUnit(c *conn, spec *command.Spec) {
 }
 
 // execInUnit runs a bound command of a transaction that contains scripts.
-func (w *worker) execInUnit(c *conn, spec *command.Spec) {
+func (w *worker) execInUnit(c *conn, spec *core.Spec) {
 	if w.scripts.unit.abandoned {
 		return
 	}

@@ -3,7 +3,7 @@ package server
 import (
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
@@ -59,12 +59,12 @@ func (u *scriptUnit) runsLong(now int64) bool {
 }
 
 // runsScript reports whether a command is EVAL, EVALSHA, FCALL or one of their _RO forms.
-func runsScript(spec *command.Spec) bool {
-	return spec.Cats&command.CatScripting != 0 && spec.Is(command.NoMandatoryKeys)
+func runsScript(spec *core.Spec) bool {
+	return spec.Cats&core.CatScripting != 0 && spec.Is(core.NoMandatoryKeys)
 }
 
 // placeScripts is place for a script unit.
-func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdict {
+func (w *worker) placeScripts(c *conn, spec *core.Spec, args [][]byte) verdict {
 	if spec != w.s.specs.exec {
 		w.prefetchScripts(c, spec, args)
 	} else if w.l != nil && c.hasHugeTransaction(w.cx.Now) {
@@ -97,7 +97,7 @@ func (w *worker) placeScripts(c *conn, spec *command.Spec, args [][]byte) verdic
 }
 
 // runUnit locks, runs and unlocks a unit.
-func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
+func (w *worker) runUnit(c *conn, spec *core.Spec, args [][]byte) verdict {
 	program, long := w.planUnit(c, spec, args)
 	u := &w.scripts.unit
 	offload := w.l != nil && (long || w.s.ks.GateWanted() && !w.s.scripting.overtakesGate(u.budget))
@@ -124,7 +124,7 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 	}
 	if w.scripts.unit.abandoned {
 		w.w.Buf, w.scripts.unit.restart = w.w.Buf[:mark], false
-		c.Flags |= command.ClientCloseAfterReply
+		c.Flags |= core.ClientCloseAfterReply
 	} else if w.scripts.unit.usedGate {
 		w.stopWorldInUnit(w.saveIfFlushed)
 	}
@@ -134,10 +134,10 @@ func (w *worker) runUnit(c *conn, spec *command.Spec, args [][]byte) verdict {
 }
 
 // planUnit lists the unit's first locks in w.slots, and predicts whether it is long.
-func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *script.Program, long bool) {
+func (w *worker) planUnit(c *conn, spec *core.Spec, args [][]byte) (program *script.Program, long bool) {
 	w.collectSlots(c, spec)
 	crosses := w.s.bus == nil || c.scope.replays || len(w.slots) == 0
-	plan := func(spec *command.Spec, args [][]byte) *script.Program {
+	plan := func(spec *core.Spec, args [][]byte) *script.Program {
 		if w.compilesSlowly(&c.scope, spec, args) {
 			long = true
 			return nil
@@ -162,7 +162,7 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 				continue
 			}
 			// A function that could not write when it was queued may have been replaced.
-			if p := plan(q.spec, q.args); !q.spec.Is(command.Write | command.MayReplicate | command.ReadOnly) {
+			if p := plan(q.spec, q.args); !q.spec.Is(core.Write | core.MayReplicate | core.ReadOnly) {
 				c.multi[i].spec = w.s.scripting.specFor(q.spec, p)
 			}
 		}
@@ -179,28 +179,28 @@ func (w *worker) planUnit(c *conn, spec *command.Spec, args [][]byte) (program *
 
 // compilesSlowly reports whether the command brings a script that is too long to be
 // compiled on the worker's event loop.
-func (w *worker) compilesSlowly(client *scope, spec *command.Spec, args [][]byte) bool {
+func (w *worker) compilesSlowly(client *scope, spec *core.Spec, args [][]byte) bool {
 	return w.l != nil && len(args[1]) > inlineCompileLimit && sendsBody(spec) && client.scripts().Cache().ByBody(args[1]) == nil
 }
 
 // scriptSpecKey selects a script command's variant for a script with declared flags.
 type scriptSpecKey struct {
 	id    int
-	flags command.Flags
+	flags core.Flags
 }
 
 // scriptSpecs makes those variants. With them, the checks of all commands (read-only
 // replica, OOM, CLIENT PAUSE, routing) apply to a script according to its own flags.
-func scriptSpecs(t *command.Table) map[scriptSpecKey]*command.Spec {
-	variants := make(map[scriptSpecKey]*command.Spec)
+func scriptSpecs(t *core.Table) map[scriptSpecKey]*core.Spec {
+	variants := make(map[scriptSpecKey]*core.Spec)
 	for _, spec := range t.Specs() {
 		if !runsScript(spec) {
 			continue
 		}
-		for _, access := range []command.Flags{0, command.Write, command.Write | command.DenyOOM} {
-			for _, flags := range []command.Flags{access, access | command.Stale} {
+		for _, access := range []core.Flags{0, core.Write, core.Write | core.DenyOOM} {
+			for _, flags := range []core.Flags{access, access | core.Stale} {
 				variant := *spec
-				variant.Flags = spec.Flags&^(command.Stale|command.MayReplicate) | flags
+				variant.Flags = spec.Flags&^(core.Stale|core.MayReplicate) | flags
 				variants[scriptSpecKey{spec.ID(), flags}] = &variant
 			}
 		}
@@ -209,19 +209,19 @@ func scriptSpecs(t *command.Table) map[scriptSpecKey]*command.Spec {
 }
 
 // specFor returns the variant of a script command for p, which may be nil.
-func (t *scripting) specFor(spec *command.Spec, p *script.Program) *command.Spec {
+func (t *scripting) specFor(spec *core.Spec, p *script.Program) *core.Spec {
 	if p == nil || p.Flags&script.Declared == 0 {
 		return spec
 	}
-	var flags command.Flags
+	var flags core.Flags
 	if p.Flags&script.NoWrites == 0 {
-		flags |= command.Write
+		flags |= core.Write
 	}
 	if p.Flags&(script.NoWrites|script.AllowOOM) == 0 {
-		flags |= command.DenyOOM
+		flags |= core.DenyOOM
 	}
 	if p.Flags&script.AllowStale != 0 {
-		flags |= command.Stale
+		flags |= core.Stale
 	}
 	return t.specs[scriptSpecKey{spec.ID(), flags}]
 }

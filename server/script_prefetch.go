@@ -1,6 +1,6 @@
 package server
 
-import "clusternode/command"
+import "clusternode/internal/command/core"
 
 // prefetchScripts requests the memory of the first keys of the bound script command and
 // of the same commands that follow it in a pipeline. Scripts are not run as a batch,
@@ -8,7 +8,7 @@ import "clusternode/command"
 //
 // Without a pipeline, the three steps of a lookup overlap with the start of the script
 // instead: the first is taken here, the second in runScript and the third in Call.
-func (w *worker) prefetchScripts(c *conn, spec *command.Spec, args [][]byte) {
+func (w *worker) prefetchScripts(c *conn, spec *core.Spec, args [][]byte) {
 	rest := w.handOff.unparsed
 	if len(rest) == 0 {
 		if w.scripts.prefetched = 0; len(w.cx.Keys) > 0 {
@@ -27,7 +27,7 @@ func (w *worker) prefetchScripts(c *conn, spec *command.Spec, args [][]byte) {
 		if len(args) > 3 {
 			ks, slot := w.s.ks, w.s.env.Pinning.Of(c.DB, args[3])
 			ks.WarmSlot(c.DB, slot)
-			key := command.Key{Slot: slot, Hash: ks.Hash(args[3]), Part: ks.Part(c.DB, slot)}
+			key := core.Key{Slot: slot, Hash: ks.Hash(args[3]), Part: ks.Part(c.DB, slot)}
 			steps = append(steps, step{spec: spec, key: key, locked: ks.TryLock(slot)})
 		}
 		if w.scripts.prefetched == maxBatch-1 || len(rest) == 0 {

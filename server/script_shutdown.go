@@ -3,7 +3,7 @@ package server
 import (
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 )
 
@@ -48,6 +48,6 @@ func (run *shutdownRun) blockedByScript(now bool) bool {
 func (w *worker) abandonUnit() error {
 	w.s.scripting.abandoned.Store(true)
 	w.scripts.unit.abandoned = true
-	w.cx.Effects, w.cx.Ready = command.Effects{}, nil
+	w.cx.Effects, w.cx.Ready = core.Effects{}, nil
 	return errtext.ErrStopping
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
 	"clusternode/internal/sys/osproc"
@@ -61,8 +61,8 @@ func (s *scope) getsBusy() bool {
 }
 
 // busySignal is closed when a command must stop waiting and get busyReply.
-func (s *scope) busySignal(spec *command.Spec) <-chan struct{} {
-	if s.replays || spec.Is(command.AllowBusy) {
+func (s *scope) busySignal(spec *core.Spec) <-chan struct{} {
+	if s.replays || spec.Is(core.AllowBusy) {
 		return nil
 	}
 	return s.busy()
@@ -157,7 +157,7 @@ func (r *scriptRun) Aborted(reply string) string {
 
 // admitWrite is called before each write of a confined script. first is true for its first one. full says that the
 // tenant or the node was above its limit when the script began.
-func (b *scriptBudget) admitWrite(x *command.Ctx, owner *tenant.Tenant, first, full bool) error {
+func (b *scriptBudget) admitWrite(x *core.Ctx, owner *tenant.Tenant, first, full bool) error {
 	keys := x.KS.TenantMemory(x.C.Tenant())
 	if !b.wrote {
 		b.wrote, b.keysBefore = true, keys
@@ -167,7 +167,7 @@ func (b *scriptBudget) admitWrite(x *command.Ctx, owner *tenant.Tenant, first, f
 		return errWriteLimit
 	}
 	next := int64(lengthOf(x.Args))
-	if x.Spec.Is(command.DenyOOM) && (full || added+next >= b.checkedAt+tenant.SmallWork) {
+	if x.Spec.Is(core.DenyOOM) && (full || added+next >= b.checkedAt+tenant.SmallWork) {
 		b.checkedAt = added
 		if !owner.MayStore(added, next) {
 			return tenant.ErrMemory
@@ -248,7 +248,7 @@ func (t *scripting) updateBusyLocked(tenant *store.Tenant) {
 
 // killableLocked returns the long scripts that a SCRIPT KILL or FUNCTION KILL chooses from. On the node's own port,
 // these are the tenants' scripts if there are no others.
-func (t *scripting) killableLocked(client *scope, spec *command.Spec) []*longScript {
+func (t *scripting) killableLocked(client *scope, spec *core.Spec) []*longScript {
 	tenant := client.tenantScripts()
 	own := slices.DeleteFunc(slices.Clone(t.long), func(l *longScript) bool { return l.tenant != tenant })
 	if len(own) > 0 || client.forwarded || rootName(spec) == "function" {

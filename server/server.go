@@ -8,17 +8,20 @@ import (
 	"syscall"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/access/acl"
 	"clusternode/internal/access/fanout"
 	"clusternode/internal/access/proxy"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/netx/tlsstate"
+	"clusternode/internal/observe/info"
 	"clusternode/internal/observe/watchdog"
 	"clusternode/internal/observe/web"
+	"clusternode/internal/push/hub"
+	"clusternode/internal/push/invalidation"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script/store"
 	"clusternode/internal/search"
@@ -29,7 +32,6 @@ import (
 	"clusternode/internal/tenant/isolation"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
-	"clusternode/metrics"
 	"clusternode/migration/transfer"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
@@ -58,14 +60,14 @@ type Server struct {
 	log      *redislog.Logger
 	fs       vfs.FS
 	ks       *keyspace.Keyspace
-	env      command.Env
+	env      core.Env
 	specs    knownSpecs
 	loops    []*loop
 	pool     *pool
 	janitor  *janitor
 	bus      *bus               // nil without cluster support
 	sentinel *sentinel.Sentinel // nil outside sentinel mode
-	hub      *hub
+	hub      *hub.Hub[*conn, connOwner]
 	search   *search.Service
 	start    startup
 
@@ -91,9 +93,10 @@ type Server struct {
 
 	memory   memoryLimit
 	clients  clientSet
-	tracking trackings
-	counters counters
-	rates    rates
+	tracking invalidation.Service[*conn, connOwner]
+	counters info.Counters
+	rates    info.Rates
+	info     *info.Node // constant after New
 
 	net   network
 	tasks sync.WaitGroup // goroutines that end by themselves; teardown waits for them
@@ -101,7 +104,7 @@ type Server struct {
 }
 
 // knownSpecs are the commands that dispatch recognizes by pointer, even if they are renamed.
-type knownSpecs struct{ exec, unwatch, migrate *command.Spec }
+type knownSpecs struct{ exec, unwatch, migrate *core.Spec }
 
 // startup holds the values that New records.
 type startup struct {
@@ -124,21 +127,6 @@ type network struct {
 	listeners   *listen.Set
 	streams     streamSet
 	stoppedSet  atomic.Bool // a CONFIG SET, which may replace the listeners, is running under the global lock
-}
-
-// counters are the node-wide statistics. Each worker has its own statistics of commands (meter.go).
-type counters struct {
-	clients           atomic.Int64 // connected now
-	linked            atomic.Int64 // connections on proxy links, which clients does not include
-	blockedFor        atomic.Int64 // blocked clients that have a timeout
-	accepted          atomic.Int64
-	rejected          atomic.Int64
-	outputDisconnects atomic.Int64
-	queryDisconnects  atomic.Int64
-	unexpectedErrors  atomic.Int64 // errors of commands from the primary
-
-	peak      metrics.Peak                        // the highest used_memory that INFO or cron has seen
-	houseBase atomic.Pointer[keyspace.HouseStats] // the values at the last reset of the statistics; nil if there was none
 }
 
 // New builds a node and opens its sockets. Nothing is served before Start.
@@ -195,6 +183,7 @@ func (s *Server) build() error {
 
 // buildCommands creates the command table, the users and the environment of the handlers.
 func (s *Server) buildCommands() error {
+	s.hub = hub.New(hubHost{s}, &s.env)
 	table, err := s.commandTable()
 	if err != nil {
 		return err
@@ -212,7 +201,6 @@ func (s *Server) buildCommands() error {
 		s.net.fanout.Install()
 	}
 	s.env.Config = configStore{s.cfg, s}
-	s.hub = newHub()
 	s.env.Topics = hubCosts{topicCosts{s.hub.Registry}, s.hub}
 	s.env.Tenants.Watch(func() { s.hub.Prune(s.env.Tenants.Removed) })
 	s.env.Replicas = streamReplicas{s}
@@ -230,7 +218,7 @@ func (s *Server) buildServices() error {
 	s.initReplication(s.cfg)
 	s.bindLimits(s.cfg)
 	s.obs.latency.Bind(s.cfg, s.env.Table)
-	s.bindTracking(s.cfg)
+	s.tracking.Bind(invalidationHost{s}, &s.env, s.cfg)
 	if err := s.shared.RestoreSettings(); err != nil {
 		return err
 	}
@@ -261,6 +249,7 @@ func (s *Server) openNetwork() error {
 		return err
 	}
 	recordChanges(s) // the bus has added the variants of shared commands
+	s.info = s.newInfoNode()
 	return s.openHTTP()
 }
 
@@ -330,7 +319,7 @@ func (s *Server) startData() {
 	s.log.Notice("Server initialized")
 	s.ks.Start(keyspace.HousekeepingOptions{
 		Expired: s.housekeepingRemoved, FieldsExpired: s.housekeepingFields, NameFields: s.repl.feedsReplicas,
-		HasListeners: func(db int) bool { return s.hub.hasExpiryListeners(&s.env, db) }, Held: s.slotHeld,
+		HasListeners: s.hasExpiryListeners, Held: s.slotHeld,
 	})
 	s.apply(func() error {
 		s.ks.SetPace(int(s.cfg.Int("hz")), int(s.cfg.Int("active-expire-effort")))
@@ -397,7 +386,7 @@ func (s *Server) cron() {
 	for {
 		select {
 		case <-next.C:
-			s.counters.peak.Raise(s.usedMemory())
+			s.counters.PeakMemory.Raise(s.usedMemory())
 			s.muteBus()
 			if !s.life.cronPaused.Load() && !s.snaps.FilesFrozen() && !s.life.leaving.exiting() {
 				s.snaps.SaveIfDue()
@@ -422,10 +411,10 @@ func (s *Server) cron() {
 }
 
 // connOf returns the connection that sent a command.
-func connOf(x *command.Ctx) *conn { return x.C.Owner.(*conn) }
+func connOf(x *core.Ctx) *conn { return x.C.Owner.(*conn) }
 
 // workerOf returns the worker that runs a command.
-func workerOf(x *command.Ctx) *worker { return x.Owner.(*worker) }
+func workerOf(x *core.Ctx) *worker { return x.Owner.(*worker) }
 
 // life tracks the node's startup and shutdown.
 type life struct {

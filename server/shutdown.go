@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/snapshot"
 	"clusternode/resp"
@@ -423,7 +423,7 @@ func (run *shutdownRun) awaitReplicas() error {
 
 // handleShutdown is SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [SAFE] [FAILOVER] [ABORT]. Its client waits
 // for the outcome; there is a reply only if the node goes on.
-func (s *Server) handleShutdown(x *command.Ctx) {
+func (s *Server) handleShutdown(x *core.Ctx) {
 	f, abort, ok := parseShutdown(x.Args[1:])
 	if ok && !abort {
 		s.life.leaving.clients.Add(1)
@@ -441,7 +441,7 @@ func (s *Server) handleShutdown(x *command.Ctx) {
 	case s.Shutdown(f) != nil:
 		x.W.Error("ERR Errors trying to SHUTDOWN. Check logs.")
 	default:
-		x.C.Flags |= command.ClientCloseAfterReply
+		x.C.Flags |= core.ClientCloseAfterReply
 	}
 }
 

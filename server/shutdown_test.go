@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
@@ -121,7 +121,7 @@ func TestShutdownNosaveLeavesTheFilesAlone(t *testing.T) {
 	require.ErrorIs(t, n.s.snaps.Save(), snapshot.ErrCanceled, "a save that was queued")
 	require.Equal(t, errExiting, leaving.abort())
 	for _, name := range []string{"save", "bgsave", "bgrewriteaof"} {
-		x := command.Ctx{W: new(resp.Writer)}
+		x := core.Ctx{W: new(resp.Writer)}
 		n.s.saveHandlers()[name](&x)
 		require.Equal(t, errExiting, x.W.LastError)
 	}

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -53,7 +53,7 @@ func (s *Server) forgetUsage(was, now *slots.Table) {
 
 // chargeBytes counts the request and the reply, of which there was so much
 // before, of the command that ran.
-func (w *worker) chargeBytes(u *command.SlotUsages, args [][]byte, before int) {
+func (w *worker) chargeBytes(u *core.SlotUsages, args [][]byte, before int) {
 	if len(w.cx.Keys) > 0 && !w.scripts.run.running() { // a script is charged as a whole
 		o := &u[w.cx.Keys[0].Slot]
 		o.NetIn += resp.RequestSize(args)
@@ -62,7 +62,7 @@ func (w *worker) chargeBytes(u *command.SlotUsages, args [][]byte, before int) {
 }
 
 // chargeTime counts the time of the command that ran.
-func (w *worker) chargeTime(u *command.SlotUsages, nanos int64) {
+func (w *worker) chargeTime(u *core.SlotUsages, nanos int64) {
 	if len(w.cx.Keys) > 0 && !w.scripts.run.running() {
 		u[w.cx.Keys[0].Slot].CPU += nanos
 	}
@@ -70,7 +70,7 @@ func (w *worker) chargeTime(u *command.SlotUsages, nanos int64) {
 
 // chargeExec counts what a transaction costs beside its commands: MULTI and EXEC,
 // the replies to them, and QUEUED for each command.
-func (w *worker) chargeExec(u *command.SlotUsages, s slots.Slot, queued int) {
+func (w *worker) chargeExec(u *core.SlotUsages, s slots.Slot, queued int) {
 	u[s].NetIn += int64(len("*1\r\n$5\r\nmulti\r\n*1\r\n$4\r\nexec\r\n"))
 	u[s].NetOut += int64(len("+OK\r\n*\r\n") + resp.Digits(queued) + queued*len("+QUEUED\r\n"))
 }
@@ -78,7 +78,7 @@ func (w *worker) chargeExec(u *command.SlotUsages, s slots.Slot, queued int) {
 // chargeWait counts a blocking command when its wait has ended, with a reply of that many bytes.
 func (w *worker) chargeWait(b *blocking, reply int) {
 	if len(b.keys) > 0 && w.s.env.Usage.Load() != nil {
-		w.s.env.ChargeSlot(b.keys[0].slot, command.SlotUsage{CPU: b.nanos, NetIn: resp.RequestSize(b.args), NetOut: int64(reply)})
+		w.s.env.ChargeSlot(b.keys[0].slot, core.SlotUsage{CPU: b.nanos, NetIn: resp.RequestSize(b.args), NetOut: int64(reply)})
 	}
 }
 
@@ -87,26 +87,18 @@ func (w *worker) chargeWait(b *blocking, reply int) {
 func (w *worker) chargeScript(r *scriptRun, reply, effects int) {
 	if len(r.keys) == 0 && r.hasSlot && !w.scripts.unit.restart && r.program.Flags&(script.Declared|script.AllowCrossSlotKeys) == script.Declared {
 		out := reply + effects*w.s.repl.primary.ReplicaCount()
-		w.s.env.ChargeSlot(r.slot, command.SlotUsage{CPU: w.tick() - r.began, NetIn: resp.RequestSize(r.args), NetOut: int64(out)})
+		w.s.env.ChargeSlot(r.slot, core.SlotUsage{CPU: w.tick() - r.began, NetIn: resp.RequestSize(r.args), NetOut: int64(out)})
 	}
 }
 
 // chargeEffects counts the bytes that the command or transaction that ran sends to each replica.
-func (w *worker) chargeEffects(spec *command.Spec, n int) {
-	u := command.SlotUsage{NetOut: int64(n * w.s.repl.primary.ReplicaCount())}
+func (w *worker) chargeEffects(spec *core.Spec, n int) {
+	u := core.SlotUsage{NetOut: int64(n * w.s.repl.primary.ReplicaCount())}
 	switch {
 	case u.NetOut <= 0:
 	case spec != w.s.specs.exec && len(w.cx.Keys) > 0:
 		w.s.env.ChargeSlot(w.cx.Keys[0].Slot, u)
 	case spec == w.s.specs.exec && len(w.slots) > 0 && w.slots[0] < crossSlotLock:
 		w.s.env.ChargeSlot(w.slots[0], u)
-	}
-}
-
-// chargeMessage counts a shard message for its receivers on this node.
-func (s *Server) chargeMessage(channel, text []byte, receivers int) {
-	if s.env.Usage.Load() != nil {
-		size := resp.RequestSize([][]byte{[]byte("smessage"), channel, text})
-		s.env.ChargeSlot(slots.Of(channel), command.SlotUsage{NetOut: size * int64(receivers)})
 	}
 }

@@ -3,7 +3,8 @@ package server
 import (
 	"strings"
 
-	"clusternode/command"
+	clientcmd "clusternode/internal/command/client"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/pausing"
 	"clusternode/migration/transfer"
 	"clusternode/resp"
@@ -17,9 +18,9 @@ type slotMoves struct {
 	holds pausing.Holds
 }
 
-func (s *Server) slotMoveHandlers() map[string]command.Handler {
-	inCluster := func(h command.Handler) command.Handler {
-		return func(x *command.Ctx) {
+func (s *Server) slotMoveHandlers() map[string]core.Handler {
+	inCluster := func(h core.Handler) core.Handler {
+		return func(x *core.Ctx) {
 			if s.bus == nil {
 				x.W.Error(resp.ErrNoCluster)
 				return
@@ -27,14 +28,14 @@ func (s *Server) slotMoveHandlers() map[string]command.Handler {
 			h(x)
 		}
 	}
-	return map[string]command.Handler{
+	return map[string]core.Handler{
 		"cluster|migrateslots":         inCluster(s.slotMoves.MigrateSlots),
 		"cluster|getslotmigrations":    inCluster(s.slotMoves.GetSlotMigrations),
 		"cluster|cancelslotmigrations": inCluster(s.slotMoves.CancelSlotMigrations),
 		"cluster|migration":            inCluster(s.slotMoves.Migration),
-		"cluster|syncslots": func(x *command.Ctx) {
+		"cluster|syncslots": func(x *core.Ctx) {
 			// Redis 8 and Valkey 9 tell their replicas about migrations. The keys and their deletion arrive as separate commands.
-			if x.C.Has(command.ClientPrimary) {
+			if x.C.Has(core.ClientPrimary) {
 				x.W.OK()
 				return
 			}
@@ -44,10 +45,10 @@ func (s *Server) slotMoveHandlers() map[string]command.Handler {
 }
 
 // handleSyncSlots is CLUSTER SYNCSLOTS, which only nodes send.
-func (s *Server) handleSyncSlots(x *command.Ctx) {
+func (s *Server) handleSyncSlots(x *core.Ctx) {
 	c := connOf(x)
 	switch sub := strings.ToLower(string(x.Args[2])); {
-	case x.C.Has(command.ClientInExec):
+	case x.C.Has(core.ClientInExec):
 		x.W.Error(resp.ErrNotInMulti)
 	case sub == "establish" && s.recovering():
 		x.W.Error(resp.ErrLoading)
@@ -55,7 +56,7 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 		x.W.Error(resp.ErrSyntax)
 	case sub == "establish":
 		if c.imports = s.slotMoves.Establish(x, importConn{c}); c.imports != nil {
-			c.Flags |= command.ClientImports
+			c.Flags |= core.ClientImports
 		}
 	case sub == "export":
 		s.slotMoves.Export(x)
@@ -64,7 +65,7 @@ func (s *Server) handleSyncSlots(x *command.Ctx) {
 	case c.imports == nil:
 		x.W.Error(transfer.NoImport)
 	case sub == "ack" && len(x.Args) == 4:
-		s.slotMoves.Ack(x, c.imports, s.rates.local.Recent(recentTicks))
+		s.slotMoves.Ack(x, c.imports, s.rates.LocalCommands.Recent(recentTicks))
 	case sub == "standbys" && len(x.Args) == 4:
 		s.slotMoves.AwaitStandbys(x, c.imports)
 	case sub == "sizes":
@@ -81,7 +82,7 @@ type importConn struct{ c *conn }
 
 // Buffering reports whether a large value is arriving in the query buffer.
 func (i importConn) Buffering() bool {
-	usual := command.ConnBytes + readChunk
+	usual := clientcmd.ConnBytes + readChunk
 	if i.c.tls != nil {
 		usual += sessionBytes
 	}

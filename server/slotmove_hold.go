@@ -1,36 +1,27 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/pausing"
 	"clusternode/slots"
 )
-
-// awaitHolds sets a command aside until the held slots change. It runs again at once if none is held.
-func (w *worker) awaitHolds(c *conn) (v verdict, stopped bool) {
-	if c.parked != parkOffload { // else the pooled worker waits
-		c.parked = parkPause
-		w.s.slotMoves.holds.Lot.Add(c)
-	}
-	return setAside, true
-}
 
 // anyHeld is a quick check whether holdsSlot may be true.
 func anyHeld(h *pausing.Holds) bool { return h.All.Load() != nil || h.Writes.Load() != nil }
 
 // holdsSlot reports whether the command, which is bound, has to wait for slots that change
 // their owner. One that empties databases changes all slots.
-func (w *worker) holdsSlot(c *conn, spec *command.Spec) bool {
+func (w *worker) holdsSlot(c *conn, spec *core.Spec) bool {
 	h := &w.s.slotMoves.holds
 	all, writes := h.All.Load(), h.Writes.Load()
-	if all == nil && writes == nil || c.Has(command.ClientImports) {
+	if all == nil && writes == nil || c.Has(core.ClientImports) {
 		return false
 	}
 	unit := &w.scripts.unit
 	if unit.c != nil && !unit.budget.confined() { // a script may use any slot, whatever it declares
-		return all != nil || spec == w.s.specs.exec || spec.Is(command.Write|command.MayReplicate)
+		return all != nil || spec == w.s.specs.exec || spec.Is(core.Write|core.MayReplicate)
 	}
-	write := spec.Is(command.Write) || unit.c != nil && (spec == w.s.specs.exec || spec.Is(command.MayReplicate))
+	write := spec.Is(core.Write) || unit.c != nil && (spec == w.s.specs.exec || spec.Is(core.MayReplicate))
 	touches := func(s slots.Slot) bool { return all != nil && all.Has(s) || write && writes != nil && writes.Has(s) }
 	if spec != w.s.specs.exec {
 		for i := range w.cx.Keys {
@@ -42,7 +33,7 @@ func (w *worker) holdsSlot(c *conn, spec *command.Spec) bool {
 	}
 	for i := range c.multi {
 		queued := c.multi[i].spec
-		if write = write || queued.Is(command.Write); queued.Is(command.Write) && len(queued.Keys) == 0 && queued.FindKeys == nil {
+		if write = write || queued.Is(core.Write); queued.Is(core.Write) && len(queued.Keys) == 0 && queued.FindKeys == nil {
 			return true
 		}
 	}

@@ -146,7 +146,7 @@ func TestTenantDataThroughMigrationFailoverAndRemoval(t *testing.T) {
 		poll.Until(t, func() bool { return source.ks.TryLock(held) }, "the lock")
 		defer source.ks.Unlock(held)
 		admin.says(fmt.Sprintf("CLUSTER MIGRATESLOTS SLOTSRANGE %d %[1]d 3300 3301 NODE %s", held, tc.nodeID(1)), "+OK")
-		poll.Until(t, func() bool { return source.look().snapshot().Total > 0 }, "the snapshot begins")
+		poll.Until(t, func() bool { p, _ := source.snaps.Progress(); return p.Total > 0 }, "the snapshot begins")
 		admin.says("SET {b}ordinary 1", "+OK")
 		for _, c := range flushed {
 			c.says("FLUSHDB", "+OK", "SET {b}new 1", "+OK")

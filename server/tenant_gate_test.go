@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
@@ -33,7 +33,7 @@ func TestTenantCommandsNeedNoGate(t *testing.T) {
 	tc.add("sharded", "SHARDED")
 	forbidGate(t, tc.nodes[0])
 	for _, spec := range tc.nodes[0].s.env.Table.Specs() {
-		mayNeedGate := spec.Lock != command.LockKeys || spec.Blocks || spec.Roams != nil
+		mayNeedGate := spec.Lock != core.LockKeys || spec.Blocks || spec.Roams != nil
 		if !isolation.Allowed(spec) || !mayNeedGate {
 			continue
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
@@ -63,7 +63,7 @@ func TestTenantIsolation(t *testing.T) {
 			if !spec.ArityOK(len(args)) || !spec.Traits.Has(trait.Scoped) && i > 8 { // large numbers would make large values
 				continue
 			}
-			if !spec.Is(command.Blocking) && !strings.HasPrefix(spec.Name, "wait") {
+			if !spec.Is(core.Blocking) && !strings.HasPrefix(spec.Name, "wait") {
 				requests.WriteString(encode(args...))
 			}
 			requests.WriteString(encode(slices.Concat([]string{"EVAL", "return redis.pcall(unpack(ARGV))", "0"}, args)...))

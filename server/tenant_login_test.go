@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )
@@ -29,7 +29,7 @@ func TestTenantLogins(t *testing.T) {
 	for _, c := range []*testClient{tc.dial(1), tc.nodes[0].dialOwn().proxied()} {
 		for _, state := range []string{"watch k", "client tracking on", "subscribe c"} {
 			c.talk("hello 3 auth a a-password;"+state+";auth b-password;auth "+adminPassword+";auth a-password;reset",
-				"proto", "", command.ErrTenantChange, command.ErrTenantChange, "OK", "RESET")
+				"proto", "", core.ErrTenantChange, core.ErrTenantChange, "OK", "RESET")
 		}
 		c.talk("auth a-password;multi;auth b-password;exec;acl whoami", "OK", "OK", "", "-", `"a"`)
 	}
@@ -97,9 +97,9 @@ func TestTenantConnectionLimits(t *testing.T) {
 		tc.add("b")
 		first, second, third := tc.login(0, "a"), tc.login(1, "a"), tc.login(2, "a")
 		second.talk("ping;auth a-password;ping", "PONG", "OK", "PONG")
-		third.talk("ping", command.ErrTenantMaxClients)
+		third.talk("ping", core.ErrTenantMaxClients)
 		require.True(t, third.closed())
-		tc.dial(0).talk("auth a-password", command.ErrTenantMaxClients)
+		tc.dial(0).talk("auth a-password", core.ErrTenantMaxClients)
 		first.nc.Close()
 		poll.Until(t, func() bool { return a.Connections() == 1 }, "a free place")
 		tc.login(2, "a").talk("ping", "PONG")

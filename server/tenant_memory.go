@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/isolation"
@@ -12,7 +12,7 @@ import (
 
 // tenantMemory implements tenant.Node.
 type tenantMemory struct {
-	env     *command.Env
+	env     *core.Env
 	clients *clientLimit
 	read    func() tenant.NodeMemory
 
@@ -56,25 +56,25 @@ func (m *tenantMemory) Review() {
 
 // mayWrite reports whether a command, which is nil if it is unknown, can add much to the replication stream. A blocking
 // command must not be delayed, because it could then take an element for a client that has left.
-func mayWrite(spec *command.Spec, transaction []queued) bool {
+func mayWrite(spec *core.Spec, transaction []queued) bool {
 	switch {
-	case spec == nil || spec.Is(command.Blocking):
+	case spec == nil || spec.Is(core.Blocking):
 		return false
 	case spec.Name == "exec":
 		return slices.ContainsFunc(transaction, func(q queued) bool { return mayWrite(q.spec, nil) })
 	}
-	return spec.Is(command.DenyOOM) || runsScript(spec) && !spec.Is(command.ReadOnly)
+	return spec.Is(core.DenyOOM) || runsScript(spec) && !spec.Is(core.ReadOnly)
 }
 
 // largeRequest is the length from which a tenant's request is not even copied on an event loop.
 const largeRequest = 2 << 20
 
 // admitsRequest reports whether a tenant has room to run or queue a request of n bytes, which is charged already.
-func admitsRequest(owner *tenant.Tenant, spec *command.Spec, n int64, queued bool) bool {
+func admitsRequest(owner *tenant.Tenant, spec *core.Spec, n int64, queued bool) bool {
 	switch {
-	case queued || spec == nil || !spec.Is(command.Write):
+	case queued || spec == nil || !spec.Is(core.Write):
 		return owner.Admits(n)
-	case spec.Is(command.DenyOOM) && !owner.MayStore(0, n):
+	case spec.Is(core.DenyOOM) && !owner.MayStore(0, n):
 		return false
 	}
 	return owner.Admits(2 * n) // for the value and for the replication stream
@@ -91,7 +91,7 @@ type execMemory struct {
 
 // reserve reports whether a tenant's transaction may run. copied is the size of the proxy's copy on this node, which is
 // freed then. The slots of the keys are locked.
-func (m *execMemory) reserve(x *command.Ctx, commands []queued, copied int) bool {
+func (m *execMemory) reserve(x *core.Ctx, commands []queued, copied int) bool {
 	amplifies := slices.ContainsFunc(commands, func(q queued) bool { return isolation.NeedsGrowth(q.spec) })
 	if !amplifies && m.size < tenant.SmallWork || x.Env.Settings.MaxMemory.Load() == 0 {
 		return true
@@ -99,7 +99,7 @@ func (m *execMemory) reserve(x *command.Ctx, commands []queued, copied int) bool
 	var growth isolation.Growth
 	stored, spec, args := int64(0), x.Spec, x.Args
 	for _, q := range commands {
-		if q.spec.Is(command.DenyOOM) {
+		if q.spec.Is(core.DenyOOM) {
 			stored += int64(lengthOf(q.args))
 		}
 		if amplifies && x.Bind(q.spec, q.args, q.db) {
@@ -125,7 +125,7 @@ func (m *execMemory) ran(q *queued) {
 		m.garbage = 0
 		osproc.CollectSoon()
 	}
-	if q.spec.Is(command.DenyOOM) { // it is in the keys now, and the connection's charge stands for the effects
+	if q.spec.Is(core.DenyOOM) { // it is in the keys now, and the connection's charge stands for the effects
 		m.charge.Set(m.owner, m.charge.Bytes()-int64(n))
 	}
 }

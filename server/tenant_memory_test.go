@@ -106,7 +106,7 @@ func TestTenantBuffersEvictNothingOfOthers(t *testing.T) {
 	for range 50 {
 		_, _ = tc.login(0, "noisy").nc.Write([]byte(encode("MULTI") + encode("ECHO", strings.Repeat("v", 100_000)))) // it may be evicted
 	}
-	poll.Until(t, func() bool { return s.clients.limit.evicted.Load() > 0 }, "an eviction")
+	poll.Until(t, func() bool { return s.counters.EvictedClients.Load() > 0 }, "an eviction")
 	large := tc.login(1, "noisy")
 	_, _ = large.nc.Write([]byte(encode("ECHO", strings.Repeat("v", 5<<19))))
 	_, _ = large.in.ReadByte()
@@ -151,7 +151,7 @@ func TestTenantCannotTakeAllConnections(t *testing.T) {
 	}
 	require.Greater(t, len(held), 30)
 	for range 10 {
-		poll.Until(t, func() bool { return tc.nodes[0].s.counters.clients.Load() <= 34 }, "the connection is closed")
+		poll.Until(t, func() bool { return tc.nodes[0].s.counters.Clients.Load() <= 34 }, "the connection is closed")
 		tc.login(0, "quiet").talk("ping", "PONG")
 	}
 	held[len(held)-1].talk("", "short of connections")

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )
@@ -37,7 +37,7 @@ func checkTenantScriptCache(tc *tenantCluster) {
 	for _, name := range []string{"pin2", "wide1", "admin"} {
 		tc.login(2, name).talk(strings.ReplaceAll("EVALSHA # 0;SCRIPT SHOW #;SCRIPT EXISTS #;SCRIPT FLUSH", "#", sha), "NOSCRIPT", "NOSCRIPT", ":0", "OK")
 	}
-	client := &command.Client{Flags: command.ClientTenant, DB: tc.number("pin1").DB(0)}
+	client := &core.Client{Flags: core.ClientTenant, DB: tc.number("pin1").DB(0)}
 	cached := func(n *testNode) bool {
 		return n.s.scripting.tenants.Replicator(client).Cache().BySHA([]byte(sha)) != nil
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/tenant"
@@ -23,7 +23,7 @@ const (
 // tenantUpkeep does the work on tenants' data that no command asks for: it enforces lowered limits, deletes the keys of
 // removed tenants and frees unused databases.
 type tenantUpkeep struct {
-	env     *command.Env
+	env     *core.Env
 	changed chan struct{}
 	// mayDelete reports whether the node may delete keys of its own accord.
 	mayDelete func() bool
@@ -50,17 +50,13 @@ func (s *Server) startTenantUpkeep() {
 	}
 	u.dropCursors = s.search.Executor.DropCursorsOf
 	u.tables = func(t *tenant.Tenant) int64 {
-		bytes := s.scripting.tenants.CacheBytes(t)
-		if space := s.tracking.spaces.OfDB(t.Number().DB(0)); space != nil {
-			bytes += space.Table.Bytes()
-		}
-		return bytes
+		return s.scripting.tenants.CacheBytes(t) + s.tracking.TableBytes(t.Number())
 	}
 	u.drop = func(tenants []slots.Tenant) {
 		s.pool.use(func(w *worker) {
 			w.x.Exclusive(func() {
 				for _, t := range tenants {
-					var effects command.Effects
+					var effects core.Effects
 					if keys := u.purge(t, &effects); keys > 0 {
 						w.meter.keys.Dirty += int64(keys)
 						s.log.Notice("Deleted %d keys of the removed tenant with number %d", keys, t)
@@ -72,7 +68,7 @@ func (s *Server) startTenantUpkeep() {
 					s.ks.DropUnused(t)
 				}
 				if u.staleSelect() {
-					var effects command.Effects
+					var effects core.Effects
 					effects.Add(0, []byte("PING"))
 					s.appendAlone(&effects)
 				}
@@ -173,7 +169,7 @@ func (u *tenantUpkeep) mayPurge(t slots.Tenant) bool {
 }
 
 // purge deletes the keys of a tenant if it is removed, and returns their number. The caller holds the gate.
-func (u *tenantUpkeep) purge(t slots.Tenant, effects *command.Effects) (keys int) {
+func (u *tenantUpkeep) purge(t slots.Tenant, effects *core.Effects) (keys int) {
 	if !u.mayPurge(t) {
 		return 0
 	}

@@ -32,7 +32,7 @@ func (s *Server) openTLS() error {
 
 // handshakeLimit is how many handshakes may be in progress: they can use the descriptors that clients leave free.
 func (s *Server) handshakeLimit() int {
-	free := s.lim.connectionFiles.Load() - s.counters.clients.Load() - int64(s.busStats().Links)
+	free := s.lim.connectionFiles.Load() - s.counters.Clients.Load() - int64(s.busStats().Links)
 	return handshakeFiles + int(min(max(free, 0), maxHandshakes-handshakeFiles))
 }
 

@@ -14,7 +14,7 @@ func (s *Server) serveOnLoop(secure *netx.TLSConn, from *listener) {
 	if err != nil {
 		s.log.Warning("Accepting client connection: %s", errtext.Cause(err))
 		secure.Close()
-		s.counters.clients.Add(-1)
+		s.counters.Clients.Add(-1)
 		return
 	}
 	secure.Release()

@@ -202,12 +202,7 @@ func (n *testNode) comeToRest(t *testing.T, clients []*cachingClient) {
 		key := fmt.Sprint("k", i)
 		poll.Until(t, func() bool { return slices.Contains([]string{":-1", ":-2"}, w.do("PTTL", key)) })
 	}
-	poll.Until(t, func() bool { // what housekeeping has removed is told a moment later
-		t := &n.s.tracking
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		return !t.changes.Any()
-	})
+	n.s.tracking.BroadcastHousekeeping() // or the keys that have just expired are invalidated a moment later
 	w.do("SET", "k1", "first")
 	for _, k := range clients {
 		k.ask(question{reads: "k1"}, "GET", "k1")

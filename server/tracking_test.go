@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strconv"
 	"strings"
 	"testing"
@@ -12,7 +11,6 @@ import (
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/resp"
-	"clusternode/tracking"
 )
 
 // info returns one number of INFO.
@@ -360,32 +358,4 @@ func TestTrackingRedirectUnderLoad(t *testing.T) {
 		}
 		require.Equal(t, "+PONG", w.do("PING"))
 	})
-}
-
-func TestTrackers(t *testing.T) {
-	var all trackers
-	s := &Server{}
-	twin := map[tracking.Client]*conn{}
-	used := map[tracking.Client]bool{}
-	r := rand.New(rand.NewPCG(1, 1))
-	for range 20_000 {
-		if len(twin) < 10 || r.IntN(2) == 0 && len(twin) < 3000 {
-			c := &conn{s: s}
-			require.True(t, all.add(c))
-			require.NotZero(t, c.track.id)
-			require.False(t, used[c.track.id], "a number that meant somebody else")
-			twin[c.track.id], used[c.track.id] = c, true
-			continue
-		}
-		for id := range twin {
-			delete(twin, id)
-			require.Equal(t, len(twin) == 0, all.remove(id))
-			require.Nil(t, all.of(id))
-			break
-		}
-	}
-	require.Len(t, all.in(nil), len(twin))
-	for id, c := range twin {
-		require.Same(t, c, all.of(id).c)
-	}
 }

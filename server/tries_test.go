@@ -22,7 +22,7 @@ func startLoops(t *testing.T, loops string) *testNode {
 }
 
 // offloadedSoFar is commands_offloaded, read without a command.
-func (n *testNode) offloadedSoFar() int64 { return n.s.look().totals().offloaded }
+func (n *testNode) offloadedSoFar() int64 { return (&collector{s: n.s}).Totals().Offloaded }
 
 func TestShortScansStayOnTheLoop(t *testing.T) {
 	n := startLoops(t, "2")

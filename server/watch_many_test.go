@@ -23,7 +23,7 @@ func TestWatchOfManyKeys(t *testing.T) {
 			other.do("SWAPDB", "0", "1")
 			c.do(watch...)
 			watched := 0
-			n.s.look().onLoops(func(l *loop) { l.each(func(c *conn) { watched += len(c.watch.keys) }) })
+			(&collector{s: n.s}).onLoops(func(l *loop) { l.each(func(c *conn) { watched += len(c.watch.keys) }) })
 			require.Equal(t, 2*300, watched)
 			other.do("UNWATCH")
 			if changed {

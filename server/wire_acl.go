@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/pubsub"
 )
 
@@ -15,11 +15,11 @@ var superuser acl.Account
 // aclHost implements acl.Host and sharing.UsersHost.
 type aclHost struct{ s *Server }
 
-func (h aclHost) Resolve(args [][]byte) *command.Spec { return h.s.lookUp(args) }
-func (h aclHost) DisconnectRevoked(x *command.Ctx)    { h.s.disconnectRevoked(connOf(x)) }
+func (h aclHost) Resolve(args [][]byte) *core.Spec { return h.s.lookUp(args) }
+func (h aclHost) DisconnectRevoked(x *core.Ctx)    { h.s.disconnectRevoked(connOf(x)) }
 
-func (h aclHost) UsersChanged()                 { h.s.disconnectRevoked(nil) }
-func (h aclHost) Spare(x *command.Ctx, on bool) { connOf(x).changesUsers.Store(on) }
+func (h aclHost) UsersChanged()              { h.s.disconnectRevoked(nil) }
+func (h aclHost) Spare(x *core.Ctx, on bool) { connOf(x).changesUsers.Store(on) }
 
 // disconnectRevoked closes the connections of deleted users, and those with a subscription that
 // their user may not have any more. self, which changed the users, gets its reply first.
@@ -28,7 +28,7 @@ func (s *Server) disconnectRevoked(self *conn) {
 		switch {
 		case !c.revoked() || c.changesUsers.Load():
 		case c == self:
-			c.Flags |= command.ClientCloseAfterReply
+			c.Flags |= core.ClientCloseAfterReply
 		default:
 			s.kill(c)
 		}
@@ -56,8 +56,8 @@ func (c *conn) revoked() bool {
 func (c *conn) confirmSubscriptions(kind pubsub.Kind, names [][]byte) {
 	u := c.scope.restricted()
 	if u != nil && slices.ContainsFunc(names, func(name []byte) bool { return !u.MayListen(string(name), kind.IsPattern()) }) {
-		c.dropSubscriptions()
-		c.Flags |= command.ClientCloseAfterReply
+		c.s.hub.UnsubscribeAll(&c.subs, &c.Client)
+		c.Flags |= core.ClientCloseAfterReply
 	}
 }
 

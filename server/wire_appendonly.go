@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/appendonly"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/netx/pausing"
 	"clusternode/resp"
@@ -24,7 +24,7 @@ type appendOnly struct {
 	replays atomic.Bool
 }
 
-// importFiles is what CLUSTER SETSLOT asserts of command.Files, and what an atomic migration needs, to keep imported
+// importFiles is what CLUSTER SETSLOT asserts of core.Files, and what an atomic migration needs, to keep imported
 // keys on disk.
 type importFiles interface {
 	BeginImport(wait bool) (release func(), err error)
@@ -119,8 +119,8 @@ func (s *Server) throttleForAOF() {
 }
 
 // handleBgrewriteaof is BGREWRITEAOF.
-func (s *Server) handleBgrewriteaof(x *command.Ctx) {
-	switch started, err := s.aof.RewriteCommand(x.C.Has(command.ClientInExec)); {
+func (s *Server) handleBgrewriteaof(x *core.Ctx) {
+	switch started, err := s.aof.RewriteCommand(x.C.Has(core.ClientInExec)); {
 	case errors.Is(err, appendonly.ErrRewriteRunning):
 		x.W.Error("ERR Background append only file rewriting already in progress")
 	case err == nil && !started:

@@ -1,13 +1,13 @@
 package server
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/audit"
 )
 
 // recordChanges wraps the handlers of flushes and administrative commands. No handler may be replaced afterwards.
 func recordChanges(s *Server) {
-	addresses := func(x *command.Ctx) (peer, declared string) {
+	addresses := func(x *core.Ctx) (peer, declared string) {
 		c := connOf(x)
 		if client := c.proxy.identity(); client != nil {
 			declared = client.Addr

@@ -52,7 +52,7 @@ func (h pilotHost) SetDataAside(dir string) error {
 		s.aof.imports.Discard("the node was removed from its cluster while it imported slots")
 		s.ks.Install(s.ks.Stage())
 		s.scripting.functions.Set(nil)
-		s.trackingFlushed(nil, nil)
+		s.tracking.InvalidateAll(nil)
 		s.repl.primary.NewID() // with the old one, it could continue its successor's stream without the keys
 		s.repl.primary.DisconnectReplicas("the node was removed from its cluster")
 		return nil

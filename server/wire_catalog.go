@@ -5,14 +5,14 @@ import (
 	"errors"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 )
 
 // catalogHost implements manage.Host.
 type catalogHost struct{}
 
-func (catalogHost) AllowsPrefixes(x *command.Ctx, prefixes []string, use command.KeyFlags, log bool) bool {
+func (catalogHost) AllowsPrefixes(x *core.Ctx, prefixes []string, use core.KeyFlags, log bool) bool {
 	w, u := workerOf(x), restrictedUser(x)
 	if u == nil || w.checker.AllowsPrefixes(u, x, prefixes, use) {
 		return true
@@ -23,7 +23,7 @@ func (catalogHost) AllowsPrefixes(x *command.Ctx, prefixes []string, use command
 	return false
 }
 
-func (catalogHost) Exclusive(x *command.Ctx, f func() error) (err error) {
+func (catalogHost) Exclusive(x *core.Ctx, f func() error) (err error) {
 	w, c := workerOf(x), connOf(x)
 	w.x.Enter()
 	defer w.x.Leave()
@@ -46,7 +46,7 @@ func (catalogHost) Exclusive(x *command.Ctx, f func() error) (err error) {
 }
 
 // placeDroppingFlush is place for a flush that may drop search indexes. Its reply waits for that.
-func (w *worker) placeDroppingFlush(c *conn, spec *command.Spec, args [][]byte) verdict {
+func (w *worker) placeDroppingFlush(c *conn, spec *core.Spec, args [][]byte) verdict {
 	if w.inGate || queues(&c.Client, spec) {
 		return w.place(c, spec, args)
 	}

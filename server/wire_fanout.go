@@ -3,8 +3,8 @@ package server
 import (
 	"sync/atomic"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -53,15 +53,15 @@ func (h fanoutHost) Unavailable() string {
 	return ""
 }
 
-func (fanoutHost) Account(x *command.Ctx) *atomic.Pointer[acl.Account] {
+func (fanoutHost) Account(x *core.Ctx) *atomic.Pointer[acl.Account] {
 	return &scopeOf(x).account
 }
 
-func (fanoutHost) Locked(x *command.Ctx, slot slots.Slot, f func()) {
+func (fanoutHost) Locked(x *core.Ctx, slot slots.Slot, f func()) {
 	migrateExecutor{w: workerOf(x)}.Locked([]slots.Slot{slot}, f)
 }
 
-func (h fanoutHost) BeginWrite(x *command.Ctx, spec *command.Spec, slot slots.Slot) (paused bool, refusal string) {
+func (h fanoutHost) BeginWrite(x *core.Ctx, spec *core.Spec, slot slots.Slot) (paused bool, refusal string) {
 	w := workerOf(x)
 	x.Effects.Begin(w.propagates()) // a replica may have connected since the command began
 	w.repl.needs.wroteAll = true

@@ -6,33 +6,22 @@ import (
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/storage/archive"
-	"clusternode/metrics"
 )
-
-// healthSection is INFO health, and healthSeries is the same for Prometheus.
-var (
-	healthSection = section{Title: "Health", Shown: metrics.ByName, Items: []item{metrics.From((*reading).health, health.Fields()...)}}
-	healthSeries  = section{Items: []item{metrics.From((*reading).health, health.Series()...)}}
-)
-
-var archiveSection = section{Title: "Archive", Shown: metrics.IfFilled, Items: []item{metrics.From((*reading).archive, archive.Metrics()...)}}
-
-func (r *reading) archive() *archive.Info {
-	r.room.archive = archive.Info{Status: r.s.repl.archive.Status(), Config: r.s.cfg}
-	return &r.room.archive
-}
 
 // health judges the node. It takes no slot lock and asks no event loop, so that it works during a stall.
-func (r *reading) health() *health.Report {
-	s, d := r.s, denial(r.s.denials.Load())
+func (s *Server) health(isReplica bool) *health.Report {
+	d := denial(s.denials.Load())
+	backup := &archive.Info{Status: s.repl.archive.Status(), Config: s.cfg}
 	f := health.Facts{
 		Stall: s.stall(), Loading: d&denyLoading != 0, Recovering: s.recovering(), ScriptBusy: s.scriptBusy(),
 		Paused: s.pause.Wanted(pausing.ForClient), ShuttingDown: s.life.leaving.underWay(), AOFBehind: s.pause.Wanted(pausing.ForDisk),
-		Clients: s.counters.clients.Load() + int64(s.busStats().Links), MaxClients: s.lim.maxClients.Load(),
+		Clients: s.counters.Clients.Load() + int64(s.busStats().Links), MaxClients: s.lim.maxClients.Load(),
 		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0, GoodReplicas: s.repl.primary.GoodReplicas(),
-		RDBFailed: s.snaps.Stats().Failed, AOFRewriteFailed: r.append().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
-		Replica: r.isReplica(), Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(), RefusedReplica: s.repl.primary.TypeRefusal(),
-		Archive: r.archive().Health(), Search: s.search.Info().Health(), DiskHangs: s.log.DiskWait() > logHangLimit,
+		RDBFailed:        s.snaps.Stats().Failed,
+		AOFRewriteFailed: s.aof.Stats().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
+		Replica:          isReplica, Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(),
+		RefusedReplica: s.repl.primary.TypeRefusal(),
+		Archive:        backup.Health(), Search: s.search.Info().Health(), DiskHangs: s.log.DiskWait() > logHangLimit,
 		FullSync: s.repl.primary.FullSyncHealth(), Expiration: health.Expiration{Behind: s.ks.HouseStats().ExpireBehind},
 		Certificate: s.net.tls.Health(),
 	}
@@ -62,9 +51,9 @@ func (r *reading) health() *health.Report {
 	return s.bus.Health(&f, func() map[string]string {
 		digests := map[string]string{
 			"users": s.access.Users.Digest(), "functions": strconv.FormatInt(s.scripting.functions.Load().CodeBytes(), 10),
-			"archive": r.archive().Digest(),
+			"archive": backup.Digest(),
 		}
-		if id := r.archive().StoreDigest(); id != "" {
+		if id := backup.StoreDigest(); id != "" {
 			digests["archive-store"] = id
 		}
 		return digests

@@ -3,9 +3,8 @@ package server
 import (
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/latency"
-	"clusternode/metrics"
 )
 
 // slotHeld is told how long housekeeping kept a slot locked.
@@ -39,21 +38,6 @@ func (s *Server) resetCommandTimes() {
 	s.obs.latency.ResetPooled()
 }
 
-func (s *Server) handleLatencyHistogram(x *command.Ctx) {
+func (s *Server) handleLatencyHistogram(x *core.Ctx) {
 	s.obs.latency.ReplyHistogram(x, s.commandTimes(workerOf(x)))
 }
-
-// latencyFamily is INFO latencystats; it is empty while latency-tracking is off.
-var latencyFamily = &family{Series: latency.CommandSeries, Rows: func(r *reading, yield func(*metrics.Row)) {
-	t := &r.s.obs.latency
-	if !t.Tracking() || r.givesUp() {
-		return
-	}
-	var totalNanos func(id int) int64
-	if r.w == nil { // only Prometheus shows them
-		totalNanos = func(id int) int64 { return r.totals().perCmd[id].nanos }
-	}
-	times := r.s.commandTimes(r.w)
-	t.CommandRows(times, totalNanos, yield)
-	times.Release()
-}}

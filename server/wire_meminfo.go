@@ -3,70 +3,65 @@ package server
 import (
 	"runtime/debug"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/meminfo"
 	"clusternode/internal/sys/osproc"
-	"clusternode/metrics"
+	"clusternode/keyspace"
 )
 
-// memorySection is INFO memory.
-var memorySection = section{Title: "Memory", Items: []item{metrics.From((*reading).memory, meminfo.Metrics...)}}
-
-func (r *reading) memory() *meminfo.Usage {
-	if r.mem == nil {
-		process := osproc.RecentMemory()
-		m := &r.room.mem
-		*m = meminfo.Usage{MemoryStats: r.s.ks.Memory(), Clients: r.s.clientMemory(), RSS: process.Resident, System: process.System}
-		if w := r.w; w != nil && w.l != nil && !w.inGate { // an offloaded command's arguments count, too
-			m.Clients += int64(lengthOf(w.cx.Args))
-		}
-		m.ReplBuffers = r.s.repl.primary.BufferBytes()
-		m.Backlog = r.s.repl.primary.BacklogBytes()
-		if m.Backlog > 0 && len(r.s.repl.primary.Replicas()) == 0 {
-			m.Backlog = m.ReplBuffers // it consists of whole blocks, so it can exceed repl-backlog-size
-		}
-		m.Replicas = m.ReplBuffers - m.Backlog
-		m.Total = m.Used() + m.Clients + r.s.notesMemory()
-		r.s.counters.peak.Raise(m.Total)
-		m.Peak = r.s.counters.peak.Load()
-		m.GoObjects, m.GoMapped = process.GoObjects, process.GoMapped
-		m.Startup = r.s.start.memory
-		m.NotCounted = r.s.uncountedMemory()
-		m.ClusterLinks = int64(r.s.busStats().LinkBytes)
-		m.AOFBuffer = r.s.aof.Lag()
-		m.FunctionVM = r.s.scripting.functions.VMMemory()
-		m.FunctionCode = r.s.scripting.functions.Load().CodeBytes()
-		m.ScriptTotal = r.s.scriptMemory()
-		m.Limit, m.Policy = r.s.cfg.Int("maxmemory"), r.s.cfg.String("maxmemory-policy")
-		m.Connections, m.Scripts, m.House = r.s.counters.clients.Load(), r.s.scripting.cache.Stats(), r.housekeeping()
-		libraries, functions := r.s.scripting.functions.Counts()
-		m.Libraries, m.Functions = int64(libraries), int64(functions)
-		r.mem = m
+// memoryUsage measures the node's memory for a command that w runs, or for a scrape if w is nil.
+func (s *Server) memoryUsage(w *worker, housekeeping *keyspace.HouseStats) meminfo.Usage {
+	process := osproc.RecentMemory()
+	m := meminfo.Usage{MemoryStats: s.ks.Memory(), Clients: s.clientMemory(), House: housekeeping}
+	m.RSS, m.System = process.Resident, process.System
+	if w.onRunningLoop() { // an offloaded command's arguments count, too
+		m.Clients += int64(lengthOf(w.cx.Args))
 	}
-	return r.mem
+	m.ReplBuffers = s.repl.primary.BufferBytes()
+	m.Backlog = s.repl.primary.BacklogBytes()
+	if m.Backlog > 0 && len(s.repl.primary.Replicas()) == 0 {
+		m.Backlog = m.ReplBuffers // it consists of whole blocks, so it can exceed repl-backlog-size
+	}
+	m.Replicas = m.ReplBuffers - m.Backlog
+	m.Total = m.Used() + m.Clients + s.notesMemory()
+	s.counters.PeakMemory.Raise(m.Total)
+	m.Peak = s.counters.PeakMemory.Load()
+	m.GoObjects, m.GoMapped = process.GoObjects, process.GoMapped
+	m.Startup = s.start.memory
+	m.NotCounted = s.uncountedMemory()
+	m.ClusterLinks = int64(s.busStats().LinkBytes)
+	m.AOFBuffer = s.aof.Lag()
+	m.FunctionVM = s.scripting.functions.VMMemory()
+	m.FunctionCode = s.scripting.functions.Load().CodeBytes()
+	m.ScriptTotal = s.scriptMemory()
+	m.Limit, m.Policy = s.cfg.Int("maxmemory"), s.cfg.String("maxmemory-policy")
+	m.Connections = s.counters.Clients.Load()
+	m.Scripts = s.scripting.cache.Stats()
+	libraries, functions := s.scripting.functions.Counts()
+	m.Libraries, m.Functions = int64(libraries), int64(functions)
+	return m
 }
 
-// readingOf is a look at the server for a command that waits.
-func (s *Server) readingOf(x *command.Ctx) *reading {
-	r := spareReadings.Get().(*reading)
-	r.s, r.w, r.self, r.now = s, workerOf(x), connOf(x), x.Now
-	return r
+// memoryUsageFor is memoryUsage for a MEMORY subcommand.
+func (s *Server) memoryUsageFor(x *core.Ctx) *meminfo.Usage {
+	housekeeping := s.counters.Housekeeping(s.ks)
+	return new(s.memoryUsage(workerOf(x), &housekeeping))
 }
 
-func (s *Server) handleMemoryStats(x *command.Ctx) { s.readingOf(x).memory().WriteStats(x.W, s.ks) }
+func (s *Server) handleMemoryStats(x *core.Ctx) { s.memoryUsageFor(x).WriteStats(x.W, s.ks) }
 
-func (s *Server) handleMemoryDoctor(x *command.Ctx) {
-	x.W.Verbatim("txt", s.readingOf(x).memory().Doctor())
+func (s *Server) handleMemoryDoctor(x *core.Ctx) {
+	x.W.Verbatim("txt", s.memoryUsageFor(x).Doctor())
 }
 
-func (s *Server) handleMemoryMallocStats(x *command.Ctx) {
+func (s *Server) handleMemoryMallocStats(x *core.Ctx) {
 	x.W.Verbatim("txt", meminfo.MallocStats(s.ks))
 }
 
 // handleMemoryPurge moves keys out of sparse pages and gives all spare memory,
 // of the arena and of the Go heap, back to the system. Inside EXEC the world is
 // stopped and nothing can be moved.
-func (s *Server) handleMemoryPurge(x *command.Ctx) {
+func (s *Server) handleMemoryPurge(x *core.Ctx) {
 	if !workerOf(x).inGate {
 		s.ks.Evacuate()
 	}

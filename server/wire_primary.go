@@ -78,7 +78,7 @@ func (p replicaPeer) Gone() bool {
 
 func (p replicaPeer) OutputLimitExceeded() {
 	k := p.k
-	k.s.counters.outputDisconnects.Add(1)
+	k.s.counters.OutputDisconnects.Add(1)
 	k.mu.Lock()
 	line := k.view(k.s).String()
 	k.mu.Unlock()

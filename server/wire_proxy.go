@@ -45,7 +45,7 @@ func (s *Server) openProxy() {
 
 // serveProxy starts the session of a client of proxy-port or proxy-tls-port, on a node without event loops.
 func (s *Server) serveProxy(nc net.Conn, from *listener) {
-	login := newLocalConn(&s.counters.clients, from, nc.RemoteAddr().String(), nc.LocalAddr().String())
+	login := newLocalConn(&s.counters.Clients, from, nc.RemoteAddr().String(), nc.LocalAddr().String())
 	login.end.serveOnGoroutine(s)
 	s.tasks.Add(1)
 	s.net.sessions.Serve(proxy.Client{Pipe: reactor.Pump(nc), Addr: login.end.addr, TLS: from.TLS, Local: login, Ended: s.tasks.Done})

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"net"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/commit"
 	"clusternode/internal/netx"
 	"clusternode/internal/script"
@@ -60,7 +60,7 @@ func (h linkHost) Port() int                                { return h.s.net.lis
 func (h linkHost) SyncedOffset() int64                      { return h.s.aof.OnDisk() }
 func (h linkHost) SetHollow(on bool)                        { h.s.aof.SetHollow(on) }
 func (h linkHost) SetLibraries(list []script.StoredLibrary) { h.s.scripting.functions.Set(list) }
-func (h linkHost) InvalidateTracking()                      { h.s.trackingFlushed(nil, nil) }
+func (h linkHost) InvalidateTracking()                      { h.s.tracking.InvalidateAll(nil) }
 
 func (h linkHost) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if h.s.bus != nil && h.s.bus.node.Duplicate() {
@@ -102,7 +102,7 @@ func (h linkHost) NewApplier(in *replica.Input, nc net.Conn) replica.Applier {
 	return h.s.newApplier(in, nc)
 }
 
-func (h linkHost) ServeWaiting(keys []command.ReadyKey) {
+func (h linkHost) ServeWaiting(keys []core.ReadyKey) {
 	if len(keys) == 0 {
 		return
 	}

@@ -2,7 +2,7 @@ package server
 
 import (
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/script"
 	"clusternode/internal/sharedstate/sharing"
@@ -10,9 +10,9 @@ import (
 
 // ifReplicasUpgraded refuses a library change during a rolling upgrade. An old replica would
 // drop the command, and with it all other writes of the same transaction.
-func (s *Server) ifReplicasUpgraded(change command.Handler) command.Handler {
-	return func(x *command.Ctx) {
-		if s.bus != nil && !x.C.Has(command.ClientPrimary) {
+func (s *Server) ifReplicasUpgraded(change core.Handler) core.Handler {
+	return func(x *core.Ctx) {
+		if s.bus != nil && !x.C.Has(core.ClientPrimary) {
 			if id := s.bus.node.View().ReplicaWithout(cluster.CapFunctions); id != "" {
 				x.W.Error("ERR Replica " + id + " runs a version without functions. Upgrade or remove it first.")
 				return
@@ -28,7 +28,7 @@ func (s *Server) dropLibraries(old *script.Registry) {
 	if s.repl.Replica.Load() {
 		return
 	}
-	var e command.Effects
+	var e core.Effects
 	s.scripting.functions.Drop(old, &e)
 	if e.Any() && s.repl.feedsReplicas() {
 		s.appendAlone(&e)
@@ -38,8 +38,8 @@ func (s *Server) dropLibraries(old *script.Registry) {
 // functionsHost implements sharing.FunctionsHost.
 type functionsHost struct{ s *Server }
 
-func (h functionsHost) Go(f func())          { h.s.tasks.Go(func() { activity.Command(f) }) }
-func (h functionsHost) Wrote(x *command.Ctx) { connOf(x).wrote = h.s.repl.Stream.Offset() }
+func (h functionsHost) Go(f func())       { h.s.tasks.Go(func() { activity.Command(f) }) }
+func (h functionsHost) Wrote(x *core.Ctx) { connOf(x).wrote = h.s.repl.Stream.Offset() }
 
 func (h functionsHost) Hold() sharing.Hold {
 	switch s := h.s; {
@@ -55,10 +55,10 @@ func (h functionsHost) Hold() sharing.Hold {
 	return sharing.Free
 }
 
-func (h functionsHost) Gate(f func(*command.Effects)) {
+func (h functionsHost) Gate(f func(*core.Effects)) {
 	h.s.pool.use(func(w *worker) {
 		w.x.Exclusive(func() {
-			var e command.Effects
+			var e core.Effects
 			if f(&e); e.Any() {
 				if w.meter.keys.Dirty++; h.s.repl.feedsReplicas() { // save rules count it
 					h.s.appendAlone(&e)

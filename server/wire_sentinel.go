@@ -5,12 +5,12 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sentinel"
-	"clusternode/metrics"
 )
 
 // sentinelDialTimeout bounds a connection attempt. The sentinel's own timers decide what is down.
@@ -35,7 +35,7 @@ func (s *Server) openSentinel() (err error) {
 		LogLevel:    func() string { return s.cfg.String("loglevel") },
 		SetLogLevel: func(level string) error { return s.cfg.Set([]config.Pair{{Name: "loglevel", Value: level}}, true) },
 		Publish: func(channel, message string) {
-			s.publish(nil, s.hub.Registry, []byte(channel), []byte(message), exclusion{})
+			s.hub.Announce([]byte(channel), []byte(message))
 		},
 		// Save takes only the Config's lock. Nobody calls the sentinel under that lock, except for Directives.
 		Save: func() error {
@@ -78,9 +78,9 @@ func (s *Server) startSentinel() {
 }
 
 // sentinelTable builds the command table of a sentinel from the handlers of a node.
-func (s *Server) sentinelTable(handlers map[string]command.Handler) *command.Table {
-	handlers["sentinel"] = func(x *command.Ctx) { s.sentinel.Command(x.W, x.Args) }
-	handlers["publish"] = func(x *command.Ctx) {
+func (s *Server) sentinelTable(handlers map[string]core.Handler) *core.Table {
+	handlers["sentinel"] = func(x *core.Ctx) { s.sentinel.Command(x.W, x.Args) }
+	handlers["publish"] = func(x *core.Ctx) {
 		if string(x.Args[1]) != "__sentinel__:hello" {
 			x.W.Error("ERR Only HELLO messages are accepted by Sentinel instances.")
 			return
@@ -88,7 +88,7 @@ func (s *Server) sentinelTable(handlers map[string]command.Handler) *command.Tab
 		s.sentinel.Hello(string(x.Args[2]))
 		x.W.Int(1)
 	}
-	handlers["role"] = func(x *command.Ctx) {
+	handlers["role"] = func(x *core.Ctx) {
 		primaries := s.sentinel.Status().Primaries
 		x.W.Array(2)
 		x.W.BulkString("sentinel")
@@ -97,31 +97,5 @@ func (s *Server) sentinelTable(handlers map[string]command.Handler) *command.Tab
 			x.W.BulkString(p.Name)
 		}
 	}
-	return command.NewSentinelTable(handlers)
-}
-
-// sentinelFigures is the table of INFO and /metrics in sentinel mode.
-var sentinelFigures = metrics.New("redis", serverSection, clientsSection, statsSection, cpuSection,
-	section{Title: "Sentinel", Items: []item{metrics.From((*reading).sentinel, sentinel.Metrics...)}},
-	pageSection,
-	section{Items: []item{
-		commandFamily, errorFamily,
-		metrics.From((*reading).sentinel, sentinel.ExtraMetrics...),
-	}},
-)
-
-// sentinel returns the state of the sentinel, which is read once.
-func (r *reading) sentinel() *sentinel.Status {
-	if r.status == nil {
-		r.status = new(r.s.sentinel.Status())
-	}
-	return r.status
-}
-
-// figures returns the table of INFO and /metrics for the server's mode.
-func (s *Server) figures() *metrics.Registry[*reading] {
-	if s.cfg.Sentinel() {
-		return sentinelFigures
-	}
-	return figures
+	return families.NewSentinelTable(handlers)
 }

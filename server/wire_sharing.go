@@ -1,8 +1,8 @@
 package server
 
 import (
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sharedstate/sharing"
 )
 
@@ -13,9 +13,9 @@ func (h sharingHost) Loading() bool {
 	return !h.s.life.isLoaded() || denial(h.s.denials.Load())&(denyLoading|denyAsyncLoading) != 0
 }
 
-func (sharingHost) Local(x *command.Ctx) bool { return connOf(x).local() }
+func (sharingHost) Local(x *core.Ctx) bool { return connOf(x).local() }
 
-func (h sharingHost) Denial(x *command.Ctx, spec *command.Spec, args [][]byte) string {
+func (h sharingHost) Denial(x *core.Ctx, spec *core.Spec, args [][]byte) string {
 	if u := restrictedUser(x); u != nil {
 		if v := workerOf(x).checker.Check(u, spec, args, x.C.DB); v.Reason != acl.Allowed {
 			h.s.logDenial(connOf(x), denialEvent(v, u, acl.TopLevel, spec, args), x.Args)

@@ -1,7 +1,8 @@
 package server
 
 import (
-	"clusternode/command"
+	debugcmd "clusternode/internal/command/debug"
+	"clusternode/internal/observe/info"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
 )
@@ -30,7 +31,8 @@ func (h snapshotHost) CacheScript(body []byte)         { h.s.cacheStoredScript(b
 func (h snapshotHost) RefuseWrites(on bool)            { h.s.deny(denyDisk, on) }
 
 func (h snapshotHost) Load() snapshot.ClientLoad {
-	return snapshot.ClientLoad{Commands: h.s.rates.commands.Recent(recentTicks), KeyUses: h.s.rates.keyUses.Recent(recentTicks)}
+	rates := &h.s.rates
+	return snapshot.ClientLoad{Commands: rates.Commands.Recent(recentTicks), KeyUses: rates.KeyUses.Recent(recentTicks)}
 }
 
 func (h snapshotHost) LoadLibrary(code []byte) script.StoredLibrary {
@@ -49,11 +51,11 @@ func (h snapshotHost) RefusesLoading() bool {
 	return h.s.denials.Load()&uint32(denyLoading|denyAsyncLoading) != 0
 }
 
-// dumpFiles implements command.Files: the dump file is written and read with the
+// dumpFiles implements core.Files: the dump file is written and read with the
 // world stopped.
 type dumpFiles struct {
 	s *Server
-	command.ReplacementWatcher
+	debugcmd.ReplacementWatcher
 	importFiles
 }
 
@@ -69,9 +71,9 @@ func (d dumpFiles) Reload(flush, merge bool) error {
 
 // changesNow is how many changes there were, as the workers published it last.
 func (s *Server) changesNow() int64 {
-	var t totals
+	var t info.Totals
 	s.addPublished(&t, new(clientUsage))
-	return t.keys.Dirty
+	return t.Keys.Dirty
 }
 
 // changesUnderGate is how many changes there were; the world is stopped.
@@ -81,7 +83,7 @@ func (s *Server) changesUnderGate() (n int64) {
 	}
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
-	n += s.pool.counted.keys.Dirty
+	n += s.pool.counted.Keys.Dirty
 	for _, w := range s.pool.all {
 		n += w.meter.keys.Dirty // not yet given back
 	}

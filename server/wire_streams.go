@@ -5,7 +5,7 @@ import (
 	"clusternode/internal/datatype"
 )
 
-// streamReplicas implements command.StreamReplicas and command.TypeReplicas.
+// streamReplicas implements core.StreamReplicas and core.TypeReplicas.
 type streamReplicas struct{ s *Server }
 
 // AdmitExtendedStream also asks the cluster bus, which knows of replicas that are disconnected.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/outlimit"
 	"clusternode/internal/netx/pausing"
@@ -34,7 +34,7 @@ func (h transferHost) ClearLostSlots(set *slots.Set) { h.s.clearRedundant(set, h
 
 // AwaitReplicas waits until the replicas have what is in the stream, so that the keys outlive this node. The AOF is
 // fsynced meanwhile, so that little is left at the end of the import. The caller holds no lock.
-func (h transferHost) AwaitReplicas(_ *command.Ctx, end time.Time) {
+func (h transferHost) AwaitReplicas(_ *core.Ctx, end time.Time) {
 	have := h.s.aof.RequestSync()
 	h.s.repl.primary.RequestAcks(have + 1)
 	for !h.s.repl.primary.AllAcked(have) && time.Now().Before(end) {
@@ -116,7 +116,7 @@ func (e migrateExecutor) Unlocked(f func()) {
 
 // readmission repeats the checks of route that a MIGRATE has outlived.
 type readmission struct {
-	x     *command.Ctx
+	x     *core.Ctx
 	holds *pausing.Holds
 	pause *pause
 	table *atomic.Pointer[slots.Table]

@@ -55,5 +55,3 @@ const logHangLimit = 5 * time.Second
 
 // errStalled is the reply to PING during a stall, so that health checks and sentinels notice it.
 const errStalled = "STALLED The node cannot execute commands. See its log for the cause."
-
-func (r *reading) stalled() bool { return r.s.stall() != "" }

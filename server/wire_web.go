@@ -10,15 +10,17 @@ import (
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/observe/health"
+	"clusternode/internal/observe/info"
 	"clusternode/internal/observe/web"
 	"clusternode/internal/sentinel"
-	"clusternode/metrics"
 )
 
 // openHTTP opens the sockets of metrics-port and dashboard-port; Start serves them.
 func (s *Server) openHTTP() error {
 	// The Prometheus page takes about 200 KiB, so the first scrape builds it.
-	page := sync.OnceValue(func() http.Handler { return metrics.Handler(s.figures(), s.look) })
+	page := sync.OnceValue(func() http.Handler {
+		return s.info.MetricsHandler(func() info.Host { return infoHost{&collector{s: s}} })
+	})
 	scrape := func(w http.ResponseWriter, r *http.Request) { page().ServeHTTP(w, r) }
 	if err := s.net.page.Open(s.cfg, s.log, webHost{s}, http.HandlerFunc(scrape)); err != nil {
 		return err

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"clusternode/arena"
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/sendq"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/tenant"
@@ -23,7 +23,7 @@ type worker struct {
 	x  *keyspace.Executor
 	l  *loop // the loop that owns it; nil for a pooled worker
 	w  resp.Writer
-	cx command.Ctx
+	cx core.Ctx
 
 	checker  acl.Checker
 	meter    meter
@@ -37,7 +37,7 @@ type worker struct {
 	mark      int // where the reply of the current command begins in w.Buf
 	repl      workerReplication
 	routed    *slots.Table // the table that routed the last command
-	postponed postponed    // messages that wait for its effects
+	publisher publisher    // has the messages that wait for its effects
 
 	sentDirectly int // bytes that SendBulk has taken; only differences are used
 	spare        spares
@@ -56,13 +56,13 @@ type worker struct {
 	scripts workerScripts
 }
 
-// prefixChanges collects changed keys for the clients that track prefixes (tracking.go).
+// prefixChanges collects changed keys for the clients that track prefixes (wire_invalidation.go).
 type prefixChanges struct {
 	changes tracking.Changes
 	sending bool // a call of sendChanges is scheduled
 }
 
-// blockedWork is a worker's state for blocking commands (blocked.go, ready.go).
+// blockedWork is a worker's state for blocking commands (blocked.go, blocked_serve.go).
 type blockedWork struct {
 	outer    underWay       // the storage for under
 	under    *underWay      // while a blocked command is retried, the command that made its key ready
@@ -89,11 +89,11 @@ type spares struct {
 	queueBuffers []*queueBuffer // from finished transactions
 }
 
-// workerPubsub is a worker's state for pub/sub (pubsubbus.go, pubsubcrowd.go).
+// workerPubsub is a worker's state for pub/sub (subscriber.go, backpressure.go, wire_hub.go).
 type workerPubsub struct {
-	interested bool // the other nodes know what the current command will subscribe to
-	toldBus    bool // it has published to other nodes since flushBus
-	crowding   bool // the command has published faster than subscribers receive
+	interested   bool // the other nodes know what the current command will subscribe to
+	writing      bool // a write command is running whose effects are wanted
+	backpressure bool // the command has published faster than subscribers receive
 }
 
 // workerLease is a worker's copy of the node's lease (cluster_failover.go).
@@ -136,11 +136,12 @@ type workerScripts struct {
 
 func (s *Server) newWorker(name string, l *loop) *worker {
 	w := &worker{s: s, x: s.ks.NewExecutor(name), l: l, meter: newMeter(s.env.Table)}
-	w.cx = command.Ctx{
+	w.cx = core.Ctx{
 		W: &w.w, Env: &s.env, KS: s.ks, Stats: &w.meter.keys,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
 	}
 	w.cx.Owner, w.w.Limit = w, w
+	w.publisher.Worker = hubWorker{w}
 	w.x.AfterWait = func() { w.tick() } // the wait does not count toward the next command's duration
 	if l == nil {
 		w.locker = w.x.SlotLocker()
@@ -168,11 +169,11 @@ func (w *worker) FrozenTime() time.Time {
 }
 
 // enterExec marks a client as running a transaction or a script, which may be part of a transaction.
-func (w *worker) enterExec(c *command.Client) {
-	if !c.Has(command.ClientInExec) {
+func (w *worker) enterExec(c *core.Client) {
+	if !c.Has(core.ClientInExec) {
 		w.scripts.time = time.Time{}
 	}
-	c.Flags |= command.ClientInExec
+	c.Flags |= core.ClientInExec
 }
 
 // countError counts an error reply. If the command came from the primary or the AOF, it also reports the failure.
@@ -180,13 +181,13 @@ func (w *worker) countError(text string) {
 	if a := w.repl.applier; a != nil && w.current == &a.k.conn && !w.scripts.run.running() {
 		a.failed(text)
 	}
-	w.meter.countError(text)
+	w.meter.stats.CountError(errorCode(text))
 }
 
 // countRejection counts the error for a command that did not run. spec is nil if the command is unknown.
-func (w *worker) countRejection(spec *command.Spec, text string) {
+func (w *worker) countRejection(spec *core.Spec, text string) {
 	if spec != nil {
-		w.meter.statsOf(spec).rejected++
+		w.meter.statsOf(spec).Rejected++
 	}
 	w.countError(text)
 }

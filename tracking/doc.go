@@ -1,10 +1,10 @@
 // Package tracking records which clients may have cached which keys, for CLIENT TRACKING. It sends
-// nothing. After a write, server/tracking*.go removes the key's clients from the table and sends
-// them invalidation messages.
+// nothing. After a write, internal/push/invalidation removes the key's clients from the table and
+// sends them invalidation messages.
 //
 // # Terms
 //
-//   - Client: a number that identifies a tracking connection. The server does not reuse a number
+//   - Client: a number that identifies a tracking connection. Its caller does not reuse a number
 //     while that could matter, so the items of a closed connection need not be removed at once.
 //   - Sweep: a pass that removes the items of all clients that have disconnected or turned tracking
 //     off. It runs when those items may take a quarter of the table (sweep.go).

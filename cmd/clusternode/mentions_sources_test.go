@@ -24,7 +24,7 @@ type passage struct {
 }
 
 // unread are the folders that have no text for users.
-var unread = []string{"testdata", "node_modules", "vendor", "dist", "bin", "bench", "testing", "testserver", "arch"}
+var unread = []string{"testdata", "node_modules", "vendor", "dist", "bin", "bench", "testing"}
 
 func readPassages(t *testing.T, root fs.FS) (all []passage) {
 	require.NoError(t, fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {

@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/families"
 	"clusternode/internal/testing/testrun"
 )
 
@@ -47,7 +47,7 @@ func newProduct(files fs.FS, passages []passage) *product {
 			p.literals[text.text] = true
 		}
 	}
-	for _, spec := range slices.Concat(command.Families()...) {
+	for _, spec := range slices.Concat(families.All()...) {
 		name := strings.ToUpper(spec.Name)
 		if p.commands[name] == nil {
 			p.commands[name] = map[string]bool{}

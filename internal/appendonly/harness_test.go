@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/aof"
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/latency"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
@@ -52,7 +52,7 @@ func newNode(t *testing.T, fs vfs.FS, dir string, directives ...string) *node {
 	n.state.Init()
 	n.ks, err = keyspace.New(keyspace.Options{Databases: 1})
 	require.NoError(t, err)
-	log, tasks, stopping, env := redislog.New(redislog.Options{Out: io.Discard}), new(sync.WaitGroup), make(chan struct{}), new(command.Env)
+	log, tasks, stopping, env := redislog.New(redislog.Options{Out: io.Discard}), new(sync.WaitGroup), make(chan struct{}), new(core.Env)
 	snaps := snapshot.New(snapshot.Options{
 		Keyspace: n.ks, Config: cfg, Log: log, FS: fs, Repl: &n.state, Settings: &env.Settings, Debug: &env.Debug,
 		Host: snapshotHost{n: n}, Tasks: tasks, Stopping: stopping, Started: time.Now(),

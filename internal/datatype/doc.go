@@ -6,7 +6,7 @@
 // of their switches, once per value. Package object frees, copies and defragments its trees, and
 // keeps them for snapshots.
 //
-// Each type is a package below this one that exports a Type and a command.Family. Package all
+// Each type is a package below this one that exports a Type and a core.Family. Package all
 // registers both. The registry does not change after the program is initialized, so it has no lock.
 //
 // Start reading at type.go. format.go has the RDB formats, and docs/internals/extending.md the

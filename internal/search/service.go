@@ -3,9 +3,9 @@ package search
 import (
 	"strconv"
 
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries/bylabel"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/execute"
@@ -27,14 +27,14 @@ type Options struct {
 	Fanout      *fanout.Node
 	CatalogHost manage.Host
 	// Env is complete only when the node starts.
-	Env      *command.Env
+	Env      *core.Env
 	Stopping <-chan struct{}
 	// Killed reports whether the client of a command has been killed.
-	Killed func(*command.Ctx) bool
+	Killed func(*core.Ctx) bool
 	// Disconnected is execute.Options.Disconnected.
-	Disconnected func(*command.Ctx) func() bool
+	Disconnected func(*core.Ctx) func() bool
 	// KeyspaceExecutor returns that of the worker which runs a command.
-	KeyspaceExecutor func(*command.Ctx) *keyspace.Executor
+	KeyspaceExecutor func(*core.Ctx) *keyspace.Executor
 	// Loaded is closed when the node has loaded its data.
 	Loaded <-chan struct{}
 	// Starting is indexer.Options.Starting.
@@ -52,7 +52,7 @@ type Service struct {
 
 	options  Options
 	series   *bylabel.Service
-	handlers map[string]command.Handler
+	handlers map[string]core.Handler
 }
 
 // maxValueGap keeps the positions of a document below 1<<31.
@@ -60,7 +60,7 @@ const maxValueGap = 1000
 
 // New creates the service.
 func New(o Options) *Service {
-	s := &Service{Settings: settings.New(o.Config), options: o, handlers: map[string]command.Handler{}}
+	s := &Service{Settings: settings.New(o.Config), options: o, handlers: map[string]core.Handler{}}
 	gap := max(o.Config.Int("search-multi-text-slop"), 1) // as in Redis, two words never share a position
 	if gap > maxValueGap {
 		o.Log.Warning("search-multi-text-slop %d is too high, so %d is used", gap, maxValueGap)
@@ -81,7 +81,7 @@ func New(o Options) *Service {
 }
 
 // Handlers returns the handlers of the commands by their full names.
-func (s *Service) Handlers() map[string]command.Handler { return s.handlers }
+func (s *Service) Handlers() map[string]core.Handler { return s.handlers }
 
 // overfull reports whether memory exceeds a limit by half. The margin lets a full node rebuild its indexes.
 func (s *Service) overfull(db int) bool {

@@ -3,14 +3,14 @@ package search
 import (
 	"maps"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/documents"
 	"clusternode/internal/search/manage"
 )
 
 func init() {
-	command.RegisterFamily(manage.Family)
-	command.RegisterFamily(documents.Family)
+	core.RegisterFamily(manage.Family)
+	core.RegisterFamily(documents.Family)
 }
 
 // wireCatalog adds the commands that manage indexes.

@@ -3,12 +3,12 @@ package search
 import (
 	"maps"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/execute"
 	"clusternode/internal/search/manage"
 )
 
-func init() { command.RegisterFamily(manage.Queries) }
+func init() { core.RegisterFamily(manage.Queries) }
 
 func (s *Service) wireExecute() {
 	s.Executor = execute.New(execute.Options{

@@ -4,7 +4,7 @@ import (
 	"context"
 	"maps"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries/bylabel"
 )
 
@@ -14,7 +14,7 @@ func (s *Service) wireSeries() {
 	o := &s.options
 	s.series = bylabel.New(bylabel.Options{
 		Config: o.Config, KS: o.KS, Fanout: o.Fanout, Executor: o.KeyspaceExecutor, Overfull: s.overfull,
-		Context: func(x *command.Ctx) (context.Context, context.CancelFunc) { return s.Executor.SeriesContext(x) },
+		Context: func(x *core.Ctx) (context.Context, context.CancelFunc) { return s.Executor.SeriesContext(x) },
 	})
 	maps.Copy(s.handlers, s.series.Handlers())
 }

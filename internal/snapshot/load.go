@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/json/dialect"
 	"clusternode/internal/encoding/crc64"
 	"clusternode/internal/observe/activity"
@@ -319,7 +319,7 @@ func (l *loader) value() error {
 		return err
 	}
 	if n.enc = v.Enc; n.typ == keyspace.TypeString {
-		n.enc = command.StringEncoding(v.Bytes)
+		n.enc = core.StringEncoding(v.Bytes)
 	}
 	if p == nil {
 		return l.inserts.put(n, l.key, v.Bytes)

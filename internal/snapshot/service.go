@@ -4,8 +4,8 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/vfs"
@@ -55,8 +55,8 @@ type Options struct {
 	Log      *redislog.Logger
 	FS       vfs.FS
 	Repl     *replstate.State
-	Settings *command.Settings // encoding limits and the eviction policy for loaded keys
-	Debug    *command.DebugState
+	Settings *core.Settings // encoding limits and the eviction policy for loaded keys
+	Debug    *core.DebugState
 	Host     Host
 	// Tasks counts the service's goroutines. Wait for it after Stop, before closing the keyspace.
 	Tasks *sync.WaitGroup
@@ -104,8 +104,8 @@ type Service struct {
 	log       *redislog.Logger
 	fs        vfs.FS
 	repl      *replstate.State
-	settings  *command.Settings
-	debug     *command.DebugState
+	settings  *core.Settings
+	debug     *core.DebugState
 	host      Host
 	tasks     *sync.WaitGroup
 	stopping  <-chan struct{}

@@ -71,7 +71,7 @@ type Registry struct {
 	Ledger Ledger
 
 	changing sync.Mutex
-	watchers *[]func() // a pointer keeps command.Env comparable
+	watchers *[]func() // a pointer keeps core.Env comparable
 }
 
 // State is what the shared state says about tenants.

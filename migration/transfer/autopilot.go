@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/internal/autopilot"
+	clustercmd "clusternode/internal/command/cluster"
 	"clusternode/internal/sys/chans"
 	"clusternode/replication/replstate"
 )
@@ -91,7 +91,7 @@ func (s *Slots) mayMigrate(id stepID) bool {
 
 // attemptStep migrates those of the step's slots that this node still owns.
 func (s *Slots) attemptStep(id stepID, step *autopilot.Step) error {
-	move, t := command.SlotMove{To: step.Target}, s.node.View().Table
+	move, t := clustercmd.SlotMove{To: step.Target}, s.node.View().Table
 	for slot := range step.Slots.All() {
 		if t.Owner(slot) == t.Myself() {
 			move.Slots.Add(slot)
@@ -103,7 +103,7 @@ func (s *Slots) attemptStep(id stepID, step *autopilot.Step) error {
 	if err := s.copyLibraries(step.Target); err != nil {
 		return err
 	}
-	moves, err := s.queueMoves([]command.SlotMove{move}, replstate.RandomID)
+	moves, err := s.queueMoves([]clustercmd.SlotMove{move}, replstate.RandomID)
 	if err != nil {
 		return err
 	}

@@ -15,9 +15,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/gossip"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
@@ -32,7 +33,7 @@ import (
 // testNode has a real keyspace, snapshot service and cluster bus. A minimal dispatcher on a loopback port replaces package server.
 type testNode struct {
 	ks       *keyspace.Keyspace
-	env      command.Env
+	env      core.Env
 	repl     replstate.State
 	keys     Keys
 	slots    Slots
@@ -61,13 +62,13 @@ func startNode(t *testing.T) *testNode {
 	n.keys.Init(n, &n.repl, n.stopping)
 	cfg, log := config.New(), redislog.New(redislog.Options{Out: io.Discard})
 	n.env.KS, n.env.Node = ks, n
-	n.env.Table = command.NewTable(map[string]command.Handler{
-		"migrate":                      func(x *command.Ctx) { n.keys.Migrate(x, x.Owner.(*session)) },
+	n.env.Table = core.NewTable(map[string]core.Handler{
+		"migrate":                      func(x *core.Ctx) { n.keys.Migrate(x, x.Owner.(*session)) },
 		"cluster|migrateslots":         n.slots.MigrateSlots,
 		"cluster|getslotmigrations":    n.slots.GetSlotMigrations,
 		"cluster|cancelslotmigrations": n.slots.CancelSlotMigrations,
-		"cluster|syncslots":            func(x *command.Ctx) { x.Owner.(*session).syncSlots() },
-	}, command.Families()...)
+		"cluster|syncslots":            func(x *core.Ctx) { x.Owner.(*session).syncSlots() },
+	}, families.All()...)
 	n.env.Settings.MaxBulk.Store(512 << 20)
 	for name, limit := range n.env.Settings.Limits() {
 		limit.Store(cfg.Int(name))
@@ -81,7 +82,7 @@ func startNode(t *testing.T) *testNode {
 	})
 	require.NoError(t, err)
 	snaps := snapshot.New(snapshot.Options{
-		Keyspace: ks, Config: cfg, Log: log, FS: vfs.OS, Repl: &n.repl, Settings: &n.env.Settings, Debug: new(command.DebugState),
+		Keyspace: ks, Config: cfg, Log: log, FS: vfs.OS, Repl: &n.repl, Settings: &n.env.Settings, Debug: new(core.DebugState),
 		Host: idleHost{}, Tasks: &n.tasks, Stopping: n.stopping,
 	})
 	n.slots.Init(Options{
@@ -153,19 +154,19 @@ func (n *testNode) do(args ...string) string {
 	return strings.TrimSpace(strings.ReplaceAll(n.newSession().run(args), "\r\n", " "))
 }
 
-func (n *testNode) PasswordRequired() bool                { return false }
-func (n *testNode) Authenticate(_, _ []byte) bool         { return true }
-func (n *testNode) SetActiveExpire(bool)                  {}
-func (n *testNode) Replica() bool                         { return n.repl.Replica.Load() }
-func (n *testNode) ClusterEnabled() bool                  { return false }
-func (n *testNode) LogHandshakeFailure(string, error)     {}
-func (n *testNode) Log(cluster.LogLevel, string)          {}
-func (n *testNode) SlotTable() *slots.Table               { return n.bus.View().Table }
-func (n *testNode) PublishedView() *cluster.View          { return n.bus.View() }
-func (n *testNode) MaxLag() int64                         { return n.maxLag.Load() }
-func (n *testNode) MaxMemory() int64                      { return 0 }
-func (n *testNode) AwaitCommit(time.Time) bool            { return true }
-func (n *testNode) AwaitReplicas(*command.Ctx, time.Time) { n.replicaWaits.Add(1) }
+func (n *testNode) PasswordRequired() bool             { return false }
+func (n *testNode) Authenticate(_, _ []byte) bool      { return true }
+func (n *testNode) SetActiveExpire(bool)               {}
+func (n *testNode) Replica() bool                      { return n.repl.Replica.Load() }
+func (n *testNode) ClusterEnabled() bool               { return false }
+func (n *testNode) LogHandshakeFailure(string, error)  {}
+func (n *testNode) Log(cluster.LogLevel, string)       {}
+func (n *testNode) SlotTable() *slots.Table            { return n.bus.View().Table }
+func (n *testNode) PublishedView() *cluster.View       { return n.bus.View() }
+func (n *testNode) MaxLag() int64                      { return n.maxLag.Load() }
+func (n *testNode) MaxMemory() int64                   { return 0 }
+func (n *testNode) AwaitCommit(time.Time) bool         { return true }
+func (n *testNode) AwaitReplicas(*core.Ctx, time.Time) { n.replicaWaits.Add(1) }
 
 func (n *testNode) Dialer(timeout time.Duration, _ string) netx.Dialer {
 	return netx.Dialer{Timeout: timeout}
@@ -234,15 +235,15 @@ func (idleHost) RefuseWrites(bool)              {}
 type session struct {
 	n    *testNode
 	x    *keyspace.Executor
-	c    command.Ctx
+	c    core.Ctx
 	held []slots.Slot
 	imp  *Import
 }
 
 func (n *testNode) newSession() *session {
 	s := &session{n: n, x: n.ks.NewExecutor("test")}
-	s.c = command.Ctx{
-		C: &command.Client{Flags: command.ClientAuthenticated}, Env: &n.env, KS: n.ks, Stats: &command.Stats{},
+	s.c = core.Ctx{
+		C: &core.Client{Flags: core.ClientAuthenticated}, Env: &n.env, KS: n.ks, Stats: &core.Stats{},
 		Rand: rand.New(rand.NewPCG(1, 2)), Locker: s.x.SlotLocker(), Owner: s,
 	}
 	return s
@@ -271,7 +272,7 @@ func (s *session) run(args []string) string {
 		}
 		c.BindParts()
 		spec.Handler(c)
-		if spec.Is(command.Write) {
+		if spec.Is(core.Write) {
 			s.n.repl.Stream.Append(0, 0, words(args...))
 		}
 	})

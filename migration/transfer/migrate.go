@@ -11,8 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
+	keycmd "clusternode/internal/command/keys"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reserve"
@@ -40,9 +41,9 @@ const MigrateAttempts = 3
 // migration is one MIGRATE.
 type migration struct {
 	s    *Keys
-	x    *command.Ctx
+	x    *core.Ctx
 	w    Executor
-	call command.MigrateCall
+	call core.MigrateCall
 	keys []movingKey
 	out  []byte // what is sent next
 	// replies are those to out: of which key each is, -1 if it does not matter.
@@ -54,19 +55,19 @@ type migration struct {
 
 // movingKey is a key on its way.
 type movingKey struct {
-	key     command.Key
+	key     core.Key
 	watcher *keyspace.Watcher // since it was copied; nil: it is not on its way
 	sent    bool              // the other side has had it from here
 	torn    bool              // it changed before all of it was sent
 	deleted bool              // it was deleted here, and the other side is being told
-	other   bool              // the other side has refused the payload's version: see command.Restore.OtherFormat
+	other   bool              // the other side has refused the payload's version: see core.Restore.OtherFormat
 	text    string            // the other side's error
 }
 
 // Migrate is MIGRATE. The executor has left the keyspace, unless it holds the gate.
-func (s *Keys) Migrate(x *command.Ctx, w Executor) {
+func (s *Keys) Migrate(x *core.Ctx, w Executor) {
 	x.PropagateNothing() // the deletions are what replicas have to know
-	call, problem := command.ParseMigrate(x.Args)
+	call, problem := core.ParseMigrate(x.Args)
 	if problem != "" {
 		x.W.Error(problem)
 		return
@@ -161,11 +162,11 @@ func (m *migration) more() bool { return len(m.out)+len(m.long) > 0 }
 func (m *migration) copy(i int) bool {
 	k := &m.keys[i]
 	sending := m.x.SendingOf(&k.key)
-	if sending == command.SendNothing {
+	if sending == core.SendNothing {
 		return false
 	}
 	m.s.flights.set(k.id(), true)
-	if sending == command.SendPieces {
+	if sending == core.SendPieces {
 		m.long = append(m.long, i)
 		return true
 	}
@@ -179,8 +180,8 @@ func (m *migration) copy(i int) bool {
 func (m *migration) land(k *movingKey) { m.s.flights.set(k.id(), false) }
 
 // form is how a key is to be restored.
-func (m *migration) form(k *movingKey) command.Restore {
-	return command.Restore{Asking: m.s.host.ClusterEnabled(), Replace: m.call.Replace || k.sent, OtherFormat: k.other}
+func (m *migration) form(k *movingKey) core.Restore {
+	return core.Restore{Asking: m.s.host.ClusterEnabled(), Replace: m.call.Replace || k.sent, OtherFormat: k.other}
 }
 
 // watch begins to look for changes of a key.
@@ -262,7 +263,7 @@ func (m *migration) arrived(keys []movingKey) {
 		}
 		changed := k.watcher.Dirty() || k.torn
 		m.unwatch(k)
-		if !k.other && command.IsPayloadRefused(k.text) && (changed || m.x.HasOtherFormat(&k.key)) {
+		if !k.other && keycmd.IsPayloadRefused(k.text) && (changed || m.x.HasOtherFormat(&k.key)) {
 			// Redis and Valkey reject each other's hash field TTLs. The key is sent again like one that never arrived.
 			k.other, k.text, k.torn, changed = true, "", true, true
 		}
@@ -470,7 +471,7 @@ type moveConns struct {
 }
 
 // take returns a connection to the target: one that was kept, if that will do, or a fresh one.
-func (t *moveConns) take(dialer netx.Dialer, call *command.MigrateCall, kept bool) (c *moveConn, fresh bool, err error) {
+func (t *moveConns) take(dialer netx.Dialer, call *core.MigrateCall, kept bool) (c *moveConn, fresh bool, err error) {
 	addr := net.JoinHostPort(call.Host, call.Port)
 	t.mu.Lock()
 	for i, c := range t.list {

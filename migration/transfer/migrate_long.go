@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // A long value is read twice, since the command that makes it on the other side says first how
@@ -59,7 +59,7 @@ func (m *migration) sendPieces(c *moveConn, head []byte) error {
 	m.locked(m.piece, func([]movingKey) {
 		m.unwatch(k)
 		m.watch(k)
-		if m.x.SendingOf(&k.key) == command.SendNothing {
+		if m.x.SendingOf(&k.key) == core.SendNothing {
 			err = errTorn
 			return
 		}

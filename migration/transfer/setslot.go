@@ -7,17 +7,17 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	clustercmd "clusternode/internal/command/cluster"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
 
-// MigrationStep implements command.SlotMigrator.
+// MigrationStep implements clustercmd.SlotMigrator.
 func (s *Slots) MigrationStep() (done func()) { return s.awaitTurn() }
 
-// MigrateSlot implements command.SlotMigrator. The migration continues if the client disconnects. A failed one is
+// MigrateSlot implements clustercmd.SlotMigrator. The migration continues if the client disconnects. A failed one is
 // repeated like a step of the autopilot, because redis-cli gives up after any error.
 func (s *Slots) MigrateSlot(slot slots.Slot, target string) error {
 	began := time.Now()
@@ -60,9 +60,9 @@ func (s *Slots) joinOrQueue(slot slots.Slot, target string) (*SlotMigration, err
 			return m, nil
 		}
 	}
-	move := command.SlotMove{To: target}
+	move := clustercmd.SlotMove{To: target}
 	move.Slots.Add(slot)
-	moves, err := s.queueMoves([]command.SlotMove{move}, replstate.RandomID)
+	moves, err := s.queueMoves([]clustercmd.SlotMove{move}, replstate.RandomID)
 	if err != nil {
 		return nil, err
 	}

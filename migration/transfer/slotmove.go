@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	clustercmd "clusternode/internal/command/cluster"
+	"clusternode/internal/command/core"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
@@ -136,8 +137,8 @@ func (t *slotMoves) all() []*SlotMigration {
 }
 
 // MigrateSlots is CLUSTER MIGRATESLOTS: either all moves begin or none does.
-func (s *Slots) MigrateSlots(x *command.Ctx) {
-	groups, problem := command.ParseMigrateSlots(x.Args)
+func (s *Slots) MigrateSlots(x *core.Ctx) {
+	groups, problem := clustercmd.ParseMigrateSlots(x.Args)
 	if problem != "" {
 		x.W.Error(problem)
 		return
@@ -146,7 +147,7 @@ func (s *Slots) MigrateSlots(x *command.Ctx) {
 }
 
 // startMoves is queueMoves with a reply.
-func (s *Slots) startMoves(x *command.Ctx, groups []command.SlotMove, name func() string) {
+func (s *Slots) startMoves(x *core.Ctx, groups []clustercmd.SlotMove, name func() string) {
 	if _, err := s.queueMoves(groups, name); err != nil {
 		x.W.Error(err.Error())
 		return
@@ -155,7 +156,7 @@ func (s *Slots) startMoves(x *command.Ctx, groups []command.SlotMove, name func(
 }
 
 // queueMoves queues a migration for each group.
-func (s *Slots) queueMoves(groups []command.SlotMove, name func() string) ([]*SlotMigration, error) {
+func (s *Slots) queueMoves(groups []clustercmd.SlotMove, name func() string) ([]*SlotMigration, error) {
 	times := moveTimes{created: time.Now().UnixMilli()}
 	me, now := s.node.View().MyID(), time.Now().Unix()
 	var moves []*SlotMigration
@@ -186,7 +187,7 @@ func (s *Slots) queueMoves(groups []command.SlotMove, name func() string) ([]*Sl
 }
 
 // GetSlotMigrations is CLUSTER GETSLOTMIGRATIONS, the newest first.
-func (s *Slots) GetSlotMigrations(x *command.Ctx) {
+func (s *Slots) GetSlotMigrations(x *core.Ctx) {
 	list := s.slotMoves.all()
 	slices.Reverse(list)
 	x.W.Array(len(list))
@@ -244,7 +245,7 @@ func rangesText(set *slots.Set) string {
 }
 
 // CancelSlotMigrations is CLUSTER CANCELSLOTMIGRATIONS, for those that go away.
-func (s *Slots) CancelSlotMigrations(x *command.Ctx) {
+func (s *Slots) CancelSlotMigrations(x *core.Ctx) {
 	some := false
 	for _, m := range s.slotMoves.all() {
 		if m.out && !m.Over() {

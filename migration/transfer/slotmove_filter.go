@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/internal/sys/bufpool"
 	"clusternode/replication"
@@ -18,14 +18,14 @@ var streamLimits = resp.AuthenticatedLimits(math.MaxInt)
 // slotFilter picks the commands that change some slots out of the replication stream. It drops MULTI and EXEC,
 // so that neither node buffers a transaction. No client sees the slots on the target before all their changes have run.
 type slotFilter struct {
-	table  *command.Table
+	table  *core.Table
 	slots  *slots.Set
 	pinned slots.Pinning
 	parser resp.Parser
 	in     []byte // the beginning of a command
 	out    []byte
 	args   [][]byte
-	keys   []command.KeyPos
+	keys   []core.KeyPos
 
 	db       int // selected in the stream
 	targetDB int // selected on the target; -1: unknown
@@ -61,7 +61,7 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 	}
 	spec, _ := f.table.Resolve(args)
 	if spec == nil { // the stream has the original names of renamed commands
-		spec = f.table.LookupReplicated(&command.Client{Flags: command.ClientPrimary}, args)
+		spec = f.table.LookupReplicated(&core.Client{Flags: core.ClientPrimary}, args)
 	}
 	switch {
 	case spec == nil:
@@ -82,12 +82,12 @@ func (f *slotFilter) command(args [][]byte, raw []byte) error {
 		return nil
 	case spec.Name == "flushall" || spec.Name == "flushdb":
 		return errMoveFlushed
-	case !spec.Is(command.Write):
+	case !spec.Is(core.Write):
 		return nil
 	}
 	f.keys, _ = spec.KeyPositions(args, f.keys[:0])
 	for _, k := range f.keys {
-		if k.Flags&command.KeyNotKey == 0 && f.slots.Has(f.pinned.Of(f.db, args[k.Arg])) {
+		if k.Flags&core.KeyNotKey == 0 && f.slots.Has(f.pinned.Of(f.db, args[k.Arg])) {
 			f.forward(raw)
 			return nil
 		}

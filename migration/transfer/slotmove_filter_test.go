@@ -5,7 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	"clusternode/resp"
 	"clusternode/slots"
 
@@ -15,7 +16,7 @@ import (
 // TestSlotFilter: out of the stream come the changes of some slots, however it is cut, and
 // transactions as single commands.
 func TestSlotFilter(t *testing.T) {
-	table := command.NewTable(nil, command.Families()...)
+	table := core.NewTable(nil, families.All()...)
 	var set slots.Set
 	set.Add(slots.Of([]byte("in")))
 	stream := []struct {
@@ -68,7 +69,7 @@ func TestSlotFilterSelectsDatabases(t *testing.T) {
 	}
 	var set slots.Set
 	set.Add(slots.Of([]byte("in")))
-	f := slotFilter{table: command.NewTable(nil, command.Families()...), slots: &set, db: 2, targetDB: -1}
+	f := slotFilter{table: core.NewTable(nil, families.All()...), slots: &set, db: 2, targetDB: -1}
 	got, err := f.take(encode("SET in 1, MULTI, SELECT 1, SET out 1, EXEC, MOVE in 3, SELECT 5, DEL out, MULTI, SELECT 0, DEL in, EXEC"))
 	require.NoError(t, err)
 	require.Equal(t, string(encode("SELECT 2, SET in 1, SELECT 1, MOVE in 3, SELECT 0, DEL in")), string(got))
@@ -76,7 +77,7 @@ func TestSlotFilterSelectsDatabases(t *testing.T) {
 
 // Effects have the original names, such as DEL for an expired key.
 func TestSlotFilterKnowsRenamedCommands(t *testing.T) {
-	f := slotFilter{table: command.NewTable(nil, command.Families()...), slots: slots.Full()}
+	f := slotFilter{table: core.NewTable(nil, families.All()...), slots: slots.Full()}
 	require.NoError(t, f.table.Rename("del", ""))
 	got, err := f.take(words("DEL", "k"))
 	require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -95,7 +95,7 @@ func (x *slotSender) pieceEnds(busy bool) error {
 }
 
 // Sizes is CLUSTER SYNCSLOTS SIZES [slot keys ...]. The numbers only size the hash tables, so they may be inexact.
-func (s *Slots) Sizes(x *command.Ctx, imp *Import) {
+func (s *Slots) Sizes(x *core.Ctx, imp *Import) {
 	imp.streams = true
 	args := x.Args[3:]
 	if len(args)%2 != 0 {
@@ -125,7 +125,7 @@ func (s *Slots) forgetSizes(imp *Import) {
 
 // Ack is CLUSTER SYNCSLOTS ACK mark. clientCommands is the rate of commands from other connections, per second.
 // The caller holds no lock.
-func (s *Slots) Ack(x *command.Ctx, imp *Import, clientCommands float64) {
+func (s *Slots) Ack(x *core.Ctx, imp *Import, clientCommands float64) {
 	if offset := s.repl.Stream.Offset(); offset-imp.awaited >= replicaBytes {
 		imp.awaited = offset
 		s.host.AwaitReplicas(x, time.Now().Add(replicaPatience))

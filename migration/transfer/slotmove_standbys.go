@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/region"
@@ -169,7 +169,7 @@ func (s *Slots) confirmStandbys(imp *Import, offset int64, end time.Time) error 
 
 // AwaitStandbys is CLUSTER SYNCSLOTS STANDBYS mark. It is like ACK, but a standby in each region must have everything
 // too. The caller holds no lock.
-func (s *Slots) AwaitStandbys(x *command.Ctx, imp *Import) {
+func (s *Slots) AwaitStandbys(x *core.Ctx, imp *Import) {
 	if err := s.confirmStandbys(imp, s.repl.Stream.Offset(), s.standbyDeadline()); err != nil {
 		x.W.Error(err.Error())
 		return

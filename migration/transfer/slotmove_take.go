@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/internal/region"
 	"clusternode/resp"
@@ -40,12 +40,12 @@ const ImportEnded = "ERR The import of these slots has ended"
 const syncedReply = "SYNCED "
 
 // Establish is CLUSTER SYNCSLOTS ESTABLISH source name start end [start end ...]. It returns nil after an error reply.
-func (s *Slots) Establish(x *command.Ctx, c SourceConn) *Import {
+func (s *Slots) Establish(x *core.Ctx, c SourceConn) *Import {
 	if len(x.Args) < 7 {
 		x.W.Error(resp.ErrSyntax)
 		return nil
 	}
-	set, n, problem := command.ParseSlotRanges(x.Args[5:])
+	set, n, problem := core.ParseSlotRanges(x.Args[5:])
 	if problem != "" || n != len(x.Args)-5 || len(x.Args[4]) > moveNameLen {
 		x.W.Error(resp.ErrSyntax)
 		return nil
@@ -107,7 +107,7 @@ func (s *Slots) beginImport(m *SlotMigration) error {
 
 // Admit checks a command of the source, which may use only the imported slots. It returns the error to reply with, or "".
 // It may be called under slot locks.
-func (s *Slots) Admit(imp *Import, keys []command.Key) string {
+func (s *Slots) Admit(imp *Import, keys []core.Key) string {
 	if text := imp.refusal(); text != "" {
 		return text
 	}
@@ -127,15 +127,15 @@ func (s *Slots) Admit(imp *Import, keys []command.Key) string {
 func (imp *Import) ExpectKeys() { imp.hasKeys.Store(true) }
 
 // Ack replies to CLUSTER SYNCSLOTS ACK mark at once.
-func (imp *Import) Ack(x *command.Ctx) { imp.confirm(x, "") }
+func (imp *Import) Ack(x *core.Ctx) { imp.confirm(x, "") }
 
-func (imp *Import) confirm(x *command.Ctx, suffix string) {
+func (imp *Import) confirm(x *core.Ctx, suffix string) {
 	imp.m.heard.Store(time.Now().Unix())
 	x.W.SimpleString(syncedReply + resp.Quoted(x.Args[3]) + suffix)
 }
 
 // Finish is CLUSTER SYNCSLOTS FINISH mark. The caller holds no lock.
-func (s *Slots) Finish(x *command.Ctx, imp *Import) {
+func (s *Slots) Finish(x *core.Ctx, imp *Import) {
 	if err := s.finishImport(x, imp); err != nil {
 		x.W.Error(err.Error())
 		return
@@ -151,7 +151,7 @@ const (
 )
 
 // finishImport asks for the slots: all of their keys are here.
-func (s *Slots) finishImport(x *command.Ctx, imp *Import) error {
+func (s *Slots) finishImport(x *core.Ctx, imp *Import) error {
 	m, began := imp.m, time.Now()
 	imp.finishing.Store(true)
 	release := s.host.HoldWrites(&m.slots) // nobody empties the database now

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/gossip"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
@@ -40,7 +40,7 @@ type SlotHost interface {
 	// ClearLostSlots is like ClearSlots, but skips slots that the node owns, imports or replicates.
 	ClearLostSlots(set *slots.Set)
 	// AwaitReplicas makes the command x wait until all replicas but the standbys have acknowledged the stream, or until end.
-	AwaitReplicas(x *command.Ctx, end time.Time)
+	AwaitReplicas(x *core.Ctx, end time.Time)
 	// AwaitCommit waits until synchronous replication has committed the stream and the AOF has fsynced it, and reports
 	// whether that happened in time.
 	AwaitCommit(end time.Time) bool
@@ -72,7 +72,7 @@ type Options struct {
 	Keyspace  *keyspace.Keyspace
 	Config    *config.Config
 	Log       *redislog.Logger
-	Commands  *command.Table
+	Commands  *core.Table
 	Repl      *replstate.State
 	Snapshots *snapshot.Service
 	Node      *gossip.Node
@@ -93,7 +93,7 @@ type Slots struct {
 	ks        *keyspace.Keyspace
 	cfg       *config.Config
 	log       *redislog.Logger
-	commands  *command.Table
+	commands  *core.Table
 	repl      *replstate.State
 	timeout   replstate.Timeout
 	snaps     *snapshot.Service

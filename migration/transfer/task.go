@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	clustercmd "clusternode/internal/command/cluster"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
@@ -112,21 +113,21 @@ func (ts *importTasks) stopped(id string) bool {
 }
 
 // Migration is CLUSTER MIGRATION. It does not wait for anything.
-func (s *Slots) Migration(x *command.Ctx) {
-	r, problem := command.ParseMigration(x.Args)
+func (s *Slots) Migration(x *core.Ctx) {
+	r, problem := clustercmd.ParseMigration(x.Args)
 	switch {
 	case problem != "":
 		x.W.Error(problem)
-	case r.Action == command.MigrationImport:
+	case r.Action == clustercmd.MigrationImport:
 		s.startImportTask(x, &r.Slots)
-	case r.Action == command.MigrationCancel:
+	case r.Action == clustercmd.MigrationCancel:
 		x.W.Int(int64(s.cancelTasks(&r)))
 	default:
 		s.replyTasks(x, &r)
 	}
 }
 
-func (s *Slots) startImportTask(x *command.Ctx, set *slots.Set) {
+func (s *Slots) startImportTask(x *core.Ctx, set *slots.Set) {
 	v := s.node.View()
 	source, err := importSource(v, set)
 	if err != nil {
@@ -174,7 +175,7 @@ func importSource(v *cluster.View, set *slots.Set) (string, error) {
 }
 
 // cancelTasks cancels tasks and migrations, and returns their number. One whose slots are changing owner is not counted.
-func (s *Slots) cancelTasks(r *command.MigrationRequest) int {
+func (s *Slots) cancelTasks(r *clustercmd.MigrationRequest) int {
 	// Tasks stop first, so that a migration either is in the list below or sees that in Establish.
 	tasks := slices.DeleteFunc(s.importTasks.all(), func(t *importTask) bool { return !r.Selects(t.id) || t.ended() })
 	for _, t := range tasks {
@@ -241,7 +242,7 @@ func (m *SlotMigration) taskStatus() taskStatus {
 }
 
 // taskStatuses lists the selected tasks, the newest first. It includes the migrations that CLUSTER MIGRATESLOTS started.
-func (s *Slots) taskStatuses(r *command.MigrationRequest) []taskStatus {
+func (s *Slots) taskStatuses(r *clustercmd.MigrationRequest) []taskStatus {
 	byID := map[string]taskStatus{}
 	for _, m := range s.slotMoves.all() { // a later attempt replaces an earlier one
 		if r.Selects(m.name) {
@@ -262,7 +263,7 @@ func (s *Slots) taskStatuses(r *command.MigrationRequest) []taskStatus {
 	})
 }
 
-func (s *Slots) replyTasks(x *command.Ctx, r *command.MigrationRequest) {
+func (s *Slots) replyTasks(x *core.Ctx, r *clustercmd.MigrationRequest) {
 	text := func(name, value string) {
 		x.W.BulkString(name)
 		x.W.BulkString(value)

@@ -8,7 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	clustercmd "clusternode/internal/command/cluster"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/netx"
@@ -151,12 +152,12 @@ func (t *slotMoves) newest(name string) *SlotMigration {
 }
 
 // Export is CLUSTER SYNCSLOTS EXPORT target name start end [start end ...]. It succeeds if that migration is running already.
-func (s *Slots) Export(x *command.Ctx) {
+func (s *Slots) Export(x *core.Ctx) {
 	if len(x.Args) < 7 || len(x.Args[4]) != moveNameLen {
 		x.W.Error(resp.ErrSyntax)
 		return
 	}
-	set, n, problem := command.ParseSlotRanges(x.Args[5:])
+	set, n, problem := core.ParseSlotRanges(x.Args[5:])
 	if problem != "" || n != len(x.Args)-5 {
 		x.W.Error(resp.ErrSyntax)
 		return
@@ -166,11 +167,11 @@ func (s *Slots) Export(x *command.Ctx) {
 		x.W.OK()
 		return
 	}
-	s.startMoves(x, []command.SlotMove{{Slots: set, To: resp.Quoted(x.Args[3])}}, func() string { return name })
+	s.startMoves(x, []clustercmd.SlotMove{{Slots: set, To: resp.Quoted(x.Args[3])}}, func() string { return name })
 }
 
 // ExportState is CLUSTER SYNCSLOTS EXPORT-STATE name. It replies with the state of the migration, or with the error that ended it.
-func (s *Slots) ExportState(x *command.Ctx) {
+func (s *Slots) ExportState(x *core.Ctx) {
 	m := s.slotMoves.newest(string(x.Args[3]))
 	if m == nil {
 		x.W.Error("ERR No such migration")

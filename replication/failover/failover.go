@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	servercmd "clusternode/internal/command/server"
 	"clusternode/internal/redislog"
 	"clusternode/keyspace"
 	"clusternode/replication"
@@ -98,7 +98,7 @@ func (o *Failover) HandsOver(host string, port int) bool {
 }
 
 // Refusal is why the failover cannot begin, "" if it can.
-func (o *Failover) Refusal(call *command.FailoverCall) string {
+func (o *Failover) Refusal(call *servercmd.FailoverCall) string {
 	if o.State() != None {
 		return "ERR FAILOVER already in progress."
 	}
@@ -135,7 +135,7 @@ func findTarget(targets []Target, host string, port int) *Target {
 }
 
 // Begin holds writes back and waits for the replica. The world is stopped, and has been since Refusal.
-func (o *Failover) Begin(call *command.FailoverCall) {
+func (o *Failover) Begin(call *servercmd.FailoverCall) {
 	if call.Host == "" {
 		o.node.Log.Notice("FAILOVER requested to any replica.")
 	} else {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	servercmd "clusternode/internal/command/server"
 	"clusternode/internal/redislog"
 	"clusternode/internal/testing/poll"
 	"clusternode/keyspace"
@@ -52,7 +52,7 @@ func newNode(t *testing.T) *node {
 	return n
 }
 
-func (n *node) begin(t *testing.T, call command.FailoverCall) {
+func (n *node) begin(t *testing.T, call servercmd.FailoverCall) {
 	require.Empty(t, n.Refusal(&call))
 	n.ks.Gate(func() { n.Begin(&call) })
 }
@@ -67,13 +67,13 @@ func (n *node) await(t *testing.T, want State) {
 func TestWaitsForTheTarget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
-		require.Contains(t, n.Refusal(&command.FailoverCall{Host: "other", Port: 7000}), "is not a replica")
+		require.Contains(t, n.Refusal(&servercmd.FailoverCall{Host: "other", Port: 7000}), "is not a replica")
 		n.acked.Store(99)
-		n.begin(t, command.FailoverCall{})
+		n.begin(t, servercmd.FailoverCall{})
 		n.ks.Gate(n.step)
 		require.Equal(t, WaitingForSync, n.State())
 		require.True(t, n.paused.Load())
-		require.Contains(t, n.Refusal(&command.FailoverCall{}), "already in progress")
+		require.Contains(t, n.Refusal(&servercmd.FailoverCall{}), "already in progress")
 
 		n.acked.Store(100)
 		n.await(t, InProgress)
@@ -93,7 +93,7 @@ func TestWaitsForTheTarget(t *testing.T) {
 func TestTimeoutAborts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
-		n.begin(t, command.FailoverCall{Timeout: 5000})
+		n.begin(t, servercmd.FailoverCall{Timeout: 5000})
 		time.Sleep(4 * time.Second)
 		require.True(t, n.paused.Load(), "the timeout has not passed")
 		n.await(t, None)
@@ -105,7 +105,7 @@ func TestTimeoutAborts(t *testing.T) {
 func TestRejectedForcedFailoverRestoresThePrimary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
-		n.begin(t, command.FailoverCall{Host: "replica", Port: 7000, Timeout: 1, Force: true})
+		n.begin(t, servercmd.FailoverCall{Host: "replica", Port: 7000, Timeout: 1, Force: true})
 		n.await(t, InProgress)
 		require.True(t, n.repl.Replica.Load())
 		n.Answered("replica", 7000, replication.Answer{Kind: replication.AnswerLater}, nil, n.gate)
@@ -118,7 +118,7 @@ func TestRejectedForcedFailoverRestoresThePrimary(t *testing.T) {
 func TestWritesContinueWhileTheTargetBuildsIndexes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t)
-		n.begin(t, command.FailoverCall{})
+		n.begin(t, servercmd.FailoverCall{})
 		require.True(t, n.paused.Load())
 		n.building.Store(true) // its first acknowledgement
 		n.acked.Store(100)
@@ -131,13 +131,13 @@ func TestWritesContinueWhileTheTargetBuildsIndexes(t *testing.T) {
 
 		n = newNode(t)
 		n.building.Store(true)
-		n.begin(t, command.FailoverCall{})
+		n.begin(t, servercmd.FailoverCall{})
 		n.gone.Store(true)
 		n.await(t, None)
 		require.False(t, n.paused.Load())
 
 		n.gone.Store(false)
-		n.begin(t, command.FailoverCall{Host: "replica", Port: 7000, Timeout: 60_000, Force: true})
+		n.begin(t, servercmd.FailoverCall{Host: "replica", Port: 7000, Timeout: 60_000, Force: true})
 		require.True(t, n.paused.Load())
 	})
 }

@@ -16,8 +16,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
@@ -80,8 +80,8 @@ func newNode(t *testing.T, directives ...string) *node {
 	log, repl := redislog.New(redislog.Options{Out: io.Discard}), new(replstate.State)
 	repl.Init()
 	tasks, stopping := new(sync.WaitGroup), make(chan struct{})
-	snaps := snapshot.New(snapshot.Options{Keyspace: ks, Config: cfg, Log: log, FS: vfs.OS, Repl: repl, Settings: new(command.Settings),
-		Debug: new(command.DebugState), Host: idleServer{}, Tasks: tasks, Stopping: stopping, Started: time.Now()})
+	snaps := snapshot.New(snapshot.Options{Keyspace: ks, Config: cfg, Log: log, FS: vfs.OS, Repl: repl, Settings: new(core.Settings),
+		Debug: new(core.DebugState), Host: idleServer{}, Tasks: tasks, Stopping: stopping, Started: time.Now()})
 	n := &node{t: t, ended: make(chan *AckWait, 8)}
 	n.Primary = New(Options{Keyspace: ks, Config: cfg, Log: log, FS: vfs.OS, Repl: repl, Snapshots: snaps, Host: n,
 		BarrierAwaited: new(atomic.Bool), Tasks: tasks, Stopping: stopping, Started: time.Now()})

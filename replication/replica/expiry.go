@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // On a replica nothing expires by itself: its primary deletes what has expired. But
@@ -34,7 +34,7 @@ const (
 const watchedKeys = 4
 
 // RunWrite runs the bound command, which a client sent to a writable replica. Its slots are locked.
-func (l *Link) RunWrite(cx *command.Ctx, spec *command.Spec) {
+func (l *Link) RunWrite(cx *core.Ctx, spec *core.Spec) {
 	if spec.Blocks { // MIGRATE holds no slot lock here, and sets no TTL
 		spec.Handler(cx)
 		return
@@ -53,7 +53,7 @@ func (l *Link) RunWrite(cx *command.Ctx, spec *command.Spec) {
 }
 
 // expiryOf is when a key expires, 0 if never. Its slot is locked.
-func expiryOf(k *command.Key) int64 {
+func expiryOf(k *core.Key) int64 {
 	if k.Part == nil {
 		return 0
 	}

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/appendonly"
+	"clusternode/internal/command/core"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
@@ -104,7 +104,7 @@ type Dataset interface {
 	// These are called with no lock held.
 
 	// ServeWaiting serves the clients that are blocked on keys which new data may have.
-	ServeWaiting([]command.ReadyKey)
+	ServeWaiting([]core.ReadyKey)
 	// Expire removes those of the keys that have expired. It calls Link.ForgetExpiry for
 	// each key that is gone or has no TTL.
 	Expire([]ExpiringKey)

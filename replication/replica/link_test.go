@@ -16,8 +16,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
@@ -92,7 +92,7 @@ func (n *node) PauseEnds() <-chan struct{}               { return nil }
 func (n *node) SetHollow(bool)                           {}
 func (n *node) SetLibraries([]script.StoredLibrary)      {}
 func (n *node) InvalidateTracking()                      {}
-func (n *node) ServeWaiting([]command.ReadyKey)          {}
+func (n *node) ServeWaiting([]core.ReadyKey)             {}
 func (n *node) Expire([]ExpiringKey)                     {}
 func (n *node) RefuseLoading(bool, bool)                 {}
 func (n *node) RefuseWrites(bool)                        {}
@@ -137,7 +137,7 @@ func newNode(t *testing.T, disklessLoad string) *node {
 	var tasks sync.WaitGroup
 	log, stopping := redislog.New(redislog.Options{Out: io.Discard}), make(chan struct{})
 	snaps := snapshot.New(snapshot.Options{
-		Keyspace: ks, Config: cfg, Log: log, FS: vfs.OS, Repl: &n.repl, Settings: new(command.Settings), Debug: new(command.DebugState),
+		Keyspace: ks, Config: cfg, Log: log, FS: vfs.OS, Repl: &n.repl, Settings: new(core.Settings), Debug: new(core.DebugState),
 		Host: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
 	})
 	n.link.Init(Options{

@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/appendonly"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
@@ -203,7 +203,7 @@ func (f *follower) giveUpData() bool {
 // adopt makes what was loaded the node's data.
 func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a replication.Answer, base *appendonly.Received) error {
 	l := f.link
-	var waited []command.ReadyKey
+	var waited []core.ReadyKey
 	if !f.during(func() {
 		l.data.SetHollow(false)
 		l.replaceData(st)
@@ -243,10 +243,10 @@ func (l *Link) replaceData(st *keyspace.Staged) {
 }
 
 // waitedKeys lists the keys that clients wait for; the world is stopped.
-func (l *Link) waitedKeys() (out []command.ReadyKey) {
+func (l *Link) waitedKeys() (out []core.ReadyKey) {
 	for db := range l.ks.AllDBs() {
 		l.ks.EachWaited(db, func(slot slots.Slot, hash uint64, key string) {
-			out = append(out, command.ReadyKey{DB: db, Slot: slot, Hash: hash, Key: key})
+			out = append(out, core.ReadyKey{DB: db, Slot: slot, Hash: hash, Key: key})
 		})
 	}
 	return out

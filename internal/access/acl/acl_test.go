@@ -8,11 +8,12 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 )
 
 var (
-	table   = command.NewTable(nil, command.Families()...)
+	table   = core.NewTable(nil, families.All()...)
 	options = Options{Catalog: NewCatalog(table)}
 )
 
@@ -22,7 +23,7 @@ func userWith(t testing.TB, rules string) *User {
 	return u
 }
 
-func parse(line string) (*command.Spec, [][]byte) {
+func parse(line string) (*core.Spec, [][]byte) {
 	args := bytes.Split([]byte(line), []byte(" "))
 	spec, _ := table.Resolve(args)
 	return spec, args

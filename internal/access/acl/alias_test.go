@@ -6,12 +6,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/families"
 )
 
 // Valkey's name of a subcommand shares the permission of Redis' name, under which the rule is saved.
 func TestSubcommandAliases(t *testing.T) {
-	table := command.NewSentinelTable(nil)
+	table := families.NewSentinelTable(nil)
 	users, err := Declare(NewRegistry(NewCatalog(table)).Options(), nil, "u", []string{"on", "+sentinel", "-sentinel|PRIMARIES", "-sentinel|master"})
 	require.NoError(t, err)
 	require.Contains(t, users[0].String(), " -@all +sentinel -sentinel|masters -sentinel|master")

@@ -3,15 +3,15 @@ package acl
 import (
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
 // Catalog resolves the command and category names in rules. Commands have their original
 // names there, regardless of rename-command.
 type Catalog struct {
-	specs  []*command.Spec // by ID
-	byName map[string]*command.Spec
+	specs  []*core.Spec // by ID
+	byName map[string]*core.Spec
 
 	databaseUse          []databaseUse // by ID
 	databases            int64         // how many the node has, without those of tenants
@@ -19,8 +19,8 @@ type Catalog struct {
 }
 
 // NewCatalog indexes a command table.
-func NewCatalog(t *command.Table) *Catalog {
-	c := &Catalog{specs: t.Specs(), byName: make(map[string]*command.Spec, t.Len()), databases: slots.FirstTenantDB}
+func NewCatalog(t *core.Table) *Catalog {
+	c := &Catalog{specs: t.Specs(), byName: make(map[string]*core.Spec, t.Len()), databases: slots.FirstTenantDB}
 	for _, s := range c.specs {
 		c.byName[s.FullName()] = s
 		c.databaseUse = append(c.databaseUse, databaseUseOf(s))
@@ -35,10 +35,10 @@ func NewCatalog(t *command.Table) *Catalog {
 }
 
 // Categories lists the names of all categories, without '@'.
-func Categories() []string { return (^command.Categories(0)).Names() }
+func Categories() []string { return (^core.Categories(0)).Names() }
 
 // Category returns the commands and subcommands of a category, and whether it exists.
-func (c *Catalog) Category(name string) (members []*command.Spec, ok bool) {
+func (c *Catalog) Category(name string) (members []*core.Spec, ok bool) {
 	bit := slices.Index(Categories(), lower(name))
 	if bit < 0 {
 		return nil, false
@@ -52,7 +52,7 @@ func (c *Catalog) Category(name string) (members []*command.Spec, ok bool) {
 }
 
 // subcommands returns the subcommands that have permissions of their own.
-func subcommands(s *command.Spec) []*command.Spec {
+func subcommands(s *core.Spec) []*core.Spec {
 	if s.InnerSubs {
 		return nil
 	}

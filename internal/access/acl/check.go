@@ -3,7 +3,7 @@ package acl
 import (
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -36,14 +36,14 @@ type Verdict struct {
 // Checker holds the scratch memory of checks, so that they do not allocate. Its zero value
 // is ready for use by one goroutine at a time.
 type Checker struct {
-	keys []command.KeyPos
+	keys []core.KeyPos
 }
 
 // keptKeys is how many key positions a Checker keeps room for.
 const keptKeys = 4096
 
 // Check decides whether a user may run a command in database db. spec is the subcommand if there is one.
-func (c *Checker) Check(u *User, spec *command.Spec, args [][]byte, db int) Verdict {
+func (c *Checker) Check(u *User, spec *core.Spec, args [][]byte, db int) Verdict {
 	worst := Verdict{Reason: DeniedCommand}
 	for i, s := range u.selectors {
 		v := c.checkSelector(s, spec, args, db)
@@ -59,7 +59,7 @@ func (c *Checker) Check(u *User, spec *command.Spec, args [][]byte, db int) Verd
 
 // ReadsAllKeys reports whether one selector allows both the command and reading every key.
 // SORT needs that for BY and GET, whose keys are not among its arguments.
-func (c *Checker) ReadsAllKeys(u *User, spec *command.Spec, args [][]byte, db int) bool {
+func (c *Checker) ReadsAllKeys(u *User, spec *core.Spec, args [][]byte, db int) bool {
 	for _, s := range u.selectors {
 		star := indexOf(s.keys, "*")
 		if (s.allKeys || star >= 0 && s.keys[star].access&read != 0) && c.checkSelector(s, spec, args, db).Reason == Allowed {
@@ -69,17 +69,17 @@ func (c *Checker) ReadsAllKeys(u *User, spec *command.Spec, args [][]byte, db in
 	return false
 }
 
-func (s *Selector) checksDatabases(spec *command.Spec, db int) bool {
+func (s *Selector) checksDatabases(spec *core.Spec, db int) bool {
 	return s.limitsDatabases || !s.ofTenant && (db >= slots.FirstTenantDB || s.catalog.databaseUse[spec.ID()] >= usesArguments)
 }
 
-func (c *Checker) checkSelector(s *Selector, spec *command.Spec, args [][]byte, db int) Verdict {
+func (c *Checker) checkSelector(s *Selector, spec *core.Spec, args [][]byte, db int) Verdict {
 	if s.checksDatabases(spec, db) {
 		if v := s.checkDatabases(spec, args, db); v.Reason != Allowed {
 			return v
 		}
 	}
-	if !s.allowed[spec.ID()] && !spec.Is(command.NoAuth) && !s.allowsFirstArg(spec, args) {
+	if !s.allowed[spec.ID()] && !spec.Is(core.NoAuth) && !s.allowsFirstArg(spec, args) {
 		return Verdict{Reason: DeniedCommand}
 	}
 	if !s.allKeys {
@@ -93,7 +93,7 @@ func (c *Checker) checkSelector(s *Selector, spec *command.Spec, args [][]byte, 
 			}
 		}
 	}
-	if !s.allChannels && spec.Is(command.PubSub) {
+	if !s.allChannels && spec.Is(core.PubSub) {
 		end, patterns := channelArgs(spec, len(args))
 		for i := 1; i < end; i++ {
 			if !s.allowsChannel(args[i], patterns) {
@@ -106,7 +106,7 @@ func (c *Checker) checkSelector(s *Selector, spec *command.Spec, args [][]byte, 
 
 // channelArgs returns where the channels, which start at argument 1, end, and whether they
 // are patterns. Unsubscribing is always allowed.
-func channelArgs(spec *command.Spec, argc int) (end int, patterns bool) {
+func channelArgs(spec *core.Spec, argc int) (end int, patterns bool) {
 	switch spec.FullName() {
 	case "publish", "spublish":
 		return min(2, argc), false
@@ -118,7 +118,7 @@ func channelArgs(spec *command.Spec, argc int) (end int, patterns bool) {
 	return 0, false
 }
 
-func (s *Selector) allowsFirstArg(spec *command.Spec, args [][]byte) bool {
+func (s *Selector) allowsFirstArg(spec *core.Spec, args [][]byte) bool {
 	return len(args) > 1 && slices.ContainsFunc(s.firstArgs[spec.ID()], func(want string) bool {
 		if len(want) != len(args[1]) {
 			return false
@@ -153,12 +153,12 @@ func (s *Selector) allowsChannel(name []byte, isPattern bool) bool {
 
 // MayRead reports whether any selector for the command's database allows reading a key that the command
 // does not name. As for the modules of Redis, another selector may have allowed the command.
-func (u *User) MayRead(x *command.Ctx, key []byte) bool {
+func (u *User) MayRead(x *core.Ctx, key []byte) bool {
 	return slices.ContainsFunc(u.selectors, func(s *Selector) bool {
 		if s.checksDatabases(x.Spec, x.C.DB) && s.checkDatabases(x.Spec, x.Args, x.C.DB).Reason != Allowed {
 			return false
 		}
-		return s.allKeys || s.allowsKey(key, accessFor(command.KeyAccess))
+		return s.allKeys || s.allowsKey(key, accessFor(core.KeyAccess))
 	})
 }
 
@@ -189,7 +189,7 @@ func (u *User) unrestricted() bool {
 }
 
 // Object returns the name of the denied command, key or channel.
-func (v Verdict) Object(spec *command.Spec, args [][]byte) string {
+func (v Verdict) Object(spec *core.Spec, args [][]byte) string {
 	if v.Reason == DeniedCommand {
 		return spec.FullName()
 	}
@@ -197,7 +197,7 @@ func (v Verdict) Object(spec *command.Spec, args [][]byte) string {
 }
 
 // Message returns the error text of a denial, without an error code.
-func (v Verdict) Message(u *User, spec *command.Spec) string {
+func (v Verdict) Message(u *User, spec *core.Spec) string {
 	if v.Reason == DeniedCommand {
 		return "User " + u.name + " has no permissions to run the '" + spec.FullName() + "' command"
 	}
@@ -208,7 +208,7 @@ func (v Verdict) Message(u *User, spec *command.Spec) string {
 }
 
 // Explain is Message with the name of the key or channel, for ACL DRYRUN.
-func (v Verdict) Explain(u *User, spec *command.Spec, args [][]byte) string {
+func (v Verdict) Explain(u *User, spec *core.Spec, args [][]byte) string {
 	if v.Reason == DeniedCommand {
 		return v.Message(u, spec)
 	}

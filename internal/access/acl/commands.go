@@ -5,8 +5,8 @@ import (
 	"encoding/hex"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
@@ -14,9 +14,9 @@ import (
 // are under the gate if the command is. No mutex of this package is held.
 type Host interface {
 	// Resolve returns the command or subcommand that args name, or nil if it is unknown.
-	Resolve(args [][]byte) *command.Spec
+	Resolve(args [][]byte) *core.Spec
 	// DisconnectRevoked closes the connections that have lost their user or a channel through x.
-	DisconnectRevoked(x *command.Ctx)
+	DisconnectRevoked(x *core.Ctx)
 }
 
 // commands are the handlers of one store.
@@ -26,9 +26,9 @@ type commands struct {
 }
 
 // Handlers returns the subcommands of ACL.
-func (s *Store) Handlers(host Host) map[string]command.Handler {
+func (s *Store) Handlers(host Host) map[string]core.Handler {
 	c := commands{s, host}
-	return map[string]command.Handler{
+	return map[string]core.Handler{
 		"acl|cat":     c.handleACLCat,
 		"acl|deluser": c.handleACLDelUser,
 		"acl|dryrun":  c.handleACLDryRun,
@@ -40,7 +40,7 @@ func (s *Store) Handlers(host Host) map[string]command.Handler {
 		"acl|save":    c.handleACLSave,
 		"acl|setuser": c.handleACLSetUser,
 		"acl|users":   c.userLister((*User).Name),
-		"acl|whoami":  func(x *command.Ctx) { x.W.BulkString(x.C.User) },
+		"acl|whoami":  func(x *core.Ctx) { x.W.BulkString(x.C.User) },
 	}
 }
 
@@ -53,14 +53,14 @@ func argStrings(args [][]byte) []string {
 }
 
 // tooManyACLArgs replies with an error if a subcommand has more than its one optional argument.
-func tooManyACLArgs(x *command.Ctx) bool {
+func tooManyACLArgs(x *core.Ctx) bool {
 	if len(x.Args) > 3 {
 		x.W.Error(resp.SubcommandSyntax(x.Args[1], "acl"))
 	}
 	return len(x.Args) > 3
 }
 
-func (s commands) handleACLSetUser(x *command.Ctx) {
+func (s commands) handleACLSetUser(x *core.Ctx) {
 	if err := s.Users.SetUser(string(x.Args[2]), argStrings(x.Args[3:])...); err != nil {
 		x.W.Error("ERR " + err.Error())
 		return
@@ -69,7 +69,7 @@ func (s commands) handleACLSetUser(x *command.Ctx) {
 	x.W.OK()
 }
 
-func (s commands) handleACLDelUser(x *command.Ctx) {
+func (s commands) handleACLDelUser(x *core.Ctx) {
 	n, err := s.Users.Delete(argStrings(x.Args[2:])...)
 	if err != nil {
 		x.W.Error("ERR " + err.Error())
@@ -79,8 +79,8 @@ func (s commands) handleACLDelUser(x *command.Ctx) {
 	x.W.Int(int64(n))
 }
 
-func (s commands) userLister(describe func(*User) string) command.Handler {
-	return func(x *command.Ctx) {
+func (s commands) userLister(describe func(*User) string) core.Handler {
+	return func(x *core.Ctx) {
 		users := s.Users.Users()
 		x.W.Array(len(users))
 		for _, u := range users {
@@ -89,7 +89,7 @@ func (s commands) userLister(describe func(*User) string) command.Handler {
 	}
 }
 
-func (s commands) handleACLGetUser(x *command.Ctx) {
+func (s commands) handleACLGetUser(x *core.Ctx) {
 	account, w := s.Users.Find(string(x.Args[2])), x.W
 	var u *User
 	if account != nil {
@@ -125,7 +125,7 @@ func (s commands) handleACLGetUser(x *command.Ctx) {
 	}
 }
 
-func (s commands) handleACLCat(x *command.Ctx) {
+func (s commands) handleACLCat(x *core.Ctx) {
 	if tooManyACLArgs(x) {
 		return
 	}
@@ -144,7 +144,7 @@ func (s commands) handleACLCat(x *command.Ctx) {
 	}
 }
 
-func handleACLGenPass(x *command.Ctx) {
+func handleACLGenPass(x *core.Ctx) {
 	if tooManyACLArgs(x) {
 		return
 	}
@@ -164,7 +164,7 @@ func handleACLGenPass(x *command.Ctx) {
 	}
 }
 
-func (s commands) handleACLDryRun(x *command.Ctx) {
+func (s commands) handleACLDryRun(x *core.Ctx) {
 	account, args := s.Users.Find(string(x.Args[2])), x.Args[3:]
 	switch spec := s.host.Resolve(args); {
 	case account == nil:
@@ -183,7 +183,7 @@ func (s commands) handleACLDryRun(x *command.Ctx) {
 	}
 }
 
-func (s commands) handleACLLog(x *command.Ctx) {
+func (s commands) handleACLLog(x *core.Ctx) {
 	if tooManyACLArgs(x) {
 		return
 	}
@@ -223,7 +223,7 @@ func (s commands) handleACLLog(x *command.Ctx) {
 const errNoACLFile = "ERR This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER " +
 	"command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store users in the Redis configuration."
 
-func (s commands) handleACLLoad(x *command.Ctx) {
+func (s commands) handleACLLoad(x *core.Ctx) {
 	if s.file == "" {
 		x.W.Error(errNoACLFile)
 	} else if err := s.loadACLFile(); err != nil {
@@ -234,7 +234,7 @@ func (s commands) handleACLLoad(x *command.Ctx) {
 	}
 }
 
-func (s commands) handleACLSave(x *command.Ctx) {
+func (s commands) handleACLSave(x *core.Ctx) {
 	if s.file == "" {
 		x.W.Error(errNoACLFile)
 	} else if err := s.saveACLFile(); err != nil {

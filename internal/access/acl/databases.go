@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -26,7 +26,7 @@ const (
 	usesCopyTarget // and the selected one
 )
 
-func databaseUseOf(spec *command.Spec) databaseUse {
+func databaseUseOf(spec *core.Spec) databaseUse {
 	switch spec.FullName() {
 	case "select", "swapdb":
 		return usesArguments
@@ -39,9 +39,9 @@ func databaseUseOf(spec *command.Spec) databaseUse {
 	case "cluster|getkeysinslot", "cluster|countkeysinslot":
 		return usesSelected
 	}
-	hasKeys := (len(spec.Keys) > 0 || spec.FindKeys != nil) && !spec.Is(command.PubSub)
-	usesIndex := spec.OnlyCats && spec.Is(command.ReadOnly|command.Write)
-	if hasKeys || usesIndex || spec.AllCategories()&(command.CatKeyspace|command.CatRead|command.CatWrite) != 0 {
+	hasKeys := (len(spec.Keys) > 0 || spec.FindKeys != nil) && !spec.Is(core.PubSub)
+	usesIndex := spec.OnlyCats && spec.Is(core.ReadOnly|core.Write)
+	if hasKeys || usesIndex || spec.AllCategories()&(core.CatKeyspace|core.CatRead|core.CatWrite) != 0 {
 		return usesSelected
 	}
 	return usesNone
@@ -94,7 +94,7 @@ func (s *Selector) allowsDatabase(db int) bool {
 }
 
 // checkDatabases checks the databases of a call by a client that has selected db.
-func (s *Selector) checkDatabases(spec *command.Spec, args [][]byte, db int) Verdict {
+func (s *Selector) checkDatabases(spec *core.Spec, args [][]byte, db int) Verdict {
 	use := s.catalog.databaseUse[spec.ID()]
 	if use == usesNone {
 		return Verdict{}

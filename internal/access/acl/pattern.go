@@ -3,7 +3,7 @@ package acl
 import (
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/encoding/glob"
 )
 
@@ -17,11 +17,11 @@ const (
 
 // accessFor returns the permissions that a key specification needs. A command that reads
 // only metadata, such as STRLEN, needs a matching pattern of any kind.
-func accessFor(f command.KeyFlags) (need access) {
-	if f&command.KeyAccess != 0 {
+func accessFor(f core.KeyFlags) (need access) {
+	if f&core.KeyAccess != 0 {
 		need |= read
 	}
-	if f&(command.KeyInsert|command.KeyUpdate|command.KeyDelete) != 0 {
+	if f&(core.KeyInsert|core.KeyUpdate|core.KeyDelete) != 0 {
 		need |= write
 	}
 	return need

@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // AllowsPrefixes reports whether one selector allows both the command and every key that has one of the
 // prefixes. A search index needs that, because its keys are not among the arguments.
-func (c *Checker) AllowsPrefixes(u *User, x *command.Ctx, prefixes []string, use command.KeyFlags) bool {
+func (c *Checker) AllowsPrefixes(u *User, x *core.Ctx, prefixes []string, use core.KeyFlags) bool {
 	need := accessFor(use)
 	for _, s := range u.selectors {
 		denied := slices.ContainsFunc(prefixes, func(prefix string) bool { return !s.allowsPrefix(prefix, need) })

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/tenant"
 )
@@ -55,7 +55,7 @@ type Registry struct {
 func NewRegistry(c *Catalog) *Registry {
 	r := &Registry{catalog: c}
 	r.def.set(DefaultUser(r.Options(), ""))
-	r.accounts = map[string]*Account{command.DefaultUser: &r.def}
+	r.accounts = map[string]*Account{core.DefaultUser: &r.def}
 	return r
 }
 
@@ -64,7 +64,7 @@ func DefaultUser(o Options, requirepass string) *User {
 	root := newSelector(o)
 	root.allKeys, root.allChannels = true, true
 	root.resetCommands(true)
-	u := User{name: command.DefaultUser, enabled: true, selectors: []*Selector{root}}
+	u := User{name: core.DefaultUser, enabled: true, selectors: []*Selector{root}}
 	return u.withOnlyPassword(requirepass)
 }
 
@@ -156,7 +156,7 @@ func (r *Registry) SetDefaultPassword(password string) {
 
 // Delete deletes users and returns how many of them existed.
 func (r *Registry) Delete(names ...string) (n int, err error) {
-	if slices.Contains(names, command.DefaultUser) {
+	if slices.Contains(names, core.DefaultUser) {
 		return 0, errDeleteDefault
 	}
 	r.changing.Lock()
@@ -188,11 +188,11 @@ func (r *Registry) Replace(users []*User, requirepass string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for name := range r.accounts {
-		if name != command.DefaultUser && !r.isShared(name) {
+		if name != core.DefaultUser && !r.isShared(name) {
 			r.remove(name)
 		}
 	}
-	if !slices.ContainsFunc(users, func(u *User) bool { return u.name == command.DefaultUser }) {
+	if !slices.ContainsFunc(users, func(u *User) bool { return u.name == core.DefaultUser }) {
 		r.put(DefaultUser(r.Options(), requirepass))
 	}
 	for _, u := range users {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // Selector is a set of commands, keys and channels that may be used together.
@@ -152,7 +152,7 @@ func (s *Selector) applyCommandRule(c *Catalog, rule string) Error {
 	return ""
 }
 
-func (s *Selector) setCommand(spec *command.Spec, allow bool) {
+func (s *Selector) setCommand(spec *core.Spec, allow bool) {
 	s.allowed[spec.ID()] = allow
 	delete(s.firstArgs, spec.ID())
 	for _, sub := range subcommands(spec) {

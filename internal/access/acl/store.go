@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/filesum"
 	"clusternode/internal/redislog"
@@ -36,7 +36,7 @@ type Store struct {
 }
 
 // Open creates the users of the configuration.
-func (s *Store) Open(cfg *config.Config, log *redislog.Logger, table *command.Table) error {
+func (s *Store) Open(cfg *config.Config, log *redislog.Logger, table *core.Table) error {
 	s.cfg, s.log = cfg, log
 	s.Users = NewRegistry(NewCatalog(table))
 	s.Users.catalog.databases = max(cfg.Int("databases"), cfg.Int("cluster-databases"))

@@ -8,8 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	"clusternode/internal/redislog"
 	"clusternode/resp"
 )
@@ -17,29 +18,29 @@ import (
 // testStore runs ACL subcommands and counts the requests to disconnect clients.
 type testStore struct {
 	Store
-	table   *command.Table
+	table   *core.Table
 	revoked int
 }
 
-func (s *testStore) Resolve(args [][]byte) *command.Spec {
+func (s *testStore) Resolve(args [][]byte) *core.Spec {
 	spec, _ := s.table.Resolve(args)
 	return spec
 }
 
-func (s *testStore) DisconnectRevoked(*command.Ctx) { s.revoked++ }
+func (s *testStore) DisconnectRevoked(*core.Ctx) { s.revoked++ }
 
 func openStore(t testing.TB, directives ...string) *testStore {
 	cfg, s := config.New(), new(testStore)
 	_, err := cfg.Load(directives, nil)
 	require.NoError(t, err)
-	s.table = command.NewTable(s.Handlers(s), command.Families()...)
+	s.table = core.NewTable(s.Handlers(s), families.All()...)
 	require.NoError(t, s.Open(cfg, redislog.New(redislog.Options{Out: io.Discard}), s.table))
 	return s
 }
 
 func (s *testStore) do(line string) string {
 	_, args := parse(line)
-	x := &command.Ctx{C: new(command.Client), Args: args, W: new(resp.Writer)}
+	x := &core.Ctx{C: new(core.Client), Args: args, W: new(resp.Writer)}
 	s.Resolve(args).Handler(x)
 	return string(x.W.Buf)
 }

@@ -1,12 +1,12 @@
 package acl
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant"
 )
 
 // TenantSelector returns the permissions that all tenants share.
-func (r *Registry) TenantSelector(allows func(*command.Spec) bool) *Selector {
+func (r *Registry) TenantSelector(allows func(*core.Spec) bool) *Selector {
 	s := newSelector(r.Options())
 	s.allKeys, s.allChannels, s.ofTenant = true, true, true
 	for id, spec := range r.catalog.specs {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sys/cpus"
 	"clusternode/slots"
 )
@@ -19,7 +19,7 @@ type Handler func(ctx context.Context, r *Request) ([]byte, error)
 type Request struct {
 	// Caller is the client's command on the coordinator. On another node, it has the same user, database, Spec and
 	// first argument, and that user may run the command. The handler must check the permissions for keys.
-	Caller  *command.Ctx
+	Caller  *core.Ctx
 	DB      int
 	Slots   *slots.Set // the handler must ignore keys of other slots, and not change the set
 	Payload []byte
@@ -44,7 +44,7 @@ func (r *Request) HasAllKeys(slot slots.Slot) bool {
 }
 
 // Paced makes a long query take turns with others, unless it holds the locks of a transaction or script.
-func Paced(ctx context.Context, x *command.Ctx) context.Context {
+func Paced(ctx context.Context, x *core.Ctx) context.Context {
 	if holdsLocks(x) {
 		return ctx
 	}
@@ -52,7 +52,7 @@ func Paced(ctx context.Context, x *command.Ctx) context.Context {
 }
 
 // handle executes a message for this node.
-func (n *Node) handle(ctx context.Context, x *command.Ctx, m *message) ([]byte, error) {
+func (n *Node) handle(ctx context.Context, x *core.Ctx, m *message) ([]byte, error) {
 	switch m.op {
 	case opSurvey, opSurveyAndBrake:
 		return n.beginSurvey(ctx, x, m)
@@ -81,7 +81,7 @@ func needsUpgrade(id string) error {
 }
 
 // answer runs a handler, and rejects its result unless the node has served the slots throughout.
-func (n *Node) answer(ctx context.Context, x *command.Ctx, m *message, h Handler) ([]byte, error) {
+func (n *Node) answer(ctx context.Context, x *core.Ctx, m *message, h Handler) ([]byte, error) {
 	request := &Request{Caller: x, DB: x.C.DB, Slots: m.slots, Payload: m.payload, node: n, message: m}
 	if n.view() == nil && m.op != opCall && m.op != opWrite && n.diverged() {
 		return nil, errDiverged
@@ -162,7 +162,7 @@ func (n *Node) awaitPosition(ctx context.Context, want position) error {
 // Outside a transaction or script, the handler must hold no lock.
 func (r *Request) Delete(ctx context.Context, key []byte) error {
 	n, x := r.node, r.Caller
-	k := command.Key{Bytes: key, DB: r.DB, Slot: x.Env.Pinning.Of(r.DB, key), Hash: x.KS.Hash(key)}
+	k := core.Key{Bytes: key, DB: r.DB, Slot: x.Env.Pinning.Of(r.DB, key), Hash: x.KS.Hash(key)}
 	if r.message.op != opWrite || !r.Slots.Has(k.Slot) {
 		return ReplyError(fmt.Sprintf("ERR This request cannot delete keys of slot %d", k.Slot))
 	}
@@ -192,7 +192,7 @@ func (r *Request) Delete(ctx context.Context, key []byte) error {
 	}
 }
 
-func (n *Node) deleteLocked(x *command.Ctx, del *command.Spec, k *command.Key) (paused bool, err error) {
+func (n *Node) deleteLocked(x *core.Ctx, del *core.Spec, k *core.Key) (paused bool, err error) {
 	// Pauses come first: when that of a failover or a migration ends, the view has changed.
 	paused, refusal := n.deps.Host.BeginWrite(x, del, k.Slot)
 	if paused {

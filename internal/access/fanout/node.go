@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
@@ -23,18 +23,18 @@ type Host interface {
 	// Dial connects to the client port of a node.
 	Dial(ctx context.Context, addr string, tls bool) (net.Conn, error)
 	// Account returns where the connection of x keeps its account.
-	Account(x *command.Ctx) *atomic.Pointer[acl.Account]
+	Account(x *core.Ctx) *atomic.Pointer[acl.Account]
 	// Locked calls f with a slot locked, and propagates its effects. x is not in a transaction or script.
-	Locked(x *command.Ctx, slot slots.Slot, f func())
+	Locked(x *core.Ctx, slot slots.Slot, f func())
 	// BeginWrite prepares x for a write to a slot, which is locked, unless such writes are paused or refused.
-	BeginWrite(x *command.Ctx, spec *command.Spec, slot slots.Slot) (paused bool, refusal string)
+	BeginWrite(x *core.Ctx, spec *core.Spec, slot slots.Slot) (paused bool, refusal string)
 }
 
 // Dependencies are the parts of a server that a Node uses. Env and Access may be filled until Install.
 type Dependencies struct {
 	Host   Host
 	Config *config.Config
-	Env    *command.Env
+	Env    *core.Env
 	Access *acl.Store
 	Repl   *replstate.State
 	// Diverged returns the command that this replica could not apply, or "". It may be nil.
@@ -49,8 +49,8 @@ type Node struct {
 	// Constant after Install.
 	deps      Dependencies
 	services  map[string]Handler
-	commands  func() map[string]*command.Spec // by full name
-	answering chan struct{}                   // a semaphore
+	commands  func() map[string]*core.Spec // by full name
+	answering chan struct{}                // a semaphore
 	life      context.Context
 	end       context.CancelFunc
 
@@ -67,8 +67,8 @@ type Node struct {
 func New(d Dependencies) *Node {
 	n := &Node{deps: d, services: map[string]Handler{}, answering: make(chan struct{}, maxAnswering)}
 	n.life, n.end = context.WithCancel(context.Background())
-	n.commands = sync.OnceValue(func() map[string]*command.Spec {
-		byName := map[string]*command.Spec{}
+	n.commands = sync.OnceValue(func() map[string]*core.Spec {
+		byName := map[string]*core.Spec{}
 		for _, spec := range d.Env.Table.Specs() {
 			byName[spec.FullName()] = spec
 		}
@@ -90,7 +90,7 @@ func (n *Node) Install() {
 		return
 	}
 	handler := spec.Handler
-	spec.Handler = func(x *command.Ctx) {
+	spec.Handler = func(x *core.Ctx) {
 		if !holdsLocks(x) {
 			defer n.MigrationStep()()
 		}
@@ -111,7 +111,7 @@ func (n *Node) Close() {
 }
 
 // holdsLocks reports whether a command is part of a transaction or script, and so must not wait.
-func holdsLocks(x *command.Ctx) bool { return x.C.Has(command.ClientInExec) }
+func holdsLocks(x *core.Ctx) bool { return x.C.Has(core.ClientInExec) }
 
 func tagOf(nodeID string) uint16 { return uint16(crc32.ChecksumIEEE([]byte(nodeID))) }
 

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
 	"clusternode/internal/netx/reserve"
@@ -35,7 +35,7 @@ type endpoint struct {
 func (n *Node) endpointFor(m *message) (endpoint, error) {
 	cfg, v := n.deps.Config, n.view()
 	e := endpoint{login: netx.NodeLogin(cfg)}
-	if e.login.Password == "" && m.client.user == command.DefaultUser && !m.client.tenant {
+	if e.login.Password == "" && m.client.user == core.DefaultUser && !m.client.tenant {
 		// After a redirection, this client would send the same password to the same address.
 		e.login = netx.Login{Password: cfg.String("requirepass")}
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -17,7 +17,7 @@ import (
 type Round struct {
 	node     *Node
 	ctx      context.Context
-	caller   *command.Ctx
+	caller   *core.Ctx
 	options  Options
 	repeated bool
 	admit    func(bytes int) error
@@ -99,7 +99,7 @@ func (r *Round) run(f func(*Round) error) error {
 		return f(r)
 	}
 	if v.Table.Closed(db) {
-		return temporary(command.ErrPinnedClosed)
+		return temporary(core.ErrPinnedClosed)
 	}
 	needed := slots.Range{Last: slots.Count - 1}
 	if r.caller.Env.Pinning.Pins(db) {
@@ -120,7 +120,7 @@ func (r *Round) run(f func(*Round) error) error {
 
 // prefersReplicas is false for a repeated round, because a replica may have been the obstacle.
 func (r *Round) prefersReplicas() bool {
-	return r.caller.C.Has(command.ClientReadOnly) && !r.options.Writes && !r.repeated && !holdsLocks(r.caller)
+	return r.caller.C.Has(core.ClientReadOnly) && !r.options.Writes && !r.repeated && !holdsLocks(r.caller)
 }
 
 func (r *Round) runSurveyed(v *cluster.View, needed slots.Range, f func(*Round) error) error {

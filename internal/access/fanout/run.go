@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -71,7 +71,7 @@ const (
 // rejected after f has returned, so f must not write the reply.
 //
 // The error is that of f or a handler, that of ctx if the first round was too slow, or a ReplyError.
-func (n *Node) Run(ctx context.Context, x *command.Ctx, o Options, f func(*Round) error) error {
+func (n *Node) Run(ctx context.Context, x *core.Ctx, o Options, f func(*Round) error) error {
 	var obstacle error
 	var giveUp time.Time
 	for attempt := 0; ; attempt++ {
@@ -112,7 +112,7 @@ func (n *Node) sleep(ctx context.Context, d time.Duration) error {
 }
 
 // Call runs a handler on one node, at most once, and for no slots.
-func (n *Node) Call(ctx context.Context, x *command.Ctx, nodeID, service string, payload []byte) ([]byte, error) {
+func (n *Node) Call(ctx context.Context, x *core.Ctx, nodeID, service string, payload []byte) ([]byte, error) {
 	m := &message{op: opCall, node: nodeID, client: clientOf(x), service: service, slots: new(slots.Set), payload: payload}
 	var answer []byte
 	var err error

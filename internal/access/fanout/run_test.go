@@ -9,13 +9,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
 func TestRunRepeatsOnlyWhatIsTemporary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n, x := Standalone(), &command.Ctx{C: new(command.Client)}
+		n, x := Standalone(), &core.Ctx{C: new(core.Client)}
 		run := func(failures int, failure error) error {
 			n.Register("test", func(context.Context, *Request) ([]byte, error) {
 				if failures--; failures >= 0 {
@@ -37,7 +37,7 @@ func TestRunRepeatsOnlyWhatIsTemporary(t *testing.T) {
 		require.Equal(t, ReplyError(notYet.Error()), run(1<<30, notYet))
 		require.Equal(t, defaultPatience, time.Since(began).Truncate(time.Second))
 
-		x.C.Flags = command.ClientInExec
+		x.C.Flags = core.ClientInExec
 		require.Error(t, run(1, notYet), "a transaction cannot wait")
 		require.EqualValues(t, 2, n.Stats().Failures)
 	})
@@ -46,7 +46,7 @@ func TestRunRepeatsOnlyWhatIsTemporary(t *testing.T) {
 // The deadline also ends dials and surveys, whose errors would blame a healthy node.
 func TestFailureAtTheDeadlineIsATimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n, x := Standalone(), &command.Ctx{C: new(command.Client)}
+		n, x := Standalone(), &core.Ctx{C: new(core.Client)}
 		limited := func(obstacles ...error) context.Context {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			t.Cleanup(cancel)

@@ -5,8 +5,8 @@ import (
 	"context"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant/isolation"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -28,8 +28,8 @@ type client struct {
 	firstArg string // ACL rules can depend on it
 }
 
-func clientOf(x *command.Ctx) client {
-	c := client{user: x.C.User, tenant: x.C.Has(command.ClientTenant), db: x.C.DB}
+func clientOf(x *core.Ctx) client {
+	c := client{user: x.C.User, tenant: x.C.Has(core.ClientTenant), db: x.C.DB}
 	if len(x.Args) > 1 {
 		c.firstArg = string(x.Args[1])
 	}
@@ -41,13 +41,13 @@ func clientOf(x *command.Ctx) client {
 
 // Refusal returns the error for a connection that may not send requests, or "". A request can read as any user, so it
 // needs the permission for PSYNC, which reveals all data anyway.
-func (n *Node) Refusal(x *command.Ctx) string {
-	const otherRoles = command.ClientProxied | command.ClientTenant | command.ClientMulti | command.ClientPubSub |
-		command.ClientPrimary | command.ClientReplica | command.ClientImports | command.ClientMonitor
+func (n *Node) Refusal(x *core.Ctx) string {
+	const otherRoles = core.ClientProxied | core.ClientTenant | core.ClientMulti | core.ClientPubSub |
+		core.ClientPrimary | core.ClientReplica | core.ClientImports | core.ClientMonitor
 	if n.view() == nil || x.C.Has(otherRoles) {
 		return resp.UnknownCommand(x.Args)
 	}
-	if !x.C.Has(command.ClientAuthenticated) && x.Env.Node.PasswordRequired() {
+	if !x.C.Has(core.ClientAuthenticated) && x.Env.Node.PasswordRequired() {
 		return resp.ErrNoAuth
 	}
 	if err := permit(n.deps.Host.Account(x).Load(), n.commands()["psync"], [][]byte{[]byte("psync")}, 0); err != nil {
@@ -57,7 +57,7 @@ func (n *Node) Refusal(x *command.Ctx) string {
 }
 
 // permit checks a command against an account, unless that is nil.
-func permit(account *acl.Account, spec *command.Spec, args [][]byte, db int) error {
+func permit(account *acl.Account, spec *core.Spec, args [][]byte, db int) error {
 	if account == nil {
 		return nil
 	}
@@ -71,12 +71,12 @@ func permit(account *acl.Account, spec *command.Spec, args [][]byte, db int) err
 
 // Serve replies to a request that has no Refusal. It runs like a handler with Spec.Blocks. The reply must wait for the
 // commit of all earlier writes.
-func (n *Node) Serve(x *command.Ctx) {
+func (n *Node) Serve(x *core.Ctx) {
 	answer, err := n.serve(x)
 	writeAnswer(x.W, answer, err)
 }
 
-func (n *Node) serve(x *command.Ctx) ([]byte, error) {
+func (n *Node) serve(x *core.Ctx) ([]byte, error) {
 	m, err := decodeMessage(bytes.Join(x.Args[1:], nil))
 	switch {
 	case err != nil:
@@ -118,7 +118,7 @@ func (n *Node) Disconnected(clientID int64) {
 }
 
 // actFor gives x the user, the database and the command of the coordinator's client, until restore.
-func (n *Node) actFor(x *command.Ctx, m *message) (restore func(), err error) {
+func (n *Node) actFor(x *core.Ctx, m *message) (restore func(), err error) {
 	c := m.client
 	spec := n.commands()[c.command]
 	if spec == nil || len(spec.Keys) > 0 || spec.FindKeys != nil { // only commands without keys fan out

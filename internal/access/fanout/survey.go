@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/encoding/varint"
 	"clusternode/keyspace"
 	"clusternode/slots"
@@ -53,7 +53,7 @@ type survey struct {
 	expiry  *time.Timer
 }
 
-func (n *Node) beginSurvey(ctx context.Context, x *command.Ctx, m *message) ([]byte, error) {
+func (n *Node) beginSurvey(ctx context.Context, x *core.Ctx, m *message) ([]byte, error) {
 	if err := n.checkPrimary(); err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func (n *Node) beginSurvey(ctx context.Context, x *command.Ctx, m *message) ([]b
 	return r.encode(), nil
 }
 
-func (n *Node) report(x *command.Ctx, s *survey, needed *slots.Set) (*report, error) {
+func (n *Node) report(x *core.Ctx, s *survey, needed *slots.Set) (*report, error) {
 	c, table := *s.watch.start, s.watch.view.Table
 	c.narrow(&coverage{primary: n.id(), whole: *needed, staying: *needed, leaving: *needed})
 	r := &report{position: n.position(), whole: &c.whole, importing: &c.staying}
@@ -120,7 +120,7 @@ func (n *Node) endSurvey(token string) {
 
 // confirmSurvey checks that the node has kept the slots of m since its report. It returns the hashes of its keys in the
 // split slots.
-func (n *Node) confirmSurvey(x *command.Ctx, m *message) (answer []byte, err error) {
+func (n *Node) confirmSurvey(x *core.Ctx, m *message) (answer []byte, err error) {
 	found, ok := n.surveys.Load(m.token)
 	if !ok {
 		return nil, nodeDown(n.id(), "has restarted or waited too long")
@@ -150,7 +150,7 @@ func (n *Node) confirmSurvey(x *command.Ctx, m *message) (answer []byte, err err
 }
 
 // hashKeys returns a hash of each key name in a slot of the client's database. It is the same on all nodes.
-func (n *Node) hashKeys(x *command.Ctx, slot slots.Slot) (hashes []uint64, err error) {
+func (n *Node) hashKeys(x *core.Ctx, slot slots.Slot) (hashes []uint64, err error) {
 	n.deps.Host.Locked(x, slot, func() {
 		switch count := x.KS.CountShownIn(x.C.DB, slot); {
 		case count > maxSplitKeys:

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	servercmd "clusternode/internal/command/server"
 	"clusternode/resp"
 )
 
@@ -77,7 +77,7 @@ func (s *session) block(c call) error {
 		if refusal, refused, err = s.receive(b, &s.w.Buf); time.Since(sent) > maxPause { // it has blocked, so the outage is new
 			s.retryUntil = time.Time{}
 		}
-		refusal, ids, resolved := strings.Cut(refusal, "\t") // see command.ProxyStreamIDs
+		refusal, ids, resolved := strings.Cut(refusal, "\t") // see core.ProxyStreamIDs
 		if list := bytes.Fields([]byte(ids)); resolved && len(list) < len(c.args) {
 			c.args = slices.Concat(c.args[:len(c.args)-len(list)], list)
 			c.raw = encode(c.args...)
@@ -98,9 +98,9 @@ func (s *session) blocks() (done func()) {
 
 // wait is WAIT and WAITAOF. Its reply is the minimum over the nodes that have executed the client's writes.
 func (s *session) wait(c call) error {
-	parse := command.ParseWait
+	parse := servercmd.ParseWait
 	if c.spec.Name == "waitaof" {
-		parse = command.ParseWaitAOF
+		parse = servercmd.ParseWaitAOF
 	}
 	want, problem := parse(c.args, s.now.UnixMilli())
 	if problem != "" {

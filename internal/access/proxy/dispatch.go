@@ -4,13 +4,14 @@ import (
 	"bytes"
 	"errors"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	keycmd "clusternode/internal/command/keys"
 	"clusternode/resp"
 )
 
 // call is a command of the client. Its bytes are valid until the session reads again.
 type call struct {
-	spec *command.Spec
+	spec *core.Spec
 	args [][]byte
 	raw  []byte
 }
@@ -53,17 +54,17 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 	if k != keyed && s.tenant() != 0 {
 		k = s.kindForTenant(spec, k)
 	}
-	if spec.Cats&command.CatScripting != 0 {
+	if spec.Cats&core.CatScripting != 0 {
 		if err := s.orderScript(c); err != nil {
 			return err
 		}
 	}
 	switch {
-	case !s.authenticated && !spec.Is(command.NoAuth):
+	case !s.authenticated && !spec.Is(core.NoAuth):
 		return s.forward(request{raw: raw, target: toLocal})
 	case s.subs.any() && s.w.Proto == 2 && !spec.Traits.ForSubscribers():
 		return s.fail(resp.SubscriberMode(spec.FullName()))
-	case s.tx.open && !spec.Is(command.Immediate):
+	case s.tx.open && !spec.Is(core.Immediate):
 		return s.queue(c, k)
 	case k == keyed || k == splittable:
 		return s.executeKeyed(c, k)
@@ -72,7 +73,7 @@ func (s *session) dispatch(args [][]byte, raw []byte) error {
 }
 
 // resolve finds a command, or returns the error that every server has for it.
-func (s *session) resolve(args [][]byte) (spec *command.Spec, problem string) {
+func (s *session) resolve(args [][]byte) (spec *core.Spec, problem string) {
 	if spec = s.p.o.Env.Table.Lookup(args[0]); spec == nil {
 		return nil, resp.UnknownCommand(args)
 	}
@@ -105,9 +106,9 @@ func (s *session) executeSpecial(c call, k kind) error {
 	case k == ownNode, k == nodeLocal && !pinned:
 		return s.forward(request{raw: c.raw, target: toLocal})
 	case k == nodeLocal || k == onPrimary || pinned && (k == scan || k == everyShard):
-		return s.forward(request{raw: c.raw, slot: s.defaultSlot(), writes: c.spec.Is(command.Write)})
+		return s.forward(request{raw: c.raw, slot: s.defaultSlot(), writes: c.spec.Is(core.Write)})
 	case k == scan:
-		if slot, ok := command.ProxyScanSlot(c.args[1]); ok {
+		if slot, ok := keycmd.ProxyScanSlot(c.args[1]); ok {
 			return s.forward(request{raw: c.raw, slot: slot})
 		}
 		return s.forward(request{raw: c.raw, slot: s.defaultSlot()})
@@ -120,7 +121,7 @@ func (s *session) executeSpecial(c call, k kind) error {
 	case blocking:
 		return s.block(c)
 	case coordinated: // alone, so that it sees all earlier writes and no later one
-		return s.run(&request{raw: c.raw, target: toLocal, writes: c.spec.Is(command.Write)})
+		return s.run(&request{raw: c.raw, target: toLocal, writes: c.spec.Is(core.Write)})
 	case onPrimaryAlone:
 		return s.run(&request{raw: c.raw, slot: s.defaultSlot()})
 	case setsState:

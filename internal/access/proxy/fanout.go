@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -20,13 +20,13 @@ var errNotAllShards = &unusableError{reply: "CLUSTERDOWN Not all shards are avai
 
 // fanOut makes one attempt on all primaries. It allows another only if the command has not run, or can run twice.
 func (s *session) fanOut(c call) error {
-	once := c.spec.Is(command.Write) || c.spec.Name == "kill"
+	once := c.spec.Is(core.Write) || c.spec.Name == "kill"
 	// SCRIPT FLUSH can run twice, but should delete nothing if it is going to fail.
 	backends, err := s.connectAll(once || c.spec.Name == "flush")
 	if err != nil {
 		return err
 	}
-	replies, err := s.askAll(backends, c.raw, c.spec.Is(command.Write))
+	replies, err := s.askAll(backends, c.raw, c.spec.Is(core.Write))
 	switch {
 	case err != nil:
 		return err

@@ -1,6 +1,6 @@
 package proxy
 
-import "clusternode/command"
+import "clusternode/internal/command/core"
 
 // A backend sends an invalidation after the value that it invalidates. The session keeps that order when it delays the
 // value, as for a split MGET or behind a repeated request.
@@ -58,7 +58,7 @@ func (t *tracker) flushStale() {
 	}
 }
 
-func (t *tracker) invalidateAll() { t.invalidate([]byte(command.ProxyAllKeys)) }
+func (t *tracker) invalidateAll() { t.invalidate([]byte(core.ProxyAllKeys)) }
 
 func (t *tracker) invalidate(keys []byte) {
 	if t.Redirect != 0 {

@@ -3,7 +3,7 @@ package proxy
 import (
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/trait"
 )
 
@@ -52,7 +52,7 @@ var ownKinds = map[string]kind{
 	"scan": scan, "wait": waits, "waitaof": waits, "reset": reset, "quit": quit,
 }
 
-func classify(t *command.Table) []kind {
+func classify(t *core.Table) []kind {
 	kinds := make([]kind, t.Len())
 	for id, spec := range t.Specs() {
 		k, ok := ownKinds[spec.FullName()]
@@ -63,13 +63,13 @@ func classify(t *command.Table) []kind {
 		}
 		switch hasKeys := len(spec.Keys) > 0 || spec.FindKeys != nil; {
 		case ok:
-		case hasKeys && spec.Is(command.Blocking):
+		case hasKeys && spec.Is(core.Blocking):
 			k = blocking
 		case hasKeys:
 			k = keyed
 		case spec.QueriesDB || strings.HasPrefix(spec.FullName(), "ft."):
 			k = coordinated
-		case spec.Is(command.Write | command.ReadOnly):
+		case spec.Is(core.Write | core.ReadOnly):
 			k = onPrimary
 		default:
 			k = nodeLocal

@@ -3,7 +3,7 @@ package proxy
 import (
 	"slices"
 
-	"clusternode/command"
+	keycmd "clusternode/internal/command/keys"
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
 	"clusternode/resp"
@@ -52,12 +52,12 @@ func (r *legacyRequest) adapt(args [][]byte) bool {
 	r.db = spec.DBAfter(s.p.o.Env, args, r.db)
 	switch c := (call{spec: spec, args: args}); spec.FullName() {
 	case "scan":
-		if s.pinned(r.db) && command.TaggedScanCursor(args[1], r.db) {
+		if s.pinned(r.db) && keycmd.TaggedScanCursor(args[1], r.db) {
 			args[1] = []byte("0")
 			return true
 		}
 	case "hscan", "sscan", "zscan":
-		if command.TaggedValueCursor(args[2]) {
+		if keycmd.TaggedValueCursor(args[2]) {
 			args[2] = []byte("0")
 			return true
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // Any member can have clients, even a replica, so the commands about clients and their subscriptions go to all members.
@@ -38,7 +38,7 @@ func (s *session) onAllMembers(c call) error {
 
 // combine asks the members and writes one reply, unless it returns an error.
 func (s *session) combine(c call) error {
-	if c.spec.Is(command.PubSub) {
+	if c.spec.Is(core.PubSub) {
 		return s.querySubscribers(c)
 	}
 	backends, err := s.connectMembers()

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"clusternode/command"
+	clientcmd "clusternode/internal/command/client"
 )
 
 // listClients combines the replies to CLIENT LIST, in which each node has the clients of its own proxy.
@@ -86,7 +86,7 @@ func (s *session) unblockClient(c call, backends []*backend) error {
 // killClients is CLIENT KILL. The nodes reply the IDs of the clients that match, and close all but the caller.
 func (s *session) killClients(c call, backends []*backend) error {
 	backends, old := withoutLegacy(backends)
-	named := command.OnlyClientIDs(c.args)
+	named := clientcmd.OnlyClientIDs(c.args)
 	if old != nil && (named == nil || !IsClientID(slices.Min(named))) {
 		return needsUpgrade(old, "CLIENT KILL")
 	}
@@ -110,7 +110,7 @@ func (s *session) killClients(c call, backends []*backend) error {
 	case !onlyAddress:
 		s.w.Int(int64(len(killed)))
 	case len(killed) == 0:
-		s.w.Error(command.ErrNoSuchClient)
+		s.w.Error(clientcmd.ErrNoSuchClient)
 	default:
 		s.w.OK()
 	}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sys/bufpool"
 )
 
@@ -35,11 +35,11 @@ func (s *session) takeMessage(b *backend) (bool, error) {
 		return false, nil
 	}
 	b.replies = r
-	if keys, ok := bytes.CutPrefix(message, []byte(command.ProxyInvalidation)); ok {
+	if keys, ok := bytes.CutPrefix(message, []byte(core.ProxyInvalidation)); ok {
 		s.tracker.takeInvalidation(b, keys)
 	} else if line, ok := bytes.CutPrefix(message, []byte(MonitorFrame)); ok {
 		s.monitor.takeLine(line)
-	} else if keys, ok := bytes.CutPrefix(message, []byte(command.ProxyRedirected)); ok {
+	} else if keys, ok := bytes.CutPrefix(message, []byte(core.ProxyRedirected)); ok {
 		s.writeInvalidation(keys, s.subs.any())
 	} else if s.subs.overlap.take(b, message) {
 		s.captured += len(message)

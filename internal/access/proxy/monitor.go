@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/trait"
 )
@@ -17,11 +17,11 @@ const MonitorFrame = ">1\r\n"
 
 // IsRepetition reports whether a command is the proxy's copy of one that monitors see elsewhere. A command such as
 // SELECT runs once outside a transaction on the node of the client's proxy, and may be repeated on any other backend.
-func IsRepetition(c *command.Client, spec *command.Spec, viaOwnProxy bool) bool {
-	if spec.Traits.Has(trait.SetsState) && !c.Has(command.ClientInScript) {
-		return !viaOwnProxy || c.Has(command.ClientInExec)
+func IsRepetition(c *core.Client, spec *core.Spec, viaOwnProxy bool) bool {
+	if spec.Traits.Has(trait.SetsState) && !c.Has(core.ClientInScript) {
+		return !viaOwnProxy || c.Has(core.ClientInExec)
 	}
-	return c.Has(command.ClientMirrors)
+	return c.Has(core.ClientMirrors)
 }
 
 // monitorRetry is the pause before a monitor tries an unavailable member again.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -43,7 +43,7 @@ func mirrorFor(t topic, pinning slots.Pinning) *mirror {
 		if !ok && (exact || !strings.HasPrefix(prefix, literal)) {
 			continue
 		}
-		m := &mirror{explicit: command.NamesKeyspaceEvents(t.name)}
+		m := &mirror{explicit: core.NamesKeyspaceEvents(t.name)}
 		number, key, complete := strings.Cut(rest, "__:")
 		db, err := strconv.Atoi(number)
 		if oneKey := exact && prefix == "__keyspace@"; complete && err == nil && (oneKey || pinning.Pins(db)) {

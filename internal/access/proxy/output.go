@@ -3,7 +3,7 @@ package proxy
 import (
 	"bytes"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/sendq"
 	"clusternode/internal/sys/bufpool"
 	"clusternode/resp"
@@ -76,7 +76,7 @@ func (o *output) writeInvalidation(keys []byte, subscribed bool) {
 	w := resp.Writer{Proto: o.out.Proto, Buf: *sink}
 	switch {
 	case w.Proto > 2:
-		w.Buf = append(w.Buf, command.ProxyInvalidation...)
+		w.Buf = append(w.Buf, core.ProxyInvalidation...)
 	case subscribed:
 		w.Array(3)
 		w.BulkString("message")

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script/store"
@@ -51,10 +51,10 @@ const ArgumentBytes = 96
 
 // Usage is what the node must know of a session to apply its limits and timeouts, and for CLIENT LIST.
 type Usage struct {
-	Input      int           // bytes of incomplete, queued and waiting commands
-	InFlight   int           // further bytes of its commands, which only its tenant is charged for
-	Output     int           // bytes of replies that the client has not taken
-	Command    *command.Spec // the last one
+	Input      int        // bytes of incomplete, queued and waiting commands
+	InFlight   int        // further bytes of its commands, which only its tenant is charged for
+	Output     int        // bytes of replies that the client has not taken
+	Command    *core.Spec // the last one
 	State      State
 	Subscribed bool
 	Active     bool // the client has sent or taken something since the last report
@@ -75,16 +75,16 @@ type Local interface {
 	// Tenant returns the tenant that the client is logged in as, or 0.
 	Tenant() slots.Tenant
 	// Denial returns the error reply if the client's user may not run a command in database db, and else "".
-	Denial(spec *command.Spec, args [][]byte, db int, inMulti bool) string
+	Denial(spec *core.Spec, args [][]byte, db int, inMulti bool) string
 	// Redirected reports whether an invalidation has ever been redirected to this client. It takes no lock.
 	Redirected() bool
 	// Permits reports whether the client's user may run a command. Unlike Denial, it records nothing.
-	Permits(spec *command.Spec, args [][]byte, db int) bool
+	Permits(spec *core.Spec, args [][]byte, db int) bool
 }
 
 // Options are what a proxy is made of.
 type Options struct {
-	Env     *command.Env
+	Env     *core.Env
 	Users   *acl.Registry
 	Log     *redislog.Logger
 	Host    Host

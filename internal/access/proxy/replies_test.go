@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
@@ -58,7 +58,7 @@ func TestTimeLeft(t *testing.T) {
 		"xreadgroup group block block count 1 BLOCK 2000 streams block >": "xreadgroup group block block count 1 BLOCK 500 streams block >",
 	} {
 		args := words(line)
-		c := call{&command.Spec{Name: string(args[0])}, args, encode(args...)}
+		c := call{&core.Spec{Name: string(args[0])}, args, encode(args...)}
 		require.Equal(t, string(encode(words(want)...)), string(withTimeLeft(c, 1500*time.Millisecond)))
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/resp"
 )
@@ -169,7 +169,7 @@ func (s *session) follow(r *request, refusal string) (asked string) {
 
 // passes reports whether another node or a later time may resolve a refusal. A node also refuses a whole transaction if
 // it cannot start it, as for a missing permission.
-func passes(refusal string) bool { return refusal == "" || command.ProxyRepeats(nil, refusal) }
+func passes(refusal string) bool { return refusal == "" || core.ProxyRepeats(nil, refusal) }
 
 func isRedirect(refusal string) bool {
 	return strings.HasPrefix(refusal, "MOVED ") || strings.HasPrefix(refusal, "ASK ")

@@ -4,15 +4,15 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
 // router knows a client's backends, and which node serves each of its commands. It does no I/O.
 type router struct {
-	env  *command.Env
-	db   int              // the selected database; the real number, also for a tenant
-	keys []command.KeyPos // scratch space of slotOf
+	env  *core.Env
+	db   int           // the selected database; the real number, also for a tenant
+	keys []core.KeyPos // scratch space of slotOf
 
 	local   *backend
 	remotes []*backend
@@ -102,14 +102,14 @@ func (t *router) requestFor(c call) (r request, crosses bool) {
 	if !found {
 		slot = t.defaultSlot()
 	}
-	return request{raw: c.raw, slot: slot, writes: !c.spec.Is(command.ReadOnly)}, crosses
+	return request{raw: c.raw, slot: slot, writes: !c.spec.Is(core.ReadOnly)}, crosses
 }
 
 // dbAfter returns the database that is selected after a call in database db.
 func (t *router) dbAfter(c call, db int) int {
-	client := command.Client{DB: db, Flags: command.ClientProxied}
+	client := core.Client{DB: db, Flags: core.ClientProxied}
 	if t.tenant() != 0 {
-		client.Flags |= command.ClientTenant
+		client.Flags |= core.ClientTenant
 	}
 	return t.env.DBAfter(&client, c.spec, c.args, db)
 }

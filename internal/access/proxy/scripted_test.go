@@ -17,7 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	"clusternode/internal/netx/mux"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/redislog"
@@ -40,7 +41,7 @@ func nodeID(name string) string { return strings.Repeat(name, cluster.IDLen) }
 
 // scene is one session whose client and backends the test plays. It implements Host.
 type scene struct {
-	command.Cluster
+	core.Cluster
 	t      testing.TB
 	proxy  *Proxy
 	group  *Group
@@ -79,7 +80,7 @@ func play(t *testing.T, script func(s *scene)) {
 
 func newScene(t testing.TB, r reactor.Reactor) *scene {
 	s := &scene{t: t, links: map[string]net.Conn{}, opened: map[string][]reactor.Pipe{}, down: map[string]bool{}}
-	env := &command.Env{Table: command.NewTable(nil, command.Families()...), Cluster: s}
+	env := &core.Env{Table: core.NewTable(nil, families.All()...), Cluster: s}
 	s.proxy = New(Options{Env: env, Host: s, Log: redislog.New(redislog.Options{Out: io.Discard})})
 	s.assign(usualSlots)
 	client, fromClient := reactor.Pair()
@@ -274,13 +275,13 @@ func (a *actor) isClosed() {
 // openLogin is the Local of a client that may run every command.
 type openLogin struct{ pipe reactor.Pipe }
 
-func (l openLogin) Pipe() reactor.Pipe                             { return l.pipe }
-func (openLogin) Identity() *Identity                              { return &Identity{1, "client", "proxy"} }
-func (openLogin) Report(Usage)                                     {}
-func (openLogin) Authenticated() bool                              { return true }
-func (openLogin) Tenant() slots.Tenant                             { return 0 }
-func (openLogin) Denial(*command.Spec, [][]byte, int, bool) string { return "" }
-func (openLogin) Redirected() bool                                 { return false }
-func (openLogin) Permits(*command.Spec, [][]byte, int) bool        { return true }
+func (l openLogin) Pipe() reactor.Pipe                          { return l.pipe }
+func (openLogin) Identity() *Identity                           { return &Identity{1, "client", "proxy"} }
+func (openLogin) Report(Usage)                                  {}
+func (openLogin) Authenticated() bool                           { return true }
+func (openLogin) Tenant() slots.Tenant                          { return 0 }
+func (openLogin) Denial(*core.Spec, [][]byte, int, bool) string { return "" }
+func (openLogin) Redirected() bool                              { return false }
+func (openLogin) Permits(*core.Spec, [][]byte, int) bool        { return true }
 
 func (openLogin) Lend(*Queue) {}

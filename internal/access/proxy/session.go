@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx/reactor"
 	"clusternode/internal/netx/sendq"
 	"clusternode/resp"
@@ -34,7 +34,7 @@ type session struct {
 	// See Usage.
 	doing       State
 	active      bool
-	lastCommand *command.Spec
+	lastCommand *core.Spec
 
 	in       input
 	unparsed []byte

@@ -1,7 +1,7 @@
 package proxy
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -41,7 +41,7 @@ func (s *session) split(c call) error {
 	}
 	for i := range parts {
 		p := &parts[i]
-		if err := s.forward(request{raw: p.raw, slot: p.slot, writes: c.spec.Is(command.Write), result: &p.reply}); err != nil {
+		if err := s.forward(request{raw: p.raw, slot: p.slot, writes: c.spec.Is(core.Write), result: &p.reply}); err != nil {
 			return err
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
@@ -45,7 +45,7 @@ func (t *state) set(which setting, args ...[]byte) {
 // setState executes a command of the kind setsState.
 func (s *session) setState(c call) error {
 	if s.refusesLogin(c) {
-		return s.fail(command.ErrTenantChange)
+		return s.fail(core.ErrTenantChange)
 	}
 	reply, err := s.changeState(c)
 	if s.w.Raw(reply); err != nil {
@@ -145,7 +145,7 @@ func (s *session) replay(b *backend) error {
 			return &unusableError{reply: text}
 		case text == resp.ErrWrongPass && s.tenant() != 0:
 			return &unusableError{reply: "LOADING A node does not know this tenant's password yet"}
-		case text == command.ErrTenantMaxClients:
+		case text == core.ErrTenantMaxClients:
 			s.w.Error(text)
 			return errEnd
 		case which == setLogin:

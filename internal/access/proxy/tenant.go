@@ -3,7 +3,7 @@ package proxy
 import (
 	"bytes"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/trait"
 )
 
@@ -14,7 +14,7 @@ type credentials struct{ user, password string }
 func credentialsIn(c call) (login credentials, found bool) {
 	switch {
 	case c.spec.Name == "auth" && len(c.args) == 2:
-		return credentials{command.DefaultUser, string(c.args[1])}, true
+		return credentials{core.DefaultUser, string(c.args[1])}, true
 	case c.spec.Name == "auth":
 		return credentials{string(c.args[1]), string(c.args[2])}, true
 	case c.spec.Name == "hello":
@@ -58,11 +58,11 @@ func (s *session) followLogin(c call) {
 }
 
 // kindForTenant returns how a tenant's command is handled, if k is how that of another client is.
-func (s *session) kindForTenant(spec *command.Spec, k kind) kind {
+func (s *session) kindForTenant(spec *core.Spec, k kind) kind {
 	switch pinned := s.tenant().Pinned(); {
 	case spec.Name == "monitor" && !s.tx.open:
 		return monitors
-	case k == everyShardAll && spec.Cats&command.CatScripting != 0: // the libraries are in the shared state
+	case k == everyShardAll && spec.Cats&core.CatScripting != 0: // the libraries are in the shared state
 		if s.tx.open {
 			return k // which a transaction refuses
 		}

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"clusternode/command"
+	clientcmd "clusternode/internal/command/client"
 )
 
 // trackerHost is what a tracker needs from its session.
@@ -26,11 +26,11 @@ type tracker struct {
 	router *router
 	output *output
 
-	command.ClientTracking           // with all prefixes, ascending
-	name                   []byte    // of CLIENT, which may be renamed
-	node                   string    // of the client that it redirects to
-	caching                bool      // CLIENT CACHING applies to the current command
-	retryAt                time.Time // when BCAST next tries the primaries that it could not reach
+	clientcmd.ClientTracking           // with all prefixes, ascending
+	name                     []byte    // of CLIENT, which may be renamed
+	node                     string    // of the client that it redirects to
+	caching                  bool      // CLIENT CACHING applies to the current command
+	retryAt                  time.Time // when BCAST next tries the primaries that it could not reach
 
 	// See invalidations.go.
 	epoch   uint64 // of the routes that the client's cache is valid for
@@ -39,12 +39,12 @@ type tracker struct {
 	flushed bool   // everything has also been invalidated before them
 }
 
-func (t *tracker) on() bool         { return t.Mode&command.TrackingOn != 0 }
-func (t *tracker) broadcasts() bool { return t.Mode&command.TrackingBcast != 0 }
+func (t *tracker) on() bool         { return t.Mode&clientcmd.TrackingOn != 0 }
+func (t *tracker) broadcasts() bool { return t.Mode&clientcmd.TrackingBcast != 0 }
 
 // parse reads CLIENT TRACKING without checking that the client of REDIRECT exists.
-func (t *tracker) parse(c call) (command.ClientTracking, string) {
-	return command.ParseClientTracking(c.args, t.Mode, t.Prefixes, func(int64) bool { return true })
+func (t *tracker) parse(c call) (clientcmd.ClientTracking, string) {
+	return clientcmd.ParseClientTracking(c.args, t.Mode, t.Prefixes, func(int64) bool { return true })
 }
 
 // execute is CLIENT TRACKING.
@@ -65,7 +65,7 @@ func (t *tracker) execute(c call) error {
 		if wasOn {
 			t.invalidateAll()
 		}
-		return t.set(c, command.ClientTracking{}, nil)
+		return t.set(c, clientcmd.ClientTracking{}, nil)
 	}
 	if err == nil {
 		t.output.w.OK()
@@ -76,7 +76,7 @@ func (t *tracker) execute(c call) error {
 // checkRedirect returns the error reply if CLIENT TRACKING names a client that cannot be found.
 func (t *tracker) checkRedirect(c call) (problem string, err error) {
 	missing := false
-	_, problem = command.ParseClientTracking(c.args, 0, nil, func(id int64) bool {
+	_, problem = clientcmd.ParseClientTracking(c.args, 0, nil, func(id int64) bool {
 		node := NodeOfClient(t.router.routes.view, id)
 		missing = node == ""
 		if missing { // the ID of an ordinary client means another client on each node
@@ -100,12 +100,12 @@ func (t *tracker) checkRedirect(c call) (problem string, err error) {
 }
 
 // set applies a valid CLIENT TRACKING. done is the backend that has executed it in a transaction, or nil.
-func (t *tracker) set(c call, want command.ClientTracking, done *backend) error {
+func (t *tracker) set(c call, want clientcmd.ClientTracking, done *backend) error {
 	begins := !t.on()
 	if begins || want.Mode == 0 {
 		*t = tracker{host: t.host, router: t.router, output: t.output, epoch: t.router.routes.epoch, held: t.held}
 	}
-	if want.Mode&command.TrackingBcast != 0 && len(want.Prefixes) == 0 {
+	if want.Mode&clientcmd.TrackingBcast != 0 && len(want.Prefixes) == 0 {
 		t.Prefixes = append(t.Prefixes, "")
 	}
 	t.Prefixes = slices.Compact(slices.Sorted(slices.Values(append(t.Prefixes, want.Prefixes...))))
@@ -140,10 +140,10 @@ func (t *tracker) send(b *backend, prefixes []string) error {
 		if t.on() && !t.router.pinned(t.router.db) {
 			return needsUpgrade(b, "CLIENT TRACKING in a sharded database")
 		}
-		mode &^= command.TrackingOptIn | command.TrackingOptOut // it cannot be sent CLIENT CACHING, so it tracks more
+		mode &^= clientcmd.TrackingOptIn | clientcmd.TrackingOptOut // it cannot be sent CLIENT CACHING, so it tracks more
 	}
 	args := [][]byte{t.name, []byte("tracking")}
-	for _, flag := range command.TrackingFlags(mode, false) {
+	for _, flag := range clientcmd.TrackingFlags(mode, false) {
 		args = append(args, []byte(flag))
 	}
 	if t.Redirect != 0 {
@@ -231,7 +231,7 @@ func (t *tracker) trackPrimaries() error {
 
 // setCaching is CLIENT CACHING.
 func (t *tracker) setCaching(c call) {
-	if problem := command.ParseClientCaching(c.args, t.Mode); problem != "" {
+	if problem := clientcmd.ParseClientCaching(c.args, t.Mode); problem != "" {
 		t.output.w.Error(problem)
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -127,7 +127,7 @@ func (t *transaction) add(c call, k kind) {
 	}
 	t.store(c.raw)
 	t.count, t.db = t.count+1, t.router.dbAfter(c, t.db)
-	t.writes = t.writes || !c.spec.Is(command.ReadOnly)
+	t.writes = t.writes || !c.spec.Is(core.ReadOnly)
 	t.listens = t.listens || k == subscription
 	t.tracks = t.tracks || k == tracking
 	t.output.w.SimpleString("QUEUED")
@@ -172,7 +172,7 @@ func (t *transaction) bindSlot(c call, k kind, subscribedElsewhere bool) (proble
 	listens := k == subscription
 	switch {
 	case k == everyNode && !pinned:
-		return command.NeedsAllNodes(c.spec)
+		return core.NeedsAllNodes(c.spec)
 	case k == everyShardAll:
 		return "ERR " + strings.ToUpper(c.spec.FullName()) + " involves all shards, so the proxy cannot run it in a transaction"
 	case !pinned && (k == scan || k == coordinated || listens || k == everyShard && c.spec.Parent() == nil):

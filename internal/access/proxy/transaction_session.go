@@ -1,7 +1,7 @@
 package proxy
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant"
 	"clusternode/resp"
 )
@@ -9,7 +9,7 @@ import (
 // This file has the steps of a transaction that involve the login or the session's other components.
 
 // reject replies an error to a command that did not run, which aborts an open transaction.
-func (s *session) reject(spec *command.Spec, text string) error {
+func (s *session) reject(spec *core.Spec, text string) error {
 	if spec == nil || s.p.kinds[spec.ID()] != exec {
 		s.tx.abort()
 		return s.fail(text)
@@ -26,11 +26,11 @@ const queuingBytes = 128
 // queue makes the checks that need no data. The owner makes them again, with the others, at EXEC.
 func (s *session) queue(c call, k kind) error {
 	s.spend(queuingBytes)
-	if c.spec.Is(command.NoMulti) || k == replyMode {
+	if c.spec.Is(core.NoMulti) || k == replyMode {
 		return s.reject(c.spec, resp.ErrNotInMulti)
 	}
 	if k == setsState && s.refusesLogin(c) {
-		return s.reject(c.spec, command.ErrTenantChange)
+		return s.reject(c.spec, core.ErrTenantChange)
 	}
 	subscribedElsewhere := k == subscription && !s.subs.allIn(s.defaultSlot())
 	if problem := s.tx.admit(c, k, s.tracker.on(), subscribedElsewhere); problem != "" {

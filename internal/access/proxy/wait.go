@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	servercmd "clusternode/internal/command/server"
 	"clusternode/slots"
 )
 
@@ -218,7 +218,7 @@ func (w *writeLog) confirm(backends []*backend) {
 
 // wait executes WAIT or WAITAOF, unless no backend has executed a write. While writes are in doubt, it waits for their
 // owners as other commands do, but not beyond its timeout.
-func (w *writeLog) wait(c call, want command.WaitFor) (answered bool, err error) {
+func (w *writeLog) wait(c call, want servercmd.WaitFor) (answered bool, err error) {
 	defer func() { w.router.retryUntil = time.Time{} }()
 	began, raw := time.Now(), c.raw
 	for attempts := 0; ; attempts++ {
@@ -382,7 +382,7 @@ func (w *writeLog) redirectedTo(node string) bool {
 }
 
 // mergeWaits sends a wait to the backends. It does not reply if the writes have come into doubt meanwhile.
-func (w *writeLog) mergeWaits(c call, raw []byte, want command.WaitFor, backends []*backend) (replied bool, err error) {
+func (w *writeLog) mergeWaits(c call, raw []byte, want servercmd.WaitFor, backends []*backend) (replied bool, err error) {
 	for _, b := range backends {
 		if err := w.host.sendAlone(b, false, raw); err != nil {
 			return false, err
@@ -439,7 +439,7 @@ func waitCounts(reply []byte) (local, replicas int64) {
 
 // failWait replies that nothing is confirmed. It disconnects a client that has been told so and still goes on writing
 // and waiting, because a pool would otherwise keep a connection on which no wait can succeed.
-func (w *writeLog) failWait(c call, want command.WaitFor) error {
+func (w *writeLog) failWait(c call, want servercmd.WaitFor) error {
 	failed := w.mayBeLost() && (want.Replicas > 0 || want.Local > 0)
 	disconnect := failed && w.reported && w.wrote
 	w.reported = w.reported || failed

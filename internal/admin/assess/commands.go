@@ -6,15 +6,16 @@ import (
 	"strings"
 	"sync"
 
-	"clusternode/command"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	_ "clusternode/internal/datatype/all" // the commands and types to compare with
 )
 
-var commandTable = sync.OnceValue(func() *command.Table { return command.NewTable(nil, command.Families()...) })
+var commandTable = sync.OnceValue(func() *core.Table { return core.NewTable(nil, families.All()...) })
 
 // ourCommand returns nil for a command that clusternode lacks.
-func ourCommand(fullName string) *command.Spec {
+func ourCommand(fullName string) *core.Spec {
 	if spec := commandTable().Find([]byte(fullName)); spec != nil {
 		return spec
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/admin/client"
+	"clusternode/internal/command/core"
 	"clusternode/internal/trait"
 	"clusternode/slots"
 )
@@ -170,8 +170,8 @@ func (t *traffic) followTransaction(sender, name string) *unit {
 
 // include adds a command's keys to a unit, and counts the unit when it first needs a second slot. A script that
 // declares no keys has no slot at all.
-func (t *traffic) include(u *unit, spec *command.Spec, args [][]byte, nested bool) {
-	if u.crosses || spec.Is(command.PubSub) || isToolCommand(spec.FullName()) || !spec.ArityOK(len(args)) {
+func (t *traffic) include(u *unit, spec *core.Spec, args [][]byte, nested bool) {
+	if u.crosses || spec.Is(core.PubSub) || isToolCommand(spec.FullName()) || !spec.ArityOK(len(args)) {
 		return
 	}
 	readsOtherKeys := spec.Roams != nil && spec.Roams(args)

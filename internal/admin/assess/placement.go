@@ -5,14 +5,14 @@ import (
 	"maps"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/trait"
 )
 
 // takesSeveralKeys reports whether one call of a command can name more than one key.
-func takesSeveralKeys(spec *command.Spec) bool {
-	several := func(k command.KeySpec) bool { return k.Last != 0 || k.KeyNum }
+func takesSeveralKeys(spec *core.Spec) bool {
+	several := func(k core.KeySpec) bool { return k.Last != 0 || k.KeyNum }
 	return len(spec.Keys) > 1 || slices.ContainsFunc(spec.Keys, several) || spec.Roams != nil
 }
 
@@ -21,7 +21,7 @@ func takesSeveralKeys(spec *command.Spec) bool {
 func mayCrossSlots(name string) bool {
 	spec := ourCommand(name)
 	switch {
-	case spec == nil, isToolCommand(name), spec.Is(command.Admin | command.PubSub), spec.Traits.Has(trait.Splits):
+	case spec == nil, isToolCommand(name), spec.Is(core.Admin | core.PubSub), spec.Traits.Has(trait.Splits):
 		return false
 	case name == "exec":
 		return true
@@ -84,7 +84,7 @@ func (s *source) placement(seen *traffic) Placement {
 // hasTraffic reports whether the statistics describe an application. Reads may be those of tools.
 func (s *source) hasTraffic() bool {
 	for name := range s.calls {
-		if spec := ourCommand(name); spec != nil && spec.Is(command.Write) {
+		if spec := ourCommand(name); spec != nil && spec.Is(core.Write) {
 			return true
 		}
 	}

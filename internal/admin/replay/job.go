@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"math"
 
-	"clusternode/command"
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -35,7 +35,7 @@ type job struct {
 	// These fields belong to readStream and readBase.
 	db      int
 	inMulti bool
-	keys    []command.KeyPos
+	keys    []core.KeyPos
 	scratch resp.Writer
 	// linking means that the stream has a command that can use the keys that a value links to.
 	linking   bool

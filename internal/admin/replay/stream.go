@@ -9,12 +9,13 @@ import (
 	"strings"
 	"sync"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	"clusternode/internal/search/catalog"
 	"clusternode/resp"
 )
 
-var commandTable = sync.OnceValue(func() *command.Table { return command.NewTable(nil, command.Families()...) })
+var commandTable = sync.OnceValue(func() *core.Table { return core.NewTable(nil, families.All()...) })
 
 // CommandNames returns the full names of this release's commands, such as "config|get".
 func CommandNames() map[string]bool {
@@ -131,8 +132,8 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 		return j.eachKey(string(args[0]), args[1:], 3)
 	}
 	// Some reads are replicated too: PFCOUNT stores its result in the value.
-	usesKeys := spec.Is(command.Write|command.ReadOnly) && len(spec.Keys) > 0
-	if !usesKeys || spec.Cats&command.CatScripting != 0 || spec.Name == "migrate" {
+	usesKeys := spec.Is(core.Write|core.ReadOnly) && len(spec.Keys) > 0
+	if !usesKeys || spec.Cats&core.CatScripting != 0 || spec.Name == "migrate" {
 		return fmt.Errorf("%s is not a data command, so it is not replayed", strings.ToUpper(strings.ReplaceAll(spec.FullName(), "|", " ")))
 	}
 	if !j.covers(j.db) {
@@ -195,7 +196,7 @@ func (j *job) begin(name string, args int) *resp.Writer {
 }
 
 // write copies a command with keys. Its bytes stay the same, because the letter case of a JSON command selects a dialect.
-func (j *job) write(spec *command.Spec, args [][]byte, raw []byte) error {
+func (j *job) write(spec *core.Spec, args [][]byte, raw []byte) error {
 	var ok bool
 	if j.keys, ok = spec.KeyPositions(args, j.keys[:0]); !ok || len(j.keys) == 0 {
 		return errMalformed

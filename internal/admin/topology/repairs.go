@@ -47,12 +47,12 @@ func (v *View) KeyCounts() (keyCounts, error) {
 // Repairs finds what is wrong with slots and decides who shall have them. It never gives up keys: whoever has some that are not the owner's hands
 // them over.
 func (v *View) Repairs(keys keyCounts) []*Repair {
-	heirs := v.heirs(keys)
+	newOwners := v.newOwners(keys)
 	groups := map[string]*Repair{}
 	var order []*Repair
 	for i, claimants := range v.claims() {
 		slot := slots.Slot(i)
-		r := v.judge(slot, claimants, keys, heirs[slot])
+		r := v.judge(slot, claimants, keys, newOwners[slot])
 		if r == nil {
 			continue
 		}
@@ -82,11 +82,11 @@ func (r *Repair) signature() string {
 }
 
 // judge says what is wrong with a slot, nil if nothing is.
-func (v *View) judge(slot slots.Slot, claimants []*Node, keys keyCounts, heir *Node) *Repair {
+func (v *View) judge(slot slots.Slot, claimants []*Node, keys keyCounts, newOwner *Node) *Repair {
 	r := &Repair{}
 	switch len(claimants) {
 	case 0:
-		r.Owner, r.Claims, r.why = heir, true, "not covered"
+		r.Owner, r.Claims, r.why = newOwner, true, "not covered"
 	case 1:
 		r.Owner = claimants[0]
 		if to := v.target(r.Owner, slot); to != nil {
@@ -136,8 +136,8 @@ func mostKeys(nodes []*Node, slot slots.Slot, keys keyCounts) *Node {
 	})
 }
 
-// heirs are the future owners of slots that nobody has: who has keys in them, otherwise those with the fewest slots.
-func (v *View) heirs(keys keyCounts) map[slots.Slot]*Node {
+// newOwners chooses an owner for each uncovered slot: a node that has its keys, or else one with the fewest slots.
+func (v *View) newOwners(keys keyCounts) map[slots.Slot]*Node {
 	out := map[slots.Slot]*Node{}
 	nodes := append(v.Primaries(), v.Filter(func(n *Node) bool { return n.Replica() && keys[n] != nil })...)
 	var free slots.Set

@@ -145,9 +145,9 @@ func (s Shard) afterRestart(all []*candidate) ([]*candidate, Wait) {
 	if len(ahead) > 0 {
 		return ahead, wait
 	}
-	rival := first(replicas, func(c *candidate) bool { return c.Lead == recency.Undecided })
-	if rival != nil && wait.Reason == None {
-		wait = Wait{Reason: Undecided, Node: rival.ID, Command: "CLUSTER FAILOVER TAKEOVER", On: rival.ID}
+	undecided := first(replicas, func(c *candidate) bool { return c.Lead == recency.Undecided })
+	if undecided != nil && wait.Reason == None {
+		wait = Wait{Reason: Undecided, Node: undecided.ID, Command: "CLUSTER FAILOVER TAKEOVER", On: undecided.ID}
 	}
 	// Nothing is at stake, so only a replica that is better off than the primary replaces it.
 	equals := only(replicas, func(c *candidate) bool {

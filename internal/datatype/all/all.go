@@ -1,7 +1,7 @@
 package all
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/array"
 	"clusternode/internal/datatype/bloom"
@@ -18,7 +18,7 @@ import (
 // Entry is a data type with its commands.
 type Entry struct {
 	Type   *datatype.Type
-	Family *command.Family
+	Family *core.Family
 }
 
 // shipped has one line for each package of a type.
@@ -41,6 +41,6 @@ func init() { Register(shipped...) }
 func Register(entries ...Entry) {
 	for _, e := range entries {
 		datatype.Register(e.Type)
-		command.RegisterFamily(e.Family)
+		core.RegisterFamily(e.Family)
 	}
 }

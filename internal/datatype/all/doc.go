@@ -1,5 +1,5 @@
 // Package all registers the data types that are part of clusternode. A package that serves or reads
-// values imports it for this effect. The types then appear in command.Families and in package
+// values imports it for this effect. The types then appear in families.All and in package
 // datatype, where packages rdb and aof find them.
 //
 // Its tests take every type, including the six of package object, through each path that copies,

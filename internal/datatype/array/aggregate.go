@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
@@ -23,7 +23,7 @@ const (
 
 var operationNames = []string{"sum", "min", "max", "and", "or", "xor", "match", "used"}
 
-func arop(c *command.Ctx) {
+func arop(c *core.Ctx) {
 	s, ok := spanArg(c)
 	if !ok {
 		return
@@ -75,11 +75,11 @@ func (a *view) countEqual(s span, want element) (n int64) {
 }
 
 // parseNumber reports false for a string that is not a number.
-func parseNumber(text []byte) (command.Number, bool) {
+func parseNumber(text []byte) (core.Number, bool) {
 	if f, ok := asFloat(text); ok {
-		return command.NumberOfFloat(f), true
+		return core.NumberOfFloat(f), true
 	}
-	return command.ParseNumber(text)
+	return core.ParseNumber(text)
 }
 
 func (a *view) replyBitwise(w *resp.Writer, s span, op operation) {
@@ -112,10 +112,10 @@ type accumulator struct {
 	op             operation
 	found, inexact bool
 	exact          int64
-	number         command.Number // if inexact
-	doubles        bool           // all elements so far were taken by addDoubles
-	double         float64        // their result
-	bound          float64        // for MIN and MAX: the best short decimal so far
+	number         core.Number // if inexact
+	doubles        bool        // all elements so far were taken by addDoubles
+	double         float64     // their result
+	bound          float64     // for MIN and MAX: the best short decimal so far
 }
 
 func newAccumulator(op operation) accumulator { return accumulator{op: op, bound: math.NaN()} }
@@ -133,9 +133,9 @@ func (r *accumulator) addNumbers(numbers []int64) {
 	}
 	for _, n := range numbers {
 		if !isDouble(n) {
-			r.add(command.NumberOfInt(n >> 1))
+			r.add(core.NumberOfInt(n >> 1))
 		} else if f := doubleOf(n); r.op == opSum || !r.rejects(f) {
-			r.add(command.NumberOfFloat(f))
+			r.add(core.NumberOfFloat(f))
 		}
 	}
 }
@@ -149,7 +149,7 @@ func (r *accumulator) addText(text []byte) {
 	}
 	if short && decimals <= maxDecimals && mantissa != 0 { // newElement has found that it is not a double
 		r.endDoubles()
-		r.add(command.NumberOfDecimal(mantissa, decimals, text[0] == '-'))
+		r.add(core.NumberOfDecimal(mantissa, decimals, text[0] == '-'))
 	} else if x, ok := parseNumber(text); ok {
 		r.endDoubles()
 		r.add(x)
@@ -181,7 +181,7 @@ func (r *accumulator) addIntegers(numbers []int64) []int64 {
 }
 
 // addDoubles takes doubles for as long as a double holds the result exactly, and returns the other
-// numbers. It is much faster than command.Number.
+// numbers. It is much faster than core.Number.
 func (r *accumulator) addDoubles(numbers []int64) []int64 {
 	x, i := r.double, 0
 	if !r.doubles && len(numbers) > 0 && isDouble(numbers[0]) {
@@ -206,7 +206,7 @@ func (r *accumulator) addDoubles(numbers []int64) []int64 {
 // endDoubles makes the result of addDoubles the result so far.
 func (r *accumulator) endDoubles() {
 	if r.doubles {
-		r.add(command.NumberOfFloat(r.double))
+		r.add(core.NumberOfFloat(r.double))
 		r.doubles = false
 	}
 }
@@ -220,14 +220,14 @@ func (r *accumulator) rejects(f float64) bool {
 	return false
 }
 
-func (r *accumulator) result() command.Number {
+func (r *accumulator) result() core.Number {
 	if r.inexact {
 		return r.number
 	}
-	return command.NumberOfInt(r.exact)
+	return core.NumberOfInt(r.exact)
 }
 
-func (r *accumulator) add(x command.Number) {
+func (r *accumulator) add(x core.Number) {
 	switch old := r.result(); {
 	case !r.found:
 	case r.op == opSum:

@@ -6,7 +6,7 @@ import (
 	"math/big"
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
@@ -39,7 +39,7 @@ func parseIndex(arg []byte) (uint64, bool) {
 
 // The functions that take a Ctx reply an error if they report false.
 
-func indexArg(c *command.Ctx, arg []byte) (uint64, bool) {
+func indexArg(c *core.Ctx, arg []byte) (uint64, bool) {
 	n, ok := parseIndex(arg)
 	if !ok {
 		c.W.Error(errIndex)
@@ -48,7 +48,7 @@ func indexArg(c *command.Ctx, arg []byte) (uint64, bool) {
 }
 
 // checkIndexes checks every step-th argument after the key.
-func checkIndexes(c *command.Ctx, step int) bool {
+func checkIndexes(c *core.Ctx, step int) bool {
 	for i := 2; i < len(c.Args); i += step {
 		if _, ok := indexArg(c, c.Args[i]); !ok {
 			return false
@@ -58,7 +58,7 @@ func checkIndexes(c *command.Ctx, step int) bool {
 }
 
 // spanArg parses the two arguments after the key.
-func spanArg(c *command.Ctx) (s span, ok bool) {
+func spanArg(c *core.Ctx) (s span, ok bool) {
 	start, ok := indexArg(c, c.Args[2])
 	if !ok {
 		return s, false
@@ -67,7 +67,7 @@ func spanArg(c *command.Ctx) (s span, ok bool) {
 	return spanOf(start, end), ok
 }
 
-func limitArg(c *command.Ctx, arg []byte) (n int64, ok bool) {
+func limitArg(c *core.Ctx, arg []byte) (n int64, ok bool) {
 	switch n, ok = resp.ParseInt(arg); {
 	case !ok:
 		c.W.Error("ERR value is not an integer or out of range")
@@ -77,7 +77,7 @@ func limitArg(c *command.Ctx, arg []byte) (n int64, ok bool) {
 	return n, ok && n > 0
 }
 
-func wrongArity(c *command.Ctx) {
+func wrongArity(c *core.Ctx) {
 	c.W.Error("ERR wrong number of arguments for '" + c.Spec.Name + "' command")
 }
 

@@ -1,42 +1,42 @@
 package array
 
-import "clusternode/command"
+import "clusternode/internal/command/core"
 
 const (
-	fastRead  = command.ReadOnly | command.Fast
-	fastWrite = command.Write | command.DenyOOM | command.Fast
+	fastRead  = core.ReadOnly | core.Fast
+	fastWrite = core.Write | core.DenyOOM | core.Fast
 )
 
 var (
-	reads   = []command.KeySpec{command.One(1, command.KeyRO|command.KeyAccess)}
-	updates = []command.KeySpec{command.One(1, command.KeyRW|command.KeyUpdate)}
-	deletes = []command.KeySpec{command.One(1, command.KeyRW|command.KeyDelete)}
+	reads   = []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}
+	updates = []core.KeySpec{core.One(1, core.KeyRW|core.KeyUpdate)}
+	deletes = []core.KeySpec{core.One(1, core.KeyRW|core.KeyDelete)}
 )
 
 // Family has the commands of arrays.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "array", Category: "array",
-	Specs: []*command.Spec{
+	Specs: []*core.Spec{
 		{Name: "arcount", Arity: 2, Flags: fastRead, Keys: reads, Handler: arcount},
-		{Name: "ardel", Arity: -3, Flags: command.Write | command.Fast, Keys: deletes, Handler: ardel, Cost: argumentsCost},
-		{Name: "ardelrange", Arity: -4, Flags: command.Write, Keys: deletes, Handler: ardelrange, Cost: deleteRangeCost},
+		{Name: "ardel", Arity: -3, Flags: core.Write | core.Fast, Keys: deletes, Handler: ardel, Cost: argumentsCost},
+		{Name: "ardelrange", Arity: -4, Flags: core.Write, Keys: deletes, Handler: ardelrange, Cost: deleteRangeCost},
 		{Name: "arget", Arity: 3, Flags: fastRead, Keys: reads, Handler: arget},
-		{Name: "argetrange", Arity: 4, Flags: command.ReadOnly, Keys: reads, Handler: argetrange, Cost: getRangeCost},
-		{Name: "argrep", Arity: -6, Flags: command.ReadOnly, Keys: reads, Handler: argrep, Cost: grepCost},
-		{Name: "arinfo", Arity: -2, Flags: command.ReadOnly, Keys: reads, Handler: arinfo, Cost: wholeCost},
+		{Name: "argetrange", Arity: 4, Flags: core.ReadOnly, Keys: reads, Handler: argetrange, Cost: getRangeCost},
+		{Name: "argrep", Arity: -6, Flags: core.ReadOnly, Keys: reads, Handler: argrep, Cost: grepCost},
+		{Name: "arinfo", Arity: -2, Flags: core.ReadOnly, Keys: reads, Handler: arinfo, Cost: wholeCost},
 		{Name: "arinsert", Arity: -3, Flags: fastWrite, Keys: updates, Handler: arinsert, Cost: argumentsCost},
-		{Name: "arlastitems", Arity: -3, Flags: command.ReadOnly, Keys: reads, Handler: arlastitems, Cost: lastItemsCost},
+		{Name: "arlastitems", Arity: -3, Flags: core.ReadOnly, Keys: reads, Handler: arlastitems, Cost: lastItemsCost},
 		{Name: "arlen", Arity: 2, Flags: fastRead, Keys: reads, Handler: arlen},
 		{Name: "armget", Arity: -3, Flags: fastRead, Keys: reads, Handler: armget, Cost: argumentsCost},
 		{Name: "armset", Arity: -4, Flags: fastWrite, Keys: updates, Handler: armset, Cost: argumentsCost},
 		{Name: "arnext", Arity: 2, Flags: fastRead, Keys: reads, Handler: arnext},
-		{Name: "arop", Arity: -5, Flags: command.ReadOnly, Keys: reads, Handler: arop, Cost: spanCost},
-		{Name: "arring", Arity: -4, Flags: command.Write | command.DenyOOM, Keys: updates, Handler: arring, Cost: ringCost},
-		{Name: "arscan", Arity: -4, Flags: command.ReadOnly, Keys: reads, Handler: arscan, Cost: scanCost},
-		{Name: "arseek", Arity: 3, Flags: command.Write | command.Fast, Keys: updates, Handler: arseek},
+		{Name: "arop", Arity: -5, Flags: core.ReadOnly, Keys: reads, Handler: arop, Cost: spanCost},
+		{Name: "arring", Arity: -4, Flags: core.Write | core.DenyOOM, Keys: updates, Handler: arring, Cost: ringCost},
+		{Name: "arscan", Arity: -4, Flags: core.ReadOnly, Keys: reads, Handler: arscan, Cost: scanCost},
+		{Name: "arseek", Arity: 3, Flags: core.Write | core.Fast, Keys: updates, Handler: arseek},
 		{Name: "arset", Arity: -4, Flags: fastWrite, Keys: updates, Handler: arset, Cost: argumentsCost},
 	},
-	Docs: map[string]command.Doc{
+	Docs: map[string]core.Doc{
 		"arcount":     doc("O(1)", "Counts the elements of an array.", ""),
 		"ardel":       doc(perIndex, "Deletes the elements at some indexes.", "index:int..."),
 		"ardelrange":  doc(perElement, "Deletes the elements in ranges of indexes.", "range{start:int end:int}..."),
@@ -66,6 +66,6 @@ const (
 		"[options(AND|OR|LIMIT=limit:int|WITHVALUES|NOCASE)...]"
 )
 
-func doc(complexity, summary, args string) command.Doc {
-	return command.Doc{Since: "8.8.0", Complexity: complexity, Summary: summary, Args: "key:key0 " + args}
+func doc(complexity, summary, args string) core.Doc {
+	return core.Doc{Since: "8.8.0", Complexity: complexity, Summary: summary, Args: "key:key0 " + args}
 }

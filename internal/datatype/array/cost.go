@@ -1,7 +1,7 @@
 package array
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/object"
 	"clusternode/resp"
@@ -17,7 +17,7 @@ const (
 )
 
 // peek returns the command's array.
-func peek(c *command.Ctx) view {
+func peek(c *core.Ctx) view {
 	k := &c.Keys[0]
 	e := k.Part.Find(k.Hash, k.Bytes)
 	if !e.Exists() || datatype.Of(e.Type(), e.Value()) != Type {
@@ -70,25 +70,25 @@ func (a *view) elementsIn(args [][]byte) uint64 {
 }
 
 // visitCost is the cost of visiting at most n elements.
-func visitCost(c *command.Ctx, n uint64) int64 {
+func visitCost(c *core.Ctx, n uint64) int64 {
 	a := peek(c)
 	return int64(min(n, a.count)) * (elementCost + a.width()/4)
 }
 
-func argumentsCost(c *command.Ctx) int64 { return int64(len(c.Args)) * argumentCost }
+func argumentsCost(c *core.Ctx) int64 { return int64(len(c.Args)) * argumentCost }
 
-func wholeCost(c *command.Ctx) int64 { return visitCost(c, maxIndex) }
+func wholeCost(c *core.Ctx) int64 { return visitCost(c, maxIndex) }
 
-func spanCost(c *command.Ctx) int64 {
+func spanCost(c *core.Ctx) int64 {
 	a := peek(c)
 	return int64(a.elementsIn(c.Args[2:])) * (elementCost + a.width()/4)
 }
 
-func getRangeCost(c *command.Ctx) int64 {
+func getRangeCost(c *core.Ctx) int64 {
 	return spanCost(c) + int64(min(indexesIn(c.Args[2:]), maxRange))*5
 }
 
-func scanCost(c *command.Ctx) int64 {
+func scanCost(c *core.Ctx) int64 {
 	if len(c.Args) == 6 {
 		limit, _ := resp.ParseInt(c.Args[5])
 		return min(spanCost(c), visitCost(c, uint64(limit)))
@@ -96,12 +96,12 @@ func scanCost(c *command.Ctx) int64 {
 	return spanCost(c)
 }
 
-func lastItemsCost(c *command.Ctx) int64 {
+func lastItemsCost(c *core.Ctx) int64 {
 	n, _ := resp.ParseInt(c.Args[2])
 	return visitCost(c, uint64(max(n, 0)))
 }
 
-func deleteRangeCost(c *command.Ctx) int64 {
+func deleteRangeCost(c *core.Ctx) int64 {
 	var n uint64
 	for i := 2; i+1 < len(c.Args); i += 2 {
 		n += min(indexesIn(c.Args[i:]), 1<<32)
@@ -109,7 +109,7 @@ func deleteRangeCost(c *command.Ctx) int64 {
 	return argumentsCost(c) + visitCost(c, n)
 }
 
-func ringCost(c *command.Ctx) int64 {
+func ringCost(c *core.Ctx) int64 {
 	size, _ := resp.ParseInt(c.Args[2])
 	if a := peek(c); a.needsResize(uint64(size)) {
 		return argumentsCost(c) + 2*wholeCost(c)
@@ -117,7 +117,7 @@ func ringCost(c *command.Ctx) int64 {
 	return argumentsCost(c)
 }
 
-func grepCost(c *command.Ctx) int64 {
+func grepCost(c *core.Ctx) int64 {
 	a := peek(c)
 	n, width := float64(a.elementsIn(c.Args[2:])), a.width()
 	cost := 0.0

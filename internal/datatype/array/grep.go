@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/encoding/glob"
 )
 
@@ -53,7 +53,7 @@ type search struct {
 	lowered, runes []byte
 }
 
-func argrep(c *command.Ctx) {
+func argrep(c *core.Ctx) {
 	a := view{}
 	var bounds [2]uint64
 	for i, arg := range c.Args[2:4] {
@@ -95,7 +95,7 @@ func parseBound(arg []byte) (uint64, bool) {
 	return parseIndex(arg)
 }
 
-func (s *search) parse(c *command.Ctx) (ok bool) {
+func (s *search) parse(c *core.Ctx) (ok bool) {
 	for args := c.Args[4:]; len(args) > 0; args = args[1:] {
 		switch word := args[0]; {
 		case is(word, "and"), is(word, "or"):
@@ -142,7 +142,7 @@ func (s *search) addPredicate(word, pattern []byte) (problem string) {
 	return errSyntax
 }
 
-func (s *search) compile(c *command.Ctx) bool {
+func (s *search) compile(c *core.Ctx) bool {
 	budget := maxRegexpSize
 	for i := range s.predicates {
 		switch p := &s.predicates[i]; {

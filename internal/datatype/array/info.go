@@ -3,7 +3,7 @@ package array
 import (
 	"math/bits"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // ARINFO describes Redis' layout, which divides the indexes into slices. Chunks have no fixed boundaries, so the
@@ -54,7 +54,7 @@ func ceilPower(n uint64) uint64 { return 1 << bits.Len64(n-1) }
 
 func ratio(a, b uint64) float64 { return float64(a) / float64(max(b, 1)) }
 
-func arinfo(c *command.Ctx) {
+func arinfo(c *core.Ctx) {
 	full := len(c.Args) > 2
 	if len(c.Args) > 3 || full && !is(c.Args[2], "full") {
 		c.W.Error(errSyntax)

@@ -12,7 +12,7 @@ const (
 	endsNumber
 )
 
-// numberEnds says which bytes can be the first or the last of what command.ParseNumber reads.
+// numberEnds says which bytes can be the first or the last of what core.ParseNumber reads.
 var numberEnds = func() (ends [256]uint8) {
 	for _, c := range []byte("0123456789.+-iI") {
 		ends[c] |= beginsNumber

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 
 	"github.com/stretchr/testify/require"
@@ -44,7 +44,7 @@ func FuzzMayBeNumber(f *testing.F) {
 		f.Add([]byte(text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		_, ok := command.ParseNumber(text)
+		_, ok := core.ParseNumber(text)
 		require.True(t, !ok || mayBeNumber(text))
 	})
 }

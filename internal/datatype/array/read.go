@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
@@ -13,7 +13,7 @@ import (
 const maxRange = 1_000_000
 
 // read looks up the command's key. A missing key is an empty array.
-func read(c *command.Ctx) (a view, ok bool) {
+func read(c *core.Ctx) (a view, ok bool) {
 	v, exists, ok := c.ReadValue(&c.Keys[0], Type)
 	if ok && exists {
 		a = viewOf(v)
@@ -21,19 +21,19 @@ func read(c *command.Ctx) (a view, ok bool) {
 	return a, ok
 }
 
-func arcount(c *command.Ctx) {
+func arcount(c *core.Ctx) {
 	if a, ok := read(c); ok {
 		replyUnsigned(c.W, a.count)
 	}
 }
 
-func arlen(c *command.Ctx) {
+func arlen(c *core.Ctx) {
 	if a, ok := read(c); ok {
 		replyUnsigned(c.W, a.length)
 	}
 }
 
-func arnext(c *command.Ctx) {
+func arnext(c *core.Ctx) {
 	if a, ok := read(c); ok && a.next > maxIndex {
 		c.W.Null()
 	} else if ok {
@@ -41,7 +41,7 @@ func arnext(c *command.Ctx) {
 	}
 }
 
-func arget(c *command.Ctx) {
+func arget(c *core.Ctx) {
 	if a, ok := read(c); ok {
 		if index, ok := indexArg(c, c.Args[2]); ok {
 			a.replyAt(c.W, index)
@@ -49,7 +49,7 @@ func arget(c *command.Ctx) {
 	}
 }
 
-func armget(c *command.Ctx) {
+func armget(c *core.Ctx) {
 	a, ok := read(c)
 	if !ok || !checkIndexes(c, 1) {
 		return
@@ -69,7 +69,7 @@ func (a *view) replyAt(w *resp.Writer, index uint64) {
 	}
 }
 
-func argetrange(c *command.Ctx) {
+func argetrange(c *core.Ctx) {
 	s, ok := spanArg(c)
 	if !ok {
 		return
@@ -108,7 +108,7 @@ func (a *view) replySpan(w *resp.Writer, s span) {
 	nullsUpTo(s.hi - s.lo + 1)
 }
 
-func arlastitems(c *command.Ctx) {
+func arlastitems(c *core.Ctx) {
 	count, ok := resp.ParseInt(c.Args[2])
 	reverse := len(c.Args) == 4
 	switch {
@@ -141,7 +141,7 @@ func arlastitems(c *command.Ctx) {
 	}
 }
 
-func arscan(c *command.Ctx) {
+func arscan(c *core.Ctx) {
 	s, ok := spanArg(c)
 	limit := int64(math.MaxInt64)
 	switch {

@@ -1,8 +1,8 @@
 package array
 
 import (
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/object"
 	"clusternode/resp"
 )
@@ -10,11 +10,11 @@ import (
 // write is a command that changes an array.
 type write struct {
 	*editor
-	c *command.Ctx
+	c *core.Ctx
 }
 
 // open opens the command's key. The editor is nil if the key is missing and create is false.
-func open(c *command.Ctx, create bool) (w write, ok bool) {
+func open(c *core.Ctx, create bool) (w write, ok bool) {
 	b, exists, ok := c.OpenValue(&c.Keys[0], Type)
 	if ok && !exists && create {
 		b, ok = c.CreateValue(&c.Keys[0], Type, object.EncFlat, headerSize)
@@ -26,7 +26,7 @@ func open(c *command.Ctx, create bool) (w write, ok bool) {
 }
 
 // openExisting replies 0 for a missing key.
-func openExisting(c *command.Ctx) (write, bool) {
+func openExisting(c *core.Ctx) (write, bool) {
 	w, ok := open(c, false)
 	if ok && w.editor == nil {
 		c.W.Int(0)
@@ -46,7 +46,7 @@ func (w write) finish(changes int, result uint64, err error) {
 		c.Dirty(changes - 1)
 		c.Notify(config.NotifyArray, c.Spec.Name, k)
 		if empty {
-			c.Notify(command.NotifyGeneric, "del", k)
+			c.Notify(core.NotifyGeneric, "del", k)
 		}
 	}
 	if err != nil {
@@ -56,7 +56,7 @@ func (w write) finish(changes int, result uint64, err error) {
 	}
 }
 
-func arset(c *command.Ctx) {
+func arset(c *core.Ctx) {
 	index, ok := indexArg(c, c.Args[2])
 	values := c.Args[3:]
 	if !ok {
@@ -76,7 +76,7 @@ func arset(c *command.Ctx) {
 	w.finish(len(values), w.count-before, err)
 }
 
-func armset(c *command.Ctx) {
+func armset(c *core.Ctx) {
 	if len(c.Args)%2 != 0 {
 		wrongArity(c)
 		return
@@ -98,7 +98,7 @@ func armset(c *command.Ctx) {
 	w.finish(len(c.Args)/2-1, w.count-before, err)
 }
 
-func arinsert(c *command.Ctx) {
+func arinsert(c *core.Ctx) {
 	w, ok := open(c, true)
 	if !ok {
 		return
@@ -117,7 +117,7 @@ func arinsert(c *command.Ctx) {
 	w.finish(len(values), w.next-1, err)
 }
 
-func arring(c *command.Ctx) {
+func arring(c *core.Ctx) {
 	n, ok := resp.ParseInt(c.Args[2])
 	switch {
 	case !ok:
@@ -135,7 +135,7 @@ func arring(c *command.Ctx) {
 	w.finish(len(c.Args)-3, w.next-1, err)
 }
 
-func arseek(c *command.Ctx) {
+func arseek(c *core.Ctx) {
 	next, ok := parseUnsigned(c.Args[2])
 	if !ok {
 		c.W.Error(errIndex)
@@ -147,9 +147,9 @@ func arseek(c *command.Ctx) {
 	}
 }
 
-func ardel(c *command.Ctx) { removeSpans(c, 1) }
+func ardel(c *core.Ctx) { removeSpans(c, 1) }
 
-func ardelrange(c *command.Ctx) {
+func ardelrange(c *core.Ctx) {
 	if len(c.Args)%2 != 0 {
 		wrongArity(c)
 		return
@@ -158,7 +158,7 @@ func ardelrange(c *command.Ctx) {
 }
 
 // removeSpans deletes the spans after the key, each of which has so many arguments.
-func removeSpans(c *command.Ctx, step int) {
+func removeSpans(c *core.Ctx, step int) {
 	if !checkIndexes(c, 1) {
 		return
 	}

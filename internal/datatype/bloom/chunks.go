@@ -3,7 +3,7 @@ package bloom
 import (
 	"bytes"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/sketch"
@@ -64,7 +64,7 @@ func (f *filter) putChunk(iterator uint64, data []byte) error {
 	return nil
 }
 
-func parseIterator(c *command.Ctx, notNumeric string) (iterator uint64, ok bool) {
+func parseIterator(c *core.Ctx, notNumeric string) (iterator uint64, ok bool) {
 	n, ok := resp.ParseInt(c.Args[2])
 	if !ok {
 		c.W.Error(notNumeric)
@@ -74,7 +74,7 @@ func parseIterator(c *command.Ctx, notNumeric string) (iterator uint64, ok bool)
 	return uint64(n), ok && n >= 0
 }
 
-func scanDump(c *command.Ctx) {
+func scanDump(c *core.Ctx) {
 	iterator, ok := parseIterator(c, "Second argument must be numeric")
 	if !ok {
 		return
@@ -96,7 +96,7 @@ func scanDump(c *command.Ctx) {
 	c.W.Bulk(data)
 }
 
-func loadChunk(c *command.Ctx) {
+func loadChunk(c *core.Ctx) {
 	iterator, ok := parseIterator(c, "ERR Second argument must be numeric")
 	if !ok {
 		return

@@ -1,35 +1,35 @@
 package bloom
 
-import "clusternode/command"
+import "clusternode/internal/command/core"
 
 var (
-	readsKey   = []command.KeySpec{command.One(1, command.KeyRO|command.KeyAccess)}
-	insertsKey = []command.KeySpec{command.One(1, command.KeyRW|command.KeyInsert)}
-	updatesKey = []command.KeySpec{command.One(1, command.KeyRW|command.KeyUpdate)}
+	readsKey   = []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}
+	insertsKey = []core.KeySpec{core.One(1, core.KeyRW|core.KeyInsert)}
+	updatesKey = []core.KeySpec{core.One(1, core.KeyRW|core.KeyUpdate)}
 )
 
 const (
-	reads  = command.ReadOnly
-	writes = command.Write | command.DenyOOM
+	reads  = core.ReadOnly
+	writes = core.Write | core.DenyOOM
 )
 
 // Family has the BF.* commands.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "module", Category: "bloom", Module: "bf", ModuleVersion: 80800,
-	Specs: []*command.Spec{
-		{Name: "bf.reserve", Arity: -4, Flags: writes | command.Fast, Keys: insertsKey, Cost: reserveCost, Handler: reserve},
+	Specs: []*core.Spec{
+		{Name: "bf.reserve", Arity: -4, Flags: writes | core.Fast, Keys: insertsKey, Cost: reserveCost, Handler: reserve},
 		{Name: "bf.add", Arity: 3, Flags: writes, Keys: insertsKey, Cost: addCost, Handler: add},
 		{Name: "bf.madd", Arity: -3, Flags: writes, Keys: insertsKey, Cost: addCost, Handler: madd},
 		{Name: "bf.insert", Arity: -4, Flags: writes, Keys: insertsKey, Cost: insertCost, Handler: insert},
 		{Name: "bf.exists", Arity: 3, Flags: reads, Keys: readsKey, Cost: existsCost, Handler: exists},
 		{Name: "bf.mexists", Arity: -3, Flags: reads, Keys: readsKey, Cost: existsCost, Handler: mexists},
-		{Name: "bf.card", Arity: 2, Flags: reads | command.Fast, Keys: readsKey, Handler: card},
-		{Name: "bf.info", Arity: -2, Flags: reads | command.Fast, Keys: readsKey, Handler: info},
+		{Name: "bf.card", Arity: 2, Flags: reads | core.Fast, Keys: readsKey, Handler: card},
+		{Name: "bf.info", Arity: -2, Flags: reads | core.Fast, Keys: readsKey, Handler: info},
 		{Name: "bf.debug", Arity: 2, Flags: reads, Keys: readsKey, Handler: debug},
 		{Name: "bf.scandump", Arity: 3, Flags: reads, Keys: readsKey, Handler: scanDump},
 		{Name: "bf.loadchunk", Arity: 4, Flags: writes, Keys: updatesKey, Cost: loadChunkCost, Handler: loadChunk},
 	},
-	Docs: map[string]command.Doc{
+	Docs: map[string]core.Doc{
 		"bf.reserve": {Since: "1.0.0", Complexity: "O(N), N the capacity", Summary: "Creates an empty Bloom filter.",
 			Args: "key:key0 error_rate:dbl capacity:int [EXPANSION=expansion:int] [NONSCALING]"},
 		"bf.add":  {Since: "1.0.0", Complexity: perItem, Summary: "Adds an item to a Bloom filter.", Args: "key:key0 item"},

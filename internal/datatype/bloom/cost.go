@@ -1,11 +1,11 @@
 package bloom
 
-import "clusternode/command"
+import "clusternode/internal/command/core"
 
 // probeCost is in nanoseconds. Allocating or hashing a byte counts as one.
 const probeCost = 50
 
-func peek(c *command.Ctx) (filter, bool) { return filterIn(&c.Keys[0], c.Peek(&c.Keys[0])) }
+func peek(c *core.Ctx) (filter, bool) { return filterIn(&c.Keys[0], c.Peek(&c.Keys[0])) }
 
 // itemsCost is the cost of hashing items and probing for each.
 func itemsCost(items [][]byte, probes int) (cost int64) {
@@ -18,30 +18,30 @@ func itemsCost(items [][]byte, probes int) (cost int64) {
 // probesPerItem assumes that a sub-filter without the item is left after two probes.
 func (l layout) probesPerItem() int { return 2*l.count() + int(l.last().hashes) }
 
-func existsCost(c *command.Ctx) int64 {
+func existsCost(c *core.Ctx) int64 {
 	if f, ok := peek(c); ok {
 		return itemsCost(c.Args[2:], f.probesPerItem())
 	}
 	return int64(len(c.Args))
 }
 
-func addCost(c *command.Ctx) int64 { return request{params: defaults(c), items: c.Args[2:]}.cost(c) }
+func addCost(c *core.Ctx) int64 { return request{params: defaults(c), items: c.Args[2:]}.cost(c) }
 
-func insertCost(c *command.Ctx) int64 {
+func insertCost(c *core.Ctx) int64 {
 	if r, err := parseInsert(c); err == nil {
 		return r.cost(c)
 	}
 	return 0
 }
 
-func reserveCost(c *command.Ctx) int64 {
+func reserveCost(c *core.Ctx) int64 {
 	if r, err := parseReserve(c); err == nil {
 		return r.cost(c)
 	}
 	return 0
 }
 
-func (r request) cost(c *command.Ctx) (cost int64) {
+func (r request) cost(c *core.Ctx) (cost int64) {
 	f, ok := peek(c)
 	l, items := f.layout, uint64(len(r.items))
 	if !ok {
@@ -66,7 +66,7 @@ func (r request) cost(c *command.Ctx) (cost int64) {
 	return cost + itemsCost(r.items, l.probesPerItem())
 }
 
-func loadChunkCost(c *command.Ctx) int64 {
+func loadChunkCost(c *core.Ctx) int64 {
 	cost := int64(len(c.Args[3]))
 	if l := layout(c.Args[3]); string(c.Args[2]) == "1" && l.check() == nil {
 		cost += int64(l.totals().bytes)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/resp"
@@ -22,7 +22,7 @@ type request struct {
 }
 
 // defaults returns the parameters that the directives give.
-func defaults(c *command.Ctx) params {
+func defaults(c *core.Ctx) params {
 	s := &c.Env.Settings
 	return params{
 		capacity: uint64(s.BloomInitialSize.Load()), expansion: uint32(s.BloomExpansion.Load()),
@@ -30,7 +30,7 @@ func defaults(c *command.Ctx) params {
 	}
 }
 
-func parseReserve(c *command.Ctx) (r request, err error) {
+func parseReserve(c *core.Ctx) (r request, err error) {
 	if len(c.Args) > 7 {
 		return r, sketch.WrongArity(c)
 	}
@@ -44,7 +44,7 @@ func parseReserve(c *command.Ctx) (r request, err error) {
 	return r, r.parseOptions(c.Args[4:], false)
 }
 
-func parseInsert(c *command.Ctx) (r request, err error) {
+func parseInsert(c *core.Ctx) (r request, err error) {
 	r.params = defaults(c)
 	if err = r.parseOptions(c.Args[2:], true); err != nil {
 		return r, err
@@ -166,7 +166,7 @@ func parseRate(arg []byte, what string) (float64, error) {
 }
 
 // replicate makes the effect of a command that created a filter independent of the replica's directives.
-func (p params) replicate(c *command.Ctx, items [][]byte) {
+func (p params) replicate(c *core.Ctx, items [][]byte) {
 	if !c.Propagates() {
 		return
 	}

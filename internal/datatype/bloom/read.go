@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/keyspace"
 )
 
 // filterIn returns the filter in an entry, if it has one.
-func filterIn(k *command.Key, e keyspace.Entry) (f filter, ok bool) {
+func filterIn(k *core.Key, e keyspace.Entry) (f filter, ok bool) {
 	if !e.Exists() || datatype.Of(e.Type(), e.Value()) != Type {
 		return f, false
 	}
@@ -20,19 +20,19 @@ func filterIn(k *command.Key, e keyspace.Entry) (f filter, ok bool) {
 }
 
 // exists treats a key of another type as a missing key, as Redis documents.
-func exists(c *command.Ctx) {
+func exists(c *core.Ctx) {
 	f, ok := filterIn(&c.Keys[0], c.Read(&c.Keys[0]))
 	for _, item := range c.Args[2:] {
 		c.W.Bool(ok && f.has(f.probesOf(item)))
 	}
 }
 
-func mexists(c *command.Ctx) {
+func mexists(c *core.Ctx) {
 	c.W.Array(len(c.Args) - 2)
 	exists(c)
 }
 
-func card(c *command.Ctx) {
+func card(c *core.Ctx) {
 	if v, exists, ok := c.ReadValue(&c.Keys[0], Type); ok && exists {
 		c.W.Int(int64(view(v).items()))
 	} else if ok {
@@ -41,7 +41,7 @@ func card(c *command.Ctx) {
 }
 
 // existing returns the filter of a command, or replies an error.
-func existing(c *command.Ctx) (f filter, ok bool) {
+func existing(c *core.Ctx) (f filter, ok bool) {
 	v, ok := sketch.Read(c, 0, Type, errNotFound)
 	if !ok {
 		return f, false
@@ -55,7 +55,7 @@ type infoField struct {
 	value        int64
 }
 
-func info(c *command.Ctx) {
+func info(c *core.Ctx) {
 	if len(c.Args) > 3 {
 		c.W.Error("ERR wrong number of arguments for 'bf.info' command")
 		return
@@ -101,7 +101,7 @@ func info(c *command.Ctx) {
 	}
 }
 
-func debug(c *command.Ctx) {
+func debug(c *core.Ctx) {
 	f, ok := existing(c)
 	if !ok {
 		return

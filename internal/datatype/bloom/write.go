@@ -1,7 +1,7 @@
 package bloom
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/object"
@@ -15,12 +15,12 @@ const (
 	eventReserve = "bloom.reserve"
 )
 
-func checkMemory(c *command.Ctx, size uint64) error {
+func checkMemory(c *core.Ctx, size uint64) error {
 	return sketch.CheckMemory(c, "Bloom filter", size)
 }
 
 // create creates the key of a command. After an error, which it replies, the key does not exist.
-func create(c *command.Ctx, l layout, err error) (b datatype.Body, ok bool) {
+func create(c *core.Ctx, l layout, err error) (b datatype.Body, ok bool) {
 	if err == nil {
 		err = checkMemory(c, l.totals().bytes)
 	}
@@ -38,7 +38,7 @@ func create(c *command.Ctx, l layout, err error) (b datatype.Body, ok bool) {
 	return b, false
 }
 
-func reserve(c *command.Ctx) {
+func reserve(c *core.Ctx) {
 	r, err := parseReserve(c)
 	if err != nil {
 		sketch.Fail(c, err)
@@ -54,16 +54,16 @@ func reserve(c *command.Ctx) {
 	l, err := r.layout()
 	if _, ok := create(c, l, err); ok {
 		c.Changed(k)
-		c.Notify(command.NotifyGeneric, eventReserve, k)
+		c.Notify(core.NotifyGeneric, eventReserve, k)
 		r.replicate(c, nil)
 		c.W.OK()
 	}
 }
 
-func add(c *command.Ctx)  { addItems(c, request{params: defaults(c), items: c.Args[2:]}, false) }
-func madd(c *command.Ctx) { addItems(c, request{params: defaults(c), items: c.Args[2:]}, true) }
+func add(c *core.Ctx)  { addItems(c, request{params: defaults(c), items: c.Args[2:]}, false) }
+func madd(c *core.Ctx) { addItems(c, request{params: defaults(c), items: c.Args[2:]}, true) }
 
-func insert(c *command.Ctx) {
+func insert(c *core.Ctx) {
 	if r, err := parseInsert(c); err != nil {
 		sketch.Fail(c, err)
 	} else {
@@ -72,7 +72,7 @@ func insert(c *command.Ctx) {
 }
 
 // addItems stops at the first item that cannot be added. As in Redis, its error is the last element of the reply.
-func addItems(c *command.Ctx, r request, array bool) {
+func addItems(c *core.Ctx, r request, array bool) {
 	k := &c.Keys[0]
 	b, exists, ok := c.OpenValue(k, Type)
 	if ok && !exists {
@@ -97,7 +97,7 @@ func addItems(c *command.Ctx, r request, array bool) {
 			results[len(results)-1], changed = 1, true
 		}
 	}
-	if err == errFull && c.C.Has(command.ClientPrimary) {
+	if err == errFull && c.C.Has(core.ClientPrimary) {
 		// Another server may replicate the items that it refused too. An error would mark this replica as diverged.
 		c.W.OK()
 	} else {
@@ -108,17 +108,17 @@ func addItems(c *command.Ctx, r request, array bool) {
 		c.Changed(k)
 	}
 	if changed {
-		c.Notify(command.NotifyGeneric, eventAdd, k)
+		c.Notify(core.NotifyGeneric, eventAdd, k)
 	}
 	if !exists {
-		c.Notify(command.NotifyGeneric, eventReserve, k)
+		c.Notify(core.NotifyGeneric, eventReserve, k)
 		r.replicate(c, r.items[:len(results)])
 	} else if changed && err != nil { // a replica might have the memory for the remaining items
 		c.Rewrite(c.Args[:len(c.Args)-len(r.items)+len(results)]...)
 	}
 }
 
-func replyAdded(c *command.Ctx, results []byte, err error, array bool) {
+func replyAdded(c *core.Ctx, results []byte, err error, array bool) {
 	if array && err != nil {
 		c.W.Array(len(results) + 1)
 	} else if array {
@@ -132,7 +132,7 @@ func replyAdded(c *command.Ctx, results []byte, err error, array bool) {
 	}
 }
 
-func addItem(c *command.Ctx, b datatype.Body, item []byte) (added bool, err error) {
+func addItem(c *core.Ctx, b datatype.Body, item []byte) (added bool, err error) {
 	f := open(b)
 	p := f.probesOf(item)
 	if f.has(p) {

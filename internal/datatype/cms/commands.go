@@ -3,24 +3,24 @@ package cms
 import (
 	"math"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/resp"
 )
 
 // Family has the CMS.* commands.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "module", Category: "cms", Module: "bf",
-	Specs: []*command.Spec{
-		{Name: "cms.initbydim", Arity: 4, Flags: sketch.Writes | command.Fast, Keys: sketch.InsertsKey, Cost: sizing(byDim).cost, Handler: sizing(byDim).create},
-		{Name: "cms.initbyprob", Arity: 4, Flags: sketch.Writes | command.Fast, Keys: sketch.InsertsKey, Cost: sizing(byProb).cost, Handler: sizing(byProb).create},
+	Specs: []*core.Spec{
+		{Name: "cms.initbydim", Arity: 4, Flags: sketch.Writes | core.Fast, Keys: sketch.InsertsKey, Cost: sizing(byDim).cost, Handler: sizing(byDim).create},
+		{Name: "cms.initbyprob", Arity: 4, Flags: sketch.Writes | core.Fast, Keys: sketch.InsertsKey, Cost: sizing(byProb).cost, Handler: sizing(byProb).create},
 		{Name: "cms.incrby", Arity: -4, Flags: sketch.Writes, Keys: sketch.CountsInKey, Cost: itemsCost, Handler: incrBy},
 		{Name: "cms.query", Arity: -3, Flags: sketch.Reads, Keys: sketch.ReadsKey, Cost: itemsCost, Handler: query},
 		{Name: "cms.merge", Arity: -4, Flags: sketch.Writes, Keys: sketch.MergesKeys, Cost: mergeCost, Handler: merge},
-		{Name: "cms.info", Arity: 2, Flags: sketch.Reads | command.Fast, Keys: sketch.ReadsKey, Handler: info},
+		{Name: "cms.info", Arity: 2, Flags: sketch.Reads | core.Fast, Keys: sketch.ReadsKey, Handler: info},
 	},
-	Docs: map[string]command.Doc{
+	Docs: map[string]core.Doc{
 		"cms.initbydim":  {Since: "2.0.0", Complexity: perCounter, Summary: "Creates a count-min sketch with given dimensions.", Args: "key:key0 width:int depth:int"},
 		"cms.initbyprob": {Since: "2.0.0", Complexity: perCounter, Summary: "Creates a count-min sketch with given tolerances.", Args: "key:key0 error:dbl probability:dbl"},
 		"cms.incrby":     {Since: "2.0.0", Complexity: perItem, Summary: "Increases the counts of items.", Args: "key:key0 items{item increment:int}..."},
@@ -64,12 +64,12 @@ func byProb(a, b []byte) (width, depth int64, err error) {
 	return int64(min(math.Ceil(2/excess), float64(sketch.MaxSize))), int64(1 - exponent), nil
 }
 
-func (s sizing) cost(c *command.Ctx) int64 {
+func (s sizing) cost(c *core.Ctx) int64 {
 	width, depth, _ := s(c.Args[2], c.Args[3]) // both are 0 after an error
 	return int64(sketch.Size(width, depth, counterSize))
 }
 
-func (s sizing) create(c *command.Ctx) {
+func (s sizing) create(c *core.Ctx) {
 	width, depth, err := s(c.Args[2], c.Args[3])
 	size := sketch.Size(width, depth, counterSize)
 	switch {
@@ -86,7 +86,7 @@ func (s sizing) create(c *command.Ctx) {
 	}
 }
 
-func itemsCost(c *command.Ctx) int64 {
+func itemsCost(c *core.Ctx) int64 {
 	v, ok := sketch.Peek(c, 0, Type)
 	if !ok {
 		return 0
@@ -95,7 +95,7 @@ func itemsCost(c *command.Ctx) int64 {
 	return int64(m.depth()) * sketch.HashCost(c)
 }
 
-func incrBy(c *command.Ctx) {
+func incrBy(c *core.Ctx) {
 	if len(c.Args)%2 != 0 {
 		sketch.Fail(c, sketch.WrongArity(c))
 		return
@@ -136,7 +136,7 @@ func (m *matrix) prepare(pairs [][]byte) (err error) {
 	return err
 }
 
-func query(c *command.Ctx) {
+func query(c *core.Ctx) {
 	if v, ok := sketch.Read(c, 0, Type, errMissing); ok {
 		m := view(v)
 		c.W.Array(len(c.Args) - 2)
@@ -146,7 +146,7 @@ func query(c *command.Ctx) {
 	}
 }
 
-func info(c *command.Ctx) {
+func info(c *core.Ctx) {
 	if v, ok := sketch.Read(c, 0, Type, errMissing); ok {
 		m := view(v)
 		c.W.Map(3)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unsafe"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/resp"
@@ -19,7 +19,7 @@ type source struct {
 	weight int64
 }
 
-func mergeCost(c *command.Ctx) int64 {
+func mergeCost(c *core.Ctx) int64 {
 	v, ok := sketch.Peek(c, 0, Type)
 	if !ok {
 		return 0
@@ -54,7 +54,7 @@ func parseMerge(args [][]byte) ([]source, error) {
 	return sources, nil
 }
 
-func merge(c *command.Ctx) {
+func merge(c *core.Ctx) {
 	sources, err := parseMerge(c.Args[2:])
 	if err != nil {
 		sketch.Fail(c, err)

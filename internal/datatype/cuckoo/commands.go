@@ -3,32 +3,32 @@ package cuckoo
 import (
 	"fmt"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/sketch"
 )
 
-var deletesInKey = []command.KeySpec{command.One(1, command.KeyRW|command.KeyDelete)}
+var deletesInKey = []core.KeySpec{core.One(1, core.KeyRW|core.KeyDelete)}
 
 // Family has the CF.* commands.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "module", Category: "cuckoo", Module: "bf",
-	Specs: []*command.Spec{
-		{Name: "cf.reserve", Arity: -3, Flags: sketch.Writes | command.Fast, Keys: sketch.InsertsKey, Cost: reserveCost, Handler: reserve},
+	Specs: []*core.Spec{
+		{Name: "cf.reserve", Arity: -3, Flags: sketch.Writes | core.Fast, Keys: sketch.InsertsKey, Cost: reserveCost, Handler: reserve},
 		{Name: "cf.add", Arity: 3, Flags: sketch.Writes, Keys: sketch.InsertsKey, Cost: addCost, Handler: adding{}.run},
 		{Name: "cf.addnx", Arity: 3, Flags: sketch.Writes, Keys: sketch.InsertsKey, Cost: addCost, Handler: adding{unique: true}.run},
 		{Name: "cf.insert", Arity: -4, Flags: sketch.Writes, Keys: sketch.InsertsKey, Cost: addCost, Handler: adding{many: true}.run},
 		{Name: "cf.insertnx", Arity: -4, Flags: sketch.Writes, Keys: sketch.InsertsKey, Cost: addCost, Handler: adding{many: true, unique: true}.run},
-		{Name: "cf.del", Arity: 3, Flags: command.Write, Keys: deletesInKey, Cost: delCost, Handler: del},
-		{Name: "cf.compact", Arity: 2, Flags: command.Write, Keys: sketch.UpdatesKey, Cost: compactCost, Handler: compact},
+		{Name: "cf.del", Arity: 3, Flags: core.Write, Keys: deletesInKey, Cost: delCost, Handler: del},
+		{Name: "cf.compact", Arity: 2, Flags: core.Write, Keys: sketch.UpdatesKey, Cost: compactCost, Handler: compact},
 		{Name: "cf.exists", Arity: 3, Flags: sketch.Reads, Keys: sketch.ReadsKey, Cost: lookupCost, Handler: exists},
 		{Name: "cf.mexists", Arity: -3, Flags: sketch.Reads, Keys: sketch.ReadsKey, Cost: lookupCost, Handler: mexists},
 		{Name: "cf.count", Arity: 3, Flags: sketch.Reads, Keys: sketch.ReadsKey, Cost: lookupCost, Handler: count},
-		{Name: "cf.info", Arity: 2, Flags: sketch.Reads | command.Fast, Keys: sketch.ReadsKey, Handler: info},
+		{Name: "cf.info", Arity: 2, Flags: sketch.Reads | core.Fast, Keys: sketch.ReadsKey, Handler: info},
 		{Name: "cf.debug", Arity: 2, Flags: sketch.Reads, Keys: sketch.ReadsKey, Handler: debug},
 		{Name: "cf.scandump", Arity: 3, Flags: sketch.Reads, Keys: sketch.ReadsKey, Handler: scanDump},
 		{Name: "cf.loadchunk", Arity: 4, Flags: sketch.Writes, Keys: sketch.UpdatesKey, Cost: loadChunkCost, Handler: loadChunk},
 	},
-	Docs: map[string]command.Doc{
+	Docs: map[string]core.Doc{
 		"cf.reserve": {Since: "1.0.0", Complexity: perSlot, Summary: "Creates an empty cuckoo filter.",
 			Args: "key:key0 capacity:int [BUCKETSIZE=bucketsize:int] [MAXITERATIONS=maxiterations:int] [EXPANSION=expansion:int]"},
 		"cf.add":       {Since: "1.0.0", Complexity: perItem, Summary: "Adds an item to a cuckoo filter.", Args: "key:key0 item"},
@@ -55,7 +55,7 @@ const (
 )
 
 // lookup treats a key of another type as missing, as Redis does.
-func (f *filter) lookup(c *command.Ctx) bool {
+func (f *filter) lookup(c *core.Ctx) bool {
 	v, ok := sketch.In(&c.Keys[0], c.Read(&c.Keys[0]), Type)
 	if ok {
 		f.View(v, headSize)
@@ -63,7 +63,7 @@ func (f *filter) lookup(c *command.Ctx) bool {
 	return ok
 }
 
-func exists(c *command.Ctx) {
+func exists(c *core.Ctx) {
 	var f filter
 	ok := f.lookup(c)
 	for _, item := range c.Args[2:] {
@@ -71,12 +71,12 @@ func exists(c *command.Ctx) {
 	}
 }
 
-func mexists(c *command.Ctx) {
+func mexists(c *core.Ctx) {
 	c.W.Array(len(c.Args) - 2)
 	exists(c)
 }
 
-func count(c *command.Ctx) {
+func count(c *core.Ctx) {
 	var f filter
 	if f.lookup(c) {
 		c.W.Int(int64(f.count(probeOf(c.Args[2]))))
@@ -85,7 +85,7 @@ func count(c *command.Ctx) {
 	}
 }
 
-func info(c *command.Ctx) {
+func info(c *core.Ctx) {
 	v, ok := sketch.Read(c, 0, Type, errMissing)
 	if !ok {
 		return
@@ -102,7 +102,7 @@ func info(c *command.Ctx) {
 	sketch.Field(c, "Max iterations", h.iterations())
 }
 
-func debug(c *command.Ctx) {
+func debug(c *core.Ctx) {
 	if v, ok := sketch.Read(c, 0, Type, errMissing); ok {
 		h := header(view(v).Head)
 		c.W.BulkString(fmt.Sprintf("bktsize:%d buckets:%d items:%d deletes:%d filters:%d max_iterations:%d expansion:%d",

@@ -1,7 +1,7 @@
 package cuckoo
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/sketch"
 )
 
@@ -10,7 +10,7 @@ import (
 func (h header) bucketCost() int64 { return int64(20 + h.bucketSize()) }
 func (h header) findCost() int64   { return 2 * int64(h.filters()) * h.bucketCost() }
 
-func (f *filter) peek(c *command.Ctx) bool {
+func (f *filter) peek(c *core.Ctx) bool {
 	v, ok := sketch.Peek(c, 0, Type)
 	if ok {
 		f.View(v, headSize)
@@ -18,7 +18,7 @@ func (f *filter) peek(c *command.Ctx) bool {
 	return ok
 }
 
-func lookupCost(c *command.Ctx) int64 {
+func lookupCost(c *core.Ctx) int64 {
 	var f filter
 	if !f.peek(c) {
 		return int64(len(c.Args))
@@ -26,14 +26,14 @@ func lookupCost(c *command.Ctx) int64 {
 	return sketch.HashCost(c) + int64(len(c.Args)-2)*f.header().findCost()
 }
 
-func reserveCost(c *command.Ctx) int64 {
+func reserveCost(c *core.Ctx) int64 {
 	if p, err := parseReserve(c); err == nil {
 		return int64(p.header().size())
 	}
 	return 0
 }
 
-func addCost(c *command.Ctx) int64 {
+func addCost(c *core.Ctx) int64 {
 	r, err := parseAdd(c)
 	if err != nil {
 		return 0
@@ -68,7 +68,7 @@ func (f *filter) mayExpandMuch(items [][]byte) bool {
 	return false
 }
 
-func delCost(c *command.Ctx) int64 {
+func delCost(c *core.Ctx) int64 {
 	var f filter
 	switch {
 	case !f.peek(c):
@@ -79,7 +79,7 @@ func delCost(c *command.Ctx) int64 {
 	return sketch.HashCost(c) + f.header().findCost()
 }
 
-func compactCost(c *command.Ctx) int64 {
+func compactCost(c *core.Ctx) int64 {
 	var f filter
 	if !f.peek(c) {
 		return 0
@@ -87,7 +87,7 @@ func compactCost(c *command.Ctx) int64 {
 	return int64(f.header().size()) * f.header().findCost()
 }
 
-func loadChunkCost(c *command.Ctx) int64 {
+func loadChunkCost(c *core.Ctx) int64 {
 	if h := header(c.Args[3]); string(c.Args[2]) == "1" && h.valid() {
 		return int64(h.size())
 	}

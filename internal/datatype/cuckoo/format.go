@@ -1,7 +1,7 @@
 package cuckoo
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/resp"
@@ -86,7 +86,7 @@ func (h header) left(offset int64) int {
 	return 0
 }
 
-func scanDump(c *command.Ctx) {
+func scanDump(c *core.Ctx) {
 	iterator, ok := resp.ParseInt(c.Args[2])
 	if !ok || iterator < 0 {
 		c.W.Error(errPosition)
@@ -112,7 +112,7 @@ func scanDump(c *command.Ctx) {
 	}
 }
 
-func loadChunk(c *command.Ctx) {
+func loadChunk(c *core.Ctx) {
 	iterator, ok := resp.ParseInt(c.Args[2])
 	if !ok || iterator < 1 {
 		c.W.Error(errPosition)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/resp"
@@ -17,7 +17,7 @@ var errCapacity error = errtext.Wording("Bad capacity")
 // params describe a new filter.
 type params struct{ capacity, bucketSize, iterations, expansion int64 }
 
-func defaults(c *command.Ctx) params {
+func defaults(c *core.Ctx) params {
 	s := &c.Env.Settings
 	size := s.CuckooBucketSize.Load()
 	return params{max(s.CuckooInitialSize.Load(), 2*size), size, s.CuckooMaxIterations.Load(), s.CuckooExpansion.Load()}
@@ -44,7 +44,7 @@ func (p params) command(key []byte) [][]byte {
 }
 
 // parseReserve skips unknown and repeated options, because Redis accepts and replicates them.
-func parseReserve(c *command.Ctx) (p params, err error) {
+func parseReserve(c *core.Ctx) (p params, err error) {
 	if len(c.Args)%2 == 0 {
 		return p, sketch.WrongArity(c)
 	}
@@ -88,7 +88,7 @@ type request struct {
 }
 
 // parseAdd recognizes an option by its first letter, as Redis does.
-func parseAdd(c *command.Ctx) (r request, err error) {
+func parseAdd(c *core.Ctx) (r request, err error) {
 	r.params = defaults(c)
 	args := c.Args[2:]
 	if len(args) == 1 { // CF.ADD or CF.ADDNX

@@ -1,7 +1,7 @@
 package cuckoo
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/sketch"
@@ -10,7 +10,7 @@ import (
 var errTooLarge error = errtext.Wording("ERR the cuckoo filter would exceed its size limit: 4 GiB in 65535 sub-filters")
 
 // createEmpty creates a filter with free slots, and replies.
-func createEmpty(c *command.Ctx, h header) (created bool) {
+func createEmpty(c *core.Ctx, h header) (created bool) {
 	switch _, exists, ok := c.OpenValue(&c.Keys[0], Type); {
 	case !ok:
 	case exists:
@@ -25,7 +25,7 @@ func createEmpty(c *command.Ctx, h header) (created bool) {
 	return created
 }
 
-func reserve(c *command.Ctx) {
+func reserve(c *core.Ctx) {
 	if p, err := parseReserve(c); err != nil {
 		sketch.Fail(c, err)
 	} else if createEmpty(c, p.header()) && c.Propagates() {
@@ -45,7 +45,7 @@ const (
 	added
 )
 
-func (a adding) run(c *command.Ctx) {
+func (a adding) run(c *core.Ctx) {
 	r, err := parseAdd(c)
 	if err != nil {
 		sketch.Fail(c, err)
@@ -86,7 +86,7 @@ func (a adding) run(c *command.Ctx) {
 }
 
 // addAll replies for each item. It returns the number of items before the first error, which all others get too.
-func (a adding) addAll(c *command.Ctx, b datatype.Body, f *filter, items [][]byte) int {
+func (a adding) addAll(c *core.Ctx, b datatype.Body, f *filter, items [][]byte) int {
 	if a.many {
 		c.W.Array(len(items))
 	}
@@ -108,7 +108,7 @@ func (a adding) addAll(c *command.Ctx, b datatype.Body, f *filter, items [][]byt
 	return len(items)
 }
 
-func (a adding) add(c *command.Ctx, b datatype.Body, f *filter, p probe) (outcome, error) {
+func (a adding) add(c *core.Ctx, b datatype.Body, f *filter, p probe) (outcome, error) {
 	if a.unique && f.has(p) {
 		return present, nil
 	}
@@ -130,7 +130,7 @@ func (a adding) add(c *command.Ctx, b datatype.Body, f *filter, p probe) (outcom
 }
 
 // open gives the same error for a missing key and for one of another type, as Redis does.
-func open(c *command.Ctx, missing string) (b datatype.Body, ok bool) {
+func open(c *core.Ctx, missing string) (b datatype.Body, ok bool) {
 	if _, ok := sketch.Peek(c, 0, Type); !ok {
 		c.W.Error(missing)
 		return b, false
@@ -138,7 +138,7 @@ func open(c *command.Ctx, missing string) (b datatype.Body, ok bool) {
 	return sketch.Open(c, Type, missing)
 }
 
-func del(c *command.Ctx) {
+func del(c *core.Ctx) {
 	b, ok := open(c, "Not found")
 	if !ok {
 		return
@@ -155,7 +155,7 @@ func del(c *command.Ctx) {
 	c.W.Bool(at >= 0)
 }
 
-func compact(c *command.Ctx) {
+func compact(c *core.Ctx) {
 	b, ok := open(c, "Cuckoo filter was not found")
 	if !ok {
 		return

@@ -5,7 +5,7 @@ import (
 	"math"
 	"sync"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/json/dialect"
 	"clusternode/internal/datatype/json/document"
@@ -29,7 +29,7 @@ type failure string
 
 // call is the state of one command.
 type call struct {
-	c    *command.Ctx
+	c    *core.Ctx
 	args [][]byte
 	w    *resp.Writer
 	mode mode
@@ -56,19 +56,19 @@ type call struct {
 
 var calls = sync.Pool{New: func() any { return new(call) }}
 
-func (def *definition) handle(c *command.Ctx) {
+func (def *definition) handle(c *core.Ctx) {
 	m := limited
-	if c.C.Has(command.ClientPrimary | command.ClientImports) {
+	if c.C.Has(core.ClientPrimary | core.ClientImports) {
 		m = unlimited
 	}
 	def.execute(c, m)
 }
 
 // execute runs the command, and reports whether it stayed within its budget.
-func (def *definition) execute(c *command.Ctx, m mode) (affordable bool) {
+func (def *definition) execute(c *core.Ctx, m mode) (affordable bool) {
 	r := calls.Get().(*call)
 	r.c, r.args, r.w, r.mode, r.doc = c, c.Args, c.W, m, &r.main
-	r.finder.Locate = def.flags&command.Write != 0
+	r.finder.Locate = def.flags&core.Write != 0
 	r.setLimits()
 	r.setDialect()
 	if m == trial {
@@ -99,7 +99,7 @@ func (def *definition) execute(c *command.Ctx, m mode) (affordable bool) {
 
 func (r *call) setDialect() {
 	unmarked := dialect.Client
-	if r.c.C.Has(command.ClientPrimary | command.ClientImports) {
+	if r.c.C.Has(core.ClientPrimary | core.ClientImports) {
 		unmarked = dialect.Original
 	}
 	r.main.Dialect = dialect.Of(r.args[0], unmarked)
@@ -191,7 +191,7 @@ func (r *call) setPath(text []byte) {
 func (r *call) find() []jsonpath.Match { return r.finder.Find(r.doc, &r.path) }
 
 // peek returns the document of a key without any effect, such as expiring the key.
-func peek(k *command.Key) (v datatype.Value, exists bool) {
+func peek(k *core.Key) (v datatype.Value, exists bool) {
 	e := k.Part.Find(k.Hash, k.Bytes)
 	if !e.Exists() || e.Type() != object.TypeRegistered || datatype.Of(e.Type(), e.Value()) != Type {
 		return v, false
@@ -200,7 +200,7 @@ func peek(k *command.Key) (v datatype.Value, exists bool) {
 }
 
 // lookup opens the document of a key. ok is false if the key has another type, which has been replied.
-func (r *call) lookup(k *command.Key) (exists, ok bool) {
+func (r *call) lookup(k *core.Key) (exists, ok bool) {
 	var v datatype.Value
 	switch {
 	case r.mode == trial:
@@ -250,7 +250,7 @@ func (r *call) save(event string) {
 	r.changed(&r.c.Keys[0], event)
 }
 
-func (r *call) changed(k *command.Key, event string) {
+func (r *call) changed(k *core.Key, event string) {
 	r.c.Changed(k)
-	r.c.Notify(command.NotifyModule, event, k)
+	r.c.Notify(core.NotifyModule, event, k)
 }

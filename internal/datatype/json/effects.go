@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/json/document"
 	"clusternode/internal/datatype/json/jsonpath"
 )
@@ -31,7 +31,7 @@ type change struct {
 func (c *change) replaceByRoot() { *c = change{at: append(c.at[:0], jsonpath.Match{})} }
 
 // describe adds the effects of the current change to r.effects. It must be called before the document is saved.
-func (r *call) describe(key *command.Key) {
+func (r *call) describe(key *core.Key) {
 	d := r.doc
 	if r.mode != trial {
 		if !r.c.Propagates() {

@@ -3,7 +3,7 @@ package json
 import (
 	"math"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/json/document"
 	"clusternode/internal/tenant"
 	"clusternode/object"
@@ -63,7 +63,7 @@ func (r *call) grantFor(d *document.Doc) {
 		size := d.Size()
 		d.Budget += workPerByte * int64(size)
 		r.finder.MaxMatches = baseMatches + size/2
-		if size >= tenant.SmallWork && r.c.C.Has(command.ClientTenant) {
+		if size >= tenant.SmallWork && r.c.C.Has(core.ClientTenant) {
 			room := r.c.Env.Tenants.Find(r.c.C.Tenant()).Room(int64(r.finder.MaxMatches) * bytesPerMatch)
 			r.finder.MaxMatches = int(max(room, tenant.SmallWork) / bytesPerMatch)
 		}
@@ -101,7 +101,7 @@ func (r *call) spendReply(n int) {
 }
 
 // cost implements Spec.Cost. It tells only short commands from long ones.
-func (def *definition) cost(c *command.Ctx) int64 {
+func (def *definition) cost(c *core.Ctx) int64 {
 	const short, long = 2_000, 10_000_000 // nanoseconds
 	if def.isShort(c) || def.execute(c, trial) {
 		return short
@@ -110,7 +110,7 @@ func (def *definition) cost(c *command.Ctx) int64 {
 }
 
 // isShort reports whether a command is short without a trial.
-func (def *definition) isShort(c *command.Ctx) bool {
+func (def *definition) isShort(c *core.Ctx) bool {
 	size := 0
 	for _, arg := range c.Args {
 		size += len(arg) + 8

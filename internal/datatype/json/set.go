@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/json/document"
 	"clusternode/internal/datatype/json/jsonpath"
 	"clusternode/object"
@@ -211,7 +211,7 @@ func (r *call) replacement(a assignment, at *document.Location, old document.Val
 
 // target is a key with its new document.
 type target struct {
-	key             *command.Key
+	key             *core.Key
 	doc             *document.Doc
 	exists, changed bool
 }

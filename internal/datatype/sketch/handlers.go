@@ -6,7 +6,7 @@ import (
 	"math"
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype"
 	"clusternode/internal/sys/osproc"
@@ -19,22 +19,22 @@ import (
 
 // The flags of most commands.
 const (
-	Reads  = command.ReadOnly
-	Writes = command.Write | command.DenyOOM
+	Reads  = core.ReadOnly
+	Writes = core.Write | core.DenyOOM
 )
 
 // The key specifications.
 var (
-	ReadsKey   = []command.KeySpec{command.One(1, command.KeyRO|command.KeyAccess)}
-	InsertsKey = []command.KeySpec{command.One(1, command.KeyRW|command.KeyInsert)}
-	UpdatesKey = []command.KeySpec{command.One(1, command.KeyRW|command.KeyUpdate)}
+	ReadsKey   = []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}
+	InsertsKey = []core.KeySpec{core.One(1, core.KeyRW|core.KeyInsert)}
+	UpdatesKey = []core.KeySpec{core.One(1, core.KeyRW|core.KeyUpdate)}
 	// CountsInKey is for a write that replies with stored data.
-	CountsInKey = []command.KeySpec{command.One(1, command.KeyRW|command.KeyAccess|command.KeyUpdate)}
-	MergesKeys  = []command.KeySpec{UpdatesKey[0], command.Counted(2, command.KeyRO|command.KeyAccess)}
+	CountsInKey = []core.KeySpec{core.One(1, core.KeyRW|core.KeyAccess|core.KeyUpdate)}
+	MergesKeys  = []core.KeySpec{UpdatesKey[0], core.Counted(2, core.KeyRO|core.KeyAccess)}
 )
 
 // Fail replies an error. One that has no wording of its own comes from the arena.
-func Fail(c *command.Ctx, err error) {
+func Fail(c *core.Ctx, err error) {
 	if w := errtext.Wording(""); errors.As(err, &w) {
 		c.W.Error(string(w))
 	} else {
@@ -43,15 +43,15 @@ func Fail(c *command.Ctx, err error) {
 }
 
 // WrongArity returns the error for a wrong number of arguments.
-func WrongArity(c *command.Ctx) error {
+func WrongArity(c *core.Ctx) error {
 	return errtext.Wording("ERR wrong number of arguments for '" + c.Spec.Name + "' command")
 }
 
 // Replayed reports whether a command comes from the primary or the AOF. An error would then count as a divergence.
-func Replayed(c *command.Ctx) bool { return c.C.Has(command.ClientPrimary) }
+func Replayed(c *core.Ctx) bool { return c.C.Has(core.ClientPrimary) }
 
 // CheckMemory refuses a value that could never fit, because allocating it would evict all other keys or end the process.
-func CheckMemory(c *command.Ctx, what string, size uint64) error {
+func CheckMemory(c *core.Ctx, what string, size uint64) error {
 	const small = 1 << 20 // not worth a system call
 	exceeds := func(limit int64) bool { return limit != 0 && size > uint64(limit) }
 	switch {
@@ -76,7 +76,7 @@ func Size[T int | int64](factors ...T) int {
 }
 
 // Create creates the first key of a command as a Store. After an error, which it replies, the key does not exist.
-func Create(c *command.Ctx, t *datatype.Type, head []byte, size int) (b datatype.Body, ok bool) {
+func Create(c *core.Ctx, t *datatype.Type, head []byte, size int) (b datatype.Body, ok bool) {
 	if err := CheckMemory(c, "value", uint64(size)); err != nil {
 		Fail(c, err)
 		return b, false
@@ -94,13 +94,13 @@ func Create(c *command.Ctx, t *datatype.Type, head []byte, size int) (b datatype
 }
 
 // Done ends a command that has changed its first key, and replies OK.
-func Done(c *command.Ctx) {
+func Done(c *core.Ctx) {
 	c.Changed(&c.Keys[0])
 	c.W.OK()
 }
 
 // Read returns the value of key i. It replies an error if the key has another type or is missing.
-func Read(c *command.Ctx, i int, t *datatype.Type, missing string) (datatype.Value, bool) {
+func Read(c *core.Ctx, i int, t *datatype.Type, missing string) (datatype.Value, bool) {
 	v, exists, ok := c.ReadValue(&c.Keys[i], t)
 	if ok && !exists {
 		c.W.Error(missing)
@@ -109,7 +109,7 @@ func Read(c *command.Ctx, i int, t *datatype.Type, missing string) (datatype.Val
 }
 
 // Open is Read for changes to the first key.
-func Open(c *command.Ctx, t *datatype.Type, missing string) (datatype.Body, bool) {
+func Open(c *core.Ctx, t *datatype.Type, missing string) (datatype.Body, bool) {
 	b, exists, ok := c.OpenValue(&c.Keys[0], t)
 	if ok && !exists {
 		c.W.Error(missing)
@@ -118,12 +118,12 @@ func Open(c *command.Ctx, t *datatype.Type, missing string) (datatype.Body, bool
 }
 
 // In returns the value in an entry, if it has type t.
-func In(k *command.Key, e keyspace.Entry, t *datatype.Type) (v datatype.Value, ok bool) {
+func In(k *core.Key, e keyspace.Entry, t *datatype.Type) (v datatype.Value, ok bool) {
 	return k.Part.ValueOf(e, t)
 }
 
 // Peek returns the value of key i without side effects, if it has type t.
-func Peek(c *command.Ctx, i int, t *datatype.Type) (v datatype.Value, ok bool) {
+func Peek(c *core.Ctx, i int, t *datatype.Type) (v datatype.Value, ok bool) {
 	if i >= len(c.Keys) {
 		return v, false
 	}
@@ -131,7 +131,7 @@ func Peek(c *command.Ctx, i int, t *datatype.Type) (v datatype.Value, ok bool) {
 }
 
 // HashCost estimates the nanoseconds for hashing each argument after the key and for one memory access with each.
-func HashCost(c *command.Ctx) (cost int64) {
+func HashCost(c *core.Ctx) (cost int64) {
 	for _, arg := range c.Args[2:] {
 		cost += 20 + int64(len(arg))
 	}
@@ -176,7 +176,7 @@ func parseShort(arg []byte) (float64, bool) {
 }
 
 // Field replies one pair of an INFO command.
-func Field[T int | int64 | uint64](c *command.Ctx, name string, value T) {
+func Field[T int | int64 | uint64](c *core.Ctx, name string, value T) {
 	c.W.SimpleString(name)
 	c.W.Int(int64(value))
 }

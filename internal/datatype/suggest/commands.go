@@ -3,22 +3,22 @@ package suggest
 import (
 	"fmt"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/object"
 	"clusternode/resp"
 )
 
 // Family has the FT.SUG* commands.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "module", Category: "search", Module: "search",
-	Specs: []*command.Spec{
+	Specs: []*core.Spec{
 		{Name: "ft.sugadd", Arity: -4, Flags: sketch.Writes, Keys: sketch.UpdatesKey, Handler: add},
 		{Name: "ft.sugget", Arity: -3, Flags: sketch.Reads, Keys: sketch.ReadsKey, Cost: costOfGet, Handler: get},
-		{Name: "ft.sugdel", Arity: 3, Flags: command.Write, Keys: []command.KeySpec{command.One(1, command.KeyRW|command.KeyDelete)}, Handler: del},
-		{Name: "ft.suglen", Arity: 2, Flags: sketch.Reads | command.Fast, Keys: sketch.ReadsKey, Handler: length},
+		{Name: "ft.sugdel", Arity: 3, Flags: core.Write, Keys: []core.KeySpec{core.One(1, core.KeyRW|core.KeyDelete)}, Handler: del},
+		{Name: "ft.suglen", Arity: 2, Flags: sketch.Reads | core.Fast, Keys: sketch.ReadsKey, Handler: length},
 	},
-	Docs: map[string]command.Doc{
+	Docs: map[string]core.Doc{
 		"ft.sugadd": {Since: "1.0.0", Complexity: logarithmic, Summary: "Adds a suggestion to an autocomplete dictionary.",
 			Args: "key:key0 string score:dbl [INCR] [PAYLOAD=payload]"},
 		"ft.sugget": {Since: "1.0.0", Complexity: "O(log(N)+M), N the suggestions, M those that match", Summary: "The best suggestions for a prefix.",
@@ -82,7 +82,7 @@ func (a addition) apply(d *dictionary) (problem string) {
 	return ""
 }
 
-func add(c *command.Ctx) {
+func add(c *core.Ctx) {
 	a, problem := parseAddition(c.Args)
 	if problem != "" {
 		c.W.Error(problem)
@@ -108,7 +108,7 @@ func add(c *command.Ctx) {
 	c.Changed(k)
 }
 
-func del(c *command.Ctx) {
+func del(c *core.Ctx) {
 	k, text := &c.Keys[0], c.Args[2]
 	b, exists, ok := c.OpenValue(k, Type)
 	if !ok {
@@ -133,7 +133,7 @@ func del(c *command.Ctx) {
 	}
 }
 
-func length(c *command.Ctx) {
+func length(c *core.Ctx) {
 	switch v, exists, ok := c.ReadValue(&c.Keys[0], Type); {
 	case !ok:
 	case exists:
@@ -179,14 +179,14 @@ func parseLookup(args [][]byte) (l lookup, problem string) {
 }
 
 // costOfGet assumes that every suggestion matches, at about a nanosecond for each byte.
-func costOfGet(c *command.Ctx) int64 {
+func costOfGet(c *core.Ctx) int64 {
 	if v, ok := sketch.Peek(c, 0, Type); ok {
 		return int64(open(v.Space, v.Body).Bytes())
 	}
 	return 0
 }
 
-func get(c *command.Ctx) {
+func get(c *core.Ctx) {
 	l, problem := parseLookup(c.Args)
 	if problem != "" {
 		c.W.Error(problem)
@@ -202,7 +202,7 @@ func get(c *command.Ctx) {
 	}
 }
 
-func (l *lookup) reply(c *command.Ctx, found []completion) {
+func (l *lookup) reply(c *core.Ctx, found []completion) {
 	width := 1
 	if l.scores {
 		width++

@@ -1,18 +1,18 @@
 package tdigest
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/sketch"
 )
 
-const fastRead = sketch.Reads | command.Fast
+const fastRead = sketch.Reads | core.Fast
 
 // Family has the TDIGEST.* commands.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "module", Category: "tdigest", Module: "bf",
-	Specs: []*command.Spec{
-		{Name: "tdigest.create", Arity: -2, Flags: sketch.Writes | command.Fast, Keys: sketch.InsertsKey, Handler: create},
-		{Name: "tdigest.reset", Arity: 2, Flags: sketch.Writes | command.Fast, Keys: sketch.UpdatesKey, Handler: reset},
+	Specs: []*core.Spec{
+		{Name: "tdigest.create", Arity: -2, Flags: sketch.Writes | core.Fast, Keys: sketch.InsertsKey, Handler: create},
+		{Name: "tdigest.reset", Arity: 2, Flags: sketch.Writes | core.Fast, Keys: sketch.UpdatesKey, Handler: reset},
 		{Name: "tdigest.add", Arity: -3, Flags: sketch.Writes, Keys: sketch.InsertsKey, Cost: addCost, Handler: add},
 		{Name: "tdigest.merge", Arity: -4, Flags: sketch.Writes, Keys: sketch.MergesKeys, Cost: mergeCost, Handler: merge},
 		{Name: "tdigest.min", Arity: 2, Flags: fastRead, Keys: sketch.ReadsKey, Handler: extreme(func(h head) float64 { return h.min })},
@@ -26,7 +26,7 @@ var Family = &command.Family{
 		{Name: "tdigest.trimmed_mean", Arity: 4, Flags: sketch.Reads, Keys: sketch.ReadsKey, Cost: queryCost, Handler: trimmedMean},
 		{Name: "tdigest.info", Arity: 2, Flags: fastRead, Keys: sketch.ReadsKey, Handler: info},
 	},
-	Docs: map[string]command.Doc{
+	Docs: map[string]core.Doc{
 		"tdigest.create": {Since: "2.4.0", Summary: "Creates an empty t-digest.", Args: "key:key0 [COMPRESSION=compression:int]"},
 		"tdigest.reset":  {Since: "2.4.0", Summary: "Removes all observations from a t-digest.", Args: "key:key0"},
 		"tdigest.add": {Since: "2.4.0", Complexity: "O(C + N log C), C the compression, N the values",
@@ -55,7 +55,7 @@ const (
 )
 
 // scanCost estimates the nanoseconds for one pass over the centroids of all keys.
-func scanCost(c *command.Ctx) (cost int64) {
+func scanCost(c *core.Ctx) (cost int64) {
 	for i := range c.Keys {
 		v, _ := sketch.Peek(c, i, Type) // empty unless it is a digest
 		cost += int64(len(v.Body) / 4)
@@ -63,6 +63,6 @@ func scanCost(c *command.Ctx) (cost int64) {
 	return cost
 }
 
-func addCost(c *command.Ctx) int64   { return scanCost(c) + 150*int64(len(c.Args)) }
-func mergeCost(c *command.Ctx) int64 { return 10 * scanCost(c) }
-func queryCost(c *command.Ctx) int64 { return (scanCost(c) + 150) * int64(len(c.Args)-2) }
+func addCost(c *core.Ctx) int64   { return scanCost(c) + 150*int64(len(c.Args)) }
+func mergeCost(c *core.Ctx) int64 { return 10 * scanCost(c) }
+func queryCost(c *core.Ctx) int64 { return (scanCost(c) + 150) * int64(len(c.Args)-2) }

@@ -3,7 +3,7 @@ package tdigest
 import (
 	"math"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/resp"
@@ -18,11 +18,11 @@ type query struct {
 	integer  bool
 }
 
-func (q query) spec(name string) *command.Spec {
-	return &command.Spec{Name: name, Arity: -3, Flags: fastRead, Keys: sketch.ReadsKey, Cost: queryCost, Handler: q.run}
+func (q query) spec(name string) *core.Spec {
+	return &core.Spec{Name: name, Arity: -3, Flags: fastRead, Keys: sketch.ReadsKey, Cost: queryCost, Handler: q.run}
 }
 
-func (q query) run(c *command.Ctx) {
+func (q query) run(c *core.Ctx) {
 	v, ok := sketch.Read(c, 0, Type, errMissing)
 	if !ok {
 		return
@@ -84,8 +84,8 @@ func parseRank(arg []byte) (float64, error) {
 	return float64(rank), nil
 }
 
-func extreme(pick func(head) float64) func(*command.Ctx) {
-	return func(c *command.Ctx) {
+func extreme(pick func(head) float64) func(*core.Ctx) {
+	return func(c *core.Ctx) {
 		v, ok := sketch.Read(c, 0, Type, errMissing)
 		if !ok {
 			return
@@ -98,7 +98,7 @@ func extreme(pick func(head) float64) func(*command.Ctx) {
 	}
 }
 
-func trimmedMean(c *command.Ctx) {
+func trimmedMean(c *core.Ctx) {
 	v, ok := sketch.Read(c, 0, Type, errMissing)
 	if !ok {
 		return
@@ -121,7 +121,7 @@ func trimmedMean(c *command.Ctx) {
 	}
 }
 
-func info(c *command.Ctx) {
+func info(c *core.Ctx) {
 	v, ok := sketch.Read(c, 0, Type, errMissing)
 	if !ok {
 		return

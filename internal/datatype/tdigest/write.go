@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/object"
@@ -14,7 +14,7 @@ import (
 var errKeyword = problem("wrong keyword")
 
 // commit stores a digest under the first key, whose body is b if it exists, and replies.
-func commit(c *command.Ctx, d *digest, b datatype.Body, exists bool) {
+func commit(c *core.Ctx, d *digest, b datatype.Body, exists bool) {
 	if d.flush(); d.weight > maxWeight {
 		c.W.Error(errPrefix + "overflow detected")
 		return
@@ -45,7 +45,7 @@ func parseCompression(arg []byte) (int64, error) {
 	return n, nil
 }
 
-func create(c *command.Ctx) {
+func create(c *core.Ctx) {
 	if len(c.Args) != 2 && len(c.Args) != 4 {
 		sketch.Fail(c, sketch.WrongArity(c))
 		return
@@ -72,7 +72,7 @@ func create(c *command.Ctx) {
 	commit(c, d, b, false)
 }
 
-func reset(c *command.Ctx) {
+func reset(c *core.Ctx) {
 	if b, ok := sketch.Open(c, Type, errMissing); ok {
 		d := newDigest(headOf(b.Value()).compression)
 		defer d.release()
@@ -80,7 +80,7 @@ func reset(c *command.Ctx) {
 	}
 }
 
-func add(c *command.Ctx) {
+func add(c *core.Ctx) {
 	b, ok := sketch.Open(c, Type, errMissing)
 	if !ok {
 		return
@@ -102,7 +102,7 @@ func add(c *command.Ctx) {
 }
 
 // parseMerge returns a compression of 0 if none is given. As in Redis, one known option makes others acceptable.
-func parseMerge(c *command.Ctx) (compression int64, override bool, err error) {
+func parseMerge(c *core.Ctx) (compression int64, override bool, err error) {
 	n, ok := resp.ParseInt(c.Args[2])
 	switch {
 	case !ok:
@@ -129,7 +129,7 @@ func parseMerge(c *command.Ctx) (compression int64, override bool, err error) {
 	return compression, override, err
 }
 
-func merge(c *command.Ctx) {
+func merge(c *core.Ctx) {
 	compression, override, err := parseMerge(c)
 	if err != nil {
 		sketch.Fail(c, err)

@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/series"
@@ -17,7 +17,7 @@ const (
 		"or either current or new value is NaN and DUPLICATE_POLICY is MAX/MIN/SUM"
 )
 
-func add(c *command.Ctx) error {
+func add(c *core.Ctx) error {
 	k := &c.Keys[0]
 	s, err := parseSample(c.Args[2], c.Args[3], c.Now)
 	if err != nil {
@@ -49,7 +49,7 @@ func add(c *command.Ctx) error {
 	return nil
 }
 
-func addMany(c *command.Ctx) error {
+func addMany(c *core.Ctx) error {
 	if len(c.Args)%3 != 1 {
 		return sketch.WrongArity(c)
 	}
@@ -67,7 +67,7 @@ func addMany(c *command.Ctx) error {
 }
 
 // addToExisting is addSample for one sample of TS.MADD.
-func addToExisting(c *command.Ctx, k *command.Key, timestamp, value []byte) (stored bool) {
+func addToExisting(c *core.Ctx, k *core.Key, timestamp, value []byte) (stored bool) {
 	s, err := parseSample(timestamp, value, c.Now)
 	if err != nil {
 		sketch.Fail(c, err)
@@ -82,7 +82,7 @@ func addToExisting(c *command.Ctx, k *command.Key, timestamp, value []byte) (sto
 }
 
 // replicateStored rewrites TS.MADD without the samples at some ascending positions.
-func replicateStored(c *command.Ctx, skipped []int32) {
+func replicateStored(c *core.Ctx, skipped []int32) {
 	var digits [20]byte
 	now := strconv.AppendInt(digits[:0], c.Now, 10)
 	c.RewriteHead(len(c.Args) - 3*len(skipped))
@@ -103,7 +103,7 @@ func replicateStored(c *command.Ctx, skipped []int32) {
 }
 
 // increment is TS.INCRBY and TS.DECRBY.
-func increment(c *command.Ctx) error {
+func increment(c *core.Ctx) error {
 	k := &c.Keys[0]
 	e, openErr := open(c, k)
 	if openErr == errWrongType {
@@ -140,7 +140,7 @@ func increment(c *command.Ctx) error {
 	return nil
 }
 
-func incrementTime(c *command.Ctx) (t int64, automatic bool, err error) {
+func incrementTime(c *core.Ctx) (t int64, automatic bool, err error) {
 	rest, found := argscan.After(words(c.Args[3:]), "TIMESTAMP")
 	if !found {
 		return c.Now, true, nil
@@ -151,13 +151,13 @@ func incrementTime(c *command.Ctx) (t int64, automatic bool, err error) {
 
 // addSample stores a sample, runs the rules and replies. A policy other than PolicyNone overrides that of the series.
 // The editor is invalid afterwards.
-func addSample(c *command.Ctx, k *command.Key, e *series.Editor, s series.Sample, policy series.Policy, event string) (stored bool) {
+func addSample(c *core.Ctx, k *core.Key, e *series.Editor, s series.Sample, policy series.Policy, event string) (stored bool) {
 	if policy == series.PolicyNone {
 		policy = ownPolicy(c, k, e)
 	}
 	last, hasLast := e.Last()
 	if hasLast && policy == series.PolicyLast && ignores(e.Series, last, s) {
-		c.Notify(command.NotifyModule, event, k)
+		c.Notify(core.NotifyModule, event, k)
 		c.W.Int(last.Time)
 		return false
 	}
@@ -184,7 +184,7 @@ func addSample(c *command.Ctx, k *command.Key, e *series.Editor, s series.Sample
 
 // ownPolicy returns the duplicate policy of a series. One from Redis may have none. It then gets the node's default for
 // good, because that of a replica may differ.
-func ownPolicy(c *command.Ctx, k *command.Key, e *series.Editor) series.Policy {
+func ownPolicy(c *core.Ctx, k *core.Key, e *series.Editor) series.Policy {
 	settings := e.Settings()
 	if settings.Policy != series.PolicyNone {
 		return settings.Policy

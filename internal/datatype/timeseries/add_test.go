@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"testing"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries"
 	"clusternode/keyspace"
 	"clusternode/resp"
@@ -20,12 +20,12 @@ func TestAppendingDoesNotAllocate(t *testing.T) {
 	ks, err := keyspace.New(keyspace.Options{Databases: 1})
 	require.NoError(t, err)
 	defer ks.Close()
-	env := &command.Env{KS: ks, Table: command.NewTable(nil, timeseries.Family.Specs)}
+	env := &core.Env{KS: ks, Table: core.NewTable(nil, timeseries.Family.Specs)}
 	cfg := config.New()
 	for name, limit := range env.Settings.Limits() {
 		limit.Store(cfg.Int(name))
 	}
-	c := &command.Ctx{W: &resp.Writer{Proto: 2}, C: &command.Client{}, Env: env, KS: ks, Stats: &command.Stats{}}
+	c := &core.Ctx{W: &resp.Writer{Proto: 2}, C: &core.Client{}, Env: env, KS: ks, Stats: &core.Stats{}}
 	call := func(args [][]byte) {
 		c.W.Buf = c.W.Buf[:0]
 		c.Now += 1000

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/query"
@@ -16,39 +16,39 @@ import (
 var Type = series.Type
 
 var (
-	usesRules    = &command.Links{}
-	createsRules = &command.Links{Creates: true}
+	usesRules    = &core.Links{}
+	createsRules = &core.Links{Creates: true}
 
 	// A rule discloses the source's data, so it needs the permission to read it.
-	ruleKeys   = []command.KeySpec{sketch.CountsInKey[0], command.One(2, command.KeyRW|command.KeyUpdate)}
-	sampleKeys = []command.KeySpec{command.Range(1, -1, 3, command.KeyRW|command.KeyInsert)}
-	deleteKey  = []command.KeySpec{command.One(1, command.KeyRW|command.KeyDelete)}
+	ruleKeys   = []core.KeySpec{sketch.CountsInKey[0], core.One(2, core.KeyRW|core.KeyUpdate)}
+	sampleKeys = []core.KeySpec{core.Range(1, -1, 3, core.KeyRW|core.KeyInsert)}
+	deleteKey  = []core.KeySpec{core.One(1, core.KeyRW|core.KeyDelete)}
 )
 
 // Family has the TS.* commands.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "module", Category: "timeseries", Module: "timeseries", ModuleVersion: 80800,
 	Specs: slices.Concat(specs, query.Specs),
 	Docs:  allDocs(),
 }
 
-func allDocs() map[string]command.Doc {
+func allDocs() map[string]core.Doc {
 	all := maps.Clone(docs)
 	maps.Copy(all, query.Docs)
 	return all
 }
 
-var specs = []*command.Spec{
-	{Name: "ts.create", Arity: -2, Flags: sketch.Writes | command.Fast, Keys: sketch.InsertsKey, Handler: handler(create)},
+var specs = []*core.Spec{
+	{Name: "ts.create", Arity: -2, Flags: sketch.Writes | core.Fast, Keys: sketch.InsertsKey, Handler: handler(create)},
 	{Name: "ts.alter", Arity: -2, Flags: sketch.Writes, Keys: sketch.UpdatesKey, Handler: handler(alter)},
 	{Name: "ts.add", Arity: -4, Flags: sketch.Writes, Keys: sketch.InsertsKey, Links: createsRules, Cost: addCost, Handler: handler(add)},
 	{Name: "ts.madd", Arity: -4, Flags: sketch.Writes, Keys: sampleKeys, Links: usesRules, Cost: addCost, Handler: handler(addMany)},
 	{Name: "ts.incrby", Arity: -3, Flags: sketch.Writes, Keys: sketch.UpdatesKey, Links: createsRules, Cost: incrementCost, Handler: handler(increment)},
 	{Name: "ts.decrby", Arity: -3, Flags: sketch.Writes, Keys: sketch.UpdatesKey, Links: createsRules, Cost: incrementCost, Handler: handler(increment)},
-	{Name: "ts.del", Arity: 4, Flags: command.Write, Keys: deleteKey, Links: usesRules, Cost: deleteCost, Handler: handler(deleteSamples)},
-	{Name: "ts.createrule", Arity: -5, Flags: command.Write | command.Fast, Keys: ruleKeys, Links: usesRules, Handler: handler(createRule)},
-	{Name: "ts.deleterule", Arity: 3, Flags: command.Write | command.Fast, Keys: ruleKeys, Handler: handler(deleteRule)},
-	{Name: "ts.info", Arity: -2, Flags: sketch.Reads | command.Fast, Keys: sketch.ReadsKey, Links: usesRules, Cost: infoCost, Handler: handler(info)},
+	{Name: "ts.del", Arity: 4, Flags: core.Write, Keys: deleteKey, Links: usesRules, Cost: deleteCost, Handler: handler(deleteSamples)},
+	{Name: "ts.createrule", Arity: -5, Flags: core.Write | core.Fast, Keys: ruleKeys, Links: usesRules, Handler: handler(createRule)},
+	{Name: "ts.deleterule", Arity: 3, Flags: core.Write | core.Fast, Keys: ruleKeys, Handler: handler(deleteRule)},
+	{Name: "ts.info", Arity: -2, Flags: sketch.Reads | core.Fast, Keys: sketch.ReadsKey, Links: usesRules, Cost: infoCost, Handler: handler(info)},
 }
 
 const (
@@ -59,7 +59,7 @@ const (
 	perRule       = "O(R) for each sample, R the compaction rules"
 )
 
-var docs = map[string]command.Doc{
+var docs = map[string]core.Doc{
 	"ts.create": {Since: "1.0.0", Summary: "Creates an empty time series.", Args: "key:key0" + createArgs},
 	"ts.alter":  {Since: "1.0.0", Complexity: "O(N), N the labels", Summary: "Changes the settings or labels of a time series.", Args: "key:key0" + settingArgs + labelArgs},
 	"ts.add": {Since: "1.0.0", Complexity: perRule, Summary: "Adds a sample, and creates the time series if needed.",
@@ -83,8 +83,8 @@ const (
 )
 
 // handler replies the error that f returns.
-func handler(f func(*command.Ctx) error) command.Handler {
-	return func(c *command.Ctx) {
+func handler(f func(*core.Ctx) error) core.Handler {
+	return func(c *core.Ctx) {
 		if err := f(c); err != nil && err != errReplied {
 			sketch.Fail(c, err)
 		}
@@ -92,7 +92,7 @@ func handler(f func(*command.Ctx) error) command.Handler {
 }
 
 // open opens a series for changes, until another key is opened. It fails with errMissing or errWrongType.
-func open(c *command.Ctx, k *command.Key) (series.Editor, error) {
+func open(c *core.Ctx, k *core.Key) (series.Editor, error) {
 	b, exists, ok := c.TryOpenValue(k, Type)
 	switch {
 	case ok:
@@ -104,7 +104,7 @@ func open(c *command.Ctx, k *command.Key) (series.Editor, error) {
 }
 
 // changed reports a change of samples or rules, with its keyspace event. The label index is not told.
-func changed(c *command.Ctx, k *command.Key, event string) {
+func changed(c *core.Ctx, k *core.Key, event string) {
 	c.ChangedUnindexed(k)
-	c.Notify(command.NotifyModule, event, k)
+	c.Notify(core.NotifyModule, event, k)
 }

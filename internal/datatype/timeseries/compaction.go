@@ -5,7 +5,7 @@ import (
 	"math"
 	"sync"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries/aggregator"
 	"clusternode/internal/datatype/timeseries/series"
 )
@@ -32,7 +32,7 @@ type updates struct {
 	list  []update
 	names []byte // holds the names in list
 	// key is the destination that is being changed. As a local variable, it would be allocated each time.
-	key command.Key
+	key core.Key
 }
 
 var updatesPool = sync.Pool{New: func() any { return new(updates) }}
@@ -49,7 +49,7 @@ func (u *updates) with(up update) *updates {
 }
 
 // apply changes the destinations of a source, and releases u, which may be nil.
-func (u *updates) apply(c *command.Ctx, source *command.Key) (err error) {
+func (u *updates) apply(c *core.Ctx, source *core.Key) (err error) {
 	if u == nil {
 		return nil
 	}
@@ -65,7 +65,7 @@ func (u *updates) apply(c *command.Ctx, source *command.Key) (err error) {
 	return err
 }
 
-func (up update) apply(c *command.Ctx, k *command.Key, dest *series.Editor) error {
+func (up update) apply(c *core.Ctx, k *core.Key, dest *series.Editor) error {
 	if up.action == deleteBuckets {
 		n, err := dest.Delete(up.from, up.to)
 		if n > 0 {
@@ -81,7 +81,7 @@ func (up update) apply(c *command.Ctx, k *command.Key, dest *series.Editor) erro
 	}
 	c.ChangedUnindexed(k)
 	if up.action == closeBucket {
-		c.Notify(command.NotifyModule, "ts.add:dest", k)
+		c.Notify(core.NotifyModule, "ts.add:dest", k)
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func bucketStart(r *series.Rule, t int64) int64 {
 }
 
 // compactSample runs the rules of an open series for a sample that it has just stored.
-func compactSample(c *command.Ctx, k *command.Key, source series.Series, s series.Sample, late bool) error {
+func compactSample(c *core.Ctx, k *core.Key, source series.Series, s series.Sample, late bool) error {
 	var u *updates
 	last, _ := source.Last()
 	for i := range source.RuleCount() {

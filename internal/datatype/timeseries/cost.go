@@ -1,7 +1,7 @@
 package timeseries
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/series"
 )
@@ -13,7 +13,7 @@ const (
 )
 
 // peek returns a series without any side effect.
-func peek(k *command.Key) (s series.Series, ok bool) {
+func peek(k *core.Key) (s series.Series, ok bool) {
 	v, ok := sketch.In(k, k.Part.Find(k.Hash, k.Bytes), Type)
 	if ok {
 		s = series.View(v)
@@ -21,9 +21,9 @@ func peek(k *command.Key) (s series.Series, ok bool) {
 	return s, ok
 }
 
-func addCost(c *command.Ctx) (cost int64) {
+func addCost(c *core.Ctx) (cost int64) {
 	if c.Env.Cluster != nil { // otherwise LinkedSlots has done it
-		command.PrefetchKeys(c.Keys)
+		core.PrefetchKeys(c.Keys)
 	}
 	for i := range min(len(c.Keys), len(c.Args)/3) {
 		t, _ := parseTimestamp(c.Args[3*i+2], c.Now)
@@ -32,12 +32,12 @@ func addCost(c *command.Ctx) (cost int64) {
 	return cost
 }
 
-func incrementCost(c *command.Ctx) int64 {
+func incrementCost(c *core.Ctx) int64 {
 	t, _, _ := incrementTime(c)
 	return putCost(&c.Keys[0], t)
 }
 
-func putCost(k *command.Key, t int64) int64 {
+func putCost(k *core.Key, t int64) int64 {
 	if s, ok := peek(k); ok {
 		if last, _ := s.Last(); t <= last.Time {
 			return rewriteCost(s)
@@ -56,14 +56,14 @@ func rewriteCost(s series.Series) int64 {
 	return appendCost + sampleCost*samples
 }
 
-func deleteCost(c *command.Ctx) int64 {
+func deleteCost(c *core.Ctx) int64 {
 	if s, ok := peek(&c.Keys[0]); ok {
 		return 2*rewriteCost(s) + appendCost*int64(s.ChunkCount())
 	}
 	return 0
 }
 
-func infoCost(c *command.Ctx) int64 {
+func infoCost(c *core.Ctx) int64 {
 	if s, ok := peek(&c.Keys[0]); ok {
 		return appendCost * int64(s.ChunkCount())
 	}

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strconv"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries/aggregator"
 	"clusternode/internal/datatype/timeseries/series"
 	"clusternode/object"
 )
 
-func create(c *command.Ctx) error {
+func create(c *core.Ctx) error {
 	k := &c.Keys[0]
 	o, err := parseOptions(c, c.Args[2:], defaults(c))
 	if err != nil {
@@ -25,13 +25,13 @@ func create(c *command.Ctx) error {
 	if err := createSeries(c, k, o); err != nil {
 		return err
 	}
-	c.Notify(command.NotifyModule, "ts.create", k)
+	c.Notify(core.NotifyModule, "ts.create", k)
 	c.W.OK()
 	return nil
 }
 
 // createSeries creates a key that does not exist. It replicates that in place of the running command.
-func createSeries(c *command.Ctx, k *command.Key, o options) error {
+func createSeries(c *core.Ctx, k *core.Key, o options) error {
 	b, ok := c.CreateValue(k, Type, object.EncTrees, series.EmptySize)
 	if !ok {
 		return errReplied
@@ -67,7 +67,7 @@ func (o options) createCommand(key []byte) [][]byte {
 func fields(format string, a ...any) [][]byte { return bytes.Fields(fmt.Appendf(nil, format, a...)) }
 
 // createForSample creates and opens the missing key of TS.ADD or TS.INCRBY, with the rules of ts-compaction-policy.
-func createForSample(c *command.Ctx, k *command.Key, w words) (e series.Editor, err error) {
+func createForSample(c *core.Ctx, k *core.Key, w words) (e series.Editor, err error) {
 	o, err := parseOptions(c, w, defaults(c))
 	if err != nil {
 		return e, err
@@ -85,7 +85,7 @@ func createForSample(c *command.Ctx, k *command.Key, w words) (e series.Editor, 
 
 // createPolicyRule creates a rule and its destination. Like Redis, it skips a destination that exists, or that is in
 // another slot of a cluster.
-func createPolicyRule(c *command.Ctx, source *command.Key, labels []series.Label, rule config.CompactionRule) error {
+func createPolicyRule(c *core.Ctx, source *core.Key, labels []series.Label, rule config.CompactionRule) error {
 	dest, ok := c.Linked(source, rule.Destination(source.Bytes))
 	if !ok {
 		return nil
@@ -97,7 +97,7 @@ func createPolicyRule(c *command.Ctx, source *command.Key, labels []series.Label
 	o.Retention = rule.Retention
 	o.IgnoreTime, o.IgnoreValue = 0, 0
 	o.Uncompressed = c.Env.Settings.SeriesEncoding.Load() != 0
-	if c.C.Has(command.ClientPrimary) { // only Redis leaves this to its replicas, and it stores no duplicate policy
+	if c.C.Has(core.ClientPrimary) { // only Redis leaves this to its replicas, and it stores no duplicate policy
 		o.Policy = series.PolicyNone
 	}
 	o.labels = append(slices.Clip(labels),
@@ -115,7 +115,7 @@ func createPolicyRule(c *command.Ctx, source *command.Key, labels []series.Label
 	return nil
 }
 
-func alter(c *command.Ctx) error {
+func alter(c *core.Ctx) error {
 	k := &c.Keys[0]
 	var old series.Settings
 	e, openErr := open(c, k)
@@ -137,7 +137,7 @@ func alter(c *command.Ctx) error {
 	o.Uncompressed = old.Uncompressed // Redis accepts ENCODING here, but never changes it
 	e.SetSettings(o.Settings)
 	c.Changed(k)
-	c.Notify(command.NotifyModule, "ts.alter", k)
+	c.Notify(core.NotifyModule, "ts.alter", k)
 	c.W.OK()
 	return nil
 }

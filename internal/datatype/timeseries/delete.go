@@ -3,13 +3,13 @@ package timeseries
 import (
 	"math"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries/aggregator"
 	"clusternode/internal/datatype/timeseries/series"
 	"clusternode/resp"
 )
 
-func deleteSamples(c *command.Ctx) error {
+func deleteSamples(c *core.Ctx) error {
 	k := &c.Keys[0]
 	from, ok := parseBound(c.Args[2], "-", 0)
 	if !ok {

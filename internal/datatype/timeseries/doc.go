@@ -8,7 +8,7 @@
 // and overwriting need no hook, and RESTORE may bring the two keys in any order. A stale rule is hidden, and is removed
 // when it would write. Reads remove nothing, because replicas would not follow.
 //
-// The dispatcher locks the other key, and holds commands back while MIGRATE separates the two; see command.Links.
+// The dispatcher locks the other key, and holds commands back while MIGRATE separates the two; see core.Links.
 // Opening a key can move the others of its partition. A command therefore first changes the source and collects the
 // updates of the destinations, and then applies them.
 //

@@ -3,14 +3,14 @@ package timeseries
 import (
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/series"
 	"clusternode/internal/encoding/argscan"
 	"clusternode/resp"
 )
 
-func info(c *command.Ctx) error {
+func info(c *core.Ctx) error {
 	if len(c.Args) > 3 {
 		return sketch.WrongArity(c)
 	}
@@ -61,7 +61,7 @@ func beginPairs(w *resp.Writer, n int) {
 	}
 }
 
-func replyStorage(c *command.Ctx, s series.Series) {
+func replyStorage(c *core.Ctx, s series.Series) {
 	settings := s.Settings()
 	count, first := s.Retained()
 	last, _ := s.Last()
@@ -82,7 +82,7 @@ func replyStorage(c *command.Ctx, s series.Series) {
 	}
 }
 
-func replyLinks(c *command.Ctx, k *command.Key, s series.Series) {
+func replyLinks(c *core.Ctx, k *core.Key, s series.Series) {
 	c.W.SimpleString("sourceKey")
 	if source, ok := liveSource(c, k, s); ok {
 		c.W.Bulk(source)
@@ -107,7 +107,7 @@ func replyLinks(c *command.Ctx, k *command.Key, s series.Series) {
 	}
 }
 
-func replyChunks(c *command.Ctx, s series.Series) {
+func replyChunks(c *core.Ctx, s series.Series) {
 	c.W.SimpleString("Chunks")
 	c.W.Array(s.ChunkCount())
 	for chunk := range s.Chunks() {

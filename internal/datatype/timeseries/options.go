@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/series"
@@ -29,7 +29,7 @@ func encodingName(s series.Settings) string {
 }
 
 // defaults returns the node's settings for a new series. As in Redis, ts-encoding is not among them.
-func defaults(c *command.Ctx) series.Settings {
+func defaults(c *core.Ctx) series.Settings {
 	s := &c.Env.Settings
 	return series.Settings{
 		Retention:   s.SeriesRetention.Load(),
@@ -60,7 +60,7 @@ type options struct {
 }
 
 // parseOptions applies the options to base. It checks them in the same order as Redis.
-func parseOptions(c *command.Ctx, w words, base series.Settings) (o options, err error) {
+func parseOptions(c *core.Ctx, w words, base series.Settings) (o options, err error) {
 	o.Settings = base
 	if err = o.parseLabels(w); err != nil {
 		return o, err
@@ -112,7 +112,7 @@ func (o *options) parseSizes(w words) error {
 	return nil
 }
 
-func (o *options) parseEncoding(c *command.Ctx, w words) error {
+func (o *options) parseEncoding(c *core.Ctx, w words) error {
 	switch rest, found := argscan.After(w, "ENCODING"); {
 	case !found:
 		_, o.Uncompressed = argscan.After(w, "UNCOMPRESSED") // the older syntax

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries/series"
 
 	"github.com/stretchr/testify/require"
@@ -32,7 +32,7 @@ func FuzzValue(f *testing.F) {
 func FuzzOptions(f *testing.F) {
 	f.Add([]byte("RETENTION 5 CHUNK_SIZE 48 ENCODING compressed DUPLICATE_POLICY sum IGNORE 1 inf LABELS uncompressed labels retention 7 x"))
 	f.Fuzz(func(t *testing.T, line []byte) {
-		c := &command.Ctx{Spec: &command.Spec{}}
+		c := &core.Ctx{Spec: &core.Spec{}}
 		want, err := parseOptions(c, bytes.Split(line, []byte(" ")), series.Settings{ChunkSize: 64, Policy: series.PolicyMin, Retention: 3})
 		if err != nil {
 			return

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/aggregator"
 	"clusternode/internal/datatype/timeseries/series"
@@ -16,7 +16,7 @@ func newRule(kind aggregator.Kind, duration, alignment int64) series.Rule {
 	return series.Rule{Kind: kind, Duration: duration, Align: alignment, Start: series.NoBucket, State: aggregator.New(kind)}
 }
 
-func parseRule(c *command.Ctx) (r series.Rule, err error) {
+func parseRule(c *core.Ctx) (r series.Rule, err error) {
 	args, found := argscan.After(words(c.Args[3:]), "AGGREGATION")
 	if !found || len(c.Args) < 6 || len(c.Args) > 7 {
 		return r, sketch.WrongArity(c)
@@ -42,7 +42,7 @@ func parseRule(c *command.Ctx) (r series.Rule, err error) {
 	return newRule(kind, duration, alignment), nil
 }
 
-func createRule(c *command.Ctx) error {
+func createRule(c *core.Ctx) error {
 	source, dest := &c.Keys[0], &c.Keys[1]
 	r, err := parseRule(c)
 	if err != nil {
@@ -79,9 +79,9 @@ func createRule(c *command.Ctx) error {
 }
 
 // link stores a rule in two series that may have it, and removes their stale links.
-func link(c *command.Ctx, source, dest *command.Key, r series.Rule) error {
+func link(c *core.Ctx, source, dest *core.Key, r series.Rule) error {
 	// Both are pruned first, so that the new rule cannot complete a stale half.
-	for _, k := range [...]*command.Key{source, dest} {
+	for _, k := range [...]*core.Key{source, dest} {
 		e, _ := open(c, k)
 		e.ClearSource()
 		live := liveRules(c, k, e.Series)
@@ -99,7 +99,7 @@ func link(c *command.Ctx, source, dest *command.Key, r series.Rule) error {
 	return e.SetSource(source.Bytes)
 }
 
-func deleteRule(c *command.Ctx) error {
+func deleteRule(c *core.Ctx) error {
 	const errNoRule = errPrefix + "compaction rule does not exist"
 	source, dest := &c.Keys[0], &c.Keys[1]
 	e, err := open(c, source)

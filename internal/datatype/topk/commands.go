@@ -4,25 +4,25 @@ import (
 	"math"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/resp"
 )
 
 // Family has the TOPK.* commands.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "module", Category: "topk", Module: "bf",
-	Specs: []*command.Spec{
-		{Name: "topk.reserve", Arity: -3, Flags: sketch.Writes | command.Fast, Keys: sketch.InsertsKey, Cost: reserveCost, Handler: reserve},
+	Specs: []*core.Spec{
+		{Name: "topk.reserve", Arity: -3, Flags: sketch.Writes | core.Fast, Keys: sketch.InsertsKey, Cost: reserveCost, Handler: reserve},
 		{Name: "topk.add", Arity: -3, Flags: sketch.Writes, Keys: sketch.CountsInKey, Cost: itemsCost, Handler: add},
 		{Name: "topk.incrby", Arity: -4, Flags: sketch.Writes, Keys: sketch.CountsInKey, Cost: incrByCost, Handler: incrBy},
 		{Name: "topk.query", Arity: -3, Flags: sketch.Reads, Keys: sketch.ReadsKey, Cost: itemsCost, Handler: query},
 		{Name: "topk.count", Arity: -3, Flags: sketch.Reads, Keys: sketch.ReadsKey, Cost: itemsCost, Handler: count},
 		{Name: "topk.list", Arity: -2, Flags: sketch.Reads, Keys: sketch.ReadsKey, Cost: listCost, Handler: list},
-		{Name: "topk.info", Arity: 2, Flags: sketch.Reads | command.Fast, Keys: sketch.ReadsKey, Handler: info},
+		{Name: "topk.info", Arity: 2, Flags: sketch.Reads | core.Fast, Keys: sketch.ReadsKey, Handler: info},
 	},
-	Docs: map[string]command.Doc{
+	Docs: map[string]core.Doc{
 		"topk.reserve": {Since: "2.0.0", Complexity: "O(K + N), N the buckets", Summary: "Creates an empty top-k sketch.",
 			Args: "key:key0 topk:int [params{width:int depth:int decay:dbl}]"},
 		"topk.add": {Since: "2.0.0", Complexity: perItem, Summary: "Counts items, and returns those that leave the top k.", Args: "key:key0 item..."},
@@ -67,7 +67,7 @@ func parseReserve(args [][]byte) (d dimensions, decay float64, err error) {
 	return d, decay, nil
 }
 
-func reserve(c *command.Ctx) {
+func reserve(c *core.Ctx) {
 	switch d, decay, err := parseReserve(c.Args[2:]); {
 	case len(c.Args) != 3 && len(c.Args) != 6:
 		sketch.Fail(c, sketch.WrongArity(c))
@@ -82,9 +82,9 @@ func reserve(c *command.Ctx) {
 	}
 }
 
-func add(c *command.Ctx) { addItems(c, 1) }
+func add(c *core.Ctx) { addItems(c, 1) }
 
-func incrBy(c *command.Ctx) {
+func incrBy(c *core.Ctx) {
 	if len(c.Args)%2 != 0 {
 		sketch.Fail(c, sketch.WrongArity(c))
 		return
@@ -106,7 +106,7 @@ func incrementOf(args [][]byte) (uint32, error) {
 
 // addItems takes step arguments for each item. It stops at the first error, which it replies for all remaining items.
 // The earlier items stay counted, as in Redis.
-func addItems(c *command.Ctx, step int) {
+func addItems(c *core.Ctx, step int) {
 	b, ok := sketch.Open(c, Type, errMissing)
 	if !ok {
 		return
@@ -137,7 +137,7 @@ func addItems(c *command.Ctx, step int) {
 	}
 }
 
-func refuse(c *command.Ctx, err error, items int) {
+func refuse(c *core.Ctx, err error, items int) {
 	for range items {
 		if sketch.Replayed(c) && err == errtext.Wording(errIncrement) { // Redis replicates what it has refused too
 			c.W.Null()
@@ -147,7 +147,7 @@ func refuse(c *command.Ctx, err error, items int) {
 	}
 }
 
-func query(c *command.Ctx) {
+func query(c *core.Ctx) {
 	if v, ok := sketch.Read(c, 0, Type, errMissing); ok {
 		t := view(v)
 		c.W.Array(len(c.Args) - 2)
@@ -157,7 +157,7 @@ func query(c *command.Ctx) {
 	}
 }
 
-func count(c *command.Ctx) {
+func count(c *core.Ctx) {
 	if v, ok := sketch.Read(c, 0, Type, errMissing); ok {
 		t := view(v)
 		c.W.Array(len(c.Args) - 2)
@@ -167,7 +167,7 @@ func count(c *command.Ctx) {
 	}
 }
 
-func list(c *command.Ctx) {
+func list(c *core.Ctx) {
 	const keyword = "withcount" // Redis accepts any prefix
 	withCount := len(c.Args) == 3
 	switch {
@@ -200,7 +200,7 @@ func list(c *command.Ctx) {
 	}
 }
 
-func info(c *command.Ctx) {
+func info(c *core.Ctx) {
 	if v, ok := sketch.Read(c, 0, Type, errMissing); ok {
 		t := view(v)
 		c.W.Map(4)

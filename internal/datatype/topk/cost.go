@@ -1,22 +1,22 @@
 package topk
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/sketch"
 )
 
 // Costs are in nanoseconds.
 
-func reserveCost(c *command.Ctx) int64 {
+func reserveCost(c *core.Ctx) int64 {
 	if d, _, err := parseReserve(c.Args[2:]); err == nil {
 		return int64(d.emptySize())
 	}
 	return 0
 }
 
-func itemsCost(c *command.Ctx) int64 { return countingCost(c, 0) }
+func itemsCost(c *core.Ctx) int64 { return countingCost(c, 0) }
 
-func incrByCost(c *command.Ctx) int64 {
+func incrByCost(c *core.Ctx) int64 {
 	var increments int64
 	for args := c.Args[2:]; len(args) > 1; args = args[2:] {
 		n, _ := incrementOf(args[:2]) // 0 after an error
@@ -25,7 +25,7 @@ func incrByCost(c *command.Ctx) int64 {
 	return countingCost(c, increments)
 }
 
-func countingCost(c *command.Ctx, increments int64) int64 {
+func countingCost(c *core.Ctx, increments int64) int64 {
 	v, ok := sketch.Peek(c, 0, Type)
 	if !ok {
 		return 0
@@ -34,7 +34,7 @@ func countingCost(c *command.Ctx, increments int64) int64 {
 	return int64(t.depth)*(sketch.HashCost(c)+2*increments) + int64(t.k)*int64(len(c.Args)-2)
 }
 
-func listCost(c *command.Ctx) int64 {
+func listCost(c *core.Ctx) int64 {
 	v, ok := sketch.Peek(c, 0, Type)
 	if !ok {
 		return 0

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/object"
 	"clusternode/resp"
@@ -25,32 +25,32 @@ const (
 )
 
 var (
-	reads  = []command.KeySpec{command.One(1, command.KeyRO|command.KeyAccess)}
-	writes = []command.KeySpec{command.One(1, command.KeyRW|command.KeyAccess|command.KeyUpdate)}
+	reads  = []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}
+	writes = []core.KeySpec{core.One(1, core.KeyRW|core.KeyAccess|core.KeyUpdate)}
 )
 
-const fastRead = command.ReadOnly | command.Fast
+const fastRead = core.ReadOnly | core.Fast
 
 // Family has the commands of vector sets.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "module", Module: "vectorset", ModuleVersion: 1,
-	Specs: []*command.Spec{
-		{Name: "vadd", Arity: -5, Flags: command.Write | command.DenyOOM, Keys: writes, Handler: vadd, Cost: costOfAdd},
-		{Name: "vrem", Arity: 3, Flags: command.Write, Keys: writes, Handler: vrem, Cost: costOfRemove},
-		{Name: "vsetattr", Arity: 4, Flags: command.Write | command.DenyOOM | command.Fast, Keys: writes, Handler: vsetattr},
-		{Name: "vloadchunk", Arity: 4, Flags: command.Write | command.DenyOOM, Keys: writes, Handler: vloadchunk, Cost: costOfChunk},
-		{Name: "vsim", Arity: -4, Flags: command.ReadOnly, Keys: reads, Handler: vsim, Cost: costOfSearch},
+	Specs: []*core.Spec{
+		{Name: "vadd", Arity: -5, Flags: core.Write | core.DenyOOM, Keys: writes, Handler: vadd, Cost: costOfAdd},
+		{Name: "vrem", Arity: 3, Flags: core.Write, Keys: writes, Handler: vrem, Cost: costOfRemove},
+		{Name: "vsetattr", Arity: 4, Flags: core.Write | core.DenyOOM | core.Fast, Keys: writes, Handler: vsetattr},
+		{Name: "vloadchunk", Arity: 4, Flags: core.Write | core.DenyOOM, Keys: writes, Handler: vloadchunk, Cost: costOfChunk},
+		{Name: "vsim", Arity: -4, Flags: core.ReadOnly, Keys: reads, Handler: vsim, Cost: costOfSearch},
 		{Name: "vcard", Arity: 2, Flags: fastRead, Keys: reads, Handler: vcard},
 		{Name: "vdim", Arity: 2, Flags: fastRead, Keys: reads, Handler: vdim},
 		{Name: "vinfo", Arity: 2, Flags: fastRead, Keys: reads, Handler: vinfo},
 		{Name: "vemb", Arity: -3, Flags: fastRead, Keys: reads, Handler: vemb, Cost: costOfEmbedding},
 		{Name: "vgetattr", Arity: 3, Flags: fastRead, Keys: reads, Handler: vgetattr},
 		{Name: "vlinks", Arity: -3, Flags: fastRead, Keys: reads, Handler: vlinks, Cost: costOfRemove},
-		{Name: "vismember", Arity: 3, Flags: command.ReadOnly, Keys: reads, Handler: vismember},
-		{Name: "vrandmember", Arity: -2, Flags: command.ReadOnly, Keys: reads, Handler: vrandmember, Cost: costOfRandom},
-		{Name: "vrange", Arity: -4, Flags: command.ReadOnly, Keys: reads, Handler: vrange, Cost: costOfRange},
+		{Name: "vismember", Arity: 3, Flags: core.ReadOnly, Keys: reads, Handler: vismember},
+		{Name: "vrandmember", Arity: -2, Flags: core.ReadOnly, Keys: reads, Handler: vrandmember, Cost: costOfRandom},
+		{Name: "vrange", Arity: -4, Flags: core.ReadOnly, Keys: reads, Handler: vrange, Cost: costOfRange},
 	},
-	Docs: map[string]command.Doc{
+	Docs: map[string]core.Doc{
 		"vadd": {Since: "8.0.0", Complexity: "O(log N), N the elements", Summary: "Adds an element to a vector set, or replaces its vector.",
 			Args: "key:key0 [reduce{REDUCE=dim:int}] format(FP32|VALUES) vector element [CAS] [quant_type(NOQUANT|BIN|Q8)] " +
 				"[EF=build-exploration-factor:int] [SETATTR=attributes] [M=numlinks:int]"},
@@ -73,7 +73,7 @@ var Family = &command.Family{
 }
 
 // readSet returns nil for a missing key. ok is false after an error was replied.
-func readSet(c *command.Ctx) (s *set, ok bool) {
+func readSet(c *core.Ctx) (s *set, ok bool) {
 	v, exists, ok := c.ReadValue(&c.Keys[0], Type)
 	if !ok || !exists {
 		return nil, ok
@@ -82,7 +82,7 @@ func readSet(c *command.Ctx) (s *set, ok bool) {
 }
 
 // openSet is readSet for a change.
-func openSet(c *command.Ctx) (s *set, ok bool) {
+func openSet(c *core.Ctx) (s *set, ok bool) {
 	b, exists, ok := c.OpenValue(&c.Keys[0], Type)
 	if !ok || !exists {
 		return nil, ok
@@ -91,7 +91,7 @@ func openSet(c *command.Ctx) (s *set, ok bool) {
 }
 
 // peekSet is for cost estimates. It returns nil unless the key is a vector set.
-func peekSet(c *command.Ctx) *set {
+func peekSet(c *core.Ctx) *set {
 	k := &c.Keys[0]
 	e := k.Part.Find(k.Hash, k.Bytes)
 	if !e.Exists() || e.Type() != object.TypeRegistered || datatype.Of(e.Type(), e.Value()) != Type {
@@ -101,7 +101,7 @@ func peekSet(c *command.Ctx) *set {
 }
 
 // create makes the command's key an empty set.
-func create(c *command.Ctx, p parameters, matrix []byte) (s *set, ok bool) {
+func create(c *core.Ctx, p parameters, matrix []byte) (s *set, ok bool) {
 	b, ok := c.CreateValue(&c.Keys[0], Type, object.EncTrees, bodySize)
 	if !ok {
 		return nil, false
@@ -114,7 +114,7 @@ func create(c *command.Ctx, p parameters, matrix []byte) (s *set, ok bool) {
 	return s, err == nil
 }
 
-func replyError(c *command.Ctx, err error) {
+func replyError(c *core.Ctx, err error) {
 	if errors.Is(err, object.ErrOOM) {
 		c.W.Error(resp.ErrOOM)
 		return
@@ -122,10 +122,10 @@ func replyError(c *command.Ctx, err error) {
 	c.W.Error("ERR " + err.Error())
 }
 
-func replyWrongArity(c *command.Ctx) { c.W.Error(resp.WrongArity(strings.ToUpper(c.Spec.Name))) }
+func replyWrongArity(c *core.Ctx) { c.W.Error(resp.WrongArity(strings.ToUpper(c.Spec.Name))) }
 
 // lookup finds the element that the command's second argument names, in a set that may be nil.
-func lookup(c *command.Ctx, s *set) (e element, found bool) {
+func lookup(c *core.Ctx, s *set) (e element, found bool) {
 	if s == nil {
 		return 0, false
 	}

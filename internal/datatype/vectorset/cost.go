@@ -1,7 +1,7 @@
 package vectorset
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
@@ -18,7 +18,7 @@ func (s *set) visits(expanded int) int64 {
 	return min(int64(s.len()), min(int64(expanded), int64(s.len()))*int64(s.m))
 }
 
-func costOfAdd(c *command.Ctx) int64 {
+func costOfAdd(c *core.Ctx) int64 {
 	a, problem := parseAddition(c.Args)
 	if problem != "" {
 		return 0
@@ -35,16 +35,16 @@ func (s *set) costOfRelinking() int64 {
 	return neighbors * (neighbors + min(neighbors, mendedTogether)/2*s.nanosPerDistance())
 }
 
-func costOfRemove(c *command.Ctx) int64 {
+func costOfRemove(c *core.Ctx) int64 {
 	if s := peekSet(c); s != nil {
 		return s.costOfRelinking()
 	}
 	return 0
 }
 
-func costOfChunk(c *command.Ctx) int64 { return int64(len(c.Args[3])) * 20 }
+func costOfChunk(c *core.Ctx) int64 { return int64(len(c.Args[3])) * 20 }
 
-func costOfSearch(c *command.Ctx) int64 {
+func costOfSearch(c *core.Ctx) int64 {
 	s := peekSet(c)
 	if s == nil {
 		return 0
@@ -65,14 +65,14 @@ func costOfSearch(c *command.Ctx) int64 {
 	return cost + visits*each + int64(min(q.count, s.len()))*nanosPerName
 }
 
-func costOfEmbedding(c *command.Ctx) int64 {
+func costOfEmbedding(c *core.Ctx) int64 {
 	if s := peekSet(c); s != nil {
 		return int64(s.dim) * nanosPerNumber
 	}
 	return 0
 }
 
-func costOfRandom(c *command.Ctx) int64 {
+func costOfRandom(c *core.Ctx) int64 {
 	s := peekSet(c)
 	if s == nil || len(c.Args) != 3 {
 		return 0
@@ -81,7 +81,7 @@ func costOfRandom(c *command.Ctx) int64 {
 	return max(min(count, int64(s.len())), -max(count, -maxRandomReply)) * nanosPerName
 }
 
-func costOfRange(c *command.Ctx) int64 {
+func costOfRange(c *core.Ctx) int64 {
 	s := peekSet(c)
 	if s == nil {
 		return 0

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/encoding/hnsw"
 	"clusternode/resp"
 )
 
-func vcard(c *command.Ctx) {
+func vcard(c *core.Ctx) {
 	if s, ok := readSet(c); s != nil {
 		c.W.Int(int64(s.len()))
 	} else if ok {
@@ -17,7 +17,7 @@ func vcard(c *command.Ctx) {
 	}
 }
 
-func vdim(c *command.Ctx) {
+func vdim(c *core.Ctx) {
 	if s, ok := readSet(c); s != nil {
 		c.W.Int(int64(s.dim))
 	} else if ok {
@@ -25,7 +25,7 @@ func vdim(c *command.Ctx) {
 	}
 }
 
-func vinfo(c *command.Ctx) {
+func vinfo(c *core.Ctx) {
 	s, ok := readSet(c)
 	if s == nil {
 		if ok {
@@ -54,7 +54,7 @@ func vinfo(c *command.Ctx) {
 	}
 }
 
-func vismember(c *command.Ctx) {
+func vismember(c *core.Ctx) {
 	if s, ok := readSet(c); ok {
 		_, found := lookup(c, s)
 		c.W.Bool(found)
@@ -62,7 +62,7 @@ func vismember(c *command.Ctx) {
 }
 
 // readElement replies null for a missing key or element.
-func readElement(c *command.Ctx) (s *set, e element, found bool) {
+func readElement(c *core.Ctx) (s *set, e element, found bool) {
 	s, ok := readSet(c)
 	if e, found = lookup(c, s); ok && !found {
 		c.W.Null()
@@ -70,14 +70,14 @@ func readElement(c *command.Ctx) (s *set, e element, found bool) {
 	return s, e, found
 }
 
-func vgetattr(c *command.Ctx) {
+func vgetattr(c *core.Ctx) {
 	if s, e, found := readElement(c); found {
 		_, attributes := s.describe(e)
 		replyAttributes(c, attributes)
 	}
 }
 
-func vemb(c *command.Ctx) {
+func vemb(c *core.Ctx) {
 	if slices.ContainsFunc(c.Args[3:], func(arg []byte) bool { return !is(arg, "RAW") }) {
 		c.W.Error("ERR invalid option")
 		return
@@ -106,7 +106,7 @@ func vemb(c *command.Ctx) {
 	}
 }
 
-func vlinks(c *command.Ctx) {
+func vlinks(c *core.Ctx) {
 	scores := len(c.Args) == 4 && is(c.Args[3], "WITHSCORES")
 	if len(c.Args) > 3 && !scores {
 		replyWrongArity(c)
@@ -129,7 +129,7 @@ func vlinks(c *command.Ctx) {
 // maxRandomReply bounds the reply to a negative count in bytes, as for SRANDMEMBER.
 const maxRandomReply = 512 << 20
 
-func vrandmember(c *command.Ctx) {
+func vrandmember(c *core.Ctx) {
 	if len(c.Args) > 3 {
 		replyWrongArity(c)
 		return
@@ -157,7 +157,7 @@ func vrandmember(c *command.Ctx) {
 	}
 }
 
-func (s *set) replyRepeated(c *command.Ctx, count int64) {
+func (s *set) replyRepeated(c *core.Ctx, count int64) {
 	const shortest = len("$0\r\n\r\n")
 	mark, dropped := len(c.W.Buf), c.W.Dropped
 	tooLong := count > int64(maxRandomReply/shortest)
@@ -175,7 +175,7 @@ func (s *set) replyRepeated(c *command.Ctx, count int64) {
 }
 
 // replyDistinct replies the beginning of a shuffle of all elements.
-func (s *set) replyDistinct(c *command.Ctx, count int) {
+func (s *set) replyDistinct(c *core.Ctx, count int) {
 	c.W.Array(count)
 	if count == s.len() {
 		for e := range element(count) {
@@ -201,7 +201,7 @@ func isBound(arg []byte) bool {
 	return len(arg) == 1 && (arg[0] == '-' || arg[0] == '+') || len(arg) > 1 && (arg[0] == '[' || arg[0] == '(')
 }
 
-func vrange(c *command.Ctx) {
+func vrange(c *core.Ctx) {
 	start, end := c.Args[2], c.Args[3]
 	limit, ok := int64(-1), true
 	if len(c.Args) == 5 {
@@ -228,7 +228,7 @@ func vrange(c *command.Ctx) {
 }
 
 // replyRange replies up to limit names, or all if it is negative.
-func (s *set) replyRange(c *command.Ctx, start, end []byte, limit int64) {
+func (s *set) replyRange(c *core.Ctx, start, end []byte, limit int64) {
 	first, found := s.names.Find(nameKey(start[1:]), start[1:])
 	if found && start[0] == '(' {
 		s.names.Next(&first)

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"math"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/internal/encoding/varint"
 	"clusternode/object"
@@ -88,7 +88,7 @@ func (l *loader) loadChunk(in *chunkReader) error {
 	return l.err
 }
 
-func vloadchunk(c *command.Ctx) {
+func vloadchunk(c *core.Ctx) {
 	k := &c.Keys[0]
 	b, exists, ok := c.OpenValue(k, Type)
 	if !ok {

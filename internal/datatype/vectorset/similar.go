@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/encoding/vecfilter"
 )
 
@@ -110,7 +110,7 @@ func (s *set) cutTarget(args [][]byte) (v vector, rest [][]byte, problem string)
 	return s.quantize(x), rest, ""
 }
 
-func vsim(c *command.Ctx) {
+func vsim(c *core.Ctx) {
 	s, ok := readSet(c)
 	if s == nil {
 		if ok {
@@ -174,7 +174,7 @@ func (r *searcher) run(q *query) (found []match, err error) {
 }
 
 // replyMatches replies names, in RESP3 as the keys of a map if something comes with them.
-func (s *set) replyMatches(c *command.Ctx, found []match, scores, attributes bool) {
+func (s *set) replyMatches(c *core.Ctx, found []match, scores, attributes bool) {
 	switch {
 	case scores && attributes && c.W.Proto == 2:
 		c.W.Array(3 * len(found))
@@ -198,7 +198,7 @@ func (s *set) replyMatches(c *command.Ctx, found []match, scores, attributes boo
 	}
 }
 
-func replyAttributes(c *command.Ctx, attributes []byte) {
+func replyAttributes(c *core.Ctx, attributes []byte) {
 	if len(attributes) == 0 {
 		c.W.Null()
 		return

@@ -3,7 +3,7 @@ package vectorset
 import (
 	"fmt"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // addition has the arguments of VADD.
@@ -82,7 +82,7 @@ func (a *addition) mismatch(s *set) string {
 	return ""
 }
 
-func vadd(c *command.Ctx) {
+func vadd(c *core.Ctx) {
 	a, problem := parseAddition(c.Args)
 	x := a.vector.floats()
 	switch {
@@ -125,11 +125,11 @@ func vadd(c *command.Ctx) {
 	finish(c, err, !found)
 }
 
-func createFor(c *command.Ctx, a *addition) (s *set, ok bool) {
+func createFor(c *core.Ctx, a *addition) (s *set, ok bool) {
 	if a.inputDim == 0 {
 		return create(c, a.parameters, nil)
 	}
-	if int(a.dim)*int(a.inputDim) > maxMatrix && !c.C.Has(command.ClientPrimary) {
+	if int(a.dim)*int(a.inputDim) > maxMatrix && !c.C.Has(core.ClientPrimary) {
 		c.W.Error(fmt.Sprintf("ERR the product of the two dimensions of REDUCE must be at most %d", maxMatrix))
 		return nil, false
 	}
@@ -137,7 +137,7 @@ func createFor(c *command.Ctx, a *addition) (s *set, ok bool) {
 }
 
 // finish reports the result of a change.
-func finish(c *command.Ctx, err error, reply bool) {
+func finish(c *core.Ctx, err error, reply bool) {
 	if err != nil {
 		replyError(c, err)
 		return
@@ -147,7 +147,7 @@ func finish(c *command.Ctx, err error, reply bool) {
 }
 
 // openElement replies false for a missing key or element.
-func openElement(c *command.Ctx) (s *set, e element, found bool) {
+func openElement(c *core.Ctx) (s *set, e element, found bool) {
 	s, ok := openSet(c)
 	if e, found = lookup(c, s); ok && !found {
 		c.W.Bool(false)
@@ -155,7 +155,7 @@ func openElement(c *command.Ctx) (s *set, e element, found bool) {
 	return s, e, found
 }
 
-func vrem(c *command.Ctx) {
+func vrem(c *core.Ctx) {
 	switch s, e, found := openElement(c); {
 	case !found:
 	case s.len() == 1:
@@ -166,7 +166,7 @@ func vrem(c *command.Ctx) {
 	}
 }
 
-func vsetattr(c *command.Ctx) {
+func vsetattr(c *core.Ctx) {
 	if s, e, found := openElement(c); found {
 		finish(c, s.setAttributes(e, c.Args[3]), true)
 	}

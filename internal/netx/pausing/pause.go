@@ -41,7 +41,7 @@ type Pause struct {
 func (p *Pause) Add(c Conn) {
 	p.mu.Lock()
 	going := p.over != nil
-	if _, again := p.parked[c]; going && !again { // a late wake-up of a slot's lock may come in between
+	if _, again := p.parked[c]; going && !again { // a late wake-up may have resumed a queued connection
 		p.parked[c] = p.came
 		p.came++
 		p.Blocked.Add(1)

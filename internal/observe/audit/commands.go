@@ -6,7 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	servercmd "clusternode/internal/command/server"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/overview"
 	"clusternode/internal/tenant"
@@ -22,7 +23,7 @@ const (
 type rule struct {
 	kind overview.EventKind
 	// shown returns the arguments after the command's name that an event may show. If it is nil, none are shown.
-	shown func(spec *command.Spec, args [][]byte) [][]byte
+	shown func(spec *core.Spec, args [][]byte) [][]byte
 	inDB  bool // the command applies to the selected database
 }
 
@@ -90,7 +91,7 @@ var rules = map[string]rule{
 }
 
 // hasRules reports whether some calls of a command are recorded.
-func hasRules(spec *command.Spec) bool {
+func hasRules(spec *core.Spec) bool {
 	for name := range rules {
 		if name, _, _ = strings.Cut(name, " "); name == spec.FullName() {
 			return true
@@ -100,7 +101,7 @@ func hasRules(spec *command.Spec) bool {
 }
 
 // ruleFor reports false for a call that changes nothing.
-func ruleFor(spec *command.Spec, args [][]byte) (rule, bool) {
+func ruleFor(spec *core.Spec, args [][]byte) (rule, bool) {
 	if r, ok := rules[spec.FullName()]; ok {
 		return r, true
 	}
@@ -116,22 +117,22 @@ func ruleFor(spec *command.Spec, args [][]byte) (rule, bool) {
 	return r, ok
 }
 
-func allArguments(spec *command.Spec, args [][]byte) [][]byte {
+func allArguments(spec *core.Spec, args [][]byte) [][]byte {
 	if spec.Parent() != nil {
 		return args[2:]
 	}
 	return args[1:]
 }
 
-func first(n int) func(*command.Spec, [][]byte) [][]byte {
-	return func(spec *command.Spec, args [][]byte) [][]byte {
+func first(n int) func(*core.Spec, [][]byte) [][]byte {
+	return func(spec *core.Spec, args [][]byte) [][]byte {
 		all := allArguments(spec, args)
 		return all[:min(n, len(all))]
 	}
 }
 
 // withoutPasswordRules also hides a user name that looks like such a rule, because the real name was probably forgotten.
-func withoutPasswordRules(spec *command.Spec, args [][]byte) [][]byte {
+func withoutPasswordRules(spec *core.Spec, args [][]byte) [][]byte {
 	shown := slices.Clone(allArguments(spec, args))
 	for i, word := range shown {
 		if len(word) > 0 && strings.IndexByte("><#!", word[0]) >= 0 {
@@ -141,12 +142,12 @@ func withoutPasswordRules(spec *command.Spec, args [][]byte) [][]byte {
 	return shown
 }
 
-func withoutSecretValues(spec *command.Spec, args [][]byte) [][]byte {
-	return allArguments(spec, command.Redact(spec, args))
+func withoutSecretValues(spec *core.Spec, args [][]byte) [][]byte {
+	return allArguments(spec, servercmd.Redact(spec, args))
 }
 
 // withoutTenantSecrets shows only the values of the options that are known to be no secret.
-func withoutTenantSecrets(spec *command.Spec, args [][]byte) [][]byte {
+func withoutTenantSecrets(spec *core.Spec, args [][]byte) [][]byte {
 	const firstOption = 2 // after the action and the name
 	shown := slices.Clone(allArguments(spec, args))
 	for i := firstOption; i+1 < len(shown); i++ {
@@ -163,7 +164,7 @@ func withoutTenantSecrets(spec *command.Spec, args [][]byte) [][]byte {
 }
 
 // commandName is the original name, also after rename-command.
-func commandName(spec *command.Spec) string {
+func commandName(spec *core.Spec) string {
 	return strings.ToUpper(strings.ReplaceAll(spec.FullName(), "|", " "))
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/overview"
 	"clusternode/internal/timeline"
@@ -15,12 +15,12 @@ import (
 )
 
 // aroundEvents extends the handler of CLUSTER EVENTS, which by itself leaves out all changes.
-func (r *Recorder) aroundEvents(next command.Handler) command.Handler {
-	return func(x *command.Ctx) {
+func (r *Recorder) aroundEvents(next core.Handler) core.Handler {
+	return func(x *core.Ctx) {
 		args := x.Args[2:]
 		since, lists := parseSince(args)
 		switch {
-		case x.C.Has(command.ClientProxied):
+		case x.C.Has(core.ClientProxied):
 			next(x)
 		case len(args) > 0 && is(args[0], "restore"):
 			r.reportRestore(x, args[1:])
@@ -49,7 +49,7 @@ func parseSince(args [][]byte) (since int64, ok bool) {
 	return since, ok && since >= 0
 }
 
-func (r *Recorder) isAdmin(x *command.Ctx) bool {
+func (r *Recorder) isAdmin(x *core.Ctx) bool {
 	u := r.o.Restricted(x)
 	return u == nil || u.IsAdmin()
 }
@@ -64,7 +64,7 @@ var restoreActions = map[string]string{
 // reportRestore is CLUSTER EVENTS RESTORE id STARTED|FINISHED|FAILED keys [option ...], with which a tool reports its own
 // restore. The event has the user and the address of the connection. Its ID depends on the user, so a client can neither
 // name another user nor replace that user's event.
-func (r *Recorder) reportRestore(x *command.Ctx, args [][]byte) {
+func (r *Recorder) reportRestore(x *core.Ctx, args [][]byte) {
 	if len(args) < 3 {
 		x.W.Error(resp.ErrSyntax)
 		return

@@ -11,8 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	clustercmd "clusternode/internal/command/cluster"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/units"
 	"clusternode/internal/overview"
@@ -24,19 +25,19 @@ import (
 
 // Options are what a Recorder needs from its server.
 type Options struct {
-	Env    *command.Env
+	Env    *core.Env
 	Log    *redislog.Logger
 	Routes sharing.Routes
 	// Addresses returns the peer of a handler's connection. For a client of a proxy, it also returns the address that
 	// the proxy has declared, which nothing verifies.
-	Addresses func(x *command.Ctx) (peer, declared string)
+	Addresses func(x *core.Ctx) (peer, declared string)
 	// Restricted returns the user of a handler's client, or nil if that may do everything.
-	Restricted func(x *command.Ctx) *acl.User
+	Restricted func(x *core.Ctx) *acl.User
 }
 
 // eventLog is the timeline of a cluster node.
 type eventLog interface {
-	command.EventSource
+	clustercmd.EventSource
 	Record(timeline.Entry)
 }
 
@@ -69,7 +70,7 @@ func (r *Recorder) Install(o Options) {
 	r.o = o
 	r.events, _ = o.Env.Cluster.(eventLog)
 	r.lines = make(chan change, maxPendingLines)
-	asTenant := &command.Client{Flags: command.ClientTenant}
+	asTenant := &core.Client{Flags: core.ClientTenant}
 	for _, spec := range o.Env.Table.Specs() {
 		if spec.FullName() == "cluster|events" {
 			spec.Handler = r.aroundEvents(spec.Handler)
@@ -78,7 +79,7 @@ func (r *Recorder) Install(o Options) {
 			continue
 		}
 		spec.Handler = r.around(spec.Handler)
-		for _, variant := range []*command.Spec{spec.For(asTenant), o.Routes.Variant(spec)} {
+		for _, variant := range []*core.Spec{spec.For(asTenant), o.Routes.Variant(spec)} {
 			if variant != nil && variant != spec {
 				variant.Handler = r.around(variant.Handler)
 			}
@@ -87,8 +88,8 @@ func (r *Recorder) Install(o Options) {
 }
 
 // around returns a handler that records the calls of next which have taken effect.
-func (r *Recorder) around(next command.Handler) command.Handler {
-	return func(x *command.Ctx) {
+func (r *Recorder) around(next core.Handler) core.Handler {
+	return func(x *core.Ctx) {
 		rule, recorded := ruleFor(x.Spec, x.Args)
 		if !recorded || isInternal(x.C) {
 			next(x)
@@ -119,8 +120,8 @@ func (r *Recorder) around(next command.Handler) command.Handler {
 }
 
 // isInternal reports whether a connection repeats what another node, or an earlier process, has accepted.
-func isInternal(c *command.Client) bool {
-	return c.Has(command.ClientPrimary | command.ClientImports)
+func isInternal(c *core.Client) bool {
+	return c.Has(core.ClientPrimary | core.ClientImports)
 }
 
 // partialFlush identifies a flush that is recorded already.
@@ -131,7 +132,7 @@ type partialFlush struct {
 }
 
 // PartialFlush records the bound flush, which has deleted keys since began although its handler has not run yet.
-func (r *Recorder) PartialFlush(x *command.Ctx, began time.Time) {
+func (r *Recorder) PartialFlush(x *core.Ctx, began time.Time) {
 	if isInternal(x.C) {
 		return
 	}
@@ -144,7 +145,7 @@ func (r *Recorder) PartialFlush(x *command.Ctx, began time.Time) {
 }
 
 // EndedScript records that the client's script was ended after it had written. reply is the server's own error.
-func (r *Recorder) EndedScript(x *command.Ctx, name, reply string) {
+func (r *Recorder) EndedScript(x *core.Ctx, name, reply string) {
 	c := r.newChange(x, overview.EventTenant, time.Now())
 	c.action = "left partial writes with the script"
 	c.details = " " + printable([]byte(name))
@@ -163,7 +164,7 @@ func (r *Recorder) endsPartialFlush(flush partialFlush) bool {
 	return i >= 0
 }
 
-func (r *Recorder) describe(x *command.Ctx, rule rule, spec *command.Spec, args [][]byte, began time.Time) change {
+func (r *Recorder) describe(x *core.Ctx, rule rule, spec *core.Spec, args [][]byte, began time.Time) change {
 	c := r.newChange(x, rule.kind, began)
 	c.action = "ran " + commandName(spec)
 	if rule.shown != nil {
@@ -189,8 +190,8 @@ func (r *Recorder) describe(x *command.Ctx, rule rule, spec *command.Spec, args 
 }
 
 // newChange takes the user and the addresses from the connection, and never from a command's arguments.
-func (r *Recorder) newChange(x *command.Ctx, kind overview.EventKind, began time.Time) change {
-	c := change{kind: kind, time: began.UnixMilli(), byTenant: x.C.Has(command.ClientTenant)}
+func (r *Recorder) newChange(x *core.Ctx, kind overview.EventKind, began time.Time) change {
+	c := change{kind: kind, time: began.UnixMilli(), byTenant: x.C.Has(core.ClientTenant)}
 	c.User = printable([]byte(x.C.User))
 	if c.byTenant {
 		c.Tenant = c.User
@@ -202,9 +203,9 @@ func (r *Recorder) newChange(x *command.Ctx, kind overview.EventKind, began time
 		c.Via = c.Client // any client can claim to be a proxy, so the real peer stays visible
 		c.Client = printable([]byte(address.String()))
 	}
-	if x.C.Has(command.ClientInScript) {
+	if x.C.Has(core.ClientInScript) {
 		c.context = " in a script"
-	} else if x.C.Has(command.ClientInExec) {
+	} else if x.C.Has(core.ClientInExec) {
 		c.context = " in a transaction"
 	}
 	return c

@@ -10,8 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/manage"
@@ -21,8 +22,8 @@ import (
 // standalone has the real commands, whose handlers only send reply.
 type standalone struct {
 	Recorder
-	env            command.Env
-	client         command.Client
+	env            core.Env
+	client         core.Client
 	peer, declared string
 	reply          func(*resp.Writer)
 	logger         *redislog.Logger
@@ -30,20 +31,20 @@ type standalone struct {
 }
 
 func newStandalone() *standalone {
-	s := &standalone{client: command.Client{User: "ann"}, peer: "192.0.2.1:5000", reply: (*resp.Writer).OK}
-	families := command.Families()
-	if command.NewTable(nil, families...).Original("ft.create") == nil {
+	s := &standalone{client: core.Client{User: "ann"}, peer: "192.0.2.1:5000", reply: (*resp.Writer).OK}
+	families := families.All()
+	if core.NewTable(nil, families...).Original("ft.create") == nil {
 		families = append(families, manage.Family.Specs)
 	}
-	s.env.Table = command.NewTable(nil, families...)
+	s.env.Table = core.NewTable(nil, families...)
 	for _, spec := range s.env.Table.Specs() {
-		spec.Handler = func(x *command.Ctx) { s.reply(x.W) }
+		spec.Handler = func(x *core.Ctx) { s.reply(x.W) }
 	}
 	s.logger = redislog.New(redislog.Options{Level: redislog.Notice, Out: &s.out})
 	s.Install(Options{
 		Env: &s.env, Log: s.logger,
-		Addresses:  func(*command.Ctx) (string, string) { return s.peer, s.declared },
-		Restricted: func(*command.Ctx) *acl.User { return nil },
+		Addresses:  func(*core.Ctx) (string, string) { return s.peer, s.declared },
+		Restricted: func(*core.Ctx) *acl.User { return nil },
 	})
 	return s
 }
@@ -55,7 +56,7 @@ func (s *standalone) run(line string) {
 		spec = spec.Sub(args[1])
 	}
 	if spec != nil && spec.ArityOK(len(args)) {
-		spec.Handler(&command.Ctx{Env: &s.env, C: &s.client, W: new(resp.Writer), Spec: spec, Args: args})
+		spec.Handler(&core.Ctx{Env: &s.env, C: &s.client, W: new(resp.Writer), Spec: spec, Args: args})
 	}
 	for len(s.lines) > 0 {
 		s.write(<-s.lines)
@@ -112,7 +113,7 @@ func TestOnlyEffectiveActionsOfClientsAreRecorded(t *testing.T) {
 	for _, line := range []string{"set a b", "cluster tenant list", "cluster config get *", "cluster voters", "cluster autopilot scale shards 4 dryrun"} {
 		s.run(line)
 	}
-	for _, flag := range []command.ClientFlags{command.ClientPrimary, command.ClientImports} {
+	for _, flag := range []core.ClientFlags{core.ClientPrimary, core.ClientImports} {
 		s.client.Flags = flag
 		s.run("flushall")
 	}
@@ -167,7 +168,7 @@ func TestRulesCoverTheTable(t *testing.T) {
 		require.NotNil(t, table.Original(name), name)
 	}
 	for _, spec := range table.Specs() {
-		writesWithoutKeys := spec.Is(command.Write) && spec.Keys == nil && spec.FindKeys == nil
+		writesWithoutKeys := spec.Is(core.Write) && spec.Keys == nil && spec.FindKeys == nil
 		if writesWithoutKeys || catalog.IsEdit(spec.FullName()) {
 			require.True(t, hasRules(spec) || slices.Contains([]string{"cluster|syncslots"}, spec.FullName()), spec.FullName())
 		}

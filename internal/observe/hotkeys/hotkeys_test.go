@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -34,8 +34,8 @@ func TestSlotsAndSampling(t *testing.T) {
 	selected.Add(1)
 	s := newSession(options{net: true, count: 10, ratio: 4, slots: selected})
 	for range 4000 {
-		s.record([]command.Key{{Bytes: []byte("in"), Slot: 1}}, 1, 1)
-		s.record([]command.Key{{Bytes: []byte("out"), Slot: 2}}, 1, 1)
+		s.record([]core.Key{{Bytes: []byte("in"), Slot: 1}}, 1, 1)
+		s.record([]core.Key{{Bytes: []byte("out"), Slot: 2}}, 1, 1)
 	}
 	require.EqualValues(t, 8000, s.all.bytes.Load())
 	require.EqualValues(t, 4000, s.selected.bytes.Load())

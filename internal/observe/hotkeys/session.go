@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sys/osproc"
 	"clusternode/resp"
 	"clusternode/slots"
@@ -64,7 +64,7 @@ func (s *session) running() bool { return s != nil && s.ended.Load() == nil }
 func (s *session) end() bool { return s.ended.CompareAndSwap(nil, now()) }
 
 // record divides the cost of a command evenly among its keys.
-func (s *session) record(keys []command.Key, nanos, bytes int64) {
+func (s *session) record(keys []core.Key, nanos, bytes int64) {
 	if len(keys) == 0 {
 		s.all.nanos.Add(nanos)
 		return

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -20,7 +20,7 @@ type Tracker struct {
 func (t *Tracker) Active() bool { return t.active.Load() != nil }
 
 // Record counts a command that took nanos, and whose request and reply had so many bytes together.
-func (t *Tracker) Record(keys []command.Key, nanos, bytes int64) {
+func (t *Tracker) Record(keys []core.Key, nanos, bytes int64) {
 	if s := t.active.Load(); s.running() {
 		s.record(keys, nanos, bytes)
 	} else {
@@ -44,16 +44,16 @@ func (t *Tracker) Status() Status {
 }
 
 // Handlers returns the subcommands of HOTKEYS. table returns the slot table, or nil outside cluster mode.
-func (t *Tracker) Handlers(table func() *slots.Table) map[string]command.Handler {
-	return map[string]command.Handler{
-		"hotkeys|start": func(x *command.Ctx) { t.handleStart(x, table()) },
-		"hotkeys|get":   func(x *command.Ctx) { t.handleGet(x, table()) },
+func (t *Tracker) Handlers(table func() *slots.Table) map[string]core.Handler {
+	return map[string]core.Handler{
+		"hotkeys|start": func(x *core.Ctx) { t.handleStart(x, table()) },
+		"hotkeys|get":   func(x *core.Ctx) { t.handleGet(x, table()) },
 		"hotkeys|stop":  t.handleStop,
 		"hotkeys|reset": t.handleReset,
 	}
 }
 
-func (t *Tracker) handleStart(x *command.Ctx, table *slots.Table) {
+func (t *Tracker) handleStart(x *core.Ctx, table *slots.Table) {
 	o, problem := parseOptions(x.Args[2:], table)
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -70,7 +70,7 @@ func (t *Tracker) handleStart(x *command.Ctx, table *slots.Table) {
 	}
 }
 
-func (t *Tracker) handleStop(x *command.Ctx) {
+func (t *Tracker) handleStop(x *core.Ctx) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := t.active.Swap(nil)
@@ -84,7 +84,7 @@ func (t *Tracker) handleStop(x *command.Ctx) {
 	x.W.OK()
 }
 
-func (t *Tracker) handleReset(x *command.Ctx) {
+func (t *Tracker) handleReset(x *core.Ctx) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.last.Load().running() {
@@ -96,7 +96,7 @@ func (t *Tracker) handleReset(x *command.Ctx) {
 	x.W.OK()
 }
 
-func (t *Tracker) handleGet(x *command.Ctx, table *slots.Table) {
+func (t *Tracker) handleGet(x *core.Ctx, table *slots.Table) {
 	s := t.last.Load()
 	if s == nil {
 		x.W.Null()

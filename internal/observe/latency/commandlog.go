@@ -3,8 +3,9 @@ package latency
 import (
 	"strings"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
+	servercmd "clusternode/internal/command/server"
 )
 
 // bindCommandLogs reads the directives of the logs of large requests and replies, and the limits of
@@ -36,8 +37,8 @@ func (t *Tracker) IsLargeReply(bytes int) bool { return int64(bytes) >= t.replie
 
 // LargeRequest copies a request before it runs, and returns the function that logs it. The caller drops
 // that if the request will be parsed again. It is nil for a command that is not logged, or a nil spec.
-func (t *Tracker) LargeRequest(spec *command.Spec, args [][]byte, bytes int, addr, name string) (log func()) {
-	if spec == nil || spec.Is(command.SkipSlowlog) || !spec.ArityOK(len(args)) {
+func (t *Tracker) LargeRequest(spec *core.Spec, args [][]byte, bytes int, addr, name string) (log func()) {
+	if spec == nil || spec.Is(core.SkipSlowlog) || !spec.ArityOK(len(args)) {
 		return nil
 	}
 	e := t.newEntry(spec, args, int64(bytes), addr, name)
@@ -45,14 +46,14 @@ func (t *Tracker) LargeRequest(spec *command.Spec, args [][]byte, bytes int, add
 }
 
 // NoteLargeReply logs a command whose reply had so many bytes.
-func (t *Tracker) NoteLargeReply(spec *command.Spec, args [][]byte, bytes int, addr, name string) {
-	if !spec.Is(command.SkipSlowlog) {
+func (t *Tracker) NoteLargeReply(spec *core.Spec, args [][]byte, bytes int, addr, name string) {
+	if !spec.Is(core.SkipSlowlog) {
 		t.replies.add(t.newEntry(spec, args, int64(bytes), addr, name))
 	}
 }
 
 // namedLog returns the log that the last argument names, or replies an error and returns nil.
-func (t *Tracker) namedLog(x *command.Ctx) *slowlog {
+func (t *Tracker) namedLog(x *core.Ctx) *slowlog {
 	switch strings.ToLower(string(x.Args[len(x.Args)-1])) {
 	case "slow":
 		return &t.slowlog
@@ -65,21 +66,21 @@ func (t *Tracker) namedLog(x *command.Ctx) *slowlog {
 	return nil
 }
 
-func (t *Tracker) handleCommandlogGet(x *command.Ctx) {
-	if count, ok := command.CommandlogCount(x); ok {
+func (t *Tracker) handleCommandlogGet(x *core.Ctx) {
+	if count, ok := servercmd.CommandlogCount(x); ok {
 		if l := t.namedLog(x); l != nil {
 			l.reply(x.W, count, false)
 		}
 	}
 }
 
-func (t *Tracker) handleCommandlogLen(x *command.Ctx) {
+func (t *Tracker) handleCommandlogLen(x *core.Ctx) {
 	if l := t.namedLog(x); l != nil {
 		x.W.Int(int64(l.len()))
 	}
 }
 
-func (t *Tracker) handleCommandlogReset(x *command.Ctx) {
+func (t *Tracker) handleCommandlogReset(x *core.Ctx) {
 	if l := t.namedLog(x); l != nil {
 		l.reset()
 		x.W.OK()

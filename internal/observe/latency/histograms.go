@@ -3,7 +3,7 @@ package latency
 import (
 	"sync"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/encoding/hdr"
 )
 
@@ -67,7 +67,7 @@ func (t *Tracker) MoveToPool(worker *Histograms) {
 }
 
 // NewHistograms returns empty histograms for the commands of a table.
-func NewHistograms(t *command.Table) Histograms {
+func NewHistograms(t *core.Table) Histograms {
 	return Histograms{by: make([]*hdr.Histogram, t.Len())}
 }
 
@@ -89,10 +89,10 @@ func (t *Tracker) ResetPooled() {
 
 // ReplyHistogram replies the distributions of the commands that are
 // named and their subcommands, or of all.
-func (t *Tracker) ReplyHistogram(x *command.Ctx, times *Histograms) {
-	var shown []*command.Spec
-	add := func(spec *command.Spec) {
-		for _, one := range append([]*command.Spec{spec}, spec.Subs...) {
+func (t *Tracker) ReplyHistogram(x *core.Ctx, times *Histograms) {
+	var shown []*core.Spec
+	add := func(spec *core.Spec) {
+		for _, one := range append([]*core.Spec{spec}, spec.Subs...) {
 			if h := times.by[one.ID()]; h != nil && h.Total() > 0 && !(spec.InnerSubs && one != spec) {
 				shown = append(shown, one)
 			}
@@ -130,7 +130,7 @@ func (t *Tracker) ReplyHistogram(x *command.Ctx, times *Histograms) {
 var spareSums sync.Pool
 
 // BorrowHistograms is NewHistograms for a short-lived sum. It reuses memory that Release gave back.
-func BorrowHistograms(t *command.Table) *Histograms {
+func BorrowHistograms(t *core.Table) *Histograms {
 	if h, _ := spareSums.Get().(*Histograms); h != nil && len(h.by) == t.Len() {
 		return h
 	}

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/resp"
 )
 
@@ -96,7 +96,7 @@ func (m *latencyMonitor) reset(names [][]byte) (n int64) {
 	return n
 }
 
-func (t *Tracker) handleLatencyLatest(x *command.Ctx) {
+func (t *Tracker) handleLatencyLatest(x *core.Ctx) {
 	names, events := t.monitor.list()
 	x.W.Array(len(names))
 	for _, name := range names {
@@ -110,7 +110,7 @@ func (t *Tracker) handleLatencyLatest(x *command.Ctx) {
 	}
 }
 
-func (t *Tracker) handleLatencyHistory(x *command.Ctx) {
+func (t *Tracker) handleLatencyHistory(x *core.Ctx) {
 	of, _ := t.monitor.find(string(x.Args[2]))
 	list := of.list()
 	x.W.Array(len(list))
@@ -121,11 +121,11 @@ func (t *Tracker) handleLatencyHistory(x *command.Ctx) {
 	}
 }
 
-func (t *Tracker) handleLatencyReset(x *command.Ctx) {
+func (t *Tracker) handleLatencyReset(x *core.Ctx) {
 	x.W.Int(t.monitor.reset(x.Args[2:]))
 }
 
-func (t *Tracker) handleLatencyGraph(x *command.Ctx) {
+func (t *Tracker) handleLatencyGraph(x *core.Ctx) {
 	name := string(x.Args[2])
 	of, ok := t.monitor.find(name)
 	if !ok {
@@ -135,6 +135,6 @@ func (t *Tracker) handleLatencyGraph(x *command.Ctx) {
 	x.W.Verbatim("txt", of.graph(name, time.Now().Unix()))
 }
 
-func (t *Tracker) handleLatencyDoctor(x *command.Ctx) {
+func (t *Tracker) handleLatencyDoctor(x *core.Ctx) {
 	x.W.Verbatim("txt", t.latencyReport())
 }

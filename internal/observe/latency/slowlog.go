@@ -8,7 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	servercmd "clusternode/internal/command/server"
 	"clusternode/resp"
 )
 
@@ -48,10 +49,10 @@ type sender struct {
 }
 
 // addSlow adds a command to the node's slow log, and to that of its tenant.
-func (t *Tracker) addSlow(spec *command.Spec, args [][]byte, micros int64, from Origin, c *command.Client) {
+func (t *Tracker) addSlow(spec *core.Spec, args [][]byte, micros int64, from Origin, c *core.Client) {
 	e := t.newEntry(spec, args, micros, from.Peer, c.Name)
 	e.sender = sender{user: c.User, tenant: from.Tenant, client: cmp.Or(from.Declared, from.Peer)}
-	if c.Has(command.ClientTenant) {
+	if c.Has(core.ClientTenant) {
 		e.addr = e.sender.client
 		t.slowlogOf(c).add(new(*e)) // without via, because a tenant must not learn a node's address
 	}
@@ -98,10 +99,10 @@ func (l *slowlog) reset() {
 }
 
 // newEntry describes a command of a client; its arguments are copied.
-func (t *Tracker) newEntry(spec *command.Spec, args [][]byte, amount int64, addr, name string) *slowEntry {
+func (t *Tracker) newEntry(spec *core.Spec, args [][]byte, amount int64, addr, name string) *slowEntry {
 	return &slowEntry{
 		unix: time.Now().Unix(), amount: amount,
-		args: trimmedArgs(command.Redact(spec, args), int(t.entryArgs.Load()), int(t.entryArgBytes.Load())), addr: addr, name: name,
+		args: trimmedArgs(servercmd.Redact(spec, args), int(t.entryArgs.Load()), int(t.entryArgBytes.Load())), addr: addr, name: name,
 	}
 }
 
@@ -125,11 +126,11 @@ func trimmedArgs(args [][]byte, maxArgs, maxBytes int) [][]byte {
 	return out
 }
 
-func (t *Tracker) handleSlowlogGet(x *command.Ctx) {
+func (t *Tracker) handleSlowlogGet(x *core.Ctx) {
 	withUser := len(x.Args) == 4 && bytes.EqualFold(x.Args[3], []byte("withuser"))
-	parseCount := command.SlowlogCount
+	parseCount := servercmd.SlowlogCount
 	if withUser {
-		parseCount = command.CommandlogCount
+		parseCount = servercmd.CommandlogCount
 	}
 	if count, ok := parseCount(x); ok {
 		t.slowlogOf(x.C).reply(x.W, count, withUser)
@@ -165,9 +166,9 @@ func (l *slowlog) reply(w *resp.Writer, count int64, withUser bool) {
 	}
 }
 
-func (t *Tracker) handleSlowlogLen(x *command.Ctx) { x.W.Int(int64(t.slowlogOf(x.C).len())) }
+func (t *Tracker) handleSlowlogLen(x *core.Ctx) { x.W.Int(int64(t.slowlogOf(x.C).len())) }
 
-func (t *Tracker) handleSlowlogReset(x *command.Ctx) {
+func (t *Tracker) handleSlowlogReset(x *core.Ctx) {
 	t.slowlogOf(x.C).reset()
 	x.W.OK()
 }

@@ -3,7 +3,7 @@ package latency
 import (
 	"sync"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/slots"
 )
 
@@ -14,8 +14,8 @@ type tenantLogs struct {
 }
 
 // slowlogOf returns the log that a client sees.
-func (t *Tracker) slowlogOf(c *command.Client) *slowlog {
-	if !c.Has(command.ClientTenant) {
+func (t *Tracker) slowlogOf(c *core.Client) *slowlog {
+	if !c.Has(core.ClientTenant) {
 		return &t.slowlog
 	}
 	t.tenants.mu.Lock()
@@ -33,7 +33,7 @@ func (t *Tracker) slowlogOf(c *command.Client) *slowlog {
 }
 
 // FollowTenants drops the log of each tenant that is removed.
-func (t *Tracker) FollowTenants(env *command.Env) {
+func (t *Tracker) FollowTenants(env *core.Env) {
 	env.Tenants.Watch(func() {
 		t.tenants.mu.Lock()
 		defer t.tenants.mu.Unlock()

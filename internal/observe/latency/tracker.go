@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/overview"
 )
 
@@ -16,7 +16,7 @@ import (
 // method other than Handlers. A Tracker must not be copied.
 type Tracker struct {
 	cfg     *config.Config
-	table   *command.Table
+	table   *core.Table
 	slowlog slowlog
 	tenants tenantLogs
 	monitor latencyMonitor
@@ -45,7 +45,7 @@ type percentile struct {
 }
 
 // Bind reads the slow log and latency directives and follows CONFIG SET.
-func (t *Tracker) Bind(c *config.Config, table *command.Table) {
+func (t *Tracker) Bind(c *config.Config, table *core.Table) {
 	t.cfg, t.table = c, table
 	apply := func(f func(), directives ...string) {
 		f()
@@ -85,12 +85,12 @@ func nanos(n int64, unit time.Duration, off int64) int64 {
 
 // NoteSlow tells the slow log and the latency monitor of a command that took
 // as long as one of them waits for.
-func (t *Tracker) NoteSlow(spec *command.Spec, args [][]byte, nanos int64, from Origin, c *command.Client) {
-	if nanos >= t.slowlog.threshold.Load() && t.slowlog.maxLen.Load() > 0 && !spec.Is(command.SkipSlowlog) && !isDashboardPoll(spec, c.Name) {
+func (t *Tracker) NoteSlow(spec *core.Spec, args [][]byte, nanos int64, from Origin, c *core.Client) {
+	if nanos >= t.slowlog.threshold.Load() && t.slowlog.maxLen.Load() > 0 && !spec.Is(core.SkipSlowlog) && !isDashboardPoll(spec, c.Name) {
 		t.addSlow(spec, args, nanos/int64(time.Microsecond), from, c)
 	}
 	event := eventCommand
-	if spec.Is(command.Fast) {
+	if spec.Is(core.Fast) {
 		event = eventFastCommand
 	}
 	t.Event(event, nanos)
@@ -98,7 +98,7 @@ func (t *Tracker) NoteSlow(spec *command.Spec, args [][]byte, nanos int64, from 
 
 // isDashboardPoll recognizes the commands with which the dashboard would push those of applications out of the slow
 // log. Any client can take its name, so the list has no command that touches data.
-func isDashboardPoll(spec *command.Spec, client string) bool {
+func isDashboardPoll(spec *core.Spec, client string) bool {
 	return client == overview.ClientName && slices.Contains([]string{
 		"hello", "auth", "select", "info", "slowlog|get", "acl|list", "function|list", "config|get",
 		"cluster|nodes", "cluster|info", "cluster|events", "cluster|slot-stats", "cluster|getslotmigrations",
@@ -116,8 +116,8 @@ func (t *Tracker) IsSlow(nanos int64) bool { return nanos >= t.slow.Load() }
 func (t *Tracker) TimeEach() bool { return t.timeEach.Load() }
 
 // Handlers returns the handlers of SLOWLOG, COMMANDLOG and LATENCY, except LATENCY HISTOGRAM (see ReplyHistogram).
-func (t *Tracker) Handlers() map[string]command.Handler {
-	return map[string]command.Handler{
+func (t *Tracker) Handlers() map[string]core.Handler {
+	return map[string]core.Handler{
 		"slowlog|get":      t.handleSlowlogGet,
 		"slowlog|len":      t.handleSlowlogLen,
 		"slowlog|reset":    t.handleSlowlogReset,

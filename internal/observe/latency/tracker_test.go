@@ -7,15 +7,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	"clusternode/metrics"
 	"clusternode/resp"
 )
 
 func newTracker(t *testing.T, directives ...config.Pair) *Tracker {
 	tr := new(Tracker)
-	tr.Bind(config.New(), command.NewTable(tr.Handlers(), command.Families()...))
+	tr.Bind(config.New(), core.NewTable(tr.Handlers(), families.All()...))
 	if len(directives) > 0 {
 		require.NoError(t, tr.cfg.Set(directives, true))
 	}
@@ -23,7 +24,7 @@ func newTracker(t *testing.T, directives ...config.Pair) *Tracker {
 }
 
 func call(tr *Tracker, line string) string {
-	x := &command.Ctx{C: new(command.Client), Args: bytes.Fields([]byte(line)), W: &resp.Writer{Proto: 2}}
+	x := &core.Ctx{C: new(core.Client), Args: bytes.Fields([]byte(line)), W: &resp.Writer{Proto: 2}}
 	x.Spec, _ = tr.table.Resolve(x.Args)
 	x.Spec.Handler(x)
 	return string(x.W.Buf)
@@ -32,7 +33,7 @@ func call(tr *Tracker, line string) string {
 func noteSlow(tr *Tracker, line string, took time.Duration) {
 	args := bytes.Fields([]byte(line))
 	spec, _ := tr.table.Resolve(args)
-	tr.NoteSlow(spec, args, int64(took), Origin{Peer: "127.0.0.1:5"}, &command.Client{Name: "app"})
+	tr.NoteSlow(spec, args, int64(took), Origin{Peer: "127.0.0.1:5"}, &core.Client{Name: "app"})
 }
 
 func TestSlowlogKeepsNewestWithoutSecrets(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 )
 
@@ -32,7 +32,7 @@ func (c Change) exists(base *script.Registry) error {
 
 // Prepare parses and compiles the FUNCTION LOAD, FLUSH or RESTORE of x. It needs no lock and changes nothing. An error
 // is a complete error reply.
-func (s *Libraries) Prepare(x *command.Ctx) (c Change, err error) {
+func (s *Libraries) Prepare(x *core.Ctx) (c Change, err error) {
 	switch x.Spec.Name {
 	case "load":
 		c, err = parseLoad(x.Args)
@@ -105,7 +105,7 @@ func Difference(from, to *script.Registry) (deleted, loaded []script.StoredLibra
 }
 
 // Install replaces the registry, and adds the commands that replicate this to e. The caller holds the gate.
-func (s *Libraries) Install(next *script.Registry, e *command.Effects) {
+func (s *Libraries) Install(next *script.Registry, e *core.Effects) {
 	function := []byte("FUNCTION")
 	deleted, loaded := Difference(s.Load(), next)
 	if slices.ContainsFunc(deleted, func(l script.StoredLibrary) bool { return l.Name == "" }) { // DELETE cannot name it

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/glob"
 	"clusternode/internal/script"
@@ -18,18 +18,18 @@ type cacheCommands struct{ *Tenants }
 
 // Handlers returns the subcommands that manage the script cache and the function libraries.
 // guard wraps those that change libraries, and may refuse them. They run under the gate.
-func Handlers(scripts *Tenants, s *Libraries, guard func(command.Handler) command.Handler) map[string]command.Handler {
+func Handlers(scripts *Tenants, s *Libraries, guard func(core.Handler) core.Handler) map[string]core.Handler {
 	cache := cacheCommands{scripts}
-	reading := func(handle func(*command.Ctx, *script.Registry)) command.Handler {
-		return func(x *command.Ctx) {
-			if x.C.Has(command.ClientTenant) {
+	reading := func(handle func(*core.Ctx, *script.Registry)) core.Handler {
+		return func(x *core.Ctx) {
+			if x.C.Has(core.ClientTenant) {
 				handle(x, scripts.Of(x.C).Functions())
 			} else {
 				handle(x, s.Load())
 			}
 		}
 	}
-	return map[string]command.Handler{
+	return map[string]core.Handler{
 		"script|debug":     handleScriptDebug,
 		"script|exists":    cache.handleScriptExists,
 		"script|flush":     cache.handleScriptFlush,
@@ -54,9 +54,9 @@ func isFlushMode(options [][]byte) bool {
 	return len(options) == 0 || len(options) == 1 && (isOption(options[0], "async") || isOption(options[0], "sync"))
 }
 
-func handleScriptDebug(x *command.Ctx) {
+func handleScriptDebug(x *core.Ctx) {
 	switch mode := x.Args[2]; {
-	case x.C.Has(command.ClientInExec):
+	case x.C.Has(core.ClientInExec):
 		x.W.Error("ERR SCRIPT DEBUG must be called outside a pipeline")
 	case isOption(mode, "no"):
 		x.W.OK()
@@ -67,7 +67,7 @@ func handleScriptDebug(x *command.Ctx) {
 	}
 }
 
-func (s cacheCommands) handleScriptExists(x *command.Ctx) {
+func (s cacheCommands) handleScriptExists(x *core.Ctx) {
 	x.W.Array(len(x.Args) - 2)
 	for _, sha := range x.Args[2:] {
 		if s.Replicator(x.C).cache.BySHA(sha) != nil {
@@ -78,31 +78,31 @@ func (s cacheCommands) handleScriptExists(x *command.Ctx) {
 	}
 }
 
-func (s cacheCommands) handleScriptFlush(x *command.Ctx) {
+func (s cacheCommands) handleScriptFlush(x *core.Ctx) {
 	if !isFlushMode(x.Args[2:]) {
 		x.W.Error("ERR SCRIPT FLUSH only support SYNC|ASYNC option")
 		return
 	}
 	s.Replicator(x.C).cache.Flush()
-	if x.C.Has(command.ClientProxied) {
+	if x.C.Has(core.ClientProxied) {
 		s.Replicator(x.C).Flush()
 	}
 	x.W.OK()
 }
 
-func (s cacheCommands) handleScriptLoad(x *command.Ctx) {
+func (s cacheCommands) handleScriptLoad(x *core.Ctx) {
 	p, err := s.Replicator(x.C).cache.Load(x.Args[2], true)
 	if err != nil {
 		x.W.Error(err.Error())
 		return
 	}
-	if x.C.Has(command.ClientProxied) {
+	if x.C.Has(core.ClientProxied) {
 		s.Replicator(x.C).Share(p, true)
 	}
 	x.W.BulkString(p.Name)
 }
 
-func (s cacheCommands) handleScriptShow(x *command.Ctx) {
+func (s cacheCommands) handleScriptShow(x *core.Ctx) {
 	if body, ok := s.Replicator(x.C).cache.Body(x.Args[2]); ok {
 		x.W.BulkString(body)
 	} else {
@@ -111,7 +111,7 @@ func (s cacheCommands) handleScriptShow(x *command.Ctx) {
 }
 
 // changeFunctions installs a registry. Counting the change replicates the command verbatim.
-func (s *Libraries) changeFunctions(x *command.Ctx, next *script.Registry) {
+func (s *Libraries) changeFunctions(x *core.Ctx, next *script.Registry) {
 	s.Store(next)
 	x.Dirty(1)
 }
@@ -120,8 +120,8 @@ func (s *Libraries) changeFunctions(x *command.Ctx, next *script.Registry) {
 //
 // Commands from the primary or the AOF always succeed and always replace. An AOF that was
 // rewritten by a version without scripting can load one library several times.
-func (s *Libraries) addLibraries(x *command.Ctx, base *script.Registry, sources [][]byte, replace bool) (added []script.StoredLibrary, err error) {
-	if x.C.Has(command.ClientPrimary) {
+func (s *Libraries) addLibraries(x *core.Ctx, base *script.Registry, sources [][]byte, replace bool) (added []script.StoredLibrary, err error) {
+	if x.C.Has(core.ClientPrimary) {
 		for _, code := range sources {
 			added = append(added, s.LoadStored(code))
 		}
@@ -152,9 +152,9 @@ func parseLoad(args [][]byte) (Change, error) {
 	return Change{Sources: args[last:], Replace: last > 2, load: true}, nil
 }
 
-func (s *Libraries) handleFunctionLoad(x *command.Ctx) {
+func (s *Libraries) handleFunctionLoad(x *core.Ctx) {
 	c, err := parseLoad(x.Args)
-	base, replace := s.Load(), c.Replace || x.C.Has(command.ClientPrimary)
+	base, replace := s.Load(), c.Replace || x.C.Has(core.ClientPrimary)
 	if err == nil && !replace {
 		err = c.exists(base)
 	}
@@ -169,7 +169,7 @@ func (s *Libraries) handleFunctionLoad(x *command.Ctx) {
 	x.W.BulkString(added[0].Name)
 }
 
-func (s *Libraries) handleFunctionDelete(x *command.Ctx) {
+func (s *Libraries) handleFunctionDelete(x *core.Ctx) {
 	r, name := s.Load(), string(x.Args[2])
 	if !r.Has(name) {
 		x.W.Error(ErrNotFound.Error())
@@ -190,7 +190,7 @@ func parseFlush(args [][]byte) (Change, error) {
 	return Change{Flush: true}, nil
 }
 
-func (s *Libraries) handleFunctionFlush(x *command.Ctx) {
+func (s *Libraries) handleFunctionFlush(x *core.Ctx) {
 	if _, err := parseFlush(x.Args); err != nil {
 		x.W.Error(err.Error())
 		return
@@ -199,13 +199,13 @@ func (s *Libraries) handleFunctionFlush(x *command.Ctx) {
 	x.W.OK()
 }
 
-func handleFunctionDump(x *command.Ctx, r *script.Registry) {
+func handleFunctionDump(x *core.Ctx, r *script.Registry) {
 	o := rdb.Options{Compress: !x.Env.Settings.RawStrings.Load(), Old: x.Env.Settings.OldPayloads.Load()}
 	x.W.Bulk(rdb.AppendFunctions(nil, r.Code(), o))
 }
 
 // parseRestore reads FUNCTION RESTORE payload [FLUSH|APPEND|REPLACE].
-func parseRestore(x *command.Ctx) (c Change, err error) {
+func parseRestore(x *core.Ctx) (c Change, err error) {
 	switch {
 	case len(x.Args) > 4:
 		return c, errors.New(resp.SubcommandSyntax(x.Args[1], "function"))
@@ -223,7 +223,7 @@ func parseRestore(x *command.Ctx) (c Change, err error) {
 	return c, nil
 }
 
-func (s *Libraries) handleFunctionRestore(x *command.Ctx) {
+func (s *Libraries) handleFunctionRestore(x *core.Ctx) {
 	c, err := parseRestore(x)
 	base := s.Load()
 	if c.Flush {
@@ -258,7 +258,7 @@ func functionPayloadError(err error) string {
 }
 
 // handleFunctionList is FUNCTION LIST [LIBRARYNAME pattern] [WITHCODE].
-func handleFunctionList(x *command.Ctx, r *script.Registry) {
+func handleFunctionList(x *core.Ctx, r *script.Registry) {
 	var pattern []byte
 	withCode, filtered := false, false
 	for i := 2; i < len(x.Args); i++ {

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 )
@@ -54,7 +54,7 @@ func (s *Libraries) Set(libraries []script.StoredLibrary) {
 
 // Drop deletes the libraries that are still those of old, and adds the commands that replicate
 // this to e. The caller holds the gate.
-func (s *Libraries) Drop(old *script.Registry, e *command.Effects) {
+func (s *Libraries) Drop(old *script.Registry, e *core.Effects) {
 	var kept []script.StoredLibrary
 	for _, l := range s.Load().Libraries() {
 		if slices.ContainsFunc(old.Libraries(), func(o script.StoredLibrary) bool { return o.Loaded == l.Loaded }) {

@@ -4,7 +4,7 @@ import (
 	"crypto/sha1"
 	"encoding/hex"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 )
 
 // Needs is what a proxy client's command or transaction needs from the Replicator.
@@ -18,7 +18,7 @@ type Needs struct {
 func (n *Needs) Any() bool { return n.Wait || len(n.Fetch) > 0 }
 
 // Add adds the needs of a command whose arity is valid.
-func (n *Needs) Add(r *Replicator, spec *command.Spec, args [][]byte) {
+func (n *Needs) Add(r *Replicator, spec *core.Spec, args [][]byte) {
 	var shas [][]byte
 	cache := r.cache
 	switch spec.FullName() {
@@ -46,7 +46,7 @@ func (n *Needs) Add(r *Replicator, spec *command.Spec, args [][]byte) {
 
 // Apply replicates the effect on the cache of an EVAL, SCRIPT LOAD or SCRIPT FLUSH that runs on a node without a
 // Replicator, and waits for the peers. That node reports any error.
-func (r *Replicator) Apply(spec *command.Spec, args [][]byte) {
+func (r *Replicator) Apply(spec *core.Spec, args [][]byte) {
 	share := func(body []byte, keep bool) {
 		if p, err := r.cache.Load(body, false); err == nil {
 			r.Share(p, keep)

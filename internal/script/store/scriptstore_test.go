@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/tenant"
@@ -18,8 +18,8 @@ import (
 type session struct {
 	*Libraries
 	cache  script.Cache
-	client command.Client
-	stats  command.Stats
+	client core.Client
+	stats  core.Stats
 	frozen bool // the guard refuses changes
 }
 
@@ -27,15 +27,15 @@ func newSession() *session {
 	return &session{Libraries: NewLibraries(redislog.New(redislog.Options{Out: io.Discard}))}
 }
 
-func (s *session) guard(change command.Handler) command.Handler {
+func (s *session) guard(change core.Handler) core.Handler {
 	if s.frozen {
-		return func(x *command.Ctx) { x.W.Error("ERR frozen") }
+		return func(x *core.Ctx) { x.W.Error("ERR frozen") }
 	}
 	return change
 }
 
 func (s *session) do(args ...string) string {
-	x := &command.Ctx{W: new(resp.Writer), C: &s.client, Stats: &s.stats}
+	x := &core.Ctx{W: new(resp.Writer), C: &s.client, Stats: &s.stats}
 	for _, a := range args {
 		x.Args = append(x.Args, []byte(a))
 	}
@@ -49,7 +49,7 @@ func library(name, function string) string {
 
 // loadAsPrimary is exempt from the short time limit, which a busy machine could exceed.
 func (s *session) loadAsPrimary(code string) string {
-	s.client.Flags = command.ClientPrimary
+	s.client.Flags = core.ClientPrimary
 	defer func() { s.client.Flags = 0 }()
 	return s.do("function", "load", code)
 }
@@ -83,7 +83,7 @@ func TestDropKeepsLibrariesLoadedSince(t *testing.T) {
 	s.loadAsPrimary(library("b", "g"))
 	old := s.Load()
 	s.loadAsPrimary(library("b", "h"))
-	var e command.Effects
+	var e core.Effects
 	s.Drop(old, &e)
 	require.True(t, e.Any())
 	require.Nil(t, s.Load().Function([]byte("f")))

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 	"clusternode/rdb"
 )
@@ -27,7 +27,7 @@ type TenantChange struct {
 }
 
 // ParseTenantChange reads the command of x. An error is a complete error reply.
-func ParseTenantChange(x *command.Ctx) (c TenantChange, err error) {
+func ParseTenantChange(x *core.Ctx) (c TenantChange, err error) {
 	const framing = 4 << 10 // more than a payload needs besides the code
 	switch x.Spec.Name {
 	case "delete":

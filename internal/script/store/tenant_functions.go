@@ -7,7 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 	"clusternode/internal/tenant"
 	"clusternode/rdb"
@@ -43,7 +43,7 @@ func (t *Tenant) FunctionsStale() bool {
 }
 
 // ReadsFunctions reports whether LoadFunctions must precede a command.
-func (t *Tenant) ReadsFunctions(spec *command.Spec) bool {
+func (t *Tenant) ReadsFunctions(spec *core.Spec) bool {
 	switch spec.FullName() {
 	case "fcall", "fcall_ro", "function|list", "function|dump":
 		return true

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/sys/chans"
@@ -105,15 +105,15 @@ func (ts *Tenants) CacheBytes(owner *tenant.Tenant) int64 {
 }
 
 // Replicator returns the replicator of a client's scripts.
-func (ts *Tenants) Replicator(c *command.Client) *Replicator {
-	if !c.Has(command.ClientTenant) {
+func (ts *Tenants) Replicator(c *core.Client) *Replicator {
+	if !c.Has(core.ClientTenant) {
 		return ts.ordinary
 	}
 	return ts.Of(c).Replicator
 }
 
 // Of returns the state of the tenant that a client is logged in as.
-func (ts *Tenants) Of(c *command.Client) *Tenant { return ts.open(ts.registry.Find(c.Tenant())) }
+func (ts *Tenants) Of(c *core.Client) *Tenant { return ts.open(ts.registry.Find(c.Tenant())) }
 
 // open returns a temporary state for a tenant that has been removed. owner may be nil then.
 func (ts *Tenants) open(owner *tenant.Tenant) *Tenant {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script"
 	"clusternode/internal/tenant"
 	"clusternode/internal/testing/testrun"
@@ -20,7 +20,7 @@ func TestTenantCacheIsBoundedAndFreed(t *testing.T) {
 	testrun.SkipRace(t)
 	var registry tenant.Registry
 	all := NewTenants(&registry, NewReplicator(new(script.Cache), func() []Peer { return nil }))
-	client := &command.Client{Flags: command.ClientTenant, DB: slots.ShardedTenant(1).DB(0)}
+	client := &core.Client{Flags: core.ClientTenant, DB: slots.ShardedTenant(1).DB(0)}
 	create := func() { registry.Apply(tenant.State{Tenants: []tenant.Definition{tenant.New("a", client.Tenant())}}) }
 	load := func(n, size int, keep bool) error {
 		_, err := all.Replicator(client).Cache().Load(fmt.Appendf(nil, "return %d --%s", n, strings.Repeat("x", size)), keep)

@@ -8,8 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
+	hashcmd "clusternode/internal/command/hash"
 	"clusternode/internal/encoding/argscan"
 	"clusternode/internal/search/expr"
 	"clusternode/internal/search/schema"
@@ -35,11 +36,11 @@ type addition struct {
 }
 
 // costOfAdd keeps a condition off the event loops.
-func costOfAdd(x *command.Ctx) int64 {
+func costOfAdd(x *core.Ctx) int64 {
 	if slices.ContainsFunc(x.Args[4:], func(arg []byte) bool { return len(arg) == 2 && strings.EqualFold(string(arg), "IF") }) {
 		return int64(10 * time.Millisecond)
 	}
-	return command.CostOfHashes(x) + nanosPerArgument*int64(len(x.Args))
+	return hashcmd.CostOfHashes(x) + nanosPerArgument*int64(len(x.Args))
 }
 
 // parseAddition parses the arguments from the score on.
@@ -122,7 +123,7 @@ func (c *call) add() error {
 			return nil
 		}
 	}
-	if len(a.pairs) == 0 || x.WriteHash(k, a.pairs, exists && !a.partial) {
+	if len(a.pairs) == 0 || hashcmd.Write(x, k, a.pairs, exists && !a.partial) {
 		x.W.OK()
 	}
 	return nil

@@ -3,8 +3,9 @@ package documents
 import (
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
+	hashcmd "clusternode/internal/command/hash"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/source"
@@ -13,19 +14,19 @@ import (
 )
 
 // Family has the commands whose handlers Handlers supplies.
-var Family = &command.Family{
+var Family = &core.Family{
 	Group: "search", Category: "search", Module: "search",
-	Specs: []*command.Spec{
-		{Name: "ft.add", Arity: -4, Flags: command.Write | command.DenyOOM, Traits: trait.Scoped, Cost: costOfAdd,
-			Keys: []command.KeySpec{command.One(2, command.KeyRW|command.KeyAccess|command.KeyUpdate|command.KeyDelete)}},
-		{Name: "ft.del", Arity: -3, Flags: command.Write, Traits: trait.Scoped, Cost: command.CostOfHashes,
-			Keys: []command.KeySpec{command.One(2, command.KeyRM|command.KeyDelete)}},
-		{Name: "ft.get", Arity: 3, Flags: command.ReadOnly, Traits: trait.Scoped, Cost: command.CostOfHashes,
-			Keys: []command.KeySpec{command.One(2, command.KeyRO|command.KeyAccess)}},
-		{Name: "ft.mget", Arity: -3, Flags: command.ReadOnly, Traits: trait.Scoped, Cost: command.CostOfHashes,
-			Keys: []command.KeySpec{command.Range(2, -1, 1, command.KeyRO|command.KeyAccess)}},
+	Specs: []*core.Spec{
+		{Name: "ft.add", Arity: -4, Flags: core.Write | core.DenyOOM, Traits: trait.Scoped, Cost: costOfAdd,
+			Keys: []core.KeySpec{core.One(2, core.KeyRW|core.KeyAccess|core.KeyUpdate|core.KeyDelete)}},
+		{Name: "ft.del", Arity: -3, Flags: core.Write, Traits: trait.Scoped, Cost: hashcmd.CostOfHashes,
+			Keys: []core.KeySpec{core.One(2, core.KeyRM|core.KeyDelete)}},
+		{Name: "ft.get", Arity: 3, Flags: core.ReadOnly, Traits: trait.Scoped, Cost: hashcmd.CostOfHashes,
+			Keys: []core.KeySpec{core.One(2, core.KeyRO|core.KeyAccess)}},
+		{Name: "ft.mget", Arity: -3, Flags: core.ReadOnly, Traits: trait.Scoped, Cost: hashcmd.CostOfHashes,
+			Keys: []core.KeySpec{core.Range(2, -1, 1, core.KeyRO|core.KeyAccess)}},
 	},
-	Docs: map[string]command.Doc{
+	Docs: map[string]core.Doc{
 		"ft.add": {Since: "1.0.0", Complexity: byFields, Summary: "Writes a hash. Prefer HSET.",
 			Args: "index key:key0 score:dbl [REPLACE] [PARTIAL] [NOCREATE] [LANGUAGE=language] [PAYLOAD=payload] [IF=condition] FIELDS [data{field value}...]"},
 		"ft.del":  {Since: "1.0.0", Complexity: byFields, Summary: "Deletes the hash of a document. Prefer DEL.", Args: "index key:key0 [DD]"},
@@ -37,12 +38,12 @@ var Family = &command.Family{
 const byFields = "O(N), N the fields"
 
 // Lookup finds an index by its name or an alias, and checks the client's permission. Its error is a reply.
-type Lookup func(x *command.Ctx, name string) (*catalog.Index, error)
+type Lookup func(x *core.Ctx, name string) (*catalog.Index, error)
 
 // Handlers returns the handlers of Family.
-func Handlers(lookup Lookup) map[string]command.Handler {
-	through := func(run func(*call) error) command.Handler {
-		return func(x *command.Ctx) {
+func Handlers(lookup Lookup) map[string]core.Handler {
+	through := func(run func(*call) error) core.Handler {
+		return func(x *core.Ctx) {
 			c, err := newCall(x, lookup)
 			if err == nil {
 				err = run(c)
@@ -52,20 +53,20 @@ func Handlers(lookup Lookup) map[string]command.Handler {
 			}
 		}
 	}
-	return map[string]command.Handler{
+	return map[string]core.Handler{
 		"ft.add": through((*call).add), "ft.del": through((*call).delete), "ft.get": through((*call).get), "ft.mget": through((*call).getMany),
 	}
 }
 
 // A call is a command with its index. Its methods either write a reply or return one as an error.
 type call struct {
-	x      *command.Ctx
+	x      *core.Ctx
 	def    *schema.Definition
 	source *source.Source
 	record *source.Record
 }
 
-func newCall(x *command.Ctx, lookup Lookup) (*call, error) {
+func newCall(x *core.Ctx, lookup Lookup) (*call, error) {
 	index, err := lookup(x, string(x.Args[1]))
 	if err != nil {
 		return nil, err
@@ -81,12 +82,12 @@ func newCall(x *command.Ctx, lookup Lookup) (*call, error) {
 }
 
 // load copies a key to c.record, and reports whether it is a hash.
-func (c *call) load(k *command.Key) bool {
+func (c *call) load(k *core.Key) bool {
 	return c.record.Load(c.x.KS, k.DB, k.Slot, string(k.Bytes), c.x.Now)
 }
 
 // loadDocument is load, but reports whether the index has the key.
-func (c *call) loadDocument(k *command.Key) bool {
+func (c *call) loadDocument(k *core.Key) bool {
 	if e := c.x.Read(k); !e.Exists() || !c.source.Covers(e) || !c.load(k) {
 		return false
 	}
@@ -94,7 +95,7 @@ func (c *call) loadDocument(k *command.Key) bool {
 	return document != nil
 }
 
-func (c *call) writeFields(k *command.Key) {
+func (c *call) writeFields(k *core.Key) {
 	if !c.loadDocument(k) {
 		c.x.W.Null()
 		return
@@ -133,7 +134,7 @@ func (c *call) delete() error {
 		return nil
 	}
 	x.Remove(k)
-	x.Notify(command.NotifyGeneric, "del", k)
+	x.Notify(core.NotifyGeneric, "del", k)
 	x.Rewrite([]byte("DEL"), k.Bytes)
 	x.W.Int(1)
 	return nil

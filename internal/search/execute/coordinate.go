@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/indexer"
@@ -26,7 +26,7 @@ const partialGrace = time.Second
 // A call is one query on its coordinator.
 type call struct {
 	executor *Executor
-	x        *command.Ctx
+	x        *core.Ctx
 	settings *settings.Values
 	start    time.Time
 	command  plan.Command
@@ -49,12 +49,12 @@ type result struct {
 	warnings []string
 }
 
-func (e *Executor) newCall(x *command.Ctx, kind request.Kind, args [][]byte) (*call, error) {
+func (e *Executor) newCall(x *core.Ctx, kind request.Kind, args [][]byte) (*call, error) {
 	return e.callFor(x, string(x.Args[1]), e.newCommand(x, kind, args), x.Env.Tenants.Account(x.C.DB).NewQuery())
 }
 
 // newCommand adds this node's defaults to a query.
-func (e *Executor) newCommand(x *command.Ctx, kind request.Kind, args [][]byte) plan.Command {
+func (e *Executor) newCommand(x *core.Ctx, kind request.Kind, args [][]byte) plan.Command {
 	s := e.options.Settings.Load()
 	query := plan.Command{
 		Kind: kind, Args: args, RESP2: x.W.Proto != 3, Dialect: s.Dialect, Scorer: s.Scorer,
@@ -69,7 +69,7 @@ func (e *Executor) newCommand(x *command.Ctx, kind request.Kind, args [][]byte) 
 }
 
 // callFor gives a command this node's limit on memory, and plans it.
-func (e *Executor) callFor(x *command.Ctx, name string, query plan.Command, memory *tenant.QueryMemory) (*call, error) {
+func (e *Executor) callFor(x *core.Ctx, name string, query plan.Command, memory *tenant.QueryMemory) (*call, error) {
 	s := e.options.Settings.Load()
 	query.MaxBytes, query.Memory = s.MaxQueryMemory, memory
 	c := &call{executor: e, x: x, settings: s, start: time.Now(), name: name, command: query}
@@ -108,12 +108,12 @@ func (c *call) prepare() error {
 
 // timeoutOf returns a query's time limit, or 0. TIMEOUT can only shorten search-timeout for a
 // tenant, and in a transaction or script, which delays other commands.
-func timeoutOf(x *command.Ctx, usual time.Duration, own *time.Duration) time.Duration {
+func timeoutOf(x *core.Ctx, usual time.Duration, own *time.Duration) time.Duration {
 	if own == nil {
 		return usual
 	}
 	longer := usual > 0 && (*own == 0 || *own > usual)
-	capped := indexer.InUnit(x) || x.C.Has(command.ClientTenant)
+	capped := indexer.InUnit(x) || x.C.Has(core.ClientTenant)
 	if longer && capped {
 		return usual
 	}

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/aggregate"
 	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/expr"
@@ -37,7 +37,7 @@ func (e *Executor) DropCursorsOf(t slots.Tenant) {
 	e.cursors.Retain(func(db int, _ string) bool { return slots.TenantOf(db) != t })
 }
 
-func ownerOf(x *command.Ctx, index string) cursor.Owner {
+func ownerOf(x *core.Ctx, index string) cursor.Owner {
 	return cursor.Owner{DB: x.C.DB, Index: index, User: cmp.Or(x.C.User, "default")}
 }
 
@@ -137,7 +137,7 @@ func decodeBatch(batch cursor.Batch) (reply.Rows, error) {
 	}}, nil
 }
 
-func (e *Executor) cursorCommand(x *command.Ctx) error {
+func (e *Executor) cursorCommand(x *core.Ctx) error {
 	r, err := request.ParseCursor(x.Args[1:])
 	if err != nil {
 		return err
@@ -172,7 +172,7 @@ func (e *Executor) cursorCommand(x *command.Ctx) error {
 }
 
 // collectCursors is FT.CURSOR GC. As in Redis, it concerns this node, and its cursor ID is a placeholder.
-func (e *Executor) collectCursors(x *command.Ctx) error {
+func (e *Executor) collectCursors(x *core.Ctx) error {
 	ix, err := e.lookup(x, string(x.Args[2]))
 	if err == nil {
 		x.W.Int(int64(e.cursors.Collect(x.C.DB, ix.Name)))
@@ -182,7 +182,7 @@ func (e *Executor) collectCursors(x *command.Ctx) error {
 
 // readCursor consumes the rows of a deferred cursor only after it has loaded them, so that a failed read
 // can be repeated.
-func (e *Executor) readCursor(x *command.Ctx, r request.Cursor, memory *tenant.QueryMemory) (rows reply.Rows, more bool, err error) {
+func (e *Executor) readCursor(x *core.Ctx, r request.Cursor, memory *tenant.QueryMemory) (rows reply.Rows, more bool, err error) {
 	for {
 		q := shard.CursorQuestion{Cursor: r, Loads: true}
 		a, err := e.askCursor(x, &q)
@@ -203,7 +203,7 @@ func (e *Executor) readCursor(x *command.Ctx, r request.Cursor, memory *tenant.Q
 }
 
 // askCursor finds the cursor on this node or another.
-func (e *Executor) askCursor(x *command.Ctx, q *shard.CursorQuestion) (shard.CursorAnswer, error) {
+func (e *Executor) askCursor(x *core.Ctx, q *shard.CursorQuestion) (shard.CursorAnswer, error) {
 	a, err := e.useCursor(x, q)
 	if err == nil && !a.Found {
 		a, err = e.forwardCursor(x, *q)
@@ -218,7 +218,7 @@ func (e *Executor) askCursor(x *command.Ctx, q *shard.CursorQuestion) (shard.Cur
 }
 
 // useCursor reads, advances or deletes a cursor of this node.
-func (e *Executor) useCursor(x *command.Ctx, q *shard.CursorQuestion) (a shard.CursorAnswer, err error) {
+func (e *Executor) useCursor(x *core.Ctx, q *shard.CursorQuestion) (a shard.CursorAnswer, err error) {
 	ix, err := e.lookup(x, q.Index)
 	switch {
 	case err != nil:
@@ -233,7 +233,7 @@ func (e *Executor) useCursor(x *command.Ctx, q *shard.CursorQuestion) (a shard.C
 }
 
 // forwardCursor asks the nodes whose tag is in the cursor's ID.
-func (e *Executor) forwardCursor(x *command.Ctx, q shard.CursorQuestion) (shard.CursorAnswer, error) {
+func (e *Executor) forwardCursor(x *core.Ctx, q shard.CursorQuestion) (shard.CursorAnswer, error) {
 	ctx, cancel := e.QueryContext(x, e.options.Settings.Load().Timeout)
 	defer cancel()
 	loads := q.Loads

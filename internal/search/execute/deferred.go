@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/aggregate"
 	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/plan"
@@ -197,7 +197,7 @@ func (c *call) loadRows(ctx context.Context, references [][]byte) (rows reply.Ro
 }
 
 // readDeferred loads the rows of a batch of references, and returns how the cursor must advance.
-func (e *Executor) readDeferred(x *command.Ctx, index string, b cursor.Batch, memory *tenant.QueryMemory) (reply.Rows, *cursor.Progress, error) {
+func (e *Executor) readDeferred(x *core.Ctx, index string, b cursor.Batch, memory *tenant.QueryMemory) (reply.Rows, *cursor.Progress, error) {
 	var d shard.Deferred
 	if err := shard.Decode(b.Deferred, &d); err != nil {
 		return reply.Rows{}, nil, err

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/aggregate"
 	"clusternode/internal/search/reply"
 	"clusternode/internal/search/request"
@@ -21,7 +21,7 @@ const checkTimeout = 500 * time.Millisecond
 
 // withoutDeleted leaves out the rows of a cursor whose documents are no longer in the index. The cursor
 // has already given up the rows, so a check that fails keeps all of them: they were correct for the query.
-func (e *Executor) withoutDeleted(x *command.Ctx, index string, rows reply.Rows) reply.Rows {
+func (e *Executor) withoutDeleted(x *core.Ctx, index string, rows reply.Rows) reply.Rows {
 	if rows.Keys == nil || !e.upgraded() { // a shard of release 0.4.0 answers no query for FT.CURSOR
 		return rows
 	}
@@ -39,7 +39,7 @@ func (e *Executor) withoutDeleted(x *command.Ctx, index string, rows reply.Rows)
 }
 
 // indexedKeys returns those of the keys that the index has. It reads no documents.
-func (e *Executor) indexedKeys(x *command.Ctx, index string, keys []string) (map[string]bool, error) {
+func (e *Executor) indexedKeys(x *core.Ctx, index string, keys []string) (map[string]bool, error) {
 	memory := x.Env.Tenants.Account(x.C.DB).NewQuery()
 	defer memory.Release()
 	ctx, cancel := e.QueryContext(x, checkTimeout)

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/cursor"
 	"clusternode/internal/search/indexer"
@@ -25,7 +25,7 @@ import (
 type Catalog interface {
 	Indexes() *catalog.Set
 	// Lookup resolves a name or an alias, and checks the user's permission. Its error is a reply.
-	Lookup(x *command.Ctx, name string) (*catalog.Index, error)
+	Lookup(x *core.Ctx, name string) (*catalog.Index, error)
 }
 
 // Options are what an Executor needs.
@@ -39,9 +39,9 @@ type Options struct {
 	ChargeCursors func(db int, bytes int64)
 	Stopping      <-chan struct{}
 	// Killed reports whether the client of a command has been killed.
-	Killed func(*command.Ctx) bool
+	Killed func(*core.Ctx) bool
 	// Disconnected returns a function with which any goroutine can check whether a tenant's client has disconnected.
-	Disconnected func(*command.Ctx) func() bool
+	Disconnected func(*core.Ctx) func() bool
 }
 
 // Executor runs the query commands of a node.
@@ -55,7 +55,7 @@ type Executor struct {
 	stop         context.CancelFunc
 	watchingStop sync.Once
 	cancels      sync.Map // a client's ID -> the context.CancelFunc of its query
-	memories     sync.Map // the *command.Ctx of a query with several shards -> its *tenant.QueryMemory
+	memories     sync.Map // the *core.Ctx of a query with several shards -> its *tenant.QueryMemory
 
 	queries, failures, timeouts, nanoseconds atomic.Int64
 }
@@ -116,7 +116,7 @@ func (e *Executor) context(timeout time.Duration) (context.Context, context.Canc
 
 // QueryContext returns a context that ends when the client is killed, when the node stops, or after a
 // timeout other than 0. A tenant's context also ends when its client disconnects.
-func (e *Executor) QueryContext(x *command.Ctx, timeout time.Duration) (context.Context, context.CancelFunc) {
+func (e *Executor) QueryContext(x *core.Ctx, timeout time.Duration) (context.Context, context.CancelFunc) {
 	ctx, cancel := e.context(timeout)
 	if indexer.InUnit(x) { // CLIENT KILL must not abort a script between its writes
 		return ctx, cancel
@@ -126,7 +126,7 @@ func (e *Executor) QueryContext(x *command.Ctx, timeout time.Duration) (context.
 		cancel()
 	}
 	var watch *time.Timer
-	if x.C.Has(command.ClientTenant) {
+	if x.C.Has(core.ClientTenant) {
 		disconnected := e.options.Disconnected(x)
 		watch = time.AfterFunc(disconnectCheck, func() {
 			for ctx.Err() == nil && !disconnected() {
@@ -149,14 +149,14 @@ func (e *Executor) QueryContext(x *command.Ctx, timeout time.Duration) (context.
 const disconnectCheck = 100 * time.Millisecond
 
 // SeriesContext is QueryContext for a time series query, which has a timeout only for tenants.
-func (e *Executor) SeriesContext(x *command.Ctx) (context.Context, context.CancelFunc) {
-	if x.C.Has(command.ClientTenant) {
+func (e *Executor) SeriesContext(x *core.Ctx) (context.Context, context.CancelFunc) {
+	if x.C.Has(core.ClientTenant) {
 		return e.QueryContext(x, e.options.Settings.Load().Timeout)
 	}
 	return e.QueryContext(x, 0)
 }
 
-func (e *Executor) lookup(x *command.Ctx, name string) (*catalog.Index, error) {
+func (e *Executor) lookup(x *core.Ctx, name string) (*catalog.Index, error) {
 	ix, err := e.options.Catalog.Lookup(x, name)
 	if err != nil {
 		return nil, fanout.ReplyError(err.Error())

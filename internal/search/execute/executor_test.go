@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/shard"
 )
@@ -20,7 +20,7 @@ const errDenied = fanout.ReplyError("NOPERM")
 
 func (c denyingCatalog) Indexes() *catalog.Set { return c.set }
 
-func (denyingCatalog) Lookup(*command.Ctx, string) (*catalog.Index, error) { return nil, errDenied }
+func (denyingCatalog) Lookup(*core.Ctx, string) (*catalog.Index, error) { return nil, errDenied }
 
 func TestShardRefusesAnOutdatedAlias(t *testing.T) {
 	var set *catalog.Set
@@ -32,7 +32,7 @@ func TestShardRefusesAnOutdatedAlias(t *testing.T) {
 		require.NoError(t, err)
 	}
 	e := &Executor{options: Options{Catalog: denyingCatalog{set}}}
-	caller := &command.Ctx{Args: bytes.Fields([]byte("FT.SEARCH live"))}
+	caller := &core.Ctx{Args: bytes.Fields([]byte("FT.SEARCH live"))}
 	for name, want := range map[string]error{"old": fanout.ErrRetry, "new": errDenied} {
 		q := shard.Question{Index: name, Version: set.Get(0, name).Version}
 		_, err := e.answerQuery(t.Context(), &fanout.Request{Caller: caller, Payload: shard.Encode(&q)})

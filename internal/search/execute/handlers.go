@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/plan"
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/reply"
@@ -16,8 +16,8 @@ import (
 )
 
 // Handlers returns the handlers of the query commands by their full names.
-func (e *Executor) Handlers() map[string]command.Handler {
-	return map[string]command.Handler{
+func (e *Executor) Handlers() map[string]core.Handler {
+	return map[string]core.Handler{
 		"ft.search":      e.counted(e.query(request.KindSearch)),
 		"ft.aggregate":   e.counted(e.query(request.KindAggregate)),
 		"ft.hybrid":      e.counted(e.query(request.KindHybrid)),
@@ -33,10 +33,10 @@ func (e *Executor) Handlers() map[string]command.Handler {
 }
 
 // A handler either writes a reply or returns an error.
-type handler func(*command.Ctx) error
+type handler func(*core.Ctx) error
 
-func replying(h handler) command.Handler {
-	return func(x *command.Ctx) {
+func replying(h handler) core.Handler {
+	return func(x *core.Ctx) {
 		if err := h(x); err != nil {
 			x.W.Error(errorReply(err))
 		}
@@ -46,7 +46,7 @@ func replying(h handler) command.Handler {
 const errOverLimit = fanout.ReplyError("OOM Not enough memory available to execute the query: used memory exceeds maxmemory, and search-on-oom is fail")
 
 // admit applies search-on-oom.
-func (e *Executor) admit(x *command.Ctx) error {
+func (e *Executor) admit(x *core.Ctx) error {
 	if !e.options.Settings.Load().FailOnOOM {
 		return nil
 	}
@@ -56,8 +56,8 @@ func (e *Executor) admit(x *command.Ctx) error {
 	return nil
 }
 
-func (e *Executor) counted(h handler) command.Handler {
-	return replying(func(x *command.Ctx) error {
+func (e *Executor) counted(h handler) core.Handler {
+	return replying(func(x *core.Ctx) error {
 		start := time.Now()
 		err := e.admit(x)
 		if err == nil {
@@ -73,7 +73,7 @@ func (e *Executor) counted(h handler) command.Handler {
 }
 
 func (e *Executor) query(kind request.Kind) handler {
-	return func(x *command.Ctx) error {
+	return func(x *core.Ctx) error {
 		c, err := e.newCall(x, kind, x.Args[2:])
 		defer c.command.Memory.Release()
 		if err != nil {
@@ -110,7 +110,7 @@ func (c *call) write() {
 	}
 }
 
-func (e *Executor) profile(x *command.Ctx) error {
+func (e *Executor) profile(x *core.Ctx) error {
 	r, err := request.ParseProfile(x.Args[2:])
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (e *Executor) profile(x *command.Ctx) error {
 
 // explain accepts the options of FT.SEARCH or FT.AGGREGATE, because clients send whole requests.
 func (e *Executor) explain(write func(*resp.Writer, string)) handler {
-	return func(x *command.Ctx) error {
+	return func(x *core.Ctx) error {
 		kind, args := request.KindSearch, x.Args[2:]
 		if _, err := request.ParseSearch(args); err != nil {
 			kind = request.KindAggregate

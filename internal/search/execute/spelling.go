@@ -4,15 +4,15 @@ import (
 	"cmp"
 	"context"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/query"
 	"clusternode/internal/search/request"
 	"clusternode/internal/search/spell"
 )
 
-func (e *Executor) spellCheck(x *command.Ctx) error {
+func (e *Executor) spellCheck(x *core.Ctx) error {
 	r, err := request.ParseSpellCheck(x.Args[2:])
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (e *Executor) spellCheck(x *command.Ctx) error {
 	return nil
 }
 
-func (e *Executor) spellingBudget(x *command.Ctx, db int) spell.Budget {
+func (e *Executor) spellingBudget(x *core.Ctx, db int) spell.Budget {
 	return spell.Budget{MaxBytes: e.options.Settings.Load().MaxQueryMemory, Tenant: x.Env.Tenants.Account(db).NewQuery()}
 }
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/index"
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/source"
@@ -33,7 +33,7 @@ func (e *WaitError) Error() string { return "Timeout limit was reached " + e.rea
 func (e *WaitError) Unwrap() error { return e.cause }
 
 // InUnit reports whether a command with Spec.QueriesDB runs in a transaction or a script.
-func InUnit(x *command.Ctx) bool { return x.C.Has(command.ClientInExec) }
+func InUnit(x *core.Ctx) bool { return x.C.Has(core.ClientInExec) }
 
 // Scope describes the keys that a query reads.
 type Scope struct {

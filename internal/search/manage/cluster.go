@@ -1,7 +1,7 @@
 package manage
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/sharedstate/sharing"
@@ -29,7 +29,7 @@ func (m *Manager) applyShared(state *sharedstate.State) (problems []string) {
 	return next.Invalid()
 }
 
-func (m *Manager) editCluster(x *command.Ctx, e catalog.Edit) error {
+func (m *Manager) editCluster(x *core.Ctx, e catalog.Edit) error {
 	refusal, err := m.tryCluster(x, e)
 	if err != nil {
 		return err
@@ -38,20 +38,20 @@ func (m *Manager) editCluster(x *command.Ctx, e catalog.Edit) error {
 	repeated := m.repeats.claim(m.Indexes(), func(before *catalog.Set) []sharedstate.Change {
 		p, _ := e.Plan(before) // without changes after an error
 		for _, d := range p.Touched {
-			if !m.o.Host.AllowsPrefixes(x, d.Prefixes, command.KeyAccess, false) {
+			if !m.o.Host.AllowsPrefixes(x, d.Prefixes, core.KeyAccess, false) {
 				return nil
 			}
 		}
 		return p.Changes
 	})
-	if repeated && !x.C.Has(command.ClientProxied) { // a client of the proxy knows only one server
+	if repeated && !x.C.Has(core.ClientProxied) { // a client of the proxy knows only one server
 		return nil
 	}
 	return refusal
 }
 
 // tryCluster returns a refusal if the edit does not fit the latest definitions. This node has then applied them.
-func (m *Manager) tryCluster(x *command.Ctx, e catalog.Edit) (refusal, err error) {
+func (m *Manager) tryCluster(x *core.Ctx, e catalog.Edit) (refusal, err error) {
 	if m.Indexes() == nil && m.shared.LacksVoters() { // clients drop an index before they create it
 		if p, refusal := e.Plan(nil); len(p.Changes) == 0 {
 			return refusal, nil

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/encoding/glob"
 )
 
@@ -32,12 +32,12 @@ var options = []option{
 	{"TIMEOUT", "search-timeout"},
 }
 
-func configGet(x *command.Ctx) {
+func configGet(x *core.Ctx) {
 	writeOptions(x, 1, func(o option) { x.W.BulkString(o.value(x)) })
 }
 
 // writeOptions writes the options that match the command's pattern. In RESP2, write adds that many elements to each.
-func writeOptions(x *command.Ctx, elements int, write func(option)) {
+func writeOptions(x *core.Ctx, elements int, write func(option)) {
 	pattern := []byte(strings.ToUpper(string(x.Args[2])))
 	found := slices.DeleteFunc(slices.Clone(options), func(o option) bool { return !glob.Match(pattern, []byte(o.name)) })
 	if x.W.Proto == 3 {
@@ -54,7 +54,7 @@ func writeOptions(x *command.Ctx, elements int, write func(option)) {
 	}
 }
 
-func (o option) value(x *command.Ctx) string {
+func (o option) value(x *core.Ctx) string {
 	value := x.Env.Config.Get(o.directive)[0].Value
 	if value == "-1" && strings.HasSuffix(o.name, "RESULTS") {
 		return "unlimited"
@@ -76,7 +76,7 @@ func (o option) refusal(err error) string {
 	return err.Error()
 }
 
-func configSet(x *command.Ctx) {
+func configSet(x *core.Ctx) {
 	i := slices.IndexFunc(options, func(o option) bool { return strings.EqualFold(o.name, string(x.Args[2])) })
 	if i < 0 {
 		x.W.Error(fmt.Sprintf("ERR The search option %.100q is not supported. FT.CONFIG GET * lists the options", x.Args[2]))
@@ -94,7 +94,7 @@ func configSet(x *command.Ctx) {
 	}
 }
 
-func configHelp(x *command.Ctx) {
+func configHelp(x *core.Ctx) {
 	if len(x.Args) > 2 {
 		describeConfig(x)
 		return
@@ -113,7 +113,7 @@ func configHelp(x *command.Ctx) {
 	x.W.Help("FT.CONFIG", lines)
 }
 
-func describeConfig(x *command.Ctx) {
+func describeConfig(x *core.Ctx) {
 	writeOptions(x, 4, func(o option) {
 		if x.W.Proto == 3 {
 			x.W.Map(2)

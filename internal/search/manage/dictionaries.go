@@ -1,7 +1,7 @@
 package manage
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/sharedstate/sharing"
@@ -9,7 +9,7 @@ import (
 
 // handleDictionaryEdit runs FT.DICTADD and FT.DICTDEL. Unlike other edits, they reply with a count, and
 // never fail because they were repeated.
-func (m *Manager) handleDictionaryEdit(x *command.Ctx) {
+func (m *Manager) handleDictionaryEdit(x *core.Ctx) {
 	var p catalog.Plan
 	e, err := editOf(x)
 	switch {
@@ -30,7 +30,7 @@ func (m *Manager) handleDictionaryEdit(x *command.Ctx) {
 	x.W.Int(int64(p.Words))
 }
 
-func (m *Manager) editSharedDictionary(x *command.Ctx, e catalog.Edit) (p catalog.Plan, err error) {
+func (m *Manager) editSharedDictionary(x *core.Ctx, e catalog.Edit) (p catalog.Plan, err error) {
 	var refusal error
 	err = m.shared.UpdateIndexes(e.DB, func(state *sharedstate.State) []sharedstate.Change {
 		if p, refusal = m.plan(x, e, catalog.Read(state, m.Indexes())); refusal != nil {
@@ -44,6 +44,6 @@ func (m *Manager) editSharedDictionary(x *command.Ctx, e catalog.Edit) (p catalo
 	return p, refusal
 }
 
-func (m *Manager) handleDictDump(x *command.Ctx) {
+func (m *Manager) handleDictDump(x *core.Ctx) {
 	replySet(x, m.Indexes().Dictionary(x.C.DB, string(x.Args[1])).Sorted())
 }

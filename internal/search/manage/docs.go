@@ -1,6 +1,6 @@
 package manage
 
-import "clusternode/command"
+import "clusternode/internal/command/core"
 
 const (
 	fieldArgs = "field{identifier [AS=attribute] type(TEXT|TAG|NUMERIC|GEO|GEOSHAPE=geoshape{[system(FLAT|SPHERICAL)]}|VECTOR=vector{algorithm(FLAT|HNSW) count:int attribute{name value}...}) " +
@@ -36,7 +36,7 @@ const (
 )
 
 // docs gives the versions of the search module.
-var docs = map[string]command.Doc{
+var docs = map[string]core.Doc{
 	"ft.create":      {Since: "1.0.0", Complexity: byKeys, Summary: "Creates an index of hashes or JSON documents.", Args: createArgs},
 	"ft.alter":       {Since: "1.0.0", Complexity: byKeys, Summary: "Adds fields to an index.", Args: alterArgs},
 	"ft.dropindex":   {Since: "2.0.0", Complexity: byDeleted, Summary: "Removes an index, and with DD its documents.", Args: "index [DD]"},

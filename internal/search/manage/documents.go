@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/index"
@@ -23,7 +23,7 @@ const deleteService = "search.delete/1"
 const buildPatience = time.Minute
 
 // deleteDocuments deletes the keys of an index on all shards.
-func (m *Manager) deleteDocuments(x *command.Ctx, target *catalog.Index) error {
+func (m *Manager) deleteDocuments(x *core.Ctx, target *catalog.Index) error {
 	x.PropagateNothing() // but the deletions
 	err := m.o.Fanout.Run(context.Background(), x, fanout.Options{Writes: true}, func(round *fanout.Round) error {
 		_, err := round.All(deleteService, requestFor(target))
@@ -37,7 +37,7 @@ func (m *Manager) deleteDocuments(x *command.Ctx, target *catalog.Index) error {
 }
 
 func (m *Manager) answerDelete(ctx context.Context, r *fanout.Request) ([]byte, error) {
-	target, err := m.requested(r, command.KeyAccess|command.KeyDelete)
+	target, err := m.requested(r, core.KeyAccess|core.KeyDelete)
 	if err != nil {
 		return nil, err
 	}

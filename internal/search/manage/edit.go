@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/catalog"
@@ -15,7 +15,7 @@ import (
 )
 
 // handleEdit runs every command that changes definitions.
-func (m *Manager) handleEdit(x *command.Ctx) {
+func (m *Manager) handleEdit(x *core.Ctx) {
 	switch e, err := editOf(x); {
 	case err != nil:
 		reply(x, err)
@@ -34,8 +34,8 @@ func notInUnit(e catalog.Edit) error {
 	return errtext.Wording("ERR In a cluster, " + strings.ToUpper(e.Name) + " cannot run in a transaction or a script")
 }
 
-func editOf(x *command.Ctx) (catalog.Edit, error) {
-	e := catalog.Edit{DB: x.C.DB, Name: x.Spec.FullName(), Foreign: x.C.Has(command.ClientPrimary)}
+func editOf(x *core.Ctx) (catalog.Edit, error) {
+	e := catalog.Edit{DB: x.C.DB, Name: x.Spec.FullName(), Foreign: x.C.Has(core.ClientPrimary)}
 	size, limit := 0, schema.MaxSize
 	if catalog.IsDictionaryEdit(e.Name) {
 		limit = catalog.MaxDictionaryBytes(e.DB)
@@ -60,14 +60,14 @@ func tooLarge(e catalog.Edit, limit int) error {
 }
 
 // plan is Edit.Plan with the checks of permissions, expressions and limits.
-func (m *Manager) plan(x *command.Ctx, e catalog.Edit, set *catalog.Set) (catalog.Plan, error) {
+func (m *Manager) plan(x *core.Ctx, e catalog.Edit, set *catalog.Set) (catalog.Plan, error) {
 	p, err := e.Plan(set)
 	if err != nil {
 		return p, err
 	}
-	use := command.KeyAccess
+	use := core.KeyAccess
 	if p.Emptied != nil {
-		use |= command.KeyDelete
+		use |= core.KeyDelete
 	}
 	for _, d := range p.Touched {
 		if err := m.permit(x, d, use); err != nil {
@@ -95,7 +95,7 @@ func validate(d *schema.Definition) error {
 
 // emptyFirst deletes the documents for a drop with DD, and returns the drop that remains to be done.
 // The index goes last, so that the command can be repeated after any failure.
-func (m *Manager) emptyFirst(x *command.Ctx, e catalog.Edit) (catalog.Edit, error) {
+func (m *Manager) emptyFirst(x *core.Ctx, e catalog.Edit) (catalog.Edit, error) {
 	p, err := m.plan(x, e, m.Indexes())
 	if err != nil || p.Emptied == nil {
 		return catalog.Edit{}, err
@@ -105,7 +105,7 @@ func (m *Manager) emptyFirst(x *command.Ctx, e catalog.Edit) (catalog.Edit, erro
 
 // replay runs a command of a Redis or Valkey primary, or from its AOF. An error marks the replica as diverged,
 // so it is returned only if the keys may differ.
-func (m *Manager) replay(x *command.Ctx, e catalog.Edit) error {
+func (m *Manager) replay(x *core.Ctx, e catalog.Edit) error {
 	var err error = errtext.Wording("a cluster takes its indexes from the shared state")
 	if m.shared == nil {
 		_, err = m.commitStandalone(x, e)

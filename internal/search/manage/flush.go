@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate"
@@ -19,14 +19,14 @@ import (
 const hasKeysService = "search.haskeys/1"
 
 // FlushMayDrop reports whether DropAfterFlush must follow the bound command.
-func (m *Manager) FlushMayDrop(x *command.Ctx) bool {
+func (m *Manager) FlushMayDrop(x *core.Ctx) bool {
 	isFlush := x.Spec.FullName() == "flushall" || x.Spec.FullName() == "flushdb"
-	isClient := !x.C.Has(command.ClientPrimary | command.ClientImports)
+	isClient := !x.C.Has(core.ClientPrimary | core.ClientImports)
 	return m.shared != nil && isFlush && isClient && m.o.Settings.Load().FlushDropsIndexes && m.Indexes() != nil
 }
 
 // flushedDatabases returns the databases with definitions that the bound flush has emptied on this shard.
-func (m *Manager) flushedDatabases(x *command.Ctx) []int {
+func (m *Manager) flushedDatabases(x *core.Ctx) []int {
 	var tenant slots.Tenant
 	if x.FlushesTenant() {
 		tenant = slots.TenantOf(x.C.DB)
@@ -40,12 +40,12 @@ func (m *Manager) flushedDatabases(x *command.Ctx) []int {
 }
 
 // DropAfterFlush waits like a handler that Blocks. Its error is a complete reply.
-func (m *Manager) DropAfterFlush(x *command.Ctx) error {
+func (m *Manager) DropAfterFlush(x *core.Ctx) error {
 	var whole []int
 	var err error
 	for _, db := range m.flushedDatabases(x) {
 		othersHaveKeys := false
-		if !x.C.Has(command.ClientProxied) { // the proxy sends a flush to all shards
+		if !x.C.Has(core.ClientProxied) { // the proxy sends a flush to all shards
 			othersHaveKeys, err = m.othersHaveKeys(x, db)
 		}
 		if err != nil {
@@ -68,7 +68,7 @@ func (m *Manager) DropAfterFlush(x *command.Ctx) error {
 }
 
 // othersHaveKeys asks the other shards. A cluster client flushes each one separately, and the last finds no keys.
-func (m *Manager) othersHaveKeys(x *command.Ctx, db int) (found bool, err error) {
+func (m *Manager) othersHaveKeys(x *core.Ctx, db int) (found bool, err error) {
 	defer func(selected int) { x.C.DB = selected }(x.C.DB)
 	x.C.DB = db
 	err = m.o.Fanout.Run(context.Background(), x, fanout.Options{}, func(round *fanout.Round) error {

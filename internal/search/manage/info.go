@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/schema"
 	"clusternode/resp"
@@ -71,7 +71,7 @@ func writeValue(w *resp.Writer, value any) {
 	}
 }
 
-func (m *Manager) handleInfo(x *command.Ctx) {
+func (m *Manager) handleInfo(x *core.Ctx) {
 	index, s, err := m.collect(x, string(x.Args[1]))
 	if err != nil {
 		reply(x, err)

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/redislog"
 	"clusternode/internal/search/catalog"
@@ -21,15 +21,15 @@ import (
 type Host interface {
 	// AllowsPrefixes reports whether the client may use all keys with these prefixes in its command.
 	// A denial is added to ACL LOG if log is set.
-	AllowsPrefixes(x *command.Ctx, prefixes []string, use command.KeyFlags, log bool) bool
+	AllowsPrefixes(x *core.Ctx, prefixes []string, use core.KeyFlags, log bool) bool
 	// Exclusive runs f under the gate for a handler that Blocks, and replicates its effects.
 	// It fails if the node no longer accepts the client's writes.
-	Exclusive(x *command.Ctx, f func() error) error
+	Exclusive(x *core.Ctx, f func() error) error
 }
 
 // Options are what a Manager is made of.
 type Options struct {
-	Env      *command.Env // complete only when the node starts
+	Env      *core.Env // complete only when the node starts
 	Log      *redislog.Logger
 	Host     Host
 	Indexer  *indexer.Indexer
@@ -71,11 +71,11 @@ func New(o Options) *Manager {
 func (m *Manager) TrackCursors(c Cursors) { m.cursors = c }
 
 // Handlers returns the handlers that Family lacks.
-func (m *Manager) Handlers() map[string]command.Handler {
-	handlers := map[string]command.Handler{
+func (m *Manager) Handlers() map[string]core.Handler {
+	handlers := map[string]core.Handler{
 		"ft.info": m.handleInfo, "ft._list": m.handleList, "ft.aliaslist": m.handleAliasList, "ft.syndump": m.handleSynDump,
 		"ft.dictdump": m.handleDictDump,
-		"ft._dump":    func(x *command.Ctx) { x.W.BulkString(m.Indexes().Encode()) },
+		"ft._dump":    func(x *core.Ctx) { x.W.BulkString(m.Indexes().Encode()) },
 	}
 	for _, spec := range Family.Specs {
 		if catalog.IsDictionaryEdit(spec.Name) {
@@ -120,7 +120,7 @@ func (m *Manager) install(next *catalog.Set) {
 const errNoPermission = errtext.Wording("NOPERM No permissions to access all keys with the prefixes of the index")
 
 // missingIndex returns the error for an unknown index. Some commands have the exact words of Redis 8.4.
-func missingIndex(x *command.Ctx, name string) error {
+func missingIndex(x *core.Ctx, name string) error {
 	switch x.Spec.Name {
 	case "ft.search", "ft.aggregate", "ft.hybrid", "ft.profile":
 		return errtext.Phrase("No such index %.100s", name)
@@ -134,18 +134,18 @@ func missingIndex(x *command.Ctx, name string) error {
 
 // Lookup finds an index of the client's database by its name or an alias, if the client may read its keys.
 // The error is a complete reply.
-func (m *Manager) Lookup(x *command.Ctx, name string) (*catalog.Index, error) {
+func (m *Manager) Lookup(x *core.Ctx, name string) (*catalog.Index, error) {
 	index := m.Indexes().Resolve(x.C.DB, name)
 	if index == nil {
 		return nil, missingIndex(x, name)
 	}
-	if err := m.permit(x, index.Definition, command.KeyAccess); err != nil {
+	if err := m.permit(x, index.Definition, core.KeyAccess); err != nil {
 		return nil, err
 	}
 	return index, nil
 }
 
-func (m *Manager) permit(x *command.Ctx, d *schema.Definition, use command.KeyFlags) error {
+func (m *Manager) permit(x *core.Ctx, d *schema.Definition, use core.KeyFlags) error {
 	if !m.o.Host.AllowsPrefixes(x, d.Prefixes, use, true) {
 		return errNoPermission
 	}
@@ -153,17 +153,17 @@ func (m *Manager) permit(x *command.Ctx, d *schema.Definition, use command.KeyFl
 }
 
 // handleList leaves out the indexes that the client may not read.
-func (m *Manager) handleList(x *command.Ctx) {
+func (m *Manager) handleList(x *core.Ctx) {
 	var names []string
 	for _, index := range m.Indexes().All() {
-		if index.DB == x.C.DB && m.o.Host.AllowsPrefixes(x, index.Prefixes, command.KeyAccess, false) {
+		if index.DB == x.C.DB && m.o.Host.AllowsPrefixes(x, index.Prefixes, core.KeyAccess, false) {
 			names = append(names, index.Name)
 		}
 	}
 	replySet(x, names)
 }
 
-func (m *Manager) handleAliasList(x *command.Ctx) {
+func (m *Manager) handleAliasList(x *core.Ctx) {
 	name := string(x.Args[1])
 	switch index, err := m.Lookup(x, name); {
 	case err != nil:
@@ -175,7 +175,7 @@ func (m *Manager) handleAliasList(x *command.Ctx) {
 	}
 }
 
-func (m *Manager) handleSynDump(x *command.Ctx) {
+func (m *Manager) handleSynDump(x *core.Ctx) {
 	index, err := m.Lookup(x, string(x.Args[1]))
 	if err != nil {
 		reply(x, err)
@@ -188,7 +188,7 @@ func (m *Manager) handleSynDump(x *command.Ctx) {
 	}
 }
 
-func replySet(x *command.Ctx, names []string) {
+func replySet(x *core.Ctx, names []string) {
 	x.W.Set(len(names))
 	for _, name := range names {
 		x.W.BulkString(name)
@@ -196,7 +196,7 @@ func replySet(x *command.Ctx, names []string) {
 }
 
 // reply sends OK, or an error that is a complete reply.
-func reply(x *command.Ctx, err error) {
+func reply(x *core.Ctx, err error) {
 	if err != nil {
 		x.W.Error(err.Error())
 		return

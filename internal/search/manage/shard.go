@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/search/indexer"
@@ -25,7 +25,7 @@ func requestFor(x *catalog.Index) []byte {
 }
 
 // requested returns the index of a request, if the user may use its keys on this node.
-func (m *Manager) requested(r *fanout.Request, use command.KeyFlags) (*catalog.Index, error) {
+func (m *Manager) requested(r *fanout.Request, use core.KeyFlags) (*catalog.Index, error) {
 	if len(r.Payload) < layoutSize {
 		return nil, errtext.Wording("ERR The request names no index")
 	}

@@ -3,13 +3,13 @@ package manage
 import (
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate/sharing"
 	"clusternode/slots"
 )
 
-func (m *Manager) editStandalone(x *command.Ctx, e catalog.Edit) (err error) {
+func (m *Manager) editStandalone(x *core.Ctx, e catalog.Edit) (err error) {
 	if e.DeletesDocuments() {
 		if e, err = m.emptyFirst(x, e); err != nil || e.Name == "" {
 			return err
@@ -21,7 +21,7 @@ func (m *Manager) editStandalone(x *command.Ctx, e catalog.Edit) (err error) {
 
 // commitStandalone changes the definitions while no other command runs, so that snapshots and the
 // replication stream have the changes in the same order.
-func (m *Manager) commitStandalone(x *command.Ctx, e catalog.Edit) (p catalog.Plan, err error) {
+func (m *Manager) commitStandalone(x *core.Ctx, e catalog.Edit) (p catalog.Plan, err error) {
 	commit := func() (err error) {
 		p, err = m.plan(x, e, m.Indexes())
 		if err != nil || len(p.Changes) == 0 {
@@ -50,11 +50,11 @@ func (m *Manager) commitStandalone(x *command.Ctx, e catalog.Edit) (p catalog.Pl
 
 // FollowStream makes a standalone server apply the changes that its primary and its AOF carry.
 // The table must not be in use yet.
-func (m *Manager) FollowStream(table *command.Table) {
+func (m *Manager) FollowStream(table *core.Table) {
 	spec := table.Original(catalog.Carrier)
 	ping := spec.Handler
-	spec.Handler = func(x *command.Ctx) {
-		if len(x.Args) == 2 && x.C.Has(command.ClientPrimary) && catalog.IsMessage(x.Args[1]) {
+	spec.Handler = func(x *core.Ctx) {
+		if len(x.Args) == 2 && x.C.Has(core.ClientPrimary) && catalog.IsMessage(x.Args[1]) {
 			m.applyMessage(m.Indexes(), string(x.Args[1]))
 			x.Stats.Dirty++
 		}
@@ -64,7 +64,7 @@ func (m *Manager) FollowStream(table *command.Table) {
 
 // Flushed drops the indexes of the databases that the running FLUSHDB or FLUSHALL has emptied. In a
 // cluster, a flush empties only one shard; see DropAfterFlush.
-func (m *Manager) Flushed(x *command.Ctx) {
+func (m *Manager) Flushed(x *core.Ctx) {
 	all := x.Spec.FullName() == "flushall"
 	isFlush := all || x.Spec.FullName() == "flushdb" // DEBUG RELOAD reports a flush too
 	if !isFlush || m.shared != nil || m.Indexes() == nil {

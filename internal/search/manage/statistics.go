@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 )
@@ -80,7 +80,7 @@ func (s *statistics) add(shard *statistics) {
 }
 
 // collect adds up the statistics of all shards.
-func (m *Manager) collect(x *command.Ctx, name string) (index *catalog.Index, total *statistics, err error) {
+func (m *Manager) collect(x *core.Ctx, name string) (index *catalog.Index, total *statistics, err error) {
 	if _, err := m.Lookup(x, name); err != nil { // this answer needs no other node
 		return nil, nil, err
 	}
@@ -108,7 +108,7 @@ func (m *Manager) collect(x *command.Ctx, name string) (index *catalog.Index, to
 }
 
 func (m *Manager) answerStatistics(ctx context.Context, r *fanout.Request) ([]byte, error) {
-	index, err := m.requested(r, command.KeyAccess)
+	index, err := m.requested(r, core.KeyAccess)
 	if err != nil {
 		return nil, err
 	}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant/catalog"
@@ -17,9 +17,9 @@ import (
 )
 
 // Handlers returns CLUSTER CONFIG, SHARED and TENANT.
-func (s *Service) Handlers() map[string]command.Handler {
-	inCluster := func(h command.Handler) command.Handler {
-		return func(x *command.Ctx) {
+func (s *Service) Handlers() map[string]core.Handler {
+	inCluster := func(h core.Handler) core.Handler {
+		return func(x *core.Ctx) {
 			if s.bus == nil {
 				x.W.Error(resp.ErrNoCluster)
 				return
@@ -27,17 +27,17 @@ func (s *Service) Handlers() map[string]command.Handler {
 			h(x)
 		}
 	}
-	return map[string]command.Handler{
+	return map[string]core.Handler{
 		"cluster|config": inCluster(s.handleConfig), "cluster|shared": inCluster(s.handleShared), "cluster|tenant": inCluster(s.handleTenant),
 	}
 }
 
 // HandleAdopt registers the handler of CLUSTER SHARED ADOPT, whose users begin at x.Args[3]. It may wait, and its
 // permissions have been checked. Call it before clients are served.
-func (s *Service) HandleAdopt(h command.Handler) { s.adopt = h }
+func (s *Service) HandleAdopt(h core.Handler) { s.adopt = h }
 
 // handleShared is CLUSTER SHARED.
-func (s *Service) handleShared(x *command.Ctx) {
+func (s *Service) handleShared(x *core.Ctx) {
 	switch verb, n := strings.ToLower(string(x.Args[2])), len(x.Args)-3; {
 	case verb == "status" && n == 0:
 		s.Status().write(x.W)
@@ -56,7 +56,7 @@ func (s *Service) handleShared(x *command.Ctx) {
 	}
 }
 
-func (s *Service) dump(x *command.Ctx) {
+func (s *Service) dump(x *core.Ctx) {
 	shared, err := s.read(time.Now().Add(patience))
 	if late, ok := err.(*timeoutError); ok {
 		err = &cluster.SharedPending{WaitsFor: late.waitsFor}
@@ -70,7 +70,7 @@ func (s *Service) dump(x *command.Ctx) {
 	x.W.Bulk(shared.State.Encode())
 }
 
-func (s *Service) restore(x *command.Ctx, payload []byte) error {
+func (s *Service) restore(x *core.Ctx, payload []byte) error {
 	if err := s.denial(x, toWrite.settings...); err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (s *Service) checkLocalLibraries(end time.Time, state *sharedstate.State) e
 	return err
 }
 
-func (s *Service) recoverState(x *command.Ctx) error {
+func (s *Service) recoverState(x *core.Ctx) error {
 	if err := s.denial(x, toWrite.of(s.Shared().State)...); err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (c standIns) of(state *sharedstate.State) []string {
 }
 
 // denial refuses a client that could not run the subcommands, which are given by their full names.
-func (s *Service) denial(x *command.Ctx, names ...string) error {
+func (s *Service) denial(x *core.Ctx, names ...string) error {
 	for _, name := range names {
 		spec := x.Env.Table.Original(name)
 		parent := spec.Parent()
@@ -183,7 +183,7 @@ func (s *Service) denial(x *command.Ctx, names ...string) error {
 }
 
 // permits replies with the denial, if there is one.
-func (s *Service) permits(x *command.Ctx, name string) bool {
+func (s *Service) permits(x *core.Ctx, name string) bool {
 	err := s.denial(x, name)
 	if err != nil {
 		Reply(x, err)

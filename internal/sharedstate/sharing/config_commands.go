@@ -7,15 +7,15 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/resp"
 )
 
 // handleConfig is CLUSTER CONFIG.
-func (s *Service) handleConfig(x *command.Ctx) {
+func (s *Service) handleConfig(x *core.Ctx) {
 	words := texts(x.Args[3:])
 	switch verb := strings.ToLower(string(x.Args[2])); {
 	case verb == "get" && len(words) > 0:
@@ -38,7 +38,7 @@ func (s *Service) handleConfig(x *command.Ctx) {
 }
 
 // getSettings replies from the state that this node has, so that it works without a majority. Names match as in CONFIG GET.
-func (s *Service) getSettings(x *command.Ctx, patterns []string) {
+func (s *Service) getSettings(x *core.Ctx, patterns []string) {
 	if !s.permits(x, "config|get") {
 		return
 	}
@@ -62,7 +62,7 @@ func (s *Service) getSettings(x *command.Ctx, patterns []string) {
 	}
 }
 
-func (s *Service) set(x *command.Ctx, pairs []config.Pair) error {
+func (s *Service) set(x *core.Ctx, pairs []config.Pair) error {
 	if _, err := s.canonical(pairs, nil); err != nil { // without waiting for the voters
 		return err
 	}
@@ -76,7 +76,7 @@ func (s *Service) set(x *command.Ctx, pairs []config.Pair) error {
 }
 
 // checkProtected applies this node's enable-protected-configs to the values that the cluster does not have yet.
-func (s *Service) checkProtected(x *command.Ctx, pairs []config.Pair, current *sharedstate.State) error {
+func (s *Service) checkProtected(x *core.Ctx, pairs []config.Pair, current *sharedstate.State) error {
 	for _, p := range pairs {
 		if value, ok := current.Get(sharedstate.Setting, p.Name); ok && value == p.Value {
 			continue
@@ -155,7 +155,7 @@ func (s *Service) canonical(pairs []config.Pair, current *sharedstate.State) ([]
 
 // SetSwitches handles a plain CONFIG SET that changes a switch, which applies to the whole cluster. It reports false for any
 // other CONFIG SET. The error has no code.
-func (s *Service) SetSwitches(x *command.Ctx, pairs []config.Pair) (handled bool, err error) {
+func (s *Service) SetSwitches(x *core.Ctx, pairs []config.Pair) (handled bool, err error) {
 	state := s.Shared().State
 	var changed []*partSwitch
 	others, on := false, false

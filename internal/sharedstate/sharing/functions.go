@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
@@ -33,11 +33,11 @@ type FunctionsHost interface {
 	// Hold says why the node may not write to its replication stream. The answer stays valid during Gate.
 	Hold() Hold
 	// Gate runs f under the gate, and appends its effects to the replication stream.
-	Gate(f func(e *command.Effects))
+	Gate(f func(e *core.Effects))
 	// Go runs f on a goroutine that the node waits for when it stops.
 	Go(f func())
 	// Wrote makes WAIT count everything in the stream as written by the client of x.
-	Wrote(x *command.Ctx)
+	Wrote(x *core.Ctx)
 }
 
 const (
@@ -201,7 +201,7 @@ func (f *Functions) step() Hold {
 			return HoldVoters
 		}
 	}
-	f.host.Gate(func(e *command.Effects) {
+	f.host.Gate(func(e *core.Effects) {
 		if hold = f.host.Hold(); hold != Free {
 			return
 		}

@@ -1,17 +1,17 @@
 package sharing
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/script/store"
 	"clusternode/internal/sharedstate"
 	"clusternode/resp"
 )
 
 // concerns reports whether a client's FUNCTION LOAD, DELETE, FLUSH or RESTORE changes the shared libraries. It does not wait.
-func (f *Functions) concerns(*command.Spec, [][]byte) bool { return f.service.Covers(FunctionsSwitch) }
+func (f *Functions) concerns(*core.Spec, [][]byte) bool { return f.service.Covers(FunctionsSwitch) }
 
 // handle implements sharedCommands. It cannot fall back to the local handler, which needs the gate.
-func (f *Functions) handle(x *command.Ctx, _ command.Handler) {
+func (f *Functions) handle(x *core.Ctx, _ core.Handler) {
 	if f.service.bus.View().IsReplica() { // even with replica-read-only no
 		x.W.Error(resp.ErrReadOnly)
 		return

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/search/catalog"
 	"clusternode/internal/sharedstate"
@@ -111,9 +111,9 @@ func dropIndexesOf(state *sharedstate.State, number slots.Tenant) []sharedstate.
 
 // AddIndexCommand lets the handler of a command wait for UpdateIndexes. The command then changes nothing
 // on its own node, so replicas accept it too.
-func (r Routes) AddIndexCommand(spec *command.Spec) {
+func (r Routes) AddIndexCommand(spec *core.Spec) {
 	shared := *spec
-	shared.Lock, shared.Blocks = command.LockKeys, true
-	shared.Flags &^= command.Write
+	shared.Lock, shared.Blocks = core.LockKeys, true
+	shared.Flags &^= core.Write
 	r[spec] = route{shared: &shared}
 }

@@ -5,29 +5,29 @@ import (
 	"strings"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sharedstate"
 	"clusternode/resp"
 )
 
 // sharedCommands is a part whose commands may change the shared state.
 type sharedCommands interface {
-	concerns(spec *command.Spec, args [][]byte) bool
+	concerns(spec *core.Spec, args [][]byte) bool
 	// handle runs a call that concerns the shared state, like a handler that Blocks. local is the command's own handler.
-	handle(x *command.Ctx, local command.Handler)
+	handle(x *core.Ctx, local core.Handler)
 }
 
 type route struct {
 	part   sharedCommands // nil if every call changes the shared state
-	shared *command.Spec
+	shared *core.Spec
 }
 
 // Routes tells which calls of ACL, FUNCTION and the FT commands change the shared state. The nil Routes knows none.
-type Routes map[*command.Spec]route
+type Routes map[*core.Spec]route
 
 // NewRoutes also changes handlers of the table, which must not be in use yet: the local ones refuse what is shared, and
 // an import of slots waits for the libraries.
-func NewRoutes(table *command.Table, users *Users, functions *Functions) Routes {
+func NewRoutes(table *core.Table, users *Users, functions *Functions) Routes {
 	r := Routes{}
 	for _, spec := range table.Specs() {
 		switch spec.FullName() {
@@ -44,16 +44,16 @@ func NewRoutes(table *command.Table, users *Users, functions *Functions) Routes 
 	return r
 }
 
-func (r Routes) add(spec *command.Spec, part sharedCommands) {
+func (r Routes) add(spec *core.Spec, part sharedCommands) {
 	shared, local := *spec, spec.Handler
-	shared.Lock, shared.Blocks = command.LockKeys, true
-	shared.Handler = func(x *command.Ctx) { part.handle(x, local) }
+	shared.Lock, shared.Blocks = core.LockKeys, true
+	shared.Handler = func(x *core.Ctx) { part.handle(x, local) }
 	r[spec] = route{part, &shared}
-	spec.Handler = func(x *command.Ctx) {
+	spec.Handler = func(x *core.Ctx) {
 		switch {
 		case r.Shared(x.C, spec, x.Args) == nil:
 			local(x)
-		case x.C.Has(command.ClientInExec): // it was queued before sharing began
+		case x.C.Has(core.ClientInExec): // it was queued before sharing began
 			x.W.Error(resp.ErrNotInMulti)
 		default:
 			x.W.Error("TRYAGAIN Sharing has just been turned on. Repeat the command")
@@ -63,22 +63,22 @@ func (r Routes) add(spec *command.Spec, part sharedCommands) {
 
 // Shared returns the spec to run instead if a call changes the shared state, or nil. That spec blocks and takes no lock,
 // so it cannot be part of a transaction. Commands from the primary and the AOF stay local.
-func (r Routes) Shared(c *command.Client, spec *command.Spec, args [][]byte) *command.Spec {
-	if to, ok := r[spec]; ok && !c.Has(command.ClientPrimary) && (to.part == nil || to.part.concerns(spec, args)) {
+func (r Routes) Shared(c *core.Client, spec *core.Spec, args [][]byte) *core.Spec {
+	if to, ok := r[spec]; ok && !c.Has(core.ClientPrimary) && (to.part == nil || to.part.concerns(spec, args)) {
 		return to.shared
 	}
 	return nil
 }
 
 // Variant returns the spec that Shared may return for a command, or nil.
-func (r Routes) Variant(spec *command.Spec) *command.Spec { return r[spec].shared }
+func (r Routes) Variant(spec *core.Spec) *core.Spec { return r[spec].shared }
 
 // awaitLibraries delays the calls that have word as the argument at an index.
-func awaitLibraries(spec *command.Spec, functions *Functions, index int, word string) {
+func awaitLibraries(spec *core.Spec, functions *Functions, index int, word string) {
 	next := spec.Handler
-	spec.Handler = func(x *command.Ctx) {
-		if !x.C.Has(command.ClientPrimary) && strings.EqualFold(string(x.Args[index]), word) {
-			if err := functions.awaitLibraries(!x.C.Has(command.ClientInExec)); err != nil {
+	spec.Handler = func(x *core.Ctx) {
+		if !x.C.Has(core.ClientPrimary) && strings.EqualFold(string(x.Args[index]), word) {
+			if err := functions.awaitLibraries(!x.C.Has(core.ClientInExec)); err != nil {
 				x.W.Error(err.Error())
 				return
 			}

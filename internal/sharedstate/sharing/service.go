@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/netx"
 	"clusternode/internal/redislog"
 	"clusternode/internal/sharedstate"
@@ -34,9 +34,9 @@ type Host interface {
 	// Loading reports whether a dataset is being loaded.
 	Loading() bool
 	// Local reports whether the client of x is on this machine.
-	Local(x *command.Ctx) bool
+	Local(x *core.Ctx) bool
 	// Denial returns the error reply if the client of x may not run another command, and else "".
-	Denial(x *command.Ctx, spec *command.Spec, args [][]byte) string
+	Denial(x *core.Ctx, spec *core.Spec, args [][]byte) string
 }
 
 // Bus is the node's cluster bus.
@@ -65,7 +65,7 @@ type Service struct {
 	switches []*partSwitch
 	tenants  *tenants
 	indexes  *indexes
-	adopt    command.Handler
+	adopt    core.Handler
 
 	wake     chan struct{} // the view has changed; capacity 1
 	reapply  atomic.Bool

@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant"
@@ -16,7 +16,7 @@ import (
 // tenants is the part that keeps Env.Tenants up to date. It has no switch. tenants_commands.go has CLUSTER TENANT.
 type tenants struct {
 	service *Service
-	env     *command.Env
+	env     *core.Env
 	users   *acl.Registry
 	decoded atomic.Pointer[catalog.Catalog] // the last result of read
 
@@ -24,7 +24,7 @@ type tenants struct {
 }
 
 // AddTenants adds the part for tenants, and applies the saved state. Call it after Connect and before the data is loaded.
-func (s *Service) AddTenants(env *command.Env, users *acl.Registry) {
+func (s *Service) AddTenants(env *core.Env, users *acl.Registry) {
 	s.tenants = &tenants{service: s, env: env, users: users}
 	s.tenants.apply(s.Shared())
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/internal/tenant"
@@ -14,7 +14,7 @@ import (
 )
 
 // handleTenant is CLUSTER TENANT.
-func (s *Service) handleTenant(x *command.Ctx) {
+func (s *Service) handleTenant(x *core.Ctx) {
 	t, words := s.tenants, texts(x.Args[3:])
 	switch verb, n := strings.ToLower(string(x.Args[2])), len(words); {
 	case verb == "list" && n == 0:
@@ -83,7 +83,7 @@ func writeTenant(w *resp.Writer, d *tenant.Definition, more ...string) {
 	}
 }
 
-func (t *tenants) handleAdd(x *command.Ctx, name string, options []string) {
+func (t *tenants) handleAdd(x *core.Ctx, name string, options []string) {
 	a, err := parseAddition(name, options)
 	if err != nil {
 		Reply(x, err)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/script"
 	"clusternode/internal/script/store"
@@ -33,24 +33,24 @@ type tenantFunctions struct {
 func (s *Service) AddTenantFunctions(scripts *store.Tenants) {
 	f := &tenantFunctions{tenants: s.tenants, scripts: scripts, committing: make(chan struct{}, 1)}
 	s.tenants.functions = f
-	variantOf := func(name string) *command.Spec {
+	variantOf := func(name string) *core.Spec {
 		spec := f.env.Table.Original("function|" + name)
 		spec.UnblockForTenants()
-		return spec.For(&command.Client{Flags: command.ClientTenant})
+		return spec.For(&core.Client{Flags: core.ClientTenant})
 	}
 	for _, name := range []string{"load", "delete", "flush", "restore"} {
 		variant := variantOf(name)
-		variant.Lock = command.LockKeys
+		variant.Lock = core.LockKeys
 		variant.Blocks = true
 		variant.Handler = f.handle
 	}
 	for _, name := range []string{"list", "dump"} {
-		variantOf(name).Cost = func(*command.Ctx) int64 { return int64(10 * time.Millisecond) } // for the largest libraries
+		variantOf(name).Cost = func(*core.Ctx) int64 { return int64(10 * time.Millisecond) } // for the largest libraries
 	}
 }
 
 // handle is a tenant's FUNCTION LOAD, DELETE, FLUSH or RESTORE.
-func (f *tenantFunctions) handle(x *command.Ctx) {
+func (f *tenantFunctions) handle(x *core.Ctx) {
 	if !MayWait(x) {
 		x.W.Error(resp.ErrNotInMulti)
 		return

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/sharedstate"
 	"clusternode/keyspace"
@@ -38,12 +38,12 @@ func (e *timeoutError) Error() string {
 }
 
 // MayWait reports whether a handler that Blocks may wait for the cluster. In a transaction it must not.
-func MayWait(x *command.Ctx) bool {
-	return x.Locker != keyspace.NoLock && !x.C.Has(command.ClientInExec)
+func MayWait(x *core.Ctx) bool {
+	return x.Locker != keyspace.NoLock && !x.C.Has(core.ClientInExec)
 }
 
 // Reply replies OK or the error, which gets the code ERR unless it has that or NOPERM.
-func Reply(x *command.Ctx, err error) {
+func Reply(x *core.Ctx, err error) {
 	switch {
 	case err == nil:
 		x.W.OK()

@@ -9,20 +9,20 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sharedstate"
 )
 
 // UsersHost is what Users needs from the server.
 type UsersHost interface {
 	// DisconnectRevoked closes the connections that have lost their user or a channel. x gets its reply first.
-	DisconnectRevoked(x *command.Ctx)
+	DisconnectRevoked(x *core.Ctx)
 	// UsersChanged does the same outside a command.
 	UsersChanged()
 	// Spare says whether both must leave the client of x alone, because it waits for its reply.
-	Spare(x *command.Ctx, on bool)
+	Spare(x *core.Ctx, on bool)
 }
 
 // Users is the Part for ACL users. users_commands.go has its commands.
@@ -44,7 +44,7 @@ type Users struct {
 func NewUsers(service *Service, store *acl.Store, host UsersHost) *Users {
 	u := &Users{service: service, store: store, host: host, problems: map[string]string{}}
 	service.Add(UsersSwitch, u)
-	service.HandleAdopt(func(x *command.Ctx) { Reply(x, u.adopt(texts(x.Args[3:]))) })
+	service.HandleAdopt(func(x *core.Ctx) { Reply(x, u.adopt(texts(x.Args[3:]))) })
 	u.Apply(service.Shared())
 	return u
 }
@@ -55,7 +55,7 @@ func (u *Users) isMasteruser(name string) bool { return name != "" && name == u.
 
 // staysLocal reports whether the node's own user wins over a shared one, so that replication cannot be locked out.
 func (u *Users) staysLocal(name string) bool {
-	return name == command.DefaultUser || u.isMasteruser(name) && u.store.Users.Origin(name).Local()
+	return name == core.DefaultUser || u.isMasteruser(name) && u.store.Users.Origin(name).Local()
 }
 
 // reserves reports whether a name cannot be that of a local user.
@@ -305,7 +305,7 @@ func (u *Users) Check(s *sharedstate.State) error {
 	if !IsOn(s, UsersSwitch) && s.Len(sharedstate.User)+s.Len(sharedstate.Adopted)+s.Len(sharedstate.Reserved) > 0 {
 		return errors.New("ERR The state has users, but " + UsersSwitch + " is not set")
 	}
-	if reserves(s, command.DefaultUser) {
+	if reserves(s, core.DefaultUser) {
 		return errors.New("ERR The default user cannot be shared")
 	}
 	for name, line := range s.All(sharedstate.User) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"clusternode/cluster"
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/sharedstate"
 )
 
@@ -21,7 +21,7 @@ func (u *Users) isLocal(name string) bool {
 }
 
 // concerns reports whether an ACL SETUSER or DELUSER changes the shared users. It does not wait.
-func (u *Users) concerns(spec *command.Spec, args [][]byte) bool {
+func (u *Users) concerns(spec *core.Spec, args [][]byte) bool {
 	if spec.Name == "setuser" {
 		args = args[:3]
 	}
@@ -29,7 +29,7 @@ func (u *Users) concerns(spec *command.Spec, args [][]byte) bool {
 }
 
 // handle implements sharedCommands.
-func (u *Users) handle(x *command.Ctx, local command.Handler) {
+func (u *Users) handle(x *core.Ctx, local core.Handler) {
 	u.host.Spare(x, true)
 	var n int
 	var err error
@@ -85,8 +85,8 @@ func (u *Users) setUser(name string, rules []string) error {
 
 // deleteUsers deletes the local users last, so that nothing changes if the cluster refuses.
 func (u *Users) deleteUsers(names []string) (int, error) {
-	if slices.Contains(names, command.DefaultUser) {
-		_, err := u.store.Users.Delete(command.DefaultUser) // always refused
+	if slices.Contains(names, core.DefaultUser) {
+		_, err := u.store.Users.Delete(core.DefaultUser) // always refused
 		return 0, errors.New("ERR " + err.Error())
 	}
 	var local, shared []string
@@ -119,7 +119,7 @@ func (u *Users) deleteUsers(names []string) (int, error) {
 
 // adopt is CLUSTER SHARED ADOPT: it shares users that all nodes have in their files.
 func (u *Users) adopt(names []string) error {
-	if slices.Contains(names, command.DefaultUser) {
+	if slices.Contains(names, core.DefaultUser) {
 		return errors.New("ERR The default user cannot be shared")
 	}
 	if on, err := u.service.Await(UsersSwitch); err != nil {

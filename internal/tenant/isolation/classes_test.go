@@ -5,13 +5,14 @@ import (
 
 	"github.com/stretchr/testify/assert"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
 	_ "clusternode/internal/datatype/all"
 	"clusternode/internal/trait"
 )
 
 func TestEveryCommandIsClassified(t *testing.T) {
-	for _, spec := range command.NewTable(nil, command.Families()...).Specs() {
+	for _, spec := range core.NewTable(nil, families.All()...).Specs() {
 		assert.NotEqual(t, spec.Traits.Has(trait.NoTenants), Allowed(spec), "give %s one of the traits NoTenants, Scoped and Neutral", spec.FullName())
 	}
 }

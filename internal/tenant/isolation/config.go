@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/encoding/glob"
 	"clusternode/internal/tenant"
 	"clusternode/resp"
@@ -21,7 +21,7 @@ var visibleDirectives = []string{
 	"proto-max-bulk-len", "timeout", "appendonly", "appendfsync", "save", "latency-tracking*", "stream-idmp-*",
 }
 
-func configGet(x *command.Ctx, l *login) {
+func configGet(x *core.Ctx, l *login) {
 	pairs := []config.Pair{{Name: "databases", Value: strconv.Itoa(slots.TenantDatabases)}, {Name: "cluster-enabled", Value: "no"}}
 	d := l.account.Tenant().Definition()
 	for _, name := range tenant.SettingNames {
@@ -51,12 +51,12 @@ func CheckRequirepass(tenants *tenant.Registry, pairs []config.Pair) error {
 const changeCost, changeBurst = 100 * time.Millisecond, 20 * time.Second
 
 // configSet accepts the current value of any setting, so that an application can insist on its eviction policy.
-func (g *guard) configSet(x *command.Ctx, l *login) {
+func (g *guard) configSet(x *core.Ctx, l *login) {
 	d := l.account.Tenant().Definition()
 	wanted, err := changed(d.Settings, x.Args[2:])
 	switch now := int64(time.Since(g.started)); {
 	case err != nil || wanted == d.Settings:
-	case x.C.Has(command.ClientInExec): // it would wait for the voters while it holds a slot
+	case x.C.Has(core.ClientInExec): // it would wait for the voters while it holds a slot
 		err = errors.New(resp.ErrNotInMulti)
 	case l.changes.Spend(0, now) > now+int64(changeBurst):
 		err = errors.New("ERR A tenant can change its configuration at most 10 times per second")

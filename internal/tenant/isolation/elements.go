@@ -1,7 +1,7 @@
 package isolation
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant"
 )
 
@@ -11,10 +11,10 @@ import (
 // LargeElement is the size, in bytes, from which an element should not be copied on an event loop.
 const LargeElement = 4 << 20
 
-const collections = command.CatHash | command.CatList | command.CatSet | command.CatSortedSet | command.CatStream
+const collections = core.CatHash | core.CatList | core.CatSet | core.CatSortedSet | core.CatStream
 
 // NoteLargeElement records that the command that is bound to x reads or writes a LargeElement.
-func NoteLargeElement(x *command.Ctx, t *tenant.Tenant) {
+func NoteLargeElement(x *core.Ctx, t *tenant.Tenant) {
 	if x.Spec == nil || x.Spec.Cats&collections == 0 {
 		return
 	}
@@ -24,11 +24,11 @@ func NoteLargeElement(x *command.Ctx, t *tenant.Tenant) {
 }
 
 // UsesLargeElement reports whether the bound command may meet such an element. The slots of its keys are locked.
-func UsesLargeElement(x *command.Ctx, t *tenant.Tenant) bool {
+func UsesLargeElement(x *core.Ctx, t *tenant.Tenant) bool {
 	return x.Spec.Cats&collections != 0 && findsLargeElement(x, t)
 }
 
-func findsLargeElement(x *command.Ctx, t *tenant.Tenant) bool {
+func findsLargeElement(x *core.Ctx, t *tenant.Tenant) bool {
 	readsAll := x.Spec.Arity == 2 && x.Spec.Cost != nil // such as HGETALL
 	for i := range x.Keys {
 		if !readsAll && !t.LargeElements.Has(x.Keys[i].Hash) {

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant"
 	"clusternode/internal/trait"
 	"clusternode/resp"
@@ -80,12 +80,12 @@ func bloomSize(capacity, errorRate float64) float64 {
 }
 
 // copies reports whether a command can store what it reads from other keys.
-func copies(spec *command.Spec) bool {
-	if len(spec.Keys) < 2 || !spec.Is(command.DenyOOM) {
+func copies(spec *core.Spec) bool {
+	if len(spec.Keys) < 2 || !spec.Is(core.DenyOOM) {
 		return false
 	}
 	for _, k := range spec.Keys {
-		if k.Flags&command.KeyRO != 0 {
+		if k.Flags&core.KeyRO != 0 {
 			return true
 		}
 	}
@@ -93,12 +93,12 @@ func copies(spec *command.Spec) bool {
 }
 
 // amplifies reports whether a command can store much more than its arguments have.
-func amplifies(spec *command.Spec) bool {
-	return spec.Is(command.DenyOOM) && (copies(spec) || sizes[spec.Name] != nil)
+func amplifies(spec *core.Spec) bool {
+	return spec.Is(core.DenyOOM) && (copies(spec) || sizes[spec.Name] != nil)
 }
 
 // NeedsGrowth reports whether the size of a command says too little about what it stores.
-func NeedsGrowth(spec *command.Spec) bool { return spec.Traits.Has(trait.Amplifies) }
+func NeedsGrowth(spec *core.Spec) bool { return spec.Traits.Has(trait.Amplifies) }
 
 // Growth estimates how much a sequence of commands adds to the keys, beyond its arguments. The zero value is ready for use.
 type Growth struct {
@@ -118,9 +118,9 @@ type growingKey struct {
 func (g *Growth) Bytes() int64 { return g.peak }
 
 // Add adds the command that is bound to x, with its partitions. The slots of its keys are locked.
-func (g *Growth) Add(x *command.Ctx) {
+func (g *Growth) Add(x *core.Ctx) {
 	spec, keys := x.Spec, x.NamedKeys()
-	if !spec.Is(command.Write) || len(keys) == 0 {
+	if !spec.Is(core.Write) || len(keys) == 0 {
 		return
 	}
 	if size := sizeFromArguments(x); size > g.size(&keys[0]) {
@@ -140,7 +140,7 @@ func (g *Growth) Add(x *command.Ctx) {
 		g.move(&keys[0], &keys[1])
 	case spec.Name == "move":
 		g.move(&keys[0], inDatabase(x, &keys[0], argument(x.Args, 2)))
-	case spec.Is(command.DenyOOM): // the arguments count only if they are copied later
+	case spec.Is(core.DenyOOM): // the arguments count only if they are copied later
 		length := int64(0)
 		for _, arg := range x.Args[2:] {
 			length += int64(len(arg))
@@ -153,13 +153,13 @@ func (g *Growth) Add(x *command.Ctx) {
 }
 
 // sizeFromArguments returns 0 for a size that the handler refuses anyway.
-func sizeFromArguments(x *command.Ctx) int64 {
+func sizeFromArguments(x *core.Ctx) int64 {
 	estimate := sizes[x.Spec.Name]
 	if estimate == nil {
 		return 0
 	}
 	size, most := estimate(x.Args), x.Env.Settings.MaxBulk.Load()
-	if x.Spec.Cats&(command.CatString|command.CatBitmap) == 0 { // see sketch.CheckMemory
+	if x.Spec.Cats&(core.CatString|core.CatBitmap) == 0 { // see sketch.CheckMemory
 		most = 2 * min(x.Env.Settings.MaxMemory.Load(), 1<<40)
 	}
 	if size > 0 && size < float64(min(most, 1<<40)) {
@@ -168,16 +168,16 @@ func sizeFromArguments(x *command.Ctx) int64 {
 	return 0
 }
 
-func (g *Growth) addCopy(x *command.Ctx) {
+func (g *Growth) addCopy(x *core.Ctx) {
 	positions, _ := x.Spec.KeyPositions(x.Args, nil)
 	if len(positions) != len(x.Keys) {
 		return
 	}
-	var target *command.Key
+	var target *core.Key
 	size, first := int64(0), true
 	for i, p := range positions {
 		k := &x.Keys[i]
-		if p.Flags&command.KeyRO == 0 {
+		if p.Flags&core.KeyRO == 0 {
 			target = k
 			continue
 		}
@@ -215,10 +215,10 @@ func (g *Growth) addCopy(x *command.Ctx) {
 const elementSize = 256
 
 // resultLimit returns how many elements the bound command stores at most, if its arguments say that.
-func resultLimit(x *command.Ctx) (most float64, limited bool) {
+func resultLimit(x *core.Ctx) (most float64, limited bool) {
 	args, name := x.Args, x.Spec.Name
 	byRank := name == "zrangestore"
-	for i := 2; i < len(args) && (name == "sort" || name == "zrangestore" || x.Spec.Cats&command.CatGeo != 0); i++ {
+	for i := 2; i < len(args) && (name == "sort" || name == "zrangestore" || x.Spec.Cats&core.CatGeo != 0); i++ {
 		switch {
 		case isWord(args[i], "limit"):
 			most = argument(args, i+2)
@@ -239,27 +239,27 @@ func resultLimit(x *command.Ctx) (most float64, limited bool) {
 }
 
 // selects reports whether a command stores an unknown part of one source.
-func selects(spec *command.Spec) bool {
-	return spec.Name == "zrangestore" || spec.Cats&command.CatGeo != 0 || strings.HasSuffix(spec.Name, "interstore") || strings.HasSuffix(spec.Name, "diffstore")
+func selects(spec *core.Spec) bool {
+	return spec.Name == "zrangestore" || spec.Cats&core.CatGeo != 0 || strings.HasSuffix(spec.Name, "interstore") || strings.HasSuffix(spec.Name, "diffstore")
 }
 
-func (g *Growth) move(from, to *command.Key) {
+func (g *Growth) move(from, to *core.Key) {
 	size := g.size(from)
 	g.sizes[nameOf(from)] = 0
 	g.sizes[nameOf(to)] = max(g.size(to), size)
 }
 
 // inDatabase returns a key in another of the tenant's databases.
-func inDatabase(x *command.Ctx, k *command.Key, db float64) *command.Key {
+func inDatabase(x *core.Ctx, k *core.Key, db float64) *core.Key {
 	other := *k
 	other.DB = x.C.Tenant().DB(int(min(db, slots.TenantDatabases-1)))
 	other.Part = x.KS.Part(other.DB, other.Slot)
 	return &other
 }
 
-func nameOf(k *command.Key) growingKey { return growingKey{k.DB, k.Hash} }
+func nameOf(k *core.Key) growingKey { return growingKey{k.DB, k.Hash} }
 
-func (g *Growth) size(k *command.Key) int64 {
+func (g *Growth) size(k *core.Key) int64 {
 	size, known := g.sizes[nameOf(k)]
 	if known {
 		return size
@@ -273,7 +273,7 @@ func (g *Growth) size(k *command.Key) int64 {
 	return size
 }
 
-func storedSize(k *command.Key) int64 {
+func storedSize(k *core.Key) int64 {
 	e := k.Part.Find(k.Hash, k.Bytes)
 	if !e.Exists() {
 		return 0
@@ -281,25 +281,25 @@ func storedSize(k *command.Key) int64 {
 	return int64(e.Size() + k.Part.TreeBytes(e))
 }
 
-func (g *Growth) resize(k *command.Key, size int64) {
+func (g *Growth) resize(k *core.Key, size int64) {
 	g.added += size - g.size(k)
 	g.sizes[nameOf(k)] = size
 	g.peak = max(g.peak, g.added)
 }
 
 // guardGrowth makes such a command reserve its memory, if a tenant runs it. EXEC reserves for its whole transaction.
-func guardGrowth(spec *command.Spec) {
+func guardGrowth(spec *core.Spec) {
 	spec.Traits |= trait.Amplifies
 	run := spec.Handler
-	spec.Handler = func(x *command.Ctx) {
-		if !x.C.Has(command.ClientTenant) || x.Env.Settings.MaxMemory.Load() == 0 {
+	spec.Handler = func(x *core.Ctx) {
+		if !x.C.Has(core.ClientTenant) || x.Env.Settings.MaxMemory.Load() == 0 {
 			run(x)
 			return
 		}
 		var charge tenant.Charge
 		defer charge.Release()
 		need, t, admitted := growthOf(x), x.Env.Tenants.Find(x.C.Tenant()), true
-		if x.C.Has(command.ClientInExec) && !x.C.Has(command.ClientInScript) {
+		if x.C.Has(core.ClientInExec) && !x.C.Has(core.ClientInScript) {
 			const negligible = 16 << 10
 			mayBeLarge := need >= negligible || selects(x.Spec) && len(x.Keys) > 1 && storedSize(&x.Keys[0])+storedSize(&x.Keys[1]) >= negligible
 			admitted = !mayBeLarge || !t.Endangers(need)
@@ -315,7 +315,7 @@ func guardGrowth(spec *command.Spec) {
 }
 
 // growthOf is Growth for a single command.
-func growthOf(x *command.Ctx) int64 {
+func growthOf(x *core.Ctx) int64 {
 	if len(x.Keys) > 1 {
 		var g Growth
 		g.Add(x)

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/acl"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/latency"
 	"clusternode/internal/tenant"
 )
@@ -14,16 +14,16 @@ import (
 // Host is what the guard needs from its server.
 type Host interface {
 	// Admit logs the client of x in with a tenant's account, unless that exceeds its maxclients or its share of the node's.
-	Admit(x *command.Ctx, account *acl.Account) (problem string)
+	Admit(x *core.Ctx, account *acl.Account) (problem string)
 	// HasState reports whether the client of x has subscriptions, watched keys or tracking, or is a monitor.
-	HasState(x *command.Ctx) bool
+	HasState(x *core.Ctx) bool
 	// UsersChanged closes the connections of revoked accounts.
 	UsersChanged()
 }
 
 // Options are what a guard is made of.
 type Options struct {
-	Env   *command.Env
+	Env   *core.Env
 	Users *acl.Registry
 	Host  Host
 	// Change edits a tenant's settings in the whole cluster. Its error is a reply.
@@ -36,7 +36,7 @@ type Options struct {
 
 // guard adds tenants to a node's access control.
 type guard struct {
-	command.Access
+	core.Access
 	o           Options
 	permissions *acl.Selector
 	started     time.Time
@@ -45,7 +45,7 @@ type guard struct {
 	logins map[*tenant.Tenant]*login // of the tenants that have used this node
 }
 
-var _ command.TenantAccess = (*guard)(nil)
+var _ core.TenantAccess = (*guard)(nil)
 
 // login is what the guard keeps for a tenant.
 type login struct {
@@ -59,7 +59,7 @@ type login struct {
 func Install(o Options) {
 	g := &guard{Access: o.Env.Access, o: o, started: time.Now(), logins: map[*tenant.Tenant]*login{}}
 	g.permissions = o.Users.TenantSelector(Allowed)
-	views := map[string]func(*command.Ctx, *login){
+	views := map[string]func(*core.Ctx, *login){
 		"info": g.info, "memory|stats": memoryStats, "role": role, "config|get": configGet, "config|set": g.configSet,
 		"config|resetstat": resetStats, "latency|histogram": g.latencyHistogram, "latency|latest": latencyLatest,
 	}
@@ -69,13 +69,13 @@ func Install(o Options) {
 		}
 		if spec.Name == "swapdb" { // a tenant only gets an error
 			spec.UnblockForTenants()
-			spec.For(&command.Client{Flags: command.ClientTenant}).Lock = command.LockKeys
+			spec.For(&core.Client{Flags: core.ClientTenant}).Lock = core.LockKeys
 		}
 		if view := views[spec.FullName()]; view != nil {
 			spec.UnblockForTenants()
-			variant := spec.For(&command.Client{Flags: command.ClientTenant})
+			variant := spec.For(&core.Client{Flags: core.ClientTenant})
 			variant.Handler = g.withLogin(view)
-			variant.Lock = command.LockKeys
+			variant.Lock = core.LockKeys
 			variant.Blocks = spec.FullName() == "config|set" // it waits for the voters
 		}
 	}
@@ -83,8 +83,8 @@ func Install(o Options) {
 	o.Env.Tenants.Watch(g.revokeRemoved)
 }
 
-func (g *guard) withLogin(view func(*command.Ctx, *login)) command.Handler {
-	return func(x *command.Ctx) {
+func (g *guard) withLogin(view func(*core.Ctx, *login)) core.Handler {
+	return func(x *core.Ctx) {
 		if l := g.loginOf(x.Env.Tenants.Find(x.C.Tenant())); l != nil {
 			view(x, l)
 		} else {
@@ -127,10 +127,10 @@ func (g *guard) revokeRemoved() {
 }
 
 // KnownUsers returns a test for the names by which the client of x can filter CLIENT LIST and CLIENT KILL.
-func KnownUsers(x *command.Ctx, users *acl.Registry) func(name []byte) bool {
+func KnownUsers(x *core.Ctx, users *acl.Registry) func(name []byte) bool {
 	return func(name []byte) bool {
-		if x.C.Has(command.ClientTenant) {
-			return string(name) == x.C.User || string(name) == command.DefaultUser
+		if x.C.Has(core.ClientTenant) {
+			return string(name) == x.C.User || string(name) == core.DefaultUser
 		}
 		named := func(t *tenant.Tenant) bool { return t.Definition().Name == string(name) }
 		return users.Find(string(name)) != nil || slices.ContainsFunc(x.Env.Tenants.All(), named)
@@ -143,16 +143,16 @@ const (
 	errUnconfirmed = "LOADING This node has not yet confirmed the tenants with a majority of the voters"
 )
 
-// LoginTenant implements command.TenantAccess.
-func (g *guard) LoginTenant(x *command.Ctx, user, password []byte) (admitted bool, problem string) {
+// LoginTenant implements core.TenantAccess.
+func (g *guard) LoginTenant(x *core.Ctx, user, password []byte) (admitted bool, problem string) {
 	tenants := &x.Env.Tenants
-	if len(tenants.All()) == 0 && !x.C.Has(command.ClientTenant) {
+	if len(tenants.All()) == 0 && !x.C.Has(core.ClientTenant) {
 		return false, ""
 	}
 	confirmed := tenants.Confirmed() // first: it begins only after the tenants are up to date
 	t := tenants.Authenticate(string(user), string(password))
 	isUser := g.o.Users.Authenticate(string(user), password) != nil
-	switch proxied := x.C.Has(command.ClientProxied); {
+	switch proxied := x.C.Has(core.ClientProxied); {
 	case !proxied && t != nil && !isUser:
 		return false, errNodePort
 	case !proxied:
@@ -161,8 +161,8 @@ func (g *guard) LoginTenant(x *command.Ctx, user, password []byte) (admitted boo
 		return false, errUnconfirmed
 	case t == nil && !isUser:
 		return false, ""
-	case t.Number() != x.C.Tenant() && (x.C.Has(command.ClientMulti|command.ClientInExec) || g.o.Host.HasState(x)):
-		return false, command.ErrTenantChange
+	case t.Number() != x.C.Tenant() && (x.C.Has(core.ClientMulti|core.ClientInExec) || g.o.Host.HasState(x)):
+		return false, core.ErrTenantChange
 	case t == nil:
 		return false, ""
 	}

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/tenant"
 	"clusternode/metrics"
 	"clusternode/slots"
@@ -16,7 +16,7 @@ import (
 // reading is the source of one INFO.
 type reading struct {
 	g                  *guard
-	x                  *command.Ctx
+	x                  *core.Ctx
 	t                  *tenant.Tenant
 	baseline           *baseline
 	memory, peak, rate int64
@@ -37,7 +37,7 @@ var figures = sync.OnceValue(func() *metrics.Registry[*reading] {
 	number, text := metrics.Gauge[*reading], metrics.Label[*reading]
 	return metrics.New("redis",
 		section{Title: "Server", Items: []item{
-			constant("redis_version", command.TenantVersion),
+			constant("redis_version", core.TenantVersion),
 			constant("server_name", "clusternode"),
 			text("clusternode_version", func(r *reading) string { return r.g.o.Version }),
 			text("tenant", func(r *reading) string { return r.t.Definition().Name }),
@@ -82,7 +82,7 @@ var figures = sync.OnceValue(func() *metrics.Registry[*reading] {
 			constant("used_cpu_sys", "0.000000"), constant("used_cpu_user", "0.000000"),
 			constant("used_cpu_sys_children", "0.000000"), constant("used_cpu_user_children", "0.000000"),
 		}},
-		section{Title: "Modules", Items: []item{&metrics.Family[*reading]{Rows: command.ModuleRows[*reading]}}},
+		section{Title: "Modules", Items: []item{&metrics.Family[*reading]{Rows: core.ModuleRows[*reading]}}},
 		section{Title: "Commandstats", Shown: metrics.ByAll, Items: []item{&metrics.Family[*reading]{Rows: (*reading).commands}}},
 		section{Title: "Errorstats", Items: []item{&metrics.Family[*reading]{Rows: (*reading).errors}}},
 		section{Title: "Latencystats", Shown: metrics.ByAll, Items: []item{&metrics.Family[*reading]{Rows: (*reading).latencies}}},
@@ -128,13 +128,13 @@ func (s *samples) take(memory, commands int64) (peak, rate int64) {
 	return s.peak, s.rate
 }
 
-func read(x *command.Ctx, l *login) *reading {
+func read(x *core.Ctx, l *login) *reading {
 	r := &reading{x: x, baseline: &l.baseline, t: l.account.Tenant(), memory: x.KS.TenantMemory(x.C.Tenant())}
 	r.peak, r.rate = l.samples.take(r.memory, r.t.Stats.Commands.Load())
 	return r
 }
 
-func (g *guard) info(x *command.Ctx, l *login) {
+func (g *guard) info(x *core.Ctx, l *login) {
 	var sections []string
 	for _, name := range x.Args[1:] {
 		sections = append(sections, string(name))
@@ -145,7 +145,7 @@ func (g *guard) info(x *command.Ctx, l *login) {
 	x.W.WrapText(at, true)
 }
 
-func memoryStats(x *command.Ctx, l *login) {
+func memoryStats(x *core.Ctx, l *login) {
 	r, keys := read(x, l), 0
 	for shown := range slots.TenantDatabases {
 		n, _ := x.KS.Visible(x.C.Tenant().DB(shown))
@@ -159,7 +159,7 @@ func memoryStats(x *command.Ctx, l *login) {
 }
 
 // role describes a primary without replicas, because the offset and the replicas are those of the whole shard.
-func role(x *command.Ctx, _ *login) {
+func role(x *core.Ctx, _ *login) {
 	x.W.Array(3)
 	x.W.BulkString("master")
 	x.W.Int(0)

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/observe/latency"
 	"clusternode/internal/tenant"
 	"clusternode/metrics"
@@ -35,7 +35,7 @@ func (b *baseline) since(counter *atomic.Int64) int64 {
 }
 
 // resetStats is CONFIG RESETSTAT.
-func resetStats(x *command.Ctx, l *login) {
+func resetStats(x *core.Ctx, l *login) {
 	s := &l.account.Tenant().Stats
 	s.ByCommand.Reset()
 	l.baseline.set(&s.Logins, &s.Commands, &s.Rejected, &s.Throttled, &s.Expired, &s.Evicted, &s.Hits, &s.Misses)
@@ -98,7 +98,7 @@ func (g *guard) histograms(t *tenant.Tenant) *latency.Histograms {
 }
 
 // latencyHistogram is LATENCY HISTOGRAM.
-func (g *guard) latencyHistogram(x *command.Ctx, l *login) {
+func (g *guard) latencyHistogram(x *core.Ctx, l *login) {
 	if len(x.Args)-2 > x.Env.Table.Len() { // repeated names would make the reply arbitrarily expensive
 		x.W.Error("ERR LATENCY HISTOGRAM got more names than there are commands. Name each command once")
 		return
@@ -109,4 +109,4 @@ func (g *guard) latencyHistogram(x *command.Ctx, l *login) {
 }
 
 // latencyLatest is LATENCY LATEST. The latency monitor describes the node, so a tenant sees it as turned off.
-func latencyLatest(x *command.Ctx, _ *login) { x.W.Array(0) }
+func latencyLatest(x *core.Ctx, _ *login) { x.W.Array(0) }

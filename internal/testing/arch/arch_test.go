@@ -19,7 +19,7 @@ import (
 
 const (
 	module     = "clusternode"
-	moduleRoot = "../.."
+	moduleRoot = "../../.."
 )
 
 // leastStory is how many bytes a package comment has at least; a title alone tells nobody where to start.
@@ -106,7 +106,7 @@ func (p *pkg) ownImports() (own []string) {
 	return own
 }
 
-// layer is the row of a top-level package, and -1 for any other.
+// layer is the row of a package in layers, and -1 for any other.
 func layer(pkgPath string) int {
 	return slices.IndexFunc(layers, func(row []string) bool { return slices.Contains(row, pkgPath) })
 }
@@ -164,7 +164,19 @@ func importBan(pkgPath, im string) string {
 	if isTool(below) && !slices.Contains(toolUsers, pkgPath) {
 		return "it is for tests and measurements"
 	}
+	if below == "command" {
+		return "it is the released API; import internal/command/core or a family"
+	}
+	if isFamily(pkgPath) && isFamily(below) && familyImports[path.Base(pkgPath)] != path.Base(below) {
+		return "a family imports no other; move what they share to internal/command/core"
+	}
 	return ""
+}
+
+// isFamily reports whether a package is a family of commands.
+func isFamily(pkgPath string) bool {
+	dir, name := path.Split(pkgPath)
+	return dir == "internal/command/" && !slices.Contains([]string{"core", "families", "errtext"}, name)
 }
 
 func TestImportsGoDown(t *testing.T) {
@@ -208,6 +220,8 @@ func TestEveryRuleCanFire(t *testing.T) {
 	for _, c := range [][2]string{
 		{"server", "github.com/prometheus/common/expfmt"},
 		{"server", "clusternode/internal/testing/chaos"},
+		{"cli", "clusternode/command"},
+		{"internal/command/hash", "clusternode/internal/command/strings"},
 		{"server", "clusternode/internal/testing/chaos/sub"},
 	} {
 		require.NotEmpty(t, importBan(c[0], c[1]), "%s imports %s", c[0], c[1])
@@ -220,7 +234,7 @@ func TestUpwardImportsAreFound(t *testing.T) {
 		{"keyspace", "cluster"},
 		{"keyspace", "internal/new", "cluster"},
 		{"cluster", "gossip"},
-		{"gossip", "command"},
+		{"gossip", "internal/command/core"},
 		{"internal/encoding/glob", "resp"},
 		{"internal/new", "server"},
 		{"replication/new", "server"},

@@ -16,13 +16,13 @@ var removesData = regexp.MustCompile(`(^|\.)((ks|KS|Keyspace)\.Install|FlushAll|
 
 // needNoVerdict are the functions that remove data without discard.Decide, and why they may.
 var needNoVerdict = map[string]string{
-	"command.flush":            "FLUSHALL and FLUSHDB",
-	"command.flushTenant":      "a tenant's FLUSHALL and FLUSHDB",
-	"command.flushPart":        "the same during an import",
-	"server.reloadAOF":         "DEBUG LOADAOF",
-	"internal/snapshot.Reload": "DEBUG RELOAD",
-	"server.loadDump":          "the keyspace is empty at the start",
-	"server.LoadRDB":           "the keyspace is empty at the start",
+	"internal/command/server.flush":     "FLUSHALL and FLUSHDB",
+	"internal/command/core.FlushTenant": "a tenant's FLUSHALL and FLUSHDB",
+	"internal/command/core.flushPart":   "the same during an import",
+	"server.reloadAOF":                  "DEBUG LOADAOF",
+	"internal/snapshot.Reload":          "DEBUG RELOAD",
+	"server.loadDump":                   "the keyspace is empty at the start",
+	"server.LoadRDB":                    "the keyspace is empty at the start",
 }
 
 // callsByFunction lists the calls of each function in the order of the source. Methods with one name share an entry.

@@ -13,12 +13,13 @@ import (
 
 // TestOnePathForCommands keeps handlers behind the stages of server/dispatch.go, and kinds of clients behind the scope.
 func TestOnePathForCommands(t *testing.T) {
-	files, err := filepath.Glob("../../server/*.go")
+	files, err := filepath.Glob("../../../server/*.go")
 	require.NoError(t, err)
 	for _, rule := range []struct{ code, onlyIn, instead string }{
 		{`\.Handler\(&`, `^propagate\.go$`, "call worker.run"},
 		{`\.runHandler\(`, `^dispatch\.go$`, "call worker.run"},
-		{`command\.Client(Proxied|Tenant)\b`, `^(scope|prox)`, "ask the client's scope"},
+		{`\.parked(, [\w.]+)* = `, `^park\.go$`, "call conn.park or worker.resume"},
+		{`core\.Client(Proxied|Tenant)\b`, `^(scope|prox)`, "ask the client's scope"},
 	} {
 		code, used := regexp.MustCompile(rule.code), false
 		for _, file := range files {

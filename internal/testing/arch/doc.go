@@ -5,7 +5,7 @@
 // lists the pure packages. They do no I/O and receive time and random seeds as arguments, so that
 // they can be simulated.
 //
-// coupling.go limits the central types, the host interfaces and the number of imports.
+// limits.go limits the fields of the central types and the methods of host interfaces.
 //
 // Every package needs a doc.go that says what it does, defines its terms, and names the file to read first.
 // discard_test.go checks that code calls discard.Decide before it removes data.

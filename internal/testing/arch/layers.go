@@ -1,14 +1,14 @@
 package arch
 
-// layers orders the top-level packages, from the lowest. Each may depend only on earlier rows, whether
+// layers orders the main packages, from the lowest. Each may depend only on earlier rows, whether
 // directly or through other packages. That also constrains every package that it imports.
 var layers = [][]string{
 	{"slots", "resp", "arena"},
 	{"config", "migration", "object", "metrics"},
 	{"keyspace", "pubsub", "tracking", "cluster", "rdb"},
 	{"aof", "replication", "gossip"},
-	{"command"},
-	{"server"},
+	{"internal/command/core"},
+	{"server", "command"},
 	{"cli"},
 	{"clustertest"},
 	{"cmd", "bench"},
@@ -21,11 +21,11 @@ var staysBelow = map[string]string{
 	"internal/sys":          "slots",
 	"internal/encoding":     "slots",
 	"internal/netx":         "keyspace",
-	"internal/admin":        "command",
+	"internal/admin":        "internal/command/core",
 	"internal/admin/assess": "cli", // runs a server
 	"internal/admin/local":  "cli", // runs servers
 	"internal/admin/replay": "cli", // runs a server
-	"gossip":                "command",
+	"gossip":                "internal/command/core",
 	"replication":           "server",
 	"migration":             "server",
 	"cmd":                   "cmd",
@@ -33,10 +33,14 @@ var staysBelow = map[string]string{
 }
 
 // tools are parts of internal that run servers, or tests of them, and that nothing of the server imports.
-var tools = []string{"internal/testing", "internal/testing/arch"}
+var tools = []string{"internal/testing"}
 
 // toolUsers may import tools outside of tests.
-var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "internal/testing/clients", "internal/testing/talks", "internal/testing/chaos", "internal/testing/s3server", "internal/testing/testserver"}
+var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "internal/testing/clients", "internal/testing/talks", "internal/testing/chaos", "internal/testing/s3server", "internal/testing/testserver",
+	"internal/testing/commandtest"}
+
+// familyImports lists the command families that build on another one. All others import no family.
+var familyImports = map[string]string{"bitmap": "strings", "geo": "zset"}
 
 // pure packages neither reach outside nor know the time.
 var pure = []string{"slots", "cluster", "migration", "object", "internal/sentinel/monitor", "internal/autopilot",

@@ -57,9 +57,11 @@ var clientFaults = []struct{ client, workload, change, text string }{
 	// RedisExecutor.getEntry follows a MOVED only to a node that a scan has found, and its retries can end before that.
 	{"Redisson", ".*", "scale-out|" + preparation, `.*RedisNodeNotFoundException: .*redirect=MOVED.*`},
 	// When a scan finds the promotion, ClientConnectionsEntry.nodeDown closes the connections of that pool, also one on
-	// which a reply is under way. After its response timeout, it sends a batch again.
+	// which a reply is under way. After its response timeout, it sends a batch again, and fails a single
+	// write. The "!" in the error marks a closed connection, so a node that does not reply still fails the test.
 	{"Redisson", "worker", withFailover, lost},
 	{"Redisson", "pipeline", withFailover, doubled},
+	{"Redisson", "counter|producer", withFailover, `.*RedisResponseTimeoutException: .* L:/N ! R:.*`},
 	// CommandPubSubDecoder.decodeResult looks for the command of the SUNSUBSCRIBE that a node sends when a slot has
 	// migrated. It finds none, and tells no listener.
 	{"Redisson", "ssubscriber", "scale-out|scale-in", stalled},

@@ -47,7 +47,7 @@ var rules = map[string]rule{
 	"command docs":    sameShape,
 	"command info":    sameShape,
 	"debug object":    objectFields,
-	"dump":            sameShape, // the version of the format; tests of package command compare the rest
+	"dump":            sameShape, // the version of the format; tests of the families compare the rest
 	"object refcount": sameShape, // what is shared is an inner matter
 	// Which keys GETKEYSINSLOT picks is free; SCAN shows that the keys are equal.
 	"cluster getkeysinslot": sameCount,

@@ -79,7 +79,7 @@ var tableDiffers = map[string]string{
 	"cluster|slots flags":           "7.2 allows them while loading",
 	"cluster|shards flags":          "the same",
 
-	"eval key specifications":     "our own notes; package command compares the rest",
+	"eval key specifications":     "our own notes; package families compares the rest",
 	"eval_ro key specifications":  "the same",
 	"fcall key specifications":    "the same",
 	"fcall_ro key specifications": "the same",

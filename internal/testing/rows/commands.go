@@ -3,7 +3,7 @@ package rows
 import (
 	"bytes"
 
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
 	"clusternode/object"
 	"clusternode/resp"
@@ -15,18 +15,18 @@ var (
 	CodedFamily  = newFamily(Coded)
 )
 
-func newFamily(t *datatype.Type) *command.Family {
+func newFamily(t *datatype.Type) *core.Family {
 	h := handlers{t}
-	key := func(flags command.KeyFlags) []command.KeySpec { return []command.KeySpec{command.One(1, flags)} }
-	return &command.Family{
+	key := func(flags core.KeyFlags) []core.KeySpec { return []core.KeySpec{core.One(1, flags)} }
+	return &core.Family{
 		Group: "module", Category: "rows",
-		Specs: []*command.Spec{
-			{Name: t.Name + ".push", Arity: 4, Flags: command.Write | command.DenyOOM, Keys: key(command.KeyRW | command.KeyInsert), Handler: h.push},
-			{Name: t.Name + ".setfirst", Arity: 4, Flags: command.Write | command.DenyOOM, Keys: key(command.KeyRW | command.KeyUpdate), Handler: h.setFirst},
-			{Name: t.Name + ".del", Arity: 3, Flags: command.Write, Keys: key(command.KeyRW | command.KeyDelete), Handler: h.del},
-			{Name: t.Name + ".get", Arity: 3, Flags: command.ReadOnly, Keys: key(command.KeyRO | command.KeyAccess), Handler: h.get},
+		Specs: []*core.Spec{
+			{Name: t.Name + ".push", Arity: 4, Flags: core.Write | core.DenyOOM, Keys: key(core.KeyRW | core.KeyInsert), Handler: h.push},
+			{Name: t.Name + ".setfirst", Arity: 4, Flags: core.Write | core.DenyOOM, Keys: key(core.KeyRW | core.KeyUpdate), Handler: h.setFirst},
+			{Name: t.Name + ".del", Arity: 3, Flags: core.Write, Keys: key(core.KeyRW | core.KeyDelete), Handler: h.del},
+			{Name: t.Name + ".get", Arity: 3, Flags: core.ReadOnly, Keys: key(core.KeyRO | core.KeyAccess), Handler: h.get},
 		},
-		Docs: map[string]command.Doc{
+		Docs: map[string]core.Doc{
 			t.Name + ".push":     {Since: "1.0.0", Summary: "Appends a string to a row.", Args: "key:key0 row value"},
 			t.Name + ".setfirst": {Since: "1.0.0", Summary: "Replaces the first string of a row.", Args: "key:key0 row value"},
 			t.Name + ".del":      {Since: "1.0.0", Summary: "Deletes a row.", Args: "key:key0 row"},
@@ -37,7 +37,7 @@ func newFamily(t *datatype.Type) *command.Family {
 
 type handlers struct{ t *datatype.Type }
 
-func (h handlers) push(c *command.Ctx) {
+func (h handlers) push(c *core.Ctx) {
 	k := &c.Keys[0]
 	b, exists, ok := c.OpenValue(k, h.t)
 	if ok && !exists {
@@ -53,14 +53,14 @@ func (h handlers) push(c *command.Ctx) {
 	finish(c, true, err)
 }
 
-func (h handlers) setFirst(c *command.Ctx) {
+func (h handlers) setFirst(c *core.Ctx) {
 	if b, ok := h.openExisting(c); ok {
 		found, err := setFirst(b, c.Args[2], c.Args[3])
 		finish(c, found, err)
 	}
 }
 
-func (h handlers) del(c *command.Ctx) {
+func (h handlers) del(c *core.Ctx) {
 	if b, ok := h.openExisting(c); ok {
 		found, empty, err := remove(b, c.Args[2])
 		if k := &c.Keys[0]; empty {
@@ -71,7 +71,7 @@ func (h handlers) del(c *command.Ctx) {
 }
 
 // openExisting replies 0 for a missing key.
-func (h handlers) openExisting(c *command.Ctx) (datatype.Body, bool) {
+func (h handlers) openExisting(c *core.Ctx) (datatype.Body, bool) {
 	b, exists, ok := c.OpenValue(&c.Keys[0], h.t)
 	if ok && !exists {
 		c.W.Int(0)
@@ -80,7 +80,7 @@ func (h handlers) openExisting(c *command.Ctx) (datatype.Body, bool) {
 }
 
 // finish reports the result of a write.
-func finish(c *command.Ctx, changed bool, err error) {
+func finish(c *core.Ctx, changed bool, err error) {
 	switch {
 	case err != nil:
 		c.W.Error(resp.ErrOOM)
@@ -92,7 +92,7 @@ func finish(c *command.Ctx, changed bool, err error) {
 	}
 }
 
-func (h handlers) get(c *command.Ctx) {
+func (h handlers) get(c *core.Ctx) {
 	v, exists, ok := c.ReadValue(&c.Keys[0], h.t)
 	if !ok {
 		return

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"clusternode/command"
 	"clusternode/config"
+	"clusternode/internal/command/core"
 	"clusternode/internal/redislog"
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
@@ -59,12 +59,12 @@ func NewOn(t testing.TB, fs vfs.FS, directives ...string) *Node {
 		Host: &Host{repl: repl}, Tasks: new(sync.WaitGroup), Stopping: stopping, t: t,
 	}
 	n.Host.SetFunctions(new(script.Registry))
-	settings := new(command.Settings)
+	settings := new(core.Settings)
 	for name, limit := range settings.PackedLimits.Limits() {
 		limit.Store(cfg.Int(name))
 	}
 	n.Snapshots = snapshot.New(snapshot.Options{
-		Keyspace: ks, Config: cfg, Log: n.Log, FS: fs, Repl: repl, Settings: settings, Debug: new(command.DebugState),
+		Keyspace: ks, Config: cfg, Log: n.Log, FS: fs, Repl: repl, Settings: settings, Debug: new(core.DebugState),
 		Host: n.Host, Tasks: n.Tasks, Stopping: stopping, Started: time.Now(),
 	})
 	t.Cleanup(func() {
@@ -82,7 +82,7 @@ func (n *Node) Set(key, value string) {
 	k, v := []byte(key), []byte(value)
 	var err error
 	n.Keyspace.Gate(func() {
-		_, err = n.Keyspace.Part(0, slots.Of(k)).Put(n.Keyspace.Hash(k), k, keyspace.TypeString, command.StringEncoding(v), v, 0, false, 0)
+		_, err = n.Keyspace.Part(0, slots.Of(k)).Put(n.Keyspace.Hash(k), k, keyspace.TypeString, core.StringEncoding(v), v, 0, false, 0)
 		n.Host.Dirty.Add(1)
 	})
 	if err != nil {

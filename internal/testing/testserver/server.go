@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"clusternode/internal/testing/poll"
-	released "clusternode/internal/testserver"
 )
 
 // defaultReady bounds the time from fork to the first PONG; a loaded machine with two cores needs seconds at times.
@@ -63,8 +62,14 @@ type Server struct {
 	waitErr error         // valid after exited is closed
 }
 
-// TB is what Start needs of a testing.TB.
-type TB = released.TB
+// TB is what Start needs of a testing.TB; naming it here keeps package testing out of programs that measure.
+type TB interface {
+	Helper()
+	Cleanup(func())
+	Failed() bool
+	Logf(format string, args ...any)
+	Fatalf(format string, args ...any)
+}
 
 // Start launches a server that lives until the end of the test; the log is shown if the test failed.
 func Start(t TB, bin Binary, opts Options) *Server {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries/ranges"
 	"clusternode/internal/datatype/timeseries/series"
 	"clusternode/keyspace"
@@ -63,7 +63,7 @@ func (a *access) pin() {
 }
 
 // find returns a series of a locked slot, unless it has expired. It completes k.
-func (a *access) find(k *command.Key) (s series.Series, ok bool) {
+func (a *access) find(k *core.Key) (s series.Series, ok bool) {
 	x := a.request.Caller
 	k.DB, k.Hash = a.request.DB, x.KS.Hash(k.Bytes)
 	if k.Part = x.KS.ExistingPart(k.DB, k.Slot); k.Part == nil {
@@ -78,9 +78,9 @@ func (a *access) find(k *command.Key) (s series.Series, ok bool) {
 }
 
 // open locks a series, and for LATEST its source. If the series exists, the caller must call Unlock.
-func (a *access) open(k *command.Key, latest bool) (in ranges.Input, exists bool, err error) {
+func (a *access) open(k *core.Key, latest bool) (in ranges.Input, exists bool, err error) {
 	env := a.request.Caller.Env
-	for source := (command.Key{Slot: k.Slot}); ; a.Unlock() {
+	for source := (core.Key{Slot: k.Slot}); ; a.Unlock() {
 		if err := a.lockBoth(k.Slot, source.Slot); err != nil {
 			return in, false, err
 		}

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 
-	"clusternode/command"
 	"clusternode/config"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries/labels"
 	"clusternode/internal/datatype/timeseries/query"
 	"clusternode/keyspace"
@@ -19,9 +19,9 @@ type Options struct {
 	KS     *keyspace.Keyspace
 	Fanout *fanout.Node
 	// Executor returns that of the worker which runs a command.
-	Executor func(*command.Ctx) *keyspace.Executor
+	Executor func(*core.Ctx) *keyspace.Executor
 	// Context returns a context that ends when the client is killed or the node stops.
-	Context func(*command.Ctx) (context.Context, context.CancelFunc)
+	Context func(*core.Ctx) (context.Context, context.CancelFunc)
 	// Overfull reports whether a database is far above a memory limit.
 	Overfull func(db int) bool
 }
@@ -44,16 +44,16 @@ func New(o Options) *Service {
 func (s *Service) Close() { s.indexes.Close() }
 
 // Handlers returns the handlers by the names of their commands.
-func (s *Service) Handlers() map[string]command.Handler {
-	return map[string]command.Handler{queryIndex: s.handle, mget: s.handle, mrange: s.handle, mrevrange: s.handle}
+func (s *Service) Handlers() map[string]core.Handler {
+	return map[string]core.Handler{queryIndex: s.handle, mget: s.handle, mrange: s.handle, mrevrange: s.handle}
 }
 
 // newBudget returns the limits of a query. The caller must release its tenant's memory.
-func (s *Service) newBudget(env *command.Env, db int) budget {
+func (s *Service) newBudget(env *core.Env, db int) budget {
 	return budget{limit: int(s.maxMemory.Load()), tenant: env.Tenants.OfDB(db).NewQuery()}
 }
 
-func (s *Service) handle(x *command.Ctx) {
+func (s *Service) handle(x *core.Ctx) {
 	start := len(x.W.Buf)
 	err := s.coordinate(x)
 	if errors.Is(err, context.Canceled) {
@@ -67,7 +67,7 @@ func (s *Service) handle(x *command.Ctx) {
 	}
 }
 
-func (s *Service) coordinate(x *command.Ctx) error {
+func (s *Service) coordinate(x *core.Ctx) error {
 	q, err := parse(x.Spec.FullName(), x.Args[1:])
 	if err != nil {
 		return err

@@ -5,8 +5,8 @@ import (
 	"context"
 	"time"
 
-	"clusternode/command"
 	"clusternode/internal/access/fanout"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/timeseries/labels"
 	"clusternode/internal/datatype/timeseries/ranges"
 	"clusternode/internal/datatype/timeseries/series"
@@ -27,7 +27,7 @@ type shard struct {
 	groups *groups // with GROUPBY
 
 	// Buffers for the current series.
-	key    command.Key
+	key    core.Key
 	labels []series.Label
 }
 
@@ -42,7 +42,7 @@ func (s *Service) evaluate(ctx context.Context, r *fanout.Request, q *request, w
 	if q.grouped() {
 		sh.groups = newGroups(q.reducer, memory)
 	}
-	if !r.Caller.C.Has(command.ClientInExec) {
+	if !r.Caller.C.Has(core.ClientInExec) {
 		sh.access.executor = s.options.Executor(r.Caller)
 	}
 	keys, err := s.indexes.Find(ctx, &sh.access, r.DB, r.Slots, q.filter)
@@ -63,7 +63,7 @@ func (s *Service) evaluate(ctx context.Context, r *fanout.Request, q *request, w
 // visit adds a series to the answer, if it still exists and matches.
 func (sh *shard) visit(key labels.Key) error {
 	q, r := sh.q, sh.access.request
-	sh.key = command.Key{Bytes: append(sh.key.Bytes[:0], key.Name...), Slot: key.Slot}
+	sh.key = core.Key{Bytes: append(sh.key.Bytes[:0], key.Name...), Slot: key.Slot}
 	in, exists, err := sh.access.open(&sh.key, q.options.Latest)
 	if !exists {
 		return err

@@ -1,29 +1,29 @@
 package query
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/trait"
 )
 
 var (
-	readsKey = []command.KeySpec{command.One(1, command.KeyRO|command.KeyAccess)}
+	readsKey = []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}
 	// readsSource makes the dispatcher also lock the source of a compacted series.
-	readsSource = &command.Links{If: hasLatest}
+	readsSource = &core.Links{If: hasLatest}
 )
 
 // Specs are the commands that read samples.
-var Specs = []*command.Spec{
-	{Name: "ts.get", Arity: -2, Flags: command.ReadOnly | command.Fast, Keys: readsKey, Links: readsSource, Handler: get},
-	{Name: "ts.range", Arity: -4, Flags: command.ReadOnly, Keys: readsKey, Links: readsSource, Cost: rangeCost, Handler: rangeHandler(false)},
-	{Name: "ts.revrange", Arity: -4, Flags: command.ReadOnly, Keys: readsKey, Links: readsSource, Cost: rangeCost, Handler: rangeHandler(true)},
+var Specs = []*core.Spec{
+	{Name: "ts.get", Arity: -2, Flags: core.ReadOnly | core.Fast, Keys: readsKey, Links: readsSource, Handler: get},
+	{Name: "ts.range", Arity: -4, Flags: core.ReadOnly, Keys: readsKey, Links: readsSource, Cost: rangeCost, Handler: rangeHandler(false)},
+	{Name: "ts.revrange", Arity: -4, Flags: core.ReadOnly, Keys: readsKey, Links: readsSource, Cost: rangeCost, Handler: rangeHandler(true)},
 	byLabel("ts.mget", -3),
 	byLabel("ts.mrange", -4),
 	byLabel("ts.mrevrange", -4),
 	byLabel("ts.queryindex", -2),
 }
 
-func byLabel(name string, arity int) *command.Spec {
-	return &command.Spec{Name: name, Arity: arity, Flags: command.ReadOnly, Traits: trait.Scoped, Blocks: true, QueriesDB: true}
+func byLabel(name string, arity int) *core.Spec {
+	return &core.Spec{Name: name, Arity: arity, Flags: core.ReadOnly, Traits: trait.Scoped, Blocks: true, QueriesDB: true}
 }
 
 const (
@@ -37,7 +37,7 @@ const (
 )
 
 // Docs document the Specs.
-var Docs = map[string]command.Doc{
+var Docs = map[string]core.Doc{
 	"ts.get":        {Since: "1.0.0", Summary: "The newest sample of a time series.", Args: "key:key0 [LATEST]"},
 	"ts.range":      {Since: "1.0.0", Complexity: perSample, Summary: "Reads or aggregates samples, oldest first.", Args: "key:key0 " + rangeArgs},
 	"ts.revrange":   {Since: "1.4.0", Complexity: perSample, Summary: "Reads or aggregates samples, newest first.", Args: "key:key0 " + rangeArgs},

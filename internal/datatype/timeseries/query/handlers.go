@@ -1,7 +1,7 @@
 package query
 
 import (
-	"clusternode/command"
+	"clusternode/internal/command/core"
 	"clusternode/internal/datatype/sketch"
 	"clusternode/internal/datatype/timeseries/ranges"
 	"clusternode/internal/datatype/timeseries/series"
@@ -12,7 +12,7 @@ import (
 func hasLatest(args [][]byte) bool { return len(args) > 2 && argscan.Find(args[2:], "latest") >= 0 }
 
 // Fail replies with an error of package ranges, or any other whose text is a reply.
-func Fail(c *command.Ctx, err error) {
+func Fail(c *core.Ctx, err error) {
 	if err == ranges.ErrArity {
 		c.W.Error(resp.WrongArity(c.Spec.FullName()))
 	} else {
@@ -21,7 +21,7 @@ func Fail(c *command.Ctx, err error) {
 }
 
 // open looks up the command's series, or replies with an error.
-func open(c *command.Ctx) (in ranges.Input, ok bool) {
+func open(c *core.Ctx) (in ranges.Input, ok bool) {
 	k := &c.Keys[0]
 	e := c.Read(k)
 	v, ok := k.Part.ValueOf(e, series.Type)
@@ -45,7 +45,7 @@ func open(c *command.Ctx) (in ranges.Input, ok bool) {
 	return in, true
 }
 
-func get(c *command.Ctx) {
+func get(c *core.Ctx) {
 	if len(c.Args) > 3 {
 		Fail(c, ranges.ErrArity)
 		return
@@ -59,8 +59,8 @@ func get(c *command.Ctx) {
 	}
 }
 
-func rangeHandler(reverse bool) command.Handler {
-	return func(c *command.Ctx) {
+func rangeHandler(reverse bool) core.Handler {
+	return func(c *core.Ctx) {
 		in, ok := open(c)
 		if !ok {
 			return
@@ -77,7 +77,7 @@ func rangeHandler(reverse bool) command.Handler {
 	}
 }
 
-func rangeCost(c *command.Ctx) int64 {
+func rangeCost(c *core.Ctx) int64 {
 	const perArgument, manyArguments = 200, 5000
 	cost := perArgument * int64(len(c.Args))
 	k := &c.Keys[0]

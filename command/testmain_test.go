@@ -1,9 +1,0 @@
-package command
-
-import (
-	"testing"
-
-	"clusternode/internal/testing/testrun"
-)
-
-func TestMain(m *testing.M) { testrun.Main(m, 1) }

@@ -1,0 +1,10 @@
+package cluster_test
+
+import (
+	"testing"
+
+	"clusternode/internal/command/families"
+	"clusternode/internal/testing/commandtest"
+)
+
+func TestMain(m *testing.M) { commandtest.Main(m, families.All) }

@@ -1,0 +1,64 @@
+package core_test
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/command/core"
+	"clusternode/internal/command/families"
+	"clusternode/internal/testing/commandtest"
+)
+
+func TestTransactionListsAReadyKeyOnce(t *testing.T) {
+	c := &core.Ctx{C: &core.Client{Flags: core.ClientInExec}}
+	for range 2 {
+		for range 1000 {
+			core.MarkReady(c, &core.Key{Bytes: []byte("a")})
+			core.MarkReady(c, &core.Key{Bytes: []byte("a"), DB: 1})
+		}
+		core.MarkReady(c, &core.Key{Bytes: []byte("b")})
+		require.Equal(t, []core.ReadyKey{{Key: "a"}, {Key: "a", DB: 1}, {Key: "b"}}, c.Ready[core.FewReady:])
+		c.Ready = c.Ready[:0]
+	}
+}
+
+func TestEveryCommandIsDocumented(t *testing.T) {
+	table := core.NewTable(nil, commandtest.Families()...)
+	docs := core.DocByName()
+	known := map[string]bool{}
+	for _, s := range append(table.Specs(), families.NewSentinelTable(nil).Specs()...) {
+		known[s.FullName()] = true
+		d, ok := docs[s.FullName()]
+		require.True(t, ok, s.FullName())
+		require.NotEmpty(t, d.Summary, s.FullName())
+		require.NotEmpty(t, d.Since, s.FullName())
+	}
+	for name, d := range docs {
+		require.True(t, known[name], "documentation of %s, which does not exist", name)
+		require.NotPanics(t, func() { core.ParseDocArgs(d.Args) }, name)
+	}
+}
+
+func TestLegacyRange(t *testing.T) {
+	for _, c := range []struct {
+		keys              []core.KeySpec
+		first, last, step int
+		movable           bool
+	}{
+		{nil, 0, 0, 0, false},
+		{[]core.KeySpec{core.One(1, core.KeyRO)}, 1, 1, 1, false},
+		{[]core.KeySpec{core.Range(1, -1, 2, core.KeyOW)}, 1, -1, 2, false},
+		{[]core.KeySpec{core.One(1, core.KeyRO), core.One(2, core.KeyOW)}, 1, 2, 1, false},
+		{[]core.KeySpec{core.One(2, core.KeyOW), core.Range(3, -1, 1, core.KeyRO)}, 2, -1, 1, false},
+		{[]core.KeySpec{core.One(1, core.KeyRO), core.One(3, core.KeyOW)}, 1, 1, 1, true},
+		{[]core.KeySpec{core.One(1, core.KeyOW), core.Counted(2, core.KeyRO)}, 1, 1, 1, true},
+		{[]core.KeySpec{core.Counted(1, core.KeyRO)}, 0, 0, 0, true},
+		{[]core.KeySpec{core.One(1, core.KeyRO|core.KeyIncomplete)}, 1, 1, 1, true},
+		{[]core.KeySpec{core.One(1, core.KeyRO), {Keyword: "STORE", From: 2, Flags: core.KeyOW}}, 1, 1, 1, true},
+	} {
+		s := core.Spec{Keys: c.keys}
+		first, last, step, movable := core.LegacyRange(&s)
+		require.Equal(t, []any{c.first, c.last, c.step, c.movable}, []any{first, last, step, movable}, "%+v", c.keys)
+	}
+}

@@ -1,0 +1,4 @@
+package server
+
+// Version is the release of this project.
+const Version = "0.6.0"
