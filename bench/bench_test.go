@@ -129,22 +129,6 @@ func TestWorkloadsHaveDifferentTitles(t *testing.T) {
 	}
 }
 
-// A pipeline of the sweep must hold whole lines, so that a command and the one that undoes it share a connection.
-func TestSweepLinesFitThePipeline(t *testing.T) {
-	families := sweepFamilies()
-	require.Greater(t, len(families), 5)
-	seen := map[string]bool{}
-	for _, family := range families {
-		require.NotEmpty(t, family.setup)
-		for _, line := range family.commands {
-			require.False(t, seen[line], "two rows would have the name %q", line)
-			seen[line] = true
-			require.Zero(t, sweepPipeline%(1+strings.Count(line, ";")), line)
-			require.NotContains(t, sweepShapes[0].expand(line, false), "$")
-		}
-	}
-}
-
 // TestDocsShowTheRecordedRun fails after a generated table was edited. "go run ./bench -draw bench/results.json -record" restores it.
 func TestDocsShowTheRecordedRun(t *testing.T) {
 	r, err := readReport(filepath.Join("..", resultsJSON))

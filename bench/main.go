@@ -35,6 +35,7 @@ type config struct {
 	rest       time.Duration  // pause after half of the keys were overwritten
 	stall      time.Duration  // how long a replica reads nothing
 	only       *regexp.Regexp // names of the cases to run
+	sweepSeed  uint64
 
 	report *Report
 	cpus   placement  // of the current section
@@ -53,10 +54,11 @@ type section struct {
 type sectionMode int
 
 const (
-	bound    sectionMode = iota // the servers and the load have separate CPUs
-	unbound                     // all CPUs are shared: the section measures memory, parallel work or several nodes
-	oneRound                    // unbound, and too slow for more than one round
-	stepwise                    // bound, in placements that the section chooses
+	bound     sectionMode = iota // the servers and the load have separate CPUs
+	unbound                      // all CPUs are shared: the section measures memory, parallel work or several nodes
+	oneRound                     // unbound, and too slow for more than one round
+	stepwise                     // bound, in placements that the section chooses
+	ownRounds                    // bound, and one call measures all rounds
 )
 
 var sections = []section{
@@ -65,7 +67,7 @@ var sections = []section{
 	{"deployed-unbound", (*config).deployed, unbound},
 	{"ops", (*config).ops, bound},
 	{"scaling", (*config).scaling, stepwise},
-	{"sweep", (*config).sweep, bound},
+	{"sweep", (*config).sweep, ownRounds},
 	{"occasional", (*config).occasional, bound},
 	{"slow", (*config).slow, unbound},
 	{"idle", (*config).idleConns, unbound},
@@ -141,6 +143,7 @@ func run() error {
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
 		stall     = flag.Duration("stall", time.Second, "how long a replica reads nothing in the sync section")
 		only      = flag.String("only", "", "cases of the deployed, ops, paced, mixes, scaling, sweep, occasional, collections, pubsub, scripts, archive and restart sections, a regular expression")
+		sweepSeed = flag.Uint64("seed", 1, "selects the shapes of the sweep section")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
 		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg, -record and -update")
 		cluster   = flag.Bool("cluster", false, "all in cluster mode, each owning every slot")
@@ -175,6 +178,7 @@ func run() error {
 		return errors.New("-rounds, -each and -turn must be positive")
 	}
 	c := &config{rounds: *rounds, turn: *turn, each: *each, conns: *conns, keys: *keys, paceKeys: *paceKeys, idle: *idle, flushWait: *flushWait, rest: *rest, stall: *stall}
+	c.sweepSeed = *sweepSeed
 	var err error
 	if c.only, err = regexp.Compile(*only); err != nil {
 		return fmt.Errorf("-only: %w", err)
@@ -357,7 +361,7 @@ func (c *config) play(wanted []string, cpus placement, jsonPath string) error {
 // playSection runs the rounds of a section and prints its results, including those before an error.
 func (c *config) playSection(s section, cpus placement) error {
 	rounds := c.rounds
-	if s.mode == oneRound {
+	if s.mode == oneRound || s.mode == ownRounds {
 		rounds = 1
 	}
 	if s.mode == unbound || s.mode == oneRound {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"clusternode/bench/load"
 )
@@ -55,10 +56,12 @@ func (c *config) occasional() error {
 	return c.placed(cpus, func() error { return c.occasionalWith([]string{"--io-threads", "4"}, info) })
 }
 
-// restoreOf replaces keys with a value that a line of sweep.txt builds. All servers get the same payload.
+// restoreOf replaces keys with a value that the line builds, in which $E is the number of an element and $V a value of
+// 20 bytes. All servers get the same payload.
 func restoreOf(kind, line string) occasionalCase {
 	return occasionalCase{"RESTORE of 1,000 elements, " + kind, 1, func(ours *running) (load.Plan, error) {
-		add := words("%s", sweepShape{1, restoredElements}.expand(line, true))
+		variables := strings.NewReplacer("$E", fmt.Sprintf("{%d+}", restoredElements), "$V", strings.Repeat("v", 20))
+		add := strings.Fields(variables.Replace(line))
 		if _, err := ours.do("DEL", "k"); err != nil {
 			return load.Plan{}, err
 		}

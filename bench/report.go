@@ -55,6 +55,9 @@ func (r *Report) finishSection() {
 	}
 	for _, rows := range bySection(r.pending) {
 		r.print(rows[0].Section, rows)
+		if rows[0].Section == sweepSection {
+			r.printSweep(rows)
+		}
 	}
 	r.Rows = append(r.Rows, r.pending...)
 	r.pending = nil

@@ -26,7 +26,7 @@ type Plan struct {
 	Count    int64         // if not 0, stop after so many requests instead
 	Seed     uint64
 	Stall    time.Duration // how long without any reply is a failure; 0: a minute
-	Setup    string        // inline commands, one per line, that each connection sends first; all must reply OK
+	Setup    string        // inline commands, one per line, that each connection sends first; none may fail
 }
 
 // Result is what came back.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// scanner counts complete replies in a stream that arrives in pieces. It knows lines, bulks and arrays, which is all that
-// the commands of a measurement draw.
+// scanner counts complete replies in a stream that arrives in pieces. It knows RESP2 and RESP3, except for
+// attributes. A push counts as a reply.
 type scanner struct {
 	left   int    // values still to come in the arrays that have begun
 	skip   int    // bytes of a bulk still to come, its CR LF included
@@ -68,7 +68,10 @@ func (s *scanner) value() int {
 // take reads one line and says whether the reply ends with it.
 func (s *scanner) take(line []byte) (done bool, err error) {
 	switch line[0] {
-	case '+', ':', '_', '#':
+	case '+', ':', '#', ',', '(':
+		return true, nil
+	case '_':
+		s.nulls++
 		return true, nil
 	case '-':
 		if s.errors == 0 {
@@ -76,19 +79,22 @@ func (s *scanner) take(line []byte) (done bool, err error) {
 		}
 		s.errors++
 		return true, nil
-	case '$':
+	case '$', '=':
 		if line[1] == '-' {
 			s.nulls++
 			return true, nil
 		}
 		s.skip = length(line) + 2
 		return false, nil
-	case '*':
+	case '*', '~', '>', '%':
 		if line[1] == '-' {
 			s.nulls++
 			return true, nil
 		}
 		n := length(line)
+		if line[0] == '%' {
+			n *= 2
+		}
 		if n == 0 {
 			return true, nil
 		}

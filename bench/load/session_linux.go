@@ -52,6 +52,12 @@ func (s *Session) Run(d time.Duration) (Result, error) {
 	return r.res, err
 }
 
+// Send is like Run, with n in place of Plan.Count.
+func (s *Session) Send(n int64) (Result, error) {
+	s.r.plan.Count = n
+	return s.Run(0)
+}
+
 // Warm is like Run, but leaves the results unchanged.
 func (s *Session) Warm(d time.Duration) error {
 	kept := s.r.res

@@ -66,9 +66,16 @@ func setUp(c io.ReadWriter, commands string) error {
 		if _, err := c.Write([]byte(strings.TrimSpace(line) + "\r\n")); err != nil {
 			return err
 		}
+		var scan scanner
 		reply := make([]byte, 256)
-		if n, err := c.Read(reply); err != nil || string(reply[:n]) != "+OK\r\n" {
-			return fmt.Errorf("setting up a connection: %q %v", reply[:max(n, 0)], err)
+		for replies := 0; replies == 0; {
+			n, err := c.Read(reply)
+			if err == nil {
+				replies, err = scan.feed(reply[:n])
+			}
+			if err != nil || n == 0 || scan.errors > 0 {
+				return fmt.Errorf("setting up a connection: %q %v", reply[:max(n, 0)], err)
+			}
 		}
 	}
 	return nil

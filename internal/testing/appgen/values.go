@@ -22,8 +22,11 @@ func (s sizes) value(random uint64, scale float64) []byte {
 	quantile := (float64(random>>32) + 0.5) / (1 << 32)
 	factor := math.Exp(s.sigma * math.Sqrt2 * math.Erfinv(2*quantile-1))
 	size := min(max(int(float64(s.median)*scale*factor), 1), maxValue)
-	return letters()[random%maxValue:][:size]
+	return Letters(random, size)
 }
+
+// Letters returns the text of up to 1 MiB that a random number selects. The caller must not change it.
+func Letters(random uint64, size int) []byte { return letters()[random%maxValue:][:size] }
 
 // letters is the random text from which all values are cut.
 var letters = sync.OnceValue(func() []byte {
