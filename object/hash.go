@@ -48,7 +48,10 @@ type fieldCell struct {
 }
 
 func splitCell(cell []byte) (c fieldCell) {
-	n, at := binary.Uvarint(cell)
+	n, at := uint64(cell[0]), 1
+	if n >= 0x80 {
+		n, at = binary.Uvarint(cell)
+	}
 	if n&1 != 0 {
 		c.expireAt = int64(binary.LittleEndian.Uint64(cell[at:]))
 		at += 8
@@ -155,7 +158,7 @@ func text(v listpack.Value, buf *NumBuf) []byte {
 
 // packedFind is the position of a field in a listpack, -1 if it has not.
 func (h *Hash) packedFind(field []byte) int {
-	return listpack.Find(h.v, listpack.First(h.v), field, h.stride()-1)
+	return listpack.Find(h.v, field, h.stride())
 }
 
 // Get is the value of a field, in place or in the buffer, and its expiry, 0 if
@@ -174,9 +177,9 @@ func (h *Hash) Get(field []byte, buf *NumBuf) (value []byte, expireAt int64, ok 
 	if at < 0 {
 		return nil, 0, false
 	}
-	at = listpack.Next(h.v, at)
+	at += listpack.Size(h.v, at)
 	if h.enc == EncListpackEx {
-		expireAt = listpack.Get(h.v, listpack.Next(h.v, at)).N
+		expireAt = listpack.Get(h.v, at+listpack.Size(h.v, at)).N
 	}
 	return text(listpack.Get(h.v, at), buf), expireAt, true
 }

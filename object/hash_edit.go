@@ -21,7 +21,7 @@ func EmptyHash(buf []byte, big bool) (Encoding, []byte) {
 func PackHash(buf []byte, pairs [][]byte) (value []byte, fields int) {
 	lp := listpack.AppendEmpty(buf[:0])
 	for i := 0; i < len(pairs); i += 2 {
-		if at := listpack.Find(lp, listpack.First(lp), pairs[i], 1); at >= 0 {
+		if at := listpack.Find(lp, pairs[i], 2); at >= 0 {
 			at = listpack.Next(lp, at)
 			lp = listpack.Splice(lp, at, listpack.Size(lp, at), listpack.AppendEntry(nil, pairs[i+1]), 0)
 			continue
@@ -85,18 +85,9 @@ func (h *Hash) setPacked(at int, field, value []byte, expireAt int64) error {
 	}
 	switch {
 	case at < 0:
-		return h.insertPacked(field, value, expireAt)
+		return h.putPacked(-1, 0, field, value, expireAt)
 	case h.enc == EncListpackEx && h.expireOf(at) != expireAt:
-		// The triple is first put where it belongs, so that a failure changes
-		// nothing.
-		if err := h.insertPacked(field, value, expireAt); err != nil {
-			return err
-		}
-		at = h.packedFind(field)
-		if h.expireOf(at) == expireAt {
-			at = listpack.Find(h.v, h.after(at), field, 2)
-		}
-		return h.removePacked(at)
+		return h.putPacked(at, h.after(at)-at, field, value, expireAt)
 	}
 	at = listpack.Next(h.v, at)
 	return h.splice(at, listpack.Size(h.v, at), listpack.EntrySize(value), 0, func(b []byte) { listpack.PutEntry(b, value) })
@@ -130,19 +121,37 @@ func (h *Hash) expireOf(at int) int64 {
 	return listpack.Get(h.v, listpack.Next(h.v, listpack.Next(h.v, at))).N
 }
 
-// insertPacked puts a field where its expiry belongs, or behind all others.
-func (h *Hash) insertPacked(field, value []byte, expireAt int64) error {
-	at, size := len(h.v)-1, listpack.EntrySize(field)+listpack.EntrySize(value)
+// placeOf is the position of the first field that expires later than expireAt or never, or that of the end mark. It
+// searches from both ends, because the place is usually near one.
+func (h *Hash) placeOf(expireAt int64) int {
+	lp := h.v
+	front, back := listpack.HeaderSize, len(lp)-1
+	later := func(expiry int) bool { return uint64(listpack.Get(lp, expiry).N-1) >= uint64(expireAt) }
+	for expireAt != 0 && front < back {
+		expiry := listpack.Before(lp, back)
+		if !later(expiry) {
+			break
+		}
+		back = listpack.Before(lp, listpack.Before(lp, expiry))
+		expiry = front + listpack.Size(lp, front)
+		if expiry += listpack.Size(lp, expiry); later(expiry) {
+			return front
+		}
+		front = expiry + listpack.Size(lp, expiry)
+	}
+	return back
+}
+
+// putPacked puts a field where its expiry belongs, or behind all others. It replaces del bytes at from, if any.
+func (h *Hash) putPacked(from, del int, field, value []byte, expireAt int64) error {
+	to, size, added := h.placeOf(expireAt), listpack.EntrySize(field)+listpack.EntrySize(value), 0
 	if h.enc == EncListpackEx {
 		size += listpack.IntEntrySize(expireAt)
-		for pos := listpack.HeaderSize; expireAt != 0 && pos < len(h.v)-1; pos = h.after(pos) {
-			if e := h.expireOf(pos); e == 0 || e > expireAt {
-				at = pos
-				break
-			}
-		}
 	}
-	v, err := Splice(h.h, at, 0, size)
+	if del == 0 {
+		from, added = to, h.stride()
+	}
+	v, at, err := moveEntries(h.h, from, del, to, size)
 	if err != nil {
 		return err
 	}
@@ -151,7 +160,7 @@ func (h *Hash) insertPacked(field, value []byte, expireAt int64) error {
 	if h.enc == EncListpackEx {
 		listpack.PutInt(v[at+n:], expireAt)
 	}
-	listpack.FixHeader(v, h.stride())
+	listpack.FixHeader(v, added)
 	h.v = v
 	return nil
 }
@@ -162,20 +171,20 @@ func (h *Hash) removePacked(at int) error {
 
 // toTriples makes a listpack of pairs one of triples.
 func (h *Hash) toTriples() error {
-	lp := make([]byte, listpack.HeaderSize, len(h.v)+2*h.Len())
-	n := 0
-	it := h.At(0)
-	for ; it.Valid(); it.Next() {
-		lp = listpack.AppendInt(listpack.AppendEntry(listpack.AppendEntry(lp, it.Field()), it.Value()), 0)
-		n += 3
-	}
-	lp = append(lp, 0xFF)
-	listpack.FixHeader(lp, n)
-	v, err := h.h.Resize(len(lp))
+	n, end := h.Len(), len(h.v)-1
+	v, err := h.h.Resize(len(h.v) + n*listpack.SmallIntSize)
 	if err != nil {
 		return err
 	}
-	copy(v, lp)
+	to := len(v) - 1
+	for v[to] = v[end]; end > listpack.HeaderSize; { // each pair moves up, the last one first
+		from := listpack.Before(v, listpack.Before(v, end))
+		to -= listpack.SmallIntSize
+		listpack.PutInt(v[to:], 0)
+		to -= copy(v[to-(end-from):], v[from:end])
+		end = from
+	}
+	listpack.FixHeader(v, n)
 	h.h.SetEncoding(EncListpackEx)
 	h.enc, h.v = EncListpackEx, v
 	return nil
@@ -205,24 +214,35 @@ func (h *Hash) ToTree() error {
 	if h.big() {
 		return nil
 	}
-	value := make([]byte, HashTreeSize)
-	b := Hash{sp: h.sp, enc: EncHashtable, v: value}
+	l := NewLoader(h.sp, TypeHash)
+	var err error
 	it := h.At(0)
-	for ; it.Valid(); it.Next() {
-		if _, err := b.setBig(it.Field(), it.Value(), it.ExpireAt()); err != nil {
-			Detach(h.sp, TypeHash, EncHashtable, value).Free(maxInt)
-			return err
-		}
+	for ; it.Valid() && err == nil; it.Next() {
+		err = l.AddExpiringField(it.Field(), it.Value(), it.ExpireAt())
 	}
-	v, err := h.h.Resize(HashTreeSize)
-	if err != nil {
-		Detach(h.sp, TypeHash, EncHashtable, value).Free(maxInt)
-		return err
+	return h.become(l, err)
+}
+
+func (h *Hash) become(l *Loader, err error) error {
+	v, err := l.store(h.h, err)
+	if err == nil {
+		h.enc, h.v = EncHashtable, v
 	}
-	copy(v, value)
-	h.h.SetEncoding(EncHashtable)
-	h.enc, h.v = EncHashtable, v
-	return nil
+	return err
+}
+
+// SetAll fills an empty big hash with pairs of fields and values, several times faster than Set. It reports false and
+// changes nothing if there are few, a field is repeated, or memory ends.
+func (h *Hash) SetAll(pairs [][]byte, expireAt int64) bool {
+	if !h.big() || h.Len() > 0 || len(pairs)/2 < loadFrom {
+		return false
+	}
+	l := NewLoader(h.sp, TypeHash)
+	var err error
+	for i := 0; i < len(pairs) && err == nil; i += 2 {
+		err = l.AddExpiringField(pairs[i], pairs[i+1], expireAt)
+	}
+	return h.become(l, err) == nil
 }
 
 func (h *Hash) setBig(field, value []byte, expireAt int64) (created bool, err error) {
@@ -324,7 +344,8 @@ func (h *Hash) SetExpire(field []byte, expireAt int64) error {
 		return nil
 	}
 	if !h.big() {
-		value = append([]byte(nil), value...) // it lies where the change happens
+		var short [64]byte
+		value = append(short[:0], value...) // it lies where the change happens
 	}
 	_, err := h.Set(field, value, expireAt, HashLimits{math.MaxInt, math.MaxInt})
 	return err

@@ -57,6 +57,20 @@ func Splice(h Host, at, del, ins int) ([]byte, error) {
 	return v, nil
 }
 
+// moveEntries removes the del bytes at from of the host's value, and opens ins bytes before the old offset to, which is
+// not inside them. It returns the new value and the offset of those bytes. After an error nothing is changed.
+func moveEntries(h Host, from, del, to, ins int) (v []byte, at int, err error) {
+	if v, err = Splice(h, from, del, ins); err != nil {
+		return nil, 0, err
+	}
+	if to <= from {
+		copy(v[to+ins:], v[to:from])
+		return v, to, nil
+	}
+	copy(v[from:], v[from+ins:to-del+ins])
+	return v, to - del, nil
+}
+
 // Space is what the values of one shard of the keyspace share: where their
 // blocks are, how members are hashed, and which blocks a snapshot still needs.
 type Space struct {

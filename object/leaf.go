@@ -169,12 +169,8 @@ func (s *shape) appendRange(l leaf, n int, from leaf, a, b int) {
 		copy(l.bytes(leafHeadSize+at*s.keySize, (b-a)*s.keySize), from.bytes(leafHeadSize+a*s.keySize, (b-a)*s.keySize))
 	}
 	if s.cell < 0 {
-		move := uint16(to - lo)
 		src := unsafe.Slice(s.offset(from, from.len(), a), b-a)
-		dst := unsafe.Slice(s.offset(l, n, at), b-a)
-		for i, o := range src {
-			dst[i] = o + move
-		}
+		copyOffsets(unsafe.Slice(s.offset(l, n, at), b-a), src, to-lo)
 		if from.head().blobs > 0 {
 			for _, o := range src {
 				h.blobs += o >> 15
@@ -275,10 +271,20 @@ func (s *shape) moveOffsets(l leaf, a, b, delta int) {
 	if s.cell >= 0 || a >= b {
 		return
 	}
-	d := uint16(delta)
 	offsets := unsafe.Slice(s.offset(l, l.len(), a), b-a)
-	for i := range offsets {
-		offsets[i] += d
+	copyOffsets(offsets, offsets, delta)
+}
+
+// copyOffsets copies offsets and adds delta, four at a time. No offset overflows, so none carries into the next.
+func copyOffsets(dst, src []uint16, delta int) {
+	dst = dst[:len(src)]
+	deltas, i := uint64(delta)*0x0001_0001_0001_0001, 0
+	for ; i+4 <= len(src); i += 4 {
+		from, to := (*[8]byte)(unsafe.Pointer(&src[i])), (*[8]byte)(unsafe.Pointer(&dst[i]))
+		binary.NativeEndian.PutUint64(to[:], binary.NativeEndian.Uint64(from[:])+deltas)
+	}
+	for ; i < len(src); i++ {
+		dst[i] = src[i] + uint16(delta)
 	}
 }
 

@@ -1,6 +1,10 @@
 package object
 
-import "clusternode/internal/listpack"
+import (
+	"slices"
+
+	"clusternode/internal/listpack"
+)
 
 // Changes of a list. After an error nothing is changed, unless a snapshot is
 // open while memory ends. Elements that are put in do not lie in the arena.
@@ -11,10 +15,12 @@ func NewList(elems [][]byte, lim ListLimits) (enc Encoding, size int) {
 	size, raw := listpack.EmptySize, 0
 	for _, e := range elems {
 		raw += len(e)
-		size += listpack.EntrySize(e)
 	}
 	if lim.exceeds(listpack.EmptySize+raw, len(elems)) {
 		return EncQuicklist, bigListSize
+	}
+	for _, e := range elems {
+		size += listpack.EntrySize(e)
 	}
 	return EncListpack, size
 }
@@ -88,16 +94,55 @@ func (l *List) pushBig(front bool, elems [][]byte, lim ListLimits) error {
 	t := l.tree()
 	var b accounting // as of l.accounting, but filled in place: see Open
 	b.t, b.lim = l.nodes(), l.nodeLimits(lim)
-	for i, e := range elems {
-		if err := t.pushCell(front, e); err != nil {
-			for ; i > 0; i-- {
+	for done := 0; done < len(elems); {
+		n, err := t.pushSome(front, elems[done:])
+		if err != nil {
+			for ; done > 0; done-- {
 				_ = l.Pop(front)
 			}
 			return err
 		}
-		b.push(front, e)
+		b.push(front, elems[done:done+n]...)
+		done += n
 	}
 	return nil
+}
+
+// pushSome is pushCell for the first cells, at least one, and returns how many they are. If several fit the outer leaf,
+// it makes that anew with all of them.
+func (t *tree) pushSome(front bool, cells [][]byte) (int, error) {
+	const few = 4
+	if len(cells) < few || t.r.ref == 0 || t.len() > MaxLen-leafMax {
+		return 1, t.pushCell(front, cells[0])
+	}
+	var p position
+	t.toEnd(&p, front)
+	size, n := t.sh.used(p.l), 0
+	for ; n < len(cells) && len(cells[n]) <= maxInline && size+offsetSize+len(cells[n]) <= leafMax; n++ {
+		size += offsetSize + len(cells[n])
+	}
+	if n < few {
+		return 1, t.pushCell(front, cells[0])
+	}
+	r, l, err := t.newLeaf(size)
+	if err != nil {
+		return 0, err
+	}
+	total := p.l.len() + n
+	l.prepare(leafHeadSize + total*offsetSize)
+	if front {
+		for _, cell := range slices.Backward(cells[:n]) {
+			t.sh.appendCell(l, total, key{}, inline{b: cell})
+		}
+	}
+	t.sh.appendRange(l, total, p.l, 0, p.l.len())
+	if !front {
+		for _, cell := range cells[:n] {
+			t.sh.appendCell(l, total, key{}, inline{b: cell})
+		}
+	}
+	by := [1]child{{ref: r, count: uint32(total)}}
+	return n, t.relink(&change{p: &p, ins: n}, 1, by[:])
 }
 
 // Pop removes the first or the last element.

@@ -96,18 +96,25 @@ func (b *accounting) insert(i int, d listNode) {
 
 func (b *accounting) remove(i, n int) { _ = b.t.removeRange(i, n) }
 
-// push notes a new first or last element.
-func (b *accounting) push(front bool, elem []byte) {
-	var p position
-	b.t.toEnd(&p, front)
-	if p.valid() {
-		if d := readNode(b.t.cell(&p)); d.takes(elem, b.lim) {
-			b.write(&p, d.with(elem))
-			return
+// push notes new first or last elements, one after the other.
+func (b *accounting) push(front bool, elems ...[]byte) {
+	for len(elems) > 0 {
+		var p position
+		b.t.toEnd(&p, front)
+		if p.valid() {
+			d, before := readNode(b.t.cell(&p)), len(elems)
+			for ; len(elems) > 0 && d.takes(elems[0], b.lim); elems = elems[1:] {
+				d = d.with(elems[0])
+			}
+			if len(elems) < before {
+				b.write(&p, d)
+				continue
+			}
 		}
+		raw := newNode(elems[0], b.lim).bytes()
+		_ = b.t.pushCell(front, raw[:])
+		elems = elems[1:]
 	}
-	raw := newNode(elem, b.lim).bytes()
-	_ = b.t.pushCell(front, raw[:])
 }
 
 // pop notes that the first or last element goes, which is size bytes in a

@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strconv"
+
+	"clusternode/internal/encoding/intset"
 )
 
 // Union, intersection and difference visit the members of the result without
@@ -210,6 +213,10 @@ func SubtractSets(sets []Set, f func(m []byte) bool) { filterSet(sets, false, f)
 // others.
 func filterSet(sets []Set, in bool, f func(m []byte) bool) {
 	first := &sets[0]
+	if !slices.ContainsFunc(sets, func(s Set) bool { return s.enc != EncIntset }) {
+		filterInts(sets, in, f)
+		return
+	}
 	others := make([]follower, len(sets)-1)
 	hashed := false // somebody wants to know the hash
 	for i := range others {
@@ -230,6 +237,23 @@ next:
 			}
 		}
 		if !f(m) {
+			return
+		}
+	}
+}
+
+// filterInts is filterSet for intsets. It prints only the members of the result.
+func filterInts(sets []Set, in bool, f func(m []byte) bool) {
+	var buf MemberBuf
+next:
+	for i := range sets[0].Len() {
+		n := intset.At(sets[0].v, i)
+		for j := 1; j < len(sets); j++ {
+			if _, found := intset.Find(sets[j].v, n); found != in {
+				continue next
+			}
+		}
+		if !f(strconv.AppendInt(buf[:0], n, 10)) {
 			return
 		}
 	}

@@ -1,6 +1,10 @@
 package object
 
-import "clusternode/internal/listpack"
+import (
+	"iter"
+
+	"clusternode/internal/listpack"
+)
 
 // buffer is a host in Go memory: a value that no entry has yet.
 type buffer struct {
@@ -83,6 +87,33 @@ func (b *SetBuilder) AddNew(m []byte) error {
 	return err
 }
 
+// AddEach is AddNew for all members that each passes on. It is faster if they need a tree.
+func (b *SetBuilder) AddEach(each iter.Seq[[]byte]) (err error) {
+	var l *Loader
+	each(func(m []byte) bool {
+		if l == nil && b.set.enc == EncHashtable && b.Len() >= loadFrom {
+			l, err = b.set.loader()
+		}
+		switch {
+		case err != nil:
+		case l != nil:
+			b.look(m)
+			err = l.AddMember(m)
+		default:
+			err = b.AddNew(m)
+		}
+		return err == nil
+	})
+	if l == nil {
+		return err
+	}
+	old := Detach(b.host.sp, TypeSet, EncHashtable, b.host.v)
+	if err = b.set.become(l, err); err == nil {
+		old.Free(maxInt)
+	}
+	return err
+}
+
 func (b *SetBuilder) look(m []byte) {
 	if !b.others {
 		_, ok := listpack.ParseInt(m)
@@ -109,16 +140,11 @@ func (b *SetBuilder) PackIntegers() {
 
 // AddUnion adds the members of all sets.
 func (b *SetBuilder) AddUnion(sets []Set) (err error) {
-	add := func(m []byte) bool {
-		err = b.AddNew(m)
-		return err == nil
-	}
 	if !SmallUnion(sets, b.lim) {
-		UnionSets(sets, add)
-		return err
+		return b.AddEach(func(add func([]byte) bool) { UnionSets(sets, add) })
 	}
 	if arePackedAndFew(sets) {
-		unionOfFew(sets, add)
+		unionOfFew(sets, func(m []byte) bool { err = b.AddNew(m); return err == nil })
 		return err
 	}
 	for i := range sets {

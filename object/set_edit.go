@@ -3,7 +3,6 @@ package object
 import (
 	"bytes"
 	"slices"
-	"unsafe"
 
 	"clusternode/internal/encoding/intset"
 	"clusternode/internal/listpack"
@@ -59,8 +58,8 @@ func (s *Set) AddAll(members [][]byte, lim SetLimits) (added int, err error) {
 			return 0, err
 		}
 	}
-	if s.enc == EncHashtable && n >= sortFrom {
-		return s.addSorted(members)
+	if n >= loadFrom && s.Len() == 0 && s.loadAll(members, &lim) {
+		return n, nil
 	}
 	for _, m := range members {
 		isNew, err := s.Add(m, &lim)
@@ -74,27 +73,27 @@ func (s *Set) AddAll(members [][]byte, lim SetLimits) (added int, err error) {
 	return added, nil
 }
 
-// sortFrom is the number of members from which on they are added to a big set
-// in the order of their hashes, so that neighbours meet the same leaf.
-const sortFrom = 16
+// loadAll fills an empty set with members that need its tree. It reports false and changes nothing if the set might be
+// packed, a member is repeated, or memory ends.
+func (s *Set) loadAll(members [][]byte, lim *SetLimits) bool {
+	neverPacked := func(m []byte) bool { return len(m) > max(lim.Value, len(MemberBuf{})) }
+	if s.enc != EncHashtable && !slices.ContainsFunc(members, neverPacked) {
+		return false
+	}
+	l := NewLoader(s.sp, TypeSet)
+	var err error
+	for i := 0; i < len(members) && err == nil; i++ {
+		err = l.AddMember(members[i])
+	}
+	return s.become(l, err) == nil
+}
 
-func (s *Set) addSorted(members [][]byte) (added int, err error) {
-	order := make([]uint64, len(members))
-	for i, m := range members {
-		order[i] = uint64(s.sp.Hash(m))<<32 | uint64(i)
+func (s *Set) become(l *Loader, err error) error {
+	v, err := l.store(s.h, err)
+	if err == nil {
+		s.enc, s.v = EncHashtable, v
 	}
-	slices.Sort(order)
-	t := s.tree()
-	for _, o := range order {
-		isNew, err := addToTree(&t, uint32(o>>32), members[uint32(o)])
-		if err != nil {
-			return added, err
-		}
-		if isNew {
-			added++
-		}
-	}
-	return added, nil
+	return err
 }
 
 // addToTree adds a member with its hash unless the tree has it.
@@ -188,31 +187,16 @@ func (s *Set) fitsListpack(m []byte, lim *SetLimits) bool {
 }
 
 // toTree makes a packed set a big one.
-func (s *Set) toTree() error {
-	var r root
-	t := tree{s.sp, &setShape, &r}
-	var buf MemberBuf
-	for _, o := range s.byHash() {
-		if _, err := addToTree(&t, o.hash, s.packedAt(int(o.at), &buf)); err != nil {
-			t.drop()
-			return err
-		}
-	}
-	v, err := s.h.Resize(rootSize)
-	if err != nil {
-		t.drop()
-		return err
-	}
-	s.v, s.enc = v, EncHashtable
-	s.h.SetEncoding(EncHashtable)
-	*(*root)(unsafe.Pointer(&v[0])) = r
-	return nil
-}
+func (s *Set) toTree() error { return s.become(s.loader()) }
 
-// drop frees the tree of a root that no value has.
-func (t *tree) drop() {
-	b := unsafe.Slice((*byte)(unsafe.Pointer(t.r)), rootSize)
-	Detach(t.sp, TypeSet, EncHashtable, b).Free(maxInt)
+// loader returns a Loader that has all members.
+func (s *Set) loader() (l *Loader, err error) {
+	l = NewLoader(s.sp, TypeSet)
+	it := s.Iter()
+	for err == nil && it.Next() {
+		err = l.AddMember(it.Member())
+	}
+	return l, err
 }
 
 // Remove removes a member and reports whether it was there. Only while a

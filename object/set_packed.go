@@ -21,7 +21,7 @@ func emptySet(enc Encoding, buf []byte) []byte {
 
 func (s *Set) findPacked(m []byte) (place int) {
 	if s.enc == EncListpack {
-		return listpack.Find(s.v, listpack.First(s.v), m, 0)
+		return listpack.Find(s.v, m, 1)
 	}
 	if x, ok := listpack.ParseInt(m); ok {
 		if i, found := intset.Find(s.v, x); found {

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"math"
 	"unsafe"
+
+	"clusternode/internal/encoding/keysort"
 )
 
 // A consumer group is a cell of its stream's tree of groups,
@@ -47,7 +49,7 @@ var (
 	consumerShape = shape{keySize: 4, cell: -1}
 )
 
-func nameKey(name []byte) key { return key{hi: namePrefix(name)} }
+func nameKey(name []byte) key { return key{hi: keysort.TextKey(name)} }
 
 // StreamGroup is a consumer group at hand. It dies when a group of the stream
 // is made or destroyed.

@@ -2,10 +2,10 @@ package object
 
 import (
 	"bytes"
-	"encoding/binary"
 	"unsafe"
 
 	"clusternode/arena"
+	"clusternode/internal/encoding/keysort"
 )
 
 // shape says what the cells of a tree are.
@@ -205,11 +205,18 @@ func (t *tree) key(p *position) key { return t.sh.key(p.l, p.i) }
 func (t *tree) cell(p *position) []byte { return t.cellOf(p.l, p.i) }
 
 func (t *tree) cellOf(l leaf, i int) []byte {
-	raw := t.sh.raw(l, i)
-	if t.sh.isBlob(l, i) {
-		return t.sp.blob(blobRef(raw))
+	h := l.head()
+	if size := t.sh.cell; size >= 0 {
+		return l.bytes(int(h.start)+i*size, size)
 	}
-	return raw
+	offset, end := t.sh.offset(l, int(h.n), i), h.end
+	if i+1 < int(h.n) {
+		end = *(*uint16)(unsafe.Add(unsafe.Pointer(offset), offsetSize)) & offsetMask
+	}
+	if *offset&blobMark != 0 {
+		return t.sp.blob(blobRef(l.bytes(int(*offset&offsetMask), blobRefSize)))
+	}
+	return l.bytes(int(*offset), int(end-*offset))
 }
 
 // find is the position of the first cell that is not before (k, name), and
@@ -237,7 +244,7 @@ func (t *tree) seek(k key, name []byte) (p position) {
 	}
 	prefix := k
 	if t.sh.name != nil {
-		prefix.lo = namePrefix(name)
+		prefix.lo = keysort.TextKey(name)
 	}
 	g := hashRange{last: 1<<32 - 1, count: uint32(t.r.n)}
 	for p.h < int(t.r.height) {
@@ -293,16 +300,6 @@ func (g *hashRange) guessCell(h uint64) int {
 // lines are where a leaf has the key and the offset of a cell.
 func (g *hashRange) lines(leaf unsafe.Pointer, cell int) (key, offset unsafe.Pointer) {
 	return unsafe.Add(leaf, leafHeadSize+cell*4), unsafe.Add(leaf, leafHeadSize+int(g.count)*4+cell*offsetSize)
-}
-
-// namePrefix is the first 8 bytes of a name as a number in the same order.
-func namePrefix(name []byte) uint64 {
-	if len(name) >= 8 {
-		return binary.BigEndian.Uint64(name)
-	}
-	var b [8]byte
-	copy(b[:], name)
-	return binary.BigEndian.Uint64(b[:])
 }
 
 // choose is the last child whose cells may be before (k, name): the first child

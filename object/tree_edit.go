@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"clusternode/arena"
+	"clusternode/internal/encoding/keysort"
 )
 
 // insert puts a cell where its key and name belong. The cell may not lie in
@@ -298,7 +299,7 @@ func (t *tree) lowerAbove(p *position, h int, k key) {
 func (t *tree) childKey(l leaf) key {
 	k := t.sh.key(l, 0)
 	if t.sh.name != nil {
-		k.lo = namePrefix(t.sh.name(t.cellOf(l, 0)))
+		k.lo = keysort.TextKey(t.sh.name(t.cellOf(l, 0)))
 	}
 	return k
 }

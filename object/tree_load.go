@@ -2,11 +2,11 @@ package object
 
 import "slices"
 
-// sortedCells are the cells of a tree in their order. None is longer than maxInline.
+// sortedCells are the cells of a tree in their order, as they lie in a leaf.
 type sortedCells struct {
 	n    int
 	size func(i int) int
-	at   func(i int) (key, []byte) // the bytes are valid until the next call
+	at   func(i int) (key, inline) // the bytes are valid until the next call; the tree owns a blob from then on
 }
 
 // load fills an empty tree from the leaves upwards, which is several times faster than inserting each cell.
@@ -51,7 +51,7 @@ func (t *tree) loadLeaves(cells sortedCells) (leaves []child, err error) {
 		l.prepare(leafHeadSize + n*each)
 		for i := from; i < to; i++ {
 			k, cell := cells.at(i)
-			t.sh.appendCell(l, n, k, inline{b: cell})
+			t.sh.appendCell(l, n, k, cell)
 		}
 		leaves = append(leaves, child{t.childKey(l), ref, uint32(n)})
 	}

@@ -15,7 +15,9 @@ import (
 )
 
 func cellsOfTwin(want []twinCell) sortedCells {
-	return sortedCells{len(want), func(i int) int { return len(want[i].cell) }, func(i int) (key, []byte) { return want[i].k, want[i].cell }}
+	return sortedCells{len(want), func(i int) int { return len(want[i].cell) }, func(i int) (key, inline) {
+		return want[i].k, inline{b: want[i].cell}
+	}}
 }
 
 // A loaded tree of each height equals its twin, and can then be changed until it is empty.

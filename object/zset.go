@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+	"sort"
 	"strconv"
 	"unsafe"
 
+	"clusternode/internal/encoding/decimal"
+	"clusternode/internal/encoding/keysort"
 	"clusternode/internal/listpack"
 	"clusternode/resp"
 )
@@ -69,16 +72,7 @@ func (z *ZSet) Len() int {
 
 // scoreBits are the bits of a score as a number of the same order. Both zeros
 // are one.
-func scoreBits(score float64) uint64 {
-	if score == 0 {
-		return zeroBits
-	}
-	b := math.Float64bits(score)
-	if b>>63 != 0 {
-		return ^b
-	}
-	return b | 1<<63
-}
+func scoreBits(score float64) uint64 { return keysort.FloatKey(score) }
 
 const zeroBits = 1 << 63 // the bits of both zeros
 
@@ -94,7 +88,10 @@ func packedScore(v listpack.Value) float64 {
 	if v.IsInt {
 		return float64(v.N)
 	}
-	f, _ := strconv.ParseFloat(unsafe.String(unsafe.SliceData(v.S), len(v.S)), 64)
+	f, ok := decimal.Parse(v.S)
+	if !ok {
+		f, _ = strconv.ParseFloat(unsafe.String(unsafe.SliceData(v.S), len(v.S)), 64)
+	}
 	return f
 }
 
@@ -109,7 +106,7 @@ func appendScore(dst []byte, score float64) []byte {
 
 // packedFind is the position of a member in a listpack, -1 if it has not.
 func (z *ZSet) packedFind(member []byte) int {
-	return listpack.Find(z.v, listpack.First(z.v), member, 1)
+	return listpack.Find(z.v, member, 2)
 }
 
 // Score is the score of a member.
@@ -126,8 +123,61 @@ func (z *ZSet) Score(member []byte) (score float64, ok bool) {
 	if at < 0 {
 		return 0, false
 	}
-	return packedScore(listpack.Get(z.v, listpack.Next(z.v, at))), true
+	return z.packedScoreAt(at), true
 }
+
+// ScoreBuf is room for the text of a score.
+type ScoreBuf [32]byte
+
+// ScoreText is Score as a reply has it, in place or in the buffer.
+func (z *ZSet) ScoreText(member []byte, buf *ScoreBuf) (text []byte, ok bool) {
+	if z.big() {
+		score, ok := z.Score(member)
+		return resp.AppendDouble(buf[:0], score), ok
+	}
+	at := z.packedFind(member)
+	if at < 0 {
+		return nil, false
+	}
+	return z.packedScoreText(at, buf), true
+}
+
+// packedScoreText is the score of the pair at a position. A listpack has it as appendScore writes it.
+func (z *ZSet) packedScoreText(at int, buf *ScoreBuf) []byte {
+	v := listpack.Get(z.v, at+listpack.Size(z.v, at))
+	if v.IsInt {
+		return v.Append(buf[:0])
+	}
+	return v.S
+}
+
+func (z *ZSet) packedScoreAt(at int) float64 {
+	return packedScore(listpack.Get(z.v, at+listpack.Size(z.v, at)))
+}
+
+// searchPacked returns the position and the rank of the first pair that is not before something, or those of the end.
+// Passing a pair costs far less than reading its score, so it tests only the last of each few pairs.
+func (z *ZSet) searchPacked(before func(at int) bool) (at, rank int) {
+	lp := z.v
+	var pairs [16]int
+	for at = listpack.HeaderSize; at < len(lp)-1; {
+		n := 0
+		for ; n < len(pairs) && at < len(lp)-1; n++ {
+			pairs[n] = at
+			at += listpack.Size(lp, at)
+			at += listpack.Size(lp, at)
+		}
+		if !before(pairs[n-1]) {
+			i := sort.Search(n-1, func(i int) bool { return !before(pairs[i]) })
+			return pairs[i], rank + i
+		}
+		rank += n
+	}
+	return at, rank
+}
+
+// pairBefore is the position of the pair of a listpack that ends at a position.
+func (z *ZSet) pairBefore(at int) int { return listpack.Before(z.v, listpack.Before(z.v, at)) }
 
 func cellScore(cell []byte) float64 {
 	return math.Float64frombits(binary.LittleEndian.Uint64(cell))
@@ -147,10 +197,10 @@ func (z *ZSet) Rank(member []byte) (rank int, score float64, ok bool) {
 	if at < 0 {
 		return 0, 0, false
 	}
-	for pos := listpack.First(z.v); pos != at; rank++ {
-		pos = listpack.Next(z.v, listpack.Next(z.v, pos))
+	for pos := at; pos > listpack.HeaderSize; rank++ {
+		pos = z.pairBefore(pos)
 	}
-	return rank, packedScore(listpack.Get(z.v, listpack.Next(z.v, at))), true
+	return rank, z.packedScoreAt(at), true
 }
 
 // RankOfScore is the number of members with a score below the given one, or not
@@ -165,12 +215,9 @@ func (z *ZSet) RankOfScore(score float64, through bool) (n int) {
 		p := t.seek(key{hi: bits}, nil)
 		return t.rank(&p)
 	}
-	it := z.At(0)
-	for ; it.Valid(); it.Next() {
-		if s := it.Score(); s > score || s == score && !through {
-			break
-		}
-		n++
+	before := func(at int) bool { s := z.packedScoreAt(at); return s < score || s == score && through }
+	if n = z.Len(); n > 0 && !before(z.pairBefore(len(z.v)-1)) { // many ranges have no upper end
+		_, n = z.searchPacked(before)
 	}
 	return n
 }
@@ -276,7 +323,15 @@ func (it *ZSetIter) Score() float64 {
 		}
 		return scoreOf(bits)
 	}
-	return packedScore(listpack.Get(it.z.v, listpack.Next(it.z.v, it.pos)))
+	return it.z.packedScoreAt(it.pos)
+}
+
+// ScoreText is Score as a reply has it, in place or in the buffer.
+func (it *ZSetIter) ScoreText(buf *ScoreBuf) []byte {
+	if it.z.big() {
+		return resp.AppendDouble(buf[:0], it.Score())
+	}
+	return it.z.packedScoreText(it.pos, buf)
 }
 
 // Each calls f with all members in their order, until it returns false.

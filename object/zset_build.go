@@ -2,7 +2,8 @@ package object
 
 import (
 	"bytes"
-	"slices"
+
+	"clusternode/internal/encoding/keysort"
 )
 
 // ZSetBuilder makes the value of a sorted set before there is an entry for it.
@@ -59,28 +60,17 @@ func (b *ZSetBuilder) AddSorted(n int, at func(i int) (member []byte, score floa
 
 // load builds both trees of an empty big set. After an error the set is only fit to be freed.
 func (z *ZSet) load(n int, at func(i int) ([]byte, float64)) error {
-	member := func(i int) []byte { m, _ := at(i); return m }
-	order := make([]uint64, n) // the hash above the index
-	byScore := z.byScore()
-	err := byScore.load(sortedCells{n, func(i int) int { return len(member(i)) }, func(i int) (key, []byte) {
-		m, score := at(i)
-		order[i] = uint64(z.sp.memberHash(m))<<32 | uint64(i)
-		if isLong(m) {
-			z.v[hasLongAt] = 1
-		}
-		z.noteZero(score)
-		return key{hi: scoreBits(score)}, m
-	}})
-	if err != nil {
+	if err := z.loadByScore(n, at); err != nil {
 		return err
 	}
-	slices.Sort(order)
-	index := func(i int) int { return int(uint32(order[i])) }
-	for i := 1; i < n; i++ { // members with the same hash are ordered by their bytes
-		for j := i; j > 0 && order[j]>>32 == order[j-1]>>32 && bytes.Compare(member(index(j)), member(index(j-1))) < 0; j-- {
-			order[j], order[j-1] = order[j-1], order[j]
-		}
+	member := func(i int) []byte { m, _ := at(i); return m }
+	byHash := keysort.Get()
+	defer keysort.Put(byHash)
+	for i := range n {
+		byHash.Add(uint64(z.sp.memberHash(member(i))))
 	}
+	byHash.Sort(func(i, j int) int { return bytes.Compare(member(i), member(j)) })
+	order := byHash.Items
 	stored := func(i int) (prefix []byte, score float64) {
 		m, score := at(i)
 		if !isLong(m) {
@@ -91,12 +81,24 @@ func (z *ZSet) load(n int, at func(i int) ([]byte, float64)) error {
 		}
 		return nil, score
 	}
-	size := func(i int) int { prefix, _ := stored(index(i)); return scoreSize + len(prefix) }
+	size := func(i int) int { prefix, _ := stored(order[i].Index); return scoreSize + len(prefix) }
 	var buf cellBuf
 	byMember := z.byMember()
-	return byMember.load(sortedCells{n, size, func(i int) (key, []byte) {
-		prefix, score := stored(index(i))
-		return key{hi: order[i] >> 32}, memberCell(&buf, prefix, score)
+	return byMember.load(sortedCells{n, size, func(i int) (key, inline) {
+		prefix, score := stored(order[i].Index)
+		return key{hi: order[i].Key}, inline{b: memberCell(&buf, prefix, score)}
+	}})
+}
+
+func (z *ZSet) loadByScore(n int, at func(i int) ([]byte, float64)) error {
+	t := z.byScore()
+	return t.load(sortedCells{n, func(i int) int { m, _ := at(i); return len(m) }, func(i int) (key, inline) {
+		m, score := at(i)
+		if isLong(m) {
+			z.v[hasLongAt] = 1
+		}
+		z.noteZero(score)
+		return key{hi: scoreBits(score)}, inline{b: m}
 	}})
 }
 

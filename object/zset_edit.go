@@ -36,7 +36,7 @@ func (z *ZSet) Insert(member []byte, score float64, lim ZSetLimits) error {
 func (z *ZSet) insertPacked(member []byte, score float64) error {
 	var num [80]byte
 	entry := appendScore(num[:0], score)
-	at := z.placeBefore(len(z.v)-1, score, member) // members often come in order
+	at := z.placeOf(score, member)
 	v, err := Splice(z.h, at, 0, listpack.EntrySize(member)+len(entry))
 	if err != nil {
 		return err
@@ -53,24 +53,13 @@ func (z *ZSet) putPair(at int, member, entry []byte) {
 	copy(z.v[at:], entry)
 }
 
-// placeBefore is where a pair belongs among those before the place at.
-func (z *ZSet) placeBefore(at int, score float64, member []byte) int {
-	for at > listpack.HeaderSize {
-		prev := listpack.Prev(z.v, listpack.Prev(z.v, at))
-		if z.comparePair(prev, score, member) < 0 {
-			break
-		}
-		at = prev
+// placeOf is the position of the first pair of a listpack that is not before the given one.
+func (z *ZSet) placeOf(score float64, member []byte) int {
+	before := func(at int) bool { return z.comparePair(at, score, member) < 0 }
+	if len(z.v) == listpack.EmptySize || before(z.pairBefore(len(z.v)-1)) { // members often come in order
+		return len(z.v) - 1
 	}
-	return at
-}
-
-// placeBehind is where a pair belongs among those from the place at on.
-func (z *ZSet) placeBehind(at int, score float64, member []byte) int {
-	for at < len(z.v)-1 && z.comparePair(at, score, member) < 0 {
-		at += listpack.Size(z.v, at)
-		at += listpack.Size(z.v, at)
-	}
+	at, _ := z.searchPacked(before)
 	return at
 }
 
@@ -103,25 +92,50 @@ func (z *ZSet) noteZero(score float64) {
 
 // toTrees makes a packed set a big one.
 func (z *ZSet) toTrees() error {
-	var value [ZSetTreesSize]byte
-	b := ZSet{sp: z.sp, enc: EncSkiplist, v: value[:]}
-	it := z.At(0)
-	for ; it.Valid(); it.Next() {
-		// The member lies in the entry, which no change of the trees touches.
-		if err := b.insertBig(it.Member(), it.Score()); err != nil {
-			Detach(z.sp, TypeZSet, EncSkiplist, value[:]).Free(maxInt)
-			return err
+	v, err := z.loadRanks(0, 0)
+	if err == nil {
+		z.enc, z.v = EncSkiplist, v
+	}
+	return err
+}
+
+// loadRanks gives the host a new big set, of all members but n from a rank on. It does not free the old one.
+func (z *ZSet) loadRanks(rank, n int) (v []byte, err error) {
+	l := NewLoader(z.sp, TypeZSet)
+	for _, part := range [2][2]int{{0, rank}, {rank + n, z.Len()}} {
+		it := z.At(part[0])
+		for i := part[0]; i < part[1] && err == nil; i++ {
+			err = l.AddScored(it.Member(), it.Score())
+			it.Next()
 		}
 	}
-	v, err := z.h.Resize(ZSetTreesSize)
-	if err != nil {
-		Detach(z.sp, TypeZSet, EncSkiplist, value[:]).Free(maxInt)
-		return err
+	return l.store(z.h, err)
+}
+
+// InsertAll fills an empty sorted set with members that need its trees, several times faster than Insert. at returns
+// each of them. It reports false and changes nothing if the set would be packed, a member is repeated, or memory ends.
+func (z *ZSet) InsertAll(n int, at func(i int) ([]byte, float64), lim ZSetLimits) bool {
+	if n < loadFrom || z.Len() > 0 {
+		return false
 	}
-	copy(v, value[:])
-	z.h.SetEncoding(EncSkiplist)
-	z.enc, z.v = EncSkiplist, v
-	return nil
+	big := z.big()
+	for i := 0; i < n && !big; i++ {
+		m, _ := at(i)
+		big = len(m) > lim.Value
+	}
+	if !big {
+		return false
+	}
+	l := NewLoader(z.sp, TypeZSet)
+	var err error
+	for i := 0; i < n && err == nil; i++ {
+		err = l.AddScored(at(i))
+	}
+	v, err := l.store(z.h, err)
+	if err == nil {
+		z.enc, z.v = EncSkiplist, v
+	}
+	return err == nil
 }
 
 // SetScore gives a member of the set, whose score is old, another one.
@@ -134,21 +148,16 @@ func (z *ZSet) SetScore(member []byte, old, score float64) error {
 	at := z.packedFind(member)
 	end := listpack.Next(z.v, at)
 	end += listpack.Size(z.v, end)
-	size := listpack.EntrySize(member) + len(entry)
-	v, err := Splice(z.h, at, end-at, size)
+	to := at // after a small change, as of a counter
+	passesNext := score > old && end < len(z.v)-1 && z.comparePair(end, score, member) < 0
+	if passesNext || score < old && at > listpack.HeaderSize && z.comparePair(z.pairBefore(at), score, member) > 0 {
+		to = z.placeOf(score, member)
+	}
+	v, at, err := moveEntries(z.h, at, end-at, to, listpack.EntrySize(member)+len(entry))
 	if err != nil {
 		return err
 	}
-	z.v, end = v, at+size
-	if score > old { // those between its old and its new place move over the old one
-		to := z.placeBehind(end, score, member)
-		copy(v[at:], v[end:to])
-		at = to - size
-	} else {
-		to := z.placeBefore(at, score, member)
-		copy(v[to+size:], v[to:at])
-		at = to
-	}
+	z.v = v
 	z.putPair(at, member, entry)
 	listpack.FixHeader(v, 0)
 	return nil
@@ -156,7 +165,7 @@ func (z *ZSet) SetScore(member []byte, old, score float64) error {
 
 // comparePair compares the pair at at of a listpack with another one.
 func (z *ZSet) comparePair(at int, score float64, member []byte) int {
-	if s := packedScore(listpack.Get(z.v, listpack.Next(z.v, at))); s != score {
+	if s := z.packedScoreAt(at); s != score {
 		return cmp.Compare(s, score)
 	}
 	v := listpack.Get(z.v, at)
@@ -262,6 +271,14 @@ func (z *ZSet) RemoveRange(rank, n int) error {
 	}
 	if !z.big() {
 		return z.removePacked(listpack.Seek(z.v, 2*rank), n)
+	}
+	if left := z.Len() - n; n >= loadFrom && left <= min(3*n, batchCells) { // loading a member costs less than removing one
+		dead := Detach(z.sp, TypeZSet, EncSkiplist, z.v)
+		if v, err := z.loadRanks(rank, n); err == nil {
+			z.v = v
+			dead.Free(maxInt)
+			return nil
+		}
 	}
 	m, s := z.byMember(), z.byScore()
 	for n > 0 {

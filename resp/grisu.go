@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
+	"strconv"
 	"sync"
 )
 
@@ -120,7 +121,11 @@ func grisuDigits(buf *[20]byte, upper scaled, wanted, delta uint64) (n, kappa in
 			n++
 		}
 	}
-	kappa = 10
+	if rest <= delta { // the digits may end within whole
+		kappa = 10
+	} else if whole > 0 {
+		n = len(strconv.AppendUint(buf[:0], whole, 10))
+	}
 	for div := uint64(1e9); kappa > 0; div /= 10 {
 		put(whole / div)
 		whole %= div

@@ -41,9 +41,24 @@ func Last(lp []byte) int { return Prev(lp, len(lp)-1) }
 
 // Size is the length of the entry at pos, with backlen.
 func Size(lp []byte, pos int) int {
-	if n, ok := ShortString(lp[pos]); ok {
-		return n + 2
+	if n := fixedSizes[lp[pos]]; n != 0 {
+		return int(n)
 	}
+	return longSize(lp, pos)
+}
+
+// fixedSizes has the length of each entry whose first byte tells it, and otherwise 0. Unlike a choice between the
+// encodings, a lookup costs the same whether or not the processor can predict it.
+var fixedSizes = func() (sizes [256]uint8) {
+	for first := range int64b + 1 {
+		if first < str12 || first > str32 {
+			sizes[first] = uint8(dataSize([]byte{byte(first)}, 0) + 1)
+		}
+	}
+	return sizes
+}()
+
+func longSize(lp []byte, pos int) int {
 	n := dataSize(lp, pos)
 	return n + backlenSize(n)
 }
@@ -61,17 +76,17 @@ func Prev(lp []byte, pos int) int {
 	if pos <= HeaderSize {
 		return -1
 	}
-	n, at, shift := 0, pos-1, 0
-	for {
-		b := lp[at]
-		n |= int(b&127) << shift
-		if b&128 == 0 {
-			break
-		}
-		shift += 7
-		at--
+	return Before(lp, pos)
+}
+
+// Before is Prev for a position that is not the first.
+func Before(lp []byte, pos int) int {
+	n := int(lp[pos-1] & 127)
+	for shift := 7; lp[pos-1] > 127; shift += 7 {
+		pos--
+		n |= int(lp[pos-1]&127) << shift
 	}
-	return at - n
+	return pos - 1 - n
 }
 
 // Seek is the position of element number index; negative ones count from the
@@ -89,68 +104,46 @@ func Seek(lp []byte, index int) int {
 		index += n
 	}
 	if index < 0 {
-		pos := Last(lp)
-		for index++; index < 0 && pos >= 0; index++ {
-			pos = Prev(lp, pos)
+		pos := len(lp) - 1
+		for ; index < 0 && pos > HeaderSize; index++ {
+			pos = Before(lp, pos)
+		}
+		if index < 0 {
+			return -1
 		}
 		return pos
 	}
-	pos := First(lp)
-	for ; index > 0 && pos >= 0; index-- {
-		pos = Next(lp, pos)
+	pos := HeaderSize
+	for ; index > 0 && pos < len(lp)-1; index-- {
+		pos += Size(lp, pos)
 	}
-	return pos
+	return atElement(lp, pos)
 }
 
-// Find is the position of the first element equal to s, at or behind pos, when
-// skip elements are passed over after each that is compared; -1: none. Fields of
-// field and value pairs are found with skip 1.
-func Find(lp []byte, pos int, s []byte, skip int) int {
-	if pos < 0 {
-		return -1
-	}
-	n, isInt := ParseInt(s)
-	skipped := 0
-	for lp[pos] != end {
-		if b := lp[pos]; b&0xC0 == str6 { // the most common entry, with a one-byte back length
-			size := int(b & 0x3F)
-			if skipped > 0 {
-				skipped--
-			} else if size == len(s) && !isInt && (size == 0 || lp[pos+size] == s[size-1]) && string(lp[pos+1:pos+1+size]) == string(s) {
-				return pos
-			} else {
-				skipped = skip
-			}
-			pos += size + 2
-			continue
+// Find is the position of the element s among every stride-th one, or -1. The listpack must be canonical, and have
+// s at most once among them. Fields of field and value pairs are found with a stride of 2.
+//
+// Each step of a walk waits for the one before it, so Find walks from both ends at once.
+func Find(lp, s []byte, stride int) int {
+	var buf [128]byte
+	entry := AppendEntry(buf[:0], s)
+	tail := binary.LittleEndian.Uint16(entry[len(entry)-2:]) // usually the last byte of s, and the length
+	for front, back := HeaderSize, len(lp)-1; front < back; {
+		first, last := front, back
+		front += Size(lp, front)
+		if binary.LittleEndian.Uint16(lp[front-2:]) == tail && string(lp[first:front]) == string(entry) {
+			return first
 		}
-		size := dataSize(lp, pos)
-		if skipped == 0 {
-			if matches(lp, pos, size, s, n, isInt) {
-				return pos
-			}
-			skipped = skip
-		} else {
-			skipped--
+		for range stride - 1 {
+			front += Size(lp, front)
+			last = Before(lp, last)
 		}
-		pos += size + backlenSize(size)
+		back = Before(lp, last)
+		if binary.LittleEndian.Uint16(lp[last-2:]) == tail && string(lp[back:last]) == string(entry) {
+			return back
+		}
 	}
 	return -1
-}
-
-// matches compares the entry at pos, which is no short string, with a string that
-// is the integer n if isInt. An integer is always stored as one.
-func matches(lp []byte, pos, size int, s []byte, n int64, isInt bool) bool {
-	b := lp[pos]
-	switch {
-	case b < str6:
-		return isInt && n == int64(b)
-	case b&0xF0 == str12:
-		return !isInt && size == 2+len(s) && string(lp[pos+2:pos+size]) == string(s)
-	case b == str32:
-		return !isInt && size == 5+len(s) && string(lp[pos+5:pos+size]) == string(s)
-	}
-	return isInt && Get(lp, pos).N == n
 }
 
 // FixHeader writes the header of a listpack that fills lp after delta elements

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"unsafe"
 
-	"clusternode/internal/script/luanum"
+	"clusternode/internal/encoding/decimal"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -118,9 +118,15 @@ func CString(b []byte) []byte {
 
 // ReadDouble is strconv.ParseFloat with the syntax of strtod, and no NaN.
 func ReadDouble(b []byte) (float64, error) {
-	s := unsafe.String(unsafe.SliceData(b), len(b))
-	if f, ok := luanum.ParseShortDecimal(s); ok {
+	if f, ok := decimal.Parse(b); ok {
 		return f, nil
+	}
+	s := unsafe.String(unsafe.SliceData(b), len(b))
+	switch s { // the usual ends of a range
+	case "+inf", "+INF":
+		return math.Inf(1), nil
+	case "-inf", "-INF":
+		return math.Inf(-1), nil
 	}
 	if bytes.ContainsAny(b, "_nN") && !bytes.ContainsAny(b, "iI") || bytes.IndexByte(b, '_') >= 0 {
 		return 0, strconv.ErrSyntax

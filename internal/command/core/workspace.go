@@ -5,14 +5,16 @@ import "sync"
 // Workspace is the temporary memory of a command that copies many elements, such as SORT or ZUNION. It is reused,
 // because a garbage collection costs more than many such commands.
 type Workspace[T any] struct {
-	Items []T
-	free  []byte // the rest of the current block
-	first [workspaceBlock]byte
+	Items  []T
+	free   []byte // the rest of the current block
+	blocks []*[workspaceBlock]byte
+	used   int // blocks
 }
 
 const (
-	workspaceBlock = 64 << 10
-	workspaceItems = 4096 // longer lists are not reused
+	workspaceBlock  = 64 << 10
+	workspaceItems  = 1 << 16 // longer lists are not reused
+	workspaceBlocks = 64      // nor are more blocks
 )
 
 // WorkspacePool holds the unused workspaces for items of one type.
@@ -24,7 +26,6 @@ func (p *WorkspacePool[T]) Get() *Workspace[T] {
 	if w == nil {
 		w = new(Workspace[T])
 	}
-	w.free = w.first[:]
 	return w
 }
 
@@ -34,7 +35,7 @@ func (p *WorkspacePool[T]) Put(w *Workspace[T]) {
 		w.Items = nil
 	}
 	clear(w.Items)
-	w.Items, w.free = w.Items[:0], nil
+	w.Items, w.free, w.used = w.Items[:0], nil, 0
 	p.pool.Put(w)
 }
 
@@ -44,10 +45,21 @@ func (w *Workspace[T]) Keep(b []byte) []byte {
 	case len(b) == 0 || len(b) > workspaceBlock/8:
 		return append([]byte{}, b...)
 	case len(b) > len(w.free):
-		w.free = make([]byte, workspaceBlock)
+		w.free = w.nextBlock()[:]
 	}
 	n := copy(w.free, b)
 	kept := w.free[:n:n]
 	w.free = w.free[n:]
 	return kept
+}
+
+func (w *Workspace[T]) nextBlock() *[workspaceBlock]byte {
+	if w.used == workspaceBlocks {
+		return new([workspaceBlock]byte)
+	}
+	if w.used == len(w.blocks) {
+		w.blocks = append(w.blocks, new([workspaceBlock]byte))
+	}
+	w.used++
+	return w.blocks[w.used-1]
 }

@@ -91,7 +91,7 @@ func newHash(c *core.Ctx, k *core.Key, pairs [][]byte, expireAt int64, lim objec
 	b := spareHashBuilders.Get().(*object.HashBuilder)
 	defer spareHashBuilders.Put(b)
 	b.Reset(k.Part.Space(), c.Scratch(), big)
-	for i := 0; i < len(pairs); i += 2 {
+	for i, loaded := 0, b.Hash.SetAll(pairs, expireAt); i < len(pairs) && !loaded; i += 2 {
 		if _, err := b.Hash.Set(pairs[i], pairs[i+1], expireAt, lim); err != nil {
 			b.Discard()
 			c.W.Error(resp.ErrOOM)

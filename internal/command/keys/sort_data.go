@@ -2,14 +2,14 @@ package keys
 
 import (
 	"bytes"
-	"cmp"
 	"math"
 	"slices"
 	"strconv"
 	"unsafe"
 
 	"clusternode/internal/command/core"
-	"clusternode/internal/script/luanum"
+	"clusternode/internal/encoding/decimal"
+	"clusternode/internal/encoding/keysort"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"
@@ -60,6 +60,8 @@ type sorter struct {
 	key, value []byte // buffers of lookup and build
 	number     object.NumBuf
 	weights    map[string][]byte // the long ones, by element
+	hasNUL     bool              // ALPHA must end some texts early
+	common     int               // the length of the prefix that all texts of ALPHA have
 }
 
 var sortWorkspaces core.WorkspacePool[sortItem]
@@ -139,78 +141,65 @@ func (s *sorter) sort() bool {
 	if !s.weigh() {
 		return false
 	}
-	sign := 1
-	if s.o.desc {
-		sign = -1
-	}
+	key := func(it *sortItem) uint64 { return keysort.FloatKey(it.score) }
+	tie := func(a, b *sortItem) int { return bytes.Compare(a.elem, b.elem) }
 	if s.o.alpha {
-		compare := s.compareText()
-		for i := range s.items {
-			s.items[i].score = float64(i) // equal items keep their order
-		}
-		sortFirst(s.items, s.end, func(a, b sortItem) int {
-			if c := compare(a, b); c != 0 {
-				return sign * c
-			}
-			return cmp.Compare(a.score, b.score)
-		})
+		s.prepareText()
+		key, tie = s.textKey, s.compareText
+	}
+	if s.o.desc {
+		keysort.Slice(s.items, func(it *sortItem) uint64 { return ^key(it) }, func(a, b *sortItem) int { return tie(b, a) })
 	} else {
-		sortFirst(s.items, s.end, func(a, b sortItem) int {
-			switch {
-			case a.score < b.score:
-				return -sign
-			case a.score > b.score:
-				return sign
-			}
-			return sign * bytes.Compare(a.elem, b.elem)
-		})
+		keysort.Slice(s.items, key, tie)
 	}
 	s.items = s.items[min(s.start, len(s.items)):min(s.end, len(s.items))]
 	return true
 }
 
-// fewSorted is the longest LIMIT for which insertion beats a full sort.
-const fewSorted = 64
-
-// sortFirst puts the n lowest items in order at the front. What follows them is undefined.
-func sortFirst(items []sortItem, n int, compare func(a, b sortItem) int) {
-	if n == 0 || n > fewSorted || n >= len(items) {
-		slices.SortFunc(items, compare)
-		return
+// text is what ALPHA compares: all bytes if the result is stored, and otherwise a C string.
+func (s *sorter) text(it *sortItem) []byte {
+	text := it.elem
+	if s.o.by != nil {
+		text = it.weight
 	}
-	lowest := items[:n]
-	slices.SortFunc(lowest, compare)
-	for _, it := range items[n:] {
-		if compare(it, lowest[n-1]) < 0 {
-			at, _ := slices.BinarySearchFunc(lowest, it, compare)
-			copy(lowest[at+1:], lowest[at:])
-			lowest[at] = it
-		}
+	if s.hasNUL {
+		return core.CString(text)
 	}
+	return text
 }
 
-// compareText is the order of ALPHA: of bytes in what is stored, else that of C
-// strings. Elements without a weight come first.
-func (s *sorter) compareText() func(a, b sortItem) int {
-	order := bytes.Compare
-	hasNUL := func(it sortItem) bool { return bytes.IndexByte(it.elem, 0) >= 0 || bytes.IndexByte(it.weight, 0) >= 0 }
-	if !s.o.store && slices.ContainsFunc(s.items, hasNUL) {
-		order = func(a, b []byte) int { return bytes.Compare(core.CString(a), core.CString(b)) }
+func (s *sorter) textKey(it *sortItem) uint64 { return keysort.TextKey(s.text(it)[s.common:]) }
+
+// compareText is the order of ALPHA. Elements without a weight come first.
+func (s *sorter) compareText(a, b *sortItem) int {
+	switch {
+	case a.weight == nil && b.weight != nil:
+		return -1
+	case a.weight != nil && b.weight == nil:
+		return 1
 	}
-	if s.o.by == nil {
-		return func(a, b sortItem) int { return order(a.elem, b.elem) }
+	return bytes.Compare(s.text(a), s.text(b))
+}
+
+// prepareText finds out how the texts of ALPHA can be compared.
+func (s *sorter) prepareText() {
+	for i := 0; i < len(s.items) && !s.o.store && !s.hasNUL; i++ {
+		s.hasNUL = bytes.IndexByte(s.text(&s.items[i]), 0) >= 0
 	}
-	return func(a, b sortItem) int {
-		switch {
-		case a.weight == nil && b.weight == nil:
-			return 0
-		case a.weight == nil:
-			return -1
-		case b.weight == nil:
-			return 1
+	if len(s.items) == 0 {
+		return
+	}
+	prefix := s.text(&s.items[0])
+	for i := 1; i < len(s.items) && len(prefix) > 0; i++ {
+		if text := s.text(&s.items[i]); !bytes.HasPrefix(text, prefix) {
+			n := 0
+			for n < len(text) && text[n] == prefix[n] {
+				n++
+			}
+			prefix = prefix[:n]
 		}
-		return order(a.weight, b.weight)
 	}
+	s.common = len(prefix)
 }
 
 // weigh finds what the items are compared by.
@@ -301,7 +290,7 @@ func parseScore(text []byte) (f float64, ok bool) {
 	if n, ok := resp.ParseInt(text); ok {
 		return float64(n), true
 	}
-	if f, ok := luanum.ParseShortDecimal(unsafe.String(unsafe.SliceData(text), len(text))); ok {
+	if f, ok := decimal.Parse(text); ok {
 		return f, true
 	}
 	text = core.CString(text)

@@ -110,7 +110,7 @@ func sunion(c *core.Ctx) {
 	}
 	// Packed as Redis does it, so that integers come in their order and the
 	// others as they stand in the sets.
-	b := object.NewSetBuilder(c.Keys[0].Part.Space(), lim, object.EncIntset, c.Scratch())
+	b := newResult(c, object.EncIntset)
 	if err := b.AddUnion(sets); err == nil {
 		b.Set().Each(add)
 	} else { // the limits were lowered and there is no memory for a tree
@@ -142,7 +142,7 @@ func sinterstore(c *core.Ctx) {
 		if sets[0].Encoding() == object.EncIntset {
 			b = newResult(c, object.EncIntset)
 		}
-		object.IntersectSets(sets, func(m []byte) bool { err = b.AddNew(m); return err == nil })
+		err = b.AddEach(func(add func([]byte) bool) { object.IntersectSets(sets, add) })
 		b.PackIntegers()
 	}
 	storeResult(c, "sinterstore", b, err)
@@ -161,14 +161,15 @@ func sdiffstore(c *core.Ctx) {
 		return
 	}
 	b := newResult(c, object.DifferenceEncoding(sets, setLimits(c)))
-	var err error
-	object.SubtractSets(sets, func(m []byte) bool { err = b.AddNew(m); return err == nil })
+	err := b.AddEach(func(add func([]byte) bool) { object.SubtractSets(sets, add) })
 	storeResult(c, "sdiffstore", b, err)
 }
 
 // newResult begins the set that the first key will hold.
 func newResult(c *core.Ctx, start object.Encoding) *object.SetBuilder {
-	return object.NewSetBuilder(c.Keys[0].Part.Space(), setLimits(c), start, c.Scratch())
+	b := core.SetBuilder(c)
+	b.Begin(c.Keys[0].Part.Space(), setLimits(c), start, c.Scratch())
+	return b
 }
 
 // storeResult stores a set in the first key, or deletes the key if the set is

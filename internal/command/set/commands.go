@@ -175,12 +175,10 @@ func srem(c *core.Ctx) {
 	removed := 0
 	for _, m := range c.Args[2:] {
 		had, err := s.Remove(m)
-		if err != nil && removed == 0 {
+		if err != nil {
+			removedMembers(c, k, "srem", &s, removed)
 			c.W.Error(resp.ErrOOM)
 			return
-		}
-		if err != nil {
-			break
 		}
 		if had {
 			removed++

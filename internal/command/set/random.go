@@ -92,7 +92,7 @@ func pickRepeated(c *core.Ctx, s *object.Set, count int64, limit int) {
 // subsets of that size are equally likely.
 func eachPicked(c *core.Ctx, s *object.Set, count int, f func(i int, m []byte)) {
 	n := s.Len()
-	if s.Encoding() == object.EncHashtable && count < n/8 {
+	if s.Encoding() != object.EncListpack && count < n/8 {
 		pick := s.Picker()
 		for _, i := range core.PickIndexes(c.Rand, n, count) {
 			f(int(i), pick.At(int(i)))
@@ -212,6 +212,9 @@ func propagatePopped(c *core.Ctx, k *core.Key, p *poppedMembers) {
 // it makes a new tree of the rest instead of taking members out.
 const rebuildShare = 4
 
+// fewPopped is the most members that are removed from a listpack one by one.
+const fewPopped = 8
+
 // popSome pops fewer members than the set has. If so few stay that Redis would
 // make a new set of them, the new one is packed if it can be.
 func popSome(c *core.Ctx, k *core.Key, s *object.Set, count int) {
@@ -224,10 +227,10 @@ func popSome(c *core.Ctx, k *core.Key, s *object.Set, count int) {
 			start = object.EncListpack
 		}
 		popRebuild(c, k, s, count, start, setLimits(c))
-	case s.Encoding() != object.EncHashtable || count >= n/rebuildShare:
+	case s.Encoding() == object.EncListpack && count > fewPopped, s.Encoding() != object.EncIntset && count >= n/rebuildShare:
 		popRebuild(c, k, s, count, s.Encoding(), keptEncoding)
 	default:
-		popTree(c, k, s, count)
+		popEach(c, k, s, count)
 	}
 }
 
@@ -240,23 +243,26 @@ func popRebuild(c *core.Ctx, k *core.Key, s *object.Set, count int, enc object.E
 	mark := len(c.W.Buf)
 	c.W.Set(count)
 	n := s.Len()
-	b := object.NewSetBuilder(k.Part.Space(), lim, enc, c.Scratch())
-	i := 0
+	b := core.SetBuilder(c)
+	b.Begin(k.Part.Space(), lim, enc, c.Scratch())
 	var popped poppedMembers
-	it := s.Iter()
-	for ; it.Next(); i++ {
-		if c.Rand.IntN(n-i) < count {
-			c.W.Bulk(it.Member())
-			recordPopped(c, &popped, it.Member())
-			count--
-			continue
+	err := b.AddEach(func(keep func([]byte) bool) {
+		it := s.Iter()
+		for i := 0; it.Next(); i++ {
+			if c.Rand.IntN(n-i) < count {
+				c.W.Bulk(it.Member())
+				recordPopped(c, &popped, it.Member())
+				count--
+			} else if !keep(it.Member()) {
+				return
+			}
 		}
-		if err := b.AddNew(it.Member()); err != nil {
-			b.Discard()
-			c.W.Error(resp.ErrOOM)
-			core.DropReply(c, mark)
-			return
-		}
+	})
+	if err != nil {
+		b.Discard()
+		c.W.Error(resp.ErrOOM)
+		core.DropReply(c, mark)
+		return
 	}
 	if putSet(c, k, "spop", b, true) {
 		propagatePopped(c, k, &popped)
@@ -266,9 +272,9 @@ func popRebuild(c *core.Ctx, k *core.Key, s *object.Set, count int, enc object.E
 	}
 }
 
-// popTree takes members out of a big set one by one, the last first, so that
+// popEach takes members out of a set one by one, the last first, so that
 // the numbers of the others stay.
-func popTree(c *core.Ctx, k *core.Key, s *object.Set, count int) {
+func popEach(c *core.Ctx, k *core.Key, s *object.Set, count int) {
 	list := core.NewBulkList(c.W)
 	picked := core.PickIndexes(c.Rand, s.Len(), count)
 	var popped poppedMembers

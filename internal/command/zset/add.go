@@ -1,7 +1,9 @@
 package zset
 
 import (
+	"encoding/binary"
 	"math"
+	"slices"
 
 	"clusternode/internal/command/core"
 	"clusternode/keyspace"
@@ -52,6 +54,8 @@ next:
 	return first, flags, problem
 }
 
+const scoreBytes = 8
+
 const errNaNScore = "ERR resulting score is not a number (NaN)"
 
 // Add is ZADD, and ZINCRBY with the flag that makes it one.
@@ -62,13 +66,18 @@ func Add(c *core.Ctx, flags int) {
 		return
 	}
 	pairs := c.Args[first:]
-	var score float64
-	for i := len(pairs) - 2; i >= 0; i -= 2 { // all of them, before anything changes
-		var ok bool
-		if score, ok = ParseDouble(pairs[i]); !ok {
+	scores := slices.Grow(c.Scratch(), len(pairs)/2*scoreBytes)
+	defer c.KeepScratch(scores)
+	for i := 0; i < len(pairs); i += 2 { // all of them, before anything changes
+		score, ok := ParseDouble(pairs[i])
+		if !ok {
 			c.W.Error(resp.ErrNotFloat)
 			return
 		}
+		scores = binary.NativeEndian.AppendUint64(scores, math.Float64bits(score))
+	}
+	pair := func(i int) ([]byte, float64) {
+		return pairs[2*i+1], math.Float64frombits(binary.NativeEndian.Uint64(scores[i*scoreBytes:]))
 	}
 	k := &c.Keys[0]
 	z, exists, ok := openZSet(c, k)
@@ -93,11 +102,13 @@ func Add(c *core.Ctx, flags int) {
 		z, exists = object.OpenZSet(cell), true
 	}
 	var sum zaddSum
-	for i := 0; i < len(pairs) && exists; i += 2 {
-		if i > 0 {
-			score, _ = ParseDouble(pairs[i])
-		}
-		if text := sum.add(&z, pairs[i+1], score, flags, lim); text != "" {
+	n := len(pairs) / 2
+	if exists && z.InsertAll(n, pair, lim) {
+		sum.added = n
+	}
+	for i := sum.added; i < n && exists; i++ {
+		member, score := pair(i)
+		if text := sum.add(&z, member, score, flags, lim); text != "" {
 			addedScored(c, k, &z, sum, flags)
 			c.W.Error(text)
 			return

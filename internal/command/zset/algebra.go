@@ -253,7 +253,11 @@ func zalgebra(c *core.Ctx, op, at int) {
 	}
 	core.BeginPairs(c, len(list), o.withScores)
 	for i := range list {
-		replyScored(c, list[i].bytes(), list[i].Score, o.withScores)
+		if o.withScores {
+			replyScored(c, list[i].bytes(), resp.AppendDouble(core.NumberBuffer(c), list[i].Score))
+		} else {
+			c.W.Bulk(list[i].bytes())
+		}
 	}
 }
 

@@ -14,7 +14,7 @@ var BlockingSpecs = []*core.Spec{
 	{Name: "bzpopmax", Arity: -3, Flags: core.Write | core.Blocking | core.Fast, Cats: core.CatSortedSet,
 		Keys: core.PopKeys, Handler: func(c *core.Ctx) { bzpop(c, true) }},
 	{Name: "bzmpop", Arity: -5, Flags: core.Write | core.Blocking | core.MovableKeys, Cats: core.CatSortedSet,
-		Keys: []core.KeySpec{core.Counted(2, core.KeyRW|core.KeyAccess|core.KeyDelete)}, Cost: costOfZSets,
+		Keys: []core.KeySpec{core.Counted(2, core.KeyRW|core.KeyAccess|core.KeyDelete)}, Cost: costOfZmpop(1),
 		Handler: bzmpop},
 }
 

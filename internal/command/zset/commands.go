@@ -79,7 +79,7 @@ var Specs = []*core.Spec{
 		Keys: []core.KeySpec{core.One(1, core.KeyRW|core.KeyAccess|core.KeyDelete)}, Cost: costOfZpop,
 		Handler: func(c *core.Ctx) { zpop(c, true) }},
 	{Name: "zmpop", Arity: -4, Flags: core.Write | core.MovableKeys, Cats: core.CatSortedSet,
-		Keys: []core.KeySpec{core.Counted(1, core.KeyRW|core.KeyAccess|core.KeyDelete)}, Cost: costOfZSets,
+		Keys: []core.KeySpec{core.Counted(1, core.KeyRW|core.KeyAccess|core.KeyDelete)}, Cost: costOfZmpop(0),
 		Handler: func(c *core.Ctx) { zmpop(c, c.Args, c.W.NullArray) }},
 	{Name: "zrandmember", Arity: -2, Flags: core.ReadOnly, Cats: core.CatSortedSet,
 		Keys: []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}, Tips: []string{"nondeterministic_output"},
@@ -193,8 +193,9 @@ func zscore(c *core.Ctx) {
 // replyScore replies the score of a member, or null.
 func replyScore(c *core.Ctx, z *object.ZSet, exists bool, member []byte) {
 	if exists {
-		if s, found := z.Score(member); found {
-			c.W.Double(s)
+		var buf object.ScoreBuf
+		if text, found := z.ScoreText(member, &buf); found {
+			c.W.FormattedDouble(text)
 			return
 		}
 	}

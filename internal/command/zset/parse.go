@@ -6,15 +6,15 @@ import (
 	"strconv"
 
 	"clusternode/internal/command/core"
+	"clusternode/internal/encoding/decimal"
 	"clusternode/object"
-	"clusternode/resp"
 )
 
 // ParseDouble reads a score, weight or other double as strtod does, without
 // surplus bytes on either side, NaN or a number that is out of a double's range.
 func ParseDouble(b []byte) (f float64, ok bool) {
-	if n, ok := resp.ParseInt(b); ok && n >= -1<<53 && n <= 1<<53 { // most scores; the rest is slow beside it
-		return float64(n), true
+	if f, ok := decimal.Parse(b); ok {
+		return f, true
 	}
 	if len(b) == 0 || isSpace(b[0]) {
 		return 0, false

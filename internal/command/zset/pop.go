@@ -24,6 +24,18 @@ func costOfZpop(c *core.Ctx) int64 {
 	return min(max(n, 0), int64(zsetLen(&c.Keys[0]))) * NanosPerScored
 }
 
+// costOfZmpop is for ZMPOP, or with one more argument before the keys for BZMPOP.
+func costOfZmpop(more int) func(c *core.Ctx) int64 {
+	return func(c *core.Ctx) int64 {
+		_, count, _ := zmpopArgs(c.Args[more:])
+		longest := 0
+		for i := 0; i < len(c.Keys) && count > 1; i++ {
+			longest = max(longest, zsetLen(&c.Keys[i]))
+		}
+		return core.CostOfKeys(c) + min(count, int64(longest))*NanosPerScored
+	}
+}
+
 // zpop is ZPOPMIN, and ZPOPMAX if last is set.
 func zpop(c *core.Ctx, last bool) {
 	count, counted, ok := int64(1), len(c.Args) > 2, true
@@ -61,13 +73,14 @@ func popScored(c *core.Ctx, k *core.Key, z *object.ZSet, last bool, n int, neste
 	if last {
 		from = z.Len() - 1
 	}
+	var buf object.ScoreBuf
 	it := z.At(from)
 	for range n {
 		if nested {
 			c.W.Array(2)
 		}
 		c.W.Bulk(it.Member())
-		c.W.Double(it.Score())
+		c.W.FormattedDouble(it.ScoreText(&buf))
 		if last {
 			it.Prev()
 		} else {
@@ -224,7 +237,7 @@ func pickScored(c *core.Ctx, z *object.ZSet, count int64, withScores bool) {
 	n := z.Len()
 	for ; count > 0 && c.W.Dropped == dropped; count-- {
 		it := z.At(c.Rand.IntN(n))
-		replyScored(c, it.Member(), it.Score(), withScores)
+		replyAt(c, &it, withScores)
 		if len(c.W.Buf)-mark > core.MaxRandomReply {
 			c.W.Error(core.ErrRandomReply)
 			core.DropReply(c, mark)
@@ -241,7 +254,7 @@ func pickDifferent(c *core.Ctx, z *object.ZSet, count int, withScores bool) {
 	if z.Encoding() == object.EncSkiplist && count < n/8 {
 		for _, i := range core.PickIndexes(c.Rand, n, count) {
 			it := z.At(int(i))
-			replyScored(c, it.Member(), it.Score(), withScores)
+			replyAt(c, &it, withScores)
 		}
 		return
 	}
@@ -249,7 +262,7 @@ func pickDifferent(c *core.Ctx, z *object.ZSet, count int, withScores bool) {
 	it := z.At(0)
 	for ; count > 0 && it.Valid(); it.Next() {
 		if c.Rand.IntN(n-i) < count {
-			replyScored(c, it.Member(), it.Score(), withScores)
+			replyAt(c, &it, withScores)
 			count--
 		}
 		i++
@@ -266,21 +279,35 @@ func zscan(c *core.Ctx) {
 	args, scores := core.CutScanFlag(c.Args, "noscores")
 	core.ScanValue(c, keyspace.TypeZSet, args, func(e keyspace.Entry, cursor uint64, o *core.ValueScanOptions, list *core.BulkList) uint64 {
 		z := Of(&c.Keys[0], e)
+		if z.Encoding() != object.EncSkiplist {
+			scanPacked(&z, o, scores, list)
+			return 0
+		}
 		return z.Scan(cursor, o.Count, func(m []byte, score float64) {
 			if !o.Matches(m) {
 				return
 			}
 			list.Add(m)
-			if !scores {
-				return
-			}
-			if z.Encoding() == object.EncSkiplist {
+			if scores {
 				list.Add(append17(core.NumberBuffer(c), score))
-			} else {
-				list.Add(resp.AppendDouble(core.NumberBuffer(c), score))
 			}
 		})
 	})
+}
+
+func scanPacked(z *object.ZSet, o *core.ValueScanOptions, scores bool, list *core.BulkList) {
+	var buf object.ScoreBuf
+	it := z.At(0)
+	for ; it.Valid(); it.Next() {
+		m := it.Member()
+		if !o.Matches(m) {
+			continue
+		}
+		list.Add(m)
+		if scores {
+			list.Add(it.ScoreText(&buf))
+		}
+	}
 }
 
 // append17 appends a double as C's %.17g does.

@@ -164,11 +164,7 @@ func replyRange(c *core.Ctx, z *object.ZSet, from, to int, rev, withScores bool)
 	}
 	it := z.At(first)
 	for ; n > 0; n-- {
-		score := 0.0
-		if withScores {
-			score = it.Score()
-		}
-		replyScored(c, it.Member(), score, withScores)
+		replyAt(c, &it, withScores)
 		if rev {
 			it.Prev()
 		} else {
@@ -177,17 +173,23 @@ func replyRange(c *core.Ctx, z *object.ZSet, from, to int, rev, withScores bool)
 	}
 }
 
-// replyScored replies a member, with its score as a pair in RESP3.
-func replyScored(c *core.Ctx, member []byte, score float64, withScore bool) {
+// replyAt replies the member at a place of a sorted set.
+func replyAt(c *core.Ctx, it *object.ZSetIter, withScore bool) {
 	if !withScore {
-		c.W.Bulk(member)
+		c.W.Bulk(it.Member())
 		return
 	}
+	var buf object.ScoreBuf
+	replyScored(c, it.Member(), it.ScoreText(&buf))
+}
+
+// replyScored replies a member with its score, as a pair in RESP3.
+func replyScored(c *core.Ctx, member, score []byte) {
 	if c.W.Proto > 2 {
 		c.W.Array(2)
 	}
 	c.W.Bulk(member)
-	c.W.Double(score)
+	c.W.FormattedDouble(score)
 }
 
 // costOfZrange counts the members that are replied. A small set is cheap

@@ -6,6 +6,7 @@ import (
 	"unsafe"
 
 	"clusternode/internal/command/core"
+	"clusternode/internal/encoding/keysort"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"
@@ -37,15 +38,8 @@ func addScored(w *core.Workspace[Scored], member []byte, score float64) string {
 
 // SortScored puts members into the order of a sorted set.
 func SortScored(list []Scored) {
-	slices.SortFunc(list, func(a, b Scored) int {
-		switch {
-		case a.Score < b.Score:
-			return -1
-		case a.Score > b.Score:
-			return 1
-		}
-		return strings.Compare(a.Member, b.Member)
-	})
+	keysort.Slice(list, func(s *Scored) uint64 { return keysort.FloatKey(s.Score) },
+		func(a, b *Scored) int { return strings.Compare(a.Member, b.Member) })
 }
 
 // storeZSet replaces what the key holds by a sorted set that a builder has made,

@@ -2,6 +2,7 @@ package intset
 
 import (
 	"encoding/binary"
+	"math/bits"
 	"slices"
 )
 
@@ -54,19 +55,17 @@ func put(b []byte, width, i int, n int64) {
 
 // Find is the number of members below n, and whether n is one.
 func Find(is []byte, n int64) (i int, found bool) {
-	width, b := Width(is), is[HeaderSize:]
-	lo, hi := 0, Len(is)
-	if hi > 0 && at(b, width, hi-1) < n { // members often come in order
-		return hi, false
+	width, b, count := Width(is), is[HeaderSize:], Len(is)
+	if count == 0 || at(b, width, count-1) < n { // members often come in order
+		return count, false
 	}
-	for lo < hi {
-		if mid := int(uint(lo+hi) >> 1); at(b, width, mid) < n {
-			lo = mid + 1
-		} else {
-			hi = mid
-		}
+	for left := count; left > 1; { // the member is at i or after it; no branch depends on the comparison
+		half := left / 2
+		_, below := bits.Sub64(uint64(at(b, width, i+half-1))^1<<63, uint64(n)^1<<63, 0)
+		i += half & -int(below)
+		left -= half
 	}
-	return lo, lo < Len(is) && at(b, width, lo) == n
+	return i, at(b, width, i) == n
 }
 
 // Room is the length of a set of count members of the given width, in bytes.

@@ -5,6 +5,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"clusternode/internal/encoding/decimal"
 )
 
 // Format converts f to a string as Lua does, with C's "%.14g".
@@ -32,7 +34,7 @@ func Append(dst []byte, f float64) []byte {
 // Parse converts s to a number as Lua does. It accepts the syntax of C's
 // strtod with white space around it, and ignores everything from a NUL byte on.
 func Parse(s string) (float64, bool) {
-	if f, ok := ParseShortDecimal(s); ok {
+	if f, ok := decimal.Parse(s); ok {
 		return f, true
 	}
 	s, negative := cutSign(trimSpace(BeforeNUL(s)))
@@ -41,28 +43,6 @@ func Parse(s string) (float64, bool) {
 		f = math.Copysign(f, -1)
 	}
 	return f, ok
-}
-
-// ParseShortDecimal is the fast path of strtod for counters, timestamps and scores. With a fraction, the digits and
-// the power of ten must both be exact, so that the division rounds correctly.
-func ParseShortDecimal(s string) (float64, bool) {
-	if s == "" || len(s) > 18 {
-		return 0, false
-	}
-	n, point := int64(0), -1
-	for i := range len(s) {
-		if isDigit(s[i]) {
-			n = n*10 + int64(s[i]-'0')
-		} else if s[i] != '.' || point >= 0 || i == 0 {
-			return 0, false
-		} else {
-			point = i
-		}
-	}
-	if point < 0 {
-		return float64(n), true
-	}
-	return float64(n) / math.Pow10(len(s)-1-point), n <= 1<<53
 }
 
 func parseMagnitude(s string) (float64, bool) {
