@@ -49,3 +49,12 @@ func (ks *Keyspace) CountShownIn(db int, s slots.Slot) int {
 	}
 	return d.keysIn(s)
 }
+
+// VisibleKeys is the first result of Visible, at half its cost.
+func (ks *Keyspace) VisibleKeys(db int) int {
+	if ks.hidden.Load() == nil {
+		return ks.DBSize(db)
+	}
+	keys, _ := ks.Visible(db)
+	return keys
+}

@@ -16,7 +16,8 @@ type StreamIter struct {
 	rev    bool
 	// at is the position of the entry that comes next, or of its last element if
 	// they are visited downwards.
-	at int
+	at    int
+	entry int // the position of the entry that Next found
 	// What is left of the entry.
 	left int64
 	same bool
@@ -41,7 +42,25 @@ func (s *Stream) Iter(lo, hi StreamID, rev bool) (it StreamIter) {
 	}
 	it.p = p
 	it.open()
+	if !rev && lo.MS > it.node.MS {
+		it.at = skipEarlier(it.lp, it.at, lo.MS-it.node.MS, it.fields)
+	}
 	return it
+}
+
+// skipEarlier is the position of the first entry from pos on that is at least ms later than its pack, or of the end.
+func skipEarlier(lp []byte, pos int, ms uint64, fields int64) int {
+	for lp[pos] != listpackEnd && uint64(nodeInt(lp, behind(lp, pos))) < ms {
+		if lp[pos]&^entryDeleted != entrySameFields { // as a small integer
+			_, pos = entryAt(lp, pos, StreamID{}, fields)
+			continue
+		}
+		pos += listpack.SmallIntSize
+		for range fields + 3 { // the ID's two parts, the values and their count
+			pos += listpack.Size(lp, pos)
+		}
+	}
+	return pos
 }
 
 // open begins the pack at p.
@@ -101,13 +120,13 @@ func (it *StreamIter) enter() (flags int64, ok bool) {
 			return 0, false // the end of the master entry
 		}
 		for ; back > 0; back-- {
-			pos = listpack.Prev(it.lp, pos)
+			pos = listpack.Before(it.lp, pos)
 		}
 		it.at = listpack.Prev(it.lp, pos)
 	} else if it.lp[pos] == listpackEnd {
 		return 0, false
 	}
-	flags = nodeInt(it.lp, pos)
+	it.entry, flags = pos, nodeInt(it.lp, pos)
 	pos = behind(it.lp, pos)
 	it.ID.MS = it.node.MS + uint64(nodeInt(it.lp, pos))
 	pos = behind(it.lp, pos)

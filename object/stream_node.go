@@ -2,6 +2,7 @@ package object
 
 import (
 	"encoding/binary"
+	"math"
 
 	"clusternode/internal/listpack"
 )
@@ -34,7 +35,12 @@ const (
 func nodeOf(cell []byte) []byte { return cell[:binary.LittleEndian.Uint32(cell)] }
 
 // nodeInt is the number at pos.
-func nodeInt(lp []byte, pos int) int64 { return listpack.Get(lp, pos).N }
+func nodeInt(lp []byte, pos int) int64 {
+	if first := lp[pos]; first <= math.MaxInt8 {
+		return int64(first)
+	}
+	return listpack.Int(lp, pos)
+}
 
 // behind is the position behind the element at pos.
 func behind(lp []byte, pos int) int { return pos + listpack.Size(lp, pos) }
@@ -42,7 +48,7 @@ func behind(lp []byte, pos int) int { return pos + listpack.Size(lp, pos) }
 // skip is the position n elements on.
 func skip(lp []byte, pos int, n int64) int {
 	for ; n > 0; n-- {
-		pos = behind(lp, pos)
+		pos += listpack.Size(lp, pos)
 	}
 	return pos
 }

@@ -15,10 +15,9 @@ func (s *Stream) Delete(id StreamID) (deleted bool, err error) {
 	if live, _ := nodeCounts(lp); live <= 1 {
 		err = t.removeAt(&p)
 	} else {
-		at := entryPos(lp, it.node, id)
 		var cell []byte
 		if cell, err = growFor(&t, &p, countRoom(lp, 1)); err == nil {
-			markDeleted(cell, at)
+			markDeleted(cell, it.entry)
 			countDeleted(cell, 1)
 		}
 	}
@@ -88,18 +87,6 @@ func countRoom(lp []byte, n int64) int {
 func growFor(t *tree, p *position, n int) ([]byte, error) {
 	need := len(nodeOf(t.cell(p))) + n
 	return roomFor(t, p, n, need)
-}
-
-// entryPos is the position of an entry that is in the pack.
-func entryPos(lp []byte, node, id StreamID) int {
-	fields, names := nodeFields(lp)
-	for pos := skip(lp, names, fields+1); ; {
-		at, next := entryAt(lp, pos, node, fields)
-		if at == id {
-			return pos
-		}
-		pos = next
-	}
 }
 
 // entryAt is the ID of the entry at pos, and the position behind it.

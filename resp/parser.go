@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+
+	"clusternode/internal/sys/bufpool"
 )
 
 // Limits bound what the parser accepts, in bytes or arguments.
@@ -68,6 +70,11 @@ type Parser struct {
 // span is one argument as offsets from the start of the command.
 type span struct{ from, to int }
 
+// A request gets a slice from longSpans only once manySpans of its arguments have arrived.
+const manySpans = 1024
+
+var longSpans bufpool.Slices[span]
+
 // Reset forgets an incomplete command; the next call of Next starts anew.
 func (p *Parser) Reset() { *p = Parser{} }
 
@@ -116,6 +123,7 @@ func (p *Parser) Next(data []byte, args [][]byte, lim *Limits) (out [][]byte, n 
 		if n > 0 || err != nil {
 			return out, n, err
 		}
+		args = out[:len(args)] // it may have grown
 	}
 	return p.partial(data, args, lim)
 }
@@ -157,7 +165,11 @@ func (p *Parser) partial(data []byte, args [][]byte, lim *Limits) (out [][]byte,
 		p.left, p.pos, p.scanned = count, pos, 0
 	}
 	for p.left > 0 {
-		size, pos, err := bulkLine(data, p.pos, p.scanned, lim)
+		size, length := shortBulkLine(data[p.pos:])
+		pos := p.pos + length
+		if length == 0 {
+			size, pos, err = bulkLine(data, p.pos, p.scanned, lim)
+		}
 		if err != nil {
 			return args, 0, err
 		}
@@ -170,6 +182,9 @@ func (p *Parser) partial(data []byte, args [][]byte, lim *Limits) (out [][]byte,
 			return args, 0, nil
 		}
 		if len(p.spans) == cap(p.spans) { // append grows a long slice by only a quarter
+			if len(p.spans) >= manySpans {
+				p.spans = longSpans.Spare(p.spans, p.left)
+			}
 			p.spans = slices.Grow(p.spans, min(len(p.spans), p.left))
 		}
 		p.spans = append(p.spans, span{pos, pos + size})
@@ -179,6 +194,9 @@ func (p *Parser) partial(data []byte, args [][]byte, lim *Limits) (out [][]byte,
 	args = slices.Grow(args, len(p.spans))
 	for _, s := range p.spans {
 		args = append(args, data[s.from:s.to:s.to])
+	}
+	if cap(p.spans) > manySpans {
+		longSpans.Put(p.spans)
 	}
 	n = p.pos
 	p.Reset()

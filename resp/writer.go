@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unsafe"
 
 	"github.com/tidwall/redcon"
 )
@@ -108,11 +109,7 @@ func (w *Writer) Bulk(b []byte) {
 }
 
 // BulkString appends a bulk string.
-func (w *Writer) BulkString(s string) {
-	if w.room(len(s)) {
-		w.Buf = redcon.AppendBulkString(w.Buf, s)
-	}
-}
+func (w *Writer) BulkString(s string) { w.Bulk(unsafe.Slice(unsafe.StringData(s), len(s))) }
 
 // BulkInt appends an integer as bulk string.
 func (w *Writer) BulkInt(n int64) {
@@ -121,9 +118,16 @@ func (w *Writer) BulkInt(n int64) {
 }
 
 // Array opens an array of n replies.
-func (w *Writer) Array(n int) {
-	if w.room(0) {
-		w.Buf = redcon.AppendArray(w.Buf, n)
+func (w *Writer) Array(n int) { w.head('*', n) }
+
+// head appends the line that opens an aggregate.
+func (w *Writer) head(kind byte, n int) {
+	switch {
+	case !w.room(0):
+	case uint(n) < 10:
+		w.Buf = append(w.Buf, kind, byte('0'+n), '\r', '\n')
+	default:
+		w.Buf = append(strconv.AppendInt(append(w.Buf, kind), int64(n), 10), '\r', '\n')
 	}
 }
 
@@ -142,15 +146,9 @@ func (w *Writer) Attribute(n int) { w.aggregate('|', n, 2*n) }
 
 func (w *Writer) aggregate(kind byte, n3, n2 int) {
 	if w.Proto < 3 {
-		w.Array(n2)
-		return
+		kind, n3 = '*', n2
 	}
-	if !w.room(0) {
-		return
-	}
-	w.Buf = append(w.Buf, kind)
-	w.Buf = strconv.AppendInt(w.Buf, int64(n3), 10)
-	w.Buf = append(w.Buf, '\r', '\n')
+	w.head(kind, n3)
 }
 
 // Null appends the null of a missing value: "$-1" or "_".

@@ -16,6 +16,9 @@ type Limiter interface {
 	MaxOutput(need int) int
 }
 
+// recycler is a Limiter that reuses the buffers that its Writer has replaced by longer ones.
+type recycler interface{ Outgrown(buf []byte) }
+
 // framing is room for the type, the length and the line ends of any element.
 const framing = 32
 
@@ -23,7 +26,7 @@ const framing = 32
 func (w *Writer) room(n int) bool { return cap(w.Buf)-len(w.Buf) >= n+framing || w.grow(n) }
 
 func (w *Writer) grow(n int) bool {
-	need := len(w.Buf) + n
+	old, need := w.Buf, len(w.Buf)+n
 	switch {
 	case w.Limit != nil && need+framing > Unlimited:
 		most := w.Limit.MaxOutput(need)
@@ -34,6 +37,11 @@ func (w *Writer) grow(n int) bool {
 		w.Buf = bufpool.Move(w.Buf, max(need, min(2*len(w.Buf), most))+2*framing)
 	case need >= bufpool.LongSize: // append would grow it by a quarter at a time
 		w.Buf = bufpool.Grow(w.Buf, n+framing)
+	default:
+		return true
+	}
+	if owner, ok := w.Limit.(recycler); ok {
+		owner.Outgrown(old)
 	}
 	return true
 }

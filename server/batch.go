@@ -82,6 +82,9 @@ func (w *worker) collect(c *conn, data []byte, args [][]byte, end int) bool {
 	if c.Has(oneByOne) || !c.Has(core.ClientAuthenticated) || w.inGate || w.s.obs.hotkeys.Active() || c.scope.getsBusy() {
 		return false
 	}
+	if len(args) > keptArgs/4 { // a batch would gain less than copying them costs
+		return false
+	}
 	b := &w.batch
 	b.n, b.args = 0, append(b.args[:0], args...)
 	args = b.args
@@ -153,6 +156,9 @@ func (w *worker) runBatch(c *conn, before int) (consumed int, stop bool) {
 		w.ownPushes()
 		if c.closing || c.parked != notParked {
 			stop = true
+			break
+		}
+		if len(w.w.Buf) >= flushAt { // the replies are sent while they are in the cache, and the rest is parsed again
 			break
 		}
 	}

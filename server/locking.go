@@ -229,7 +229,7 @@ func costsTooMuch(x *core.Ctx, spec *core.Spec, client *scope) bool {
 // placeLong runs a command that runLocked has found too long.
 func (w *worker) placeLong(c *conn, spec *core.Spec, args [][]byte) verdict {
 	if w.l != nil {
-		w.offload(c, args)
+		w.offloadLong(c, args)
 		return finished
 	}
 	budget := c.scope.scriptBudget()

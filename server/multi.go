@@ -54,6 +54,9 @@ func (s *Server) handleDiscard(x *core.Ctx) {
 		x.W.Error(resp.ErrDiscardNoMulti)
 		return
 	}
+	if w, ok := x.Owner.(*worker); ok && c.queue != nil {
+		w.spare.reuseQueueBuffer(c.queue)
+	}
 	s.resetTransaction(c)
 	x.W.OK()
 }

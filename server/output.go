@@ -93,10 +93,28 @@ func (w *worker) replyBytes() int { return len(w.w.Buf) + w.sentDirectly }
 func (w *worker) resetReplies() {
 	w.w.Buf = w.w.Buf[:0]
 	w.memory.reply.Release()
+	w.spare.releaseOutgrown()
 	if cap(w.w.Buf) > 4*flushAt {
 		bufpool.Put(w.w.Buf)
 		w.w.Buf = nil
 	}
+}
+
+// Outgrown takes a reply buffer that a longer one has replaced. Without reuse, a long reply would leave as much garbage.
+func (w *worker) Outgrown(buf []byte) {
+	const longest = 8 << 20
+	// An applier never flushes.
+	if cap(buf) >= bufpool.LongSize && cap(buf) <= longest && w.repl.applier == nil {
+		w.spare.outgrown = append(w.spare.outgrown, buf)
+	}
+}
+
+func (s *spares) releaseOutgrown() {
+	for i, buf := range s.outgrown {
+		bufpool.Put(buf)
+		s.outgrown[i] = nil
+	}
+	s.outgrown = s.outgrown[:0]
 }
 
 // drain sends what waited in c.out, when the transport is writable again.

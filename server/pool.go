@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/commit"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/observe/info"
+	"clusternode/internal/sys/bufpool"
 	"clusternode/internal/tenant"
 	"clusternode/internal/tenant/isolation"
 )
@@ -95,6 +96,7 @@ func (p *pool) takeLocked() (w *worker) {
 func (p *pool) put(w *worker) {
 	w.announce()
 	w.memory.reply.Release()
+	w.spare.releaseOutgrown()
 	w.repl.needs.exactFor, w.cx.Backlog = nil, nil
 	w.lease.needed = false // set by routing a blocked client, whose reply this worker does not send
 	w.x.Leave()
@@ -119,14 +121,34 @@ func (p *pool) close() {
 
 // offload runs the command on a pooled worker; c belongs to that until the
 // loop gets the reply.
-func (w *worker) offload(c *conn, args [][]byte) {
-	own := copyArgs(args)
+func (w *worker) offload(c *conn, args [][]byte) { w.offloadCopy(c, copyArgs(args), nil) }
+
+// offloadLong is offload for a command that also runs on event loops, and so keeps no reference to its arguments.
+func (w *worker) offloadLong(c *conn, args [][]byte) {
+	block, own := bufpool.Get(lengthOf(args)), [][]byte(nil)
+	if len(args) > keptArgs {
+		own = longArgs.Spare(nil, len(args))
+	}
+	own = appendArgs(slices.Grow(own, len(args)), block, args)
+	w.offloadCopy(c, own, func() {
+		bufpool.Put(block)
+		if len(own) > keptArgs {
+			longArgs.Put(own)
+		}
+	})
+}
+
+// offloadCopy offloads a command with its own arguments, and calls release, if not nil, when it has run.
+func (w *worker) offloadCopy(c *conn, own [][]byte, release func()) {
 	w.meter.stats.Offloaded++
-	c.lastCmd, _ = w.s.env.Table.Resolve(args)
+	c.lastCmd, _ = w.s.env.Table.Resolve(own)
 	c.frozen = c.viewRunning(w.s, own)
 	c.park(parkOffload)
 	w.s.tasks.Go(func() {
 		activity.Command(func() { w.s.pool.run(c, own) })
+		if release != nil {
+			release()
+		}
 	})
 }
 
@@ -260,12 +282,15 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 
 // copyArgs copies arguments into one block of their own.
 func copyArgs(args [][]byte) [][]byte {
-	block := make([]byte, 0, lengthOf(args))
-	own := make([][]byte, len(args))
-	for i, a := range args {
+	return appendArgs(make([][]byte, 0, len(args)), make([]byte, 0, lengthOf(args)), args)
+}
+
+// appendArgs appends copies of arguments to own. block has room for their bytes.
+func appendArgs(own [][]byte, block []byte, args [][]byte) [][]byte {
+	for _, a := range args {
 		at := len(block)
 		block = append(block, a...)
-		own[i] = block[at:len(block):len(block)]
+		own = append(own, block[at:len(block):len(block)])
 	}
 	return own
 }

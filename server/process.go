@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"clusternode/internal/command/core"
+	"clusternode/internal/sys/bufpool"
 	"clusternode/internal/tenant"
 )
 
@@ -130,14 +131,21 @@ func (w *worker) endPass(c *conn, p *inputPass, consumed int) {
 	if p.tenant != nil {
 		w.l.tenantTurns().Spend(p.tenant, p.began, w.last)
 	}
-	if cap(w.args)+cap(w.batch.args) > keptArgs {
-		w.args, w.batch.args = nil, nil
+	if cap(w.args) > keptArgs {
+		longArgs.Put(w.args)
+		w.args = nil
+	}
+	if cap(w.batch.args) > keptArgs {
+		w.batch.args = nil
 	}
 }
 
 // parse reads the first command of data, which has n bytes. It returns no arguments for an empty line, for an
 // incomplete command (n is 0), and for a protocol error, which consumes all data and closes the connection.
 func (w *worker) parse(c *conn, data []byte) (args [][]byte, n int) {
+	if count := c.parser.Arguments() + c.parser.Missing(); count > keptArgs && count < len(data)/len("$0\r\n\r\n") {
+		w.args = longArgs.Spare(w.args[:0], count)
+	}
 	args, n, err := c.parser.Next(data, w.args[:0], c.limits())
 	w.args = args[:0]
 	switch {
@@ -216,6 +224,9 @@ func (w *worker) stopsAfterReply(c *conn) bool {
 
 // keptArgs is the largest capacity for arguments that a worker keeps between reads.
 const keptArgs = 4096
+
+// longArgs has the longer lists of arguments.
+var longArgs bufpool.Slices[[]byte]
 
 // afterReply applies CLIENT REPLY to the reply that begins at mark, and ends the effect of ASKING and CLIENT CACHING.
 func (w *worker) afterReply(c *conn, mark int) {

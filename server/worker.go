@@ -87,6 +87,7 @@ type workerReplication struct {
 type spares struct {
 	chunks       sendq.Spares   // from clients that have read all their output
 	queueBuffers []*queueBuffer // from finished transactions
+	outgrown     [][]byte       // reply buffers to which the running command may still refer
 }
 
 // workerPubsub is a worker's state for pub/sub (subscriber.go, backpressure.go, wire_hub.go).

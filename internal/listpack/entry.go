@@ -298,3 +298,11 @@ func Get(lp []byte, pos int) Value {
 	}
 	return Value{N: int64(binary.LittleEndian.Uint64(lp[pos+1:])), IsInt: true}
 }
+
+// Int is Get for an element that is an integer.
+func Int(lp []byte, pos int) int64 {
+	if b := lp[pos]; b&0xE0 == int13 {
+		return int64(int16(uint16(b)<<11|uint16(lp[pos+1])<<3)) >> 3
+	}
+	return Get(lp, pos).N
+}

@@ -147,6 +147,8 @@ func combineSources(c *core.Ctx, op *bitOperator, result []byte) {
 	case op.name == "NOT":
 		bitvec.Not(result, value(0))
 		return
+	case op.name == "ONE" && len(sources) == 2:
+		fold = xorBits
 	case op.name == "ONE":
 		fold = exactlyOne(size)
 	case op.last != nil:

@@ -16,9 +16,9 @@ var Specs = []*core.Spec{
 	{Name: "getbit", Arity: 3, Flags: core.ReadOnly | core.Fast, Cats: core.CatBitmap,
 		Keys: []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}, Handler: getbit},
 	{Name: "bitcount", Arity: -2, Flags: core.ReadOnly, Cats: core.CatBitmap,
-		Keys: []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}, Cost: core.CostOfValue, Handler: bitcount},
+		Keys: []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}, Cost: costOfBitCount, Handler: bitcount},
 	{Name: "bitpos", Arity: -3, Flags: core.ReadOnly, Cats: core.CatBitmap,
-		Keys: []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}, Cost: core.CostOfValue, Handler: bitpos},
+		Keys: []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess)}, Cost: costOfBitPos, Handler: bitpos},
 	{Name: "bitop", Arity: -4, Flags: core.Write | core.DenyOOM, Cats: core.CatBitmap,
 		Keys: []core.KeySpec{core.One(2, core.KeyOW|core.KeyUpdate), core.Range(3, -1, 1, core.KeyRO|core.KeyAccess)},
 		Cost: costOfBitOp, Handler: bitop},
@@ -263,4 +263,44 @@ func findBitIn(e keyspace.Entry, bit byte, r bitRange, open bool) int64 {
 		return -1
 	}
 	return at
+}
+
+// shortRange is the number of bits that an event loop examines without regard to the cost.
+const shortRange = 8 << 16
+
+// longRange returns the value and the bits that the range in args selects, if they are more than shortRange. Invalid
+// arguments may give any range.
+func longRange(c *core.Ctx, args [][]byte) (value []byte, first, limit int64, ok bool) {
+	k := &c.Keys[0]
+	e := k.Part.Find(k.Hash, k.Bytes)
+	if !e.Exists() || e.Type() != keyspace.TypeString || len(e.Value()) <= shortRange/8 {
+		return nil, 0, 0, false
+	}
+	r := bitRange{end: -1, inBits: len(args) > 2 && core.EqualFold(args[2], "bit")}
+	if len(args) > 0 {
+		r.start, _ = resp.ParseInt(args[0])
+	}
+	if len(args) > 1 {
+		r.end, _ = resp.ParseInt(args[1])
+	}
+	first, limit, ok = r.resolve(e.Value())
+	return e.Value(), first, limit, ok && limit-first > shortRange
+}
+
+func costOfBitCount(c *core.Ctx) int64 {
+	_, first, limit, _ := longRange(c, c.Args[2:])
+	return (limit - first) / 8 / core.BytesPerNano
+}
+
+// costOfBitPos looks at the start of a long range, where most searches end.
+func costOfBitPos(c *core.Ctx) int64 {
+	value, first, limit, long := longRange(c, c.Args[3:])
+	cost, bit := (limit-first)/8/core.BytesPerNano, byte(0)
+	if string(c.Args[2]) == "1" {
+		bit = 1
+	}
+	if !long || cost <= core.LongCost || findBit(value, bit, first, first+shortRange) < first+shortRange {
+		return 0
+	}
+	return cost
 }

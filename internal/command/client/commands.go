@@ -113,7 +113,9 @@ func authenticate(c *core.Ctx, user, password []byte) bool {
 		c.W.Error(resp.ErrWrongPass)
 		return false
 	}
-	c.C.User = string(user)
+	if c.C.User != string(user) {
+		c.C.User = string(user)
+	}
 	c.C.Flags |= core.ClientAuthenticated
 	return true
 }

@@ -1,12 +1,15 @@
 package core
 
-import "clusternode/metrics"
+import (
+	"clusternode/metrics"
+	"clusternode/resp"
+)
 
 // Module is a Redis module whose commands a registered family has.
 type Module struct {
-	Name    string
-	version int
-	row     metrics.Row // of INFO modules
+	Name   string
+	fields []byte      // of its element in MODULE LIST, which are the same in RESP2 and RESP3
+	row    metrics.Row // of INFO modules
 }
 
 // Modules lists the modules that RegisterFamily has added.
@@ -19,16 +22,9 @@ func ReplyModules(c *Ctx) {
 		return
 	}
 	c.W.Array(len(Modules))
-	for _, m := range Modules {
+	for i := range Modules {
 		c.W.Map(4)
-		c.W.BulkString("name")
-		c.W.BulkString(m.Name)
-		c.W.BulkString("ver")
-		c.W.Int(int64(m.version))
-		c.W.BulkString("path")
-		c.W.BulkString("")
-		c.W.BulkString("args")
-		c.W.Array(0)
+		c.W.Raw(Modules[i].fields)
 	}
 }
 
@@ -41,7 +37,16 @@ func ModuleRows[S any](_ S, yield func(*metrics.Row)) {
 
 func newModule(name string, version int) Module {
 	none := metrics.Text("[]")
-	return Module{name, version, metrics.Row{Name: "module", Fields: []metrics.Field{
+	var w resp.Writer
+	w.BulkString("name")
+	w.BulkString(name)
+	w.BulkString("ver")
+	w.Int(int64(version))
+	w.BulkString("path")
+	w.BulkString("")
+	w.BulkString("args")
+	w.Array(0)
+	return Module{name, w.Buf, metrics.Row{Name: "module", Fields: []metrics.Field{
 		{Name: "name", Value: metrics.Text(name)}, {Name: "ver", Value: metrics.Int(int64(version))},
 		{Name: "api", Value: metrics.Int(1)}, {Name: "filters", Value: metrics.Int(0)},
 		{Name: "usedby", Value: none}, {Name: "using", Value: none}, {Name: "options", Value: none},

@@ -43,7 +43,7 @@ func (l *BulkList) CloseAs(kind byte, head []byte) {
 }
 
 // CloseSet is like Close, for an array that RESP3 clients get as a set.
-func (l *BulkList) CloseSet() { l.CloseAs('~', nil) }
+func (l *BulkList) CloseSet() { l.CloseAs('~', make([]byte, 0, 24)) }
 
 // DropReply discards the replies written since offset mark, except for the last error.
 func DropReply(c *Ctx, mark int) {

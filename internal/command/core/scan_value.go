@@ -9,103 +9,96 @@ import (
 	"clusternode/resp"
 )
 
-// CutScanFlag removes an option without a value, such as NOSCORES, from the arguments of HSCAN or ZSCAN.
-func CutScanFlag(args [][]byte, flag string) (rest [][]byte, absent bool) {
-	for i := 3; i < len(args); i += 2 {
-		if EqualFold(args[i], flag) {
-			return append(append([][]byte{}, args[:i]...), args[i+1:]...), false
-		}
-	}
-	return args, true
-}
-
-// CostOfValueScan is the cost of one step through a collection of n members. args are as for ScanValue.
-func CostOfValueScan(args [][]byte, n int) int64 {
-	if o, problem := parseValueScan(args); problem == "" {
-		n = min(n, o.Count)
+// CostOfValueScan is the cost of one step through a collection of n members. flag is as for ValueScan.Begin.
+func CostOfValueScan(args [][]byte, flag string, n int) int64 {
+	var s ValueScan
+	if s.parse(args, flag) == "" {
+		n = min(n, s.Count)
 	}
 	return int64(n) * NanosPerMember
 }
 
-// ValueScanOptions are the options that SSCAN, HSCAN and ZSCAN share.
-type ValueScanOptions struct {
+// ValueScan is one step of SSCAN, HSCAN or ZSCAN. The handler adds the members from Cursor on to List, between Begin
+// and End.
+type ValueScan struct {
+	Cursor  uint64
 	Count   int
+	Bare    bool // only the members or fields are wanted
+	List    BulkList
 	pattern []byte // nil: all
 }
 
-// parseValueScan reads the options; problem is the error to reply, "" if there is
-// none.
-func parseValueScan(args [][]byte) (o ValueScanOptions, problem string) {
-	o.Count = 10
+// parse reads the options; problem is the error to reply, "" if there is none.
+func (s *ValueScan) parse(args [][]byte, flag string) (problem string) {
+	s.Count = 10
 	for i := 3; i < len(args); i += 2 {
 		switch {
+		case flag != "" && !s.Bare && EqualFold(args[i], flag):
+			s.Bare = true
+			i--
 		case i+1 < len(args) && EqualFold(args[i], "count"):
 			n, ok := resp.ParseInt(args[i+1])
 			if !ok {
-				return o, resp.ErrNotInteger
+				return resp.ErrNotInteger
 			}
 			if n < 1 {
-				return o, resp.ErrSyntax
+				return resp.ErrSyntax
 			}
-			o.Count = int(n)
+			s.Count = int(n)
 		case i+1 < len(args) && EqualFold(args[i], "match"):
-			o.pattern = args[i+1]
+			s.pattern = args[i+1]
 		default:
-			return o, resp.ErrSyntax
+			return resp.ErrSyntax
 		}
 	}
-	if string(o.pattern) == "*" {
-		o.pattern = nil
+	if string(s.pattern) == "*" {
+		s.pattern = nil
 	}
-	return o, ""
+	return ""
 }
 
 // Matches reports whether a member is one that MATCH asks for.
-func (o *ValueScanOptions) Matches(member []byte) bool {
-	return o.pattern == nil || glob.Match(o.pattern, member)
+func (s *ValueScan) Matches(member []byte) bool {
+	return s.pattern == nil || glob.Match(s.pattern, member)
 }
 
-// ScanValue runs SSCAN, HSCAN or ZSCAN. visit adds the members of one step to the list, and returns the next cursor.
-// args are the arguments without the options that only one of these commands has. As in Redis, the options are
-// checked only if the key exists.
-func ScanValue(c *Ctx, t object.Type, args [][]byte, visit func(e keyspace.Entry, cursor uint64, o *ValueScanOptions, list *BulkList) (next uint64)) {
-	cursor, ok := ParseCursor(c.Args[2])
-	if !ok {
+// Begin reads the arguments and the key. flag is the option that sets Bare, such as NOSCORES, or "". If ok is false,
+// the command has been answered. As in Redis, the options are checked only if the key exists.
+func (s *ValueScan) Begin(c *Ctx, t object.Type, flag string) (e keyspace.Entry, ok bool) {
+	if s.Cursor, ok = ParseCursor(c.Args[2]); !ok {
 		c.W.Error("ERR invalid cursor")
-		return
+		return e, false
 	}
-	e, ok := c.ReadAs(&c.Keys[0], t)
-	if !ok {
-		return
+	if e, ok = c.ReadAs(&c.Keys[0], t); !ok {
+		return e, false
 	}
+	s.List = NewBulkList(c.W)
 	if !e.Exists() {
-		c.W.Array(2)
-		c.W.BulkString("0")
-		c.W.Array(0)
-		return
+		s.List.Close(cursorHead(NumberBuffer(c), 0))
+		return e, false
 	}
-	o, problem := parseValueScan(args)
-	if problem != "" {
+	if problem := s.parse(c.Args, flag); problem != "" {
 		c.W.Error(problem)
-		return
+		return e, false
 	}
-	list := NewBulkList(c.W)
 	if c.C.Has(ClientProxied) {
-		tag := OrderTagOf(c)
-		cursor = tag.Cursor(visit(e, tag.Hash(cursor), &o, &list))
-	} else {
-		cursor = visit(e, cursor, &o, &list)
+		s.Cursor = OrderTagOf(c).Hash(s.Cursor)
 	}
-	list.Close(cursorHead(cursor))
+	return e, true
 }
 
-// cursorHead is the reply of a scan up to its list: an array of two whose first
-// element is the cursor.
-func cursorHead(cursor uint64) []byte {
-	digits := strconv.AppendUint(make([]byte, 0, 20), cursor, 10)
-	head := append(make([]byte, 0, 64), "*2\r\n$"...)
-	head = strconv.AppendInt(head, int64(len(digits)), 10)
-	head = append(head, '\r', '\n')
-	head = append(head, digits...)
-	return append(head, '\r', '\n')
+// End completes the reply with the next cursor.
+func (s *ValueScan) End(c *Ctx, next uint64) {
+	if c.C.Has(ClientProxied) {
+		next = OrderTagOf(c).Cursor(next)
+	}
+	s.List.Close(cursorHead(NumberBuffer(c), next))
+}
+
+// cursorHead appends the reply of a scan up to its list: an array of two whose first element is the cursor.
+func cursorHead(head []byte, cursor uint64) []byte {
+	var buf [20]byte
+	digits := strconv.AppendUint(buf[:0], cursor, 10)
+	head = strconv.AppendInt(append(head, "*2\r\n$"...), int64(len(digits)), 10)
+	return append(append(append(head, '\r', '\n'), digits...), '\r', '\n')
 }

@@ -3,6 +3,7 @@ package core
 import (
 	"errors"
 	"fmt"
+	"math/bits"
 	"slices"
 	"sort"
 	"strings"
@@ -15,9 +16,9 @@ type Table struct {
 	top    []*Spec          // commands that have a name, sorted by it
 	// renamed lists the commands that rename-command has renamed or removed.
 	renamed []*Spec
-	// fast is an open-addressing table over byName for Lookup: a hot name
-	// costs one hash of at most 8 bytes and one comparison.
-	fast [512]entry
+	// fast is an open-addressing table for Lookup, of positions in names. The first name is none.
+	fast  [1 << fastBits]uint16
+	names []entry
 	// infos and docs are the encoded elements of COMMAND INFO and COMMAND DOCS, by ID.
 	infos, docs []encodedReply
 }
@@ -130,37 +131,40 @@ func (t *Table) Rename(from, to string) error {
 	return nil
 }
 
+// fastBits keeps Table.fast less than a quarter full, so that nearly every name is found in one step.
+const fastBits = 11
+
 // index rebuilds fast from byName.
 func (t *Table) index() {
-	t.fast = [len(t.fast)]entry{}
+	t.fast, t.names = [len(t.fast)]uint16{}, make([]entry, 1, 1+len(t.byName))
 	for name, s := range t.byName {
-		h := nameHash([]byte(name))
-		for t.fast[h%uint32(len(t.fast))].spec != nil {
-			h++
+		packed := packName([]byte(name))
+		at := placeOfName(packed)
+		for t.fast[at] != 0 {
+			at = (at + 1) % len(t.fast)
 		}
-		t.fast[h%uint32(len(t.fast))] = entry{name, s}
+		t.fast[at] = uint16(len(t.names))
+		t.names = append(t.names, entry{packed, name, s})
 	}
 }
 
-// entry is one place of Table.fast: a command under the name it is called by.
+// entry is a command under the name it is called by.
 type entry struct {
-	name string
-	spec *Spec
+	packed uint64 // see packName
+	name   string
+	spec   *Spec
 }
 
 // Lookup finds a command by name in any case, nil if there is none.
 func (t *Table) Lookup(name []byte) *Spec {
-	h := nameHash(name)
-	for {
-		e := &t.fast[h%uint32(len(t.fast))]
-		if e.spec == nil {
-			return nil
-		}
-		if EqualFold(name, e.name) {
+	packed := packName(name)
+	for at := placeOfName(packed); t.fast[at] != 0; at = (at + 1) % len(t.fast) {
+		e := &t.names[t.fast[at]]
+		if e.packed == packed && len(e.name) == len(name) && (len(name) <= 8 || EqualFold(name, e.name)) {
 			return e.spec
 		}
-		h++
 	}
+	return nil
 }
 
 // Resolve finds the command or subcommand that args name. A container with
@@ -191,17 +195,18 @@ func (s *Spec) Sub(name []byte) *Spec {
 	return nil
 }
 
-// nameHash mixes the length and the first eight bytes without regard to case.
-func nameHash(name []byte) uint32 {
-	h := uint32(len(name)) * 0x9E3779B1
-	for i := 0; i < len(name) && i < 8; i++ {
-		h = (h ^ uint32(name[i]|0x20)) * 0x01000193
+// packName mixes the bytes of a name in lower case. It loses nothing of up to eight bytes.
+func packName(name []byte) (packed uint64) {
+	for _, b := range name[:min(len(name), 16)] {
+		if b-'A' < 26 {
+			b |= 0x20
+		}
+		packed = bits.RotateLeft64(packed, 8) ^ uint64(b)
 	}
-	if n := len(name); n > 8 {
-		h = (h ^ uint32(name[n-1]|0x20)) * 0x01000193
-	}
-	return h ^ h>>15
+	return packed
 }
+
+func placeOfName(packed uint64) int { return int(packed * 0x9E3779B97F4A7C15 >> (64 - fastBits)) }
 
 // Find finds a command by its full name, "get" or "config|get", in any case;
 // nil if there is none.

@@ -152,27 +152,26 @@ func pickDifferentFields(c *core.Ctx, p *fieldPicker, count int, withValues bool
 	}
 }
 
-// hscanArgs are the arguments of HSCAN without NOVALUES, and whether values are wanted.
-func hscanArgs(args [][]byte) (rest [][]byte, values bool) { return core.CutScanFlag(args, "novalues") }
-
 // costOfHscan is the cost of the part that is visited.
 func costOfHscan(c *core.Ctx) int64 {
-	args, _ := hscanArgs(c.Args)
-	return core.CostOfValueScan(args, hashLen(&c.Keys[0]))
+	return core.CostOfValueScan(c.Args, "novalues", hashLen(&c.Keys[0]))
 }
 
 func hscan(c *core.Ctx) {
-	args, values := hscanArgs(c.Args)
-	core.ScanValue(c, keyspace.TypeHash, args, func(e keyspace.Entry, cursor uint64, o *core.ValueScanOptions, list *core.BulkList) uint64 {
-		h := hashOf(&c.Keys[0], e)
-		return h.Scan(cursor, o.Count, func(field, value []byte, at int64) {
-			if core.FieldExpired(c, at) || !o.Matches(field) {
-				return
-			}
-			list.Add(field)
-			if values {
-				list.Add(value)
-			}
-		})
-	})
+	var scan core.ValueScan
+	e, ok := scan.Begin(c, keyspace.TypeHash, "novalues")
+	if !ok {
+		return
+	}
+	add := func(field, value []byte, at int64) {
+		if core.FieldExpired(c, at) || !scan.Matches(field) {
+			return
+		}
+		scan.List.Add(field)
+		if !scan.Bare {
+			scan.List.Add(value)
+		}
+	}
+	h := hashOf(&c.Keys[0], e)
+	scan.End(c, h.Scan(scan.Cursor, scan.Count, add))
 }

@@ -8,6 +8,7 @@ import (
 
 	"clusternode/internal/command/core"
 	"clusternode/internal/datatype"
+	"clusternode/internal/sys/bufpool"
 	"clusternode/internal/trait"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -39,6 +40,9 @@ func dumpCost(c *core.Ctx) int64 {
 // restoreCost counts twenty nanoseconds a byte of the payload.
 func restoreCost(c *core.Ctx) int64 { return 20 * int64(len(c.Args[3])) }
 
+// maxDumpBuffer bounds the first buffer for a payload, which compression may make far shorter than its value.
+const maxDumpBuffer = 16 << 20
+
 func dump(c *core.Ctx) {
 	k := &c.Keys[0]
 	e := c.Read(k)
@@ -46,13 +50,19 @@ func dump(c *core.Ctx) {
 		c.W.Null()
 		return
 	}
-	buf := rdb.AppendPayload(c.Scratch(), k.Part.Space(), core.ValueOf(e), core.DumpOptions(c))
+	buf := c.Scratch()
+	if size := len(e.Value()) + k.Part.TreeBytes(e); size > core.MaxScratch/2 { // append would copy it many times
+		buf = bufpool.Get(min(size+size/8, maxDumpBuffer))
+		defer bufpool.Put(buf)
+	} else {
+		defer func() { c.KeepScratch(buf) }()
+	}
+	buf = rdb.AppendPayload(buf, k.Part.Space(), core.ValueOf(e), core.DumpOptions(c))
 	if rdb.IsNoValue(buf) {
 		c.W.Error("ERR DUMP failed: the value has an unknown type")
 	} else {
 		c.W.Bulk(buf)
 	}
-	c.KeepScratch(buf)
 }
 
 // restoreArgs are the options of RESTORE.

@@ -5,15 +5,18 @@ import (
 	"clusternode/keyspace"
 )
 
-func costOfSscan(c *core.Ctx) int64 { return core.CostOfValueScan(c.Args, core.SetLen(&c.Keys[0])) }
+func costOfSscan(c *core.Ctx) int64 { return core.CostOfValueScan(c.Args, "", core.SetLen(&c.Keys[0])) }
 
 func sscan(c *core.Ctx) {
-	core.ScanValue(c, keyspace.TypeSet, c.Args, func(e keyspace.Entry, cursor uint64, o *core.ValueScanOptions, list *core.BulkList) uint64 {
-		s := core.SetOf(&c.Keys[0], e)
-		return s.Scan(cursor, o.Count, func(m []byte) {
-			if o.Matches(m) {
-				list.Add(m)
-			}
-		})
-	})
+	var scan core.ValueScan
+	e, ok := scan.Begin(c, keyspace.TypeSet, "")
+	if !ok {
+		return
+	}
+	s := core.SetOf(&c.Keys[0], e)
+	scan.End(c, s.Scan(scan.Cursor, scan.Count, func(m []byte) {
+		if scan.Matches(m) {
+			scan.List.Add(m)
+		}
+	}))
 }

@@ -65,7 +65,7 @@ var Specs = []*core.Spec{
 		{Name: "createconsumer", Arity: 5, Flags: core.Write | core.DenyOOM, Cats: core.CatStream,
 			Keys: []core.KeySpec{core.One(2, core.KeyRW|core.KeyInsert)}, Handler: xgroupCreateConsumer},
 		{Name: "delconsumer", Arity: 5, Flags: core.Write, Cats: core.CatStream,
-			Keys: []core.KeySpec{core.One(2, core.KeyRW|core.KeyDelete)}, Cost: costOfGroup,
+			Keys: []core.KeySpec{core.One(2, core.KeyRW|core.KeyDelete)}, Cost: costOfConsumer,
 			Handler: xgroupDelConsumer},
 		{Name: "help", Arity: 2, Flags: core.Loading | core.Stale, Cats: core.CatStream, Handler: core.HelpHandler("XGROUP",
 			"CREATE <key> <groupname> <id|$> [option]",

@@ -146,7 +146,7 @@ func costOfInfo(c *core.Ctx) int64 {
 	if len(c.Args) < 5 {
 		return 0
 	}
-	return streamLen(&c.Keys[0]) * nanosPerEntry
+	return countArg(c, 4, streamLen(&c.Keys[0])) * nanosPerEntry
 }
 
 // groupIn finds a group in a key's stream without replying.
@@ -166,6 +166,16 @@ func costOfGroup(c *core.Ctx) int64 {
 		return 0
 	}
 	return int64(g.Pending()) * nanosPerPending / 2
+}
+
+// costOfConsumer is the cost of removing all that is pending for a consumer.
+func costOfConsumer(c *core.Ctx) int64 {
+	if g, ok := groupIn(&c.Keys[0], c.Args[3]); ok {
+		if consumer, ok := g.Consumer(c.Args[4]); ok {
+			return int64(consumer.Pending()) * nanosPerPending / 2
+		}
+	}
+	return 0
 }
 
 // costOfPending is the cost of XPENDING or XAUTOCLAIM: of what they look at.

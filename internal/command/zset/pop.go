@@ -270,49 +270,51 @@ func pickDifferent(c *core.Ctx, z *object.ZSet, count int, withScores bool) {
 }
 
 func costOfZscan(c *core.Ctx) int64 {
-	args, _ := core.CutScanFlag(c.Args, "noscores")
-	return core.CostOfValueScan(args, zsetLen(&c.Keys[0]))
+	return core.CostOfValueScan(c.Args, "noscores", zsetLen(&c.Keys[0]))
 }
 
 // zscan prints the scores of a big sorted set with 17 digits, as Redis does.
 func zscan(c *core.Ctx) {
-	args, scores := core.CutScanFlag(c.Args, "noscores")
-	core.ScanValue(c, keyspace.TypeZSet, args, func(e keyspace.Entry, cursor uint64, o *core.ValueScanOptions, list *core.BulkList) uint64 {
-		z := Of(&c.Keys[0], e)
-		if z.Encoding() != object.EncSkiplist {
-			scanPacked(&z, o, scores, list)
-			return 0
+	var scan core.ValueScan
+	e, ok := scan.Begin(c, keyspace.TypeZSet, "noscores")
+	if !ok {
+		return
+	}
+	z := Of(&c.Keys[0], e)
+	if z.Encoding() != object.EncSkiplist {
+		scanPacked(&z, &scan)
+		scan.End(c, 0)
+		return
+	}
+	scan.End(c, z.Scan(scan.Cursor, scan.Count, func(m []byte, score float64) {
+		if !scan.Matches(m) {
+			return
 		}
-		return z.Scan(cursor, o.Count, func(m []byte, score float64) {
-			if !o.Matches(m) {
-				return
-			}
-			list.Add(m)
-			if scores {
-				list.Add(append17(core.NumberBuffer(c), score))
-			}
-		})
-	})
+		scan.List.Add(m)
+		if !scan.Bare {
+			scan.List.Add(append17(core.NumberBuffer(c), score))
+		}
+	}))
 }
 
-func scanPacked(z *object.ZSet, o *core.ValueScanOptions, scores bool, list *core.BulkList) {
+func scanPacked(z *object.ZSet, scan *core.ValueScan) {
 	var buf object.ScoreBuf
 	it := z.At(0)
 	for ; it.Valid(); it.Next() {
 		m := it.Member()
-		if !o.Matches(m) {
+		if !scan.Matches(m) {
 			continue
 		}
-		list.Add(m)
-		if scores {
-			list.Add(it.ScoreText(&buf))
+		scan.List.Add(m)
+		if !scan.Bare {
+			scan.List.Add(it.ScoreText(&buf))
 		}
 	}
 }
 
 // append17 appends a double as C's %.17g does.
 func append17(b []byte, f float64) []byte {
-	if math.IsInf(f, 0) {
+	if math.IsInf(f, 0) || f == math.Trunc(f) && math.Abs(f) < 1e17 {
 		return resp.AppendDouble(b, f)
 	}
 	return strconv.AppendFloat(b, f, 'g', 17, 64)

@@ -55,10 +55,26 @@ func arop(c *core.Ctx) {
 }
 
 func (a *view) countIn(s span) (n int64) {
-	a.eachBatch(s, func(batch []element) bool {
-		n += int64(len(batch))
+	count := func(c chunk) {
+		buf := batches.Get().(*batch)
+		defer batches.Put(buf)
+		n += int64(len(c.elements(buf.elements[:0], s.lo, s.hi)))
+	}
+	var previous chunk // a chunk lies within s if it begins there, and another follows that does
+	a.eachChunk(span{lo: s.lo, hi: s.hi}, func(c chunk) bool {
+		switch {
+		case previous == nil:
+		case previous.first() >= s.lo && c.first() <= s.hi:
+			n += int64(previous.len())
+		default:
+			count(previous)
+		}
+		previous = c
 		return true
 	})
+	if previous != nil {
+		count(previous)
+	}
 	return n
 }
 

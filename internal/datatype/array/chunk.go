@@ -217,6 +217,9 @@ func (c chunk) decodeMixed(out []element, lo, hi uint64) (n int) {
 	return n
 }
 
+// first is the lowest index.
+func (c chunk) first() uint64 { return c.read(1, 0).index }
+
 // last is the highest index.
 func (c chunk) last() uint64 {
 	if c.uniform() {

@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"clusternode/internal/datatype"
+	"clusternode/internal/encoding/keysort"
+	"clusternode/internal/sys/bufpool"
 	"clusternode/object"
 )
 
@@ -47,7 +49,11 @@ func (a *editor) storeHeader() {
 // close completes the changes. The editor is invalid afterwards.
 func (a *editor) close() {
 	a.storeHeader()
-	if cap(a.buf) > maxKeptBuffer || max(cap(a.input), cap(a.changes), cap(a.spans)) > maxKeptBuffer/16 {
+	if cap(a.buf) > maxKeptBuffer {
+		bufpool.Put(a.buf)
+		a.buf = nil
+	}
+	if max(cap(a.input), cap(a.changes), cap(a.spans)) > maxKeptBuffer {
 		return
 	}
 	for i := range a.input {
@@ -70,7 +76,9 @@ func (a *editor) addRun(index uint64, values [][]byte) {
 
 // sortInput orders the input by index. Of the elements with the same index, the last stays.
 func (a *editor) sortInput() {
-	slices.SortStableFunc(a.input, func(x, y element) int { return cmp.Compare(x.index, y.index) })
+	if len(a.input) > 1 {
+		keysort.Slice(a.input, func(e *element) uint64 { return e.index }, func(_, _ *element) int { return 0 })
+	}
 	kept := a.input[:0]
 	for i, e := range a.input {
 		if i+1 == len(a.input) || a.input[i+1].index != e.index {
@@ -84,7 +92,13 @@ func (a *editor) sortInput() {
 // set sets the elements of the input, whose indexes ascend.
 func (a *editor) set() error {
 	a.begin()
-	added := 0
+	added, size := 0, 0
+	for i := range a.input {
+		size += len(a.input[i].text) + 8
+	}
+	if size > maxKeptBuffer { // append would copy it many times
+		a.buf = bufpool.Reserve(a.buf, size+size/8)
+	}
 	for rest, n := a.input, 0; len(rest) > 0; rest = rest[n:] {
 		c := a.locate(rest[0].index, &a.at)
 		if e := &rest[0]; len(a.input) == 1 && len(c) > 0 {

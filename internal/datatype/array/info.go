@@ -23,17 +23,36 @@ type layout struct {
 
 func (l *layout) measure(a *view) {
 	var first, last, n uint64
-	a.each(everything, func(e *element) bool {
-		if n > 0 && e.index^first >= l.sliceSize {
+	add := func(index uint64, count int) { // of elements in one slice, of which the first has the index
+		if n > 0 && index^first >= l.sliceSize {
 			l.addSlice(first, last, n)
 			n = 0
 		}
 		if n == 0 {
-			first = e.index
+			first = index
 		}
-		last, n = e.index, n+1
+		last, n = index, n+uint64(count)
+	}
+	buf := batches.Get().(*batch)
+	defer batches.Put(buf)
+	addEach := func(c chunk) {
+		for _, e := range c.elements(buf.elements[:0], 0, maxIndex) {
+			add(e.index, 1)
+		}
+	}
+	var previous chunk // it need not be decoded if the next chunk begins in the same slice
+	a.eachChunk(everything, func(c chunk) bool {
+		switch {
+		case previous == nil:
+		case previous.first()^c.first() < l.sliceSize:
+			add(previous.first(), previous.len())
+		default:
+			addEach(previous)
+		}
+		previous = c
 		return true
 	})
+	addEach(previous)
 	l.addSlice(first, last, n)
 }
 
