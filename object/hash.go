@@ -156,6 +156,16 @@ func text(v listpack.Value, buf *NumBuf) []byte {
 	return v.S
 }
 
+// digits is a NumBuf for text that goes to the heap. It is allocated for the first integer.
+type digits struct{ buf *NumBuf }
+
+func (d *digits) text(v listpack.Value) []byte {
+	if v.IsInt && d.buf == nil {
+		d.buf = new(NumBuf)
+	}
+	return text(v, d.buf)
+}
+
 // packedFind is the position of a field in a listpack, -1 if it has not.
 func (h *Hash) packedFind(field []byte) int {
 	return listpack.Find(h.v, field, h.stride())
@@ -260,9 +270,23 @@ func (it *HashIter) ExpireAt() int64 {
 
 // Each calls f with all fields, until it returns false.
 func (h *Hash) Each(f func(field, value []byte, expireAt int64) bool) {
-	it := h.At(0)
-	for ; it.Valid(); it.Next() {
-		if !f(it.Field(), it.Value(), it.ExpireAt()) {
+	if h.big() {
+		t := h.tree()
+		p := t.first()
+		for ; p.valid(); t.next(&p) {
+			if c := splitCell(t.cell(&p)); !f(c.field, c.value, c.expireAt) {
+				return
+			}
+		}
+		return
+	}
+	var fields, values digits
+	for lp, at := h.v, listpack.HeaderSize; at < len(lp)-1; at = h.after(at) {
+		value, expireAt := listpack.Get(lp, listpack.Next(lp, at)), int64(0)
+		if h.enc == EncListpackEx {
+			expireAt = h.expireOf(at)
+		}
+		if !f(fields.text(listpack.Get(lp, at)), values.text(value), expireAt) {
 			return
 		}
 	}

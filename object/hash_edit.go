@@ -1,8 +1,6 @@
 package object
 
 import (
-	"math"
-
 	"clusternode/internal/listpack"
 )
 
@@ -55,24 +53,10 @@ func (l HashLimits) FitsPacked(field, value []byte) bool {
 // field is new. After an error nothing is changed, but that the hash may be a big
 // one now. Field and value do not lie in the arena.
 func (h *Hash) Set(field, value []byte, expireAt int64, lim HashLimits) (created bool, err error) {
-	if !h.big() {
-		if !lim.FitsPacked(field, value) || len(h.v)+len(field)+len(value)+64 > maxPackedBytes {
-			if err := h.ToTree(); err != nil {
-				return false, err
-			}
-			return h.setBig(field, value, expireAt)
-		}
-		at := h.packedFind(field)
-		// As in Redis, a change of a value unpacks a hash that lowered limits find
-		// too long.
-		if n := h.Len(); n < lim.Entries || at >= 0 && n == lim.Entries {
-			return at < 0, h.setPacked(at, field, value, expireAt)
-		}
-		if err := h.ToTree(); err != nil {
-			return false, err
-		}
-	}
-	return h.setBig(field, value, expireAt)
+	var f HashField
+	h.Find(field, &f)
+	created = !f.Found
+	return created, h.Put(&f, value, expireAt, lim)
 }
 
 // setPacked is Set in a listpack; at is where the field is, -1 if nowhere.
@@ -118,7 +102,8 @@ func (h *Hash) after(at int) int {
 
 // expireOf is the expiry of the field at at, in triples.
 func (h *Hash) expireOf(at int) int64 {
-	return listpack.Get(h.v, listpack.Next(h.v, listpack.Next(h.v, at))).N
+	at += listpack.Size(h.v, at)
+	return listpack.Get(h.v, at+listpack.Size(h.v, at)).N
 }
 
 // placeOf is the position of the first field that expires later than expireAt or never, or that of the end mark. It
@@ -245,54 +230,6 @@ func (h *Hash) SetAll(pairs [][]byte, expireAt int64) bool {
 	return h.become(l, err) == nil
 }
 
-func (h *Hash) setBig(field, value []byte, expireAt int64) (created bool, err error) {
-	t, k := h.tree(), key{hi: uint64(h.sp.Hash(field))}
-	p, found := t.find(k, field)
-	var old int64
-	if found {
-		old = splitCell(t.cell(&p)).expireAt
-	}
-	if old != expireAt {
-		if err := h.noteExpiry(k, expireAt); err != nil {
-			return false, err
-		}
-	}
-	err = putField(&t, &p, found, k, fieldCell{field, value, expireAt})
-	if old != expireAt {
-		if err != nil {
-			old = expireAt
-		}
-		h.forgetExpiry(k, old)
-	}
-	return !found, err
-}
-
-// putField inserts or replaces the cell at a position. A long one is written directly into its blob.
-// The field and the value are copied before the tree changes.
-func putField(t *tree, p *position, replace bool, k key, c fieldCell) error {
-	size := c.size()
-	if size > MaxElement || !replace && t.len() >= MaxLen {
-		return ErrTooBig
-	}
-	if size <= maxInline {
-		var buf [maxInline]byte
-		cell := appendCell(buf[:0], c.field, c.value, c.expireAt)
-		if replace {
-			return t.replaceAt(p, cell)
-		}
-		return t.insertAt(p, k, cell)
-	}
-	r, blob, err := t.newBlob(size)
-	if err != nil {
-		return err
-	}
-	appendCell(blob[:0], c.field, c.value, c.expireAt)
-	if replace {
-		return t.putBlob(p, 1, k, r, size)
-	}
-	return t.putBlob(p, 0, k, r, size)
-}
-
 // noteExpiry notes when a field with the hash k expires, if it does.
 func (h *Hash) noteExpiry(k key, expireAt int64) error {
 	if expireAt == 0 {
@@ -316,39 +253,22 @@ func (h *Hash) forgetExpiry(k key, expireAt int64) {
 
 // Delete removes a field and reports whether it was there.
 func (h *Hash) Delete(field []byte) (deleted bool, err error) {
-	if !h.big() {
-		at := h.packedFind(field)
-		if at < 0 {
-			return false, nil
-		}
-		return true, h.removePacked(at)
+	var f HashField
+	h.Find(field, &f)
+	if f.Found {
+		err = h.Remove(&f)
 	}
-	t, k := h.tree(), key{hi: uint64(h.sp.Hash(field))}
-	p, found := t.find(k, field)
-	if !found {
-		return false, nil
-	}
-	old := splitCell(t.cell(&p)).expireAt
-	if err := t.removeAt(&p); err != nil {
-		return false, err
-	}
-	h.forgetExpiry(k, old)
-	return true, nil
+	return f.Found && err == nil, err
 }
 
 // SetExpire gives a field that is there another expiry, 0 for none.
 func (h *Hash) SetExpire(field []byte, expireAt int64) error {
-	var num NumBuf
-	value, old, _ := h.Get(field, &num)
-	if old == expireAt {
+	var f HashField
+	h.Find(field, &f)
+	if !f.Found {
 		return nil
 	}
-	if !h.big() {
-		var short [64]byte
-		value = append(short[:0], value...) // it lies where the change happens
-	}
-	_, err := h.Set(field, value, expireAt, HashLimits{math.MaxInt, math.MaxInt})
-	return err
+	return h.PutExpire(&f, expireAt)
 }
 
 // RemoveExpired removes up to limit fields whose expiry is before now, unix

@@ -257,3 +257,24 @@ func (it *ListIter) Element() []byte {
 	}
 	return it.e.S
 }
+
+// ListElement is an element to search for.
+type ListElement struct {
+	text  []byte
+	n     int64
+	isInt bool
+}
+
+// NewListElement prepares the search for an element.
+func NewListElement(text []byte) ListElement {
+	n, isInt := listpack.ParseInt(text)
+	return ListElement{text, n, isInt}
+}
+
+// Is reports whether Next has found an equal element. It prints no integer.
+func (it *ListIter) Is(e *ListElement) bool {
+	if it.e.IsInt {
+		return e.isInt && it.e.N == e.n
+	}
+	return string(it.e.S) == string(e.text)
+}

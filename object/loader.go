@@ -78,7 +78,7 @@ func (l *Loader) AddExpiringField(field, value []byte, expireAt int64) error {
 		return err
 	}
 	h := OpenHash(&l.host)
-	created, err := h.setBig(field, value, expireAt)
+	created, err := h.Set(field, value, expireAt, HashLimits{})
 	if err == nil && !created {
 		return duplicate(field)
 	}

@@ -75,9 +75,26 @@ func (s *Set) hasHashed(h uint32, m []byte) bool {
 // Each calls f with every member until it returns false. The bytes are valid
 // during the call.
 func (s *Set) Each(f func(m []byte) bool) {
-	it := s.Iter()
-	for it.Next() {
-		if !f(it.Member()) {
+	s.eachHashed(false, func(_ uint32, m []byte) bool { return f(m) })
+}
+
+// eachHashed is Each with the members' hashes, which may be 0 unless they are wanted. It uses no SetIter, which the
+// compiler would move to the heap.
+func (s *Set) eachHashed(wanted bool, f func(hash uint32, m []byte) bool) {
+	if s.enc == EncHashtable {
+		t := s.tree()
+		for p := t.first(); p.valid() && f(p.l.hashes()[p.i], t.cell(&p)); {
+			t.next(&p)
+		}
+		return
+	}
+	var numbers digits
+	for left, place := s.Len(), s.firstPacked(); left > 0; left, place = left-1, s.nextPacked(place) {
+		m, hash := numbers.text(s.packedValue(place)), uint32(0)
+		if wanted {
+			hash = s.sp.Hash(m)
+		}
+		if !f(hash, m) {
 			return
 		}
 	}

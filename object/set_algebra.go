@@ -217,39 +217,39 @@ func filterSet(sets []Set, in bool, f func(m []byte) bool) {
 		filterInts(sets, in, f)
 		return
 	}
-	others := make([]follower, len(sets)-1)
+	others := make([]follower, 0, 2)
 	hashed := false // somebody wants to know the hash
-	for i := range others {
-		others[i] = newFollower(first, &sets[i+1])
-		hashed = hashed || others[i].walk != nil || sets[i+1].enc == EncHashtable
+	for i := 1; i < len(sets); i++ {
+		others = append(others, newFollower(first, &sets[i]))
+		hashed = hashed || others[i-1].walk != nil || sets[i].enc == EncHashtable
 	}
-	h := uint32(0)
-	it := first.Iter() // not the loop's own variable, which would be a new one for each member
-next:
-	for it.Next() {
-		m := it.Member()
-		if hashed {
-			h = it.hash()
-		}
+	first.eachHashed(hashed, func(h uint32, m []byte) bool {
 		for i := range others {
 			if others[i].has(h, m) != in {
-				continue next
+				return true
 			}
 		}
-		if !f(m) {
-			return
-		}
-	}
+		return f(m)
+	})
 }
 
 // filterInts is filterSet for intsets. It prints only the members of the result.
 func filterInts(sets []Set, in bool, f func(m []byte) bool) {
 	var buf MemberBuf
+	first, at := sets[0].v, 0
+	walks := len(sets) > 1 && sets[1].Len() <= 4*sets[0].Len() // along the second set, where at is
 next:
-	for i := range sets[0].Len() {
-		n := intset.At(sets[0].v, i)
-		for j := 1; j < len(sets); j++ {
-			if _, found := intset.Find(sets[j].v, n); found != in {
+	for i := range intset.Len(first) {
+		n, searched := intset.At(first, i), sets[1:]
+		if walks {
+			var found bool
+			if at, found = intset.Advance(sets[1].v, at, n); found != in {
+				continue
+			}
+			searched = sets[2:]
+		}
+		for j := range searched {
+			if _, found := intset.Find(searched[j].v, n); found != in {
 				continue next
 			}
 		}
@@ -273,7 +273,7 @@ const walkRatio = 16
 func newFollower(first, s *Set) follower {
 	f := follower{set: s}
 	n, asked := s.Len(), first.Len()
-	if first.enc == EncHashtable && (s.enc == EncHashtable && n <= asked*walkRatio || s.enc != EncHashtable && n > 0 && n <= asked) {
+	if first.enc == EncHashtable && asked >= loadFrom && (s.enc == EncHashtable && n <= asked*walkRatio || s.enc != EncHashtable && n > 0 && n <= asked) {
 		f.walk = newSetStream(s)
 		f.more = f.walk.next()
 	}

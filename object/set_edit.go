@@ -61,16 +61,18 @@ func (s *Set) AddAll(members [][]byte, lim SetLimits) (added int, err error) {
 	if n >= loadFrom && s.Len() == 0 && s.loadAll(members, &lim) {
 		return n, nil
 	}
-	for _, m := range members {
-		isNew, err := s.Add(m, &lim)
-		if err != nil {
-			return added, err
-		}
-		if isNew {
+	s.BeginEdits(n)
+	for i := 0; i < n && err == nil; i++ {
+		s.WarmAhead(members, i, 1)
+		var isNew bool
+		if isNew, err = s.Add(members[i], &lim); isNew {
 			added++
 		}
 	}
-	return added, nil
+	if undone := s.EndEdits(); undone != nil {
+		return 0, undone
+	}
+	return added, err
 }
 
 // loadAll fills an empty set with members that need its tree. It reports false and changes nothing if the set might be

@@ -2,6 +2,7 @@ package object
 
 import (
 	"bytes"
+	"math/bits"
 	"unsafe"
 
 	"clusternode/arena"
@@ -308,6 +309,11 @@ func (t *tree) choose(b branch, g *hashRange, below int, prefix, k key, name []b
 	lo, hi := 1, b.len() // all before lo are, none from hi on is
 	if t.sh.keySize == 4 {
 		lo, hi = g.near(b, k.hi)
+	} else if hi > 1 {
+		lo += keysBelow(unsafe.Pointer(b.child(1)), childSize, hi-1, k.hi)
+		if lo == hi || b.child(lo).key.hi > k.hi {
+			return lo - 1
+		}
 	}
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
@@ -398,17 +404,24 @@ func (t *tree) bound(l leaf, k key, name []byte) int {
 	switch t.sh.keySize {
 	case 8:
 		all := unsafe.Slice((*uint64)(keys), n)
-		i = boundUint64(all, k.hi)
+		i = keysBelow(keys, 8, n, k.hi)
 		end = i
 		if t.sh.name != nil && i < n && all[i] == k.hi {
-			end = n
-			if k.hi < ^uint64(0) {
-				end = i + boundUint64(all[i:], k.hi+1)
+			switch end = i + 1; {
+			case end == n || all[end] != k.hi:
+			case k.hi < ^uint64(0):
+				end = keysBelow(keys, 8, n, k.hi+1)
+			default:
+				end = n
 			}
 		}
 	case 16:
 		all := unsafe.Slice((*key)(keys), n)
-		end = n
+		i = keysBelow(keys, 16, n, k.hi)
+		end = i
+		if i < n && all[i].less(k) {
+			end = n
+		}
 		for i < end {
 			if mid := int(uint(i+end) >> 1); all[mid].less(k) {
 				i = mid + 1
@@ -444,14 +457,19 @@ func (t *tree) boundHash(l leaf, k key, name []byte, guess int) int {
 	return t.boundName(l, i, end, name)
 }
 
-func boundUint64(keys []uint64, k uint64) int {
-	lo, hi := 0, len(keys)
-	for lo < hi {
-		if mid := int(uint(lo+hi) >> 1); keys[mid] < k {
-			lo = mid + 1
-		} else {
-			hi = mid
-		}
+// keysBelow counts the numbers below k among n ascending ones that lie stride bytes apart. It looks at every eighth,
+// and then at the seven that are left. Unlike in a binary search, the loads do not wait for each other, and the
+// processor has no comparison to predict.
+func keysBelow(first unsafe.Pointer, stride, n int, k uint64) int {
+	const group = 8
+	count := 0
+	for i := group - 1; i < n; i += group {
+		_, below := bits.Sub64(*(*uint64)(unsafe.Add(first, i*stride)), k, 0)
+		count += int(below) * group
 	}
-	return lo
+	for i, end := count, min(count+group-1, n); i < end; i++ {
+		_, below := bits.Sub64(*(*uint64)(unsafe.Add(first, i*stride)), k, 0)
+		count += int(below)
+	}
+	return count
 }

@@ -136,6 +136,22 @@ func (t *tree) resizeAt(p *position, n int) ([]byte, error) {
 	return b[:n], t.putBlob(p, 1, t.key(p), r, n)
 }
 
+// reuseBlob makes the blob at a position n bytes long and returns it, if a new one would have a block of the same size
+// and no snapshot needs it. Otherwise it returns nil.
+func (t *tree) reuseBlob(p *position, n int) []byte {
+	floor := t.sp.floor.Load()
+	if !t.sh.isBlob(p.l, p.i) || p.l.head().epoch < floor {
+		return nil
+	}
+	raw := t.sh.raw(p.l, p.i)
+	r, old := blobRef(raw)
+	if blobSize(old) != blobSize(n) || t.sp.blobEpoch(r) < floor {
+		return nil
+	}
+	putBlobRef(raw, r, n)
+	return t.sp.blob(r, n)
+}
+
 // ownLeaf is own without the copy of a blob.
 func (t *tree) ownLeaf(p *position) error {
 	if l := p.l; l.head().epoch < t.sp.floor.Load() {

@@ -149,3 +149,28 @@ func (w *warmPath) fetchBlob() {
 		prefetch.Line(w.a.At(r))
 	}
 }
+
+// WarmAhead serves a loop over the elements that a command names in every step-th of args. With args[i], it may fetch
+// the next few, if the hash is large.
+func (h *Hash) WarmAhead(args [][]byte, i, step int) { warmAhead(h.sp, h.enc, h.v, args, i, step) }
+
+// WarmAhead is like Hash.WarmAhead.
+func (s *Set) WarmAhead(args [][]byte, i, step int) { warmAhead(s.sp, s.enc, s.v, args, i, step) }
+
+// WarmAhead is like Hash.WarmAhead.
+func (z *ZSet) WarmAhead(args [][]byte, i, step int) { warmAhead(z.sp, z.enc, z.v, args, i, step) }
+
+func warmAhead(sp *Space, enc Encoding, value []byte, args [][]byte, i, step int) {
+	const few = 4
+	isTurn := i&(step*warmMax-1) < step // step is 1 or 2
+	if !isTurn || len(args)-i < few*step || enc != EncHashtable && enc != EncSkiplist {
+		return
+	}
+	var w Warmer
+	if w.Open(sp, enc, value, true) {
+		for end := min(len(args), i+step*warmMax); i < end; i += step {
+			w.Add(args[i])
+		}
+		w.Flush()
+	}
+}

@@ -336,9 +336,16 @@ func (it *ZSetIter) ScoreText(buf *ScoreBuf) []byte {
 
 // Each calls f with all members in their order, until it returns false.
 func (z *ZSet) Each(f func(member []byte, score float64) bool) {
+	var members digits
 	it := z.At(0)
 	for ; it.Valid(); it.Next() {
-		if !f(it.Member(), it.Score()) {
+		var member []byte // not it.Member, with which the compiler would move it to the heap
+		if z.big() {
+			member = it.t.cell(&it.p)
+		} else {
+			member = members.text(listpack.Get(z.v, it.pos))
+		}
+		if !f(member, it.Score()) {
 			return
 		}
 	}

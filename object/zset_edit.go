@@ -185,21 +185,44 @@ func (z *ZSet) moveBig(member []byte, old, score float64) error {
 	if err := m.own(&p); err != nil {
 		return err
 	}
-	q, _ := s.find(key{hi: scoreBits(old)}, member)
-	if !s.rekey(&q, key{hi: scoreBits(score)}, member) {
-		if err := s.insert(key{hi: scoreBits(score)}, member, member); err != nil {
-			return err
-		}
-		q, _ = s.find(key{hi: scoreBits(old)}, member)
-		if err := s.removeAt(&q); err != nil {
-			q, _ = s.find(key{hi: scoreBits(score)}, member)
-			_ = s.removeAt(&q)
-			return err
-		}
+	if err := s.move(key{hi: scoreBits(old)}, key{hi: scoreBits(score)}, member); err != nil {
+		return err
 	}
 	binary.LittleEndian.PutUint64(m.cell(&p), math.Float64bits(score))
 	z.noteZero(score)
 	return nil
+}
+
+// move gives another key to a cell that is its own name. After an error nothing is changed.
+func (t *tree) move(old, k key, cell []byte) error {
+	from, _ := t.find(old, cell)
+	if t.rekey(&from, k, cell) {
+		return nil
+	}
+	to := t.seek(k, cell)
+	inPlace := len(cell) <= maxInline && to.l.head().epoch >= t.sp.floor.Load()
+	switch {
+	case inPlace && to.l == from.l:
+		if to.i > from.i {
+			to.i--
+		}
+		t.sh.remove(to.l, from.i, 1)
+		t.sh.insert(to.l, to.i, k, inline{b: cell})
+		t.lowerAbove(&to, to.h, t.childKey(to.l))
+		return nil
+	case inPlace && t.editOne(&to, k, inline{b: cell}, 1): // which leaves from valid
+	default:
+		if err := t.insertAt(&to, k, cell); err != nil {
+			return err
+		}
+		from, _ = t.find(old, cell)
+	}
+	err := t.removeAt(&from)
+	if err != nil {
+		to, _ = t.find(k, cell)
+		_ = t.removeAt(&to)
+	}
+	return err
 }
 
 // rekey gives the cell at a position another key, if it stays between the same
@@ -272,7 +295,7 @@ func (z *ZSet) RemoveRange(rank, n int) error {
 	if !z.big() {
 		return z.removePacked(listpack.Seek(z.v, 2*rank), n)
 	}
-	if left := z.Len() - n; n >= loadFrom && left <= min(3*n, batchCells) { // loading a member costs less than removing one
+	if left := z.Len() - n; n >= loadFrom && left <= min(n, batchCells) { // loading costs less than removing
 		dead := Detach(z.sp, TypeZSet, EncSkiplist, z.v)
 		if v, err := z.loadRanks(rank, n); err == nil {
 			z.v = v

@@ -1,6 +1,7 @@
 package rdb
 
 import (
+	"cmp"
 	"iter"
 	"strconv"
 
@@ -46,7 +47,18 @@ func (d *decoder) bigSet(members iter.Seq[[]byte], err *error) (Value, error) {
 // addMembers makes a set that begins as an intset. Reading the members puts an error into err.
 func (d *decoder) addMembers(members iter.Seq[[]byte], err *error) (Value, error) {
 	s := object.NewSetBuilder(d.space(), object.SetLimits{Intset: d.lim.IntsetLen, Listpack: d.lim.SetEntries, Value: d.lim.SetValue}, object.EncIntset, nil)
+	var big *object.Loader // from the first member that needs a tree
 	for m := range members {
+		if big == nil && s.Set().Encoding() == object.EncHashtable {
+			big = object.NewLoader(d.space(), object.TypeSet)
+			s.Set().Each(func(m []byte) bool { *err = big.AddMember(m); return *err == nil })
+		}
+		if big != nil {
+			if *err = cmp.Or(*err, big.AddMember(m)); *err != nil {
+				break
+			}
+			continue
+		}
 		added, addErr := s.Add(m)
 		if addErr == nil && !added {
 			addErr = d.corrupt("duplicate member %q", cut(m))
@@ -55,6 +67,10 @@ func (d *decoder) addMembers(members iter.Seq[[]byte], err *error) (Value, error
 			*err = addErr
 			break
 		}
+	}
+	if big != nil {
+		s.Discard()
+		return d.loaded(object.TypeSet, big, *err)
 	}
 	if *err != nil {
 		s.Discard()

@@ -19,6 +19,9 @@ const longCommand = int64(time.Millisecond)
 // manyArgs is the number of arguments above which a command without Spec.Cost is offloaded.
 const manyArgs = 5000
 
+// fewKeys is the most keys of a command that are prefetched before its cost is estimated.
+const fewKeys = 4
+
 // collectSlots sets w.slots to the slots to lock, sorted and without duplicates. A command that will
 // fail with CROSSSLOT needs none.
 func (w *worker) collectSlots(c *conn, spec *core.Spec) {
@@ -211,6 +214,9 @@ func (w *worker) isLong(c *conn, spec *core.Spec) bool {
 	}
 	if spec.Cost != nil {
 		w.cx.BindParts()
+		if locked := needsOnlyKeys(spec) && !spec.Is(core.PubSub); locked && len(w.cx.Keys) <= fewKeys {
+			core.PrefetchKeys(w.cx.Keys) // the estimate would wait for one after the other
+		}
 	}
 	return costsTooMuch(&w.cx, spec, &c.scope)
 }

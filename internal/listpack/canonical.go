@@ -37,12 +37,31 @@ func SkipCanonical(lp []byte, pos, count int) (next, missing int) {
 		if pos, count = SkipCommon(lp, pos, count); count == 0 {
 			return pos, 0
 		}
-		size := canonicalSize(lp, pos)
+		size := wideIntSize(lp, pos)
+		if size == 0 {
+			size = canonicalSize(lp, pos)
+		}
 		if size == 0 {
 			return pos, count
 		}
 		pos, count = pos+size, count-1
 	}
+}
+
+// wideIntSize is canonicalSize for the integers of 16 to 32 bits, where eight more bytes follow. It is 0 for all else.
+func wideIntSize(lp []byte, pos int) int {
+	if pos+9 > len(lp) || lp[pos]-int16b > int32b-int16b {
+		return 0
+	}
+	width := 2 + int(lp[pos]-int16b)
+	unused := uint(64-8*width) % 64
+	if n := int64(binary.LittleEndian.Uint64(lp[pos+1:])) << unused >> unused; intSize(n) != 1+width {
+		return 0
+	}
+	if int(lp[pos+1+width]) != 1+width {
+		return 0
+	}
+	return width + 2
 }
 
 // SkipCommon is SkipCanonical for short strings and integers of up to 13 bits only. It makes no calls,

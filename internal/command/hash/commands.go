@@ -161,18 +161,16 @@ func hget(c *core.Ctx) {
 	}
 }
 
-// replyField replies the value of a field, or null, and reports whether it is
-// there.
-func replyField(c *core.Ctx, h *object.Hash, exists bool, field []byte) bool {
+// replyField replies the value of a field, or null.
+func replyField(c *core.Ctx, h *object.Hash, exists bool, field []byte) {
 	if exists {
 		var buf object.NumBuf
 		if v, _, found := core.HashField(c, h, field, &buf); found {
 			c.W.Bulk(v)
-			return true
+			return
 		}
 	}
 	c.W.Null()
-	return false
 }
 
 func hmget(c *core.Ctx) {
@@ -181,7 +179,8 @@ func hmget(c *core.Ctx) {
 		return
 	}
 	c.W.Array(len(c.Args) - 2)
-	for _, f := range c.Args[2:] {
+	for i, f := range c.Args[2:] {
+		h.WarmAhead(c.Args[2:], i, 1)
 		replyField(c, &h, exists, f)
 	}
 }

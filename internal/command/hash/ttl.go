@@ -121,9 +121,10 @@ func hexpire(c *core.Ctx, how core.SetFlags) {
 	c.W.Array(len(fields))
 	changed, err := 0, error(nil)
 	var given [][]byte // with Propagates: the fields that got the expiry
-	for _, f := range fields {
+	for i, f := range fields {
 		result := int64(fieldMissing)
 		if cell != nil && h.Len() > 0 && err == nil {
+			h.WarmAhead(fields, i, 1)
 			if result, err = expireField(c, &h, f, at, condition); result > fieldUnchanged {
 				changed++
 			}
@@ -209,19 +210,18 @@ func changedFields(c *core.Ctx, k *core.Key, event string, h *object.Hash, cell 
 // expireField gives a field an expiry, if the condition holds; one that has passed
 // deletes it.
 func expireField(c *core.Ctx, h *object.Hash, field []byte, at int64, cond core.ExpireCondition) (int64, error) {
-	var buf object.NumBuf
-	_, old, found := h.Get(field, &buf)
-	switch {
-	case !found:
+	var f object.HashField
+	h.Find(field, &f)
+	switch old := f.ExpireAt; {
+	case !f.Found:
 		return fieldMissing, nil
 	case cond.NX && old != 0, cond.XX && old == 0, cond.GT && (old == 0 || at <= old), cond.LT && old != 0 && at >= old:
 		return fieldUnchanged, nil
 	}
 	if core.TTLElapsed(c, at) {
-		_, err := h.Delete(field)
-		return fieldDeleted, err
+		return fieldDeleted, h.Remove(&f)
 	}
-	return fieldChanged, h.SetExpire(field, at)
+	return fieldChanged, h.PutExpire(&f, at)
 }
 
 // httl is HTTL and its kin: in units of so many milliseconds, from now on or as
@@ -236,10 +236,11 @@ func httl(c *core.Ctx, unit int64, relative bool) {
 		return
 	}
 	c.W.Array(len(fields))
-	for _, f := range fields {
+	for i, f := range fields {
 		result := int64(fieldMissing)
 		var buf object.NumBuf
 		if exists {
+			h.WarmAhead(fields, i, 1)
 			if _, at, found := core.HashField(c, &h, f, &buf); found {
 				result = fieldTTL(at, c.Now, unit, relative)
 			}
@@ -274,14 +275,16 @@ func hpersist(c *core.Ctx) {
 	mark := len(c.W.Buf)
 	c.W.Array(len(fields))
 	changed, err := 0, error(nil)
-	for _, f := range fields {
+	var f object.HashField
+	for i := range fields {
 		result := int64(fieldMissing)
-		var buf object.NumBuf
 		if cell != nil && err == nil {
-			if _, at, found := h.Get(f, &buf); found && at == 0 {
+			h.WarmAhead(fields, i, 1)
+			h.Find(fields[i], &f)
+			if f.Found && f.ExpireAt == 0 {
 				result = fieldEternal
-			} else if found {
-				result, err = fieldChanged, h.SetExpire(f, 0)
+			} else if f.Found {
+				result, err = fieldChanged, h.PutExpire(&f, 0)
 				changed++
 			}
 		}
@@ -359,20 +362,19 @@ func hgetex(c *core.Ctx) {
 	mark := len(c.W.Buf)
 	c.W.Array(len(fields))
 	changed := 0
-	for _, f := range fields {
-		if !replyField(c, &h, cell != nil && h.Len() > 0, f) || !there && !persist {
+	var f object.HashField
+	for i := range fields {
+		if !replyOpenField(c, &h, cell, fields, i, &f) || !there && !persist {
 			continue
 		}
 		var err error
-		var buf object.NumBuf
-		_, old, _ := h.Get(f, &buf)
 		switch {
 		case there && core.TTLElapsed(c, at):
-			_, err = h.Delete(f)
-			c.Propagate(k.DB, wordHdel, k.Bytes, f)
+			err = h.Remove(&f)
+			c.Propagate(k.DB, wordHdel, k.Bytes, fields[i])
 			changed++
-		case there || old != 0:
-			err = h.SetExpire(f, at)
+		case there || f.ExpireAt != 0:
+			err = h.PutExpire(&f, at)
 			changed++
 		}
 		if err != nil {
@@ -383,6 +385,21 @@ func hgetex(c *core.Ctx) {
 		}
 	}
 	changedFields(c, k, event, &h, cell, changed)
+}
+
+// replyOpenField is replyField for one of the fields of a hash that openHash has returned. It leaves the field in f.
+func replyOpenField(c *core.Ctx, h *object.Hash, cell *keyspace.Cell, fields [][]byte, i int, f *object.HashField) bool {
+	if cell != nil {
+		h.WarmAhead(fields, i, 1)
+		h.Find(fields[i], f)
+	}
+	if cell == nil || !f.Found || core.FieldExpired(c, f.ExpireAt) {
+		c.W.Null()
+		return false
+	}
+	var buf object.NumBuf
+	c.W.Bulk(h.Value(f, &buf))
+	return true
 }
 
 // rewriteHgetex makes the effect of HGETEX, but for fields that it deletes.
@@ -418,11 +435,12 @@ func hgetdel(c *core.Ctx) {
 	mark := len(c.W.Buf)
 	c.W.Array(len(fields))
 	changed := 0
-	for _, f := range fields {
-		if !replyField(c, &h, cell != nil && h.Len() > 0, f) {
+	var f object.HashField
+	for i := range fields {
+		if !replyOpenField(c, &h, cell, fields, i, &f) {
 			continue
 		}
-		if _, err := h.Delete(f); err != nil {
+		if err := h.Remove(&f); err != nil {
 			changedFields(c, k, "hdel", &h, cell, changed)
 			c.W.Error(resp.ErrOOM)
 			core.DropReply(c, mark)

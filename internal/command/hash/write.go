@@ -1,6 +1,7 @@
 package hash
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"sync"
@@ -55,18 +56,22 @@ func setFields(c *core.Ctx, k *core.Key, event string, pairs [][]byte, expireAt 
 		return created, done
 	}
 	var err error
-	n := 0
+	var f object.HashField
+	n, before := 0, h.Len()
+	h.BeginEdits(len(pairs) / 2)
 	for ; n < len(pairs) && err == nil; n += 2 {
-		at := expireAt
+		h.WarmAhead(pairs, n, 2)
+		h.Find(pairs[n], &f)
 		if keep {
-			var buf object.NumBuf
-			_, at, _ = h.Get(pairs[n], &buf)
+			expireAt = f.ExpireAt
 		}
-		var isNew bool
-		if isNew, err = h.Set(pairs[n], pairs[n+1], at, lim); isNew && err == nil {
-			created++
-		}
+		err = h.Put(&f, pairs[n+1], expireAt, lim)
 	}
+	if h.EndEdits() != nil {
+		c.W.Error(resp.ErrOOM)
+		return 0, false
+	}
+	created = h.Len() - before
 	cell.MarkFields()
 	c.Changed(k)
 	c.Notify(core.NotifyHash, event, k)
@@ -147,23 +152,24 @@ func hdel(c *core.Ctx) {
 	if !ok {
 		return
 	}
-	n := 0
-	if cell != nil {
-		for _, f := range c.Args[2:] {
-			deleted, err := h.Delete(f)
-			if err != nil {
-				deletedFields(c, k, "hdel", &h, n)
-				c.W.Error(resp.ErrOOM)
-				return
-			}
-			if deleted {
-				if n++; h.Len() == 0 {
-					break
-				}
-			}
-		}
+	if cell == nil {
+		c.W.Int(0)
+		return
 	}
+	fields, before := c.Args[2:], h.Len()
+	var err error
+	h.BeginEdits(len(fields))
+	for i := 0; i < len(fields) && err == nil && h.Len() > 0; i++ {
+		h.WarmAhead(fields, i, 1)
+		_, err = h.Delete(fields[i])
+	}
+	err = cmp.Or(err, h.EndEdits())
+	n := before - h.Len()
 	deletedFields(c, k, "hdel", &h, n)
+	if err != nil {
+		c.W.Error(resp.ErrOOM)
+		return
+	}
 	c.W.Int(int64(n))
 }
 

@@ -37,8 +37,8 @@ func dumpCost(c *core.Ctx) int64 {
 	return 5 * int64(len(e.Value())+k.Part.TreeBytes(e))
 }
 
-// restoreCost counts twenty nanoseconds a byte of the payload.
-func restoreCost(c *core.Ctx) int64 { return 20 * int64(len(c.Args[3])) }
+// restoreCost counts ten nanoseconds a byte of the payload.
+func restoreCost(c *core.Ctx) int64 { return 10 * int64(len(c.Args[3])) }
 
 // maxDumpBuffer bounds the first buffer for a payload, which compression may make far shorter than its value.
 const maxDumpBuffer = 16 << 20

@@ -1,7 +1,6 @@
 package list
 
 import (
-	"bytes"
 	"slices"
 
 	"clusternode/internal/command/core"
@@ -87,9 +86,9 @@ func linsert(c *core.Ctx) {
 // indexOf is the index of the first element that is equal, -1 if none is.
 func indexOf(l *object.List, elem []byte) int {
 	i := 0
-	it := l.Iter(0, false)
+	it, want := l.Iter(0, false), object.NewListElement(elem)
 	for ; it.Next(); i++ {
-		if bytes.Equal(it.Element(), elem) {
+		if it.Is(&want) {
 			return i
 		}
 	}
@@ -136,9 +135,9 @@ func findRuns(l *object.List, elem []byte, count int64) (runs []object.ListRun, 
 	if back {
 		i, step = l.Len()-1, -1
 	}
-	it := l.Iter(i, back)
+	it, want := l.Iter(i, back), object.NewListElement(elem)
 	for ; it.Next(); i += step {
-		if !bytes.Equal(it.Element(), elem) {
+		if !it.Is(&want) {
 			continue
 		}
 		n++
@@ -257,9 +256,9 @@ func replyPlaces(c *core.Ctx, l *object.List, o lposOptions) {
 		i, step, skip = l.Len()-1, -1, -o.rank-1
 	}
 	left := o.maxLen
-	it := l.Iter(i, o.rank < 0)
+	it, want := l.Iter(i, o.rank < 0), object.NewListElement(c.Args[2])
 	for ; it.Next(); i += step {
-		if bytes.Equal(it.Element(), c.Args[2]) {
+		if it.Is(&want) {
 			switch {
 			case skip > 0:
 				skip--

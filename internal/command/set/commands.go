@@ -1,6 +1,8 @@
 package set
 
 import (
+	"cmp"
+
 	"clusternode/internal/command/core"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -172,22 +174,20 @@ func srem(c *core.Ctx) {
 		return
 	}
 	s := object.OpenSet(cell)
-	removed := 0
-	for _, m := range c.Args[2:] {
-		had, err := s.Remove(m)
-		if err != nil {
-			removedMembers(c, k, "srem", &s, removed)
-			c.W.Error(resp.ErrOOM)
-			return
-		}
-		if had {
-			removed++
-			if s.Len() == 0 {
-				break
-			}
-		}
+	members, before := c.Args[2:], s.Len()
+	var err error
+	s.BeginEdits(len(members))
+	for i := 0; i < len(members) && err == nil && s.Len() > 0; i++ {
+		s.WarmAhead(members, i, 1)
+		_, err = s.Remove(members[i])
 	}
+	err = cmp.Or(err, s.EndEdits())
+	removed := before - s.Len()
 	removedMembers(c, k, "srem", &s, removed)
+	if err != nil {
+		c.W.Error(resp.ErrOOM)
+		return
+	}
 	c.W.Int(int64(removed))
 }
 
@@ -223,7 +223,8 @@ func smismember(c *core.Ctx) {
 		return
 	}
 	c.W.Array(len(c.Args) - 2)
-	for _, m := range c.Args[2:] {
+	for i, m := range c.Args[2:] {
+		s.WarmAhead(c.Args[2:], i, 1)
 		replyHas(c, &s, exists, m)
 	}
 }

@@ -278,6 +278,7 @@ func popEach(c *core.Ctx, k *core.Key, s *object.Set, count int) {
 	list := core.NewBulkList(c.W)
 	picked := core.PickIndexes(c.Rand, s.Len(), count)
 	var popped poppedMembers
+	s.BeginEdits(count)
 	for _, i := range slices.Backward(picked) {
 		mark := len(c.W.Buf)
 		var buf object.MemberBuf
@@ -291,6 +292,7 @@ func popEach(c *core.Ctx, k *core.Key, s *object.Set, count int) {
 		}
 		list.Len++
 	}
+	_ = s.EndEdits() // the set has only shrunk
 	if list.Len == 0 {
 		c.W.Error(resp.ErrOOM)
 		return

@@ -185,7 +185,7 @@ func TestStringCosts(t *testing.T) {
 	}
 	const long = 5_000_000
 	for _, line := range []string{
-		"GETRANGE k 0 -1", "SUBSTR k 0 99999999", "SETRANGE k 199999999 x", "SETRANGE new 99999999 x", "BITCOUNT k", "BITPOS k 0", "BITOP NOT {k}d k",
+		"GETRANGE k 0 -1", "SUBSTR k 0 99999999", "SETRANGE k 199999999 x", "SETRANGE new 99999999 x", "BITCOUNT k", "BITPOS k 1", "BITOP NOT {k}d k",
 		"SETBIT new 800000000 1", "BITFIELD new SET u8 800000000 1", "BITFIELD new SET u8 #99999999 1", "LCS k k", "LCS k {k}none",
 		"MGET" + strings.Repeat(" k", 50_000),
 	} {
@@ -193,7 +193,8 @@ func TestStringCosts(t *testing.T) {
 	}
 	for _, line := range []string{
 		"GET k", "SET k v", "INCR k", "GETRANGE k 0 100", "GETRANGE k -100 -1", "GETRANGE none 0 -1", "APPEND none x", "APPEND k x", "SETRANGE k 99999999 x", "SETBIT k 799999999 1", "SETRANGE k 5 x", "SETBIT k 5 1", "GETBIT k 5",
-		"BITCOUNT none", "BITPOS none 0", "BITOP NOT {k}d none", "BITFIELD k GET u8 0", "LCS none none", "MGET k k", "MSET k v",
+		"BITCOUNT none", "BITCOUNT k 5 50", "BITPOS k 0", "BITPOS k 1 -5", "BITPOS none 0",
+		"BITOP NOT {k}d none", "BITFIELD k GET u8 0", "LCS none none", "MGET k k", "MSET k v",
 	} {
 		require.Less(t, cost(line), int64(20_000), line)
 	}

@@ -106,16 +106,21 @@ func Add(c *core.Ctx, flags int) {
 	if exists && z.InsertAll(n, pair, lim) {
 		sum.added = n
 	}
-	for i := sum.added; i < n && exists; i++ {
-		member, score := pair(i)
-		if text := sum.add(&z, member, score, flags, lim); text != "" {
-			addedScored(c, k, &z, sum, flags)
-			c.W.Error(text)
-			return
+	if exists && sum.added == 0 {
+		z.BeginEdits(n)
+		for i := 0; i < n && problem == ""; i++ {
+			z.WarmAhead(pairs, 2*i+1, 2)
+			member, score := pair(i)
+			problem = sum.add(&z, member, score, flags, lim)
+		}
+		if z.EndEdits() != nil {
+			sum, problem = zaddSum{}, resp.ErrOOM
 		}
 	}
 	addedScored(c, k, &z, sum, flags)
 	switch {
+	case problem != "":
+		c.W.Error(problem)
 	case flags&zaddIncr != 0 && sum.processed:
 		c.W.Double(sum.score)
 	case flags&zaddIncr != 0:

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"clusternode/internal/command/core"
+	"clusternode/internal/encoding/keysort"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/resp"
@@ -92,17 +93,18 @@ func (s *zsource) weighted(score float64) float64 {
 	return 0
 }
 
-// readSources looks keys up and wants sorted sets or sets; ok is false after an
+var sourceWorkspaces core.WorkspacePool[zsource]
+
+// readSources looks keys up into zeroed sources, and wants sorted sets or sets; ok is false after an
 // error was replied.
-func readSources(c *core.Ctx, keys []core.Key) (src []zsource, ok bool) {
+func readSources(c *core.Ctx, keys []core.Key, src []zsource) (ok bool) {
 	expired := c.Stats.Expired
-	src = make([]zsource, len(keys))
 	for i := range keys {
 		src[i].weight = 1
 		e := c.Read(&keys[i])
 		if e.Exists() && e.Type() != keyspace.TypeZSet && e.Type() != keyspace.TypeSet {
 			c.W.Error(resp.ErrWrongType)
-			return nil, false
+			return false
 		}
 		src[i].take(&keys[i], e)
 	}
@@ -111,7 +113,7 @@ func readSources(c *core.Ctx, keys []core.Key) (src []zsource, ok bool) {
 			src[i].take(&keys[i], keys[i].Part.Find(keys[i].Hash, keys[i].Bytes))
 		}
 	}
-	return src, true
+	return true
 }
 
 func (s *zsource) take(k *core.Key, e keyspace.Entry) {
@@ -213,8 +215,11 @@ func zalgebra(c *core.Ctx, op, at int) {
 		c.W.Error(resp.ErrSyntax)
 		return
 	}
-	src, ok := readSources(c, c.Keys[at-1:])
-	if !ok {
+	sources, keys := sourceWorkspaces.Get(), c.Keys[at-1:]
+	defer sourceWorkspaces.Put(sources)
+	sources.Items = slices.Grow(sources.Items, len(keys))[:len(keys)]
+	src := sources.Items
+	if !readSources(c, keys, src) {
 		return
 	}
 	o, ok := parseZalgebraOptions(c, op, src, c.Args[at+1+int(n):])
@@ -225,7 +230,7 @@ func zalgebra(c *core.Ctx, op, at int) {
 		src[i].counts = o.count
 	}
 	if op&^zstore != zdiff {
-		slices.SortStableFunc(src, func(a, b zsource) int { return a.len() - b.len() })
+		keysort.Slice(src, func(s *zsource) uint64 { return uint64(s.len()) }, nil)
 	}
 	if op == zintercard {
 		c.W.Int(countCommon(src, o.limit))

@@ -1,6 +1,8 @@
 package zset
 
 import (
+	"cmp"
+
 	"clusternode/internal/command/core"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -208,7 +210,8 @@ func zmscore(c *core.Ctx) {
 		return
 	}
 	c.W.Array(len(c.Args) - 2)
-	for _, m := range c.Args[2:] {
+	for i, m := range c.Args[2:] {
+		z.WarmAhead(c.Args[2:], i, 1)
 		replyScore(c, &z, exists, m)
 	}
 }
@@ -255,23 +258,24 @@ func zrem(c *core.Ctx) {
 	if !ok {
 		return
 	}
-	n := 0
-	for _, m := range c.Args[2:] {
-		if !exists {
-			break
-		}
-		removed, err := z.Remove(m)
-		if err != nil {
-			removedScored(c, k, "zrem", &z, n)
-			c.W.Error(resp.ErrOOM)
-			return
-		}
-		if removed {
-			n++
-			exists = z.Len() > 0
-		}
+	if !exists {
+		c.W.Int(0)
+		return
 	}
+	members, before := c.Args[2:], z.Len()
+	var err error
+	z.BeginEdits(len(members))
+	for i := 0; i < len(members) && err == nil && z.Len() > 0; i++ {
+		z.WarmAhead(members, i, 1)
+		_, err = z.Remove(members[i])
+	}
+	err = cmp.Or(err, z.EndEdits())
+	n := before - z.Len()
 	removedScored(c, k, "zrem", &z, n)
+	if err != nil {
+		c.W.Error(resp.ErrOOM)
+		return
+	}
 	c.W.Int(int64(n))
 }
 

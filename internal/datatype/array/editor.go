@@ -76,9 +76,7 @@ func (a *editor) addRun(index uint64, values [][]byte) {
 
 // sortInput orders the input by index. Of the elements with the same index, the last stays.
 func (a *editor) sortInput() {
-	if len(a.input) > 1 {
-		keysort.Slice(a.input, func(e *element) uint64 { return e.index }, func(_, _ *element) int { return 0 })
-	}
+	keysort.Slice(a.input, func(e *element) uint64 { return e.index }, nil)
 	kept := a.input[:0]
 	for i, e := range a.input {
 		if i+1 == len(a.input) || a.input[i+1].index != e.index {

@@ -8,7 +8,7 @@ import (
 // maxDigits is the most digits that always fit 64 bits.
 const maxDigits = 19
 
-var powersOf5 = func() (p [maxDigits + 1]uint64) {
+var powersOf5 = func() (p [28]uint64) {
 	p[0] = 1
 	for i := 1; i < len(p); i++ {
 		p[i] = 5 * p[i-1]
@@ -16,25 +16,33 @@ var powersOf5 = func() (p [maxDigits + 1]uint64) {
 	return p
 }()
 
-// Parse reads digits with an optional minus sign before them and an optional point after the first. It reports false
-// for anything else, and for more than 19 digits.
+// Parse reads digits with an optional minus sign before them, point after the first, and exponent such as e+5. It
+// reports false for anything else, for more than 19 digits, and unless the number has 0 to 27 decimals.
 func Parse[T string | []byte](text T) (f float64, ok bool) {
 	negative := len(text) > 0 && text[0] == '-'
 	if negative {
 		text = text[1:]
 	}
 	n, whole := readDigits(0, text)
-	decimals := 0
-	if whole < len(text) {
-		if text[whole] != '.' {
-			return 0, false
-		}
-		if n, decimals = readDigits(n, text[whole+1:]); whole+1+decimals < len(text) {
-			return 0, false
-		}
+	text, decimals := text[whole:], 0
+	if len(text) > 0 && text[0] == '.' {
+		n, decimals = readDigits(n, text[1:])
+		text = text[1+decimals:]
 	}
 	if whole == 0 || whole+decimals > maxDigits {
 		return 0, false
+	}
+	if len(text) > 0 {
+		if len(text) < 3 || len(text) > 4 || text[0] != 'e' || text[1] != '+' && text[1] != '-' {
+			return 0, false
+		}
+		exponent, digits := readDigits(0, text[2:])
+		if text[1] == '+' {
+			exponent = -exponent
+		}
+		if decimals += int(exponent); 2+digits < len(text) || uint(decimals) >= uint(len(powersOf5)) {
+			return 0, false
+		}
 	}
 	if f = quotient(n, decimals); negative {
 		f = -f
@@ -55,7 +63,7 @@ func readDigits[T string | []byte](n uint64, text T) (uint64, int) {
 func quotient(n uint64, decimals int) float64 {
 	divisor := powersOf5[decimals]
 	exponent := -decimals
-	if n <= 1<<53 { // both are exact doubles
+	if n == 0 || n|divisor < 1<<53 { // both are exact doubles
 		return float64(int64(n)) / float64(int64(divisor)) * powerOf2(exponent)
 	}
 	up, down := bits.LeadingZeros64(n), bits.LeadingZeros64(divisor)

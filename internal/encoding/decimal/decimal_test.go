@@ -27,7 +27,8 @@ func check(t *testing.T, text string) {
 }
 
 func FuzzParse(f *testing.F) {
-	for _, text := range []string{"", "-", "-0", "0.", ".5", "1.2.3", "1e5", "+1", "1 ", "9999999999999999999",
+	for _, text := range []string{"", "-", "-0", "0.", ".5", "1.2.3", "1e5", "1e+", "1.5e+1x", "0e-27",
+		"+1", "1 ", "9999999999999999999",
 		"18446744073709551616", "9007199254740993", "9007199254740992.5", "0.000000000000000001", "-4503599627370497.5"} {
 		f.Add(text)
 	}
@@ -40,6 +41,7 @@ func TestRoundsAsStrconv(t *testing.T) {
 		digits := strconv.FormatUint(rng.Uint64N(1e19)>>rng.IntN(16), 10)
 		point := 1 + rng.IntN(len(digits))
 		check(t, digits[:point]+"."+digits[point:])
+		check(t, digits[:1]+"."+digits[1:]+"e"+[]string{"+", "-"}[rng.IntN(2)]+strconv.Itoa(rng.IntN(30)))
 		// Between 2^52 and 2^53, the halves are ties.
 		tie := strconv.FormatUint(1<<52+rng.Uint64N(1<<52), 10)
 		check(t, tie+[]string{".5", ".500", ".499", ".501"}[rng.IntN(4)])

@@ -85,11 +85,23 @@ func seek(b []byte, from cursor, i int) (found, prev cursor, r run) {
 			found = cursor{found.at + 8, found.first + n}
 			prev = cursor{found.at - 1, found.first - last}
 		}
+		// Between few elements, long runs of zeros alternate with values.
+		for found.at+3 <= len(b) && b[found.at]&0xc0 == 0x40 && b[found.at+2] >= 0x80 {
+			value := found.first + int(b[found.at]&63)<<8 + int(b[found.at+1]) + 1
+			next := value + int(b[found.at+2]&3) + 1
+			if i < next {
+				break
+			}
+			prev, found = cursor{found.at + 2, value}, cursor{found.at + 3, next}
+		}
 		for n := 0; n < 8 && found.at < len(b); n++ {
 			if r = runAt(b[found.at:]); r.size == 0 || i < found.first+r.n {
 				return found, prev, r
 			}
 			prev, found = found, cursor{found.at + r.size, found.first + r.n}
+			if r.v > 0 && found.at < len(b) && b[found.at]&0xc0 == 0x40 {
+				break
+			}
 		}
 	}
 	return found, prev, run{}

@@ -2,7 +2,6 @@ package intset
 
 import (
 	"encoding/binary"
-	"math/bits"
 	"slices"
 )
 
@@ -59,13 +58,34 @@ func Find(is []byte, n int64) (i int, found bool) {
 	if count == 0 || at(b, width, count-1) < n { // members often come in order
 		return count, false
 	}
-	for left := count; left > 1; { // the member is at i or after it; no branch depends on the comparison
-		half := left / 2
-		_, below := bits.Sub64(uint64(at(b, width, i+half-1))^1<<63, uint64(n)^1<<63, 0)
-		i += half & -int(below)
-		left -= half
+	if n < at(b, width, 0) { // so n has the width of the members
+		return 0, false
+	}
+	// The member is at i or after it. For the two usual widths, no branch depends on a comparison.
+	left := count
+	for ; width == 2 && left > 1; left -= left >> 1 {
+		i += (left >> 1) & int((at(b, 2, i+left>>1-1)-n)>>63)
+	}
+	for ; width == 4 && left > 1; left -= left >> 1 {
+		i += (left >> 1) & int((at(b, 4, i+left>>1-1)-n)>>63)
+	}
+	for ; left > 1; left -= left >> 1 {
+		if at(b, 8, i+left>>1-1) < n {
+			i += left >> 1
+		}
 	}
 	return i, at(b, width, i) == n
+}
+
+// Advance is Find for a number that is above the first i members, and probably not far from there.
+func Advance(is []byte, i int, n int64) (_ int, found bool) {
+	width, b, count := Width(is), is[HeaderSize:], Len(is)
+	for ; i < count; i++ {
+		if member := at(b, width, i); member >= n {
+			return i, member == n
+		}
+	}
+	return i, false
 }
 
 // Room is the length of a set of count members of the given width, in bytes.

@@ -120,16 +120,26 @@ func distribute(items, spare []Item) {
 	}
 }
 
-// Slice sorts values by key, and those with equal keys by tie.
+// Slice sorts values by key, and those with equal keys by tie, which may be nil.
 func Slice[T any](values []T, key func(*T) uint64, tie func(a, b *T) int) {
+	if len(values) < 2 {
+		return
+	}
 	l := Get()
 	defer Put(l)
 	l.Items = slices.Grow(l.Items, len(values))
 	for i := range values {
 		l.Add(key(&values[i]))
 	}
-	l.Sort(func(a, b int) int { return tie(&values[a], &values[b]) })
+	if tie == nil {
+		l.Sort(nil)
+	} else {
+		l.Sort(func(a, b int) int { return tie(&values[a], &values[b]) })
+	}
 	for i := range values { // each cycle of the permutation is rotated once
+		if l.Items[i].Index == i {
+			continue
+		}
 		first, to := values[i], i
 		for from := l.Items[to].Index; from != i; from = l.Items[to].Index {
 			values[to], l.Items[to].Index = values[from], to

@@ -147,8 +147,10 @@ func (c *Compressor) stepFar(out []byte, o int, src []byte, from, i, stop int) (
 		slot := &c.place[hash(bits.ReverseBytes32(uint32(ahead))>>8)]
 		last := int(*slot) - base
 		*slot = uint32(base + i)
-		unusable := ((last - 1) | (maxBack - (i - last))) >> (bits.UintSize - 1) // -1 or 0, without a branch to predict
-		diff := ahead ^ word(src, last&^unusable) | uint64(unusable)
+		diff := uint64(1)
+		if last > 0 && i-last <= maxBack {
+			diff = ahead ^ word(src, last)
+		}
 		if diff&0xffffff != 0 {
 			if i++; i-from == maxLiteral {
 				out[o] = maxLiteral - 1
