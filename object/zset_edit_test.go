@@ -1,0 +1,89 @@
+package object
+
+import (
+	"bytes"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Cells move between their neighbors, within a leaf and to other leaves. A move that fails changes nothing.
+func TestTreeMove(t *testing.T) {
+	r, sh, failures := rand.New(rand.NewPCG(1, 2)), &scoreShape, 0
+	for room := range 12 {
+		sp, pool := smallSpace(t)
+		rootBytes := make([]byte, rootSize)
+		tr := openTree(sp, sh, rootBytes)
+		names, _ := paddedNames(300, 2, 30, 30, 90, 30, 30, 600)
+		var twin []twinCell
+		for _, name := range names {
+			twin = append(twin, twinCell{key{hi: 1<<20 + r.Uint64N(200)}, name})
+			require.NoError(t, tr.insert(twin[len(twin)-1].k, name, name))
+		}
+		sorted := func() []twinCell { return slices.SortedFunc(slices.Values(twin), sh.compare) }
+		frozen, before := openTree(sp, sh, bytes.Clone(rootBytes)), sorted()
+		if room%2 == 0 {
+			sp.Freeze()
+		}
+		if room < 10 {
+			leavePages(pool, room)
+		}
+		for range 600 {
+			c, distance := &twin[r.IntN(len(twin))], 1+r.Uint64N(1<<r.IntN(9))
+			to := key{hi: []uint64{c.k.hi - distance, c.k.hi + distance}[r.IntN(2)]}
+			if err := tr.move(c.k, to, c.cell); err != nil {
+				require.ErrorIs(t, err, ErrOOM)
+				failures++
+			} else {
+				c.k = to
+			}
+			_, found := tr.find(c.k, c.cell)
+			require.True(t, found)
+		}
+		check(t, &tr, sorted())
+		if sp.Frozen() {
+			check(t, &frozen, before)
+			sp.Thaw()
+		}
+		require.EqualValues(t, tr.bytes(), sp.Arena.Stats().Entries)
+	}
+	require.NotZero(t, failures)
+}
+
+// Removing half of a sorted set or more loads the rest into new trees, or removes in place if memory ends.
+func TestZSetRemoveLargeRange(t *testing.T) {
+	const members = 200
+	r := rand.New(rand.NewPCG(3, 4))
+	for _, lengths := range [][]int{{2}, {2, 100, 600}} {
+		list, all := paddedNames(members, lengths...)
+		for _, cut := range [][2]int{{0, 200}, {0, 199}, {1, 199}, {1, 198}, {50, 100}, {50, 99}} {
+			for _, state := range []string{"usual", "snapshot", "no memory"} {
+				sp, pool := smallSpace(t)
+				host, left := emptyHost(sp, TypeZSet, true), maps.Clone(all)
+				require.True(t, openCollection(TypeZSet, host).addAll(list))
+				z, frozen := OpenZSet(host), buffer{sp, host.enc, bytes.Clone(host.v)}
+				for i := range cut[1] {
+					it := z.At(cut[0] + i)
+					delete(left, string(it.Member()))
+				}
+				switch state {
+				case "snapshot":
+					sp.Freeze()
+				case "no memory":
+					leavePages(pool, r.IntN(3))
+				}
+				require.NoError(t, z.RemoveRange(cut[0], cut[1]))
+				require.Equal(t, len(left), z.Len())
+				if sp.Frozen() {
+					openCollection(TypeZSet, &frozen).check(t, all)
+					sp.Thaw()
+				}
+				openCollection(TypeZSet, host).check(t, left)
+				requireNoLeak(t, TypeZSet, &host.buffer)
+			}
+		}
+	}
+}
