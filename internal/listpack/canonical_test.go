@@ -2,6 +2,7 @@ package listpack
 
 import (
 	"bytes"
+	"encoding/binary"
 	"math/rand/v2"
 	"testing"
 
@@ -34,6 +35,32 @@ func TestCanonicalEqualsValid(t *testing.T) {
 			elements := read(lp)
 			require.Len(t, elements, n)
 			require.Equal(t, bytes.Equal(build(elements), lp), same)
+		}
+	}
+}
+
+// An integer of 16 to 32 bits is canonical only in its shortest form, and valid only with the right backlen.
+func TestCanonicalWideIntegers(t *testing.T) {
+	for _, text := range samples() {
+		n, isInt := ParseInt([]byte(text))
+		for width := 2; isInt && width <= 4; width++ {
+			if n<<(64-8*width)>>(64-8*width) != n {
+				continue
+			}
+			entry := binary.LittleEndian.AppendUint64([]byte{int16b + byte(width-2)}, uint64(n))[:1+width]
+			entry = append(entry, byte(len(entry)))
+			for _, rest := range [][]string{nil, {"eight more bytes"}} {
+				lp := Splice(build(rest), HeaderSize, 0, entry, 1)
+				_, same, ok := Canonical(lp, HeaderSize, 0)
+				require.True(t, ok)
+				require.Equal(t, len(entry) == IntEntrySize(n), same, "%d in %d bytes", n, width)
+				lp[HeaderSize+len(entry)-1]++
+				_, _, ok = Canonical(lp, HeaderSize, 0)
+				require.False(t, ok)
+			}
+		}
+		if isInt {
+			require.Equal(t, n, Int(build([]string{text}), HeaderSize))
 		}
 	}
 }

@@ -163,3 +163,21 @@ func FuzzValid(f *testing.F) {
 		require.Equal(t, len(elements), back)
 	})
 }
+
+// Find sees every stride-th element, whichever end is nearer, and none of those between them.
+func TestFindFromBothEnds(t *testing.T) {
+	r, all := rand.New(rand.NewPCG(5, 6)), samples()
+	for round := range 60 {
+		r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		stride := 1 + round%3
+		n := stride * (round / 3 % 10)
+		lp := build(all[:n])
+		for i, s := range all {
+			want := -1
+			if i < n && i%stride == 0 {
+				want = Seek(lp, i)
+			}
+			require.Equal(t, want, Find(lp, []byte(s), stride), "element %d of %d, stride %d", i, n, stride)
+		}
+	}
+}

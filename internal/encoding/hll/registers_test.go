@@ -95,7 +95,12 @@ func TestSeek(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 8))
 	for range 5000 {
 		b := AppendNew(nil)[:HeaderSize]
+		alternating := r.IntN(3) * 4 // of nine runs, these are a long run of zeros and a value, as between few elements
 		for range r.IntN(200) {
+			if r.IntN(9) < alternating {
+				b = appendValues(appendZeros(b, maxZeros+1+r.IntN(250)), 1+r.IntN(4), 1+byte(r.IntN(32)))
+				continue
+			}
 			op := byte(r.Uint32())
 			if op>>6 == 1 && r.IntN(10) > 0 {
 				op &= 63

@@ -94,3 +94,25 @@ func TestValidChecksOrder(t *testing.T) {
 		require.Equal(t, want, Valid(is, true), members)
 	}
 }
+
+func TestFindAndAdvanceInEveryWidth(t *testing.T) {
+	r := rand.New(rand.NewPCG(5, 6))
+	for round := range 120 {
+		is, members := AppendEmpty(nil), []int64(nil)
+		for range round / 3 {
+			is, _ = Insert(is, int64(r.Uint64())>>(64-16<<(round%3)))
+		}
+		probes := []int64{math.MinInt64, math.MinInt32 - 1, math.MinInt16 - 1, math.MaxInt32 + 1, math.MaxInt64}
+		for i := range Len(is) {
+			n := At(is, i)
+			members, probes = append(members, n), append(probes, n-1, n, n+1)
+		}
+		for _, n := range probes {
+			want, present := slices.BinarySearch(members, n)
+			i, found := Find(is, n)
+			require.True(t, i == want && found == present, "Find of %d in %d", n, members)
+			i, found = Advance(is, r.IntN(want+1), n)
+			require.True(t, i == want && found == present, "Advance to %d in %d", n, members)
+		}
+	}
+}
