@@ -62,3 +62,39 @@ func TestLegacyRange(t *testing.T) {
 		require.Equal(t, []any{c.first, c.last, c.step, c.movable}, []any{first, last, step, movable}, "%+v", c.keys)
 	}
 }
+
+// Lookup ignores the case of ASCII letters and nothing else, although it packs names into eight bytes.
+func TestLookupAgreesWithAMap(t *testing.T) {
+	table, want := core.NewTable(nil, commandtest.Families()...), map[string]*core.Spec{}
+	for _, s := range table.Commands() {
+		want[s.Name] = s
+	}
+	const long = "longer-than-sixteen-bytes-"
+	for from, to := range map[string]string{"get": "\x00g", "set": "s\xe9t", "del": long + "1", "ttl": long + "2"} {
+		require.NoError(t, table.Rename(from, to))
+		want[to], want[from] = want[from], nil
+	}
+	for name := range want {
+		variants := []string{"", name, name[1:], name[:len(name)-1], "\x00" + name, name + "\x00"}
+		for i := range len(name) {
+			for _, bit := range []byte{0x01, 0x20, 0x80} {
+				other := []byte(name)
+				other[i] ^= bit
+				variants = append(variants, string(other))
+				if i+8 < len(name) { // which packs to the same number
+					other[i+8] ^= bit
+					variants = append(variants, string(other))
+				}
+			}
+		}
+		for _, variant := range variants {
+			lower := []byte(variant)
+			for i, b := range lower {
+				if 'A' <= b && b <= 'Z' {
+					lower[i] += 'a' - 'A'
+				}
+			}
+			require.True(t, want[string(lower)] == table.Lookup([]byte(variant)), "%q", variant)
+		}
+	}
+}

@@ -142,3 +142,16 @@ func TestStreamCosts(t *testing.T) {
 		require.Equal(t, dear, s.Cost(n.Ctx) > ms, "%s: %d ns", line, s.Cost(n.Ctx))
 	}
 }
+
+func TestDeletingAConsumerCostsItsOwnPendingEntries(t *testing.T) {
+	n := streamNode(t)
+	for range 30 {
+		n.Do("XADD", "s", "*", "f", "v")
+	}
+	n.Do("XGROUP", "CREATE", "s", "g", "0")
+	n.Do("XREADGROUP", "GROUP", "g", "few", "COUNT", "2", "STREAMS", "s", ">")
+	n.Do("XREADGROUP", "GROUP", "g", "many", "STREAMS", "s", ">")
+	for args, pending := range map[string]int{"s g few": 2, "s g many": 28, "s g x": 0, "s x few": 0, "x g few": 0} {
+		require.EqualValues(t, pending*nanosPerPending/2, n.Cost(strings.Fields("XGROUP DELCONSUMER "+args)...), args)
+	}
+}

@@ -77,16 +77,7 @@ func TestZsetCost(t *testing.T) {
 	for i := range 5000 {
 		n.Raw("ZADD", "z", strconv.Itoa(i), fmt.Sprintf("member:%d", i))
 	}
-	cost := func(args ...string) int64 {
-		argv := make([][]byte, len(args))
-		for i, a := range args {
-			argv[i] = []byte(a)
-		}
-		s, _ := n.Ctx.Env.Table.Resolve(argv)
-		require.True(t, n.Ctx.Bind(s, argv, 0))
-		n.Ctx.BindParts()
-		return s.Cost(n.Ctx)
-	}
+	cost := n.Cost
 	require.Equal(t, int64(100*nanosPerRanked), cost("ZRANGE", "z", "0", "99"))
 	require.Equal(t, int64(100*nanosPerRanked), cost("ZRANGE", "z", "17", "+inf", "BYSCORE", "LIMIT", "0", "100"))
 	require.Equal(t, int64(10*nanosPerRanked), cost("ZREVRANGEBYSCORE", "z", "9", "-inf", "WITHSCORES"))
@@ -96,6 +87,12 @@ func TestZsetCost(t *testing.T) {
 	require.Equal(t, int64(4000*core.NanosPerMember), cost("ZSCAN", "z", "0", "NOSCORES", "COUNT", "4000"))
 	require.Zero(t, cost("ZREMRANGEBYRANK", "z", "0", "-1"))
 	require.Zero(t, cost("ZRANGE", "z", "0", "-1", "BYLEX", "BYSCORE"))
+	const key = core.NanosPerKey
+	require.EqualValues(t, key, cost("ZMPOP", "1", "z", "MIN"))
+	require.EqualValues(t, key, cost("ZMPOP", "1", "z", "MIN", "COUNT", "-1"))
+	require.EqualValues(t, key, cost("ZMPOP", "1", "none", "MIN", "COUNT", "70"))
+	require.EqualValues(t, 2*key+70*NanosPerScored, cost("ZMPOP", "2", "{z}none", "z", "MAX", "COUNT", "70"))
+	require.EqualValues(t, key+5000*NanosPerScored, cost("BZMPOP", "0", "1", "z", "MIN", "COUNT", "9999999999"))
 }
 
 // TestZsetAllocations: members come, change, are looked up and go without the Go

@@ -202,3 +202,12 @@ func (n *Node) Entry(name string) keyspace.Entry {
 	k := n.Key(name)
 	return k.Part.Find(k.Hash, k.Bytes)
 }
+
+// Cost returns the estimate of a command without running it.
+func (n *Node) Cost(args ...string) int64 {
+	argv := ByteArgs(args...)
+	s, _ := n.Ctx.Env.Table.Resolve(argv)
+	n.Ctx.Bind(s, argv, 0)
+	n.Ctx.BindParts()
+	return s.Cost(n.Ctx)
+}
