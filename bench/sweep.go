@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"clusternode/bench/internal/sweep"
 	"clusternode/bench/load"
-	"clusternode/bench/sweep"
 	"clusternode/internal/testing/testserver"
 )
 
@@ -87,7 +87,8 @@ func (s *sweeper) readTable() error {
 	}
 	if missing := sweep.Uncovered(names); len(missing) > 0 && s.contenders[0].clusternode {
 		slices.Sort(missing)
-		return fmt.Errorf("bench/sweep/commands.txt has neither a workload nor a reason for %s", strings.Join(missing, " "))
+		return fmt.Errorf("bench/internal/sweep/commands.txt has neither a workload nor a reason for %s",
+			strings.Join(missing, " "))
 	}
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/bench/sweep"
+	"clusternode/bench/internal/sweep"
 	"clusternode/internal/testing/testrun"
 )
 

@@ -54,7 +54,8 @@ func TestMerge(t *testing.T) {
 
 // TestScannerInAnyPieces: the same stream in all cuts of two pieces, and byte by byte, counts the same.
 func TestScannerInAnyPieces(t *testing.T) {
-	stream := "+OK\r\n$5\r\nab\r\nc\r\n$-1\r\n:12\r\n$0\r\n\r\n-ERR no\r\n_\r\n*0\r\n*3\r\n:1\r\n*2\r\n$1\r\nx\r\n*-1\r\n+z\r\n" +
+	stream := "+OK\r\n$5\r\nab\r\nc\r\n$-1\r\n:12\r\n$0\r\n\r\n-ERR no\r\n_\r\n*0\r\n" +
+		"*3\r\n:1\r\n*2\r\n$1\r\nx\r\n*-1\r\n+z\r\n" +
 		"%1\r\n+k\r\n~2\r\n,1.5\r\n#t\r\n=7\r\ntxt:a\r\n\r\n>1\r\n(12\r\n"
 	for cut := range len(stream) {
 		var s scanner

@@ -37,7 +37,7 @@ var tools = []string{"internal/testing"}
 
 // toolUsers may import tools outside of tests.
 var toolUsers = []string{"clustertest", "bench", "internal/testing/difftest", "internal/testing/clients", "internal/testing/talks", "internal/testing/chaos", "internal/testing/s3server", "internal/testing/testserver",
-	"internal/testing/commandtest"}
+	"internal/testing/commandtest", "bench/internal/sweep"}
 
 // familyImports lists the command families that build on another one. All others import no family.
 var familyImports = map[string]string{"bitmap": "strings", "geo": "zset"}
