@@ -60,10 +60,11 @@
 // Start with host.go, then tree.go for roots, positions and searches.
 //
 //   - leaf.go and branch.go define the node formats. tree_edit.go, tree_split.go and tree_link.go
-//     modify trees. loader.go and tree_load.go build them in bulk.
+//     modify trees. loader.go, loader_batch.go and tree_load.go build them in bulk.
 //   - hash.go, list.go, set.go and zset.go define and read those types, and the matching *_edit.go
 //     files modify them and change their encoding. Lists are converted in list_convert.go, and
-//     list_nodes.go tracks the quicklist nodes that Redis would have.
+//     list_nodes.go tracks the quicklist nodes that Redis would have. hash_field.go reads and changes
+//     a field with one search, and draft.go joins many changes of a packed value.
 //   - stream.go defines streams. stream_*.go cover consumer groups, pending entries, trimming and
 //     so on.
 //   - value.go frees and copies whole values, and evacuate.go defragments them. warm.go prefetches

@@ -203,7 +203,7 @@ func (h *Hash) ToTree() error {
 	var err error
 	it := h.At(0)
 	for ; it.Valid() && err == nil; it.Next() {
-		err = l.AddExpiringField(it.Field(), it.Value(), it.ExpireAt())
+		err = l.addExpiringField(it.Field(), it.Value(), it.ExpireAt())
 	}
 	return h.become(l, err)
 }
@@ -225,7 +225,7 @@ func (h *Hash) SetAll(pairs [][]byte, expireAt int64) bool {
 	l := NewLoader(h.sp, TypeHash)
 	var err error
 	for i := 0; i < len(pairs) && err == nil; i += 2 {
-		err = l.AddExpiringField(pairs[i], pairs[i+1], expireAt)
+		err = l.addExpiringField(pairs[i], pairs[i+1], expireAt)
 	}
 	return h.become(l, err) == nil
 }

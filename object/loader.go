@@ -62,10 +62,10 @@ func (l *Loader) AddMember(m []byte) error {
 }
 
 // AddField adds a field without a TTL to a hash.
-func (l *Loader) AddField(field, value []byte) error { return l.AddExpiringField(field, value, 0) }
+func (l *Loader) AddField(field, value []byte) error { return l.addExpiringField(field, value, 0) }
 
-// AddExpiringField adds a field with an expiry, 0 for none, to a hash.
-func (l *Loader) AddExpiringField(field, value []byte, expireAt int64) error {
+// addExpiringField adds a field with an expiry, 0 for none, to a hash.
+func (l *Loader) addExpiringField(field, value []byte, expireAt int64) error {
 	if l.batch.hasRoom() {
 		cell, err := l.batch.add(l.byHash(), l.host.sp.Hash(field), fieldCell{field, value, expireAt}.size())
 		if err == nil {

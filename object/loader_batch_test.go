@@ -120,7 +120,7 @@ func TestLoaderWithFieldTTLs(t *testing.T) {
 				require.NoError(t, l.build())
 			}
 			name, f := fmt.Sprint(i), hashField{fmt.Sprintf("%*d", r.IntN(600), i), r.Int64N(4) << 40}
-			require.NoError(t, l.AddExpiringField([]byte(name), []byte(f.value), f.expireAt))
+			require.NoError(t, l.addExpiringField([]byte(name), []byte(f.value), f.expireAt))
 			twin[name] = f
 		}
 		require.NoError(t, l.build())

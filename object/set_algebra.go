@@ -273,7 +273,8 @@ const walkRatio = 16
 func newFollower(first, s *Set) follower {
 	f := follower{set: s}
 	n, asked := s.Len(), first.Len()
-	if first.enc == EncHashtable && asked >= loadFrom && (s.enc == EncHashtable && n <= asked*walkRatio || s.enc != EncHashtable && n > 0 && n <= asked) {
+	if first.enc == EncHashtable && asked >= loadFrom &&
+		(s.enc == EncHashtable && n <= asked*walkRatio || s.enc != EncHashtable && n > 0 && n <= asked) {
 		f.walk = newSetStream(s)
 		f.more = f.walk.next()
 	}

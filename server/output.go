@@ -100,7 +100,8 @@ func (w *worker) resetReplies() {
 	}
 }
 
-// Outgrown takes a reply buffer that a longer one has replaced. Without reuse, a long reply would leave as much garbage.
+// Outgrown takes a reply buffer that a longer one has replaced. Without reuse, a long reply would leave as much
+// garbage.
 func (w *worker) Outgrown(buf []byte) {
 	const longest = 8 << 20
 	// An applier never flushes.

@@ -388,7 +388,9 @@ func hgetex(c *core.Ctx) {
 }
 
 // replyOpenField is replyField for one of the fields of a hash that openHash has returned. It leaves the field in f.
-func replyOpenField(c *core.Ctx, h *object.Hash, cell *keyspace.Cell, fields [][]byte, i int, f *object.HashField) bool {
+func replyOpenField(
+	c *core.Ctx, h *object.Hash, cell *keyspace.Cell, fields [][]byte, i int, f *object.HashField,
+) bool {
 	if cell != nil {
 		h.WarmAhead(fields, i, 1)
 		h.Find(fields[i], f)

@@ -148,7 +148,8 @@ func (s *sorter) sort() bool {
 		key, tie = s.textKey, s.compareText
 	}
 	if s.o.desc {
-		keysort.Slice(s.items, func(it *sortItem) uint64 { return ^key(it) }, func(a, b *sortItem) int { return tie(b, a) })
+		keysort.Slice(s.items, func(it *sortItem) uint64 { return ^key(it) },
+			func(a, b *sortItem) int { return tie(b, a) })
 	} else {
 		keysort.Slice(s.items, key, tie)
 	}

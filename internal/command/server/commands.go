@@ -12,7 +12,9 @@ import (
 // Specs are the commands about the node as a whole.
 var Specs = []*core.Spec{
 	{Name: "dbsize", Arity: 1, Flags: core.ReadOnly | core.Fast,
-		Traits: trait.Scoped | trait.EveryShard | trait.WholeDB, Cats: core.CatKeyspace, Tips: []string{"request_policy:all_shards", "response_policy:agg_sum"}, Handler: func(c *core.Ctx) { c.W.Int(int64(c.KS.VisibleKeys(c.C.DB))) }},
+		Traits: trait.Scoped | trait.EveryShard | trait.WholeDB, Cats: core.CatKeyspace,
+		Tips:    []string{"request_policy:all_shards", "response_policy:agg_sum"},
+		Handler: func(c *core.Ctx) { c.W.Int(int64(c.KS.VisibleKeys(c.C.DB))) }},
 	{Name: "flushdb", Arity: -1, Flags: core.Write, Traits: trait.Scoped | trait.EveryShard | trait.WholeDB,
 		Cats: core.CatKeyspace | core.CatDangerous, Tips: core.TipsAllShards, Lock: core.LockGate,
 		Handler: func(c *core.Ctx) { flush(c, false) }},

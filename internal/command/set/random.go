@@ -227,7 +227,8 @@ func popSome(c *core.Ctx, k *core.Key, s *object.Set, count int) {
 			start = object.EncListpack
 		}
 		popRebuild(c, k, s, count, start, setLimits(c))
-	case s.Encoding() == object.EncListpack && count > fewPopped, s.Encoding() != object.EncIntset && count >= n/rebuildShare:
+	case s.Encoding() == object.EncListpack && count > fewPopped,
+		s.Encoding() != object.EncIntset && count >= n/rebuildShare:
 		popRebuild(c, k, s, count, s.Encoding(), keptEncoding)
 	default:
 		popEach(c, k, s, count)

@@ -185,7 +185,8 @@ func TestStringCosts(t *testing.T) {
 	}
 	const long = 5_000_000
 	for _, line := range []string{
-		"GETRANGE k 0 -1", "SUBSTR k 0 99999999", "SETRANGE k 199999999 x", "SETRANGE new 99999999 x", "BITCOUNT k", "BITPOS k 1", "BITOP NOT {k}d k",
+		"GETRANGE k 0 -1", "SUBSTR k 0 99999999", "SETRANGE k 199999999 x", "SETRANGE new 99999999 x",
+		"BITCOUNT k", "BITPOS k 1", "BITOP NOT {k}d k",
 		"SETBIT new 800000000 1", "BITFIELD new SET u8 800000000 1", "BITFIELD new SET u8 #99999999 1", "LCS k k", "LCS k {k}none",
 		"MGET" + strings.Repeat(" k", 50_000),
 	} {

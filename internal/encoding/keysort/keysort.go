@@ -78,7 +78,9 @@ func (l *List) Sort(tie func(a, b int) int) {
 			to++
 		}
 		if to-from > 1 {
-			slices.SortFunc(items[from:to], func(a, b Item) int { return cmp.Or(tie(a.Index, b.Index), a.Index-b.Index) })
+			slices.SortFunc(items[from:to], func(a, b Item) int {
+				return cmp.Or(tie(a.Index, b.Index), a.Index-b.Index)
+			})
 		}
 	}
 }
