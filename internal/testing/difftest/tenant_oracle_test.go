@@ -4,8 +4,10 @@ package difftest
 
 import (
 	"fmt"
+	"os/exec"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -61,8 +63,14 @@ func TestDiffThroughTenant(t *testing.T) {
 	var last History
 	check := func() {
 		poll.Passes(t, func(t *poll.Attempt) {
-			require.Equal(t, await(owner, "DEBUG", "DIGEST"), await(replica, "DEBUG", "DIGEST"))
-		}, "the replica differs after\n%s", last)
+			if await(owner, "DEBUG", "DIGEST").Str == await(replica, "DEBUG", "DIGEST").Str {
+				return
+			}
+			// DEBUG DIGEST is quicker, but tells a score of -0 from 0, which depends on the encoding as in Redis.
+			password, addr, _ := strings.Cut(owner, "@")
+			out, err := exec.Command(ours.Path, "cluster", "verify", "--pass", password, addr).CombinedOutput()
+			require.NoError(t, err, "%s", out)
+		}, "the replica differs after\n%s", last.Format())
 		require.Equal(t, "other", await(other, "GET", "name").Str)
 	}
 	playRandom(t, t.TempDir(), &Servers{name: oracle.Name, plain: p}, seed, int(envInt(t, "COMMANDS", 100_000)), func(h History) History {
