@@ -17,7 +17,9 @@ ARG TARGETOS TARGETARCH
 ENV CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH
 # The build context has no Git data, so the commit that the binary reports is an argument.
 ARG COMMIT
-ENV GOFLAGS="'-ldflags=-s -w -funcalign=64 -X clusternode/internal/sys/osproc.commit=$COMMIT'"
+# PGO=off builds without profile-guided optimization.
+ARG PGO
+ENV GOFLAGS="-pgo=${PGO:-packaging/cpu.pprof} '-ldflags=-s -w -funcalign=64 -X clusternode/internal/sys/osproc.commit=$COMMIT'"
 RUN ["go", "build", "-trimpath", "-buildvcs=false", "-o", "/clusternode", "./cmd/clusternode"]
 
 FROM scratch

@@ -12,7 +12,7 @@
 //	go run ./bench -quick                            a smoke test
 //	go run ./bench -sections ops -against self       check that the machine is quiet enough
 //	go run ./bench -sections ops -against ./old -only "MGET|MSET"
-//	go run ./bench -sections sweep                   nearly every data command
+//	go run ./bench -sections sweep                   every data command; see bench/sweep.md
 //	go run ./bench -sections restart -rounds 1       the time without writes when a primary is killed and restarted
 //	go run ./bench -sections acl -against redis72
 //	go run ./bench -sections bus -against valkey91   60 idle nodes; over a minute per round

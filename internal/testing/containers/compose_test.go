@@ -4,10 +4,13 @@ package containers
 
 import (
 	"crypto/sha256"
+	"debug/buildinfo"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -123,11 +126,19 @@ func sameBinary(t *testing.T) {
 	root, err := testserver.ModuleRoot()
 	require.NoError(t, err)
 	dir := t.TempDir()
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w -funcalign=64 -X clusternode/internal/sys/osproc.commit="+imageCommit, "-o", filepath.Join(dir, "ours"), "./cmd/clusternode")
+	docker(t, "cp", container(t, "node-1")+":/clusternode", filepath.Join(dir, "image"))
+	info, err := buildinfo.ReadFile(filepath.Join(dir, "image"))
+	require.NoError(t, err)
+	pgo := "off" // as .ci/docker's own engine builds it
+	if slices.ContainsFunc(info.Settings, func(s debug.BuildSetting) bool { return s.Key == "-pgo" }) {
+		pgo = "packaging/cpu.pprof"
+	}
+	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-pgo="+pgo,
+		"-ldflags=-s -w -funcalign=64 -X clusternode/internal/sys/osproc.commit="+imageCommit,
+		"-o", filepath.Join(dir, "ours"), "./cmd/clusternode")
 	build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0")
 	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	docker(t, "cp", container(t, "node-1")+":/clusternode", filepath.Join(dir, "image"))
 	ours, err := os.ReadFile(filepath.Join(dir, "ours"))
 	require.NoError(t, err)
 	image, err := os.ReadFile(filepath.Join(dir, "image"))
