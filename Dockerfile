@@ -4,7 +4,7 @@
 #   docker buildx build --platform linux/amd64,linux/arm64 -t REGISTRY/clusternode --push .
 #
 # The build is reproducible: the same source, COMMIT and Go version produce an identical binary.
-ARG GO=1.26
+ARG GO=1.27
 FROM --platform=$BUILDPLATFORM golang:$GO AS build
 # The final image has no mkdir. A random UID, as on OpenShift, is in group 0 and so can write to /data.
 RUN ["mkdir", "-p", "-m", "775", "/image/data"]

@@ -22,7 +22,7 @@ func (Flags) seal() {}
 // export writes a module with the given files, and reads its API as .ci/release does.
 func export(t *testing.T, tool string, files map[string]string) *apidiff.Module {
 	dir := t.TempDir()
-	files["go.mod"] = "module m\ngo 1.26.0"
+	files["go.mod"] = "module m\ngo 1.27.0"
 	for name, text := range files {
 		path := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
