@@ -35,7 +35,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 	for _, c := range allCommands(rootCommand(nil, nil)) {
 		help := cmdhelp.Text(c)
 		if c.HasAvailableInheritedFlags() { // They are listed once, under the parent.
-			help = strings.Replace(help, "\nCommon options:\n"+c.InheritedFlags().FlagUsagesWrapped(cmdhelp.Width), "", 1)
+			help = strings.Replace(help, "\nCommon options:\n"+cmdhelp.Options(c.InheritedFlags()), "", 1)
 		}
 		page += fmt.Sprintf("\n%s %s\n\n```text\n%s```\n", strings.Repeat("#", max(2, len(strings.Fields(c.CommandPath())))), c.CommandPath(), help)
 		if c.HasPersistentFlags() {

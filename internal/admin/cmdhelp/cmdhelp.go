@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 )
 
 // Width is the number of columns that help may use.
@@ -35,10 +36,10 @@ func Text(c *cobra.Command) string {
 		}
 	}
 	if c.HasAvailableLocalFlags() {
-		b.WriteString("\nOptions:\n" + c.LocalFlags().FlagUsagesWrapped(Width))
+		b.WriteString("\nOptions:\n" + Options(c.LocalFlags()))
 	}
 	if c.HasAvailableInheritedFlags() {
-		b.WriteString("\nCommon options:\n" + c.InheritedFlags().FlagUsagesWrapped(Width))
+		b.WriteString("\nCommon options:\n" + Options(c.InheritedFlags()))
 	}
 	if c.HasExample() {
 		fmt.Fprintf(&b, "\nExample:\n  %s\n", strings.ReplaceAll(strings.TrimSpace(c.Example), "\n", "\n  "))
@@ -53,4 +54,18 @@ func Suggest(c *cobra.Command, word string) []string {
 	}
 	c.SuggestionsMinimumDistance = 2
 	return c.SuggestionsFor(word)
+}
+
+// Options lists flags with their descriptions. A switch is shown without the "[=true|false]" that pflag would add.
+func Options(flags *pflag.FlagSet) string {
+	shown := pflag.NewFlagSet("", pflag.ContinueOnError)
+	shown.SortFlags = flags.SortFlags
+	flags.VisitAll(func(f *pflag.Flag) {
+		plain := *f
+		if f.Value.Type() == "bool" {
+			plain.Value = struct{ pflag.Value }{f.Value} // hides IsBoolFlag
+		}
+		shown.AddFlag(&plain)
+	})
+	return shown.FlagUsagesWrapped(Width)
 }
