@@ -108,10 +108,10 @@ func TestInvalidHashTemplates(t *testing.T) {
 		"hash template without fields":             one().op(opTemplate, 1, 0),
 		"unknown hash template 1":                  one().key("k", byte(kindTemplateRef), 1).text("v"),
 		"2 values for a hash template of 1 fields": one().key("k", byte(kindTemplatePackRef)).text(listpackOf("0", "v", "w")),
-		"invalid ID":             one().key("k", byte(kindTemplatePackRef)).text(listpackOf("x", "v")),
-		"unknown format 2":       one().key("k", byte(kindTemplate), 2),
-		"duplicate field":        one().key("k", byte(kindTemplate), 1, 2).text("a", "a", "v", "w"),
-		"unknown value type 242": newHand(14).op(opTemplate, 0, 1).text("a"),
+		"invalid ID":                               one().key("k", byte(kindTemplatePackRef)).text(listpackOf("x", "v")),
+		"unknown format 2":                         one().key("k", byte(kindTemplate), 2),
+		"duplicate field":                          one().key("k", byte(kindTemplate), 1, 2).text("a", "a", "v", "w"),
+		"unknown value type 242":                   newHand(14).op(opTemplate, 0, 1).text("a"),
 	} {
 		require.ErrorContains(t, readValues(newerSpace(t), h.end(15)), want)
 	}

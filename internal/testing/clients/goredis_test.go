@@ -199,9 +199,9 @@ func scanPart(t *testing.T, ctx context.Context, c *redis.ClusterClient) {
 			return fmt.Errorf("a node has only %d keys", size)
 		}
 		it := n.Scan(ctx, 0, "key:*", 50).Iterator()
-		for it.Next(ctx) {
+		for key := range it.Vals(ctx) {
 			lock.Lock()
-			seen[it.Val()]++
+			seen[key]++
 			lock.Unlock()
 		}
 		return it.Err()
