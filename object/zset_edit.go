@@ -118,18 +118,23 @@ func (z *ZSet) InsertAll(n int, at func(i int) ([]byte, float64), lim ZSetLimits
 	if n < loadFrom || z.Len() > 0 {
 		return false
 	}
-	big := z.big()
-	for i := 0; i < n && !big; i++ {
-		m, _ := at(i)
-		big = len(m) > lim.Value
+	packed := 0 // the members that Insert would put into a listpack first
+	for ; !z.big() && packed < min(n, lim.Entries); packed++ {
+		if m, _ := at(packed); len(m) > lim.Value {
+			break
+		}
 	}
-	if !big {
+	if packed == n {
 		return false
 	}
 	l := NewLoader(z.sp, TypeZSet)
 	var err error
 	for i := 0; i < n && err == nil; i++ {
-		err = l.AddScored(at(i))
+		m, score := at(i)
+		if i < packed && score == 0 {
+			score = 0 // a listpack stores -0 as 0, as in Redis
+		}
+		err = l.AddScored(m, score)
 	}
 	v, err := l.store(z.h, err)
 	if err == nil {

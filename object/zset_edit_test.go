@@ -3,6 +3,7 @@ package object
 import (
 	"bytes"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -83,6 +84,28 @@ func TestZSetRemoveLargeRange(t *testing.T) {
 				}
 				openCollection(TypeZSet, host).check(t, left)
 				requireNoLeak(t, TypeZSet, &host.buffer)
+			}
+		}
+	}
+}
+
+// A listpack stores -0 as 0, so the members that Insert would add before it unpacks the set lose the sign.
+func TestZSetInsertAllKeepsZerosAsInsertDoes(t *testing.T) {
+	minusZero := math.Copysign(0, -1)
+	names, _ := paddedNames(loadFrom, 2, 2, 2, 41)
+	at := func(i int) ([]byte, float64) { return names[i], minusZero }
+	for _, lim := range []ZSetLimits{{Entries: 16, Value: 40}, {Entries: 2, Value: 40}} {
+		for _, big := range []bool{false, true} {
+			sp, _ := smallSpace(t)
+			all, each := OpenZSet(emptyHost(sp, TypeZSet, big)), OpenZSet(emptyHost(sp, TypeZSet, big))
+			require.True(t, all.InsertAll(len(names), at, lim))
+			for _, name := range names {
+				require.NoError(t, each.Insert(name, minusZero, lim))
+			}
+			for _, name := range names {
+				want, _ := each.Score(name)
+				got, _ := all.Score(name)
+				require.Equal(t, math.Signbit(want), math.Signbit(got), "%q, %+v, big: %v", name, lim, big)
 			}
 		}
 	}
