@@ -291,6 +291,13 @@ func (z *ZSet) removePacked(at, n int) error {
 	return nil
 }
 
+// isCheaperToReload reports whether new trees for the rest of a big set cost less than the removal of n members. The
+// rest is in memory twice for a moment, so its members must be few, and short enough to lie in leaves.
+func (z *ZSet) isCheaperToReload(n int) bool {
+	left, hasBlobs := z.Len()-n, z.byScore().r.blobs != 0
+	return n >= loadFrom && left <= min(n, batchCells) && !hasBlobs
+}
+
 // RemoveRange takes n members out, from number rank on. If it fails the first of
 // them are gone.
 func (z *ZSet) RemoveRange(rank, n int) error {
@@ -300,7 +307,7 @@ func (z *ZSet) RemoveRange(rank, n int) error {
 	if !z.big() {
 		return z.removePacked(listpack.Seek(z.v, 2*rank), n)
 	}
-	if left := z.Len() - n; n >= loadFrom && left <= min(n, batchCells) { // loading costs less than removing
+	if z.isCheaperToReload(n) {
 		dead := Detach(z.sp, TypeZSet, EncSkiplist, z.v)
 		if v, err := z.loadRanks(rank, n); err == nil {
 			z.v = v

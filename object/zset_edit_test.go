@@ -110,3 +110,19 @@ func TestZSetInsertAllKeepsZerosAsInsertDoes(t *testing.T) {
 		}
 	}
 }
+
+// A copy of long members could take as much memory as the set has, so a removal leaves them where they are.
+func TestZSetRemoveRangeCopiesNoBlobs(t *testing.T) {
+	sp, _ := smallSpace(t)
+	host := emptyHost(sp, TypeZSet, true)
+	names, _ := paddedNames(40, 3000)
+	require.True(t, openCollection(TypeZSet, host).addAll(names))
+	z := OpenZSet(host)
+	lastMember := func() *byte {
+		it := z.At(z.Len() - 1)
+		return &it.Member()[0]
+	}
+	before := lastMember()
+	require.NoError(t, z.RemoveRange(0, 20))
+	require.Same(t, before, lastMember())
+}
