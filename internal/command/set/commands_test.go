@@ -338,3 +338,18 @@ func TestSpopEffects(t *testing.T) {
 		require.Equal(t, n.Contents(0), twin.Contents(0))
 	}
 }
+
+// Removing them one by one would take quadratic time.
+func TestPopOfManyRebuildsAnIntset(t *testing.T) {
+	n := setNode(t)
+	n.Ctx.Env.Settings.Limits()["set-max-intset-entries"].Store(4000)
+	addMembers(n, "s", 4000, "")
+	e := n.Entry("s")
+	s := object.SetOf(n.Key("s").Part.Space(), e.Encoding(), e.Value())
+	require.False(t, rebuilds(&s, 10))
+	require.True(t, rebuilds(&s, 2000))
+
+	require.Len(t, n.Do("SPOP", "s", "2000").Elems, 2000)
+	require.Equal(t, "2000", n.Do("SCARD", "s").Str)
+	require.Equal(t, object.EncIntset, n.Entry("s").Encoding())
+}

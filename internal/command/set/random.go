@@ -212,8 +212,18 @@ func propagatePopped(c *core.Ctx, k *core.Key, p *poppedMembers) {
 // it makes a new tree of the rest instead of taking members out.
 const rebuildShare = 4
 
-// fewPopped is the most members that are removed from a listpack one by one.
-const fewPopped = 8
+// rebuilds reports whether a new set of the rest costs less than removing count members one by one. Each removal moves
+// the tail of a packed set, and in a listpack it also walks to the member.
+func rebuilds(s *object.Set, count int) bool {
+	const fromListpack, fromIntset = 8, 512
+	switch s.Encoding() {
+	case object.EncListpack:
+		return count > fromListpack || count >= s.Len()/rebuildShare
+	case object.EncIntset:
+		return count > fromIntset
+	}
+	return count >= s.Len()/rebuildShare
+}
 
 // popSome pops fewer members than the set has. If so few stay that Redis would
 // make a new set of them, the new one is packed if it can be.
@@ -227,8 +237,7 @@ func popSome(c *core.Ctx, k *core.Key, s *object.Set, count int) {
 			start = object.EncListpack
 		}
 		popRebuild(c, k, s, count, start, setLimits(c))
-	case s.Encoding() == object.EncListpack && count > fewPopped,
-		s.Encoding() != object.EncIntset && count >= n/rebuildShare:
+	case rebuilds(s, count):
 		popRebuild(c, k, s, count, s.Encoding(), keptEncoding)
 	default:
 		popEach(c, k, s, count)
