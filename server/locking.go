@@ -229,7 +229,17 @@ func costsTooMuch(x *core.Ctx, spec *core.Spec, client *scope) bool {
 	if spec.Cost == nil {
 		return len(x.Args) > manyArgs || client.forwarded && x.CopyCost() > longCommand
 	}
-	return spec.Cost(x) > longCommand
+	return estimate(x, spec) > longCommand
+}
+
+// estimate calls Spec.Cost without the buffered replies. An estimate that parses the command may write an error and
+// then restore the Writer, which must not bring back a buffer that has been outgrown and is about to be reused.
+func estimate(x *core.Ctx, spec *core.Spec) int64 {
+	replies := x.W.Buf
+	x.W.Buf = nil
+	cost := spec.Cost(x)
+	x.W.Buf = replies
+	return cost
 }
 
 // placeLong runs a command that runLocked has found too long.

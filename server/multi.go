@@ -287,7 +287,7 @@ func (w *worker) queuedCost(c *conn) (sum int64) {
 		if q.spec.Cost != nil {
 			w.cx.Bind(q.spec, q.args, db)
 			w.cx.BindParts()
-			sum += q.spec.Cost(&w.cx)
+			sum += estimate(&w.cx, q.spec)
 		}
 	}
 	w.cx.Bind(w.s.specs.exec, args, c.DB)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 )
 
 // Workers share the lists of long commands' arguments and the buffers of long replies. Each connection has other
@@ -86,4 +87,35 @@ func longPipeline(id int) (requests string, replies []string) {
 		ask(encode(elements...), "LPOP", list, "99999")
 	}
 	return text.String(), replies
+}
+
+// The estimate of a geospatial search parses the command and takes an error back. If that error could outgrow the
+// reply buffer, the buffer would enter the pool twice, and then hold the keys of the MGET as well as its reply.
+func TestAnEstimateLeavesTheReplyBufferAlone(t *testing.T) {
+	const bufferSize = 128 << 10
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		c := start().dial()
+		ask := func(requests, want string) {
+			t.Helper()
+			c.raw(requests)
+			for line := range strings.Lines(want) {
+				got, err := c.in.ReadString('\n')
+				require.NoError(t, err)
+				require.True(t, got == line, "got %.40q, not %.40q", got, line)
+			}
+		}
+		places := []string{"ZADD", "places"}
+		for i := range 10_000 {
+			places = append(places, "1", fmt.Sprint(i))
+		}
+		value, key := strings.Repeat("v", bufferSize-48), strings.Repeat("k", 8)
+		ask(encode(places...)+encode("SET", "long", value)+encode("SET", key, "1"), ":10000\r\n+OK\r\n+OK\r\n")
+
+		ask(encode("GETRANGE", "long", "0", "-1")+encode("GEORADIUS_RO", "places", "0", "0", "1", "miles"),
+			fmt.Sprintf("$%d\r\n%s\r\n-ERR unsupported unit provided. please use M, KM, FT, MI\r\n", len(value), value))
+
+		n := bufferSize/len(key) - 10
+		ask(encode(slices.Concat([]string{"MGET", "long"}, slices.Repeat([]string{key}, n))...),
+			encode(slices.Concat([]string{value}, slices.Repeat([]string{"1"}, n))...))
+	})
 }
