@@ -155,3 +155,20 @@ func TestDeletingAConsumerCostsItsOwnPendingEntries(t *testing.T) {
 		require.EqualValues(t, pending*nanosPerPending/2, n.Cost(strings.Fields("XGROUP DELCONSUMER "+args)...), args)
 	}
 }
+
+// COUNT limits the pending entries of each consumer, not their sum.
+func TestFullInfoCostsThePendingEntriesOfAllConsumers(t *testing.T) {
+	n := streamNode(t)
+	n.Do("XGROUP", "CREATE", "s", "g", "0", "MKSTREAM")
+	for i := range 5000 {
+		n.Do("XADD", "s", "*", "f", "v")
+		n.Do("XREADGROUP", "GROUP", "g", fmt.Sprint(i%100), "STREAMS", "s", ">")
+	}
+	for options, long := range map[string]bool{
+		"": false, "FULL": false, "FULL COUNT 1": false, "FULL COUNT -1": false,
+		"FULL COUNT 50": true, "FULL COUNT 0": true, "FULL COUNT 9223372036854775807": true,
+	} {
+		require.Equal(t, long, n.Cost(strings.Fields("XINFO STREAM s "+options)...) > 1_000_000, options)
+	}
+	require.Zero(t, n.Cost("XINFO", "STREAM", "none", "FULL"))
+}

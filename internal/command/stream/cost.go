@@ -2,6 +2,7 @@ package stream
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 
@@ -142,11 +143,29 @@ func costOfRead(c *core.Ctx) (cost int64) {
 	return cost
 }
 
+// costOfInfo is the cost of XINFO STREAM. The COUNT of FULL applies to the entries, and again to the pending entries
+// of each group and of each consumer.
 func costOfInfo(c *core.Ctx) int64 {
-	if len(c.Args) < 5 {
+	if len(c.Args) < 4 {
 		return 0
 	}
-	return countArg(c, 4, streamLen(&c.Keys[0])) * nanosPerEntry
+	k := &c.Keys[0]
+	e := k.Part.Find(k.Hash, k.Bytes)
+	if !e.Exists() || e.Type() != keyspace.TypeStream {
+		return 0
+	}
+	count := int64(defaultFullCount)
+	if n, ok := resp.ParseInt(c.Args[len(c.Args)-1]); ok && n >= 0 {
+		count = min(cmp.Or(n, math.MaxInt32), math.MaxInt32) // 0 asks for all
+	}
+	s := streamOf(k, e)
+	cost := min(count, int64(s.Len())) * nanosPerEntry
+	s.EachGroup(func(g *object.StreamGroup) bool {
+		pending, consumers := int64(g.Pending()), int64(g.Consumers())
+		cost += (1+consumers+min(pending, count))*nanosPerEntry + min(pending, count*consumers)*nanosPerPending
+		return cost <= core.LongCost
+	})
+	return cost
 }
 
 // groupIn finds a group in a key's stream without replying.

@@ -43,10 +43,13 @@ func infoMaybe(c *core.Ctx, name string, n int64, known bool) {
 	}
 }
 
+// defaultFullCount is the COUNT of XINFO STREAM FULL if it has none.
+const defaultFullCount = 10
+
 // fullCount reads the options of XINFO STREAM; ok is false after an error was
 // replied.
 func fullCount(c *core.Ctx) (full bool, count int64, ok bool) {
-	count = 10
+	count = defaultFullCount
 	switch n := len(c.Args) - 3; {
 	case n == 0:
 		return false, 0, true
@@ -58,7 +61,7 @@ func fullCount(c *core.Ctx) (full bool, count int64, ok bool) {
 			return false, 0, false
 		}
 		if count < 0 {
-			count = 10
+			count = defaultFullCount
 		}
 	}
 	return true, count, true
