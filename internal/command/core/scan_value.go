@@ -33,7 +33,7 @@ func (s *ValueScan) parse(args [][]byte, flag string) (problem string) {
 	s.Count = 10
 	for i := 3; i < len(args); i += 2 {
 		switch {
-		case flag != "" && !s.Bare && EqualFold(args[i], flag):
+		case flag != "" && EqualFold(args[i], flag):
 			s.Bare = true
 			i--
 		case i+1 < len(args) && EqualFold(args[i], "count"):

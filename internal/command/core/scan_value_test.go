@@ -23,6 +23,7 @@ func TestValueScan(t *testing.T) {
 		"HSCAN h %s MATCH f[12]99": "f199 199 f299 299", "HSCAN h %s novalues COUNT 7 MATCH f[12]99": "f199 f299",
 		"ZSCAN z %s MATCH * MATCH f7": "f7 7", "ZSCAN z %s MATCH f7 NOSCORES": "f7", "ZSCAN z %s MATCH noscores": "",
 		"SSCAN s %s MATCH count": "count", "SSCAN none %s COUNT 0": "",
+		"HSCAN h %s NOVALUES MATCH f7 NOVALUES": "f7", "ZSCAN z %s NOSCORES NOSCORES MATCH f7": "f7",
 	} {
 		var got []string
 		for cursor, more := "0", true; more; more = cursor != "0" {
