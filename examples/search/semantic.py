@@ -3,6 +3,7 @@
     pip install -r requirements.txt
     python semantic.py --port 6379 "I can't get into my account"
 
+It needs Python 3.14, because onnxruntime has no build for 3.15 yet.
 The first run downloads the model (23 MB) from Hugging Face. The script creates the index
 example-articles and keys that begin with example:article:, and removes them at the end.
 """
@@ -40,8 +41,9 @@ client = redis.Redis(args.host, args.port, protocol=2)
 if client.info("cluster")["cluster_enabled"]:
     client = redis.RedisCluster(args.host, args.port, protocol=2)
 
-tokenizer = Tokenizer.from_file(hf_hub_download(MODEL, "tokenizer.json"))
-tokenizer.no_padding()
+settings = Tokenizer.from_file(hf_hub_download(MODEL, "tokenizer.json"))
+settings.padding = None
+tokenizer = settings.compile()
 model = onnxruntime.InferenceSession(hf_hub_download(MODEL, "onnx/model_quantized.onnx"))
 
 
