@@ -51,7 +51,10 @@ const mavenInstall = `mvn -q -B dependency:copy-dependencies -DoutputDirectory="
 
 const npmInstall = `cp package*.json "$DEPS" && npm ci --no-audit --ignore-scripts --prefix "$DEPS"`
 
-const pipInstall = `python3 -m venv "$DEPS" && "$DEPS/bin/pip" install --quiet -r requirements.txt`
+const (
+	pipInstall      = `python3 -m venv "$DEPS" && ` + pipRequirements
+	pipRequirements = `"$DEPS/bin/pip" install --quiet -r requirements.txt`
+)
 
 // TestAppsStandalone runs each application on one node.
 func TestAppsStandalone(t *testing.T) {

@@ -56,7 +56,7 @@ func python(t testing.TB) string {
 		return bin
 	}
 	must(t, "python3", "-m", "venv", "--clear", dir)
-	must(t, bin, "-m", "pip", "install", "--quiet", "redis==7.1.0")
+	must(t, bin, "-m", "pip", "install", "--quiet", "redis==8.2.1")
 	return bin
 }
 

@@ -12,7 +12,12 @@ import (
 
 // These share their dependencies.
 var (
-	redisVL = app{name: "RedisVL", folder: "search", pins: "requirements.txt", install: pipInstall, run: `"$DEPS/bin/python" -B vl.py`}
+	redisVL = app{
+		name: "RedisVL", folder: "search", pins: "requirements.txt",
+		// RedisVL does not support Python 3.15 yet, so the folder's .python-version names an older interpreter.
+		install: `"python$(cat .python-version)" -m venv "$DEPS" && ` + pipRequirements,
+		run:     `"$DEPS/bin/python" -B vl.py`,
+	}
 	redisOM = app{name: "Redis OM", folder: "search", run: `"$DEPS/bin/python" -B om.py`}
 )
 

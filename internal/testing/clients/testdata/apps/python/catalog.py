@@ -30,14 +30,14 @@ def play(n):
     r.json().set(document, "$." + item, {"n": n})
     r.bf().add(seen, item)
     r.vset().vadd(vectors, [1, n, n % 7], item, attributes={"n": n})
-    r.execute_command("ARSET", array, n * 1000, item)  # redis-py 7.1 has no methods for arrays
+    r.arset(array, n * 1000, item)
 
     items = [f"item{i}" for i in range(n + 1)]
     expect(r.json().get(document, "$.*.n"), list(range(n + 1)))
     expect(r.bf().mexists(seen, *items), [1] * (n + 1))
     expect(r.vset().vcard(vectors), n + 1)
     expect(r.vset().vsim(vectors, item, filter=f".n == {n // 2}", truth=True), [items[n // 2]])
-    expect(r.execute_command("ARMGET", array, *range(0, n * 1000 + 1, 1000)), items)
+    expect(r.armget(array, *range(0, n * 1000 + 1, 1000)), items)
 
 
 def insist(n):
