@@ -47,7 +47,7 @@ var (
 	}
 )
 
-const mavenInstall = `mvn -q -B dependency:copy-dependencies -DoutputDirectory="$DEPS"`
+const mavenInstall = `mvn -q -B validate dependency:copy-dependencies -DoutputDirectory="$DEPS"`
 
 const npmInstall = `cp package*.json "$DEPS" && npm ci --no-audit --ignore-scripts --prefix "$DEPS"`
 

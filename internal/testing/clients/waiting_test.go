@@ -37,7 +37,8 @@ func jedis(t testing.TB) string {
 		dir = filepath.Join(cache, "clusternode-jedis")
 	}
 	if found, _ := filepath.Glob(filepath.Join(dir, "lettuce-core-*.jar")); len(found) == 0 {
-		must(t, "mvn", "-q", "-B", "-f", "testdata/jedis/pom.xml", "dependency:copy-dependencies", "-DoutputDirectory="+dir)
+		must(t, "mvn", "-q", "-B", "-f", "testdata/jedis/pom.xml", "validate", "dependency:copy-dependencies",
+			"-DoutputDirectory="+dir)
 	}
 	return filepath.Join(dir, "*")
 }

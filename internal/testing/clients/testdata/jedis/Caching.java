@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.JedisCluster;
+import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.RedisProtocol;
 import redis.clients.jedis.csc.DefaultCache;
 
@@ -38,7 +38,8 @@ public class Caching {
         Set<HostAndPort> nodes = Stream.of(args).map(HostAndPort::from).collect(Collectors.toSet());
         var config = DefaultJedisClientConfig.builder().protocol(RedisProtocol.RESP3).build();
         Cache cache = new Cache();
-        try (JedisCluster plain = new JedisCluster(nodes, config); JedisCluster cached = new JedisCluster(nodes, config, cache)) {
+        try (var plain = RedisClusterClient.builder().nodes(nodes).clientConfig(config).build();
+             var cached = RedisClusterClient.builder().nodes(nodes).clientConfig(config).cache(cache).build()) {
             for (String city : new String[] {"cityA", "cityB", "cityC", "cityD"}) { // of several owners
                 plain.set(city, "Rome");
                 check(cached.get(city), "Rome");

@@ -8,10 +8,10 @@ import java.util.stream.Stream;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
-import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.JedisPubSub;
 import redis.clients.jedis.JedisShardedPubSub;
 import redis.clients.jedis.Protocol;
+import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.RedisProtocol;
 import redis.clients.jedis.exceptions.JedisMovedDataException;
 
@@ -32,7 +32,7 @@ public class PubSub {
     public static void main(String[] args) throws Exception {
         var config = DefaultJedisClientConfig.builder().protocol(args[0].equals("3") ? RedisProtocol.RESP3 : RedisProtocol.RESP2).build();
         List<HostAndPort> nodes = Stream.of(args).skip(1).map(HostAndPort::from).collect(Collectors.toList());
-        try (JedisCluster cluster = new JedisCluster(Set.of(nodes.get(0)), config)) {
+        try (var cluster = RedisClusterClient.builder().nodes(Set.of(nodes.get(0))).clientConfig(config).build()) {
             channels(cluster, config, nodes);
             for (String channel : List.of("orders", "stock", "weather")) shardChannel(cluster, config, nodes, channel);
         }
@@ -40,7 +40,8 @@ public class PubSub {
     }
 
     /** Every node publishes; a subscriber with a channel and a pattern gets both messages. */
-    static void channels(JedisCluster cluster, DefaultJedisClientConfig config, List<HostAndPort> nodes) throws Exception {
+    static void channels(RedisClusterClient cluster, DefaultJedisClientConfig config, List<HostAndPort> nodes)
+            throws Exception {
         JedisPubSub listener = new JedisPubSub() {
             public void onSubscribe(String channel, int count) { seen.add("subscribe " + channel + " " + count); }
             public void onPSubscribe(String pattern, int count) { seen.add("psubscribe " + pattern + " " + count); }
@@ -72,7 +73,8 @@ public class PubSub {
     }
 
     /** A shard channel is its owner's; the others redirect. */
-    static void shardChannel(JedisCluster cluster, DefaultJedisClientConfig config, List<HostAndPort> nodes, String channel) throws Exception {
+    static void shardChannel(RedisClusterClient cluster, DefaultJedisClientConfig config, List<HostAndPort> nodes,
+            String channel) throws Exception {
         JedisShardedPubSub listener = new JedisShardedPubSub() {
             public void onSSubscribe(String channel, int count) { seen.add("ssubscribe " + channel + " " + count); }
             public void onSUnsubscribe(String channel, int count) { seen.add("sunsubscribe " + channel + " " + count); }

@@ -11,7 +11,7 @@ import redis.clients.jedis.ConnectionPoolConfig;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
-import redis.clients.jedis.JedisCluster;
+import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.RedisProtocol;
 import redis.clients.jedis.StreamEntryID;
 import redis.clients.jedis.args.ListDirection;
@@ -21,7 +21,7 @@ import redis.clients.jedis.params.XReadParams;
 /** Queues with Jedis on a cluster: workers that wait for jobs. Arguments: protocol, host:port of every node. */
 public class Queues {
     static List<HostAndPort> nodes;
-    static JedisCluster cluster;
+    static RedisClusterClient cluster;
     static int checks;
 
     static void check(Object got, Object want) {
@@ -64,7 +64,8 @@ public class Queues {
         var config = DefaultJedisClientConfig.builder().protocol(args[0].equals("3") ? RedisProtocol.RESP3 : RedisProtocol.RESP2).socketTimeoutMillis(30000).build();
         var pool = new ConnectionPoolConfig();
         pool.setMaxTotal(20);
-        try (JedisCluster c = new JedisCluster(Set.of(nodes.get(2)), config, pool)) {
+        try (var c = RedisClusterClient.builder().nodes(Set.of(nodes.get(2))).clientConfig(config)
+                .poolConfig(pool).build()) {
             cluster = c;
             for (HostAndPort node : nodes) {
                 try (Jedis jedis = new Jedis(node)) {
@@ -110,7 +111,7 @@ public class Queues {
     }
 
     static void streams() throws Exception {
-        cluster.xgroupCreate("race", "riders", StreamEntryID.LAST_ENTRY, true);
+        cluster.xgroupCreate("race", "riders", StreamEntryID.XGROUP_LAST_ENTRY, true);
         var shared = waiting(() -> cluster.xreadGroupAsMap("riders", "alice", XReadGroupParams.xReadGroupParams().block(20000).count(1), Map.of("race", StreamEntryID.XREADGROUP_UNDELIVERED_ENTRY)));
         var all = waiting(() -> cluster.xreadAsMap(XReadParams.xReadParams().block(20000), Map.of("race", StreamEntryID.XREAD_NEW_ENTRY)));
         cluster.xadd("race", new StreamEntryID(1, 1), Map.of("rider", "Castilla"));

@@ -1,4 +1,4 @@
-<!-- Jedis, Lettuce and what they need, to be copied into a folder: mvn dependency:copy-dependencies -->
+<!-- Jedis, Lettuce and what they need, to be copied into a folder: mvn validate dependency:copy-dependencies -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>clusternode</groupId>
@@ -8,7 +8,7 @@
     <dependency>
       <groupId>redis.clients</groupId>
       <artifactId>jedis</artifactId>
-      <version>6.2.0</version>
+      <version>7.5.3</version>
     </dependency>
     <dependency>
       <groupId>io.lettuce</groupId>
@@ -20,7 +20,22 @@
     <plugins>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
+      </plugin>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <executions>
+          <execution>
+            <goals><goal>enforce</goal></goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion><version>25</version></requireJavaVersion>
+                <requireMavenVersion><version>3.10</version></requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

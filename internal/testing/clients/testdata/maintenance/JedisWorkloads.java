@@ -5,7 +5,7 @@ import redis.clients.jedis.*;
 
 /** Jedis during maintenance. */
 public class JedisWorkloads extends Workloads {
-    final JedisCluster cluster;
+    final RedisClusterClient cluster;
 
     public static void main(String[] args) throws Exception {
         new JedisWorkloads(args).run();
@@ -14,7 +14,8 @@ public class JedisWorkloads extends Workloads {
     JedisWorkloads(String[] args) {
         super(args);
         var config = DefaultJedisClientConfig.builder().password(password()).ssl(password() != null).build();
-        cluster = new JedisCluster(Set.of(new HostAndPort(url.getHost(), url.getPort())), config);
+        var seeds = Set.of(new HostAndPort(url.getHost(), url.getPort()));
+        cluster = RedisClusterClient.builder().nodes(seeds).clientConfig(config).build();
     }
 
     long incr(String key) { return cluster.incr(key); }

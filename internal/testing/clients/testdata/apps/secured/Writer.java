@@ -15,7 +15,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.JedisCluster;
+import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.exceptions.JedisClusterException;
 import redis.clients.jedis.exceptions.JedisClusterOperationException;
 import redis.clients.jedis.exceptions.JedisConnectionException;
@@ -57,7 +57,8 @@ public class Writer {
         var reader = new Thread(stopped);
         reader.setDaemon(true);
         reader.start();
-        try (var cluster = new JedisCluster(nodes, config, 5, java.time.Duration.ofSeconds(5))) {
+        try (var cluster = RedisClusterClient.builder().nodes(nodes).clientConfig(config)
+                .maxAttempts(5).maxTotalRetriesDuration(java.time.Duration.ofSeconds(5)).build()) {
             int written = 0;
             for (; !stopped.isDone(); Thread.sleep(5)) {
                 try {

@@ -4,7 +4,7 @@ import java.util.stream.Stream;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.JedisClientConfig;
-import redis.clients.jedis.JedisSentineled;
+import redis.clients.jedis.RedisSentinelClient;
 import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.exceptions.JedisException;
 
@@ -23,7 +23,8 @@ public class Writer {
         var reader = new Thread(stopped);
         reader.setDaemon(true);
         reader.start();
-        try (var r = new JedisSentineled("mymaster", config(args[0]), sentinels, config(args[1]))) {
+        try (var r = RedisSentinelClient.builder().masterName("mymaster").clientConfig(config(args[0]))
+                .sentinels(sentinels).sentinelClientConfig(config(args[1])).build()) {
             int written = 0;
             for (; !stopped.isDone(); Thread.sleep(5)) {
                 try {

@@ -8,8 +8,8 @@ import java.util.stream.Stream;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
-import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.JedisPubSub;
+import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.StreamEntryID;
 import redis.clients.jedis.Transaction;
 import redis.clients.jedis.params.SetParams;
@@ -17,7 +17,7 @@ import redis.clients.jedis.util.JedisClusterCRC16;
 
 /** Jedis in the matrix of clients, see matrix_test.go. */
 public class JedisRounds {
-    static JedisCluster cluster;
+    static RedisClusterClient cluster;
     static List<HostAndPort> nodes;
 
     static void same(Object got, Object want) {
@@ -44,7 +44,7 @@ public class JedisRounds {
             pipe.sync();
             for (var reply : replies) same(reply.get(), "OK");
         }
-        // JedisCluster has no transactions, a connection that it lends has.
+        // RedisClusterClient has no transactions, a connection that it lends has.
         try (var tx = new Transaction(cluster.getConnectionFromSlot(JedisClusterCRC16.getSlot("{" + name + "}")), true, true)) {
             tx.incr("{" + name + "}a");
             tx.incrBy("{" + name + "}b", 2);
@@ -80,7 +80,8 @@ public class JedisRounds {
 
     public static void main(String[] args) throws Exception {
         nodes = Stream.of(args).map(HostAndPort::from).collect(Collectors.toList());
-        cluster = new JedisCluster(Set.copyOf(nodes), DefaultJedisClientConfig.builder().timeoutMillis(5000).build());
+        var config = DefaultJedisClientConfig.builder().timeoutMillis(5000).build();
+        cluster = RedisClusterClient.builder().nodes(Set.copyOf(nodes)).clientConfig(config).build();
         var ended = CompletableFuture.runAsync(() -> {
             try {
                 System.in.readAllBytes();
