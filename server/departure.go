@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -137,6 +138,9 @@ func (d *departure) refusal(x *core.Ctx, client *scope, transaction []queued, st
 	for _, q := range calls {
 		if slot, redirects := redirectionSlot(x, q); redirects {
 			d.noteAsked(now)
+			if !followsMoved(x, q) {
+				return hangUp(x)
+			}
 			owner := former.Table.Owner(slot)
 			if owner == slots.NoNode {
 				return resp.ErrDownUnbound
@@ -149,15 +153,30 @@ func (d *departure) refusal(x *core.Ctx, client *scope, transaction []queued, st
 	case ended && x.Spec.Is(core.Admin):
 		return errExiting
 	case ended, slices.ContainsFunc(calls, func(q queued) bool { return subscribes(q.spec) != 0 }):
-		// After an error, a client would keep using this node. A lost connection makes it reload its slot map.
-		x.C.Flags |= core.ClientCloseAfterReply
-		return noReply
+		return hangUp(x)
 	case expires != nil && time.Now().After(*expires) && loadsSlotMap(x):
 		x.C.Flags |= core.ClientCloseAfterReply
 		return fmt.Sprintf("ERR This node has been removed from its cluster. Connect to a member, such as %s.",
 			anyPrimary(former, x.C))
 	}
 	return ""
+}
+
+// hangUp refuses the bound command by closing the connection. After an error, a client would keep using this node. A
+// lost connection makes it reload its slot map.
+func hangUp(x *core.Ctx) string {
+	x.C.Flags |= core.ClientCloseAfterReply
+	return noReply
+}
+
+// followsMoved reports whether the client would repeat a command after MOVED. From version 8 on, Jedis sends a command
+// without keys to any node, and tries another one only after a lost connection.
+func followsMoved(x *core.Ctx, q queued) bool {
+	major, _, _ := strings.Cut(x.C.LibVer, ".")
+	if version, _ := strconv.Atoi(major); version < 8 || !strings.HasPrefix(x.C.LibName, "jedis") {
+		return true
+	}
+	return len(q.spec.AppendSlots(nil, x.Env, x.C, q.args, x.C.DB)) > 0
 }
 
 // redirectionSlot returns the slot for the MOVED reply to a command. A client sends some commands without keys to any

@@ -63,6 +63,10 @@ func TestStoppingNodeOnlyRedirects(t *testing.T) {
 		c.talk("GET b;"+command+";GET b", moved)
 		require.True(t, c.closed(), command)
 	}
+	jedis := old.dial()
+	jedis.talk("CLIENT SETINFO LIB-NAME jedis;CLIENT SETINFO LIB-VER 7.5.3;PUBLISH b x", "+OK", "+OK", moved)
+	jedis.talk("CLIENT SETINFO LIB-VER 8.0.2;GET b;PUBLISH b x", "+OK", moved)
+	require.True(t, jedis.closed(), "Jedis 8 follows no redirection of a command without keys")
 	old.dial().send("SHUTDOWN", "NOW")
 	old.awaitExit()
 }

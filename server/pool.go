@@ -123,7 +123,8 @@ func (p *pool) close() {
 // loop gets the reply.
 func (w *worker) offload(c *conn, args [][]byte) { w.offloadCopy(c, copyArgs(args), nil) }
 
-// offloadLong is offload for a command that also runs on event loops, and so keeps no reference to its arguments.
+// offloadLong is offload for a command that was routed to an event loop. Like any command there, it must keep no
+// reference to its arguments.
 func (w *worker) offloadLong(c *conn, args [][]byte) {
 	block, own := bufpool.Get(lengthOf(args)), [][]byte(nil)
 	if len(args) > keptArgs {
