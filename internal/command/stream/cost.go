@@ -22,15 +22,6 @@ const (
 	fewPacks = 1000 // may be freed at once
 )
 
-// streamLen is the length of a key's stream, 0 if it has none.
-func streamLen(k *core.Key) int64 {
-	if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.Type() == keyspace.TypeStream {
-		s := streamOf(k, e)
-		return int64(s.Len())
-	}
-	return 0
-}
-
 // countArg is the number behind COUNT from argument i on, or n if there is none.
 func countArg(c *core.Ctx, i int, n int64) int64 {
 	for ; i+1 < len(c.Args); i++ {
