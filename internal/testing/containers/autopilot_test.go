@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
@@ -68,5 +69,7 @@ func TestAutopilotExample(t *testing.T) {
 	cluster(shrink...)
 	compose("up", "--detach", "--scale", "node=6")
 	require.ElementsMatch(t, strings.Fields(first), strings.Fields(compose("ps", "--quiet")))
+	// cluster call asks every known node, and each of the six forgets the two stopped ones only after the node timeout.
+	poll.Equal(t, 6*2, func() int { return strings.Count(compose("logs", "--no-color"), "removed from the cluster") })
 	serves("shrunk", "3")
 }
