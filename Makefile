@@ -95,7 +95,8 @@ bench-scaling: ## measure throughput on 1, 2, 4, ... CPUs against the same serve
 
 sweep: ## compare the CPU time of every data command with the same servers; accepts BENCHFLAGS
 	$(MAKE) build PGO=$(or $(PGO),packaging/cpu.pprof)
-	CLUSTERNODE_BIN=$(CURDIR)/bin/clusternode $(MAKE) bench BENCHFLAGS='-sections sweep $(BENCHFLAGS)'
+	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} \
+	  CLUSTERNODE_BIN=$(CURDIR)/bin/clusternode go run ./bench -sections sweep $(BENCHFLAGS)
 
 workloads: ## compare memory, CPU and hit rate with the same servers on random applications; accepts BENCHFLAGS
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench workloads $(BENCHFLAGS)
