@@ -50,7 +50,8 @@ var clientFaults = []struct{ client, workload, change, text string }{
 	// It also returns a sharded subscriber's connection to the pool after the sunsubscribe with which a departing node
 	// closes it. On another connection, that pipeline would get MOVED. MultiNodePipelineBase.sync only logs the error,
 	// and leaves the replies unset.
-	{"Jedis", "pipeline", "SIGTERM|scale-in|" + afterRestart, `java.lang.IllegalStateException: Please close pipeline .*`},
+	{"Jedis", "pipeline", "SIGTERM|scale-in|" + afterRestart,
+		`java.lang.IllegalStateException: Please close pipeline .*`},
 
 	// Until its next scan, Redisson sends a redirected write over a connection from the pool of the former replica
 	// (MasterSlaveEntry.redirectedConnectionWriteOp). RedisExecutor.release returns that to the primary's pool, which
