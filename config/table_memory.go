@@ -19,6 +19,9 @@ var memoryTable = []row{
 	integer("active-expire-effort", 1, 1, 10).shared(),
 	yesNo("import-mode", false).local().
 		extension("Suspends expiration and eviction while a tool such as `cluster sync` writes to the node, as in Valkey. See [Import mode](../data/migrating.md#import-mode)."),
+	yesNo("value-compression", false).shared().
+		extension("Compresses idle values in memory, and any value before a key is evicted or a write refused. " +
+			"See [Compression](../data/compression.md)."),
 	yesNo("lazyfree-lazy-eviction", false).shared(),
 	yesNo("lazyfree-lazy-expire", false).shared(),
 	yesNo("lazyfree-lazy-server-del", false).shared(),

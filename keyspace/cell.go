@@ -21,10 +21,14 @@ var _ object.Host = (*Cell)(nil)
 // Space is what the values of the partition share with their shard.
 func (p *Part) Space() *object.Space { return p.space }
 
-// Open looks a key up in order to change its value in place.
+// Open looks a key up in order to change its value in place. It makes a compressed value plain. If there is no memory
+// for that, the cell's entry is still compressed, and must not be changed.
 func (p *Part) Open(hash uint64, key []byte) (Cell, bool) {
 	e, at := p.view(hash).find(p.arena, hash, key)
 	if e.Exists() {
+		if e.Compressed() {
+			e, _ = p.expand(hash, e, at)
+		}
 		e = p.own(e, at)
 		if p.watched != nil {
 			p.watched.opened(key)

@@ -62,7 +62,7 @@ func (p *Part) countCoded(e Entry, n int) {
 }
 
 func (p *Part) countRegistered(e Entry, n int) {
-	if t := datatype.Of(e.Type(), e.Value()); t != nil {
+	if t := e.Registered(); t != nil {
 		p.db.shard(p.slot).coded.add(t, p.slot, n)
 	}
 }
@@ -95,7 +95,7 @@ func (ks *Keyspace) SlotsWith(db int, t *datatype.Type) (list []slots.Slot) {
 
 // ValueOf returns the value of an entry if it exists and has the registered type t.
 func (p *Part) ValueOf(e Entry, t *datatype.Type) (v datatype.Value, ok bool) {
-	if !e.Exists() || e.Type() != object.TypeRegistered || datatype.Of(e.Type(), e.Value()) != t {
+	if !e.Exists() || e.Type() != object.TypeRegistered || e.Registered() != t {
 		return v, false
 	}
 	return datatype.ValueOf(p.space, e.Encoding(), e.Value()), true

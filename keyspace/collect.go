@@ -18,6 +18,15 @@ type remains struct {
 
 	keys    int   // how many there were
 	pending int64 // bytes that count as pending; see clearedBytes
+	saving  int64 // its part of compression.Totals.Cleared; see clearedSaving
+}
+
+// addSaving changes how many bytes of the database's saving belong to these remains.
+func (r *remains) addSaving(n int64) {
+	if n = max(n, -r.saving); n != 0 {
+		r.saving += n
+		r.d.compressed.Load().Totals.Cleared.Add(n)
+	}
 }
 
 // settle takes n freed bytes out of the pending ones.
@@ -133,6 +142,9 @@ func (d *database) release() {
 	for _, sh := range d.allShards() {
 		sh.arena.Release()
 	}
+	if g := d.compressed.Load(); g != nil {
+		g.Drop()
+	}
 }
 
 // free frees the entries and then the table, until the deadline, if there is
@@ -141,6 +153,7 @@ func (r *remains) free(deadline time.Time) (done bool) {
 	defer func() {
 		if done {
 			r.settle(r.pending)
+			r.addSaving(-r.saving)
 		}
 	}()
 	p := r.p
@@ -157,6 +170,9 @@ func (r *remains) free(deadline time.Time) (done bool) {
 					dead.Free(math.MaxInt)
 					r.settle(int64(size))
 					r.d.shard(p.slot).trees.Add(-1)
+				} else if e.Compressed() {
+					r.d.forgetCompressed(e)
+					r.addSaving(-int64(e.saving()))
 				}
 				r.settle(int64(p.arena.Free(b.refs[i], arena.Entry)))
 				b.clear(i) // later homes must not look at it

@@ -21,7 +21,8 @@ import (
 //
 // A key length of 255 or a value length of 2^24-1 means that the real length is in the extended
 // field. The parity bit shows whether a snapshot still needs the entry (snapshot_save.go). The
-// access bits hold the LRU or LFU data (access.go).
+// access bits hold the LRU or LFU data (access.go). The extended value length also marks a compressed
+// value (compressed.go).
 type Entry struct{ p unsafe.Pointer }
 
 const (
@@ -84,7 +85,11 @@ func (e Entry) layoutExtended(at, keyLen, valueLen int) (int, int, int, int) {
 		at += extraSize
 	}
 	if valueLen == valueExt {
-		valueLen = int(*e.word(at))
+		field := *e.word(at)
+		if field >= decodedBit {
+			field &= lengthMask
+		}
+		valueLen = int(field)
 		at += extraSize
 	}
 	return at, keyLen, at + keyLen, valueLen
@@ -100,10 +105,15 @@ func (e Entry) Key() []byte {
 }
 
 // Value returns the value without copying it. The caller may modify the bytes, but not the length,
-// if it holds the slot lock and got e from Part.Own.
+// if it holds the slot lock and got e from Part.Own. A compressed value is decoded into new memory
+// on each call; see Reader.
 func (e Entry) Value() []byte {
-	_, _, at, n := e.layout()
-	return unsafe.Slice((*byte)(unsafe.Add(e.p, at)), n)
+	h := e.header()
+	keyLen, n := int(h>>keyShift&keyExt), int(h>>valueShift)
+	if keyLen == keyExt || n == valueExt {
+		return e.extendedValue()
+	}
+	return unsafe.Slice((*byte)(unsafe.Add(e.p, headerSize+int(h>>3&8)+keyLen)), n)
 }
 
 // hasKey reports whether the entry's key equals key.

@@ -16,7 +16,7 @@ const (
 )
 
 func (e Entry) hasFieldTTLs() bool {
-	return e.Type() == TypeHash && object.HasFieldTTLs(TypeHash, e.Encoding(), e.Value())
+	return e.Type() == TypeHash && !e.Compressed() && object.HasFieldTTLs(TypeHash, e.Encoding(), e.Value())
 }
 
 // MarkFields must be called after fields of the hash in the cell may have been given TTLs.
@@ -30,6 +30,9 @@ func (p *Part) markFields(at place, e Entry) {
 
 // fieldDeadline returns the earliest deadline of the fields of a hash.
 func (p *Part) fieldDeadline(e Entry) int64 {
+	if e.Compressed() {
+		return never
+	}
 	h := object.HashOf(p.space, e.Encoding(), e.Value())
 	return cmp.Or(h.FirstExpire(), never)
 }

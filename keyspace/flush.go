@@ -78,6 +78,7 @@ func (d *database) empty() {
 		}
 	}
 	d.expiry.avgTTL.Store(0)
+	d.forgetDictionaries()
 	reportReplacement(d.observers.load())
 }
 

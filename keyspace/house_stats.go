@@ -20,6 +20,9 @@ type HouseStats struct {
 	EvacuateTime          time.Duration // during which there was something to do
 	EvacuateNow           time.Duration // the same, of the evacuation under way
 
+	CompressionPasses int64 // over all keys
+	Decompressions    int64 // of values, for commands
+
 	Unfreed int64 // keys whose memory waits to be freed in the background
 	Freed   int64 // keys whose memory was
 }
@@ -36,6 +39,8 @@ func (h HouseStats) Since(o HouseStats) HouseStats {
 	h.KeysMoved -= o.KeysMoved
 	h.KeysStayed -= o.KeysStayed
 	h.EvacuateTime -= o.EvacuateTime
+	h.CompressionPasses -= o.CompressionPasses
+	h.Decompressions -= o.Decompressions
 	h.Freed -= o.Freed
 	return h
 }
@@ -106,5 +111,8 @@ func (ks *Keyspace) HouseStats() HouseStats {
 		EvacuateNow:   time.Duration(now),
 		Unfreed:       w.unfreed.Load(),
 		Freed:         w.freed.Load(),
+
+		CompressionPasses: ks.compression.pass.completed.Load(),
+		Decompressions:    ks.compression.decoded.Load(),
 	}
 }

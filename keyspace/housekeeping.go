@@ -29,7 +29,7 @@ type HousekeepingOptions struct {
 	// are not delayed to form batches. It is called under a slot lock.
 	HasListeners func(db int) bool
 	// Held, if set, is told after a run how long it held a slot at most, for
-	// "expire" and "evacuate": what clients may have waited for.
+	// "expire", "compress" and "evacuate": what clients may have waited for.
 	Held func(work string, longest time.Duration)
 }
 
@@ -150,6 +150,8 @@ func (h *housekeeper) tick(x *Executor, period time.Duration) {
 	defer h.turn.Unlock()
 	h.expire(x, period)
 	h.hold.tell("expire")
+	h.ks.compression.run(x, period)
+	h.hold.tell("compress")
 	h.evacuate(x, period)
 	h.hold.tell("evacuate")
 	h.parts.prune(h.ks, time.Now())

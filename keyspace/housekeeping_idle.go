@@ -27,9 +27,9 @@ func (h *housekeeper) idle() bool {
 	dead := len(h.dbs) + len(h.remains) + len(h.trees) + len(h.kept)
 	h.mu.Unlock()
 	h.turn.Lock()
-	evacuating := h.evac.busy()
+	busy := h.evac.busy() || h.ks.compression.pass.running
 	h.turn.Unlock()
-	return dead == 0 && !evacuating && h.ks.pool.Stats().Spare <= h.spare()
+	return dead == 0 && !busy && h.ks.pool.Stats().Spare <= h.spare()
 }
 
 // endRest wakes housekeeping if it rests.

@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"clusternode/arena"
+	"clusternode/internal/storage/compression"
 	"clusternode/object"
 	"clusternode/slots"
 )
@@ -60,6 +61,8 @@ type Keyspace struct {
 
 	observers map[int][]Observer // by database number; guarded by mu
 	indexes   indexMemory
+
+	compression Compression
 }
 
 // shards is the number of arenas of a database; slots share them.
@@ -89,6 +92,8 @@ type database struct {
 
 	pending atomic.Int64 // its part of PendingFree
 	expiry  databaseExpiry
+
+	compressed atomic.Pointer[compression.Group] // nil until compression first looks at a value
 }
 
 // New makes an empty keyspace.
@@ -105,6 +110,7 @@ func New(o Options) (*Keyspace, error) {
 	}
 	ks.gate.init()
 	ks.house.init(ks)
+	ks.compression.ks = ks
 	ks.house.parts.enabled = o.Prune
 	return ks, nil
 }
@@ -117,6 +123,7 @@ func (ks *Keyspace) Close() {
 		<-s.Done()
 	}
 	ks.house.stop()
+	ks.compression.library.Close()
 	ks.pool.Close()
 }
 

@@ -10,7 +10,7 @@ type MemoryStats struct {
 	Keys          int64 // number of entries
 	EntryBytes    int64 // blocks of entries
 	TableBytes    int64 // tables that find them
-	FixedBytes    int64 // partitions, locks and books, on the Go heap
+	FixedBytes    int64 // partitions, locks, books and dictionaries, on the Go heap
 	HeldBytes     int64 // pages and large blocks in use, with the free blocks in them
 	SpareBytes    int64 // kept for reuse, not given back yet
 	ReservedBytes int64 // address space
@@ -29,10 +29,13 @@ func (m MemoryStats) Used() int64 {
 
 const fixedBytes = int64(unsafe.Sizeof(lockTable{}))
 
+// fixedBytes is the part of MemoryStats.FixedBytes that counts as used.
+func (ks *Keyspace) fixedBytes() int64 { return fixedBytes + ks.compression.library.Bytes() }
+
 // Memory sums up the memory of all databases, and of what is staged. Memory of
 // flushed ones that is on its way back counts as held only.
 func (ks *Keyspace) Memory() MemoryStats {
-	m := MemoryStats{FixedBytes: fixedBytes, IndexBytes: ks.indexes.used.Load()}
+	m := MemoryStats{FixedBytes: ks.fixedBytes(), IndexBytes: ks.indexes.used.Load()}
 	ks.eachDB(func(d *database) {
 		m.PartitionBytes += d.fixed.Load()
 		for _, sh := range d.allShards() {
@@ -93,7 +96,7 @@ func (d *database) retire() {
 // UsedMemory is Memory().Used(). After KeepSum it is cheap enough to
 // be asked before every command.
 func (ks *Keyspace) UsedMemory() int64 {
-	return fixedBytes + ks.indexes.used.Load() + ks.blockBytes()
+	return ks.fixedBytes() + ks.indexes.used.Load() + ks.blockBytes()
 }
 
 // EstimatedMemory is UsedMemory with the error of arena.Pool.EstimatedSum. Event loops that ask for it before each
@@ -102,7 +105,7 @@ func (ks *Keyspace) EstimatedMemory() int64 {
 	if !ks.pool.Summing() {
 		return ks.UsedMemory()
 	}
-	return fixedBytes + ks.indexes.used.Load() + ks.pool.EstimatedSum()
+	return ks.fixedBytes() + ks.indexes.used.Load() + ks.pool.EstimatedSum()
 }
 
 // blockBytes is the size of the live blocks of all databases.

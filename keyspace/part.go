@@ -72,7 +72,7 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 	if hasExpire && expireAt < e.deadline() {
 		p.noteDeadline(ttlDeadlines, hash, expireAt)
 	}
-	if e.Type() != t || t == object.TypeRegistered && datatype.Of(t, e.Value()) != datatype.Of(t, value) {
+	if e.Type() != t || t == object.TypeRegistered && e.Registered() != datatype.Of(t, value) {
 		p.reportRemoval(e)
 	}
 	if e.hasTrees() {
@@ -93,7 +93,7 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 	p.retime(at, e.HasExpire(), hasExpire)
 	had := e.hasTrees()
 	if p.mayOverwrite(e) && arena.SameBlock(e.blockLen(), size) {
-		p.countCoded(e, -1)
+		p.forgetValue(e)
 		e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 		p.countCoded(e, 1)
 		p.countTrees(had, e.hasTrees())
@@ -106,7 +106,7 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 		p.markValue(at, e)
 		return Entry{}, ErrOOM
 	}
-	p.countCoded(e, -1)
+	p.forgetValue(e)
 	e = Entry{to}
 	e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 	p.countCoded(e, 1)
@@ -114,6 +114,12 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 	p.markValue(at, e)
 	p.move(at, r)
 	return e, nil
+}
+
+// forgetValue takes a value that is removed or overwritten out of the counts.
+func (p *Part) forgetValue(e Entry) {
+	p.countCoded(e, -1)
+	p.db.forgetCompressed(e)
 }
 
 // create allocates a block of size bytes for a new key and inserts it into the table. The caller
@@ -183,7 +189,7 @@ func (p *Part) removeAt(v view, hash uint64, e Entry, at place) {
 		p.discard(e.detach(p.space))
 		p.countTrees(true, false)
 	}
-	p.countCoded(e, -1)
+	p.forgetValue(e)
 	v.remove(hash, at)
 	p.free(r)
 	p.addKeys(-1)
@@ -214,7 +220,51 @@ func (p *Part) SetExpire(hash uint64, key []byte, at int64) (Entry, error) {
 		e.setExpireAt(at)
 		return e, nil
 	}
-	return p.replace(e, where, key, e.Type(), e.Encoding(), e.Value(), at, true, e.LRU())
+	e, err := p.toggleExpire(e, where)
+	if err == nil {
+		e.setExpireAt(at)
+	}
+	return e, err
+}
+
+// toggleExpire adds the expiry field to an entry, whose content is then undefined, or removes it. Removing cannot fail.
+func (p *Part) toggleExpire(e Entry, at place) (Entry, error) {
+	had := e.HasExpire()
+	from, to := headerSize, headerSize+extraSize // where the rest of the entry begins
+	if had {
+		from, to = to, from
+	}
+	size := e.blockLen() - from + to
+	var r arena.Ref
+	var block unsafe.Pointer
+	if !p.mayOverwrite(e) || !arena.SameBlock(e.blockLen(), size) {
+		var err error
+		if r, block, err = p.arena.AllocDirty(size, arena.Entry); err != nil && !had {
+			return Entry{}, ErrOOM
+		}
+	}
+	if r == 0 {
+		e = p.own(e, at)
+		block = e.p
+	}
+	compressed := e.Compressed()
+	if compressed {
+		p.db.countCompressed(e, -1)
+	}
+	rest := unsafe.Slice((*byte)(e.p), e.blockLen())[from:]
+	n, header := Entry{block}, e.header()^expireBit
+	copy(unsafe.Slice((*byte)(block), size)[to:], rest)
+	n.setHeader(header)
+	if compressed {
+		p.db.countCompressed(n, 1)
+	}
+	if r != 0 {
+		p.setParity(n)
+		p.move(at, r)
+	}
+	p.retime(at, had, !had)
+	p.markValue(at, n)
+	return n, nil
 }
 
 // Persist removes a key's TTL and reports whether it had one.
@@ -223,14 +273,8 @@ func (p *Part) Persist(hash uint64, key []byte) bool {
 	if !e.Exists() || !e.HasExpire() {
 		return false
 	}
-	_, err := p.replace(e, at, key, e.Type(), e.Encoding(), e.Value(), 0, false, e.LRU())
-	if err != nil { // no memory for a smaller block, so reuse the current one
-		p.retime(at, true, false)
-		e = p.own(e, at)
-		e.write(p, key, e.Type(), e.Encoding(), e.Value(), 0, false, e.LRU())
-		p.markValue(at, e)
-	}
-	return true
+	_, err := p.toggleExpire(e, at)
+	return err == nil
 }
 
 // addKeys adds n to the key counts of the partition and its shard, and updates the database's set
@@ -280,6 +324,7 @@ func (p *Part) Clear() {
 	p.clearBounds()
 	r := &remains{p: new(Part), d: p.db, keys: p.Len(), pending: p.clearedBytes()}
 	p.db.addPending(r.pending)
+	r.addSaving(p.clearedSaving())
 	p.detachTable(r.p)
 	p.reportClearing()
 	if !p.db.ks.snapshot.Load().adopt(r) {

@@ -135,7 +135,7 @@ func (p *Part) warmSlice(prefix uint64, count int) {
 // WarmElements fetches what lookups of the elements in the value of a key need, if it is a
 // big collection; see object.WarmElements.
 func (p *Part) WarmElements(hash uint64, key []byte, elements [][]byte) {
-	if e := p.Find(hash, key); e.Exists() {
+	if e := p.Find(hash, key); e.Exists() && !e.Compressed() {
 		object.WarmElements(p.Space(), e.Encoding(), e.Value(), elements)
 	}
 }
@@ -146,5 +146,5 @@ type ElementWarmer struct{ object.Warmer }
 // OpenKey is Warmer.Open for the value of a key.
 func (w *ElementWarmer) OpenKey(p *Part, hash uint64, key []byte, often bool) bool {
 	e := p.Find(hash, key)
-	return e.Exists() && w.Open(p.space, e.Encoding(), e.Value(), often)
+	return e.Exists() && !e.Compressed() && w.Open(p.space, e.Encoding(), e.Value(), often)
 }

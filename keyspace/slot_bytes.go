@@ -16,10 +16,13 @@ const exactKeys = 1024
 // but for the slack of a block whose value has shrunk. With more the tables are
 // exact, and the rest is the average of about 1024 keys, evenly spread over the
 // hashes, times the keys: a few large values among very many keys may be missed.
-func (p *Part) Bytes() int64 {
+func (p *Part) Bytes() int64 { return p.tableBytes() + p.sum(p.bytesOf) }
+
+// sum adds up a size over all entries, or estimates that as Bytes describes.
+func (p *Part) sum(size func(Entry) int64) int64 {
 	n := p.Len()
 	if n == 0 {
-		return p.tableBytes()
+		return 0
 	}
 	var sum, seen, ahead uint64
 	// Each of the parts of the table begins with some buckets that are looked at.
@@ -36,16 +39,16 @@ func (p *Part) Bytes() int64 {
 			m := b.occupied()
 			ahead ^= b.warm(p.arena, m)
 			for ; m != 0; m &= m - 1 {
-				sum += uint64(p.bytesOf(Entry{p.arena.At(b.refs[bits.TrailingZeros32(m)])}))
+				sum += uint64(size(Entry{p.arena.At(b.refs[bits.TrailingZeros32(m)])}))
 				seen++
 			}
 			prefix = t.s.from(prefix, home+1)
 		}
 	}
 	if seen == 0 || ahead == 1<<63 { // the second keeps the reads ahead
-		return p.tableBytes()
+		return 0
 	}
-	return p.tableBytes() + int64(float64(sum)*float64(n)/float64(seen))
+	return int64(float64(int64(sum)) * float64(n) / float64(seen))
 }
 
 // bytesOf is the block of an entry and those of its value.

@@ -47,11 +47,14 @@ type emitter struct {
 	emit func(*Record) error
 	rec  Record
 	buf  []byte // of what was read from the file
+
+	reader Reader
 }
 
 // one emits an entry that nobody else knows.
 func (m *emitter) one(db int, slot slots.Slot, e Entry) error {
-	m.s.describe(&m.rec, db, slot, e)
+	m.reader.Reset()
+	m.s.describe(&m.rec, db, slot, m.reader.Plain(e))
 	return m.send()
 }
 

@@ -51,13 +51,16 @@ func (e Entry) flipParity() { e.setHeader(e.header() ^ parityBit) }
 // SetEncoding: it returns the entry that may be changed. The other methods that
 // change something do the same by themselves.
 func (p *Part) Own(hash uint64, key []byte, e Entry) Entry {
-	if p.snap&snapOpen == 0 {
+	if p.snap&snapOpen == 0 && e.header()>>valueShift != valueExt {
 		return e
 	}
 	return p.ownOpen(hash, key, e)
 }
 
 func (p *Part) ownOpen(hash uint64, key []byte, e Entry) Entry {
+	if e.indirect() {
+		e = p.findPlain(hash, key)
+	}
 	if !p.saved(e) {
 		found, at := p.view(hash).find(p.arena, hash, key)
 		e = p.ownLarge(found, at)

@@ -8,7 +8,8 @@ import (
 )
 
 // TenantMemory returns the bytes of a tenant's keys, values, hash tables and indexes. Deleted data that is not
-// freed yet does not count. It takes no lock, and is cheap enough to call for each command.
+// freed yet does not count. Compressed values count with their plain size, which is the same on all nodes of a shard.
+// It takes no lock, and is cheap enough to call for each command.
 func (ks *Keyspace) TenantMemory(t slots.Tenant) int64 {
 	o := ks.dbs.tenant(t)
 	if o == nil {
@@ -17,7 +18,7 @@ func (ks *Keyspace) TenantMemory(t slots.Tenant) int64 {
 	pending := int64(0)
 	for i := range o.dbs {
 		if d := o.dbs[i].Load(); d != nil {
-			pending += d.pending.Load()
+			pending += d.pending.Load() - d.saving()
 		}
 	}
 	return o.indexes.Load() + max(o.used.Load()-pending, 0) // read last, so that concurrent freeing cannot inflate the result
@@ -29,7 +30,8 @@ func (ks *Keyspace) AcceptsTenants() bool { return ks.tenants }
 // TenantExceeds reports whether TenantMemory is above limit. It is cheaper while there is room.
 func (ks *Keyspace) TenantExceeds(t slots.Tenant, limit int64) bool {
 	o := ks.dbs.tenant(t)
-	return o != nil && o.used.Load()+o.indexes.Load() > limit && ks.TenantMemory(t) > limit
+	mayExceed := o != nil && (o.used.Load()+o.indexes.Load() > limit || ks.compression.used.Load())
+	return mayExceed && ks.TenantMemory(t) > limit
 }
 
 // TenantSize returns the number of a tenant's keys, including those of hidden slots.
@@ -57,6 +59,7 @@ func (d *database) flushPinned() (keys int) {
 		keys = p.Len()
 		p.Clear()
 		d.expiry.avgTTL.Store(0)
+		d.forgetDictionaries()
 	}
 	return keys
 }
@@ -72,6 +75,17 @@ func (p *Part) clearedBytes() int64 {
 		return max(s.Entries+s.Tables-p.db.pending.Load(), 0)
 	}
 	return p.Bytes()
+}
+
+// clearedSaving is clearedBytes for what compression has saved, which counts against a tenant's limit too.
+func (p *Part) clearedSaving() int64 {
+	switch t := slots.TenantOf(p.db.index); {
+	case t == 0 || p.db.saving() == 0:
+		return 0
+	case t.Pinned():
+		return p.db.saving()
+	}
+	return p.sum(func(e Entry) int64 { return int64(e.saving()) })
 }
 
 // unused reports whether a database can be dropped without anybody noticing.

@@ -34,7 +34,7 @@ func (p *Part) countTrees(had, has bool) {
 // TreeBytes is how many bytes of blocks an entry of the partition has beside
 // its own.
 func (p *Part) TreeBytes(e Entry) int {
-	return object.Bytes(p.space, e.Type(), e.Encoding(), e.Value())
+	return object.Bytes(p.space, e.Type(), e.Encoding(), e.stored())
 }
 
 // discard frees what was detached, now or in the background.

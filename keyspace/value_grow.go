@@ -20,6 +20,12 @@ func (p *Part) Grow(hash uint64, key []byte, t Type, enc Encoding, lru uint32, s
 	if !e.Exists() {
 		return p.createZero(hash, key, t, enc, lru, size)
 	}
+	if e.Compressed() {
+		var err error
+		if e, err = p.expand(hash, e, at); err != nil {
+			return Entry{}, err
+		}
+	}
 	_, _, valueAt, n := e.layout()
 	switch {
 	case size == n:
@@ -114,6 +120,9 @@ func (p *Part) GrowthCost(hash uint64, key []byte, add, size int64) int64 {
 	e, at := p.view(hash).find(p.arena, hash, key)
 	if !e.Exists() || e.Type() != TypeString {
 		return size
+	}
+	if e.Compressed() {
+		return max(size, int64(e.Len())+add)
 	}
 	_, _, valueAt, n := e.layout()
 	size = max(size, int64(n)+add)

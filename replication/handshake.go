@@ -9,6 +9,7 @@ import (
 
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/netx"
+	"clusternode/internal/storage/compression"
 )
 
 // HandshakeOptions say who the replica is and what it wants.
@@ -27,6 +28,8 @@ type HandshakeOptions struct {
 	ClusterDatabases int
 	// PinnedFrom is the replica's cluster-pinned-from; 0 outside a cluster.
 	PinnedFrom int
+	// Compresses says that the replica has value-compression on.
+	Compresses bool
 }
 
 // AnswerKind is how a primary answers a request for data.
@@ -149,6 +152,10 @@ func (h handshake) introduce(o *HandshakeOptions) error {
 	}
 	if o.PinnedFrom > 0 {
 		out = netx.AppendCommand(out, "REPLCONF", "capa", capaPinned+strconv.Itoa(o.PinnedFrom))
+		steps = append(steps, "capa")
+	}
+	if o.Compresses {
+		out = netx.AppendCommand(out, "REPLCONF", "capa", compression.Capability)
 		steps = append(steps, "capa")
 	}
 	if o.Member != "" && o.NodeID != "" {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"clusternode/internal/storage/compression"
 	"clusternode/resp"
 )
 
@@ -18,6 +19,8 @@ type Replconf struct {
 
 	ClusterDatabases int // capa cluster-databases=N; 0: not announced
 	PinnedFrom       int // capa cluster-pinned-from=N; 0: not announced
+
+	Compresses bool // capa value-compression
 
 	// From capa member=NAME@ID: the replica's name for synchronous replication, and the node ID that it expects here.
 	Member, PrimaryID string
@@ -109,6 +112,7 @@ func (r *Replconf) Parse(args [][]byte, replica bool) (do ReplconfAction, errTex
 				}
 				r.Member, r.PrimaryID = member, primary
 			}
+			r.Compresses = r.Compresses || strings.EqualFold(string(value), compression.Capability)
 			r.noteType(string(value))
 			r.rdbChannel = r.rdbChannel || strings.EqualFold(string(value), "rdb-channel-repl")
 		case "version":

@@ -172,6 +172,9 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 		if err := a.replay(commands); err != nil {
 			return err
 		}
+		if l.s.ks.Compression().Active() { // the data may fit only compressed, also without a maxmemory
+			l.s.pool.use(func(*worker) { compressWrites(l.s.ks) })
+		}
 		if a.unknown != "" {
 			return errtext.Phrase("Unknown command '%s' reading the append only file %s", a.unknown, f.Name)
 		}

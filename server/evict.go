@@ -15,7 +15,7 @@ import (
 )
 
 // maxmemory. Before a command runs, and before it locks anything, its worker makes room: it removes expired data
-// (evict_expired.go) and then evicts keys until memory is within the limit. If that takes too long, a goroutine
+// (evict_expired.go), compresses values (compression.go) and then evicts keys until memory is within the limit. If that takes too long, a goroutine
 // continues and the command runs. If nothing is left to evict, commands that may grow memory are refused. The states
 // are those of Redis' performEvictions.
 
@@ -32,6 +32,8 @@ type memoryLimit struct {
 	working  atomic.Bool  // the goroutine runs
 	// workingFor has the tenants for which a goroutine evicts. Each has its own, because it may wait for a script.
 	workingFor sync.Map
+
+	compression valueCompression
 
 	_ [64]byte // commands read the fields above, so keep the next struct out of their cache line
 }
@@ -116,6 +118,9 @@ func (s *Server) overBy(limit int64) int64 { return s.memory.gauge.over(limit, f
 
 // makeRoomFor applies the memory limits of a client before its command, or before the steps of its batch.
 func (w *worker) makeRoomFor(c *conn, steps []step) {
+	if w.s.ks.Compression().Always() {
+		compressWrites(w.s.ks)
+	}
 	if account := c.memoryAccount(); account != 0 {
 		w.makeTenantRoom(&c.scope, account, growth(steps))
 	} else if w.s.lim.maxMemory.Load() > 0 {
@@ -179,6 +184,10 @@ func (w *worker) makeTenantRoom(client *scope, t slots.Tenant, need int64) {
 func (w *worker) evictFor(limit, need int64) {
 	m := &w.s.memory
 	if !w.s.mayEvict(w.unixMillis()) {
+		if w.compressFor(limit-need, time.Duration(m.spend.Load())) != keyspace.EvictedNone {
+			return
+		}
+		m.compression.noteEviction(w.last)
 		if w.s.leavesEviction() { // batches need not look before every step
 			w.memory.roomLimit, w.memory.roomUntil = limit, w.last+roomLasts
 		}
@@ -186,12 +195,15 @@ func (w *worker) evictFor(limit, need int64) {
 	}
 	start, spend := w.tick(), time.Duration(m.spend.Load())
 	result := w.victims().freeExpired(0, limit-need, w.unixMillis(), spend, w.inGate)
+	if result == keyspace.EvictedNone {
+		result = w.compressFor(limit-need, spend)
+	}
 	if result == keyspace.EvictedNone && w.s.slotMoves.AbortImportsForMemory() {
 		w.memory.oom = m.rules.Load().Policy == keyspace.NoEviction && w.s.overBy(limit) > 0
 		return
 	}
 	if w.s.env.Settings.ImportMode.Load() {
-		if w.memory.oom = w.s.overBy(limit) > 0; w.memory.oom {
+		if w.memory.oom = result == keyspace.EvictedNone && w.s.overBy(limit) > 0; w.memory.oom {
 			m.exceed(w.tick())
 		}
 		return
@@ -262,6 +274,9 @@ func (w *worker) evict(t slots.Tenant, limit int64, spend time.Duration, locked 
 			}
 		default:
 			fruitless = 0
+			if t == 0 {
+				w.s.memory.compression.noteEviction(w.last)
+			}
 			w.freeVictim(v.last, rules.Lazy, start.Add(spend))
 		}
 		if n%16 == 0 && time.Since(start) > spend {
@@ -385,6 +400,15 @@ func (s *Server) evictAway(w *worker) {
 			return
 		}
 		result := w.victims().freeExpired(0, limit, w.unixMillis(), evictSlice, false)
+		if result == keyspace.EvictedNone {
+			result = w.compressFor(limit, evictSlice)
+		}
+		if training := w.cx.Backlog; training != nil {
+			w.cx.Backlog = nil
+			w.x.Leave()
+			<-training
+			w.x.Enter()
+		}
 		if result == keyspace.EvictedNone {
 			if s.slotMoves.AbortImportsForMemory() || s.env.Settings.ImportMode.Load() {
 				return

@@ -61,6 +61,7 @@ func (s *Server) bindLimits(c *config.Config) {
 		return nil
 	}, "hide-user-data-from-log")
 	s.bindEviction(c)
+	s.bindCompression(c)
 	s.bindClientLimit(c)
 	attachTenantMemory(s)
 	s.bindSlotUsage()

@@ -14,6 +14,7 @@ import (
 
 // runHandler runs the bound command, which c sent, and collects its effects.
 func (w *worker) runHandler(c *core.Client, spec *core.Spec, args [][]byte) {
+	core.ReleaseValues(&w.cx)
 	e := &w.cx.Effects
 	e.Begin(w.propagates())
 	before := w.meter.keys.Dirty

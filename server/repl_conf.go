@@ -23,6 +23,7 @@ func (s *Server) handleReplconf(x *core.Ctx) {
 		x.W.OK()
 	case do == replication.ReplconfAcked:
 		c.replica.NoteIndexes(x.Args)
+		c.replica.NoteCompression(x.Args)
 		s.repl.primary.Acknowledged(c.replica, c.replconf.Ack, c.replconf.FAck)
 		s.repl.primary.Received(c.replica, c.replconf.RAck)
 		if mismatch := s.repl.link.Verifier().Acknowledged(x.Args); mismatch {

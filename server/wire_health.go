@@ -23,7 +23,7 @@ func (s *Server) health(isReplica bool) *health.Report {
 		RefusedReplica: s.repl.primary.TypeRefusal(),
 		Archive:        backup.Health(), Search: s.search.Info().Health(), DiskHangs: s.log.DiskWait() > logHangLimit,
 		FullSync: s.repl.primary.FullSyncHealth(), Expiration: health.Expiration{Behind: s.ks.HouseStats().ExpireBehind},
-		Certificate: s.net.tls.Health(),
+		Certificate: s.net.tls.Health(), Compression: s.memory.compression.shard.Status(),
 	}
 	f.Retained.Sets = s.repl.link.Retained().Health()
 	if d&denyAppend != 0 {

@@ -10,7 +10,7 @@ import (
 // slotHeld is told how long housekeeping kept a slot locked.
 func (s *Server) slotHeld(work string, longest time.Duration) {
 	event := latency.EventExpireCycle
-	if work == "evacuate" {
+	if work != "expire" {
 		event = latency.EventDefragCycle
 	}
 	s.obs.latency.Event(event, int64(longest))

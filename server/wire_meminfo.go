@@ -13,6 +13,7 @@ import (
 func (s *Server) memoryUsage(w *worker, housekeeping *keyspace.HouseStats) meminfo.Usage {
 	process := osproc.RecentMemory()
 	m := meminfo.Usage{MemoryStats: s.ks.Memory(), Clients: s.clientMemory(), House: housekeeping}
+	m.Compression = s.ks.Compression().Stats()
 	m.RSS, m.System = process.Resident, process.System
 	if w.onRunningLoop() { // an offloaded command's arguments count, too
 		m.Clients += int64(lengthOf(w.cx.Args))

@@ -21,6 +21,8 @@ type Type struct {
 	Rewrite func(w CommandWriter, key []byte, v Value)
 	// Digest passes the content of a value to d. Equal values must have equal digests in any encoding and process.
 	Digest func(d Digest, v Value)
+	// Compressible lets value-compression store values in object.EncFlat compressed.
+	Compressible bool
 	// Links is nil unless values name other keys. RENAME updates the links, and COPY omits them.
 	Links Linker
 

@@ -174,9 +174,11 @@ func (n *inserters) storeOne(it *loadItem, key, value []byte) error {
 // insert stores a key; its lock is held.
 func (n *inserters) insert(p *keyspace.Part, it *loadItem, key, value []byte) error {
 	before := p.Len()
-	if _, err := p.Put(it.hash, key, it.typ, it.enc, value, it.expireAt, it.hasExpire, it.lru); err != nil {
+	e, err := p.Put(it.hash, key, it.typ, it.enc, value, it.expireAt, it.hasExpire, it.lru)
+	if err != nil {
 		return err
 	}
+	p.CompressLoaded(it.hash, e)
 	if p.Len() == before && !n.merge {
 		n.s.log.Warning("RDB has duplicated key '%s' in DB %d", redislog.UserData(key), it.db)
 		return fmt.Errorf("%w in database %d", ErrDuplicateKey, it.db)

@@ -52,6 +52,8 @@ type Replica struct {
 	standby  atomic.Bool // see standby.go
 	counted  bool        // it is in the ackBook, whose mutex guards this
 
+	compresses atomic.Bool // it has value-compression on
+
 	file atomic.Pointer[snapshot.FileRequest] // of a full resynchronization from disk, or nil
 
 	catchUp catchUp
@@ -94,6 +96,7 @@ func (p *Primary) NewReplica(about *replication.Replconf, addr string, old bool,
 	if about != nil {
 		r.about = *about
 	}
+	r.compresses.Store(r.about.Compresses)
 	r.ip = r.about.IP
 	if r.ip == "" {
 		r.ip, _, _ = net.SplitHostPort(addr)

@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/netx/reserve"
+	"clusternode/internal/storage/compression"
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
@@ -38,9 +39,10 @@ type follower struct {
 	failures    int    // attempts since the stream last flowed; likewise
 	lastLine    string // of the handshake, which says why it failed; likewise
 
-	verdict discard.Verdict // on the current full resynchronization; likewise
-	origin  origin          // of the current connection's commands; likewise
-	member  string          // the name under which it has connected; likewise
+	verdict    discard.Verdict // on the current full resynchronization; likewise
+	origin     origin          // of the current connection's commands; likewise
+	member     string          // the name under which it has connected; likewise
+	compresses bool            // what it has told the primary then; likewise
 }
 
 func newFollower(link *Link, host string, port int) *follower {
@@ -173,7 +175,8 @@ func (f *follower) introduction() replication.HandshakeOptions {
 		Ask: replication.AskAll, Failover: l.failover.HandsOver(f.host, f.port),
 	}
 	o.NodeID, o.Member = l.node.PrimaryID(), l.node.MemberName()
-	f.member = o.Member
+	o.Compresses = l.compresses != nil && l.compresses()
+	f.member, f.compresses = o.Member, o.Compresses
 	if c.Bool("cluster-enabled") {
 		o.ClusterDatabases, o.PinnedFrom = int(c.Int("cluster-databases")), int(c.Int("cluster-pinned-from"))
 	}
@@ -310,7 +313,14 @@ func (in *Input) ack() error {
 		_, err := in.wire.Write([]byte{'\n'}) // alive, but no write may be committed on its word
 		return err
 	}
-	_, err := in.wire.Write(replication.AppendAck(in.newIndexNotice(), offset, in.link.node.SyncedOffset()))
+	in.noticeMu.Lock()
+	defer in.noticeMu.Unlock()
+	notices := in.newIndexNotice()
+	if compresses := in.link.compresses; compresses != nil && compresses() != in.toldCompresses {
+		in.toldCompresses = !in.toldCompresses
+		notices = compression.AppendNotice(notices, in.toldCompresses)
+	}
+	_, err := in.wire.Write(replication.AppendAck(notices, offset, in.link.node.SyncedOffset()))
 	return err
 }
 

@@ -49,6 +49,8 @@ type Options struct {
 	BeforeFullSync func(context.Context)
 	// IndexNotice is indexstate.State.Notice for the node's search indexes. It may be nil.
 	IndexNotice func(last string) string
+	// Compresses reports whether the node and its own replicas have value-compression on. It may be nil.
+	Compresses func() bool
 	// ClientActivity returns a number that changes whenever the node serves a client. ok is false if clients may see
 	// the stream in other ways. It may be nil.
 	ClientActivity func() (n int64, ok bool)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,9 +34,12 @@ type Input struct {
 	receipts receipts  // likewise
 	offset   int64     // the replication offset of the end of Buf
 
-	indexNotice string    // the last one that was sent
-	ackDue      bool      // the primary wants to know how far the node is
-	toldOfDisk  time.Time // when the log heard last that saving fails
+	noticeMu       sync.Mutex // the applier and a timer both acknowledge
+	indexNotice    string     // guarded by noticeMu: the last one that was sent
+	toldCompresses bool       // guarded by noticeMu: what the primary knows of value-compression
+
+	ackDue     bool      // the primary wants to know how far the node is
+	toldOfDisk time.Time // when the log heard last that saving fails
 }
 
 const (
@@ -52,7 +56,7 @@ var ErrProtocol = errors.New("the primary sent data that is not a command")
 
 func (f *follower) newInput(wire *replication.Wire) *Input {
 	in := &Input{link: f.link, f: f, wire: wire, origin: f.origin, over: &f.over, Buf: make([]byte, 0, applyBuffer)}
-	in.offset = f.link.repl.Stream.Offset()
+	in.offset, in.toldCompresses = f.link.repl.Stream.Offset(), f.compresses
 	in.ahead = readAhead{wire: wire, received: in.sendReceipt, end: in.offset}
 	in.ahead.changed.L = &in.ahead.mu
 	return in

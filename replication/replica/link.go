@@ -67,6 +67,7 @@ type Link struct {
 
 	// For receipts.go.
 	indexNotice func(string) string   // constant after Init; may be nil
+	compresses  func() bool           // likewise
 	queueLimit  func() int64          // constant after Init; may be nil
 	activity    func() (int64, bool)  // likewise
 	input       atomic.Pointer[Input] // of the current connection, or nil
@@ -139,7 +140,7 @@ func (l *Link) Init(o Options) {
 	l.beforeFullSync = o.BeforeFullSync
 	l.queueLimit = o.QueueLimit
 	l.activity = o.ClientActivity
-	l.indexNotice = o.IndexNotice
+	l.indexNotice, l.compresses = o.IndexNotice, o.Compresses
 	l.loadMarker()
 	l.verifier = l.newVerifier(o.Leading)
 	l.RetryEvery = time.Second // as Redis

@@ -62,7 +62,7 @@ func runBitfield(c *core.Ctx, readOnly bool) {
 		c.W.Error("ERR BITFIELD_RO only supports the GET subcommand")
 		return
 	}
-	e := stringcmd.WritePart(c, k)
+	e := core.Touched(c, k)
 	if !c.StringAt(e) {
 		return
 	}
@@ -75,7 +75,7 @@ func runBitfield(c *core.Ctx, readOnly bool) {
 	}
 	// A value that grows has changed, even if then every operation fails. Redis
 	// forgets to tell watchers of that.
-	grown := !e.Exists() || len(e.Value()) < size
+	grown := !e.Exists() || e.Len() < size
 	value, ok := stringcmd.Grow(c, k, e, from, size)
 	if !ok {
 		return

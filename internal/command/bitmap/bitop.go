@@ -84,7 +84,7 @@ func bitopSize(c *core.Ctx) (size int, ok bool) {
 			return 0, false
 		}
 		if e.Exists() {
-			size = max(size, len(e.Value()))
+			size = max(size, e.Len())
 		}
 	}
 	return size, true
@@ -174,7 +174,7 @@ func costOfBitOp(c *core.Ctx) int64 {
 		k := &c.Keys[i]
 		sum += core.NanosPerKey
 		if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.Type() == keyspace.TypeString {
-			sum += int64(len(e.Value())) / core.BytesPerNano
+			sum += int64(e.Len()) / core.BytesPerNano
 		}
 	}
 	return sum

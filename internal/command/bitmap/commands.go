@@ -62,12 +62,12 @@ func setbit(c *core.Ctx) {
 		return
 	}
 	k := &c.Keys[0]
-	e := stringcmd.WritePart(c, k)
+	e := core.Touched(c, k)
 	if !c.StringAt(e) {
 		return
 	}
 	at, mask := int(offset>>3), byte(0x80)>>(offset&7)
-	grows := !e.Exists() || len(e.Value()) <= at
+	grows := !e.Exists() || e.Len() <= at
 	value, ok := stringcmd.Grow(c, k, e, at, at+1)
 	if !ok {
 		return
@@ -273,7 +273,7 @@ const shortRange = 8 << 16
 func longRange(c *core.Ctx, args [][]byte) (value []byte, first, limit int64, ok bool) {
 	k := &c.Keys[0]
 	e := k.Part.Find(k.Hash, k.Bytes)
-	if !e.Exists() || e.Type() != keyspace.TypeString || len(e.Value()) <= shortRange/8 {
+	if !e.Exists() || e.Type() != keyspace.TypeString || e.Len() <= shortRange/8 {
 		return nil, 0, 0, false
 	}
 	r := bitRange{end: -1, inBits: len(args) > 2 && core.EqualFold(args[2], "bit")}

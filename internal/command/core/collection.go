@@ -42,6 +42,10 @@ func (c *Ctx) OpenAs(k *Key, t object.Type) (cell *keyspace.Cell, ok bool) {
 		c.W.Error(resp.ErrWrongType)
 		return nil, false
 	}
+	if e.Compressed() { // Open has found no memory for the plain value
+		c.W.Error(resp.ErrOOM)
+		return nil, false
+	}
 	return cell, true
 }
 

@@ -46,7 +46,7 @@ func CostOfKeys(c *Ctx) int64 { return int64(len(c.Keys)) * NanosPerKey }
 func CostOfValue(c *Ctx) int64 {
 	k := &c.Keys[0]
 	if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.Type() == keyspace.TypeString {
-		return int64(len(e.Value())) / BytesPerNano
+		return int64(e.Len()) / BytesPerNano
 	}
 	return 0
 }

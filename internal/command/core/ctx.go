@@ -213,6 +213,7 @@ type Ctx struct {
 	scratch  []byte
 	setMaker object.SetBuilder // reused by SADD, so that creating a set produces no garbage
 	links    linkState
+	reader   keyspace.Reader // see compressed.go
 }
 
 // OnLoop reports whether a handler with Spec.Tries is running on an event loop, where it must not
@@ -304,10 +305,13 @@ func (c *Ctx) In(k *Key, db int) Key {
 }
 
 // Read looks up a key for reading, and treats an expired key as missing. It counts a hit or a miss,
-// and records the access for LRU or LFU.
+// and records the access for LRU or LFU. For a compressed value, it returns a plain copy.
 func (c *Ctx) Read(k *Key) keyspace.Entry {
 	e := c.Peek(k)
 	if e.Exists() {
+		if e.Compressed() {
+			return readCompressed(c, k, e)
+		}
 		Touch(c, e)
 	}
 	return e

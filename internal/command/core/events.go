@@ -100,6 +100,9 @@ func (c *Ctx) Signal(k *Key) {
 	if k.Part.Observed() {
 		c.report(k)
 	}
+	if c.KS.Compression().Noting() {
+		k.Part.NoteWrite(k.Hash, k.Bytes)
+	}
 }
 
 // ChangedUnindexed is Changed for a change that no keyspace.Observer needs, such as a new sample of a

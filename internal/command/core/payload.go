@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/storage/compression"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -102,7 +103,7 @@ func (c *Ctx) SendingOf(k *Key) Sending {
 	switch {
 	case !e.Exists():
 		return SendNothing
-	case len(e.Value())+k.Part.TreeBytes(e) < longValue:
+	case e.Len()+k.Part.TreeBytes(e) < longValue:
 		return SendWhole
 	}
 	return SendPieces
@@ -124,7 +125,7 @@ func (r Restore) options(c *Ctx) rdb.Options {
 // HasOtherFormat reports whether Restore.OtherFormat changes the key's payload. The slot is locked.
 func (c *Ctx) HasOtherFormat(k *Key) bool {
 	e := LiveEntry(c, k)
-	return e.Exists() && object.HasFieldTTLs(e.Type(), e.Encoding(), e.Value())
+	return e.Exists() && !e.Compressed() && object.HasFieldTTLs(e.Type(), e.Encoding(), e.Value())
 }
 
 // appendHead appends the command up to the length of its payload.
@@ -171,7 +172,7 @@ func (c *Ctx) WriteRestore(out io.Writer, k *Key, r Restore, rest func() error) 
 	e, sp := LiveEntry(c, k), k.Part.Space()
 	defer sp.Hold()()
 	v := ValueOf(e)
-	if object.HasTrees(v.Type, v.Enc) { // else it is too long to be moved
+	if len(v.Bytes) <= compression.MaxValue { // else it is too long to be moved or compressed
 		v.Bytes = slices.Clone(v.Bytes)
 	}
 	head := r.appendHead(nil, c, k, e) // now: the entry may move

@@ -59,12 +59,7 @@ func (c *Ctx) hasType(e keyspace.Entry, t *datatype.Type) bool {
 }
 
 // RegisteredType is the registered type of an entry, or nil.
-func RegisteredType(e keyspace.Entry) *datatype.Type {
-	if e.Type() != object.TypeRegistered {
-		return nil
-	}
-	return datatype.Of(e.Type(), e.Value())
-}
+func RegisteredType(e keyspace.Entry) *datatype.Type { return e.Registered() }
 
 // TypeName is the reply of TYPE.
 func TypeName(e keyspace.Entry) string {

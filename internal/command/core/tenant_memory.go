@@ -76,7 +76,15 @@ func UsesLFU(c *Ctx) bool {
 	return c.tenantLFU()
 }
 
-func (c *Ctx) tenantLFU() bool { return strings.HasSuffix(c.Env.TenantPolicy(c.C.DB), "-lfu") }
+func (c *Ctx) tenantLFU() bool { return DatabaseUsesLFU(c.Env, c.C.DB) }
+
+// DatabaseUsesLFU is UsesLFU for any database.
+func DatabaseUsesLFU(e *Env, db int) bool {
+	if db < slots.FirstTenantDB {
+		return e.Settings.LFU.Load()
+	}
+	return strings.HasSuffix(e.TenantPolicy(db), "-lfu")
+}
 
 // ownInts is Settings.OwnInts for the selected database.
 func (c *Ctx) ownInts() bool {

@@ -41,9 +41,9 @@ func RefCount(c *Ctx, e keyspace.Entry) int64 {
 	return 1
 }
 
-// SetLen is the number of members of a key's set, 0 if it has none.
+// SetLen is the number of members of a key's set for a Spec.Cost, 0 if it has none.
 func SetLen(k *Key) int {
-	if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.Type() == keyspace.TypeSet {
+	if e := CostlyEntry(k); e.Exists() && e.Type() == keyspace.TypeSet {
 		s := SetOf(k, e)
 		return s.Len()
 	}

@@ -145,7 +145,7 @@ func openHash(c *core.Ctx, k *core.Key) (h object.Hash, cell *keyspace.Cell, ok 
 
 // hashLen is the number of fields of a key's hash, 0 if it has none.
 func hashLen(k *core.Key) int {
-	if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.Type() == keyspace.TypeHash {
+	if e := core.CostlyEntry(k); e.Exists() && e.Type() == keyspace.TypeHash {
 		h := hashOf(k, e)
 		return h.Len()
 	}

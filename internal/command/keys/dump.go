@@ -34,7 +34,7 @@ func dumpCost(c *core.Ctx) int64 {
 	if !e.Exists() {
 		return 0
 	}
-	return 5 * int64(len(e.Value())+k.Part.TreeBytes(e))
+	return 5 * int64(e.Len()+k.Part.TreeBytes(e))
 }
 
 // restoreCost counts ten nanoseconds a byte of the payload.

@@ -53,7 +53,7 @@ func expire(c *core.Ctx, unit, base int64) {
 	}
 	at = at*unit + base
 	k := &c.Keys[0]
-	e := c.Write(k)
+	e := core.Touched(c, k)
 	if !e.Exists() || !cond.Allows(e, at) {
 		c.W.Int(0)
 		return
@@ -107,7 +107,7 @@ func ttl(c *core.Ctx, unit int64, absolute bool) {
 
 func persist(c *core.Ctx) {
 	k := &c.Keys[0]
-	if !c.Write(k).Exists() || !k.Part.Persist(k.Hash, k.Bytes) {
+	if !core.Touched(c, k).Exists() || !k.Part.Persist(k.Hash, k.Bytes) {
 		c.W.Int(0)
 		return
 	}

@@ -92,7 +92,7 @@ const (
 
 func costOfSort(c *core.Ctx) int64 {
 	k := &c.Keys[0]
-	e := k.Part.Find(k.Hash, k.Bytes)
+	e := core.CostlyEntry(k)
 	if !e.Exists() {
 		return 0
 	}

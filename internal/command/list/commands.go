@@ -67,7 +67,7 @@ const (
 
 // listLen is the number of elements of a key's list, 0 if it has none.
 func listLen(k *core.Key) int {
-	if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.Type() == keyspace.TypeList {
+	if e := core.CostlyEntry(k); e.Exists() && e.Type() == keyspace.TypeList {
 		l := listOf(k, e)
 		return l.Len()
 	}
@@ -89,7 +89,7 @@ func costOfPop(c *core.Ctx) int64 {
 // costOfLrange counts the elements that are replied, and their bytes.
 func costOfLrange(c *core.Ctx) int64 {
 	k := &c.Keys[0]
-	e := k.Part.Find(k.Hash, k.Bytes)
+	e := core.CostlyEntry(k)
 	if !e.Exists() || e.Type() != keyspace.TypeList {
 		return 0
 	}

@@ -90,7 +90,7 @@ func costOfMGet(c *core.Ctx) int64 {
 	for i := 0; c.C.Has(core.ClientTenant) && i < len(c.Keys); i += 16 {
 		k := &c.Keys[i]
 		if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.Type() == keyspace.TypeString {
-			cost += int64(len(e.Value())*min(16, len(c.Keys)-i)) / core.BytesPerNano
+			cost += int64(e.Len()*min(16, len(c.Keys)-i)) / core.BytesPerNano
 		}
 	}
 	return cost
@@ -178,7 +178,7 @@ func setWith(c *core.Ctx, k *core.Key, value []byte, o setOptions) {
 			return
 		}
 	} else {
-		e = c.Write(k)
+		e = core.Touched(c, k)
 	}
 	holds := true
 	if o.flags&core.OptCompare != 0 && !o.held {
@@ -259,7 +259,7 @@ func store(c *core.Ctx, k *core.Key, e keyspace.Entry, value []byte, o setOption
 
 func setnx(c *core.Ctx) {
 	k := &c.Keys[0]
-	if c.Write(k).Exists() {
+	if core.Touched(c, k).Exists() {
 		c.W.Int(0)
 		return
 	}
@@ -350,7 +350,7 @@ func msetnx(c *core.Ctx) {
 	}
 	core.PrefetchKeys(c.Keys)
 	for i := range c.Keys {
-		if c.Write(&c.Keys[i]).Exists() {
+		if core.Touched(c, &c.Keys[i]).Exists() {
 			c.W.Int(0)
 			return
 		}

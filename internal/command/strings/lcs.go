@@ -88,7 +88,7 @@ func costOfLCS(c *core.Ctx) int64 {
 	for i := range c.Keys {
 		k := &c.Keys[i]
 		if e := k.Part.Find(k.Hash, k.Bytes); e.Exists() && e.Type() == keyspace.TypeString {
-			pairs *= min(int64(len(e.Value())), 1<<30) + 1
+			pairs *= min(int64(e.Len()), 1<<30) + 1
 		}
 	}
 	return pairs / 8

@@ -30,7 +30,7 @@ func msetex(c *core.Ctx) {
 	}
 	core.PrefetchKeys(c.Keys)
 	for i := 0; i < len(c.Keys) && o.flags&(core.OptNX|core.OptXX) != 0; i++ {
-		if c.Write(&c.Keys[i]).Exists() == (o.flags&core.OptNX != 0) {
+		if core.Touched(c, &c.Keys[i]).Exists() == (o.flags&core.OptNX != 0) {
 			c.W.Int(0)
 			return
 		}

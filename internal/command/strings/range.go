@@ -25,23 +25,18 @@ func tooLong(c *core.Ctx, size, more int64) bool {
 	return false
 }
 
-// WritePart is Write for a command that changes a part of a string in place, with
-// grow: what may be very long is not copied for that when a snapshot is open.
-func WritePart(c *core.Ctx, k *core.Key) keyspace.Entry {
-	e := core.LiveEntry(c, k)
-	if e.Exists() {
-		core.Touch(c, e)
-	}
-	return e
-}
-
 // Grow makes the value of e, or of the new key k, at least size bytes long,
 // and raw. The caller has checked everything else, and will change bytes from
-// from up to size; ok is false after the out of memory error was replied.
+// from up to size; ok is false after the out of memory error was replied. Get e from core.Touched and not from
+// Ctx.Write, which copies even a very long value when a snapshot is open.
 func Grow(c *core.Ctx, k *core.Key, e keyspace.Entry, from, size int) (value []byte, ok bool) {
-	if isNew := !e.Exists(); isNew || len(e.Value()) < size {
+	if isNew := !e.Exists(); isNew || e.Len() < size || e.Compressed() {
 		var err error
-		e, err = k.Part.Grow(k.Hash, k.Bytes, keyspace.TypeString, keyspace.EncRaw, c.NewLRU(), size)
+		n := size
+		if !isNew {
+			n = max(size, e.Len())
+		}
+		e, err = k.Part.Grow(k.Hash, k.Bytes, keyspace.TypeString, keyspace.EncRaw, c.NewLRU(), n)
 		if err != nil {
 			c.W.Error(resp.ErrOOM)
 			return nil, false
@@ -59,7 +54,7 @@ func Grow(c *core.Ctx, k *core.Key, e keyspace.Entry, from, size int) (value []b
 
 func appendTo(c *core.Ctx) {
 	k, more := &c.Keys[0], c.Args[2]
-	e := WritePart(c, k)
+	e := core.Touched(c, k)
 	if !e.Exists() {
 		if c.PutString(k, more, 0, false) {
 			c.Changed(k)
@@ -71,7 +66,7 @@ func appendTo(c *core.Ctx) {
 	if !c.StringAt(e) {
 		return
 	}
-	size := len(e.Value())
+	size := e.Len()
 	if tooLong(c, int64(size), int64(len(more))) {
 		return
 	}
@@ -95,14 +90,14 @@ func setrange(c *core.Ctx) {
 		return
 	}
 	k, part := &c.Keys[0], c.Args[3]
-	e := WritePart(c, k)
+	e := core.Touched(c, k)
 	if !c.StringAt(e) {
 		return
 	}
 	if len(part) == 0 {
 		size := 0
 		if e.Exists() {
-			size = len(e.Value())
+			size = e.Len()
 		}
 		c.W.Int(int64(size))
 		return

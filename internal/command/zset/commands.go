@@ -155,7 +155,7 @@ func openZSet(c *core.Ctx, k *core.Key) (z object.ZSet, exists, ok bool) {
 // zsetLen is the number of members of a key's sorted set or set, 0 if it has
 // neither.
 func zsetLen(k *core.Key) int {
-	e := k.Part.Find(k.Hash, k.Bytes)
+	e := core.CostlyEntry(k)
 	if !e.Exists() || e.Type() != keyspace.TypeZSet {
 		return core.SetLen(k)
 	}

@@ -237,7 +237,7 @@ func costOfZremrange(by int) func(c *core.Ctx) int64 {
 // something is wrong.
 func ranksOfRange(k *core.Key, by int, lo, hi []byte) (from, to int) {
 	ends, problem := readEnds(by, lo, hi)
-	e := k.Part.Find(k.Hash, k.Bytes)
+	e := core.CostlyEntry(k)
 	if problem != "" || !e.Exists() || e.Type() != keyspace.TypeZSet {
 		return 0, 0
 	}

@@ -10,7 +10,6 @@ import (
 	"clusternode/internal/datatype/json/dialect"
 	"clusternode/internal/datatype/json/document"
 	"clusternode/internal/datatype/json/jsonpath"
-	"clusternode/object"
 	"clusternode/resp"
 )
 
@@ -193,7 +192,7 @@ func (r *call) find() []jsonpath.Match { return r.finder.Find(r.doc, &r.path) }
 // peek returns the document of a key without any effect, such as expiring the key.
 func peek(k *core.Key) (v datatype.Value, exists bool) {
 	e := k.Part.Find(k.Hash, k.Bytes)
-	if !e.Exists() || e.Type() != object.TypeRegistered || datatype.Of(e.Type(), e.Value()) != Type {
+	if !e.Exists() || e.Registered() != Type {
 		return v, false
 	}
 	return datatype.ValueOf(k.Part.Space(), e.Encoding(), e.Value()), true

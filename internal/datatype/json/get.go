@@ -1,6 +1,7 @@
 package json
 
 import (
+	"clusternode/internal/datatype"
 	"clusternode/internal/datatype/json/document"
 	"clusternode/internal/datatype/json/jsonpath"
 )
@@ -143,9 +144,14 @@ func mget(r *call) {
 		r.doc.Spend(16)
 		var matches []jsonpath.Match
 		// ReadValue would reply an error for a key of another type.
-		live := r.mode == trial || r.c.Read(k).Exists()
-		v, exists := peek(k)
-		if exists = exists && live; exists {
+		var v datatype.Value
+		var exists bool
+		if r.mode == trial {
+			v, exists = peek(k)
+		} else {
+			v, exists = k.Part.ValueOf(r.c.Read(k), Type)
+		}
+		if exists {
 			r.doc.Open(v)
 			r.grantFor(r.doc)
 			matches = r.find()

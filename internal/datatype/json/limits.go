@@ -129,7 +129,7 @@ func (def *definition) isShort(c *core.Ctx) bool {
 	}
 	k := &c.Keys[0]
 	e := k.Part.Find(k.Hash, k.Bytes)
-	return !e.Exists() || e.Encoding() == object.EncFlat && len(e.Value()) <= smallInput
+	return !e.Exists() || e.Encoding() == object.EncFlat && e.Len() <= smallInput
 }
 
 // selectsOne reports whether the text of a path shows that it has at most one match.

@@ -22,6 +22,8 @@ var Type = &datatype.Type{
 	},
 	Rewrite: rewrite,
 	Digest:  digest,
+
+	Compressible: true,
 }
 
 // maxWhole is the size of the largest document whose text is built in one piece, and so can be compressed.

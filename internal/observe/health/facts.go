@@ -4,6 +4,8 @@ import (
 	"net"
 	"strconv"
 	"strings"
+
+	"clusternode/internal/storage/compression"
 )
 
 // Facts describe one node. The zero value is a healthy standalone primary.
@@ -53,6 +55,7 @@ type Facts struct {
 	Retained               Retained
 	FullSync               FullSync
 	Expiration             Expiration
+	Compression            compression.Status
 	Search                 Search
 	Certificate            Certificate
 	Layout                 *Layout // of the cluster; may be nil

@@ -46,6 +46,7 @@ func (f *Facts) Findings() []Finding {
 	f.judgeCluster(&l)
 	f.judgeVerification(&l)
 	f.FullSync.judge(&l)
+	judgeCompression(&l, f.Compression)
 	f.Expiration.judge(&l)
 	f.Archive.judge(&l)
 	f.Retained.judge(&l)

@@ -76,6 +76,10 @@ var statsSection = section{Title: "Stats", Items: []item{
 		AsGauge("defrag_key_hits"),
 	counter("active_defrag_key_misses", func(s *sample) int64 { return s.housekeeping().KeysStayed }).
 		AsGauge("defrag_key_misses"),
+	counter("compression_passes", func(s *sample) int64 { return s.housekeeping().CompressionPasses }).
+		As("compression_passes_total"),
+	counter("value_decompressions", func(s *sample) int64 { return s.housekeeping().Decompressions }).
+		As("value_decompressions_total"),
 	counter("total_active_defrag_time", func(s *sample) int64 { return s.housekeeping().EvacuateTime.Milliseconds() }).
 		In(metrics.Milliseconds),
 	gauge("current_active_defrag_time", func(s *sample) int64 { return s.housekeeping().EvacuateNow.Milliseconds() }).

@@ -58,6 +58,14 @@ var Metrics = []metrics.Item[*Usage]{
 	memoryBytes("mem_arena_reserved", func(m *Usage) int64 { return m.ReservedBytes }).As("mem_arena_reserved_bytes"),
 	memoryBytes("mem_tables", func(m *Usage) int64 { return m.TableBytes }).As("mem_tables_bytes"),
 	memoryBytes("mem_partitions", func(m *Usage) int64 { return m.PartitionBytes }).As("mem_partitions_bytes"),
+	metrics.Gauge("compressed_keys", func(m *Usage) int64 { return m.Compression.Keys }).As("compressed_keys"),
+	memoryBytes("compressed_bytes", func(m *Usage) int64 { return m.Compression.Bytes }).As("compressed_bytes"),
+	memoryBytes("compressed_plain_bytes", func(m *Usage) int64 { return m.Compression.PlainBytes }).
+		As("compressed_plain_bytes"),
+	metrics.Gauge("compression_dictionaries", func(m *Usage) int64 { return m.Compression.Dictionaries }).
+		As("compression_dictionaries"),
+	memoryBytes("mem_compression_dictionaries", func(m *Usage) int64 { return m.Compression.DictionaryBytes }).
+		As("mem_compression_dictionaries_bytes"),
 	memoryBytes("go_heap_objects", func(m *Usage) int64 { return m.GoObjects }).As("go_heap_objects_bytes"),
 	memoryBytes("go_memory_mapped", func(m *Usage) int64 { return m.GoMapped }).As("go_memory_mapped_bytes"),
 }

@@ -28,6 +28,7 @@ type Usage struct {
 	Policy                            string // maxmemory-policy
 	Connections, Functions, Libraries int64  // counts
 	Scripts                           script.CacheStats
+	Compression                       keyspace.CompressionStats
 	House                             *keyspace.HouseStats // since CONFIG RESETSTAT
 }
 

@@ -39,7 +39,7 @@ type jsonCopy struct {
 	floats []float64
 }
 
-func isJSON(e keyspace.Entry) bool { return datatype.Of(e.Type(), e.Value()) == json.Type }
+func isJSON(e keyspace.Entry) bool { return e.Registered() == json.Type }
 
 // catchTooExpensive must be deferred. It turns an exhausted budget into an error.
 func catchTooExpensive(err *error) {

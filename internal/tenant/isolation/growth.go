@@ -278,7 +278,7 @@ func storedSize(k *core.Key) int64 {
 	if !e.Exists() {
 		return 0
 	}
-	return int64(e.Size() + k.Part.TreeBytes(e))
+	return int64(e.PlainSize() + k.Part.TreeBytes(e))
 }
 
 func (g *Growth) resize(k *core.Key, size int64) {

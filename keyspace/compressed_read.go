@@ -1,0 +1,89 @@
+package keyspace
+
+import (
+	"unsafe"
+
+	"clusternode/internal/storage/compression"
+)
+
+const (
+	// A compressed value becomes plain on its hotReads-th read, if at most hotSeconds lie between any two of them.
+	// Compressing it again costs about as much as those reads.
+	hotReads   = 4
+	hotSeconds = 3
+
+	readerBytes = 16 << 10  // the smallest buffer of a Reader
+	keptBytes   = 256 << 10 // the largest one that it keeps
+)
+
+// A Reader decodes compressed values into memory that it reuses. The zero value is usable. It belongs to one goroutine.
+type Reader struct {
+	buf []uint64 // words, for the alignment of entries
+}
+
+// Reset invalidates all entries that the Reader has returned.
+func (r *Reader) Reset() {
+	if len(r.buf) == 0 {
+		return
+	}
+	if r.buf = r.buf[:0]; cap(r.buf)*8 > keptBytes {
+		r.buf = nil
+	}
+}
+
+// Plain returns e if that is not compressed, and otherwise a decoded copy that is valid until Reset. To change the
+// value, pass the copy to Part.Own. Changes of its access bits are lost.
+func (r *Reader) Plain(e Entry) Entry {
+	if !e.Compressed() {
+		return e
+	}
+	words := (e.indirectSize(e.Len()) + 7) / 8
+	if cap(r.buf)-len(r.buf) < words { // earlier results keep the old buffer alive
+		r.buf = make([]uint64, 0, max(words, readerBytes/8, min(2*cap(r.buf), keptBytes/8)))
+	}
+	at := len(r.buf)
+	r.buf = r.buf[:at+words]
+	plain := e.writeIndirectHead(unsafe.Pointer(&r.buf[at]), decodedBit|uint64(e.Len()))
+	e.decode(plain.stored())
+	return plain
+}
+
+// Read is Plain for a client's read of a compressed entry of p, whose access bits were accessed before this read set
+// them. It makes the entry plain in its table if it is hot and there is room, which invalidates e.
+func (r *Reader) Read(p *Part, hash uint64, e Entry, accessed uint32) Entry {
+	c := &p.db.ks.compression
+	if e.countRead(accessed, c.host.UsesLFU(p.db.index)) >= hotReads && c.hasRoomFor(e) {
+		_, at := p.view(hash).find(p.arena, hash, e.Key())
+		if plain, err := p.expand(hash, e, at); err == nil {
+			return plain
+		}
+	}
+	c.decoded.Add(1)
+	return r.Plain(e)
+}
+
+// countRead returns the number of a compressed entry's reads in close succession, including this one. With LFU, the
+// access bits know only the minute.
+func (e Entry) countRead(accessed uint32, lfu bool) uint64 {
+	field := e.lengthField()
+	reads := *field >> readsShift & readsMask
+	if lfu && accessed>>8 != e.LRU()>>8 || !lfu && LRUIdle(accessed, e.LRU()) > hotSeconds {
+		reads = 0
+	}
+	reads = min(reads+1, hotReads)
+	*field = *field&^(readsMask<<readsShift) | reads<<readsShift
+	return reads
+}
+
+// hasRoomFor reports whether an entry can become plain without causing an eviction or a refused write. A cache that
+// evicts anyway has no free memory, but keeps a small part of it plain (see Shrink).
+func (c *Compression) hasRoomFor(e Entry) bool {
+	free, limit := c.host.Room()
+	switch {
+	case limit == 0 || free-int64(e.saving()) > limit/reserveShare:
+		return true
+	case c.mode() == compression.Compress && c.noting.Load():
+		return c.host.Evicts()
+	}
+	return false
+}

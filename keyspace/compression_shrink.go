@@ -1,0 +1,125 @@
+package keyspace
+
+import (
+	"clusternode/internal/storage/compression"
+)
+
+// A full cache consists almost only of compressed values, so searching it for plain ones would be slow. From the first
+// call of Shrink on, writers therefore note their keys in a queue, and one tour adds the older values to it. Noting
+// ends when the node has plenty of room again.
+
+const (
+	// A cache that evicts keeps its latest writes and hot values plain: one byte in recentShare of maxmemory, up to
+	// maxRecent bytes. Otherwise each write of a hot key would decompress and compress it.
+	recentShare = 64
+	maxRecent   = 16 << 20
+	// maxNoted bounds the queue of a node that stays just below its limit, where nobody takes from it.
+	maxNoted = 1 << 18
+	// A first dictionary is worth waiting for if its values had one byte in awaitedShare of maxmemory.
+	awaitedShare = 16
+)
+
+// Noting reports whether writers must call Part.NoteWrite.
+func (c *Compression) Noting() bool { return c.noting.Load() }
+
+// NoteWrite tells compression that a key has been written.
+func (p *Part) NoteWrite(hash uint64, key []byte) {
+	if e := p.Find(hash, key); e.Exists() {
+		p.db.ks.compression.note(p, hash, e)
+	}
+}
+
+// note adds an entry to the queue if it may be compressible.
+func (c *Compression) note(p *Part, hash uint64, e Entry) {
+	if !c.wants(p.db, hash, e) {
+		return
+	}
+	c.recent.Push(p.db, compression.Candidate{Hash: hash, Bytes: int32(e.Len()), Slot: p.slot})
+	if c.recent.Len() > maxNoted {
+		c.shrinking.mu.Lock()
+		defer c.shrinking.mu.Unlock()
+		c.stopNotingLocked()
+	}
+}
+
+func (c *Compression) startNoting() {
+	c.shrinking.mu.Lock()
+	defer c.shrinking.mu.Unlock()
+	if !c.noting.Load() {
+		c.shrinking.beginLocked(c.ks)
+		c.noting.Store(true)
+	}
+}
+
+func (c *Compression) stopNotingLocked() {
+	c.noting.Store(false)
+	c.shrinking.abandonLocked()
+	c.recent.Clear()
+}
+
+// Shrink does a short piece of work to compress values, whether they are idle or not. Call it before Evictor.Evict.
+// The caller has entered. Shrink takes only free slot locks, and does not wait.
+//
+// The result is EvictedOne if Shrink should be called again, and EvictedNone if nothing is left to gain. It is
+// EvictedLater if what is left is locked by others, or needs a dictionary; training is then closed when that is ready.
+func (c *Compression) Shrink() (result EvictResult, training Backlog) {
+	if !c.Active() {
+		return EvictedNone, nil
+	}
+	if !c.noting.Load() {
+		c.startNoting()
+	}
+	_, limit := c.host.Room()
+	toured, kept := c.shrinking.done(), int64(0)
+	if toured && !c.always.Load() && c.host.Evicts() {
+		kept = min(limit/recentShare, maxRecent)
+	}
+	waiting := c.recent.Bytes() > kept
+	if waiting && c.compressNoted() {
+		return EvictedOne, nil
+	}
+	if !toured {
+		progress := c.shrinking.step(c.ks, func(p *Part, e Entry) {
+			if _, ok := c.candidate(p.db, e); ok {
+				c.note(p, hashKey(e.Key()), e)
+			}
+		})
+		if progress || c.shrinking.done() {
+			return EvictedOne, nil
+		}
+	}
+	if waiting || !toured {
+		return EvictedLater, nil
+	}
+	if kept == 0 {
+		c.library.EndSampling()
+	}
+	if done := c.library.FirstTraining(limit / awaitedShare); done != nil {
+		return EvictedLater, done
+	}
+	if !c.shrinking.done() { // a training has just ended
+		return EvictedOne, nil
+	}
+	return EvictedNone, nil
+}
+
+// compressNoted takes a batch from the queue. It returns false if all its slots were locked.
+func (c *Compression) compressNoted() (progress bool) {
+	var batch compression.Batch
+	d, taken := c.recent.Take(&batch)
+	if len(taken) == 0 || !d.expiry.served.Load() {
+		return true
+	}
+	for _, key := range taken {
+		if !c.ks.TryLock(key.Slot) {
+			c.recent.Push(d, key)
+			continue
+		}
+		if p := d.existing(key.Slot); p != nil {
+			c.compressKey(p, key.Hash)
+		}
+		c.ks.Unlock(key.Slot)
+		progress = true
+	}
+	return progress
+}
