@@ -8,9 +8,9 @@ MIXEDTIME ?= 5m
 TRIALS ?= 10
 COMMIT ?= $(shell packaging/commit)
 
-.PHONY: help build image dist test integration race arm64 soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench bench-scaling sweep workloads docs lint run
+.PHONY: help build image dist test integration race arm64 soak fuzz sim diff mixed chaos failover busy clients browser docker helm kubernetes compat bench bench-scaling bench-compression sweep workloads docs lint run
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build the static binary bin/clusternode; PGO=packaging/cpu.pprof optimizes it like the packages
 	CGO_ENABLED=0 go build -trimpath -pgo=$(or $(PGO),off) -ldflags='-funcalign=64 -X clusternode/internal/sys/osproc.commit=$(COMMIT)' -o bin/clusternode ./cmd/clusternode
@@ -92,6 +92,10 @@ bench: ## compare speed and memory use with Redis 8.8 and Valkey 9.1; accepts BE
 
 bench-scaling: ## measure throughput on 1, 2, 4, ... CPUs against the same servers; accepts BENCHFLAGS
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} go run ./bench -sections scaling $(BENCHFLAGS)
+
+bench-compression: ## measure value-compression on the data that BENCHFLAGS names; see bench/compression.md
+	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} \
+	  go run ./bench compression $(BENCHFLAGS)
 
 sweep: ## compare the CPU time of every data command with the same servers; accepts BENCHFLAGS
 	$(MAKE) build PGO=$(or $(PGO),packaging/cpu.pprof)

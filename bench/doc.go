@@ -21,6 +21,7 @@
 //	go run ./bench -sections archive                 the archive on against off; needs SeaweedFS
 //	go run ./bench -sections size-shard,size-cluster 50 million keys and 100 nodes; needs 12 GB of memory
 //	go run ./bench workloads                         random applications; see uneven.go and bench/workloads.md
+//	go run ./bench compression -records FILE         value-compression on real data; see bench/compression.md
 //
 // # How a run works
 //

@@ -124,6 +124,9 @@ func run() error {
 	if len(os.Args) > 1 && os.Args[1] == unevenName {
 		return runUneven(os.Args[2:], os.Stdout)
 	}
+	if len(os.Args) > 1 && os.Args[1] == compressionName {
+		return runCompression(os.Args[2:], os.Stdout)
+	}
 	var (
 		names     = flag.String("sections", summarySections, "which sections, with commas, or all: "+sectionNames())
 		against   = flag.String("against", "redis88,valkey91", "servers to compare with, with commas: self, the path of a clusternode binary, redis72, redis88, valkey91, "+strings.Join(testserver.OracleNames, ", "))
