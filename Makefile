@@ -51,10 +51,11 @@ diff: ## compare COMMANDS (100000) random commands with Redis and Valkey
 mixed: ## run random commands of all kinds together for MIXEDTIME (5m); accepts SEED
 	SEED=$${SEED:-$$(date +%s)} MIXEDTIME=$(MIXEDTIME) .ci/tests -tags integration -timeout 24h -v ./internal/testing/mixed
 
-chaos: ## test the checkers, inject faults, restart whole shards, then test fixed voters, the shared state, volume faults, outages, standby regions and the proxy, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
+chaos: ## test the checkers, inject faults, restart whole shards, then test compressed data, fixed voters, the shared state, volume faults, outages, standby regions and the proxy, each for CHAOSTIME (5m); accepts SEED, REPLICAS, DURABILITY, SERVER and SHAPE
 	.ci/chaos -v -run TestFinds
 	$(if $(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRandom)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestRestarts)
+	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestCompressed)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} SCHEDULES=$${SCHEDULES:-20} .ci/chaos -v -parallel 10 -run Schedules)
 	$(if $(SHAPE)$(if $(SERVER),,ours),SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestVoters)
 	$(if $(SERVER)$(SHAPE),,SEED=$${SEED:-$$(date +%s)} CHAOSTIME=$(CHAOSTIME) .ci/chaos -v -run TestSharedState)

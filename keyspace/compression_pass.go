@@ -87,21 +87,19 @@ func (c *Compression) run(x *Executor, period time.Duration) {
 		share += (compressMaxShare - compressShare) * min(limit-free, limit) / limit
 	}
 	deadline := start.Add(period * time.Duration(share) / 100)
-	for now, locked := start, 0; p.running && now.Before(deadline) && locked < maxLockedSteps; {
+	for now := start; p.running && now.Before(deadline); {
 		x.Yield()
 		gained, progress := c.passStep(mode, now)
-		before := now
-		if now = time.Now(); !gained {
-			p.wasted += now.Sub(before)
+		if !progress {
+			return
 		}
-		if locked++; progress {
-			locked = 0
+		before := now
+		now = time.Now()
+		if !gained {
+			p.wasted += now.Sub(before)
 		}
 	}
 }
-
-// maxLockedSteps is after how many locked slots in a row a pass waits for the next run of housekeeping.
-const maxLockedSteps = 16
 
 // passStep changes one value, or looks at a few keys.
 func (c *Compression) passStep(mode compression.Mode, now time.Time) (gained, progress bool) {
@@ -127,7 +125,7 @@ func (c *Compression) passStep(mode compression.Mode, now time.Time) (gained, pr
 			p.found = append(p.found, passKey{d, part.slot, hash})
 		}
 	})
-	return false, progress || p.tour.done()
+	return false, progress
 }
 
 // passWants reports whether a pass should change an entry, and returns the hash of its key.

@@ -84,7 +84,7 @@ func (c *Compression) Shrink() (result EvictResult, training Backlog) {
 				c.note(p, hashKey(e.Key()), e)
 			}
 		})
-		if progress || c.shrinking.done() {
+		if progress {
 			return EvictedOne, nil
 		}
 	}

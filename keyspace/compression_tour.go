@@ -9,8 +9,10 @@ import (
 	"clusternode/slots"
 )
 
-// tourBuckets is how many buckets a tour reads in one hold of a slot's lock.
-const tourBuckets = 16
+const (
+	tourBuckets = 16 // read in one hold of a slot's lock
+	tourTries   = 32 // locked slots after which a step gives up
+)
 
 // A tour visits all keys of some databases once. Several goroutines may take its steps at the same time. It never
 // waits for a slot, but returns to a locked one later.
@@ -93,28 +95,38 @@ func (w *tour) giveBack(s span, round int, wasLocked bool) {
 }
 
 // step calls visit for a few keys, with their slot locked. visit must not write to the partition. step returns false
-// if it has found no span with a free slot. The caller has entered.
+// if what is left is locked or being visited by others. The caller has entered.
 func (w *tour) step(ks *Keyspace, visit func(p *Part, e Entry)) (progress bool) {
-	s, round, ok := w.take()
-	if !ok {
-		return false
+	for range tourTries {
+		s, round, ok := w.take()
+		if !ok {
+			return w.done()
+		}
+		slot := slots.Slot(s.first)
+		free := ks.TryLock(slot)
+		if free {
+			s.advance(visit)
+			ks.Unlock(slot)
+		}
+		w.giveBack(s, round, !free)
+		if free {
+			return true
+		}
 	}
-	slot := slots.Slot(s.first)
-	if !ks.TryLock(slot) {
-		w.giveBack(s, round, true)
-		return false
-	}
-	if p := s.d.existing(slot); p == nil {
+	return false
+}
+
+// advance visits the first few buckets of a span of one slot, which is locked.
+func (s *span) advance(visit func(p *Part, e Entry)) {
+	p := s.d.existing(slots.Slot(s.first))
+	if p == nil {
 		s.prefix = prefixEnd
-	} else {
-		p.warmSlice(s.prefix, tourBuckets)
-		s.prefix = p.slice(s.prefix, tourBuckets, func(_ view, b *bucket, places uint32) {
-			for m := places; m != 0; m &= m - 1 {
-				visit(p, Entry{p.arena.At(b.refs[bits.TrailingZeros32(m)])})
-			}
-		})
+		return
 	}
-	ks.Unlock(slot)
-	w.giveBack(s, round, false)
-	return true
+	p.warmSlice(s.prefix, tourBuckets)
+	s.prefix = p.slice(s.prefix, tourBuckets, func(_ view, b *bucket, places uint32) {
+		for m := places; m != 0; m &= m - 1 {
+			visit(p, Entry{p.arena.At(b.refs[bits.TrailingZeros32(m)])})
+		}
+	})
 }

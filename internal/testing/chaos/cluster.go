@@ -26,6 +26,7 @@ type Plan struct {
 	Apart       bool          // each node on a host of its own, see InWorld; otherwise all share the loopback
 	Args        []string      // more directives
 	Eviction    bool          // the first shard has a maxmemory that WideLoad exceeds
+	Compression bool          // each shard holds twice its maxmemory, see ballast.go; not with Eviction
 	Synchronous bool          // cluster-durability sync
 	Plain       bool          // clients send no WAIT, and trust every reply
 	Settings    bool          // each node includes a file with directives, see Restarts
@@ -84,6 +85,11 @@ func Start(t testserver.TB, p Plan) *Cluster {
 		c.startRegions()
 	}
 	c.AwaitWhole()
+	if p.Compression {
+		for _, s := range c.Shards {
+			s.addBallast()
+		}
+	}
 	return c
 }
 
@@ -126,6 +132,9 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 	}
 	if c.Voters != 0 {
 		opts.Args = append(opts.Args, "--cluster-voters", strconv.Itoa(c.Voters))
+	}
+	if c.Compression {
+		opts.Args = append(opts.Args, compressionArgs...)
 	}
 	if c.Tenants {
 		opts.Args = append(opts.Args, tenantArgs...)

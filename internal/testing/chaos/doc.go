@@ -27,6 +27,8 @@
 //   - Turn: the time in which one node took writes under one epoch. Turns of a shard may not overlap, except after FORCE or
 //     TAKEOVER; the time from a kill to the next turn is how long a failover takes.
 //
+// A Plan with Compression has a data set of twice maxmemory (ballast.go), which WideLoad checks after each scene.
+//
 // Restarts (restarts.go) moves replicas and slots, so it has a workload of its own that follows them (ledger.go). It restarts whole
 // shards from outdated data files.
 //

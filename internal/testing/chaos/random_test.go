@@ -55,6 +55,18 @@ func TestRandom(t *testing.T) {
 // TestSynchronous also covers io_uring, where the kernel allows it.
 func TestSynchronous(t *testing.T) { playRandom(t, "sync", 12*time.Second, "--io-uring", "auto") }
 
+// TestCompressed plays the scenes with data that fits only when it is compressed.
+func TestCompressed(t *testing.T) {
+	testrun.Tier3(t)
+	seed, synchronous := fromEnv(t, "SEED", 72), os.Getenv("DURABILITY") == "sync"
+	t.Logf("SEED=%d", seed)
+	c := Start(t, Plan{
+		Server: server(t), Primaries: 3, Replicas: 1, Timeout: time.Second, Apart: true, Compression: true,
+		Args: []string{"--appendonly", "yes"}, Synchronous: synchronous, Plain: synchronous,
+	})
+	c.playScript(NewScript(seed), chaosTime(t, 45*time.Second))
+}
+
 func playRandom(t *testing.T, mode string, length time.Duration, args ...string) {
 	seed := fromEnv(t, "SEED", 72)
 	t.Logf("SEED=%d", seed)

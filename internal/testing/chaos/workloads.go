@@ -44,6 +44,9 @@ func (l *Load) checkWorkloads(r *Report) {
 	}
 	for _, s := range l.c.Shards {
 		s.awaitSameData()
+		if l.c.Compression {
+			s.checkBallast(r)
+		}
 	}
 	for _, w := range l.workloads {
 		w.check(r)

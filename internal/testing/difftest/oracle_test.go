@@ -72,6 +72,28 @@ func TestDiff(t *testing.T) {
 	})
 }
 
+// TestDiffCompressedValues is TestDiff with every flat value compressed before each command.
+func TestDiffCompressedValues(t *testing.T) {
+	root, err := testserver.ModuleRoot()
+	require.NoError(t, err)
+	commands, seed := int(envInt(t, "COMMANDS", 100_000)), envInt(t, "SEED", uint64(time.Now().UnixNano()))
+	fmt.Printf("SEED=%d with compressed values\n", seed)
+	forEachOracle(t, func(t *testing.T, s *Servers) {
+		for _, addr := range []string{s.plain.Ours, s.cluster.Ours, s.half.Ours} {
+			if addr != "" {
+				v, err := nodeAt(addr).Send("DEBUG", "COMPRESS-VALUES", "ALWAYS", "1")
+				require.NoError(t, err)
+				require.Equal(t, "OK", v.Str)
+			}
+		}
+		replaySaved(t, filepath.Join(root, histories), s)
+		playRandom(t, t.TempDir(), s, seed+1, commands, func(h History) History { return h })
+		stats, err := nodeAt(s.plain.Ours).Send("INFO", "stats")
+		require.NoError(t, err)
+		require.Regexp(t, `value_decompressions:[1-9]`, stats.Str)
+	})
+}
+
 func replaySaved(t *testing.T, dir string, s *Servers) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.txt"))
 	require.NoError(t, err)

@@ -27,17 +27,20 @@ const (
 )
 
 var setups = []struct {
-	name    string
-	cluster bool
-	pinned  bool
-	loops   int
-	ring    string // io-uring
+	name       string
+	cluster    bool
+	pinned     bool
+	loops      int
+	ring       string // io-uring
+	compressed bool   // every flat value is compressed before each command
 }{
-	{"standalone-1", false, false, 1, "no"},
-	{"cluster-3", true, false, 3, "no"},
-	{"standalone-3", false, false, 3, "auto"},
-	{"cluster-1", true, false, 1, "auto"},
-	{"pinned-3", true, true, 3, "no"},
+	{"standalone-1", false, false, 1, "no", false},
+	{"cluster-3", true, false, 3, "no", false},
+	{"standalone-3", false, false, 3, "auto", false},
+	{"cluster-1", true, false, 1, "auto", false},
+	{"pinned-3", true, true, 3, "no", false},
+	{"compressed-standalone-3", false, false, 3, "no", true},
+	{"compressed-cluster-1", true, false, 1, "no", true},
 }
 
 func TestMain(m *testing.M) { testrun.Main(m, 1) }
@@ -65,7 +68,11 @@ func TestMixedCommands(t *testing.T) {
 		for i, setup := range setups {
 			ok := t.Run(fmt.Sprintf("%s/seed-%d", setup.name, seed+pass), func(t *testing.T) {
 				end := time.Now().Add(perSetup / passes)
-				run(startNodes(t, setup.cluster, setup.pinned, setup.loops, setup.ring), (seed+pass)*uint64(len(setups))+uint64(i), end)
+				n := startNodes(t, setup.cluster, setup.pinned, setup.loops, setup.ring)
+				if setup.compressed {
+					n.compressAlways()
+				}
+				run(n, (seed+pass)*uint64(len(setups))+uint64(i), end)
 			})
 			if !ok {
 				return

@@ -62,6 +62,16 @@ func startNodes(t *testing.T, cluster, pinned bool, loops int, ring string) *nod
 	return n
 }
 
+// compressAlways makes both nodes compress every flat value before each command.
+func (n *nodes) compressAlways() {
+	for _, s := range []*testserver.Server{n.replica, n.primary} {
+		require.Equal(n.t, "OK", n.ask(s, "DEBUG", "COMPRESS-VALUES", "ALWAYS", "1"))
+	}
+	n.ask(n.primary, "SET", "probe", "text")
+	require.Equal(n.t, "1", infoField(n.ask(n.primary, "INFO", "memory"), "compressed_keys"))
+	n.ask(n.primary, "DEL", "probe")
+}
+
 // abort fails the test and prints the goroutines of both nodes.
 func (n *nodes) abort(err error) {
 	for name, s := range map[string]*testserver.Server{"primary": n.primary, "replica": n.replica} {
