@@ -42,7 +42,7 @@ var encodingTable = []row{
 	integer("hash-max-listpack-entries", 512, 0, maxInt64).alias("hash-max-ziplist-entries").shared(),
 	memory("hash-max-listpack-value", 64, 0, maxInt64).alias("hash-max-ziplist-value").shared(),
 	integer("list-max-listpack-size", -2, minInt32, maxInt32).alias("list-max-ziplist-size").shared(),
-	integer("list-compress-depth", 0, 0, maxInt32).without("lists are not compressed").shared(),
+	integer("list-compress-depth", 0, 0, maxInt32).shared(),
 	integer("set-max-intset-entries", 512, 0, maxInt64).shared(),
 	integer("set-max-listpack-entries", 128, 0, maxInt64).shared(),
 	integer("set-max-listpack-value", 64, 0, maxInt64).shared(),

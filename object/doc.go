@@ -14,6 +14,8 @@
 //     tree's shape describes its keys and cells.
 //   - Name: the part of a cell that orders cells with equal keys.
 //   - Blob: a separate block for a cell above 512 bytes.
+//   - Compressed leaf: a leaf that holds an inner node of a list with list-compress-depth. It is replaced,
+//     never modified. Other leaves are plain.
 //   - Epoch: a node's generation number, which shows whether the node is older than the open
 //     snapshot.
 //   - Remains: the blocks of a deleted value, which are freed incrementally.
@@ -65,6 +67,8 @@
 //     files modify them and change their encoding. Lists are converted in list_convert.go, and
 //     list_nodes.go tracks the quicklist nodes that Redis would have. hash_field.go reads and changes
 //     a field with one search, and draft.go joins many changes of a packed value.
+//   - list_compress.go decides which nodes of a list are compressed, list_compress_leaves.go exchanges
+//     their leaves, and leaf_compressed.go defines the format.
 //   - stream.go defines streams. stream_*.go cover consumer groups, pending entries, trimming and
 //     so on.
 //   - value.go frees and copies whole values, and evacuate.go defragments them. warm.go prefetches

@@ -27,6 +27,7 @@ const (
 type ListLimits struct {
 	Fill  int // list-max-listpack-size: -1 to -5 are 4 to 64 KiB, others elements
 	Plain int // bytes from which an element is a node of its own; 0: as Fill says
+	Depth int // list-compress-depth: nodes at each end that are not compressed; 0: none is
 }
 
 // safeBytes is the longest listpack where Fill counts elements.
@@ -112,6 +113,9 @@ func (l *List) Index(i int, buf *ElementBuf) []byte {
 	if l.big() {
 		t := l.tree()
 		p := t.at(i)
+		if p.l.compressed() {
+			return p.l.decodeElement(p.i, buf)
+		}
 		return t.cell(&p)
 	}
 	return packedElement(l.v, listpack.Seek(l.v, i), buf)
@@ -123,6 +127,9 @@ func (l *List) End(front bool, buf *ElementBuf) []byte {
 		var p position
 		t := l.tree()
 		t.toEnd(&p, front)
+		if p.l.compressed() {
+			return p.l.decodeElement(p.i, buf)
+		}
 		return t.cell(&p)
 	}
 	pos := listpack.HeaderSize
@@ -187,7 +194,7 @@ func (l *List) Each(f func(elem []byte) bool) {
 // ListIter visits elements of a list. It dies when the list is changed.
 type ListIter struct {
 	v    []byte // a listpack; nil: see t
-	pos  int    // the next one in it, -1: none
+	pos  int    // the next one in it or in decoded, -1: none
 	t    tree
 	p    position
 	n    int // elements that are left
@@ -195,6 +202,9 @@ type ListIter struct {
 	on   bool // the position is at the element that Next found
 	e    listpack.Value
 	buf  ElementBuf // where Element prints an integer
+
+	decoded     []byte // the listpack of decodedLeaf, the last compressed one
+	decodedLeaf leaf
 }
 
 // Iter is before element number from, which need not exist, on the way to the
@@ -226,7 +236,7 @@ func (it *ListIter) Next() bool {
 	}
 	it.n--
 	if it.v != nil {
-		it.nextPacked()
+		it.nextPacked(it.v)
 		return true
 	}
 	switch {
@@ -237,16 +247,28 @@ func (it *ListIter) Next() bool {
 	default:
 		it.t.next(&it.p)
 	}
-	it.e.S = it.t.cell(&it.p)
+	if it.p.l.compressed() {
+		it.nextCompressed()
+		return true
+	}
+	it.e.S, it.e.IsInt = it.t.cell(&it.p), false
 	return true
 }
 
-func (it *ListIter) nextPacked() {
-	it.e = listpack.Get(it.v, it.pos)
+func (it *ListIter) nextCompressed() {
+	if it.decodedLeaf != it.p.l {
+		it.decoded, it.decodedLeaf = it.p.l.decode(it.decoded), it.p.l
+		it.pos = listpack.Seek(it.decoded, it.p.i)
+	}
+	it.nextPacked(it.decoded)
+}
+
+func (it *ListIter) nextPacked(lp []byte) {
+	it.e = listpack.Get(lp, it.pos)
 	if it.back {
-		it.pos = listpack.Prev(it.v, it.pos)
+		it.pos = listpack.Prev(lp, it.pos)
 	} else {
-		it.pos = listpack.Next(it.v, it.pos)
+		it.pos = listpack.Next(lp, it.pos)
 	}
 }
 

@@ -4,9 +4,9 @@ import "clusternode/internal/listpack"
 
 // toTree makes a packed list a big one, whose one node is the listpack.
 func (l *List) toTree(lim ListLimits) error {
-	var fresh [bigListSize]byte
-	roots := fresh[:]
-	setListFill(roots, lim.Fill)
+	var fresh [compressingListSize]byte
+	roots := fresh[:lim.bigSize()]
+	lim.initBig(roots)
 	big := List{sp: l.sp, enc: EncQuicklist, v: roots}
 	t, n := big.tree(), 0
 	var err error
@@ -21,7 +21,7 @@ func (l *List) toTree(lim ListLimits) error {
 	}
 	var v []byte
 	if err == nil {
-		v, err = l.h.Resize(bigListSize)
+		v, err = l.h.Resize(len(roots))
 	}
 	if err != nil {
 		Detach(l.sp, TypeList, EncQuicklist, roots).Free(maxInt)
@@ -121,6 +121,9 @@ func (b *ListBuilder) AppendNode(lp []byte) error {
 	if err := b.Unpack(); err != nil {
 		return err
 	}
+	if b.list.Compresses() && b.list.nodeCount() >= b.list.depth() && b.list.appendCompressed(lp, n) {
+		return b.note(listNode{n, len(lp), false})
+	}
 	t := b.list.tree()
 	var buf ElementBuf
 	for pos := listpack.First(lp); pos >= 0; pos = listpack.Next(lp, pos) {
@@ -152,14 +155,23 @@ func (b *ListBuilder) Unpack() error {
 	return b.list.toTree(b.lim)
 }
 
+// note adds the node of the last elements. Any node may turn out to be an inner one, so it is compressed at once, and
+// Value decompresses the last ones.
 func (b *ListBuilder) note(d listNode) error {
-	nodes, raw := b.list.nodes(), d.bytes()
+	l := &b.list
+	nodes, raw := l.nodes(), d.bytes()
+	if l.Compresses() && nodes.len() >= l.depth() {
+		l.compress(l.Len()-d.n, l.Len())
+	}
 	return nodes.push(false, raw[:])
 }
 
 // Value is the list for an entry, which then owns its blocks. A list of one node
 // that is within the limits is packed. The bytes are the builder's.
 func (b *ListBuilder) Value() (Encoding, []byte) {
+	if b.list.Compresses() {
+		b.list.decompressNodes(false, 0, b.list.depth())
+	}
 	b.list.pack(b.lim, 1)
 	return b.host.enc, b.host.v
 }

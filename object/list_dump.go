@@ -13,7 +13,7 @@ func (it *ListIter) AppendEntries(dst []byte, n int) ([]byte, int) {
 	for done < n && it.Next() {
 		dst = listpack.AppendEntry(dst, it.Element())
 		done++
-		if it.v != nil || it.back || it.p.l.head().blobs > 0 {
+		if it.v != nil || it.back || it.p.l.head().blobs > 0 || it.p.l.compressed() {
 			continue
 		}
 		if more := min(n-done, it.p.l.len()-it.p.i-1); more > 0 {

@@ -7,7 +7,7 @@ import (
 )
 
 // Changes of a list. After an error nothing is changed, unless a snapshot is
-// open while memory ends. Elements that are put in do not lie in the arena.
+// open or the list is compressed while memory ends. Elements that are put in do not lie in the arena.
 
 // NewList returns the encoding of a list that is made of elements, and the
 // length of the value to make an entry with for InitList.
@@ -17,7 +17,7 @@ func NewList(elems [][]byte, lim ListLimits) (enc Encoding, size int) {
 		raw += len(e)
 	}
 	if lim.exceeds(listpack.EmptySize+raw, len(elems)) {
-		return EncQuicklist, bigListSize
+		return EncQuicklist, lim.bigSize()
 	}
 	for _, e := range elems {
 		size += listpack.EntrySize(e)
@@ -31,8 +31,7 @@ func NewList(elems [][]byte, lim ListLimits) (enc Encoding, size int) {
 func InitList(h Host, front bool, elems [][]byte, lim ListLimits) (l List, err error) {
 	l = OpenList(h)
 	if l.big() {
-		clear(l.v)
-		setListFill(l.v, lim.Fill)
+		lim.initBig(l.v)
 		return l, l.pushBig(front, elems, lim)
 	}
 	n := len(l.v)
@@ -94,6 +93,7 @@ func (l *List) pushBig(front bool, elems [][]byte, lim ListLimits) error {
 	t := l.tree()
 	var b accounting // as of l.accounting, but filled in place: see Open
 	b.t, b.lim = l.nodes(), l.nodeLimits(lim)
+	nodes := b.t.len()
 	for done := 0; done < len(elems); {
 		n, err := t.pushSome(front, elems[done:])
 		if err != nil {
@@ -105,6 +105,7 @@ func (l *List) pushBig(front bool, elems [][]byte, lim ListLimits) error {
 		b.push(front, elems[done:done+n]...)
 		done += n
 	}
+	l.endChanged(front, nodes)
 	return nil
 }
 
@@ -157,12 +158,20 @@ func (l *List) Pop(front bool) error {
 	t := l.tree()
 	var p position
 	t.toEnd(&p, front)
+	if p.l.compressed() {
+		if err := l.decompressLeaf(&p); err != nil {
+			return err
+		}
+		return l.Pop(front)
+	}
 	size := listpack.EntrySize(t.cell(&p))
 	if err := t.removeAt(&p); err != nil {
 		return err
 	}
 	b := l.accounting(ListLimits{})
+	nodes := b.t.len()
 	b.pop(front, size)
+	l.endChanged(front, nodes)
 	return nil
 }
 
@@ -204,18 +213,7 @@ func (l *List) Rotate(fromFront, toFront bool, elem []byte, lim ListLimits) erro
 		}
 	}
 	if l.big() {
-		t, b := l.tree(), l.accounting(lim)
-		if fromFront != toFront {
-			if err := t.pushCell(toFront, elem); err != nil {
-				return err
-			}
-			if err := t.pop(fromFront); err != nil {
-				return err
-			}
-		}
-		b.pop(fromFront, size)
-		b.push(toFront, elem)
-		return nil
+		return l.rotateBig(fromFront, toFront, elem, size, lim)
 	}
 	if fromFront == toFront {
 		return nil
@@ -227,6 +225,35 @@ func (l *List) Rotate(fromFront, toFront bool, elem []byte, lim ListLimits) erro
 	} else {
 		copy(body[size:], body)
 		listpack.PutEntry(body, elem)
+	}
+	return nil
+}
+
+// rotateBig is Rotate of an element that takes size bytes in a listpack.
+func (l *List) rotateBig(fromFront, toFront bool, elem []byte, size int, lim ListLimits) error {
+	t, b := l.tree(), l.accounting(lim)
+	from := t.len() - 1
+	if fromFront {
+		from = 0
+	}
+	if err := l.decompress(from, from+1); err != nil {
+		return err
+	}
+	if fromFront != toFront {
+		if err := t.pushCell(toFront, elem); err != nil {
+			return err
+		}
+		if err := t.pop(fromFront); err != nil {
+			return err
+		}
+	}
+	before := b.t.len()
+	b.pop(fromFront, size)
+	between := b.t.len()
+	b.push(toFront, elem)
+	if l.Compresses() {
+		l.moveDepth(fromFront, between-before)
+		l.moveDepth(toFront, b.t.len()-between)
 	}
 	return nil
 }
@@ -256,10 +283,15 @@ func (l *List) Set(i int, elem []byte, lim ListLimits) error {
 		one := [1][]byte{elem}
 		return l.splice(at, listpack.Size(l.v, at), listpack.EntrySize(elem), false, one[:], 0)
 	}
-	t := l.tree()
+	if err := l.decompress(i, i+1); err != nil {
+		return err
+	}
+	t, nodes := l.tree(), l.nodeCount()
 	p := t.at(i)
 	l.noteSet(i, t.cell(&p), elem, lim)
-	return t.replaceAt(&p, elem)
+	err := t.replaceAt(&p, elem)
+	l.edited(i, i+1, nodes)
+	return err
 }
 
 // Insert puts an element before or behind number pivot. Grow comes before.
@@ -276,10 +308,16 @@ func (l *List) Insert(pivot int, after bool, elem []byte, lim ListLimits) error 
 		one := [1][]byte{elem}
 		return l.splice(pos, 0, listpack.EntrySize(elem), false, one[:], 1)
 	}
+	if err := l.decompress(pivot, pivot+1); err != nil {
+		return err
+	}
+	t, nodes := l.tree(), l.nodeCount()
 	l.noteInsert(pivot, after, elem, lim)
-	t := l.tree()
-	p := t.at(at)
-	return t.insertAt(&p, key{}, elem)
+	p := t.at(pivot)
+	p.i += at - pivot // in the pivot's leaf, because the next one may be compressed
+	err := t.insertAt(&p, key{}, elem)
+	l.edited(at, at+1, nodes)
+	return err
 }
 
 // Remove removes n elements from number from on.
@@ -296,9 +334,25 @@ func (l *List) Remove(from, n int) error {
 	}
 	b := l.accounting(ListLimits{})
 	c, _ := b.cursor(from, l.Len())
-	l.noteRemove(&b, &c, from, n)
-	t := l.tree()
-	return t.removeRange(from, n)
+	nodes := b.t.len()
+	if err := l.removeRun(&b, &c, ListRun{from, n}); err != nil {
+		return err
+	}
+	if from == 0 || from == l.Len() {
+		l.endChanged(from == 0, nodes)
+	} else {
+		l.edited(from, from, nodes)
+	}
+	return nil
+}
+
+// removeRun removes elements of a big list. The cursor stays valid for runs further in front.
+func (l *List) removeRun(b *accounting, c *nodeCursor, r ListRun) error {
+	if err := l.prepareRemoval(r.From, r.N); err != nil {
+		return err
+	}
+	l.noteRemove(b, c, r.From, r.N)
+	return l.removeElements(r.From, r.N)
 }
 
 // ListRun is n elements from number From on.
@@ -314,17 +368,23 @@ func (l *List) RemoveRuns(runs []ListRun) error {
 		}
 		return nil
 	}
-	b, t := l.accounting(ListLimits{}), l.tree()
+	b, nodes := l.accounting(ListLimits{}), l.nodeCount()
 	var c nodeCursor
+	changedTo := 0 // the end of the elements that wait for compression, or 0
 	for i := len(runs) - 1; i >= 0; i-- {
 		r := runs[i]
 		if i == len(runs)-1 {
 			c, _ = b.cursor(r.From, l.Len())
 		}
-		l.noteRemove(&b, &c, r.From, r.N)
-		if err := t.removeRange(r.From, r.N); err != nil {
+		if err := l.removeRun(&b, &c, r); err != nil {
 			return err
 		}
+		changedTo = max(changedTo-r.N, r.From)
+		if i == 0 || runs[i-1].From < c.start { // compress each node once, and before the next is decompressed
+			l.compressAround(c, r.From, changedTo)
+			changedTo = 0
+		}
 	}
+	l.restoreDepths(nodes)
 	return nil
 }

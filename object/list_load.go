@@ -4,6 +4,7 @@ import (
 	"sync"
 	"unsafe"
 
+	"clusternode/arena"
 	"clusternode/internal/listpack"
 )
 
@@ -20,7 +21,7 @@ func (lim ListLimits) Packs(size, n int) bool {
 // listpack.Valid without deep. The n entries before pos are canonical. LoadNode must load the rest.
 func (b *ListBuilder) LoadPrefix(lp []byte) (pos, n int, err error) {
 	pos = listpack.HeaderSize
-	if b.leaves == nil && b.Len() > 0 {
+	if !b.loadsLeaves() {
 		return pos, 0, nil
 	}
 	if err := b.beginLeaves(); err != nil {
@@ -41,11 +42,13 @@ func (b *ListBuilder) LoadPrefix(lp []byte) (pos, n int, err error) {
 	}
 }
 
+// loadsLeaves reports whether the next node can join the leaves that EndNodes links. Those are all plain.
+func (b *ListBuilder) loadsLeaves() bool { return b.leaves != nil || b.Len() == 0 && b.lim.Depth <= 0 }
+
 func (b *ListBuilder) beginLeaves() error {
 	err := b.Unpack()
 	if err == nil && b.leaves == nil {
-		b.leaves = spareLeaves.Get().(*listLeaves)
-		b.leaves.full, b.leaves.count, b.leaves.n, b.leaves.size = b.leaves.full[:0], 0, 0, 0
+		b.leaves = newListLeaves()
 	}
 	return err
 }
@@ -55,7 +58,7 @@ func (b *ListBuilder) beginLeaves() error {
 // before any other method is called.
 func (b *ListBuilder) LoadNode(lp []byte, pos int) error {
 	n := listpack.Len(lp)
-	if n == 0 || b.leaves == nil && b.Len() > 0 {
+	if n == 0 || !b.loadsLeaves() {
 		return b.AppendNode(lp)
 	}
 	if err := b.beginLeaves(); err != nil {
@@ -90,7 +93,7 @@ func (b *ListBuilder) EndNodes() error {
 		err = ErrTooBig
 	}
 	if err != nil {
-		t.freeLevel(f.full, 0)
+		f.discard(&t)
 		return err
 	}
 	return t.loadAbove(f.full)
@@ -104,9 +107,24 @@ type listLeaves struct {
 	n, size int
 	starts  [leafMax / offsetSize]uint16
 	cells   [leafMax + shortElement]byte
+	blobs   []arena.Ref // of those cells
 }
 
 var spareLeaves = sync.Pool{New: func() any { return new(listLeaves) }}
+
+func newListLeaves() *listLeaves {
+	f := spareLeaves.Get().(*listLeaves)
+	f.full, f.count, f.n, f.size, f.blobs = f.full[:0], 0, 0, 0, f.blobs[:0]
+	return f
+}
+
+// discard frees all leaves and blobs.
+func (f *listLeaves) discard(t *tree) {
+	t.freeLevel(f.full, 0)
+	for _, r := range f.blobs {
+		t.dropBlob(r)
+	}
+}
 
 // shortElement is the length up to which a copy of fixed size is faster than an exact one.
 const shortElement = 32
@@ -140,6 +158,37 @@ func (f *listLeaves) add(t *tree, lp []byte, pos int) (int, error) {
 		f.n, f.size, pos = f.n+1, f.size+len(e), next
 	}
 	return -1, nil
+}
+
+// addAll makes leaves of all elements of a listpack.
+func (f *listLeaves) addAll(t *tree, lp []byte) error {
+	pos, err := f.add(t, lp, listpack.HeaderSize)
+	for err == nil && pos >= 0 {
+		if err = f.addBlob(t, listpack.Get(lp, pos).S); err == nil {
+			pos, err = f.add(t, lp, pos+listpack.Size(lp, pos))
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return f.flush(t)
+}
+
+func (f *listLeaves) addBlob(t *tree, elem []byte) error {
+	if !f.fits(blobRefSize) {
+		if err := f.flush(t); err != nil {
+			return err
+		}
+	}
+	r, b, err := t.newBlob(len(elem))
+	if err != nil {
+		return err
+	}
+	copy(b, elem)
+	putBlobRef(f.cells[f.size:], r, len(elem))
+	f.starts[f.n] = uint16(f.size) | blobMark
+	f.n, f.size, f.blobs = f.n+1, f.size+blobRefSize, append(f.blobs, r)
+	return nil
 }
 
 // addShort takes short strings from pos on while they fit into the next leaf, and returns where it stopped.
@@ -188,8 +237,9 @@ func (f *listLeaves) flush(t *tree) error {
 	copy(l.bytes(start, f.size), f.cells[:f.size])
 	h := l.head()
 	h.n, h.start, h.end = uint16(f.n), uint16(start), uint16(start+f.size)
+	h.blobs = uint16(len(f.blobs))
 	f.full = append(f.full, child{ref: ref, count: uint32(f.n)})
 	f.count += uint64(f.n)
-	f.n, f.size = 0, 0
+	f.n, f.size, f.blobs = 0, 0, f.blobs[:0]
 	return nil
 }

@@ -175,6 +175,13 @@ func (b *accounting) cursor(elem, n int) (c nodeCursor, d listNode) {
 
 // entryBytes is the length of n elements from number from on in a listpack.
 func (l *List) entryBytes(from, n int) (size int) {
+	if l.CompressedBytes() > 0 {
+		it := l.Iter(from, false)
+		for ; n > 0 && it.Next(); n-- {
+			size += listpack.EntrySize(it.Element())
+		}
+		return size
+	}
 	t := l.tree()
 	for p := t.at(from); n > 0 && p.valid(); n-- {
 		size += listpack.EntrySize(t.cell(&p))

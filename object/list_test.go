@@ -115,6 +115,7 @@ func (w *listTwin) check() {
 		require.True(t, listpack.Valid(w.h.v, true, nil))
 		return
 	}
+	w.checkLeaves()
 	at := 0
 	nodes := l.nodes()
 	for p := nodes.first(); p.valid(); nodes.next(&p) {
@@ -150,11 +151,11 @@ func randomElement(r *rand.Rand, big int) string {
 func TestListTwin(t *testing.T) {
 	testrun.Tier2(t)
 	for _, fill := range []int{-1, -2, -5, 0, 1, 3, 8, 200} {
-		for _, plain := range []int{0, 1 << 30, 40} {
-			t.Run(fmt.Sprintf("%d plain from %d", fill, plain), func(t *testing.T) {
-				r := rand.New(rand.NewPCG(uint64(fill+10), uint64(plain)))
+		for _, lim := range []ListLimits{{fill, 0, 0}, {fill, 1 << 30, 0}, {fill, 40, 0}, {fill, 0, 1}} {
+			t.Run(fmt.Sprintf("%+v", lim), func(t *testing.T) {
+				r := rand.New(rand.NewPCG(uint64(fill+10), uint64(lim.Plain)))
 				sp := newSpace(t)
-				w := newListTwin(t, sp, ListLimits{fill, plain})
+				w := newListTwin(t, sp, lim)
 				for step := range 1500 {
 					w.step(r, step/150%2 == 0)
 					if step%7 == 0 || len(w.elems) < 5 {
@@ -182,7 +183,7 @@ func (w *listTwin) step(r *rand.Rand, growing bool) {
 		return
 	}
 	i := r.IntN(n)
-	switch r.IntN(6) {
+	switch r.IntN(7) {
 	case 0:
 		w.set(i, randomElement(r, big))
 	case 1:
@@ -197,6 +198,8 @@ func (w *listTwin) step(r *rand.Rand, growing bool) {
 			at += k
 		}
 		w.removeRuns(runs)
+	case 4:
+		w.rotate(r.IntN(2) == 0, r.IntN(2) == 0)
 	default:
 		w.pop(r.IntN(2) == 0)
 	}

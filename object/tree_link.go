@@ -37,9 +37,9 @@ func (t *tree) swap(p *position, level, at, width int, by []child) error {
 	cut := n / 2
 	switch { // at the ends of the tree the full branch stays full
 	case at+width == b.len() && p.atEnd():
-		cut = n - 1
+		cut = branchMax
 	case at == 0 && p.atStart():
-		cut = 1
+		cut = n - branchMax
 	}
 	return t.splitBranch(p, level, at, width, by, []int{0, cut, n})
 }
@@ -188,9 +188,7 @@ func (t *tree) newLeaf(size int) (arena.Ref, leaf, error) {
 }
 
 func (t *tree) dropLeaf(r arena.Ref) {
-	h := leaf{t.sp.Arena.At(r)}.head()
-	t.r.size -= uint64(h.cap) * 8
-	t.sp.free(r, h.epoch)
+	t.r.size -= uint64(t.sp.free(r, leaf{t.sp.Arena.At(r)}.head().epoch))
 }
 
 func (t *tree) newBranch(children int) (arena.Ref, branch, error) {

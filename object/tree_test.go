@@ -111,6 +111,9 @@ func checkNode(t testing.TB, tr *tree, r arena.Ref, height int) (n, size int) {
 	t = testrun.NoHelper(t)
 	if height == 0 {
 		l := leaf{tr.sp.Arena.At(r)}
+		if l.compressed() {
+			return l.len(), tr.sp.Arena.Cap(r)
+		}
 		h := l.head()
 		size = int(h.cap) * 8
 		require.Equal(t, arena.BlockSize(size), size)

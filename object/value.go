@@ -243,6 +243,10 @@ func copyNode(to *tree, src *Space, r arena.Ref, height int) (arena.Ref, error) 
 
 func copyLeaf(to *tree, src *Space, l leaf) (arena.Ref, error) {
 	sh, n := to.sh, l.len()
+	if l.compressed() {
+		c, err := to.newCompressedLeaf(l.encoded(), l.decodedSize(), n)
+		return c.ref, err
+	}
 	nr, nl, err := to.newLeaf(sh.used(l))
 	if err != nil {
 		return 0, err

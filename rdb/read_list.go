@@ -11,7 +11,8 @@ import (
 // one by one makes of them. A list of one node is packed if that is short enough
 // (redis-server leaves a ziplist of old a list of one node).
 func (d *decoder) list(k kind) (Value, error) {
-	l := listReader{decoder: d, lim: object.ListLimits{Fill: d.lim.ListSize, Plain: d.lim.ListPlain}}
+	lim := object.ListLimits{Fill: d.lim.ListSize, Plain: d.lim.ListPlain, Depth: d.lim.ListDepth}
+	l := listReader{decoder: d, lim: lim}
 	var err error
 	switch k {
 	case kindList:

@@ -25,6 +25,7 @@ type Limits struct {
 	HashEntries, HashValue int // hash-max-listpack-entries, -value
 	ListSize               int // list-max-listpack-size
 	ListPlain              int // bytes from which an element is a node of its own; 0: as ListSize says
+	ListDepth              int // list-compress-depth
 	IntsetLen              int // set-max-intset-entries
 	SetEntries, SetValue   int // set-max-listpack-entries, -value
 	ZSetEntries, ZSetValue int // zset-max-listpack-entries, -value

@@ -107,6 +107,7 @@ func (s *Service) Limits() *rdb.Limits {
 	return &rdb.Limits{
 		HashEntries: int(p.HashMaxListpackEntries.Load()), HashValue: int(p.HashMaxListpackValue.Load()),
 		ListSize:   int(p.ListMaxListpackSize.Load()),
+		ListDepth:  int(p.ListCompressDepth.Load()),
 		ListPlain:  int(s.debug.PlainFrom.Load()),
 		IntsetLen:  int(p.SetMaxIntsetEntries.Load()),
 		SetEntries: int(p.SetMaxListpackEntries.Load()), SetValue: int(p.SetMaxListpackValue.Load()),

@@ -111,6 +111,7 @@ type Settings struct {
 type PackedLimits struct {
 	HashMaxListpackEntries, HashMaxListpackValue atomic.Int64 // hash-max-listpack-entries, -value
 	ListMaxListpackSize                          atomic.Int64 // list-max-listpack-size
+	ListCompressDepth                            atomic.Int64 // list-compress-depth
 	SetMaxIntsetEntries                          atomic.Int64 // set-max-intset-entries
 	SetMaxListpackEntries, SetMaxListpackValue   atomic.Int64 // set-max-listpack-entries, -value
 	ZSetMaxListpackEntries, ZSetMaxListpackValue atomic.Int64 // zset-max-listpack-entries, -value
@@ -134,6 +135,7 @@ func (p *PackedLimits) Limits() map[string]*atomic.Int64 {
 	return map[string]*atomic.Int64{
 		"hash-max-listpack-entries": &p.HashMaxListpackEntries, "hash-max-listpack-value": &p.HashMaxListpackValue,
 		"list-max-listpack-size": &p.ListMaxListpackSize, "set-max-intset-entries": &p.SetMaxIntsetEntries,
+		"list-compress-depth":      &p.ListCompressDepth,
 		"set-max-listpack-entries": &p.SetMaxListpackEntries, "set-max-listpack-value": &p.SetMaxListpackValue,
 		"zset-max-listpack-entries": &p.ZSetMaxListpackEntries, "zset-max-listpack-value": &p.ZSetMaxListpackValue,
 		"hll-sparse-max-bytes": &p.HLLSparseMaxBytes, "stream-node-max-bytes": &p.StreamNodeMaxBytes,

@@ -18,12 +18,27 @@ func ValueOf(e keyspace.Entry) rdb.Value {
 	return rdb.Value{Type: e.Type(), Enc: e.Encoding(), Bytes: e.Value()}
 }
 
+// CompressedBytes is the decompressed length of the compressed nodes of a list, and 0 for other values.
+func CompressedBytes(k *Key, e keyspace.Entry) int64 {
+	if e.Type() != keyspace.TypeList {
+		return 0
+	}
+	l := object.ListOf(k.Part.Space(), e.Encoding(), e.Value())
+	return int64(l.CompressedBytes())
+}
+
+// PlainSize estimates how many bytes a reader of a whole value gets.
+func PlainSize(k *Key, e keyspace.Entry) int {
+	return len(e.Value()) + k.Part.TreeBytes(e) + int(CompressedBytes(k, e))
+}
+
 // RDBLimits are the thresholds that decide the encoding of what is read.
 func RDBLimits(e *Env) *rdb.Limits {
 	s := &e.Settings.PackedLimits
 	return &rdb.Limits{
 		HashEntries: int(s.HashMaxListpackEntries.Load()), HashValue: int(s.HashMaxListpackValue.Load()),
 		ListSize:   int(s.ListMaxListpackSize.Load()),
+		ListDepth:  int(s.ListCompressDepth.Load()),
 		IntsetLen:  int(s.SetMaxIntsetEntries.Load()),
 		SetEntries: int(s.SetMaxListpackEntries.Load()), SetValue: int(s.SetMaxListpackValue.Load()),
 		ZSetEntries: int(s.ZSetMaxListpackEntries.Load()), ZSetValue: int(s.ZSetMaxListpackValue.Load()),
@@ -102,7 +117,7 @@ func (c *Ctx) SendingOf(k *Key) Sending {
 	switch {
 	case !e.Exists():
 		return SendNothing
-	case len(e.Value())+k.Part.TreeBytes(e) < longValue:
+	case PlainSize(k, e) < longValue:
 		return SendWhole
 	}
 	return SendPieces

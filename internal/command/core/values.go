@@ -21,7 +21,11 @@ func HashField(c *Ctx, h *object.Hash, field []byte, buf *object.NumBuf) (value 
 
 // ListLimits returns the configured limits up to which a list is stored as a listpack.
 func ListLimits(c *Ctx) object.ListLimits {
-	return object.ListLimits{Fill: int(c.Env.Settings.ListMaxListpackSize.Load()), Plain: int(c.Env.Debug.PlainFrom.Load())}
+	return object.ListLimits{
+		Fill:  int(c.Env.Settings.ListMaxListpackSize.Load()),
+		Plain: int(c.Env.Debug.PlainFrom.Load()),
+		Depth: int(c.Env.Settings.ListCompressDepth.Load()),
+	}
 }
 
 // sharedInts is the number of small integers that Redis shares between keys, unless LRU or LFU eviction is on. It

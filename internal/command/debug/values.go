@@ -32,8 +32,12 @@ func debugObject(c *core.Ctx) {
 				elements += n.Elements
 				size += len(n.Bytes)
 			}
-			text += fmt.Sprintf(" ql_nodes:%d ql_avg_node:%.2f ql_listpack_max:%d ql_compressed:0 ql_uncompressed_size:%d",
-				nodes, float64(elements)/float64(nodes), c.Env.Settings.ListMaxListpackSize.Load(), size)
+			compressed := 0
+			if l := object.ListOf(k.Part.Space(), v.Enc, v.Bytes); l.Compresses() {
+				compressed = 1
+			}
+			text += fmt.Sprintf(" ql_nodes:%d ql_avg_node:%.2f ql_listpack_max:%d ql_compressed:%d ql_uncompressed_size:%d",
+				nodes, float64(elements)/float64(nodes), c.Env.Settings.ListMaxListpackSize.Load(), compressed, size)
 		}
 		c.W.SimpleString(text)
 	})

@@ -34,7 +34,7 @@ func dumpCost(c *core.Ctx) int64 {
 	if !e.Exists() {
 		return 0
 	}
-	return 5 * int64(len(e.Value())+k.Part.TreeBytes(e))
+	return 5 * int64(core.PlainSize(k, e))
 }
 
 // restoreCost counts ten nanoseconds a byte of the payload.
@@ -51,7 +51,7 @@ func dump(c *core.Ctx) {
 		return
 	}
 	buf := c.Scratch()
-	if size := len(e.Value()) + k.Part.TreeBytes(e); size > core.MaxScratch/2 { // append would copy it many times
+	if size := core.PlainSize(k, e); size > core.MaxScratch/2 { // append would copy it many times
 		buf = bufpool.Get(min(size+size/8, maxDumpBuffer))
 		defer bufpool.Put(buf)
 	} else {

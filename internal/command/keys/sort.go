@@ -107,7 +107,7 @@ func costOfSort(c *core.Ctx) int64 {
 	if lookups > 0 && n > 0 && c.C.Has(core.ClientTenant) { // the other keys can have any size
 		return int64(time.Second)
 	}
-	return int64(n) * (nanosPerSorted + lookups*nanosPerLookup)
+	return int64(n)*(nanosPerSorted+lookups*nanosPerLookup) + core.CompressedBytes(k, e)
 }
 
 // sortOptions are the arguments of SORT behind its key.
@@ -214,6 +214,12 @@ func sortKey(c *core.Ctx, readOnly bool) {
 		case keyspace.TypeZSet:
 			e = unpackZSet(k)
 		case keyspace.TypeList:
+			var charge tenant.Charge
+			defer charge.Release()
+			if !reserveDecompressed(c, k, e, &charge) {
+				c.W.Error(tenant.ErrMemory.Error())
+				return
+			}
 		default:
 			c.W.Error(resp.ErrWrongType)
 			return
@@ -232,6 +238,13 @@ func sortKey(c *core.Ctx, readOnly bool) {
 	} else {
 		s.reply()
 	}
+}
+
+// reserveDecompressed charges a tenant for the copy of a compressed list, which its stored size does not bound.
+func reserveDecompressed(c *core.Ctx, k *core.Key, e keyspace.Entry, charge *tenant.Charge) bool {
+	size := core.CompressedBytes(k, e)
+	return size < tenant.SmallWork || !c.C.Has(core.ClientTenant) ||
+		charge.Reserve(c.Env.Tenants.Find(c.C.Tenant()), size)
 }
 
 // unpackZSet makes a sorted set a big one: that is what it is in Redis once it

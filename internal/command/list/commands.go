@@ -75,7 +75,17 @@ func listLen(k *core.Key) int {
 }
 
 func costOfElements(c *core.Ctx) int64 { return int64(len(c.Args)-2) * nanosPerPush }
-func costOfList(c *core.Ctx) int64     { return int64(listLen(&c.Keys[0])) * nanosPerElement }
+
+// costOfList counts all elements, and the bytes that are decompressed for them.
+func costOfList(c *core.Ctx) int64 {
+	k := &c.Keys[0]
+	e := k.Part.Find(k.Hash, k.Bytes)
+	if !e.Exists() || e.Type() != keyspace.TypeList {
+		return 0
+	}
+	l := listOf(k, e)
+	return int64(l.Len())*nanosPerElement + int64(l.CompressedBytes())/core.BytesPerNano
+}
 
 // costOfPop counts the elements that are replied.
 func costOfPop(c *core.Ctx) int64 {
@@ -100,7 +110,7 @@ func costOfLrange(c *core.Ctx) int64 {
 	if n == 0 {
 		return 0
 	}
-	size := len(e.Value()) + object.Bytes(k.Part.Space(), e.Type(), e.Encoding(), e.Value())
+	size := core.PlainSize(k, e)
 	return int64(n) * (nanosPerElement + int64(size/l.Len())/core.BytesPerNano)
 }
 

@@ -309,6 +309,8 @@ func (g *generator) word(w string) []string {
 			numbers[i] = g.below(5000)
 		}
 		return numbers
+	case "lines": // enough for a list to have inner nodes, which compress well
+		return slices.Repeat([]string{strings.Repeat("line ", 100), g.value(), g.below(10)}, 20+g.rng.IntN(30))
 	}
 	return []string{g.single(w)}
 }

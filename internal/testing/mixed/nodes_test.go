@@ -38,6 +38,7 @@ func startNodes(t *testing.T, cluster, pinned bool, loops int, ring string) *nod
 	require.NoError(t, err)
 	n := &nodes{t: t, bin: bin, target: target{cluster: cluster, pinned: pinned, id: strings.Repeat("0", 40)}}
 	args := append(slices.Clone(commonArgs), "--io-threads", strconv.Itoa(loops), "--io-uring", ring)
+	args = append(args, "--list-compress-depth", "1", "--list-max-listpack-size", "-1")
 	if cluster {
 		args = append(args, "--cluster-enabled", "yes", "--cluster-databases", "16", "--cluster-node-timeout", "60000")
 	}

@@ -51,6 +51,7 @@ var families = []family{
 		"RPUSH key value...", "LPUSH key index...", "RPUSH key index...", "LPUSHX key value", "RPUSHX key index", "LPOP key [count]", "RPOP key [count]",
 		"LMPOP 2 key key side [COUNT count]", "LLEN key", "LRANGE key index index", "LINDEX key index", "LSET key (0 | -1) value",
 		"LINSERT key (BEFORE | AFTER) index value", "LREM key index index", "LTRIM key (0 | 1) index", "LPOS key index",
+		"RPUSH key lines", "LSET key index value", "LREM key index value",
 		"LMOVE key key side side", "RPOPLPUSH key key", "BLPOP key... timeout", "BRPOP key... timeout", "BRPOPLPUSH key key timeout",
 		"BLMOVE key key side side timeout", "BLMPOP timeout 2 key key side [COUNT count]",
 		"SORT key ALPHA [DESC] [LIMIT 0 count] [STORE key]", "SORT_RO key ALPHA", "SORT key BY 'nosort' [STORE key]",
@@ -174,6 +175,7 @@ var families = []family{
 		"CONFIG SET 'maxmemory-policy' (ALLKEYS-LRU | VOLATILE-TTL | ALLKEYS-LFU | NOEVICTION) 'maxmemory' 1 ; SET stringkey value ; CONFIG SET 'maxmemory' 0",
 		"CONFIG SET 'busy-reply-threshold' 1 ; EVAL slowscript 1 key ; CONFIG SET 'busy-reply-threshold' 5000",
 		"CONFIG SET ('hash-max-listpack-entries' | 'zset-max-listpack-entries' | 'set-max-listpack-entries' | 'list-max-listpack-size' | 'stream-node-max-entries') (2 | 128)",
+		"CONFIG SET 'list-compress-depth' (0 | 1 | 1 | 2)",
 		"CONFIG SET 'notify-keyspace-events' ('KEA' | '')", "CONFIG SET 'lazyfree-lazy-expire' (YES | NO)",
 	}},
 	{weight: 30, heavy: true, templates: []string{

@@ -1,0 +1,97 @@
+package object
+
+import (
+	"bytes"
+	"slices"
+	"sync"
+	"unsafe"
+
+	"github.com/klauspost/compress/s2"
+
+	"clusternode/arena"
+	"clusternode/internal/listpack"
+)
+
+// A compressed leaf holds elements of a list as a listpack in S2's block format:
+//
+//	head 16 | length of the S2 block 4 | length of the listpack 4 | S2 block
+//
+// Its head counts the elements, so positions work as in any leaf. The head also says that the leaf has no room and
+// is longer than leafMax, so the tree never adds a cell to it or merges it with a neighbour. It is never modified:
+// the list replaces it by plain leaves before it changes one of its elements.
+type compressedHead struct {
+	leafHead
+	encoded uint32
+	decoded uint32
+}
+
+const compressedHeadSize = int(unsafe.Sizeof(compressedHead{}))
+
+func (l leaf) compressed() bool { return l.head().cap == 0 }
+
+func (l leaf) compressedHead() *compressedHead { return (*compressedHead)(l.p) }
+
+// decodedSize is the length of the listpack of a compressed leaf.
+func (l leaf) decodedSize() int { return int(l.compressedHead().decoded) }
+
+func (l leaf) encoded() []byte { return l.bytes(compressedHeadSize, int(l.compressedHead().encoded)) }
+
+// decode returns the listpack of a compressed leaf, in buf if that has room.
+func (l leaf) decode(buf []byte) []byte {
+	lp, err := s2.Decode(buf[:cap(buf)], l.encoded())
+	if err != nil {
+		panic("object: a compressed leaf is damaged: " + err.Error())
+	}
+	return lp
+}
+
+// decodeElement returns element number i of a compressed leaf, in buf or on the Go heap.
+func (l leaf) decodeElement(i int, buf *ElementBuf) []byte {
+	s := spareCodecBuffers.Get().(*codecBuffers)
+	defer s.release()
+	s.listpack = l.decode(s.listpack)
+	e := listpack.Get(s.listpack, listpack.Seek(s.listpack, i))
+	if e.IsInt {
+		return e.Append(buf[:0])
+	}
+	return bytes.Clone(e.S)
+}
+
+// newCompressedLeaf makes a leaf of the encoded form of a listpack that has n elements and decoded bytes.
+func (t *tree) newCompressedLeaf(encoded []byte, decoded, n int) (child, error) {
+	r, p, err := t.sp.Arena.AllocDirty(compressedHeadSize+len(encoded), arena.Entry)
+	if err != nil {
+		return child{}, ErrOOM
+	}
+	t.r.size += uint64(t.sp.Arena.Cap(r))
+	l := leaf{p}
+	head := leafHead{epoch: t.sp.epoch, n: uint16(n), end: leafMax}
+	*l.compressedHead() = compressedHead{head, uint32(len(encoded)), uint32(decoded)}
+	copy(l.encoded(), encoded)
+	return child{ref: r, count: uint32(n)}, nil
+}
+
+// codecBuffers hold both forms of a compressed leaf while it is made or read.
+type codecBuffers struct{ listpack, encoded []byte }
+
+var spareCodecBuffers = sync.Pool{New: func() any { return new(codecBuffers) }}
+
+func (s *codecBuffers) release() {
+	const mostKept = 4 << 20
+	if cap(s.listpack)+cap(s.encoded) <= mostKept {
+		spareCodecBuffers.Put(s)
+	}
+}
+
+// encode compresses a listpack whose elements take plain bytes in plain leaves. It reports whether a compressed leaf
+// saves an eighth of them, although it may cut a plain leaf in two.
+func (s *codecBuffers) encode(lp []byte, plain int) (pays bool) {
+	const overhead = compressedHeadSize + leafHeadSize + 2*childSize
+	most := plain - plain/8 - overhead
+	size := s2.MaxEncodedLen(len(lp))
+	if most <= 0 || size < 0 {
+		return false
+	}
+	s.encoded = s2.Encode(slices.Grow(s.encoded[:0], size)[:size], lp)
+	return len(s.encoded) <= most
+}
