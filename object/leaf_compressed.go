@@ -9,12 +9,13 @@ import (
 	"github.com/klauspost/compress/s2"
 
 	"clusternode/arena"
+	"clusternode/internal/encoding/lzf"
 	"clusternode/internal/listpack"
 )
 
-// A compressed leaf holds elements of a list as a listpack in S2's block format:
+// A compressed leaf holds elements of a list as an encoded listpack:
 //
-//	head 16 | length of the S2 block 4 | length of the listpack 4 | S2 block
+//	head 16 | encoded length 4 | length of the listpack 4 | an S2 block, or LZF if the entries are short
 //
 // Its head counts the elements, so positions work as in any leaf. The head also says that the leaf has no room and
 // is longer than leafMax, so the tree never adds a cell to it or merges it with a neighbour. It is never modified:
@@ -27,6 +28,13 @@ type compressedHead struct {
 
 const compressedHeadSize = int(unsafe.Sizeof(compressedHead{}))
 
+// hasShortEntries reports whether a listpack of size bytes and n elements is encoded with LZF. Integers repeat in
+// three bytes, which LZF finds and S2 does not. On anything longer, S2 saves about as much and is faster.
+func hasShortEntries(size, n int) bool {
+	const longestInteger = 10
+	return size <= n*longestInteger
+}
+
 func (l leaf) compressed() bool { return l.head().cap == 0 }
 
 func (l leaf) compressedHead() *compressedHead { return (*compressedHead)(l.p) }
@@ -38,7 +46,13 @@ func (l leaf) encoded() []byte { return l.bytes(compressedHeadSize, int(l.compre
 
 // decode returns the listpack of a compressed leaf, in buf if that has room.
 func (l leaf) decode(buf []byte) []byte {
-	lp, err := s2.Decode(buf[:cap(buf)], l.encoded())
+	var lp []byte
+	var err error
+	if hasShortEntries(l.decodedSize(), l.len()) {
+		lp, err = lzf.Decompress(buf[:0], l.encoded(), l.decodedSize())
+	} else {
+		lp, err = s2.Decode(buf[:cap(buf)], l.encoded())
+	}
 	if err != nil {
 		panic("object: a compressed leaf is damaged: " + err.Error())
 	}
@@ -72,7 +86,10 @@ func (t *tree) newCompressedLeaf(encoded []byte, decoded, n int) (child, error) 
 }
 
 // codecBuffers hold both forms of a compressed leaf while it is made or read.
-type codecBuffers struct{ listpack, encoded []byte }
+type codecBuffers struct {
+	listpack, encoded []byte
+	lzf               *lzf.Compressor // made on first use
+}
 
 var spareCodecBuffers = sync.Pool{New: func() any { return new(codecBuffers) }}
 
@@ -83,14 +100,21 @@ func (s *codecBuffers) release() {
 	}
 }
 
-// encode compresses a listpack whose elements take plain bytes in plain leaves. It reports whether a compressed leaf
+// encode compresses a listpack whose n elements take plain bytes in plain leaves. It reports whether a compressed leaf
 // saves an eighth of them, although it may cut a plain leaf in two.
-func (s *codecBuffers) encode(lp []byte, plain int) (pays bool) {
+func (s *codecBuffers) encode(lp []byte, n, plain int) (pays bool) {
 	const overhead = compressedHeadSize + leafHeadSize + 2*childSize
 	most := plain - plain/8 - overhead
 	size := s2.MaxEncodedLen(len(lp))
 	if most <= 0 || size < 0 {
 		return false
+	}
+	if hasShortEntries(len(lp), n) {
+		if s.lzf == nil {
+			s.lzf = new(lzf.Compressor)
+		}
+		s.encoded, pays = s.lzf.Compress(s.encoded[:0], lp, most)
+		return pays
 	}
 	s.encoded = s2.Encode(slices.Grow(s.encoded[:0], size)[:size], lp)
 	return len(s.encoded) <= most

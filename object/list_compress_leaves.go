@@ -86,7 +86,8 @@ func (l *List) compress(from, to int) {
 		}
 		s, buffers.listpack = t.gather(s, to-from, buffers.listpack)
 		size := len(buffers.listpack)
-		if buffers.encode(buffers.listpack, s.bytes) && t.replaceStretch(&s, buffers.encoded, size) == nil {
+		pays := buffers.encode(buffers.listpack, s.n, s.bytes)
+		if pays && t.replaceStretch(&s, buffers.encoded, size) == nil {
 			l.addCompressedBytes(size)
 		}
 		from += s.n
@@ -153,7 +154,7 @@ func (l *List) appendCompressed(lp []byte, n int) bool {
 	}
 	buffers := spareCodecBuffers.Get().(*codecBuffers)
 	defer buffers.release()
-	if !buffers.encode(lp, len(lp)) {
+	if !buffers.encode(lp, n, len(lp)) {
 		return false
 	}
 	fresh, err := t.newCompressedLeaf(buffers.encoded, len(lp), n)

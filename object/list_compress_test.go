@@ -344,6 +344,41 @@ func TestCompressedListOutOfMemory(t *testing.T) {
 	}
 }
 
+// Compression that runs out of memory at any step leaves the list as it was.
+func TestCompressionOutOfMemory(t *testing.T) {
+	testrun.Tier2(t)
+	pool := arena.NewPool(arena.PoolOptions{Limit: 16 << 20})
+	t.Cleanup(pool.Close)
+	sp := NewSpace(arena.New(pool), maphash.MakeSeed())
+	w := newLogTwin(t, sp, ListLimits{Fill: 80, Depth: 5}, 300)
+	var ballast [][]arena.Ref // by size
+	for size := leafHeadSize; size <= leafMax; size = arena.BlockSize(size + 1) {
+		r, _, err := sp.newLeaf(size)
+		require.NoError(t, err)
+		ballast = append(ballast, []arena.Ref{r})
+	}
+	for i, blocks := range slices.Backward(ballast) {
+		size := sp.Arena.Cap(blocks[0])
+		for r, _, err := sp.newLeaf(size); err == nil; r, _, err = sp.newLeaf(size) {
+			ballast[i] = append(ballast[i], r)
+		}
+	}
+	l, before := OpenList(w.h), w.bytes()
+	l.compress(85, 155) // both bounds are inside leaves
+	require.Zero(t, l.CompressedBytes())
+	for _, blocks := range ballast {
+		if l.CompressedBytes() == 0 {
+			require.Equal(t, before, w.bytes())
+		}
+		for _, r := range blocks[:min(2, len(blocks))] {
+			sp.Arena.Free(r, arena.Entry)
+		}
+		l.compress(85, 155)
+		w.check()
+	}
+	require.Equal(t, "pmpp", w.checkLeaves())
+}
+
 // An end is compressed if there was no memory when it became one.
 func TestCompressedEnds(t *testing.T) {
 	w := newLogTwin(t, newSpace(t), ListLimits{Fill: 10, Depth: 1}, 30)
@@ -364,4 +399,16 @@ func TestCompressedEnds(t *testing.T) {
 		}
 	}
 	w.free()
+}
+
+// These IDs take 432 KiB in Redis 7.2.
+func TestCompressedIntegers(t *testing.T) {
+	w := newListTwin(t, newSpace(t), ListLimits{Fill: -2, Depth: 1})
+	ids := make([]string, 100_000)
+	for i := range ids {
+		ids[i] = strconv.Itoa(1_000_000 + 7*i)
+	}
+	w.push(false, ids...)
+	w.check()
+	require.Less(t, w.bytes(), 450<<10)
 }

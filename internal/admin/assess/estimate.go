@@ -177,7 +177,7 @@ func (e *estimator) estimate(keys []*sampledKey, n *notes) estimate {
 		n.miss(memoryGap, "the source uses more memory than the sampled elements explain, which may be in a few huge ones", allowMemory)
 	case e.source.UsedMemory > 0 && compressible > e.source.dataBytes()+leastDoubt:
 		n.miss(memoryGap, "the lists take more memory here than all data on the source, which list-compress-depth or a rare huge element can cause",
-			"The estimate is without compression. Set list-compress-depth as on the source, and read used_memory on the new cluster before the cutover.")
+			"Set list-compress-depth as on the source, and read used_memory on the new cluster before the cutover.")
 	case e.source.UsedMemory > 0 && max(bytes/mostGrowth, bounds.least) > e.source.dataBytes()+leastDoubt:
 		n.miss(memoryGap, "the sample suggests more memory than the source uses, so it may have had a rare huge element", "Run assess again, and compare the results.")
 	case e.sizing == byMemoryUsage && e.unexplainedBytes(keys) > max(unexplainedShare*e.source.dataBytes(), margin):

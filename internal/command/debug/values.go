@@ -36,8 +36,9 @@ func debugObject(c *core.Ctx) {
 			if l := object.ListOf(k.Part.Space(), v.Enc, v.Bytes); l.Compresses() {
 				compressed = 1
 			}
-			text += fmt.Sprintf(" ql_nodes:%d ql_avg_node:%.2f ql_listpack_max:%d ql_compressed:%d ql_uncompressed_size:%d",
-				nodes, float64(elements)/float64(nodes), c.Env.Settings.ListMaxListpackSize.Load(), compressed, size)
+			text += fmt.Sprintf(" ql_nodes:%d ql_avg_node:%.2f ql_listpack_max:%d",
+				nodes, float64(elements)/float64(nodes), c.Env.Settings.ListMaxListpackSize.Load())
+			text += fmt.Sprintf(" ql_compressed:%d ql_uncompressed_size:%d", compressed, size)
 		}
 		c.W.SimpleString(text)
 	})
