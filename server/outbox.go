@@ -113,6 +113,9 @@ func (w *worker) ownPushes() {
 	}
 }
 
+// PushAfterReply serves DEBUG PROTOCOL PUSH.
+func (w *worker) PushAfterReply(push []byte) { w.outbox.own = append(w.outbox.own, push...) }
+
 func (w *worker) appendOwnPushes() {
 	delete(w.outbox.excess, w.current) // flush applies the limits from here on
 	for _, own := range [...]*[]byte{&w.outbox.own, &w.outbox.ownLast} {

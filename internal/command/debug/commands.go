@@ -170,6 +170,9 @@ func debugActiveExpire(c *core.Ctx) {
 	c.W.OK()
 }
 
+// pusher is a Ctx.Owner that can send a push after the reply of the running transaction.
+type pusher interface{ PushAfterReply(push []byte) }
+
 // debugProtocol replies with one value of each type of the protocol.
 func debugProtocol(c *core.Ctx) {
 	w := c.W
@@ -210,9 +213,15 @@ func debugProtocol(c *core.Ctx) {
 		}
 		// A push that a command causes comes after the command's own reply.
 		w.BulkString("Some real reply following the push reply")
-		w.Push(2)
-		w.BulkString("server-cpu-usage")
-		w.Int(42)
+		push := resp.Writer{Proto: w.Proto}
+		push.Push(2)
+		push.BulkString("server-cpu-usage")
+		push.Int(42)
+		if owner, ok := c.Owner.(pusher); ok && c.C.Has(core.ClientInExec) {
+			owner.PushAfterReply(push.Buf)
+		} else {
+			w.Buf = append(w.Buf, push.Buf...)
+		}
 	case core.EqualFold(kind, "verbatim"):
 		w.Verbatim("txt", "This is a verbatim\nstring")
 	case core.EqualFold(kind, "true"):
