@@ -1,6 +1,7 @@
 package keyspace
 
 import (
+	"encoding/binary"
 	"unsafe"
 
 	"clusternode/arena"
@@ -13,9 +14,10 @@ import (
 // A compressed entry has the real type, encoding, TTL and key in their usual places. Its value length is always
 // extended, and that field has these parts, with sizes in bits, starting at the lowest bit:
 //
-//	stored length 21 | plain length 21 | dictionary 16 | reads 4 | decoded 1 | compressed 1
+//	stored length 21 | plain length 21 | dictionary 16 | reads 3 | table 1 | decoded 1 | compressed 1
 //
-// A value of a registered type keeps its first byte, which names the type, in front of the compressed bytes.
+// A value of a registered type keeps its first byte, which names the type, in front of the compressed bytes. For
+// hash tables, see compressed_table.go.
 //
 // Nobody has to know about it. Entry.Value decodes the value, and Own, Open and Grow make it plain before a change.
 // A Reader is the fast way to read. It returns a decoded entry, which is a plain copy outside the table.
@@ -28,7 +30,8 @@ const (
 	plainShift      = lengthBits
 	dictionaryShift = plainShift + lengthBits
 	readsShift      = dictionaryShift + 16
-	readsMask       = 1<<4 - 1
+	readsMask       = 1<<3 - 1
+	tableBit        = 1 << 61
 	decodedBit      = 1 << 62
 	compressedBit   = 1 << 63
 )
@@ -83,7 +86,11 @@ func (e Entry) saving() int {
 	if !e.Compressed() {
 		return 0
 	}
-	return arena.BlockSize(entrySize(len(e.Key()), e.Len(), e.HasExpire())) - arena.BlockSize(e.blockLen())
+	value, trees := e.Len(), 0
+	if e.PackedTable() {
+		value, trees = object.HashTreeSize, e.treeSize()
+	}
+	return arena.BlockSize(entrySize(len(e.Key()), value, e.HasExpire())) + trees - arena.BlockSize(e.blockLen())
 }
 
 func (e Entry) dictionary() compression.Index {
@@ -101,6 +108,9 @@ func (e Entry) typeBytes() int {
 // decode writes the value of a compressed entry to plain, which has its length.
 func (e Entry) decode(plain []byte) {
 	stored := e.stored()
+	if e.PackedTable() {
+		stored = stored[treeSizeBytes:]
+	}
 	n := copy(plain[:e.typeBytes()], stored)
 	e.dictionary().Decompress(plain[n:], stored[n:])
 }
@@ -115,17 +125,21 @@ func (e Entry) extendedValue() []byte {
 	return plain
 }
 
-// kind says which dictionary suits the value. ok is false if such a value is never compressed.
-func (e Entry) kind() (kind compression.Kind, ok bool) {
-	switch enc := e.Encoding(); e.Type() {
-	case TypeString:
-		return compression.Strings, true
-	case object.TypeRegistered:
-		t := e.Registered()
-		return compression.Documents, enc == object.EncFlat && t != nil && t.Compressible
-	default: // expiration reads hashes with field TTLs, which have another encoding
-		return compression.Collections, enc == EncListpack || enc == EncIntset
+// compressible returns which dictionary suits a value, and about how many plain bytes it has. The size is 0 if such a
+// value is never compressed. That includes hashes with field TTLs, which expiration has to read.
+func (p *Part) compressible(e Entry) (kind compression.Kind, size int) {
+	switch t, enc := e.Type(), e.Encoding(); {
+	case t == TypeString:
+		return compression.Strings, e.Len()
+	case t == object.TypeRegistered:
+		if registered := e.Registered(); enc == object.EncFlat && registered != nil && registered.Compressible {
+			return compression.Documents, e.Len()
+		}
+		return compression.Documents, 0
+	case enc == EncListpack || enc == EncIntset:
+		return compression.Collections, e.Len()
 	}
+	return compression.Collections, p.smallTable(e)
 }
 
 // indirectSize returns the size of a copy of e with an extended value length and n bytes behind the key.
@@ -145,34 +159,51 @@ func (e Entry) writeIndirectHead(block unsafe.Pointer, field uint64) Entry {
 // setParity makes a copied entry one that a snapshot does not need.
 func (p *Part) setParity(e Entry) { e.setHeader(e.header()&^parityBit | p.parity()) }
 
-// compress replaces an entry by a compressed one, if that is much smaller or force is set.
-func (p *Part) compress(e Entry, at place, kind compression.Kind, force bool) (done bool) {
-	buf := bufpool.Get(2 * e.Len())
-	defer bufpool.Put(buf)
-	value := e.stored()
-	if e.Compressed() {
-		value, buf = buf[:e.Len()], buf[e.Len():e.Len()]
+// compress replaces a compressible entry by a compressed one, if that is much smaller or force is set.
+func (p *Part) compress(e Entry, at place, force bool) (done bool) {
+	kind, size := p.compressible(e)
+	in, out := bufpool.Get(size), bufpool.Get(size+treeSizeBytes)
+	defer bufpool.Put(in)
+	defer bufpool.Put(out)
+	value, field := e.stored(), uint64(compressedBit)
+	switch {
+	case e.Compressed():
+		value = in[:e.Len()]
 		e.decode(value)
+		if e.PackedTable() {
+			out, field = append(out, e.stored()[:treeSizeBytes]...), field|tableBit
+		}
+	case e.hasTrees():
+		value = p.appendPackedTable(in, e)
+		out, field = binary.LittleEndian.AppendUint32(out, uint32(size)), field|tableBit
 	}
 	head := value[:e.typeBytes()]
-	packed, dictionary, ok := p.db.compressionGroup().Compress(kind, append(buf, head...), value[len(head):], force)
+	packed, dictionary, ok := p.db.compressionGroup().Compress(kind, append(out, head...), value[len(head):], force)
 	if !ok {
 		return false
 	}
-	size := e.indirectSize(len(packed))
-	if !force && arena.BlockSize(size) >= arena.BlockSize(e.blockLen()) {
+	field |= uint64(dictionary)<<dictionaryShift | uint64(len(value))<<plainShift | uint64(len(packed))
+	gains := int64(arena.BlockSize(e.indirectSize(len(packed)))) < p.bytesOf(e)
+	if done = (gains || force) && p.storeCompressed(e, at, field, packed); !done {
 		dictionary.Release()
-		return false
 	}
-	r, block, err := p.arena.AllocDirty(size, arena.Entry)
+	return done
+}
+
+// storeCompressed replaces an entry by one with the given length field and stored bytes, unless memory is lacking.
+func (p *Part) storeCompressed(e Entry, at place, field uint64, stored []byte) (done bool) {
+	r, block, err := p.arena.AllocDirty(e.indirectSize(len(stored)), arena.Entry)
 	if err != nil {
-		dictionary.Release()
 		return false
 	}
-	field := compressedBit | uint64(dictionary)<<dictionaryShift | uint64(len(value))<<plainShift | uint64(len(packed))
 	n := e.writeIndirectHead(block, field)
-	copy(n.stored(), packed)
+	copy(n.stored(), stored)
 	p.setParity(n)
+	if e.hasTrees() {
+		n.SetEncoding(EncListpack)
+		p.countTrees(true, false)
+		defer p.discard(e.detach(p.space))
+	}
 	p.db.countCompressed(n, 1)
 	p.db.forgetCompressed(e)
 	p.move(at, r)
@@ -193,8 +224,12 @@ func (p *Part) expand(hash uint64, e Entry, at place) (Entry, error) {
 	plain := Entry{block}
 	plain.writeHead(p, key, e.Type(), e.Encoding(), e.Len(), expireAt, e.HasExpire(), e.LRU())
 	e.decode(plain.stored())
+	table := e.PackedTable()
 	p.db.forgetCompressed(e)
 	p.move(at, r)
+	if table {
+		plain = p.unpackTable(plain, at)
+	}
 	c := &p.db.ks.compression
 	c.decoded.Add(1)
 	if c.noting.Load() {

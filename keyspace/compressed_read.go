@@ -43,7 +43,7 @@ func (r *Reader) Plain(e Entry) Entry {
 	}
 	at := len(r.buf)
 	r.buf = r.buf[:at+words]
-	plain := e.writeIndirectHead(unsafe.Pointer(&r.buf[at]), decodedBit|uint64(e.Len()))
+	plain := e.writeIndirectHead(unsafe.Pointer(&r.buf[at]), decodedBit|*e.lengthField()&tableBit|uint64(e.Len()))
 	e.decode(plain.stored())
 	return plain
 }

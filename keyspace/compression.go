@@ -98,33 +98,29 @@ func (c *Compression) Stats() CompressionStats {
 	return s
 }
 
-// candidate reports whether an attempt to compress an entry of d could gain something.
-func (c *Compression) candidate(d *database, e Entry) (kind compression.Kind, ok bool) {
-	n := e.Len()
+// candidate reports whether an attempt to compress an entry of p could gain something.
+func (c *Compression) candidate(p *Part, e Entry) bool {
+	kind, n := p.compressible(e)
 	if n > compression.MaxValue || n < compression.MinValue && !(c.always.Load() && n > 1) {
-		return 0, false
+		return false
 	}
-	kind, ok = e.kind()
-	if ok && e.Compressed() { // it may be older than the first dictionary
-		ok = e.dictionary() == 0 && d.compressionGroup().HasDictionary(kind)
-	}
-	return kind, ok
+	// A compressed value may be older than the first dictionary.
+	return !e.Compressed() || e.dictionary() == 0 && p.db.compressionGroup().HasDictionary(kind)
 }
 
 // wants is candidate, but leaves out most values while those of their kind do not shrink.
-func (c *Compression) wants(d *database, hash uint64, e Entry) bool {
-	kind, ok := c.candidate(d, e)
-	return ok && (c.always.Load() || d.compressionGroup().Wants(kind, e.Len(), hash))
+func (c *Compression) wants(p *Part, hash uint64, e Entry) bool {
+	if !c.candidate(p, e) {
+		return false
+	}
+	kind, n := p.compressible(e)
+	return c.always.Load() || p.db.compressionGroup().Wants(kind, n, hash)
 }
 
 // compressKey tries to compress the value of the key with a hash. Its slot is locked.
 func (c *Compression) compressKey(p *Part, hash uint64) (done bool) {
 	e, at := p.view(hash).findHash(p.arena, hash)
-	if !e.Exists() {
-		return false
-	}
-	kind, ok := c.candidate(p.db, e)
-	return ok && p.compress(e, at, kind, c.always.Load())
+	return e.Exists() && c.candidate(p, e) && p.compress(e, at, c.always.Load())
 }
 
 // trained is called when a database has its first dictionary for a kind of values.
@@ -137,18 +133,25 @@ func (c *Compression) trained(d *database) {
 	}
 }
 
+// loaded is called when staged data has been installed. Its first values were compressed without a dictionary.
+func (c *Compression) loaded() {
+	c.pass.wanted.Store(true)
+	c.shrinking.mu.Lock()
+	defer c.shrinking.mu.Unlock()
+	c.stopNotingLocked()
+}
+
 // CompressLoaded compresses the entry that a loader has just stored, if compression is on. That invalidates e. It may
 // wait for the first dictionary, so that data which fits only with one is never held without it.
 func (p *Part) CompressLoaded(hash uint64, e Entry) {
 	c := &p.db.ks.compression
-	if !c.Active() || !c.wants(p.db, hash, e) {
+	if !c.Active() || !c.wants(p, hash, e) {
 		return
 	}
 	if done := c.library.FirstTraining(loadedWithoutDictionary); done != nil {
 		<-done
 	}
 	c.compressKey(p, hash)
-	c.pass.wanted.Store(true)
 }
 
 // loadedWithoutDictionary is how many bytes of values a loader compresses before it waits for their dictionary.

@@ -121,7 +121,7 @@ func (c *Compression) passStep(mode compression.Mode, now time.Time) (gained, pr
 		if d != part.db {
 			d, lfu = part.db, c.host.UsesLFU(part.db.index)
 		}
-		if hash, ok := c.passWants(d, e, mode, now.Unix(), lfu); ok {
+		if hash, ok := c.passWants(part, e, mode, now.Unix(), lfu); ok {
 			p.found = append(p.found, passKey{d, part.slot, hash})
 		}
 	})
@@ -129,11 +129,11 @@ func (c *Compression) passStep(mode compression.Mode, now time.Time) (gained, pr
 }
 
 // passWants reports whether a pass should change an entry, and returns the hash of its key.
-func (c *Compression) passWants(d *database, e Entry, mode compression.Mode, now int64, lfu bool) (uint64, bool) {
+func (c *Compression) passWants(p *Part, e Entry, mode compression.Mode, now int64, lfu bool) (uint64, bool) {
 	if mode == compression.Expand {
 		return hashKey(e.Key()), e.Compressed()
 	}
-	if _, ok := c.candidate(d, e); !ok {
+	if !c.candidate(p, e) {
 		return 0, false
 	}
 	if !e.Compressed() && !e.idle(now, lfu) {
@@ -141,7 +141,7 @@ func (c *Compression) passWants(d *database, e Entry, mode compression.Mode, now
 		return 0, false
 	}
 	hash := hashKey(e.Key())
-	return hash, c.wants(d, hash, e)
+	return hash, c.wants(p, hash, e)
 }
 
 // idle reports whether a key has been unused for a while. With LFU, the access bits know only the minute.

@@ -31,10 +31,11 @@ func (p *Part) NoteWrite(hash uint64, key []byte) {
 
 // note adds an entry to the queue if it may be compressible.
 func (c *Compression) note(p *Part, hash uint64, e Entry) {
-	if !c.wants(p.db, hash, e) {
+	if !c.wants(p, hash, e) {
 		return
 	}
-	c.recent.Push(p.db, compression.Candidate{Hash: hash, Bytes: int32(e.Len()), Slot: p.slot})
+	_, size := p.compressible(e)
+	c.recent.Push(p.db, compression.Candidate{Hash: hash, Bytes: int32(size), Slot: p.slot})
 	if c.recent.Len() > maxNoted {
 		c.shrinking.mu.Lock()
 		defer c.shrinking.mu.Unlock()
@@ -80,7 +81,7 @@ func (c *Compression) Shrink() (result EvictResult, training Backlog) {
 	}
 	if !toured {
 		progress := c.shrinking.step(c.ks, func(p *Part, e Entry) {
-			if _, ok := c.candidate(p.db, e); ok {
+			if c.candidate(p, e) {
 				c.note(p, hashKey(e.Key()), e)
 			}
 		})

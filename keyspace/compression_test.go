@@ -101,7 +101,7 @@ func TestCompressedEntriesMatchTwin(t *testing.T) {
 			_, err := p.Put(hash, key, w.t, w.enc, []byte(value), 0, false, w.lru)
 			require.NoError(t, err)
 		case op <= 4:
-			require.True(t, p.compress(e, at, compression.Strings, true))
+			require.True(t, p.compress(e, at, true))
 		case op == 5:
 			w.at, w.expire = int64(step)+1<<50, true
 			_, err := p.SetExpire(hash, key, w.at)

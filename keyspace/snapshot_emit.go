@@ -22,6 +22,8 @@ type Record struct {
 	HasExpire bool
 	LRU       uint32
 	Space     *object.Space
+	// PackedTable is Entry.PackedTable.
+	PackedTable bool
 }
 
 // record describes an entry.
@@ -35,6 +37,7 @@ func (s *Snapshot) describe(r *Record, db int, slot slots.Slot, e Entry) {
 	c := &s.dbs[db]
 	r.DB, r.Slot, r.Space = c.db, slot, c.d.shard(slot).space
 	r.Key, r.Value, r.Type, r.Enc = e.Key(), e.Value(), e.Type(), e.Encoding()
+	r.PackedTable = e.PackedTable()
 	r.HasExpire, r.ExpireAt, r.LRU = e.HasExpire(), 0, e.LRU()
 	if r.HasExpire {
 		r.ExpireAt = e.ExpireAt()

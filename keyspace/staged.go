@@ -114,6 +114,7 @@ func (ks *Keyspace) Install(st *Staged) {
 		ks.setDB(db, st.take(db))
 	}
 	ks.house.requestSurvey()
+	ks.compression.loaded()
 }
 
 // succeed moves the watchers of a database to the one that takes its place, nil

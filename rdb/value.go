@@ -12,6 +12,8 @@ type Value struct {
 	Type  object.Type
 	Enc   object.Encoding // of a string that was read always EncRaw: the caller knows better
 	Bytes []byte
+	// AsTable makes a writer store a hash in EncListpack like a hash table.
+	AsTable bool
 }
 
 // Free gives the trees of a value back that was read and not stored.

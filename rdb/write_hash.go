@@ -22,7 +22,7 @@ func (w *Writer) hashKind(sp *object.Space, v Value) kind {
 		return kindPackTTL
 	case expires:
 		return kindHashTTL
-	case packed:
+	case packed && !v.AsTable:
 		return kindHashPack
 	}
 	return kindHash
@@ -31,7 +31,7 @@ func (w *Writer) hashKind(sp *object.Space, v Value) kind {
 // hash writes a hash as one of a kind.
 func (w *Writer) hash(sp *object.Space, v Value, k kind) {
 	switch {
-	case v.Enc == object.EncListpack:
+	case v.Enc == object.EncListpack && k == kindHashPack:
 		w.string(v.Bytes)
 	case k == kindHashTTLOld:
 		w.valkeyFields(sp, v)

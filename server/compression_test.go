@@ -132,6 +132,25 @@ func TestCompressionWaitsForReplicas(t *testing.T) {
 	require.Zero(t, c.storeRecords(0, twiceTheLimit))
 }
 
+func TestCompressedHashTableStaysOne(t *testing.T) {
+	c := startNode(t, false, "--value-compression", "yes").dial()
+	c.do("HSET", "h", "long", records.JSON(1), "again", records.JSON(1), "number", "12", "7", "")
+	all, payload := c.do("HGETALL", "h"), c.do("DUMP", "h")
+	compressed := func(want int64) {
+		t.Helper()
+		require.Equal(t, "+OK", c.do("DEBUG", "COMPRESS-VALUES"))
+		require.Equal(t, want, c.field("memory", "compressed_keys"))
+	}
+	compressed(1)
+	require.Equal(t, all, c.do("HGETALL", "h"))
+	require.Equal(t, payload, c.do("DUMP", "h"))
+	c.says("OBJECT ENCODING h", "hashtable", "COPY h copy", ":1", "OBJECT ENCODING copy", "hashtable")
+	compressed(2)
+	c.says("DEBUG RELOAD", "OK", "OBJECT ENCODING h", "hashtable", "HDEL h long again", ":2", "OBJECT ENCODING h", "hashtable")
+	c.says("HEXPIRE copy 100 FIELDS 1 long", ":1")
+	compressed(0)
+}
+
 func TestCommandsThatDecodeNothing(t *testing.T) {
 	c := startNode(t, false, "--value-compression", "yes").dial()
 	text := strings.Repeat("text ", 12)

@@ -259,6 +259,7 @@ func (k *keyWriter) write(r *keyspace.Record) error {
 // entryOf is a record as files have it, without what is known of its use.
 func entryOf(r *keyspace.Record) rdb.Entry {
 	e := rdb.Entry{Key: r.Key, Value: rdb.Value{Type: r.Type, Enc: r.Enc, Bytes: r.Value}, Space: r.Space, Idle: -1, Freq: -1}
+	e.Value.AsTable = r.PackedTable
 	if r.HasExpire {
 		e.ExpireAt = max(r.ExpireAt, 1) // The writers take 0 for no TTL.
 	}

@@ -41,7 +41,7 @@ func (s *Service) each(emit func(*keyspace.Record) error) (err error) {
 			r := keyspace.Record{DB: db, Slot: slot, Space: p.Space()}
 			p.Each(func(e keyspace.Entry) bool {
 				r.Key, r.Type, r.Enc, r.Value, r.LRU = e.Key(), e.Type(), e.Encoding(), e.Value(), e.LRU()
-				r.HasExpire, r.ExpireAt = e.HasExpire(), 0
+				r.HasExpire, r.ExpireAt, r.PackedTable = e.HasExpire(), 0, e.PackedTable()
 				if r.HasExpire {
 					r.ExpireAt = e.ExpireAt()
 				}

@@ -16,7 +16,7 @@ import (
 
 // ValueOf is the value of an entry, as package rdb takes it.
 func ValueOf(e keyspace.Entry) rdb.Value {
-	return rdb.Value{Type: e.Type(), Enc: e.Encoding(), Bytes: e.Value()}
+	return rdb.Value{Type: e.Type(), Enc: e.Encoding(), Bytes: e.Value(), AsTable: e.PackedTable()}
 }
 
 // CompressedBytes is the decompressed length of the compressed nodes of a list, and 0 for other values.

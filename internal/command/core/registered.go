@@ -76,5 +76,8 @@ func EncodingName(e keyspace.Entry) string {
 	if t := RegisteredType(e); t != nil {
 		return t.EncodingName(e.Encoding())
 	}
+	if e.PackedTable() {
+		return object.EncHashtable.String()
+	}
 	return e.Encoding().String()
 }

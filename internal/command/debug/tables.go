@@ -44,7 +44,7 @@ func debugHTStatsKey(c *core.Ctx) {
 		switch {
 		case !e.Exists():
 			c.W.Error(resp.ErrNoSuchKey)
-		case e.Encoding() == object.EncHashtable || e.Encoding() == object.EncSkiplist:
+		case e.PackedTable() || e.Encoding() == object.EncHashtable || e.Encoding() == object.EncSkiplist:
 			n := tableLen(k.Part.Space(), e)
 			c.W.Verbatim("txt", tableStats(n, n))
 		default:

@@ -48,7 +48,7 @@ func debugObject(c *core.Ctx) {
 // Redis does.
 func debugListpack(c *core.Ctx) {
 	printValue(c, "listpack", func(e keyspace.Entry) bool {
-		return e.Encoding() == object.EncListpack || e.Encoding() == object.EncListpackEx
+		return e.Encoding() == object.EncListpack && !e.PackedTable() || e.Encoding() == object.EncListpackEx
 	}, func(w io.Writer, k *core.Key, e keyspace.Entry) {
 		printListpack(w, e.Value(), true)
 	})

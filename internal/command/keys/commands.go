@@ -98,6 +98,11 @@ func typeOf(c *core.Ctx) {
 // reports false, with the error replied and nothing changed, if there is no room.
 func copyTo(c *core.Ctx, to, from *core.Key, lru uint32) bool {
 	e := from.Part.Find(from.Hash, from.Bytes)
+	if e.PackedTable() { // the copy must be a hash table too
+		if cell, _ := from.Part.Open(from.Hash, from.Bytes); !cell.Entry().Compressed() {
+			e = cell.Entry()
+		}
+	}
 	t, enc, sp := e.Type(), e.Encoding(), to.Part.Space()
 	at, has := core.ExpireTime(e)
 	value, err := e.Value(), error(nil)

@@ -13,6 +13,12 @@ const (
 	MaxValue = 1 << 20
 )
 
+// The limits of a hash table that is compressed. To read one field, all of them must be decoded.
+const (
+	MaxTableFields = 512
+	MaxTableBytes  = 64 << 10
+)
+
 // Overhead is what a compressed value needs besides its compressed bytes.
 const Overhead = 8
 
