@@ -140,7 +140,7 @@ func safer(name, a, b string) bool {
 	switch name {
 	case "save":
 		return a != "" && b == ""
-	case "appendonly":
+	case "appendonly", "value-compression": // The data may fit only compressed.
 		order = []string{"no", "yes"}
 	case "appendfsync":
 		order = []string{"no", "everysec", "always"}

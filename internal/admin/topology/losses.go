@@ -31,6 +31,8 @@ type PrimaryState struct {
 	Evicts     bool          // its policy is not noeviction
 	ClockAhead time.Duration // of this machine's clock; never negative
 
+	CompressionSaving int64 // how much higher UsedMemory would be without value-compression
+
 	Offset       int64 // of the replication stream
 	Acknowledged int64 // the lowest offset of the primary and its online replicas
 
@@ -80,6 +82,8 @@ func ReadPrimaryState(n *Node) (PrimaryState, error) {
 		promoted:     strings.Trim(client.InfoField(info, "master_replid2"), "0") != "",
 		evicted:      number("evicted_keys"),
 		slots:        n.Slots,
+
+		CompressionSaving: CompressionSaving(info),
 	}, err
 }
 

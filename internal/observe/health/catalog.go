@@ -316,5 +316,6 @@ var (
 	ShardSettings = []string{
 		"maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "save", "min-replicas-to-write",
 		"cluster-durability", "cluster-min-in-sync-replicas", "notify-keyspace-events", "proto-max-bulk-len",
+		"value-compression",
 	}
 )
