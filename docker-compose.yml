@@ -15,6 +15,8 @@
 #   CLUSTER_SECRET      authenticates and encrypts the cluster bus; set it whenever you set a password
 #   CLUSTER_HOST        an address of the host, such as 192.168.1.5, to expose the cluster to other machines
 #   CLUSTER_DURABILITY  sync for synchronous replication; the default is async
+#   CLUSTER_VALUE_COMPRESSION
+#                       yes to compress idle values in memory; the default is no
 #   CLUSTER_DASHBOARD_PORT_1 through CLUSTER_DASHBOARD_PORT_6
 #                       the host port of each node's dashboard, if the default is in use
 #
@@ -46,6 +48,8 @@ x-node: &node
     - ${CLUSTER_SECRET:-}
     - --cluster-durability
     - ${CLUSTER_DURABILITY:-async}
+    - --value-compression
+    - ${CLUSTER_VALUE_COMPRESSION:-no}
     - --cluster-node-timeout
     - "5000"
     - --protected-mode

@@ -77,6 +77,7 @@ func initFlags(o *initOptions) *flag.FlagSet {
 		return notEmpty(url)
 	})
 	f.BoolVar(&o.Cache, "cache", false, "set up a cache: eviction, asynchronous replication and no persistence")
+	f.BoolVar(&o.Compress, "value-compression", false, "compress idle values in memory")
 	f.Func("shards", "form `N` shards (default: as many as the nodes allow)", countTo(&o.Shards, 1, 16384))
 	f.Func("replicas", "give each shard `N` replicas", countTo(&o.Replicas, 0, 31))
 	f.Func("zone", "the hosts that follow are in the availability zone `NAME`", o.setZone)
@@ -148,6 +149,9 @@ func parseInit(args []string) (o initOptions, err error) {
 		if f.NArg() == 0 {
 			return o, o.check()
 		}
+		if o.Compress && (f.Arg(0) == "yes" || f.Arg(0) == "no") { // It would count as a host.
+			return o, errors.New("--value-compression takes no value")
+		}
 		n, err := setup.ParseNode(f.Arg(0))
 		if err != nil {
 			return o, err
@@ -163,7 +167,7 @@ func (o *initOptions) check() error {
 	switch {
 	case o.Dir == "":
 		return errors.New("--out DIR is required")
-	case o.renew && describesCluster:
+	case o.renew && (describesCluster || o.Compress):
 		return errors.New("--renew takes only --out, --san and hosts")
 	case !o.renew && len(o.Nodes) == 0:
 		return errors.New("name the hosts of the nodes")

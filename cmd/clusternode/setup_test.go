@@ -22,6 +22,7 @@ func TestInitUsage(t *testing.T) {
 		"must come before the hosts": {"a", "b", "c", "--zone", "z"},
 		"that are in the region":     {"--region", "r", "a", "b", "c", "--region", "s"},
 		"takes only --out":           {"--renew", "--cache"},
+		"takes no value":             {"--value-compression", "yes", "a", "b", "c"},
 		"it is empty":                {"--archive", "", "a", "b", "c"},
 		"without a scheme":           {"redis://u:hidden@a", "b", "c"},
 	} {

@@ -11,6 +11,8 @@
 #   CLUSTER_PASSWORD    the password of clients and replicas; by default there is none
 #   CLUSTER_SECRET      authenticates and encrypts the cluster bus; required with a password
 #   CLUSTER_DURABILITY  sync for synchronous replication; the default is async
+#   CLUSTER_VALUE_COMPRESSION
+#                       yes to compress idle values in memory; the default is no
 #
 # Each container has an anonymous volume. `docker compose stop` keeps the data, but `up` after `down` starts an empty cluster.
 
@@ -44,6 +46,8 @@ services:
       - "5000"
       - --cluster-durability
       - ${CLUSTER_DURABILITY:-async}
+      - --value-compression
+      - ${CLUSTER_VALUE_COMPRESSION:-no}
       - --appendonly
       - "yes"
       - --requirepass

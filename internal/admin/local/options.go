@@ -85,6 +85,8 @@ is given. With --dir, the generated passwords are kept in passwords.json.
 --search prepares the cluster for FT.CREATE. It implies --cluster-voters 3, and
 generates a cluster-secret unless there is one or a password.
 
+--value-compression compresses idle values in memory. Its "yes" is optional.
+
 With --proxy, non-cluster clients connect to port 6379 of the first node, or to
 the following ports of the others. Database 0 is sharded, and 1 to 15 are
 pinned, unless --cluster-databases or --cluster-pinned-from is given. A --dir
@@ -219,6 +221,8 @@ func splitDirectives(args []string, f *flag.FlagSet) (own, directives []string, 
 		case joined:
 		case name == "--save" && (len(args) == 0 || strings.HasPrefix(args[0], "-")):
 			// As in redis-server, --save without a value disables snapshots.
+		case name == "--value-compression" && (len(args) == 0 || strings.HasPrefix(args[0], "-")):
+			value = "yes" // as in init, where it is a switch
 		case len(args) == 0:
 			return nil, nil, fmt.Errorf("%s needs a value", name)
 		default:

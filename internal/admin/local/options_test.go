@@ -33,6 +33,16 @@ func TestDirectiveAfterAnOptionWithoutValue(t *testing.T) {
 	}
 }
 
+func TestValueCompressionNeedsNoValue(t *testing.T) {
+	for line, want := range map[string]string{
+		"--value-compression": "yes", "--value-compression --tls": "yes", "--value-compression no": "no",
+	} {
+		o, err := parseLocal(strings.Fields(line))
+		require.NoError(t, err, line)
+		require.Regexp(t, `^--value-compression "?`+want, o.directives[0], line)
+	}
+}
+
 // FuzzParseLocal checks that no value can add a directive or break the quoting.
 func FuzzParseLocal(f *testing.F) {
 	f.Add("--bind|a|-::1|-port|7000|--save|--requirepass=a \"b\nport 1")

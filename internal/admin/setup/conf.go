@@ -100,6 +100,9 @@ func (o *Options) chosen() (lines, error) {
 	if o.Cache {
 		chosen = forCache
 	}
+	if o.Compress {
+		chosen = chosen.with(lines{"value-compression yes"})
+	}
 	if o.Archive != "" {
 		chosen = chosen.with(lines{line("archive-url", o.Archive)})
 	}

@@ -185,7 +185,7 @@ func TestRefusalsWriteNothing(t *testing.T) {
 
 func TestAddAndRenew(t *testing.T) {
 	nodes := silentNodes(t, 4)
-	o := Options{Dir: t.TempDir(), Nodes: nodes[:3], Names: []string{"lb.test"}, Cache: true}
+	o := Options{Dir: t.TempDir(), Nodes: nodes[:3], Names: []string{"lb.test"}, Cache: true, Compress: true}
 	first, err := Write(t.Context(), o)
 	require.NoError(t, err)
 	before := snapshot(t, o.Dir)
@@ -210,6 +210,7 @@ func TestAddAndRenew(t *testing.T) {
 	for _, name := range []string{"requirepass", "cluster-secret", "maxmemory-policy"} {
 		require.Equal(t, old.String(name), c.String(name))
 	}
+	require.True(t, old.Bool("value-compression") && c.Bool("value-compression"))
 	requireCertified(t, added, nodes[3], "lb.test")
 	after := snapshot(t, o.Dir)
 	before[profileFile] = strings.Replace(before[profileFile], nodes[2].Addr(), nodes[2].Addr()+" "+nodes[3].Addr(), 1)

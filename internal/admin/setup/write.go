@@ -24,6 +24,7 @@ type Options struct {
 
 	// For a directory that exists, these must be unset or agree with its template.
 	Cache            bool
+	Compress         bool // value-compression
 	Archive          string
 	Shards, Replicas *int
 	Directives       []string // lines that replace or add to the recommended ones
