@@ -164,4 +164,6 @@ func (p assessPrinter) printMemory() {
 	}
 	p.out.sayf("\nSuggested size: %s on %d hosts with %d GiB of memory each. A node then has a maxmemory of %s, and up to %s of data.",
 		errtext.Count(size.Shards, "shard"), size.Hosts, size.HostMemory>>30, topology.FormatBytes(size.MaxMemory), topology.FormatBytes(size.ShardData))
+	printCompression(p.out, m.Compression, m.Bytes-m.IndexBytes,
+		"The suggested size does not count on that. To use it, add --value-compression to init.")
 }

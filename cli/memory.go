@@ -25,6 +25,9 @@ The prefixes are estimated from a sample. The other numbers are measured, except
 on large Redis, Valkey and 0.4.0 nodes, which are sampled at random. The output
 says which applies.
 
+It also shows what value-compression saves. Where that is off, it estimates the
+saving from a sample of the values, if the user may read them.
+
 If a primary is down, its most recent synchronized replica is read. The exit
 status is 1 if the keys of a shard are missing.`,
 	example: "clusternode cluster memory 7000\n" +
@@ -45,7 +48,8 @@ func runMemory(s *inspection) (any, error) {
 		return nil, err
 	}
 	defer v.Close()
-	result, err := memusage.Analyze(s.Ctx, v.View, memusage.Options{Tenant: s.o.scope.Tenant, Rows: s.o.count})
+	options := memusage.Options{Tenant: s.o.scope.Tenant, Rows: s.o.count, ReadValues: true}
+	result, err := memusage.Analyze(s.Ctx, v.View, options)
 	if err != nil {
 		return nil, err
 	}
@@ -73,6 +77,7 @@ func (p memoryPrinter) print() {
 		p.out.sayf("\nNo keys were found.")
 	} else {
 		p.printKeys()
+		printCompression(p.out, p.Compression, p.Total.Bytes, "See docs/data/compression.md.")
 	}
 	for _, note := range p.Notes {
 		p.out.warning(note)

@@ -140,6 +140,8 @@ type Metrics struct {
 	Clients   int64   `json:"clients"`
 	Commands  float64 `json:"commands_per_second"`
 	Proxy     *Proxy  `json:"proxy,omitempty"` // nil: the node has no proxy port
+	// CompressionSaving is by how many bytes value-compression has reduced Memory.
+	CompressionSaving int64 `json:"compression_saved_bytes,omitempty"`
 }
 
 // Proxy is the traffic on a node's proxy ports.

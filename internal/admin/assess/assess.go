@@ -194,6 +194,9 @@ func (r *assessment) estimateMemory(permits allowed.Source, carried settings) (e
 		return estimate{}, err
 	}
 	result := e.estimate(keys, n)
+	if e.compression != nil {
+		result.Compression = e.compression.report(keys, result.Bytes-max(result.Correction, 0))
+	}
 	result.IndexBytes = s.indexBytes
 	result.Bytes += s.indexBytes
 	if s.Server != "clusternode" && float64(s.indexBytes) > tolerance*float64(result.Bytes) {
@@ -241,6 +244,9 @@ func (r *assessment) measure(e *estimator, keys []*sampledKey, permits allowed.S
 	if err != nil {
 		return fmt.Errorf(failed, err)
 	}
+	m.compression = newCompressionMeter(private, e, keys)
+	defer m.compression.decoder.Close()
+	e.compression = m.compression
 	total := e.totalSize()
 	m.share = func(key *sampledKey) float64 { return e.weight(key) * key.size / total }
 	m.sizing = e.sizing

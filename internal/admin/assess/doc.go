@@ -17,5 +17,7 @@
 //  3. estimate.go scales those sizes to the totals of the scan. If the scan was cut short, it uses the source's
 //     used_memory to account for large keys that the scan has missed.
 //
+// compression.go estimates the saving of value-compression from the same sample.
+//
 // plan.go derives the size of the new cluster, and the commands for the move.
 package assess

@@ -65,6 +65,8 @@ type estimator struct {
 	sizing sizing
 	// exhausted means that totalBytes did not suffice for the sample.
 	exhausted bool
+	// compression is nil unless keys were measured.
+	compression *compressionMeter
 
 	totals   map[string]amount  // by type, for the whole source
 	ratios   map[string]float64 // bytes here for each byte of size, by type
@@ -291,7 +293,7 @@ func (e *estimator) missedBytes(bytes float64) float64 {
 	case e.sizing != byMemoryUsage:
 		return 0
 	}
-	rest := data - explained - e.source.tableBytes()
+	rest := data - explained - e.source.tableBytes() - float64(e.source.compressionSaving())
 	switch {
 	case math.Abs(rest) < max(tolerance*data, leastDoubt): // MEMORY USAGE is no more exact than that.
 		return 0
@@ -341,9 +343,9 @@ func (e *estimator) unexplainedBytes(keys []*sampledKey) float64 {
 	return bytes
 }
 
-// dataBytes returns the source's used_memory without its buffers, scripts and indexes.
+// dataBytes returns the source's used_memory without its buffers, scripts and indexes, and with plain values.
 func (s *source) dataBytes() float64 {
-	bytes := s.UsedMemory - s.indexBytes
+	bytes := s.UsedMemory - s.indexBytes + s.compressionSaving()
 	for _, name := range []string{"used_memory_startup", "used_memory_scripts", "mem_clients_normal", "mem_clients_slaves", "mem_replication_backlog", "mem_aof_buffer", "mem_cluster_links"} {
 		bytes -= s.sum(name)
 	}

@@ -38,6 +38,8 @@ type meter struct {
 	exactSizes bool
 	share      func(*sampledKey) float64 // of all data, that a key represents
 
+	compression *compressionMeter
+
 	wholeLeft atomic.Int64
 	totalLeft atomic.Int64
 	exhausted atomic.Bool // a key was left out because of totalBytes
@@ -259,7 +261,8 @@ func (p *probe) store(commands ...[]string) float64 {
 	if p.hasTTL {
 		commands = append(slices.Clip(commands), []string{"EXPIRE", p.name, year})
 	}
-	commands = append(slices.Clip(commands), []string{"MEMORY", "USAGE", p.name}, []string{"DEL", p.name})
+	commands = append(slices.Clip(commands), []string{"OBJECT", "ENCODING", p.name}, []string{"DUMP", p.name},
+		[]string{"MEMORY", "USAGE", p.name}, []string{"DEL", p.name})
 	m := p.meter
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -274,7 +277,9 @@ func (p *probe) store(commands ...[]string) float64 {
 		}
 		return 0
 	}
-	return float64(client.IntegerOf(replies[len(replies)-2]))
+	last := replies[len(replies)-4:]
+	p.sampleStored(last[0].Str, last[1].Str)
+	return float64(client.IntegerOf(last[2]))
 }
 
 // storePart is store for read of a value's length elements. A part of a collection is kept out of the compact encodings,

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"clusternode/internal/admin/savings"
 )
 
 // Report is the result of Assess, and the output of `cluster assess --json`.
@@ -108,6 +110,8 @@ type Memory struct {
 	// LargestKey and LargestSlot are in bytes. A slot cannot be divided among shards.
 	LargestKey  int64 `json:"largest_key_bytes"`
 	LargestSlot int64 `json:"largest_slot_bytes"`
+	// Compression is nil for a source without keys. All other sizes are without it.
+	Compression *savings.Report `json:"compression,omitempty"`
 }
 
 // TypeMemory is the part of the estimate that belongs to one type.

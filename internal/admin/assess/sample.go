@@ -8,6 +8,7 @@ import (
 // sampledKey is a key that a scan has found.
 type sampledKey struct {
 	compressible bool // it is a list that the source may have compressed, so it can be any times larger here
+	sampled      bool // it counts for the estimate of value-compression
 
 	part *part
 	name string

@@ -95,6 +95,9 @@ func (p *probe) hugeElementBytes(length int64) float64 {
 }
 
 func measureString(p *probe, length int64, _ resp.Value) float64 {
+	if p.typ == "string" { // and not a sketch
+		p.sampleString(length)
+	}
 	size := len(p.name) + int(min(length, 1<<40))
 	p.extent.most = float64(allocation(size) + mostKeyOverhead)
 	return float64(dumpconv.EntryMemory(size, p.hasTTL))

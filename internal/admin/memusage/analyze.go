@@ -31,6 +31,8 @@ var ErrNotAdmin = errors.New("key names and prefixes need a user with the ACL ca
 type Options struct {
 	Tenant string // "" for all keys; topology.NoTenant for the databases of no tenant
 	Rows   int    // of Prefixes and of Largest; 0 for 20 and 10
+	// ReadValues allows reading a sample of the values, to estimate the saving of value-compression.
+	ReadValues bool
 }
 
 // Analyze reads the primaries of a view, and a replica in place of each one that is down. It needs the nodes'
@@ -79,6 +81,7 @@ func Analyze(ctx context.Context, v *topology.View, o Options) (*Result, error) 
 		return nil, errors.Join(errors.New("no primary reported its keys"), errors.Join(failures...))
 	}
 	result := summarize(all, names, o)
+	result.Compression = reportCompression(v, all, o)
 	result.Notes = append(result.Notes, notes...)
 	result.noteFailures(v, surveys)
 	return result, nil

@@ -6,5 +6,5 @@
 // sampled with RANDOMKEY (probe.go).
 //
 // sources.go chooses the nodes, survey.go has what is known of one, parts.go divides its used_memory, prefix.go groups key
-// names, and summary.go adds the nodes up to a [Result].
+// names, and summary.go adds the nodes up to a [Result]. compression.go has the saving of value-compression.
 package memusage

@@ -1,5 +1,7 @@
 package memusage
 
+import "clusternode/internal/admin/savings"
+
 // Result describes one copy of each shard's data. Sizes are in bytes. Key names and prefixes are escaped for display.
 type Result struct {
 	// UsedMemory is the sum of used_memory of the analyzed nodes, or of the selected tenant on them. Parts add up to it.
@@ -14,6 +16,8 @@ type Result struct {
 	// OtherPrefixes is the remainder that Prefixes leave out.
 	OtherPrefixes Usage `json:"other_prefixes"`
 	Largest       []Key `json:"largest_keys"`
+
+	Compression *savings.Report `json:"compression"`
 
 	SampledKeys int64 `json:"sampled_keys"` // the number of key names from which the prefixes were estimated
 	// Exact means that every key of the analyzed nodes was measured. Otherwise all numbers of keys are estimates, and

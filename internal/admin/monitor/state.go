@@ -137,6 +137,7 @@ func describeNode(n *topology.Node, p, primary *polled) overview.Node {
 		Version: client.InfoField(info, "clusternode_version"), Uptime: client.InfoNumber(info, "uptime_in_seconds"), Keys: int64(counted.Keys),
 		Memory: client.InfoNumber(info, "used_memory"), MaxMemory: client.InfoNumber(info, "maxmemory"),
 		Clients: client.InfoNumber(info, "connected_clients"), Commands: p.rates.perSecond.calls,
+		CompressionSaving: topology.CompressionSaving(info),
 	}
 	if client.InfoField(info, "proxy_clients") != "" {
 		out.Metrics.Proxy = &overview.Proxy{Clients: client.InfoNumber(info, "proxy_clients"), Commands: p.rates.perSecond.proxied}

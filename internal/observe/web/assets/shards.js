@@ -76,8 +76,11 @@ const roles = {
 
 const roleOf = node => roles[node.spare ? 'spare' : isStandby(node) ? 'standby' : node.role];
 
-const memoryCell = ({used_memory, maxmemory}) =>
-  [bytes(used_memory), maxmemory > 0 && small(`${percent(used_memory / maxmemory)} of ${bytes(maxmemory)}`)];
+const memoryCell = ({used_memory, maxmemory, compression_saved_bytes: saved}) => [
+  bytes(used_memory),
+  maxmemory > 0 && small(`${percent(used_memory / maxmemory)} of ${bytes(maxmemory)}`),
+  saved > 0 && small(`compression saves ${bytes(saved)}`),
+];
 
 const metric = (title, cell) => ({title, class: 'number metric', cell: node => node.metrics ? cell(node.metrics) : missing});
 
