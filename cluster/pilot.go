@@ -43,6 +43,10 @@ type Usage struct {
 	UsedMemory, MaxMemory int64
 	// Cache means that it has a maxmemory, and may evict nearly all of its keys.
 	Cache bool
+	// Compresses means that value-compression is on for it and its replicas.
+	Compresses bool
+	// CompressionSaving is how much higher UsedMemory would be without compression.
+	CompressionSaving int64
 }
 
 // pilot is the part of Machine that runs the autopilot. Package autopilot plans its steps.

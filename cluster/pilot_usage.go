@@ -30,11 +30,26 @@ type usageReport struct {
 	// slots only when they are balanced by memory.
 	stamp   uint64
 	sizesAt time.Duration // when it reported those sizes; 0: never
+	// announced becomes compression with the next report. A node without compression announces nothing.
+	compression, announced compressionReport
+}
+
+// compressionReport is the part of Usage about value-compression.
+type compressionReport struct {
+	on    bool
+	saved int64
 }
 
 func (ap *pilot) reportUsage() {
 	if ap.doc.pilot.on && ap.self.primary() && ap.now >= ap.reportAt {
 		ap.reportAt = ap.now + usageEvery
+		if u := &ap.usage; u.Compresses || u.CompressionSaving > 0 {
+			o := &pilotMessage{step: pilotCompression, used: u.CompressionSaving}
+			if u.Compresses {
+				o.number = 1
+			}
+			ap.tellLeader(o)
+		}
 		ap.tellLeader(&pilotMessage{step: pilotUsage, number: uint64(ap.usageSlots) + 1, used: ap.usage.UsedMemory, max: ap.usage.MaxMemory})
 	}
 }
@@ -45,6 +60,7 @@ func (ap *pilot) describeMemory(n *node, to *autopilot.Node) {
 	u := &n.usage
 	oldRelease := u.received && u.stamp == 0
 	to.UsedMemory, to.MaxMemory, to.Cache = u.used, u.max, n.rec.pilot.cache
+	to.Compresses, to.Saved = u.compression.on, u.compression.saved
 	to.UsagePending = n.rec.pilot.limited && (u.max == 0 || u.stamp != uint64(n.owned)+1)
 	to.Measured = u.sizesAt > ap.goalAt && ap.now-u.sizesAt <= 3*CostsEvery && ap.sizes != nil
 	to.SizesPending = n.owner() && !to.Measured && !oldRelease && ap.anyMemoryLimit()

@@ -161,6 +161,10 @@ const (
 
 	pilotAskRecovery   // may the sender give up the voters? number is its recoveryStamp
 	pilotAgreeRecovery // it may; likewise
+
+	// pilotCompression precedes the pilotUsage of a node with compression. used is Usage.CompressionSaving, and number
+	// is 1 for Usage.Compresses.
+	pilotCompression
 )
 
 // pilotMessage is the body of kindAutopilot.
@@ -180,6 +184,8 @@ func (o *pilotMessage) append(b []byte) []byte {
 	switch o.step {
 	case pilotUsage:
 		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(max(o.used, 0))), uint64(max(o.max, 0)))
+	case pilotCompression:
+		b = binary.AppendUvarint(b, uint64(max(o.used, 0)))
 	case pilotCosts:
 		b = appendSlots(b, &o.slots)
 		for _, cost := range o.costs {
@@ -202,6 +208,8 @@ func parsePilotMessage(body []byte) (pilotMessage, error) {
 	switch o.step {
 	case pilotUsage:
 		o.used, o.max = int64(r.uvarint(maxCount)), int64(r.uvarint(maxCount))
+	case pilotCompression:
+		o.used = int64(r.uvarint(maxCount))
 	case pilotCosts:
 		o.slots = r.slots()
 		for range o.slots.Len() {
@@ -245,7 +253,12 @@ func (ap *pilot) step(from *node, body []byte) error {
 func (ap *pilot) takePilotMessage(from *node, o *pilotMessage) {
 	switch p := &ap.doc.pilot; o.step {
 	case pilotUsage:
-		from.usage = usageReport{received: true, used: o.used, max: o.max, stamp: o.number, sizesAt: from.usage.sizesAt}
+		from.usage = usageReport{
+			received: true, used: o.used, max: o.max, stamp: o.number, sizesAt: from.usage.sizesAt,
+			compression: from.usage.announced,
+		}
+	case pilotCompression:
+		from.usage.announced = compressionReport{on: o.number == 1, saved: o.used}
 	case pilotCosts:
 		ap.takeSizes(from, o)
 		ap.takeCosts(from, o)

@@ -65,12 +65,13 @@ func checkVotersMessages(g *goldenMessages) {
 var goldenGoal = autopilot.Goal{Shards: 300, Replicas: 2, Balance: autopilot.ByLoad, Retiring: []string{"pod-7"}}
 
 var goldenPilotMessages = map[string]pilotMessage{
-	"usage":  {step: pilotUsage, used: 1 << 33, max: 1 << 34},
-	"costs":  {step: pilotCosts, number: 1, slots: goldenSlots(3, 5, 1), costs: []int{0, 100, 3 << 30}},
-	"failed": {step: pilotFailed, number: 301, text: "why"},
-	"barred": {step: pilotBarred, number: 301},
-	"scale":  {step: pilotScale, number: 300, goal: goldenGoal},
-	"pause":  {step: pilotPause, number: 300, text: "why"},
+	"usage":       {step: pilotUsage, used: 1 << 33, max: 1 << 34},
+	"compression": {step: pilotCompression, number: 1, used: 1 << 33},
+	"costs":       {step: pilotCosts, number: 1, slots: goldenSlots(3, 5, 1), costs: []int{0, 100, 3 << 30}},
+	"failed":      {step: pilotFailed, number: 301, text: "why"},
+	"barred":      {step: pilotBarred, number: 301},
+	"scale":       {step: pilotScale, number: 300, goal: goldenGoal},
+	"pause":       {step: pilotPause, number: 300, text: "why"},
 }
 
 func checkPilotMessages(g *goldenMessages) {

@@ -37,7 +37,8 @@ func (l *layout) largeMove(shards []*shard, mean int) (from, light *shard, slot 
 		for s := range h.primary.Slots.Without(&l.Moved) {
 			size := l.Costs[s]
 			narrows := size <= gap/100*(100-tolerance)
-			fits := to.MaxMemory == 0 || to.UsedMemory+int64(size) <= to.MaxMemory/100*memoryLimit
+			arrives := int64(float64(size) * growth(h.primary, to))
+			fits := to.MaxMemory == 0 || to.UsedMemory+arrives <= to.MaxMemory/100*memoryLimit
 			// The variance of the shards' memory falls in proportion to gain.
 			if gain := float64(size) * float64(gap-size); l.isLarge(s, mean) && narrows && fits && gain > best {
 				from, slot, best = h, s, gain

@@ -26,18 +26,28 @@ func (l *layout) fitMemory(m *move) string {
 	if to.Cache {
 		room = max(room, to.MaxMemory/100*cacheImport)
 	}
+	growth := growth(from, to)
 	candidates := m.slots
 	if m.anySlots {
 		candidates = from.Slots
 	}
-	m.slots = l.fitting(from, &candidates, m.slots.Len(), room)
+	m.slots = l.fitting(from, &candidates, m.slots.Len(), int64(float64(room)/growth))
 	if m.slots.Empty() && to.Cache { // a large slot moves alone
-		m.slots = l.fitting(from, &candidates, 1, limit)
+		m.slots = l.fitting(from, &candidates, 1, int64(float64(limit)/growth))
 	}
 	if m.slots.Empty() {
 		return "more memory on " + label(to) + ", which would pass 80% of its maxmemory with more slots. Raise maxmemory on the nodes of its shard"
 	}
 	return ""
+}
+
+// growth is the factor by which slots take more memory on a target than on their owner. Compressed values become plain
+// on a target that does not compress. It assumes that all slots of the owner are compressed equally well.
+func growth(owner, target *Node) float64 {
+	if target.Compresses || owner.UsedMemory <= 0 {
+		return 1
+	}
+	return 1 + float64(owner.Saved)/float64(owner.UsedMemory)
 }
 
 // fitting returns at most count of the candidates, which together have at most room bytes.

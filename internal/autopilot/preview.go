@@ -53,6 +53,7 @@ func (s *State) apply(step *Step) {
 				o.Primary, o.Synced, o.Region.Synced = n.ID, true, true
 			}
 		}
+		n.Compresses, n.Saved = target.Compresses, target.Saved
 		n.Primary, n.Synced, n.Slots, n.UsedMemory, target.Slots = "", false, target.Slots, target.UsedMemory, slots.Set{}
 	case Assign:
 		n.Slots.Union(&step.Slots)
@@ -63,7 +64,14 @@ func (s *State) apply(step *Step) {
 		for slot := range step.Slots.All() {
 			bytes += s.bytes(n, slot)
 		}
+		saved := int64(float64(n.Saved) * float64(bytes) / float64(max(n.UsedMemory, 1)))
 		n.UsedMemory, target.UsedMemory = n.UsedMemory-bytes, target.UsedMemory+bytes
+		n.Saved -= saved
+		if target.Compresses {
+			target.Saved += saved
+		} else {
+			target.UsedMemory += saved
+		}
 		n.Slots.Subtract(&step.Slots)
 		target.Slots.Union(&step.Slots)
 		n.Empty, target.Empty = n.Slots.Empty(), false

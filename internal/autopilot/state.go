@@ -57,6 +57,9 @@ type Node struct {
 	UsedMemory, MaxMemory int64
 	Cache                 bool // it evicts keys to make room for an import
 	Measured              bool // State.Sizes has its slots
+	// Compresses means that value-compression is on in its shard.
+	Compresses bool
+	Saved      int64 // how much higher UsedMemory would be without compression
 	// UsagePending and SizesPending mean that it has yet to report a current UsedMemory, or the sizes of its slots.
 	UsagePending, SizesPending bool
 }
