@@ -101,7 +101,9 @@ func (r *restoreReport) printForecast() error {
 		problems = append(problems, errors.New(text))
 	}
 	var rows [][]string
+	var saving int64
 	for _, m := range f.Memory {
+		saving += m.Saving
 		limit, fits := "none", "yes"
 		if m.Limit > 0 {
 			limit = datasync.ByteSize(m.Limit)
@@ -118,6 +120,9 @@ func (r *restoreReport) printForecast() error {
 		rows = append(rows, []string{m.Node, cmp.Or(m.Tenant, "-"), datasync.ByteSize(m.Used), datasync.ByteSize(m.After), limit, fits})
 	}
 	r.out.table("PRIMARY TENANT USED ESTIMATED LIMIT FITS", rows)
+	if saving > 0 {
+		r.out.sayf("The estimates for the primaries assume that value-compression saves %s.", datasync.ByteSize(saving))
+	}
 	if err := errors.Join(append(problems, r.leftOut())...); err != nil {
 		return fmt.Errorf("the dry run has changed nothing, and found these problems:\n%w", err)
 	}

@@ -33,6 +33,8 @@ type MemoryUse struct {
 	After  int64  `json:"estimated"`
 	Limit  int64  `json:"limit"` // 0 for none
 	Fits   bool   `json:"fits"`
+	// Saving is what value-compression is expected to save in the restored keys. After includes it.
+	Saving int64 `json:"compression_saving,omitempty"`
 }
 
 // foreignKeyOverhead is about how many bytes more Redis and Valkey need for a key.
@@ -60,14 +62,20 @@ type memoryOwner struct {
 
 // forecast collects the effects of the writes that a dry run leaves out.
 type forecast struct {
-	mu       sync.Mutex
-	replaced int
-	growth   map[memoryOwner]int64 // by the restored keys
-	freed    map[memoryOwner]int64 // by DeleteExtra
+	mu          sync.Mutex
+	replaced    int
+	growth      map[memoryOwner]int64 // by the restored keys, without compression
+	overwritten map[memoryOwner]int64 // the memory of the replaced keys
+	freed       map[memoryOwner]int64 // by DeleteExtra
+
+	compression compressionForecast
 }
 
-func newForecast() *forecast {
-	return &forecast{growth: map[memoryOwner]int64{}, freed: map[memoryOwner]int64{}}
+func newForecast(compression compressionForecast) *forecast {
+	return &forecast{
+		growth: map[memoryOwner]int64{}, overwritten: map[memoryOwner]int64{}, freed: map[memoryOwner]int64{},
+		compression: compression,
+	}
 }
 
 func charge(account map[memoryOwner]int64, n *topology.Node, db int, bytes int64) {
@@ -124,13 +132,16 @@ func (r *restorer) predictBatch(to *sender, b *batch, _ map[string]bool, moved *
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.replaced += len(replaced)
-	charge(f.growth, to.to, b.db, added-freed)
+	charge(f.growth, to.to, b.db, added)
+	charge(f.overwritten, to.to, b.db, freed)
 	return err
 }
 
 // predictValue estimates the memory of a key, and reports whether its primary would accept the value.
-func (r *dealer) predictValue(to *sender, key, payload []byte, hasTTL bool) (memory int64, accepted bool, err error) {
-	memory, undecodable := r.converter.Memory(key, payload, hasTTL)
+func (r *dealer) predictValue(
+	to *sender, db int, key, payload []byte, hasTTL bool,
+) (memory int64, accepted bool, err error) {
+	memory, undecodable := r.plainMemory(to, db, key, payload, hasTTL)
 	if undecodable != nil {
 		memory = int64(len(key) + len(payload))
 	}
@@ -169,6 +180,7 @@ func (s *sender) acceptsModule(module string, payload []byte) (bool, error) {
 
 func (f *forecast) report(w *writer) (*Forecast, error) {
 	out := &Forecast{Created: w.result.Keys - f.replaced, Replaced: f.replaced, Conflicts: append([]string{}, w.conflicts...)}
+	shares := f.compression.estimator.Shares()
 	for _, n := range w.target.view.Primaries() {
 		state := w.target.state(n)
 		if state.Proxied {
@@ -181,7 +193,15 @@ func (f *forecast) report(w *writer) (*Forecast, error) {
 		if restored := w.shared.maxMemory(); restored > 0 {
 			limit = min(cmp.Or(limit, restored), restored)
 		}
-		out.Memory = append(out.Memory, f.use(n, topology.TenantRef{}, state.UsedMemory, limit, state.Evicts))
+		// A tenant's limit counts plain sizes, and so does a node that will not compress.
+		plain := memoryAccount{expansion: 1 + float64(state.CompressionSaving)/float64(max(state.UsedMemory, 1))}
+		node := memoryAccount{used: state.UsedMemory, limit: limit, evicts: state.Evicts, expansion: 1}
+		node.saves = shares[n.ID]
+		if _, compresses := f.compression.limits[n.ID]; !compresses {
+			node.used += state.CompressionSaving
+			node.expansion = plain.expansion
+		}
+		out.Memory = append(out.Memory, f.use(n, topology.TenantRef{}, node))
 		tenants, err := w.tenants.usageOn(n)
 		if err != nil {
 			return nil, err
@@ -190,19 +210,31 @@ func (f *forecast) report(w *writer) (*Forecast, error) {
 			if t.Number.Pinned() && !n.Slots.Has(t.Number.Slot()) {
 				continue
 			}
-			out.Memory = append(out.Memory, f.use(n, t.TenantRef, t.UsedMemory, t.LimitOn(n), t.Evicts))
+			plain.used, plain.limit, plain.evicts = t.UsedMemory, t.LimitOn(n), t.Evicts
+			out.Memory = append(out.Memory, f.use(n, t.TenantRef, plain))
 		}
 	}
 	out.Fits = !slices.ContainsFunc(out.Memory, func(m MemoryUse) bool { return !m.Fits })
 	return out, nil
 }
 
-func (f *forecast) use(n *topology.Node, t topology.TenantRef, used, limit int64, evicts bool) MemoryUse {
+// memoryAccount is how a memoryOwner counts its memory.
+type memoryAccount struct {
+	used, limit int64
+	evicts      bool
+	expansion   float64 // what it counts for each byte of MEMORY USAGE, on average
+	saves       float64 // the share of the restored keys' memory that compression takes off
+}
+
+func (f *forecast) use(n *topology.Node, t topology.TenantRef, a memoryAccount) MemoryUse {
 	owner := memoryOwner{n.ID, t.Number}
 	growth, getsKeys := f.growth[owner]
-	start := used - f.freed[owner]
-	after := max(start+growth, 0)
-	refusesWrites := start > limit && !evicts // That includes a RESTORE which would shrink a value.
-	fits := limit == 0 || !getsKeys || after <= limit && !refusesWrites
-	return MemoryUse{Node: n.Addr, Tenant: t.Name, Used: used, After: after, Limit: limit, Fits: fits}
+	saving := int64(a.saves * float64(growth))
+	start := a.used - int64(a.expansion*float64(f.freed[owner]))
+	after := max(start-int64(a.expansion*float64(f.overwritten[owner])), 0) + growth - saving
+	refusesWrites := start > a.limit && !a.evicts // That includes a RESTORE which would shrink a value.
+	fits := a.limit == 0 || !getsKeys || after <= a.limit && !refusesWrites
+	return MemoryUse{
+		Node: n.Addr, Tenant: t.Name, Used: a.used, After: after, Limit: a.limit, Fits: fits, Saving: saving,
+	}
 }

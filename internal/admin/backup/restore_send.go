@@ -14,6 +14,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/dumpconv"
+	"clusternode/internal/admin/savings"
 	"clusternode/internal/admin/topology"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -196,8 +197,9 @@ func (r *restorer) readAll(dumps []dump) error {
 		own := dumps[:n]
 		dumps = dumps[n:]
 		reading.Go(func() error {
-			d := &dealer{restorer: r, converter: dumpconv.NewConverter()}
+			d := &dealer{restorer: r, converter: dumpconv.NewConverter(), decoder: savings.NewDecoder()}
 			defer d.converter.Close()
+			defer d.decoder.Close()
 			for range r.senders {
 				d.next = append(d.next, newBatch())
 			}
@@ -211,7 +213,8 @@ func (r *restorer) readAll(dumps []dump) error {
 type dealer struct {
 	*restorer
 	converter *dumpconv.Converter
-	next      []*batch // by sender
+	decoder   *savings.Decoder // for a dry run
+	next      []*batch         // by sender
 }
 
 func (r *dealer) read(dumps []dump) error {
@@ -267,7 +270,7 @@ func (r *dealer) add(it rdb.Item, slot slots.Slot, payload []byte) (err error) {
 	payload, reduced := r.converter.Fit(payload, to.versions)
 	k, accepted := batchKey{slot: slot}, payload != nil
 	if accepted && r.s.DryRun {
-		if k.memory, accepted, err = r.predictValue(to, it.Name, payload, it.HasExpire); err != nil {
+		if k.memory, accepted, err = r.predictValue(to, it.DB, it.Name, payload, it.HasExpire); err != nil {
 			return err
 		}
 	}

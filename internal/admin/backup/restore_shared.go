@@ -18,6 +18,7 @@ import (
 // is overwritten only with Replace. It happens in three steps:
 //
 //  1. The switches are turned on with CLUSTER CONFIG SET, which keeps the users and libraries that the target has.
+//     So is value-compression (restore_compression.go).
 //  2. Libraries are loaded like those of the RDB files.
 //  3. Settings and users follow the keys, because they can take permissions from this tool or limit its commands.
 
@@ -25,7 +26,7 @@ import (
 type sharedRestore struct {
 	*restoreRun
 	backup  *sharedstate.State
-	changed []string // labels of the settings and users that finish has set
+	changed []string // labels of the settings and users that have been set
 }
 
 func (r *sharedRestore) node() *topology.Node { return r.target.view.SharingNode() }
@@ -42,6 +43,9 @@ func (r *sharedRestore) maxMemory() int64 {
 
 // requireRoom fails if the backup's maxmemory would make a primary evict the keys that were just restored.
 func (r *sharedRestore) requireRoom() error {
+	if err := r.requirePlainRoom(); err != nil {
+		return err
+	}
 	limit := r.maxMemory()
 	policy, setsPolicy := r.backup.Get(sharedstate.Setting, "maxmemory-policy")
 	for _, n := range r.target.view.Primaries() {
@@ -52,6 +56,12 @@ func (r *sharedRestore) requireRoom() error {
 		after.MaxMemory = limit
 		if setsPolicy {
 			after.Evicts = policy != "noeviction"
+		}
+		if aboutToEvict(after) && !r.DryRun {
+			var err error
+			if after.UsedMemory, err = r.awaitCompression(n, limit); err != nil {
+				return err
+			}
 		}
 		if aboutToEvict(after) {
 			return fmt.Errorf("%s uses %d bytes, so it would evict keys with the source's maxmemory of %d", n.Addr, after.UsedMemory, limit)
@@ -234,9 +244,7 @@ func (r *sharedRestore) finish() (leftOut []string, err error) {
 		return skip
 	})
 	for _, c := range changes {
-		if !slices.Contains(r.changed, label(c)) {
-			r.changed = append(r.changed, label(c))
-		}
+		r.noteChanged(c)
 	}
 	if len(changes) == 0 || r.DryRun {
 		return leftOut, nil
@@ -246,6 +254,12 @@ func (r *sharedRestore) finish() (leftOut []string, err error) {
 		_, err = r.node().Conn.Do("CLUSTER", "SHARED", "RESTORE", string(merged.Encode()))
 	}
 	return leftOut, err
+}
+
+func (r *sharedRestore) noteChanged(c sharedstate.Change) {
+	if !slices.Contains(r.changed, label(c)) {
+		r.changed = append(r.changed, label(c))
+	}
 }
 
 // describe tells what will be restored. It names the settings, since they may not suit a cluster of another size.

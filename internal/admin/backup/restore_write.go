@@ -123,7 +123,11 @@ func (w *writer) pass() error {
 // begin runs the last checks before the first write.
 func (w *writer) begin() error {
 	if w.DryRun {
-		w.forecast = newForecast()
+		compression, err := w.newCompressionForecast()
+		if err != nil {
+			return err
+		}
+		w.forecast = newForecast(compression)
 		w.pending = *slots.Full()
 		w.sent = newLedger()
 	}
@@ -160,10 +164,12 @@ func (w *writer) prepare() error {
 		return err
 	}
 	w.result.TenantsCreated = w.tenants.missingNames()
-	if w.shared.backup == nil || w.DryRun {
-		return nil
+	if w.shared.backup != nil && !w.DryRun {
+		if err := w.shared.turnOn(); err != nil {
+			return err
+		}
 	}
-	return w.shared.turnOn()
+	return w.shared.turnOnCompression()
 }
 
 // makeRoom deletes the extra keys early, because a memory limit may have no room for both them and the restored ones.

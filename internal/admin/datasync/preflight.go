@@ -129,38 +129,3 @@ func requirePause(c *client.Conn) error {
 	}
 	return err
 }
-
-// keyMemory is the memory that the node's keys take, including their hash tables.
-func (n syncNode) keyMemory() int64 {
-	if n.keys == 0 {
-		return 0
-	}
-	size := client.InfoNumber(n.info, "used_memory")
-	for _, other := range []string{"used_memory_startup", "mem_clients_normal", "mem_total_replication_buffers", "mem_aof_buffer", "mem_cluster_links", "used_memory_scripts"} {
-		size -= client.InfoNumber(n.info, other)
-	}
-	return max(int64(float64(size)*(float64(n.keys)/float64(n.keys+n.otherKeys))), n.dataSize())
-}
-
-// checkMemory assumes that a shard's data is spread evenly over its slots, and takes up to a tenth more memory on the
-// target. The target cannot evict during the sync.
-func (y *Syncer) checkMemory(sources, targets []syncNode) error {
-	for _, target := range targets {
-		var need int64
-		for _, source := range sources {
-			need += int64(float64(source.keyMemory()) * y.target.accepts.Layout.share(source, &target.Slots))
-		}
-		need += need/10 + max(0, client.InfoNumber(target.info, "used_memory")-client.InfoNumber(target.info, "mem_not_counted_for_evict")-target.keyMemory())
-		if limit := client.InfoNumber(target.info, "maxmemory"); limit > 0 && need > limit {
-			return fmt.Errorf("%s needs about %s for its slots, but its maxmemory is %s, and it cannot evict keys during the sync: "+
-				"raise maxmemory until the sync has ended, or add shards", target.Addr, ByteSize(need), ByteSize(limit))
-		}
-		if client.InfoField(target.info, "maxmemory") == "" {
-			y.report.Warning(target.Addr + " does not report its maxmemory. Make sure that it evicts no keys.")
-		}
-		if memory := client.InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
-			y.report.Warning(fmt.Sprintf("%s needs about %s for its slots, but its host or container has %s.", target.Addr, ByteSize(need), ByteSize(memory)))
-		}
-	}
-	return nil
-}

@@ -88,7 +88,7 @@ func (y *Syncer) checkTenantMemory(sources, targets []syncNode) error {
 	}
 	var need int64
 	for _, n := range sources {
-		need += n.dataSize()
+		need += n.dataSize() + n.compressionSaving() // A tenant's limit counts plain sizes.
 	}
 	usage, err := topology.ReadTenantInfo(targets[0].Conn)
 	if limit := usage[to.ID].MaxMemory; limit > 0 && need > limit {
