@@ -125,21 +125,13 @@ func (e Entry) extendedValue() []byte {
 	return plain
 }
 
-// compressible returns which dictionary suits a value, and about how many plain bytes it has. The size is 0 if such a
-// value is never compressed. That includes hashes with field TTLs, which expiration has to read.
+// compressible is compression.KindOf for an entry, which may be compressed already.
 func (p *Part) compressible(e Entry) (kind compression.Kind, size int) {
-	switch t, enc := e.Type(), e.Encoding(); {
-	case t == TypeString:
-		return compression.Strings, e.Len()
-	case t == object.TypeRegistered:
-		if registered := e.Registered(); enc == object.EncFlat && registered != nil && registered.Compressible {
-			return compression.Documents, e.Len()
-		}
-		return compression.Documents, 0
-	case enc == EncListpack || enc == EncIntset:
-		return compression.Collections, e.Len()
+	kind, size = compression.KindOf(p.space, e.Type(), e.Encoding(), e.stored())
+	if e.Compressed() {
+		size = e.Len()
 	}
-	return compression.Collections, p.smallTable(e)
+	return kind, size
 }
 
 // indirectSize returns the size of a copy of e with an extended value length and n bytes behind the key.
@@ -174,7 +166,7 @@ func (p *Part) compress(e Entry, at place, force bool) (done bool) {
 			out, field = append(out, e.stored()[:treeSizeBytes]...), field|tableBit
 		}
 	case e.hasTrees():
-		value = p.appendPackedTable(in, e)
+		value = compression.PackTable(in, p.space, value)
 		out, field = binary.LittleEndian.AppendUint32(out, uint32(size)), field|tableBit
 	}
 	head := value[:e.typeBytes()]

@@ -24,6 +24,7 @@ type Compression struct {
 	used    atomic.Bool  // some database has had a compression.Group
 	always  atomic.Bool  // see SetAlways
 	noting  atomic.Bool  // writers add their keys to recent; changed under shrinking.mu
+	shrunk  atomic.Bool  // Shrink has been called since the last Refresh
 	_       [64]byte     // commands read the fields above
 
 	library   compression.Library
@@ -56,7 +57,10 @@ func (c *Compression) Refresh() {
 		c.pass.wanted.Store(true)
 		c.ks.house.endRest()
 	}
-	if c.noting.Load() && !c.always.Load() && (mode != compression.Compress || !c.host.Crowded()) {
+	if !c.noting.Load() || c.always.Load() {
+		return
+	}
+	if recentlyShrunk := c.shrunk.Swap(false); mode != compression.Compress || !recentlyShrunk && !c.crowded() {
 		c.stopNotingLocked()
 	}
 }
@@ -80,6 +84,9 @@ type CompressionStats struct {
 	Dictionaries    int64
 	DictionaryBytes int64
 }
+
+// Saved returns how many more bytes the data would take without compression.
+func (s CompressionStats) Saved() int64 { return s.PlainBytes - s.Bytes - s.DictionaryBytes }
 
 // Stats takes no slot lock.
 func (c *Compression) Stats() CompressionStats {

@@ -15,6 +15,8 @@ const (
 	maxRecent   = 16 << 20
 	// maxNoted bounds the queue of a node that stays just below its limit, where nobody takes from it.
 	maxNoted = 1 << 18
+	// Noting goes on while less than one byte in crowdedShare of maxmemory is free.
+	crowdedShare = 8
 	// A first dictionary is worth waiting for if its values had one byte in awaitedShare of maxmemory.
 	awaitedShare = 16
 )
@@ -43,6 +45,12 @@ func (c *Compression) note(p *Part, hash uint64, e Entry) {
 	}
 }
 
+// crowded reports whether Shrink may be needed again soon.
+func (c *Compression) crowded() bool {
+	free, limit := c.host.Room()
+	return limit > 0 && free < limit/crowdedShare
+}
+
 func (c *Compression) startNoting() {
 	c.shrinking.mu.Lock()
 	defer c.shrinking.mu.Unlock()
@@ -66,6 +74,9 @@ func (c *Compression) stopNotingLocked() {
 func (c *Compression) Shrink() (result EvictResult, training Backlog) {
 	if !c.Active() {
 		return EvictedNone, nil
+	}
+	if !c.shrunk.Load() {
+		c.shrunk.Store(true)
 	}
 	if !c.noting.Load() {
 		c.startNoting()
@@ -98,7 +109,7 @@ func (c *Compression) Shrink() (result EvictResult, training Backlog) {
 	if done := c.library.FirstTraining(limit / awaitedShare); done != nil {
 		return EvictedLater, done
 	}
-	if !c.shrinking.done() { // a training has just ended
+	if !c.shrinking.done() || !c.noting.Load() { // a training has just ended, or the queue has been cleared
 		return EvictedOne, nil
 	}
 	return EvictedNone, nil

@@ -26,7 +26,6 @@ type compressionHost struct {
 }
 
 func (h *compressionHost) Mode() compression.Mode { return h.mode }
-func (h *compressionHost) Crowded() bool          { return true }
 func (h *compressionHost) Evicts() bool           { return h.evicts }
 func (h *compressionHost) UsesLFU(int) bool       { return false }
 

@@ -25,9 +25,9 @@
 //     before blocking. A pinned executor is running a long command; a request for the gate waits
 //     for it without stopping the others.
 //   - Waiter: an element of the queue for a slot lock.
-//   - Housekeeping: the background work of active expiration, evacuation (defragmentation),
-//     collection (freeing the remains of flushed or deleted data) and pruning (freeing empty
-//     partitions, under the gate).
+//   - Housekeeping: the background work of active expiration, compression, evacuation
+//     (defragmentation), collection (freeing the remains of flushed or deleted data) and pruning
+//     (freeing empty partitions, under the gate).
 //   - Staged: data that is being loaded and is not served yet.
 //   - Guest: a handle for building a large value in its key's arena before the key exists.
 //   - Hidden: a slot that is being imported from another node and is not served yet.
@@ -112,7 +112,8 @@
 // The lock order is the gate, slots in ascending order, an arena, and the pool. A slot lock covers
 // the slot's partitions in all databases. Code that holds the gate needs no slot lock. A snapshot's
 // mutexes come after the slot lock: first that of a stripe of the queue, then that of the queue or
-// of the snapshot. So do the mutexes of a deadlineIndex and then of its deadlineQueue.
+// of the snapshot. So do the mutexes of a deadlineIndex and then of its deadlineQueue, and
+// those of compression: first that of a tour, then that of the queue or the library.
 //
 // A goroutine that sleeps for a slot ([Executor.LockSlot]) leaves the keyspace while it sleeps. An
 // event loop never sleeps for a slot; it queues a Waiter ([Keyspace.LockOrWait]).
@@ -147,5 +148,6 @@
 //     for INFO. marks.go finds the values that need a newer RDB version.
 //   - Snapshots: snapshot_save.go first, then snapshot.go, snapshot_walk.go, snapshot_queue.go,
 //     snapshot_spill.go and snapshot_big.go (large strings).
+//   - value-compression: compressed*.go for the entries, compression*.go for when they are made.
 //   - Memory statistics: memory.go and slot_bytes.go.
 package keyspace

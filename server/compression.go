@@ -18,12 +18,8 @@ type valueCompression struct {
 	evictedAt atomic.Int64 // when the node last had to evict, in ns since the start; 0: never
 }
 
-const (
-	// The node is crowded while less than this part of maxmemory is free.
-	crowdedShare = 8
-	// evictionLasts is for how long after an eviction the node counts as a full cache.
-	evictionLasts = int64(time.Second)
-)
+// evictionLasts is for how long after an eviction the node counts as a full cache.
+const evictionLasts = int64(time.Second)
 
 // bindCompression applies value-compression. It runs before any data is loaded.
 func (s *Server) bindCompression(c *config.Config) {
@@ -47,7 +43,7 @@ func (v *valueCompression) Mode() compression.Mode {
 		if stats.Keys == 0 {
 			return 0, 0
 		}
-		return s.overBy(0), stats.PlainBytes - stats.Bytes - stats.DictionaryBytes
+		return s.overBy(0), stats.Saved()
 	}
 	before := v.shard.Status()
 	mode := v.shard.Decide(&f)
@@ -68,12 +64,6 @@ func (v *valueCompression) Room() (free, limit int64) {
 		return 0, 0
 	}
 	return -v.s.memory.gauge.roughlyOver(limit), limit
-}
-
-// Crowded implements compression.Host.
-func (v *valueCompression) Crowded() bool {
-	free, limit := v.Room()
-	return free < limit/crowdedShare || v.s.aof.replays.Load()
 }
 
 // Evicts implements compression.Host.

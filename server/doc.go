@@ -95,6 +95,7 @@
 //	auth.go          logins; acl_check.go checks permissions
 //	denials.go       errors such as LOADING, READONLY and MISCONF
 //	evict*.go        maxmemory
+//	compression.go   value-compression
 //	multi.go         MULTI, EXEC and WATCH
 //	linked_keys.go   locks and routing for keys that a value names, such as compaction destinations
 //	blocked.go       blocking commands; in blocked_serve.go, the writer of a key serves its blocked clients

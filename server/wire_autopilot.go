@@ -15,6 +15,8 @@ func (s *Server) clusterUsage() cluster.Usage {
 	u := cluster.Usage{Empty: s.life.isLoaded() && s.ks.Empty(), UsedMemory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load()}
 	u.Cache = u.MaxMemory > 0 && !s.env.Settings.ImportMode.Load() && s.ks.MostlyEvictable(s.memory.rules.Load().Policy) &&
 		!s.ks.HasTenantKeys() // they have their own policies
+	stats := s.ks.Compression().Stats()
+	u.Compresses, u.CompressionSaving = s.memory.compression.onThroughout(), max(stats.Saved(), 0)
 	return u
 }
 

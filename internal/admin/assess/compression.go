@@ -76,8 +76,8 @@ func (p *probe) sampleString(length int64) {
 // sampleStored takes the key's encoding and payload in the private server. The caller holds meter.mu.
 func (p *probe) sampleStored(encoding, payload string) {
 	c := p.meter.compression
-	// A part of a collection is in no compact encoding there, but would be after decoding.
-	if compact := encoding == "listpack" || encoding == "intset" || p.typ == "ReJSON-RL"; !compact || p.sampled {
+	mayCompress := encoding == "listpack" || encoding == "intset" || p.typ == "ReJSON-RL" || p.typ == "hash"
+	if !mayCompress || p.partial || p.sampled {
 		return
 	}
 	if v, err := c.decoder.Decode(c.limits, len(p.name), []byte(payload), p.hasTTL); err == nil {

@@ -168,6 +168,8 @@ func (r *reader) measureBatch(keys []*sampledKey) error {
 
 // probe measures one key.
 type probe struct {
+	partial bool // only a part of the value has been stored
+
 	*sampledKey
 	*reader
 	hasTTL bool
@@ -294,6 +296,7 @@ func (p *probe) storePart(read int, length int64, commands ...[]string) float64 
 	if p.meter.exactSizes {
 		return p.size
 	}
+	p.partial = true
 	bytes := p.store(slices.Concat([][]string{p.meter.unpacked}, commands, [][]string{p.meter.packed})...)
 	if bytes == 0 {
 		return 0

@@ -25,13 +25,17 @@ type Value struct {
 
 // String returns the Value of a string.
 func String(key string, value []byte, hasTTL bool) Value {
-	return newValue(len(key), rdb.Value{Type: object.TypeString, Bytes: value}, hasTTL)
+	return newValue(nil, len(key), rdb.Value{Type: object.TypeString, Bytes: value}, hasTTL)
 }
 
-func newValue(keyLength int, stored rdb.Value, hasTTL bool) Value {
+func newValue(sp *object.Space, keyLength int, stored rdb.Value, hasTTL bool) Value {
 	v := Value{keyLength: keyLength, hasTTL: hasTTL}
-	v.Memory = v.memoryWith(len(stored.Bytes))
-	if kind, ok := compression.KindOf(stored.Type, stored.Enc, stored.Bytes); ok {
+	v.Memory = v.memoryWith(len(stored.Bytes)) + int64(object.Bytes(sp, stored.Type, stored.Enc, stored.Bytes))
+	switch kind, size := compression.KindOf(sp, stored.Type, stored.Enc, stored.Bytes); {
+	case size < compression.MinValue || size > compression.MaxValue:
+	case stored.Enc == object.EncHashtable:
+		v.kind, v.bytes = kind, compression.PackTable(nil, sp, stored.Bytes)
+	default:
 		v.kind, v.bytes = kind, slices.Clone(stored.Bytes)
 	}
 	return v
@@ -68,7 +72,7 @@ func (l Limits) MayCompress(typ string, memory int64) bool {
 	switch typ {
 	case "string", "ReJSON-RL":
 	case "hash":
-		most = min(most, 2*listpack(l.limits.HashEntries, l.limits.HashValue))
+		most = min(most, max(2*listpack(l.limits.HashEntries, l.limits.HashValue), compression.MaxTableBytes))
 	case "set":
 		most = min(most, max(listpack(l.limits.SetEntries, l.limits.SetValue), listpack(l.limits.IntsetLen, 0)))
 	case "zset":
@@ -108,7 +112,5 @@ func (d *Decoder) Decode(l Limits, keyLength int, payload []byte, hasTTL bool) (
 		return Value{}, err
 	}
 	defer stored.Free(d.space)
-	v := newValue(keyLength, stored, hasTTL)
-	v.Memory += int64(object.Bytes(d.space, stored.Type, stored.Enc, stored.Bytes))
-	return v, nil
+	return newValue(d.space, keyLength, stored, hasTTL), nil
 }

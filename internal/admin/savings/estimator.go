@@ -144,7 +144,9 @@ func judge(trial *compression.Trial, nodeBytes int64, sample []kept) (share floa
 	var plain, saved float64
 	for _, k := range sample[len(training):] {
 		plain += k.weight * float64(k.Memory)
-		saved += k.weight * float64(k.Memory-k.memoryWith(trial.Stored(k.bytes)))
+		if stored := trial.Stored(k.bytes); stored < len(k.bytes) {
+			saved += k.weight * float64(k.Memory-k.memoryWith(stored))
+		}
 	}
 	return saved / plain, dictionary
 }

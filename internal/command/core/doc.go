@@ -33,6 +33,8 @@
 //
 //   - Arguments alias the connection's read buffer. Copy any that must outlive the handler.
 //   - Entry values alias the arena. They are invalid after the next write to the same partition.
+//   - A value may be compressed. Ctx.Read, Write and OpenAs return it plain; see compressed.go for
+//     commands and cost estimates that do not need it.
 //   - Validate everything before the first change, so that a rejected command changes nothing.
 //   - After changing a key, call [Ctx.Changed] once. Call [Ctx.Notify] where Redis publishes a
 //     keyspace event.

@@ -55,6 +55,10 @@ func setFields(c *core.Ctx, k *core.Key, event string, pairs [][]byte, expireAt 
 		}
 		return created, done
 	}
+	if len(pairs)/2 > lim.Entries && h.ToTree() != nil { // as in Redis, even if fields are repeated
+		c.W.Error(resp.ErrOOM)
+		return 0, false
+	}
 	var err error
 	var f object.HashField
 	n, before := 0, h.Len()

@@ -7,31 +7,8 @@ import (
 	"clusternode/internal/encoding/valuecodec"
 )
 
-// The lengths of the values that are compressed, in bytes.
-const (
-	MinValue = 64
-	MaxValue = 1 << 20
-)
-
-// The limits of a hash table that is compressed. To read one field, all of them must be decoded.
-const (
-	MaxTableFields = 512
-	MaxTableBytes  = 64 << 10
-)
-
 // Overhead is what a compressed value needs besides its compressed bytes.
 const Overhead = 8
-
-// A Kind is a class of values that share a dictionary.
-type Kind uint8
-
-// The kinds. There are few, because an encoder takes long to change its dictionary.
-const (
-	Strings Kind = iota
-	Documents
-	Collections
-	kinds
-)
 
 // After patience failures in a row, only one in retryEvery values is tried. Values of alwaysTried bytes or more are
 // exempt, because a few of them can be most of the memory.

@@ -23,8 +23,6 @@ type Host interface {
 	Mode() Mode
 	// Room returns maxmemory, which may be 0, and how many bytes below it are free.
 	Room() (free, limit int64)
-	// Crowded reports whether Shrink may be needed again soon.
-	Crowded() bool
 	// Evicts reports whether the node is a full cache, in which writes evict keys.
 	Evicts() bool
 	// UsesLFU reports whether the keys of a database have LFU counters instead of access times.
@@ -66,7 +64,7 @@ type Status struct {
 	Enabled bool
 	// Without names a replica that does not compress, or is "". It is set only if Enabled is.
 	Without string
-	// Outgrown is set if the node or a replica does not compress, and the data fits into maxmemory only compressed.
+	// Outgrown is set if the node or a replica does not compress, and it is too late to keep to the plain size.
 	Outgrown bool
 	// holding is set once the node keeps to the plain size. A large write beyond maxmemory must not end that.
 	holding bool
@@ -76,8 +74,8 @@ type Status struct {
 func (s Status) Problem() string {
 	switch {
 	case s.Without != "" && s.Outgrown:
-		return "has data that fits into maxmemory only compressed, but value-compression is off or missing on its " +
-			"replica " + s.Without + ", which needs memory for the plain size"
+		return "depends on compression, but value-compression is off or missing on its replica " + s.Without +
+			", which needs memory for the plain size"
 	case s.Without != "" && s.Mode != Compress:
 		return "does not compress values, because value-compression is off or missing on its replica " + s.Without
 	case s.Outgrown:
@@ -100,7 +98,7 @@ func (s *Shard) Decide(f *Facts) Mode {
 	// The margin covers a full cache, which is always about at its limit.
 	fits := saved <= 0 || used+saved <= f.MaxMemory+f.MaxMemory/16
 	next.holding = fits || s.status.holding
-	next.Outgrown = !next.holding && f.MaxMemory > 0
+	next.Outgrown = !next.holding && (f.Enabled || f.MaxMemory > 0)
 	switch {
 	case next.holding && saved > 0 && f.MaxMemory > 0:
 		next.Mode = Expand

@@ -1,26 +1,5 @@
 package compression
 
-import (
-	"clusternode/internal/datatype"
-	"clusternode/object"
-)
-
-// KindOf returns the kind of a value as an entry stores it. ok is false if such a value is never compressed.
-func KindOf(typ object.Type, enc object.Encoding, value []byte) (kind Kind, ok bool) {
-	if len(value) < MinValue || len(value) > MaxValue {
-		return 0, false
-	}
-	switch typ {
-	case object.TypeString:
-		return Strings, true
-	case object.TypeRegistered:
-		t := datatype.Of(typ, value)
-		return Documents, enc == object.EncFlat && t != nil && t.Compressible
-	default:
-		return Collections, enc == object.EncListpack || enc == object.EncIntset
-	}
-}
-
 // A Trial compresses values by the rules of a node, and stores nothing. Tools estimate a saving with it. The zero value
 // is usable. It belongs to one goroutine.
 type Trial struct {
