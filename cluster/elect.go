@@ -171,6 +171,9 @@ func (m *Machine) hindrance(p *node) string {
 	if m.data.Unapplied {
 		return stillApplying
 	}
+	if m.data.Loading && p.rec.sync.on() { // another member can serve sooner, and the load may fail
+		return "This replica is loading the snapshot of a full resynchronization."
+	}
 	// A manual failover that has not reached the primary's offset yet cannot do so once that primary has failed.
 	requested := m.failover.manual.stage == manualForced || m.failover.manual.stage == manualVoting && !p.fail
 	if requested && !m.dataset.foreign || m.pilot.revives(p) {

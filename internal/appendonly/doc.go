@@ -14,7 +14,8 @@
 //   - writer.go, sync.go: the writer goroutine, fsync and failures.
 //   - barrier.go: the AOF's part of the reply barrier. Workers call it in every round.
 //   - rewrite.go: rewrites; dir.go: the lock on the directory.
-//   - received.go: the base after a full resynchronization; covers.go: what a restart would recover.
+//   - received.go, received_only.go: the base after a full resynchronization.
+//   - covers.go: what a restart would recover.
 //   - proof.go, proof_file.go: the proof that the AOF of an in-sync member has every write that it acknowledged.
 //   - load.go, reload.go: reading and checking the files; tail.go: reading them again for the archive.
 //   - import_log.go, import_files.go: the temporary AOF of a node that has only save rules and imports slots.

@@ -32,11 +32,15 @@ const (
 
 // Receive begins a base. It returns nil if the AOF is off or cannot use an RDB now.
 func (a *AOF) Receive(ctx context.Context) *Received {
-	if a == nil {
+	if a == nil || !a.settings.preamble.True() {
 		return nil
 	}
+	return a.receive(ctx)
+}
+
+func (a *AOF) receive(ctx context.Context) *Received {
 	w := a.Current()
-	if w == nil || !a.settings.preamble.True() {
+	if w == nil {
 		return nil
 	}
 	r := &aofRewrite{a: a, w: w, log: w.l, fresh: true, form: snapshot.BaseRDB, asked: time.Now(), wish: new(snapshot.Request), begun: make(chan struct{})}
@@ -90,12 +94,22 @@ func (rc *Received) Sync() {
 	if rc == nil {
 		return
 	}
+	if rc.tooNew() {
+		rc.err = cmp.Or[error](rc.err, errRDBVersion)
+	}
+	rc.finish()
+}
+
+// tooNew reports whether the RDB has a later version than a rewrite would.
+func (rc *Received) tooNew() bool {
 	a := rc.r.a
 	version, _ := strconv.ParseInt(string(rc.head[max(len(rc.head)-3, 0):]), 10, 64) // the loader has checked it
 	// A cluster primary exceeds the usual version only where a rewrite would.
-	if wanted := a.cfg.Int("rdb-version"); version > wanted && (!a.host.Clustered() || wanted < 11) {
-		rc.err = cmp.Or[error](rc.err, errRDBVersion)
-	}
+	wanted := a.cfg.Int("rdb-version")
+	return version > wanted && (!a.host.Clustered() || wanted < 11)
+}
+
+func (rc *Received) finish() {
 	if rc.err == nil {
 		rc.err = rc.r.base.Finish(nil)
 	}

@@ -25,18 +25,26 @@ func ReadHeader(f io.ReaderAt) (end FileEnd, differs bool) {
 	if CommandsDiffer(head[:n]) {
 		return FileEnd{}, true
 	}
-	aux := map[string]string{}
-	r := rdb.NewFileReader(bytes.NewReader(head[:n]))
-	r.SetSize(int64(n))
-	for it, err := r.Next(); err == nil && it.Kind == rdb.ItemAux; it, err = r.Next() {
-		aux[string(it.Name)] = string(it.Text)
-	}
+	aux := auxFields(head[:n])
 	end = FileEnd{aux["repl-id"], wholeNumber(aux["repl-offset"])}
 	_, differs = aux[differsAux]
 	if differs || !replication.ValidID(end.ID) || end.Offset < 0 {
 		return FileEnd{}, differs
 	}
 	return end, false
+}
+
+// UsedMemoryOf returns the used-mem field in the first bytes of an RDB, or 0.
+func UsedMemoryOf(head []byte) int64 { return max(wholeNumber(auxFields(head)["used-mem"]), 0) }
+
+func auxFields(head []byte) map[string]string {
+	aux := map[string]string{}
+	r := rdb.NewFileReader(bytes.NewReader(head))
+	r.SetSize(int64(len(head)))
+	for it, err := r.Next(); err == nil && it.Kind == rdb.ItemAux; it, err = r.Next() {
+		aux[string(it.Name)] = string(it.Text)
+	}
+	return aux
 }
 
 // SetEnd says where the files of the load at the start end.

@@ -45,6 +45,9 @@ func (l *Loading) End() {
 	}
 }
 
+// Fail ends the node, which has its data only in the file that it could not load. Clients get LOADING until then.
+func (l *Loading) Fail(err error) { l.s.fail(err) }
+
 // Cancel lets the load fail with err at its next key. Whoever reads from a
 // connection ends that, too.
 func (l *Loading) Cancel(err error) { l.stop.CompareAndSwap(nil, &err) }

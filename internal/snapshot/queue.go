@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"context"
 	"errors"
 	"io"
 	"slices"
@@ -214,6 +215,27 @@ func (s *Service) Cancel(r *Request) {
 func (s *Service) Postpone() (resume func()) {
 	s.snaps.postponed.Store(true)
 	return func() { s.snaps.postponed.Store(false) }
+}
+
+// Quiesce is Postpone, but also cancels a save or a scan and waits until no snapshot holds the keyspace. It fails if
+// ctx ends first. The caller holds no lock.
+func (s *Service) Quiesce(ctx context.Context) (resume func(), err error) {
+	resume = s.Postpone()
+	s.ks.Gate(s.CancelScan) // a snapshot that was beginning has begun now
+	s.CancelSave("Canceling the RDB save in progress, because a full resynchronization replaces the data")
+	s.snaps.mu.Lock()
+	last := s.snaps.last
+	s.snaps.mu.Unlock()
+	if last == nil {
+		return resume, nil
+	}
+	select {
+	case <-last:
+		return resume, nil
+	case <-ctx.Done():
+		resume()
+		return nil, ctx.Err()
+	}
 }
 
 // Running reports whether one is being taken, or is about to be.

@@ -68,6 +68,8 @@ type Options struct {
 	Persisted func()
 	// TenantPolicy returns the eviction policy of a tenant's database. Only a keyspace with tenants needs it.
 	TenantPolicy func(db int) string
+	// Fail ends the node with an error, without saving. Only a synchronous replica needs it.
+	Fail func(error)
 	// Replica may be nil.
 	Replica Replica
 	// Successor may be nil.
@@ -97,6 +99,7 @@ type Replica interface {
 type Service struct {
 	// Constant after New.
 	persisted func()
+	fail      func(error)
 	replica   Replica
 	successor Successor
 	ks        *keyspace.Keyspace
@@ -123,7 +126,7 @@ func New(o Options) *Service {
 	s := &Service{
 		ks: o.Keyspace, persisted: o.Persisted, cfg: o.Config, log: o.Log, fs: o.FS, repl: o.Repl, settings: o.Settings, debug: o.Debug,
 		host: o.Host, tasks: o.Tasks, stopping: o.Stopping, tenantPolicy: o.TenantPolicy, indexes: noIndexes{}, replica: o.Replica,
-		successor: o.Successor,
+		successor: o.Successor, fail: o.Fail,
 	}
 	s.bindSaving(o.Config, o.Started)
 	return s

@@ -135,15 +135,15 @@ func (l *Link) clearDivergence() (remove func(), was bool) {
 	}, d.command.Swap(nil) != nil
 }
 
-// repaired is called under the gate when a full resynchronization has replaced the data.
-func (l *Link) repaired() {
+// repaired is called under the gate when a full resynchronization has replaced the data. rewrites is the result of
+// Link.rewrites from before the AOF got the new data.
+func (l *Link) repaired(rewrites int64) {
 	remove, was := l.clearDivergence()
 	if !was {
 		return
 	}
 	l.resync.failure.Store(nil)
 	l.log.Notice("The full resynchronization has repaired this replica's divergence")
-	rewrites := l.aofStats().Rewrites
 	l.tasks.Go(func() {
 		for {
 			wait := filesPoll
@@ -164,6 +164,14 @@ func (l *Link) repaired() {
 		}
 		remove()
 	})
+}
+
+// rewrites counts the AOF's new base files.
+func (l *Link) rewrites() int64 {
+	if l.aofStats == nil {
+		return 0
+	}
+	return l.aofStats().Rewrites
 }
 
 // replaceDump saves over the RDB file, if there is one: a diskless load leaves the old one in place.

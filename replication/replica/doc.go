@@ -16,7 +16,8 @@
 // # Where to start
 //
 // link.go has the state, and follow.go the life of a connection. sync.go and file.go perform a full
-// resynchronization, input.go reads the stream, and read_ahead.go queues it during a client pause or a slow command.
+// resynchronization, and sync_replace.go and sync_room.go that of a synchronous replica.
+// input.go reads the stream, and read_ahead.go queues it during a client pause or a slow command.
 // batching.go lets an unused replica read less often. receipts.go acknowledges that queue in a synchronous shard. guard.go asks whether data may be replaced, and
 // retain.go keeps the files of replaced data. expiry.go expires the keys that clients write to a writable
 // replica. stats.go and data_age.go report to INFO and to the cluster. verify.go connects package verify.

@@ -11,7 +11,6 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"
 	"clusternode/internal/vfs"
-	"clusternode/rdb"
 	"clusternode/replication"
 )
 
@@ -22,7 +21,7 @@ type receivedFile struct {
 	f    vfs.File
 	temp string
 	size int64
-	keys int // counted by receive
+	kept bool
 	sync osproc.RangeSync
 }
 
@@ -45,18 +44,33 @@ func (r *receivedFile) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// settle brings the file to the disk.
-func (r *receivedFile) settle() error {
+// Sync brings the file to the disk.
+func (r *receivedFile) Sync() error {
 	if err := r.f.Sync(); err != nil {
 		return errtext.Phrase("Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization: %s", errtext.Cause(err))
 	}
 	return nil
 }
 
-// drop removes the file, which is of no use.
-func (r *receivedFile) drop() {
-	_ = r.f.Close() // it goes away
-	_ = r.link.fs.Remove(r.temp)
+// End closes the file, and removes it unless it is the RDB file now.
+func (r *receivedFile) End() {
+	_ = r.f.Close() // it is on the disk, or goes away
+	if !r.kept {
+		_ = r.link.fs.Remove(r.temp)
+	}
+}
+
+// Commit is keep that also opens the file for reading.
+func (r *receivedFile) Commit() (vfs.File, error) {
+	written, err := r.link.fs.Open(r.temp) // its name may stand for a later one soon
+	if err != nil {
+		return nil, err
+	}
+	if err := r.keep(); err != nil {
+		written.Close()
+		return nil, err
+	}
+	return written, nil
 }
 
 // keep makes the file the node's RDB file.
@@ -67,6 +81,7 @@ func (r *receivedFile) keep() error {
 	if err := l.fs.Rename(r.temp, name); err != nil {
 		return errtext.Phrase("Failed trying to rename the temp DB into %s in MASTER <-> REPLICA synchronization: %s", filepath.Base(name), errtext.Cause(err))
 	}
+	r.kept = true
 	if err := l.fs.SyncDir(filepath.Dir(name)); err != nil {
 		return errtext.Phrase("Failed trying to sync DB directory %s in MASTER <-> REPLICA synchronization: %s", filepath.Dir(name), errtext.Cause(err))
 	}
@@ -95,7 +110,7 @@ func (f *follower) syncAndKeep(wire *replication.Wire, in *payloadReader, a repl
 	err = f.load(io.TeeReader(in, file), f.link.snaps.QuietLoading(in.p.Size), a, "socket", func() error {
 		err := in.ended()
 		if err == nil {
-			err = file.settle()
+			err = file.Sync()
 		}
 		if err == nil {
 			err = file.keep()
@@ -103,7 +118,7 @@ func (f *follower) syncAndKeep(wire *replication.Wire, in *payloadReader, a repl
 		return err
 	})
 	if err != nil {
-		file.drop()
+		file.End()
 		return err
 	}
 	osproc.DropCache(file.f)
@@ -119,55 +134,43 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	if err != nil {
 		return err
 	}
+	var checked snapshot.Checked
 	osproc.Aside(func() {
-		activity.File(func() { err = file.receive(in) })
+		activity.File(func() {
+			if checked, err = l.check(in, io.TeeReader(in, file), false); err == nil {
+				err = file.Sync()
+			}
+		})
 	})
 	if err == nil {
 		defer f.keepAwake(wire)()
-		err = f.beforeReplace(file.keys)
+		err = f.beforeReplace(checked.Keys)
 	}
 	var written vfs.File
 	if err == nil {
-		written, err = l.fs.Open(file.temp) // its name may stand for a later one soon
+		written, err = file.Commit()
 	}
-	if err == nil {
-		defer written.Close()
-		err = file.keep()
-	}
+	file.End()
 	if err != nil {
-		file.drop()
 		return err
 	}
-	_ = file.f.Close() // it is on the disk
+	defer written.Close()
 	defer l.dropReceived()
 	l.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
 	return f.load(written, l.snaps.StartLoading(false, in.p.Offset()), a, "disk", nil)
 }
 
-// receive takes the payload in and checks it as it comes: afterwards the file is whole
-// and on the disk.
-func (r *receivedFile) receive(in *payloadReader) (err error) {
-	file := rdb.NewFileReader(io.TeeReader(in, r))
-	file.SetChecksum(r.link.snaps.VerifiesChecksum())
-	for n := 0; err == nil; n++ {
-		if n&255 == 0 {
-			r.link.snaps.YieldToClients()
-		}
-		var it rdb.Item
-		if it, err = file.Next(); err == nil && it.Kind == rdb.ItemDB {
-			err = r.link.snaps.CheckDB(it.DB)
-		}
-		if it.Kind == rdb.ItemKey {
-			r.keys++
-		}
+// check reads the payload in to its end, through r. decode is as for snapshot.Service.Check.
+func (l *Link) check(in *payloadReader, r io.Reader, decode bool) (snapshot.Checked, error) {
+	checked, err := l.snaps.Check(r, decode)
+	if err == nil {
+		err = in.ended()
 	}
-	if err == io.EOF {
-		if err = in.ended(); err == nil && len(file.Buffered()) > 0 {
-			err = fmt.Errorf("%d unexpected bytes after the end of the RDB", len(file.Buffered()))
-		}
+	if err == nil && len(checked.Rest) > 0 {
+		err = fmt.Errorf("%d unexpected bytes after the end of the RDB", len(checked.Rest))
 	}
 	if err != nil {
-		return syncFailed("disk", err)
+		return checked, syncFailed("disk", err)
 	}
-	return r.settle()
+	return checked, nil
 }

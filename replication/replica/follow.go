@@ -41,6 +41,7 @@ type follower struct {
 	verdict discard.Verdict // on the current full resynchronization; likewise
 	origin  origin          // of the current connection's commands; likewise
 	member  string          // the name under which it has connected; likewise
+	room    room            // for the next full resynchronization; likewise
 }
 
 func newFollower(link *Link, host string, port int) *follower {
@@ -140,13 +141,11 @@ func (f *follower) session() (flowed bool) {
 		}
 	default:
 		if err := f.sync(wire, answer); err != nil {
-			if f.ctx.Err() == nil {
-				l.log.Warning("%s", errtext.Cause(err))
-			}
-			f.fail("the full resynchronization failed: "+errtext.Cause(err), Connected)
+			f.failSync(err)
 			f.backOff(err)
 			return false
 		}
+		f.room = room{}
 	}
 	f.backOff(nil)
 	// A primary that knows only SYNC would answer REPLCONF ACK with an error. One that sends a payload without a

@@ -1,8 +1,10 @@
 package replica
 
 import (
+	"errors"
 	"strings"
 
+	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/health"
 )
 
@@ -11,6 +13,7 @@ type failure struct {
 	cause string
 	// passes is the first state that shows that the cause is gone.
 	passes State
+	noRoom bool // see sync_room.go
 }
 
 // fail records a failure, unless the follower was told to stop.
@@ -19,7 +22,22 @@ func (f *follower) fail(cause string, passes State) {
 		cause = strings.ReplaceAll(cause, "'"+password+"'", "(redacted)")
 	}
 	if f.ctx.Err() == nil {
-		f.link.failure.Store(&failure{cause, passes})
+		f.link.failure.Store(&failure{cause: cause, passes: passes})
+	}
+}
+
+// failSync logs and records the failure of a full resynchronization.
+func (f *follower) failSync(err error) {
+	l := f.link
+	switch {
+	case f.ctx.Err() != nil:
+	case errors.As(err, new(noRoom)):
+		l.log.Warning("This replica keeps its data and waits, because %v. Free or repair the disk of %s", err,
+			l.cfg.String("dir"))
+		l.failure.Store(&failure{cause: err.Error(), passes: Connected, noRoom: true})
+	default:
+		l.log.Warning("%s", errtext.Cause(err))
+		f.fail("the full resynchronization failed: "+errtext.Cause(err), Connected)
 	}
 }
 
@@ -38,7 +56,7 @@ func (l *Link) Health() health.Link {
 	verified := l.verifier.Status()
 	h.Mismatch, h.Unverified = verified.Mismatch, verified.Overdue
 	if last := l.failure.Load(); last != nil && state < last.passes {
-		h.Syncing, h.Failure = false, last.cause
+		h.Syncing, h.Failure, h.NoRoom = false, last.cause, last.noRoom
 	}
 	if why := l.refusal.Load(); why != nil {
 		h.Syncing, h.Refusal, h.Failure = false, *why, *why

@@ -116,6 +116,8 @@ type syncProgress struct {
 	heard atomic.Int64 // ns since l.start
 
 	completed atomic.Int64 // since the start
+
+	replacing sync.Mutex // held while the data may be only on disk, see sync_replace.go; taken before the gate
 }
 
 // FullSyncs counts the full resynchronizations that have replaced the data.

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +23,7 @@ import (
 	"clusternode/internal/script"
 	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
 	"clusternode/object"
@@ -47,6 +49,8 @@ type node struct {
 	repl    replstate.State
 	dir     string
 	dialed  chan net.Conn
+	fs      *stallfs.FS // controls the received file
+	inSync  atomic.Bool
 	whileUp []position // what LinkChanged saw when the link came up; guarded by the gate
 }
 
@@ -86,7 +90,7 @@ func (n *node) LogHandshakeFailure(string, error)        {}
 func (n *node) Port() int                                { return 7000 }
 func (n *node) PrimaryID() string                        { return "" }
 func (n *node) SyncedOffset() int64                      { return 0 }
-func (n *node) Synchronous() bool                        { return false }
+func (n *node) Synchronous() bool                        { return n.inSync.Load() }
 func (n *node) MemberName() string                       { return "" }
 func (n *node) PauseEnds() <-chan struct{}               { return nil }
 func (n *node) SetHollow(bool)                           {}
@@ -128,7 +132,7 @@ func (a *parsingApplier) Apply(int) (again bool, err error) {
 func newNode(t *testing.T, disklessLoad string) *node {
 	ks, err := keyspace.New(keyspace.Options{Databases: 1})
 	require.NoError(t, err)
-	n := &node{t: t, ks: ks, dir: t.TempDir(), dialed: make(chan net.Conn)}
+	n := &node{t: t, ks: ks, dir: t.TempDir(), dialed: make(chan net.Conn), fs: stallfs.For(".rdb")}
 	cfg := config.New()
 	_, err = cfg.Load([]string{"--dir", n.dir, "--retain-replaced-files", "no", "--repl-diskless-load", disklessLoad}, nil)
 	require.NoError(t, err)
@@ -141,7 +145,7 @@ func newNode(t *testing.T, disklessLoad string) *node {
 		Host: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
 	})
 	n.link.Init(Options{
-		Keyspace: ks, Config: cfg, Log: log, FS: vfs.OS, Repl: &n.repl, Snapshots: snaps, Failover: failover.New(failover.Options{}),
+		Keyspace: ks, Config: cfg, Log: log, FS: n.fs, Repl: &n.repl, Snapshots: snaps, Failover: failover.New(failover.Options{}),
 		Host: n, Dataset: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
 	})
 	n.link.RetryEvery = time.Millisecond
@@ -189,10 +193,12 @@ func fullResync(id string, offset int64, file []byte) string {
 	return fmt.Sprintf("+FULLRESYNC %s %d\r\n$%d\r\n%s", id, offset, len(file), file)
 }
 
-func dump(t *testing.T, keys ...string) []byte {
+func dump(t *testing.T, keys ...string) []byte { return dumpWith(t, nil, keys...) }
+
+func dumpWith(t *testing.T, aux []rdb.Aux, keys ...string) []byte {
 	var b bytes.Buffer
 	w := rdb.NewFileWriter(&b, rdb.FileOptions{Checksum: true})
-	require.NoError(t, w.Header(nil))
+	require.NoError(t, w.Header(aux))
 	require.NoError(t, w.SelectDB(0, len(keys), 0))
 	for _, key := range keys {
 		value := rdb.Value{Type: object.Type(keyspace.TypeString), Bytes: []byte("v")}

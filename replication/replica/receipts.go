@@ -163,13 +163,15 @@ func (l *Link) awaitReceipt(in *Input, offset int64, cancel <-chan struct{}) boo
 	return true
 }
 
-// PrepareLeave ends the receipts to the current primary, and then acts like AwaitApplied. A node that keeps its data
-// must call it before Leave.
+// PrepareLeave ends the receipts to the current primary, and then acts like AwaitApplied. It also waits for the load of
+// a snapshot that has replaced the data on disk. A node that keeps its data must call it before Leave.
 func (l *Link) PrepareLeave() {
 	l.mu.Lock()
 	if l.follower != nil {
 		l.follower.leaving.Store(true)
 	}
 	l.mu.Unlock()
+	l.sync.replacing.Lock()
+	defer l.sync.replacing.Unlock()
 	l.AwaitApplied(nil)
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,8 @@ import (
 // swapdb. Here the file that comes to disk is checked as it comes, to the last
 // byte and its checksum. Then the old data goes too, so that both are never in
 // memory at once, and LOADING is answered; what can still fail is memory. A node
-// without data loads what comes at once, and writes the file meanwhile.
+// without data loads what comes at once, and writes the file meanwhile. A
+// synchronous replica must keep a complete copy, see sync_replace.go.
 
 // ErrHalted ends the work of a follower that was told to stop.
 var ErrHalted = errors.New("the node no longer replicates this primary")
@@ -48,17 +50,19 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 	if a.Kind == replication.AnswerSync { // it has no name for its history
 		a.ID, a.Offset = replstate.RandomID(), 0
 	}
-	in := &payloadReader{p: p, link: l}
+	in := &payloadReader{p: p, ahead: bufio.NewReaderSize(p, payloadHead), link: l}
 	in.begin()
 	f.enter(Sync)
 	direct, async := l.loadsDirectly(a.ID)
 	switch {
 	case direct:
 		f.log(p.Line("to parser"))
-		return f.syncDirectly(wire, in, a, async)
+		return f.syncDirectly(wire, in, in, a, async)
 	case l.ks.Empty():
 		f.log(p.Line("to disk"))
 		return f.syncAndKeep(wire, in, a)
+	case l.node.Synchronous(): // if the primary fails now, this may be the only copy of committed writes
+		return f.syncKeepingData(wire, in, a)
 	}
 	f.log(p.Line("to disk"))
 	return f.syncOverFile(wire, in, a)
@@ -69,9 +73,6 @@ func (f *follower) sync(wire *replication.Wire, a replication.Answer) error {
 // the same history; else it must not be read any more, and is there only to be
 // kept if the load fails.
 func (l *Link) loadsDirectly(id string) (direct, async bool) {
-	if l.node.Synchronous() && !l.ks.Empty() { // if the primary fails now, this may be the only copy of committed writes
-		return true, l.repl.Identity().ID == id
-	}
 	switch l.cfg.String("repl-diskless-load") {
 	case "swapdb":
 		return true, l.repl.Identity().ID == id
@@ -83,8 +84,21 @@ func (l *Link) loadsDirectly(id string) (direct, async bool) {
 
 // payloadReader counts what is read of a payload.
 type payloadReader struct {
-	p    *replication.Payload
-	link *Link
+	p     *replication.Payload
+	ahead *bufio.Reader // reads p
+	link  *Link
+}
+
+// payloadHead is more than the auxiliary fields up to used-mem take.
+const payloadHead = 256
+
+// usedMemory returns the primary's used_memory, or 0 if the RDB does not say. Call it before Read.
+func (r *payloadReader) usedMemory() (int64, error) {
+	head, err := r.ahead.Peek(payloadHead)
+	if err == io.EOF {
+		err = nil
+	}
+	return snapshot.UsedMemoryOf(head), err
 }
 
 func (r *payloadReader) begin() {
@@ -95,7 +109,7 @@ func (r *payloadReader) begin() {
 }
 
 func (r *payloadReader) Read(b []byte) (int, error) {
-	n, err := r.p.Read(b)
+	n, err := r.ahead.Read(b)
 	t := &r.link.sync
 	t.read.Store(r.p.Offset())
 	t.heard.Store(r.link.sinceStart())
@@ -129,11 +143,13 @@ func syncFailed(from string, err error) error {
 	return failed
 }
 
-// syncDirectly loads the payload as it comes.
-func (f *follower) syncDirectly(wire *replication.Wire, in *payloadReader, a replication.Answer, async bool) error {
+// syncDirectly loads the payload as it comes. r reads from in.
+func (f *follower) syncDirectly(
+	wire *replication.Wire, in *payloadReader, r io.Reader, a replication.Answer, async bool,
+) error {
 	defer f.keepAwake(wire)()
 	f.link.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	err := f.load(in, f.link.snaps.StartLoading(async, in.p.Size), a, "socket", in.ended)
+	err := f.load(r, f.link.snaps.StartLoading(async, in.p.Size), a, "socket", in.ended)
 	if err == nil && f.link.cfg.Bool("cluster-enabled") {
 		f.link.snaps.MarkFileOutdated()
 	}
@@ -176,32 +192,55 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 	}
 	activity.File(base.Sync)
 	f.origin = origin{dialect: result.Dialect}
-	return f.adopt(st, &result, a, base)
+	return f.adopt(st, &result, a, func() {
+		at := snapshot.Start{Offset: a.Offset, ID: a.ID, DB: max(result.StreamDB, 0)}
+		l.moveStream(at, replication.NewIdentity(a.ID))
+		l.aof.Replaced(base, at)
+		l.repaired(l.rewrites())
+	})
 }
 
 // giveUpData removes the old data before the new is loaded. It reports false if
 // the follower is over.
 func (f *follower) giveUpData() bool {
 	l := f.link
+	return f.flush(func() {
+		l.resumes.Store(false)
+		l.repl.Stream.Reset(l.repl.Stream.Offset())
+		l.node.SetIdentity(replication.NewIdentity(replstate.RandomID())) // nobody can go on from here, should the new data not come
+	})
+}
+
+// flush removes the data, calls also under the same gate, and frees the memory. It reports false if the follower is over.
+func (f *follower) flush(also func()) bool {
+	l := f.link
 	empty := l.ks.Stage()
 	l.log.Notice("MASTER <-> REPLICA sync: Flushing old data")
 	done := f.during(func() {
-		l.resumes.Store(false)
 		l.data.SetHollow(true)
 		l.replaceData(empty)
 		l.data.SetLibraries(nil)
 		l.snaps.SetIndexes("")
-		l.repl.Stream.Reset(l.repl.Stream.Offset())
-		l.node.SetIdentity(replication.NewIdentity(replstate.RandomID())) // nobody can go on from here, should the new data not come
+		also()
 	})
 	if !done {
 		empty.Discard()
+		return false
 	}
-	return done
+	l.ks.Collect()
+	return true
 }
 
-// adopt makes what was loaded the node's data.
-func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a replication.Answer, base *appendonly.Received) error {
+// moveStream continues the node's stream at another position. The caller holds the gate.
+func (l *Link) moveStream(at snapshot.Start, id replication.Identity) {
+	l.repl.Stream.Reset(at.Offset)
+	l.node.SetIdentity(id) // from that offset on
+	l.repl.Stream.SetDB(at.DB)
+	l.keepBacklog()
+}
+
+// adopt makes what was loaded the node's data, and calls also under the same gate.
+func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a replication.Answer, also func()) error {
 	l := f.link
 	var waited []core.ReadyKey
 	if !f.during(func() {
@@ -210,14 +249,9 @@ func (f *follower) adopt(st *keyspace.Staged, result *snapshot.LoadResult, a rep
 		l.repl.Replaced.Store(result.Differs)
 		l.data.SetLibraries(result.Libraries)
 		l.snaps.SetIndexes(result.Indexes)
-		l.repl.Stream.Reset(a.Offset)
-		l.node.SetIdentity(replication.NewIdentity(a.ID)) // from that offset on
-		l.repl.Stream.SetDB(max(result.StreamDB, 0))
-		l.keepBacklog()
-		l.aof.Replaced(base, snapshot.Start{Offset: a.Offset, ID: a.ID, DB: max(result.StreamDB, 0)})
+		also()
 		l.sync.completed.Add(1)
 		l.resumes.Store(a.Kind != replication.AnswerSync)
-		l.repaired()
 		waited = l.waitedKeys()
 		f.connected()
 	}) {

@@ -31,6 +31,7 @@ const (
 	Lagging          Kind = "replica-lagging"
 	SyncFailed       Kind = "replica-sync-failed"
 	NoDiskBuffer     Kind = "replica-no-disk-buffer"
+	NoRoom           Kind = "replica-no-room"
 	Diverged         Kind = "replica-diverged"
 	Mismatch         Kind = "replica-mismatch"
 	Unverified       Kind = "replica-unverified"
@@ -198,6 +199,7 @@ var Catalog = []State{
 	{Kind: Lagging, Alert: "ClusternodeReplicationLag"},
 	{Kind: SyncFailed, Warning: true, Alert: WarningAlert},
 	{Kind: NoDiskBuffer, Warning: true, Alert: WarningAlert},
+	{Kind: NoRoom, Alert: ProblemAlert},
 	{Kind: Diverged, Alert: "ClusternodeReplicaDiverged"},
 	{Kind: Mismatch, Alert: "ClusternodeReplicaMismatch"},
 	{Kind: Unverified, Warning: true, Alert: WarningAlert},

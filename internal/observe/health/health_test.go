@@ -44,6 +44,7 @@ var examples = map[Kind]Facts{
 	KeepsData:        {Replica: true, PrimaryWentBack: true, Link: Link{Refusal: "its primary has restarted with an older state"}},
 	LacksType:        {RefusedReplica: "replica 10.0.0.2:6379 does not support the data type array"},
 	SyncFailed:       {FullSync: FullSync{FailedReplica: "10.0.0.2:6379", Failure: "it exceeded client-output-buffer-limit"}},
+	NoRoom:           {Replica: true, Link: Link{NoRoom: true, Failure: "the disk is full"}},
 	NoDiskBuffer:     {FullSync: FullSync{DiskProblem: "repl-disk-buffer-limit is reached"}},
 	Diverged:         {Replica: true, Link: Link{Up: true, Diverged: "vadd"}},
 	Mismatch:         {Replica: true, Link: Link{Up: true, Mismatch: true}},

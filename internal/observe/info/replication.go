@@ -37,6 +37,8 @@ var replicationSection = section{Title: "Replication", Items: []item{
 		gauge("slave_priority", (*sample).replicaPriority).As("slave_priority"),
 		flag("slave_read_only", func(s *sample) bool { return s.Config.Bool("replica-read-only") }),
 		flag("replica_announced", func(s *sample) bool { return s.Config.Bool("replica-announced") }),
+		flag("replica_sync_no_room", func(*sample) bool { return true }).
+			When(func(s *sample) bool { return s.Link.Health().NoRoom }),
 		flag("replica_never_synced", func(*sample) bool { return true }).
 			When(func(s *sample) bool { return s.hasClusterBus() && s.view().HasForeignData() }),
 	),

@@ -55,6 +55,32 @@ func lowestMemoryLimit(root fs.FS, dirs []string) int64 {
 	return lowest
 }
 
+// AvailableMemory is how many more bytes fit under the memory limits, or a very large number if there is none. The
+// page cache does not count as used, because the kernel reclaims it.
+func AvailableMemory() int64 {
+	Memory() // finds the directories, which then stay the same
+	return availableMemory(os.DirFS("/"), cgroupLimit.dirs)
+}
+
+func availableMemory(root fs.FS, dirs []string) int64 {
+	lowest := int64(math.MaxInt64)
+	for _, dir := range dirs {
+		left := lowestMemoryLimit(root, []string{dir})
+		stat := "\n" + readText(root, path.Join(dir, "memory.stat"))
+		used := []string{"anon", "shmem"}
+		if isV1 := strings.Contains(stat, "\ntotal_rss "); isV1 {
+			used = []string{"total_rss", "total_shmem"}
+		}
+		for _, name := range used {
+			_, rest, _ := strings.Cut(stat, "\n"+name+" ")
+			number, _, _ := strings.Cut(rest, "\n")
+			left -= positive(number)
+		}
+		lowest = min(lowest, left)
+	}
+	return lowest
+}
+
 // CPUQuota is the lowest CPU quota of the process's cgroup and its visible ancestors, in CPUs and rounded up, or a very
 // large number if there is none. The Go runtime reads only the process's own cgroup.
 func CPUQuota() int {

@@ -70,3 +70,18 @@ func TestCgroupCPUQuota(t *testing.T) {
 		require.Equal(t, want, lowestCPUQuota(root, cgroupDirs(root, "cpu")), cgroup)
 	}
 }
+
+func TestAvailableMemory(t *testing.T) {
+	root := fstest.MapFS{}
+	for name, text := range map[string]string{
+		"v2/pod/memory.max": "1000", "v2/pod/memory.stat": "anon 700\nfile 250\nshmem 50\nanon_thp 1",
+		"v2/pod/node/memory.max": "900", "v2/pod/node/memory.stat": "anon 400\nshmem 0",
+		"v1/memory.limit_in_bytes": "500", "v1/memory.stat": "rss 1\nshmem 2\ntotal_rss 300\ntotal_shmem 20",
+	} {
+		root[name] = &fstest.MapFile{Data: []byte(text + "\n")}
+	}
+	require.EqualValues(t, 500, availableMemory(root, []string{"/v2/pod/node"}))
+	require.EqualValues(t, 250, availableMemory(root, []string{"/v2/pod/node", "/v2/pod"}), "a sibling uses the rest")
+	require.EqualValues(t, 180, availableMemory(root, []string{"/v1"}))
+	require.EqualValues(t, math.MaxInt64, availableMemory(root, nil))
+}

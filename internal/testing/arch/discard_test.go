@@ -78,7 +78,7 @@ func TestDiscardingAsksFirst(t *testing.T) {
 		for function, calls := range all {
 			switch at := slices.IndexFunc(calls, removesData.MatchString); {
 			case at < 0:
-			case askedBefore(all, function, at, 5):
+			case askedBefore(all, function, at, 6):
 				guarded++
 			default:
 				name := p.path + "." + function

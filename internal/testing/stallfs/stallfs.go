@@ -44,7 +44,8 @@ func (p *Point) Stall(t testing.TB) (resume func()) {
 // Reached reports whether an operation is waiting.
 func (p *Point) Reached() bool { return p.waiting.Load() > 0 }
 
-func (p *Point) pass() error {
+// Pass waits while the point is stalled, and returns the error of the operation.
+func (p *Point) Pass() error {
 	p.waiting.Add(1)
 	defer p.waiting.Add(-1)
 	p.mu.RLock()
@@ -58,7 +59,7 @@ func (p *Point) pass() error {
 // Create implements vfs.FS.
 func (s *FS) Create(name string) (vfs.File, error) {
 	if strings.HasSuffix(name, ".base") {
-		if err := s.Bases.pass(); err != nil {
+		if err := s.Bases.Pass(); err != nil {
 			return nil, err
 		}
 	}
@@ -75,14 +76,14 @@ type file struct {
 }
 
 func (f file) Write(b []byte) (int, error) {
-	if err := f.fs.Writes.pass(); err != nil {
+	if err := f.fs.Writes.Pass(); err != nil {
 		return 0, err
 	}
 	return f.File.Write(b)
 }
 
 func (f file) Sync() error {
-	if err := f.fs.Syncs.pass(); err != nil {
+	if err := f.fs.Syncs.Pass(); err != nil {
 		return err
 	}
 	return f.File.Sync()

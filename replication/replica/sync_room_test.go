@@ -1,0 +1,95 @@
+package replica
+
+import (
+	"bytes"
+	"encoding/binary"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/rdb"
+)
+
+var otherID = strings.Repeat("5", 40)
+
+// syncedMember returns a synchronous replica that has one key at offset 100, and is about to reconnect.
+func syncedMember(t *testing.T) *node {
+	n, nc := synced(t, "disabled")
+	n.inSync.Store(true)
+	nc.Close()
+	return n
+}
+
+// offer answers the next PSYNC, which must still ask for the old position, with a snapshot at offset 500.
+func (n *node) offer(file []byte) {
+	nc, psync := n.accept()
+	require.Equal(n.t, primaryID+" 101", psync)
+	n.t.Cleanup(func() { nc.Close() })
+	io.WriteString(nc, fullResync(otherID, 500, file))
+}
+
+func (n *node) requireDump(want []byte) {
+	kept, err := os.ReadFile(filepath.Join(n.dir, "dump.rdb"))
+	require.NoError(n.t, err)
+	require.Equal(n.t, want, kept)
+}
+
+func TestSynchronousReplicaChecksValuesBeforeItDropsItsData(t *testing.T) {
+	n := syncedMember(t)
+	// A set whose listpack is garbage, in a file that has no checksum.
+	invalid := binary.BigEndian.AppendUint64([]byte("REDIS0011\xfe\x00\x14\x01k\x07garbage\xff"), 0)
+	n.offer(invalid)
+	n.requireDump(dump(t, "a"))
+	n.offer(dump(t, "b", "c"))
+	n.await(position{2, otherID, 500})
+	n.requireDump(dump(t, "b", "c"))
+}
+
+func TestSynchronousReplicaLoadsBesideItsDataWithoutADisk(t *testing.T) {
+	for _, failing := range []string{"write", "fsync"} {
+		t.Run(failing, func(t *testing.T) {
+			n := syncedMember(t)
+			n.fs.Writes.Fails.Store(failing == "write")
+			n.fs.Syncs.Fails.Store(failing == "fsync")
+			n.offer(dump(t, "b", "c"))
+			n.offer(dump(t, "b", "c"))
+			n.await(position{2, otherID, 500})
+			n.requireDump(dump(t, "a"))
+		})
+	}
+}
+
+func TestSynchronousReplicaWaitsForRoom(t *testing.T) {
+	n := syncedMember(t)
+	n.fs.Writes.Fails.Store(true)
+	huge := dumpWith(t, []rdb.Aux{{Name: "used-mem", Value: "1152921504606846976"}}, "b", "c")
+	n.offer(huge)
+	n.offer(huge)
+	nc, _ := n.accept()
+	health := n.link.Health()
+	require.True(t, health.NoRoom)
+	require.Contains(t, health.Failure, "Input/output error")
+	require.Equal(t, position{1, primaryID, 100}, n.position())
+	names, err := n.fs.List(n.dir)
+	require.NoError(t, err)
+	require.Equal(t, []string{"dump.rdb"}, names)
+
+	n.fs.Writes.Fails.Store(false)
+	io.WriteString(nc, fullResync(otherID, 500, huge))
+	n.await(position{2, otherID, 500})
+	require.False(t, n.link.Health().NoRoom)
+}
+
+func TestMemoryGuardStopsALoadThatOutgrowsItsEstimate(t *testing.T) {
+	var loaded bytes.Buffer
+	g := newMemoryGuard(bytes.NewReader(make([]byte, 5*guardEvery)))
+	g.spare = func() int64 { return int64(2*guardEvery - 1 - loaded.Len()) }
+	_, err := io.Copy(&loaded, g)
+	require.ErrorIs(t, err, errNoMemory)
+	require.True(t, g.tripped)
+	require.Less(t, loaded.Len(), 4*guardEvery)
+}
