@@ -30,6 +30,7 @@ profile:
   enabled: true
 
 # The nodes' memory limits follow from limits.memory.
+syncMemoryPercent: 60
 resources:
   requests:
     memory: 2Gi

@@ -118,7 +118,10 @@ zones:
   # The pod label that sets availability-zone.
   podLabel: topology.kubernetes.io/zone
 
-# With limits.memory, config.maxmemory defaults to 60% of it, or to 35% if a replica may hold two data sets.
+# With cluster-durability sync, maxmemory as a percentage of limits.memory.
+# Images up to 0.5.0 need 35, and later ones can use 60.
+syncMemoryPercent: 35
+# With limits.memory, config.maxmemory defaults to 60% of it, or to 35% with repl-diskless-load swapdb.
 resources:
   requests:
     cpu: 100m

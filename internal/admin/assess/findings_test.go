@@ -141,10 +141,10 @@ func TestSuggestedSize(t *testing.T) {
 		wantFinding []string
 	}{
 		{NotNeeded, 0, 0, 1, 2, nil},
-		{Needed, 14, 0, 1, 60, nil},
-		{Needed, 35, 0, 1, 150, []string{"problem pinned"}},
-		{NotNeeded, 35, 0, 5, 30, nil},
-		{NotNeeded, 35, 21, 2, 120, []string{"warning slot"}},
+		{Needed, 14, 0, 1, 35, nil},
+		{Needed, 35, 0, 1, 88, []string{"problem pinned"}},
+		{NotNeeded, 35, 0, 5, 18, nil},
+		{NotNeeded, 35, 21, 2, 70, []string{"warning slot"}},
 	} {
 		var n notes
 		memory := estimate{Memory: Memory{Bytes: c.data * gib, LargestSlot: c.slot * gib}, bySlot: make([]float64, slots.Count)}

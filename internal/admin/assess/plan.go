@@ -85,7 +85,7 @@ func (p *plan) chooseSize(memory estimate, n *notes) {
 	}
 	shards = min(shards, slots.Count)
 	largest := largestShard(memory, shards)
-	share := setup.MemoryPercent(!p.cache) / 100
+	share := setup.MemoryPercent / 100
 	host := max(math.Ceil(largest/fill/share/gib)*gib, leastHostMemory)
 	p.size = Size{Shards: shards, Hosts: max(2*shards, 3), HostMemory: int64(host), MaxMemory: int64(host * share), ShardData: int64(largest)}
 

@@ -169,9 +169,12 @@ func (o *Options) newTemplate(chosen lines) (lines, error) {
 	return append(template, line("cluster-secret", rand.Text())), nil
 }
 
-// machinePercent is memoryPercent for these directives.
+// machinePercent is MemoryPercent for these directives.
 func (l lines) machinePercent() float64 {
-	return MemoryPercent(l.synchronous() || strings.EqualFold(l.value("repl-diskless-load"), "swapdb"))
+	if strings.EqualFold(l.value("repl-diskless-load"), "swapdb") {
+		return swapdbPercent
+	}
+	return MemoryPercent
 }
 
 func (l lines) synchronous() bool { return strings.EqualFold(l.value("cluster-durability"), "sync") }

@@ -26,14 +26,12 @@ var tlsEverywhere = lines{"port 0", "tls-cluster yes", "tls-replication yes", "m
 // forCache trades durability for memory and latency, and recovers from lost shards and voters without an operator.
 var forCache = lines{"cluster-durability async", "appendonly no", `save ""`, "maxmemory-policy allkeys-lru", "cluster-accept-data-loss yes"}
 
-// MemoryPercent is the part of a machine's memory that all its nodes together get as maxmemory. A synchronous replica
-// holds two data sets during a full resynchronization. docs/start/production.md has the reasoning.
-func MemoryPercent(synchronous bool) float64 {
-	if synchronous {
-		return 35
-	}
-	return 60
-}
+// MemoryPercent is the part of a machine's memory that all its nodes together get as maxmemory.
+// docs/start/production.md has the reasoning.
+const MemoryPercent = 60.0
+
+// swapdbPercent replaces it with repl-diskless-load swapdb, where a replica holds two data sets.
+const swapdbPercent = 35
 
 // backlogPercent is the same for repl-backlog-size. The backlog counts toward maxmemory.
 const backlogPercent = 1

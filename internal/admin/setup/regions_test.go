@@ -22,7 +22,7 @@ func placed(region string, nodes []Node) []Node {
 func TestRegions(t *testing.T) {
 	testrun.Tier2(t)
 	nodes := slices.Concat(placed("east", parseAll(t, "e1 e2 e3 e4 e5 e6")), placed("west", parseAll(t, "w1 w2 w3")))
-	for maxmemory, backlog := range map[string]string{"": "3.5%", "4gb": "409mb", "20%": "2%", "0": "3.5%"} {
+	for maxmemory, backlog := range map[string]string{"": "6%", "4gb": "409mb", "20%": "2%", "0": "6%"} {
 		o := Options{Dir: t.TempDir(), Nodes: nodes}
 		if maxmemory != "" {
 			o.Directives = []string{"maxmemory " + maxmemory}

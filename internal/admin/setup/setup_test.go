@@ -125,15 +125,16 @@ func TestSizeAndMemory(t *testing.T) {
 		o     Options
 		want  string // shards, replicas, maxmemory
 	}{
-		{"a b c d e f", Options{}, "3 1 35%"},
-		{"a b c d e", Options{}, "2 1 35%"},
-		{"a b c d e f", Options{Shards: new(2)}, "2 2 35%"},
-		{"a b c d e f", Options{Replicas: new(2)}, "2 2 35%"},
+		{"a b c d e f", Options{}, "3 1 60%"},
+		{"a b c d e", Options{}, "2 1 60%"},
+		{"a b c d e f", Options{Shards: new(2)}, "2 2 60%"},
+		{"a b c d e f", Options{Replicas: new(2)}, "2 2 60%"},
 		{"a b c", Options{Replicas: new(0), Cache: true}, "3 0 60%"},
-		{"a a:6380 b c", Options{}, "2 1 17.5%"},
-		{"127.0.0.1 127.0.0.2 127.0.0.3", Options{}, "1 2 11.666%"},
+		{"a a:6380 b c", Options{}, "2 1 30%"},
+		{"127.0.0.1 127.0.0.2 127.0.0.3", Options{}, "1 2 20%"},
 		{"a b c", Options{Directives: []string{"MAXMEMORY 1gb"}}, "1 2 1gb"},
 		{"a b c", Options{Directives: []string{"cluster-durability async"}}, "1 2 60%"},
+		{"a b c", Options{Directives: []string{"repl-diskless-load swapdb"}}, "1 2 35%"},
 	} {
 		c.o.Dir, c.o.Nodes = t.TempDir(), parseAll(t, c.hosts)
 		r, err := Write(t.Context(), c.o)

@@ -69,6 +69,9 @@ func TestChartDerivesMaxmemory(t *testing.T) {
 	for values, want := range map[string]int64{
 		"2.5Gi": 1536 << 20, "500M": 300e6, "1e9": 600e6, "1000000000": 600e6,
 		"1G,config.cluster-durability=sync": 350e6, "1G,config.repl-diskless-load=swapdb": 350e6,
+		"1G,config.cluster-durability=sync,syncMemoryPercent=60":                                  600e6,
+		"1G,config.cluster-durability=sync,syncMemoryPercent=null":                                350e6,
+		"1G,config.cluster-durability=sync,syncMemoryPercent=60,config.repl-diskless-load=swapdb": 350e6,
 	} {
 		m := render(t, "--set", "resources.limits.memory="+values)
 		require.Equal(t, want, m.load(t, "").Int("maxmemory"), values)

@@ -40,8 +40,8 @@ func TestChartRecommendedAgreesWithInit(t *testing.T) {
 		case "cluster-secret":
 			require.NotEmpty(t, pod.String(name))
 		case "maxmemory":
-			require.Equal(t, "35%", written.Directive(name))
-			require.EqualValues(t, 2<<30*35/100, pod.Int(name))
+			require.Equal(t, "60%", written.Directive(name))
+			require.EqualValues(t, 2<<30*60/100, pod.Int(name))
 		default:
 			require.Equal(t, machine.Get(name), pod.Get(name))
 			compared++

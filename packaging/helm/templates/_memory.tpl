@@ -2,10 +2,15 @@
 {{- define "clusternode.derivedMaxmemory" -}}
 {{- $limit := ((.Values.resources).limits).memory -}}
 {{- if and $limit (kindIs "invalid" .Values.config.maxmemory) -}}
+{{- $percent := 60 -}}
+{{- if eq (get .Values.config "repl-diskless-load" | toString | lower) "swapdb" -}}
 {{- /* Such a replica holds two data sets during a full resynchronization. */ -}}
-{{- $sync := eq (get .Values.config "cluster-durability" | toString | lower) "sync" -}}
-{{- $swapdb := eq (get .Values.config "repl-diskless-load" | toString | lower) "swapdb" -}}
-{{- div (mul (include "clusternode.bytes" $limit) (ternary 35 60 (or $sync $swapdb))) 100 -}}
+{{- $percent = 35 -}}
+{{- else if eq (get .Values.config "cluster-durability" | toString | lower) "sync" -}}
+{{- /* The value is missing after --reuse-values from an older chart. */ -}}
+{{- $percent = .Values.syncMemoryPercent | default 35 -}}
+{{- end -}}
+{{- div (mul (include "clusternode.bytes" $limit) $percent) 100 -}}
 {{- end -}}
 {{- end }}
 
