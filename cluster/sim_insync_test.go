@@ -315,6 +315,22 @@ var syncSchedules = []struct {
 		require.Equal(s.t, errResetRecovering, p.m.Reset(s.now, false, true))
 		r.server.synced, r.server.broken = true, false
 	}},
+	{"a primary fails while a member loads a snapshot", 1, func(s *sim, p, r *simNode) {
+		s.crashWith(p, 1)
+		r.server.onlyOnDisk = true
+		s.run(4 * time.Second)
+		require.False(s.t, r.m.self.primary())
+		r.server.onlyOnDisk = false
+		s.awaitWrites(5 * time.Second)
+	}},
+	{"a member begins to load a snapshot during its election", 1, func(s *sim, p, r *simNode) {
+		s.crashWith(p, 1)
+		s.until(5*time.Second, "the election", func() bool { return r.m.candidate() || r.m.self.primary() })
+		r.server.onlyOnDisk = r.server.follows != ""
+		s.runUpTo(3 * time.Second)
+		r.server.onlyOnDisk = false
+		s.awaitWrites(5 * time.Second)
+	}},
 	{"a replica that has not heard of its membership is reset", 1, func(s *sim, p, r *simNode) {
 		r.lagging = true
 		s.until(2*time.Second, "shrink", func() bool { return !r.m.sync.shardSync().members.hasID(r.id()) && !r.m.sync.shardSync().pending })

@@ -39,6 +39,8 @@ type simServer struct {
 	offered   *simServer // the last primary to offer a snapshot
 	offeredAt time.Duration
 
+	onlyOnDisk bool // a replica is loading a snapshot that has replaced its files, and its role cannot change
+
 	proof commit.Proof // Data.Proof
 	acked int          // how much of log it has acknowledged, to its primary or to clients
 }
@@ -98,7 +100,7 @@ func (s *sim) dataOf(v *simServer) Data {
 	}
 	d := Data{Offset: v.end(), History: v.lastHistory(), Next: v.id, Unsaved: s.unsaved(v.n), Proof: v.proof}
 	if v.follows != "" {
-		d.Loading = v.link != nil && v.link.loadedAt != 0
+		d.Loading = v.onlyOnDisk || v.link != nil && v.link.loadedAt != 0
 		d.Synced, d.FromPrimary = v.synced, v.link != nil && !d.Loading && v.follows == v.n.view.MyPrimaryID()
 		if d.Silence = time.Hour; d.FromPrimary { // any validity factor is exceeded at once
 			d.Silence = 0
@@ -205,7 +207,7 @@ func (v *simServer) disconnect() {
 // followView changes the server's role to that of the view.
 func (s *sim) followView(v *simServer) {
 	primary := v.n.view.MyPrimaryID()
-	if primary == v.follows || len(v.queue) > 0 {
+	if primary == v.follows || len(v.queue) > 0 || v.onlyOnDisk {
 		return
 	}
 	v.disconnect()
@@ -223,7 +225,7 @@ func (s *sim) replicate(v *simServer) {
 	s.applyQueue(v)
 	l := v.link
 	switch {
-	case v.follows == "", v.stuck, l == nil && len(v.queue) > 0:
+	case v.follows == "", v.stuck, v.onlyOnDisk, l == nil && len(v.queue) > 0:
 	case l == nil:
 		s.connect(v)
 	case l.to.n.m == nil || l.to != l.to.n.server || l.to.id != l.id || l.to.follows != "" || l.member != v.n.view.Durability().Name:

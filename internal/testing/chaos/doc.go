@@ -28,7 +28,7 @@
 //     TAKEOVER; the time from a kill to the next turn is how long a failover takes.
 //
 // Restarts (restarts.go) moves replicas and slots, so it has a workload of its own that follows them (ledger.go). It restarts whole
-// shards from outdated data files.
+// shards from outdated data files. resync_test.go loses a primary while its replica has the data only on disk.
 //
 // redis_cli_test.go runs redis-cli and valkey-cli against slots that migrate only atomically, with the same workload.
 //
