@@ -145,8 +145,9 @@ func newNode(t *testing.T, disklessLoad string) *node {
 		Host: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
 	})
 	n.link.Init(Options{
-		Keyspace: ks, Config: cfg, Log: log, FS: n.fs, Repl: &n.repl, Snapshots: snaps, Failover: failover.New(failover.Options{}),
-		Host: n, Dataset: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
+		Keyspace: ks, Config: cfg, Log: log, FS: n.fs, Repl: &n.repl, Snapshots: snaps,
+		Failover: failover.New(failover.Options{}),
+		Host:     n, Dataset: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
 	})
 	n.link.RetryEvery = time.Millisecond
 	t.Cleanup(func() { close(stopping); n.link.Stop(); tasks.Wait(); ks.Close() })

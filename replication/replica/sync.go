@@ -207,11 +207,13 @@ func (f *follower) giveUpData() bool {
 	return f.flush(func() {
 		l.resumes.Store(false)
 		l.repl.Stream.Reset(l.repl.Stream.Offset())
-		l.node.SetIdentity(replication.NewIdentity(replstate.RandomID())) // nobody can go on from here, should the new data not come
+		// Nobody can go on from here, should the new data not come.
+		l.node.SetIdentity(replication.NewIdentity(replstate.RandomID()))
 	})
 }
 
-// flush removes the data, calls also under the same gate, and frees the memory. It reports false if the follower is over.
+// flush removes the data, calls also under the same gate, and frees the memory. It reports false if the follower is
+// over.
 func (f *follower) flush(also func()) bool {
 	l := f.link
 	empty := l.ks.Stage()

@@ -45,8 +45,8 @@ func (f *follower) syncKeepingData(wire *replication.Wire, in *payloadReader, a 
 			return waitForRoom(failure.error, needed)
 		}
 		f.room.diskFailure = failure.error
-		return errtext.Phrase("Cannot store the snapshot of the master: %s. The next attempt loads it beside the old data",
-			errtext.Cause(failure.error))
+		return errtext.Phrase("Cannot store the snapshot of the master: %s. "+
+			"The next attempt loads it beside the old data", errtext.Cause(failure.error))
 	}
 	f.log(in.p.Line("to parser"))
 	guard := newMemoryGuard(in)

@@ -184,8 +184,9 @@ func (f *Facts) judgeReplica(l *findings) {
 	case link.Refusal != "":
 		f.judgeRefusal(l)
 	case link.NoRoom:
-		l.add(NoRoom, "", "keeps its data and does not synchronize, because %s. Free, enlarge or repair its disk, which "+
-			"needs room for the snapshot beside the old files. It tries again within a minute.", link.Failure)
+		l.add(NoRoom, "", "keeps its data and does not synchronize, because %s. "+
+			"Free, enlarge or repair its disk, which needs room for the snapshot beside the old files. "+
+			"It tries again within a minute.", link.Failure)
 	case link.Diverged == EditedFile:
 		l.add(Diverged, "", "has loaded a file that does not match its checksums. A full resynchronization replaces that data when the primary is reachable.")
 	case link.NotRetained != "":
