@@ -39,10 +39,12 @@ type follower struct {
 	failures    int    // attempts since the stream last flowed; likewise
 	lastLine    string // of the handshake, which says why it failed; likewise
 
-	verdict    discard.Verdict // on the current full resynchronization; likewise
-	origin     origin          // of the current connection's commands; likewise
-	member     string          // the name under which it has connected; likewise
-	compresses bool            // what it has told the primary then; likewise
+	verdict discard.Verdict // on the current full resynchronization; likewise
+	origin  origin          // of the current connection's commands; likewise
+	member  string          // the name under which it has connected; likewise
+	room    room            // for the next full resynchronization; likewise
+
+	compresses bool // what it has told the primary in the handshake; likewise
 }
 
 func newFollower(link *Link, host string, port int) *follower {
@@ -142,13 +144,11 @@ func (f *follower) session() (flowed bool) {
 		}
 	default:
 		if err := f.sync(wire, answer); err != nil {
-			if f.ctx.Err() == nil {
-				l.log.Warning("%s", errtext.Cause(err))
-			}
-			f.fail("the full resynchronization failed: "+errtext.Cause(err), Connected)
+			f.failSync(err)
 			f.backOff(err)
 			return false
 		}
+		f.room = room{}
 	}
 	f.backOff(nil)
 	// A primary that knows only SYNC would answer REPLCONF ACK with an error. One that sends a payload without a

@@ -30,7 +30,7 @@
 // A Plan with Compression has a data set of twice maxmemory (ballast.go), which WideLoad checks after each scene.
 //
 // Restarts (restarts.go) moves replicas and slots, so it has a workload of its own that follows them (ledger.go). It restarts whole
-// shards from outdated data files.
+// shards from outdated data files. resync_test.go loses a primary while its replica has the data only on disk.
 //
 // redis_cli_test.go runs redis-cli and valkey-cli against slots that migrate only atomically, with the same workload.
 //
