@@ -39,8 +39,8 @@ func (c *compressionRun) recordCases() ([]memoryCase, error) {
 func (c *compressionRun) hashCases() ([]memoryCase, error) {
 	commands, err := asHashes(c.records)
 	return []memoryCase{
+		{name: "hashes", commands: commands, goal: atMost(0.5)},
 		{"hashes as listpacks", commands, []string{"--hash-max-listpack-value", listpackValueBytes}, atMost(0.5)},
-		{name: "hashes with the default thresholds", commands: commands},
 	}, err
 }
 
