@@ -353,6 +353,14 @@ var adviceCases = []adviceCase{
 		}
 		p.cure("max-clients")
 	}},
+	{"compression turned off too early", []string{"$0 CONFIG SET value-compression yes"}, func(p *patient) {
+		p.form(1, 0, patientBus+" --value-compression yes --maxmemory 8mb")
+		for i := range 40 {
+			p.do(0, "SETRANGE zeros"+strconv.Itoa(i)+" 500000 x")
+		}
+		p.do(0, "CONFIG SET value-compression no")
+		p.cure("compression-uneven")
+	}},
 	{"standby region", []string{
 		"add-node NEW_HOST:PORT $0 --replica --primary-id *", "$0 CLUSTER CONFIG SET cluster-shared-users yes", "$0 CLUSTER CONFIG SET cluster-shared-functions yes",
 		"$3 CONFIG SET hz 20", "region * detach west", "region * attach west",

@@ -12,6 +12,12 @@ const (
 	hotReads   = 4
 	hotSeconds = 3
 
+	// Hot values become plain freely while one byte in ampleShare of maxmemory is free, and then only a few for each
+	// pass of housekeeping. One byte in reserveShare stays free for the buffers of clients.
+	ampleShare   = 4
+	reserveShare = 32
+	slowToDecode = 16 << 10 // bytes
+
 	readerBytes = 16 << 10  // the smallest buffer of a Reader
 	keptBytes   = 256 << 10 // the largest one that it keeps
 )
@@ -52,7 +58,7 @@ func (r *Reader) Plain(e Entry) Entry {
 // them. It makes the entry plain in its table if it is hot and there is room, which invalidates e.
 func (r *Reader) Read(p *Part, hash uint64, e Entry, accessed uint32) Entry {
 	c := &p.db.ks.compression
-	if e.countRead(accessed, c.host.UsesLFU(p.db.index)) >= hotReads && c.hasRoomFor(e) {
+	if e.countRead(accessed, c.host.UsesLFU(p.db.index)) >= hotReads && c.mayWarm(e) {
 		_, at := p.view(hash).find(p.arena, hash, e.Key())
 		if plain, err := p.expand(hash, e, at); err == nil {
 			return plain
@@ -75,15 +81,26 @@ func (e Entry) countRead(accessed uint32, lfu bool) uint64 {
 	return reads
 }
 
-// hasRoomFor reports whether an entry can become plain without causing an eviction or a refused write. A cache that
-// evicts anyway has no free memory, but keeps a small part of it plain (see Shrink).
+// mayWarm reports whether a read may make a hot entry plain. That must cause no refused write, and must not make a
+// node look full whose data is far smaller.
+func (c *Compression) mayWarm(e Entry) bool {
+	free, limit := c.host.Room()
+	growth := int64(e.saving())
+	switch {
+	case limit == 0 || free-growth > limit/ampleShare:
+		return true
+	case c.hasRoomFor(e) && c.warmed.Load() < limit/recentShare:
+		c.warmed.Add(growth)
+		return true
+	case c.mode() != compression.Compress || !c.noting.Load():
+		return false
+	}
+	// A full cache has no free memory. Shrink compresses the value again, unless it stays very hot.
+	return c.host.Evicts() || e.Len() >= slowToDecode && c.host.MayEvict()
+}
+
+// hasRoomFor reports whether an entry can become plain without causing an eviction or a refused write.
 func (c *Compression) hasRoomFor(e Entry) bool {
 	free, limit := c.host.Room()
-	switch {
-	case limit == 0 || free-int64(e.saving()) > limit/reserveShare:
-		return true
-	case c.mode() == compression.Compress && c.noting.Load():
-		return c.host.Evicts()
-	}
-	return false
+	return free-int64(e.saving()) > limit/reserveShare
 }

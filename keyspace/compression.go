@@ -12,9 +12,6 @@ import (
 //   - At maxmemory, Shrink compresses any value before a key is evicted or a write refused (compression_shrink.go).
 //   - A loader compresses each value as it stores it (Part.CompressLoaded).
 
-// reserveShare is the part of maxmemory that reads and Expand leave free, for the buffers of clients.
-const reserveShare = 32
-
 // Compression controls value-compression for a keyspace. It is off until Attach is called.
 type Compression struct {
 	ks   *Keyspace
@@ -31,7 +28,10 @@ type Compression struct {
 	recent    compression.Queue[*database]
 	shrinking tour // finds the plain values that were written before noting was set
 	pass      pass
+	churn     compression.Churn
 	decoded   atomic.Int64
+	// warmed is the bytes that reads have made plain in a node that is short of room, since the last pass.
+	warmed atomic.Int64
 }
 
 // Compression returns the controls of value-compression.
@@ -112,7 +112,7 @@ func (c *Compression) candidate(p *Part, e Entry) bool {
 		return false
 	}
 	// A compressed value may be older than the first dictionary.
-	return !e.Compressed() || e.dictionary() == 0 && p.db.compressionGroup().HasDictionary(kind)
+	return !e.Compressed() || e.dictionary() == 0 && p.db.compressionGroup().Revisits(kind)
 }
 
 // wants is candidate, but leaves out most values while those of their kind do not shrink.

@@ -31,6 +31,7 @@ type pass struct {
 
 	tour    tour
 	running bool
+	urgent  bool      // memory is nearly full, so values that are in use are compressed too
 	found   []passKey // by the last step of the tour, and not tried yet
 
 	wasted     time.Duration // by the running or last pass
@@ -86,6 +87,7 @@ func (c *Compression) run(x *Executor, period time.Duration) {
 	if free, limit := c.host.Room(); limit > 0 {
 		share += (compressMaxShare - compressShare) * min(limit-free, limit) / limit
 	}
+	p.urgent = c.crowded() && !c.host.Evicts()
 	deadline := start.Add(period * time.Duration(share) / 100)
 	for now := start; p.running && now.Before(deadline); {
 		x.Yield()
@@ -113,6 +115,7 @@ func (c *Compression) passStep(mode compression.Mode, now time.Time) (gained, pr
 		c.library.EndSampling()
 		p.running, p.found, p.ended, p.size = false, nil, now, c.ks.blockBytes()
 		p.completed.Add(1)
+		c.warmed.Store(0)
 		return false, true
 	}
 	var d *database
@@ -136,7 +139,7 @@ func (c *Compression) passWants(p *Part, e Entry, mode compression.Mode, now int
 	if !c.candidate(p, e) {
 		return 0, false
 	}
-	if !e.Compressed() && !e.idle(now, lfu) {
+	if !c.pass.urgent && !e.Compressed() && !e.idle(now, lfu) {
 		c.pass.unfinished = true
 		return 0, false
 	}

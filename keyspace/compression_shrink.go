@@ -1,6 +1,8 @@
 package keyspace
 
 import (
+	"time"
+
 	"clusternode/internal/storage/compression"
 )
 
@@ -82,10 +84,7 @@ func (c *Compression) Shrink() (result EvictResult, training Backlog) {
 		c.startNoting()
 	}
 	_, limit := c.host.Room()
-	toured, kept := c.shrinking.done(), int64(0)
-	if toured && !c.always.Load() && c.host.Evicts() {
-		kept = min(limit/recentShare, maxRecent)
-	}
+	toured, kept := c.shrinking.done(), c.keptPlain()
 	waiting := c.recent.Bytes() > kept
 	if waiting && c.compressNoted() {
 		return EvictedOne, nil
@@ -115,6 +114,27 @@ func (c *Compression) Shrink() (result EvictResult, training Backlog) {
 	return EvictedNone, nil
 }
 
+// keptPlain returns how many bytes of values Shrink leaves in the queue.
+func (c *Compression) keptPlain() int64 {
+	if !c.shrinking.done() || c.always.Load() || !c.host.Evicts() {
+		return 0
+	}
+	_, limit := c.host.Room()
+	return min(limit/recentShare, maxRecent)
+}
+
+// Behind reports whether Shrink has written values left to compress. A writer that stops before that is false can
+// write faster than its values are compressed.
+func (c *Compression) Behind() bool { return c.recent.Bytes() > c.keptPlain() }
+
+// CompressWritten compresses the value of a key at once, unless it is rewritten constantly. It serves a script or
+// transaction above maxmemory, whose slots Shrink cannot lock.
+func (p *Part) CompressWritten(hash uint64) {
+	if c := &p.db.ks.compression; c.Active() && !c.churn.Note(hash, time.Now().Unix()) {
+		c.compressKey(p, hash)
+	}
+}
+
 // compressNoted takes a batch from the queue. It returns false if all its slots were locked.
 func (c *Compression) compressNoted() (progress bool) {
 	var batch compression.Batch
@@ -122,12 +142,15 @@ func (c *Compression) compressNoted() (progress bool) {
 	if len(taken) == 0 || !d.expiry.served.Load() {
 		return true
 	}
+	now := time.Now().Unix()
 	for _, key := range taken {
 		if !c.ks.TryLock(key.Slot) {
 			c.recent.Push(d, key)
 			continue
 		}
-		if p := d.existing(key.Slot); p != nil {
+		// To evict cold keys is better than to compress a hot value after each write.
+		spared := c.churn.Note(key.Hash, now) && !c.always.Load() && c.host.MayEvict()
+		if p := d.existing(key.Slot); p != nil && !spared {
 			c.compressKey(p, key.Hash)
 		}
 		c.ks.Unlock(key.Slot)

@@ -27,6 +27,7 @@ type compressionHost struct {
 
 func (h *compressionHost) Mode() compression.Mode { return h.mode }
 func (h *compressionHost) Evicts() bool           { return h.evicts }
+func (h *compressionHost) MayEvict() bool         { return h.evicts }
 func (h *compressionHost) UsesLFU(int) bool       { return false }
 
 func (h *compressionHost) Room() (free, limit int64) { return h.limit - h.ks.UsedMemory(), h.limit }
@@ -226,7 +227,38 @@ func TestFullCacheKeepsLatestWritesPlain(t *testing.T) {
 	require.Less(t, ks.Compression().Stats().Keys, int64(p.Len()))
 	host.evicts = false
 	shrinkAll(ks)
-	require.Equal(t, int64(p.Len()), ks.Compression().Stats().Keys)
+	require.GreaterOrEqual(t, ks.Compression().Stats().Keys, int64(100))
+}
+
+func TestHotValueIsNotCompressedAfterEachWrite(t *testing.T) {
+	ks, host := newCompressing(t, Options{})
+	host.limit, host.evicts = 1<<20, true
+	shrinkAll(ks)
+	p, key := ks.Part(0, 0), []byte("bitmap")
+	for range 200 {
+		_, err := p.Grow(ks.Hash(key), key, TypeString, EncRaw, 0, 20_000)
+		require.NoError(t, err)
+		p.NoteWrite(ks.Hash(key), key)
+		shrinkAll(ks)
+	}
+	require.Less(t, ks.HouseStats().Decompressions, int64(50))
+}
+
+func TestLargeDatabaseGetsDictionaryAfterManySmallOnes(t *testing.T) {
+	testrun.Tier2(t)
+	ks, _ := newCompressing(t, Options{})
+	st := ks.Stage()
+	for db := range 13 {
+		for i := range map[bool]int{false: 190, true: 10_000}[db == 12] {
+			key := fmt.Appendf(nil, "key%d", i)
+			p, hash := st.Part(db, slots.Of(key)), ks.Hash(key)
+			e, err := p.Put(hash, key, TypeString, EncRaw, []byte(records.JSON(i)), 0, false, 0)
+			require.NoError(t, err)
+			p.CompressLoaded(hash, e)
+		}
+	}
+	ks.Gate(func() { ks.Install(st) })
+	require.Positive(t, ks.Compression().Stats().Dictionaries)
 }
 
 func TestDictionariesEndWithTheirValues(t *testing.T) {

@@ -159,6 +159,7 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 	defer a.Close()
 	a.SetDialect(l.foreign.Dialect)
 	var commands []byte
+	var compressor replayCompressor
 	for {
 		var err error
 		if commands, err = r.Next(commands[:0]); err != nil {
@@ -172,9 +173,7 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 		if err := a.replay(commands); err != nil {
 			return err
 		}
-		if l.s.ks.Compression().Active() { // the data may fit only compressed, also without a maxmemory
-			l.s.pool.use(func(*worker) { compressWrites(l.s.ks) })
-		}
+		compressor.keepUp(l.s)
 		if a.unknown != "" {
 			return errtext.Phrase("Unknown command '%s' reading the append only file %s", a.unknown, f.Name)
 		}

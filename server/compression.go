@@ -72,6 +72,12 @@ func (v *valueCompression) Evicts() bool {
 	return at != 0 && v.s.sinceStart()-at < evictionLasts
 }
 
+// MayEvict implements compression.Host.
+func (v *valueCompression) MayEvict() bool {
+	s := v.s
+	return v.Evicts() || !s.env.Settings.ImportMode.Load() && s.ks.MostlyEvictable(s.memory.rules.Load().Policy)
+}
+
 // noteEviction records that compression has not freed enough memory, and that this refuses no write.
 func (v *valueCompression) noteEviction(now int64) {
 	if v.enabled.Load() != 0 && now-v.evictedAt.Load() > evictionLasts/10 { // few writes keep the cache line shared
@@ -83,11 +89,12 @@ func (v *valueCompression) noteEviction(now int64) {
 func (v *valueCompression) UsesLFU(db int) bool { return core.DatabaseUsesLFU(&v.s.env, db) }
 
 // compressFor is worker.evict for compression. EvictedNone means that keys have to go, or writes have to be refused.
-// If it needs a dictionary that is being trained, the client waits for that after its command.
+// Its time starts only when the latest writes are compressed, so that no client can outrun it. If it needs a dictionary
+// that is being trained, the client waits for that after its command.
 func (w *worker) compressFor(limit int64, spend time.Duration) keyspace.EvictResult {
 	var start time.Time
-	for {
-		result, training := w.s.ks.Compression().Shrink()
+	for c := w.s.ks.Compression(); ; {
+		result, training := c.Shrink()
 		switch {
 		case result == keyspace.EvictedNone:
 			return result
@@ -101,9 +108,25 @@ func (w *worker) compressFor(limit int64, spend time.Duration) keyspace.EvictRes
 		case result == keyspace.EvictedLater:
 			return result
 		case start.IsZero():
-			start = time.Now()
+			if !c.Behind() {
+				start = time.Now()
+			}
 		case time.Since(start) > max(spend, minCompressTime):
 			return keyspace.EvictedLater
+		}
+	}
+}
+
+// compressInUnit follows a write in a script or transaction. No memory is freed during those, so one that changes many
+// compressed values would otherwise need their plain size.
+func (w *worker) compressInUnit() {
+	limit := w.s.lim.maxMemory.Load()
+	if limit <= 0 || w.s.memory.gauge.roughlyOver(limit+limit/16) <= 0 {
+		return
+	}
+	for i := range w.cx.Keys {
+		if k := &w.cx.Keys[i]; !k.WholeDB {
+			k.Part.CompressWritten(k.Hash)
 		}
 	}
 }
@@ -111,8 +134,29 @@ func (w *worker) compressFor(limit int64, spend time.Duration) keyspace.EvictRes
 // minCompressTime lets commands keep up with their writes at any maxmemory-eviction-tenacity.
 const minCompressTime = 500 * time.Microsecond
 
-// compressWrites compresses all values that have been written, while the AOF is replayed and for DEBUG COMPRESS-VALUES
-// ALWAYS. The caller has entered the keyspace.
+// replayCompressor keeps an AOF replay within the compressed size of its data, also without a maxmemory.
+type replayCompressor struct {
+	size int64 // used memory after the last round
+}
+
+// minReplayGrowth is how many bytes of values a replay keeps plain in any case. Its commands often change the same keys.
+const minReplayGrowth = 64 << 20
+
+// keepUp compresses all values whenever memory has grown by a quarter.
+func (r *replayCompressor) keepUp(s *Server) {
+	if !s.ks.Compression().Active() || s.lim.maxMemory.Load() > 0 { // makeRoom applies that limit
+		return
+	}
+	if r.size == 0 {
+		r.size = s.ks.UsedMemory()
+	}
+	if s.ks.UsedMemory()-r.size > max(r.size/4, minReplayGrowth) {
+		s.pool.use(func(*worker) { compressWrites(s.ks) })
+		r.size = s.ks.UsedMemory()
+	}
+}
+
+// compressWrites compresses all values that are not locked. The caller has entered the keyspace.
 func compressWrites(ks *keyspace.Keyspace) {
 	for {
 		if result, _ := ks.Compression().Shrink(); result != keyspace.EvictedOne {

@@ -76,6 +76,30 @@ func TestCompressesBeforeRefusingOrEvicting(t *testing.T) {
 	}
 }
 
+func TestLargeWritesDoNotOutrunCompression(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	c := startNode(t, false, compressing("--maxmemory-policy", "allkeys-lru")...).dial()
+	for from := 0; from < 3*twiceTheLimit; from += 500 {
+		args := []string{"MSET"}
+		for i := from; i < from+500; i++ {
+			args = append(args, "r"+strconv.Itoa(i), records.JSON(i))
+		}
+		require.Equal(t, "+OK", c.do(args...))
+		require.Less(t, c.field("memory", "used_memory_dataset"), int64(compressedLimit+compressedLimit/4))
+	}
+}
+
+func TestScriptDoesNotExpandTheDataSet(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	c := startNode(t, false, compressing()...).dial()
+	require.Zero(t, c.storeRecords(0, twiceTheLimit))
+	script := `for i = 0, ARGV[1] - 1 do redis.pcall('HDEL', 'r' .. i, 'f') end
+		return string.match(redis.call('INFO', 'memory'), 'used_memory_dataset:(%d+)') + 0`
+	require.Less(t, c.value("EVAL", script, "0", strconv.Itoa(twiceTheLimit)).Int, int64(compressedLimit+compressedLimit/8))
+}
+
 func TestDataThatFitsOnlyCompressedSurvives(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
@@ -99,10 +123,9 @@ func TestDataThatFitsOnlyCompressedSurvives(t *testing.T) {
 	require.Equal(t, "+OK", c.do("SAVE"))
 	primary.s.Close()
 	for _, appendOnly := range []string{"no", "yes"} {
-		next := primary.again(t, false, compressing("--appendonly", appendOnly, "--maxmemory", "0")...)
+		next := primary.again(t, false, compressing("--appendonly", appendOnly)...)
 		c := next.dial()
 		require.Less(t, c.field("memory", "used_memory"), int64(twiceTheLimit*records.Size*3/4), appendOnly)
-		require.Equal(t, "+OK", c.do("CONFIG", "SET", "maxmemory", strconv.Itoa(compressedLimit)))
 		require.Zero(t, c.storeRecords(0, 1000))
 		c.requireRecords(twiceTheLimit)
 		next.s.Close()
@@ -167,6 +190,7 @@ func TestCommandsThatDecodeNothing(t *testing.T) {
 		c.says("EXPIRE "+key+" 100", ":1", "TTL "+key, ":", "PERSIST "+key, ":1", "EXISTS "+key, ":1", "TOUCH "+key, ":1")
 	}
 	c.says("TYPE h", "hash", "TYPE j", "ReJSON-RL", "OBJECT ENCODING h", "listpack", "SETNX s v", ":0",
+		"STRLEN s", ":120",
 		"SCAN 0 TYPE ReJSON-RL", `"j"`)
 	require.Equal(t, int64(3), c.field("memory", "compressed_keys"))
 	c.says("MULTI", "OK", "DEL h j", "QUEUED", "SET s v EX 100", "QUEUED", "EXEC", ":2")

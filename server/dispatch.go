@@ -359,6 +359,9 @@ func (w *worker) run(c *conn, spec *core.Spec, args [][]byte) (done bool) {
 	if w.cx.GaveUp {
 		return false
 	}
+	if c.Has(core.ClientInExec) && spec.Is(core.Write) && !runsScript(spec) && w.s.ks.Compression().Active() {
+		w.compressInUnit()
+	}
 	w.record(c, spec, args, before)
 	if c.Has(core.ClientTracks) {
 		w.trackReads(c, spec)

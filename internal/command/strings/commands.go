@@ -118,7 +118,10 @@ func replyString(c *core.Ctx, e keyspace.Entry) (ok bool) {
 }
 
 func strlen(c *core.Ctx) {
-	e := c.Read(&c.Keys[0])
+	e := c.Peek(&c.Keys[0]) // Read would decode a compressed value
+	if e.Exists() {
+		core.Touch(c, e)
+	}
 	if !c.StringAt(e) {
 		return
 	}
@@ -126,7 +129,7 @@ func strlen(c *core.Ctx) {
 		c.W.Int(0)
 		return
 	}
-	c.W.Int(int64(len(e.Value())))
+	c.W.Int(int64(e.Len()))
 }
 
 func mget(c *core.Ctx) {

@@ -84,6 +84,17 @@ func TestQueue(t *testing.T) {
 	require.Equal(t, 1, q.Len())
 }
 
+func TestChurn(t *testing.T) {
+	var c Churn
+	for second := range int64(churnLimit - 1) {
+		require.False(t, c.Note(7, second))
+	}
+	require.True(t, c.Note(7, churnLimit-1))
+	require.False(t, c.Note(8, churnLimit))
+	require.True(t, c.Note(7, churnLimit))
+	require.False(t, c.Note(7, churnLimit+2))
+}
+
 func TestNotice(t *testing.T) {
 	for _, on := range []bool{false, true} {
 		limits := resp.AuthenticatedLimits(100)
@@ -159,5 +170,5 @@ func TestRetrainsWhenTheDataChanges(t *testing.T) {
 	l.Collect(now.Add(keepUnused))
 	require.Zero(t, l.Len())
 	require.Zero(t, l.Bytes())
-	require.False(t, g.HasDictionary(Strings))
+	require.False(t, g.Revisits(Strings))
 }

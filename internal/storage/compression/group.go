@@ -39,9 +39,10 @@ type Totals struct {
 
 // kindState is what a Group knows about one Kind.
 type kindState struct {
-	current  atomic.Pointer[dictionary]
-	failures atomic.Int64 // in a row
-	trainer               // guarded by Library.mu
+	current    atomic.Pointer[dictionary]
+	failures   atomic.Int64 // in a row
+	hasTrained atomic.Bool
+	trainer    // guarded by Library.mu
 }
 
 // Wants reports whether a value of n bytes is worth a call of Compress. It is cheap.
@@ -51,8 +52,12 @@ func (g *Group) Wants(kind Kind, n int, hash uint64) bool {
 	return failures < patience || n >= alwaysTried || (hash+uint64(failures))%retryEvery == 0
 }
 
-// HasDictionary reports whether Compress would use a dictionary.
-func (g *Group) HasDictionary(kind Kind) bool { return g.kinds[kind].current.Load() != nil }
+// Revisits reports whether values that were compressed without a dictionary should be passed to Compress again. They
+// then get the dictionary, or are the samples for it.
+func (g *Group) Revisits(kind Kind) bool {
+	k := &g.kinds[kind]
+	return k.current.Load() != nil || !k.hasTrained.Load() && g.Totals.Plain.Load() >= valuecodec.SampleBytes
+}
 
 // Compress appends the compressed form of a value to dst. If that saves less than a quarter, ok is false, unless force
 // is set. If ok is true, the caller must Release the index when the value is gone.

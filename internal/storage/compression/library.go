@@ -8,11 +8,13 @@ import (
 )
 
 const (
-	// Dictionaries may take one byte in budgetShare of the node's data, or minBudget bytes if that is more.
-	budgetShare = 64
-	minBudget   = 1 << 20
+	// Dictionaries may take one byte in budgetShare of the node's data, or minBudget bytes if that is more. A kind
+	// with largeKind bytes of values gets its first one in any case, because that saves many times its size.
+	budgetShare = 16
+	minBudget   = 4 << 20
+	largeKind   = 2 << 20
 	// maxDictionaries bounds them on a large node.
-	maxDictionaries = 1024
+	maxDictionaries = 8192
 	// keepUnused is how long a current dictionary stays without a value.
 	keepUnused = time.Minute
 )
@@ -27,6 +29,7 @@ type Library struct {
 	mu       sync.Mutex
 	all      []*dictionary
 	learners []*kindState // the kinds that are sampling or training, oldest first
+	observed int64        // plain bytes of all attempts
 	closed   bool
 
 	oneAtATime sync.Mutex // held while training, which takes a whole CPU
@@ -49,8 +52,11 @@ func (l *Library) Len() int {
 // SetDataSize tells how many bytes the node's data takes, which determines the budget for dictionaries.
 func (l *Library) SetDataSize(bytes int64) { l.data.Store(bytes) }
 
-func (l *Library) hasRoomLocked() bool {
-	return !l.closed && len(l.all) < maxDictionaries && l.bytes.Load() < max(l.data.Load()/budgetShare, minBudget)
+// hasRoomLocked reports whether a kind may get another dictionary.
+func (l *Library) hasRoomLocked(k *kindState) bool {
+	withinBudget := l.bytes.Load() < max(l.data.Load()/budgetShare, minBudget)
+	firstOfLargeKind := k.current.Load() == nil && k.seen >= largeKind
+	return !l.closed && len(l.all) < maxDictionaries && (withinBudget || firstOfLargeKind)
 }
 
 // Collect frees the dictionaries that no value needs. No snapshot may be open or begin meanwhile, because it can have

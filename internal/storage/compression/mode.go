@@ -25,6 +25,8 @@ type Host interface {
 	Room() (free, limit int64)
 	// Evicts reports whether the node is a full cache, in which writes evict keys.
 	Evicts() bool
+	// MayEvict reports whether the node would evict keys at maxmemory, rather than refuse writes.
+	MayEvict() bool
 	// UsesLFU reports whether the keys of a database have LFU counters instead of access times.
 	UsesLFU(db int) bool
 }

@@ -2,8 +2,8 @@ package compression
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
-	"time"
 
 	"clusternode/internal/encoding/valuecodec"
 )
@@ -23,9 +23,8 @@ const (
 	maxSample  = 64 << 10  // bytes of one value
 	heldOut    = 8         // one in so many samples is kept from training, to judge its result
 
-	// At most maxLearners kinds of a node have samples. One that has collected for staleAfter gives way to another.
+	// At most maxLearners kinds of a node have samples.
 	maxLearners = 8
-	staleAfter  = time.Minute
 )
 
 // trainer is the training state of one Kind of a Group.
@@ -41,7 +40,7 @@ type trainer struct {
 // A lesson is one round of sampling and training.
 type lesson struct {
 	group   *Group
-	began   time.Time
+	fed     int64 // Library.observed at its last sample
 	samples [][]byte
 	bytes   int
 	done    chan struct{} // nil while sampling; closed when the training has ended
@@ -54,6 +53,7 @@ func (g *Group) observe(k *kindState, value []byte, packed int) (hasTrained bool
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	k.seen += int64(len(value))
+	l.observed += int64(len(value))
 	switch {
 	case k.lesson == nil:
 		k.plain += int64(len(value))
@@ -66,7 +66,7 @@ func (g *Group) observe(k *kindState, value []byte, packed int) (hasTrained bool
 		}
 	case k.lesson.done == nil:
 		sample := bytes.Clone(value[:min(len(value), maxSample)])
-		k.lesson.samples = append(k.lesson.samples, sample)
+		k.lesson.samples, k.lesson.fed = append(k.lesson.samples, sample), l.observed
 		if k.lesson.bytes += len(sample); k.lesson.bytes >= valuecodec.SampleBytes {
 			l.trainLocked(k)
 		}
@@ -75,22 +75,42 @@ func (g *Group) observe(k *kindState, value []byte, packed int) (hasTrained bool
 }
 
 func (l *Library) beginLessonLocked(g *Group, k *kindState) {
-	if !l.hasRoomLocked() {
-		k.window = usualWindow
+	if !l.hasRoomLocked(k) {
+		if k.seen >= largeKind {
+			k.window = usualWindow
+		}
 		return
 	}
-	if len(l.learners) == maxLearners {
-		stale := slices.IndexFunc(l.learners, func(o *kindState) bool {
-			return o.lesson.done == nil && time.Since(o.lesson.began) > staleAfter
-		})
-		if stale < 0 {
-			return
-		}
-		l.endLessonLocked(l.learners[stale])
+	if len(l.learners) == maxLearners && !l.displaceLocked(k) {
+		return
 	}
-	k.lesson = &lesson{group: g, began: time.Now()}
+	k.lesson = &lesson{group: g, fed: l.observed}
 	k.failures.Store(0)
 	l.learners = append(l.learners, k)
+}
+
+// displaceLocked frees a learner's place for k, and reports whether it did. It takes that of the learner which has
+// waited longest for a sample, if that is a much smaller kind or seems to have no more values.
+func (l *Library) displaceLocked(k *kindState) bool {
+	sampling := slices.DeleteFunc(slices.Clone(l.learners), func(o *kindState) bool { return o.lesson.done != nil })
+	if len(sampling) == 0 {
+		return false
+	}
+	idlest := slices.MinFunc(sampling, func(a, b *kindState) int { return cmp.Compare(a.lesson.fed, b.lesson.fed) })
+	if 2*idlest.seen > k.seen && l.observed-idlest.lesson.fed < valuecodec.SampleBytes {
+		return false
+	}
+	if idlest.hasEnoughSamples() {
+		l.trainLocked(idlest) // its place is free soon
+		return false
+	}
+	l.endLessonLocked(idlest)
+	return true
+}
+
+// hasEnoughSamples reports whether a kind that is sampling has clearly more than for its last training.
+func (k *kindState) hasEnoughSamples() bool {
+	return k.lesson.bytes >= max(minSamples, 2*k.lastSamples)
 }
 
 func (l *Library) endLessonLocked(k *kindState) {
@@ -101,17 +121,18 @@ func (l *Library) endLessonLocked(k *kindState) {
 func (l *Library) resetLocked(k *kindState) {
 	l.endLessonLocked(k)
 	k.trainer = trainer{}
+	k.hasTrained.Store(false)
 	k.current.Store(nil)
 	k.failures.Store(0)
 }
 
 // EndSampling is called when all values have been seen. Kinds that have fewer samples than they wanted train on
-// those, if there are clearly more than last time.
+// those, if they are enough.
 func (l *Library) EndSampling() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, k := range l.learners {
-		if k.lesson.done == nil && k.lesson.bytes >= max(minSamples, 2*k.lastSamples) {
+		if k.lesson.done == nil && k.hasEnoughSamples() {
 			l.trainLocked(k)
 		}
 	}
@@ -210,6 +231,7 @@ func (l *Library) conclude(k *kindState, lesson *lesson, gained bool, ratio floa
 		return
 	}
 	l.endLessonLocked(k)
+	k.hasTrained.Store(true)
 	k.lastSamples, k.expected = lesson.bytes, ratio
 	if lesson.bytes < valuecodec.SampleBytes || k.current.Load() == nil {
 		k.expected = 0

@@ -16,8 +16,9 @@ func (t *Trial) SetDataSize(bytes int64) { t.library.SetDataSize(bytes) }
 func (t *Trial) Begin(bytes int64, samples [][]byte) (dictionaryBytes int) {
 	t.group = t.library.NewGroup(nil)
 	k := &t.group.kinds[Strings]
+	k.seen = bytes
 	k.window = maxWindow // Compress must start no training.
-	if len(samples) == 0 || bytes < firstWindow+minSamples || !t.library.hasRoomLocked() {
+	if len(samples) == 0 || bytes < firstWindow+minSamples || !t.library.hasRoomLocked(k) {
 		return 0
 	}
 	codec, _ := improve(nil, samples)

@@ -1,4 +1,3 @@
-// Package records makes values for tests of value-compression.
 package records
 
 import (

@@ -1,0 +1,2 @@
+// Package records makes values for tests of value-compression.
+package records
