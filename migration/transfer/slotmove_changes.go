@@ -2,11 +2,13 @@ package transfer
 
 import (
 	"bytes"
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"clusternode/internal/netx"
+	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 )
 
@@ -15,6 +17,7 @@ import (
 type changes struct {
 	stream *replication.Stream
 	size   atomic.Int64          // bytes in queue
+	room   atomic.Int64          // the available memory when the migration began
 	err    atomic.Pointer[error] // why no more are collected
 
 	mu sync.Mutex
@@ -112,6 +115,8 @@ const (
 	maxThrottle   = time.Second
 	// defaultMaxLag stands in for the limit of queued changes in throttlePause if there is none.
 	defaultMaxLag = 256 << 20
+	// minThrottleLimit keeps a lack of memory from throttling writes at once.
+	minThrottleLimit = 16 << 20
 )
 
 // throttlePause is the pause for a number of queued bytes. It begins at half of the limit, and is
@@ -127,13 +132,21 @@ func throttlePause(queued, limit int64) time.Duration {
 	return max(time.Duration(min(4*over, 1)*float64(maxThrottle)), minThrottle)
 }
 
+// throttleLimit lowers the limit for throttlePause if little memory is available. The garbage collector lets the queue
+// take twice its size, so at the longest pause it takes half of that memory.
+func throttleLimit(maxLag, available int64) int64 {
+	return min(cmp.Or(maxLag, defaultMaxLag), max(available/3, minThrottleLimit))
+}
+
 // pause is how long writes should be paused at a time now.
 func (x *slotSender) pause() time.Duration {
-	return max(throttlePause(x.changes.size.Load(), x.s.host.MaxLag()), time.Duration(x.flow.throttle.Load()))
+	limit := throttleLimit(x.s.host.MaxLag(), x.changes.room.Load())
+	return max(throttlePause(x.changes.size.Load(), limit), time.Duration(x.flow.throttle.Load()))
 }
 
 // regulate collects changes and throttles writes in the background, until stop is called.
 func (x *slotSender) regulate() (stop func()) {
+	x.changes.room.Store(osproc.AvailableMemory())
 	quit, done := make(chan struct{}), make(chan struct{})
 	x.s.tasks.Go(func() {
 		defer close(done)

@@ -24,6 +24,13 @@ func TestThrottlePause(t *testing.T) {
 	require.Equal(t, maxThrottle, throttlePause(defaultMaxLag, 0))
 }
 
+func TestThrottlingBeginsEarlierWithLittleMemory(t *testing.T) {
+	require.EqualValues(t, 1<<30, throttleLimit(1<<30, 8<<30))
+	require.EqualValues(t, defaultMaxLag, throttleLimit(0, 8<<30))
+	require.Equal(t, maxThrottle, throttlePause(75<<20, throttleLimit(defaultMaxLag, 300<<20)))
+	require.Zero(t, throttlePause(1<<20, throttleLimit(defaultMaxLag, -1)))
+}
+
 func TestWritesToOtherSlotsDoNotCountAgainstAMigration(t *testing.T) {
 	t.Parallel()
 	source, target := startPair(t)
