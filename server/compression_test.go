@@ -97,7 +97,9 @@ func TestScriptDoesNotExpandTheDataSet(t *testing.T) {
 	require.Zero(t, c.storeRecords(0, twiceTheLimit))
 	script := `for i = 0, ARGV[1] - 1 do redis.pcall('HDEL', 'r' .. i, 'f') end
 		return string.match(redis.call('INFO', 'memory'), 'used_memory_dataset:(%d+)') + 0`
-	require.Less(t, c.value("EVAL", script, "0", strconv.Itoa(twiceTheLimit)).Int, int64(compressedLimit+compressedLimit/8))
+	used, err := strconv.Atoi(strings.TrimPrefix(c.do("EVAL", script, "0", strconv.Itoa(twiceTheLimit)), ":"))
+	require.NoError(t, err)
+	require.Less(t, used, compressedLimit+compressedLimit/8)
 }
 
 func TestDataThatFitsOnlyCompressedSurvives(t *testing.T) {
