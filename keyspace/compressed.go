@@ -137,7 +137,7 @@ func (p *Part) compressible(e Entry) (kind compression.Kind, size int) {
 // indirectSize returns the size of a copy of e with an extended value length and n bytes behind the key.
 func (e Entry) indirectSize(n int) int { return entrySize(len(e.Key()), n, e.HasExpire()) + extraSize }
 
-// writeIndirectHead copies everything of e except the value to a block of indirectSize bytes, and sets the length field.
+// writeIndirectHead copies e without its value to a block of indirectSize bytes, and sets the length field.
 func (e Entry) writeIndirectHead(block unsafe.Pointer, field uint64) Entry {
 	to, key := Entry{block}, e.Key()
 	to.setHeader(e.header() | valueExt<<valueShift)

@@ -139,7 +139,7 @@ type replayCompressor struct {
 	size int64 // used memory after the last round
 }
 
-// minReplayGrowth is how many bytes of values a replay keeps plain in any case. Its commands often change the same keys.
+// minReplayGrowth is how many bytes of values a replay keeps plain in any case, because it may change them again.
 const minReplayGrowth = 64 << 20
 
 // keepUp compresses all values whenever memory has grown by a quarter.

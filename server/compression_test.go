@@ -171,7 +171,8 @@ func TestCompressedHashTableStaysOne(t *testing.T) {
 	require.Equal(t, payload, c.do("DUMP", "h"))
 	c.says("OBJECT ENCODING h", "hashtable", "COPY h copy", ":1", "OBJECT ENCODING copy", "hashtable")
 	compressed(2)
-	c.says("DEBUG RELOAD", "OK", "OBJECT ENCODING h", "hashtable", "HDEL h long again", ":2", "OBJECT ENCODING h", "hashtable")
+	c.says("DEBUG RELOAD", "OK", "OBJECT ENCODING h", "hashtable")
+	c.says("HDEL h long again", ":2", "OBJECT ENCODING h", "hashtable")
 	c.says("HEXPIRE copy 100 FIELDS 1 long", ":1")
 	compressed(0)
 }
@@ -189,7 +190,8 @@ func TestCommandsThatDecodeNothing(t *testing.T) {
 	fill()
 	c.do("WATCH", "s")
 	for _, key := range []string{"h", "j"} {
-		c.says("EXPIRE "+key+" 100", ":1", "TTL "+key, ":", "PERSIST "+key, ":1", "EXISTS "+key, ":1", "TOUCH "+key, ":1")
+		c.says("EXPIRE "+key+" 100", ":1", "TTL "+key, ":", "PERSIST "+key, ":1")
+		c.says("EXISTS "+key, ":1", "TOUCH "+key, ":1")
 	}
 	c.says("TYPE h", "hash", "TYPE j", "ReJSON-RL", "OBJECT ENCODING h", "listpack", "SETNX s v", ":0",
 		"STRLEN s", ":120",

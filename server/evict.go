@@ -15,9 +15,9 @@ import (
 )
 
 // maxmemory. Before a command runs, and before it locks anything, its worker makes room: it removes expired data
-// (evict_expired.go), compresses values (compression.go) and then evicts keys until memory is within the limit. If that takes too long, a goroutine
-// continues and the command runs. If nothing is left to evict, commands that may grow memory are refused. The states
-// are those of Redis' performEvictions.
+// (evict_expired.go), compresses values (compression.go) and then evicts keys until memory is within the limit. If that
+// takes too long, a goroutine continues and the command runs. If nothing is left to evict, commands that may grow
+// memory are refused. The states are those of Redis' performEvictions.
 
 // memoryLimit is the state of maxmemory.
 type memoryLimit struct {

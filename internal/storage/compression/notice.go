@@ -2,7 +2,7 @@ package compression
 
 import "clusternode/resp"
 
-// A replica tells its primary whether it compresses: with a capability before PSYNC, and with a notice when that changes.
+// A replica tells its primary whether it compresses: with a capability before PSYNC, and with a notice on a change.
 
 // Capability is the value of REPLCONF capa. Other servers ignore it.
 const Capability = "value-compression"

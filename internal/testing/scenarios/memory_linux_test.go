@@ -18,7 +18,6 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/setup"
 	"clusternode/internal/testing/poll"
-	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 	"clusternode/slots"
 )
@@ -27,7 +26,9 @@ import (
 // resynchronizes and reshards under writes and queries, and logs each node's peak resident size. The nodes have
 // $MEMORY_MIB each, enforced by a cgroup where the test can make one, and the further directives in $MEMORY_ARGS.
 func TestRecommendedMemoryShare(t *testing.T) {
-	testrun.Tier3(t)
+	if os.Getenv("MEMORY_MIB") == "" {
+		t.Skip("a measurement: set MEMORY_MIB")
+	}
 	for name, documentEvery := range map[string]int{"mixed": 4, "documents": 1} {
 		t.Run(name, func(t *testing.T) {
 			s := startFullShard(t, int64(envNumber(t, "MEMORY_MIB", 1024))<<20, documentEvery)
@@ -83,12 +84,14 @@ func startFullShard(t *testing.T, limit int64, documentEvery int) *fullShard {
 		args = append(args, strings.Fields(os.Getenv("MEMORY_ARGS"))...)
 		return testserver.Start(t, binary, testserver.Options{Inside: inside, Args: args})
 	}
-	s := &fullShard{t: t, primary: start(), replica: start(), other: start(), limit: limit, documentEvery: documentEvery}
+	s := &fullShard{t: t, primary: start(), replica: start(), other: start()}
+	s.limit, s.documentEvery = limit, documentEvery
 	require.NoError(t, testserver.Form(testserver.SplitAt(slots.Count-1), s.primary, s.other, s.replica))
 	require.NoError(t, testserver.Replicate(s.replica, s.primary))
 	s.awaitInSync()
 	for _, command := range []string{
-		"CLUSTER VOTERS SET 3", "FT.CREATE docs ON HASH PREFIX 1 doc: SCHEMA body TEXT category TAG price NUMERIC SORTABLE",
+		"CLUSTER VOTERS SET 3",
+		"FT.CREATE docs ON HASH PREFIX 1 doc: SCHEMA body TEXT category TAG price NUMERIC SORTABLE",
 	} {
 		poll.Equal(t, "OK", func() string {
 			v, err := s.primary.Do(strings.Fields(command)...)

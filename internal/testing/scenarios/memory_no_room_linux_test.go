@@ -25,7 +25,8 @@ func TestResynchronizationWithoutADisk(t *testing.T) {
 			if inside == nil {
 				t.Skip("the test cannot make a memory cgroup")
 			}
-			args := []string{"--cluster-enabled", "yes", "--cluster-durability", "sync", "--cluster-node-timeout", "60000",
+			args := []string{"--cluster-enabled", "yes", "--cluster-durability", "sync",
+				"--cluster-node-timeout", "60000",
 				"--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0", "--retain-replaced-files", "no"}
 			primary := testserver.Start(t, binary, testserver.Options{Args: args})
 			replica := testserver.Start(t, binary, testserver.Options{Args: args, Inside: inside})
