@@ -117,6 +117,24 @@ func (w *worker) compressFor(limit int64, spend time.Duration) keyspace.EvictRes
 	}
 }
 
+// compressAway is compressFor for the goroutine of evictAway. It waits for a dictionary, and pauses for locked slots.
+func (w *worker) compressAway(limit int64) keyspace.EvictResult {
+	began := w.tick()
+	result := w.compressFor(limit, minCompressTime)
+	if result != keyspace.EvictedLater || w.cx.Backlog == nil && w.tick()-began >= int64(minCompressTime) {
+		return result
+	}
+	w.x.Leave()
+	defer w.x.Enter()
+	if w.cx.Backlog != nil {
+		<-w.cx.Backlog
+		w.cx.Backlog = nil
+	} else {
+		time.Sleep(minCompressTime)
+	}
+	return result
+}
+
 // compressInUnit follows a write in a script or transaction. No memory is freed during those, so one that changes many
 // compressed values would otherwise need their plain size.
 func (w *worker) compressInUnit() {

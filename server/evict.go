@@ -401,13 +401,7 @@ func (s *Server) evictAway(w *worker) {
 		}
 		result := w.victims().freeExpired(0, limit, w.unixMillis(), evictSlice, false)
 		if result == keyspace.EvictedNone {
-			result = w.compressFor(limit, evictSlice)
-		}
-		if training := w.cx.Backlog; training != nil {
-			w.cx.Backlog = nil
-			w.x.Leave()
-			<-training
-			w.x.Enter()
+			result = w.compressAway(limit)
 		}
 		if result == keyspace.EvictedNone {
 			if s.slotMoves.AbortImportsForMemory() || s.env.Settings.ImportMode.Load() {
