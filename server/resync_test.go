@@ -265,3 +265,17 @@ func TestSynchronousReplicaEndsIfItCannotLoadItsOnlyCopy(t *testing.T) {
 		})
 	}
 }
+
+func TestFailedLoadKeepsTheOnlyCopyDespiteDelSyncFiles(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	o := startOutdatedPair(t, "--appendonly", "no")
+	require.Equal(t, "+OK", o.r.do("CONFIG", "SET", "save", "", "rdb-del-sync-files", "yes"))
+	o.fs.reads.Fails.Store(true)
+	o.reconnect(t)
+	<-o.r.s.Done()
+	<-o.r.s.repl.link.Done()
+	o.p.s.Close()
+	o.r.start(t)
+	require.EqualValues(t, newKeys, o.r.s.ksKeys())
+}

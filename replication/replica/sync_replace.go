@@ -78,9 +78,12 @@ func (f *follower) replaceThroughDisk(wire *replication.Wire, in *payloadReader,
 		loading.End()
 		return err
 	}
-	defer l.dropReceived()
 	defer committed.Close()
-	return f.loadCommitted(committed, loading, a, rewrites)
+	if err := f.loadCommitted(committed, loading, a, rewrites); err != nil {
+		return err // the file is the only copy, so it stays
+	}
+	l.dropReceived()
+	return nil
 }
 
 // newStartFile creates the file. Call turnAOF under the gate when the stream has been reset to the snapshot's offset.
