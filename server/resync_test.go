@@ -279,3 +279,22 @@ func TestFailedLoadKeepsTheOnlyCopyDespiteDelSyncFiles(t *testing.T) {
 	o.r.start(t)
 	require.EqualValues(t, newKeys, o.r.s.ksKeys())
 }
+
+func TestCommandsLeaveTheOnlyCopyAloneDuringItsLoad(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	o := startOutdatedPair(t, "--appendonly", "no", "--enable-debug-command", "yes")
+	resume := o.fs.reads.Stall(t)
+	o.reconnect(t)
+	poll.Until(t, o.fs.reads.Reached)
+	for _, command := range []string{
+		"DEBUG RELOAD", "DEBUG RELOAD NOSAVE", "DEBUG LOADAOF", "SAVE", "BGSAVE", "BGREWRITEAOF", "FLUSHALL",
+		"CLUSTER RESET", "CONFIG SET appendonly yes",
+	} {
+		require.Regexp(t, "^-", o.r.do(strings.Fields(command)...), command)
+	}
+	keys, _ := o.crash(t, "the end of the load").restart(t, "no")
+	require.EqualValues(t, newKeys, keys)
+	resume()
+	o.awaitNewData(t)
+}

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -73,6 +74,16 @@ func (l *Loading) UsedMemory() int64 { return l.usedMem.Load() }
 
 // CurrentLoad returns the load that StartLoading began, or nil if it has ended.
 func (s *Service) CurrentLoad() *Loading { return s.loads.now.Load() }
+
+// errLoading refuses to write or reload the RDB file while awaitsData reports true.
+var errLoading = errors.New("the dataset is being loaded")
+
+// awaitsData reports whether a load runs during which the keyspace may be incomplete. The RDB file may then be the
+// only copy of the data, so nothing may replace or remove it.
+func (s *Service) awaitsData() bool {
+	l := s.CurrentLoad()
+	return l != nil && !l.Async
+}
 
 // tellEvery is how often the log hears how far a load is.
 const tellEvery = 5 * time.Second

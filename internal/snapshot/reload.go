@@ -13,6 +13,10 @@ import (
 // SaveUnderGate writes the RDB file without a snapshot; the caller holds the gate. That takes
 // as long as it takes, as in Redis. A snapshot in progress does not replace the file afterwards.
 func (s *Service) SaveUnderGate() error {
+	if s.awaitsData() {
+		s.log.Warning("Cannot save the RDB: %v", errLoading)
+		return errLoading
+	}
 	s.saves.gateSaves.Add(1)
 	m := s.newImage()
 	m.each, m.size = s.each, func(db int) (int, int) { return s.ks.DBSize(db), s.ks.Expires(db) }
@@ -63,6 +67,10 @@ func (s *Service) GateSaves() int64 { return s.saves.gateSaves.Load() }
 // Reload loads the RDB file for DEBUG RELOAD; the caller holds the gate. With flush the file
 // replaces the data, and otherwise it is added. With merge it may replace keys and libraries.
 func (s *Service) Reload(flush, merge bool) error {
+	if s.awaitsData() {
+		s.log.Warning("Cannot reload the RDB: %v", errLoading)
+		return errLoading
+	}
 	f, size, err := s.OpenFile(s.cfg.Path("dbfilename"))
 	if err != nil {
 		s.log.Warning("Cannot open the RDB: %v", err)

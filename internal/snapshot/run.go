@@ -47,7 +47,7 @@ func (run *snapshotRun) add(w *wish) {
 			run.file = newDumpFile(run.s)
 			run.outs = append(run.outs, &snapshotOut{w: run.file, canceled: &run.file.canceled})
 		}
-		if l := run.s.CurrentLoad(); l != nil && !l.Async { // the keyspace was flushed, and the file is the one that is being loaded
+		if run.s.awaitsData() {
 			run.file.cancel()
 		}
 		return
@@ -152,7 +152,7 @@ func (run *snapshotRun) take() {
 		r.Done(run.path(), fileErr)
 		save = save || r.save
 	}
-	if run.file != nil && fileErr == nil && !save {
+	if run.file != nil && fileErr == nil && !save && !s.awaitsData() {
 		s.dropSyncFile(run.file.path)
 	}
 }
