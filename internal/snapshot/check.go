@@ -16,8 +16,9 @@ type Checked struct {
 	Rest     []byte // was read after the end
 }
 
-// Check reads an RDB up to its checksum, and stores nothing. With decode it also builds and frees each value, so it
-// finds every error that Load would, except for a duplicate key. That needs the memory of the largest value.
+// Check reads an RDB up to its checksum, and stores nothing. With decode it also builds and frees each value other
+// than a string, so it finds every error that Load would, except for a duplicate key. That needs the memory of the
+// largest such value.
 func (s *Service) Check(r io.Reader, decode bool) (Checked, error) {
 	file, limits := rdb.NewFileReader(r), s.Limits()
 	file.SetChecksum(s.VerifiesChecksum())
@@ -41,7 +42,10 @@ func (s *Service) Check(r io.Reader, decode bool) (Checked, error) {
 			c.StreamDB = int(wholeNumber(string(it.Text)))
 		case it.Kind == rdb.ItemKey:
 			c.Keys++
-			if decode {
+			switch {
+			case it.Type == object.TypeString:
+				_, err = file.PassString()
+			case decode:
 				err = checkValue(file, space, limits)
 			}
 		}

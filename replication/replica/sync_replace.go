@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"runtime/debug"
 
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/activity"
@@ -173,6 +174,7 @@ func (f *follower) loadCommitted(file vfs.File, loading *snapshot.Loading, a rep
 	defer context.AfterFunc(f.ctx, func() { loading.Cancel(errtext.ErrStopping) })()
 	err := ErrHalted
 	if f.flush(func() {}) {
+		debug.FreeOSMemory() // the garbage of the check and of the old data
 		l.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
 		options := snapshot.LoadOptions{KeepExpired: true, Loading: loading, LowPriority: true}
 		st, result, loadErr := l.snaps.Load(file, loading.Size, options)
