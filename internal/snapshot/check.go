@@ -14,7 +14,12 @@ type Checked struct {
 	Keys     int
 	StreamDB int    // as in LoadResult
 	Rest     []byte // was read after the end
+	// PlainBytes is a low estimate of the memory that the keys take without value-compression and search indexes.
+	PlainBytes int64
 }
+
+// keyOverhead is less than the header of an entry and its place in a table take.
+const keyOverhead = 8
 
 // Check reads an RDB up to its checksum, and stores nothing. With decode it also builds and frees each value other
 // than a string, so it finds every error that Load would, except for a duplicate key. That needs the memory of the
@@ -42,12 +47,16 @@ func (s *Service) Check(r io.Reader, decode bool) (Checked, error) {
 			c.StreamDB = int(wholeNumber(string(it.Text)))
 		case it.Kind == rdb.ItemKey:
 			c.Keys++
+			var size int64
 			switch {
 			case it.Type == object.TypeString:
-				_, err = file.PassString()
+				size, err = checkString(file)
 			case decode:
-				err = checkValue(file, space, limits)
+				size, err = checkValue(file, space, limits)
+			default:
+				size, err = passValue(file)
 			}
+			c.PlainBytes += keyOverhead + int64(len(it.Name)) + size
 		}
 		if err != nil {
 			return c, err
@@ -55,7 +64,20 @@ func (s *Service) Check(r io.Reader, decode bool) (Checked, error) {
 	}
 }
 
-func checkValue(file *rdb.FileReader, space func() *object.Space, limits *rdb.Limits) error {
+func checkString(file *rdb.FileReader) (size int64, err error) {
+	n, err := file.PassString()
+	return int64(n), err
+}
+
+// passValue skips a value, and returns its size in the file.
+func passValue(file *rdb.FileReader) (size int64, err error) {
+	start := file.Offset()
+	err = file.Pass()
+	return file.Offset() - start, err
+}
+
+// checkValue builds and frees a value, and returns its size in memory.
+func checkValue(file *rdb.FileReader, space func() *object.Space, limits *rdb.Limits) (size int64, err error) {
 	var used *object.Space
 	v, err := file.ValueIn(func() *object.Space {
 		used = space()
@@ -63,10 +85,14 @@ func checkValue(file *rdb.FileReader, space func() *object.Space, limits *rdb.Li
 	}, limits)
 	switch {
 	case errors.Is(err, rdb.ErrEmpty):
+		return 0, nil
 	case err != nil:
-		return fmt.Errorf("at offset %d: %w", file.Offset(), err)
-	case used != nil:
-		v.Free(used)
+		return 0, fmt.Errorf("at offset %d: %w", file.Offset(), err)
+	case used == nil:
+		return int64(len(v.Bytes)), nil
 	}
-	return nil
+	with := used.Arena.Stats()
+	v.Free(used)
+	without := used.Arena.Stats()
+	return int64(len(v.Bytes)) + with.Entries + with.Tables - without.Entries - without.Tables, nil
 }

@@ -28,6 +28,7 @@ func TestCheckDoesNotBuildStrings(t *testing.T) {
 		runtime.ReadMemStats(&after)
 		require.NoError(t, err)
 		require.Equal(t, 1, checked.Keys)
+		require.InDelta(t, size, checked.PlainBytes, 100)
 		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(size))
 	}
 }

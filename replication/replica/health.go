@@ -13,7 +13,7 @@ type failure struct {
 	cause string
 	// passes is the first state that shows that the cause is gone.
 	passes State
-	noRoom bool // see sync_room.go
+	noRoom *noRoom // nil for other causes; see sync_room.go
 }
 
 // fail records a failure, unless the follower was told to stop.
@@ -29,12 +29,16 @@ func (f *follower) fail(cause string, passes State) {
 // failSync logs and records the failure of a full resynchronization.
 func (f *follower) failSync(err error) {
 	l := f.link
+	lack, lacksRoom := errors.AsType[noRoom](err)
 	switch {
 	case f.ctx.Err() != nil:
-	case errors.As(err, new(noRoom)):
-		l.log.Warning("This replica keeps its data and waits, because %v. Free or repair the disk of %s", err,
-			l.cfg.String("dir"))
-		l.failure.Store(&failure{cause: err.Error(), passes: Connected, noRoom: true})
+	case lacksRoom:
+		advice := "Free or repair the disk of " + l.cfg.String("dir")
+		if lack.memory {
+			advice = health.NoMemoryAdvice
+		}
+		l.log.Warning("This replica keeps its data and waits, because %v. %s", err, advice)
+		l.failure.Store(&failure{cause: err.Error(), passes: Connected, noRoom: &lack})
 	default:
 		l.log.Warning("%s", errtext.Cause(err))
 		f.fail("the full resynchronization failed: "+errtext.Cause(err), Connected)
@@ -56,7 +60,9 @@ func (l *Link) Health() health.Link {
 	verified := l.verifier.Status()
 	h.Mismatch, h.Unverified = verified.Mismatch, verified.Overdue
 	if last := l.failure.Load(); last != nil && state < last.passes {
-		h.Syncing, h.Failure, h.NoRoom = false, last.cause, last.noRoom
+		h.Syncing, h.Failure = false, last.cause
+		h.NoRoom = last.noRoom != nil
+		h.NoMemory = h.NoRoom && last.noRoom.memory
 	}
 	if why := l.refusal.Load(); why != nil {
 		h.Syncing, h.Refusal, h.Failure = false, *why, *why

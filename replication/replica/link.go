@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
+	"clusternode/internal/sys/osproc"
 	"clusternode/internal/verify"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
@@ -78,7 +79,8 @@ type Link struct {
 	servedElsewhere func() bool
 	leftShard       func() bool
 
-	beforeFullSync func(context.Context) // constant after Init; may be nil
+	beforeFullSync  func(context.Context) // constant after Init; may be nil
+	availableMemory func() int64          // osproc.AvailableMemory, except in tests
 
 	// resumes: data, identity and the stream's offset fit together, so that a
 	// primary may be asked to go on from there. Changed under the gate.
@@ -140,6 +142,7 @@ func (l *Link) Init(o Options) {
 	l.leftShard = o.LeftShard
 	l.resync.piloted = o.Piloted
 	l.beforeFullSync = o.BeforeFullSync
+	l.availableMemory = osproc.AvailableMemory
 	l.queueLimit = o.QueueLimit
 	l.activity = o.ClientActivity
 	l.indexNotice, l.compresses = o.IndexNotice, o.Compresses

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"os"
 	"path/filepath"
@@ -43,15 +44,16 @@ const (
 type node struct {
 	snapshot.Host // loading needs only the Refuse methods, and the node retains nothing
 
-	t       *testing.T
-	link    Link
-	ks      *keyspace.Keyspace
-	repl    replstate.State
-	dir     string
-	dialed  chan net.Conn
-	fs      *stallfs.FS // controls the received file
-	inSync  atomic.Bool
-	whileUp []position // what LinkChanged saw when the link came up; guarded by the gate
+	t           *testing.T
+	link        Link
+	ks          *keyspace.Keyspace
+	repl        replstate.State
+	dir         string
+	dialed      chan net.Conn
+	fs          *stallfs.FS // controls the received file
+	inSync      atomic.Bool
+	lacksMemory atomic.Bool // none is available
+	whileUp     []position  // what LinkChanged saw when the link came up; guarded by the gate
 }
 
 // position is what must change together.
@@ -150,6 +152,12 @@ func newNode(t *testing.T, disklessLoad string) *node {
 		Host:     n, Dataset: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
 	})
 	n.link.RetryEvery = time.Millisecond
+	n.link.availableMemory = func() int64 {
+		if n.lacksMemory.Load() {
+			return 0
+		}
+		return math.MaxInt64
+	}
 	t.Cleanup(func() { close(stopping); n.link.Stop(); tasks.Wait(); ks.Close() })
 	ks.Gate(func() { n.link.Follow("primary", 6379) })
 	return n

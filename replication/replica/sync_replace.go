@@ -17,7 +17,8 @@ import (
 
 // A synchronous replica may have the only copy of committed writes, so it has a complete copy at every moment:
 //
-//  1. It receives the snapshot into a file, checks it and syncs it. Until then nothing has changed.
+//  1. It receives the snapshot into a file, checks it and syncs it. The data must fit into memory in the place of
+//     the old data. Until then nothing has changed.
 //  2. It makes that file the one that a restart loads.
 //  3. It frees the old data, and loads the file.
 //
@@ -38,7 +39,9 @@ type startFile interface {
 var errAOFSwitched = errors.New("appendonly has changed during the full resynchronization")
 
 // replaceThroughDisk performs those steps. After a diskError, the node still has its old data.
-func (f *follower) replaceThroughDisk(wire *replication.Wire, in *payloadReader, a replication.Answer) error {
+func (f *follower) replaceThroughDisk(
+	wire *replication.Wire, in *payloadReader, a replication.Answer, primaryUses int64,
+) error {
 	l := f.link
 	appendOnly := l.cfg.Bool("appendonly")
 	file, turnAOF, err := f.newStartFile(appendOnly)
@@ -51,6 +54,9 @@ func (f *follower) replaceThroughDisk(wire *replication.Wire, in *payloadReader,
 		return err
 	}
 	defer f.keepAwake(wire)()
+	if err := l.requireMemory(checked.PlainBytes, primaryUses); err != nil {
+		return err
+	}
 	if err := f.beforeReplace(checked.Keys); err != nil {
 		return err
 	}

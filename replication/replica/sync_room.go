@@ -4,9 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"runtime/debug"
 
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/sys/osproc"
+	"clusternode/keyspace"
 	"clusternode/replication"
 )
 
@@ -23,8 +26,11 @@ type room struct {
 // diskError means that the snapshot could not be stored.
 type diskError struct{ error }
 
-// noRoom means that neither the disk nor the memory can take the snapshot.
-type noRoom struct{ error }
+// noRoom means that the replica cannot take the snapshot until an operator makes room.
+type noRoom struct {
+	error
+	memory bool // the data does not fit into memory even without the old data; otherwise the disk is the cause
+}
 
 // syncKeepingData is a full resynchronization during which the node always has a complete copy.
 func (f *follower) syncKeepingData(wire *replication.Wire, in *payloadReader, a replication.Answer) error {
@@ -36,7 +42,7 @@ func (f *follower) syncKeepingData(wire *replication.Wire, in *payloadReader, a 
 	f.room.diskFailure = nil
 	if diskFailure == nil || !fitsInMemory(needed) {
 		f.log(in.p.Line("to disk"))
-		err := f.replaceThroughDisk(wire, in, a)
+		err := f.replaceThroughDisk(wire, in, a, needed)
 		failure, failed := errors.AsType[diskError](err)
 		switch {
 		case !failed:
@@ -58,8 +64,45 @@ func (f *follower) syncKeepingData(wire *replication.Wire, in *payloadReader, a 
 }
 
 func waitForRoom(diskFailure error, needed int64) error {
-	return noRoom{fmt.Errorf("the snapshot of its primary, which uses %d MiB of memory, can neither be stored on disk "+
-		"(%s) nor be loaded beside the old data", needed>>20, errtext.Cause(diskFailure))}
+	return noRoom{error: fmt.Errorf("the snapshot of its primary, which uses %d MiB of memory, can neither be stored "+
+		"on disk (%s) nor be loaded beside the old data", needed>>20, errtext.Cause(diskFailure))}
+}
+
+// requireMemory refuses a snapshot that cannot be loaded even without the old data, because no restart could load it
+// either. plain is Checked.PlainBytes, and primaryUses is the primary's used_memory or 0. It keeps no reserve, because
+// a false refusal leaves the shard without its replica.
+func (l *Link) requireMemory(plain, primaryUses int64) error {
+	needed := plain
+	if c := l.ks.Compression(); c.Active() {
+		needed = compressedSize(plain, primaryUses, c.Stats())
+	}
+	if needed <= l.memoryForData() {
+		return nil
+	}
+	debug.FreeOSMemory() // the garbage of the check
+	available := l.memoryForData()
+	if needed <= available {
+		return nil
+	}
+	return noRoom{memory: true, error: fmt.Errorf("the data of its primary needs at least %d MiB of memory, and only "+
+		"%d MiB would be available without the old data", needed>>20, available>>20)}
+}
+
+// memoryForData is the memory that would be available without the node's data.
+func (l *Link) memoryForData() int64 {
+	old := l.ks.Memory()
+	available := min(l.availableMemory(), math.MaxInt64/2) // it is very large if it is unknown
+	return available + old.HeldBytes + old.SpareBytes + old.IndexBytes + old.PartitionBytes
+}
+
+// compressedSize returns the lower of two estimates for a replica with value-compression: what the primary uses, and
+// the plain size at the ratio that the replica's own compressed values have.
+func compressedSize(plain, primaryUses int64, own keyspace.CompressionStats) int64 {
+	size := plain
+	if own.PlainBytes > 0 {
+		size = int64(float64(plain) * float64(own.Bytes) / float64(own.PlainBytes))
+	}
+	return min(size, primaryUses)
 }
 
 const (

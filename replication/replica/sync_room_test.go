@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/keyspace"
+	"clusternode/object"
 	"clusternode/rdb"
 )
 
@@ -92,4 +94,37 @@ func TestMemoryGuardStopsALoadThatOutgrowsItsEstimate(t *testing.T) {
 	require.ErrorIs(t, err, errNoMemory)
 	require.True(t, g.tripped)
 	require.Less(t, loaded.Len(), 4*guardEvery)
+}
+
+func TestSynchronousReplicaRefusesDataThatCannotFit(t *testing.T) {
+	n := syncedMember(t)
+	n.lacksMemory.Store(true)
+	// As from a primary with value-compression, both used-mem and the file are far smaller than the data.
+	var large bytes.Buffer
+	w := rdb.NewFileWriter(&large, rdb.FileOptions{Compress: true})
+	require.NoError(t, w.Header([]rdb.Aux{{Name: "used-mem", Value: "1000"}}))
+	require.NoError(t, w.SelectDB(0, 1, 0))
+	value := rdb.Value{Type: object.TypeString, Bytes: make([]byte, n.link.memoryForData()+1<<20)}
+	require.NoError(t, w.Key(rdb.Entry{Key: []byte("b"), Idle: -1, Freq: -1, Value: value}))
+	require.NoError(t, w.Close())
+	n.offer(large.Bytes())
+	nc, _ := n.accept()
+	health := n.link.Health()
+	require.True(t, health.NoRoom)
+	require.True(t, health.NoMemory)
+	require.Equal(t, position{1, primaryID, 100}, n.position())
+	n.requireDump(dump(t, "a"))
+
+	// This fits into the memory of the old data. The primary's used_memory may be mostly buffers.
+	small := dumpWith(t, []rdb.Aux{{Name: "used-mem", Value: "1152921504606846976"}}, "b", "c")
+	io.WriteString(nc, fullResync(otherID, 500, small))
+	n.await(position{2, otherID, 500})
+}
+
+func TestCompressedSizeIsTheLowerEstimate(t *testing.T) {
+	quarter := keyspace.CompressionStats{Bytes: 10, PlainBytes: 40}
+	require.EqualValues(t, 250, compressedSize(1000, 1200, quarter), "the primary does not compress")
+	require.EqualValues(t, 100, compressedSize(1000, 100, quarter), "the new data compresses better")
+	require.EqualValues(t, 300, compressedSize(1000, 300, keyspace.CompressionStats{}))
+	require.Zero(t, compressedSize(1000, 0, quarter), "the primary does not say")
 }

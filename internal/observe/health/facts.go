@@ -74,7 +74,8 @@ type Link struct {
 	Failure  string // why the last attempt failed, if known
 	Diverged string // the command that it could not apply
 	Refusal  string // why it keeps its data instead of taking a snapshot
-	NoRoom   bool   // Failure says that neither its disk nor its memory can take the snapshot
+	NoRoom   bool   // Failure says that it has no room for the snapshot
+	NoMemory bool   // with NoRoom: the cause is its memory, and not its disk
 
 	ResyncsItself bool   // it has diverged, and the autopilot lets it resynchronize without an operator
 	NotRetained   string // why it could not retain its data for that

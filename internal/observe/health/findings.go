@@ -184,6 +184,9 @@ func (f *Facts) judgeReplica(l *findings) {
 	switch link := f.Link; {
 	case link.Refusal != "":
 		f.judgeRefusal(l)
+	case link.NoRoom && link.NoMemory:
+		l.add(NoRoom, "", "keeps its data and does not synchronize, because %s. %s. It tries again within a minute.",
+			link.Failure, NoMemoryAdvice)
 	case link.NoRoom:
 		l.add(NoRoom, "", "keeps its data and does not synchronize, because %s. "+
 			"Free, enlarge or repair its disk, which needs room for the snapshot beside the old files. "+
@@ -279,3 +282,7 @@ func (f *Facts) judgeCluster(l *findings) {
 		l.add(OpenBus, "", "needs a password from clients, but not on the cluster bus. Set cluster-secret or tls-cluster on every node.")
 	}
 }
+
+// NoMemoryAdvice is for a replica whose memory is too small for the data of its primary.
+const NoMemoryAdvice = "Give it more memory, reduce the data of its shard, or set value-compression yes on all " +
+	"nodes of the shard"
