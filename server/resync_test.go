@@ -96,6 +96,11 @@ type outdatedPair struct {
 
 // startOutdatedPair returns the pair with its replica locked out until reconnect is called.
 func startOutdatedPair(t *testing.T, directives ...string) outdatedPair {
+	return startOutdatedPairAfter(t, func(*restartable) {}, directives...)
+}
+
+// startOutdatedPairAfter calls prepare while the replica is still connected.
+func startOutdatedPairAfter(t *testing.T, prepare func(replica *restartable), directives ...string) outdatedPair {
 	p, r := startShardPair(t, append([]string{"--repl-backlog-size", "16kb", "--save", "3600 1"}, directives...)...)
 	r.s.Close()
 	files := &hookedFS{FS: vfs.OS}
@@ -110,6 +115,7 @@ func startOutdatedPair(t *testing.T, directives ...string) outdatedPair {
 	r.eventually(t, ":1", "DBSIZE")
 	require.Equal(t, "+OK", r.do("SAVE"))
 	poll.Until(t, func() bool { return r.s.aof.Covers(r.s.repl.Stream.Offset()) && !r.s.snaps.Running() })
+	prepare(r)
 
 	require.Equal(t, "+OK", r.do("CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong"))
 	require.Equal(t, ":1", r.do("CLIENT", "KILL", "TYPE", "master"))
@@ -296,5 +302,20 @@ func TestCommandsLeaveTheOnlyCopyAloneDuringItsLoad(t *testing.T) {
 	keys, _ := o.crash(t, "the end of the load").restart(t, "no")
 	require.EqualValues(t, newKeys, keys)
 	resume()
+	o.awaitNewData(t)
+}
+
+func TestResynchronizationDoesNotWaitForABackup(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	o := startOutdatedPairAfter(t, func(r *restartable) {
+		require.Equal(t, "+OK", r.do("CONFIG", "SET", "rdb-key-save-delay", "2000000000"))
+		require.Equal(t, "+OK", r.do("CONFIG", "SET", "repl-diskless-sync-delay", "0"))
+		backup := r.dial()
+		require.Equal(t, "+OK", backup.do("REPLCONF", "capa", "eof", "rdb-only", "1"))
+		backup.send("SYNC")
+		poll.Until(t, func() bool { return r.s.snaps.Running() && !r.s.snaps.Queued() })
+	}, "--appendonly", "yes", "--retain-replaced-files", "no")
+	o.reconnect(t)
 	o.awaitNewData(t)
 }

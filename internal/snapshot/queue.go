@@ -65,6 +65,9 @@ type Request struct {
 	// Buffered returns the bytes of writes that are kept until the snapshot ends. The snapshot speeds up as they grow.
 	// If it is nil, all writes to the replication stream count.
 	Buffered func() int64
+	// Interrupt is called under the gate when a full resynchronization waits for the running snapshot. It must make
+	// Sink return, and cancel the request. If it is nil, the snapshot runs to its end, as one that retains keys must.
+	Interrupt func()
 	// Done is called once, with no lock held: nil says that Sink has everything.
 	// It is called also for a request whose snapshot never began.
 	Done func(err error)
@@ -217,11 +220,16 @@ func (s *Service) Postpone() (resume func()) {
 	return func() { s.snaps.postponed.Store(false) }
 }
 
-// Quiesce is Postpone, but also cancels a save or a scan and waits until no snapshot holds the keyspace. It fails if
-// ctx ends first. The caller holds no lock.
+// Quiesce is Postpone, but also cancels a save or a scan, calls Request.Interrupt, and waits until no snapshot holds
+// the keyspace. It fails if ctx ends first. The caller holds no lock.
 func (s *Service) Quiesce(ctx context.Context) (resume func(), err error) {
 	resume = s.Postpone()
-	s.ks.Gate(s.CancelScan) // a snapshot that was beginning has begun now
+	s.ks.Gate(func() { // a snapshot that was beginning has begun now
+		s.CancelScan()
+		if run := s.snaps.current(); run != nil {
+			run.interrupt()
+		}
+	})
 	s.CancelSave("Canceling the RDB save in progress, because a full resynchronization replaces the data")
 	s.snaps.mu.Lock()
 	last := s.snaps.last

@@ -93,6 +93,15 @@ func (run *snapshotRun) abandonFile() bool {
 	return !run.file.canceled.Swap(true)
 }
 
+// interrupt ends the requests that allow it. The caller holds the gate.
+func (run *snapshotRun) interrupt() {
+	for _, o := range run.outs {
+		if o.r != nil && o.r.Interrupt != nil {
+			o.r.Interrupt()
+		}
+	}
+}
+
 // shut lets nobody else take part: the history of replication does not go on from the data in the file.
 func (run *snapshotRun) shut() {
 	run.mu.Lock()

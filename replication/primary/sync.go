@@ -113,6 +113,10 @@ func (p *Primary) askLocked(form snapshot.Form) {
 		p.log.Notice("Background RDB transfer started by pid %d", os.Getpid())
 		p.beginSockets(form, at, sp)
 	}
+	req.Interrupt = func() {
+		p.DisconnectReplicas("the dataset is being replaced")
+		p.snaps.Cancel(req)
+	}
 	req.Done = func(err error) {
 		if err == nil {
 			p.log.Notice("Background RDB transfer terminated with success")

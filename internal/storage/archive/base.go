@@ -48,7 +48,7 @@ func (a *archiver) takeBase(ctx context.Context, r machine.Run) (machine.Base, e
 	a.tasks.baseQueue.Store(w.queue)
 	defer a.tasks.baseQueue.Store(nil)
 	keys := digest(a.keys())
-	err := w.snapshot(r)
+	err := w.snapshot(r, cancel)
 	if err == nil {
 		err = w.flush()
 	}
@@ -95,7 +95,8 @@ func (w *baseWriter) complete() error {
 	return w.queue.Drain(w.ctx)
 }
 
-func (w *baseWriter) snapshot(task machine.Run) error {
+// snapshot writes the RDB to w. cancel ends w.ctx.
+func (w *baseWriter) snapshot(task machine.Run, cancel context.CancelCauseFunc) error {
 	done := make(chan error, 1)
 	r := &snapshot.Request{Form: snapshot.Form{Version: rdb.Version, Base: snapshot.BaseArchive}, Sink: w, Done: func(err error) { done <- err }}
 	r.Begin = func(at snapshot.Start) {
@@ -103,6 +104,7 @@ func (w *baseWriter) snapshot(task machine.Run) error {
 			r.Decline()
 		}
 	}
+	r.Interrupt = func() { cancel(snapshot.ErrCanceled) }
 	w.a.snaps.Request(r)
 	defer context.AfterFunc(w.ctx, func() { w.a.snaps.Cancel(r) })()
 	return <-done
