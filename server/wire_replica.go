@@ -19,6 +19,7 @@ func (s *Server) initLink() {
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Failover: s.repl.failover,
 		AOF: &s.aof.AOF, AOFStats: s.aof.Stats, Host: linkHost{s}, Dataset: linkHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time,
 		ServedElsewhere: s.servedElsewhere,
+		ShuttingDown:    s.life.leaving.underWay,
 		Compresses:      s.memory.compression.onThroughout,
 		IndexNotice:     func(last string) string { return s.search.Indexer.State().Notice(last) },
 		BeforeFullSync:  func(ctx context.Context) { s.repl.archive.AwaitLastSegment(ctx) },

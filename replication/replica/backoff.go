@@ -13,11 +13,11 @@ const maxRetryFactor = 60
 type unsupportedData struct{ error }
 
 // backOff doubles the delay before the next attempt if the synchronization failed on unsupported
-// data or for lack of room for it or to retain keys, and resets it after any other result.
+// data or for lack of room for it or to retain keys, or during a shutdown, and resets it after any other result.
 func (f *follower) backOff(syncErr error) {
 	unsupported := errors.As(syncErr, new(unsupportedData))
 	lacksRoom := errors.Is(syncErr, errNotRetained) || errors.As(syncErr, new(noRoom))
-	if !unsupported && !lacksRoom {
+	if !unsupported && !lacksRoom && !errors.Is(syncErr, errShuttingDown) {
 		f.retryFactor = 1
 		return
 	}

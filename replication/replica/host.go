@@ -47,6 +47,8 @@ type Options struct {
 	Leading func() bool
 	// BeforeFullSync may wait briefly for readers of the stream, which a full resynchronization discards. It may be nil.
 	BeforeFullSync func(context.Context)
+	// ShuttingDown reports whether a shutdown is under way. Unlike after Stopping, it may still fail. It may be nil.
+	ShuttingDown func() bool
 	// IndexNotice is indexstate.State.Notice for the node's search indexes. It may be nil.
 	IndexNotice func(last string) string
 	// Compresses reports whether the node and its own replicas have value-compression on. It may be nil.

@@ -80,6 +80,7 @@ type Link struct {
 	leftShard       func() bool
 
 	beforeFullSync  func(context.Context) // constant after Init; may be nil
+	shuttingDown    func() bool           // likewise
 	availableMemory func() int64          // osproc.AvailableMemory, except in tests
 
 	// resumes: data, identity and the stream's offset fit together, so that a
@@ -143,6 +144,7 @@ func (l *Link) Init(o Options) {
 	l.resync.piloted = o.Piloted
 	l.beforeFullSync = o.BeforeFullSync
 	l.availableMemory = osproc.AvailableMemory
+	l.shuttingDown = o.ShuttingDown
 	l.queueLimit = o.QueueLimit
 	l.activity = o.ClientActivity
 	l.indexNotice, l.compresses = o.IndexNotice, o.Compresses

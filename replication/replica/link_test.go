@@ -44,16 +44,17 @@ const (
 type node struct {
 	snapshot.Host // loading needs only the Refuse methods, and the node retains nothing
 
-	t           *testing.T
-	link        Link
-	ks          *keyspace.Keyspace
-	repl        replstate.State
-	dir         string
-	dialed      chan net.Conn
-	fs          *stallfs.FS // controls the received file
-	inSync      atomic.Bool
-	lacksMemory atomic.Bool // none is available
-	whileUp     []position  // what LinkChanged saw when the link came up; guarded by the gate
+	t            *testing.T
+	link         Link
+	ks           *keyspace.Keyspace
+	repl         replstate.State
+	dir          string
+	dialed       chan net.Conn
+	fs           *stallfs.FS // controls the received file
+	inSync       atomic.Bool
+	shuttingDown atomic.Bool
+	lacksMemory  atomic.Bool // none is available
+	whileUp      []position  // what LinkChanged saw when the link came up; guarded by the gate
 }
 
 // position is what must change together.
@@ -148,8 +149,8 @@ func newNode(t *testing.T, disklessLoad string) *node {
 	})
 	n.link.Init(Options{
 		Keyspace: ks, Config: cfg, Log: log, FS: n.fs, Repl: &n.repl, Snapshots: snaps,
-		Failover: failover.New(failover.Options{}),
-		Host:     n, Dataset: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
+		Failover: failover.New(failover.Options{}), ShuttingDown: n.shuttingDown.Load,
+		Host: n, Dataset: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
 	})
 	n.link.RetryEvery = time.Millisecond
 	n.link.availableMemory = func() int64 {

@@ -36,7 +36,21 @@ type startFile interface {
 	End()
 }
 
-var errAOFSwitched = errors.New("appendonly has changed during the full resynchronization")
+var (
+	errAOFSwitched  = errors.New("appendonly has changed during the full resynchronization")
+	errShuttingDown = errors.New("the snapshot of the master is not loaded, because the node is shutting down")
+)
+
+// mayReplace returns an error if step 2 must not begin. A shutdown would have to wait for the load, and save again.
+func (f *follower) mayReplace() error {
+	switch l := f.link; {
+	case f.leaving.Load():
+		return ErrHalted
+	case l.shuttingDown != nil && l.shuttingDown():
+		return errShuttingDown
+	}
+	return nil
+}
 
 // replaceThroughDisk performs those steps. After a diskError, the node still has its old data.
 func (f *follower) replaceThroughDisk(
@@ -57,7 +71,13 @@ func (f *follower) replaceThroughDisk(
 	if err := l.requireMemory(checked.PlainBytes, primaryUses); err != nil {
 		return err
 	}
+	if err := f.mayReplace(); err != nil {
+		return err
+	}
 	if err := f.beforeReplace(checked.Keys); err != nil {
+		return err
+	}
+	if err := f.mayReplace(); err != nil { // retention takes a while, and Quiesce would cancel the final save
 		return err
 	}
 	resume, err := l.snaps.Quiesce(f.ctx) // a snapshot would keep the old data in memory
@@ -75,8 +95,8 @@ func (f *follower) replaceThroughDisk(
 
 	l.sync.replacing.Lock()
 	defer l.sync.replacing.Unlock()
-	if f.leaving.Load() {
-		return ErrHalted
+	if err := f.mayReplace(); err != nil {
+		return err
 	}
 	loading, rewrites := l.snaps.StartLoading(false, in.p.Offset()), l.rewrites()
 	at := snapshot.Start{Offset: a.Offset, ID: a.ID, DB: max(checked.StreamDB, 0)}

@@ -128,3 +128,16 @@ func TestCompressedSizeIsTheLowerEstimate(t *testing.T) {
 	require.EqualValues(t, 300, compressedSize(1000, 300, keyspace.CompressionStats{}))
 	require.Zero(t, compressedSize(1000, 0, quarter), "the primary does not say")
 }
+
+func TestSynchronousReplicaKeepsItsDataDuringAShutdown(t *testing.T) {
+	n := syncedMember(t)
+	n.shuttingDown.Store(true)
+	n.offer(dump(t, "b", "c"))
+	nc, _ := n.accept()
+	require.Equal(t, position{1, primaryID, 100}, n.position())
+	n.requireDump(dump(t, "a"))
+
+	n.shuttingDown.Store(false) // SHUTDOWN ABORT
+	io.WriteString(nc, fullResync(otherID, 500, dump(t, "b", "c")))
+	n.await(position{2, otherID, 500})
+}
