@@ -16,12 +16,15 @@ type OnlyCopy struct {
 	ended bool
 }
 
+// ErrNoBaseNow means that the AOF is being turned on or off, or that a canceled rewrite has not ended yet.
+const ErrNoBaseNow = errtext.Wording("the AOF cannot begin a new base now")
+
 // ReceiveOnlyCopy begins a base. If aof-use-rdb-preamble or rdb-version asks for another format, a rewrite replaces
 // it after the load.
 func (a *AOF) ReceiveOnlyCopy(ctx context.Context) (*OnlyCopy, error) {
 	rc := a.receive(ctx)
 	if rc == nil {
-		return nil, errtext.Wording("the AOF cannot begin a new base now")
+		return nil, ErrNoBaseNow
 	}
 	return &OnlyCopy{rc: rc}, nil
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"runtime/debug"
 
+	"clusternode/internal/appendonly"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
@@ -59,7 +60,10 @@ func (f *follower) replaceThroughDisk(
 	l := f.link
 	appendOnly := l.cfg.Bool("appendonly")
 	file, turnAOF, err := f.newStartFile(appendOnly)
-	if err != nil {
+	switch {
+	case errors.Is(err, appendonly.ErrNoBaseNow): // it says nothing about the disk
+		return err
+	case err != nil:
 		return diskError{err}
 	}
 	defer activity.File(file.End)

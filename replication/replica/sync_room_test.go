@@ -11,6 +11,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/config"
+	"clusternode/internal/appendonly"
 	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
@@ -140,4 +142,17 @@ func TestSynchronousReplicaKeepsItsDataDuringAShutdown(t *testing.T) {
 	n.shuttingDown.Store(false) // SHUTDOWN ABORT
 	io.WriteString(nc, fullResync(otherID, 500, dump(t, "b", "c")))
 	n.await(position{2, otherID, 500})
+}
+
+func TestBusyAOFIsNoLackOfRoom(t *testing.T) {
+	n := syncedMember(t)
+	nc, _ := n.accept()
+	n.ks.Gate(func() { n.link.aof = new(appendonly.AOF) }) // it has no writer yet
+	require.NoError(t, n.link.cfg.Set([]config.Pair{{Name: "appendonly", Value: "yes"}}, true))
+	huge := dumpWith(t, []rdb.Aux{{Name: "used-mem", Value: "1152921504606846976"}}, "b", "c")
+	io.WriteString(nc, fullResync(otherID, 500, huge))
+	n.accept()
+	health := n.link.Health()
+	require.False(t, health.NoRoom)
+	require.Contains(t, health.Failure, "cannot begin a new base now")
 }
