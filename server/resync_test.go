@@ -299,6 +299,7 @@ func TestCommandsLeaveTheOnlyCopyAloneDuringItsLoad(t *testing.T) {
 	} {
 		require.Regexp(t, "^-", o.r.do(strings.Fields(command)...), command)
 	}
+	require.False(t, pilotHost{o.r.s}.Active(), "a forgotten node would set its files aside")
 	keys, _ := o.crash(t, "the end of the load").restart(t, "no")
 	require.EqualValues(t, newKeys, keys)
 	resume()

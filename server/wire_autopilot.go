@@ -23,7 +23,10 @@ func (s *Server) clusterUsage() cluster.Usage {
 // pilotHost implements member.AutopilotHost.
 type pilotHost struct{ s *Server }
 
-func (h pilotHost) Active() bool { return h.s.life.isLoaded() && !h.s.life.leaving.underWay() }
+func (h pilotHost) Active() bool {
+	loading := denial(h.s.denials.Load())&denyLoading != 0
+	return h.s.life.isLoaded() && !loading && !h.s.life.leaving.underWay()
+}
 
 func (h pilotHost) MeasureSlot(slot slots.Slot, by autopilot.Balance) (cost int64) {
 	h.s.pool.use(func(w *worker) {

@@ -37,12 +37,12 @@ func (b *Member) readAutopilot(files vfs.FS) {
 
 // AutopilotHost is what the autopilot needs from its server, besides Host.
 type AutopilotHost interface {
-	// Active reports whether the server has loaded its data and is not shutting down.
+	// Active reports whether the server has loaded its data, is not loading other data, and is not shutting down.
 	Active() bool
 	// MeasureSlot returns the bytes of a slot's keys, or the nanoseconds that commands have spent on it so far. It locks the slot.
 	MeasureSlot(slot slots.Slot, by autopilot.Balance) int64
 	// SetDataAside moves the data files into a directory, and leaves an empty primary. It is called inside Host.Gate.
-	// If it fails, the node still has its keys.
+	// Active must report true there. If it fails, the node still has its keys.
 	SetDataAside(dir string) error
 }
 

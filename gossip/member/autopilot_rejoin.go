@@ -21,11 +21,17 @@ func (b *Member) rejoinWhenForgotten(h AutopilotHost, files vfs.FS) {
 		if a := v.Autopilot(); !a.Forgotten || a.Dismissed || !h.Active() {
 			continue
 		}
-		if login.keepsOut(ctx, b, v) || !h.Active() { // a shutdown may have begun during the check
+		if login.keepsOut(ctx, b, v) {
 			continue
 		}
 		var err error
-		b.host.Gate(func() { err = b.startOver(h, files, v.MyID()) })
+		b.host.Gate(func() {
+			// A shutdown or the load of a full resynchronization may have begun meanwhile. One that begins from here
+			// on finds that the node has left its primary, before it replaces any file.
+			if h.Active() {
+				err = b.startOver(h, files, v.MyID())
+			}
+		})
 		if err != nil && !errors.Is(err, gossip.ErrClosed) { // each further attempt could leave another copy of the data
 			b.log.Warning("This node was removed from the cluster, and could not start over with a new ID: %v. Repair that, and restart it.", err)
 			return
