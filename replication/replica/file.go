@@ -144,7 +144,7 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	})
 	if err == nil {
 		defer f.keepAwake(wire)()
-		err = f.beforeReplace(checked.Keys)
+		err = f.beforeReplace(checked.Keys, false)
 	}
 	var written vfs.File
 	if err == nil {

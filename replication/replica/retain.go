@@ -18,9 +18,11 @@ import (
 var errNotRetained = errors.New("the keys of its former shard may be the last copy, and cannot be retained")
 
 // beforeReplace is called when a valid snapshot with newKeys keys has arrived, before it replaces any file or key.
-func (f *follower) beforeReplace(newKeys int) (err error) {
+// canUseMemory means that another attempt could load the snapshot without a file, and leave that room to the retained
+// data. A lack of room is then a diskError.
+func (f *follower) beforeReplace(newKeys int, canUseMemory bool) (err error) {
 	if f.verdict.Action == discard.Retain {
-		activity.File(func() { err = f.retainData(newKeys) })
+		activity.File(func() { err = f.retainData(newKeys, canUseMemory) })
 	}
 	if f.over.Load() { // the node may have been promoted meanwhile
 		return ErrHalted
@@ -30,7 +32,7 @@ func (f *follower) beforeReplace(newKeys int) (err error) {
 
 // retainData keeps the node's data, which newKeys keys are about to replace. Within one shard a failure is only logged,
 // because the shard needs its replica. The caller holds no lock.
-func (f *follower) retainData(newKeys int) error {
+func (f *follower) retainData(newKeys int, canUseMemory bool) error {
 	l, oldKeys := f.link, 0
 	for db := range l.ks.AllDBs() {
 		oldKeys += int(l.ks.DBSize(db))
@@ -56,6 +58,8 @@ func (f *follower) retainData(newKeys int) error {
 	}
 	switch err := f.retainMemory(d); {
 	case err == nil, f.ctx.Err() != nil:
+	case canUseMemory && retained.LacksRoom(err):
+		return diskError{fmt.Errorf("no room is left to retain the old data: %w", err)}
 	case leftShard:
 		return fmt.Errorf("%w: %v. Free the disk, or give the keys up with CONFIG SET retain-replaced-files no", errNotRetained, err)
 	default:

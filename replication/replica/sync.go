@@ -182,7 +182,7 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 		return syncFailed(from, err)
 	}
 	if from == "socket" {
-		if err := f.beforeReplace(result.Keys); err != nil {
+		if err := f.beforeReplace(result.Keys, false); err != nil {
 			st.Discard()
 			return err
 		}

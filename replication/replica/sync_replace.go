@@ -78,7 +78,8 @@ func (f *follower) replaceThroughDisk(
 	if err := f.mayReplace(); err != nil {
 		return err
 	}
-	if err := f.beforeReplace(checked.Keys); err != nil {
+	canUseMemory := !f.room.outgrewMemory && fitsInMemory(primaryUses)
+	if err := f.beforeReplace(checked.Keys, canUseMemory); err != nil {
 		return err
 	}
 	if err := f.mayReplace(); err != nil { // retention takes a while, and Quiesce would cancel the final save

@@ -19,8 +19,9 @@ import (
 
 // room is what earlier attempts have found out.
 type room struct {
-	diskFailure  error // of the last attempt, if the next one is to use memory instead
-	checksumOnly bool  // a value was too large to be decoded beside the old data
+	diskFailure   error // of the last attempt, if the next one is to use memory instead
+	checksumOnly  bool  // a value was too large to be decoded beside the old data
+	outgrewMemory bool  // a load beside the old data ran out of memory, although the estimate allowed it
 }
 
 // diskError means that the snapshot could not be stored.
@@ -58,6 +59,7 @@ func (f *follower) syncKeepingData(wire *replication.Wire, in *payloadReader, a 
 	guard := newMemoryGuard(in)
 	err = f.syncDirectly(wire, in, guard, a, f.link.repl.Identity().ID == a.ID)
 	if guard.tripped {
+		f.room.outgrewMemory = true
 		return waitForRoom(diskFailure, needed)
 	}
 	return err

@@ -1,6 +1,7 @@
 package retained
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"math"
@@ -111,9 +112,15 @@ func (s *Store) checkLinks(d Data, dir string, size int64) error {
 	})
 }
 
-func errNoRoom(free int64) error {
-	return fmt.Errorf("the disk has only %d bytes free, which the node needs for its own files", free)
+// errNoRoom refuses a set. Its value is the free bytes of the disk.
+type errNoRoom int64
+
+func (free errNoRoom) Error() string {
+	return fmt.Sprintf("the disk has only %d bytes free, which the node needs for its own files", int64(free))
 }
+
+// LacksRoom reports whether a set could not be retained for lack of disk space.
+func LacksRoom(err error) bool { return errors.As(err, new(errNoRoom)) || vfs.NoRoom(err) }
 
 // limitedWriter writes a new set. It leaves room for the node's next snapshot and the reserve, so that sweep has no reason
 // to delete a set. If there are other sets, it also leaves as much space as all of them take. An optional set

@@ -130,6 +130,7 @@ func TestNewSetsLeaveSpace(t *testing.T) {
 	f.space = func(string) (free, total int64) { return 200, 1000 }
 	f.write("dump.rdb", strings.Repeat("x", 100))
 	require.ErrorContains(t, f.snapshot(strings.Repeat("x", 51), 9), "200 bytes free")
+	require.True(t, LacksRoom(f.snapshot(strings.Repeat("x", 51), 9)))
 	require.NoDirExists(t, f.dir()+stagingSuffix)
 	require.NoError(t, f.snapshot(strings.Repeat("x", 50), 9))
 	require.Error(t, f.snapshot("x", 99))
