@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"fmt"
 	"io/fs"
 	"os"
@@ -96,6 +97,11 @@ type outdatedPair struct {
 
 // startOutdatedPair returns the pair with its replica locked out until reconnect is called.
 func startOutdatedPair(t *testing.T, directives ...string) outdatedPair {
+	return startOutdatedPairAfter(t, func(*restartable) {}, directives...)
+}
+
+// startOutdatedPairAfter calls prepare while the replica is still connected.
+func startOutdatedPairAfter(t *testing.T, prepare func(replica *restartable), directives ...string) outdatedPair {
 	p, r := startShardPair(t, append([]string{"--repl-backlog-size", "16kb", "--save", "3600 1"}, directives...)...)
 	r.s.Close()
 	files := &hookedFS{FS: vfs.OS}
@@ -110,6 +116,7 @@ func startOutdatedPair(t *testing.T, directives ...string) outdatedPair {
 	r.eventually(t, ":1", "DBSIZE")
 	require.Equal(t, "+OK", r.do("SAVE"))
 	poll.Until(t, func() bool { return r.s.aof.Covers(r.s.repl.Stream.Offset()) && !r.s.snaps.Running() })
+	prepare(r)
 
 	require.Equal(t, "+OK", r.do("CONFIG", "SET", "masteruser", "nobody", "masterauth", "wrong"))
 	require.Equal(t, ":1", r.do("CLIENT", "KILL", "TYPE", "master"))
@@ -263,5 +270,81 @@ func TestSynchronousReplicaEndsIfItCannotLoadItsOnlyCopy(t *testing.T) {
 			o.r.start(t)
 			require.EqualValues(t, newKeys, o.r.s.ksKeys())
 		})
+	}
+}
+
+func TestFailedLoadKeepsTheOnlyCopyDespiteDelSyncFiles(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	o := startOutdatedPair(t, "--appendonly", "no")
+	require.Equal(t, "+OK", o.r.do("CONFIG", "SET", "save", "", "rdb-del-sync-files", "yes"))
+	o.fs.reads.Fails.Store(true)
+	o.reconnect(t)
+	<-o.r.s.Done()
+	<-o.r.s.repl.link.Done()
+	o.p.s.Close()
+	o.r.start(t)
+	require.EqualValues(t, newKeys, o.r.s.ksKeys())
+}
+
+func TestCommandsLeaveTheOnlyCopyAloneDuringItsLoad(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	o := startOutdatedPair(t, "--appendonly", "no", "--enable-debug-command", "yes")
+	resume := o.fs.reads.Stall(t)
+	o.reconnect(t)
+	poll.Until(t, o.fs.reads.Reached)
+	for _, command := range []string{
+		"DEBUG RELOAD", "DEBUG RELOAD NOSAVE", "DEBUG LOADAOF", "SAVE", "BGSAVE", "BGREWRITEAOF", "FLUSHALL",
+		"CLUSTER RESET", "CONFIG SET appendonly yes",
+	} {
+		require.Regexp(t, "^-", o.r.do(strings.Fields(command)...), command)
+	}
+	require.False(t, pilotHost{o.r.s}.Active(), "a forgotten node would set its files aside")
+	keys, _ := o.crash(t, "the end of the load").restart(t, "no")
+	require.EqualValues(t, newKeys, keys)
+	resume()
+	o.awaitNewData(t)
+}
+
+func TestResynchronizationDoesNotWaitForABackup(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	o := startOutdatedPairAfter(t, func(r *restartable) {
+		require.Equal(t, "+OK", r.do("CONFIG", "SET", "rdb-key-save-delay", "2000000000"))
+		require.Equal(t, "+OK", r.do("CONFIG", "SET", "repl-diskless-sync-delay", "0"))
+		backup := r.dial()
+		require.Equal(t, "+OK", backup.do("REPLCONF", "capa", "eof", "rdb-only", "1"))
+		backup.send("SYNC")
+		poll.Until(t, func() bool { return r.s.snaps.Running() && !r.s.snaps.Queued() })
+	}, "--appendonly", "yes", "--retain-replaced-files", "no")
+	o.reconnect(t)
+	o.awaitNewData(t)
+}
+
+// An estimate above the real size would refuse a snapshot that fits.
+func TestCheckEstimatesLessThanTheDataTakes(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	for _, command := range []string{
+		"SET %[1]d %[1]d", "SET %[1]d " + strings.Repeat("v", 200), "HSET %[1]d f v", "HSET h %[1]d v", "SADD s m%[1]d",
+		"ZADD z %[1]d m%[1]d", "RPUSH l element%[1]d", "XADD x * f %[1]d", `JSON.SET %[1]d $ {"a":[%[1]d,"b"]}`,
+	} {
+		n := startNode(t, false, "--dir", t.TempDir(), "--enable-debug-command", "yes")
+		<-n.s.Loaded()
+		c := n.dial()
+		for i := range 1000 {
+			require.NotRegexp(t, "^-", c.do(strings.Fields(fmt.Sprintf(command, i))...))
+		}
+		require.Equal(t, "+OK", c.do("DEBUG", "RELOAD"))
+		file, err := os.ReadFile(n.s.cfg.Path("dbfilename"))
+		require.NoError(t, err)
+		m := n.s.ks.Memory()
+		checked, err := n.s.snaps.Check(bytes.NewReader(file), true)
+		require.NoError(t, err)
+		stored := m.EntryBytes + m.TableBytes
+		require.LessOrEqual(t, checked.PlainBytes, stored, command)
+		require.Greater(t, checked.PlainBytes, stored/20, command)
+		n.s.Close()
 	}
 }

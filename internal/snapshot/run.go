@@ -47,7 +47,7 @@ func (run *snapshotRun) add(w *wish) {
 			run.file = newDumpFile(run.s)
 			run.outs = append(run.outs, &snapshotOut{w: run.file, canceled: &run.file.canceled})
 		}
-		if l := run.s.CurrentLoad(); l != nil && !l.Async { // the keyspace was flushed, and the file is the one that is being loaded
+		if run.s.awaitsData() {
 			run.file.cancel()
 		}
 		return
@@ -91,6 +91,15 @@ func (run *snapshotRun) abandonFile() bool {
 		return false
 	}
 	return !run.file.canceled.Swap(true)
+}
+
+// interrupt ends the requests that allow it. The caller holds the gate.
+func (run *snapshotRun) interrupt() {
+	for _, o := range run.outs {
+		if o.r != nil && o.r.Interrupt != nil {
+			o.r.Interrupt()
+		}
+	}
 }
 
 // shut lets nobody else take part: the history of replication does not go on from the data in the file.
@@ -152,7 +161,7 @@ func (run *snapshotRun) take() {
 		r.Done(run.path(), fileErr)
 		save = save || r.save
 	}
-	if run.file != nil && fileErr == nil && !save {
+	if run.file != nil && fileErr == nil && !save && !s.awaitsData() {
 		s.dropSyncFile(run.file.path)
 	}
 }

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"runtime/debug"
 
+	"clusternode/internal/appendonly"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/snapshot"
@@ -16,7 +18,8 @@ import (
 
 // A synchronous replica may have the only copy of committed writes, so it has a complete copy at every moment:
 //
-//  1. It receives the snapshot into a file, checks it and syncs it. Until then nothing has changed.
+//  1. It receives the snapshot into a file, checks it and syncs it. The data must fit into memory in the place of
+//     the old data. Until then nothing has changed.
 //  2. It makes that file the one that a restart loads.
 //  3. It frees the old data, and loads the file.
 //
@@ -34,14 +37,33 @@ type startFile interface {
 	End()
 }
 
-var errAOFSwitched = errors.New("appendonly has changed during the full resynchronization")
+var (
+	errAOFSwitched  = errors.New("appendonly has changed during the full resynchronization")
+	errShuttingDown = errors.New("the snapshot of the master is not loaded, because the node is shutting down")
+)
+
+// mayReplace returns an error if step 2 must not begin. A shutdown would have to wait for the load, and save again.
+func (f *follower) mayReplace() error {
+	switch l := f.link; {
+	case f.leaving.Load():
+		return ErrHalted
+	case l.shuttingDown != nil && l.shuttingDown():
+		return errShuttingDown
+	}
+	return nil
+}
 
 // replaceThroughDisk performs those steps. After a diskError, the node still has its old data.
-func (f *follower) replaceThroughDisk(wire *replication.Wire, in *payloadReader, a replication.Answer) error {
+func (f *follower) replaceThroughDisk(
+	wire *replication.Wire, in *payloadReader, a replication.Answer, primaryUses int64,
+) error {
 	l := f.link
 	appendOnly := l.cfg.Bool("appendonly")
 	file, turnAOF, err := f.newStartFile(appendOnly)
-	if err != nil {
+	switch {
+	case errors.Is(err, appendonly.ErrNoBaseNow): // it says nothing about the disk
+		return err
+	case err != nil:
 		return diskError{err}
 	}
 	defer activity.File(file.End)
@@ -50,7 +72,17 @@ func (f *follower) replaceThroughDisk(wire *replication.Wire, in *payloadReader,
 		return err
 	}
 	defer f.keepAwake(wire)()
-	if err := f.beforeReplace(checked.Keys); err != nil {
+	if err := l.requireMemory(checked.PlainBytes, primaryUses); err != nil {
+		return err
+	}
+	if err := f.mayReplace(); err != nil {
+		return err
+	}
+	canUseMemory := !f.room.outgrewMemory && fitsInMemory(primaryUses)
+	if err := f.beforeReplace(checked.Keys, canUseMemory); err != nil {
+		return err
+	}
+	if err := f.mayReplace(); err != nil { // retention takes a while, and Quiesce would cancel the final save
 		return err
 	}
 	resume, err := l.snaps.Quiesce(f.ctx) // a snapshot would keep the old data in memory
@@ -68,8 +100,8 @@ func (f *follower) replaceThroughDisk(wire *replication.Wire, in *payloadReader,
 
 	l.sync.replacing.Lock()
 	defer l.sync.replacing.Unlock()
-	if f.leaving.Load() {
-		return ErrHalted
+	if err := f.mayReplace(); err != nil {
+		return err
 	}
 	loading, rewrites := l.snaps.StartLoading(false, in.p.Offset()), l.rewrites()
 	at := snapshot.Start{Offset: a.Offset, ID: a.ID, DB: max(checked.StreamDB, 0)}
@@ -78,9 +110,12 @@ func (f *follower) replaceThroughDisk(wire *replication.Wire, in *payloadReader,
 		loading.End()
 		return err
 	}
-	defer l.dropReceived()
 	defer committed.Close()
-	return f.loadCommitted(committed, loading, a, rewrites)
+	if err := f.loadCommitted(committed, loading, a, rewrites); err != nil {
+		return err // the file is the only copy, so it stays
+	}
+	l.dropReceived()
+	return nil
 }
 
 // newStartFile creates the file. Call turnAOF under the gate when the stream has been reset to the snapshot's offset.
@@ -170,6 +205,7 @@ func (f *follower) loadCommitted(file vfs.File, loading *snapshot.Loading, a rep
 	defer context.AfterFunc(f.ctx, func() { loading.Cancel(errtext.ErrStopping) })()
 	err := ErrHalted
 	if f.flush(func() {}) {
+		debug.FreeOSMemory() // the garbage of the check and of the old data
 		l.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
 		options := snapshot.LoadOptions{KeepExpired: true, Loading: loading, LowPriority: true}
 		st, result, loadErr := l.snaps.Load(file, loading.Size, options)
