@@ -16,7 +16,9 @@ const (
 	// pass of housekeeping. One byte in reserveShare stays free for the buffers of clients.
 	ampleShare   = 4
 	reserveShare = 32
-	slowToDecode = 16 << 10 // bytes
+	// A full cache exceeds maxmemory for them by at most one byte in overdraftShare.
+	overdraftShare = 16
+	slowToDecode   = 16 << 10 // bytes
 
 	readerBytes = 16 << 10  // the smallest buffer of a Reader
 	keptBytes   = 256 << 10 // the largest one that it keeps
@@ -92,10 +94,11 @@ func (c *Compression) mayWarm(e Entry) bool {
 	case c.hasRoomFor(e) && c.warmed.Load() < limit/recentShare:
 		c.warmed.Add(growth)
 		return true
-	case c.mode() != compression.Compress || !c.noting.Load():
+	case c.mode() != compression.Compress || !c.noting.Load() || growth-free > limit/overdraftShare:
 		return false
 	}
-	// A full cache has no free memory. Shrink compresses the value again, unless it stays very hot.
+	// A full cache has no free memory. Shrink compresses the value again, unless it stays very hot. It cannot run
+	// during a script, hence the bound on the overdraft.
 	return c.host.Evicts() || e.Len() >= slowToDecode && c.host.MayEvict()
 }
 

@@ -127,10 +127,11 @@ func (c *Compression) keptPlain() int64 {
 // write faster than its values are compressed.
 func (c *Compression) Behind() bool { return c.recent.Bytes() > c.keptPlain() }
 
-// CompressWritten compresses the value of a key at once, unless it is rewritten constantly. It serves a script or
-// transaction above maxmemory, whose slots Shrink cannot lock.
-func (p *Part) CompressWritten(hash uint64) {
-	if c := &p.db.ks.compression; c.Active() && !c.churn.Note(hash, time.Now().Unix()) {
+// CompressWritten compresses the value of a key at once. It serves a script or transaction above maxmemory, whose slots
+// Shrink cannot lock. With spareHot, it leaves a value that is rewritten constantly.
+func (p *Part) CompressWritten(hash uint64, spareHot bool) {
+	c := &p.db.ks.compression
+	if hot := c.churn.Note(hash, time.Now().Unix()); c.Active() && !(hot && spareHot) {
 		c.compressKey(p, hash)
 	}
 }

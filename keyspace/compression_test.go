@@ -280,6 +280,7 @@ func TestDictionariesEndWithTheirValues(t *testing.T) {
 	require.Equal(t, pinned, ks.TenantMemory(pinnedTenant))
 	require.Equal(t, sharded, ks.TenantMemory(shardedTenant))
 	require.True(t, ks.TenantExceeds(pinnedTenant, pinned-1))
+	require.Greater(t, ks.TenantSaving(pinnedTenant), pinned/2)
 
 	// An open snapshot needs the dictionaries of deleted values.
 	var snapshot *Snapshot

@@ -24,6 +24,14 @@ func (ks *Keyspace) TenantMemory(t slots.Tenant) int64 {
 	return o.indexes.Load() + max(o.used.Load()-pending, 0) // read last, so that concurrent freeing cannot inflate the result
 }
 
+// TenantSaving returns by how many bytes a tenant's real memory is below TenantMemory, because of compression.
+func (ks *Keyspace) TenantSaving(t slots.Tenant) (bytes int64) {
+	for _, d := range ks.dbs.of(t) {
+		bytes += d.saving()
+	}
+	return bytes
+}
+
 // AcceptsTenants is Options.Tenants.
 func (ks *Keyspace) AcceptsTenants() bool { return ks.tenants }
 

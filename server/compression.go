@@ -135,16 +135,33 @@ func (w *worker) compressAway(limit int64) keyspace.EvictResult {
 	return result
 }
 
+// A script or transaction may exceed maxmemory by one byte in unitMarginShare before it compresses what it writes.
+// Values that it rewrites constantly may take as much again.
+const unitMarginShare = 16
+
+// compressingUnit is the start of compressInUnit's work in one script or transaction.
+type compressingUnit struct {
+	now  int64 // Ctx.Now, which is constant in a unit
+	over int64 // bytes above maxmemory
+}
+
 // compressInUnit follows a write in a script or transaction. No memory is freed during those, so one that changes many
 // compressed values would otherwise need their plain size.
 func (w *worker) compressInUnit() {
 	limit := w.s.lim.maxMemory.Load()
-	if limit <= 0 || w.s.memory.gauge.roughlyOver(limit+limit/16) <= 0 {
+	if limit <= 0 {
 		return
+	}
+	over, start := w.s.memory.gauge.roughlyOver(limit), &w.memory.compressingUnit
+	if over <= limit/unitMarginShare {
+		return
+	}
+	if start.now != w.cx.Now {
+		start.now, start.over = w.cx.Now, over
 	}
 	for i := range w.cx.Keys {
 		if k := &w.cx.Keys[i]; !k.WholeDB {
-			k.Part.CompressWritten(k.Hash)
+			k.Part.CompressWritten(k.Hash, over-start.over < limit/unitMarginShare)
 		}
 	}
 }

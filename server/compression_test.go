@@ -93,13 +93,31 @@ func TestLargeWritesDoNotOutrunCompression(t *testing.T) {
 func TestScriptDoesNotExpandTheDataSet(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	c := startNode(t, false, compressing()...).dial()
-	require.Zero(t, c.storeRecords(0, twiceTheLimit))
-	script := `for i = 0, ARGV[1] - 1 do redis.pcall('HDEL', 'r' .. i, 'f') end
-		return string.match(redis.call('INFO', 'memory'), 'used_memory_dataset:(%d+)') + 0`
-	used, err := strconv.Atoi(strings.TrimPrefix(c.do("EVAL", script, "0", strconv.Itoa(twiceTheLimit)), ":"))
-	require.NoError(t, err)
-	require.Less(t, used, compressedLimit+compressedLimit/8)
+	const keys, size = 1000, 20_000
+	c := startNode(t, false, compressing("--maxmemory-policy", "allkeys-lru")...).dial()
+	for i := range keys {
+		require.Equal(t, "+OK", c.do("SET", strconv.Itoa(i), strings.Repeat("v", size)))
+	}
+	for _, command := range []string{"'HDEL', i, 'f'", "'SETRANGE', i, 0, 'x'", "'GETRANGE', i, 0, 1"} {
+		script := `for i = 0, ARGV[1] - 1 do for _ = 1, 5 do redis.pcall(` + command + `) end end
+			return string.match(redis.call('INFO', 'memory'), 'used_memory_dataset:(%d+)') + 0`
+		used, err := strconv.Atoi(strings.TrimPrefix(c.do("EVAL", script, "0", strconv.Itoa(keys)), ":"))
+		require.NoError(t, err)
+		require.Less(t, used, compressedLimit+compressedLimit/4, command)
+	}
+}
+
+func TestEvictionRanksTenantsByCompressedSize(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	tc := startTenantCluster(t, 1, compressing("--maxmemory-policy", "allkeys-lru")...)
+	queue, cache := tc.add("queue", "maxmemory", "30mb"), tc.add("cache", "maxmemory-policy", "allkeys-lru")
+	require.Zero(t, tc.inDB(0, queue.DB(0)).storeRecords(0, twiceTheLimit/2))
+	require.Zero(t, tc.inDB(0, cache.DB(0)).storeRecords(0, 1000))
+	admin := tc.admin(0)
+	require.Zero(t, admin.storeRecords(0, 2*twiceTheLimit))
+	require.Positive(t, admin.field("stats", "evicted_keys"))
+	require.Equal(t, 1000, tc.nodes[0].s.ks.TenantSize(cache), "the ordinary database is larger")
 }
 
 func TestDataThatFitsOnlyCompressedSurvives(t *testing.T) {

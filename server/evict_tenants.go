@@ -128,12 +128,14 @@ func (e *evictors) survey() {
 	e.sources = e.sources[:0]
 	for _, t := range tenants {
 		d := t.Definition()
-		s := evictionSource{tenant: d.Number, rank: withinOwnLimit, used: ks.TenantMemory(d.Number), limit: e.env.TenantLimit(d)}
+		plain := ks.TenantMemory(d.Number) // for its own limit; the node's counts compressed sizes
+		s := evictionSource{tenant: d.Number, rank: withinOwnLimit, limit: e.env.TenantLimit(d)}
+		s.used = plain - ks.TenantSaving(d.Number)
 		if s.limit == 0 {
 			s.rank = withoutLimit
-		} else if s.used > s.limit {
+		} else if plain > s.limit {
 			s.rank = overOwnLimit
-			excess += s.used - s.limit
+			excess += min(plain-s.limit, s.used)
 		}
 		ordinary -= s.used
 		unassigned = max(unassigned-s.limit, -1)

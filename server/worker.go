@@ -112,6 +112,7 @@ type workerMemory struct {
 	tenant               slots.Tenant // of the command, if tenantLimit is set
 	tenantLimit          int64
 	reply                tenant.Charge // of a large reply, until its connection has it
+	compressingUnit      compressingUnit
 }
 
 // hasRoom reports whether there is no limit, or a recent makeRoom has made another check unnecessary.
