@@ -18,8 +18,8 @@ type Checked struct {
 	PlainBytes int64
 }
 
-// keyOverhead is less than the header of an entry and its place in a table take.
-const keyOverhead = 8
+// keyOverhead is the least that the header of an entry and its place in a table take.
+const keyOverhead = 13
 
 // Check reads an RDB up to its checksum, and stores nothing. With decode it also builds and frees each value other
 // than a string, so it finds every error that Load would, except for a duplicate key. That needs the memory of the

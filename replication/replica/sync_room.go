@@ -9,7 +9,6 @@ import (
 
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/sys/osproc"
-	"clusternode/keyspace"
 	"clusternode/replication"
 )
 
@@ -75,8 +74,8 @@ func waitForRoom(diskFailure error, needed int64) error {
 // a false refusal leaves the shard without its replica.
 func (l *Link) requireMemory(plain, primaryUses int64) error {
 	needed := plain
-	if c := l.ks.Compression(); c.Active() {
-		needed = compressedSize(plain, primaryUses, c.Stats())
+	if l.ks.Compression().Active() { // how well the old data compresses says nothing about the new
+		needed = min(plain, primaryUses)
 	}
 	if needed <= l.memoryForData() {
 		return nil
@@ -95,16 +94,6 @@ func (l *Link) memoryForData() int64 {
 	old := l.ks.Memory()
 	available := min(l.availableMemory(), math.MaxInt64/2) // it is very large if it is unknown
 	return available + old.HeldBytes + old.SpareBytes + old.IndexBytes + old.PartitionBytes
-}
-
-// compressedSize returns the lower of two estimates for a replica with value-compression: what the primary uses, and
-// the plain size at the ratio that the replica's own compressed values have.
-func compressedSize(plain, primaryUses int64, own keyspace.CompressionStats) int64 {
-	size := plain
-	if own.PlainBytes > 0 {
-		size = int64(float64(plain) * float64(own.Bytes) / float64(own.PlainBytes))
-	}
-	return min(size, primaryUses)
 }
 
 const (

@@ -13,7 +13,6 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/appendonly"
-	"clusternode/keyspace"
 	"clusternode/object"
 	"clusternode/rdb"
 )
@@ -123,12 +122,14 @@ func TestSynchronousReplicaRefusesDataThatCannotFit(t *testing.T) {
 	n.await(position{2, otherID, 500})
 }
 
-func TestCompressedSizeIsTheLowerEstimate(t *testing.T) {
-	quarter := keyspace.CompressionStats{Bytes: 10, PlainBytes: 40}
-	require.EqualValues(t, 250, compressedSize(1000, 1200, quarter), "the primary does not compress")
-	require.EqualValues(t, 100, compressedSize(1000, 100, quarter), "the new data compresses better")
-	require.EqualValues(t, 300, compressedSize(1000, 300, keyspace.CompressionStats{}))
-	require.Zero(t, compressedSize(1000, 0, quarter), "the primary does not say")
+func TestCompressingReplicaJudgesByItsPrimarysMemory(t *testing.T) {
+	n := syncedMember(t)
+	n.lacksMemory.Store(true)
+	n.ks.Compression().SetAlways(true)
+	const tooMuch = 1 << 40
+	require.NoError(t, n.link.requireMemory(tooMuch, 1000))
+	require.NoError(t, n.link.requireMemory(1000, tooMuch))
+	require.Error(t, n.link.requireMemory(tooMuch, tooMuch))
 }
 
 func TestSynchronousReplicaKeepsItsDataDuringAShutdown(t *testing.T) {
