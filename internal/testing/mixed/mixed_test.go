@@ -178,6 +178,9 @@ func TestEveryDataTemplateSucceeds(t *testing.T) {
 		}
 		for try := 0; try < 300 && len(failing) > 0; try++ {
 			for _, template := range f.templates {
+				if _, open := failing[template]; open && try%10 == 9 { // it may need a key that does not exist
+					s.do("FLUSHALL")
+				}
 				for _, args := range g.expand(family{kind: f.kind, templates: []string{template}}) {
 					v, err := s.Do(args...)
 					require.NoError(t, err)
