@@ -116,6 +116,6 @@ func (s *codecBuffers) encode(lp []byte, n, plain int) (pays bool) {
 		s.encoded, pays = s.lzf.Compress(s.encoded[:0], lp, most)
 		return pays
 	}
-	s.encoded = s2.Encode(slices.Grow(s.encoded[:0], size)[:size], lp)
+	s.encoded = s2.Encode(slices.Grow(s.encoded[:0], size)[:size], lp) //lint:ignore SA1019 MinLZ is another module
 	return len(s.encoded) <= most
 }
