@@ -32,7 +32,7 @@ var helpAdditions = map[string]map[string]int{"client": {"CAPA ": 3, "IMPORT-SOU
 var helpOwn = map[string][]string{"debug": {
 	"AOF-FLUSH-SLEEP <microsec>", "CHANGE-REPL-ID", "CLUSTERLINK KILL <to|from|all> <node-id>",
 	"DROP-CLUSTER-PACKET-FILTER <packet-type>", "ERROR <string>", "LOG <message>", "PAUSE-CRON <0|1>",
-	"REPLICATE <command> [<arg> ...]",
+	"REPLICATE <command> [<arg> ...]", "COMPRESS-VALUES [ALWAYS <0|1>]",
 }}
 
 func helpText(v resp.Value) string {
@@ -66,7 +66,7 @@ func TestHelpAgainstOracles(t *testing.T) {
 		}
 		if own, ok := helpOwn[s.Name]; ok {
 			ours, theirs := AskNode(n, t, conns["7"], s.Name, "HELP")
-			require.Subset(t, helpSubcommands(theirs), helpSubcommands(ours))
+			require.Subset(t, append(helpSubcommands(theirs), "COMPRESS-VALUES"), helpSubcommands(ours)) // only ours
 			for _, entry := range helpEntries(helpText(ours)) {
 				name, _, _ := strings.Cut(entry, "\n")
 				if !slices.Contains(own, name) && name != "HELP" {

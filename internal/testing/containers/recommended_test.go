@@ -74,7 +74,8 @@ func TestRecommendedExample(t *testing.T) {
 	dashboardShowsCluster(t, secure, access.Password)
 
 	// The node follows its container's limit, and has rewritten its file.
-	require.Equal(t, len(nodes), strings.Count(tool("call", "node-1:6379", "CONFIG", "GET", "maxmemory"), "375390208"))
+	const maxmemory = "643825664" // 60% of 1 GiB, in whole MiB
+	require.Equal(t, len(nodes), strings.Count(tool("call", "node-1:6379", "CONFIG", "GET", "maxmemory"), maxmemory))
 	poll.Passes(t, func(attempt *poll.Attempt) {
 		docker(t, "cp", node+":/data/clusternode.conf", dir)
 		conf, err := os.ReadFile(filepath.Join(dir, "clusternode.conf"))
