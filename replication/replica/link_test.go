@@ -132,7 +132,7 @@ func (a *parsingApplier) Apply(int) (again bool, err error) {
 	return false, nil
 }
 
-func newNode(t *testing.T, disklessLoad string) *node {
+func newNode(t *testing.T, disklessLoad string, changes ...func(*Options)) *node {
 	ks, err := keyspace.New(keyspace.Options{Databases: 1})
 	require.NoError(t, err)
 	n := &node{t: t, ks: ks, dir: t.TempDir(), dialed: make(chan net.Conn), fs: stallfs.For(".rdb")}
@@ -147,11 +147,15 @@ func newNode(t *testing.T, disklessLoad string) *node {
 		Keyspace: ks, Config: cfg, Log: log, FS: vfs.OS, Repl: &n.repl, Settings: new(core.Settings), Debug: new(core.DebugState),
 		Host: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
 	})
-	n.link.Init(Options{
+	options := Options{
 		Keyspace: ks, Config: cfg, Log: log, FS: n.fs, Repl: &n.repl, Snapshots: snaps,
 		Failover: failover.New(failover.Options{}), ShuttingDown: n.shuttingDown.Load,
 		Host: n, Dataset: n, Tasks: &tasks, Stopping: stopping, Started: time.Now(),
-	})
+	}
+	for _, change := range changes {
+		change(&options)
+	}
+	n.link.Init(options)
 	n.link.RetryEvery = time.Millisecond
 	n.link.availableMemory = func() int64 {
 		if n.lacksMemory.Load() {
@@ -219,8 +223,8 @@ func dumpWith(t *testing.T, aux []rdb.Aux, keys ...string) []byte {
 }
 
 // synced returns a node that has one key at offset 100, and its connection.
-func synced(t *testing.T, disklessLoad string) (*node, net.Conn) {
-	n := newNode(t, disklessLoad)
+func synced(t *testing.T, disklessLoad string, changes ...func(*Options)) (*node, net.Conn) {
+	n := newNode(t, disklessLoad, changes...)
 	nc, psync := n.accept()
 	require.Equal(t, "? -1", psync)
 	io.WriteString(nc, fullResync(primaryID, 100, dump(t, "a")))

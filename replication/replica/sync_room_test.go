@@ -20,8 +20,8 @@ import (
 var otherID = strings.Repeat("5", 40)
 
 // syncedMember returns a synchronous replica that has one key at offset 100, and is about to reconnect.
-func syncedMember(t *testing.T) *node {
-	n, nc := synced(t, "disabled")
+func syncedMember(t *testing.T, changes ...func(*Options)) *node {
+	n, nc := synced(t, "disabled", changes...)
 	n.inSync.Store(true)
 	nc.Close()
 	return n
@@ -146,9 +146,11 @@ func TestSynchronousReplicaKeepsItsDataDuringAShutdown(t *testing.T) {
 }
 
 func TestBusyAOFIsNoLackOfRoom(t *testing.T) {
-	n := syncedMember(t)
+	n := syncedMember(t, func(o *Options) {
+		o.AOF = new(appendonly.AOF) // it never gets a writer
+		o.AOF.Init(appendonly.Options{Config: config.New()})
+	})
 	nc, _ := n.accept()
-	n.ks.Gate(func() { n.link.aof = new(appendonly.AOF) }) // it has no writer yet
 	require.NoError(t, n.link.cfg.Set([]config.Pair{{Name: "appendonly", Value: "yes"}}, true))
 	huge := dumpWith(t, []rdb.Aux{{Name: "used-mem", Value: "1152921504606846976"}}, "b", "c")
 	io.WriteString(nc, fullResync(otherID, 500, huge))
