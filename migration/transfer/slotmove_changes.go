@@ -138,6 +138,46 @@ func throttleLimit(maxLag, available int64) int64 {
 	return min(cmp.Or(maxLag, defaultMaxLag), max(available/3, minThrottleLimit))
 }
 
+// longerPause is the next step of the throttle.
+func longerPause(pause time.Duration) time.Duration {
+	return min(max(2*pause, minThrottle), maxThrottle)
+}
+
+// shorterPause is its previous step.
+func shorterPause(pause time.Duration) time.Duration {
+	if pause/2 < minThrottle {
+		return 0
+	}
+	return pause / 2
+}
+
+// A stretch is a part of a round of catchUp. Behind a slow target, a whole round can take minutes.
+type stretch struct {
+	began  time.Time
+	queued int64 // bytes in the queue at its start
+	sent   int64
+}
+
+// stretchBytes is the least length of a stretch. Socket buffers would distort a shorter one.
+const stretchBytes = 4 << 20
+
+// adaptThrottle counts sent bytes. After each stretch, it adjusts the throttle so that the clients add between one and
+// three quarters of what the target takes.
+func (x *slotSender) adaptThrottle(s *stretch, sent int64) {
+	s.sent += sent
+	if s.sent < stretchBytes || time.Since(s.began) < slowRound {
+		return
+	}
+	queued, throttle := x.changes.size.Load(), time.Duration(x.flow.throttle.Load())
+	switch added := queued - s.queued + s.sent; {
+	case added > s.sent/4*3:
+		x.flow.throttle.Store(int64(longerPause(throttle)))
+	case added < s.sent/4:
+		x.flow.throttle.Store(int64(shorterPause(throttle)))
+	}
+	*s = stretch{began: time.Now(), queued: queued}
+}
+
 // pause is how long writes should be paused at a time now.
 func (x *slotSender) pause() time.Duration {
 	limit := throttleLimit(x.s.host.MaxLag(), x.changes.room.Load())

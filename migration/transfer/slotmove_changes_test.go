@@ -1,18 +1,23 @@
 package transfer
 
 import (
+	"net"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/config"
+	"clusternode/internal/netx"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
+	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
 
@@ -85,6 +90,49 @@ func TestMigrationThrottlesAFasterClient(t *testing.T) {
 	source.admission.Lock()
 	defer source.admission.Unlock()
 	require.Equal(t, strconv.Itoa(writes), strings.Fields(target.do("GET", "{b}old"))[1])
+}
+
+// The target applies 1 MiB per second, so one round of a long queue takes minutes.
+func TestThrottleAdaptsWithinALongRound(t *testing.T) {
+	const queued, piece = 256 << 20, 1 << 20
+	for name, c := range map[string]struct {
+		speed       float64 // of the clients without pauses, relative to the target
+		begin       time.Duration
+		least, most time.Duration // the throttle at the end
+	}{
+		"slower clients":        {speed: 0.5},
+		"faster clients":        {speed: 4, least: 160 * time.Millisecond, most: 320 * time.Millisecond},
+		"clients that finished": {speed: 0, begin: maxThrottle},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			near, far := net.Pipe()
+			defer near.Close()
+			s := &Slots{host: new(testNode), timeout: replstate.NewTimeout(config.New())}
+			x := &slotSender{s: s, nc: netx.NewConn(near)}
+			x.flow.throttle.Store(int64(c.begin))
+			buffer := make([]byte, piece)
+			x.changes.queue = slices.Repeat([][]byte{buffer}, queued/piece)
+			x.changes.size.Store(queued)
+			go func() {
+				for into := make([]byte, piece); ; {
+					if _, err := far.Read(into); err != nil {
+						return
+					}
+					const burst = 20 * time.Millisecond // of writes that pile up during a pause
+					admitted := float64(burst) / float64(burst+time.Duration(x.flow.throttle.Load()))
+					x.changes.size.Add(int64(c.speed * admitted * piece))
+					time.Sleep(time.Second)
+				}
+			}()
+			sent, err := x.sendChanges()
+			require.NoError(t, err, name)
+			require.EqualValues(t, queued, sent, name)
+			require.Less(t, x.changes.size.Load(), sent*3/4, name)
+			require.GreaterOrEqual(t, time.Duration(x.flow.throttle.Load()), c.least, name)
+			require.LessOrEqual(t, time.Duration(x.flow.throttle.Load()), c.most, name)
+			time.Sleep(time.Second) // the target's last piece
+		})
+	}
 }
 
 // The target stalls over the last write until the source has given up the pause.

@@ -291,12 +291,15 @@ func (x *slotSender) sendChanges() (sent int64, err error) {
 	if err := x.changes.collect(x.s.host.MaxLag()); err != nil {
 		return 0, err
 	}
-	for queued := x.changes.size.Load(); sent < queued; {
+	queued := x.changes.size.Load()
+	current := stretch{began: time.Now(), queued: queued}
+	for sent < queued {
 		n, err := x.Write(x.changes.pop())
 		if err != nil {
 			return 0, err
 		}
 		sent += int64(n)
+		x.adaptThrottle(&current, int64(n))
 	}
 	return sent, nil
 }
@@ -370,7 +373,7 @@ func (x *slotSender) catchUp() error {
 		case throttle == maxThrottle: // it will get no closer
 			return nil
 		default:
-			x.flow.throttle.Store(int64(min(max(2*throttle, minThrottle), maxThrottle)))
+			x.flow.throttle.Store(int64(longerPause(throttle)))
 		}
 		previous = sent
 	}
