@@ -82,6 +82,7 @@ type Link struct {
 	beforeFullSync  func(context.Context) // constant after Init; may be nil
 	shuttingDown    func() bool           // likewise
 	availableMemory func() int64          // osproc.AvailableMemory, except in tests
+	spareMemory     func() int64          // the function of that name, except in tests
 
 	// resumes: data, identity and the stream's offset fit together, so that a
 	// primary may be asked to go on from there. Changed under the gate.
@@ -144,6 +145,7 @@ func (l *Link) Init(o Options) {
 	l.resync.piloted = o.Piloted
 	l.beforeFullSync = o.BeforeFullSync
 	l.availableMemory = osproc.AvailableMemory
+	l.spareMemory = spareMemory
 	l.shuttingDown = o.ShuttingDown
 	l.queueLimit = o.QueueLimit
 	l.activity = o.ClientActivity

@@ -78,8 +78,7 @@ func (f *follower) replaceThroughDisk(
 	if err := f.mayReplace(); err != nil {
 		return err
 	}
-	canUseMemory := !f.room.outgrewMemory && fitsInMemory(primaryUses)
-	if err := f.beforeReplace(checked.Keys, canUseMemory); err != nil {
+	if err := f.beforeReplace(checked.Keys, f.canUseMemory(primaryUses)); err != nil {
 		return err
 	}
 	if err := f.mayReplace(); err != nil { // retention takes a while, and Quiesce would cancel the final save
@@ -135,7 +134,7 @@ func (f *follower) newStartFile(appendOnly bool) (file startFile, turnAOF func(s
 
 // receiveChecked is step 1.
 func (f *follower) receiveChecked(in *payloadReader, file startFile) (checked snapshot.Checked, err error) {
-	out, guard := &watchedWriter{w: file}, newMemoryGuard(in)
+	out, guard := &watchedWriter{w: file}, f.link.newMemoryGuard(in)
 	source, decode := io.Reader(in), !f.room.checksumOnly
 	if decode {
 		source = guard

@@ -18,7 +18,7 @@ import (
 
 // room is what earlier attempts have found out.
 type room struct {
-	diskFailure   error // of the last attempt, if the next one is to use memory instead
+	diskFailure   error // of the last attempt, so that the next one uses memory instead if that has room
 	checksumOnly  bool  // a value was too large to be decoded beside the old data
 	outgrewMemory bool  // a load beside the old data ran out of memory, although the estimate allowed it
 }
@@ -40,28 +40,34 @@ func (f *follower) syncKeepingData(wire *replication.Wire, in *payloadReader, a 
 	}
 	diskFailure := f.room.diskFailure
 	f.room.diskFailure = nil
-	if diskFailure == nil || !fitsInMemory(needed) {
+	if diskFailure == nil || !f.link.fitsInMemory(needed) {
 		f.log(in.p.Line("to disk"))
 		err := f.replaceThroughDisk(wire, in, a, needed)
 		failure, failed := errors.AsType[diskError](err)
-		switch {
-		case !failed:
+		if !failed {
 			return err
-		case !fitsInMemory(needed):
-			return waitForRoom(failure.error, needed)
 		}
 		f.room.diskFailure = failure.error
+		if !f.canUseMemory(needed) {
+			return waitForRoom(failure.error, needed)
+		}
 		return errtext.Phrase("Cannot store the snapshot of the master: %s. "+
 			"The next attempt loads it beside the old data", errtext.Cause(failure.error))
 	}
 	f.log(in.p.Line("to parser"))
-	guard := newMemoryGuard(in)
+	guard := f.link.newMemoryGuard(in)
 	err = f.syncDirectly(wire, in, guard, a, f.link.repl.Identity().ID == a.ID)
 	if guard.tripped {
 		f.room.outgrewMemory = true
 		return waitForRoom(diskFailure, needed)
 	}
 	return err
+}
+
+// canUseMemory reports whether a load beside the old data is expected to succeed. One that has failed is tried again,
+// because memory may have been freed, but the replica goes on reporting that it waits.
+func (f *follower) canUseMemory(primaryUses int64) bool {
+	return !f.room.outgrewMemory && f.link.fitsInMemory(primaryUses)
 }
 
 func waitForRoom(diskFailure error, needed int64) error {
@@ -108,8 +114,8 @@ const (
 func spareMemory() int64 { return osproc.AvailableMemory() - osproc.SystemMemory()/reserveDivisor }
 
 // fitsInMemory reports whether there is room for data that has this used_memory on the primary.
-func fitsInMemory(used int64) bool {
-	spare := spareMemory()
+func (l *Link) fitsInMemory(used int64) bool {
+	spare := l.spareMemory()
 	return used <= spare-spare/(overheadDivisor+1)
 }
 
@@ -124,7 +130,9 @@ type memoryGuard struct {
 	tripped bool
 }
 
-func newMemoryGuard(r io.Reader) *memoryGuard { return &memoryGuard{r: r, spare: spareMemory} }
+func (l *Link) newMemoryGuard(r io.Reader) *memoryGuard {
+	return &memoryGuard{r: r, spare: l.spareMemory}
+}
 
 func (g *memoryGuard) Read(b []byte) (int, error) {
 	if g.unseen >= guardEvery {

@@ -89,7 +89,7 @@ func TestSynchronousReplicaWaitsForRoom(t *testing.T) {
 
 func TestMemoryGuardStopsALoadThatOutgrowsItsEstimate(t *testing.T) {
 	var loaded bytes.Buffer
-	g := newMemoryGuard(bytes.NewReader(make([]byte, 5*guardEvery)))
+	g := &memoryGuard{r: bytes.NewReader(make([]byte, 5*guardEvery))}
 	g.spare = func() int64 { return int64(2*guardEvery - 1 - loaded.Len()) }
 	_, err := io.Copy(&loaded, g)
 	require.ErrorIs(t, err, errNoMemory)
