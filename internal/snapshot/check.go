@@ -53,6 +53,8 @@ func (s *Service) Check(r io.Reader, decode bool) (Checked, error) {
 				size, err = checkString(file)
 			case decode:
 				size, err = checkValue(file, space, limits)
+			case it.Type == object.TypeList && limits.ListDepth > 0: // it may take far less memory than in the file
+				err = file.Pass()
 			default:
 				size, err = passValue(file)
 			}

@@ -1,0 +1,39 @@
+package server
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/snapshot"
+	"clusternode/internal/testing/testrun"
+)
+
+// checkDump saves a node's data, and checks the file as a replica would.
+func checkDump(t *testing.T, n *testNode, decode bool) snapshot.Checked {
+	require.Equal(t, "+OK", n.dial().do("SAVE"))
+	file, err := os.ReadFile(n.s.cfg.Path("dbfilename"))
+	require.NoError(t, err)
+	checked, err := n.s.snaps.Check(bytes.NewReader(file), decode)
+	require.NoError(t, err)
+	return checked
+}
+
+func TestCheckDoesNotOverestimateCompressedLists(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	n := startNode(t, false, "--dir", t.TempDir(), "--list-compress-depth", "1", "--rdbcompression", "no")
+	<-n.s.Loaded()
+	c := n.dial()
+	for i := range 500 {
+		require.Equal(t, fmt.Sprint(":", i+1), c.do("RPUSH", "queue", strings.Repeat("job ", 250)))
+	}
+	for _, decode := range []bool{true, false} {
+		m := n.s.ks.Memory()
+		require.Less(t, checkDump(t, n, decode).PlainBytes, 2*(m.EntryBytes+m.TableBytes), "decode: %v", decode)
+	}
+}
